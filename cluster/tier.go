@@ -143,13 +143,20 @@ func locationOf(settings string) (at struct{ URL, Endpoint string }) {
 }
 
 // UploadTier uploads the sealed segments of a stream or set now. The leader also does that every few
-// seconds. Errors: those of SetTier, tier.ErrFenced, tier.ErrForked.
+// seconds. It then brings back the expired records that the settings keep. Errors: those of SetTier,
+// tier.ErrFenced, tier.ErrForked.
 func (n *Node) UploadTier(ctx context.Context, name string) (TierReport, error) {
 	return n.tiers.upload(ctx, name)
 }
 
 func (t *tiering) upload(ctx context.Context, name string) (TierReport, error) {
-	return t.each(ctx, name, func(j *tierJob) (TierReport, error) { return j.uploadSealed(ctx) })
+	return t.each(ctx, name, func(j *tierJob) (TierReport, error) {
+		r, err := j.uploadSealed(ctx)
+		if err == nil {
+			r.Reinstated, err = j.reinstate(ctx)
+		}
+		return r, err
+	})
 }
 
 // AdoptTier makes this cluster the owner of the bucket of a stream or set, and fences the previous one.
@@ -168,19 +175,6 @@ func (t *tiering) adopt(ctx context.Context, name string) error {
 		return TierReport{}, err
 	})
 	return errors.Join(append(refusals, err)...)
-}
-
-// ExpireTier removes from the bucket the oldest segments whose records are all older than keepDays.
-// Errors: those of UploadTier.
-func (n *Node) ExpireTier(ctx context.Context, name string, keepDays int) (TierReport, error) {
-	return n.tiers.expire(ctx, name, keepDays)
-}
-
-func (t *tiering) expire(ctx context.Context, name string, keepDays int) (TierReport, error) {
-	if keepDays <= 0 {
-		return TierReport{}, fmt.Errorf("%w: %d days to keep", stream.ErrOption, keepDays)
-	}
-	return t.each(ctx, name, func(j *tierJob) (TierReport, error) { return j.expire(ctx, keepDays) })
 }
 
 // RepairTier is Repair of package tier, from the leader's disk. Errors: those of UploadTier.
@@ -246,12 +240,18 @@ func (t *tiering) job(e *engine, l *listed) (*tierJob, error) {
 	return j, nil
 }
 
+// applied returns what this node knows of the bucket now.
+func (j *tierJob) applied() state.Tier {
+	now := j.e.catalog.find(j.l.name)
+	if now != nil && now.id == j.l.id && now.tier.Generation == j.l.tier.Generation {
+		return now.tier
+	}
+	return j.l.tier
+}
+
 // target returns the bucket with the progress that this node has applied.
 func (j *tierJob) target() tierapi.Target {
-	t := j.l.tier
-	if now := j.e.catalog.find(j.l.name); now != nil && now.id == j.l.id && now.tier.Generation == t.Generation {
-		t = now.tier
-	}
+	t := j.applied()
 	return tierapi.Target{Stream: j.l.id, Settings: t.Settings, Term: j.term, Uploaded: t.Uploaded,
 		Generation: t.Generation, Used: hasUsedBucket(t) || j.e.catalog.anyTier(t.Settings, hasUsedBucket)}
 }
@@ -262,9 +262,9 @@ func (j *tierJob) check(ctx context.Context) error {
 }
 
 // propose logs command.Uploaded or command.Expire.
-func (j *tierJob) propose(ctx context.Context, a audit, kind command.Kind, below uint64) error {
-	return a.propose(ctx, j.e, j.l.name, command.Command{Kind: kind, Stream: j.l.number},
-		state.Progress{Generation: j.l.tier.Generation, Below: below})
+func (j *tierJob) propose(ctx context.Context, a audit, kind command.Kind, p state.Progress) error {
+	p.Generation = j.l.tier.Generation
+	return a.propose(ctx, j.e, j.l.name, command.Command{Kind: kind, Stream: j.l.number}, p)
 }
 
 // upload uploads what a quorum has confirmed, and then logs how far the bucket is.
@@ -281,7 +281,7 @@ func (j *tierJob) upload(ctx context.Context) (sum TierReport, err error) {
 	}
 	j.bucket.update(func(s *stream.TierStats) { s.Uploaded += sum.Bytes })
 	if sum.End > j.target().Uploaded {
-		err = errors.Join(err, j.propose(ctx, audit{}, command.Uploaded, sum.End))
+		err = errors.Join(err, j.propose(ctx, audit{}, command.Uploaded, state.Progress{Below: sum.End}))
 	}
 	return sum, err
 }
@@ -309,25 +309,4 @@ func (j *tierJob) uploadSealed(ctx context.Context) (sum TierReport, err error) 
 		pause(ctx, j.owner.o.ElectionTimeout/4)
 	}
 	return sum, err
-}
-
-// expire logs the new floor before it changes the bucket, so that a deposed leader cannot expire
-// records under outdated settings.
-func (j *tierJob) expire(ctx context.Context, keepDays int) (TierReport, error) {
-	floor, err := j.bucket.Expirable(ctx, j.target(), keepDays)
-	var a audit
-	if err == nil && floor > 0 {
-		err = a.begin(ctx, j.e, j.l, func(k *keeper) (stream.Action, error) { return k.expiry(ctx, floor) })
-	}
-	if err == nil && len(a.done) > 0 { // the bucket must have the evidence that explains the gap
-		_, err = j.upload(ctx)
-	}
-	if err == nil && floor > 0 {
-		err = j.propose(ctx, a, command.Expire, floor)
-	}
-	if err != nil {
-		return TierReport{}, a.end(err)
-	}
-	r, err := j.bucket.Expire(ctx, j.target(), max(floor, j.l.tier.Floor))
-	return r, a.end(err)
 }

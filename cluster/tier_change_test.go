@@ -168,6 +168,17 @@ func TestTierUploadReplacesACorruptFile(t *testing.T) {
 	b.awaitStats(b.leader(), "a good copy is uploaded", func(s stream.TierStats) bool { return s.EndSeq == 64 })
 }
 
+// oneDay keeps records for a day, whatever the settings say, so that the leader's own work expires nothing.
+type oneDay struct{ tierapi.Bucket }
+
+func (b oneDay) Expirable(ctx context.Context, t tierapi.Target, _ int) (uint64, error) {
+	return b.Bucket.Expirable(ctx, t, 1)
+}
+
+func (b oneDay) Expire(ctx context.Context, t tierapi.Target, _ int, floor uint64) (tierapi.Report, error) {
+	return b.Bucket.Expire(ctx, t, 1, floor)
+}
+
 func TestTierExpiresAgainAfterALateUpload(t *testing.T) {
 	t.Parallel()
 	b := newBenchWith(t, 1, nil, withTier)
@@ -184,7 +195,8 @@ func TestTierExpiresAgainAfterALateUpload(t *testing.T) {
 	turn := leaderTurn{j: early, keepDays: 100 * 365}
 	b.ok(turn.expire(b.ctx))
 
-	turn.j, turn.keepDays = b.job(n), 1
+	turn.j = b.job(n)
+	turn.j.bucket = &tiered{Bucket: oneDay{turn.j.bucket.Bucket}}
 	b.ok(turn.expire(b.ctx))
 	b.await("the second expiry", func() bool { return b.job(n).l.tier.Floor == 192 })
 	b.equal(turn.backlog, uint64(0))

@@ -90,8 +90,9 @@ func (a leaderOnly) Open(dir, cluster string, pace func(context.Context, int)) t
 
 func (uncheckedBucket) Check(context.Context, tierapi.Target) error { return nil }
 
-func (b uncheckedBucket) Expire(ctx context.Context, t tierapi.Target, floor uint64) (tierapi.Report, error) {
-	r, err := b.Bucket.Expire(ctx, t, floor)
+func (b uncheckedBucket) Expire(ctx context.Context, t tierapi.Target, days int,
+	floor uint64) (tierapi.Report, error) {
+	r, err := b.Bucket.Expire(ctx, t, days, floor)
 	if err == nil {
 		b.expired.Store(b.name, nil)
 	}

@@ -40,6 +40,9 @@ type TierRequest struct {
 	Action   TierAction `json:"action"`
 	Settings string     `json:"settings,omitempty"`  // for SetTier
 	KeepDays int        `json:"keep_days,omitempty"` // for ExpireTier
+	// BySettings makes ExpireTier apply the stream's setting, as the leader does each day, so that raising it brings
+	// the records back. Only a node of an earlier release uses KeepDays then.
+	BySettings bool `json:"by_settings,omitempty"`
 	// Afresh makes SetTier accept a bucket that has lost what the cluster stored there, and start a new archive.
 	Afresh bool `json:"afresh,omitempty"`
 }
@@ -264,7 +267,7 @@ func (t *tiering) do(ctx context.Context, q tierQuestion) (r TierReport, err err
 	case AdoptTier:
 		err = t.adopt(ctx, q.Stream)
 	case ExpireTier:
-		r, err = t.expire(ctx, q.Stream, q.KeepDays)
+		r, err = t.expire(ctx, q.Stream, q.TierRequest)
 	case RepairTier:
 		r, err = t.repair(ctx, q.Stream)
 	default:

@@ -14,6 +14,7 @@ import (
 
 	"example.com/ledger/cluster/internal/state"
 	"example.com/ledger/internal/tierapi"
+	"example.com/ledger/internal/timemath"
 	"example.com/ledger/stream"
 )
 
@@ -21,7 +22,6 @@ import (
 const (
 	tierEveryMax = 5 * time.Second
 	checkTurns   = 12 // a node that has nothing to upload reads the bucket once in so many turns
-	expireEvery  = 24 * time.Hour
 )
 
 // A tierWorker is the goroutine of one stream's bucket. It ends when either number changes.
@@ -76,7 +76,7 @@ func (t *tiering) startWorker(e *engine, l *listed, term uint64) tierWorker {
 	j, unusable := t.job(e, l)
 	var schedule tierapi.Schedule
 	_ = json.Unmarshal([]byte(l.tier.Settings), &schedule) // the bucket reports invalid settings
-	j.bucket.update(func(s *stream.TierStats) { s.SafeSeq, s.SafeAt = 0, time.Time{} })
+	j.bucket.update(func(s *stream.TierStats) { s.SafeSeq, s.SafeAt, s.ExpiryHeld = 0, time.Time{}, "" })
 	var running sync.WaitGroup
 	every := t.o.tierEvery
 	switch {
@@ -98,7 +98,7 @@ func (t *tiering) startWorker(e *engine, l *listed, term uint64) tierWorker {
 				case <-ctx.Done():
 				case <-turn.begun:
 				}
-				interval := time.Duration(schedule.TailSeconds) * t.o.tailUnit
+				interval := time.Duration(timemath.MulAdd(int64(schedule.TailSeconds), int64(t.o.tailUnit), 0))
 				j.repeat(ctx, interval, func() error { return j.shipTail(ctx) })
 			})
 		}
@@ -156,10 +156,10 @@ type leaderTurn struct {
 	keepDays int
 	begun    chan struct{} // closed after the first upload, which the tail continues
 
-	published *listed // the settings of the last upload that succeeded
-	idle      int     // turns since the last request
-	expired   time.Time
-	backlog   uint64 // the end of the segments that the last expiry missed because they were not uploaded, or 0
+	published *listed   // the settings of the last upload that succeeded
+	idle      int       // turns since the last request
+	expiry    time.Time // when the next one is due
+	backlog   uint64    // the end of the segments that the last expiry missed because they were not uploaded, or 0
 }
 
 func (t *leaderTurn) run(ctx context.Context) (err error) {
@@ -199,12 +199,9 @@ func (t *leaderTurn) run(ctx context.Context) (err error) {
 
 // expire runs once a day. If sealed segments were then still waiting for a quorum, it runs again after their upload.
 func (t *leaderTurn) expire(ctx context.Context) error {
-	if t.keepDays == 0 {
-		return nil
-	}
 	j := t.j
 	uploaded := j.target().Uploaded
-	daily := time.Since(t.expired) > expireEvery
+	daily := !time.Now().Before(t.expiry)
 	if !daily && (t.backlog == 0 || uploaded < t.backlog) {
 		return nil
 	}
@@ -212,10 +209,19 @@ func (t *leaderTurn) expire(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if _, err := j.expire(ctx, t.keepDays); err != nil {
+	var r TierReport
+	if t.keepDays > 0 {
+		r, err = j.expire(ctx, bySettings)
+	} else { // without a setting, nothing is deleted
+		r.Reinstated, err = j.reinstate(ctx)
+	}
+	if err != nil {
 		return err
 	}
-	t.expired, t.backlog = time.Now(), 0
+	j.bucket.update(func(s *stream.TierStats) {
+		t.expiry = time.Now().Add(tierapi.NoteExpiry(r, s, j.owner.o.Logger, j.l.name))
+	})
+	t.backlog = 0
 	if daily && uploaded < sealed {
 		t.backlog = sealed
 	}

@@ -167,8 +167,11 @@ func snapshot(fsys disk.FS, r *stream.Reader, o Options) (*stream.Snapshot, erro
 		return nil, err
 	}
 	needed, err := needsBucket(fsys, r.Info().Dir, o)
-	if err == nil && !needed {
+	if err == nil && !needed && len(local.Tiered()) == 0 { // drops.json does not show expired records that are back
 		return local, nil
+	}
+	if err == nil && o.Remote == nil {
+		err = ErrRemote
 	}
 	if err = errors.Join(err, local.Close()); err != nil {
 		return nil, err

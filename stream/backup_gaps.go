@@ -12,7 +12,7 @@ import (
 
 // drops returns the ranges that the copy lacks, each with its own reason.
 func (b *backup) drops(n *Snapshot, held journal.Ranges) metafile.Drops {
-	reasons := slices.Concat(b.gaps, n.v.drops, []metafile.Drop{
+	reasons := slices.Concat(b.gaps, n.drops(), []metafile.Drop{
 		{To: n.first, Reason: metafile.ReasonRetention},
 		{To: n.end, Reason: metafile.ReasonLoss + ": damaged when it was copied"},
 	})

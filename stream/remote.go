@@ -55,6 +55,9 @@ type remoteHalf struct {
 
 	catalogueRead sync.Once
 	catalogue     *catalogueView // nil if there is no usable one
+
+	dropsRead sync.Once
+	drops     []metafile.Drop // see Snapshot.drops
 }
 
 // open returns the view, made at the first call.

@@ -2,6 +2,9 @@ package stream
 
 import (
 	"errors"
+	"slices"
+
+	"example.com/ledger/internal/metafile"
 )
 
 // StateTiered is the SegmentInfo.State of a segment that is only in the bucket. It has no File.
@@ -11,7 +14,7 @@ const StateTiered = "tiered"
 // It sends no request and needs no ReadOptions.Remote. The bucket may have expired some since.
 func (snap *Snapshot) Tiered() []DroppedError {
 	var ranges []DroppedError
-	for _, d := range snap.v.drops {
+	for _, d := range snap.drops() {
 		if tiered(d) {
 			ranges = append(ranges, DroppedError{From: Seq(d.From), To: Seq(d.To), Reason: d.Reason})
 		}
@@ -45,7 +48,7 @@ func (snap *Snapshot) TieredSegments() ([]SegmentInfo, error) {
 // Oldest is First including tiered records, even if no bucket is attached. A read that starts
 // there reports them with ErrTiered instead of omitting them.
 func (snap *Snapshot) Oldest() Seq {
-	for _, d := range snap.v.drops {
+	for _, d := range snap.drops() {
 		if tiered(d) {
 			return Seq(min(snap.first, d.From))
 		}
@@ -64,4 +67,39 @@ func (snap *Snapshot) oldestKept() Seq {
 		seq = gap.To
 	}
 	return seq
+}
+
+// drops returns the ranges that this disk lacks. A restore marks the records as expired that had expired by then.
+// They count as tiered if the catalogue shows that the bucket has brought them back.
+func (snap *Snapshot) drops() []metafile.Drop {
+	expired := func(d metafile.Drop) bool { return d.Reason == metafile.ReasonExpired }
+	if !slices.ContainsFunc(snap.v.drops, expired) {
+		return snap.v.drops
+	}
+	r := &snap.remote
+	r.dropsRead.Do(func() {
+		c := snap.readBucketCatalogue()
+		for _, d := range snap.v.drops {
+			if expired(d) && c != nil && c.Floor < d.To {
+				r.drops = append(r.drops, c.splitExpired(d)...)
+			} else {
+				r.drops = append(r.drops, d)
+			}
+		}
+	})
+	return r.drops
+}
+
+// splitExpired returns an expired range with another reason from the first segment on that the catalogue lists.
+func (c *catalogueView) splitExpired(d metafile.Drop) []metafile.Drop {
+	h, ok := c.headerAt(d.From)
+	if !ok || h.First >= d.To {
+		return []metafile.Drop{d}
+	}
+	back := metafile.Drop{From: max(d.From, h.First), To: d.To, Reason: metafile.ReasonTiered, At: d.At}
+	if back.From == d.From {
+		return []metafile.Drop{back}
+	}
+	d.To = back.From
+	return []metafile.Drop{d, back}
 }

@@ -180,7 +180,7 @@ func (snap *Snapshot) Stats() ScanStats {
 // Dropped returns the ranges that are gone, as drops.json has them, by number.
 func (snap *Snapshot) Dropped() []DroppedError {
 	out := make([]DroppedError, 0, len(snap.v.drops))
-	for _, d := range snap.v.drops {
+	for _, d := range snap.drops() {
 		if d.Compacted() {
 			continue
 		}
@@ -193,7 +193,7 @@ func (snap *Snapshot) Dropped() []DroppedError {
 
 // missing is the error for a record that no segment has.
 func (snap *Snapshot) missing(seq, upTo uint64) error {
-	for _, d := range snap.v.drops {
+	for _, d := range snap.drops() {
 		if d.From <= seq && seq < d.To {
 			return &DroppedError{From: Seq(d.From), To: Seq(d.To), Reason: d.Reason}
 		}

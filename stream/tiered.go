@@ -48,6 +48,10 @@ type TierStats struct {
 	Fenced   bool      // another copy of the stream owns the bucket: nothing is uploaded or dropped
 	Forked   bool      // the bucket has other records under the same numbers: likewise
 
+	Expired    uint64 `json:",omitempty"` // records that expired in the bucket, since the stream was opened
+	Reinstated uint64 `json:",omitempty"` // expired records that came back, because the setting keeps them
+	ExpiryHeld string `json:",omitempty"` // what held back the last expiry; "" if nothing did
+
 	Requests   []TierRequests // since the stream was opened
 	CacheBytes int64          // of columns that were read from the bucket, and are kept
 	Misses     uint64         // ranges that were fetched, as the cache didn't have them

@@ -12,6 +12,9 @@ import (
 // Adopt makes this copy of the stream the bucket's owner: a restored one, or a backup that goes
 // on. The copy that was it before is fenced from then on, wherever it is. It is ErrForked if
 // this copy lacks records that the bucket has, or has others in their place: restore it first.
+//
+// The owner may call it too, to fence the copies of its directory. A directory that is such a copy, or that has moved,
+// must call it before it can shorten KeepDays.
 func (t *Tier) Adopt(ctx context.Context) error {
 	err := t.withTurn(ctx, func() error {
 		return t.withSource(func(s *source) error { return t.adopt(ctx, s, nil) })
@@ -29,7 +32,11 @@ func (t *Tier) adopt(ctx context.Context, s *source, from *tierapi.Owner) error 
 		if base == nil {
 			return fmt.Errorf("%w: the first upload makes this copy its owner", ErrNone)
 		}
-		if t.owns(t.state, base) || from != nil && *from != (tierapi.Owner{Owner: base.Owner, Epoch: base.Epoch}) {
+		moved := t.moved()
+		switch {
+		case from != nil && *from != (tierapi.Owner{Owner: base.Owner, Epoch: base.Epoch}):
+			return nil
+		case t.o.Owner == base.Owner && t.owns(t.state, base) && !moved: // a new epoch would fence nobody
 			return nil
 		}
 		t.compared = false
@@ -58,6 +65,15 @@ func (t *Tier) adopt(ctx context.Context, s *source, from *tierapi.Owner) error 
 		state := State{Stream: t.id(), Owner: next.Owner, Epoch: next.Epoch, End: base.End}
 		if err := t.setState(state); err != nil {
 			return err
+		}
+		if err := t.markLocation(); err != nil {
+			return err
+		}
+		if moved { // a server may know the directory by another path, and so cannot record a shorter KeepDays itself
+			next.noteSchema(s.files)
+			if err := s.files.store(ctx, t, next); err != nil {
+				return err
+			}
 		}
 		if err = t.commit(ctx, next); err == nil {
 			err = t.carryTail(ctx, next, s, min(shipped, s.durable))

@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"slices"
 
+	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/format/catalogue"
 	"example.com/ledger/internal/format/streamdir"
 	"example.com/ledger/internal/metafile"
@@ -50,7 +51,10 @@ func (t *Tier) updateCatalogue(ctx context.Context) {
 	if root == nil {
 		return
 	}
-	err := t.writeCatalogue(ctx, &view{store: t.store, root: root})
+	err := disk.ErrNoSpace
+	if t.hasRoom() {
+		err = t.writeCatalogue(ctx, &view{store: t.store, root: root})
+	}
 	if err == nil {
 		return
 	}

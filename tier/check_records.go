@@ -205,7 +205,7 @@ func (c *check) onlyCopies(ctx context.Context, only []stray) error {
 
 // usedKeys returns the keys that the root lists, or that an expiry will delete.
 func (c *check) usedKeys(ctx context.Context) (map[string]bool, error) {
-	used := map[string]bool{hintKey: true}
+	used := map[string]bool{hintKey: true, erasedKey: true}
 	for _, f := range c.root.Files {
 		used[f.key()] = true
 	}

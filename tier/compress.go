@@ -4,10 +4,12 @@ import (
 	"context"
 	"crypto/sha256"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"os"
 
+	"example.com/ledger/internal/disk"
 	"example.com/ledger/schema"
 	"example.com/ledger/segment"
 	"example.com/ledger/tier/bucket"
@@ -34,6 +36,16 @@ func newSpool() (spool, error) {
 	}
 	err = os.Remove(f.Name()) // so that a killed process leaves nothing; Windows refuses
 	return spool{File: f, named: err != nil}, nil
+}
+
+var errNoSpool = errors.New("the temporary directory is full")
+
+// spoolError marks the error of a spool that has no room.
+func spoolError(err error) error {
+	if errors.Is(disk.Classify(err), disk.ErrNoSpace) {
+		return fmt.Errorf("%w: %w", errNoSpool, err)
+	}
+	return err
 }
 
 func (s spool) discard() {

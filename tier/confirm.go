@@ -9,7 +9,8 @@ import (
 
 // Confirm returns those of the chosen segments that may be dropped here: the newest root lists
 // them as they are on this disk, and the bucket returns the checksum of each object. Retention calls it
-// before it drops segments. Errors: ErrFenced, ErrForked and those of requests; then nothing may be.
+// before it drops segments. One that has expired there may go only if it was erased, or if the
+// stream's present KeepDays excludes it. Errors: ErrFenced, ErrForked and those of requests; then nothing may be.
 func (t *Tier) Confirm(ctx context.Context, chosen []retention.Dropped) ([]retention.Dropped, error) {
 	var sure []retention.Dropped
 	err := t.withTurn(ctx, func() (err error) {
@@ -31,11 +32,19 @@ func (t *Tier) confirm(ctx context.Context, s State, chosen []retention.Dropped)
 		return nil, err
 	}
 	t.updateCatalogue(ctx)
+	life, err := t.lifetime(ctx, root)
+	if err != nil {
+		return nil, err
+	}
 	v := &view{store: t.store, root: root}
 	there := make([]bool, len(chosen))
 	g, ctx := errgroup.WithContext(ctx)
 	g.SetLimit(requestsTogether)
 	for i, d := range chosen {
+		if d.End <= root.Floor {
+			there[i] = d.End <= root.Erased || d.MaxTime < life.cutoff
+			continue
+		}
 		g.Go(func() (err error) {
 			there[i], err = t.confirmOne(ctx, v, d)
 			return err
@@ -55,23 +64,25 @@ func (t *Tier) confirm(ctx context.Context, s State, chosen []retention.Dropped)
 
 // confirmOne reports whether the bucket has a segment. Doubt is no error: it keeps the segment.
 func (t *Tier) confirmOne(ctx context.Context, v *view, d retention.Dropped) (bool, error) {
-	if d.End <= v.root.Floor {
-		return true, nil // it was there, and has expired by the policy of the bucket
-	}
-	e, ok, err := v.at(ctx, d.First)
-	if err != nil || !ok || e.First != d.First || e.end() != d.End {
+	entries, err := v.covering(ctx, d.First, d.End)
+	if err != nil || entries == nil {
 		return false, err
 	}
 	f, err := t.openLocal(d.First)
-	if err != nil {
+	if err != nil || f.Header().End() != d.End {
 		return false, err
 	}
-	if err := v.compare(ctx, f.Header()); err != nil {
+	if err := t.compareLocal(ctx, v, f.Header()); err != nil {
 		return false, err
 	}
-	o, err := t.store.head(ctx, e.key())
-	if err != nil {
-		return false, err
+	for _, e := range entries {
+		o, err := t.store.head(ctx, e.key())
+		if err != nil {
+			return false, err
+		}
+		if same, err := t.store.matches(ctx, e.key(), o, e.objectSize(), e.objectSum()); err != nil || !same {
+			return false, err
+		}
 	}
-	return t.store.matches(ctx, e.key(), o, e.objectSize(), e.objectSum())
+	return true, nil
 }

@@ -5,43 +5,137 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"path"
 	"strings"
 	"time"
 
+	"example.com/ledger/internal/format/journal"
 	"example.com/ledger/tier/bucket"
 )
 
-// deleteDying deletes the objects whose grace is over, and takes them out of next. What can't be
-// deleted yet stays in it.
-func (t *Tier) deleteDying(ctx context.Context, next *Root, grace time.Duration, report *ExpireReport) error {
-	now, err := t.serverTime(ctx, next.Number-1)
+// deleteDying deletes the objects whose grace is over, and takes them out of next. It spares the segments from
+// deletable on.
+//
+// A lock may last for years, and each day adds objects. So a locked object leaves the root too if a sweep finds it
+// again, and the later ones of its kind are not tried.
+func (x *expiry) deleteDying(ctx context.Context, deletable uint64) error {
+	due, err := x.pastGrace(ctx)
 	if err != nil {
 		return err
 	}
 	var left []Doomed
-	since := make(map[uint64]time.Time) // when a root was stored
-	for _, d := range next.Dying {
-		if _, ok := since[d.Root]; !ok && d.Root < next.Number {
-			o, err := t.store.locate(ctx, rootKey(d.Root))
-			if err != nil && !errors.Is(err, bucket.ErrNotFound) { // an old root that is gone is old enough
-				return err
-			}
-			since[d.Root] = o.Modified
-		}
-		if at, ok := since[d.Root]; !ok || now.Sub(at) < grace {
+	locked := make(map[string]bool) // by folder
+	for _, d := range x.next.Dying {
+		_, hasRecords := d.firstRecord()
+		if !due[d.Root] || hasRecords && deletable < x.base.Floor && !x.below(ctx, d, deletable) {
 			left = append(left, d)
 			continue
 		}
-		switch err := t.deleteObject(ctx, d, report); {
-		case errors.Is(err, bucket.ErrLocked):
-			report.Locked++
+		folder := path.Dir(d.Key)
+		if !locked[folder] {
+			err := x.t.deleteObject(ctx, d, &x.report)
+			if err == nil {
+				continue
+			}
+			if !errors.Is(err, bucket.ErrLocked) {
+				return err
+			}
+			locked[folder] = true
+		}
+		if hasRecords && x.next.Start != nil {
+			continue // sweepSegments counts them
+		}
+		x.report.Locked++
+		if folder+"/" != filesPrefix {
 			left = append(left, d)
-		case err != nil:
-			return err
 		}
 	}
-	next.Dying = left
+	x.next.Dying = left
 	return nil
+}
+
+// below reports whether a dying segment or part is known to have only records below end.
+func (x *expiry) below(ctx context.Context, d Doomed, end uint64) bool {
+	if s, ok := parseStray(d.Key); ok {
+		return s.end <= end
+	}
+	es, err := x.t.store.dyingEntries(ctx, d)
+	return err == nil && find(es, end) == len(es)
+}
+
+// pastGrace returns the numbers of the roots whose dying objects have had their grace, by the bucket's clock.
+func (x *expiry) pastGrace(ctx context.Context) (map[uint64]bool, error) {
+	if len(x.base.Dying) == 0 {
+		return nil, nil
+	}
+	now, err := x.t.serverTime(ctx, x.base.Number)
+	if err != nil {
+		return nil, err
+	}
+	due := make(map[uint64]bool)
+	for _, d := range x.base.Dying {
+		if _, known := due[d.Root]; known {
+			continue
+		}
+		o, err := x.t.store.locate(ctx, rootKey(d.Root))
+		if err != nil && !errors.Is(err, bucket.ErrNotFound) { // an old root that is gone is old enough
+			return nil, err
+		}
+		due[d.Root] = now.Sub(o.Modified) >= x.o.Grace
+	}
+	return due, nil
+}
+
+// sweepSegments deletes the expired segments that are older than all dying ones. They were locked when their grace
+// ended. The caller has checked that the setting keeps none of them.
+func (x *expiry) sweepSegments(ctx context.Context, newest *Root) error {
+	if newest.Start == nil { // an unlisted segment may then be the only copy of records that never expired
+		return nil
+	}
+	within := journal.Range{From: *newest.Start, To: newest.Floor}
+	for _, d := range newest.Dying {
+		if first, ok := d.firstRecord(); ok {
+			within.To = min(within.To, first)
+		}
+	}
+	objects, err := x.t.store.segmentsIn(ctx, within)
+	if err != nil {
+		return err
+	}
+	left, err := deleteUnlocked(objects, func(s stray) error { return x.t.deleteOne(ctx, s.key, &x.report) })
+	if err != nil || len(left) == 0 {
+		return err
+	}
+	x.report.Locked += len(left)
+	x.report.Held = cmp.Or(x.report.Held, fmt.Sprintf("a lock keeps %d expired segments, with records of [%d, %d)",
+		len(left), left[0].first, left[len(left)-1].end))
+	return nil
+}
+
+// deleteUnlocked deletes what it can of objects, and returns the others. Locks end in the order of the uploads, and a
+// legal hold covers a range. So after a locked object it takes steps that double, and when it finds a free one, it
+// goes back to the end of the locked ones.
+func deleteUnlocked(objects []stray, remove func(stray) error) (left []stray, _ error) {
+	for step := 1; len(objects) > 0; {
+		skipped := objects[:min(step, len(objects))]
+		objects = objects[len(skipped):]
+		n := len(skipped)
+		for ; n > 0; n-- {
+			err := remove(skipped[n-1])
+			if errors.Is(err, bucket.ErrLocked) {
+				break
+			}
+			if err != nil {
+				return nil, err
+			}
+		}
+		left = append(left, skipped[:n]...)
+		step *= 2
+		if n < len(skipped) {
+			step = 1
+		}
+	}
+	return left, nil
 }
 
 // deleteObject deletes an object, and of a part first the segments that it lists.

@@ -12,9 +12,19 @@ import (
 	"example.com/ledger/stream"
 )
 
-// beginExpiry signs the deletion of the records that base lists and next does not, if the stream has tamper
-// evidence, and adds the log with that entry to next. Pass the result of the commit to done.
-func (t *Tier) beginExpiry(ctx context.Context, base, next *Root) (done func(error), err error) {
+// commitSigned commits a root that moves the floor. If the stream has tamper evidence, it first signs that action.
+func (t *Tier) commitSigned(ctx context.Context, base, next *Root, a stream.Action) error {
+	done, err := t.beginAction(ctx, base, next, a)
+	if err != nil {
+		return err
+	}
+	err = t.commit(ctx, next)
+	done(err)
+	return err
+}
+
+// beginAction signs the action, and adds the log with that entry to next. Pass the result of the commit to done.
+func (t *Tier) beginAction(ctx context.Context, base, next *Root, a stream.Action) (done func(error), err error) {
 	done = func(error) {}
 	if next.Floor == base.Floor {
 		return done, nil
@@ -32,8 +42,7 @@ func (t *Tier) beginExpiry(ctx context.Context, base, next *Root) (done func(err
 	if err != nil {
 		return nil, err
 	}
-	done, err = t.sign(ctx, stream.Action{Kind: stream.ActionDelete, Reason: "expired in the bucket",
-		Ranges: []stream.Range{{From: stream.Seq(base.first()), To: stream.Seq(next.Floor)}}})
+	done, err = t.sign(ctx, a)
 	if err != nil {
 		return nil, err
 	}
@@ -89,7 +98,7 @@ func (t *Tier) sign(ctx context.Context, a stream.Action) (func(error), error) {
 		defer release()
 		if done(result); len(t.o.Evidence.Anchors) > 0 {
 			if _, err := l.Checkpoint(ctx); err != nil { // the next checkpoint anchors it
-				t.store.warn.warn("the expiry is not anchored", err)
+				t.store.warn.warn("the change of the bucket is not anchored", err)
 			}
 		}
 	}, nil

@@ -50,7 +50,7 @@ func (r *restore) restoreLog(ctx context.Context, l evidencelog.Log, end int64, 
 		if ref := refs[f.Name]; ref.Size != f.Size {
 			err = r.store.corrupt(rootKey(r.root.Number), errors.New("it does not list "+evidencePrefix+f.Name))
 		} else {
-			b, err = r.smallFile(ctx, ref)
+			b, err = r.store.smallFile(ctx, ref)
 		}
 		if err != nil {
 			return at, r.tolerate(fmt.Errorf("tamper evidence: %w", err))

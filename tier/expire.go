@@ -1,11 +1,14 @@
 package tier
 
 import (
+	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"math"
 	"time"
 
+	"example.com/ledger/internal/tierapi"
 	"example.com/ledger/segment"
 	"example.com/ledger/stream"
 )
@@ -22,6 +25,9 @@ type ExpireOptions struct {
 	// Before is a time in the stream's unit: the oldest segments whose records are all older
 	// go, whole, up to the first one that isn't.
 	Before int64
+	// BySettings takes the cutoff from the stream's KeepDays, as a server does; Before must be 0. Raising KeepDays
+	// brings such records back, while those that Before erases stay erased.
+	BySettings bool
 	// Grace is how long objects stay after no root needs them: 0 means a day.
 	Grace time.Duration
 	// DryRun changes nothing.
@@ -34,44 +40,111 @@ type ExpireReport struct {
 	First    stream.Seq // the bucket keeps the records from here
 	Deleted  int        // objects, of this expiry and earlier ones, whose grace was over
 	Locked   int        // objects that the bucket doesn't let go yet
+
+	Expired    stream.Range // the records of Segments
+	Reinstated stream.Range // records that had expired, and that the stream's KeepDays keeps now
+	Held       string       // what holds the expiry back, such as a wrong time or a lock; "" if nothing does
+}
+
+// shared returns the report in the form that servers and clusters have in common.
+func (r ExpireReport) shared() tierapi.Report {
+	return tierapi.Report{Segments: r.Segments, First: uint64(r.First), Deleted: r.Deleted, Locked: r.Locked,
+		Expired: r.Expired, Reinstated: r.Reinstated, Held: r.Held}
 }
 
 // Expire drops the oldest segments from the bucket: first a root that doesn't list them, then,
-// when the grace is over, the objects, by a later call. Numbers below never come back. Errors:
-// ErrNone, ErrFenced, and stream.ErrNoSigner if the stream has tamper evidence and Options.Evidence has no key.
+// when the grace is over, the objects, by a later call. It deletes no object whose records the stream's KeepDays
+// keeps, unless they were erased. Errors: ErrNone; stream.ErrOption; stream.ErrNoSigner if the stream has tamper
+// evidence and Options.Evidence has no key; and ErrFenced, also if the directory is a copy or has moved, and Before
+// is later than the bucket's setting allows.
 func (t *Tier) Expire(ctx context.Context, o ExpireOptions) (ExpireReport, error) {
-	if t.replicated() && !o.DryRun {
+	switch {
+	case o.BySettings && o.Before != 0:
+		return ExpireReport{}, t.failed("expire", fmt.Errorf("%w: both Before and BySettings", stream.ErrOption))
+	case t.replicated() && !o.DryRun:
 		return ExpireReport{}, t.failed("expire", errReplicated)
 	}
-	return t.expireBelow(ctx, o, math.MaxUint64)
-}
-
-// expireBelow is Expire for the segments that end at or below floor.
-func (t *Tier) expireBelow(ctx context.Context, o ExpireOptions, floor uint64) (ExpireReport, error) {
-	var report ExpireReport
-	if o.Grace == 0 {
-		o.Grace = graceDefault
-	}
-	err := t.onNewestRoot(ctx, func(base *Root) error {
-		err := t.expire(ctx, base, o, floor, &report)
-		if errors.Is(err, errOutrun) {
-			report = ExpireReport{}
+	var back stream.Range
+	if o.BySettings && !o.DryRun {
+		var err error
+		if back, err = t.reinstateFrom(ctx, 0); err != nil {
+			return ExpireReport{}, err
 		}
-		return err
-	})
-	return report, t.failed("expire", err)
+	}
+	report, err := t.expire(ctx, o, nil)
+	report.Reinstated = back
+	return report, err
 }
 
-func (t *Tier) expire(ctx context.Context, base *Root, o ExpireOptions, floor uint64, report *ExpireReport) error {
-	kept, keptErr := t.snapshotsKeptFrom(ctx, base)
-	if keptErr != nil {
-		return keptErr
+// expire is Expire. A cluster passes the floor that its log has committed, which then decides what is listed.
+func (t *Tier) expire(ctx context.Context, o ExpireOptions, committed *uint64) (ExpireReport, error) {
+	o.Grace = cmp.Or(o.Grace, graceDefault)
+	x := new(expiry)
+	err := t.onNewestRoot(ctx, func(base *Root) error {
+		*x = expiry{t: t, o: o, committed: committed, base: base, next: base.clone()}
+		return x.run(ctx)
+	})
+	return x.report, t.failed("expire", err)
+}
+
+// An expiry is one attempt to commit the root after base.
+type expiry struct {
+	t          *Tier
+	o          ExpireOptions
+	committed  *uint64
+	base, next *Root
+	life       lifetime
+	report     ExpireReport
+}
+
+func (x *expiry) run(ctx context.Context) (err error) {
+	t := x.t
+	if x.life, err = t.lifetime(ctx, x.base); err != nil {
+		return err
 	}
-	floor = min(floor, kept)
-	next := base.clone()
+	if x.o.BySettings {
+		x.o.Before = x.life.cutoff
+	}
+	if x.o.Before > x.life.cutoff && t.moved() {
+		return fmt.Errorf("%w: %s", ErrFenced, x.life.needsAdoption())
+	}
+	if err := x.unlist(ctx); err != nil {
+		return err
+	}
+	if x.report.Held, err = t.heldBack(ctx, x.base, x.life); err != nil || x.o.DryRun {
+		return err
+	}
+	deletable, err := x.judgeExpired(ctx)
+	if err != nil {
+		return err
+	}
+	if err := x.deleteDying(ctx, deletable); err != nil {
+		return err
+	}
+	newest, err := x.commit(ctx)
+	if err != nil {
+		return err
+	}
+	if deletable < x.base.Floor { // the old roots and parts have the entries that would bring the records back
+		x.report.Held = x.life.keepsExpired(deletable, x.base.Floor)
+		return nil
+	}
+	return x.sweep(ctx, newest)
+}
+
+// unlist takes the segments and tables that expire out of next.
+func (x *expiry) unlist(ctx context.Context) error {
+	floor, err := x.t.snapshotsKeptFrom(ctx, x.base)
+	if err != nil {
+		return err
+	}
+	next, o := x.next, x.o
+	if x.committed != nil {
+		o.Before, floor = math.MaxInt64, min(floor, *x.committed)
+	}
 	next.Number++
-	forget(next, o.Before, floor, report)
-	if err := t.forgetInPart(ctx, next, o, floor, report); err != nil {
+	forget(next, o.Before, floor, &x.report)
+	if err := x.t.forgetInPart(ctx, next, o, floor, &x.report); err != nil {
 		return err
 	}
 	for len(next.Tables) > 0 && next.Tables[0].End <= next.Floor {
@@ -79,28 +152,63 @@ func (t *Tier) expire(ctx context.Context, base *Root, o ExpireOptions, floor ui
 		next.Dying = append(next.Dying, Doomed{Key: b.Key(), SHA256: b.SHA256, Root: next.Number})
 		next.Tables = next.Tables[1:]
 	}
-	report.First = stream.Seq(next.first())
-	if o.DryRun || report.Segments == 0 && len(base.Dying) == 0 {
-		return nil
+	x.report.First = stream.Seq(next.first())
+	if x.report.Segments > 0 {
+		x.report.Expired = stream.Range{From: stream.Seq(x.base.first()), To: stream.Seq(next.Floor)}
 	}
-	if err := t.deleteDying(ctx, next, o.Grace, report); err != nil {
-		return err
-	}
-	done, err := t.beginExpiry(ctx, base, next)
+	return nil
+}
+
+// judgeExpired records in next why its records have expired. It returns the end of those that earlier expiries took
+// and that may be deleted: they are erased, or the setting in force excludes them.
+func (x *expiry) judgeExpired(ctx context.Context) (deletable uint64, _ error) {
+	base, next := x.base, x.next
+	found, err := x.t.findExpired(ctx, base, x.o.Before)
 	if err != nil {
+		return 0, err
+	}
+	if !x.o.BySettings && len(found)+x.report.Segments > 0 {
+		next.Erased = found.keptFrom(x.o.Before, next.Floor)
+	}
+	next.Lapsed = next.Floor - max(base.lapsedFrom(), next.erasedEnd())
+	return found.keptFrom(max(x.o.Before, x.life.cutoff), base.Floor), nil
+}
+
+// commit stores next if it differs from base, and returns the newest of the two.
+func (x *expiry) commit(ctx context.Context) (*Root, error) {
+	base, next, gone := x.base, x.next, x.report.Expired
+	if next.Floor == base.Floor && next.Erased == base.Erased && len(next.Dying) == len(base.Dying) {
+		return base, nil
+	}
+	action := stream.Action{Kind: stream.ActionDelete, Reason: "expired in the bucket", Ranges: []stream.Range{gone}}
+	if err := x.t.commitSigned(ctx, base, next, action); err != nil {
+		return nil, err
+	}
+	if x.report.Segments > 0 {
+		x.t.o.Logger.Info("records expired in the bucket", "stream", x.t.dir, "from", gone.From, "to", gone.To,
+			"keep_days", x.life.days, "erased", !x.o.BySettings)
+	}
+	if next.Erased > base.Erased {
+		return next, x.t.store.writeErased(ctx, next.Erased)
+	}
+	return next, nil
+}
+
+// sweep deletes the objects that no root of the last day needs, and that newest does not list as dying.
+func (x *expiry) sweep(ctx context.Context, newest *Root) error {
+	if newest == x.base && len(newest.Dying) == 0 && newest.Start != nil && newest.Floor == *newest.Start {
+		return nil // nothing has ever expired
+	}
+	if err := x.sweepSegments(ctx, newest); err != nil {
 		return err
 	}
-	err = t.commit(ctx, next)
-	if done(err); err != nil {
+	if err := x.t.sweepFiles(ctx, newest, x.o.Grace, &x.report); err != nil {
 		return err
 	}
-	if err := t.sweepFiles(ctx, next, o.Grace, report); err != nil {
+	if err := x.t.sweepParts(ctx, newest, x.o.Grace, &x.report); err != nil {
 		return err
 	}
-	if err := t.sweepParts(ctx, next, o.Grace, report); err != nil {
-		return err
-	}
-	return t.deleteRoots(ctx, next)
+	return x.t.deleteRoots(ctx, newest)
 }
 
 // forget takes the oldest entries out of a root: parts whole, and then entries of its own.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/sha256"
 	"errors"
+	"fmt"
 	"io/fs"
 	"path"
 	"path/filepath"
@@ -162,6 +163,12 @@ func (f *smallFiles) store(ctx context.Context, t *Tier, next *Root) error {
 	if err := f.producers(next.End); err != nil {
 		return err
 	}
+	if err := t.keepRecordedDays(ctx, next, f); err != nil {
+		return err
+	}
+	if err := t.noteRaise(ctx, next, f); err != nil {
+		return err
+	}
 	before := next.Files
 	next.Files = slices.DeleteFunc(slices.Clone(before), func(r Ref) bool { return !isEvidenceFile(r.Name) && !f.lost(r) })
 	used := make(map[string]bool) // keys
@@ -200,4 +207,16 @@ func (r *Root) supersede(before []Ref) {
 		}
 	}
 	r.forgetSuperseded()
+}
+
+// smallFile fetches and checks one of a root's files.
+func (s *store) smallFile(ctx context.Context, f Ref) ([]byte, error) {
+	b, err := s.whole(ctx, f.key(), sidecarMax)
+	if err == nil && sha256.Sum256(b) != f.SHA256 {
+		err = s.corrupt(f.key(), errors.New("checksum mismatch"))
+	}
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", f.Name, s.needed(f.key(), 0, 0, err))
+	}
+	return b, nil
 }

@@ -113,7 +113,7 @@ func (t *Tier) damaged(ctx context.Context, v *view, e Entry) (bool, error) {
 	}
 	switch {
 	case err == nil:
-		return false, v.compare(ctx, f.Header())
+		return false, t.compareLocal(ctx, v, f.Header())
 	case errors.Is(err, fs.ErrNotExist), errors.Is(err, ErrCorrupt), errors.Is(err, disk.ErrFault):
 		return true, nil
 	}

@@ -16,6 +16,7 @@ import (
 	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/format/streamdir"
 	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/tierapi"
 	"example.com/ledger/retention"
 	"example.com/ledger/stream"
 	"example.com/ledger/tier/bucket"
@@ -25,7 +26,7 @@ import (
 const (
 	workEvery    = 10 * time.Second // the least time between two uploads
 	checkEvery   = time.Hour        // the most: an upload also finds a new owner, and stores changed small files
-	expireEvery  = 24 * time.Hour
+	expireEvery  = tierapi.ExpireEvery
 	backoffWork  = time.Minute      // the longest extra wait after failures
 	workPatience = 15 * time.Second // for one request; a Worker retries the whole job, and counts the failure
 	tierKept     = time.Minute      // how long an unused Tier, with its root, stays in memory
@@ -209,7 +210,7 @@ func (w *Worker) Upload(ctx context.Context) error {
 	var report UploadReport
 	err := w.run(ctx, func(t *Tier) (err error) {
 		end := w.beginUpload()
-		report, err = t.Upload(ctx)
+		report, err = t.uploadSealed(ctx)
 		end(err)
 		if err == nil || report.End > 0 {
 			w.uploaded(report, err == nil)
@@ -241,13 +242,20 @@ func (w *Worker) uploaded(report UploadReport, complete bool) {
 
 // expire is part of Upload, which alone uses w.expiry.
 func (w *Worker) expire(ctx context.Context, t *Tier) error {
-	now := time.Now()
-	if w.settings.KeepDays == 0 || now.Before(w.expiry) {
+	if time.Now().Before(w.expiry) {
 		return nil
 	}
-	_, err := t.Expire(ctx, ExpireOptions{Before: w.settings.Cutoff(now, w.info.Schema.Unit())})
+	var report ExpireReport
+	var err error
+	if w.settings.KeepDays > 0 {
+		report, err = t.Expire(ctx, ExpireOptions{BySettings: true})
+	} else if root := t.seen(); root != nil && root.Lapsed > 0 { // without a setting, nothing is deleted
+		report.Reinstated, err = t.reinstateFrom(ctx, 0)
+	}
 	if err == nil {
-		w.expiry = time.Now().Add(expireEvery)
+		w.mu.Lock()
+		defer w.mu.Unlock()
+		w.expiry = time.Now().Add(tierapi.NoteExpiry(report.shared(), &w.stats, w.options.Logger, w.dir))
 	} else if unsignable(err) {
 		w.expiry = time.Now().Add(checkEvery)
 	}

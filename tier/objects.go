@@ -83,10 +83,7 @@ func (o *Objects) Replace(ctx context.Context, key string, b []byte) error {
 	if err := o.own(ctx, key); err != nil {
 		return err
 	}
-	return o.t.store.retry.do(ctx, func() error {
-		return o.t.store.write(ctx, o.t.store.prefix+key, bytes.NewReader(b),
-			bucket.PutOptions{SHA256: sha256.Sum256(b), Overwrite: true})
-	})
+	return o.t.store.replace(ctx, key, bytes.NewReader(b), sha256.Sum256(b))
 }
 
 // Delete removes an object. None is no error.

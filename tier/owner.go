@@ -3,6 +3,7 @@ package tier
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 
 	"example.com/ledger/internal/tierapi"
@@ -55,6 +56,11 @@ func (t *Tier) claim(base *Root) error {
 		return nil
 	case s.Owner == "" && base == nil:
 		s = State{Stream: t.id(), Owner: cmp.Or(t.o.Owner, newOwner()), Epoch: 1}
+		if !t.replicated() && t.moved() { // a new owner shares no bucket with the directory that it was copied from
+			if err := t.markLocation(); err != nil {
+				return err
+			}
+		}
 	case s.Owner == "" && base.Owner == t.o.Owner: // a replica of the one that began
 		s = State{Stream: t.id(), Owner: base.Owner, Epoch: base.Epoch}
 	default:
@@ -67,7 +73,24 @@ func (t *Tier) claim(base *Root) error {
 // setState stores the state. The caller has the turn.
 func (t *Tier) setState(s State) error {
 	if !t.replicated() {
-		if err := s.write(t.fsys, t.dir); err != nil {
+		if err := t.withReserve(func() error { return s.write(t.fsys, t.dir) }); err != nil {
+			return err
+		}
+	}
+	t.state = s
+	return nil
+}
+
+// noteEnd records that the records below end may be in the bucket. That only helps to notice a lost root, so a full
+// disk does without it until the next commit. The caller has the turn.
+func (t *Tier) noteEnd(end uint64) error {
+	if t.state.End >= end {
+		return nil
+	}
+	s := t.state
+	s.End = end
+	if !t.replicated() {
+		if err := s.write(t.fsys, t.dir); err != nil && !errors.Is(err, stream.ErrNoSpace) {
 			return err
 		}
 	}

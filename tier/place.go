@@ -88,6 +88,7 @@ func Remember(_ access.Key, dir string, afresh bool) error {
 		return err
 	}
 	t.noteBucket()
+	t.markFirstLocation()
 	if _, uploaded := t.uploadedHere(); !afresh || !uploaded {
 		return nil
 	}

@@ -4,8 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"os"
-	"path/filepath"
 	"slices"
 
 	"example.com/ledger/internal/format/journal"
@@ -22,7 +20,8 @@ type RepairReport struct {
 }
 
 // Repair commits a root that replaces lost roots, parts and small files, and that lists the records of
-// holes again. It takes segments from this disk, or from the bucket's unlisted ones after checking them.
+// holes again. It replaces corrupt objects of which this disk has a good copy, and reads them to find out.
+// It takes segments from this disk, or from the bucket's unlisted ones after checking them.
 // It fills a bucket that has lost the whole stream only if this disk has all records; otherwise that is
 // ErrUnavailable. It removes no delete marker, and leaves what it cannot repair for Verify to report.
 // The stream may be open for writing. With dryRun it changes nothing. Errors: ErrNone, ErrFenced, ErrForked.
@@ -56,7 +55,7 @@ type repair struct {
 	open   func(func(*source) error) error
 	report RepairReport
 
-	recompressed bool // a segment was stored again, and this version of the compressor made another object
+	otherObjects bool // a segment was stored again, with another time of sealing or by another compressor
 }
 
 func (r *repair) run(ctx context.Context) error {
@@ -74,7 +73,7 @@ func (r *repair) run(ctx context.Context) error {
 	if err := r.own(); err != nil {
 		return err
 	}
-	if err := r.uploadMissing(ctx); err != nil {
+	if err := r.uploadAgain(ctx); err != nil {
 		return err
 	}
 	base := r.root.clone()
@@ -89,9 +88,11 @@ func (r *repair) run(ctx context.Context) error {
 		}
 	}
 	slices.SortFunc(base.Entries, func(a, b Entry) int { return cmp.Compare(a.First, b.First) })
-	base.Files = slices.DeleteFunc(base.Files, func(f Ref) bool { return !r.has(f.key()) })
+	if base.Files, err = r.intactFiles(ctx); err != nil {
+		return err
+	}
 	if rootless || r.lost != nil || len(r.report.Relisted) > 0 || base.End > r.root.End || len(r.broken) > 0 ||
-		len(base.Files) < len(r.root.Files) || r.recompressed {
+		len(base.Files) < len(r.root.Files) || r.otherObjects {
 		r.report.Root = base.Number + 1
 	}
 	if r.dryRun {
@@ -161,31 +162,62 @@ func (r *repair) own() error {
 	return r.t.claim(r.root)
 }
 
-// uploadMissing stores listed segments again that the bucket lacks and this disk has.
-func (r *repair) uploadMissing(ctx context.Context) error {
+// uploadAgain stores the listed segments again that this disk has, and whose objects are missing or corrupt. It reads
+// those objects, because a store returns the checksum that an object had when it was written.
+func (r *repair) uploadAgain(ctx context.Context) error {
 	for i, e := range r.entries {
-		if r.has(e.key()) {
-			continue
-		}
 		l, ok := r.t.localCopy(e.First, e.key())
 		if !ok {
 			continue
 		}
-		if sum, err := fileSum(l.path); err != nil || sum != e.SHA256 {
-			continue // it was damaged or sealed again, and would not match the root
+		if intact, err := r.intact(ctx, e.wanted()); err != nil {
+			return err
+		} else if intact {
+			continue
 		}
 		if !r.dryRun {
-			stored, err := r.t.storeSegmentAs(ctx, l, e.Compressed != nil)
+			stored, err := r.t.storeSegmentAs(ctx, l, storing{compress: e.Compressed != nil, replace: r.has(e.key())})
+			if errors.Is(err, ErrCorrupt) {
+				continue // so is the local file
+			}
 			if err != nil {
 				return err
 			}
 			if stored.objectSum() != e.objectSum() {
-				r.entries[i], r.recompressed = stored, true
+				r.entries[i], r.otherObjects = stored, true
 			}
 		}
 		r.report.Uploaded = extend(r.report.Uploaded, e)
 	}
 	return nil
+}
+
+// intact reports whether the bucket has an object with the right content. One in an archive storage class cannot be
+// read, and counts as intact.
+func (r *repair) intact(ctx context.Context, w wanted) (bool, error) {
+	if !r.has(w.key) {
+		return false, nil
+	}
+	c := &check{survey: r.survey, o: VerifyOptions{Deep: true}}
+	err := c.object(ctx, w)
+	if damage(err) {
+		return errors.Is(err, bucket.ErrArchived), nil
+	}
+	return true, err
+}
+
+// intactFiles returns those of the root's small files that need not be stored again.
+func (r *repair) intactFiles(ctx context.Context) (files []Ref, _ error) {
+	for _, f := range r.root.Files {
+		intact, err := r.intact(ctx, wanted{key: f.key(), size: f.Size, sum: f.SHA256})
+		if err != nil {
+			return nil, err
+		}
+		if intact {
+			files = append(files, f)
+		}
+	}
+	return files, nil
 }
 
 // fill adds the segments that can be found for a hole to base.
@@ -203,7 +235,7 @@ func (r *repair) fill(ctx context.Context, base *Root, hole journal.Range) error
 		}
 		base.Entries = append(base.Entries, e)
 		if base.End = max(base.End, e.end()); e.First < base.Floor {
-			base.Floor, base.Start = e.First, new(e.First)
+			base.Floor, base.Start, base.Erased = e.First, new(e.First), min(base.Erased, e.First)
 		}
 		r.report.Relisted = extend(r.report.Relisted, e)
 		seq = e.end()
@@ -241,16 +273,7 @@ func (r *repair) segmentAt(ctx context.Context, seq uint64) (Entry, error) {
 	if !ok {
 		return Entry{}, bucket.ErrNotFound
 	}
-	scratch, err := os.MkdirTemp("", "ledger-repair-")
-	if err != nil {
-		return Entry{}, err
-	}
-	defer func() { _ = os.RemoveAll(scratch) }()
-	versions, err := r.t.Versions()
-	if err != nil {
-		return Entry{}, err
-	}
-	return r.store.fetchStray(ctx, x, versions, r.t.info.ID, filepath.Join(scratch, segment.Name(seq)))
+	return r.t.describeStray(ctx, x)
 }
 
 // commit stores the root after base, with new parts and the current small files.

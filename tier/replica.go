@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"io/fs"
 	"maps"
-	"math"
 	"path/filepath"
 	"sync"
 	"time"
@@ -85,6 +84,8 @@ func (r *replica) open(target tierapi.Target) (*Tier, error) {
 		err = fmt.Errorf("%w: %s", stream.ErrStreamChanged, r.dir)
 	}
 	if err == nil {
+		t.clusterSettings = target.Settings
+		t.markFirstLocation()
 		r.t, r.target = t, target
 		t.usedByCluster.Store(target.Used)
 	}
@@ -265,14 +266,23 @@ func (r *replica) Confirm(ctx context.Context, target tierapi.Target,
 	return sure, t.failed("confirm", err)
 }
 
+// expireOptions returns the options that erase the records older than so many days, or apply the settings for 0.
+func (t *Tier) expireOptions(days int) ExpireOptions {
+	if days == 0 {
+		return ExpireOptions{BySettings: true}
+	}
+	return ExpireOptions{Before: Settings{KeepDays: days}.Cutoff(time.Now(), t.info.Schema.Unit())}
+}
+
 // Expirable implements tierapi.Bucket.
 func (r *replica) Expirable(ctx context.Context, target tierapi.Target, days int) (uint64, error) {
 	t, err := r.open(target)
 	if err != nil {
 		return 0, err
 	}
-	before := Settings{KeepDays: days}.Cutoff(time.Now(), t.info.Schema.Unit())
-	report, err := t.Expire(ctx, ExpireOptions{Before: before, DryRun: true})
+	o := t.expireOptions(days)
+	o.DryRun = true
+	report, err := t.Expire(ctx, o)
 	if err != nil || report.Segments == 0 {
 		return 0, err
 	}
@@ -280,13 +290,39 @@ func (r *replica) Expirable(ctx context.Context, target tierapi.Target, days int
 }
 
 // Expire implements tierapi.Bucket.
-func (r *replica) Expire(ctx context.Context, target tierapi.Target, floor uint64) (tierapi.Report, error) {
+func (r *replica) Expire(ctx context.Context, target tierapi.Target, days int, floor uint64) (tierapi.Report, error) {
 	t, err := r.open(target)
 	if err != nil {
 		return tierapi.Report{}, err
 	}
-	x, err := t.expireBelow(ctx, ExpireOptions{Before: math.MaxInt64}, floor)
-	return tierapi.Report{Segments: x.Segments, First: uint64(x.First), Deleted: x.Deleted, Locked: x.Locked}, err
+	report, err := t.expire(ctx, t.expireOptions(days), &floor)
+	return report.shared(), err
+}
+
+// Reinstatable implements tierapi.Bucket.
+func (r *replica) Reinstatable(ctx context.Context, target tierapi.Target) (none stream.Range, _ error) {
+	t, err := r.open(target)
+	if err != nil {
+		return none, err
+	}
+	root := t.seen()
+	if root == nil {
+		return none, nil
+	}
+	chosen, err := t.reinstatable(ctx, root)
+	if err != nil || len(chosen) == 0 {
+		return none, t.failed("find expired records", err)
+	}
+	return stream.Range{From: stream.Seq(chosen[len(chosen)-1].first), To: stream.Seq(root.Floor)}, nil
+}
+
+// Reinstate implements tierapi.Bucket.
+func (r *replica) Reinstate(ctx context.Context, target tierapi.Target, floor uint64) (stream.Range, error) {
+	t, err := r.open(target)
+	if err != nil {
+		return stream.Range{}, err
+	}
+	return t.reinstateFrom(ctx, floor)
 }
 
 // Requests implements tierapi.Bucket.

@@ -227,6 +227,13 @@ func (s *store) putOnce(ctx context.Context, key string, body bucket.Content, su
 	return err
 }
 
+// replace stores an object, whether the key has one or not.
+func (s *store) replace(ctx context.Context, key string, body bucket.Content, sum Sum) error {
+	return s.retry.do(ctx, func() error {
+		return s.write(ctx, s.prefix+key, body, bucket.PutOptions{SHA256: sum, Overwrite: true})
+	})
+}
+
 // putBytes is put of a small content.
 func (s *store) putBytes(ctx context.Context, key string, b []byte) error {
 	return s.put(ctx, key, bytes.NewReader(b), sha256.Sum256(b))

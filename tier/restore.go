@@ -185,6 +185,10 @@ func (r *restore) segments(ctx context.Context) (held []metafile.Drop, err error
 			if r.o.OnProgress != nil {
 				r.o.OnProgress(e.objectSize())
 			}
+			if r.o.Thin && damage(err) {
+				r.leaveUnreadable(e, err)
+				return nil
+			}
 			if err != nil {
 				return r.tolerate(err)
 			}
@@ -224,7 +228,7 @@ func (r *restore) smallFiles(ctx context.Context) (map[string][]byte, error) {
 		if isEvidenceFile(f.Name) {
 			continue
 		}
-		if b, err := r.smallFile(ctx, f); err == nil {
+		if b, err := r.store.smallFile(ctx, f); err == nil {
 			all[f.Name] = b
 		} else if err := r.tolerate(err); err != nil {
 			return nil, err
@@ -237,18 +241,6 @@ func (r *restore) smallFiles(ctx context.Context) (map[string][]byte, error) {
 		return nil, r.store.corrupt(rootKey(r.root.Number), errors.New("no stream.json"))
 	}
 	return all, nil
-}
-
-// smallFile fetches and checks one of the root's files.
-func (r *restore) smallFile(ctx context.Context, f Ref) ([]byte, error) {
-	b, err := r.store.whole(ctx, f.key(), sidecarMax)
-	if err == nil && sha256.Sum256(b) != f.SHA256 {
-		err = r.store.corrupt(f.key(), errors.New("checksum mismatch"))
-	}
-	if err != nil {
-		return nil, fmt.Errorf("%s: %w", f.Name, r.store.needed(f.key(), 0, 0, err))
-	}
-	return b, nil
 }
 
 // files writes the newest records, and the small files, stream.json last.

@@ -2,7 +2,6 @@ package tier
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -18,7 +17,8 @@ import (
 var errThinSalvage = fmt.Errorf("%w: a salvage cannot be thin, because it must read every segment to find the losses",
 	stream.ErrOption)
 
-// leaveInBucket chooses the segments that a thin restore does not fetch, and checks that their objects exist.
+// leaveInBucket chooses the segments that a thin restore does not fetch, and warns of those whose objects are
+// missing. The stream works without them, and a read of their records fails.
 func (r *restore) leaveInBucket(ctx context.Context, files map[string][]byte, drops metafile.Drops) error {
 	if len(r.stream.Tier) == 0 {
 		return fmt.Errorf("%w: a thin restore could not read the records that it leaves in the bucket", ErrNotTiered)
@@ -50,15 +50,21 @@ func (r *restore) leaveInBucket(ctx context.Context, files map[string][]byte, dr
 		return err
 	}
 	for _, p := range c.report.Problems {
-		hidden := r.survey.has(p.Key) && errors.Is(p, bucket.ErrHidden)
-		// A reader recovers a hidden object, and an object in an archive class is there.
-		if !hidden && !errors.Is(p, bucket.ErrArchived) {
-			return r.store.needed(p.Key, p.From, p.To, p.Err)
-		}
 		r.store.warn.damaged(p)
 	}
 	r.report.Tiered = len(objects)
 	return codes.Forget(r.dest) // dest may have the remains of another copy
+}
+
+// leaveUnreadable leaves a segment in the bucket that a thin restore could not fetch. It can be read once its object
+// is repaired, or restored from an archive storage class.
+func (r *restore) leaveUnreadable(e Entry, err error) {
+	r.store.warn.damaged(fmt.Errorf("the records [%d, %d) stay in the bucket: %w", e.First, e.end(), err))
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	reason := metafile.ReasonTiered + ": unreadable during a thin restore"
+	r.left = r.left.Add(metafile.Drop{From: e.First, To: e.end(), Reason: reason, At: time.Now().UTC()})
+	r.report.Tiered++
 }
 
 // droppedByPolicy returns the reasons for which the stream's retention would now drop segments, by their first
@@ -124,6 +130,5 @@ func (r *restore) describeLeft(ctx context.Context, b bucket.Bucket) error {
 	}
 	t.see(r.root)
 	t.updateCatalogue(ctx)
-	t.summarize(ctx, nil)
-	return nil
+	return t.summarizeAll(ctx)
 }

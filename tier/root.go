@@ -48,7 +48,7 @@ type Root struct {
 	Name    string   `json:"name"`   // of the stream's directory
 	Owner   string   `json:"owner"`  // who may write: see State
 	Epoch   uint64   `json:"epoch,string"`
-	Floor   uint64   `json:"floor,string"` // nothing below is added any more
+	Floor   uint64   `json:"floor,string"` // the records below have expired
 	End     uint64   `json:"end,string"`   // after the last record
 	Files   []Ref    `json:"files"`        // the stream's small files, by name
 	Parts   []Part   `json:"parts,omitempty"`
@@ -58,6 +58,13 @@ type Root struct {
 
 	Start *uint64     `json:"start,string,omitempty"` // the Floor of root 1; nil if not recorded
 	Set   *Membership `json:"set,omitempty"`          // nil unless the stream is known to be a partition
+
+	// Why records have expired. Those below Erased were erased on request, and never come back. The last Lapsed ones
+	// below Floor were excluded by the setting, and come back if it keeps them. Of those between, nothing is known:
+	// a release without these members drops them when it writes the next root. They need no new version, because
+	// without them nothing is deleted that the setting keeps.
+	Erased uint64 `json:"erased,string,omitzero"`
+	Lapsed uint64 `json:"lapsed,string,omitzero"`
 
 	// Index is the log entry whose state the files have, if the owner is a cluster. It never decreases
 	// for one owner.
@@ -118,6 +125,13 @@ type Doomed struct {
 	Root   uint64 `json:"root,string"` // the first one that doesn't use it
 }
 
+// firstRecord returns where the records of a segment or part begin. It is false for other objects.
+func (d Doomed) firstRecord() (first uint64, ok bool) {
+	folder, name, _ := strings.Cut(d.Key, "/")
+	_, err := fmt.Sscanf(name, "%20d-", &first)
+	return first, err == nil && (folder+"/" == segmentsPrefix || folder+"/" == partsPrefix)
+}
+
 // A Sum is a SHA-256, in JSON 64 hex digits.
 type Sum [sha256.Size]byte
 
@@ -145,7 +159,10 @@ func (p Part) key() string {
 }
 func (e Entry) end() uint64 { return e.First + e.Count }
 
-const hintKey = "hint"
+const (
+	hintKey        = "hint"
+	segmentsPrefix = "segments/"
+)
 
 // key has the root's number, as no key is used again: the content may come back after the
 // object was given up.

@@ -16,11 +16,22 @@ import (
 
 // storeSegment checks a whole file, stores it, and returns what a root says of it.
 func (t *Tier) storeSegment(ctx context.Context, l localSegment) (Entry, error) {
-	return t.storeSegmentAs(ctx, l, t.compressing)
+	e, err := t.storeSegmentAs(ctx, l, storing{compress: t.compressing})
+	if t.compressing && errors.Is(err, errNoSpool) { // a bucket can hold both forms
+		t.store.warn.warn("uploading without compression", err)
+		return t.storeSegmentAs(ctx, l, storing{})
+	}
+	return e, err
 }
 
-// storeSegmentAs is storeSegment with or without compression, whatever the settings say.
-func (t *Tier) storeSegmentAs(ctx context.Context, l localSegment, compress bool) (Entry, error) {
+// storing says how a segment is stored.
+type storing struct {
+	compress bool
+	replace  bool // its key has an object, which is known to be corrupt
+}
+
+// storeSegmentAs is storeSegment, whatever the settings say.
+func (t *Tier) storeSegmentAs(ctx context.Context, l localSegment, how storing) (Entry, error) {
 	f, err := t.openIn(t.fsys, l.path)
 	if err != nil {
 		return Entry{}, err
@@ -40,17 +51,21 @@ func (t *Tier) storeSegmentAs(ctx context.Context, l localSegment, compress bool
 		return Entry{}, err
 	}
 	var object bucket.Content = body
-	if compress {
+	if how.compress {
 		spool, err := newSpool()
 		if err != nil {
-			return Entry{}, err
+			return Entry{}, spoolError(err)
 		}
 		defer spool.discard()
 		if object, err = t.compress(ctx, &e, body, spool); err != nil {
-			return Entry{}, err
+			return Entry{}, spoolError(err)
 		}
 	}
-	err = t.store.put(ctx, e.key(), &throttled{object, t, ctx}, e.objectSum())
+	put := t.store.put
+	if how.replace {
+		put = t.store.replace
+	}
+	err = put(ctx, e.key(), &throttled{object, t, ctx}, e.objectSum())
 	if errors.Is(err, errTaken) {
 		e, err = t.same(ctx, e, body)
 	}

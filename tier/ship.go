@@ -80,6 +80,9 @@ func (t *Tier) shipTail(ctx context.Context, root *Root, src *source) (_ stream.
 	if err := t.keepDictionaryInTail(ctx, root, src.files); err != nil {
 		return stream.Seq(from), err
 	}
+	if err := t.keepRecordedDays(ctx, root, src.files); err != nil {
+		return stream.Seq(from), err
+	}
 	if err := t.shipPieces(ctx, root, src, from, to); err != nil {
 		return stream.Seq(from), err
 	}

@@ -66,15 +66,14 @@ func (s State) write(fsys disk.FS, dir string) error {
 }
 
 // lock lets one process at a time upload from this directory, or change who owns the bucket.
-func lock(fsys disk.FS, dir string) (io.Closer, error) {
-	folder := filepath.Join(dir, metafile.Tier)
-	if err := fsys.Mkdir(folder); err == nil {
-		err = fsys.SyncDir(dir)
-		if err != nil {
-			return nil, err
-		}
-	} else if !errors.Is(err, fs.ErrExist) {
+func (t *Tier) lock() (io.Closer, error) {
+	folder := filepath.Join(t.dir, metafile.Tier)
+	err := t.withReserve(func() error { return t.fsys.Mkdir(folder) })
+	if err == nil {
+		err = t.fsys.SyncDir(t.dir)
+	}
+	if err != nil && !errors.Is(err, fs.ErrExist) {
 		return nil, err
 	}
-	return fsys.Lock(folder)
+	return t.fsys.Lock(folder)
 }

@@ -19,6 +19,10 @@ type Status struct {
 	Bytes    int64  // of the segments' objects
 	Dying    int    // objects that wait to be deleted
 	Behind   uint64 // durable records that aren't there yet
+	Held     string // as in ExpireReport, but without locks, which only an attempt to delete reveals
+
+	// Reinstatable is the number of expired records that the next upload may bring back.
+	Reinstatable uint64
 }
 
 // Status asks for the newest root, and compares it with the stream. It changes nothing.
@@ -60,7 +64,34 @@ func (t *Tier) status(ctx context.Context) (s Status, err error) {
 	}
 	s.Recovery = stream.Seq(recovery)
 	s.Segments, s.Bytes = root.size()
+	if s.Fenced {
+		return s, nil
+	}
+	if err := t.describeExpiry(ctx, root, &s); !damage(err) { // Verify reports damage
+		return s, err
+	}
 	return s, nil
+}
+
+// describeExpiry fills in the parts of a status that depend on the stream's KeepDays.
+func (t *Tier) describeExpiry(ctx context.Context, root *Root, s *Status) error {
+	life, err := t.lifetime(ctx, root)
+	if err != nil {
+		return err
+	}
+	if s.Held, err = t.heldBack(ctx, root, life); err != nil {
+		return err
+	}
+	found, err := t.findExpired(ctx, root, life.cutoff)
+	if err != nil {
+		return err
+	}
+	kept := found.keptFrom(life.cutoff, root.Floor)
+	s.Reinstatable = root.Floor - kept
+	if kept < root.lapsedFrom() {
+		s.Held = life.keepsExpired(kept, root.lapsedFrom())
+	}
+	return nil
 }
 
 // size returns the number of segments, and their bytes.

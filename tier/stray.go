@@ -3,6 +3,8 @@ package tier
 import (
 	"context"
 	"errors"
+	"os"
+	"path/filepath"
 
 	"example.com/ledger/internal/disk"
 	"example.com/ledger/schema"
@@ -49,4 +51,18 @@ func (s *store) fetchStray(ctx context.Context, x stray, h *schema.History, id [
 		err = s.corrupt(x.key, err)
 	}
 	return e, err
+}
+
+// describeStray checks an unlisted segment in a temporary file, and returns its entry.
+func (t *Tier) describeStray(ctx context.Context, x stray) (Entry, error) {
+	scratch, err := os.MkdirTemp("", "ledger-repair-")
+	if err != nil {
+		return Entry{}, err
+	}
+	defer func() { _ = os.RemoveAll(scratch) }()
+	versions, err := t.Versions()
+	if err != nil {
+		return Entry{}, err
+	}
+	return t.store.fetchStray(ctx, x, versions, t.info.ID, filepath.Join(scratch, segment.Name(x.first)))
 }

@@ -56,7 +56,8 @@ func (t *Tier) Tables(ctx context.Context) (list []Table, first, end stream.Seq,
 }
 
 // AddTable stores a table of the records [first, end), which the bucket must have, and lists it:
-// each table begins where the one before ends, or later. Errors: ErrFenced, stream.ErrRange.
+// each table begins where the one before ends, or later, or ends where the first one begins.
+// Errors: ErrFenced, stream.ErrRange.
 func (t *Tier) AddTable(ctx context.Context, first, end stream.Seq, body bucket.Content) error {
 	return t.AddTableIn(ctx, 1, first, end, body)
 }
@@ -104,7 +105,11 @@ func (t *Tier) listTable(ctx context.Context, b Table) error {
 func (r *Root) with(b Table) (*Root, error) {
 	next := r.clone()
 	next.Number++
-	next.Tables = append(next.Tables, b)
+	at := len(r.Tables)
+	if at > 0 && b.End == r.Tables[0].First { // its records had expired, and are back
+		at = 0
+	}
+	next.Tables = slices.Insert(next.Tables, at, b)
 	if err := next.checkTables(); err != nil || b.First < r.Floor {
 		return nil, errors.Join(fmt.Errorf("%w: the bucket has [%d, %d), and %d tables", stream.ErrRange, r.first(),
 			r.End, len(r.Tables)), err)

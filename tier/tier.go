@@ -79,7 +79,10 @@ type Tier struct {
 	info  stream.Info // as it was at Open: see currentInfo
 	place progress    // the bucket, as the stream's directory remembers it: see placeOf
 
-	compressing bool // see Settings.Compress
+	compressing     bool   // see Settings.Compress
+	clusterSettings string // as the log has them; "" unless a cluster's node has opened the Tier
+
+	recorded atomic.Pointer[recordedSetting] // as last read
 
 	usedByCluster atomic.Bool // see tierapi.Target.Used
 
@@ -134,9 +137,9 @@ func (t *Tier) withTurn(ctx context.Context, f func() error) error {
 	if t.replicated() { // only the conditional write orders the roots of several nodes
 		return f()
 	}
-	held, err := lock(t.fsys, t.dir)
+	held, err := t.lock()
 	for until := time.Now().Add(turnWait); errors.Is(err, stream.ErrLocked) && time.Now().Before(until) &&
-		ctx.Err() == nil; held, err = lock(t.fsys, t.dir) {
+		ctx.Err() == nil; held, err = t.lock() {
 		time.Sleep(20 * time.Millisecond)
 	}
 	if err != nil {
@@ -146,6 +149,7 @@ func (t *Tier) withTurn(ctx context.Context, f func() error) error {
 	if t.state, err = readState(t.fsys, t.dir, t.id()); err != nil {
 		return err
 	}
+	t.markFirstLocation()
 	return f()
 }
 

@@ -26,13 +26,27 @@ type UploadReport struct {
 	Bytes    int64 // of these
 	Roots    int
 	End      stream.Seq // the bucket has the records below
+
+	Reinstated stream.Range // records that had expired, and that the stream's KeepDays keeps now
 }
 
 // Upload stores the sealed segments whose records are durable and that the bucket doesn't have
 // yet. What was stored counts, also after an error: the next call goes on from there. Where a
 // local segment is damaged it ends before it. Errors: ErrFenced, ErrForked, ErrCorrupt,
 // ErrUnavailable and *bucket.Error.
+//
+// It then brings back the records that KeepDays has expired and now keeps, as far as the bucket or this disk still has
+// them. With tamper evidence that is stream.ErrNoSigner, unless Options.Evidence has a key.
 func (t *Tier) Upload(ctx context.Context) (UploadReport, error) {
+	report, err := t.uploadSealed(ctx)
+	if root := t.seen(); err == nil && root != nil && root.Lapsed > 0 {
+		report.Reinstated, err = t.reinstateFrom(ctx, 0)
+	}
+	return report, err
+}
+
+// uploadSealed is Upload of the new segments only.
+func (t *Tier) uploadSealed(ctx context.Context) (UploadReport, error) {
 	var report UploadReport
 	err := t.withTurn(ctx, func() error {
 		err := t.withSourceAfterTail(ctx, func(s *source) error { return t.upload(ctx, s, &report) })
@@ -46,7 +60,7 @@ func (t *Tier) Upload(ctx context.Context) (UploadReport, error) {
 
 func (t *Tier) upload(ctx context.Context, s *source, report *UploadReport) (err error) {
 	base := t.seen()
-	if base == nil {
+	if base == nil || !t.owns(t.state, base) { // another process may have adopted the bucket for this directory
 		if base, err = t.refresh(ctx); err != nil {
 			return err
 		}
@@ -85,6 +99,9 @@ func (t *Tier) step(ctx context.Context, base *Root, s *source, report *UploadRe
 		return false, err
 	}
 	if err := t.keepDictionary(ctx, base, files, s.shipped); err != nil {
+		return false, err
+	}
+	if err := t.keepRecordedDays(ctx, base, files); err != nil {
 		return false, err
 	}
 	signed, err := t.evidenceNews(base, files)
@@ -219,12 +236,8 @@ func (t *Tier) commit(ctx context.Context, next *Root) error {
 	if err := t.stillThere(ctx); err != nil {
 		return err
 	}
-	s := t.state
-	if s.End < next.End {
-		s.End = next.End
-		if err := t.setState(s); err != nil {
-			return err
-		}
+	if err := t.noteEnd(next.End); err != nil {
+		return err
 	}
 	if err := t.store.commit(ctx, next); err != nil {
 		return err
@@ -262,7 +275,7 @@ func (t *Tier) compare(ctx context.Context, base *Root, snap *stream.Snapshot) e
 		if !sealed {
 			return fmt.Errorf("%w: records from %d aren't sealed here", t.shorter(base), p.First)
 		}
-		if err := v.compare(ctx, h); err != nil {
+		if err := t.compareLocal(ctx, v, h); err != nil {
 			return err
 		}
 	}

@@ -261,13 +261,6 @@ func TestThinRestoreRefuses(t *testing.T) {
 	if _, err := Salvage(t.Context(), h.m, id, dest, Options{Thin: true}); !errors.Is(err, stream.ErrOption) {
 		t.Errorf("a salvage: %v", err)
 	}
-	key := h.keys("/segments/")[1]
-	for _, body := range [][]byte{h.m.Objects()[key][:50], nil} {
-		h.m.Set(key, body)
-		if _, err := Restore(t.Context(), h.m, id, dest, Options{Thin: true}); !errors.Is(err, ErrCorrupt) {
-			t.Errorf("an object of %d bytes: %v", len(body), err)
-		}
-	}
 }
 
 func TestCompressedObjectsDescribeThemselves(t *testing.T) {

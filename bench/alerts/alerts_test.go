@@ -123,6 +123,8 @@ var scenarios = []struct {
 	{"an hourly recovery point", "", func(s *told, _ int) {
 		s.tier, s.Tier.SafeAt = `{"tail_seconds":3600}`, time.Now().Add(-time.Hour)
 	}},
+	{"an expiry is held back", "LedgerTierExpiryHeld", func(s *told, _ int) { s.Tier.ExpiryHeld = "a lock" }},
+	{"records expire", "", func(s *told, n int) { s.Tier.Expired = uint64(n) }},
 	{"fenced", "LedgerTierStopped", func(s *told, _ int) { s.Tier.Fenced = true }},
 	{"forked", "LedgerTierStopped", func(s *told, _ int) { s.Tier.Forked = true }},
 	{"a rollback", "LedgerEvidenceTampered", func(s *told, n int) {

@@ -177,6 +177,15 @@ groups:
           summary: "The recovery point of stream {{ $labels.stream }} is {{ $value | humanizeDuration }} old"
           description: "Losing the machine would lose the records appended since then. The log has the error."
 
+      - alert: LedgerTierExpiryHeld
+        expr: ledger_tier_expiry_held == 1
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: "The bucket of stream {{ $labels.stream }} keeps records for longer than its setting"
+          description: "The log names the cause: a wrong time in a record, a lock, or a directory that has moved."
+
       - alert: LedgerTierStopped
         expr: ledger_tier_fenced == 1 or ledger_tier_forked == 1
         labels:

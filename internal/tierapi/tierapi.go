@@ -85,6 +85,11 @@ type Report struct {
 	Deleted  int    `json:"deleted,omitempty"`  // objects
 	Locked   int    `json:"locked,omitempty"`   // objects that could not be deleted yet
 
+	// These are of an expiry, as in tier.ExpireReport. An upload also sets Reinstated.
+	Expired    stream.Range `json:"expired,omitzero"`
+	Reinstated stream.Range `json:"reinstated,omitzero"`
+	Held       string       `json:"held,omitempty"`
+
 	// These are of a repair, as in tier.RepairReport.
 	Root     uint64         `json:"root,omitempty"`
 	Relisted []stream.Range `json:"relisted,omitempty"`
@@ -108,10 +113,17 @@ type Bucket interface {
 	ShipTail(ctx context.Context, c Cut) (stream.Seq, error)
 	// Confirm returns the chosen segments that the bucket is verified to have.
 	Confirm(ctx context.Context, t Target, chosen []retention.Dropped) ([]retention.Dropped, error)
-	// Expirable returns the sequence number below which all segments are older than that many days.
+	// Expirable returns the sequence number below which all segments are older than that many days, or than the
+	// settings allow for 0.
 	Expirable(ctx context.Context, t Target, days int) (floor uint64, err error)
-	// Expire removes the segments below floor, and deletes the objects that are no longer needed.
-	Expire(ctx context.Context, t Target, floor uint64) (Report, error)
+	// Expire removes the segments below floor, and deletes the objects that are no longer needed. Unless days is 0,
+	// the records that are older are erased, and never come back.
+	Expire(ctx context.Context, t Target, days int, floor uint64) (Report, error)
+	// Reinstatable returns the expired records that the settings keep and that can be brought back, as of the last
+	// upload.
+	Reinstatable(ctx context.Context, t Target) (stream.Range, error)
+	// Reinstate brings back those from floor on, and returns them.
+	Reinstate(ctx context.Context, t Target, floor uint64) (stream.Range, error)
 	// Adopt makes the cluster the owner.
 	Adopt(ctx context.Context, c Cut) error
 	// Repair replaces lost objects from this node's disk and from unlisted segments.

@@ -5,6 +5,7 @@
 package tables
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -99,7 +100,8 @@ func (a *Archive) Update(ctx context.Context, o Options) (Result, error) {
 		if errs[i] == nil {
 			report, o := &result.Streams[i], o
 			o.Remainder = o.Remainder || o.lastEnd(report.End, due[i].end) < due[i].owed
-			errs[i] = errors.Join(m.restore(ctx, due[i].lost, o, report), m.update(ctx, due[i].end, o, report))
+			errs[i] = errors.Join(m.restore(ctx, due[i].lost, o, report), m.prepend(ctx, due[i].early, o, report),
+				m.update(ctx, due[i].end, o, report))
 		}
 	}
 	return result, errors.Join(append(errs, namesErr)...)
@@ -110,6 +112,8 @@ type work struct {
 	end  stream.Seq   // of the bucket's records
 	owed stream.Seq   // the files of an earlier schema version had the records below
 	lost []tier.Table // listed files that were deleted
+
+	early stream.Range // records before the first file: they had expired, and are back
 }
 
 // begin settles the folder, and advances the report to the end of the listed files.
@@ -130,7 +134,11 @@ func (m member) begin(ctx context.Context, report *StreamResult) (work, error) {
 		report.End = max(report.End, stream.Seq(list[len(list)-1].End))
 	}
 	report.Folder, report.Waiting = m.tier.Objects(dataFolder).URL(tier.TableFolder(state.Version)), uint64(end-report.End)
-	return work{end, state.Due, lost}, nil
+	due := work{end: end, owed: state.Due, lost: lost}
+	if len(list) > 0 {
+		due.early = stream.Range{From: first, To: stream.Seq(list[0].First)}
+	}
+	return due, nil
 }
 
 // lastEnd returns the end of the last file that is due, or from if none is.
@@ -143,10 +151,7 @@ func (o Options) lastEnd(from, end stream.Seq) stream.Seq {
 
 // nextEnd returns the end of the file that starts at from, or from itself if no file is due.
 func (o Options) nextEnd(from, end stream.Seq) stream.Seq {
-	each := stream.Seq(o.Records)
-	if each == 0 {
-		each = Records
-	}
+	each := o.recordsPerFile()
 	switch {
 	case from/each < end/each:
 		return (from/each + 1) * each
@@ -154,6 +159,27 @@ func (o Options) nextEnd(from, end stream.Seq) stream.Seq {
 		return end
 	}
 	return from
+}
+
+func (o Options) recordsPerFile() stream.Seq { return stream.Seq(cmp.Or(o.Records, Records)) }
+
+// prepend writes the files of records before the first one, from the newest down, so that the list never has a gap.
+func (m member) prepend(ctx context.Context, early stream.Range, o Options, report *StreamResult) error {
+	each := o.recordsPerFile()
+	for to := early.To; to > early.From; {
+		f := &file{tier: m.tier, from: max(early.From, (to-1)/each*each), to: to}
+		err := m.read(ctx, o.version.Schema, func(snap *stream.Snapshot) error { return f.store(ctx, snap, o) })
+		if err != nil {
+			return fmt.Errorf("%s: records [%d, %d) as Parquet: %w", m.info.Dir, f.from, to, err)
+		}
+		if f.size == 0 {
+			return nil
+		}
+		report.Files++
+		report.Bytes += f.size
+		to = f.from
+	}
+	return nil
 }
 
 // update writes the files from report.End up to end. If a concurrent run adds a file first, it continues

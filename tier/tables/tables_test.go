@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/internal/testkit/storetest"
@@ -155,4 +156,31 @@ func TestUpdate(t *testing.T) {
 			t.Errorf("DuckDB reads %s, %v, want %s", out, err, want)
 		}
 	})
+}
+
+func TestRecordsThatComeBackHaveFilesAgain(t *testing.T) {
+	for _, grace := range []time.Duration{0, 48 * time.Hour} {
+		f := newFixture(t, nil)
+		keep := func(days int) {
+			settings := tier.Settings{URL: "file:///unused", KeepDays: days}.String()
+			_, err := stream.Alter(f.dir, stream.Change{Tier: &settings}, stream.OpenOptions{})
+			check(t, err)
+		}
+		f.grow(256)
+		f.update(tables.Options{Records: 64})
+		keep(1)
+		for range 2 {
+			_, err := f.tier.Expire(t.Context(), tier.ExpireOptions{BySettings: true})
+			check(t, err)
+			f.memory.Tick(grace)
+		}
+		f.grow(64)
+		f.update(tables.Options{Records: 64})
+		keep(0)
+		f.grow(0)
+		if report := f.update(tables.Options{Records: 64}); (report.Files == 0) != (grace == 0) {
+			t.Errorf("after %v: %+v", grace, report)
+		}
+		f.wantRecords(320)
+	}
 }

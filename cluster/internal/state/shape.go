@@ -51,6 +51,9 @@ const LevelCompressed = 10
 // LevelUnique adds appends whose keys are checked against the stream.
 const LevelUnique = 11
 
+// LevelReinstated adds a Progress that lowers the floor of a bucket. An older release would keep the higher one.
+const LevelReinstated = 11
+
 // levelOf returns the format level below which a command is refused.
 func levelOf(c command.Command) uint32 {
 	switch {

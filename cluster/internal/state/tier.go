@@ -39,6 +39,8 @@ type NewTier struct {
 type Progress struct {
 	Generation uint64 `json:"generation"`
 	Below      uint64 `json:"below"`
+	// Back lowers the floor to Below, because the settings keep records that have expired. It needs LevelReinstated.
+	Back bool `json:"back,omitempty"`
 }
 
 // Active returns the generation if there is a bucket, and otherwise 0.
@@ -70,7 +72,7 @@ func (s *Stream) setTier(body []byte) error {
 	return nil
 }
 
-// advance applies command.Uploaded or command.Expire. Neither number decreases.
+// advance applies command.Uploaded or command.Expire. Neither number decreases, unless Progress.Back is set.
 func (s *Stream) advance(c command.Command) error {
 	var p Progress
 	if err := json.Unmarshal(c.Body, &p); err != nil {
@@ -83,6 +85,8 @@ func (s *Stream) advance(c command.Command) error {
 		return fmt.Errorf("%w: %d is after the stream's end", stream.ErrRange, p.Below)
 	case c.Kind == command.Uploaded:
 		t.Uploaded = max(t.Uploaded, p.Below)
+	case p.Back:
+		t.Floor = min(t.Floor, p.Below)
 	default:
 		t.Floor = max(t.Floor, p.Below)
 	}

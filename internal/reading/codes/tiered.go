@@ -1,6 +1,7 @@
 package codes
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -99,7 +100,17 @@ func Summarize(ctx context.Context, dir string, segments []retention.Dropped, bu
 				}
 			}
 		}
-		err := s.addTiered(ctx, dir, bucket, s.unknown(snap))
+		err := s.addTiered(ctx, dir, bucket, s.unknown(snap), false)
+		return errors.Join(err, s.save(info))
+	})
+}
+
+// SummarizeBucket summarizes all records that are only in the bucket, and reads those for which it has no bounds. It
+// continues after a segment that cannot be read, and returns the first such error.
+func SummarizeBucket(ctx context.Context, dir string, bucket stream.Remote) error {
+	return withSnapshot(ctx, dir, nil, func(info stream.Info, snap *stream.Snapshot) error {
+		s := readSummary(info)
+		err := s.addTiered(ctx, dir, bucket, s.unknown(snap), true)
 		return errors.Join(err, s.save(info))
 	})
 }
@@ -138,30 +149,34 @@ func (s *summary) addLocal(snap *stream.Snapshot, r journal.Range) error {
 	return nil
 }
 
-// addTiered adds ranges from the bounds in the bucket's manifest. It stops at a segment without bounds.
-func (s *summary) addTiered(ctx context.Context, dir string, bucket stream.Remote, ranges []journal.Range) error {
+// addTiered adds ranges from the bounds in the bucket's manifest. Without read, it stops at a segment that has none.
+func (s *summary) addTiered(ctx context.Context, dir string, bucket stream.Remote, ranges []journal.Range,
+	read bool) error {
 	if len(ranges) == 0 || len(s.Highest) == 0 || bucket == nil {
 		return nil
 	}
-	return withSnapshot(ctx, dir, bucket, func(_ stream.Info, snap *stream.Snapshot) error {
+	return withSnapshot(ctx, dir, bucket, func(_ stream.Info, snap *stream.Snapshot) (unreadable error) {
 		for _, r := range ranges {
 			for p, err := range snap.Parts(stream.Seq(r.From), stream.Seq(r.To)) {
 				if errors.Is(err, stream.ErrDropped) { // expired
 					continue
 				}
-				if err != nil {
+				if err == nil {
+					if _, _, bounded := p.Bounds(0); !bounded && !read {
+						return nil
+					}
+					err = s.add(p)
+				}
+				if err != nil && !errors.Is(err, stream.ErrCorrupt) && !errors.Is(err, disk.ErrOffline) {
 					return err
 				}
-				if _, _, ok := p.Bounds(0); !ok {
-					return nil
-				}
-				if err := s.add(p); err != nil {
-					return err
-				}
+				unreadable = cmp.Or(unreadable, err)
 			}
-			s.Records = s.Records.Add(r.From, r.To)
+			if unreadable == nil {
+				s.Records = s.Records.Add(r.From, r.To)
+			}
 		}
-		return nil
+		return unreadable
 	})
 }
 

@@ -74,6 +74,10 @@ writes, which Ledger requires.
 --compress applies to segments that are uploaded from now on. Releases without
 this flag then refuse the bucket, so upgrade all its readers first.
 
+--keep-days says how many records it would expire. Raising or omitting it brings
+back the expired records that the bucket or this disk still has, unless tier
+expire --keep-days has erased them.
+
 --off disables tiering and leaves the objects in the bucket. A change that makes
 records unreadable prints a warning, and asks for confirmation on a terminal.
 
@@ -99,18 +103,7 @@ that is not mounted, is refused. --yes starts a new archive there.`,
 	}, func(ctx context.Context, args []string) error {
 		if !off {
 			s.URL, s.Endpoint, s.Region, s.PathStyle = args[1], f.o.Endpoint, f.o.Region, f.o.PathStyle
-			if tail%time.Second != 0 || tail < 0 {
-				return usagef("--tail-every must be a whole number of seconds")
-			}
-			s.TailSeconds = int(tail / time.Second)
-			_, err := bucket.Open(s.URL, s.Options)
-			if err == nil {
-				err = s.Validate()
-			}
-			if errors.Is(err, bucket.ErrSettings) {
-				return &usageError{err}
-			}
-			if err != nil {
+			if err := completeSettings(&s, tail); err != nil {
 				return err
 			}
 		}
@@ -129,6 +122,22 @@ that is not mounted, is refused. --yes starts a new archive there.`,
 	cmd.Flags().BoolVar(&off, "off", false, "disable tiering for the stream")
 	cmd.Flags().BoolVarP(&yes, "yes", "y", false, "do not ask for confirmation")
 	return cmd
+}
+
+// completeSettings adds the interval of the tail, and checks the settings.
+func completeSettings(s *tier.Settings, tail time.Duration) error {
+	if tail%time.Second != 0 || tail < 0 {
+		return usagef("--tail-every must be a whole number of seconds")
+	}
+	s.TailSeconds = int(tail / time.Second)
+	_, err := bucket.Open(s.URL, s.Options)
+	if err == nil {
+		err = s.Validate()
+	}
+	if errors.Is(err, bucket.ErrSettings) {
+		return &usageError{err}
+	}
+	return err
 }
 
 func newTierStatus(a *app) *cobra.Command {
@@ -174,7 +183,8 @@ Missing and hidden objects are reported as by tier verify, with exit code 3.`,
 			row.Uint(st.Root)
 			row.Text(owner)
 			row.Uint(uint64(st.Dying))
-			return errors.Join(w.Write(&row), a.auditTier(ctx, t))
+			a.warnHeld(t, st.Held)
+			return errors.Join(w.Write(&row), a.auditTier(ctx, t, true))
 		})
 		if w != nil {
 			err = errors.Join(err, w.Close())
@@ -224,63 +234,13 @@ segment, run ledgerctl seal first.`,
 					plural(uint64(r.Segments), "segment"),
 					units.FormatSize(r.Bytes), r.End)
 			}
+			a.noteReinstated(t, r.Reinstated)
+			if errors.Is(err, stream.ErrNoSigner) {
+				return &hintedError{err, "repeat ledgerctl tier set with --evidence-key"}
+			}
 			return err
 		})
 	})
-}
-
-func newTierExpire(a *app) *cobra.Command {
-	var o tier.ExpireOptions
-	days, yes := 0, false
-	cmd := a.streamVerb(&cobra.Command{
-		Use:   "expire DIR --keep-days N [flags]",
-		Short: "Drop old segments from the bucket",
-		Long: `Drop the oldest segments from the bucket if all their records are older than
---keep-days, by ts. They leave the manifest immediately. To protect running
-readers, the objects are deleted by a later expiry, after at least a day. Locked
-objects are kept until their lock ends.`,
-		Example: "  ledgerctl tier expire data/fills --keep-days 2555 --dry-run",
-	}, func(ctx context.Context, args []string) error {
-		if err := a.checkExpiryKey(args[0]); err != nil {
-			return err
-		}
-		now, segments := time.Now(), 0
-		err := eachTier(args[0], tier.Options{}, func(t tierTarget) error {
-			r, err := t.expire(ctx, now, days, true)
-			if segments += r.Segments; err == nil && o.DryRun {
-				a.note(t.label+"would drop %s; the bucket would keep the records from %d on",
-					plural(uint64(r.Segments), "segment"), r.First)
-			}
-			return err
-		})
-		if err != nil || o.DryRun {
-			return err
-		}
-		if segments > 0 && !yes && !a.ask("drop %s from the bucket permanently?", plural(uint64(segments), "segment")) {
-			return errDeclined
-		}
-		return eachTier(args[0], tier.Options{Evidence: a.evidenceOptions()}, func(t tierTarget) error {
-			r, err := t.expire(ctx, now, days, false)
-			if errors.Is(err, stream.ErrNoSigner) && !isReplica(t.dir) {
-				return &hintedError{err, "pass --evidence-key"}
-			}
-			if err != nil {
-				return err
-			}
-			a.note(t.label+"dropped %s, deleted %s; the bucket keeps the records from %d on",
-				plural(uint64(r.Segments), "segment"), plural(uint64(r.Deleted), "object"), r.First)
-			if r.Locked > 0 {
-				a.note(t.label+"kept %s under a lock; an expiry deletes locked objects when the lock ends",
-					plural(uint64(r.Locked), "object"))
-			}
-			return nil
-		})
-	})
-	a.addSigning(cmd)
-	cmd.Flags().IntVar(&days, "keep-days", 0, "days of records to keep (the value from tier set)")
-	cmd.Flags().BoolVarP(&o.DryRun, "dry-run", "n", false, "only print what would be dropped")
-	cmd.Flags().BoolVarP(&yes, "yes", "y", false, "do not ask for confirmation")
-	return cmd
 }
 
 func newTierAdopt(a *app) *cobra.Command {
@@ -290,7 +250,10 @@ func newTierAdopt(a *app) *cobra.Command {
 		Short: "Make this copy of a stream the bucket's owner",
 		Long: `Make this copy of a stream the only one that writes to the bucket. Run this
 after you restore a stream or promote a backup. The previous owner is fenced: it
-can no longer upload or drop segments.`,
+can no longer upload or drop segments.
+
+A directory that was copied with cp, or has moved, uploads without this command.
+It needs it before it can shorten --keep-days.`,
 		Example: "  ledgerctl tier adopt data/fills --yes",
 	}, func(ctx context.Context, args []string) error {
 		if !yes && !a.ask("fence every other copy of %s?", args[0]) {

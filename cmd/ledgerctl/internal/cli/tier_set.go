@@ -46,7 +46,8 @@ func (a *app) setTier(ctx context.Context, location string, s tier.Settings, yes
 				seqRange(uint64(r.From), uint64(r.To)), old.URL, location, bucketArguments(old))
 		}
 	}
-	if strands && !yes && a.inTerminal && a.errTerminal && !a.ask("change the tier of %s?", location) {
+	loses := a.previewExpiry(ctx, dirs, s) || strands
+	if loses && !yes && a.inTerminal && a.errTerminal && !a.ask("change the tier of %s?", location) {
 		return errDeclined
 	}
 	text := ""
@@ -69,13 +70,14 @@ func (a *app) setTier(ctx context.Context, location string, s tier.Settings, yes
 		return err
 	case text == "":
 		a.note("%s has no bucket any more; retention now deletes records without uploading them", location)
+		return nil
 	case replicated:
 		a.note("%s: the leader uploads sealed segments; every node needs access to the bucket", location)
 	default:
 		a.note("%s: sealed segments go to the bucket with ledgerctl tier upload, or while ledgerctl serve runs",
 			location)
 	}
-	return nil
+	return a.applyKeepDays(ctx, location)
 }
 
 // prepareBucket probes the bucket of s. If that has lost what was stored in it, the user must confirm first, and

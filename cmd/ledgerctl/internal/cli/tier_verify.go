@@ -73,8 +73,9 @@ func (a *app) showFindings(t tierTarget, r tier.VerifyReport) error {
 }
 
 // auditTier reports the damage that a listing of the bucket shows. An empty bucket is not damage.
-func (a *app) auditTier(ctx context.Context, t tierTarget) error {
-	r, err := t.Verify(ctx, tier.VerifyOptions{Quick: true})
+// Without quick, it also compares the objects' checksums.
+func (a *app) auditTier(ctx context.Context, t tierTarget, quick bool) error {
+	r, err := t.Verify(ctx, tier.VerifyOptions{Quick: quick})
 	if errors.Is(err, tier.ErrNone) {
 		return nil
 	}
@@ -93,8 +94,9 @@ func newTierHeal(a *app) *cobra.Command {
 Segments that retention dropped are not downloaded. Stop the writer first.
 
 With --bucket, repair the bucket instead: replace lost manifests and metadata
-files, upload missing segments that are still on disk, and add unlisted segments
-back to the manifest. The writer can keep running.
+files, upload missing and corrupt segments that are still on disk, and add
+unlisted segments back to the manifest. It reads the objects of all local
+segments. The writer can keep running.
 
 The exit code is 3 if the bucket is corrupt afterwards.`,
 		Example: `  ledgerctl tier heal data/fills --dry-run
@@ -108,7 +110,7 @@ The exit code is 3 if the bucket is corrupt afterwards.`,
 			if err := heal(ctx, t, dry); err != nil {
 				return err
 			}
-			return a.auditTier(ctx, t)
+			return a.auditTier(ctx, t, !inBucket)
 		})
 	})
 	cmd.Flags().BoolVarP(&dry, "dry-run", "n", false, "only print what would be repaired")

@@ -1,10 +1,8 @@
 package cli
 
 import (
-	"cmp"
 	"context"
 	"errors"
-	"time"
 
 	"example.com/ledger/cluster"
 	"example.com/ledger/internal/disk"
@@ -65,7 +63,8 @@ func (t tierTarget) upload(ctx context.Context) (tier.UploadReport, error) {
 		return t.Upload(ctx)
 	}
 	r, err := cluster.RequestTier(ctx, t.dir, cluster.TierRequest{Action: cluster.UploadTier})
-	return tier.UploadReport{Segments: r.Segments, Bytes: r.Bytes, End: stream.Seq(r.End)}, err
+	return tier.UploadReport{Segments: r.Segments, Bytes: r.Bytes, End: stream.Seq(r.End),
+		Reinstated: r.Reinstated}, err
 }
 
 func (t tierTarget) repair(ctx context.Context, dry bool) (tier.RepairReport, error) {
@@ -82,34 +81,4 @@ func (a *app) refuseReplicaKey(dir string) error {
 		return usagef("--evidence-key does not apply: %s is replicated, and the leader signs with its own key", dir)
 	}
 	return nil
-}
-
-// checkExpiryKey refuses a key that an expiry would not use.
-func (a *app) checkExpiryKey(location string) error {
-	if !a.signing.given {
-		return nil
-	}
-	dirs, err := a.signedDirs(location)
-	if err != nil {
-		return err
-	}
-	return a.refuseReplicaKey(dirs[0])
-}
-
-// expire expires records older than days, or than the stream's setting if days is 0.
-func (t tierTarget) expire(ctx context.Context, now time.Time, days int, dry bool) (tier.ExpireReport, error) {
-	s := t.settings
-	if s.KeepDays = cmp.Or(days, s.KeepDays); s.KeepDays <= 0 {
-		return tier.ExpireReport{}, usagef("--keep-days is required: the stream has no expiry setting")
-	}
-	if isReplica(t.dir) && !dry {
-		r, err := cluster.RequestTier(ctx, t.dir, cluster.TierRequest{Action: cluster.ExpireTier, KeepDays: s.KeepDays})
-		return tier.ExpireReport{Segments: r.Segments, First: stream.Seq(r.First), Deleted: r.Deleted,
-			Locked: r.Locked}, err
-	}
-	info, err := stream.ReadInfo(t.dir)
-	if err != nil {
-		return tier.ExpireReport{}, err
-	}
-	return t.Expire(ctx, tier.ExpireOptions{Before: s.Cutoff(now, info.Schema.Unit()), DryRun: dry})
 }

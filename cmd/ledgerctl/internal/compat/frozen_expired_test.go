@@ -134,3 +134,17 @@ func TestFrozenBucketCatalogue(t *testing.T) {
 	p.remove("signed/tier/catalogue")
 	p.expectFailure(byTime, "bucket")
 }
+
+// The release did not record why records expired, so they come back only when the setting is raised.
+func TestFrozenExpiryIsTakenBack(t *testing.T) {
+	longtest.SlowSequential(t)
+	p := unpack(t, frozenExpired)
+	p.run("tier set unsigned file://$PWD/bucket --compress")
+	p.run("tier upload unsigned")
+	p.expectTable("tier status unsigned", "first_seq\n200\n")
+
+	p.run("tier set signed file://$PWD/bucket --compress --keep-days 999999" + signWithVenue)
+	p.expectTable("tier status signed", "first_seq,segments\n0,7\n")
+	p.expectRecords("signed", 0, stored)
+	p.expectReport("signed", "early", 0, `"verified": "700"`)
+}

@@ -1,0 +1,95 @@
+package cluster
+
+// The floor of a bucket moves in the log before it moves in the bucket. So a deposed leader cannot expire records
+// under outdated settings, and the next leader finishes what it began.
+
+import (
+	"context"
+	"fmt"
+
+	"example.com/ledger/cluster/internal/command"
+	"example.com/ledger/cluster/internal/state"
+	"example.com/ledger/internal/tierapi"
+	"example.com/ledger/stream"
+)
+
+// bySettings, in place of a number of days, expires by the bucket's settings. Raising those takes the expiry back.
+const bySettings = 0
+
+// ExpireTier erases from the bucket the oldest segments whose records are all older than keepDays. Raising the
+// stream's setting does not bring them back. Errors: those of UploadTier.
+func (n *Node) ExpireTier(ctx context.Context, name string, keepDays int) (TierReport, error) {
+	return n.tiers.expire(ctx, name, TierRequest{KeepDays: keepDays})
+}
+
+func (t *tiering) expire(ctx context.Context, name string, r TierRequest) (TierReport, error) {
+	days := r.KeepDays
+	if r.BySettings {
+		days = bySettings
+	} else if days <= 0 {
+		return TierReport{}, fmt.Errorf("%w: %d days to keep", stream.ErrOption, days)
+	}
+	return t.each(ctx, name, func(j *tierJob) (TierReport, error) { return j.expire(ctx, days) })
+}
+
+// expire erases the records that are older than so many days, or applies the settings.
+func (j *tierJob) expire(ctx context.Context, days int) (none TierReport, _ error) {
+	floor, err := j.bucket.Expirable(ctx, j.target(), days)
+	if err != nil {
+		return none, err
+	}
+	var back stream.Range
+	if days == bySettings {
+		if back, err = j.reinstate(ctx); err != nil {
+			return none, err
+		}
+	}
+	var a audit
+	if floor > 0 {
+		describe := func(k *keeper) (stream.Action, error) { return k.expiry(ctx, floor) }
+		if err := j.moveFloor(ctx, &a, describe, state.Progress{Below: floor}); err != nil {
+			return none, a.end(err)
+		}
+	}
+	r, err := j.bucket.Expire(ctx, j.target(), days, max(floor, j.applied().Floor))
+	r.Reinstated = back
+	return r, a.end(err)
+}
+
+// reinstate brings back the expired records that the settings keep, and returns them.
+func (j *tierJob) reinstate(ctx context.Context) (none stream.Range, _ error) {
+	kept, err := j.bucket.Reinstatable(ctx, j.target())
+	if err != nil || kept.From == kept.To {
+		return none, err
+	}
+	err = j.owner.node.requireLevel(ctx, state.LevelReinstated, "expiries that are taken back")
+	if err != nil {
+		return none, fmt.Errorf("the expired records [%d, %d) of %s wait in the bucket: %w", kept.From, kept.To,
+			j.l.name, err)
+	}
+	var a audit
+	describe := func(*keeper) (stream.Action, error) { return tierapi.Reinstatement(kept), nil }
+	if err := j.moveFloor(ctx, &a, describe, state.Progress{Below: uint64(kept.From), Back: true}); err != nil {
+		return none, a.end(err)
+	}
+	back, err := j.bucket.Reinstate(ctx, j.target(), uint64(kept.From))
+	if err == nil && back != kept { // the bucket has logged why, and the signer must not say that all are back
+		_ = a.end(stream.ErrCorrupt)
+		return back, nil
+	}
+	return back, a.end(err)
+}
+
+// moveFloor signs the intent, if the stream has tamper evidence, and logs the new floor.
+func (j *tierJob) moveFloor(ctx context.Context, a *audit, describe func(*keeper) (stream.Action, error),
+	p state.Progress) error {
+	if err := a.begin(ctx, j.e, j.l, describe); err != nil {
+		return err
+	}
+	if len(a.done) > 0 { // the bucket must have the evidence that explains the change
+		if _, err := j.upload(ctx); err != nil {
+			return err
+		}
+	}
+	return j.propose(ctx, *a, command.Expire, p)
+}
