@@ -1,7 +1,7 @@
 // Package metrics shows streams to Prometheus.
 //
 //	c := metrics.NewCollector()
-//	c.Add("fills", s)
+//	err := c.AddStore(db) // or c.Add("fills", s) for a *stream.Stream
 //	prometheus.MustRegister(c)
 //
 // A scrape asks each stream for its figures (Stream.Stats), which
@@ -29,6 +29,7 @@ type Collector struct {
 
 	mu      sync.Mutex
 	sources map[string]source
+	stores  []directory // it only grows
 }
 
 var _ prometheus.Collector = (*Collector)(nil)
@@ -118,11 +119,16 @@ func (c *Collector) Describe(ch chan<- *prometheus.Desc) {
 // Collect is for the registry.
 func (c *Collector) Collect(ch chan<- prometheus.Metric) {
 	c.mu.Lock()
-	sources := maps.Clone(c.sources)
+	sources, stores := maps.Clone(c.sources), c.stores
 	c.mu.Unlock()
 	var lost int64
 	for name, s := range sources {
 		lost = max(lost, collect(ch, name, s))
+	}
+	for _, d := range stores {
+		for name, s := range d.Writers() {
+			lost = max(lost, collect(ch, name, s))
+		}
 	}
 	ch <- prometheus.MustNewConstMetric(leaked, prometheus.CounterValue, float64(lost))
 	c.syncs.Collect(ch)

@@ -9,6 +9,7 @@ import (
 	"os"
 	"path/filepath"
 	"sync"
+	"sync/atomic"
 
 	"example.com/ledger/control"
 	"example.com/ledger/evidence"
@@ -48,6 +49,8 @@ type Directory struct {
 	root    string
 	tiering Tiering
 	o       Options
+
+	observers atomic.Pointer[[]syncObserver] // replaced under mu
 
 	mu   sync.Mutex
 	open map[string]*held // nil after Close

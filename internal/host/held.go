@@ -179,10 +179,10 @@ func (d *held) openWriter() error {
 
 func (d *held) lock() (io.Closer, func(int) *stream.Stream, error) {
 	if d.Layout().Partitions == 0 {
-		s, err := stream.Open(d.dir, d.backend.o.Stream)
+		s, err := stream.Open(d.dir, d.writerOptions())
 		return s, func(int) *stream.Stream { return s }, err
 	}
-	o := partition.OpenOptions{OpenOptions: d.backend.o.Stream}
+	o := partition.OpenOptions{OpenOptions: d.writerOptions()}
 	if d.Layout().Key == "" { // store.Stream routes the records, with the caller's function
 		o.KeyFunc = func([]byte) uint64 { return 0 }
 	}

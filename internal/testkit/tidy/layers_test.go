@@ -22,9 +22,9 @@ var layers = []struct{ name, packages string }{
 		internal/compaction internal/dictfile internal/metafile`},
 	{"engine", `. stream/... partition query migrate dictionary internal/reading/... internal/text/codetext
 		internal/codeguard internal/unique`},
-	{"features", `evidence tier/... internal/tierapi report internal/text/... arrow parquet metrics wire control
+	{"features", `evidence tier/... internal/tierapi report internal/text/... arrow parquet wire control
 		internal/listing`},
-	{"store", `store store/audit store/internal/... replay internal/remote/... internal/text/retry`},
+	{"store", `store store/audit store/internal/... replay metrics internal/remote/... internal/text/retry`},
 	{"host", `internal/host/...`},
 	{"locations", `cluster/... server client/... store/connect store/local internal/remote/address`},
 	{"front ends", `cmd/... server/httpapi server/web importer/... examples/... python`},
