@@ -69,7 +69,7 @@ func (d *driver) checkEntries(ctx context.Context, field string, entries []dicti
 			err = draft.SetTick(field, e.Text, e.Tick)
 		}
 		if err != nil {
-			return fmt.Errorf("%w: %w", stream.ErrOption, err)
+			return dictionaries.Refusal(err)
 		}
 		draft.Widen(field, code, e.PxScale, e.QtyScale)
 	}

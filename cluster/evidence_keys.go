@@ -57,7 +57,7 @@ func (t *tamperEvidence) check(ctx context.Context) error {
 			errs = append(errs, fmt.Errorf("%w: node %d cannot be reached, and has not reported one: %w",
 				evidence.ErrKey, node, err))
 		default:
-			errs = append(errs, fmt.Errorf("%w: node %d at %s has none; restart it with --evidence-key",
+			errs = append(errs, fmt.Errorf("%w: node %d at %s has none; restart its ledgerctl serve with --evidence-key",
 				evidence.ErrKey, node, t.node.addressOf(node)))
 		}
 	}

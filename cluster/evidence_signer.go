@@ -109,7 +109,7 @@ func (s *signer) maySign() error {
 	case s.ctx.Err() != nil || !now.Here || now.Term != s.term:
 		return t.node.leaderError()
 	case len(t.o.Evidence.Keys) == 0:
-		return fmt.Errorf("%w: the leader, node %d, has none; restart it with --evidence-key",
+		return fmt.Errorf("%w: the leader, node %d, has none; restart its ledgerctl serve with --evidence-key",
 			evidence.ErrKey, t.node.ID())
 	}
 	return nil

@@ -175,7 +175,7 @@ func (n *Node) proposeTexts(ctx context.Context, e *engine, l *listed, name stri
 	}
 	o, err := e.executeJSON(ctx, name, c, x)
 	if errors.Is(err, state.ErrTexts) {
-		err = fmt.Errorf("%w: %w", stream.ErrOption, err)
+		err = dictionary.Internal(access.Key{}).Refusal(err)
 	}
 	return o.Numbers, err
 }

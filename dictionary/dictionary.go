@@ -304,8 +304,11 @@ func (d *Dictionary) add(field string, e Entry) uint64 {
 
 func check(text string) error {
 	switch {
-	case text == "" || len(text) > textMax:
-		return fmt.Errorf("a string must have 1 to %d bytes, not %d", textMax, len(text))
+	case text == "":
+		return errors.New("the empty string is code 0, and cannot have an entry")
+	case len(text) > textMax:
+		return fmt.Errorf("the string is too long for a dictionary: it has %d bytes, and the limit is %d",
+			len(text), textMax)
 	case !utf8.ValidString(text):
 		return fmt.Errorf("%q is not valid UTF-8", text)
 	}

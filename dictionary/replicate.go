@@ -53,7 +53,7 @@ func (d *Dictionary) addExactly(field string, texts []string, highest uint64) ([
 		case d.t.Closed[field]:
 			return nil, fmt.Errorf("%w: %q is none of %s's", ErrClosed, text, field)
 		case uint64(list.Len()) >= highest:
-			return nil, fmt.Errorf("%s holds codes up to %d, and all are in use", field, highest)
+			return nil, errFull(field, highest)
 		}
 		numbers[i] = list.Add(dictfile.Entry{Text: text})
 	}

@@ -17,7 +17,7 @@ func CheckStandardCodes(d Dictionary, field, meaning string) error {
 		standard, named := shapes.ParseCode(meaning, text)
 		if ok && (named && standard != code || !named && code < uint64(len(shapes.NamesOf(meaning)))) {
 			return fmt.Errorf("%w: the field %s holds strings, such as %.40q, and not the standard codes of a %s; "+
-				"convert a copy: ledgerctl create NEW --like OLD, then ledgerctl dump OLD | ledgerctl append NEW, "+
+				"convert a copy: ledgerctl create NEW --like OLD, then ledgerctl dump OLD | ledgerctl append NEW "+
 				"with --learn for the other fields that have strings", ErrInvalid, field, text, meaning)
 		}
 	}

@@ -106,7 +106,7 @@ func (x *execution) noteMixedPrices(names accountNames, list iter.Seq[query.Posi
 		undivided := names.hasPrices(symbol, percentPrice) || names.hasPrices(symbol, unstatedPrice)
 		if undivided && names.hasPrices(symbol, dividedPrice) {
 			x.note("only some prices of %.60q were divided by 100, so its cost and profit are wrong if all are quoted "+
-				"in percent; in that case, import the logs into a new stream with --map px=31", symbol)
+				"in percent; in that case, let ledgerctl import the logs into a new stream with --map px=31", symbol)
 		}
 	}
 }

@@ -91,7 +91,7 @@ func (x *execution) checkSigns(ctx context.Context) error {
 	_, _, signed := x.findLast(ctx, query.Lt("qty", 0), "qty")
 	if _, _, found := x.findLast(ctx, query.Gt("qty", 0), "qty"); found && !signed && !x.args.has("opening") {
 		return invalid("there is no field side and no negative quantity, so all fills would be purchases; " +
-			"import the file with --map side=COLUMN:side, or with --signed-qty if they are")
+			"let ledgerctl import the file with --map side=COLUMN:side or with --signed-qty if they are")
 	}
 	x.note("there is no field side: a positive quantity is a purchase, and a negative one a sale")
 	return nil
@@ -108,8 +108,8 @@ func (x *execution) checkVolume(ctx context.Context, quantity string) error {
 		signed = query.And(signed, query.Eq("side", int(shapes.Sell)))
 	}
 	if seq, qty, found := x.findLast(ctx, signed, quantity); found {
-		return invalid("record %d has the negative quantity %v, which would reduce the volume; import or append "+
-			"the records with --signed-qty, or leave them out with --where 'qty >= 0'", seq, qty)
+		return invalid("record %d has the negative quantity %v, which would reduce the volume; let ledgerctl import or "+
+			"append the records with --signed-qty, or leave them out with --where 'qty >= 0'", seq, qty)
 	}
 	return nil
 }

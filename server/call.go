@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"unicode/utf8"
 
+	"example.com/ledger/internal/access"
 	"example.com/ledger/internal/remote/evidencecall"
 	"example.com/ledger/internal/remote/wirecall"
 	"example.com/ledger/store"
@@ -54,13 +55,18 @@ func (c *conn) call(ctx context.Context, id uint64, r *reading, m *wire.Call, re
 	return x.finish(value, err)
 }
 
+// clientStore is Store for the requests of clients, who get messages that name flags.
+func (r *Registry) clientStore(who *Principal) *store.Store {
+	return store.Internal(access.Key{}).KeepFlags(r.Store(who))
+}
+
 func (x *call) onStore(ctx context.Context) (any, error) {
 	registry, who := x.conn.server.registry, x.conn.who
 	switch x.Op {
 	case wirecall.OpList:
 		return registry.Store(who).List(ctx)
 	case wirecall.OpCreate:
-		return nil, registry.Store(who).Create(ctx, x.Name, x.Config)
+		return nil, registry.clientStore(who).Create(ctx, x.Name, x.Config)
 	case wirecall.OpSchema:
 		return parseSchema(x.Schema)
 	case wirecall.OpRemove:

@@ -56,7 +56,7 @@ func (c *conn) manage(ctx context.Context, m *wire.Manage) (wire.Message, error)
 	if err := json.Unmarshal(m.JSON, &do); err != nil {
 		return nil, fmt.Errorf("%w: %w", wire.ErrProtocol, err)
 	}
-	if err := change(ctx, c.server.registry.Store(c.who), c.server.registry.mode, do); err != nil {
+	if err := change(ctx, c.server.registry.clientStore(c.who), c.server.registry.mode, do); err != nil {
 		return nil, fromCluster(err)
 	}
 	return c.stats(ctx, &wire.Stats{})

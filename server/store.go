@@ -126,7 +126,7 @@ func (r *Registry) OpenID(ctx context.Context, who *Principal, name string, id [
 	o store.OpenOptions) (*store.Stream, error) {
 	_, _, member := partition.SplitName(name)
 	for caughtUp := false; ; caughtUp = true {
-		s, err := r.Store(who).Open(ctx, name, o)
+		s, err := r.clientStore(who).Open(ctx, name, o)
 		if err == nil && id != [16]byte{} && s.ID() != id {
 			s, err = nil, fmt.Errorf("%w: %s has ID %x, expected %x", stream.ErrStreamChanged, name, s.ID(), id)
 		}

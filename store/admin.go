@@ -54,7 +54,8 @@ func (s *Stream) Retain(ctx context.Context, p retention.Policy, dryRun bool) ([
 	if err := p.Validate(); err != nil {
 		return nil, err
 	}
-	return each(ctx, s, func(l Log) ([]retention.Dropped, error) { return l.Retain(ctx, p, dryRun) })
+	dropped, err := each(ctx, s, func(l Log) ([]retention.Dropped, error) { return l.Retain(ctx, p, dryRun) })
+	return dropped, s.store.reworded(err, configNames)
 }
 
 // Alter changes the settings of one partition after the other, and returns the first one's. If it
@@ -64,6 +65,11 @@ func (s *Stream) Retain(ctx context.Context, p retention.Policy, dryRun bool) ([
 // for the new one. The schema of a set changes only as a whole. A refused change is stream.ErrOption, and
 // also schema.ErrNeedsMigration if it could lose a value. The settings that come with it then stay as they are.
 func (s *Stream) Alter(ctx context.Context, c stream.Change) (Config, error) {
+	config, err := s.alter(ctx, c)
+	return config, s.store.reworded(err, configNames)
+}
+
+func (s *Stream) alter(ctx context.Context, c stream.Change) (Config, error) {
 	switch {
 	case c.Schema != nil && s.member != whole:
 		return Config{}, fmt.Errorf("%w: %s is one partition; change the schema of the whole set %s",

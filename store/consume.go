@@ -111,7 +111,8 @@ type ConsumeOptions struct {
 	Restart bool
 	// Spin waits for records in a busy loop, as ScanRequest.Spin does.
 	Spin bool
-	// Amendments is "ignore" if the loop handles busts and corrections itself. Otherwise the first one gives a warning.
+	// Amendments is AmendmentsIgnore if the loop handles busts and corrections itself. Otherwise the first one gives
+	// a warning.
 	// "apply" is refused, because a record that was delivered cannot be taken back.
 	Amendments string
 }
@@ -157,7 +158,7 @@ func (c *consumption) loop(ctx context.Context) error {
 		return err
 	}
 	if err := (ScanRequest{Follow: true, Amendments: c.options.Amendments}).checkAmendments(); err != nil {
-		return err
+		return c.stream.store.reworded(err, scanNames)
 	}
 	if c.options.Spin {
 		if err := c.stream.checkSpin(ctx); err != nil { // before a position is stored

@@ -36,7 +36,7 @@ func (t Typed[T]) Find(ctx context.Context, field string, ids ...string) ([]T, e
 	var gaps error
 	r := ScanRequest{Where: field + " in ?", Params: []any{ids}, OnNote: noNotes}
 	if _, remote := t.s.Source().(Executor); !remote {
-		r.Amendments = "ignore" // saves the search for a warning; older servers would refuse it
+		r.Amendments = AmendmentsIgnore // saves the search for a warning; older servers would refuse it
 	}
 	for values, err := range t.Scan(wait.Linearizable(ctx), r) {
 		if err != nil && !errors.Is(err, stream.ErrDropped) {

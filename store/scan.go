@@ -15,6 +15,15 @@ import (
 	"example.com/ledger/stream"
 )
 
+// The values of ScanRequest.Amendments, and of a query's argument "amendments".
+const (
+	// AmendmentsApply gives the net records: without busts, corrections and busted trades, and with the final values of
+	// corrected trades. It cannot be combined with Follow, and so not with a consumer.
+	AmendmentsApply = "apply"
+	// AmendmentsIgnore gives the records as they are stored.
+	AmendmentsIgnore = "ignore"
+)
+
 // A ScanRequest selects records. The zero value reads all that exist, including those in a bucket.
 // All limits that are set apply together.
 type ScanRequest struct {
@@ -46,9 +55,8 @@ type ScanRequest struct {
 	// Progress, if not nil, may be called with the number of records examined so far and in all.
 	Progress func(done, total int64) `json:"-"`
 
-	// Amendments is "apply" for the net records: without busts, corrections and busted trades, and with the final
-	// values of corrected trades. It cannot be combined with Follow. "ignore" reads the records as they are stored.
-	// So does "", with a warning if there are amendments.
+	// Amendments is AmendmentsApply or AmendmentsIgnore. "" reads the records as they are stored, with a warning if
+	// there are amendments.
 	Amendments string `json:"amendments,omitempty"`
 	// AmendmentsTo has, for each partition of the whole set, the sequence number from which amendments do not apply.
 	// The default is the end of the scan's range. Several scans with the same value see the same net records. Resume
@@ -91,6 +99,14 @@ func ScanRequestOf(args report.Args, unit schema.Unit) (ScanRequest, error) {
 // From and Resume continue an earlier read. Since and Last do not, so they skip older tombstones without an error.
 // Since gives a warning if one of those may be of its period.
 func (s *Stream) Scan(ctx context.Context, r ScanRequest) iter.Seq2[Records, error] {
+	if onNote := r.OnNote; onNote != nil && !s.store.keepsFlags {
+		r.OnNote = func(text string) { onNote(s.store.reword(text, scanNames)) }
+	}
+	return s.store.rewordedSteps(s.scanSteps(ctx, r))
+}
+
+// scanSteps is Scan with flags in its messages.
+func (s *Stream) scanSteps(ctx context.Context, r ScanRequest) iter.Seq2[Records, error] {
 	err := s.usable(ctx)
 	if err == nil {
 		err = r.checkAmendments()
@@ -121,8 +137,8 @@ func (s *Stream) Scan(ctx context.Context, r ScanRequest) iter.Seq2[Records, err
 // checkSpin refuses to spin where a record would still wait for something slower than a sleeping tail.
 func (s *Stream) checkSpin(ctx context.Context) error {
 	if _, remote := s.Source().(Executor); remote {
-		return fmt.Errorf("%w: spinning needs the stream's directory; a read-only server spins with serve --spin",
-			stream.ErrOption)
+		return fmt.Errorf("%w: spinning needs the stream's directory; "+
+			"a read-only server spins with ledgerctl serve --spin", stream.ErrOption)
 	}
 	_, err := s.Log(ctx, "a spinning reader")
 	return err

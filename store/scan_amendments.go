@@ -18,12 +18,12 @@ import (
 
 var queries = query.Internal(access.Key{})
 
-func (r ScanRequest) applies() bool { return r.Amendments == "apply" }
+func (r ScanRequest) applies() bool { return r.Amendments == AmendmentsApply }
 
 func (r ScanRequest) checkAmendments() error {
 	var problem string
 	switch {
-	case !r.applies() && r.Amendments != "" && r.Amendments != "ignore":
+	case !r.applies() && r.Amendments != "" && r.Amendments != AmendmentsIgnore:
 		problem = fmt.Sprintf("--amendments: %.40q is neither apply nor ignore", r.Amendments)
 	case !r.applies() && r.AmendmentsTo != nil:
 		problem = "AmendmentsTo needs --amendments apply"

@@ -28,14 +28,14 @@ func noNotes(string) {}
 func (s *Stream) noteOnce(text string) {
 	if w, ok := s.store.backend.(warner); ok {
 		if _, given := s.noted.LoadOrStore(text, true); !given {
-			w.Warn(s.name + ": " + text)
+			w.Warn(s.name + ": " + s.store.reword(text, scanNames))
 		}
 	}
 }
 
 // noteTombstones is noteOnce for a scan that only finds a position.
 func (s *Stream) noteTombstones(text string) {
-	if text == tombstonesNote {
+	if text == s.store.reword(tombstonesNote, scanNames) {
 		s.noteOnce(text)
 	}
 }

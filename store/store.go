@@ -12,7 +12,7 @@
 //   - [Typed.Append] appends a batch and waits. A [Producer] pipelines batches, and stores each exactly once.
 //   - [Typed.Scan] reads a range. [Typed.Consume] follows the stream from a stored position.
 //   - [Query] runs a query, and returns its rows as structs.
-//   - Package replay runs a state machine from one stream to another.
+//   - Package replay runs a state machine from one stream to another, and package metrics shows a store to Prometheus.
 //
 // A [Stream] has the same operations for records as bytes, and those that maintain a stream.
 //
@@ -27,7 +27,7 @@
 //   - what a location implements: [Backend], [Driver], [Log], [Pipeline], [Receipt], [Executor],
 //     [OnDemandSource] and [Extension];
 //   - what a location or front end calls: [New], the function [Scan], [ScanRequestOf], [FromRows], [ConfigOf],
-//     [CommonVersions] and [KeyIn].
+//     [CommonVersions], [KeyIn] and [Internal].
 package store
 
 import (
@@ -47,12 +47,14 @@ import (
 type Store struct {
 	backend Backend
 	senders *sync.Map // its keys are the *sender of each open Producer
+
+	keepsFlags bool // in messages: see flag_names.go
 }
 
 // New returns the Store of a backend. Programs call connect.Open instead.
 //
 // Plumbing: for the locations and front ends of this module.
-func New(b Backend) *Store { return &Store{b, new(sync.Map)} }
+func New(b Backend) *Store { return &Store{backend: b, senders: new(sync.Map)} }
 
 // Backend returns the argument of New. It is for the packages of this module.
 func (s *Store) Backend() Backend { return s.backend }
@@ -89,7 +91,7 @@ func (s *Store) Create(ctx context.Context, name string, c Config) error {
 		return fmt.Errorf("%w: create %s: set the tier afterwards", stream.ErrOption, name)
 	}
 	c.History = nil
-	return s.backend.Create(ctx, name, c)
+	return s.reworded(s.backend.Create(ctx, name, c), configNames)
 }
 
 // Open opens a stream, a set of partitions, or one partition such as "fills@3".

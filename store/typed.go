@@ -5,11 +5,13 @@ import (
 	"context"
 	"fmt"
 	"iter"
+	"reflect"
 	"sync"
 	"time"
 	"unsafe"
 
 	"example.com/ledger/internal/codeguard"
+	"example.com/ledger/internal/disk"
 	"example.com/ledger/store/internal/structs"
 	"example.com/ledger/stream"
 )
@@ -32,10 +34,19 @@ func Bind[T any](s *Stream) (Typed[T], error) {
 		version, err = stream.SchemaFor[T](s.Versions(), nil)
 	}
 	if err != nil {
-		return Typed[T]{}, fmt.Errorf("%s: %w", s.Name(), err)
+		return Typed[T]{}, bindError[T](s, err)
 	}
 	s, err = s.WithSchema(version)
 	return Typed[T]{s: s}, err
+}
+
+// bindError names the better remedy for a struct that has the stream's fields, but not the layout of its records.
+func bindError[T any](s *Stream, err error) error {
+	if _, byName := BindByName[T](s); byName == nil {
+		return disk.Sentinel(fmt.Sprintf("%s: %v: %v has the stream's fields, but not the memory layout of its "+
+			"records that Bind needs; use BindByName", s.Name(), stream.ErrSchemaMismatch, reflect.TypeFor[T]()), err)
+	}
+	return fmt.Errorf("%s: %w", s.Name(), err)
 }
 
 // Stream returns the handle in the version of T.

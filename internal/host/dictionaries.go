@@ -156,6 +156,20 @@ func stringField(h *schema.History, field string) (int, error) {
 	return i, nil
 }
 
+// checkFits returns a schema.ErrRange that says that the dictionary is full, if a field cannot hold a new code.
+func checkFits(s *schema.Schema, record []byte, field int, code uint64) error {
+	err := s.PutUint(record, field, code)
+	if err == nil {
+		return nil
+	}
+	f := s.Field(field)
+	bits := 8 * f.Kind.Size()
+	if f.Kind.Signed() {
+		bits--
+	}
+	return disk.Sentinel(dictionaries.Full(f.Name, 1<<bits-1).Error(), err)
+}
+
 func assign(d *dictionary.Dictionary, h *schema.History, field string, entries []dictionary.Entry) ([]uint64, error) {
 	i, err := stringField(h, field)
 	if err != nil {
@@ -169,13 +183,13 @@ func assign(d *dictionary.Dictionary, h *schema.History, field string, entries [
 			return nil, err
 		}
 		if err == nil {
-			err = s.PutUint(record, i, code)
+			err = checkFits(s, record, i, code)
 		}
 		if err == nil && e.Tick != "" {
 			err = d.SetTick(field, e.Text, e.Tick)
 		}
 		if err != nil {
-			return nil, fmt.Errorf("%w: %w", stream.ErrOption, err)
+			return nil, dictionaries.Refusal(err)
 		}
 		d.Widen(field, code, e.PxScale, e.QtyScale)
 		codes = append(codes, code)

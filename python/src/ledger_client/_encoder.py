@@ -165,8 +165,10 @@ class Encoder:
             code = self._known(name).get(value)
             if code is None and not self._learns(name):
                 raise ValueError(f"{value!r} has no code; to store new strings, open the stream with learn=[{name!r}]")
-            if code is None and not 0 < len(value.encode()) <= _STRING_MAX:
-                raise ValueError(f"a string must have 1 to {_STRING_MAX} bytes, got {value!r:.40}")
+            if code is None and not value:
+                raise ValueError("the empty string is code 0, and cannot have an entry")
+            if code is None and len(value.encode()) > _STRING_MAX:
+                raise ValueError(f"the string {value!r:.40} is too long: the limit is {_STRING_MAX} bytes")
             if code is not None and int(code) not in field.limits:
                 raise ValueError(f"{value!r} has the code {code}, which does not fit {field}; use a newer version")
             return value if code is None else code

@@ -3,6 +3,7 @@ package structs
 import (
 	"context"
 	"encoding/binary"
+	"errors"
 	"fmt"
 	"math/bits"
 	"strings"
@@ -11,6 +12,7 @@ import (
 
 	"example.com/ledger/dictionary"
 	"example.com/ledger/internal/access"
+	"example.com/ledger/internal/codeguard"
 	"example.com/ledger/report"
 	"example.com/ledger/stream"
 )
@@ -82,8 +84,12 @@ func (c *column) encodeStrings(ctx context.Context, s Stream, to, from Values) e
 			return err
 		}
 		codes, err := s.Intern(ctx, c.Name, missing...)
-		if err != nil {
+		if errors.Is(err, stream.ErrOption) || errors.Is(err, stream.ErrSchemaChanged) ||
+			errors.Is(err, codeguard.ErrUnknown) {
 			return fmt.Errorf("%s: %w", c.label, err)
+		}
+		if err != nil { // such as a locked stream, which has nothing to do with the field
+			return err
 		}
 		c.strings.mu.Lock()
 		for i, text := range missing {
@@ -120,7 +126,7 @@ func (c *column) putKnownCodes(to, from Values) (missing []string, err error) {
 			listed = map[string]bool{}
 		}
 		if err := dictionaries.CheckText(text); err != nil {
-			return nil, c.refuse(i, fmt.Errorf("%w: %w", stream.ErrOption, err))
+			return nil, c.refuse(i, dictionaries.Refusal(err))
 		}
 		text = strings.Clone(text) // it may be a part of a large message
 		listed[text] = true

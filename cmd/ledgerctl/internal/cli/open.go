@@ -7,6 +7,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"example.com/ledger/internal/access"
 	"example.com/ledger/partition"
 	"example.com/ledger/segment"
 	"example.com/ledger/store"
@@ -36,7 +37,7 @@ func (a *app) connect(ctx context.Context, location string) (*store.Store, error
 		OnNote:     func(text string) { a.note("ledgerctl: %s", text) },
 	})
 	if err == nil {
-		a.stores[location] = db
+		a.stores[location] = store.Internal(access.Key{}).KeepFlags(db)
 	}
 	return db, err
 }
