@@ -288,3 +288,19 @@ func TestSnapshotsSurviveMigrations(t *testing.T) {
 		})
 	}
 }
+
+func TestPositionZeroBelongsToItsStream(t *testing.T) {
+	w, other := newWorld(t, store.Config{}, store.Config{}), newWorld(t, store.Config{}, store.Config{})
+	w.add(0, 0)
+	w.finish(w.options())
+	wantError(t, Run(t.Context(), w.in, other.out, new(mixer), w.options()), stream.ErrStreamChanged, "output")
+	w.add(1)
+	w.finish(Options{})
+	w.migrateStream("fills", func() {})
+	w.wantApplied(w.options(), 1)
+
+	// A service that has never had an input may get other streams.
+	unused := other.inStream()
+	other.finish(unused)
+	w.wantApplied(unused, 3)
+}

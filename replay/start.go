@@ -143,7 +143,8 @@ func (r *runner[In, Out]) examine(ctx context.Context, e *entry) (_ snapshot, us
 	if err == nil {
 		err = r.check(ctx, s)
 	}
-	replaced := r.Start != nil && errors.Is(err, stream.ErrStreamChanged)
+	// A snapshot before the first input holds nothing that replacing a stream could lose.
+	replaced := (r.Start != nil || e.next == 0) && errors.Is(err, stream.ErrStreamChanged)
 	if errors.Is(err, errCorrupt) || errors.Is(err, stream.ErrRewound) || replaced {
 		r.skip(e, err)
 		e.useless = true
@@ -291,7 +292,8 @@ func checkHistory(ctx context.Context, s *store.Stream, p stream.Position, role 
 		return checkPosition(ctx, s, p)
 	}
 	copied, _ := metafile.MigrationLineages(p.Stream)
-	err := checkPosition(ctx, s, stream.Position{Stream: s.ID(), Lineage: copied, Seq: p.Seq})
+	probe := stream.Position{Stream: s.ID(), Lineage: copied, Seq: max(p.Seq, 1)} // 0 is valid in any lineage
+	_, err := firstSpan(ctx, s, store.ScanRequest{Resume: store.Cursor{{Next: probe}}})
 	if rewound, ok := errors.AsType[*stream.RewoundError](err); ok && rewound.To == 0 { // s lacks the lineage
 		return fmt.Errorf("%w: the snapshot belongs to another %s stream", stream.ErrStreamChanged, role)
 	}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"example.com/ledger/internal/format/snapshotlog"
 	"example.com/ledger/internal/listing"
 	"example.com/ledger/internal/text/status"
 	"example.com/ledger/internal/text/units"
@@ -79,6 +80,9 @@ func (a *app) retain(ctx context.Context, dir string, f *retainFlags) (err error
 			a.note("would drop %s", droppedText(gone[0]))
 		} else {
 			a.note("dropped %s", droppedText(gone[0]))
+		}
+		if snapshotlog.Is(part.Schema()) {
+			a.note("the snapshots that the replay keeps are never dropped: ledgerctl snapshots list shows them")
 		}
 		return a.noteHold(ctx, part)
 	})

@@ -8,6 +8,7 @@ import (
 	"log/slog"
 	"path/filepath"
 	"strconv"
+	"strings"
 	"testing"
 
 	"example.com/ledger/internal/testkit/longtest"
@@ -56,8 +57,13 @@ func TestFrozenSnapshotsInAStream(t *testing.T) {
 		t.Run(fmt.Sprint(c.root, " in version ", c.version), func(t *testing.T) {
 			p := unpack(t, "c68f28e3-snapshots")
 			p.expect("dump --columns seq "+c.root+"/orders", lines("seq", 100, 250, strconv.Itoa))
-			p.runVersion(c.root, c.version, c.snapshot, 250, 300)
-			p.runVersion(c.root, c.version, 300, 300, 310)
+			log := p.runVersion(c.root, c.version, c.snapshot, 250, 300)
+			if guessed := strings.Contains(log, "guessing"); guessed != (c.root == "rolled-back" && c.version == 4) {
+				t.Errorf("the first start logs %q", log)
+			}
+			if log := p.runVersion(c.root, c.version, 300, 300, 310); log != "" {
+				t.Errorf("the second start logs %q", log)
+			}
 			p.expect("dump --columns seq,id,account,qty "+c.root+"/totals", lines("seq,id,account,qty", 0, 310,
 				func(i int) string { return fmt.Sprintf("%d,ORDER-%d,A%d,%d", i, i, i%3, (1+i%3)*(1+i/3)) }))
 			p.run(fmt.Sprintf("verify %s/orders %[1]s/totals %[1]s/state", c.root))
@@ -65,8 +71,22 @@ func TestFrozenSnapshotsInAStream(t *testing.T) {
 	}
 }
 
+func TestFrozenSnapshotsAreListedReadAndDiscarded(t *testing.T) {
+	p := unpack(t, "c68f28e3-snapshots")
+	const older = "id,version,input,output,bytes,status\n5,3,200,200,48,older\n8,4,200,200,48,abandoned\n"
+	p.expect("snapshots list rolled-back/state", older+"11,4,250,250,48,older\n14,3,250,250,48,guessed\n")
+	p.expect("snapshots read rolled-back/state 14", `{"Version":3,"Sums":{"A0":84,"A1":166,"A2":249}}`)
+	p.pipe("", "snapshots discard rolled-back/state 11", 2)
+	p.run("snapshots discard rolled-back/state 11 --yes")
+	p.expect("snapshots list rolled-back/state", older+"14,3,250,250,48,current\n")
+	if log := p.runVersion("rolled-back", 4, 250, 250, 260); log != "" {
+		t.Errorf("the start logs %q", log)
+	}
+}
+
 // runVersion appends the orders [from, to), and requires that version of the service to start at the given snapshot.
-func (p program) runVersion(root string, version uint32, snapshot, from, to int) {
+// It returns the log.
+func (p program) runVersion(root string, version uint32, snapshot, from, to int) string {
 	t, ctx := p.t, p.t.Context()
 	db, err := local.Open(filepath.Join(p.dir, root), local.Options{})
 	check(t, err)
@@ -82,7 +102,8 @@ func (p program) runVersion(root string, version uint32, snapshot, from, to int)
 	_, err = in.Append(ctx, orders)
 	check(t, err)
 
-	options := replay.Options{Version: version, Logger: slog.New(slog.DiscardHandler)}
+	var log strings.Builder
+	options := replay.Options{Version: version, Logger: slog.New(slog.NewTextHandler(&log, nil))}
 	options.Snapshots, err = replay.EnsureSnapshots(ctx, db, "state")
 	check(t, err)
 	options.Convert = func(older uint32, b []byte) ([]byte, error) {
@@ -98,4 +119,5 @@ func (p program) runVersion(root string, version uint32, snapshot, from, to int)
 	if start := to - state.applied; start != snapshot {
 		t.Errorf("the service started at input %d, want %d", start, snapshot)
 	}
+	return log.String()
 }
