@@ -52,7 +52,7 @@ func TestLimitOnLagWaitsForAnyOtherHold(t *testing.T) {
 	for range 3 {
 		must(w.in.Append(t.Context(), make([]shapes.Order, 64)))
 	}
-	if waits := must(w.in.Stream().Describe(t.Context()))[0].Stats.SinceOpen.ConsumerWaits; waits != 1 {
+	if waits := must(w.in.Stream().Describe(t.Context()))[0].Stats.ConsumerWaits; waits != 1 {
 		t.Errorf("%d appends have waited", waits)
 	}
 }

@@ -101,10 +101,11 @@ func TestOnlyInstanceKeepsItsTurnThroughAFailover(t *testing.T) {
 			if p.Takeover != 1 {
 				t.Errorf("got %+v", p)
 			}
-			if p.Input == 0 {
+			switch p.Input {
+			case 0:
 				s.failOver()
 				j.add(5)
-			} else if p.Input == 5 {
+			case 5:
 				cancel()
 			}
 			return nil
