@@ -83,6 +83,8 @@ var flagClasses = map[string]string{
 	"index":          "integers rebuild off",
 	"cluster backup": "wait stale",
 
+	"snapshots list": "format no-escape", "snapshots discard": "yes",
+
 	"seal":          signingFlagNames,
 	"evidence init": "key/" + anchorFlagNames, "evidence checkpoint": "key/ latest" + anchorFlagNames,
 	"evidence rotate": "key/ new-key/" + anchorFlagNames, "evidence new-generation": "key/ reason" + anchorFlagNames,
