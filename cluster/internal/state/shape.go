@@ -15,7 +15,7 @@ import (
 
 // LevelMax is the newest format level that this release knows. A release that gives entries a new
 // kind, or files another content, raises it, and does neither before the log has that level.
-const LevelMax = LevelUnique
+const LevelMax = LevelReinstated
 
 // levelPacked is that of streams with layout packed.
 const levelPacked = 2
@@ -47,9 +47,6 @@ const LevelExtended = 9
 
 // LevelCompressed adds compression to the settings of a bucket, which an older node could then not read.
 const LevelCompressed = 10
-
-// LevelUnique adds appends whose keys are checked against the stream.
-const LevelUnique = 11
 
 // LevelReinstated adds a Progress that lowers the floor of a bucket. An older release would keep the higher one.
 const LevelReinstated = 11
