@@ -65,6 +65,7 @@ func (m AmendmentMode) check(s *schema.Schema) error {
 // amendment with the same session and sym, whose exec is its ref and whose ts is not later. Among several it
 // prefers the same order, then the same day, then the latest. Within its order, it can also refer to a bust, or to
 // a record with a later ts or another sym. Amendments count by ts wherever they are stored, but after their target.
+// A bust does not refer to a fill of an earlier day that it contradicts in both price and quantity.
 // A correction also keeps the fill's IDs, sym and day, and its account if it has none.
 type AmendmentOptions struct {
 	Mode AmendmentMode

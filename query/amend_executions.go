@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 
+	"example.com/ledger/internal/format/fixrecord"
 	"example.com/ledger/schema"
 	"example.com/ledger/shapes"
 	"example.com/ledger/stream"
@@ -34,10 +35,11 @@ type chainLink struct {
 	tradeRecord
 	order    string
 	day, sym uint64
+	px, qty  uint64 // as they are stored
 	session  uint64
 	side     shapes.Side
 	capture  bool // it comes from a trade capture report
-	vague    bool // it has vagueFlag
+	vague    bool // it has fixrecord.Vague
 
 	kept bool // it is in executionChains.byPlace
 	// An amendment's target among all records, and among those of the opening.
@@ -91,7 +93,7 @@ func (a *amender) amendExecutions(ctx context.Context, fields []string) error {
 	}
 	a.roles, a.trade = r, r.exec
 	fields = append(slices.Clip(fields), r.exec.Name, r.ref.Name, r.kind.Name, r.day.Name, r.order.Name, r.sym.Name,
-		r.prior.Name, r.client.Name, r.side.Name)
+		r.prior.Name, r.client.Name, r.side.Name, r.px.Name, r.qty.Name)
 	if err := a.bind(fields, "session"); err != nil {
 		return err
 	}
@@ -101,6 +103,7 @@ func (a *amender) amendExecutions(ctx context.Context, fields []string) error {
 	}
 	slices.SortFunc(c.amendments, compareAmendments)
 	ends := c.follow(func(l *chainLink) choice { return l.target })
+	c.ruleOutBusts(ends, func(*chainLink) bool { return true })
 	if err := c.checkOpened(ends); err != nil {
 		return err
 	}
@@ -113,8 +116,9 @@ func (c *executionChains) link(at recordPlace, rec []byte) *chainLink {
 		flags: storedBits(c.q.s, rec, c.flags) & amendmentBits}
 	return &chainLink{tradeRecord: r, order: c.roles.orderOf(rec), day: numberOf(c.roles.day, rec),
 		sym: numberOf(c.roles.sym, rec), session: numberOf(c.roles.session, rec),
-		side: shapes.Side(numberOf(c.roles.side, rec)), capture: numberOf(c.roles.flags, rec)&captureFlag != 0,
-		vague: numberOf(c.roles.flags, rec)&vagueFlag != 0}
+		side: shapes.Side(numberOf(c.roles.side, rec)), capture: numberOf(c.roles.flags, rec)&fixrecord.Capture != 0,
+		px: numberOf(c.roles.px, rec), qty: numberOf(c.roles.qty, rec),
+		vague: numberOf(c.roles.flags, rec)&fixrecord.Vague != 0}
 }
 
 // follow returns the end of each amendment's chain. It visits each link once.
@@ -147,12 +151,53 @@ func (c *executionChains) follow(targetOf func(*chainLink) choice) map[*chainLin
 	return ends
 }
 
+// ruleOutBusts takes the fill from each bust that contradicts a record of an earlier day, and all corrections of that
+// fill too. The bust then means a namesake that the stream lacks. Only the corrections for which counts holds are
+// considered.
+func (c *executionChains) ruleOutBusts(ends map[*chainLink]chainEnd, counts func(*chainLink) bool) {
+	type value struct {
+		fill    *chainLink
+		isPrice bool
+		bits    uint64
+	}
+	doubted := func(l *chainLink) bool {
+		end := ends[l]
+		return end.fill != nil && end.parent.day < l.day && l.contradicts(end.parent) && l.contradicts(end.fill)
+	}
+	if !slices.ContainsFunc(c.amendments, doubted) {
+		return
+	}
+	corrected := map[value]bool{}
+	for _, l := range c.amendments {
+		if !l.isBust() && counts(l) {
+			corrected[value{ends[l].fill, true, l.px}] = true
+			corrected[value{ends[l].fill, false, l.qty}] = true
+		}
+	}
+	ruledOut := map[*chainLink]bool{}
+	for _, l := range c.amendments {
+		fill := ends[l].fill
+		ruledOut[l] = doubted(l) && !corrected[value{fill, true, l.px}] && !corrected[value{fill, false, l.qty}]
+	}
+	// What refers to such a bust has no fill either. A parent has the shorter chain.
+	byLength := slices.SortedFunc(slices.Values(c.amendments), func(x, y *chainLink) int {
+		return cmp.Compare(ends[x].length, ends[y].length)
+	})
+	for _, l := range byLength {
+		if end := ends[l]; ruledOut[l] || ruledOut[end.parent] {
+			ruledOut[l], end.fill = true, nil
+			ends[l] = end
+		}
+	}
+}
+
 // checkOpened fails if a record after the opening changes which of its fills one of its amendments applies to.
 func (c *executionChains) checkOpened(ends map[*chainLink]chainEnd) error {
 	if c.opening == nil {
 		return nil
 	}
 	before := c.follow(func(l *chainLink) choice { return l.opened })
+	c.ruleOutBusts(before, func(l *chainLink) bool { return c.inOpening(&l.tradeRecord) })
 	for _, l := range c.amendments {
 		was, now := before[l].fill, ends[l].fill
 		if c.inOpening(&l.tradeRecord) && was != now && (was != nil || c.inOpening(&now.tradeRecord)) {

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"example.com/ledger/internal/format/fixrecord"
 	"example.com/ledger/schema"
 	"example.com/ledger/shapes"
 )
@@ -17,16 +18,12 @@ import (
 // shortRefMin is the length of the shortest end of an exec that stands for it. 1 is the end of 11 by chance.
 const shortRefMin = 4
 
-// captureFlag is the bit of shapes.FlagsVenue with which a FIX import marks the records of trade capture reports.
-const captureFlag = 1 << 16
-
-// vagueFlag is the bit with which it marks an amendment whose fill may have further terms in its symbol.
-const vagueFlag = 1 << 22
-
 // A reference is a way in which a record names another.
 type reference struct {
 	from, to schema.Member // the fields that have the same ID
 	accepts  func(l, t *chainLink) bool
+	// ending, if not nil, has two further fields: its to ends with at least shortRefMin bytes that are its from.
+	ending *reference
 	// within, if not nil, returns a condition that holds for the records which the list may name in only this way.
 	// In most streams the bounds of every segment contradict it, and the field to is then not read.
 	within func(list []*chainLink) Pred
@@ -62,17 +59,14 @@ func (r *executionRoles) indirectReferences() []reference {
 			return t.capture && t.flags == 0 && l.session == t.session
 		}},
 		// The end of an exec.
-		{from: r.order, to: r.order, within: r.longerThanRefs, accepts: func(l, t *chainLink) bool {
-			ref := textOf(r.ref, l.rec)
-			return l.order != "" && len(ref) >= shortRefMin && l.session == t.session && r.amendable(t) &&
-				strings.HasSuffix(textOf(r.exec, t.rec), ref)
-		}},
+		{from: r.order, to: r.order, ending: &reference{from: r.ref, to: r.exec}, within: r.longerThanRefs,
+			accepts: func(l, t *chainLink) bool { return l.order != "" && l.session == t.session && r.amendable(t) }},
 	}
 }
 
 // captured holds for all records of trade capture reports.
 func (r *executionRoles) captured([]*chainLink) Pred {
-	return Not(Between(r.flags.Name, 0, captureFlag-1))
+	return Not(Between(r.flags.Name, 0, fixrecord.Capture-1))
 }
 
 // longerThanRefs holds for the records whose exec is longer than one of the refs. Any other exec that ends with a ref

@@ -8,9 +8,12 @@ import (
 	"strings"
 	"testing"
 
+	"example.com/ledger/internal/format/fixrecord"
 	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/shapes"
 )
+
+const captureFlag = fixrecord.Capture
 
 // referencedTrade returns the records of trade n, the fills among them that count, and an amendment that names it in
 // one of the indirect ways.

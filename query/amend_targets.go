@@ -3,6 +3,7 @@ package query
 import (
 	"cmp"
 	"context"
+	"math/bits"
 	"slices"
 
 	"example.com/ledger/schema"
@@ -10,37 +11,93 @@ import (
 	"example.com/ledger/stream"
 )
 
-// ExecIDs may restart every day, so a reference can have a namesake on each day of the history. Each amendment keeps
-// only its best candidate. Its own day is searched first, because nothing fits better than the same order there.
+// ExecIDs may restart every day, so a reference can have a namesake on each day of the history. All these records have
+// the exec E1, in the session of a bust of Tuesday noon that has the ref E1, the order O1, and 7 ACME at 12:
+//
+//	   day      time   order  record           fit
+//	1  Tuesday  09:00  O1     7 ACME at 12     fitsOrderAndDay
+//	2  Monday   09:00  O1     7 ACME at 12     fitsOrder
+//	3  Tuesday  09:00  O2     7 ACME at 12     fitsDay: O1 may have replaced O2
+//	4  Tuesday  13:00  O1     7 ACME at 12     fitsDespiteRecord: it is later than the bust, but clocks differ
+//	5  Monday   09:00  O2     7 ACME at 12     fitsOnlyID
+//	6  Monday   09:00  O1     100 ACME at 10   fitsDespiteValues: only if it was corrected to the bust's values
+//	7  Tuesday  13:00  O2     7 ACME at 12     fitsNot: it is later, and the order does not vouch for it
+//
+// The bust voids the first of them that exists, and keeps only its best candidate during the search. Its own day is
+// searched first, because nothing fits better than the same order there.
 
 // How well a record with the right ID fits an amendment, from worst to best.
 const (
-	fitsNot = iota
+	fitsNot           = iota
+	fitsDespiteValues // see executionChains.ruleOutBusts
 	fitsOnlyID
-	fitsDespiteRecord // the order is the same, but the record is later, of another symbol, or a bust
+	fitsDespiteRecord
 	fitsDay
 	fitsOrder
 	fitsOrderAndDay
 )
 
+// fit returns how well t fits the amendment l.
 func (l *chainLink) fit(t *chainLink) int {
-	order, day := t.order == l.order, t.day == l.day
-	otherSymbol := t.sym != l.sym && !l.fitsAnySymbol()
-	if schema.Time(t.rec) > schema.Time(l.rec) || otherSymbol || t.flags&shapes.FlagBust != 0 {
-		if order && l.order != "" && (day || t.day < l.day && (t.sym == l.sym || l.vague)) {
-			return fitsDespiteRecord
-		}
-		return fitsNot
-	}
+	sameOrder, sameDay := t.order == l.order, t.day == l.day
+	isUnusual := !l.canFollow(t)
 	switch {
-	case order && day:
+	case isUnusual && !l.orderVouchesFor(t):
+		return fitsNot
+	case t.day < l.day && l.contradicts(t):
+		return fitsDespiteValues
+	case isUnusual:
+		return fitsDespiteRecord
+	case sameOrder && sameDay:
 		return fitsOrderAndDay
-	case order:
+	case sameOrder:
 		return fitsOrder
-	case day:
+	case sameDay:
 		return fitsDay
 	}
 	return fitsOnlyID
+}
+
+// canFollow reports whether t is what an amendment usually refers to: no bust, not later, and of its instrument.
+func (l *chainLink) canFollow(t *chainLink) bool {
+	isLater := schema.Time(t.rec) > schema.Time(l.rec)
+	sameSymbol := t.sym == l.sym || l.fitsAnySymbol()
+	return !t.isBust() && !isLater && sameSymbol
+}
+
+// orderVouchesFor reports whether t is of the amendment's order. OrderIDs may restart too, so on an earlier day the
+// symbol must confirm it, unless the amendment may lack some of its terms.
+func (l *chainLink) orderVouchesFor(t *chainLink) bool {
+	if l.order == "" || t.order != l.order {
+		return false
+	}
+	if t.day < l.day {
+		return t.sym == l.sym || l.vague
+	}
+	return t.day == l.day
+}
+
+func (l *chainLink) isBust() bool { return l.flags&shapes.FlagBust != 0 }
+
+// contradicts reports whether l is a bust that states both another price and another quantity than t has. Many busts
+// carry 0, and a correction is there to have other values.
+func (l *chainLink) contradicts(t *chainLink) bool {
+	statesValues := l.isBust() && l.px != 0 && l.qty != 0
+	return statesValues && !t.isBust() && l.px != t.px && l.qty != t.qty
+}
+
+// quotes reports whether l is a bust that states the price and the quantity of t.
+func (l *chainLink) quotes(t *chainLink) bool {
+	return l.isBust() && l.qty != 0 && l.px == t.px && l.qty == t.qty
+}
+
+// prefers decides between two records that fit equally well. Of the sides of a captured trade, an amendment prefers its
+// own. Of the fills that share an ID, a bust prefers the one that it quotes.
+func (l *chainLink) prefers(x, y *chainLink) bool {
+	if l.capture && (x.side == l.side) != (y.side == l.side) {
+		return x.side == l.side
+	}
+	return l.quotes(x) && !l.quotes(y)
 }
 
 // fitsAnySymbol reports whether an amendment is a cancel of a captured trade that names no instrument.
@@ -64,20 +121,23 @@ func (l *chainLink) choices() []*choice {
 	return all
 }
 
-// consider offers t as the target of l. Of the two sides of a captured trade, that of l is preferred.
+// consider offers t as the target of l.
 func (c *choice) consider(l, t *chainLink) {
-	prefers := func(x, y *chainLink) bool { return l.capture && x.side == l.side && y.side != l.side }
-	switch fit := l.fit(t); {
-	case fit == fitsNot:
-	case fit == c.fit && (t.place() == c.link.place() || prefers(c.link, t)):
-	case fit > c.fit, fit == c.fit && prefers(t, c.link):
+	fit := l.fit(t)
+	if fit == fitsNot || fit < c.fit {
+		return
+	}
+	if fit > c.fit || l.prefers(t, c.link) {
 		otherOrder := t.order != l.order && t.order != "" && l.order != ""
-		*c = choice{link: t, fit: fit, ambiguous: fit == fitsDespiteRecord || otherOrder}
-	case fit == c.fit:
-		c.ambiguous = true
-		if compareByTime(&t.tradeRecord, &c.link.tradeRecord) > 0 {
-			c.link = t
-		}
+		*c = choice{link: t, fit: fit, ambiguous: otherOrder || !l.canFollow(t)}
+		return
+	}
+	if t.place() == c.link.place() || l.prefers(c.link, t) {
+		return
+	}
+	c.ambiguous = true
+	if compareByTime(&t.tradeRecord, &c.link.tradeRecord) > 0 {
+		c.link = t
 	}
 }
 
@@ -153,7 +213,7 @@ func (c *executionChains) eachReferredBy(ctx context.Context, ways []reference, 
 		return nil
 	}
 	var named []Pred
-	referring := make([]map[string][]*chainLink, len(ways))
+	referring := make([]referrers, len(ways))
 	for i, way := range ways {
 		same := slices.IndexFunc(ways[:i], func(r reference) bool { return r.from == way.from && r.to == way.to })
 		if same >= 0 && ways[same].within == nil {
@@ -165,29 +225,65 @@ func (c *executionChains) eachReferredBy(ctx context.Context, ways []reference, 
 			wanted = And(way.within(list), wanted)
 		}
 		named = append(named, wanted)
-		referring[i] = linksByID(way.from, list)
+		referring[i] = newReferrers(way, list)
 	}
 	return c.eachExecution(ctx, And(where, Or(named...)), func(t *chainLink) error {
 		for i, way := range ways {
-			for _, l := range referring[i][textOf(way.to, t.rec)] {
-				if way.accepts(l, t) {
-					visit(l, t)
-				}
-			}
+			referring[i].each(way, t, visit)
 		}
 		return ctx.Err()
 	})
 }
 
-// linksByID groups the records that have an ID in a field.
-func linksByID(field schema.Member, list []*chainLink) map[string][]*chainLink {
-	links := make(map[string][]*chainLink, len(list))
+// referrers has some records by the ID with which they refer to others in one way.
+type referrers struct {
+	byID    map[referredID][]*chainLink
+	endings uint64 // bit n-1 is set if a referredID has an ending of n bytes
+}
+
+// A referredID has an ending only for reference.ending. Without it, each fill of an order would be compared with each
+// amendment of that order.
+type referredID struct{ id, ending string }
+
+func newReferrers(way reference, list []*chainLink) referrers {
+	r := referrers{byID: make(map[referredID][]*chainLink, len(list))}
 	for _, l := range list {
-		if id := textOf(field, l.rec); id != "" {
-			links[id] = append(links[id], l)
+		key := referredID{id: textOf(way.from, l.rec)}
+		if key.id == "" {
+			continue
+		}
+		if way.ending != nil {
+			key.ending = textOf(way.ending.from, l.rec)
+			if len(key.ending) < shortRefMin || len(key.ending) > idSizeMax {
+				continue
+			}
+			r.endings |= 1 << (len(key.ending) - 1)
+		}
+		r.byID[key] = append(r.byID[key], l)
+	}
+	return r
+}
+
+// each visits the records that name t.
+func (r referrers) each(way reference, t *chainLink, visit func(l, t *chainLink)) {
+	visitAll := func(key referredID) {
+		for _, l := range r.byID[key] {
+			if way.accepts(l, t) {
+				visit(l, t)
+			}
 		}
 	}
-	return links
+	id := textOf(way.to, t.rec)
+	if way.ending == nil {
+		visitAll(referredID{id: id})
+		return
+	}
+	whole := textOf(way.ending.to, t.rec)
+	for rest := r.endings; rest != 0; rest &= rest - 1 {
+		if size := bits.TrailingZeros64(rest) + 1; size <= len(whole) {
+			visitAll(referredID{id, whole[len(whole)-size:]})
+		}
+	}
 }
 
 // hasOneOf returns the condition that a field has an ID that one of the records has in the field source.

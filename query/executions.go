@@ -77,6 +77,7 @@ func (q *Query) trades() *Query {
 type executionRoles struct {
 	exec, ref, kind, flags, session, day     schema.Member
 	order, client, prior, sym, account, side schema.Member // optional
+	px, qty                                  schema.Member // optional
 }
 
 func (q *Query) executionRoles() *executionRoles {
@@ -84,6 +85,7 @@ func (q *Query) executionRoles() *executionRoles {
 		exec: q.role("exec"), ref: q.role("ref"), kind: q.role("kind"), flags: q.role("flags"),
 		session: q.role("session"), day: q.role("day"), order: q.role("order"), client: q.role("client"),
 		prior: q.role("prior"), sym: q.role("sym"), account: q.role("account"), side: q.role("side"),
+		px: q.role("px"), qty: q.role("qty"),
 	}
 }
 

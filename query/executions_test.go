@@ -59,6 +59,29 @@ func randomExecutions(r *rand.Rand, n int) []shapes.Execution {
 	return list
 }
 
+// naiveContradicts reports whether a is a bust with another price and another quantity than e, which is none.
+func naiveContradicts(a, e shapes.Execution) bool {
+	return a.Flags == shapes.FlagBust && e.Flags != shapes.FlagBust && a.Px != e.Px && a.Qty != e.Qty
+}
+
+// naiveRuledOut reports whether a chain has a bust that contradicts its target of an earlier day, its fill, and all
+// corrections of that. fills has the fill of each amendment.
+func naiveRuledOut(all []shapes.Execution, fills map[int]int, at int) bool {
+	for i := at; fills[at] >= 0 && all[i].Flags != 0; i = naiveTarget(all, all[i]) {
+		a, target := all[i], all[naiveTarget(all, all[i])]
+		ruledOut := target.Day < a.Day && naiveContradicts(a, target) && naiveContradicts(a, all[fills[at]])
+		for other, fill := range fills {
+			if fill == fills[at] && all[other].Flags == shapes.FlagCorrect {
+				ruledOut = ruledOut && naiveContradicts(a, all[other])
+			}
+		}
+		if ruledOut {
+			return true
+		}
+	}
+	return false
+}
+
 // naiveTarget returns the index of the record that an amendment refers to, or -1.
 func naiveTarget(all []shapes.Execution, a shapes.Execution) int {
 	best, bestRank := -1, []int64(nil)
@@ -66,12 +89,16 @@ func naiveTarget(all []shapes.Execution, a shapes.Execution) int {
 		if e.Kind != shapes.Execute || e.Exec != a.Ref || e.Session != a.Session || e.Flags != 0 && e.Exec == e.Ref {
 			continue
 		}
-		rank := []int64{int64(4*bit(e.Order == a.Order) + 2*bit(e.Day == a.Day)), e.TS, int64(i)}
+		quoted := a.Flags == shapes.FlagBust && a.Px == e.Px && a.Qty == e.Qty
+		rank := []int64{int64(4*bit(e.Order == a.Order) + 2*bit(e.Day == a.Day)), int64(bit(quoted)), e.TS, int64(i)}
 		if e.Sym != a.Sym || e.TS > a.TS || e.Flags == shapes.FlagBust {
 			if e.Order != a.Order || e.Day > a.Day || e.Day < a.Day && e.Sym != a.Sym {
 				continue
 			}
 			rank[0] = 1
+		}
+		if e.Day < a.Day && naiveContradicts(a, e) {
+			rank[0] = -1
 		}
 		if slices.Compare(rank, bestRank) > 0 {
 			best, bestRank = i, rank
@@ -99,8 +126,14 @@ func naiveFill(all []shapes.Execution, at int) (fill int, rank []int64) {
 // naiveFills returns the amended fills of each list.
 func naiveFills(lists ...[]shapes.Execution) (out [][]shapes.Execution) {
 	all, last, ranks := slices.Concat(lists...), map[int]shapes.Execution{}, map[int][]int64{}
+	fillOf := map[int]int{}
 	for i, e := range all {
 		if e.Kind == shapes.Execute && e.Flags != 0 {
+			fillOf[i], _ = naiveFill(all, i)
+		}
+	}
+	for i, e := range all {
+		if e.Kind == shapes.Execute && e.Flags != 0 && !naiveRuledOut(all, fillOf, i) {
 			if fill, rank := naiveFill(all, i); slices.Compare(rank, ranks[fill]) > 0 {
 				last[fill], ranks[fill] = e, rank
 			}

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"example.com/ledger/internal/format/fixrecord"
 	"example.com/ledger/schema"
 )
 
@@ -63,6 +64,9 @@ func (b *binder) idCondition(n *node, f scopedField, opposite bool) (*tree, erro
 	}
 	var ids [][]uint64
 	for _, l := range n.vals {
+		if len(l.text) > f.kind.Size() && hasExecutionRoles(b.scope.Schema) { // a FIX import may have shortened it
+			l.text = string(fixrecord.FitID([]byte(l.text), f.kind.Size()))
+		}
 		id, err := l.idWords(f.column)
 		if err != nil {
 			return nil, err

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"example.com/ledger/internal/format/fixrecord"
 	"example.com/ledger/schema"
 	"example.com/ledger/shapes"
 )
@@ -154,10 +155,18 @@ func (q *Query) newOrderSearch(o LifecycleOptions) (*orderSearch, error) {
 	if o.Name == "" || o.Name == "NONE" {
 		return nil, fmt.Errorf("%w: %q stands for no ID: name an order", ErrInvalid, o.Name)
 	}
-	if !slices.ContainsFunc(s.fields, func(m schema.Member) bool { return fitsID(m, o.Name) }) {
+	if !slices.ContainsFunc(s.fields, func(m schema.Member) bool { return fitsID(m, storedID(m, o.Name)) }) {
 		return nil, fmt.Errorf("%w: %.70q fits none of the fields that hold the IDs of orders", ErrInvalid, o.Name)
 	}
 	return s, nil
+}
+
+// storedID returns the short form of an ID that is too long for a field, as a FIX import may have stored it.
+func storedID(m schema.Member, id string) string {
+	if m.Name == "" || len(id) <= m.Kind.Size() {
+		return id
+	}
+	return string(fixrecord.FitID([]byte(id), m.Kind.Size()))
 }
 
 func fitsID(m schema.Member, id string) bool {
@@ -169,7 +178,12 @@ func fitsID(m schema.Member, id string) bool {
 func (*orderSearch) holding(fields []schema.Member, ids []string) Pred {
 	var terms []Pred
 	for _, m := range fields {
-		fitting := slices.DeleteFunc(slices.Clone(ids), func(id string) bool { return !fitsID(m, id) })
+		var fitting []string
+		for _, id := range ids {
+			if stored := storedID(m, id); fitsID(m, stored) {
+				fitting = append(fitting, stored)
+			}
+		}
 		if len(fitting) > 0 {
 			terms = append(terms, In(m.Name, fitting...))
 		}

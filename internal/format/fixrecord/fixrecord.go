@@ -1,0 +1,44 @@
+// Package fixrecord declares what a FIX import stores in the records of the shape execution beyond that shape: its
+// bits of the field flags, and the short form of a long ID. The import writes them, and queries read them.
+//
+// All of it is stored data: never renumber a bit, and never change the short form.
+package fixrecord
+
+import (
+	"crypto/sha256"
+	"encoding/hex"
+	"unicode/utf8"
+)
+
+// These bits of shapes.FlagsVenue say how a fill was reported.
+const (
+	Capture  = 1 << 16 // in a trade capture report
+	OwnID    = 1 << 17 // and without an ExecID
+	Status   = 1 << 18 // in a status report
+	Stopped  = 1 << 19 // with the OrdStatus stopped, so a confirmation may follow
+	Confirms = 1 << 20 // as a copy within its session and order
+	Late     = 1 << 21 // in a resend that has no time but its own
+	Vague    = 1 << 22 // an amendment whose fill may have further terms in its symbol
+	Rebuilt  = 1 << 23 // in another resend with PossResend, whose original may have other tags
+)
+
+const (
+	// ShortIDSize is the most bytes that the short form of an ID has.
+	ShortIDSize = 40
+	digestBytes = 12
+)
+
+// FitID returns what stands for an ID in a field of size bytes. That is the ID itself, unless only its short form
+// fits: the first 15 bytes, a tilde, and the first 24 hex digits of the ID's SHA-256.
+func FitID(id []byte, size int) []byte {
+	if len(id) <= size || size < ShortIDSize {
+		return id
+	}
+	kept := ShortIDSize - len("~") - hex.EncodedLen(digestBytes)
+	for kept > 0 && !utf8.RuneStart(id[kept]) {
+		kept--
+	}
+	digest := sha256.Sum256(id)
+	short := append(id[:kept:kept], '~')
+	return hex.AppendEncode(short, digest[:digestBytes])
+}
