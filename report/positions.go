@@ -195,16 +195,18 @@ func positions(ctx context.Context, x *execution) error {
 		x.noteUnlisted(all, names, list)
 		columns = append(columns, printing.ResultColumn{Column: query.Column{Name: "currency"}, Text: true})
 	}
+	noProfit := x.withoutProfit(names, list)
 	p, err := x.begin(columns, keys)
 	if err != nil {
 		return err
 	}
-	return x.writePositions(p, list, names, all)
+	return x.writePositions(p, list, names, all, noProfit)
 }
 
-// writePositions prints cost and profit in money if all is not nil.
+// writePositions prints cost and profit in money if all is not nil. It leaves out a profit of the instruments in
+// noProfit, unless that is 0.
 func (x *execution) writePositions(p *printing.Results, list iter.Seq[query.Position], names accountNames,
-	all instruments) error {
+	all instruments, noProfit map[uint64]bool) error {
 	hasSymbol := x.hasField("sym")
 	for position := range list {
 		sym := printing.Whole(position.Instrument)
@@ -219,13 +221,17 @@ func (x *execution) writePositions(p *printing.Results, list iter.Seq[query.Posi
 		}
 		p.Cell(position.Quantity)
 		var held instrument
-		if all == nil {
-			p.Cells(position.Cost, position.Realised)
-		} else {
+		writeAmount := p.Cell
+		if all != nil {
 			held = all.of(names.symbol(position))
 			decimals := p.Decimals(p.Row.Len(), position.Cost.Scale())
-			p.Row.Text(held.money(position.Cost, decimals))
-			p.Row.Text(held.money(position.Realised, decimals))
+			writeAmount = func(amount query.Value) { p.Row.Text(held.money(amount, decimals)) }
+		}
+		writeAmount(position.Cost)
+		if noProfit[position.Instrument] && position.Realised.Rat().Sign() != 0 {
+			p.Row.Empty()
+		} else {
+			writeAmount(position.Realised)
 		}
 		p.Cells(position.Bought, position.Sold)
 		p.Row.Int(position.Trades)

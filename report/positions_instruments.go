@@ -111,6 +111,39 @@ func (x *execution) noteMixedPrices(names accountNames, list iter.Seq[query.Posi
 	}
 }
 
+// isInSecondCurrency reports whether a FIX import has named a symbol as in "EUR/USD USD" or "EURUSD 20261116 USD". Its
+// quantities are dollars, and its prices dollars for a euro, so their product is no amount of money.
+func isInSecondCurrency(symbol string) bool {
+	words := strings.Fields(symbol)
+	if len(words) < 2 || len(words[0]) < len("EURUSD") || len(words[0]) > len("EUR/USD") {
+		return false
+	}
+	return slices.Contains(words[1:], words[0][len(words[0])-len("USD"):])
+}
+
+// withoutProfit returns the instruments whose profit cannot be computed, and warns of them.
+func (x *execution) withoutProfit(names accountNames, list iter.Seq[query.Position]) map[uint64]bool {
+	if !x.holdsExecutions() {
+		return nil
+	}
+	found, first := map[uint64]bool{}, ""
+	for p := range list {
+		if _, seen := found[p.Instrument]; seen {
+			continue
+		}
+		symbol := names.symbol(p)
+		found[p.Instrument] = isInSecondCurrency(symbol)
+		if found[p.Instrument] && first == "" {
+			first = symbol
+		}
+	}
+	if first != "" {
+		x.note("symbols such as %.60q are dealt in their second currency: their cost is only the quantity times the "+
+			"rate, and a profit is left empty", first)
+	}
+	return found
+}
+
 // of returns a symbol's instrument. One that is not listed is worth its price.
 func (all instruments) of(symbol string) instrument {
 	if i, ok := all[symbol]; ok {
