@@ -19,6 +19,7 @@ import (
 // The files of a sessionDir.
 const (
 	stateFile   = "state.json"
+	markFile    = "stream.json" // see marks.go
 	missingFile = "missing.txt" // a line for each range; the operator removes it
 	unreadFile  = "unread.log"  // a FIX log
 )

@@ -18,6 +18,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"example.com/ledger/importer/internal/importer"
+	"example.com/ledger/store"
 	"example.com/ledger/store/connect"
 )
 
@@ -104,12 +105,10 @@ func run(ctx context.Context, args arguments, options importer.Options) (err err
 	if err != nil {
 		return err
 	}
-	db, err := connect.Open(ctx, parent, connect.Options{OnNote: func(text string) { log.Print(text) }})
-	if err != nil {
-		return err
+	open := func(ctx context.Context) (*store.Store, error) {
+		return connect.Open(ctx, parent, connect.Options{OnNote: func(text string) { log.Print(text) }})
 	}
-	defer func() { err = errors.Join(err, db.Close()) }()
-	live, err := importer.OpenLive(ctx, db, name, options)
+	live, err := r.openLive(ctx, name, importer.LiveOptions{Options: options, Connect: open})
 	if err != nil {
 		return err
 	}

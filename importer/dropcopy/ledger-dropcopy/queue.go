@@ -166,6 +166,9 @@ func (q *queue) store(batch []item) error {
 	if err := q.keep(unread); err != nil {
 		return err
 	}
+	if err := q.saveMarks(batch); err != nil {
+		return err
+	}
 	if failure == nil {
 		return persist(batch)
 	}

@@ -163,10 +163,14 @@ type rig struct {
 
 func newRig(t *testing.T, accepts bool) *rig {
 	longtest.Slow(t) // it needs compilers, but the race detector must see the sessions
+	needVenue(t)
+	return plainRig(t, accepts)
+}
+
+func needVenue(t *testing.T) {
 	if _, err := os.Stat("/usr/include/quickfix/Session.h"); err != nil {
 		t.Skip("it needs g++ and libquickfix-dev")
 	}
-	return plainRig(t, accepts)
 }
 
 // plainRig is a rig whose venue needs no compiler.

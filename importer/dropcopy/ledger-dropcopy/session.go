@@ -27,6 +27,7 @@ type session struct {
 	options  sessionOptions
 	queue    *queue
 	dir      sessionDir
+	marks    markKeeper // only the queue uses it
 	store    *guardedStore
 	answered chan struct{} // wakes watch
 
@@ -63,7 +64,7 @@ func openSession(id quickfix.SessionID, all *settings, q *queue) (_ *session, er
 	if s.saved, err = s.dir.load(); err != nil {
 		return nil, err
 	}
-	s.state = s.saved
+	s.state, s.marks.dir = s.saved, s.dir
 	s.seen.Store(int64(s.state.Seen))
 	if err := makePrivate(prefix + ".body"); err != nil {
 		return nil, err

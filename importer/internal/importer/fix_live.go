@@ -5,12 +5,14 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 	"time"
 
 	"example.com/ledger/importer/internal/fix"
 	"example.com/ledger/store"
 	"example.com/ledger/stream"
+	"example.com/ledger/wire"
 )
 
 const livePause = 200 * time.Millisecond // between attempts to reach the stream
@@ -18,15 +20,42 @@ const livePause = 200 * time.Millisecond // between attempts to reach the stream
 // A Live appends the messages of running FIX sessions in batches, with the mapping of the preset fix. One goroutine
 // at a time may use it.
 //
-// It keeps no state beside the stream. After a crash the sender repeats a report, and the History finds it among the
-// stored records. Each append names the sequence number that it expects, so a record that the History has not seen
-// makes it fail: one of another client, or one of our own whose outcome was unknown.
+// It keeps no state beside the stream and a LiveMark. After a crash the sender repeats a report, and the History finds
+// it among the stored records. Each append names the sequence number that it expects, so a record that the History has
+// not seen makes it fail: one of another client, or one of our own whose outcome was unknown.
 type Live struct {
 	db     *store.Store
 	name   string
 	o      Options
 	handle *liveHandle // nil after an error
 	shared bool        // another client has appended, so each batch first reads what is new
+
+	reconnect func(context.Context) (*store.Store, error)
+	mark      LiveMark
+}
+
+// ErrLiveLacks means that a stream lacks records which a Live has stored.
+var ErrLiveLacks = errors.New("the stream lacks reports that the sessions have stored")
+
+// errBehindMark is ErrLiveLacks for the right stream.
+var errBehindMark = fmt.Errorf("%w", ErrLiveLacks)
+
+// A LiveMark says how far a stream has come. A stream that has not reached it is another one, or has lost records.
+type LiveMark struct {
+	Stream string       `json:"stream"` // its ID; empty if it has had no record
+	Ends   []stream.Seq `json:"ends"`   // by partition
+}
+
+// LiveOptions configure a Live.
+type LiveOptions struct {
+	Options // of the preset fix
+	// Connect opens the store, which the Live then owns. It is called again if a server refuses the credentials, as
+	// one does that has restarted with a new token.
+	Connect func(context.Context) (*store.Store, error)
+	// Marks are those of earlier runs. The stream must have reached them all.
+	Marks []LiveMark
+	// MustExist refuses a missing stream even without a mark.
+	MustExist bool
 }
 
 // A liveHandle is all that depends on the open stream.
@@ -48,9 +77,39 @@ type liveHandle struct {
 	admitted  [][]byte     // by partition
 }
 
-// OpenLive opens or creates a stream. The options must be those of the preset fix.
-func OpenLive(ctx context.Context, db *store.Store, name string, o Options) (*Live, error) {
-	l := &Live{db: db, name: name, o: o}
+// OpenLive opens a stream, or creates it unless it must exist or a mark says that it has had records.
+func OpenLive(ctx context.Context, name string, o LiveOptions) (*Live, error) {
+	db, err := o.Connect(ctx)
+	if err != nil {
+		return nil, err
+	}
+	l := &Live{db: db, name: name, o: o.Options, reconnect: o.Connect}
+	marks := slices.DeleteFunc(slices.Clone(o.Marks), func(m LiveMark) bool { return m.Stream == "" })
+	if len(marks) == 0 && !o.MustExist {
+		err = l.create(ctx)
+	}
+	if err == nil {
+		err = l.open(ctx, marks...)
+	}
+	if errors.Is(err, errBehindMark) && l.recoverStream(ctx) == nil {
+		err = l.open(ctx, marks...)
+	}
+	if err != nil {
+		return nil, errors.Join(err, db.Close())
+	}
+	return l, nil
+}
+
+// recoverStream opens the stream for writing. After a power loss, a reader sees its last records only then.
+func (l *Live) recoverStream(ctx context.Context) error {
+	s, err := l.db.Open(ctx, l.name, store.OpenOptions{})
+	if err != nil {
+		return err
+	}
+	return errors.Join(s.Sync(ctx), s.Close())
+}
+
+func (l *Live) create(ctx context.Context) error {
 	creator := l.newImporter()
 	err := creator.inspect(ctx, nil)
 	if err == nil {
@@ -59,21 +118,54 @@ func OpenLive(ctx context.Context, db *store.Store, name string, o Options) (*Li
 	if creator.dest != nil {
 		err = errors.Join(err, creator.dest.Close())
 	}
-	if err != nil {
-		return nil, err
-	}
-	return l, l.open(ctx)
+	return err
 }
 
 // newImporter returns an importer that goes through package store at every location.
 func (l *Live) newImporter() *importer { return &importer{db: l.db, name: l.name, o: l.o} }
 
-func (l *Live) open(ctx context.Context) error {
+// open opens the stream, which must have reached the marks.
+func (l *Live) open(ctx context.Context, marks ...LiveMark) error {
 	h := &liveHandle{im: l.newImporter()}
-	if err := h.open(ctx); err != nil {
+	err := h.open(ctx)
+	if errors.Is(err, stream.ErrNotFound) {
+		err = fmt.Errorf("%w: %s does not exist", ErrLiveLacks, l.name)
+	}
+	for _, mark := range marks {
+		if err == nil && mark.Stream != "" {
+			err = h.checkReached(mark)
+		}
+	}
+	if err != nil {
 		return errors.Join(err, h.close())
 	}
-	l.handle = h
+	l.handle, l.mark = h, h.mark()
+	return nil
+}
+
+// Mark returns how far the stream has come. It covers all messages that Append has reported as done.
+func (l *Live) Mark() LiveMark { return l.mark }
+
+func (h *liveHandle) mark() LiveMark {
+	if !slices.ContainsFunc(h.ends, func(end stream.Seq) bool { return end > 0 }) {
+		return LiveMark{}
+	}
+	return LiveMark{Stream: fmt.Sprintf("%x", h.parts[0].ID()), Ends: slices.Clone(h.ends)}
+}
+
+func (h *liveHandle) checkReached(mark LiveMark) error {
+	if id := fmt.Sprintf("%x", h.parts[0].ID()); id != mark.Stream {
+		return fmt.Errorf("%w: %s has the ID %s, and they were stored in %s", ErrLiveLacks, h.im.name, id, mark.Stream)
+	}
+	for part, end := range mark.Ends {
+		if part >= len(h.ends) {
+			return fmt.Errorf("%w: %s has had %d partitions", ErrLiveLacks, h.im.name, len(mark.Ends))
+		}
+		if h.ends[part] < end {
+			return fmt.Errorf("%w: %s ends at record %d, and has had %d", errBehindMark, h.parts[part].Name(),
+				h.ends[part], end)
+		}
+	}
 	return nil
 }
 
@@ -163,7 +255,7 @@ func (l *Live) Append(ctx context.Context, messages []LiveMessage) (LiveResult, 
 	for {
 		var err error
 		if l.handle == nil {
-			err = l.open(ctx)
+			err = l.open(ctx, l.mark)
 		}
 		b := &liveBatch{liveHandle: l.handle, messages: messages}
 		if err == nil {
@@ -177,14 +269,26 @@ func (l *Live) Append(ctx context.Context, messages []LiveMessage) (LiveResult, 
 			}
 		}
 		if err == nil {
+			l.mark = l.handle.mark()
 			return b.result, b.bad
 		}
-		_ = l.Close() // err says more
+		_ = l.closeStream() // err says more
+		if errors.Is(err, wire.ErrUnauthorized) {
+			l.connectAgain(ctx)
+		}
 		select {
 		case <-ctx.Done():
 			return LiveResult{}, err
 		case <-time.After(livePause):
 		}
+	}
+}
+
+// connectAgain replaces the store. If that fails, the next attempt fails as the last one has, and tries it again.
+func (l *Live) connectAgain(ctx context.Context) {
+	if db, err := l.reconnect(ctx); err == nil {
+		_ = l.db.Close() // its server has ended the connection
+		l.db = db
 	}
 }
 
@@ -216,8 +320,11 @@ func (l *Live) Notes() []string {
 	return notes
 }
 
-// Close closes the stream. A later Append opens it again.
-func (l *Live) Close() error {
+// Close closes the stream and its store.
+func (l *Live) Close() error { return errors.Join(l.closeStream(), l.db.Close()) }
+
+// closeStream makes the next Append open the stream again.
+func (l *Live) closeStream() error {
 	h := l.handle
 	if h == nil {
 		return nil
