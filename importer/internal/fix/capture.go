@@ -3,11 +3,14 @@ package fix
 import (
 	"errors"
 	"slices"
+
+	"example.com/ledger/internal/format/fixrecord"
+	"example.com/ledger/shapes"
 )
 
 // splitCapture adds a report for each of our sides of a trade capture report.
 func (p *Mapper) splitCapture(m *Message) {
-	m.source = flagCapture
+	m.source = fixrecord.Capture
 	sides := []*Message{m}
 	if count, _ := wholeNumber(m.value(noSides)); count > 0 {
 		var err error
@@ -21,9 +24,40 @@ func (p *Mapper) splitCapture(m *Message) {
 		}
 	}
 	for _, s := range sides {
-		rewriteCapture(s)
+		parts, err := p.captureParts(s, len(sides) > 1)
+		if err != nil {
+			p.refuse(s, err)
+			continue
+		}
+		for _, part := range parts {
+			rewriteCapture(part)
+		}
+		p.reports = append(p.reports, parts...)
 	}
-	p.reports = append(p.reports, sides...)
+}
+
+// captureParts returns the legs of a side if the trade is only in those, and otherwise the side.
+func (p *Mapper) captureParts(s *Message, hasOtherSide bool) ([]*Message, error) {
+	if !s.has(noLegs) || captureEvent(s) == "?" {
+		return []*Message{s}, nil
+	}
+	legs, err := p.splitLegs(s, true)
+	if len(legs) == 0 {
+		return []*Message{s}, err
+	}
+	if direction, _ := sideOf(s); direction != shapes.Sell || !hasOtherSide {
+		return legs, nil
+	}
+	// Both sides share the legs, which are written for the buyer.
+	for _, leg := range legs {
+		switch direction, _ := sideOf(leg); direction {
+		case shapes.Buy:
+			leg.put(side, "2")
+		case shapes.Sell:
+			leg.put(side, "1")
+		}
+	}
+	return legs, nil
 }
 
 // ownSides leaves out the counterparty, whose side would cancel ours.
@@ -132,7 +166,7 @@ func rewriteCapture(m *Message) {
 		ref = noSlot
 	}
 	if !m.has(execID) {
-		m.source |= flagOwnID
+		m.source |= fixrecord.OwnID
 	}
 	m.slots[execID], m.slots[execRefID] = m.slots[id], m.slots[ref]
 	m.slots[execTransType] = extent{}

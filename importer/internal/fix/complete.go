@@ -2,6 +2,7 @@ package fix
 
 import (
 	"bytes"
+	"strconv"
 	"strings"
 )
 
@@ -15,7 +16,7 @@ func (p *Mapper) rewriteStatus(m *Message, r *Report) {
 	}
 	isFill := r.ShowsFill && (m.has(execID) || asked) && (event == 0 || strings.IndexByte("12FI", event) >= 0)
 	solicited := m.has(ordStatusReqID) || m.has(massStatusReqID)
-	r.Counts = isFill && (asked || !p.memory.original && !m.habits.sendsFills && !solicited)
+	r.Counts = isFill && (asked || p.memory.reading > originalReading && !m.habits.sendsFills && !solicited)
 	r.OwnID = m.isEntry
 	m.slots[execTransType] = extent{}
 	if isFill {
@@ -31,23 +32,25 @@ func (p *Mapper) complete(m *Message) {
 	if event != 'F' && event != '1' && event != '2' || m.char(execTransType) > '0' {
 		return
 	}
-	whole := m.char(ordStatus) == '2' && isZero(m.value(lastQty)) && m.has(cumQty) && isZero(m.value(cumQty)) &&
-		!isZero(m.value(orderQty))
-	if whole && p.memory.original && m.source == 0 {
-		p.Doubts.add("filled orders without a LastQty or CumQty",
-			"they are memos; to count them, "+m.advice("map qty=38"))
+	isFilled := m.char(ordStatus) == '2' && isZero(m.value(lastQty)) && !isZero(m.value(orderQty))
+	if isFilled && m.habits.wholeFills {
+		m.slots[lastQty], m.slots[cumQty] = m.slots[orderQty], m.slots[orderQty]
 	}
-	if p.memory.original && m.source == 0 {
+	whole := hasOnlyOrderQty(m)
+	if whole && p.memory.reading == originalReading && m.source == 0 {
+		p.Doubts.add("filled orders without a LastQty or CumQty",
+			"they are memos; to count their OrderQty (38), "+m.advice("whole-fills"))
+	}
+	if p.memory.reading == originalReading && m.source == 0 {
 		return
 	}
 	if whole {
 		m.slots[lastQty], m.slots[cumQty] = m.slots[orderQty], m.slots[orderQty]
 		p.Doubts.add("filled orders without a LastQty or CumQty", "their OrderQty (38) counts as the fill")
 	}
-	if isZero(m.value(lastPx)) && m.has(avgPx) && !isZero(m.value(lastQty)) && !m.has(multiLegReportingType) &&
-		bytes.Equal(trimDecimal(m.value(lastQty)), trimDecimal(m.value(cumQty))) {
+	if isZero(m.value(lastPx)) && m.has(avgPx) && isOnlyFill(m) && !m.has(multiLegReportingType) {
 		if !m.has(lastPx) && isZero(m.value(avgPx)) {
-			p.Doubts.add("fills without a price", "they count at 0; if a tag has it, "+m.advice("map px=TAG"))
+			p.Doubts.add("fills without a price", `they count at 0; a rule such as "map px=TAG" takes it from another tag`)
 		}
 		m.slots[lastPx] = m.slots[avgPx] // the average of one fill
 	}
@@ -59,37 +62,44 @@ func (p *Mapper) complete(m *Message) {
 	}
 }
 
-// convertPrice makes the price of a bond that of one unit, so that its product with the quantity is the cost.
-func (p *Mapper) convertPrice(m *Message) priceForm {
-	_, chosen := m.habits.replacements[lastPx]
-	divides := !chosen && !p.memory.original
-	switch kind := m.char(priceType); {
-	case kind == '2' || kind == '?':
-	case kind == '1' && divides:
-		m.put(lastPx, hundredth(m.value(lastPx)))
-		m.put(price, hundredth(m.value(price)))
-		return dividedPrice
-	case m.has(lastParPx) && divides:
-		m.put(lastPx, hundredth(m.value(lastParPx)))
-		m.put(priceType, "1")
-		return dividedPrice
-	case kind == '1', m.has(lastParPx) && bytes.Equal(m.value(lastPx), m.value(lastParPx)):
-		return percentPrice
-	case !chosen && !isZero(m.value(lastQty)):
-		p.Doubts.add("fills whose PriceType (423) is not per unit",
-			"their price times their quantity is not their cost")
+// completeCumQty corrects the CumQty of a sender that repeats LastQty in it, whose equal fills would look like repeats
+// or confirmations. OrderQty less LeavesQty shows such earlier fills.
+func completeCumQty(m *Message) {
+	total := m.value(cumQty)
+	if string(total) != string(m.value(lastQty)) || string(total) == string(m.value(orderQty)) {
+		return
 	}
-	return otherPrice
+	status := m.char(ordStatus)
+	isFilled := status == '1' || status == '2'
+	if !isFilled || m.isEntry || m.has(multiLegReportingType) {
+		return
+	}
+	ordered, _ := wholeQuantity(m.value(orderQty))
+	filled, _ := wholeQuantity(total)
+	left, _ := wholeQuantity(m.value(leavesQty))
+	if status == '1' && left == 0 { // the rest is cancelled, or the tag is missing
+		return
+	}
+	if traded := ordered - left; filled > 0 && traded > filled && traded%filled == 0 {
+		m.put(cumQty, strconv.FormatInt(traded, 10))
+	}
 }
 
-// hundredth moves the decimal point of a number.
-func hundredth(number []byte) string {
-	if !bytes.ContainsAny(number, "0123456789") {
-		return string(number)
+// wholeQuantity is wholeNumber for a number that may end with .00.
+func wholeQuantity(text []byte) (int64, bool) {
+	if n, ok := wholeNumber(text); ok {
+		return n, true
 	}
-	digits := strings.TrimPrefix(string(number), "-")
-	sign := string(number[:len(number)-len(digits)])
-	whole, fraction, _ := strings.Cut(digits, ".")
-	whole = strings.Repeat("0", max(3-len(whole), 0)) + whole
-	return sign + whole[:len(whole)-2] + "." + whole[len(whole)-2:] + fraction
+	return wholeNumber(trimDecimal(text))
+}
+
+// hasOnlyOrderQty reports whether a filled order has 0 as its LastQty and its CumQty.
+func hasOnlyOrderQty(m *Message) bool {
+	return m.char(ordStatus) == '2' && isZero(m.value(lastQty)) && m.has(cumQty) && isZero(m.value(cumQty)) &&
+		!isZero(m.value(orderQty))
+}
+
+// isOnlyFill reports whether a fill is all that its order has had.
+func isOnlyFill(m *Message) bool {
+	return !isZero(m.value(lastQty)) && bytes.Equal(trimDecimal(m.value(lastQty)), trimDecimal(m.value(cumQty)))
 }

@@ -2,17 +2,31 @@ package fix
 
 import (
 	"bytes"
-	"fmt"
 	"hash/maphash"
-	"strings"
+	"slices"
 
+	"example.com/ledger/internal/format/fixrecord"
 	"example.com/ledger/schema"
 	"example.com/ledger/shapes"
 )
 
-// One fill may come under two identities: from a backup gateway, on both sides of a router, as a trade capture report,
-// or as a confirmation. The first counts. The second is stored as a memo that names the first, rather than left out:
-// a later import must know that the fill has had its copy, and a bust may refer to the copy.
+// One fill may come under two identities. The first counts. The second is stored as a memo that names the first, rather
+// than left out: a later import must know that the fill has had its copy, and a bust may refer to the copy.
+//
+// Equal values prove nothing, because a desk buys 100 at 10 many times a day. All these reports have those values:
+//
+//	   session      type  ExecID  OrderID  ClOrdID  time      result
+//	1  VENUE>DESK   8     E1      O1       C1       14:30:00  a fill
+//	2  BACKUP>DESK  8     E1      O1       C1       14:30:00  a copy of 1, by isSameReport
+//	3  OTHER>DESK   8     E1      O1       C2       14:30:00  a fill: another broker has the same counters
+//	4  VENUE>DESK   AE    E1                        14:30:00  a copy of 1, by isSameTrade
+//	5  VENUE>DESK   AE            O1                14:30:02  a copy of 1, by isCapturedAgain
+//	6  DESK>CLIENT  8     X7      P1       C1       14:30:01  a copy of 1, by isPassedOn
+//	7  DESK>CLIENT  8     X8      P2       K9       20:30:00  a fill: the desk sells from its inventory
+//	8  VENUE>DESK   8     E2      O1       C1       14:30:05  a copy of 1 if one is stopped, by isConfirmation
+//
+// Fills are paired one to one: a second report like 6 needs a second one like 1. Each copy gets a note with the rule
+// that makes it a fill, and fills such as 3 and 7 get one with the rule that makes them copies: see resemblances.go.
 
 // A Copy makes a memo of the record of a fill.
 type Copy struct {
@@ -41,49 +55,65 @@ func idOf(f *schema.Member, rec []byte) []byte {
 	return id
 }
 
-func (h *History) tradeOf(rec []byte, hashed *hashes) trade {
-	return trade{lot: hashed.lot, exec: hashed.exec, order: hashed.orderID,
-		ts: schema.Time(rec), session: uint32(h.get(rec, &h.session)), account: uint32(h.get(rec, &h.account)),
-		form: formOf(uint64(h.get(rec, &h.flags)))}
+func (h *History) tradeOf(rec []byte, hashed *hashes, e *execution) trade {
+	t := trade{lot: hashed.lot, exec: hashed.exec, order: hashed.orderID, ts: e.ts, account: e.account,
+		client: e.client, session: uint32(h.get(rec, &h.session)), form: formOf(uint64(h.get(rec, &h.flags)))}
+	if !e.rebuilt || t.form == stoppedForm { // others may have the CumQty of a later fill
+		t.cumQty = e.cumQty
+	}
+	return t
 }
 
-// addFill adds a fill that is the first of its identity, and makes it a memo if it is a copy.
-func (h *History) addFill(d *tradingDay, rec []byte, r *Report, hashed *hashes) {
-	t := h.tradeOf(rec, hashed)
+// addFill adds a fill that repeats none, and makes it a memo if it is a copy.
+func (h *History) addFill(d *tradingDay, rec []byte, r *Report, hashed *hashes, e *execution) {
+	t := h.tradeOf(rec, hashed, e)
 	var original *trade
-	if !d.trades.uniform(&t) || r.habits.confirms {
-		original = h.originalOf(d, t, r, h.hasRoom(d, rec, r, hashed.order))
-		if original == nil || !h.holdsCopies() {
-			original = nil
-			h.doubt(d, t, r)
+	if !d.trades.uniform(&t) || r.habits.confirms || len(h.pairings) > 0 {
+		s := copySearch{History: h, day: d, fill: t, report: r, hasRoom: h.hasRoom(d, rec, r, hashed.order)}
+		if h.holdsCopies() {
+			original = s.original()
+		}
+		if original == nil {
+			s.noteResemblances()
 		}
 	}
 	if original == nil {
-		h.sample(d, t)
+		h.sample(d, &t)
 		d.trades.add(t, idOf(&h.exec, rec))
 		return
 	}
 	r.Copy = &Copy{of: string(d.trades.id(original)), flags: shapes.FlagReplay}
 	if original.session == t.session && !original.form.isCapture() && !t.form.isCapture() {
-		r.Copy.flags |= flagConfirms
+		r.Copy.flags |= fixrecord.Confirms
 	}
 	r.Copy.Apply(h.Layout, rec)
+	h.noteCopy(original, &t)
 	h.pair(original, &t)
-	d.trades.add(t, d.trades.id(original))
-	h.doubts.add("fills that repeat one of another session, message type or ExecID",
-		"each counts once, and its copy is stored as a memo")
+	d.trades.addWithID(&t)
+	if original.exec == t.exec && original.cumQty == 0 { // it may be another slice with that ExecID
+		h.suspect(d, r, hashed.order)
+	}
+}
+
+// copyBit returns the bit of trade.copies that a copy uses up, or 0 if a fill can have any number of such copies.
+func (h *History) copyBit(original, duplicate *trade) uint8 {
+	switch {
+	case original.form != duplicate.form:
+		return 1 << duplicate.form
+	case h.link(original.session, duplicate.session).pairsFills():
+		return 1 << routedForm
+	}
+	return 0
 }
 
 func (h *History) pair(original, duplicate *trade) {
+	original.copies |= h.copyBit(original, duplicate)
 	duplicate.isCopy = true
-	if original.form != duplicate.form {
-		original.copies |= 1 << duplicate.form
-	} else if h.router(original.session, duplicate.session) != "" {
-		original.copies |= 1 << routedForm
-	}
+	duplicate.idStart, duplicate.idSize = original.idStart, original.idSize
 }
 
-// pairStored marks the originals of the stored copies from a number on.
+// pairStored marks the originals of the stored copies from a number on. A copy has only the ExecID of its original,
+// which several fills may share, so the other signs choose among those.
 func (h *History) pairStored(d *tradingDay, from int32) {
 	for i := from; i < d.trades.count; i++ {
 		t := d.trades.at(i)
@@ -91,8 +121,21 @@ func (h *History) pairStored(d *tradingDay, from int32) {
 			continue
 		}
 		like := trade{lot: t.lot, exec: maphash.Bytes(h.seed, d.trades.id(t))}
-		if original := h.find(d, byExec, like, 0, func(o *trade) bool { return !o.isCopy }); original != nil {
-			h.pair(original, t)
+		isFree := func(o *trade) bool { return !o.isCopy && o.copies&h.copyBit(o, t) == 0 }
+		isClose := func(o *trade) bool { return same(o.order, t.order) || h.isNear(o, t) }
+		original := h.find(d, byExec, like, 0, func(o *trade) bool { return isFree(o) && isClose(o) })
+		if original == nil {
+			original = h.find(d, byExec, like, 0, isFree)
+		}
+		if original == nil {
+			original = h.find(d, byExec, like, 0, func(o *trade) bool { return !o.isCopy })
+		}
+		if original == nil {
+			continue
+		}
+		h.pair(original, t)
+		if h.lacksProof(original, t) {
+			d.unproven.put(t.lot ^ t.exec)
 		}
 	}
 }
@@ -101,157 +144,218 @@ func (h *History) find(d *tradingDay, s search, like trade, as form, accept func
 	return d.trades.find(s, like, as, h.schema.Unit().PerSecond(), accept)
 }
 
-// agree reports whether two values are equal, or one is missing.
-func agree[T uint32 | uint64](a, b T) bool { return a == b || a == 0 || b == 0 }
+// isNear reports whether two reports are at most a minute apart.
+func (h *History) isNear(a, b *trade) bool {
+	return max(a.ts-b.ts, b.ts-a.ts) <= 60*h.schema.Unit().PerSecond()
+}
 
-// originalOf returns the trade of which t is a copy, or nil. hasRoom says that its CumQty proves a further fill.
-func (h *History) originalOf(d *tradingDay, t trade, r *Report, hasRoom bool) *trade {
-	found := h.find(d, byExec, t, 0, func(o *trade) bool {
-		if o.form.isCapture() != t.form.isCapture() {
-			return agree(o.order, t.order)
+// A copySearch looks among the trades of a day for the one of which a fill is a copy. Its predicates are given only
+// trades with the fill's symbol, side, price and quantity.
+type copySearch struct {
+	*History
+	day     *tradingDay
+	fill    trade
+	report  *Report
+	hasRoom bool // its CumQty proves a further fill of its order
+}
+
+// original returns the trade of which the fill is a copy, or nil. The strongest proof is tried first.
+func (s *copySearch) original() *trade {
+	if found := s.withSameExecID(); found != nil {
+		return found
+	}
+	for other := range routedForm {
+		if found := s.inForm(other); found != nil {
+			return found
 		}
-		// Two venues may use the same small IDs, but not at the same time too.
-		sameTime := r.Timed && o.ts == t.ts || !r.Timed && r.Resent
-		return o.session != t.session && o.order == t.order && agree(o.account, t.account) && sameTime
-	})
-	for other := plainForm; other < routedForm && found == nil; other++ {
-		like := t
-		like.form = other
-		switch {
-		case d.trades.forms&(1<<other) == 0, other == captureForm, t.form == captureForm:
-		case (other == ownIDForm) != (t.form == ownIDForm):
-			found = h.find(d, byTime, like, t.form, func(o *trade) bool {
-				return agree(o.order, t.order) && agree(o.account, t.account)
+	}
+	for _, session := range s.linked(s.day, s.fill.session) {
+		if found := s.inSession(session); found != nil {
+			return found
+		}
+	}
+	return nil
+}
+
+func (s *copySearch) linkTo(o *trade) *link { return s.link(o.session, s.fill.session) }
+
+// isSameReport holds for a report with the fill's ExecID that another gateway has sent. Two brokers may use the same
+// small IDs, but not at the same time and for the same ClOrdID too.
+func (s *copySearch) isSameReport(o *trade) bool {
+	t := &s.fill
+	sameTime := o.ts == t.ts
+	if !s.report.Timed {
+		sameTime = s.report.Resent // it has no time to compare, and says itself that it was sent before
+	}
+	unopposed := agree(o.client, t.client) && agree(o.account, t.account) && agree(o.cumQty, t.cumQty)
+	return o.session != t.session && o.order == t.order && sameTime && unopposed
+}
+
+// isSameTrade holds for a report with the fill's ExecID in the other message type.
+func (s *copySearch) isSameTrade(o *trade) bool {
+	t := &s.fill
+	sameOrigin := s.linkTo(o).sameSender || o.ts == t.ts
+	return s.isOfSameOrder(o) || sameOrigin && s.mayBeOfSameOrder(o)
+}
+
+// isCapturedAgain holds for a report in the other message type if the trade capture report has no ExecID.
+func (s *copySearch) isCapturedAgain(o *trade) bool {
+	sameTime := o.ts == s.fill.ts
+	sameOrigin := s.linkTo(o).sameSender || same(o.client, s.fill.client)
+	return s.isOfSameOrder(o) || sameTime && sameOrigin && s.mayBeOfSameOrder(o)
+}
+
+// isOfSameOrder reports whether the OrderID is the same, and is more than the counter of another sender. Within one
+// sender the ClOrdID may be that of a replacement.
+func (s *copySearch) isOfSameOrder(o *trade) bool {
+	t := &s.fill
+	if !same(o.order, t.order) {
+		return false
+	}
+	return s.linkTo(o).sameSender || same(o.client, t.client) || o.ts == t.ts && s.mayBeOfSameOrder(o)
+}
+
+func (s *copySearch) mayBeOfSameOrder(o *trade) bool {
+	return agree(o.order, s.fill.order) && agree(o.client, s.fill.client) && agree(o.account, s.fill.account)
+}
+
+// isConfirmation holds for a report of the fill's order whose CumQty the fill does not raise.
+func (s *copySearch) isConfirmation(o *trade) bool {
+	return o.session == s.fill.session && !s.hasRoom && agree(o.cumQty, s.fill.cumQty)
+}
+
+// isPassedOn holds for a report within a minute on the other side of a router. A router gives an order new IDs, so one
+// that it has kept is proof, and so is the venue's time.
+func (s *copySearch) isPassedOn(o *trade) bool {
+	t := &s.fill
+	keptTag := o.exec == t.exec || same(o.order, t.order) || s.report.Timed && o.ts == t.ts
+	return same(o.client, t.client) || keptTag && agree(o.account, t.account)
+}
+
+// mayShareExecID reports whether a common ExecID can be more than chance, as it is where each order counts from 1.
+func (s *copySearch) mayShareExecID(o *trade) bool {
+	if o.session == s.fill.session && o.form.isCapture() == s.fill.form.isCapture() {
+		return agree(o.client, s.fill.client)
+	}
+	return agree(o.order, s.fill.order) || agree(o.client, s.fill.client) || s.isNear(o, &s.fill)
+}
+
+// provesByExecID decides about a trade with the fill's ExecID.
+func (s *copySearch) provesByExecID(o *trade) bool {
+	if o.sharesChannel(&s.fill) {
+		return false
+	}
+	switch link := s.linkTo(o); {
+	case link.sign == separateSign:
+		return false
+	case link.sign == idsSign && o.order == s.fill.order, link.sign == execSign && s.mayShareExecID(o):
+		return true
+	case o.form.isCapture() != s.fill.form.isCapture():
+		return s.isSameTrade(o)
+	}
+	return s.isSameReport(o)
+}
+
+// withSameExecID searches the trades with the fill's ExecID. If there are too many, it searches those of its time.
+func (s *copySearch) withSameExecID() *trade {
+	for _, by := range []search{byExec, byExecAndTime} {
+		// If the fill's own session has had this ExecID, each of those reports has used up one fill.
+		var used []uint32
+		if s.report.sharesID {
+			s.find(s.day, by, s.fill, 0, func(o *trade) bool {
+				if o.sharesChannel(&s.fill) {
+					used = append(used, o.idStart)
+				}
+				return false
 			})
-			if found == nil && t.order != 0 {
-				found = h.find(d, byOrder, like, t.form, func(*trade) bool { return true })
+			if s.day.trades.gaveUp && by == byExec {
+				continue
 			}
-		case t.order != 0 && !hasRoom && (other != t.form || r.habits.confirms && r.HasCumQty):
-			found = h.find(d, byOrder, like, t.form, func(o *trade) bool { return o.session == t.session })
+		}
+		found := s.find(s.day, by, s.fill, 0, func(o *trade) bool {
+			return !slices.Contains(used, o.idStart) && s.provesByExecID(o)
+		})
+		if found != nil || !s.day.trades.gaveUp {
+			return found
 		}
 	}
-	for _, session := range h.linked(d, t.session) {
-		if found == nil {
-			like := t
-			like.session = session
-			found = h.find(d, bySession, like, routedForm, func(*trade) bool { return true })
+	return nil
+}
+
+// inForm searches the trades of one form that need not have the fill's ExecID.
+func (s *copySearch) inForm(other form) *trade {
+	t := s.fill
+	if !s.day.trades.has(other) || other == captureForm || t.form == captureForm {
+		return nil // a trade capture report with an ExecID is paired by that
+	}
+	like := t
+	like.form = other
+	find := func(by search, proves func(*trade) bool) *trade {
+		return s.find(s.day, by, like, t.form, func(o *trade) bool { return proves(o) && s.linkTo(o).sign != separateSign })
+	}
+	if other.isCapture() != t.form.isCapture() {
+		found := find(byTime, s.isCapturedAgain)
+		if found == nil && t.order != 0 {
+			found = find(byOrder, s.isCapturedAgain)
 		}
+		return found
 	}
-	return found
+	mayConfirm := other != t.form || s.report.habits.confirms && s.report.HasCumQty
+	if t.order == 0 || !mayConfirm {
+		return nil
+	}
+	return find(byOrder, s.isConfirmation)
 }
 
-// routes has the sessions of a day that share a router with one session.
-type routes struct {
-	examined int // of the day's sessions
-	sessions []uint32
-	sampled  int // fills that were compared by time, to notice a router that the names do not show
-}
-
-func (d *tradingDay) routesOf(session uint32) *routes {
-	known := d.routes[session]
-	if known == nil {
-		known = &routes{}
-		d.routes[session] = known
-	}
-	return known
-}
-
-func (h *History) linked(d *tradingDay, session uint32) []uint32 {
-	known := d.routesOf(session)
-	if known.examined == len(d.trades.sessions) {
-		return known.sessions
-	}
-	for _, other := range d.trades.sessions[known.examined:] {
-		if router := h.router(session, other); router != "" {
-			known.sessions = append(known.sessions, other)
-			h.doubts.add("sessions with fills in both directions", fmt.Sprintf("a fill that %s passes on counts "+
-				"twice if its symbol, side, price or quantity changes; to count only those that it receives, %s",
-				router, advice("", "skip 49="+router)))
+// inSession searches a session that a router or a rule links with the fill's.
+func (s *copySearch) inSession(session uint32) *trade {
+	switch link := s.link(session, s.fill.session); link.sign {
+	case timeSign:
+		if found := s.findUnpaired(session, byMinute, s.mayPair); found != nil {
+			return found
 		}
-	}
-	known.examined = len(d.trades.sessions)
-	return known.sessions
-}
-
-// ends returns the sender and the target of a session.
-func (h *History) ends(session uint32) (sender, target string) {
-	sender, target, _ = strings.Cut(h.stream.Session(session), ">")
-	return sender, target
-}
-
-// router returns the party that receives in one of two sessions and sends in the other, or "".
-func (h *History) router(a, b uint32) string {
-	senderA, targetA := h.ends(a)
-	senderB, targetB := h.ends(b)
-	switch {
-	case a == b:
-	case targetA == senderB:
-		return targetA
-	case targetB == senderA:
-		return targetB
-	}
-	return ""
-}
-
-// The subjects of doubts about fills that may be copies.
-const (
-	sameIDs     = "fills with the ExecID and values of one in another session or order"
-	sameMoment  = "fills with the time and values of one in another session"
-	sameCapture = "fills with the values of one in another message type"
-)
-
-// doubt takes note of a fill that counts although it resembles another. Only the user can tell.
-func (h *History) doubt(d *tradingDay, t trade, r *Report) {
-	elsewhere := func(o *trade) bool { return o.session != t.session }
-	subject, twin := sameIDs, h.find(d, byExec, t, 0, elsewhere)
-	if known := d.routesOf(t.session); twin == nil && known.sampled < samplesMax {
-		known.sampled++
-		subject, twin = sameMoment, h.find(d, byMoment, t, 0, elsewhere)
-	}
-	if twin != nil && !h.doubts.again(subject) {
-		rule := "skip 49=" + r.habits.sender
-		sender, _ := h.ends(twin.session)
-		if _, target := h.ends(t.session); subject == sameIDs && twin.order == t.order {
-			rule = "from " + r.habits.sender + ": set session=" + h.stream.Session(twin.session)
-		} else if sender == r.habits.sender {
-			rule = "skip 56=" + target
+		return s.findUnpaired(session, byMoment, s.mayPair)
+	case valuesSign:
+		if found := s.findUnpaired(session, byMinute, s.mayPair); found != nil {
+			return found
 		}
-		h.doubts.add(subject, fmt.Sprintf("both count, so if %s repeats %s, use a new stream and %s",
-			h.stream.Session(t.session), h.stream.Session(twin.session), advice("", rule)))
+		return s.findUnpaired(session, bySession, s.mayPair)
 	}
-	for other := plainForm; other < routedForm && twin == nil; other++ {
-		if d.trades.forms&(1<<other) == 0 || other.isCapture() == t.form.isCapture() {
+	return s.findUnpaired(session, byMinute, s.isPassedOn)
+}
+
+// mayPair holds for the trades that a rule can pair with the fill.
+func (s *copySearch) mayPair(o *trade) bool {
+	if o.session != s.fill.session {
+		return true
+	}
+	return o.form.isCapture() != s.fill.form.isCapture() && agree(o.order, s.fill.order)
+}
+
+// findUnpaired returns a fill of a session, in any form, that has no copy like the fill yet and that accept takes.
+func (s *copySearch) findUnpaired(session uint32, by search, accept func(*trade) bool) *trade {
+	minutes := []int64{0}
+	if by == byMinute {
+		minutes = []int64{-1, 0, 1}
+	}
+	fits := func(o *trade) bool {
+		return o.session == session && (by != byMinute || s.isNear(o, &s.fill)) && accept(o)
+	}
+	for other := range routedForm {
+		if !s.day.trades.has(other) {
 			continue
 		}
-		like := t
-		like.form = other
-		twin = h.find(d, byForm, like, t.form, func(o *trade) bool { return agree(o.order, t.order) })
-		if twin != nil && !h.doubts.again(sameCapture) {
-			h.doubts.add(sameCapture, "both count, so if trade capture reports repeat the execution reports, "+
-				"use a new stream and "+advice("", "skip 35=AE"))
+		like, as := s.fill, s.fill.form
+		like.session, like.form = session, other
+		if other == as {
+			as = routedForm
+		}
+		for _, minute := range minutes {
+			like.ts = s.fill.ts + minute*60*s.schema.Unit().PerSecond()
+			if found := s.find(s.day, by, like, as, fits); found != nil {
+				return found
+			}
 		}
 	}
-}
-
-// samplesMax is how many fills of a day the later ones of their session are compared with. A sample stays in the
-// processor's cache, and is enough to notice a sender that repeats its fills under other OrderIDs.
-const samplesMax = 1024
-
-// sample adds a fill to the sample of its day, and reports whether that has it under another OrderID.
-func (d *tradingDay) sample(t trade) bool {
-	key := t.lot ^ t.exec ^ uint64(t.session)
-	if order := d.samples.find(key); order != nil {
-		return *order != t.order
-	}
-	if d.samples.used < samplesMax {
-		order, _ := d.samples.put(key)
-		*order = t.order
-	}
-	return false
-}
-
-func (h *History) sample(d *tradingDay, t trade) {
-	if d.sample(t) {
-		h.doubts.add(sameIDs, "both count, because their OrderIDs differ")
-	}
+	return nil
 }

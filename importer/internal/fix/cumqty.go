@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"example.com/ledger/internal/format/fixrecord"
 	"example.com/ledger/schema"
 	"example.com/ledger/shapes"
 )
@@ -34,21 +35,23 @@ func (s *storedOrder) add(l *Layout, rec []byte) {
 // An orderTotal compares the sum of all fills with the latest CumQty, rather than each fill with its own, because a
 // resent fill arrives after later ones.
 type orderTotal struct {
-	filled   int64
-	cumQty   int64
-	last     int64 // the time of the latest report
-	day      Day
-	compared bool // cumQty is that of the latest report
-	differs  bool // orderTotals.open has the order
-	closed   bool
-	ignored  bool // its CumQty cannot be compared
-	parts    multilegParts
+	filled    int64
+	admitted  int64 // the part of filled that this History has admitted on day
+	cumQty    int64
+	last      int64 // the time of the latest report
+	day       Day
+	compared  bool // cumQty is that of the latest report
+	differs   bool // orderTotals.open has the order
+	closed    bool
+	confirmed bool // a fill has repeated the CumQty of the report before it
+	ignored   bool // its CumQty cannot be compared
+	parts     multilegParts
 }
 
 type disagreement struct {
 	ts   int64
 	text string
-	// excess is the sender if the fills are more than its CumQty.
+	// excess is the sender if the fills are more than its CumQty, and one of them may confirm another.
 	excess *habits
 }
 
@@ -68,7 +71,7 @@ func (t *orderTotals) add(rec []byte, r *Report, order uint64, today *tradingDay
 	if r.Kind == shapes.Reject || r.Kind == shapes.Pending || isEmpty(t.order.Bytes(rec)) && !r.Multileg {
 		return // their OrderID and CumQty are often placeholders
 	}
-	if r.Flags&flagCapture != 0 && !r.Multileg {
+	if r.Flags&fixrecord.Capture != 0 && !r.Multileg {
 		return
 	}
 	ts, qty := schema.Time(rec), int64(0)
@@ -84,7 +87,9 @@ func (t *orderTotals) add(rec []byte, r *Report, order uint64, today *tradingDay
 		t.beginDay(total, rec, r, order, today, !there, qty)
 	}
 	total.filled += qty
+	total.admitted += qty
 	total.ignored = total.ignored || r.Multileg // legs and summaries count in different units
+	total.confirmed = total.confirmed || qty > 0 && r.HasCumQty && r.CumQty == total.cumQty
 	total.parts.add(r)
 	switch {
 	case ts < total.last:
@@ -118,7 +123,7 @@ func (t *orderTotals) beginDay(total *orderTotal, rec []byte, r *Report, order u
 	if found := today.stored.find(order); found != nil {
 		stored = *found
 	}
-	total.day, total.compared = today.day, false
+	total.day, total.compared, total.admitted = today.day, false, 0
 	total.filled += stored.filled
 	total.parts.addStored(stored)
 	total.last = max(total.last, stored.last)
@@ -152,7 +157,7 @@ func (t *orderTotals) compare(order uint64, total *orderTotal, rec []byte, r *Re
 	text := fmt.Sprintf("order %s of %d has fills of %s and CumQty %s", t.order.AppendID(nil, t.order.Bytes(rec)),
 		total.day, amount(total.filled), amount(total.cumQty))
 	d := disagreement{ts: total.last, text: text}
-	if total.filled > total.cumQty && total.cumQty > 0 {
+	if total.filled > total.cumQty && total.cumQty > 0 && total.confirmed {
 		d.excess = r.habits
 	}
 	t.open[order] = d

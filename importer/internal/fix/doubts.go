@@ -1,9 +1,16 @@
 package fix
 
-import "fmt"
+import (
+	"fmt"
+
+	"example.com/ledger/internal/format/fixrecord"
+)
 
 // doubtsMax bounds the kinds of doubt, some of which have a message type in their name.
-const doubtsMax = 64
+const doubtsMax = 128
+
+// aboutsMax bounds the notes of one subject.
+const aboutsMax = 8
 
 // Doubts collects the signs that the records do not count all trades of a log in the way that the user expects. None of
 // them is an error, because each also occurs in logs that are read correctly. The zero value is ready to use, and a nil
@@ -15,17 +22,27 @@ type Doubts struct {
 
 type doubt struct {
 	subject string
+	about   string // such as two sessions, if each needs its own remedy
 	detail  string // of the first case
 	count   int
 }
 
 // again counts a further case of a subject, if it has had one. That spares the caller the detail.
-func (d *Doubts) again(subject string) bool {
+func (d *Doubts) again(subject string) bool { return d.againFor(subject, "") }
+
+// againFor is again for a subject that has a note for each thing that it is about.
+// The last of aboutsMax notes counts the rest.
+func (d *Doubts) againFor(subject, about string) bool {
 	if d == nil {
 		return true
 	}
+	abouts := 0
 	for i := range d.all {
-		if d.all[i].subject == subject {
+		if d.all[i].subject != subject {
+			continue
+		}
+		abouts++
+		if d.all[i].about == about || abouts == aboutsMax {
 			d.all[i].count++
 			return true
 		}
@@ -33,9 +50,11 @@ func (d *Doubts) again(subject string) bool {
 	return false
 }
 
-func (d *Doubts) add(subject, detail string) {
-	if !d.again(subject) && len(d.all) < doubtsMax {
-		d.all = append(d.all, doubt{subject, detail, 1})
+func (d *Doubts) add(subject, detail string) { d.addFor(subject, "", detail) }
+
+func (d *Doubts) addFor(subject, about, detail string) {
+	if !d.againFor(subject, about) && len(d.all) < doubtsMax {
+		d.all = append(d.all, doubt{subject, about, detail, 1})
 	}
 }
 
@@ -50,7 +69,7 @@ func (d *Doubts) see(m *Message, r *Report) {
 	if r.Emptied {
 		d.add("corrections with a LastQty of 0", "they are stored as busts")
 	}
-	if r.Flags&flagCapture != 0 && m.char(execType) == 'F' && !m.has(side) {
+	if r.Flags&fixrecord.Capture != 0 && m.char(execType) == 'F' && !m.has(side) {
 		d.add("trade capture reports without a side", "they are stored, and change no position")
 	}
 }

@@ -1,8 +1,7 @@
 package fix
 
 import (
-	"cmp"
-	"errors"
+	"bytes"
 	"hash/maphash"
 	"iter"
 	"slices"
@@ -10,10 +9,6 @@ import (
 	"example.com/ledger/schema"
 	"example.com/ledger/shapes"
 )
-
-// ErrOtherValues means that a trade has the IDs of an earlier one, and not its values.
-var ErrOtherValues = errors.New("an earlier report of this session, day and order has this ExecID, " +
-	"but another symbol, price, quantity or ExecRefID")
 
 // A Stream has the records that were stored before a History began.
 type Stream interface {
@@ -44,6 +39,7 @@ const (
 type History struct {
 	hasher
 	stream Stream
+	perDay int64 // units of time
 
 	days    []*tradingDay // the one that was used last is first
 	daysMax int
@@ -51,16 +47,21 @@ type History struct {
 	spill   *spill // nil if the stream yields the admitted records too
 	orders  orderTotals
 
+	pairings []pairing        // of the rules
+	links    map[uint64]*link // by two sessions
+
 	doubts    Doubts
 	uncounted statusTally // of the evicted days
+	short     int         // their shortOrders
 }
 
 // A tradingDay has the hashes of the executions of one day.
 type tradingDay struct {
 	day        Day
-	executions table[execution]
+	executions executions
+	records    table[struct{}]    // hashes of the stored ones, which a live History may be given twice
 	stored     table[storedOrder] // by the hash of the order
-	samples    table[uint64]      // the orders of the first fills
+	samples    table[sampled]     // the first fills
 	hasOlder   bool               // the stream has earlier days
 	hasUnsure  bool               // one of the fills may belong to another day
 	changed    bool               // a record has been admitted
@@ -70,22 +71,18 @@ type tradingDay struct {
 	routes    map[uint32]*routes   // by session
 	previous  map[uint32]Day       // by session: its trading day before this one
 	spilled   table[struct{}]      // the OrderIDs with fills whose quantity was lost when the day was evicted
-	late      table[execution]     // stored resends of the next days
+	late      executions           // stored resends of the next days
 	uncounted map[uint64]uncounted // by order
-}
-
-type execution struct {
-	Values uint32 // a hash; it also makes a collision of identities an error rather than a lost fill
-	Stored bool
-	Late   bool // it has flagLate
+	suspects  map[uint64]int64     // by order: see History.suspect
+	unproven  table[struct{}]      // the lots and ExecIDs of the stored copies that lack proof
 }
 
 // NewHistory returns a history that begins with the records of a stream. If live, stream also yields the admitted
 // records once Appended is called.
 func NewHistory(l *Layout, stream Stream, live bool) *History {
-	h := &History{stream: stream, daysMax: 2, evicted: map[Day]bool{}}
+	h := &History{stream: stream, daysMax: 2, evicted: map[Day]bool{}, links: map[uint64]*link{}}
 	h.hasher = hasher{Layout: l, seed: maphash.MakeSeed()}
-	h.orders.Layout = l
+	h.orders.Layout, h.perDay = l, secondsPerDay*l.schema.Unit().PerSecond()
 	if !live {
 		h.spill = &spill{}
 	}
@@ -103,47 +100,59 @@ func (h *History) Close() error {
 // Admit decides about a record that a Mapper has made with r, and may change it: see Report.Copy. After ErrOtherValues
 // it can be called again.
 func (h *History) Admit(rec []byte, r *Report) (Verdict, error) {
+	h.pairings = r.habits.pairings
 	hashed := h.hash(rec)
 	h.orders.totals.prefetch(hashed.order)
 	today, err := h.use(Day(h.get(rec, &h.day)), schema.Time(rec))
 	if err != nil {
 		return 0, err
 	}
+	today.executions.first.prefetch(hashed.identity)
 	today.trades.prefetch(&hashed)
 	if r.Kind == shapes.Memo && (r.Leg || r.Summary) {
 		asTrade := h.hashAs(rec, shapes.Execute, uint64(r.TradeFlags))
-		if e := today.executions.find(asTrade.identity); e != nil && e.Stored {
+		if e := today.executions.oldest(asTrade.identity); e != nil && e.stored {
 			return 0, ErrOtherMultileg
 		}
 	}
-	e := today.executions.find(hashed.identity)
-	if e == nil || e.Values != hashed.values {
-		other, err := h.onOtherDay(today, rec, r, &hashed)
-		if err != nil {
-			return 0, err
-		}
-		e = cmp.Or(other, e)
-	}
+	var e execution
+	h.describe(&e, rec, r, &hashed)
+	known, err := h.findRepeated(today, rec, r, &e, hashed.order)
 	switch {
-	case e != nil && r.Status && !r.Counts:
+	case err != nil:
+		return 0, err
+	case known != nil && r.Status && !r.Counts:
 		return Skipped, nil
-	case e != nil && e.Values != hashed.values:
-		return 0, ErrOtherValues
-	case e != nil:
-		return e.verdict(), nil
+	case known != nil:
+		if today.unproven.find(hashed.lot^hashed.exec) != nil && known.stored {
+			h.doubts.add(storedCopies, "they stay memos; to judge them anew, import the logs into a new stream")
+		}
+		return known.verdict(), nil
 	case r.Status:
-		if verdict := h.judgeStatus(today, rec, r, &hashed); verdict != First {
+		if verdict := h.judgeStatus(today, rec, r, &hashed, &e); verdict != First {
 			return verdict, nil
 		}
 	}
-	e, _ = today.executions.put(hashed.identity)
-	e.Values, e.Late = hashed.values, r.Flags&flagLate != 0
+	h.add(today, rec, r, &hashed, &e)
+	return First, nil
+}
+
+// add keeps a report that is the first of its execution.
+func (h *History) add(today *tradingDay, rec []byte, r *Report, hashed *hashes, e *execution) {
+	today.executions.add(e)
 	today.changed = true
-	if r.Kind == shapes.Execute && r.Flags&amendmentFlags == 0 {
-		h.addFill(today, rec, r, &hashed)
+	isFill := r.Kind == shapes.Execute && r.Flags&amendmentFlags == 0
+	if isFill {
+		h.addFill(today, rec, r, hashed, e)
+	}
+	if r.sharesID && r.Copy == nil {
+		h.noteSharedID(today, rec, r, hashed.order)
 	}
 	h.orders.add(rec, r, hashed.order, today)
-	return First, nil
+	if isFill && bytes.Equal(h.exec.Bytes(rec), h.order.Bytes(rec)) {
+		// The order's earlier fills have this ExecID too. A later import could take them for this one.
+		h.suspect(today, r, hashed.order)
+	}
 }
 
 // MayHaveAdmitted reports whether a record that someone else has appended may be of an execution that the History
@@ -151,14 +160,17 @@ func (h *History) Admit(rec []byte, r *Report) (Verdict, error) {
 func (h *History) MayHaveAdmitted(rec []byte) bool {
 	hashed, day := h.hash(rec), Day(h.get(rec, &h.day))
 	for _, d := range h.days {
-		if e := d.executions.find(hashed.identity); e != nil && !e.Stored {
+		e := d.executions.oldest(hashed.identity)
+		if e != nil && (!e.stored || d.executions.isShared(hashed.identity)) {
 			return true
 		}
 		if d.day != day || !h.isFill(rec) {
 			continue
 		}
-		t := h.tradeOf(rec, &hashed)
-		if !d.trades.uniform(&t) && h.originalOf(d, t, &Report{Timed: true, habits: &habits{}}, true) != nil {
+		stored := h.executionOf(rec, &hashed)
+		s := copySearch{History: h, day: d, fill: h.tradeOf(rec, &hashed, &stored),
+			report: &Report{Timed: true, habits: &habits{}}, hasRoom: true}
+		if !d.trades.uniform(&s.fill) && s.original() != nil {
 			return true
 		}
 	}
@@ -191,24 +203,26 @@ func (h *History) AddStored(rec []byte) {
 // addStored adds a record of the stream to its day, unless that has it, and returns the hash of its order.
 func (h *History) addStored(d *tradingDay, rec []byte) (order uint64) {
 	hashed := h.hash(rec)
+	if h.spill == nil {
+		if _, there := d.records.put(maphash.Bytes(h.seed, rec)); there {
+			return hashed.order
+		}
+	}
+	e := h.executionOf(rec, &hashed)
+	e.stored = true
 	if Day(h.get(rec, &h.day)) != d.day {
-		e, _ := d.late.put(hashed.identity)
-		*e = execution{Values: hashed.values, Stored: true}
+		d.late.add(&e)
 		return hashed.order
 	}
-	e, there := d.executions.put(hashed.identity)
-	if there {
-		return hashed.order
-	}
-	*e = execution{Values: hashed.values, Stored: true}
+	d.executions.add(&e)
 	stored, _ := d.stored.put(hashed.order)
 	stored.add(h.Layout, rec)
 	if h.isFill(rec) {
-		t := h.tradeOf(rec, &hashed)
-		d.sample(t)
+		t := h.tradeOf(rec, &hashed, &e)
+		d.sample(&t)
 		d.trades.add(t, idOf(&h.exec, rec))
 	} else if h.isCopy(rec) {
-		t := h.tradeOf(rec, &hashed)
+		t := h.tradeOf(rec, &hashed, &e)
 		t.isCopy = true
 		d.trades.add(t, idOf(&h.prior, rec))
 	}
@@ -216,7 +230,7 @@ func (h *History) addStored(d *tradingDay, rec []byte) (order uint64) {
 }
 
 func (e *execution) verdict() Verdict {
-	if e.Stored {
+	if e.stored {
 		return Stored
 	}
 	return Repeated
@@ -252,7 +266,7 @@ func (h *History) makeRoom(next Day) error {
 	full, empty := 1, 0
 	for _, d := range slices.Clone(h.days) {
 		var stays bool
-		if d.executions.used == 0 && d != h.days[0] {
+		if d.executions.count == 0 && d != h.days[0] {
 			empty++
 			stays = empty <= resendDays
 		} else {
@@ -271,10 +285,11 @@ func (h *History) makeRoom(next Day) error {
 
 func (h *History) evict(d *tradingDay) error {
 	h.days = slices.DeleteFunc(h.days, func(other *tradingDay) bool { return other == d })
-	if d.executions.used == 0 && len(d.uncounted) == 0 {
+	if d.executions.count == 0 && len(d.uncounted) == 0 {
 		return nil
 	}
 	h.tallyStatus(&h.uncounted, d)
+	h.short += h.shortOrders(d)
 	h.orders.forget(d.day)
 	if h.spill == nil {
 		return nil
@@ -285,7 +300,7 @@ func (h *History) evict(d *tradingDay) error {
 
 func (h *History) load(day Day, ts int64) (*tradingDay, error) {
 	d := &tradingDay{day: day, routes: map[uint32]*routes{}, previous: map[uint32]Day{},
-		uncounted: map[uint64]uncounted{}}
+		uncounted: map[uint64]uncounted{}, suspects: map[uint64]int64{}}
 	for rec, err := range h.stream.Day(day, ts) {
 		if err != nil {
 			return nil, err
@@ -295,14 +310,14 @@ func (h *History) load(day Day, ts int64) (*tradingDay, error) {
 	var err error
 	d.hasOlder, err = h.stream.HasBefore(day)
 	d.loaded = d.trades.count
+	h.pairStored(d, 0)
 	if err == nil && h.spill != nil {
 		err = h.spill.read(d)
 	}
-	h.pairStored(d, 0)
 	return d, err
 }
 
 // Notes returns what the user should know about the reports so far.
 func (h *History) Notes() []string {
-	return slices.Concat(h.doubts.Notes(), h.statusNotes(), h.orders.notes())
+	return slices.Concat(h.doubts.Notes(), h.statusNotes(), h.shortNotes(), h.orders.notes())
 }

@@ -5,31 +5,22 @@ import (
 	"encoding/binary"
 	"hash/maphash"
 
+	"example.com/ledger/internal/format/fixrecord"
 	"example.com/ledger/schema"
 	"example.com/ledger/shapes"
 )
 
 const amendmentFlags = shapes.FlagBust | shapes.FlagCorrect
 
-// These bits of shapes.FlagsVenue say how a fill was reported. They are stored: never renumber one.
-const (
-	flagCapture  = 1 << 16 // in a trade capture report
-	flagOwnID    = 1 << 17 // and without an ExecID
-	flagStatus   = 1 << 18 // in a status report
-	flagStopped  = 1 << 19 // with the OrdStatus stopped, so a confirmation may follow
-	flagConfirms = 1 << 20 // as a copy within its session and order
-	flagLate     = 1 << 21 // in a resend that has no time but its own
-	flagVague    = 1 << 22 // an amendment whose fill may have further terms in its symbol
-
-	formFlags = flagCapture | flagOwnID | flagStatus | flagStopped
-)
+// formFlags say in which form a fill was reported.
+const formFlags = fixrecord.Capture | fixrecord.OwnID | fixrecord.Status | fixrecord.Stopped
 
 // A hasher reduces records to what a History keeps of them.
 //
 // An execution is identified by its session, its trading day and its ExecID. Senders also share an ExecID between the
 // sides of a cross and between legs, or restart their numbers within what looks like one day. So the OrderID, the side
 // and a leg's symbol are part of the identity too, and it errs towards keeping a fill. The ClOrdID is not, because a
-// resend may have that of a later replacement.
+// resend may have that of a later replacement. Fills can still share an identity: see repeats.go.
 type hasher struct {
 	*Layout
 	seed maphash.Seed
@@ -70,23 +61,26 @@ func (h *hasher) hashAs(rec []byte, kind shapes.Kind, flags uint64) hashes {
 	key = le.AppendUint64(key, side)
 	lot := maphash.Bytes(h.seed, key)
 	values := lot
-	if flags&(flagCapture|amendmentFlags) != flagCapture { // each request for a trade may give it another report ID
-		values ^= maphash.Bytes(h.seed, h.ref.Bytes(rec))
+	isCapturedFill := flags&(fixrecord.Capture|amendmentFlags) == fixrecord.Capture
+	// Each request for a captured trade may give it another report ID.
+	if ref := h.ref.Bytes(rec); !isCapturedFill && !isEmpty(ref) {
+		values ^= maphash.Bytes(h.seed, ref)
 	}
 
-	key = le.AppendUint64(key[:0], flags&(amendmentFlags|flagCapture)<<8|uint64(kind))
+	key = le.AppendUint64(key[:0], flags&(amendmentFlags|fixrecord.Capture)<<8|uint64(kind))
 	key = le.AppendUint64(key, order)
 	key = le.AppendUint64(key, side)
 	exec := maphash.Bytes(h.seed, idOf(&h.exec, rec))
 	key = le.AppendUint64(key, exec)
+	replacesCaptured := flags&fixrecord.Capture != 0 && flags&shapes.FlagCorrect != 0
 	switch {
 	case kind != shapes.Execute: // order events often have the ExecID 0, and nothing is counted twice if one repeats
 		key = le.AppendUint64(key, values)
-	case flags&flagCapture != 0 && flags&shapes.FlagCorrect != 0 && bytes.Equal(h.exec.Bytes(rec), h.ref.Bytes(rec)):
+	case replacesCaptured && bytes.Equal(h.exec.Bytes(rec), h.ref.Bytes(rec)):
 		// All replacements of this trade have its ID.
 		key = le.AppendUint64(key, values)
 		key = le.AppendUint64(key, uint64(schema.Time(rec)))
-	case flags&(shapes.FlagImplied|flagOwnID) != 0: // a TradeID may count for each instrument
+	case flags&(shapes.FlagImplied|fixrecord.OwnID) != 0: // a TradeID may count for each instrument
 		key = le.AppendUint64(key, sym)
 	}
 	if kind != shapes.Execute || orderID == 0 {

@@ -3,6 +3,7 @@ package fix
 import (
 	"fmt"
 
+	"example.com/ledger/internal/format/fixrecord"
 	"example.com/ledger/schema"
 	"example.com/ledger/shapes"
 )
@@ -63,7 +64,7 @@ func (l *Layout) isCopy(rec []byte) bool {
 func (l *Layout) addsToOrder(rec []byte) bool {
 	kind, flags := l.kindOf(rec), l.get(rec, &l.flags)
 	isTrade := kind == shapes.Execute || kind == shapes.Memo && flags&shapes.FlagReplay != 0
-	return isTrade && flags&(amendmentFlags|flagCapture|flagConfirms) == 0
+	return isTrade && flags&(amendmentFlags|fixrecord.Capture|fixrecord.Confirms) == 0
 }
 
 // DayFilter returns the filter for Stream.Day: the records of a day, and the later resends that may belong to it.
@@ -72,5 +73,5 @@ func (l *Layout) DayFilter(day Day) string {
 		return fmt.Sprintf("%s == %d", l.day.Name, day)
 	}
 	return fmt.Sprintf("%[1]s >= %[2]d && %[1]s <= %[3]d && (%[1]s == %[2]d || %[4]s >= %[5]d && %[4]s < %[6]d)",
-		l.day.Name, day, day.Add(resendDays), l.flags.Name, flagLate, flagVague)
+		l.day.Name, day, day.Add(resendDays), l.flags.Name, fixrecord.Late, fixrecord.Vague)
 }

@@ -1,11 +1,14 @@
 package fix
 
 import (
+	"encoding/binary"
 	"errors"
 	"fmt"
 	"math/bits"
 	"unsafe"
 
+	"example.com/ledger/dictionary"
+	"example.com/ledger/internal/format/fixrecord"
 	"example.com/ledger/internal/text/values"
 	"example.com/ledger/schema"
 	"example.com/ledger/shapes"
@@ -121,7 +124,7 @@ func (p *Mapper) Map(rec []byte, m *Message, r *Report) error {
 // Excuses reports whether a report with a bad tag only gets a note. A status report does unless a rule asks for it,
 // because most repeat what is known.
 func (p *Mapper) Excuses(m *Message, tag string, err error) bool {
-	if m.source != flagStatus || m.habits.reads["status"] {
+	if m.source != fixrecord.Status || m.habits.reads["status"] {
 		return false
 	}
 	p.Doubts.add("status reports that show fills and cannot be read",
@@ -137,11 +140,17 @@ func (p *Mapper) rewrite(m *Message, r *Report) error {
 	if err := m.habits.replace(m); err != nil {
 		return err
 	}
-	if m.source == flagStatus {
+	if m.source == fixrecord.Status {
 		p.rewriteStatus(m, r)
 	}
 	p.complete(m)
-	if m.has(priceType) {
+	completeCumQty(m)
+	if len(m.habits.fallbacks) > 0 {
+		if err := m.habits.fallBack(m); err != nil {
+			return err
+		}
+	}
+	if m.unusual || m.has(priceType) {
 		r.price = p.convertPrice(m)
 	}
 	return nil
@@ -164,6 +173,9 @@ func (p *Mapper) putAll(rec []byte, m *Message, r *Report) error {
 		return err
 	}
 	if err := p.putIDs(rec, m); err != nil {
+		return err
+	}
+	if err := p.putMarks(rec, m, r); err != nil {
 		return err
 	}
 	if err := p.putStrings(rec, m, r); err != nil {
@@ -195,6 +207,7 @@ func (p *Mapper) putTime(rec []byte, m *Message, r *Report) error {
 	schema.PutTime(rec, ts)
 	r.UnsureDay = r.Resent || from != transactTime
 	r.Timed = from == transactTime
+	r.retransmitted = r.Resent && m.char(possResend) != 'Y' && from != sendingTime
 	day := p.clock.day
 	if m.habits.zone != nil {
 		day = m.habits.tradingDay(p.clock.midnight + p.clock.second)
@@ -262,10 +275,12 @@ func (p *Mapper) putCodes(rec []byte, m *Message, r *Report) error {
 	}
 	if r.Kind == shapes.Execute && r.Flags&amendmentFlags == 0 && p.holdsCopies() {
 		if m.source == 0 && m.char(ordStatus) == '7' {
-			r.Flags |= flagStopped
+			r.Flags |= fixrecord.Stopped
 		}
 		if r.MayBeOld && !r.Timed {
-			r.Flags |= flagLate
+			r.Flags |= fixrecord.Late
+		} else if m.char(possResend) == 'Y' {
+			r.Flags |= fixrecord.Rebuilt
 		}
 	}
 	return p.put(rec, &p.flags, int64(r.Flags), m, execType)
@@ -278,13 +293,70 @@ func (p *Mapper) putIDs(rec []byte, m *Message) error {
 			clear(f.Bytes(rec))
 			continue
 		}
-		err := values.PutID(f.Field, f.Bytes(rec), m.value(f.from))
+		id := m.value(f.from)
+		if m.habits.shortensIDs {
+			id = fitID(id, f.Kind.Size())
+		}
+		err := values.PutID(f.Field, f.Bytes(rec), id)
 		if errors.Is(err, schema.ErrRange) {
-			err = fmt.Errorf("%w; import into a stream that was created with a wider field", err)
+			err = tooLong(err, f.Kind.Size())
 		}
 		if err != nil {
 			return m.wrong(f.from, err)
 		}
+	}
+	return nil
+}
+
+// fitID shortens an ID in the form in which a query gets it.
+func fitID(id []byte, size int) []byte {
+	if len(id) <= size {
+		return id
+	}
+	composed, _ := dictionary.Composed(string(id))
+	return fixrecord.FitID([]byte(composed), size)
+}
+
+// tooLong adds the remedy to the error for an ID that does not fit a field of size bytes.
+func tooLong(err error, size int) error {
+	if size < fixrecord.ShortIDSize {
+		return fmt.Errorf("%w; import into a stream whose IDs have at least %d bytes", err, fixrecord.ShortIDSize)
+	}
+	return fmt.Errorf("%w; to store long IDs in a short form, by which queries still find them, %s", err,
+		advice("", "shorten-ids"))
+}
+
+// keptCumQty begins the field ref of a fill under the rule shared-ids, as in "14=200" and "14=200 115=XNYS".
+const keptCumQty = "14="
+
+// putMarks sets what tells apart the fills of one identity.
+func (p *Mapper) putMarks(rec []byte, m *Message, r *Report) (err error) {
+	if r.Kind != shapes.Execute {
+		return nil
+	}
+	isCapture := r.Flags&fixrecord.Capture != 0
+	r.ofGroup = m.isEntry && !isCapture
+	r.rebuilt = r.ofGroup || m.char(possResend) == 'Y'
+	var total []byte
+	if !r.ofGroup && !isZero(m.value(cumQty)) {
+		total = trimDecimal(m.value(cumQty))
+	}
+	r.cumQtyMark = markOf(total)
+	origin := m.value(onBehalfOfCompID)
+	if len(origin) > 0 {
+		if r.origin, r.fromHub, err = p.memory.originator(m.habits.sender, origin); err != nil {
+			return m.wrong(onBehalfOfCompID, err)
+		}
+	}
+	if !m.habits.sharesIDs || r.Flags&amendmentFlags != 0 || isCapture {
+		return nil
+	}
+	kept := append([]byte(keptCumQty), total...)
+	if len(origin) > 0 {
+		kept = append(append(kept, " 115="...), origin...)
+	}
+	if err := values.PutID(p.ref.Field, p.ref.Bytes(rec), fitID(kept, p.ref.Kind.Size())); err != nil {
+		return m.wrong(cumQty, fmt.Errorf("the rule shared-ids keeps it in the field ref: %w", err))
 	}
 	return nil
 }
@@ -300,11 +372,11 @@ func (p *Mapper) checkTrade(rec []byte, m *Message, r *Report) error {
 		return m.lacks(execID, "exec", secondaryExecID, tradeID, trdMatchID)
 	case p.isAmendment(rec) && isEmpty(p.ref.Bytes(rec)):
 		return m.lacks(execRefID, "ref")
-	case p.get(rec, &p.sym) == 0 && (!isBust || r.Flags&flagCapture == 0):
+	case p.get(rec, &p.sym) == 0 && (!isBust || r.Flags&fixrecord.Capture == 0):
 		return m.lacks(symbol, "sym", securityDesc)
 	case !isBust && !m.has(lastPx):
-		return m.lacks(lastPx, "px", avgPx, price)
-	case !isBust && !m.has(side) && (r.Flags&flagCapture == 0 || p.isAmendment(rec)):
+		return m.lacksPrice()
+	case !isBust && !m.has(side) && (r.Flags&fixrecord.Capture == 0 || p.isAmendment(rec)):
 		return m.lacks(side, "side")
 	}
 	return nil
@@ -319,8 +391,8 @@ func (p *Mapper) put(rec []byte, f *schema.Member, v int64, m *Message, from slo
 
 // isEmpty reports whether a stored ID is none.
 func isEmpty(id []byte) bool {
-	for _, c := range id {
-		if c != 0 {
+	for ; len(id) >= 8; id = id[8:] { // every ID field has whole words
+		if binary.LittleEndian.Uint64(id) != 0 {
 			return false
 		}
 	}

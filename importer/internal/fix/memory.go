@@ -3,9 +3,11 @@ package fix
 import (
 	"errors"
 	"fmt"
+	"math"
 	"slices"
 	"strings"
 
+	"example.com/ledger/internal/format/fixrecord"
 	"example.com/ledger/shapes"
 )
 
@@ -14,15 +16,27 @@ var ErrOtherRules = errors.New("the rules contradict those of the stream")
 
 // An entry of a Memory is a prefix and some parts, as docs/reference/fix.md describes. These forms never change.
 const (
-	entryPrefix  = "(fix) "
-	readingEntry = "reading" // its version
-	senderEntry  = "sender"  // a SenderCompID, and its rules
-	fillsEntry   = "fills"   // a SenderCompID that sends ordinary fills
-	symbolEntry  = "symbol"  // a name, its traits, and the suffix that they get
-	accountEntry = "account" // the same
-	priceEntry   = "price"   // a symbol, and a priceForm of its fills; package report reads these too
+	entryPrefix   = "(fix) "
+	readingEntry  = "reading"  // its version
+	senderEntry   = "sender"   // a SenderCompID, and its rules
+	fillsEntry    = "fills"    // a SenderCompID that sends ordinary fills
+	symbolEntry   = "symbol"   // a name, its traits, and the suffix that they get
+	accountEntry  = "account"  // the same
+	priceEntry    = "price"    // a symbol, and a priceForm of its fills; package report reads these too
+	contractEntry = "contract" // a Symbol, the terms of a contract, and its name
+	originEntry   = "origin"   // a SenderCompID, and an OnBehalfOfCompID of its fills
+)
 
-	currentReading = "2"
+// A reading is a way to make symbols, accounts and prices of reports. A stream keeps the one that it began with, or a
+// log that is imported again would conflict with its records.
+type reading int
+
+const (
+	originalReading reading = iota + 1 // of a stream that began without a Memory
+	secondReading
+	thirdReading // a contract has one name, and the price of a bond needs no PriceType
+
+	currentReading = thirdReading
 )
 
 var (
@@ -35,19 +49,20 @@ var (
 // It is a list of strings that only grows, and that several clients may add to at once. So of two entries that
 // contradict each other the first one holds, and a client confirms its entries before it appends records.
 type Memory struct {
-	// original is set for a stream that began without a Memory. It keeps the symbols, accounts and prices of then.
-	original bool
-	marked   bool
-	store    func(entry string) error
+	reading reading
+	marked  bool
+	store   func(entry string) error
 
 	held        map[string]bool
 	unconfirmed []string
 	senders     map[string][]string
 	hasRules    bool
 	sendsFills  map[string]bool
-	names       map[string]names       // by the kind of entry
-	prices      map[string][]priceForm // by symbol
-	roots       map[string]bool        // the first words of longer symbols
+	names       map[string]names             // by the kind of entry
+	prices      map[string][]priceForm       // by symbol
+	roots       map[string]bool              // the first words of longer symbols
+	contracts   map[string]*contracts        // by Symbol
+	origins     map[string]map[string]uint16 // by sender
 }
 
 // NewMemory reads the entries among texts. Without any, a stream that has records keeps its original reading. store
@@ -55,7 +70,8 @@ type Memory struct {
 func NewMemory(texts []string, hasRecords bool, store func(entry string) error) (*Memory, error) {
 	m := &Memory{store: store, held: map[string]bool{}, senders: map[string][]string{}, sendsFills: map[string]bool{},
 		names: map[string]names{symbolEntry: {}, accountEntry: {}}, prices: map[string][]priceForm{},
-		roots: map[string]bool{}}
+		roots: map[string]bool{}, contracts: map[string]*contracts{}, origins: map[string]map[string]uint16{},
+		reading: currentReading}
 	for _, text := range texts {
 		rest, ok := strings.CutPrefix(text, entryPrefix)
 		if !ok {
@@ -65,13 +81,20 @@ func NewMemory(texts []string, hasRecords bool, store func(entry string) error) 
 		for i := range parts {
 			parts[i] = unescapePart.Replace(parts[i])
 		}
-		if parts[0] == readingEntry && !slices.Equal(parts[1:], []string{currentReading}) {
+		if parts[0] == readingEntry && readingOf(parts) == 0 {
 			return nil, fmt.Errorf("%w: a later release has imported FIX into this stream", errors.ErrUnsupported)
 		}
 		m.held[text] = m.learn(parts)
 	}
-	m.original = hasRecords && !m.marked
+	if hasRecords && !m.marked {
+		m.reading = originalReading
+	}
 	return m, nil
+}
+
+// readingOf returns the reading of an entry, or 0 if it is unknown.
+func readingOf(parts []string) reading {
+	return map[string]reading{"2": secondReading, "3": thirdReading}[strings.Join(parts[1:], "|")]
 }
 
 // learn applies an entry, and reports whether it holds.
@@ -79,7 +102,14 @@ func (m *Memory) learn(parts []string) bool {
 	switch kind := parts[0]; {
 	case len(parts) < 2:
 	case kind == readingEntry:
-		m.marked = true
+		if m.marked {
+			return false
+		}
+		m.marked, m.reading = true, readingOf(parts)
+	case kind == contractEntry && len(parts) == 4:
+		return m.contractsOf(parts[1]).add(parts[2], parts[3])
+	case kind == originEntry && len(parts) == 3:
+		m.addOriginator(parts[1], parts[2])
 	case kind == fillsEntry:
 		m.sendsFills[parts[1]] = true
 	case kind == senderEntry:
@@ -97,6 +127,25 @@ func (m *Memory) learn(parts []string) bool {
 		return m.names[kind].add(parts[1], variant{parts[2], parts[3]})
 	}
 	return true
+}
+
+func (m *Memory) addOriginator(sender, name string) {
+	if m.origins[sender] == nil {
+		m.origins[sender] = map[string]uint16{}
+	}
+	if all := m.origins[sender]; all[name] == 0 {
+		all[name] = uint16(len(all)%math.MaxUint16 + 1)
+	}
+}
+
+// originator returns a number above 0 for an OnBehalfOfCompID, and whether its sender has had others.
+func (m *Memory) originator(sender string, value []byte) (number uint16, several bool, err error) {
+	if number = m.origins[sender][string(value)]; number != 0 {
+		return number, len(m.origins[sender]) > 1, nil
+	}
+	name := plainWord(value)
+	err = m.add(originEntry, sender, name)
+	return m.origins[sender][name], len(m.origins[sender]) > 1, err
 }
 
 func (m *Memory) addRoots(name string) {
@@ -165,7 +214,7 @@ func (m *Memory) habitsOf(sender string, rules *Rules) (*habits, error) {
 			return h, err
 		}
 	}
-	if lines := h.identityLines(); m.original && len(lines) > 0 {
+	if lines := h.identityLines(); m.reading == originalReading && len(lines) > 0 {
 		return h, fmt.Errorf("%w: it began without remembered rules, so %q needs a new stream; "+
 			"for this one, keep the flags of its earlier imports", ErrOtherRules, lines[0])
 	}
@@ -199,11 +248,11 @@ func listRules(lines []string) string {
 
 // see takes note of a report that gives a record. A sender's rules can change until its first trade.
 func (m *Memory) see(h *habits, r *Report) error {
-	if m.original {
+	if m.reading == originalReading {
 		return nil
 	}
 	if !m.marked {
-		if err := m.add(readingEntry, currentReading); err != nil {
+		if err := m.add(readingEntry, fmt.Sprint(m.reading)); err != nil {
 			return err
 		}
 	}
@@ -216,7 +265,7 @@ func (m *Memory) see(h *habits, r *Report) error {
 		}
 		h.remembered = true
 	}
-	if h.sendsFills || r.Flags&(flagStatus|amendmentFlags) != 0 {
+	if h.sendsFills || r.Flags&(fixrecord.Status|amendmentFlags) != 0 {
 		return nil
 	}
 	h.sendsFills = true

@@ -166,7 +166,7 @@ func (m *Memory) name(kind, name, text string) (naming, error) {
 		return n, m.add(kind, name, text, n.suffix)
 	}
 	n.suffix = strings.Join(words, " ")
-	if len(all.things) > 0 && (kind == accountEntry || m.original) {
+	if len(all.things) > 0 && (kind == accountEntry || m.reading == originalReading) {
 		return n, nil // the caller only warns, for which the first thing is enough
 	}
 	if len(all.things) >= thingsMax {

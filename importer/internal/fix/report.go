@@ -10,14 +10,36 @@ import (
 
 var errMissing = errors.New("the message lacks this tag")
 
-// lacks returns the error for a missing tag, and proposes another for the field.
+// lacks returns the error for a missing tag, and proposes the first of some others that the message has.
 func (m *Message) lacks(s slot, field string, candidates ...slot) error {
-	tag := "TAG"
-	if other := m.first(candidates...); other != noSlot {
-		tag = fmt.Sprint(tags[other])
+	other := m.first(candidates...)
+	if other == noSlot {
+		return m.wrong(s, fmt.Errorf(`%w; a rule such as "map %s=TAG" takes it from another`, errMissing, field))
 	}
-	return m.wrong(s, fmt.Errorf("%w; if another has the value of each fill, %s", errMissing,
-		m.advice("map "+field+"="+tag)))
+	return m.wrong(s, fmt.Errorf("%w; if tag %d has the value wherever this one is missing, %s", errMissing, tags[other],
+		m.advice(fmt.Sprintf("fallback %s=%d", field, tags[other]))))
+}
+
+// lacksQuantity returns the error for a missing LastQty. No other tag has the quantity of a partial fill.
+func (m *Message) lacksQuantity() error {
+	coversOrder := !m.has(cumQty) || bytes.Equal(trimDecimal(m.value(cumQty)), trimDecimal(m.value(orderQty)))
+	isFill := m.char(execType) != 'G' && m.char(execTransType) <= '0'
+	if isFill && m.char(ordStatus) == '2' && !isZero(m.value(orderQty)) && coversOrder {
+		return m.wrong(lastQty, fmt.Errorf("%w; if such orders are filled at once, %s", errMissing, m.advice("whole-fills")))
+	}
+	return m.lacks(lastQty, "qty")
+}
+
+// lacksPrice returns the error for a missing LastPx. An average is the price of the first fill only, and a limit is
+// none if an average contradicts it.
+func (m *Message) lacksPrice() error {
+	switch {
+	case m.has(avgPx) && isOnlyFill(m):
+		return m.lacks(lastPx, "px", avgPx)
+	case isZero(m.value(avgPx)), bytes.Equal(trimDecimal(m.value(avgPx)), trimDecimal(m.value(price))):
+		return m.lacks(lastPx, "px", price)
+	}
+	return m.lacks(lastPx, "px")
 }
 
 // A Report is what an execution report says beside its record.
@@ -50,6 +72,15 @@ type Report struct {
 	Copy   *Copy
 	habits *habits
 	price  priceForm
+
+	// These tell apart the fills of one identity: see repeats.go.
+	cumQtyMark    uint32
+	origin        uint16
+	fromHub       bool // its sender has had several originators
+	ofGroup       bool // it is one of the fills or legs of an execution report
+	rebuilt       bool // it may have other tags than the first report of its fill
+	retransmitted bool // it has only PossDupFlag, and the time of its original
+	sharesID      bool // History.Admit has found an execution with its identity
 }
 
 // orderEvents are the kinds by ExecType, or by OrdStatus in FIX 4.0, which shares its codes.
@@ -80,7 +111,7 @@ func (r *Report) classify(m *Message) error {
 	case (event == 'G' || transaction == '2') && traded:
 		r.Flags = shapes.FlagCorrect
 	case (event == 'G' || isFill || transaction == '2' && !isZero(m.value(lastPx))) && !m.has(lastQty):
-		return m.lacks(lastQty, "qty", orderQty)
+		return m.lacksQuantity()
 	case event == 'G' || isFill && transaction == '2':
 		r.Flags, r.Emptied = shapes.FlagBust, true
 	case isFill && traded:

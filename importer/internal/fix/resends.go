@@ -14,34 +14,59 @@ const otherDay = "fills with the IDs and values of one on another day"
 
 // onOtherDay returns the execution that a report repeats under the time of another day, or nil. The resend may have
 // come first. It may evict days.
-func (h *History) onOtherDay(today *tradingDay, rec []byte, r *Report, hashed *hashes) (*execution, error) {
-	if e := today.late.find(hashed.identity); e != nil && e.Values == hashed.values {
+func (h *History) onOtherDay(today *tradingDay, rec []byte, s *repeatSearch) (*execution, error) {
+	if s.habits.dailyIDs {
+		return nil, nil
+	}
+	if e := h.repeatedIn(&today.late, s, func(*execution) bool { return true }); e != nil {
 		return e, nil
 	}
-	isTrade := r.Kind == shapes.Execute
-	certain := r.MayBeOld || isTrade && (r.habits.uniqueIDs || r.Status && r.OwnID)
-	if certain || r.UnsureDay && isTrade {
+	isTrade := s.Kind == shapes.Execute
+	certain := s.MayBeOld || isTrade && (s.habits.uniqueIDs || s.Status && s.OwnID)
+	if certain || s.UnsureDay && isTrade {
 		if err := h.usePrevious(today, rec); err != nil {
 			return nil, err
 		}
 		today.hasUnsure = true
 	}
 	for _, other := range h.days {
-		if other == today || !certain && !r.UnsureDay && !other.hasUnsure {
+		if other == today || !certain && !s.UnsureDay && !other.hasUnsure {
 			continue
 		}
-		e := other.executions.find(hashed.identity)
-		switch {
-		case e == nil || e.Values != hashed.values:
-		case other.day < today.day && other.day >= today.previous[uint32(h.get(rec, &h.session))] && certain,
-			other.day > today.day && other.day <= today.day.Add(resendDays) && (e.Late || r.habits.uniqueIDs):
+		isPrevious := other.day < today.day && other.day >= today.previous[uint32(h.get(rec, &h.session))]
+		isSoonAfter := other.day > today.day && other.day <= today.day.Add(resendDays)
+		e := h.repeatedIn(&other.executions, s, func(known *execution) bool {
+			return isPrevious && certain || isSoonAfter && (known.late || s.habits.uniqueIDs)
+		})
+		if e != nil {
 			return e, nil
-		case isTrade && !r.Status && !h.doubts.again(otherDay):
-			h.doubts.add(otherDay, "both count, so if they are resends with a new time, use a new stream and "+
-				advice(r.habits.sender, "unique-ids"))
 		}
 	}
 	return nil, nil
+}
+
+// repeatedIn returns the execution of another day that a report repeats, or nil. IDs may begin again each day, so
+// beside the time nothing may differ, unless a rule says that they do not.
+func (h *History) repeatedIn(all *executions, s *repeatSearch, mayRepeat func(*execution) bool) *execution {
+	candidates := all.candidates(s.reported)
+	if len(candidates) == 0 {
+		return nil
+	}
+	timeless := *s.reported
+	timeless.timed = false
+	across := repeatSearch{Report: s.Report, reported: &timeless, perDay: h.perDay}
+	i, like := across.best(all, candidates)
+	hasValues := slices.ContainsFunc(candidates, func(i int32) bool { return all.at(i).values == timeless.values })
+	isProven := like != unlike && (across.agrees(all.at(i)) || s.habits.uniqueIDs || s.Status)
+	if isProven && mayRepeat(all.at(i)) {
+		across.claim(all, i)
+		return all.at(i)
+	}
+	if hasValues && s.Kind == shapes.Execute && !s.Status && !h.doubts.again(otherDay) {
+		h.doubts.add(otherDay, "both count, so if they are resends with a new time, use a new stream and "+
+			advice(s.habits.sender, "unique-ids"))
+	}
+	return nil
 }
 
 // usePrevious brings the last earlier day with fills of a record's session into memory, beside today.
@@ -60,7 +85,7 @@ func (h *History) usePrevious(today *tradingDay, rec []byte) error {
 			return err
 		}
 		today.previous[session] = d.day
-		if slices.Contains(d.trades.sessions, session) || back == 1 && d.trades.count == 0 && d.executions.used > 0 {
+		if slices.Contains(d.trades.sessions, session) || back == 1 && d.trades.count == 0 && d.executions.count > 0 {
 			break
 		}
 	}

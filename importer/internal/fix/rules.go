@@ -26,6 +26,9 @@ func (r *Rules) Add(line string) error {
 		if !ok || sender == "" {
 			return errors.New("write from SENDER: RULE, as in from VENUE: map px=6")
 		}
+		if verb, _, _ := strings.Cut(line, " "); verb == "copies" || verb == "separate" {
+			return errors.New("it names its sessions itself: leave out from")
+		}
 	}
 	lines := append(r.bySender[sender], line)
 	h := newHabits()
@@ -94,14 +97,15 @@ func subjectOf(line string) string {
 	case "map", "set":
 		field, _, _ := strings.Cut(argument, "=")
 		return field
-	case "multileg", "day-starts", "sides", "ignore":
+	case "multileg", "day-starts", "sides", "ignore", "shared-ids", "exact-names":
 		return verb
 	}
 	return ""
 }
 
 // identitySubjects decide which reports are the same, or which position they belong to.
-var identitySubjects = strings.Fields("exec order client sym session side ts day day-starts multileg ignore")
+var identitySubjects = strings.Fields(`exec order client sym session side ts day day-starts multileg ignore shared-ids
+	exact-names`)
 
 // withoutDefault returns "" for a rule that changes nothing.
 func withoutDefault(line string) string {
@@ -117,6 +121,8 @@ type habits struct {
 	sender       string
 	identity     map[string]string // the lines that the stream remembers, by subject; "" for a stated default
 	replacements map[slot]replacement
+	fallbacks    map[slot]Column
+	pairings     []pairing
 	filters      []filter
 	reads        map[string]bool // message types, and "status"
 	ignored      []int           // tags that do not tell instruments apart
@@ -125,6 +131,13 @@ type habits struct {
 	summaries    bool
 	confirms     bool // it repeats a fill under a new ExecID
 	uniqueIDs    bool // its ExecIDs do not begin again each day
+	dailyIDs     bool // they do, and no resend has the time of another day
+	trustsIDs    bool // no two of its fills have the same identity
+	sharesIDs    bool // they do, so records keep the CumQty and the originator
+	wholeFills   bool // a filled order without a LastQty was filled at once
+	shortensIDs  bool
+	exactNames   bool
+	mapsTime     bool // ts is no TransactTime, and a repeat may have another
 	zone         *time.Location
 	dayStart     int // minutes after midnight in zone
 
@@ -139,7 +152,26 @@ type replacement struct {
 }
 
 func newHabits() *habits {
-	return &habits{identity: map[string]string{}, replacements: map[slot]replacement{}, reads: map[string]bool{}}
+	return &habits{identity: map[string]string{}, replacements: map[slot]replacement{}, fallbacks: map[slot]Column{},
+		reads: map[string]bool{}}
+}
+
+// switchOf returns the habit that a rule of one word turns on, or nil.
+func (h *habits) switchOf(line string) *bool {
+	return map[string]*bool{"confirms-fills": &h.confirms, "unique-ids": &h.uniqueIDs, "daily-ids": &h.dailyIDs,
+		"trust-ids": &h.trustsIDs, "shared-ids": &h.sharesIDs, "whole-fills": &h.wholeFills,
+		"shorten-ids": &h.shortensIDs, "exact-names": &h.exactNames}[line]
+}
+
+func (h *habits) turnOn(habit *bool) error {
+	*habit = true
+	if h.trustsIDs && h.sharesIDs {
+		return errors.New("trust-ids contradicts shared-ids")
+	}
+	if h.uniqueIDs && h.dailyIDs {
+		return errors.New("unique-ids contradicts daily-ids")
+	}
+	return nil
 }
 
 // noteIdentity keeps a line if the stream must remember it. A constant symbol describes a file, and not its sender.
@@ -178,17 +210,20 @@ func (h *habits) apply(line string) error {
 		f, err := parseFilter(argument, false)
 		h.allSides, h.ownSide = false, &f
 		return err
-	case line == "confirms-fills":
-		h.confirms = true
-	case line == "unique-ids":
-		h.uniqueIDs = true
+	case verb == "fallback":
+		return h.addFallback(argument)
+	case verb == "copies", verb == "separate":
+		return h.addPairing(verb, argument)
 	case verb == "ignore":
 		return h.setIgnored(argument)
 	case verb == "day-starts":
 		return h.setDayStart(argument)
+	case h.switchOf(line) != nil:
+		return h.turnOn(h.switchOf(line))
 	default:
-		return errors.New("it is not a rule: use map, set, only, skip, read 35=TYPE, read status, sides, " +
-			"multileg legs, multileg summary, confirms-fills, unique-ids, ignore or day-starts")
+		return errors.New("it is not a rule: use map, set, fallback, only, skip, read 35=TYPE, read status, sides, " +
+			"multileg legs, multileg summary, copies, separate, confirms-fills, unique-ids, daily-ids, trust-ids, " +
+			"shared-ids, shorten-ids, whole-fills, exact-names, ignore or day-starts")
 	}
 	return nil
 }
@@ -212,7 +247,30 @@ func (h *habits) addReplacement(verb, argument string) error {
 	}
 	column, err := ParseColumn(source)
 	h.replacements[s] = replacement{column: column}
+	h.mapsTime = h.mapsTime || s == transactTime
 	return err
+}
+
+func (h *habits) addFallback(argument string) (err error) {
+	field, source, _ := strings.Cut(argument, "=")
+	if !slices.Contains([]string{"px", "exec", "sym"}, field) {
+		return errors.New("write fallback FIELD=TAG with one of the fields exec, px, sym")
+	}
+	h.fallbacks[ruleFields[field]], err = ParseColumn(source)
+	return err
+}
+
+func (h *habits) addPairing(verb, argument string) error {
+	p, err := parsePairing(verb, argument)
+	if err != nil {
+		return err
+	}
+	contradicts := func(other pairing) bool { return other.a == p.a && other.b == p.b && other.sign != p.sign }
+	if slices.ContainsFunc(h.pairings, contradicts) {
+		return errors.New("an earlier rule names these sessions")
+	}
+	h.pairings = append(h.pairings, p)
+	return nil
 }
 
 func (h *habits) setIgnored(list string) error {
@@ -264,6 +322,22 @@ func (h *habits) replace(m *Message) error {
 		if len(text) > 0 {
 			m.put(s, string(text))
 		}
+	}
+	return nil
+}
+
+// fallBack carries out the rules "fallback". They change only reports that would be refused, so the stream need not
+// remember them.
+func (h *habits) fallBack(m *Message) error {
+	for s, column := range h.fallbacks {
+		if m.has(s) || s == symbolName && len(appendSymbol(nil, m, 0, originalReading)) > 0 {
+			continue
+		}
+		text, err := column.Append(nil, m)
+		if err != nil {
+			return err
+		}
+		m.put(s, string(text))
 	}
 	return nil
 }

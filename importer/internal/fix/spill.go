@@ -2,7 +2,6 @@ package fix
 
 import (
 	"bufio"
-	"encoding/binary"
 	"errors"
 	"fmt"
 	"io"
@@ -10,24 +9,25 @@ import (
 	"unsafe"
 )
 
-const spilledSize = 13 // bytes of one execution: its identity, its values and Late
-
-// A spill keeps the executions of evicted days that are not in the stream yet. An import appends nothing before it has
-// checked all files, and a later file may return to an earlier day.
+// A spill keeps the executions of evicted days, with what their reports have said beyond the stream. An import appends
+// nothing before it has checked all files, and a later file may return to an earlier day.
 type spill struct {
 	file *os.File // nil until the first day is written
 	size int64
 	days map[Day]spilledDay
 }
 
-// A spilledDay is some executions, followed by some trades with their IDs.
+// A spilledDay is some executions, some trades, and the IDs of those.
 type spilledDay struct {
 	start              int64
-	executions, trades int
+	executions, trades int32
+	idBytes            int
 }
 
-// bytes returns the memory of a trade. Only this process reads the file.
-func (t *trade) bytes() []byte { return unsafe.Slice((*byte)(unsafe.Pointer(t)), unsafe.Sizeof(*t)) }
+// bytesOf returns the memory of a value. Only this process reads the file.
+func bytesOf[T trade | execution](v *T) []byte {
+	return unsafe.Slice((*byte)(unsafe.Pointer(v)), unsafe.Sizeof(*v))
+}
 
 func (s *spill) write(d *tradingDay) error {
 	if s.file == nil {
@@ -38,28 +38,19 @@ func (s *spill) write(d *tradingDay) error {
 		_ = os.Remove(file.Name()) // where an open file keeps its name, close removes it
 		s.file, s.days = file, map[Day]spilledDay{}
 	}
-	day := spilledDay{start: s.size, trades: int(d.trades.count - d.loaded)}
+	day := spilledDay{s.size, d.executions.count, d.trades.count, len(d.trades.ids)}
 	w := bufio.NewWriterSize(s.file, 64<<10)
-	for identity, e := range d.executions.all() {
-		if e.Stored {
-			continue
-		}
-		b := binary.LittleEndian.AppendUint64(w.AvailableBuffer(), identity)
-		b = binary.LittleEndian.AppendUint32(b, e.Values)
-		b = append(b, 0)
-		if e.Late {
-			b[spilledSize-1] = 1
-		}
+	write := func(b []byte) {
 		_, _ = w.Write(b) // Flush returns the error
-		s.size += spilledSize
-		day.executions++
+		s.size += int64(len(b))
 	}
-	for i := d.loaded; i < d.trades.count; i++ {
-		t := d.trades.at(i)
-		_, _ = w.Write(t.bytes())
-		_, _ = w.Write(d.trades.id(t))
-		s.size += int64(len(t.bytes())) + int64(t.idSize)
+	for i := range day.executions {
+		write(bytesOf(d.executions.at(i)))
 	}
+	for i := range day.trades {
+		write(bytesOf(d.trades.at(i)))
+	}
+	write(d.trades.ids)
 	if err := w.Flush(); err != nil {
 		return fmt.Errorf("keep the ExecIDs of earlier days: %w", err)
 	}
@@ -67,35 +58,34 @@ func (s *spill) write(d *tradingDay) error {
 	return nil
 }
 
-// read adds to d what write has kept of that day.
+// read replaces the executions and trades of d, which are the stored ones, by all that write has kept of that day.
 func (s *spill) read(d *tradingDay) error {
 	day, ok := s.days[d.day]
 	if !ok {
 		return nil
 	}
 	r := bufio.NewReader(io.NewSectionReader(s.file, day.start, s.size-day.start))
-	var b [spilledSize]byte
+	d.executions, d.trades = executions{}, trades{ids: make([]byte, day.idBytes)}
+	var e execution
 	for range day.executions {
-		if _, err := io.ReadFull(r, b[:]); err != nil {
+		if _, err := io.ReadFull(r, bytesOf(&e)); err != nil {
 			return fmt.Errorf("read the ExecIDs of an earlier day: %w", err)
 		}
-		e, _ := d.executions.put(binary.LittleEndian.Uint64(b[:]))
-		e.Values = binary.LittleEndian.Uint32(b[8:])
-		e.Late = b[spilledSize-1] == 1
-		d.hasUnsure = d.hasUnsure || e.Late
+		d.executions.add(&e)
+		d.hasUnsure = d.hasUnsure || e.late
 	}
 	var t trade
-	var id [256]byte
-	for range day.trades {
-		_, err := io.ReadFull(r, t.bytes())
-		if err == nil {
-			_, err = io.ReadFull(r, id[:t.idSize])
-		}
-		if err != nil {
+	for i := range day.trades {
+		if _, err := io.ReadFull(r, bytesOf(&t)); err != nil {
 			return fmt.Errorf("read the fills of an earlier day: %w", err)
 		}
-		d.spilled.put(t.order)
-		d.trades.add(t, id[:t.idSize])
+		if i >= d.loaded {
+			d.spilled.put(t.order)
+		}
+		d.trades.addWithID(&t)
+	}
+	if _, err := io.ReadFull(r, d.trades.ids); err != nil {
+		return fmt.Errorf("read the IDs of an earlier day's fills: %w", err)
 	}
 	delete(s.days, d.day)
 	return nil

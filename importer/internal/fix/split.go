@@ -10,6 +10,7 @@ import (
 	"strconv"
 	"strings"
 
+	"example.com/ledger/internal/format/fixrecord"
 	"example.com/ledger/shapes"
 )
 
@@ -50,7 +51,7 @@ func (p *Mapper) findHabits(m *Message) {
 
 // reads reports whether a trade capture report or a wrapped message gives records.
 func (p *Mapper) reads(m *Message) bool {
-	return !p.memory.original || m.habits.reads[string(m.Type())]
+	return p.memory.reading > originalReading || m.habits.reads[string(m.Type())]
 }
 
 func (p *Mapper) split(m *Message) (unread bool) {
@@ -114,26 +115,23 @@ func (p *Mapper) splitExecution(m *Message) {
 	event := m.char(execType)
 	isStatus := event == 'I' || m.char(execTransType) == '3'
 	if isStatus {
-		m.source = flagStatus
+		m.source = fixrecord.Status
 	}
 	var parts []*Message
 	var err error
 	switch {
-	case !m.unusual, p.memory.original && !isStatus:
+	case !m.unusual:
+	case p.memory.reading == originalReading && !isStatus:
+		if m.has(noLegs) && isZero(m.value(lastQty)) && strings.IndexByte("12F", event) >= 0 {
+			p.noteUncountedLegs(m)
+		}
 	case m.has(noFills) && (isStatus || event == 'F'):
 		parts, err = fillGroup.split(m)
 		if !isStatus && m.has(execID) && m.has(lastPx) && addUpTo(parts, m) {
 			parts = nil
 		}
-	case m.has(noLegs) && !isStatus && !m.has(lastQty) && !m.habits.summaries && bytes.Contains(m.raw, []byte("637=")):
-		parts, err = legGroup.split(m)
-		if direction, _ := sideOf(m); direction == shapes.Sell {
-			p.Doubts.add("sales of a multileg instrument that have their legs in one report",
-				"each LegSide (624) counts as it is written, and is not reversed")
-		}
-		for _, leg := range parts {
-			leg.put(multiLegReportingType, "2")
-		}
+	case m.has(noLegs) && !isStatus:
+		parts, err = p.splitLegs(m, strings.IndexByte("12FGH", event) >= 0)
 	}
 	switch {
 	case err != nil:
@@ -142,6 +140,47 @@ func (p *Mapper) splitExecution(m *Message) {
 		p.reports = append(p.reports, parts...)
 	case !isStatus || !isZero(m.value(lastQty)) || !isZero(m.value(cumQty)):
 		p.reports = append(p.reports, m)
+	}
+}
+
+// splitLegs returns a report for each leg if a trade is only in its legs, and otherwise nothing.
+func (p *Mapper) splitLegs(m *Message, isTrade bool) ([]*Message, error) {
+	if !isZero(m.value(lastQty)) || !bytes.Contains(m.raw, []byte("637=")) {
+		return nil, nil
+	}
+	// Orders have a LastQty of 0 too. An older stream has counted the OrderQty of such a report, as a rule may ask for.
+	_, mapped := m.habits.replacements[lastQty]
+	countsOrderQty := p.memory.reading < thirdReading && hasOnlyOrderQty(m)
+	hasZero := m.has(lastQty)
+	if hasZero && (!isTrade || mapped || countsOrderQty) {
+		return nil, nil
+	}
+	if m.habits.summaries {
+		p.noteUncountedLegs(m)
+		return nil, nil
+	}
+	legs, err := legGroup.split(m)
+	lacksAmounts := func(leg *Message) bool {
+		return leg.slots[lastPx] == m.slots[lastPx] || leg.slots[lastQty] == m.slots[lastQty]
+	}
+	if hasZero && slices.ContainsFunc(legs, lacksAmounts) {
+		p.noteUncountedLegs(m)
+		return nil, nil
+	}
+	if direction, _ := sideOf(m); direction == shapes.Sell {
+		p.Doubts.add("sales of a multileg instrument that have their legs in one report",
+			"each LegSide (624) counts as it is written, unless the buyer's side of the report counts too")
+	}
+	for _, leg := range legs {
+		leg.put(multiLegReportingType, "2")
+	}
+	return legs, err
+}
+
+func (p *Mapper) noteUncountedLegs(m *Message) {
+	if m.has(lastQty) && !hasOnlyOrderQty(m) {
+		p.Doubts.add("trades with a LastQty of 0 whose legs do not count", "they are stored as memos; legs count if "+
+			"each has a price (637) and a quantity (1418, 687), in a stream with remembered rules and --multileg legs")
 	}
 }
 

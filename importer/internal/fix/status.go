@@ -34,9 +34,9 @@ func (h *History) hasRoom(d *tradingDay, rec []byte, r *Report, order uint64) bo
 }
 
 // judgeStatus decides about a status report of an unknown execution.
-func (h *History) judgeStatus(d *tradingDay, rec []byte, r *Report, hashed *hashes) Verdict {
+func (h *History) judgeStatus(d *tradingDay, rec []byte, r *Report, hashed *hashes, e *execution) Verdict {
 	if r.Counts && r.Kind == shapes.Execute {
-		if r.OwnID || h.hasRoom(d, rec, r, hashed.order) || !h.repeatsFill(d, h.tradeOf(rec, hashed)) {
+		if r.OwnID || h.hasRoom(d, rec, r, hashed.order) || !h.repeatsFill(d, h.tradeOf(rec, hashed, e)) {
 			if !r.habits.reads["status"] {
 				h.doubts.add("fills that only a status report shows",
 					"they count, because their sender has sent no others")

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"strings"
 
+	"example.com/ledger/internal/format/fixrecord"
 	"example.com/ledger/internal/text/values"
 	"example.com/ledger/schema"
 	"example.com/ledger/shapes"
@@ -27,7 +28,7 @@ type stringField struct {
 }
 
 func (p *Mapper) putStrings(rec []byte, m *Message, r *Report) error {
-	original := p.memory.original
+	original := p.memory.reading == originalReading
 	key := append(p.scratch[:0], m.value(sessionName)...)
 	if len(key) == 0 {
 		key = appendSession(key, m)
@@ -49,12 +50,15 @@ func (p *Mapper) putStrings(rec []byte, m *Message, r *Report) error {
 	}
 
 	day := Day(p.get(rec, &p.day))
-	key = appendSymbol(key[:0], m, day, original)
+	key = appendSymbol(key[:0], m, day, p.memory.reading)
 	size = len(key)
 	if size > 0 && r.Kind != shapes.Reject && !m.has(symbolName) {
 		key = appendTraitKey(key, m, r, ofInstrument)
 		if original && (len(key) > size || m.has(settlDate) || m.has(securityDesc)) {
-			key = appendSymbol(append(key, 0), m, day, false)
+			key = appendSymbol(append(key, 0), m, day, secondReading)
+		}
+		if m.unusual && p.memory.reading >= thirdReading {
+			key = appendContractKey(key, m)
 		}
 	}
 	p.scratch = key
@@ -72,6 +76,14 @@ func appendTraitKey(key []byte, m *Message, r *Report, of int) []byte {
 		key = append(key, 0)
 	}
 	return append(key, m.habits.sender...)
+}
+
+// appendContractKey appends what nameContract depends on beside the name and the traits.
+func appendContractKey(key []byte, m *Message) []byte {
+	for _, s := range []slot{symbol, securityDesc, maturityDay} {
+		key = append(append(key, 0), m.value(s)...)
+	}
+	return append(append(key, 0), m.habits.sender...)
 }
 
 // putString fills a field with the name that is the first size bytes of key.
@@ -118,19 +130,25 @@ func (p *Mapper) nameInstrument(name string, hasTraits bool, m *Message, day Day
 		// An order may name a router as its exchange, and have a limit in other terms than its fills.
 		m.slots[securityExchange], m.slots[priceType] = extent{}, extent{}
 	}
+	if r.Kind != shapes.Reject && !m.has(symbolName) && p.memory.reading >= thirdReading {
+		var err error
+		if name, err = p.nameContract(name, m); err != nil {
+			return "", err
+		}
+	}
 	traits := ""
 	if hasTraits {
 		traits = traitsOf(m, instrumentTraits)
 	}
-	if hasTraits && p.memory.original {
-		traits += ",terms=" + plainWord(appendSymbol(nil, m, day, false))
+	if hasTraits && p.memory.reading == originalReading {
+		traits += ",terms=" + plainWord(appendSymbol(nil, m, day, secondReading))
 	}
 	n, err := p.memory.name(symbolEntry, name, traits)
 	tags := strings.Join(n.tags, ",")
 	switch {
 	case err != nil:
 		return "", err
-	case n.suffix != "" && p.memory.original:
+	case n.suffix != "" && p.memory.reading == originalReading:
 		p.Doubts.add("symbols that stand for several instruments, whose positions are added up",
 			fmt.Sprintf("those of %q differ in %s; a new stream keeps them apart", name, tags))
 		return name, nil
@@ -147,14 +165,14 @@ func (p *Mapper) nameInstrument(name string, hasTraits bool, m *Message, day Day
 // markVague lets queries look for the fill of an amendment under another symbol. A bust often omits the currency or
 // the maturity, and that of a forward may come so late that its date looks like spot.
 func (p *Mapper) markVague(rec []byte, m *Message, r *Report) error {
-	if r.Flags&amendmentFlags == 0 || p.memory.original || !p.holdsCopies() {
+	if r.Flags&amendmentFlags == 0 || p.memory.reading == originalReading || !p.holdsCopies() {
 		return nil
 	}
 	name := p.symbolOf(uint64(p.get(rec, &p.sym)))
 	if !p.memory.roots[name] && !isSlashedPair([]byte(name)) && !isJoinedPair([]byte(name)) {
 		return nil
 	}
-	r.Flags |= flagVague
+	r.Flags |= fixrecord.Vague
 	return p.put(rec, &p.flags, int64(r.Flags), m, execType)
 }
 

@@ -2,13 +2,14 @@ package fix
 
 import (
 	"bytes"
+	"slices"
 	"strings"
 )
 
 // appendSymbol appends the name of a report's instrument. Many senders give only the root of a future or an option as
 // its Symbol, so the terms of the contract are added, as in "IBM 202403 C 150". The result for a message must never
-// change, with or without the original reading, or a log that is imported again conflicts with its records.
-func appendSymbol(b []byte, m *Message, day Day, original bool) []byte {
+// change in any reading, or a log that is imported again conflicts with its records.
+func appendSymbol(b []byte, m *Message, day Day, read reading) []byte {
 	if m.has(symbolName) {
 		return append(b, m.value(symbolName)...)
 	}
@@ -16,7 +17,7 @@ func appendSymbol(b []byte, m *Message, day Day, original bool) []byte {
 	if len(root) == 0 || string(root) == "[N/A]" {
 		return append(b, m.value(securityID)...)
 	}
-	if !original && describesContract(m) {
+	if read > originalReading && describesContract(m, read) {
 		return append(b, m.value(securityDesc)...)
 	}
 	b = append(b, root...)
@@ -31,8 +32,8 @@ func appendSymbol(b []byte, m *Message, day Day, original bool) []byte {
 		b = append(b, m.value(maturityDay)...)
 	case m.has(maturityDate):
 		b = appendWord(b, m.value(maturityDate))
-	case !original:
-		b = appendSettlement(b, m, day)
+	case read > originalReading:
+		b = appendSettlement(b, m, day, read)
 	}
 	if isZero(strike) {
 		return b
@@ -43,26 +44,43 @@ func appendSymbol(b []byte, m *Message, day Day, original bool) []byte {
 		b = append(b, " P"...)
 	case m.char(putOrCall) == '1':
 		b = append(b, " C"...)
-	case !original && (bytes.HasPrefix(cfi, []byte("OP")) || bytes.HasPrefix(cfi, []byte("OC"))):
+	case read > originalReading && (bytes.HasPrefix(cfi, []byte("OP")) || bytes.HasPrefix(cfi, []byte("OC"))):
 		b = appendWord(b, cfi[1:2])
 	}
 	return appendWord(b, trimDecimal(strike))
 }
 
 // describesContract reports whether the Symbol is a product group, and only SecurityDesc has the contract.
-func describesContract(m *Message) bool {
+func describesContract(m *Message, read reading) bool {
 	if !m.has(securityDesc) || m.has(maturityMonthYear) || m.has(maturityDate) || m.has(strikePrice) {
 		return false
 	}
-	first, _, _ := bytes.Cut(m.value(securityDesc), []byte(" "))
-	kind := string(m.value(securityType))
-	isDerivative := kind == "" || kind == "FUT" || kind == "OPT" || kind == "OOF" || kind == "MLEG"
-	return isDerivative && namesContract(first, false) && !namesContract(m.value(symbol), false)
+	return descriptionNamesContract(m, read)
+}
+
+func descriptionNamesContract(m *Message, read reading) bool {
+	first, _, hasMore := bytes.Cut(m.value(securityDesc), []byte(" "))
+	if !namesContract(first, false) || namesContract(m.value(symbol), false) {
+		return false
+	}
+	switch cfi := m.value(cfiCode); {
+	case m.has(securityType):
+		return slices.Contains([]string{"FUT", "OPT", "OOF", "MLEG"}, string(m.value(securityType)))
+	case read < thirdReading:
+		return true
+	case len(cfi) > 0:
+		return cfi[0] == 'F' || cfi[0] == 'O'
+	}
+	// Without a type it must look like a ticker, and not like the company "M1 LTD": a root precedes the month's letter.
+	root, letters := m.value(symbol), bytes.TrimRight(first, "0123456789")
+	extendsRoot := bytes.HasPrefix(letters, root) && len(letters) > len(root)
+	isEquityOrDebt := m.char(product) == '5' || isDebt(m)
+	return extendsRoot || !hasMore && len(letters) > 1 && !isEquityOrDebt
 }
 
 // appendSettlement appends the dates of a forward or a swap, and the currency of an amount that is dealt in the second
 // one of a pair. Spot trades get no date, because those of different days make one position.
-func appendSettlement(b []byte, m *Message, day Day) []byte {
+func appendSettlement(b []byte, m *Message, day Day, read reading) []byte {
 	root, kind := m.value(symbol), string(m.value(securityType))
 	isPair := isSlashedPair(root) || kind == "FOR" || strings.HasPrefix(kind, "FX") || m.char(product) == '4'
 	switch {
@@ -76,6 +94,9 @@ func appendSettlement(b []byte, m *Message, day Day) []byte {
 		b = appendWord(b, m.value(settlDate))
 	default:
 		b = appendWord(b, m.value(settlType))
+	}
+	if read >= thirdReading && len(root) >= len("EURUSD") && len(root) <= len("EUR.USD") {
+		isPair = isPair || isMajorCurrency(root[:3]) && isMajorCurrency(root[len(root)-3:])
 	}
 	if isPair && len(root) > len("EUR") && bytes.HasSuffix(root, m.value(currency)) {
 		b = appendWord(b, m.value(currency))
@@ -145,7 +166,7 @@ func trimDecimal(number []byte) []byte {
 // namesContract reports whether a Symbol has the terms of its contract already, as ESH4, ESH24, ESH4 C4500 and
 // IBM240315C00150000 do. Roots end with digits too: NK225, SR3, 7203, and ZN1 of weekly options.
 func namesContract(symbol []byte, isOption bool) bool {
-	const monthCodes, rootMax = "FGHJKMNQUVXZ", 12
+	const rootMax = 12
 	end := len(symbol)
 	for end > 0 && symbol[end-1]-'0' <= 9 {
 		end--

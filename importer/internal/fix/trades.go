@@ -3,6 +3,8 @@ package fix
 import (
 	"math/bits"
 	"slices"
+
+	"example.com/ledger/internal/format/fixrecord"
 )
 
 // A trade is what a day keeps of a fill, to recognize a copy under other IDs. It has no pointers, so that a spill can
@@ -11,11 +13,17 @@ type trade struct {
 	lot, exec, order uint64 // hashes; lot covers the symbol, side, price and quantity, and order is 0 for none
 	ts               int64
 	session, account uint32
-	idStart          uint32 // in trades.ids: the ExecID of the fill that counts
+	client, cumQty   uint32 // as in an execution
+	idStart          uint32 // in trades.ids: the ExecID of the fill that counts, whose copies have the same place
 	idSize           uint8
 	form             form
 	copies           uint8 // a bit for each form in which it has been copied
 	isCopy           bool
+}
+
+// sharesChannel reports whether two trades have the same session, message type and order.
+func (t *trade) sharesChannel(o *trade) bool {
+	return t.session == o.session && t.order == o.order && t.form.isCapture() == o.form.isCapture()
 }
 
 // A form is a way to report a fill.
@@ -30,7 +38,7 @@ const (
 	routedForm // passed on in another session; only in trade.copies
 )
 
-func formOf(flags uint64) form { return form(bits.Len64(flags & formFlags / flagCapture)) }
+func formOf(flags uint64) form { return form(bits.Len64(flags & formFlags / fixrecord.Capture)) }
 
 func (f form) isCapture() bool { return f == captureForm || f == ownIDForm }
 
@@ -49,16 +57,19 @@ type trades struct {
 	forms    uint8 // a bit for each
 	sessions []uint32
 	indexes  [searchKinds][routedForm + 1]tradeIndex
+	gaveUp   bool // the last search has ended at stepsMax
 }
 
 // A search says what the candidates have in common with a trade, beside the lot.
 type search uint8
 
 const (
-	byExec    search = iota
-	byOrder          // and form
-	byTime           // and form
-	bySession        // and form
+	byExec search = iota
+	byExecAndTime
+	byOrder   // and form
+	byTime    // and form
+	bySession // and form
+	byMinute  // and session and form
 	byForm
 	byMoment // the same seconds, in any time zone
 	searchKinds
@@ -75,6 +86,8 @@ func (s search) key(t *trade, perSecond int64) uint64 {
 	switch s {
 	case byExec:
 		return t.lot ^ t.exec
+	case byExecAndTime:
+		return (t.lot ^ t.exec) + uint64(t.ts)*spread
 	case byMoment:
 		return t.lot + uint64(t.ts/perSecond%3600/4)*spread
 	case byOrder:
@@ -83,6 +96,8 @@ func (s search) key(t *trade, perSecond int64) uint64 {
 		part = uint64(t.ts)
 	case bySession:
 		part = uint64(t.session)
+	case byMinute:
+		part = uint64(t.session)<<32 + uint64(t.ts/perSecond/60)
 	}
 	return t.lot + bits.RotateLeft64(part*spread, 32) + uint64(t.form)*spread
 }
@@ -91,16 +106,23 @@ func (all *trades) at(i int32) *trade { return &all.chunks[i/chunkTrades][i%chun
 
 func (all *trades) id(t *trade) []byte { return all.ids[t.idStart:][:t.idSize] }
 
+func (all *trades) has(f form) bool { return all.forms&(1<<f) != 0 }
+
 func (all *trades) add(t trade, id []byte) {
-	if all.count%chunkTrades == 0 {
-		all.chunks = append(all.chunks, new([chunkTrades]trade))
-	}
 	if cap(all.ids)-len(all.ids) < len(id) {
 		all.ids = slices.Grow(all.ids, len(all.ids)+len(id))
 	}
 	t.idStart, t.idSize = uint32(len(all.ids)), uint8(len(id))
 	all.ids = append(all.ids, id...)
-	*all.at(all.count) = t
+	all.addWithID(&t)
+}
+
+// addWithID adds a trade whose ID is in ids already.
+func (all *trades) addWithID(t *trade) {
+	if all.count%chunkTrades == 0 {
+		all.chunks = append(all.chunks, new([chunkTrades]trade))
+	}
+	*all.at(all.count) = *t
 	all.count++
 	all.forms |= 1 << t.form
 	if !slices.Contains(all.sessions, t.session) {
@@ -114,7 +136,7 @@ func (all *trades) uniform(t *trade) bool {
 }
 
 // find returns the oldest trade with the key of like that accept takes, or nil. A fill has one copy in each form, so
-// all searches but byExec pass over those that have theirs in the form as.
+// all searches but those by ExecID pass over those that have theirs in the form as.
 func (all *trades) find(s search, like trade, as form, perSecond int64, accept func(*trade) bool) *trade {
 	index := &all.indexes[s][as]
 	for i := int32(len(index.next)); i < all.count; i++ {
@@ -128,12 +150,17 @@ func (all *trades) find(s search, like trade, as form, perSecond int64, accept f
 		list.last = i + 1
 	}
 	list := index.lists.find(s.key(&like, perSecond))
+	all.gaveUp = false
 	if list == nil {
 		return nil
 	}
-	for link, steps := list.first, 0; link != 0 && steps < stepsMax; link = index.next[link-1] {
+	for link, steps := list.first, 0; link != 0; link = index.next[link-1] {
+		if steps == stepsMax {
+			all.gaveUp = true
+			break
+		}
 		t := all.at(link - 1)
-		taken := s != byExec && (t.isCopy || t.copies&(1<<as) != 0)
+		taken := s != byExec && s != byExecAndTime && (t.isCopy || t.copies&(1<<as) != 0)
 		switch {
 		case taken && link == list.first:
 			list.first = index.next[link-1]

@@ -94,7 +94,7 @@ func (m *Memory) mixesPrices(name string) bool {
 // seePrice remembers the form of a price that may be in percent. That includes every price without a PriceType, because
 // only a later import may show that the symbol is a bond.
 func (m *Memory) seePrice(name string, form priceForm) error {
-	if m.original || form == otherPrice {
+	if m.reading == originalReading || form == otherPrice {
 		return nil
 	}
 	if form == unstatedPrice && len(entryOf(priceEntry, name, string(form))) > entryMax {

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"example.com/ledger/internal/testkit/fixlog"
 	"example.com/ledger/internal/testkit/longtest"
 )
 
@@ -49,11 +50,22 @@ func TestFrozenRules(t *testing.T) {
 // That release took three equal slices with one ExecID for one fill.
 func TestFrozenEqualSlices(t *testing.T) {
 	longtest.SlowSequential(t)
+	const fill = "35=8|34=9|49=VENUE|56=DESK|52=20261013-15:00:00|1=A1|37=O2|54=1|150=F|32=100|31=99.5|"
 	p := unpack(t, frozenRules)
 	p.expectTable("dump slices", "exec,order,px,qty\nE1,O1,10,100\n")
 	p.write("first-slice.fix", strings.SplitAfter(p.read("slices.fix"), "\n")[0])
 	p.run("import slices first-slice.fix --preset fix")
 	p.expectTable("positions slices", "sym,quantity\nACME,100\n")
+	for range 2 {
+		p.run("import slices slices.fix --preset fix --again")
+		p.expectTable("positions slices", "sym,quantity,trades\nACME,300,3\n")
+	}
+
+	// The stream keeps its names and its undivided prices.
+	p.write("optional.fix", fixlog.Message("FIX.4.4", fill+"17=B1|55=BOND|167=CORP|381=99.5")+
+		fixlog.Message("FIX.4.4", fill+"17=F1|55=ES|200=202612")+fixlog.Message("FIX.4.4", fill+"17=F2|55=ES|541=20261218"))
+	p.run("import slices optional.fix --preset fix")
+	p.expectTable("positions slices", "sym,cost\nACME,3000\nBOND,9950\nES 202612,9950\nES 20261218,9950\n")
 }
 
 // Unlike in executionPositions, a trade capture report and a wrapped report add 20 ACME, the forward has its own

@@ -1,0 +1,131 @@
+package fix
+
+// Only the user can tell whether two fills that resemble each other are one. So both count, and a note prints the rule
+// that pairs them. That rule has the sign which was seen, and leaves the other fills of both sessions alone.
+
+// The subjects of doubts about fills that may be copies.
+const (
+	sameIDs      = "fills with the ExecID and values of one in another session or order"
+	sameMoment   = "fills with the time and values of one in another session"
+	sameRouted   = "fills with the values of one on the other side of a router"
+	sameCapture  = "fills with the values of one in another message type"
+	copiedFills  = "fills that repeat one of another session, message type or ExecID"
+	storedCopies = "stored copies that may be trades of their own"
+)
+
+// noteResemblances takes note of a fill that counts although it resembles another.
+func (s *copySearch) noteResemblances() {
+	d, t := s.day, s.fill
+	isOpen := func(o *trade) bool { return s.linkTo(o).sign == "" }
+	var twin *trade
+	isTwin := func(o *trade) bool {
+		otherWay := o.session != t.session || o.form.isCapture() != t.form.isCapture()
+		if otherWay && isOpen(o) && s.mayShareExecID(o) {
+			twin = o
+		}
+		return twin == o && o.order == t.order // otherwise there may be a better one
+	}
+	if s.find(d, byExec, t, 0, isTwin) != nil {
+		s.offerPairing(sameIDs, s.linkTo(twin), idsSign)
+	} else if twin != nil {
+		s.offerPairing(sameIDs, s.linkTo(twin), execSign)
+	}
+	for _, session := range s.linked(d, t.session) {
+		if twin := s.findUnpaired(session, byMinute, isOpen); twin != nil {
+			s.offerPairing(sameMoment, s.linkTo(twin), timeSign)
+		} else if twin := s.findUnpaired(session, bySession, isOpen); twin != nil {
+			s.offerPairing(sameRouted, s.linkTo(twin), valuesSign)
+		}
+	}
+	if known := d.routesOf(t.session); known.sampled < samplesMax {
+		known.sampled++
+		unlinked := func(o *trade) bool {
+			return o.session != t.session && o.exec != t.exec && isOpen(o) && s.linkTo(o).router == ""
+		}
+		if twin := s.find(d, byMoment, t, 0, unlinked); twin != nil {
+			s.offerPairing(sameMoment, s.linkTo(twin), timeSign)
+		}
+	}
+	for other := range routedForm {
+		if !d.trades.has(other) || other.isCapture() == t.form.isCapture() {
+			continue
+		}
+		like := t
+		like.form = other
+		twin := s.find(d, byForm, like, t.form, func(o *trade) bool { return agree(o.order, t.order) && isOpen(o) })
+		if twin != nil {
+			s.offerPairing(sameCapture, s.linkTo(twin), valuesSign)
+		}
+	}
+}
+
+func (h *History) offerPairing(subject string, l *link, by sign) {
+	about := l.names + " by " + string(by)
+	if h.doubts.againFor(subject, about) {
+		return
+	}
+	rule := "copies " + about
+	detail := "both count, so if they are the same trades, use a new stream and " + advice("", rule)
+	if subject == sameCapture {
+		detail += `; if every trade also has an execution report, "skip 35=AE" is enough`
+	}
+	h.doubts.addFor(subject, about, detail)
+}
+
+// noteCopy takes note of a fill that does not count.
+func (h *History) noteCopy(original, duplicate *trade) {
+	l := h.link(original.session, duplicate.session)
+	if h.doubts.againFor(copiedFills, l.names) {
+		return
+	}
+	detail := "each counts once, and its copy is stored as a memo"
+	if l.sign == "" {
+		detail += "; if they are different trades, use a new stream and " + advice("", "separate "+l.names)
+	}
+	h.doubts.addFor(copiedFills, l.names, detail)
+}
+
+// lacksProof reports whether a stored copy contradicts its original, or shares only the values with it. A record cannot
+// change, and a second one could double a true copy, so the user gets a note when its report comes again.
+func (h *History) lacksProof(original, duplicate *trade) bool {
+	l := h.link(original.session, duplicate.session)
+	switch {
+	case l.sign != "":
+		return l.sign == separateSign
+	case l.router != "":
+		return !h.isNear(original, duplicate)
+	}
+	return !l.sameSender && !agree(original.client, duplicate.client)
+}
+
+// samplesMax is how many fills of a day the later ones of their session are compared with. A sample stays in the
+// processor's cache, and is enough to notice a sender that repeats its fills under other OrderIDs.
+const samplesMax = 1024
+
+// A sampled has the IDs of the first fill with some ExecID and values in its session.
+type sampled struct {
+	order  uint64
+	client uint32
+}
+
+// sample adds a fill to the sample of its day, and reports whether that may have it under another OrderID.
+func (d *tradingDay) sample(t *trade) bool {
+	key := t.lot ^ t.exec ^ uint64(t.session)
+	if first := d.samples.find(key); first != nil {
+		return first.order != t.order && agree(first.client, t.client)
+	}
+	if d.samples.used < samplesMax {
+		first, _ := d.samples.put(key)
+		*first = sampled{t.order, t.client}
+	}
+	return false
+}
+
+func (h *History) sample(d *tradingDay, t *trade) {
+	if !d.sample(t) {
+		return
+	}
+	if l := h.link(t.session, t.session); l.sign == "" {
+		h.offerPairing(sameIDs, l, execSign)
+	}
+}
