@@ -17,20 +17,38 @@ const GenerationKeys = 2 << 20
 // generationLeast keeps a short window from starting a generation with every batch.
 const generationLeast = 4096
 
+// timesPage is the number of times in one allocation.
+const timesPage = 1024
+
 // A generation has the keys of some consecutive records: for each hash, the latest ts at which it was used.
 type generation struct {
 	hashes           *keytable.Table
+	times            []*[timesPage]int64 // by the id of a hash; apart from the hashes, so that growing copies none
 	earliest, latest int64
 }
 
 func newGeneration() generation {
-	unused := int64(Never)
-	return generation{hashes: keytable.New(1, []uint64{uint64(unused)}, budget.New(nil, math.MaxInt32)),
-		earliest: math.MaxInt64, latest: Never}
+	return generation{hashes: keytable.New(1, nil, budget.New(nil, math.MaxInt32)), earliest: math.MaxInt64,
+		latest: Never}
 }
 
+// insert adds hashes as unused, and sets their ids.
+func (g *generation) insert(hashes [][]uint64, ids []uint32) error {
+	err := g.hashes.Insert(hashes, ids)
+	for len(g.times)*timesPage < g.hashes.Len() {
+		page := new([timesPage]int64)
+		for i := range page {
+			page[i] = Never
+		}
+		g.times = append(g.times, page)
+	}
+	return err
+}
+
+func (g *generation) timeOf(id uint32) *int64 { return &g.times[id/timesPage][id%timesPage] }
+
 // time returns where the generation keeps the ts of a hash, or nil.
-func (g *generation) time(hash uint64) *uint64 {
+func (g *generation) time(hash uint64) *int64 {
 	var id [1]uint32
 	if g.hashes.Len() == 0 {
 		return nil
@@ -39,7 +57,7 @@ func (g *generation) time(hash uint64) *uint64 {
 	if id[0] == keytable.Absent {
 		return nil
 	}
-	return &g.hashes.Value(id[0])[0]
+	return g.timeOf(id[0])
 }
 
 // A Table has the hashes of a window's keys, because a lookup in the stream takes far longer than an append. It asks
@@ -86,12 +104,11 @@ func (t *Table) Add(k Key, rows []byte) error {
 
 // Withdraw undoes Admit for a batch that was not stored. Its hashes stay, so the stream is asked about them.
 func (t *Table) Withdraw(k Key, rows []byte) {
-	unused := int64(Never)
 	for record := range slices.Chunk(rows, k.Schema.Width()) {
 		hash := k.hash(t.seed, record)
-		for _, ts := range [...]*uint64{t.newer.time(hash), t.older.time(hash)} {
+		for _, ts := range [...]*int64{t.newer.time(hash), t.older.time(hash)} {
 			if ts != nil {
-				*ts = uint64(unused)
+				*ts = Never
 			}
 		}
 	}
@@ -111,7 +128,7 @@ func (t *Table) insert(k Key, rows []byte) (known bool, earliest int64, _ error)
 	}
 	n, before := len(hashes), t.newer.hashes.Len()
 	t.hashes[0], t.times, t.ids = hashes, times, slices.Grow(t.ids[:0], n)[:n]
-	if err := t.newer.hashes.Insert(t.hashes[:], t.ids); err != nil {
+	if err := t.newer.insert(t.hashes[:], t.ids); err != nil {
 		return false, 0, err
 	}
 	known = t.newer.hashes.Len() < before+n
@@ -126,10 +143,9 @@ func (t *Table) insert(k Key, rows []byte) (known bool, earliest int64, _ error)
 // use notes the times of the current batch.
 func (t *Table) use() {
 	g := &t.newer
-	rows := g.hashes.Rows() // a hash and a ts each
 	for i, ts := range t.times {
-		at := 2*int(t.ids[i]) + 1
-		rows[at] = uint64(max(int64(rows[at]), ts))
+		last := g.timeOf(t.ids[i])
+		*last = max(*last, ts)
 		g.earliest, g.latest = min(g.earliest, ts), max(g.latest, ts)
 	}
 }
@@ -137,9 +153,9 @@ func (t *Table) use() {
 // lastUse returns the latest ts that the table has for a record's hash.
 func (t *Table) lastUse(k Key, record []byte) int64 {
 	hash, last := k.hash(t.seed, record), int64(Never)
-	for _, ts := range [...]*uint64{t.newer.time(hash), t.older.time(hash)} {
+	for _, ts := range [...]*int64{t.newer.time(hash), t.older.time(hash)} {
 		if ts != nil {
-			last = max(last, int64(*ts))
+			last = max(last, *ts)
 		}
 	}
 	return last
