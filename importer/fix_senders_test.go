@@ -178,7 +178,7 @@ var senderHabits = []habit{
 	{name: "a bust of one slice", want: oneFill, rules: "shared-ids",
 		log: reports("14=100", "17=E1|14=107|32=7|31=12", "17=E1|14=207|31=9",
 			"150=H|19=E1|32=7|31=12", "150=H|19=E1|31=9")},
-	{name: "a resend that is built anew", log: reports(noon, "17=E1|97=Y|11=D|60=20261012-12:05:00"), want: oneFill},
+	{name: "a resend that is built again", log: reports(noon, "17=E1|97=Y|11=D|60=20261012-12:05:00"), want: oneFill},
 	{name: "a repeat with a new time", log: reports(noon, "17=E1|60=20261012-12:05:00"), want: oneFill, advised: true},
 	{name: "daily IDs", log: reports("52=20261009-15:00:00", "17=E1|97=Y"), want: twoFills, rules: "daily-ids"},
 	{name: "two brokers", log: reports(noon, noon+"49=W|17=E1|11=D"), want: twoFills},

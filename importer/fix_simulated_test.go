@@ -236,7 +236,7 @@ func (s *simulation) report(f simulatedFill) []func() {
 	switch s.resends {
 	case "PossDupFlag", "gap fill":
 		body = "43=Y|122=" + fixlog.Stamp(f.at) + "|" + body
-	case "PossResend": // it is built anew, after the order was replaced
+	case "PossResend": // it is built again, after the order was replaced
 		f.client += "b"
 		body = "97=Y|" + s.executionReport(f)
 	}

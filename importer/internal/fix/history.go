@@ -125,7 +125,7 @@ func (h *History) Admit(rec []byte, r *Report) (Verdict, error) {
 		return Skipped, nil
 	case known != nil:
 		if today.unproven.find(hashed.lot^hashed.exec) != nil && known.stored {
-			h.doubts.add(storedCopies, "they stay memos; to judge them anew, import the logs into a new stream")
+			h.doubts.add(storedCopies, "they stay memos; to judge them again, import the logs into a new stream")
 		}
 		return known.verdict(), nil
 	case r.Status:

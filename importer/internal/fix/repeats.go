@@ -18,7 +18,7 @@ import (
 //	1  14:30         100                 a fill
 //	2  14:30         100                 a repeat of 1: nothing differs, whatever its SendingTime
 //	3  14:30         200                 a second fill; so is one with another account, ClOrdID, originator or time
-//	4  14:35         200     PossResend  a repeat of 3: a resend may be built anew, and then differs in such tags
+//	4  14:35         200     PossResend  a repeat of 3: a resend may be built again, and then differs in such tags
 //	5  14:31         300     PossDup     a third fill: a retransmission keeps both its time and its CumQty
 //
 // A record has no CumQty and no originator. So if the stream has only 1, it could as well be the record of 3. The first
@@ -142,7 +142,7 @@ func (s *repeatSearch) excuses(known *execution) bool {
 	return mayBeRemapped && s.agreesButForAccount(known)
 }
 
-// mayBeReplay reports whether only the time differs, with midnight UTC in between. Many sessions start anew then, and
+// mayBeReplay reports whether only the time differs, with midnight UTC in between. Many sessions start again then, and
 // replay the trading day without a flag. A CumQty would decide it.
 func (s *repeatSearch) mayBeReplay(known *execution) bool {
 	timeless := *known
