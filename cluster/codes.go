@@ -7,32 +7,20 @@ import (
 
 	"example.com/ledger/cluster/internal/state"
 	"example.com/ledger/dictionary"
+	"example.com/ledger/internal/access"
+	"example.com/ledger/internal/builtin"
 	"example.com/ledger/internal/metafile"
 	"example.com/ledger/internal/reading/codes"
 	"example.com/ledger/partition"
 )
 
 // learnUnused proposes new dictionary values so that none gets a code that records hold, as they do
-// in a stream that lost its dictionary before the cluster adopted it. The leader puts placeholders
-// into the command, so nodes of every release apply it alike.
+// in a field that had numbers first, or in a stream that lost its dictionary before the cluster adopted it.
+// The leader puts placeholders into the command, so nodes of every release apply it alike.
 func (n *Node) learnUnused(ctx context.Context, name string, x state.NewTexts,
 	propose func(state.NewTexts) ([]uint64, error)) ([]uint64, error) {
-	native := false
-	err := n.look(ctx, func(s *state.State) error {
-		if st := s.Lookup(name); st != nil { // with evidence, a new string must not change what a signed number means
-			omitted, _ := st.Versions().Default(x.Field) // older records show this code
-			native = st.Group()[0].Native && !st.Evidence.Enabled && omitted <= 0
-		}
-		return nil
-	})
-	if err != nil {
-		return nil, err
-	}
-	if native {
-		return propose(x)
-	}
 	var next uint64
-	err = n.Pin(name, [16]byte{}).withDictionary(ctx, func(d *dictionary.Dictionary, _ [16]byte) {
+	err := n.Pin(name, [16]byte{}).withDictionary(ctx, func(d *dictionary.Dictionary, _ [16]byte) {
 		next = uint64(d.Len(x.Field)) + 1
 	})
 	if err != nil {
@@ -135,4 +123,32 @@ func (n *Node) heldIn(ctx context.Context, name, field string, from uint64) (cod
 		return held, fmt.Errorf("%w: field %s of %s: %w", dictionary.ErrUnverified, field, name, err)
 	}
 	return held, nil
+}
+
+// builtInNames returns the entries that must precede the first strings of a field: see package builtin.
+func (p Pinned) builtInNames(ctx context.Context, field string, entries []dictionary.Entry) ([]dictionary.Entry, error) {
+	var empty *dictionary.Dictionary // has only what is known of this field
+	err := p.withDictionary(ctx, func(d *dictionary.Dictionary, id [16]byte) {
+		if d.Len(field) > 0 {
+			return
+		}
+		empty = dictionary.New(id)
+		if d.Has(field) {
+			dictionary.Internal(access.Key{}).Declare(empty, field)
+		}
+	})
+	if err == nil && empty == nil || len(entries) == 0 {
+		return nil, nil
+	}
+	_, l, err := p.n.lookup(ctx, p.name)
+	if err != nil {
+		return nil, err
+	}
+	if empty == nil { // the leader has applied the stream's creation only now
+		empty = dictionary.New(p.id)
+	}
+	return builtin.Before(l.versions, empty, field, entries, func() (bool, error) {
+		held, err := p.n.heldCodes(ctx, p.name, field, 1)
+		return len(held.Held) > 0, err
+	})
 }

@@ -69,8 +69,20 @@ func (p Pinned) Learn(ctx context.Context, field string, texts ...string) (numbe
 // Intern is Learn that also widens the PxScale and QtyScale of each entry and sets its Tick, on all
 // nodes. A tick that differs from the stored one fails with stream.ErrOption and changes nothing.
 // Below format level 4, scales are ignored and a new tick fails with ErrLevel.
-// Without entries, it declares that the field holds strings.
+// Without entries, it declares that the field holds strings, which fails with ErrLevel below level 10.
 func (p Pinned) Intern(ctx context.Context, field string, entries []dictionary.Entry) ([]uint64, error) {
+	first, err := p.builtInNames(ctx, field, entries)
+	if err != nil {
+		return nil, err
+	}
+	numbers, err := p.intern(ctx, field, append(first, entries...))
+	if err != nil {
+		return nil, err
+	}
+	return numbers[len(first):], nil
+}
+
+func (p Pinned) intern(ctx context.Context, field string, entries []dictionary.Entry) ([]uint64, error) {
 	n, name := p.n, p.name
 	var x state.NewTexts
 	var numbers []uint64
@@ -108,6 +120,11 @@ func (p Pinned) Intern(ctx context.Context, field string, entries []dictionary.E
 	if err := n.requireLevel(ctx, state.LevelTexts, "new texts"); err != nil {
 		return nil, err
 	}
+	if x.Declare {
+		if err := n.requireLevel(ctx, state.LevelCompressed, "declared string fields"); err != nil {
+			return nil, err
+		}
+	}
 	if known { // no new code, so stored records need no search
 		return n.proposeTexts(ctx, e, l, name, x)
 	}
@@ -119,7 +136,9 @@ func (p Pinned) Intern(ctx context.Context, field string, entries []dictionary.E
 // compareEntries returns the command that brings entries into d, and their codes in d: 0 for a new string.
 func compareEntries(d *dictionary.Dictionary, field string,
 	entries []dictionary.Entry) (state.NewTexts, []uint64, error) {
-	x := state.NewTexts{Field: field, Texts: make([]string, len(entries)), Declare: len(entries) == 0 && !d.Has(field)}
+	x := state.NewTexts{Field: field, Texts: make([]string, len(entries))}
+	// A declaration is repeated, because an earlier release may have logged one that only some nodes applied.
+	x.Declare = len(entries) == 0 && d.Len(field) == 0
 	numbers := make([]uint64, len(entries))
 	for i, e := range entries {
 		if !utf8.ValidString(e.Text) { // JSON would merge different strings into one

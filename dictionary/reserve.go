@@ -112,3 +112,16 @@ func otherPartitions(dir string) ([]string, error) {
 	}
 	return others, nil
 }
+
+// HoldsCodes reports whether a stored record has a code beyond the strings of a field. It is false for a dictionary
+// that knows no directory.
+func (internalAPI) HoldsCodes(d *Dictionary, field string) (bool, error) {
+	if d.dir == "" {
+		return false, nil
+	}
+	field = d.keyForChange(field)
+	if err := d.search(field); err != nil {
+		return false, fmt.Errorf("%w: field %s of %s: %w", ErrUnverified, field, d.dir, err)
+	}
+	return len(d.held[field].Held) > 0, nil
+}

@@ -10,6 +10,7 @@ import (
 
 	"example.com/ledger/dictionary"
 	"example.com/ledger/internal/access"
+	"example.com/ledger/internal/builtin"
 	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/format/streamdir"
 	"example.com/ledger/internal/metafile"
@@ -106,7 +107,13 @@ func (c *Dictionaries) Intern(parts []stream.Info, field string, entries []dicti
 	field = d.OriginalName(field)
 	c.draft.file = nil // until it matches the disk again
 	dictionaries.List(d, field).ForgetChanges()
-	codes, err := assign(d, parts[index].Versions(), field, entries)
+	first, err := builtin.Before(parts[index].Versions(), d, field, entries, func() (bool, error) {
+		return dictionaries.HoldsCodes(d, field)
+	})
+	if err != nil {
+		return nil, err
+	}
+	codes, err := assign(d, parts[index].Versions(), field, append(first, entries...))
 	if err = cmp.Or(d.Err(), err); err != nil {
 		return nil, err
 	}
@@ -126,7 +133,7 @@ func (c *Dictionaries) Intern(parts []stream.Info, field string, entries []dicti
 		return nil, err
 	}
 	_, c.draft.file, _ = largest(parts[index : index+1])
-	return codes, nil
+	return codes[len(first):], nil
 }
 
 // declare lists a string field in every partition. The caller has their locks.

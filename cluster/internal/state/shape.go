@@ -45,7 +45,7 @@ const LevelEvidence = 8
 // LevelExtended adds ID fields and long field names: see metafile.Extended.
 const LevelExtended = 9
 
-// LevelCompressed adds compression to the settings of a bucket, which an older node could then not read.
+// LevelCompressed adds compression to the settings of a bucket, and NewTexts.Declare.
 const LevelCompressed = 10
 
 // LevelReinstated adds a Progress that lowers the floor of a bucket. An older release would keep the higher one.

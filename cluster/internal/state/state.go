@@ -63,11 +63,8 @@ type Stream struct {
 	Tier      Tier             `json:"tier,omitzero"`
 	Passes    Passes           `json:"passes,omitzero"`
 	Evidence  Evidence         `json:"evidence,omitzero"`
-	// Native is set if the log created the stream, so that its dictionary cannot have been lost. It is a
-	// hint for the leader: applying an entry never depends on it, and a checkpoint may omit it.
-	Native bool `json:"native,omitempty"`
-	// Declared has the fields that were declared to hold strings; in a set, only the first member has it. No outcome
-	// depends on it, so it needs no format level. It is never changed in place.
+	// Declared has the fields that were declared to hold strings; in a set, only the first member has it. A leader
+	// declares none below LevelCompressed. It is never changed in place.
 	Declared metafile.Strings `json:"declared,omitempty"`
 	sums
 
@@ -330,7 +327,7 @@ func (s *State) create(c command.Command) Outcome {
 
 func (s *State) newStream(d Definition) *Stream {
 	st := &Stream{Definition: d, Number: uint32(len(s.streams)) + 1, Next: d.First,
-		CreatedAt: time.Unix(0, s.Clock).UTC(), Native: true}
+		CreatedAt: time.Unix(0, s.Clock).UTC()}
 	s.add(st)
 	return st
 }
@@ -406,7 +403,7 @@ const (
 	versionExtended = 2
 )
 
-// Encode returns the state as a checkpoint's bytes, the same on every node except for Stream.Native.
+// Encode returns the state as a checkpoint's bytes, the same on every node.
 func (s *State) Encode() ([]byte, error) {
 	out := saved{Version: version, Index: s.Index, Term: s.Term, Clock: s.Clock, Level: s.Level, Members: s.Members,
 		Streams: make([]savedStream, len(s.streams)), Sets: s.sets}

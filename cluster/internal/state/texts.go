@@ -26,7 +26,7 @@ type NewTexts struct {
 	Texts []string `json:"texts"` // composed: see package dictionary
 	// Details has scales and ticks for some of the Texts. Only command.Intern applies them.
 	Details []dictionary.Entry `json:"details,omitempty"`
-	// Declare adds the field to Stream.Declared. A node of an earlier release ignores it.
+	// Declare adds the field to Stream.Declared. It needs LevelCompressed: an older node would ignore it.
 	Declare bool `json:"declare,omitempty"`
 }
 

@@ -21,7 +21,7 @@ var layers = []struct{ name, packages string }{
 	{"formats", `schema shapes segment retention verify internal/format/...
 		internal/compaction internal/dictfile internal/metafile`},
 	{"engine", `. stream/... partition query migrate dictionary internal/reading/... internal/text/codetext
-		internal/codeguard internal/unique`},
+		internal/builtin internal/codeguard internal/unique`},
 	{"features", `evidence tier/... internal/tierapi report internal/text/... arrow parquet wire control
 		internal/listing`},
 	{"store", `store store/audit store/internal/... replay metrics internal/remote/... internal/text/retry`},
