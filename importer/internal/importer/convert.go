@@ -10,6 +10,8 @@ import (
 	"sync/atomic"
 
 	"example.com/ledger/dictionary"
+	"example.com/ledger/internal/access"
+	"example.com/ledger/internal/builtin"
 	"example.com/ledger/internal/text/values"
 	"example.com/ledger/internal/text/walltime"
 	"example.com/ledger/schema"
@@ -50,6 +52,7 @@ type env struct {
 	tally    *atomic.Uint64 // of rounded values, until the last row
 	times    walltime.Options
 	dict     *dictionary.Dictionary
+	history  *schema.History
 	symbol   string         // of the input, "" if none
 	rounded  uint64         // values that were rounded
 	composed bool           // a text was in decomposed Unicode
@@ -300,6 +303,10 @@ func Constant(text string, as Conv) Conv {
 		if f.IsTime() {
 			bind = mappedTime(Time(walltime.Format{})).bind
 		}
+		_, named := shapes.ParseCode(f.Name, text)
+		if named && as.about == "text" && e.history != nil && builtin.Applies(e.history, f.Name) {
+			bind = Decimal().bind // the built-in code, unless the field has strings
+		}
 		c, err := bind(e, f)
 		e.numbers, e.doubt = numbers, doubt
 		if err != nil {
@@ -323,6 +330,9 @@ func Text() Conv {
 		if f.Name == values.SideField && !e.dict.Has(f.Name) {
 			return Side().bind(e, f)
 		}
+		if e.history != nil && builtin.Only(e.history, e.history.Original(f.Name)) && !e.dict.Has(f.Name) {
+			return Decimal().bind(e, f)
+		}
 		if f.Scale > 0 && !e.dict.Has(f.Name) {
 			return nil, fmt.Errorf("%s is a decimal, and cannot hold strings; --set takes numbers such as 1.5", f.Name)
 		}
@@ -342,6 +352,22 @@ func (d composing) Number(field, text string) (uint64, bool) {
 		d.e.composed = true
 	}
 	return d.Dictionary.Number(field, text)
+}
+
+// Assign implements values.Dictionary. An import into a directory changes the dictionary itself.
+func (d composing) Assign(field, text string) (uint64, error) {
+	if d.e.history == nil || d.Len(field) > 0 {
+		return d.Dictionary.Assign(field, text)
+	}
+	first, err := builtin.Before(d.e.history, d.Dictionary, field, []dictionary.Entry{{Text: text}},
+		func() (bool, error) { return dictionary.Internal(access.Key{}).HoldsCodes(d.Dictionary, field) })
+	for i := 0; i < len(first) && err == nil; i++ {
+		_, err = d.Dictionary.Assign(field, first[i].Text)
+	}
+	if err != nil {
+		return 0, err
+	}
+	return d.Dictionary.Assign(field, text)
 }
 
 // errNoSymbol: neither the rows of a file nor its name have a symbol.

@@ -89,7 +89,8 @@ func (r *rowReader) begin(o Options, d *dictionary.Dictionary) (err error) {
 		}
 	}
 	r.env = env{numbers: p.Numbers, dict: d, symbol: symbol, round: p.Round, tally: new(atomic.Uint64),
-		times: walltime.Options{Unit: r.schema.Unit(), Zone: zone, Date: date, Fold: o.Fold}}
+		history: cmp.Or(r.versions.h, schema.NewHistory(r.schema)),
+		times:   walltime.Options{Unit: r.schema.Unit(), Zone: zone, Date: date, Fold: o.Fold}}
 	r.env.ends = append(r.env.ends, func() error {
 		r.env.rounded = r.env.tally.Load()
 		return nil

@@ -84,6 +84,9 @@ func (p *Parser) Parse(text string, from Origin) (int64, error) {
 		if code, ok := shapes.ParseCode(p.field.Name, text); ok {
 			return int64(code), nil
 		}
+		if digits, ok := codetext.CutCode(text); ok && from&Listing != 0 { // of a stream that also has strings there
+			return p.number(digits, from)
+		}
 	}
 	switch first, _ := utf8.DecodeRuneInString(text); {
 	case unicode.IsLetter(first) && p.field.Scale == 0:
