@@ -57,7 +57,7 @@ func unmarshal(content []byte, into any) error {
 		converted = true // repeated declarations must not stack up converters
 		return charset.NewDecoder().Reader(rest), nil
 	}
-	err := decoder.Decode(into)
+	err := xml.NewTokenDecoder(oneAlternative{decoder}).Decode(into)
 	if errors.Is(err, io.EOF) {
 		return errNoElement
 	}

@@ -65,8 +65,12 @@ func TestVariantsOfMetadata(t *testing.T) {
 		"Japanese date":    sample(`"14"`, `"57"`),
 		"redefined format": sample(`"14"`, `"2"`, "<numFmts>", `<numFmts><numFmt numFmtId="2" formatCode="d.m"/>`),
 		"named styles":     sample("<cellXfs>", "<cellStyleXfs><xf/><xf/></cellStyleXfs><cellXfs>"),
-		"byte order mark":  sample("<workbook ", "\ufeff<workbook "),
-		"padding":          sample("</workbook>", "</workbook>\x00\x00"),
+		"alternatives": sample(`<xf numFmtId="14"/>`, `<mc:AlternateContent `+
+			`xmlns:mc="http://schemas.openxmlformats.org/markup-compatibility/2006">`+
+			`<mc:Choice Requires="hs"><xf numFmtId="0"/></mc:Choice>`+
+			`<mc:Fallback><xf numFmtId="14"/></mc:Fallback></mc:AlternateContent>`),
+		"byte order mark": sample("<workbook ", "\ufeff<workbook "),
+		"padding":         sample("</workbook>", "</workbook>\x00\x00"),
 	} {
 		checkSample(t, variant, parts)
 	}
