@@ -46,6 +46,17 @@ type itemFunc func(wirecall.Item) error
 
 // invoke sends a call and passes the items of the response to f.
 func (l *link) invoke(ctx context.Context, request wirecall.Request, f itemFunc) error {
+	err := l.invokeOnce(ctx, request, f)
+	if _, refused := errors.AsType[*wirecall.Failure](err); !refused {
+		return err
+	}
+	if plain, ok := withoutIgnore(request, err); ok {
+		return l.invokeOnce(ctx, plain, f)
+	}
+	return adviseUpgrade(request, err)
+}
+
+func (l *link) invokeOnce(ctx context.Context, request wirecall.Request, f itemFunc) error {
 	request.IDFields = l.welcome.IDFields && request.Op == wirecall.OpOpen.Name
 	text, err := json.Marshal(request)
 	switch {

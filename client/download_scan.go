@@ -7,6 +7,7 @@ import (
 	"math"
 	"slices"
 
+	"example.com/ledger/internal/access"
 	"example.com/ledger/query"
 	"example.com/ledger/report"
 	"example.com/ledger/store"
@@ -44,13 +45,19 @@ type localFilter struct {
 	report.Condition
 	source source
 	filter *query.Filter
-	rebind bool // a string of the condition is not in the dictionary yet
+	// outdated reports whether a string of the condition has entered the dictionary. It is nil if none is missing.
+	outdated func(context.Context) (bool, error)
 }
 
-func (f *localFilter) bind(ctx context.Context) error {
-	holds, unknown, err := f.Bind(ctx, f.source.d.schema, f.source.Dictionary)
-	if f.rebind = unknown; err == nil {
-		f.filter, err = query.NewFilter(f.source.d.schema, holds)
+// bind parses the condition, unless it has been parsed and still means the same.
+func (f *localFilter) bind(ctx context.Context) (err error) {
+	needed := f.filter == nil
+	if f.outdated != nil {
+		needed, err = f.outdated(ctx)
+	}
+	if err == nil && needed {
+		reports := report.Internal(access.Key{})
+		f.filter, f.outdated, err = reports.Bind(ctx, f.Condition, f.source.d.schema, f.source.Dictionary)
 	}
 	return err
 }
@@ -62,10 +69,8 @@ func (f *localFilter) run(ctx context.Context, r store.ScanRequest, emit stepFun
 		if all.Len() == 0 {
 			return emit(all, problem)
 		}
-		if f.rebind {
-			if err := f.bind(ctx); err != nil {
-				return err
-			}
+		if err := f.bind(ctx); err != nil {
+			return err
 		}
 		step := store.Records{Segment: all.Segment, Cursor: all.Cursor}
 		if step.At, err = f.filter.Select(nil, all.Segment); err != nil || step.Len() == 0 {

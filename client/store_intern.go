@@ -24,6 +24,9 @@ func (d *driver) Intern(ctx context.Context, field string, entries []dictionary.
 			return nil, err
 		}
 	}
+	if len(entries) == 0 {
+		return []uint64{}, d.declare(ctx, field)
+	}
 	n := fitting(entries)
 	if n == len(entries) {
 		return d.intern(ctx, field, entries)
@@ -39,6 +42,20 @@ func (d *driver) Intern(ctx context.Context, field string, entries []dictionary.
 		codes, entries = append(codes, more...), entries[n:]
 	}
 	return codes, nil
+}
+
+// declare makes a field one of strings. An older server accepts the request and does nothing, so only its dictionary
+// can tell. A client that may not read it has to trust the server.
+func (d *driver) declare(ctx context.Context, field string) error {
+	if _, err := d.intern(ctx, field, nil); err != nil {
+		return err
+	}
+	stored, err := d.whole().DictionaryOnDemand(ctx)
+	if err == nil && !stored.Has(field) {
+		return fmt.Errorf("%w: this server cannot declare that %s holds strings: upgrade the server",
+			errors.ErrUnsupported, field)
+	}
+	return nil
 }
 
 // fitting returns how many of the entries go into the next request.

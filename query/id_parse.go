@@ -16,7 +16,7 @@ func (c *comparand) idNode() (*node, error) {
 	case c.grouped:
 		return nil, badAt(pos, "%s is an ID (%v), which only a condition on records can compare", c.name, f.kind)
 	}
-	literals := &node{op: c.op, field: c.left.source(), pos: pos}
+	literals := &node{op: c.op, field: c.left.source(), pos: pos, vals: make([]literal, 0, len(c.right))}
 	var fields []*node
 	for _, e := range c.right {
 		switch {

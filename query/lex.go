@@ -27,7 +27,7 @@ var signs = []string{"&&", "||", "==", "!=", "<>", "<=", ">=", "<", ">", "=", "!
 
 // lex cuts text into tokens; the last is tokEnd.
 func lex(text string) ([]token, error) {
-	var out []token
+	out := make([]token, 0, 2*strings.Count(text, ",")+8) // a list would grow it many times
 	for i := 0; i < len(text); {
 		c := text[i]
 		switch {

@@ -104,6 +104,8 @@ func quoted(text string) string {
 
 // WithoutLists returns a condition whose lists of literals are empty. Their length adds little to its cost.
 func (internalAPI) WithoutLists(condition string) string {
+	done := takeTurn(condition)
+	defer done()
 	toks, _ := lex(condition) // the parser reports the error
 	var out strings.Builder
 	copied := 0

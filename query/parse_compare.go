@@ -211,7 +211,7 @@ func (c *comparand) withLiterals(o op, right []*expr) (*node, error) {
 	if !ok || f.joined || c.grouped || slices.ContainsFunc(right, func(e *expr) bool { return !e.unresolved() }) {
 		return nil, nil
 	}
-	n := &node{op: o, field: f.name, pos: c.left.tok.pos}
+	n := &node{op: o, field: f.name, pos: c.left.tok.pos, vals: make([]literal, 0, len(right))}
 	for _, e := range right {
 		l, err := c.literal(f, e.tok)
 		if err != nil {
@@ -219,7 +219,7 @@ func (c *comparand) withLiterals(o op, right []*expr) (*node, error) {
 		}
 		n.vals = append(n.vals, l)
 	}
-	return n, nil
+	return c.withBuiltInKinds(n, f, right), nil
 }
 
 // literal replaces a dictionary string with its code.

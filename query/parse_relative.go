@@ -11,6 +11,11 @@ import (
 // ResolveTimes replaces the relative times in the text of a condition with absolute ones, rounded
 // up to a unit. Durations in arithmetic stay. Invalid text is left for the parser to report.
 func ResolveTimes(text string, unit schema.Unit) string {
+	if !strings.Contains(text, "ts") {
+		return text
+	}
+	done := takeTurn(text)
+	defer done()
 	toks, err := lex(text)
 	if err != nil {
 		return text

@@ -155,6 +155,11 @@ func (q *Query) newPositionRun(o PositionOptions) (*positionRun, error) {
 	if err = cmp.Or(err, CheckStandardCodes(o.Dictionary, p.fields[2], "side")); err != nil {
 		return nil, err
 	}
+	if q.holdsExecutions() {
+		if err := CheckStandardCodes(o.Dictionary, q.role("kind").Name, "kind"); err != nil {
+			return nil, err
+		}
+	}
 	a := &p.empty
 	a.method, a.limit, a.px, a.qty, a.mem = o.Method, q.groups, px.scale, qty.scale, q.budget
 	if !hasField(q.s, "side") && o.Side == "" && qty.kind.Signed() {

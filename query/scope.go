@@ -46,6 +46,8 @@ func (s Scope) ParseHaving(text string, selected ...Agg) (GroupFilter, error) {
 }
 
 func parse[T any](s Scope, text string, rule func(*parser) (T, error)) (zero T, _ error) {
+	done := takeTurn(text)
+	defer done()
 	toks, err := lex(text)
 	if err != nil {
 		return zero, inText(err, text)

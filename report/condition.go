@@ -34,12 +34,17 @@ type Condition struct {
 func (c Condition) Bind(ctx context.Context, s *schema.Schema,
 	load func(context.Context) (*dictionary.Dictionary, error)) (_ query.Pred, unknown bool, err error) {
 	codes := &lazyDictionary{ctx: ctx, load: load, allowUnknown: c.AllowUnknown}
+	holds, _, err := c.filter(s, codes)
+	return holds, codes.awaited != nil, err
+}
+
+func (c Condition) filter(s *schema.Schema, codes *lazyDictionary) (query.Pred, *query.Filter, error) {
 	holds, err := c.bind(query.Scope{Schema: s, Texts: codes}, codes)
-	if err == nil {
-		_, err = query.NewFilter(s, holds)
-		err = codes.failure("where", err)
+	if err != nil {
+		return holds, nil, err
 	}
-	return holds, codes.unknown, err
+	f, err := query.NewFilter(s, holds)
+	return holds, f, codes.failure("where", err)
 }
 
 func (c Condition) bind(scope query.Scope, codes *lazyDictionary) (query.Pred, error) {
@@ -119,12 +124,13 @@ type composing struct {
 
 type lazyDictionary struct {
 	composer
-	ctx                   context.Context
-	load                  func(context.Context) (*dictionary.Dictionary, error)
-	d                     *dictionary.Dictionary
-	err                   error
-	allowUnknown, unknown bool
-	peeked                bool // Stored has tried to load d
+	ctx          context.Context
+	load         func(context.Context) (*dictionary.Dictionary, error)
+	d            *dictionary.Dictionary
+	err          error
+	allowUnknown bool
+	awaited      map[string]*awaitedField // nil unless allowUnknown applied
+	peeked       bool                     // Stored has tried to load d
 }
 
 // failure returns the error of parsing a parameter, which may be the dictionary's.
@@ -146,7 +152,7 @@ func (l *lazyDictionary) Len(field string) int {
 	if !l.Has(field) {
 		return 0
 	}
-	l.unknown = l.allowUnknown
+	l.await(field).any = true
 	return l.d.Len(field)
 }
 
@@ -183,12 +189,12 @@ func (l *lazyDictionary) Number(field, text string) (uint64, bool) {
 	case has && text == "":
 		return 0, true
 	case has && l.d.Len(field) == 0: // it is only declared, so no string can be a misspelling of another
-		l.unknown = l.allowUnknown
+		l.awaitText(field, text)
 		return math.MaxUint64, true
 	}
 	code, ok := l.d.Number(field, text)
 	if _, err := strconv.ParseFloat(text, 64); !ok && l.allowUnknown && (err != nil || l.d.Has(field)) {
-		l.unknown = true
+		l.awaitText(field, text)
 		return math.MaxUint64, true
 	}
 	return code, ok

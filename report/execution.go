@@ -23,6 +23,8 @@ var queries = query.Internal(access.Key{})
 // An execution is one run of a query. A query computes its result while it holds a view and a scan
 // slot. Both are released before the writer is called, because a writer may wait for a slow client.
 type execution struct {
+	nulls map[string]int64 // of the argument null, by field
+
 	source  Source
 	args    Args // with defaults
 	w       Writer
@@ -233,6 +235,7 @@ func (x *execution) printer(columns []printing.ResultColumn, keys []printing.Col
 	}
 	p := printing.NewResults(x.schema.Unit(), columns, texts)
 	p.Symbols(keys, x.holds)
+	p.NullCodes(x.nulls)
 	return p, nil
 }
 

@@ -78,6 +78,7 @@ func (x *execution) grouped(ctx context.Context, keys []printing.Column) (*query
 	for _, k := range keys {
 		q.By(k.Field.Name)
 	}
+	x.nulls = map[string]int64{}
 	declared := map[string][]string{} // by the prefix of the stream
 	for _, item := range x.args.list("null") {
 		s, inner := x.schemaOf(item)
@@ -89,6 +90,7 @@ func (x *execution) grouped(ctx context.Context, keys []printing.Column) (*query
 		}
 		for field, value := range nulls {
 			q.Null(prefix+field, value)
+			x.nulls[prefix+field] = value
 		}
 	}
 	interval := parsed(x.args["every"], units.ParseInterval)

@@ -92,6 +92,9 @@ func (x *execution) compared(ctx context.Context, side string, source Source, v 
 		return nil, fmt.Errorf("the %s stream's dictionary: %w", side, err)
 	}
 	c.Since, c.Until = times.Since, times.Until
+	if err := x.checkKindsOf(ctx, source, v.Snapshots[0]); err != nil {
+		return nil, err
+	}
 	holds, unknown, err := c.Bind(ctx, s.schema, source.Dictionary)
 	if s.query, s.unknown = x.from(v).Where(holds), unknown; x.args.flag("partial") {
 		s.query.OnMissing(x.missing)

@@ -105,5 +105,8 @@ func Run(ctx context.Context, source Source, r Request, w Writer, o Options) err
 	if ctx, err = x.acquire(); err != nil {
 		return err
 	}
+	if err := x.checkFillKinds(ctx, d); err != nil {
+		return err
+	}
 	return x.nameFieldFlag(d.Params, x.failure(d.run(ctx, x)))
 }

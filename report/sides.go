@@ -2,6 +2,7 @@ package report
 
 import (
 	"context"
+	"slices"
 	"strings"
 
 	"example.com/ledger/query"
@@ -15,6 +16,33 @@ func (x *execution) checkStandardCodes(ctx context.Context, fields ...string) er
 	for i := 0; i < len(fields) && unreadable == nil; i++ {
 		if err := query.CheckStandardCodes(d, fields[i], fields[i]); err != nil {
 			return err
+		}
+	}
+	return nil
+}
+
+// checkFillKinds refuses a query that would miss fills, because the stream has given their kind another code.
+func (x *execution) checkFillKinds(ctx context.Context, d Definition) error {
+	trading := slices.ContainsFunc(d.Params, func(p Param) bool { return p.Help == amendmentsParam.Help })
+	if !trading && x.args["amendments"] != "apply" {
+		return nil
+	}
+	return x.checkKindsOf(ctx, x.source, x.view.Snapshots[0])
+}
+
+// checkKindsOf is checkFillKinds for any stream of the query.
+func (x *execution) checkKindsOf(ctx context.Context, source Source, snap *stream.Snapshot) error {
+	if !holdsExecutions(snap) {
+		return nil
+	}
+	d, unreadable := source.Dictionary(ctx) // reported where the dictionary is required
+	field := roleName(snap, "kind")
+	if unreadable == nil {
+		if err := query.CheckStandardCodes(d, field, "kind"); err != nil {
+			return err
+		}
+		if own, ok := d.Text(field, uint64(len(shapes.NamesOf("kind")))); ok {
+			x.note("%s has strings that are not built in, such as %.40q; those records are not fills", field, own)
 		}
 	}
 	return nil

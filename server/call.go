@@ -20,11 +20,12 @@ import (
 type call struct {
 	wirecall.Request
 	*response
+	size int // of the request's JSON
 }
 
 // call returns the last frame of the response. release frees the memory of m.
 func (c *conn) call(ctx context.Context, id uint64, r *reading, m *wire.Call, release func()) (wire.Message, error) {
-	x := call{response: &response{conn: c, ctx: ctx, request: id, flow: r}}
+	x := call{response: &response{conn: c, ctx: ctx, request: id, flow: r}, size: len(m.JSON)}
 	if !utf8.Valid(m.JSON) { // decoding would merge different strings into one
 		return nil, fmt.Errorf("%w: the request is not valid UTF-8", stream.ErrOption)
 	}
@@ -93,6 +94,13 @@ func (x *call) onStore(ctx context.Context) (any, error) {
 }
 
 func (x *call) onStream(ctx context.Context, s *store.Stream) (any, error) {
+	if x.Op == wirecall.OpScan || x.Op == wirecall.OpQuery {
+		release, err := x.holdMemory(s.Schema())
+		if err != nil {
+			return nil, err
+		}
+		defer release()
+	}
 	switch x.Op {
 	case wirecall.OpScan:
 		return nil, x.onScan(ctx, s)

@@ -37,6 +37,8 @@ type response struct {
 	items   []byte
 	notes   []string // of a scan, for its next step: an Arrow item may be open meanwhile
 	paging  bool     // holds one of conn.pages
+
+	holdsText, holdsTables bool // memory of the budgets for requests and for queries
 }
 
 func (r *response) add(kind wirecall.Kind, value any) (err error) {
@@ -83,7 +85,7 @@ func (r *response) flush() error {
 	if r.endPage(); r.flow.exhausted() {
 		r.items = nil
 	}
-	return r.flow.await(r.ctx)
+	return r.awaitCredit()
 }
 
 // finish adds the operation's outcome and returns the last frame.

@@ -20,6 +20,7 @@ import (
 
 	"example.com/ledger/cluster"
 	"example.com/ledger/evidence"
+	"example.com/ledger/internal/budget"
 	"example.com/ledger/internal/metafile"
 	"example.com/ledger/partition"
 	"example.com/ledger/query"
@@ -102,6 +103,7 @@ type Registry struct {
 	families  sync.Map // a *family per stream or set
 	scans     *jobs
 	memory    *query.Budget
+	requests  *budget.Shares // see request_memory.go
 	books     report.BookCache
 	upkeep    *upkeep    // nil where the Registry does no background work
 	creating  sync.Mutex // so that the second of two clients gets ErrExists, not ErrLocked
@@ -157,7 +159,8 @@ func OpenRegistry(root string, o RegistryOptions) (*Registry, error) {
 	r := &Registry{
 		root: root, o: o, log: o.Logger, began: time.Now(), memory: query.SharedBudget(o.TotalQueryMemory),
 		slots: make(chan struct{}, opensTogether), own: stream.Open, leaderTimeout: leaderTimeout,
-		scans: newJobs(max(1, runtime.GOMAXPROCS(0)-1)), gates: make(map[string]chan struct{}),
+		requests: budget.NewShares(requestsMemory, principalMemory),
+		scans:    newJobs(max(1, runtime.GOMAXPROCS(0)-1)), gates: make(map[string]chan struct{}),
 		entries: make(map[string]*entry), renewed: make(map[*entry]bool), reopened: make(map[string]time.Time),
 	}
 	r.mode, r.owns = standalone{r}, !o.ReadOnly

@@ -202,8 +202,9 @@ func (s *Stream) intern(ctx context.Context, field string, entries []dictionary.
 		return s.driver.Intern(ctx, field, entries)
 	}
 	isEmpty := func(e dictionary.Entry) bool { return e == dictionary.Entry{} }
-	others, err := s.driver.Intern(ctx, field, slices.DeleteFunc(slices.Clone(entries), isEmpty))
-	if err != nil {
+	strings := slices.DeleteFunc(slices.Clone(entries), isEmpty)
+	others, err := s.driver.Intern(ctx, field, strings)
+	if err != nil && (len(strings) > 0 || !errors.Is(err, errors.ErrUnsupported)) { // the code 0 needs no declaration
 		return nil, err
 	}
 	codes := make([]uint64, len(entries))

@@ -98,7 +98,9 @@ func (s *Stream) declareStrings(ctx context.Context, fields []string) {
 	}
 	for _, field := range fields {
 		if !d.Has(field) && s.endsBy(ctx, addedAt(s.Versions(), field)) {
-			_, _ = s.Intern(ctx, field)
+			if _, err := s.Intern(ctx, field); errors.Is(err, errors.ErrUnsupported) {
+				s.noteOnce(fmt.Sprintf("%s takes numbers until its first string: %v", field, err))
+			}
 		}
 	}
 }

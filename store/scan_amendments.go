@@ -49,6 +49,9 @@ func (s *scanner) findAmendments(ctx context.Context, v *report.View) (err error
 	if len(s.request.AmendmentsTo) > len(v.Snapshots) {
 		return errLagging
 	}
+	if err := s.checkFillKinds(ctx, v.Snapshots[0]); err != nil {
+		return err
+	}
 	ends := make([]stream.Seq, len(v.Snapshots))
 	copy(ends, s.request.AmendmentsTo)
 	for i, span := range s.cursor {
@@ -73,6 +76,18 @@ func (s *scanner) findAmendments(ctx context.Context, v *report.View) (err error
 		return &report.ArgumentError{Message: strings.TrimPrefix(err.Error(), query.ErrInvalid.Error()+": ")}
 	}
 	return err
+}
+
+// checkFillKinds refuses executions that have given the kind of fills another code: no bust would find those.
+func (s *scanner) checkFillKinds(ctx context.Context, snap *stream.Snapshot) error {
+	if !query.HoldsExecutions(snap.Versions(), snap.Schema()) {
+		return nil
+	}
+	d, unreadable := s.loader()(ctx) // a raw scan needs no dictionary
+	if unreadable == nil {
+		return query.CheckStandardCodes(d, "kind", "kind")
+	}
+	return nil
 }
 
 // checkPinned ends the scan if a restore or a power loss has taken back records, among which amendments may be.

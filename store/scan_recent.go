@@ -23,7 +23,7 @@ type recentSource interface {
 // if the scan cannot be served in this way.
 func (s *scanner) followRecent(ctx context.Context) (followed bool, err error) {
 	source, ok := s.source.(recentSource)
-	if !ok || !s.plain || s.rebind || s.admit != nil {
+	if !ok || !s.plain || s.outdated != nil || s.undecided || s.admit != nil {
 		return false, nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, follow.Recheck)

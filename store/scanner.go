@@ -38,9 +38,11 @@ type scanner struct {
 	spare  Cursor // memory for copyCursor
 	left   uint64 // until the limit
 	filter *query.Filter
-	rebind bool      // the condition may mean something else once there are more strings
-	bound  []opening // of each partition when the condition was bound; another may have other codes
-	plain  bool      // the last view had a single stream that is not compacted
+	// outdated reports whether new strings have changed the meaning of the condition. It is nil if none can.
+	outdated  func(context.Context) (bool, error)
+	undecided bool      // see beforeFirstRecord
+	bound     []opening // of each partition when the condition was bound; another may have other codes
+	plain     bool      // the last view had a single stream that is not compacted
 	// due, when following a set, has the ends that were seen at least one delay ago. A page stops
 	// when it reaches them, so that newer records can still be overtaken.
 	due []stream.Seq
@@ -130,43 +132,12 @@ func (s *scanner) withView(ctx context.Context, f func(context.Context, *report.
 		return err
 	}
 	defer v.Close()
-	if s.filter == nil || s.rebind || s.reopened(v) { // after the view: a string is stored before its first record
-		if err := s.bind(ctx, v); err != nil {
-			return err
-		}
+	if err := s.bind(ctx, v); err != nil { // after the view: a string is stored before its first record
+		return err
 	}
 	if err = f(ctx, v); err != nil && errors.Is(err, ctx.Err()) {
 		return wait.Cause(ctx, err)
 	}
-	return err
-}
-
-// reopened reports whether the condition was bound under another writer than that of a view.
-func (s *scanner) reopened(v *report.View) bool {
-	same := func(o opening, snap *stream.Snapshot) bool { return o == openingOf(snap.Position(snap.End())) }
-	return s.request.Where != "" && !slices.EqualFunc(s.bound, v.Snapshots, same)
-}
-
-func (s *scanner) bind(ctx context.Context, v *report.View) error {
-	r, sch := s.request, v.Snapshots[0].Schema()
-	c := report.Condition{Where: r.Where, Since: r.Since, Until: r.Until, AllowUnknown: r.Follow}
-	load := s.source.Dictionary
-	if source, ok := s.source.(OnDemandSource); ok {
-		load = source.DictionaryOnDemand
-	}
-	holds, unknown, err := c.Bind(ctx, sch, load)
-	if err != nil {
-		return err
-	}
-	// A field that is not declared shows only with its first record whether "sell" is a string or a standard code.
-	undecided := r.Follow && r.Where != ""
-	s.bound = s.bound[:0]
-	for _, snap := range v.Snapshots {
-		s.bound = append(s.bound, openingOf(snap.Position(snap.End())))
-		undecided = undecided && snap.End() <= max(origin(snap), stream.Seq(snap.Versions().Newest().From))
-	}
-	s.rebind = unknown || undecided
-	s.filter, err = query.NewFilter(sch, holds)
 	return err
 }
 

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"example.com/ledger/internal/access"
 	"example.com/ledger/internal/text/units"
 	"example.com/ledger/query"
 	"example.com/ledger/server"
@@ -66,8 +67,25 @@ func (c *call) run() error {
 		if err := c.open(); err != nil {
 			return err
 		}
+		release, err := c.holdMemory()
+		if err != nil {
+			return err
+		}
+		defer release()
 	}
 	return c.route.serve(c)
+}
+
+// holdMemory charges the server for a long query string while the request runs.
+func (c *call) holdMemory() (release func(), err error) {
+	var conditions []string
+	for name := range c.params {
+		if strings.HasSuffix(name, "where") {
+			conditions = append(conditions, c.params.Get(name))
+		}
+	}
+	servers := server.Internal(access.Key{})
+	return servers.HoldRequest(c.h.registry, c.who.Principal, c.stream.Schema(), len(c.r.URL.RawQuery), conditions...)
 }
 
 // open opens the stream once it is as fresh as max_staleness asks for, and reports its age in seconds.

@@ -23,3 +23,22 @@ func TestQueryMemoryLimit(t *testing.T) {
 		t.Errorf("the error does not name the limit: %s", p.Detail)
 	}
 }
+
+func TestListsOfTailsAreCharged(t *testing.T) {
+	a := newAPI(t, 3)
+	path := "/api/v1/streams/trades/tail?where=qty+in+[" + strings.Repeat("1,", 450_000) + "1]"
+	for range 4 { // each is charged with 23 MiB
+		response := a.do(http.MethodGet, path, "")
+		defer func() { _ = response.Body.Close() }()
+		if response.StatusCode != http.StatusOK {
+			t.Fatal(response.Status)
+		}
+	}
+	a.refused(http.StatusTooManyRequests, "query_memory", http.MethodGet, path, "")
+	a.get("/api/v1/streams/trades/query?where=qty+in+[1,2]")
+}
+
+func TestMalformedOpeningIsTheCallersMistake(t *testing.T) {
+	a := newAPI(t, 3)
+	a.refused(http.StatusBadRequest, "invalid", http.MethodGet, "/api/v1/streams/trades/positions?opening=%7B", "")
+}

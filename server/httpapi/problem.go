@@ -96,6 +96,7 @@ var classes = []struct {
 	{stream.ErrRange, http.StatusUnprocessableEntity, "range"},
 	{stream.ErrOption, http.StatusUnprocessableEntity, "option"},
 	{query.ErrTooMany, http.StatusUnprocessableEntity, "too_many"},
+	{report.ErrState, http.StatusBadRequest, "invalid"},
 	{query.ErrInvalid, http.StatusBadRequest, "invalid"},
 	{context.Canceled, http.StatusServiceUnavailable, "canceled"},
 	{context.DeadlineExceeded, http.StatusServiceUnavailable, "timeout"},

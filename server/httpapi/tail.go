@@ -92,20 +92,24 @@ func (c *call) newTail() (t *tail, err error) {
 	return t, err
 }
 
-// run sends one event per scan, each of which continues at the cursor of the one before.
+// run sends events until it fails. A scan ends after tailRecords, which keeps an event within that limit, and the
+// next one continues at its cursor.
 func (t *tail) run(ctx context.Context) (err error) {
 	for err == nil {
-		if err = t.scan(ctx); err == nil && t.count > 0 {
-			err = follow.Sleep(ctx, tailPeriod)
-		}
+		err = t.scan(ctx)
 	}
 	return err
 }
 
-func (t *tail) scan(ctx context.Context) error {
-	t.request.Amendments = "ignore" // the headers are sent, so a warning would only reach the server's log
+// beginEvent forgets the records that were collected.
+func (t *tail) beginEvent() {
 	t.rows.Reset()
 	t.count, t.sink.w = 0, listing.New(&t.rows, listing.JSON, t.sink.p.Head())
+}
+
+func (t *tail) scan(ctx context.Context) error {
+	t.request.Amendments = "ignore" // the headers are sent, so a warning would only reach the server's log
+	t.beginEvent()
 	for step, err := range t.stream.Scan(ctx, t.request) {
 		switch gap, dropped := errors.AsType[*stream.DroppedError](err); {
 		case dropped:
@@ -120,7 +124,12 @@ func (t *tail) scan(ctx context.Context) error {
 				return err
 			}
 		default:
-			if err := t.checkpoint(step.Cursor); err != nil || t.count > 0 {
+			err := t.checkpoint(step.Cursor)
+			if err == nil && t.count > 0 {
+				t.beginEvent()
+				err = follow.Sleep(ctx, tailPeriod)
+			}
+			if err != nil {
 				return err
 			}
 		}

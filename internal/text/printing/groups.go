@@ -22,7 +22,8 @@ func (r *Results) Query(res *query.Result, keys int, write func(*listing.Row) er
 		scratch = scratch[:0]
 		for i := range s.cells {
 			c := &s.cells[i]
-			if c.printed = c.printed[:0]; c.Field.Scale <= schema.ScaleMax && res.Int64s(c.values[:n], from, i) {
+			_, nullable := r.nullCode(i)
+			if c.printed = c.printed[:0]; !nullable && c.Field.Scale <= schema.ScaleMax && res.Int64s(c.values[:n], from, i) {
 				continue
 			}
 			if res.Columns[i].Kind.IsID() {

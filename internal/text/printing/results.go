@@ -67,6 +67,7 @@ type Results struct {
 	texts   *Texts         // nil with raw values
 	names   []names        // by column; nil unless it is named
 	symbols names
+	nulls   map[string]int64 // by field: the code that is printed as null
 
 	// Where all records of a row have one symbol, prices and quantities are shown
 	// with its decimals.
@@ -105,6 +106,17 @@ func (r *Results) Symbols(keys []Column, holds query.Pred) {
 	if r.symbolKey < 0 {
 		r.symbol, r.oneSymbol = onlySymbol(holds)
 	}
+}
+
+// NullCodes makes one code of each of these string fields print as null, such as 0 for no string.
+func (r *Results) NullCodes(nulls map[string]int64) { r.nulls = nulls }
+
+func (r *Results) nullCode(column int) (code int64, ok bool) {
+	if r.names[column] == nil {
+		return 0, false
+	}
+	code, ok = r.nulls[r.columns[column].Fields[0].Field.Name]
+	return code, ok
 }
 
 // Head returns the columns of the listing.
@@ -199,6 +211,9 @@ func (r *Results) appendValue(b []byte, column int, v *query.Value) []byte {
 	case r.columns[column].Time:
 		return r.clocks[column].Append(b, n)
 	case r.names[column] != nil:
+		if null, ok := r.nullCode(column); ok && null == n {
+			return b
+		}
 		if e := r.names[column].entry(uint64(n)); e != nil {
 			return append(b, e.Text...)
 		}

@@ -161,7 +161,7 @@ func (a *app) create(ctx context.Context, dir string, f *createFlags) error {
 		return asUsage(err)
 	}
 	if err := declareStrings(ctx, db, name, f.strings); err != nil {
-		return fmt.Errorf("%s was created, but --strings failed: %w", dir, err)
+		return withdraw(ctx, db, name, dir, err)
 	}
 	if created, err := db.Open(ctx, name, store.OpenOptions{}); err == nil {
 		if d, err := describe(ctx, created); err == nil {
@@ -174,6 +174,24 @@ func (a *app) create(ctx context.Context, dir string, f *createFlags) error {
 	}
 	a.note("created %s: %s%s; %s", dir, each, s, settings(c))
 	return nil
+}
+
+// withdraw removes a new stream whose string fields could not be declared, unless somebody has appended to it.
+func withdraw(ctx context.Context, db *store.Store, name, dir string, cause error) error {
+	s, err := db.Open(ctx, name, store.OpenOptions{})
+	if err == nil {
+		for range s.Scan(ctx, store.ScanRequest{Limit: 1}) {
+			err = stream.ErrExists // a record, or a failure to prove that there is none
+		}
+		err = errors.Join(err, s.Close())
+	}
+	if err == nil {
+		err = db.Remove(ctx, name)
+	}
+	if err != nil {
+		return fmt.Errorf("%s was created, but --strings failed: %w", dir, cause)
+	}
+	return fmt.Errorf("%s was not created: --strings: %w", dir, cause)
 }
 
 func declareStrings(ctx context.Context, db *store.Store, name string, fields []string) error {

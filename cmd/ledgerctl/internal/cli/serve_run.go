@@ -139,6 +139,9 @@ func (s *service) open() (doors []door, err error) {
 	return doors, nil
 }
 
+// httpHeadMax lets a URL carry a condition or a table of 1 MiB in which every byte is escaped.
+const httpHeadMax = 3<<20 + 64<<10
+
 // httpDoor serves the web view and the HTTP API, and clients of w that reach only this.
 func (s *service) httpDoor(l net.Listener, w *server.Server) door {
 	o := httpapi.Options{Access: s.access, Hosts: s.f.hosts, Logger: s.log, Wire: w.ServeConn}
@@ -157,6 +160,7 @@ func (s *service) httpDoor(l net.Listener, w *server.Server) door {
 		Handler: web.New(api, web.Options{Hosts: o.Hosts}), TLSConfig: s.tls.Clone(),
 		ReadHeaderTimeout: 5 * time.Second, IdleTimeout: 2 * time.Minute, ConnContext: httpapi.ConnContext,
 		ErrorLog: slog.NewLogLogger(s.log.Handler(), slog.LevelWarn), ConnState: connections.track,
+		MaxHeaderBytes: httpHeadMax,
 	}
 	serve := func() error {
 		if s.tls != nil {

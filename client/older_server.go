@@ -1,0 +1,37 @@
+package client
+
+import (
+	"fmt"
+	"maps"
+	"strings"
+
+	"example.com/ledger/internal/remote/wirecall"
+)
+
+// A server refuses every option that it does not know. Its message is all that tells which one that was.
+
+// withoutIgnore returns a request without --amendments ignore, if that is what the server has refused. Such a server
+// reads the records of these requests as they are stored.
+func withoutIgnore(r wirecall.Request, refusal error) (_ wirecall.Request, ok bool) {
+	text := refusal.Error()
+	switch {
+	case r.Scan.Amendments == "ignore" && strings.Contains(text, `unknown field "amendments"`):
+		r.Scan.Amendments = ""
+	case r.Query.Args["amendments"] == "ignore" && (r.Query.Name == "query" || r.Query.Name == "latest") &&
+		strings.Contains(text, `has no parameter "amendments"`):
+		r.Query.Args = maps.Clone(r.Query.Args)
+		delete(r.Query.Args, "amendments")
+	default:
+		return r, false
+	}
+	return r, true
+}
+
+// adviseUpgrade explains the refusal of a query that this client has found valid.
+func adviseUpgrade(r wirecall.Request, refusal error) error {
+	text := refusal.Error()
+	if r.Op == wirecall.OpQuery && (strings.Contains(text, "has no parameter") || strings.Contains(text, "is no query")) {
+		return fmt.Errorf("%w on this server: upgrade the server", refusal)
+	}
+	return refusal
+}

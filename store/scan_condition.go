@@ -1,0 +1,68 @@
+package store
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"example.com/ledger/dictionary"
+	"example.com/ledger/internal/access"
+	"example.com/ledger/report"
+	"example.com/ledger/stream"
+)
+
+// A condition may have a list of 100,000 values, and a tail may take a step for each record. So a scan parses its
+// condition again only when that means something else.
+
+// bind makes the scan's filter fit a view.
+func (s *scanner) bind(ctx context.Context, v *report.View) error {
+	needed, err := s.needsBinding(ctx, v)
+	if err != nil || !needed {
+		return err
+	}
+	r := s.request
+	s.bound = s.bound[:0]
+	for _, snap := range v.Snapshots {
+		s.bound = append(s.bound, openingOf(snap.Position(snap.End())))
+	}
+	s.undecided = r.Follow && r.Where != "" && beforeFirstRecord(v)
+	c := report.Condition{Where: r.Where, Since: r.Since, Until: r.Until, AllowUnknown: r.Follow}
+	s.filter, s.outdated, err = report.Internal(access.Key{}).Bind(ctx, c, v.Snapshots[0].Schema(), s.loader())
+	return err
+}
+
+func (s *scanner) needsBinding(ctx context.Context, v *report.View) (bool, error) {
+	if s.filter == nil || s.reopened(v) || s.undecided && !beforeFirstRecord(v) {
+		return true, nil
+	}
+	if s.outdated == nil {
+		return false, nil
+	}
+	outdated, err := s.outdated(ctx)
+	if err != nil {
+		return false, fmt.Errorf("%w: %w", report.ErrDictionary, err)
+	}
+	return outdated, nil
+}
+
+// reopened reports whether the condition was bound under another writer than that of a view.
+func (s *scanner) reopened(v *report.View) bool {
+	same := func(o opening, snap *stream.Snapshot) bool { return o == openingOf(snap.Position(snap.End())) }
+	return s.request.Where != "" && !slices.EqualFunc(s.bound, v.Snapshots, same)
+}
+
+// beforeFirstRecord reports whether the newest schema has no record yet. A field that is not declared shows only with
+// its first record whether "sell" is a string or a standard code.
+func beforeFirstRecord(v *report.View) bool {
+	return !slices.ContainsFunc(v.Snapshots, func(snap *stream.Snapshot) bool {
+		return snap.End() > max(origin(snap), stream.Seq(snap.Versions().Newest().From))
+	})
+}
+
+// loader returns the cheapest way to the source's dictionary.
+func (s *scanner) loader() func(context.Context) (*dictionary.Dictionary, error) {
+	if source, ok := s.source.(OnDemandSource); ok {
+		return source.DictionaryOnDemand
+	}
+	return s.source.Dictionary
+}
