@@ -44,6 +44,22 @@ class StringsTest(ServerTest):
                     write([(5, "carol"), (6, "bob")])
                     self.assertEqual(self.symbols(stream), ["alice", "carol", "bob", "carol", "bob"])
 
+    @unittest.skipUnless(HAS_FRAMES, "needs pyarrow")
+    def test_no_string_through_a_table(self) -> None:
+        client = self.connect()
+        source, copy = (client.create(name, "account:u16 qty:i64", learn=["account"]) for name in ("none", "none2"))
+        source.append([(1_791_815_400, "A", 1), (1_791_815_401, None, 2)])
+        arguments = {"select": "sum(qty) as qty", "by": "account", "every": "1s"}
+        through_sql = source.dataset().to_table().drop_columns("seq").replace_schema_metadata()
+        for table in (through_sql, source.query(**arguments).to_arrow()):
+            with self.assertRaisesRegex(ValueError, "exported=True"):
+                copy.append_table(table)
+            copy.append_table(table, exported=True)
+        copy.append_table(source.query(**arguments, null="account=0").to_arrow())
+        self.assertEqual([r["account"] for r in copy.read()], ["A", None] * 3)
+        with self.assertWarnsRegex(lc.LedgerWarning, "stored as a string"):
+            copy.append_table(through_sql.drop_columns("ts_ns"))
+
     def test_create_declares(self) -> None:
         self.connect().create("declared", ["account:u16"], learn=["account"])
         stream = self.connect().stream("declared")

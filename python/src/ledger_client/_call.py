@@ -8,7 +8,7 @@ from enum import IntEnum
 from typing import Any
 
 from ._connection import Connection
-from ._errors import ProtocolError, UnsupportedError, from_failure
+from ._errors import ProtocolError, ServerError, UnsupportedError, from_failure
 from ._wire import BODY_MAX, CREDIT, HAS_CALLS, HEADER, Type
 
 
@@ -43,6 +43,28 @@ def staleness(seconds: float | None) -> dict[str, int]:
 
 def items(c: Connection, call: dict[str, Any]) -> Generator[tuple[int, bytes], None, None]:
     """Yields the kind and the content of each item. A failure item is raised."""
+    try:
+        yield from _items(c, call)
+    except ServerError as e:
+        if plain := _without_ignore(call, e.text):
+            yield from _items(c, plain)
+        else:
+            raise
+
+
+def _without_ignore(call: dict[str, Any], refusal: str) -> dict[str, Any] | None:
+    """Returns a call without amendments="ignore" if an older server has refused that, which it does anyway."""
+    scan, query = dict(call.get("scan", {})), call.get("query", {})
+    args = dict(query.get("args", {}))
+    if scan.pop("amendments", None) == "ignore" and 'unknown field "amendments"' in refusal:
+        return {**call, "scan": scan}
+    reads_as_stored = query.get("name") in ("query", "latest")
+    if args.pop("amendments", None) == "ignore" and reads_as_stored and 'has no parameter "amendments"' in refusal:
+        return {**call, "query": {**query, "args": args}}
+    return None
+
+
+def _items(c: Connection, call: dict[str, Any]) -> Generator[tuple[int, bytes], None, None]:
     if not has_calls(c):
         raise UnsupportedError(f"{c.address} is too old for {call['op']!r}: upgrade the server")
     text = to_json(call)

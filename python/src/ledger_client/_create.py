@@ -6,9 +6,9 @@ from datetime import timedelta
 from decimal import Decimal
 from typing import Any
 
-from . import _call
+from . import _call, _notes
 from ._connection import Connection
-from ._dictionary import intern
+from ._dictionary import Dictionary, fetch, intern
 from ._encoder import Encoder
 from ._errors import AccessError, ConnectionLostError, ServerError, UnsupportedError
 from ._schema import Field, Schema, schema_from_json
@@ -130,8 +130,25 @@ def create(
     if not created:
         _compare(nodes, target, given)
     else:
-        nodes.run(lambda c, deadline: [intern(c, target, field, [], deadline) for field in sorted(learn)])  # declares
+        _declare(nodes, target, sorted(learn))
     return Stream(nodes, target, learn)
+
+
+def _declare(nodes: Nodes, target: Target, fields: list[str]) -> None:
+    """Tells other writers which fields hold strings. This one stores strings there even if the server is too old."""
+    if not fields:
+        return
+    try:
+        nodes.run(lambda c, deadline: [intern(c, target, field, [], deadline) for field in fields])
+        declared = nodes.run(lambda c, deadline: fetch(c, target, Dictionary(), 0, deadline)).texts
+        reason = "" if all(field in declared for field in fields) else "upgrade the server"
+    except ServerError as e:
+        if "need level" not in e.text:
+            raise
+        reason = e.text
+    if reason:
+        names = ", ".join(fields)
+        _notes.warn(target.name, f"other writers may store numbers in {names} until its first string: {reason}")
 
 
 def _check_type(option: str, value: object, kind: type) -> None:

@@ -12,6 +12,7 @@ class Frame(NamedTuple):
     names: list[str]
     slices: Iterator[list[Any]]  # for each name, an Arrow array or a list of Python values
     from_ledger: bool = False  # it has the metadata of to_arrow() or of a dataset
+    from_query: bool = False  # it has the metadata of a query's result, where "0" may be a string or none
 
 
 def read_frame(table: Any) -> Frame:
@@ -33,7 +34,8 @@ def read_frame(table: Any) -> Frame:
 
 
 def _from_arrow(schema: Any, parts: Iterable[Any]) -> Frame:
-    return Frame(schema.names, _arrow_slices(parts), b"ledger.schema" in (schema.metadata or {}))
+    metadata = schema.metadata or {}
+    return Frame(schema.names, _arrow_slices(parts), b"ledger.schema" in metadata, b"ledger.query" in metadata)
 
 
 def _arrow_slices(parts: Iterable[Any]) -> Iterator[list[Any]]:

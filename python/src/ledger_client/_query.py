@@ -50,7 +50,7 @@ class QueryResult:
             _arrow.result_column([row[i] for row in self.rows], kind, field, self._schema)
             for i, (kind, field) in enumerate(self._types)
         ]
-        table = _arrow.load().Table.from_arrays(arrays, names=self.columns)
+        table = _arrow.load().Table.from_arrays(arrays, names=self.columns, metadata={"ledger.query": "1"})
         return portable_table(table) if portable else table
 
 

@@ -7,6 +7,7 @@ from typing import Any, NamedTuple
 import pyarrow
 import pyarrow.compute as pc
 
+from . import _notes
 from ._arrow import integer_type
 from ._codes import REQUEST_MAX
 from ._dictionary import SPELLING, StringCode
@@ -50,7 +51,9 @@ class TableEncoder:
         self._nanos = {f.name: nanos_name(f.name, target.schema.names) for f in self._fields if f.is_time}
         self._check_names()
         self._exported = frame.from_ledger if exported is None else exported
-        self._ambiguous = exported is None and not frame.from_ledger and "seq" in self._names
+        self._unstated = exported is None and not frame.from_ledger
+        own_columns = ("seq", *self._nanos.values())  # other programs have no reason to write these
+        self._ambiguous = self._unstated and (frame.from_query or any(name in own_columns for name in self._names))
         self._strings: dict[str, dict[str, Any]] = {f.name: {} for f in self._fields}  # those converted so far
         self._new: dict[str, dict[str, None]] = {}
         self.rows = 0  # in the slices before the current one
@@ -170,8 +173,14 @@ class TableEncoder:
                 f"{text!r} may be a string, or how Ledger spells a code in a table: "
                 "pass exported=True if the table was read from Ledger, or else exported=False"
             )
+        if self._unstated and text == "0" and self._encoder.holds_strings(field):
+            _notes.warn(
+                self._target.name,
+                f'"0" in {field.name} is stored as a string; pass exported=True if the table was read from Ledger, '
+                "where it means no string, or else exported=False",
+            )
         if self._exported and SPELLING.fullmatch(text):
-            if text == "0":
+            if text in ("0", "(code 0)"):
                 return 0
             if text.startswith("(code "):
                 raise ValueError(f"{text} has no string, and could mean any string in another stream")
