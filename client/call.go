@@ -47,7 +47,7 @@ type itemFunc func(wirecall.Item) error
 // invoke sends a call and passes the items of the response to f.
 func (l *link) invoke(ctx context.Context, request wirecall.Request, f itemFunc) error {
 	err := l.invokeOnce(ctx, request, f)
-	if _, refused := errors.AsType[*wirecall.Failure](err); !refused {
+	if err == nil || request.Op != wirecall.OpScan && request.Op != wirecall.OpQuery {
 		return err
 	}
 	if plain, ok := withoutIgnore(request, err); ok {

@@ -29,9 +29,12 @@ func withoutIgnore(r wirecall.Request, refusal error) (_ wirecall.Request, ok bo
 
 // adviseUpgrade explains the refusal of a query that this client has found valid.
 func adviseUpgrade(r wirecall.Request, refusal error) error {
-	text := refusal.Error()
-	if r.Op == wirecall.OpQuery && (strings.Contains(text, "has no parameter") || strings.Contains(text, "is no query")) {
+	text, opening := refusal.Error(), strings.TrimSpace(r.Query.Args["opening"])
+	switch {
+	case strings.Contains(text, " has no parameter "), strings.Contains(text, "there is no query "):
 		return fmt.Errorf("%w on this server: upgrade the server", refusal)
+	case strings.Contains(text, "is not a file of positions: ") && !strings.HasPrefix(opening, "{"):
+		return fmt.Errorf("%w; this server takes no CSV there: upgrade the server", refusal)
 	}
 	return refusal
 }

@@ -1,0 +1,144 @@
+//go:build compat && unix
+
+package compat
+
+import (
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+)
+
+// An addition is something that ledgerctl has got since 4aa0460. On an older server, and in a cluster that has an
+// older node, its commands give what they give on this release, or one is refused with the advice to upgrade.
+type addition struct {
+	covers   string   // commands and flags, as in "index, tier set --compress"; * is any command
+	commands []string // $URL is the location, and $PWD has the files of prepareAdditions
+	local    string   // why no older server can ignore it, if there are no commands
+}
+
+var additions = []addition{
+	{covers: "create --strings", commands: []string{
+		"create $URL/named --field acct:u16 --strings acct", `dump $URL/named --where acct=="A"`}},
+	{covers: "* --param", commands: []string{"dump $URL/executions --where exec==? --param E1 --amendments ignore"}},
+	{covers: "* --amendments", commands: []string{"dump $URL/executions --amendments apply"}},
+	{commands: []string{"query $URL/executions --amendments apply -s sum(qty)"}},
+	{commands: []string{"latest $URL/executions --by sym --amendments apply"}},
+	{commands: []string{"reconcile $URL/executions $URL/executions --key exec --amendments ignore"}},
+	{covers: "positions --carry", commands: []string{"positions $URL/executions --since 2026-10-13 --carry"}},
+	{covers: "positions --instruments", commands: []string{"positions $URL/executions --instruments instruments.csv"}},
+	{commands: []string{"positions $URL/executions --opening opening.csv"}},
+	{covers: "lifecycle --exec", commands: []string{"lifecycle $URL/executions E1 --exec"}},
+	{covers: "lifecycle --history", commands: []string{"lifecycle $URL/executions O1 --history"}},
+	{covers: "index, index --*", local: "it refuses a URL"},
+	{covers: "tier set --compress", local: "a server's URL is refused, and a cluster needs level 10"},
+	{covers: "snapshots, snapshots *", local: "it reads and appends the records of ordinary streams"},
+	{covers: "import --rules", local: "the client maps the messages"},
+	{covers: "backup --order", local: "it copies directories"},
+	{covers: "tier restore --thin", local: "it writes a directory"},
+	{covers: "serve --private", local: "it is the server's own"},
+}
+
+// ignoring has the commands that a warning of any release advises, which must therefore work everywhere.
+var ignoring = []string{"dump", "query", "latest --by sym"}
+
+func TestReleaseAdditionsAreListed(t *testing.T) {
+	since(t, "4aa0460")
+	names := func(path string) (all []string) {
+		for line := range strings.Lines(newProgram(t, path).run("list-flags")) {
+			name, _, _ := strings.Cut(strings.TrimSpace(line), ":")
+			all = append(all, strings.TrimPrefix(name, "ledgerctl "))
+		}
+		return all
+	}
+	released := names(*oldPath)
+	for _, name := range names(*newPath) {
+		covered := func(a addition) bool {
+			return slices.ContainsFunc(strings.Split(a.covers, ", "), func(pattern string) bool {
+				matches, _ := filepath.Match(pattern, name)
+				return matches
+			})
+		}
+		if !slices.Contains(released, name) && !slices.ContainsFunc(additions, covered) {
+			t.Errorf("%q is new: add it to additions", name)
+		}
+	}
+}
+
+func (p program) prepareAdditions(url string) {
+	p.write("instruments.csv", "sym,multiplier\nACME,100\n")
+	p.write("opening.csv", "account,sym,quantity,cost\nA,ACME,5,45\n")
+	p.run("create " + url + "/executions --shape execution --capacity 64")
+	p.pipe(`ts,day,kind,exec,ref,flags,order,account,sym,side,px,qty
+2026-10-12T15:00:00Z,20261012,execute,E1,,0,O1,A,ACME,buy,10,7
+2026-10-12T15:00:01Z,20261012,execute,E2,,0,O1,A,ACME,buy,11,2
+2026-10-12T15:00:02Z,20261012,execute,B1,E2,512,O1,A,ACME,buy,11,2
+2026-10-13T15:00:00Z,20261013,execute,E3,,0,O2,A,ACME,sell,12,3
+`, "append "+url+"/executions --defaults --learn account,sym", 0)
+}
+
+// try returns the output of an addition's commands, or the message of the first that fails.
+func (p program) try(a addition, url string) (out string, refused bool) {
+	for _, line := range a.commands {
+		var stderr strings.Builder
+		cmd := p.command(strings.ReplaceAll(line, "$URL", url))
+		cmd.Stderr = &stderr
+		text, err := cmd.Output()
+		if err != nil {
+			return stderr.String(), true
+		}
+		out += string(text)
+	}
+	return out, false
+}
+
+func TestReleaseNeverIgnoresAnAddition(t *testing.T) {
+	since(t, "4aa0460")
+	client := newProgram(t, *newPath)
+	check(t, os.Mkdir(filepath.Join(client.dir, "data"), 0o700))
+	reference := "ledger://" + client.serve("data").wire
+	client.prepareAdditions(reference)
+	var want []string
+	for _, a := range additions {
+		out, refused := client.try(a, reference)
+		if refused {
+			t.Fatalf("%q: %s", a.commands, out)
+		}
+		want = append(want, out)
+	}
+	for _, location := range []string{"older server", "older leader", "older follower"} {
+		p, url := newProgram(t, *newPath), startOlder(t, location)
+		p.prepareAdditions(url)
+		for i, a := range additions {
+			out, refused := p.try(a, url)
+			explained := strings.Contains(out, "upgrade") || strings.Contains(out, "needs a newer server")
+			if refused && !explained || !refused && out != want[i] {
+				t.Errorf("%s: %q gives\n%s\nwant a refusal, or\n%s", location, a.commands, out, want[i])
+			}
+		}
+		for _, command := range ignoring {
+			line := command + " --amendments ignore "
+			if got := p.run(line + url + "/executions"); got != client.run(line+reference+"/executions") {
+				t.Errorf("%s: %s gives\n%s", location, line, got)
+			}
+		}
+	}
+}
+
+// startOlder returns the URL of a server of the release, or of the leader of a cluster that has one such node.
+func startOlder(t *testing.T, location string) string {
+	if location == "older server" {
+		old := newProgram(t, *oldPath)
+		check(t, os.Mkdir(filepath.Join(old.dir, "data"), 0o700))
+		return "ledger://" + old.serve("data").wire
+	}
+	p := newProgram(t, *newPath)
+	nodes, url := startCluster(t, []string{*oldPath, *newPath}, "")
+	p.awaitVoters(url, 2)
+	if location == "older leader" {
+		return "ledger://" + nodes[0].wire
+	}
+	p.run("cluster lead " + url + " 2")
+	return "ledger://" + nodes[1].wire
+}
