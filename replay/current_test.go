@@ -289,6 +289,20 @@ func TestSnapshotsSurviveMigrations(t *testing.T) {
 	}
 }
 
+func TestMigratedEmptyOutputContinuesFromItsSnapshot(t *testing.T) {
+	w := newWorld(t, store.Config{}, store.Config{})
+	w.add(0, 0)
+	w.finish(w.options())
+	w.migrateStream("fills", func() {})
+	o := w.options()
+	wantError(t, Run(t.Context(), w.in, w.out, new(mixer), o), stream.ErrStreamChanged, "ReadSnapshot")
+	list := must(ListSnapshots(t.Context(), o))
+	o.Start = new(must(ReadSnapshot(t.Context(), o, list[len(list)-1].ID)))
+	w.add(1)
+	w.wantApplied(o, 1)
+	w.wantApplied(w.options(), 0)
+}
+
 func TestPositionZeroBelongsToItsStream(t *testing.T) {
 	w, other := newWorld(t, store.Config{}, store.Config{}), newWorld(t, store.Config{}, store.Config{})
 	w.add(0, 0)

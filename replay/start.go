@@ -295,12 +295,21 @@ func checkHistory(ctx context.Context, s *store.Stream, p stream.Position, role 
 	probe := stream.Position{Stream: s.ID(), Lineage: copied, Seq: max(p.Seq, 1)} // 0 is valid in any lineage
 	_, err := firstSpan(ctx, s, store.ScanRequest{Resume: store.Cursor{{Next: probe}}})
 	if rewound, ok := errors.AsType[*stream.RewoundError](err); ok && rewound.To == 0 { // s lacks the lineage
-		return fmt.Errorf("%w: the snapshot belongs to another %s stream", stream.ErrStreamChanged, role)
+		return errOtherStream(p, role)
 	}
 	if err != nil {
 		return err
 	}
 	return checkPosition(ctx, s, stream.Position{Stream: s.ID(), Lineage: p.Lineage, Seq: p.Seq})
+}
+
+// errOtherStream refuses a position. The copy of an empty stream has no record by which to tell its origin.
+func errOtherStream(p stream.Position, role string) error {
+	err := fmt.Errorf("%w: the snapshot belongs to another %s stream", stream.ErrStreamChanged, role)
+	if p.Seq > 0 {
+		return err
+	}
+	return fmt.Errorf("%w, or that was migrated while it was empty: then start from the result of ReadSnapshot", err)
 }
 
 // checkPosition fails with stream.ErrRewound if records below p were lost. It waits for a node that is behind.
