@@ -12,6 +12,7 @@ import (
 	"example.com/ledger/internal/format/journal"
 	"example.com/ledger/internal/format/streamdir"
 	"example.com/ledger/internal/metafile"
+	"example.com/ledger/schema"
 	"example.com/ledger/segment"
 	"example.com/ledger/stream"
 )
@@ -254,12 +255,25 @@ func (m *migration) writeDrops(n *stream.Snapshot, held journal.Ranges) error {
 					old.Reason += ": left in a bucket by a migration"
 				}
 			}
+			old.MaxTime = timeInUnit(old.MaxTime, n.Schema().Unit(), m.meta.Schema.Unit())
 			if from, to := max(gap.From, old.From), min(gap.To, old.To); from < to {
-				d = d.Add(metafile.Drop{From: from, To: to, Reason: old.Reason, At: old.At})
+				d = d.Add(old.Part(from, to))
 			}
 		}
 		// Retention may have taken more since the drops were read.
 		d = d.Add(metafile.Drop{From: gap.From, To: gap.To, Reason: metafile.ReasonRetention, At: now()})
 	}
 	return m.replace(metafile.DropsFile, d.Encode)
+}
+
+// timeInUnit converts the latest ts of a dropped range. It returns 0, which means unknown, if the result does not fit.
+func timeInUnit(ts int64, from, to schema.Unit) int64 {
+	if to.PerSecond() <= from.PerSecond() {
+		return ts / (from.PerSecond() / to.PerSecond())
+	}
+	factor := to.PerSecond() / from.PerSecond()
+	if ts > math.MaxInt64/factor || ts < math.MinInt64/factor {
+		return 0
+	}
+	return ts * factor
 }

@@ -1,6 +1,7 @@
 package stream
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"time"
@@ -24,7 +25,8 @@ func (b *backup) drops(n *Snapshot, held journal.Ranges) metafile.Drops {
 	for _, gap := range held.Gaps(0, n.end) {
 		for _, d := range reasons { // the first reason for a record wins
 			if from, to := max(d.From, gap.From), min(d.To, gap.To); from < to {
-				drops = drops.Add(metafile.Drop{From: from, To: to, Reason: d.Reason, At: now})
+				d.At = cmp.Or(d.At, now)
+				drops = drops.Add(d.Part(from, to))
 			}
 		}
 	}

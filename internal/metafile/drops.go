@@ -21,6 +21,16 @@ type Drop struct {
 	MaxTime int64 `json:"max_ts,string,omitzero"`
 }
 
+// Part returns some of the range, for a copy of the stream. The latest ts is that of the range's end, so an earlier
+// part has none.
+func (d Drop) Part(from, to uint64) Drop {
+	if to != d.To {
+		d.MaxTime = 0
+	}
+	d.From, d.To = from, to
+	return d
+}
+
 // Why a range is gone. A text may follow in retention's own words.
 const (
 	ReasonRetention = "retention"
