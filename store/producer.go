@@ -38,10 +38,11 @@ type ProducerOptions struct {
 	// that a server reports the keys that other writers have stored since the producer opened: see Pending.Wait.
 	Unique string
 	// Window limits Unique to the records whose ts is less than this before the new record's, or later. 0 means all
-	// that retention has left, which costs a lookup for each batch.
+	// that retention has left, which costs a lookup for each batch, and gives a warning once records are gone.
 	Window time.Duration
 	// AllowGaps accepts a batch although records inside its Window were deleted or lost before their keys could be read.
-	// Those keys can then be stored again. Without it, the batch is refused with ErrKeysGone.
+	// Those keys can then be stored again. Without it, the batch is refused with ErrKeysGone. Without a Window, it only
+	// turns off the warning.
 	AllowGaps bool
 }
 

@@ -71,6 +71,7 @@ type uniqueKeys struct {
 	parts     []*Stream // that may have the producer's keys; its own is the last
 	stamps    bool      // there is a window, and the stream sets ts
 	compacted bool
+	missing   uint64 // of the last Find
 }
 
 // newUniqueKeys returns nil if the options ask for no check.
@@ -142,10 +143,24 @@ func (u *uniqueKeys) open(ctx context.Context, pipeline Pipeline) error {
 		}
 	}
 	if u.rule.Window == 0 || u.rule.AllowGaps {
-		return nil
+		return u.warnOfGaps(ctx)
 	}
 	gone, err := u.GoneUntil(ctx) // last, so that it covers what was deleted during the load
 	u.table.Miss(gone)
+	return err
+}
+
+// warnOfGaps says that a check without a window lacks keys. It cannot refuse batches as a window does, because its gaps
+// never pass, and so retention would stop the producer for good.
+func (u *uniqueKeys) warnOfGaps(ctx context.Context) error {
+	if u.rule.Window != 0 || u.rule.AllowGaps {
+		return nil
+	}
+	gone, err := u.GoneUntil(ctx)
+	if err == nil && gone != unique.Never {
+		u.warn("Unique without a Window does not know the keys of records that were deleted or lost, so those can " +
+			"be stored again; set a Window that the stream keeps, or AllowGaps")
+	}
 	return err
 }
 
@@ -259,7 +274,7 @@ func (u *uniqueKeys) Find(ctx context.Context, after int64, ids string,
 	}
 	for _, s := range u.parts {
 		r := ScanRequest{Since: &after, Where: u.key.ID().Name + " in " + ids, OnNote: noNotes}
-		if u.rule.Window != 0 && !u.compacted {
+		if !u.compacted {
 			r.From = new(stream.Seq) // so that a dropped prefix is reported
 		}
 		n, err := unique.Each(s.Scan(ctx, r), found)
@@ -272,7 +287,11 @@ func (u *uniqueKeys) Find(ctx context.Context, after int64, ids string,
 		}
 		missing += n
 	}
-	return missing, nil
+	if missing == u.missing {
+		return missing, nil
+	}
+	u.missing = missing
+	return missing, u.warnOfGaps(ctx)
 }
 
 // GoneUntil implements unique.Stored.

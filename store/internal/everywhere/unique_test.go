@@ -17,6 +17,7 @@ import (
 
 	"example.com/ledger/client"
 	"example.com/ledger/internal/testkit/longtest"
+	"example.com/ledger/migrate"
 	"example.com/ledger/retention"
 	"example.com/ledger/schema"
 	"example.com/ledger/store"
@@ -272,6 +273,63 @@ func TestUniqueAfterRetention(t *testing.T) {
 		must(s.gateway("s", "careless", o).Append(s.ctx, rawOrders(1200, 500)))
 		must(s.gateway("s", "whole", store.ProducerOptions{Unique: "id"}).Append(s.ctx, rawOrders(1200, 4)))
 	})
+}
+
+// Retention has emptied the stream, but has taken nothing of the window. A copy must know that too.
+func TestUniqueInCopiesAfterRetention(t *testing.T) {
+	t.Parallel()
+	producerSites(t, func(s *producerSite) {
+		orders := s.orders(s.db, "s", store.Config{})
+		must(orders.Append(s.ctx, rawOrders(1000, 1)))
+		must(orders.Stream().Seal(s.ctx))
+		must(orders.Stream().Retain(s.ctx, retention.Policy{BeforeSeq: 1}, false))
+		check(s.T, s.db.Close())
+		dir := filepath.Join(s.root, "s")
+		must(migrate.Run(s.ctx, dir, filepath.Join(s.root, "migrated"), migrate.Options{}))
+		must(stream.Backup(s.ctx, dir, filepath.Join(s.root, "backup")))
+		coarse := migrate.Options{Schema: must(orders.Stream().Schema().WithUnit(schema.Microsecond))}
+		must(migrate.Run(s.ctx, dir, filepath.Join(s.root, "coarse"), coarse))
+		s.db = s.connect()
+		type coarseOrder struct {
+			TS      int64   `ledger:"ts,unit=us"`
+			ID      [8]byte `ledger:"id,char8"`
+			Account uint32
+			Batch   int64
+		}
+		copied := must(store.BindByName[coarseOrder](must(s.db.Open(s.ctx, "coarse", store.OpenOptions{}))))
+		o := store.ProducerOptions{Unique: "id", Window: 5 * time.Microsecond}
+		west := must(copied.OpenProducer(s.ctx, "west", o))
+		wantError(s.T, failure(west.Append(s.ctx, []coarseOrder{{TS: 5, ID: rawID(1)}})), store.ErrKeysGone)
+		must(west.Append(s.ctx, []coarseOrder{{TS: 6, ID: rawID(1)}}))
+		for _, name := range []string{"migrated", "backup"} {
+			p := s.gateway(name, "east", store.ProducerOptions{Unique: "id", Window: 500})
+			wantError(s.T, failure(p.Append(s.ctx, rawOrders(1499, 1))), store.ErrKeysGone)
+			must(p.Append(s.ctx, rawOrders(1500, 1)))
+		}
+	}, "directory")
+}
+
+func TestUniqueWithoutWindowWarnsOfGaps(t *testing.T) {
+	t.Parallel()
+	producerSites(t, func(s *producerSite) {
+		wantNotes := func(want int, when string) {
+			if notes := int(s.notes.Load()); notes != want {
+				s.Errorf("%d warnings %s, want %d", notes, when, want)
+			}
+		}
+		o := store.ProducerOptions{Unique: "id"}
+		orders := s.orders(s.db, "s", store.Config{})
+		east := s.gateway("s", "east", o)
+		s.fillAndRetain(orders, east)
+		wantNotes(0, "while all keys were checked")
+		must(east.Append(s.ctx, rawOrders(1200, 1)))
+		wantNotes(1, "after a deleted key was stored again")
+		s.gateway("s", "west", o)
+		wantNotes(2, "after another producer has opened")
+		o.AllowGaps = true
+		must(s.gateway("s", "careless", o).Append(s.ctx, rawOrders(1200, 2)))
+		wantNotes(2, "with AllowGaps")
+	}, "directory", "server")
 }
 
 // The window of a late record reaches beyond the keys that the producer has read, into records that go while it is open.
