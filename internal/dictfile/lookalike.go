@@ -11,7 +11,7 @@ import (
 func LookalikeWarning(field, text string) string {
 	if text == "0" || text == "(code 0)" {
 		return fmt.Sprintf("the %s %q is stored as a name, although Ledger prints that for no string; "+
-			"if the records came from a query, give it --null %[1]s=0", field, text)
+			"to copy the result of a query, run ledgerctl query --null %[1]s=0", field, text)
 	}
 	for _, r := range text {
 		const nonJoiner, joiner = 0x200c, 0x200d // several scripts spell words with them

@@ -58,7 +58,7 @@ func TestNetRecordsArePinnedAcrossPages(t *testing.T) {
 			t.Errorf("got %v, want %v twice", got, want)
 		}
 		for _, r := range []store.ScanRequest{{}, {Follow: true, Limit: uint64(len(all))}} {
-			if notes := notesOfScan(t, trades.Stream(), r); !strings.Contains(notes, "--amendments apply") {
+			if notes := notesOfScan(t, trades.Stream(), r); !strings.Contains(notes, "AmendmentsApply") {
 				t.Errorf("%+v: notes %q", r, notes)
 			}
 		}
