@@ -44,6 +44,9 @@ func (j *tierJob) expire(ctx context.Context, days int) (none TierReport, _ erro
 			return none, err
 		}
 	}
+	if back.From < back.To { // the oldest segment is one that the settings keep
+		floor = 0
+	}
 	var a audit
 	if floor > 0 {
 		describe := func(k *keeper) (stream.Action, error) { return k.expiry(ctx, floor) }

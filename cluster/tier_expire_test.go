@@ -4,9 +4,11 @@ import (
 	"os"
 	"path/filepath"
 	"testing"
+	"time"
 
 	"example.com/ledger/cluster/internal/state"
 	"example.com/ledger/evidence"
+	"example.com/ledger/schema"
 	"example.com/ledger/stream"
 	"example.com/ledger/tier"
 )
@@ -66,6 +68,23 @@ func TestTierExpiryIsTakenBack(t *testing.T) {
 	b.keepDays(s, 0)
 	b.ok(b.upload())
 	b.awaitBucket(192)
+}
+
+func TestTierExpiryLeavesWhatHasJustComeBack(t *testing.T) {
+	t.Parallel()
+	b := newBenchWith(t, 1, nil, withTier)
+	s := b.dirBucket()
+	b.ok(b.leader().Create(b.ctx, "orders", smallOrders))
+	rows := records(0, 100)
+	schema.PutTime(rows, time.Now().AddDate(0, 0, -10).UnixNano())
+	b.append("orders", 1, rows)
+	b.keepDays(s, 1)
+	b.awaitStats(b.leader(), "the expiry", func(s stream.TierStats) bool { return s.Expired > 0 })
+	b.append("orders", 2, records(100, 100)) // older than those that have expired
+	b.ok(b.upload())
+	b.keepDays(s, 30)
+	b.awaitStats(b.leader(), "the records are back", func(s stream.TierStats) bool { return s.Reinstated > 0 })
+	b.awaitBucket(0)
 }
 
 func TestTierExpiryWaitsForItsLevelToBeTakenBack(t *testing.T) {
