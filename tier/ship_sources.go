@@ -9,6 +9,7 @@ import (
 	"example.com/ledger/internal/metafile"
 	"example.com/ledger/internal/reading/follow"
 	"example.com/ledger/internal/reading/replays"
+	"example.com/ledger/internal/timemath"
 )
 
 // A replay cannot start from outputs whose inputs are lost, and a restore cannot take them back: they may have been
@@ -126,7 +127,8 @@ func (t *Tier) awaitSource(ctx context.Context, l *replays.Log, end uint64) {
 	if err != nil || settings.TailSeconds == 0 {
 		return
 	}
-	limit := min(time.Duration(settings.TailSeconds)*time.Second+2*hostPoll, sourceWaitMax)
+	interval := timemath.Duration(int64(settings.TailSeconds), 1)
+	limit := min(interval, sourceWaitMax-2*hostPoll) + 2*hostPoll
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	for {
