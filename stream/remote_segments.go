@@ -2,6 +2,7 @@ package stream
 
 import (
 	"errors"
+	"path/filepath"
 	"slices"
 
 	"example.com/ledger/internal/metafile"
@@ -70,7 +71,8 @@ func (snap *Snapshot) oldestKept() Seq {
 }
 
 // drops returns the ranges that this disk lacks. A restore marks the records as expired that had expired by then.
-// They count as tiered if the catalogue shows that the bucket has brought them back.
+// They count as tiered if the catalogue shows that the bucket has brought them back. If the catalogue is lost, they
+// do too, so that the bucket is asked.
 func (snap *Snapshot) drops() []metafile.Drop {
 	expired := func(d metafile.Drop) bool { return d.Reason == metafile.ReasonExpired }
 	if !slices.ContainsFunc(snap.v.drops, expired) {
@@ -79,15 +81,30 @@ func (snap *Snapshot) drops() []metafile.Drop {
 	r := &snap.remote
 	r.dropsRead.Do(func() {
 		c := snap.readBucketCatalogue()
+		unknown := c == nil && snap.hasUploaded()
 		for _, d := range snap.v.drops {
-			if expired(d) && c != nil && c.Floor < d.To {
+			switch {
+			case expired(d) && unknown:
+				d.Reason = metafile.ReasonTiered
+				r.drops = append(r.drops, d)
+			case expired(d) && c != nil && c.Floor < d.To:
 				r.drops = append(r.drops, c.splitExpired(d)...)
-			} else {
+			default:
 				r.drops = append(r.drops, d)
 			}
 		}
 	})
 	return r.drops
+}
+
+// hasUploaded reports whether this directory may have brought records back, and should have a catalogue. A release
+// that does neither does not mark its location.
+func (snap *Snapshot) hasUploaded() bool {
+	has := func(name string) bool {
+		_, err := snap.gone.fsys.Stat(filepath.Join(snap.gone.dir, metafile.Tier, name))
+		return err == nil
+	}
+	return has(metafile.TierUploaded) && has(metafile.TierLocation)
 }
 
 // splitExpired returns an expired range with another reason from the first segment on that the catalogue lists.

@@ -66,6 +66,15 @@ func (t *Tier) updateCatalogue(ctx context.Context) {
 	}
 }
 
+// reinstatedSince reports whether the catalogue shows that expired records have come back after a root.
+func (t *Tier) reinstatedSince(root *Root) bool {
+	if root.Floor == root.erasedEnd() {
+		return false
+	}
+	c := t.readCatalogue()
+	return c != nil && c.Floor < root.Floor
+}
+
 // noteExpiry updates a catalogue that has missed an expiry by another copy of the stream, or by an earlier release.
 func (t *Tier) noteExpiry(ctx context.Context, root *Root) {
 	if old := t.readCatalogue(); old != nil && old.Floor != root.Floor {

@@ -87,22 +87,19 @@ func (x *expiry) pastGrace(ctx context.Context) (map[uint64]bool, error) {
 }
 
 // sweepSegments deletes the expired segments that are older than all dying ones. They were locked when their grace
-// ended. The caller has checked that the setting keeps none of them.
+// ended. It stops at one that the setting keeps, which findExpired can miss if times are out of order.
 func (x *expiry) sweepSegments(ctx context.Context, newest *Root) error {
 	if newest.Start == nil { // an unlisted segment may then be the only copy of records that never expired
 		return nil
 	}
-	within := journal.Range{From: *newest.Start, To: newest.Floor}
-	for _, d := range newest.Dying {
-		if first, ok := d.firstRecord(); ok {
-			within.To = min(within.To, first)
-		}
-	}
-	objects, err := x.t.store.segmentsIn(ctx, within)
+	objects, err := x.t.store.segmentsIn(ctx, journal.Range{From: *newest.Start, To: newest.firstDying()})
 	if err != nil {
 		return err
 	}
-	left, err := deleteUnlocked(objects, func(s stray) error { return x.t.deleteOne(ctx, s.key, &x.report) })
+	left, err := deleteUnlocked(objects, func(s stray) error { return x.deleteExcluded(ctx, newest, s) })
+	if errors.Is(err, errKept) {
+		return nil
+	}
 	if err != nil || len(left) == 0 {
 		return err
 	}
@@ -110,6 +107,24 @@ func (x *expiry) sweepSegments(ctx context.Context, newest *Root) error {
 	x.report.Held = cmp.Or(x.report.Held, fmt.Sprintf("a lock keeps %d expired segments, with records of [%d, %d)",
 		len(left), left[0].first, left[len(left)-1].end))
 	return nil
+}
+
+var errKept = errors.New("the setting keeps the segment")
+
+// deleteExcluded deletes an expired segment if it was erased or the setting excludes it, and is errKept otherwise.
+func (x *expiry) deleteExcluded(ctx context.Context, newest *Root, s stray) error {
+	if s.end > newest.erasedEnd() {
+		latest, err := x.t.newestTimeIn(ctx, s)
+		if err != nil {
+			return err
+		}
+		if latest >= x.life.cutoff {
+			x.report.Held = fmt.Sprintf("the expired records [%d, %d) are newer than those after them, and the "+
+				"bucket keeps records %s, so their object stays", s.first, s.end, describeDays(x.life.days))
+			return errKept
+		}
+	}
+	return x.t.deleteOne(ctx, s.key, &x.report)
 }
 
 // deleteUnlocked deletes what it can of objects, and returns the others. Locks end in the order of the uploads, and a

@@ -147,11 +147,7 @@ func (x *expiry) unlist(ctx context.Context) error {
 	if err := x.t.forgetInPart(ctx, next, o, floor, &x.report); err != nil {
 		return err
 	}
-	for len(next.Tables) > 0 && next.Tables[0].End <= next.Floor {
-		b := next.Tables[0]
-		next.Dying = append(next.Dying, Doomed{Key: b.Key(), SHA256: b.SHA256, Root: next.Number})
-		next.Tables = next.Tables[1:]
-	}
+	forgetTables(next)
 	x.report.First = stream.Seq(next.first())
 	if x.report.Segments > 0 {
 		x.report.Expired = stream.Range{From: stream.Seq(x.base.first()), To: stream.Seq(next.Floor)}
@@ -163,7 +159,11 @@ func (x *expiry) unlist(ctx context.Context) error {
 // and that may be deleted: they are erased, or the setting in force excludes them.
 func (x *expiry) judgeExpired(ctx context.Context) (deletable uint64, _ error) {
 	base, next := x.base, x.next
-	found, err := x.t.findExpired(ctx, base, x.o.Before)
+	enough := x.o.Before
+	if !x.o.BySettings { // an erasure is final, so it reads all times
+		enough = math.MinInt64
+	}
+	found, err := x.t.findExpired(ctx, base, enough)
 	if err != nil {
 		return 0, err
 	}
@@ -228,6 +228,15 @@ func forget(r *Root, before int64, floor uint64, report *ExpireReport) {
 		return
 	}
 	r.Entries = forgetEntries(r, r.Entries, before, floor, report)
+}
+
+// forgetTables lets the tables below a root's floor die.
+func forgetTables(r *Root) {
+	for len(r.Tables) > 0 && r.Tables[0].End <= r.Floor {
+		b := r.Tables[0]
+		r.Dying = append(r.Dying, Doomed{Key: b.Key(), SHA256: b.SHA256, Root: r.Number})
+		r.Tables = r.Tables[1:]
+	}
 }
 
 // forgetInPart continues forget within the oldest part. A new part lists the entries that stay. The old one must not

@@ -26,8 +26,10 @@ type expiredSegment struct {
 // expiredSegments are keyed by their ends, because they are brought back from the newest down.
 type expiredSegments map[uint64]*expiredSegment
 
-// findExpired returns what is left of the segments between a root's erased records and its floor. It reads the times
-// of objects that no root describes only down to the first that is older than before.
+// findExpired returns what is left of the segments between a root's erased records and its floor.
+//
+// It reads the times of objects that no root describes. Those that have outlasted their grace under a lock may be
+// thousands, so among them it stops at the first that is older than before. sweepSegments checks the others.
 func (t *Tier) findExpired(ctx context.Context, root *Root, before int64) (expiredSegments, error) {
 	found := make(expiredSegments)
 	within := root.unerased()
@@ -48,6 +50,7 @@ func (t *Tier) findExpired(ctx context.Context, root *Root, before int64) (expir
 	if err := t.addLocalCopies(found, within); err != nil {
 		return nil, err
 	}
+	dying := root.firstDying()
 	for _, end := range slices.Backward(slices.Sorted(maps.Keys(found))) {
 		s := found[end]
 		if s.dated || s.object.key == "" {
@@ -57,11 +60,22 @@ func (t *Tier) findExpired(ctx context.Context, root *Root, before int64) (expir
 			return nil, err
 		}
 		s.dated = true
-		if s.maxTime < before {
+		if s.maxTime < before && s.end <= dying {
 			break
 		}
 	}
 	return found, nil
+}
+
+// firstDying returns where the records of the dying segments begin, or the floor.
+func (r *Root) firstDying() uint64 {
+	lowest := r.Floor
+	for _, d := range r.Dying {
+		if first, ok := d.firstRecord(); ok {
+			lowest = min(lowest, first)
+		}
+	}
+	return lowest
 }
 
 func (found expiredSegments) addObject(x stray, entries map[string]Entry) {

@@ -17,8 +17,8 @@ import (
 // justify a drop, so errors are ignored: without them the lag is overstated until the bucket answers, and the
 // bucket is recognized by less.
 const (
-	uploadedFile = "uploaded.json" // the end of the last root that was known to be committed
-	behindFile   = "behind.json"   // the recovery point, while the newest records fail to go up
+	uploadedFile = metafile.TierUploaded
+	behindFile   = "behind.json" // the recovery point, while the newest records fail to go up
 )
 
 // A progress is the content of one of those files.

@@ -13,6 +13,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"hash/crc32"
 	"io/fs"
 	"path/filepath"
 	"slices"
@@ -23,9 +24,6 @@ import (
 	"example.com/ledger/internal/format/streamdir"
 	"example.com/ledger/internal/metafile"
 )
-
-// locationFile, in the folder metafile.Tier, marks where the directory was when it became the bucket's owner.
-const locationFile = "location"
 
 // location identifies the stream's directory by its path and its inode. A file system's snapshot that is mounted
 // beside the original differs only in the first, and a copy on another machine often only in the second.
@@ -40,7 +38,9 @@ func (t *Tier) location() string {
 	return fmt.Sprintf("%x %s\n", disk.Origin(t.fsys, path), path)
 }
 
-func (t *Tier) locationPath() string { return filepath.Join(t.dir, metafile.Tier, locationFile) }
+func (t *Tier) locationPath() string {
+	return filepath.Join(t.dir, metafile.Tier, metafile.TierLocation)
+}
 
 // moved reports whether the directory is a copy, or has changed its place. One without a mark has not.
 func (t *Tier) moved() bool {
@@ -202,21 +202,36 @@ func (t *Tier) noteRaise(ctx context.Context, next *Root, f *smallFiles) error {
 	return nil
 }
 
-// erasedKey is an object that repeats Root.Erased in digits, because a release that shares the bucket may drop that.
+// erasedKey is an object that repeats Root.Erased. A release that shares the bucket may drop that, and roots get lost.
 const erasedKey = "erased"
 
+// encodeErased adds a checksum, because a wrong digit would erase records.
+func encodeErased(end uint64) []byte {
+	digits := strconv.AppendUint(nil, end, 10)
+	return fmt.Appendf(digits, " %08x", crc32.ChecksumIEEE(digits))
+}
+
+// writeErased never lowers the number.
 func (s *store) writeErased(ctx context.Context, end uint64) error {
-	b := strconv.AppendUint(nil, end, 10)
+	if known, err := s.readErased(ctx); err != nil || known >= end {
+		return err
+	}
+	b := encodeErased(end)
 	return s.replace(ctx, erasedKey, bytes.NewReader(b), sha256.Sum256(b))
 }
 
+// readErased returns 0 if the object is missing or corrupt, which proves nothing.
 func (s *store) readErased(ctx context.Context) (uint64, error) {
 	b, err := s.whole(ctx, erasedKey, streamdir.SmallMax)
-	if damage(err) {
+	if err != nil && !damage(err) {
+		return 0, err
+	}
+	digits, _, _ := bytes.Cut(b, []byte(" "))
+	end, _ := strconv.ParseUint(string(digits), 10, 64)
+	if !bytes.Equal(b, encodeErased(end)) {
 		return 0, nil
 	}
-	end, _ := strconv.ParseUint(string(b), 10, 64) // a corrupt one proves nothing
-	return end, err
+	return end, nil
 }
 
 // needsAdoption says why a directory's setting is not in force.
@@ -227,7 +242,11 @@ func (l lifetime) needsAdoption() string {
 
 // keepsExpired says why expired records are neither deleted nor back.
 func (l lifetime) keepsExpired(from, to uint64) string {
+	raise := "raise --keep-days"
+	if l.days == 0 { // nothing is higher
+		raise = "run ledgerctl tier set with --keep-days 999999 and again without it"
+	}
 	return fmt.Sprintf("the records [%d, %d) have expired, but the bucket keeps records %s, so their copies stay; "+
-		"raise --keep-days to bring them back, or erase them with ledgerctl tier expire --keep-days",
-		from, to, describeDays(l.days))
+		"%s to bring them back, or erase them with ledgerctl tier expire --keep-days",
+		from, to, describeDays(l.days), raise)
 }

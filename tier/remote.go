@@ -72,11 +72,12 @@ func (r *Reader) ViewContext(ctx context.Context, need stream.Seq) (stream.Remot
 // recent returns the known view, or nil if it may be too old.
 func (r *Reader) recent(need stream.Seq) *view {
 	r.mu.Lock()
-	defer r.mu.Unlock()
-	if r.view != nil && time.Since(r.at) < refreshEvery && uint64(need) <= r.view.root.End {
-		return r.view
+	v, at := r.view, r.at
+	r.mu.Unlock()
+	if v == nil || time.Since(at) >= refreshEvery || uint64(need) > v.root.End || r.t.reinstatedSince(v.root) {
+		return nil
 	}
-	return nil
+	return v
 }
 
 // refresh returns the view of the newest root.

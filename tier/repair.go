@@ -73,6 +73,13 @@ func (r *repair) run(ctx context.Context) error {
 	if err := r.own(); err != nil {
 		return err
 	}
+	erased, err := r.store.readErased(ctx)
+	if err != nil {
+		return err
+	}
+	if rootless || r.lost != nil {
+		r.repeatErasure(erased)
+	}
 	if err := r.uploadAgain(ctx); err != nil {
 		return err
 	}
@@ -83,6 +90,9 @@ func (r *repair) run(ctx context.Context) error {
 	}
 	holes := r.holes(local.drops).Add(base.End, max(base.End, local.end))
 	for _, hole := range holes {
+		if hole.From < base.Floor {
+			hole.From = max(hole.From, min(erased, base.Floor))
+		}
 		if err := r.fill(ctx, base, hole); err != nil {
 			return err
 		}
@@ -160,6 +170,18 @@ func (r *repair) own() error {
 		return nil
 	}
 	return r.t.claim(r.root)
+}
+
+// repeatErasure takes the records below end out of the root, if only a lost root said that they were erased. The next
+// expiry finds their objects by listing.
+func (r *repair) repeatErasure(end uint64) {
+	if end <= r.root.Erased {
+		return
+	}
+	root := r.root.clone()
+	root.Erased, root.Floor, root.End = end, max(root.Floor, end), max(root.End, end)
+	forgetTables(root)
+	r.root, r.entries = root, r.entries[find(r.entries, end):]
 }
 
 // uploadAgain stores the listed segments again that this disk has, and whose objects are missing or corrupt. It reads

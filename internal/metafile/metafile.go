@@ -30,6 +30,10 @@ const (
 	Quarantine = "quarantine"
 	// Tier is the folder of what package tier keeps of this copy of the stream.
 	Tier = "tier"
+	// TierLocation, in that folder, marks where the directory was when it became the bucket's owner.
+	TierLocation = "location"
+	// TierUploaded, in that folder, has the end of the last root that was known to be committed.
+	TierUploaded = "uploaded.json"
 	// ProducersFile has the newest batches of each producer: see package producer.
 	ProducersFile = "producers"
 	// MigrationFile is what a stream will be whose migration isn't complete: the form is
