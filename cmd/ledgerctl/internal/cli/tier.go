@@ -256,6 +256,7 @@ A directory that was copied with cp, or has moved, uploads without this command.
 It needs it before it can shorten --keep-days.`,
 		Example: "  ledgerctl tier adopt data/fills --yes",
 	}, func(ctx context.Context, args []string) error {
+		a.previewAdoption(ctx, args[0])
 		if !yes && !a.ask("fence every other copy of %s?", args[0]) {
 			return errDeclined
 		}

@@ -162,6 +162,23 @@ func (a *app) previewExpiry(ctx context.Context, dirs []string, next tier.Settin
 	return records > 0
 }
 
+// previewAdoption says how many records a copy's own setting would expire, because an adoption puts that in force.
+func (a *app) previewAdoption(ctx context.Context, location string) {
+	// The adoption reports what is wrong with the stream or the bucket.
+	_ = eachTier(location, tier.Options{}, func(t tierTarget) error {
+		info, err := stream.ReadInfo(t.dir)
+		if err != nil || t.settings.KeepDays == 0 {
+			return err
+		}
+		records, err := recordsBefore(ctx, t.dir, t.settings.Cutoff(time.Now(), info.Schema.Unit()))
+		if err == nil && records > 0 {
+			a.warnTier("%sthis copy has --keep-days %d, which would expire %s now", t.label, t.settings.KeepDays,
+				plural(records, "record"))
+		}
+		return err
+	})
+}
+
 // recordsBefore counts the records of the oldest sealed segments, on the disk or in the bucket, that an expiry with
 // this cutoff would take.
 func recordsBefore(ctx context.Context, dir string, cutoff int64) (records uint64, err error) {
