@@ -59,6 +59,7 @@ type executionChains struct {
 	unlinked   []*chainLink               // amendments whose targets are still to be kept
 	frontier   []*chainLink               // records whose amendments are still to be found
 	passedOver bool                       // a fill in the scope may have amendments that are not kept: see amend_scope.go
+	compared   int                        // counts the records that the searches for targets have read
 }
 
 // A chainEnd is where an amendment's chain leads. fill is nil if the chain breaks off or is a cycle.

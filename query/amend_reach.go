@@ -19,6 +19,8 @@ import (
 const (
 	// examinedAtOnce bounds the amendments in memory that may not concern the query.
 	examinedAtOnce = 2048
+	// comparedPerAmendment is how many records the scans for one amendment read if IDs are unique.
+	comparedPerAmendment = 4
 	// A scope of up to lookedUpMax fills is cheaper to look up by ID than more than scannedMax segments are to scan.
 	lookedUpMax = 4096
 	scannedMax  = 8
@@ -213,13 +215,18 @@ type amendmentBatch struct {
 	*executionChains
 	named bool // they were found by the ID of a record that is kept
 	list  []*chainLink
+	cost  int // see batchSize
 }
+
+// batchSize returns how many amendments to examine at once, if the last batch read cost records too many. Where
+// they share an ID or an order, each batch reads the same records, so it must be large enough to pay for that.
+func batchSize(cost int) int { return max(examinedAtOnce, cost) }
 
 func (b *amendmentBatch) add(ctx context.Context, l *chainLink) error {
 	if b.roles.amends(l.rec) && !l.kept {
 		b.list = append(b.list, l)
 	}
-	if len(b.list) < examinedAtOnce {
+	if len(b.list) < batchSize(b.cost) {
 		return nil
 	}
 	return b.examine(ctx)
@@ -227,8 +234,9 @@ func (b *amendmentBatch) add(ctx context.Context, l *chainLink) error {
 
 // examine keeps the amendments whose target is in the scope or is kept, and empties the batch.
 func (b *amendmentBatch) examine(ctx context.Context) error {
-	list := b.list
+	list, size, before := b.list, len(b.list), b.compared
 	b.list = nil
+	defer func() { b.cost = b.compared - before - comparedPerAmendment*size }()
 	if !b.named { // the scope is far smaller than the days that findTargets would search
 		var err error
 		if list, err = b.mayReferTo(ctx, list, b.scope); err != nil {

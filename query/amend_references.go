@@ -33,9 +33,12 @@ type reference struct {
 // reference to that ID finds the other one.
 func (r *executionRoles) directReference() reference {
 	return reference{from: r.ref, to: r.exec, accepts: func(l, t *chainLink) bool {
-		repeats := t.flags != 0 && textOf(r.exec, t.rec) == textOf(r.ref, t.rec)
-		return l.session == t.session && !repeats && !r.isCopy(t.rec)
+		return l.session == t.session && !r.repeatsID(t) && !r.isCopy(t.rec)
 	}}
+}
+
+func (r *executionRoles) repeatsID(t *chainLink) bool {
+	return t.flags != 0 && textOf(r.exec, t.rec) == textOf(r.ref, t.rec)
 }
 
 // sameDayCopy is the usual way for a fill whose report in the amendment's session is a copy. It is tried before other
@@ -253,7 +256,7 @@ func (c *executionChains) replaceCopies(ctx context.Context, list []*chainLink) 
 	}
 	originals := map[*chainLink]*chainLink{}
 	err := c.eachReferred(ctx, c.roles.copyReference(), copies, c.near(copies), func(l, t *chainLink) {
-		if originals[l] == nil || t.order == l.order {
+		if known := originals[l]; known == nil || l.isRatherCopyOf(t, known) {
 			originals[l] = t
 		}
 	})
@@ -261,6 +264,19 @@ func (c *executionChains) replaceCopies(ctx context.Context, list []*chainLink) 
 		chosen.link = originals[chosen.link]
 	}
 	return err
+}
+
+// isRatherCopyOf decides between two fills with the ID that the copy l names. A copy has the values of its fill, but
+// a router may have given it another order. Among equals, the import has paired it with the first.
+func (l *chainLink) isRatherCopyOf(t, other *chainLink) bool {
+	hasValues := func(fill *chainLink) bool { return fill.px == l.px && fill.qty == l.qty }
+	if hasValues(t) != hasValues(other) {
+		return hasValues(t)
+	}
+	if (t.order == l.order) != (other.order == l.order) {
+		return t.order == l.order
+	}
+	return compareByTime(&t.tradeRecord, &other.tradeRecord) < 0
 }
 
 // isCopy reports whether a record is the memo of a fill that another record counts. prior has the exec of that one.

@@ -18,6 +18,7 @@ type scopeBatch struct {
 	*executionChains
 	values *Filter // the query's condition on the fields that a correction replaces
 	list   []*chainLink
+	cost   int // see batchSize
 }
 
 func (c *executionChains) newScopeBatch() *scopeBatch {
@@ -40,7 +41,7 @@ func (b *scopeBatch) add(ctx context.Context, l *chainLink) error {
 		return b.keepAmendment(l)
 	}
 	b.list = append(b.list, l)
-	if len(b.list) < examinedAtOnce {
+	if len(b.list) < batchSize(b.cost) {
 		return nil
 	}
 	return b.examine(ctx)
@@ -60,10 +61,12 @@ func (b *scopeBatch) examine(ctx context.Context) error {
 	b.list = nil
 	if len(others) > passedPerKept*len(wanted) {
 		b.passedOver = true
+		usual := b.compared + comparedPerAmendment*len(others)
 		var err error
 		if others, err = b.mayReferTo(ctx, others, b.filter.t); err != nil {
 			return err
 		}
+		b.cost = b.compared - usual
 	}
 	for _, l := range append(wanted, others...) {
 		if err := b.keepAmendment(l); err != nil {

@@ -200,7 +200,8 @@ func (c *executionChains) near(list []*chainLink) Pred {
 	return And(near, In(c.roles.sym.Name, symbols...))
 }
 
-// eachReferred visits each pair of a listed record and one that it names, and that satisfies a condition.
+// eachReferred visits each pair of a listed record and one that it names, and that satisfies a condition. Of
+// very many pairs with one ID, it visits those that can matter: see amend_crowds.go.
 func (c *executionChains) eachReferred(ctx context.Context, way reference, list []*chainLink, where Pred,
 	visit func(l, t *chainLink)) error {
 	return c.eachReferredBy(ctx, []reference{way}, list, where, visit)
@@ -215,9 +216,9 @@ func (c *executionChains) eachReferredBy(ctx context.Context, ways []reference, 
 	var named []Pred
 	referring := make([]referrers, len(ways))
 	for i, way := range ways {
+		referring[i] = newReferrers(way, list)
 		same := slices.IndexFunc(ways[:i], func(r reference) bool { return r.from == way.from && r.to == way.to })
 		if same >= 0 && ways[same].within == nil {
-			referring[i] = referring[same]
 			continue
 		}
 		wanted := hasOneOf(way.to, way.from, list)
@@ -225,20 +226,45 @@ func (c *executionChains) eachReferredBy(ctx context.Context, ways []reference, 
 			wanted = And(way.within(list), wanted)
 		}
 		named = append(named, wanted)
-		referring[i] = newReferrers(way, list)
 	}
-	return c.eachExecution(ctx, And(where, Or(named...)), func(t *chainLink) error {
-		for i, way := range ways {
-			referring[i].each(way, t, visit)
+	var held int64
+	defer func() { c.q.budget.Release(held) }()
+	err := c.eachExecution(ctx, And(where, Or(named...)), func(t *chainLink) error {
+		c.compared++
+		isHeld := false
+		for i := range referring {
+			isHeld = referring[i].offer(t, visit) || isHeld
+		}
+		if isHeld {
+			size := 2*amendedBytes + int64(len(t.rec))
+			if err := c.q.budget.Reserve(size); err != nil {
+				return err
+			}
+			held += size
 		}
 		return ctx.Err()
 	})
+	if err != nil {
+		return err
+	}
+	for _, r := range referring {
+		for _, all := range r.crowds {
+			c.eachNeighbor(all, func(l, t *chainLink) {
+				if r.way.accepts(l, t) {
+					visit(l, t)
+				}
+			})
+		}
+	}
+	return ctx.Err()
 }
 
 // referrers has some records by the ID with which they refer to others in one way.
 type referrers struct {
-	byID    map[referredID][]*chainLink
-	endings uint64 // bit n-1 is set if a referredID has an ending of n bytes
+	way     reference
+	byID    map[referredID]*crowd
+	crowds  []*crowd // those that hold records
+	endings uint64   // bit n-1 is set if a referredID has an ending of n bytes
 }
 
 // A referredID has an ending only for reference.ending. Without it, each fill of an order would be compared with each
@@ -246,7 +272,7 @@ type referrers struct {
 type referredID struct{ id, ending string }
 
 func newReferrers(way reference, list []*chainLink) referrers {
-	r := referrers{byID: make(map[referredID][]*chainLink, len(list))}
+	r := referrers{way: way, byID: make(map[referredID]*crowd, len(list))}
 	for _, l := range list {
 		key := referredID{id: textOf(way.from, l.rec)}
 		if key.id == "" {
@@ -259,31 +285,46 @@ func newReferrers(way reference, list []*chainLink) referrers {
 			}
 			r.endings |= 1 << (len(key.ending) - 1)
 		}
-		r.byID[key] = append(r.byID[key], l)
+		all := r.byID[key]
+		if all == nil {
+			all = &crowd{}
+			r.byID[key] = all
+		}
+		all.amendments = append(all.amendments, l)
 	}
 	return r
 }
 
-// each visits the records that name t.
-func (r referrers) each(way reference, t *chainLink, visit func(l, t *chainLink)) {
-	visitAll := func(key referredID) {
-		for _, l := range r.byID[key] {
-			if way.accepts(l, t) {
-				visit(l, t)
+// offer visits the records that name t. If they are too many, it holds t for eachNeighbor instead, and reports that.
+func (r *referrers) offer(t *chainLink, visit func(l, t *chainLink)) (isHeld bool) {
+	offerTo := func(all *crowd) {
+		switch {
+		case all == nil:
+		case len(all.amendments) > crowdedAbove:
+			if all.named == nil {
+				r.crowds = append(r.crowds, all)
+			}
+			all.named, isHeld = append(all.named, t), true
+		default:
+			for _, l := range all.amendments {
+				if r.way.accepts(l, t) {
+					visit(l, t)
+				}
 			}
 		}
 	}
-	id := textOf(way.to, t.rec)
-	if way.ending == nil {
-		visitAll(referredID{id: id})
-		return
+	id := textOf(r.way.to, t.rec)
+	if r.way.ending == nil {
+		offerTo(r.byID[referredID{id: id}])
+		return isHeld
 	}
-	whole := textOf(way.ending.to, t.rec)
+	whole := textOf(r.way.ending.to, t.rec)
 	for rest := r.endings; rest != 0; rest &= rest - 1 {
 		if size := bits.TrailingZeros64(rest) + 1; size <= len(whole) {
-			visitAll(referredID{id, whole[len(whole)-size:]})
+			offerTo(r.byID[referredID{id, whole[len(whole)-size:]}])
 		}
 	}
+	return isHeld
 }
 
 // hasOneOf returns the condition that a field has an ID that one of the records has in the field source.

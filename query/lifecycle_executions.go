@@ -206,18 +206,25 @@ func (s *orderSearch) run(ctx context.Context, asked Pred) ([]*orderReport, erro
 	if err := s.fetch(ctx, asked, true); err != nil {
 		return nil, err
 	}
+	var ahead lookahead
 	for {
 		wanted := s.group()
 		var fresh []orderName
+		var last *orderReport // with a fresh name
 		for _, r := range wanted {
 			for _, name := range r.names {
 				if !s.searched[name] {
 					s.searched[name], fresh = true, append(fresh, name)
+					last = r
 				}
 			}
 		}
 		if len(fresh) == 0 {
 			return wanted, nil
+		}
+		fresh, err := ahead.extend(ctx, s, sessionDay{last.session, last.day}, fresh)
+		if err != nil {
+			return nil, err
 		}
 		if err := s.fetch(ctx, s.naming(fresh), false); err != nil {
 			return nil, err
@@ -252,13 +259,12 @@ func (s *orderSearch) add(rows *Rows, i int, asked bool) error {
 	}
 	roles := s.roles
 	kind := roles.kindOf(rec)
-	prior, order, client := roles.orderIDs(rec)
-	names := []orderName{{prior, true}, {order, false}, {client, true}}
+	prior, order, _ := roles.orderIDs(rec)
 	s.read[at] = true
 	s.records = append(s.records, &orderReport{
 		tradeRecord: tradeRecord{rec: rec, stream: at.stream, seq: at.seq},
 		session:     numberOf(roles.session, rec), day: numberOf(roles.day, rec), order: order,
-		names:  slices.DeleteFunc(names, func(n orderName) bool { return n.id == "" }),
+		names:  roles.orderNames(rec),
 		opens:  prior == "" && (kind == shapes.New || kind == shapes.Pending || kind == shapes.Reject),
 		amends: roles.amends(rec), asked: asked,
 	})

@@ -26,43 +26,50 @@ func withAmendments(events, amendments []Event) []Event {
 	if len(amendments) == 0 {
 		return events
 	}
+	// Events of one time are listed as they were stored, or a rebooked fill would count twice for a moment.
 	type version struct {
 		time     int64
+		place    recordPlace
 		quantity int192
 	}
+	compare := func(x, y version) int {
+		return cmp.Or(cmp.Compare(x.time, y.time), cmp.Compare(x.place.stream, y.place.stream),
+			cmp.Compare(x.place.seq, y.place.seq))
+	}
 	current := map[recordPlace]version{}
+	versions := make([]version, 0, len(events)+len(amendments)) // of each event
 	for _, e := range events {
-		current[e.place()] = version{e.Time, e.Quantity.num}
+		stored := version{e.Time, e.place(), e.Quantity.num}
+		current[e.place()], versions = stored, append(versions, stored)
 	}
 	for _, e := range amendments {
 		before, listed := current[e.trade]
 		if !listed {
 			continue
 		}
-		e.Time = max(e.Time, before.time)
-		after := version{time: e.Time}
+		after := version{time: max(e.Time, before.time), place: recordPlace{e.Stream, e.Seq}}
+		if compare(after, before) < 0 {
+			after.place = before.place
+		}
 		if !e.Amendment.Bust {
 			after.quantity = e.Quantity.num
 		}
+		e.Time = after.time
 		e.change = before.quantity.neg()
 		e.change.add(after.quantity)
-		current[e.trade] = after
+		current[e.trade], versions = after, append(versions, after)
 		events = append(events, e)
 	}
-	slices.SortStableFunc(events, func(x, y Event) int { return cmp.Compare(x.Time, y.Time) })
-	// The sort has left each amendment behind all other events of its time. A rebooked fill would then count twice.
-	for i := range events {
-		for k := i; k > 0 && events[k].precedes(&events[k-1]); k-- {
-			events[k-1], events[k] = events[k], events[k-1]
-		}
+	order := make([]int, len(events))
+	for i := range order {
+		order[i] = i
 	}
-	return events
-}
-
-// precedes reports whether e is an amendment that was stored before an event of the same time and of another trade.
-func (e *Event) precedes(other *Event) bool {
-	storedBefore := e.Stream == other.Stream && e.Seq < other.Seq
-	return e.Amendment != nil && e.Time == other.Time && storedBefore && e.place() != other.place()
+	slices.SortFunc(order, func(x, y int) int { return cmp.Or(compare(versions[x], versions[y]), cmp.Compare(x, y)) })
+	sorted := make([]Event, len(events))
+	for i, from := range order {
+		sorted[i] = events[from]
+	}
+	return sorted
 }
 
 // place returns where an event's record is, or for an amendment that of its trade.

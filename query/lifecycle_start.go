@@ -74,17 +74,29 @@ func firstDays(ctx context.Context, q *Query, field string) (days []int64, _ err
 // not name its order, and may come days later.
 func (s *orderSearch) withAmendedFills(ctx context.Context, asked Pred) (Pred, error) {
 	r := s.roles
-	terms := []Pred{asked}
+	execs := map[sessionDay][]string{}
 	a := &amender{q: s.query(s.holding([]schema.Member{r.exec}, []string{s.name}))}
 	a.onMatched = func(_ Amendment, rec []byte, trade *tradeRecord) {
 		if textOf(r.exec, rec) == s.name {
-			terms = append(terms, And(Eq(r.exec.Name, textOf(r.exec, trade.rec)),
-				Eq(r.day.Name, numberOf(r.day, trade.rec)), Eq(r.session.Name, numberOf(r.session, trade.rec))))
-			if s.days.n != nil {
-				s.days = Or(s.days, Eq(r.day.Name, numberOf(r.day, trade.rec)))
-			}
+			at := sessionDay{numberOf(r.session, trade.rec), numberOf(r.day, trade.rec)}
+			execs[at] = append(execs[at], textOf(r.exec, trade.rec))
 		}
 	}
 	_, err := a.run(ctx, nil, nil)
+	terms := []Pred{asked}
+	var days []uint64
+	for at, ids := range execs {
+		terms = append(terms, And(In(r.exec.Name, ids...), s.within(at)))
+		days = append(days, at.day)
+	}
+	if s.days.n != nil && len(days) > 0 {
+		s.days = Or(s.days, In(r.day.Name, days...))
+	}
 	return Or(terms...), err
+}
+
+type sessionDay struct{ session, day uint64 }
+
+func (s *orderSearch) within(at sessionDay) Pred {
+	return And(Eq(s.roles.day.Name, at.day), Eq(s.roles.session.Name, at.session))
 }
