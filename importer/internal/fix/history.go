@@ -47,7 +47,7 @@ type History struct {
 	spill   *spill // nil if the stream yields the admitted records too
 	orders  orderTotals
 
-	pairings []pairing        // of the rules
+	pairings pairings         // of the rules
 	links    map[uint64]*link // by two sessions
 
 	doubts    Doubts

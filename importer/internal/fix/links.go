@@ -24,6 +24,9 @@ type pairing struct {
 	sign sign
 }
 
+// pairings has the sign of each pairing by its sessions.
+type pairings map[[2]string]sign
+
 func parsePairing(verb, argument string) (pairing, error) {
 	p := pairing{sign: separateSign}
 	if verb == "copies" {
@@ -73,11 +76,7 @@ func (h *History) link(first, second uint32) *link {
 	case targetB == senderA:
 		l.router = targetB
 	}
-	for _, p := range h.pairings {
-		if p.a == a && p.b == b {
-			l.sign = p.sign
-		}
-	}
+	l.sign = h.pairings[[2]string{a, b}]
 	h.links[key] = l
 	return l
 }

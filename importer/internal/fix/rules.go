@@ -12,12 +12,13 @@ import (
 // Rules are the lines of a rules file, which docs/reference/fix.md describes, and the flags that have the same effect.
 // The zero value has none.
 type Rules struct {
-	bySender map[string][]string // by SenderCompID; those of "" apply to all
-	flags    map[string]string   // like habits.identity, of the flags
-	filters  []filter            // of the flags
+	bySender map[string][]string      // by SenderCompID; those of "" apply to all
+	flags    map[string]string        // like habits.identity, of the flags
+	filters  []filter                 // of the flags
+	checked  map[string]*checkedLines // like bySender
 }
 
-// Add adds one line, such as "map px=6" or "from VENUE: skip 39=7".
+// Add adds one line, such as "map px=6" or "from VENUE: skip 39=7". After an error, the Rules are of no use.
 func (r *Rules) Add(line string) error {
 	sender := ""
 	if rest, scoped := strings.CutPrefix(line, "from "); scoped {
@@ -30,15 +31,8 @@ func (r *Rules) Add(line string) error {
 			return errors.New("it names its sessions itself: leave out from")
 		}
 	}
-	lines := append(r.bySender[sender], line)
-	h := newHabits()
-	for _, each := range lines {
-		if err := h.apply(each); err != nil {
-			return err
-		}
-		if each != line && subjectOf(each) != "" && subjectOf(each) == subjectOf(line) {
-			return fmt.Errorf("it contradicts %q", each)
-		}
+	if err := r.check(sender, line); err != nil {
+		return err
 	}
 	if flag, given := r.flags[subjectOf(line)]; given && flag != withoutDefault(line) {
 		return fmt.Errorf("a flag sets %s in another way", subjectOf(line))
@@ -46,8 +40,32 @@ func (r *Rules) Add(line string) error {
 	if r.bySender == nil {
 		r.bySender = map[string][]string{}
 	}
-	r.bySender[sender] = lines
+	r.bySender[sender] = append(r.bySender[sender], line)
 	return nil
+}
+
+// checkedLines has what the lines of one sender have said so far, so that a further one need not read them again.
+type checkedLines struct {
+	habits    *habits
+	bySubject map[string]string
+}
+
+// check fails if a line is no rule, or contradicts an earlier one of its sender.
+func (r *Rules) check(sender, line string) error {
+	if r.checked == nil {
+		r.checked = map[string]*checkedLines{}
+	}
+	known := r.checked[sender]
+	if known == nil {
+		known = &checkedLines{habits: newHabits(), bySubject: map[string]string{}}
+		r.checked[sender] = known
+	}
+	subject := subjectOf(line)
+	if earlier, there := known.bySubject[subject]; there && subject != "" && earlier != line {
+		return fmt.Errorf("it contradicts %q", earlier)
+	}
+	known.bySubject[subject] = line
+	return known.habits.apply(line)
 }
 
 // AddFlag takes note of a flag, which is written as a rule. The caller carries out a "map" or a "set". Call it before
@@ -122,7 +140,7 @@ type habits struct {
 	identity     map[string]string // the lines that the stream remembers, by subject; "" for a stated default
 	replacements map[slot]replacement
 	fallbacks    map[slot]Column
-	pairings     []pairing
+	pairings     pairings
 	filters      []filter
 	reads        map[string]bool // message types, and "status"
 	ignored      []int           // tags that do not tell instruments apart
@@ -153,7 +171,7 @@ type replacement struct {
 
 func newHabits() *habits {
 	return &habits{identity: map[string]string{}, replacements: map[slot]replacement{}, fallbacks: map[slot]Column{},
-		reads: map[string]bool{}}
+		reads: map[string]bool{}, pairings: pairings{}}
 }
 
 // switchOf returns the habit that a rule of one word turns on, or nil.
@@ -265,11 +283,11 @@ func (h *habits) addPairing(verb, argument string) error {
 	if err != nil {
 		return err
 	}
-	contradicts := func(other pairing) bool { return other.a == p.a && other.b == p.b && other.sign != p.sign }
-	if slices.ContainsFunc(h.pairings, contradicts) {
+	sessions := [2]string{p.a, p.b}
+	if earlier, there := h.pairings[sessions]; there && earlier != p.sign {
 		return errors.New("an earlier rule names these sessions")
 	}
-	h.pairings = append(h.pairings, p)
+	h.pairings[sessions] = p.sign
 	return nil
 }
 
