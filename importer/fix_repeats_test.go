@@ -118,3 +118,21 @@ func TestFIXSecondCurrencyHasNoProfit(t *testing.T) {
 		}
 	})
 }
+
+// A router may pass on a burst of equal fills in another order, and keep only one of their IDs.
+func TestFIXBurstThroughARouter(t *testing.T) {
+	const fills = 200
+	kept := []string{"37=P%d|11=C%[1]d|17=X%[1]d", "37=O%d|11=K%[1]d|17=X%[1]d", "37=P%d|11=K%[1]d|17=E%[1]d"}
+	for _, routed := range kept {
+		var log []string
+		for i := range fills {
+			log = append(log, fmt.Sprintf("37=O%d|11=C%[1]d|17=E%[1]d|60=20261012-12:00:00", i))
+		}
+		for i := range fills {
+			log = append(log, "49=D|56=K|60=20261012-12:00:01|"+fmt.Sprintf(routed, fills-1-i))
+		}
+		s := smallSite(t)
+		s.load(direct, importer.Options{}, reports(log...))
+		s.holdsPositions(",ACME,20000,200000")
+	}
+}

@@ -157,6 +157,7 @@ type copySearch struct {
 	fill    trade
 	report  *Report
 	hasRoom bool // its CumQty proves a further fill of its order
+	gaveUp  bool // findUnpaired has left candidates unexamined
 }
 
 // original returns the trade of which the fill is a copy, or nil. The strongest proof is tried first.
@@ -321,7 +322,26 @@ func (s *copySearch) inSession(session uint32) *trade {
 		}
 		return s.findUnpaired(session, bySession, s.mayPair)
 	}
-	return s.findUnpaired(session, byMinute, s.isPassedOn)
+	return s.passedOnFrom(session)
+}
+
+// passedOnFrom searches the other side of a router. In a burst, a minute has more equal fills than a search examines,
+// so it then searches by each tag that a router may have kept.
+func (s *copySearch) passedOnFrom(session uint32) *trade {
+	s.gaveUp = false
+	if found := s.findUnpaired(session, byMinute, s.isPassedOn); found != nil || !s.gaveUp {
+		return found
+	}
+	proves := func(o *trade) bool {
+		isFree := !o.isCopy && o.copies&s.copyBit(o, &s.fill) == 0
+		return isFree && s.isNear(o, &s.fill) && s.isPassedOn(o)
+	}
+	for _, by := range []search{byClient, byOrder, byExec, byTime} {
+		if found := s.findUnpaired(session, by, proves); found != nil {
+			return found
+		}
+	}
+	return nil
 }
 
 // mayPair holds for the trades that a rule can pair with the fill.
@@ -355,6 +375,7 @@ func (s *copySearch) findUnpaired(session uint32, by search, accept func(*trade)
 			if found := s.find(s.day, by, like, as, fits); found != nil {
 				return found
 			}
+			s.gaveUp = s.gaveUp || s.day.trades.gaveUp
 		}
 	}
 	return nil

@@ -67,6 +67,7 @@ const (
 	byExec search = iota
 	byExecAndTime
 	byOrder   // and form
+	byClient  // and form
 	byTime    // and form
 	bySession // and form
 	byMinute  // and session and form
@@ -92,6 +93,8 @@ func (s search) key(t *trade, perSecond int64) uint64 {
 		return t.lot + uint64(t.ts/perSecond%3600/4)*spread
 	case byOrder:
 		part = t.order
+	case byClient:
+		part = uint64(t.client)
 	case byTime:
 		part = uint64(t.ts)
 	case bySession:
