@@ -350,7 +350,7 @@ func TestLocksKeepManifestsAndExpiriesSmall(t *testing.T) {
 				t.Fatalf("the root lists %d dying objects", dying)
 			}
 		}
-		if requests > 100 || report.Locked < 110 || !strings.Contains(report.Held, "a lock keeps 114 expired segments") {
+		if requests > 99 || report.Locked < 110 || !strings.Contains(report.Held, "a lock keeps 114 expired segments") {
 			t.Errorf("%d requests: %+v", requests, report)
 		}
 		locked.on = false
