@@ -36,9 +36,10 @@ def seeded_log(seed: int) -> tuple[str, dict[str, tuple[int, int]]]:
                 order, flags = rng.choice(amendable), rng.choice((256, 256, 512))
                 ref = str(newest[order][-1])
             newest.setdefault(order, []).append(n)
-            px, qty = net[order] = rng.randint(1, 99), rng.randint(1, 9)
-            if flags == 512:
-                del net[order]
+            if flags == 512:  # other values would mean another fill than that of an earlier day
+                px, qty = rng.choice([net.pop(order), (0, 0)])
+            else:
+                px, qty = net[order] = rng.randint(1, 99), rng.randint(1, 9)
             time = f"2026-10-{day:02}T15:00:{n:02}Z,202610{day:02}"
             days[-1] += f"{time},execute,{n},{ref},{flags},{order},A{rng.randrange(5)},ACME,{px},{qty}\n"
     rng.shuffle(days)

@@ -49,7 +49,7 @@ class StringsTest(ServerTest):
         client = self.connect()
         source, copy = (client.create(name, "account:u16 qty:i64", learn=["account"]) for name in ("none", "none2"))
         source.append([(1_791_815_400, "A", 1), (1_791_815_401, None, 2)])
-        arguments = {"select": "sum(qty) as qty", "by": "account", "every": "1s"}
+        arguments: dict[str, Any] = {"select": "sum(qty) as qty", "by": "account", "every": "1s"}
         through_sql = source.dataset().to_table().drop_columns("seq").replace_schema_metadata()
         for table in (through_sql, source.query(**arguments).to_arrow()):
             with self.assertRaisesRegex(ValueError, "exported=True"):
