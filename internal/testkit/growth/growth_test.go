@@ -113,15 +113,15 @@ func BenchmarkBook(b *testing.B) {
 	events := []shape{
 		{"one-order", func(i, n int) string {
 			if i == 0 {
-				return fmt.Sprintf("add,1,%d", n)
+				return fmt.Sprintf("limit,1,%d", n)
 			}
 			return "execute,1,1"
 		}},
 		{"one-price", halves(
-			func(i int) string { return fmt.Sprintf("add,%d,1", i+1) },
-			func(i int) string { return fmt.Sprintf("delete,%d,1", i*7%(small/2)+i/(small/2)*(small/2)+1) })},
+			func(i int) string { return fmt.Sprintf("limit,%d,1", i+1) },
+			func(i int) string { return fmt.Sprintf("cancel,%d,1", i*7%(small/2)+i/(small/2)*(small/2)+1) })},
 		{"changing-ids", func(i, _ int) string {
-			return fmt.Sprintf("%s,%d,1", []string{"add", "delete"}[i%2], i/2+1)
+			return fmt.Sprintf("%s,%d,1", []string{"limit", "cancel"}[i%2], i/2+1)
 		}},
 	}
 	for _, s := range events {
@@ -140,9 +140,9 @@ func BenchmarkBook(b *testing.B) {
 	}
 }
 
-// BenchmarkRules has files of 400 and 4,000 lines.
+// BenchmarkRules has files of 400 and 4,000 lines. The rules are short, because a file has at most 64 KiB.
 func BenchmarkRules(b *testing.B) {
-	for _, rule := range []string{"skip 1=A%d", "from S%d: trust-ids", "separate A>B,C>D%d", "read 35=U%d"} {
+	for _, rule := range []string{"skip 1=A%d", "separate A,%d", "read 35=U%d"} {
 		b.Run(strings.Fields(rule)[0], func(b *testing.B) {
 			dirs := twoSizes(b, "rules", func(n int) string {
 				return lines(400*n/small, func(i int) string { return fmt.Sprintf(rule, i) })
