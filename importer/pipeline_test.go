@@ -66,7 +66,9 @@ func (r *relay) connect(t *testing.T, address string) *store.Store {
 		})
 		return own, nil
 	}
-	db := must(client.Dial(t.Context(), address, client.Options{Token: "secret", Dial: dial})).Store()
+	// The relay also holds pings back. A client that gave up would send its batches again, and count them as existing.
+	o := client.Options{Token: "secret", Dial: dial, DeadTimeout: time.Hour}
+	db := must(client.Dial(t.Context(), address, o)).Store()
 	t.Cleanup(func() { must(0, db.Close()) })
 	return db
 }
