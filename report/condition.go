@@ -49,13 +49,18 @@ func (c Condition) filter(s *schema.Schema, codes *lazyDictionary) (query.Pred, 
 
 func (c Condition) bind(scope query.Scope, codes *lazyDictionary) (query.Pred, error) {
 	holds, err := scope.ParseWhere(c.Where)
+	return c.inTimes(holds), codes.failure("where", err)
+}
+
+// inTimes adds the range of times to a condition.
+func (c Condition) inTimes(holds query.Pred) query.Pred {
 	if c.Since != nil {
 		holds = query.And(query.Ge("ts", *c.Since), holds)
 	}
 	if c.Until != nil {
 		holds = query.And(query.Lt("ts", *c.Until), holds)
 	}
-	return holds, codes.failure("where", err)
+	return holds
 }
 
 // Condition returns the condition of the arguments where, since and until.

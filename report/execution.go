@@ -24,6 +24,7 @@ var queries = query.Internal(access.Key{})
 // slot. Both are released before the writer is called, because a writer may wait for a slow client.
 type execution struct {
 	nulls map[string]int64 // of the argument null, by field
+	kept  keptCondition    // of the last round of a following query
 
 	source  Source
 	args    Args // with defaults
@@ -152,11 +153,12 @@ func (x *execution) selection(ctx context.Context) (*query.Query, error) {
 		err = x.view.CheckSequenceRange()
 	}
 	if err == nil {
-		x.holds, err = c.bind(x.scope(ctx))
+		x.holds, err = x.parseWhere(ctx)
 	}
 	if err != nil {
 		return nil, err
 	}
+	x.holds = c.inTimes(x.holds)
 	return x.from(x.view).Seqs(x.bounds()).Where(x.holds), nil
 }
 
