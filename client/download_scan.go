@@ -47,6 +47,19 @@ type localFilter struct {
 	filter *query.Filter
 	// outdated reports whether a string of the condition has entered the dictionary. It is nil if none is missing.
 	outdated func(context.Context) (bool, error)
+	// bound is the cursor of the first records that the filter was bound for.
+	bound store.Cursor
+}
+
+// forgetIfReopened drops the filter when records come from another writer. After a restore, the dictionary may have
+// other strings under the same codes.
+func (f *localFilter) forgetIfReopened(cursor store.Cursor) {
+	same := func(a, b store.Span) bool {
+		return a.Next.Lineage == b.Next.Lineage && a.Next.Session == b.Next.Session
+	}
+	if !slices.EqualFunc(f.bound, cursor, same) {
+		f.filter, f.outdated, f.bound = nil, nil, slices.Clone(cursor)
+	}
 }
 
 // bind parses the condition, unless it has been parsed and still means the same.
@@ -68,6 +81,9 @@ func (f *localFilter) run(ctx context.Context, r store.ScanRequest, emit stepFun
 	return f.source.fetch(ctx, r, func(all store.Records, problem error) (err error) {
 		if all.Len() == 0 {
 			return emit(all, problem)
+		}
+		if r.Follow {
+			f.forgetIfReopened(all.Cursor)
 		}
 		if err := f.bind(ctx); err != nil {
 			return err
