@@ -149,6 +149,6 @@ func (p Pinned) builtInNames(ctx context.Context, field string, entries []dictio
 	}
 	return builtin.Before(l.versions, empty, field, entries, func() (bool, error) {
 		held, err := p.n.heldCodes(ctx, p.name, field, 1)
-		return len(held.Held) > 0, err
+		return held.Any(), err
 	})
 }

@@ -123,5 +123,5 @@ func (internalAPI) HoldsCodes(d *Dictionary, field string) (bool, error) {
 	if err := d.search(field); err != nil {
 		return false, fmt.Errorf("%w: field %s of %s: %w", ErrUnverified, field, d.dir, err)
 	}
-	return len(d.held[field].Held) > 0, nil
+	return d.held[field].Any(), nil
 }

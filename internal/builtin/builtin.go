@@ -31,7 +31,7 @@ func Only(h *schema.History, field string) bool {
 }
 
 // Before returns the entries that a field must get before those of a request, so that each built-in name has its
-// code. holdsCodes reports whether a stored record has a number above 0 in the field. Such a field gets no built-in
+// code. holdsCodes reports whether a stored record has a built-in code in the field. Such a field gets no built-in
 // name as a string, because that would give the stored records another spelling: the error is stream.ErrOption.
 func Before(h *schema.History, d *dictionary.Dictionary, field string, entries []dictionary.Entry,
 	holdsCodes func() (bool, error)) ([]dictionary.Entry, error) {

@@ -25,7 +25,11 @@ const window = 1 << 20
 type Set struct {
 	From, To uint64
 	Held     map[uint64]bool
+	Sides    bool // the field is side, and has records: even its 0 is a code, that of a buy
 }
+
+// Any reports whether a record holds a code.
+func (s Set) Any() bool { return len(s.Held) > 0 || s.Sides }
 
 // Covers reports whether the search included a code.
 func (s Set) Covers(code uint64) bool { return s.From <= code && code < s.To }
@@ -33,6 +37,7 @@ func (s Set) Covers(code uint64) bool { return s.From <= code && code < s.To }
 // Merge adds the codes of another search and narrows s to the range that both cover.
 func (s *Set) Merge(other Set) {
 	s.From, s.To = max(s.From, other.From), min(s.To, other.To)
+	s.Sides = s.Sides || other.Sides
 	for code := range other.Held {
 		s.add(code)
 	}
@@ -44,7 +49,7 @@ func (s *Set) add(code uint64) {
 	}
 }
 
-func newSet(from uint64) Set { return Set{from, from + window, map[uint64]bool{}} }
+func newSet(from uint64) Set { return Set{From: from, To: from + window, Held: map[uint64]bool{}} }
 
 // InDir searches the stream in dir and its bucket for codes starting at from. A directory without
 // a stream holds no codes.
@@ -86,6 +91,7 @@ func InSnapshot(info stream.Info, snap *stream.Snapshot, field string, from uint
 	if value, _ := snap.Versions().Default(field); value > 0 { // any record that omits the field will hold it
 		set.add(uint64(value))
 	}
+	set.Sides = snap.Versions().Original(field) == "side" && hasRecords(snap, field)
 	key, start := searchKey{dir: info.Dir, field: field, tier: info.Tier, id: info.ID}, stream.Seq(0)
 	for _, d := range snap.Dropped() {
 		if !isTiered(d) && !strings.HasPrefix(d.Reason, metafile.ReasonRetention) {
@@ -125,6 +131,23 @@ func (s *Set) search(snap *stream.Snapshot, field int, from, to stream.Seq) (tie
 		}
 	}
 	return tiered, nil
+}
+
+// hasRecords reports whether a record, here or in the bucket, was written when the schema had a field.
+func hasRecords(snap *stream.Snapshot, field string) bool {
+	h, from := snap.Versions(), snap.End()
+	for n := h.Len(); n >= 1; n-- {
+		if _, ok := h.Index(h.Version(n).Stored, field); ok {
+			from = min(from, stream.Seq(h.Version(n).From))
+		}
+	}
+	for p, err := range snap.Parts(from, snap.End()) {
+		d, dropped := errors.AsType[*stream.DroppedError](err)
+		if err == nil && p.Len() > 0 || dropped && isTiered(*d) {
+			return true
+		}
+	}
+	return false
 }
 
 func isTiered(d stream.DroppedError) bool {
