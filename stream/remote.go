@@ -57,7 +57,7 @@ type remoteHalf struct {
 	catalogue     *catalogueView // nil if there is no usable one
 
 	dropsRead sync.Once
-	drops     []metafile.Drop // see Snapshot.drops
+	drops     *[]metafile.Drop // see Snapshot.drops; a pointer keeps a Snapshot comparable
 }
 
 // open returns the view, made at the first call.

@@ -82,19 +82,21 @@ func (snap *Snapshot) drops() []metafile.Drop {
 	r.dropsRead.Do(func() {
 		c := snap.readBucketCatalogue()
 		unknown := c == nil && snap.hasUploaded()
+		var drops []metafile.Drop
 		for _, d := range snap.v.drops {
 			switch {
 			case expired(d) && unknown:
 				d.Reason = metafile.ReasonTiered
-				r.drops = append(r.drops, d)
+				drops = append(drops, d)
 			case expired(d) && c != nil && c.Floor < d.To:
-				r.drops = append(r.drops, c.splitExpired(d)...)
+				drops = append(drops, c.splitExpired(d)...)
 			default:
-				r.drops = append(r.drops, d)
+				drops = append(drops, d)
 			}
 		}
+		r.drops = &drops
 	})
-	return r.drops
+	return *r.drops
 }
 
 // hasUploaded reports whether this directory may have brought records back, and should have a catalogue. A release
