@@ -18,7 +18,8 @@ import (
 // The code of a buy is 0, which is also that of no string.
 func TestStoredBuysTakeNoStrings(t *testing.T) {
 	db := newHost(t, t.TempDir(), server.Options{}).dial(Options{}).Store()
-	layout := must(schema.New(schema.Nanosecond, schema.Field{Name: "side", Kind: schema.U8}))
+	layout := must(schema.New(schema.Nanosecond, schema.Field{Name: "side", Kind: schema.U8},
+		schema.Field{Name: "exec", Kind: schema.Char8}))
 	for name, want := range map[string]error{"empty": nil, "buys": stream.ErrOption} {
 		wantError(t, db.Create(t.Context(), name, store.Config{Schema: layout, Capacity: 64}), nil)
 		s := must(db.Open(t.Context(), name, store.OpenOptions{}))

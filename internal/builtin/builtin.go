@@ -55,6 +55,13 @@ func Before(h *schema.History, d *dictionary.Dictionary, field string, entries [
 	case held, named < 0, !Only(h, original):
 		return nil, nil
 	}
+	for _, e := range entries {
+		code, ok := shapes.ParseCode(original, e.Text)
+		if name := shapes.Kind(code).String(); ok && e.Text != name {
+			return nil, fmt.Errorf("%w: %s would store %.40q apart from %q: write that, or do not learn %[2]s",
+				stream.ErrOption, field, e.Text, name)
+		}
+	}
 	var first []dictionary.Entry
 	for _, name := range shapes.NamesOf(original)[1:] {
 		first = append(first, dictionary.Entry{Text: name})

@@ -25,7 +25,7 @@ const window = 1 << 20
 type Set struct {
 	From, To uint64
 	Held     map[uint64]bool
-	Sides    bool // the field is side, and has records: even its 0 is a code, that of a buy
+	Sides    bool // the field is the side of executions, and has records: even its 0 is a code
 }
 
 // Any reports whether a record holds a code.
@@ -91,7 +91,9 @@ func InSnapshot(info stream.Info, snap *stream.Snapshot, field string, from uint
 	if value, _ := snap.Versions().Default(field); value > 0 { // any record that omits the field will hold it
 		set.add(uint64(value))
 	}
-	set.Sides = snap.Versions().Original(field) == "side" && hasRecords(snap, field)
+	// In another stream, 0 may also be the empty string of a program that has yet to write its first side.
+	_, executions := snap.Versions().Member(snap.Schema(), "exec")
+	set.Sides = executions && snap.Versions().Original(field) == "side" && hasRecords(snap, field)
 	key, start := searchKey{dir: info.Dir, field: field, tier: info.Tier, id: info.ID}, stream.Seq(0)
 	for _, d := range snap.Dropped() {
 		if !isTiered(d) && !strings.HasPrefix(d.Reason, metafile.ReasonRetention) {

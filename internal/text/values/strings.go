@@ -7,6 +7,7 @@ import (
 	"example.com/ledger/internal/metafile"
 	"example.com/ledger/internal/text/codetext"
 	"example.com/ledger/schema"
+	"example.com/ledger/shapes"
 )
 
 // A Dictionary is the part of dictionary.Dictionary that a Parser uses.
@@ -88,6 +89,9 @@ func (s *stringCodes) lookUp(text string) (int64, error) {
 	}
 	code, ok := s.Dictionary.Number(name, text)
 	if !ok {
+		code, ok = s.builtIn(text)
+	}
+	if !ok {
 		var err error
 		if code, err = s.add(text); err != nil {
 			return 0, err
@@ -100,6 +104,16 @@ func (s *stringCodes) lookUp(text string) (int64, error) {
 		s.cache[strings.Clone(text)] = int64(code)
 	}
 	return int64(code), nil
+}
+
+// builtIn returns the code of a kind in another spelling, such as EXECUTE, if the dictionary has the built-in names.
+func (s *stringCodes) builtIn(text string) (uint64, bool) {
+	code, named := shapes.ParseCode(s.field.Name, text)
+	if !named || s.field.Name == SideField {
+		return 0, false
+	}
+	stored, _ := s.Dictionary.Text(s.field.Name, code)
+	return code, stored == shapes.Kind(code).String()
 }
 
 func (s *stringCodes) add(text string) (code uint64, err error) {

@@ -76,7 +76,7 @@ func TestBuiltInNameHasItsCode(t *testing.T) {
 			for i, kind := range []string{"--set kind=execute", "--map kind=kind:text", "--map kind=kind"} {
 				id := strings.Repeat("E", i+1)
 				file := c.write(id+".csv", "time,id,account,sym,side,qty,px,kind\n"+
-					timestamp(i)+","+id+",A,ACME,buy,1,10,execute\n")
+					timestamp(i)+","+id+",A,ACME,buy,1,10,"+[]string{"", "EXECUTE", "Execute"}[i]+"\n")
 				c.must("import " + s + " " + file + columns + kind)
 			}
 			c.hasColumn("dump --raw-values "+s, "kind", "12", "12", "12")
