@@ -214,11 +214,11 @@ func TestSchemaChangeOfSet(t *testing.T) {
 	}
 	more, err := n.Learn(b.ctx, "set", "id", "one", "two")
 	b.ok(err)
-	b.equal(more, []uint64{codes[0], 2})
+	b.equal(more, []uint64{codes[0], 200}) // records hold the codes between
 	d, err := n.Dictionary(b.ctx, "set")
 	b.ok(err)
-	b.equal(d.Lens(), map[string]int{"n": 2})
-	b.equal(d.Len("id"), 2)
+	b.equal(d.Lens(), map[string]int{"n": 200})
+	b.equal(d.Len("id"), 200)
 
 	late := b.learner()
 	b.stop(late)

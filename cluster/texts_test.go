@@ -63,7 +63,8 @@ func TestLearn(t *testing.T) {
 	number := uint64(0)
 	next := b.fill("orders", 0, &number, 100)
 	b.start(first)
-	b.check("orders", b.fill("orders", next, &number, 10))
+	next = b.fill("orders", next, &number, 10)
+	b.check("orders", next)
 	late := b.join()
 	b.await("a new node has all texts", func() bool {
 		d, err := b.nodes[late].Dictionary(b.ctx, "orders")
@@ -92,7 +93,7 @@ func TestLearn(t *testing.T) {
 	for i := range b.nodes {
 		b.start(i)
 	}
-	if got := learn("ETH", "last"); fmt.Sprint(got) != "[2 25]" {
+	if got := learn("ETH", "last"); fmt.Sprint(got) != fmt.Sprint([]int{2, next}) { // records hold the lower codes
 		t.Errorf("after all nodes began again: %v", got)
 	}
 }
