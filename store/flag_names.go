@@ -4,7 +4,6 @@ import (
 	"iter"
 	"regexp"
 	"strings"
-	"sync"
 
 	"example.com/ledger/internal/disk"
 	"example.com/ledger/report"
@@ -33,7 +32,8 @@ var configNames = goNames{
 	"journals": "Journals", "layout": "Layout", "max-age": "Retention.MaxAge", "max-write-age": "Retention.MaxWriteAge",
 }
 
-var queryNames = sync.OnceValue(func() goNames {
+// queryNames is no variable, because that would link every query into a program that runs none.
+func queryNames() goNames {
 	names := goNames{"schema-version": scanNames["schema-version"]}
 	for _, d := range report.Definitions() {
 		for _, p := range d.Params {
@@ -44,7 +44,7 @@ var queryNames = sync.OnceValue(func() goNames {
 		}
 	}
 	return names
-})
+}
 
 // flagOrLiteral matches a flag and the word after it. It also matches what must stay as it is: the caller's own text in
 // quotes, and a command to run, up to the end of its clause.
