@@ -149,6 +149,9 @@ func (snap *Snapshot) partIn(view RemoteView, seq, upTo uint64) (p Part, at uint
 		if d.To > next { // the bucket has the rest of what was dropped
 			d.From, d.To = Seq(seq), next
 		}
+		if snap.expiredOnDisk(seq) { // the bucket was asked in case it had brought them back
+			d.Reason = metafile.ReasonExpired
+		}
 		if d.Is(ErrTiered) {
 			err = explainAbsence(view, d, Seq(seq))
 		}

@@ -99,6 +99,13 @@ func (snap *Snapshot) drops() []metafile.Drop {
 	return *r.drops
 }
 
+// expiredOnDisk reports whether drops.json has a record as expired, whatever drops makes of it.
+func (snap *Snapshot) expiredOnDisk(seq uint64) bool {
+	return slices.ContainsFunc(snap.v.drops, func(d metafile.Drop) bool {
+		return d.Reason == metafile.ReasonExpired && d.From <= seq && seq < d.To
+	})
+}
+
 // hasUploaded reports whether this directory may have brought records back, and should have a catalogue. A release
 // that does neither does not mark its location.
 func (snap *Snapshot) hasUploaded() bool {
