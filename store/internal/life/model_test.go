@@ -41,6 +41,8 @@ type life struct {
 	compress bool     // new uploads
 	copies   []streamCopy
 
+	uncatalogued bool // the catalogue of the bucket is damaged
+
 	gateway, other *program // in a directory they are one, because it has one writer
 	reader         *program // in a directory it stays open while the writer is stopped
 }

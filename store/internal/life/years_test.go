@@ -75,7 +75,8 @@ func (l *life) expire() {
 // unlessExpired returns nil for the gap with which a scan reports orders that have expired in the model too.
 func (l *life) unlessExpired(err error) error {
 	gap, ok := errors.AsType[*stream.DroppedError](err)
-	if ok && gap.Reason == metafile.ReasonExpired && int(gap.To) <= l.first {
+	// Without a catalogue, a scan starts at the expired records, which may be back. It then meets the later gaps too.
+	if ok && (gap.Reason == metafile.ReasonExpired || l.uncatalogued) && int(gap.To) <= l.first {
 		return nil
 	}
 	return err
@@ -102,10 +103,12 @@ func (l *life) damageCatalogue() {
 	l.check(err)
 	b[l.rand.IntN(len(b))]++
 	l.check(os.WriteFile(path, b, 0o600))
+	l.uncatalogued = true
 	l.compare(l.reader)
 	l.compare(l.gateway)
 	l.trade()
 	l.upload()
+	l.uncatalogued = false
 	if standalone(l) {
 		l.workWithoutBucket(local)
 	}
