@@ -38,8 +38,15 @@ type call struct {
 	resets bool   // closing the connection resets it
 }
 
+// keptQueryMax is the longest query string after which a connection stays open. Package http keeps the last request of
+// an idle connection, and no budget is charged for that.
+const keptQueryMax = 64 << 10
+
 // run checks a request by its route, then calls the route's function.
 func (c *call) run() error {
+	if len(c.r.URL.RawQuery) > keptQueryMax {
+		c.w.Header().Set("Connection", "close")
+	}
 	if err := new(http.CrossOriginProtection).Check(c.r); err != nil {
 		return &statusError{http.StatusForbidden, "cross_origin", err}
 	}

@@ -35,6 +35,9 @@ func TestListsOfTailsAreCharged(t *testing.T) {
 		}
 	}
 	a.refused(http.StatusTooManyRequests, "query_memory", http.MethodGet, path, "")
+	if !a.do(http.MethodGet, path, "").Close {
+		t.Error("a connection stays open with its refused request")
+	}
 	a.get("/api/v1/streams/trades/query?where=qty+in+[1,2]")
 }
 
