@@ -47,7 +47,8 @@ type itemFunc func(wirecall.Item) error
 // invoke sends a call and passes the items of the response to f.
 func (l *link) invoke(ctx context.Context, request wirecall.Request, f itemFunc) error {
 	err := l.invokeOnce(ctx, request, f)
-	if err == nil || request.Op != wirecall.OpScan && request.Op != wirecall.OpQuery {
+	reads := request.Op == wirecall.OpScan || request.Op == wirecall.OpQuery
+	if err == nil || !reads {
 		return err
 	}
 	if plain, ok := withoutIgnore(request, err); ok {

@@ -137,7 +137,8 @@ func (p Pinned) builtInNames(ctx context.Context, field string, entries []dictio
 			dictionary.Internal(access.Key{}).Declare(empty, field)
 		}
 	})
-	if err == nil && empty == nil || len(entries) == 0 {
+	hasStrings := err == nil && empty == nil
+	if hasStrings || len(entries) == 0 {
 		return nil, nil
 	}
 	_, l, err := p.n.lookup(ctx, p.name)

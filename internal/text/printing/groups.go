@@ -23,7 +23,8 @@ func (r *Results) Query(res *query.Result, keys int, write func(*listing.Row) er
 		for i := range s.cells {
 			c := &s.cells[i]
 			_, nullable := r.nullCode(i)
-			if c.printed = c.printed[:0]; !nullable && c.Field.Scale <= schema.ScaleMax && res.Int64s(c.values[:n], from, i) {
+			c.printed = c.printed[:0]
+			if !nullable && c.Field.Scale <= schema.ScaleMax && res.Int64s(c.values[:n], from, i) {
 				continue
 			}
 			if res.Columns[i].Kind.IsID() {
