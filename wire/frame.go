@@ -77,6 +77,9 @@ const (
 	TypeSession  Type = 26
 	TypeUnique   Type = 27
 
+	TypeAppendGroup   Type = 28
+	TypeAppendedGroup Type = 29
+
 	OptionalTypes Type = 128
 )
 
@@ -87,7 +90,7 @@ var typeNames = [...]string{
 	TypeGoAway: "GoAway", TypeError: "Error", TypeCommit: "Commit", TypeStats: "Stats",
 	TypeManage: "Manage", TypeSpan: "Span", TypeLearn: "Learn",
 	TypeCall: "Call", TypeResult: "Result", TypeRelease: "Release", TypeSession: "Session",
-	TypeUnique: "Unique",
+	TypeUnique: "Unique", TypeAppendGroup: "AppendGroup", TypeAppendedGroup: "AppendedGroup",
 }
 
 // String returns the type's name in docs/wire.md.
@@ -168,7 +171,7 @@ func Seal(frame []byte, t Type, request uint64) {
 
 // summed reports whether bodies of the type begin with a checksum.
 func (t Type) summed() bool {
-	return t == TypeAppend || t == TypeRecords || t == TypeCall || t == TypeResult
+	return t == TypeAppend || t == TypeRecords || t == TypeCall || t == TypeResult || t == TypeAppendGroup
 }
 
 // sum is the CRC-32/IEEE of a frame without the four bytes that hold it.

@@ -70,6 +70,12 @@ func examples() []struct {
 		{"read with a session", 4, &Read{Handle: 1, From: 2, To: 3, Lineage: 4, HasSession: true, Session: 5}},
 		{"session", 4, &Session{ID: 5}},
 		{"unique", 12, &Unique{Handle: 1, AllowGaps: true, Known: 2, Window: 3, Fields: []string{"a", "id"}}},
+		{"welcome groups", 0, &Welcome{Version: 1, Groups: true, BodyMax: BodyMax, Pending: 1024, Server: id}},
+		{"append group", 13, &AppendGroup{Handle: 1, Number: 2, Chain: 3, Counts: []uint32{1, 2},
+			Rows: bytes.Repeat([]byte{7}, 48)}},
+		{"appended group", 13, &AppendedGroup{Durable: 1, Remembered: 2, Outcomes: []Outcome{
+			{Batches: 3, First: 4, Repeated: true}, {Batches: 5, First: 6},
+			{Batches: 7, Error: &Error{Code: 8, Retry: true, Text: "aborted"}}}}},
 	}
 }
 
@@ -122,6 +128,10 @@ func blank(t Type) Message {
 		return &Session{}
 	case TypeUnique:
 		return &Unique{}
+	case TypeAppendGroup:
+		return &AppendGroup{}
+	case TypeAppendedGroup:
+		return &AppendedGroup{}
 	}
 	return nil
 }
@@ -149,14 +159,14 @@ func TestGoldenFrames(t *testing.T) {
 		}
 		seen[h.Type] = true
 	}
-	for at := TypeHello; at <= TypeUnique; at++ {
+	for at := TypeHello; at <= TypeAppendedGroup; at++ {
 		if !seen[at] {
 			t.Errorf("no example of %v", at)
 		}
 	}
 	var want []byte
 	// New frames get a new file.
-	for _, name := range []string{"frames.golden", "calls.golden", "sessions.golden", "unique.golden"} {
+	for _, name := range []string{"frames.golden", "calls.golden", "sessions.golden", "unique.golden", "groups.golden"} {
 		frames, err := os.ReadFile(filepath.Join("testdata", name))
 		if err != nil {
 			t.Fatal(err)
