@@ -1,0 +1,64 @@
+//go:build unix
+
+package clients
+
+// In these scenarios a stream goes back, and bob's dictionary code then goes to carol.
+
+func codesOfWriters(s *suite) {
+	s.eachSetback(func(st *site, save setback) {
+		a := s.client(st.location)
+		handle := a.orders()
+		producer := a.producer(handle, 0)
+		a.expect(a.deliver(producer, order(0, "alice")), "ok")
+		goBack := save(st)
+		a.append(handle, order(1, "bob"))
+		goBack()
+		st.add(order(2, "carol"))
+		a.append(handle, order(3, "bob"), order(4, "alice"))
+		a.expect(a.deliver(producer, order(5, "bob"), order(6, "carol")), "ok")
+		st.holds(order(0, "alice"), order(2, "carol"), order(3, "bob"), order(4, "alice"), order(5, "bob"),
+			order(6, "carol"))
+	})
+}
+
+// A batch that was encoded before the stream went back is either given up, or stored with its strings.
+func codesInDoubt(s *suite) {
+	st := s.server()
+	a := s.client(st.location)
+	producer := a.producer(a.orders(), 0)
+	a.expect(a.deliver(producer, order(0, "alice")), "ok")
+	goBack := restore(st)
+	st.proxy.set(faults{loseAppends: true})
+	a.send(producer, order(1, "bob"))
+	st.proxy.awaitLoss()
+	st.proxy.cut(faults{refuse: true})
+	goBack()
+	st.add(order(2, "carol"))
+	st.proxy.set(faults{})
+	if a.ask("flush", producer).status == "ok" {
+		st.holds(order(0, "alice"), order(2, "carol"), order(1, "bob"))
+	} else {
+		st.holds(order(0, "alice"), order(2, "carol"))
+	}
+}
+
+func codesOfReaders(s *suite) {
+	s.eachSetback(func(st *site, save setback) {
+		a := s.client(st.location)
+		handle := a.orders()
+		st.add(order(0, "alice"))
+		goBack := save(st)
+		st.add(order(1, "bob"))
+		all, bobs := a.open("scan", handle, "follow=1"), a.open("scan", handle, "follow=1", `where=sym == "bob"`)
+		a.reads(all, 0, order(0, "alice"), order(1, "bob"))
+		a.reads(bobs, 1, order(1, "bob"))
+		goBack()
+		st.add(order(2, "carol"), order(3, "bob"))
+
+		a.expect(a.ask("next", all), "error rewound * 1")
+		a.reads(all, 1, order(2, "carol"), order(3, "bob"))
+		a.expect(a.ask("next", bobs), "error rewound * 1")
+		a.reads(bobs, 2, order(3, "bob"))
+		a.scans(handle, order(0, "alice"), order(2, "carol"), order(3, "bob"))
+	})
+}

@@ -1,0 +1,256 @@
+//go:build unix
+
+package clients
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+
+	"example.com/ledger/retention"
+	"example.com/ledger/store"
+	"example.com/ledger/stream"
+)
+
+// longScan needs several grants, and continues after a broken and after a corrupt frame.
+func longScan(s *suite) {
+	const records = 50_000 // of 56 bytes
+	st := s.server()
+	all := orders(0, records)
+	for i := range all {
+		all[i][3] = fmt.Sprint("S", i%3000) // more strings than a brief dictionary has
+	}
+	st.add(all...)
+	a := s.client(st.location)
+	handle := a.orders()
+	st.proxy.set(faults{corruptAfter: 200_000, cutAfter: 500_000})
+	reader := a.open("scan", handle, "from=0")
+	rows := a.take(reader, 1)
+	st.add(order(records, "")) // which the scan must not include when it continues
+	s.same(append(rows, a.take(reader, records-len(rows))...), numbered(0, all))
+	a.ends(reader)
+	st.proxy.await("both faults", func() bool { return st.proxy.faults == faults{} })
+}
+
+// A cursor is the same text for all clients.
+func cursors(s *suite) {
+	st := s.server()
+	st.add(orders(0, 5)...)
+	a := s.client(st.location)
+	handle := a.orders()
+	reader := a.open("scan", handle, "from=2")
+	a.reads(reader, 2, orders(2, 5)...)
+	text := a.ok("cursor", reader)[0]
+	var cursor store.Cursor
+	s.check(json.Unmarshal([]byte(text), &cursor))
+	st.withStream("orders", func(ctx context.Context, stored *store.Stream) error {
+		var want store.Cursor
+		for step := range stored.Scan(ctx, store.ScanRequest{}) {
+			want = step.Cursor
+		}
+		if len(cursor) != 1 || cursor[0] != want[0] {
+			s.Errorf("the cursor is %s, want %+v", text, want)
+		}
+		return nil
+	})
+
+	st.add(orders(5, 8)...)
+	a.ends(a.open("scan", handle, "cursor="+text)) // its range has ended
+	a.reads(a.open("scan", handle, "follow=1", "cursor="+string(must(json.Marshal(cursor)))), 5, orders(5, 8)...)
+
+	other := a.open("ensure", "other", orderSchema)
+	a.expect(a.firstStep(other, "follow=1", "cursor="+text), "error changed")
+}
+
+// firstStep starts a scan and reads. A client may report a failure from either call.
+func (a *adapter) firstStep(stream string, options ...string) response {
+	a.Helper()
+	reader := a.newHandle()
+	r := a.ask(append([]string{"scan", reader, stream}, options...)...)
+	if r.status != "ok" {
+		return r
+	}
+	return a.ask("next", reader)
+}
+
+// A saved cursor notices that its records were replaced, even though the stream has grown past it.
+func rewinds(s *suite) {
+	s.eachSetback(func(st *site, save setback) {
+		a := s.client(st.location)
+		handle := a.orders()
+		st.add(orders(0, 3)...)
+		follower := a.open("scan", handle, "follow=1")
+		a.reads(follower, 0, orders(0, 3)...)
+		kept := a.ok("cursor", follower)[0]
+		goBack := save(st)
+		st.add(orders(3, 5)...)
+		a.reads(follower, 3, orders(3, 5)...)
+		lost := a.ok("cursor", follower)[0]
+		a.ok("close", follower)
+		goBack()
+		st.add(orders(13, 20)...)
+
+		follower = a.open("scan", handle, "follow=1", "cursor="+kept)
+		a.reads(follower, 3, orders(13, 20)...)
+		kept = a.ok("cursor", follower)[0]
+		resumed := a.open("scan", handle, "follow=1", "cursor="+lost)
+		a.expect(a.ask("next", resumed), "error rewound * 3")
+		a.reads(resumed, 3, orders(13, 20)...)
+
+		// The new history is not taken for another rewind.
+		st.proxy.cut(faults{})
+		st.add(order(20, ""))
+		a.reads(resumed, 10, order(20, ""))
+		a.reads(a.open("scan", handle, "follow=1", "cursor="+kept), 10, order(20, ""))
+	})
+}
+
+func retentionGap(s *suite) {
+	st := s.server()
+	st.add(orders(0, 10)...)
+	st.withStream("orders", func(ctx context.Context, stored *store.Stream) error {
+		must(stored.Seal(ctx))
+		st.add(orders(10, 15)...)
+		must(stored.Retain(ctx, retention.Policy{BeforeSeq: 10}, false))
+		return must(stored.Consumer(ctx, "late")).Reset(ctx, 4)
+	})
+	a := s.client(st.location)
+	handle := a.orders()
+	a.reads(a.open("scan", handle), 10, orders(10, 15)...) // it did not ask for the dropped records
+	readers := []string{a.open("scan", handle, "from=4")}
+	if s.supports("consumers") {
+		readers = append(readers, a.open("consume", handle, "late"))
+		a.reads(a.open("consume", handle, "new"), 10, orders(10, 15)...)
+	}
+	for _, reader := range readers {
+		a.expect(a.ask("next", reader), "error gap * 4 10")
+		a.reads(reader, 10, orders(10, 15)...)
+	}
+}
+
+// An ID stays one value, whatever it holds.
+func find(s *suite) {
+	st := s.server()
+	all := orders(0, 6)
+	all[1][2], all[2][2], all[4][2] = `a'b"c`, `'] || n in ['1`, "A-3"
+	st.add(all...)
+	a := s.client(st.location)
+	handle := a.orders()
+	rows := numbered(0, all)
+	for _, c := range []struct {
+		field string
+		ids   []string
+		want  []record
+	}{
+		{"id", []string{"A-3"}, rows[3:5]},
+		{"id", []string{all[2][2], all[1][2], "none"}, rows[1:3]},
+		{"id", []string{"A-"}, nil},
+	} {
+		a.write(append([]string{"find", handle, c.field}, c.ids...)...)
+		s.same(a.succeeded().rows, c.want)
+	}
+}
+
+func query(s *suite) {
+	st := s.server()
+	st.add(order(1, "ACME"), order(2, "BOLT"), order(4, "ACME"), order(5, "ACME"))
+	a := s.client(st.location)
+	handle := a.orders()
+	st.proxy.set(faults{cutAfter: 1})
+	a.write("query", handle, "query", "select=count(), sum(px)", "by=sym")
+	s.same(a.succeeded().rows, []record{{"ACME", "3", "10.75"}, {"BOLT", "1", "2.25"}})
+	a.expect(a.ask("query", handle, "query", "select=sum(nothing)"), "error")
+}
+
+func netRecords(s *suite) {
+	const correct, bust = "256", "512"
+	a := s.client(s.server().location)
+	handle := a.open("ensure", "trades", tradeSchema)
+	a.append(handle,
+		record{"1", "1", "ACME", "0", "10.00", "5", "0"},
+		record{"2", "2", "ACME", "0", "11.00", "6", "0"},
+		record{"3", "3", "ACME", "0", "12.00", "7", "0"},
+		record{"4", "1", "ACME", "0", "10.00", "5", bust},
+		record{"5", "2", "ACME", "0", "11.50", "6", correct})
+	reader := a.open("scan", handle, "net=1")
+	var got []record
+	for _, r := range a.take(reader, 2) {
+		got = append(got, record{r[0], r[5]})
+	}
+	s.same(got, []record{{"1", "11.50"}, {"2", "12.00"}})
+	a.ends(reader)
+}
+
+func (st *site) position(name string) (seq int) {
+	st.withStream("orders", func(ctx context.Context, stored *store.Stream) error {
+		p, _, err := must(stored.Consumer(ctx, name)).Position(ctx)
+		seq = int(p.Seq)
+		return err
+	})
+	return seq
+}
+
+// Records come again unless the consumer has asked for those after them.
+func consumer(s *suite) {
+	st := s.server()
+	st.add(orders(0, 3)...)
+	a := s.client(st.location)
+	reader := a.open("consume", a.orders(), "risk")
+	a.reads(reader, 0, orders(0, 3)...)
+	st.proxy.cut(faults{})
+	st.add(order(3, ""))
+	a.reads(reader, 3, order(3, ""))
+	a.kill()
+	if at := st.position("risk"); at != 3 {
+		s.Fatalf("the position is %d, want 3", at)
+	}
+
+	b := s.client(st.location)
+	for range 2 {
+		reader = b.open("consume", b.orders(), "risk")
+		b.reads(reader, 3, order(3, ""))
+		b.ok("close", reader)
+	}
+}
+
+func standby(s *suite) {
+	st := s.server()
+	st.add(order(0, ""))
+	a, b := s.client(st.location), s.client(st.direct())
+	first := a.open("consume", a.orders(), "risk")
+	a.reads(first, 0, order(0, ""))
+	second := b.open("consume", b.orders(), "risk")
+	b.write("next", second)
+	for n := 1; n < 4; n++ {
+		st.add(order(n, ""))
+		a.reads(first, n, order(n, ""))
+	}
+
+	// The holder is cut off before it commits record 3, and is a standby when it comes back.
+	st.proxy.cut(faults{refuse: true})
+	s.same(b.succeeded().rows, numbered(3, []record{order(3, "")}))
+	st.proxy.set(faults{})
+	a.write("next", first)
+	for n := 4; n < 6; n++ {
+		st.add(order(n, ""))
+		b.reads(second, n, order(n, ""))
+	}
+	b.kill()
+	s.same(a.succeeded().rows, numbered(5, []record{order(5, "")}))
+}
+
+// A commit does not undo an operator's reset.
+func resetConsumer(s *suite) {
+	st := s.server()
+	st.add(orders(0, 5)...)
+	a := s.client(st.location)
+	reader := a.open("consume", a.orders(), "risk")
+	a.reads(reader, 0, orders(0, 5)...)
+	for _, to := range []int{2, 3} {
+		st.withStream("orders", func(ctx context.Context, stored *store.Stream) error {
+			return must(stored.Consumer(ctx, "risk")).Reset(ctx, stream.Seq(to))
+		})
+		a.reads(reader, to, orders(to, 5)...)
+		st.proxy.cut(faults{})
+	}
+}
