@@ -100,6 +100,10 @@ func TestPackage(t *testing.T) {
 		"test_arrow": {"pyarrow"}, "test_ids": {"pyarrow"}, "test_guide": {"pyarrow", "pandas", "polars"},
 		"test_dataset": {"pyarrow"}, "test_sql": {"pyarrow", "pandas", "polars", "duckdb"},
 		"test_table":    {"pyarrow", "pandas", "polars", "duckdb"},
+		"test_frames":   {"pyarrow", "pandas", "polars", "duckdb"},
+		"test_find":     {"pyarrow", "pandas", "polars"},
+		"test_batches":  {"pyarrow", "pandas"},
+		"test_warnings": {"pyarrow"},
 		"test_slippage": {"pyarrow", "duckdb", "matplotlib"}, "test_net_fills": {"pyarrow", "duckdb"},
 	}
 	files, err := filepath.Glob("tests/test_*.py")

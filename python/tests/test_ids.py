@@ -37,7 +37,7 @@ class IDTest(ServerTest):
                 ((1, 1, None, "", "\xe9" * 5), ValueError, "record 1, field sym: .* has 10 bytes"),
                 ((1, 1, None, ID, ""), ValueError, "field client_order_id: .* has 36 bytes"),
                 ((1, 1, None, "", "a\0b"), ValueError, "control character"),
-                ((1, 1, None, "", 1), TypeError, "field sym: expected a string"),
+                ((1, 1, None, "", True), TypeError, "field sym: expected a string"),
                 ((1, 1, "-" + ID.hex, "", ""), ValueError, "field id: .* is not a UUID"),
             ):
                 with self.assertRaisesRegex(error, text):

@@ -2,9 +2,12 @@
 
 import gc
 import os
+import re
+import signal
 import stat
 import subprocess
 import sys
+import unittest
 from pathlib import Path
 from unittest import mock
 
@@ -51,6 +54,54 @@ sys.stdin.read()"""
             self.assertTrue(socket.is_socket())
             python.kill()
             until(lambda: not socket.parent.exists())
+
+    def wrapper(self, line: str) -> Path:
+        """Returns a program that runs a line of the shell, and then becomes ledgerctl."""
+        path = self.home / "wrapper"
+        path.write_text(f'#!/bin/sh\n{line}\nexec "{os.environ["LEDGERCTL"]}" "$@"\n')
+        path.chmod(0o700)
+        return path
+
+    def test_environment(self) -> None:
+        program = self.wrapper(f'env > "{self.home}/env"')
+        settings = {"NOTIFY_SOCKET": str(self.home / "none"), "APP_PASSWORD": "made-up", "TZ": "UTC"}
+        with mock.patch.dict(os.environ, settings):
+            ledger_client.open(self.servers[0].dir, ledgerctl=program).close()
+        passed = {line.partition("=")[0] for line in (self.home / "env").read_text().splitlines()}
+        self.assertEqual(passed & settings.keys(), {"TZ"})
+
+    def test_server_dies(self) -> None:
+        name = self.create().name
+        with ledger_client.open(self.servers[0].dir, ledgerctl=self.wrapper(f'echo $$ > "{self.home}/pid"')) as client:
+            stream = client.stream(name)
+            tail = stream.tail()
+            os.kill(int((self.home / "pid").read_text()), signal.SIGKILL)
+            for call in (lambda: next(tail), stream.read, client.streams):
+                self.assertRaisesRegex(ledger_client.UnavailableError, "^the server .* signal 9: call open", call)
+        self.assertFalse(socket_dir(client).exists())
+
+    def test_parent_directory(self) -> None:
+        root = self.home / "project"
+        self.ctl("create", str(root / "data" / "fills"), "--field=qty:u32")
+        advice = re.escape(f"ledger_client.open({str(root / 'data')!r}).stream('fills')")
+        self.assertRaisesRegex(ValueError, advice, ledger_client.open, root)
+        self.ctl("create", str(root / "other"), "--field=qty:u32")
+        with ledger_client.open(root) as client:
+            for name in ("fills", "data/fills"):
+                self.assertRaisesRegex(ledger_client.ServerError, advice, client.stream, name)
+
+    @unittest.skipIf(os.geteuid() == 0, "root can read everything")
+    def test_permission(self) -> None:
+        root = self.home / "above" / "data"
+        self.ctl("create", str(root / "fills"), "--field=qty:u32")
+        for path in (root.parent, root, root / "fills", root / "fills" / "stream.json"):
+            mode = path.stat().st_mode
+            path.chmod(0)
+            try:
+                with self.assertRaisesRegex((PermissionError, ledger_client.ServerError), "no permission to read"):
+                    ledger_client.open(root).stream("fills")
+            finally:
+                path.chmod(mode)
 
     def test_errors(self) -> None:
         root = self.servers[0].dir

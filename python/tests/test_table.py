@@ -53,7 +53,7 @@ class TableTest(ServerTest):
             "nulls": (source.dataset(nulls=nulls), {"nulls": nulls}),
             "pandas": (table.to_pandas().set_index("ts"), {"exported": True}),
             "objects": (pandas.DataFrame(records(100), dtype=object), {}),
-            "polars": (polars.from_arrow(table).cast({"sym": polars.Categorical}), {"exported": True}),
+            "polars": (polars.DataFrame(table).cast({"sym": polars.Categorical}), {"exported": True}),
         }
         for name, (form, options) in forms.items():
             with self.subTest(name):

@@ -5,6 +5,7 @@ from collections.abc import Sequence
 from decimal import Decimal
 from typing import Any, Literal
 
+from . import _notes
 from ._dictionary import Dictionary, listed
 from ._ids import from_id
 from ._scan import Step
@@ -53,6 +54,7 @@ def records_table(target: Target, steps: list[Step], dictionary: Dictionary, nul
         array = pa.Array.from_buffers(integer_type(field), len(data) // field.size, [None, pa.py_buffer(data)])
         array = with_nulls(array, nulls.get(field.name))
         if not raw:
+            warn_of_missing_times(target.name, array, field)
             array = typed(array, field, schema.unit, dictionary.texts.get(field.name))
         fields.append(pa.field(field.name, array.type, nullable=field.name in nulls))
         arrays.append(array)
@@ -70,6 +72,16 @@ def with_nulls(stored: Any, null: int | None) -> Any:
     pa = load()
     is_null = pa.compute.equal(stored, pa.scalar(null, stored.type))
     return pa.compute.if_else(is_null, pa.scalar(None, stored.type), stored)
+
+
+def warn_of_missing_times(stream: str, stored: Any, field: Field) -> None:
+    """A field such as venue_ts stores 0 for no time, and a column of times would show that as a date."""
+    if not field.is_time or field.name == "ts":
+        return
+    compute = load().compute
+    if compute.any(compute.equal(stored, 0)).as_py():
+        advice = f'pass nulls={{"{field.name}": 0}} to get nulls'
+        _notes.warn(stream, f"some records have no {field.name}, which reads as 1970-01-01; {advice}")
 
 
 def typed(stored: Any, field: Field, unit: str, texts: list[str] | None) -> Any:

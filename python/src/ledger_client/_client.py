@@ -8,7 +8,7 @@ from datetime import timedelta
 
 from . import _create
 from ._address import Path, parse_addresses, tls_context
-from ._errors import LedgerError
+from ._errors import LedgerError, ServerError
 from ._schema import Field, Schema
 from ._session import Nodes
 from ._stream import Stream
@@ -24,6 +24,7 @@ class Client:
     def __init__(self, nodes: Nodes) -> None:
         self._nodes = nodes
         self._on_close: Callable[[], object] = lambda: None
+        self._explain: Callable[[str], str] = lambda name: ""  # why a stream cannot be opened
 
     @property
     def cluster_id(self) -> str | None:
@@ -42,8 +43,12 @@ class Client:
         learn names the fields that take new strings, besides sym and those that already have strings.
         """
         nodes = self._nodes
-        target = nodes.run(lambda c, deadline: describe(c, name, None, nodes.max_staleness, deadline))
-        return Stream(nodes, target.with_schema(schema), learn)
+        try:
+            target = nodes.run(lambda c, deadline: describe(c, name, None, nodes.max_staleness, deadline))
+        except ServerError as e:
+            e.text += self._explain(name)
+            raise
+        return Stream(nodes, target.with_schema(schema), learn, version_named=schema is not None)
 
     def create(
         self,

@@ -85,6 +85,7 @@ class Columns:
         if field.is_id:
             return stored
         stored = _arrow.with_nulls(stored, self._nulls.get(field.name))
+        _arrow.warn_of_missing_times(self._stream, stored, field)
         if column.name != field.name:
             return stored
         if column.type == pyarrow.string():

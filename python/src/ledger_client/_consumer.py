@@ -64,6 +64,7 @@ class Consumer:
         On a compacted stream it raises CompactedError if the consumer may have missed a deletion, also of a record
         that it has not committed. Discard its state, and call reset(0).
         """
+        self._stream._warn_of_later_fields()
         span = self._do(_Action.POSITION, 0)
         scan = Scan(self._target, follow=True, cursor=() if self._absent else (span,), with_dictionary=not raw)
         where = fill(where, params)

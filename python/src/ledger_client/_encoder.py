@@ -8,6 +8,7 @@ from functools import partial
 from typing import Any
 
 from . import _dictionary
+from ._codes import REQUEST_MAX
 from ._connection import Connection
 from ._dictionary import SPELLING, Dictionary, StringCode
 from ._ids import to_id
@@ -16,7 +17,8 @@ from ._schema import Field
 from ._session import Nodes
 from ._target import Target
 from ._time import Timestamp
-from ._values import is_missing, to_decimal, to_integer, to_time
+from ._values import NotTextError, is_missing, to_day, to_decimal, to_integer, to_time
+from ._versions import Default
 
 Record = Mapping[str, Any] | Sequence[Any]
 
@@ -51,6 +53,8 @@ class Encoder:
                 raise ValueError(f"{field} is an ID, which records hold as it is: it has no dictionary to add to")
             if field.scale or field.is_time or name == "seq":
                 raise ValueError(f"{field} cannot hold strings")
+        self._defaults = target.defaults()
+        self._day = target.name_of("day")
         self._lock = threading.Lock()
         self._dictionary: Dictionary | None = None
         self._codes: dict[str, dict[str, int]] = {}
@@ -62,9 +66,9 @@ class Encoder:
         rows = []
         for i, record in enumerate(records):
             if i == limit:
-                raise ValueError(f"a batch for {self._target.name} may have at most {limit} records")
-            named = by_name(i, record, self._target)
-            rows.append(values_of(i, named, self._target))
+                raise ValueError(f"a batch for {self._target.name} may have at most {limit} records: send several")
+            named = by_name(i, record, self._target, self._defaults)
+            rows.append(values_of(i, named, self._target, self._defaults))
             if isinstance(named, Mapping) and "seq" in named and not isinstance(named["ts"], Timestamp):
                 self._check_spellings(i, named)
         self._nodes.check()
@@ -91,8 +95,9 @@ class Encoder:
 
     def add_strings(self, name: str, texts: list[str]) -> dict[str, int]:
         """Stores new strings, and returns all codes of the field."""
-        added = self._nodes.run(partial(self._intern, name, texts))
-        self._codes.setdefault(name, {}).update(added)
+        for start in range(0, len(texts), REQUEST_MAX):
+            added = self._nodes.run(partial(self._intern, name, texts[start : start + REQUEST_MAX]))
+            self._codes.setdefault(name, {}).update(added)
         return self._codes[name]
 
     def free_codes(self, field: Field) -> int:
@@ -100,6 +105,9 @@ class Encoder:
 
     def holds_strings(self, field: Field) -> bool:
         return field.name in self._codes or field.name in self.learn
+
+    def holds_times(self, field: Field) -> bool:
+        return field.is_time and not self.holds_strings(field)
 
     def _intern(self, name: str, texts: list[str], c: Connection, deadline: float) -> dict[str, int]:
         codes = _dictionary.intern(c, self._target, name, texts, deadline)
@@ -119,7 +127,7 @@ class Encoder:
         return any(
             isinstance(row[at], str) and row[at] not in self._known(f.name)
             for at, f in enumerate(self._schema.fields, 1)
-            if not f.scale and not f.is_id and not self._learns(f.name)
+            if not (f.scale or f.is_id or f.is_time or self._learns(f.name))
             for row in rows
         )
 
@@ -132,7 +140,7 @@ class Encoder:
     def _check_spellings(self, i: int, record: Mapping[str, Any]) -> None:
         """Checks a record that was read and has been through a table, where "0" stands for no string."""
         for f in self._schema.fields:
-            value = record[f.name]
+            value = record.get(f.name)
             if isinstance(value, str) and not f.scale and not f.is_id and SPELLING.fullmatch(value):
                 raise ValueError(
                     f"record {i}, field {f.name}: {value!r} may be a string, or how an Arrow table spells a code; "
@@ -150,6 +158,8 @@ class Encoder:
 
     def convert(self, value: Any, field: Field, raw: bool) -> int | bytes | str:
         """Returns what the field stores for a value, or a string that still needs a code."""
+        if isinstance(value, Default):
+            return b"" if field.is_id else value.stored
         if field.is_id:
             return to_id(None if is_missing(value) else value, field)
         if raw:
@@ -159,12 +169,14 @@ class Encoder:
         optional = strings or name == "sym" or field.is_time and name != "ts"
         if optional and (not value if isinstance(value, str) else is_missing(value)):
             return 0
-        if field.is_time and not strings:
+        if self.holds_times(field):
             return to_time(value, field, self._schema.unit)
+        if name == self._day and not strings and not field.scale:
+            value = to_day(value)
         if isinstance(value, str) and not field.scale and not field.is_time:
             code = self._known(name).get(value)
             if code is None and not self._learns(name):
-                raise ValueError(f"{value!r} has no code; to store new strings, open the stream with learn=[{name!r}]")
+                return self._named_code(value, field)
             if code is None and not value:
                 raise ValueError("the empty string is code 0, and cannot have an entry")
             if code is None and len(value.encode()) > _STRING_MAX:
@@ -173,8 +185,23 @@ class Encoder:
                 raise ValueError(f"{value!r} has the code {code}, which does not fit {field}; use a newer version")
             return value if code is None else code
         if strings and name not in NAMED_CODES:
-            raise TypeError(f"expected a string, got {type(value).__name__}; to append codes, use raw=True")
+            kind = NotTextError if isinstance(value, (int, float)) else TypeError
+            raise kind(f"expected a string, got {type(value).__name__}; stored codes need raw=True")
+        if is_missing(value):
+            raise TypeError(f"expected a number, got {value}; fill it in, or name a value in append_table's nulls")
         return to_integer(value, field, self._schema.unit)
+
+    def _named_code(self, text: str, field: Field) -> int:
+        """Returns the code of a side or kind in any letter case, and explains why another string has none."""
+        names = {} if self.holds_strings(field) else NAMED_CODES.get(field.name, {})
+        if text.lower() in names:
+            return names[text.lower()]
+        if names:
+            raise ValueError(f"{text!r:.80} has no code; use one of {', '.join(names)}")
+        advice = f"to store new strings, open the stream with learn=[{field.name!r}]"
+        if text.removeprefix("-").isdecimal():
+            advice = f"convert it to an int, or {advice}"
+        raise ValueError(f"{text!r:.80} has no code; {advice}")
 
     def check_ticks(self, column: Callable[[int], list[Any]], place: str, first: int = 0) -> None:
         """column returns the stored values at a position of the rows. place is a format for a row and a field."""

@@ -184,3 +184,10 @@ def from_failure(failure: dict[str, Any]) -> ServerError:
 
 def code_of(error: BaseException) -> int | None:
     return error.code if isinstance(error, ServerError) else None
+
+
+def describe_interrupt(interrupt: BaseException, text: str, **progress: object) -> None:
+    """Records in an interrupt how far an append has come. It keeps its type, so that it still ends the program."""
+    vars(interrupt).update(progress)
+    if not interrupt.args and isinstance(interrupt, KeyboardInterrupt):
+        interrupt.args = (f"{text}; see the attributes {', '.join(progress)}",)

@@ -1,72 +1,168 @@
 """The kinds of tables that can be appended, cut into slices of bounded size."""
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Callable, Iterable, Iterator
 from typing import Any, NamedTuple
 
 import pyarrow
 
+from ._column_types import Unsupported, plain
+
 SLICE_ROWS = 1 << 16
+_UNNAMED_INDEX = "__index_level_0__"  # as pyarrow names that of a pandas frame
 
 
 class Frame(NamedTuple):
     names: list[str]
-    slices: Iterator[list[Any]]  # for each name, an Arrow array or a list of Python values
+    slices: Iterator[list[Any]]  # for each name, an Arrow array, a list of Python values, or Unsupported
+    length: int | None  # None if only reading it tells
+    library: str  # a key of _ADVICE
     from_ledger: bool = False  # it has the metadata of to_arrow() or of a dataset
     from_query: bool = False  # it has the metadata of a query's result, where "0" may be a string or none
+    close: Callable[[], None] = lambda: None  # DuckDB refuses other queries until a result is closed
+
+    def advice(self, remedy: str, name: str) -> str:
+        """Returns an expression of the frame's own library that repairs a column."""
+        return _ADVICE[self.library][remedy].format(name=name)
+
+
+_ADVICE = {
+    "Arrow": {
+        "zone": 'pyarrow.compute.assume_timezone(table["{name}"], "UTC")',
+        "round": 'pyarrow.compute.round(table["{name}"].cast("float64"), 2)',
+        "text": 'table["{name}"].cast("int64").cast("string")',
+    },
+    "pandas": {
+        "zone": 'frame["{name}"].dt.tz_localize("UTC"), or for an index frame.tz_localize("UTC")',
+        "round": 'frame["{name}"].astype("float64").round(2)',
+        "text": 'frame["{name}"].astype("Int64").astype("string")',
+    },
+    "Polars": {
+        "zone": 'polars.col("{name}").dt.replace_time_zone("UTC")',
+        "round": 'polars.col("{name}").cast(polars.Float64).round(2)',
+        "text": 'polars.col("{name}").cast(polars.Int64).cast(polars.String)',
+    },
+    "DuckDB": {
+        "zone": "\"{name}\" at time zone 'UTC'",
+        "round": 'round("{name}"::double, 2)',
+        "text": '"{name}"::bigint::varchar',
+    },
+}
 
 
 def read_frame(table: Any) -> Frame:
     """Recognizes frames by their methods, so that neither pandas nor Polars is imported."""
-    if isinstance(table, (pyarrow.Table, pyarrow.RecordBatch)):
-        return _from_arrow(table.schema, [table])
+    kind = type(table)
+    if isinstance(table, pyarrow.RecordBatch):
+        table = pyarrow.Table.from_batches([table])
+    if isinstance(table, pyarrow.Table):
+        return _from_arrow(table.schema, table.to_batches(), table.num_rows)
     if isinstance(table, pyarrow.RecordBatchReader):
         return _from_arrow(table.schema, table)
-    if hasattr(type(table), "scanner"):
+    if hasattr(kind, "scanner"):
         return _from_arrow(table.schema, table.to_batches())
-    if hasattr(type(table), "iter_slices"):
-        return Frame(table.columns, _arrow_slices(part.to_arrow() for part in table.iter_slices(SLICE_ROWS)))
-    if hasattr(type(table), "itertuples"):
-        levels = [name for name in table.index.names if name is not None and name not in table.columns]
-        return Frame([*levels, *table.columns], _pandas_slices(table, levels))
+    if hasattr(kind, "iter_slices"):
+        return Frame(table.columns, _polars_slices(table), len(table), "Polars")
+    if hasattr(kind, "collect") and hasattr(kind, "sink_parquet"):
+        return read_frame(table.collect())
+    if hasattr(kind, "itertuples"):
+        return _from_pandas(table)
+    if hasattr(kind, "__arrow_c_stream__"):
+        return _from_stream(table)
     raise TypeError(
-        f"expected an Arrow table, reader or dataset, or a pandas or Polars DataFrame, got {type(table).__name__}"
+        "expected an Arrow table, dataset or stream, a pandas or Polars frame, or a DuckDB relation, "
+        f"got {kind.__name__}"
     )
 
 
-def _from_arrow(schema: Any, parts: Iterable[Any]) -> Frame:
+def _from_stream(source: Any) -> Frame:
+    if not hasattr(pyarrow.RecordBatchReader, "from_stream"):
+        raise ImportError(f"a {type(source).__name__} needs pyarrow 15 or later: pip install --upgrade pyarrow")
+    try:
+        reader = pyarrow.RecordBatchReader.from_stream(source)
+    except pyarrow.ArrowInvalid as e:  # such as a single column
+        raise TypeError(f"the {type(source).__name__} cannot be read as a table: {e}") from None
+    library = "DuckDB" if "duckdb" in type(source).__module__ else "Arrow"
+    return _from_arrow(reader.schema, reader)._replace(library=library, close=reader.close)
+
+
+def _is_time_missing(names: Iterable[object]) -> bool:
+    return not {"ts", "ts_ns"} & set(names)
+
+
+def _from_arrow(schema: Any, batches: Iterable[Any], length: int | None = None) -> Frame:
+    names = dict(enumerate(schema.names))  # by position
+    if _UNNAMED_INDEX in schema.names:
+        at = schema.names.index(_UNNAMED_INDEX)
+        if pyarrow.types.is_timestamp(schema.field(at).type) and _is_time_missing(schema.names):
+            names[at] = "ts"
+        else:
+            del names[at]
+    slices = ([plain(part.column(at), schema.field(at).metadata) for at in names] for part in _regrouped(batches))
     metadata = schema.metadata or {}
-    return Frame(schema.names, _arrow_slices(parts), b"ledger.schema" in metadata, b"ledger.query" in metadata)
+    return Frame([*names.values()], slices, length, "Arrow", b"ledger.schema" in metadata, b"ledger.query" in metadata)
 
 
-def _arrow_slices(parts: Iterable[Any]) -> Iterator[list[Any]]:
-    for part in parts:
-        for start in range(0, part.num_rows, SLICE_ROWS):
-            yield [_plain(column) for column in part.slice(start, SLICE_ROWS).columns]
+def _regrouped(batches: Iterable[Any]) -> Iterator[Any]:
+    """Yields tables of SLICE_ROWS rows. Small batches are joined, because each slice costs a sync on the server."""
+    held, rows = [], 0
+    for batch in batches:
+        while batch.num_rows:
+            held.append(batch.slice(0, SLICE_ROWS - rows))
+            batch = batch.slice(held[-1].num_rows)
+            rows += held[-1].num_rows
+            if rows == SLICE_ROWS:
+                yield pyarrow.Table.from_batches(held)
+                held, rows = [], 0
+    if held:
+        yield pyarrow.Table.from_batches(held)
 
 
-def _pandas_slices(frame: Any, levels: list[str]) -> Iterator[list[Any]]:
+def _polars_slices(frame: Any) -> Iterator[list[Any]]:
+    for part in frame.iter_slices(SLICE_ROWS):
+        yield [_from_polars(series) for series in part.get_columns()]
+
+
+def _from_polars(series: Any) -> Any:
+    if str(series.dtype) in ("Object", "Int128", "UInt128"):  # which Arrow does not have
+        return series.to_list()
+    if series.dtype.is_nested():  # it may hold those types
+        return Unsupported(series.dtype)
+    table = series.to_frame().to_arrow()
+    return plain(table.column(0), table.schema.field(0).metadata)
+
+
+def _from_pandas(frame: Any) -> Frame:
+    levels = {}  # of the index, by the name that they get
+    for level, name in enumerate(frame.index.names):
+        if name is not None and name not in frame.columns:
+            levels[name] = level
+    for level, name in enumerate(frame.index.names):
+        is_unnamed_time = name is None and frame.index.get_level_values(level).dtype.kind == "M"
+        if is_unnamed_time and _is_time_missing([*levels, *frame.columns]):
+            levels["ts"] = level
+    return Frame([*levels, *frame.columns], _pandas_slices(frame, list(levels.values())), len(frame), "pandas")
+
+
+def _pandas_slices(frame: Any, levels: list[int]) -> Iterator[list[Any]]:
     for start in range(0, len(frame), SLICE_ROWS):
         part = frame.iloc[start : start + SLICE_ROWS]
-        columns = [part.index.get_level_values(name) for name in levels] + [part[name] for name in part.columns]
+        columns = [part.index.get_level_values(level) for level in levels] + [part[name] for name in part.columns]
         yield [_from_series(column) for column in columns]
 
 
 def _from_series(series: Any) -> Any:
+    if str(series.dtype).startswith("Sparse"):
+        series = series.array.to_dense()
+    holds_objects = str(getattr(series.dtype, "categories", series).dtype) == "object"
     try:
-        array = _plain(pyarrow.array(series, from_pandas=True))
+        array = pyarrow.array(series, from_pandas=True)
     except (pyarrow.ArrowException, OverflowError, TypeError, ValueError):  # such as values of several types
-        return list(series)
+        return list(series) if holds_objects else Unsupported(series.dtype)
+    if not holds_objects:
+        return plain(array)
     # Arrow would drop the nanoseconds of time objects, and give a zone to those that have none.
-    exact = array.type in (pyarrow.string(), pyarrow.int64()) or pyarrow.types.is_decimal(array.type)
-    return array if exact or str(series.dtype) != "object" else list(series)
-
-
-def _plain(column: Any) -> Any:
-    """Returns one array, without a dictionary and with the usual type for strings."""
-    if isinstance(column, pyarrow.ChunkedArray):
-        return pyarrow.concat_arrays([_plain(chunk) for chunk in column.chunks])
-    if pyarrow.types.is_dictionary(column.type):
-        return _plain(column.dictionary).take(column.indices)
-    if str(column.type) in ("large_string", "string_view"):
-        return column.cast(pyarrow.string())
-    return column
+    kind = getattr(array.type, "value_type", None) if pyarrow.types.is_dictionary(array.type) else array.type
+    is_exact = kind in (pyarrow.string(), pyarrow.int64(), pyarrow.date32()) or pyarrow.types.is_decimal(kind)
+    if kind == pyarrow.date32():  # it also cuts a time to its date if the first value is a date
+        is_exact = not any(hasattr(value, "hour") for value in series)
+    return plain(array) if is_exact else list(series)

@@ -22,7 +22,7 @@ from ._errors import (
 )
 from ._session import Retry, Session
 from ._target import Target, open_handle
-from ._wire import ANY, NEW_PRODUCER, TAKEOVER, Code, Type
+from ._wire import ANY, NEW_PRODUCER, ROWS_MAX, TAKEOVER, Code, Type
 
 WINDOW = 256  # unacknowledged batches; the server remembers the positions of so many
 _WINDOW_BYTES = 16 << 20
@@ -55,6 +55,18 @@ class PendingAppend:
             raise self._outcome
         assert self._outcome is not None
         return self._outcome
+
+    def _is_appended(self) -> bool:
+        """Holds from the acknowledgement on, even if an interrupt has cut its handling short."""
+        if self._outcome is not None:
+            return isinstance(self._outcome, range)
+        return 0 < self.number <= self._pipeline.newest
+
+    def _is_in_doubt(self) -> bool:
+        """Reports whether the batch may have been appended, or will be by the next flush."""
+        if self._outcome is not None:
+            return isinstance(self._outcome, OutcomeUnknownError)
+        return not self._is_appended() and self in self._pipeline.queue
 
     def _pack(self) -> bytes:
         pack = self._pipeline.target.schema.record.pack
@@ -108,6 +120,8 @@ class Pipeline:
     def enqueue(self, batch: PendingAppend) -> None:
         """Numbers a batch, and returns when it has been sent."""
         self.session.nodes.check()
+        if len(batch._rows) > ROWS_MAX:  # the server would end the connection, and so would it after each retry
+            raise ValueError(f"a batch for {self.target.name} may have at most {self.target.batch_max} records")
         with self.lock:
             self._check()
             self.claim()

@@ -1,17 +1,27 @@
 """Reading a directory, through a server that belongs to this process."""
 
+import contextlib
 import json
 import os
 import shutil
 import subprocess
 import tempfile
 import weakref
+from functools import partial
+from typing import IO
 
+from . import _directory
 from ._address import Path
 from ._client import Client, connect
-from ._errors import LedgerError
+from ._errors import LedgerError, UnavailableError
 
 _STOP_SECONDS = 15  # the server gives its requests ten
+_LOG_END = 500  # bytes of the server's log that an error quotes
+# The server gets no other variables. Some would make it act for this process, as NOTIFY_SOCKET does.
+_VARIABLES = (
+    *("PATH", "HOME", "USERPROFILE", "SYSTEMROOT", "TMPDIR", "TEMP", "TMP", "XDG_CACHE_HOME", "LOCALAPPDATA"),
+    *("TZ", "ZONEINFO", "GOMAXPROCS", "GOMEMLIMIT"),
+)
 _servers: "weakref.WeakSet[subprocess.Popen[bytes]]" = weakref.WeakSet()
 
 
@@ -23,20 +33,20 @@ def open(directory: Path, *, ledgerctl: Path | None = None, query_memory: int = 
     query_memory is the most bytes that a query may use in the server.
     """
     root = os.path.abspath(os.path.expanduser(directory))
-    if not os.path.isdir(root):
-        kind = NotADirectoryError if os.path.exists(root) else FileNotFoundError
-        raise kind(f"{root} is not a directory; for a server, use ledger_client.connect()")
-    if any(os.path.exists(os.path.join(root, name)) for name in ("stream.json", "partitions.json")):
-        parent, name = os.path.split(root)
-        raise ValueError(f"{root} is a stream: use ledger_client.open({parent!r}).stream({name!r})")
-    server, address, token = _start([_find(ledgerctl), "serve", root, "--private", f"--query-memory={query_memory}"])
-    try:
-        client = connect([address], token=token)
-    except BaseException:
-        _stop(server)
-        raise
+    _directory.check(root)
+    command = [_find(ledgerctl), "serve", root, "--private", f"--query-memory={query_memory}"]
+    with contextlib.ExitStack() as failure:
+        log = failure.enter_context(tempfile.TemporaryFile())  # a pipe that nobody reads would stall the server
+        server, address, token = _start(command, log)
+        failure.callback(_stop, server)
+        client = failure.enter_context(connect([address], token=token))
+        if not client.streams():
+            _directory.check_unused(root)
+        failure.pop_all()
+    client._nodes.check_server = partial(_check_alive, server, log, root)
+    client._explain = partial(_directory.explain, root)
     # Streams and datasets refer to the nodes and not to the client, so they keep the server alive.
-    stop = weakref.finalize(client._nodes, _stop, server)
+    stop = weakref.finalize(client._nodes, _release, server, log, address)
     # Other exit handlers may still read, and the server notices the exit itself.
     stop.atexit = False  # type: ignore[misc, unused-ignore]  # some stubs lack the setter
     client._on_close = stop
@@ -54,32 +64,54 @@ def _find(ledgerctl: Path | None) -> str:
     return program
 
 
-def _start(command: list[str]) -> "tuple[subprocess.Popen[bytes], str, str]":
+def _start(command: list[str], log: IO[bytes]) -> "tuple[subprocess.Popen[bytes], str, str]":
     """Returns the server, its address and its token."""
-    with tempfile.TemporaryFile() as log:  # a pipe that nobody reads would stall the server
-        # In a group of its own, the server does not get the Ctrl-C that interrupts a notebook's cell.
-        server = subprocess.Popen(
-            command,
-            stdin=subprocess.PIPE,
-            stdout=subprocess.PIPE,
-            stderr=log,
-            start_new_session=True,
-            creationflags=getattr(subprocess, "CREATE_NEW_PROCESS_GROUP", 0),
-        )
-        _servers.add(server)
-        try:
-            assert server.stdout is not None
-            with server.stdout:
-                line = server.stdout.readline()
-            if not line.startswith(b"{"):
-                _stop(server)
-                log.seek(0)
-                raise LedgerError(_reason(command[0], log.read().decode(errors="replace").strip()))
-            announced = json.loads(line)
-            return server, announced["address"], announced["token"]
-        except BaseException:
+    # In a group of its own, the server does not get the Ctrl-C that interrupts a notebook's cell.
+    server = subprocess.Popen(
+        command,
+        stdin=subprocess.PIPE,
+        stdout=subprocess.PIPE,
+        stderr=log,
+        env={name: os.environ[name] for name in _VARIABLES if name in os.environ},
+        start_new_session=True,
+        creationflags=getattr(subprocess, "CREATE_NEW_PROCESS_GROUP", 0),
+    )
+    _servers.add(server)
+    try:
+        assert server.stdout is not None
+        with server.stdout:
+            line = server.stdout.readline()
+        if not line.startswith(b"{"):
             _stop(server)
-            raise
+            log.seek(0)
+            raise LedgerError(_reason(command[0], log.read().decode(errors="replace").strip()))
+        announced = json.loads(line)
+        return server, announced["address"], announced["token"]
+    except BaseException:
+        _stop(server)
+        raise
+
+
+def _check_alive(server: "subprocess.Popen[bytes]", log: IO[bytes], root: str) -> None:
+    """Nothing restarts the server, so a client must not wait for it as it would for a node."""
+    status = server.poll()
+    if status is None:
+        return
+    log.seek(max(0, log.seek(0, os.SEEK_END) - _LOG_END))
+    end = log.read().decode(errors="replace").strip()
+    how = f"was ended by signal {-status}" if status < 0 else f"has exited with status {status}"
+    raise UnavailableError(f"the server for {root} {how}: call open() again" + (end and f". Its log ends: {end}"))
+
+
+def _release(server: "subprocess.Popen[bytes]", log: IO[bytes], address: str) -> None:
+    _stop(server)
+    log.close()
+    was_killed = (server.returncode or 0) < 0
+    if was_killed and address.startswith("unix:"):  # otherwise the server has removed its socket
+        socket = address.removeprefix("unix:")
+        with contextlib.suppress(OSError):
+            os.unlink(socket)
+            os.rmdir(os.path.dirname(socket))
 
 
 def _reason(program: str, log: str) -> str:

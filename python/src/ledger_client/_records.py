@@ -4,17 +4,20 @@ from collections.abc import Mapping, Sequence
 from typing import Any
 
 from ._target import Target
+from ._versions import Default
 
 POSITIONS = ("seq", "partition")  # which the stream decides again
 
 
-def by_name(i: int, record: Any, target: Target) -> Any:
+def by_name(i: int, record: Any, target: Target, defaults: Mapping[str, Default]) -> Any:
     """Returns a mapping for a row that carries the stream's names, such as a named tuple, and else the record."""
     if type(record) in (tuple, list, dict) or isinstance(record, Mapping):
         return record
     labels = record.keys() if callable(getattr(record, "keys", None)) else getattr(record, "_fields", ())
     own, names = [target.name_of(label) for label in labels], target.schema.names[1:]
-    if all(own.count(name) == 1 for name in names):
+    omitted = [name for name in defaults if name not in own]
+    is_positional = bool(omitted) and len(own) == len(names) and not {*names, *POSITIONS, "Index"} >= set(own)
+    if not is_positional and all(own.count(name) == 1 for name in names if name not in omitted):
         row = dict(zip(own, record, strict=True))
         row.pop("Index", None)  # of DataFrame.itertuples
         return row
@@ -27,16 +30,16 @@ def by_name(i: int, record: Any, target: Target) -> Any:
     return record
 
 
-def values_of(i: int, record: Any, target: Target) -> list[Any]:
+def values_of(i: int, record: Any, target: Target, defaults: Mapping[str, Default]) -> list[Any]:
     """Returns ts and the fields of a mapping or a tuple."""
     names = target.schema.names[1:]
     if isinstance(record, Mapping):
         for name in record:
             if name not in names and name not in POSITIONS:
-                raise ValueError(f"record {i}: no field {name!r}; {target.name} has {', '.join(names)}")
-        if missing := [name for name in names if name not in record]:
+                raise ValueError(f"record {i}: no field {name!r}; {target.unknown_field(name)}")
+        if missing := [name for name in names if name not in record and name not in defaults]:
             raise ValueError(f"record {i} lacks {', '.join(missing)}")
-        return [record[name] for name in names]
+        return [record[name] if name in record else defaults[name] for name in names]
     if not isinstance(record, Sequence) or isinstance(record, (str, bytes, bytearray)):
         raise TypeError(f"record {i}: expected a mapping or a tuple, got {type(record).__name__}")
     if len(record) != len(names):

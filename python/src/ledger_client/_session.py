@@ -58,6 +58,7 @@ class Nodes:
         self.timeout = math.inf if timeout is None else timeout
         self.preferred = 0  # the address that last worked
         self.cluster_id: str | None = None
+        self.check_server: Callable[[], None] = lambda: None  # raises if retries are futile
         self._token, self._tls = token.encode(), tls
         self._identity: str | None = None
         self._pid = os.getpid()
@@ -143,6 +144,7 @@ class Session:
         if self._current and self._current.alive():
             return self._current
         self.disconnect()
+        self.nodes.check_server()
         failures: list[LedgerError] = []
         for _ in self.nodes.addresses:
             try:

@@ -1,16 +1,18 @@
 """The operations on an open stream."""
 
+import contextlib
+import sys
 import uuid
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from datetime import datetime
 from typing import TYPE_CHECKING, Any
 
-from . import _arrow, _notes, _query
+from . import _arrow, _find, _notes, _query
 from ._consumer import Consumer
 from ._cursor import parse_cursor
 from ._encoder import Encoder, Record
-from ._errors import GapError, StreamChangedError, UnsupportedError
-from ._params import as_list, fill
+from ._errors import GapError, StreamChangedError, UnsupportedError, describe_interrupt
+from ._params import fill
 from ._pipeline import Pipeline
 from ._producer import Producer, check_sequence
 from ._query import QueryResult
@@ -29,11 +31,11 @@ if TYPE_CHECKING:
 class Stream:
     """A stream, a partition set or one partition. Open it with Client.stream. It is thread safe."""
 
-    def __init__(self, nodes: Nodes, target: Target, learn: Iterable[str]) -> None:
+    def __init__(self, nodes: Nodes, target: Target, learn: Iterable[str], version_named: bool = True) -> None:
         self.name, self.id, self.schema = target.name, target.id, target.schema
         self.versions = tuple(v.schema for v in target.versions) or (target.schema,)  # at open, oldest first
         self.batch_max = target.batch_max  # the most records in one append
-        self._nodes, self._target = nodes, target
+        self._nodes, self._target, self._version_named = nodes, target, version_named
         self._encoder = Encoder(nodes, target, learn)
         self._writer = Writer(nodes, self._encoder.forget)
 
@@ -46,7 +48,7 @@ class Stream:
         parts = self._target.parts if index < len(self._target.parts) else self._reopen().parts
         if not 0 <= index < len(parts):
             raise ValueError(f"{self.name} has {len(parts)} partitions, and none has index {index}")
-        return Stream(self._nodes, parts[index], self._encoder.learn)
+        return Stream(self._nodes, parts[index], self._encoder.learn, self._version_named)
 
     def append(self, records: Iterable[Record], *, at: int | None = None, raw: bool = False) -> range:
         """Appends one batch atomically and exactly once, and returns its sequence numbers.
@@ -65,36 +67,60 @@ class Stream:
     def append_by_key(self, records: Iterable[Record], *, raw: bool = False) -> dict[int, range]:
         """Appends each record to its key's partition, and returns the sequence numbers by partition.
 
-        It is atomic within each partition. PartialAppendError tells which records remain.
+        It is atomic within each partition. PartialAppendError tells which records remain, and a
+        KeyboardInterrupt gets the same attributes.
         """
         self._require_key()
-        rows = self._encoder.encode(records, raw, self.batch_max)
+        rows = self._encoder.encode(records, raw, self._target.records_max)
         return self._writer.append_by_key(self._target, rows, self._reopen)
 
     def append_table(
-        self, table: Any, *, raw: bool = False, nulls: Mapping[str, Any] | None = None, exported: bool | None = None
+        self,
+        table: Any,
+        *,
+        raw: bool = False,
+        nulls: Mapping[str, Any] | None = None,
+        exported: bool | None = None,
+        defaults: bool = False,
     ) -> int:
-        """Appends an Arrow table, reader or dataset, or a pandas or Polars frame, and returns the number of rows.
+        """Appends an Arrow table, dataset or stream, a pandas or Polars frame, or a DuckDB relation.
 
         Columns go by name. Every value is checked before anything is stored. The rows are then sent in batches, and
-        PartialTableError tells which remain after a failure. A partition set routes them by its key.
+        PartialTableError tells which remain after a failure. A KeyboardInterrupt gets the same attributes.
+        A partition set routes the rows by its key. It returns the number of rows.
         raw and nulls are as for read. exported says whether the table was read from Ledger, which spells no string
-        as "0". An Arrow table says so itself.
+        as "0". An Arrow table says so itself. defaults stores 0 in omitted fields that have no default of their own.
         """
-        _arrow.load()
-        from . import _frames, _table, _table_encoder  # which import pyarrow
+        with contextlib.ExitStack() as stack:
+            try:
+                _arrow.load()
+                from . import _frames, _table, _table_encoder  # which import pyarrow
 
-        frame, target = _frames.read_frame(table), self._target
-        if target.parts:
-            self._require_key()
-            target = self._reopen()  # the set may have grown
-        values = Encoder(self._nodes, target, self._encoder.learn)
-        null_values = stored_nulls(self.schema, nulls, raw)
-        encoder = _table_encoder.TableEncoder(values, target, frame, raw, null_values, exported, self._is_empty)
-        return _table.append_table(self._writer, target, self._reopen, encoder)
+                frame = stack.enter_context(contextlib.closing(_frames.read_frame(table)))
+                target = self._target
+                if target.parts:
+                    self._require_key()
+                    target = self._reopen()  # the set may have grown
+                values = Encoder(self._nodes, target, self._encoder.learn)
+                null_values = stored_nulls(self.schema, nulls, raw)
+                encoder = _table_encoder.TableEncoder(
+                    values, target, frame, raw, null_values, exported, defaults, self._is_empty
+                )
+            except (KeyboardInterrupt, SystemExit) as e:  # as while a lazy frame is computed; its length is unknown
+                describe_interrupt(e, "no row was appended", unknown=[], remaining=[range(sys.maxsize)])
+                raise
+            return _table.append_table(self._writer, target, self._reopen, encoder)
 
     def _is_empty(self) -> bool:
-        return not list(self.read(last=1, raw=True))
+        scan = Scan(self._target, follow=False, last=1, filters={"amendments": "ignore"})
+        return not list(Reader(self._nodes, scan, {}, None))
+
+    def _warn_of_later_fields(self) -> None:
+        """Warns that records lack fields, unless the caller has chosen the version."""
+        later = [] if self._version_named else self._target.later_fields()
+        if later:
+            advice = f"open it with schema={str(self.versions[-1])!r}, or name version 1 in schema"
+            _notes.warn(self.name, f"the records lack {', '.join(later)}, which a later schema has; {advice}")
 
     def flush(self) -> None:
         """Retries the batches whose append ended with OutcomeUnknownError. If it returns, they are appended."""
@@ -130,8 +156,8 @@ class Stream:
         start: int | None = None,
         end: int | None = None,
         *,
-        since: datetime | int | None = None,
-        until: datetime | int | None = None,
+        since: datetime | int | str | None = None,
+        until: datetime | int | str | None = None,
         where: str | None = None,
         params: Sequence[object] | None = None,
         last: int | None = None,
@@ -154,28 +180,35 @@ class Stream:
         return Reader(self._nodes, scan, stored_nulls(self.schema, nulls, raw), on_gap)
 
     def find(
-        self, field: str, ids: object, *, raw: bool = False, on_gap: Callable[[GapError], object] | None = None
+        self,
+        field: str,
+        ids: object,
+        *,
+        raw: bool = False,
+        on_gap: Callable[[GapError], object] | None = None,
+        amendments: str | None = None,
     ) -> list[dict[str, Any]]:
         """Returns the stored records in which a field has an ID, or one of a collection of IDs.
 
         It sees all that was acknowledged before the call, whatever the client's max_staleness.
+        amendments is as for read.
         """
-        if all(column.name != field for column in self.schema.columns):
-            raise ValueError(f"{self.name} has no field {field!r:.80}")
-        values = as_list(ids)
-        if values is None:
-            values = [ids]
-        if "" in values:
-            raise ValueError("an empty string is no ID")
-        scan = self._scan(False, None, None, None, None, raw, where=fill(f"{field} in ?", [values]))
+        if field not in self.schema.names:
+            raise ValueError(f"{self.name} has no field {field!r:.80}; {self._target.unknown_field(field)}")
+        column = self.schema.columns[self.schema.index(field)]
+        values = _find.id_list(ids, column)
+        where = fill(f"{field} in ?", [values])
+        scan = self._scan(False, None, None, None, None, raw, where=where, amendments=amendments)
         scan.linearizable = True
-        return list(Reader(self._nodes, scan, {}, on_gap))
+        records = list(Reader(self._nodes, scan, {}, on_gap))
+        _find.warn_of_misses(self.name, column, values, records)
+        return records
 
     def tail(
         self,
         start: int | None = None,
         *,
-        since: datetime | int | None = None,
+        since: datetime | int | str | None = None,
         where: str | None = None,
         params: Sequence[object] | None = None,
         last: int | None = None,
@@ -217,6 +250,7 @@ class Stream:
             raise ValueError(f'amendments is "apply" or "ignore", got {amendments!r}')
         if decimals not in (None, "duckdb", "pandas"):
             raise ValueError(f'decimals is "duckdb" or "pandas", got {decimals!r}')
+        self._warn_of_later_fields()
         options = {"amendments": amendments} if amendments else {}
         where = fill(where, params)
         if where and where.strip():
@@ -240,9 +274,10 @@ class Stream:
             raise UnsupportedError("a query returns one complete result and cannot follow: use tail()")
         call = self._target.call("query", self._nodes.max_staleness, query={"name": name, "args": args})
         result = self._nodes.run(lambda c, _: _query.run(c, call, self.schema, raw))
-        for note in result.notes:
-            if "--amendments apply" in note or "--carry" in note:
-                _notes.warn(self.name, note)
+        for note in filter(_notes.qualifies, result.notes):
+            _notes.warn(self.name, note)
+        if name in ("latest", "asof"):  # which return whole records
+            self._warn_of_later_fields()
         for gap in result.gaps:
             if on_gap:
                 on_gap(gap)
@@ -284,4 +319,5 @@ class Stream:
         cursor = () if resume is None else parse_cursor(resume)
         if cursor and cursor[0].stream != (self._target.parts or (self._target,))[0].id:
             raise StreamChangedError(Code.CHANGED, f"the cursor belongs to a different stream than {self.name}")
+        self._warn_of_later_fields()
         return Scan(self._target, follow, start, end, last, filters, cursor, with_dictionary=not raw)

@@ -1,11 +1,9 @@
 """Appending a table.
 
-All of it is converted before anything is stored. The converted slices wait in a temporary file, so memory is bounded,
-and a source that can be read only once works too.
+All of it is converted before anything is stored. The converted slices wait in a Spool, so memory is bounded, and a
+source that can be read only once works too.
 """
 
-import pickle
-import tempfile
 from collections import deque
 from collections.abc import Callable, Iterable, Iterator
 from functools import partial
@@ -18,15 +16,14 @@ import pyarrow.compute as pc
 from ._arrow import integer_type
 from ._codes import ConfirmedCodes
 from ._connection import Connection
-from ._errors import LedgerError, OutcomeUnknownError, PartialTableError, ServerError
+from ._errors import LedgerError, OutcomeUnknownError, PartialTableError, ServerError, describe_interrupt
 from ._pipeline import PendingAppend, Pipeline
 from ._schema import Schema
+from ._spool import Spool
 from ._table_encoder import Stored, TableEncoder
 from ._target import Target
 from ._wire import Code
 from ._writer import Writer, partition_of
-
-_IN_MEMORY = 16 << 20  # bytes; a smaller table needs no file
 
 
 class _Slice:
@@ -71,12 +68,12 @@ class _Slice:
 
 class _Batch(PendingAppend):
     def __init__(self, pipeline: Pipeline, part: _Slice, rows: Any) -> None:
-        self._part, self._positions = part, rows
+        self._part, self.positions = part, rows
         super().__init__(pipeline, part.code_rows, None)
         self._count = len(rows)
 
     def _pack(self) -> bytes:
-        return self._part.records(self._positions)
+        return self._part.records(self.positions)
 
     def _changes(self, codes: ConfirmedCodes, c: Connection, deadline: float) -> list[tuple[int, int, int]]:
         if self._part.confirmed_by is codes:
@@ -88,45 +85,79 @@ class _Batch(PendingAppend):
         return changes
 
 
+class _Progress:
+    """Tells which rows are stored. An interrupt can come after any statement, so it asks the batches themselves."""
+
+    def __init__(self) -> None:
+        self._slice: tuple[int, list[_Batch]] = (0, [])  # its first row and its batches; all earlier rows are stored
+
+    def start_slice(self, first: int) -> None:
+        self._slice = (first, [])
+
+    def submit(self, part: _Slice, rows: Any, pipeline: Pipeline) -> PendingAppend:
+        batch = _Batch(pipeline, part, rows)
+        self._slice[1].append(batch)
+        pipeline.enqueue(batch)
+        return batch
+
+    def outcome(self, rows: int) -> tuple[list[range], list[range]]:
+        """Returns the attributes unknown and remaining of a PartialTableError."""
+        first, batches = self._slice
+        doubtful = [batch for batch in batches if batch._is_in_doubt()]
+        appended = [batch for batch in batches if batch._is_appended()]
+        remaining, start = [], first
+        for taken in [*_ranges(appended + doubtful, first), range(rows, rows)]:
+            if taken.start > start:
+                remaining.append(range(start, taken.start))
+            start = taken.stop
+        return _ranges(doubtful, first), remaining
+
+
 def append_table(writer: Writer, target: Target, reopen: Callable[[], Target], encoder: TableEncoder) -> int:
-    with tempfile.SpooledTemporaryFile(_IN_MEMORY) as spool:
-        for columns in encoder.slices():
-            pickle.dump(columns, spool, pickle.HIGHEST_PROTOCOL)
-        new = encoder.add_strings()
-        spool.seek(0)
-        first = 0
-        while first < encoder.rows:
-            part = _Slice(target.schema, pickle.load(spool), new)
-            target = _append_slice(writer, target, reopen, part, range(first, encoder.rows))
-            first += part.count
+    progress = _Progress()
+    try:
+        with Spool() as spool:
+            for columns in encoder.slices():
+                spool.write(columns)
+            new = encoder.add_strings()
+            first = 0
+            for columns in spool.read():
+                progress.start_slice(first)
+                part = _Slice(target.schema, columns, new)
+                target = _append_slice(writer, target, reopen, part, progress)
+                first += part.count
+    except LedgerError as e:
+        unknown, remaining = progress.outcome(encoder.length)
+        if remaining == [range(encoder.length)] and not isinstance(e, OutcomeUnknownError):
+            raise
+        raise PartialTableError(e, unknown, remaining) from e
+    except (KeyboardInterrupt, SystemExit) as e:
+        unknown, remaining = progress.outcome(encoder.length)
+        text = f"{sum(map(len, remaining))} rows were not appended, and {sum(map(len, unknown))} more are in doubt"
+        if remaining == [range(encoder.length)]:
+            text = "no row was appended"
+        describe_interrupt(e, text, unknown=unknown, remaining=remaining)
+        raise
     return encoder.rows
 
 
-def _append_slice(writer: Writer, target: Target, reopen: Callable[[], Target], part: _Slice, unsent: range) -> Target:
-    """unsent are the table's rows from the start of the slice on. It returns the target for the next slice."""
+def _append_slice(
+    writer: Writer, target: Target, reopen: Callable[[], Target], part: _Slice, progress: _Progress
+) -> Target:
+    """Returns the target for the next slice."""
     batches = _batches(target, part, pc.indices_nonzero(pyarrow.repeat(True, part.count)))
-    begun = unsent.start > 0
     while batches:
         destination, rows = batches[0]
         try:
-            try:
-                writer.send(destination, partial(_submit, part, rows))
-                batches.popleft()
-                begun = True
-            except ServerError as e:
-                if e.code != Code.WRONG_PARTITION or not target.parts:
-                    raise
-                target = reopen()  # the set has grown, or a key has got another code
-                if all(moved.id == destination.id for moved, _ in _route(target, part, rows)):
-                    raise
-                batches = _batches(target, part, pyarrow.concat_arrays([rest for _, rest in batches]).sort())
-        except LedgerError as e:
-            left = [positions for _, positions in batches]
-            doubtful = [left.pop(0)] if isinstance(e, OutcomeUnknownError) else []
-            if not begun and not doubtful:
+            writer.send(destination, partial(progress.submit, part, rows))
+            batches.popleft()
+        except ServerError as e:
+            if e.code != Code.WRONG_PARTITION or not target.parts:
                 raise
-            unknown = _ranges(doubtful, unsent.start, range(0))
-            raise PartialTableError(e, unknown, _ranges(left, unsent.start, unsent[part.count :])) from e
+            target = reopen()  # the set has grown, or a key has got another code
+            if all(moved.id == destination.id for moved, _ in _route(target, part, rows)):
+                raise
+            batches = _batches(target, part, pyarrow.concat_arrays([rest for _, rest in batches]).sort())
     return target
 
 
@@ -136,12 +167,6 @@ def _batches(target: Target, part: _Slice, rows: Any) -> deque[tuple[Target, Any
         for destination, routed in _route(target, part, rows)
         for start in range(0, len(routed), target.batch_max)
     )
-
-
-def _submit(part: _Slice, rows: Any, pipeline: Pipeline) -> PendingAppend:
-    batch = _Batch(pipeline, part, rows)
-    pipeline.enqueue(batch)
-    return batch
 
 
 def _route(target: Target, part: _Slice, rows: Any) -> Iterator[tuple[Target, Any]]:
@@ -156,13 +181,12 @@ def _route(target: Target, part: _Slice, rows: Any) -> Iterator[tuple[Target, An
         yield target.parts[index], rows.filter(pc.equal(by_row, index))
 
 
-def _ranges(batches: Iterable[Any], first: int, rest: range) -> list[range]:
-    """Returns the table's rows for positions in the slice that starts at first, followed by rest."""
-    rows = sorted(first + position for positions in batches for position in positions.to_pylist())
+def _ranges(batches: Iterable[_Batch], first: int) -> list[range]:
+    """Returns the table's rows in some batches of the slice that starts at first."""
     joined: list[range] = []
-    for following in [*(range(row, row + 1) for row in rows), rest]:
-        if joined and joined[-1].stop == following.start:
-            joined[-1] = range(joined[-1].start, following.stop)
-        elif following:
-            joined.append(following)
+    for row in sorted(first + position for batch in batches for position in batch.positions.to_pylist()):
+        if joined and joined[-1].stop == row:
+            joined[-1] = range(joined[-1].start, row + 1)
+        else:
+            joined.append(range(row, row + 1))
     return joined

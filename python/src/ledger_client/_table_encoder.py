@@ -1,5 +1,6 @@
 """Validation of a table, and the conversion of its slices to stored values."""
 
+import sys
 from collections.abc import Callable, Iterator
 from functools import partial
 from typing import Any, NamedTuple
@@ -9,7 +10,7 @@ import pyarrow.compute as pc
 
 from . import _notes
 from ._arrow import integer_type
-from ._codes import REQUEST_MAX
+from ._column_types import Unsupported, first_value, widen_float32
 from ._dictionary import SPELLING, StringCode
 from ._encoder import NAMED_CODES, Encoder, placed
 from ._frames import Frame
@@ -18,7 +19,7 @@ from ._records import POSITIONS
 from ._schema import Field
 from ._target import Target
 from ._time import Timestamp
-from ._values import is_missing
+from ._values import NotTextError, RoundedError, is_missing
 from ._vector import UNITS, stored_column
 
 _PLACE = "row {}, column {}"
@@ -42,6 +43,7 @@ class TableEncoder:
         raw: bool,
         nulls: dict[str, int],
         exported: bool | None,
+        defaults: bool,
         is_empty: Callable[[], bool],
     ) -> None:
         self._is_empty = is_empty
@@ -49,6 +51,7 @@ class TableEncoder:
         self._fields = target.schema.columns[1:]
         self._names = [target.name_of(name) for name in frame.names]
         self._nanos = {f.name: nanos_name(f.name, target.schema.names) for f in self._fields if f.is_time}
+        self._defaults = target.defaults(zeros=defaults)
         self._check_names()
         self._exported = frame.from_ledger if exported is None else exported
         self._unstated = exported is None and not frame.from_ledger
@@ -57,6 +60,7 @@ class TableEncoder:
         self._strings: dict[str, dict[str, Any]] = {f.name: {} for f in self._fields}  # those converted so far
         self._new: dict[str, dict[str, None]] = {}
         self.rows = 0  # in the slices before the current one
+        self.length = sys.maxsize if frame.length is None else frame.length  # of the table, once it is known
         if not raw:
             encoder.refresh()
 
@@ -64,47 +68,86 @@ class TableEncoder:
         """Yields ts and the fields. New strings stand in the place of their codes."""
         for arrays in self._frame.slices:
             named = dict(zip(self._names, arrays, strict=True))
-            columns = [self._convert(self._source(named, field), field) for field in self._fields]
+            count = self._count(named)
+            columns = [self._column(named, field, count) for field in self._fields]
             self._encoder.check_ticks(partial(_as_list, columns), _PLACE, self.rows)
             yield columns
-            self.rows += len(arrays[0])
+            self.rows += count
+        self.length = self.rows
 
     def add_strings(self) -> dict[str, dict[str, int]]:
         """Stores the new strings of all slices, and returns the codes of their fields."""
-        codes = {}
-        for name, new in self._new.items():
-            texts = list(new)
-            for start in range(0, len(texts), REQUEST_MAX):
-                codes[name] = self._encoder.add_strings(name, texts[start : start + REQUEST_MAX])
-        return codes
+        return {name: self._encoder.add_strings(name, list(new)) for name, new in self._new.items()}
 
     def _check_names(self) -> None:
         fields = self._target.schema.names[1:]
         for name in self._names:
             if name not in (*fields, *POSITIONS, *self._nanos.values()):
-                raise ValueError(f"column {name!r} is no field; {self._target.name} has {', '.join(fields)}")
+                raise ValueError(f"column {name!r} is no field; {self._target.unknown_field(name)}")
             if self._names.count(name) > 1:
                 raise ValueError(f"the table has two columns for {name}")
-        if missing := [name for name in fields if name not in self._names and self._nanos.get(name) not in self._names]:
-            raise ValueError(f"the table lacks {', '.join(missing)}")
+        missing = [name for name in fields if self._is_omitted(name) and name not in self._defaults]
+        if missing:
+            can_be_zero = self._target.defaults(zeros=True).keys() >= set(missing)
+            advice = "; add the columns, or pass defaults=True to store 0" if can_be_zero else ""
+            raise ValueError(f"the table lacks {', '.join(missing)}{advice}")
+
+    def _is_omitted(self, name: str) -> bool:
+        return name not in self._names and self._nanos.get(name) not in self._names
+
+    def _count(self, named: dict[str, Any]) -> int:
+        """Returns the number of rows in a slice, unless it has a column of a type that cannot be stored."""
+        for name, column in named.items():
+            if isinstance(column, Unsupported) and name not in POSITIONS:
+                raise TypeError(
+                    f"{_PLACE.format(self.rows + column.row, name)}: the type {column.kind} cannot be stored; "
+                    "convert the column to integers, decimals, float64, strings or times with a zone"
+                )
+        return len(named["ts"] if "ts" in named else named[self._nanos["ts"]])
+
+    def _column(self, named: dict[str, Any], field: Field, count: int) -> Stored:
+        if self._is_omitted(field.name):
+            stored = self._encoder.convert(self._defaults[field.name], field, self._raw)
+            return Stored(_stored_array([stored], field).take(pyarrow.repeat(0, count)), [])
+        column = self._source(named, field)
+        if getattr(column, "type", None) == pyarrow.float32():
+            column, row = widen_float32(column)
+            if row >= 0:
+                raise self._placed(RoundedError(f"the float32 {column[row]} may already be rounded"), row, field)
+        return self._convert(column, field)
+
+    def _placed(self, error: Exception, row: int, field: Field) -> Exception:
+        """Returns the error of a row in the current slice, with a remedy for the whole column if there is one."""
+        name = dict(zip(self._names, self._frame.names, strict=True)).get(field.name, field.name)
+        if isinstance(error, RoundedError):
+            advice = self._frame.advice("round", name).replace("2)", f"{min(field.scale, 2)})")
+            error = ValueError(f"{error.args[0]}; use decimals, or round to the places that it has, as in {advice}")
+        elif isinstance(error, NotTextError):
+            error = TypeError(f"{error.args[0]}; if these are names, use {self._frame.advice('text', name)}")
+        return placed(error, _PLACE.format(self.rows + row, field.name))
 
     def _source(self, named: dict[str, Any], field: Field) -> Any:
         """Returns the column of a field. A dataset's times are rounded, so ts_ns goes before ts."""
-        column = named.get(field.name)
+        column: Any = named.get(field.name)
         kind = getattr(column, "type", pyarrow.null())
         place = _PLACE.format(self.rows, field.name)
-        if pyarrow.types.is_timestamp(kind) and not kind.tz and named[field.name].null_count < len(named[field.name]):
-            raise ValueError(f"{place}: the times have no time zone; in pandas, add it with dt.tz_localize()")
+        if field.is_time and pyarrow.types.is_timestamp(kind) and not kind.tz:
+            advice = self._frame.advice("zone", field.name)
+            error = ValueError(f"the times have no time zone; add the one that they are in, as in {advice}")
+            raise self._placed(error, first_value(column), field)
         if field.name == "ts" and self._exported and not self._raw and pyarrow.types.is_integer(kind):
             raise ValueError(f"{place}: the table was read with raw=True, so append it with raw=True")
         name = self._nanos.get(field.name, "")
         if name not in named:
             return column
-        if getattr(named[name], "type", None) != pyarrow.int64():
+        if getattr(named[name], "type", None) not in (pyarrow.int64(), pyarrow.null()):
             raise TypeError(f"{_PLACE.format(self.rows, name)}: expected int64, which holds nanoseconds exactly")
-        exact = named[name].view(pyarrow.timestamp("ns", "UTC"))
+        exact = named[name].cast(pyarrow.timestamp("ns", "UTC"))
         if column is None:
             return exact
+        if pyarrow.types.is_null(kind) and not isinstance(column, list):
+            column = column.cast(exact.type)
+            kind = exact.type
         row = _first_difference(column, exact) if pyarrow.types.is_timestamp(kind) else 0
         if row >= 0:
             place = _PLACE.format(self.rows + row, field.name)
@@ -133,15 +176,10 @@ class TableEncoder:
             try:
                 converted.append(self._value(value, field))
             except (TypeError, ValueError, OverflowError) as e:
-                row = self.rows + positions.index(position).as_py()
-                raise placed(e, _PLACE.format(row, field.name)) from None
+                raise self._placed(e, positions.index(position).as_py(), field) from None
         if any(isinstance(value, (str, StringCode)) for value in converted):
             return Stored(positions, converted)
-        if field.is_id:
-            array = pyarrow.array([value.ljust(field.size, b"\0") for value in converted], pyarrow.binary(field.size))
-        else:
-            array = pyarrow.array(converted, integer_type(field))
-        return Stored(array.take(positions), [])
+        return Stored(_stored_array(converted, field).take(positions), [])
 
     def _at_once(self, column: Any, field: Field) -> Any | None:
         only_strings = self._encoder.holds_strings(field) and field.name not in NAMED_CODES and not self._raw
@@ -156,13 +194,15 @@ class TableEncoder:
             return None
 
     def _value(self, value: Any, field: Field) -> Any:
-        if isinstance(value, str) and not field.is_id and not field.scale:
+        if isinstance(value, str) and not (field.is_id or field.scale or self._encoder.holds_times(field)):
             known = self._strings[field.name]
             if value not in known:
                 known[value] = self._string(value, field)
             return known[value]
-        if isinstance(value, pyarrow.TimestampScalar):  # as_py() would need pandas for nanoseconds
+        if isinstance(value, pyarrow.TimestampScalar) and field.is_time:  # as_py() would need pandas for nanoseconds
             value = Timestamp.from_epoch_ns(value.value * UNITS[value.type.unit]) if value.is_valid else None
+        elif isinstance(value, pyarrow.Scalar):
+            value = value.as_py()
         if field.name in self._nulls and is_missing(value):
             return self._nulls[field.name]
         return self._encoder.convert(value, field, self._raw)
@@ -194,6 +234,12 @@ class TableEncoder:
         return stored
 
 
+def _stored_array(values: list[Any], field: Field) -> Any:
+    if field.is_id:
+        return pyarrow.array([value.ljust(field.size, b"\0") for value in values], pyarrow.binary(field.size))
+    return pyarrow.array(values, integer_type(field))
+
+
 def _as_list(columns: list[Stored], at: int) -> list[Any]:
     array, codes = columns[at]
     return [codes[position] for position in array.to_pylist()] if codes else list(array.to_pylist())
@@ -216,5 +262,5 @@ def _distinct(column: Any) -> tuple[list[Any], Any]:
         encoded = column.dictionary_encode(null_encoding="encode")
     except pyarrow.ArrowNotImplementedError:
         return _distinct(column.to_pylist())
-    is_time = pyarrow.types.is_timestamp(column.type)
+    is_time = pyarrow.types.is_temporal(column.type)  # one beyond the year 9999 must fail in its own row
     return list(encoded.dictionary) if is_time else encoded.dictionary.to_pylist(), encoded.indices

@@ -11,8 +11,22 @@ from . import _call
 from ._connection import Connection
 from ._errors import LedgerError, ProtocolError, StreamChangedError, UnsupportedError
 from ._schema import Schema, schema_from_json
-from ._versions import Version, tag, versions_from_json
-from ._wire import BOUNDED, HAS_ID_FIELDS, HAS_STREAM_ID, HAS_VERSIONS, KNOWS_ID_FIELDS, WITH_ID, WITH_TAG, Code, Type
+from ._versions import Default, Version, tag, versions_from_json
+from ._wire import (
+    BOUNDED,
+    HAS_ID_FIELDS,
+    HAS_STREAM_ID,
+    HAS_VERSIONS,
+    KNOWS_ID_FIELDS,
+    ROWS_MAX,
+    WITH_ID,
+    WITH_TAG,
+    Code,
+    Type,
+)
+
+# The fields that an ordinary fill does not need.
+_OPTIONAL_IN_EXECUTIONS = ("ref", "client", "prior", "account", "session", "flags")
 
 
 @dataclass(frozen=True)
@@ -22,11 +36,16 @@ class Target:
     name: str
     id: bytes
     schema: Schema
-    batch_max: int
+    records_max: int  # in one batch, whatever their size
     parts: tuple["Target", ...] = ()  # of a set
     key: str = ""  # the field that routes the records of a set, by its original name
     versions: tuple[Version, ...] = ()  # if the schema has several
     version: Version | None = None  # None for version 1
+
+    @property
+    def batch_max(self) -> int:
+        """The most records in one batch. It must fit a message, so it depends on the version's width."""
+        return min(self.records_max, ROWS_MAX // self.schema.record.size)
 
     def call(self, op: str, max_staleness: float | None = None, **arguments: Any) -> dict[str, Any]:
         if self.version:
@@ -37,6 +56,31 @@ class Target:
         """Returns the name that a field has in the target's version, given any of its names."""
         version = self.version or (self.versions[0] if self.versions else None)
         return version.names.get(name, name) if version else name
+
+    @property
+    def holds_executions(self) -> bool:
+        ids = {field.name for field in self.schema.fields if field.is_id}
+        return {self.name_of("exec"), self.name_of("ref")} <= ids
+
+    def later_fields(self) -> list[str]:
+        """Returns the fields of the newest version that the target's version lacks."""
+        newest = self.versions[-1].schema.fields if self.versions else ()
+        return [field.name for field in newest if self.name_of(field.name) not in self.schema.names]
+
+    def unknown_field(self, name: object) -> str:
+        """Says what to do about a name that is no field."""
+        if name in self.later_fields():
+            return f"a later schema has it: open {self.name} with schema={str(self.versions[-1].schema)!r}"
+        return f"{self.name} has {', '.join(self.schema.names[1:])}"
+
+    def defaults(self, zeros: bool = False) -> dict[str, Default]:
+        """Returns the values of the fields that a record may omit. With zeros, those are all but ts and a set's key."""
+        optional = [self.name_of(name) for name in _OPTIONAL_IN_EXECUTIONS] if self.holds_executions else []
+        stored = {field.name: 0 for field in self.schema.fields if zeros or field.name in optional}
+        stored.pop(self.name_of(self.key), None)
+        if self.versions:
+            stored |= (self.version or self.versions[0]).defaults
+        return {name: Default(value) for name, value in stored.items()}
 
     def in_version(self, version: Version | None) -> "Target":
         if not version:
@@ -138,8 +182,8 @@ def describe(c: Connection, name: str, of: Target | None, max_staleness: float |
     target = Target(name, ids, schema, limits[0], versions=versions_from_json(opened.get("history", [])))
     if layout["Partitions"]:
         parts = tuple(
-            replace(target, name=f"{name}@{i}", id=ids[16 * i : 16 * i + 16], batch_max=limit)
+            replace(target, name=f"{name}@{i}", id=ids[16 * i : 16 * i + 16], records_max=limit)
             for i, limit in enumerate(limits)
         )
-        target = replace(target, id=bytes(layout["ID"]), batch_max=min(limits), parts=parts, key=layout["Key"])
+        target = replace(target, id=bytes(layout["ID"]), records_max=min(limits), parts=parts, key=layout["Key"])
     return target.in_version(of.version if of else None)

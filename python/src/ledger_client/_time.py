@@ -8,7 +8,7 @@ NANOSECONDS = {"ns": 1, "us": 1000, "ms": 1_000_000}
 _EPOCH = datetime(1970, 1, 1, tzinfo=timezone.utc)
 _MICROSECOND = timedelta(microseconds=1)
 PLAUSIBLE = range(946_684_800 * 10**9, 4_102_444_800 * 10**9)  # 2000 to 2099, where no count is a time in two units
-_RFC3339 = re.compile(r"(\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d)(?:\.(\d{1,9}))?(Z|[+-]\d\d:\d\d)")
+ISO_8601 = re.compile(r"(\d{4}-\d\d-\d\d[T ]\d\d:\d\d(?::\d\d)?)(?:\.(\d{1,9}))?(Z|[+-]\d\d(?::?\d\d)?)?", re.ASCII)
 
 
 def epoch_ns(value: datetime) -> int:
@@ -120,9 +120,22 @@ def from_stored(count: int, unit: str) -> Timestamp:
         raise ValueError(f"{count} {unit} is outside the range of datetime: read with raw=True") from None
 
 
+def parse_iso(text: str) -> Timestamp:
+    """Reads a time with a zone. Unlike datetime.fromisoformat, it keeps the nanoseconds."""
+    match = ISO_8601.fullmatch(text)
+    is_fraction_of_minute = match and match[2] and match[1].count(":") == 1
+    if not match or is_fraction_of_minute:
+        raise ValueError(f"{text!r:.80} is not a time such as 2026-10-12T14:30:00.5Z")
+    clock, fraction, zone = match.groups("")
+    if not zone:
+        raise ValueError(f'{text!r} has no time zone; add "Z" for UTC, or an offset such as "-04:00"')
+    digits = zone[1:].replace(":", "").ljust(4, "0")
+    seconds = datetime.fromisoformat(f"{clock}{'-' if zone[0] == '-' else '+'}{digits[:2]}:{digits[2:]}")
+    return Timestamp.from_epoch_ns(epoch_ns(seconds) + int(fraction.ljust(9, "0")))
+
+
 def parse_rfc3339(text: str) -> Timestamp:
-    match = _RFC3339.fullmatch(text)
-    if not match:
+    """Reads a time that the server has printed."""
+    if not ISO_8601.fullmatch(text):
         raise ValueError(f"{text!r} is not a time that datetime can hold: query with raw=True")
-    seconds = datetime.fromisoformat(match[1] + match[3].replace("Z", "+00:00"))
-    return Timestamp.from_epoch_ns(epoch_ns(seconds) + int((match[2] or "").ljust(9, "0")))
+    return parse_iso(text)

@@ -1,13 +1,31 @@
 """Exact conversion between Python values and stored integers."""
 
 import operator
+import re
 from collections.abc import Mapping
-from datetime import datetime
+from datetime import date, datetime, time
 from decimal import Decimal, InvalidOperation
 from typing import Any
 
 from ._schema import Field, Schema
-from ._time import from_unix, to_stored
+from ._time import from_unix, parse_iso, to_stored
+
+_DATE = re.compile(r"(\d{4})-?(\d\d)-?(\d\d)", re.ASCII)
+_NO_TRUTH_VALUES = ("px", "qty", "sym", "side", "kind")  # True could mean buy, and the code 1 is sell
+
+
+class RoundedError(ValueError):
+    """A float does not identify a value of its field. A table words its own advice for this."""
+
+    def __str__(self) -> str:
+        return f"{self.args[0]}: round it, or pass an int or a Decimal"
+
+
+class NotTextError(TypeError):
+    """A number was given for a string or an ID. A table words its own advice for this."""
+
+    def __str__(self) -> str:
+        return f"{self.args[0]}; pass a name as a str"
 
 
 def to_decimal(stored: int, scale: int) -> Decimal:
@@ -16,13 +34,16 @@ def to_decimal(stored: int, scale: int) -> Decimal:
 
 def to_integer(value: Any, field: Field, unit: str, raw: bool = False) -> int:
     """Returns the integer that a field stores for a number or a time. It never rounds."""
+    is_amount = field.scale or field.is_time or field.name in _NO_TRUTH_VALUES
+    if isinstance(value, bool) and is_amount:
+        raise TypeError(f"{value} is a truth value, which has no meaning here")
     if hasattr(value, "__index__"):
         stored: int = operator.index(value) * (1 if raw else 10**field.scale)
     elif raw:
         raise TypeError(f"expected an int with raw=True, got {type(value).__name__}")
     elif field.is_time:
         if not isinstance(value, datetime):
-            raise TypeError(f"expected a datetime or an int in {unit}, got {type(value).__name__}")
+            raise TypeError(f"expected a datetime, an ISO string or an int in {unit}, got {type(value).__name__}")
         stored = to_stored(value, unit)
     elif isinstance(value, (Decimal, float)) or isinstance(value, str) and field.scale:
         stored = _scaled(value, field)
@@ -35,11 +56,26 @@ def to_integer(value: Any, field: Field, unit: str, raw: bool = False) -> int:
 
 def to_time(value: Any, field: Field, unit: str) -> int:
     """Is to_integer for a time, which may be a Unix time in another unit than the stream's."""
-    if hasattr(value, "__index__"):
+    if isinstance(value, str):
+        value = parse_iso(value)
+    elif hasattr(value, "__index__") and not isinstance(value, bool):
         value = from_unix(operator.index(value), unit)
     elif value is not None and is_missing(value):
         raise ValueError(f"expected a time, got {value!r}")
     return to_integer(value, field, unit)
+
+
+def to_day(value: Any) -> Any:
+    """Returns a date as the number that the field day has, such as 20261012, and any other value unchanged."""
+    spelled = _DATE.fullmatch(value) if isinstance(value, str) else None
+    if spelled:
+        value = date(*map(int, spelled.groups()))
+    if not isinstance(value, date) or is_missing(value):
+        return value
+    nanosecond: int = getattr(value, "nanosecond", 0)
+    if isinstance(value, datetime) and (value.time(), nanosecond) != (time(), 0):
+        raise ValueError(f"{value} has a time of day: pass the date of the trading day")
+    return value.year * 10_000 + value.month * 100 + value.day
 
 
 def is_missing(value: Any) -> bool:
@@ -68,9 +104,10 @@ def _scaled(value: Decimal | float | str, field: Field) -> int:
         numerator, denominator = number.as_integer_ratio()
         stored, rest = divmod(numerator * 10**field.scale, denominator)
     if rest:
-        raise ValueError(f"{value} has more than {field.scale} decimal places")
+        kind = RoundedError if isinstance(value, float) else ValueError
+        raise kind(f"{value} has more than {field.scale} decimal places")
     if isinstance(value, float) and (abs(value) >= 2**53 or len(str(abs(stored)).rstrip("0")) > 15):
-        raise ValueError(f"the float {value} may already be rounded: pass an int or a Decimal")
+        raise RoundedError(f"the float {value} may already be rounded")
     return stored
 
 

@@ -11,7 +11,7 @@ import pyarrow.compute as pc
 
 from ._arrow import integer_type
 from ._schema import Field
-from ._time import NANOSECONDS, PLAUSIBLE
+from ._time import ISO_8601, NANOSECONDS, PLAUSIBLE
 
 UNITS = {**NANOSECONDS, "s": 10**9}
 _UUID = r"^[0-9a-fA-F]{8}(-[0-9a-fA-F]{4}){3}-[0-9a-fA-F]{12}$"
@@ -23,6 +23,8 @@ def stored_column(array: Any, field: Field, unit: str, raw: bool) -> Any | None:
     """Returns integers or the padded bytes of IDs, or None if it gives up. Only IDs have their nulls replaced."""
     try:
         if field.is_id:
+            if pyarrow.types.is_integer(array.type) and field.kind != "uuid":
+                array = array.cast(pyarrow.string())
             return _ids(array, field) if array.type == pyarrow.string() else None
         if raw:
             stored = array if pyarrow.types.is_integer(array.type) else None
@@ -55,6 +57,8 @@ def _times(array: Any, unit: str) -> Any | None:
         for name, nanoseconds in UNITS.items():
             if all((count or 0) * nanoseconds in PLAUSIBLE for count in extremes):
                 return _times(array.cast(pyarrow.int64()).view(pyarrow.timestamp(name, "UTC")), unit)
+    if array.type == pyarrow.string() and pc.all(pc.match_substring_regex(array, f"^{ISO_8601.pattern}$")).as_py():
+        array = array.cast(pyarrow.timestamp("ns", "UTC"))  # fails without a zone
     if pyarrow.types.is_timestamp(array.type):
         return array.cast(pyarrow.timestamp(unit, "UTC"))
     return None

@@ -12,19 +12,31 @@ _NAME_MAX = 12
 
 
 @dataclass(frozen=True)
+class Default:
+    """Stands for the value of a field that a record omits. stored is 0 for no ID and no string."""
+
+    stored: int
+
+
+@dataclass(frozen=True)
 class Version:
     schema: Schema
     names: dict[str, str]  # of its fields, by every name that they have in any version
+    defaults: dict[str, int]  # the stored values of the fields that some version lacks
 
 
 def versions_from_json(history: list[dict[str, Any]]) -> tuple[Version, ...]:
     schemas = [schema_from_json(entry["schema"]) for entry in history]
     slots = {f.name: i for stored in schemas for i, f in enumerate(stored.fields)}  # a name is never reused
+    initial = {slots[name]: int(text) for entry in history for name, text in entry.get("defaults", {}).items()}
+    retired = {slots[name] for entry in history for name in entry.get("retired", ())}
+    lasting = set(range(len(schemas[0].fields) if schemas else 0)) - retired
     versions = []
     for entry, stored in zip(history, schemas, strict=True):
         visible = {i: f for i, f in enumerate(stored.fields) if f.name not in entry.get("retired", ())}
         names = {name: visible[i].name for name, i in slots.items() if i in visible}
-        versions.append(Version(Schema(stored.unit, visible.values()), names))
+        defaults = {f.name: initial.get(i, 0) for i, f in visible.items() if i not in lasting}
+        versions.append(Version(Schema(stored.unit, visible.values()), names, defaults))
     return tuple(versions)
 
 

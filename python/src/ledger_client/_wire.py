@@ -8,6 +8,7 @@ from typing import NamedTuple
 HEADER = struct.Struct("<IBBHQ")
 ANY = 2**64 - 1
 BODY_MAX = 8 << 20
+ROWS_MAX = BODY_MAX - 40  # bytes of records in one Append
 CREDIT = 1 << 20
 DEAD_SECONDS = 15.0
 

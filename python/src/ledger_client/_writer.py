@@ -2,8 +2,10 @@
 
 import threading
 from collections.abc import Callable, Iterable
+from functools import partial
+from typing import NamedTuple
 
-from ._errors import LedgerError, OutcomeUnknownError, PartialAppendError, ServerError
+from ._errors import LedgerError, PartialAppendError, ServerError, describe_interrupt
 from ._pipeline import PendingAppend, Pipeline
 from ._session import Nodes, Session
 from ._target import Target
@@ -59,30 +61,81 @@ class Writer:
 
     def append_by_key(self, target: Target, rows: list[list[int]], reopen: Callable[[], Target]) -> dict[int, range]:
         batches = _route(target, rows, range(len(rows)))
-        appended: dict[int, range] = {}
-        with self._lock:
-            while batches:
-                partition = min(batches)
-                try:
-                    try:
-                        batch = [rows[i] for i in batches[partition]]
-                        appended[partition] = self.append(target.parts[partition], batch)
-                        del batches[partition]
-                    except ServerError as e:
-                        if e.code != Code.WRONG_PARTITION:
-                            raise
-                        # The set has grown, or a key has got another code. The result has one range for a partition.
-                        target = reopen()
-                        moved = _route(target, rows, _indexes(batches))
-                        if moved == batches or moved.keys() & appended.keys():
-                            raise
-                        batches = moved
-                except LedgerError as e:
-                    unknown = batches.pop(partition) if isinstance(e, OutcomeUnknownError) else []
-                    if not appended and not (unknown and batches):
-                        raise
-                    raise PartialAppendError(e, appended, unknown, _indexes(batches)) from e
-        return appended
+        for partition, indexes in batches.items():
+            limit = target.parts[partition].batch_max
+            if len(indexes) > limit:
+                raise ValueError(f"partition {partition} would get {len(indexes)} records, and the limit is {limit}")
+        sent: dict[int, _Share] = {}
+        try:
+            with self._lock:
+                self._send_shares(target, rows, batches, reopen, sent)
+        except LedgerError as e:
+            appended, unknown, remaining = _outcome(sent, len(rows))
+            if not appended and not (unknown and remaining):
+                raise
+            raise PartialAppendError(e, appended, unknown, remaining) from e
+        except (KeyboardInterrupt, SystemExit) as e:
+            appended, unknown, remaining = _outcome(sent, len(rows))
+            text = f"{len(remaining)} records were not appended, and {len(unknown)} more are in doubt"
+            describe_interrupt(e, text, appended=appended, unknown=unknown, remaining=remaining)
+            raise
+        return _outcome(sent, len(rows))[0]
+
+    def _send_shares(
+        self,
+        target: Target,
+        rows: list[list[int]],
+        batches: dict[int, list[int]],
+        reopen: Callable[[], Target],
+        sent: dict[int, "_Share"],
+    ) -> None:
+        """Sends each partition its records. sent gets the last attempt of each before that can have an effect."""
+
+        def submit(partition: int, pipeline: Pipeline) -> PendingAppend:
+            indexes = batches[partition]
+            batch = PendingAppend(pipeline, [rows[i] for i in indexes], None)
+            sent[partition] = _Share(batch, indexes)
+            pipeline.enqueue(batch)
+            return batch
+
+        while batches:
+            partition = min(batches)
+            try:
+                self.send(target.parts[partition], partial(submit, partition))
+                del batches[partition]
+            except ServerError as e:
+                if e.code != Code.WRONG_PARTITION:
+                    raise
+                # The set has grown, or a key has got another code. The result has one range for a partition.
+                sent.pop(partition, None)
+                target = reopen()
+                moved = _route(target, rows, _indexes(batches))
+                if moved == batches or moved.keys() & sent.keys():
+                    raise
+                batches = moved
+
+
+class _Share(NamedTuple):
+    """The records of one partition, and their indexes in the caller's batch."""
+
+    batch: PendingAppend
+    indexes: list[int]
+
+
+def _outcome(sent: dict[int, _Share], count: int) -> tuple[dict[int, range], list[int], list[int]]:
+    """Returns the attributes appended, unknown and remaining of a PartialAppendError."""
+    appended: dict[int, range] = {}
+    unknown: list[int] = []
+    remaining = set(range(count))
+    for partition, (batch, indexes) in sent.items():
+        if isinstance(batch._outcome, range):
+            appended[partition] = batch._outcome
+        elif batch._is_in_doubt() or batch._is_appended():  # an interrupt can lose the sequence numbers
+            unknown += indexes
+        else:
+            continue
+        remaining.difference_update(indexes)
+    return appended, unknown, sorted(remaining)
 
 
 def _route(target: Target, rows: list[list[int]], indexes: Iterable[int]) -> dict[int, list[int]]:
