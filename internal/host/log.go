@@ -68,7 +68,18 @@ func (l log) ID() [16]byte { return l.d.ID(l.index) }
 
 func (l log) Source() report.Source { return l.d.Limit(Source{d: l.d, only: l.index}) }
 
-func (l log) BatchMax() int { return 2 * l.d.Settings(l.index).Capacity }
+// replicatedBytesMax is cluster.BatchBytesMax, from a package that this one must not link.
+const replicatedBytesMax = 24 << 20
+
+// BatchMax implements store.Log. A directory limits only the records, and a cluster also their bytes.
+func (l log) BatchMax() int {
+	settings := l.d.Settings(l.index)
+	records := 2 * settings.Capacity
+	if settings.Durability == stream.Replicated {
+		return min(records, replicatedBytesMax/l.d.schema.Width())
+	}
+	return records
+}
 
 func (l log) Consumer(name string) store.Consumer { return l.d.Consumer(l.index, l.d.schema, name) }
 
