@@ -56,6 +56,12 @@ func (b *tab) downloads(name string, texts ...string) {
 	}
 }
 
+// cutsNothing checks that no table scrolls sideways, where its edge could cut a number.
+func (b *tab) cutsNothing() {
+	b.t.Helper()
+	b.wait(`[...document.querySelectorAll('.scroll')].every((box) => box.scrollWidth <= box.clientWidth)`)
+}
+
 func TestOrderStory(t *testing.T) {
 	const story = "Accepted for 300 at 10.4|Filled 100 at 10.4|DESK-1 replaced by DESK-3: 300 at 10.5|" +
 		"Filled 150 at 10.5|Filled 50 at 10.5|Fill E7 busted|Fill E6 corrected to 150 at 10.48"
@@ -66,9 +72,10 @@ func TestOrderStory(t *testing.T) {
 		b.shows(".story td:nth-child(2)", story)
 	}
 	b.do(chromedp.Reload())
-	b.shows("section strong", "B-7001|buy|ACME|A1")
+	b.shows(".answer, .party",
+		"Partly filled · ordered 300 · filled 250 · open 50 · average price 10.448|buy ACME for account A1")
 	b.check("story")
-	b.downloads("Order.csv", `"2026-10-12T14:35:00.000000000Z","Fill E7 busted",10.5,50,250,"B-7001"`)
+	b.downloads("Order.csv", `"2026-10-12T14:35:00.000000000Z","Fill E7 busted",10.5,50,250,"ACME","buy","A1",`)
 	for _, id := range []string{`<b>"'/?`, "..", strings.Repeat("x", 100)} {
 		b.search(id)
 		b.shows("#found", "No record has this ID.")
@@ -87,10 +94,12 @@ func TestOrderStory(t *testing.T) {
 }
 
 func TestPositionsScreen(t *testing.T) {
-	for _, width := range []int{1280, 390} {
+	for _, width := range []int{1280, 375} {
 		b := open(t, browser(t), desk(t), width)
 		b.goTo("#/executions/positions", "true")
-		b.shows(".rows td", "A1|ACME|250|2612.00|0.00|250|0|2|A2|BOLT|-200|-10420.0|0.0|0|200|1")
+		b.shows(".rows td", "A1|ACME|250|2,612.00|0.00|250|0|2|A2|BOLT|-200|-10,420.00|0.00|0|200|1")
+		b.shows(".totals td", "Unknown currency|-7,808.00|0.00")
+		b.cutsNothing()
 		b.check(fmt.Sprint("positions-", width))
 		b.downloads("Positions.csv", `"A2","BOLT",-200,-10420.0,0.0,0,200,1`)
 		b.submit("since", "14:31")
@@ -104,10 +113,35 @@ func TestPositionsScreen(t *testing.T) {
 		b.goTo("#/trades/positions", "true")
 		b.shows(".rows td:nth-child(3)", "2|-2")
 		b.do(chromedp.Click(".rows tr:last-child a"))
-		b.shows(".rows td:nth-child(2)", "5")
+		b.shows(".rows td:is([data-label=Price], [data-label=Side], [data-label=Role])", "5|sell|maker")
 		b.goTo("#/empty/positions", "true")
 		b.shows(".notice", "There are no fills.")
 	}
+}
+
+func TestPositionsSortedAndInCurrencies(t *testing.T) {
+	b := open(t, browser(t), desk(t), 1280)
+	b.goTo("#/executions/positions", "true")
+	b.do(chromedp.Click("#sort-cost"))
+	b.shows(".rows td:nth-child(2)", "BOLT|ACME")
+	b.submit("instruments", "symbol,multiplier,currency\nACME,1000,USD\nBOLT,1,EUR")
+	b.shows(".totals td:nth-child(-n+2)", "EUR|-10,420.00|USD|2,612,000.00")
+	b.shows(".rows td:nth-child(2)", "BOLT|ACME")
+	b.check("positions-currencies")
+	b.do(chromedp.Click("#sort-cost"))
+	b.shows(".rows td:nth-child(2)", "ACME|BOLT")
+	b.wait(`document.activeElement.id === 'sort-cost'`)
+}
+
+func TestFocusStays(t *testing.T) {
+	b := open(t, browser(t), desk(t), 1280)
+	b.goTo("#/executions/positions", `document.querySelector('.rows')`)
+	for _, id := range []string{"apply", "where"} {
+		b.eval(`window.before = document.getElementById(%q); before.focus(); before.form.requestSubmit()`, id)
+		b.wait(fmt.Sprintf(`!before.isConnected && document.activeElement.id === %q`, id))
+	}
+	b.eval(`document.querySelector('.skip').click()`)
+	b.wait(`document.activeElement.id === 'main' && location.hash.startsWith('#/executions/positions')`)
 }
 
 // One fill has no symbol, which is listed much like the string "0".

@@ -52,10 +52,25 @@ function reload(hash) {
   else location.hash = hash;
 }
 
+// keepFocus moves the focus from a control to its successor when a screen is drawn again, as after Apply. If there is
+// none, it goes to the content, so that the next Tab does not start at the top of the page.
+function keepFocus(signal) {
+  const focused = document.activeElement;
+  if (focused === main || !main.contains(focused)) return;
+  const observer = new MutationObserver(() => {
+    if (focused.isConnected) return;
+    observer.disconnect();
+    if (document.activeElement === document.body) ($(focused.id) ?? main).focus({ preventScroll: true });
+  });
+  observer.observe(main, { childList: true });
+  signal.addEventListener('abort', () => observer.disconnect());
+}
+
 async function show() {
   leave.abort();
   leave = new AbortController();
   const { signal } = leave;
+  keepFocus(signal);
   const { name, screen, params } = place();
   document.title = name ? `${name} · Ledger` : 'Ledger';
   $('find').value = params.get('id') ?? '';
@@ -166,6 +181,10 @@ async function start() {
   $('find').form.addEventListener('submit', (e) => {
     e.preventDefault();
     reload(address(place().name, 'order', { id: $('find').value.trim() }));
+  });
+  document.querySelector('.skip').addEventListener('click', (e) => {
+    e.preventDefault(); // the fragment names the screen
+    main.focus();
   });
   zonePicker($('zone'), show);
   const token = new URLSearchParams(location.hash.slice(1)).get('token');

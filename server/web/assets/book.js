@@ -2,7 +2,7 @@
 
 import { get, streamPath } from './api.js';
 import { named } from './codes.js';
-import { appendCommand, empty, group, h, notice, row, table } from './dom.js';
+import { address, appendCommand, empty, group, h, notice, row, table } from './dom.js';
 import { warnings, WarningList } from './form.js';
 import { listSymbols } from './symbols.js';
 import { full, timeCell } from './time.js';
@@ -76,6 +76,7 @@ export async function show(main, { name, facts, signal }) {
     ];
     life.replaceChildren(
       h('h2', {}, `Order ${order}`),
+      h('p', {}, h('a', { href: address(name, 'order', { id: order }) }, 'Its story, with the fills in other streams')),
       ...warnings(response),
       table(
         `Order ${order}`,

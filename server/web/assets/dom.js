@@ -77,7 +77,7 @@ export function row(columns, cells) {
   return h(
     'tr',
     {},
-    cells.map((cell, i) => h('td', { class: kind(columns[i]) }, cell ?? '')),
+    cells.map((cell, i) => h('td', { class: kind(columns[i]), 'data-label': columns[i].name }, cell ?? '')),
   );
 }
 

@@ -50,6 +50,10 @@ export function explain(err, form) {
   return box;
 }
 
+// forDesk removes from a server's message a last clause that advises options, which these screens do not have.
+export const forDesk = (text) =>
+  text.replace(/; [^;"]*\b(where|amendments|partial|ledgerctl|order (seq|time)|\w+_field|taker and maker)\b[^;]*$/, '');
+
 const gapsShown = 5;
 
 // warnings returns notices for a response's missing records and notes.

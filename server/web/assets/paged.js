@@ -5,8 +5,8 @@ import { button, copyLink, group, h, row, saveRows, table } from './dom.js';
 const pageRows = 200;
 
 // pagedTable returns the table with its tools. cells makes the cells of a row, and save downloads all rows.
-export function pagedTable(label, columns, rows, cells, save) {
-  const { box, body } = table(label, columns, [], 'rows', false);
+export function pagedTable(label, columns, rows, cells, save, boxKind = '') {
+  const { box, body } = table(label, columns, [], `rows ${boxKind}`, false);
   const position = h('span', { id: 'position', role: 'status' });
   const previous = button('previous', 'Previous', () => turn(-pageRows));
   const next = button('next', 'Next', () => turn(pageRows));

@@ -2,19 +2,33 @@
 
 import { get, streamPath } from './api.js';
 import { holdsExecutions } from './codes.js';
-import { address, group, h, notice } from './dom.js';
-import { explain, field, input, timeOf, values, warnings } from './form.js';
+import { aligned, amount, sum, written } from './decimal.js';
+import { address, group, h, notice, row, saveRows, table } from './dom.js';
+import { explain, field, forDesk, input, timeOf, values, warnings } from './form.js';
 import { pagedTable } from './paged.js';
+import { seenBy } from './parties.js';
 import { recordCell, recordColumns } from './records.js';
+import { offerSorting, sorted } from './sorting.js';
 import { equalsFor } from './symbols.js';
 
 const fillsMax = 10_000;
-const amounts = { quantity: 'Quantity', cost: 'Cost', realised: 'Realised', bought: 'Bought', sold: 'Sold' };
-const columns = [
-  { name: 'Account' },
-  { name: 'Symbol' },
-  ...[...Object.values(amounts), 'Fills'].map((name) => ({ name, num: true })),
+const columnsOf = (titles, num) => Object.entries(titles).map(([key, name]) => ({ key, name, num }));
+const currency = { key: 'currency', name: 'Currency' };
+const money = { cost: 'Cost', realised: 'Realised' };
+const positionColumns = [
+  ...columnsOf({ account: 'Account', sym: 'Symbol' }),
+  ...columnsOf({ quantity: 'Quantity', ...money, bought: 'Bought', sold: 'Sold', trades: 'Fills' }, true),
 ];
+const totalColumns = [{ ...currency, name: 'Total in' }, ...columnsOf(money, true)];
+
+// writers returns a function for each column that writes its cell, with the decimals of all rows in line.
+const writers = (columns, rows) =>
+  columns.map(({ key, num }) => {
+    const write = num ? aligned(rows.map((r) => r[key])) : (text) => text;
+    return (r) => write(r[key]);
+  });
+
+const deskWarnings = ({ gaps, notes }) => warnings({ gaps, notes: notes.map(forDesk) });
 
 // fillsFor returns a function that writes the condition for the fills of one of some positions.
 async function fillsFor(stream, rows) {
@@ -33,20 +47,74 @@ async function fillsFor(stream, rows) {
 
 const takerOf = (fields) => (fields.some((f) => f.name === 'taker_acct') ? 'taker_acct' : 'account');
 
-async function positions({ name, facts, signal }, args) {
+// totals adds up the amounts of each currency. A total is left empty if one of its positions lacks the amount.
+function totals(rows) {
+  const byCurrency = Map.groupBy(rows, (p) => p.currency || 'Unknown currency');
+  const lines = [...byCurrency.keys()].sort().map((name) => {
+    const total = (key) => {
+      const cells = byCurrency.get(name).map((p) => String(p[key] ?? ''));
+      const decimals = cells[0].split('.')[1]?.length;
+      return cells.includes('') ? null : written(sum(cells.map(amount)), decimals);
+    };
+    return { currency: name, cost: total('cost'), realised: total('realised') };
+  });
+  const write = writers(totalColumns, lines);
+  const cells = lines.map((line) => write.map((cell) => cell(line) || 'unknown'));
+  return table('Totals', totalColumns, cells, 'totals cards', false).box;
+}
+
+// positionTable shows positions in the order that the address names. target returns the link to a position's fills.
+function positionTable(rows, params, target) {
+  const columns = 'currency' in rows[0] ? [...positionColumns, currency] : positionColumns;
+  const write = writers(columns, rows);
+  const isLink = (column) => ['account', 'sym', 'trades'].includes(column.key);
+  const link = (p, text) => h('a', { href: target(p), title: 'Show the fills' }, text ?? 'none');
+  const cells = (p) => columns.map((column, at) => (isLink(column) ? link(p, write[at](p)) : write[at](p)));
+  const holder = h('div');
+  const draw = () => {
+    const ordered = sorted(rows, columns, params.get('sort'));
+    const save = () => saveRows('Positions', columns, ordered.map((p) => row(columns, columns.map((c) => p[c.key]))));
+    holder.replaceChildren(pagedTable('Positions', columns, ordered, cells, save, 'cards'));
+    offerSorting(holder, columns, params.get('sort'), (order) => {
+      params.set('sort', order);
+      history.replaceState(null, '', `${location.hash.split('?')[0]}?${params}`);
+      draw();
+      holder.querySelector('[aria-sort] button').focus();
+    });
+  };
+  draw();
+  return holder;
+}
+
+async function positions({ name, facts, params, signal }, args) {
   const { fields } = facts.schema;
   const options = { ...args, taker: takerOf(fields), carry: args.since && 1 };
   const response = await get(streamPath(name, 'positions'), options, signal);
+  if (!response.rows.length) return [...deskWarnings(response), notice('There are no fills.')];
   const fillsOf = await fillsFor({ name, facts, signal }, response.rows);
-  const cells = (p) => {
-    const href = address(name, 'positions', { ...args, fills: fillsOf(p) });
-    const link = (text) => h('a', { href, title: 'Show the fills' }, text ?? 'none');
-    return [link(p.account), link(p.sym), ...Object.keys(amounts).map((key) => p[key]), link(p.trades)];
-  };
-  if (!response.rows.length) return [...warnings(response), notice('There are no fills.')];
-  const period = args.since ? ' Earlier positions are carried in, and the last four columns cover the period.' : '';
-  const meaning = h('p', { class: 'faint' }, `Cost and realised profit are price times quantity.${period}`);
-  return [meaning, ...warnings(response), pagedTable('Positions', columns, response.rows, cells)];
+  const target = (p) =>
+    address(name, 'positions', { ...args, ...kept(params, 'sort'), fills: fillsOf(p), account: p.account ?? '' });
+  const units = args.instruments
+    ? 'Cost and realised profit are in the currency of each instrument.'
+    : 'Cost and realised profit are price times quantity. Without instruments, the total takes all as one currency.';
+  const period = args.since ? ' Earlier positions are carried in, and Realised to Fills cover the period.' : '';
+  const meaning = h('p', { class: 'faint' }, units + period);
+  return [meaning, ...deskWarnings(response), totals(response.rows), positionTable(response.rows, params, target)];
+}
+
+// kept returns those of some parameters that the address has.
+const kept = (params, ...names) => Object.fromEntries([...params].filter(([name]) => names.includes(name)));
+
+// fillColumns returns the columns of an account's fills. A match has the account's side, and not the taker's.
+function fillColumns(facts, rows, account) {
+  const columns = recordColumns(facts).map((column) => {
+    if (!['px', 'qty'].includes(column.key)) return column;
+    return { ...column, cell: writers([column], rows)[0] };
+  });
+  if (account === null || !facts.schema.fields.some((f) => f.name === 'maker_acct')) return columns;
+  const accounts = { taker: takerOf(facts.schema.fields), maker: 'maker_acct' };
+  const roles = (r) => Object.keys(accounts).filter((role) => String(r[accounts[role]] ?? '') === account);
+  return seenBy(columns, roles);
 }
 
 async function fills({ name, facts, params, signal }, args) {
@@ -55,15 +123,28 @@ async function fills({ name, facts, params, signal }, args) {
   const amended = holdsExecutions(fields) || ['trade', 'flags'].every((key) => fields.some((f) => f.name === key));
   const selection = { where, since: args.since, until: args.until, amendments: amended ? 'apply' : '' };
   const response = await get(streamPath(name, 'records'), { ...selection, limit: fillsMax }, signal);
-  const all = recordColumns(facts);
+  const { rows } = response;
+  const all = fillColumns(facts, rows, params.get('account'));
   const cells = (r) => all.map((column) => recordCell(name, r, column));
-  const back = h('a', { href: address(name, 'positions', args) }, 'All positions');
+  const back = h('a', { href: address(name, 'positions', { ...args, ...kept(params, 'sort') }) }, 'All positions');
   return [
     h('p', {}, back, ' · ', h('span', { class: 'mono' }, where)),
-    ...warnings(response),
+    ...deskWarnings(response),
     response.complete ? '' : notice(`Only the first ${group(fillsMax)} fills are shown: choose a shorter period.`),
-    response.rows.length ? pagedTable('Fills', all, response.rows, cells) : notice('There are no fills.'),
+    rows.length ? pagedTable('Fills', all, rows, cells, null, 'cards') : notice('There are no fills.'),
   ];
+}
+
+// instrumentsInput takes the table of multipliers and currencies as text, so that a link can hold it.
+function instrumentsInput(params) {
+  const placeholder = 'symbol,multiplier,currency\nESZ6,50,USD';
+  const name = 'instruments';
+  const text = h('textarea', { id: name, name, rows: 3, placeholder }, params.get(name));
+  const onchange = async ({ target }) => {
+    text.value = (await target.files[0]?.text()) ?? text.value;
+  };
+  const file = h('input', { type: 'file', accept: '.csv,.txt', onchange });
+  return h('details', {}, h('summary', {}, 'Instruments'), field('As CSV ', text), field('From a file ', file));
 }
 
 export async function show(main, context) {
@@ -76,10 +157,11 @@ export async function show(main, context) {
     field('Filter ', input('where', params, 'e.g. sym == "ACME"'), 'grow'),
     field('Since ', input('since', params, 'e.g. 2026-10-12')),
     field('Until ', input('until', params, 'e.g. 16:00')),
-    field('Method ', h('select', { name: 'method' }, methods)),
+    field('Method ', h('select', { id: 'method', name: 'method' }, methods)),
     h('button', { id: 'apply' }, 'Apply'),
+    instrumentsInput(params),
   );
-  const chosen = params.has('fills') && { fills: params.get('fills') };
+  const chosen = params.has('fills');
   main.replaceChildren(h('h1', {}, chosen ? 'Net fills' : 'Positions'), form, output);
 
   const withArgs = async (action) => {
@@ -94,7 +176,7 @@ export async function show(main, context) {
   };
   form.addEventListener('submit', (e) => {
     e.preventDefault();
-    withArgs((args) => reload(address(name, 'positions', { ...args, ...chosen })));
+    withArgs((args) => reload(address(name, 'positions', { ...args, ...kept(params, 'fills', 'account', 'sort') })));
   });
   await withArgs(async (args) => output.replaceChildren(...(await (chosen ? fills : positions)(context, args))));
 }

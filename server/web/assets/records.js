@@ -30,12 +30,13 @@ export const recordColumns = (facts, market) =>
       name: titles.get(key) ?? key,
       num: !['sym', 'side', 'kind'].includes(key) && (key === 'seq' || (field && !isID(field))),
       mono: key === 'ts' || (field && isID(field)),
-      kind: key === 'sym' && key,
+      kind: { sym: 'sym', ts: 'whole' }[key],
     };
   });
 
-// recordCell shows a value of a record in a stream. An ID leads to its order.
-export function recordCell(stream, record, { key, field }) {
+// recordCell shows a value of a record in a stream. An ID leads to its order. A column can have its own cell.
+export function recordCell(stream, record, { key, field, cell }) {
+  if (cell) return cell(record);
   const value = record[key];
   if (key === 'ts') return exact(value, full(value));
   if (amendment(record) && key === ('kind' in record ? 'kind' : 'flags')) return badge(amendment(record), 'warn');

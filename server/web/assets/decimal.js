@@ -1,0 +1,43 @@
+// Exact arithmetic on the server's decimals. An amount is a BigInt in steps of 10^-40, which holds any product of two
+// fields.
+
+import { group } from './dom.js';
+
+const places = 40;
+const one = 10n ** BigInt(places);
+
+// amount reads a decimal. It returns null for an empty cell.
+export function amount(text) {
+  const [, whole, fraction = ''] = String(text ?? '').match(/^(-?\d+)(?:\.(\d+))?$/) ?? [];
+  return whole ? BigInt(whole + fraction.padEnd(places, '0').slice(0, places)) : null;
+}
+
+export const sum = (amounts) => amounts.reduce((total, n) => total + n, 0n);
+
+// written writes an amount with all its decimals, and at least some.
+export function written(n, decimals = 0) {
+  const size = n < 0n ? -n : n;
+  const fraction = String(size % one).padStart(places, '0').replace(/0+$/, '').padEnd(decimals, '0');
+  return `${n < 0n ? '-' : ''}${size / one}${fraction && `.${fraction}`}`;
+}
+
+// grouped is written with groups of digits. It writes nothing for null.
+export const grouped = (n, decimals) => (n === null ? '' : written(n, decimals).replace(/\d+/, group));
+
+// aligned returns a function that writes each of a column's decimals with as many places as the longest has.
+export function aligned(column) {
+  const decimals = column.reduce((most, text) => Math.max(most, String(text ?? '').split('.')[1]?.length ?? 0), 0);
+  return (text) => grouped(amount(text), decimals);
+}
+
+// averagePrice weights the prices of fills by their quantities, and rounds to six places, or to those
+// of the prices if they have more.
+export function averagePrice(fills) {
+  const quantity = sum(fills.map((fill) => fill.qty));
+  if (!quantity) return null;
+  const decimals = fills.reduce((most, fill) => Math.max(most, written(fill.px).split('.')[1]?.length ?? 0), 6);
+  const step = 10n ** BigInt(places - decimals);
+  const exact = sum(fills.map((fill) => fill.px * fill.qty)) / quantity;
+  const half = exact < 0n ? -step / 2n : step / 2n;
+  return ((exact + half) / step) * step;
+}

@@ -1,0 +1,144 @@
+// Reading an order's story. The server follows replacements and amendments. This file finds the stream that has the
+// fills, and joins each event with its record, which has the symbol, the side and the account.
+
+import { get, streamPath } from './api.js';
+import { holdsExecutions, literal } from './codes.js';
+import { orderFields } from './parties.js';
+
+const seqsMax = 500; // in one request
+const matchFields = Object.values(orderFields).flat();
+
+const has = (stream, name) => stream.fields.some((f) => f.name === name);
+
+// holdsOrders tells a stream of orders from one of fills, which can have the same fields unless there is a kind.
+export function holdsOrders(stream) {
+  const isNamedSo = /order/i.test(stream.name) && !/fill|trade|exec/i.test(stream.name);
+  return has(stream, 'order') && (has(stream, 'kind') || isNamedSo);
+}
+
+// fillFieldsOf returns the fields in which a stream of fills names orders. Another stream has none.
+function fillFieldsOf(stream) {
+  const holdsFills = holdsExecutions(stream.fields) || !holdsOrders(stream);
+  if (!holdsFills || !has(stream, 'px') || !has(stream, 'qty')) return [];
+  const ofMatches = matchFields.filter((name) => has(stream, name));
+  return ofMatches.length ? ofMatches : ['order', 'order_id'].filter((name) => has(stream, name));
+}
+
+export const isExecution = (e) => ['fill', 'execute', 'print'].includes(e.event);
+
+export const isAmendment = (e) => ['bust', 'correct'].includes(e.event);
+
+const placeOf = (e) => `${e.partition ?? ''}/${e.seq}`;
+
+// addRecords gives each of a stream's events its record.
+async function addRecords({ name, signal }, events) {
+  const seqs = [...new Set(events.map((e) => e.seq))];
+  const records = new Map();
+  for (let at = 0; at < seqs.length; at += seqsMax) {
+    const where = `seq in [${seqs.slice(at, at + seqsMax)}]`;
+    const { rows } = await get(streamPath(name, 'records'), { where, amendments: 'ignore', limit: 2 ** 31 }, signal);
+    for (const record of rows) records.set(placeOf(record), record).set(placeOf({ seq: record.seq }), record);
+  }
+  for (const e of events) e.record = records.get(placeOf(e)) ?? {};
+}
+
+// read returns the story in a stream of orders, and perhaps one of fills. Each event that is a fill has net, which
+// is what its busts and corrections have left of it.
+async function read(orders, fills, id) {
+  const path = streamPath(orders.name, `orders/${encodeURIComponent(id)}`);
+  const params = { partial: 1, exec: holdsExecutions(orders.fields) ? 1 : '' };
+  if (fills) Object.assign(params, { fills: fills.name, fill_field: fillFieldsOf(fills).join() });
+  const { rows: events, gaps, notes } = await get(path, { ...params, history: 1 }, orders.signal);
+  const isOfFills = (e) => Boolean(fills) && (e.event === 'fill' || isAmendment(e));
+  await addRecords(orders, events.filter((e) => !isOfFills(e)));
+  if (fills) await addRecords(fills, events.filter(isOfFills));
+
+  const netEvents = events.some(isAmendment) ? (await get(path, params, orders.signal)).rows : events;
+  const isAllBusted = netEvents.some(isAmendment); // the server then repeats the history
+  const net = new Map(netEvents.filter((e) => isExecution(e) && !isAllBusted).map((e) => [placeOf(e), e]));
+  for (const e of events.filter(isExecution)) e.net = net.get(placeOf(e));
+  return { events, gaps, notes };
+}
+
+// hasOwnFills reports whether a story has a fill of one of the order's symbols. An unrelated stream can have the ID.
+function hasOwnFills({ events }) {
+  const symbols = new Set(events.filter((e) => e.event !== 'fill').map((e) => e.record.sym));
+  const fits = (sym) => sym === undefined || symbols.has(undefined) || symbols.has(sym);
+  return events.some((e) => e.event === 'fill' && fits(e.record.sym));
+}
+
+// withFills looks for the fills in the other streams. Two of them often have the same fills, so only one counts.
+async function withFills(orders, others, id, alone) {
+  const candidates = others.filter((s) => s.name !== orders.name && fillFieldsOf(s).length);
+  const found = [];
+  const searched = [];
+  const unreadable = others.filter((s) => s.error).map((s) => s.name);
+  for (const fills of candidates) {
+    try {
+      const story = await read(orders, fills, id);
+      const isFound = hasOwnFills(story);
+      const hasOtherFills = !isFound && story.events.some((e) => e.event === 'fill');
+      if (isFound) found.push({ ...story, counted: [fills.name] });
+      else if (hasOtherFills) unreadable.push(fills.name);
+      else searched.push({ name: fills.name, gaps: story.gaps });
+    } catch (err) {
+      if (!err.status || err.status === 401) throw err;
+      unreadable.push(fills.name);
+    }
+  }
+  const filled = (story) => Number(story.events.at(-1).filled);
+  found.sort((x, y) => filled(y) - filled(x));
+  if (found.length) return { ...found[0], uncounted: found.slice(1).flatMap((story) => story.counted) };
+  const counted = [...(has(orders, 'trade') ? [orders.name] : []), ...searched.map((s) => s.name)];
+  return { ...alone, gaps: [...alone.gaps, ...searched.flatMap((s) => s.gaps)], counted, unreadable };
+}
+
+// withNamesakes names the other streams with fills of an order of executions, which the server cannot merge with its
+// own. Without own fills, the filled quantity is then unknown.
+async function withNamesakes(orders, others, story) {
+  const ids = [...new Set(story.events.map((e) => e.order).filter(Boolean))].map(literal);
+  const uncounted = [];
+  for (const fills of others.filter((s) => ids.length && s.name !== orders.name && fillFieldsOf(s).length)) {
+    const named = fillFieldsOf(fills).map((field) => `${field} in [${ids}]`).join(' || ');
+    const where = holdsExecutions(fills.fields) ? `(${named}) && kind == "execute"` : named;
+    try {
+      const { rows } = await get(streamPath(fills.name, 'records'), { where, limit: 1 }, orders.signal);
+      if (rows.length) uncounted.push(fills.name);
+    } catch (err) {
+      if (!err.status || err.status === 401) throw err;
+      if (err.status !== 400) story.notes.push(`${fills.name} could not be searched for more fills.`);
+    }
+  }
+  const isElsewhere = uncounted.length && !story.events.some(isExecution);
+  return { ...story, uncounted, counted: isElsewhere ? [] : [orders.name] };
+}
+
+// withoutEarlierGaps leaves out the records that were dropped before an order was accepted, as retention does daily.
+function withoutEarlierGaps(story) {
+  const [first] = story.events;
+  if (first.event !== 'new' || 'partition' in first) return story;
+  return { ...story, gaps: story.gaps.filter((gap) => BigInt(gap.to) > BigInt(first.seq)) };
+}
+
+// successorOf returns the new ID that a venue has given an order in a replacement. Only executions are followed there.
+async function successorOf(orders, id) {
+  if (holdsExecutions(orders.fields) || !has(orders, 'prior') || !has(orders, 'kind')) return undefined;
+  const where = `kind == "replace" && prior == ${literal(id)} && order != ${literal(id)}`;
+  const params = { where, limit: 1, amendments: 'ignore' };
+  const { rows } = await get(streamPath(orders.name, 'records'), params, orders.signal);
+  return rows[0]?.order;
+}
+
+// readStory returns null if a stream of orders has no story for the ID. allStreams returns the streams that may have
+// the fills. Of those, the result names the counted, the uncounted that have fills too, and the unreadable.
+export async function readStory(orders, allStreams, id) {
+  const alone = await read(orders, null, id);
+  const hasOwnKinds = alone.events.some((e) => typeof e.record.kind === 'string');
+  if (!alone.events.length || hasOwnKinds) return null;
+  const isReports = holdsExecutions(orders.fields);
+  let story = alone;
+  if (isReports) story = await withNamesakes(orders, await allStreams(), withoutEarlierGaps(alone));
+  else if (!alone.events.some(isExecution)) story = await withFills(orders, await allStreams(), id, alone);
+  const successor = await successorOf(orders, id);
+  return { counted: [orders.name], uncounted: [], unreadable: [], ...story, successor };
+}

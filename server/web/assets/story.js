@@ -1,0 +1,127 @@
+// An order's story in the words of a support desk: the answer first, then what it leaves out, then the events.
+
+import { amount, grouped } from './decimal.js';
+import { address, exact, h, table } from './dom.js';
+import { forDesk, warnings } from './form.js';
+import { ordersOf } from './story-state.js';
+import { full } from './time.js';
+
+const idTitles = { order: 'Order', client: 'Client order', exec: 'ExecID', partition: 'Partition', seq: 'Record' };
+const partyTitles = { sym: 'Symbol', side: 'Side', account: 'Account' };
+// The server's notes on what this screen shows by itself: several orders with one ID, and the busts that count.
+const settledNotes = /orders have this id|count as one order|venues have records with this id|: \d+ applied \(/;
+
+const number = (text) => grouped(amount(text));
+
+function inWords(e) {
+  const terms = Number(e.px) ? `${number(e.qty)} at ${number(e.px)}` : number(e.qty);
+  const fill = e.ref ? `Fill ${e.ref}` : 'A fill';
+  const words = {
+    new: `Accepted for ${terms}`,
+    order: `Placed for ${terms}`,
+    limit: `Placed for ${terms}`,
+    'post-only': `Placed for ${terms}, post only`,
+    ioc: `Placed for ${terms}, immediate or cancel`,
+    fok: `Placed for ${terms}, fill or kill`,
+    market: `Placed for ${number(e.qty)} at market`,
+    pending: 'A request is pending',
+    replace: e.prior ? `${e.prior} replaced by ${e.client}: ${terms}` : `Replaced: ${terms}`,
+    fill: `Filled ${terms}`,
+    execute: `Filled ${terms}`,
+    print: `Filled ${terms}, hidden`,
+    bust: `${fill} busted`,
+    correct: `${fill} corrected to ${terms}`,
+    reduce: `Reduced by ${number(e.qty)}`,
+    cancel: 'Cancelled',
+    reject: e.refusesRequest ? 'A request was rejected' : 'Rejected',
+    expire: 'Expired or done for the day',
+    memo: 'Status report, not counted as a fill',
+  };
+  return words[e.event] ?? `Other event (${e.event})`;
+}
+
+const partyInWords = ({ side, sym, account }) =>
+  [side !== 'none' && side, sym, account && `for account ${account}`].filter(Boolean).join(' ');
+
+// figure is a name with its amount, which no line break separates.
+const figure = (name, n) => [' · ', h('span', {}, `${name} `, h('strong', {}, n === null ? 'unknown' : grouped(n)))];
+
+function fillFigures({ filled, price }, story) {
+  const isUnpriced = story.notes.some((note) => note.includes('without a price'));
+  return filled ? figure('average price', isUnpriced ? null : price) : [];
+}
+
+function answer(order, story) {
+  const status = story.gaps.length ? `${order.status}, as far as the records remain` : order.status;
+  const inLegs = order.legs.length > 0;
+  const line = h(
+    'p',
+    { class: 'answer' },
+    h('strong', { class: 'status' }, inLegs && order.open === null ? 'Filled in legs' : status),
+    figure('ordered', order.ordered),
+    !inLegs && figure('filled', order.filled),
+    figure('open', order.open),
+    fillFigures(order, story),
+  );
+  const leg = (l) =>
+    h('p', { class: 'answer leg' }, partyInWords(l.party), figure('filled', l.filled), fillFigures(l, story));
+  return [line, h('p', { class: 'party' }, partyInWords(order.party)), ...order.legs.map(leg)];
+}
+
+// doubts says what the answer for one order cannot tell.
+function doubts(order) {
+  const texts = [];
+  if (!order.hasStart) texts.push('The start of this order is missing, so the story is not complete.');
+  if (order.legs.length) texts.push('The fills differ from the order in symbol or side, so each has its own total.');
+  if (order.open && order.events.some((e) => e.change < 0n)) {
+    texts.push('A bust or correction has reduced the fills. Ask the broker whether that quantity is working again.');
+  }
+  return texts.map((text) => h('p', { class: 'warn' }, text));
+}
+
+// sources says which fills count, and what is missing.
+function sources(name, story) {
+  const { counted, uncounted, unreadable, successor, gaps, notes } = story;
+  const lines = [];
+  if (uncounted.length) lines.push(`Fills with this ID in ${uncounted.join(', ')} are not counted here.`);
+  if (unreadable.length) lines.push(`Fills may be missing: those in ${unreadable.join(', ')} could not be matched.`);
+  if (!lines.length && !counted.length) lines.push('The fills are missing: no stream that you can read has any.');
+  const kept = notes.filter((note) => !settledNotes.test(note)).map(forDesk);
+  const link = successor && h('a', { href: address(name, 'order', { id: successor }) }, successor);
+  return [
+    link && h('p', {}, 'It continues as order ', link, '.'),
+    ...warnings({ gaps, notes: [...lines, ...kept] }),
+    counted.length > 0 && h('p', { class: 'faint' }, `Fills are counted from ${counted.join(', ')}.`),
+  ];
+}
+
+function eventTable({ events, filled }) {
+  const ids = Object.keys(idTitles).filter((key) => key in events[0]);
+  const parts = Object.keys(partyTitles).filter((key) => events.some((e) => e.party[key]));
+  const happened = (e) => h('span', { class: ['bust', 'correct', 'reject'].includes(e.event) && 'down' }, inWords(e));
+  const columns = [
+    { name: 'Time', mono: true, kind: 'whole', cell: (e) => exact(e.ts, full(e.ts)) },
+    { name: 'What happened', kind: 'whole', cell: happened },
+    { name: 'Price', num: true, cell: (e) => number(e.px) },
+    { name: 'Quantity', num: true, cell: (e) => number(e.qty) },
+    ...(filled === null ? [] : [{ name: 'Filled so far', num: true, cell: (e) => grouped(e.total) }]),
+    ...parts.map((key) => ({ name: partyTitles[key], cell: (e) => e.party[key] })),
+    ...ids.map((key) => ({ name: idTitles[key], mono: true, cell: (e) => e[key] })),
+  ];
+  const rows = events.map((e) => columns.map((column) => column.cell(e)));
+  return table('Order', columns, rows, 'story cards').box;
+}
+
+// tell returns the parts that show a story of the stream name.
+export function tell(name, story, id) {
+  const orders = ordersOf(story, id);
+  const several = orders.length > 1;
+  const parts = orders.flatMap((order, at) => [
+    several && h('h2', {}, `Order ${at + 1} of ${orders.length} with this ID`),
+    ...answer(order, story),
+    ...doubts(order),
+    ...sources(name, at === orders.length - 1 ? story : { ...story, successor: undefined }),
+    eventTable(order),
+  ]);
+  return parts.filter(Boolean);
+}

@@ -1,0 +1,106 @@
+//go:build browser
+
+package web
+
+import (
+	"path/filepath"
+	"testing"
+
+	"example.com/ledger/shapes"
+)
+
+// answers searches a stream for an ID, and waits for the first lines of its orders.
+func (b *tab) answers(stream, id, want string) {
+	b.t.Helper()
+	b.goTo("#/"+stream+"/order?id="+id, "true")
+	b.shows(".answer", want)
+}
+
+func TestStoryWithFillsInAnotherStream(t *testing.T) {
+	orders := []shapes.Order{
+		{TS: begin, Order: 7, Account: 1, Kind: shapes.Limit, Side: shapes.Buy, Px: 10, Qty: 1500},
+		{TS: begin, Order: 8, Account: 1, Kind: shapes.Limit, Side: shapes.Buy, Px: 9, Qty: 100},
+		{TS: begin + 1, Order: 9, Account: 2, Kind: shapes.IOC, Side: shapes.Sell, Px: 9, Qty: 2000},
+		{TS: begin + 2, Order: 8, Account: 1, Kind: shapes.Replace, Side: shapes.Buy, Px: 8, Qty: 30},
+		{TS: begin + 2, Order: 10, Account: 1, Kind: shapes.Limit, Side: shapes.Buy, Px: 1, Qty: 5},
+	}
+	root, alone := t.TempDir(), t.TempDir()
+	create(t, filepath.Join(root, "orders"), "order", orders)
+	create(t, filepath.Join(alone, "orders"), "order", orders)
+	create(t, filepath.Join(root, "fills"), "fill", []shapes.Fill{
+		{TS: begin + 1, Taker: 9, Maker: 7, Side: shapes.Sell, Px: 10, Qty: 1500},
+		{TS: begin + 1, Taker: 9, Maker: 8, Side: shapes.Sell, Px: 9, Qty: 60},
+	})
+	b := open(t, browser(t), serve(t, root), 375)
+	b.answers("orders", "7", "Filled · ordered 1,500 · filled 1,500 · open 0 · average price 10")
+	b.shows(".story td:is([data-label=Side], [data-label=Account])", "buy|1|buy|1")
+	b.cutsNothing()
+	b.check("story-375")
+	b.answers("orders", "8", "Partly filled · ordered 90 · filled 60 · open 30 · average price 9")
+	b.answers("", "9",
+		"Partly filled, then cancelled · ordered 2,000 · filled 1,560 · open 0 · average price 9.961538")
+	b.answers("orders", "10", "Open · ordered 5 · filled 0 · open 5")
+	b.goTo("#/fills/order?id=7", "true")
+	b.shows("td:is([data-label=Side], [data-label=Role])", "buy|maker")
+
+	b = open(t, browser(t), serve(t, alone), 1280)
+	b.answers("orders", "7", "Status unknown · ordered 1,500 · filled unknown · open unknown")
+	b.mentions(".warn", "The fills are missing")
+	b.shows(".story [data-label='Filled so far']", "")
+}
+
+func TestStoryInAFeed(t *testing.T) {
+	root := t.TempDir()
+	create(t, filepath.Join(root, "feed"), "mbo", []shapes.OrderEvent{
+		{TS: begin, Order: 1, Kind: shapes.Limit, Px: 10, Qty: 100},
+		{TS: begin + 1, Order: 1, Kind: shapes.Execute, Px: 10, Qty: 30, Trade: 50},
+		{TS: begin + 2, Order: 2, Prior: 1, Kind: shapes.Replace, Px: 11, Qty: 70},
+		{TS: begin + 3, Order: 2, Kind: shapes.Reduce, Qty: 20},
+	})
+	b := open(t, browser(t), serve(t, root), 1280)
+	b.answers("feed", "1", "Partly filled, then replaced · ordered 100 · filled 30 · open 0 · average price 10")
+	b.answers("feed", "2", "Open · ordered 50 · filled 0 · open 50")
+}
+
+func TestStoriesOfExecutions(t *testing.T) {
+	var reports []shapes.Execution
+	add := func(order, client string, day uint32, e shapes.Execution) {
+		e.TS, e.Day = begin+int64(len(reports)), 20261012+day
+		e.Exec[0] = byte('A' + len(reports))
+		copy(e.Order[:], order)
+		copy(e.Client[:], client)
+		reports = append(reports, e)
+	}
+	const acme, bolt, spread = 1, 2, 3
+	add("O1", "reused", 0, shapes.Execution{Kind: shapes.Execute, Sym: acme, Account: 1, Px: 5, Qty: 10})
+	add("O2", "busted", 0, shapes.Execution{Kind: shapes.New, Sym: acme, Px: 5, Qty: 10})
+	add("O2", "busted", 0, shapes.Execution{Kind: shapes.Execute, Sym: acme, Px: 5, Qty: 10})
+	add("O2", "busted", 0, shapes.Execution{Kind: shapes.Execute, Flags: shapes.FlagBust, Ref: [40]byte{'C'}})
+	add("O2", "busted", 0, shapes.Execution{Kind: shapes.Memo, Sym: acme, Px: 5, Qty: 10})
+	add("O3", "legs", 0, shapes.Execution{Kind: shapes.New, Sym: spread, Px: 1, Qty: 5})
+	add("O3", "legs", 0, shapes.Execution{Kind: shapes.Execute, Sym: acme, Px: 7, Qty: 5})
+	add("O3", "legs", 0, shapes.Execution{Kind: shapes.Execute, Sym: bolt, Side: shapes.Sell, Px: 6, Qty: 5})
+	add("O4", "refused", 0, shapes.Execution{Kind: shapes.Reject, Sym: acme, Px: 5, Qty: 10})
+	add("O5", "reused", 1,
+		shapes.Execution{Kind: shapes.Execute, Sym: bolt, Account: 2, Side: shapes.Sell, Px: 9, Qty: 7})
+	add("O6", "apart", 1, shapes.Execution{Kind: shapes.New, Sym: acme, Px: 5, Qty: 10})
+	add("O6", "apart", 1, shapes.Execution{Kind: shapes.Execute, Sym: acme, Px: 5, Qty: 10})
+	root, last := t.TempDir(), len(reports)-1
+	create(t, filepath.Join(root, "reports"), "execution", reports[:last], "ACME", "BOLT", "SPREAD")
+	create(t, filepath.Join(root, "dropcopy"), "execution", reports[last:], "ACME")
+	b := open(t, browser(t), serve(t, root), 1280)
+
+	b.answers("reports", "reused", "Status unknown · ordered unknown · filled 10 · open unknown · average price 5|"+
+		"Status unknown · ordered unknown · filled 7 · open unknown · average price 9")
+	b.shows(".story td:is([data-label=Symbol], [data-label=Side], [data-label=Account])", "ACME|buy|1|BOLT|sell|2")
+	b.mentions(".warn", "not complete")
+	b.answers("reports", "busted", "Open · ordered 10 · filled 0 · open 10")
+	b.shows(".story td:nth-child(2)",
+		"Accepted for 10 at 5|Filled 10 at 5|Fill C busted|Status report, not counted as a fill")
+	b.answers("reports", "legs", "Filled in legs · ordered 5 · open unknown|"+
+		"buy ACME · filled 5 · average price 7|sell BOLT · filled 5 · average price 6")
+	b.check("story-legs")
+	b.answers("reports", "refused", "Rejected · ordered 10 · filled 0 · open 0")
+	b.answers("reports", "apart", "Status unknown · ordered 10 · filled unknown · open unknown")
+	b.mentions(".warn", "in dropcopy are not counted")
+}
