@@ -3,6 +3,7 @@ package importer
 import (
 	"context"
 	"errors"
+	"io"
 
 	engine "example.com/ledger/importer/internal/importer"
 	"example.com/ledger/internal/access"
@@ -29,6 +30,9 @@ func (internalAPI) Import(ctx context.Context, db *store.Store, name string, o O
 
 // IsBadRow reports whether an import failed at a row that Options.Rejects would have taken.
 func (internalAPI) IsBadRow(err error) bool { return errors.As(err, new(*engine.RowError)) }
+
+// SheetAsCSV returns the only sheet of a small workbook as CSV.
+func (internalAPI) SheetAsCSV(workbook io.Reader) (string, error) { return engine.SheetAsCSV(workbook) }
 
 // Preset returns the summary of a preset and the lines of its description.
 func (internalAPI) Preset(name string) (about string, lines []string, ok bool) {

@@ -6,6 +6,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"math"
 	"slices"
 	"strconv"
 
@@ -66,7 +67,8 @@ func (m AmendmentMode) check(s *schema.Schema) error {
 // prefers the same order, then the same day, then the latest. Within its order, it can also refer to a bust, or to
 // a record with a later ts or another sym. Amendments count by ts wherever they are stored, but after their target.
 // A bust does not refer to a fill of an earlier day that it contradicts in both price and quantity.
-// A correction also keeps the fill's IDs, sym and day, and its account if it has none.
+// A correction also keeps the fill's IDs and day. If it has no account, side or value of a further ID, it keeps that of
+// the previous correction or the fill. It changes sym only if it names another complete instrument.
 type AmendmentOptions struct {
 	Mode AmendmentMode
 	// OnAmendment, if not nil, is called for each amendment that the query examines.
@@ -90,6 +92,11 @@ type Amendment struct {
 	// trade was not found, it holds for the amendment itself.
 	Selected  bool
 	TradeTime int64 // if Matched
+	// Cleared lists the fields, among those that the query reads, that a correction has changed to 0. Its record
+	// cannot tell whether the sender has only omitted them.
+	Cleared string
+	// Moved means that a correction has given its fill another sym.
+	Moved bool
 }
 
 // An amender matches the amendments that concern a query with their trades.
@@ -105,6 +112,9 @@ type amender struct {
 	roles    *executionRoles // nil unless the stream holds executions
 	identity []int           // the columns that all records of a trade agree in
 	needed   []int           // the fields to read
+	values   []schema.Member // those of them that a correction may replace
+	side     schema.Member
+	own      int // the snapshots from this index on are other partitions, of which only the amendments count
 
 	groups    map[tradeKey]int // indexes in histories
 	histories [][]tradeRecord  // all records of an amended id, by snapshot and sequence number
@@ -155,12 +165,16 @@ func (a *amender) run(ctx context.Context, o *AmendmentOptions, fields []string)
 	} else if !a.o.Mode.Applies(q.s) {
 		return &out, nil
 	}
-	a.edits = make([]editList, len(q.snapshots()))
+	a.own = len(q.snapshots())
+	if len(q.others) > 0 {
+		a.includeOthers()
+	}
+	a.edits = make([]editList, len(a.q.snapshots()))
 	if err := find(ctx, fields); err != nil {
 		return nil, err
 	}
 	edits := map[*stream.Snapshot]editList{}
-	for i, list := range a.edits {
+	for i, list := range a.edits[:a.own] {
 		if len(list) > 0 {
 			slices.SortFunc(list, func(x, y tradeEdit) int { return cmp.Compare(x.seq, y.seq) })
 			// A cancel of both sides of a trade is removed twice.
@@ -171,6 +185,16 @@ func (a *amender) run(ctx context.Context, o *AmendmentOptions, fields []string)
 	return &out, nil
 }
 
+// includeOthers extends the search from one partition to its set.
+func (a *amender) includeOthers() {
+	set := *a.q
+	set.several = append([]*stream.Snapshot{set.v}, set.others...)
+	a.q = &set
+	if a.opening != nil {
+		a.opening = &Opening{Seqs: append([]stream.Seq{a.opening.end(0)}, set.othersOpened...)}
+	}
+}
+
 // edit replaces a stored record by rec, or removes it if that is nil.
 func (a *amender) edit(stored *tradeRecord, rec []byte) {
 	a.edits[stored.stream] = append(a.edits[stored.stream], tradeEdit{seq: stored.seq, rec: rec})
@@ -178,6 +202,9 @@ func (a *amender) edit(stored *tradeRecord, rec []byte) {
 
 // end returns the sequence number from which a snapshot's records do not count.
 func (a *amender) end(snapshot int) uint64 {
+	if snapshot >= a.own {
+		return math.MaxUint64
+	}
 	if a.pinned == nil {
 		return a.to
 	}
@@ -232,6 +259,7 @@ func (a *amender) bind(fields []string, identity ...string) error {
 			a.needed = append(a.needed, id)
 		}
 	}
+	a.values, a.side = a.correctable(a.needed), a.q.role("side")
 	return nil
 }
 
@@ -291,8 +319,18 @@ func (a *amender) apply(trade *tradeRecord, amendments []tradeRecord, ambiguous 
 	if len(amendments) == 0 {
 		return nil
 	}
+	if trade != nil && trade.stream >= a.own {
+		for i := range amendments {
+			a.edit(&amendments[i], nil)
+		}
+		return nil
+	}
 	stored := trade != nil && a.filter.selects(trade.rec)
-	selected, current := stored, []byte(nil)
+	selected := stored
+	var version, current []byte // the trade's last values, and the same if the query has them
+	if trade != nil {
+		version = trade.rec
+	}
 	for i := range amendments {
 		r := &amendments[i]
 		m := a.describe(r)
@@ -308,8 +346,9 @@ func (a *amender) apply(trade *tradeRecord, amendments []tradeRecord, ambiguous 
 			schema.PutSeq(r.rec, uint64(trade.seq))
 			schema.PutTime(r.rec, m.TradeTime)
 			r.rec[a.q.s.Offset(a.flags)+1] &^= amendmentBits >> 8
-			if a.roles != nil {
-				a.roles.inherit(r.rec, trade.rec)
+			if !m.Bust {
+				a.complete(&m, r.rec, version)
+				version = r.rec
 			}
 			if !m.Bust && a.filter.selects(r.rec) {
 				current = r.rec
@@ -322,14 +361,30 @@ func (a *amender) apply(trade *tradeRecord, amendments []tradeRecord, ambiguous 
 		if err := a.checkOpening(m, trade); err != nil {
 			return err
 		}
-		if a.o.OnAmendment != nil {
-			a.o.OnAmendment(m)
-		}
+		a.report(m, r, trade)
 	}
 	if (stored || current != nil) && !a.inOpening(trade) {
 		a.edit(trade, current)
 	}
 	return nil
+}
+
+// report passes an amendment to those who have asked for it. trade may be nil.
+func (a *amender) report(m Amendment, r, trade *tradeRecord) {
+	if trade == nil && r.stream >= a.own {
+		return
+	}
+	if a.o.OnAmendment != nil {
+		a.o.OnAmendment(m)
+	}
+	f := a.q.bystanders
+	if f == nil || m.Selected {
+		return
+	}
+	concernsTrade := trade != nil && f.Match(trade.rec)
+	if concernsTrade || f.Match(r.rec) {
+		a.q.onBystander(m)
+	}
 }
 
 // checkOpening fails if an amendment after the opening invalidates it.
@@ -341,7 +396,7 @@ func (a *amender) checkOpening(m Amendment, trade *tradeRecord) error {
 	if trade != nil || a.opening == nil {
 		return nil
 	}
-	for i, v := range a.q.snapshots() {
+	for i, v := range a.q.snapshots()[:a.own] {
 		if gap, ok := v.Compacted(); ok && gap.From < a.opening.end(i) && a.q.miss(&gap) != nil {
 			return fmt.Errorf("%w: record %d amends trade %s, which compaction may have removed",
 				ErrOpeningAmended, m.Seq, m.tradeName())

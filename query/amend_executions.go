@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"sort"
 
 	"example.com/ledger/internal/format/fixrecord"
 	"example.com/ledger/schema"
@@ -46,7 +47,7 @@ type chainLink struct {
 	target, opened choice
 	sides          []choice // of a cancel of both sides of a trade: its targets as a purchase and as a sale
 	resolved       bool     // they have been searched for
-	rivalInScope   bool     // the query must warn of it, wherever its target is: see findRivals
+	rivalInScope   bool     // it matters wherever its target is: see findRivals and spreadBusts
 }
 
 // executionChains finds the fills of amendments.
@@ -59,6 +60,7 @@ type executionChains struct {
 	unlinked   []*chainLink               // amendments whose targets are still to be kept
 	frontier   []*chainLink               // records whose amendments are still to be found
 	passedOver bool                       // a fill in the scope may have amendments that are not kept: see amend_scope.go
+	moved      bool                       // a correction that is kept may change the sym of its fill
 	compared   int                        // counts the records that the searches for targets have read
 }
 
@@ -103,6 +105,9 @@ func (a *amender) amendExecutions(ctx context.Context, fields []string) error {
 		return err
 	}
 	slices.SortFunc(c.amendments, compareAmendments)
+	if err := c.spreadBusts(ctx); err != nil {
+		return err
+	}
 	ends := c.follow(func(l *chainLink) choice { return l.target })
 	c.ruleOutBusts(ends, func(*chainLink) bool { return true })
 	if err := c.checkOpened(ends); err != nil {
@@ -237,17 +242,71 @@ func (c *executionChains) applyAll(ends map[*chainLink]chainEnd) error {
 	return nil
 }
 
-// inherit gives a correction the fields that identify its fill, and the fill's account if it has none.
-func (r *executionRoles) inherit(correction, fill []byte) {
-	for _, m := range r.inherited() {
-		copy(roleBytes(m, correction), roleBytes(m, fill))
+// spreadBusts gives each of several busts its own fill, where the slices of an order share their ExecID, price and
+// quantity. Each bust alone fits all of them, and so has chosen the latest.
+func (c *executionChains) spreadBusts(ctx context.Context) error {
+	type bustID struct {
+		fill *chainLink
+		exec string
 	}
-	if textOf(r.account, correction) == "" {
-		copy(roleBytes(r.account, correction), roleBytes(r.account, fill))
+	seen, voided := map[bustID]bool{}, map[recordPlace]bool{}
+	surplus := map[sliceKey][]*chainLink{} // the busts whose fill an earlier bust has voided
+	var fills []*chainLink
+	for _, l := range c.amendments {
+		fill := l.target.link
+		id := bustID{fill, textOf(c.roles.exec, l.rec)}
+		if fill == nil || fill.flags != 0 || !l.isBust() || seen[id] { // a repeated bust voids nothing more
+			continue
+		}
+		if voided[fill.place()] && l.target.ambiguous && l.quotes(fill) && l.sides == nil {
+			fills = append(fills, fill)
+			surplus[c.sliceOf(fill)] = append(surplus[c.sliceOf(fill)], l)
+		}
+		seen[id], voided[fill.place()] = true, true
 	}
+	if len(fills) == 0 {
+		return nil
+	}
+	twins := map[sliceKey][]*chainLink{}
+	sameExec := And(c.near(fills), hasOneOf(c.roles.exec, c.roles.exec, fills))
+	err := c.eachExecution(ctx, sameExec, func(t *chainLink) error {
+		key := c.sliceOf(t)
+		if t.flags != 0 || c.roles.isCopy(t.rec) || voided[t.place()] || surplus[key] == nil {
+			return nil
+		}
+		twins[key] = append(twins[key], t)
+		return c.q.budget.Reserve(amendedBytes + int64(len(t.rec)))
+	})
+	if err != nil {
+		return err
+	}
+	for key, rest := range twins {
+		slices.SortFunc(rest, func(x, y *chainLink) int { return compareByTime(&x.tradeRecord, &y.tradeRecord) })
+		for _, l := range surplus[key] {
+			later := sort.Search(len(rest), func(i int) bool { return !l.canFollow(rest[i]) })
+			if later == 0 {
+				continue
+			}
+			wasOpened := l.opened.link == l.target.link
+			if l.target.link, err = c.keep(rest[later-1]); err != nil {
+				return err
+			}
+			if wasOpened {
+				l.opened = l.target
+			}
+			rest = slices.Delete(rest, later-1, later)
+		}
+	}
+	return nil
 }
 
-// inherited returns the fields that no correction changes.
-func (r *executionRoles) inherited() []schema.Member {
-	return []schema.Member{r.exec, r.ref, r.order, r.client, r.prior, r.day, r.sym, r.session, r.kind}
+// A sliceKey has all that a bust can say about its fill.
+type sliceKey struct {
+	exec, order                string
+	session, day, sym, px, qty uint64
+	side                       shapes.Side
+}
+
+func (c *executionChains) sliceOf(t *chainLink) sliceKey {
+	return sliceKey{textOf(c.roles.exec, t.rec), t.order, t.session, t.day, t.sym, t.px, t.qty, t.side}
 }

@@ -46,10 +46,15 @@ func (c *executionChains) findAmendments(ctx context.Context) error {
 	c.scope = c.filter.t.on(fixed)
 	complete, err := c.firstRound(ctx)
 	for round := 1; err == nil; round++ {
-		if err := c.linkKept(ctx); err != nil || complete || len(c.frontier) == 0 {
+		if err := c.linkKept(ctx); err != nil || complete {
 			return err
 		}
-		complete = round == roundsMax
+		// A fill that has moved into the scope may have amendments with any symbol.
+		outgrown := c.moved && slices.Contains(c.scope.columns(nil), c.roles.sym.Index)
+		if len(c.frontier) == 0 && !outgrown {
+			return nil
+		}
+		complete = round == roundsMax || outgrown
 		if complete {
 			err = c.eachExecution(ctx, c.flagged(), c.keepAmendment)
 		} else {
@@ -312,6 +317,9 @@ func (c *executionChains) linkKept(ctx context.Context) error {
 			}
 		}
 		c.splitCancel(l)
+		if target := l.target.link; target != nil && !l.isBust() && c.movesTo(l.rec, target.rec) {
+			c.moved = true
+		}
 	}
 	return nil
 }

@@ -3,6 +3,8 @@ package query
 import (
 	"context"
 	"slices"
+
+	"example.com/ledger/schema"
 )
 
 // A correction can change the account, the price, the quantity and the side, so a condition on those leaves every
@@ -16,7 +18,8 @@ const passedPerKept = 7
 // A scopeBatch holds amendments in the scope until it is known whether they concern the query.
 type scopeBatch struct {
 	*executionChains
-	values *Filter // the query's condition on the fields that a correction replaces
+	values *Filter         // the query's condition on the fields that a correction replaces
+	tested []schema.Member // those fields
 	list   []*chainLink
 	cost   int // see batchSize
 }
@@ -27,10 +30,9 @@ func (c *executionChains) newScopeBatch() *scopeBatch {
 		return b
 	}
 	var replaced []int
-	for _, m := range c.q.s.Members() {
-		if m.Index != c.flags && !slices.Contains(c.roles.inherited(), m) {
-			replaced = append(replaced, c.q.columnsOf(m)...)
-		}
+	b.tested = c.correctable(c.filter.t.columns(nil))
+	for _, m := range b.tested {
+		replaced = append(replaced, c.q.columnsOf(m)...)
 	}
 	b.values.t = c.filter.t.on(replaced)
 	return b
@@ -51,8 +53,8 @@ func (b *scopeBatch) add(ctx context.Context, l *chainLink) error {
 func (b *scopeBatch) examine(ctx context.Context) error {
 	var wanted, others []*chainLink
 	for _, l := range b.list {
-		inheritsAccount := textOf(b.roles.account, l.rec) == ""
-		if inheritsAccount || b.values.selects(l.rec) {
+		mayInherit := slices.ContainsFunc(b.tested, func(m schema.Member) bool { return b.mayOmit(m, l.rec) })
+		if mayInherit || b.values.selects(l.rec) {
 			wanted = append(wanted, l)
 		} else {
 			others = append(others, l)

@@ -144,6 +144,9 @@ func (c *choice) consider(l, t *chainLink) {
 // offer makes t a candidate for each of the targets of l.
 func (c *executionChains) offer(l, t *chainLink) {
 	l.target.consider(l, t)
+	if l.quotes(t) && l.fit(t) == fitsOrderAndDay && c.inScope(t) {
+		l.rivalInScope = true
+	}
 	if c.inOpening(&t.tradeRecord) {
 		l.opened.consider(l, t)
 	}

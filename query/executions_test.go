@@ -10,6 +10,7 @@ import (
 	"testing"
 	"unsafe"
 
+	"example.com/ledger/internal/format/fixrecord"
 	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/schema"
 	"example.com/ledger/shapes"
@@ -125,7 +126,7 @@ func naiveFill(all []shapes.Execution, at int) (fill int, rank []int64) {
 
 // naiveFills returns the amended fills of each list.
 func naiveFills(lists ...[]shapes.Execution) (out [][]shapes.Execution) {
-	all, last, ranks := slices.Concat(lists...), map[int]shapes.Execution{}, map[int][]int64{}
+	all, histories, ranks := slices.Concat(lists...), map[int][]int{}, map[int][]int64{}
 	fillOf := map[int]int{}
 	for i, e := range all {
 		if e.Kind == shapes.Execute && e.Flags != 0 {
@@ -134,20 +135,23 @@ func naiveFills(lists ...[]shapes.Execution) (out [][]shapes.Execution) {
 	}
 	for i, e := range all {
 		if e.Kind == shapes.Execute && e.Flags != 0 && !naiveRuledOut(all, fillOf, i) {
-			if fill, rank := naiveFill(all, i); slices.Compare(rank, ranks[fill]) > 0 {
-				last[fill], ranks[fill] = e, rank
-			}
+			fill, rank := naiveFill(all, i)
+			histories[fill], ranks[i] = append(histories[fill], i), rank
 		}
 	}
 	at := 0
 	for _, list := range lists {
 		var fills []shapes.Execution
 		for _, e := range list {
-			a, amended := last[at]
-			at++
-			if amended {
-				e.Px, e.Qty, e.Side, e.Account = a.Px, a.Qty, a.Side, cmp.Or(a.Account, e.Account)
+			var a shapes.Execution
+			slices.SortFunc(histories[at], func(x, y int) int { return slices.Compare(ranks[x], ranks[y]) })
+			for _, i := range histories[at] {
+				if a = all[i]; a.Flags == shapes.FlagCorrect {
+					e.Px, e.Qty, e.Side = a.Px, a.Qty, a.Side
+					e.Account, e.Sym = cmp.Or(a.Account, e.Account), cmp.Or(a.Sym, e.Sym)
+				}
 			}
+			at++
 			if e.Kind == shapes.Execute && e.Flags == 0 && a.Flags != shapes.FlagBust {
 				fills = append(fills, e)
 			}
@@ -217,6 +221,8 @@ func TestAmendmentsWithTheTimeOfTheirTrade(t *testing.T) {
 	otherOrder, nextDay, namesake := otherSymbol, otherSymbol, report(6, "F", "X", bust, 0)
 	nextDay.Day, namesake.Day = 1, 1
 	otherSymbol.Sym, otherOrder.Order = 1, id40("P")
+	partOfSymbol := otherSymbol
+	partOfSymbol.Flags |= fixrecord.Vague
 	for name, c := range map[string]struct {
 		amendments []shapes.Execution
 		bought     int64 // -1 if it depends on the stored order
@@ -227,7 +233,8 @@ func TestAmendmentsWithTheTimeOfTheirTrade(t *testing.T) {
 		"a busted fill":       {[]shapes.Execution{first, report(5, "B", "F", bust, 0)}, 0, false},
 		"two corrections":     {[]shapes.Execution{first, report(5, "B", "F", correct, 30)}, -1, true},
 		"an earlier time":     {[]shapes.Execution{first, report(4, "B", "A", correct, 30)}, 30, true},
-		"another symbol":      {[]shapes.Execution{otherSymbol}, 40, true},
+		"another symbol":      {[]shapes.Execution{otherSymbol}, 0, true},
+		"a part of a symbol":  {[]shapes.Execution{partOfSymbol}, 40, true},
 		"another order":       {[]shapes.Execution{otherOrder}, 40, true},
 		"a bust's ID reused":  {[]shapes.Execution{namesake, nextDay}, 40, false},
 	} {

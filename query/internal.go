@@ -2,6 +2,7 @@ package query
 
 import (
 	"context"
+	"slices"
 
 	"example.com/ledger/internal/access"
 	"example.com/ledger/stream"
@@ -14,6 +15,23 @@ type internalAPI struct{}
 
 // WatchAmendments makes q examine all amendments from these sequence numbers on, even those of other trades.
 func (internalAPI) WatchAmendments(q *Query, from []stream.Seq) { q.watched = from }
+
+// WatchUnselected calls visit for each amendment that q examines and does not select, if f holds for it or its trade.
+func (internalAPI) WatchUnselected(q *Query, f *Filter, visit func(Amendment)) {
+	q.bystanders, q.onBystander = f, visit
+}
+
+// UseNames lets q tell what a correction omits by the strings of its stream.
+func (internalAPI) UseNames(q *Query, d Dictionary) { q.names = d }
+
+// AmendAcross makes the query of one partition apply the amendments that are in the others. opened has the end of each
+// of those when the query's Opening was saved, or is shorter.
+func (internalAPI) AmendAcross(q *Query, others []*stream.Snapshot, opened []stream.Seq) {
+	q.others, q.othersOpened = others, opened
+}
+
+// UseFileEnds tells Positions where imported files end, if it asks. The times across such an end show no direction.
+func (internalAPI) UseFileEnds(q *Query, ends func(snapshot int) []stream.Seq) { q.fileEnds = ends }
 
 // AmendedFilters returns a copy of f for each snapshot of q, whose Scan yields the amended records. They also fit
 // later snapshots with the same records. q's condition limits the records that will be scanned. In each snapshot,
@@ -46,13 +64,23 @@ func (internalAPI) MayBeAmended(ctx context.Context, f *Filter, v *stream.Snapsh
 	return found
 }
 
-// MayHold reports whether f can select a record that has the same values as rec in the named fields.
-func (internalAPI) MayHold(f *Filter, rec []byte, fields ...string) bool {
-	var cols []int
-	for _, name := range fields {
-		if id, ok := f.s.Index(name); ok {
+// Split returns two conditions that hold wherever f does: one on the named fields, and one on all others. exact means
+// that f is the first of them.
+func (internalAPI) Split(f *Filter, fields ...string) (named, others Pred, exact bool) {
+	cols, rest := []int{}, []int{colSeq, colTime}
+	for id := range f.s.NumFields() {
+		if slices.Contains(fields, f.s.MemberOf(id).Name) {
 			cols = append(cols, id)
+		} else {
+			rest = append(rest, id)
 		}
 	}
-	return f.match(f.t.on(cols), rec)
+	exact = !slices.ContainsFunc(f.t.columns(nil), func(id int) bool { return !slices.Contains(cols, id) })
+	return f.t.on(cols).pred(), f.t.on(rest).pred(), exact
+}
+
+// FirstTime returns a ts before which f holds for no record.
+func (internalAPI) FirstTime(f *Filter) int64 {
+	first, _ := f.t.times()
+	return first
 }

@@ -71,6 +71,12 @@ func (a *accounts) open(o *Opening) error {
 			return fmt.Errorf("%w: the opening position of account %d in instrument %d doesn't fit the fields, "+
 				"its lots or another position", ErrInvalid, p.Account, p.Instrument)
 		}
+		if a.fees == nil {
+			continue
+		}
+		if err := a.fees.open(ids[0], &p, a.px, a.qty); err != nil {
+			return err
+		}
 	}
 	return nil
 }

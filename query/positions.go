@@ -33,11 +33,13 @@ type PositionOptions struct {
 	Quantity   string // "" is "qty"; negative only in a sale
 	Side       string // of the taker, 0 for buy and 1 for sell; "" is "side", or without that field the quantity's sign
 	Instrument string // "" is "sym" if there is such a field, else all are one
-	Taker      string // the account that came in; "" is "taker_acct", or in executions "account"
+	Taker      string // the account that came in; "" is "taker_acct", or in executions or without that field "account"
 	Maker      string // the account that rested, which gets the other side; "" is "maker_acct" if there is one
+	Fee        string // the field with the taker's fee for a fill, negative for a rebate; "" is none
 	Method     CostMethod
 	// ByTime books each position's fills in the order of ts. Equal times count by sequence number, or in
-	// reverse where the records are stored newest first. Fills that are out of order are sorted in memory.
+	// reverse where the records are stored newest first, which does not depend on the query's condition.
+	// Fills that are out of order are sorted in memory.
 	ByTime bool
 	// Tolerance lets a fill keep its place with ByTime if it is at most so much older than the one before it
 	// in its position. It does not apply where the records are stored newest first.
@@ -69,6 +71,10 @@ type Position struct {
 	Sold       Value  `json:"sold"`     // quantity
 	Trades     int64  `json:"trades"`
 	Lots       []Lot  `json:"lots,omitempty"` // FIFO: what is open, oldest first, if PositionOptions asked for it
+	Fees       *Fees  `json:"fees,omitempty"` // nil without PositionOptions.Fee
+	// SecondCurrency marks an instrument such as "EUR/USD USD", whose quantity is in the currency of its price.
+	// Cost and Realised are then no amounts of money. Only PositionOptions.Dictionary shows it.
+	SecondCurrency bool `json:"-"`
 }
 
 // Positions returns each account's position and realised P&L in each instrument,
@@ -98,7 +104,8 @@ func (q *Query) PositionsSeq(ctx context.Context, o PositionOptions) (iter.Seq[P
 	if q.err != nil {
 		return nil, q.err
 	}
-	if o.Taker == "" && q.holdsExecutions() {
+	onlyAccount := q.role("taker_acct").Name == "" && q.checkRole("taker_acct", "") == nil && hasField(q.s, "account")
+	if o.Taker == "" && (q.holdsExecutions() || onlyAccount) {
 		o.Taker = cmp.Or(q.role("account").Name, "account")
 	}
 	p, err := q.trades().oneBudget().newPositionRun(o)
@@ -109,22 +116,24 @@ func (q *Query) PositionsSeq(ctx context.Context, o PositionOptions) (iter.Seq[P
 	if err != nil {
 		return nil, err
 	}
-	amended, err := p.q.withHistory().amended(ctx, o.Amendments, p.fields, o.Opening)
+	history := p.q.withHistory()
+	if o.Dictionary != nil {
+		history.names = o.Dictionary
+	}
+	amended, err := history.amended(ctx, o.Amendments, p.fields, o.Opening)
 	if err != nil {
 		return nil, err
 	}
 	p.all.pending, p.all.edits = nil, amended.edits
-	line := p.q.newTimeline()
+	times := selectedTimes{earliest: math.MaxInt64, latest: math.MinInt64}
 	err = p.all.eachRows(ctx, p.fields, func(r *Rows) error {
 		if o.ByTime {
-			if err := line.observe(r, r.Bits(a.time)); err != nil {
-				return err
-			}
+			times.observe(r.Bits(a.time))
 		}
 		return a.add(r)
 	})
 	if err == nil && o.ByTime {
-		a, err = p.inTimeOrder(ctx, a, line)
+		a, err = p.inTimeOrder(ctx, a, times)
 	}
 	if err != nil {
 		return nil, err
@@ -139,6 +148,7 @@ type positionRun struct {
 	o      PositionOptions
 	fields []string // price, quantity, side, taker, and the optional ones
 	empty  accounts
+	fee    column // the last of the fields, with PositionOptions.Fee
 }
 
 func (q *Query) newPositionRun(o PositionOptions) (*positionRun, error) {
@@ -171,8 +181,17 @@ func (q *Query) newPositionRun(o PositionOptions) (*positionRun, error) {
 	if o.ByTime {
 		a.time, p.fields = len(p.fields), append(p.fields, "ts")
 	}
+	if o.Fee != "" {
+		p.fields = append(p.fields, o.Fee)
+	}
 	if err := q.refuseIDs(p.fields...); err != nil {
 		return nil, err
+	}
+	if err := p.bindFee(); err != nil {
+		return nil, err
+	}
+	if a.instrument >= 0 && q.holdsExecutions() {
+		a.names, a.symbolField = o.Dictionary, p.fields[a.instrument]
 	}
 	if a.maker >= 0 {
 		a.makerCodes, err = mergeCodes(a.mem, o.Dictionary, p.fields[a.maker], p.fields[3])
@@ -183,9 +202,23 @@ func (q *Query) newPositionRun(o PositionOptions) (*positionRun, error) {
 	return p, err
 }
 
+func (p *positionRun) bindFee() (err error) {
+	if p.o.Fee == "" {
+		return nil
+	}
+	if p.o.Dictionary != nil && p.o.Dictionary.Has(p.o.Fee) {
+		return fmt.Errorf("%w: %s holds strings, not fees", ErrInvalid, p.o.Fee)
+	}
+	p.fee, err = lookup(p.q.s, p.o.Fee, 0)
+	return err
+}
+
 // newAccounts returns accounts with the opening positions.
 func (p *positionRun) newAccounts() (*accounts, error) {
 	a := p.empty
+	if p.o.Fee != "" {
+		a.fees = newFeeBook(a.mem, a.method, len(p.fields)-1, p.fee.scale)
+	}
 	if a.keys = keytable.New(2, nil, a.mem); p.o.Opening == nil {
 		return &a, nil
 	}
@@ -220,6 +253,10 @@ type accounts struct {
 	legs       legBatch
 	makerCodes translation // to accounts; nil unless makers are strings
 	makers     []int64     // of the current run
+	fees       *feeBook    // may be nil
+
+	names       Dictionary // nil unless the symbols may be those of a FIX import
+	symbolField string
 }
 
 const legsMax = 512
@@ -230,6 +267,7 @@ type legBatch struct {
 	n                   int
 	account, instrument [legsMax]uint64
 	px, qty             [legsMax]int64 // qty is negative for a sale
+	fee                 [legsMax]int64
 	ids                 [legsMax]uint32
 }
 
@@ -237,6 +275,9 @@ func (a *accounts) add(r *Rows) error {
 	px, qty, side, b := r.Bits(0), r.Bits(1), r.Bits(2), &a.legs
 	makers, err := a.makersOf(r)
 	if err != nil {
+		return err
+	}
+	if err := a.fees.check(r); err != nil {
 		return err
 	}
 	for i := range px {
@@ -251,9 +292,9 @@ func (a *accounts) add(r *Rows) error {
 		if a.instrument >= 0 {
 			instrument = r.vals[a.instrument][i]
 		}
-		b.add(r.vals[3][i], instrument, px[i], signed)
+		b.add(r.vals[3][i], instrument, px[i], signed, a.fees.of(r, i))
 		if makers != nil {
-			b.add(makers[i], instrument, px[i], -signed)
+			b.add(makers[i], instrument, px[i], -signed, 0)
 		}
 		if b.n >= legsMax-1 {
 			if err := a.flush(); err != nil {
@@ -282,9 +323,10 @@ func (a *accounts) signedQuantity(r *Rows, i int) (int64, error) {
 	return qty * (1 - 2*side), nil
 }
 
-func (b *legBatch) add(account, instrument, px, qty int64) {
+func (b *legBatch) add(account, instrument, px, qty, fee int64) {
 	if n := b.n; account != 0 || b.own {
 		b.account[n], b.instrument[n], b.px[n], b.qty[n] = uint64(account), uint64(instrument), px, qty
+		b.fee[n] = fee
 		b.n++
 	}
 }
@@ -322,6 +364,11 @@ func (a *accounts) flush() error {
 	ids, err := a.find(b.account[:b.n], b.instrument[:b.n])
 	if err != nil {
 		return err
+	}
+	for i := 0; i < b.n && a.fees != nil; i++ {
+		if err := a.fees.book(ids[i], b.px[i], b.qty[i], b.fee[i]); err != nil {
+			return err
+		}
 	}
 	for i := b.scatter(a.shards, 0); i < b.n; i = b.scatter(a.shards, i) {
 		if err := a.shards[ids[i]/shardHoldings].makeRoom(a.mem, a.method, len(a.shards)); err != nil {
@@ -387,6 +434,13 @@ func (a *accounts) position(id uint32, withLots bool) Position {
 		}
 	}
 	p.Realised.num.add(p.Cost.num)
+	if a.fees != nil {
+		a.fees.complete(&p, id, a.px, a.qty)
+	}
+	if a.names != nil {
+		symbol, _ := a.names.Text(a.symbolField, p.Instrument)
+		p.SecondCurrency = isInSecondCurrency(symbol)
+	}
 	return p
 }
 

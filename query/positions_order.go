@@ -22,41 +22,60 @@ type FillOrder struct {
 	Latest    int64 // the highest ts, or Opening.Latest if that is higher
 	Reordered int   // positions whose fills were not stored in time order, and were sorted
 	Tolerated int   // other positions with fills that are late within PositionOptions.Tolerance
+	Reversed  int   // reordered positions with equal times that count in reverse, because they seem stored newest first
+}
+
+// selectedTimes describes the times of the fills that a query selects, in the order of its first pass.
+type selectedTimes struct {
+	earliest, latest int64
+	unsorted, tied   bool
+}
+
+func (s *selectedTimes) observe(times []int64) {
+	for _, ts := range times {
+		s.unsorted = s.unsorted || ts < s.latest
+		s.tied = s.tied || ts == s.latest
+		s.earliest, s.latest = min(s.earliest, ts), max(s.latest, ts)
+	}
+}
+
+func (s *selectedTimes) isEmpty() bool { return s.earliest > s.latest }
+
+// A legOrder is where a leg counts among those of its holding. It does not depend on any other holding.
+type legOrder struct {
+	ts       int64
+	rank     stream.Seq // see timeline.rank
+	snapshot int32
+	falling  bool
+}
+
+func (o legOrder) compare(other legOrder) int {
+	return cmp.Or(cmp.Compare(o.ts, other.ts), cmp.Compare(o.snapshot, other.snapshot), cmp.Compare(o.rank, other.rank))
 }
 
 // A timedLeg is a trade from the view of one party.
 type timedLeg struct {
-	account, instrument, px, qty int64
-	ts                           int64
-	rank                         int64 // orders equal times; negative where the newest records are first
+	account, instrument, px, qty, fee int64
+	legOrder
 }
 
-// A holdingTimes is what is known about the order of one holding's fills.
+// A holdingTimes is what is known about the order of a holding's fills in one snapshot.
 type holdingTimes struct {
-	opened, last int64 // the latest time in the opening, and the time at which the last fill counts
-	inOpening    bool
-	seen         bool
-	unsorted     bool
-	tolerated    bool
-}
+	opened          legOrder // the last fill of the opening
+	last            int64    // the time at which the last fill counts
+	inOpening, seen bool
 
-// countsAt returns the time at which the holding's next fill counts. One that is late within the
-// tolerance keeps its place.
-func (h *holdingTimes) countsAt(l timedLeg, tolerance uint64) int64 {
-	last := h.last
-	if !h.seen {
-		last = h.opened
-	}
-	if (h.seen || h.inOpening) && l.rank > 0 && l.ts < last && uint64(last-l.ts) <= tolerance {
-		h.tolerated = true
-		return last
-	}
-	return l.ts
+	// The entry of snapshot 0 has these for the whole holding.
+	previous                              legOrder
+	lastOpened                            int64
+	hasPrevious, hasOpened                bool
+	unsorted, tolerated, reversesTiedLegs bool
 }
 
 // A reordering books the fills of some holdings by time. Only those fills are held in memory.
 type reordering struct {
 	*positionRun
+	times     selectedTimes
 	line      *timeline
 	keys      *keytable.Table
 	holdings  []holdingTimes
@@ -65,51 +84,73 @@ type reordering struct {
 }
 
 // inTimeOrder returns a, which was booked by sequence number, or else accounts that are booked by time.
-func (p *positionRun) inTimeOrder(ctx context.Context, a *accounts, line *timeline) (*accounts, error) {
-	r := &reordering{positionRun: p, line: line, keys: keytable.New(2, nil, a.mem)}
+func (p *positionRun) inTimeOrder(ctx context.Context, a *accounts, times selectedTimes) (*accounts, error) {
+	mode := cmp.Or(p.o.Amendments, p.q.pending, new(AmendmentOptions)).Mode
+	amends := mode != IgnoreAmendments && (p.q.holdsExecutions() || mode.Applies(p.q.s))
+	r := &reordering{positionRun: p, times: times, line: p.q.newTimeline(amends), keys: keytable.New(3, nil, a.mem)}
 	r.tolerance = uint64(max(p.o.Tolerance, 0) / (time.Second / time.Duration(p.q.s.Unit().PerSecond())))
-	if err := line.end(); err != nil {
-		return nil, err
+	directionMatters := times.unsorted || times.tied || p.o.Opening != nil
+	if directionMatters && !times.isEmpty() {
+		if err := r.line.judge(ctx, times.earliest, times.latest, p.q.fileEnds); err != nil {
+			return nil, err
+		}
 	}
 	overlaps, err := r.readOpening(ctx, a)
-	if err == nil && (overlaps || line.unsorted) {
+	if err == nil && (overlaps || times.unsorted || r.line.anyFalling()) {
 		err = r.eachLeg(ctx, a, r.check)
 	}
 	if err == nil && r.unsorted > 0 {
 		a, err = r.book(ctx)
 	}
 	if err == nil && p.o.Order != nil {
-		order := FillOrder{Latest: line.latest, Reordered: r.unsorted}
-		for _, h := range r.holdings {
-			if h.tolerated && !h.unsorted {
-				order.Tolerated++
-			}
-		}
-		if p.o.Opening != nil && p.o.Opening.Latest != 0 {
-			order.Latest = max(order.Latest, p.o.Opening.Latest)
-		} else if line.earliest > line.latest {
-			order.Latest = 0
-		}
-		*p.o.Order = order
+		*p.o.Order = r.describe()
 	}
 	return a, err
 }
 
-// readOpening notes the fills of the opening that are later than the earliest new one.
+func (r *reordering) describe() FillOrder {
+	order := FillOrder{Latest: r.times.latest, Reordered: r.unsorted}
+	for _, h := range r.holdings {
+		if h.tolerated && !h.unsorted {
+			order.Tolerated++
+		}
+		if h.reversesTiedLegs {
+			order.Reversed++
+		}
+	}
+	if r.o.Opening != nil && r.o.Opening.Latest != 0 {
+		order.Latest = max(order.Latest, r.o.Opening.Latest)
+	} else if r.times.isEmpty() {
+		order.Latest = 0
+	}
+	return order
+}
+
+// readOpening notes the fills of the opening that may count after the earliest new one.
 func (r *reordering) readOpening(ctx context.Context, a *accounts) (overlaps bool, err error) {
-	o, earliest := r.o.Opening, r.line.earliest
-	if o == nil || earliest > r.line.latest || o.Latest != 0 && o.Latest <= earliest {
+	o, earliest := r.o.Opening, r.times.earliest
+	if o == nil || r.times.isEmpty() {
 		return false, nil
 	}
-	harmless := uint64(o.Latest-earliest) <= r.tolerance && !r.line.anyFalling()
+	later := Gt("ts", earliest)
+	if r.line.anyFalling() { // the opening may end among equal times that count in reverse
+		later = Ge("ts", earliest)
+	} else if o.Latest == earliest && o.Latest != 0 {
+		return false, nil
+	}
+	if o.Latest != 0 && o.Latest < earliest {
+		return false, nil
+	}
+	withinTolerance := uint64(o.Latest-earliest) <= r.tolerance && !r.line.anyFalling()
+	harmless := withinTolerance || o.Latest == earliest
 	for i, v := range r.q.snapshots() {
 		included := func(p Pred) *Query {
 			return From(v).Workers(r.q.workers).Within(a.mem).Seqs(0, o.end(i)).Where(And(r.q.pred, p)).
 				OnMissing(func(*stream.DroppedError) {})
 		}
-		err := included(Gt("ts", earliest)).eachRows(ctx, r.fields, func(run *Rows) error {
+		err := included(later).eachRows(ctx, r.fields, func(run *Rows) error {
 			overlaps = true
-			return a.timedLegs(run, func(int) bool { return false }, 0, r.noteOpened)
+			return r.timedLegs(a, run, func(int) int { return i }, r.noteOpened)
 		})
 		if err == nil && o.Latest != 0 && !harmless && v.Oldest() > v.First() {
 			err = checkSurvives(ctx, included(Le("ts", earliest)))
@@ -130,42 +171,76 @@ func checkSurvives(ctx context.Context, q *Query) error {
 }
 
 func (r *reordering) noteOpened(_ stream.Seq, l timedLeg) error {
-	r.line.latest = max(r.line.latest, l.ts)
-	h, err := r.holding(l)
-	if err == nil && (!h.inOpening || l.ts > h.opened) {
-		h.opened, h.inOpening = l.ts, true
+	r.times.latest = max(r.times.latest, l.ts)
+	whole, own, err := r.holding(l)
+	if err != nil {
+		return err
 	}
-	return err
+	if !own.inOpening || l.compare(own.opened) > 0 {
+		own.opened, own.inOpening = l.legOrder, true
+	}
+	if !whole.hasOpened || l.ts > whole.lastOpened {
+		whole.lastOpened, whole.hasOpened = l.ts, true
+	}
+	return nil
 }
 
-func (r *reordering) holding(l timedLeg) (_ *holdingTimes, err error) {
-	var id [1]uint32
-	if err := r.keys.Insert([][]uint64{{uint64(l.account)}, {uint64(l.instrument)}}, id[:]); err != nil {
-		return nil, err
+// holding returns the entries of a leg's holding: for all snapshots, and for that of the leg.
+func (r *reordering) holding(l timedLeg) (whole, own *holdingTimes, err error) {
+	var ids [2]uint32
+	n := 1 + min(1, l.snapshot)
+	accounts := [2]uint64{uint64(l.account), uint64(l.account)}
+	instruments := [2]uint64{uint64(l.instrument), uint64(l.instrument)}
+	snapshots := [2]uint64{0, uint64(l.snapshot)}
+	if err := r.keys.Insert([][]uint64{accounts[:n], instruments[:n], snapshots[:n]}, ids[:n]); err != nil {
+		return nil, nil, err
 	}
-	if int(id[0]) == len(r.holdings) {
+	for len(r.holdings) < r.keys.Len() {
 		if r.holdings, err = budget.Grow(r.q.budget, r.holdings, 1); err != nil {
-			return nil, err
+			return nil, nil, err
 		}
 		r.holdings = append(r.holdings, holdingTimes{})
 	}
-	return &r.holdings[id[0]], nil
+	return &r.holdings[ids[0]], &r.holdings[ids[n-1]], nil
+}
+
+// advance returns the time at which the next fill of a holding in a snapshot counts. One that is late within the
+// tolerance keeps its place.
+func (h *holdingTimes) advance(l timedLeg, tolerance uint64) int64 {
+	last, hasLast := h.last, h.seen
+	if !h.seen {
+		last, hasLast = h.opened.ts, h.inOpening
+	}
+	h.last, h.seen = l.ts, true
+	if hasLast && !l.falling && l.ts < last && uint64(last-l.ts) <= tolerance {
+		h.last = last
+	}
+	return h.last
 }
 
 // check marks the holding of a leg that is out of order.
 func (r *reordering) check(seq stream.Seq, l timedLeg) error {
-	h, err := r.holding(l)
+	h, own, err := r.holding(l)
 	if err != nil {
 		return err
 	}
-	switch l.ts = h.countsAt(l, r.tolerance); {
-	case h.inOpening && l.ts < h.opened:
+	stored := l.ts
+	l.ts = own.advance(l, r.tolerance)
+	h.tolerated = h.tolerated || l.ts != stored
+	precedesOwn := own.inOpening && l.compare(own.opened) < 0
+	precedesOthers := h.hasOpened && l.ts < h.lastOpened
+	if precedesOwn || precedesOthers {
 		return fmt.Errorf("%w of the same position than record %d", ErrOpeningLate, seq)
-	case h.seen && !h.unsorted && (l.ts < h.last || l.ts == h.last && l.rank < 0 && !r.line.doubtful()):
-		h.unsorted = true
-		r.unsorted++
 	}
-	h.last, h.seen = l.ts, true
+	if h.hasPrevious && l.compare(h.previous) < 0 {
+		if !h.unsorted {
+			r.unsorted++
+		}
+		h.unsorted = true
+		isTied := l.falling && l.ts == h.previous.ts
+		h.reversesTiedLegs = h.reversesTiedLegs || isTied
+	}
+	h.previous, h.hasPrevious = l.legOrder, true
 	return nil
 }
 
@@ -180,20 +255,20 @@ func (r *reordering) book(ctx context.Context) (*accounts, error) {
 	}
 	var held []timedLeg
 	err = r.eachLeg(ctx, a, func(_ stream.Seq, l timedLeg) error {
-		h, err := r.holding(l)
-		if err != nil || !h.unsorted {
-			return cmp.Or(err, a.addLeg(l))
+		h, own, err := r.holding(l)
+		if err != nil {
+			return err
 		}
-		l.ts = h.countsAt(l, r.tolerance)
-		h.last, h.seen = l.ts, true
+		if !h.unsorted {
+			return a.addLeg(l)
+		}
+		l.ts = own.advance(l, r.tolerance)
 		if held, err = budget.Grow(a.mem, held, 1); err == nil {
 			held = append(held, l)
 		}
 		return err
 	})
-	slices.SortStableFunc(held, func(x, y timedLeg) int {
-		return cmp.Or(cmp.Compare(x.ts, y.ts), cmp.Compare(x.rank, y.rank))
-	})
+	slices.SortStableFunc(held, func(x, y timedLeg) int { return x.compare(y.legOrder) })
 	for i := 0; i < len(held) && err == nil; i++ {
 		err = a.addLeg(held[i])
 	}
@@ -202,45 +277,40 @@ func (r *reordering) book(ctx context.Context) (*accounts, error) {
 
 // eachLeg reads the fills again. The first pass has reported what is missing.
 func (r *reordering) eachLeg(ctx context.Context, a *accounts, visit func(stream.Seq, timedLeg) error) error {
-	q, falling, count := *r.all, r.line.replay(), int64(0)
+	q := *r.all
 	if q.missing != nil {
 		q.OnMissing(func(*stream.DroppedError) {})
 	}
-	return q.eachRows(ctx, r.fields, func(run *Rows) error {
-		first := count
-		count += int64(run.Len())
-		return a.timedLegs(run, falling, first, visit)
-	})
+	return q.eachRows(ctx, r.fields, func(run *Rows) error { return r.timedLegs(a, run, run.Stream, visit) })
 }
 
-// timedLegs visits the legs of a run, which follows count other records.
-func (a *accounts) timedLegs(r *Rows, falling func(snapshot int) bool, count int64,
+// timedLegs visits the legs of a run.
+func (r *reordering) timedLegs(a *accounts, run *Rows, snapshotOf func(i int) int,
 	visit func(stream.Seq, timedLeg) error) error {
-	makers, err := a.makersOf(r)
-	for i := 0; i < r.Len() && err == nil; i++ {
-		l := timedLeg{account: r.vals[3][i], px: r.vals[0][i], ts: r.vals[a.time][i], rank: count + int64(i) + 1}
-		if falling(r.Stream(i)) {
-			l.rank = -l.rank
-		}
+	makers, err := a.makersOf(run)
+	for i := 0; i < run.Len() && err == nil; i++ {
+		l := timedLeg{account: run.vals[3][i], px: run.vals[0][i], fee: a.fees.of(run, i)}
+		l.ts, l.snapshot = run.vals[a.time][i], int32(snapshotOf(i))
+		l.rank, l.falling = r.line.rank(int(l.snapshot), run.Seq(i))
 		if a.instrument >= 0 {
-			l.instrument = r.vals[a.instrument][i]
+			l.instrument = run.vals[a.instrument][i]
 		}
-		if l.qty, err = a.signedQuantity(r, i); l.qty == 0 {
+		if l.qty, err = a.signedQuantity(run, i); l.qty == 0 {
 			continue
 		}
 		if l.account != 0 || a.legs.own {
-			err = visit(r.Seq(i), l)
+			err = visit(run.Seq(i), l)
 		}
 		if err == nil && makers != nil && makers[i] != 0 {
-			l.account, l.qty = makers[i], -l.qty
-			err = visit(r.Seq(i), l)
+			l.account, l.qty, l.fee = makers[i], -l.qty, 0
+			err = visit(run.Seq(i), l)
 		}
 	}
 	return err
 }
 
 func (a *accounts) addLeg(l timedLeg) error {
-	if a.legs.add(l.account, l.instrument, l.px, l.qty); a.legs.n == legsMax {
+	if a.legs.add(l.account, l.instrument, l.px, l.qty, l.fee); a.legs.n == legsMax {
 		return a.flush()
 	}
 	return nil

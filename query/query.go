@@ -50,6 +50,17 @@ type Query struct {
 	pending *AmendmentOptions // of Amend, until they have become edits
 	edits   map[*stream.Snapshot]editList
 	watched []stream.Seq // see internalAPI.WatchAmendments
+	surroundings
+}
+
+// surroundings are what a query's caller knows beyond its snapshots. internalAPI describes them. All are optional.
+type surroundings struct {
+	names        Dictionary
+	others       []*stream.Snapshot
+	othersOpened []stream.Seq
+	fileEnds     func(snapshot int) []stream.Seq
+	bystanders   *Filter
+	onBystander  func(Amendment)
 }
 
 const (

@@ -33,6 +33,7 @@ type amendmentLog struct {
 	executions                          bool
 	busted                              bool // a selected trade was
 	applied, unmatched, ambiguous, late amendmentCount
+	cleared, moved, beforeOpening       amendmentCount
 }
 
 type amendmentCount struct {
@@ -54,6 +55,12 @@ func (x *execution) newAmendmentLog() *amendmentLog {
 
 func (l *amendmentLog) add(a query.Amendment) {
 	l.busted = l.busted || a.Bust && a.Matched && a.Selected
+	if a.Selected && a.Cleared != "" {
+		l.cleared.add(a)
+	}
+	if a.Selected && a.Moved {
+		l.moved.add(a)
+	}
 	switch {
 	case !a.Matched && (a.Selected || a.Ambiguous):
 		l.unmatched.add(a)
@@ -85,7 +92,10 @@ func (l *amendmentLog) noteCounts() {
 		ambiguous = "applied to the likeliest fill or in stored order, because IDs, symbols and times are ambiguous"
 	}
 	note(&l.ambiguous, ambiguous)
+	note(&l.cleared, "set "+l.cleared.example.Cleared+" to 0, although the sender may only have omitted the value")
+	note(&l.moved, "moved the fill to another symbol")
 	note(&l.unmatched, "left out, because the trade is unknown or was dropped")
+	note(&l.beforeOpening, "not applied to a fill from before --opening; correct the statement unless it reflects them")
 	note(&l.late, "too late for the open candles; earlier candles are not printed again")
 }
 

@@ -110,6 +110,9 @@ func (x *execution) bindAsOf(ctx context.Context) error {
 	if err != nil {
 		return inParam("asof-where", err)
 	}
+	if x.args["amendments"] == "apply" {
+		x.surround(ctx, source, view)
+	}
 	j.Join = query.Join{Name: strings.TrimSuffix(prefix, "="), Right: x.from(view).Where(holds),
 		On: x.args.list("on"), Texts: left, RightTexts: right, Offset: parsed(x.args["asof_offset"], parseShift)}
 	if x.args.has("tolerance") {

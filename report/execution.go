@@ -41,11 +41,12 @@ type execution struct {
 	view    *View
 	schema  *schema.Schema
 
-	names  *dictionary.Dictionary // if not nil, results are printed with it, and not with the stream's
-	joined *joined                // may be nil
-	holds  query.Pred             // the condition, set by selection
-	gaps   []Gap                  // all so far
-	events []Event                // not yet written
+	names  *dictionary.Dictionary    // if not nil, it replaces the stream's in conditions and results
+	around map[[16]byte]surroundings // by stream
+	joined *joined                   // may be nil
+	holds  query.Pred                // the condition, set by selection
+	gaps   []Gap                     // all so far
+	events []Event                   // not yet written
 }
 
 // admit takes a scan slot.
@@ -139,6 +140,9 @@ func (x *execution) bounds() (from, to stream.Seq) {
 // scope returns the names that the query's expressions may use.
 func (x *execution) scope(ctx context.Context) (query.Scope, *lazyDictionary) {
 	codes := &lazyDictionary{ctx: ctx, load: x.source.Dictionary}
+	if x.names != nil {
+		codes.load = func(context.Context) (*dictionary.Dictionary, error) { return x.names, nil }
+	}
 	scope := query.Scope{Schema: x.schema, Texts: codes}
 	if x.joined != nil {
 		scope.Join = &x.joined.Join

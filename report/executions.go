@@ -47,10 +47,11 @@ func (x *execution) noteOrderEvents(name string, snap *stream.Snapshot, flag, co
 		name, flag, cmp.Or(kind, "kind"), execute)
 }
 
-// useOwnAccount replaces the default of the argument taker by the account of executions.
+// useOwnAccount replaces the default of the argument taker by the field account, if the stream has only that.
 func (x *execution) useOwnAccount() {
 	account := roleName(x.view.Snapshots[0], "account")
-	if account != "" && x.args["taker"] == "taker_acct" && !x.hasField("taker_acct") {
+	wasRenamed := !x.holdsExecutions() && roleName(x.view.Snapshots[0], "taker_acct") != ""
+	if account != "" && x.args["taker"] == "taker_acct" && !x.hasField("taker_acct") && !wasRenamed {
 		x.args["taker"] = account
 	}
 }

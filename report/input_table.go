@@ -4,70 +4,137 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"maps"
-	"math/big"
-	"regexp"
 	"slices"
 	"strings"
 
 	"example.com/ledger/internal/text/textio"
 	"example.com/ledger/internal/text/values"
-	"example.com/ledger/query"
 )
 
-// An inputTable reads a small CSV that a person has written, from an argument. It follows the rules of imports.
+// An inputTable is a small CSV that a person has written, from an argument. It has the reader of imports. All rows are
+// read before any is used, because one row can show how the numbers of another are meant.
 type inputTable struct {
-	columns    []inputColumn
-	places     map[string]int // by a column's first name
-	unused     []string       // names in the header, one of which may be meant for a column that is missing
-	cells      []string
-	doubtPoint bool // the point of 1.000 may separate thousands
+	x       *execution
+	param   string
+	columns []inputColumn
+	header  []string
+	places  map[string]int // by a column's first name
+	used    []bool         // by place
+	rows    []inputRow
+	skipped []int // the lines of comments and totals
+	numbers notation
 }
 
-// An inputColumn has the names that a header may give a column, in lower case and without blanks.
+// An inputColumn has the names that a header may give a column, in lower case and without blanks. Of an optional
+// column, the first name that the header has counts.
 type inputColumn struct {
 	names    []string
 	required bool
+	numeric  bool
 }
 
-// readTable calls visit for each row of an argument. Its error gets the row's line.
-func (x *execution) readTable(param string, columns []inputColumn, visit func(*inputTable) error) error {
-	const rowBytes = 512 // of memory for what a caller keeps
-	t := &inputTable{columns: columns}
+// An inputRow is a row of a table.
+type inputRow struct {
+	*inputTable
+	line  int
+	cells []string
+}
+
+// readTable reads an argument. Call noteRest when all that is wanted has been taken from it.
+func (x *execution) readTable(param string, columns []inputColumn) (*inputTable, error) {
+	t := &inputTable{x: x, param: param, columns: columns}
 	in := textio.NewCSV(textio.NewLines(strings.NewReader(x.args[param])), textio.CSVOptions{Match: t.match})
 	header, _, err := in.ReadHeader()
 	if errors.Is(err, io.EOF) {
-		return invalid("--%s: the file is empty", param)
+		return nil, invalid("--%s: the file is empty", param)
 	}
 	if err == nil {
 		err = t.bind(header)
 	}
-	if len(t.unused) > 0 {
-		x.note("--%s: these columns are not used: %.40q", param, t.unused)
+	if err == nil {
+		t.numbers = newNotation(x.args, values.Doubts(in.Detected()))
 	}
-	t.doubtPoint = err == nil && values.Doubts(in.Detected())
 	for err == nil {
-		if err := x.memory.Reserve(rowBytes); err != nil {
-			return err
+		const rowBytes, cellBytes = 512, 16 // with what a caller keeps
+		if err := x.memory.Reserve(rowBytes + int64(len(in.Text())+cellBytes*len(header))); err != nil {
+			return nil, err
 		}
-		t.cells, err = in.Next()
-		if err == nil {
-			err = visit(t)
-		}
+		err = t.readRow(in)
 	}
-	if errors.Is(err, io.EOF) {
-		return nil
+	if !errors.Is(err, io.EOF) {
+		return nil, t.errorAt(in.Line(), err)
 	}
-	return invalid("--%s: line %d: %v", param, in.Line(), err)
+	if in.Titles() > 0 {
+		x.note("--%s: rows skipped above the header: %d", param, in.Titles())
+	}
+	return t, nil
 }
 
-var nameSeparators = strings.NewReplacer("_", "", "-", "", ".", "")
+func (t *inputTable) errorAt(line int, err error) error {
+	return invalid("--%s: line %d: %v", t.param, line, err)
+}
+
+func (t *inputTable) readRow(in *textio.CSV) error {
+	cells, err := in.Next()
+	_, misfits := errors.AsType[*textio.RowError](err)
+	if misfits {
+		cells = in.Misfit()
+	} else if err != nil {
+		return err
+	}
+	row := inputRow{inputTable: t, line: in.Line()}
+	for _, cell := range cells {
+		row.cells = append(row.cells, strings.Clone(strings.TrimSpace(textio.Comparable(cell))))
+	}
+	switch {
+	case row.isComment(misfits):
+		t.skipped = append(t.skipped, row.line)
+		return nil
+	case misfits:
+		return err
+	case in.ForeignHeader() > 0:
+		return fmt.Errorf("the header on line %d begins another table; remove it with its rows", in.ForeignHeader())
+	}
+	for _, c := range t.columns {
+		if place, ok := t.places[c.names[0]]; ok && c.numeric {
+			t.numbers.observe(row.cells[place])
+		}
+	}
+	t.rows = append(t.rows, row)
+	return nil
+}
+
+// isComment reports whether a row is text beside the table. misfits means that it has another number of cells.
+func (r inputRow) isComment(misfits bool) bool {
+	filled := slices.DeleteFunc(slices.Clone(r.cells), func(cell string) bool { return cell == "" })
+	hasNumber := slices.ContainsFunc(filled, func(cell string) bool { return len(r.numbers.readings(cell)) > 0 })
+	switch {
+	case len(filled) == 0:
+		return true
+	case strings.HasPrefix(filled[0], "#") || strings.HasPrefix(filled[0], "//"):
+		return misfits || !hasNumber // an account may be named #12
+	case len(filled) == 1: // unless it is a row with another delimiter
+		delimiters := strings.Count(filled[0], ";") + strings.Count(filled[0], "\t") + strings.Count(filled[0], "|")
+		isName := len(r.header) == 2 && !misfits && !strings.Contains(filled[0], " ")
+		return !hasNumber && !isName && delimiters < len(r.header)-1
+	}
+	return misfits && !hasNumber
+}
+
+var nameSeparators = strings.NewReplacer("_", "", "-", "", ".", "", "/", "")
+
+func plainName(name string) string { return nameSeparators.Replace(textio.FoldName(name)) }
 
 // find returns the places of the cells that name c.
 func (c inputColumn) find(header []string) (places []int) {
-	for i, cell := range header {
-		if slices.Contains(c.names, nameSeparators.Replace(textio.FoldName(cell))) {
-			places = append(places, i)
+	for _, name := range c.names {
+		for i, cell := range header {
+			if plainName(cell) == name {
+				places = append(places, i)
+			}
+		}
+		if len(places) > 0 && !c.required {
+			break
 		}
 	}
 	return places
@@ -76,11 +143,14 @@ func (c inputColumn) find(header []string) (places []int) {
 func (t *inputTable) match(cells []string) textio.Match {
 	m := textio.Match{Header: true}
 	for _, c := range t.columns {
-		if places := c.find(cells); len(places) > 0 {
-			m.Known++
+		places := c.find(cells)
+		if len(places) == 0 {
+			m.Header = m.Header && !c.required
+			continue
+		}
+		m.Known++
+		if c.numeric {
 			m.Time = places[0] // any cell without a digit tells a repeated header from a row
-		} else if c.required {
-			m.Header = false
 		}
 	}
 	m.Header = m.Header && m.Known > 1
@@ -88,11 +158,7 @@ func (t *inputTable) match(cells []string) textio.Match {
 }
 
 func (t *inputTable) bind(header []string) error {
-	t.places = map[string]int{}
-	var names []string
-	for _, c := range t.columns {
-		names = append(names, c.names[0])
-	}
+	t.header, t.places, t.used = header, map[string]int{}, make([]bool, len(header))
 	for _, c := range t.columns {
 		switch places := c.find(header); {
 		case len(places) > 1:
@@ -100,73 +166,57 @@ func (t *inputTable) bind(header []string) error {
 		case len(places) == 1:
 			t.places[c.names[0]] = places[0]
 		case c.required:
-			return fmt.Errorf("the header has no column %s; want %s", c.names[0], strings.Join(names, ","))
-		}
-	}
-	for i, name := range header {
-		if name != "" && !slices.Contains(slices.Collect(maps.Values(t.places)), i) && len(t.places) < len(t.columns) {
-			t.unused = append(t.unused, name)
+			return fmt.Errorf("the header has no column %s", strings.Join(c.names, " or "))
 		}
 	}
 	if len(t.places) < 2 {
-		return fmt.Errorf("the header has too few known columns; want %s", strings.Join(names, ","))
+		return fmt.Errorf("the header has too few known columns; want %s and %s",
+			t.columns[0].names[0], t.columns[1].names[0])
 	}
 	return nil
 }
 
-// text returns a cell of the current row, or "" if there is no such column.
-func (t *inputTable) text(column string) string {
-	place, ok := t.places[column]
+func (t *inputTable) has(column string) bool {
+	_, ok := t.places[column]
+	return ok
+}
+
+// each calls visit for each row. Its error gets the row's line.
+func (t *inputTable) each(visit func(inputRow) error) error {
+	for _, row := range t.rows {
+		if err := visit(row); err != nil {
+			return t.errorAt(row.line, err)
+		}
+	}
+	return nil
+}
+
+// text returns a cell, or "" if there is no such column. The column then counts as used.
+func (r inputRow) text(column string) string {
+	place, ok := r.places[column]
 	if !ok {
 		return ""
 	}
-	return strings.Clone(strings.TrimSpace(textio.Comparable(t.cells[place])))
+	r.used[place] = true
+	return r.cells[place]
 }
 
-var (
-	plainNumber   = regexp.MustCompile(`^[+-]?(\d{1,30}\.?\d{0,30}|\.\d{1,30})([eE][+-]?[012]?\d)?$`)
-	commaGroups   = regexp.MustCompile(`^[+-]?[1-9]\d{0,2}(,\d{3})+(\.\d+)?$`)
-	pointGroups   = regexp.MustCompile(`^[+-]?[1-9]\d{0,2}(\.\d{3})+(,\d+)?$`)
-	otherGroups   = regexp.MustCompile(`^[+-]?[1-9]\d{0,2}([\pZ'’]\d{3})+([.,]\d+)?$`)
-	otherMarks    = regexp.MustCompile(`[\pZ'’]`)
-	twoReadings   = regexp.MustCompile(`^[+-]?[1-9]\d{0,2}[.,]\d{3}$`)
-	roundedNumber = regexp.MustCompile(`\d\.\d{4,}[eE]\+\d`)
-)
-
-// number returns a cell as an exact number, or nil if it is empty. No flag names the separators of these files, so
-// it takes every spelling that has only one reading.
-func (t *inputTable) number(column string) (*big.Rat, error) {
-	given := t.text(column)
-	text := strings.Replace(given, "\u2212", "-", 1)
-	if inner, ok := strings.CutPrefix(text, "("); ok && strings.HasSuffix(inner, ")") {
-		text = "-" + strings.TrimSuffix(inner, ")")
+// noteRest names the columns and rows that were not used, apart from the columns that only repeat something.
+func (t *inputTable) noteRest(derived ...string) {
+	const examples = 10
+	var unused []string
+	for i, name := range t.header {
+		hasValues := slices.ContainsFunc(t.rows, func(r inputRow) bool { return r.cells[i] != "" })
+		if !t.used[i] && hasValues && !slices.Contains(derived, plainName(name)) {
+			unused = append(unused, name)
+		}
 	}
-	switch {
-	case text == "":
-		return nil, nil
-	case twoReadings.MatchString(text) && (t.doubtPoint || strings.Contains(text, ",")):
-		return nil, fmt.Errorf("%s: %.40q may have decimals or thousands: write it without grouping, "+
-			"or with another number of decimals", column, given)
-	case twoReadings.MatchString(text):
-	case commaGroups.MatchString(text):
-		text = strings.ReplaceAll(text, ",", "")
-	case otherGroups.MatchString(text):
-		text = otherMarks.ReplaceAllString(text, "")
-	case pointGroups.MatchString(text):
-		text = strings.ReplaceAll(text, ".", "")
+	if len(unused) > 0 {
+		t.x.note("--%s: these columns are not used: %.40q", t.param, unused)
 	}
-	text = strings.Replace(text, ",", ".", 1)
-	if roundedNumber.MatchString(text) {
-		return nil, fmt.Errorf("%s: %.40q %w", column, given, values.ErrAbbreviated)
+	if len(t.skipped) > 0 {
+		slices.Sort(t.skipped)
+		t.x.note("--%s: rows skipped as comments or totals: %d, on the lines %v", t.param, len(t.skipped),
+			t.skipped[:min(examples, len(t.skipped))])
 	}
-	if !plainNumber.MatchString(text) {
-		return nil, fmt.Errorf("%s: %.40q is not a number", column, given)
-	}
-	n, _ := new(big.Rat).SetString(text) // the pattern has checked it
-	return n, nil
-}
-
-// valueOf returns a number with so many decimals, rounded if it has more.
-func valueOf(n *big.Rat, decimals uint8) (query.Value, error) {
-	return query.ParseValue(n.FloatString(int(decimals)))
 }

@@ -172,6 +172,7 @@ func orderLifecycle(ctx context.Context, x *execution, columns []printing.Result
 		if err != nil {
 			return err
 		}
+		x.surround(ctx, source, v)
 		fills, fillsSplit = x.from(v), len(v.Snapshots) > 1
 		fillSnapshot, fillSchema = v.Snapshots[0], v.Snapshots[0].Schema()
 	}

@@ -50,5 +50,6 @@ func (x *execution) from(v *View) *query.Query {
 	if x.o.MaxGroups > 0 {
 		q.MaxGroups(x.o.MaxGroups)
 	}
+	x.around[streamOf(v)].apply(q)
 	return q
 }

@@ -37,6 +37,10 @@ func (x *execution) noteFillOrder(o query.FillOrder) {
 		x.note("the fills of %s are not stored in time order, and count by ts; --order seq takes them as stored",
 			units.Plural(uint64(o.Reordered), "position"))
 	}
+	if o.Reversed > 0 {
+		x.note("in %s, fills with equal times count in reverse, because they seem to be stored newest first",
+			units.Plural(uint64(o.Reversed), "position"))
+	}
 	if o.Tolerated > 0 {
 		x.note("the fills of %s are up to a minute out of time order, and count as stored; --order time sorts them",
 			units.Plural(uint64(o.Tolerated), "position"))

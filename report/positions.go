@@ -11,7 +11,6 @@ import (
 	"strings"
 	"time"
 
-	"example.com/ledger/internal/text/printing"
 	"example.com/ledger/query"
 )
 
@@ -21,8 +20,8 @@ var positionsQuery = Definition{
 	Summary: "Print each account's position and realised profit",
 	Help: `Print each account's position and realised profit or loss per symbol, from a
 stream of fills. Positive is long and negative is short. The fills need the
-fields px, qty, side and an account. In the shape execution, that is the field
-account, and fills without one count for account 0.
+fields px, qty, side, and taker_acct or account. In the shape execution, fills
+without an account count for account 0.
 
   fifo      an opposite trade closes the oldest lots first; exact
   average   it closes at the average cost
@@ -40,17 +39,22 @@ negative quantity is a sale.
 newer records, even if the older ones have been dropped. It fails if a newer
 record busts or corrects a trade that the file includes. --opening also takes a
 CSV with the columns account, symbol, quantity and cost, which is the total.
-Those positions hold before the first selected fill.
+Those positions hold before the first selected fill. The result of --lots is
+such a CSV, with a row for each open lot.
 
 With --since, positions start flat. --carry carries the earlier positions in:
 realised, bought, sold and trades are then those of the period.
 
 Cost and profit are price times quantity. --instruments turns them into money,
-from a CSV with the columns symbol, multiplier, price_factor and currency.`,
+from a CSV with the columns symbol, multiplier, price_factor and currency. A
+root, such as MES, stands for all its contracts.
+
+--fees adds the columns fees, open_fees and net_realised. A fee stays with the
+lot that its fill opens, and reduces the profit when that lot is closed.`,
 	Example: `  ledgerctl positions data/trades
   ledgerctl positions data/trades --method average --where sym==3
   ledgerctl positions data/trades --since 2026-10-13 --carry
-  ledgerctl positions data/trades --instruments instruments.csv
+  ledgerctl positions data/trades --instruments instruments.csv --fees fee
   ledgerctl positions data/trades --save monday.json
   ledgerctl positions data/trades --opening monday.json --save tuesday.json`,
 	Params: slices.Concat([]Param{
@@ -59,104 +63,67 @@ from a CSV with the columns symbol, multiplier, price_factor and currency.`,
 		{Name: "taker", Type: Field, Default: "taker_acct", Help: "the `field` with the taker's account"},
 		{Name: "maker", Type: Field, Help: "the `field` with the maker's account (maker_acct if there is one)"},
 		{Name: "opening", Type: Input, Help: "begin with the positions in this `file`: from --save, or CSV"},
+		{Name: "opening_account", Flag: "opening-account", Help: "the `account` of an --opening CSV that names none"},
 		{Name: "carry", Type: Bool, Help: "with --since: carry the earlier positions in, and show the period's profit"},
 		{Name: "instruments", Type: Input, Help: "a CSV `file` with each symbol's multiplier, price factor and currency"},
+		{Name: "fees", Type: Field, Help: "show the profit net of the fees in this `field`, too"},
+		{Name: "lots", Type: Bool, Help: "print a row for each open lot"},
 		{Name: "save", Type: Output, Help: "write the positions to this `file`, too"},
-	}, RangeParams(), []Param{amendmentsParam, partialParam, rawParam}),
-	check: func(a Args) error {
-		switch {
-		case a.flag("carry") && !a.has("since"):
-			return invalid("--carry needs --since, the start of the period")
-		case a.has("instruments") && a.flag("raw"):
-			return invalid("--instruments gives money, which has no stored form: leave out --raw-values")
-		case a.has("opening") && a.has("from") && !a.isStatement():
-			return invalid("--opening begins where its file ends: leave out --from")
-		case a.flag("save") && (a.has("since") || a.has("until")):
-			return invalid("--save keeps the positions before a record: choose it by --to, not by time")
-		}
-		return nil
-	},
+	}, notationParams, RangeParams(), []Param{amendmentsParam, partialParam, rawParam}),
+	check: checkPositionArgs,
 }
 
-func computePositions(ctx context.Context, x *execution, names accountNames,
-	all instruments) (iter.Seq[query.Position], error) {
-	since, err := x.takePeriodStart()
-	if err != nil {
-		return nil, err
+func checkPositionArgs(a Args) error {
+	namesSeparator := a.has("decimal") || a.has("thousands")
+	startsFlat := a.has("since") && !a.flag("carry") && !a.isStatement()
+	switch {
+	case a.flag("carry") && !a.has("since"):
+		return invalid("--carry needs --since, the start of the period")
+	case a.has("instruments") && a.flag("raw"):
+		return invalid("--instruments gives money, which has no stored form: leave out --raw-values")
+	case a.has("fees") && a.flag("raw"):
+		return invalid("--fees gives money, which has no stored form: leave out --raw-values")
+	case a.has("opening") && a.has("from") && !a.isStatement():
+		return invalid("--opening begins where its file ends: leave out --from")
+	case a.has("opening_account") && !a.isStatement():
+		return invalid("--opening-account needs a CSV as --opening")
+	case namesSeparator && !a.isStatement() && !a.has("instruments"):
+		return invalid("--decimal and --thousands need a CSV as --opening or --instruments")
+	case len(newNotation(a, false).candidates) == 0:
+		return invalid("--decimal and --thousands must be different single characters, and no part of a number")
+	case a.flag("save") && a.has("until"):
+		return invalid("--save keeps the positions before a record: choose it by --to, not by time")
+	case a.flag("save") && startsFlat:
+		return invalid("--save needs the positions before --since: add --carry, or a CSV as --opening")
 	}
-	saved := savedPositions{Version: 1, Stream: hex.EncodeToString(x.view.ID[:]),
-		Method: cmp.Or(x.args["method"], "fifo"), Where: x.args["where"], Accounts: []string{names.taker, names.maker}}
-	_, to := x.bounds()
-	saved.Fields = query.FieldChanges(x.view.Snapshots[0])
-	saved.Seqs = x.view.Ends()
-	if saved.Seqs[0] = min(saved.Seqs[0], to); !x.view.Partitioned {
-		saved.Seq, saved.Seqs = saved.Seqs[0], nil
-	}
-	o := query.PositionOptions{Taker: x.args["taker"], Maker: x.args["maker"], Lots: x.args.flag("save"),
-		Dictionary: names, ByTime: x.args["order"] != "seq"}
-	if !x.args.has("order") {
-		o.Tolerance = time.Minute // the clocks of a feed's sources differ
-	}
-	saved.ByTime, saved.Tolerance, o.Order = o.ByTime, int64(o.Tolerance), new(query.FillOrder)
-	if saved.Method == "average" {
-		o.Method, o.Lots = query.AverageCost, false
-	}
-	q, err := x.history(ctx)
-	if err == nil && !names.Has("side") {
-		err = x.checkSideNumbers(ctx)
-	}
-	if err != nil {
-		return nil, err
-	}
-	amendments := x.newAmendmentLog()
-	o.Amendments, saved.Amended = &amendments.AmendmentOptions, amends(amendments.Mode, x.view.Snapshots[0])
-	if x.args.isStatement() {
-		o.Opening, err = x.readStatement(names, all)
-	} else if x.args.has("opening") {
-		o.Opening, err = saved.continued(ctx, x, o, names, since)
-	}
-	if err != nil {
-		return nil, err
-	}
-	list, err := q.PositionsSeq(ctx, o)
-	if err == nil && since != nil {
-		list, err = inPeriod(ctx, *q, o, *since, list)
-	}
-	if errors.Is(err, query.ErrOpeningAmended) {
-		return nil, fmt.Errorf("%w is out of date%s; use an earlier --opening or none, or --partial if the "+
-			"trade was dropped", ErrState, strings.TrimPrefix(err.Error(), query.ErrOpeningAmended.Error()))
-	} else if errors.Is(err, query.ErrOpeningLate) {
-		return nil, fmt.Errorf("%w includes later fills%s; use an earlier --opening or none, or --order seq",
-			ErrState, strings.TrimPrefix(err.Error(), query.ErrOpeningLate.Error()))
-	} else if err != nil {
-		return nil, err
-	}
-	saved.Latest = o.Order.Latest
-	x.noteFillOrder(*o.Order)
-	x.noteUnnamedMakers(ctx, names, o.Opening)
-	if amendments.note(ctx, q); x.args.flag("save") {
-		err = savePositions(x, saved, list)
-	}
-	return list, err
+	return nil
+}
+
+// A positionsRun is a query of positions. It reads the opening before it binds the condition, which may name a holding
+// that only the opening has.
+type positionsRun struct {
+	*execution
+	names       *draftNames
+	instruments instruments // may be nil
+	since       *int64      // the start of the period, if earlier positions are carried in
+	options     query.PositionOptions
+	amendments  *amendmentLog
+	state       savedPositions // to be saved, without its positions
+
+	// At most one of these is not nil.
+	statement *statement
+	saved     *savedPositions
 }
 
 func positions(ctx context.Context, x *execution) error {
-	if x.holdsExecutions() {
-		x.useOwnAccount()
-	}
-	if err := x.checkNamedFields("taker", "maker"); err != nil {
+	x.useOwnAccount()
+	if err := x.checkNamedFields("taker", "maker", "fees"); err != nil {
 		return err
 	}
-	columns, err := x.columns([]string{"account", x.args["taker"]}, []string{"quantity", "qty"},
-		[]string{"cost", "px", "qty"}, []string{"realised", "px", "qty"},
-		[]string{"bought", "qty"}, []string{"sold", "qty"})
+	columns, keys, err := x.positionColumns()
 	if err != nil {
 		return err
 	}
-	for i := 1; i < len(columns); i++ {
-		columns[i].Kind = 0 // a sum can exceed its field's kind
-	}
-	symbol, keys := x.symbolColumn()
 	if err := x.checkSigns(ctx); err != nil {
 		return err
 	}
@@ -166,81 +133,189 @@ func positions(ctx context.Context, x *execution) error {
 		return err
 	}
 	columns[0].Text = names.Has(names.maker) && !x.args.flag("raw")
-	all, err := x.readInstruments(names)
-	if err != nil {
+	r := &positionsRun{execution: x, names: &draftNames{accountNames: names, x: x}, amendments: x.newAmendmentLog()}
+	if r.since, err = x.takePeriodStart(); err != nil {
 		return err
 	}
-	if x.args.isStatement() {
-		names.Dictionary = names.Clone()
-		x.names = names.Dictionary
-	}
-	list, err := computePositions(ctx, x, names, all)
-	if err != nil {
+	if r.instruments, err = x.readInstruments(names); err != nil {
 		return err
 	}
-	empty := true
-	for range list {
-		empty = false
-		break
+	r.describeRules()
+	if err := r.readOpening(); err != nil {
+		return err
 	}
-	x.noteFlatStart(ctx)
-	x.noteSidelessFills(ctx)
-	x.noteMixedPrices(names, list)
-	x.noteUnpriced(ctx, "px", unpricedAsZero)
-	if empty && !x.holdsExecutions() {
-		x.note("no fill names an account in %s; --taker and --maker name other fields", x.args["taker"])
+	list, err := r.compute(ctx)
+	if err != nil {
+		return explainOpening(err)
 	}
-	columns = append(slices.Insert(columns, 1, symbol...), countColumn("trades"))
-	if all != nil {
-		x.noteUnlisted(all, names, list)
-		columns = append(columns, printing.ResultColumn{Column: query.Column{Name: "currency"}, Text: true})
+	if err := r.review(ctx, list); err != nil {
+		return err
 	}
-	noProfit := x.withoutProfit(names, list)
 	p, err := x.begin(columns, keys)
 	if err != nil {
 		return err
 	}
-	return x.writePositions(p, list, names, all, noProfit)
+	return r.write(p, list)
 }
 
-// writePositions prints cost and profit in money if all is not nil. It leaves out a profit of the instruments in
-// noProfit, unless that is 0.
-func (x *execution) writePositions(p *printing.Results, list iter.Seq[query.Position], names accountNames,
-	all instruments, noProfit map[uint64]bool) error {
-	hasSymbol := x.hasField("sym")
-	for position := range list {
-		sym := printing.Whole(position.Instrument)
-		p.Begin(func(int) query.Value { return sym })
-		if name, ok := names.makerOnly(position.Account); ok && !x.args.flag("raw") {
-			p.Row.Text(name)
-		} else {
-			p.Cell(printing.Whole(position.Account))
-		}
-		if hasSymbol {
-			p.Cell(sym)
-		}
-		p.Cell(position.Quantity)
-		var held instrument
-		writeAmount := p.Cell
-		if all != nil {
-			held = all.of(names.symbol(position))
-			decimals := p.Decimals(p.Row.Len(), position.Cost.Scale())
-			writeAmount = func(amount query.Value) { p.Row.Text(held.money(amount, decimals)) }
-		}
-		writeAmount(position.Cost)
-		if noProfit[position.Instrument] && position.Realised.Rat().Sign() != 0 {
-			p.Row.Empty()
-		} else {
-			writeAmount(position.Realised)
-		}
-		p.Cells(position.Bought, position.Sold)
-		p.Row.Int(position.Trades)
-		if all != nil {
-			p.Row.Text(held.currency)
-		}
-		if err := p.End(x.w.Write); err != nil {
-			return err
+// describeRules sets the options, and their stored form.
+func (r *positionsRun) describeRules() {
+	o := &r.options
+	*o = query.PositionOptions{Taker: r.args["taker"], Maker: r.args["maker"], Fee: r.args["fees"],
+		Lots: r.args.flag("save") || r.args.flag("lots"), ByTime: r.args["order"] != "seq",
+		Order: new(query.FillOrder), Amendments: &r.amendments.AmendmentOptions}
+	if !r.args.has("order") {
+		o.Tolerance = time.Minute // the clocks of a feed's sources differ
+	}
+	if r.args["method"] == "average" {
+		o.Method, o.Lots = query.AverageCost, false
+	}
+	first := r.view.Snapshots[0]
+	s := &r.state
+	*s = savedPositions{Version: plainVersion, Stream: hex.EncodeToString(r.view.ID[:]),
+		Method: cmp.Or(r.args["method"], "fifo"), Where: r.args["where"], Fees: o.Fee,
+		Accounts: []string{r.names.taker, r.names.maker}, Fields: query.FieldChanges(first),
+		ByTime: o.ByTime, Tolerance: int64(o.Tolerance), Amended: amends(r.amendments.Mode, first)}
+	_, to := r.bounds()
+	s.Seqs = r.view.Ends()
+	s.Seqs[0] = min(s.Seqs[0], to)
+	if !r.view.Partitioned {
+		s.Seq, s.Seqs = s.Seqs[0], nil
+	}
+	if others := r.around[streamOf(r.view)].others; others != nil {
+		s.Others = others.Ends()
+	}
+}
+
+func (r *positionsRun) readOpening() (err error) {
+	if !r.args.has("opening") {
+		return nil
+	}
+	r.names.Dictionary = r.names.Clone()
+	r.execution.names = r.names.Dictionary
+	if r.args.isStatement() {
+		r.statement, err = r.readStatement(r.names, r.instruments)
+		return err
+	}
+	if r.saved, err = loadOpening(r.execution, r.state); err != nil {
+		return err
+	}
+	if err := r.saved.checkPeriod(r.since); err != nil {
+		return err
+	}
+	return r.names.recode(r.saved)
+}
+
+// useStatement makes the statement stand for all records before the selection of q. See passReplacedGaps for failure.
+func (r *positionsRun) useStatement(ctx context.Context, q *query.Query) (failure func() error, _ error) {
+	all, err := query.NewFilter(r.schema, r.holds)
+	if err != nil {
+		return nil, err
+	}
+	named, _, _ := queries.Split(all, r.names.taker, "sym")
+	selected, err := query.NewFilter(r.schema, named)
+	if err != nil {
+		return nil, err
+	}
+	if r.options.Opening, err = r.statement.opening(selected); err != nil {
+		return nil, err
+	}
+	if err := r.watchLateAmendments(ctx, q, r.names.accountNames, &r.amendments.beforeOpening); err != nil {
+		return nil, err
+	}
+	return r.passReplacedGaps(q)
+}
+
+func (r *positionsRun) useSaved(ctx context.Context, q *query.Query) error {
+	if others := r.around[streamOf(r.view)].others; others != nil {
+		queries.AmendAcross(q, others.Snapshots, r.saved.Others)
+	}
+	if err := r.saved.checkRules(ctx, r.execution, r.options, r.names.accountNames); err != nil {
+		return err
+	}
+	r.options.Opening = &r.saved.Opening
+	return nil
+}
+
+func (r *positionsRun) compute(ctx context.Context) (iter.Seq[query.Position], error) {
+	r.options.Dictionary = r.names.accountNames
+	q, err := r.history(ctx)
+	if err == nil && !r.names.Has("side") {
+		err = r.checkSideNumbers(ctx)
+	}
+	if err != nil {
+		return nil, err
+	}
+	r.useFileEnds(ctx, q)
+	gapFailure := func() error { return nil }
+	if r.statement != nil {
+		gapFailure, err = r.useStatement(ctx, q)
+	} else if r.saved != nil {
+		err = r.useSaved(ctx, q)
+	}
+	if err != nil {
+		return nil, err
+	}
+	whole, err := q.PositionsSeq(ctx, r.options)
+	if err != nil {
+		return nil, err
+	}
+	if err := gapFailure(); err != nil {
+		return nil, err
+	}
+	list := whole
+	if r.since != nil {
+		if list, err = inPeriod(ctx, *q, r.options, *r.since, whole); err != nil {
+			return nil, err
 		}
 	}
-	return nil
+	r.noteFillOrder(*r.options.Order)
+	r.noteUnnamedMakers(ctx, r.names.accountNames, r.options.Opening)
+	r.amendments.note(ctx, q)
+	if !r.args.flag("save") {
+		return list, nil
+	}
+	r.state.Latest, r.state.Names = r.options.Order.Latest, r.names.added
+	return list, savePositions(r.execution, r.state, whole)
+}
+
+// explainOpening adds the remedy to the errors of package query about saved positions.
+func explainOpening(err error) error {
+	switch {
+	case errors.Is(err, query.ErrOpeningAmended):
+		return fmt.Errorf("%w is out of date%s; use an earlier --opening or none, or --partial if the "+
+			"trade was dropped", ErrState, strings.TrimPrefix(err.Error(), query.ErrOpeningAmended.Error()))
+	case errors.Is(err, query.ErrOpeningLate):
+		return fmt.Errorf("%w includes later fills%s; use an earlier --opening or none, or --order seq",
+			ErrState, strings.TrimPrefix(err.Error(), query.ErrOpeningLate.Error()))
+	}
+	return err
+}
+
+// review warns of all that the positions leave out or assume.
+func (r *positionsRun) review(ctx context.Context, list iter.Seq[query.Position]) error {
+	names, empty := r.names.accountNames, true
+	for range list {
+		empty = false
+		break
+	}
+	r.noteFlatStart(ctx, names)
+	r.noteSidelessFills(ctx)
+	r.noteMixedPrices(names, list)
+	r.noteUnpriced(ctx, "px", unpricedAsZero)
+	r.noteSimilarAccounts(names, list)
+	r.noteSecondCurrency(names, list)
+	r.noteFees(ctx, names)
+	switch {
+	case !empty:
+		r.noteOwnerlessFills(ctx, names)
+	case r.holdsExecutions():
+		r.note("no fill is selected")
+	default:
+		r.note("no fill names an account in %s; --taker and --maker name other fields", r.args["taker"])
+	}
+	if r.instruments == nil {
+		return nil
+	}
+	return r.checkListed(r.instruments, names, list)
 }

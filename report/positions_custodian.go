@@ -1,16 +1,18 @@
 package report
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"math/big"
-	"strconv"
+	"regexp"
+	"slices"
 	"strings"
 
 	"example.com/ledger/query"
-	"example.com/ledger/schema"
-	"example.com/ledger/stream"
 )
+
+// This file reads the rows of a custodian's statement, each of which is a lot. positions_lots.go adds them up.
 
 // isStatement reports whether the argument opening is a custodian's CSV, and not the JSON of the argument save.
 func (a Args) isStatement() bool {
@@ -18,180 +20,218 @@ func (a Args) isStatement() bool {
 	return strings.ContainsAny(text, ",;|\t") && !strings.HasPrefix(text, "{")
 }
 
-// A statement turns the rows of a custodian's CSV into opening positions. Each row is a lot.
+// A statement is a custodian's CSV, or the printed result of an earlier query.
 type statement struct {
-	x           *execution
-	names       accountNames // a draft, which gives codes to the names that have no fill yet
-	instruments instruments
-	filter      *query.Filter
-	px, qty     uint8 // decimals
-
-	opening query.Opening
-	places  map[[2]uint64]int // in opening.Positions, by account and symbol
-	unknown []string
+	*inputTable
+	names       *draftNames
+	instruments instruments // nil if the costs are price times quantity
+	px, qty     uint8       // decimals
+	printed     bool        // Ledger has written it, so its signs mean what they say
+	lots        []statementLot
 }
 
-// readStatement returns the positions of the argument opening, which hold before the first selected fill.
-func (x *execution) readStatement(names accountNames, all instruments) (*query.Opening, error) {
-	filter, err := query.NewFilter(x.schema, x.holds)
+// A statementLot is a row of a statement.
+type statementLot struct {
+	row                 inputRow
+	account, symbol     uint64
+	record              []byte // has the account and the symbol, for the query's condition
+	quantity, cost, fee *big.Rat
+}
+
+func statementColumns(hasSymbol bool) []inputColumn {
+	return []inputColumn{
+		{names: []string{"quantity", "qty"}, required: true, numeric: true},
+		{names: []string{"cost", "costbasis", "totalcost"}, required: true, numeric: true},
+		{names: []string{"account", "acct", "accountid", "accountnumber"}},
+		{names: []string{"symbol", "sym"}, required: hasSymbol},
+		{names: []string{"direction", "longshort", "ls", "side", "positiontype", "buysell"}},
+		{names: []string{"lotdate", "opendate", "dateacquired", "acquired", "acquisitiondate", "purchasedate",
+			"opened", "tradedate", "date"}},
+		{names: []string{"openfees"}, numeric: true},
+		{names: []string{"lot"}},
+		{names: []string{"currency"}},
+	}
+}
+
+// The printed result has printedColumns, and perhaps derivedColumns. Neither says anything about what is open.
+var (
+	printedColumns = []string{"realised", "bought", "sold", "trades"}
+	derivedColumns = []string{"currency", "fees", "openfees", "netrealised", "lot"}
+)
+
+// readStatement reads the argument opening, and gives codes to its names.
+func (x *execution) readStatement(names *draftNames, all instruments) (*statement, error) {
+	t, err := x.readTable("opening", statementColumns(x.hasField("sym")))
 	if err != nil {
 		return nil, err
 	}
 	px, _ := x.schema.Member("px")
 	qty, _ := x.schema.Member("qty")
-	s := &statement{x: x, names: names, instruments: all, filter: filter, px: px.Scale, qty: qty.Scale,
-		places: map[[2]uint64]int{}}
-	s.opening.Seqs = make([]stream.Seq, len(x.view.Snapshots))
-	err = x.readTable("opening", []inputColumn{
-		{names: []string{"account", "acct"}, required: true},
-		{names: []string{"symbol", "sym"}, required: x.hasField("sym")},
-		{names: []string{"quantity", "qty"}, required: true},
-		{names: []string{"cost", "costbasis", "totalcost"}, required: true},
-	}, s.add)
-	if len(s.unknown) > 0 {
-		x.note("names in --opening that no record has: %d, such as %.60q", len(s.unknown), s.unknown[0])
+	s := &statement{inputTable: t, names: names, instruments: all, px: px.Scale, qty: qty.Scale}
+	s.printed = !slices.ContainsFunc(printedColumns, func(name string) bool { return !slices.Contains(t.header, name) })
+	if err := s.checkColumns(); err != nil {
+		return nil, err
 	}
-	return &s.opening, err
+	if err := t.each(s.add); err != nil {
+		return nil, err
+	}
+	s.settleSigns()
+	if len(t.rows) == 0 {
+		x.note("--opening has no rows, so positions start flat")
+	}
+	lacksAccount := func(l statementLot) bool { return s.has("account") && l.row.text("account") == "" }
+	if i := slices.IndexFunc(s.lots, lacksAccount); i >= 0 {
+		x.note("--opening: rows without an account count for account 0, as on line %d", s.lots[i].row.line)
+	}
+	if len(names.added) > 0 {
+		x.note("names in --opening that no record has: %d, such as %.60q", len(names.added), names.added[0].Text)
+	}
+	return s, nil
 }
 
-func (s *statement) add(t *inputTable) error {
-	record := make([]byte, s.x.schema.Width())
-	account, err := s.code(record, s.names.taker, t.text("account"))
-	if err != nil {
+func (s *statement) checkColumns() error {
+	args := s.x.args
+	switch {
+	case !s.has("account") && !args.has("opening_account"):
+		return invalid("--opening: the header has no column account; name the account with --opening-account")
+	case s.has("account") && args.has("opening_account"):
+		return invalid("--opening has a column of accounts: leave out --opening-account")
+	case s.printed && s.has("currency") && s.instruments == nil:
+		return invalid("--opening was printed in money: give the same --instruments")
+	}
+	if s.printed && !s.has("currency") {
+		s.instruments = nil
+	}
+	if s.printed && !s.has("lot") && args["method"] != "average" {
+		s.x.note("--opening was printed without --lots, so each position is one lot at its average price, " +
+			"and the profit can differ from that of a single run")
+	}
+	if args.has("fees") && !s.has("openfees") {
+		s.x.note("--opening has no column open_fees, so its lots have no fees")
+	}
+	return nil
+}
+
+var (
+	totalLabel = regexp.MustCompile(`(?i)^(.+ )?(sub-?)?(totals?|summe|gesamt(summe)?):?$|^(sub-?)?totals? (for|of) `)
+	totalWord  = regexp.MustCompile(`(?i)total|\bsum|gesamt`)
+)
+
+// isTotal reports whether a row adds up others. A name that records have is never the label of a total.
+func (s *statement) isTotal(r inputRow) bool {
+	account, symbol := r.text("account"), r.text("symbol")
+	if s.has("symbol") && symbol == "" {
+		return account == "" || slices.ContainsFunc(r.cells, totalWord.MatchString)
+	}
+	isLabel := func(field, name string) bool {
+		_, known := s.names.Number(field, name)
+		return !known && totalLabel.MatchString(name)
+	}
+	return isLabel(s.names.taker, account) || isLabel("sym", symbol)
+}
+
+func (s *statement) add(r inputRow) (err error) {
+	if s.isTotal(r) {
+		s.skipped = append(s.skipped, r.line)
+		return nil
+	}
+	l := statementLot{row: r, record: make([]byte, s.x.schema.Width()), fee: new(big.Rat)}
+	account := cmp.Or(r.text("account"), composer{}.Composed(s.x.args["opening_account"]))
+	if l.account, err = s.names.code(l.record, s.names.taker, account); err != nil {
 		return fmt.Errorf("account: %w", err)
 	}
-	symbol, err := s.code(record, "sym", t.text("symbol"))
-	if err != nil {
+	if l.symbol, err = s.names.code(l.record, "sym", r.text("symbol")); err != nil {
 		return fmt.Errorf("symbol: %w", err)
 	}
-	quantity, cost, err := s.amounts(t)
-	if err != nil || quantity.Sign() == 0 || !queries.MayHold(s.filter, record, s.names.taker, "sym") {
+	if err := s.readAmounts(&l); err != nil {
 		return err
 	}
-	key := [2]uint64{account, symbol}
-	if _, ok := s.places[key]; !ok {
-		s.places[key] = len(s.opening.Positions)
-		zero := query.WholeValue(0)
-		s.opening.Positions = append(s.opening.Positions, query.Position{Account: account, Instrument: symbol,
-			Quantity: zero, Cost: zero, Realised: zero, Bought: zero, Sold: zero})
+	if l.quantity.Sign() != 0 {
+		s.lots = append(s.lots, l)
 	}
-	return s.addLot(&s.opening.Positions[s.places[key]], quantity, cost)
+	return nil
 }
 
-// code returns the value of a field that stands for a name, and stores it in record.
-func (s *statement) code(record []byte, field, name string) (code uint64, err error) {
-	index, ok := s.x.schema.Index(field)
-	code, known := s.names.Number(field, name)
-	number, notNumber := strconv.ParseUint(name, 10, 64)
-	switch {
-	case !ok && name != "":
-		return 0, fmt.Errorf("the stream has no field %s that can hold it", field)
-	case !ok, known:
-	case field != "sym" && s.x.holdsExecutions() && (name == "" || name == "0"):
-		code = 0
-	case name == "":
-		return 0, errors.New("it is empty")
-	case s.names.Len(field) == 0 && notNumber == nil:
-		code = number
+func (s *statement) readAmounts(l *statementLot) (err error) {
+	if l.quantity, err = l.row.number("quantity"); err != nil {
+		return err
+	}
+	if l.cost, err = l.row.number("cost"); err != nil {
+		return err
+	}
+	if l.quantity == nil || l.cost == nil {
+		return errors.New("the quantity or the cost is empty")
+	}
+	if decimals, _ := l.quantity.FloatPrec(); decimals > int(s.qty) {
+		return fmt.Errorf("the quantity has more decimals than qty, which has %d", s.qty)
+	}
+	if l.quantity.Sign() == 0 && l.cost.Sign() != 0 {
+		return errors.New("there is a cost without a quantity")
+	}
+	if s.x.args.has("fees") {
+		fee, err := l.row.number("openfees")
+		if err != nil {
+			return err
+		}
+		l.fee = cmp.Or(fee, l.fee)
+	}
+	return l.applyDirection()
+}
+
+// applyDirection gives the quantity the sign that a column of directions states.
+func (l *statementLot) applyDirection() error {
+	switch direction := l.row.text("direction"); strings.ToLower(direction) {
+	case "", "flat":
+	case "long", "l", "buy", "b", "bought":
+		if l.quantity.Sign() < 0 {
+			return fmt.Errorf("the quantity is negative, but the direction is %q", direction)
+		}
+	case "short", "s", "sell", "sold":
+		l.quantity.Neg(l.quantity.Abs(l.quantity))
 	default:
-		if code, err = s.newCode(field, name); err != nil {
-			return 0, err
+		return fmt.Errorf("the direction %.40q is neither long nor short", direction)
+	}
+	return nil
+}
+
+// settleSigns decides what the positive cost of a short position means. Many statements give the proceeds of a short
+// sale without a sign. If others in the file have one, this one was sold at a negative price.
+func (s *statement) settleSigns() {
+	isSigned := slices.ContainsFunc(s.lots, func(l statementLot) bool {
+		return l.quantity.Sign() < 0 && l.cost.Sign() < 0
+	})
+	var unsigned, belowZero []int
+	for _, l := range s.lots {
+		switch {
+		case s.printed || l.cost.Sign() != -l.quantity.Sign():
+		case l.quantity.Sign() < 0 && !isSigned:
+			l.cost.Neg(l.cost)
+			unsigned = append(unsigned, l.row.line)
+		default:
+			belowZero = append(belowZero, l.row.line)
 		}
 	}
-	if !ok || code > query.MakerAccounts && notNumber != nil {
-		return code, nil
+	if len(unsigned) > 0 {
+		s.x.note("--opening: the positive cost of a short position counts as its proceeds, as on line %d", unsigned[0])
 	}
-	return code, s.x.schema.PutUint(record, index, code)
+	if len(belowZero) > 0 {
+		s.x.note("--opening: a cost with the opposite sign of its quantity counts as traded below the price 0, "+
+			"as on line %d", belowZero[0])
+	}
 }
 
-// newCode returns a code for a name that the field lacks. It holds only for this query.
-func (s *statement) newCode(field, name string) (uint64, error) {
-	if code, ok := s.names.Number(s.names.maker, name); ok && field != "sym" {
-		return query.MakerAccounts + code, nil
-	}
-	if s.x.args.flag("save") || s.x.args.flag("raw") {
-		return 0, fmt.Errorf("no record has %.60q, so it has no code for --save or --raw-values; "+
-			"keep the printed CSV as the next --opening", name)
-	}
-	if _, _, taken := s.x.findLast(s.x.scan, query.Gt(field, s.names.Len(field)), field); taken {
-		return 0, fmt.Errorf("%.60q is a name, and the field %s holds numbers", name, field)
-	}
-	s.unknown = append(s.unknown, name)
-	return s.names.Assign(field, name)
-}
-
-// amounts returns a row's quantity, and its cost as price times quantity.
-func (s *statement) amounts(t *inputTable) (quantity, cost *big.Rat, err error) {
-	if quantity, err = t.number("quantity"); err != nil {
-		return nil, nil, err
-	}
-	if cost, err = t.number("cost"); err != nil {
-		return nil, nil, err
-	}
-	if quantity == nil || cost == nil {
-		return nil, nil, errors.New("the quantity or the cost is empty")
-	}
-	if decimals, _ := quantity.FloatPrec(); decimals > int(s.qty) {
-		return nil, nil, fmt.Errorf("the quantity has more decimals than qty, which has %d", s.qty)
-	}
-	switch {
-	case quantity.Sign() == 0 && cost.Sign() != 0:
-		return nil, nil, errors.New("there is a cost without a quantity")
-	case quantity.Sign() < 0 && cost.Sign() > 0: // many statements give the proceeds of a short sale without a sign
-		cost.Neg(cost)
-	case quantity.Sign() > 0 && cost.Sign() < 0:
-		s.x.note("--opening: the cost of %.60q is negative, so it counts as bought below the price 0", t.text("symbol"))
-	}
+// unitCost returns a lot's cost as price times quantity.
+func (s *statement) unitCost(l statementLot) (query.Value, error) {
 	// A division by the multiplier may not end. Rounding it must not show in the decimals that the cost has.
-	worth := s.instruments.of(t.text("symbol")).worth
-	rounded, err := valueOf(new(big.Rat).Quo(cost, worth), s.px+s.qty)
+	worth := s.instruments.of(l.row.text("symbol")).worth
+	rounded, err := valueOf(new(big.Rat).Quo(l.cost, worth), s.px+s.qty)
 	if err != nil {
-		return nil, nil, err
+		return rounded, err
 	}
-	decimals, _ := cost.FloatPrec()
+	decimals, _ := l.cost.FloatPrec()
 	decimals = max(decimals, 2)
-	if new(big.Rat).Mul(rounded.Rat(), worth).FloatString(decimals) != cost.FloatString(decimals) {
-		return nil, nil, fmt.Errorf("the cost needs more decimals than px and qty, which have %d together", s.px+s.qty)
+	if new(big.Rat).Mul(rounded.Rat(), worth).FloatString(decimals) != l.cost.FloatString(decimals) {
+		return rounded, fmt.Errorf("the cost needs more decimals than px and qty, which have %d together", s.px+s.qty)
 	}
-	return quantity, rounded.Rat(), nil
-}
-
-// addLot adds a row to its position. Its average price may need more decimals than px has. It then becomes two lots
-// at neighbouring prices, which have its exact cost together.
-func (s *statement) addLot(p *query.Position, quantity, cost *big.Rat) (err error) {
-	if p.Quantity.Rat().Sign() == -quantity.Sign() {
-		return errors.New("an earlier line has the opposite position")
-	}
-	units, total := unitsOf(quantity, s.qty), unitsOf(cost, s.px+s.qty)
-	if units.Sign() < 0 {
-		units.Neg(units)
-		total.Neg(total)
-	}
-	price, dearer := new(big.Int).DivMod(total, units, new(big.Int))
-	if !units.IsInt64() || price.BitLen() > 62 {
-		return errors.New("the quantity or the price is too large")
-	}
-	for i, n := range []int64{units.Int64() - dearer.Int64(), dearer.Int64()} {
-		if n > 0 {
-			p.Lots = append(p.Lots, query.Lot{Price: decimal(price.Int64()+int64(i), s.px), Quantity: decimal(n, s.qty)})
-		}
-	}
-	if p.Quantity, err = valueOf(quantity.Add(quantity, p.Quantity.Rat()), s.qty); err != nil {
-		return err
-	}
-	p.Cost, err = valueOf(cost.Add(cost, p.Cost.Rat()), s.px+s.qty)
-	return err
-}
-
-// unitsOf returns a number that has at most so many decimals, as it is stored.
-func unitsOf(n *big.Rat, decimals uint8) *big.Int {
-	units := new(big.Int).Exp(big.NewInt(10), big.NewInt(int64(decimals)), nil)
-	units.Mul(units, n.Num())
-	return units.Quo(units, n.Denom())
-}
-
-// decimal is the inverse of unitsOf.
-func decimal(units int64, decimals uint8) query.Value {
-	v, _ := query.ParseValue(string(schema.AppendDecimal(nil, units, decimals))) // it reads all that this writes
-	return v
+	return rounded, nil
 }

@@ -6,6 +6,7 @@ import (
 	"iter"
 	"maps"
 	"math/big"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -18,8 +19,9 @@ import (
 
 // An instrument says what a price times a quantity is worth.
 type instrument struct {
-	worth    *big.Rat // the multiplier times the price factor
-	currency string
+	worth     *big.Rat // the multiplier times the price factor
+	currency  string
+	inPercent bool // the price factor is 0.01
 }
 
 // instruments are those of the argument instruments, by symbol.
@@ -28,9 +30,9 @@ type instruments map[string]instrument
 const worthDecimalsMax = 18
 
 var instrumentColumns = []inputColumn{
-	{names: []string{"symbol", "sym"}, required: true},
-	{names: []string{"multiplier", "contractmultiplier"}},
-	{names: []string{"price_factor", "pricefactor", "factor"}},
+	{names: []string{"symbol", "sym", "root"}, required: true},
+	{names: []string{"multiplier", "contractmultiplier"}, numeric: true},
+	{names: []string{"pricefactor", "factor"}, numeric: true},
 	{names: []string{"currency", "ccy"}},
 }
 
@@ -42,38 +44,53 @@ func (x *execution) readInstruments(names accountNames) (instruments, error) {
 	if !x.hasField("sym") {
 		return nil, invalid("--instruments: the stream has no field sym")
 	}
+	t, err := x.readTable("instruments", instrumentColumns)
+	if err != nil {
+		return nil, err
+	}
 	all := instruments{}
-	err := x.readTable("instruments", instrumentColumns, func(t *inputTable) error {
-		symbol := t.text("symbol")
-		if symbol == "" {
-			return errors.New("the symbol is empty")
+	if err := t.each(func(r inputRow) error { return all.add(r, names) }); err != nil {
+		return nil, err
+	}
+	t.noteRest()
+	return all, nil
+}
+
+func (all instruments) add(r inputRow, names accountNames) error {
+	symbol := r.text("symbol")
+	if symbol == "" {
+		return errors.New("the symbol is empty")
+	}
+	read := instrument{worth: big.NewRat(1, 1), currency: r.text("currency")}
+	for _, column := range []string{"multiplier", "pricefactor"} {
+		n, err := r.number(column)
+		switch {
+		case err != nil:
+			return err
+		case n == nil:
+		case n.Sign() <= 0:
+			return fmt.Errorf("%s: %.40q is not above 0", r.header[r.places[column]], r.text(column))
+		default:
+			read.worth.Mul(read.worth, n)
+			read.inPercent = column == "pricefactor" && n.Cmp(big.NewRat(1, 100)) == 0
 		}
-		read := instrument{worth: big.NewRat(1, 1), currency: t.text("currency")}
-		for _, column := range []string{"multiplier", "price_factor"} {
-			n, err := t.number(column)
-			switch {
-			case err != nil:
-				return err
-			case n == nil:
-			case n.Sign() <= 0:
-				return fmt.Errorf("%s: %.40q is not above 0", column, t.text(column))
-			case column == "price_factor" && n.Cmp(big.NewRat(1, 100)) == 0 && names.hasPrices(symbol, dividedPrice):
-				return fmt.Errorf("price_factor: the FIX import has divided the prices of %.60q by 100 already, "+
-					"so write 1", symbol)
-			default:
-				read.worth.Mul(read.worth, n)
-			}
-		}
-		if decimals, _ := read.worth.FloatPrec(); decimals > worthDecimalsMax {
-			return fmt.Errorf("multiplier times price_factor has more than %d decimals", worthDecimalsMax)
-		}
-		if old, ok := all[symbol]; ok && (old.worth.Cmp(read.worth) != 0 || old.currency != read.currency) {
-			return fmt.Errorf("an earlier line has other values for %.60q", symbol)
-		}
-		all[symbol] = read
-		return nil
-	})
-	return all, err
+	}
+	if decimals, _ := read.worth.FloatPrec(); decimals > worthDecimalsMax {
+		return fmt.Errorf("multiplier times price_factor has more than %d decimals", worthDecimalsMax)
+	}
+	if old, ok := all[symbol]; ok && (old.worth.Cmp(read.worth) != 0 || old.currency != read.currency) {
+		return fmt.Errorf("an earlier line has other values for %.60q", symbol)
+	}
+	all[symbol] = read
+	return read.checkFactor(symbol, names)
+}
+
+func (i instrument) checkFactor(symbol string, names accountNames) error {
+	if i.inPercent && names.hasPrices(symbol, dividedPrice) {
+		return fmt.Errorf("price_factor: the FIX import has divided the prices of %.60q by 100 already, so write 1",
+			symbol)
+	}
+	return nil
 }
 
 var escapeEntry = strings.NewReplacer("%", "%25", "|", "%7C")
@@ -111,53 +128,59 @@ func (x *execution) noteMixedPrices(names accountNames, list iter.Seq[query.Posi
 	}
 }
 
-// isInSecondCurrency reports whether a FIX import has named a symbol as in "EUR/USD USD" or "EURUSD 20261116 USD". Its
-// quantities are dollars, and its prices dollars for a euro, so their product is no amount of money.
-func isInSecondCurrency(symbol string) bool {
-	words := strings.Fields(symbol)
-	if len(words) < 2 || len(words[0]) < len("EURUSD") || len(words[0]) > len("EUR/USD") {
-		return false
+// noteSecondCurrency warns of the instruments whose profit cannot be computed.
+func (x *execution) noteSecondCurrency(names accountNames, list iter.Seq[query.Position]) {
+	if !x.holdsExecutions() {
+		return
 	}
-	return slices.Contains(words[1:], words[0][len(words[0])-len("USD"):])
+	for p := range list {
+		if p.SecondCurrency {
+			x.note("symbols such as %.60q are dealt in their second currency: their cost is only the quantity times "+
+				"the rate, and a profit is left empty", names.symbol(p))
+			return
+		}
+	}
 }
 
-// withoutProfit returns the instruments whose profit cannot be computed, and warns of them.
-func (x *execution) withoutProfit(names accountNames, list iter.Seq[query.Position]) map[uint64]bool {
-	if !x.holdsExecutions() {
-		return nil
+var (
+	// contractName matches MESZ6, "MES 202612", "MES 12-26", "MES DEC26" and IBM261218C00150000, and further terms.
+	contractName = regexp.MustCompile(`^(\S+?)(?: ?[FGHJKMNQUVXZ]\d{1,4}| +\d{6,8}| \d\d-\d\d| [A-Z]{3} ?\d{2,4}|` +
+		` *\d{6}[CP]\d{8})(?:[ -].*)?$`)
+	optionTerms = regexp.MustCompile(`[ \d][CP] ?\d`)
+)
+
+// lineOf returns the listed name that stands for a symbol: its own, that of its root, or "".
+func (all instruments) lineOf(symbol string) string {
+	if _, ok := all[symbol]; ok {
+		return symbol
 	}
-	found, first := map[uint64]bool{}, ""
-	for p := range list {
-		if _, seen := found[p.Instrument]; seen {
-			continue
-		}
-		symbol := names.symbol(p)
-		found[p.Instrument] = isInSecondCurrency(symbol)
-		if found[p.Instrument] && first == "" {
-			first = symbol
-		}
+	match := contractName.FindStringSubmatch(symbol)
+	if match == nil {
+		return ""
 	}
-	if first != "" {
-		x.note("symbols such as %.60q are dealt in their second currency: their cost is only the quantity times the "+
-			"rate, and a profit is left empty", first)
+	root, ok := all[match[1]]
+	if !ok {
+		return ""
 	}
-	return found
+	isShare := root.worth.Cmp(big.NewRat(1, 1)) == 0 // its options have the same root, and another multiplier
+	if isShare && optionTerms.MatchString(symbol) {
+		return ""
+	}
+	return match[1]
 }
 
 // of returns a symbol's instrument. One that is not listed is worth its price.
 func (all instruments) of(symbol string) instrument {
-	if i, ok := all[symbol]; ok {
+	if i, ok := all[all.lineOf(symbol)]; ok {
 		return i
 	}
 	return instrument{worth: big.NewRat(1, 1)}
 }
 
-// money returns an amount of price times quantity in the instrument's currency, exactly, with at least some decimals.
-func (i instrument) money(amount query.Value, decimals uint8) string {
+// money returns an amount of price times quantity in the instrument's currency.
+func (i instrument) money(amount query.Value) *big.Rat {
 	n := amount.Rat()
-	n.Mul(n, i.worth)
-	needed, _ := n.FloatPrec()
-	return n.FloatString(max(needed, int(decimals)))
+	return n.Mul(n, i.worth)
 }
 
 // symbol returns the name of a position's instrument, which is its number if it has none.
@@ -168,17 +191,32 @@ func (n accountNames) symbol(p query.Position) string {
 	return strconv.FormatUint(p.Instrument, 10)
 }
 
-// noteUnlisted warns of the symbols that the argument instruments lacks.
-func (x *execution) noteUnlisted(all instruments, names accountNames, list iter.Seq[query.Position]) {
+// checkListed warns of the symbols that the argument instruments lacks, or has only the root of.
+func (x *execution) checkListed(all instruments, names accountNames, list iter.Seq[query.Position]) error {
 	const examples = 5
-	unlisted := map[string]bool{}
+	symbols := map[string]bool{}
 	for p := range list {
-		if symbol := names.symbol(p); all[symbol].worth == nil {
-			unlisted[symbol] = true
+		symbols[names.symbol(p)] = true
+	}
+	var unlisted, rooted []string
+	for _, symbol := range slices.Sorted(maps.Keys(symbols)) {
+		line := all.lineOf(symbol)
+		if line == "" {
+			unlisted = append(unlisted, symbol)
+		} else if line != symbol {
+			rooted = append(rooted, symbol)
+		}
+		if err := all[line].checkFactor(symbol, names); err != nil {
+			return invalid("--instruments: %v", err)
 		}
 	}
-	if symbols := slices.Sorted(maps.Keys(unlisted)); len(symbols) > 0 {
+	if len(unlisted) > 0 {
 		x.note("symbols that --instruments lacks have the multiplier 1: %d, such as %.60q",
-			len(symbols), symbols[:min(examples, len(symbols))])
+			len(unlisted), unlisted[:min(examples, len(unlisted))])
 	}
+	if len(rooted) > 0 {
+		x.note("contracts that take the line of their root: %d, such as %.60q",
+			len(rooted), rooted[:min(examples, len(rooted))])
+	}
+	return nil
 }

@@ -2,9 +2,15 @@ package report
 
 import (
 	"context"
+	"fmt"
 	"iter"
+	"math"
+	"slices"
 
+	"example.com/ledger/internal/access"
 	"example.com/ledger/query"
+	"example.com/ledger/shapes"
+	"example.com/ledger/stream"
 )
 
 // A period's profit is the difference between two runs from the first fill on: to its end, and to its start. The
@@ -24,6 +30,8 @@ func (x *execution) takePeriodStart() (*int64, error) {
 // positions that were flat throughout.
 func inPeriod(ctx context.Context, q query.Query, o query.PositionOptions, since int64,
 	list iter.Seq[query.Position]) (iter.Seq[query.Position], error) {
+	queries.WatchUnselected(&q, nil, nil)
+	o.Lots = false
 	o.Order, o.Amendments = nil, &query.AmendmentOptions{Mode: o.Amendments.Mode}
 	earlier, err := q.Where(query.Lt("ts", since)).Positions(ctx, o)
 	if err != nil {
@@ -37,6 +45,10 @@ func inPeriod(ctx context.Context, q query.Query, o query.PositionOptions, since
 				p.Bought = difference(p.Bought, rest[0].Bought)
 				p.Sold = difference(p.Sold, rest[0].Sold)
 				p.Trades -= rest[0].Trades
+				if p.Fees != nil {
+					p.Fees.Paid = difference(p.Fees.Paid, rest[0].Fees.Paid)
+					p.Fees.Realised = difference(p.Fees.Realised, rest[0].Fees.Realised)
+				}
 				rest = rest[1:]
 			}
 			if (p.Trades > 0 || p.Quantity.Rat().Sign() != 0) && !yield(p) {
@@ -53,7 +65,7 @@ func difference(a, b query.Value) query.Value {
 }
 
 // noteFlatStart warns if positions leave out earlier records, and nothing stands for those.
-func (x *execution) noteFlatStart(ctx context.Context) {
+func (x *execution) noteFlatStart(ctx context.Context, names accountNames) {
 	const advice = "positions start flat, so a sale of an earlier purchase looks like a short position; "
 	since, _ := x.args.time("since", x.schema.Unit()) // the selection has checked it
 	switch {
@@ -67,7 +79,139 @@ func (x *execution) noteFlatStart(ctx context.Context) {
 		x.note("with --from, " + advice + "--opening gives the earlier positions")
 	case since != nil && x.mayHaveRecordsBefore(ctx, *since):
 		x.note("with --since, " + advice + "--carry carries the earlier positions in")
+	case x.whereOmitsEarlierFills(ctx, names):
+		x.note("--where leaves out earlier fills, and " + advice + "for a period, give --since and --carry")
 	}
+}
+
+// A selectionParts is a condition in two parts, each of which holds wherever the condition does.
+type selectionParts struct {
+	positions query.Pred // which positions it selects
+	period    query.Pred // which of their fills
+	allFills  bool       // period excludes nothing
+}
+
+func (x *execution) split(holds query.Pred, names accountNames) (parts selectionParts, _ error) {
+	f, err := query.NewFilter(x.schema, holds)
+	if err != nil {
+		return parts, err
+	}
+	kind := roleName(x.view.Snapshots[0], "kind")
+	parts.positions, parts.period, parts.allFills = queries.Split(f, names.taker, names.maker, "sym", "side", kind)
+	return parts, nil
+}
+
+// A periodStart is where the records of a period begin.
+type periodStart struct {
+	seqs []stream.Seq // by partition; its end if it has none
+	time int64        // math.MaxInt64 if there are none
+}
+
+func (x *execution) findStart(ctx context.Context, period query.Pred) (periodStart, error) {
+	start := periodStart{seqs: x.view.Ends(), time: math.MaxInt64}
+	for i, snap := range x.view.Snapshots {
+		q := query.From(snap).Workers(x.workers).Seqs(x.bounds()).Where(period)
+		r, err := q.Run(ctx, query.Min("seq"), query.Min("ts"))
+		if err != nil {
+			return start, err
+		}
+		if r.Len() == 0 || r.At(0, 0).IsNull() {
+			continue
+		}
+		seq, _ := r.At(0, 0).Uint64()
+		ts, _ := r.At(0, 1).Int64()
+		start.seqs[i], start.time = stream.Seq(seq), min(start.time, ts)
+	}
+	return start, nil
+}
+
+// whereOmitsEarlierFills reports whether the condition selects a period, by whatever field. Its errors are those that
+// the query has already passed or reported.
+func (x *execution) whereOmitsEarlierFills(ctx context.Context, names accountNames) bool {
+	where, err := x.parseWhere(ctx)
+	if err != nil {
+		return false
+	}
+	parts, err := x.split(where, names)
+	if err != nil || parts.allFills {
+		return false
+	}
+	start, err := x.findStart(ctx, parts.period)
+	if err != nil {
+		return false
+	}
+	omitted := query.And(parts.positions, query.Not(where), query.Le("ts", start.time))
+	if x.holdsExecutions() {
+		omitted = query.And(omitted, query.Eq(roleName(x.view.Snapshots[0], "kind"), int(shapes.Execute)))
+	}
+	_, _, found := x.findLast(ctx, omitted, "ts")
+	return found
+}
+
+// watchLateAmendments counts the busts and corrections that arrive after the start of the period, for fills before it.
+// Nothing shows whether a statement includes those fills, or their amendments.
+func (x *execution) watchLateAmendments(ctx context.Context, q *query.Query, names accountNames,
+	late *amendmentCount) error {
+	parts, err := x.split(x.holds, names)
+	isWhole := parts.allFills && x.args.number("from") == 0
+	if err != nil || isWhole || !amends(amendmentModes[x.args["amendments"]], x.view.Snapshots[0]) {
+		return err
+	}
+	start, err := x.findStart(ctx, parts.period)
+	if err != nil {
+		return err
+	}
+	positions, err := query.NewFilter(x.schema, parts.positions)
+	if err != nil {
+		return err
+	}
+	queries.WatchAmendments(q, start.seqs)
+	queries.WatchUnselected(q, positions, func(a query.Amendment) {
+		isStoredLater := a.Stream < len(start.seqs) && a.Seq >= start.seqs[a.Stream]
+		tradeTime := a.Time // many have the time of their trade, which retention may have dropped
+		if a.Matched {
+			tradeTime = a.TradeTime
+		}
+		if tradeTime <= start.time && (isStoredLater || a.Time > start.time) {
+			late.add(a)
+		}
+	})
+	return nil
+}
+
+// passReplacedGaps lets q skip the dropped records that are older than its period, because a statement stands for
+// them. After the query, the result returns the error of any other gap.
+func (x *execution) passReplacedGaps(q *query.Query) (failure func() error, _ error) {
+	selected, err := query.NewFilter(x.schema, x.holds)
+	if err != nil {
+		return nil, err
+	}
+	var replaced []*stream.DroppedError
+	for i, snap := range x.view.Snapshots {
+		for _, d := range snap.Dropped() {
+			latest := stream.Internal(access.Key{}).GoneUntil(snap, d.From)
+			if latest < queries.FirstTime(selected) && !d.Is(stream.ErrTiered) {
+				replaced = append(replaced, x.view.Locate(i, d))
+			}
+		}
+	}
+	if len(replaced) == 0 {
+		return func() error { return nil }, nil
+	}
+	var other error
+	q.OnMissing(func(gap *stream.DroppedError) {
+		covers := func(d *stream.DroppedError) bool {
+			return d.Reason == gap.Reason && d.From <= gap.From && gap.To <= d.To
+		}
+		switch {
+		case slices.ContainsFunc(replaced, covers):
+		case x.args.flag("partial"):
+			x.missing(gap)
+		case other == nil:
+			other = fmt.Errorf("%w: %w", query.ErrIncomplete, new(*gap))
+		}
+	})
+	return func() error { return other }, nil
 }
 
 // mayHaveRecordsBefore does not ask a bucket.

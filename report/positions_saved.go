@@ -39,10 +39,19 @@ type savedPositions struct {
 	Fields string `json:"fields,omitempty"`
 	// Last has query.ChecksumBefore of each partition's end. Older files lack it.
 	Last []uint32 `json:"last,omitempty"`
+	// Fees is the field of the fees, if the positions have those.
+	Fees string `json:"fees,omitempty"`
+	// Others has the ends of the other partitions, whose amendments the positions of one partition include.
+	Others []stream.Seq `json:"others,omitempty"`
+	// Names has the accounts and symbols that the stream had no code for. Only version 2 has any.
+	Names []draftName `json:"names,omitempty"`
 	query.Opening
 	// Checksum is a CRC-32 of the other members. Older files lack it.
 	Checksum *uint32 `json:"checksum,omitempty"`
 }
+
+// The versions of savedPositions. A file gets the lowest that can hold it.
+const plainVersion, namesVersion = 1, 2
 
 // encode passes the JSON of s without its positions to write, and then that of each in list. It
 // returns their checksum, which does not depend on the layout of a file.
@@ -81,7 +90,7 @@ func (s savedPositions) opening(state string) (*savedPositions, error) {
 	switch err := json.Unmarshal([]byte(state), &got); {
 	case err != nil:
 		return nil, fmt.Errorf("%w is not a file of positions: %w", ErrState, err)
-	case got.Version != s.Version:
+	case got.Version != plainVersion && got.Version != namesVersion:
 		return nil, fmt.Errorf("%w is not a file of positions, or of a later release", ErrState)
 	case got.corrupt():
 		return nil, fmt.Errorf("%w is corrupt: its checksum does not match; remove that member if the file "+
@@ -92,6 +101,8 @@ func (s savedPositions) opening(state string) (*savedPositions, error) {
 		return nil, fmt.Errorf("%w has positions by another method; use --method %.20s", ErrState, got.Method)
 	case got.Accounts != nil && !slices.Equal(got.Accounts, s.Accounts):
 		return nil, fmt.Errorf("%w has the positions of another --taker or --maker: %.40q", ErrState, got.Accounts)
+	case got.Fees != s.Fees:
+		return nil, fmt.Errorf("%w was saved with another --fees: %.40q", ErrState, got.Fees)
 	case got.Fields != s.Fields:
 		return nil, fmt.Errorf("%w was saved with another version of the schema, in which fills count differently "+
 			"(field changes %.200q, now %q); use that version, or save the positions again without --opening",
@@ -138,18 +149,13 @@ func loadOpening(x *execution, now savedPositions) (*savedPositions, error) {
 	return saved, nil
 }
 
-// continued returns the saved positions of the argument opening. s is the state that the query would save, and since
-// the start of its period, or nil.
-func (s savedPositions) continued(ctx context.Context, x *execution, o query.PositionOptions, names accountNames,
-	since *int64) (*query.Opening, error) {
-	opening, err := loadOpening(x, s)
-	if err != nil {
-		return nil, err
+// checkPeriod refuses positions that may include fills from the start of a period on. since may be nil.
+func (s *savedPositions) checkPeriod(since *int64) error {
+	hasFills := slices.ContainsFunc(s.Positions, func(p query.Position) bool { return p.Trades > 0 })
+	if since != nil && hasFills && (s.Latest == 0 || s.Latest >= *since) {
+		return fmt.Errorf("%w may include fills of the period; use an earlier --opening or none", ErrState)
 	}
-	if since != nil && len(opening.Positions) > 0 && (opening.Latest == 0 || opening.Latest >= *since) {
-		return nil, fmt.Errorf("%w may include fills of the period; use an earlier --opening or none", ErrState)
-	}
-	return &opening.Opening, opening.checkRules(ctx, x, o, names)
+	return nil
 }
 
 // checkRules refuses positions that were saved under other rules than o, if that changed them.
@@ -208,6 +214,9 @@ func positionsDiffer(ctx context.Context, q *query.Query, a, b query.PositionOpt
 
 // savePositions encodes one position at a time, because the text is smaller than the values.
 func savePositions(x *execution, saved savedPositions, list iter.Seq[query.Position]) error {
+	if len(saved.Names) > 0 {
+		saved.Version = namesVersion
+	}
 	for i, end := range ends(&saved.Opening) {
 		saved.Last = append(saved.Last, query.ChecksumBefore(x.view.Snapshots[i], end))
 	}

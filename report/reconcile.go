@@ -92,6 +92,7 @@ func (x *execution) compared(ctx context.Context, side string, source Source, v 
 		return nil, fmt.Errorf("the %s stream's dictionary: %w", side, err)
 	}
 	c.Since, c.Until = times.Since, times.Until
+	x.surround(ctx, source, v)
 	if err := x.checkKindsOf(ctx, source, v.Snapshots[0]); err != nil {
 		return nil, err
 	}

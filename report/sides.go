@@ -27,7 +27,33 @@ func (x *execution) checkFillKinds(ctx context.Context, d Definition) error {
 	if !trading && x.args["amendments"] != "apply" {
 		return nil
 	}
-	return x.checkKindsOf(ctx, x.source, x.view.Snapshots[0])
+	x.surround(ctx, x.source, x.view)
+	if err := x.checkKindsOf(ctx, x.source, x.view.Snapshots[0]); err != nil {
+		return err
+	}
+	if trading && d.Name != "lifecycle" && d.Name != "book" {
+		x.noteAbsentFills(ctx)
+	}
+	return nil
+}
+
+// noteAbsentFills explains the empty result of executions that all have another kind, as after an import without one.
+func (x *execution) noteAbsentFills(ctx context.Context) {
+	kind := roleName(x.view.Snapshots[0], "kind")
+	if !x.holdsExecutions() || kind == "" {
+		return
+	}
+	for _, snap := range x.view.Snapshots {
+		if len(snap.Tiered()) > 0 { // the warning is not worth a request to the bucket
+			return
+		}
+	}
+	if _, _, found := x.findAnywhere(ctx, query.Eq(kind, int(shapes.Execute)), kind); found {
+		return
+	}
+	if seq, other, found := x.findAnywhere(ctx, query.Pred{}, kind); found {
+		x.note("no record is a fill, which has the %s execute (%d); record %d has %v", kind, shapes.Execute, seq, other)
+	}
 }
 
 // checkKindsOf is checkFillKinds for any stream of the query.
@@ -107,6 +133,48 @@ func (x *execution) noteSidelessFills(ctx context.Context) {
 	}
 	if seq, _, found := x.findLast(ctx, sideless, "side"); found {
 		x.note("fills that are neither buy nor sell are left out, such as record %d", seq)
+	}
+}
+
+// noteOwnerlessFills warns of the selected fills that are left out because they have no account.
+func (x *execution) noteOwnerlessFills(ctx context.Context, names accountNames) {
+	if x.holdsExecutions() {
+		return
+	}
+	isAmendment := query.Or()
+	if amends(amendmentModes[x.args["amendments"]], x.view.Snapshots[0]) {
+		isAmendment = query.Between("flags", shapes.FlagCorrect, 2*shapes.FlagBust-1)
+	}
+	ownerless := query.And(x.holds, query.Eq(names.taker, 0), query.Ne("qty", 0), query.Not(isAmendment))
+	if x.hasField(names.maker) {
+		ownerless = query.And(ownerless, query.Eq(names.maker, 0))
+	}
+	if seq, _, found := x.findLast(ctx, ownerless, "qty"); found {
+		x.note("fills without an account are left out, such as record %d", seq)
+	}
+}
+
+// noteFees warns of fees that may not count as the user expects.
+func (x *execution) noteFees(ctx context.Context, names accountNames) {
+	field := x.args["fees"]
+	if field == "" {
+		return
+	}
+	if x.hasField(names.maker) {
+		x.note("the fees in %s are the taker's, and the maker has none", field)
+	}
+	fills := x.holds
+	if x.holdsExecutions() {
+		fills = query.And(fills, query.Eq(roleName(x.view.Snapshots[0], "kind"), int(shapes.Execute)))
+	}
+	if seq, _, found := x.findLast(ctx, query.And(fills, query.Ne(field, 0), query.Eq("qty", 0)), field); found {
+		x.note("the fees of records without a quantity are left out, such as that of record %d", seq)
+	}
+	if _, _, charged := x.findLast(ctx, query.And(fills, query.Gt(field, 0)), field); charged {
+		return
+	}
+	if _, _, found := x.findLast(ctx, query.And(fills, query.Lt(field, 0)), field); found {
+		x.note("no fee in %s is positive; negative ones count as rebates, and raise the net profit", field)
 	}
 }
 

@@ -1,6 +1,8 @@
 package importer
 
 import (
+	"strings"
+
 	"example.com/ledger/internal/dictfile"
 )
 
@@ -51,4 +53,24 @@ func (im *importer) warnOfGrowth(field string, strings, records uint64) {
 	im.growing[field] = true
 	im.o.Note("%s; for a new stream, use --map %s=COLUMN:char40 or :uuid:inline",
 		dictfile.GrowthWarning(field, uint64(im.dict.Len(field))), field)
+}
+
+// warnOfOtherCase warns of the first new string of each field that differs from another only in letter case.
+// It compares only the first strings: accounts and symbols are few, and a field with many holds IDs.
+func (im *importer) warnOfOtherCase() {
+	const comparedMax = 10_000
+	for _, f := range im.schema.Members() {
+		known, total := im.texts[im.dict.OriginalName(f.Name)], min(im.dict.Len(f.Name), comparedMax)
+		seen := map[string]string{}
+		for code := 1; code <= total && known < total; code++ {
+			text, _ := im.dict.Text(f.Name, uint64(code))
+			folded := strings.ToLower(text)
+			if other := seen[folded]; other != "" && code > known {
+				im.o.Note("the new %s %.80q differs from %.80q only in letter case, and counts as another one",
+					f.Name, text, other)
+				break
+			}
+			seen[folded] = text
+		}
+	}
 }

@@ -147,6 +147,9 @@ func run(ctx context.Context, db *store.Store, name string, o Options) (Report, 
 	if err == nil && im.direct {
 		im.reviewGrowth()
 	}
+	if err == nil && im.dict != nil && im.schema != nil {
+		im.warnOfOtherCase()
+	}
 	if err == nil && im.judge != nil {
 		for _, note := range im.judge.notes() {
 			im.o.Note("%s", note)

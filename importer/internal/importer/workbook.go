@@ -3,6 +3,7 @@ package importer
 import (
 	"bufio"
 	"bytes"
+	"encoding/csv"
 	"errors"
 	"fmt"
 	"io"
@@ -12,6 +13,7 @@ import (
 	"sync"
 
 	"example.com/ledger/importer/internal/workbook"
+	"example.com/ledger/internal/text/codetext"
 	"example.com/ledger/internal/text/textio"
 	"example.com/ledger/internal/text/walltime"
 	"example.com/ledger/schema"
@@ -107,6 +109,58 @@ func (r *rowReader) openWorkbook(p Preset) (*sheetText, error) {
 	// The hash has all bytes of the file by now. With the name, each sheet is an input of its own.
 	r.hash.Write([]byte("\x00sheet " + sheet.Name))
 	return &sheetText{sheet: sheet, decimal: p.Numbers.Decimal}, nil
+}
+
+// SheetAsCSV returns the only sheet of a small workbook as CSV, in which all rows have the same number of cells.
+func SheetAsCSV(r io.Reader) (_ string, err error) {
+	const bytesMax = 64 << 20
+	book, err := workbook.Open(r)
+	if err != nil {
+		return "", err
+	}
+	defer func() { err = errors.Join(err, book.Close()) }()
+	sheet, err := book.Sheet("")
+	if err != nil {
+		return "", err
+	}
+	defer func() { err = errors.Join(err, sheet.Close()) }()
+	var rows [][]string
+	for width, size := 0, 0; size+width*len(rows) <= bytesMax; {
+		number, cells, err := sheet.Next()
+		if errors.Is(err, io.EOF) {
+			return rectangularCSV(rows, width)
+		}
+		if err != nil {
+			return "", err
+		}
+		rows = append(rows, make([][]string, number-len(rows))...) // so that lines have the numbers of rows
+		for _, cell := range cells {
+			text := cell.Text
+			if cell.Kind == workbook.Uncomputed {
+				return "", fmt.Errorf("row %d: %w", number, errUncomputed)
+			}
+			_, fraction, _ := strings.Cut(text, ".")
+			if cell.Kind == workbook.Number && len(fraction) == 3 && codetext.IsDigits(fraction) {
+				text += "0" // its point cannot separate thousands
+			}
+			rows[number-1] = append(rows[number-1], text)
+			size += len(text)
+		}
+		width = max(width, len(cells))
+	}
+	return "", fmt.Errorf("the sheet has more than %d MiB of text", bytesMax>>20)
+}
+
+func rectangularCSV(rows [][]string, width int) (string, error) {
+	var text strings.Builder
+	w := csv.NewWriter(&text)
+	for _, row := range rows {
+		if err := w.Write(append(row, make([]string, width-len(row))...)); err != nil {
+			return "", err
+		}
+	}
+	w.Flush()
+	return text.String(), w.Error()
 }
 
 // A sheetText is a sheet as CSV.

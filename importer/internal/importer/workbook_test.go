@@ -87,3 +87,18 @@ func TestWorkbookRefusals(t *testing.T) {
 		}
 	}
 }
+
+func TestSheetAsCSV(t *testing.T) {
+	got := must(SheetAsCSV(bytes.NewReader(workbookFile("statement"))))
+	want := `,,,,,
+,Statement,,,,
+,"Trade
+Time",Price,Symbol,Fee,
+,2024-03-04 10:00:00.123,0.3,"A,""B""",,a remark
+,,,,,
+,2024-03-04 10:00:00.123,"1.000,5",C,1.1250,
+`
+	if got != want {
+		t.Errorf("%q, want %q", got, want)
+	}
+}

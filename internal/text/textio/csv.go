@@ -80,6 +80,9 @@ func (c *CSV) Line() int { return c.row.line }
 // Text returns the last row as it is in the input.
 func (c *CSV) Text() string { return c.row.text }
 
+// Misfit returns the cells of the row for which Next has returned a *RowError, as far as they could be told apart.
+func (c *CSV) Misfit() []string { return c.cells }
+
 // ReadFailed reports whether an error is that of the underlying reader, and so has no line.
 func (c *CSV) ReadFailed(err error) bool {
 	return c.in.text.err != nil && errors.Is(err, c.in.text.err)

@@ -22,7 +22,7 @@ func PutID(f schema.Field, dst, text []byte) error {
 
 // ParseID is PutID for a cell of input. Outside a listing, it refuses a long number that a spreadsheet has rounded.
 func ParseID(f schema.Field, dst []byte, text string, from Origin) error {
-	if from&Listing == 0 && isAbbreviated(text) {
+	if from&Listing == 0 && IsAbbreviated(text) {
 		return fmt.Errorf("%w: %s: %.40q %w", schema.ErrID, f.Name, text, ErrAbbreviated)
 	}
 	return PutID(f, dst, unsafe.Slice(unsafe.StringData(text), len(text))) // which only reads the text

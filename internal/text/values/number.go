@@ -99,6 +99,28 @@ func (p *Parser) numeral(text string, from Origin) (numeral, error) {
 	return d, nil
 }
 
+// Plain returns a number in any spelling as digits with a sign and a point, for a caller that needs no field.
+func (n Numbers) Plain(text string) (string, bool) {
+	d, ok := n.split(text)
+	if !ok {
+		return "", false
+	}
+	whole, fraction := d.positional()
+	return d.plain(whole, fraction), true
+}
+
+// plain joins the sign of d and some digits.
+func (d numeral) plain(whole, fraction string) string {
+	plain := cmp.Or(whole, "0")
+	if fraction != "" {
+		plain += "." + fraction
+	}
+	if d.negative {
+		plain = "-" + plain
+	}
+	return plain
+}
+
 // store converts a numeral to the field's scale and kind.
 func (p *Parser) store(d numeral, text string) (int64, error) {
 	whole, fraction := d.positional()
@@ -113,14 +135,7 @@ func (p *Parser) store(d numeral, text string) (int64, error) {
 		whole, fraction = roundHalfEven(whole, fraction, scale)
 		inexact = true
 	}
-	plain := cmp.Or(whole, "0")
-	if fraction != "" {
-		plain += "." + fraction
-	}
-	if d.negative {
-		plain = "-" + plain
-	}
-	v, err := p.field.ParseValue(plain)
+	v, err := p.field.ParseValue(d.plain(whole, fraction))
 	if outside, ok := errors.AsType[*schema.RangeError](err); ok && outside.TooFine {
 		return 0, fmt.Errorf("%w; --round rounds it", err)
 	}
@@ -162,7 +177,7 @@ func (p *Parser) Integer(text string) (int64, error) {
 		}
 	}
 	switch {
-	case isAbbreviated(text):
+	case IsAbbreviated(text):
 		return 0, fmt.Errorf("%.40q %w", text, ErrAbbreviated)
 	case strings.Contains(text, "."):
 		return 0, fmt.Errorf("%.40q is no whole number", text)
@@ -170,8 +185,8 @@ func (p *Parser) Integer(text string) (int64, error) {
 	return p.field.ParseValue(text)
 }
 
-// isAbbreviated reports whether a string is a long number as spreadsheets save it, in any locale.
-func isAbbreviated(text string) bool {
+// IsAbbreviated reports whether a string is a long number as spreadsheets save it, in any locale.
+func IsAbbreviated(text string) bool {
 	if n := len(text); n < 5 || text[n-3] != '+' {
 		return false
 	}

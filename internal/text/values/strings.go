@@ -84,7 +84,7 @@ func (s *stringCodes) lookUp(text string) (int64, error) {
 		return code, nil
 	}
 	name := s.field.Name
-	if s.Learn && isAbbreviated(text) {
+	if s.Learn && IsAbbreviated(text) {
 		return 0, fmt.Errorf("%s: %.40q %w", name, text, ErrAbbreviated)
 	}
 	code, ok := s.Dictionary.Number(name, text)

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -14,6 +15,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"example.com/ledger/cmd/ledgerctl/internal/exporter"
+	"example.com/ledger/importer"
+	"example.com/ledger/internal/access"
 	"example.com/ledger/internal/listing"
 	"example.com/ledger/internal/text/textio"
 	"example.com/ledger/query"
@@ -108,7 +111,7 @@ func (q *queryCommand) readInput(name string) error {
 	if err != nil {
 		return err
 	}
-	text, err := textio.Decode(content)
+	text, err := inputText(content)
 	if err != nil {
 		return fmt.Errorf("%s: %w", path, err)
 	}
@@ -123,6 +126,17 @@ func (q *queryCommand) readInput(name string) error {
 	}
 	q.args[name] = text + "\n" // an empty file is not an absent argument
 	return nil
+}
+
+// inputText returns the text of a file, or the sheet of a workbook as CSV.
+func inputText(content []byte) (string, error) {
+	switch {
+	case textio.IsZip(content):
+		return importer.Internal(access.Key{}).SheetAsCSV(bytes.NewReader(content))
+	case textio.IsOldWorkbook(content):
+		return "", textio.ErrOldWorkbook
+	}
+	return textio.Decode(content)
 }
 
 // samePath reports whether two flags name one file, which need not exist.
@@ -172,6 +186,9 @@ func (q *queryCommand) explain(names []string, err error) error {
 	switch gap, dropped := errors.AsType[*stream.DroppedError](err); {
 	case dropped && errors.Is(err, query.ErrIncomplete) && q.args["asof"] != "":
 		return &hintedError{gap, "the matches depend on them; --asof-partial leaves them out"}
+	case dropped && errors.Is(err, query.ErrIncomplete) && q.Name == "positions" && q.stateIn != "":
+		return &hintedError{gap, "the result depends on them; --partial leaves them out, " +
+			"and a CSV as --opening replaces those before --since"}
 	case dropped && errors.Is(err, query.ErrIncomplete):
 		return &hintedError{gap, "the result depends on them; --partial leaves them out"}
 	case len(names) > 1 && errors.Is(err, stream.ErrCorrupt):

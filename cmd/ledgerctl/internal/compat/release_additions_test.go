@@ -29,6 +29,9 @@ var additions = []addition{
 	{covers: "positions --carry", commands: []string{"positions $URL/executions --since 2026-10-13 --carry"}},
 	{covers: "positions --instruments", commands: []string{"positions $URL/executions --instruments instruments.csv"}},
 	{commands: []string{"positions $URL/executions --opening opening.csv"}},
+	{covers: "positions --lots, positions --fees", commands: []string{"positions $URL/executions --lots --fees qty"}},
+	{covers: "positions --opening-account, positions --decimal, positions --thousands", commands: []string{
+		"positions $URL/executions --opening holdings.csv --opening-account A --decimal . --thousands ,"}},
 	{covers: "lifecycle --exec", commands: []string{"lifecycle $URL/executions E1 --exec"}},
 	{covers: "lifecycle --history", commands: []string{"lifecycle $URL/executions O1 --history"}},
 	{covers: "index, index --*", local: "it refuses a URL"},
@@ -69,6 +72,7 @@ func TestReleaseAdditionsAreListed(t *testing.T) {
 func (p program) prepareAdditions(url string) {
 	p.write("instruments.csv", "sym,multiplier\nACME,100\n")
 	p.write("opening.csv", "account,sym,quantity,cost\nA,ACME,5,45\n")
+	p.write("holdings.csv", "sym,quantity,cost\nACME,5,45\n")
 	p.run("create " + url + "/executions --shape execution --capacity 64")
 	p.pipe(`ts,day,kind,exec,ref,flags,order,account,sym,side,px,qty
 2026-10-12T15:00:00Z,20261012,execute,E1,,0,O1,A,ACME,buy,10,7

@@ -1,0 +1,179 @@
+package report
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"math/big"
+	"slices"
+	"strconv"
+
+	"example.com/ledger/internal/text/walltime"
+	"example.com/ledger/query"
+	"example.com/ledger/schema"
+	"example.com/ledger/stream"
+)
+
+// opening returns the positions of a statement for which a condition holds. They hold before the first selected fill.
+func (s *statement) opening(selected *query.Filter) (*query.Opening, error) {
+	var positions [][]statementLot
+	places := map[[2]uint64]int{}
+	for _, l := range s.lots {
+		key := [2]uint64{l.account, l.symbol}
+		if _, ok := places[key]; !ok {
+			places[key] = len(positions)
+			positions = append(positions, nil)
+		}
+		positions[places[key]] = append(positions[places[key]], l)
+	}
+	if err := s.sortLots(positions); err != nil {
+		return nil, err
+	}
+	o := &query.Opening{Seqs: make([]stream.Seq, len(s.x.view.Snapshots))}
+	for _, lots := range positions {
+		zero := query.WholeValue(0)
+		p := query.Position{Account: lots[0].account, Instrument: lots[0].symbol,
+			Quantity: zero, Cost: zero, Realised: zero, Bought: zero, Sold: zero, Fees: &query.Fees{Open: zero}}
+		for _, l := range lots {
+			if err := s.addLot(&p, l); err != nil {
+				return nil, s.errorAt(l.row.line, err)
+			}
+		}
+		if selected.Match(lots[0].record) {
+			o.Positions = append(o.Positions, p)
+		}
+	}
+	if s.printed {
+		s.noteRest(slices.Concat(printedColumns, derivedColumns)...)
+	} else {
+		s.noteRest()
+	}
+	return o, nil
+}
+
+// sortLots puts the lots of each position in the order of their dates, or of their printed numbers. 01/02/2026 is two
+// dates, so both readings are tried. They need only agree in the order.
+func (s *statement) sortLots(positions [][]statementLot) error {
+	if !s.has("lotdate") && s.printed && s.has("lot") {
+		number := func(text string) (int64, error) { return strconv.ParseInt(text, 10, 64) }
+		sorted, err := s.sortedBy(positions, "lot", number)
+		copy(positions, sorted)
+		return err
+	}
+	if !s.has("lotdate") {
+		return nil
+	}
+	var orders [][][]statementLot
+	var failure error
+	for _, format := range []string{"mdy", "dmy"} {
+		options := walltime.Options{Unit: schema.Millisecond, Round: true}
+		reader, err := walltime.NewReader(walltime.Must(format), options)
+		if err != nil {
+			return err
+		}
+		date := func(text string) (int64, error) { return reader.Read(text, "") }
+		sorted, err := s.sortedBy(positions, "lotdate", date)
+		if err == nil {
+			orders = append(orders, sorted)
+		}
+		failure = cmp.Or(failure, err)
+	}
+	if len(orders) == 0 {
+		return failure
+	}
+	for i, lots := range orders[0] {
+		sameLine := func(a, b statementLot) bool { return a.row.line == b.row.line }
+		if !slices.EqualFunc(lots, orders[len(orders)-1][i], sameLine) {
+			return s.errorAt(lots[0].row.line, fmt.Errorf("the order of the lots depends on whether %.40q begins with "+
+				"the day or the month; write the dates as in 2026-10-12", lots[0].row.text("lotdate")))
+		}
+	}
+	copy(positions, orders[0])
+	return nil
+}
+
+// sortedBy returns a copy of positions whose lots are sorted by a column. A single lot needs no value there.
+func (s *statement) sortedBy(positions [][]statementLot, column string,
+	parse func(string) (int64, error)) (sorted [][]statementLot, _ error) {
+	for _, lots := range positions {
+		keys := map[int]int64{}
+		for _, l := range lots {
+			text := l.row.text(column)
+			key, err := parse(text)
+			if err != nil && len(lots) > 1 {
+				return nil, s.errorAt(l.row.line, fmt.Errorf("%s: %w", s.header[s.places[column]], err))
+			}
+			keys[l.row.line] = key
+		}
+		lots = slices.Clone(lots)
+		if keys[lots[0].row.line] > keys[lots[len(lots)-1].row.line] { // then those of one date are newest first too
+			slices.Reverse(lots)
+		}
+		slices.SortStableFunc(lots, func(a, b statementLot) int {
+			return cmp.Compare(keys[a.row.line], keys[b.row.line])
+		})
+		sorted = append(sorted, lots)
+	}
+	return sorted, nil
+}
+
+// addLot adds a row to its position. Its average price may need more decimals than px has. It then becomes two lots
+// at neighbouring prices, which have its exact cost together.
+func (s *statement) addLot(p *query.Position, l statementLot) error {
+	if p.Quantity.Rat().Sign() == -l.quantity.Sign() {
+		return errors.New("another line has the opposite position")
+	}
+	cost, err := s.unitCost(l)
+	if err != nil {
+		return err
+	}
+	units, total := unitsOf(l.quantity, s.qty), unitsOf(cost.Rat(), s.px+s.qty)
+	if units.Sign() < 0 {
+		units.Neg(units)
+		total.Neg(total)
+	}
+	price, dearer := new(big.Int).DivMod(total, units, new(big.Int))
+	if !units.IsInt64() || price.BitLen() > 62 {
+		return errors.New("the quantity or the price is too large")
+	}
+	feeDecimals := s.x.feeDecimals()
+	fee, err := valueOf(l.fee, feeDecimals)
+	if err != nil {
+		return err
+	}
+	left := units.Int64()
+	for i, n := range []int64{left - dearer.Int64(), dearer.Int64()} {
+		if n == 0 {
+			continue
+		}
+		share, _ := valueOf(new(big.Rat).Mul(fee.Rat(), big.NewRat(n, left)), feeDecimals) // it is at most the fee
+		fee, left = difference(fee, share), left-n
+		p.Lots = append(p.Lots, query.Lot{Price: decimal(price.Int64()+int64(i), s.px), Quantity: decimal(n, s.qty)})
+		p.Fees.Lots = append(p.Fees.Lots, share)
+		if p.Fees.Open, err = sum(p.Fees.Open, share.Rat(), feeDecimals); err != nil {
+			return err
+		}
+	}
+	if p.Quantity, err = sum(p.Quantity, l.quantity, s.qty); err != nil {
+		return err
+	}
+	p.Cost, err = sum(p.Cost, cost.Rat(), s.px+s.qty)
+	return err
+}
+
+func sum(a query.Value, b *big.Rat, decimals uint8) (query.Value, error) {
+	return valueOf(new(big.Rat).Add(a.Rat(), b), decimals)
+}
+
+// unitsOf returns a number that has at most so many decimals, as it is stored.
+func unitsOf(n *big.Rat, decimals uint8) *big.Int {
+	units := new(big.Int).Exp(big.NewInt(10), big.NewInt(int64(decimals)), nil)
+	units.Mul(units, n.Num())
+	return units.Quo(units, n.Denom())
+}
+
+// decimal is the inverse of unitsOf.
+func decimal(units int64, decimals uint8) query.Value {
+	v, _ := query.ParseValue(string(schema.AppendDecimal(nil, units, decimals))) // it reads all that this writes
+	return v
+}

@@ -1,0 +1,122 @@
+package report
+
+import (
+	"errors"
+	"fmt"
+	"iter"
+	"strconv"
+	"strings"
+
+	"example.com/ledger/internal/text/codetext"
+	"example.com/ledger/query"
+)
+
+// draftNames are a copy of the stream's names, with further codes for the accounts and symbols of an opening that no
+// record has. Such a code holds only for one query, because the stream will give it to its next new string.
+type draftNames struct {
+	accountNames
+	x     *execution
+	added []draftName
+}
+
+// A draftName is stored with saved positions, which use its code.
+type draftName struct {
+	Field string `json:"field"`
+	Code  uint64 `json:"code"`
+	Text  string `json:"text"`
+}
+
+// code returns the value of a field that stands for a name, and stores it in record.
+func (d *draftNames) code(record []byte, field, name string) (code uint64, err error) {
+	index, ok := d.x.schema.Index(field)
+	code, known := d.Number(field, name)
+	digits, isCode := codetext.CutCode(name)
+	if !isCode {
+		digits = name
+	}
+	number, notNumber := strconv.ParseUint(digits, 10, 64)
+	switch {
+	case !ok && name != "":
+		return 0, fmt.Errorf("the stream has no field %s that can hold it", field)
+	case !ok, known:
+	case field != "sym" && d.x.holdsExecutions() && (name == "" || name == "0"):
+		code = 0
+	case name == "":
+		return 0, errors.New("it is empty")
+	case notNumber == nil && (isCode || d.Len(field) == 0):
+		code = number
+	default:
+		if code, err = d.assign(field, name); err != nil {
+			return 0, err
+		}
+	}
+	if !ok || code > query.MakerAccounts && notNumber != nil {
+		return code, nil
+	}
+	return code, d.x.schema.PutUint(record, index, code)
+}
+
+// assign returns the code of a name, which it adds if the field lacks it.
+func (d *draftNames) assign(field, name string) (uint64, error) {
+	if code, ok := d.Number(field, name); ok {
+		return code, nil
+	}
+	if code, ok := d.Number(d.maker, name); ok && field != "sym" {
+		return query.MakerAccounts + code, nil
+	}
+	if d.x.args.flag("raw") {
+		return 0, fmt.Errorf("no record has %.60q, so it has no code for --raw-values", name)
+	}
+	if _, _, taken := d.x.findLast(d.x.scan, query.Gt(field, d.Len(field)), field); taken {
+		return 0, fmt.Errorf("%.60q is a name, and the field %s holds numbers", name, field)
+	}
+	code, err := d.Assign(field, name)
+	d.added = append(d.added, draftName{field, code, name})
+	return code, err
+}
+
+// recode gives saved positions the codes that their draft names have now.
+func (d *draftNames) recode(saved *savedPositions) error {
+	accounts, symbols := map[uint64]uint64{}, map[uint64]uint64{}
+	for _, name := range saved.Names {
+		field, codes := d.taker, accounts
+		if name.Field == "sym" {
+			field, codes = "sym", symbols
+		}
+		code, err := d.assign(field, name.Text)
+		if err != nil {
+			return invalid("--opening: %v", err)
+		}
+		codes[name.Code] = code
+	}
+	for i := range saved.Positions {
+		p := &saved.Positions[i]
+		if code, ok := accounts[p.Account]; ok {
+			p.Account = code
+		}
+		if code, ok := symbols[p.Instrument]; ok {
+			p.Instrument = code
+		}
+	}
+	return nil
+}
+
+// noteSimilarAccounts warns of accounts whose names differ only in letter case.
+func (x *execution) noteSimilarAccounts(names accountNames, list iter.Seq[query.Position]) {
+	if !names.Has(names.taker) {
+		return
+	}
+	seen := map[string]string{}
+	for p := range list {
+		name, ok := names.Text(names.taker, p.Account)
+		if !ok {
+			continue
+		}
+		folded := strings.ToLower(name)
+		if other := seen[folded]; other != "" && other != name {
+			x.note("the accounts %.60q and %.60q differ only in letter case, and have separate positions", other, name)
+			return
+		}
+		seen[folded] = name
+	}
+}

@@ -1,0 +1,149 @@
+package report
+
+import (
+	"iter"
+	"math/big"
+	"slices"
+
+	"example.com/ledger/internal/text/printing"
+	"example.com/ledger/query"
+)
+
+// positionColumns returns the columns of the result, and the key that selects a row's decimals.
+func (x *execution) positionColumns() ([]printing.ResultColumn, []printing.Column, error) {
+	columns, err := x.columns([]string{"account", x.args["taker"]}, []string{"quantity", "qty"},
+		[]string{"cost", "px", "qty"}, []string{"realised", "px", "qty"},
+		[]string{"bought", "qty"}, []string{"sold", "qty"})
+	if err != nil {
+		return nil, nil, err
+	}
+	for i := 1; i < len(columns); i++ {
+		columns[i].Kind = 0 // a sum can exceed its field's kind
+	}
+	moneyScale := columns[2].Scale
+	symbol, keys := x.symbolColumn()
+	columns = append(slices.Insert(columns, 1, symbol...), countColumn("trades"))
+	if x.args.has("instruments") {
+		columns = append(columns, printing.ResultColumn{Column: query.Column{Name: "currency"}, Text: true})
+	}
+	if x.args.has("fees") {
+		scale := x.feeDecimals()
+		columns = append(columns,
+			printing.ResultColumn{Column: query.Column{Name: "fees", Scale: scale}},
+			printing.ResultColumn{Column: query.Column{Name: "open_fees", Scale: scale}},
+			printing.ResultColumn{Column: query.Column{Name: "net_realised", Scale: max(scale, moneyScale)}})
+	}
+	if x.args.flag("lots") {
+		columns = append(columns, countColumn("lot"))
+	}
+	return columns, keys, nil
+}
+
+// feeDecimals returns those of query.Fees.
+func (x *execution) feeDecimals() uint8 {
+	const least = 8
+	field, _ := x.schema.Member(x.args["fees"])
+	return max(field.Scale, least)
+}
+
+// byLot divides a position into one for each lot. The first has the totals, so that all columns add up as before.
+func byLot(p query.Position) []query.Position {
+	if len(p.Lots) == 0 {
+		return []query.Position{p}
+	}
+	zero := func(v query.Value) query.Value { return difference(v, v) }
+	sign := big.NewRat(int64(p.Quantity.Rat().Sign()), 1)
+	rows := make([]query.Position, len(p.Lots))
+	for i, l := range p.Lots {
+		row, quantity := p, new(big.Rat).Mul(l.Quantity.Rat(), sign)
+		row.Quantity, _ = valueOf(quantity, p.Quantity.Scale()) // a lot has 64 bits for each factor
+		row.Cost, _ = valueOf(quantity.Mul(quantity, l.Price.Rat()), p.Cost.Scale())
+		if p.Fees != nil {
+			row.Fees = &query.Fees{Paid: p.Fees.Paid, Realised: p.Fees.Realised, Open: p.Fees.Lots[i]}
+		}
+		if i > 0 {
+			row.Realised, row.Bought, row.Sold, row.Trades = zero(p.Realised), zero(p.Bought), zero(p.Sold), 0
+		}
+		if i > 0 && p.Fees != nil {
+			row.Fees.Paid, row.Fees.Realised = zero(p.Fees.Paid), zero(p.Fees.Realised)
+		}
+		rows[i] = row
+	}
+	return rows
+}
+
+// write prints the positions, or their lots.
+func (r *positionsRun) write(p *printing.Results, list iter.Seq[query.Position]) error {
+	withLots := r.args.flag("lots")
+	for position := range list {
+		rows := []query.Position{position}
+		if withLots {
+			rows = byLot(position)
+		}
+		for i, row := range rows {
+			r.addCells(p, row)
+			if withLots {
+				p.Row.Int(int64(i + 1))
+			}
+			if err := p.End(r.w.Write); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// addCells has cost and profit in money if there are instruments. It leaves out a profit that is no amount of money.
+func (r *positionsRun) addCells(p *printing.Results, position query.Position) {
+	sym := printing.Whole(position.Instrument)
+	p.Begin(func(int) query.Value { return sym })
+	if name, ok := r.names.makerOnly(position.Account); ok && !r.args.flag("raw") {
+		p.Row.Text(name)
+	} else {
+		p.Cell(printing.Whole(position.Account))
+	}
+	if r.hasField("sym") {
+		p.Cell(sym)
+	}
+	p.Cell(position.Quantity)
+	var held instrument
+	var decimals uint8
+	if r.instruments != nil || position.Fees != nil {
+		held = r.instruments.of(r.names.symbol(position))
+		decimals = p.Decimals(p.Row.Len(), position.Cost.Scale())
+	}
+	writeAmount := p.Cell
+	if r.instruments != nil {
+		writeAmount = func(amount query.Value) { p.Row.Text(exactly(held.money(amount), decimals)) }
+	}
+	writeAmount(position.Cost)
+	lacksProfit := position.SecondCurrency && position.Realised.Rat().Sign() != 0
+	if lacksProfit {
+		p.Row.Empty()
+	} else {
+		writeAmount(position.Realised)
+	}
+	p.Cells(position.Bought, position.Sold)
+	p.Row.Int(position.Trades)
+	if r.instruments != nil {
+		p.Row.Text(held.currency)
+	}
+	if position.Fees == nil {
+		return
+	}
+	field, _ := r.schema.Member(r.args["fees"])
+	p.Row.Text(exactly(position.Fees.Paid.Rat(), field.Scale))
+	p.Row.Text(exactly(position.Fees.Open.Rat(), field.Scale))
+	if lacksProfit {
+		p.Row.Empty()
+		return
+	}
+	net := held.money(position.Realised) // fees are money already
+	p.Row.Text(exactly(net.Sub(net, position.Fees.Realised.Rat()), max(decimals, field.Scale)))
+}
+
+// exactly returns a decimal number with all its decimals, and at least some.
+func exactly(n *big.Rat, decimals uint8) string {
+	needed, _ := n.FloatPrec()
+	return n.FloatString(max(needed, int(decimals)))
+}

@@ -1,0 +1,86 @@
+package report
+
+import (
+	"context"
+
+	"example.com/ledger/query"
+	"example.com/ledger/stream"
+)
+
+// A trading query depends on more than the snapshots of its view: on the busts in the other partitions of its set, on
+// the names of symbols, and on where imported files end. This file collects those for package query.
+
+// A memberSource is a Source that may be one partition of a set.
+type memberSource interface {
+	// OtherPartitions returns the rest of the set, or nil if the source is no single partition.
+	OtherPartitions(ctx context.Context) (*View, error)
+}
+
+// An importedSource is a Source that remembers its imports.
+type importedSource interface {
+	// FileEnds returns the sequence number after each file that was imported into a partition of the view.
+	FileEnds(ctx context.Context, partition int) ([]stream.Seq, error)
+}
+
+// surroundings belong to one stream of a query. Both may be nil.
+type surroundings struct {
+	names  query.Dictionary
+	others *View
+}
+
+func streamOf(v *View) [16]byte { return v.Snapshots[0].Position(0).Stream }
+
+// surround prepares the queries of a view for applying amendments. They get the result from execution.from.
+func (x *execution) surround(ctx context.Context, source Source, v *View) {
+	_, done := x.around[streamOf(v)]
+	if done || !amends(amendmentModes[x.args["amendments"]], v.Snapshots[0]) {
+		return
+	}
+	var s surroundings
+	if holdsExecutions(v.Snapshots[0]) {
+		if d, err := source.Dictionary(ctx); err == nil { // it is reported where the dictionary is required
+			s.names = d
+		}
+	}
+	const unapplied = "this is one partition, and the busts and corrections in the others are not applied"
+	member, canWiden := source.(memberSource)
+	keyed, knowsKey := source.(KeyedSource)
+	switch {
+	case v.Partitioned:
+	case canWiden && !x.args.flag("follow"):
+		others, err := member.OtherPartitions(x.viewContext())
+		if err != nil {
+			x.note("%s: %v", unapplied, err)
+		} else if others != nil {
+			s.others, x.cleanup = others, append(x.cleanup, others.Close)
+		}
+	case knowsKey && keyed.PartitionKey() != "":
+		x.note("%s; query the whole set", unapplied)
+	}
+	if x.around == nil {
+		x.around = map[[16]byte]surroundings{}
+	}
+	x.around[streamOf(v)] = s
+}
+
+func (s surroundings) apply(q *query.Query) {
+	queries.UseNames(q, s.names)
+	if s.others != nil {
+		queries.AmendAcross(q, s.others.Snapshots, nil)
+	}
+}
+
+// useFileEnds lets the positions of q tell two imported files from one that has the newest fills first.
+func (x *execution) useFileEnds(ctx context.Context, q *query.Query) {
+	source, ok := x.source.(importedSource)
+	if !ok {
+		return
+	}
+	queries.UseFileEnds(q, func(partition int) []stream.Seq {
+		ends, err := source.FileEnds(ctx, partition)
+		if err != nil {
+			x.note("the order of fills with equal times is judged without the history of imports: %v", err)
+		}
+		return ends
+	})
+}
