@@ -133,6 +133,23 @@ func TestPositionsSortedAndInCurrencies(t *testing.T) {
 	b.wait(`document.activeElement.id === 'sort-cost'`)
 }
 
+// A table that scrolls sideways shows a column's values whole or not at all.
+func TestCutColumnsAreHidden(t *testing.T) {
+	b := open(t, browser(t), desk(t), 375)
+	b.goTo("#/executions", tapeReady)
+	b.eval(`window.box = document.querySelector('.tape');
+		box.scrollIntoView();
+		window.shown = (cell) => {
+			const edges = cell.getBoundingClientRect();
+			const x = Math.max(edges.left, box.getBoundingClientRect().left) + 3;
+			return cell.contains(document.elementFromPoint(x, edges.top + edges.height / 2));
+		};
+		window.price = box.querySelector('td[data-label=Price]')`)
+	b.wait(`shown(price)`)
+	b.eval(`box.scrollLeft = price.offsetLeft + price.offsetWidth / 2`)
+	b.wait(`!shown(price) && shown(price.nextElementSibling)`)
+}
+
 func TestFocusStays(t *testing.T) {
 	b := open(t, browser(t), desk(t), 1280)
 	b.goTo("#/executions/positions", `document.querySelector('.rows')`)

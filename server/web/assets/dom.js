@@ -40,7 +40,29 @@ export function table(label, columns, rows, boxKind = '', downloads = true) {
     { class: `scroll ${boxKind}`, role: 'region', 'aria-label': label, tabindex: 0 },
     h('table', {}, caption, head, body),
   );
+  const hide = () => hideCutColumns(box, head, body);
+  const observer = new ResizeObserver(hide);
+  observer.observe(box);
+  for (const cell of head.rows[0].cells) observer.observe(cell);
+  box.addEventListener('scroll', hide, { passive: true });
   return { box, body };
+}
+
+const narrow = matchMedia('(max-width: 900px)');
+
+// hideCutColumns hides the values of the columns that the edges of a box cut, where 150 could read as 15. Their names
+// stay, as a sign that the table scrolls.
+function hideCutColumns(box, head, body) {
+  const slack = 5; // pixels of a cell's padding
+  const scrolls = narrow.matches && box.scrollWidth > box.clientWidth;
+  const columns = scrolls ? Array.from(head.rows[0].cells, (cell) => cell.getBoundingClientRect()) : [];
+  const left = box.getBoundingClientRect().left + box.clientLeft;
+  const right = left + box.clientWidth;
+  const whole = columns.filter((c) => c.width && c.left + slack >= left && c.right - slack <= right);
+  const neverFits = columns.some((c) => c.width > box.clientWidth);
+  if (!whole.length || neverFits) return body.style.removeProperty('clip-path');
+  const all = body.getBoundingClientRect();
+  body.style.clipPath = `inset(0 ${all.right - whole.at(-1).right}px 0 ${whole[0].left - all.left}px)`;
 }
 
 // exact shows content that a download has as the text value, such as a time of day for a time with its date and zone.

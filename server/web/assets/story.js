@@ -91,7 +91,7 @@ function sources(name, story) {
   return [
     link && h('p', {}, 'It continues as order ', link, '.'),
     ...warnings({ gaps, notes: [...lines, ...kept] }),
-    counted.length > 0 && h('p', { class: 'faint' }, `Fills are counted from ${counted.join(', ')}.`),
+    counted.length > 0 && h('p', { class: 'faint' }, `Streams whose fills count: ${counted.join(', ')}`),
   ];
 }
 
