@@ -81,6 +81,10 @@ type reordering struct {
 	holdings  []holdingTimes
 	unsorted  int
 	tolerance uint64 // in the stream's unit
+
+	// Buffers of holding, which would otherwise allocate them for each leg.
+	key [3][2]uint64
+	ids [2]uint32
 }
 
 // inTimeOrder returns a, which was booked by sequence number, or else accounts that are booked by time.
@@ -187,12 +191,11 @@ func (r *reordering) noteOpened(_ stream.Seq, l timedLeg) error {
 
 // holding returns the entries of a leg's holding: for all snapshots, and for that of the leg.
 func (r *reordering) holding(l timedLeg) (whole, own *holdingTimes, err error) {
-	var ids [2]uint32
-	n := 1 + min(1, l.snapshot)
-	accounts := [2]uint64{uint64(l.account), uint64(l.account)}
-	instruments := [2]uint64{uint64(l.instrument), uint64(l.instrument)}
-	snapshots := [2]uint64{0, uint64(l.snapshot)}
-	if err := r.keys.Insert([][]uint64{accounts[:n], instruments[:n], snapshots[:n]}, ids[:n]); err != nil {
+	key, ids, n := &r.key, &r.ids, 1+min(1, l.snapshot)
+	key[0] = [2]uint64{uint64(l.account), uint64(l.account)}
+	key[1] = [2]uint64{uint64(l.instrument), uint64(l.instrument)}
+	key[2] = [2]uint64{0, uint64(l.snapshot)}
+	if err := r.keys.Insert([][]uint64{key[0][:n], key[1][:n], key[2][:n]}, ids[:n]); err != nil {
 		return nil, nil, err
 	}
 	for len(r.holdings) < r.keys.Len() {

@@ -207,7 +207,9 @@ func (t *timeline) reach(ctx context.Context, q *Query, end stream.Seq) (stream.
 type dayReader struct {
 	*timeline
 	*course
-	today    storedDay // it has no fills before the first one and after a gap
+	today    storedDay  // it has no fills before the first one and after a gap
+	midnight int64      // at its start
+	fileEnd  stream.Seq // of its file
 	last     int64
 	tied     int // fills with the time last
 	recent   int // the day's balance, but never below -recentSteps
@@ -238,10 +240,13 @@ func (d *dayReader) read(ctx context.Context, q Query, from, to stream.Seq) erro
 	return d.endDay()
 }
 
-// fileEndsIn reports whether a file ends after record from-1, and before record to.
-func (c *course) fileEndsIn(from, to stream.Seq) bool {
+// nextFileEnd returns the first end of a file from a sequence number on.
+func (c *course) nextFileEnd(from stream.Seq) stream.Seq {
 	i, _ := slices.BinarySearch(c.fileEnds, from)
-	return i < len(c.fileEnds) && c.fileEnds[i] <= to
+	if i == len(c.fileEnds) {
+		return math.MaxUint64
+	}
+	return c.fileEnds[i]
 }
 
 // addGap lets the latest time of dropped records stand for them, so that their neighbors keep their verdict.
@@ -259,7 +264,7 @@ func (d *dayReader) addGap(v *stream.Snapshot, gap *stream.DroppedError) error {
 
 func (d *dayReader) keep(day storedDay) (err error) {
 	if n := len(d.days); n > 0 {
-		day.beginsFile = d.fileEndsIn(d.days[n-1].to, day.from)
+		day.beginsFile = d.nextFileEnd(d.days[n-1].to) <= day.from
 	}
 	if d.days, err = budget.Grow(d.mem, d.days, 1); err != nil {
 		return err
@@ -270,13 +275,17 @@ func (d *dayReader) keep(day storedDay) (err error) {
 
 func (d *dayReader) add(seq stream.Seq, ts int64) (err error) {
 	today := &d.today
+	isToday := uint64(ts-d.midnight) < uint64(dayMinutes*d.minute)
 	switch {
-	case today.fills == 0 || d.dayOf(ts) != today.day || d.fileEndsIn(today.to, seq):
+	case today.fills == 0 || !isToday || seq >= d.fileEnd:
 		err = d.endDay()
 		*today = storedDay{day: d.dayOf(ts), from: seq}
+		d.midnight, d.fileEnd = today.day*dayMinutes*d.minute, d.nextFileEnd(seq+1)
 		d.descent, d.recent, d.suspects, d.tied = seq, 0, len(d.falling), 0
 	case ts > d.last:
-		err = d.endDescent()
+		if d.back > 0 {
+			err = d.endDescent()
+		}
 		d.descent, d.tied = seq, 0
 		d.recent++
 		today.steps++
