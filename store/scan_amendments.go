@@ -68,6 +68,11 @@ func (s *scanner) findAmendments(ctx context.Context, v *report.View) (err error
 	}
 	q := query.From(v.Snapshots...).Workers(1).Within(s.memory) // like the scan itself
 	q.Amend(query.AmendmentOptions{Mode: query.ApplyAmendments, OnAmendment: s.noteDoubtful()})
+	if query.HoldsExecutions(v.Snapshots[0].Versions(), v.Snapshots[0].Schema()) {
+		if d, err := s.loader()(ctx); err == nil { // a raw scan needs no dictionary
+			queries.UseNames(q, d)
+		}
+	}
 	if len(v.Snapshots) == 1 {
 		q.Seqs(s.cursor[0].Next.Seq, s.cursor[0].End)
 	}

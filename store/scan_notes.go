@@ -107,14 +107,23 @@ func (s *scanner) noteFollowed(r Records) {
 // noteDoubtful returns a function that warns of the first amendment of each kind that cannot be applied with certainty.
 func (s *scanner) noteDoubtful() func(query.Amendment) {
 	given := map[string]bool{}
-	return func(a query.Amendment) {
-		what := "is applied to the likeliest of several trades"
-		if !a.Matched {
-			what = "is left out, because its trade is unknown or was dropped"
-		}
-		if s.request.OnNote != nil && a.Selected && (a.Ambiguous || !a.Matched) && !given[what] {
+	note := func(what string, a query.Amendment) {
+		if s.request.OnNote != nil && a.Selected && !given[what] {
 			given[what] = true
 			s.request.OnNote(fmt.Sprintf("a bust or correction %s (see record %d)", what, a.Seq))
+		}
+	}
+	return func(a query.Amendment) {
+		if !a.Matched {
+			note("is left out, because its trade is unknown or was dropped", a)
+		} else if a.Ambiguous {
+			note("is applied to the likeliest of several trades", a)
+		}
+		if a.Cleared != "" {
+			note("sets "+a.Cleared+" to 0, although the sender may only have omitted the value", a)
+		}
+		if a.Moved {
+			note("moves its fill to another symbol", a)
 		}
 	}
 }

@@ -1,0 +1,65 @@
+package host
+
+import (
+	"context"
+	"errors"
+	"path/filepath"
+	"slices"
+
+	"example.com/ledger/internal/metafile"
+	"example.com/ledger/partition"
+	"example.com/ledger/report"
+	"example.com/ledger/stream"
+)
+
+// Package report looks for these methods in a Source.
+
+// OtherPartitions returns the rest of the set, or nil if the source is no single partition.
+func (s Source) OtherPartitions(ctx context.Context) (*report.View, error) {
+	partitions := s.d.Layout().Partitions
+	if partitions == 0 {
+		return nil, s.checkOutsideSet(ctx)
+	}
+	if s.only == wholeSet || partitions == 1 {
+		return nil, nil
+	}
+	v, err := Source{d: s.d, only: wholeSet}.View(ctx)
+	if err != nil {
+		return nil, err
+	}
+	_ = v.Snapshots[s.only].Close() // fails only the second time
+	v.Snapshots = slices.Delete(v.Snapshots, s.only, s.only+1)
+	return v, nil
+}
+
+// checkOutsideSet fails for a partition that was opened by its directory, and so looks like a plain stream.
+func (s Source) checkOutsideSet(ctx context.Context) error {
+	dir, _ := with(ctx, s.log(0), NeedRead, Part.Dir) // a stream without a directory is in no set's
+	if dir != "" && exists(filepath.Join(dir, ".."), partition.SettingsFile) {
+		return errors.New("it was opened by its directory; name it as in NAME@0")
+	}
+	return nil
+}
+
+// FileEnds returns the sequence number after each file that was imported into a partition of the source's views.
+func (s Source) FileEnds(ctx context.Context, index int) ([]stream.Seq, error) {
+	content, err := s.log(index).Imports(ctx)
+	if err != nil || len(content) == 0 {
+		return nil, err
+	}
+	var file struct {
+		Version int               `json:"version"`
+		Stream  string            `json:"stream"`
+		Imports []metafile.Import `json:"imports"`
+	}
+	if err := metafile.DecodeSidecar(metafile.ImportsFile, content, &file); err != nil {
+		return nil, err
+	}
+	var ends []stream.Seq
+	for _, imported := range file.Imports {
+		if imported.Done == imported.Records {
+			ends = append(ends, stream.Seq(imported.Next))
+		}
+	}
+	return ends, nil
+}
