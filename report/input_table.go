@@ -28,9 +28,11 @@ type inputTable struct {
 // An inputColumn has the names that a header may give a column, in lower case and without blanks. Of an optional
 // column, the first name that the header has counts.
 type inputColumn struct {
-	names    []string
-	required bool
-	numeric  bool
+	names     []string
+	fallbacks []string // they count only if the header has none of the names
+	required  bool
+	numeric   bool
+	advisory  bool // if several columns have its name, none is used
 }
 
 // An inputRow is a row of a table.
@@ -109,7 +111,7 @@ func (r inputRow) isComment(misfits bool) bool {
 	filled := slices.DeleteFunc(slices.Clone(r.cells), func(cell string) bool { return cell == "" })
 	hasNumber := slices.ContainsFunc(filled, func(cell string) bool { return len(r.numbers.readings(cell)) > 0 })
 	switch {
-	case len(filled) == 0:
+	case len(filled) == 0, misfits && totalLabel.MatchString(filled[0]):
 		return true
 	case strings.HasPrefix(filled[0], "#") || strings.HasPrefix(filled[0], "//"):
 		return misfits || !hasNumber // an account may be named #12
@@ -137,6 +139,9 @@ func (c inputColumn) find(header []string) (places []int) {
 			break
 		}
 	}
+	if len(places) == 0 && c.fallbacks != nil {
+		return inputColumn{names: c.fallbacks}.find(header)
+	}
 	return places
 }
 
@@ -161,7 +166,7 @@ func (t *inputTable) bind(header []string) error {
 	t.header, t.places, t.used = header, map[string]int{}, make([]bool, len(header))
 	for _, c := range t.columns {
 		switch places := c.find(header); {
-		case len(places) > 1:
+		case len(places) > 1 && !c.advisory:
 			return fmt.Errorf("both %.40q and %.40q can be the %s", header[places[0]], header[places[1]], c.names[0])
 		case len(places) == 1:
 			t.places[c.names[0]] = places[0]

@@ -40,16 +40,18 @@ type statementLot struct {
 
 func statementColumns(hasSymbol bool) []inputColumn {
 	return []inputColumn{
-		{names: []string{"quantity", "qty"}, required: true, numeric: true},
-		{names: []string{"cost", "costbasis", "totalcost"}, required: true, numeric: true},
+		{names: []string{"quantity", "qty"}, required: true, numeric: true,
+			fallbacks: []string{"qty(quantity)", "shares", "units"}},
+		{names: []string{"cost", "costbasis", "totalcost"}, required: true, numeric: true,
+			fallbacks: []string{"costbasistotal", "totalcostbasis", "bookcost"}},
 		{names: []string{"account", "acct", "accountid", "accountnumber"}},
 		{names: []string{"symbol", "sym"}, required: hasSymbol},
 		{names: []string{"direction", "longshort", "ls", "side", "positiontype", "buysell"}},
 		{names: []string{"lotdate", "opendate", "dateacquired", "acquired", "acquisitiondate", "purchasedate",
-			"opened", "tradedate", "date"}},
+			"opened", "tradedate", "date"}, advisory: true},
 		{names: []string{"openfees"}, numeric: true},
-		{names: []string{"lot"}},
-		{names: []string{"currency"}},
+		{names: []string{"lot"}, advisory: true},
+		{names: []string{"currency"}, advisory: true},
 	}
 }
 
@@ -72,6 +74,7 @@ func (x *execution) readStatement(names *draftNames, all instruments) (*statemen
 	if err := s.checkColumns(); err != nil {
 		return nil, err
 	}
+	s.checkDirections()
 	if err := t.each(s.add); err != nil {
 		return nil, err
 	}
@@ -178,18 +181,41 @@ func (s *statement) readAmounts(l *statementLot) (err error) {
 	return l.applyDirection()
 }
 
+// directionOf returns 1 for long, -1 for short, and 0 for a word that leaves the sign to the quantity.
+func directionOf(text string) (sign int, known bool) {
+	switch strings.ToLower(text) {
+	case "long", "l", "buy", "b", "bought", "bot":
+		return 1, true
+	case "short", "s", "sell", "sold", "sld", "ss", "sell short", "short sale":
+		return -1, true
+	case "", "flat", "cash", "margin":
+		return 0, true
+	}
+	return 0, false
+}
+
+// checkDirections leaves a column unused if no row has a direction in it. A "position type" may be the asset class.
+func (s *statement) checkDirections() {
+	place, ok := s.places["direction"]
+	hasDirection := func(r inputRow) bool {
+		sign, _ := directionOf(r.cells[place])
+		return sign != 0
+	}
+	if ok && !slices.ContainsFunc(s.rows, hasDirection) {
+		delete(s.places, "direction")
+	}
+}
+
 // applyDirection gives the quantity the sign that a column of directions states.
 func (l *statementLot) applyDirection() error {
-	switch direction := l.row.text("direction"); strings.ToLower(direction) {
-	case "", "flat":
-	case "long", "l", "buy", "b", "bought":
-		if l.quantity.Sign() < 0 {
-			return fmt.Errorf("the quantity is negative, but the direction is %q", direction)
-		}
-	case "short", "s", "sell", "sold":
-		l.quantity.Neg(l.quantity.Abs(l.quantity))
-	default:
+	direction := l.row.text("direction")
+	switch sign, known := directionOf(direction); {
+	case !known:
 		return fmt.Errorf("the direction %.40q is neither long nor short", direction)
+	case sign > 0 && l.quantity.Sign() < 0:
+		return fmt.Errorf("the quantity is negative, but the direction is %q", direction)
+	case sign < 0:
+		l.quantity.Neg(l.quantity.Abs(l.quantity))
 	}
 	return nil
 }

@@ -30,7 +30,7 @@ type instruments map[string]instrument
 const worthDecimalsMax = 18
 
 var instrumentColumns = []inputColumn{
-	{names: []string{"symbol", "sym", "root"}, required: true},
+	{names: []string{"symbol", "sym"}, fallbacks: []string{"root"}, required: true},
 	{names: []string{"multiplier", "contractmultiplier"}, numeric: true},
 	{names: []string{"pricefactor", "factor"}, numeric: true},
 	{names: []string{"currency", "ccy"}},

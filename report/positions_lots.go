@@ -51,70 +51,92 @@ func (s *statement) opening(selected *query.Filter) (*query.Opening, error) {
 	return o, nil
 }
 
-// sortLots puts the lots of each position in the order of their dates, or of their printed numbers. 01/02/2026 is two
-// dates, so both readings are tried. They need only agree in the order.
+// lotDateFormats are the readings of a column of dates. 01/02/26 has several, which need only agree in the order.
+var lotDateFormats = []string{"mdy", "dmy", "%m/%d/%y", "%d/%m/%y", "%y/%m/%d", "%d.%m.%y", "%d-%b-%y"}
+
+// lotKeys are one reading of the column that orders the lots, by line. A cell that it cannot read has no key.
+type lotKeys map[int]int64
+
+// sortLots puts the lots of each position in the order of their dates, or of their printed numbers. Where those do not
+// show the order, the lots stay as they are in a statement without that column, with a warning.
 func (s *statement) sortLots(positions [][]statementLot) error {
-	if !s.has("lotdate") && s.printed && s.has("lot") {
-		number := func(text string) (int64, error) { return strconv.ParseInt(text, 10, 64) }
-		sorted, err := s.sortedBy(positions, "lot", number)
-		copy(positions, sorted)
-		return err
-	}
-	if !s.has("lotdate") {
+	column := "lotdate"
+	var readings []lotKeys
+	switch {
+	case s.has(column):
+		options := walltime.Options{Unit: schema.Millisecond, Round: true}
+		for _, format := range lotDateFormats {
+			reader, err := walltime.NewReader(walltime.Must(format), options)
+			if err != nil {
+				return err
+			}
+			date := func(text string) (int64, error) { return reader.Read(text, "") }
+			readings = append(readings, s.readKeys(column, date))
+		}
+	case s.printed && s.has("lot"):
+		column = "lot"
+		readings = append(readings, s.readKeys(column, func(text string) (int64, error) {
+			return strconv.ParseInt(text, 10, 64)
+		}))
+	default:
 		return nil
 	}
-	var orders [][][]statementLot
-	var failure error
-	for _, format := range []string{"mdy", "dmy"} {
-		options := walltime.Options{Unit: schema.Millisecond, Round: true}
-		reader, err := walltime.NewReader(walltime.Must(format), options)
-		if err != nil {
-			return err
-		}
-		date := func(text string) (int64, error) { return reader.Read(text, "") }
-		sorted, err := s.sortedBy(positions, "lotdate", date)
-		if err == nil {
-			orders = append(orders, sorted)
-		}
-		failure = cmp.Or(failure, err)
-	}
-	if len(orders) == 0 {
-		return failure
-	}
-	for i, lots := range orders[0] {
-		sameLine := func(a, b statementLot) bool { return a.row.line == b.row.line }
-		if !slices.EqualFunc(lots, orders[len(orders)-1][i], sameLine) {
-			return s.errorAt(lots[0].row.line, fmt.Errorf("the order of the lots depends on whether %.40q begins with "+
-				"the day or the month; write the dates as in 2026-10-12", lots[0].row.text("lotdate")))
+	most := len(slices.MaxFunc(readings, func(a, b lotKeys) int { return len(a) - len(b) }))
+	readings = slices.DeleteFunc(readings, func(keys lotKeys) bool { return len(keys) < most })
+	var doubts []error
+	for _, lots := range positions {
+		if err := sortByAll(lots, readings, column); err != nil {
+			doubts = append(doubts, err)
 		}
 	}
-	copy(positions, orders[0])
+	if len(doubts) > 0 {
+		s.x.note("--opening: positions whose lots count in the order of the file, as if the oldest were first: %d; "+
+			"%v; write the dates as in 2026-10-12", len(doubts), doubts[0])
+	}
 	return nil
 }
 
-// sortedBy returns a copy of positions whose lots are sorted by a column. A single lot needs no value there.
-func (s *statement) sortedBy(positions [][]statementLot, column string,
-	parse func(string) (int64, error)) (sorted [][]statementLot, _ error) {
-	for _, lots := range positions {
-		keys := map[int]int64{}
-		for _, l := range lots {
-			text := l.row.text(column)
-			key, err := parse(text)
-			if err != nil && len(lots) > 1 {
-				return nil, s.errorAt(l.row.line, fmt.Errorf("%s: %w", s.header[s.places[column]], err))
-			}
+func (s *statement) readKeys(column string, parse func(string) (int64, error)) lotKeys {
+	keys := lotKeys{}
+	for _, l := range s.lots {
+		if key, err := parse(l.row.text(column)); err == nil {
 			keys[l.row.line] = key
 		}
-		lots = slices.Clone(lots)
-		if keys[lots[0].row.line] > keys[lots[len(lots)-1].row.line] { // then those of one date are newest first too
-			slices.Reverse(lots)
-		}
-		slices.SortStableFunc(lots, func(a, b statementLot) int {
-			return cmp.Compare(keys[a.row.line], keys[b.row.line])
-		})
-		sorted = append(sorted, lots)
 	}
-	return sorted, nil
+	return keys
+}
+
+// sortByAll sorts the lots of a position, or returns why the readings give no single order.
+func sortByAll(lots []statementLot, readings []lotKeys, column string) error {
+	if len(lots) == 1 {
+		return nil
+	}
+	var agreed []statementLot
+	for _, keys := range readings {
+		for _, l := range lots {
+			if _, ok := keys[l.row.line]; !ok {
+				return fmt.Errorf("%.40q on line %d is not understood", l.row.text(column), l.row.line)
+			}
+		}
+		sorted := keys.sorted(lots)
+		sameLine := func(a, b statementLot) bool { return a.row.line == b.row.line }
+		if agreed != nil && !slices.EqualFunc(agreed, sorted, sameLine) {
+			return fmt.Errorf("%.40q on line %d may begin with the day or the month", lots[0].row.text(column),
+				lots[0].row.line)
+		}
+		agreed = sorted
+	}
+	copy(lots, agreed)
+	return nil
+}
+
+func (keys lotKeys) sorted(lots []statementLot) []statementLot {
+	lots = slices.Clone(lots)
+	if keys[lots[0].row.line] > keys[lots[len(lots)-1].row.line] { // then those of one date are newest first too
+		slices.Reverse(lots)
+	}
+	slices.SortStableFunc(lots, func(a, b statementLot) int { return cmp.Compare(keys[a.row.line], keys[b.row.line]) })
+	return lots
 }
 
 // addLot adds a row to its position. Its average price may need more decimals than px has. It then becomes two lots

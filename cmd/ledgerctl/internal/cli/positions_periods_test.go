@@ -143,6 +143,15 @@ func TestStatementsAsCustodiansWriteThem(t *testing.T) {
 		{header + ",Open Date\nA,X,1490,29800,02/13/2026\nA,X,10,100,02/01/2026", "", ""},
 		{header + ",Open Date\nA,X,1490,29800,01.02.2026\nA,X,10,100,13.01.2026", "", ""},
 		{header + ",Long/Short,Desk\nA,X,10,100,Long,7\nA,X,1490,29800,L,7", "", `not used: ["Desk"]`},
+		{header + ",Open Date\nA,X,1490,29800,2/12/26\nA,X,10,100,1/25/26", "", ""},
+		{header + ",Open Date\nA,X,1490,29800,15-JAN-02\nA,X,10,100,30-DEC-99", "", ""},
+		{header + ",Open Date\nA,X,10,100,Various\nA,X,1490,29800,2026-01-05", "", `"Various" on line 2`},
+		{header + ",Open Date\nA,X,10,100,46027\nA,X,1490,29800,46065", "", "in the order of the file"},
+		{header + ",date\nA,X,10,100,01/02/2026\nA,X,1490,29800,02/01/2026", "", "the day or the month"},
+		{header + ",Position Type\nA,X,10,100,Equity\nA,X,1490,29800,Equity", "", `not used: ["Position Type"]`},
+		{header + ",Position Type\nA,X,10,100,Long\nA,X,1490,29800,Margin", "", ""},
+		{header + ",Currency,Currency\nA,X,10,100,EUR,EUR\nA,X,1490,29800,EUR,EUR", "", "not used"},
+		{"Account Number,Symbol,Shares,Cost Basis Total\nA,X,10,100\nA,X,1490,29800\nTotal,29900", "", "[4]"},
 		{"symbol,quantity,cost\nX,10,100\nX,1490,29800", "--opening-account A", ""},
 	} {
 		writeInput(t, "o.csv", c.text)
@@ -154,15 +163,22 @@ func TestStatementsAsCustodiansWriteThem(t *testing.T) {
 		prints(t, "positions s --opening o.csv", "A,X,-15,-350,0,0,10,1")
 	}
 	for text, reason := range map[string]string{
-		header + ",date\nA,X,1,1,01/02/2026\nA,X,1,2,02/01/2026": "the day or the month",
-		header + ",direction\nA,X,-1,1,long":                     "negative",
-		header + ",direction\nA,X,1,1,hedge":                     "neither long nor short",
-		header + "\nA,X,1,1.23457E+15":                           "spreadsheet",
-		header + "\nA,X,1,1\nA;X;2;2":                            "cells",
-		"symbol,quantity,cost\nX,1,1":                            "--opening-account",
+		header + ",direction\nA,X,-1,1,long":       "negative",
+		header + ",side\nA,X,1,1,B\nA,X,1,1,hedge": "neither long nor short",
+		header + "\nA,X,1,1.23457E+15":             "spreadsheet",
+		header + "\nA,X,1,1\nA;X;2;2":              "cells",
+		"symbol,quantity,cost\nX,1,1":              "--opening-account",
 	} {
 		writeInput(t, "o.csv", text)
 		failsWith(t, "positions s --opening o.csv", reason)
+	}
+}
+
+func TestInstrumentsWithSymbolAndRoot(t *testing.T) {
+	newExecutions(t, "")(on(13, "E1,,0,O1,A,MESZ6,buy,25,10,0"))
+	for _, text := range []string{"root,multiplier\nMES,5", "root,symbol,multiplier\nES,MESZ6,5"} {
+		writeInput(t, "i.csv", text)
+		prints(t, "positions s --instruments i.csv", "A,MESZ6,10,1250,0,10,0,1,")
 	}
 }
 
