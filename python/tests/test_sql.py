@@ -278,15 +278,25 @@ print(len(unfinished[0].fetchone()[0]), next(unfinished[1]).num_columns)"""
         without = s.dataset().filter(pyarrow.dataset.field("note").is_null())
         self.compare(without, {n: r for n, r in records.items() if r[-1] is None}, WITHOUT_SEQ)
 
+    def check_right_or_refused(self, query: Any, want: Any, reason: str) -> None:
+        """Which filters are passed wrongly depends on the version of Polars."""
+        try:
+            got = query.collect()
+        except (lc.UnsupportedError, polars.exceptions.PolarsError) as e:
+            self.assertRegex(str(e), reason)
+        else:
+            self.assertTrue(len(want) and got.equals(want), query.explain())
+
     def test_filters_that_polars_passes_wrongly(self) -> None:
         s, _ = self.filled()
         dataset, c = s.dataset(), polars.col
         live, frame = polars.scan_pyarrow_dataset(dataset), polars.DataFrame(dataset.to_table())
         listed, local = c("note").is_in(["a"]), frame["ts"][1500].astimezone(ZoneInfo("Asia/Kolkata"))
         for condition in ~listed, listed.eq(False), listed.is_null(), ~(listed | (c("side") == 1)):
-            self.assertRaisesRegex(Exception, r"col\('note'\).is_not_null", live.filter(condition).collect)
-        for condition in c("ts") > local, c("ts").is_in([local]):
-            self.assertRaisesRegex(Exception, "shifts a time in Asia/Kolkata", live.filter(condition).collect)
+            self.check_right_or_refused(live.filter(condition), frame.filter(condition), r"col\('note'\).is_not_null")
+        utc, shift = frame["ts"][1500], "shifts a time in Asia/Kolkata"
+        self.check_right_or_refused(live.filter(c("ts") > local), frame.filter(c("ts") > utc), shift)
+        self.check_right_or_refused(live.filter(c("ts").is_in([local])), frame.filter(c("ts") == utc), shift)
         for condition in listed & c("order_id").is_not_null(), ~listed | c("note").is_null(), ~c("sym").is_in(["7"]):
             self.assertTrue(live.filter(condition).collect().equals(frame.filter(condition)), condition)
         arrow = ~pyarrow.dataset.field("note").isin(["a"]) & (pyarrow.dataset.field("ts") > local)
@@ -317,7 +327,7 @@ print(len(unfinished[0].fetchone()[0]), next(unfinished[1]).num_columns)"""
         self.assertEqual(names["moves"], [("AAPL", None), ("AAPL", Decimal("0.25"))])
         self.assertEqual((names["newest"], names["pairs"]), ([(2,)], [(2,)]))
         self.assertEqual(len(names["previous"].fetchall()), 2)
-        self.assertIn("ASOF_JOIN", names["previous"].explain())  # and no loop over all pairs
+        self.assertRegex(names["previous"].explain(), "(?i)asof.join")  # and no loop over all pairs
         self.assertEqual(str(names["frame"]["ts_ns"].dtype), "int64[pyarrow]")
         self.assertEqual((names["volume"]["qty"].to_list(), len(names["frame"])), ([300], 2))
 

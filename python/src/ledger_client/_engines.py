@@ -37,14 +37,16 @@ def check_duckdb_filter(expression: Any) -> None:
 
 
 def check_polars_filter(expression: Any, schema: Any) -> None:
-    """Polars shifts a time by its zone's offset. It also takes a null's is_in for null, where Arrow has false."""
+    """Polars shifts a time by its zone's offset. Before 2.2, it passes an is_in that is false for null, not null."""
     for zone in _zones(_literal_types(expression)):
         if zone != "UTC":
             raise UnsupportedError(
                 f"Polars shifts a time in {zone} when it filters a dataset: convert it with astimezone(timezone.utc)"
             )
     text = str(expression)
-    if not _NEGATION.search(text):
+    version = re.findall(r"\d+", getattr(sys.modules.get("polars"), "__version__", ""))
+    keeps_nulls = [int(number) for number in version[:2]] < [2, 2]
+    if not keeps_nulls or not _NEGATION.search(text):
         return
     for field in schema:
         if field.nullable and f"is_in({field.name}," in text and f"is_null({field.name}," not in text:
