@@ -58,6 +58,7 @@ def arrow_columns() -> list[tuple[Any, dict[str, Any]]]:
         (array([65432.1], "float32").dictionary_encode(), FRACTION),
         (a.compute.run_end_encode(array([1, 65432.1], "float32")).slice(1), FRACTION),
         (array([65432.12], "float32"), REFUSED),
+        (array([2e7], "float32"), dict.fromkeys(("n", "px", "day"), 20_000_000)),
         (array([123456789], "int32").cast("float32", safe=False), REFUSED),
         (array(numpy.array([0.1], "float16")), REFUSED),
         (array([TIME], a.timestamp("us")), REFUSED),

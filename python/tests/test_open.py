@@ -1,6 +1,7 @@
 """Reading a directory through a private server."""
 
 import gc
+import json
 import os
 import re
 import signal
@@ -12,7 +13,7 @@ from pathlib import Path
 from unittest import mock
 
 import ledger_client
-from harness import ServerTest, until
+from harness import ServerTest, free_address, until
 
 
 def socket_dir(client: ledger_client.Client | ledger_client.Stream) -> Path:
@@ -64,11 +65,25 @@ sys.stdin.read()"""
 
     def test_environment(self) -> None:
         program = self.wrapper(f'env > "{self.home}/env"')
-        settings = {"NOTIFY_SOCKET": str(self.home / "none"), "APP_PASSWORD": "made-up", "TZ": "UTC"}
+        settings = {"NOTIFY_SOCKET": str(self.home / "none"), "AWS_SESSION_TOKEN": "made-up", "TZ": "UTC"}
         with mock.patch.dict(os.environ, settings):
             ledger_client.open(self.servers[0].dir, ledgerctl=program).close()
         passed = {line.partition("=")[0] for line in (self.home / "env").read_text().splitlines()}
         self.assertEqual(passed & settings.keys(), {"TZ"})
+
+    def test_environment_for_a_bucket(self) -> None:
+        program = self.wrapper(f'env > "{self.home}/env"')
+        needed = {"AWS_ACCESS_KEY_ID": "made-up", "AWS_SECRET_ACCESS_KEY": "made-up", "no_proxy": "127.0.0.1"}
+        for flags in ([], ["--partitions=2", "--key=id"]):
+            root = self.home / f"tiered{len(flags)}"
+            self.ctl("create", str(root / "fills"), "--field=id:u32", *flags)
+            file = max(root.rglob("stream.json"))
+            tier = {"url": "s3://archive/fills", "endpoint": f"http://{free_address()}"}
+            file.write_text(json.dumps(json.loads(file.read_text()) | {"tier": tier}))  # tier set needs a bucket
+            with mock.patch.dict(os.environ, needed, APP_PASSWORD="made-up"):
+                ledger_client.open(root, ledgerctl=program).close()
+            passed = {line.partition("=")[0] for line in (self.home / "env").read_text().splitlines()}
+            self.assertEqual(passed & {*needed, "APP_PASSWORD"}, {*needed})
 
     def test_server_dies(self) -> None:
         name = self.create().name
@@ -84,9 +99,11 @@ sys.stdin.read()"""
         root = self.home / "project"
         self.ctl("create", str(root / "data" / "fills"), "--field=qty:u32")
         advice = re.escape(f"ledger_client.open({str(root / 'data')!r}).stream('fills')")
-        self.assertRaisesRegex(ValueError, advice, ledger_client.open, root)
+        with self.assertWarnsRegex(ledger_client.LedgerWarning, advice):
+            client = ledger_client.open(root)
         self.ctl("create", str(root / "other"), "--field=qty:u32")
-        with ledger_client.open(root) as client:
+        with client:
+            self.assertEqual(list(client.stream("other").read()), [])
             for name in ("fills", "data/fills"):
                 self.assertRaisesRegex(ledger_client.ServerError, advice, client.stream, name)
 

@@ -4,6 +4,8 @@ import contextlib
 import warnings
 from collections.abc import Callable, Iterator
 
+import pyarrow
+
 from harness import ServerTest
 from ledger_client import LedgerWarning
 
@@ -28,6 +30,14 @@ class WarningsTest(ServerTest):
             s.query(select="count()", tz="UTC")
         with no_warning():
             s.query("positions")
+
+    def test_truth_value_as_side(self) -> None:
+        s = self.create("side:u8 kind:u8")
+        self.assertWarnsRegex(LedgerWarning, "True is stored as sell", s.append, [(NOW, True, False)])
+        table = pyarrow.table({"ts": [NOW], "side": [False], "kind": [True]})
+        self.assertWarnsRegex(LedgerWarning, "False as buy", s.append_table, table)
+        self.assertEqual([(r["side"], r["kind"]) for r in s.read()], [(1, 0), (0, 1)])
+        self.assertEqual([r["seq"] for r in s.find("kind", True)], [1])
 
     def test_missing_time(self) -> None:
         s = self.create("venue_ts:i64 n:u8")

@@ -101,5 +101,5 @@ def widen_float32(column: Any) -> tuple[Any, int]:
     is_short = pc.less_equal(pc.utf8_length(digits), _FLOAT32_DIGITS)
     is_exact = pc.equal(wide, column.cast(pyarrow.float64()))
     is_large = pc.and_(pc.greater_equal(pc.abs(wide), _FLOAT32_INTEGERS), pc.is_finite(wide))
-    is_rounded = pc.or_(is_large, pc.invert(pc.or_(is_short, is_exact)))
-    return wide, int(is_rounded.index(True).as_py())
+    is_certain = pc.if_else(is_large, pc.and_(is_short, is_exact), pc.or_(is_short, is_exact))
+    return wide, int(is_certain.index(False).as_py())

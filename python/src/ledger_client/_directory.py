@@ -1,8 +1,12 @@
 """Why a directory, or a stream in it, cannot be read. Its server only knows that it has found no stream."""
 
+import contextlib
 import itertools
 import os
 import stat
+from pathlib import Path
+
+from . import _notes
 
 _SETTINGS = ("stream.json", "partitions.json")
 _LEVELS = 3  # below the directory, in which streams are looked for
@@ -27,15 +31,28 @@ def check(root: str) -> None:
 
 
 def check_unused(root: str) -> None:
-    """Refuses a directory in which the server sees no stream, if that is because they are deeper or unreadable."""
+    """Explains why the server sees no stream. Deeper ones are only a warning: a writer may yet create one here."""
     streams = _streams_below(root)
     if streams:
-        raise ValueError(f"{root} has no streams of its own: {_advice(streams[0])}")
+        _notes.warn(root, f"it has no streams of its own: {_advice(streams[0])}")
+        return
     for name in sorted(os.listdir(root)):
         path = os.path.join(root, name)
         is_foreign = name.startswith(".") or name == "lost+found"
         if os.path.isdir(path) and not is_foreign and not _is_readable(path):
             raise PermissionError(_denial(path))
+
+
+def uses_s3(root: str) -> bool:
+    """Reports whether a stream or a partition in a directory has an S3 bucket."""
+    for name in os.listdir(root):
+        directory = Path(root, name)
+        with contextlib.suppress(OSError):  # the server reports what is unreadable
+            is_set = (directory / "partitions.json").exists()
+            files = directory.glob("*/stream.json") if is_set else [directory / "stream.json"]
+            if any(b'"s3://' in file.read_bytes().lower() for file in files):
+                return True
+    return False
 
 
 def explain(root: str, name: str) -> str:

@@ -7,7 +7,7 @@ from fractions import Fraction
 from functools import partial
 from typing import Any
 
-from . import _dictionary
+from . import _dictionary, _notes
 from ._codes import REQUEST_MAX
 from ._connection import Connection
 from ._dictionary import SPELLING, Dictionary, StringCode
@@ -189,6 +189,8 @@ class Encoder:
             raise kind(f"expected a string, got {type(value).__name__}; stored codes need raw=True")
         if is_missing(value):
             raise TypeError(f"expected a number, got {value}; fill it in, or name a value in append_table's nulls")
+        if isinstance(value, bool) and name == "side":
+            _notes.warn(self._target.name, 'the side True is stored as sell, and False as buy; pass "buy" or "sell"')
         return to_integer(value, field, self._schema.unit)
 
     def _named_code(self, text: str, field: Field) -> int:

@@ -20,7 +20,8 @@ def id_list(ids: object, field: Field) -> list[Any]:
         if is_missing(value):
             raise TypeError(f"ID {at} is {value}: leave out missing values, as with dropna()")
         is_time = field.is_time and hasattr(value, "tzinfo")
-        if isinstance(value, bool) or not (isinstance(value, kinds) or is_time):
+        is_mask = isinstance(value, bool) and field.size > 1  # a field of one byte may hold truth values
+        if is_mask or not (isinstance(value, kinds) or is_time):
             raise TypeError(f"ID {at} must be a string, an int or a UUID, got {value!r:.80}")
         if value == "":
             raise ValueError("an empty string is no ID")

@@ -22,6 +22,8 @@ _VARIABLES = (
     *("PATH", "HOME", "USERPROFILE", "SYSTEMROOT", "TMPDIR", "TEMP", "TMP", "XDG_CACHE_HOME", "LOCALAPPDATA"),
     *("TZ", "ZONEINFO", "GOMAXPROCS", "GOMEMLIMIT"),
 )
+# If a stream has an S3 bucket, it also gets those that start so. Without them, it would read as another account.
+_S3_PREFIXES = ("AWS_", "MINIO_", "SSL_CERT_", "HTTP_PROXY", "HTTPS_PROXY", "NO_PROXY")
 _servers: "weakref.WeakSet[subprocess.Popen[bytes]]" = weakref.WeakSet()
 
 
@@ -37,7 +39,7 @@ def open(directory: Path, *, ledgerctl: Path | None = None, query_memory: int = 
     command = [_find(ledgerctl), "serve", root, "--private", f"--query-memory={query_memory}"]
     with contextlib.ExitStack() as failure:
         log = failure.enter_context(tempfile.TemporaryFile())  # a pipe that nobody reads would stall the server
-        server, address, token = _start(command, log)
+        server, address, token = _start(command, _environment(root), log)
         failure.callback(_stop, server)
         client = failure.enter_context(connect([address], token=token))
         if not client.streams():
@@ -64,7 +66,12 @@ def _find(ledgerctl: Path | None) -> str:
     return program
 
 
-def _start(command: list[str], log: IO[bytes]) -> "tuple[subprocess.Popen[bytes], str, str]":
+def _environment(root: str) -> dict[str, str]:
+    prefixes = _S3_PREFIXES if _directory.uses_s3(root) else ()
+    return {name: text for name, text in os.environ.items() if name in _VARIABLES or name.upper().startswith(prefixes)}
+
+
+def _start(command: list[str], env: dict[str, str], log: IO[bytes]) -> "tuple[subprocess.Popen[bytes], str, str]":
     """Returns the server, its address and its token."""
     # In a group of its own, the server does not get the Ctrl-C that interrupts a notebook's cell.
     server = subprocess.Popen(
@@ -72,7 +79,7 @@ def _start(command: list[str], log: IO[bytes]) -> "tuple[subprocess.Popen[bytes]
         stdin=subprocess.PIPE,
         stdout=subprocess.PIPE,
         stderr=log,
-        env={name: os.environ[name] for name in _VARIABLES if name in os.environ},
+        env=env,
         start_new_session=True,
         creationflags=getattr(subprocess, "CREATE_NEW_PROCESS_GROUP", 0),
     )

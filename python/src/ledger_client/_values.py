@@ -11,7 +11,7 @@ from ._schema import Field, Schema
 from ._time import from_unix, parse_iso, to_stored
 
 _DATE = re.compile(r"(\d{4})-?(\d\d)-?(\d\d)", re.ASCII)
-_NO_TRUTH_VALUES = ("px", "qty", "sym", "side", "kind")  # True could mean buy, and the code 1 is sell
+_NO_TRUTH_VALUES = ("px", "qty", "sym")
 
 
 class RoundedError(ValueError):
