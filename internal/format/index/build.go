@@ -19,7 +19,7 @@ import (
 const (
 	fanIn      = 16
 	mergedMax  = 4096
-	batchPairs = 1 << 18 // a new run takes no further segment once it has so many
+	batchPairs = 1 << 20 // a new run takes no further segment once it has so many
 
 	pairBytesMax = 8 // in a run's file
 )
@@ -201,6 +201,7 @@ func (b *Builder) flush() error {
 	}
 	pairs := b.sorter.distinct(b.pairs, 0)
 	if free, err := b.FS.Free(b.Dir); err == nil && free-pairBytesMax*int64(len(pairs)) < b.KeepFree {
+		b.pairs = append(b.pairs[:0], pairs...) // for a later try
 		return fmt.Errorf("%w: the index stops at record %d, and leaves %d bytes to appends", disk.ErrNoSpace,
 			b.batch[0].First, free)
 	}

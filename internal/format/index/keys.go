@@ -95,32 +95,67 @@ type sorter struct {
 	ends []uint32
 }
 
+// cachedPairs can be sorted within the processor's cache. More are first divided by their top partBits.
+const (
+	cachedPairs = 1 << 14
+	partBits    = 7
+)
+
 // distinct returns the distinct pairs in order, valid until the next call. They all have the same top shared bits.
+// It overwrites pairs.
 func (s *sorter) distinct(pairs []pair, shared uint8) []pair {
-	width := min(bits.Len(uint(len(pairs))), 18)
 	s.out = slices.Grow(s.out[:0], len(pairs))[:len(pairs)]
-	s.ends = slices.Grow(s.ends[:0], 1<<width)[:1<<width]
-	out, ends, shift := s.out, s.ends, uint(64-width)
+	if len(pairs) <= cachedPairs {
+		s.sort(s.out, pairs, shared)
+		return slices.Compact(s.out)
+	}
+	var ends [1 << partBits]uint32
+	spread(s.out, pairs, ends[:], shared)
+	begin := uint32(0)
+	for _, end := range ends {
+		s.sort(pairs[begin:end], s.out[begin:end], shared+partBits)
+		begin = end
+	}
+	return slices.Compact(pairs)
+}
+
+// spread orders pairs by the bits after the shared ones that choose an element of ends, whose length is a power of
+// two. Each element gets the end of its pairs in out. It reports whether more than a few pairs have the same bits.
+func spread(out, pairs []pair, ends []uint32, shared uint8) (crowded bool) {
+	up, down := shared&63, uint(64-bits.TrailingZeros(uint(len(ends))))&63
 	clear(ends)
 	for _, p := range pairs {
-		ends[p<<shared>>shift]++
+		ends[p<<up>>down]++
 	}
-	var crowded [][]pair // by repeated keys, for which insertion would take quadratic time
-	sum := uint32(0)
+	var sum, all uint32
 	for i, n := range ends {
-		if n > 32 {
-			crowded = append(crowded, out[sum:sum+n])
-		}
 		ends[i] = sum
 		sum += n
+		all |= n
 	}
 	for _, p := range pairs {
-		end := &ends[p<<shared>>shift]
+		end := &ends[p<<up>>down]
 		out[*end] = p
 		*end++
 	}
-	for _, bucket := range crowded {
-		slices.Sort(bucket)
+	return all >= crowd
+}
+
+// crowd is how many pairs with the same bits are too many for insertion, which takes quadratic time.
+const crowd = 32
+
+// sort puts the pairs into out in order.
+func (s *sorter) sort(out, pairs []pair, shared uint8) {
+	size := 1 << min(max(1, bits.Len(uint(len(pairs)))), 18)
+	s.ends = slices.Grow(s.ends[:0], size)[:size]
+	if spread(out, pairs, s.ends, shared) { // by repeated keys
+		begin := uint32(0)
+		for _, end := range s.ends {
+			if end-begin >= crowd {
+				slices.Sort(out[begin:end])
+			}
+			begin = end
+		}
 	}
 	for i, p := range out {
 		for ; i > 0 && out[i-1] > p; i-- {
@@ -128,5 +163,4 @@ func (s *sorter) distinct(pairs []pair, shared uint8) []pair {
 		}
 		out[i] = p
 	}
-	return slices.Compact(out)
 }

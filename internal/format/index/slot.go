@@ -31,41 +31,37 @@ func (c *slotCodec) checksum(slot uint64, b []byte) uint32 {
 	return crc32.Update(c.digest+uint32(slot), castagnoli, b)
 }
 
-// A bitWriter appends bits to bytes, lowest first.
-type bitWriter struct {
-	b       []byte
-	pending uint64
-	n       uint // of pending bits, below 8
-}
-
-// put appends the n ≤ 56 bits of v.
-func (w *bitWriter) put(v uint64, n uint) {
-	w.pending |= v << (w.n & 7)
-	w.n += n
-	w.b = le.AppendUint64(w.b, w.pending)[:len(w.b)+int(w.n/8)]
-	w.pending >>= w.n & 56
-	w.n &= 7
-}
-
+// append appends the bytes of a slot. Bits are written lowest first, a word at a time: the word at the end is written
+// again with each code, and no code needs a branch.
 func (c *slotCodec) append(b []byte, slot uint64, pairs []pair) []byte {
 	start := len(b)
-	w := bitWriter{b: binary.AppendUvarint(le.AppendUint32(b, 0), uint64(len(pairs)))}
-	previous, low := slot<<c.valueBits, uint64(1)<<c.riceBits-1
+	b = binary.AppendUvarint(le.AppendUint32(b, 0), uint64(len(pairs)))
+	riceBits, positionBits, hashShift := c.riceBits&63, c.positionBits&63, c.hashShift&63 // as in decode
+	zerosMax := 1 << (c.valueBits - riceBits)                                             // of all codes together
+	at := uint(len(b))
+	b = append(b, make([]byte, (len(pairs)*int(riceBits+1)+zerosMax)/8+16)...)
+	previous, low := slot<<c.valueBits, uint64(1)<<riceBits-1
+	var pending uint64 // the bits from byte at on
+	var n uint         // how many those are
 	for _, p := range pairs {
-		value := p>>c.hashShift<<c.positionBits | uint64(positionOf(p))
+		value := p>>hashShift<<positionBits | uint64(positionOf(p))
 		difference := value - previous
 		previous = value
-		zeros := uint(difference >> c.riceBits)
-		for zeros+1+c.riceBits > 56 {
-			some := min(zeros, 56)
-			w.put(0, some)
-			zeros -= some
+		n += uint(difference >> riceBits)
+		if n+1+riceBits > 63 { // the zeros end in a later byte, and those before it are complete
+			at += n / 8
+			pending, n = 0, n&7
 		}
-		w.put((difference&low<<1|1)<<zeros, zeros+1+c.riceBits)
+		pending |= (difference&low<<1 | 1) << (n & 63)
+		n += 1 + riceBits
+		le.PutUint64(b[at:], pending)
+		at += n / 8
+		pending >>= n & 56
+		n &= 7
 	}
-	w.put(0, 7)
-	le.PutUint32(w.b[start:], c.checksum(slot, w.b[start+crcSize:]))
-	return w.b
+	b = b[:at+(n+7)/8]
+	le.PutUint32(b[start:], c.checksum(slot, b[start+crcSize:]))
+	return b
 }
 
 // bitsAt returns at least 57 bits of b from a bit on. Those beyond its end are 0.
