@@ -262,7 +262,7 @@ func (s *Schema) Index(name string) (int, bool) {
 // Equal reports whether both have the same unit and the same fields, in the same
 // order. No schema equals nil but nil.
 func (s *Schema) Equal(o *Schema) bool {
-	if s == nil || o == nil {
+	if s == nil || o == nil || s == o {
 		return s == o
 	}
 	return s.unit == o.unit && slices.Equal(s.fields, o.fields)

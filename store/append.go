@@ -37,11 +37,17 @@ func (s *Stream) Append(ctx context.Context, rows []byte) ([]Appended, error) {
 // Batch numbers start at 1. With Number 0 the batch has none, even if Producer is set, so a retry appends it twice;
 // connect.Options.OnNote is told once. OpenProducer numbers batches itself.
 func (s *Stream) AppendWith(ctx context.Context, rows []byte, o stream.AppendOptions) ([]Appended, error) {
+	if err := s.checkWidth(rows); err != nil && !s.assumed {
+		return nil, err
+	}
+	return s.appendRows(ctx, rows, &o, nil)
+}
+
+// appendRows is AppendWith for whole records. It appends the result of a plain stream or one partition to result.
+func (s *Stream) appendRows(ctx context.Context, rows []byte, o *stream.AppendOptions,
+	result []Appended) ([]Appended, error) {
 	if s.assumed {
 		return nil, s.errVersionUnnamed()
-	}
-	if err := s.checkWidth(rows); err != nil {
-		return nil, err
 	}
 	if o.Number == 0 && o.Producer != (stream.ProducerID{}) {
 		s.warnUnnumbered(o.Producer)
@@ -49,22 +55,26 @@ func (s *Stream) AppendWith(ctx context.Context, rows []byte, o stream.AppendOpt
 	if err := s.usable(ctx); err != nil || len(rows) == 0 {
 		return nil, err
 	}
-	if s.Partitions() > 0 && o.Number == 0 && o.At == nil {
-		done, err := s.appendRouted(ctx, rows, o)
-		if err != nil && len(done) > 0 {
-			err = errors.Join(err, ErrPartial)
-		}
-		return done, err
+	if s.Partitions() > 0 {
+		return s.appendToSet(ctx, rows, *o)
 	}
-	log, err := s.Log(ctx, "a batch number or an expected sequence number")
+	done, err := s.log().Append(ctx, rows, *o)
 	if err != nil {
 		return nil, err
 	}
-	done, err := log.Append(ctx, rows, o)
-	if err != nil {
+	return append(result, done), nil
+}
+
+func (s *Stream) appendToSet(ctx context.Context, rows []byte, o stream.AppendOptions) ([]Appended, error) {
+	if o.Number != 0 || o.At != nil {
+		_, err := s.Log(ctx, "a batch number or an expected sequence number")
 		return nil, err
 	}
-	return []Appended{done}, nil
+	done, err := s.appendRouted(ctx, rows, o)
+	if err != nil && len(done) > 0 {
+		err = errors.Join(err, ErrPartial)
+	}
+	return done, err
 }
 
 func (s *Stream) checkWidth(rows []byte) error {

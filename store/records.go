@@ -23,14 +23,17 @@ type Records struct {
 func (r Records) Len() int { return len(r.At) }
 
 // AppendRows appends the matching records to dst in row format. With an error, dst is unchanged.
-func (r Records) AppendRows(dst []byte) ([]byte, error) {
+func (r Records) AppendRows(dst []byte) ([]byte, error) { return r.appendRowsAt(dst, r.At) }
+
+// appendRowsAt is AppendRows for a part of At.
+func (r *Records) appendRowsAt(dst []byte, at []uint32) ([]byte, error) {
 	rows := dst
-	for i, end := 0, 0; i < len(r.At); i = end {
-		for end = i + 1; end < len(r.At) && r.At[end] == r.At[end-1]+1; {
+	for i, end := 0, 0; i < len(at); i = end {
+		for end = i + 1; end < len(at) && at[end] == at[end-1]+1; {
 			end++
 		}
 		var err error
-		if rows, err = r.Segment.Rows(rows, int(r.At[i]), int(r.At[end-1])+1); err != nil {
+		if rows, err = r.Segment.Rows(rows, int(at[i]), int(at[end-1])+1); err != nil {
 			return dst, err
 		}
 	}

@@ -26,6 +26,7 @@ type Stream struct {
 	keyFunc partition.KeyFunc
 	keyed   *schema.Schema // the version that keyFunc is for; nil if the caller named none of several
 	member  int
+	plain   bool // it is no set, and so never will be
 	owner   bool // Close closes the driver
 	closed  *atomic.Bool
 	warned  *atomic.Bool // of a producer's batch without a number
@@ -48,7 +49,7 @@ func (s *Stream) Schema() *schema.Schema { return s.driver.Schema() }
 
 // Partitions returns the number of partitions of a set, and 0 for a plain stream or one partition.
 func (s *Stream) Partitions() int {
-	if s.member != whole {
+	if s.member != whole || s.plain {
 		return 0
 	}
 	return s.driver.Layout().Partitions

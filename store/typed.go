@@ -3,8 +3,10 @@ package store
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"iter"
+	"math"
 	"reflect"
 	"sync"
 	"time"
@@ -12,6 +14,7 @@ import (
 
 	"example.com/ledger/internal/codeguard"
 	"example.com/ledger/internal/disk"
+	"example.com/ledger/report"
 	"example.com/ledger/store/internal/structs"
 	"example.com/ledger/stream"
 )
@@ -68,33 +71,56 @@ func (t Typed[T]) bytes(values []T) []byte {
 // Append is Stream.Append. Take sequence numbers from the result, not from values. If a value does not fit its field,
 // nothing is appended, and the error names the record and the field.
 func (t Typed[T]) Append(ctx context.Context, values []T) ([]Appended, error) {
-	return t.AppendWith(ctx, values, stream.AppendOptions{})
+	return t.appendValues(ctx, values, &stream.AppendOptions{})
 }
 
 // AppendWith is Stream.AppendWith.
 func (t Typed[T]) AppendWith(ctx context.Context, values []T, o stream.AppendOptions) ([]Appended, error) {
+	return t.appendValues(ctx, values, &o)
+}
+
+func (t *Typed[T]) appendValues(ctx context.Context, values []T, o *stream.AppendOptions) ([]Appended, error) {
 	if t.codec == nil {
-		return t.s.AppendWith(ctx, t.bytes(values), o)
+		return t.s.appendRows(ctx, t.bytes(values), o, nil)
 	}
-	buffer := rowBuffers.Get().(*[]byte)
-	defer rowBuffers.Put(buffer)
+	scratch := appendScratches.Get().(*appendScratch)
+	defer appendScratches.Put(scratch)
 	for try := 1; ; try++ {
-		rows, guard, err := t.encode(ctx, (*buffer)[:0], values)
+		rows, guard, err := t.encode(ctx, scratch.rows[:0], values)
 		if err != nil {
 			return nil, err
 		}
-		*buffer = rows
-		done, err := t.s.AppendWith(guard.Attach(ctx), rows, o)
+		scratch.rows = rows
+		done, err := t.s.appendRows(guard.Attach(ctx), rows, o, scratch.nextResult())
 		if err == nil || try == encodeTries || !mayEncodeAgain(err) {
 			return done, err
 		}
 	}
 }
 
+// An appendScratch is the memory that an append needs.
+type appendScratch struct {
+	rows    []byte
+	results []Appended // that no caller has yet
+}
+
+var appendScratches = sync.Pool{New: func() any { return new(appendScratch) }}
+
+// nextResult returns room for one result, which the caller keeps. Several share an allocation, which would otherwise
+// be a tenth of a single append.
+func (s *appendScratch) nextResult() []Appended {
+	if len(s.results) == 0 {
+		s.results = make([]Appended, 16)
+	}
+	result := s.results[:0:1]
+	s.results = s.results[1:]
+	return result
+}
+
 // encodeTries is how often an append encodes its batch. Each further try needs another restore.
 const encodeTries = 3
 
-// rowBuffers hold a batch between its two forms.
+// rowBuffers hold records while they are decoded.
 var rowBuffers = sync.Pool{New: func() any { return new([]byte) }}
 
 // Encode appends values to dst in row format, and gives new dictionary strings their codes. With an error, the
@@ -166,40 +192,80 @@ func (t Typed[T]) decode(ctx context.Context, r Records, load bool) ([]T, error)
 	}
 	buffer := rowBuffers.Get().(*[]byte)
 	defer rowBuffers.Put(buffer)
-	rows, err := r.AppendRows((*buffer)[:0])
-	if err != nil {
-		return nil, err
-	}
-	*buffer = rows
 	codec := t.codec
 	if load {
-		codec, err = t.codes.load(ctx, t.s, r.Cursor, rows)
+		codec = t.codes.forDecoding(r.Cursor)
 	}
-	if err == nil {
-		err = codec.Decode(structs.ValuesOf(values), rows)
+	err := t.convert(codec, values, &r, buffer)
+	if load && errors.Is(err, report.ErrDictionary) { // rare, so no pass looks for unknown codes beforehand
+		err = t.loadAndConvert(ctx, values, &r, buffer)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("%s: %w", t.s.Name(), err)
+		return nil, err
 	}
 	return values, nil
 }
 
+// convertRecords are converted at a time. The codec passes over them once for each field, so they must stay in the
+// processor's first cache.
+const convertRecords = 128
+
+// convert sets zero values from as many records.
+func (t Typed[T]) convert(codec *structs.Codec, values []T, r *Records, buffer *[]byte) error {
+	for done := 0; done < len(values); done += convertRecords {
+		end := min(done+convertRecords, len(values))
+		rows, err := r.appendRowsAt((*buffer)[:0], r.At[done:end])
+		if err != nil {
+			return err
+		}
+		*buffer = rows
+		if err := codec.Decode(structs.ValuesOf(values[done:end]), rows); err != nil {
+			return fmt.Errorf("%s: %w", t.s.Name(), err)
+		}
+	}
+	return nil
+}
+
+// loadAndConvert loads the strings of all the records, and converts them again.
+func (t Typed[T]) loadAndConvert(ctx context.Context, values []T, r *Records, buffer *[]byte) error {
+	rows, err := r.AppendRows((*buffer)[:0])
+	if err != nil {
+		return err
+	}
+	*buffer = rows
+	codec, err := t.codes.load(ctx, t.s, r.Cursor, rows)
+	if err != nil {
+		return fmt.Errorf("%s: %w", t.s.Name(), err)
+	}
+	clear(values)
+	return t.convert(codec, values, r, buffer)
+}
+
 // Scan is Stream.Scan with decoded records, which the caller may keep.
 func (t Typed[T]) Scan(ctx context.Context, r ScanRequest) iter.Seq2[[]T, error] {
-	return t.decoded(ctx, t.s.Scan(ctx, r))
+	return t.decoded(ctx, t.s.Scan(ctx, r), scanValues)
 }
+
+// scanValues are yielded at a time by Scan. Those of a whole step would leave the processor's caches before they are
+// used. Consume yields whole steps, because it commits them.
+const scanValues = 2048
 
 // Consume is Stream.Consume with decoded records, which the caller may keep.
 func (t Typed[T]) Consume(ctx context.Context, name string, o ConsumeOptions) iter.Seq2[[]T, error] {
-	return t.decoded(ctx, t.s.Consume(ctx, name, o))
+	return t.decoded(ctx, t.s.Consume(ctx, name, o), math.MaxInt)
 }
 
-func (t Typed[T]) decoded(ctx context.Context, steps iter.Seq2[Records, error]) iter.Seq2[[]T, error] {
+// decoded yields each step in parts of at most so many values.
+func (t Typed[T]) decoded(ctx context.Context, steps iter.Seq2[Records, error], most int) iter.Seq2[[]T, error] {
 	return func(yield func([]T, error) bool) {
 		for records, err := range steps {
-			values, unreadable := t.DecodeContext(ctx, records)
-			if !yield(values, cmp.Or(err, unreadable)) || unreadable != nil {
-				return
+			for rest, more := records.At, true; more; more = len(rest) > 0 {
+				n := min(most, len(rest))
+				records.At, rest = rest[:n], rest[n:]
+				values, unreadable := t.DecodeContext(ctx, records)
+				if !yield(values, cmp.Or(err, unreadable)) || unreadable != nil {
+					return
+				}
 			}
 		}
 	}

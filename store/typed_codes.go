@@ -135,9 +135,16 @@ func (c *codeCaches) forReading(cursor Cursor) *readCache {
 	return r
 }
 
-// load returns a codec with the strings of rows, which s has read before a cursor.
+// forDecoding returns a codec with the strings that are known for the records before a cursor.
+func (c *codeCaches) forDecoding(cursor Cursor) *structs.Codec {
+	if !c.met.Load() {
+		c.met.Store(true)
+	}
+	return c.forReading(cursor).codec
+}
+
+// load is forDecoding with all strings of rows, which s has read.
 func (c *codeCaches) load(ctx context.Context, s *Stream, cursor Cursor, rows []byte) (*structs.Codec, error) {
-	c.met.Store(true)
 	r := c.forReading(cursor)
 	before := r.loads.Load()
 	if err := r.codec.Load(ctx, rows); err != nil {

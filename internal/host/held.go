@@ -137,6 +137,20 @@ func (d *held) Acquire(_ context.Context, index int, version *schema.Schema, nee
 	return p, nil
 }
 
+// append appends a batch without a number. Lending the partition for it would take longer than the engine does.
+func (d *held) append(ctx context.Context, index int, version *schema.Schema, rows []byte,
+	o *stream.AppendOptions) (store.Appended, error) {
+	if err := d.keepWriter(); err != nil {
+		return store.Appended{}, err
+	}
+	defer d.writing.RUnlock()
+	p, err := d.members()[index].writing(version)
+	if err != nil {
+		return store.Appended{}, err
+	}
+	return p.dir.DirWriter.Append(ctx, rows, *o)
+}
+
 // keepWriter keeps every partition open for writing until the caller calls writing.RUnlock.
 func (d *held) keepWriter() error {
 	for {

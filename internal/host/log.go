@@ -84,6 +84,9 @@ func (l log) BatchMax() int {
 func (l log) Consumer(name string) store.Consumer { return l.d.Consumer(l.index, l.d.schema, name) }
 
 func (l log) Append(ctx context.Context, rows []byte, o stream.AppendOptions) (store.Appended, error) {
+	if d, embedded := l.d.Holder.(*held); embedded && o.Number == 0 {
+		return d.append(ctx, l.index, l.d.schema, rows, &o)
+	}
 	return with(ctx, l, NeedAppend, func(p Part) (store.Appended, error) { return p.Writer().Append(ctx, rows, o) })
 }
 

@@ -3,15 +3,11 @@ package structs
 import (
 	"context"
 	"fmt"
-	"reflect"
-	"slices"
 	"time"
 	"unsafe"
 
 	"example.com/ledger/dictionary"
-	"example.com/ledger/internal/text/values"
 	"example.com/ledger/schema"
-	"example.com/ledger/stream"
 )
 
 // A Stream is the part of store.Stream that has the strings.
@@ -22,46 +18,90 @@ type Stream interface {
 }
 
 // A Codec converts between values of a struct and the records of one stream. It is safe for concurrent use.
+//
+// All that depends only on the types is decided here, once, so that a batch of one record costs little more than its
+// share of a large one.
 type Codec struct {
 	stream  Stream
 	schema  *schema.Schema
+	width   int
 	partial bool     // it only decodes
 	stamped bool     // the stream sets ts
-	columns []column // those with a dictionary come last, so that a batch with a bad value adds no string
+	moves   []move   // of the fields whose bytes are the same in both
+	columns []column // the others
 }
+
+// A move copies 1, 2, 4 or 8 bytes between a struct and a record.
+type move struct{ offset, at, size uintptr }
 
 // A column is a field of the struct with its place in the record.
 type column struct {
 	field
 	form    form
 	at      int
+	size    int         // of the stored value
+	own     schema.Kind // of the struct's field, for integer
+	texts   texts       // for the forms of text; each conversion works on a copy
+	usual   usual
 	strings *stringCache // for dictText
+}
+
+// A usual says that a column's type has a shorter way for its usual values.
+type usual uint8
+
+const (
+	usualTime   usual = iota + 1 // a time.Time in nanoseconds
+	usualID                      // a string whose bytes are stored
+	usualString                  // a string with a dictionary code
+)
+
+func usualOf(c *column, unit schema.Unit) usual {
+	switch {
+	case c.form == instant && unit == schema.Nanosecond:
+		return usualTime
+	case c.form == idText && c.Kind != schema.UUID && !c.texts.methods:
+		return usualID
+	case c.form == dictText && !c.texts.methods:
+		return usualString
+	}
+	return 0
 }
 
 // Codec returns the codec for a schema that Check has accepted. It is nil if the struct's memory is the record.
 func (s *Struct) Codec(version *schema.Schema, stream Stream, stamped bool) *Codec {
 	columns, _ := s.columns() // Check has reported any error
 	same := !s.skipped && !s.partial && s.field("seq") != nil && int(s.typ.Size()) == version.Width()
-	var plain, coded []column
+	codec := &Codec{stream: stream, schema: version, width: version.Width(), stamped: stamped, partial: s.partial}
 	for _, c := range columns {
 		m, ok := head[c.Name]
 		if !ok {
 			m, _ = version.Member(c.Name)
 		}
-		c.Field, c.at = m.Field, m.Offset
+		c.Field, c.at, c.size = m.Field, m.Offset, m.Kind.Size()
+		c.own, c.texts = integerKind(c.typ), newTexts(c.typ)
+		c.usual = usualOf(&c, version.Unit())
 		same = same && c.form == verbatim && int(c.offset) == c.at
+		if c.form == verbatim {
+			codec.addMoves(&c)
+			continue
+		}
 		if c.form == dictText {
 			c.strings = newStringCache()
-			coded = append(coded, c)
-		} else {
-			plain = append(plain, c)
 		}
+		codec.columns = append(codec.columns, c)
 	}
 	if same {
 		return nil
 	}
-	return &Codec{stream: stream, schema: version, stamped: stamped, partial: s.partial,
-		columns: append(plain, coded...)}
+	return codec
+}
+
+// addMoves plans the copy of a column. An ID takes several words.
+func (c *Codec) addMoves(column *column) {
+	size := uintptr(min(column.size, 8))
+	for done := uintptr(0); done < uintptr(column.size); done += size {
+		c.moves = append(c.moves, move{offset: column.offset + done, at: uintptr(column.at) + done, size: size})
+	}
 }
 
 // Values is the memory of a slice of structs, or of records.
@@ -73,7 +113,7 @@ type Values struct {
 
 // ValuesOf returns the memory of a slice.
 func ValuesOf[T any](slice []T) Values {
-	return Values{unsafe.Pointer(unsafe.SliceData(slice)), reflect.TypeFor[T]().Size(), len(slice)}
+	return Values{unsafe.Pointer(unsafe.SliceData(slice)), unsafe.Sizeof(*new(T)), len(slice)}
 }
 
 // shifted returns the same field of each value.
@@ -88,112 +128,12 @@ func (v Values) bytes(i, size int) []byte { return unsafe.Slice((*byte)(v.at(i))
 
 // records returns the first n records of rows.
 func (c *Codec) records(rows []byte, n int) Values {
-	return Values{unsafe.Pointer(unsafe.SliceData(rows[:n*c.schema.Width()])), uintptr(c.schema.Width()), n}
-}
-
-var errPartial = fmt.Errorf("%w: a handle from BindPartial only reads", stream.ErrSchemaMismatch)
-
-// Encode appends the values to dst as records. With an error, the result is dst.
-func (c *Codec) Encode(ctx context.Context, dst []byte, from Values) ([]byte, error) {
-	if c.partial {
-		return dst, errPartial
-	}
-	size := from.n * c.schema.Width()
-	all := slices.Grow(dst, size)[:len(dst)+size]
-	rows := all[len(dst):]
-	clear(rows)
-	for i := 0; size > 0 && i < len(c.columns); i++ {
-		column := &c.columns[i]
-		to := c.records(rows, from.n).shifted(uintptr(column.at))
-		if err := c.encode(ctx, column, to, from.shifted(column.offset)); err != nil {
-			return dst, err
-		}
-	}
-	return all, nil
-}
-
-func (c *Codec) encode(ctx context.Context, column *column, to, from Values) error {
-	switch column.form {
-	case verbatim:
-		copyEach(to, from, column.Kind.Size())
-		return nil
-	case instant:
-		return c.encodeTimes(column, to, from)
-	case dictText:
-		return column.encodeStrings(ctx, c.stream, to, from)
-	}
-	texts := newTexts(column.typ)
-	own := integerKind(column.typ)
-	plainID := column.form == idText && column.Kind != schema.UUID && !texts.methods
-	for i := range from.n {
-		var err error
-		stored := to.bytes(i, column.Kind.Size())
-		if plainID && putPrintable(stored, *(*string)(from.at(i))) {
-			continue
-		}
-		if column.form == integer {
-			err = convertInteger(stored, column.Kind, from.bytes(i, own.Size()), own)
-		} else {
-			err = column.encodeText(stored, &texts, from.at(i))
-		}
-		if err != nil {
-			return column.refuse(i, err)
-		}
-	}
-	return nil
-}
-
-func (c *column) encodeText(stored []byte, texts *texts, value unsafe.Pointer) error {
-	text, err := texts.get(value)
-	if err != nil {
-		return err
-	}
-	if c.form == idText {
-		return values.PutID(c.Field, stored, unsafe.Slice(unsafe.StringData(text), len(text)))
-	}
-	v, err := parseNumber(text, c.Kind, c.Scale)
-	putInteger(stored, v)
-	return err
-}
-
-func (c *Codec) encodeTimes(column *column, to, from Values) error {
-	unit := c.schema.Unit()
-	for i := range from.n {
-		t := *(*time.Time)(from.at(i))
-		v, ok := countOf(t, unit)
-		if !ok || v == 0 {
-			if err := c.checkTime(column, t, ok); err != nil {
-				return column.refuse(i, err)
-			}
-		}
-		*(*int64)(to.at(i)) = v
-	}
-	return nil
-}
-
-// checkTime decides about a time that would be stored as 0.
-func (c *Codec) checkTime(column *column, t time.Time, fits bool) error {
-	switch {
-	case t.IsZero() && column.Name == "ts" && !c.stamped:
-		return fmt.Errorf("%w: the time is not set; set it, or use Config.AppendTime with the right to read",
-			schema.ErrRange)
-	case t.IsZero():
-		return nil
-	case !fits:
-		return errTime(t, c.schema.Unit())
-	case column.Name != "ts":
-		return fmt.Errorf("%w: %s would be stored as 0, which means no time", schema.ErrRange, t.UTC())
-	}
-	return nil
-}
-
-func (c *column) refuse(index int, err error) error {
-	return fmt.Errorf("record %d of the batch: %s: %w", index, c.label, err)
+	return Values{unsafe.Pointer(unsafe.SliceData(rows[:n*c.width])), uintptr(c.width), n}
 }
 
 // Load reads the strings of the records' codes that the codec does not know yet.
 func (c *Codec) Load(ctx context.Context, rows []byte) error {
-	records := c.records(rows, len(rows)/c.schema.Width())
+	records := c.records(rows, len(rows)/c.width)
 	for i := range c.columns {
 		if column := &c.columns[i]; column.form == dictText && records.n > 0 {
 			if err := column.loadStrings(ctx, c.stream, records.shifted(uintptr(column.at))); err != nil {
@@ -204,10 +144,16 @@ func (c *Codec) Load(ctx context.Context, rows []byte) error {
 	return nil
 }
 
-// Decode sets zero values from as many records.
+// Decode sets zero values from as many records. The error is report.ErrDictionary for a code that needs Load.
 func (c *Codec) Decode(to Values, rows []byte) error {
+	if to.n == 0 {
+		return nil
+	}
 	records := c.records(rows, to.n)
-	for i := 0; to.n > 0 && i < len(c.columns); i++ {
+	for _, m := range c.moves {
+		copyEach(to.shifted(m.offset), records.shifted(m.at), m.size)
+	}
+	for i := range c.columns {
 		column := &c.columns[i]
 		failed, err := c.decode(column, to.shifted(column.offset), records.shifted(uintptr(column.at)))
 		if err != nil {
@@ -219,23 +165,27 @@ func (c *Codec) Decode(to Values, rows []byte) error {
 
 // decode converts one column. With an error it returns the index of the record.
 func (c *Codec) decode(column *column, to, from Values) (int, error) {
-	switch column.form {
-	case verbatim:
-		copyEach(to, from, column.Kind.Size())
-		return 0, nil
-	case dictText:
+	switch {
+	case column.form == dictText:
 		return column.decodeStrings(to, from)
+	case column.form == instant:
+		unit, optional := c.schema.Unit(), column.Name != "ts"
+		for i := range from.n {
+			*(*time.Time)(to.at(i)) = timeOf(*(*int64)(from.at(i)), unit, optional)
+		}
+		return 0, nil
+	case column.form == idText && !column.texts.methods:
+		column.decodeIDs(to, from)
+		return 0, nil
 	}
-	texts := newTexts(column.typ)
+	texts := column.texts
 	var text []byte
 	for i := range from.n {
 		var err error
-		stored := from.bytes(i, column.Kind.Size())
+		stored := from.bytes(i, column.size)
 		switch column.form {
-		case instant:
-			*(*time.Time)(to.at(i)) = timeOf(schema.I64.Int(stored), c.schema.Unit(), column.Name != "ts")
 		case integer:
-			err = setInteger(column.typ, to.at(i), column.Kind.Int(stored), column.Kind)
+			err = setInteger(column.typ, column.own, to.at(i), column.Kind.Int(stored), column.Kind)
 		case idText:
 			text = column.AppendID(text[:0], stored)
 			err = texts.set(to.at(i), string(text))
@@ -250,19 +200,44 @@ func (c *Codec) decode(column *column, to, from Values) (int, error) {
 	return 0, nil
 }
 
-// copyEach copies size bytes of each value. A call of copy would cost more than a move of a fixed size.
-func copyEach(to, from Values, size int) {
+// sharedIDBytes is the size of the allocations that IDs share. An ID that the caller keeps holds on to no more.
+const sharedIDBytes = 512
+
+// decodeIDs sets strings. Bytes that a string has are never written again: later IDs are appended behind them.
+func (c *column) decodeIDs(to, from Values) {
+	longest := c.size // an ID with escapes is longer, and makes AppendID allocate
+	if c.Kind == schema.UUID {
+		longest = len("01234567-89ab-cdef-0123-456789abcdef")
+	}
+	var free []byte
+	for i := range from.n {
+		if cap(free) < longest {
+			free = make([]byte, 0, min(sharedIDBytes, (from.n-i)*longest))
+		}
+		var text []byte
+		if n := printableLength(from.at(i), c.size); n > 0 && c.usual == usualID {
+			text = append(free, from.bytes(i, n)...)
+		} else {
+			text = c.AppendID(free, from.bytes(i, c.size))
+		}
+		if len(text) > 0 {
+			*(*string)(to.at(i)) = unsafe.String(&text[0], len(text))
+		}
+		free = text[len(text):]
+	}
+}
+
+// copyEach is copyValue for each value.
+func copyEach(to, from Values, size uintptr) {
 	switch size {
-	case 1:
-		copyAs[[1]byte](to, from)
-	case 2:
-		copyAs[[2]byte](to, from)
+	case 8:
+		copyAs[[8]byte](to, from)
 	case 4:
 		copyAs[[4]byte](to, from)
+	case 2:
+		copyAs[[2]byte](to, from)
 	default:
-		for word := uintptr(0); word < uintptr(size); word += 8 {
-			copyAs[[8]byte](to.shifted(word), from.shifted(word))
-		}
+		copyAs[[1]byte](to, from)
 	}
 }
 

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"math"
 	"math/big"
+	"math/bits"
 	"reflect"
 	"strings"
 	"time"
@@ -38,10 +39,10 @@ func convertInteger(dst []byte, to schema.Kind, src []byte, from schema.Kind) er
 	return nil
 }
 
-// setInteger sets a Go integer or bool to a value of the kind from.
-func setInteger(t reflect.Type, value unsafe.Pointer, v int64, from schema.Kind) error {
-	own := integerKind(t)
-	if !own.Fits(v, from) || t.Kind() == reflect.Bool && v > 1 {
+// setInteger sets a Go integer or bool, which has the memory of own, to a value of the kind from.
+func setInteger(t reflect.Type, own schema.Kind, value unsafe.Pointer, v int64, from schema.Kind) error {
+	noBool := v > 1 && t.Kind() == reflect.Bool
+	if !own.Fits(v, from) || noBool {
 		return errRange(v, from, t)
 	}
 	putInteger(unsafe.Slice((*byte)(value), own.Size()), v)
@@ -52,22 +53,56 @@ func errRange(v int64, from schema.Kind, to fmt.Stringer) error {
 	return fmt.Errorf("%w: %s does not fit %v", schema.ErrRange, schema.Field{Kind: from}.AppendValue(nil, v), to)
 }
 
-// putPrintable stores the usual ID, which is 8 or more bytes of printable ASCII, in a zeroed field. It takes a
-// quarter of the time of values.PutID. If it reports false, that function must decide.
-func putPrintable(dst []byte, text string) bool {
-	const ones, size = 0x0101010101010101, 8
-	if len(text) < size || len(text) > len(dst) {
+const (
+	wordSize = 8
+	ones     = 0x0101010101010101
+)
+
+func wordAt(p unsafe.Pointer, at int) uint64 {
+	return binary.LittleEndian.Uint64((*[wordSize]byte)(unsafe.Add(p, at))[:])
+}
+
+// unprintable returns 0 if no byte of a word is below 0x20 or above 0x7e. Otherwise the first such byte is the lowest
+// that is not 0 in the result.
+func unprintable(word uint64) uint64 {
+	return (word | (word - 0x20*ones) | (word + ones)) & (0x80 * ones)
+}
+
+// putPrintable stores the usual ID, which is 8 or more bytes of printable ASCII, in a zeroed field of size bytes. It
+// takes a quarter of the time of values.PutID. If it reports false, that function must decide.
+func putPrintable(field unsafe.Pointer, size int, text string) bool {
+	if len(text) < wordSize || len(text) > size {
 		return false
 	}
-	src := unsafe.Slice(unsafe.StringData(text), len(text))
-	var tops uint64 // a byte's top bit is set if the byte is below 0x20 or above 0x7e
-	for next := 0; next < len(src); next += size {
-		at := min(next, len(src)-size)
-		word := binary.LittleEndian.Uint64(src[at:])
-		binary.LittleEndian.PutUint64(dst[at:], word)
-		tops |= word | (word - 0x20*ones) | (word + ones)
+	src, last := unsafe.Pointer(unsafe.StringData(text)), len(text)-wordSize
+	bad := unprintable(wordAt(src, last))
+	for at := 0; at < last; at += wordSize {
+		bad |= unprintable(wordAt(src, at))
+		copyValue(unsafe.Add(field, at), unsafe.Add(src, at), wordSize)
 	}
-	return tops&(0x80*ones) == 0
+	copyValue(unsafe.Add(field, last), unsafe.Add(src, last), wordSize)
+	return bad == 0
+}
+
+// printableLength returns the length of the ID in a field if it is printable ASCII, and otherwise 0.
+func printableLength(field unsafe.Pointer, size int) int {
+	for at := 0; at < size; at += wordSize {
+		word := wordAt(field, at)
+		bad := unprintable(word)
+		if bad == 0 {
+			continue
+		}
+		printable := bits.TrailingZeros64(bad) / 8
+		rest := word >> (8 * printable & 63)
+		for next := at + wordSize; next < size; next += wordSize {
+			rest |= wordAt(field, next)
+		}
+		if rest != 0 {
+			return 0
+		}
+		return at + printable
+	}
+	return size
 }
 
 // parseNumber is schema.ParseDecimal for what decimal libraries print: it also takes zeros beyond the scale,
@@ -99,15 +134,21 @@ func parseNumber(text string, kind schema.Kind, scale uint8) (int64, error) {
 // countOf returns a time in a unit since 1970, if that is exact and fits. Otherwise, and for the zero Time, it
 // returns 0 and false.
 func countOf(t time.Time, unit schema.Unit) (int64, bool) {
-	const secondsMax = math.MaxInt64/int64(time.Second) - 1
-	if seconds := t.Unix(); unit == schema.Nanosecond && -secondsMax <= seconds && seconds <= secondsMax {
-		return t.UnixNano(), true
+	if v, ok := nanosecondsOf(&t); ok && unit == schema.Nanosecond {
+		return v, true
 	}
 	v := t.Unix()*unit.PerSecond() + int64(t.Nanosecond())/(int64(time.Second)/unit.PerSecond())
 	if t.IsZero() || !timeOf(v, unit, false).Equal(t) {
 		return 0, false
 	}
 	return v, true
+}
+
+// nanosecondsOf is countOf for nanoseconds, except that it reports false for the first and last second that fit.
+func nanosecondsOf(t *time.Time) (int64, bool) {
+	const secondsMax = math.MaxInt64/int64(time.Second) - 1
+	seconds := t.Unix()
+	return seconds*int64(time.Second) + int64(t.Nanosecond()), -secondsMax <= seconds && seconds <= secondsMax
 }
 
 // timeOf is the inverse of countOf. In an optional field, 0 is the zero Time.
@@ -135,8 +176,8 @@ func errTime(t time.Time, unit schema.Unit) error {
 type texts struct {
 	typ     reflect.Type
 	methods bool
-	mixed   bool // some of the methods may be those of an embedded field
-	scratch []byte
+	mixed   bool    // some of the methods may be those of an embedded field
+	scratch *[]byte // for get, if there are methods
 }
 
 func newTexts(t reflect.Type) texts {
@@ -166,8 +207,8 @@ func (t *texts) marshal(value unsafe.Pointer) (string, error) {
 	var text []byte
 	var err error
 	if appender, ok := v.Interface().(encoding.TextAppender); ok {
-		t.scratch, err = appender.AppendText(t.scratch[:0])
-		text = t.scratch
+		text, err = appender.AppendText((*t.scratch)[:0])
+		*t.scratch = text
 	} else {
 		text, err = v.Interface().(textual).MarshalText()
 	}

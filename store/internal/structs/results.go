@@ -161,7 +161,7 @@ func (r *results) setNumber(f *field, v reflect.Value, c report.Column, cell str
 		if err != nil {
 			return err
 		}
-		return setInteger(v.Type(), v.Addr().UnsafePointer(), n, kind)
+		return setInteger(v.Type(), integerKind(v.Type()), v.Addr().UnsafePointer(), n, kind)
 	case v.Kind() == reflect.Float64:
 		n, err := strconv.ParseFloat(cell, 64)
 		v.SetFloat(n)

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"math/rand/v2"
 	"testing"
+	"unsafe"
 
 	"example.com/ledger/schema"
 )
@@ -21,7 +22,7 @@ func TestPutPrintableAgreesWithPutID(t *testing.T) {
 	rng, f, taken := rand.New(rand.NewPCG(1, 2)), schema.Field{Name: "id", Kind: schema.Char24}, 0
 	for range 50_000 {
 		text, got, want := nearlyEqualText(rng), make([]byte, 24), make([]byte, 24)
-		if !putPrintable(got, text) {
+		if !putPrintable(unsafe.Pointer(&got[0]), len(got), text) {
 			continue
 		}
 		taken++
@@ -34,22 +35,40 @@ func TestPutPrintableAgreesWithPutID(t *testing.T) {
 	}
 }
 
-func TestShortEntriesAgreeWithTheMap(t *testing.T) {
-	rng, cache, found := rand.New(rand.NewPCG(3, 4)), newStringCache(), 0
+func TestPrintableLengthAgreesWithAppendID(t *testing.T) {
+	rng, f, taken := rand.New(rand.NewPCG(5, 6)), schema.Field{Name: "id", Kind: schema.Char24}, 0
 	for range 50_000 {
-		text := nearlyEqualText(rng)
-		code, known := cache.codes[text]
-		if key, e := cache.slot(text); e != nil && e.shortKey == key {
-			found++
-			if !known || e.code != code {
-				t.Fatalf("%q has the code %d, want %d", text, e.code, code)
-			}
+		stored := make([]byte, 24)
+		copy(stored, nearlyEqualText(rng))
+		n := printableLength(unsafe.Pointer(&stored[0]), len(stored))
+		if n == 0 {
+			continue
 		}
-		if !known {
-			cache.add(text, uint64(len(cache.codes)))
+		taken++
+		if want := f.AppendID(nil, stored); !bytes.Equal(stored[:n], want) {
+			t.Fatalf("%q is read as %q; AppendID gives %q", stored, stored[:n], want)
 		}
 	}
-	if found < 10_000 {
-		t.Errorf("only %d strings were found", found)
+	if taken < 10_000 {
+		t.Errorf("only %d IDs took the short way", taken)
+	}
+}
+
+func TestCodeTableAgreesWithAMap(t *testing.T) {
+	rng, cache, model := rand.New(rand.NewPCG(3, 4)), newStringCache(), map[string]uint64{"": 0}
+	for i := range uint64(50_000) {
+		text := nearlyEqualText(rng)
+		code, known := model[text]
+		e := cache.codes.find(text)
+		if known != (e != nil) || (known && e.code != code) {
+			t.Fatalf("%q has the entry %+v, want the code %d (known: %v)", text, e, code, known)
+		}
+		if !known || i%100 == 0 {
+			model[text] = i
+			cache.codes.add(text, i)
+		}
+	}
+	if cache.codes.used != len(model) {
+		t.Errorf("%d slots are used for %d strings", cache.codes.used, len(model))
 	}
 }

@@ -2,18 +2,16 @@ package structs
 
 import (
 	"context"
-	"encoding/binary"
 	"errors"
 	"fmt"
-	"math/bits"
 	"strings"
 	"sync"
-	"unsafe"
 
 	"example.com/ledger/dictionary"
 	"example.com/ledger/internal/access"
 	"example.com/ledger/internal/codeguard"
 	"example.com/ledger/report"
+	"example.com/ledger/schema"
 	"example.com/ledger/stream"
 )
 
@@ -22,117 +20,109 @@ var dictionaries = dictionary.Internal(access.Key{})
 // A stringCache has the strings of one field that a codec has met. It drops no entry: package store replaces
 // the codec when codes may have changed. The empty string is code 0.
 type stringCache struct {
-	mu    sync.RWMutex // taken once for each batch
-	codes map[string]uint64
+	codes codeTable // needs mu only for changes
+
+	mu    sync.RWMutex // taken once for many records
 	texts map[uint64]string
-
-	// short repeats some of codes. A lookup in the map would take as long as the rest of the append.
-	short [1 << shortBits]shortEntry
+	low   []string // repeats texts for the codes below lowCodes; "" for those that are not known
 }
 
-const shortBits = 12
+const lowCodes = 1 << 16
 
-// A shortKey is all bytes of a string of up to 16.
-type shortKey struct {
-	head, tail uint64
-	size       uint32
-}
-
-type shortEntry struct {
-	shortKey
-	code uint64
-}
-
-// slot returns the key of a string, and the only entry that can have it. An unused entry has the key of "", whose
-// code is 0.
-func (s *stringCache) slot(text string) (key shortKey, e *shortEntry) {
-	b := unsafe.Slice(unsafe.StringData(text), len(text))
-	key.size = uint32(len(b))
-	switch n := len(b); {
-	case n > 16:
-		return key, nil
-	case n >= 8:
-		key.head, key.tail = binary.LittleEndian.Uint64(b), binary.LittleEndian.Uint64(b[n-8:])
-	case n >= 4:
-		key.head, key.tail = uint64(binary.LittleEndian.Uint32(b)), uint64(binary.LittleEndian.Uint32(b[n-4:]))
-	case n > 0:
-		key.head = uint64(b[0]) | uint64(b[n/2])<<8 | uint64(b[n-1])<<16
+// addText notes a code's string. The caller holds mu.
+func (s *stringCache) addText(code uint64, text string) {
+	s.texts[code] = text
+	if code >= lowCodes {
+		return
 	}
-	const odd = 0x9e3779b97f4a7c15
-	high, low := bits.Mul64(key.head^odd, key.tail+odd)
-	hash := (high ^ low ^ uint64(key.size)) * odd
-	return key, &s.short[hash>>(64-shortBits)]
+	if lacking := int(code) + 1 - len(s.low); lacking > 0 {
+		s.low = append(s.low, make([]string, lacking)...)
+	}
+	s.low[code] = text
 }
 
-// add notes a string's code. The caller holds mu.
-func (s *stringCache) add(text string, code uint64) {
-	s.codes[text] = code
-	if key, e := s.slot(text); e != nil {
-		*e = shortEntry{key, code}
+// text returns a code's string. The caller holds mu.
+func (s *stringCache) text(code uint64) (text string, ok bool) {
+	if code < uint64(len(s.low)) {
+		text = s.low[code]
+		return text, text != "" || code == 0
 	}
+	text, ok = s.texts[code]
+	return text, ok
 }
 
 func newStringCache() *stringCache {
-	return &stringCache{codes: map[string]uint64{"": 0}, texts: map[uint64]string{0: ""}}
+	s := &stringCache{texts: map[uint64]string{0: ""}}
+	s.codes.add("", 0)
+	return s
 }
 
-// encodeStrings stores the codes of the values. All new strings of the batch cost one request.
-func (c *column) encodeStrings(ctx context.Context, s Stream, to, from Values) error {
-	for {
-		missing, err := c.putKnownCodes(to, from)
-		if err != nil || missing == nil {
-			return err
-		}
-		codes, err := s.Intern(ctx, c.Name, missing...)
-		if errors.Is(err, stream.ErrOption) || errors.Is(err, stream.ErrSchemaChanged) ||
-			errors.Is(err, codeguard.ErrUnknown) {
-			return fmt.Errorf("%s: %w", c.label, err)
-		}
-		if err != nil { // such as a locked stream, which has nothing to do with the field
-			return err
-		}
-		c.strings.mu.Lock()
-		for i, text := range missing {
-			c.strings.add(text, codes[i])
-			if _, changed := dictionary.Composed(text); !changed { // otherwise only the stream knows its form
-				c.strings.texts[codes[i]] = text
+// unknownStrings are those of a batch that have no code in the cache, by column.
+type unknownStrings map[*column]*stringList
+
+// A stringList has each string once, in the order in which they were met.
+type stringList struct {
+	texts  []string
+	listed map[string]bool
+}
+
+// encodeString stores a string's code, or notes that it has none.
+func (c *column) encodeString(stored []byte, text string, unknown *unknownStrings) error {
+	if e := c.strings.codes.find(text); e != nil {
+		putInteger(stored, int64(e.code))
+		return nil
+	}
+	if *unknown == nil {
+		*unknown = unknownStrings{}
+	}
+	list := (*unknown)[c]
+	if list == nil {
+		list = &stringList{listed: map[string]bool{}}
+		(*unknown)[c] = list
+	}
+	if list.listed[text] {
+		return nil
+	}
+	if err := dictionaries.CheckText(text); err != nil {
+		return dictionaries.Refusal(err)
+	}
+	text = strings.Clone(text) // it may be a part of a large message
+	list.listed[text] = true
+	list.texts = append(list.texts, text)
+	return nil
+}
+
+// intern puts the codes of strings into the caches, with one request for each column.
+func (c *Codec) intern(ctx context.Context, unknown unknownStrings) error {
+	for i := range c.columns {
+		column := &c.columns[i]
+		if list := unknown[column]; list != nil {
+			if err := column.intern(ctx, c.stream, list.texts); err != nil {
+				return err
 			}
 		}
-		c.strings.mu.Unlock()
 	}
+	return nil
 }
 
-// putKnownCodes returns the strings that have no code in the cache, each once.
-func (c *column) putKnownCodes(to, from Values) (missing []string, err error) {
-	c.strings.mu.RLock()
-	defer c.strings.mu.RUnlock()
-	texts, size := newTexts(c.typ), c.Kind.Size()
-	var listed map[string]bool
-	for i := range from.n {
-		text, err := texts.get(from.at(i))
-		if err != nil {
-			return nil, c.refuse(i, err)
-		}
-		if key, e := c.strings.slot(text); e != nil && e.shortKey == key {
-			putInteger(to.bytes(i, size), int64(e.code))
-			continue
-		}
-		code, ok := c.strings.codes[text]
-		putInteger(to.bytes(i, size), int64(code))
-		if ok || listed[text] {
-			continue
-		}
-		if listed == nil {
-			listed = map[string]bool{}
-		}
-		if err := dictionaries.CheckText(text); err != nil {
-			return nil, c.refuse(i, dictionaries.Refusal(err))
-		}
-		text = strings.Clone(text) // it may be a part of a large message
-		listed[text] = true
-		missing = append(missing, text)
+func (c *column) intern(ctx context.Context, s Stream, texts []string) error {
+	codes, err := s.Intern(ctx, c.Name, texts...)
+	if errors.Is(err, stream.ErrOption) || errors.Is(err, stream.ErrSchemaChanged) ||
+		errors.Is(err, codeguard.ErrUnknown) {
+		return fmt.Errorf("%s: %w", c.label, err)
 	}
-	return missing, nil
+	if err != nil { // such as a locked stream, which has nothing to do with the field
+		return err
+	}
+	c.strings.mu.Lock()
+	defer c.strings.mu.Unlock()
+	for i, text := range texts {
+		c.strings.codes.add(text, codes[i])
+		if _, changed := dictionary.Composed(text); !changed { // otherwise only the stream knows its form
+			c.strings.addText(codes[i], text)
+		}
+	}
+	return nil
 }
 
 // loadStrings adds the strings of the stored codes to the cache. A code without one is left for decodeStrings.
@@ -140,8 +130,8 @@ func (c *column) loadStrings(ctx context.Context, s Stream, from Values) error {
 	missing := map[uint64]string{}
 	c.strings.mu.RLock()
 	for i := range from.n {
-		code := uint64(c.Kind.Int(from.bytes(i, c.Kind.Size())))
-		if _, ok := c.strings.texts[code]; !ok {
+		code := uint64(c.Kind.Int(from.bytes(i, c.size)))
+		if _, ok := c.strings.text(code); !ok {
 			missing[code] = ""
 		}
 	}
@@ -164,8 +154,8 @@ func (c *column) loadStrings(ctx context.Context, s Stream, from Values) error {
 	for code, text := range missing {
 		if text != "" {
 			text = strings.Clone(text)
-			c.strings.texts[code] = text
-			c.strings.add(text, code)
+			c.strings.addText(code, text)
+			c.strings.codes.add(text, code)
 		}
 	}
 	return nil
@@ -174,10 +164,10 @@ func (c *column) loadStrings(ctx context.Context, s Stream, from Values) error {
 func (c *column) decodeStrings(to, from Values) (int, error) {
 	c.strings.mu.RLock()
 	defer c.strings.mu.RUnlock()
-	texts := newTexts(c.typ)
-	for i := range from.n {
-		code := uint64(c.Kind.Int(from.bytes(i, c.Kind.Size())))
-		text, ok := c.strings.texts[code]
+	texts := c.texts
+	for i := c.decodeLow(to, from); i < from.n; i++ {
+		code := uint64(c.Kind.Int(from.bytes(i, c.size)))
+		text, ok := c.strings.text(code)
 		if !ok {
 			return i, fmt.Errorf("%w: no string is known for the code %d of %s", report.ErrDictionary, code, c.Name)
 		}
@@ -186,6 +176,34 @@ func (c *column) decodeStrings(to, from Values) (int, error) {
 		}
 	}
 	return 0, nil
+}
+
+// decodeLow sets plain strings for as long as their codes are low and known, and returns how many it has set.
+func (c *column) decodeLow(to, from Values) int {
+	switch {
+	case c.usual != usualString:
+		return 0
+	case c.Kind == schema.U16:
+		return setLow[uint16](to, from, c.strings.low)
+	case c.Kind == schema.U32:
+		return setLow[uint32](to, from, c.strings.low)
+	}
+	return 0
+}
+
+func setLow[T uint16 | uint32](to, from Values, low []string) int {
+	for i := range from.n {
+		code := uint(*(*T)(from.at(i)))
+		if code >= uint(len(low)) {
+			return i
+		}
+		text := low[code]
+		if text == "" && code != 0 {
+			return i
+		}
+		*(*string)(to.at(i)) = text
+	}
+	return from.n
 }
 
 // StringFields returns the names of the fields that hold dictionary codes. c may be nil.
