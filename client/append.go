@@ -7,6 +7,7 @@ import (
 	"runtime"
 	"slices"
 	"sync"
+	"sync/atomic"
 
 	"example.com/ledger/internal/codeguard"
 	"example.com/ledger/stream"
@@ -17,10 +18,9 @@ const (
 	// unansweredBytes bounds the appends of a stream that wait for an answer: beyond it
 	// an append waits before it is sent.
 	unansweredBytes = 8 << 20
-	// unansweredLeast is what an append counts for at least, so that there are at most
-	// 256 of them: the server must still know each when it comes again.
-	unansweredLeast = unansweredBytes / 256
-	// smallBatchBytes is the size up to which a write costs more than waking the link's writer.
+	// unansweredLeast is what an append counts for at least, so that there are at most two full groups of them.
+	unansweredLeast = unansweredBytes / (2 * wire.GroupMax)
+	// smallBatchBytes is the size up to which a batch shares a write and a frame with others.
 	smallBatchBytes = 2048
 )
 
@@ -34,11 +34,18 @@ type appends struct {
 	queue  []*Pending
 	sent   int // the first of queue are with the server
 	kept   int // of these the first are answered, and to be sent again
+	frames int // that the server has not answered
 	chain  uint32
 	broken bool  // one of the chain has failed
 	tries  int   // how often in a row the server could not take the first one
 	pause  bool  // run waits before they are sent again
 	moved  error // the link's node doesn't lead: run goes to another one
+
+	remembered int // of the producer's batches, as a server said last: see window
+
+	sparePendings []Pending // these two are for newPending
+	spareRows     []byte
+	message       wire.AppendRecords // so that sending a small batch allocates nothing
 
 	renew    bool // the server does not know the producer: run calls renewProducer
 	renewals int  // for the first batch of the queue
@@ -55,11 +62,11 @@ type appends struct {
 // A Pending is an append under way.
 type Pending struct {
 	s      *Stream
-	frame  []byte // the append's, whose records are complete
-	given  bool   // to a link, which may still be writing it
-	count  uint32
+	rows   []byte
+	frame  []byte // of a large batch: room for the header and the fields, and then rows
 	want   uint64
-	weight int64
+	count  uint32
+	weight int32 // in the stream's room
 
 	guard      *codeguard.Guard // nil if the caller chose the codes
 	verifiedOn *link
@@ -68,10 +75,12 @@ type Pending struct {
 	loneRequest uint64
 
 	request uint64
+	given   bool // to a link, which may still be writing the frame
 	unknown bool // it may have been appended
 	shifted bool // an earlier attempt had a different batch number, and may have been appended under it
 
-	done       chan struct{} // closed when what follows is set
+	finished   atomic.Bool   // what follows done is set
+	done       chan struct{} // made under appends.mu by the first who has to wait, and closed when it is finished
 	first, end stream.Seq
 	repeated   bool
 	err        error
@@ -110,21 +119,43 @@ func (s *Stream) AppendAsync(ctx context.Context, recs []byte) (*Pending, error)
 
 // Wait returns when the batch is appended, or why it was not. See Append.
 func (p *Pending) Wait(ctx context.Context) (first, end stream.Seq, err error) {
-	p.readResponse(ctx)
-	select {
-	case <-p.done:
+	if p.await(ctx) {
 		return p.first, p.end, p.err
-	case <-ctx.Done():
 	}
 	if p.s.withdraw(p) {
 		return 0, 0, ctx.Err()
 	}
-	select {
-	case <-p.done:
+	if p.finished.Load() {
 		return p.first, p.end, p.err
-	default:
-		return 0, 0, fmt.Errorf("%w: %w", ErrFateUnknown, ctx.Err())
 	}
+	return 0, 0, fmt.Errorf("%w: %w", ErrFateUnknown, ctx.Err())
+}
+
+// await waits for the outcome, and reports false if ctx ends first. Most batches of a pipeline have theirs before
+// anyone asks, and so need no channel.
+func (p *Pending) await(ctx context.Context) bool {
+	if !p.finished.Load() {
+		p.readResponse(ctx)
+	}
+	if p.finished.Load() {
+		return true
+	}
+	a := &p.s.appends
+	a.mu.Lock()
+	if p.finished.Load() {
+		a.mu.Unlock()
+		return true
+	}
+	if p.done == nil {
+		p.done = make(chan struct{})
+	}
+	done := p.done
+	a.mu.Unlock()
+	select {
+	case <-done:
+	case <-ctx.Done():
+	}
+	return p.finished.Load()
 }
 
 // emptyFields are what comes before an append's records in its frame.
@@ -133,8 +164,6 @@ var emptyFields [wire.HeaderSize + wire.AppendFields]byte
 func (s *Stream) submit(ctx context.Context, want uint64, recs []byte) (*Pending, error) {
 	width := s.schema.Width()
 	n := len(recs) / width
-	p := &Pending{s: s, count: uint32(n), want: want,
-		weight: min(max(int64(len(recs)), unansweredLeast), unansweredBytes), done: make(chan struct{})}
 	switch {
 	case n*width != len(recs):
 		return nil, fmt.Errorf("%w: got %d bytes, record width is %d", stream.ErrBatchSize, len(recs), width)
@@ -144,25 +173,34 @@ func (s *Stream) submit(ctx context.Context, want uint64, recs []byte) (*Pending
 	case s.ReadOnly():
 		return nil, wire.ErrReadOnly
 	case n == 0:
-		close(p.done)
+		p := &Pending{s: s}
+		p.finished.Store(true)
 		return p, nil
 	}
 	s.begun.Do(func() { s.client.work.Go(s.run) })
-	if err := s.reserve(ctx, p); err != nil {
-		return nil, err
+	weight := s.weightOf(len(recs))
+	if weight > 0 {
+		if err := s.room.Acquire(ctx, weight); err != nil {
+			return nil, err
+		}
 	}
-	p.guard = codeguard.From(ctx, s.schema)
-	p.frame = append(emptyFields[:len(emptyFields):len(emptyFields)], recs...) // a copy, which make would zero first
+	var frame []byte
+	if len(recs) > smallBatchBytes {
+		frame = append(emptyFields[:len(emptyFields):len(emptyFields)], recs...) // a copy, which make would zero first
+	}
+	guard := codeguard.From(ctx, s.schema)
 	a := &s.appends
 	a.mu.Lock()
 	if a.fail != nil {
 		a.mu.Unlock()
-		s.free(p)
+		s.room.Release(weight)
 		return nil, a.fail
 	}
+	p := a.newPending(recs, frame)
+	p.s, p.count, p.want, p.weight, p.guard = s, uint32(n), want, int32(weight), guard
 	a.queue = append(a.queue, p)
 	l := a.link
-	s.send()
+	sent := s.send()
 	others := a.sent > 1
 	if p.given && !others {
 		p.lone, p.loneRequest = l, p.request
@@ -171,7 +209,8 @@ func (s *Stream) submit(ctx context.Context, want uint64, recs []byte) (*Pending
 	switch {
 	case l == nil:
 		s.awaken()
-	case others && s.slots != nil && len(recs) <= smallBatchBytes:
+	case !sent: // a response, a grant or run continues
+	case others && s.pipelined && len(recs) <= smallBatchBytes:
 		// A pipeline's caller does not wait, so its next batches can share this write.
 		l.out.Kick()
 	case others: // callers that have had their answers together: their next appends go out together
@@ -183,23 +222,33 @@ func (s *Stream) submit(ctx context.Context, want uint64, recs []byte) (*Pending
 	return p, nil
 }
 
-// reserve waits until one more append may be unanswered.
-func (s *Stream) reserve(ctx context.Context, p *Pending) error {
-	if err := s.room.Acquire(ctx, p.weight); err != nil || s.slots == nil {
-		return err
+// weightOf returns how much of the room a batch takes. The small ones of a store.Producer take none: its own window
+// bounds them.
+func (s *Stream) weightOf(size int) int64 {
+	if s.sole && size <= smallBatchBytes {
+		return 0
 	}
-	err := s.slots.Acquire(ctx, 1)
-	if err != nil {
-		s.room.Release(p.weight)
-	}
-	return err
+	return min(max(int64(size), unansweredLeast), unansweredBytes)
 }
 
-func (s *Stream) free(p *Pending) {
-	s.room.Release(p.weight)
-	if s.slots != nil {
-		s.slots.Release(1)
+// newPending returns a Pending with the records of a frame, or else with a copy of small ones. Several share their
+// allocations, which would otherwise be a third of a Send. mu must be held.
+func (a *appends) newPending(recs, frame []byte) *Pending {
+	if len(a.sparePendings) == 0 {
+		a.sparePendings = make([]Pending, 16)
 	}
+	p := &a.sparePendings[0]
+	a.sparePendings = a.sparePendings[1:]
+	if frame != nil {
+		p.frame, p.rows = frame, frame[len(emptyFields):]
+		return p
+	}
+	if len(a.spareRows) < len(recs) {
+		a.spareRows = make([]byte, 2*smallBatchBytes)
+	}
+	p.rows, a.spareRows = a.spareRows[:len(recs):len(recs)], a.spareRows[len(recs):]
+	copy(p.rows, recs)
+	return p
 }
 
 func (s *Stream) awaken() {
@@ -207,49 +256,6 @@ func (s *Stream) awaken() {
 	case s.wake <- struct{}{}:
 	default:
 	}
-}
-
-// send gives the link those that are not with the server yet, as far as it takes them.
-// appends.mu must be held; the link's Flush or Kick follows.
-func (s *Stream) send() {
-	a := &s.appends
-	for a.link != nil && a.fail == nil && !a.broken && !a.pause && a.sent < len(a.queue) {
-		if a.base <= a.stored && a.next > a.stored {
-			return // receive continues
-		}
-		p := a.queue[a.sent]
-		if !p.codesHold(a.link) {
-			s.awaken()
-			return // run verifies them
-		}
-		if p.given {
-			p.frame = slices.Clone(p.frame)
-		}
-		m := wire.AppendRecords{Handle: a.handle, Number: a.next, Want: p.want, Count: p.count, Chain: a.chain}
-		m.PutFields(p.frame[wire.HeaderSize:])
-		request, ok := a.link.append(p.frame, s)
-		if !ok {
-			return // a grant, or the next link, goes on
-		}
-		p.request, p.given = request, true
-		a.next++
-		a.sent++
-	}
-}
-
-// append sends an append if the server takes it now.
-func (l *link) append(frame []byte, s *Stream) (request uint64, ok bool) {
-	l.mu.Lock()
-	taken := l.waiting != nil && !l.leaving && l.credit > 0
-	if taken {
-		l.credit -= int64(len(frame) - wire.HeaderSize)
-	}
-	l.mu.Unlock()
-	if !taken {
-		return 0, false
-	}
-	request, err := l.askFrame(frame, wire.TypeAppend, answers{s})
-	return request, err == nil
 }
 
 // withdraw takes an append out of the queue that is not with the server and never was.
@@ -270,7 +276,12 @@ func (s *Stream) withdraw(p *Pending) bool {
 func (s *Stream) finish(i int, first uint64, err error) {
 	a := &s.appends
 	p := a.queue[i]
-	a.queue = slices.Delete(a.queue, i, i+1)
+	if i == 0 && len(a.queue) > 1 { // without moving the others
+		a.queue[0] = nil
+		a.queue = a.queue[1:]
+	} else {
+		a.queue = slices.Delete(a.queue, i, i+1)
+	}
 	if i < a.sent {
 		a.sent--
 	}
@@ -279,64 +290,14 @@ func (s *Stream) finish(i int, first uint64, err error) {
 	} else if p.unknown && !errors.Is(err, ErrFateUnknown) {
 		p.err = fmt.Errorf("%w: %w", ErrFateUnknown, err)
 	}
-	p.frame = nil
-	close(p.done)
-	s.free(p)
-}
-
-// answers are a Stream as the receiver of what its appends are answered with.
-type answers struct{ *Stream }
-
-// lost does nothing: the link tells the stream once, for all its appends.
-func (answers) lost(*link) {}
-
-func (r answers) receive(l *link, h wire.Header, body []byte) (bool, error) {
-	s, a := r.Stream, &r.appends
-	var appended wire.Appended
-	var failure error
-	if h.Type == wire.TypeError {
-		if failure = refusal(h, body); !errors.As(failure, new(*wire.Error)) {
-			return true, failure // an unreadable response says nothing about the outcome
-		}
-	} else if err := wire.Decode(h, body, &appended); err != nil {
-		return true, err
+	p.frame, p.rows = nil, nil
+	p.finished.Store(true)
+	if p.done != nil {
+		close(p.done)
 	}
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	if a.link != l {
-		return true, nil
+	if p.weight > 0 {
+		s.room.Release(int64(p.weight))
 	}
-	i := a.kept
-	if i >= a.sent || a.queue[i].request != h.Request || failure == nil && a.broken {
-		return true, fmt.Errorf("%w: appends were acknowledged out of order", wire.ErrProtocol)
-	}
-	if failure == nil {
-		a.base++
-		a.tries, a.renewals = 0, 0
-		a.queue[i].repeated = appended.Repeated
-		s.guarding.noteStored(appended.First, a.queue[i].count)
-		s.finish(i, appended.First, nil)
-		if a.base == a.stored+1 {
-			s.send()
-			l.out.Kick()
-		}
-		return true, nil
-	}
-	if !a.broken && errors.Is(failure, wire.ErrAborted) {
-		a.pause = true // nothing of the chain had failed: the server wants another handle
-	}
-	a.broken = true
-	s.failed(i, failure)
-	if a.kept == a.sent { // all of the chain are answered
-		a.broken, a.sent, a.kept, a.next = false, 0, 0, a.base
-		a.chain++
-		if a.pause || a.fail != nil {
-			s.awaken()
-		}
-		s.send()
-		l.out.Kick()
-	}
-	return true, nil
 }
 
 // failed decides whether an append that the server refused is sent again.
@@ -425,4 +386,5 @@ func (a *appends) detach() {
 		p.unknown = true
 	}
 	a.link, a.sent, a.kept, a.broken = nil, 0, 0, false
+	a.frames = 0
 }

@@ -43,12 +43,12 @@ func (s *Stream) verifyCodes(ctx context.Context, l *link) error {
 	a.mu.Unlock()
 	for _, p := range queue {
 		a.mu.Lock()
-		frame, holds := p.frame, p.codesHold(l)
+		rows, holds := p.rows, p.codesHold(l)
 		a.mu.Unlock()
-		if holds || frame == nil {
+		if holds || rows == nil {
 			continue
 		}
-		err := p.guard.Verify(ctx, l.epoch, frame[len(emptyFields):], s.Learn)
+		err := p.guard.Verify(ctx, l.epoch, rows, s.Learn)
 		if l.broken() { // another link may have answered
 			return errLost
 		}

@@ -47,6 +47,9 @@ type link struct {
 	leaving bool  // the server takes nothing more
 	handles map[*Stream]uint32
 	writers map[*Stream]bool // streams whose appends go over this link
+
+	pipelined uint32 // unanswered frames of all pipelines
+	starved   bool   // one of them waits for that number to fall
 }
 
 // A receiver gets the answers to a request. It must not wait for anything: the link
@@ -172,21 +175,6 @@ func (l *link) fail(cause error) {
 	}
 }
 
-// askFrame is ask with a complete frame but for its request and checksum. It must not be
-// changed any more.
-func (l *link) askFrame(frame []byte, t wire.Type, r receiver) (uint64, error) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	if l.waiting == nil {
-		return 0, errLost
-	}
-	l.register(r)
-	l.expect(l.last)
-	wire.Seal(frame, t, l.last)
-	l.out.PutFrame(frame)
-	return l.last, nil
-}
-
 // register makes r the receiver of a new request, which is l.last. mu must be held.
 func (l *link) register(r receiver) {
 	steady := l.pace.Steady()
@@ -236,15 +224,8 @@ func (l *link) take(h wire.Header, body []byte) error {
 		}
 		l.mu.Lock()
 		l.credit += int64(g.Bytes)
-		var writers []*Stream
-		for s := range l.writers {
-			writers = append(writers, s)
-		}
 		l.mu.Unlock()
-		for _, s := range writers {
-			s.granted()
-		}
-		l.out.Kick()
+		l.resumeWriters()
 		return nil
 	case wire.TypeError:
 		if h.Request == 0 {
@@ -262,12 +243,25 @@ func (l *link) take(h wire.Header, body []byte) error {
 	}
 	done, err := r.receive(l, h, body)
 	if done {
-		l.watchdog.answered(h.Request)
-		l.mu.Lock()
-		delete(l.waiting, h.Request)
-		l.mu.Unlock()
+		l.forget(h.Request, r)
 	}
 	return err
+}
+
+// forget ends a request that has had its last answer.
+func (l *link) forget(request uint64, r receiver) {
+	l.watchdog.answered(request)
+	l.mu.Lock()
+	delete(l.waiting, request)
+	resume := false
+	if a, ok := r.(answers); ok && a.pipelined {
+		l.pipelined--
+		resume, l.starved = l.starved, false
+	}
+	l.mu.Unlock()
+	if resume {
+		l.resumeWriters()
+	}
 }
 
 // A reply is the one answer to a request.

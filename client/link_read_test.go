@@ -263,11 +263,7 @@ func TestResponseIsReadWithoutWait(t *testing.T) {
 		t.Fatal(err)
 	}
 	l.relay.SetPatience(framing.Patience)
-	select {
-	case <-p.done:
-	case <-time.After(patience):
-		t.Fatal("the response was not read")
-	}
+	poll.Until(t, "the response is read", p.finished.Load)
 }
 
 // Tails and other requests begin and end at random points of a caller's appends.

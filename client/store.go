@@ -26,16 +26,13 @@ func (c *Client) Store() *store.Store {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	pending := int64(c.link.welcome.Pending)
-	return store.New(&backend{client: c, slots: semaphore.NewWeighted(max(1, pending/2)),
-		pipelined: semaphore.NewWeighted(max(1, pending/4))})
+	return store.New(&backend{client: c, slots: semaphore.NewWeighted(max(1, pending/2))})
 }
 
 type backend struct {
 	store.Extension
 	client *Client
 	slots  *semaphore.Weighted // for short requests: a server disconnects a client that has too many
-
-	pipelined *semaphore.Weighted // the same for the batches of all pipelines
 }
 
 func (b *backend) note(format string, args ...any) {

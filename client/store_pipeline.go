@@ -73,7 +73,7 @@ func (p *part) openPipeline(ctx context.Context, o StreamOptions) (*pipeline, er
 		}
 		return nil, wire.ErrReadOnly
 	}
-	s.slots = p.d.pipelined
+	s.pipelined = true
 	s.opened.BatchMax = rowsMax // the capacity can change while the handle is open
 	return &pipeline{Stream: s, want: wire.AnySeq}, nil
 }
@@ -98,15 +98,8 @@ type receipt Pending
 
 // Wait implements store.Receipt.
 func (r *receipt) Wait(ctx context.Context) (a store.Appended, err error) {
-	(*Pending)(r).readResponse(ctx)
-	select {
-	case <-r.done: // an outcome is preferred to the context's error
-	default:
-		select {
-		case <-r.done:
-		case <-ctx.Done():
-			return a, fmt.Errorf("%w: %w", ErrFateUnknown, ctx.Err())
-		}
+	if !(*Pending)(r).await(ctx) {
+		return a, fmt.Errorf("%w: %w", ErrFateUnknown, ctx.Err())
 	}
 	a.First, a.End = r.first, r.end
 	a.Repeated = r.repeated && !r.s.random // as in part.Append

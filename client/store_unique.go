@@ -83,7 +83,7 @@ func (p *Pending) keyRefusal(err error) error {
 	if !ok || r.Record < 0 || r.Record >= int(p.count) {
 		return nil
 	}
-	return &unique.Refusal{Err: r.Err, Record: r.Record, Rows: p.frame[len(emptyFields):]}
+	return &unique.Refusal{Err: r.Err, Record: r.Record, Rows: p.rows}
 }
 
 // HasOnNote reports whether Warn reaches the user.

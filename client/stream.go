@@ -38,12 +38,13 @@ type Stream struct {
 	sole     bool           // the producer is a store.Producer, whose numbers no other client may use
 	stale    *time.Duration // as in StreamOptions
 
+	pipelined bool // it is a store.Pipeline, whose caller does not wait
+
 	ctx    context.Context // of run; ends with release or with the Client
 	cancel context.CancelFunc
 
 	opening chan struct{}       // taken by who asks for a handle
 	room    *semaphore.Weighted // bytes of appends that may be unanswered
-	slots   *semaphore.Weighted // unanswered appends of all pipelines of a Store; nil for other streams
 	wake    chan struct{}       // for run
 
 	// Guarded by opening.

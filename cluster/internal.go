@@ -27,5 +27,10 @@ func (internalAPI) AppendAllInTerm(ctx context.Context, n *Node, name string, ba
 	return n.appendAll(ctx, name, batches, term)
 }
 
+func (internalAPI) AppendGroup(ctx context.Context, n *Node, name string, b Batch, counts []uint32,
+	term uint64) (_ Result, remembered int) {
+	return n.appendGroup(ctx, name, b, counts, term)
+}
+
 // RestrictToTerm makes a new Consumer's changes take effect in one term or not at all. 0 is any term.
 func (internalAPI) RestrictToTerm(c *Consumer, term uint64) { c.term = term }

@@ -1,7 +1,11 @@
 package server
 
 import (
+	"cmp"
+	"errors"
 	"fmt"
+	"slices"
+	"sync"
 	"time"
 
 	"example.com/ledger/internal/host"
@@ -10,21 +14,13 @@ import (
 )
 
 const (
-	groupRequests = 64      // appends that are answered together at most
+	groupRequests = 256     // appends that are answered together at most
 	groupBytes    = 4 << 20 // about as many bytes of them
+	groupBatches  = 2048    // and about as many batches
 	appendsBytes  = 8 << 20 // of appends that a connection may have on their way to the engine
 	aloneBytes    = 8 << 10 // after a larger append, the next one may be arriving though none of it is buffered
 	grantBytes    = wire.CreditDefault / 4
 )
-
-// A request is an append that waits for its turn.
-type request struct {
-	id   uint64
-	body *buffer // of the frame: freed when the records are with the engine
-	m    wire.AppendRecords
-	came time.Time
-	err  error // it is refused in its turn, so that answers are in order
-}
 
 // append takes an append from the socket. It returns an error where the client has
 // broken the protocol, or errRelieved; all else is answered. The body is freed in any case.
@@ -33,7 +29,7 @@ func (c *conn) append(h wire.Header, body *buffer) error {
 	credit := wire.CreditDefault + c.granted.Load() - c.taken
 	size := len(body.bytes)
 	c.taken += int64(size)
-	err := wire.Decode(h, body.bytes, &r.m)
+	err := r.decode(h)
 	if err == nil {
 		err = c.begin(h)
 	}
@@ -124,11 +120,7 @@ func (o *opened) run() {
 			return
 		}
 		o.appending.Lock()
-		for size := len(group[0].body.bytes); len(o.queue) > 0 && len(group) < groupRequests && size < groupBytes; {
-			r := <-o.queue
-			size += len(r.body.bytes)
-			group = append(group, r)
-		}
+		group = o.gather(group)
 		o.process(group)
 		o.appending.Unlock()
 		o.waiting.Add(-int64(len(group)))
@@ -136,17 +128,37 @@ func (o *opened) run() {
 	}
 }
 
+// gather adds to a group of one request what waits in the queue.
+func (o *opened) gather(group []*request) []*request {
+	size, batches := len(group[0].body.bytes), group[0].batchCount()
+	for len(o.queue) > 0 && len(group) < groupRequests && size < groupBytes && batches < groupBatches {
+		r := <-o.queue
+		size += len(r.body.bytes)
+		batches += r.batchCount()
+		group = append(group, r)
+	}
+	return group
+}
+
+// batchLists hold the batches of a group, so that an idle handle keeps no memory for them.
+var batchLists = sync.Pool{New: func() any { return new([]host.Batch) }}
+
 // process appends a group and answers it. One goroutine at a time calls it.
 func (o *opened) process(group []*request) {
-	var some [1]wire.Message
-	answers := some[:]
-	if len(group) > 1 {
-		answers = make([]wire.Message, len(group))
+	list := batchLists.Get().(*[]host.Batch)
+	batches := (*list)[:0]
+	for _, r := range group {
+		batches = r.addBatches(batches, o.producer)
 	}
-	o.appendGroup(group, answers)
-	for i, r := range group {
-		o.conn.answer(r.id, answers[i])
+	// The last waits for the disk itself, because it is then woken soonest.
+	batches[len(batches)-1].Options.Async = false
+	durable := o.appendGroup(group, batches)
+	for _, r := range group {
+		o.conn.answer(r.id, r.answer(batches[r.from:r.to], durable, o.remembered))
 	}
+	clear(batches)
+	*list = batches
+	batchLists.Put(list)
 }
 
 // A chain is the value of appends that are refused because one before them failed.
@@ -155,113 +167,126 @@ type chain struct {
 	broken bool
 }
 
-// appendGroup appends the batches in order and sets an answer for each. It returns when they are as durable as
-// the stream promises: one sync covers them all.
-func (o *opened) appendGroup(group []*request, answers []wire.Message) {
+// appendGroup appends the batches of the requests in order and gives each its outcome. It returns when they are as
+// durable as the stream promises: one sync covers them all.
+func (o *opened) appendGroup(group []*request, batches []host.Batch) (durable stream.Seq) {
 	o.turn.Add(1)
 	defer o.turn.Add(1)
 	var end stream.Seq
 	var used host.Writer
-	for done := 0; done < len(group); {
-		w := o.appendChain(group[done:])
-		for _, b := range o.batches {
-			r := group[done]
-			o.letGo(r)
+	for rest, done := group, 0; done < len(batches); {
+		w, n := o.appendChain(rest, batches, done)
+		for ; n > 0; n, done = n-1, done+1 {
+			b := &batches[done]
+			o.remembered = cmp.Or(b.Remembered, o.remembered)
 			if b.Err != nil {
-				o.broken = chain{r.m.Chain, true}
-				answers[done] = wire.NewError(b.Err)
+				o.broken = chain{rest[0].m.Chain, true}
 			} else {
 				used, end = w, max(end, b.Appended.End)
-				answers[done] = &wire.Appended{First: uint64(b.Appended.First), Count: r.m.Count,
-					Repeated: b.Appended.Repeated}
 			}
-			done++
 		}
-		clear(o.batches)
+		for len(rest) > 0 && rest[0].to <= done {
+			o.letGo(rest[0])
+			rest = rest[1:]
+		}
 	}
 	if used == nil {
-		return
+		return 0
 	}
 	durable, failed := used.Acknowledge(end)
-	for i := range group {
-		if a, ok := answers[i].(*wire.Appended); ok {
-			a.Durable = uint64(durable)
-			if failed != nil && a.First+uint64(a.Count) > a.Durable {
-				answers[i] = wire.NewError(fmt.Errorf("%w: %w", wire.ErrFateUnknown, failed))
-				o.broken = chain{group[i].m.Chain, true}
+	if failed != nil {
+		o.doubt(group, batches, durable, failed)
+	}
+	return durable
+}
+
+// doubt takes back the success of the batches that a failed sync has not covered.
+func (o *opened) doubt(group []*request, batches []host.Batch, durable stream.Seq, failed error) {
+	unknown := fmt.Errorf("%w: %w", wire.ErrFateUnknown, failed)
+	for _, r := range group {
+		for i := r.from; i < r.to; i++ {
+			if b := &batches[i]; b.Err == nil && b.Appended.End > durable {
+				b.Err = unknown
+				o.broken = chain{r.m.Chain, true}
 			}
 		}
 	}
 }
 
-// appendChain hands the first requests to the writer, which it returns. It leaves the outcomes of at least one
-// in o.batches.
-func (o *opened) appendChain(rest []*request) (w host.Writer) {
-	err := o.refusal(rest[0])
-	if err == nil {
-		o.broken.broken = false
-		err = o.with(o.conn.ctx, func(h *Handle) error {
-			w = h.writer
-			return o.submit(h, rest)
-		})
+// appendChain hands the batches from done on to the writer, which it returns. The first belongs to rest[0]. It also
+// returns how many have their outcomes, at least one.
+func (o *opened) appendChain(rest []*request, batches []host.Batch, done int) (w host.Writer, n int) {
+	if err := o.refusal(rest[0]); err != nil {
+		for i := done; i < rest[0].to; i++ {
+			batches[i].Err = err
+		}
+		return nil, rest[0].to - done
 	}
+	o.broken.broken = false
+	next := batches[done:o.chainEnd(rest)]
+	err := o.with(o.conn.ctx, func(h *Handle) (err error) {
+		w = h.writer
+		n, err = o.submit(h, next)
+		return err
+	})
 	if err != nil {
-		o.batches = append(o.batches[:0], host.Batch{Err: err})
+		next[0].Err, n = err, 1
 	}
-	return w
+	return w, n
 }
 
-// submit is appendChain with the stream. An error is the outcome of the first request, and no other was taken.
-func (o *opened) submit(h *Handle, rest []*request) error {
+// submit is appendChain with the stream. An error is the outcome of the first batch, and no other was taken.
+func (o *opened) submit(h *Handle, batches []host.Batch) (int, error) {
 	if err := h.Writable(); err != nil {
-		return err
+		return 0, err
 	}
 	var session host.Session
+	numbered := batches[0].Options.Number > 0
 	// A cluster fences a connection's appends without a number, too.
-	if o.seat != nil && (rest[0].m.Number > 0 || h.replicated()) {
+	if o.seat != nil && (numbered || h.replicated()) {
 		if err := o.seat.begin(o); err != nil {
-			return err
+			return 0, err
 		}
 		defer o.seat.appending.Unlock()
 		session = o.seat.session
-	} else if rest[0].m.Number > 0 {
+	} else if numbered {
 		leave, err := h.registry.producers.visit(producerKey{o.name, o.id, o.producer})
 		if err != nil {
-			return err
+			return 0, err
 		}
 		defer leave()
 	}
-	o.batches = o.batches[:0]
-	for i, r := range rest[:o.chainLength(rest, h.writer.ChainMax())] {
-		// The last of the group waits for the disk itself, because it is then woken soonest.
-		with := stream.AppendOptions{Number: r.m.Number, Async: i < len(rest)-1}
-		if r.m.Number > 0 {
-			with.Producer = o.producer
-		}
-		if r.m.Want != wire.AnySeq {
-			with.At = (*stream.Seq)(&r.m.Want)
-		}
-		o.batches = append(o.batches, host.Batch{Rows: r.m.Rows, Count: r.m.Count, Options: with})
+	n, err := o.appendBatches(h, session, batches)
+	if err != nil {
+		return 0, err
 	}
-	if err := o.appendBatches(h, session); err != nil {
-		return err
-	}
-	if len(o.batches) == 1 {
-		return o.batches[0].Err // so that a stream that was closed is opened again
-	}
-	return nil
+	return n, takeBackIfClosed(batches[:n])
 }
 
-// chainLength returns how many of the first requests can be appended at once. An append without a number
-// goes alone, since it would be carried out though one before it failed.
-func (o *opened) chainLength(rest []*request, most int) int {
+// takeBackIfClosed returns the error of batches that a closed stream has not touched, and removes their outcomes.
+// They are appended when the stream has been opened again.
+func takeBackIfClosed(batches []host.Batch) error {
+	err := batches[0].Err
+	tried := func(b host.Batch) bool { return !errors.Is(b.Err, wire.ErrAborted) }
+	if !errors.Is(err, stream.ErrClosed) || slices.ContainsFunc(batches[1:], tried) {
+		return nil
+	}
+	for i := range batches {
+		batches[i].Err = nil
+	}
+	return err
+}
+
+// chainEnd returns the end of the batches that can be appended at once with those of the first request. An append
+// without a number goes alone, since it would be carried out though one before it failed.
+func (o *opened) chainEnd(rest []*request) int {
 	first, n := rest[0], 1
-	for ; first.m.Number > 0 && n < min(most, len(rest)); n++ {
+	for ; first.m.Number > 0 && n < len(rest); n++ {
 		if r := rest[n]; r.m.Number == 0 || r.m.Chain != first.m.Chain || o.refusal(r) != nil {
 			break
 		}
 	}
-	return n
+	return rest[n-1].to
 }
 
 // refusal returns why an append isn't even tried, or nil.

@@ -144,6 +144,7 @@ func (c *conn) welcome() error {
 		Version: wire.Version, ReadOnly: c.server.registry.ReadOnly(), Moves: true, BodyMax: wire.BodyMax,
 		Pending: uint32(limits.Pending), Server: c.server.id, StreamIDs: true, Calls: true, Versions: true,
 		Horizons: true, Sessions: true, IDFields: true, ConsumerLocks: true, Shared: true, Arrow: true, Unique: true,
+		Groups: true,
 	})
 	c.granted.Store(appendsBytes - wire.CreditDefault)
 	c.out.Put(0, &wire.Grant{Bytes: appendsBytes - wire.CreditDefault})
@@ -225,7 +226,7 @@ func (c *conn) read() error {
 			return err
 		}
 		body, err := c.readBody(h)
-		if err == nil && h.Type == wire.TypeAppend {
+		if err == nil && isAppend(h) {
 			err = c.append(h, body)
 		} else if err == nil {
 			err = c.request(h, body)
@@ -248,7 +249,7 @@ const unpooledMax = 128
 // readBody reads the body that follows a header. The caller owns the buffer.
 func (c *conn) readBody(h wire.Header) (body *buffer, err error) {
 	size := int(h.Length)
-	if h.Type != wire.TypeAppend && size <= unpooledMax {
+	if !isAppend(h) && size <= unpooledMax {
 		body = &buffer{bytes: make([]byte, size)}
 	} else if body, err = acquireBuffer(c.ctx, c.server.frames, size); err != nil {
 		return nil, err

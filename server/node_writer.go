@@ -30,8 +30,6 @@ func (nodeWriter) Acknowledge(end stream.Seq) (stream.Seq, error) { return end, 
 
 func (nodeWriter) Sync() error { return nil }
 
-func (nodeWriter) ChainMax() int { return groupRequests }
-
 func (w nodeWriter) batch(rows []byte, o stream.AppendOptions) cluster.Batch {
 	return cluster.Batch{Records: rows, AppendOptions: cluster.AppendOptions{Producer: o.Producer, Number: o.Number,
 		At: o.At, NewProducer: o.NewProducer, Stream: w.h.entry.id, Schema: w.h.Schema()}}
@@ -55,22 +53,60 @@ func (w nodeWriter) Append(ctx context.Context, rows []byte, o stream.AppendOpti
 }
 
 func (w nodeWriter) AppendChain(ctx context.Context, s host.Session, chain []host.Batch) {
-	batches := make([]cluster.Batch, len(chain))
-	for i, b := range chain {
-		batches[i] = w.batch(b.Rows, b.Options)
-		batches[i].Count = b.Count
-		if b.Options.Number > 0 && s != nil {
-			batches[i].Session = s.(*nodeSession).Session
-		}
-	}
 	ctx, cancel := context.WithTimeout(ctx, replicateTimeout)
 	defer cancel()
+	if w.appendGroup(ctx, s, chain) {
+		return
+	}
+	batches := make([]cluster.Batch, len(chain))
+	for i := range chain {
+		batches[i] = w.chained(s, &chain[i])
+	}
 	broken := false
 	results := cluster.Internal(access.Key{}).AppendAllInTerm(ctx, w.node, w.h.Name(), batches, chain[0].Term)
 	for i, x := range results {
 		chain[i].Appended, chain[i].Err = appendedOf(x), appendError(x.Err, broken)
 		broken = chain[i].Err != nil
 	}
+}
+
+func (w nodeWriter) chained(s host.Session, b *host.Batch) cluster.Batch {
+	batch := w.batch(b.Rows, b.Options)
+	batch.Count = b.Count
+	if b.Options.Number > 0 && s != nil {
+		batch.Session = s.(*nodeSession).Session
+	}
+	return batch
+}
+
+// appendGroup appends a chain of small batches with one command. If it reports false, nothing has happened.
+//
+// A chain is never divided for this: its parts would have to wait for each other, in case one is refused.
+func (w nodeWriter) appendGroup(ctx context.Context, s host.Session, chain []host.Batch) bool {
+	if len(chain) < 2 || host.Combinable(chain, w.h.Schema().Width()) < len(chain) {
+		return false
+	}
+	all := host.Combine(chain)
+	defer all.Release()
+	batch := w.chained(s, &chain[0])
+	batch.Records = all.Rows
+	x, remembered := cluster.Internal(access.Key{}).AppendGroup(ctx, w.node, w.h.Name(), batch, all.Counts, chain[0].Term)
+	if errors.Is(x.Err, errors.ErrUnsupported) {
+		return false
+	}
+	chain[0].Remembered = remembered
+	next := x.First
+	for i := range chain {
+		b := &chain[i]
+		if x.Err != nil {
+			b.Err = appendError(x.Err, i > 0)
+			continue
+		}
+		b.Appended.First = next
+		next += stream.Seq(b.Count)
+		b.Appended.End = next
+	}
+	return true
 }
 
 // appendError is the answer to a batch for which the cluster has err. In a chain that is broken none

@@ -55,9 +55,9 @@ type opened struct {
 	appending sync.Mutex // keeps the queue's goroutine behind appendAlone
 
 	// Of the one goroutine that appends at the time.
-	broken  chain
-	batches []host.Batch
-	one     [1]*request
+	broken     chain
+	remembered int // the latest host.Batch.Remembered
+	one        [1]*request
 }
 
 // handle returns the stream. After a failure of the disk the registry closes it, and

@@ -44,24 +44,21 @@ func (o *opened) keepGuarded(p *host.Guarded) bool {
 	return !o.closed && o.turn.Load() == 0 && o.guarded.CompareAndSwap(nil, p)
 }
 
-// appendBatches hands o.batches to the writer, and keeps those that have an outcome.
-func (o *opened) appendBatches(h *Handle, session host.Session) error {
+// appendBatches hands a chain to the writer, and returns how many of its batches have an outcome.
+func (o *opened) appendBatches(h *Handle, session host.Session, batches []host.Batch) (int, error) {
 	p := o.guarded.Load()
 	if p == nil {
-		h.writer.AppendChain(o.conn.ctx, session, o.batches)
-		return nil
+		h.writer.AppendChain(o.conn.ctx, session, batches)
+		return len(batches), nil
 	}
 	if p.Guards != &h.entry.guards { // the stream was opened again after a failure, and may have gone back
 		next, err := h.entry.guards.Join(h.Settings(), o.schema, p.Rule, 0)
 		if err != nil {
-			return err
+			return 0, err
 		}
 		p.Leave()
 		p = next
 		o.guarded.Store(p)
 	}
-	n := p.AppendChain(o.conn.ctx, h.writer, session, o.batches)
-	clear(o.batches[n:])
-	o.batches = o.batches[:n]
-	return nil
+	return p.AppendChain(o.conn.ctx, h.writer, session, batches), nil
 }

@@ -119,8 +119,8 @@ func producerID(name string) (id stream.ProducerID) {
 // Newest returns how many batches the name had stored when the producer was opened.
 func (p *Producer[T]) Newest() uint64 { return p.sender.newest }
 
-// Send takes the next batch, and waits only while 256 batches or, on a server, 8 MiB are unacknowledged. It may
-// overwrite seq and ts in values, which the caller can use again when it returns.
+// Send takes the next batch, and waits only while 2,048 batches or, on a server, 8 MiB of large ones are
+// unacknowledged. It may overwrite seq and ts in values, which the caller can use again when it returns.
 //
 // After an error the batch was not taken and has no number. That is final only if an earlier batch has failed. A
 // producer with a name refuses an empty batch with stream.ErrBatchSize, because Newest could not count it.

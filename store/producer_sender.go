@@ -8,6 +8,7 @@ import (
 	"maps"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"example.com/ledger/internal/unique"
@@ -15,8 +16,9 @@ import (
 )
 
 const (
-	// sendWindow is how many batches a Producer takes before it waits for the oldest.
-	sendWindow = 256
+	// sendWindow is how many batches a Producer takes before it waits for the oldest: one group
+	// that is with a server, and one that is being gathered.
+	sendWindow = 2048
 	// closeWait is how long Producer.Close waits for a server.
 	closeWait = 10 * time.Second
 )
@@ -30,9 +32,15 @@ type sender struct {
 	newest  uint64
 	close   func() error
 
-	turn   chan struct{} // held during a Send
-	buffer []byte        // guarded by turn
-	keys   *uniqueKeys   // guarded by turn; nil without ProducerOptions.Unique
+	turn   turn        // held during a Send
+	buffer []byte      // guarded by turn
+	spare  []Pending   // guarded by turn; several share an allocation
+	keys   *uniqueKeys // guarded by turn; nil without ProducerOptions.Unique
+
+	// room is how many batches can be taken without a look at the window, and stopped whether none may be. They spare
+	// a Send the mutex.
+	room    uint64 // guarded by turn
+	stopped atomic.Bool
 
 	mu        sync.Mutex
 	pipelines []Pipeline           // by partition; changed only with the turn
@@ -59,7 +67,7 @@ func (s *Stream) openSender(ctx context.Context, name string, o ProducerOptions)
 			return nil, err
 		}
 	}
-	p := &sender{s: s, name: name, options: o, turn: make(chan struct{}, 1)}
+	p := &sender{s: s, name: name, options: o, turn: turn{next: make(chan struct{}, 1)}}
 	keys, err := newUniqueKeys(p)
 	if err != nil {
 		return nil, err
@@ -110,20 +118,51 @@ func (p *sender) named(err error) error {
 
 // takeTurn waits until the next batch may be sent. Unless it fails, the caller calls endTurn.
 func (p *sender) takeTurn(ctx context.Context) error {
-	select {
-	case p.turn <- struct{}{}:
-	case <-ctx.Done():
-		return ctx.Err()
+	if err := p.turn.take(ctx); err != nil {
+		return err
 	}
-	p.settle(ctx, max(p.taken+1, sendWindow)-sendWindow)
-	err := p.refusal(ctx)
-	if err != nil {
-		p.endTurn()
+	if p.room == 0 {
+		p.makeRoom(ctx)
 	}
-	return err
+	if p.room > 0 && !p.stopped.Load() && ctx.Err() == nil {
+		return nil
+	}
+	p.endTurn()
+	return p.refusal(ctx)
 }
 
-func (p *sender) endTurn() { <-p.turn }
+func (p *sender) endTurn() { p.turn.give() }
+
+// makeRoom waits until the window has room for a batch, unless ctx ends first. It also settles the next batches if
+// their outcomes are known, as those of a group are. The caller has the turn.
+func (p *sender) makeRoom(ctx context.Context) {
+	const atOnce = 256
+	if p.taken >= sendWindow {
+		oldest := p.taken - sendWindow
+		if !p.settle(ctx, oldest+1) {
+			return
+		}
+		p.settleKnown(oldest+1, oldest+atOnce)
+	}
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.room = p.settled + sendWindow - p.taken
+}
+
+// settleKnown settles the batches of a range until one would have to wait for a server. Those before it are settled.
+// The caller has the turn, so the window does not change.
+func (p *sender) settleKnown(from, to uint64) {
+	ended, end := context.WithCancel(context.Background())
+	end()
+	for ; from < to; from++ {
+		if known, _ := p.window[from%sendWindow].wait(ended, func(Appended) {}); !known { // it calls fail
+			break
+		}
+	}
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.settled = max(p.settled, from)
+}
 
 // refusal returns why no batch can be taken now, or nil.
 func (p *sender) refusal(ctx context.Context) error {
@@ -148,7 +187,12 @@ func (p *sender) send(ctx context.Context, rows []byte) (*Pending, error) {
 			return nil, p.named(p.keys.explain(ctx, err, rows))
 		}
 	}
-	pending := &Pending{sender: p, index: p.taken}
+	if len(p.spare) == 0 {
+		p.spare = make([]Pending, 8)
+	}
+	pending := &p.spare[0]
+	p.spare = p.spare[1:]
+	pending.sender, pending.index = p, p.taken
 	var err error
 	switch count := len(rows) / p.s.Schema().Width(); {
 	case count == 0 && p.name != "":
@@ -174,6 +218,7 @@ func (p *sender) send(ctx context.Context, rows []byte) (*Pending, error) {
 	p.withdrawLocked()
 	p.window[p.taken%sendWindow] = pending
 	p.taken++
+	p.room--
 	return pending, nil
 }
 
@@ -218,6 +263,7 @@ func (p *sender) fail(index uint64, err error) error {
 	if p.failure == nil || index <= p.failedAt {
 		p.failure, p.failedAt = err, index
 	}
+	p.stopped.Store(true)
 	return err
 }
 
@@ -313,13 +359,12 @@ func (p *sender) shut() error {
 	defer p.s.store.senders.Delete(p)
 	p.mu.Lock()
 	p.closed = true
+	p.stopped.Store(true)
 	p.mu.Unlock()
 	ctx, cancel := context.WithTimeout(context.Background(), closeWait)
 	defer cancel()
-	select {
-	case p.turn <- struct{}{}: // a Send that had begun is over
+	if p.turn.take(ctx) == nil { // a Send that had begun is over
 		p.endTurn()
-	case <-ctx.Done():
 	}
 	err := p.flush(ctx)
 	for _, pipeline := range p.pipelines {

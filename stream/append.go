@@ -54,7 +54,7 @@ func (s *Stream) AppendAt(want Seq, recs []byte) (first, end Seq, err error) {
 // when WaitDurable(ctx, end) returns nil, or when Cursors().Durable has reached
 // end; a sync is on its way then.
 func (s *Stream) AppendAsync(recs []byte) (first, end Seq, err error) {
-	return s.appendAsync(anySeq, recs, nil)
+	return s.appendAsync(anySeq, recs, nil, true)
 }
 
 // AppendOptions are conditions of one append. The zero value has none.
@@ -75,25 +75,27 @@ type AppendOptions struct {
 
 // AppendWith is Append with conditions, in any combination.
 func (s *Stream) AppendWith(recs []byte, o AppendOptions) (first, end Seq, err error) {
-	first, end, _, err = s.appendWith(recs, &o)
+	first, end, _, err = s.appendWith(recs, &o, true)
 	return first, end, err
 }
 
-// A numberedBatch is a producer's number on its way through an append.
+// A numberedBatch is a producer's number on its way through an append. Only appendChain gives it several, of new
+// batches that fit into the active segment together.
 type numberedBatch struct {
-	entry    producer.Entry
+	entries  []producer.Entry
 	repeated bool // the batch was there already; set under mu
 }
 
-func (b *numberedBatch) entryOrNil() *producer.Entry {
+func (b *numberedBatch) entriesOrNil() []producer.Entry {
 	if b == nil {
 		return nil
 	}
-	return &b.entry
+	return b.entries
 }
 
-// appendWith is AppendWith that also reports whether the producer had appended the batch before.
-func (s *Stream) appendWith(recs []byte, o *AppendOptions) (first, end Seq, repeated bool, err error) {
+// appendWith is AppendWith that also reports whether the producer had appended the batch before. Without flush, an
+// asynchronous batch reaches the page cache only with the sync that it asks for.
+func (s *Stream) appendWith(recs []byte, o *AppendOptions, flush bool) (first, end Seq, repeated bool, err error) {
 	want := uint64(anySeq)
 	if o.At != nil {
 		if want = uint64(*o.At); want == anySeq {
@@ -102,8 +104,8 @@ func (s *Stream) appendWith(recs []byte, o *AppendOptions) (first, end Seq, repe
 	}
 	var b *numberedBatch
 	if o.Number != 0 {
-		b = new(numberedBatch)
-		if b.entry, err = s.entryOf(*o, recs); err != nil {
+		b = &numberedBatch{entries: make([]producer.Entry, 1)}
+		if b.entries[0], err = s.entryOf(*o, recs); err != nil {
 			return 0, 0, false, err
 		}
 		if o.NewProducer && o.Number == 1 {
@@ -111,18 +113,21 @@ func (s *Stream) appendWith(recs []byte, o *AppendOptions) (first, end Seq, repe
 		}
 	}
 	if o.Async {
-		first, end, err = s.appendAsync(want, recs, b)
+		first, end, err = s.appendAsync(want, recs, b, flush)
 	} else {
 		first, end, err = s.appendWait(want, recs, b)
 	}
 	return first, end, b != nil && b.repeated, err
 }
 
-func (s *Stream) appendAsync(want uint64, recs []byte, b *numberedBatch) (first, end Seq, err error) {
+func (s *Stream) appendAsync(want uint64, recs []byte, b *numberedBatch, flush bool) (first, end Seq, err error) {
 	s.mu.Lock()
 	from, to, err := s.appendGuardedLocked(want, recs, b)
 	if err == nil && to > s.durable && s.commit {
-		if err = s.flush(); err == nil {
+		if flush {
+			err = s.flush()
+		}
+		if err == nil {
 			s.group.ask()
 		}
 	}
@@ -183,12 +188,12 @@ func (s *Stream) appendLocked(want uint64, recs []byte, b *numberedBatch) (first
 		return 0, 0, err
 	}
 	m := g.active
-	var e *producer.Entry
+	var e []producer.Entry
 	if m == nil || n > m.limit-m.n || b != nil {
 		if old, again, err := s.roomOrAnswerLocked(n, b); again || err != nil {
 			return old.First, old.End(), err
 		}
-		m, e = g.active, b.entryOrNil()
+		m, e = g.active, b.entriesOrNil()
 	}
 	first = g.appended
 	if want != anySeq && want != first {
@@ -197,8 +202,9 @@ func (s *Stream) appendLocked(want uint64, recs []byte, b *numberedBatch) (first
 	if n == 0 {
 		return first, first, nil
 	}
-	if e != nil {
-		e.First = first
+	for i, next := 0, first; i < len(e); i++ {
+		e[i].First = next
+		next += e[i].Count
 	}
 	s.stamp(recs, first)
 	if s.view.stampsMore {
@@ -222,7 +228,7 @@ func (s *Stream) appendLocked(want uint64, recs []byte, b *numberedBatch) (first
 		s.poison(err)
 		return first, first, g.fail
 	}
-	g.counts.appends++
+	g.counts.appends += uint64(max(1, len(e)))
 	g.counts.records += uint64(n)
 	end = first + uint64(n)
 	g.appended = end
@@ -246,7 +252,7 @@ func (s *Stream) roomOrAnswerLocked(n int, b *numberedBatch) (old producer.Batch
 			return old, again, err
 		}
 	}
-	waited, err := s.makeRoomLocked(n, b.entryOrNil())
+	waited, err := s.makeRoomLocked(n, b.entriesOrNil())
 	if err != nil || b == nil || !waited {
 		return producer.Batch{}, false, err
 	}
@@ -300,7 +306,7 @@ func paddingOf(s *schema.Schema) (p padding, many bool) {
 // spread writes a batch that crosses the end of a segment, or has a producer's
 // number. The journals that it needs are ready. Segments that it fills are ended
 // when it is complete. Any error leaves a part of it, which recovery cuts.
-func (s *Stream) spread(recs []byte, n int, e *producer.Entry) error {
+func (s *Stream) spread(recs []byte, n int, e []producer.Entry) error {
 	seq, numbered := s.appended, e != nil
 	if s.left(n, e) == 0 {
 		s.active = nil
@@ -314,13 +320,9 @@ func (s *Stream) spread(recs []byte, n int, e *producer.Entry) error {
 			}
 		}
 		if e != nil {
-			var b [producer.EntrySize]byte
-			if err := m.j.Extension(e.Append(b[:0]), s.durable); err != nil {
+			if err := s.writeNumbers(m, e); err != nil {
 				return err
 			}
-			s.restrict(m)
-			s.producers.Add(*e)
-			m.numbered = append(m.numbered, *e)
 			e = nil
 		}
 		k := min(n, m.limit-m.n)
@@ -343,6 +345,24 @@ func (s *Stream) spread(recs []byte, n int, e *producer.Entry) error {
 			s.end(m)
 		}
 	}
+	return nil
+}
+
+// writeNumbers puts producers' numbers into the journal of m, in front of their records, and remembers them.
+func (s *Stream) writeNumbers(m *memtable, entries []producer.Entry) error {
+	s.extension = s.extension[:0]
+	for i := range entries {
+		s.extension = entries[i].Append(s.extension)
+	}
+	if err := m.j.Extension(s.extension, s.durable); err != nil {
+		return err
+	}
+	s.restrict(m)
+	s.producers.AddAll(entries)
+	if m.numbered == nil {
+		m.numbered, s.spareNumbered = s.spareNumbered, nil
+	}
+	m.numbered = append(m.numbered, entries...)
 	return nil
 }
 

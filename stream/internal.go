@@ -115,5 +115,21 @@ func (internalAPI) RestoreMeta(s *Stream) (restored bool, err error) {
 }
 
 func (internalAPI) AppendWith(s *Stream, recs []byte, o *AppendOptions) (first, end Seq, repeated bool, err error) {
-	return s.appendWith(recs, o)
+	return s.appendWith(recs, o, true)
+}
+
+func (internalAPI) AppendUnflushed(s *Stream, recs []byte, o *AppendOptions) (first, end Seq, again bool, err error) {
+	return s.appendWith(recs, o, false)
+}
+
+func (internalAPI) AppendChain(s *Stream, recs []byte, counts []uint32, o *AppendOptions,
+	stored func(first Seq, repeated bool)) (remembered int, err error) {
+	return s.appendChain(recs, counts, o, stored)
+}
+
+// Commits reports whether the durability is Commit, without the copy that Info makes.
+func (internalAPI) Commits(s *Stream) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.commit
 }

@@ -136,7 +136,7 @@ func (s *Stream) entryOf(o AppendOptions, recs []byte) (producer.Entry, error) {
 // repeated returns the answer to a batch that was appended before. With neither that
 // nor an error it is its producer's next one. Under mu.
 func (s *Stream) repeated(b *numberedBatch) (old producer.Batch, again bool, err error) {
-	e := &b.entry
+	e := &b.entries[0]
 	old, again, newest, err := s.producers.Check(*e)
 	b.repeated = again
 	if err != nil {
@@ -314,9 +314,7 @@ func overlaps(r journal.Ranges, from, to uint64) bool {
 // background: its journal, which has them, is about to be used again. wait returns when
 // that is done.
 func (s *Stream) saveNumbered(m *memtable) (wait func() error) {
-	for _, e := range m.numbered {
-		s.savedProducers.Add(e)
-	}
+	s.savedProducers.AddAll(m.numbered)
 	if m.numbered = nil; !s.savedProducers.Changed() {
 		return nothingToSave
 	}

@@ -36,7 +36,7 @@ type ring struct {
 // Where a power loss may take one segment and leave another, a numbered batch is in one,
 // so that its producer is never asked for the half of it: the active segment ends early.
 // Only one that is larger than a segment is divided: see memtable.whole.
-func (s *Stream) left(n int, e *producer.Entry) int {
+func (s *Stream) left(n int, e []producer.Entry) int {
 	if s.active == nil {
 		return 0
 	}
@@ -44,7 +44,7 @@ func (s *Stream) left(n int, e *producer.Entry) int {
 	if e == nil {
 		return free
 	}
-	cost := extensionCost(producer.EntrySize, s.width)
+	cost := extensionCost(len(e)*producer.EntrySize, s.width)
 	if free = max(0, free-cost); !s.commit && free < n && n <= s.info.Capacity-cost {
 		return 0
 	}
@@ -65,7 +65,7 @@ func (s *Stream) restrict(m *memtable) {
 }
 
 // rollsFor is how many journals must be started for n records.
-func (s *Stream) rollsFor(n int, e *producer.Entry) int {
+func (s *Stream) rollsFor(n int, e []producer.Entry) int {
 	left := s.left(n, e)
 	if n -= left; n <= 0 {
 		return 0
@@ -81,7 +81,7 @@ func (s *Stream) rollsFor(n int, e *producer.Entry) int {
 // makeRoomLocked sees to it that n records can be appended: the active segment has
 // room, or enough journals are ready. Under mu, which it releases to wait; it reports
 // whether it did.
-func (s *Stream) makeRoomLocked(n int, e *producer.Entry) (waited bool, err error) {
+func (s *Stream) makeRoomLocked(n int, e []producer.Entry) (waited bool, err error) {
 	for {
 		more, err := s.roomLocked(n, e)
 		if waited = waited || more; err != nil || !s.altering {
@@ -96,7 +96,7 @@ func (s *Stream) makeRoomLocked(n int, e *producer.Entry) (waited bool, err erro
 }
 
 // roomLocked is makeRoomLocked with the settings that the stream has.
-func (s *Stream) roomLocked(n int, e *producer.Entry) (waited bool, err error) {
+func (s *Stream) roomLocked(n int, e []producer.Entry) (waited bool, err error) {
 	if n == 0 {
 		return false, nil
 	}
@@ -128,7 +128,7 @@ func (s *Stream) roomLocked(n int, e *producer.Entry) (waited bool, err error) {
 
 // awaitRoomLocked waits until the journals for n records are ready, the background has
 // given up on them, or the time for it is over. Under mu, which it releases meanwhile.
-func (s *Stream) awaitRoomLocked(n int, e *producer.Entry) error {
+func (s *Stream) awaitRoomLocked(n int, e []producer.Entry) error {
 	late := s.writeStallTimeout < 0
 	if s.writeStallTimeout > 0 {
 		t := time.AfterFunc(s.writeStallTimeout, func() {

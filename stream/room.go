@@ -16,8 +16,8 @@ import (
 
 // reserve sees to it that a batch can be written that goes into several journals, or has a
 // producer's number. What it returns is for refused. Under mu.
-func (s *Stream) reserve(n int, e *producer.Entry) error {
-	size := int64(n)*int64(s.width) + producer.EntrySize + 3*journal.FrameSize
+func (s *Stream) reserve(n int, e []producer.Entry) error {
+	size := int64(n)*int64(s.width) + int64(max(1, len(e)))*producer.EntrySize + 3*journal.FrameSize
 	if s.left(n, e) > 0 {
 		if err := s.active.j.Reserve(s.active.j.Pos(), size); err != nil {
 			return err

@@ -94,10 +94,12 @@ func (s *Stream) sealLocked(m *memtable) error {
 	if len(s.live) > 1 && s.live[1].ended {
 		next = s.live[1].rows[:s.live[1].n*s.width]
 	}
+	numbered := m.numbered
 	s.mu.Unlock()
 	saved := s.saveNumbered(m)
 	f, err := s.writeSegment(rows, next, flags, synced, saved)
 	s.mu.Lock()
+	s.spareNumbered = numbered[:0]
 	_, final := errors.AsType[*disk.SyncDirError](err)
 	if err == nil && !synced && s.needed(m) {
 		// A Sync has promised these records meanwhile: their journal may go

@@ -64,6 +64,7 @@ type engine struct {
 	schema            *schema.Schema // of journals and new segments; schema, width and tag change only in alterDeeply
 	width             int
 	converted         []byte // under mu: see storedLocked
+	extension         []byte // under mu: see writeNumbers
 	newestTime        int64  // under mu: the largest ts, where the engine stamps it
 	tag               uint32
 	id                [16]byte
@@ -100,6 +101,7 @@ type engine struct {
 	producers      producer.Table
 	savedProducers *producer.Table // what their file has; the sealer's
 	heldProducers  heldProducers
+	spareNumbered  []producer.Entry // the memory of a sealed segment's list, for the next one
 
 	group  group
 	ring   ring

@@ -22,18 +22,24 @@ type DirWriter struct {
 
 // Append implements Writer.
 func (w *DirWriter) Append(_ context.Context, rows []byte, o stream.AppendOptions) (a store.Appended, err error) {
-	if w.Layout.Key != "" {
-		if err := w.checkRouting(rows, o); err != nil {
-			return a, err
-		}
-	}
-	if o.Number == 1 && w.Owners != nil { // it may evict a producer that was connected before a restart
-		if err := w.Owners.load(w.Stream); err != nil {
-			return a, err
-		}
+	if err := w.admit(rows, &o); err != nil {
+		return a, err
 	}
 	a.First, a.End, a.Repeated, err = streams.AppendWith(w.Stream, rows, &o)
 	return a, err
+}
+
+// admit does what must precede the append of a batch.
+func (w *DirWriter) admit(rows []byte, o *stream.AppendOptions) error {
+	if w.Layout.Key != "" {
+		if err := w.checkRouting(rows, *o); err != nil {
+			return err
+		}
+	}
+	if o.Number == 1 && w.Owners != nil { // it may evict a producer that was connected before a restart
+		return w.Owners.load(w.Stream)
+	}
+	return nil
 }
 
 // checkRouting returns partition.ErrKey if a record belongs to another partition. A batch
@@ -48,43 +54,40 @@ func (w *DirWriter) checkRouting(rows []byte, o stream.AppendOptions) error {
 			lookup = err
 		}
 	}
+	route, key, err := w.router()
+	if err != nil {
+		return err
+	}
+	if want := w.strayTo(route, rows); want != w.Index {
+		return cmp.Or(lookup, fmt.Errorf("%w: by its %s, a record belongs to partition %d, not %d",
+			partition.ErrKey, key, want, w.Index))
+	}
+	return nil
+}
+
+// router returns the function that gives a record's partition, and the key's name in the writer's version.
+func (w *DirWriter) router() (route func(record []byte) int, key string, err error) {
 	layout, s := w.Layout, w.Stream.Schema()
 	if _, ok := s.Index(layout.Key); !ok { // it was renamed
 		layout.Key = store.KeyIn(layout, w.Stream.Info().History, s)
 	}
-	route, err := layout.Router(s, nil)
-	for width := s.Width(); err == nil && len(rows) >= width; rows = rows[width:] {
-		if want := route(rows); want != w.Index {
-			err = cmp.Or(lookup, fmt.Errorf("%w: by its %s, a record belongs to partition %d, not %d",
-				partition.ErrKey, layout.Key, want, w.Index))
-		}
-	}
-	return err
+	route, err = layout.Router(s, nil)
+	return route, layout.Key, err
 }
 
-// ChainMax implements Writer. An append only reaches the page cache, so a longer chain would save nothing.
-func (*DirWriter) ChainMax() int { return 1 }
-
-// AppendChain implements Writer.
-func (w *DirWriter) AppendChain(ctx context.Context, s Session, chain []Batch) {
-	b := &chain[0]
-	if width := w.Stream.Schema().Width(); len(b.Rows) != int(b.Count)*width {
-		b.Err = fmt.Errorf("%w: %d records in %d bytes, and a record has %d",
-			stream.ErrBatchSize, b.Count, len(b.Rows), width)
-		return
-	}
-	if b.Options.Number > 0 && s != nil {
-		b.Err = s.(*dirSession).prepare(w, &b.Options)
-		if b.Err != nil {
-			return
+// strayTo returns the partition of the first record that belongs to another one, or else the writer's own.
+func (w *DirWriter) strayTo(route func(record []byte) int, rows []byte) int {
+	for width := w.Stream.Schema().Width(); len(rows) >= width; rows = rows[width:] {
+		if want := route(rows); want != w.Index {
+			return want
 		}
 	}
-	b.Appended, b.Err = w.Append(ctx, b.Rows, b.Options)
+	return w.Index
 }
 
 // Acknowledge implements Writer.
 func (w *DirWriter) Acknowledge(end stream.Seq) (durable stream.Seq, err error) {
-	if w.Stream.Info().Durability == stream.Commit {
+	if w.Stream.Cursors().Durable < end && streams.Commits(w.Stream) {
 		// The engine ends this wait: its sync returns, or the stream is poisoned.
 		err = w.Stream.WaitDurable(context.Background(), end)
 	}

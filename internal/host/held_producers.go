@@ -60,6 +60,10 @@ func (w *heldWriter) Append(ctx context.Context, rows []byte, o stream.AppendOpt
 }
 
 func (w *heldWriter) AppendChain(ctx context.Context, session Session, chain []Batch) {
+	if session == nil {
+		w.DirWriter.AppendChain(ctx, nil, chain)
+		return
+	}
 	s := session.(*heldSession)
 	w.names.mu.RLock()
 	defer w.names.mu.RUnlock()

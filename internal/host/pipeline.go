@@ -12,7 +12,7 @@ import (
 	"example.com/ledger/stream"
 )
 
-// A pipeline implements store.Pipeline with the engine's asynchronous appends, whose syncs overlap.
+// A pipeline implements store.Pipeline with the engine's asynchronous appends, whose writes and syncs are shared.
 type pipeline struct {
 	store.Extension
 	log     log
@@ -96,11 +96,11 @@ func isHarmless(ctx context.Context, err error) bool {
 }
 
 func (p *pipeline) append(ctx context.Context, w Writer, rows []byte) (store.Appended, error) {
-	if p.session == nil {
-		return w.Append(ctx, rows, stream.AppendOptions{Async: true})
-	}
 	p.chain[0] = Batch{Rows: rows, Count: uint32(len(rows) / p.log.d.schema.Width()),
-		Options: stream.AppendOptions{Producer: p.id, Number: p.number + 1, Async: true}}
+		Options: stream.AppendOptions{Async: true}}
+	if p.session != nil {
+		p.chain[0].Options.Producer, p.chain[0].Options.Number = p.id, p.number+1
+	}
 	if p.guarded != nil {
 		p.guarded.AppendChain(ctx, w, p.session, p.chain[:])
 	} else {

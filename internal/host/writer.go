@@ -14,10 +14,9 @@ type Writer interface {
 	// Append is store.Log.Append.
 	Append(ctx context.Context, rows []byte, o stream.AppendOptions) (store.Appended, error)
 	// AppendChain appends the batches of a connection in order, and sets the outcome of each. None counts as
-	// appended after one that failed. A chain has one batch, or up to ChainMax numbered ones. Numbered batches
-	// belong to s, which this kind of writer has opened, or to no session if s is nil.
+	// appended after one that failed. A chain has one batch, or any number of numbered ones. Numbered batches
+	// belong to s, which this kind of writer has opened, or to no session if s is nil. Acknowledge must follow.
 	AppendChain(ctx context.Context, s Session, chain []Batch)
-	ChainMax() int
 	// Acknowledge returns when asynchronous appends up to end are as durable as the stream promises. It also
 	// returns how far the records are on disk.
 	Acknowledge(end stream.Seq) (durable stream.Seq, err error)
@@ -53,6 +52,8 @@ type Batch struct {
 
 	Appended store.Appended
 	Err      error
+	// Remembered is for how many of the producer's batches a retry gets the first answer. 0 says nothing.
+	Remembered int
 }
 
 // SessionOptions describe an instance of a producer, which is one run of its program.

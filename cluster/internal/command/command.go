@@ -20,7 +20,7 @@ import (
 //	8     commands, each:
 //	      0  1   kind
 //	      1  1   flags: 1 a producer's number, 2 the first record's number, 4 packed, 8 a session,
-//	             16 the producer is new, 32 the audit log has the intent
+//	             16 the producer is new, 32 the audit log has the intent, 64 a group
 //	      2  1   of an append: the schema version of its records, minus 1
 //	      3  1   of an append: 1 if its records have that version's retired fields
 //	      4  4   stream, by its number in the log's state
@@ -28,6 +28,7 @@ import (
 //	     12      with flag 1: producer 16, number 8, sum of the records 8
 //	             with flag 2: number that the first record must get 8
 //	             with flag 8: the producer's instance 16, node 8, token 8
+//	             with flag 64: batches 4, and for each its records 4 and their sum 8
 //	             body
 const (
 	// EntryHead is the length of what comes before an entry's first command.
@@ -40,6 +41,7 @@ const (
 	flagSession  = 8 // since format level 5, as is the next
 	flagNew      = 16
 	flagAudited  = 32 // since format level 8
+	flagGroup    = 64 // since format level 12
 )
 
 // A Kind is what a command does. Kinds are on disk: never renumber one.
@@ -123,6 +125,29 @@ type Command struct {
 	New     bool             // the producer has never sent a batch
 	Version Version          // of an append's records
 	Audited bool             // the stream's audit log has the intent to do this
+	Group   Group            // nil unless the append has several numbered batches; Sum is then 0
+}
+
+// A Group lists a producer's batches from a command's Number on, whose records are all in its body.
+type Group []byte
+
+const groupBatchSize = 12
+
+// Add returns the group with one more batch.
+func (g Group) Add(records uint32, sum uint64) Group {
+	return binary.LittleEndian.AppendUint64(binary.LittleEndian.AppendUint32(g, records), sum)
+}
+
+// NewGroup returns an empty group with room for so many batches.
+func NewGroup(batches int) Group { return make(Group, 0, batches*groupBatchSize) }
+
+// Len returns the number of batches.
+func (g Group) Len() int { return len(g) / groupBatchSize }
+
+// Batch returns what Add was given.
+func (g Group) Batch(i int) (records uint32, sum uint64) {
+	b := g[i*groupBatchSize:][:groupBatchSize]
+	return binary.LittleEndian.Uint32(b), binary.LittleEndian.Uint64(b[4:])
 }
 
 // A Version names the schema of an append's records. The zero value is the first one; any other needs format
@@ -143,6 +168,9 @@ func (c Command) Size() int {
 	}
 	if c.Session.Node != 0 {
 		n += 32
+	}
+	if len(c.Group) > 0 {
+		n += 4 + len(c.Group)
 	}
 	return n
 }
@@ -168,6 +196,9 @@ func (c Command) Append(b []byte) []byte {
 	if c.Audited {
 		flags |= flagAudited
 	}
+	if len(c.Group) > 0 {
+		flags |= flagGroup
+	}
 	var stored byte
 	if c.Version.Stored {
 		stored = 1
@@ -187,6 +218,10 @@ func (c Command) Append(b []byte) []byte {
 		b = append(b, c.Session.Instance[:]...)
 		b = binary.LittleEndian.AppendUint64(b, c.Session.Node)
 		b = binary.LittleEndian.AppendUint64(b, c.Session.Token)
+	}
+	if len(c.Group) > 0 {
+		b = binary.LittleEndian.AppendUint32(b, uint32(c.Group.Len()))
+		b = append(b, c.Group...)
 	}
 	return append(b, c.Body...)
 }
@@ -235,7 +270,7 @@ func decode(b []byte) (c Command, n int, err error) {
 	switch {
 	case c.Kind == 0 || c.Kind > kindMax:
 		return c, 0, fmt.Errorf("kind %d", c.Kind)
-	case flags&^(flagNumbered|flagAt|flagPacked|flagSession|flagNew|flagAudited) != 0 || b[3] > 1:
+	case flags&^(flagNumbered|flagAt|flagPacked|flagSession|flagNew|flagAudited|flagGroup) != 0 || b[3] > 1:
 		return c, 0, errors.New("unknown flags")
 	case c.Kind != Append && b[2]|b[3] != 0:
 		return c, 0, errors.New("only an append has a schema version")
@@ -271,9 +306,29 @@ func decode(b []byte) (c Command, n int, err error) {
 			return c, 0, errors.New("a session's node is 0")
 		}
 	}
+	if flags&flagGroup != 0 {
+		if c.Group, err = decodeGroup(b[n:]); err != nil {
+			return c, 0, err
+		}
+		n += 4 + len(c.Group)
+	}
 	if size > uint64(len(b)-n) {
 		return c, 0, errShort
 	}
 	c.Body = b[n : n+int(size) : n+int(size)]
 	return c, n + int(size), nil
+}
+
+func decodeGroup(b []byte) (Group, error) {
+	if len(b) < 4 {
+		return nil, errShort
+	}
+	size := uint64(binary.LittleEndian.Uint32(b)) * groupBatchSize
+	if size == 0 {
+		return nil, errors.New("a group has no batches")
+	}
+	if size > uint64(len(b)-4) {
+		return nil, errShort
+	}
+	return Group(b[4:][:size:size]), nil
 }

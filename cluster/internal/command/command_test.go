@@ -16,6 +16,7 @@ var examples = []Command{
 	{Kind: Append, Stream: 2, Packed: true, At: 4, HasAt: true, Body: []byte("packed")},
 	{Kind: Create, Body: []byte("{}")},
 	{Kind: Seal, Stream: 2, Body: []byte{}},
+	{Kind: Append, Stream: 1, Producer: [16]byte{9}, Number: 3, Group: NewGroup(2).Add(1, 4).Add(2, 5), Body: []byte{1, 2, 3}},
 }
 
 func entryOf(commands []Command) []byte {
@@ -98,4 +99,13 @@ func FuzzAll(f *testing.F) {
 			t.Errorf("%x becomes %x", b, again)
 		}
 	})
+}
+
+func TestGoldenGroup(t *testing.T) {
+	const want = "2a00000000000000" + "014100000100000003000000" +
+		"09000000000000000000000000000000" + "0300000000000000" + "0000000000000000" +
+		"02000000" + "010000000400000000000000" + "020000000500000000000000" + "010203"
+	if got := hex.EncodeToString(entryOf(examples[7:8])); got != want {
+		t.Errorf("got  %s\nwant %s", got, want)
+	}
 }

@@ -26,6 +26,8 @@ type client struct {
 	acked   int
 	version command.Version // of the batch: a retry keeps it
 	width   uint64          // of its records
+	grouped bool            // each record is a batch of its own, and all are one group
+	alone   bool            // the group was refused as a duplicate, so its first batch is sent alone
 	once    bool            // it asks when it is told to
 }
 
@@ -80,6 +82,15 @@ func (c *client) append(n *node, call *call) {
 	}
 	x := command.Command{Kind: command.Append, Stream: c.stream, Producer: [16]byte{c.id}, Number: c.number, Sum: c.number, Body: body,
 		At: c.at, HasAt: c.must, Version: c.version}
+	if c.grouped {
+		x.Sum, x.Group = 0, command.NewGroup(int(c.size))
+		for i := range c.size {
+			x.Group = x.Group.Add(1, c.number+i)
+		}
+	}
+	if c.grouped && c.alone { // its first batch shows where all are
+		x.Sum, x.Group, x.Body = c.number, nil, body[:c.width]
+	}
 	if c.began < 0 {
 		c.began = c.w.now
 	}
@@ -180,11 +191,22 @@ func (c *call) done(o state.Outcome) {
 		}
 		return
 	}
+	if errors.Is(o.Err, state.ErrNotWhole) {
+		c.client.alone = c.client.alone || !c.over
+		c.client.again(c, w.between(millisecond, 20*millisecond))
+		return
+	}
 	if o.Err != nil {
 		w.fail("batch %d of producer %d: %v", c.client.number, c.client.id, o.Err)
 	}
 	if c.over {
 		return // nobody waits for it any more
+	}
+	if c.client.alone {
+		if !o.Again {
+			w.fail("the group %d of producer %d was refused, but was no duplicate", c.client.number, c.client.id)
+		}
+		o.End = o.First + c.client.size
 	}
 	if o.End-o.First != c.client.size {
 		w.fail("batch %d of producer %d has %d records, not %d", c.client.number, c.client.id, o.End-o.First, c.client.size)
@@ -194,9 +216,13 @@ func (c *call) done(o state.Outcome) {
 	w.acknowledged(batch{c.client.id, c.client.number}, o.First)
 	w.truth.committed[c.client.stream] = max(w.truth.committed[c.client.stream], o.End)
 	c.client.acked++
+	if c.client.grouped {
+		c.client.number += c.client.size - 1
+	}
 	c.client.number++
 	c.client.size = 1 + w.rng.Uint64N(3)
 	c.client.at, c.client.must = w.truth.committed[c.client.stream], w.chance(0.2)
+	c.client.grouped, c.client.alone = w.evolving && !c.client.must && w.chance(0.5), false
 	pause := w.between(5*millisecond, 100*millisecond)
 	if c.client.stream == 2 {
 		pause *= 10

@@ -16,7 +16,7 @@ const firstWidth = 24
 // firstLevel is the format level of the genesis.
 func (w *world) firstLevel() uint32 {
 	if w.evolving {
-		return state.LevelChanges
+		return state.LevelGroups
 	}
 	return 0
 }

@@ -15,7 +15,7 @@ import (
 
 // LevelMax is the newest format level that this release knows. A release that gives entries a new
 // kind, or files another content, raises it, and does neither before the log has that level.
-const LevelMax = LevelReinstated
+const LevelMax = LevelGroups
 
 // levelPacked is that of streams with layout packed.
 const levelPacked = 2
@@ -51,9 +51,14 @@ const LevelCompressed = 10
 // LevelReinstated adds a Progress that lowers the floor of a bucket. An older release would keep the higher one.
 const LevelReinstated = 11
 
+// LevelGroups adds appends with a command.Group.
+const LevelGroups = 12
+
 // levelOf returns the format level below which a command is refused.
 func levelOf(c command.Command) uint32 {
 	switch {
+	case c.Group != nil:
+		return LevelGroups
 	case c.Kind >= command.Evidence || c.Audited:
 		return LevelEvidence
 	case c.Kind >= command.AlterSchema || c.Version != command.Version{}:

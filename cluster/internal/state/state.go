@@ -127,6 +127,7 @@ type Outcome struct {
 	First, End uint64    // of the records
 	Again      bool      // the command was applied before; a batch gets its first answer
 	Newest     uint64    // the producer's newest number, where Err is one of package producer
+	Remembered int       // the size of the producer's window, after a group
 	Numbers    []uint64  // of the texts of command.Learn
 	Field      string    // of command.Learn
 	Changed    []uint64  // the codes of that field that are new or have other details
@@ -285,6 +286,9 @@ func (s *Stream) append(c command.Command) Outcome {
 	}
 	if n == 0 || !whole || n > uint64(s.BatchMax()) || s.Next > math.MaxUint64/2 {
 		return Outcome{Err: fmt.Errorf("%w: %d bytes", ErrBatch, len(c.Body))}
+	}
+	if c.Group != nil {
+		return s.appendGroup(c, sent, n)
 	}
 	e := producer.Entry{ID: c.Producer, Batch: producer.Batch{Number: c.Number, First: s.Next, Count: n, Sum: c.Sum}}
 	if c.Number != 0 {

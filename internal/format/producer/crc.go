@@ -60,6 +60,16 @@ func updateLanes(sum uint64, p []byte) uint64 {
 	for ; len(p) >= laneSum; p = p[laneSum:] {
 		sum = newLanes().update(sum, (*[laneSum]byte)(p))
 	}
+	if len(p) >= 8 { // package crc64 would take a short rest a byte at a time
+		l := newLanes()
+		for sum = ^sum; len(p) >= 8; p = p[8:] {
+			sum = l.next(sum ^ binary.LittleEndian.Uint64(p))
+		}
+		sum = ^sum
+	}
+	if len(p) == 0 {
+		return sum
+	}
 	return crc64.Update(sum, ecma, p)
 }
 

@@ -51,6 +51,6 @@ func update(sum uint64, p []byte) uint64 {
 	var last [16]byte
 	binary.LittleEndian.PutUint64(last[:], rest[0])
 	binary.LittleEndian.PutUint64(last[8:], rest[1])
-	sum = crc64.Update(^uint64(0), ecma, last[:]) // begins with nothing: the bytes have it all
-	return crc64.Update(sum, ecma, p[n:])
+	sum = updateLanes(^uint64(0), last[:]) // begins with nothing: the bytes have it all
+	return updateLanes(sum, p[n:])
 }

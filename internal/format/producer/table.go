@@ -96,7 +96,7 @@ func (t *Table) Check(e Entry) (old Batch, again bool, newest uint64, err error)
 		return int(min(1, b.Number-n))
 	})
 	switch {
-	case !found || i < len(p.batches)-t.window():
+	case !found || i < len(p.batches)-t.Window():
 		return Batch{}, false, p.newest, ErrWindow
 	case p.batches[i].Sum != e.Sum || p.batches[i].Count != e.Count:
 		return p.batches[i], false, p.newest, ErrMismatch
@@ -121,10 +121,31 @@ func (t *Table) Add(e Entry) {
 		delete(t.begun, e.ID)
 	}
 	t.changed = true
-	p.newest, p.last = e.Number, e.First
-	p.batches = append(p.batches, e.Batch)
-	if over := len(p.batches) - t.window(); over > t.window() { // so that few appends move the others
-		p.batches = append(p.batches[:0], p.batches[over:]...)
+	p.add(&e.Batch, t.Window())
+}
+
+func (p *state) add(b *Batch, window int) {
+	p.newest, p.last = b.Number, b.First
+	p.batches = append(p.batches, *b)
+	if len(p.batches) > 2*window { // so that few appends move the others
+		p.batches = append(p.batches[:0], p.batches[len(p.batches)-window:]...)
+	}
+}
+
+// AddAll is Add for each entry. It looks a producer up once for its consecutive batches.
+func (t *Table) AddAll(entries []Entry) {
+	for i := 0; i < len(entries); {
+		id := entries[i].ID
+		t.Add(entries[i])
+		i++
+		if i == len(entries) {
+			break
+		}
+		p, window := t.by[id], t.Window()
+		for ; p != nil && i < len(entries) && entries[i].ID == id && entries[i].Number > p.newest; i++ {
+			p.add(&entries[i].Batch, window)
+			t.changed = true
+		}
 	}
 }
 
@@ -138,8 +159,8 @@ func (t *Table) Clone() *Table {
 	return c
 }
 
-// window is how many answers are remembered for each producer.
-func (t *Table) window() int { return min(WindowMax, max(windowMin, answersMax/max(1, len(t.by)))) }
+// Window is how many answers are remembered for each producer.
+func (t *Table) Window() int { return min(WindowMax, max(windowMin, answersMax/max(1, len(t.by)))) }
 
 func (t *Table) forget(id ID) {
 	delete(t.by, id)

@@ -47,15 +47,31 @@ func (w *gateways) run(d *desk, rng *rand.Rand) error {
 	return nil
 }
 
+// send appends bursts of batches without waiting between them, so that most travel in groups.
 func (x *gateway) send(d *desk, s *client.Stream, index int, rng *rand.Rand) error {
-	for n := x.newest + 1; d.rest(rng, 40*time.Millisecond); n++ {
-		row := make([]byte, orders.Width())
-		binary.LittleEndian.PutUint32(row[16:], uint32(n))
-		binary.LittleEndian.PutUint16(row[20:], uint16(index))
-		if _, _, err := s.Append(d.ctx, row); err != nil {
-			return err
+	for next := x.newest + 1; d.rest(rng, 40*time.Millisecond); {
+		var burst []*client.Pending
+		var refused error
+		for n := uint64(0); n <= rng.Uint64N(400) && refused == nil; n++ {
+			row := make([]byte, orders.Width())
+			binary.LittleEndian.PutUint32(row[16:], uint32(next+n))
+			binary.LittleEndian.PutUint16(row[20:], uint16(index))
+			var pending *client.Pending
+			pending, refused = s.AppendAsync(d.ctx, row)
+			if refused == nil {
+				burst = append(burst, pending)
+			}
 		}
-		x.acknowledged = n
+		for _, pending := range burst {
+			if _, _, err := pending.Wait(d.ctx); err != nil {
+				return err
+			}
+			x.acknowledged = next
+			next++
+		}
+		if refused != nil {
+			return refused
+		}
 	}
 	return nil
 }

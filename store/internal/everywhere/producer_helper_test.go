@@ -30,6 +30,8 @@ type producerSite struct {
 	db    *store.Store
 	notes atomic.Int64
 
+	received atomic.Int64 // bytes that clients have read
+
 	mu    sync.Mutex
 	conns []net.Conn
 	deaf  chan struct{} // clients read nothing until it is closed; nil if they do
@@ -154,6 +156,7 @@ type producerConn struct {
 
 func (c producerConn) Read(b []byte) (int, error) {
 	n, err := c.Conn.Read(b)
+	c.site.received.Add(int64(n))
 	c.site.mu.Lock()
 	deaf := c.site.deaf
 	broken := !slices.Contains(c.site.conns, c.Conn)

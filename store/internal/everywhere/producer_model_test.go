@@ -133,7 +133,9 @@ func TestProducerOutlivesForgottenAnswers(t *testing.T) {
 		must(p.Append(s.ctx, producerBatch(1)))
 		s.deafen()
 		first := s.send(p, 2, 2)
-		s.send(p, 3, 200)
+		s.send(p, 3, 199)
+		large := slices.Repeat([]tick{{N: 4 * 200}}, 200) // does not wait for an answer, and takes the others along
+		must(p.Send(s.ctx, large))
 		admin, _ := server.TokenAccess("secret").Token("secret")
 		inside := s.open(s.nodes[0].registry.Store(admin), "s")
 		poll.Until(s.T, "all batches are stored", func() bool { return slices.Contains(s.stored(inside), 4*200) })
@@ -142,8 +144,8 @@ func TestProducerOutlivesForgottenAnswers(t *testing.T) {
 		wantError(s.T, failure(first.Wait(s.ctx)), stream.ErrProducerWindow)
 		must(p.Append(s.ctx, producerBatch(201)))
 		check(s.T, p.Close())
-		if got := s.stored(ticks)[300:]; len(got) != 402 || !slices.IsSorted(got) {
-			s.Errorf("%d records, want 402 in order", len(got))
+		if got := s.stored(ticks)[300:]; len(got) != 599 || !slices.IsSorted(got) {
+			s.Errorf("%d records, want 599 in order", len(got))
 		}
 	}, "server")
 }

@@ -224,7 +224,7 @@ func TestProducerWaitsForNoAnswerWithinItsWindow(t *testing.T) {
 		p := s.producer(ticks, "gateway")
 		must(p.Append(s.ctx, producerBatch(1)))
 		s.deafen()
-		last := s.send(p, 2, 257)
+		last := s.send(p, 2, 2049)
 		ended, cancel := context.WithCancel(s.ctx)
 		go cancel()
 		wantError(s.T, failure(p.Send(ended, producerBatch(999))), context.Canceled)
@@ -232,9 +232,9 @@ func TestProducerWaitsForNoAnswerWithinItsWindow(t *testing.T) {
 		wantError(s.T, p.Flush(ended), store.ErrFateUnknown)
 		s.breakConnections()
 		s.hear()
-		s.send(p, 258, 260)
+		s.send(p, 2050, 2060)
 		check(s.T, p.Close())
-		s.holds(ticks, 260)
+		s.holds(ticks, 2060)
 	}, "server", "cluster")
 }
 

@@ -111,7 +111,7 @@ func (a *app) append(ctx context.Context, location string, f *appendFlags) error
 	case f.at.set() && s.Partitions() > 0:
 		return usagef("--at applies to a single partition: name one, such as %s", partitionLocation(location, 0))
 	case f.given && f.batch > s.BatchMax():
-		return usagef("--batch is at most twice the stream's capacity: %d", s.BatchMax())
+		return usagef("--batch is at most %d for this stream", s.BatchMax())
 	}
 	f.input.Versions = s.Versions()
 	if f.input.Rules, err = f.values.RulesIn(s.Versions(), s.Schema()); err != nil {

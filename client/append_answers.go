@@ -1,0 +1,119 @@
+package client
+
+import (
+	"errors"
+	"fmt"
+
+	"example.com/ledger/wire"
+)
+
+// answers are a Stream as the receiver of what its appends are answered with.
+type answers struct{ *Stream }
+
+// lost does nothing: the link tells the stream once, for all its appends.
+func (answers) lost(*link) {}
+
+var errOutOfOrder = fmt.Errorf("%w: appends were acknowledged out of order", wire.ErrProtocol)
+
+// receive applies the outcomes of one frame's batches, as if each had had a response of its own.
+func (r answers) receive(l *link, h wire.Header, body []byte) (bool, error) {
+	s, a := r.Stream, &r.appends
+	var one [1]wire.Outcome
+	outcomes, remembered, err := decodeOutcomes(one[:0], h, body)
+	if err != nil {
+		return true, err // an unreadable response says nothing about the outcome
+	}
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	if a.link != l {
+		return true, nil
+	}
+	batches := a.batchesOf(h.Request)
+	if h.Type == wire.TypeError {
+		outcomes[0].Batches = batches
+	}
+	if !a.expects(outcomes, batches) {
+		return true, errOutOfOrder
+	}
+	a.frames--
+	if remembered > 0 {
+		a.remembered = remembered
+	}
+	for _, o := range outcomes {
+		s.apply(o)
+	}
+	if a.broken && a.kept == a.sent { // all of the chain are answered
+		a.broken, a.sent, a.kept, a.next = false, 0, 0, a.base
+		a.chain++
+		if a.pause || a.fail != nil {
+			s.awaken()
+		}
+	}
+	if s.send() {
+		l.out.Kick()
+	}
+	return true, nil
+}
+
+// decodeOutcomes reads any response to a frame of appends. It may append the outcomes to scratch.
+func decodeOutcomes(scratch []wire.Outcome, h wire.Header, body []byte) (_ []wire.Outcome, remembered int, err error) {
+	switch h.Type {
+	case wire.TypeAppendedGroup:
+		var m wire.AppendedGroup
+		err = wire.Decode(h, body, &m)
+		return m.Outcomes, int(min(m.Remembered, wire.GroupMax)), err
+	case wire.TypeError:
+		m := new(wire.Error)
+		err = wire.Decode(h, body, m)
+		return append(scratch, wire.Outcome{Error: m}), 0, err
+	}
+	var m wire.Appended
+	err = wire.Decode(h, body, &m)
+	return append(scratch, wire.Outcome{Batches: 1, First: m.First, Repeated: m.Repeated}), 0, err
+}
+
+// batchesOf returns how many of the oldest unanswered batches were sent with a request. mu must be held.
+func (a *appends) batchesOf(request uint64) (n uint32) {
+	for _, p := range a.queue[a.kept:a.sent] {
+		if p.request != request {
+			break
+		}
+		n++
+	}
+	return n
+}
+
+// expects reports whether outcomes are those of so many batches, none of them stored after one that has failed.
+func (a *appends) expects(outcomes []wire.Outcome, batches uint32) bool {
+	broken, covered := a.broken, uint32(0)
+	for _, o := range outcomes {
+		if broken && o.Error == nil {
+			return false
+		}
+		broken = o.Error != nil
+		covered += o.Batches
+	}
+	return batches > 0 && covered == batches
+}
+
+// apply gives the oldest unanswered batches their outcome. appends.mu must be held.
+func (s *Stream) apply(o wire.Outcome) {
+	a := &s.appends
+	for range o.Batches {
+		if o.Error != nil {
+			if !a.broken && errors.Is(o.Error, wire.ErrAborted) {
+				a.pause = true // nothing of the chain had failed: the server wants another handle
+			}
+			a.broken = true
+			s.failed(a.kept, o.Error)
+			continue
+		}
+		p := a.queue[a.kept]
+		a.base++
+		a.tries, a.renewals = 0, 0
+		p.repeated = o.Repeated
+		s.guarding.noteStored(o.First, p.count)
+		s.finish(a.kept, o.First, nil)
+		o.First += uint64(p.count)
+	}
+}

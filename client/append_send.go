@@ -1,0 +1,171 @@
+package client
+
+import (
+	"maps"
+	"slices"
+
+	"example.com/ledger/wire"
+)
+
+// A frame costs both sides far more than a small batch does. So once a few frames are unanswered, small batches wait for
+// the next response and then travel as a group. There is no timer: the slower the server, the larger the groups.
+const (
+	// promptFrames are sent without waiting, so that a moderate rate of batches loses no time.
+	promptFrames = 8
+	// windowLeast is how many batches may be with any server.
+	windowLeast = 256
+)
+
+// window returns how many batches may be with the server, which must still know each when it comes again.
+func (a *appends) window() int { return min(max(a.remembered, windowLeast), wire.GroupMax) }
+
+// combinable reports whether the batch can be part of a group.
+func (p *Pending) combinable() bool { return p.want == wire.AnySeq && p.frame == nil }
+
+// send gives the link those that are not with the server yet, as far as it takes them, and reports whether it took
+// any. appends.mu must be held; the link's Flush or Kick follows.
+func (s *Stream) send() (sent bool) {
+	a := &s.appends
+	for a.link != nil && a.fail == nil && !a.broken && !a.pause && a.sent < len(a.queue) {
+		room := a.room()
+		if room == 0 || a.gathers(room) {
+			break // receive continues
+		}
+		if !a.queue[a.sent].codesHold(a.link) {
+			s.awaken()
+			break // run verifies them
+		}
+		batches, request := s.sendFrame(room)
+		if batches == nil {
+			break // a grant, another stream's response or the next link continues
+		}
+		for _, p := range batches {
+			p.request, p.given = request, true
+		}
+		a.next += uint64(len(batches))
+		a.sent += len(batches)
+		a.frames++
+		sent = true
+	}
+	return sent
+}
+
+// room returns how many more batches may be with the server.
+func (a *appends) room() int {
+	room := max(0, a.window()-a.sent)
+	if a.base <= a.stored {
+		return int(min(uint64(room), a.stored+1-min(a.next, a.stored+1)))
+	}
+	return room
+}
+
+// gathers reports whether the batches that are not sent yet wait for a response, to share a frame with later ones.
+// If there are more than there is room for, they wait for the last response: a cluster commits a connection's appends
+// one group after the other, so a whole window takes no longer than a part.
+func (a *appends) gathers(room int) bool {
+	waiting := a.queue[a.sent:]
+	if a.frames == 0 || !a.link.welcome.Groups || !waiting[0].combinable() || !waiting[len(waiting)-1].combinable() {
+		return false
+	}
+	return a.frames >= promptFrames || len(waiting) > room
+}
+
+// nextFrame returns the batches of the next frame, at least one.
+func (a *appends) nextFrame(room int) []*Pending {
+	waiting := a.queue[a.sent:]
+	if !a.link.welcome.Groups {
+		return waiting[:1]
+	}
+	n := 0
+	for n < min(room, len(waiting)) && waiting[n].combinable() && waiting[n].codesHold(a.link) {
+		n++
+	}
+	return waiting[:max(1, n)]
+}
+
+// sendFrame gives the link a frame with the next batches, which it returns, if the server takes one now. It holds the
+// link's mutex, so that no other stream uses up the credit in between.
+func (s *Stream) sendFrame(room int) (batches []*Pending, request uint64) {
+	a, l := &s.appends, s.appends.link
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if !l.takesAppend(s) {
+		return nil, 0
+	}
+	batches = a.nextFrame(room)
+	p := batches[0]
+	request = l.beginAppend(s)
+	a.message = wire.AppendRecords{Handle: a.handle, Number: a.next, Want: p.want, Count: p.count, Chain: a.chain}
+	switch {
+	case len(batches) > 1:
+		l.putAppend(a.groupFrame(batches), wire.TypeAppendGroup)
+	case p.frame == nil:
+		a.message.Rows = p.rows
+		l.credit -= int64(wire.AppendFields + len(p.rows))
+		l.out.Put(request, &a.message)
+	default:
+		if p.given {
+			p.frame = slices.Clone(p.frame)
+			p.rows = p.frame[len(emptyFields):]
+		}
+		a.message.PutFields(p.frame[wire.HeaderSize:])
+		l.putAppend(p.frame, wire.TypeAppend)
+	}
+	return batches, request
+}
+
+// groupFrame returns a frame that is complete but for its header and checksum.
+func (a *appends) groupFrame(batches []*Pending) []byte {
+	m := wire.AppendGroup{Handle: a.handle, Number: a.next, Chain: a.chain, Counts: make([]uint32, len(batches))}
+	size := len(emptyFields) + 4*len(batches)
+	for i, p := range batches {
+		m.Counts[i] = p.count
+		size += len(p.rows)
+	}
+	frame := wire.Append(make([]byte, 0, size), 0, &m)
+	for _, p := range batches {
+		frame = append(frame, p.rows...)
+	}
+	return frame
+}
+
+// takesAppend reports whether the server takes a frame of the stream's appends now. mu must be held.
+func (l *link) takesAppend(s *Stream) bool {
+	if l.waiting == nil || l.leaving || l.credit <= 0 {
+		return false
+	}
+	// A server disconnects a client that has too many requests, and the other kinds need their share.
+	if s.pipelined && l.pipelined >= max(1, l.welcome.Pending/4) {
+		l.starved = true
+		return false
+	}
+	return true
+}
+
+// beginAppend returns the request for a frame of the stream's appends. mu must be held until that is put.
+func (l *link) beginAppend(s *Stream) uint64 {
+	if s.pipelined {
+		l.pipelined++
+	}
+	l.register(answers{s})
+	l.expect(l.last)
+	return l.last
+}
+
+// putAppend sends a frame that is complete but for its header and checksum, and must not be changed any more.
+func (l *link) putAppend(frame []byte, t wire.Type) {
+	l.credit -= int64(len(frame) - wire.HeaderSize)
+	wire.Seal(frame, t, l.last)
+	l.out.PutFrame(frame)
+}
+
+// resumeWriters lets the streams send what the link had not taken.
+func (l *link) resumeWriters() {
+	l.mu.Lock()
+	writers := slices.Collect(maps.Keys(l.writers))
+	l.mu.Unlock()
+	for _, s := range writers {
+		s.granted()
+	}
+	l.out.Kick()
+}

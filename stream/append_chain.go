@@ -1,0 +1,102 @@
+package stream
+
+import (
+	"sync"
+
+	"example.com/ledger/internal/format/journal"
+	"example.com/ledger/internal/format/producer"
+)
+
+// A producer that sends one record at a time would pay for the mutex, two frames and a system call with each. So its
+// waiting batches are appended as a run: one extension frame with all their numbers, and one frame of records.
+
+var entryLists = sync.Pool{New: func() any { return new([]producer.Entry) }}
+
+// appendChain appends a producer's consecutive batches from o.Number on, which is above 1. recs has their records, and
+// counts says how many each has. It calls stored, under mu, for each batch up to the first that fails. After
+// ErrPoisoned, any of the later batches may be stored too. It also returns the size of the producer's window.
+//
+// Without o.Async it waits for the disk, but leaves it to WaitDurable to report a failure of that.
+func (s *Stream) appendChain(recs []byte, counts []uint32, o *AppendOptions,
+	stored func(first Seq, repeated bool)) (remembered int, err error) {
+	list := entryLists.Get().(*[]producer.Entry)
+	defer entryLists.Put(list)
+	*list = s.entriesOf((*list)[:0], recs, counts, o)
+
+	s.mu.Lock()
+	end, err := s.appendRunsLocked(recs, *list, stored)
+	remembered = s.producers.Window()
+	unsynced := s.commit && end > s.durable
+	if unsynced && !o.Async {
+		_ = s.awaitAndUnlock(end)
+		return remembered, err
+	}
+	if unsynced {
+		s.group.ask()
+	}
+	s.mu.Unlock()
+	return remembered, err
+}
+
+// entriesOf is entryOf for each batch of a chain.
+func (s *Stream) entriesOf(entries []producer.Entry, recs []byte, counts []uint32, o *AppendOptions) []producer.Entry {
+	width, from := s.view.width, s.summedFrom()
+	s.view.schema.ClearPadding(recs)
+	for i, count := range counts {
+		size := int(count) * width
+		batch := producer.Batch{Number: o.Number + uint64(i), Count: uint64(count),
+			Sum: producer.Sum(recs[:size], width, from)}
+		entries = append(entries, producer.Entry{ID: producer.ID(o.Producer), Batch: batch})
+		recs = recs[size:]
+	}
+	return entries
+}
+
+// appendRunsLocked appends batches until one fails, and returns the end of those that are stored. Under mu, which it
+// releases while it waits for room.
+func (s *Stream) appendRunsLocked(recs []byte, entries []producer.Entry,
+	stored func(first Seq, repeated bool)) (end uint64, _ error) {
+	for len(entries) > 0 {
+		n, records := s.nextRun(entries)
+		run := numberedBatch{entries: entries[:n]}
+		size := records * s.view.width
+		first, last, err := s.appendGuardedLocked(anySeq, recs[:size], &run)
+		if err != nil {
+			return end, err
+		}
+		for i := range run.entries {
+			stored(Seq(first), run.repeated)
+			first += run.entries[i].Count
+		}
+		end = max(end, last)
+		recs, entries = recs[size:], entries[n:]
+		if s.commit && len(entries) > 0 { // the next batch may wait for a journal, which only a sync can free
+			s.group.ask()
+		}
+	}
+	return end, nil
+}
+
+// nextRun returns how many of the first batches are appended as one, and their records. A run of several is new and
+// fits into the active segment, so it never waits. Whatever else may happen to a batch happens to it alone. Under mu.
+func (s *Stream) nextRun(entries []producer.Entry) (n, records int) {
+	records = int(entries[0].Count)
+	m := s.active
+	if m == nil || m.n == 0 || s.altering {
+		return 1, records
+	}
+	if _, again, _, err := s.producers.Check(entries[0]); again || err != nil {
+		return 1, records
+	}
+	// This is extensionCost without a division for each batch.
+	each := s.width + journal.FrameSize
+	free := int64(m.limit-m.n)*int64(each) - journal.FrameSize
+	for n = 1; n < len(entries); n++ {
+		more := records + int(entries[n].Count)
+		if int64(more)*int64(each)+int64(n+1)*producer.EntrySize > free {
+			break
+		}
+		records = more
+	}
+	return n, records
+}
