@@ -23,6 +23,7 @@ KINDS: dict[type[Exception], str] = {
     lc.FencedError: "fenced",
     lc.GapError: "gap",
     lc.RewoundError: "rewound",
+    lc.CompactedError: "compacted",
     lc.StreamChangedError: "changed",
 }
 

@@ -15,14 +15,17 @@ import (
 
 const root = "../../.."
 
-// adapters has, for each client, a function that builds its adapter and returns the command line. The function skips
-// the test if a program is missing.
-var adapters = []struct {
+// An adapterKind has a function that builds a client's adapter and returns the command line. The function skips the
+// test if a program is missing.
+type adapterKind struct {
 	name    string
 	command func(*testing.T) []string
-}{
+}
+
+var adapters = []adapterKind{
 	{"go", func(*testing.T) []string { return self("adapter") }},
 	{"python", func(t *testing.T) []string { return python(t, "adapter.py") }},
+	{"java", java},
 	{"external", external},
 }
 

@@ -97,7 +97,7 @@ func takeover(s *suite) {
 	handle := b.orders()
 	b.expect(b.ask("producer", b.newHandle(), handle, gateway), "error busy")
 
-	// The first producer learns of its successor only when it reconnects, and must not take the name back then.
+	// The first producer learns of its successor only when it reconnects.
 	st.proxy.cut(faults{refuse: true})
 	second := b.producer(handle, 1, "takeover=1")
 	st.proxy.set(faults{})
@@ -110,6 +110,20 @@ func takeover(s *suite) {
 	b.expect(b.deliver(second, order(93, "")), "error fenced refused")
 	a.expect(a.deliver(third, order(2, "")), "ok")
 	st.holds(order(0, ""), order(1, ""), order(2, ""))
+}
+
+// A producer takes its name over once. If it comes back to find the name in use, it yields.
+func singleTakeover(s *suite) {
+	st := s.server()
+	a, b := s.client(st.location), s.client(st.direct())
+	first := a.producer(a.orders(), 0, "takeover=1")
+	st.proxy.cut(faults{refuse: true})
+	handle, second := b.orders(), b.newHandle()
+	s.until("a free name", func() bool { return b.ask("producer", second, handle, gateway).status == "ok" })
+	st.proxy.set(faults{})
+	a.expect(a.deliver(first, order(91, "")), "error busy")
+	b.expect(b.deliver(second, order(0, "")), "ok")
+	st.holds(order(0, ""))
 }
 
 // A refused retry says nothing about the attempt before it.

@@ -2,6 +2,13 @@
 
 package clients
 
+import (
+	"context"
+	"fmt"
+
+	"example.com/ledger/store"
+)
+
 // In these scenarios a stream goes back, and bob's dictionary code then goes to carol.
 
 func codesOfWriters(s *suite) {
@@ -42,11 +49,23 @@ func codesInDoubt(s *suite) {
 	}
 }
 
+func (st *site) addStrings(n int) {
+	var texts []string
+	for i := range n {
+		texts = append(texts, fmt.Sprint("unused", i))
+	}
+	st.withStream("orders", func(ctx context.Context, stored *store.Stream) error {
+		_, err := stored.Intern(ctx, "sym", texts...)
+		return err
+	})
+}
+
 func codesOfReaders(s *suite) {
 	s.eachSetback(func(st *site, save setback) {
 		a := s.client(st.location)
 		handle := a.orders()
 		st.add(order(0, "alice"))
+		st.addStrings(3000) // so that a client fetches bob's entry by itself
 		goBack := save(st)
 		st.add(order(1, "bob"))
 		all, bobs := a.open("scan", handle, "follow=1"), a.open("scan", handle, "follow=1", `where=sym == "bob"`)

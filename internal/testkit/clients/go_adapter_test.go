@@ -50,10 +50,10 @@ func runGoAdapter() {
 		ctx, cancel := context.WithTimeout(context.Background(), a.timeout)
 		result, err := a.run(ctx, words[0], words[1:])
 		cancel()
-		switch {
-		case err == nil:
+		switch err {
+		case nil:
 			a.print("ok", result)
-		case err == io.EOF:
+		case io.EOF: // not a connection's, which is wrapped
 			a.print("end", nil)
 		default:
 			a.print("error", describe(err))
@@ -220,6 +220,7 @@ var errorKinds = []struct {
 	{schema.ErrRange, "value"}, {schema.ErrID, "value"}, {schema.ErrDecimal, "value"}, {stream.ErrOption, "value"},
 	{stream.ErrSchemaMismatch, "mismatch"}, {wire.ErrAccess, "access"}, {wire.ErrUnauthorized, "access"},
 	{store.ErrProducerBusy, "busy"}, {store.ErrFenced, "fenced"}, {stream.ErrStreamChanged, "changed"},
+	{stream.ErrCompacted, "compacted"},
 }
 
 // describe returns the words of an error's line.

@@ -5,6 +5,7 @@ package clients
 
 import (
 	"cmp"
+	"flag"
 	"os"
 	"slices"
 	"strings"
@@ -20,6 +21,8 @@ const roleVariable = "LEDGER_CLIENTS_ROLE"
 
 // patienceVariable shortens the wait for a response. It is for planted faults, some of which withhold one.
 const patienceVariable = "LEDGER_CLIENTS_PATIENCE"
+
+var onlyClient = flag.String("client", "", "the only client to test, such as java")
 
 // scratch is a directory that lasts as long as the test binary.
 var scratch string
@@ -79,6 +82,7 @@ var scenarios = []scenario{
 	{"receipts", "receipts", receipts},
 	{"killed client", "", killedClient},
 	{"takeover", "", takeover},
+	{"single takeover", "", singleTakeover},
 	{"fenced in doubt", "", fencedInDoubt},
 	{"outage", "", outage},
 	{"lost batches", "", lostBatches},
@@ -100,13 +104,22 @@ var scenarios = []scenario{
 	{"consumer", "consumers", consumer},
 	{"standby", "consumers locks", standby},
 	{"reset consumer", "consumers locks", resetConsumer},
+	{"consumer of a set", "consumers locks sets", consumerOfSet},
+	{"missed deletion", "consumers", missedDeletion},
 
 	{"random faults", "", randomFaults},
 	{"failover", "", failover},
 }
 
 func TestClients(t *testing.T) {
+	known := slices.ContainsFunc(adapters, func(a adapterKind) bool { return a.name == *onlyClient })
+	if *onlyClient != "" && !known {
+		t.Fatalf("there is no client %s", *onlyClient)
+	}
 	for _, a := range adapters {
+		if *onlyClient != "" && a.name != *onlyClient {
+			continue
+		}
 		t.Run(a.name, func(t *testing.T) {
 			if a.name != "go" {
 				longtest.SlowSequential(t)

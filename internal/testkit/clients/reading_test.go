@@ -9,7 +9,6 @@ import (
 
 	"example.com/ledger/retention"
 	"example.com/ledger/store"
-	"example.com/ledger/stream"
 )
 
 // longScan needs several grants, and continues after a broken and after a corrupt frame.
@@ -23,13 +22,13 @@ func longScan(s *suite) {
 	st.add(all...)
 	a := s.client(st.location)
 	handle := a.orders()
-	st.proxy.set(faults{corruptAfter: 200_000, cutAfter: 500_000})
+	st.proxy.set(faults{corruptAfter: 200_000})
 	reader := a.open("scan", handle, "from=0")
 	rows := a.take(reader, 1)
 	st.add(order(records, "")) // which the scan must not include when it continues
+	st.proxy.cut(faults{cutAfter: 100_000})
 	s.same(append(rows, a.take(reader, records-len(rows))...), numbered(0, all))
 	a.ends(reader)
-	st.proxy.await("both faults", func() bool { return st.proxy.faults == faults{} })
 }
 
 // A cursor is the same text for all clients.
@@ -59,14 +58,14 @@ func cursors(s *suite) {
 	a.reads(a.open("scan", handle, "follow=1", "cursor="+string(must(json.Marshal(cursor)))), 5, orders(5, 8)...)
 
 	other := a.open("ensure", "other", orderSchema)
-	a.expect(a.firstStep(other, "follow=1", "cursor="+text), "error changed")
+	a.expect(a.firstStep("scan", other, "follow=1", "cursor="+text), "error changed")
 }
 
-// firstStep starts a scan and reads. A client may report a failure from either call.
-func (a *adapter) firstStep(stream string, options ...string) response {
+// firstStep starts a reader and reads. A client may report a failure from either call.
+func (a *adapter) firstStep(command, stream string, options ...string) response {
 	a.Helper()
 	reader := a.newHandle()
-	r := a.ask(append([]string{"scan", reader, stream}, options...)...)
+	r := a.ask(append([]string{command, reader, stream}, options...)...)
 	if r.status != "ok" {
 		return r
 	}
@@ -179,78 +178,4 @@ func netRecords(s *suite) {
 	}
 	s.same(got, []record{{"1", "11.50"}, {"2", "12.00"}})
 	a.ends(reader)
-}
-
-func (st *site) position(name string) (seq int) {
-	st.withStream("orders", func(ctx context.Context, stored *store.Stream) error {
-		p, _, err := must(stored.Consumer(ctx, name)).Position(ctx)
-		seq = int(p.Seq)
-		return err
-	})
-	return seq
-}
-
-// Records come again unless the consumer has asked for those after them.
-func consumer(s *suite) {
-	st := s.server()
-	st.add(orders(0, 3)...)
-	a := s.client(st.location)
-	reader := a.open("consume", a.orders(), "risk")
-	a.reads(reader, 0, orders(0, 3)...)
-	st.proxy.cut(faults{})
-	st.add(order(3, ""))
-	a.reads(reader, 3, order(3, ""))
-	a.kill()
-	if at := st.position("risk"); at != 3 {
-		s.Fatalf("the position is %d, want 3", at)
-	}
-
-	b := s.client(st.location)
-	for range 2 {
-		reader = b.open("consume", b.orders(), "risk")
-		b.reads(reader, 3, order(3, ""))
-		b.ok("close", reader)
-	}
-}
-
-func standby(s *suite) {
-	st := s.server()
-	st.add(order(0, ""))
-	a, b := s.client(st.location), s.client(st.direct())
-	first := a.open("consume", a.orders(), "risk")
-	a.reads(first, 0, order(0, ""))
-	second := b.open("consume", b.orders(), "risk")
-	b.write("next", second)
-	for n := 1; n < 4; n++ {
-		st.add(order(n, ""))
-		a.reads(first, n, order(n, ""))
-	}
-
-	// The holder is cut off before it commits record 3, and is a standby when it comes back.
-	st.proxy.cut(faults{refuse: true})
-	s.same(b.succeeded().rows, numbered(3, []record{order(3, "")}))
-	st.proxy.set(faults{})
-	a.write("next", first)
-	for n := 4; n < 6; n++ {
-		st.add(order(n, ""))
-		b.reads(second, n, order(n, ""))
-	}
-	b.kill()
-	s.same(a.succeeded().rows, numbered(5, []record{order(5, "")}))
-}
-
-// A commit does not undo an operator's reset.
-func resetConsumer(s *suite) {
-	st := s.server()
-	st.add(orders(0, 5)...)
-	a := s.client(st.location)
-	reader := a.open("consume", a.orders(), "risk")
-	a.reads(reader, 0, orders(0, 5)...)
-	for _, to := range []int{2, 3} {
-		st.withStream("orders", func(ctx context.Context, stored *store.Stream) error {
-			return must(stored.Consumer(ctx, "risk")).Reset(ctx, stream.Seq(to))
-		})
-		a.reads(reader, to, orders(to, 5)...)
-		st.proxy.cut(faults{})
-	}
 }

@@ -1,0 +1,267 @@
+package com.example.ledger;
+
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+
+/**
+ * A plain stream, a partition set or one partition, in one version of its schema for life. It is thread safe, and needs
+ * no closing. If another stream takes its name, calls fail with the reason STREAM_CHANGED.
+ *
+ * @param <T> the type of the records: a Java record, or a map by the names of the fields
+ */
+public final class LedgerStream<T> {
+    final Nodes nodes;
+    final Appender appender;
+    /** Changes only when a set has grown. */
+    volatile Target target;
+
+    private final Codec<T> codec;
+    private final Set<Producer<?>> producers; // of the client
+
+    LedgerStream(Nodes nodes, Target target, Codec<T> codec, Appender appender, Set<Producer<?>> producers) {
+        this.nodes = nodes;
+        this.target = target;
+        this.codec = codec;
+        this.appender = appender;
+        this.producers = producers;
+    }
+
+    /** {@return the name, such as fills or fills@3} */
+    public String name() {
+        return target.name;
+    }
+
+    /** {@return the version of the schema in which this object appends and reads} */
+    public Schema schema() {
+        return target.schema;
+    }
+
+    /** {@return the most records in one batch} */
+    public int batchMax() {
+        return Pipeline.limit(target);
+    }
+
+    /** {@return what an acknowledgement promises now} It asks the server. */
+    public Durability durability() {
+        return Durability.of(nodes.run(target.members().get(0)::config).get("durability").number());
+    }
+
+    /** {@return the current number of partitions of a set, and otherwise 0} It asks the server. */
+    public int partitions() {
+        appender.symbols.forgetCodes(); // a restore may have moved the keys that are strings
+        return reopen().parts.size();
+    }
+
+    /**
+     * {@return one partition of a set}
+     *
+     * @param index from 0
+     */
+    public LedgerStream<T> partition(int index) {
+        List<Target> parts = index < target.parts.size() ? target.parts : reopen().parts;
+        Objects.checkIndex(index, parts.size());
+        return new LedgerStream<>(nodes, parts.get(index), codec, appender, producers);
+    }
+
+    Target reopen() {
+        Target current = nodes.run(target::reopen);
+        target = current;
+        return current;
+    }
+
+    /** {@return an empty batch of this stream's schema} */
+    public Batch newBatch() {
+        return new Batch(target.schema);
+    }
+
+    /**
+     * Adds values to a batch. If one does not fit, it adds none and throws an IllegalArgumentException.
+     *
+     * @param records the values. A map needs ts and every field, and its seq is ignored.
+     * @param batch one of this stream's schema
+     * @return the batch
+     */
+    public Batch encode(List<? extends T> records, Batch batch) {
+        Pipeline.checkSchema(target, batch);
+        int before = batch.size();
+        try {
+            for (T record : records) {
+                codec.encode(record, batch);
+            }
+        } catch (RuntimeException e) {
+            batch.truncate(before);
+            throw e;
+        }
+        return batch;
+    }
+
+    /**
+     * {@return a record of a batch as a value}
+     *
+     * @param batch one of this stream's schema
+     * @param record its index in the batch
+     */
+    public T decode(Batch batch, int record) {
+        return codec.decode(batch, record);
+    }
+
+    /**
+     * Appends a batch to a plain stream or one partition, atomically and once, and waits until it is as durable as the
+     * stream promises. The batches of concurrent callers travel together.
+     *
+     * @param batch at least one record, and at most {@link #batchMax}
+     * @return the sequence number of its first record
+     * @throws LedgerException with the batch's outcome
+     */
+    public long append(Batch batch) {
+        if (target.isSet()) {
+            throw new IllegalStateException(name() + " is a set, where a batch is not atomic: use appendByKey");
+        }
+        return appender.append(target, batch);
+    }
+
+    /**
+     * Is {@link #append(Batch)} for values.
+     *
+     * @param records the batch
+     * @return the sequence number of its first record
+     */
+    public long append(List<? extends T> records) {
+        return append(encode(records, newBatch()));
+    }
+
+    /**
+     * Appends each record to the partition of its key. Each partition stores all of its records or none. It also works
+     * on a plain stream.
+     *
+     * @param batch the records
+     * @return what each partition has stored
+     * @throws PartialAppendException if the records have different outcomes
+     */
+    public List<Appended> appendByKey(Batch batch) {
+        return appender.appendByKey(this, batch);
+    }
+
+    /**
+     * Is {@link #appendByKey(Batch)} for values.
+     *
+     * @param records the records
+     * @return what each partition has stored
+     */
+    public List<Appended> appendByKey(List<? extends T> records) {
+        return appendByKey(encode(records, newBatch()));
+    }
+
+    /**
+     * {@return the partition of each record, for a program that has a producer for each} A plain stream gives 0.
+     * After a failure with the reason WRONG_PARTITION, call {@link #partitions}, and route the records again.
+     *
+     * @param batch the records, whose new dictionary strings are stored
+     */
+    public int[] route(Batch batch) {
+        return appender.route(target, batch);
+    }
+
+    /**
+     * {@return a producer of a plain stream or one partition, which the caller closes}
+     *
+     * @param name what identifies it across runs. One producer at a time has a name.
+     * @param options its settings
+     */
+    public Producer<T> producer(String name, ProducerOptions options) {
+        target.requireSingle("a producer");
+        Producer<T> producer = new Producer<>(this, name, options, producers);
+        producers.add(producer);
+        return producer;
+    }
+
+    /**
+     * {@return a reader, which the caller closes} Its range is fixed when this returns.
+     *
+     * @param scan the records to read
+     */
+    public StreamReader<T> scan(Scan scan) {
+        return StreamReader.open(new Scanner(nodes, target, scan, nodes.maxStaleness), codec);
+    }
+
+    /**
+     * {@return the stored records in which a field has one of some values} It sees all that was acknowledged before the
+     * call, whatever the client's staleness.
+     *
+     * @param field an ID field, for which the server may have an index, or any other
+     * @param ids the values, as for {@link Conditions#fill}
+     * @throws GapException if records in the middle of the stream are gone
+     */
+    public List<T> find(String field, Collection<?> ids) {
+        if (ids.stream().anyMatch(id -> id instanceof CharSequence text && text.isEmpty())) {
+            throw new IllegalArgumentException("an empty string is no ID");
+        }
+        return readNow(Scan.all().where(schema().field(field).name() + " in ?", ids));
+    }
+
+    /**
+     * {@return the last record of a plain stream or one partition in which a field is within a range} It sees all that
+     * was acknowledged before the call, whatever the client's staleness.
+     *
+     * @param field a field that holds numbers
+     * @param least the lowest value, as an exact number
+     * @param most the highest value
+     * @throws GapException if records are gone that are later than the result, and not the stream's oldest
+     */
+    public Optional<T> findLast(String field, Number least, Number most) {
+        target.requireSingle("its last record");
+        String name = schema().field(field).name();
+        Scan scan = Scan.all().where(name + " >= ? && " + name + " <= ?", least, most).reverse().limit(1);
+        return readNow(scan).stream().findFirst();
+    }
+
+    private List<T> readNow(Scan scan) {
+        List<T> found = new ArrayList<>();
+        Scanner scanner = new Scanner(nodes, target, scan.ignoreAmendments(), 0);
+        try (StreamReader<T> reader = StreamReader.open(scanner, codec)) {
+            reader.forEach(found::add);
+        }
+        return found;
+    }
+
+    /**
+     * {@return a reader that continues at a consumer's position, which the caller closes}
+     *
+     * @param name the consumer. Without the role admin, it must begin with the principal's name and a dot.
+     * @param scan has the filter, and with from or last the start of a consumer that does not exist yet
+     */
+    public StreamConsumer<T> consume(String name, Scan scan) {
+        StreamConsumer<T> consumer = new StreamConsumer<>(Subscription.of(nodes, target, name, scan), codec);
+        consumer.start();
+        return consumer;
+    }
+
+    /**
+     * {@return the position of a consumer in a plain stream or one partition}
+     *
+     * @param name the consumer
+     */
+    public ConsumerPosition position(String name) {
+        target.requireSingle("a consumer's position");
+        return new ConsumerPosition(nodes, new Position(target, name));
+    }
+
+    /**
+     * Runs a query on the server.
+     *
+     * <pre>{@code fills.query("query", Map.of("select", "vwap(px,qty)", "by", "sym"))}</pre>
+     *
+     * @param name such as query, candles or positions
+     * @param arguments the parameters of the HTTP API. Build a condition with {@link Conditions#fill}.
+     * @return the result
+     * @throws GapException if the result lacks records that are gone, unless the argument partial is true
+     */
+    public QueryResult query(String name, Map<String, String> arguments) {
+        return QueryResult.run(nodes, target, name, arguments);
+    }
+}

@@ -1,0 +1,146 @@
+package com.example.ledger;
+
+import java.io.Closeable;
+import java.io.EOFException;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.net.SocketTimeoutException;
+import java.net.StandardProtocolFamily;
+import java.net.StandardSocketOptions;
+import java.nio.channels.CancelledKeyException;
+import java.nio.channels.ClosedChannelException;
+import java.nio.channels.ClosedSelectorException;
+import java.nio.channels.SelectionKey;
+import java.nio.channels.Selector;
+import java.nio.channels.SocketChannel;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Executor;
+import java.util.concurrent.Executors;
+
+/**
+ * A socket that never blocks, because an interrupt would close a blocking channel under its other users. Any thread may
+ * wake or close it.
+ */
+class Link implements Closeable {
+    /** The most bytes in one system call. The JDK copies them through a buffer that it keeps for each thread. */
+    static final int CHUNK = 128 << 10;
+
+    private static final Executor SELECTING = Executors.newCachedThreadPool(t -> Waits.daemon("ledger-select", t));
+
+    private final SocketChannel channel;
+    private final Selector selector;
+    private SelectionKey key;
+    private boolean blocked; // the last write has left bytes over
+
+    Link(Address address) throws IOException {
+        channel = address.isUnix() ? SocketChannel.open(StandardProtocolFamily.UNIX) : SocketChannel.open();
+        try {
+            selector = Selector.open();
+        } catch (IOException e) {
+            channel.close();
+            throw e;
+        }
+    }
+
+    final void connect(Address address, long deadline) throws IOException {
+        channel.configureBlocking(false);
+        if (!address.isUnix()) {
+            channel.setOption(StandardSocketOptions.TCP_NODELAY, true);
+        }
+        boolean connected = channel.connect(address.resolve());
+        while (!connected) {
+            if (Waits.left(deadline) <= 0) {
+                throw new SocketTimeoutException("connecting has timed out");
+            }
+            await(SelectionKey.OP_CONNECT, Waits.left(deadline));
+            connected = channel.finishConnect();
+        }
+    }
+
+    /** Adds what has arrived, and reports whether there was anything. */
+    boolean read(Bytes in) throws IOException {
+        int count = channel.read(in.room(CHUNK));
+        if (count < 0) {
+            throw new EOFException("the server has closed the connection");
+        }
+        in.extend(count);
+        return count > 0;
+    }
+
+    /** Removes as many bytes as the socket takes. */
+    void write(Bytes out) throws IOException {
+        blocked = false;
+        while (out.size() > 0 && !blocked) {
+            int offered = Math.min(out.size(), CHUNK);
+            int taken = channel.write(out.view(0, offered));
+            out.skip(taken);
+            blocked = taken < offered;
+        }
+    }
+
+    /** Waits until a read or an unfinished write can continue. It may return early. */
+    final void await(long span) throws IOException {
+        await(blocked ? SelectionKey.OP_READ | SelectionKey.OP_WRITE : SelectionKey.OP_READ, span);
+    }
+
+    private void await(int operations, long span) throws IOException {
+        long millis = Math.max(1, span / Waits.MILLISECOND);
+        try {
+            if (key == null) {
+                key = channel.register(selector, operations);
+            }
+            key.interestOps(operations);
+        } catch (CancelledKeyException | ClosedSelectorException e) {
+            throw new ClosedChannelException();
+        }
+        if (Waits.isVirtual()) {
+            selectElsewhere(millis);
+        } else {
+            select(millis);
+        }
+        Waits.checkInterrupt();
+    }
+
+    private void select(long millis) throws IOException {
+        try {
+            selector.select(ready -> {}, millis);
+        } catch (ClosedSelectorException e) {
+            throw new ClosedChannelException();
+        }
+    }
+
+    /** In Java 21, a virtual thread would keep its carrier while it selects. */
+    private void selectElsewhere(long millis) throws IOException {
+        CompletableFuture<Void> selected = CompletableFuture.runAsync(() -> {
+            try {
+                select(millis);
+            } catch (IOException e) {
+                throw new UncheckedIOException(e);
+            }
+        }, SELECTING);
+        try {
+            selected.get();
+        } catch (ExecutionException e) {
+            throw new IOException(e.getCause());
+        } catch (InterruptedException e) {
+            wake();
+            selected.exceptionally(ignored -> null).join(); // only one thread may select
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    /** Ends the current wait, or else the next one. */
+    final void wake() {
+        selector.wakeup();
+    }
+
+    @Override
+    public final void close() throws IOException {
+        try {
+            selector.close();
+        } finally {
+            channel.close();
+        }
+    }
+}

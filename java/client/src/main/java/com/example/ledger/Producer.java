@@ -1,0 +1,229 @@
+package com.example.ledger;
+
+import com.example.ledger.LedgerException.Outcome;
+import com.example.ledger.LedgerException.Reason;
+import java.time.Duration;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.locks.ReentrantLock;
+
+/**
+ * Appends batches in order and each once, without waiting for one before it sends the next. It sends them again after
+ * a reconnect or a failover. Batches that are waiting travel together, so a batch of one record is cheap.
+ *
+ * <p>The first batch that fails is final: later calls throw its failure. The stored batches of a name are therefore
+ * always the first that it has sent, and a program resumes by opening the name again and skipping {@link #newest}
+ * batches. Only a batch that is refused for a {@linkplain ProducerOptions#unique unique key} lets the others continue.
+ *
+ * <p>A producer is thread safe. It has a connection and a daemon thread, so flush or close it before the JVM exits.
+ *
+ * @param <T> the type of the records
+ */
+public final class Producer<T> implements AutoCloseable {
+    /** How long a server gets to free the name of a producer that has just ended. */
+    private static final long BUSY_WAIT = 2 * Waits.SECOND;
+
+    private final LedgerStream<T> stream;
+    private final Symbols symbols;
+    private final Pipeline pipeline;
+    private final UniqueKeys keys; // null without a unique key
+    private final long newest;
+    private final Set<Producer<?>> open; // of the client
+    private final ReentrantLock turn = new ReentrantLock(); // for keys and scratch
+    private final Batch scratch;
+
+    Producer(LedgerStream<T> stream, String name, ProducerOptions options, Set<Producer<?>> open) {
+        this.stream = stream;
+        this.open = open;
+        symbols = stream.appender.symbols;
+        scratch = stream.newBatch();
+        keys = UniqueKeys.of(stream.nodes, stream.target, options);
+        pipeline = claim(Claim.named(stream.target, name, options));
+        newest = pipeline.acknowledged();
+        try {
+            if (keys != null) {
+                keys.load(); // only now, when an earlier producer is fenced
+            }
+        } catch (RuntimeException e) {
+            pipeline.abandon();
+            throw e;
+        }
+    }
+
+    private Pipeline claim(Claim claim) {
+        long deadline = Waits.after(BUSY_WAIT);
+        while (true) {
+            Pipeline attempt = new Pipeline(stream.nodes, claim, symbols);
+            try {
+                attempt.open();
+                return attempt;
+            } catch (RuntimeException e) {
+                attempt.abandon();
+                boolean busy = e instanceof LedgerException refusal && refusal.reason() == Reason.PRODUCER_BUSY;
+                if (!busy || Waits.left(deadline) < 0) {
+                    throw e;
+                }
+            }
+            Waits.sleep(50 * Waits.MILLISECOND);
+        }
+    }
+
+    /** {@return how many batches the name had stored when this producer was opened} */
+    public long newest() {
+        return newest;
+    }
+
+    /** {@return how many batches of the name are acknowledged now, including those of earlier producers} */
+    public long acknowledged() {
+        return pipeline.acknowledged();
+    }
+
+    /**
+     * Takes a copy of the next batch. It waits only for new dictionary strings, for the lookup of a unique key, and
+     * while 4,096 batches or 4 MiB are unacknowledged. After an exception, this batch was not taken.
+     *
+     * @param batch at least one record, and at most {@link LedgerStream#batchMax}
+     */
+    public void send(Batch batch) {
+        take(batch, null);
+    }
+
+    /**
+     * Is {@link #send(Batch)} for values.
+     *
+     * @param records the batch
+     */
+    public void send(List<? extends T> records) {
+        take(records, null);
+    }
+
+    /**
+     * Is {@link #send(Batch)} for a caller that needs the outcome of each batch.
+     *
+     * @param batch the batch
+     * @return its receipt
+     */
+    public Receipt submit(Batch batch) {
+        Receipt receipt = new Receipt(pipeline);
+        take(batch, receipt);
+        return receipt;
+    }
+
+    /**
+     * Is {@link #submit(Batch)} for values.
+     *
+     * @param records the batch
+     * @return its receipt
+     */
+    public Receipt submit(List<? extends T> records) {
+        Receipt receipt = new Receipt(pipeline);
+        take(records, receipt);
+        return receipt;
+    }
+
+    /**
+     * Sends a batch, and waits until it is as durable as the stream promises.
+     *
+     * @param batch the batch
+     * @return the sequence number of its first record
+     * @throws LedgerException with the batch's outcome
+     */
+    public long append(Batch batch) {
+        if (keys != null) {
+            return submit(batch).await();
+        }
+        prepare(batch);
+        return pipeline.append(batch);
+    }
+
+    /**
+     * Is {@link #append(Batch)} for values.
+     *
+     * @param records the batch
+     * @return the sequence number of its first record
+     */
+    public long append(List<? extends T> records) {
+        return append(stream.encode(records, stream.newBatch()));
+    }
+
+    private void take(List<? extends T> records, Receipt receipt) {
+        takeTurn();
+        try {
+            take(stream.encode(records, scratch.clear()), receipt);
+        } finally {
+            turn.unlock();
+        }
+    }
+
+    private void take(Batch batch, Receipt receipt) {
+        prepare(batch);
+        if (keys == null) {
+            pipeline.send(batch, receipt);
+            return;
+        }
+        takeTurn();
+        try {
+            keys.admit(batch, this::settle);
+            pipeline.send(batch, receipt);
+        } finally {
+            turn.unlock();
+        }
+    }
+
+    private void settle() {
+        try {
+            pipeline.drain(Waits.FOREVER, Outcome.NOT_STORED);
+        } catch (LedgerException e) {
+            throw e.with(Outcome.NOT_STORED); // the outcome of the batch that is not taken yet
+        }
+    }
+
+    private void prepare(Batch batch) {
+        Pipeline.check(stream.target, batch);
+        symbols.resolve(batch);
+    }
+
+    private void takeTurn() {
+        try {
+            turn.lockInterruptibly();
+        } catch (InterruptedException e) {
+            throw Waits.interrupted();
+        }
+    }
+
+    /**
+     * Waits until all batches so far are as durable as the stream promises.
+     *
+     * @throws LedgerException with the outcome of the first batch that has failed. A refusal for a unique key is thrown
+     *     once, unless its receipt has thrown it. Further ones are its suppressed exceptions.
+     */
+    public void flush() {
+        pipeline.flush(Waits.FOREVER);
+    }
+
+    /**
+     * Is {@link #flush()} with a limit, after which the producer continues.
+     *
+     * @param limit how long to wait
+     */
+    public void flush(Duration limit) {
+        pipeline.flush(Waits.nanos(limit));
+    }
+
+    /** Flushes, and frees the name. If it returns, every batch is stored. */
+    @Override
+    public void close() {
+        close(Duration.ofNanos(Waits.FOREVER));
+    }
+
+    /**
+     * Is {@link #close()} with a limit, after which the remaining batches are in doubt.
+     *
+     * @param limit how long to wait
+     */
+    public void close(Duration limit) {
+        long span = Waits.nanos(limit);
+        open.remove(this);
+        pipeline.close(span);
+    }
+}

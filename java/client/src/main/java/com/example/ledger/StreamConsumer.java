@@ -1,0 +1,37 @@
+package com.example.ledger;
+
+/**
+ * A reader that follows a stream from a position that the server stores under a name. A batch is committed when the
+ * caller asks for the records after it, so every record is delivered at least once. Closing commits nothing.
+ *
+ * <p>The name is exclusive. While another reader holds it, this one waits as a standby, and then continues from the
+ * committed position. A reader loses the name with its connection or the cluster's leader, and is then a standby again.
+ * The batch that it was handling may also go to its successor. If an operator resets the consumer, it continues there.
+ *
+ * @param <T> the type of the records
+ */
+public final class StreamConsumer<T> extends StreamReader<T> {
+    private final Subscription subscription;
+
+    StreamConsumer(Subscription subscription, Codec<T> codec) {
+        super(subscription, codec);
+        this.subscription = subscription;
+    }
+
+    /**
+     * Commits the records that were returned, without waiting for more.
+     *
+     * @throws LedgerException with the reason CONSUMER_BUSY or CONSUMER_MOVED if the position is not this reader's
+     */
+    public void commit() {
+        if (hasUnseenProblem()) { // no record was returned yet
+            return;
+        }
+        subscription.session.lock.lock();
+        try {
+            subscription.commit(delivered());
+        } finally {
+            subscription.session.lock.unlock();
+        }
+    }
+}

@@ -1,0 +1,205 @@
+package com.example.ledger;
+
+import java.time.Duration;
+import java.util.Iterator;
+import java.util.NoSuchElementException;
+import java.util.Objects;
+import java.util.concurrent.atomic.AtomicBoolean;
+
+/**
+ * The records of a {@link Scan}, as values or as batches. It continues across reconnects and failovers, without
+ * repeating a record.
+ *
+ * <pre>{@code
+ * try (StreamReader<Fill> reader = fills.scan(Scan.all())) {
+ *     for (Fill fill : reader) { ... }
+ * }
+ * }</pre>
+ *
+ * <p>After a {@link GapException}, a {@link RewoundException} or any other {@link LedgerException}, reading may
+ * continue. One thread at a time may read, and any thread may close the reader. It has a connection until then.
+ *
+ * @param <T> the type of the records
+ */
+public sealed class StreamReader<T> implements Iterable<T>, AutoCloseable permits StreamConsumer {
+    private final Scanner scanner;
+    private final Codec<T> codec;
+    private final AtomicBoolean closed = new AtomicBoolean();
+    private volatile Thread user = Thread.currentThread(); // that has read last
+    private LedgerException firstProblem; // which the first read throws
+    private int delivered; // records of the batch
+
+    StreamReader(Scanner scanner, Codec<T> codec) {
+        this.scanner = scanner;
+        this.codec = codec;
+    }
+
+    static <T> StreamReader<T> open(Scanner scanner, Codec<T> codec) {
+        StreamReader<T> reader = new StreamReader<>(scanner, codec);
+        reader.start();
+        return reader;
+    }
+
+    /** Takes the first step, which has no records. That fixes the range, and shows a mistake in the scan at once. */
+    final void start() {
+        scanner.session.lock.lock();
+        try {
+            boolean standby = false;
+            while (!scanner.isAnswered() && !standby) {
+                Scanner.State state = scanner.step(Waits.after(Waits.SECOND));
+                standby = state == Scanner.State.STANDBY || state == Scanner.State.END;
+            }
+        } catch (GapException | RewoundException e) {
+            firstProblem = e;
+        } catch (RuntimeException e) {
+            close();
+            throw e;
+        } finally {
+            scanner.session.lock.unlock();
+        }
+    }
+
+    /**
+     * Waits for the next records.
+     *
+     * @return a batch of at least one record, which the next call overwrites; or null at the end, or once the reader
+     *     is closed
+     */
+    public final Batch next() {
+        return read(Waits.FOREVER);
+    }
+
+    /**
+     * Is {@link #next} with a limit. An attempt to reconnect can exceed that.
+     *
+     * @param limit how long to wait
+     * @return as for next, or an empty batch if no record has arrived
+     */
+    public final Batch poll(Duration limit) {
+        return read(Waits.nanos(limit));
+    }
+
+    private Batch read(long limit) {
+        user = Thread.currentThread();
+        if (closed.get()) { // another reader may have the session
+            return null;
+        }
+        if (delivered < scanner.batch.size()) {
+            throw new IllegalStateException("an iteration has stopped within a batch: continue it first");
+        }
+        scanner.session.lock.lock();
+        try {
+            delivered = 0;
+            Batch batch = fetch(Waits.after(limit));
+            delivered = scanner.batch.size();
+            return batch;
+        } catch (LedgerException e) {
+            if (closed.get()) {
+                return null;
+            }
+            throw e;
+        } finally {
+            scanner.session.lock.unlock();
+        }
+    }
+
+    private Batch fetch(long deadline) {
+        Waits.checkInterrupt();
+        throwFirstProblem();
+        while (!closed.get()) {
+            Scanner.State state = scanner.step(deadline);
+            if (state == Scanner.State.END) {
+                break;
+            }
+            boolean timeIsUp = state == Scanner.State.IDLE || state == Scanner.State.STANDBY;
+            if (state == Scanner.State.RECORDS || (timeIsUp && Waits.left(deadline) <= 0)) {
+                return scanner.batch;
+            }
+        }
+        return null;
+    }
+
+    /** {@return the records that remain} All iterators of a reader share its position. */
+    @Override
+    public final Iterator<T> iterator() {
+        return new Iterator<>() {
+            @Override
+            public boolean hasNext() {
+                if (delivered < scanner.batch.size()) {
+                    return !closed.get();
+                }
+                if (StreamReader.this.next() == null) {
+                    return false;
+                }
+                delivered = 0;
+                return true;
+            }
+
+            @Override
+            public T next() {
+                if (!hasNext()) {
+                    throw new NoSuchElementException();
+                }
+                T value = codec.decode(scanner.batch, delivered);
+                delivered++;
+                return value;
+            }
+        };
+    }
+
+    /** {@return the position after the records that were returned} Pass it to {@link Scan#resume}. */
+    public final Cursor cursor() {
+        return positionBefore(delivered);
+    }
+
+    /**
+     * {@return the position after one record of the last batch}
+     *
+     * @param record its index in the batch
+     */
+    public final Cursor cursorAfter(int record) {
+        return positionBefore(Objects.checkIndex(record, scanner.batch.size()) + 1);
+    }
+
+    private Cursor positionBefore(int record) {
+        throwFirstProblem(); // the scanner is past it, and a saved cursor would hide it
+        if (scanner.cursor == null) {
+            throw new IllegalStateException("a standby has no position");
+        }
+        return scanner.cursorBefore(record);
+    }
+
+    private void throwFirstProblem() {
+        LedgerException problem = firstProblem;
+        firstProblem = null;
+        if (problem != null) {
+            throw problem;
+        }
+    }
+
+    final int delivered() {
+        return delivered;
+    }
+
+    final boolean hasUnseenProblem() {
+        return firstProblem != null;
+    }
+
+    /** Ends the scan. A thread that is waiting for records sees the end. */
+    @Override
+    public final void close() {
+        if (closed.getAndSet(true)) {
+            return;
+        }
+        if (!Thread.currentThread().equals(user)) {
+            scanner.session.close(); // which wakes the user, and keeps the session from being lent again
+            return;
+        }
+        scanner.session.lock.lock();
+        try {
+            scanner.close();
+        } finally {
+            scanner.session.lock.unlock();
+        }
+    }
+}

@@ -1,0 +1,223 @@
+package com.example.ledger;
+
+import com.example.ledger.LedgerException.Reason;
+import java.lang.System.Logger.Level;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+
+/**
+ * A following scan that holds a consumer's name, and commits each step before it takes the next. The lock and the scan
+ * share a connection, so they fail together.
+ */
+final class Subscription extends Scanner {
+    private static final long STANDBY_POLL_MAX = 200 * Waits.MILLISECOND;
+    /** A standalone server's lock ends only with the connection, so only a frozen program can have lost it unawares. */
+    private static final long CONFIRMATION_LIFE = Waits.SECOND;
+
+    private final String name;
+    private List<Position> positions = List.of(); // by partition
+    private List<TombstoneGuard> guards = List.of();
+    private Connection lockedOn;
+    private long confirmedAt;
+    private long standbyPoll = Waits.MILLISECOND;
+    private boolean existed;
+    private boolean moved; // the cursor was replaced by the stored position
+
+    private Subscription(Nodes nodes, Target target, String name, Scan scan) {
+        super(nodes, target, scan, nodes.maxStaleness);
+        this.name = name;
+    }
+
+    static Subscription of(Nodes nodes, Target target, String name, Scan scan) {
+        if (!scan.hasOnly(Set.of("from", "last", "where", "follow", "amendments")) || scan.isNet()) {
+            throw new IllegalArgumentException("a consumer's scan takes only from, last, where and ignoreAmendments");
+        }
+        return new Subscription(nodes, target, name, scan.follow());
+    }
+
+    @Override
+    boolean prepare(Connection c, long deadline) {
+        if (c != lockedOn && !tryAcquire(c)) {
+            standBy(deadline);
+            return false;
+        }
+        if (isAnswered()) { // until then, the cursor may be that of records which a restore has replaced
+            store(c, cursor);
+        }
+        return true;
+    }
+
+    private void standBy(long deadline) {
+        if (standbyPoll < STANDBY_POLL_MAX && 2 * standbyPoll >= STANDBY_POLL_MAX) {
+            Nodes.LOG.log(Level.INFO, "{0}: the consumer {1} is in use: waiting as a standby", target.name, name);
+        }
+        standbyPoll = Math.min(2 * standbyPoll, STANDBY_POLL_MAX);
+        Waits.sleep(Math.min(standbyPoll, Waits.left(deadline)));
+    }
+
+    /** Locks in ascending order, and keeps no lock as a standby. So two readers of a set cannot block each other. */
+    private boolean tryAcquire(Connection c) {
+        unlock();
+        if (target.isSet()) {
+            target = target.reopen(c);
+        }
+        List<Position> fresh = target.members().stream().map(part -> new Position(part, name)).toList();
+        try {
+            for (Position position : fresh) {
+                position.open(c);
+                position.lock(c);
+                position.run(c, Position.READ, 0, 0);
+            }
+            load(c, fresh);
+            lockedOn = c;
+            confirmedAt = System.nanoTime();
+            return true;
+        } catch (LedgerException e) {
+            fresh.forEach(position -> position.release(c));
+            if (e.reason() != Reason.CONSUMER_BUSY) {
+                throw e;
+            }
+            return false;
+        }
+    }
+
+    private void unlock() {
+        endCall();
+        if (lockedOn != null) {
+            positions.forEach(position -> position.release(lockedOn));
+        }
+        lockedOn = null;
+    }
+
+    private void load(Connection c, List<Position> fresh) {
+        createMissing(c, fresh);
+        List<TombstoneGuard> freshGuards = new ArrayList<>();
+        fresh.forEach(position -> freshGuards.add(new TombstoneGuard(c, position)));
+        if (!canContinue(fresh)) {
+            cursor = new Cursor(fresh.size());
+            for (int i = 0; i < fresh.size(); i++) {
+                cursor.setStream(i, fresh.get(i).part.id);
+                cursor.set(i, Cursor.LINEAGE, fresh.get(i).lineage);
+                cursor.set(i, Cursor.NEXT, fresh.get(i).next);
+                cursor.set(i, Cursor.HORIZON, fresh.get(i).horizon);
+            }
+            moved = true;
+        }
+        positions = fresh;
+        guards = freshGuards;
+    }
+
+    /**
+     * An existing consumer starts at 0 in a partition that was added later, so that it sees any gap there. Partition 0
+     * is stored last, so that it shows whether the consumer exists.
+     */
+    private void createMissing(Connection c, List<Position> fresh) {
+        boolean isNew = !fresh.get(0).exists();
+        if (isNew && existed) {
+            throw new LedgerException(Reason.CONSUMER_REMOVED, "the consumer " + name + " was removed");
+        }
+        Cursor start = isNew ? rangeOf(c, target, scan) : null;
+        for (int i = fresh.size() - 1; i >= 0; i--) {
+            if (!fresh.get(i).exists()) {
+                fresh.get(i).run(c, Position.RESET, isNew ? start.next(i) : 0, 0);
+            }
+        }
+        existed = true;
+    }
+
+    /**
+     * Reports whether nobody has moved the consumer out of this reader's uncommitted step. The reader's own cursor then
+     * holds, so a failover repeats no record, and a rewind is still reported.
+     */
+    private boolean canContinue(List<Position> fresh) {
+        if (cursor == null || positions.size() != fresh.size()) {
+            return false;
+        }
+        for (int i = 0; i < fresh.size(); i++) {
+            Position before = positions.get(i);
+            Position now = fresh.get(i);
+            boolean wasReset = now.next < before.next || now.moves != before.moves;
+            if (now.next > cursor.next(i) || (wasReset && now.lineage == before.lineage)) {
+                return false;
+            }
+        }
+        return true;
+    }
+
+    private void store(Connection c, Cursor at) {
+        for (int i = 0; i < positions.size(); i++) {
+            Position position = positions.get(i);
+            if (at.next(i) > position.next) {
+                position.run(c, Position.COMMIT, at.next(i), 0);
+            } else if (at.next(i) < position.next) { // the stream was rewound
+                position.run(c, Position.RESET, at.next(i), 0);
+                guards.get(i).reset();
+            }
+        }
+    }
+
+    /** A former leader still serves the scan, so a reader that was replaced would get its successor's records. */
+    @Override
+    void beforeStep(Connection c, Cursor to, LedgerException failure) {
+        if (failure != null && failure.reason() != Reason.GAP && failure.reason() != Reason.REWOUND) {
+            throw failure; // never commit past corruption
+        }
+        if (to.size() > positions.size()) {
+            throw new LedgerException(Reason.CONSUMER_MOVED, target.name + " has grown");
+        }
+        boolean delivers = failure != null || batch.size() > 0;
+        boolean confirms = delivers && (session.nodes.isCluster() || Waits.left(confirmedAt + CONFIRMATION_LIFE) < 0);
+        for (int i = 0; i < positions.size(); i++) {
+            if (confirms && to.next(i) != cursor.next(i)) {
+                confirmedAt = System.nanoTime();
+                positions.get(i).lock(c);
+            }
+            guards.get(i).beforeStep(c, to.next(i), to.get(i, Cursor.HORIZON));
+        }
+    }
+
+    @Override
+    void recover(LedgerException e) {
+        if (e.reason() == Reason.CONSUMER_BUSY || e.reason() == Reason.CONSUMER_MOVED) {
+            unlock();
+        } else {
+            super.recover(e);
+        }
+    }
+
+    /** Commits the records before one of the batch. */
+    void commit(int record) {
+        if (cursor == null) { // a standby that has never held the name
+            return;
+        }
+        Cursor at = cursorBefore(record);
+        moved = false;
+        while (true) {
+            try {
+                Connection c = connect();
+                if (c != lockedOn && !tryAcquire(c)) {
+                    break;
+                }
+                if (moved) {
+                    batch.clear();
+                    break;
+                }
+                if (!isAnswered()) {
+                    rangeOf(c, target, Scan.all().resume(at).follow()); // throws a rewind
+                }
+                store(c, at);
+                return;
+            } catch (LedgerException e) {
+                recover(e);
+            }
+        }
+        throw new LedgerException(moved ? Reason.CONSUMER_MOVED : Reason.CONSUMER_BUSY,
+                "the consumer " + name + (moved ? " was moved meanwhile" : " is held by another reader"));
+    }
+
+    @Override
+    void close() {
+        session.close(); // which frees the name
+    }
+}

@@ -1,0 +1,261 @@
+package com.example.ledger;
+
+import static com.example.ledger.KeyTable.NEVER;
+
+import com.example.ledger.LedgerException.Reason;
+import java.lang.System.Logger.Level;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.StringJoiner;
+import java.util.function.Consumer;
+
+/**
+ * A producer's share of the check for repeated keys: its own keys, and those that were stored when it opened. The
+ * server checks those that other writers have stored since. One thread at a time may use it.
+ *
+ * <p>A lookup in the stream takes far longer than an append, so two generations of hashes remember the window. The
+ * stream is asked only about a key whose hash is known, or whose window reaches back beyond the hashes.
+ */
+final class UniqueKeys {
+    private static final int GENERATION_MAX = 1 << 20;
+    private static final int GENERATION_MIN = 4096; // so that a short window does not start one with every batch
+    private static final int LOOKUP_MAX = 4096;
+
+    private final Nodes nodes;
+    private final Target target;
+    private final Key key;
+    private final long window; // in the stream's unit; 0 is no limit
+    private final boolean allowGaps;
+    private final List<Target> parts = new ArrayList<>(); // that may have the producer's keys
+
+    private KeyTable newer = new KeyTable();
+    private KeyTable older = new KeyTable();
+    private boolean stamps; // the stream sets ts
+    private long forgotten = NEVER; // records with a ts up to this may be in neither generation
+    private long unseen = NEVER; // records with a ts up to this were gone before the producer opened
+    private boolean warnedOfGaps;
+
+    private UniqueKeys(Nodes nodes, Target target, ProducerOptions options) {
+        this.nodes = nodes;
+        this.target = target;
+        key = new Key(target, options.unique);
+        window = options.windowIn(target.schema);
+        allowGaps = options.allowGaps;
+    }
+
+    /** Returns null if the options ask for no check. */
+    static UniqueKeys of(Nodes nodes, Target target, ProducerOptions options) {
+        if (!options.unique.isEmpty()) {
+            return new UniqueKeys(nodes, target, options);
+        }
+        if (options.window != 0 || options.allowGaps) {
+            throw new IllegalArgumentException("window and allowGaps need a unique key");
+        }
+        return null;
+    }
+
+    /** Reads the keys of the window that ends with the last record. */
+    void load() {
+        if (window != 0) {
+            Json config = nodes.run(target::config);
+            stamps = config.get("append_time").flag();
+            if (config.get("compaction").exists()) {
+                warn("does not know the keys of records that compaction has removed");
+            }
+        }
+        findParts();
+        parts.forEach(this::load);
+        unseen = goneUntil(); // last, so that it covers what was deleted meanwhile
+    }
+
+    /** Adds the partitions from which keys have moved when the set grew. They move only to new partitions. */
+    private void findParts() {
+        parts.add(target);
+        if (!target.isPartition()) {
+            return;
+        }
+        int at = target.name.lastIndexOf('@');
+        int index = Integer.parseInt(target.name.substring(at + 1));
+        Target set = nodes.run(c -> Target.open(c, target.name.substring(0, at))).in(target.version);
+        if (!key.has(set.key())) {
+            warn("is checked within each partition, because it lacks the field by which the set is partitioned");
+            return;
+        }
+        long earlier = set.earlierCounts().stream().filter(count -> count <= index).reduce(0L, Math::max);
+        parts.addAll(set.parts.subList(0, (int) earlier));
+    }
+
+    private void load(Target part) {
+        List<Long> last = new ArrayList<>();
+        read(part, Scan.all().reverse().limit(1), batch -> last.add(batch.time(0)));
+        if (last.isEmpty()) {
+            return;
+        }
+        if (window == 0) {
+            forgotten = Long.MAX_VALUE;
+            return;
+        }
+        long expired = expiredBy(last.get(0));
+        int room = GENERATION_MAX / parts.size();
+        long records = read(part, Scan.all().sinceStored(expired + 1).reverse().limit(room), this::use);
+        forgotten = records == room ? Long.MAX_VALUE : Math.max(forgotten, expired);
+    }
+
+    /** Returns the latest ts whose key a record at a time may use again. */
+    private long expiredBy(long time) {
+        return window == 0 || time < NEVER + window ? NEVER : time - window;
+    }
+
+    /** Notes the keys of a batch that is about to be sent, or refuses it. settle makes earlier batches visible. */
+    void admit(Batch batch, Runnable settle) {
+        if (isCrowded()) {
+            settle.run();
+            rotate();
+        }
+        long now = stamps ? target.schema.countAtLeast(Instant.now()) : 0;
+        boolean known = false;
+        int earliest = -1;
+        for (int record = 0; record < batch.size(); record++) {
+            if (stamps) { // about what the stream will store, whatever the caller has put there
+                batch.rows.setLong(batch.offsetOf(record, target.schema.time), now);
+            }
+            if (key.isIn(batch, record)) {
+                long hash = key.hash(batch, record);
+                known |= newer.has(hash) || older.has(hash);
+                newer.add(hash);
+                earliest = earliest < 0 || batch.time(record) < batch.time(earliest) ? record : earliest;
+            }
+        }
+        if (earliest < 0) {
+            return;
+        }
+        if (known) {
+            settle.run();
+        }
+        long expired = expiredBy(batch.time(earliest));
+        long unknowable = unseen;
+        if (known || expired < forgotten) {
+            unknowable = Math.max(unseen, Math.min(lookUp(batch, expired), forgotten));
+        }
+        if (window != 0 && !allowGaps && expired < unknowable) {
+            throw keysGone(earliest);
+        }
+        use(batch);
+    }
+
+    private boolean isCrowded() {
+        boolean spansWindow = window != 0 && newer.earliest <= expiredBy(newer.latest);
+        return newer.size() >= GENERATION_MAX || (newer.size() >= GENERATION_MIN && spansWindow);
+    }
+
+    private void rotate() {
+        KeyTable emptied = older;
+        forgotten = Math.max(forgotten, emptied.latest);
+        emptied.clear();
+        older = newer;
+        newer = emptied;
+    }
+
+    private void use(Batch batch) {
+        for (int record = 0; record < batch.size(); record++) {
+            if (key.isIn(batch, record)) {
+                newer.use(key.hash(batch, record), batch.time(record));
+            }
+        }
+    }
+
+    /**
+     * Compares the keys of a batch with each other, and with the stored records after a time. It returns the latest ts
+     * of the records that are gone.
+     */
+    private long lookUp(Batch batch, long after) {
+        Map<List<String>, Long> latest = new HashMap<>();
+        for (int start = 0; start < batch.size(); start += LOOKUP_MAX) {
+            Scan scan = Scan.all().sinceStored(after).whereText(idsOf(batch, start));
+            parts.forEach(part -> read(part, scan, found -> {
+                for (int record = 0; record < found.size(); record++) {
+                    latest.merge(key.value(found, record), found.time(record), Math::max);
+                }
+            }));
+        }
+        long gone = window == 0 ? NEVER : goneUntil();
+        for (int record = 0; record < batch.size(); record++) {
+            if (!key.isIn(batch, record)) {
+                continue;
+            }
+            long expired = expiredBy(batch.time(record));
+            List<String> value = key.value(batch, record);
+            if (latest.getOrDefault(value, NEVER) > expired) {
+                String message = "record " + record + " of the batch repeats " + key.describe(batch, record);
+                throw new DuplicateKeyException(record, message);
+            }
+            long hash = key.hash(batch, record);
+            long remembered = Math.max(newer.lastUse(hash), older.lastUse(hash));
+            if (remembered > expired && remembered <= gone) { // only the hash is left of its record
+                throw keysGone(record);
+            }
+            latest.merge(value, batch.time(record), Math::max);
+        }
+        return gone;
+    }
+
+    private String idsOf(Batch batch, int start) {
+        StringJoiner condition = new StringJoiner(",", key.id.name() + " in [", "]");
+        for (int record = start; record < Math.min(batch.size(), start + LOOKUP_MAX); record++) {
+            if (key.isIn(batch, record)) {
+                condition.add(key.literal(batch, record));
+            }
+        }
+        return condition.toString();
+    }
+
+    /** Passes over gaps, which goneUntil accounts for. It returns the number of records. */
+    private long read(Target part, Scan scan, Consumer<Batch> visit) {
+        long records = 0;
+        try (StreamReader<?> reader = StreamReader.open(new Scanner(nodes, part, scan.ignoreAmendments(), 0), null)) {
+            while (true) {
+                try {
+                    Batch batch = reader.next();
+                    if (batch == null) {
+                        return records;
+                    }
+                    records += batch.size();
+                    visit.accept(batch);
+                } catch (GapException e) {
+                    warnOfGaps();
+                }
+            }
+        }
+    }
+
+    private long goneUntil() {
+        long latest = NEVER;
+        for (Target part : parts) {
+            latest = Math.max(latest, nodes.run(c -> c.value(part.read("gone", 0))).number());
+        }
+        if (latest != NEVER) {
+            warnOfGaps();
+        }
+        return latest;
+    }
+
+    /** Without a window, gaps never pass. Refusing batches for them would let retention stop the producer for good. */
+    private void warnOfGaps() {
+        if (window == 0 && !allowGaps && !warnedOfGaps) {
+            warnedOfGaps = true;
+            warn("has no window, and the keys of deleted or lost records can be stored again");
+        }
+    }
+
+    private void warn(String what) {
+        Nodes.LOG.log(Level.WARNING, "{0}: the unique key {1}", target.name, what);
+    }
+
+    private static LedgerException keysGone(int record) {
+        return new LedgerException(Reason.KEYS_GONE, "record " + record + " of the batch cannot be checked, because "
+                + "records inside its window are gone: restore them, or shorten the window");
+    }
+}

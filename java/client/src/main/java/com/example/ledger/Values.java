@@ -1,0 +1,87 @@
+package com.example.ledger;
+
+import java.math.BigDecimal;
+import java.math.BigInteger;
+import java.time.Instant;
+import java.util.UUID;
+
+/** The exact conversion between objects and what a field stores. */
+final class Values {
+    /** The longest text of a number. Parsing takes quadratic time. */
+    private static final int DIGITS_MAX = 1000;
+
+    private Values() {}
+
+    /** Returns the integer that a number or time field stores for a value. */
+    static long stored(Schema schema, Field field, Object value) {
+        if (!field.isTime()) {
+            return field.stored(decimal(value));
+        }
+        if (value instanceof Instant instant) {
+            return schema.count(instant);
+        }
+        if (value == null && field.offset != schema.time.offset) {
+            return 0;
+        }
+        if (value instanceof Long count) {
+            return count;
+        }
+        throw unfit(value, "an Instant, or a Long in " + schema.unit());
+    }
+
+    static BigDecimal decimal(Object value) {
+        if (value instanceof BigDecimal decimal) {
+            return decimal;
+        }
+        if (value instanceof Long || value instanceof Integer || value instanceof Short || value instanceof Byte) {
+            return BigDecimal.valueOf(((Number) value).longValue());
+        }
+        if (value instanceof BigInteger integer) {
+            return new BigDecimal(integer);
+        }
+        if (value instanceof Boolean flag) {
+            return flag ? BigDecimal.ONE : BigDecimal.ZERO;
+        }
+        if (value instanceof CharSequence text && text.length() <= DIGITS_MAX) {
+            try {
+                return new BigDecimal(text.toString());
+            } catch (NumberFormatException e) {
+                throw new IllegalArgumentException(Texts.quote(text) + " is not a number", e);
+            }
+        }
+        throw unfit(value, "an exact number, such as a Long or a BigDecimal");
+    }
+
+    static String text(Object value) {
+        if (value == null) {
+            return "";
+        }
+        if (value instanceof CharSequence || value instanceof UUID) {
+            return value.toString();
+        }
+        if (value instanceof Enum<?> constant) {
+            return constant.name();
+        }
+        throw unfit(value, "text");
+    }
+
+    private static IllegalArgumentException unfit(Object value, String wanted) {
+        String given = value == null ? "null" : "the " + value.getClass().getSimpleName() + " " + Texts.quote(value);
+        return new IllegalArgumentException("it takes " + wanted + ", and not " + given);
+    }
+
+    /** Is the inverse of {@link #stored}. */
+    static Object object(Schema schema, Field field, long stored) {
+        if (field.isTime()) {
+            boolean none = stored == 0 && field.offset != schema.time.offset;
+            return none ? null : schema.instant(stored);
+        }
+        if (field.scale() != 0) {
+            return field.decimal(stored);
+        }
+        if (field.isU64() && field.offset != schema.seq.offset) {
+            return Json.unsigned(stored);
+        }
+        return stored;
+    }
+}

@@ -1,0 +1,387 @@
+package com.example.ledger;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import com.example.ledger.LedgerException.Outcome;
+import com.example.ledger.LedgerException.Reason;
+import com.sun.management.ThreadMXBean;
+import java.io.IOException;
+import java.lang.management.ManagementFactory;
+import java.math.BigDecimal;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.FileAttribute;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.function.Executable;
+import org.junit.jupiter.api.io.TempDir;
+
+/** What only Java has, on a server: threads, interrupts, allocation, and the calls that the conformance suite lacks. */
+@Timeout(120)
+class ServerTest {
+    private static final String TOKEN = "a-token-that-only-these-tests-use\n";
+    private static final ClientOptions CREDENTIAL = new ClientOptions().token(TOKEN);
+    private static final StreamOptions UNSYNCED = new StreamOptions().durability(Durability.OS);
+    private static final ProducerOptions PLAIN = new ProducerOptions();
+
+    private static Process server;
+    private static String location;
+    private static Ledger ledger;
+    private static Path home;
+
+    record Tick(long seq, long ts, long n, @Dict String sym) {}
+
+    @BeforeAll
+    static void startServer(@TempDir Path dir) throws IOException, InterruptedException {
+        assumeTrue(System.getenv("LEDGERCTL") != null, "LEDGERCTL names no program; make test-java sets it");
+        home = dir;
+        location = "ledger+unix://" + dir.resolve("wire");
+        Files.createDirectory(dir.resolve("data"));
+        FileAttribute<?> secret = PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------"));
+        Files.writeString(Files.createFile(dir.resolve("token"), secret), TOKEN);
+        String address = "unix:" + dir.resolve("wire");
+        server = ledgerctl("serve", "data", "--wire", address, "--http", "none", "--token-file", "token").start();
+        while (ledger == null) {
+            assertTrue(server.isAlive(), () -> "the server has ended");
+            try {
+                ledger = Ledger.connect(location, CREDENTIAL);
+            } catch (LedgerException notYet) {
+                Thread.sleep(10);
+            }
+        }
+    }
+
+    private static ProcessBuilder ledgerctl(String... args) {
+        List<String> command = new ArrayList<>(List.of(System.getenv("LEDGERCTL")));
+        command.addAll(List.of(args));
+        ProcessBuilder builder = new ProcessBuilder(command).directory(home.toFile());
+        builder.environment().put("LEDGER_TOKEN_FILE", "token");
+        return builder.redirectErrorStream(true).redirectOutput(ProcessBuilder.Redirect.DISCARD);
+    }
+
+    @AfterAll
+    static void stopServer() throws InterruptedException {
+        if (ledger != null) {
+            ledger.close();
+        }
+        if (server != null) {
+            server.destroyForcibly().waitFor();
+        }
+    }
+
+    private static void signal(String name) throws IOException, InterruptedException {
+        assertEquals(0, new ProcessBuilder("sh", "-c", "kill -" + name + " " + server.pid()).start().waitFor());
+    }
+
+    private static List<Tick> ticks(long first, long end) {
+        return LongStream.range(first, end).mapToObj(n -> new Tick(n, n, n, "S" + n % 7)).toList();
+    }
+
+    private static LedgerStream<Tick> stream(String name, int records) {
+        LedgerStream<Tick> stream = ledger.ensure(name, Tick.class, UNSYNCED);
+        if (records > 0) {
+            stream.append(ticks(0, records));
+        }
+        return stream;
+    }
+
+    private static List<Tick> read(LedgerStream<Tick> stream, Scan scan) {
+        List<Tick> all = new ArrayList<>();
+        try (StreamReader<Tick> reader = stream.scan(scan)) {
+            reader.forEach(all::add);
+        }
+        return all;
+    }
+
+    private static LedgerException assertFails(Reason reason, Outcome outcome, Executable call) {
+        LedgerException e = assertThrows(LedgerException.class, call);
+        assertEquals(List.of(reason, outcome), List.of(e.reason(), e.outcome()), e.getMessage());
+        return e;
+    }
+
+    @Test
+    void scans() {
+        LedgerStream<Tick> s = stream("scans", 10);
+        assertEquals(ticks(2, 5), read(s, Scan.all().from(2).to(5)));
+        Instant three = Instant.EPOCH.plusNanos(3);
+        assertEquals(ticks(3, 6), read(s, Scan.all().since(three).until(three.plusNanos(3))));
+        assertEquals(ticks(7, 9), read(s, Scan.all().last(3).limit(2)));
+        assertEquals(ticks(8, 9), read(s, Scan.all().where("sym == ? || n == 0", "S1").where("n > ?", 1)));
+        assertFails(Reason.INVALID, Outcome.NOT_STORED, () -> s.scan(Scan.all().where("nothing > 1")));
+        assertEquals(Optional.of(ticks(6, 7).get(0)), s.findLast("n", 2, 6));
+        assertEquals(Optional.empty(), s.findLast("n", 10, 20));
+        assertEquals(List.of(Map.of("sum(n)", new BigDecimal(45), "max(ts)", Instant.EPOCH.plusNanos(9))),
+                s.query("query", Map.of("select", "sum(n), max(ts)")).rows());
+        assertEquals(Durability.OS, s.durability());
+        assertTrue(ledger.streams().contains("scans"));
+    }
+
+    @Test
+    void cursorOfEveryRecord() {
+        LedgerStream<Tick> s = ledger.ensure("cursors", Tick.class, UNSYNCED.partitions(3, "n"));
+        assertEquals(12, s.appendByKey(ticks(0, 12)).stream().mapToInt(Appended::count).sum());
+        for (Scan scan : List.of(Scan.all(), Scan.all().reverse())) {
+            List<Tick> all = read(s, scan);
+            try (StreamReader<Tick> reader = s.scan(scan)) {
+                for (int i = 0; i < all.size(); i++) {
+                    assertEquals(all.subList(i, 12), read(s, scan.resume(Cursor.parse(reader.cursor().toString()))));
+                    assertEquals(all.get(i), reader.iterator().next());
+                }
+            }
+        }
+    }
+
+    @Test
+    void mapsHaveTheStreamsStrings() {
+        stream("maps", 1);
+        LedgerStream<Map<String, Object>> rows = ledger.open("maps");
+        assertEquals("ns n:i64 sym:u32:dict", rows.schema().toString());
+        rows.append(List.of(Map.of("ts", 1L, "n", 1, "sym", "S1")));
+        assertEquals(ticks(0, 2), read(ledger.open("maps", Tick.class), Scan.all()));
+    }
+
+    record Codes(long ts, long n, @Kind("u32") int sym) {}
+
+    record Reordered(@Dict String sym, long n, Instant ts) {}
+
+    @Test
+    void streamsAreChecked() {
+        stream("checked", 2);
+        assertEquals(List.of(new Reordered("S1", 1, Instant.EPOCH.plusNanos(1))),
+                ledger.open("checked", Reordered.class).find("n", List.of(1)));
+        assertFails(Reason.NOT_FOUND, Outcome.NOT_STORED, () -> ledger.open("absent"));
+        assertFails(Reason.SCHEMA_MISMATCH, Outcome.NOT_STORED, () -> ledger.open("checked", Codes.class));
+        for (StreamOptions other : List.of(UNSYNCED.unit(TimeUnit.MILLISECONDS), UNSYNCED.appendTime(),
+                UNSYNCED.partitions(2, "n"))) {
+            assertFails(Reason.SCHEMA_MISMATCH, Outcome.NOT_STORED, () -> ledger.ensure("checked", Tick.class, other));
+        }
+    }
+
+    record Small(long ts, @Dict @Kind("u8") String sym) {}
+
+    @Test
+    void fullDictionaryDoesNotEndTheProducer() {
+        try (Producer<Small> producer = ledger.ensure("full", Small.class, UNSYNCED).producer("p", PLAIN)) {
+            producer.send(LongStream.range(0, 255).mapToObj(n -> new Small(n, "S" + n)).toList());
+            LedgerException e = assertThrows(LedgerException.class, () -> producer.send(List.of(new Small(1, "more"))));
+            assertEquals(Outcome.NOT_STORED, e.outcome());
+            assertEquals(255, producer.append(List.of(new Small(1, "S1"))));
+            assertEquals(2, producer.acknowledged());
+        }
+    }
+
+    @Test
+    void keysThatRetentionHasDeleted() throws IOException, InterruptedException {
+        LedgerStream<Tick> s = stream("gone", 10);
+        ProducerOptions unique = PLAIN.unique("n").window(Duration.ofNanos(100));
+        Producer<Tick> early = s.producer("early", unique);
+        assertEquals(0, ledgerctl("seal", location + "/gone").start().waitFor());
+        early.append(ticks(10, 11));
+        assertEquals(0, ledgerctl("retain", location + "/gone", "--keep-records", "1", "--yes").start().waitFor());
+        assertFails(Reason.KEYS_GONE, Outcome.NOT_STORED, () -> early.send(ticks(5, 6)));
+        early.append(ticks(11, 12));
+        early.close();
+        try (Producer<Tick> late = s.producer("late", unique)) {
+            assertFails(Reason.KEYS_GONE, Outcome.NOT_STORED, () -> late.send(ticks(12, 13)));
+            late.send(ticks(109, 110));
+        }
+        try (Producer<Tick> lenient = s.producer("late", unique.allowGaps())) {
+            lenient.send(ticks(12, 13));
+        }
+    }
+
+    @Test
+    void keysOutliveTheirHashes() {
+        LedgerStream<Tick> s = stream("generations", 0);
+        try (Producer<Tick> producer = s.producer("p", PLAIN.unique("n").window(Duration.ofNanos(1000)))) {
+            for (int n = 0; n < 20_000; n += 500) {
+                producer.send(ticks(n, n + 500));
+            }
+            for (long n : List.of(1L, 9000L, 19_999L)) {
+                assertThrows(DuplicateKeyException.class, () -> producer.send(ticks(n, n + 1)));
+            }
+            producer.send(List.of(new Tick(0, 20_000, 1, null)));
+        }
+    }
+
+    @Test
+    void consumerCommitsWhatWasReturned() {
+        LedgerStream<Tick> s = stream("commits", 10);
+        ConsumerPosition position = s.position("risk");
+        assertEquals(OptionalLong.empty(), position.get());
+        try (StreamConsumer<Tick> consumer = s.consume("risk", Scan.all().from(4))) {
+            assertEquals(4, consumer.iterator().next().n());
+            consumer.commit();
+            assertEquals(OptionalLong.of(5), position.get());
+            position.reset(8);
+            assertEquals(5, consumer.iterator().next().n());
+            assertFails(Reason.CONSUMER_MOVED, Outcome.NOT_STORED, consumer::commit);
+            assertEquals(8, consumer.iterator().next().n());
+            position.remove();
+            assertFails(Reason.CONSUMER_REMOVED, Outcome.NOT_STORED, consumer::commit);
+        }
+    }
+
+    @Test
+    void concurrentAppendsGetTheirOwnNumbers() throws Exception {
+        LedgerStream<Tick> s = stream("concurrent", 0);
+        List<Callable<Long>> appends = new ArrayList<>();
+        ticks(0, 2000).forEach(tick -> appends.add(() -> s.append(List.of(tick))));
+        ExecutorService threads = Executors.newFixedThreadPool(8);
+        List<Future<Long>> seqs = threads.invokeAll(appends);
+        threads.shutdown();
+        List<Tick> stored = read(s, Scan.all());
+        assertEquals(2000, stored.size());
+        for (Tick tick : stored) {
+            assertEquals(tick.seq(), seqs.get((int) tick.n()).get());
+        }
+    }
+
+    @Test
+    void waitsEndWithTheirOutcome() throws Exception {
+        LedgerStream<Tick> s = stream("waits", 7);
+        Thread.currentThread().interrupt();
+        assertFails(Reason.INTERRUPTED, Outcome.NOT_STORED, () -> s.append(ticks(99, 100)));
+        assertTrue(Thread.interrupted());
+        try (Producer<Tick> producer = s.producer("p", PLAIN)) {
+            signal("STOP");
+            try {
+                FutureTask<Boolean> append = new FutureTask<>(() -> {
+                    assertFails(Reason.INTERRUPTED, Outcome.IN_DOUBT, () -> producer.append(ticks(7, 8)));
+                    return Thread.interrupted();
+                });
+                Thread thread = new Thread(append);
+                thread.start();
+                while (Arrays.stream(thread.getStackTrace()).noneMatch(f -> f.getMethodName().equals("select"))) {
+                    Thread.sleep(1);
+                }
+                producer.send(ticks(8, 9));
+                thread.interrupt();
+                assertTrue(append.get());
+                assertFails(Reason.TIMEOUT, Outcome.IN_DOUBT, () -> producer.flush(Duration.ofMillis(1)));
+            } finally {
+                signal("CONT");
+            }
+        }
+        assertEquals(ticks(0, 9), read(s, Scan.all()));
+    }
+
+    @Test
+    void readerIsInterruptedAndClosed() throws Exception {
+        LedgerStream<Tick> s = stream("readers", 0);
+        StreamReader<Tick> reader = s.scan(Scan.all().follow());
+        assertEquals(0, reader.poll(Duration.ofMillis(1)).size());
+        CountDownLatch continued = new CountDownLatch(1);
+        FutureTask<Batch> reading = new FutureTask<>(() -> {
+            assertFails(Reason.INTERRUPTED, Outcome.NOT_STORED, reader::next);
+            assertTrue(Thread.interrupted());
+            s.append(ticks(0, 1));
+            assertEquals(1, reader.next().size());
+            continued.countDown();
+            return reader.next();
+        });
+        Thread thread = new Thread(reading);
+        thread.start();
+        thread.interrupt();
+        continued.await();
+        reader.close();
+        assertNull(reading.get());
+    }
+
+    @Test
+    void closingTheClientFlushesItsProducers() {
+        Ledger other = Ledger.connect(location, CREDENTIAL);
+        LedgerStream<Tick> s = other.ensure("closing", Tick.class, UNSYNCED);
+        Producer<Tick> producer = s.producer("p", PLAIN);
+        ticks(0, 5000).forEach(tick -> producer.send(List.of(tick)));
+        other.close();
+        assertEquals(ticks(0, 5000), read(stream("closing", 0), Scan.all()));
+        assertFails(Reason.CLOSED, Outcome.NOT_STORED, () -> producer.send(ticks(0, 1)));
+        assertFails(Reason.CLOSED, Outcome.NOT_STORED, () -> s.append(ticks(0, 1)));
+    }
+
+    /** More readers wait than there are carriers, so the append runs only if none of them holds one. */
+    @Test
+    void virtualThreads() throws Exception {
+        assumeTrue(Runtime.version().feature() >= 21, "Java 21 brings virtual threads");
+        ExecutorService threads =
+                (ExecutorService) Executors.class.getMethod("newVirtualThreadPerTaskExecutor").invoke(null);
+        LedgerStream<Tick> s = stream("virtual", 0);
+        int readers = Math.min(200, 2 * Runtime.getRuntime().availableProcessors());
+        List<Future<Integer>> sizes = new ArrayList<>();
+        for (int i = 0; i < readers; i++) {
+            StreamReader<Tick> reader = s.scan(Scan.all().follow());
+            sizes.add(threads.submit(() -> reader.next().size()));
+        }
+        assertEquals(0, threads.submit(() -> s.append(ticks(0, 1))).get());
+        for (Future<Integer> size : sizes) {
+            assertEquals(1, size.get());
+        }
+    }
+
+    private static long allocatedBy(Runnable work) {
+        ThreadMXBean threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();
+        work.run(); // buffers grow
+        long before = threads.getCurrentThreadAllocatedBytes();
+        work.run();
+        return threads.getCurrentThreadAllocatedBytes() - before;
+    }
+
+    /** The smallest object has 16 bytes. Buffers may still grow, and a wait for a lock allocates a node. */
+    @Test
+    void batchesAllocateNothingForARecord() {
+        int records = 400_000;
+        LedgerStream<?> s = ledger.ensure("garbage", Schema.parse("ns px:i64:2 id:char8 sym:u16:dict"), UNSYNCED);
+        Field px = s.schema().field("px");
+        Field id = s.schema().field("id");
+        Field sym = s.schema().field("sym");
+        Batch batch = s.newBatch();
+        StringBuilder text = new StringBuilder("A-7");
+        try (Producer<?> producer = s.producer("p", PLAIN)) {
+            long sending = allocatedBy(() -> {
+                for (int n = 0; n < records; n++) {
+                    producer.send(batch.clear().add(n).putUnscaled(px, n).putString(id, text).putString(sym, "ACME"));
+                }
+            });
+            assertTrue(sending < 8L * records, sending + " bytes");
+        }
+        try (StreamReader<?> reader = s.scan(Scan.all())) {
+            long reading = allocatedBy(() -> {
+                for (int n = 0; n < records / 2; ) {
+                    Batch step = reader.next();
+                    for (int i = 0; i < step.size(); i++) {
+                        text.setLength(0);
+                        step.appendString(i, id, text);
+                        assertFalse(step.getString(i, sym).isEmpty() || step.getUnscaled(i, px) != step.time(i));
+                    }
+                    n += step.size();
+                }
+            });
+            assertTrue(reading < 8L * records, reading + " bytes");
+        }
+    }
+}
