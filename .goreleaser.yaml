@@ -7,6 +7,7 @@ before:
   hooks:
     - go mod verify
     - go vet ./...
+    - make jar
 
 builds:
   - &program
@@ -55,7 +56,9 @@ archives:
       - importer/example_test.go
       - replay/example_test.go
       - store/example_ids_test.go
-      - wire/testdata/frames.golden
+      - wire/testdata/*.golden
+      - internal/testkit/clients/README.md
+      - internal/testkit/clients/testdata/*.tsv
       - python/pyproject.toml # pip install ./python works in the unpacked archive
       - python/LICENSE
       - python/src/ledger_client/*.py
@@ -64,6 +67,9 @@ archives:
       # Generated files, which TestArchiveLinks does not look for after the empty line.
       - src: dist/licenses/{{ .Os }}_{{ .Arch }}
         dst: licenses
+      - src: java/client/target/ledger-client-*.jar
+        dst: java
+        strip_parent: true
 
 checksum:
   name_template: checksums.txt

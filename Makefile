@@ -5,6 +5,8 @@ GO ?= go
 PYTHON ?= python3
 # A Python with pyspark 4.1, for demo-archive and test-spark. If it is empty, demo-archive leaves Spark out.
 SPARK_PYTHON ?= $(PYTHON)
+# Maven 3.8 or later on a JDK 17 or later, for jar, test-java, bench-clients and dist.
+MAVEN ?= mvn -B -ntp
 # What runs tests: anything that takes go test's arguments.
 GOTEST ?= $(GO) test
 # Every target runs tests this way. Go's cache of results does not see the programs that a test builds or starts, so
@@ -50,6 +52,7 @@ FLAGS   = --dir $(DEMO) --keep 0 --trades --quotes --names $(NAMES) $(if $(INPUT
 
 .PHONY: help demo demo-cluster demo-tier test race vet lint compat cross fuzz crash faults faults-sample cluster-faults cluster-sim mutants mutants-changed soak bench bench-full interop test-web test-s3 iceberg test-iceberg dropcopy test-dropcopy dist clean
 .PHONY: test-portable test-windows race-concurrent race-others
+.PHONY: jar test-java test-java-maven mutants-java bench-clients
 .PHONY: bench-record bench-sql mutants-rotating
 .PHONY: demo-archive test-spark lint-scripts bench-queries race-quick cross-quick test-long test-32 test-32-quick test-python docs
 .PHONY: race-dropcopy test-all test-invariants test-bench test-generators stress tidy test-arm64 test-arm64-quick test-dist test-dist-quick
@@ -183,6 +186,19 @@ test-bench: ## the benchmarks build, and Ledger and its peers give equal results
 test-python: ## the Python package against real servers; docs/internals/testing.md lists what PYTHON needs
 	PYTHON=$(PYTHON) $(TEST) -v ./python ./examples/python
 
+jar: ## the Java client, in java/client/target; needs MAVEN
+	$(MAVEN) -q -f java/pom.xml -pl client -Dmaven.test.skip package
+
+test-java: test-java-maven ## the same, and the conformance suite with the Java client
+	$(FAST) $(TEST) -parallel $(PARALLEL) ./internal/testkit/clients -run '^TestClients$$' -client java
+
+# Maven would not lint classes that an earlier build has compiled.
+test-java-maven: ## lint, test and install java/ with MAVEN, then build and run its example and guide outside the clone
+	$(GO) build -ldflags='-s -w' -o bin/ ./cmd/ledgerctl
+	rm -rf java/*/target
+	LEDGERCTL=$(CURDIR)/bin/ledgerctl $(MAVEN) -f java/pom.xml -Plint install
+	$(FAST) $(TEST) ./examples/java -maven '$(MAVEN)'
+
 docs: ## regenerate docs/cli.md from the help of ledgerctl
 	$(TEST) ./cmd/ledgerctl/internal/cli -run '^TestReference$$' -update-reference
 
@@ -241,6 +257,9 @@ mutants-rotating: ## the same for the 30 faults that are due at TURN, and at mos
 	$(TEST) ./internal/testkit/mutants -run TestPlanted -timeout 0 -v -plant.turn $(TURN) \
 		-plant.changed "$(MUTANTS_BASE)"
 
+mutants-java: ## plant faults in the Java client, and see each found by the conformance suite; needs a JDK
+	$(FAST) $(TEST) ./internal/testkit/clients -run TestPlantedJava -v -plant
+
 soak: ## the four programs of examples/desk for TIME=1h, killed at random and checked; prints what they used
 	@mkdir -p data && rm -rf data/soak && $(GO) build -o bin/ ./examples/desk
 	bin/desk soak data/soak $(or $(TIME),1h) && rm -rf data/soak
@@ -259,6 +278,9 @@ bench-full: ## the same with all peers, DuckDB among them, and more rounds
 
 bench-record: ## the run that docs/internals/performance.md reports; needs an idle machine and PYTHON
 	PYTHON=$(PYTHON) bench/record $(ARGS)
+
+bench-clients: jar ## the Java client against Go's; ARGS=-help lists the flags
+	cd bench && CGO_ENABLED=0 $(GO) run ./clients -jar $$(ls ../java/client/target/ledger-client-*[0-9].jar) $(ARGS)
 
 bench-sql: ## SQL on a dataset against an export; needs Linux, and duckdb, numpy and pyarrow in PYTHON
 	CGO_ENABLED=0 $(GO) build -o bin/ ./cmd/ledgerctl
@@ -316,4 +338,4 @@ test-dist-quick: ## the same in this directory, with the packages that were comp
 	PYTHON=$(PYTHON) .ci/dist-test quick
 
 clean: ## remove what was built and the demo's data
-	rm -rf bin data dist
+	rm -rf bin data dist java/*/target
