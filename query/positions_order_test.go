@@ -80,6 +80,21 @@ func TestFilesInAnyOrderAndDirection(t *testing.T) {
 	}
 }
 
+// A server and a set do not know where files end. Their history shows that one with only dates has come late.
+func TestLateFileOfDates(t *testing.T) {
+	for seed := range uint64(4) {
+		r := rand.New(rand.NewPCG(seed, 90))
+		before := randomFile(r, 10, 2, seed%2 == 0)
+		late, early := randomFile(r, 12, 1, false), randomFile(r, 13, 1, false)
+		after := randomFile(r, 14, int64(seed/2), false)
+		got := positionsText(t, tradeQuery(t, slices.Concat(before, early, late, after))(), usualOrder, nil)
+		model := tradeQuery(t, slices.Concat(before, late, early, after))
+		if want := positionsText(t, model(), PositionOptions{Lots: true}, nil); got != want {
+			t.Errorf("seed %d:\n got %s\nwant %s", seed, got, want)
+		}
+	}
+}
+
 // wanderingFills have times that mostly stay or move a little, in either direction.
 func wanderingFills(r *rand.Rand, n int) (fills []shapes.Trade) {
 	ts, backwards := 50*testDay, r.IntN(5)

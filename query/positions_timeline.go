@@ -21,6 +21,7 @@ import (
 //	Mon 09:00 10:00 10:00 09:30 11:00        none: one fill is late
 //	Wed Wed, Tue Tue                         all, unless an imported file ends between the days
 //	Mon, Tue, Wed Wed, Mon                   none: the last fill is late, because Monday has been passed
+//	Mon Mon, Wed Wed, Tue Tue                none: the days ran forward, so Tuesday's file is late
 
 // A timeline has the ranges of each snapshot that are stored newest first.
 type timeline struct {
@@ -357,11 +358,16 @@ func (c *course) listsNewestFirst(i int) bool {
 	if !this.isFlat() || !next.isFlat() || c.stepsBack(i-1) || c.stepsBack(i+1) {
 		return true
 	}
-	wasPassed := i > 0 && !this.beginsFile && next.day <= c.days[i-1].day
-	if !wasPassed {
+	if i == 0 || this.beginsFile {
 		return true
 	}
-	return c.days[i-1].isFlat() && c.stepsBack(i-2) // two statements of the same days
+	previous := &c.days[i-1]
+	if previous.isFlat() && c.stepsBack(i-2) { // another such statement
+		return true
+	}
+	wasPassed := next.day <= previous.day
+	ranForward := previous.fills > 0 && !previous.falls
+	return !wasPassed && !ranForward
 }
 
 func (c *course) judgeFlatDays() {
