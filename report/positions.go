@@ -173,9 +173,10 @@ func (r *positionsRun) describeRules() {
 	first := r.view.Snapshots[0]
 	s := &r.state
 	*s = savedPositions{Version: plainVersion, Stream: hex.EncodeToString(r.view.ID[:]),
-		Method: cmp.Or(r.args["method"], "fifo"), Where: r.args["where"], Fees: o.Fee,
+		Method: cmp.Or(r.args["method"], "fifo"), Where: r.args["where"],
 		Accounts: []string{r.names.taker, r.names.maker}, Fields: query.FieldChanges(first),
 		ByTime: o.ByTime, Tolerance: int64(o.Tolerance), Amended: amends(r.amendments.Mode, first)}
+	s.Fees = first.Versions().Original(o.Fee) // so that the file outlives a new name of the field
 	_, to := r.bounds()
 	s.Seqs = r.view.Ends()
 	s.Seqs[0] = min(s.Seqs[0], to)

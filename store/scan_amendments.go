@@ -66,6 +66,7 @@ func (s *scanner) findAmendments(ctx context.Context, v *report.View) (err error
 	if source, ok := s.source.(budgetedSource); ok {
 		s.memory = source.NewBudget()
 	}
+	s.noteOtherPartitions(ctx, v)
 	q := query.From(v.Snapshots...).Workers(1).Within(s.memory) // like the scan itself
 	q.Amend(query.AmendmentOptions{Mode: query.ApplyAmendments, OnAmendment: s.noteDoubtful()})
 	if query.HoldsExecutions(v.Snapshots[0].Versions(), v.Snapshots[0].Schema()) {
@@ -81,6 +82,26 @@ func (s *scanner) findAmendments(ctx context.Context, v *report.View) (err error
 		return &report.ArgumentError{Message: strings.TrimPrefix(err.Error(), query.ErrInvalid.Error()+": ")}
 	}
 	return err
+}
+
+// A memberSource is a report.Source that may be one partition of a set.
+type memberSource interface {
+	OtherPartitions(ctx context.Context) (*report.View, error)
+}
+
+// noteOtherPartitions warns of a partition that was opened by its directory, so that scanWithinSet cannot be used.
+func (s *scanner) noteOtherPartitions(ctx context.Context, v *report.View) {
+	member, ok := s.source.(memberSource)
+	if !ok || v.Partitioned || s.request.OnNote == nil || !canBeAmended(v.Snapshots[0]) {
+		return
+	}
+	others, err := member.OtherPartitions(ctx)
+	if err != nil {
+		s.request.OnNote("this is one partition, and the busts and corrections in the others are not applied: " +
+			err.Error())
+	} else if others != nil {
+		others.Close()
+	}
 }
 
 // checkFillKinds refuses executions that have given the kind of fills another code: no bust would find those.

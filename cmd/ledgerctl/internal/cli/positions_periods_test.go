@@ -174,6 +174,14 @@ func TestStatementsAsCustodiansWriteThem(t *testing.T) {
 	}
 }
 
+func TestSavedFeesOutliveARename(t *testing.T) {
+	newExecutions(t, "")(on(13, "E1,,0,O1,A,X,buy,25,10,1.50"))
+	succeeds(t, "positions s --fees fee --save p.json")
+	succeeds(t, "alter s --rename fee=commission")
+	prints(t, "positions s --fees commission --opening p.json", "A,X,10,250,0,10,0,1,1.50,1.50,0.00")
+	failsWith(t, "positions s --opening p.json", "another --fees")
+}
+
 func TestInstrumentsWithSymbolAndRoot(t *testing.T) {
 	newExecutions(t, "")(on(13, "E1,,0,O1,A,MESZ6,buy,25,10,0"))
 	for _, text := range []string{"root,multiplier\nMES,5", "root,symbol,multiplier\nES,MESZ6,5"} {

@@ -38,7 +38,9 @@ func TestOnePartitionAppliesTheBustsOfTheOthers(t *testing.T) {
 		}
 		parts += out
 	}
-	notesThat(t, "positions s/001", "in the others are not applied")
+	for _, line := range []string{"positions s/001", "dump s/001 --amendments apply"} {
+		notesThat(t, line, "in the others are not applied")
+	}
 	whole, _ := succeeds(t, "positions s")
 	if got, want := totals(t, parts, "quantity"), totals(t, whole, "quantity"); got != want {
 		t.Errorf("got %s, want %s", got, want)
