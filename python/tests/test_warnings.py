@@ -28,8 +28,14 @@ class WarningsTest(ServerTest):
         self.assertEqual(caught.filename, __file__)
         with self.assertWarnsRegex(LedgerWarning, ": tz has no effect without every"):
             s.query(select="count()", tz="UTC")
+        with self.assertWarnsRegex(LedgerWarning, "with since, positions start flat"):
+            s.query("positions", since="2099-01-01")
         with no_warning():
             s.query("positions")
+        statement = "account;symbol;quantity;cost\n1;Ü;2;1.200 €\n".encode("cp1252")
+        with self.assertWarnsRegex(LedgerWarning, 'no record has: 1, such as "Ü"'):
+            s.query("positions", opening=statement, decimal=",")
+        self.assertRaisesRegex(ValueError, "opening is a workbook", s.query, "positions", opening=b"PK\x03\x04")
 
     def test_truth_value_as_side(self) -> None:
         s = self.create("side:u8 kind:u8")

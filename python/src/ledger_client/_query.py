@@ -54,6 +54,17 @@ class QueryResult:
         return portable_table(table) if portable else table
 
 
+def _file_text(name: str, content: bytes) -> str:
+    if content.startswith((b"PK\x03\x04", b"\xd0\xcf\x11\xe0")):
+        raise ValueError(f"{name} is a workbook or an archive: pass CSV, as from pandas.read_excel(path).to_csv()")
+    if content.startswith((b"\xff\xfe", b"\xfe\xff")):
+        return content.decode("utf-16")
+    try:
+        return content.decode()
+    except UnicodeDecodeError:  # as a spreadsheet saves it, and as ledgerctl reads it
+        return content.decode("cp1252", errors="replace")
+
+
 def format_argument(name: str, value: object) -> str:
     if isinstance(value, bool):
         return "true" if value else "false"
@@ -64,7 +75,7 @@ def format_argument(name: str, value: object) -> str:
     if isinstance(value, Path):
         value = value.read_bytes() or b"\n"  # an empty file is not an absent argument
     if isinstance(value, bytes):
-        return value.decode("utf-16" if value[:2] in (b"\xff\xfe", b"\xfe\xff") else "utf-8")
+        return _file_text(name, value)
     if isinstance(value, datetime):
         return Timestamp.from_epoch_ns(epoch_ns(value)).isoformat()
     if isinstance(value, timedelta):
