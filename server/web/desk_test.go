@@ -131,6 +131,8 @@ func TestPositionsSortedAndInCurrencies(t *testing.T) {
 	b.do(chromedp.Click("#sort-cost"))
 	b.shows(".rows td:nth-child(2)", "ACME|BOLT")
 	b.wait(`document.activeElement.id === 'sort-cost'`)
+	b.submit("where", "seq > 1")
+	b.wait(`[...document.querySelectorAll('.warn')].some((p) => p.textContent.endsWith('like a short position'))`)
 }
 
 // A table that scrolls sideways shows a column's values whole or not at all.

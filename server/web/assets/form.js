@@ -50,9 +50,11 @@ export function explain(err, form) {
   return box;
 }
 
+const advice =
+  /; [^;"]*\b(where|amendments|partial|carry|ledgerctl|order (seq|time)|\w+_field|taker and maker)\b[^;]*$/;
+
 // forDesk removes from a server's message a last clause that advises options, which these screens do not have.
-export const forDesk = (text) =>
-  text.replace(/; [^;"]*\b(where|amendments|partial|ledgerctl|order (seq|time)|\w+_field|taker and maker)\b[^;]*$/, '');
+export const forDesk = (text) => text.replace(advice, '');
 
 const gapsShown = 5;
 
