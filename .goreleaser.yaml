@@ -50,6 +50,8 @@ archives:
       - docs/**/*
       # Files that the pages link to. TestArchiveLinks checks that none is missing.
       - bench/README.md
+      - bench/peers/servers.go
+      - bench/peers/java/src/main/java/peers/*.java
       - bench/queries/*.py
       - cmd/ledgerctl/internal/querydriver/main.go
       - examples/**/*
