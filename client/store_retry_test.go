@@ -2,6 +2,7 @@ package client
 
 import (
 	"errors"
+	"fmt"
 	"os"
 	"path/filepath"
 	"reflect"
@@ -17,18 +18,24 @@ import (
 )
 
 func TestQueryWithTooManyGroupsRunsOnClient(t *testing.T) {
-	const groups = 100_001 // one more than a server allows
+	const groups = 100_001
 	f := newFixture(t, 2, false)
 	f.fill(0, groups)
 	args := report.Args{"select": "count", "by": "taker"}
-	wantError(t, failure(f.direct.Query(f.ctx, "query", args)), query.ErrTooMany)
+	if answered := must(f.direct.Query(f.ctx, "query", args)); len(answered.Rows) != groups {
+		t.Errorf("the server has answered with %d rows, want %d", len(answered.Rows), groups)
+	}
+	for level := range 28 { // each takes its own column of exact values, which together exceed 128 MiB
+		args["select"] += fmt.Sprintf(", quantile(px,0.%02d)", level+1)
+	}
+	wantError(t, failure(f.direct.Query(f.ctx, "query", args)), query.ErrMemory)
 	got := must(f.Query(f.ctx, "query", args))
 	args["where"] = "taker >= 99990"
 	last := must(f.direct.Query(f.ctx, "query", args))
 	if len(got.Rows) != groups || !reflect.DeepEqual(got.Rows[99990:], last.Rows) {
 		t.Errorf("got %d rows, want %d that end with %v", len(got.Rows), groups, last.Rows)
 	}
-	if len(f.notes) == 0 || !strings.Contains(f.notes[0], "too many groups") {
+	if len(f.notes) == 0 || !strings.Contains(f.notes[0], "memory budget") {
 		t.Errorf("notes: %q", f.notes)
 	}
 }

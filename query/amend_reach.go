@@ -99,7 +99,7 @@ func (c *executionChains) firstRound(ctx context.Context) (complete bool, _ erro
 	}
 	batch, inside := &amendmentBatch{executionChains: c}, c.newScopeBatch()
 	for i, list := range lists {
-		err := eachFlaggedIn(ctx, c.q.s, list, c.q.preselector(), c.linkReader(i, func(l *chainLink) error {
+		err := eachFlaggedIn(ctx, c.q.s, list, c.preselector(), c.linkReader(i, func(l *chainLink) error {
 			if c.inScope(l) || c.isWatched(i, l.seq) {
 				return inside.add(ctx, l)
 			}

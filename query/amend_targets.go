@@ -362,13 +362,18 @@ func (c *executionChains) eachExecution(ctx context.Context, where Pred, visit f
 				failed = read(w.b, w.b.lo+selectedAt(sel, k))
 			}
 		}
-		way := &walk{window: rowsWindow, stretch: true, missing: ignoreGap, threads: c.q.preselector(), spreadIDs: true}
+		way := &walk{window: rowsWindow, stretch: true, missing: ignoreGap, threads: c.preselector(), spreadIDs: true}
 		err := w.eachIn(v, uint64(v.Oldest()), c.end(i), way, take, func() bool { return failed == nil })
 		if err != nil || failed != nil {
 			return cmp.Or(err, failed)
 		}
 	}
 	return nil
+}
+
+// preselector returns one for a walk with a linkReader.
+func (c *executionChains) preselector() *preselector {
+	return c.q.preselector().opening(c.recordReader().fields)
 }
 
 // linkReader returns a function that passes a record of a snapshot to visit, unless it is an order event.

@@ -26,6 +26,8 @@ type joiner struct {
 	ids     []uint32
 	missing []bool
 
+	indexKeys *keytable.Table // reads those of the index, if there is one
+
 	// The state of a merge. A key's value in latest is a flag, then its last record's time and fields.
 	latest              *keytable.Table
 	pull                func() (*rightBatch, error, bool)
@@ -39,6 +41,9 @@ type joiner struct {
 func (j *joinPlan) start(ctx context.Context, mem *Budget) *joiner {
 	m := &joiner{joinPlan: j, keys: make([][]uint64, len(j.keys)), batch: &rightBatch{}, ended: j.index != nil,
 		lastLeft: math.MinInt64, lastRight: math.MinInt64}
+	if j.index != nil {
+		m.indexKeys = j.index.keys.Reader()
+	}
 	m.matches.values = make([][]uint64, j.values())
 	m.latest = keytable.New(len(j.keys), make([]uint64, 2+j.values()), mem)
 	m.pull, m.stop = iter.Pull2(j.read(ctx, m.latest))
@@ -155,7 +160,7 @@ func (m *joiner) merge(times []int64, i int) int {
 // search matches records in any order.
 func (m *joiner) search(times []int64) {
 	x := m.index
-	x.keys.Lookup(m.keys, m.ids)
+	m.indexKeys.Lookup(m.keys, m.ids)
 	for i, id := range m.ids {
 		ts := times[i]*m.leftBy + m.offset
 		at := x.find(id, ts)

@@ -28,6 +28,9 @@ type cursor struct {
 	long  []uint32 // scratch: the same of a window longer than a block
 	cols  []int    // scratch: columns to open
 
+	only                        *keyRange // if not nil, the records of other keys are not selected
+	hashes, translated, inRange []uint64  // scratch
+
 	sparse        bool // few records of the last window were selected
 	selectedFew   bool // the same for the last part that a walk has read
 	listsUnsifted bool // see walk.spreadIDs
@@ -61,7 +64,7 @@ func (c *cursor) init() {
 
 // reset gets the cursor ready for a condition on records of schema s.
 func (c *cursor) reset(ctx context.Context, s *schema.Schema, where *tree) {
-	c.ctx, c.where = ctx, where
+	c.ctx, c.where, c.only = ctx, where, nil
 	c.sparse, c.selectedFew, c.listsUnsifted = false, false, false
 	if c.b == nil || c.b.s != s {
 		c.b = newBlock(s)
@@ -74,7 +77,7 @@ func (c *cursor) reset(ctx context.Context, s *schema.Schema, where *tree) {
 // clear forgets the query; the memory stays for the next one.
 func (c *cursor) clear() {
 	c.b.close()
-	c.ctx, c.where, c.part, c.left = nil, nil, nil, nil
+	c.ctx, c.where, c.part, c.left, c.only = nil, nil, nil, nil, nil
 	c.g, c.found = segment.Segment{}, Selection{}
 }
 
@@ -244,11 +247,16 @@ func (c *cursor) width(cols []int) (n int) {
 func (c *cursor) pick(lo, hi int, t *tree) (sel []uint32, n int) {
 	b := c.b
 	b.load(lo, hi)
-	if t == always {
+	var mask []uint64
+	switch {
+	case c.only != nil:
+		mask = c.rangeMask(t)
+	case t == always:
 		c.sparse = false
 		return nil, b.n
+	default:
+		mask = b.eval(t)
 	}
-	mask := b.eval(t)
 	n = kernel.Count(mask, b.n)
 	c.sparse = n <= b.n/sparseStride
 	if n == b.n {
@@ -307,6 +315,7 @@ func (c *cursor) each(w *walk, take func(sel []uint32, n int), give func() bool)
 		if k == 0 && w.ahead || k > 0 && (slow >= slowParts || w.parts[i].Remote()) {
 			asked = c.askAhead(w, k, asked)
 		}
+		c.approach(w.parts, k, w.cols)
 		more, err := true, w.parts[i].err
 		if found := w.threads.of(c, w, k, slow >= slowParts); found.known {
 			began := time.Now()
@@ -373,7 +382,7 @@ func (c *cursor) askAhead(w *walk, k, asked int) int {
 func (c *cursor) windows(pt *part, w *walk, take func(sel []uint32, n int),
 	give func() bool) (more bool, err error) {
 	if !c.enter(pt) {
-		pt.Skip()
+		c.tally(pt, false)
 		w.pass(pt.Len())
 		return true, nil
 	}
@@ -381,7 +390,7 @@ func (c *cursor) windows(pt *part, w *walk, take func(sel []uint32, n int),
 		return false, err
 	}
 	defer pt.Release()
-	pt.Count()
+	c.tally(pt, true)
 	if err := disk.Guard(c.openPart); err != nil {
 		return false, err
 	}
@@ -430,9 +439,21 @@ func (c *cursor) windows(pt *part, w *walk, take func(sel []uint32, n int),
 	return more, nil
 }
 
+// tally adds a part to the stream's statistics.
+func (c *cursor) tally(pt *part, read bool) {
+	switch {
+	case !c.only.isFirst():
+	case read:
+		pt.Count()
+	default:
+		pt.Skip()
+	}
+}
+
 // pickLong is pick with what is left of the condition, for windows of any length.
 func (c *cursor) pickLong(lo, hi int) (sel []uint32, n int) {
-	if c.left == always || hi-lo <= blockColumns {
+	selectsAll := c.left == always && c.only == nil
+	if selectsAll || hi-lo <= blockColumns {
 		return c.pick(lo, hi, c.left)
 	}
 	c.long = c.long[:0]

@@ -29,32 +29,68 @@ type distinctCount struct {
 	hashed bool // any of them
 }
 
+// distinct gives each worker its own sets. Bitmaps are cheap to unite, so they can be filled by parts. Hash tables are
+// not, so with them each worker takes its own values.
 func (r *revisit) distinct() error {
-	d, err := r.newSets()
+	first, err := r.newSets()
 	if err != nil {
 		return err
 	}
-	err = r.scanWords(func(ids []uint32, values, _ []uint64) error {
-		if !d.hashed {
-			d.mark(ids, values)
-			return nil
+	d := division{workers: r.copiesOf(r.mem.Used())}
+	if first.hashed {
+		d = r.byValue(d.workers, r.a.term)
+	}
+	counts := []*distinctCount{first}
+	for len(counts) < d.workers {
+		next, err := r.newSets()
+		if err != nil {
+			return err
 		}
-		for at := 0; at < len(ids); at += keytable.Batch {
-			if err := d.insert(ids[at:min(len(ids), at+keytable.Batch)], values[at:]); err != nil {
-				return err
-			}
-		}
-		return nil
+		counts = append(counts, next)
+	}
+	err = r.scanWords(d, func(worker int, ids []uint32, values, _ []uint64) error {
+		return counts[worker].add(ids, values)
 	})
-	for id := range d.sets {
-		s := &d.sets[id]
-		count := int64(s.n)
-		for i := 0; s.shift == 0 && i < len(s.words); i++ {
-			count += int64(bits.OnesCount64(s.words[i]))
+	for id := range first.sets {
+		s := &first.sets[id]
+		for _, other := range counts[1:] {
+			s.unite(&other.sets[id])
 		}
-		r.a.values[id] = intValue(int192Of(count), 0)
+		r.a.values[id] = intValue(int192Of(s.len()), 0)
 	}
 	return err
+}
+
+func (d *distinctCount) add(ids []uint32, values []uint64) error {
+	if !d.hashed {
+		d.mark(ids, values)
+		return nil
+	}
+	for at := 0; at < len(ids); at += keytable.Batch {
+		if err := d.insert(ids[at:min(len(ids), at+keytable.Batch)], values[at:]); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// unite makes len count another worker's values too.
+func (s *valueSet) unite(other *valueSet) {
+	if s.shift > 0 {
+		s.n += other.n - 1 // all tables count the smallest value, and share no other
+		return
+	}
+	for i, word := range other.words {
+		s.words[i] |= word
+	}
+}
+
+func (s *valueSet) len() int64 {
+	count := int64(s.n)
+	for i := 0; s.shift == 0 && i < len(s.words); i++ {
+		count += int64(bits.OnesCount64(s.words[i]))
+	}
+	return count
 }
 
 func (r *revisit) newSets() (d *distinctCount, err error) {

@@ -9,6 +9,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"example.com/ledger/internal/parallel"
 	"example.com/ledger/stream"
 )
 
@@ -16,7 +17,52 @@ var workerPool = sync.Pool{New: func() any { return newWorker() }}
 
 // execute scans all parts and returns the groups.
 func (q *Query) execute(ctx context.Context, p *plan) (*groups, Stats, error) {
-	x := &execution{ctx: ctx, p: p}
+	if p.division.byKeys() {
+		return q.executeRanges(ctx, p)
+	}
+	return q.executeParts(ctx, p)
+}
+
+// executeRanges is execute for a division by keys that are not those of the groups.
+func (q *Query) executeRanges(ctx context.Context, p *plan) (*groups, Stats, error) {
+	type outcome struct {
+		*groups
+		Stats
+	}
+	all, err := inRanges(ctx, q, p.mem, p.division, func(ctx context.Context, one *Query) (o outcome, err error) {
+		own := *p
+		own.only = one.only
+		if p.join != nil {
+			if own.join, err = p.join.within(one.only); err != nil {
+				return o, err
+			}
+		}
+		o.groups, o.Stats, err = one.executeParts(ctx, &own)
+		return o, err
+	})
+	if err != nil {
+		return nil, Stats{}, err
+	}
+	first := all[0]
+	for _, o := range all[1:] {
+		if p.join != nil && !slices.Equal(o.p.join.gaps, first.p.join.gaps) {
+			return nil, Stats{}, errChanged
+		}
+		first.Unmatched += o.Unmatched
+		if err := first.addAll(o.groups); err != nil {
+			return nil, Stats{}, err
+		}
+	}
+	if p.join != nil {
+		p.join.gaps, p.join.settled = first.p.join.gaps, first.p.join.settled
+	}
+	first.p, first.workers = p, len(all)
+	return first.groups, first.Stats, nil
+}
+
+// executeParts is execute for one worker, or a division by parts.
+func (q *Query) executeParts(ctx context.Context, p *plan) (*groups, Stats, error) {
+	x := &execution{ctx: ctx, q: q, p: p, reserved: 1}
 	first := workerPool.Get().(*worker)
 	first.reset(ctx, p)
 	workers := []*worker{first}
@@ -24,6 +70,7 @@ func (q *Query) execute(ctx context.Context, p *plan) (*groups, Stats, error) {
 		for _, w := range workers {
 			w.finish()
 		}
+		releaseHelpers(p.mem, x.reserved)
 	}()
 	var stats Stats
 	var from, to uint64
@@ -74,37 +121,42 @@ func (e *execution) runAll(q *Query, workers []*worker) []*worker {
 	first := workers[0]
 	e.next.Store(0)
 	e.asked = 0
-	for len(workers) < q.workersFor(e.parts) {
+	if wanted := q.workersFor(e.parts); wanted > len(workers) {
+		releaseHelpers(e.p.mem, e.reserved)
+		e.reserved = reserveHelpers(e.p.mem, wanted)
+	}
+	for len(workers) < e.reserved {
 		w := workerPool.Get().(*worker)
 		w.reset(e.ctx, e.p)
+		w.hash.worker = len(workers)
 		workers = append(workers, w)
 	}
 	e.workers = len(workers)
+	first.groups.workers = e.workers
 	if e.workers == 1 {
-		e.run(first, true)
-	} else {
-		var wg sync.WaitGroup
-		for _, w := range workers {
-			wg.Go(func() { e.run(w, w == first) })
-		}
-		wg.Wait()
+		e.run(first)
+		return workers
 	}
+	all := workers
+	_ = parallel.Each(e.ctx, e.workers, e.workers, func(turn parallel.Worker, i int) error {
+		all[i].turn = turn
+		e.run(all[i])
+		return nil // e has the error
+	})
 	return workers
 }
 
-// helperGroups is the number of groups at which a further worker stops. Merging a larger table
-// takes about as long as the worker has saved.
-const helperGroups = 1 << 18
-
 // An execution is one run of a query, shared by its workers.
 type execution struct {
-	ctx     context.Context
-	p       *plan
-	listed  int    // parts of the range
-	parts   []part // that headers don't rule out
-	workers int
-	next    atomic.Int64
-	read    atomic.Int64
+	ctx      context.Context
+	q        *Query
+	p        *plan
+	listed   int    // parts of the range
+	parts    []part // that headers don't rule out
+	workers  int
+	reserved int // workers whose buffers are charged
+	next     atomic.Int64
+	read     atomic.Int64
 
 	slow atomic.Int32 // how many parts in a row took so long that their columns may come from disk
 
@@ -135,7 +187,7 @@ func (e *execution) list(q *Query, w *worker, from, to uint64) error {
 		e.listed++
 		w.parts = append(w.parts, partOf(p))
 		if last := len(w.parts) - 1; w.ruledOut(&w.parts[last]) {
-			p.Skip()
+			w.tally(&w.parts[last], false)
 			w.parts = w.parts[:last]
 		}
 	}
@@ -178,14 +230,20 @@ func (e *execution) missed(q *Query) ([]stream.DroppedError, error) {
 }
 
 // run takes part after part until none is left or one failed.
-func (e *execution) run(w *worker, first bool) {
-	for first || w.groups.len() < helperGroups {
+func (e *execution) run(w *worker) {
+	for {
+		w.turn.Yield()
 		i := int(e.next.Add(1) - 1)
 		if i >= len(e.parts) {
 			break
 		}
 		if err := e.part(w, i); err != nil {
 			e.fail(err, i)
+			return
+		}
+		// Later on, starting again would cost more than merging.
+		if e.p.watchesKeys && e.workers > 1 && i < len(e.parts)/2 && e.q.outgrows(w.groups) {
+			e.fail(errManyKeys, i)
 			return
 		}
 	}
@@ -202,6 +260,7 @@ func (e *execution) part(w *worker, i int) error {
 	if e.slow.Load() >= slowParts || e.parts[i].Remote() {
 		e.askAhead(w, i)
 	}
+	w.approach(e.parts, i, e.p.cols)
 	timed := len(e.parts) > slowParts // else there is none to ask for ahead
 	var began time.Time
 	if timed {
@@ -215,7 +274,7 @@ func (e *execution) part(w *worker, i int) error {
 		return e.miss(err)
 	}
 	if !read {
-		e.parts[i].Skip()
+		w.tally(&e.parts[i], false)
 		return nil
 	}
 	if timed && e.parts[i].wasSlow(began) {
@@ -224,7 +283,7 @@ func (e *execution) part(w *worker, i int) error {
 		e.slow.Store(0)
 	}
 	e.read.Add(1)
-	e.parts[i].Count()
+	w.tally(&e.parts[i], true)
 	return nil
 }
 

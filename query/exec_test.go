@@ -39,7 +39,7 @@ func TestAskAhead(t *testing.T) {
 		t.Fatal(err)
 	}
 	x.slow.Store(slowParts)
-	x.run(w, true)
+	x.run(w)
 	if x.err != nil || x.asked != len(x.parts) || len(x.parts) != 30 {
 		t.Fatalf("%v; asked for %d of %d parts", x.err, x.asked, len(x.parts))
 	}

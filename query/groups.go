@@ -19,6 +19,8 @@ type groups struct {
 	excess [][]int192 // by accumulator, then by group; may be nil, or shorter than the table
 	keys   [][]uint64 // scratch
 	ids    []uint32   // scratch
+
+	workers int // that have found the groups
 }
 
 func newGroups(p *plan) *groups {
@@ -146,6 +148,7 @@ func (g *groups) merge(id uint32, slots []int192) error {
 // addAll merges all groups of o, and frees o.
 func (g *groups) addAll(o *groups) error {
 	o.table.FreeIndex()
+	g.workers = max(g.workers, o.workers)
 	slots := make([]int192, len(g.p.accumulators))
 	for from := uint32(0); from < o.len(); from += windowComputed {
 		n := min(windowComputed, o.len()-from)

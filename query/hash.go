@@ -13,6 +13,8 @@ type hashAggregation struct {
 	c      *cursor
 	p      *plan
 	groups *groups
+	worker int             // its number among those of a scan
+	known  *keytable.Table // reads p.known
 	key    []uint64
 	keys   [][]uint64 // of the selected records of a window, for each word of the key
 	bucket []uint64   // of the same: their intervals
@@ -125,7 +127,7 @@ func (h *hashAggregation) find(n int) ([]uint32, error) {
 		return h.groups.find(h.keys, n)
 	}
 	ids := sized(&h.gids, n)
-	h.p.known.table.Lookup(h.keys, ids)
+	h.known.Lookup(h.keys, ids)
 	if _, most := kernel.MinMax(ids, false); most == keytable.Absent {
 		return nil, errChanged
 	}

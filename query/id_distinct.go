@@ -2,39 +2,56 @@ package query
 
 import (
 	"slices"
+	"sync/atomic"
 
+	"example.com/ledger/internal/budget"
 	"example.com/ledger/internal/keytable"
+	"example.com/ledger/internal/parallel"
 )
 
 // distinctIDs counts each group's different IDs, in tables of all pairs of an ID and a group.
 func (r *revisit) distinctIDs() error {
 	prefix, words := r.varyingWords()
 	width := len(words) + int(bit(r.g.len() > 1))
-	tables := make([]*keytable.Table, r.q.reserveShares(r.total, width, r.mem))
+	d := r.byValue(r.g.workers, words...)
+	tables := make([]*keytable.Table, d.workers)
 	for i := range tables {
 		tables[i] = keytable.New(width, nil, r.mem)
 		defer tables[i].Free()
 	}
-	if err := r.insertPairs(tables, words, width); err != nil {
+	if err := r.insertPairs(d, tables, words, width); err != nil {
 		return err
 	}
-	for group := range r.a.values {
-		r.a.values[group] = intValue(int192{}, 0)
-	}
-	mayBeNull := isZero(prefix)
-	for _, pairs := range tables {
-		for key := range slices.Chunk(pairs.Rows(), width) {
-			if mayBeNull && isZero(key[:len(words)]) { // dropping no ID here is cheaper than testing each record
-				continue
-			}
-			var group uint64
-			if width > len(words) {
-				group = key[len(words)]
-			}
-			r.a.values[group].num[0]++
+	counts, mayBeNull := make([]atomic.Int64, r.g.len()), isZero(prefix)
+	err := parallel.Each(r.ctx, len(tables), len(tables), func(_ parallel.Worker, i int) error {
+		own, err := budget.Make[uint32](r.mem, len(counts))
+		if err != nil {
+			return err
 		}
+		countPairs(own, tables[i], len(words), mayBeNull)
+		for group, n := range own {
+			counts[group].Add(int64(n))
+		}
+		return nil
+	})
+	for group := range counts {
+		r.a.values[group] = intValue(int192Of(counts[group].Load()), 0)
 	}
-	return nil
+	return err
+}
+
+// countPairs counts the pairs of each group. Their IDs have a number of words.
+func countPairs(counts []uint32, pairs *keytable.Table, words int, mayBeNull bool) {
+	for key := range slices.Chunk(pairs.Rows(), pairs.Stride()) {
+		if mayBeNull && isZero(key[:words]) { // dropping no ID here is cheaper than testing each record
+			continue
+		}
+		var group uint64
+		if len(key) > words {
+			group = key[words]
+		}
+		counts[group]++
+	}
 }
 
 // varyingWords returns the beginning that all the IDs share, and their words between that and the padding.
@@ -54,19 +71,18 @@ func (r *revisit) varyingWords() (prefix []uint64, words []*term) {
 }
 
 // insertPairs reads the records again. If keys are wider than words, they end with the group.
-func (r *revisit) insertPairs(tables []*keytable.Table, words []*term, width int) error {
-	ids := make([][]uint32, len(tables))
-	splitter := keytable.NewSplitter(len(tables), width, func(share int, keys [][]uint64) error {
-		return tables[share].Insert(keys, sized(&ids[share], len(keys[0])))
-	})
-	defer splitter.Close()
+func (r *revisit) insertPairs(d division, tables []*keytable.Table, words []*term, width int) error {
 	var cols []int
 	for _, word := range words {
 		cols = word.columns(cols)
 	}
-	keys := make([][]uint64, width)
-	err := r.pass(cols, func(h *hashAggregation, all batch) (int, error) {
+	ids, allKeys := make([][]uint32, len(tables)), make([][][]uint64, len(tables))
+	for i := range allKeys {
+		allKeys[i] = make([][]uint64, width)
+	}
+	return r.pass(d, cols, func(h *hashAggregation, all batch) (int, error) {
 		var groups []uint32
+		keys := allKeys[h.worker]
 		for i, word := range words {
 			valid, v := h.evaluate([2]*term{word}, all)
 			groups, keys[i] = valid.ids, append(keys[i][:0], v[0].narrow[:len(valid.ids)]...)
@@ -77,10 +93,6 @@ func (r *revisit) insertPairs(tables []*keytable.Table, words []*term, width int
 				column[i] = uint64(group)
 			}
 		}
-		return len(groups), splitter.Add(keys)
+		return len(groups), tables[h.worker].Insert(keys, sized(&ids[h.worker], len(groups)))
 	})
-	if err != nil {
-		return err
-	}
-	return splitter.Close()
 }

@@ -21,6 +21,9 @@ func (internalAPI) WatchUnselected(q *Query, f *Filter, visit func(Amendment)) {
 	q.bystanders, q.onBystander = f, visit
 }
 
+// IsInSecondCurrency reports whether the positions in a symbol have Position.SecondCurrency.
+func (internalAPI) IsInSecondCurrency(symbol string) bool { return isInSecondCurrency(symbol) }
+
 // UseNames lets q tell what a correction omits by the strings of its stream.
 func (internalAPI) UseNames(q *Query, d Dictionary) { q.names = d }
 

@@ -29,7 +29,8 @@ func SharedBudget(bytes int64) *Budget { return budget.Shared(bytes) }
 func NewBudget(shared *Budget, bytes int64) *Budget { return budget.New(shared, bytes) }
 
 // MaxMemory limits the bytes that one run takes for its tables and its result; more is ErrMemory.
-// Mapped segments and a few MiB of scan buffers per worker are not counted.
+// Mapped segments and the few MiB of the first worker's scan buffers are not counted. What fits with one worker
+// succeeds with any number.
 func (q *Query) MaxMemory(bytes int64) *Query {
 	if bytes < 1 {
 		q.fail("a memory budget of %d bytes", bytes)

@@ -71,6 +71,11 @@ type plan struct {
 	initialRow []uint64
 	mem        *Budget
 
+	division division  // of a scan, if it is by keys
+	only     *keyRange // of one of its workers; else nil
+	// watchesKeys makes a division by parts end with errManyKeys if its tables grow large.
+	watchesKeys bool
+
 	// In a further pass, visit gets the records with their groups in known.
 	visit  visitor
 	known  *groups

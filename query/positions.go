@@ -5,7 +5,9 @@ import (
 	"context"
 	"fmt"
 	"iter"
+	"maps"
 	"math"
+	"slices"
 	"time"
 
 	"example.com/ledger/internal/budget"
@@ -125,20 +127,37 @@ func (q *Query) PositionsSeq(ctx context.Context, o PositionOptions) (iter.Seq[P
 		return nil, err
 	}
 	p.all.pending, p.all.edits = nil, amended.edits
-	times := selectedTimes{earliest: math.MaxInt64, latest: math.MinInt64}
-	err = p.all.eachRows(ctx, p.fields, func(r *Rows) error {
-		if o.ByTime {
-			times.observe(r.Bits(a.time))
+	if d := p.divide(ctx); d.byKeys() {
+		list, err := p.bookRanges(ctx, d, a)
+		if err == nil || ctx.Err() != nil {
+			return list, err
 		}
-		return a.add(r)
-	})
-	if err == nil && o.ByTime {
+	}
+	return p.bookAll(ctx, a)
+}
+
+// bookAll adds all fills to a, with one worker.
+func (p *positionRun) bookAll(ctx context.Context, a *accounts) (iter.Seq[Position], error) {
+	times, err := p.bookStored(ctx, p.all, a)
+	if err == nil && p.o.ByTime {
 		a, err = p.inTimeOrder(ctx, a, times)
 	}
 	if err != nil {
 		return nil, err
 	}
-	return a.positions(o.Lots)
+	return a.positions(p.o.Lots)
+}
+
+// bookStored adds the fills of q to a, in the order in which they are stored.
+func (p *positionRun) bookStored(ctx context.Context, q *Query, a *accounts) (selectedTimes, error) {
+	times := noTimes
+	err := q.eachRows(ctx, p.fields, func(r *Rows) error {
+		if p.o.ByTime {
+			times.observe(r.Bits(a.time))
+		}
+		return a.add(r)
+	})
+	return times, err
 }
 
 // A positionRun is a query of positions that is bound to the schema.
@@ -250,13 +269,15 @@ type accounts struct {
 	mem        *Budget
 	keys       *keytable.Table // numbers the pairs of account and instrument
 	shards     []holdingShard
+	helpers    int // other workers, whose shards hold back trades too
 	legs       legBatch
 	makerCodes translation // to accounts; nil unless makers are strings
 	makers     []int64     // of the current run
 	fees       *feeBook    // may be nil
 
-	names       Dictionary // nil unless the symbols may be those of a FIX import
-	symbolField string
+	names          Dictionary // nil unless the symbols may be those of a FIX import
+	symbolField    string
+	secondCurrency map[uint64]bool // the instruments for which that holds
 }
 
 const legsMax = 512
@@ -370,8 +391,9 @@ func (a *accounts) flush() error {
 			return err
 		}
 	}
+	buffers := len(a.shards) * (1 + a.helpers)
 	for i := b.scatter(a.shards, 0); i < b.n; i = b.scatter(a.shards, i) {
-		if err := a.shards[ids[i]/shardHoldings].makeRoom(a.mem, a.method, len(a.shards)); err != nil {
+		if err := a.shards[ids[i]/shardHoldings].makeRoom(a.mem, a.method, buffers); err != nil {
 			return err
 		}
 	}
@@ -395,7 +417,8 @@ func (b *legBatch) scatter(shards []holdingShard, i int) int {
 	return i
 }
 
-func (a *accounts) positions(withLots bool) (iter.Seq[Position], error) {
+// finish books what is pending, and returns the holdings by key.
+func (a *accounts) finish(withLots bool) ([]uint32, error) {
 	if err := a.flush(); err != nil {
 		return nil, err
 	}
@@ -404,14 +427,38 @@ func (a *accounts) positions(withLots bool) (iter.Seq[Position], error) {
 			return nil, err
 		}
 	}
-	ids, err := a.keys.Sorted(nil)
+	a.findSecondCurrencies()
+	return a.keys.Sorted(nil)
+}
+
+func (a *accounts) findSecondCurrencies() {
+	if a.names == nil {
+		return
+	}
+	a.secondCurrency = map[uint64]bool{}
+	for key := range slices.Chunk(a.keys.Rows(), a.keys.Stride()) {
+		if _, known := a.secondCurrency[key[1]]; !known {
+			symbol, _ := a.names.Text(a.symbolField, key[1])
+			a.secondCurrency[key[1]] = isInSecondCurrency(symbol)
+		}
+	}
+	maps.DeleteFunc(a.secondCurrency, func(_ uint64, is bool) bool { return !is })
+}
+
+func (a *accounts) positions(withLots bool) (iter.Seq[Position], error) {
+	ids, err := a.finish(withLots)
 	if err != nil {
 		return nil, err
 	}
 	return func(yield func(Position) bool) {
-		for _, id := range ids {
-			if !yield(a.position(id, withLots)) {
-				return
+		for batch := range slices.Chunk(ids, readAhead) {
+			for _, id := range batch {
+				a.prefetch(id)
+			}
+			for _, id := range batch {
+				if !yield(a.position(id, withLots)) {
+					return
+				}
 			}
 		}
 	}, nil
@@ -437,11 +484,19 @@ func (a *accounts) position(id uint32, withLots bool) Position {
 	if a.fees != nil {
 		a.fees.complete(&p, id, a.px, a.qty)
 	}
-	if a.names != nil {
-		symbol, _ := a.names.Text(a.symbolField, p.Instrument)
-		p.SecondCurrency = isInSecondCurrency(symbol)
-	}
+	p.SecondCurrency = a.secondCurrency[p.Instrument]
 	return p
+}
+
+// readAhead is how many holdings are loaded into the cache together. In the order of their keys they lie scattered.
+const readAhead = 32
+
+// prefetch reads a holding. The compiler keeps the loads only because it cannot see that the caller ignores the sum.
+//
+//go:noinline
+func (a *accounts) prefetch(id uint32) uint64 {
+	h, _ := a.holding(id)
+	return a.keys.Key(id)[0] + h.quantity[0] + uint64(h.trades)
 }
 
 // WholeValue returns a number without decimals, such as an account or an instrument, as a Value.

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
 	"slices"
 	"time"
 
@@ -30,6 +31,8 @@ type selectedTimes struct {
 	earliest, latest int64
 	unsorted, tied   bool
 }
+
+var noTimes = selectedTimes{earliest: math.MaxInt64, latest: math.MinInt64}
 
 func (s *selectedTimes) observe(times []int64) {
 	for _, ts := range times {

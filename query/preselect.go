@@ -2,17 +2,19 @@ package query
 
 import (
 	"slices"
-	"sync"
-	"sync/atomic"
 	"time"
 
 	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/parallel"
 )
 
 // A walk passes its records on in order, so it has one goroutine. But if its condition selects few records, most of its
 // time goes into testing the others, and that needs no order. A preselector tests the next parts on several goroutines,
 // and the walk then visits only the rows that they have found. Whatever is unusual is left to the walk itself: an
-// error, a part in a bucket or on a slow disk, or one with many selected records.
+// error, a part in a bucket, or one with many selected records.
+//
+// In a new process, most of the remaining time goes into the checksums of the columns that the walk reads for those few
+// rows. So the goroutines open them too.
 
 const (
 	// preselectedStride is the least mean distance between the rows that are listed for a part.
@@ -20,12 +22,14 @@ const (
 	// roundShares is the work of each goroutine in a round. It is wasted if the walk's caller stops early.
 	roundShares = 8
 	// preselectorsMax bounds the goroutines, and with them the memory for rows.
-	preselectorsMax = 8
+	preselectorsMax = 16
 )
 
 // A preselector belongs to one walk. A nil one finds nothing.
 type preselector struct {
 	workers, share int
+	opens          []int // columns that are read for the selected rows
+	fromDisk       bool  // the parts may not be in memory, so their columns are asked for together
 
 	first int            // the walk's part for round[0]
 	round []preselection // of consecutive parts
@@ -46,16 +50,25 @@ func (q *Query) preselector() *preselector {
 	return &preselector{workers: workers, share: q.share}
 }
 
+// opening returns p, for a walk whose caller reads further columns of the selected rows. p may be nil.
+func (p *preselector) opening(cols []int) *preselector {
+	if p != nil {
+		p.opens = cols
+	}
+	return p
+}
+
 // of returns what is known of part k of a walk. It is called for each part in turn, while c has that walk. fromDisk
-// means that the walk asks for columns ahead, which the rounds do not.
+// means that the walk asks for columns ahead.
 func (p *preselector) of(c *cursor, w *walk, k int, fromDisk bool) preselection {
 	if p == nil || w.reverse || w.passed != nil {
 		return preselection{}
 	}
 	if k == 0 || k >= p.first+len(p.round) {
 		p.first, p.round = k, nil
-		if c.selectedFew && !fromDisk {
-			p.runRound(c, w.parts[k:])
+		p.fromDisk = p.fromDisk || fromDisk
+		if c.selectedFew {
+			p.runRound(c, w.parts[k:], w.cols...)
 		}
 	}
 	if p.round == nil {
@@ -64,8 +77,8 @@ func (p *preselector) of(c *cursor, w *walk, k int, fromDisk bool) preselection 
 	return p.round[k-p.first]
 }
 
-// runRound tests the first parts of a list, if they are enough work to divide.
-func (p *preselector) runRound(c *cursor, list []part) {
+// runRound tests the first parts of a list, if they are enough work to divide. The walk reads cols.
+func (p *preselector) runRound(c *cursor, list []part, cols ...int) {
 	n, records := 0, 0
 	for n < len(list) && list[n].err == nil && !list[n].Remote() {
 		if n >= p.workers && records >= p.workers*roundShares*p.share {
@@ -79,31 +92,23 @@ func (p *preselector) runRound(c *cursor, list []part) {
 	if workers < 2 {
 		return
 	}
-	var next atomic.Int64
-	work := func() {
+	began, opens := time.Now(), slices.Concat(cols, p.opens)
+	_ = parallel.Each(c.ctx, workers, n, func(_ parallel.Worker, i int) error { // the walk sees the context too
 		w := workerPool.Get().(*worker)
 		defer w.finish()
 		w.cursor.reset(c.ctx, c.b.s, c.where)
 		w.listsUnsifted = c.listsUnsifted
-		for i := int(next.Add(1) - 1); i < n && c.ctx.Err() == nil; i = int(next.Add(1) - 1) {
-			p.round[i] = w.preselect(&list[i])
+		if p.fromDisk {
+			w.willNeed(&list[i], nil)
 		}
-	}
-	began := time.Now()
-	var wg sync.WaitGroup
-	for range workers - 1 {
-		wg.Go(work)
-	}
-	work()
-	wg.Wait()
-	if time.Since(began) > time.Duration(n)*slowPart+time.Duration(records)*slowRecord {
-		// The walk reads the next parts itself, and so finds out whether they come from a disk.
-		p.round = append(p.round, make([]preselection, slowParts)...)
-	}
+		p.round[i] = w.preselect(&list[i], opens)
+		return c.ctx.Err()
+	})
+	p.fromDisk = time.Since(began) > time.Duration(n)*slowPart+time.Duration(records)*slowRecord
 }
 
 // preselect finds the rows of a part for which the condition holds.
-func (c *cursor) preselect(pt *part) preselection {
+func (c *cursor) preselect(pt *part, opens []int) preselection {
 	if !c.enter(pt) || c.left == always || c.acquire(nil) != nil {
 		return preselection{}
 	}
@@ -126,7 +131,23 @@ func (c *cursor) preselect(pt *part) preselection {
 	if err != nil || len(rows) > most {
 		return preselection{}
 	}
+	if len(rows) > 0 {
+		_ = disk.Guard(func() error { return c.verifyVarying(opens) }) // the walk meets an error again
+	}
 	return preselection{rows: rows, known: true}
+}
+
+// verifyVarying opens those columns of the acquired part that have more than one value.
+func (c *cursor) verifyVarying(cols []int) error {
+	for _, id := range cols {
+		if bounds := c.bound(id); id == colSeq || bounds.lo == bounds.hi {
+			continue
+		}
+		if _, err := c.g.Values(id); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // listedWindows is windows for a part whose selected rows are known. It changes them.

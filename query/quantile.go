@@ -45,8 +45,9 @@ type quantileSearch struct {
 	agg     *boundAgg
 	groups  []rankSearch
 	cells   []uint64
-	open    int     // groups that are not done
-	guesses []guess // by group, while their ranges are guesses; else nil
+	open    int      // groups that are not done
+	guesses []guess  // by group, while their ranges are guesses; else nil
+	starts  []uint32 // of a further worker's copy: where each group's cells begin
 
 	mask, inside []uint64 // scratch
 	sel, counted []uint32 // scratch
@@ -73,6 +74,11 @@ func (r *revisit) quantiles(aggs []*boundAgg) error {
 		}
 		searches = append(searches, s)
 	}
+	if slices.ContainsFunc(searches, (*quantileSearch).needsPasses) {
+		if err := r.keepValues(); err != nil {
+			return err
+		}
+	}
 	if err := r.guess(searches); err != nil {
 		return err
 	}
@@ -86,17 +92,8 @@ func (r *revisit) quantiles(aggs []*boundAgg) error {
 				return err
 			}
 		}
-		err := r.scanWords(func(ids []uint32, values, _ []uint64) error {
-			for _, s := range searches {
-				s.add(ids, values)
-			}
-			return nil
-		})
-		if err != nil {
+		if err := r.searchOnce(searches); err != nil {
 			return err
-		}
-		for _, s := range searches {
-			s.advance()
 		}
 	}
 }
@@ -111,12 +108,19 @@ func (s *quantileSearch) start() (err error) {
 			continue
 		}
 		s.groups[id] = s.wholeRange(id)
-		s.open++
 		if s.groups[id].spread == 0 {
 			s.finish(id, 0, 0)
 		}
 	}
+	s.countOpen()
 	return nil
+}
+
+func (s *quantileSearch) countOpen() {
+	s.open = 0
+	for id := range s.groups {
+		s.open += int(bit(s.groups[id].step != searchDone))
+	}
 }
 
 // wholeRange returns the start of the search in a group that has values.
@@ -225,25 +229,23 @@ func (s *quantileSearch) addByGroup(ids []uint32, values []uint64) {
 	kernel.Lane{Rows: cells, Stride: 1}.Count(counted)
 }
 
-// advance reads the cells after a pass.
-func (s *quantileSearch) advance() {
+// advance reads a group's cells after a pass.
+func (s *quantileSearch) advance(id uint32) {
 	if s.guesses != nil {
-		s.settleGuesses()
+		s.settleGuess(id)
 		return
 	}
-	for id := range uint32(len(s.groups)) {
-		switch g := &s.groups[id]; g.step {
-		case searchSplit:
-			s.finish(id, s.cells[g.at], ^s.cells[g.at+1])
-		case searchCollect:
-			s.finishAmong(id, s.cells[uint64(g.at)-g.count:g.at])
-		case searchCount:
-			if g.narrow(s.cells[g.at:]); g.shift == 0 {
-				s.finish(id, 0, g.spread)
-			}
+	switch g := &s.groups[id]; g.step {
+	case searchSplit:
+		s.finish(id, s.cells[g.at], ^s.cells[g.at+1])
+	case searchCollect:
+		s.finishAmong(id, s.cells[uint64(g.at)-g.count:g.at])
+	case searchCount:
+		g.narrow(s.cells[g.at:])
+		if g.shift == 0 {
+			s.finish(id, 0, g.spread)
 		}
 	}
-	budget.Free(s.mem, s.cells)
 }
 
 // narrow reduces the range to the buckets that hold the wanted values.
@@ -281,5 +283,4 @@ func (s *quantileSearch) finish(id uint32, lower, upper uint64) {
 	_, weight := s.agg.rank(s.g.words(id, s.a.count)[0])
 	s.agg.values[id] = s.agg.interpolate(a, b, weight)
 	g.step, g.spread = searchDone, 0
-	s.open--
 }

@@ -5,6 +5,7 @@ import (
 	"math"
 	"math/bits"
 	"slices"
+	"sync"
 
 	"example.com/ledger/internal/budget"
 	"example.com/ledger/internal/kernel"
@@ -41,7 +42,7 @@ type valueSample struct {
 // guess narrows the ranges of the searches, if that is likely to save a pass and the budget allows it.
 func (r *revisit) guess(searches []*quantileSearch) error {
 	groups := uint64(r.g.len())
-	if groups < 2 || r.total < guessedValuesMin || r.total < guessedGroupMin*groups {
+	if r.kept != nil || groups < 2 || r.total < guessedValuesMin || r.total < guessedGroupMin*groups {
 		return nil
 	}
 	if !slices.ContainsFunc(searches, (*quantileSearch).needsPasses) {
@@ -78,7 +79,10 @@ func (r *revisit) sample(mem *Budget) (s valueSample, err error) {
 	var values []uint64
 	sampling := *r
 	sampling.stride = sampleRun * int(min(max(r.total/sampleMax, 16), math.MaxInt32/sampleRun))
-	err = sampling.scanWords(func(found []uint32, words, _ []uint64) (err error) {
+	var mu sync.Mutex
+	err = sampling.scanWords(division{workers: r.g.workers}, func(_ int, found []uint32, words, _ []uint64) (err error) {
+		mu.Lock()
+		defer mu.Unlock()
 		if len(ids) >= 2*sampleMax { // a condition may favour the first records of segments
 			return nil
 		}
@@ -199,35 +203,31 @@ func (s *quantileSearch) countBelow(sel, ids []uint32, values []uint64) []uint32
 	return sel[:n]
 }
 
-// settleGuesses is advance for guessed ranges. Groups whose guess was wrong start again.
-func (s *quantileSearch) settleGuesses() {
-	for id := range uint32(len(s.groups)) {
-		g := &s.groups[id]
-		if g.step == searchDone {
-			continue
-		}
-		var cells []uint64
-		switch g.step {
-		case searchCount:
-			cells = s.cells[g.at:][:g.spread+1]
-			g.count = uint64(kernel.Sum(cells, true))
-		case searchCollect:
-			cells = s.cells[s.guesses[id].start:g.at]
-			g.count = uint64(len(cells))
-		}
-		below := s.guesses[id].below
-		if g.step == searchMissed || g.rank < below || g.rank+bit(g.both) >= below+g.count {
-			*g = s.wholeRange(id)
-			continue
-		}
-		g.rank -= below
-		if g.step == searchCollect {
-			s.finishAmong(id, cells)
-			continue
-		}
-		g.narrow(cells)
-		s.finish(id, 0, g.spread)
+// settleGuess is advance for a guessed range. A group whose guess was wrong starts again.
+func (s *quantileSearch) settleGuess(id uint32) {
+	g := &s.groups[id]
+	if g.step == searchDone {
+		return
 	}
-	s.guesses = nil
-	budget.Free(s.mem, s.cells)
+	var cells []uint64
+	switch g.step {
+	case searchCount:
+		cells = s.cells[g.at:][:g.spread+1]
+		g.count = uint64(kernel.Sum(cells, true))
+	case searchCollect:
+		cells = s.cells[s.guesses[id].start:g.at]
+		g.count = uint64(len(cells))
+	}
+	below := s.guesses[id].below
+	if g.step == searchMissed || g.rank < below || g.rank+bit(g.both) >= below+g.count {
+		*g = s.wholeRange(id)
+		return
+	}
+	g.rank -= below
+	if g.step == searchCollect {
+		s.finishAmong(id, cells)
+		return
+	}
+	g.narrow(cells)
+	s.finish(id, 0, g.spread)
 }

@@ -28,7 +28,8 @@ type Query struct {
 	session  *session // nil: all day
 	nulls    map[string]int64
 	workers  int
-	share    int // records that a further goroutine is worth
+	share    int       // records that a further goroutine is worth
+	only     *keyRange // of one worker of a division by keys; else nil
 	top      int
 	topBy    int
 	groups   int
@@ -188,7 +189,7 @@ func (q *Query) bind(aggs []Agg, spread bool) (*plan, error) {
 	if q.err != nil {
 		return nil, q.err
 	}
-	p := &plan{s: q.s, limit: min(q.groups, math.MaxInt32), spread: spread}
+	p := &plan{s: q.s, limit: min(q.groups, math.MaxInt32), spread: spread, only: q.only}
 	p.binder = binder{scope: Scope{Schema: q.s, Join: q.join}, nulls: q.nulls}
 	var err error
 	if p.where, err = q.pred.node().bind(&p.binder, false); err != nil {

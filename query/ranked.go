@@ -120,7 +120,7 @@ func covers(outer, inner stream.DroppedError) bool {
 
 // rank is the first pass. It has one worker, so that every part meets the best values of all earlier ones.
 func (q *attempt) rank(ctx context.Context, p plan, best *ranking) (Stats, error) {
-	p.general, p.ranking = true, best
+	p.general, p.ranking, p.division = true, best, division{}
 	p.cols = best.term.columns(p.groupColumns())
 	p.mem = p.mem.Step()
 	defer p.mem.Reset()

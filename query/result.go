@@ -20,9 +20,10 @@ type Result struct {
 	Keys  int
 	Stats Stats
 
-	p    *plan
-	g    *groups
-	rows []uint32
+	p      *plan
+	g      *groups
+	rows   []uint32
+	signed []bool // of the words of a key
 }
 
 func (p *plan) keyColumns() []Column {
@@ -64,14 +65,14 @@ func (q *Query) result(ctx context.Context, g *groups, selected int, stats Stats
 		r.Columns = append(r.Columns, g.p.aggs[i].col)
 	}
 	g.table.FreeIndex()
-	signed := swapIDs(g.table, keys)
+	r.signed = swapIDs(g.table, keys)
 	err := r.choose(ctx, selected)
 	switch {
 	case err != nil:
 	case q.top > 0:
-		err = r.keepLargest(q.top, q.topBy, signed)
+		err = r.keepLargest(q.top, q.topBy)
 	case len(r.rows) > 1:
-		err = g.table.Sort(r.rows, signed)
+		err = g.table.Sort(r.rows, r.signed)
 	}
 	if err != nil {
 		return nil, err
@@ -116,7 +117,7 @@ func (c *calculation) try(k int, ids []uint32) {
 }
 
 // keepLargest keeps the n rows whose aggregate k is largest; of equal ones, those with lower keys.
-func (r *Result) keepLargest(n, k int, signed []bool) error {
+func (r *Result) keepLargest(n, k int) error {
 	type entry struct {
 		group uint32
 		v     Value
@@ -129,7 +130,7 @@ func (r *Result) keepLargest(n, k int, signed []bool) error {
 		if c := y.v.Cmp(x.v); c != 0 {
 			return c
 		}
-		return r.g.table.Compare(x.group, y.group, signed)
+		return r.g.table.Compare(x.group, y.group, r.signed)
 	}}
 	c := calculation{r: r}
 	var values [keytable.Batch]int64

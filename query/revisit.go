@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"math"
 	"slices"
+	"sync/atomic"
 
 	"example.com/ledger/internal/budget"
 	"example.com/ledger/schema"
@@ -27,8 +28,9 @@ type revisit struct {
 	g      *groups
 	a      *boundAgg
 	mem    *Budget
-	total  uint64 // the number of values
-	stride int    // if not 0, passes read only sampleRun of so many records
+	total  uint64      // the number of values
+	kept   *keptValues // if not nil, scanWords reads them instead of the records
+	stride int         // if not 0, passes read only sampleRun of so many records
 }
 
 // sharedPass is the number of quantiles of one term that are searched for together.
@@ -112,31 +114,67 @@ func (r *revisit) run(aggs []*boundAgg) error {
 	return r.bySorting(aggs)
 }
 
+// copiesOf returns how many workers should each have a copy of a pass's state. Making and merging the copies must be
+// cheap beside the scan, and they may take an eighth of the budget.
+func (r *revisit) copiesOf(bytes int64) int {
+	const bytesPerValue, bytesAnyway = 4, 1 << 20
+	room := min(r.mem.Limit()/8, max(bytesPerValue*int64(r.total), bytesAnyway))
+	return int(min(int64(r.g.workers), 1+room/max(1, bytes)))
+}
+
+// byKeys returns a division of a pass by some columns, or else one for a single worker.
+func (r *revisit) byKeys(workers int, cols []int) division {
+	if workers == 1 || len(cols) == 0 || r.g.p.join != nil { // a join has its own keys
+		return division{workers: 1}
+	}
+	return division{workers: min(workers, r.q.rangesFor(r.ctx, r.g.p.where)), cols: cols}
+}
+
+// byValue returns a division in which equal values of some terms go to the same worker.
+func (r *revisit) byValue(workers int, terms ...*term) division {
+	var cols []int
+	for _, t := range terms {
+		if t.op != xField {
+			return division{workers: 1}
+		}
+		cols = append(cols, t.col)
+	}
+	return r.byKeys(workers, cols)
+}
+
 // scan calls f with the values of t that are not null. times is set only for TWAP.
-func (r *revisit) scan(t *term, f func(ids []uint32, v vector, times []uint64) error) error {
+func (r *revisit) scan(d division, t *term, f func(worker int, ids []uint32, v vector, times []uint64) error) error {
 	cols := t.columns(nil)
 	if r.a.fn == fnTWAP {
 		cols = addColumn(cols, colTime)
 	}
-	return r.pass(cols, func(h *hashAggregation, all batch) (int, error) {
+	return r.pass(d, cols, func(h *hashAggregation, all batch) (int, error) {
 		valid, v := h.evaluate([2]*term{t}, all)
 		if r.a.fn == fnTWAP {
-			return len(valid.ids), f(valid.ids, v[0], h.times(valid))
+			return len(valid.ids), f(h.worker, valid.ids, v[0], h.times(valid))
 		}
-		return len(valid.ids), f(valid.ids, v[0], nil)
+		return len(valid.ids), f(h.worker, valid.ids, v[0], nil)
 	})
 }
 
-// pass reads the records again for visit, which needs cols and returns how many values it has seen.
-func (r *revisit) pass(cols []int, visit func(h *hashAggregation, all batch) (int, error)) error {
-	p, seen := *r.g.p, uint64(0)
+// pass reads the records again for visit, which needs cols and returns how many values it has seen. The
+// workers of d call it concurrently.
+func (r *revisit) pass(d division, cols []int, visit func(h *hashAggregation, all batch) (int, error)) error {
+	var seen atomic.Uint64
+	p := *r.g.p
+	p.watchesKeys = false
+	if p.join == nil {
+		p.division = d
+	} else {
+		p.division.workers = min(p.division.workers, d.workers)
+	}
 	p.general, p.known, p.cols, p.stride = true, r.g, p.groupColumns(), r.stride
 	for _, id := range cols {
 		p.cols = addColumn(p.cols, id)
 	}
 	p.visit = func(h *hashAggregation, all batch) error {
 		n, err := visit(h, all)
-		seen += uint64(n)
+		seen.Add(uint64(n))
 		return err
 	}
 	for i := range r.q.snapshots() {
@@ -144,26 +182,34 @@ func (r *revisit) pass(cols []int, visit func(h *hashAggregation, all batch) (in
 		if r.q.several != nil {
 			one = *r.q.of(i)
 		}
-		one.workers, one.missing = 1, nil
+		one.workers, one.missing = d.workers, nil
 		p.mem = r.mem.Step()
 		if _, _, err := one.execute(r.ctx, &p); err != nil {
 			return err
 		}
 		p.mem.Reset()
 	}
-	if seen != r.total && r.stride == 0 {
+	if seen.Load() != r.total && r.stride == 0 {
 		return errChanged
 	}
 	return nil
 }
 
+// A wordVisitor receives the lowest words of some values, with their groups.
+type wordVisitor func(worker int, ids []uint32, values, times []uint64) error
+
 // scanWords is scan for the lowest word of each value.
-func (r *revisit) scanWords(f func(ids []uint32, values, times []uint64) error) error {
-	t, scratch := *r.a.term, new(register)
+func (r *revisit) scanWords(d division, f wordVisitor) error {
+	if r.kept != nil {
+		return r.replay(d.workers, f)
+	}
+	t, scratch := *r.a.term, make([]register, d.workers)
 	if t.kind == schema.U64 {
 		t.kind = schema.I64 // or it would be widened first
 	}
-	return r.scan(&t, func(ids []uint32, v vector, times []uint64) error { return f(ids, scratch.word(v, 0), times) })
+	return r.scan(d, &t, func(worker int, ids []uint32, v vector, times []uint64) error {
+		return f(worker, ids, scratch[worker].word(v, 0), times)
+	})
 }
 
 // A sample is one record's value.
@@ -184,7 +230,7 @@ func (r *revisit) bySorting(aggs []*boundAgg) error {
 	for id := range r.g.len() {
 		next[id+1] = next[id] + int(r.g.words(id, r.a.count)[0])
 	}
-	err = r.scan(r.a.term, func(ids []uint32, v vector, times []uint64) error {
+	err = r.scan(division{workers: 1}, r.a.term, func(_ int, ids []uint32, v vector, times []uint64) error {
 		for i, id := range ids {
 			s := &samples[next[id]]
 			if s.value, s.arrival = v.at(i), next[id]; times != nil {

@@ -39,7 +39,7 @@ func (q *Query) Run(ctx context.Context, aggs ...Agg) (*Result, error) {
 			run.ranks = rankAlways
 		case errors.Is(err, errUnranked):
 			run.ranks = rankNever
-		case errors.Is(err, errParallel):
+		case needsOneWorker(err) && run.workersMax() > 1:
 			run.workers = 1
 		case err == errChanged && changes < changesMax:
 			changes++
@@ -52,8 +52,8 @@ func (q *Query) Run(ctx context.Context, aggs ...Agg) (*Result, error) {
 // changesMax is how often a query starts again after retention ran between its passes.
 const changesMax = 3
 
-// errParallel means that the workers' tables did not fit the budget, whereas a single one might.
-var errParallel = errors.New("query: the tables of several workers exceed the memory budget")
+// errParallel means that several workers have failed, whereas a single one might succeed or fail otherwise.
+var errParallel = errors.New("query: the work cannot be divided")
 
 // An attempt is a query with what earlier attempts have found out about its records.
 type attempt struct {
@@ -76,6 +76,9 @@ func (q *attempt) run(ctx context.Context, mem *Budget, aggs []Agg) (*Result, er
 			return nil, err
 		}
 	}
+	if p.join != nil {
+		p.division = q.divideJoin(ctx, p)
+	}
 	if q.canRank(p) {
 		return q.runTop(ctx, p, len(aggs))
 	}
@@ -92,6 +95,25 @@ func (q *Query) executeAny(ctx context.Context, p *plan) (*groups, Stats, error)
 
 // runPlan aggregates all groups. The plan's first selected aggregates are the result's columns.
 func (q *Query) runPlan(ctx context.Context, p *plan, selected int) (*Result, error) {
+	if !p.mayDivideGroups() || q.workersMax() == 1 {
+		return q.runWhole(ctx, p, selected)
+	}
+	mem := p.mem
+	p.watchesKeys, p.mem = true, mem.Step()
+	r, err := q.runWhole(ctx, p, selected)
+	if !errors.Is(err, errManyKeys) {
+		return r, err
+	}
+	p.mem.Reset()
+	p.watchesKeys, p.mem = false, mem
+	if workers := q.rangesOf(uint64(q.survey(p.where).records)); workers > 1 {
+		return q.runRanges(ctx, p, selected, workers)
+	}
+	return q.runWhole(ctx, p, selected)
+}
+
+// runWhole is runPlan with all groups in one table.
+func (q *Query) runWhole(ctx context.Context, p *plan, selected int) (*Result, error) {
 	g, stats, err := q.executeAny(ctx, p)
 	if err != nil {
 		return nil, err

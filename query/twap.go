@@ -20,15 +20,20 @@ type timeWeighted struct {
 	started      bool
 }
 
+// twap needs the records of a group in order, so it is divided by the groups' keys. Each worker has its own array,
+// because neighbouring groups share cache lines.
 func (r *revisit) twap() error {
-	sums, err := budget.Make[timeWeighted](r.mem, r.g.table.Len())
+	n := r.g.table.Len()
+	d := r.byKeys(r.copiesOf(int64(n)*footprint[timeWeighted]()), r.g.p.keyIDs())
+	all, err := budget.Make[timeWeighted](r.mem, d.workers*n)
 	if err != nil {
 		return err
 	}
-	for id := range r.g.len() {
-		sums[id].least = r.a.extreme(r.g, id, 0)[0]
+	for i := range all {
+		all[i].least = r.a.extreme(r.g, uint32(i%n), 0)[0]
 	}
-	err = r.scanWords(func(ids []uint32, values, times []uint64) error {
+	err = r.scanWords(d, func(worker int, ids []uint32, values, times []uint64) error {
+		sums := all[worker*n:]
 		for i, id := range ids {
 			s, ts := &sums[id], int64(times[i])
 			if !s.started {
@@ -42,7 +47,10 @@ func (r *revisit) twap() error {
 		}
 		return nil
 	})
-	for id, s := range sums {
+	for id, s := range all[:n] {
+		for i := id + n; i < len(all) && !s.started; i += n {
+			s = all[i]
+		}
 		sum, duration := int192{s.lo, s.hi}, int192{uint64(s.last - s.first)}
 		if s.started && s.first == s.last {
 			sum, duration = int192{s.value}, int192{1}

@@ -3,6 +3,8 @@ package query
 import (
 	"context"
 	"slices"
+
+	"example.com/ledger/internal/parallel"
 )
 
 // A worker scans parts, one after another, into groups of its own. Its memory is
@@ -17,7 +19,8 @@ type worker struct {
 	key    []uint64
 	hash   hashAggregation
 	direct directAggregation
-	parts  []part // of the query, for the worker that made the list
+	turn   parallel.Worker // that runs it in a division by parts
+	parts  []part          // of the query, for the worker that made the list
 
 	scanOpen func() error // the method scanRecords, made once
 }
@@ -35,6 +38,13 @@ func newWorker() *worker {
 func (w *worker) reset(ctx context.Context, p *plan) {
 	w.p = p
 	w.cursor.reset(ctx, p.s, p.where)
+	w.only, w.turn, w.hash.worker, w.hash.known = p.only, parallel.Worker{}, 0, nil
+	if p.only != nil && p.division.byKeys() { // else all of the query is limited to the range, and has one worker
+		w.hash.worker = p.only.index
+	}
+	if p.known != nil {
+		w.hash.known = p.known.table.Reader()
+	}
 	w.b.mid, w.b.over = p.mid, false
 	if p.mem != nil {
 		w.groups = newGroups(p)
@@ -52,6 +62,7 @@ func (w *worker) finish() {
 	w.cursor.clear()
 	w.p, w.hash.p, w.direct.p = nil, nil, nil
 	clear(w.parts)
+	w.turn, w.hash.known = parallel.Worker{}, nil
 	w.groups, w.hash.groups, w.direct.groups, w.hash.join = nil, nil, nil, nil
 	workerPool.Put(w)
 }

@@ -139,7 +139,7 @@ func aggregate(ctx context.Context, x *execution) error {
 	if err != nil {
 		return err
 	}
-	return p.Query(result, len(keys), x.w.Write)
+	return p.Query(result, len(keys), x.printers(), x.w)
 }
 
 func aggregateColumns(x *execution, keys []printing.Column, aggs []query.Agg,

@@ -3,6 +3,7 @@ package report
 import (
 	"cmp"
 	"context"
+	"runtime"
 	"time"
 
 	"example.com/ledger/internal/text/units"
@@ -52,4 +53,12 @@ func (x *execution) from(v *View) *query.Query {
 	}
 	x.around[streamOf(v)].apply(q)
 	return q
+}
+
+// printers returns how many workers may format the result. A query that needs admission has given up its slot by then.
+func (x *execution) printers() int {
+	if x.o.Admit != nil {
+		return 1
+	}
+	return cmp.Or(int(x.args.number("workers")), runtime.GOMAXPROCS(0))
 }

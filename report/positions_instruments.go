@@ -128,9 +128,20 @@ func (x *execution) noteMixedPrices(names accountNames, list iter.Seq[query.Posi
 	}
 }
 
+// hasSecondCurrency reports whether any symbol has one. There are usually far fewer symbols than positions.
+func (n accountNames) hasSecondCurrency() bool {
+	for code := range uint64(n.Len("sym")) {
+		symbol, _ := n.Text("sym", code+1)
+		if queries.IsInSecondCurrency(symbol) {
+			return true
+		}
+	}
+	return false
+}
+
 // noteSecondCurrency warns of the instruments whose profit cannot be computed.
 func (x *execution) noteSecondCurrency(names accountNames, list iter.Seq[query.Position]) {
-	if !x.holdsExecutions() {
+	if !x.holdsExecutions() || !names.hasSecondCurrency() {
 		return
 	}
 	for p := range list {

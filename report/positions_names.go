@@ -107,7 +107,12 @@ func (x *execution) noteSimilarAccounts(names accountNames, list iter.Seq[query.
 		return
 	}
 	seen := map[string]string{}
+	var previous uint64 // 0 has no name
 	for p := range list {
+		if p.Account == previous {
+			continue
+		}
+		previous = p.Account
 		name, ok := names.Text(names.taker, p.Account)
 		if !ok {
 			continue

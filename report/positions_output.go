@@ -72,20 +72,50 @@ func byLot(p query.Position) []query.Position {
 	return rows
 }
 
-// write prints the positions, or their lots.
+// write prints the positions. Workers need them in a slice, so they are collected in batches.
 func (r *positionsRun) write(p *printing.Results, list iter.Seq[query.Position]) error {
-	withLots := r.args.flag("lots")
-	for position := range list {
-		rows := []query.Position{position}
-		if withLots {
-			rows = byLot(position)
+	const batchPerWorker = 1 << 13
+	workers, size := min(r.printers(), 16), 1
+	if workers > 1 {
+		size = workers * batchPerWorker
+	}
+	var batch []query.Position
+	flush := func() error {
+		all := batch
+		batch = batch[:0]
+		if size == 1 {
+			return r.writeEach(p, all, r.w)
 		}
-		for i, row := range rows {
-			r.addCells(p, row)
+		return p.InPieces(r.w, workers, len(all), func(own *printing.Results, from, to int, w printing.RowWriter) error {
+			return r.writeEach(own, all[from:to], w)
+		})
+	}
+	for position := range list {
+		batch = append(batch, position)
+		if len(batch) < size {
+			continue
+		}
+		if err := flush(); err != nil {
+			return err
+		}
+	}
+	return flush()
+}
+
+// writeEach prints some positions, or their lots.
+func (r *positionsRun) writeEach(p *printing.Results, positions []query.Position, w printing.RowWriter) error {
+	withLots := r.args.flag("lots")
+	for k := range positions {
+		rows := positions[k : k+1]
+		if withLots {
+			rows = byLot(positions[k])
+		}
+		for i := range rows {
+			r.addCells(p, rows[i])
 			if withLots {
 				p.Row.Int(int64(i + 1))
 			}
-			if err := p.End(r.w.Write); err != nil {
+			if err := p.End(w.Write); err != nil {
 				return err
 			}
 		}

@@ -17,7 +17,6 @@ import (
 
 // Limits of one scan or query.
 const (
-	groupsMax       = 100_000
 	scanTimeout     = 30 * time.Second
 	expressionMax   = 4 << 10 // bytes, without the values of lists
 	conditionMax    = 1 << 20 // bytes, with them
@@ -53,7 +52,8 @@ func (j *jobs) admission(who string, running bool) report.Admit {
 			}
 			return func() { j.stepBack(w) }
 		})
-		return ctx, w.workers, func() {
+		ctx, workers := j.idle.lend(ctx, w.workers)
+		return ctx, workers, func() {
 			refuse(nil)
 			cancel()
 			j.end(w)

@@ -17,6 +17,7 @@ const (
 // jobs share a number of workers among scans.
 type jobs struct {
 	limit int // workers of all scans
+	idle  lender
 
 	mu      sync.Mutex
 	busy    int
@@ -110,6 +111,7 @@ func (j *jobs) resume(w *waiter) {
 	}
 	w.aside = false
 	j.busy += w.workers
+	j.idle.scans.Add(1)
 	j.by[w.who]++
 	if j.aside[w.who]--; j.aside[w.who] == 0 {
 		delete(j.aside, w.who)
@@ -119,6 +121,7 @@ func (j *jobs) resume(w *waiter) {
 // free gives back what a scan had. mu must be held.
 func (j *jobs) free(w *waiter) {
 	j.busy -= w.workers
+	j.idle.scans.Add(-1)
 	if j.by[w.who]--; j.by[w.who] == 0 {
 		delete(j.by, w.who)
 	}
@@ -136,6 +139,7 @@ func (j *jobs) grant() {
 		}
 		w.workers = (j.limit - j.busy + 1) / 2
 		j.busy += w.workers
+		j.idle.scans.Add(1)
 		j.by[w.who]++
 		j.waiting = slices.Delete(j.waiting, i, i+1)
 		close(w.ready)

@@ -273,14 +273,23 @@ func (e *extent) add(b []byte) {
 			e.one(int64(le.Uint32(b)))
 		}
 	case schema.I64:
-		for ; len(b) >= 8; b = b[8:] {
-			e.one(int64(le.Uint64(b)))
-		}
+		e.addWords(b, 0)
 	case schema.U64:
-		for ; len(b) >= 8; b = b[8:] {
-			e.one(int64(le.Uint64(b)) ^ math.MinInt64)
-		}
+		e.addWords(b, math.MinInt64)
 	}
+}
+
+// addWords is one for each 64-bit value, after turning some bits. Most bytes of a stream pass it, so it keeps its
+// state in registers.
+func (e *extent) addWords(b []byte, turned int64) {
+	lo, hi, last, falls := e.lo, e.hi, e.last, int64(0)
+	for ; len(b) >= 8; b = b[8:] {
+		v := int64(binary.LittleEndian.Uint64(b)) ^ turned
+		lo, hi = min(lo, v), max(hi, v)
+		falls |= max(last, v) ^ v
+		last = v
+	}
+	e.lo, e.hi, e.last, e.sorted = lo, hi, last, e.sorted && falls == 0
 }
 
 func (e *extent) one(v int64) {

@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"path/filepath"
+	"runtime"
 	"slices"
 	"strings"
 
@@ -12,6 +13,7 @@ import (
 	"example.com/ledger/internal/format/producer"
 	"example.com/ledger/internal/format/streamdir"
 	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/parallel"
 	"example.com/ledger/schema"
 	"example.com/ledger/segment"
 )
@@ -225,18 +227,29 @@ func (d *dirState) readSegments(ctx context.Context, fsys disk.FS, before *dirSt
 			total += e.Size
 		}
 	}
-	kept := d.segments[:0]
-	for _, f := range d.segments {
-		switch err := d.readSegment(ctx, fsys, f, before); {
-		case err == nil:
-			kept = append(kept, f)
-		case notExist(err): // retired meanwhile
+	type outcome struct {
+		file *segmentFile
+		err  error
+	}
+	var kept []*segmentFile
+	err := parallel.Ordered(ctx, runtime.GOMAXPROCS(0), len(d.segments), func(_ parallel.Worker, i int) outcome {
+		return outcome{d.segments[i], d.readSegment(ctx, fsys, d.segments[i], before)}
+	}, func(o outcome) error {
+		switch {
+		case o.err == nil:
+			kept = append(kept, o.file)
+		case notExist(o.err): // retired meanwhile
 		default:
-			return err
+			return o.err
 		}
-		if done += f.size; progress != nil {
+		done += o.file.size
+		if progress != nil {
 			progress(done, total)
 		}
+		return nil
+	})
+	if err != nil {
+		return err
 	}
 	d.segments = kept
 	for _, f := range d.segments {

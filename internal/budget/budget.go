@@ -92,13 +92,20 @@ func (b *Budget) collect() {
 }
 
 // Release returns bytes to the budget, at most those that are reserved.
-func (b *Budget) Release(bytes int64) {
+func (b *Budget) Release(bytes int64) { b.release(bytes, true) }
+
+// Return is Release for memory that is kept for reuse, and so is no reason for a collection.
+func Return(b *Budget, bytes int64) { b.release(bytes, false) }
+
+func (b *Budget) release(bytes int64, isGarbage bool) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	bytes = min(bytes, b.used)
-	b.garbage += bytes
+	if isGarbage {
+		b.garbage += bytes
+	}
 	if b.used -= bytes; b.parent != nil {
-		b.parent.Release(bytes)
+		b.parent.release(bytes, isGarbage)
 	}
 }
 

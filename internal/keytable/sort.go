@@ -30,8 +30,12 @@ func signBit(signed []bool, column int) uint64 {
 
 // Compare compares the keys of two ids.
 func (t *Table) Compare(a, b uint32, signed []bool) int {
-	other := t.Key(b)
-	for c, k := range t.Key(a) {
+	return CompareKeys(t.Key(a), t.Key(b), signed)
+}
+
+// CompareKeys compares two keys, which may be of different tables.
+func CompareKeys(key, other []uint64, signed []bool) int {
+	for c, k := range key {
 		if k != other[c] {
 			return cmp.Compare(k^signBit(signed, c), other[c]^signBit(signed, c))
 		}

@@ -47,6 +47,24 @@ func New(width int, initial []uint64, mem *budget.Budget) *Table {
 	return t
 }
 
+// NewRows returns a table of n rows that the caller fills. It has no index, so it is not for Insert and Lookup.
+func NewRows(width int, initial []uint64, n int, mem *budget.Budget) (_ *Table, err error) {
+	t := New(width, initial, mem)
+	t.n = n
+	t.rows, err = budget.Make[uint64](mem, n*t.Stride())
+	return t, err
+}
+
+// Reader returns a table through which another goroutine can call Lookup, as long as t does not change.
+func (t *Table) Reader() *Table {
+	reader := *t
+	reader.keys, reader.scratch = make([][]uint64, t.width), nil
+	return &reader
+}
+
+// IsDirect reports whether the keys lie so close together that they address an array.
+func (t *Table) IsDirect() bool { return t.direct != nil }
+
 // Len returns the number of keys.
 func (t *Table) Len() int { return t.n }
 

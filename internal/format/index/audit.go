@@ -5,9 +5,11 @@ import (
 	"errors"
 	"hash/maphash"
 	"io/fs"
+	"runtime"
 	"slices"
 	"sync"
 
+	"example.com/ledger/internal/parallel"
 	"example.com/ledger/segment"
 )
 
@@ -130,44 +132,67 @@ func (a *audit) compareFile(position int, f *segment.File) error {
 }
 
 // Verify checks all runs, and recomputes them from the segments that open returns. open returns nil for one that is
-// not at hand. The result has the error of each bad file, by name.
+// not at hand, and is called concurrently. The result has the error of each bad file, by name.
 func (p Place) Verify(ctx context.Context, open func(Segment) *segment.File) (map[string]error, error) {
 	l := p.list(nil)
 	bad := map[string]error{}
 	for _, name := range l.unusable {
 		bad[name] = ErrUnusable
 	}
-	for _, r := range l.runs {
-		if err := r.verify(ctx, open); err != nil && !errors.Is(err, fs.ErrNotExist) { // else it was merged
-			bad[r.file.Name] = err
+	for i, err := range verifyRuns(ctx, l.runs, open) {
+		if err != nil && !errors.Is(err, fs.ErrNotExist) { // else it was merged
+			bad[l.runs[i].file.Name] = err
 		}
 	}
 	return bad, ctx.Err()
 }
 
-func (r *run) verify(ctx context.Context, open func(Segment) *segment.File) error {
-	a, err := r.audit(ctx.Err)
-	if err != nil {
-		return err
+// verifyRuns returns the error of each run. Runs differ widely in size, so the workers divide their segments.
+func verifyRuns(ctx context.Context, runs []*run, open func(Segment) *segment.File) []error {
+	workers := runtime.GOMAXPROCS(0)
+	audits, errs := make([]*audit, len(runs)), make([]error, len(runs))
+	_ = parallel.Each(ctx, workers, len(runs), func(w parallel.Worker, i int) error {
+		audits[i], errs[i] = runs[i].audit(func() error {
+			w.Yield()
+			return ctx.Err()
+		})
+		return nil
+	})
+	type check struct {
+		run, position int
+		err           error
 	}
-	for position, s := range a.list {
-		if err := ctx.Err(); err != nil {
-			return err
-		}
-		f := open(s)
-		if f == nil || SegmentOf(f.Header()) != s {
-			continue
-		}
-		err := a.compareFile(position, f)
-		f.Evict()
-		if errors.Is(err, ErrWrong) { // other errors are the segment's
-			return err
+	var checks []check
+	for i, a := range audits {
+		for position := 0; a != nil && position < len(a.list); position++ {
+			checks = append(checks, check{run: i, position: position})
 		}
 	}
-	if len(a.corrupt) > 0 {
-		return ErrUnusable
+	_ = parallel.Each(ctx, workers, len(checks), func(_ parallel.Worker, i int) error { // Verify asks the context
+		c := &checks[i]
+		c.err = audits[c.run].verifySegment(c.position, open)
+		return ctx.Err()
+	})
+	for _, c := range checks {
+		if errs[c.run] == nil && errors.Is(c.err, ErrWrong) { // other errors are the segment's
+			errs[c.run] = c.err
+		}
 	}
-	return nil
+	for i, a := range audits {
+		if errs[i] == nil && len(a.corrupt) > 0 {
+			errs[i] = ErrUnusable
+		}
+	}
+	return errs
+}
+
+func (a *audit) verifySegment(position int, open func(Segment) *segment.File) error {
+	f := open(a.list[position])
+	if f == nil || SegmentOf(f.Header()) != a.list[position] {
+		return nil
+	}
+	defer f.Evict()
+	return a.compareFile(position, f)
 }
 
 // A Checker compares segments with the index, wherever they are stored. The zero value is ready, and safe for

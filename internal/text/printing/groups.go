@@ -9,42 +9,76 @@ import (
 // batchGroups is the number of a result's rows that are read at a time.
 const batchGroups = 4 * sheetLines
 
-// Query calls write with each row of a result that has keys grouping columns; the
-// row is valid during the call.
-func (r *Results) Query(res *query.Result, keys int, write func(*listing.Row) error) error {
-	s := r.newSheet(res)
-	var scratch []byte
-	for from := 0; from < res.Len(); from += batchGroups {
-		n := min(batchGroups, res.Len()-from)
-		if s.symbols != nil {
-			r.loadSymbols(s.codes[:n], res, from, res.Keys-keys+r.symbolKey)
+// pieceRows is the number of rows that a worker formats in one task.
+const pieceRows = 8 * batchGroups
+
+// InPieces calls write for consecutive ranges of n rows. If w allows it, several workers do so at once, each with its
+// own copy of the printer.
+func (r *Results) InPieces(w RowWriter, workers, n int, write func(own *Results, from, to int, w RowWriter) error) error {
+	pieces := (n + pieceRows - 1) / pieceRows
+	printers := []*Results{r}
+	for len(printers) < min(workers, pieces) {
+		own := *r
+		own.Row, own.sheet, own.clock, own.clocks = listing.Row{}, nil, copyOf(r.clock), nil
+		for _, clock := range r.clocks {
+			own.clocks = append(own.clocks, copyOf(clock))
 		}
-		scratch = scratch[:0]
-		for i := range s.cells {
-			c := &s.cells[i]
-			_, nullable := r.nullCode(i)
-			c.printed = c.printed[:0]
-			if !nullable && c.Field.Scale <= schema.ScaleMax && res.Int64s(c.values[:n], from, i) {
-				continue
-			}
-			if res.Columns[i].Kind.IsID() {
-				scratch = c.loadResultIDs(scratch, res, i, from, from+n)
-				continue
-			}
-			for k := range n {
-				v, start := res.At(from+k, i), len(scratch)
-				if s.symbols != nil {
-					r.symbol, r.oneSymbol = uint64(s.codes[k]), true
-				}
-				scratch = r.appendValue(scratch, i, &v)
-				c.printed = append(c.printed, scratch[start:])
-			}
+		printers = append(printers, &own)
+	}
+	return listing.InPieces(w, workers, pieces, func(worker, piece int, w RowWriter) error {
+		return write(printers[worker], piece*pieceRows, min(n, (piece+1)*pieceRows), w)
+	})
+}
+
+// Query writes the rows of a result that has keys grouping columns.
+func (r *Results) Query(res *query.Result, keys, workers int, w RowWriter) error {
+	r.sheet = nil
+	return r.InPieces(w, workers, res.Len(), func(own *Results, from, to int, w RowWriter) error {
+		if own.sheet == nil {
+			own.sheet = own.newSheet(res)
 		}
-		for first := 0; first < n; first += sheetLines {
-			s.format(first, min(first+sheetLines, n))
-			if err := s.writeRows(min(sheetLines, n-first), write); err != nil {
+		for ; from < to; from += batchGroups {
+			if err := own.writeBatch(res, keys, from, w); err != nil {
 				return err
 			}
+		}
+		return nil
+	})
+}
+
+// writeBatch writes up to batchGroups rows from one on.
+func (r *Results) writeBatch(res *query.Result, keys, from int, w RowWriter) error {
+	s := r.sheet
+	n := min(batchGroups, res.Len()-from)
+	if s.symbols != nil {
+		r.loadSymbols(s.codes[:n], res, from, res.Keys-keys+r.symbolKey)
+	}
+	scratch := s.scratch[:0]
+	for i := range s.cells {
+		c := &s.cells[i]
+		_, nullable := r.nullCode(i)
+		c.printed = c.printed[:0]
+		if !nullable && c.Field.Scale <= schema.ScaleMax && res.Int64s(c.values[:n], from, i) {
+			continue
+		}
+		if res.Columns[i].Kind.IsID() {
+			scratch = c.loadResultIDs(scratch, res, i, from, from+n)
+			continue
+		}
+		for k := range n {
+			v, start := res.At(from+k, i), len(scratch)
+			if s.symbols != nil {
+				r.symbol, r.oneSymbol = uint64(s.codes[k]), true
+			}
+			scratch = r.appendValue(scratch, i, &v)
+			c.printed = append(c.printed, scratch[start:])
+		}
+	}
+	s.scratch = scratch
+	for first := 0; first < n; first += sheetLines {
+		s.format(first, min(first+sheetLines, n))
+		if err := s.writeRows(min(sheetLines, n-first), w.Write); err != nil {
+			return err
 		}
 	}
 	return nil

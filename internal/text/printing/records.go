@@ -12,8 +12,10 @@ import (
 	"strings"
 
 	"example.com/ledger/dictionary"
+	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/listing"
 	"example.com/ledger/internal/packed"
+	"example.com/ledger/internal/parallel"
 	"example.com/ledger/internal/reading/columns"
 	"example.com/ledger/internal/text/codetext"
 	"example.com/ledger/internal/text/units"
@@ -91,6 +93,10 @@ type Records struct {
 	raw    bool
 	reader columns.Reader
 	texts  *dictionary.Dictionary // may read its entries on demand
+
+	workers int
+	helpers []*Records // for the workers after the first
+	checked uint64     // 1 + the first record of the last segment that checkColumns has seen
 }
 
 // RecordOptions select what is printed of records.
@@ -99,6 +105,7 @@ type RecordOptions struct {
 	Nulls       []string // for ParseNulls; such cells are empty
 	Raw         bool     // print values as they are stored
 	Partitioned bool     // the column "partition" exists, and comes first
+	Workers     int      // that may format at once; 0 is 1
 }
 
 // NewRecords returns a printer. Unless it is raw, call SetDictionary before anything else.
@@ -118,7 +125,7 @@ func NewRecords(s *schema.Schema, o RecordOptions) (_ *Records, err error) {
 	if err != nil {
 		return nil, fmt.Errorf("--null: %w", err)
 	}
-	r := &Records{symbol: -1, raw: o.Raw}
+	r := &Records{symbol: -1, raw: o.Raw, workers: o.Workers}
 	if field, ok := s.Index(dictionary.SymbolField); ok {
 		r.symbol = field
 	}
@@ -170,7 +177,7 @@ func (r *Records) LoadDictionary(ctx context.Context,
 // the kind of its column changes in the slice that Head returned.
 func (r *Records) SetDictionary(d *dictionary.Dictionary) {
 	texts := NewTexts(d)
-	r.texts = d
+	r.texts, r.helpers = d, nil
 	for i := range r.cells {
 		c := &r.cells[i]
 		if c.names = nil; texts.has(c.Column) {
@@ -186,13 +193,74 @@ func (r *Records) SetDictionary(d *dictionary.Dictionary) {
 }
 
 // A RowWriter receives rows, which are valid during the call.
-type RowWriter interface {
-	Write(*listing.Row) error
-}
+type RowWriter = listing.RowWriter
 
 // Print writes a row for each record of g at the given positions. The columns are
 // checked when they are first touched; a caller that isn't sure of the file guards it.
-func (r *Records) Print(g segment.Segment, at []uint32, partitions []int, w RowWriter) (err error) {
+func (r *Records) Print(g segment.Segment, at []uint32, partitions []int, w RowWriter) error {
+	pieces := (len(at) + batchRecords - 1) / batchRecords
+	workers := min(r.workers, pieces)
+	if r.workers > 1 && len(at) > 0 && g.Len() >= checkedTogether && r.checked != g.First()+1 {
+		r.checked = g.First() + 1
+		r.checkColumns(g, at[:1], partitions)
+	}
+	if workers <= 1 {
+		return r.print(g, at, partitions, w)
+	}
+	printers := r.printers(workers)
+	return listing.InPieces(w, workers, pieces, func(worker, piece int, w RowWriter) error {
+		from, to := piece*batchRecords, min(len(at), (piece+1)*batchRecords)
+		return disk.Guard(func() error {
+			return printers[worker].print(g, at[from:to], partitions[min(from, len(partitions)):], w)
+		})
+	})
+}
+
+// checkedTogether is the number of records in a segment from which its checksums are worth several workers.
+const checkedTogether = 1 << 14
+
+// checkColumns divides the columns of a segment among the workers, which would otherwise all check the same ones. Print
+// meets any error again.
+func (r *Records) checkColumns(g segment.Segment, first []uint32, partitions []int) {
+	printers := r.printers(min(r.workers, len(r.cells)))
+	_ = parallel.Each(context.Background(), len(printers), len(r.cells), func(w parallel.Worker, i int) error {
+		own := printers[w.Index]
+		return disk.Guard(func() error {
+			own.reader.Select(g, first)
+			return own.loadCell(&own.cells[i], 1, partitions)
+		})
+	})
+}
+
+// printers returns one for each of n workers.
+func (r *Records) printers(n int) []*Records {
+	for len(r.helpers) < n-1 {
+		r.helpers = append(r.helpers, r.helper())
+	}
+	return append([]*Records{r}, r.helpers[:n-1]...)
+}
+
+// helper returns a printer for another goroutine, which reads the same dictionary.
+func (r *Records) helper() *Records {
+	own := &Records{heads: r.heads, symbol: r.symbol, raw: r.raw, texts: r.texts}
+	own.symbols = r.symbols
+	for i := range r.cells {
+		c := &r.cells[i]
+		own.cells = append(own.cells, cell{Column: c.Column, unsigned: c.unsigned, factors: c.factors, null: c.null,
+			clock: copyOf(c.clock), names: c.names, spelling: c.spelling})
+	}
+	return own
+}
+
+// copyOf returns a clock for another goroutine, or nil for nil.
+func copyOf(c *units.Clock) *units.Clock {
+	if c == nil {
+		return nil
+	}
+	return new(*c)
+}
+
+func (r *Records) print(g segment.Segment, at []uint32, partitions []int, w RowWriter) (err error) {
 	for from := 0; from < len(at) && err == nil; from += batchRecords {
 		batch := at[from:min(from+batchRecords, len(at))]
 		err = r.load(g, batch, partitions[min(from, len(partitions)):])
@@ -216,20 +284,7 @@ func (r *Records) Print(g segment.Segment, at []uint32, partitions []int, w RowW
 func (r *Records) load(g segment.Segment, at []uint32, partitions []int) error {
 	r.reader.Select(g, at)
 	for i := range r.cells {
-		c := &r.cells[i]
-		c.values = slices.Grow(c.values[:0], len(at))[:len(at)]
-		var err error
-		switch {
-		case c.Number == columnPartition:
-			for k := range at {
-				c.values[k] = int64(partitions[k])
-			}
-		case c.Field.Kind.IsID():
-			err = c.loadIDs(&r.reader)
-		default:
-			err = r.reader.Read(c.values, c.Number)
-		}
-		if err != nil {
+		if err := r.loadCell(&r.cells[i], len(at), partitions); err != nil {
 			return err
 		}
 	}
@@ -238,4 +293,19 @@ func (r *Records) load(g segment.Segment, at []uint32, partitions []int) error {
 	}
 	r.codes = slices.Grow(r.codes[:0], len(at))[:len(at)]
 	return r.reader.Read(r.codes, r.symbol)
+}
+
+// loadCell decodes a column of the n records that the reader has selected.
+func (r *Records) loadCell(c *cell, n int, partitions []int) error {
+	c.values = slices.Grow(c.values[:0], n)[:n]
+	switch {
+	case c.Number == columnPartition:
+		for k := range n {
+			c.values[k] = int64(partitions[k])
+		}
+		return nil
+	case c.Field.Kind.IsID():
+		return c.loadIDs(&r.reader)
+	}
+	return r.reader.Read(c.values, c.Number)
 }

@@ -61,6 +61,7 @@ func CandleColumns(keys, price, quantity []Column) []ResultColumn {
 type Results struct {
 	Row listing.Row // the row at hand
 
+	sheet   *sheet // of Query
 	columns []ResultColumn
 	clock   *units.Clock   // nil with raw values
 	clocks  []*units.Clock // by column; nil unless it is printed as times

@@ -17,11 +17,12 @@ type sheet struct {
 	symbols names   // nil unless a column's decimals depend on the symbol
 	codes   []int64 // the batch's symbols
 
-	text   []byte
-	starts [sheetLines]uint32 // of the lines in text
-	lines  []byte
-	row    listing.Row
-	ends   []int
+	text    []byte
+	starts  [sheetLines]uint32 // of the lines in text
+	lines   []byte
+	scratch []byte // the text of the cells' printed values
+	row     listing.Row
+	ends    []int
 }
 
 // format fills the sheet with the batch's rows [from, to), and reports whether CSV must quote a cell.

@@ -226,6 +226,9 @@ func (w *resultWriter) Begin(columns []report.Column) error {
 	return nil
 }
 
+// Listing implements listing.Wrapper.
+func (w *resultWriter) Listing() listing.Writer { return w.Writer }
+
 // Event implements report.Writer.
 func (w *resultWriter) Event(e report.Event) error {
 	switch w.bar.end(); {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"runtime"
 	"slices"
 	"strconv"
 	"strings"
@@ -42,7 +43,8 @@ type recordPrinter struct {
 // newPrinter returns a listing of records. Call loadDictionary once the records are known to exist.
 func (a *app) newPrinter(f *recordFlags, s *store.Stream) (*recordPrinter, error) {
 	p, err := printing.NewRecords(s.Schema(), printing.RecordOptions{
-		Columns: f.columns, Nulls: f.nulls, Raw: f.rawValues, Partitioned: s.Partitions() > 0})
+		Columns: f.columns, Nulls: f.nulls, Raw: f.rawValues, Partitioned: s.Partitions() > 0,
+		Workers: runtime.GOMAXPROCS(0)})
 	if err != nil && !strings.HasPrefix(err.Error(), "--null") {
 		return nil, usagef("--columns: %v", err)
 	}

@@ -10,14 +10,16 @@ import (
 	"io"
 	"log"
 	"os"
+	"runtime/pprof"
 	"strings"
 
 	"example.com/ledger/cmd/ledgerctl/internal/cli"
 )
 
 type request struct {
-	Args   []string `json:"args"`
-	Stdout string   `json:"stdout"` // the file to create for the command's output
+	Args    []string `json:"args"`
+	Stdout  string   `json:"stdout"`  // the file to create for the command's output
+	Profile string   `json:"profile"` // if not empty, the file to create for a CPU profile of the command
 }
 
 func main() {
@@ -34,7 +36,7 @@ func serve(runner *cli.Runner, in io.Reader, out io.Writer) error {
 			return err
 		}
 		reply := ""
-		if err := run(runner, r); err != nil {
+		if err := profiled(runner, r); err != nil {
 			reply = err.Error()
 		}
 		if err := json.NewEncoder(out).Encode(reply); err != nil {
@@ -42,6 +44,22 @@ func serve(runner *cli.Runner, in io.Reader, out io.Writer) error {
 		}
 	}
 	return nil
+}
+
+func profiled(runner *cli.Runner, r request) error {
+	if r.Profile == "" {
+		return run(runner, r)
+	}
+	profile, err := os.Create(r.Profile)
+	if err != nil {
+		return err
+	}
+	err = pprof.StartCPUProfile(profile)
+	if err == nil {
+		err = run(runner, r)
+		pprof.StopCPUProfile()
+	}
+	return errors.Join(err, profile.Close())
 }
 
 func run(runner *cli.Runner, r request) error {

@@ -1,0 +1,92 @@
+package listing
+
+import (
+	"bytes"
+	"context"
+	"io"
+	"sync"
+
+	"example.com/ledger/internal/parallel"
+)
+
+// A RowWriter receives rows, which are valid during the call.
+type RowWriter interface {
+	Write(*Row) error
+}
+
+// A divisible is a Writer whose text for some rows does not depend on the others.
+type divisible interface {
+	// piece returns a Writer of further rows. It may be called on any goroutine.
+	piece(w io.Writer) Writer
+	// writePiece writes what such a Writer has written, which is not empty.
+	writePiece(text []byte) error
+}
+
+// A Wrapper is a RowWriter that passes its rows on to a Writer, and need not see them.
+type Wrapper interface {
+	Listing() Writer
+}
+
+var pieceBuffers = sync.Pool{New: func() any { return new(bytes.Buffer) }}
+
+// InPieces writes the rows of n pieces in order. For CSV and JSON, several workers call write at once, each with its
+// own number. As with one, all rows before an error are written.
+func InPieces(w RowWriter, workers, n int, write func(worker, piece int, w RowWriter) error) error {
+	target := w
+	if wrapper, ok := w.(Wrapper); ok {
+		target = wrapper.Listing()
+	}
+	whole, ok := target.(divisible)
+	if !ok || min(workers, n) <= 1 {
+		for i := range n {
+			if err := write(0, i, w); err != nil {
+				return err
+			}
+		}
+		return nil
+	}
+	type piece struct {
+		text *bytes.Buffer
+		err  error
+	}
+	return parallel.Ordered(context.Background(), workers, n, func(worker parallel.Worker, i int) piece {
+		text := pieceBuffers.Get().(*bytes.Buffer)
+		text.Reset()
+		return piece{text, write(worker.Index, i, whole.piece(text))}
+	}, func(p piece) error {
+		defer pieceBuffers.Put(p.text)
+		if p.text.Len() == 0 {
+			return p.err
+		}
+		if err := whole.writePiece(p.text.Bytes()); err != nil {
+			return err
+		}
+		return p.err
+	})
+}
+
+func (c *csvWriter) piece(w io.Writer) Writer {
+	return &csvWriter{w: w, columns: c.columns, escape: c.escape, begun: true}
+}
+
+func (c *csvWriter) writePiece(text []byte) error { return c.WriteLines(text) }
+
+// piece returns a writer that begins as after a row.
+func (j *jsonWriter) piece(w io.Writer) Writer {
+	return &jsonWriter{w: w, columns: j.columns, names: j.names, lines: j.lines, rows: 1}
+}
+
+func (j *jsonWriter) writePiece(text []byte) error {
+	switch { // an array's piece begins with a comma and a line feed
+	case j.lines:
+	case j.rows == 0:
+		text[0] = '['
+	case j.flushed:
+		text = text[1:]
+		text[0] = ','
+	}
+	j.rows++
+	j.flushed = false
+	_, err := j.w.Write(text)
+	return err
+}
