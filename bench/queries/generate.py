@@ -173,9 +173,21 @@ def store_duckdb(name: str, table: Table, path: Path) -> None:
     source.unlink()
 
 
+def store_questdb(name: str, table: Table, path: Path) -> None:
+    """Write the file that its server loads. It has no unsigned types."""
+    signed = {pl.UInt8: pl.Int16, pl.UInt16: pl.Int32, pl.UInt32: pl.Int32, pl.UInt64: pl.Int64}
+    rows = frame(name, table)
+    columns = (pl.col(old).cast(new, wrap_numerical=True) for old, new in signed.items())
+    rows.with_columns(columns).write_parquet(path)
+
+
 def generate(data: Path, records: int, names: list[str], stores: list[str], ledgerctl: str) -> None:
     """Create data/STORE/NAME where it is missing. A store is a peer or a Ledger layout."""
-    peers: dict[str, Callable[[str, Table, Path], None]] = {"duckdb": store_duckdb, "polars": store_polars}
+    peers: dict[str, Callable[[str, Table, Path], None]] = {
+        "duckdb": store_duckdb,
+        "polars": store_polars,
+        "questdb": store_questdb,
+    }
     tables: dict[str, Callable[[int], Table]] = {
         "trades": trades,
         "fills": fills,

@@ -1,4 +1,4 @@
-"""Run the same queries on Ledger, DuckDB and Polars, and compare the results."""
+"""Run the same queries on Ledger, DuckDB, Polars and QuestDB, and compare the results."""
 
 import argparse
 import filecmp
@@ -10,14 +10,16 @@ import sys
 import tempfile
 from collections.abc import Callable
 from concurrent.futures import ProcessPoolExecutor
+from contextlib import AbstractContextManager, nullcontext
 from importlib import import_module, metadata
 from pathlib import Path
 from typing import Any
 
 import measure
+import quest
 import summary
 from catalog import QUERIES, Query, aggregate
-from summary import DUCKDB_NEW, MODES, OTHERS, PEERS
+from summary import DUCKDB_NEW, MODES, OTHERS, PEERS, QUESTDB
 
 
 def subset(*allowed: str) -> Callable[[str], list[str]]:
@@ -42,6 +44,7 @@ def options() -> argparse.Namespace:
     add("--ledgerctl", default="bin/ledgerctl", help="the binary to measure")
     add("--driver", default="bin/querydriver", help="the binary to measure in warm mode")
     add("--duckdb", default="duckdb", help="DuckDB's client, to measure as a new process")
+    add("--questdb", type=Path, help="QuestDB's jar, to measure the queries that it can express")
     add("--data", type=Path, help="keep and reuse the generated data in this directory")
     add("--commands", action="store_true", help="print each ledgerctl command instead of running it")
     o = parser.parse_args()
@@ -64,7 +67,10 @@ def options() -> argparse.Namespace:
     if clients and not o.commands and not shutil.which(o.duckdb):
         parser.error(f"{o.duckdb} is not an executable; install DuckDB's client, or set --duckdb or --modes warm")
     o.variants = [f"{layout}-{mode}" for mode in o.modes for layout in o.layouts]
-    o.stores = (o.peers if "warm" in o.modes else []) + clients + o.variants
+    if o.questdb and not (o.questdb.is_file() and "warm" in o.modes):
+        parser.error("--questdb needs a jar that exists, and the mode warm")
+    servers = [QUESTDB] if o.questdb else []
+    o.stores = (o.peers if "warm" in o.modes else []) + servers + clients + o.variants
     return o
 
 
@@ -84,6 +90,9 @@ def isolated(module: str, function: str, *args: object) -> Any:
 def run_engine(o: argparse.Namespace, query: Query, store: str, out: Path) -> measure.Cost:
     directory, _, mode = store.partition("-")
     args = query, o.data / directory, out, o.runs
+    if store == QUESTDB:
+        server: quest.Server = o.server
+        return server.measure(query, out, o.runs)
     if store == DUCKDB_NEW:
         return measure.duckdb_new(o.duckdb, *args)
     if mode == "warm":
@@ -118,6 +127,8 @@ def differences(query: Query, files: dict[str, Path]) -> dict[str, str]:
 
 def run_query(o: argparse.Namespace, query: Query, scratch: Path) -> dict[str, measure.Cost | None]:
     files = {s: scratch / f"{s}.{query.suffix}" for s in o.stores if (s, query.kind) != ("polars", "replay")}
+    if query.name not in quest.SQL:
+        files.pop(QUESTDB, None)
     costs: dict[str, measure.Cost | None] = {}
     errors = {}
     for store, out in files.items():
@@ -148,6 +159,14 @@ def print_commands(o: argparse.Namespace) -> None:
             print(f"GOMAXPROCS={o.threads} {shlex.join(args)}  # {query.name}")
 
 
+def questdb(o: argparse.Namespace) -> AbstractContextManager[quest.Server | None]:
+    if not o.questdb:
+        return nullcontext()
+    tables = sorted({table for query in o.queries if query.name in quest.SQL for table in query.tables})
+    isolated("generate", "generate", o.data, o.records, tables, [QUESTDB], o.ledgerctl)
+    return quest.serving(o.questdb, o.data, tables)
+
+
 def main() -> int:
     o = options()
     os.environ[measure.THREADS] = str(o.threads)
@@ -164,8 +183,9 @@ def main() -> int:
         isolated("generate", "generate", o.data, o.records, tables, o.peers + o.layouts, o.ledgerctl)
         print_fixed_cost(o, tables[-1], Path(scratch))
         summary.print_header(o.stores)
-        results = {query: run_query(o, query, Path(scratch)) for query in o.queries}
-    if len(o.engines) > 1:
+        with questdb(o) as o.server:
+            results = {query: run_query(o, query, Path(scratch)) for query in o.queries}
+    if len(o.engines) > 1 or o.questdb:
         for variant in o.variants:
             summary.print_targets(variant, results)
     failed = [query.name for query, costs in results.items() if None in costs.values()]

@@ -9,7 +9,8 @@ from measure import Cost, threads
 
 PEERS = ("duckdb", "polars")
 DUCKDB_NEW = "duckdb-new"
-OTHERS = (*PEERS, DUCKDB_NEW)
+QUESTDB = "questdb"  # runs only some queries, and so is in no target
+OTHERS = (*PEERS, DUCKDB_NEW, QUESTDB)
 MODES = {
     "new": "a new process per query, including start-up, opening and checksums, like DuckDB's client",
     "warm": "a running process with the columns loaded, like the peers",
@@ -96,7 +97,7 @@ def verdict(target: Target, found: dict[str, float]) -> tuple[str, str]:
 
 def print_targets(variant: str, results: Results) -> None:
     print(f"\nLedger, {variant}: {MODES[variant.partition('-')[2]]}")
-    for peer in PEERS:
+    for peer in (*PEERS, QUESTDB):
         if found := [r for r in ratios(Target("", "", (peer,), 1), variant, results).values() if r]:
             mean, led = geometric_mean(found), sum(r > 1 for r in found)
             print(f"  geometric mean of {len(found)} queries: {mean:.2f} times as fast as {peer}; faster in {led}")
