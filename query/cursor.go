@@ -285,18 +285,19 @@ func (c *cursor) windowFor(n int) int {
 
 // A walk is a way through the parts of a snapshot.
 type walk struct {
-	parts   []part
-	edits   editList      // for eachIn to apply
-	lookup  *index.Lookup // for eachIn, if the caller has begun one
-	reverse bool
-	window  int   // records that are picked at a time, at most
-	stretch bool  // window limits only the selected records
-	cols    []int // that take needs
-	ahead   bool  // ask for the next part's columns while one is read
-	missing func(*stream.DroppedError) error
-	damaged func(error) error // may be nil
-	passed  func(records int) // may be nil
-	threads *preselector      // may be nil; unused with reverse or passed
+	parts    []part
+	edits    editList      // for eachIn to apply
+	lookup   *index.Lookup // for eachIn, if the caller has begun one
+	reverse  bool
+	window   int   // records that are picked at a time, at most
+	stretch  bool  // window limits only the selected records
+	cols     []int // that take needs
+	ahead    bool  // ask for the next part's columns while one is read
+	missing  func(*stream.DroppedError) error
+	damaged  func(error) error // may be nil
+	passed   func(records int) // may be nil
+	needless func() bool       // rules out the part that the cursor has entered; may be nil
+	threads  *preselector      // may be nil; unused with reverse or passed
 
 	// spreadIDs says that the condition lists IDs from all over a period. With an index, most listed parts then have
 	// one, and it is cheaper to test the narrow columns first than to sift.
@@ -381,7 +382,11 @@ func (c *cursor) askAhead(w *walk, k, asked int) int {
 // windows goes through the windows of one part. more is false if give was.
 func (c *cursor) windows(pt *part, w *walk, take func(sel []uint32, n int),
 	give func() bool) (more bool, err error) {
-	if !c.enter(pt) {
+	skipped := !c.enter(pt)
+	if !skipped && w.needless != nil && w.needless() {
+		c.left, skipped = never, true
+	}
+	if skipped {
 		c.tally(pt, false)
 		w.pass(pt.Len())
 		return true, nil

@@ -47,11 +47,23 @@ func (p *plan) keyIDs() []int {
 	return cols
 }
 
+// divideGroups returns a division by the keys of the groups, without the words that all their IDs begin with.
+func (q *Query) divideGroups(p *plan) division {
+	read := q.survey(p.where)
+	d := division{workers: q.rangesOf(uint64(read.records)), cols: p.keyIDs()}
+	for _, c := range p.by {
+		if c.mayBePadded() {
+			varying := c.id + len(read.prefix(c))
+			d.cols = slices.DeleteFunc(d.cols, func(col int) bool { return col >= c.id && col < varying })
+		}
+	}
+	return d
+}
+
 // runRanges is runPlan for a division by the keys of the groups.
-func (q *Query) runRanges(ctx context.Context, p *plan, selected, workers int) (*Result, error) {
+func (q *Query) runRanges(ctx context.Context, p *plan, selected int, d division) (*Result, error) {
 	mem := p.mem.Step()
 	defer mem.Reset()
-	d := division{workers: workers, cols: p.keyIDs()}
 	results, err := inRanges(ctx, q, mem, d, func(ctx context.Context, one *Query) (*Result, error) {
 		own := *p
 		own.only, own.aggs, own.mem = one.only, slices.Clone(p.aggs), mem

@@ -122,6 +122,8 @@ type latestSearch struct {
 	keys   [][]uint64
 	ids    [rowsWindow]uint32
 	seen   seenKeys
+
+	possible []uint64 // scratch
 }
 
 // scan searches one snapshot, and returns the end of the query's range.
@@ -142,6 +144,9 @@ func (l *latestSearch) scan(ctx context.Context, q *Query, snapshot uint64) (str
 		return stream.Seq(to), err
 	}
 	w := &walk{parts: readable, reverse: true, window: rowsWindow, cols: s.out.ids, missing: q.miss}
+	if len(l.keys) == 1 {
+		w.needless = func() bool { return l.knowsAllKeys(&s.w.cursor, s.out.ids[0]) }
+	}
 	failed := s.w.each(w, func(sel []uint32, n int) { l.take(s, sel, n) }, func() bool {
 		if err = l.add(&s.out, snapshot); err == nil && l.table.Len() > q.groups {
 			err = fmt.Errorf("%w: more than %d keys", ErrTooMany, q.groups)
@@ -186,6 +191,37 @@ func (l *latestSearch) possibleKeys(s *rowScan) int {
 		}
 	}
 	return int(total)
+}
+
+// knowsAllKeys reports whether the search has a newer record for every key within the bounds of the cursor's part. The
+// codes of symbols are consecutive, so that usually holds after the last few parts.
+func (l *latestSearch) knowsAllKeys(c *cursor, col int) bool {
+	const recordsPerKey = 8 // with fewer, the part is read as quickly
+	if l.table.Len() == 0 {
+		return false
+	}
+	bounds, known := c.known(col)
+	most := min(l.table.Len(), c.part.Len()/recordsPerKey)
+	if !known || !c.part.sealed || bounds.hi-bounds.lo >= uint64(most) {
+		return false
+	}
+	keys, signed := sized(&l.possible, int(bounds.hi-bounds.lo)+1), c.b.col(col).kind.Signed()
+	for i := range keys {
+		keys[i] = order(bounds.lo+uint64(i), signed)
+	}
+	for batch := range slices.Chunk(keys, len(l.ids)) {
+		l.keys[0] = batch
+		l.table.Lookup(l.keys, l.ids[:len(batch)])
+		for _, id := range l.ids[:len(batch)] {
+			if id == keytable.Absent {
+				return false
+			}
+			if l.byTime && int64(l.table.Value(id)[latestTime]) < c.part.h.MaxTime {
+				return false
+			}
+		}
+	}
+	return true
 }
 
 // take copies the selected records of the scan's window, except some that cannot win.

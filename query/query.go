@@ -156,7 +156,7 @@ func (q *Query) Top(n, agg int) *Query {
 	return q
 }
 
-// Workers sets how many goroutines scan; 0 is as many as there are processors.
+// Workers sets how many goroutines work; 0 is as many as there are processors.
 // The result doesn't depend on it.
 func (q *Query) Workers(n int) *Query {
 	q.workers = n

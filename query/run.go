@@ -106,8 +106,8 @@ func (q *Query) runPlan(ctx context.Context, p *plan, selected int) (*Result, er
 	}
 	p.mem.Reset()
 	p.watchesKeys, p.mem = false, mem
-	if workers := q.rangesOf(uint64(q.survey(p.where).records)); workers > 1 {
-		return q.runRanges(ctx, p, selected, workers)
+	if d := q.divideGroups(p); d.byKeys() {
+		return q.runRanges(ctx, p, selected, d)
 	}
 	return q.runWhole(ctx, p, selected)
 }

@@ -55,10 +55,17 @@ func (x *execution) from(v *View) *query.Query {
 	return q
 }
 
-// printers returns how many workers may format the result. A query that needs admission has given up its slot by then.
+// printerBytes is about what a further worker needs to format rows.
+const printerBytes = 4 << 20
+
+// printers returns how many workers may format the result, in what is left of the budget. A query that needs admission
+// has given up its slot by then.
 func (x *execution) printers() int {
+	const most = 16 // one goroutine writes their text
 	if x.o.Admit != nil {
 		return 1
 	}
-	return cmp.Or(int(x.args.number("workers")), runtime.GOMAXPROCS(0))
+	wanted := cmp.Or(int(x.args.number("workers")), runtime.GOMAXPROCS(0))
+	room := (x.memory.Limit() - x.memory.Used()) / printerBytes
+	return min(wanted, 1+int(min(room, most-1)))
 }

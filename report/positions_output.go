@@ -74,8 +74,8 @@ func byLot(p query.Position) []query.Position {
 
 // write prints the positions. Workers need them in a slice, so they are collected in batches.
 func (r *positionsRun) write(p *printing.Results, list iter.Seq[query.Position]) error {
-	const batchPerWorker = 1 << 13
-	workers, size := min(r.printers(), 16), 1
+	const batchPerWorker, fewPositions = 1 << 12, 256
+	workers, size := r.printers(), 1
 	if workers > 1 {
 		size = workers * batchPerWorker
 	}
@@ -86,11 +86,15 @@ func (r *positionsRun) write(p *printing.Results, list iter.Seq[query.Position])
 		if size == 1 {
 			return r.writeEach(p, all, r.w)
 		}
-		return p.InPieces(r.w, workers, len(all), func(own *printing.Results, from, to int, w printing.RowWriter) error {
-			return r.writeEach(own, all[from:to], w)
-		})
+		return p.InPieces(r.w, workers, len(all),
+			func(own *printing.Results, from, to int, w printing.RowWriter) error {
+				return r.writeEach(own, all[from:to], w)
+			})
 	}
 	for position := range list {
+		if len(batch) == fewPositions {
+			batch = slices.Grow(batch, size-len(batch))
+		}
 		batch = append(batch, position)
 		if len(batch) < size {
 			continue

@@ -41,7 +41,8 @@ SQL = {query.name: query.sql.replace("==", "=") for query in QUERIES if query.na
     "broker-join-account": with_orders(f"kind = {EXECUTE} AND account = 40"),
     "broker-join-all": with_orders(f"kind = {EXECUTE}"),
     "broker-candles": f"""SELECT o, h, l, c, v FROM (
-SELECT ts / {MINUTE} m, first(px) o, max(px) h, min(px) l, last(px) c, sum(qty) v FROM {amended("sym = 40")} ORDER BY m)""",
+SELECT ts / {MINUTE} m, first(px) o, max(px) h, min(px) l, last(px) c, sum(qty) v
+FROM {amended("sym = 40")} ORDER BY m)""",
     "broker-positions": f"SELECT sym, sum(qty * (1 - 2 * side)) FROM {amended('account = 40')} ORDER BY sym",
     "broker-lifecycle": f"""SELECT seq, px, qty FROM executions
 WHERE "order" = '{WANTED_ORDER}' OR client = '{WANTED_ORDER}'""",

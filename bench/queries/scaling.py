@@ -104,6 +104,7 @@ def measure(o: argparse.Namespace, name: str, args: list[str], scratch: Path) ->
     line = f"{name:24}{one:9.2f}{many:9.2f}{one / many:9.2f}"
     line += f"{cpu[0] / cpu[2]:9.2f}" if o.base else f"{'-':>9}"
     if o.driver:
+        line += f"{run(o.ledgerctl, args, WORKERS, files[1]).cpu / cpu[0]:9.2f}"
         repeats = min(10, 1 + int(PROFILE_SECONDS / cpu[0]))
         line += f"{serial_share(o.driver, args, repeats, scratch):9.0%}"
     print(line, flush=True)
@@ -115,8 +116,9 @@ def main() -> None:
     with tempfile.TemporaryDirectory(prefix="ledger-scaling-") as scratch:
         data = (o.data or Path(scratch)) / str(o.records)
         isolated("generate", "generate", data, o.records, ["executions", "statement"], ["columns"], o.ledgerctl)
-        print("Elapsed seconds of new processes. CPU/base: on one core. serial:", f"with {WORKERS} workers.\n")
-        print(f"{'':24}{'1 core':>9}{f'{o.cores} cores':>9}{'speedup':>9}{'CPU/base':>9}{'serial':>9}")
+        print("Elapsed seconds of new processes. CPU/base: the CPU time on one core, divided by that of --base.")
+        print(f"With {WORKERS} workers: their CPU time divided by that of one, and the serial share.\n")
+        print(f"{'':24}{'1 core':>9}{f'{o.cores} cores':>9}{'speedup':>9}{'CPU/base':>9}{'CPU/one':>9}{'serial':>9}")
         speedups = {
             name: measure(o, name, [arg.format(data=data / "columns") for arg in args], Path(scratch))
             for name, args in OPERATIONS.items()

@@ -14,7 +14,8 @@ const pieceRows = 8 * batchGroups
 
 // InPieces calls write for consecutive ranges of n rows. If w allows it, several workers do so at once, each with its
 // own copy of the printer.
-func (r *Results) InPieces(w RowWriter, workers, n int, write func(own *Results, from, to int, w RowWriter) error) error {
+func (r *Results) InPieces(w RowWriter, workers, n int,
+	write func(own *Results, from, to int, w RowWriter) error) error {
 	pieces := (n + pieceRows - 1) / pieceRows
 	printers := []*Results{r}
 	for len(printers) < min(workers, pieces) {

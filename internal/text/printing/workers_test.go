@@ -29,7 +29,8 @@ func TestRecordsDoNotDependOnWorkers(t *testing.T) {
 				t.Fatal(err)
 			}
 			var out bytes.Buffer
-			if err := p.Print(segment.FromRecords(s, rows), at, partitions, listing.New(&out, format, p.Head())); err != nil {
+			w := listing.New(&out, format, p.Head())
+			if err := p.Print(segment.FromRecords(s, rows), at, partitions, w); err != nil {
 				t.Fatal(err)
 			}
 			return out.Bytes()
