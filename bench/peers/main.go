@@ -19,12 +19,15 @@
 package main
 
 import (
+	"context"
 	"flag"
 	"fmt"
 	"log"
 	"os"
+	"os/signal"
 	"path/filepath"
 	"strings"
+	"syscall"
 	"time"
 
 	"example.com/ledger/bench/internal/facts"
@@ -38,7 +41,8 @@ type run struct {
 	warmUp  time.Duration // of a JVM that serves the network, for each node
 	peers   bool
 
-	dir          string // on a disk
+	ctx          context.Context // its end kills all processes
+	dir          string          // on a disk
 	sharedMemory string
 	programs     programs
 	results      results
@@ -76,6 +80,9 @@ func main() {
 }
 
 func (r *run) all(dir string, names []string) error {
+	var stop context.CancelFunc
+	r.ctx, stop = signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
+	defer stop()
 	home, err := filepath.Abs(filepath.Join(dir, "peers"))
 	if err != nil {
 		return err
@@ -94,11 +101,17 @@ func (r *run) all(dir string, names []string) error {
 		return err
 	}
 	defer os.RemoveAll(r.sharedMemory)
-	fmt.Println(strings.Join(facts.Read(r.dir).Lines(), "\n"))
+	machine := facts.Read(r.dir).Lines()
+	fmt.Println(strings.Join(machine[:len(machine)-1], "\n")) // the last line is for peers that are Go modules
+	fmt.Println("\nMedians and ranges. A ratio above 1 means that Ledger is ahead of that peer.")
 	for _, name := range names {
 		if err := parts[name](r); err != nil {
 			return fmt.Errorf("%s: %w", name, err)
 		}
+		if err := r.results.print(os.Stdout); err != nil {
+			return err
+		}
+		r.results = results{}
 	}
-	return r.results.print(os.Stdout)
+	return nil
 }

@@ -37,7 +37,7 @@ type process struct {
 func (r *run) newGroup() *group {
 	g := new(group)
 	g.dir, g.err = os.MkdirTemp(r.dir, "")
-	g.ctx, g.kill = context.WithTimeout(context.Background(), processTime)
+	g.ctx, g.kill = context.WithTimeout(r.ctx, processTime)
 	return g
 }
 

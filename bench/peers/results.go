@@ -70,7 +70,6 @@ func (r *results) add(to row, system string, figure float64) {
 
 func (r *results) print(w io.Writer) error {
 	table := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
-	fmt.Fprintln(table, "\nMedians and ranges. A ratio above 1 means that Ledger is ahead of that peer.")
 	for _, row := range r.rows {
 		fmt.Fprintf(table, "\n%s, in %s\n", row.title, row.unit)
 		for _, system := range r.systems[row] {
