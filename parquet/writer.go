@@ -1,14 +1,17 @@
 package parquet
 
 import (
+	"context"
 	"fmt"
 	"io"
 	"io/fs"
+	"slices"
 
 	"github.com/klauspost/compress/zstd"
 	"github.com/parquet-go/parquet-go"
 
 	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/parallel"
 	"example.com/ledger/internal/reading/columns"
 	"example.com/ledger/schema"
 	"example.com/ledger/segment"
@@ -52,6 +55,8 @@ type Options struct {
 	// Portable writes a file that Spark can read and that loses nothing. It implies Iceberg and
 	// AllNanos, and a time that does not fit is ErrTimeRange.
 	Portable bool
+	// Workers is how many goroutines convert and compress columns; 0 means 1. The file does not depend on it.
+	Workers int
 }
 
 // A Writer writes one file. One goroutine at a time may use it.
@@ -59,10 +64,15 @@ type Writer struct {
 	columns []column
 	file    *container
 	group   int // records of the row group at hand
-	reader  columns.Reader
-	encoder encoder
+	workers []worker
 	closed  bool
 	err     error
+}
+
+// A worker is the memory of one goroutine. All that decides a column's bytes is in the column.
+type worker struct {
+	reader  columns.Reader
+	encoder encoder
 }
 
 // NewWriter returns a Writer of records of schema s. Nothing is written before the first
@@ -95,8 +105,11 @@ func NewWriter(w io.Writer, s *schema.Schema, o Options) (*Writer, error) {
 	if f.file, err = newContainer(w, s, f.columns); err != nil {
 		return nil, err
 	}
-	f.encoder.zstd, err = zstd.NewWriter(nil, zstd.WithEncoderConcurrency(1), zstd.WithZeroFrames(true),
-		zstd.WithEncoderCRC(false), zstd.WithWindowSize(1<<20))
+	f.workers = make([]worker, max(1, min(o.Workers, len(f.columns))))
+	for i := 0; i < len(f.workers) && err == nil; i++ {
+		f.workers[i].encoder.zstd, err = zstd.NewWriter(nil, zstd.WithEncoderConcurrency(1), zstd.WithZeroFrames(true),
+			zstd.WithEncoderCRC(false), zstd.WithWindowSize(1<<20))
+	}
 	return f, err
 }
 
@@ -120,16 +133,9 @@ func (w *Writer) write(g segment.Segment, at []uint32) error {
 		n = len(at)
 	}
 	for from := 0; from < n; {
-		to := from + min(n-from, blockRecords, groupRecords-w.group)
-		if at == nil {
-			w.reader.SelectRange(g, from, to)
-		} else {
-			w.reader.Select(g, at[from:to])
-		}
-		for i := range w.columns {
-			if err := w.columns[i].read(&w.reader, to-from); err != nil {
-				return err
-			}
+		to := from + min(n-from, groupRecords-w.group)
+		if err := w.read(g, at, from, to); err != nil {
+			return err
 		}
 		if w.group += to - from; w.group == groupRecords {
 			if err := w.flush(); err != nil {
@@ -141,25 +147,72 @@ func (w *Writer) write(g segment.Segment, at []uint32) error {
 	return nil
 }
 
+// read adds the selected records [from, to) to the row group. Its error is that of the first block and column.
+func (w *Writer) read(g segment.Segment, at []uint32, from, to int) error {
+	if len(w.workers) == 1 || to-from <= blockRecords {
+		_, err := w.workers[0].read(w.columns, g, at, from, to)
+		return err
+	}
+	reached, errs := make([]int, len(w.columns)), make([]error, len(w.columns))
+	_ = parallel.Each(context.Background(), len(w.workers), len(w.columns), func(own parallel.Worker, i int) error {
+		errs[i] = disk.Guard(func() (err error) {
+			reached[i], err = w.workers[own.Index].read(w.columns[i:i+1], g, at, from, to)
+			return err
+		})
+		return nil
+	})
+	return errs[slices.Index(reached, slices.Min(reached))]
+}
+
+// read is Writer.read for some columns. It also returns the start of the block that has failed, or else to.
+func (w *worker) read(list []column, g segment.Segment, at []uint32, from, to int) (int, error) {
+	for ; from < to; from += blockRecords {
+		end := min(to, from+blockRecords)
+		if at == nil {
+			w.reader.SelectRange(g, from, end)
+		} else {
+			w.reader.Select(g, at[from:end])
+		}
+		for i := range list {
+			if err := list[i].read(&w.reader, end-from); err != nil {
+				return from, err
+			}
+		}
+	}
+	return to, nil
+}
+
 // flush writes the current row group.
 func (w *Writer) flush() error {
-	w.file.beginGroup(w.group)
-	for i := range w.columns {
+	type outcome struct {
+		chunk chunk
+		err   error
+	}
+	rows := w.group
+	w.group = 0
+	w.file.beginGroup(rows)
+	encode := func(own parallel.Worker, i int) outcome {
 		c := &w.columns[i]
-		encoded, err := w.encoder.encode(c, w.group)
+		encoded, err := w.workers[own.Index].encoder.encode(c, rows)
 		if err != nil {
-			return fmt.Errorf("parquet: column %s: %w", c.Field.Name, err)
-		}
-		if err := w.file.add(encoded); err != nil {
-			return err
+			return outcome{err: fmt.Errorf("parquet: column %s: %w", c.Field.Name, err)}
 		}
 		c.values, c.present = c.values[:0], c.present[:0]
 		if c.ids != nil {
 			c.ids.Reset()
 		}
+		o := outcome{chunk: *encoded}
+		if len(w.workers) > 1 { // the encoder goes on before the chunk is written
+			o.chunk.data = slices.Clone(o.chunk.data)
+		}
+		return o
 	}
-	w.group = 0
-	return nil
+	return parallel.Ordered(context.Background(), len(w.workers), len(w.columns), encode, func(o outcome) error {
+		if o.err != nil {
+			return o.err
+		}
+		return w.file.add(&o.chunk)
+	})
 }
 
 // Close ends the file. It doesn't close what is written to. A file without records has its

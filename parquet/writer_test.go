@@ -157,3 +157,14 @@ func TestRefuses(t *testing.T) {
 type failing struct{ err error }
 
 func (f failing) Write([]byte) (int, error) { return 0, f.err }
+
+func TestFileDoesNotDependOnWorkers(t *testing.T) {
+	s := every(t, schema.Nanosecond)
+	recs := records(s, 7, 30_000, 1000)
+	want := write(t, s, recs, Options{})
+	for _, workers := range []int{2, 16} {
+		if !bytes.Equal(write(t, s, recs, Options{Workers: workers}), want) {
+			t.Errorf("%d workers made another file than one", workers)
+		}
+	}
+}

@@ -2,6 +2,7 @@ package exporter
 
 import (
 	"io"
+	"runtime"
 
 	"example.com/ledger/arrow"
 	"example.com/ledger/parquet"
@@ -21,5 +22,6 @@ func NewPortableParquet(w io.Writer, s *schema.Schema, o arrow.Options) (Sink, e
 }
 
 func parquetOptions(o arrow.Options) parquet.Options {
-	return parquet.Options{Columns: o.Columns, Raw: o.Raw, Texts: o.Texts, MarkCodes: o.MarkCodes, Nulls: o.Nulls}
+	return parquet.Options{Columns: o.Columns, Raw: o.Raw, Texts: o.Texts, MarkCodes: o.MarkCodes, Nulls: o.Nulls,
+		Workers: runtime.GOMAXPROCS(0)}
 }
