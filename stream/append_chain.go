@@ -25,7 +25,7 @@ func (s *Stream) appendChain(recs []byte, counts []uint32, o *AppendOptions,
 
 	s.mu.Lock()
 	end, err := s.appendRunsLocked(recs, *list, stored)
-	remembered = s.producers.Window()
+	remembered = s.producers.LastingWindow()
 	unsynced := s.commit && end > s.durable
 	if unsynced && !o.Async {
 		_ = s.awaitAndUnlock(end)

@@ -40,5 +40,5 @@ func (s *Stream) appendGroup(c command.Command, sent *schema.Schema, records uin
 	}
 	s.producers.AddAll(entries)
 	s.Next = next
-	return Outcome{First: entries[0].First, End: next, Remembered: s.producers.Window()}
+	return Outcome{First: entries[0].First, End: next, Remembered: s.producers.LastingWindow()}
 }

@@ -53,7 +53,7 @@ func (t *Table) Encode(id [16]byte, upto uint64) []byte {
 	binary.LittleEndian.PutUint16(b[4:], version)
 	copy(b[8:], id[:])
 	binary.LittleEndian.PutUint64(b[24:], upto)
-	window := t.Window()
+	window := t.window()
 	for _, id := range slices.SortedFunc(maps.Keys(t.by),
 		func(a, b ID) int { return slices.Compare(a[:], b[:]) }) {
 		p := t.by[id]

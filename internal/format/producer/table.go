@@ -96,7 +96,7 @@ func (t *Table) Check(e Entry) (old Batch, again bool, newest uint64, err error)
 		return int(min(1, b.Number-n))
 	})
 	switch {
-	case !found || i < len(p.batches)-t.Window():
+	case !found || i < len(p.batches)-t.window():
 		return Batch{}, false, p.newest, ErrWindow
 	case p.batches[i].Sum != e.Sum || p.batches[i].Count != e.Count:
 		return p.batches[i], false, p.newest, ErrMismatch
@@ -121,7 +121,7 @@ func (t *Table) Add(e Entry) {
 		delete(t.begun, e.ID)
 	}
 	t.changed = true
-	p.add(&e.Batch, t.Window())
+	p.add(&e.Batch, t.window())
 }
 
 func (p *state) add(b *Batch, window int) {
@@ -141,7 +141,7 @@ func (t *Table) AddAll(entries []Entry) {
 		if i == len(entries) {
 			break
 		}
-		p, window := t.by[id], t.Window()
+		p, window := t.by[id], t.window()
 		for ; p != nil && i < len(entries) && entries[i].ID == id && entries[i].Number > p.newest; i++ {
 			p.add(&entries[i].Batch, window)
 			t.changed = true
@@ -159,8 +159,17 @@ func (t *Table) Clone() *Table {
 	return c
 }
 
-// Window is how many answers are remembered for each producer.
-func (t *Table) Window() int { return min(WindowMax, max(windowMin, answersMax/max(1, len(t.by)))) }
+// window is how many answers are remembered for each producer.
+func (t *Table) window() int { return windowOf(len(t.by)) }
+
+// newcomers are the producers that may begin while another one reconnects.
+const newcomers = 16
+
+// LastingWindow is how many batches a producer may leave unanswered. Each new producer can shrink the window, so one
+// that used all of that would lose the answers to its oldest batches.
+func (t *Table) LastingWindow() int { return windowOf(len(t.by) + newcomers) }
+
+func windowOf(producers int) int { return min(WindowMax, max(windowMin, answersMax/max(1, producers))) }
 
 func (t *Table) forget(id ID) {
 	delete(t.by, id)
