@@ -25,6 +25,7 @@ var ownTests = map[string]string{
 	"docs/cluster.md":           "TestClusterGuide",
 	"docs/drop-copy.md":         "TestGuide in importer/dropcopy",
 	"docs/install.md":           ".ci/dist-test",
+	"docs/java.md":              "TestInstalledClient in examples/java",
 	"docs/reference/presets.md": "TestImportPage in internal/cli",
 	"docs/sql-http.md":          "recipes_test.go",
 }
