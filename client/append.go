@@ -7,7 +7,6 @@ import (
 	"runtime"
 	"slices"
 	"sync"
-	"sync/atomic"
 
 	"example.com/ledger/internal/codeguard"
 	"example.com/ledger/stream"
@@ -31,7 +30,7 @@ type appends struct {
 	mu     sync.Mutex
 	link   *link // that they go over; nil while there is none
 	handle uint32
-	queue  []*Pending
+	queue  []*batch
 	sent   int // the first of queue are with the server
 	kept   int // of these the first are answered, and to be sent again
 	frames int // that the server has not answered
@@ -43,9 +42,11 @@ type appends struct {
 
 	remembered int // of the producer's batches, as a server said last: see window
 
-	sparePendings []Pending // these two are for newPending
-	spareRows     []byte
-	message       wire.AppendRecords // so that sending a small batch allocates nothing
+	// Memory that is used again, because the collector would otherwise take half the time of a producer's Send.
+	queueMemory   []*batch // all of it; queue has moved on from its beginning
+	sparePendings []Pending
+	message       wire.AppendRecords
+	group         wire.AppendGroup
 
 	renew    bool // the server does not know the producer: run calls renewProducer
 	renewals int  // for the first batch of the queue
@@ -57,33 +58,6 @@ type appends struct {
 	// stored is a sole producer's newest number when it last opened a handle. Another instance may have sent those
 	// batches, and a cluster appends a batch even if the one before it is refused. So later ones wait for them.
 	stored uint64
-}
-
-// A Pending is an append under way.
-type Pending struct {
-	s      *Stream
-	rows   []byte
-	frame  []byte // of a large batch: room for the header and the fields, and then rows
-	want   uint64
-	count  uint32
-	weight int32 // in the stream's room
-
-	guard      *codeguard.Guard // nil if the caller chose the codes
-	verifiedOn *link
-
-	lone        *link // set once, if it was sent at once as the stream's only unanswered append
-	loneRequest uint64
-
-	request uint64
-	given   bool // to a link, which may still be writing the frame
-	unknown bool // it may have been appended
-	shifted bool // an earlier attempt had a different batch number, and may have been appended under it
-
-	finished   atomic.Bool   // what follows done is set
-	done       chan struct{} // made under appends.mu by the first who has to wait, and closed when it is finished
-	first, end stream.Seq
-	repeated   bool
-	err        error
 }
 
 // Append appends a batch of records in the form of docs/format.md, all or nothing, and
@@ -117,47 +91,6 @@ func (s *Stream) AppendAsync(ctx context.Context, recs []byte) (*Pending, error)
 	return s.submit(ctx, wire.AnySeq, recs)
 }
 
-// Wait returns when the batch is appended, or why it was not. See Append.
-func (p *Pending) Wait(ctx context.Context) (first, end stream.Seq, err error) {
-	if p.await(ctx) {
-		return p.first, p.end, p.err
-	}
-	if p.s.withdraw(p) {
-		return 0, 0, ctx.Err()
-	}
-	if p.finished.Load() {
-		return p.first, p.end, p.err
-	}
-	return 0, 0, fmt.Errorf("%w: %w", ErrFateUnknown, ctx.Err())
-}
-
-// await waits for the outcome, and reports false if ctx ends first. Most batches of a pipeline have theirs before
-// anyone asks, and so need no channel.
-func (p *Pending) await(ctx context.Context) bool {
-	if !p.finished.Load() {
-		p.readResponse(ctx)
-	}
-	if p.finished.Load() {
-		return true
-	}
-	a := &p.s.appends
-	a.mu.Lock()
-	if p.finished.Load() {
-		a.mu.Unlock()
-		return true
-	}
-	if p.done == nil {
-		p.done = make(chan struct{})
-	}
-	done := p.done
-	a.mu.Unlock()
-	select {
-	case <-done:
-	case <-ctx.Done():
-	}
-	return p.finished.Load()
-}
-
 // emptyFields are what comes before an append's records in its frame.
 var emptyFields [wire.HeaderSize + wire.AppendFields]byte
 
@@ -174,7 +107,7 @@ func (s *Stream) submit(ctx context.Context, want uint64, recs []byte) (*Pending
 		return nil, wire.ErrReadOnly
 	case n == 0:
 		p := &Pending{s: s}
-		p.finished.Store(true)
+		p.state.Store(finished)
 		return p, nil
 	}
 	s.begun.Do(func() { s.client.work.Go(s.run) })
@@ -184,11 +117,8 @@ func (s *Stream) submit(ctx context.Context, want uint64, recs []byte) (*Pending
 			return nil, err
 		}
 	}
-	var frame []byte
-	if len(recs) > smallBatchBytes {
-		frame = append(emptyFields[:len(emptyFields):len(emptyFields)], recs...) // a copy, which make would zero first
-	}
-	guard := codeguard.From(ctx, s.schema)
+	b := newBatch(recs)
+	b.count, b.want, b.weight, b.guard = uint32(n), want, weight, codeguard.From(ctx, s.schema)
 	a := &s.appends
 	a.mu.Lock()
 	if a.fail != nil {
@@ -196,14 +126,12 @@ func (s *Stream) submit(ctx context.Context, want uint64, recs []byte) (*Pending
 		s.room.Release(weight)
 		return nil, a.fail
 	}
-	p := a.newPending(recs, frame)
-	p.s, p.count, p.want, p.weight, p.guard = s, uint32(n), want, int32(weight), guard
-	a.queue = append(a.queue, p)
+	p := s.enqueue(b)
 	l := a.link
 	sent := s.send()
 	others := a.sent > 1
-	if p.given && !others {
-		p.lone, p.loneRequest = l, p.request
+	if b.given && !others {
+		p.details.Store(&pendingDetails{lone: l, loneRequest: b.request})
 	}
 	a.mu.Unlock()
 	switch {
@@ -231,24 +159,30 @@ func (s *Stream) weightOf(size int) int64 {
 	return min(max(int64(size), unansweredLeast), unansweredBytes)
 }
 
-// newPending returns a Pending with the records of a frame, or else with a copy of small ones. Several share their
-// allocations, which would otherwise be a third of a Send. mu must be held.
-func (a *appends) newPending(recs, frame []byte) *Pending {
+// enqueue puts a batch at the end of the queue, and returns its Pending. appends.mu must be held.
+func (s *Stream) enqueue(b *batch) *Pending {
+	a := &s.appends
 	if len(a.sparePendings) == 0 {
 		a.sparePendings = make([]Pending, 16)
 	}
-	p := &a.sparePendings[0]
+	b.pending = &a.sparePendings[0]
 	a.sparePendings = a.sparePendings[1:]
-	if frame != nil {
-		p.frame, p.rows = frame, frame[len(emptyFields):]
-		return p
+	b.pending.s, b.pending.count = s, b.count
+	if n := len(a.queue); n == cap(a.queue) {
+		if len(a.queueMemory) <= 2*n {
+			a.queueMemory = make([]*batch, 4*n+1)
+		}
+		copy(a.queueMemory, a.queue)
+		clear(a.queueMemory[n:])
+		a.queue = a.queueMemory[:n]
 	}
-	if len(a.spareRows) < len(recs) {
-		a.spareRows = make([]byte, 2*smallBatchBytes)
-	}
-	p.rows, a.spareRows = a.spareRows[:len(recs):len(recs)], a.spareRows[len(recs):]
-	copy(p.rows, recs)
-	return p
+	a.queue = append(a.queue, b)
+	return b.pending
+}
+
+// indexOf returns the place of an append in the queue, or -1. mu must be held.
+func (a *appends) indexOf(p *Pending) int {
+	return slices.IndexFunc(a.queue, func(b *batch) bool { return b.pending == p })
 }
 
 func (s *Stream) awaken() {
@@ -263,8 +197,11 @@ func (s *Stream) withdraw(p *Pending) bool {
 	a := &s.appends
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	i := slices.Index(a.queue, p)
-	if i < a.sent || p.unknown {
+	i := a.indexOf(p)
+	if i < a.sent || a.queue[i].unknown {
+		return false
+	}
+	if s.ordered && a.frames > 0 { // it only waits for a response, which is no reason to end the stream
 		return false
 	}
 	s.refused(i, context.Canceled)
@@ -285,19 +222,14 @@ func (s *Stream) finish(i int, first uint64, err error) {
 	if i < a.sent {
 		a.sent--
 	}
-	if p.err = err; err == nil {
-		p.first, p.end = stream.Seq(first), stream.Seq(first)+stream.Seq(p.count)
-	} else if p.unknown && !errors.Is(err, ErrFateUnknown) {
-		p.err = fmt.Errorf("%w: %w", ErrFateUnknown, err)
+	if err != nil && p.unknown && !errors.Is(err, ErrFateUnknown) {
+		err = fmt.Errorf("%w: %w", ErrFateUnknown, err)
 	}
-	p.frame, p.rows = nil, nil
-	p.finished.Store(true)
-	if p.done != nil {
-		close(p.done)
-	}
+	p.pending.finish(stream.Seq(first), p.repeated, err)
 	if p.weight > 0 {
-		s.room.Release(int64(p.weight))
+		s.room.Release(p.weight)
 	}
+	p.release()
 }
 
 // failed decides whether an append that the server refused is sent again.

@@ -113,7 +113,8 @@ func (s *Stream) apply(o wire.Outcome) {
 		a.tries, a.renewals = 0, 0
 		p.repeated = o.Repeated
 		s.guarding.noteStored(o.First, p.count)
-		s.finish(a.kept, o.First, nil)
+		first := o.First
 		o.First += uint64(p.count)
+		s.finish(a.kept, first, nil)
 	}
 }

@@ -27,7 +27,7 @@ func (s source) CodesEpoch() (epoch uint64, locked bool) {
 }
 
 // codesHold reports whether the batch may be sent over a link. appends.mu must be held.
-func (p *Pending) codesHold(l *link) bool { return p.verifiedOn == l || p.guard.Holds(l.epoch) }
+func (p *batch) codesHold(l *link) bool { return p.verifiedOn == l || p.guard.Holds(l.epoch) }
 
 // awaitsCodes reports whether the next batch needs verifyCodes. mu must be held.
 func (a *appends) awaitsCodes() bool {
@@ -37,26 +37,33 @@ func (a *appends) awaitsCodes() bool {
 // verifyCodes verifies the queued batches for a link, and refuses those that fail. It returns the error instead if
 // later batches depend on such a batch, or if another attempt may succeed.
 func (s *Stream) verifyCodes(ctx context.Context, l *link) error {
-	a := &s.appends
-	a.mu.Lock()
-	queue := slices.Clone(a.queue)
-	a.mu.Unlock()
-	for _, p := range queue {
-		a.mu.Lock()
-		rows, holds := p.rows, p.codesHold(l)
-		a.mu.Unlock()
-		if holds || rows == nil {
-			continue
-		}
-		err := p.guard.Verify(ctx, l.epoch, rows, s.Learn)
+	for _, b := range s.appends.unverified(l) {
+		err := b.guard.Verify(ctx, l.epoch, b.rows, s.Learn)
 		if l.broken() { // another link may have answered
 			return errLost
 		}
-		if err := s.settleCodes(p, l, err); err != nil {
+		if err := s.settleCodes(b.pending, l, err); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+// unverified returns copies of the batches that verifyCodes must look at, which it does without mu.
+func (a *appends) unverified(l *link) (copies []batch) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	for _, b := range a.queue {
+		if b.codesHold(l) {
+			continue
+		}
+		own := *b
+		if b.frame == nil { // the memory may go to another batch
+			own.rows = slices.Clone(b.rows)
+		}
+		copies = append(copies, own)
+	}
+	return copies
 }
 
 // settleCodes applies the outcome of one batch's verification.
@@ -65,13 +72,13 @@ func (s *Stream) settleCodes(p *Pending, l *link, outcome error) error {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	refusal, _ := errors.AsType[*wire.Error](outcome)
-	switch i := slices.Index(a.queue, p); {
-	case outcome == nil:
-		p.verifiedOn = l
+	switch i := a.indexOf(p); {
 	case i < 0: // it was withdrawn
+	case outcome == nil:
+		a.queue[i].verifiedOn = l
 	case errors.Is(outcome, ErrFateUnknown), refusal != nil && refusal.Retry:
 		return errLost
-	case s.ordered || p.unknown || i < a.sent:
+	case s.ordered || a.queue[i].unknown || i < a.sent:
 		return finalError{outcome}
 	default:
 		s.refused(i, outcome)

@@ -12,15 +12,19 @@ import (
 const (
 	// promptFrames are sent without waiting, so that a moderate rate of batches loses no time.
 	promptFrames = 8
+	// framesMax may be unanswered. A server disconnects a client that has four times as many requests.
+	framesMax = 256
 	// windowLeast is how many batches may be with any server.
 	windowLeast = 256
+	// keptGroupBytes is the most memory that a stream, and its link, keep for the next group.
+	keptGroupBytes = 256 << 10
 )
 
 // window returns how many batches may be with the server, which must still know each when it comes again.
 func (a *appends) window() int { return min(max(a.remembered, windowLeast), wire.GroupMax) }
 
 // combinable reports whether the batch can be part of a group.
-func (p *Pending) combinable() bool { return p.want == wire.AnySeq && p.frame == nil }
+func (p *batch) combinable() bool { return p.want == wire.AnySeq && p.frame == nil }
 
 // send gives the link those that are not with the server yet, as far as it takes them, and reports whether it took
 // any. appends.mu must be held; the link's Flush or Kick follows.
@@ -28,7 +32,7 @@ func (s *Stream) send() (sent bool) {
 	a := &s.appends
 	for a.link != nil && a.fail == nil && !a.broken && !a.pause && a.sent < len(a.queue) {
 		room := a.room()
-		if room == 0 || a.gathers(room) {
+		if room == 0 || a.frames >= framesMax || a.gathers(room) {
 			break // receive continues
 		}
 		if !a.queue[a.sent].codesHold(a.link) {
@@ -71,7 +75,7 @@ func (a *appends) gathers(room int) bool {
 }
 
 // nextFrame returns the batches of the next frame, at least one.
-func (a *appends) nextFrame(room int) []*Pending {
+func (a *appends) nextFrame(room int) []*batch {
 	waiting := a.queue[a.sent:]
 	if !a.link.welcome.Groups {
 		return waiting[:1]
@@ -85,7 +89,7 @@ func (a *appends) nextFrame(room int) []*Pending {
 
 // sendFrame gives the link a frame with the next batches, which it returns, if the server takes one now. It holds the
 // link's mutex, so that no other stream uses up the credit in between.
-func (s *Stream) sendFrame(room int) (batches []*Pending, request uint64) {
+func (s *Stream) sendFrame(room int) (batches []*batch, request uint64) {
 	a, l := &s.appends, s.appends.link
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -98,7 +102,11 @@ func (s *Stream) sendFrame(room int) (batches []*Pending, request uint64) {
 	a.message = wire.AppendRecords{Handle: a.handle, Number: a.next, Want: p.want, Count: p.count, Chain: a.chain}
 	switch {
 	case len(batches) > 1:
-		l.putAppend(a.groupFrame(batches), wire.TypeAppendGroup)
+		l.credit -= a.makeGroup(batches)
+		l.out.Put(request, &a.group)
+		if cap(a.group.Rows) > keptGroupBytes {
+			a.group.Rows = nil
+		}
 	case p.frame == nil:
 		a.message.Rows = p.rows
 		l.credit -= int64(wire.AppendFields + len(p.rows))
@@ -109,24 +117,23 @@ func (s *Stream) sendFrame(room int) (batches []*Pending, request uint64) {
 			p.rows = p.frame[len(emptyFields):]
 		}
 		a.message.PutFields(p.frame[wire.HeaderSize:])
-		l.putAppend(p.frame, wire.TypeAppend)
+		wire.Seal(p.frame, wire.TypeAppend, request)
+		l.credit -= int64(len(p.frame) - wire.HeaderSize)
+		l.out.PutFrame(p.frame)
 	}
 	return batches, request
 }
 
-// groupFrame returns a frame that is complete but for its header and checksum.
-func (a *appends) groupFrame(batches []*Pending) []byte {
-	m := wire.AppendGroup{Handle: a.handle, Number: a.next, Chain: a.chain, Counts: make([]uint32, len(batches))}
-	size := len(emptyFields) + 4*len(batches)
-	for i, p := range batches {
-		m.Counts[i] = p.count
-		size += len(p.rows)
-	}
-	frame := wire.Append(make([]byte, 0, size), 0, &m)
+// makeGroup puts batches into a.group, and returns the size of its body.
+func (a *appends) makeGroup(batches []*batch) int64 {
+	const fields = 24
+	m := &a.group
+	m.Handle, m.Number, m.Chain, m.Counts, m.Rows = a.handle, a.next, a.chain, m.Counts[:0], m.Rows[:0]
 	for _, p := range batches {
-		frame = append(frame, p.rows...)
+		m.Counts = append(m.Counts, p.count)
+		m.Rows = append(m.Rows, p.rows...)
 	}
-	return frame
+	return int64(fields + 4*len(m.Counts) + len(m.Rows))
 }
 
 // takesAppend reports whether the server takes a frame of the stream's appends now. mu must be held.
@@ -150,13 +157,6 @@ func (l *link) beginAppend(s *Stream) uint64 {
 	l.register(answers{s})
 	l.expect(l.last)
 	return l.last
-}
-
-// putAppend sends a frame that is complete but for its header and checksum, and must not be changed any more.
-func (l *link) putAppend(frame []byte, t wire.Type) {
-	l.credit -= int64(len(frame) - wire.HeaderSize)
-	wire.Seal(frame, t, l.last)
-	l.out.PutFrame(frame)
 }
 
 // resumeWriters lets the streams send what the link had not taken.

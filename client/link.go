@@ -96,6 +96,7 @@ func (c *Client) connectTo(ctx context.Context, at endpoint) (*link, error) {
 	}
 	l.ctx, l.cancel = context.WithCancelCause(context.Background())
 	l.out = framing.NewWriter(conn, c.o.DeadTimeout, l.fail)
+	l.out.Keep = keptGroupBytes
 	l.resume = make(chan struct{}, 1)
 	l.relay = framing.NewRelay(func() { l.resume <- struct{}{} })
 	unhook := context.AfterFunc(ctx, func() { _ = conn.Close() })

@@ -87,10 +87,3 @@ func (l *link) readResponse(ctx context.Context, request uint64) {
 		l.resume <- struct{}{}
 	}
 }
-
-// readResponse lets the caller that waits for the append read its response.
-func (p *Pending) readResponse(ctx context.Context) {
-	if p.lone != nil {
-		p.lone.readResponse(ctx, p.loneRequest)
-	}
-}

@@ -263,7 +263,7 @@ func TestResponseIsReadWithoutWait(t *testing.T) {
 		t.Fatal(err)
 	}
 	l.relay.SetPatience(framing.Patience)
-	poll.Until(t, "the response is read", p.finished.Load)
+	poll.Until(t, "the response is read", p.isFinished)
 }
 
 // Tails and other requests begin and end at random points of a caller's appends.

@@ -29,7 +29,7 @@ func (a *appends) lostBatches(err error) bool {
 // certain reports whether none of the queued batches may have been appended by an earlier attempt.
 // mu must be held.
 func (a *appends) certain() bool {
-	return !slices.ContainsFunc(a.queue, func(p *Pending) bool { return p.unknown })
+	return !slices.ContainsFunc(a.queue, func(p *batch) bool { return p.unknown })
 }
 
 // untouched reports whether no batch of the producer can have been appended.

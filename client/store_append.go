@@ -72,7 +72,7 @@ func (s *Stream) appendBatch(ctx context.Context, rows []byte, at *stream.Seq) (
 	if err == nil {
 		done.First, done.End, err = pending.Wait(ctx)
 	}
-	done.Repeated = err == nil && pending.repeated
+	done.Repeated = err == nil && pending.isRepeated()
 	return done, err
 }
 

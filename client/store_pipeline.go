@@ -98,10 +98,11 @@ type receipt Pending
 
 // Wait implements store.Receipt.
 func (r *receipt) Wait(ctx context.Context) (a store.Appended, err error) {
-	if !(*Pending)(r).await(ctx) {
+	p := (*Pending)(r)
+	if !p.await(ctx) {
 		return a, fmt.Errorf("%w: %w", ErrFateUnknown, ctx.Err())
 	}
-	a.First, a.End = r.first, r.end
-	a.Repeated = r.repeated && !r.s.random // as in part.Append
-	return a, r.err
+	a.First, a.End, err = p.outcome()
+	a.Repeated = p.isRepeated() && !r.s.random // as in part.Append
+	return a, err
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 
 	"example.com/ledger/internal/remote/wirecall"
 	"example.com/ledger/internal/unique"
@@ -78,12 +79,12 @@ func (g *guarding) noteStored(first uint64, count uint32) {
 }
 
 // keyRefusal returns the outcome of a batch that the server has refused for a key, and otherwise nil.
-func (p *Pending) keyRefusal(err error) error {
+func (p *batch) keyRefusal(err error) error {
 	r, ok := errors.AsType[*unique.Refusal](err)
 	if !ok || r.Record < 0 || r.Record >= int(p.count) {
 		return nil
 	}
-	return &unique.Refusal{Err: r.Err, Record: r.Record, Rows: p.rows}
+	return &unique.Refusal{Err: r.Err, Record: r.Record, Rows: slices.Clone(p.rows)}
 }
 
 // HasOnNote reports whether Warn reaches the user.

@@ -157,11 +157,17 @@ func (p *Producer[T]) Close() error { return p.sender.close() }
 
 // A Pending is a batch that a Producer has taken.
 type Pending struct {
-	sender   *sender
-	index    uint64     // how many batches the producer took before
-	receipts []Receipt  // by partition; nil for one that got no records
-	one      [1]Receipt // saves an allocation
-	refused  bool       // for a key, and the sender knows; guarded by its mu
+	sender  *sender
+	index   uint64  // how many batches the producer took before
+	receipt Receipt // nil for an empty batch, and routed for a set
+	refused bool    // for a key, and the sender knows; guarded by its mu
+}
+
+// routed has the receipt of each partition of a set, or nil for one that got no records. It takes the place of a single
+// Receipt, so that a Pending is small, but only its elements are waited for.
+type routed struct {
+	Receipt
+	receipts []Receipt
 }
 
 // Wait returns what Stream.Append would. If ctx ends first, the error also wraps ErrFateUnknown: the batch stays on its
@@ -170,13 +176,10 @@ type Pending struct {
 // After ErrDuplicate or ErrKeysGone the batch has no number, and the producer continues with the next one.
 // stream.ErrProducerWindow is no failure: the batch was stored before a reconnect, and the stream has forgotten where.
 func (p *Pending) Wait(ctx context.Context) ([]Appended, error) {
-	done := make([]Appended, 0, len(p.receipts))
+	var done []Appended
 	_, err := p.wait(ctx, func(a Appended) { done = append(done, a) })
 	if err != nil && p.sender.keys != nil {
 		err = p.sender.report(ctx, p, err)
-	}
-	if len(done) == 0 {
-		return nil, err
 	}
 	return done, err
 }
@@ -185,7 +188,11 @@ func (p *Pending) Wait(ctx context.Context) ([]Appended, error) {
 func (p *Pending) wait(ctx context.Context, stored func(Appended)) (known bool, failure error) {
 	var unplaced error
 	partial := false
-	for i, r := range p.receipts {
+	receipts := []Receipt{p.receipt}
+	if set, ok := p.receipt.(routed); ok {
+		receipts = set.receipts
+	}
+	for i, r := range receipts {
 		if r == nil {
 			continue
 		}

@@ -199,12 +199,11 @@ func (p *sender) send(ctx context.Context, rows []byte) (*Pending, error) {
 		err = fmt.Errorf("%w: an empty batch cannot be counted", stream.ErrBatchSize)
 	case count == 0:
 	case p.s.Partitions() > 0:
-		pending.receipts, err = p.sendRouted(ctx, rows)
+		pending.receipt, err = p.sendRouted(ctx, rows)
 	case count > p.s.BatchMax():
 		err = fmt.Errorf("%w: %d records, and the limit is %d", stream.ErrBatchTooLarge, count, p.s.BatchMax())
 	default:
-		pending.receipts = pending.one[:]
-		pending.one[0], err = p.pipelines[0].Send(ctx, rows)
+		pending.receipt, err = p.pipelines[0].Send(ctx, rows)
 	}
 	if err != nil && p.keys != nil {
 		p.keys.withdraw(rows)
@@ -224,7 +223,7 @@ func (p *sender) send(ctx context.Context, rows []byte) (*Pending, error) {
 
 // sendRouted gives each partition its records. Once one has taken them, the batch cannot be refused any more,
 // and another partition's error is its outcome.
-func (p *sender) sendRouted(ctx context.Context, rows []byte) ([]Receipt, error) {
+func (p *sender) sendRouted(ctx context.Context, rows []byte) (Receipt, error) {
 	batches, err := p.s.split(rows)
 	if err == nil && len(batches) > len(p.pipelines) {
 		err = p.openPipelines(ctx)
@@ -247,7 +246,7 @@ func (p *sender) sendRouted(ctx context.Context, rows []byte) ([]Receipt, error)
 		}
 		begun = true
 	}
-	return receipts, nil
+	return routed{receipts: receipts}, nil
 }
 
 // refused is the Receipt for records that a partition did not take.

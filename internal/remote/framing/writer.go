@@ -27,6 +27,9 @@ const waitingMax = 1 << 20
 // A Writer writes frames to a connection. Frames gather while the socket is busy and
 // go out together. Its methods may be called from any number of goroutines.
 type Writer struct {
+	// Keep is the size up to which the memory of written frames is used again. Set it before the first of them.
+	Keep int
+
 	c    net.Conn
 	dead time.Duration
 	fail func(error) // ends the connection
@@ -49,7 +52,7 @@ type Writer struct {
 // NewWriter returns a Writer to c, whose peer is dead if it takes nothing for so
 // long. fail is called, perhaps more than once, when it is; it must call End.
 func NewWriter(c net.Conn, dead time.Duration, fail func(error)) *Writer {
-	w := &Writer{c: c, dead: dead, fail: fail, wake: make(chan struct{}, 1), last: time.Now()}
+	w := &Writer{Keep: copiedMax, c: c, dead: dead, fail: fail, wake: make(chan struct{}, 1), last: time.Now()}
 	w.room.L = &w.mu
 	return w
 }
@@ -87,17 +90,18 @@ func (w *Writer) PutFrame(frame []byte) {
 	w.parts = append(w.parts, frame)
 }
 
-// take returns what waits, and its length. writing must be held.
-func (w *Writer) take() (parts net.Buffers, size int) {
+// take returns what waits, and its length. With own, that is one part in the Writer's memory. writing must be held.
+func (w *Writer) take() (parts net.Buffers, size int, own bool) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
+	own = len(w.parts) == 0 && len(w.next) > 0
 	if len(w.next) > 0 {
 		w.parts = append(w.parts, w.next)
 	}
 	parts, size = w.parts, w.size
 	w.parts, w.next, w.size = nil, w.spare[:0], 0
 	w.spare = nil
-	return parts, size
+	return parts, size, own
 }
 
 // Kick has the waiting answers sent by the connection's own writer. Who reads the
@@ -113,14 +117,14 @@ func (w *Writer) Kick() {
 // these, too.
 func (w *Writer) Flush() {
 	for w.waiting() && w.writing.TryLock() {
-		parts, size := w.take()
+		parts, size, own := w.take()
 		var last []byte // of small frames, as a rule: to be used again
 		if len(parts) > 0 {
 			last = parts[len(parts)-1]
 			w.write(parts, size)
 		}
 		w.mu.Lock()
-		if len(parts) == 1 && size <= copiedMax {
+		if own && size <= w.Keep {
 			w.spare = last[:0]
 			if w.parts == nil {
 				w.parts = parts[:0]
@@ -157,7 +161,7 @@ func (w *Writer) Send(frame []byte) {
 func (w *Writer) Finish() {
 	w.writing.Lock()
 	defer w.writing.Unlock()
-	parts, size := w.take()
+	parts, size, _ := w.take()
 	w.mu.Lock()
 	ended := w.ended
 	w.mu.Unlock()

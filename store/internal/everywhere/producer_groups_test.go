@@ -7,6 +7,7 @@ import (
 	"sync"
 	"testing"
 
+	"example.com/ledger/client"
 	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/partition"
 	"example.com/ledger/store"
@@ -124,4 +125,33 @@ func TestWaitingSendsTravelTogether(t *testing.T) {
 			s.Errorf("the answers to 2,000 batches have %d bytes", answered)
 		}
 	}, "server", "cluster")
+}
+
+// Groups widen the window of batches. Those that are too large for a group must still not exceed the server's limit of
+// requests.
+func TestWideWindowKeepsTheLimitOfRequests(t *testing.T) {
+	t.Parallel()
+	producerSites(t, func(s *producerSite) {
+		s.create(store.Config{})
+		check(s.T, s.db.Close())
+		s.nodes[0].limits.Pending = 300
+		s.restart()
+		s.breakConnections()
+		c := must(client.Dial(s.ctx, s.nodes[0].first, client.Options{Token: "secret", Dial: s.dial}))
+		defer c.Close()
+		raw := must(c.Open(s.ctx, "s"))
+		for _, records := range []int{1, 100} {
+			s.deafen()
+			var last *client.Pending
+			for range 1500 {
+				last = must(raw.AppendAsync(s.ctx, make([]byte, records*tickSchema.Width())))
+			}
+			s.hear()
+			_, _, err := last.Wait(s.ctx)
+			check(s.T, err)
+		}
+		if len(s.conns) != 1 {
+			s.Errorf("the client connected %d times", len(s.conns))
+		}
+	}, "server")
 }

@@ -1,0 +1,167 @@
+package client
+
+import (
+	"context"
+	"fmt"
+	"sync"
+	"sync/atomic"
+
+	"example.com/ledger/internal/codeguard"
+	"example.com/ledger/stream"
+)
+
+// An append has two parts. The caller may keep its Pending for ever, so that is as small as it can be. Its batch is
+// needed only while it is in the queue, and is then used for another append.
+
+// A Pending is an append under way.
+type Pending struct {
+	s       *Stream
+	first   stream.Seq // set before state
+	count   uint32
+	state   atomic.Uint32
+	details atomic.Pointer[pendingDetails] // set once, under appends.mu
+}
+
+// The bits of a Pending's state.
+const (
+	finished = 1 << iota
+	repeated
+)
+
+// pendingDetails are what most batches of a pipeline never need.
+type pendingDetails struct {
+	lone        *link // if it was sent at once as the stream's only unanswered append
+	loneRequest uint64
+
+	done chan struct{} // made under appends.mu by the first who has to wait, and closed when it is finished
+	err  error         // set before the state
+}
+
+// Wait returns when the batch is appended, or why it was not. See Append.
+func (p *Pending) Wait(ctx context.Context) (first, end stream.Seq, err error) {
+	if p.await(ctx) {
+		return p.outcome()
+	}
+	if p.s.withdraw(p) {
+		return 0, 0, ctx.Err()
+	}
+	if p.isFinished() {
+		return p.outcome()
+	}
+	return 0, 0, fmt.Errorf("%w: %w", ErrFateUnknown, ctx.Err())
+}
+
+func (p *Pending) isFinished() bool { return p.state.Load()&finished != 0 }
+
+// isRepeated reports whether the server had the batch from an earlier attempt.
+func (p *Pending) isRepeated() bool { return p.state.Load()&repeated != 0 }
+
+// outcome is Wait for an append that is finished.
+func (p *Pending) outcome() (first, end stream.Seq, err error) {
+	if d := p.details.Load(); d != nil && d.err != nil {
+		return 0, 0, d.err
+	}
+	return p.first, p.first + stream.Seq(p.count), nil
+}
+
+// await waits for the outcome, and reports false if ctx ends first.
+func (p *Pending) await(ctx context.Context) bool {
+	p.readResponse(ctx)
+	if p.isFinished() {
+		return true
+	}
+	select {
+	case <-p.done():
+	case <-ctx.Done():
+	}
+	return p.isFinished()
+}
+
+// readResponse lets the caller that waits for the append read its response.
+func (p *Pending) readResponse(ctx context.Context) {
+	if d := p.details.Load(); d != nil && d.lone != nil && !p.isFinished() {
+		d.lone.readResponse(ctx, d.loneRequest)
+	}
+}
+
+// done returns a channel that is closed once the append is finished.
+func (p *Pending) done() <-chan struct{} {
+	p.s.appends.mu.Lock()
+	defer p.s.appends.mu.Unlock()
+	d := p.ownDetails()
+	if d.done == nil {
+		d.done = make(chan struct{})
+		if p.isFinished() {
+			close(d.done)
+		}
+	}
+	return d.done
+}
+
+// ownDetails returns the details, which it makes if necessary. appends.mu must be held.
+func (p *Pending) ownDetails() *pendingDetails {
+	if p.details.Load() == nil {
+		p.details.Store(new(pendingDetails))
+	}
+	return p.details.Load()
+}
+
+// finish sets the outcome. appends.mu must be held.
+func (p *Pending) finish(first stream.Seq, again bool, err error) {
+	p.first = first
+	if err != nil {
+		p.ownDetails().err = err
+	}
+	state := uint32(finished)
+	if again {
+		state |= repeated
+	}
+	p.state.Store(state)
+	if d := p.details.Load(); d != nil && d.done != nil {
+		close(d.done)
+	}
+}
+
+// A batch is an append in a stream's queue. It is guarded by appends.mu, and nothing may refer to it or to its rows
+// outside of that.
+type batch struct {
+	pending *Pending
+	rows    []byte
+	frame   []byte // of a large batch: room for the header and the fields, and then rows
+	want    uint64
+	weight  int64 // in the stream's room
+	count   uint32
+
+	given    bool // to a link, which may still be writing the frame
+	unknown  bool // it may have been appended
+	shifted  bool // an earlier attempt had a different batch number, and may have been appended under it
+	repeated bool
+	request  uint64
+
+	guard      *codeguard.Guard // nil if the caller chose the codes
+	verifiedOn *link
+}
+
+var batchPool = sync.Pool{New: func() any { return new(batch) }}
+
+// newBatch returns a batch with a copy of the records.
+func newBatch(recs []byte) *batch {
+	b := batchPool.Get().(*batch)
+	if len(recs) <= smallBatchBytes {
+		b.rows = append(b.rows, recs...)
+		return b
+	}
+	b.frame = append(emptyFields[:len(emptyFields):len(emptyFields)], recs...) // make would zero it first
+	b.rows = b.frame[len(emptyFields):]
+	return b
+}
+
+// release ends the use of a batch. A small one keeps its memory for the next.
+func (b *batch) release() {
+	rows := b.rows[:0]
+	if b.frame != nil {
+		rows = nil
+	}
+	*b = batch{rows: rows}
+	batchPool.Put(b)
+}
