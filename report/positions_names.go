@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"iter"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -15,8 +16,9 @@ import (
 // record has. Such a code holds only for one query, because the stream will give it to its next new string.
 type draftNames struct {
 	accountNames
-	x     *execution
-	added []draftName
+	x       *execution
+	added   []draftName
+	checked []string // the fields that do not hold numbers
 }
 
 // A draftName is stored with saved positions, which use its code.
@@ -67,12 +69,24 @@ func (d *draftNames) assign(field, name string) (uint64, error) {
 	if d.x.args.flag("raw") {
 		return 0, fmt.Errorf("no record has %.60q, so it has no code for --raw-values", name)
 	}
-	if _, _, taken := d.x.findLast(d.x.scan, query.Gt(field, d.Len(field)), field); taken {
+	if d.holdsNumbers(field) {
 		return 0, fmt.Errorf("%.60q is a name, and the field %s holds numbers", name, field)
 	}
 	code, err := d.Assign(field, name)
 	d.added = append(d.added, draftName{field, code, name})
 	return code, err
+}
+
+// holdsNumbers reports whether records have codes that new names would take. It reads them only for the first name.
+func (d *draftNames) holdsNumbers(field string) bool {
+	if slices.Contains(d.checked, field) {
+		return false
+	}
+	_, _, taken := d.x.findLast(d.x.scan, query.Gt(field, d.Len(field)), field)
+	if !taken {
+		d.checked = append(d.checked, field)
+	}
+	return taken
 }
 
 // recode gives saved positions the codes that their draft names have now.

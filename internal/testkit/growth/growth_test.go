@@ -140,6 +140,18 @@ func BenchmarkBook(b *testing.B) {
 	}
 }
 
+// BenchmarkStatement has as many holdings without a fill as the stream has fills.
+func BenchmarkStatement(b *testing.B) {
+	dirs := twoSizes(b, "log", func(n int) string { return fixLog(shapes[1], n) })
+	for i, n := range []int{small, large} {
+		rows := lines(n, func(i int) string { return fmt.Sprintf("N%d,D%[1]d,1,5", i) })
+		write(b, dirs[i], "csv", "account,symbol,quantity,cost\n"+rows)
+		run(b, dirs[i], "import s log --preset fix", "")
+	}
+	compare(b, dirs, "positions s --opening csv --save saved")
+	compare(b, dirs, "positions s --opening saved")
+}
+
 // BenchmarkRules has files of 400 and 4,000 lines. The rules are short, because a file has at most 64 KiB.
 func BenchmarkRules(b *testing.B) {
 	for _, rule := range []string{"skip 1=A%d", "separate A,%d", "read 35=U%d"} {
