@@ -67,6 +67,17 @@ func (internalAPI) MayBeAmended(ctx context.Context, f *Filter, v *stream.Snapsh
 	return found
 }
 
+// MayHold reports whether f can select a record that has the same values as rec in the named fields.
+func (internalAPI) MayHold(f *Filter, rec []byte, fields ...string) bool {
+	var cols []int
+	for _, name := range fields {
+		if id, ok := f.s.Index(name); ok {
+			cols = append(cols, id)
+		}
+	}
+	return f.match(f.t.on(cols), rec)
+}
+
 // Split returns two conditions that hold wherever f does: one on the named fields, and one on all others. exact means
 // that f is the first of them.
 func (internalAPI) Split(f *Filter, fields ...string) (named, others Pred, exact bool) {

@@ -209,12 +209,7 @@ func (r *positionsRun) readOpening() (err error) {
 
 // useStatement makes the statement stand for all records before the selection of q. See passReplacedGaps for failure.
 func (r *positionsRun) useStatement(ctx context.Context, q *query.Query) (failure func() error, _ error) {
-	all, err := query.NewFilter(r.schema, r.holds)
-	if err != nil {
-		return nil, err
-	}
-	named, _, _ := queries.Split(all, r.names.taker, "sym")
-	selected, err := query.NewFilter(r.schema, named)
+	selected, err := query.NewFilter(r.schema, r.holds)
 	if err != nil {
 		return nil, err
 	}

@@ -39,7 +39,7 @@ func (s *statement) opening(selected *query.Filter) (*query.Opening, error) {
 				return nil, s.errorAt(l.row.line, err)
 			}
 		}
-		if selected.Match(lots[0].record) {
+		if queries.MayHold(selected, lots[0].record, s.names.taker, "sym") {
 			o.Positions = append(o.Positions, p)
 		}
 	}
