@@ -68,9 +68,9 @@ ENCODINGS = ./wire ./replay ./internal/digits ./internal/text/units ./internal/r
 # The libraries whose code or tests start goroutines. internal/testkit/tidy checks the list.
 CONCURRENT = . ./arrow ./client/... ./cluster/... ./control ./dictionary ./evidence ./importer ./importer/internal/fix \
 	./importer/internal/importer ./internal/disk ./internal/format/journal ./internal/host/... ./internal/keytable \
-	./internal/reading/follow ./internal/remote/address ./internal/remote/framing ./internal/text/ctxio \
+	./internal/parallel ./internal/reading/follow ./internal/remote/address ./internal/remote/framing ./internal/text/ctxio \
 	./internal/text/records ./internal/wait ./partition ./query ./replay ./report ./segment ./server/... ./store/... \
-	./stream/... ./tier ./tier/bucket ./tier/tables ./verify
+	./stream/... ./tier ./tier/bucket ./tier/tables ./verify ./parquet
 # A process under the race detector sleeps for a second at its end unless told not to.
 RACE = CGO_ENABLED=1 GORACE="atexit_sleep_ms=50 $$GORACE"
 RACE_QUICK = $(RACE) $(FAST) $(TIER) -race -short -timeout 30m

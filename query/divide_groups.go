@@ -19,19 +19,21 @@ import (
 var errManyKeys = errors.New("query: too many groups to divide the parts")
 
 const (
-	// mergedGroups is the size of a worker's hash table from which a division by keys is faster.
-	mergedGroups = 1 << 15
-	// mergedCheapGroups is the same where keys lie close together, or intervals keep the workers' tables apart.
-	mergedCheapGroups = 1 << 18
+	// hashedPerMerged is how many keys a worker can hash and pass over in the time that it takes to merge a group.
+	hashedPerMerged = 40
+	// A worker's table is always merged up to mergedGroupsMin groups, and never beyond mergedGroupsMax.
+	mergedGroupsMin = 1 << 13
+	mergedGroupsMax = 1 << 18
 )
 
-// outgrows reports whether a worker's groups are too many for a division by parts.
-func (q *Query) outgrows(g *groups) bool {
-	most := mergedGroups
+// outgrows reports whether a worker's groups are too many for a division by parts. They are cheap if their keys lie
+// close together, or if intervals keep the workers' tables apart.
+func (e *execution) outgrows(g *groups) bool {
+	most := min(max(e.records/(hashedPerMerged*e.workers), mergedGroupsMin), mergedGroupsMax)
 	if g.p.cut != nil || g.table.IsDirect() {
-		most = mergedCheapGroups
+		most = mergedGroupsMax
 	}
-	return g.table.Len() > most/(shareMin/min(q.share, shareMin)) // tests lower both with the share
+	return g.table.Len() > most/max(1, shareMin/e.q.share) // tests lower it with the share
 }
 
 // mayDivideGroups reports whether runRanges can run a plan. A limit on the groups needs them in one table.

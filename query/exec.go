@@ -120,7 +120,7 @@ func (q *Query) executeParts(ctx context.Context, p *plan) (*groups, Stats, erro
 func (e *execution) runAll(q *Query, workers []*worker) []*worker {
 	first := workers[0]
 	e.next.Store(0)
-	e.asked = 0
+	e.asked, e.records = 0, recordsIn(e.parts)
 	if wanted := q.workersFor(e.parts); wanted > len(workers) {
 		releaseHelpers(e.p.mem, e.reserved)
 		e.reserved = reserveHelpers(e.p.mem, wanted)
@@ -153,6 +153,7 @@ type execution struct {
 	p        *plan
 	listed   int    // parts of the range
 	parts    []part // that headers don't rule out
+	records  int    // in those parts
 	workers  int
 	reserved int // workers whose buffers are charged
 	next     atomic.Int64
@@ -242,7 +243,7 @@ func (e *execution) run(w *worker) {
 			return
 		}
 		// Later on, starting again would cost more than merging.
-		if e.p.watchesKeys && e.workers > 1 && i < len(e.parts)/2 && e.q.outgrows(w.groups) {
+		if e.p.watchesKeys && e.workers > 1 && i < len(e.parts)/2 && e.outgrows(w.groups) {
 			e.fail(errManyKeys, i)
 			return
 		}

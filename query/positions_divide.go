@@ -80,6 +80,7 @@ func (p *positionRun) mergeRanges(ctx context.Context, d division, whole *accoun
 	times, total := noTimes, 0
 	var lists []sortedIDs
 	for i, r := range ranges {
+		r.accounts.keepSecondCurrencies()
 		times.include(r.times)
 		total += len(r.ids)
 		lists = append(lists, sortedIDs{source: i, table: r.accounts.keys, left: r.ids})

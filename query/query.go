@@ -246,14 +246,17 @@ type Stats struct {
 }
 
 func (q *Query) workersFor(parts []part) int {
-	if q.join != nil {
+	if q.join != nil { // it needs the parts in order, and is divided by keys
 		return 1
 	}
-	records := 0
+	return max(1, min(q.workersMax(), len(parts), 1+recordsIn(parts)/q.share))
+}
+
+func recordsIn(parts []part) (n int) {
 	for i := range parts {
-		records += parts[i].Len()
+		n += parts[i].Len()
 	}
-	return max(1, min(q.workersMax(), len(parts), 1+records/q.share))
+	return n
 }
 
 func (q *Query) workersMax() int {

@@ -1,0 +1,93 @@
+package query
+
+import (
+	"iter"
+	"maps"
+	"slices"
+
+	"example.com/ledger/shapes"
+)
+
+// finish books what is pending, and returns the holdings by key.
+func (a *accounts) finish(withLots bool) ([]uint32, error) {
+	if err := a.flush(); err != nil {
+		return nil, err
+	}
+	for i := range a.shards {
+		if err := a.shards[i].finish(a.mem, a.method, withLots); err != nil {
+			return nil, err
+		}
+	}
+	a.secondCurrency = map[uint64]bool{}
+	for id := 0; a.names != nil && id < a.keys.Len(); id++ {
+		a.secondCurrency[a.keys.Key(uint32(id))[1]] = true
+	}
+	return a.keys.Sorted(nil)
+}
+
+// keepSecondCurrencies removes the other instruments from a.secondCurrency. It is no part of finish, because a caller's
+// Dictionary need not be safe for several workers.
+func (a *accounts) keepSecondCurrencies() {
+	maps.DeleteFunc(a.secondCurrency, func(instrument uint64, _ bool) bool {
+		symbol, _ := a.names.Text(a.symbolField, instrument)
+		return !isInSecondCurrency(symbol)
+	})
+}
+
+func (a *accounts) positions(withLots bool) (iter.Seq[Position], error) {
+	ids, err := a.finish(withLots)
+	if err != nil {
+		return nil, err
+	}
+	a.keepSecondCurrencies()
+	return func(yield func(Position) bool) {
+		for batch := range slices.Chunk(ids, readAhead) {
+			for _, id := range batch {
+				a.prefetch(id)
+			}
+			for _, id := range batch {
+				if !yield(a.position(id, withLots)) {
+					return
+				}
+			}
+		}
+	}, nil
+}
+
+func (a *accounts) position(id uint32, withLots bool) Position {
+	key := a.keys.Key(id)
+	h, lots := a.holding(id)
+	p := Position{
+		Account: key[0], Instrument: key[1], Trades: h.trades,
+		Quantity: intValue(h.quantity, a.qty),
+		Cost:     intValue(h.cost, a.px+a.qty),
+		Realised: intValue(h.paid.neg(), a.px+a.qty),
+		Bought:   intValue(h.traded[shapes.Buy].wide(), a.qty),
+		Sold:     intValue(h.traded[shapes.Sell].wide(), a.qty),
+	}
+	if withLots {
+		for l := range lots.all(h.lots) {
+			p.Lots = append(p.Lots, Lot{intValue(int192Of(l.px), a.px), intValue(int192Of(l.qty), a.qty)})
+		}
+	}
+	p.Realised.num.add(p.Cost.num)
+	if a.fees != nil {
+		a.fees.complete(&p, id, a.px, a.qty)
+	}
+	p.SecondCurrency = a.secondCurrency[p.Instrument]
+	return p
+}
+
+// readAhead is how many holdings are loaded into the cache together. In the order of their keys they lie scattered.
+const readAhead = 32
+
+// prefetch reads a holding. The compiler keeps the loads only because it cannot see that the caller ignores the sum.
+//
+//go:noinline
+func (a *accounts) prefetch(id uint32) uint64 {
+	h, _ := a.holding(id)
+	return a.keys.Key(id)[0] + h.quantity[0] + uint64(h.trades)
+}
+
+// WholeValue returns a number without decimals, such as an account or an instrument, as a Value.
+func WholeValue(n uint64) Value { return intValue(int192{n}, 0) }
