@@ -164,8 +164,10 @@ func OpenRegistry(root string, o RegistryOptions) (*Registry, error) {
 		entries: make(map[string]*entry), renewed: make(map[*entry]bool), reopened: make(map[string]time.Time),
 	}
 	r.mode, r.owns = standalone{r}, !o.ReadOnly
+	r.scans.idle.processors = runtime.GOMAXPROCS(0)
 	if o.Node != nil {
 		r.mode, r.owns = clustered{r, o.Node}, false
+		r.scans.idle.processors = 0 // a node also appends what others replicate, which the lender does not see
 	}
 	if r.owns && o.BackgroundInterval >= 0 {
 		r.upkeep = newUpkeep(r)

@@ -46,6 +46,7 @@ func (o *opened) keepGuarded(p *host.Guarded) bool {
 
 // appendBatches hands a chain to the writer, and returns how many of its batches have an outcome.
 func (o *opened) appendBatches(h *Handle, session host.Session, batches []host.Batch) (int, error) {
+	h.registry.scans.idle.noteAppend()
 	p := o.guarded.Load()
 	if p == nil {
 		h.writer.AppendChain(o.conn.ctx, session, batches)

@@ -131,6 +131,12 @@ func (l log) Verify(ctx context.Context, progress func(done, total int64)) (*ver
 		if err != nil {
 			return nil, err
 		}
+		ctx := ctx
+		if served, ok := p.(interface {
+			Background(context.Context) context.Context
+		}); ok {
+			ctx = served.Background(ctx)
+		}
 		r, err := VerifyDir(ctx, dir, progress)
 		if err == nil {
 			r.Dir = p.Name()
