@@ -195,7 +195,7 @@ test-java: test-java-maven ## the same, and the conformance suite with the Java 
 # Maven would not lint classes that an earlier build has compiled.
 test-java-maven: ## lint, test and install java/ with MAVEN, then build and run its example and guide outside the clone
 	$(GO) build -ldflags='-s -w' -o bin/ ./cmd/ledgerctl
-	rm -rf java/*/target
+	rm -rf java/*/target bench/peers/java/target
 	LEDGERCTL=$(CURDIR)/bin/ledgerctl $(MAVEN) -f java/pom.xml -Plint install
 	$(FAST) $(TEST) ./examples/java -maven '$(MAVEN)'
 

@@ -105,6 +105,7 @@
       <id>lint</id>
       <modules>
         <module>lint</module>
+        <module>../bench/peers/java</module>
       </modules>
       <build>
         <plugins>

@@ -1,12 +1,19 @@
 <project xmlns="http://maven.apache.org/POM/4.0.0">
   <modelVersion>4.0.0</modelVersion>
-  <groupId>com.example.ledger</groupId>
+
+  <!-- The parent's profile lint checks these programs too. -->
+  <parent>
+    <groupId>com.example.ledger</groupId>
+    <artifactId>ledger-parent</artifactId>
+    <version>0.1.0</version>
+    <relativePath>../../../java/pom.xml</relativePath>
+  </parent>
+
   <artifactId>peers</artifactId>
-  <version>1</version>
 
   <properties>
-    <maven.compiler.release>17</maven.compiler.release>
-    <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
+    <maven.install.skip>true</maven.install.skip>
+    <maven.source.skip>true</maven.source.skip>
   </properties>
 
   <dependencies>
