@@ -18,7 +18,7 @@ import java.util.Set;
  */
 final class BatchQueue {
     private static final int CAPACITY = 4096;
-    private static final int BYTES_MAX = 4 << 20;
+    private static final int BYTES_MAX = 8 << 20; // half is gathered while the server syncs the other
 
     /** For each batch, its rows and then its symbols. */
     final Bytes content = new Bytes();
@@ -36,6 +36,9 @@ final class BatchQueue {
     LedgerException cause;
     /** The same, with the outcome of the batch that was at the head. */
     LedgerException failure;
+
+    /** The ticket of that batch. */
+    long failedAt;
 
     private final int[] counts = new int[CAPACITY];
     private final Receipt[] receipts = new Receipt[CAPACITY];
@@ -129,6 +132,7 @@ final class BatchQueue {
         }
         rewindInDoubt();
         this.cause = cause;
+        failedAt = head;
         failure = cause.with(inDoubt() > 0 ? Outcome.IN_DOUBT : Outcome.NOT_STORED);
         LedgerException aborted = aborted();
         for (boolean first = true; !isEmpty(); first = false) {

@@ -227,12 +227,15 @@ final class Pipeline {
     void drain(long limit, Outcome ifWaitFails) {
         lock.lock();
         try {
+            throwFailure();
             long end = queue.tail;
             long left = limit;
             while (queue.head < end) {
                 left = waitForChange(left, ifWaitFails);
             }
-            throwFailure();
+            if (queue.failedAt < end) { // another thread's close, or its later batch, says nothing about these
+                throwFailure();
+            }
         } finally {
             lock.unlock();
         }
@@ -275,11 +278,11 @@ final class Pipeline {
         }
     }
 
-    /** Takes no more batches, flushes, and frees the name. Only the first call does anything. */
+    /** Takes no more batches, flushes, and frees the name. A later call only joins the wait of the first. */
     void close(long limit) {
         lock.lock();
         try {
-            if (!closing) {
+            if (!closing || !queue.isEmpty()) {
                 closing = true;
                 flush(limit);
             }

@@ -80,7 +80,7 @@ public final class Producer<T> implements AutoCloseable {
 
     /**
      * Takes a copy of the next batch. It waits only for new dictionary strings, for the lookup of a unique key, and
-     * while 4,096 batches or 4 MiB are unacknowledged. After an exception, this batch was not taken.
+     * while 4,096 batches or 8 MiB are unacknowledged. After an exception, this batch was not taken.
      *
      * @param batch at least one record, and at most {@link LedgerStream#batchMax}
      */
@@ -223,7 +223,10 @@ public final class Producer<T> implements AutoCloseable {
      */
     public void close(Duration limit) {
         long span = Waits.nanos(limit);
-        open.remove(this);
-        pipeline.close(span);
+        try {
+            pipeline.close(span);
+        } finally {
+            open.remove(this); // only now, so that closing the client waits for the batches too
+        }
     }
 }

@@ -13,6 +13,9 @@ sealed class Scanner permits Subscription {
     /** What {@link #step} has come to. */
     enum State { RECORDS, CHECKPOINT, IDLE, STANDBY, END }
 
+    /** The bytes that the server may send ahead. The usual credit is used up by one large step. */
+    private static final int READ_AHEAD = 4 << 20;
+
     final Session session;
     final Batch batch;
     final Scan scan;
@@ -149,6 +152,7 @@ sealed class Scanner permits Subscription {
         dictionary.start(c);
         sessions.truncate(0);
         call = call(c, target, request, maxStaleness);
+        c.tell(Wire.GRANT, call.request, READ_AHEAD - Wire.CREDIT);
     }
 
     private static Call call(Connection c, Target target, Map<String, Object> scan, long maxStaleness) {

@@ -18,6 +18,8 @@ final class Sender {
     /** With so many frames unanswered, small batches wait and form a group. */
     private static final int SMALL_FRAMES_MAX = 4;
     private static final int SMALL_BYTES = 2048;
+    /** So many waiting bytes are worth a frame however many are unanswered. They can then share the next sync. */
+    private static final int WAKING_BYTES = 64 << 10;
     private static final int OUTCOME_FIELDS = 16;
 
     final Session session;
@@ -34,7 +36,7 @@ final class Sender {
     private int chain;
     private int window = WINDOW_MIN;
     private long newestAtOpen; // the server's newest batch number
-    private boolean asleep; // and would send another batch
+    private boolean asleep; // with nothing left to send
     private long deadline;
 
     Sender(Session session, Lock lock, BatchQueue queue, Claim claim, Symbols symbols) {
@@ -53,7 +55,8 @@ final class Sender {
 
     /** Tells the driving thread of a new batch. Any holder of the pipeline's lock may call it. */
     void notice() {
-        if (asleep) {
+        boolean worthWaking = unanswered() < SMALL_FRAMES_MAX || queue.content.size() - queue.sentBytes >= WAKING_BYTES;
+        if (asleep && worthWaking) {
             asleep = false;
             connection.wake();
         }
@@ -133,7 +136,7 @@ final class Sender {
     }
 
     private void awaitResponses() {
-        asleep = queue.sent == queue.tail && unanswered() < SMALL_FRAMES_MAX;
+        asleep = queue.sent == queue.tail;
         lock.unlock();
         try {
             connection.pump(Waits.SECOND);

@@ -22,6 +22,9 @@ import java.util.concurrent.atomic.AtomicBoolean;
  * @param <T> the type of the records
  */
 public sealed class StreamReader<T> implements Iterable<T>, AutoCloseable permits StreamConsumer {
+    /** A poll looks for records behind steps that have none. A filter on a busy stream can have those without end. */
+    private static final long CHECKPOINT_GRACE = 20 * Waits.MILLISECOND;
+
     private final Scanner scanner;
     private final Codec<T> codec;
     private final AtomicBoolean closed = new AtomicBoolean();
@@ -111,8 +114,8 @@ public sealed class StreamReader<T> implements Iterable<T>, AutoCloseable permit
             if (state == Scanner.State.END) {
                 break;
             }
-            boolean timeIsUp = state == Scanner.State.IDLE || state == Scanner.State.STANDBY;
-            if (state == Scanner.State.RECORDS || (timeIsUp && Waits.left(deadline) <= 0)) {
+            long grace = state == Scanner.State.CHECKPOINT ? CHECKPOINT_GRACE : 0;
+            if (state == Scanner.State.RECORDS || Waits.left(deadline + grace) <= 0) {
                 return scanner.batch;
             }
         }

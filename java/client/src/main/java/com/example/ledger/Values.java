@@ -18,6 +18,9 @@ final class Values {
             return field.stored(decimal(value));
         }
         if (value instanceof Instant instant) {
+            if (instant.equals(Instant.EPOCH) && field.offset != schema.time.offset) {
+                throw new IllegalArgumentException(instant + " would be stored as 0, which means no time");
+            }
             return schema.count(instant);
         }
         if (value == null && field.offset != schema.time.offset) {

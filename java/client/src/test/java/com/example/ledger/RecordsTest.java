@@ -97,6 +97,7 @@ class RecordsTest {
                 () -> batch.putLong(schema.field("huge"), -1),
                 () -> batch.put(schema.field("ts"), null),
                 () -> batch.put(schema.field("ts"), Instant.MAX),
+                () -> batch.put(schema.field("venue_ts"), Instant.EPOCH),
                 () -> batch.putLong(Schema.parse("ns flag:u8").field("flag"), 1));
         for (Runnable mistake : mistakes) {
             batch.add(2);

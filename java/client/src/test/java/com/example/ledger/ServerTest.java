@@ -32,6 +32,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -322,6 +323,56 @@ class ServerTest {
         assertEquals(ticks(0, 5000), read(stream("closing", 0), Scan.all()));
         assertFails(Reason.CLOSED, Outcome.NOT_STORED, () -> producer.send(ticks(0, 1)));
         assertFails(Reason.CLOSED, Outcome.NOT_STORED, () -> s.append(ticks(0, 1)));
+    }
+
+    /** A shutdown hook and the main thread may do any of these at once. */
+    @Test
+    void closesAndFlushesWaitForEachOther() throws Exception {
+        Ledger other = Ledger.connect(location, CREDENTIAL);
+        Producer<Tick> producer = other.ensure("hooks", Tick.class, UNSYNCED).producer("p", PLAIN);
+        producer.append(ticks(0, 7));
+        List<FutureTask<Void>> calls = new ArrayList<>();
+        signal("STOP");
+        try {
+            producer.send(ticks(7, 8));
+            for (Runnable call : List.<Runnable>of(producer::close, producer::flush, producer::close, other::close)) {
+                FutureTask<Void> task = new FutureTask<>(call, null);
+                calls.add(task);
+                Thread thread = new Thread(task);
+                thread.start();
+                while (!task.isDone() && thread.getState() != Thread.State.TIMED_WAITING) {
+                    Thread.sleep(1);
+                }
+                assertFalse(task.isDone(), "call " + calls.size() + " has not waited");
+            }
+        } finally {
+            signal("CONT");
+        }
+        for (FutureTask<Void> call : calls) {
+            call.get();
+        }
+        assertEquals(ticks(0, 8), read(stream("hooks", 0), Scan.all()));
+    }
+
+    @Test
+    void pollEndsWhileAFilterPassesOverRecords() throws Exception {
+        LedgerStream<Tick> s = stream("busy", 7);
+        AtomicBoolean polled = new AtomicBoolean();
+        FutureTask<Void> writing = new FutureTask<>(() -> {
+            for (int n = 0; !polled.get(); n++) {
+                assertTrue(n < 1_000_000, "the poll has not returned");
+                s.append(ticks(0, 7));
+            }
+        }, null);
+        try (StreamConsumer<Tick> consumer = s.consume("c", Scan.all().where("n < 0"))) {
+            new Thread(writing).start();
+            for (int i = 0; i < 5; i++) {
+                assertEquals(0, consumer.poll(Duration.ofMillis(20)).size());
+            }
+        } finally {
+            polled.set(true);
+        }
+        writing.get();
     }
 
     /** More readers wait than there are carriers, so the append runs only if none of them holds one. */
