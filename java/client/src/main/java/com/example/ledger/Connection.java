@@ -17,6 +17,8 @@ import java.util.zip.CRC32;
  */
 final class Connection {
     private static final long KEEP_ALIVE = 3 * Waits.SECOND;
+    /** What a pump does not read waits in the socket, so that a reader's buffer stays small. */
+    private static final int PUMP_READS = 2;
 
     final Address address;
     /** The frames that are not yet written. */
@@ -162,7 +164,7 @@ final class Connection {
         if (failure != null) {
             throw failure;
         }
-        transfer(Math.min(span, Math.min(patience / 4, KEEP_ALIVE)));
+        transfer(Math.min(span, Math.min(patience / 4, KEEP_ALIVE)), PUMP_READS);
         long now = System.nanoTime();
         if (pinged && now - pingedAt > patience) {
             fail(new SocketTimeoutException("no response for " + patience / Waits.MILLISECOND + " ms"));
@@ -178,7 +180,7 @@ final class Connection {
     /** Is pump for a connection on which no thread waits. */
     void tend() {
         if (failure == null) {
-            transfer(0);
+            transfer(0, Integer.MAX_VALUE);
         }
         if (failure == null && System.nanoTime() - sentAt > KEEP_ALIVE) {
             ping();
@@ -191,14 +193,14 @@ final class Connection {
         }
     }
 
-    private void transfer(long span) {
+    private void transfer(long span, int readsMax) {
         try {
             link.write(out);
             if (span > 0) {
                 link.await(span);
             }
             boolean more = true;
-            while (more && failure == null) {
+            for (int reads = 0; reads < readsMax && more && failure == null; reads++) {
                 int before = in.size();
                 if (!link.read(in)) {
                     return;
