@@ -145,6 +145,10 @@ public final class Scan {
         return settings.containsKey("reverse");
     }
 
+    boolean follows() {
+        return settings.containsKey("follow");
+    }
+
     boolean isNet() {
         return "apply".equals(settings.get("amendments"));
     }

@@ -152,7 +152,9 @@ sealed class Scanner permits Subscription {
         dictionary.start(c);
         sessions.truncate(0);
         call = call(c, target, request, maxStaleness);
-        c.tell(Wire.GRANT, call.request, READ_AHEAD - Wire.CREDIT);
+        if (!scan.follows()) { // a slow consumer would only have more small steps to commit
+            c.tell(Wire.GRANT, call.request, READ_AHEAD - Wire.CREDIT);
+        }
     }
 
     private static Call call(Connection c, Target target, Map<String, Object> scan, long maxStaleness) {
