@@ -7,8 +7,8 @@ import (
 	"example.com/ledger/wire"
 )
 
-// A frame costs both sides far more than a small batch does. So once a few frames are unanswered, small batches wait for
-// the next response and then travel as a group. There is no timer: the slower the server, the larger the groups.
+// A frame costs both sides far more than a small batch does. So once a few frames are unanswered, small batches wait
+// for the next response and then travel as a group. There is no timer: the slower the server, the larger the groups.
 const (
 	// promptFrames are sent without waiting, so that a moderate rate of batches loses no time.
 	promptFrames = 8

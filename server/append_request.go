@@ -68,7 +68,8 @@ func (r *request) addBatches(batches []host.Batch, id stream.ProducerID) []host.
 // answer returns the response for the outcomes of the request's batches.
 func (r *request) answer(batches []host.Batch, durable stream.Seq, remembered int) wire.Message {
 	if r.counts != nil {
-		return &wire.AppendedGroup{Durable: uint64(durable), Remembered: uint32(remembered), Outcomes: outcomesOf(batches)}
+		return &wire.AppendedGroup{Durable: uint64(durable), Remembered: uint32(remembered),
+			Outcomes: outcomesOf(batches)}
 	}
 	b := &batches[0]
 	if b.Err != nil {

@@ -90,7 +90,8 @@ func (w nodeWriter) appendGroup(ctx context.Context, s host.Session, chain []hos
 	defer all.Release()
 	batch := w.chained(s, &chain[0])
 	batch.Records = all.Rows
-	x, remembered := cluster.Internal(access.Key{}).AppendGroup(ctx, w.node, w.h.Name(), batch, all.Counts, chain[0].Term)
+	api := cluster.Internal(access.Key{})
+	x, remembered := api.AppendGroup(ctx, w.node, w.h.Name(), batch, all.Counts, chain[0].Term)
 	if errors.Is(x.Err, errors.ErrUnsupported) {
 		return false
 	}

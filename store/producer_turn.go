@@ -17,8 +17,7 @@ func (t *turn) take(ctx context.Context) error {
 	if t.waiting.Load() == 0 && t.taken.CompareAndSwap(false, true) {
 		return nil
 	}
-	// Whoever gives the turn up from here on sees a waiter. Only the first tries at once, so that nobody is overtaken
-	// again and again.
+	// From here on, give sees a waiter. Only the first tries at once, so that none is overtaken again and again.
 	first := t.waiting.Add(1) == 1
 	defer t.waiting.Add(-1)
 	for try := first; !try || !t.taken.CompareAndSwap(false, true); try = true {

@@ -62,7 +62,7 @@ func (r *chainRun) check(newest uint64) {
 		want := recs(r.schema, int(number), chainBatchSize(number))
 		for ; len(want) > 0; want = want[r.schema.Width():] {
 			got, err := snap.Get(nil, next)
-			if _, gone := errors.AsType[*DroppedError](err); !gone && (err != nil || !bytes.Equal(got[8:21], want[8:21])) {
+			if err != nil || !bytes.Equal(got[8:21], want[8:21]) {
 				r.Fatalf("record %d, of batch %d: %x, %v", next, number, got, err)
 			}
 			next++
@@ -107,7 +107,8 @@ func TestChainsSurviveCrashes(t *testing.T) {
 				r.s = must[*Stream](t)(OpenOn(d.FS(), "/s", OpenOptions{}))
 				found := must[ProducerInfo](t)(r.s.Producer(chainProducer)).Newest
 				if found < acknowledged || found > newest {
-					t.Fatalf("%v, seed %d: the newest batch is %d, want %d to %d", mode, seed, found, acknowledged, newest)
+					t.Fatalf("%v, seed %d: the newest batch is %d, want %d to %d",
+						mode, seed, found, acknowledged, newest)
 				}
 				for ; newest > found; newest-- {
 					delete(r.firsts, newest)

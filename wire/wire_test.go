@@ -166,7 +166,8 @@ func TestGoldenFrames(t *testing.T) {
 	}
 	var want []byte
 	// New frames get a new file.
-	for _, name := range []string{"frames.golden", "calls.golden", "sessions.golden", "unique.golden", "groups.golden"} {
+	files := []string{"frames.golden", "calls.golden", "sessions.golden", "unique.golden", "groups.golden"}
+	for _, name := range files {
 		frames, err := os.ReadFile(filepath.Join("testdata", name))
 		if err != nil {
 			t.Fatal(err)

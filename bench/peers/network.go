@@ -39,7 +39,8 @@ func (r *run) compareServers() error {
 }
 
 func (r *run) compareClusters() error {
-	return r.compareOnNetwork(3, []networkSystem{ledgerSystem, kafkaSystem, aeronSystem}, rowsOf("Three nodes, synced", 1))
+	return r.compareOnNetwork(3, []networkSystem{ledgerSystem, kafkaSystem, aeronSystem},
+		rowsOf("Three nodes, synced", 1))
 }
 
 func (r *run) compareOnNetwork(nodes int, systems []networkSystem, durabilities ...networkRows) error {

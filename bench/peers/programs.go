@@ -32,7 +32,8 @@ func build(home string, peers bool) (programs, error) {
 			return p, err
 		}
 		steps = append(steps,
-			[]string{"mvn", "-q", "-B", "-f", "peers/java", "dependency:copy-dependencies", "-DoutputDirectory=" + jars},
+			[]string{"mvn", "-q", "-B", "-f", "peers/java", "dependency:copy-dependencies",
+				"-DoutputDirectory=" + jars},
 			append([]string{"javac", "-proc:none", "-cp", p.classPath, "-d", classes}, sources...))
 	}
 	for _, step := range steps {

@@ -92,7 +92,8 @@ func startKafka(r *run, g *group, nodes int) *process {
 	for i := range nodes {
 		file := fmt.Sprintf("node%d.properties", i)
 		g.write(file, fmt.Sprintf(kafkaSettings, i, brokers[i], controllers[i], strings.Join(voters, ",")))
-		g.finish(r.programs.java(nil, "kafka.tools.StorageTool", "format", "-t", "LedgerPeersBenchmarkAA", "-c", file)...)
+		format := r.programs.java(nil, "kafka.tools.StorageTool", "format", "-t", "LedgerPeersBenchmarkAA", "-c", file)
+		g.finish(format...)
 		g.start(r.programs.java(brokerHeap, "kafka.Kafka", file)...)
 	}
 	return g.start(r.programs.peer("kafka", strings.Join(brokers, ","), strconv.Itoa(nodes))...)

@@ -16,7 +16,8 @@ var examples = []Command{
 	{Kind: Append, Stream: 2, Packed: true, At: 4, HasAt: true, Body: []byte("packed")},
 	{Kind: Create, Body: []byte("{}")},
 	{Kind: Seal, Stream: 2, Body: []byte{}},
-	{Kind: Append, Stream: 1, Producer: [16]byte{9}, Number: 3, Group: NewGroup(2).Add(1, 4).Add(2, 5), Body: []byte{1, 2, 3}},
+	{Kind: Append, Stream: 1, Producer: [16]byte{9}, Number: 3, Group: NewGroup(2).Add(1, 4).Add(2, 5),
+		Body: []byte{1, 2, 3}},
 }
 
 func entryOf(commands []Command) []byte {

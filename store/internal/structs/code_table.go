@@ -82,7 +82,7 @@ func (t *codeTable) add(text string, code uint64) {
 	}
 }
 
-// grow replaces the slots. Whoever still reads the old ones misses only later strings.
+// grow replaces the slots. A goroutine that still reads the old ones misses only later strings.
 func (t *codeTable) grow() {
 	slots := make([]atomic.Pointer[codeEntry], 1<<bits.Len(uint(4*t.used+15)))
 	if old := t.slots.Load(); old != nil {
