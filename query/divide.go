@@ -157,23 +157,34 @@ func (q *Query) rangesOf(records uint64) int {
 	return min(q.workersMax(), 1+int(min(records/uint64(q.share), rangesMax-1)))
 }
 
-// reserveHelpers returns how many of the wanted workers have room for their buffers, which may take a quarter of the
-// budget. Call releaseHelpers with the result.
+// affordable returns how many of the wanted workers a budget allows. Their buffers may take a quarter of it.
+func affordable(mem *Budget, wanted int) int {
+	return int(min(int64(wanted), 1+mem.Limit()/4/helperBytes))
+}
+
+// reserveHelpers returns how many of the wanted workers have room for their buffers now. Call releaseHelpers with the
+// result.
 func reserveHelpers(mem *Budget, wanted int) (workers int) {
-	helpers := min(int64(wanted-1), mem.Limit()/4/helperBytes)
-	if helpers <= 0 || mem.Reserve(helpers*helperBytes) != nil {
+	workers = affordable(mem, wanted)
+	if workers <= 1 || mem.Reserve(int64(workers-1)*helperBytes) != nil {
 		return 1
 	}
-	return 1 + int(helpers)
+	return workers
 }
 
 func releaseHelpers(mem *Budget, workers int) { budget.Return(mem, int64(workers-1)*helperBytes) }
 
 // inRanges calls scan for each range of a division by keys, with a query of one worker that is limited to it. There
 // may be fewer ranges than d has. It returns the results in their order, and reports gaps once.
+//
+// The ranges never depend on what is free in the budget. A pass over a set calls this for each partition, and a key
+// must reach the same worker in all of them.
 func inRanges[T any](ctx context.Context, q *Query, mem *Budget, d division,
 	scan func(ctx context.Context, one *Query) (T, error)) ([]T, error) {
-	d.workers = reserveHelpers(mem, d.workers)
+	d.workers = affordable(mem, d.workers)
+	if reserveHelpers(mem, d.workers) < d.workers {
+		return nil, errParallel
+	}
 	defer releaseHelpers(mem, d.workers)
 	results, gaps := make([]T, d.workers), make([][]stream.DroppedError, d.workers)
 	shared, stop := context.WithCancelCause(ctx)
