@@ -55,6 +55,7 @@ type executionChains struct {
 	*amender
 	scope      *tree // holds for each fill that the query may select, before or after a correction
 	days       Pred  // holds for the days of the scope
+	amenders   Pred  // holds for the amendments that are not too old for the scope, whatever its symbols
 	amendments []*chainLink
 	byPlace    map[recordPlace]*chainLink // the amendments and their targets
 	unlinked   []*chainLink               // amendments whose targets are still to be kept

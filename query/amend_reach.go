@@ -25,6 +25,8 @@ const (
 	lookedUpMax = 4096
 	scannedMax  = 8
 	listedMax   = 64 // to rule out by their bounds, if the index serves the scope
+	// recountedMax bounds the records of a period that are scanned to learn how few of them are in the scope.
+	recountedMax = 1 << 19
 	// roundsMax bounds the searches for further links. After them, all amendments are read at once.
 	roundsMax = 8
 )
@@ -44,13 +46,17 @@ func (c *executionChains) findAmendments(ctx context.Context) error {
 		fixed = append(fixed, c.q.columnsOf(m)...)
 	}
 	c.scope = c.filter.t.on(fixed)
+	bySymbol := slices.Contains(c.scope.columns(nil), c.roles.sym.Index)
 	complete, err := c.firstRound(ctx)
+	if err == nil && !complete && bySymbol {
+		err = c.findMoves(ctx)
+	}
 	for round := 1; err == nil; round++ {
 		if err := c.linkKept(ctx); err != nil || complete {
 			return err
 		}
 		// A fill that has moved into the scope may have amendments with any symbol.
-		outgrown := c.moved && slices.Contains(c.scope.columns(nil), c.roles.sym.Index)
+		outgrown := c.moved && bySymbol
 		if len(c.frontier) == 0 && !outgrown {
 			return nil
 		}
@@ -62,6 +68,28 @@ func (c *executionChains) findAmendments(ctx context.Context) error {
 		}
 	}
 	return err
+}
+
+// findMoves keeps the corrections that give a fill a symbol of the scope, although they are outside it themselves, as
+// one after the end of its period is. The first round misses them, because their fills are outside it too.
+func (c *executionChains) findMoves(ctx context.Context) error {
+	sym := c.roles.sym.Index
+	others := slices.DeleteFunc(c.scope.columns(nil), func(id int) bool { return id == sym })
+	if len(others) == 0 {
+		return nil
+	}
+	batch := &amendmentBatch{executionChains: c, named: true, anySymbol: c.scope.on(others)}
+	where := And(c.flagged(), c.amenders, c.scope.on([]int{sym}).pred())
+	err := c.eachExecution(ctx, where, func(l *chainLink) error {
+		if l.isBust() || c.inScope(l) {
+			return nil
+		}
+		return batch.add(ctx, l)
+	})
+	if err != nil {
+		return err
+	}
+	return batch.examine(ctx)
 }
 
 // flagged holds for all amendments, and for few other records.
@@ -82,8 +110,12 @@ func (c *executionChains) firstRound(ctx context.Context) (complete bool, _ erro
 	if err != nil {
 		return false, err
 	}
+	small, err := c.scopeIsSmall(ctx, records)
+	if err != nil {
+		return false, err
+	}
 	limit := math.MaxInt
-	if records <= lookedUpMax && c.q.watched == nil {
+	if small {
 		limit = scannedMax
 		if c.scopeIsIndexed() { // then even ruling out the older parts would cost more
 			if few, _ := c.listFlagged(anyPart, listedMax); few == nil {
@@ -114,6 +146,23 @@ func (c *executionChains) firstRound(ctx context.Context) (complete bool, _ erro
 		return false, err
 	}
 	return complete && !c.passedOver, batch.examine(ctx)
+}
+
+// scopeIsSmall reports whether the fills of the scope can be looked up by ID, given a bound on their number. That
+// ignores symbols, and one symbol has few of a short period's records.
+func (c *executionChains) scopeIsSmall(ctx context.Context, atMost int64) (bool, error) {
+	switch {
+	case c.q.watched != nil || atMost > recountedMax:
+		return false, nil
+	case atMost <= lookedUpMax:
+		return true, nil
+	}
+	r, err := From(c.q.snapshots()...).Workers(c.q.workers).Where(c.scope.pred()).Run(ctx, Count())
+	if err != nil {
+		return false, err
+	}
+	records, _ := r.At(0, 0).Int64()
+	return records <= lookedUpMax, nil
 }
 
 // startFromScope makes all fills of the scope the frontier, with their copies.
@@ -192,7 +241,11 @@ func (c *executionChains) measureScope(ctx context.Context) (records int64, reac
 	from.day, _ = r.At(0, 2).Int64()
 	lastDay, _ := r.At(0, 3).Int64()
 	c.days = Between(c.roles.day.Name, from.day, lastDay)
-	reachable, err := NewFilter(c.q.s, c.amendersOf(from))
+	c.amenders = c.amendersOf(from)
+	if records == 0 {
+		c.amenders = Or()
+	}
+	reachable, err := NewFilter(c.q.s, c.amenders)
 	if err != nil {
 		return 0, nil, err
 	}
@@ -218,9 +271,19 @@ func (c *executionChains) nextRound(ctx context.Context) error {
 // An amendmentBatch holds amendments until it is known whether they concern the query.
 type amendmentBatch struct {
 	*executionChains
-	named bool // they were found by the ID of a record that is kept
-	list  []*chainLink
-	cost  int // see batchSize
+	named     bool  // they were found by the ID of a record that is kept, or by findMoves
+	anySymbol *tree // the scope without its condition on sym; nil except in findMoves
+	list      []*chainLink
+	cost      int // see batchSize
+}
+
+// movesIntoScope reports whether a correction's symbol may be all that its fill lacks to be in the scope.
+func (b *amendmentBatch) movesIntoScope(l *chainLink) bool {
+	target := l.target.link
+	if b.anySymbol == nil || target == nil || !b.movesTo(l.rec, target.rec) {
+		return false
+	}
+	return target.flags != 0 || b.filter.match(b.anySymbol, target.rec)
 }
 
 // batchSize returns how many amendments to examine at once, if the last batch read cost records too many. Where
@@ -253,7 +316,7 @@ func (b *amendmentBatch) examine(ctx context.Context) error {
 	}
 	concerns := func(c *choice) bool { return c.link != nil && (c.link.kept || b.inScope(c.link)) }
 	for _, l := range list {
-		if l.rivalInScope || slices.ContainsFunc(l.choices(), concerns) {
+		if l.rivalInScope || b.movesIntoScope(l) || slices.ContainsFunc(l.choices(), concerns) {
 			l.resolved = true
 			if err := b.keepAmendment(l); err != nil {
 				return err

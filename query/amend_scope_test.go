@@ -1,6 +1,7 @@
 package query
 
 import (
+	"fmt"
 	"math/rand/v2"
 	"slices"
 	"testing"
@@ -88,6 +89,41 @@ func TestSelectedRivalIsAmbiguous(t *testing.T) {
 		orPanic(stored().Where(where).Amend(o).Run(t.Context(), Count()))
 		if !ambiguous {
 			t.Errorf("where %v: no doubt", where)
+		}
+	}
+}
+
+// The periods have more than lookedUpMax records, of which a symbol has few. Some corrections come after the period,
+// and some of those move a fill to another symbol.
+func TestOneSymbolOfAPeriodMatchesNaiveFills(t *testing.T) {
+	const symbols, records = 8, lookedUpMax + 2000
+	r := rand.New(rand.NewPCG(1, 88))
+	log := make([]shapes.Execution, records)
+	for i := range log {
+		log[i] = shapes.Execution{TS: int64(i), Kind: shapes.Execute, Px: 1 + r.Int64N(9), Qty: 1 + r.Int64N(9),
+			Sym: 1 + r.Uint32N(symbols), Day: uint32(i / 3000), Exec: id40("E%d", i), Order: id40("O%d", i)}
+		if i%32 != 31 {
+			continue
+		}
+		fill := log[r.IntN(i)/2*2]
+		log[i].Ref, log[i].Order, log[i].Flags = fill.Exec, fill.Order, shapes.FlagCorrect
+		if log[i].Day > fill.Day || r.IntN(4) > 0 {
+			log[i].Sym = fill.Sym
+		}
+	}
+	stored, model := executionsOf(t, log), executionsOf(t, naiveFills(log)...)
+	sums := func(q *Query) string {
+		result := orPanic(q.Run(t.Context(), Count(), Sum("qty"), Sum("px")))
+		return fmt.Sprint(result.At(0, 0), result.At(0, 1), result.At(0, 2))
+	}
+	for sym := 1; sym <= symbols; sym++ {
+		for _, period := range []Pred{Ge("ts", 1500), Lt("ts", lookedUpMax+200), Between("ts", 3000, 3500),
+			Lt("ts", 600), Between("ts", 100, 900)} {
+			where := And(Eq("sym", sym), period)
+			got, want := sums(stored().Where(where).Amend(AmendmentOptions{})), sums(model().Where(where))
+			if got != want {
+				t.Errorf("%v: %s, want %s", where, got, want)
+			}
 		}
 	}
 }
