@@ -275,6 +275,9 @@ func (a *applier) append(c command.Command, o state.Outcome) error {
 	bytes := int64(o.End-o.First) * int64(o.Stream.Schema.Width())
 	a.load.bytes += bytes
 	a.e.n.tiers.pacer.appended(bytes)
+	if notify := a.e.n.onAppend.Load(); notify != nil {
+		(*notify)()
+	}
 	return a.e.store.Apply(o.Stream, c, o.First)
 }
 

@@ -34,3 +34,6 @@ func (internalAPI) AppendGroup(ctx context.Context, n *Node, name string, b Batc
 
 // RestrictToTerm makes a new Consumer's changes take effect in one term or not at all. 0 is any term.
 func (internalAPI) RestrictToTerm(c *Consumer, term uint64) { c.term = term }
+
+// OnAppend makes n call notify before it applies an append, whichever node has received that. notify must be quick.
+func (internalAPI) OnAppend(n *Node, notify func()) { n.onAppend.Store(&notify) }

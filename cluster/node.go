@@ -49,6 +49,8 @@ type Node struct {
 	events     events
 	expiry     atomic.Int64 // of the certificate, in Unix seconds; 0 if unknown
 
+	onAppend atomic.Pointer[func()] // see internalAPI.OnAppend
+
 	mu     sync.Mutex
 	engine *engine // nil while the node takes over a checkpoint
 	last   *engine // the newest that there was

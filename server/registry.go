@@ -167,7 +167,7 @@ func OpenRegistry(root string, o RegistryOptions) (*Registry, error) {
 	r.scans.idle.processors = runtime.GOMAXPROCS(0)
 	if o.Node != nil {
 		r.mode, r.owns = clustered{r, o.Node}, false
-		r.scans.idle.processors = 0 // a node also appends what others replicate, which the lender does not see
+		r.scans.idle.watch(o.Node)
 	}
 	if r.owns && o.BackgroundInterval >= 0 {
 		r.upkeep = newUpkeep(r)

@@ -5,6 +5,8 @@ import (
 	"sync/atomic"
 	"time"
 
+	"example.com/ledger/cluster"
+	"example.com/ledger/internal/access"
 	"example.com/ledger/internal/parallel"
 )
 
@@ -31,6 +33,9 @@ func (l *lender) noteAppend() {
 		l.quietFrom.Store(int64(quiet))
 	}
 }
+
+// watch makes l give way to the appends that other nodes replicate, which pass no handler of this server.
+func (l *lender) watch(n *cluster.Node) { cluster.Internal(access.Key{}).OnAppend(n, l.noteAppend) }
 
 // workers returns how many workers of a scan may run now.
 func (l *lender) workers(granted int) int {

@@ -1,10 +1,17 @@
 package server
 
 import (
+	"context"
+	"runtime"
 	"sync/atomic"
 	"testing"
+	"time"
 
+	"example.com/ledger/client"
+	"example.com/ledger/cluster"
 	"example.com/ledger/internal/parallel"
+	"example.com/ledger/internal/testkit/poll"
+	"example.com/ledger/schema"
 )
 
 func TestLoneScanBorrowsIdleProcessors(t *testing.T) {
@@ -43,5 +50,43 @@ func TestLoneScanBorrowsIdleProcessors(t *testing.T) {
 	j.idle.quietFrom.Store(0)
 	if n := j.idle.workers(8); n != 16 {
 		t.Errorf("%d workers after the appends", n)
+	}
+}
+
+func TestEveryNodeGivesWayToReplicatedAppends(t *testing.T) {
+	t.Parallel()
+	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	defer cancel()
+	members := startMembers(t, ctx)
+	sch, err := schema.New(schema.Nanosecond, schema.Field{Name: "n", Kind: schema.U64})
+	if err != nil {
+		t.Fatal(err)
+	}
+	byLeader(t, ctx, members, func(n *cluster.Node) error {
+		return n.Create(ctx, "orders", cluster.StreamOptions{Schema: sch, Capacity: 64})
+	})
+	for i, m := range members {
+		if n := m.registry.scans.idle.workers(1); n != runtime.GOMAXPROCS(0) {
+			t.Errorf("idle node %d lends %d processors", i, n)
+		}
+	}
+	c, err := client.Dial(ctx, members[0].address, client.Options{Token: testToken})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer c.Close()
+	s, err := c.Open(ctx, "orders")
+	if err != nil {
+		t.Fatal(err)
+	}
+	p, err := s.AppendAsync(ctx, make([]byte, sch.Width()))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if _, _, err := p.Wait(ctx); err != nil {
+		t.Fatal(err)
+	}
+	for _, m := range members {
+		poll.Until(t, "a node notes the append", func() bool { return m.registry.scans.idle.quietFrom.Load() > 0 })
 	}
 }
