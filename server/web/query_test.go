@@ -176,3 +176,14 @@ func TestQueryLinkParameters(t *testing.T) {
 	b.mentions(".notice", "wehre")
 	b.goTo("#/fills/tape?at=soon", `document.activeElement.matches('#at[aria-invalid]')`)
 }
+
+// TestQueryOfManyRows checks that a long result is shown in pages, and that one too large for a tab is refused.
+func TestQueryOfManyRows(t *testing.T) {
+	root := t.TempDir()
+	newStream(t, root, 170_000)
+	b := open(t, browser(t), serve(t, root), 1280)
+	b.goTo("#/fills/query?select=count()&by=seq", formReady)
+	b.shows("#position", "Rows 1–200 of 170,000")
+	b.submit("select", "count() as "+strings.Repeat("n", 400))
+	b.shows(".notice", "The result is larger than 64 MiB: ask for fewer rows, or use ledgerctl.")
+}

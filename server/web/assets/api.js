@@ -53,10 +53,29 @@ const query = (params) => {
   return text ? `?${text}` : '';
 };
 
+// A server limits an answer only by its own memory, and a tab has far less.
+const answerMiB = 64;
+
+// readJSON parses an answer, or stops its download if it is too large.
+async function readJSON(res) {
+  const reader = res.body.getReader();
+  const decoder = new TextDecoder();
+  let [text, bytes] = ['', 0];
+  for (;;) {
+    const { value, done } = await reader.read();
+    if (done) return JSON.parse(text);
+    bytes += value.length;
+    if (bytes > answerMiB * 2 ** 20) break;
+    text += decoder.decode(value, { stream: true });
+  }
+  await reader.cancel();
+  throw new RangeError(`The result is larger than ${answerMiB} MiB: ask for fewer rows, or use ledgerctl.`);
+}
+
 // get returns an answer in JSON: get('streams'), get('streams/fills/candles', {every: '1m'}).
 export async function get(path, params = {}, signal) {
   const res = await request(`api/v1/${path}${query(params)}`, { signal });
-  return { ...(await res.json()), notes: notes(res) };
+  return { ...(await readJSON(res)), notes: notes(res) };
 }
 
 // notes decodes the Ledger-Note headers, which are string literals of Go.
