@@ -17,7 +17,7 @@ func TestServeContinuesAfterFailure(t *testing.T) {
 	for _, args := range [][]string{
 		{"create", dir, "--shape", "fill"}, {"query", dir, "-s", "sum(unknown)"}, {"query", dir, "-s", "count()"},
 	} {
-		if err := json.NewEncoder(&in).Encode(request{args, result}); err != nil {
+		if err := json.NewEncoder(&in).Encode(request{Args: args, Stdout: result}); err != nil {
 			t.Fatal(err)
 		}
 	}
