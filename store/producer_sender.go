@@ -200,7 +200,7 @@ func (p *sender) send(ctx context.Context, rows []byte) (*Pending, error) {
 	case count == 0:
 	case p.s.Partitions() > 0:
 		pending.receipt, err = p.sendRouted(ctx, rows)
-	case count > p.s.BatchMax():
+	case count > 1 && count > p.s.BatchMax(): // asking takes a lock, and one record always fits
 		err = fmt.Errorf("%w: %d records, and the limit is %d", stream.ErrBatchTooLarge, count, p.s.BatchMax())
 	default:
 		pending.receipt, err = p.pipelines[0].Send(ctx, rows)

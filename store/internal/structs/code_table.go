@@ -70,6 +70,18 @@ func (t *codeTable) find(text string) *codeEntry {
 	}
 }
 
+// putCodes stores the codes of the strings from index i on, and returns the index of the first that has none.
+func (t *codeTable) putCodes(to, from Values, i, size int) int {
+	for ; i < from.n; i++ {
+		e := t.find(*(*string)(from.at(i)))
+		if e == nil {
+			break
+		}
+		copyValue(to.at(i), unsafe.Pointer(&e.code), uintptr(size)) // its low bytes come first
+	}
+	return i
+}
+
 // add gives a string a code, in place of any that it had.
 func (t *codeTable) add(text string, code uint64) {
 	if t.slots.Load() == nil || 2*(t.used+1) > len(*t.slots.Load()) {

@@ -29,10 +29,14 @@ func (c *Codec) Encode(ctx context.Context, dst []byte, from Values) ([]byte, er
 	for {
 		clear(rows)
 		var unknown unknownStrings
-		for i := range from.n {
-			if failed, err := c.encodeRecord(unsafe.Pointer(&rows[i*c.width]), from.at(i), &unknown); err != nil {
-				return dst, fmt.Errorf("record %d of the batch: %s: %w", i, failed.label, err)
-			}
+		var err error
+		if from.n == 1 {
+			err = c.encodeRecord(unsafe.Pointer(&rows[0]), from.first, &unknown)
+		} else if from.n > 1 {
+			err = c.encodeColumns(c.records(rows, from.n), from, &unknown)
+		}
+		if err != nil {
+			return dst, err
 		}
 		if unknown == nil {
 			return all, nil
@@ -43,8 +47,8 @@ func (c *Codec) Encode(ctx context.Context, dst []byte, from Values) ([]byte, er
 	}
 }
 
-// encodeRecord fills a zeroed record from a struct. With an error it returns the column.
-func (c *Codec) encodeRecord(record, value unsafe.Pointer, unknown *unknownStrings) (*column, error) {
+// encodeRecord fills one zeroed record. Setting up the loops of encodeColumns would double its time.
+func (c *Codec) encodeRecord(record, value unsafe.Pointer, unknown *unknownStrings) error {
 	for _, m := range c.moves {
 		copyValue(unsafe.Add(record, m.at), unsafe.Add(value, m.offset), m.size)
 	}
@@ -69,10 +73,73 @@ func (c *Codec) encodeRecord(record, value unsafe.Pointer, unknown *unknownStrin
 			}
 		}
 		if err := c.encodeField(column, unsafe.Slice((*byte)(to), column.size), from, unknown); err != nil {
-			return column, err
+			return column.refuse(0, err)
 		}
 	}
-	return nil, nil
+	return nil
+}
+
+// encodeColumns fills zeroed records, one field after the other.
+func (c *Codec) encodeColumns(to, from Values, unknown *unknownStrings) error {
+	for _, m := range c.moves {
+		copyEach(to.shifted(m.at), from.shifted(m.offset), m.size)
+	}
+	for j := range c.columns {
+		column := &c.columns[j]
+		to, from := to.shifted(uintptr(column.at)), from.shifted(column.offset)
+		for i := column.putUsual(to, from, 0); i < from.n; i = column.putUsual(to, from, i+1) {
+			if err := c.encodeField(column, to.bytes(i, column.size), from.at(i), unknown); err != nil {
+				return column.refuse(i, err)
+			}
+		}
+	}
+	return nil
+}
+
+// putUsual stores the values from index i on, and returns the index of the first that it leaves to encodeField.
+func (c *column) putUsual(to, from Values, i int) int {
+	switch c.usual {
+	case usualTime:
+		return putTimes(to, from, i)
+	case usualID:
+		return putIDs(to, from, i, c.size)
+	case usualString:
+		return c.strings.codes.putCodes(to, from, i, c.size)
+	}
+	if c.form == integer {
+		return c.putIntegers(to, from, i)
+	}
+	return i
+}
+
+func putTimes(to, from Values, i int) int {
+	for ; i < from.n; i++ {
+		v, fits := nanosecondsOf((*time.Time)(from.at(i)))
+		if !fits || v == 0 {
+			break
+		}
+		*(*int64)(to.at(i)) = v
+	}
+	return i
+}
+
+func putIDs(to, from Values, i, size int) int {
+	for i < from.n && putPrintable(to.at(i), size, *(*string)(from.at(i))) {
+		i++
+	}
+	return i
+}
+
+func (c *column) putIntegers(to, from Values, i int) int {
+	size := c.own.Size()
+	for i < from.n && convertInteger(to.bytes(i, c.size), c.Kind, from.bytes(i, size), c.own) == nil {
+		i++
+	}
+	return i
+}
+
+func (c *column) refuse(index int, err error) error {
+	return fmt.Errorf("record %d of the batch: %s: %w", index, c.label, err)
 }
 
 // copyValue copies 1, 2, 4 or 8 bytes. A call of copy would cost more than a move of a fixed size.
