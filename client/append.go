@@ -40,7 +40,8 @@ type appends struct {
 	pause  bool  // run waits before they are sent again
 	moved  error // the link's node doesn't lead: run goes to another one
 
-	remembered int // of the producer's batches, as a server said last: see window
+	apart      bool // the caller makes full batches, and keeps few of them in flight: none waits for a group
+	remembered int  // of the producer's batches, as a server said last: see window
 
 	// Memory that is used again, because the collector would otherwise take half the time of a producer's Send.
 	queueMemory   []*batch // all of it; queue has moved on from its beginning

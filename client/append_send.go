@@ -23,6 +23,9 @@ const (
 // window returns how many batches may be with the server, which must still know each when it comes again.
 func (a *appends) window() int { return min(max(a.remembered, windowLeast), wire.GroupMax) }
 
+// combines reports whether batches may travel in groups on the present link.
+func (a *appends) combines() bool { return a.link.welcome.Groups && !a.apart }
+
 // combinable reports whether the batch can be part of a group.
 func (p *batch) combinable() bool { return p.want == wire.AnySeq && p.frame == nil }
 
@@ -68,7 +71,7 @@ func (a *appends) room() int {
 // one group after the other, so a whole window takes no longer than a part.
 func (a *appends) gathers(room int) bool {
 	waiting := a.queue[a.sent:]
-	if a.frames == 0 || !a.link.welcome.Groups || !waiting[0].combinable() || !waiting[len(waiting)-1].combinable() {
+	if a.frames == 0 || !a.combines() || !waiting[0].combinable() || !waiting[len(waiting)-1].combinable() {
 		return false
 	}
 	return a.frames >= promptFrames || len(waiting) > room
@@ -77,7 +80,7 @@ func (a *appends) gathers(room int) bool {
 // nextFrame returns the batches of the next frame, at least one.
 func (a *appends) nextFrame(room int) []*batch {
 	waiting := a.queue[a.sent:]
-	if !a.link.welcome.Groups {
+	if !a.combines() {
 		return waiting[:1]
 	}
 	n := 0

@@ -36,7 +36,7 @@ func (p *part) AppendAhead(ctx context.Context, o stream.AppendOptions) (store.P
 	if err != nil {
 		return nil, err
 	}
-	w.appends.base = max(1, o.Number)
+	w.appends.base, w.appends.apart = max(1, o.Number), true
 	if o.At != nil {
 		w.want = uint64(*o.At)
 	}
