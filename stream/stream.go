@@ -17,8 +17,8 @@
 // Sealed or Os. docs/format.md has every byte, docs/guarantees.md what is promised.
 //
 // Most programs should use package store, which adds structs with strings and times, producers and queries, and
-// moves to a server unchanged. Use this package directly for the lowest latency of single records, to read columns
-// in place, and for backups.
+// moves to a server unchanged. Use this package directly for the lowest latency of single records, or to read
+// columns in place. To back up all streams of a directory, use Backup of package store/local.
 package stream
 
 import (
