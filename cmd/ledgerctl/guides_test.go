@@ -74,7 +74,7 @@ var guides = map[string]guide{
 		want:    map[string]string{"ledgerctl verify": "ok: ", "ledgerctl tier adopt": "owns its bucket"},
 	},
 	"docs/tuning.md": {replace: []string{"200ms", "10ms"}, want: map[string]string{"ledgerctl bench": "times_floor"}},
-	"docs/upgrading.md": {prepare: func(term *terminal) {
+	"docs/upgrading-older.md": {prepare: func(term *terminal) {
 		term.run(step{command: "for n in 0 1 2 3; do ledgerctl create data/fills/00$n --shape fill; done"})
 	}},
 }
@@ -166,10 +166,10 @@ func checkNoHiddenCommands(t *testing.T, page string) {
 	}
 }
 
-// TestGuidesHaveNoHistory: only one page of the manual names releases.
+// TestGuidesHaveNoHistory: only the pages on upgrading name releases.
 func TestGuidesHaveNoHistory(t *testing.T) {
 	history := regexp.MustCompile(`(?i)4a7f566|a7945b9|d54550d|4aa0460|c68f28e3|(older|earlier)\s+(release|client|server)`)
-	allowed := []string{"docs/upgrading.md", "docs/guarantees.md", "docs/cli.md"}
+	allowed := []string{"docs/upgrading.md", "docs/upgrading-older.md", "docs/guarantees.md", "docs/cli.md"}
 	for _, name := range manualPages(t) {
 		found := history.FindString(readPage(t, name))
 		if found != "" && !slices.Contains(allowed, name) {
