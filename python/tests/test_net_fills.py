@@ -1,5 +1,6 @@
 """Every way to read net fills agrees with a naive model, and the recipes of docs/back-office.md give their results."""
 
+import contextlib
 import csv
 import io
 import json
@@ -107,7 +108,7 @@ class NetFillsTest(ServerTest):
         self.addCleanup(os.chdir, os.getcwd())
         os.chdir(self.home)
         names: dict[str, Any] = {}
-        with mock.patch.dict(os.environ, LEDGER_NODES=self.addresses(), LEDGER_TOKEN="ops"):
+        with mock.patch.object(lc, "open", return_value=self.connect()), contextlib.redirect_stdout(None):
             exec("\n".join(re.findall(r"```python\n(.*?)```", page, re.DOTALL)), names)  # noqa: S102
         names["client"].close()
         self.assertEqual(names["fees"], [("alice", Decimal("17.50"))])

@@ -1,6 +1,5 @@
 """SQL on a dataset gives the results of a native DuckDB table."""
 
-import os
 import random
 import re
 import subprocess
@@ -315,13 +314,13 @@ print(len(unfinished[0].fetchone()[0]), next(unfinished[1]).num_columns)"""
     def test_guide(self) -> None:
         page = (Path(__file__).parents[2] / "docs" / "sql.md").read_text()
         (command,) = re.findall(r"^ledgerctl (create .*)", page, re.MULTILINE)
-        self.ctl(*command.replace("127.0.0.1:7481", self.addresses()).split())
+        self.ctl(*command.replace("data/", f"ledger://{self.addresses()}/").split())
         now = datetime.now(timezone.utc)
         prices = ((now - timedelta(hours=1), "90"), (now - timedelta(seconds=2), "187.25"), (now, "187.5"))
         self.connect().stream("fills").append((ts, "AAPL", px, 100) for ts, px in prices)
         examples = re.findall(r"```python\n(.*?)```", page, re.DOTALL)
         names: dict[str, Any] = {}
-        with mock.patch.dict(os.environ, LEDGER_NODES=self.addresses(), LEDGER_TOKEN="desk"):
+        with mock.patch.object(lc, "open", return_value=self.connect(token="desk")):
             exec("\n".join(examples), names)  # noqa: S102
         self.addCleanup(names["client"].close)
         self.assertEqual(names["moves"], [("AAPL", None), ("AAPL", Decimal("0.25"))])
