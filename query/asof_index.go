@@ -14,12 +14,12 @@ import (
 
 // A joinIndex holds the right records of a join by key, and within a key by time.
 type joinIndex struct {
-	keys    *keytable.Table // a key's value is its first position, its end, and where the last search ended
+	keys    *keytable.Table // a key's value is its first position and its end
 	columns [][]int64       // the times, then the values
 }
 
 func (j *joinPlan) buildIndex(ctx context.Context, mem *Budget) error {
-	x := &joinIndex{keytable.New(len(j.keys), make([]uint64, 3), mem), make([][]int64, 1+j.values())}
+	x := &joinIndex{keytable.New(len(j.keys), make([]uint64, 2), mem), make([][]int64, 1+j.values())}
 	var ids []uint32
 	for b, err := range j.read(ctx, x.keys) {
 		if err == nil {
@@ -53,13 +53,13 @@ func appendWithin[T budget.Word](mem *Budget, s, more []T) ([]T, error) {
 func (x *joinIndex) sort(ids []uint32, mem *Budget) error {
 	for _, id := range ids {
 		if id != keytable.Absent {
-			x.keys.Value(id)[2]++
+			x.keys.Value(id)[1]++
 		}
 	}
 	total := uint64(0)
 	for id := range uint32(x.keys.Len()) {
 		v := x.keys.Value(id)
-		v[0], v[1], v[2], total = total, total, total, total+v[2]
+		v[0], v[1], total = total, total, total+v[1]
 	}
 	positions, err := budget.Make[uint32](mem, int(total))
 	if err != nil {
@@ -90,14 +90,21 @@ func (x *joinIndex) sort(ids []uint32, mem *Budget) error {
 	return nil
 }
 
+// searchHints has the positions where a joiner's last searches ended, by the low bits of the key's number. Workers
+// share an index, so it cannot hold them. A hint that another key has left only makes a search longer.
+type searchHints [1 << 14]uint32
+
 // find returns the position of a key's last record at or before ts, or -1. It searches outwards
 // from the previous result, because times are usually almost in order.
-func (x *joinIndex) find(id uint32, ts int64) int {
+func (x *joinIndex) find(id uint32, ts int64, hints *searchHints) int {
 	if id == keytable.Absent {
 		return -1
 	}
 	v, times := x.keys.Value(id), x.columns[0]
-	first, end, lo, hi := int(v[0]), int(v[1]), int(v[2]), int(v[2])
+	first, end := int(v[0]), int(v[1])
+	hint := &hints[id%uint32(len(hints))]
+	lo := min(max(int(*hint), first), end)
+	hi := lo
 	for step := 1; lo > first && times[lo-1] > ts; step *= 2 {
 		lo = max(first, lo-step)
 	}
@@ -105,7 +112,8 @@ func (x *joinIndex) find(id uint32, ts int64) int {
 		hi = min(end, hi+step)
 	}
 	lo += sort.Search(hi-lo, func(i int) bool { return times[lo+i] > ts })
-	if v[2] = uint64(lo); lo == first {
+	*hint = uint32(lo)
+	if lo == first {
 		return -1
 	}
 	return lo - 1

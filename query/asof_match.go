@@ -27,6 +27,7 @@ type joiner struct {
 	missing []bool
 
 	indexKeys *keytable.Table // reads those of the index, if there is one
+	hints     *searchHints
 
 	// The state of a merge. A key's value in latest is a flag, then its last record's time and fields.
 	latest              *keytable.Table
@@ -42,7 +43,7 @@ func (j *joinPlan) start(ctx context.Context, mem *Budget) *joiner {
 	m := &joiner{joinPlan: j, keys: make([][]uint64, len(j.keys)), batch: &rightBatch{}, ended: j.index != nil,
 		lastLeft: math.MinInt64, lastRight: math.MinInt64}
 	if j.index != nil {
-		m.indexKeys = j.index.keys.Reader()
+		m.indexKeys, m.hints = j.index.keys.Reader(), new(searchHints)
 	}
 	m.matches.values = make([][]uint64, j.values())
 	m.latest = keytable.New(len(j.keys), make([]uint64, 2+j.values()), mem)
@@ -163,7 +164,7 @@ func (m *joiner) search(times []int64) {
 	m.indexKeys.Lookup(m.keys, m.ids)
 	for i, id := range m.ids {
 		ts := times[i]*m.leftBy + m.offset
-		at := x.find(id, ts)
+		at := x.find(id, ts, m.hints)
 		if at < 0 || uint64(ts-x.columns[0][at]) > m.tolerance {
 			m.missing[i], m.null = true, m.missing
 			continue

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/stream"
 )
 
@@ -65,7 +66,7 @@ func TestAggregatesDoNotDependOnWorkers(t *testing.T) {
 	for _, shape := range [][2]string{{"small", "sorted"}, {"mixed", "sorted"}, {"small", "jitter"}} {
 		recs := makeRows(allKinds, 0, 6000, shape[0], shape[1], 11)
 		v, done := snapshot(t, allKinds, recs, stream.Options{Capacity: 300}, true)
-		for range 80 {
+		for range casesOf(80) {
 			by, on := keys[random.IntN(len(keys))], keys[random.IntN(len(keys))]
 			list := []string{selects[random.IntN(len(selects))], selects[random.IntN(len(selects))] + " as second"}
 			var join *Join
@@ -107,6 +108,7 @@ func TestAggregatesDoNotDependOnWorkers(t *testing.T) {
 
 // Further workers need several MiB more, and guess quantiles from samples only among many records.
 func TestWorkersFitTheBudgetOfOne(t *testing.T) {
+	longtest.Sequential(t) // the other tests run the same workers on fewer records
 	recs := makeRows(allKinds, 0, 300_000, "mixed", "sorted", 5)
 	v, done := snapshot(t, allKinds, recs, stream.Options{Capacity: 10_000}, true)
 	defer done()
@@ -129,7 +131,7 @@ func TestPositionsDoNotDependOnWorkers(t *testing.T) {
 	for _, times := range []string{"sorted", "jitter"} {
 		recs := makeRows(allKinds, 0, 6000, "small", times, 7)
 		v, done := snapshot(t, allKinds, recs, stream.Options{Capacity: 300}, true)
-		for variant := range 32 {
+		for variant := 0; variant < 32; variant += 32 / casesOf(32) {
 			o := PositionOptions{Taker: "a", Instrument: "b", Lots: true, ByTime: variant&1 != 0,
 				Method: CostMethod(variant >> 1 & 1)}
 			if variant&4 != 0 {
@@ -169,4 +171,12 @@ func TestRangesDoNotDependOnOtherQueries(t *testing.T) {
 	if got, err := ranges(); !needsOneWorker(err) || shared.Used() != 63<<20 {
 		t.Errorf("beside another query: %v, %v, and %d bytes are used", got, err, shared.Used())
 	}
+}
+
+// casesOf returns fewer cases for the short tier under the race detector, which slows 16 workers thirtyfold.
+func casesOf(all int) int {
+	if longtest.RaceDetector && testing.Short() {
+		return all / 10
+	}
+	return all
 }
