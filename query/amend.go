@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"encoding/binary"
-	"errors"
 	"fmt"
 	"math"
 	"slices"
@@ -103,7 +102,7 @@ type Amendment struct {
 type amender struct {
 	q        *Query
 	o        AmendmentOptions
-	opening  *Opening // may be nil
+	opening  openingEnds
 	filter   *Filter
 	from, to uint64       // the query's sequence numbers
 	pinned   []stream.Seq // if not nil, replaces to in each snapshot
@@ -143,7 +142,7 @@ type tradeRecord struct {
 
 // amended returns a copy of q that reads the amended records, of which the caller needs the named fields. q must
 // come from oneBudget. o and open may be nil.
-func (q *Query) amended(ctx context.Context, o *AmendmentOptions, fields []string, open *Opening) (*Query, error) {
+func (q *Query) amended(ctx context.Context, o *AmendmentOptions, fields []string, open openingEnds) (*Query, error) {
 	a := &amender{q: q, opening: open}
 	return a.run(ctx, o, fields)
 }
@@ -191,7 +190,7 @@ func (a *amender) includeOthers() {
 	set.several = append([]*stream.Snapshot{set.v}, set.others...)
 	a.q = &set
 	if a.opening != nil {
-		a.opening = &Opening{Seqs: append([]stream.Seq{a.opening.end(0)}, set.othersOpened...)}
+		a.opening = append(openingEnds{a.opening.end(0)}, set.othersOpened...)
 	}
 }
 
@@ -312,8 +311,6 @@ func (a *amender) describe(r *tradeRecord) Amendment {
 
 func (m Amendment) tradeName() string { return cmp.Or(m.ID, strconv.FormatUint(m.Trade, 10)) }
 
-func (a *amender) inOpening(r *tradeRecord) bool { return r.seq < a.opening.end(r.stream) }
-
 // apply records the edits for the amendments of one trade, which is nil if it was not found.
 func (a *amender) apply(trade *tradeRecord, amendments []tradeRecord, ambiguous bool) error {
 	if len(amendments) == 0 {
@@ -385,30 +382,6 @@ func (a *amender) report(m Amendment, r, trade *tradeRecord) {
 	if concernsTrade || f.Match(r.rec) {
 		a.q.onBystander(m)
 	}
-}
-
-// checkOpening fails if an amendment after the opening invalidates it.
-func (a *amender) checkOpening(m Amendment, trade *tradeRecord) error {
-	if trade != nil && m.Selected && a.inOpening(trade) {
-		return fmt.Errorf("%w: record %d amends trade %s of record %d",
-			ErrOpeningAmended, m.Seq, m.tradeName(), trade.seq)
-	}
-	if trade != nil || a.opening == nil {
-		return nil
-	}
-	for i, v := range a.q.snapshots()[:a.own] {
-		if gap, ok := v.Compacted(); ok && gap.From < a.opening.end(i) && a.q.miss(&gap) != nil {
-			return fmt.Errorf("%w: record %d amends trade %s, which compaction may have removed",
-				ErrOpeningAmended, m.Seq, m.tradeName())
-		}
-		for _, err := range v.Parts(0, a.opening.end(i)) {
-			if gap, ok := errors.AsType[*stream.DroppedError](err); ok && a.q.miss(gap) != nil {
-				return fmt.Errorf("%w: record %d amends trade %s, which may be among the missing records [%d, %d)",
-					ErrOpeningAmended, m.Seq, m.tradeName(), gap.From, gap.To)
-			}
-		}
-	}
-	return nil
 }
 
 // selects is Match with the evaluator of scans, which knows the query's nulls.

@@ -3,7 +3,6 @@ package query
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"slices"
 	"sort"
 
@@ -196,22 +195,6 @@ func (c *executionChains) ruleOutBusts(ends map[*chainLink]chainEnd, counts func
 			ends[l] = end
 		}
 	}
-}
-
-// checkOpened fails if a record after the opening changes which of its fills one of its amendments applies to.
-func (c *executionChains) checkOpened(ends map[*chainLink]chainEnd) error {
-	if c.opening == nil {
-		return nil
-	}
-	before := c.follow(func(l *chainLink) choice { return l.opened })
-	c.ruleOutBusts(before, func(l *chainLink) bool { return c.inOpening(&l.tradeRecord) })
-	for _, l := range c.amendments {
-		was, now := before[l].fill, ends[l].fill
-		if c.inOpening(&l.tradeRecord) && was != now && (was != nil || c.inOpening(&now.tradeRecord)) {
-			return fmt.Errorf("%w: newer records change the fill that record %d amends", ErrOpeningAmended, l.seq)
-		}
-	}
-	return nil
 }
 
 // applyAll passes each fill to apply with its amendments, and those without a fill together.

@@ -2,6 +2,7 @@ package query
 
 import (
 	"context"
+	"fmt"
 	"math"
 
 	"example.com/ledger/shapes"
@@ -118,4 +119,23 @@ func (r *bookReplay) assignVenues(ctx context.Context, all Query) error {
 		}
 	}
 	return nil
+}
+
+// checkBookRoles is checkRoles for the optional fields of a book.
+func (q *Query) checkBookRoles(o *BookOptions) error {
+	if q.holdsExecutions() {
+		return fmt.Errorf("%w: a stream of executions has only our own orders, not a venue's book; "+
+			"lifecycle shows one of them", ErrInvalid)
+	}
+	names := []string{"prior"}
+	if o.Instrument == "" {
+		names = append(names, "sym")
+	}
+	if o.Records == RecordsBySchema {
+		names = append(names, "client", "trade")
+	}
+	if !o.IgnoreVenue {
+		names = append(names, "venue")
+	}
+	return q.checkRoles(names...)
 }

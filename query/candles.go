@@ -245,3 +245,5 @@ func (c Candle) empty(start int64, how Empty) Candle {
 	e.Open, e.High, e.Low, e.Close = null, null, null, null
 	return e
 }
+
+func (c *Candle) keys() (*[]Value, *[]string) { return &c.Keys, &c.IDs }

@@ -145,3 +145,8 @@ func swapIDs(t *keytable.Table, columns []column) (signed []bool) {
 	}
 	return signed
 }
+
+func fitsID(m schema.Member, id string) bool {
+	var stored [idSizeMax]byte
+	return m.Name != "" && m.PutID(stored[:m.Kind.Size()], []byte(id)) == nil
+}

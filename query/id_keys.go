@@ -76,7 +76,3 @@ func withIDs[T any](q *Query, list iter.Seq[T], keysOf func(*T) (*[]Value, *[]st
 		}
 	}
 }
-
-func (c *Candle) keys() (*[]Value, *[]string) { return &c.Keys, &c.IDs }
-
-func (l *Level) keys() (*[]Value, *[]string) { return &l.Keys, &l.IDs }

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"math"
 	"slices"
-	"unsafe"
 
 	"example.com/ledger/internal/keytable"
 	"example.com/ledger/stream"
@@ -98,11 +97,6 @@ func (q *Query) split() []*Query {
 		sources[i] = all.of(i)
 	}
 	return sources
-}
-
-// keyWords returns a column in the form that a key table takes.
-func (r *Rows) keyWords(column int) []uint64 {
-	return unsafe.Slice((*uint64)(unsafe.Pointer(&r.vals[column][0])), r.n)
 }
 
 // The words of a key's value in latestSearch.table.

@@ -169,11 +169,6 @@ func storedID(m schema.Member, id string) string {
 	return string(fixrecord.FitID([]byte(id), m.Kind.Size()))
 }
 
-func fitsID(m schema.Member, id string) bool {
-	var stored [idSizeMax]byte
-	return m.Name != "" && m.PutID(stored[:m.Kind.Size()], []byte(id)) == nil
-}
-
 // holding returns the condition that one of the fields has one of the IDs.
 func (*orderSearch) holding(fields []schema.Member, ids []string) Pred {
 	var terms []Pred

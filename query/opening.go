@@ -1,15 +1,10 @@
 package query
 
 import (
-	"errors"
 	"fmt"
 
 	"example.com/ledger/stream"
 )
-
-// ErrOpeningAmended means that a bust or correction after an Opening changes a trade that the
-// opening includes, or may include. Use an earlier opening, or none.
-var ErrOpeningAmended = errors.New("query: the opening is out of date")
 
 // An Opening is what positions were before record Seq: those that Positions
 // returned for a snapshot that ended there, with the same options. With it,
@@ -127,13 +122,13 @@ func (h *holding) open(a *accounts, lots *lotPool, p *Position) bool {
 	return ok
 }
 
-// end returns the first sequence number of a snapshot that the opening does not include.
-func (o *Opening) end(snapshot int) stream.Seq {
+// ends returns the records that o includes. o may be nil.
+func (o *Opening) ends() openingEnds {
 	switch {
-	case o == nil || snapshot >= max(1, len(o.Seqs)):
-		return 0
+	case o == nil:
+		return nil
 	case len(o.Seqs) == 0:
-		return o.Seq
+		return openingEnds{o.Seq}
 	}
-	return o.Seqs[snapshot]
+	return o.Seqs
 }

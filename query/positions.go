@@ -120,7 +120,7 @@ func (q *Query) PositionsSeq(ctx context.Context, o PositionOptions) (iter.Seq[P
 	if o.Dictionary != nil {
 		history.names = o.Dictionary
 	}
-	amended, err := history.amended(ctx, o.Amendments, p.fields, o.Opening)
+	amended, err := history.amended(ctx, o.Amendments, p.fields, o.Opening.ends())
 	if err != nil {
 		return nil, err
 	}

@@ -152,7 +152,7 @@ func (r *reordering) readOpening(ctx context.Context, a *accounts) (overlaps boo
 	harmless := withinTolerance || o.Latest == earliest
 	for i, v := range r.q.snapshots() {
 		included := func(p Pred) *Query {
-			return From(v).Workers(r.q.workers).Within(a.mem).Seqs(0, o.end(i)).Where(And(r.q.pred, p)).
+			return From(v).Workers(r.q.workers).Within(a.mem).Seqs(0, o.ends().end(i)).Where(And(r.q.pred, p)).
 				OnMissing(func(*stream.DroppedError) {})
 		}
 		err := included(later).eachRows(ctx, r.fields, func(run *Rows) error {

@@ -126,10 +126,6 @@ func sumLevels(r *Result, convert func(*cellReader) Level) iter.Seq[Level] {
 	}
 }
 
-func hasOrderEvents(s *schema.Schema) bool {
-	return hasField(s, "kind") && hasField(s, "order")
-}
-
 // setSide attributes the level's volume to the taker's side. resting means that side is the maker's.
 func (l *Level) setSide(side int64, resting bool) {
 	if resting {
@@ -176,3 +172,5 @@ func stepOf(v Value, tick int64, c column) Value {
 	v.num.addInt(-rest)
 	return v
 }
+
+func (l *Level) keys() (*[]Value, *[]string) { return &l.Keys, &l.IDs }

@@ -76,25 +76,6 @@ func (q *Query) checkAmendments(m AmendmentMode) error {
 	return nil
 }
 
-// checkBookRoles is checkRoles for the optional fields of a book.
-func (q *Query) checkBookRoles(o *BookOptions) error {
-	if q.holdsExecutions() {
-		return fmt.Errorf("%w: a stream of executions has only our own orders, not a venue's book; "+
-			"lifecycle shows one of them", ErrInvalid)
-	}
-	names := []string{"prior"}
-	if o.Instrument == "" {
-		names = append(names, "sym")
-	}
-	if o.Records == RecordsBySchema {
-		names = append(names, "client", "trade")
-	}
-	if !o.IgnoreVenue {
-		names = append(names, "venue")
-	}
-	return q.checkRoles(names...)
-}
-
 // checkEventRoles is checkRoles for the fields that tell whether the field side is that of a resting order.
 func (q *Query) checkEventRoles(side string) error {
 	if q.holdsExecutions() || !hasOrderEvents(q.s) && q.lastVersionWith(hasOrderEvents) == 0 {
@@ -105,4 +86,8 @@ func (q *Query) checkEventRoles(side string) error {
 		names = append(names, "side")
 	}
 	return q.checkRoles(names...)
+}
+
+func hasOrderEvents(s *schema.Schema) bool {
+	return hasField(s, "kind") && hasField(s, "order")
 }

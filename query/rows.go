@@ -331,3 +331,8 @@ func (b *block) copyColumn(dst []int64, id, skip int, sel []uint32) {
 		columns.Widen(dst, unsafe.Slice((*byte)(b.values(id).p), b.n*size)[skip*size:], c.kind, sel)
 	}
 }
+
+// keyWords returns a column in the form that a key table takes.
+func (r *Rows) keyWords(column int) []uint64 {
+	return unsafe.Slice((*uint64)(unsafe.Pointer(&r.vals[column][0])), r.n)
+}

@@ -1,0 +1,65 @@
+package query
+
+import (
+	"errors"
+	"fmt"
+
+	"example.com/ledger/stream"
+)
+
+// ErrOpeningAmended means that a bust or correction after an Opening changes a trade that the
+// opening includes, or may include. Use an earlier opening, or none.
+var ErrOpeningAmended = errors.New("query: the opening is out of date")
+
+// openingEnds has the first sequence number of each snapshot that an opening does not include. It is nil without an
+// opening, and may be shorter than the list of snapshots.
+type openingEnds []stream.Seq
+
+func (o openingEnds) end(snapshot int) stream.Seq {
+	if snapshot >= len(o) {
+		return 0
+	}
+	return o[snapshot]
+}
+
+func (a *amender) inOpening(r *tradeRecord) bool { return r.seq < a.opening.end(r.stream) }
+
+// checkOpening fails if an amendment after the opening invalidates it.
+func (a *amender) checkOpening(m Amendment, trade *tradeRecord) error {
+	if trade != nil && m.Selected && a.inOpening(trade) {
+		return fmt.Errorf("%w: record %d amends trade %s of record %d",
+			ErrOpeningAmended, m.Seq, m.tradeName(), trade.seq)
+	}
+	if trade != nil || a.opening == nil {
+		return nil
+	}
+	for i, v := range a.q.snapshots()[:a.own] {
+		if gap, ok := v.Compacted(); ok && gap.From < a.opening.end(i) && a.q.miss(&gap) != nil {
+			return fmt.Errorf("%w: record %d amends trade %s, which compaction may have removed",
+				ErrOpeningAmended, m.Seq, m.tradeName())
+		}
+		for _, err := range v.Parts(0, a.opening.end(i)) {
+			if gap, ok := errors.AsType[*stream.DroppedError](err); ok && a.q.miss(gap) != nil {
+				return fmt.Errorf("%w: record %d amends trade %s, which may be among the missing records [%d, %d)",
+					ErrOpeningAmended, m.Seq, m.tradeName(), gap.From, gap.To)
+			}
+		}
+	}
+	return nil
+}
+
+// checkOpened fails if a record after the opening changes which of its fills one of its amendments applies to.
+func (c *executionChains) checkOpened(ends map[*chainLink]chainEnd) error {
+	if c.opening == nil {
+		return nil
+	}
+	before := c.follow(func(l *chainLink) choice { return l.opened })
+	c.ruleOutBusts(before, func(l *chainLink) bool { return c.inOpening(&l.tradeRecord) })
+	for _, l := range c.amendments {
+		was, now := before[l].fill, ends[l].fill
+		if c.inOpening(&l.tradeRecord) && was != now && (was != nil || c.inOpening(&now.tradeRecord)) {
+			return fmt.Errorf("%w: newer records change the fill that record %d amends", ErrOpeningAmended, l.seq)
+		}
+	}
+	return nil
+}
