@@ -101,7 +101,7 @@ func TestAggregatesDoNotDependOnWorkers(t *testing.T) {
 		}
 		done()
 	}
-	if succeeded < 400 {
+	if succeeded < casesOf(400) {
 		t.Errorf("only %d runs have a result", succeeded)
 	}
 }
