@@ -297,7 +297,7 @@ type walk struct {
 	damaged  func(error) error // may be nil
 	passed   func(records int) // may be nil
 	needless func() bool       // rules out the part that the cursor has entered; may be nil
-	threads  *preselector      // may be nil; unused with reverse or passed
+	threads  *preselector      // may be nil; unused with reverse
 
 	// spreadIDs says that the condition lists IDs from all over a period. With an index, most listed parts then have
 	// one, and it is cheaper to test the narrow columns first than to sift.

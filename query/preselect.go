@@ -41,14 +41,15 @@ type preselection struct {
 	known bool
 }
 
-// preselector returns nil if the query has one worker.
-func (q *Query) preselector() *preselector {
-	workers := min(q.workersMax(), preselectorsMax)
-	if workers == 1 {
+// newPreselector returns nil for a single worker. share is the number of records that a further one is worth.
+func newPreselector(workers, share int) *preselector {
+	if workers <= 1 {
 		return nil
 	}
-	return &preselector{workers: workers, share: q.share}
+	return &preselector{workers: min(workers, preselectorsMax), share: share}
 }
+
+func (q *Query) preselector() *preselector { return newPreselector(q.workersMax(), q.share) }
 
 // opening returns p, for a walk whose caller reads further columns of the selected rows. p may be nil.
 func (p *preselector) opening(cols []int) *preselector {
@@ -61,7 +62,7 @@ func (p *preselector) opening(cols []int) *preselector {
 // of returns what is known of part k of a walk. It is called for each part in turn, while c has that walk. fromDisk
 // means that the walk asks for columns ahead.
 func (p *preselector) of(c *cursor, w *walk, k int, fromDisk bool) preselection {
-	if p == nil || w.reverse || w.passed != nil {
+	if p == nil || w.reverse {
 		return preselection{}
 	}
 	if k == 0 || k >= p.first+len(p.round) {
@@ -156,6 +157,7 @@ func (c *cursor) listedWindows(pt *part, rows []uint32, w *walk, take func(sel [
 	c.enter(pt)
 	c.left, c.selectedFew = always, true
 	pt.Count()
+	w.pass(pt.Len())
 	if len(rows) == 0 {
 		return true, c.ctx.Err()
 	}

@@ -90,3 +90,44 @@ func TestPreselectorLeavesDensePartsToTheWalk(t *testing.T) {
 		t.Errorf("the round has %s", got)
 	}
 }
+
+// A Scan's workers begin only among many records, so this test has few cases.
+func TestScanWithWorkers(t *testing.T) {
+	longtest.Slow(t)
+	const records = 5 * shareMin
+	s := orPanic(schema.New(schema.Nanosecond, schema.Field{Name: "n", Kind: schema.U16}))
+	random := rand.New(rand.NewPCG(3, 88))
+	rows := make([]byte, records*s.Width())
+	edits := editList{{seq: 200_000}, {seq: 400_001, rec: make([]byte, s.Width())}}
+	var want []uint64
+	for seq := range uint64(records) {
+		isRare := random.IntN(500) == 0 || seq >= 300_000 && seq < 310_000 || seq == 200_000
+		if !isRare {
+			rows[int(seq)*s.Width()+s.Offset(0)] = 1
+		}
+		if seq >= 70 && seq != 200_000 && (isRare || seq == 400_001) {
+			want = append(want, seq)
+		}
+	}
+	v, done := snapshot(t, s, rows, stream.Options{Capacity: 30_000}, true)
+	defer done()
+	f := orPanic(NewFilter(s, Eq("n", 0)))
+	f.edits = edits
+	for _, workers := range []int{1, 2, 16} {
+		var got []uint64
+		passed := 0
+		o := Scan{From: 70, Records: 20, Workers: workers, Passed: func(n int) { passed += n }}
+		for found, err := range f.Scan(t.Context(), v, o) {
+			if err != nil || found.Len() > o.Records {
+				t.Fatalf("%d workers: %v, %v", workers, found, err)
+			}
+			for _, at := range found.Positions(nil) {
+				got = append(got, found.Segment.SeqAt(int(at)))
+			}
+		}
+		if !slices.Equal(got, want) || passed != records-70-1 {
+			t.Errorf("%d workers found %d records and passed %d, want %d and %d",
+				workers, len(got), passed, len(want), records-70-1)
+		}
+	}
+}

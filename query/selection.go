@@ -31,6 +31,9 @@ type Scan struct {
 	// Passed is called with the number of records that the scan is done with, those
 	// included that were skipped. It may be nil.
 	Passed func(records int)
+	// Workers is how many goroutines may test a condition that selects few records, in
+	// the segments ahead of the loop. 0 means 1.
+	Workers int
 }
 
 // A Selection is records of one segment for which a condition holds. It is valid
@@ -90,6 +93,7 @@ func (f *Filter) Scan(ctx context.Context, v *stream.Snapshot, s Scan) iter.Seq2
 		w.cursor.reset(ctx, f.s, where)
 		way := s.walk()
 		way.edits = f.edits
+		way.threads = newPreselector(s.Workers, shareMin)
 		way.lookup = f.lookupIn(v)
 		if err := w.eachIn(v, uint64(s.From), uint64(s.To), way, w.selection(s.Reverse),
 			func() bool { return yield(&w.found, nil) }); err != nil {

@@ -67,7 +67,7 @@ func (s *scanner) findAmendments(ctx context.Context, v *report.View) (err error
 		s.memory = source.NewBudget()
 	}
 	s.noteOtherPartitions(ctx, v)
-	q := query.From(v.Snapshots...).Workers(1).Within(s.memory) // like the scan itself
+	q := query.From(v.Snapshots...).Workers(s.workers).Within(s.memory)
 	q.Amend(query.AmendmentOptions{Mode: query.ApplyAmendments, OnAmendment: s.noteDoubtful()})
 	if query.HoldsExecutions(v.Snapshots[0].Versions(), v.Snapshots[0].Schema()) {
 		if d, err := s.loader()(ctx); err == nil { // a raw scan needs no dictionary

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"runtime"
 	"slices"
 	"time"
 
@@ -48,6 +49,7 @@ type scanner struct {
 	due []stream.Seq
 
 	examined, total int64
+	workers         int // of the current step
 
 	amended      []*query.Filter   // by partition, if amendments apply: see scan_amendments.go
 	pinned       []stream.Position // the ends of the amendments that they apply
@@ -118,14 +120,18 @@ func (s *scanner) withView(ctx context.Context, f func(context.Context, *report.
 	if ctx.Err() != nil {
 		return context.Cause(ctx)
 	}
+	s.workers = 1
+	if s.admit == nil && !s.request.Follow {
+		s.workers = runtime.GOMAXPROCS(0)
+	}
 	empty := s.request.To != nil && *s.request.To == 0 // a consumer starts with such a scan, and must not wait
 	if s.admit != nil && !s.live() && !empty {
-		slot, _, done, err := s.admit(ctx)
+		slot, workers, done, err := s.admit(ctx)
 		if err != nil {
 			return err
 		}
 		defer done()
-		ctx = slot
+		ctx, s.workers = slot, workers
 	}
 	v, err := s.source.View(ctx)
 	if err != nil {

@@ -145,6 +145,9 @@ func (w *walker) scan(from, to stream.Seq) error {
 	if w.view.Partitioned || w.admit != nil {
 		o.Records = mergeRecords
 	}
+	if w.admit == nil { // a server's page may end at any record, and what was tested ahead would be lost
+		o.Workers = w.workers
+	}
 	o.Damaged = func(err error) error { return w.send(piece{problem: err, reached: w.bound(to, from)}) }
 	if w.request.Progress != nil {
 		o.Passed = func(n int) {
