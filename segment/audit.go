@@ -138,7 +138,7 @@ func (a *audit) column(c int, want ColumnInfo) error {
 			return err
 		}
 	}
-	got := spanOf(values, kind.Size(), int(v.geo.Count), kind)
+	got := spanOf(values, int(v.geo.Count), kind)
 	entry := v.geo.Footer + entryAt(c)
 	if got.min != want.Min {
 		return corrupt(entry+offMin, "min", "%s is %d, want %d", v.columnName(c), want.Min, got.min)
@@ -170,7 +170,7 @@ func (a *audit) rows(g Segment) error {
 			a.add(err)
 		}
 		t := column[int64](b[8:], width, n)
-		times = widest(times, spanOf(b[8:], width, n, schema.I64))
+		times = widest(times, timesOf(b, width, n))
 		for i := range n {
 			sorted = sorted && last <= t.At(i)
 			last = t.At(i)
@@ -217,34 +217,21 @@ func (a *audit) records(b []byte, at int) error {
 	return nil
 }
 
-// spanOf returns the smallest and largest of n values, stride bytes apart.
-func spanOf(b []byte, stride, n int, k schema.Kind) span {
-	switch k {
-	case schema.I8:
-		return spanAs[int8](b, stride, n)
-	case schema.U8:
-		return spanAs[uint8](b, stride, n)
-	case schema.I16:
-		return spanAs[int16](b, stride, n)
-	case schema.U16:
-		return spanAs[uint16](b, stride, n)
-	case schema.I32:
-		return spanAs[int32](b, stride, n)
-	case schema.U32:
-		return spanAs[uint32](b, stride, n)
-	case schema.I64:
-		return spanAs[int64](b, stride, n)
-	}
-	return spanAs[uint64](b, stride, n)
+// spanOf returns the smallest and largest of the n values of a column.
+func spanOf(values []byte, n int, k schema.Kind) span {
+	s := empty(k)
+	s.extend(values, n, k)
+	return s
 }
 
-func spanAs[T Int](b []byte, stride, n int) span {
-	c := column[T](b, stride, n)
+// timesOf returns the smallest and largest time of n rows.
+func timesOf(rows []byte, width, n int) span {
+	c := column[int64](rows[8:], width, n)
 	lo, hi := c.At(0), c.At(0)
 	for i := range n {
 		lo, hi = min(lo, c.At(i)), max(hi, c.At(i))
 	}
-	return span{int64(lo), int64(hi)}
+	return span{lo, hi}
 }
 
 // widest returns the span of both; their values are signed.

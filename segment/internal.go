@@ -23,6 +23,15 @@ func (internalAPI) OpenSelf(fsys disk.FS, path string) (*File, Meta, error) {
 // InMemory reports whether the records are rows in memory, and not those of a file.
 func (internalAPI) InMemory(seg Segment) bool { return seg.v == nil }
 
+// OnlyValue returns the value of a field if the bounds of the segment's file show that it has no other.
+func (internalAPI) OnlyValue(seg Segment, field int) (value int64, ok bool) {
+	if seg.v == nil {
+		return 0, false
+	}
+	lo, hi, known := seg.v.f.ProjectedBounds(seg.m, field)
+	return lo, known && lo == hi
+}
+
 func (internalAPI) WatchDamage(root string, f func(path string)) (stop func()) {
 	return watchDamage(root, f)
 }

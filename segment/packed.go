@@ -168,7 +168,7 @@ func (c *packedColumn) audit(values []byte) *CorruptError {
 				return corrupt(int64(i)*blockEntry, "block", "%d after the last record, want %d", v, b.min)
 			}
 		}
-		got := spanOf(of, size, n, c.kind)
+		got := spanOf(of, n, c.kind)
 		if got.min != b.min || got.max != b.max {
 			return corrupt(int64(i)*blockEntry, "block", "values from %d to %d, want %d to %d",
 				b.min, b.max, got.min, got.max)

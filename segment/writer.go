@@ -130,7 +130,7 @@ func (w *Writer) rows(s *schema.Schema, rows []byte, h *heads) {
 	body = w.image[HeaderSize:]
 	t := span{schema.Time(body), h.last}
 	if h.falls {
-		t = spanOf(body[8:], s.Width(), len(body)/s.Width(), schema.I64)
+		t = timesOf(body, s.Width(), len(body)/s.Width())
 	}
 	w.columns[0].Min, w.columns[0].Max = t.min, t.max
 }

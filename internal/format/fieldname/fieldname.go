@@ -11,6 +11,7 @@ package fieldname
 import (
 	"fmt"
 	"hash/crc32"
+	"strconv"
 	"strings"
 )
 
@@ -43,7 +44,7 @@ type Word struct {
 func (w Word) Name() string {
 	switch {
 	case !w.UUID:
-		return fmt.Sprintf("%s.%dof%d", w.ID, w.Index+1, w.Words)
+		return w.ID + "." + strconv.Itoa(w.Index+1) + "of" + strconv.Itoa(w.Words) // each footer needs many
 	case w.Index == 0:
 		return w.ID + ".hi"
 	}

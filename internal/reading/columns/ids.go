@@ -3,6 +3,9 @@ package columns
 import (
 	"encoding/binary"
 	"slices"
+
+	"example.com/ledger/internal/access"
+	"example.com/ledger/segment"
 )
 
 // wordSize is the size of each stored field of an ID, in bytes.
@@ -41,7 +44,7 @@ func (r *Reader) ReadIDs(l *IDs, c Column) error {
 	l.word = slices.Grow(l.word[:0], n)[:n]
 	l.stored = slices.Grow(l.stored[:0], n*size)[:n*size]
 	for w := range size / wordSize {
-		if err := r.Read(l.word, c.Number+w); err != nil {
+		if err := r.readWord(l.word, c.Number+w); err != nil {
 			return err
 		}
 		for k, v := range l.word {
@@ -51,6 +54,19 @@ func (r *Reader) ReadIDs(l *IDs, c Column) error {
 	for id := range slices.Chunk(l.stored, size) {
 		l.text = c.Field.AppendID(l.text, id)
 		l.ends = append(l.ends, len(l.text))
+	}
+	return nil
+}
+
+// readWord is Read for a word of an ID. Most of those are padding or a common prefix, which the segment's bounds give
+// without reading and checking a column.
+func (r *Reader) readWord(dst []int64, number int) error {
+	value, ok := segment.Internal(access.Key{}).OnlyValue(r.g, number)
+	if !ok {
+		return r.Read(dst, number)
+	}
+	for i := range dst {
+		dst[i] = value
 	}
 	return nil
 }
