@@ -67,10 +67,10 @@ ENCODINGS = ./wire ./replay ./internal/digits ./internal/text/units ./internal/r
 	./internal/remote/wirecall ./cluster/internal/command ./cluster/internal/raftlog ./cluster/internal/transport
 # The libraries whose code or tests start goroutines. internal/testkit/tidy checks the list.
 CONCURRENT = . ./arrow ./client/... ./cluster/... ./control ./dictionary ./evidence ./importer ./importer/internal/fix \
-	./importer/internal/importer ./internal/disk ./internal/format/journal ./internal/host/... ./internal/keytable \
-	./internal/parallel ./internal/reading/follow ./internal/remote/address ./internal/remote/framing ./internal/text/ctxio \
-	./internal/text/records ./internal/wait ./partition ./query ./replay ./report ./segment ./server/... ./store/... \
-	./stream/... ./tier ./tier/bucket ./tier/tables ./verify ./parquet
+	./importer/internal/importer ./importer/internal/source ./internal/disk ./internal/format/journal ./internal/host/... \
+	./internal/keytable ./internal/parallel ./internal/reading/follow ./internal/remote/address ./internal/remote/framing \
+	./internal/text/ctxio ./internal/text/records ./internal/wait ./partition ./query ./replay ./report ./segment \
+	./server/... ./store/... ./stream/... ./tier ./tier/bucket ./tier/tables ./verify ./parquet
 # A process under the race detector sleeps for a second at its end unless told not to.
 RACE = CGO_ENABLED=1 GORACE="atexit_sleep_ms=50 $$GORACE"
 RACE_QUICK = $(RACE) $(FAST) $(TIER) -race -short -timeout 30m

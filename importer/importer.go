@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	engine "example.com/ledger/importer/internal/importer"
+	"example.com/ledger/importer/internal/source"
 	"example.com/ledger/internal/text/importing"
 	"example.com/ledger/internal/text/values"
 	"example.com/ledger/store"
@@ -68,7 +69,7 @@ type Report struct {
 
 // Presets returns the names of the presets.
 func Presets() (names []string) {
-	for _, p := range engine.Presets() {
+	for _, p := range source.Presets() {
 		names = append(names, p.Name)
 	}
 	return names
@@ -99,7 +100,7 @@ func (o Options) run(ctx context.Context, db *store.Store, name string, f import
 }
 
 func (o Options) resolve(f importing.Flags) (engine.Options, error) {
-	s := engine.Settings{
+	s := source.Settings{
 		Preset: o.Preset, Maps: o.Map, Sets: o.Set, TimeColumn: o.TimeColumn,
 		Symbol: o.Symbol, Ticks: o.Ticks, Key: o.Key, Dedupe: o.Dedupe, Again: o.Again, DryRun: o.DryRun,
 		NoEscape: o.NoEscape, Sheet: o.Sheet, SkipChecks: o.SkipChecks, Multileg: o.Multileg, Rules: o.Rules,
@@ -111,7 +112,7 @@ func (o Options) resolve(f importing.Flags) (engine.Options, error) {
 	if o.Delimiter != "" {
 		s.Delimiter = &o.Delimiter
 	}
-	resolved, err := s.Options(o.Files, o.Stdin)
+	resolved, err := engine.Resolve(&s, o.Files, o.Stdin)
 	resolved.Rejects = o.Rejects
 	if o.Note != nil {
 		resolved.Note = func(format string, args ...any) { o.Note(fmt.Sprintf(format, args...)) }

@@ -5,7 +5,7 @@ import (
 	"errors"
 	"io"
 
-	engine "example.com/ledger/importer/internal/importer"
+	"example.com/ledger/importer/internal/source"
 	"example.com/ledger/internal/access"
 	"example.com/ledger/internal/text/importing"
 	"example.com/ledger/store"
@@ -29,14 +29,14 @@ func (internalAPI) Import(ctx context.Context, db *store.Store, name string, o O
 }
 
 // IsBadRow reports whether an import failed at a row that Options.Rejects would have taken.
-func (internalAPI) IsBadRow(err error) bool { return errors.As(err, new(*engine.RowError)) }
+func (internalAPI) IsBadRow(err error) bool { return errors.As(err, new(*source.RowError)) }
 
 // SheetAsCSV returns the only sheet of a small workbook as CSV.
-func (internalAPI) SheetAsCSV(workbook io.Reader) (string, error) { return engine.SheetAsCSV(workbook) }
+func (internalAPI) SheetAsCSV(workbook io.Reader) (string, error) { return source.SheetAsCSV(workbook) }
 
 // Preset returns the summary of a preset and the lines of its description.
 func (internalAPI) Preset(name string) (about string, lines []string, ok bool) {
-	p, ok := engine.ByName(name)
+	p, ok := source.ByName(name)
 	if !ok {
 		return "", nil, false
 	}

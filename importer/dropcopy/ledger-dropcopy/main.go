@@ -18,6 +18,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"example.com/ledger/importer/internal/importer"
+	"example.com/ledger/importer/internal/source"
 	"example.com/ledger/store"
 	"example.com/ledger/store/connect"
 )
@@ -34,7 +35,7 @@ next time.
 
 type arguments struct {
 	settingsFile, location string
-	mapping                importer.Settings
+	mapping                source.Settings
 	rejects, http          string
 	retry                  time.Duration
 }
@@ -59,7 +60,7 @@ func main() {
 }
 
 func parseArguments(words []string) (arguments, importer.Options, error) {
-	args := arguments{mapping: importer.Settings{Preset: "fix"}}
+	args := arguments{mapping: source.Settings{Preset: "fix"}}
 	flags := pflag.NewFlagSet("ledger-dropcopy", pflag.ContinueOnError)
 	flags.Usage = func() { fmt.Print(usage, flags.FlagUsagesWrapped(80)) }
 	flags.StringArrayVar(&args.mapping.Maps, "map", nil, "map `FIELD=TAG`, as in market=30:text; repeatable")
@@ -80,7 +81,7 @@ func parseArguments(words []string) (arguments, importer.Options, error) {
 		return args, importer.Options{}, errors.New("--retry must be above 0")
 	}
 	args.settingsFile, args.location = flags.Arg(0), flags.Arg(1)
-	options, err := args.mapping.Options([]string{args.settingsFile}, nil)
+	options, err := importer.Resolve(&args.mapping, []string{args.settingsFile}, nil)
 	options.Note = log.Printf
 	return args, options, err
 }

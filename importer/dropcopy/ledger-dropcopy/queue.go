@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"example.com/ledger/importer/internal/importer"
+	"example.com/ledger/importer/internal/source"
 )
 
 // The queue and the batch that is being stored each have at most this much. A full queue makes the sessions wait.
@@ -141,11 +142,11 @@ func (q *queue) work() {
 }
 
 func (q *queue) store(batch []item) error {
-	messages := make([]importer.LiveMessage, 0, len(batch))
+	messages := make([]source.LiveMessage, 0, len(batch))
 	places := make([]int, 0, len(batch))
 	for i, it := range batch {
 		if it.text != nil {
-			messages = append(messages, importer.LiveMessage{Source: it.session.name, Number: it.number, Text: it.text})
+			messages = append(messages, source.LiveMessage{Source: it.session.name, Number: it.number, Text: it.text})
 			places = append(places, i)
 		}
 	}

@@ -135,7 +135,7 @@ func (h *History) pairStored(d *tradingDay, from int32) {
 		}
 		h.pair(original, t)
 		if h.lacksProof(original, t) {
-			d.unproven.put(t.lot ^ t.exec)
+			d.unproven.Put(t.lot ^ t.exec)
 		}
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"example.com/ledger/importer/internal/hashtable"
 	"example.com/ledger/internal/format/fixrecord"
 	"example.com/ledger/schema"
 	"example.com/ledger/shapes"
@@ -58,7 +59,7 @@ type disagreement struct {
 // orderTotals has the open orders, and the closed ones of the days in memory.
 type orderTotals struct {
 	*Layout
-	totals table[orderTotal]
+	totals hashtable.Table[orderTotal]
 
 	open     map[uint64]disagreement // by order; a later report may still resolve it
 	settled  int
@@ -78,7 +79,7 @@ func (t *orderTotals) add(rec []byte, r *Report, order uint64, today *tradingDay
 	if t.addsToOrder(rec) {
 		qty = t.get(rec, &t.qty)
 	}
-	total, there := t.totals.put(order)
+	total, there := t.totals.Put(order)
 	if there && t.isAnotherOrder(total, rec, r, today.day, qty) {
 		t.end(order, total)
 		*total, there = orderTotal{}, false
@@ -120,7 +121,7 @@ func (t *orderTotals) isAnotherOrder(total *orderTotal, rec []byte, r *Report, d
 func (t *orderTotals) beginDay(total *orderTotal, rec []byte, r *Report, order uint64, today *tradingDay,
 	first bool, qty int64) {
 	var stored storedOrder
-	if found := today.stored.find(order); found != nil {
+	if found := today.stored.Find(order); found != nil {
 		stored = *found
 	}
 	total.day, total.compared, total.admitted = today.day, false, 0
@@ -191,13 +192,13 @@ func earliest(all []disagreement) []disagreement {
 
 // forget drops the orders of a day, except those that a later day may add to.
 func (t *orderTotals) forget(day Day) {
-	var kept table[orderTotal]
-	for order, total := range t.totals.all() {
+	var kept hashtable.Table[orderTotal]
+	for order, total := range t.totals.All() {
 		if total.day == day && (total.closed || total.filled == 0) {
 			t.end(order, total)
 			continue
 		}
-		place, _ := kept.put(order)
+		place, _ := kept.Put(order)
 		*place = *total
 	}
 	t.totals = kept
@@ -207,7 +208,7 @@ func (t *orderTotals) forget(day Day) {
 func (t *orderTotals) notes() []string {
 	var notes []string
 	lost := t.lost
-	for _, total := range t.totals.all() {
+	for _, total := range t.totals.All() {
 		if total.parts.lost() {
 			lost++
 		}

@@ -1,6 +1,10 @@
 package fix
 
-import "slices"
+import (
+	"slices"
+
+	"example.com/ledger/importer/internal/hashtable"
+)
 
 // An execution is what a day keeps of a record, to recognize it when it is reported again. It has no pointers, so that
 // a spill can write it as it is.
@@ -43,7 +47,7 @@ const (
 // executions has those of one day. Nearly every identity has only one, and costs one entry of a table. But a sender may
 // give thousands of fills the same IDs, so the executions of such an identity are also listed by their keys.
 type executions struct {
-	first  table[int32] // by identity
+	first  hashtable.Table[int32] // by identity
 	lists  map[uint64][]int32
 	chunks []*[chunkExecutions]execution
 	count  int32
@@ -56,7 +60,7 @@ func (all *executions) at(i int32) *execution {
 
 // oldest returns the first execution of an identity, or nil.
 func (all *executions) oldest(identity uint64) *execution {
-	if first := all.first.find(identity); first != nil {
+	if first := all.first.Find(identity); first != nil {
 		return all.at(*first)
 	}
 	return nil
@@ -72,7 +76,7 @@ func (all *executions) add(e *execution) {
 	}
 	*all.at(i) = *e
 	all.count++
-	first, there := all.first.put(e.identity)
+	first, there := all.first.Put(e.identity)
 	if !there {
 		*first = i
 		return
@@ -108,7 +112,7 @@ func (all *executions) replace(i int32, e *execution) {
 // candidates returns executions with the identity of e, among them those that resemble it most. The result is valid
 // until the next call.
 func (all *executions) candidates(e *execution) []int32 {
-	first := all.first.find(e.identity)
+	first := all.first.Find(e.identity)
 	if first == nil {
 		return nil
 	}

@@ -6,6 +6,7 @@ import (
 	"iter"
 	"slices"
 
+	"example.com/ledger/importer/internal/hashtable"
 	"example.com/ledger/schema"
 	"example.com/ledger/shapes"
 )
@@ -59,22 +60,22 @@ type History struct {
 type tradingDay struct {
 	day        Day
 	executions executions
-	records    table[struct{}]    // hashes of the stored ones, which a live History may be given twice
-	stored     table[storedOrder] // by the hash of the order
-	samples    table[sampled]     // the first fills
-	hasOlder   bool               // the stream has earlier days
-	hasUnsure  bool               // one of the fills may belong to another day
-	changed    bool               // a record has been admitted
+	records    hashtable.Table[struct{}]    // hashes of the stored ones, which a live History may be given twice
+	stored     hashtable.Table[storedOrder] // by the hash of the order
+	samples    hashtable.Table[sampled]     // the first fills
+	hasOlder   bool                         // the stream has earlier days
+	hasUnsure  bool                         // one of the fills may belong to another day
+	changed    bool                         // a record has been admitted
 
 	trades    trades
-	loaded    int32                // how many of the trades came from the stream
-	routes    map[uint32]*routes   // by session
-	previous  map[uint32]Day       // by session: its trading day before this one
-	spilled   table[struct{}]      // the OrderIDs with fills whose quantity was lost when the day was evicted
-	late      executions           // stored resends of the next days
-	uncounted map[uint64]uncounted // by order
-	suspects  map[uint64]int64     // by order: see History.suspect
-	unproven  table[struct{}]      // the lots and ExecIDs of the stored copies that lack proof
+	loaded    int32                     // how many of the trades came from the stream
+	routes    map[uint32]*routes        // by session
+	previous  map[uint32]Day            // by session: its trading day before this one
+	spilled   hashtable.Table[struct{}] // the OrderIDs with fills whose quantity was lost when the day was evicted
+	late      executions                // stored resends of the next days
+	uncounted map[uint64]uncounted      // by order
+	suspects  map[uint64]int64          // by order: see History.suspect
+	unproven  hashtable.Table[struct{}] // the lots and ExecIDs of the stored copies that lack proof
 }
 
 // NewHistory returns a history that begins with the records of a stream. If live, stream also yields the admitted
@@ -102,12 +103,12 @@ func (h *History) Close() error {
 func (h *History) Admit(rec []byte, r *Report) (Verdict, error) {
 	h.pairings = r.habits.pairings
 	hashed := h.hash(rec)
-	h.orders.totals.prefetch(hashed.order)
+	h.orders.totals.Prefetch(hashed.order)
 	today, err := h.use(Day(h.get(rec, &h.day)), schema.Time(rec))
 	if err != nil {
 		return 0, err
 	}
-	today.executions.first.prefetch(hashed.identity)
+	today.executions.first.Prefetch(hashed.identity)
 	today.trades.prefetch(&hashed)
 	if r.Kind == shapes.Memo && (r.Leg || r.Summary) {
 		asTrade := h.hashAs(rec, shapes.Execute, uint64(r.TradeFlags))
@@ -124,7 +125,7 @@ func (h *History) Admit(rec []byte, r *Report) (Verdict, error) {
 	case known != nil && r.Status && !r.Counts:
 		return Skipped, nil
 	case known != nil:
-		if today.unproven.find(hashed.lot^hashed.exec) != nil && known.stored {
+		if today.unproven.Find(hashed.lot^hashed.exec) != nil && known.stored {
 			h.doubts.add(storedCopies, "they stay memos; to judge them again, import the logs into a new stream")
 		}
 		return known.verdict(), nil
@@ -195,7 +196,7 @@ func (h *History) AddStored(rec []byte) {
 	from := h.days[i].trades.count
 	order := h.addStored(h.days[i], rec)
 	h.pairStored(h.days[i], from)
-	if total := h.orders.totals.find(order); total != nil {
+	if total := h.orders.totals.Find(order); total != nil {
 		total.ignored = true // the record has no CumQty, and the day's load may have counted it
 	}
 }
@@ -204,7 +205,7 @@ func (h *History) AddStored(rec []byte) {
 func (h *History) addStored(d *tradingDay, rec []byte) (order uint64) {
 	hashed := h.hash(rec)
 	if h.spill == nil {
-		if _, there := d.records.put(maphash.Bytes(h.seed, rec)); there {
+		if _, there := d.records.Put(maphash.Bytes(h.seed, rec)); there {
 			return hashed.order
 		}
 	}
@@ -215,7 +216,7 @@ func (h *History) addStored(d *tradingDay, rec []byte) (order uint64) {
 		return hashed.order
 	}
 	d.executions.add(&e)
-	stored, _ := d.stored.put(hashed.order)
+	stored, _ := d.stored.Put(hashed.order)
 	stored.add(h.Layout, rec)
 	if h.isFill(rec) {
 		t := h.tradeOf(rec, &hashed, &e)

@@ -8,6 +8,7 @@ import (
 	"unsafe"
 
 	"example.com/ledger/dictionary"
+	"example.com/ledger/importer/internal/hashtable"
 	"example.com/ledger/internal/format/fixrecord"
 	"example.com/ledger/internal/text/values"
 	"example.com/ledger/schema"
@@ -46,7 +47,7 @@ type Mapper struct {
 	accounts, symbols, sessions stringField
 
 	symbolOf func(code uint64) string
-	priced   table[priceForm] // of the last fill, by symbol and traits
+	priced   hashtable.Table[priceForm] // of the last fill, by symbol and traits
 
 	prices, quantities *values.Parser
 	cumulative         *values.Parser

@@ -293,10 +293,10 @@ var sharedIDsRemedy = "if the sender gives several fills one ExecID, use a new s
 
 // ownFills returns the quantity of the records that an order has on a day. Unlike History.filled, it believes nothing.
 func (h *History) ownFills(d *tradingDay, order uint64) (filled int64) {
-	if stored := d.stored.find(order); stored != nil {
+	if stored := d.stored.Find(order); stored != nil {
 		filled = stored.filled
 	}
-	if total := h.orders.totals.find(order); total != nil && total.day == d.day {
+	if total := h.orders.totals.Find(order); total != nil && total.day == d.day {
 		filled += total.admitted
 	}
 	return filled
@@ -309,7 +309,7 @@ func (h *History) suspect(d *tradingDay, r *Report, order uint64) {
 	if !isComparable || r.CumQty <= h.ownFills(d, order) {
 		return
 	}
-	if stored := d.stored.find(order); stored == nil || !stored.amended {
+	if stored := d.stored.Find(order); stored == nil || !stored.amended {
 		d.suspects[order] = max(d.suspects[order], r.CumQty)
 	}
 }

@@ -111,11 +111,11 @@ type sampled struct {
 // sample adds a fill to the sample of its day, and reports whether that may have it under another OrderID.
 func (d *tradingDay) sample(t *trade) bool {
 	key := t.lot ^ t.exec ^ uint64(t.session)
-	if first := d.samples.find(key); first != nil {
+	if first := d.samples.Find(key); first != nil {
 		return first.order != t.order && agree(first.client, t.client)
 	}
-	if d.samples.used < samplesMax {
-		first, _ := d.samples.put(key)
+	if d.samples.Len() < samplesMax {
+		first, _ := d.samples.Put(key)
 		*first = sampled{t.order, t.client}
 	}
 	return false

@@ -80,7 +80,7 @@ func (s *spill) read(d *tradingDay) error {
 			return fmt.Errorf("read the fills of an earlier day: %w", err)
 		}
 		if i >= d.loaded {
-			d.spilled.put(t.order)
+			d.spilled.Put(t.order)
 		}
 		d.trades.addWithID(&t)
 	}

@@ -16,10 +16,10 @@ type uncounted struct {
 
 // filled returns the quantity of an order's known fills.
 func (h *History) filled(d *tradingDay, order uint64) int64 {
-	if total := h.orders.totals.find(order); total != nil && total.day == d.day {
+	if total := h.orders.totals.Find(order); total != nil && total.day == d.day {
 		return total.filled
 	}
-	if stored := d.stored.find(order); stored != nil {
+	if stored := d.stored.Find(order); stored != nil {
 		return stored.filled
 	}
 	return 0
@@ -27,7 +27,7 @@ func (h *History) filled(d *tradingDay, order uint64) int64 {
 
 // hasRoom reports whether a report's CumQty covers its own fill beside the known ones.
 func (h *History) hasRoom(d *tradingDay, rec []byte, r *Report, order uint64) bool {
-	if total := h.orders.totals.find(order); total != nil && total.day == d.day && total.cumQty == r.CumQty {
+	if total := h.orders.totals.Find(order); total != nil && total.day == d.day && total.cumQty == r.CumQty {
 		return false
 	}
 	return r.HasCumQty && h.filled(d, order)+h.get(rec, &h.qty) <= r.CumQty
@@ -45,7 +45,7 @@ func (h *History) judgeStatus(d *tradingDay, rec []byte, r *Report, hashed *hash
 		}
 	}
 	shown := max(r.CumQty, 1)
-	if h.filled(d, hashed.order) >= shown || d.spilled.find(hashed.orderID) != nil || !r.ShowsFill && d.hasOlder {
+	if h.filled(d, hashed.order) >= shown || d.spilled.Find(hashed.orderID) != nil || !r.ShowsFill && d.hasOlder {
 		return Skipped
 	}
 	d.uncounted[hashed.order] = uncounted{max(shown, d.uncounted[hashed.order].filled), r.habits.sender}

@@ -4,6 +4,7 @@ import (
 	"math/bits"
 	"slices"
 
+	"example.com/ledger/importer/internal/hashtable"
 	"example.com/ledger/internal/format/fixrecord"
 )
 
@@ -78,7 +79,7 @@ const (
 
 // A tradeIndex has a list of trades for each key, oldest first. A link is the number of a trade plus 1.
 type tradeIndex struct {
-	lists table[struct{ first, last int32 }]
+	lists hashtable.Table[struct{ first, last int32 }]
 	next  []int32
 }
 
@@ -144,7 +145,7 @@ func (all *trades) find(s search, like trade, as form, perSecond int64, accept f
 	index := &all.indexes[s][as]
 	for i := int32(len(index.next)); i < all.count; i++ {
 		index.next = append(index.next, 0)
-		list, _ := index.lists.put(s.key(all.at(i), perSecond))
+		list, _ := index.lists.Put(s.key(all.at(i), perSecond))
 		if list.first == 0 {
 			list.first = i + 1
 		} else {
@@ -152,7 +153,7 @@ func (all *trades) find(s search, like trade, as form, perSecond int64, accept f
 		}
 		list.last = i + 1
 	}
-	list := index.lists.find(s.key(&like, perSecond))
+	list := index.lists.Find(s.key(&like, perSecond))
 	all.gaveUp = false
 	if list == nil {
 		return nil
@@ -178,5 +179,5 @@ func (all *trades) find(s search, like trade, as form, perSecond int64, accept f
 
 // prefetch overlaps the cache miss of a search byExec with that for the identity.
 func (all *trades) prefetch(hashed *hashes) {
-	all.indexes[byExec][0].lists.prefetch(hashed.lot ^ hashed.exec)
+	all.indexes[byExec][0].lists.Prefetch(hashed.lot ^ hashed.exec)
 }

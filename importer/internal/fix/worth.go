@@ -38,14 +38,14 @@ func (p *Mapper) seeWorth(rec []byte, m *Message, r *Report) error {
 	}
 	code := uint64(p.get(rec, &p.sym))
 	key := code*spread + m.traits[ofInstrument]
-	if last := p.priced.find(key); last != nil && *last == r.price {
+	if last := p.priced.Find(key); last != nil && *last == r.price {
 		return nil
 	}
 	name := p.symbolOf(code)
 	if err := p.memory.seePrice(name, r.price); err != nil {
 		return m.wrong(symbol, err)
 	}
-	last, _ := p.priced.put(key)
+	last, _ := p.priced.Put(key)
 	*last = r.price
 	if p.memory.mixesPrices(name) {
 		p.Doubts.add("symbols of which only some prices are divided by 100", fmt.Sprintf("the cost of %q is wrong "+

@@ -17,7 +17,7 @@ const numberedRecords = 1024
 type batchFunc func(index int, number uint64, rows []byte) error
 
 // cut gives records their final codes, routes them and passes them on in batches.
-func (s *sender) cut(ctx context.Context, src source, l partition.Layout, encode func(rows []byte) error,
+func (s *sender) cut(ctx context.Context, src recordSource, l partition.Layout, encode func(rows []byte) error,
 	put batchFunc) (err error) {
 	route, width := func([]byte) int { return 0 }, s.im.width
 	if l.Partitions > 0 {
@@ -64,9 +64,9 @@ func (s *sender) cut(ctx context.Context, src source, l partition.Layout, encode
 }
 
 // readFull fills buffer with records. The result is shorter only at the end of src.
-func readFull(src source, buffer []byte, width int) ([]byte, error) {
+func readFull(src recordSource, buffer []byte, width int) ([]byte, error) {
 	for at := 0; at < len(buffer); at += width {
-		if err := src.next(buffer[at : at+width]); err == io.EOF {
+		if err := src.Next(buffer[at : at+width]); err == io.EOF {
 			return buffer[:at], nil
 		} else if err != nil {
 			return nil, err
@@ -76,26 +76,26 @@ func readFull(src source, buffer []byte, width int) ([]byte, error) {
 }
 
 // reread parses a checked input again. f must read all of its records, duplicates included.
-func (im *importer) reread(in *input, f func(source) error) error {
-	r, err := im.open(in, im.dict)
+func (im *importer) reread(in *input, f func(recordSource) error) error {
+	r, err := im.open(in)
 	if err != nil {
 		return err
 	}
-	defer r.src.Close()
-	r.rejects = discard(im.o.Rejects) // the check has written them
-	if err = f(r); err == nil && r.sum() != in.sum {
+	defer r.Close()
+	r.Rejects = discard(im.o.Rejects) // the check has written them
+	if err = f(r); err == nil && r.Sum() != in.sum {
 		return errChanged
 	}
 	return err
 }
 
 // kept passes the records of a checked input that are to be appended to f, which must read all of them.
-func (im *importer) kept(in *input, f func(source) error) error {
+func (im *importer) kept(in *input, f func(recordSource) error) error {
 	if in.spooled && im.spool.complete() {
 		return f(im.spool.read(in.offset, in.records))
 	}
-	if in.once {
+	if in.Once {
 		return errSpool
 	}
-	return im.reread(in, func(src source) error { return f(&without{src, &in.left, 0}) })
+	return im.reread(in, func(src recordSource) error { return f(&without{src, &in.left, 0}) })
 }

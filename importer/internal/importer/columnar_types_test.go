@@ -18,6 +18,7 @@ import (
 	"github.com/apache/arrow-go/v18/arrow/ipc"
 	"github.com/apache/arrow-go/v18/arrow/memory"
 
+	"example.com/ledger/importer/internal/source"
 	"example.com/ledger/internal/testkit/arrowparquet"
 	"example.com/ledger/internal/text/importing"
 	"example.com/ledger/internal/text/values"
@@ -38,14 +39,14 @@ type (
 )
 
 // importContent imports one file into dir, or into a new directory for "".
-func importContent(t *testing.T, dir string, s Settings, content []byte) (string, Report, error) {
+func importContent(t *testing.T, dir string, s source.Settings, content []byte) (string, Report, error) {
 	t.Helper()
 	path := filepath.Join(t.TempDir(), "file")
 	if err := os.WriteFile(path, content, 0o600); err != nil {
 		t.Fatal(err)
 	}
 	s.Preset = cmp.Or(s.Preset, "parquet")
-	o := orFail(s.Options([]string{path}, nil))
+	o := orFail(Resolve(&s, []string{path}, nil))
 	o.Dir, o.Stream = cmp.Or(dir, filepath.Join(t.TempDir(), "s")), stream.Options{Durability: stream.Os, Capacity: 64}
 	r, err := Import(t.Context(), o)
 	return o.Dir, r, err
@@ -85,7 +86,7 @@ func arrowFile(b arrow.RecordBatch) []byte {
 }
 
 // outcome returns the values of a field, "not kept", or "error: " and the message.
-func outcome(t *testing.T, dir string, s Settings, field string, content []byte) string {
+func outcome(t *testing.T, dir string, s source.Settings, field string, content []byte) string {
 	dir, r, err := importContent(t, dir, s, content)
 	if err != nil {
 		return "error: " + err.Error()
@@ -106,14 +107,14 @@ func outcome(t *testing.T, dir string, s Settings, field string, content []byte)
 type typeCase struct {
 	name      string // of the column and the field; "" is v
 	values    arrow.Array
-	flags     Settings
+	flags     source.Settings
 	want      string // after "error: ", a part of the message
 	arrowOnly bool
 }
 
 func typeCases() []typeCase {
 	ints, fixed, text := arrow.PrimitiveTypes, arrow.FixedWidthTypes, arrow.BinaryTypes.String
-	mapped := func(m string) Settings { return Settings{Maps: []string{m}} }
+	mapped := func(m string) source.Settings { return source.Settings{Maps: []string{m}} }
 	decimal := func(precision, scale int32, values string) arrow.Array {
 		return arrayOf(&arrow.Decimal128Type{Precision: precision, Scale: scale}, values)
 	}
@@ -138,7 +139,7 @@ func typeCases() []typeCase {
 		{values: rawArray(ints.Uint64, -1), want: "18446744073709551615"},
 		{values: rawArray(ints.Uint64, -1), flags: mapped("v=v"), want: "error: --map"},
 		{values: arrayOf(ints.Int32, `[1,null]`), want: "error: row 2, column v"},
-		{values: arrayOf(ints.Int32, `[null,1]`), flags: Settings{Flags: flags{Empty: []string{"v=7"}}}, want: "7 1"},
+		{values: arrayOf(ints.Int32, `[null,1]`), flags: source.Settings{Flags: flags{Empty: []string{"v=7"}}}, want: "7 1"},
 
 		{values: rawArray(&arrow.Decimal32Type{Precision: 9, Scale: 2}, -5), want: "-0.05", arrowOnly: true},
 		{values: rawArray(&arrow.Decimal64Type{Precision: 18, Scale: -2}, -5), want: "-500", arrowOnly: true},
@@ -150,14 +151,14 @@ func typeCases() []typeCase {
 		{values: arrayOf(&arrow.Decimal256Type{Precision: 70, Scale: 30}, `["-12.5"]`), flags: mapped("v=v:1"),
 			want: "-12.5"},
 		{name: "px", values: decimal(38, 18, `["100.25"]`), want: "error: row 1"},
-		{name: "px", values: decimal(38, 18, `["100.25"]`), flags: Settings{Flags: flags{PxScale: new(uint8(2))}},
+		{name: "px", values: decimal(38, 18, `["100.25"]`), flags: source.Settings{Flags: flags{PxScale: new(uint8(2))}},
 			want: "100.25"},
 		{values: decimal(38, 18, `["1.125"]`), want: "1.125",
-			flags: Settings{Maps: []string{"v=v:3"}, Values: spelling{Numbers: Numbers{Decimal: ",", Thousands: "."}}}},
+			flags: source.Settings{Maps: []string{"v=v:3"}, Values: spelling{Numbers: source.Numbers{Decimal: ",", Thousands: "."}}}},
 
 		{values: double(0.1), want: "error: --map"},
 		{name: "qty", values: double(0.1), want: "error: --qty-scale"},
-		{name: "qty", values: double(-0.1), flags: Settings{Flags: flags{QtyScale: new(uint8(1))}}, want: "-0.1"},
+		{name: "qty", values: double(-0.1), flags: source.Settings{Flags: flags{QtyScale: new(uint8(1))}}, want: "-0.1"},
 		{values: double(0.30000000000000004), flags: mapped("v=v:8"), want: "error: row 1"},
 		{values: double(1234567890123456789), flags: mapped("v=v"), want: "error: lost its last digits"},
 		{values: double(math.NaN()), flags: mapped("v=v"), want: "error: NaN"},
@@ -169,10 +170,10 @@ func typeCases() []typeCase {
 
 		{values: stamp(arrow.Second, "Asia/Tokyo", 1), want: "1000000000"},
 		{values: stamp(arrow.Millisecond, "", 1700000000001), want: "1700000000001000000"},
-		{values: stamp(arrow.Microsecond, "", 1e15), flags: Settings{Values: spelling{Zone: "Asia/Tokyo"}},
+		{values: stamp(arrow.Microsecond, "", 1e15), flags: source.Settings{Values: spelling{Zone: "Asia/Tokyo"}},
 			want: "999967600000000000"},
 		{values: stamp(arrow.Nanosecond, "UTC", 1e18+1), flags: mapped("v=v"), want: "1000000000000000001"},
-		{values: stamp(arrow.Nanosecond, "UTC", 1e18+1), flags: Settings{Flags: flags{Unit: new(schema.Microsecond)}},
+		{values: stamp(arrow.Nanosecond, "UTC", 1e18+1), flags: source.Settings{Flags: flags{Unit: new(schema.Microsecond)}},
 			want: "error: finer"},
 		{values: stamp(arrow.Millisecond, "UTC", math.MaxInt64), want: "error: outside"},
 		{values: rawArray(fixed.Date32, 2), want: "172800000000000"},
@@ -180,7 +181,7 @@ func typeCases() []typeCase {
 		{values: rawArray(fixed.Date32, math.MaxInt32), want: "error: outside"},
 		{values: rawArray(fixed.Time32s, 3), want: "3000000000"},
 		{values: rawArray(fixed.Time32ms, 3), want: "3000000"},
-		{values: rawArray(fixed.Time64us, 3000), flags: Settings{Flags: flags{Unit: new(schema.Millisecond)}},
+		{values: rawArray(fixed.Time64us, 3000), flags: source.Settings{Flags: flags{Unit: new(schema.Millisecond)}},
 			want: "3"},
 		{values: rawArray(fixed.Time64ns, 86400e9), want: "error: not a time of day"},
 		{values: rawArray(fixed.Duration_ms, -3), want: "-3", arrowOnly: true},
@@ -188,7 +189,7 @@ func typeCases() []typeCase {
 		{values: arrayOf(text, `["0700","0","1"]`), want: "0700 0 1"},
 		{name: "side", values: arrayOf(text, `["SELL","Buy"]`), want: "1 0"},
 		{name: "px", values: arrayOf(text, `["1.5"]`), want: "error: --px-scale"},
-		{name: "px", values: arrayOf(text, `["1.5"]`), flags: Settings{Flags: flags{PxScale: new(uint8(2))}},
+		{name: "px", values: arrayOf(text, `["1.5"]`), flags: source.Settings{Flags: flags{PxScale: new(uint8(2))}},
 			want: "1.50"},
 		{values: arrayOf(arrow.BinaryTypes.LargeString, `["a","b"]`), want: "a b"},
 		{values: arrayOf(arrow.BinaryTypes.Binary, `["QUFQTA=="]`), want: "AAPL"},
@@ -203,13 +204,13 @@ func typeCases() []typeCase {
 		{values: array.NewExtensionArrayWithStorage(extensions.NewBool8Type(), arrayOf(ints.Int8, `[0,5]`)),
 			want: "0 1", arrowOnly: true},
 		{values: arrayOf(&arrow.DictionaryType{IndexType: ints.Uint8, ValueType: text}, `["b",null,"a","b"]`),
-			flags: Settings{Flags: flags{Empty: []string{"v=c"}}}, want: "b c a b"},
+			flags: source.Settings{Flags: flags{Empty: []string{"v=c"}}}, want: "b c a b"},
 		{values: array.NewRunEndEncodedArray(arrayOf(ints.Int16, `[2,3,4]`), arrayOf(ints.Int64, `[5,null,6]`), 4, 0),
-			flags: Settings{Flags: flags{Empty: []string{"v=1"}}}, want: "5 5 1 6", arrowOnly: true},
+			flags: source.Settings{Flags: flags{Empty: []string{"v=1"}}}, want: "5 5 1 6", arrowOnly: true},
 
 		{values: array.NewNull(1), want: "not kept"},
 		{values: nested, want: "not kept"},
-		{name: "s", values: nested, flags: Settings{Maps: []string{"s=s.a"}, Flags: flags{Empty: []string{"s=9"}}},
+		{name: "s", values: nested, flags: source.Settings{Maps: []string{"s=s.a"}, Flags: flags{Empty: []string{"s=9"}}},
 			want: "1 9 9"},
 		{values: arrayOf(arrow.ListOf(text), `[["a"]]`), want: "not kept"},
 		{values: arrayOf(arrow.ListOf(text), `[["a"]]`), flags: mapped("v=v"), want: "error: the type list"},
@@ -258,20 +259,20 @@ func TestColumnsIntoExistingStream(t *testing.T) {
 	file := func(name string, typ arrow.DataType, values string) []byte {
 		return arrowparquet.Write(t, batchOf(name, arrayOf(typ, values)))
 	}
-	dir, _, err := importContent(t, "", Settings{}, file("sym", arrow.BinaryTypes.String, `["0700"]`))
-	if got := outcome(t, dir, Settings{}, "sym", file("sym", arrow.PrimitiveTypes.Int64, `[1]`)); got != "0700 1" {
+	dir, _, err := importContent(t, "", source.Settings{}, file("sym", arrow.BinaryTypes.String, `["0700"]`))
+	if got := outcome(t, dir, source.Settings{}, "sym", file("sym", arrow.PrimitiveTypes.Int64, `[1]`)); got != "0700 1" {
 		t.Errorf("a ticker stored as an integer: %s, %v", got, err)
 	}
-	got := outcome(t, dir, Settings{Maps: []string{"sym=id"}}, "sym", file("id", arrow.PrimitiveTypes.Int64, `[1]`))
+	got := outcome(t, dir, source.Settings{Maps: []string{"sym=id"}}, "sym", file("id", arrow.PrimitiveTypes.Int64, `[1]`))
 	if !strings.Contains(got, "sym=id:text") {
 		t.Errorf("integers mapped to a field of strings: %s", got)
 	}
 	prices := file("px", arrow.PrimitiveTypes.Float64, `[1.5]`)
-	dir, _, err = importContent(t, "", Settings{Flags: flags{PxScale: new(uint8(2))}}, prices)
-	if got := outcome(t, dir, Settings{}, "px", file("px", arrow.BinaryTypes.String, `["2.5"]`)); got != "1.50 2.50" {
+	dir, _, err = importContent(t, "", source.Settings{Flags: flags{PxScale: new(uint8(2))}}, prices)
+	if got := outcome(t, dir, source.Settings{}, "px", file("px", arrow.BinaryTypes.String, `["2.5"]`)); got != "1.50 2.50" {
 		t.Errorf("a price stored as a string: %s, %v", got, err)
 	}
-	got = outcome(t, dir, Settings{Flags: flags{PxScale: new(uint8(3))}}, "px", prices)
+	got = outcome(t, dir, source.Settings{Flags: flags{PxScale: new(uint8(3))}}, "px", prices)
 	if !strings.Contains(got, "already exists") {
 		t.Errorf("another scale: %s", got)
 	}

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"example.com/ledger/importer/internal/source"
 	"example.com/ledger/internal/text/textio"
 	"example.com/ledger/schema"
 )
@@ -48,7 +49,7 @@ func TestSpellingsOfAStatement(t *testing.T) {
 
 func TestSections(t *testing.T) {
 	o := statement(t)
-	o.Preset.Filters = []Filter{{Column: "Trades", Values: []string{"Trades"}},
+	o.Preset.Filters = []source.Filter{{Column: "Trades", Values: []string{"Trades"}},
 		{Column: "Header", Values: []string{"Data"}}}
 	content := text("Statement,Header,Name", "Cash,Data,x,2024,5", "Trades,Header,symbol,time,qty",
 		"Trades,Data,A,1700000000,1", "Trades,Total,1", "Trades,Header,qty,fee,time,symbol",
@@ -59,7 +60,7 @@ func TestSections(t *testing.T) {
 		t.Errorf("%q, %+v, %v", got, r, err)
 	}
 	_, _, err = load(t, o, content+"Trades,Data,2\n")
-	if wrong, ok := errors.AsType[*RowError](err); !ok || wrong.Row != 10 {
+	if wrong, ok := errors.AsType[*source.RowError](err); !ok || wrong.Row != 10 {
 		t.Errorf("a damaged trade: %v", err)
 	}
 }
@@ -79,7 +80,7 @@ func TestNewStreamAfterFailure(t *testing.T) {
 
 func TestEqualBytesOfOtherDays(t *testing.T) {
 	o := mapped(t, "csv", "ts=time", "qty=qty")
-	o.Dir, o.Preset.FileName = filepath.Join(t.TempDir(), "s"), must(FilePattern("close_{date}"))
+	o.Dir, o.Preset.FileName = filepath.Join(t.TempDir(), "s"), must(source.FilePattern("close_{date}"))
 	for _, day := range []string{"2024-03-04", "2024-03-05"} {
 		o.Paths = append(o.Paths, filepath.Join(t.TempDir(), "close_"+day+".csv"))
 		must(0, os.WriteFile(o.Paths[len(o.Paths)-1], []byte("time,qty\n16:00:00,1\n"), 0o600))

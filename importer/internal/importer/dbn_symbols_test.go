@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"example.com/ledger/importer/internal/source"
 	"example.com/ledger/query"
 	"example.com/ledger/stream"
 )
@@ -92,7 +93,7 @@ func TestDBNLevels(t *testing.T) {
 		}
 		file = append(file, dbnOrder(0, 8, dbnDayOne, s.order, s.px, s.size, s.action, s.side, s.flags)...)
 	}
-	dir, _, err := importContent(t, "", Settings{Preset: "dbn-mbo"}, file)
+	dir, _, err := importContent(t, "", source.Settings{Preset: "dbn-mbo"}, file)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -125,13 +126,13 @@ func TestDBNFingerprint(t *testing.T) {
 	for id, revised := range map[uint32]bool{8: false, 9: false, 5: true} {
 		file := slices.Concat(dbnHead(3, false), dbnMapRecord(3, 0, 5, "ESH4", 0, 0),
 			dbnOrder(0, id, dbnDayOne, 1, 1, 1, 'A', 'B', 0))
-		dir, _, err := importContent(t, "", Settings{Preset: "dbn-mbo"}, file)
+		dir, _, err := importContent(t, "", source.Settings{Preset: "dbn-mbo"}, file)
 		saved := string(orFail(os.ReadFile(filepath.Join(dir, PositionFile))))
 		if err != nil || strings.Contains(saved, "dbn=2") != revised ||
 			!strings.Contains(saved, "kind=action({A=1,C=2,F=129,M=9,N=130,R=13,T=5})") {
 			t.Errorf("instrument %d: %s, %v", id, saved, err)
 		}
-		if _, r, err := importContent(t, dir, Settings{Preset: "dbn-mbo"}, file); err != nil || r.There != 1 {
+		if _, r, err := importContent(t, dir, source.Settings{Preset: "dbn-mbo"}, file); err != nil || r.There != 1 {
 			t.Errorf("instrument %d again: %+v, %v", id, r, err)
 		}
 	}

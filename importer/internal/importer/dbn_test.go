@@ -3,18 +3,31 @@ package importer
 import (
 	"bytes"
 	"encoding/binary"
-	"errors"
 	"io"
+	"math"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
 
+	"example.com/ledger/dictionary"
+	"example.com/ledger/importer/internal/source"
 	"example.com/ledger/stream"
 )
 
 var le = binary.LittleEndian
+
+// Sizes, types and special values of DBN.
+const (
+	dbnFixed, dbnSymbolV1                  = 100, 22
+	dbnTradeSize, dbnOrderSize             = 48, 56
+	dbnMapSizeV1, dbnMapSizeV2             = 80, 176
+	dbnTradeType, dbnOrderType, dbnMapType = 0x00, 0xa0, 0x16
+	dbnTopOfBook, dbnByPrice               = 1 << 6, 1 << 4
+	dbnNoPrice, dbnNoTime                  = math.MaxInt64, math.MaxUint64
+	dbnInstrumentID                        = 0
+)
 
 // dbnHead is a file's head with two symbols for instrument 7, one a day, and one for 8.
 func dbnHead(version byte, tsOut bool) []byte {
@@ -147,32 +160,27 @@ func TestDBNRefused(t *testing.T) {
 	}
 }
 
-// FuzzDBN: no bytes make the reader panic or go on for ever, and what it reads has
-// all of its cells.
 func FuzzDBN(f *testing.F) {
 	f.Add(slices.Concat(dbnHead(1, true), dbnOrder(8, 7, dbnDayOne, 1, 1, 1, 'A', 'B', 0)), true)
 	f.Add(slices.Concat(dbnHead(2, false), dbnTrade(7, dbnDayOne, 1, 1, 'A')), false)
 	f.Add(slices.Concat(dbnHead(3, false), dbnMapRecord(3, 0, 7, "A", 0, 1),
 		dbnOrder(0, 7, dbnDayOne, 0, 1, 1, 'A', 'B', dbnTopOfBook)), true)
 	f.Fuzz(func(t *testing.T, b []byte, orders bool) {
-		kind := byte(dbnTradeType)
-		if orders {
-			kind = dbnOrderType
+		if !bytes.HasPrefix(b, []byte("DBN")) {
+			return // it may be compressed, and then have more records than bytes
 		}
-		r, err := newDBN(bytes.NewReader(b), kind)
+		p := preset(t, map[bool]string{false: "dbn-trades", true: "dbn-mbo"}[orders])
+		files := must(source.OpenAll(t.Context(), []string{"-"}, bytes.NewReader(b), nil))
+		c := source.Config{Preset: p, Schema: must(p.Schema()), Dictionary: dictionary.New([16]byte{}), Rejects: io.Discard}
+		r, err := source.Open(files[0], c)
 		if err != nil {
 			return
 		}
-		for n := 0; ; n++ {
-			cells, err := r.next()
-			if err != nil {
-				if err == io.EOF && errors.Is(err, io.ErrUnexpectedEOF) {
-					t.Fatal("an end that is none")
-				}
-				return
-			}
-			if len(cells) != len(dbnColumns) || n > len(b) {
-				t.Fatalf("%d cells, record %d of %d bytes", len(cells), n, len(b))
+		defer r.Close()
+		rec := make([]byte, c.Schema.Width())
+		for n := 0; r.Next(rec) == nil; n++ {
+			if n > len(b) {
+				t.Fatalf("record %d of %d bytes", n, len(b))
 			}
 		}
 	})

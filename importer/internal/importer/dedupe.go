@@ -7,6 +7,8 @@ import (
 	"math"
 	"strings"
 
+	"example.com/ledger/importer/internal/hashtable"
+	"example.com/ledger/importer/internal/source"
 	"example.com/ledger/schema"
 )
 
@@ -17,8 +19,8 @@ var ErrConflict = errors.New("a conflict")
 // those of the destination on the days that were needed so far.
 type deduper struct {
 	days    map[int64]bool
-	keyed   hashTable[struct{}]
-	keyless hashTable[tally]
+	keyed   hashtable.Table[struct{}]
+	keyless hashtable.Table[tally]
 }
 
 // A tally counts equal records.
@@ -29,7 +31,7 @@ type tally struct {
 }
 
 // admit takes a record into the report, and reports whether it is to be appended.
-func (im *importer) admit(ctx context.Context, r *rowReader, rec []byte) (keep bool, err error) {
+func (im *importer) admit(ctx context.Context, r *inputReader, rec []byte) (keep bool, err error) {
 	if im.judge != nil {
 		return im.judge.admit(ctx, r, rec)
 	}
@@ -51,7 +53,7 @@ func (im *importer) admit(ctx context.Context, r *rowReader, rec []byte) (keep b
 	}
 	if ts := schema.Time(rec); im.o.Dedupe && !there && im.o.Rejects != nil && im.removed.compacted.contains(ts) {
 		// Without Rejects, the plan decides, because the file may be one that needs no append.
-		return false, r.refuse(&RowError{Err: im.compactedError(ts)})
+		return false, r.Refuse(&source.RowError{Err: im.compactedError(ts)})
 	}
 	again, err := im.stats.duplicate(rec, keyed)
 	if err != nil {
@@ -62,7 +64,7 @@ func (im *importer) admit(ctx context.Context, r *rowReader, rec []byte) (keep b
 		if same, err := im.sameValues(ctx, rec); err != nil {
 			return false, err
 		} else if !same {
-			return false, r.refuse(&RowError{Err: fmt.Errorf("%w: the stream or an earlier row has this key (%s) "+
+			return false, r.Refuse(&source.RowError{Err: fmt.Errorf("%w: the stream or an earlier row has this key (%s) "+
 				"with other values", ErrConflict, strings.Join(im.o.Preset.Key, ", "))})
 		}
 	}
@@ -79,7 +81,7 @@ func (im *importer) admit(ctx context.Context, r *rowReader, rec []byte) (keep b
 		if ids := im.stats.keys.tuples; ids != nil {
 			*ids.values = hash
 		} else {
-			im.deduper.keyed.put(hash)
+			im.deduper.keyed.Put(hash)
 		}
 	}
 	im.count(in, rec)
@@ -98,11 +100,11 @@ func (im *importer) count(in *input, rec []byte) {
 // sameValues reports whether a record that equals rec is stored or was kept. Call it after stats.duplicate.
 func (im *importer) sameValues(ctx context.Context, rec []byte) (bool, error) {
 	h, t := im.hashValues(rec), &im.deduper.keyed
-	if ids := im.stats.keys.tuples; ids != nil && *ids.values == h || t.find(h) != nil {
+	if ids := im.stats.keys.tuples; ids != nil && *ids.values == h || t.Find(h) != nil {
 		return true, nil
 	}
 	err := im.loadDay(ctx, rec)
-	return t.find(h) != nil, err
+	return t.Find(h) != nil, err
 }
 
 // repeats decides about a row without a key. Of the equal rows of an input, it leaves out as many as the
@@ -110,7 +112,7 @@ func (im *importer) sameValues(ctx context.Context, rec []byte) (bool, error) {
 func (im *importer) repeats(ctx context.Context, in *input, rec []byte) (bool, error) {
 	t := &im.deduper.keyless
 	err := im.loadDay(ctx, rec)
-	e, _ := t.put(im.hashValues(rec))
+	e, _ := t.Put(im.hashValues(rec))
 	if e.input != uint32(in.index) {
 		e.input, e.used = uint32(in.index), 0
 	}
@@ -137,9 +139,9 @@ func (im *importer) loadDay(ctx context.Context, rec []byte) error {
 			return fmt.Errorf("--dedupe reads the stream: %w", err)
 		}
 		if im.stats.keys.identify(record) {
-			im.deduper.keyed.put(im.hashValues(record))
+			im.deduper.keyed.Put(im.hashValues(record))
 		} else {
-			e, _ := im.deduper.keyless.put(im.hashValues(record))
+			e, _ := im.deduper.keyless.Put(im.hashValues(record))
 			e.count++
 		}
 	}

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"example.com/ledger/dictionary"
+	"example.com/ledger/importer/internal/source"
 	"example.com/ledger/internal/codeguard"
 	"example.com/ledger/internal/text/importing"
 	"example.com/ledger/store"
@@ -20,7 +21,7 @@ func (im *importer) inspect(ctx context.Context, inputs []input) (err error) {
 	_, _, member := im.db.Backend().Split(im.name) // a missing partition cannot be created
 	missing := errors.Is(err, stream.ErrNotFound) && (im.direct || !member)
 	if im.o.Preset.Same { // the presets of venues have fixed columns
-		if err := findFolders(inputs, missing); err != nil {
+		if err := source.FindFolders(filesOf(inputs), missing); err != nil {
 			return err
 		}
 	}
@@ -37,7 +38,7 @@ func (im *importer) inspect(ctx context.Context, inputs []input) (err error) {
 	if err := im.checkSchema(); err != nil {
 		return err
 	}
-	if err := im.o.overrides.check(im.schema); err != nil {
+	if err := im.o.overrides.Check(im.schema); err != nil {
 		return err
 	}
 	if err := im.o.noteDurability(ctx, im.dest); err != nil {
@@ -86,8 +87,8 @@ func (im *importer) checkSchema() error {
 	if !im.o.SameSchema || im.o.Schema == nil {
 		return nil
 	}
-	wanted, err := withUUIDsOf(im.schema, im.o.Schema)
-	if err == nil && !im.versions.has(im.schema, wanted) {
+	wanted, err := source.WithUUIDsOf(im.schema, im.o.Schema)
+	if err == nil && !im.versions.Has(im.schema, wanted) {
 		return fmt.Errorf("the stream already exists with %s, not %s", im.schema, wanted)
 	}
 	return err
@@ -191,4 +192,19 @@ func (im *importer) remove(ctx context.Context) error {
 		im.o.Note("removed %s again", im.name)
 	}
 	return err
+}
+
+// useVersions makes the import use the newest stored schema of the open destination.
+func (im *importer) useVersions() (err error) {
+	h := im.dest.Versions()
+	if im.schema = im.dest.Schema(); h.Len() == 1 {
+		return nil
+	}
+	view, err := im.dest.WithSchema(h.Newest().Stored)
+	if err != nil {
+		return err
+	}
+	im.dest, im.schema, im.versions = view, view.Schema(), source.Versions{History: h}
+	im.o.Preset.Key = im.versions.CurrentNames(im.o.Preset.Key)
+	return nil
 }

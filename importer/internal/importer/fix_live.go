@@ -4,12 +4,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"slices"
 	"strings"
 	"time"
 
 	"example.com/ledger/importer/internal/fix"
+	"example.com/ledger/importer/internal/source"
 	"example.com/ledger/store"
 	"example.com/ledger/stream"
 	"example.com/ledger/wire"
@@ -60,21 +60,17 @@ type LiveOptions struct {
 
 // A liveHandle is all that depends on the open stream.
 type liveHandle struct {
-	im      *importer
-	reader  *rowReader
-	decoder *fixDecoder
-	scanner *fix.Scanner // of the decoder
-	cursor  liveCursor
-	judge   *fixJudge
-	stored  *liveDays
-	parts   []*store.Stream
-	ends    []stream.Seq // by partition: the History knows the records below
-	route   func(rec []byte) int
+	im     *importer
+	reader *source.LiveReader
+	stored *liveDays
+	parts  []*store.Stream
+	ends   []stream.Seq // by partition: the History knows the records below
+	route  func(rec []byte) int
 
 	// Each batch uses these again.
-	rec, rows []byte
-	reports   []liveReport // of rows
-	admitted  [][]byte     // by partition
+	rows     []byte
+	reports  []liveReport // of rows
+	admitted [][]byte     // by partition
 }
 
 // OpenLive opens a stream, or creates it unless it must exist or a mark says that it has had records.
@@ -193,19 +189,12 @@ func (h *liveHandle) open(ctx context.Context) (err error) {
 			return err
 		}
 	}
-	nothing := io.NopCloser(strings.NewReader(""))
-	h.reader = &rowReader{in: &input{once: true}, schema: im.schema, versions: im.versions, src: nothing, all: nothing,
-		rejects: im.o.Rejects}
-	if err := h.reader.begin(im.o, im.dict); err != nil {
+	if h.reader, err = source.NewLiveReader(im.reading()); err != nil {
 		return err
 	}
-	h.decoder = h.reader.decoder.(*fixDecoder)
-	h.scanner = h.decoder.scanner.(*fix.Scanner)
-	h.reader.protocol, h.reader.cursor = &protocol{place: "message"}, &h.cursor
-	h.rec, h.admitted = make([]byte, im.width), make([][]byte, len(h.parts))
-	h.stored = &liveDays{storedDays{im: im, layout: h.decoder.mapper.Layout}, map[uint32]string{}}
-	h.judge = im.judge.(*fixJudge)
-	h.judge.history = fix.NewHistory(h.decoder.mapper.Layout, h.stored, true)
+	h.admitted = make([][]byte, len(h.parts))
+	h.stored = &liveDays{storedDays{im: im, layout: h.reader.Layout()}, map[uint32]string{}}
+	im.judge.history = fix.NewHistory(h.reader.Layout(), h.stored, true)
 	return nil
 }
 
@@ -231,13 +220,6 @@ func (h *liveHandle) close() error {
 	return h.im.dest.Close()
 }
 
-// A LiveMessage is a message of a session.
-type LiveMessage struct {
-	Source string // names the session in errors
-	Number int    // its MsgSeqNum
-	Text   []byte
-}
-
 // A LiveResult says what Append has done.
 type LiveResult struct {
 	// Done is how many of the messages, from the first, are durable, have no record, or are set aside.
@@ -251,7 +233,7 @@ type LiveResult struct {
 
 // Append stores messages. It repeats what fails until ctx ends, but returns the error of a bad message at once, with
 // the result for those before it.
-func (l *Live) Append(ctx context.Context, messages []LiveMessage) (LiveResult, error) {
+func (l *Live) Append(ctx context.Context, messages []source.LiveMessage) (LiveResult, error) {
 	for {
 		var err error
 		if l.handle == nil {
@@ -302,7 +284,7 @@ type liveDays struct {
 func (s *liveDays) Session(code uint32) string {
 	if _, known := s.sessions[code]; !known {
 		if d, err := s.im.dest.DictionaryOnDemand(s.ctx); err == nil { // otherwise the append fails too
-			s.sessions[code], _ = d.Text(s.im.versions.current("session"), uint64(code))
+			s.sessions[code], _ = d.Text(s.im.versions.Current("session"), uint64(code))
 		}
 	}
 	return s.sessions[code]
@@ -313,8 +295,8 @@ func (l *Live) Notes() []string {
 	if l.handle == nil {
 		return nil
 	}
-	notes := l.handle.judge.warnings()
-	if lines := l.handle.judge.doubts.InstrumentNotes(); lines != nil {
+	notes := l.handle.im.judge.warnings()
+	if lines := l.handle.im.judge.logs.Doubts.InstrumentNotes(); lines != nil {
 		notes = append(notes, strings.Join(lines, "\n"))
 	}
 	return notes

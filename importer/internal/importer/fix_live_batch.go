@@ -9,6 +9,7 @@ import (
 	"slices"
 
 	"example.com/ledger/importer/internal/fix"
+	"example.com/ledger/importer/internal/source"
 	"example.com/ledger/internal/text/values"
 	"example.com/ledger/schema"
 	"example.com/ledger/store"
@@ -21,7 +22,7 @@ var errUnread = errors.New("the message may hold a trade that is not counted")
 // closed if it fails.
 type liveBatch struct {
 	*liveHandle
-	messages []LiveMessage
+	messages []source.LiveMessage
 	shared   bool // see Live
 	result   LiveResult
 	rejects  bytes.Buffer // written once the attempt has succeeded
@@ -35,11 +36,12 @@ type liveReport struct {
 }
 
 func (b *liveBatch) run(ctx context.Context) error {
-	b.stored.ctx, b.reader.rejects = ctx, nil
+	var rejects io.Writer
 	if b.im.o.Rejects != nil {
-		b.reader.rejects = &b.rejects
+		rejects = &b.rejects
 	}
-	b.rows, b.reports, b.reader.rejected = b.rows[:0], b.reports[:0], 0
+	b.reader.Begin(rejects)
+	b.stored.ctx, b.rows, b.reports = ctx, b.rows[:0], b.reports[:0]
 	b.result.Done = len(b.messages)
 	for i := 0; i < b.result.Done; i++ {
 		if err := b.stopIfBad(i, b.decode(i)); err != nil {
@@ -67,14 +69,14 @@ func (b *liveBatch) run(ctx context.Context) error {
 			}
 		}
 	}
-	b.judge.history.Appended()
-	b.result.Rejected = int(b.reader.rejected)
+	b.im.judge.history.Appended()
+	b.result.Rejected = b.reader.Rejected()
 	return nil
 }
 
 // stopIfBad ends the batch before message i if err is about that message. It returns any other error.
 func (b *liveBatch) stopIfBad(i int, err error) error {
-	_, bad := errors.AsType[*RowError](err)
+	_, bad := errors.AsType[*source.RowError](err)
 	_, unreadable := errors.AsType[*values.LookupError](err)
 	if bad && !unreadable || errors.Is(err, fix.ErrOtherRules) || errors.Is(err, fix.ErrOtherMultileg) {
 		b.result.Done, b.bad = i, err
@@ -83,52 +85,24 @@ func (b *liveBatch) stopIfBad(i int, err error) error {
 	return err
 }
 
-// point makes message i the one that the reader reads and names in errors.
-func (b *liveBatch) point(i int) {
-	b.cursor.LiveMessage = &b.messages[i]
-	b.reader.in.name = b.messages[i].Source
-}
-
 func (b *liveBatch) decode(i int) error {
-	b.point(i)
-	b.scanner.Reset(b.messages[i].Text, 1)
-	m, err := b.scanner.Next()
-	if errors.Is(err, io.EOF) {
-		return b.reader.refuse(&RowError{Err: errNoFIX})
-	}
-	if wrong, ok := errors.AsType[*RowError](asRowError(err)); ok {
-		return b.reader.refuse(wrong)
-	}
-	if err != nil {
+	unread, err := b.reader.Decode(&b.messages[i], func(rec []byte, report *fix.Report) {
+		b.rows = append(b.rows, rec...)
+		b.reports = append(b.reports, liveReport{*report, i})
+	})
+	if err != nil || !unread {
 		return err
 	}
-	var unread bool
-	b.decoder.pending, unread = b.decoder.mapper.Reports(m)
-	b.decoder.unreadable = false
-	for len(b.decoder.pending) > 0 {
-		good, err := b.reader.decodeStep(b.rec)
-		if err != nil {
-			return err
-		}
-		if good {
-			b.rows = append(b.rows, b.rec...)
-			b.reports = append(b.reports, liveReport{b.decoder.report, i})
-		}
-	}
-	if unread || b.decoder.unreadable {
-		return b.keep(i)
-	}
-	return nil
+	return b.keep(i)
 }
 
 // keep sets aside a message that is not wrong, but may hold a trade that no record has.
 func (b *liveBatch) keep(i int) error {
-	if b.reader.rejects == nil {
+	if b.im.o.Rejects == nil {
 		b.result.Unread = append(b.result.Unread, i)
 		return nil
 	}
-	b.point(i)
-	return b.reader.refuse(&RowError{Err: errUnread})
+	return b.reader.Refuse(&b.messages[i], &source.RowError{Err: errUnread})
 }
 
 // admit sorts the records that the stream lacks by partition.
@@ -138,15 +112,14 @@ func (b *liveBatch) admit() error {
 	}
 	for i := 0; i < len(b.reports) && b.reports[i].message < b.result.Done; i++ {
 		rec, r := b.rows[i*b.im.width:][:b.im.width], &b.reports[i]
-		verdict, err := b.judge.history.Admit(rec, &r.Report)
+		verdict, err := b.im.judge.history.Admit(rec, &r.Report)
 		if err == nil && verdict == fix.First {
 			part := b.route(rec)
 			b.admitted[part] = append(b.admitted[part], rec...)
 		}
 		switch {
 		case errors.Is(err, fix.ErrOtherValues):
-			b.point(r.message)
-			err = b.reader.refuseConflict(err)
+			err = b.reader.Refuse(&b.messages[r.message], conflictOf(err))
 		case err == nil && (verdict == fix.Uncounted || r.Unclear):
 			err = b.keep(r.message)
 		}
@@ -181,23 +154,16 @@ func (b *liveBatch) append(ctx context.Context, part int, rows []byte) error {
 // the batch without them.
 func (b *liveBatch) catchUp(ctx context.Context, part int, decided bool) (failure error) {
 	scanRows(ctx, b.parts[part], store.ScanRequest{From: new(b.ends[part])}, func(rec []byte, err error) bool {
-		if err == nil && decided && b.judge.history.MayHaveAdmitted(rec) {
+		if err == nil && decided && b.im.judge.history.MayHaveAdmitted(rec) {
 			err = fmt.Errorf("%s: %w", b.im.name, errOvertaken)
 		}
 		if err != nil {
 			failure = err
 			return false
 		}
-		b.judge.history.AddStored(rec)
+		b.im.judge.history.AddStored(rec)
 		b.ends[part] = stream.Seq(schema.Seq(rec) + 1)
 		return true
 	})
 	return failure
 }
-
-// A liveCursor is the place of a message in its session.
-type liveCursor struct{ *LiveMessage }
-
-func (c *liveCursor) row() int     { return c.Number }
-func (c *liveCursor) text() []byte { return c.Text }
-func (c *liveCursor) ready() bool  { return true }

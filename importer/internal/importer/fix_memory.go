@@ -6,12 +6,13 @@ import (
 
 	"example.com/ledger/dictionary"
 	"example.com/ledger/importer/internal/fix"
+	"example.com/ledger/importer/internal/source"
 )
 
 // A stream's fix.Memory is kept among the strings of its field session, with codes that no record has. Strings are
 // durable before the records that need them, and follow a stream into every backup, bucket and replica. See ADR 0062.
 
-func (j *fixJudge) sessionField() string { return j.im.versions.current("session") }
+func (j *fixJudge) sessionField() string { return j.im.versions.Current("session") }
 
 // sessionTexts returns all strings of the field session.
 func (j *fixJudge) sessionTexts(d *dictionary.Dictionary) ([]string, error) {
@@ -24,16 +25,14 @@ func (j *fixJudge) sessionTexts(d *dictionary.Dictionary) ([]string, error) {
 }
 
 // canRemember reports whether the field session takes further strings.
-func (j *fixJudge) canRemember(d *dictionary.Dictionary, p Preset) bool {
+func (j *fixJudge) canRemember(d *dictionary.Dictionary, p source.Preset) bool {
 	field, _ := j.im.schema.Member(j.sessionField())
-	holdsNumbers := slices.ContainsFunc(p.Rules, func(r Rule) bool {
-		return r.To == field.Name && r.From != "" && r.As.about != Text().about
-	})
+	holdsNumbers := p.MapsNumbersTo(field.Name)
 	return field.Kind.Size() >= 4 && !holdsNumbers && !slices.Contains(d.ClosedFields(), d.OriginalName(field.Name))
 }
 
 // memoryOf returns the memory in a dictionary. An import changes its dictionary if another was faster.
-func (j *fixJudge) memoryOf(d *dictionary.Dictionary, p Preset) (*fix.Memory, error) {
+func (j *fixJudge) memoryOf(d *dictionary.Dictionary, p source.Preset) (*fix.Memory, error) {
 	if j.dict == d {
 		return j.memory, nil
 	}
@@ -56,6 +55,7 @@ func (j *fixJudge) memoryOf(d *dictionary.Dictionary, p Preset) (*fix.Memory, er
 	return j.memory, nil
 }
 
+// confirm is called between storing the new strings and appending. It may return errOvertaken.
 func (j *fixJudge) confirm(ctx context.Context) error {
 	if j.memory == nil || !j.memory.Unconfirmed() {
 		return nil

@@ -11,61 +11,51 @@ import (
 
 	"example.com/ledger/dictionary"
 	"example.com/ledger/importer/internal/fix"
+	"example.com/ledger/importer/internal/source"
 	"example.com/ledger/schema"
 	"example.com/ledger/store"
 	"example.com/ledger/stream"
 )
 
-var errNoFIX = errors.New("there is no FIX message: no text begins with 8=FIX and a version")
-
 var errAppendTime = fmt.Errorf("%w: the stream replaces the times of records, and FIX reports need their own",
 	stream.ErrOption)
 
-// A fixJudge is the judge of FIX logs. Its fix.History needs only the days in use in memory.
+// A fixJudge decides which records of FIX logs the destination lacks, where a key of fields cannot. A reader has one
+// input, and the judge has all inputs of a run and the destination. Its fix.History needs only the days in use in memory.
+//
+// An import with a judge always works like one with --dedupe: it notes where the stream ends, leaves out what the
+// stream has, and appends only if the stream still ends there.
 type fixJudge struct {
 	im         *importer
 	hasRecords bool // the destination had some when the import began
 	memory     *fix.Memory
 	dict       *dictionary.Dictionary // of memory
 
-	history   *fix.History // nil before the first record
-	sequences fix.Sequences
-	doubts    fix.Doubts
-	messages  uint64 // good and bad ones
-
-	// copies has an entry for each input that has been opened: the records that admit has changed, by their number.
-	// A second reading must repeat those changes.
-	copies map[*input]map[uint64]fix.Copy
+	history *fix.History // nil before the first record
+	logs    source.FIXLogs
 }
 
-func newFIXJudge(im *importer) judge {
+func newFIXJudge(im *importer) *fixJudge {
 	hasRecords := slices.ContainsFunc(im.compared, func(end stream.Seq) bool { return end > 0 })
-	return &fixJudge{im: im, hasRecords: hasRecords, copies: map[*input]map[uint64]fix.Copy{}}
+	j := &fixJudge{im: im, hasRecords: hasRecords}
+	j.logs.Memory = j.memoryOf
+	return j
 }
 
-// watch lets a decoder contribute to the checks, unless its input has done so before.
-func (j *fixJudge) watch(d *fixDecoder) {
-	if copies, again := j.copies[d.r.in]; again {
-		d.copies = copies
-		return
-	}
-	j.copies[d.r.in] = map[uint64]fix.Copy{}
-	d.sequences, d.mapper.Doubts, d.total = &j.sequences, &j.doubts, &j.messages
-	j.sequences.BeginFile()
-}
-
-func (j *fixJudge) admit(ctx context.Context, r *rowReader, rec []byte) (bool, error) {
-	im, d := j.im, r.decoder.(*fixDecoder)
+// admit is importer.admit for a FIX log.
+func (j *fixJudge) admit(ctx context.Context, r *inputReader, rec []byte) (bool, error) {
+	im := j.im
 	if j.history == nil {
 		if im.appendTime {
 			return false, errAppendTime
 		}
-		j.history = fix.NewHistory(d.mapper.Layout, &storedDays{ctx: ctx, im: im, layout: d.mapper.Layout}, false)
+		layout := r.FIXLayout()
+		j.history = fix.NewHistory(layout, &storedDays{ctx: ctx, im: im, layout: layout}, false)
 	}
-	verdict, err := j.history.Admit(rec, &d.report)
+	verdict, err := j.history.Admit(rec, r.FIXReport())
 	switch {
 	case errors.Is(err, fix.ErrOtherValues):
-		return false, r.refuseConflict(err)
+		return false, r.Refuse(conflictOf(err))
 	case err != nil:
 		return false, err
 	case verdict == fix.Stored:
@@ -75,28 +65,27 @@ func (j *fixJudge) admit(ctx context.Context, r *rowReader, rec []byte) (bool, e
 		im.report.Duplicates++
 		return false, nil
 	case verdict != fix.First:
-		r.skipped++
+		r.Skip()
 		return false, nil
-	case d.report.Copy != nil && !r.in.once:
-		j.copies[r.in][d.records] = *d.report.Copy
 	}
+	r.KeepCopy()
 	if ts := schema.Time(rec); im.o.Rejects != nil && im.removed.compacted.contains(ts) {
-		return false, r.refuse(&RowError{Err: im.compactedError(ts)})
+		return false, r.Refuse(&source.RowError{Err: im.compactedError(ts)})
 	}
 	im.count(r.in, rec)
 	return true, nil
 }
 
-// refuseConflict refuses the current report for fix.ErrOtherValues.
-func (r *rowReader) refuseConflict(err error) error {
-	return r.refuse(&RowError{Column: "17", isTag: true, Err: fmt.Errorf("%w: %w", ErrConflict, err)})
+// conflictOf returns the error of a report for fix.ErrOtherValues.
+func conflictOf(err error) *source.RowError {
+	return source.TagError("17", fmt.Errorf("%w: %w", ErrConflict, err))
 }
 
 // hasNewCodes reports whether a stored record has a session or symbol that the stream lacked when the import began.
 // The History knows that one under a provisional code.
 func (im *importer) hasNewCodes(rec []byte) bool {
 	for _, name := range []string{"session", "sym"} {
-		field, _ := im.schema.Member(im.versions.current(name))
+		field, _ := im.schema.Member(im.versions.Current(name))
 		if im.schema.Uint(rec, field.Index) > uint64(im.texts[im.dict.OriginalName(field.Name)]) {
 			return true
 		}
@@ -104,22 +93,17 @@ func (im *importer) hasNewCodes(rec []byte) bool {
 	return false
 }
 
+// unrelated reports whether a record that another client has appended changes no decision.
 func (j *fixJudge) unrelated(rec []byte) bool {
 	return j.history != nil && !j.im.hasNewCodes(rec) && !j.history.MayHaveAdmitted(rec)
 }
 
-func (j *fixJudge) checkInputs() error {
-	if j.messages == 0 {
-		return errNoFIX
-	}
-	return nil
-}
-
-func (j *fixJudge) notes() []string { return append(j.warnings(), j.doubts.InstrumentNotes()...) }
+// notes returns what the user should know about all inputs together.
+func (j *fixJudge) notes() []string { return append(j.warnings(), j.logs.Doubts.InstrumentNotes()...) }
 
 func (j *fixJudge) warnings() []string {
-	notes := j.doubts.Notes()
-	if gaps := j.sequences.Note(); gaps != "" {
+	notes := j.logs.Doubts.Notes()
+	if gaps := j.logs.Sequences.Note(); gaps != "" {
 		notes = append(notes, gaps)
 	}
 	if j.history == nil {
@@ -144,7 +128,7 @@ type storedDays struct {
 
 // Session implements fix.Stream.
 func (s storedDays) Session(code uint32) string {
-	name, _ := s.im.dict.Text(s.im.versions.current("session"), uint64(code))
+	name, _ := s.im.dict.Text(s.im.versions.Current("session"), uint64(code))
 	return name
 }
 

@@ -14,11 +14,11 @@ import (
 // soon as the next would have to be waited for. What was read before an error, or the
 // end of the run, is appended.
 func (im *importer) follow(ctx context.Context, in *input, s *stream.Stream, batch int) (err error) {
-	r, err := im.open(in, im.dict)
+	r, err := im.open(in)
 	if err != nil {
 		return err
 	}
-	defer r.src.Close()
+	defer r.Close()
 	reading := context.WithoutCancel(ctx) // the rows that have arrived are still appended
 	watch := im.newPipeWatch(in, s)
 	for err == nil {
@@ -30,7 +30,7 @@ func (im *importer) follow(ctx context.Context, in *input, s *stream.Stream, bat
 		for len(rows) > 0 {
 			n := min(len(rows), batch*im.width)
 			if aerr := im.append(s, rows[:n]); aerr != nil {
-				return fmt.Errorf("%s: %w", in.name, aerr)
+				return fmt.Errorf("%s: %w", in.Name, aerr)
 			}
 			rows = rows[n:]
 		}
@@ -40,23 +40,23 @@ func (im *importer) follow(ctx context.Context, in *input, s *stream.Stream, bat
 		return err
 	}
 	im.finish(r)
-	return nothingButForeign(in.name, r, im.stats.r.Records)
+	return r.CheckType(im.stats.r.Records)
 }
 
 // gather returns the records that are there, or the next one. The more texts the
 // dictionary has, the more records are gathered between two of its copies on disk: so
 // the time for texts that are all different grows with their number, not its square.
-func (im *importer) gather(ctx context.Context, r *rowReader, batch int) (rows []byte, err error) {
+func (im *importer) gather(ctx context.Context, r *inputReader, batch int) (rows []byte, err error) {
 	texts := 0
 	for _, n := range im.dict.Lens() {
 		texts += n
 	}
 	rows = im.rows[:0]
-	for most := max(batch, texts/2); len(rows) < most*im.width && (len(rows) == 0 || r.ready()); {
+	for most := max(batch, texts/2); len(rows) < most*im.width && (len(rows) == 0 || r.Ready()); {
 		at := len(rows)
 		rows = append(rows, make([]byte, im.width)...)
 		keep := false
-		if keep, err = r.step(rows[at:]); keep {
+		if keep, err = r.Step(rows[at:]); keep {
 			keep, err = im.admit(ctx, r, rows[at:])
 		}
 		if !keep {

@@ -25,7 +25,7 @@ func (im *importer) fresh(inputs []input) bool {
 	_, err := os.Lstat(im.o.Dir)
 	_, perr := os.Stat(filepath.Dir(filepath.Clean(im.o.Dir)))
 	return errors.Is(err, fs.ErrNotExist) && perr == nil && !im.o.DryRun && !im.o.twice &&
-		!slices.ContainsFunc(inputs, func(in input) bool { return in.once }) &&
+		!slices.ContainsFunc(inputs, func(in input) bool { return in.Once }) &&
 		(len(inputs) == 1 || im.o.Rejects == nil) // which would have them once more after errTwice
 }
 
@@ -82,7 +82,7 @@ func (im *importer) fill(ctx context.Context, inputs []input, s *stream.Stream) 
 		if !im.o.Again && (p.find(in.id) != nil || meets && !im.o.Dedupe) {
 			return errTwice
 		}
-		p.set(position{Sum: in.id, Name: in.name, Mapping: in.mapping,
+		p.set(position{Sum: in.id, Name: in.Name, Mapping: in.mapping,
 			Records: in.records, Done: in.records, Next: next + in.records})
 	}
 	if s.Info().Durability != stream.Os { // one sync for all batches
@@ -95,11 +95,11 @@ func (im *importer) fill(ctx context.Context, inputs []input, s *stream.Stream) 
 
 // appendAll appends an input's records while the next ones are parsed.
 func (im *importer) appendAll(ctx context.Context, in *input, s *stream.Stream, batch int) error {
-	r, err := im.open(in, im.dict)
+	r, err := im.open(in)
 	if err != nil {
 		return err
 	}
-	defer r.src.Close()
+	defer r.Close()
 	var work errgroup.Group
 	full, free := make(chan []byte, 2), make(chan []byte, 3)
 	for range cap(free) {
@@ -120,7 +120,7 @@ func (im *importer) appendAll(ctx context.Context, in *input, s *stream.Stream, 
 			at := len(rows)
 			rows = rows[:at+im.width]
 			keep := false
-			if err = r.next(rows[at:]); err == nil {
+			if err = r.Next(rows[at:]); err == nil {
 				keep, err = im.admit(ctx, r, rows[at:])
 			}
 			if !keep {
@@ -133,15 +133,15 @@ func (im *importer) appendAll(ctx context.Context, in *input, s *stream.Stream, 
 	}
 	close(full)
 	if werr := work.Wait(); werr != nil {
-		return fmt.Errorf("%s: %w", in.name, werr)
+		return fmt.Errorf("%s: %w", in.Name, werr)
 	}
 	if err != io.EOF {
 		return err
 	}
 	im.finish(r)
 	im.report.Duplicates += in.there
-	in.sum, in.mapping = r.sum(), r.mapping
-	return nothingButForeign(in.name, r, im.stats.r.Records)
+	in.sum, in.mapping = r.Sum(), r.Fingerprint
+	return r.CheckType(im.stats.r.Records)
 }
 
 // take appends records to the new stream.

@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 	"testing"
 
+	"example.com/ledger/importer/internal/source"
 	"example.com/ledger/stream"
 )
 
@@ -28,7 +29,7 @@ func TestFresh(t *testing.T) {
 	root := t.TempDir()
 	o := Options{Dir: filepath.Join(root, "s"), Preset: preset(t, "kraken")}
 	_, _, err := load(t, o, "1672531436,1.5,1\n", "1672531436,1.5,1\nwrong\n")
-	var wrong *RowError
+	var wrong *source.RowError
 	if !errors.As(err, &wrong) || len(left(t, root)) != 0 {
 		t.Fatalf("%v, and %q is left", err, left(t, root))
 	}

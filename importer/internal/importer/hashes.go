@@ -3,61 +3,16 @@ package importer
 import (
 	"hash/maphash"
 	"slices"
+
+	"example.com/ledger/importer/internal/hashtable"
 )
-
-// A hashTable maps 64-bit hashes to values. Its zero value is empty.
-type hashTable[V any] struct {
-	hashes []uint64 // 0 marks a free slot
-	values []V
-	used   int
-}
-
-func (t *hashTable[V]) slot(h uint64) int {
-	mask := len(t.hashes) - 1
-	i := int(h) & mask
-	for t.hashes[i] != h && t.hashes[i] != 0 {
-		i = (i + 1) & mask
-	}
-	return i
-}
-
-// find returns the value of a hash, or nil.
-func (t *hashTable[V]) find(h uint64) *V {
-	if t.used == 0 {
-		return nil
-	}
-	if i := t.slot(max(h, 1)); t.hashes[i] != 0 {
-		return &t.values[i]
-	}
-	return nil
-}
-
-// put adds a hash unless it was there. The value is valid until the next put.
-func (t *hashTable[V]) put(h uint64) (value *V, there bool) {
-	if t.used >= len(t.hashes)/4*3 {
-		old, size := *t, max(64, 2*len(t.hashes))
-		t.hashes, t.values = make([]uint64, size), make([]V, size)
-		for i, h := range old.hashes {
-			if h != 0 {
-				to := t.slot(h)
-				t.hashes[to], t.values[to] = h, old.values[i]
-			}
-		}
-	}
-	i := t.slot(max(h, 1))
-	if there = t.hashes[i] != 0; !there {
-		t.hashes[i] = max(h, 1)
-		t.used++
-	}
-	return &t.values[i], there
-}
 
 // seen remembers the hashes of the newest records, at least size of them. Equal records have equal times,
 // so while times only rise or only fall, a record is compared with its neighbours and needs no table.
 type seen struct {
 	seed     maphash.Seed
 	size     int
-	now, old hashTable[struct{}]
+	now, old hashtable.Table[struct{}]
 
 	span    span       // of all times so far
 	pending [][]uint64 // blocks of hashes that are in no table yet
@@ -111,11 +66,11 @@ func (s *seen) endRun() {
 }
 
 func (s *seen) put(h uint64) bool {
-	if s.now.used >= s.size {
-		s.old, s.now = s.now, hashTable[struct{}]{}
+	if s.now.Len() >= s.size {
+		s.old, s.now = s.now, hashtable.Table[struct{}]{}
 	}
-	_, there := s.now.put(h)
-	return there || s.old.find(h) != nil
+	_, there := s.now.Put(h)
+	return there || s.old.Find(h) != nil
 }
 
 // A span is a closed range of times. Its zero value is empty.

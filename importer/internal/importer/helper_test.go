@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"example.com/ledger/dictionary"
+	"example.com/ledger/importer/internal/source"
 	"example.com/ledger/internal/host"
 	"example.com/ledger/internal/host/tiering"
 	"example.com/ledger/schema"
@@ -35,7 +36,7 @@ func load(t *testing.T, o Options, files ...string) ([]string, Report, error) {
 	}
 	o.Stream.Durability, o.Stream.Capacity = stream.Os, 64
 	if o.Symbol == "" && slices.ContainsFunc(o.Preset.Rules,
-		func(r Rule) bool { return r.To == "sym" && r.From == "" }) {
+		func(r source.Rule) bool { return r.To == "sym" && r.From == "" }) {
 		o.Symbol = plainSymbol
 	}
 	for i, text := range files {
@@ -118,9 +119,9 @@ func (r record) String() string {
 	return b.String()
 }
 
-func preset(t *testing.T, name string) Preset {
+func preset(t *testing.T, name string) source.Preset {
 	t.Helper()
-	p, ok := ByName(name)
+	p, ok := source.ByName(name)
 	if !ok {
 		t.Fatalf("no preset %s", name)
 	}
@@ -133,7 +134,7 @@ func mapped(t *testing.T, name string, maps ...string) Options {
 	p := preset(t, name)
 	var fields []schema.Field
 	for _, m := range maps {
-		mapping, err := ParseMapping(m)
+		mapping, err := source.ParseMapping(m)
 		if err != nil {
 			t.Fatal(err)
 		}

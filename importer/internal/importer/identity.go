@@ -6,6 +6,8 @@ import (
 	"net/url"
 	"slices"
 	"strings"
+
+	"example.com/ledger/importer/internal/source"
 )
 
 // An input's ID is the checksum of its content, as in every release. Only if that is taken by a file whose
@@ -14,27 +16,21 @@ import (
 // A file of a partitioned data set has its folders after the checksum, as in 9f86…/sym=AAA/. Earlier releases
 // used the checksum alone, so an entry of that form stands for the folders in its file's name.
 
-// A naming is the symbol and date of all rows of an input.
-type naming struct {
-	symbol, date         string
-	nameSymbol, nameDate bool // it comes from the file's name, not from a flag
-}
-
 // namedID returns the ID that includes the symbol and the date.
-func (in *input) namedID() string { return in.naming.id(in.content) }
+func (in *input) namedID() string { return idWith(in.Naming, in.content) }
 
-func (n naming) id(content string) string {
-	return fmt.Sprintf("%x", sha256.Sum256(fmt.Appendf(nil, "%s %q %q", content, n.symbol, n.date)))
+func idWith(n source.Naming, content string) string {
+	return fmt.Sprintf("%x", sha256.Sum256(fmt.Appendf(nil, "%s %q %q", content, n.Symbol, n.Date)))
 }
 
 // partitionID returns the checksum with the input's partition, if it has one.
 func (in *input) partitionID() string {
-	if len(in.partition) == 0 {
+	if len(in.Partition) == 0 {
 		return in.sum
 	}
 	var names []string
-	for _, f := range in.partition {
-		names = append(names, url.PathEscape(f.key)+"="+url.PathEscape(f.value))
+	for _, f := range in.Partition {
+		names = append(names, url.PathEscape(f.Key)+"="+url.PathEscape(f.Value))
 	}
 	slices.Sort(names)
 	return in.sum + "/" + strings.Join(names, "/") + "/"
@@ -42,9 +38,9 @@ func (in *input) partitionID() string {
 
 // differ reports whether two lists of folders give a key different values. Other keys may come from the
 // place of a data set, which can be moved.
-func differ(a, b []folder) bool {
-	return slices.ContainsFunc(a, func(f folder) bool {
-		return slices.ContainsFunc(b, func(g folder) bool { return f.key == g.key && f.value != g.value })
+func differ(a, b []source.Folder) bool {
+	return slices.ContainsFunc(a, func(f source.Folder) bool {
+		return slices.ContainsFunc(b, func(g source.Folder) bool { return f.Key == g.Key && f.Value != g.Value })
 	})
 }
 
@@ -54,7 +50,7 @@ func (in *input) findContent(p *positions) string {
 	if p.find(own) != nil {
 		return own
 	}
-	named := in.naming.id(in.sum)
+	named := idWith(in.Naming, in.sum)
 	for _, old := range p.Imports {
 		content, path := old.Sum, old.Sum
 		if old.Sum == in.sum || old.Sum == named {
@@ -62,7 +58,7 @@ func (in *input) findContent(p *positions) string {
 		}
 		switch {
 		case !strings.HasPrefix(content, in.sum):
-		case differ(in.partition, foldersOf(path)), differ(in.partition, p.claims[content]):
+		case differ(in.Partition, source.FoldersOf(path)), differ(in.Partition, p.claims[content]):
 			in.twin = true
 		default:
 			return content
@@ -74,9 +70,9 @@ func (in *input) findContent(p *positions) string {
 // claim keeps an entry that does not name its partition from standing for the files of two.
 func (p *positions) claim(in *input) {
 	if p.claims == nil {
-		p.claims = map[string][]folder{}
+		p.claims = map[string][]source.Folder{}
 	}
-	p.claims[in.content] = append(p.claims[in.content], in.partition...)
+	p.claims[in.content] = append(p.claims[in.content], in.Partition...)
 }
 
 // identify sets an input's ID by the imports that are listed in p.
@@ -94,7 +90,7 @@ func (in *input) identify(p *positions) {
 func (in *input) differsByName(earlier string) bool {
 	old, now := splitFingerprint(earlier), splitFingerprint(in.mapping)
 	return old != now && old.rest == now.rest &&
-		(old.symbol == now.symbol || in.naming.nameSymbol) && (old.date == now.date || in.naming.nameDate)
+		(old.symbol == now.symbol || in.Naming.NameSymbol) && (old.date == now.date || in.Naming.NameDate)
 }
 
 type fingerprintParts struct{ symbol, date, rest string }

@@ -1,6 +1,10 @@
 package importer
 
-import "testing"
+import (
+	"testing"
+
+	"example.com/ledger/importer/internal/source"
+)
 
 // Earlier releases listed a file of a partition under its checksum alone, with its path as it was given.
 func TestEntryOfAnEarlierRelease(t *testing.T) {
@@ -10,7 +14,7 @@ func TestEntryOfAnEarlierRelease(t *testing.T) {
 		"/set/sym=BBB/part.parquet":        "9f86",
 		"/copy=1/set/sym=BBB/part.parquet": "9f86",
 	} {
-		in := &input{sum: "9f86", partition: foldersOf(path)}
+		in := &input{sum: "9f86", File: &source.File{Partition: source.FoldersOf(path)}}
 		in.identify(p)
 		if in.id != want {
 			t.Errorf("%s has the ID %s, want %s", path, in.id, want)

@@ -15,6 +15,7 @@ import (
 	"github.com/apache/arrow-go/v18/arrow/array"
 	"github.com/apache/arrow-go/v18/arrow/extensions"
 
+	"example.com/ledger/importer/internal/source"
 	"example.com/ledger/internal/testkit/arrowparquet"
 	"example.com/ledger/schema"
 	"example.com/ledger/stream"
@@ -26,14 +27,18 @@ const someUUID = "123e4567-e89b-12d3-a456-426614174000"
 func created(t *testing.T, fields string) string {
 	dir := filepath.Join(t.TempDir(), "s")
 	if fields != "" {
-		o := stream.Options{Schema: orFail(parseSchema("ns " + fields)), Durability: stream.Os, Capacity: 64}
+		var list []schema.Field
+		for field := range strings.FieldsSeq(fields) {
+			list = append(list, orFail(schema.ParseField(field)))
+		}
+		o := stream.Options{Schema: orFail(schema.New(0, list...)), Durability: stream.Os, Capacity: 64}
 		orFail(0, orFail(stream.Create(dir, o)).Close())
 	}
 	return dir
 }
 
 // importIDs imports a file. It returns the stream's schema and its values of the field id, then the notes.
-func importIDs(t *testing.T, dir string, s Settings, content string) (string, error) {
+func importIDs(t *testing.T, dir string, s source.Settings, content string) (string, error) {
 	t.Helper()
 	path := filepath.Join(t.TempDir(), "file")
 	orFail(0, os.WriteFile(path, []byte(content), 0o600))
@@ -41,7 +46,7 @@ func importIDs(t *testing.T, dir string, s Settings, content string) (string, er
 	if s.Preset == "csv" || s.Preset == "jsonl" {
 		s.TimeColumn = "ts"
 	}
-	o, err := s.Options([]string{path}, nil)
+	o, err := Resolve(&s, []string{path}, nil)
 	if err != nil {
 		return "", err
 	}
@@ -88,12 +93,12 @@ func exportOf(fields, column string, a arrow.Array) string {
 
 type idCase struct {
 	stream   string // its fields, if it exists
-	settings Settings
+	settings source.Settings
 	file     string
 	want     string // after "error: ", a part of the message
 }
 
-func mapping(maps ...string) Settings { return Settings{Maps: maps} }
+func mapping(maps ...string) source.Settings { return source.Settings{Maps: maps} }
 
 func textIDCases() []idCase {
 	const oneUUID = `ns id:uuid ["` + someUUID + `"]`
@@ -102,23 +107,23 @@ func textIDCases() []idCase {
 	return []idCase{
 		{"", mapping("id=ID:char8"), idFile("0001", "", "0", "12345678", "'=1", "e\u0301"),
 			`ns id:char8 ["0001" "" "0" "12345678" "=1" "é"]`},
-		{"id:char8", Settings{}, idFile("0001"), `ns id:char8 ["0001"]`},
+		{"id:char8", source.Settings{}, idFile("0001"), `ns id:char8 ["0001"]`},
 		{"id:char8", mapping("id=ID:text"), idFile("0001"), `ns id:char8 ["0001"]`},
-		{"id:char8", Settings{Flags: flags{Empty: []string{"id=none"}}}, idFile("", "a"), `ns id:char8 ["none" "a"]`},
-		{"id:char8", Settings{Sets: []string{"id=007"}}, idFile("a"), `ns id:char8 ["007"]`},
-		{"id:char8 sym:char8", Settings{Symbol: "123456789"}, idFile("a"), "error: sym: \"123456789\" has 9 bytes"},
-		{"id:char8", Settings{Preset: "jsonl"}, text(`{"ts":1700000000,"id":1.50}`, `{"ts":1700000001,"id":null}`),
+		{"id:char8", source.Settings{Flags: flags{Empty: []string{"id=none"}}}, idFile("", "a"), `ns id:char8 ["none" "a"]`},
+		{"id:char8", source.Settings{Sets: []string{"id=007"}}, idFile("a"), `ns id:char8 ["007"]`},
+		{"id:char8 sym:char8", source.Settings{Symbol: "123456789"}, idFile("a"), "error: sym: \"123456789\" has 9 bytes"},
+		{"id:char8", source.Settings{Preset: "jsonl"}, text(`{"ts":1700000000,"id":1.50}`, `{"ts":1700000001,"id":null}`),
 			`ns id:char8 ["1.50" ""]`},
-		{"id:char8", Settings{}, idFile("a", "123456789"), "error: line 3, column id: bad ID: id: \"123456789\" has 9"},
-		{"id:char8", Settings{}, idFile(""),
+		{"id:char8", source.Settings{}, idFile("a", "123456789"), "error: line 3, column id: bad ID: id: \"123456789\" has 9"},
+		{"id:char8", source.Settings{}, idFile(""),
 			`ns id:char8 [""]: no row has a value in id, so no record has an ID in id`},
-		{"id:char16", Settings{}, idFile("1.23457E+15"), "error: spreadsheet"},
-		{"id:char16", Settings{Preset: "jsonl"}, `{"ts":1700000000,"id":"1.23457E+15"}`, "error: spreadsheet"},
-		{"id:char16", Settings{Preset: "jsonl"}, listedID, `ns id:char16 ["1.23457E+15"]`},
-		{"", Settings{Preset: "jsonl", Maps: []string{"id=id:char16"}}, listedID, `ns id:char16 ["1.23457E+15"]`},
+		{"id:char16", source.Settings{}, idFile("1.23457E+15"), "error: spreadsheet"},
+		{"id:char16", source.Settings{Preset: "jsonl"}, `{"ts":1700000000,"id":"1.23457E+15"}`, "error: spreadsheet"},
+		{"id:char16", source.Settings{Preset: "jsonl"}, listedID, `ns id:char16 ["1.23457E+15"]`},
+		{"", source.Settings{Preset: "jsonl", Maps: []string{"id=id:char16"}}, listedID, `ns id:char16 ["1.23457E+15"]`},
 		{"id:char8", mapping("id=ID:{a=1}"), idFile("a"), "error: cannot take {a=1}"},
 		{"id:u64", mapping("id=ID:char8"), idFile("0001"), "error: asks for the ID id:char8"},
-		{"qty:i64 side:char8", Settings{Maps: []string{"qty=ID"}, Values: spelling{SignedQty: true}}, idFile("1"),
+		{"qty:i64 side:char8", source.Settings{Maps: []string{"qty=ID"}, Values: spelling{SignedQty: true}}, idFile("1"),
 			"error: --signed-qty"},
 		{"", mapping("id=ID:char20"), "", "error: use char24"},
 		{"", mapping("id=ID:char8:2"), "", "error: neither a decimal"},
@@ -129,8 +134,8 @@ func textIDCases() []idCase {
 		{"", mapping("id=ID:uuid:inline"), idFile(strings.ToUpper(someUUID)), oneUUID},
 		{"id:uuid", mapping("id=ID:uuid"), idFile(someUUID), oneUUID},
 		{"id:uuid", mapping("id=ID:uuid:inline"), idFile(someUUID), oneUUID},
-		{"id:uuid", Settings{Maps: []string{"id=ID:uuid"}, Flags: flags{Unit: &unit}}, idFile(someUUID), oneUUID},
-		{"id:uuid", Settings{}, idFile(someUUID[1:]), "error: line 2, column id: bad ID: id: \"23e4"},
+		{"id:uuid", source.Settings{Maps: []string{"id=ID:uuid"}, Flags: flags{Unit: &unit}}, idFile(someUUID), oneUUID},
+		{"id:uuid", source.Settings{}, idFile(someUUID[1:]), "error: line 2, column id: bad ID: id: \"23e4"},
 		{"id:char40", mapping("id=ID:uuid"), idFile("A-17"), "error: is not a UUID"},
 	}
 }
@@ -139,10 +144,10 @@ const uuidAndNone = `ns id:uuid ["` + someUUID + `" ""]`
 
 func arrowIDCases() []idCase {
 	uuids, texts := string(arrowFile(batchOf("id", uuidArray()))), arrow.BinaryTypes.String
-	arrows := Settings{Preset: "arrow"}
+	arrows := source.Settings{Preset: "arrow"}
 	return []idCase{
-		{"", Settings{Preset: "arrow", Flags: flags{Empty: []string{"id=none"}}}, uuids, "ns id:u32 n:i8 []"},
-		{"", Settings{Preset: "arrow", Maps: []string{"id=id:uuid:inline"}}, uuids, uuidAndNone},
+		{"", source.Settings{Preset: "arrow", Flags: flags{Empty: []string{"id=none"}}}, uuids, "ns id:u32 n:i8 []"},
+		{"", source.Settings{Preset: "arrow", Maps: []string{"id=id:uuid:inline"}}, uuids, uuidAndNone},
 		{"id:uuid", arrows, uuids, uuidAndNone},
 		{"", arrows, string(arrowFile(batchOf("id.1of1", arrayOf(arrow.PrimitiveTypes.Uint64, `[7]`)))),
 			"error: cannot be the name of a field"},
@@ -157,7 +162,7 @@ func arrowIDCases() []idCase {
 
 func parquetIDCases(t *testing.T) []idCase {
 	parquetOf := func(a arrow.Array) string { return string(arrowparquet.Write(t, batchOf("id", a))) }
-	parquets, texts := Settings{Preset: "parquet"}, arrow.BinaryTypes.String
+	parquets, texts := source.Settings{Preset: "parquet"}, arrow.BinaryTypes.String
 	return []idCase{
 		{"id:uuid", parquets, parquetOf(uuidArray()), uuidAndNone},
 		{"id:char8", parquets, parquetOf(arrayOf(texts, `["0", null, "007"]`)), `ns id:char8 ["0" "" "007"]`},
@@ -187,7 +192,7 @@ func TestPresetFillsAUUIDInPlaceOfItsHalves(t *testing.T) {
 	dir := created(t, "px:i64:8 trade:u64 taker:uuid maker_hi:u64 maker_lo:u64 sym:u32")
 	match := `{"type":"match","trade_id":1,"maker_order_id":"00000000-0000-0000-0000-000000000007","taker_order_id":"` +
 		someUUID + `","side":"sell","size":"1","price":"2","product_id":"A","sequence":1,"time":"2021-04-17T16:43:37Z"}`
-	if _, err := importIDs(t, dir, Settings{Preset: "coinbase"}, match); err != nil {
+	if _, err := importIDs(t, dir, source.Settings{Preset: "coinbase"}, match); err != nil {
 		t.Fatal(err)
 	}
 	r := records(t, dir)[0]
@@ -203,7 +208,7 @@ func TestDedupeByIDsAgreesWithAMap(t *testing.T) {
 	for seed := range uint64(6) {
 		rng := rand.New(rand.NewPCG(seed, 49))
 		dir := created(t, "id:char24 venue:u8 px:i64")
-		s := Settings{Dedupe: true, Key: []string{"id", "venue"}}
+		s := source.Settings{Dedupe: true, Key: []string{"id", "venue"}}
 		var want []string
 		known := map[string]bool{}
 		for file := range 4 {
@@ -236,7 +241,7 @@ func TestDedupeByIDsAgreesWithAMap(t *testing.T) {
 }
 
 func TestOverlapIsFoundByID(t *testing.T) {
-	dir, s := created(t, "id:char16"), Settings{Key: []string{"id"}}
+	dir, s := created(t, "id:char16"), source.Settings{Key: []string{"id"}}
 	for _, c := range []struct {
 		file string
 		want error

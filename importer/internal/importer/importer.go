@@ -1,10 +1,6 @@
-// Package importer appends files of venues to a stream: CSV, JSON lines and
-// Databento's DBN, plain or compressed, by presets that say which column goes
-// into which field and how.
+// Package importer appends the records that package source reads from files to a stream, exactly once.
 //
-// Each value is exact or refused: a digit too many, a value too large for its
-// field, an exponent in a number, a row of another shape. Nothing of any file is
-// appended where a row is wrong: a new stream gets its name once all of them are in it,
+// Nothing of any file is appended where a row is wrong: a new stream gets its name once all of them are in it,
 // and one that is there gets them once all are checked. What can't be read twice, such
 // as standard input, is appended as it comes.
 //
@@ -26,6 +22,7 @@ import (
 	"time"
 
 	"example.com/ledger/dictionary"
+	"example.com/ledger/importer/internal/source"
 	"example.com/ledger/internal/codeguard"
 	"example.com/ledger/internal/host"
 	"example.com/ledger/internal/text/importing"
@@ -41,7 +38,7 @@ type Options struct {
 	Dir    string   // of the stream, if it is local; Into sets it
 	Paths  []string // of files, in the order in which they are appended; "-" is Stdin
 	Stdin  io.Reader
-	Preset Preset
+	Preset source.Preset
 
 	Schema *schema.Schema // of a stream that is made; nil for the preset's own. One that is there keeps its own
 	Stream stream.Options // of a stream that is made; its Schema doesn't count
@@ -61,7 +58,7 @@ type Options struct {
 	Dedupe  bool      // leave out rows whose key another row, or a record of the stream, has
 	Rejects io.Writer // nil to stop at a bad row; else bad rows go here, as JSON lines
 
-	overrides overrides // of a schema that the files determine
+	overrides source.Overrides // of a schema that the files determine
 
 	spoolMax int64 // for tests; 0 is the constant
 	twice    bool  // check all files before anything is appended, also for a new stream
@@ -87,7 +84,7 @@ type importer struct {
 
 	o        Options
 	schema   *schema.Schema
-	versions versions
+	versions source.Versions
 	width    int
 	dict     *dictionary.Dictionary
 	texts    map[string]int // how many the dictionary on disk had of each field
@@ -102,7 +99,7 @@ type importer struct {
 	deduper  deduper
 	lookup   *keyLookup // nil if known needs no more keys
 	removed  removals
-	judge    judge // nil unless the protocol has one
+	judge    *fixJudge // nil unless the preset is fix
 
 	appendTime bool // the stream replaces the time of each record
 	planned    bool // the inputs were checked for overlaps
@@ -166,28 +163,13 @@ func run(ctx context.Context, db *store.Store, name string, o Options) (Report, 
 }
 
 func (im *importer) run(ctx context.Context) error {
-	paths, err := im.o.files()
+	inputs, closeAll, err := im.openInputs(ctx)
 	if err != nil {
 		return err
 	}
-	inputs, err := openAll(ctx, paths, im.o.Stdin, im.o.Progress)
-	if err != nil {
-		return err
-	}
-	defer func(all []input) {
-		for _, in := range all {
-			in.close()
-		}
-	}(inputs)
-	inputs = im.withoutForeign(inputs)
-	if err := checkSheet(inputs, im.o.Preset.Format.Sheet); err != nil {
-		return err
-	}
-	for i := range inputs {
-		inputs[i].index = i
-	}
+	defer closeAll()
 	im.report.Inputs = len(inputs)
-	im.report.Once = slices.ContainsFunc(inputs, func(in input) bool { return in.once })
+	im.report.Once = slices.ContainsFunc(inputs, func(in input) bool { return in.Once })
 	if err := im.resolve(ctx, inputs); err != nil {
 		return err
 	}
@@ -198,7 +180,7 @@ func (im *importer) run(ctx context.Context) error {
 		return err
 	}
 	for i := range inputs {
-		if in := &inputs[i]; !in.once || im.o.DryRun || !im.direct {
+		if in := &inputs[i]; !in.Once || im.o.DryRun || !im.direct {
 			if err := im.check(ctx, in); err != nil {
 				return err
 			}
@@ -258,9 +240,8 @@ func (im *importer) resolve(ctx context.Context, inputs []input) error {
 		im.encoder.SetGuard(im.guard)
 		im.dict = im.encoder.Draft()
 	}
-	if im.o.Preset.judged() {
-		im.judge = im.o.Preset.protocol.newJudge(im)
-		im.o.Preset.judge = im.judge
+	if im.o.Preset.IsFIX() {
+		im.judge = newFIXJudge(im)
 	}
 	im.width = im.schema.Width()
 	im.report.Unit = im.schema.Unit()
@@ -279,27 +260,10 @@ func (im *importer) resolve(ctx context.Context, inputs []input) error {
 
 // newSchema is that of a stream that is made.
 func (im *importer) newSchema(inputs []input) (*schema.Schema, error) {
-	switch {
-	case im.o.Schema != nil:
+	if im.o.Schema != nil {
 		return im.o.Schema, nil
-	case im.o.Preset.Format.Form != Columnar || inputs[0].once:
-		return im.o.Preset.Schema()
 	}
-	src, err := inputs[0].open()
-	if err != nil {
-		return nil, err
-	}
-	defer src.Close()
-	t, err := newColumnar(src)
-	if err != nil {
-		return nil, fmt.Errorf("%s: %w", inputs[0].name, err)
-	}
-	defer t.Close()
-	s, err := t.record(im.o.overrides, inputs)
-	if err != nil {
-		return nil, fmt.Errorf("%s: %w", inputs[0].name, err)
-	}
-	return s, nil
+	return im.o.Preset.SchemaFor(filesOf(inputs), im.o.overrides)
 }
 
 // ticks puts the steps that were given into the dictionary.
@@ -308,12 +272,12 @@ func (im *importer) ticks(d *dictionary.Dictionary) error {
 		return nil
 	}
 	for _, name := range []string{"px", "sym"} {
-		if m, _ := im.schema.Member(im.versions.current(name)); m.Kind.IsID() {
+		if m, _ := im.schema.Member(im.versions.Current(name)); m.Kind.IsID() {
 			return fmt.Errorf("ticks need a price and a symbol in the dictionary, and %v is an ID", m.Field)
 		}
 	}
-	_, px := im.schema.Index(im.versions.current("px"))
-	if _, sym := im.schema.Index(im.versions.current("sym")); !px || !sym {
+	_, px := im.schema.Index(im.versions.Current("px"))
+	if _, sym := im.schema.Index(im.versions.Current("sym")); !px || !sym {
 		return errors.New("ticks need the fields px and sym, and the stream lacks one of them")
 	}
 	for _, text := range slices.Sorted(maps.Keys(im.o.Ticks)) {
@@ -326,18 +290,18 @@ func (im *importer) ticks(d *dictionary.Dictionary) error {
 
 // check reads an input to its end without appending anything.
 func (im *importer) check(ctx context.Context, in *input) error {
-	r, err := im.open(in, im.dict)
+	r, err := im.open(in)
 	if err != nil {
 		return err
 	}
-	defer r.src.Close()
-	in.spooled, in.offset, in.mapping = true, im.spool.count, r.mapping
+	defer r.Close()
+	in.spooled, in.offset, in.mapping = true, im.spool.count, r.Fingerprint
 	rec := make([]byte, im.width)
 	for n := uint64(0); ; n++ {
 		if n%1024 == 0 && ctx.Err() != nil {
 			return ctx.Err()
 		}
-		err := r.next(rec)
+		err := r.Next(rec)
 		if err == io.EOF {
 			break
 		}
@@ -356,17 +320,8 @@ func (im *importer) check(ctx context.Context, in *input) error {
 		in.spooled = in.spooled && im.spool.add(rec)
 	}
 	im.finish(r)
-	in.sum = r.sum()
-	return nothingButForeign(in.name, r, in.records+in.left.GetCardinality())
-}
-
-// nothingButForeign refuses an input that has records of other types only: the preset is
-// another's.
-func nothingButForeign(name string, r *rowReader, good uint64) error {
-	if _, ok := r.table.(*dbnTable); ok && good == 0 && r.skipped > 0 && r.rejected == 0 {
-		return fmt.Errorf("%s: none of its %d records is of the type that the preset reads", name, r.skipped)
-	}
-	return nil
+	in.sum = r.Sum()
+	return r.CheckType(in.records + in.left.GetCardinality())
 }
 
 // useless refuses a date or a zone that was given for times that have their own: whoever
@@ -374,7 +329,7 @@ func nothingButForeign(name string, r *rowReader, good uint64) error {
 func (im *importer) useless() error {
 	switch {
 	case im.judge != nil:
-		return im.judge.checkInputs()
+		return im.judge.logs.Check()
 	case im.stats.r.Records == 0:
 	case im.o.Date != "" && !im.usedDate:
 		return errors.New("--date does not apply: all times have a date")
@@ -382,27 +337,4 @@ func (im *importer) useless() error {
 		return errors.New("--tz does not apply: all times have a zone, or count from 1970 in UTC")
 	}
 	return nil
-}
-
-// finish takes what a reader counted into the report.
-func (im *importer) finish(r *rowReader) {
-	r.reviseFingerprint()
-	im.report.Rounded += r.env.rounded
-	im.report.Composed = im.report.Composed || r.env.composed
-	im.report.Skipped += r.skipped
-	im.report.Rejected += r.rejected
-	im.report.Unused, im.report.Unfilled = r.unused, r.unfilled
-	if t, ok := r.table.(*csvTable); ok {
-		r.env.notes = append(r.env.notes, t.notes()...)
-	}
-	if r.raw != nil && r.raw.matched {
-		r.env.notes = append(r.env.notes, "check its prices and strings: "+rawTextAdvice)
-	}
-	for _, note := range r.env.notes {
-		im.o.Note("%s: %s", r.in.name, note)
-	}
-	for _, c := range r.env.clocks {
-		date, zone := c.Used()
-		im.usedDate, im.usedZone = im.usedDate || date, im.usedZone || zone
-	}
 }

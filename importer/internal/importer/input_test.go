@@ -14,6 +14,7 @@ import (
 	"github.com/klauspost/compress/zstd"
 	"github.com/ulikunitz/xz"
 
+	"example.com/ledger/importer/internal/source"
 	"example.com/ledger/stream"
 )
 
@@ -106,7 +107,7 @@ func TestStdin(t *testing.T) {
 			t.Errorf("%s: %+v, %v", name, r, err)
 		}
 	}
-	if _, err := openAll(t.Context(), []string{"-", "-"}, nil, nil); err == nil {
+	if _, err := source.OpenAll(t.Context(), []string{"-", "-"}, nil, nil); err == nil {
 		t.Error("standard input twice")
 	}
 }

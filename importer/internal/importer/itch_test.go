@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"example.com/ledger/dictionary"
+	"example.com/ledger/importer/internal/source"
 	"example.com/ledger/internal/testkit/itchfile"
 	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/internal/testkit/marketdata"
@@ -26,7 +27,7 @@ import (
 
 // An itchImport is an import of one file, by default into a new stream and for 1970-01-02 in UTC.
 type itchImport struct {
-	Settings
+	source.Settings
 	dir, name string
 	rejects   *bytes.Buffer
 	notes     string
@@ -49,7 +50,7 @@ func (c *itchImport) run(t *testing.T, messages ...[]byte) (Report, error) {
 		itchCheck(t, os.WriteFile(path, file, 0o600))
 	}
 	c.Preset, c.Durability = "itch", new(stream.Os)
-	o, err := c.Options([]string{path}, bytes.NewReader(file))
+	o, err := Resolve(&c.Settings, []string{path}, bytes.NewReader(file))
 	if err != nil {
 		return Report{}, err
 	}
@@ -151,9 +152,9 @@ func itchState(t *testing.T, dir string) map[string]uint64 {
 // Each stream gets two days, whose order and match numbers repeat.
 func TestITCHAgainstModel(t *testing.T) {
 	messages := longtest.Short(1000, 4000)
-	for seed, c := range []itchImport{{}, {name: "-"}, {name: "day.gz"}, {Settings: Settings{Symbol: "S1,S3"}},
-		{Settings: Settings{Flags: importing.Flags{Only: []string{"sym=S3,S1"}}}},
-		{Settings: Settings{Dedupe: true, Flags: importing.Flags{Skip: []string{"sym=S2"}}}}} {
+	for seed, c := range []itchImport{{}, {name: "-"}, {name: "day.gz"}, {Settings: source.Settings{Symbol: "S1,S3"}},
+		{Settings: source.Settings{Flags: importing.Flags{Only: []string{"sym=S3,S1"}}}},
+		{Settings: source.Settings{Dedupe: true, Flags: importing.Flags{Skip: []string{"sym=S2"}}}}} {
 		selected := func(locate uint16) bool { return seed < 3 || locate != 2 }
 		want := map[string]uint64{}
 		var d itchfile.Day
@@ -215,7 +216,7 @@ func TestITCHSample(t *testing.T) {
 
 func TestITCHTimes(t *testing.T) {
 	on := func(date, zone string) itchImport {
-		return itchImport{Settings: Settings{Values: values.Options{Date: date, Zone: zone}}}
+		return itchImport{Settings: source.Settings{Values: values.Options{Date: date, Zone: zone}}}
 	}
 	for want, c := range map[string]itchImport{
 		"2019-01-30T14:30:00.000000007Z": on("2019-01-30", ""),
@@ -234,7 +235,7 @@ func TestITCHTimes(t *testing.T) {
 
 func TestITCHInARepeatedHour(t *testing.T) {
 	for fold, want := range map[string]string{"earlier": "05:30", "later": "06:30"} {
-		c := itchImport{Settings: Settings{Values: values.Options{Date: "2019-11-03", Fold: fold}}}
+		c := itchImport{Settings: source.Settings{Values: values.Options{Date: "2019-11-03", Fold: fold}}}
 		r, err := c.run(t, itchAdd(5400e9))
 		if got := time.Unix(0, r.MaxTime).UTC().Format("15:04"); got != want || err != nil {
 			t.Errorf("--fold %s: got %s, want %s: %v", fold, got, want, err)
@@ -243,7 +244,7 @@ func TestITCHInARepeatedHour(t *testing.T) {
 }
 
 func TestITCHOtherSchemas(t *testing.T) {
-	c := itchImport{Settings: Settings{Values: values.Options{Round: true},
+	c := itchImport{Settings: source.Settings{Values: values.Options{Round: true},
 		Flags: importing.Flags{Unit: new(schema.Microsecond), PxScale: new(uint8(2)), QtyScale: new(uint8(1))}}}
 	r, err := c.run(t, itchAdd(1700))
 	itchCheck(t, err)
@@ -254,12 +255,12 @@ func TestITCHOtherSchemas(t *testing.T) {
 }
 
 func TestITCHRefusals(t *testing.T) {
-	flags := func(f importing.Flags) itchImport { return itchImport{Settings: Settings{Flags: f}} }
+	flags := func(f importing.Flags) itchImport { return itchImport{Settings: source.Settings{Flags: f}} }
 	for want, c := range map[string]itchImport{
 		"give the day with --date": {name: "undated"},
-		`no symbol "B,C"`:          {Settings: Settings{Symbol: "B,C"}},
-		"--map does not apply":     {Settings: Settings{Maps: []string{"px=a"}}},
-		"--set does not apply":     {Settings: Settings{Sets: []string{"venue=1"}}},
+		`no symbol "B,C"`:          {Settings: source.Settings{Symbol: "B,C"}},
+		"--map does not apply":     {Settings: source.Settings{Maps: []string{"px=a"}}},
+		"--set does not apply":     {Settings: source.Settings{Sets: []string{"venue=1"}}},
 		"--file-name finds":        flags(importing.Flags{FileName: "{symbol}.itch"}),
 		"select symbols":           flags(importing.Flags{Only: []string{"kind=limit"}}),
 		`no field "order"`:         flags(importing.Flags{Shape: "trade"}),

@@ -5,11 +5,12 @@ import (
 	"strings"
 	"testing"
 
+	"example.com/ledger/importer/internal/source"
 	"example.com/ledger/internal/text/textio"
 )
 
 func TestJSONLeavesAbsentFieldsZero(t *testing.T) {
-	s := Settings{Preset: "jsonl", TimeColumn: "T", Maps: []string{"px=p", "sym=s:text"},
+	s := source.Settings{Preset: "jsonl", TimeColumn: "T", Maps: []string{"px=p", "sym=s:text"},
 		Flags: flags{Shape: "trade", Skip: []string{"op=ping"}}}
 	row := func(more string) string { return `{"T":1700000000,"p":1,"s":"A","side":"buy"` + more + "}" }
 	good := text(`{"op":"ping","trade":1}`, row(`,"qty":1`), row(`,"qty":2`))
@@ -35,7 +36,7 @@ func TestJSONLeavesAbsentFieldsZero(t *testing.T) {
 }
 
 func TestJSONWithoutAnyField(t *testing.T) {
-	s := Settings{Preset: "jsonl", TimeColumn: "T", Flags: flags{Shape: "trade"}}
+	s := source.Settings{Preset: "jsonl", TimeColumn: "T", Flags: flags{Shape: "trade"}}
 	_, err := importPiped(t, s, text(`{"T":1700000000,"price":1}`))
 	if err == nil || !strings.Contains(err.Error(), "no key has the name of a field") {
 		t.Error(err)
@@ -43,7 +44,7 @@ func TestJSONWithoutAnyField(t *testing.T) {
 }
 
 func TestJSONOnLongLines(t *testing.T) {
-	s := Settings{Preset: "jsonl", TimeColumn: "r[].t", Maps: []string{"px=r[].p"}}
+	s := source.Settings{Preset: "jsonl", TimeColumn: "r[].t", Maps: []string{"px=r[].p"}}
 	line := func(size int) string {
 		return `{"r":[{"t":1700000000,"p":1,"x":"` + strings.Repeat("x", size) + `"},{"t":1700000001,"p":2}]}`
 	}

@@ -10,28 +10,6 @@ import (
 	"example.com/ledger/stream"
 )
 
-// A judge decides which records of a protocol the destination lacks, where a key of fields cannot. A decoder has one
-// input, and a judge has all inputs of a run and the destination.
-//
-// An import with a judge always works like one with --dedupe: it notes where the stream ends, leaves out what the
-// stream has, and appends only if the stream still ends there.
-type judge interface {
-	// admit is importer.admit.
-	admit(ctx context.Context, r *rowReader, rec []byte) (keep bool, err error)
-	// checkInputs refuses the inputs as a whole, once all are read.
-	checkInputs() error
-	// confirm is called between storing the new strings and appending. It may return errOvertaken.
-	confirm(ctx context.Context) error
-	// unrelated reports whether a record that another client has appended changes no decision.
-	unrelated(rec []byte) bool
-	// notes returns what the user should know about all inputs together.
-	notes() []string
-	close() error
-}
-
-// judged reports whether a preset's imports have a judge.
-func (p Preset) judged() bool { return p.protocol != nil && p.protocol.newJudge != nil }
-
 // commitStrings stores all new strings of an import that goes through package store.
 func (im *importer) commitStrings(ctx context.Context) error {
 	if err := im.encoder.CommitAll(ctx, im); err != nil || im.judge == nil {
@@ -55,7 +33,7 @@ func (im *importer) refuseOvertaken(s *stream.Stream, inputs []input) error {
 	if len(im.compared) > 0 {
 		compared = im.compared[0]
 	}
-	checked := slices.ContainsFunc(inputs, func(in input) bool { return !in.once })
+	checked := slices.ContainsFunc(inputs, func(in input) bool { return !in.Once })
 	if checked && end != compared {
 		return errOvertaken
 	}
@@ -87,7 +65,7 @@ func (s *sender) passUnrelated(ctx context.Context, i int) bool {
 
 // comparer names in messages what compares the rows with the stream.
 func (o Options) comparer() string {
-	if o.Preset.judged() {
+	if o.Preset.IsFIX() {
 		return "--preset " + o.Preset.Name
 	}
 	return "--dedupe"
@@ -96,5 +74,5 @@ func (o Options) comparer() string {
 // mayRepeat reports whether an import that another client has overtaken can simply be run again.
 func (o Options) mayRepeat(r Report, err error) bool {
 	overtaken := errors.Is(err, errOvertaken) || errors.Is(err, stream.ErrSeqMismatch)
-	return overtaken && o.Preset.judged() && !r.Once && r.Rejected == 0
+	return overtaken && o.Preset.IsFIX() && !r.Once && r.Rejected == 0
 }

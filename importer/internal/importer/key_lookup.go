@@ -47,7 +47,7 @@ func (im *importer) loadKeys(ctx context.Context, k *keys) error {
 		stored += uint64(end)
 	}
 	fields := lookupFields(im.schema, im.o.Preset.Key)
-	if stored < lookupFrom || fields == nil || im.o.Preset.judged() {
+	if stored < lookupFrom || fields == nil || im.o.Preset.IsFIX() {
 		return im.scanKeys(ctx, store.ScanRequest{})
 	}
 	l := &keyLookup{im: im, fields: fields, pending: make([][]any, len(fields)), list: listRemote,
@@ -96,7 +96,7 @@ func (l *keyLookup) prefetch(ctx context.Context, inputs []input) error {
 		return nil
 	}
 	for _, in := range inputs {
-		if !in.once && !l.noteRows(ctx, in) {
+		if !in.Once && !l.noteRows(ctx, in) {
 			return l.loadAll(ctx)
 		}
 	}
@@ -105,16 +105,16 @@ func (l *keyLookup) prefetch(ctx context.Context, inputs []input) error {
 
 // noteRows is note for the rows of an input. It leaves errors to the pass that checks them.
 func (l *keyLookup) noteRows(ctx context.Context, in input) bool {
-	r, err := l.im.open(&in, l.im.dict)
+	r, err := l.im.open(&in)
 	if err != nil {
 		return true
 	}
-	defer r.src.Close()
-	if r.rejects != nil {
-		r.rejects = io.Discard
+	defer r.Close()
+	if r.Rejects != nil {
+		r.Rejects = io.Discard
 	}
 	rec := make([]byte, l.im.width)
-	for ctx.Err() == nil && r.next(rec) == nil {
+	for ctx.Err() == nil && r.Next(rec) == nil {
 		if _, ok := l.note(rec); !ok {
 			return false
 		}

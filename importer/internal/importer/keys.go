@@ -159,13 +159,10 @@ func (t *tuples) has(rec []byte) bool {
 	return found
 }
 
-// expecting returns the set if the ID field f is all of its key, and otherwise nil.
-func (k *keys) expecting(f schema.Member) *tuples {
+// expecting returns a function that starts to look up a record's key if the ID field f is all of it, and otherwise nil.
+func (k *keys) expecting(f schema.Member) func(rec []byte) {
 	if k == nil || len(k.fields) != f.Words || k.fields[0] != f.Index {
 		return nil
 	}
-	return k.tuples
+	return func(rec []byte) { k.tuples.table.Expect(k.tuples.keyOf(rec)) }
 }
-
-// expect starts to look up a record's key while the rest of its row is parsed.
-func (t *tuples) expect(rec []byte) { t.table.Expect(t.keyOf(rec)) }

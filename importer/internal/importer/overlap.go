@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 
+	"example.com/ledger/importer/internal/hashtable"
 	"example.com/ledger/schema"
 	"example.com/ledger/wire"
 )
@@ -38,12 +39,12 @@ func (o *overlap) identify(record []byte) uint64 {
 }
 
 // compare examines all records of src.
-func (o *overlap) compare(ctx context.Context, src source) error {
+func (o *overlap) compare(ctx context.Context, src recordSource) error {
 	var hashes []uint64
 	for record, end := make([]byte, o.im.width), false; !end; {
 		var e extent
 		for hashes = hashes[:0]; len(hashes) < overlapRows; {
-			err := src.next(record)
+			err := src.Next(record)
 			if end = err == io.EOF; end {
 				break
 			} else if err != nil {
@@ -60,14 +61,14 @@ func (o *overlap) compare(ctx context.Context, src source) error {
 }
 
 func (o *overlap) comparePart(ctx context.Context, hashes []uint64, e extent) error {
-	var counts hashTable[uint32]
+	var counts hashtable.Table[uint32]
 	match := func(record []byte) {
 		for ; len(hashes) > 0; hashes = hashes[1:] { // not before it is needed
-			n, _ := counts.put(hashes[0])
+			n, _ := counts.Put(hashes[0])
 			*n++
 		}
 		o.scanned++
-		if n := counts.find(o.identify(record)); n != nil && *n > 0 {
+		if n := counts.Find(o.identify(record)); n != nil && *n > 0 {
 			*n--
 			o.rows++
 			o.times.add(schema.Time(record))
@@ -85,9 +86,9 @@ func (o *overlap) comparePart(ctx context.Context, hashes []uint64, e extent) er
 		if !in.extent.meets(e) {
 			continue
 		}
-		err := o.im.kept(in, func(src source) error {
+		err := o.im.kept(in, func(src recordSource) error {
 			for record := make([]byte, o.im.width); ; {
-				if err := src.next(record); err == io.EOF {
+				if err := src.Next(record); err == io.EOF {
 					return nil
 				} else if err != nil {
 					return err
@@ -119,11 +120,11 @@ func (o *overlap) verdict(in *input, refuse bool) error {
 	} else if o.unread != nil && o.rows == 0 && refuse && !im.o.DryRun && !errors.Is(o.unread, wire.ErrAccess) {
 		// A role that may only append can never check. Any other cause can be removed.
 		return fmt.Errorf("%s: cannot check whether the stream has some of its rows already, "+
-			"and --again appends them unchecked: %w", in.name, o.unread)
+			"and --again appends them unchecked: %w", in.Name, o.unread)
 	}
 	if o.unread != nil && !im.warned {
 		im.warned = true
-		im.o.Note("%s: cannot check whether the stream has some of its rows already: %v", in.name, o.unread)
+		im.o.Note("%s: cannot check whether the stream has some of its rows already: %v", in.Name, o.unread)
 	}
 	if o.rows == 0 {
 		return nil
@@ -132,7 +133,7 @@ func (o *overlap) verdict(in *input, refuse bool) error {
 	if len(o.earlier) > 0 {
 		place = "the stream or an earlier file"
 	}
-	found := fmt.Sprintf("%s: %s already has %d of its rows", in.name, place, o.rows)
+	found := fmt.Sprintf("%s: %s already has %d of its rows", in.Name, place, o.rows)
 	switch {
 	case im.o.DryRun:
 		im.o.Note("%s: unless it was imported before, it needs --dedupe or --again", found)
@@ -183,7 +184,7 @@ func (p planner) unlessOvertaken(ctx context.Context, in *input, refusal error) 
 		in.plan, err = p.sender.plan(ctx, in, whole, deduped)
 	}
 	if err != nil {
-		return fmt.Errorf("%s: %w", in.name, err)
+		return fmt.Errorf("%s: %w", in.Name, err)
 	}
 	return nil
 }
@@ -197,13 +198,13 @@ func (im *importer) refuseOverlap(ctx context.Context, in *input, pending []*inp
 	}
 	var holds bool
 	if holds, o.unread = im.holdsAny(ctx, in.extent); holds || len(o.earlier) > 0 {
-		if err := im.kept(in, func(src source) error { return o.compare(ctx, src) }); err != nil {
-			return fmt.Errorf("%s: %w", in.name, err)
+		if err := im.kept(in, func(src recordSource) error { return o.compare(ctx, src) }); err != nil {
+			return fmt.Errorf("%s: %w", in.Name, err)
 		}
 	}
 	if err := ctx.Err(); err != nil {
 		return err
 	}
 	// Equal files of two partitions give equal records if the stream does not keep what tells them apart.
-	return o.verdict(in, !in.twin || !in.merged)
+	return o.verdict(in, !in.twin || !in.Merged)
 }

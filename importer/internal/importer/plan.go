@@ -34,13 +34,13 @@ func (p planner) plan(ctx context.Context, inputs []input) error {
 	p.listed = &positions{Imports: slices.Clone(p.listed.Imports)}
 	for i := range inputs {
 		in := &inputs[i]
-		if in.once {
+		if in.Once {
 			in.plan = plan{unseen: true, batches: true, repeated: true}
 			continue
 		}
 		in.identify(p.listed)
 		if err := p.findUnpartitioned(ctx, in); err != nil {
-			return fmt.Errorf("%s: %w", in.name, err)
+			return fmt.Errorf("%s: %w", in.Name, err)
 		}
 		if err := p.decide(ctx, in); err != nil {
 			return err
@@ -82,10 +82,10 @@ func (p planner) findUnpartitioned(ctx context.Context, in *input) error {
 // sentWithoutFolders reports whether an earlier release has sent all of an input, and left the fields of
 // its folders 0.
 func (p planner) sentWithoutFolders(ctx context.Context, in *input, whole progress) bool {
-	if in.id != in.sum || len(in.partition) == 0 {
+	if in.id != in.sum || len(in.Partition) == 0 {
 		return false
 	}
-	plain := &input{name: in.name, base: in.base, member: in.member, open: in.open, sum: in.sum}
+	plain := &input{File: in.WithoutFolders(), sum: in.sum}
 	complete, _ := p.sender.recognize(ctx, plain, whole) // the caller has a refusal to report
 	return complete
 }
@@ -95,7 +95,7 @@ func (p planner) decide(ctx context.Context, in *input) error {
 	im := p.im
 	whole, deduped, err := p.history(ctx, in)
 	if err != nil {
-		return fmt.Errorf("%s: %w", in.name, err)
+		return fmt.Errorf("%s: %w", in.Name, err)
 	}
 	old := p.listed.find(in.id)
 	sent := whole.begun() || deduped.begun()
@@ -108,19 +108,19 @@ func (p planner) decide(ctx context.Context, in *input) error {
 		}
 		return nil
 	case wasCut(old) && !im.o.Again && !im.o.Dedupe:
-		return fmt.Errorf("%s: %w", in.name, errCut)
+		return fmt.Errorf("%s: %w", in.Name, errCut)
 	case complete && !im.o.Again:
 		in.plan = plan{complete: true, count: old.Records}
 		return im.sameWay(in, old)
 	case im.direct && old != nil && !complete && deduped.begun() && !im.o.Dedupe && !im.o.Again:
-		return fmt.Errorf("%s: %w", in.name, errDeduped)
+		return fmt.Errorf("%s: %w", in.Name, errDeduped)
 	case im.direct && (old != nil || im.o.Again), p.sender == nil:
 		in.plan = plan{}
 		_, err := im.continues(in, old, p.end)
 		return err
 	case old != nil && !complete && !wasCut(old) && !im.o.Dedupe:
 		return fmt.Errorf("%s: its import into the stream's directory was interrupted: "+
-			"finish it there, or use --dedupe to append only the missing rows", in.name)
+			"finish it there, or use --dedupe to append only the missing rows", in.Name)
 	}
 	in.plan, err = p.sender.plan(ctx, in, whole, deduped)
 	if errors.Is(err, errOtherWay) && p.sentWithoutFolders(ctx, in, whole) {
@@ -131,7 +131,7 @@ func (p planner) decide(ctx context.Context, in *input) error {
 		in.id = in.namedID()
 		return p.decide(ctx, in)
 	} else if err != nil {
-		return fmt.Errorf("%s: %w", in.name, err)
+		return fmt.Errorf("%s: %w", in.Name, err)
 	}
 	return nil
 }
@@ -156,14 +156,14 @@ func (p planner) history(ctx context.Context, in *input) (whole, deduped progres
 // does not record how its file was read, so the stream must have no record of the input's times and symbol.
 func (p planner) namesake(ctx context.Context, in *input, refusal error) bool {
 	if !errors.Is(refusal, errOtherWay) && !errors.Is(refusal, errDeduped) || in.id != in.content ||
-		!in.naming.nameSymbol && !in.naming.nameDate || p.im.appendTime {
+		!in.Naming.NameSymbol && !in.Naming.NameDate || p.im.appendTime {
 		return false
 	}
 	if holds, err := p.im.holdsAny(ctx, in.extent); holds || err != nil {
 		return false
 	}
 	p.im.o.Note("%s has the content of an earlier import, but gives other records: it is appended as a file "+
-		"of another symbol or date", in.name)
+		"of another symbol or date", in.Name)
 	return true
 }
 
@@ -178,7 +178,7 @@ func (im *importer) continues(in *input, old *position, end uint64) (bool, error
 	}
 	if !complete && old.Next > end {
 		return false, fmt.Errorf("%s: the stream ends at %d, and an import had come to %d: "+
-			"the stream is an older copy, or has lost records", in.name, end, old.Next)
+			"the stream is an older copy, or has lost records", in.Name, end, old.Next)
 	}
 	return true, nil
 }

@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 	"slices"
 
+	"example.com/ledger/importer/internal/source"
 	"example.com/ledger/internal/format/jsonfile"
 	"example.com/ledger/internal/metafile"
 	"example.com/ledger/stream"
@@ -42,7 +43,7 @@ type positions struct {
 	Imports []position `json:"imports"`
 
 	dir    string
-	claims map[string][]folder // by content ID: the partition of the input that has it in this run
+	claims map[string][]source.Folder // by content ID: the partition of the input that has it in this run
 }
 
 func loadPositions(dir string, id [16]byte) (*positions, error) {

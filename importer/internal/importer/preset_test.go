@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"example.com/ledger/importer/internal/source"
 )
 
 // TestPresets: rows of each venue, and the records that they become.
@@ -146,7 +148,7 @@ func TestRefused(t *testing.T) {
 				first = c.in
 			}
 			got, r, err := load(t, c.o, first, c.in)
-			var bad *RowError
+			var bad *source.RowError
 			if !errors.As(err, &bad) || bad.Row != c.row || bad.Column != c.column ||
 				!strings.Contains(err.Error(), c.say) ||
 				!strings.Contains(err.Error(), ".csv: line ") || got != nil || r.Appended != 0 {
@@ -200,8 +202,8 @@ func TestSeenForgets(t *testing.T) {
 	if s.add(0, []byte{1, 0}) {
 		t.Error("the oldest is remembered")
 	}
-	if s.now.used+s.old.used > 200 {
-		t.Errorf("%d are remembered", s.now.used+s.old.used)
+	if s.now.Len()+s.old.Len() > 200 {
+		t.Errorf("%d are remembered", s.now.Len()+s.old.Len())
 	}
 }
 
@@ -215,56 +217,5 @@ func TestTicks(t *testing.T) {
 	if err == nil || !strings.Contains(err.Error(), "line 2, column price") ||
 		!strings.Contains(err.Error(), "not a multiple of the symbol's tick 0.05") {
 		t.Errorf("between ticks: %v", err)
-	}
-}
-
-// TestNames: what a file's name says.
-func TestNames(t *testing.T) {
-	for _, c := range []struct{ preset, name, symbol, date string }{
-		{"lobster", "AAPL_2012-06-21_34200000_57600000_message_50.csv", "AAPL", "2012-06-21"},
-		{"lobster", "lobster_AAPL_2012-06-21_message_50.csv.gz", "AAPL", "2012-06-21"},
-		{"lobster", "BRK.B_2012-06-21_34200000_57600000_message_1.csv", "BRK.B", "2012-06-21"},
-		{"lobster", "messages.csv", "", ""},
-		{"binance-trades", "BTCUSDT-trades-2024-08-08.zip", "BTCUSDT", ""},
-		{"binance-trades", "BTCUSDT_240927-trades-2024-08-08.csv", "BTCUSDT_240927", ""},
-		{"binance-aggtrades", "binance_spot_XRPETH-aggTrades-2019-10-11_13.csv", "XRPETH", ""},
-		{"kraken", "XBTUSD.csv", "XBTUSD", ""}, {"kraken", "trades_2023.csv", "", ""},
-		{"kraken", "kraken_BCHEUR.csv", "BCHEUR", ""}, {"kraken", "coinbaseEUR.csv.gz", "", ""},
-		{"kraken", "1INCHUSD.csv", "1INCHUSD", ""}, {"kraken", "DOT.SUSD.csv", "DOT.SUSD", ""},
-		{"kraken", "BTC_USD.csv", "BTC_USD", ""}, {"kraken", "XBTUSD_60.csv", "", ""},
-		{"binance-trades", "币安人生USDT-trades-2025-10-20.csv", "币安人生USDT", ""}, {"binance-trades",
-			"my BTCUSDT-trades-2025-10-20.csv", "", ""},
-	} {
-		symbol, date := preset(t, c.preset).fromName(plainName(c.name))
-		if symbol != c.symbol || date != c.date {
-			t.Errorf("%s: %q, %q, want %q, %q", c.name, symbol, date, c.symbol, c.date)
-		}
-	}
-}
-
-// TestPresetsAreWhole: each has a schema that all of its rules fit, or none.
-func TestPresetsAreWhole(t *testing.T) {
-	for _, p := range Presets() {
-		s, err := p.Schema()
-		if p.Same {
-			continue
-		}
-		if err != nil {
-			t.Errorf("%s: %v", p.Name, err)
-			continue
-		}
-		for _, r := range p.Rules {
-			if _, ok := s.Index(r.To); !ok && r.To != "ts" {
-				t.Errorf("%s: no field %s", p.Name, r.To)
-			}
-			if r.As.bind == nil || r.As.about == "" {
-				t.Errorf("%s: %s has no conversion", p.Name, r.To)
-			}
-		}
-		for _, k := range p.Key {
-			if _, ok := s.Index(k); !ok {
-				t.Errorf("%s: the key has no field %s", p.Name, k)
-			}
-		}
 	}
 }

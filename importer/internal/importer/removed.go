@@ -97,9 +97,9 @@ func (im *importer) checkRemoved(in *input, earliest int64) error {
 	cause := ""
 	switch {
 	case r.compacted.contains(earliest) && im.o.Dedupe && im.o.DryRun: // which does not know earlier imports
-		im.o.Note("%s: unless it was imported before, it is refused: %v", in.name, im.compactedError(earliest))
+		im.o.Note("%s: unless it was imported before, it is refused: %v", in.Name, im.compactedError(earliest))
 	case r.compacted.contains(earliest) && im.o.Dedupe:
-		return fmt.Errorf("%s: %w; --rejects FILE sets earlier ones aside, and --again appends them", in.name,
+		return fmt.Errorf("%s: %w; --rejects FILE sets earlier ones aside, and --again appends them", in.Name,
 			im.compactedError(earliest))
 	case r.compacted.contains(earliest), r.unbounded, r.compacted.any && early:
 		cause = "compaction has removed records"
@@ -108,7 +108,7 @@ func (im *importer) checkRemoved(in *input, earliest int64) error {
 	}
 	if cause != "" && !in.doubted {
 		in.doubted = true
-		im.o.Note("%s: cannot check whether the stream had some of its rows, which are appended: %s", in.name, cause)
+		im.o.Note("%s: cannot check whether the stream had some of its rows, which are appended: %s", in.Name, cause)
 	}
 	return nil
 }

@@ -114,7 +114,7 @@ func (s *sender) send(ctx context.Context, in *input) error {
 		s.im.report.Duplicates += in.there
 	}
 	if err := s.transfer(ctx, in); err != nil {
-		return fmt.Errorf("%s: %w", in.name, err)
+		return fmt.Errorf("%s: %w", in.Name, err)
 	}
 	return nil
 }
@@ -140,7 +140,7 @@ func (s *sender) compare(ctx context.Context, in *input, p progress, l partition
 	if err != nil {
 		return false, err
 	}
-	err = s.im.reread(in, func(src source) error {
+	err = s.im.reread(in, func(src recordSource) error {
 		return s.cut(ctx, src, l, recode, func(i int, number uint64, rows []byte) error {
 			if number == p.newest[i]+1 && ends[i] > 0 && s.partlyStored(ctx, i, p, ends[i], rows) {
 				return errCut
@@ -236,6 +236,6 @@ func (s *sender) appendAfter(ctx context.Context, i int, in *input, u unreadable
 	}
 	s.im.o.Note("%s: continuing an interrupted import; if the stream was restored from a bucket since, up to %d "+
 		"rows may be appended twice. Record %d would show that, but cannot be read: %v",
-		in.name, len(rows)/s.im.width, u.seq, u.err)
+		in.Name, len(rows)/s.im.width, u.seq, u.err)
 	return s.append(ctx, i, rows, o)
 }

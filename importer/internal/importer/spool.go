@@ -158,7 +158,7 @@ func (s *spool) read(offset, count uint64) *spoolReader {
 }
 
 // next implements source.
-func (r *spoolReader) next(rec []byte) error {
+func (r *spoolReader) Next(rec []byte) error {
 	if r.left == 0 {
 		return io.EOF
 	}

@@ -134,10 +134,10 @@ func (im *importer) sameWay(in *input, old *position) error {
 	}
 	if im.judge != nil {
 		return fmt.Errorf("%s was imported before in another way: %s; --again appends the executions that the stream "+
-			"lacks; a stream without remembered rules needs the same mappings as before", in.name, old.Mapping)
+			"lacks; a stream without remembered rules needs the same mappings as before", in.Name, old.Mapping)
 	}
 	return fmt.Errorf("%s was imported before in another way: %s; with --again, once that import is complete, "+
-		"it is appended once more", in.name, old.Mapping)
+		"it is appended once more", in.Name, old.Mapping)
 }
 
 // alreadyThere reports an input that an earlier import has appended completely.
@@ -151,5 +151,5 @@ func (im *importer) alreadyThere(in *input, count uint64) {
 	if im.judge != nil {
 		again = "--again appends those that have since been removed"
 	}
-	im.o.Note("%s is in the %s already: %d records; %s", in.name, place, count, again)
+	im.o.Note("%s is in the %s already: %d records; %s", in.Name, place, count, again)
 }

@@ -3,6 +3,7 @@ package importer
 import (
 	"hash/maphash"
 
+	"example.com/ledger/importer/internal/source"
 	"example.com/ledger/schema"
 )
 
@@ -26,9 +27,9 @@ func (st *stats) init(s *schema.Schema, key []string) {
 }
 
 // findFields finds the fields that the statistics look at, by any name that they have had.
-func (st *stats) findFields(v versions) {
+func (st *stats) findFields(v source.Versions) {
 	field := func(name string) int {
-		if i, ok := st.s.Index(v.current(name)); ok {
+		if i, ok := st.s.Index(v.Current(name)); ok {
 			return i
 		}
 		return -1

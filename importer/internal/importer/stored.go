@@ -52,7 +52,7 @@ func (im *importer) stored(ctx context.Context, e extent) iter.Seq2[[]byte, erro
 				return // the symbol is new
 			}
 			if !strings.ContainsAny(text, `"\`) {
-				r.Where = im.versions.current(dictionary.SymbolField) + ` == "` + text + `"`
+				r.Where = im.versions.Current(dictionary.SymbolField) + ` == "` + text + `"`
 			}
 		}
 		im.scanStored(ctx, r)(yield)
@@ -115,7 +115,7 @@ func (im *importer) holdsAny(ctx context.Context, e extent) (bool, error) {
 // hashValues returns a hash of a record's time and values. It ignores the flag that marks a replayed
 // trade, retired fields, and the time if the stream replaces that.
 func (im *importer) hashValues(record []byte) uint64 {
-	record = im.versions.withoutRetired(record)
+	record = withoutRetired(im.versions.History, record)
 	if i := im.stats.flags; i >= 0 && im.schema.Uint(record, i)&shapes.FlagReplay != 0 {
 		record = slices.Clone(record)
 		_ = im.schema.PutUint(record, i, im.schema.Uint(record, i)&^shapes.FlagReplay) // it fits
@@ -124,4 +124,19 @@ func (im *importer) hashValues(record []byte) uint64 {
 		return maphash.Bytes(im.stats.seen.seed, record[16:])
 	}
 	return maphash.Bytes(im.stats.seen.seed, record[8:])
+}
+
+// withoutRetired returns a record of the newest stored schema with 0 in its retired fields.
+func withoutRetired(h *schema.History, record []byte) []byte {
+	if h == nil || h.Newest().Schema == h.Newest().Stored {
+		return record
+	}
+	newest := h.Newest()
+	record = slices.Clone(record)
+	for i := range newest.Stored.NumFields() {
+		if _, visible := newest.Schema.Index(newest.Stored.Field(i).Name); !visible {
+			_ = newest.Stored.PutUint(record, i, 0) // every kind holds 0
+		}
+	}
+	return record
 }

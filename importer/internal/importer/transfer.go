@@ -50,7 +50,7 @@ type sentBatch struct {
 // transfer appends an input's batches according to its plan.
 func (s *sender) transfer(ctx context.Context, in *input) error {
 	t := &transfer{s, in, in.plan.producer, in.plan.extend, make([]lane, len(s.targets))}
-	err := s.im.kept(in, func(src source) error {
+	err := s.im.kept(in, func(src recordSource) error {
 		return s.cut(ctx, src, s.layout, s.encode, func(i int, number uint64, rows []byte) error {
 			return t.put(ctx, i, number, rows)
 		})

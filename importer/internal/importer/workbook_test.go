@@ -9,6 +9,8 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+
+	"example.com/ledger/importer/internal/source"
 )
 
 // workbookFile returns one of the workbooks that testdata/README.md describes.
@@ -16,8 +18,8 @@ func workbookFile(name string) []byte {
 	return must(os.ReadFile(filepath.Join("testdata", name+".xlsx")))
 }
 
-func importPiped(t *testing.T, s Settings, content string) (string, error) {
-	o := must(s.Options([]string{"-"}, strings.NewReader(content)))
+func importPiped(t *testing.T, s source.Settings, content string) (string, error) {
+	o := must(Resolve(&s, []string{"-"}, strings.NewReader(content)))
 	o.Dir = filepath.Join(t.TempDir(), "s")
 	_, err := Import(t.Context(), o)
 	return o.Dir, err
@@ -27,9 +29,9 @@ func TestWorkbookEqualsCSV(t *testing.T) {
 	book := workbookFile("statement")
 	csv := text("Trade Time;Price;Symbol;Fee", `2024-03-04 10:00:00.123;0,3;"A,""B""";`,
 		"2024-03-04 10:00:00.123;1.000,5;C;1,125")
-	s := Settings{Preset: "csv", TimeColumn: "Trade Time", Maps: []string{"px=Price:2", "sym=Symbol:text", "fee=Fee:3"},
+	s := source.Settings{Preset: "csv", TimeColumn: "Trade Time", Maps: []string{"px=Price:2", "sym=Symbol:text", "fee=Fee:3"},
 		Flags:  flags{Empty: []string{"fee=0"}},
-		Values: spelling{Zone: "America/New_York", Numbers: Numbers{Decimal: ",", Thousands: "."}}}
+		Values: spelling{Zone: "America/New_York", Numbers: source.Numbers{Decimal: ",", Thousands: "."}}}
 	want := dump(t, must(importPiped(t, s, csv)))
 	s.Values.TimeFormat = "%d/%m/%Y %H:%M" // as the cells might be displayed
 	dir, _, err := importContent(t, "", s, book)
@@ -45,8 +47,8 @@ func TestWorkbookEqualsCSV(t *testing.T) {
 
 func TestRoundedDateCellsAreNoted(t *testing.T) {
 	book := workbookFile("microseconds")
-	s := Settings{Preset: "csv", TimeColumn: "time", Maps: []string{"qty=qty"}}
-	o := must(s.Options([]string{"-"}, bytes.NewReader(book)))
+	s := source.Settings{Preset: "csv", TimeColumn: "time", Maps: []string{"qty=qty"}}
+	o := must(Resolve(&s, []string{"-"}, bytes.NewReader(book)))
 	var notes string
 	o.Dir, o.Note = filepath.Join(t.TempDir(), "s"), func(text string, a ...any) { notes += fmt.Sprintf(text, a...) }
 	if _, err := Import(t.Context(), o); err != nil || !strings.Contains(notes, "to the millisecond: 1;") {
@@ -58,7 +60,7 @@ func TestSheetsAreSeparateInputs(t *testing.T) {
 	book := workbookFile("two-sheets")
 	dir := filepath.Join(t.TempDir(), "s")
 	for i, sheet := range []string{"A", "b", "3"} {
-		s := Settings{Preset: "csv", TimeColumn: "time", Maps: []string{"qty=qty"}, Sheet: sheet,
+		s := source.Settings{Preset: "csv", TimeColumn: "time", Maps: []string{"qty=qty"}, Sheet: sheet,
 			Sets: []string{"venue=" + strconv.Itoa(min(i, 1))}}
 		if _, _, err := importContent(t, dir, s, book); err != nil || len(dump(t, dir)) != min(i+1, 2) {
 			t.Fatalf("--sheet %s: %q, %v", sheet, dump(t, dir), err)
@@ -81,7 +83,7 @@ func TestWorkbookRefusals(t *testing.T) {
 		{"csv", "", []byte("\xd0\xcf\x11\xe0\xa1\xb1\x1a\xe1"), ".xls workbook"},
 		{"jsonl", "", workbookFile("one-row"), "use --preset csv"},
 	} {
-		s := Settings{Preset: c.preset, Sheet: c.sheet, TimeColumn: "time", Maps: []string{"id=id:char24"}}
+		s := source.Settings{Preset: c.preset, Sheet: c.sheet, TimeColumn: "time", Maps: []string{"id=id:char24"}}
 		if _, _, err := importContent(t, "", s, c.content); err == nil || !strings.Contains(err.Error(), c.reason) {
 			t.Errorf("%v, want %s", err, c.reason)
 		}
@@ -89,7 +91,7 @@ func TestWorkbookRefusals(t *testing.T) {
 }
 
 func TestSheetAsCSV(t *testing.T) {
-	got := must(SheetAsCSV(bytes.NewReader(workbookFile("statement"))))
+	got := must(source.SheetAsCSV(bytes.NewReader(workbookFile("statement"))))
 	want := `,,,,,
 ,Statement,,,,
 ,"Trade

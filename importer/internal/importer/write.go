@@ -37,7 +37,7 @@ func (im *importer) write(ctx context.Context, s *stream.Stream, inputs []input)
 	batch := min(batchRecords, 2*s.Info().Capacity)
 	for i := range inputs {
 		switch in := &inputs[i]; {
-		case in.once:
+		case in.Once:
 			err = im.follow(ctx, in, s, batch)
 		case in.plan.complete:
 			err = sender.send(ctx, in)
@@ -78,10 +78,10 @@ func (im *importer) lockedDictionary(id [16]byte, end stream.Seq, inputs []input
 	return im.ticks(im.dict)
 }
 
-// A source has the records of one input.
-type source interface {
-	// next fills rec with the next record. io.EOF says that there is none.
-	next(rec []byte) error
+// A recordSource has the records of one input.
+type recordSource interface {
+	// Next fills rec with the next record. io.EOF says that there is none.
+	Next(rec []byte) error
 }
 
 // A writer appends one input.
@@ -91,8 +91,8 @@ type writer struct {
 	in        *input
 	positions *positions
 	batch     int // records an append
-	src       source
-	r         *rowReader // what src reads; nil where the records are in the spool
+	src       recordSource
+	r         *inputReader // what src reads; nil where the records are in the spool
 
 	at      position // what is on disk, or will be
 	keep    bool     // there is a position: the input can be read again
@@ -110,11 +110,11 @@ func (w *writer) run(ctx context.Context) (err error) {
 	if w.in.spooled && w.im.spool.complete() {
 		w.src = w.im.spool.read(w.in.offset, w.in.records)
 	} else {
-		if w.r, err = w.im.open(w.in, w.im.dict); err != nil {
+		if w.r, err = w.im.open(w.in); err != nil {
 			return err
 		}
-		defer w.r.src.Close()
-		w.r.rejects = discard(w.im.o.Rejects) // they were written by the check
+		defer w.r.Close()
+		w.r.Rejects = discard(w.im.o.Rejects) // they were written by the check
 		w.src = &without{w.r, &w.in.left, 0}
 	}
 	var n uint64
@@ -128,25 +128,25 @@ func (w *writer) run(ctx context.Context) (err error) {
 		}
 		last = err == io.EOF
 		if n, err = w.put(rows, n); err != nil {
-			return fmt.Errorf("%s: %w", w.in.name, err)
+			return fmt.Errorf("%s: %w", w.in.Name, err)
 		}
 	}
-	if w.r != nil && w.r.sum() != w.in.sum || n != w.in.records {
-		return fmt.Errorf("%s: %w", w.in.name, errChanged)
+	if w.r != nil && w.r.Sum() != w.in.sum || n != w.in.records {
+		return fmt.Errorf("%s: %w", w.in.Name, errChanged)
 	}
 	return w.note(n)
 }
 
 // without leaves records out by their numbers.
 type without struct {
-	src  source
+	src  recordSource
 	left *roaring64.Bitmap
 	n    uint64
 }
 
-func (w *without) next(rec []byte) error {
+func (w *without) Next(rec []byte) error {
 	for {
-		err := w.src.next(rec)
+		err := w.src.Next(rec)
 		if w.n++; err != nil || !w.left.Contains(w.n-1) {
 			return err
 		}
@@ -164,7 +164,7 @@ func discard(w io.Writer) io.Writer {
 func (w *writer) resume() error {
 	im, next := w.im, uint64(w.s.Cursors().Appended)
 	w.keep = true
-	w.at = position{Sum: w.in.id, Name: w.in.name, Mapping: w.in.mapping, Records: w.in.records, Next: next}
+	w.at = position{Sum: w.in.id, Name: w.in.Name, Mapping: w.in.mapping, Records: w.in.records, Next: next}
 	old := w.positions.find(w.in.id)
 	continues, err := im.continues(w.in, old, next)
 	if err != nil {
@@ -193,7 +193,7 @@ func (w *writer) read(n uint64) ([]byte, error) {
 	for range batch {
 		at := len(im.rows)
 		im.rows = append(im.rows, make([]byte, im.width)...)
-		if err := w.src.next(im.rows[at:]); err != nil {
+		if err := w.src.Next(im.rows[at:]); err != nil {
 			return im.rows[:at], err
 		}
 	}

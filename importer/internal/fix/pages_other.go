@@ -1,5 +1,0 @@
-//go:build !linux
-
-package fix
-
-func preferHugePages[E any]([]E) {}

@@ -1,0 +1,5 @@
+//go:build !linux
+
+package hashtable
+
+func preferHugePages[E any]([]E) {}
