@@ -32,6 +32,9 @@ func (q *Query) divideJoin(ctx context.Context, p *plan) division {
 		return division{}
 	}
 	d.workers = max(q.rangesFor(ctx, left), right.rangesFor(ctx, selected.where))
+	if d.byKeys() && j.index == nil && !right.rangesKeepOrder() { // of equal times, the later row is the match
+		return division{}
+	}
 	return d
 }
 

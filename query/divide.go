@@ -152,6 +152,17 @@ func (q *Query) rangesFor(ctx context.Context, where *tree) int {
 	return q.rangesOf(uint64(selected))
 }
 
+// rangesKeepOrder reports whether the rows of a range come in the order that they have among all rows. In a merge of
+// several snapshots, a record that is out of time order waits for the one before it, which may be in another range.
+func (q *Query) rangesKeepOrder() bool {
+	for _, v := range q.several {
+		if sorted, err := TimesSorted(v); err != nil || !sorted {
+			return false
+		}
+	}
+	return true
+}
+
 // rangesOf returns how many workers a number of selected records is worth.
 func (q *Query) rangesOf(records uint64) int {
 	return min(q.workersMax(), 1+int(min(records/uint64(q.share), rangesMax-1)))

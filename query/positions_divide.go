@@ -38,6 +38,9 @@ func (p *positionRun) divide(ctx context.Context) division {
 		return division{}
 	}
 	d.workers = p.all.rangesFor(ctx, selected.where)
+	if d.byKeys() && !p.all.rangesKeepOrder() {
+		return division{}
+	}
 	return d
 }
 
