@@ -26,7 +26,7 @@ func keyedSnapshot(t *testing.T, records ...[4]int64) *stream.Snapshot {
 		}
 		recs = append(recs, rec...)
 	}
-	v, done := snapshot(t, keyedFills, recs, stream.Options{Capacity: 50}, true)
+	v, done := snapshot(t, keyedFills, recs, stream.Options{Capacity: 20_000}, true)
 	t.Cleanup(done)
 	return v
 }

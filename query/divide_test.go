@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
+	"sort"
 	"strings"
 	"testing"
 	"time"
@@ -125,6 +126,26 @@ func TestWorkersFitTheBudgetOfOne(t *testing.T) {
 			sameForAllWorkers(t, text, v, memory, ask)
 		}
 	}
+}
+
+// Workers that run out of memory turn to a ranking. For a long list, that needs more than the table of one worker.
+func TestLongTopFitsTheBudgetOfOne(t *testing.T) {
+	longtest.Slow(t)
+	records := make([][4]int64, 340_000)
+	for i := range int64(len(records)) {
+		records[i] = [4]int64{i, 0, i % 2000, i / 2 * 0x1_0000_0001}
+	}
+	v := keyedSnapshot(t, records...)
+	ask := func(q *Query) (string, error) { return outcomeOf(t, q.By("qty").Top(100_000, 0), []Agg{Max("px")}) }
+	const step = 256 << 10
+	steps := sort.Search(128, func(n int) bool {
+		_, err := From(v).Workers(1).MaxMemory(int64(n+1)*step).By("qty").Top(100_000, 0).Run(t.Context(), Max("px"))
+		return err == nil
+	})
+	if steps == 128 {
+		t.Fatal("one worker has no result")
+	}
+	sameForAllWorkers(t, "top", v, int64(steps+1)*step, ask)
 }
 
 func TestPositionsDoNotDependOnWorkers(t *testing.T) {

@@ -40,7 +40,7 @@ func (q *Query) Run(ctx context.Context, aggs ...Agg) (*Result, error) {
 		case errors.Is(err, errUnranked):
 			run.ranks = rankNever
 		case needsOneWorker(err) && run.workersMax() > 1:
-			run.workers = 1
+			run.workers, run.ranks = 1, rankIfSingle // the ranking may have been chosen for lack of memory
 		case err == errChanged && changes < changesMax:
 			changes++
 		default:
