@@ -7,7 +7,7 @@ before:
   hooks:
     - go mod verify
     - go vet ./...
-    - make jar
+    - make kafka-plugin
 
 builds:
   - &program
@@ -70,6 +70,9 @@ archives:
       - src: dist/licenses/{{ .Os }}_{{ .Arch }}
         dst: licenses
       - src: java/client/target/ledger-client-*.jar
+        dst: java
+        strip_parent: true
+      - src: java/kafka/target/ledger-kafka-*.zip
         dst: java
         strip_parent: true
 

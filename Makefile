@@ -52,6 +52,7 @@ FLAGS   = --dir $(DEMO) --keep 0 --trades --quotes --names $(NAMES) $(if $(INPUT
 
 .PHONY: help demo demo-cluster demo-tier test race vet lint compat cross fuzz crash faults faults-sample cluster-faults cluster-sim mutants mutants-changed soak bench bench-full interop test-web test-s3 iceberg test-iceberg dropcopy test-dropcopy dist clean
 .PHONY: test-portable test-windows race-concurrent race-others
+.PHONY: kafka-plugin kafka-programs test-kafka bench-kafka
 .PHONY: jar test-java test-java-maven mutants-java bench-clients
 .PHONY: bench-record bench-sql mutants-rotating
 .PHONY: demo-archive test-spark lint-scripts bench-queries race-quick cross-quick test-long test-32 test-32-quick test-python docs
@@ -189,7 +190,10 @@ test-python: ## the Python package against real servers; docs/internals/testing.
 jar: ## the Java client, in java/client/target; needs MAVEN
 	$(MAVEN) -q -f java/pom.xml -pl client -Dmaven.test.skip package
 
-test-java: test-java-maven ## the same, and the conformance suite with the Java client
+kafka-plugin: ## the same, and the archive for Kafka Connect in java/kafka/target
+	$(MAVEN) -q -f java/pom.xml -pl client,kafka -Dmaven.test.skip package
+
+test-java: test-java-maven ## test-java-maven, and the conformance suite with the Java client
 	$(FAST) $(TEST) -parallel $(PARALLEL) ./internal/testkit/clients -run '^TestClients$$' -client java
 
 # Maven would not lint classes that an earlier build has compiled.
@@ -198,6 +202,14 @@ test-java-maven: ## lint, test and install java/ with MAVEN, then build and run 
 	rm -rf java/*/target bench/peers/java/target
 	LEDGERCTL=$(CURDIR)/bin/ledgerctl $(MAVEN) -f java/pom.xml -Plint install
 	$(FAST) $(TEST) ./examples/java -maven '$(MAVEN)'
+
+kafka-programs: kafka-plugin ## ledgerctl, and in bin/kafka the jars of a broker and a worker from Maven Central
+	$(GO) build -ldflags='-s -w' -o bin/ ./cmd/ledgerctl
+	rm -rf bin/kafka
+	$(MAVEN) -q -f internal/testkit/rig dependency:copy-dependencies -DoutputDirectory=$(CURDIR)/bin/kafka
+
+test-kafka: kafka-programs ## the plugin in real workers, under ROUNDS=1 of each fault; ARGS=-lobster uses a real day
+	$(FAST) $(TEST) -v -timeout 40m ./internal/testkit/kafka -rounds $(or $(ROUNDS),1) $(ARGS)
 
 docs: ## regenerate docs/cli.md from the help of ledgerctl
 	$(TEST) ./cmd/ledgerctl/internal/cli -run '^TestReference$$' -update-reference
@@ -281,6 +293,9 @@ bench-record: ## the run that docs/internals/performance.md reports; needs an id
 
 bench-clients: jar ## the Java client against Go's; ARGS=-help lists the flags
 	cd bench && CGO_ENABLED=0 $(GO) run ./clients -jar $$(ls ../java/client/target/ledger-client-*[0-9].jar) $(ARGS)
+
+bench-kafka: kafka-programs ## the Kafka sink against one that discards its messages; ARGS=-help lists the flags
+	cd bench && CGO_ENABLED=0 $(GO) run ./kafka $(ARGS)
 
 bench-sql: ## SQL on a dataset against an export; needs Linux, and duckdb, numpy and pyarrow in PYTHON
 	CGO_ENABLED=0 $(GO) build -o bin/ ./cmd/ledgerctl

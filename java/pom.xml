@@ -18,6 +18,7 @@
 
   <modules>
     <module>client</module>
+    <module>kafka</module>
   </modules>
 
   <properties>
@@ -26,6 +27,7 @@
     <!-- The same source gives the same jar. -->
     <project.build.outputTimestamp>2026-01-01T00:00:00Z</project.build.outputTimestamp>
     <repository.root>${project.basedir}/../..</repository.root>
+    <kafka.version>4.4.0</kafka.version>
   </properties>
 
   <dependencyManagement>

@@ -93,12 +93,22 @@ public final class Batch {
         return add(0).put(schema.time, time);
     }
 
-    /** Adds a copy of another batch's record. */
-    void add(Batch from, int record) {
-        rows.add(from.rows, record * schema.width, schema.width);
+    /**
+     * {@return this batch, with a copy of another batch's record} The put methods cannot change the copy.
+     *
+     * @param from a batch of the same schema
+     * @param record its index there
+     */
+    public Batch add(Batch from, int record) {
+        if (!from.schema.equals(schema)) {
+            throw new IllegalArgumentException("the record has the schema " + from.schema + ", and not " + schema);
+        }
+        rows.add(from.rows, from.offsetOf(record, schema.seq), schema.width);
+        filling = -1;
         grow(size + 1);
         int slots = schema.strings.length;
         System.arraycopy(from.strings, record * slots, strings, (size - 1) * slots, slots);
+        return this;
     }
 
     /** Counts the records that were added to rows. They have no strings yet. */

@@ -51,6 +51,11 @@ public final class LedgerStream<T> {
         return Durability.of(nodes.run(target.members().get(0)::config).get("durability").number());
     }
 
+    /** {@return whether the stream keeps only the newest record of each key} It asks the server. */
+    public boolean isCompacted() {
+        return nodes.run(target.members().get(0)::config).get("compaction").exists();
+    }
+
     /** {@return the current number of partitions of a set, and otherwise 0} It asks the server. */
     public int partitions() {
         appender.symbols.forgetCodes(); // a restore may have moved the keys that are strings

@@ -215,7 +215,9 @@ sealed class Scanner permits Subscription {
     /** Returns the position before a record of the batch. */
     final Cursor cursorBefore(int record) {
         Cursor before = cursor.copy();
-        for (int i = batch.size() - 1; i >= record; i--) {
+        // In one partition the first of the remaining records decides, so a cursor for each record is cheap.
+        int end = cursor.size() == 1 ? Math.min(record + 1, batch.size()) : batch.size();
+        for (int i = end - 1; i >= record; i--) {
             if (scan.isReverse()) {
                 before.set(batch.partition(i), Cursor.END, batch.seq(i) + 1);
             } else {

@@ -1,0 +1,78 @@
+package com.example.ledger.kafka;
+
+import com.example.ledger.Batch;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import org.apache.kafka.connect.errors.RetriableException;
+import org.apache.kafka.connect.sink.SinkRecord;
+import org.apache.kafka.connect.sink.SinkTask;
+
+/** Stores the messages of a put before it returns, and leaves the offsets to Connect. */
+public final class AtLeastOnceSinkTask extends SinkTask {
+    private SinkSettings settings;
+    private Destination destination; // null while disconnected
+
+    /** Is called by Connect. */
+    public AtLeastOnceSinkTask() {}
+
+    @Override
+    public String version() {
+        return Settings.VERSION;
+    }
+
+    @Override
+    public void start(Map<String, String> given) {
+        settings = new SinkSettings(given);
+    }
+
+    @Override
+    public void put(Collection<SinkRecord> messages) {
+        try {
+            if (destination == null) {
+                destination = new Destination(settings, context.errantRecordReporter());
+            }
+            destination.write(List.copyOf(messages), new Appender());
+        } catch (RuntimeException e) {
+            stop();
+            if (!Failures.passes(e) && !Failures.isReplaced(e)) {
+                throw e;
+            }
+            context.timeout(Failures.PAUSE.toMillis());
+            throw new RetriableException(e.getMessage(), e);
+        }
+    }
+
+    @Override
+    public void stop() {
+        if (destination != null) {
+            destination.close();
+            destination = null;
+        }
+    }
+
+    private final class Appender implements Destination.Writer {
+        private final Batch batch = destination.stream.newBatch();
+
+        @Override
+        public boolean has(SinkRecord message) {
+            return false;
+        }
+
+        @Override
+        public void add(SinkRecord message, Batch record, int partition) {
+            batch.add(record, 0);
+        }
+
+        @Override
+        public void send() {
+            if (batch.size() > 0) {
+                destination.stream.appendByKey(batch);
+                batch.clear();
+            }
+        }
+
+        @Override
+        public void flush() {} // send has waited
+    }
+}

@@ -1,0 +1,179 @@
+package com.example.ledger.kafka;
+
+import com.example.ledger.Batch;
+import com.example.ledger.LedgerStream;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.connect.errors.ConnectException;
+import org.apache.kafka.connect.sink.SinkRecord;
+
+/**
+ * One Kafka partition on its way into the stream. It refuses to continue where Kafka's consumer would silently do so:
+ * in a topic that was recreated or truncated, and after messages that retention has dropped.
+ */
+final class Feed implements Destination.Writer, AutoCloseable {
+    /** How long a topic's ID is trusted while its offsets are consecutive. Every commit checks it too. */
+    private static final long ID_LIFE = TimeUnit.SECONDS.toNanos(1);
+
+    private final SinkSettings settings;
+    private final Topics topics;
+    private final TopicPartition partition;
+    private final String topicId;
+    private final List<Lane> lanes = new ArrayList<>();
+    /** A bit for each offset after the resumption that a set already has, in words by offset / 64. */
+    private final Map<Long, Long> stored = new HashMap<>();
+
+    private long storedEnd; // the offset after those
+    private long start;
+    private long next; // the offset after the last that Connect has delivered
+    private long idConfirmedAt = System.nanoTime();
+
+    Feed(SinkSettings settings, Topics topics, Destination destination, TopicPartition partition) {
+        this.settings = settings;
+        this.topics = topics;
+        this.partition = partition;
+        topicId = topics.id(partition.topic());
+        try {
+            openLanes(destination);
+            resume();
+        } catch (RuntimeException e) {
+            close();
+            throw e;
+        }
+    }
+
+    /** The name has all that makes offsets comparable. So a producer without batches exposes a change of any part. */
+    private void openLanes(Destination destination) {
+        int number = settings.numberOf(partition.topic());
+        Origins origins = Origins.of(number, partition);
+        String name = "kafka/" + settings.connector + "/" + number + "/" + topicId + "/" + partition.partition();
+        for (LedgerStream<Map<String, Object>> member : destination.members) {
+            lanes.add(new Lane(member, destination.offsetField, origins, name));
+        }
+        lanes.forEach(Lane::load);
+    }
+
+    private void resume() {
+        long first = topics.firstOffset(partition);
+        Checkpoint none = new Checkpoint(subject(), settings.numberOf(partition.topic()), first, first, List.of());
+        Checkpoint checkpoint = topics.committed(partition).flatMap(c -> Checkpoint.parse(c, subject())).orElse(none);
+        start = Math.max(checkpoint.start(), settings.startOf(partition).offset());
+        next = new Resumption(settings, partition, lanes, checkpoint).offset();
+        refuseDropped(next, first);
+        // Some lanes of a set are ahead. Their ends would not tell what to skip, because a key can have moved since.
+        for (Lane lane : lanes) {
+            if (lane.end() > next) {
+                lane.readOffsets(next, offset -> stored.merge(offset / 64, 1L << offset, (a, b) -> a | b));
+                storedEnd = Math.max(storedEnd, lane.end());
+            }
+        }
+    }
+
+    private String subject() {
+        return topicId + "/" + settings.stream;
+    }
+
+    /** Returns the offset that Connect must deliver next. */
+    long next() {
+        return next;
+    }
+
+    /** Checks that messages continue those before them. */
+    void admit(List<SinkRecord> messages) {
+        long firstSkipped = -1;
+        for (SinkRecord message : messages) {
+            long offset = message.originalKafkaOffset();
+            refuseEarlier(offset);
+            if (offset > next && firstSkipped < 0) {
+                firstSkipped = next;
+            }
+            next = offset + 1;
+        }
+        if (System.nanoTime() - idConfirmedAt > ID_LIFE) {
+            confirmId();
+        }
+        // Transactions, compaction and transforms also skip offsets, so only the broker can tell a loss.
+        if (firstSkipped >= 0) {
+            refuseDropped(firstSkipped, topics.firstOffset(partition));
+        }
+    }
+
+    private void refuseEarlier(long offset) {
+        if (offset < next) {
+            confirmId();
+            throw new ConnectException(partition + " has gone back to the offset " + offset + ", and " + next
+                    + " was due. Kafka has truncated it, or " + SinkSettings.START_OFFSETS + " is beyond its end");
+        }
+    }
+
+    private void refuseDropped(long needed, long first) {
+        if (needed < first) {
+            throw new ConnectException("Kafka has dropped the offsets " + needed + " to " + (first - 1) + " of "
+                    + partition + ", which " + settings.stream + " lacks. To continue without them, add "
+                    + partition.topic() + ":" + partition.partition() + ":" + first + " to "
+                    + SinkSettings.START_OFFSETS);
+        }
+    }
+
+    private void confirmId() {
+        if (!topics.id(partition.topic()).equals(topicId)) {
+            throw new ConnectException("the topic " + partition.topic() + " was recreated. To store it from its start, "
+                    + "give it an unused number in " + SinkSettings.TOPIC_NUMBERS);
+        }
+        idConfirmedAt = System.nanoTime();
+    }
+
+    @Override
+    public boolean has(SinkRecord message) {
+        long offset = message.originalKafkaOffset();
+        if (offset >= storedEnd) {
+            stored.clear();
+            return false;
+        }
+        return (stored.getOrDefault(offset / 64, 0L) & (1L << offset)) != 0;
+    }
+
+    @Override
+    public void add(SinkRecord message, Batch record, int member) {
+        Lane lane = lanes.get(member);
+        if (message.originalKafkaOffset() < lane.end()) {
+            throw new IllegalArgumentException("partition " + member + " of " + settings.stream + " has later "
+                    + "messages, and not this one. It was refused before, or retention or a restore has dropped it");
+        }
+        lane.add(record, message.originalKafkaOffset());
+    }
+
+    @Override
+    public void send() {
+        lanes.forEach(Lane::send);
+    }
+
+    @Override
+    public void flush() {
+        lanes.forEach(Lane::flush);
+    }
+
+    /** Returns the commit for Connect's position, which is also past the messages that no task has got. */
+    OffsetAndMetadata checkpoint(long position) {
+        flush();
+        lanes.forEach(Lane::confirmLastRecord);
+        confirmId();
+        refuseEarlier(position);
+        if (position > next) {
+            refuseDropped(next, topics.firstOffset(partition));
+            next = position;
+        }
+        List<Checkpoint.Mark> marks = lanes.stream().map(l -> new Checkpoint.Mark(l.batches(), l.end())).toList();
+        return new Checkpoint(subject(), settings.numberOf(partition.topic()), start, next, marks).toCommit();
+    }
+
+    @Override
+    public void close() {
+        lanes.forEach(Lane::close);
+    }
+}

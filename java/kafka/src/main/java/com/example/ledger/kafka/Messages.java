@@ -1,0 +1,144 @@
+package com.example.ledger.kafka;
+
+import com.example.ledger.Batch;
+import com.example.ledger.Field;
+import com.example.ledger.Schema;
+import java.nio.charset.StandardCharsets;
+import java.time.OffsetDateTime;
+import java.time.format.DateTimeParseException;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Date;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
+import org.apache.kafka.connect.data.Struct;
+
+/** Turns the value of a message into a record, exactly or not at all. */
+final class Messages {
+    // A double keeps any 15 digits, and a float any 6. Beyond that, neighbouring decimals become the same number.
+    private static final double DOUBLE_STEPS_LIMIT = 1e15;
+    private static final double FLOAT_STEPS_LIMIT = 1e6;
+
+    private final SinkSettings settings;
+    private final List<Field> fields = new ArrayList<>(); // that come from the message
+    private final Set<String> names;
+
+    Messages(SinkSettings settings, Schema schema) {
+        this.settings = settings;
+        fields.add(schema.field("ts"));
+        schema.fields().stream().filter(field -> !field.name().equals(settings.offsetField)).forEach(fields::add);
+        names = fields.stream().map(Field::name).collect(Collectors.toSet());
+    }
+
+    /** Makes a message the only record of a batch, or throws an IllegalArgumentException with the reason. */
+    void convert(Object message, Batch batch) {
+        Map<?, ?> members = membersOf(message);
+        batch.clear().add(0);
+        int used = 0;
+        for (Field field : fields) {
+            Object value = members.get(field.name());
+            if (value != null) {
+                put(batch, field, value);
+                used++;
+            } else if (!isOptional(field)) {
+                throw new IllegalArgumentException(
+                        field.name() + " is null or missing, and not in " + SinkSettings.OPTIONAL_FIELDS);
+            }
+        }
+        if (used < members.size()) {
+            refuseUnknown(members);
+        }
+    }
+
+    private static Map<?, ?> membersOf(Object message) {
+        if (message instanceof Map<?, ?> map) {
+            return map;
+        }
+        if (message instanceof Struct struct) {
+            Map<String, Object> members = new HashMap<>();
+            struct.schema().fields().forEach(f -> members.put(f.name(), struct.getWithoutDefault(f.name())));
+            return members;
+        }
+        if (message instanceof byte[] text) {
+            return JsonText.parse(text);
+        }
+        if (message instanceof String text) {
+            return JsonText.parse(text.getBytes(StandardCharsets.UTF_8));
+        }
+        if (message == null) {
+            throw new IllegalArgumentException("the message is a tombstone: drop those with the transform Filter");
+        }
+        throw new IllegalArgumentException("the message has no fields: it is a " + message.getClass().getSimpleName());
+    }
+
+    private boolean isOptional(Field field) {
+        boolean listed = settings.optional.contains(field.name()) || settings.optional.contains("*");
+        return listed && !field.name().equals("ts");
+    }
+
+    private void refuseUnknown(Map<?, ?> members) {
+        if (settings.ignored.contains("*")) {
+            return;
+        }
+        for (Object key : members.keySet()) {
+            String name = String.valueOf(key);
+            if (!names.contains(name) && !settings.ignored.contains(name)) {
+                throw new IllegalArgumentException(
+                        settings.stream + " cannot store " + name + ", which is not in " + SinkSettings.IGNORED_FIELDS);
+            }
+        }
+    }
+
+    private static void put(Batch batch, Field field, Object value) {
+        boolean isWhole = value instanceof Long || value instanceof Integer;
+        boolean isText = field.isId() || field.isString();
+        if (isWhole && field.scale() == 0) {
+            batch.putLong(field, ((Number) value).longValue());
+        } else if (field.isTime()) {
+            batch.put(field, time(field, value));
+        } else if (!isText && (value instanceof Double || value instanceof Float)) {
+            batch.putUnscaled(field, steps(field, (Number) value));
+        } else if (value instanceof Collection || value instanceof Map || value instanceof Struct) {
+            throw new IllegalArgumentException(field + ": it takes a single value, and not a nested one");
+        } else {
+            batch.put(field, value);
+        }
+    }
+
+    @SuppressWarnings("JavaUtilDate") // Connect's Timestamp
+    private static Object time(Field field, Object value) {
+        if (value instanceof Date date) {
+            return date.toInstant();
+        }
+        if (!(value instanceof String text)) {
+            return value;
+        }
+        try {
+            if (text.indexOf(':') < 0) {
+                return Long.valueOf(text);
+            }
+            return OffsetDateTime.parse(text).toInstant();
+        } catch (NumberFormatException | DateTimeParseException e) {
+            throw new IllegalArgumentException(
+                    field + ": it takes an integer or a time such as 2026-10-12T09:30:00Z: " + e.getMessage(), e);
+        }
+    }
+
+    /** Returns the only decimal of the field's scale that a binary number can stand for. */
+    private static long steps(Field field, Number value) {
+        boolean isFloat = value instanceof Float;
+        double perUnit = Math.pow(10, field.scale()); // exact, as the result is an integer that a double holds
+        double steps = Math.rint(value.doubleValue() * perUnit);
+        boolean isDistinct = Math.abs(steps) < (isFloat ? FLOAT_STEPS_LIMIT : DOUBLE_STEPS_LIMIT);
+        // Both operands are exact, so the quotient is what parsing the decimal gives.
+        double parsed = isFloat ? (float) (steps / perUnit) : steps / perUnit;
+        if (!isDistinct || parsed != value.doubleValue()) {
+            throw new IllegalArgumentException(
+                    field + ": the floating-point number " + value + " is not exact at this scale");
+        }
+        return (long) steps;
+    }
+}

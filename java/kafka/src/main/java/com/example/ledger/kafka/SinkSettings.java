@@ -1,0 +1,205 @@
+package com.example.ledger.kafka;
+
+import static org.apache.kafka.common.config.ConfigDef.Type.LIST;
+import static org.apache.kafka.common.config.ConfigDef.Type.STRING;
+
+import com.example.ledger.Field;
+import com.example.ledger.Ledger;
+import com.example.ledger.LedgerStream;
+import com.example.ledger.Schema;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.config.ConfigDef;
+import org.apache.kafka.common.config.ConfigDef.Importance;
+
+/** The settings of the sink, and what they demand of the stream. */
+final class SinkSettings extends Settings {
+    static final String DELIVERY = "ledger.delivery";
+    static final String OFFSET_FIELD = "ledger.offset.field";
+    static final String TOPIC_NUMBERS = "ledger.topic.numbers";
+    static final String START_OFFSETS = "ledger.start.offsets";
+    static final String IGNORED_FIELDS = "ledger.ignored.fields";
+    static final String OPTIONAL_FIELDS = "ledger.optional.fields";
+    static final String KAFKA = "ledger.kafka.";
+    static final String BROKERS = KAFKA + "bootstrap.servers";
+
+    private static final String EXACTLY_ONCE = "exactly-once";
+    private static final String AT_LEAST_ONCE = "at-least-once";
+    private static final Pattern NUMBER = Pattern.compile("([^:]+):(\\d{1,9})");
+    private static final Pattern START = Pattern.compile("([^:]+):(\\d{1,9}):(\\d{1,18})(?:@(\\d{1,18}))?");
+
+    /**
+     * Where an operator wants a partition to start. An offset that stands in for a lost one has the number of batches
+     * that were stored then, so that it is not taken for that again later. Otherwise the number is -1.
+     */
+    record Start(long offset, long batches) {}
+
+    final boolean exactlyOnce;
+    /** Is empty for at-least-once delivery. */
+    final String offsetField;
+    final Set<String> ignored;
+    final Set<String> optional;
+
+    private final Map<String, Integer> numbers = new HashMap<>();
+    private final Map<TopicPartition, Start> starts = new HashMap<>();
+
+    SinkSettings(Map<String, String> given) {
+        super(definition(), given);
+        refuseUnknown(definition(), given.keySet().stream().filter(name -> !name.startsWith(KAFKA)).toList());
+        exactlyOnce = values.getString(DELIVERY).equals(EXACTLY_ONCE);
+        offsetField = exactlyOnce ? values.getString(OFFSET_FIELD) : "";
+        ignored = Set.copyOf(values.getList(IGNORED_FIELDS));
+        optional = Set.copyOf(values.getList(OPTIONAL_FIELDS));
+        if (!exactlyOnce) {
+            refuseUnused(given.keySet());
+            return;
+        }
+        if (values.getList(BROKERS).isEmpty()) {
+            throw new Refused(BROKERS, "exactly-once delivery needs the brokers of the worker");
+        }
+        parseNumbers(given.getOrDefault("topics", ""));
+        parseStarts();
+    }
+
+    static ConfigDef definition() {
+        return common()
+                .define(DELIVERY, STRING, EXACTLY_ONCE, ConfigDef.ValidString.in(EXACTLY_ONCE, AT_LEAST_ONCE),
+                        Importance.HIGH, "With at-least-once, the stream needs no field for the offset, and a "
+                                + "failure can store a message twice.")
+                .define(BROKERS, LIST, "", Importance.HIGH,
+                        "The brokers of the worker, which are asked for topics' IDs and offsets. Any other setting "
+                                + "of Kafka's admin client can follow the prefix " + KAFKA)
+                .define(OFFSET_FIELD, STRING, "kafka_offset", new ConfigDef.NonEmptyString(), Importance.MEDIUM,
+                        "The u64 field that stores the topic's number, the partition and the offset.")
+                .define(TOPIC_NUMBERS, LIST, "", Importance.MEDIUM,
+                        "TOPIC:NUMBER for each topic, from 0 to " + Origins.NUMBER_MAX + ". A number belongs to one "
+                                + "topic and connector for the life of the stream. A single topic has 0 by default.")
+                .define(START_OFFSETS, LIST, "", Importance.LOW,
+                        "TOPIC:PARTITION:OFFSET for each partition whose earlier messages are not needed.")
+                .define(IGNORED_FIELDS, LIST, "", Importance.MEDIUM,
+                        "The fields of messages that are not stored. * stands for all that the stream lacks.")
+                .define(OPTIONAL_FIELDS, LIST, "", Importance.MEDIUM,
+                        "The fields that may be null or missing, and are then stored as 0 or none. * stands for all.");
+    }
+
+    private void refuseUnused(Set<String> names) {
+        for (String name : names) {
+            if (name.startsWith(KAFKA) || List.of(OFFSET_FIELD, TOPIC_NUMBERS, START_OFFSETS).contains(name)) {
+                throw new Refused(name, "only exactly-once delivery uses it");
+            }
+        }
+    }
+
+    /** The numbers are explicit, because a topic's place in a list changes when the list is edited. */
+    private void parseNumbers(String topicList) {
+        for (String entry : values.getList(TOPIC_NUMBERS)) {
+            Matcher m = match(TOPIC_NUMBERS, NUMBER, entry, "fills:0");
+            int number = Integer.parseInt(m.group(2));
+            if (number > Origins.NUMBER_MAX) {
+                throw new Refused(TOPIC_NUMBERS, entry + " has a number above " + Origins.NUMBER_MAX);
+            }
+            if (numbers.containsKey(m.group(1)) || numbers.containsValue(number)) {
+                throw new Refused(TOPIC_NUMBERS, entry + " repeats a topic or a number");
+            }
+            numbers.put(m.group(1), number);
+        }
+        List<String> topics =
+                Pattern.compile(",").splitAsStream(topicList).map(String::strip).filter(t -> !t.isEmpty()).toList();
+        if (numbers.isEmpty() && topics.size() == 1) {
+            numbers.put(topics.get(0), 0);
+        }
+        if (numbers.isEmpty()) {
+            throw new Refused(TOPIC_NUMBERS, "each of several topics needs a number, as in east:0,west:1");
+        }
+        topics.forEach(this::numberOf);
+    }
+
+    private void parseStarts() {
+        for (String entry : values.getList(START_OFFSETS)) {
+            Matcher m = match(START_OFFSETS, START, entry, "fills:0:1200");
+            if (!numbers.containsKey(m.group(1))) {
+                throw new Refused(START_OFFSETS, m.group(1) + " is not a topic of this connector");
+            }
+            TopicPartition partition = new TopicPartition(m.group(1), Integer.parseInt(m.group(2)));
+            long batches = m.group(4) == null ? -1 : Long.parseLong(m.group(4));
+            if (starts.put(partition, new Start(Long.parseLong(m.group(3)), batches)) != null) {
+                throw new Refused(START_OFFSETS, entry + " repeats a partition");
+            }
+        }
+    }
+
+    private static Matcher match(String setting, Pattern pattern, String entry, String example) {
+        Matcher m = pattern.matcher(entry);
+        if (!m.matches()) {
+            throw new Refused(setting, entry + " is not an entry such as " + example);
+        }
+        return m;
+    }
+
+    int numberOf(String topic) {
+        Integer number = numbers.get(topic);
+        if (number == null) {
+            throw new Refused(TOPIC_NUMBERS, "it has no number for the topic " + topic);
+        }
+        return number;
+    }
+
+    Start startOf(TopicPartition partition) {
+        return starts.getOrDefault(partition, new Start(0, -1));
+    }
+
+    /** Returns the consumer group in which Connect commits this connector's offsets. */
+    String group() {
+        return values.originalsStrings().getOrDefault("consumer.override.group.id", "connect-" + connector);
+    }
+
+    @Override
+    void check(Ledger ledger) {
+        check(ledger.open(stream));
+    }
+
+    void check(LedgerStream<?> opened) {
+        Schema schema = opened.schema();
+        if (optional.contains("ts")) {
+            throw new Refused(OPTIONAL_FIELDS, "every record needs its ts");
+        }
+        for (String name : ignored) {
+            boolean isFilled = schema.has(name) && !name.equals("seq") && !name.equals(offsetField);
+            if (isFilled) {
+                throw new Refused(IGNORED_FIELDS, stream + " has the field " + name + ", so it cannot be ignored");
+            }
+        }
+        if (exactlyOnce) {
+            checkOffsetField(schema);
+            checkKeepsOffsets(opened);
+        }
+    }
+
+    private void checkOffsetField(Schema schema) {
+        if (!schema.has(offsetField)) {
+            String url = values.getString(LOCATION);
+            throw new Refused(OFFSET_FIELD, stream + " has no field for the offset. Add it with: ledgerctl alter "
+                    + url + "/" + stream + " --add " + offsetField + ":u64, or set " + DELIVERY + "=" + AT_LEAST_ONCE);
+        }
+        Field field = schema.field(offsetField);
+        if (!schema.fields().contains(field) || !field.toString().equals(offsetField + ":u64")) {
+            throw new Refused(OFFSET_FIELD, field + " cannot hold offsets: name a u64 field that has no other use");
+        }
+    }
+
+    private void checkKeepsOffsets(LedgerStream<?> opened) {
+        if (opened.isCompacted()) {
+            throw new Refused(DELIVERY,
+                    stream + " is compacted, which can remove the last offset. It needs " + AT_LEAST_ONCE);
+        }
+        if (opened.partitions() > Checkpoint.LANES_MAX) {
+            throw new Refused(DELIVERY,
+                    stream + " has more than " + Checkpoint.LANES_MAX + " partitions. It needs " + AT_LEAST_ONCE);
+        }
+    }
+}

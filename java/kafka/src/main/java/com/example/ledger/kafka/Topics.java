@@ -1,0 +1,20 @@
+package com.example.ledger.kafka;
+
+import java.util.Optional;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.common.TopicPartition;
+
+/** What the sink must know of Kafka, and Connect does not tell a task. */
+interface Topics extends AutoCloseable {
+    /** Returns what tells a topic from an earlier one of the same name. */
+    String id(String topic);
+
+    /** Returns the first offset that Kafka's retention has kept. */
+    long firstOffset(TopicPartition partition);
+
+    /** Returns the connector's last commit. */
+    Optional<OffsetAndMetadata> committed(TopicPartition partition);
+
+    @Override
+    void close();
+}

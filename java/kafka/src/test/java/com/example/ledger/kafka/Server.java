@@ -1,0 +1,120 @@
+package com.example.ledger.kafka;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import com.example.ledger.ClientOptions;
+import com.example.ledger.Ledger;
+import com.example.ledger.LedgerException;
+import com.example.ledger.Scan;
+import com.example.ledger.StreamReader;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+
+/** A ledgerctl server that can be killed and restored. Its streams are in the directory data. */
+final class Server {
+    private static final String TOKEN = "a-token-that-only-these-tests-use";
+
+    private final Path home;
+    private final String location;
+    private Process process;
+    private Ledger ledger;
+
+    Server(Path home) throws Exception {
+        assumeTrue(System.getenv("LEDGERCTL") != null, "LEDGERCTL names no program; make test-java sets it");
+        this.home = home;
+        location = "ledger+unix://" + home.resolve("wire");
+        Files.createDirectory(home.resolve("data"));
+        Files.writeString(home.resolve("token"), TOKEN);
+        Files.setPosixFilePermissions(home.resolve("token"), PosixFilePermissions.fromString("rw-------"));
+        start();
+    }
+
+    void start() throws Exception {
+        ProcessBuilder serve = command("serve data --http none --token-file token --wire unix:" + home.resolve("wire"));
+        process = serve.redirectOutput(ProcessBuilder.Redirect.DISCARD).start();
+        while (ledger == null) {
+            assertTrue(process.isAlive(), "the server has ended");
+            try {
+                ledger = Ledger.connect(location, new ClientOptions().token(TOKEN));
+            } catch (LedgerException notYet) {
+                Thread.sleep(10);
+            }
+        }
+    }
+
+    void kill() throws InterruptedException {
+        if (ledger != null) {
+            ledger.close();
+            ledger = null;
+        }
+        process.destroyForcibly().waitFor();
+    }
+
+    Ledger ledger() {
+        return ledger;
+    }
+
+    private ProcessBuilder command(String line) {
+        List<String> words = new ArrayList<>(List.of(System.getenv("LEDGERCTL")));
+        words.addAll(List.of(line.split(" ", -1)));
+        ProcessBuilder builder = new ProcessBuilder(words).directory(home.toFile()).redirectErrorStream(true);
+        builder.environment().put("LEDGER_TOKEN_FILE", "token");
+        return builder;
+    }
+
+    /** Runs a command of ledgerctl on a stream of the server. */
+    void run(String command, String stream, String flags) throws IOException, InterruptedException {
+        finish(command + " " + location + "/" + stream + " " + flags);
+    }
+
+    private void finish(String line) throws IOException, InterruptedException {
+        Process running = command(line.strip()).start();
+        String output = new String(running.getInputStream().readAllBytes(), UTF_8);
+        assertEquals(0, running.waitFor(), output);
+    }
+
+    /** Lets retention drop all records that a stream has now. */
+    void dropAll(String stream) throws Exception {
+        run("seal", stream, "");
+        run("retain", stream, "--before 2200-01-01 --yes");
+    }
+
+    /** Saves a directory below data, which may be that of one partition. */
+    void backUp(String dir) throws Exception {
+        finish("backup data/" + dir + " backup/" + dir);
+    }
+
+    void restore(String dir) throws Exception {
+        kill();
+        Files.move(home.resolve("data/" + dir), Files.createTempDirectory(home, "lost").resolve("stream"));
+        finish("backup backup/" + dir + " data/" + dir);
+        start();
+    }
+
+    /** Returns the settings for a stream, and further ones that are written as NAME=VALUE. */
+    Map<String, String> settings(String stream, String... more) {
+        Map<String, String> all = new HashMap<>(
+                Map.of("name", "test", Settings.LOCATION, location, Settings.STREAM, stream, Settings.TOKEN, TOKEN));
+        for (String setting : more) {
+            all.put(setting.substring(0, setting.indexOf('=')), setting.substring(setting.indexOf('=') + 1));
+        }
+        return all;
+    }
+
+    List<Map<String, Object>> records(String stream) {
+        List<Map<String, Object>> all = new ArrayList<>();
+        try (StreamReader<Map<String, Object>> reader = ledger.open(stream).scan(Scan.all())) {
+            reader.forEach(all::add);
+        }
+        return all;
+    }
+}

@@ -1,0 +1,88 @@
+package com.example.ledger.kafka;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import org.apache.kafka.connect.errors.ConnectException;
+import org.junit.jupiter.api.Test;
+
+/** What becomes of a message that does not fit, and of its neighbours. */
+class SinkMessagesTest extends WithSink {
+    private void produceAroundABadMessage() throws Exception {
+        create("");
+        produce(EAST, 3);
+        kafka.log(EAST).add(Map.of("ts", 1L, "n", 0.5, "sym", "S1"));
+        produce(EAST, 3);
+    }
+
+    @Test
+    void deadLetter() throws Exception {
+        produceAroundABadMessage();
+        worker().drain();
+        assertEquals(range(0, 6), stored());
+        assertEquals(List.of("east-0, offset 3: n:i64: the floating-point number 0.5 is not exact at this scale"),
+                deadLetters);
+    }
+
+    @Test
+    void withoutDeadLettersTheTaskStopsAtTheMessage() throws Exception {
+        produceAroundABadMessage();
+        reporter = null;
+        assertStops("east-0, offset 3: n:i64", () -> worker().drain());
+        assertEquals(range(0, 3), stored());
+        reporter = (message, error) -> {
+            throw new ConnectException("Tolerance exceeded in error handler");
+        };
+        assertStops("east-0, offset 3: n:i64", () -> worker().drain());
+        worker("ledger.start.offsets=east:0:4").drain();
+        assertAllStoredOnce();
+    }
+
+    @Test
+    void nothingPassesADeadLetterThatIsNotWritten() throws Exception {
+        produceAroundABadMessage();
+        reporter = (message, error) -> CompletableFuture.failedFuture(new IllegalStateException("no broker"));
+        assertStops("cannot write a dead letter", () -> worker().drain());
+        assertEquals(List.of(), stored());
+    }
+
+    @Test
+    void aKillRepeatsOnlyTheDeadLettersAfterTheLastRecord() throws Exception {
+        produceAroundABadMessage();
+        kafka.log(EAST).add(null);
+        worker().store().close();
+        worker().drain().close();
+        worker().drain();
+        assertEquals(range(0, 6), stored());
+        assertEquals(3, deadLetters.size());
+        assertContains("offset 7: the message is a tombstone", deadLetters.get(2));
+    }
+
+    @Test
+    void fullDictionary() throws Exception {
+        create("");
+        for (long n = 0; n < 256; n++) {
+            kafka.log(EAST).add(Map.of("ts", n, "n", n, "sym", "S" + n));
+        }
+        kafka.log(EAST).add(Map.of("ts", 255L, "n", 255L, "sym", "S1"));
+        worker().drain();
+        assertEquals(range(0, 256), stored());
+        assertEquals(1, deadLetters.size());
+        assertContains("is full", deadLetters.get(0));
+    }
+
+    @Test
+    void streamGainsAField() throws Exception {
+        create("");
+        produce(EAST, 3);
+        SinkWorker worker = worker("ledger.optional.fields=fee").drain();
+        server.run("alter", "fills", "--add fee:i64");
+        produce(EAST, 1);
+        kafka.log(EAST).add(Map.of("ts", 4L, "n", produced++, "sym", "S4", "fee", 7));
+        worker.drain();
+        assertAllStoredOnce();
+        assertEquals(7L, server.records("fills").get(4).get("fee"));
+    }
+}
