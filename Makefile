@@ -54,6 +54,7 @@ FLAGS   = --dir $(DEMO) --keep 0 --trades --quotes --names $(NAMES) $(if $(INPUT
 .PHONY: test-portable test-windows race-concurrent race-others
 .PHONY: kafka-plugin kafka-programs test-kafka bench-kafka
 .PHONY: jar test-java test-java-maven mutants-java bench-clients
+.PHONY: libledger install test-libledger
 .PHONY: bench-record bench-sql mutants-rotating
 .PHONY: demo-archive test-spark lint-scripts bench-queries race-quick cross-quick test-long test-32 test-32-quick test-python docs
 .PHONY: race-dropcopy test-all test-invariants test-bench test-generators stress tidy test-arm64 test-arm64-quick test-dist test-dist-quick
@@ -71,7 +72,7 @@ CONCURRENT = . ./arrow ./client/... ./cluster/... ./control ./dictionary ./evide
 	./importer/internal/importer ./importer/internal/source ./internal/disk ./internal/format/journal ./internal/host/... \
 	./internal/keytable ./internal/parallel ./internal/reading/follow ./internal/remote/address ./internal/remote/framing \
 	./internal/text/ctxio ./internal/text/records ./internal/wait ./partition ./query ./replay ./report ./segment \
-	./server/... ./store/... ./stream/... ./tier ./tier/bucket ./tier/tables ./verify ./parquet
+	./server/... ./store/... ./stream/... ./tier ./tier/bucket ./tier/tables ./verify ./parquet ./libledger/internal/abi
 # A process under the race detector sleeps for a second at its end unless told not to.
 RACE = CGO_ENABLED=1 GORACE="atexit_sleep_ms=50 $$GORACE"
 RACE_QUICK = $(RACE) $(FAST) $(TIER) -race -short -timeout 30m
@@ -210,6 +211,16 @@ kafka-programs: kafka-plugin ## ledgerctl, and in bin/kafka the jars of a broker
 
 test-kafka: kafka-programs ## the plugin in real workers, under ROUNDS=1 of each fault; ARGS=-lobster uses a real day
 	$(FAST) $(TEST) -v -timeout 40m ./internal/testkit/kafka -rounds $(or $(ROUNDS),1) $(ARGS)
+
+libledger: ## the library for C, C++ and Rust, in bin/libledger; needs Linux with glibc, and a C compiler
+	$(MAKE) -C libledger
+
+install: ## install that library below PREFIX=/usr/local, or DESTDIR and PREFIX
+	$(MAKE) -C libledger install $(if $(PREFIX),PREFIX='$(if $(filter /%,$(PREFIX)),,$(CURDIR)/)$(PREFIX)')
+
+test-libledger: ## its tests, with sanitizers, and the conformance suite; they use g++, pkg-config, cmake and cargo
+	rm -rf bin/installed && $(MAKE) install PREFIX=bin/installed
+	LIBLEDGER=$(CURDIR)/bin/installed $(FAST) $(TIER) -timeout 30m ./libledger/...
 
 docs: ## regenerate docs/cli.md from the help of ledgerctl
 	$(TEST) ./cmd/ledgerctl/internal/cli -run '^TestReference$$' -update-reference

@@ -26,18 +26,12 @@ func (r ScanRequest) withParams() (_ ScanRequest, err error) {
 // An ID that is empty or does not fit the field is an error. If records in the middle of the stream are gone, it
 // returns what it has found in the others, and a *stream.DroppedError.
 func (t Typed[T]) Find(ctx context.Context, field string, ids ...string) ([]T, error) {
-	if _, ok := t.s.Schema().Member(field); !ok {
-		return nil, fmt.Errorf("%w: %s has no field %q", query.ErrInvalid, t.s.Name(), field)
-	}
-	if slices.Contains(ids, "") {
-		return nil, fmt.Errorf("%w: an empty string is no ID", query.ErrInvalid)
+	r, err := t.s.findRequest(field, ids)
+	if err != nil {
+		return nil, err
 	}
 	var found []T
 	var gaps error
-	r := ScanRequest{Where: field + " in ?", Params: []any{ids}, OnNote: noNotes}
-	if _, remote := t.s.Source().(Executor); !remote {
-		r.Amendments = AmendmentsIgnore // saves the search for a warning; older servers would refuse it
-	}
 	for values, err := range t.Scan(wait.Linearizable(ctx), r) {
 		if err != nil && !errors.Is(err, stream.ErrDropped) {
 			return nil, err
@@ -46,4 +40,18 @@ func (t Typed[T]) Find(ctx context.Context, field string, ids ...string) ([]T, e
 		gaps = errors.Join(gaps, err)
 	}
 	return found, gaps
+}
+
+func (s *Stream) findRequest(field string, ids []string) (r ScanRequest, _ error) {
+	if _, ok := s.Schema().Member(field); !ok {
+		return r, fmt.Errorf("%w: %s has no field %q", query.ErrInvalid, s.Name(), field)
+	}
+	if slices.Contains(ids, "") {
+		return r, fmt.Errorf("%w: an empty string is no ID", query.ErrInvalid)
+	}
+	r = ScanRequest{Where: field + " in ?", Params: []any{ids}, OnNote: noNotes}
+	if _, remote := s.Source().(Executor); !remote {
+		r.Amendments = AmendmentsIgnore // saves the search for a warning; older servers would refuse it
+	}
+	return r, nil
 }

@@ -28,7 +28,7 @@ var layers = []struct{ name, packages string }{
 	{"store", `store store/audit store/internal/... replay metrics internal/remote/... internal/text/retry`},
 	{"host", `internal/host/...`},
 	{"locations", `cluster/... server client/... store/connect store/local internal/remote/address`},
-	{"front ends", `cmd/... server/httpapi server/web importer/... examples/... python`},
+	{"front ends", `cmd/... server/httpapi server/web importer/... examples/... python libledger/...`},
 	{"test helpers", `internal/testkit/... internal/disk/readonlyfs internal/disk/sim internal/disk/volumetest
 		cluster/internal/sim cmd/ledgerctl/internal/compat cmd/ledgerctl/internal/conformance
 		store/internal/everywhere stream/internal/schemachange`},

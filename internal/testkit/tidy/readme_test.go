@@ -30,7 +30,7 @@ func TestReadme(t *testing.T) {
 func TestOverviewListsEveryPackage(t *testing.T) {
 	_, groups, _ := strings.Cut(readRoot(t, "doc.go"), "# Packages")
 	for pkg := range importGraph(t) {
-		noLibrary := pkg == "." || pkg == "bench" || pkg == "python"
+		noLibrary := pkg == "." || pkg == "bench" || pkg == "python" || pkg == "libledger"
 		if noLibrary || strings.Contains(pkg, "/") {
 			continue
 		}

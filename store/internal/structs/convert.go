@@ -105,9 +105,9 @@ func printableLength(field unsafe.Pointer, size int) int {
 	return size
 }
 
-// parseNumber is schema.ParseDecimal for what decimal libraries print: it also takes zeros beyond the scale,
+// ParseNumber is schema.ParseDecimal for what decimal libraries print: it also takes zeros beyond the scale,
 // exponents and fractions. It never rounds.
-func parseNumber(text string, kind schema.Kind, scale uint8) (int64, error) {
+func ParseNumber(text string, kind schema.Kind, scale uint8) (int64, error) {
 	v, err := schema.ParseDecimal(schema.TrimZeros(text), kind, scale)
 	if !errors.Is(err, schema.ErrDecimal) {
 		return v, err

@@ -157,7 +157,7 @@ func (r *results) setNumber(f *field, v reflect.Value, c report.Column, cell str
 	}
 	switch kind := integerKind(v.Type()); {
 	case kind != 0:
-		n, err := parseNumber(cell, kind, f.Scale)
+		n, err := ParseNumber(cell, kind, f.Scale)
 		if err != nil {
 			return err
 		}
@@ -176,7 +176,7 @@ func (r *results) parseTime(c report.Column, cell string) (time.Time, error) {
 		t, err := time.Parse(time.RFC3339Nano, cell)
 		return t.UTC(), err
 	}
-	n, err := parseNumber(cell, schema.I64, 0)
+	n, err := ParseNumber(cell, schema.I64, 0)
 	return timeOf(n, r.schema.Unit(), true), err
 }
 

@@ -1,0 +1,76 @@
+//go:build linux
+
+package libledger
+
+import (
+	"debug/elf"
+	"slices"
+	"strings"
+	"testing"
+)
+
+// runCases runs each case of a program in a process and a directory of its own.
+func runCases(t *testing.T, source string) {
+	program := compile(t, source)
+	names := strings.Fields(run(t, ".", program))
+	if len(names) == 0 {
+		t.Fatal("the program has no cases")
+	}
+	for _, name := range names {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			run(t, t.TempDir(), program, name)
+		})
+	}
+}
+
+func TestCalls(t *testing.T) {
+	prefix(t, "cc", "pkg-config")
+	runCases(t, "tests/calls.c")
+}
+
+func TestGuest(t *testing.T) {
+	prefix(t, "cc", "pkg-config")
+	runCases(t, "tests/guest.c")
+}
+
+// Without a hosted C library, the header sees what it sees with musl: no __GLIBC__.
+func TestOtherCLibraryIsRefused(t *testing.T) {
+	dir := prefix(t, "cc")
+	out, err := command(t, dir, "cc", "-ffreestanding", "-fsyntax-only", "include/ledger.h").CombinedOutput()
+	if err == nil || !strings.Contains(string(out), "cannot be loaded with musl") {
+		t.Errorf("got %v: %s", err, out)
+	}
+}
+
+// version1 is permanent. A later version has a list of its own.
+const version1 = `append cell close consume cursor ensure find finish flush get next note open producer query route scan
+	send set symbol sync text version wait`
+
+func TestExportedSymbols(t *testing.T) {
+	dir := prefix(t)
+	for library, start := range map[string]string{"libledger.so.1": "ledger_", "libledger-engine.so.1": "ledger_engine_"} {
+		file, err := elf.Open(dir + "/lib/" + library)
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer file.Close()
+		symbols, err := file.DynamicSymbols()
+		if err != nil {
+			t.Fatal(err)
+		}
+		var got []string
+		for _, s := range symbols {
+			if s.Section != elf.SHN_UNDEF && elf.ST_BIND(s.Info) != elf.STB_LOCAL {
+				got = append(got, strings.TrimPrefix(s.Name, start))
+			}
+		}
+		slices.Sort(got)
+		if !slices.Equal(got, strings.Fields(version1)) {
+			t.Errorf("%s exports %s", library, got)
+		}
+		if name, err := file.DynString(elf.DT_SONAME); !slices.Equal(name, []string{library}) {
+			t.Errorf("%s calls itself %s: %v", library, name, err)
+		}
+	}
+}

@@ -1,0 +1,196 @@
+//go:build libledger
+
+package main
+
+// #include "../loader/calls.h"
+import "C"
+
+import (
+	"time"
+	"unsafe"
+
+	"example.com/ledger/libledger/internal/abi"
+)
+
+//export ledger_engine_version
+func ledger_engine_version() C.int64_t { return C.LEDGER_ABI_VERSION }
+
+//export ledger_engine_open
+func ledger_engine_open(location C.in_text, options C.in_list, e *C.ledger_error) C.int64_t {
+	c := &call{out: e}
+	where := c.text("location", location)
+	return run(c, func() (abi.Handle, error) { return abi.Open(where, list(options)) })
+}
+
+//export ledger_engine_close
+func ledger_engine_close(h C.int64_t, e *C.ledger_error) C.int64_t {
+	return do(&call{out: e}, func() error { return abi.Close(abi.Handle(h)) })
+}
+
+//export ledger_engine_note
+func ledger_engine_note(h C.int64_t, text *C.char, size C.size_t, e *C.ledger_error) C.int64_t {
+	c := &call{out: e}
+	buffer := c.buffer(text, size)
+	return run(c, func() (int, error) { return abi.Note(abi.Handle(h), buffer) })
+}
+
+//export ledger_engine_ensure
+func ledger_engine_ensure(h C.int64_t, name C.in_text, layout C.in_layout, options C.in_list,
+	e *C.ledger_error) C.int64_t {
+	c := &call{out: e}
+	stream, fields := c.text("name", name), c.layout(layout)
+	return run(c, func() (abi.Handle, error) { return abi.Ensure(abi.Handle(h), stream, fields, list(options)) })
+}
+
+//export ledger_engine_symbol
+func ledger_engine_symbol(h C.int64_t, field, text C.in_text, e *C.ledger_error) C.int64_t {
+	c := &call{out: e}
+	name, value := c.text("field", field), c.text("text", text)
+	return run(c, func() (uint64, error) { return abi.Symbol(abi.Handle(h), name, value) })
+}
+
+//export ledger_engine_text
+func ledger_engine_text(h C.int64_t, field C.in_text, symbol C.uint64_t, text *C.char, size C.size_t,
+	e *C.ledger_error) C.int64_t {
+	c := &call{out: e}
+	name := c.text("field", field)
+	return returnText(c, text, size, func() (string, error) { return abi.Text(abi.Handle(h), name, uint64(symbol)) })
+}
+
+//export ledger_engine_set
+func ledger_engine_set(h C.int64_t, row unsafe.Pointer, width C.size_t, field, text C.in_text,
+	e *C.ledger_error) C.int64_t {
+	c := &call{out: e}
+	one, name, value := c.rows(row, width, 1), c.text("field", field), c.text("text", text)
+	return do(c, func() error { return abi.Set(abi.Handle(h), one, name, value) })
+}
+
+//export ledger_engine_get
+func ledger_engine_get(h C.int64_t, row C.in_rows, width C.size_t, field C.in_text, text *C.char, size C.size_t,
+	e *C.ledger_error) C.int64_t {
+	c := &call{out: e}
+	one, name := c.rows(unsafe.Pointer(row), width, 1), c.text("field", field)
+	return returnText(c, text, size, func() (string, error) { return abi.Get(abi.Handle(h), one, name) })
+}
+
+//export ledger_engine_route
+func ledger_engine_route(h C.int64_t, row C.in_rows, width C.size_t, e *C.ledger_error) C.int64_t {
+	c := &call{out: e}
+	one := c.rows(unsafe.Pointer(row), width, 1)
+	return run(c, func() (int, error) { return abi.Route(abi.Handle(h), one) })
+}
+
+//export ledger_engine_append
+func ledger_engine_append(h C.int64_t, rows C.in_rows, width, count C.size_t, ranges *C.ledger_range, room C.size_t,
+	e *C.ledger_error) C.int64_t {
+	c := &call{out: e}
+	batch, results := c.rows(unsafe.Pointer(rows), width, count), c.ranges(ranges, room)
+	return run(c, func() (int, error) { return abi.Append(abi.Handle(h), batch, results) })
+}
+
+//export ledger_engine_sync
+func ledger_engine_sync(h C.int64_t, e *C.ledger_error) C.int64_t {
+	return do(&call{out: e}, func() error { return abi.Sync(abi.Handle(h)) })
+}
+
+//export ledger_engine_producer
+func ledger_engine_producer(h C.int64_t, name C.in_text, options C.in_list, newest *C.uint64_t,
+	e *C.ledger_error) C.int64_t {
+	c := &call{out: e}
+	producer := c.text("name", name)
+	return run(c, func() (abi.Handle, error) {
+		opened, batches, err := abi.Producer(abi.Handle(h), producer, list(options))
+		if newest != nil {
+			*newest = C.uint64_t(batches)
+		}
+		return opened, err
+	})
+}
+
+//export ledger_engine_send
+func ledger_engine_send(h C.int64_t, rows C.in_rows, width, count C.size_t, e *C.ledger_error) C.int64_t {
+	c := &call{out: e}
+	batch := c.rows(unsafe.Pointer(rows), width, count)
+	return run(c, func() (int64, error) { return abi.Send(abi.Handle(h), batch) })
+}
+
+//export ledger_engine_wait
+func ledger_engine_wait(h C.int64_t, ticket C.int64_t, ranges *C.ledger_range, room C.size_t, timeout C.int64_t,
+	e *C.ledger_error) C.int64_t {
+	c := &call{out: e}
+	results := c.ranges(ranges, room)
+	if c.err != nil {
+		return c.fail(abi.InDoubt(c.err))
+	}
+	return run(c, func() (int, error) {
+		return abi.Wait(abi.Handle(h), int64(ticket), results, time.Duration(timeout))
+	})
+}
+
+//export ledger_engine_flush
+func ledger_engine_flush(h C.int64_t, timeout C.int64_t, e *C.ledger_error) C.int64_t {
+	return do(&call{out: e}, func() error { return abi.Flush(abi.Handle(h), time.Duration(timeout)) })
+}
+
+//export ledger_engine_scan
+func ledger_engine_scan(h C.int64_t, options C.in_list, e *C.ledger_error) C.int64_t {
+	return run(&call{out: e}, func() (abi.Handle, error) { return abi.Scan(abi.Handle(h), list(options)) })
+}
+
+//export ledger_engine_consume
+func ledger_engine_consume(h C.int64_t, name C.in_text, options C.in_list, e *C.ledger_error) C.int64_t {
+	c := &call{out: e}
+	consumer := c.text("name", name)
+	return run(c, func() (abi.Handle, error) { return abi.Consume(abi.Handle(h), consumer, list(options)) })
+}
+
+//export ledger_engine_find
+func ledger_engine_find(h C.int64_t, field C.in_text, ids C.in_list, e *C.ledger_error) C.int64_t {
+	c := &call{out: e}
+	name := c.text("field", field)
+	c.need("ids", unsafe.Pointer(ids))
+	return run(c, func() (abi.Handle, error) { return abi.Find(abi.Handle(h), name, list(ids)) })
+}
+
+//export ledger_engine_next
+func ledger_engine_next(h C.int64_t, rows unsafe.Pointer, width, room C.size_t, partitions *C.uint32_t,
+	timeout C.int64_t, e *C.ledger_error) C.int64_t {
+	c := &call{out: e}
+	buffer := c.rows(rows, width, room)
+	var indexes []uint32
+	if partitions != nil {
+		indexes = array(c, "partitions", (*uint32)(partitions), room)
+	}
+	return run(c, func() (int, error) { return abi.Next(abi.Handle(h), buffer, indexes, time.Duration(timeout)) })
+}
+
+//export ledger_engine_cursor
+func ledger_engine_cursor(h C.int64_t, text *C.char, size C.size_t, e *C.ledger_error) C.int64_t {
+	return returnText(&call{out: e}, text, size, func() (string, error) { return abi.Cursor(abi.Handle(h)) })
+}
+
+//export ledger_engine_finish
+func ledger_engine_finish(h C.int64_t, e *C.ledger_error) C.int64_t {
+	return run(&call{out: e}, func() (int, error) { return abi.Finish(abi.Handle(h)) })
+}
+
+//export ledger_engine_query
+func ledger_engine_query(h C.int64_t, name C.in_text, arguments C.in_list, rows, columns *C.size_t,
+	e *C.ledger_error) C.int64_t {
+	c := &call{out: e}
+	query := c.text("name", name)
+	c.need("rows", unsafe.Pointer(rows))
+	c.need("columns", unsafe.Pointer(columns))
+	return run(c, func() (abi.Handle, error) {
+		result, height, width, err := abi.Query(abi.Handle(h), query, list(arguments))
+		*rows, *columns = C.size_t(height), C.size_t(width)
+		return result, err
+	})
+}
+
+//export ledger_engine_cell
+func ledger_engine_cell(h C.int64_t, row C.int64_t, column C.size_t, text *C.char, size C.size_t,
+	e *C.ledger_error) C.int64_t {
+	cell := func() (string, error) { return abi.Cell(abi.Handle(h), int64(row), uint64(column)) }
+	return returnText(&call{out: e}, text, size, cell)
+}

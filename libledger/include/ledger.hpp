@@ -1,0 +1,1 @@
+// ledger.hpp is the header for C++.

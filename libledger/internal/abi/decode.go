@@ -1,0 +1,90 @@
+package abi
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"example.com/ledger/dictionary"
+	"example.com/ledger/report"
+	"example.com/ledger/store"
+)
+
+// A decodeCache has the symbols of the codes that one reader has met. They hold for one epoch, and for one run of each
+// partition's writer: see package codeguard.
+type decodeCache struct {
+	epoch   uint64
+	cursor  store.Cursor
+	symbols []map[uint64]uint64 // by field and code
+}
+
+func sameWriter(a, b store.Span) bool {
+	return a.Next.Lineage == b.Next.Lineage && a.Next.Session == b.Next.Session
+}
+
+// decode copies records to the host's rows, which have room for them, with symbols in place of codes.
+func (c *decodeCache) decode(ctx context.Context, s *openStream, records store.Records, rows []byte) error {
+	rows = rows[:records.Len()*s.width]
+	copied, err := records.AppendRows(rows[:0])
+	if err != nil {
+		return err
+	}
+	if &copied[0] != &rows[0] {
+		copy(rows, copied)
+	}
+	if s.symbols == nil {
+		return nil
+	}
+	epoch, _ := s.epochs.CodesEpoch()
+	if c.symbols == nil || epoch != c.epoch || !slices.EqualFunc(c.cursor, records.Cursor, sameWriter) {
+		c.epoch, c.cursor, c.symbols = epoch, records.Cursor, nil
+		for range s.symbols {
+			c.symbols = append(c.symbols, map[uint64]uint64{0: 0})
+		}
+	}
+	asked, err := c.translate(ctx, s, rows)
+	if err != nil || !asked {
+		return err
+	}
+	// The records may have arrived before a restore, and their strings after it.
+	epoch, _ = s.epochs.CodesEpoch()
+	if epoch != s.firstEpoch && stores.Rewound(ctx, s.stream, records.Cursor) {
+		return fmt.Errorf("%w: the stream went back after these records were read: read again", report.ErrDictionary)
+	}
+	return nil
+}
+
+// translate replaces codes with symbols, and reports whether it had to ask the stream.
+func (c *decodeCache) translate(ctx context.Context, s *openStream, rows []byte) (asked bool, err error) {
+	var d *dictionary.Dictionary
+	for i, f := range s.symbols {
+		for at := f.Offset; at < len(rows); at += s.width {
+			code := load(rows[at:], f.size)
+			symbol, known := c.symbols[i][code]
+			if !known && d == nil {
+				if d, err = s.stream.DictionaryOnDemand(ctx); err != nil {
+					return false, err
+				}
+			}
+			if !known {
+				if symbol, err = f.symbolOf(d, code); err != nil {
+					return false, err
+				}
+				c.symbols[i][code] = symbol
+			}
+			put(rows[at:], f.size, symbol)
+		}
+	}
+	return d != nil, nil
+}
+
+func (f *symbolField) symbolOf(d *dictionary.Dictionary, code uint64) (uint64, error) {
+	text, ok := d.Text(f.Name, code)
+	if err := d.Err(); err != nil {
+		return 0, fmt.Errorf("%w: %w", report.ErrDictionary, err)
+	}
+	if !ok {
+		return 0, fmt.Errorf("%w: no string is known for the code %d of %s", report.ErrDictionary, code, f.Name)
+	}
+	return f.symbol(text)
+}

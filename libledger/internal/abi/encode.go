@@ -1,0 +1,201 @@
+package abi
+
+import (
+	"bytes"
+	"context"
+	"encoding/binary"
+	"fmt"
+	"sync"
+	"sync/atomic"
+
+	"example.com/ledger/internal/codeguard"
+	"example.com/ledger/internal/text/values"
+	"example.com/ledger/schema"
+	"example.com/ledger/store"
+	"example.com/ledger/stream"
+)
+
+// A scratch is the memory that an append needs.
+type scratch struct {
+	records []byte
+	options stream.AppendOptions // always zero; here it is not allocated for each call
+	result  [1]store.Appended
+}
+
+// encode sets b.records from the host's rows, which stay unchanged. It returns the context for their append.
+// Strings get their codes only once every value has passed, so a batch with a bad value adds none.
+func (s *openStream) encode(ctx context.Context, b *scratch, rows []byte) (context.Context, error) {
+	b.records = append(b.records[:0], rows...)
+	for i := range s.texts {
+		if err := s.checkIDs(&s.texts[i], b.records); err != nil {
+			return nil, err
+		}
+	}
+	if s.remote { // these bytes of the host's memory must not travel; a directory overwrites them
+		s.stream.Schema().ClearPadding(b.records)
+		for at := 0; at < len(b.records); at += s.width {
+			schema.PutSeq(b.records[at:], 0)
+		}
+	}
+	if s.symbols == nil {
+		return ctx, nil
+	}
+	c := s.currentCodes()
+	for i, f := range s.symbols {
+		done := c.translate(i, f, b.records, s.width)
+		if done == len(rows) {
+			continue
+		}
+		if err := s.learn(ctx, c, rows); err != nil {
+			return nil, err
+		}
+		if done+c.translate(i, f, b.records[done:], s.width) < len(rows) {
+			return nil, fmt.Errorf("%w: the rows were changed during the call", ErrArgument)
+		}
+	}
+	return c.guard.Attach(ctx), nil
+}
+
+const (
+	ones     = 0x0101010101010101
+	highBits = 0x80 * ones
+)
+
+// allPlain reports whether a field is printable ASCII followed by zeros in each record. It has no branch that depends
+// on the IDs, and so costs a batch about as much as its copy.
+func allPlain(records []byte, width, offset, size int) bool {
+	var bad uint64
+	for at := offset; at < len(records); at += width {
+		previous := uint64(highBits)
+		for id := records[at : at+size]; len(id) >= 8; id = id[8:] {
+			// Each sum sets a byte's high bit if the byte has reached a bound. A carry needs a byte that is bad anyway.
+			word := binary.LittleEndian.Uint64(id)
+			set, printable, deleted := word+0x7f*ones, word+0x60*ones, word+ones
+			afterSet := set<<8 | previous>>56
+			bad |= word | deleted | set&^(printable&afterSet)
+			previous = set
+		}
+	}
+	return bad&highBits == 0
+}
+
+// checkIDs refuses an ID that no search could find, and normalizes the others as Typed does.
+func (s *openStream) checkIDs(m *schema.Member, records []byte) error {
+	if allPlain(records, s.width, m.Offset, m.Kind.Size()) {
+		return nil
+	}
+	for at := 0; at < len(records); at += s.width {
+		id := m.Bytes(records[at:])
+		text, rest, _ := bytes.Cut(id, []byte{0})
+		if len(bytes.Trim(rest, "\x00")) > 0 {
+			return s.refuse(at, fmt.Errorf("%w: %s has other bytes after %q and its NUL: "+
+				"fill it with zeros, or use ledger_set", schema.ErrID, m.Name, text))
+		}
+		if err := values.PutID(m.Field, id, text); err != nil {
+			return s.refuse(at, err)
+		}
+	}
+	return nil
+}
+
+func (s *openStream) refuse(at int, err error) error {
+	return fmt.Errorf("%s: row %d of the batch: %w", s.stream.Name(), at/s.width, err)
+}
+
+// A codeCache has the codes that symbols have in one epoch: see package codeguard.
+type codeCache struct {
+	epoch uint64
+	guard *codeguard.Guard
+
+	mu    sync.Mutex                        // for changes
+	codes []atomic.Pointer[[]atomic.Uint64] // by field and symbol; 0 is not known
+}
+
+func (s *openStream) currentCodes() *codeCache {
+	epoch, _ := s.epochs.CodesEpoch()
+	c := s.codes.Load()
+	if c != nil && c.epoch == epoch {
+		return c
+	}
+	c = &codeCache{epoch: epoch, guard: codeguard.New(s.epochs, s.stream.Schema())}
+	c.codes = make([]atomic.Pointer[[]atomic.Uint64], len(s.symbols))
+	for i := range c.codes {
+		c.codes[i].Store(new([]atomic.Uint64))
+	}
+	s.codes.Store(c)
+	return c
+}
+
+// translate replaces the symbols of a field with their codes, up to the first record whose code is not known. It
+// returns the length of the records before that one.
+func (c *codeCache) translate(field int, f *symbolField, records []byte, width int) int {
+	codes, first, offset, size := *c.codes[field].Load(), f.table.first, f.Offset, f.size
+	for at := 0; at < len(records); at += width {
+		value := records[at+offset:]
+		symbol := load(value, size)
+		if symbol == 0 {
+			continue
+		}
+		index := symbol - first
+		if index >= uint64(len(codes)) {
+			return at
+		}
+		code := codes[index].Load()
+		if code == 0 {
+			return at
+		}
+		put(value, size, code)
+	}
+	return len(records)
+}
+
+// learn gets the codes that the cache lacks for the host's rows, with one request for each field.
+func (s *openStream) learn(ctx context.Context, c *codeCache, rows []byte) error {
+	symbols, texts := make([][]uint64, len(s.symbols)), make([][]string, len(s.symbols))
+	for i, f := range s.symbols {
+		codes, listed := *c.codes[i].Load(), map[uint64]bool{0: true}
+		for at := 0; at < len(rows); at += s.width {
+			symbol := load(rows[at+f.Offset:], f.size)
+			index := symbol - f.table.first
+			known := index < uint64(len(codes)) && codes[index].Load() != 0
+			if known || listed[symbol] {
+				continue
+			}
+			text, err := f.text(symbol)
+			if err != nil {
+				return s.refuse(at, err)
+			}
+			listed[symbol] = true
+			symbols[i], texts[i] = append(symbols[i], symbol), append(texts[i], text)
+		}
+	}
+	for i, f := range s.symbols {
+		if texts[i] == nil {
+			continue
+		}
+		codes, err := s.stream.Intern(ctx, f.Name, texts[i]...)
+		if err != nil {
+			return err
+		}
+		for k, code := range codes {
+			c.guard.Add(f.Name, texts[i][k], code)
+			c.add(i, symbols[i][k]-f.table.first, code)
+		}
+	}
+	return nil
+}
+
+func (c *codeCache) add(field int, index, code uint64) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	codes := *c.codes[field].Load()
+	if index >= uint64(len(codes)) {
+		grown := make([]atomic.Uint64, 2*index+1)
+		for i := range codes {
+			grown[i].Store(codes[i].Load())
+		}
+		c.codes[field].Store(&grown)
+		codes = grown
+	}
+	codes[index].Store(code)
+}

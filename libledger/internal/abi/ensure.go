@@ -1,0 +1,156 @@
+package abi
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"example.com/ledger/internal/access"
+	"example.com/ledger/internal/codeguard"
+	"example.com/ledger/schema"
+	"example.com/ledger/store"
+	"example.com/ledger/stream"
+)
+
+var stores = store.Internal(access.Key{})
+
+type openStream struct {
+	node
+	stream  *store.Stream
+	remote  bool
+	width   int
+	members []schema.Member // with seq and ts
+	texts   []schema.Member // the IDs that are text
+	symbols []*symbolField
+
+	epochs     codeguard.Source
+	firstEpoch uint64
+	codes      atomic.Pointer[codeCache]
+	scratches  sync.Pool // of *scratch
+}
+
+func (*openStream) kind() string   { return "stream" }
+func (s *openStream) close() error { return s.stream.Close() }
+
+// Ensure implements ledger_ensure.
+func Ensure(h Handle, name string, layout Layout, list []string) (Handle, error) {
+	parent, err := lookup[*openStore](h)
+	if err != nil {
+		return 0, err
+	}
+	version, symbolic, err := layout.schema()
+	if err != nil {
+		return 0, fmt.Errorf("%s: %w", name, err)
+	}
+	o, c := store.OpenOptions{Schema: version, MaxStaleness: new(time.Duration)}, store.Config{Schema: version}
+	create, private := true, false
+	err = options{
+		"create":        into(&create, flag),
+		"write":         into(&o.Write, flag),
+		"max_staleness": into(o.MaxStaleness, duration),
+		"symbols":       into(&private, either("shared", "private")),
+		"durability":    into(&c.Durability, stream.ParseDurability),
+		"sync_every":    into(&c.SyncEvery, duration),
+		"capacity":      into(&c.Capacity, count[int]),
+		"append_time":   into(&c.AppendTime, flag),
+		"partitions":    into(&c.Partitions, count[int]),
+		"key":           into(&c.Key, verbatim),
+	}.parse(list)
+	if err != nil {
+		return 0, err
+	}
+	ctx, cancel := parent.call()
+	defer cancel()
+	opened, err := stores.Ensure(ctx, parent.db, name, o, c, create, symbolic)
+	if err != nil {
+		return 0, err
+	}
+	if err := checkSymbolic(ctx, opened, symbolic); err != nil {
+		return 0, errors.Join(err, opened.Close())
+	}
+	return register(newStream(parent, opened, symbolic, private))
+}
+
+// checkSymbolic refuses a struct that would take dictionary codes for numbers, or the reverse.
+func checkSymbolic(ctx context.Context, s *store.Stream, symbolic []string) error {
+	d, err := s.DictionaryOnDemand(ctx)
+	if codeOf(err) == codeAccess { // a gateway may have only the right to append
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	for _, m := range s.Schema().Members() {
+		isSymbolic := slices.Contains(symbolic, m.Name)
+		if d.Has(m.Name) && !isSymbolic {
+			return fmt.Errorf("%w: %s: %s holds strings, so its kind must be %v:dict",
+				stream.ErrSchemaMismatch, s.Name(), m.Name, m.Kind)
+		}
+		if !isSymbolic || d.Has(m.Name) {
+			continue
+		}
+		if err := refuseNumbers(ctx, s, m.Name); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// refuseNumbers fails if a field without strings has a value other than 0, which its first string would then seem to be.
+func refuseNumbers(ctx context.Context, s *store.Stream, field string) error {
+	r := store.ScanRequest{Where: field + " != 0", Limit: 1, OnNote: func(string) {}}
+	for step := range s.Scan(ctx, r) { // an error proves nothing
+		if step.Len() == 0 {
+			continue
+		}
+		if d, err := s.DictionaryOnDemand(ctx); err != nil || d.Has(field) { // a writer may have just begun
+			return err
+		}
+		return fmt.Errorf("%w: %s: %s holds numbers, so its kind cannot have dict",
+			stream.ErrSchemaMismatch, s.Name(), field)
+	}
+	return nil
+}
+
+func newStream(parent *openStore, opened *store.Stream, symbolic []string, private bool) *openStream {
+	s := &openStream{node: parent.newNode(), stream: opened, remote: parent.remote, width: opened.Schema().Width(),
+		members: members(opened.Schema()), epochs: codeguard.SourceOf(opened.Source())}
+	s.firstEpoch, _ = s.epochs.CodesEpoch()
+	s.scratches.New = func() any { return new(scratch) }
+	for _, m := range s.members {
+		if m.Kind.IsID() && m.Kind != schema.UUID {
+			s.texts = append(s.texts, m)
+		}
+		if slices.Contains(symbolic, m.Name) {
+			s.symbols = append(s.symbols, newSymbolField(m, private))
+		}
+	}
+	return s
+}
+
+// Rows are the memory of the caller's structs.
+type Rows struct {
+	Bytes []byte
+	Width uint64 // of one struct
+}
+
+// lookupRows returns a stream, if rows can be its records.
+func lookupRows(h Handle, rows Rows) (*openStream, error) {
+	s, err := lookup[*openStream](h)
+	if err != nil {
+		return nil, err
+	}
+	return s, s.checkWidth(rows)
+}
+
+func (s *openStream) checkWidth(rows Rows) error {
+	if rows.Width != uint64(s.width) {
+		return fmt.Errorf("%w: a record of %s has %d bytes, and row_size is %d",
+			stream.ErrSchemaMismatch, s.stream.Name(), s.width, rows.Width)
+	}
+	return nil
+}

@@ -1,0 +1,113 @@
+package abi
+
+import (
+	"context"
+	"crypto/tls"
+	"crypto/x509"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"time"
+
+	"example.com/ledger/store"
+	"example.com/ledger/store/connect"
+	"example.com/ledger/stream"
+)
+
+const timeoutDefault = 30 * time.Second
+
+type openStore struct {
+	node
+	db     *store.Store
+	remote bool
+}
+
+func (*openStore) kind() string   { return "store" }
+func (s *openStore) close() error { return s.db.Close() }
+
+// Open implements ledger_open.
+func Open(location string, list []string) (Handle, error) {
+	s := &openStore{node: node{timeout: timeoutDefault, notes: new(notes)}, remote: connect.IsRemote(location)}
+	o := connect.Options{OnNote: s.notes.add, OnRecovery: s.noteRecovery}
+	var files tlsFiles
+	err := options{
+		"notes":   into(&s.notes.keep, either("print", "keep")),
+		"timeout": into(&s.timeout, duration),
+		"token":   into(&o.Client.Token, verbatim),
+		"cluster": into(&o.Client.Cluster, verbatim),
+		"ca":      into(&files.ca, verbatim),
+		"cert":    into(&files.cert, verbatim),
+		"key":     into(&files.key, verbatim),
+	}.parse(list)
+	if err != nil {
+		return 0, err
+	}
+	if o.Client.TLS, err = files.load(); err != nil {
+		return 0, fmt.Errorf("%w: %v", ErrArgument, err)
+	}
+	if location, err = resolve(location); err != nil {
+		return 0, err
+	}
+	if !s.remote {
+		s.timeout = 0 // a disk cannot be interrupted, and a timer would cost more than an append
+	}
+	s.ctx, s.cancel = context.WithCancel(context.Background())
+	ctx, cancel := s.call()
+	defer cancel()
+	if s.db, err = connect.Open(ctx, location, o); err != nil {
+		s.cancel()
+		s.notes.close()
+		return 0, err
+	}
+	return register(s)
+}
+
+// resolve makes a directory independent of the host's working directory.
+func resolve(location string) (string, error) {
+	switch {
+	case location == "":
+		return "", fmt.Errorf("%w: the location is empty", ErrArgument)
+	case strings.Contains(location, "://"):
+		return location, nil
+	}
+	return filepath.Abs(location)
+}
+
+func (s *openStore) noteRecovery(r stream.OpenReport) {
+	for _, lost := range r.Lost {
+		s.notes.add(fmt.Sprintf("the records from %d up to %d were never synced and are lost: see drops.json",
+			lost.From, lost.To))
+	}
+	for _, name := range r.SetAside {
+		s.notes.add(fmt.Sprintf("recovery moved %s to quarantine", name))
+	}
+}
+
+type tlsFiles struct{ ca, cert, key string }
+
+// load returns nil if no file is named.
+func (f tlsFiles) load() (*tls.Config, error) {
+	if f == (tlsFiles{}) {
+		return nil, nil
+	}
+	config := &tls.Config{MinVersion: tls.VersionTLS13}
+	if f.ca != "" {
+		pem, err := os.ReadFile(f.ca)
+		if err != nil {
+			return nil, fmt.Errorf("ca: %w", err)
+		}
+		config.RootCAs = x509.NewCertPool()
+		if !config.RootCAs.AppendCertsFromPEM(pem) {
+			return nil, fmt.Errorf("ca: %s has no certificate", f.ca)
+		}
+	}
+	if f.cert != "" || f.key != "" {
+		own, err := tls.LoadX509KeyPair(f.cert, f.key)
+		if err != nil {
+			return nil, fmt.Errorf("cert and key: %w", err)
+		}
+		config.Certificates = []tls.Certificate{own}
+	}
+	return config, nil
+}

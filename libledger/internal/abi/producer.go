@@ -1,0 +1,128 @@
+package abi
+
+import (
+	"context"
+	"fmt"
+	"sync"
+	"time"
+
+	"example.com/ledger/store"
+)
+
+// ticketsKept is twice the batches that a producer can have on their way.
+const ticketsKept = 4096
+
+type openProducer struct {
+	node
+	stream   *openStream
+	producer *store.Producer[byte]
+
+	sending sync.Mutex // gives tickets the order of the batches
+	scratch scratch
+
+	mu      sync.Mutex // apart from sending, which may wait for a server
+	last    int64      // the newest ticket
+	pending [ticketsKept]*store.Pending
+}
+
+func (*openProducer) kind() string   { return "producer" }
+func (p *openProducer) close() error { return p.producer.Close() }
+
+// Producer implements ledger_producer.
+func Producer(h Handle, name string, list []string) (_ Handle, newest uint64, _ error) {
+	s, err := lookup[*openStream](h)
+	if err != nil {
+		return 0, 0, err
+	}
+	var o store.ProducerOptions
+	err = options{
+		"takeover":   into(&o.Takeover, flag),
+		"new":        into(&o.New, flag),
+		"unique":     into(&o.Unique, verbatim),
+		"window":     into(&o.Window, duration),
+		"allow_gaps": into(&o.AllowGaps, flag),
+	}.parse(list)
+	if err != nil {
+		return 0, 0, err
+	}
+	ctx, cancel := s.call()
+	defer cancel()
+	opened, err := s.stream.OpenProducer(ctx, name, o)
+	if err != nil {
+		return 0, 0, err
+	}
+	h, err = register(&openProducer{node: s.newNode(), stream: s, producer: opened})
+	return h, opened.Newest(), err
+}
+
+// Send implements ledger_send.
+func Send(h Handle, rows Rows) (ticket int64, _ error) {
+	p, err := lookup[*openProducer](h)
+	if err != nil {
+		return 0, err
+	}
+	if err := p.stream.checkWidth(rows); err != nil {
+		return 0, err
+	}
+	ctx, cancel := p.call()
+	defer cancel()
+	if ticket, err = p.send(ctx, rows.Bytes); err != nil {
+		return 0, fated{err, notStored} // any doubt is about an earlier batch
+	}
+	return ticket, nil
+}
+
+func (p *openProducer) send(ctx context.Context, rows []byte) (ticket int64, _ error) {
+	p.sending.Lock()
+	defer p.sending.Unlock()
+	guarded, err := p.stream.encode(ctx, &p.scratch, rows)
+	if err != nil {
+		return 0, err
+	}
+	pending, err := p.producer.Send(guarded, p.scratch.records)
+	if err != nil {
+		return 0, err
+	}
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.last++
+	p.pending[p.last%ticketsKept] = pending
+	return p.last, nil
+}
+
+func (p *openProducer) batch(ticket int64) (*store.Pending, error) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if ticket < 1 || ticket > p.last || ticket <= p.last-ticketsKept {
+		return nil, fmt.Errorf("%w: %d is not one of the last %d tickets, which end with %d; ledger_flush covers all",
+			ErrArgument, ticket, ticketsKept, p.last)
+	}
+	return p.pending[ticket%ticketsKept], nil
+}
+
+// Wait implements ledger_wait. ranges is zeroed.
+func Wait(h Handle, ticket int64, ranges []Range, timeout time.Duration) (int, error) {
+	p, err := lookup[*openProducer](h)
+	if err != nil {
+		return 0, InDoubt(err)
+	}
+	pending, err := p.batch(ticket)
+	if err != nil {
+		return 0, InDoubt(err)
+	}
+	ctx, cancel := p.within(timeout)
+	defer cancel()
+	results, err := pending.Wait(ctx)
+	return putRanges(ranges, results), err
+}
+
+// Flush implements ledger_flush.
+func Flush(h Handle, timeout time.Duration) error {
+	p, err := lookup[*openProducer](h)
+	if err != nil {
+		return InDoubt(err)
+	}
+	ctx, cancel := p.within(timeout)
+	defer cancel()
+	return p.producer.Flush(ctx)
+}

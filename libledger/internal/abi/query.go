@@ -1,0 +1,106 @@
+package abi
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"example.com/ledger/report"
+)
+
+type openResult struct {
+	node
+	table *report.Table
+}
+
+func (*openResult) kind() string { return "result" }
+func (*openResult) close() error { return nil }
+
+// queryArguments leaves it to the query to refuse a name.
+func queryArguments(list []string) (report.Args, error) {
+	args, c := report.Args{}, condition{}
+	o := options{param: c.addParam}
+	for _, item := range list {
+		if name, _, _ := strings.Cut(item, "="); name != param {
+			o[name] = func(value string) error {
+				args[name] = value
+				return nil
+			}
+		}
+	}
+	err := o.parse(list)
+	if err == nil && c.params != nil {
+		c.where = args["where"]
+		args["where"], err = c.filled()
+	}
+	return args, err
+}
+
+// takePartial reads the argument partial. Queries that lack it always report gaps beside their result, so it is removed
+// for them.
+func takePartial(name string, args report.Args) (bool, error) {
+	partial, err := flag(cmp.Or(args["partial"], "false"))
+	if err != nil {
+		return false, fmt.Errorf("%w: partial: %v", ErrArgument, err)
+	}
+	definition, _ := report.Request{Name: name}.Definition() // the query reports an unknown name
+	if !slices.ContainsFunc(definition.Params, func(p report.Param) bool { return p.Name == "partial" }) {
+		delete(args, "partial")
+	}
+	return partial, nil
+}
+
+// Query implements ledger_query.
+func Query(h Handle, name string, list []string) (_ Handle, rows, columns int, _ error) {
+	s, err := lookup[*openStream](h)
+	if err != nil {
+		return 0, 0, 0, err
+	}
+	args, err := queryArguments(list)
+	if err != nil {
+		return 0, 0, 0, err
+	}
+	partial, err := takePartial(name, args)
+	if err != nil {
+		return 0, 0, 0, err
+	}
+	ctx, cancel := s.call()
+	defer cancel()
+	table, err := s.stream.Query(ctx, name, args)
+	if err != nil {
+		return 0, 0, 0, err
+	}
+	for _, gap := range table.Gaps {
+		if !gap.Prefix && !partial {
+			return 0, 0, 0, fmt.Errorf("%w; partial=true gives the result without them", &gap.DroppedError)
+		}
+		table.Notes = append(table.Notes, "the result lacks records: "+gap.Error())
+	}
+	result := &openResult{node: s.newNode(), table: table}
+	for _, note := range table.Notes {
+		result.notes.add(s.stream.Name() + ": " + note)
+	}
+	h, err = register(result)
+	return h, len(table.Rows), len(table.Columns), err
+}
+
+// header is LEDGER_HEADER.
+const header = -1
+
+// Cell implements ledger_cell.
+func Cell(h Handle, row int64, column uint64) (string, error) {
+	result, err := lookup[*openResult](h)
+	if err != nil {
+		return "", err
+	}
+	t := result.table
+	switch {
+	case row < header || row >= int64(len(t.Rows)) || column >= uint64(len(t.Columns)):
+		return "", fmt.Errorf("%w: the result has %d rows and %d columns, and no cell %d, %d",
+			ErrArgument, len(t.Rows), len(t.Columns), row, column)
+	case row == header:
+		return t.Columns[column].Name, nil
+	}
+	return t.Rows[row][column], nil
+}

@@ -1,0 +1,58 @@
+package store
+
+import (
+	"context"
+	"errors"
+
+	"example.com/ledger/schema"
+	"example.com/ledger/store/internal/structs"
+	"example.com/ledger/stream"
+)
+
+// libledger is a Typed for structs that Go's compiler has never seen. These are the parts of Typed that it shares.
+
+// Ensure is the function Ensure for records in row format, in the version o.Schema. strings names the fields that hold
+// dictionary codes.
+func (internalAPI) Ensure(ctx context.Context, db *Store, name string, o OpenOptions, c Config, create bool,
+	strings []string) (s *Stream, err error) {
+	if create {
+		s, err = db.openOrCreate(ctx, name, o, c)
+	} else {
+		s, err = db.Open(ctx, name, o)
+	}
+	if err != nil {
+		return nil, err
+	}
+	if _, err := s.checkFixed(ctx, c); err != nil {
+		return nil, errors.Join(err, s.Close())
+	}
+	s.declareStrings(ctx, strings)
+	return s, nil
+}
+
+// Append is Stream.Append for whole records that allocates nothing for a plain stream, if result has room.
+// o must be the zero value.
+func (internalAPI) Append(ctx context.Context, s *Stream, rows []byte, o *stream.AppendOptions,
+	result []Appended) ([]Appended, error) {
+	return s.appendRows(ctx, rows, o, result)
+}
+
+// MayEncodeAgain reports whether a batch whose try has failed should get its codes again. Tries count from 1.
+func (internalAPI) MayEncodeAgain(try int, err error) bool {
+	return try < encodeTries && mayEncodeAgain(err)
+}
+
+// Rewound reports whether the stream has lost records before a cursor.
+func (internalAPI) Rewound(ctx context.Context, s *Stream, cursor Cursor) bool {
+	return s.rewound(ctx, cursor)
+}
+
+// FindRequest returns the scan of Typed.Find, which must run under wait.Linearizable.
+func (internalAPI) FindRequest(s *Stream, field string, ids []string) (ScanRequest, error) {
+	return s.findRequest(field, ids)
+}
+
+// ParseNumber reads a decimal number as Typed does.
+func (internalAPI) ParseNumber(text string, f schema.Field) (int64, error) {
+	return structs.ParseNumber(text, f.Kind, f.Scale)
+}
