@@ -1,8 +1,6 @@
 package cli
 
 import (
-	"bytes"
-	"errors"
 	"os"
 	"regexp"
 	"slices"
@@ -10,7 +8,6 @@ import (
 	"testing"
 	"time"
 
-	"example.com/ledger/internal/testkit/itchfile"
 	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/internal/text/walltime"
 	"example.com/ledger/schema"
@@ -32,12 +29,7 @@ func TestImportPage(t *testing.T) {
 	longtest.SlowSequential(t)
 	page := manualPage(t, "reference/presets.md")
 	t.Chdir(t.TempDir())
-	var day bytes.Buffer
-	err := (&itchfile.Day{Messages: 100, Stocks: 2, OpenMax: 10}).Write(&day)
-	if err := errors.Join(err, os.WriteFile("day.itch", day.Bytes(), 0o640)); err != nil {
-		t.Fatal(err)
-	}
-	shown := []string{"csv", "jsonl"} // presets; TestGuides runs these two in import.md
+	shown := []string{"csv", "jsonl", "fix", "itch"} // presets; TestGuides runs these in their guides
 	for _, block := range strings.Split(page, "```console\n")[1:] {
 		block, _, _ = strings.Cut(block, "```")
 		for _, step := range strings.Split("\n"+block, "\n$ ")[1:] {
