@@ -81,6 +81,7 @@ var flagClasses = map[string]string{
 	"bench": "duration format no-escape", "man": "dir/",
 
 	"index":          "integers rebuild off",
+	"struct":         "language name strings schema-version",
 	"cluster backup": "wait stale",
 
 	"snapshots list": "format no-escape", "snapshots discard": "yes",

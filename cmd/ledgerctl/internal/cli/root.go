@@ -55,7 +55,7 @@ func newRootFor(a *app, args []string) *cobra.Command {
 	add(groupWrite, newCreate(a), a.signs(newAppend(a)), a.signs(newImport(a)), a.signs(newSeal(a)))
 	listings := []*cobra.Command{newLs(a), newStat(a), newSegments(a), newConsumers(a)}
 	a.addStaleness(listings...)
-	add(groupRead, slices.Concat(reads, listings, []*cobra.Command{newInspect(a)})...)
+	add(groupRead, slices.Concat(reads, listings, []*cobra.Command{newInspect(a), newStruct(a)})...)
 	add(groupKeep, newVerify(a), newRepair(a), newBackup(a), newMigrate(a), a.signs(newRetain(a)), newIndex(a),
 		newCompact(a), a.signs(newAlter(a)), newTier(a), newEvidence(a), newSnapshots(a), newRm(a),
 		newServe(a), newCluster(a), newBench(a))
