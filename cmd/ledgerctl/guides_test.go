@@ -21,6 +21,7 @@ import (
 // ownTests names the tests of the pages that need more than a terminal. TestGuides follows every other page, so a new
 // page is tested without being listed.
 var ownTests = map[string]string{
+	"docs/c.md":                 "TestCMakeProject and TestCargoProject in libledger",
 	"docs/cli.md":               "TestReference in internal/cli",
 	"docs/cluster.md":           "TestClusterGuide",
 	"docs/drop-copy.md":         "TestGuide in importer/dropcopy",

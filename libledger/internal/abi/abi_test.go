@@ -112,6 +112,12 @@ func TestConstantsAreThoseOfTheHeader(t *testing.T) {
 	if len(found) != len(want) {
 		t.Errorf("the header has %d constants, and Go has %d", len(found), len(want))
 	}
+	crate := string(must(os.ReadFile("../../rust/src/error.rs")))
+	for name, value := range want {
+		if value < 0 && !strings.Contains(crate, fmt.Sprintf("const %s: Code = Code(%d);", name, value)) {
+			t.Errorf("the crate lacks %s = %d", name, value)
+		}
+	}
 }
 
 // Each pair of neighbouring bytes takes all values, behind text and before zeros or text.

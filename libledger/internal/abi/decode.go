@@ -1,7 +1,6 @@
 package abi
 
 import (
-	"context"
 	"fmt"
 	"slices"
 
@@ -23,7 +22,8 @@ func sameWriter(a, b store.Span) bool {
 }
 
 // decode copies records to the host's rows, which have room for them, with symbols in place of codes.
-func (c *decodeCache) decode(ctx context.Context, s *openStream, records store.Records, rows []byte) error {
+func (r *openReader) decode(records store.Records, rows []byte) error {
+	s, c := r.stream, &r.decoding
 	rows = rows[:records.Len()*s.width]
 	copied, err := records.AppendRows(rows[:0])
 	if err != nil {
@@ -42,40 +42,46 @@ func (c *decodeCache) decode(ctx context.Context, s *openStream, records store.R
 			c.symbols = append(c.symbols, map[uint64]uint64{0: 0})
 		}
 	}
-	asked, err := c.translate(ctx, s, rows)
-	if err != nil || !asked {
-		return err
-	}
-	// The records may have arrived before a restore, and their strings after it.
-	epoch, _ = s.epochs.CodesEpoch()
-	if epoch != s.firstEpoch && stores.Rewound(ctx, s.stream, records.Cursor) {
-		return fmt.Errorf("%w: the stream went back after these records were read: read again", report.ErrDictionary)
+	for i, f := range s.symbols {
+		for at := 0; at < len(rows); at += s.width {
+			code := load(rows[at+f.Offset:], f.size)
+			symbol, known := c.symbols[i][code]
+			if !known {
+				if err := r.learn(i, rows[at:]); err != nil {
+					return err
+				}
+				symbol = c.symbols[i][code]
+			}
+			put(rows[at+f.Offset:], f.size, symbol)
+		}
 	}
 	return nil
 }
 
-// translate replaces codes with symbols, and reports whether it had to ask the stream.
-func (c *decodeCache) translate(ctx context.Context, s *openStream, rows []byte) (asked bool, err error) {
-	var d *dictionary.Dictionary
-	for i, f := range s.symbols {
-		for at := f.Offset; at < len(rows); at += s.width {
-			code := load(rows[at:], f.size)
-			symbol, known := c.symbols[i][code]
-			if !known && d == nil {
-				if d, err = s.stream.DictionaryOnDemand(ctx); err != nil {
-					return false, err
-				}
-			}
-			if !known {
-				if symbol, err = f.symbolOf(d, code); err != nil {
-					return false, err
-				}
-				c.symbols[i][code] = symbol
-			}
-			put(rows[at:], f.size, symbol)
+// learn adds the codes of one field to the cache.
+func (r *openReader) learn(field int, rows []byte) error {
+	s, f, symbols := r.stream, r.stream.symbols[field], r.decoding.symbols[field]
+	ctx, cancel := r.call()
+	defer cancel()
+	d, err := s.stream.DictionaryOnDemand(ctx)
+	if err != nil {
+		return err
+	}
+	for at := f.Offset; at < len(rows); at += s.width {
+		code := load(rows[at:], f.size)
+		if _, known := symbols[code]; known {
+			continue
+		}
+		if symbols[code], err = f.symbolOf(d, code); err != nil {
+			return err // which ends the reader
 		}
 	}
-	return d != nil, nil
+	// The records may have arrived before a restore, and their strings after it.
+	epoch, _ := s.epochs.CodesEpoch()
+	if epoch != s.firstEpoch && stores.Rewound(ctx, s.stream, r.step.Cursor) {
+		return fmt.Errorf("%w: the stream went back after these records were read: read again", report.ErrDictionary)
+	}
+	return nil
 }
 
 func (f *symbolField) symbolOf(d *dictionary.Dictionary, code uint64) (uint64, error) {

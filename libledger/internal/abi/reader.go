@@ -179,7 +179,7 @@ func acquire(h Handle) (*openReader, error) {
 }
 
 func (r *openReader) next(rows []byte, partitions []uint32, timeout time.Duration) (int, error) {
-	began, allowed := time.Now(), timeout
+	var deadline time.Time // is set only if there is a wait, because the clock costs as much as a row
 	for r.final == nil {
 		if err := r.step.err; err != nil {
 			r.step.err = nil
@@ -195,11 +195,13 @@ func (r *openReader) next(rows []byte, partitions []uint32, timeout time.Duratio
 			break
 		}
 		r.advance(0)
+		if timeout > 0 && deadline.IsZero() {
+			deadline = time.Now().Add(timeout)
+		} else if timeout > 0 {
+			timeout = max(0, time.Until(deadline))
+		}
 		if err := r.fetch(timeout); err != nil {
 			return 0, err
-		}
-		if timeout > 0 {
-			timeout = max(0, allowed-time.Since(began))
 		}
 	}
 	return 0, r.final
@@ -209,9 +211,7 @@ func (r *openReader) deliver(rows []byte, partitions []uint32) (int, error) {
 	part := r.step.Records
 	n := min(part.Len()-r.taken, len(rows)/r.stream.width)
 	part.At = part.At[r.taken : r.taken+n]
-	ctx, cancel := r.call()
-	defer cancel()
-	if err := r.decoding.decode(ctx, r.stream, part, rows); err != nil {
+	if err := r.decode(part, rows); err != nil {
 		return 0, err
 	}
 	for i := 0; i < n && partitions != nil; i++ {

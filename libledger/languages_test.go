@@ -1,0 +1,160 @@
+//go:build linux
+
+package libledger
+
+import (
+	"bufio"
+	"flag"
+	"fmt"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strconv"
+	"strings"
+	"testing"
+)
+
+var withGo = flag.Bool("with-go", false, "let Cargo build the engine from a clone of HEAD, which may take minutes")
+
+func TestClasses(t *testing.T) {
+	prefix(t, "c++", "pkg-config")
+	run(t, t.TempDir(), compile(t, "tests/classes.cpp"))
+	run(t, ".", "cc", "-std=c11", "-Wall", "-Wextra", "-Wpedantic", "-Werror", "-fsyntax-only", "-Iinclude",
+		"-include", "tests/awkward.h", "-include", "../examples/c/order.h", "-xc", os.DevNull)
+}
+
+func TestCrate(t *testing.T) {
+	prefix(t, "cargo", "cargo-clippy", "rustfmt", "pkg-config")
+	target := "CARGO_TARGET_DIR=" + t.TempDir()
+	for _, dir := range []string{"rust", "../examples/rust"} {
+		run(t, dir, "cargo", "fmt", "--check")
+		run(t, dir, "env", target, "cargo", "clippy", "--offline", "--all-targets", "--", "-D", "warnings")
+	}
+	run(t, "rust", "env", target, "cargo", "test", "--offline", "--test", "api")
+}
+
+// survivesKills kills a gateway twice while it acknowledges orders, and then lets it finish.
+func survivesKills(t *testing.T, program string) {
+	dir, acknowledged := t.TempDir(), 0
+	recovers := func(line string) (n int) {
+		var shares int
+		_, err := fmt.Sscanf(line, "recovered %d orders, %d shares", &n, &shares)
+		if err != nil || n < acknowledged || n > acknowledged+1 || shares != n*(n+1)/2 {
+			t.Fatalf("after %d acknowledged orders: %s", acknowledged, line)
+		}
+		return n
+	}
+	for range 2 {
+		cmd := command(t, dir, program, "data", "1000000000")
+		cmd.Stderr = t.Output()
+		out, err := cmd.StdoutPipe()
+		if err != nil {
+			t.Fatal(err)
+		}
+		if err := cmd.Start(); err != nil {
+			t.Fatal(err)
+		}
+		lines := bufio.NewScanner(out)
+		lines.Scan()
+		first := recovers(lines.Text())
+		for acknowledged = first; lines.Scan(); {
+			acknowledged++
+			if lines.Text() != fmt.Sprint("acknowledged A-", acknowledged) {
+				t.Fatalf("order %d: %s", acknowledged, lines.Text())
+			}
+			if acknowledged == first+50 {
+				_ = cmd.Process.Kill() // Wait reports how it has ended
+			}
+		}
+		if err := cmd.Wait(); !strings.Contains(fmt.Sprint(err), "killed") || acknowledged < first+50 {
+			t.Fatalf("after order %d: %v", acknowledged, err)
+		}
+	}
+	all := acknowledged + 10
+	out := run(t, dir, program, "data", strconv.Itoa(all))
+	recovers(out)
+	if !strings.HasSuffix(out, fmt.Sprintf("finished %d orders, %d shares\n", all, all*(all+1)/2)) {
+		t.Errorf("got %s", out)
+	}
+}
+
+// copyOf returns a copy of a directory outside the checkout.
+func copyOf(t *testing.T, dir string) string {
+	copied := t.TempDir()
+	run(t, dir, "sh", "-c", `tar -c --exclude=target --exclude=build . | tar -x -C "$0"`, copied)
+	return copied
+}
+
+// guideBlock returns the code of docs/c.md in a language.
+func guideBlock(t *testing.T, language string) string {
+	block := regexp.MustCompile("(?s)```" + language + "\n(.*?)```").FindStringSubmatch(read(t, "../docs/c.md"))
+	if block == nil {
+		t.Fatalf("the guide has no %s", language)
+	}
+	return block[1]
+}
+
+// followGuide builds and runs the guide's first program, and then one of its readers.
+func followGuide(t *testing.T, reader string) {
+	dir := t.TempDir()
+	write(t, dir+"/first.c", guideBlock(t, "c"))
+	line, want, _ := strings.Cut(strings.TrimPrefix(guideBlock(t, "console"), "$ "), "\n")
+	if got := run(t, dir, "sh", "-ec", strings.Replace(line, "cc ", "cc -Wall -Wextra -Werror ", 1)); got != want {
+		t.Errorf("the first program prints %q", got)
+	}
+	if got := run(t, dir, reader); got != "A-7\n" {
+		t.Errorf("the reader prints %q", got)
+	}
+}
+
+func TestCMakeProject(t *testing.T) {
+	installed := prefix(t, "cmake", "c++", "pkg-config")
+	dir := copyOf(t, "../examples/c")
+	write(t, dir+"/guide.cpp", guideBlock(t, "cpp"))
+	write(t, dir+"/CMakeLists.txt", read(t, dir+"/CMakeLists.txt")+
+		"add_executable(guide guide.cpp)\ntarget_link_libraries(guide Ledger::ledger)\n")
+	flags := strings.Join(strict, " ")
+	run(t, dir, "cmake", "-B", "build", "-DCMAKE_PREFIX_PATH="+installed, "-DCMAKE_C_FLAGS="+flags,
+		"-DCMAKE_CXX_FLAGS="+flags)
+	run(t, dir, "cmake", "--build", "build")
+	survivesKills(t, dir+"/build/journal_c")
+	survivesKills(t, dir+"/build/journal_cpp")
+	followGuide(t, dir+"/build/guide")
+}
+
+// cargoProject builds the example and the guide's program with the crate of a git repository.
+func cargoProject(t *testing.T, repository string, settings ...string) (programs string) {
+	dir := copyOf(t, "../examples/rust")
+	manifest := strings.Replace(read(t, dir+"/Cargo.toml"), `path = "../../libledger/rust"`,
+		`git = "file://`+repository+`"`, 1)
+	write(t, dir+"/Cargo.toml", manifest+"\n[[bin]]\nname = \"guide\"\npath = \"src/guide.rs\"\n")
+	write(t, dir+"/src/guide.rs", guideBlock(t, "rust"))
+	settings = append(settings, "CARGO_HOME="+t.TempDir(), "CARGO_TARGET_DIR="+dir+"/target")
+	run(t, dir, append(append([]string{"env"}, settings...), "cargo", "build")...)
+	return dir + "/target/debug/"
+}
+
+func TestCargoProject(t *testing.T) {
+	prefix(t, "cargo", "git", "pkg-config")
+	repository := copyOf(t, ".")
+	// Variables such as GIT_DIR must not lead git to another repository.
+	run(t, repository, "env", "-i", "PATH="+os.Getenv("PATH"), "GIT_AUTHOR_NAME=test", "GIT_COMMITTER_NAME=test",
+		"EMAIL=test@example.com", "sh", "-ec", "git init -q; git add .; git commit -qm libledger")
+	programs := cargoProject(t, repository)
+	survivesKills(t, programs+"journal")
+	followGuide(t, programs+"guide")
+}
+
+func TestCargoBuildsTheEngine(t *testing.T) {
+	prefix(t, "cargo", "git")
+	if !*withGo {
+		t.Skip("tier: it needs -with-go")
+	}
+	root, err := filepath.Abs("..")
+	if err != nil {
+		t.Fatal(err)
+	}
+	repository := t.TempDir()
+	run(t, root, "git", "clone", "-q", ".", repository)
+	survivesKills(t, cargoProject(t, repository, "PKG_CONFIG_PATH=", "PKG_CONFIG_LIBDIR="+repository)+"journal")
+}

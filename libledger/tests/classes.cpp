@@ -1,0 +1,122 @@
+// The classes of ledger.hpp, with printed structs. It runs in an empty directory.
+#include <ledger.hpp>
+
+#include "../../examples/c/order.h"
+#include "awkward.h"
+
+#include <cstdlib>
+#include <thread>
+
+#define CHECK(condition)                                                     \
+    if (!(condition)) {                                                      \
+        std::fprintf(stderr, "%s:%d: %s\n", __FILE__, __LINE__, #condition); \
+        std::exit(1);                                                        \
+    }
+
+template <class Function> int code_of(Function function) {
+    try {
+        function();
+    } catch (const ledger::Error &e) {
+        return e.code;
+    }
+    return 0;
+}
+
+#define THROWS(code, statement) CHECK(code_of([&] { statement; }) == code)
+
+namespace venue {
+
+enum class Side : uint8_t { buy = 1, sell = 2 };
+
+template <class Price> struct Quote {
+    uint64_t seq;
+    int64_t ts;
+    Price px;
+    Side side;
+};
+
+template <class Price> const ledger_layout &ledger_layout_of(const Quote<Price> *) {
+    static const ledger_field fields[] = {LEDGER_FIELD(Quote<Price>, seq, "u64"), LEDGER_FIELD(Quote<Price>, ts, "i64"),
+                                          LEDGER_FIELD(Quote<Price>, px, "i64:2"), LEDGER_FIELD(Quote<Price>, side, "u8")};
+    static const ledger_layout layout = LEDGER_LAYOUT(Quote<Price>, "ns", fields);
+    return layout;
+}
+
+} // namespace venue
+
+static void structs() {
+    ledger::Store db("structs");
+    db.ensure<venue::Quote<int64_t>>("quotes");
+    THROWS(LEDGER_MISMATCH, db.ensure<venue::Quote<double>>("quotes"));
+    THROWS(LEDGER_MISMATCH, db.ensure<order>("quotes"));
+
+    auto awkward = db.ensure<awkward_row>("awkward");
+    awkward_row row{};
+    const std::string uuid = "123e4567-e89b-12d3-a456-426614174000", text(200, 'x');
+    awkward.set(row, "ref", uuid);
+    awkward.set(row, "2nd", "-7");
+    awkward.set(row, "unix", text);
+    ledger::set_id(row.type, "12345678");
+    THROWS(LEDGER_VALUE, ledger::set_id(row.type, "123456789"));
+    THROWS(LEDGER_ARGUMENT, awkward.set(row, "type", std::string("a\0b", 3)));
+    THROWS(LEDGER_VALUE, awkward.symbol<uint16_t>("unix", "A"));
+    CHECK(awkward.append(row) == 0);
+    auto reader = awkward.scan();
+    row = *reader.begin();
+    CHECK(awkward.get(row, "ref") == uuid && row.f_2ndx == -7 && ledger::id(row.type) == "12345678");
+    CHECK(awkward.text("unix", row.unix_) == text);
+}
+
+static std::vector<order> make_orders(const ledger::Stream<order> &orders, uint32_t count) {
+    std::vector<order> rows(count);
+    for (uint32_t n = 0; n < count; n++) {
+        ledger::set_id(rows[n].id, "A-" + std::to_string(n));
+        rows[n].qty = n;
+        rows[n].sym = orders.symbol<uint16_t>("sym", "ACME");
+    }
+    return rows;
+}
+
+static void lifetimes() {
+    {
+        auto orders = ledger::Store("lifetimes").ensure<order>("orders"); // the store outlives its object
+        orders.producer("gateway").send(make_orders(orders, 3));
+    }
+    ledger::Store db("lifetimes", {"notes=keep"});
+    auto orders = db.ensure<order>("orders", {"write=true"}); // so the lock is free
+    CHECK(orders.producer("gateway").newest() == 1);
+    auto consumer = orders.consume("risk");
+    for (const order &row : consumer) {
+        if (row.qty == 2) {
+            break;
+        }
+    }
+    CHECK(!consumer.cursor().empty() && consumer.finish() == 0);
+    order row;
+    CHECK(!orders.consume("risk").read(&row, 1, ledger::Timeout(-1)));
+    CHECK(orders.find("id", {"A-1", "none"}).read(&row, 1) == 1 && row.qty == 1);
+    ledger::Table table = orders.query("query", {"select=sum(qty) as all", "by=sym"});
+    CHECK(table.columns.at(1) == "all" && table.rows.size() == 1 && table.rows[0].at(1) == "3" && db.notes().empty());
+
+    auto follower = orders.scan({"follow=true", "last=0"});
+    std::thread closer([&] { db.close(); });
+    int code = code_of([&] { follower.read(&row, 1); });
+    CHECK(code == LEDGER_CLOSED || code == LEDGER_HANDLE);
+    closer.join();
+    THROWS(LEDGER_HANDLE, orders.sync());
+}
+
+static void sets() {
+    auto set = ledger::Store("sets").ensure<order>("set", {"partitions=3", "key=qty", "durability=os"});
+    auto rows = make_orders(set, 30);
+    CHECK(set.append(rows).size() == 3 && set.route(rows[0]) < 3);
+    auto producer = set.producer("");
+    CHECK(producer.wait(producer.send(rows)).size() == 3 && producer.wait(producer.send(rows[0])).size() == 1);
+    producer.flush();
+}
+
+int main() {
+    structs();
+    lifetimes();
+    sets();
+}
