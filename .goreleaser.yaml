@@ -32,6 +32,8 @@ builds:
       post: # each platform links other modules
         - cmd: .ci/notices dist/licenses/{{ .Os }}_{{ .Arch }} ./cmd/ledgerctl ./examples/exchange
           env: ["GOOS={{ .Os }}", "GOARCH={{ .Arch }}"]
+        - cmd: .ci/dist-libledger dist/libledger/{{ .Os }}_{{ .Arch }} # ledgerctl's licences cover its modules
+          env: ["GOOS={{ .Os }}", "GOARCH={{ .Arch }}"]
 
 archives:
   - ids: [ledgerctl, exchange]
@@ -61,6 +63,11 @@ archives:
       - wire/testdata/*.golden
       - internal/testkit/clients/README.md
       - internal/testkit/clients/testdata/*.tsv
+      - libledger/include/*
+      - libledger/loader/* # the crate compiles it
+      - libledger/rust/Cargo.toml
+      - libledger/rust/build.rs
+      - libledger/rust/src/*
       - python/pyproject.toml # pip install ./python works in the unpacked archive
       - python/LICENSE
       - python/src/ledger_client/*.py
@@ -69,6 +76,8 @@ archives:
       # Generated files, which TestArchiveLinks does not look for after the empty line.
       - src: dist/licenses/{{ .Os }}_{{ .Arch }}
         dst: licenses
+      - src: dist/libledger/{{ .Os }}_{{ .Arch }}
+        dst: libledger
       - src: java/client/target/ledger-client-*.jar
         dst: java
         strip_parent: true

@@ -54,7 +54,7 @@ FLAGS   = --dir $(DEMO) --keep 0 --trades --quotes --names $(NAMES) $(if $(INPUT
 .PHONY: test-portable test-windows race-concurrent race-others
 .PHONY: kafka-plugin kafka-programs test-kafka bench-kafka
 .PHONY: jar test-java test-java-maven mutants-java bench-clients
-.PHONY: libledger install test-libledger
+.PHONY: libledger install test-libledger bench-libledger
 .PHONY: bench-record bench-sql mutants-rotating
 .PHONY: demo-archive test-spark lint-scripts bench-queries race-quick cross-quick test-long test-32 test-32-quick test-python docs
 .PHONY: race-dropcopy test-all test-invariants test-bench test-generators stress tidy test-arm64 test-arm64-quick test-dist test-dist-quick
@@ -220,7 +220,7 @@ install: ## install that library below PREFIX=/usr/local, or DESTDIR and PREFIX
 
 test-libledger: ## its tests, with sanitizers, and the conformance suite; they use g++, pkg-config, cmake and cargo
 	rm -rf bin/installed && $(MAKE) install PREFIX=bin/installed
-	LIBLEDGER=$(CURDIR)/bin/installed $(FAST) $(TIER) -timeout 30m ./libledger/...
+	LIBLEDGER=$(CURDIR)/bin/installed $(FAST) $(TIER) -timeout 30m ./libledger $(ARGS)
 
 docs: ## regenerate docs/cli.md from the help of ledgerctl
 	$(TEST) ./cmd/ledgerctl/internal/cli -run '^TestReference$$' -update-reference
@@ -304,6 +304,11 @@ bench-record: ## the run that docs/internals/performance.md reports; needs an id
 
 bench-clients: jar ## the Java client against Go's; ARGS=-help lists the flags
 	cd bench && CGO_ENABLED=0 $(GO) run ./clients -jar $$(ls ../java/client/target/ledger-client-*[0-9].jar) $(ARGS)
+
+bench-libledger: libledger ## appends and a following reader in C against package stream; ARGS=-help lists the flags
+	$(CC) -O2 -Wall -Wextra -Werror -pthread -o bin/libledger/load bench/libledger/c/load.c -Ibin/libledger/include \
+		-Lbin/libledger/lib -lledger -Wl,-rpath,$(CURDIR)/bin/libledger/lib
+	cd bench && CGO_ENABLED=0 $(GO) run ./libledger -c ../bin/libledger/load $(ARGS)
 
 bench-kafka: kafka-programs ## the Kafka sink against one that discards its messages; ARGS=-help lists the flags
 	cd bench && CGO_ENABLED=0 $(GO) run ./kafka $(ARGS)
