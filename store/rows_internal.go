@@ -6,7 +6,6 @@ import (
 
 	"example.com/ledger/schema"
 	"example.com/ledger/store/internal/structs"
-	"example.com/ledger/stream"
 )
 
 // libledger is a Typed for structs that Go's compiler has never seen. These are the parts of Typed that it shares.
@@ -28,13 +27,6 @@ func (internalAPI) Ensure(ctx context.Context, db *Store, name string, o OpenOpt
 	}
 	s.declareStrings(ctx, strings)
 	return s, nil
-}
-
-// Append is Stream.Append for whole records that allocates nothing for a plain stream, if result has room.
-// o must be the zero value.
-func (internalAPI) Append(ctx context.Context, s *Stream, rows []byte, o *stream.AppendOptions,
-	result []Appended) ([]Appended, error) {
-	return s.appendRows(ctx, rows, o, result)
 }
 
 // MayEncodeAgain reports whether a batch whose try has failed should get its codes again. Tries count from 1.

@@ -32,11 +32,7 @@ type call struct {
 
 // run returns the result of f for C. It calls f only if all arguments were accepted.
 func run[T ~int | ~int64 | ~uint64](c *call, f func() (T, error)) (result C.int64_t) {
-	defer func() {
-		if p := recover(); p != nil {
-			result = c.fail(abi.Recovered(p))
-		}
-	}()
+	defer c.catch(&result)
 	if c.err != nil {
 		return c.fail(c.err)
 	}
@@ -45,6 +41,13 @@ func run[T ~int | ~int64 | ~uint64](c *call, f func() (T, error)) (result C.int6
 		return c.fail(err)
 	}
 	return C.int64_t(value)
+}
+
+// catch is deferred, and turns a panic into the call's result.
+func (c *call) catch(result *C.int64_t) {
+	if p := recover(); p != nil {
+		*result = c.fail(abi.Recovered(p))
+	}
 }
 
 // do is run for a function without a result.
@@ -128,7 +131,11 @@ func (c *call) rows(first unsafe.Pointer, width, count C.size_t) abi.Rows {
 		c.refuse("%d rows of %d bytes are more than 1 GiB", uint64(count), uint64(width))
 		return abi.Rows{}
 	}
-	return abi.Rows{Bytes: array(c, "rows", (*byte)(first), width*count), Width: uint64(width)}
+	if first == nil && width*count > 0 {
+		c.refuse("rows is NULL")
+		return abi.Rows{}
+	}
+	return abi.Rows{Bytes: unsafe.Slice((*byte)(first), width*count), Width: uint64(width)}
 }
 
 // Each line fails to compile unless the two types have the same size.

@@ -80,12 +80,22 @@ func ledger_engine_route(h C.int64_t, row C.in_rows, width C.size_t, e *C.ledger
 	return run(c, func() (int, error) { return abi.Route(abi.Handle(h), one) })
 }
 
+// It does without run, whose closures would be a tenth of what C adds to an append.
+//
 //export ledger_engine_append
 func ledger_engine_append(h C.int64_t, rows C.in_rows, width, count C.size_t, ranges *C.ledger_range, room C.size_t,
-	e *C.ledger_error) C.int64_t {
+	e *C.ledger_error) (result C.int64_t) {
 	c := &call{out: e}
+	defer c.catch(&result)
 	batch, results := c.rows(unsafe.Pointer(rows), width, count), c.ranges(ranges, room)
-	return run(c, func() (int, error) { return abi.Append(abi.Handle(h), batch, results) })
+	if c.err != nil {
+		return c.fail(c.err)
+	}
+	n, err := abi.Append(abi.Handle(h), batch, results)
+	if err != nil {
+		return c.fail(err)
+	}
+	return C.int64_t(n)
 }
 
 //export ledger_engine_sync

@@ -249,7 +249,7 @@ int64_t ledger_flush(ledger_handle producer, int64_t timeout, ledger_error *erro
 ledger_handle ledger_scan(ledger_handle stream, const char *const *options, ledger_error *error);
 
 /* Opens a reader that follows the stream from the stored position of a name. It starts at the first ledger_next, and
- * waits as a standby while another reader has the name.
+ * waits as a standby while another reader has the name. Its warnings are those of the store.
  *
  * Each record is delivered at least once. Records come in steps, which may take several calls of ledger_next. A step is
  * committed by the call after its last row, so finish your work on all rows before you ask for more.

@@ -130,7 +130,7 @@ func TestAllPlain(t *testing.T) {
 			id := []byte(strings.Repeat("a", at+2) + strings.Repeat(rest, 14-at))
 			for pair := range 1 << 16 {
 				id[at], id[at+1] = byte(pair), byte(pair>>8)
-				if got := allPlain(id, 16, 0, 16); got != isPlain(id) {
+				if got := allPlain(id, 16, 0, 2); got != isPlain(id) {
 					t.Fatalf("%q: got %v", id, got)
 				}
 			}
@@ -186,6 +186,24 @@ func TestQueryOverGap(t *testing.T) {
 		if count, note := must(Cell(result, 0, 0)), takeNote(result); count != "5" || note == "" {
 			t.Errorf("%s: the count is %s, with the warning %q", arguments, count, note)
 		}
+	}
+}
+
+// Removing the stream closes the writer that the handle has kept.
+func TestAppendAfterTheWriterHasClosed(t *testing.T) {
+	db, s, _ := openTrades(t, "notes=keep")
+	ranges := make([]Range, 1)
+	for n := range uint64(3) {
+		if must(Append(s, rowsOf(make([]trade, 2)), ranges)); ranges[0] != (Range{First: 2 * n, End: 2*n + 2}) {
+			t.Fatalf("batch %d got %v", n, ranges)
+		}
+	}
+	if err := must(lookup[*openStore](db)).db.Remove(t.Context(), "trades"); err != nil {
+		t.Fatal(err)
+	}
+	_, err := Append(s, rowsOf(make([]trade, 1)), nil)
+	if err == nil || Describe(err).Fate != notStored {
+		t.Errorf("got %v", err)
 	}
 }
 

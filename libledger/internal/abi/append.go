@@ -2,8 +2,17 @@ package abi
 
 import (
 	"context"
+	"errors"
 
+	"example.com/ledger/internal/access"
+	"example.com/ledger/internal/host"
 	"example.com/ledger/store"
+	"example.com/ledger/stream"
+)
+
+var (
+	streams      = stream.Internal(access.Key{})
+	noConditions stream.AppendOptions
 )
 
 // A Range has the memory of a ledger_range.
@@ -18,17 +27,46 @@ func putRanges(ranges []Range, results []store.Appended) int {
 }
 
 // Append implements ledger_append. ranges is zeroed.
+//
+// A single record in a directory costs little more than the call from C. So if the stream's writer is known, this
+// leaves out the layers of the store, and makes as few calls as it can.
 func Append(h Handle, rows Rows, ranges []Range) (int, error) {
+	s, _ := objectOf(h).(*openStream)
+	if s == nil || rows.Width != uint64(s.width) || len(rows.Bytes) == 0 {
+		return appendThroughStore(h, rows, ranges)
+	}
+	w := s.writer.Load()
+	if w == nil {
+		return appendThroughStore(h, rows, ranges)
+	}
+	b := s.scratches.Get().(*scratch)
+	if _, err := s.encode(s.ctx, b, rows.Bytes); err != nil { // a directory needs no guard for its codes
+		return 0, err
+	}
+	first, end, _, err := streams.AppendWith(w, b.records, &noConditions)
+	s.scratches.Put(b)
+	if err != nil && errors.Is(err, stream.ErrClosed) {
+		return appendThroughStore(h, rows, ranges)
+	}
+	if err != nil {
+		return 0, err
+	}
+	if len(ranges) > 0 {
+		ranges[0] = Range{First: uint64(first), End: uint64(end)}
+	}
+	return 1, nil
+}
+
+func appendThroughStore(h Handle, rows Rows, ranges []Range) (int, error) {
 	s, err := lookupRows(h, rows)
 	if err != nil {
 		return 0, err
 	}
-	if s.timeout == 0 {
-		return s.append(s.ctx, rows.Bytes, ranges)
-	}
 	ctx, cancel := s.call()
 	defer cancel()
-	return s.append(ctx, rows.Bytes, ranges)
+	n, err := s.append(ctx, rows.Bytes, ranges)
+	s.writer.Store(host.OpenedWriter(s.stream))
+	return n, err
 }
 
 func (s *openStream) append(ctx context.Context, rows []byte, ranges []Range) (int, error) {
@@ -38,7 +76,7 @@ func (s *openStream) append(ctx context.Context, rows []byte, ranges []Range) (i
 		if err != nil {
 			return 0, err
 		}
-		results, err := stores.Append(guarded, s.stream, b.records, &b.options, b.result[:0])
+		results, err := s.stream.Append(guarded, b.records)
 		n := putRanges(ranges, results)
 		if err == nil { // otherwise the records may still be on their way
 			s.scratches.Put(b)

@@ -5,29 +5,29 @@ import (
 	"context"
 	"encoding/binary"
 	"fmt"
+	"math/bits"
 	"sync"
 	"sync/atomic"
+	"unsafe"
 
 	"example.com/ledger/internal/codeguard"
 	"example.com/ledger/internal/text/values"
 	"example.com/ledger/schema"
-	"example.com/ledger/store"
-	"example.com/ledger/stream"
 )
 
-// A scratch is the memory that an append needs.
-type scratch struct {
-	records []byte
-	options stream.AppendOptions // always zero; here it is not allocated for each call
-	result  [1]store.Appended
-}
+// A scratch holds the records of an append.
+type scratch struct{ records []byte }
 
 // encode sets b.records from the host's rows, which stay unchanged. It returns the context for their append.
 // Strings get their codes only once every value has passed, so a batch with a bad value adds none.
 func (s *openStream) encode(ctx context.Context, b *scratch, rows []byte) (context.Context, error) {
 	b.records = append(b.records[:0], rows...)
 	for i := range s.texts {
-		if err := s.checkIDs(&s.texts[i], b.records); err != nil {
+		m := &s.texts[i]
+		if allPlain(b.records, s.width, m.Offset, m.Words) {
+			continue
+		}
+		if err := s.checkIDs(m, b.records); err != nil {
 			return nil, err
 		}
 	}
@@ -56,34 +56,39 @@ func (s *openStream) encode(ctx context.Context, b *scratch, rows []byte) (conte
 	return c.guard.Attach(ctx), nil
 }
 
-const (
-	ones     = 0x0101010101010101
-	highBits = 0x80 * ones
-)
+// These are variables so that they stay in registers. The compiler would load a constant again for each word.
+var ones, blanks, highBits uint64 = 0x0101010101010101, 0x2020202020202020, 0x8080808080808080
 
-// allPlain reports whether a field is printable ASCII followed by zeros in each record. It has no branch that depends
-// on the IDs, and so costs a batch about as much as its copy.
-func allPlain(records []byte, width, offset, size int) bool {
-	var bad uint64
-	for at := offset; at < len(records); at += width {
-		previous := uint64(highBits)
-		for id := records[at : at+size]; len(id) >= 8; id = id[8:] {
-			// Each sum sets a byte's high bit if the byte has reached a bound. A carry needs a byte that is bad anyway.
-			word := binary.LittleEndian.Uint64(id)
-			set, printable, deleted := word+0x7f*ones, word+0x60*ones, word+ones
-			afterSet := set<<8 | previous>>56
-			bad |= word | deleted | set&^(printable&afterSet)
-			previous = set
+// allPlain reports whether an ID of so many words is printable ASCII followed by zeros, in each of the whole records.
+// With bounds checks it would take a tenth of a batch's time.
+func allPlain(records []byte, width, offset, words int) bool {
+	first := unsafe.Pointer(unsafe.SliceData(records))
+	ones, blanks, highBits := ones, blanks, highBits
+	var afterText uint64
+	for id := offset; id < len(records); id += width {
+		at, end := id, id+8*words
+		for at < end {
+			word := wordAt(first, at)
+			at += 8
+			// The lowest bit that is set belongs to the first byte that is not printable.
+			if unprintable := ((word - blanks) | (word + ones)) & highBits; unprintable != 0 {
+				afterText |= word >> (bits.TrailingZeros64(unprintable) & 56)
+				break
+			}
+		}
+		for ; at < end; at += 8 {
+			afterText |= wordAt(first, at)
 		}
 	}
-	return bad&highBits == 0
+	return afterText == 0
+}
+
+func wordAt(p unsafe.Pointer, at int) uint64 {
+	return binary.LittleEndian.Uint64((*[8]byte)(unsafe.Add(p, at))[:])
 }
 
 // checkIDs refuses an ID that no search could find, and normalizes the others as Typed does.
 func (s *openStream) checkIDs(m *schema.Member, records []byte) error {
-	if allPlain(records, s.width, m.Offset, m.Kind.Size()) {
-		return nil
-	}
 	for at := 0; at < len(records); at += s.width {
 		id := m.Bytes(records[at:])
 		text, rest, _ := bytes.Cut(id, []byte{0})
@@ -129,22 +134,30 @@ func (s *openStream) currentCodes() *codeCache {
 // translate replaces the symbols of a field with their codes, up to the first record whose code is not known. It
 // returns the length of the records before that one.
 func (c *codeCache) translate(field int, f *symbolField, records []byte, width int) int {
-	codes, first, offset, size := *c.codes[field].Load(), f.table.first, f.Offset, f.size
-	for at := 0; at < len(records); at += width {
-		value := records[at+offset:]
-		symbol := load(value, size)
-		if symbol == 0 {
-			continue
+	codes := *c.codes[field].Load()
+	switch f.size {
+	case 1:
+		return translateAs[uint8](records, width, f.Offset, f.table.first, codes)
+	case 2:
+		return translateAs[uint16](records, width, f.Offset, f.table.first, codes)
+	case 4:
+		return translateAs[uint32](records, width, f.Offset, f.table.first, codes)
+	}
+	return translateAs[uint64](records, width, f.Offset, f.table.first, codes)
+}
+
+func translateAs[T uint8 | uint16 | uint32 | uint64](records []byte, width, offset int, first uint64,
+	codes []atomic.Uint64) int {
+	for at := offset; at < len(records); at += width {
+		value := (*T)(unsafe.Add(unsafe.Pointer(unsafe.SliceData(records)), at))
+		var code uint64
+		if index := uint64(*value) - first; index < uint64(len(codes)) {
+			code = codes[index].Load()
 		}
-		index := symbol - first
-		if index >= uint64(len(codes)) {
-			return at
+		if code == 0 && *value != 0 {
+			return at - offset
 		}
-		code := codes[index].Load()
-		if code == 0 {
-			return at
-		}
-		put(value, size, code)
+		*value = T(code)
 	}
 	return len(records)
 }

@@ -29,6 +29,7 @@ type openStream struct {
 
 	epochs     codeguard.Source
 	firstEpoch uint64
+	writer     atomic.Pointer[stream.Stream] // of a plain stream in a directory, once it has been appended to
 	codes      atomic.Pointer[codeCache]
 	scratches  sync.Pool // of *scratch
 }

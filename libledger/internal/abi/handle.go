@@ -81,9 +81,12 @@ var handles struct {
 
 func slotOf(h Handle) *atomic.Pointer[slot] { return &handles.slots[uint64(h)%handlesMax] }
 
-func isOpen(h Handle) bool {
-	s := slotOf(h).Load()
-	return s != nil && s.handle == h
+// objectOf returns nil unless the handle is open.
+func objectOf(h Handle) object {
+	if s := slotOf(h).Load(); s != nil && s.handle == h {
+		return s.object
+	}
+	return nil
 }
 
 // register gives an object its handle, or closes it.
@@ -98,7 +101,7 @@ func insert(o object) error {
 	handles.mu.Lock()
 	defer handles.mu.Unlock()
 	n := o.base()
-	if n.parent != nil && !isOpen(n.parent.handle) {
+	if n.parent != nil && objectOf(n.parent.handle) == nil {
 		return stream.ErrClosed
 	}
 	if handles.open == handlesMax {
@@ -119,13 +122,13 @@ func insert(o object) error {
 
 // lookup returns the object of an open handle, which must be a T.
 func lookup[T object](h Handle) (o T, _ error) {
-	s := slotOf(h).Load()
-	if s == nil || s.handle != h {
+	found := objectOf(h)
+	if found == nil {
 		return o, errNotOpen(h)
 	}
-	o, ok := s.object.(T)
+	o, ok := found.(T)
 	if !ok {
-		return o, fmt.Errorf("%w: %d is a %s, and this needs a %s", errHandle, h, s.object.kind(), o.kind())
+		return o, fmt.Errorf("%w: %d is a %s, and this needs a %s", errHandle, h, found.kind(), o.kind())
 	}
 	return o, nil
 }
@@ -136,10 +139,11 @@ func errNotOpen(h Handle) error { return fmt.Errorf("%w: %d is not open", errHan
 func remove(h Handle) ([]object, error) {
 	handles.mu.Lock()
 	defer handles.mu.Unlock()
-	if !isOpen(h) {
+	o := objectOf(h)
+	if o == nil {
 		return nil, errNotOpen(h)
 	}
-	return removeTree(slotOf(h).Load().object, nil), nil
+	return removeTree(o, nil), nil
 }
 
 func removeTree(o object, removed []object) []object {

@@ -60,6 +60,7 @@ func Open(location string, list []string) (Handle, error) {
 		s.notes.close()
 		return 0, err
 	}
+	stores.KeepFlags(s.db) // the options have the names of flags, and not of Go's fields
 	return register(s)
 }
 
