@@ -304,6 +304,20 @@ QUERIES = [
         f" FROM {amended('account = 40', 'sym', 'side', 'qty')} GROUP BY sym ORDER BY sym",
     ),
     report(
+        "broker-net-fills",
+        "dump",
+        "--amendments=apply",
+        "--columns=seq,px,qty",
+        f"--where=kind == {EXECUTE} && account == 40",
+        compared="seq,px,qty",
+        sql=f"SELECT seq, px, qty FROM {amended('account = 40', 'seq', 'px', 'qty')} ORDER BY seq",
+    ),
+    extend(
+        on_executions("broker-net-median", "median(qty)", where=f"kind == {EXECUTE}"),
+        "--amendments=apply",
+        sql=f"SELECT median(qty) FROM {amended('true', 'qty')}",
+    ),
+    report(
         "broker-lifecycle",
         "lifecycle",
         WANTED_ORDER,

@@ -99,6 +99,10 @@ def positions(rows: pl.LazyFrame) -> pl.LazyFrame:
     return plan(amended(rows.filter(col.account == 40), "qty"))
 
 
+def net_fills(rows: pl.LazyFrame) -> pl.LazyFrame:
+    return amended(rows.filter(col.account == 40), "px", "qty").select("seq", "px", "qty").sort("seq")
+
+
 def against_statement(rows: pl.LazyFrame, statement: pl.LazyFrame) -> pl.LazyFrame:
     fills = amended(rows, "qty").select("seq", "exec", "qty")
     pairs = fills.join(statement, on="exec", how="full", coalesce=True).filter(qty.ne_missing(col.qty_right))
@@ -185,6 +189,8 @@ PLANS: dict[str, Plan] = {
     "broker-join-all": with_orders(FILL),
     "broker-candles": candles,
     "broker-positions": positions,
+    "broker-net-fills": net_fills,
+    "broker-net-median": lambda rows: amended(rows, "qty").select(qty.median()),
     "broker-lifecycle": listed("seq,px,qty", pl.any_horizontal(col("order", "client") == catalog.WANTED_ORDER)),
     "broker-1000-ids": listed("seq,qty", col.exec.is_in(catalog.WANTED_EXECS)),
     "broker-reconcile": against_statement,
