@@ -125,6 +125,18 @@ class ServerTest {
     }
 
     @Test
+    void copiesARecord() {
+        LedgerStream<Tick> s = stream("copies", 0);
+        Batch from = s.encode(ticks(0, 3), s.newBatch());
+        Batch copy = s.newBatch().add(from, 0);
+        assertThrows(IllegalStateException.class, () -> copy.putLong(s.schema().field("n"), 1));
+        assertThrows(IndexOutOfBoundsException.class, () -> copy.add(from, 3));
+        assertThrows(IllegalArgumentException.class, () -> new Batch(Schema.parse("ns n:i64")).add(from, 0));
+        s.append(copy.add(from, 1));
+        assertEquals(ticks(0, 2), read(s, Scan.all()));
+    }
+
+    @Test
     void scans() {
         LedgerStream<Tick> s = stream("scans", 10);
         assertEquals(ticks(2, 5), read(s, Scan.all().from(2).to(5)));

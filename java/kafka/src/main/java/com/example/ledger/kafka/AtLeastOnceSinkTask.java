@@ -35,7 +35,7 @@ public final class AtLeastOnceSinkTask extends SinkTask {
             destination.write(List.copyOf(messages), new Appender());
         } catch (RuntimeException e) {
             stop();
-            if (!Failures.passes(e) && !Failures.isReplaced(e)) {
+            if (!Failures.passesForSink(e)) {
                 throw e;
             }
             context.timeout(Failures.PAUSE.toMillis());

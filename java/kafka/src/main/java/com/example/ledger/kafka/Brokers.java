@@ -7,6 +7,7 @@ import java.util.Optional;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.DescribeClusterOptions;
 import org.apache.kafka.clients.admin.ListConsumerGroupOffsetsSpec;
 import org.apache.kafka.clients.admin.OffsetSpec;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
@@ -22,6 +23,12 @@ final class Brokers implements Topics {
     Brokers(SinkSettings settings) {
         admin = Admin.create(settings.values.originalsWithPrefix(SinkSettings.KAFKA));
         group = settings.group();
+    }
+
+    @Override
+    public void ping() {
+        int limit = (int) Settings.VALIDATION_TIMEOUT.toMillis();
+        await("the cluster", admin.describeCluster(new DescribeClusterOptions().timeoutMs(limit)).clusterId());
     }
 
     @Override

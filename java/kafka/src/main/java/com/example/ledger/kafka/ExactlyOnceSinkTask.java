@@ -137,7 +137,7 @@ public final class ExactlyOnceSinkTask extends SinkTask {
         } catch (RuntimeException e) {
             disconnect();
             pollSoon();
-            if (Failures.passes(e) || Failures.isReplaced(e)) {
+            if (Failures.passesForSink(e)) {
                 LOG.warn("opening {} again: {}", settings.stream, e.getMessage());
                 Failures.pause();
             } else {

@@ -1,6 +1,8 @@
 package com.example.ledger.kafka;
 
 import com.example.ledger.LedgerException;
+import com.example.ledger.LedgerException.Reason;
+import com.example.ledger.RewoundException;
 import java.time.Duration;
 import org.apache.kafka.connect.errors.ConnectException;
 import org.apache.kafka.connect.errors.RetriableException;
@@ -9,6 +11,10 @@ import org.apache.kafka.connect.errors.RetriableException;
 final class Failures {
     /** The time between two attempts. */
     static final Duration PAUSE = Duration.ofMillis(200);
+
+    // The codes of docs/wire.md that have no reason of their own.
+    private static final int DEADLINE_EXCEEDED = 11;
+    private static final int WRITE_STALL = 35;
 
     private Failures() {}
 
@@ -20,13 +26,14 @@ final class Failures {
         return switch (e.reason()) {
             case UNAVAILABLE, TIMEOUT, NO_SPACE, PRODUCER_BUSY, FENCED, BATCHES_LOST, ABORTED, POSITION_FORGOTTEN,
                     WRONG_PARTITION, CONSUMER_MOVED -> true;
-            default -> false;
+            default -> e.code() == DEADLINE_EXCEEDED || e.code() == WRITE_STALL;
         };
     }
 
-    /** Reports whether another stream has the name now. A sink can fill that one, and a source cannot continue. */
-    static boolean isReplaced(RuntimeException failure) {
-        return failure instanceof LedgerException e && e.reason() == LedgerException.Reason.STREAM_CHANGED;
+    /** Is {@link #passes} for a sink. Unlike a source, it can continue in a stream that was replaced or restored. */
+    static boolean passesForSink(RuntimeException failure) {
+        boolean isReplaced = failure instanceof LedgerException e && e.reason() == Reason.STREAM_CHANGED;
+        return isReplaced || failure instanceof RewoundException || passes(failure);
     }
 
     static void pause() {

@@ -6,6 +6,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.common.TopicPartition;
@@ -60,8 +61,7 @@ final class Feed implements Destination.Writer, AutoCloseable {
 
     private void resume() {
         long first = topics.firstOffset(partition);
-        Checkpoint none = new Checkpoint(subject(), settings.numberOf(partition.topic()), first, first, List.of());
-        Checkpoint checkpoint = topics.committed(partition).flatMap(c -> Checkpoint.parse(c, subject())).orElse(none);
+        Checkpoint checkpoint = lastCheckpoint(first);
         start = Math.max(checkpoint.start(), settings.startOf(partition).offset());
         next = new Resumption(settings, partition, lanes, checkpoint).offset();
         refuseDropped(next, first);
@@ -72,6 +72,14 @@ final class Feed implements Destination.Writer, AutoCloseable {
                 storedEnd = Math.max(storedEnd, lane.end());
             }
         }
+    }
+
+    /** A commit without metadata is that of at-least-once delivery, whose records have no offsets. */
+    private Checkpoint lastCheckpoint(long first) {
+        Optional<OffsetAndMetadata> commit = topics.committed(partition);
+        long begin = commit.filter(c -> c.metadata().isEmpty()).map(OffsetAndMetadata::offset).orElse(first);
+        Checkpoint none = new Checkpoint(subject(), settings.numberOf(partition.topic()), begin, begin, List.of());
+        return commit.flatMap(c -> Checkpoint.parse(c, subject())).orElse(none);
     }
 
     private String subject() {

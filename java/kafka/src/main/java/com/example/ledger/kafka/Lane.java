@@ -91,7 +91,11 @@ final class Lane implements AutoCloseable {
             return;
         }
         lastSize = batch.size();
-        lastReceipt = batches() == 0 ? sendFirst() : producer.submit(batch);
+        try {
+            lastReceipt = batches() == 0 ? sendFirst() : producer.submit(batch);
+        } catch (LedgerException e) {
+            throw explained(e);
+        }
         batch.clear();
     }
 
@@ -112,11 +116,24 @@ final class Lane implements AutoCloseable {
     }
 
     void flush() {
-        if (lastReceipt != null) {
-            producer.flush(); // which throws the first failure, and not its consequence
-            lastSeq = lastReceipt.await() + lastSize - 1;
-            lastReceipt = null;
+        if (lastReceipt == null) {
+            return;
         }
+        try {
+            producer.flush(); // which throws the first failure, and not its consequence
+        } catch (LedgerException e) {
+            throw explained(e);
+        }
+        lastSeq = lastReceipt.await() + lastSize - 1;
+        lastReceipt = null;
+    }
+
+    /** A stream does not know an open producer after a restore to before its first batch. */
+    private RuntimeException explained(LedgerException failure) {
+        if (failure.reason() == LedgerException.Reason.PRODUCER_FORGOTTEN && batches() > 0) {
+            return new RetriableException(member.name() + " has lost all batches of the producer", failure);
+        }
+        return failure;
     }
 
     /** Notices a restore after a flush. The producer would notice it only with its next batch, which may never come. */

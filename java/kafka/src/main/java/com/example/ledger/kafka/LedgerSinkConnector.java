@@ -4,6 +4,8 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.function.Function;
+import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.config.Config;
 import org.apache.kafka.common.config.ConfigDef;
@@ -13,11 +15,19 @@ import org.apache.kafka.connect.sink.SinkConnector;
 
 /** Stores the messages of topics in a stream or partition set. */
 public final class LedgerSinkConnector extends SinkConnector {
+    private final Function<SinkSettings, Topics> askKafka;
+
     private Map<String, String> given;
     private boolean exactlyOnce = true;
 
     /** Is called by Connect. */
-    public LedgerSinkConnector() {}
+    public LedgerSinkConnector() {
+        this(Brokers::new);
+    }
+
+    LedgerSinkConnector(Function<SinkSettings, Topics> askKafka) {
+        this.askKafka = askKafka;
+    }
 
     @Override
     public String version() {
@@ -31,7 +41,20 @@ public final class LedgerSinkConnector extends SinkConnector {
 
     @Override
     public Config validate(Map<String, String> settings) {
-        return Settings.validate(config(), settings, SinkSettings::new);
+        return Settings.validate(config(), settings, this::parseAndPing);
+    }
+
+    /** A task would wait for wrong brokers without end. */
+    private SinkSettings parseAndPing(Map<String, String> settings) {
+        SinkSettings parsed = new SinkSettings(settings);
+        if (parsed.exactlyOnce) {
+            try (Topics topics = askKafka.apply(parsed)) {
+                topics.ping();
+            } catch (KafkaException e) {
+                throw new Settings.Refused(SinkSettings.BROKERS, Objects.toString(e.getCause(), e.getMessage()));
+            }
+        }
+        return parsed;
     }
 
     @Override

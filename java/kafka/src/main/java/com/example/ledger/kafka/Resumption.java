@@ -23,17 +23,20 @@ final class Resumption {
     private final TopicPartition partition;
     private final List<Lane> lanes;
     private final Checkpoint checkpoint;
+    private final int number;
 
     Resumption(SinkSettings settings, TopicPartition partition, List<Lane> lanes, Checkpoint checkpoint) {
         this.settings = settings;
         this.partition = partition;
         this.lanes = lanes;
         this.checkpoint = checkpoint;
+        number = settings.numberOf(partition.topic());
     }
 
     /** Returns the offset before which no lane lacks a message. */
     long offset() {
-        if (checkpoint.number() != settings.numberOf(partition.topic())) {
+        boolean hasStored = checkpoint.marks().stream().anyMatch(mark -> mark.batches() > 0);
+        if (hasStored && checkpoint.number() != number) {
             throw new ConnectException(partition + " was stored with the number " + checkpoint.number()
                     + ", and another would store it again. Set it back in " + SinkSettings.TOPIC_NUMBERS);
         }
@@ -48,10 +51,11 @@ final class Resumption {
 
     private long offsetOf(Lane lane, Mark mark) {
         if (lane.end() > 0 && lane.batches() == 0) {
-            throw new ConnectException(settings.stream + " has records with the topic number " + checkpoint.number()
+            throw new ConnectException(settings.stream + " has records with the topic number " + number
                     + " that the connector " + settings.connector + " has not stored from this " + partition
-                    + ". The topic was recreated, or another topic or connector has used the number. To store this "
-                    + "topic from its start, give it an unused number in " + SinkSettings.TOPIC_NUMBERS);
+                    + ". The topic was recreated, or another topic or connector has used the number. Give a renamed "
+                    + "connector its old name. To store this topic from its start, give it an unused number in "
+                    + SinkSettings.TOPIC_NUMBERS);
         }
         if (lane.end() == 0 && lane.batches() > 0) {
             return offsetWithoutRecords(lane, mark);

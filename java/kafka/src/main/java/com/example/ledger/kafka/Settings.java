@@ -29,7 +29,7 @@ abstract class Settings {
     static final String VERSION = Objects.toString(Settings.class.getPackage().getImplementationVersion(), "unknown");
 
     /** Connect's REST call waits for a validation. */
-    private static final Duration VALIDATION_TIMEOUT = Duration.ofSeconds(5);
+    static final Duration VALIDATION_TIMEOUT = Duration.ofSeconds(30);
 
     final AbstractConfig values;
     final String connector;

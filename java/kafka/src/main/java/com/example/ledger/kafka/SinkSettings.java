@@ -27,6 +27,7 @@ final class SinkSettings extends Settings {
     static final String OPTIONAL_FIELDS = "ledger.optional.fields";
     static final String KAFKA = "ledger.kafka.";
     static final String BROKERS = KAFKA + "bootstrap.servers";
+    static final String ISOLATION = "consumer.override.isolation.level";
 
     private static final String EXACTLY_ONCE = "exactly-once";
     private static final String AT_LEAST_ONCE = "at-least-once";
@@ -61,6 +62,9 @@ final class SinkSettings extends Settings {
         }
         if (values.getList(BROKERS).isEmpty()) {
             throw new Refused(BROKERS, "exactly-once delivery needs the brokers of the worker");
+        }
+        if (!given.containsKey(ISOLATION)) {
+            throw new Refused(ISOLATION, "set it to read_committed, or Connect delivers aborted transactions too");
         }
         parseNumbers(given.getOrDefault("topics", ""));
         parseStarts();

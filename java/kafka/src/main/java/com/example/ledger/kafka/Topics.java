@@ -6,6 +6,9 @@ import org.apache.kafka.common.TopicPartition;
 
 /** What the sink must know of Kafka, and Connect does not tell a task. */
 interface Topics extends AutoCloseable {
+    /** Fails soon unless the brokers answer. */
+    void ping();
+
     /** Returns what tells a topic from an earlier one of the same name. */
     String id(String topic);
 

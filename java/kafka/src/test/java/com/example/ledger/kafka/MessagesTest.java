@@ -28,7 +28,7 @@ class MessagesTest {
         Schema schema = Schema.parse("ns " + field + " kafka_offset:u64");
         SinkSettings settings = new SinkSettings(Map.of(Settings.LOCATION, "unused", Settings.STREAM, "fills",
                 "topics", "east", SinkSettings.BROKERS, "unused", SinkSettings.IGNORED_FIELDS, ignored,
-                SinkSettings.OPTIONAL_FIELDS, optional));
+                SinkSettings.OPTIONAL_FIELDS, optional, SinkSettings.ISOLATION, "read_committed"));
         Batch batch = new Batch(schema);
         new Messages(settings, schema).convert(message, batch);
         return batch;

@@ -21,7 +21,7 @@ class SettingsTest extends WithSink {
     }
 
     private String sink(String... more) {
-        return problems(new LedgerSinkConnector(), settings(more));
+        return problems(new LedgerSinkConnector(unused -> kafka), settings(more));
     }
 
     private String source(String stream, String... more) {
@@ -51,6 +51,14 @@ class SettingsTest extends WithSink {
         assertContains("seq:u64 cannot hold offsets", sink("ledger.offset.field=seq"));
         assertContains("only exactly-once", sink("ledger.delivery=at-least-once", "ledger.offset.field=n"));
         assertStops("ledger.start.offsets", () -> new LedgerSinkConnector().alterOffsets(settings(), Map.of(EAST, 5L)));
+    }
+
+    @Test
+    void settingsForKafka() {
+        Map<String, String> settings = settings("ledger.kafka.bootstrap.servers=127.0.0.1"); // which lacks a port
+        assertContains("ledger.kafka.bootstrap.servers: ", problems(new LedgerSinkConnector(), settings));
+        settings.remove(SinkSettings.ISOLATION);
+        assertContains("set it to read_committed", problems(new LedgerSinkConnector(), settings));
     }
 
     @Test

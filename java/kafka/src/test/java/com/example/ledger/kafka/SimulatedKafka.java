@@ -43,6 +43,9 @@ final class SimulatedKafka implements Topics {
     }
 
     @Override
+    public void ping() {}
+
+    @Override
     public String id(String topic) {
         return ids.computeIfAbsent(topic, unused -> UUID.randomUUID().toString());
     }

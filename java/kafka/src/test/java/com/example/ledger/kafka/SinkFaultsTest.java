@@ -105,7 +105,12 @@ class SinkFaultsTest extends WithSink {
         create("");
         server.backUp("fills");
         produce(EAST, 20);
-        worker().drain().close();
+        SinkWorker running = worker().drain();
+        server.restore("fills");
+        produce(EAST, 5);
+        running.drain().close();
+        assertAllStoredOnce();
+
         server.restore("fills");
         worker().drain().close();
         assertAllStoredOnce();
@@ -273,6 +278,8 @@ class SinkFaultsTest extends WithSink {
         SinkWorker first = worker();
         partitions = List.of(west);
         SinkWorker second = worker("name=other", "topics=west"); // while the stream is still empty
+        second.poll(0);
+        second.commit();
         first.drain();
         assertStops("another topic or connector has used the number", second::drain);
         worker("name=other", "topics=west", "ledger.topic.numbers=west:1").drain();
@@ -298,6 +305,11 @@ class SinkFaultsTest extends WithSink {
         server.run("create", "fills", "--field n:i64 --field sym:u8 --strings sym --capacity 64 " + SET);
         produce(EAST, 500);
         worker("ledger.delivery=at-least-once").drain();
+        assertAllStoredOnce();
+
+        server.run("alter", "fills", "--add kafka_offset:u64");
+        produce(EAST, 5);
+        worker().drain();
         assertAllStoredOnce();
     }
 }

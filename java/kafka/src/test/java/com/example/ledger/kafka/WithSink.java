@@ -49,6 +49,7 @@ abstract class WithSink extends WithServer {
         all.putIfAbsent("topics", "east");
         if (!all.containsKey(SinkSettings.DELIVERY)) {
             all.putIfAbsent(SinkSettings.BROKERS, "127.0.0.1:1"); // the simulation takes their place
+            all.put(SinkSettings.ISOLATION, "read_committed");
         }
         return all;
     }
