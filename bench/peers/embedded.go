@@ -3,28 +3,30 @@ package main
 import (
 	"path/filepath"
 	"slices"
+
+	"example.com/ledger/internal/testkit/rig"
 )
 
 // An embeddedSystem is a journal in its worker's process.
 type embeddedSystem struct {
 	name     string
-	writer   *process
-	follower *process // nil if another process cannot read the journal while it is written
+	writer   *rig.Process
+	follower *rig.Process // nil if another process cannot read the journal while it is written
 }
 
 // compareEmbedded keeps all workers running, since none has a busy thread while its journal is closed. They take turns
 // within each round, in alternating order.
 func (r *run) compareEmbedded() error {
-	g := r.newGroup()
+	g := rig.NewGroup(r.ctx, r.dir)
 	followed := func(name string, command ...string) embeddedSystem {
-		return embeddedSystem{name, g.start(command...), g.start(command...)}
+		return embeddedSystem{name, g.Start(command...), g.Start(command...)}
 	}
 	systems := []embeddedSystem{
 		followed(ledgerStore, r.programs.worker, "store", "store"),
 		followed(ledgerStream, r.programs.worker, "stream", "stream"),
 	}
 	if r.peers {
-		archive := g.start(r.programs.peer("archive", "archive", filepath.Join(r.sharedMemory, "archive"))...)
+		archive := g.Start(r.programs.peer("archive", "archive", filepath.Join(r.sharedMemory, "archive"))...)
 		systems = append(systems, followed(chronicle, r.programs.peer("chronicle", "chronicle")...),
 			embeddedSystem{name: aeronArchive, writer: archive})
 	}
@@ -37,35 +39,38 @@ func (r *run) compareEmbedded() error {
 		}
 		slices.Reverse(systems)
 	}
-	return g.end()
+	return g.End()
 }
 
-func (s embeddedSystem) measure(g *group, records int, to *results) {
+func (s embeddedSystem) measure(g *rig.Group, records int, to *results) {
 	w := s.writer
 	begin := func(synced int) {
-		w.ask("create", synced)
-		g.settle()
+		w.Ask("create", synced)
+		settle(g)
 	}
 	begin(0)
-	to.add(singleAppends, s.name, w.ask("append", records, 1))
-	w.ask("close")
-	to.add(reads, s.name, w.ask("read", records))
+	to.add(singleAppends, s.name, w.Ask("append", records, 1))
+	w.Ask("close")
+	to.add(reads, s.name, w.Ask("read", records))
 
 	begin(0)
-	to.add(batchAppends, s.name, w.ask("append", records, batch))
-	to.add(closing, s.name, w.ask("close"))
+	to.add(batchAppends, s.name, w.Ask("append", records, batch))
+	to.add(closing, s.name, w.Ask("close"))
 
 	begin(1)
-	to.add(syncedAppends, s.name, w.ask("append", records/2000, 1))
-	w.ask("close")
+	to.add(syncedAppends, s.name, w.Ask("append", records/2000, 1))
+	w.Ask("close")
 
 	if s.follower != nil {
 		const gap = 10_000 // nanoseconds
 		paced := records / 100
 		begin(0)
-		s.follower.ask("follow", paced)
-		w.ask("pace", paced, gap)
-		to.add(delay, s.name, s.follower.answer())
-		w.ask("close")
+		s.follower.Ask("follow", paced)
+		w.Ask("pace", paced, gap)
+		to.add(delay, s.name, s.follower.Answer())
+		w.Ask("close")
 	}
 }
+
+// settle writes the dirty pages of one measurement, so that the next does not pay for them.
+func settle(g *rig.Group) { g.Finish("sync", "--file-system", g.Dir) }

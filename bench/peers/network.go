@@ -3,12 +3,14 @@ package main
 import (
 	"fmt"
 	"time"
+
+	"example.com/ledger/internal/testkit/rig"
 )
 
 // A networkSystem is a server or cluster. Only one runs at a time, because an idle one still takes processor time.
 type networkSystem struct {
 	name  string
-	start func(r *run, g *group, nodes int) (client *process)
+	start func(r *run, g *rig.Group, nodes int) (client *rig.Process)
 	jvm   bool
 }
 
@@ -48,7 +50,7 @@ func (r *run) compareOnNetwork(nodes int, systems []networkSystem, durabilities 
 		if s.jvm && !r.peers {
 			continue
 		}
-		g := r.newGroup()
+		g := rig.NewGroup(r.ctx, r.dir)
 		client := s.start(r, g, nodes)
 		round := func(lasts time.Duration, to *results) {
 			for _, rows := range durabilities {
@@ -56,27 +58,27 @@ func (r *run) compareOnNetwork(nodes int, systems []networkSystem, durabilities 
 			}
 		}
 		round(r.lasts/4, new(results))
-		for began := time.Now(); s.jvm && g.err == nil && time.Since(began) < time.Duration(nodes)*r.warmUp; {
+		for began := time.Now(); s.jvm && g.Err() == nil && time.Since(began) < time.Duration(nodes)*r.warmUp; {
 			round(r.lasts/2, new(results))
 		}
 		for range r.rounds {
 			round(r.lasts, &r.results)
 		}
-		if err := g.end(); err != nil {
+		if err := g.End(); err != nil {
 			return fmt.Errorf("%s: %w", s.name, err)
 		}
 	}
 	return nil
 }
 
-func (rows networkRows) measure(client *process, system string, lasts time.Duration, to *results) {
+func (rows networkRows) measure(client *rig.Process, system string, lasts time.Duration, to *results) {
 	measure := func(words ...any) float64 {
-		client.group.settle()
-		figure := client.ask(words...)
-		client.ask("check")
+		settle(client.Group)
+		figure := client.Ask(words...)
+		client.Ask("check")
 		return figure
 	}
-	client.ask("create", rows.synced)
+	client.Ask("create", rows.synced)
 	to.add(rows.waiting, system, measure("wait", lasts.Milliseconds()))
 	to.add(rows.singles, system, measure("send", lasts.Milliseconds(), 1))
 	to.add(rows.batches, system, measure("send", lasts.Milliseconds(), batch))

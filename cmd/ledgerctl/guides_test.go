@@ -27,6 +27,7 @@ var ownTests = map[string]string{
 	"docs/drop-copy.md":         "TestGuide in importer/dropcopy",
 	"docs/install.md":           ".ci/dist-test",
 	"docs/java.md":              "TestInstalledClient in examples/java",
+	"docs/kafka.md":             "TestConnect in internal/testkit/kafka",
 	"docs/reference/presets.md": "TestImportPage in internal/cli",
 	"docs/sql-http.md":          "recipes_test.go",
 }

@@ -23,6 +23,11 @@
       <artifactId>ledger-client</artifactId>
     </dependency>
     <dependency>
+      <groupId>org.apache.kafka</groupId>
+      <artifactId>connect-api</artifactId>
+      <version>${kafka.version}</version>
+    </dependency>
+    <dependency>
       <groupId>org.quickfixj</groupId>
       <artifactId>quickfixj-core</artifactId>
       <version>2.3.1</version>
@@ -37,6 +42,7 @@
           <compileSourceRoots>
             <root>${repository.root}/examples/java/src/main/java</root>
             <root>${repository.root}/bench/clients</root>
+            <root>${repository.root}/bench/kafka</root>
           </compileSourceRoots>
         </configuration>
       </plugin>
