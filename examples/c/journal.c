@@ -39,7 +39,8 @@ int main(int argc, char **argv) {
     }
     uint64_t count = strtoull(argv[2], NULL, 10), stored;
     ledger_handle db = check(ledger_open(argv[1], NULL, &error));
-    ledger_handle orders = check(ledger_ensure(db, "orders", &order_layout, LEDGER_OPTIONS("append_time=true"), &error));
+    const char *const *settings = LEDGER_OPTIONS("append_time=true");
+    ledger_handle orders = check(ledger_ensure(db, "orders", &order_layout, settings, &error));
     /* The takeover comes first, so that no earlier gateway can add to what is recovered. */
     ledger_handle gateway = check(ledger_producer(orders, "gateway", LEDGER_OPTIONS("takeover=true"), &stored, &error));
     report(orders, "recovered");

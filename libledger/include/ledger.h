@@ -245,7 +245,7 @@ int64_t ledger_flush(ledger_handle producer, int64_t timeout, ledger_error *erro
  *   last=N, limit=N, reverse=true
  *   follow=true         continues with new records; with last=0 it reads only those
  *   cursor=TEXT         continues after ledger_cursor; give the other options again, except from, to and last
- *   amendments=apply|ignore   gives the net records after busts and corrections, or the stored ones without a warning */
+ *   amendments=apply|ignore   the net records after busts and corrections, or the stored ones without a warning */
 ledger_handle ledger_scan(ledger_handle stream, const char *const *options, ledger_error *error);
 
 /* Opens a reader that follows the stream from the stored position of a name. It starts at the first ledger_next, and
@@ -300,7 +300,8 @@ template <class T> constexpr uint32_t ledger_type_of() {
     if constexpr (std::is_enum_v<T>) {
         return ledger_type_of<std::underlying_type_t<T>>();
     } else if constexpr (std::is_array_v<T>) {
-        return std::is_same_v<Element, char> || std::is_same_v<Element, unsigned char> ? LEDGER_BYTES : LEDGER_OTHER_TYPE;
+        bool bytes = std::is_same_v<Element, char> || std::is_same_v<Element, unsigned char>;
+        return bytes ? LEDGER_BYTES : LEDGER_OTHER_TYPE;
     } else if constexpr (!std::is_integral_v<T> || std::is_same_v<T, bool> || std::is_same_v<T, char>) {
         return LEDGER_OTHER_TYPE;
     } else {

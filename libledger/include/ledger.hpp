@@ -209,9 +209,10 @@ public:
     int64_t send(const Row &row) const { return send(&row, 1); }
 
     Ranges wait(int64_t ticket, Timeout timeout = forever) const {
-        for (Ranges ranges(2);; ranges.resize(8 * ranges.size())) {
+        int64_t limit = detail::c_timeout(timeout);
+        for (Ranges ranges(2);; ranges.resize(8 * ranges.size())) { // a second wait for a ticket gives the same
             ledger_error e;
-            int64_t result = ledger_wait(handle(), ticket, ranges.data(), ranges.size(), detail::c_timeout(timeout), &e);
+            int64_t result = ledger_wait(handle(), ticket, ranges.data(), ranges.size(), limit, &e);
             if (ranges.back().end == 0) {
                 return detail::filled(result, e, std::move(ranges));
             }

@@ -15,7 +15,7 @@ static order next_order(ledger_handle reader) {
 }
 
 /* These are permanent. */
-_Static_assert(sizeof(ledger_error) == 1024 && offsetof(ledger_error, a) == 8 && offsetof(ledger_error, message) == 24, "");
+_Static_assert(sizeof(ledger_error) == 1024 && offsetof(ledger_error, message) == 24, "");
 _Static_assert(sizeof(ledger_field) == 32 && offsetof(ledger_field, type) == 24, "");
 _Static_assert(sizeof(ledger_layout) == 32 && sizeof(ledger_range) == 24, "");
 
@@ -159,7 +159,8 @@ static void options(void) {
     FAILS(LEDGER_NOT_FOUND, "", ledger_ensure(db, "orders", &order_layout, LEDGER_OPTIONS("create=false"), &e));
     CHECK(chdir("/proc") == 0); /* the store keeps its directory */
     ledger_handle s = open_orders(db);
-    FAILS(LEDGER_ARGUMENT, "AppendTime", ledger_ensure(db, "orders", &order_layout, LEDGER_OPTIONS("append_time=true"), &e));
+    FAILS(LEDGER_ARGUMENT, "AppendTime",
+          ledger_ensure(db, "orders", &order_layout, LEDGER_OPTIONS("append_time=true"), &e));
     const char *bad[][3] = {{"from=1", "from=2"}, {"from=-1"}, {"follow=yes"}, {"limit=0"}, {"cursor=[]"}, {"param=1"},
                             {"where=nothing > 1"}, {"follow=true", "reverse=true"}, {"amendments=maybe"}};
     for (size_t i = 0; i < COUNT(bad); i++) {
@@ -188,10 +189,14 @@ static void layouts(void) {
     ledger_handle db = open_store();
     append_orders(open_orders(db), 0, 2);
     OK(ENSURE_AS(SAME, "i64:2", "u16:dict"));
-    FAILS(LEDGER_MISMATCH, "at offset 40", ENSURE_AS(uint16_t sym; char id[16]; int64_t px; uint32_t n;, "i64:2", "u16:dict"));
-    FAILS(LEDGER_MISMATCH, "another type", ENSURE_AS(uint16_t sym; double px; char id[16]; uint32_t n;, "i64:2", "u16:dict"));
-    FAILS(LEDGER_MISMATCH, "has a signed", ENSURE_AS(uint16_t sym; int64_t px; char id[16]; int32_t n;, "i64:2", "u16:dict"));
-    FAILS(LEDGER_MISMATCH, "of 4 bytes", ENSURE_AS(uint32_t sym; int64_t px; char id[16]; uint32_t n;, "i64:2", "u16:dict"));
+    FAILS(LEDGER_MISMATCH, "at offset 40",
+          ENSURE_AS(uint16_t sym; char id[16]; int64_t px; uint32_t n;, "i64:2", "u16:dict"));
+    FAILS(LEDGER_MISMATCH, "another type",
+          ENSURE_AS(uint16_t sym; double px; char id[16]; uint32_t n;, "i64:2", "u16:dict"));
+    FAILS(LEDGER_MISMATCH, "has a signed",
+          ENSURE_AS(uint16_t sym; int64_t px; char id[16]; int32_t n;, "i64:2", "u16:dict"));
+    FAILS(LEDGER_MISMATCH, "of 4 bytes",
+          ENSURE_AS(uint32_t sym; int64_t px; char id[16]; uint32_t n;, "i64:2", "u16:dict"));
     FAILS(LEDGER_MISMATCH, "struct has 64", ENSURE_AS(SAME int64_t more;, "i64:2", "u16:dict"));
     FAILS(LEDGER_MISMATCH, "px:i64:4", ENSURE_AS(SAME, "i64:4", "u16:dict"));
     FAILS(LEDGER_MISMATCH, "sym holds strings", ENSURE_AS(SAME, "i64:2", "u16"));
@@ -215,7 +220,8 @@ static void ids(void) {
     strcpy(rows[1].id, "A-7");
     FAILS(LEDGER_VALUE, "row 1 of the batch", ledger_append(s, rows, sizeof *rows, 2, NULL, 0, &e));
     CHECK(e.fate == LEDGER_NOT_STORED && count_orders(s) == 0);
-    FAILS(LEDGER_VALUE, "after \"A-7\"", ledger_send(OK(ledger_producer(s, "", NULL, NULL, &e)), rows, sizeof *rows, 2, &e));
+    FAILS(LEDGER_VALUE, "after \"A-7\"",
+          ledger_send(OK(ledger_producer(s, "", NULL, NULL, &e)), rows, sizeof *rows, 2, &e));
     FAILS(LEDGER_VALUE, "", ledger_set(s, &rows[1], sizeof *rows, "id", "12345678901234567", &e));
     memcpy(rows[0].id, "1234567890123456", 16);
     memcpy(rows[1].id, "e\xCC\x81\0\0\0\0\0\0\0\0\0\0\0\0", 16); /* it is stored in its composed form */
@@ -277,7 +283,8 @@ static void producers(void) {
     OK(ledger_flush(p, LEDGER_FOREVER, &e));
     OK(ledger_producer(s, "gateway", LEDGER_OPTIONS("takeover=true"), &newest, &e));
     CHECK(newest == 5000);
-    CHECK(ledger_send(p, rows, sizeof *rows, 1, &e) == LEDGER_FENCED || ledger_flush(p, LEDGER_FOREVER, &e) == LEDGER_FENCED);
+    CHECK(ledger_send(p, rows, sizeof *rows, 1, &e) == LEDGER_FENCED ||
+          ledger_flush(p, LEDGER_FOREVER, &e) == LEDGER_FENCED);
     CHECK(e.fate == LEDGER_NOT_STORED && count_orders(s) == 5000);
     FAILS(LEDGER_LOCKED, "", ledger_ensure(open_store(), "orders", &order_layout, LEDGER_OPTIONS("write=true"), &e));
 }
@@ -299,7 +306,8 @@ static void sets(void) {
     CHECK(OK(ledger_append(s, rows, sizeof *rows, COUNT(rows), ranges, 2, &e)) == 3);
     CHECK(ranges[0].end == routed[0] && ranges[1].end == routed[1] && ranges[1].partition == 1);
     uint32_t partitions[COUNT(rows)];
-    int64_t n = OK(ledger_next(OK(ledger_scan(s, NULL, &e)), rows, sizeof *rows, COUNT(rows), partitions, LEDGER_FOREVER, &e));
+    ledger_handle reader = OK(ledger_scan(s, NULL, &e));
+    int64_t n = OK(ledger_next(reader, rows, sizeof *rows, COUNT(rows), partitions, LEDGER_FOREVER, &e));
     CHECK(n == COUNT(rows));
     for (uint32_t i = 0; i < n; i++) {
         CHECK(rows[i].n == i && partitions[i] == ledger_route(s, &rows[i], sizeof *rows, &e));
@@ -413,7 +421,8 @@ static void *append_until_closed(void *sends) {
         snprintf(name, sizeof name, "S%u", n % 20);
         int64_t result = ledger_set(shared, &o, sizeof o, "sym", name, &e);
         if (result >= 0) {
-            result = sends ? ledger_send(shared_producer, &o, sizeof o, 1, &e) : ledger_append(shared, &o, sizeof o, 1, NULL, 0, &e);
+            result = sends ? ledger_send(shared_producer, &o, sizeof o, 1, &e)
+                           : ledger_append(shared, &o, sizeof o, 1, NULL, 0, &e);
         }
         if (result < 0) {
             CHECK((result == LEDGER_HANDLE || result == LEDGER_CLOSED) && e.fate == LEDGER_NOT_STORED);

@@ -37,7 +37,8 @@ template <class Price> struct Quote {
 
 template <class Price> const ledger_layout &ledger_layout_of(const Quote<Price> *) {
     static const ledger_field fields[] = {LEDGER_FIELD(Quote<Price>, seq, "u64"), LEDGER_FIELD(Quote<Price>, ts, "i64"),
-                                          LEDGER_FIELD(Quote<Price>, px, "i64:2"), LEDGER_FIELD(Quote<Price>, side, "u8")};
+                                          LEDGER_FIELD(Quote<Price>, px, "i64:2"),
+                                          LEDGER_FIELD(Quote<Price>, side, "u8")};
     static const ledger_layout layout = LEDGER_LAYOUT(Quote<Price>, "ns", fields);
     return layout;
 }

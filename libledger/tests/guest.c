@@ -157,7 +157,8 @@ static const char *const set_options[] = {"partitions=2", "key=n", "write=true",
 
 /* Takes each kind of lock. */
 static void lock_all(void) {
-    ledger_handle db = open_store(), s = OK(ledger_ensure(db, "orders", &order_layout, LEDGER_OPTIONS("write=true"), &e));
+    ledger_handle db = open_store();
+    ledger_handle s = OK(ledger_ensure(db, "orders", &order_layout, LEDGER_OPTIONS("write=true"), &e));
     OK(ledger_ensure(db, "set", &order_layout, set_options, &e));
     append_orders(s, 0, 1);
     order o;
@@ -249,7 +250,8 @@ static void file_limit(void) {
 /* Calls ledger_open in a copy of the loader, beside which a command has put an engine, and unloads the copy. */
 static int64_t open_in_copy(const char *directory, const char *command) {
     char line[256];
-    snprintf(line, sizeof line, "mkdir %s && cd %s && cp \"$LIBLEDGER/lib/libledger.so.1\" . && %s", directory, directory, command);
+    snprintf(line, sizeof line, "mkdir %s && cd %s && cp \"$LIBLEDGER/lib/libledger.so.1\" . && %s", directory,
+          directory, command);
     CHECK(system(line) == 0);
     snprintf(line, sizeof line, "./%s/libledger.so.1", directory);
     void *copy = dlopen(line, RTLD_NOW | RTLD_LOCAL);

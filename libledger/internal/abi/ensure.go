@@ -101,7 +101,7 @@ func checkSymbolic(ctx context.Context, s *store.Stream, symbolic []string) erro
 	return nil
 }
 
-// refuseNumbers fails if a field without strings has a value other than 0, which its first string would then seem to be.
+// refuseNumbers fails if a field without strings has a value other than 0, which would later be taken for a code.
 func refuseNumbers(ctx context.Context, s *store.Stream, field string) error {
 	r := store.ScanRequest{Where: field + " != 0", Limit: 1, OnNote: func(string) {}}
 	for step := range s.Scan(ctx, r) { // an error proves nothing
