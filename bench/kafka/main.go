@@ -22,13 +22,13 @@ import (
 )
 
 var (
-	messages = flag.Int("messages", 500_000, "messages in the topic")
+	messages = flag.Int("messages", 400_000, "messages in the topic")
 	rounds   = flag.Int("rounds", 5, "rounds after the warm-up, of which the median is shown")
 	dir      = flag.String("dir", "data", "for the topic and the streams; it must be on a disk")
 )
 
 // warmUps are the rounds in which the JVMs still compile.
-const warmUps = 2
+const warmUps = 4
 
 // A run is the processes of the benchmark.
 type run struct {
