@@ -14,6 +14,7 @@ import (
 	"testing"
 	"unsafe"
 
+	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/retention"
 	"example.com/ledger/shapes"
 	"example.com/ledger/store"
@@ -122,6 +123,7 @@ func TestConstantsAreThoseOfTheHeader(t *testing.T) {
 
 // Each pair of neighbouring bytes takes all values, behind text and before zeros or text.
 func TestAllPlain(t *testing.T) {
+	longtest.Sequential(t)
 	isPlain := func(id []byte) bool {
 		return !slices.ContainsFunc(bytes.TrimRight(id, "\x00"), func(b byte) bool { return b < ' ' || b > '~' })
 	}
