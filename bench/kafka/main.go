@@ -85,8 +85,9 @@ func (r *run) start(root string) {
 	r.connect = r.StartConnect(root, "-Xms1g", "-Xmx1g", "-XX:+UseParallelGC")
 	r.ledger = r.StartLedger(r.ledgerctl, "server", 1)
 	classes := filepath.Join("plugins", "bench")
+	sources := filepath.Join(root, "bench", "kafka")
 	r.Finish("javac", "-proc:none", "-cp", filepath.Join(root, "bin", "kafka", "*"), "-d", classes,
-		filepath.Join(root, "bench", "kafka", "Discarding.java"), filepath.Join(root, "bench", "kafka", "Stopwatch.java"))
+		filepath.Join(sources, "Discarding.java"), filepath.Join(sources, "Stopwatch.java"))
 	services := filepath.Join(classes, "META-INF", "services")
 	r.Fail(os.MkdirAll(filepath.Join(r.Dir, services), 0o700))
 	r.Write(filepath.Join(services, "org.apache.kafka.connect.sink.SinkConnector"), "bench.Discarding")
@@ -104,9 +105,9 @@ func (r *run) start(root string) {
 
 // storeRate measures until a new stream has synced all messages.
 func (r *run) storeRate(name string) float64 {
-	url := r.ledger.URL + "/" + name
-	r.Finish(append([]string{r.ledgerctl, "create", url}, strings.Fields(`--field px:i64:2 --field exec_id:char16
-		--field kafka_offset:u64 --field account:u32 --field qty:u32 --field sym:u16 --field side:u8 --strings sym`)...)...)
+	fields := strings.Fields(`--field px:i64:2 --field exec_id:char16 --field kafka_offset:u64
+		--field account:u32 --field qty:u32 --field sym:u16 --field side:u8 --strings sym`)
+	r.Finish(append([]string{r.ledgerctl, "create", r.ledger.URL + "/" + name}, fields...)...)
 	settings := map[string]string{"connector.class": "com.example.ledger.kafka.LedgerSinkConnector",
 		"ledger.location": r.ledger.URL, "ledger.stream": name, "ledger.token": rig.Token,
 		"ledger.kafka.bootstrap.servers": r.connect.Broker}

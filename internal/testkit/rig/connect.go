@@ -82,7 +82,8 @@ func (c *Connect) StartWorker(settings string) *Worker {
 	w := &Worker{Address: c.group.Addresses(1)[0]}
 	file := fmt.Sprintf("worker%d.properties", len(c.group.processes))
 	c.group.Write(file, fmt.Sprintf(workerSettings, c.Broker, w.Address)+settings)
-	w.Process = c.group.Start(slices.Concat(c.Java, []string{"org.apache.kafka.connect.cli.ConnectDistributed", file})...)
+	command := slices.Concat(c.Java, []string{"org.apache.kafka.connect.cli.ConnectDistributed", file})
+	w.Process = c.group.Start(command...)
 	return w
 }
 
