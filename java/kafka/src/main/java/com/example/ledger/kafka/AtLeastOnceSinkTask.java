@@ -60,8 +60,11 @@ public final class AtLeastOnceSinkTask extends SinkTask {
         }
 
         @Override
-        public void add(SinkRecord message, Batch record, int partition) {
-            batch.add(record, 0);
+        public void mark(SinkRecord message, Batch converted) {}
+
+        @Override
+        public void add(SinkRecord message, Batch from, int record, int partition) {
+            batch.add(from, record);
         }
 
         @Override

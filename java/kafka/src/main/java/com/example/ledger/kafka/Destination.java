@@ -5,6 +5,7 @@ import com.example.ledger.Field;
 import com.example.ledger.Ledger;
 import com.example.ledger.LedgerException;
 import com.example.ledger.LedgerStream;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import org.apache.kafka.connect.errors.DataException;
@@ -19,8 +20,11 @@ final class Destination implements AutoCloseable {
         /** Reports whether a message is known to be stored. */
         boolean has(SinkRecord message);
 
-        /** Copies a batch's only record, or refuses it with an IllegalArgumentException. */
-        void add(SinkRecord message, Batch record, int partition);
+        /** Puts a message's origin into the last record of a batch. */
+        void mark(SinkRecord message, Batch batch);
+
+        /** Copies a record, or refuses it with an IllegalArgumentException. */
+        void add(SinkRecord message, Batch from, int record, int partition);
 
         /** Sends the records that were added. */
         void send();
@@ -39,6 +43,8 @@ final class Destination implements AutoCloseable {
     private final Messages messages;
     private final DeadLetters deadLetters;
     private final Batch record;
+    private final Batch unrouted;
+    private final List<SinkRecord> unroutedMessages = new ArrayList<>();
     private final int batchMax;
     private boolean schemaConfirmed; // during this call of write
 
@@ -56,6 +62,7 @@ final class Destination implements AutoCloseable {
         messages = new Messages(settings, stream.schema());
         deadLetters = new DeadLetters(reporter);
         record = stream.newBatch();
+        unrouted = stream.newBatch();
         batchMax = members.stream().mapToInt(LedgerStream::batchMax).min().orElseThrow();
     }
 
@@ -64,7 +71,10 @@ final class Destination implements AutoCloseable {
         schemaConfirmed = false;
         for (int start = 0; start < all.size(); start += batchMax) {
             try {
-                all.subList(start, Math.min(all.size(), start + batchMax)).forEach(message -> add(message, writer));
+                for (SinkRecord message : all.subList(start, Math.min(all.size(), start + batchMax))) {
+                    convert(message, writer);
+                }
+                route(writer);
             } catch (DataException stop) {
                 send(writer);
                 writer.flush();
@@ -79,29 +89,56 @@ final class Destination implements AutoCloseable {
         writer.send();
     }
 
-    private void add(SinkRecord message, Writer writer) {
+    private void convert(SinkRecord message, Writer writer) {
         if (writer.has(message)) {
             return;
         }
         try {
             messages.convert(message.value(), record);
-            writer.add(message, record, route());
         } catch (IllegalArgumentException e) {
-            confirmSchema();
-            deadLetters.add(message, e.getMessage().replaceFirst("^record 0, ", ""));
+            route(writer); // first, because the task may stop at this message
+            refuse(message, e.getMessage().replaceFirst("^record 0, ", ""));
+            return;
         }
+        writer.mark(message, record);
+        unrouted.add(record, 0);
+        unroutedMessages.add(message);
     }
 
-    /** It also stores the record's new strings, so a full dictionary refuses this record alone. */
-    private int route() {
+    /** Routing stores the new strings, in one request. If a dictionary is full, each record is routed by itself. */
+    private void route(Writer writer) {
+        int[] partitions = null;
         try {
-            return stream.route(record)[0];
+            partitions = partitionsOf(unrouted);
+        } catch (IllegalArgumentException someAreRefused) {
+            // The loop finds them.
+        }
+        for (int i = 0; i < unrouted.size(); i++) {
+            try {
+                int partition = partitions == null ? partitionsOf(record.clear().add(unrouted, i))[0] : partitions[i];
+                writer.add(unroutedMessages.get(i), unrouted, i, partition);
+            } catch (IllegalArgumentException e) {
+                refuse(unroutedMessages.get(i), e.getMessage());
+            }
+        }
+        unrouted.clear();
+        unroutedMessages.clear();
+    }
+
+    private int[] partitionsOf(Batch batch) {
+        try {
+            return stream.route(batch);
         } catch (LedgerException e) {
             if (e.reason() == LedgerException.Reason.INVALID || e.reason() == LedgerException.Reason.SCHEMA_MISMATCH) {
                 throw new IllegalArgumentException(e.getMessage(), e);
             }
             throw e;
         }
+    }
+
+    private void refuse(SinkRecord message, String reason) {
+        confirmSchema();
+        deadLetters.add(message, reason);
     }
 
     /** A message is not at fault if the stream has gained or widened its field meanwhile. */

@@ -1,6 +1,7 @@
 package com.example.ledger.kafka;
 
 import com.example.ledger.Batch;
+import com.example.ledger.Field;
 import com.example.ledger.LedgerStream;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -24,6 +25,8 @@ final class Feed implements Destination.Writer, AutoCloseable {
     private final SinkSettings settings;
     private final Topics topics;
     private final TopicPartition partition;
+    private final Field offsetField;
+    private final Origins origins;
     private final String topicId;
     private final List<Lane> lanes = new ArrayList<>();
     /** A bit for each offset after the resumption that a set already has, in words by offset / 64. */
@@ -38,6 +41,8 @@ final class Feed implements Destination.Writer, AutoCloseable {
         this.settings = settings;
         this.topics = topics;
         this.partition = partition;
+        offsetField = destination.offsetField;
+        origins = Origins.of(settings.numberOf(partition.topic()), partition);
         topicId = topics.id(partition.topic());
         try {
             openLanes(destination);
@@ -51,10 +56,9 @@ final class Feed implements Destination.Writer, AutoCloseable {
     /** The name has all that makes offsets comparable. So a producer without batches exposes a change of any part. */
     private void openLanes(Destination destination) {
         int number = settings.numberOf(partition.topic());
-        Origins origins = Origins.of(number, partition);
         String name = "kafka/" + settings.connector + "/" + number + "/" + topicId + "/" + partition.partition();
         for (LedgerStream<Map<String, Object>> member : destination.members) {
-            lanes.add(new Lane(member, destination.offsetField, origins, name));
+            lanes.add(new Lane(member, offsetField, origins, name));
         }
         lanes.forEach(Lane::load);
     }
@@ -147,13 +151,18 @@ final class Feed implements Destination.Writer, AutoCloseable {
     }
 
     @Override
-    public void add(SinkRecord message, Batch record, int member) {
+    public void mark(SinkRecord message, Batch batch) {
+        batch.putLong(offsetField, origins.valueOf(message.originalKafkaOffset()));
+    }
+
+    @Override
+    public void add(SinkRecord message, Batch from, int record, int member) {
         Lane lane = lanes.get(member);
         if (message.originalKafkaOffset() < lane.end()) {
             throw new IllegalArgumentException("partition " + member + " of " + settings.stream + " has later "
                     + "messages, and not this one. It was refused before, or retention or a restore has dropped it");
         }
-        lane.add(record, message.originalKafkaOffset());
+        lane.add(from, record, message.originalKafkaOffset());
     }
 
     @Override

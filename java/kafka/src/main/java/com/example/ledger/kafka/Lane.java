@@ -81,8 +81,8 @@ final class Lane implements AutoCloseable {
         }
     }
 
-    void add(Batch record, long offset) {
-        batch.add(record.putLong(field, origins.valueOf(offset)), 0);
+    void add(Batch from, int record, long offset) {
+        batch.add(from, record);
         end = offset + 1;
     }
 
