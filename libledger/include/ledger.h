@@ -241,7 +241,8 @@ int64_t ledger_flush(ledger_handle producer, int64_t timeout, ledger_error *erro
 /* Opens a reader of the records that exist now, by sequence number. Partitions are merged by ts.
  *
  *   from=SEQ, to=SEQ, since=TS, until=TS   half-open ranges; TS counts the stream's unit
- *   where=CONDITION     such as `sym == ? && qty > 100`, with one param=VALUE for each ?
+ *   where=CONDITION     such as `sym == ? && qty > 100`, with one param=VALUE for each ?; a field with "dict" is
+ *                       compared with strings, and not with symbols
  *   last=N, limit=N, reverse=true
  *   follow=true         continues with new records; with last=0 it reads only those
  *   cursor=TEXT         continues after ledger_cursor; give the other options again, except from, to and last

@@ -26,16 +26,9 @@ typedef const ledger_layout *in_layout;
     CALL(get, (int64_t h, in_rows row, size_t width, in_text field, char *text, size_t size, ledger_error *e),       \
          (h, row, width, field, text, size, e))                                                                      \
     CALL(route, (int64_t h, in_rows row, size_t width, ledger_error *e), (h, row, width, e))                         \
-    CALL(append,                                                                                                     \
-         (int64_t h, in_rows rows, size_t width, size_t count, ledger_range *ranges, size_t room, ledger_error *e),  \
-         (h, rows, width, count, ranges, room, e))                                                                   \
-    CALL(sync, (int64_t h, ledger_error *e), (h, e))                                                                 \
     CALL(producer, (int64_t h, in_text name, in_list options, uint64_t *newest, ledger_error *e),                    \
          (h, name, options, newest, e))                                                                              \
     CALL(send, (int64_t h, in_rows rows, size_t width, size_t count, ledger_error *e), (h, rows, width, count, e))   \
-    CALL(wait, (int64_t h, int64_t ticket, ledger_range *ranges, size_t room, int64_t timeout, ledger_error *e),     \
-         (h, ticket, ranges, room, timeout, e))                                                                      \
-    CALL(flush, (int64_t h, int64_t timeout, ledger_error *e), (h, timeout, e))                                      \
     CALL(scan, (int64_t h, in_list options, ledger_error *e), (h, options, e))                                       \
     CALL(consume, (int64_t h, in_text name, in_list options, ledger_error *e), (h, name, options, e))                \
     CALL(find, (int64_t h, in_text field, in_list ids, ledger_error *e), (h, field, ids, e))                         \
@@ -49,6 +42,17 @@ typedef const ledger_layout *in_layout;
     CALL(cell, (int64_t h, int64_t row, size_t column, char *text, size_t size, ledger_error *e),                    \
          (h, row, column, text, size, e))
 
-#define LEDGER_CALLS(CALL) CALL(version, (void), ()) LEDGER_OPEN_CALL(CALL) LEDGER_HANDLE_CALLS(CALL)
+/* These say what became of batches, also when the loader refuses them. */
+#define LEDGER_BATCH_CALLS(CALL)                                                                                     \
+    CALL(append,                                                                                                     \
+         (int64_t h, in_rows rows, size_t width, size_t count, ledger_range *ranges, size_t room, ledger_error *e),  \
+         (h, rows, width, count, ranges, room, e))                                                                   \
+    CALL(sync, (int64_t h, ledger_error *e), (h, e))                                                                 \
+    CALL(wait, (int64_t h, int64_t ticket, ledger_range *ranges, size_t room, int64_t timeout, ledger_error *e),     \
+         (h, ticket, ranges, room, timeout, e))                                                                      \
+    CALL(flush, (int64_t h, int64_t timeout, ledger_error *e), (h, timeout, e))
+
+#define LEDGER_CALLS(CALL) \
+    CALL(version, (void), ()) LEDGER_OPEN_CALL(CALL) LEDGER_HANDLE_CALLS(CALL) LEDGER_BATCH_CALLS(CALL)
 
 #endif

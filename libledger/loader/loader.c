@@ -50,6 +50,13 @@ __attribute__((format(printf, 3, 4))) static int64_t fail(ledger_error *e, int32
     return code;
 }
 
+static int64_t refuse(ledger_error *e) {
+    if (state == FORKED) {
+        return fail(e, LEDGER_PROCESS, "Ledger cannot run in the child of a fork: fork before ledger_open, or exec");
+    }
+    return fail(e, LEDGER_HANDLE, "the handle is not open: ledger_open has not succeeded in this process");
+}
+
 /* ---- fork ---- */
 
 /* Reports whether a descriptor holds a lock on the directory of a stream or set, or on one that is inside it. */
@@ -232,6 +239,10 @@ static int64_t load(ledger_error *e) {
     LEDGER_CALLS(RESOLVE)
     int64_t version = engine.version(); /* it waits until Go has started */
     setrlimit(RLIMIT_NOFILE, &files);   /* Go has raised it, which endangers a host that uses select */
+    if (version == LEDGER_PROCESS) {
+        state = FORKED;
+        return refuse(e);
+    }
     if (version < LEDGER_ABI_VERSION) {
         return fail(e, LEDGER_PROCESS, "%s is older than this library: install the engine of this release", path);
     }
@@ -255,13 +266,6 @@ static void move_handlers_to_signal_stack(void) {
 
 /* ---- The functions of ledger.h ---- */
 
-static int64_t refuse(ledger_error *e) {
-    if (state == FORKED) {
-        return fail(e, LEDGER_PROCESS, "Ledger cannot run in the child of a fork: fork before ledger_open, or exec");
-    }
-    return fail(e, LEDGER_HANDLE, "the handle is not open: ledger_open has not succeeded in this process");
-}
-
 int64_t ledger_version(void) { return LEDGER_ABI_VERSION; }
 
 ledger_handle ledger_open(const char *location, const char *const *options, ledger_error *e) {
@@ -280,3 +284,38 @@ ledger_handle ledger_open(const char *location, const char *const *options, ledg
 #define FORWARD(name, parameters, arguments) \
     int64_t ledger_##name parameters { return state == READY ? engine.name arguments : refuse(e); }
 LEDGER_HANDLE_CALLS(FORWARD)
+
+/* The parent of a fork may still store what it has sent, and ranges must not keep those of an earlier call. */
+static int64_t refuse_batch(int32_t fate, ledger_range *ranges, size_t room, ledger_error *e) {
+    if (ranges != NULL && room <= 1 << 30) { /* more is a negative number, as for the engine */
+        memset(ranges, 0, room * sizeof *ranges);
+    }
+    int64_t code = refuse(e);
+    if (e != NULL) {
+        e->fate = fate;
+    }
+    return code;
+}
+
+int64_t ledger_append(int64_t h, in_rows rows, size_t width, size_t count, ledger_range *ranges, size_t room,
+                      ledger_error *e) {
+    if (state != READY) {
+        return refuse_batch(LEDGER_NOT_STORED, ranges, room, e);
+    }
+    return engine.append(h, rows, width, count, ranges, room, e);
+}
+
+int64_t ledger_wait(int64_t h, int64_t ticket, ledger_range *ranges, size_t room, int64_t timeout, ledger_error *e) {
+    if (state != READY) {
+        return refuse_batch(LEDGER_IN_DOUBT, ranges, room, e);
+    }
+    return engine.wait(h, ticket, ranges, room, timeout, e);
+}
+
+int64_t ledger_flush(int64_t h, int64_t timeout, ledger_error *e) {
+    return state == READY ? engine.flush(h, timeout, e) : refuse_batch(LEDGER_IN_DOUBT, NULL, 0, e);
+}
+
+int64_t ledger_sync(int64_t h, ledger_error *e) {
+    return state == READY ? engine.sync(h, e) : refuse_batch(LEDGER_IN_DOUBT, NULL, 0, e);
+}

@@ -153,6 +153,26 @@ static void fork_after_open(void) {
     FAILS(LEDGER_LOCKED, "", ledger_ensure(open_store(), "orders", &order_layout, LEDGER_OPTIONS("write=true"), &e));
 }
 
+/* The parent stores the batch, so the child must not report that it is not stored. */
+static void fork_with_batches(void) {
+    ledger_handle s = open_orders(open_store()), p = OK(ledger_producer(s, "gateway", NULL, NULL, &e));
+    order o = make_order(s, 0);
+    int64_t ticket = OK(ledger_send(p, &o, sizeof o, 1, &e));
+    pid_t child = fork();
+    if (child == 0) {
+        ledger_range earlier[] = {{1, 2, 0}, {1, 2, 0}};
+        FAILS(LEDGER_PROCESS, "fork", ledger_append(s, &o, sizeof o, 1, &earlier[0], 1, &e));
+        CHECK(e.fate == LEDGER_NOT_STORED && earlier[0].end == 0);
+        FAILS(LEDGER_PROCESS, "fork", ledger_wait(p, ticket, &earlier[1], 1, 0, &e));
+        CHECK(e.fate == LEDGER_IN_DOUBT && earlier[1].end == 0);
+        CHECK(ledger_flush(p, 0, &e) == LEDGER_PROCESS && e.fate == LEDGER_IN_DOUBT);
+        CHECK(ledger_sync(s, &e) == LEDGER_PROCESS && e.fate == LEDGER_IN_DOUBT);
+        _exit(0);
+    }
+    exits_well(child);
+    CHECK(OK(ledger_wait(p, ticket, NULL, 0, LEDGER_FOREVER, &e)) == 1);
+}
+
 static const char *const set_options[] = {"partitions=2", "key=n", "write=true", NULL};
 
 /* Takes each kind of lock. */
@@ -272,11 +292,24 @@ static void copies(void) {
     CHECK(count_orders(open_orders(db)) == 1);
 }
 
+/* Each library in Rust has a loader of its own, which may be used first in a child. */
+static void fork_after_open_in_copy(void) {
+    OK(open_in_copy("first", "ln -s \"$LIBLEDGER/lib/libledger-engine.so.1\" ."));
+    pid_t child = fork();
+    if (child == 0) {
+        FAILS(LEDGER_PROCESS, "fork", ledger_open("data", NULL, &e));
+        _exit(0);
+    }
+    exits_well(child);
+    append_orders(open_orders(open_store()), 0, 1);
+}
+
 int main(int argc, char **argv) {
     static const test_case cases[] = {
         CASE(truncated_segment), CASE(null_pointer_in_host), CASE(handler_before_open), CASE(handler_between_opens),
         CASE(sigwait_after_open), CASE(no_signals_from_go), CASE(fork_after_open), CASE(child_outlives_writer),
-        CASE(pinned_thread), CASE(chosen_processors), CASE(file_limit), CASE(copies),
+        CASE(pinned_thread), CASE(chosen_processors), CASE(file_limit), CASE(copies), CASE(fork_with_batches),
+        CASE(fork_after_open_in_copy),
     };
     return run_cases(cases, COUNT(cases), argc > 1 ? argv[1] : NULL);
 }

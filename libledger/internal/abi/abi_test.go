@@ -14,10 +14,12 @@ import (
 	"testing"
 	"unsafe"
 
+	"example.com/ledger/evidence"
 	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/retention"
 	"example.com/ledger/shapes"
 	"example.com/ledger/store"
+	"example.com/ledger/store/audit"
 	"example.com/ledger/store/connect"
 	"example.com/ledger/stream"
 )
@@ -295,4 +297,71 @@ func TestConcurrentCallsAndClose(t *testing.T) {
 		wantCode(t, err, "CLOSED")
 	}
 	all.Wait()
+}
+
+func TestConditionRefusesSymbols(t *testing.T) {
+	_, s, _ := openTrades(t, "notes=keep", "symbols=private")
+	second, first := must(Symbol(s, "sym", "700")), must(Symbol(s, "sym", "ACME")) // the codes are the reverse
+	must(Append(s, rowsOf([]trade{{Sym: uint16(first)}, {Sym: uint16(second)}, {Venue: 2}}), nil))
+	for _, where := range []string{"sym == 2", "sym != 2", "sym in [0, 2]", "sym not in [2]",
+		`ts >= 10m && (sym == "ACME" || sym == sym || sym == 2)`, "venue == 2 || !(sym == 2)"} {
+		_, scanErr := Scan(s, []string{"where=" + where})
+		_, consumeErr := Consume(s, "risk", []string{"where=" + where})
+		_, _, _, queryErr := Query(s, "query", []string{"where=" + where})
+		for _, err := range []error{scanErr, consumeErr, queryErr} {
+			if !errors.Is(err, ErrArgument) || !strings.Contains(err.Error(), "give its string") {
+				t.Errorf("%s: got %v", where, err)
+			}
+		}
+	}
+	for _, argument := range []string{"select=sum(if(sym == 2, qty, 0))", "having=count() > 0 && sym == 2"} {
+		_, _, _, err := Query(s, "query", []string{"by=sym", argument})
+		wantCode(t, err, "ARGUMENT")
+	}
+	accepted := map[string]uint64{`sym == "700"`: 1, `sym == "(code 2)"`: 1, "sym == 0": 2, "venue == 2": 2}
+	for where, want := range accepted {
+		reader, rows := must(Scan(s, []string{"where=" + where})), make([]trade, 3)
+		if n := must(Next(reader, rowsOf(rows), nil, -1)); n != 1 || rows[0].Seq != want {
+			t.Errorf("%s: got %v", where, rows[:n])
+		}
+	}
+}
+
+func TestCodeWithoutStringNamesItsRecord(t *testing.T) {
+	_, s, _ := openTrades(t, "notes=keep")
+	must(streamOf(s).Append(t.Context(), rowsOf([]trade{{}, {Sym: 9}, {}}).Bytes))
+	rows := make([]trade, 3)
+	if _, err := Next(must(Scan(s, nil)), rowsOf(rows), nil, -1); !strings.Contains(fmt.Sprint(err), "record 1: ") {
+		t.Errorf("got %v", err)
+	}
+	if n := must(Next(must(Scan(s, []string{"from=2"})), rowsOf(rows), nil, -1)); n != 1 {
+		t.Errorf("%d records follow", n)
+	}
+}
+
+func TestUnsignedWritingIsNoted(t *testing.T) {
+	db, s, dir := openTrades(t, "notes=keep", "sync_every=1s")
+	if must(Append(s, rowsOf(make([]trade, 1)), nil)); takeNote(db) != "" {
+		t.Error("a stream without evidence has a warning")
+	}
+	private, _, _ := evidence.GenerateKey("venue") // ParseKey would fail too
+	keys := evidence.Options{Keys: []evidence.Key{must(evidence.ParseKey([]byte(private)))}}
+	operator := must(connect.Open(t.Context(), dir, connect.Options{Evidence: keys}))
+	defer operator.Close()
+	must(audit.Enable(t.Context(), must(operator.Open(t.Context(), "trades", store.OpenOptions{}))))
+
+	for name, write := range map[string]func(s Handle){
+		"append":   func(s Handle) { must(Append(s, rowsOf(make([]trade, 1)), nil)) },
+		"producer": func(s Handle) { _, _, _ = Producer(s, "", nil) },
+		"write":    func(Handle) { must(Ensure(db, "trades", tradeLayout, []string{"write=true"})) },
+	} {
+		s := must(Ensure(db, "trades", tradeLayout, nil))
+		if must(Scan(s, nil)); takeNote(db) != "" {
+			t.Error("a reader has a warning")
+		}
+		write(s)
+		if note := takeNote(db); !strings.Contains(note, "has no key") {
+			t.Errorf("%s: the warning is %q", name, note)
+		}
+	}
 }

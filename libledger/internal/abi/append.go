@@ -66,6 +66,9 @@ func appendThroughStore(h Handle, rows Rows, ranges []Range) (int, error) {
 	defer cancel()
 	n, err := s.append(ctx, rows.Bytes, ranges)
 	s.writer.Store(host.OpenedWriter(s.stream))
+	if err == nil {
+		s.noteWriting()
+	}
 	return n, err
 }
 

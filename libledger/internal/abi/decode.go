@@ -6,6 +6,7 @@ import (
 
 	"example.com/ledger/dictionary"
 	"example.com/ledger/report"
+	"example.com/ledger/schema"
 	"example.com/ledger/store"
 )
 
@@ -73,7 +74,8 @@ func (r *openReader) learn(field int, rows []byte) error {
 			continue
 		}
 		if symbols[code], err = f.symbolOf(d, code); err != nil {
-			return err // which ends the reader
+			seq := schema.Seq(rows[at-f.Offset:])
+			return fmt.Errorf("%s: record %d: %w", s.stream.Name(), seq, err) // which ends the reader
 		}
 	}
 	// The records may have arrived before a restore, and their strings after it.

@@ -32,6 +32,7 @@ type openStream struct {
 	writer     atomic.Pointer[stream.Stream] // of a plain stream in a directory, once it has been appended to
 	codes      atomic.Pointer[codeCache]
 	scratches  sync.Pool // of *scratch
+	written    sync.Once
 }
 
 func (*openStream) kind() string   { return "stream" }
@@ -73,7 +74,24 @@ func Ensure(h Handle, name string, layout Layout, list []string) (Handle, error)
 	if err := checkSymbolic(ctx, opened, symbolic); err != nil {
 		return 0, errors.Join(err, opened.Close())
 	}
-	return register(newStream(parent, opened, symbolic, private))
+	s := newStream(parent, opened, symbolic, private)
+	if o.Write {
+		s.noteWriting()
+	}
+	return register(s)
+}
+
+// noteWriting warns once if this process has become the writer of a stream that a writer with a key would sign.
+func (s *openStream) noteWriting() {
+	if s.remote {
+		return
+	}
+	s.written.Do(func() {
+		if parts, err := s.stream.Describe(s.ctx); err == nil && parts[0].Evidence {
+			s.notes.store.add(s.stream.Name() + " has tamper evidence, but this writer has no key: " +
+				"sign with ledgerctl evidence checkpoint, or write through a server that has the key")
+		}
+	})
 }
 
 // checkSymbolic refuses a struct that would take dictionary codes for numbers, or the reverse.

@@ -7,8 +7,6 @@ import (
 	"strconv"
 	"strings"
 	"time"
-
-	"example.com/ledger/query"
 )
 
 // options has a function for each name that a call takes, which sets the value.
@@ -90,22 +88,4 @@ func duration(text string) (time.Duration, error) {
 		return 0, fmt.Errorf("want a duration such as 250ms")
 	}
 	return d, nil
-}
-
-// A condition is the options where and param.
-type condition struct {
-	where  string
-	params []any
-}
-
-func (c *condition) addParam(value string) error {
-	c.params = append(c.params, value)
-	return nil
-}
-
-func (c *condition) filled() (string, error) {
-	if len(c.params) == 0 {
-		return c.where, nil
-	}
-	return query.Fill(c.where, c.params...)
 }

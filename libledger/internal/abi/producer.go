@@ -51,6 +51,7 @@ func Producer(h Handle, name string, list []string) (_ Handle, newest uint64, _ 
 	if err != nil {
 		return 0, 0, err
 	}
+	s.noteWriting()
 	h, err = register(&openProducer{node: s.newNode(), stream: s, producer: opened})
 	return h, opened.Newest(), err
 }

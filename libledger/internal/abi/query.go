@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"example.com/ledger/query"
 	"example.com/ledger/report"
 )
 
@@ -18,7 +19,7 @@ func (*openResult) kind() string { return "result" }
 func (*openResult) close() error { return nil }
 
 // queryArguments leaves it to the query to refuse a name.
-func queryArguments(list []string) (report.Args, error) {
+func queryArguments(s *openStream, list []string) (report.Args, error) {
 	args, c := report.Args{}, condition{}
 	o := options{param: c.addParam}
 	for _, item := range list {
@@ -31,10 +32,12 @@ func queryArguments(list []string) (report.Args, error) {
 	}
 	err := o.parse(list)
 	if err == nil && c.params != nil {
-		c.where = args["where"]
-		args["where"], err = c.filled()
+		args["where"], err = query.Fill(args["where"], c.params...)
 	}
-	return args, err
+	if err != nil {
+		return nil, err
+	}
+	return args, s.refuseSymbols(args["where"], args["select"], args["having"])
 }
 
 // takePartial reads the argument partial. Queries that lack it always report gaps beside their result, so it is removed
@@ -57,7 +60,7 @@ func Query(h Handle, name string, list []string) (_ Handle, rows, columns int, _
 	if err != nil {
 		return 0, 0, 0, err
 	}
-	args, err := queryArguments(list)
+	args, err := queryArguments(s, list)
 	if err != nil {
 		return 0, 0, 0, err
 	}

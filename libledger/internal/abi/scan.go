@@ -53,7 +53,7 @@ func Scan(h Handle, list []string) (Handle, error) {
 	if limit != nil {
 		request.Limit = *limit
 	}
-	if request.Where, err = c.filled(); err != nil {
+	if request.Where, err = c.filled(s); err != nil {
 		return 0, err
 	}
 	r := newReader(s)
@@ -129,7 +129,7 @@ func Consume(h Handle, name string, list []string) (Handle, error) {
 	case cursor != nil:
 		o.Start = store.FromCursor(cursor)
 	}
-	if o.Where, err = c.filled(); err != nil {
+	if o.Where, err = c.filled(s); err != nil {
 		return 0, err
 	}
 	r := newReader(s)
