@@ -26,10 +26,10 @@ final class Destination implements AutoCloseable {
         /** Copies a record, or refuses it with an IllegalArgumentException. */
         void add(SinkRecord message, Batch from, int record, int partition);
 
-        /** Sends the records that were added. */
+        /** Sends the records that were added, or keeps at most half a batch of them for a later call. */
         void send();
 
-        /** Waits until they are stored. */
+        /** Sends all, and waits until they are stored. */
         void flush();
     }
 
@@ -45,7 +45,7 @@ final class Destination implements AutoCloseable {
     private final Batch record;
     private final Batch unrouted;
     private final List<SinkRecord> unroutedMessages = new ArrayList<>();
-    private final int batchMax;
+    private final int stepMax; // of messages between two sends
     private boolean schemaConfirmed; // during this call of write
 
     Destination(SinkSettings settings, ErrantRecordReporter reporter) {
@@ -63,15 +63,16 @@ final class Destination implements AutoCloseable {
         deadLetters = new DeadLetters(reporter);
         record = stream.newBatch();
         unrouted = stream.newBatch();
-        batchMax = members.stream().mapToInt(LedgerStream::batchMax).min().orElseThrow();
+        int batchMax = members.stream().mapToInt(LedgerStream::batchMax).min().orElseThrow();
+        stepMax = Math.max(1, batchMax / 2);
     }
 
     /** Sends each message to the writer or to the dead letters. If one stops the task, those before it are stored. */
     void write(List<SinkRecord> all, Writer writer) {
         schemaConfirmed = false;
-        for (int start = 0; start < all.size(); start += batchMax) {
+        for (int start = 0; start < all.size(); start += stepMax) {
             try {
-                for (SinkRecord message : all.subList(start, Math.min(all.size(), start + batchMax))) {
+                for (SinkRecord message : all.subList(start, Math.min(all.size(), start + stepMax))) {
                     convert(message, writer);
                 }
                 route(writer);
@@ -93,12 +94,16 @@ final class Destination implements AutoCloseable {
         if (writer.has(message)) {
             return;
         }
+        boolean isPartial;
         try {
-            messages.convert(message.value(), record);
+            isPartial = messages.convert(message.value(), record);
         } catch (IllegalArgumentException e) {
             route(writer); // first, because the task may stop at this message
             refuse(message, e.getMessage().replaceFirst("^record 0, ", ""));
             return;
+        }
+        if (isPartial) {
+            confirmSchema();
         }
         writer.mark(message, record);
         unrouted.add(record, 0);
@@ -141,7 +146,7 @@ final class Destination implements AutoCloseable {
         deadLetters.add(message, reason);
     }
 
-    /** A message is not at fault if the stream has gained or widened its field meanwhile. */
+    /** Precedes refusing a message or leaving out its field, which the stream may have gained or widened meanwhile. */
     private void confirmSchema() {
         if (!schemaConfirmed && !ledger.open(stream.name()).schema().equals(stream.schema())) {
             throw new RetriableException("the schema of " + stream.name() + " has changed");

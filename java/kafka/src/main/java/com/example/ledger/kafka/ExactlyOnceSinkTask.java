@@ -9,6 +9,7 @@ import java.util.Set;
 import java.util.function.Function;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.connect.errors.ConnectException;
 import org.apache.kafka.connect.sink.SinkRecord;
 import org.apache.kafka.connect.sink.SinkTask;
 import org.slf4j.Logger;
@@ -71,10 +72,15 @@ public final class ExactlyOnceSinkTask extends SinkTask {
             Feed feed = new Feed(settings, topics, destination, partition);
             feeds.put(partition, feed);
             LOG.info("{} continues at the offset {}", partition, feed.next());
-            context.offset(partition, feed.next());
-            seeking = true;
-            pollSoon();
+            seek(partition, feed);
         }
+    }
+
+    /** Must not be called in preCommit, after which Connect may no longer have the partition. */
+    private void seek(TopicPartition partition, Feed feed) {
+        context.offset(partition, feed.next());
+        seeking = true;
+        pollSoon();
     }
 
     @Override
@@ -85,6 +91,7 @@ public final class ExactlyOnceSinkTask extends SinkTask {
         seeking = false;
         attempt(() -> {
             write(List.copyOf(messages));
+            skipMarkers();
             openFeeds();
         });
         throwFatal();
@@ -96,7 +103,7 @@ public final class ExactlyOnceSinkTask extends SinkTask {
             feeds.values().forEach(Feed::flush);
             return;
         }
-        pollSoon();
+        context.timeout(Lane.LINGER.toMillis()); // for the records that wait in the lanes
         for (int start = 0, end = 0; start < messages.size(); start = end) {
             SinkRecord first = messages.get(start);
             while (end < messages.size() && isSamePartition(first, messages.get(end))) {
@@ -104,10 +111,29 @@ public final class ExactlyOnceSinkTask extends SinkTask {
             }
             Feed feed = feeds.get(new TopicPartition(first.originalTopic(), first.originalKafkaPartition()));
             if (feed != null) { // otherwise they come again, after the seek of the next feed
-                feed.admit(messages.subList(start, end));
+                admit(feed, messages.subList(start, end));
                 destination.write(messages.subList(start, end), feed);
             }
         }
+        feeds.values().forEach(Feed::send); // a busy partition must not hold up the others
+    }
+
+    /** If that stops the task, Kafka may no longer have the messages that wait in the lanes. */
+    private void admit(Feed feed, List<SinkRecord> messages) {
+        try {
+            feed.admit(messages);
+        } catch (ConnectException stop) {
+            feeds.values().forEach(Feed::flush);
+            throw stop;
+        }
+    }
+
+    private void skipMarkers() {
+        feeds.forEach((partition, feed) -> {
+            if (feed.skipMarkers()) {
+                seek(partition, feed);
+            }
+        });
     }
 
     /** A transform may have changed the topic and the partition, but not the original ones. */
@@ -118,7 +144,9 @@ public final class ExactlyOnceSinkTask extends SinkTask {
 
     /** Commits all partitions or none, because Connect would commit one that is left out without its metadata. */
     @Override
-    public Map<TopicPartition, OffsetAndMetadata> preCommit(Map<TopicPartition, OffsetAndMetadata> positions) {
+    public Map<TopicPartition, OffsetAndMetadata> preCommit(Map<TopicPartition, OffsetAndMetadata> current) {
+        Map<TopicPartition, OffsetAndMetadata> positions = new HashMap<>(current);
+        positions.keySet().retainAll(assigned); // the last commit also names the partitions that were revoked
         if (seeking || !feeds.keySet().containsAll(positions.keySet())) {
             return Map.of();
         }

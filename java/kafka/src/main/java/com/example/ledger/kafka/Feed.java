@@ -35,6 +35,8 @@ final class Feed implements Destination.Writer, AutoCloseable {
     private long storedEnd; // the offset after those
     private long start;
     private long next; // the offset after the last that Connect has delivered
+    private long committed = -1; // next, as of the last checkpoint
+    private boolean quiet; // no message has come between the last two checkpoints, or since
     private long idConfirmedAt = System.nanoTime();
 
     Feed(SinkSettings settings, Topics topics, Destination destination, TopicPartition partition) {
@@ -97,6 +99,7 @@ final class Feed implements Destination.Writer, AutoCloseable {
 
     /** Checks that messages continue those before them. */
     void admit(List<SinkRecord> messages) {
+        quiet = false;
         long firstSkipped = -1;
         for (SinkRecord message : messages) {
             long offset = message.originalKafkaOffset();
@@ -113,6 +116,20 @@ final class Feed implements Destination.Writer, AutoCloseable {
         if (firstSkipped >= 0) {
             refuseDropped(firstSkipped, topics.firstOffset(partition));
         }
+    }
+
+    /**
+     * Moves past the markers at the end of a quiet partition, and reports whether Connect must seek. Once Kafka's
+     * retention has dropped them, they would look like lost messages.
+     */
+    boolean skipMarkers() {
+        if (!quiet) {
+            return false;
+        }
+        quiet = false;
+        long before = next;
+        next = topics.skipMarkers(partition, before);
+        return next > before;
     }
 
     private void refuseEarlier(long offset) {
@@ -167,11 +184,12 @@ final class Feed implements Destination.Writer, AutoCloseable {
 
     @Override
     public void send() {
-        lanes.forEach(Lane::send);
+        lanes.forEach(Lane::sendIfDue);
     }
 
     @Override
     public void flush() {
+        lanes.forEach(Lane::send); // all first, so that their syncs overlap
         lanes.forEach(Lane::flush);
     }
 
@@ -185,6 +203,8 @@ final class Feed implements Destination.Writer, AutoCloseable {
             refuseDropped(next, topics.firstOffset(partition));
             next = position;
         }
+        quiet = next == committed;
+        committed = next;
         List<Checkpoint.Mark> marks = lanes.stream().map(l -> new Checkpoint.Mark(l.batches(), l.end())).toList();
         return new Checkpoint(subject(), settings.numberOf(partition.topic()), start, next, marks).toCommit();
     }

@@ -5,6 +5,7 @@ import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.core.JsonToken;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -15,8 +16,21 @@ import java.util.Map;
  */
 final class JsonText {
     private static final JsonFactory JSON = new JsonFactory();
+    private static final char REPLACEMENT = 0xfffd;
 
     private JsonText() {}
+
+    /**
+     * Is {@link #parse(byte[])} for text that Connect has decoded. That has replaced any bytes that are not UTF-8, so
+     * the replacement character is refused.
+     */
+    static Map<String, Object> parse(String text) {
+        if (text.indexOf(REPLACEMENT) >= 0) {
+            throw new IllegalArgumentException("the message has U+FFFD, which StringConverter puts for bytes that are "
+                    + "not UTF-8. If it is meant, use ByteArrayConverter");
+        }
+        return parse(text.getBytes(StandardCharsets.UTF_8));
+    }
 
     /** Returns the members of the object. Those that are objects or arrays fit no field, and are returned empty. */
     static Map<String, Object> parse(byte[] text) {

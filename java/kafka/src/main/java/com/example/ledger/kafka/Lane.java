@@ -22,6 +22,9 @@ import org.apache.kafka.connect.errors.RetriableException;
  * so the last record tells how far the lane is.
  */
 final class Lane implements AutoCloseable {
+    /** The least time between two batches. A poll has few messages, and each batch costs the server a sync. */
+    static final Duration LINGER = Duration.ofMillis(20);
+
     private final LedgerStream<Map<String, Object>> member;
     private final Field field;
     private final Origins origins;
@@ -32,6 +35,7 @@ final class Lane implements AutoCloseable {
     private long lastSeq = -1; // of the last record as of a flush, if one is known
     private Receipt lastReceipt; // of the last batch, until a flush
     private int lastSize;
+    private long sentAt = System.nanoTime() - LINGER.toNanos();
 
     /** Takes the producer over. Nothing may be read before that, because an earlier task could still append. */
     Lane(LedgerStream<Map<String, Object>> member, Field field, Origins origins, String producerName) {
@@ -86,6 +90,13 @@ final class Lane implements AutoCloseable {
         end = offset + 1;
     }
 
+    /** Leaves room for half a batch, which is the most that is added before the next call. */
+    void sendIfDue() {
+        if (batch.size() > member.batchMax() / 2 || System.nanoTime() - sentAt >= LINGER.toNanos()) {
+            send();
+        }
+    }
+
     void send() {
         if (batch.size() == 0) {
             return;
@@ -97,6 +108,7 @@ final class Lane implements AutoCloseable {
             throw explained(e);
         }
         batch.clear();
+        sentAt = System.nanoTime();
     }
 
     /**

@@ -3,7 +3,6 @@ package com.example.ledger.kafka;
 import com.example.ledger.Batch;
 import com.example.ledger.Field;
 import com.example.ledger.Schema;
-import java.nio.charset.StandardCharsets;
 import java.time.OffsetDateTime;
 import java.time.format.DateTimeParseException;
 import java.util.ArrayList;
@@ -14,6 +13,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import org.apache.kafka.connect.data.Struct;
 
 /** Turns the value of a message into a record, exactly or not at all. */
@@ -21,43 +21,61 @@ final class Messages {
     // A double keeps any 15 digits, and a float any 6. Beyond that, neighbouring decimals become the same number.
     private static final double DOUBLE_STEPS_LIMIT = 1e15;
     private static final double FLOAT_STEPS_LIMIT = 1e6;
+    /** Each is exact, as it is an integer that a double holds. */
+    private static final double[] POWERS_OF_TEN =
+            IntStream.rangeClosed(0, 18).mapToDouble(n -> Math.pow(10, n)).toArray();
+
+    /** A field of the stream, and the name that it has in messages. */
+    private record Input(Field field, String name, boolean optional) {}
 
     private final SinkSettings settings;
-    private final List<Field> fields = new ArrayList<>(); // that come from the message
+    private final String unit;
+    private final List<Input> inputs = new ArrayList<>();
     private final Set<String> names;
 
     Messages(SinkSettings settings, Schema schema) {
         this.settings = settings;
-        fields.add(schema.field("ts"));
-        schema.fields().stream().filter(field -> !field.name().equals(settings.offsetField)).forEach(fields::add);
-        names = fields.stream().map(Field::name).collect(Collectors.toSet());
+        unit = Structs.unitOf(schema);
+        for (Field field : settings.filledFields(schema)) {
+            inputs.add(new Input(field, settings.nameInMessages(field), isOptional(field)));
+        }
+        names = inputs.stream().map(Input::name).collect(Collectors.toSet());
     }
 
-    /** Makes a message the only record of a batch, or throws an IllegalArgumentException with the reason. */
-    void convert(Object message, Batch batch) {
+    /**
+     * Makes a message the only record of a batch, or throws an IllegalArgumentException with the reason. It reports
+     * whether it has left out a field only because the schema lacks it.
+     */
+    boolean convert(Object message, Batch batch) {
         Map<?, ?> members = membersOf(message);
         batch.clear().add(0);
         int used = 0;
-        for (Field field : fields) {
-            Object value = members.get(field.name());
+        for (Input input : inputs) {
+            Object value = members.get(input.name);
             if (value != null) {
-                put(batch, field, value);
+                put(batch, input.field, value);
                 used++;
-            } else if (!isOptional(field)) {
+            } else if (!input.optional) {
                 throw new IllegalArgumentException(
-                        field.name() + " is null or missing, and not in " + SinkSettings.OPTIONAL_FIELDS);
+                        input.name + " is null or missing, and not in " + SinkSettings.OPTIONAL_FIELDS);
             }
         }
-        if (used < members.size()) {
-            refuseUnknown(members);
+        if (used == members.size()) {
+            return false;
         }
+        if (settings.ignored.contains("*")) {
+            return true;
+        }
+        refuseUnknown(members);
+        return false;
     }
 
-    private static Map<?, ?> membersOf(Object message) {
+    private Map<?, ?> membersOf(Object message) {
         if (message instanceof Map<?, ?> map) {
             return map;
         }
         if (message instanceof Struct struct) {
+            refuseOtherUnits(struct);
             Map<String, Object> members = new HashMap<>();
             struct.schema().fields().forEach(f -> members.put(f.name(), struct.getWithoutDefault(f.name())));
             return members;
@@ -66,12 +84,25 @@ final class Messages {
             return JsonText.parse(text);
         }
         if (message instanceof String text) {
-            return JsonText.parse(text.getBytes(StandardCharsets.UTF_8));
+            return JsonText.parse(text);
         }
         if (message == null) {
             throw new IllegalArgumentException("the message is a tombstone: drop those with the transform Filter");
         }
         throw new IllegalArgumentException("the message has no fields: it is a " + message.getClass().getSimpleName());
+    }
+
+    /** The source's structs name the unit of their times. */
+    private void refuseOtherUnits(Struct struct) {
+        for (Input input : inputs) {
+            var member = input.field.isTime() ? struct.schema().field(input.name) : null;
+            Map<String, String> parameters = member == null ? null : member.schema().parameters();
+            String given = parameters == null ? unit : parameters.getOrDefault(Structs.UNIT, unit);
+            if (!given.equals(unit)) {
+                throw new IllegalArgumentException(
+                        input.name + " counts " + given + ", and " + settings.stream + " counts " + unit);
+            }
+        }
     }
 
     private boolean isOptional(Field field) {
@@ -80,9 +111,6 @@ final class Messages {
     }
 
     private void refuseUnknown(Map<?, ?> members) {
-        if (settings.ignored.contains("*")) {
-            return;
-        }
         for (Object key : members.keySet()) {
             String name = String.valueOf(key);
             if (!names.contains(name) && !settings.ignored.contains(name)) {
@@ -130,7 +158,7 @@ final class Messages {
     /** Returns the only decimal of the field's scale that a binary number can stand for. */
     private static long steps(Field field, Number value) {
         boolean isFloat = value instanceof Float;
-        double perUnit = Math.pow(10, field.scale()); // exact, as the result is an integer that a double holds
+        double perUnit = POWERS_OF_TEN[field.scale()];
         double steps = Math.rint(value.doubleValue() * perUnit);
         boolean isDistinct = Math.abs(steps) < (isFloat ? FLOAT_STEPS_LIMIT : DOUBLE_STEPS_LIMIT);
         // Both operands are exact, so the quotient is what parsing the decimal gives.

@@ -6,13 +6,16 @@ import static org.apache.kafka.common.config.ConfigDef.Type.STRING;
 import com.example.ledger.Field;
 import com.example.ledger.Ledger;
 import com.example.ledger.LedgerStream;
+import com.example.ledger.ProducerOptions;
 import com.example.ledger.Schema;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.config.ConfigDef;
 import org.apache.kafka.common.config.ConfigDef.Importance;
@@ -25,12 +28,15 @@ final class SinkSettings extends Settings {
     static final String START_OFFSETS = "ledger.start.offsets";
     static final String IGNORED_FIELDS = "ledger.ignored.fields";
     static final String OPTIONAL_FIELDS = "ledger.optional.fields";
+    static final String RENAMED_FIELDS = "ledger.renamed.fields";
     static final String KAFKA = "ledger.kafka.";
     static final String BROKERS = KAFKA + "bootstrap.servers";
     static final String ISOLATION = "consumer.override.isolation.level";
 
+    private static final String RESET = "consumer.override.auto.offset.reset";
     private static final String EXACTLY_ONCE = "exactly-once";
     private static final String AT_LEAST_ONCE = "at-least-once";
+    private static final Pattern RENAMING = Pattern.compile("(.+):([^:]+)");
     private static final Pattern NUMBER = Pattern.compile("([^:]+):(\\d{1,9})");
     private static final Pattern START = Pattern.compile("([^:]+):(\\d{1,9}):(\\d{1,18})(?:@(\\d{1,18}))?");
 
@@ -45,7 +51,9 @@ final class SinkSettings extends Settings {
     final String offsetField;
     final Set<String> ignored;
     final Set<String> optional;
+    final String isolation;
 
+    private final Map<String, String> namesInMessages = new HashMap<>(); // by the stream's field
     private final Map<String, Integer> numbers = new HashMap<>();
     private final Map<TopicPartition, Start> starts = new HashMap<>();
 
@@ -56,6 +64,11 @@ final class SinkSettings extends Settings {
         offsetField = exactlyOnce ? values.getString(OFFSET_FIELD) : "";
         ignored = Set.copyOf(values.getList(IGNORED_FIELDS));
         optional = Set.copyOf(values.getList(OPTIONAL_FIELDS));
+        isolation = given.get(ISOLATION);
+        if (isolation == null) {
+            throw new Refused(ISOLATION, "set it to read_committed, or Connect delivers aborted transactions too");
+        }
+        parseRenamings();
         if (!exactlyOnce) {
             refuseUnused(given.keySet());
             return;
@@ -63,8 +76,8 @@ final class SinkSettings extends Settings {
         if (values.getList(BROKERS).isEmpty()) {
             throw new Refused(BROKERS, "exactly-once delivery needs the brokers of the worker");
         }
-        if (!given.containsKey(ISOLATION)) {
-            throw new Refused(ISOLATION, "set it to read_committed, or Connect delivers aborted transactions too");
+        if (!List.of("earliest", "none").contains(given.getOrDefault(RESET, "earliest"))) {
+            throw new Refused(RESET, "it would have no effect. To skip messages, use " + START_OFFSETS);
         }
         parseNumbers(given.getOrDefault("topics", ""));
         parseStarts();
@@ -85,6 +98,8 @@ final class SinkSettings extends Settings {
                                 + "topic and connector for the life of the stream. A single topic has 0 by default.")
                 .define(START_OFFSETS, LIST, "", Importance.LOW,
                         "TOPIC:PARTITION:OFFSET for each partition whose earlier messages are not needed.")
+                .define(RENAMED_FIELDS, LIST, "", Importance.MEDIUM,
+                        "NAME:FIELD for each field of messages that has another name in the stream, as in time:ts.")
                 .define(IGNORED_FIELDS, LIST, "", Importance.MEDIUM,
                         "The fields of messages that are not stored. * stands for all that the stream lacks.")
                 .define(OPTIONAL_FIELDS, LIST, "", Importance.MEDIUM,
@@ -95,6 +110,15 @@ final class SinkSettings extends Settings {
         for (String name : names) {
             if (name.startsWith(KAFKA) || List.of(OFFSET_FIELD, TOPIC_NUMBERS, START_OFFSETS).contains(name)) {
                 throw new Refused(name, "only exactly-once delivery uses it");
+            }
+        }
+    }
+
+    private void parseRenamings() {
+        for (String entry : values.getList(RENAMED_FIELDS)) {
+            Matcher m = match(RENAMED_FIELDS, RENAMING, entry, "time:ts");
+            if (namesInMessages.put(m.group(2), m.group(1)) != null) {
+                throw new Refused(RENAMED_FIELDS, entry + " repeats a field");
             }
         }
     }
@@ -157,6 +181,16 @@ final class SinkSettings extends Settings {
         return starts.getOrDefault(partition, new Start(0, -1));
     }
 
+    /** Returns the fields that come from messages. */
+    List<Field> filledFields(Schema schema) {
+        return Stream.concat(Stream.of(schema.field("ts")), schema.fields().stream())
+                .filter(field -> !field.name().equals(offsetField)).toList();
+    }
+
+    String nameInMessages(Field field) {
+        return namesInMessages.getOrDefault(field.name(), field.name());
+    }
+
     /** Returns the consumer group in which Connect commits this connector's offsets. */
     String group() {
         return values.originalsStrings().getOrDefault("consumer.override.group.id", "connect-" + connector);
@@ -164,7 +198,10 @@ final class SinkSettings extends Settings {
 
     @Override
     void check(Ledger ledger) {
-        check(ledger.open(stream));
+        LedgerStream<?> opened = ledger.open(stream);
+        check(opened);
+        // Only opening a producer shows whether the token may append.
+        Members.of(opened).get(0).producer("kafka-validation", new ProducerOptions().takeover()).close();
     }
 
     void check(LedgerStream<?> opened) {
@@ -172,15 +209,29 @@ final class SinkSettings extends Settings {
         if (optional.contains("ts")) {
             throw new Refused(OPTIONAL_FIELDS, "every record needs its ts");
         }
-        for (String name : ignored) {
-            boolean isFilled = schema.has(name) && !name.equals("seq") && !name.equals(offsetField);
-            if (isFilled) {
-                throw new Refused(IGNORED_FIELDS, stream + " has the field " + name + ", so it cannot be ignored");
-            }
-        }
+        checkNames(schema);
         if (exactlyOnce) {
             checkOffsetField(schema);
             checkKeepsOffsets(opened);
+        }
+    }
+
+    private void checkNames(Schema schema) {
+        List<Field> filled = filledFields(schema);
+        for (String renamed : namesInMessages.keySet()) {
+            if (filled.stream().noneMatch(field -> field.name().equals(renamed))) {
+                throw new Refused(RENAMED_FIELDS, stream + " has no field " + renamed + " that messages can fill");
+            }
+        }
+        Set<String> names = new HashSet<>();
+        for (Field field : filled) {
+            String name = nameInMessages(field);
+            if (!names.add(name)) {
+                throw new Refused(RENAMED_FIELDS, name + " would fill two fields of " + stream);
+            }
+            if (ignored.contains(name)) {
+                throw new Refused(IGNORED_FIELDS, stream + " stores " + name + ", so it cannot be ignored");
+            }
         }
     }
 

@@ -4,9 +4,11 @@ import static org.apache.kafka.common.config.ConfigDef.Type.STRING;
 
 import com.example.ledger.Durability;
 import com.example.ledger.Ledger;
+import com.example.ledger.LedgerException;
 import com.example.ledger.LedgerStream;
 import java.util.Locale;
 import java.util.Map;
+import java.util.regex.Pattern;
 import org.apache.kafka.common.config.ConfigDef;
 import org.apache.kafka.common.config.ConfigDef.Importance;
 
@@ -15,6 +17,8 @@ final class SourceSettings extends Settings {
     static final String TOPIC = "ledger.topic";
     static final String KEY_FIELD = "ledger.key.field";
     static final String CONSUMER = "ledger.consumer";
+
+    private static final Pattern TOPIC_NAME = Pattern.compile("[a-zA-Z0-9._-]{1,249}");
 
     final String topic;
     /** Is empty for messages without a key. */
@@ -25,6 +29,9 @@ final class SourceSettings extends Settings {
         super(definition(), given);
         refuseUnknown(definition(), given.keySet());
         topic = values.getString(TOPIC);
+        if (!TOPIC_NAME.matcher(topic).matches()) {
+            throw new Refused(TOPIC, "Kafka takes up to 249 letters, digits, dots, dashes and underscores");
+        }
         keyField = values.getString(KEY_FIELD);
         consumer = values.getString(CONSUMER).isEmpty() ? "kafka." + connector : values.getString(CONSUMER);
     }
@@ -41,7 +48,17 @@ final class SourceSettings extends Settings {
 
     @Override
     void check(Ledger ledger) {
-        check(ledger.open(stream));
+        LedgerStream<?> opened = ledger.open(stream);
+        check(opened);
+        try {
+            Members.of(opened).get(0).position(consumer).get();
+        } catch (LedgerException e) {
+            if (Failures.passes(e)) {
+                throw e;
+            }
+            throw new Refused(CONSUMER, e.getMessage() + ". Without the role admin, the name must begin with that of "
+                    + "the token's principal and a dot");
+        }
     }
 
     void check(LedgerStream<?> opened) {

@@ -12,6 +12,9 @@ import org.apache.kafka.connect.data.Struct;
 
 /** Turns records into Connect's structs. Times stay integers, because its Timestamp has only milliseconds. */
 final class Structs {
+    /** The parameter of a time's schema that names its unit. */
+    static final String UNIT = "unit";
+
     final Schema schema;
 
     private final List<Field> fields = new ArrayList<>();
@@ -20,10 +23,14 @@ final class Structs {
         fields.add(stored.field("seq"));
         fields.add(stored.field("ts"));
         fields.addAll(stored.fields());
-        String unit = stored.unit().name().toLowerCase(Locale.ROOT);
+        String unit = unitOf(stored);
         SchemaBuilder struct = SchemaBuilder.struct().name("ledger.Record");
         fields.forEach(field -> struct.field(field.name(), schemaOf(field, unit)));
         schema = struct.build();
+    }
+
+    static String unitOf(com.example.ledger.Schema stored) {
+        return stored.unit().name().toLowerCase(Locale.ROOT);
     }
 
     private static Schema schemaOf(Field field, String unit) {
@@ -31,7 +38,7 @@ final class Structs {
             return Schema.OPTIONAL_STRING_SCHEMA;
         }
         if (field.isTime()) {
-            SchemaBuilder time = SchemaBuilder.int64().parameter("unit", unit);
+            SchemaBuilder time = SchemaBuilder.int64().parameter(UNIT, unit);
             return isOptionalTime(field) ? time.optional().build() : time.build();
         }
         return isDecimal(field) ? Decimal.schema(field.scale()) : Schema.INT64_SCHEMA;

@@ -15,6 +15,12 @@ interface Topics extends AutoCloseable {
     /** Returns the first offset that Kafka's retention has kept. */
     long firstOffset(TopicPartition partition);
 
+    /**
+     * Returns the offset after the markers and aborted messages with which a partition ends, if it has nothing else
+     * from an offset on. Otherwise, or in doubt, it returns that offset.
+     */
+    long skipMarkers(TopicPartition partition, long offset);
+
     /** Returns the connector's last commit. */
     Optional<OffsetAndMetadata> committed(TopicPartition partition);
 

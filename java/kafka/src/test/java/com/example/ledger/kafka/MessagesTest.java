@@ -1,6 +1,7 @@
 package com.example.ledger.kafka;
 
 import static com.example.ledger.kafka.WithServer.assertStops;
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
@@ -121,6 +122,21 @@ class MessagesTest {
         Batch batch = convert("v:i64:2", message.put("v", new BigDecimal("10.5")), "", "");
         assertEquals(1_500_000_000, batch.time(0));
         assertEquals(1050, batch.getUnscaled(0, batch.schema().field("v")));
+    }
+
+    @Test
+    void timesOfAStreamWithAnotherUnit() {
+        Struct nanos = new Struct(new Structs(Schema.parse("ns v:i64")).schema).put("ts", 5L).put("v", 1L);
+        assertEquals(5, convert("v:i64", nanos, "seq", "").time(0));
+        Struct micros = new Struct(new Structs(Schema.parse("us v:i64")).schema).put("ts", 5L).put("v", 1L);
+        assertStops("ts counts microseconds, and fills counts nanoseconds", () -> convert("v:i64", micros, "seq", ""));
+    }
+
+    @Test
+    void bytesThatAreNotUtf8() {
+        byte[] message = "{\"ts\": 1, \"v\": \"Ä-17\"}".getBytes(ISO_8859_1);
+        assertStops("is not JSON", () -> stored("v:char8", message));
+        assertStops("not UTF-8", () -> stored("v:char8", new String(message, UTF_8)));
     }
 
     @Test

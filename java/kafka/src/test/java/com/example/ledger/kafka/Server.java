@@ -14,13 +14,21 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 
 /** A ledgerctl server that can be killed and restored. Its streams are in the directory data. */
 final class Server {
+    /** The token of the principal reader, which has the role read. */
+    static final String READER = "a-token-with-which-these-tests-read";
+    /** The token of the principal writer, which has the roles read and append. */
+    static final String WRITER = "a-token-with-which-these-tests-append";
+
     private static final String TOKEN = "a-token-that-only-these-tests-use";
 
     private final Path home;
@@ -33,13 +41,24 @@ final class Server {
         this.home = home;
         location = "ledger+unix://" + home.resolve("wire");
         Files.createDirectory(home.resolve("data"));
-        Files.writeString(home.resolve("token"), TOKEN);
-        Files.setPosixFilePermissions(home.resolve("token"), PosixFilePermissions.fromString("rw-------"));
+        writeSecret("token", TOKEN);
+        writeSecret("access", principal("admin", TOKEN, "admin") + principal("reader", READER, "read")
+                + principal("writer", WRITER, "read,append"));
         start();
     }
 
+    private void writeSecret(String file, String text) throws IOException {
+        Files.writeString(home.resolve(file), text);
+        Files.setPosixFilePermissions(home.resolve(file), PosixFilePermissions.fromString("rw-------"));
+    }
+
+    private static String principal(String name, String token, String roles) throws NoSuchAlgorithmException {
+        byte[] hash = MessageDigest.getInstance("SHA-256").digest(token.getBytes(UTF_8));
+        return name + " sha256:" + HexFormat.of().formatHex(hash) + " " + roles + " *\n";
+    }
+
     void start() throws Exception {
-        ProcessBuilder serve = command("serve data --http none --token-file token --wire unix:" + home.resolve("wire"));
+        ProcessBuilder serve = command("serve data --http none --access access --wire unix:" + home.resolve("wire"));
         process = serve.redirectOutput(ProcessBuilder.Redirect.DISCARD).start();
         while (ledger == null) {
             assertTrue(process.isAlive(), "the server has ended");

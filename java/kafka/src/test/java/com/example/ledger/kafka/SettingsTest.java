@@ -26,7 +26,7 @@ class SettingsTest extends WithSink {
 
     private String source(String stream, String... more) {
         Map<String, String> settings = server.settings(stream, more);
-        settings.put(SourceSettings.TOPIC, "out");
+        settings.putIfAbsent(SourceSettings.TOPIC, "out");
         return problems(new LedgerSourceConnector(), settings);
     }
 
@@ -47,6 +47,10 @@ class SettingsTest extends WithSink {
         assertContains("not an entry such as", sink("ledger.start.offsets=east:5"));
         assertContains("west is not a topic", sink("ledger.start.offsets=west:0:5"));
         assertContains("cannot be ignored", sink("ledger.ignored.fields=n"));
+        assertContains("has no field price", sink("ledger.renamed.fields=px:price"));
+        assertContains("n would fill two fields", sink("ledger.renamed.fields=n:ts"));
+        assertContains("repeats a field", sink("ledger.renamed.fields=a:ts,b:ts"));
+        assertContains("would have no effect", sink("consumer.override.auto.offset.reset=latest"));
         assertContains("n:i64 cannot hold offsets", sink("ledger.offset.field=n"));
         assertContains("seq:u64 cannot hold offsets", sink("ledger.offset.field=seq"));
         assertContains("only exactly-once", sink("ledger.delivery=at-least-once", "ledger.offset.field=n"));
@@ -59,6 +63,18 @@ class SettingsTest extends WithSink {
         assertContains("ledger.kafka.bootstrap.servers: ", problems(new LedgerSinkConnector(), settings));
         settings.remove(SinkSettings.ISOLATION);
         assertContains("set it to read_committed", problems(new LedgerSinkConnector(), settings));
+        Map<String, String> atLeastOnce = settings("ledger.delivery=at-least-once");
+        atLeastOnce.remove(SinkSettings.ISOLATION);
+        assertContains("set it to read_committed", problems(new LedgerSinkConnector(), atLeastOnce));
+    }
+
+    @Test
+    void roles() throws Exception {
+        create("");
+        assertEquals("", sink("ledger.token=" + Server.WRITER));
+        assertContains("reader may not append", sink("ledger.token=" + Server.READER));
+        assertEquals("", source("fills", "ledger.token=" + Server.READER, "ledger.consumer=reader.out"));
+        assertContains("ledger.consumer: ", source("fills", "ledger.token=" + Server.READER));
     }
 
     @Test
@@ -76,6 +92,7 @@ class SettingsTest extends WithSink {
         create("");
         assertEquals("", source("fills", "ledger.key.field=sym"));
         assertContains("fills has no field account", source("fills", "ledger.key.field=account"));
+        assertContains("ledger.topic: ", source("fills", "ledger.topic=all fills"));
         for (String mode : List.of("os", "sealed")) {
             server.run("create", mode, "--field n:i64 --durability " + mode);
             assertContains("has the durability " + mode, source(mode));

@@ -56,6 +56,12 @@ final class SimulatedKafka implements Topics {
     }
 
     @Override
+    public long skipMarkers(TopicPartition partition, long offset) {
+        Log log = log(partition);
+        return offset >= log.first && log.messages.tailMap(offset).isEmpty() ? Math.max(offset, log.end) : offset;
+    }
+
+    @Override
     public Optional<OffsetAndMetadata> committed(TopicPartition partition) {
         return Optional.ofNullable(commits.get(partition));
     }

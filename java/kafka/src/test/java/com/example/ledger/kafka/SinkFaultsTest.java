@@ -230,7 +230,9 @@ class SinkFaultsTest extends WithSink {
         create("");
         produce(EAST, 10);
         kafka.log(EAST).dropBefore(2); // before the connector exists
-        SinkWorker running = worker().drain();
+        SinkWorker running = worker();
+        running.poll(4);
+        running.poll(4); // which usually wait for a fuller batch
         produce(EAST, 10);
         kafka.log(EAST).dropBefore(15);
         assertStops("Kafka has dropped the offsets 10 to 14 of east-0", running::drain);
@@ -252,6 +254,52 @@ class SinkFaultsTest extends WithSink {
         worker().drain();
         assertEquals(range(0, 11), stored());
         assertEquals(1, deadLetters.size());
+    }
+
+    @Test
+    void kafkaDropsTheMarkerOfAQuietPartition() throws Exception {
+        create("");
+        TopicPartition busy = new TopicPartition("east", 1);
+        partitions = List.of(EAST, busy);
+        produce(EAST, 10);
+        kafka.log(EAST).end++;
+        SinkWorker running = worker();
+        for (int commits = 0; commits < 3; commits++) {
+            produce(busy, 1);
+            running.poll(100);
+            running.commit();
+        }
+        running.drain().close();
+        kafka.log(EAST).dropBefore(11);
+        produce(EAST, 1);
+        worker().drain();
+        assertAllStoredOnce();
+    }
+
+    @Test
+    void lastCommitAfterARebalance() throws Exception {
+        create("");
+        TopicPartition revoked = new TopicPartition("east", 1);
+        partitions = List.of(EAST, revoked);
+        SinkWorker worker = worker().drain();
+        worker.revoke(revoked);
+        produce(EAST, 10);
+        worker.poll(10);
+        worker.commit();
+        assertEquals(10, kafka.commits.get(EAST).offset());
+        assertAllStoredOnce();
+    }
+
+    @Test
+    void smallPollsFillBatches() throws Exception {
+        create("");
+        produce(EAST, 2000);
+        SinkWorker worker = worker();
+        for (int most = 1; worker.delivered < produced; most += 23) {
+            worker.poll(most);
+        }
+        worker.poll(0);
+        assertAllStoredOnce();
     }
 
     @Test

@@ -85,4 +85,26 @@ class SinkMessagesTest extends WithSink {
         assertAllStoredOnce();
         assertEquals(7L, server.records("fills").get(4).get("fee"));
     }
+
+    @Test
+    void streamGainsAFieldThatWasIgnored() throws Exception {
+        create("");
+        produce(EAST, 3);
+        SinkWorker worker = worker("ledger.ignored.fields=*").drain();
+        server.run("alter", "fills", "--add fee:i64");
+        kafka.log(EAST).add(Map.of("ts", 3L, "n", produced++, "sym", "S3", "fee", 7));
+        worker.drain();
+        assertAllStoredOnce();
+        assertEquals(7L, server.records("fills").get(3).get("fee"));
+    }
+
+    @Test
+    void renamedFields() throws Exception {
+        create("");
+        kafka.log(EAST).add("{\"time\": 1, \"n\": 0.5, \"n_str\": \"7\", \"sym\": \"S\"}");
+        kafka.log(EAST).add("{\"time\": 1, \"ts\": 2, \"n_str\": \"8\", \"sym\": \"S\"}");
+        worker("ledger.renamed.fields=time:ts,n_str:n", "ledger.ignored.fields=n").drain();
+        assertEquals(List.of(7L), stored());
+        assertContains("offset 1: fills cannot store ts", deadLetters.get(0));
+    }
 }

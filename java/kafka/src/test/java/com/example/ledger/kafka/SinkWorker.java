@@ -80,6 +80,11 @@ final class SinkWorker implements AutoCloseable {
         return !allowed.isEmpty();
     }
 
+    /** Takes a partition away. Its position stays, as Connect names it again in the commit of a task that ends. */
+    void revoke(TopicPartition partition) {
+        task.close(List.of(partition));
+    }
+
     /** Runs until all messages are committed. */
     SinkWorker drain() {
         do {

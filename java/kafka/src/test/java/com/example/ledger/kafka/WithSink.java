@@ -49,8 +49,8 @@ abstract class WithSink extends WithServer {
         all.putIfAbsent("topics", "east");
         if (!all.containsKey(SinkSettings.DELIVERY)) {
             all.putIfAbsent(SinkSettings.BROKERS, "127.0.0.1:1"); // the simulation takes their place
-            all.put(SinkSettings.ISOLATION, "read_committed");
         }
+        all.put(SinkSettings.ISOLATION, "read_committed");
         return all;
     }
 
