@@ -54,6 +54,9 @@ func TestFull(t *testing.T) {
 	for i := range b.nodes {
 		fill(i, reserve/2)
 	}
+	b.await("every node has seen that its disk is full", func() bool {
+		return !slices.ContainsFunc(b.nodes, func(n *Node) bool { return !n.low(n.id.Node) })
+	})
 	b.await("appends are refused", func() bool {
 		_, _, err := b.leader().Append(b.ctx, "old", records(0, 1))
 		return errors.Is(err, stream.ErrNoSpace)
@@ -70,7 +73,10 @@ func TestFull(t *testing.T) {
 	for i := range b.nodes {
 		disks[i].SetCapacity(size)
 	}
-	b.await("there is room again", func() bool { return b.leader().room() == nil })
+	// A new leader has room until it acts on its last look at the disk, so all nodes must have looked again.
+	b.await("there is room again", func() bool {
+		return !slices.ContainsFunc(b.nodes, func(n *Node) bool { return n.low(n.id.Node) || n.room() != nil })
+	})
 	next = b.fill("orders", next, &number, 5)
 	for _, n := range b.nodes {
 		if err := n.Barrier(b.ctx); err != nil {
