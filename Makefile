@@ -73,6 +73,9 @@ CONCURRENT = . ./arrow ./client/... ./cluster/... ./control ./dictionary ./evide
 	./internal/keytable ./internal/parallel ./internal/reading/follow ./internal/remote/address ./internal/remote/framing \
 	./internal/text/ctxio ./internal/text/records ./internal/wait ./partition ./query ./replay ./report ./segment \
 	./server/... ./store/... ./stream/... ./tier ./tier/bucket ./tier/tables ./verify ./parquet ./libledger/internal/abi
+# Under the race detector, all of them would take too long for .ci/run. It leaves these to .ci/full.
+RACED_LATER = ./arrow ./evidence ./importer/... ./parquet ./query ./report ./server/httpapi ./tier/... ./verify
+RACED_FIRST = $(filter-out $(shell $(GO) list $(RACED_LATER)),$(shell $(GO) list $(CONCURRENT)))
 # A process under the race detector sleeps for a second at its end unless told not to.
 RACE = CGO_ENABLED=1 GORACE="atexit_sleep_ms=50 $$GORACE"
 RACE_QUICK = $(RACE) $(FAST) $(TIER) -race -short -timeout 30m
@@ -161,11 +164,11 @@ race: ## the long tier under the race detector
 race-quick: ## the short tier and every concurrent test under the race detector
 	$(RACE_QUICK) $(ALL)
 
-race-concurrent: ## the part of race-quick that is in the concurrent libraries
-	$(RACE_QUICK) $(or $(PKG),$(CONCURRENT))
+race-concurrent: ## the part of race-quick that is in the engine, store, client, server and cluster
+	$(RACE_QUICK) $(or $(PKG),$(RACED_FIRST))
 
-race-others: ## the rest of race-quick: commands, examples and sequential libraries
-	$(RACE_QUICK) $(or $(PKG),$(filter-out $(shell $(GO) list $(CONCURRENT)),$(shell $(GO) list ./...)))
+race-others: ## the rest of race-quick: queries, imports, buckets, commands, examples and sequential libraries
+	$(RACE_QUICK) $(or $(PKG),$(filter-out $(RACED_FIRST),$(shell $(GO) list ./...)))
 
 test-32: ## the long tier as 32-bit programs; needs Linux on x86
 	LEDGER_LONG_TESTS=1 GOARCH=386 CGO_ENABLED=0 $(TIER) $(PQARROW) -timeout 20m $(ALL)
