@@ -34,6 +34,8 @@ var additions = []addition{
 		"positions $URL/executions --opening holdings.csv --opening-account A --decimal . --thousands ,"}},
 	{covers: "lifecycle --exec", commands: []string{"lifecycle $URL/executions E1 --exec"}},
 	{covers: "lifecycle --history", commands: []string{"lifecycle $URL/executions O1 --history"}},
+	{covers: "struct, struct --*", commands: []string{
+		"struct $URL/executions --language rust --name Execution --strings session --schema-version 1"}},
 	{covers: "index, index --*", local: "it refuses a URL"},
 	{covers: "tier set --compress", local: "a server's URL is refused, and a cluster needs level 10"},
 	{covers: "snapshots, snapshots *", local: "it reads and appends the records of ordinary streams"},
