@@ -57,7 +57,7 @@ func (l *Ledger) AwaitNode(i int) {
 	l.group.Await("a server", func() bool { return isHealthy("http://" + l.web[i] + "/readyz") })
 }
 
-// Leader waits until all nodes of a cluster are up, and returns the one that leads.
+// Leader waits until all nodes of a cluster are up, and returns the leader.
 func (l *Ledger) Leader() *Process {
 	leader := l.Nodes[0]
 	l.group.Await("the voters", func() bool {

@@ -84,7 +84,7 @@ func (r *openReader) loop() {
 	}
 }
 
-// fetch gives up the present step and waits for the next. After a timeout, the next call goes on waiting for it.
+// fetch gives up the present step and waits for the next. After a timeout, the next call continues to wait for it.
 func (r *openReader) fetch(timeout time.Duration) error {
 	switch r.state {
 	case unstarted:
