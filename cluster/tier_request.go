@@ -219,8 +219,10 @@ func (t *tiering) startRequest(folder, name string) {
 }
 
 // atLeader sends a question to the leader. Every action is idempotent, so it retries when the
-// leader changes.
+// leader changes. Reports are not idempotent: the second expiry finds nothing to drop. So the report says if an
+// earlier attempt may have done part of the work.
 func (t *tiering) atLeader(q tierQuestion) (r TierReport, err error) {
+	interrupted := false
 	for deadline := (time.Time{}); ; pause(t.ctx, t.o.ElectionTimeout/2) {
 		if l := t.node.Leader(); l.Here || l.Node == 0 {
 			r, err = t.do(t.ctx, q)
@@ -239,14 +241,19 @@ func (t *tiering) atLeader(q tierQuestion) (r TierReport, err error) {
 		}
 		retry := errors.Is(err, ErrNotLeader) || errors.Is(err, ErrUnknown)
 		if !retry || t.ctx.Err() != nil || time.Now().After(deadline) {
+			r.Repeated = interrupted
 			return r, err
+		}
+		if errors.Is(err, ErrUnknown) {
+			interrupted = true
 		}
 	}
 }
 
-// callLeader is call, but ends with the leader's term: a leader that is frozen keeps its connections open.
+// callLeader is call, but ends when another node leads: a leader that is frozen keeps its connections open.
+// A new term alone does not end it, because l may be out of date, and the same node may be answering in that term.
 func (t *tiering) callLeader(l Leadership, q question, w io.Writer) error {
-	ctx, cancel := t.roles.while(t.ctx, func(now role) bool { return now.Term == l.Term })
+	ctx, cancel := t.roles.while(t.ctx, func(now role) bool { return now.Node == 0 || now.Node == l.Node })
 	defer cancel()
 	return t.node.call(ctx, l.Node, q, w)
 }
@@ -273,7 +280,8 @@ func (t *tiering) do(ctx context.Context, q tierQuestion) (r TierReport, err err
 	default:
 		err = fmt.Errorf("%w: tier action %.40q", stream.ErrOption, q.Action)
 	}
-	if err != nil && ctx.Err() != nil {
+	interrupted := ctx.Err() != nil || errors.Is(err, ErrNotLeader)
+	if err != nil && interrupted {
 		err = errors.Join(ErrUnknown, err)
 	}
 	return r, err

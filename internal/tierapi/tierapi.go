@@ -94,6 +94,9 @@ type Report struct {
 	Root     uint64         `json:"root,omitempty"`
 	Relisted []stream.Range `json:"relisted,omitempty"`
 	Uploaded []stream.Range `json:"uploaded,omitempty"`
+
+	// Repeated is set if an attempt was interrupted, as by a change of the leader. The counts and ranges omit its work.
+	Repeated bool `json:"repeated,omitempty"`
 }
 
 // A Schedule is the periodic work that settings ask for.

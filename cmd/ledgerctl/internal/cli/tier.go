@@ -227,7 +227,7 @@ segment, run ledgerctl seal first.`,
 				return err
 			}
 			bar = a.progress("bytes", stats.Bytes, true)
-			r, err := t.upload(ctx)
+			r, err := a.uploadTier(ctx, t)
 			bar.end()
 			if r.Segments > 0 || err == nil {
 				a.note(t.label+"uploaded %s, %s; the bucket has the records below %d",

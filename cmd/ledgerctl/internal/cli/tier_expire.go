@@ -39,7 +39,7 @@ value brings them back.`,
 		}
 		now, segments := time.Now(), 0
 		err := eachTier(args[0], tier.Options{}, func(t tierTarget) error {
-			r, err := t.expire(ctx, now, days, true)
+			r, err := a.expireTier(ctx, t, now, days, true)
 			if segments += r.Segments; err == nil && o.DryRun {
 				a.note(t.label+"would drop %s; the bucket would keep the records from %d on",
 					plural(uint64(r.Segments), "segment"), r.First)
@@ -54,7 +54,7 @@ value brings them back.`,
 			return errDeclined
 		}
 		return eachTier(args[0], tier.Options{Evidence: a.evidenceOptions()}, func(t tierTarget) error {
-			r, err := t.expire(ctx, now, days, false)
+			r, err := a.expireTier(ctx, t, now, days, false)
 			if errors.Is(err, stream.ErrNoSigner) && !isReplica(t.dir) {
 				return &hintedError{err, "pass --evidence-key"}
 			}
@@ -91,14 +91,15 @@ func (a *app) checkExpiryKey(location string) error {
 	return a.refuseReplicaKey(dirs[0])
 }
 
-// expire erases the records older than days, or applies the stream's setting if days is 0.
-func (t tierTarget) expire(ctx context.Context, now time.Time, days int, dry bool) (tier.ExpireReport, error) {
+// expireTier erases the records older than days, or applies the stream's setting if days is 0.
+func (a *app) expireTier(ctx context.Context, t tierTarget, now time.Time, days int,
+	dry bool) (tier.ExpireReport, error) {
 	s, bySettings := t.settings, days == 0
 	if s.KeepDays = cmp.Or(days, s.KeepDays); s.KeepDays <= 0 {
 		return tier.ExpireReport{}, usagef("--keep-days is required: the stream has no expiry setting")
 	}
 	if isReplica(t.dir) && !dry {
-		r, err := cluster.RequestTier(ctx, t.dir,
+		r, err := a.askLeader(ctx, t,
 			cluster.TierRequest{Action: cluster.ExpireTier, KeepDays: s.KeepDays, BySettings: bySettings})
 		return tier.ExpireReport{Segments: r.Segments, First: stream.Seq(r.First), Deleted: r.Deleted,
 			Locked: r.Locked, Reinstated: r.Reinstated, Held: r.Held}, err
@@ -212,7 +213,7 @@ func (a *app) applyKeepDays(ctx context.Context, location string) error {
 			return nil
 		}
 		if status.Reinstatable > 0 {
-			r, err := t.upload(ctx)
+			r, err := a.uploadTier(ctx, t)
 			if errors.Is(err, stream.ErrNoSigner) { // the key of a running writer has signed the change
 				a.note("%sthe writer that has the signing key brings back the expired records", t.label)
 				return nil

@@ -129,7 +129,7 @@ func (a *app) healDisk(ctx context.Context, t tierTarget, dry bool) error {
 
 func (a *app) healBucket(ctx context.Context, t tierTarget, dry bool) error {
 	_, before := t.Status(ctx)
-	r, err := t.repair(ctx, dry)
+	r, err := a.repairTier(ctx, t, dry)
 	if err != nil {
 		return err
 	}

@@ -58,20 +58,30 @@ func (a *app) adoptBucket(ctx context.Context, location string) error {
 	return nil
 }
 
-func (t tierTarget) upload(ctx context.Context) (tier.UploadReport, error) {
+// askLeader sends a request whose report will be printed, and warns if that may be incomplete.
+func (a *app) askLeader(ctx context.Context, t tierTarget, request cluster.TierRequest) (cluster.TierReport, error) {
+	r, err := cluster.RequestTier(ctx, t.dir, request)
+	if r.Repeated {
+		a.warnTier("%sthe leader changed or did not respond, so the request was repeated; "+
+			"the result omits what an earlier attempt did", t.label)
+	}
+	return r, err
+}
+
+func (a *app) uploadTier(ctx context.Context, t tierTarget) (tier.UploadReport, error) {
 	if !isReplica(t.dir) {
 		return t.Upload(ctx)
 	}
-	r, err := cluster.RequestTier(ctx, t.dir, cluster.TierRequest{Action: cluster.UploadTier})
+	r, err := a.askLeader(ctx, t, cluster.TierRequest{Action: cluster.UploadTier})
 	return tier.UploadReport{Segments: r.Segments, Bytes: r.Bytes, End: stream.Seq(r.End),
 		Reinstated: r.Reinstated}, err
 }
 
-func (t tierTarget) repair(ctx context.Context, dry bool) (tier.RepairReport, error) {
+func (a *app) repairTier(ctx context.Context, t tierTarget, dry bool) (tier.RepairReport, error) {
 	if dry || !isReplica(t.dir) {
 		return t.Repair(ctx, dry)
 	}
-	r, err := cluster.RequestTier(ctx, t.dir, cluster.TierRequest{Action: cluster.RepairTier})
+	r, err := a.askLeader(ctx, t, cluster.TierRequest{Action: cluster.RepairTier})
 	return tier.RepairReport{Root: r.Root, Relisted: r.Relisted, Uploaded: r.Uploaded}, err
 }
 
