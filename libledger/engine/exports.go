@@ -6,24 +6,14 @@ package main
 import "C"
 
 import (
-	"os"
 	"time"
 	"unsafe"
 
 	"example.com/ledger/libledger/internal/abi"
 )
 
-var process = os.Getpid()
-
-// A loader that has not started the engine itself learns here that it is in the child of a fork.
-//
 //export ledger_engine_version
-func ledger_engine_version() C.int64_t {
-	if os.Getpid() != process {
-		return C.LEDGER_PROCESS
-	}
-	return C.LEDGER_ABI_VERSION
-}
+func ledger_engine_version() C.int64_t { return C.LEDGER_ABI_VERSION }
 
 //export ledger_engine_open
 func ledger_engine_open(location C.in_text, options C.in_list, e *C.ledger_error) C.int64_t {

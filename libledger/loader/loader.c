@@ -237,12 +237,13 @@ static int64_t load(ledger_error *e) {
         return fail(e, LEDGER_PROCESS, "%s lacks ledger_" #name ": install the engine of this release", path); \
     }
     LEDGER_CALLS(RESOLVE)
-    int64_t version = engine.version(); /* it waits until Go has started */
-    setrlimit(RLIMIT_NOFILE, &files);   /* Go has raised it, which endangers a host that uses select */
-    if (version == LEDGER_PROCESS) {
+    const pid_t *process = dlsym(library, "ledger_engine_process");
+    if (process != NULL && *process != getpid()) {
         state = FORKED;
         return refuse(e);
     }
+    int64_t version = engine.version(); /* it waits until Go has started */
+    setrlimit(RLIMIT_NOFILE, &files);   /* Go has raised it, which endangers a host that uses select */
     if (version < LEDGER_ABI_VERSION) {
         return fail(e, LEDGER_PROCESS, "%s is older than this library: install the engine of this release", path);
     }

@@ -328,14 +328,26 @@ func TestConditionRefusesSymbols(t *testing.T) {
 }
 
 func TestCodeWithoutStringNamesItsRecord(t *testing.T) {
-	_, s, _ := openTrades(t, "notes=keep")
-	must(streamOf(s).Append(t.Context(), rowsOf([]trade{{}, {Sym: 9}, {}}).Bytes))
-	rows := make([]trade, 3)
-	if _, err := Next(must(Scan(s, nil)), rowsOf(rows), nil, -1); !strings.Contains(fmt.Sprint(err), "record 1: ") {
-		t.Errorf("got %v", err)
-	}
-	if n := must(Next(must(Scan(s, []string{"from=2"})), rowsOf(rows), nil, -1)); n != 1 {
-		t.Errorf("%d records follow", n)
+	const records = 7
+	for bad := range records - 1 {
+		_, s, _ := openTrades(t, "notes=keep")
+		rows := make([]trade, records)
+		rows[bad].Sym = 9
+		must(streamOf(s).Append(t.Context(), rowsOf(rows).Bytes))
+		reader := must(Scan(s, nil))
+		before := 0
+		n, err := Next(reader, rowsOf(rows), nil, -1)
+		for n > 0 {
+			before += n
+			n, err = Next(reader, rowsOf(rows), nil, -1)
+		}
+		if before != bad || !strings.Contains(fmt.Sprint(err), fmt.Sprintf("record %d: ", bad)) {
+			t.Errorf("record %d has no string: got %d records, and %v", bad, before, err)
+		}
+		reader = must(Scan(s, []string{fmt.Sprint("from=", bad+1)}))
+		if after := must(Next(reader, rowsOf(rows), nil, -1)); before+after != records-1 {
+			t.Errorf("%d records follow record %d", after, bad)
+		}
 	}
 }
 

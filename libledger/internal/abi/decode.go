@@ -18,6 +18,11 @@ type decodeCache struct {
 	symbols []map[uint64]uint64 // by field and code
 }
 
+// A recordError is the failure to decode one record. The others may be readable.
+type recordError struct{ error }
+
+func (e recordError) Unwrap() error { return e.error }
+
 func sameWriter(a, b store.Span) bool {
 	return a.Next.Lineage == b.Next.Lineage && a.Next.Session == b.Next.Session
 }
@@ -73,10 +78,14 @@ func (r *openReader) learn(field int, rows []byte) error {
 		if _, known := symbols[code]; known {
 			continue
 		}
-		if symbols[code], err = f.symbolOf(d, code); err != nil {
+		symbol, err := f.symbolOf(d, code)
+		if err != nil {
+			clear(symbols) // the new ones have not passed the check below
+			symbols[0] = 0
 			seq := schema.Seq(rows[at-f.Offset:])
-			return fmt.Errorf("%s: record %d: %w", s.stream.Name(), seq, err) // which ends the reader
+			return recordError{fmt.Errorf("%s: record %d: %w", s.stream.Name(), seq, err)}
 		}
+		symbols[code] = symbol
 	}
 	// The records may have arrived before a restore, and their strings after it.
 	epoch, _ := s.epochs.CodesEpoch()

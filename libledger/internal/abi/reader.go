@@ -211,7 +211,14 @@ func (r *openReader) deliver(rows []byte, partitions []uint32) (int, error) {
 	part := r.step.Records
 	n := min(part.Len()-r.taken, len(rows)/r.stream.width)
 	part.At = part.At[r.taken : r.taken+n]
-	if err := r.decode(part, rows); err != nil {
+	err := r.decode(part, rows)
+	// The rows before one that cannot be read come first, so that the host loses none by continuing after it.
+	for n > 1 && errors.As(err, new(recordError)) {
+		n /= 2
+		part.At = part.At[:n]
+		err = r.decode(part, rows)
+	}
+	if err != nil {
 		return 0, err
 	}
 	for i := 0; i < n && partitions != nil; i++ {
