@@ -146,8 +146,12 @@ func outage(s *suite) {
 	const timeout = 3 * time.Second
 	st := s.server()
 	a := s.start()
-	a.ok("connect", st.location, adminToken, milliseconds(timeout), "")
-	handle := a.orders()
+	// The timeout also applies to these two steps, which a loaded machine can delay.
+	s.until("the client connects", func() bool {
+		return a.ask("connect", st.location, adminToken, milliseconds(timeout), "").status == "ok"
+	})
+	handle := a.newHandle()
+	s.until("it opens the stream", func() bool { return a.ask("ensure", handle, "orders", orderSchema).status == "ok" })
 	st.proxy.set(faults{loseResponses: true})
 	a.write(batch("append", handle, order(0, ""))...)
 	st.proxy.awaitLoss()

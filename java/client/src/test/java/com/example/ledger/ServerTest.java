@@ -13,6 +13,7 @@ import com.sun.management.ThreadMXBean;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
 import java.math.BigDecimal;
+import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.FileAttribute;
@@ -23,7 +24,6 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CountDownLatch;
@@ -98,6 +98,29 @@ class ServerTest {
         assertEquals(0, new ProcessBuilder("sh", "-c", "kill -" + name + " " + server.pid()).start().waitFor());
     }
 
+    /** kill returns before the threads have stopped, and until then they could still answer. */
+    private static void freezeServer() throws IOException, InterruptedException {
+        Path threads = Path.of("/proc/" + server.pid() + "/task");
+        assumeTrue(Files.isDirectory(threads), "only Linux shows that all threads have stopped");
+        signal("STOP");
+        while (!areStopped(threads)) {
+            Thread.sleep(1);
+        }
+    }
+
+    private static boolean areStopped(Path threads) {
+        try (DirectoryStream<Path> all = Files.newDirectoryStream(threads)) {
+            for (Path thread : all) {
+                if (!Files.readString(thread.resolve("stat")).contains(") T ")) {
+                    return false;
+                }
+            }
+            return true;
+        } catch (IOException threadHasEnded) {
+            return false;
+        }
+    }
+
     private static List<Tick> ticks(long first, long end) {
         return LongStream.range(first, end).mapToObj(n -> new Tick(n, n, n, "S" + n % 7)).toList();
     }
@@ -145,8 +168,7 @@ class ServerTest {
         assertEquals(ticks(7, 9), read(s, Scan.all().last(3).limit(2)));
         assertEquals(ticks(8, 9), read(s, Scan.all().where("sym == ? || n == 0", "S1").where("n > ?", 1)));
         assertFails(Reason.INVALID, Outcome.NOT_STORED, () -> s.scan(Scan.all().where("nothing > 1")));
-        assertEquals(Optional.of(ticks(6, 7).get(0)), s.findLast("n", 2, 6));
-        assertEquals(Optional.empty(), s.findLast("n", 10, 20));
+        assertEquals(ticks(6, 7), read(s, Scan.all().where("n <= 6").reverse().limit(1)));
         assertEquals(List.of(Map.of("sum(n)", new BigDecimal(45), "max(ts)", Instant.EPOCH.plusNanos(9))),
                 s.query("query", Map.of("select", "sum(n), max(ts)")).rows());
         assertEquals(Durability.OS, s.durability());
@@ -281,7 +303,7 @@ class ServerTest {
         assertFails(Reason.INTERRUPTED, Outcome.NOT_STORED, () -> s.append(ticks(99, 100)));
         assertTrue(Thread.interrupted());
         try (Producer<Tick> producer = s.producer("p", PLAIN)) {
-            signal("STOP");
+            freezeServer();
             try {
                 FutureTask<Boolean> append = new FutureTask<>(() -> {
                     assertFails(Reason.INTERRUPTED, Outcome.IN_DOUBT, () -> producer.append(ticks(7, 8)));
@@ -344,7 +366,7 @@ class ServerTest {
         Producer<Tick> producer = other.ensure("hooks", Tick.class, UNSYNCED).producer("p", PLAIN);
         producer.append(ticks(0, 7));
         List<FutureTask<Void>> calls = new ArrayList<>();
-        signal("STOP");
+        freezeServer();
         try {
             producer.send(ticks(7, 8));
             for (Runnable call : List.<Runnable>of(producer::close, producer::flush, producer::close, other::close)) {
