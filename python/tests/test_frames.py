@@ -232,6 +232,24 @@ class FramesTest(ServerTest):
                 got = [(r["ts"], float(r["px"]), r["id"]) for r in stream.read(last=2)]
                 self.assertEqual(got, list(zip(*good.values(), strict=True)))
 
+    def test_rounding_advice_keeps_the_other_prices(self) -> None:
+        prices = [1.08345, 0.00001234, 65432.12]
+        columns = [pyarrow.array(prices, "float32"), pyarrow.array([*prices[:2], prices[2] + 1e-11])]
+        for scale in (8, 12):
+            stream = self.create(f"px:i64:{scale}")
+            for column, library in itertools.product(columns, ("Arrow", "pandas", "Polars", "DuckDB")):
+                with self.subTest(scale=scale, library=library, kind=column.type):
+                    table = pyarrow.table({"ts": [TIME] * 3, "px": column})
+                    with self.assertRaisesRegex(ValueError, "row 2, column px") as caught:
+                        stream.append_table(convert(table, library))
+                    advice = str(caught.exception).split("as in ")[1]
+                    stream.append_table(repaired(convert(table, library), library, "px", advice))
+                    self.assertEqual([float(r["px"]) for r in stream.read(last=3)], prices)
+
+    def test_unsigned_128_bits(self) -> None:
+        relation = duckdb.sql(f"select 1 as ts, {2**128 - 1}::uhugeint as qty")
+        self.assertRaisesRegex(TypeError, "column qty: .*UHUGEINT", self.create("qty:i64").append_table, relation)
+
 
 def convert(table: Any, library: str) -> Any:
     forms: dict[str, Any] = {"pandas": pyarrow.Table.to_pandas, "Polars": polars.DataFrame, "DuckDB": duckdb.from_arrow}

@@ -20,30 +20,35 @@ class Frame(NamedTuple):
     from_query: bool = False  # it has the metadata of a query's result, where "0" may be a string or none
     close: Callable[[], None] = lambda: None  # DuckDB refuses other queries until a result is closed
 
-    def advice(self, remedy: str, name: str) -> str:
+    def advice(self, remedy: str, name: str, places: int = 0) -> str:
         """Returns an expression of the frame's own library that repairs a column."""
-        return _ADVICE[self.library][remedy].format(name=name)
+        return _ADVICE[self.library][remedy].format(name=name, places=places)
 
 
+# A float32 goes through its text, because a direct conversion to float64 invents digits.
 _ADVICE = {
     "Arrow": {
         "zone": 'pyarrow.compute.assume_timezone(table["{name}"], "UTC")',
-        "round": 'pyarrow.compute.round(table["{name}"].cast("float64"), 2)',
+        "round": 'pyarrow.compute.round(table["{name}"].cast("float64"), {places})',
+        "round32": 'pyarrow.compute.round(table["{name}"].cast("string").cast("float64"), {places})',
         "text": 'table["{name}"].cast("int64").cast("string")',
     },
     "pandas": {
         "zone": 'frame["{name}"].dt.tz_localize("UTC"), or for an index frame.tz_localize("UTC")',
-        "round": 'frame["{name}"].astype("float64").round(2)',
+        "round": 'frame["{name}"].astype("float64").round({places})',
+        "round32": 'frame["{name}"].astype("string").astype("Float64").round({places})',
         "text": 'frame["{name}"].astype("Int64").astype("string")',
     },
     "Polars": {
         "zone": 'polars.col("{name}").dt.replace_time_zone("UTC")',
-        "round": 'polars.col("{name}").cast(polars.Float64).round(2)',
+        "round": 'polars.col("{name}").cast(polars.Float64).round({places})',
+        "round32": 'polars.col("{name}").cast(polars.String).cast(polars.Float64).round({places})',
         "text": 'polars.col("{name}").cast(polars.Int64).cast(polars.String)',
     },
     "DuckDB": {
         "zone": "\"{name}\" at time zone 'UTC'",
-        "round": 'round("{name}"::double, 2)',
+        "round": 'round("{name}"::double, {places})',
+        "round32": 'round("{name}"::varchar::double, {places})',
         "text": '"{name}"::bigint::varchar',
     },
 }
@@ -77,11 +82,15 @@ def read_frame(table: Any) -> Frame:
 def _from_stream(source: Any) -> Frame:
     if not hasattr(pyarrow.RecordBatchReader, "from_stream"):
         raise ImportError(f"a {type(source).__name__} needs pyarrow 15 or later: pip install --upgrade pyarrow")
+    library = "DuckDB" if "duckdb" in type(source).__module__ else "Arrow"
+    if library == "DuckDB":
+        for name, kind in zip(source.columns, source.types, strict=True):
+            if str(kind) == "UHUGEINT":  # its largest values would arrive as negative ones
+                raise TypeError(f'column {name}: the type {kind} cannot be stored; use "{name}"::hugeint')
     try:
         reader = pyarrow.RecordBatchReader.from_stream(source)
     except pyarrow.ArrowInvalid as e:  # such as a single column
         raise TypeError(f"the {type(source).__name__} cannot be read as a table: {e}") from None
-    library = "DuckDB" if "duckdb" in type(source).__module__ else "Arrow"
     return _from_arrow(reader.schema, reader)._replace(library=library, close=reader.close)
 
 

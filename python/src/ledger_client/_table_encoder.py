@@ -59,6 +59,7 @@ class TableEncoder:
         self._ambiguous = self._unstated and (frame.from_query or any(name in own_columns for name in self._names))
         self._strings: dict[str, dict[str, Any]] = {f.name: {} for f in self._fields}  # those converted so far
         self._new: dict[str, dict[str, None]] = {}
+        self._float32: set[str] = set()  # the fields whose columns have that type
         self.rows = 0  # in the slices before the current one
         self.length = sys.maxsize if frame.length is None else frame.length  # of the table, once it is known
         if not raw:
@@ -111,16 +112,19 @@ class TableEncoder:
             return Stored(_stored_array([stored], field).take(pyarrow.repeat(0, count)), [])
         column = self._source(named, field)
         if getattr(column, "type", None) == pyarrow.float32():
+            self._float32.add(field.name)
             column, row = widen_float32(column)
             if row >= 0:
-                raise self._placed(RoundedError(f"the float32 {column[row]} may already be rounded"), row, field)
+                value = column[row].as_py()
+                raise self._placed(RoundedError(f"the float32 {value} may already be rounded", value), row, field)
         return self._convert(column, field)
 
     def _placed(self, error: Exception, row: int, field: Field) -> Exception:
         """Returns the error of a row in the current slice, with a remedy for the whole column if there is one."""
         name = dict(zip(self._names, self._frame.names, strict=True)).get(field.name, field.name)
         if isinstance(error, RoundedError):
-            advice = self._frame.advice("round", name).replace("2)", f"{min(field.scale, 2)})")
+            remedy = "round32" if field.name in self._float32 else "round"
+            advice = self._frame.advice(remedy, name, min(field.scale, error.places))
             error = ValueError(f"{error.args[0]}; use decimals, or round to the places that it has, as in {advice}")
         elif isinstance(error, NotTextError):
             error = TypeError(f"{error.args[0]}; if these are names, use {self._frame.advice('text', name)}")

@@ -17,6 +17,10 @@ _NO_TRUTH_VALUES = ("px", "qty", "sym")
 class RoundedError(ValueError):
     """A float does not identify a value of its field. A table words its own advice for this."""
 
+    def __init__(self, message: str, value: float = 0.0) -> None:
+        super().__init__(message)
+        self.places = max(0, 15 - len(f"{abs(value):.0f}"))  # that a float64 of this size has for certain
+
     def __str__(self) -> str:
         return f"{self.args[0]}: round it, or pass an int or a Decimal"
 
@@ -104,10 +108,10 @@ def _scaled(value: Decimal | float | str, field: Field) -> int:
         numerator, denominator = number.as_integer_ratio()
         stored, rest = divmod(numerator * 10**field.scale, denominator)
     if rest:
-        kind = RoundedError if isinstance(value, float) else ValueError
-        raise kind(f"{value} has more than {field.scale} decimal places")
+        message = f"{value} has more than {field.scale} decimal places"
+        raise RoundedError(message, value) if isinstance(value, float) else ValueError(message)
     if isinstance(value, float) and (abs(value) >= 2**53 or len(str(abs(stored)).rstrip("0")) > 15):
-        raise RoundedError(f"the float {value} may already be rounded")
+        raise RoundedError(f"the float {value} may already be rounded", value)
     return stored
 
 
