@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"iter"
+	"math"
 	"slices"
 	"strings"
 	"time"
@@ -113,6 +114,9 @@ type positionsRun struct {
 	// At most one of these is not nil.
 	statement *statement
 	saved     *savedPositions
+
+	// statementEnd is the time before which a statement stands for the fills, also through saved positions.
+	statementEnd *int64
 }
 
 func positions(ctx context.Context, x *execution) error {
@@ -204,7 +208,10 @@ func (r *positionsRun) readOpening() (err error) {
 	if err := r.saved.checkPeriod(r.since); err != nil {
 		return err
 	}
-	return r.names.recode(r.saved)
+	if err := r.names.recode(r.saved); err != nil {
+		return err
+	}
+	return r.checkBasis()
 }
 
 // useStatement makes the statement stand for all records before the selection of q. See passReplacedGaps for failure.
@@ -216,7 +223,10 @@ func (r *positionsRun) useStatement(ctx context.Context, q *query.Query) (failur
 	if r.options.Opening, err = r.statement.opening(selected); err != nil {
 		return nil, err
 	}
-	if err := r.watchLateAmendments(ctx, q, r.names.accountNames, &r.amendments.beforeOpening); err != nil {
+	if first := queries.FirstTime(selected); first != math.MinInt64 {
+		r.statementEnd = &first
+	}
+	if err := r.watchLateRecords(ctx, q); err != nil {
 		return nil, err
 	}
 	return r.passReplacedGaps(q)
@@ -230,6 +240,7 @@ func (r *positionsRun) useSaved(ctx context.Context, q *query.Query) error {
 		return err
 	}
 	r.options.Opening = &r.saved.Opening
+	r.noteFillsOfStatement(ctx)
 	return nil
 }
 
@@ -272,6 +283,7 @@ func (r *positionsRun) compute(ctx context.Context) (iter.Seq[query.Position], e
 		return list, nil
 	}
 	r.state.Latest, r.state.Names = r.options.Order.Latest, r.names.added
+	r.state.Basis = r.basisOf(whole)
 	return list, savePositions(r.execution, r.state, whole)
 }
 

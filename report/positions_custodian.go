@@ -28,6 +28,10 @@ type statement struct {
 	px, qty     uint8       // decimals
 	printed     bool        // Ledger has written it, so its signs mean what they say
 	lots        []statementLot
+
+	// The costs of those lots as they are written: their sum, and that before each of them.
+	costs       big.Rat
+	costsBefore map[string]bool
 }
 
 // A statementLot is a row of a statement.
@@ -69,7 +73,8 @@ func (x *execution) readStatement(names *draftNames, all instruments) (*statemen
 	}
 	px, _ := x.schema.Member("px")
 	qty, _ := x.schema.Member("qty")
-	s := &statement{inputTable: t, names: names, instruments: all, px: px.Scale, qty: qty.Scale}
+	s := &statement{inputTable: t, names: names, instruments: all, px: px.Scale, qty: qty.Scale,
+		costsBefore: map[string]bool{}}
 	s.printed = !slices.ContainsFunc(printedColumns, func(name string) bool { return !slices.Contains(t.header, name) })
 	if err := s.checkColumns(); err != nil {
 		return nil, err
@@ -79,6 +84,7 @@ func (x *execution) readStatement(names *draftNames, all instruments) (*statemen
 		return nil, err
 	}
 	s.settleSigns()
+	s.noteSeveralDates()
 	if len(t.rows) == 0 {
 		x.note("--opening has no rows, so positions start flat")
 	}
@@ -115,6 +121,19 @@ func (s *statement) checkColumns() error {
 	return nil
 }
 
+// noteSeveralDates warns of a column named only "date". It may be the date of the statement, and not of a lot.
+func (s *statement) noteSeveralDates() {
+	place, ok := s.places["lotdate"]
+	if !ok || !strings.EqualFold(strings.TrimSpace(s.header[place]), "date") {
+		return
+	}
+	differs := func(l statementLot) bool { return l.row.cells[place] != s.lots[0].row.cells[place] }
+	if slices.ContainsFunc(s.lots, differs) {
+		s.x.note("--opening: the column date counts as the date of a lot, so the rows of all dates are added up; " +
+			"if the file has the statements of several days, keep only one")
+	}
+}
+
 var (
 	totalLabel = regexp.MustCompile(`(?i)^(.+ )?(sub-?)?(totals?|summe|gesamt(summe)?):?$|^(sub-?)?totals? (for|of) `)
 	totalWord  = regexp.MustCompile(`(?i)total|\bsum|gesamt`)
@@ -130,7 +149,24 @@ func (s *statement) isTotal(r inputRow) bool {
 		_, known := s.names.Number(field, name)
 		return !known && totalLabel.MatchString(name)
 	}
-	return isLabel(s.names.taker, account) || isLabel("sym", symbol)
+	switch {
+	case isLabel(s.names.taker, account):
+		return true
+	case !isLabel("sym", symbol):
+		return false
+	}
+	mayBeTicker := symbol == "TOTAL" && (account != "" || !s.has("account"))
+	return !mayBeTicker || !s.isHolding(r)
+}
+
+// isHolding reports whether a row has a quantity, and a cost that is not the sum of the rows just before it.
+func (s *statement) isHolding(r inputRow) bool {
+	quantity, _ := r.number("quantity")
+	cost, _ := r.number("cost")
+	if quantity == nil || cost == nil {
+		return false
+	}
+	return !s.costsBefore[new(big.Rat).Sub(&s.costs, cost).String()]
 }
 
 func (s *statement) add(r inputRow) (err error) {
@@ -151,6 +187,8 @@ func (s *statement) add(r inputRow) (err error) {
 	}
 	if l.quantity.Sign() != 0 {
 		s.lots = append(s.lots, l)
+		s.costsBefore[s.costs.String()] = true
+		s.costs.Add(&s.costs, l.cost)
 	}
 	return nil
 }

@@ -140,43 +140,17 @@ func (x *execution) whereOmitsEarlierFills(ctx context.Context, names accountNam
 	if err != nil {
 		return false
 	}
-	omitted := query.And(parts.positions, query.Not(where), query.Le("ts", start.time))
-	if x.holdsExecutions() {
-		omitted = query.And(omitted, query.Eq(roleName(x.view.Snapshots[0], "kind"), int(shapes.Execute)))
-	}
+	omitted := query.And(parts.positions, x.isFill(), query.Not(where), query.Le("ts", start.time))
 	_, _, found := x.findLast(ctx, omitted, "ts")
 	return found
 }
 
-// watchLateAmendments counts the busts and corrections that arrive after the start of the period, for fills before it.
-// Nothing shows whether a statement includes those fills, or their amendments.
-func (x *execution) watchLateAmendments(ctx context.Context, q *query.Query, names accountNames,
-	late *amendmentCount) error {
-	parts, err := x.split(x.holds, names)
-	isWhole := parts.allFills && x.args.number("from") == 0
-	if err != nil || isWhole || !amends(amendmentModes[x.args["amendments"]], x.view.Snapshots[0]) {
-		return err
+// isFill excludes the order events of executions.
+func (x *execution) isFill() query.Pred {
+	if !x.holdsExecutions() {
+		return query.And()
 	}
-	start, err := x.findStart(ctx, parts.period)
-	if err != nil {
-		return err
-	}
-	positions, err := query.NewFilter(x.schema, parts.positions)
-	if err != nil {
-		return err
-	}
-	queries.WatchAmendments(q, start.seqs)
-	queries.WatchUnselected(q, positions, func(a query.Amendment) {
-		isStoredLater := a.Stream < len(start.seqs) && a.Seq >= start.seqs[a.Stream]
-		tradeTime := a.Time // many have the time of their trade, which retention may have dropped
-		if a.Matched {
-			tradeTime = a.TradeTime
-		}
-		if tradeTime <= start.time && (isStoredLater || a.Time > start.time) {
-			late.add(a)
-		}
-	})
-	return nil
+	return query.Eq(roleName(x.view.Snapshots[0], "kind"), int(shapes.Execute))
 }
 
 // passReplacedGaps lets q skip the dropped records that are older than its period, because a statement stands for

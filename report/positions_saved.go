@@ -46,7 +46,9 @@ type savedPositions struct {
 	// Names has the accounts and symbols that the stream had no code for. Only version 2 has any.
 	Names []draftName `json:"names,omitempty"`
 	query.Opening
-	// Checksum is a CRC-32 of the other members. Older files lack it.
+	// Basis is nil in older files.
+	Basis *positionsBasis `json:"basis,omitempty"`
+	// Checksum is a CRC-32 of the other members, except Basis. Older files lack it.
 	Checksum *uint32 `json:"checksum,omitempty"`
 }
 
@@ -64,7 +66,7 @@ func (s savedPositions) encode(list iter.Seq[query.Position], write func([]byte)
 		sum = crc32.Update(sum, crc32.IEEETable, text)
 		return write(text)
 	}
-	s.Positions, s.Checksum = []query.Position{}, nil
+	s.Positions, s.Basis, s.Checksum = []query.Position{}, nil, nil
 	if err := add(s); err != nil {
 		return 0, err
 	}
@@ -220,11 +222,15 @@ func savePositions(x *execution, saved savedPositions, list iter.Seq[query.Posit
 	for i, end := range ends(&saved.Opening) {
 		saved.Last = append(saved.Last, query.ChecksumBefore(x.view.Snapshots[i], end))
 	}
-	const ending = "],\"checksum\":%d}\n"
+	basis, err := json.Marshal(saved.Basis)
+	if err != nil {
+		return err
+	}
+	const ending = "],\"basis\":%s,\"checksum\":%d}\n"
 	var state []byte
 	sum, err := saved.encode(list, func(text []byte) (err error) {
 		head := len(state) == 0
-		if state, err = budget.Grow(x.memory, state, len(text)+2*len(ending)); err == nil && head {
+		if state, err = budget.Grow(x.memory, state, len(text)+len(basis)+2*len(ending)); err == nil && head {
 			state = append(state, bytes.TrimSuffix(text, []byte("]}"))...)
 		} else if err == nil {
 			state = append(append(state, text...), ',')
@@ -232,7 +238,8 @@ func savePositions(x *execution, saved savedPositions, list iter.Seq[query.Posit
 		return err
 	})
 	if err == nil {
-		x.events = append(x.events, Event{State: fmt.Appendf(bytes.TrimSuffix(state, []byte(",")), ending, sum)})
+		state = bytes.TrimSuffix(state, []byte(","))
+		x.events = append(x.events, Event{State: fmt.Appendf(state, ending, basis, sum)})
 	}
 	return err
 }

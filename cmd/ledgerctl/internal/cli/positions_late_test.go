@@ -1,0 +1,78 @@
+package cli
+
+import (
+	"os"
+	"strings"
+	"testing"
+)
+
+// Whatever arrives after Monday's statement, Tuesday's result equals that of one run or has a warning.
+func TestLateRecordsAreNamed(t *testing.T) {
+	records := map[rune]string{
+		't': on(13, "E3,,0,O3,A,X,sell,13,50,0"),
+		'm': on(12, "E4,,0,O4,A,X,buy,11,7,0"),
+		'b': "2026-10-12T15:00:00Z,20261013,execute,B1,E1,512,O1,A,X,buy,10,100,0",
+		'c': "2026-10-12T15:00:00Z,20261013,execute,C2,E2,256,O2,A,X,buy,12,90,0",
+	}
+	for _, layout := range []string{"", "--partitions 2 --key account"} {
+		for _, arrivals := range []string{"t", "b", "bt", "tb", "ct", "cbt", "tm", "tmb"} {
+			add := newExecutions(t, layout)
+			add(on(12, "E0,,0,O0,A,X,buy,9,1,0"), on(12, "B0,E0,512,O0,A,X,buy,9,1,0"),
+				on(12, "E1,,0,O1,A,X,buy,10,100,0"), on(12, "E2,,0,O2,A,X,buy,12,100,0"))
+			statement, _ := succeeds(t, "positions s --lots")
+			writeInput(t, "o.csv", statement)
+			for _, name := range arrivals {
+				add(records[name])
+			}
+			whole, _ := succeeds(t, "positions s")
+			rolled, notes := succeeds(t, "positions s --since 2026-10-13 --opening o.csv")
+			differs := totals(t, rolled, "quantity", "cost") != totals(t, whole, "quantity", "cost")
+			if differs != strings.Contains(notes, "correct the statement") {
+				t.Errorf("%q %s: got %s%s\none run gives %s", layout, arrivals, rolled, notes, whole)
+			}
+		}
+	}
+}
+
+func TestSavedPositionsRememberTheirStatement(t *testing.T) {
+	add := newExecutions(t, "")
+	add(on(13, "E1,,0,O1,A,X,buy,10,1,0"))
+	writeInput(t, "o.csv", "account,symbol,quantity,cost\nA,Y,7,70\n")
+	succeeds(t, "positions s --since 2026-10-13 --opening o.csv --save p.json")
+	add(on(14, "E2,,0,O2,A,X,buy,10,1,0"))
+	if _, notes := succeeds(t, "positions s --opening p.json --save p.json"); notes != "" {
+		t.Error(notes)
+	}
+	add(on(12, "E3,,0,O3,A,Y,buy,10,7,0"))
+	notesThat(t, "positions s --opening p.json", "such as record 2; they count twice")
+}
+
+func TestSavedPositionsAfterARestore(t *testing.T) {
+	add := newExecutions(t, "")
+	bob, carol := on(12, "E2,,0,O2,bob,X,buy,10,100,0"), on(12, "E3,,0,O3,carol,X,sell,10,7,0")
+	last := on(12, "E4,,0,O4,alice,X,buy,10,1,0")
+	add(on(12, "E1,,0,O1,alice,X,buy,10,1,0"))
+	succeeds(t, "positions s --save before.json")
+	succeeds(t, "backup s copy")
+	add(bob, carol, last)
+	want, _ := succeeds(t, "positions s --save after.json")
+	restore := func() {
+		if err := os.RemoveAll("s"); err != nil {
+			t.Fatal(err)
+		}
+		succeeds(t, "backup copy s")
+	}
+
+	restore()
+	add(bob, carol, last)
+	for file, warns := range map[string]bool{"before.json": false, "after.json": true} {
+		got, notes := succeeds(t, "positions s --opening "+file)
+		if got != want || strings.Contains(notes, "rewound to record 1") != warns {
+			t.Errorf("%s: got %s%s\nwant %s", file, got, notes, want)
+		}
+	}
+
+	restore()
+	add(carol, bob, last) // so each has the other's code
+	failsWith(t, "positions s --opening after.json", "accounts or symbols have changed")
+}

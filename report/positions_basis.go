@@ -1,0 +1,69 @@
+package report
+
+import (
+	"errors"
+	"fmt"
+	"hash/crc32"
+	"iter"
+	"slices"
+
+	"example.com/ledger/query"
+	"example.com/ledger/stream"
+)
+
+// A positionsBasis says what saved positions were computed from. It changes no amount, and stands outside the file's
+// checksum, so that releases without it still read the file.
+type positionsBasis struct {
+	// Ends are those of the partitions, with the history that they count in.
+	Ends []stream.Position `json:"ends"`
+	// Names is the checksum of the accounts and symbols that the codes of the positions stood for.
+	Names uint32 `json:"names"`
+	// Since is the time before which a statement stood for the fills, if one did.
+	Since *int64 `json:"since,omitempty"`
+}
+
+func (r *positionsRun) basisOf(list iter.Seq[query.Position]) *positionsBasis {
+	basis := &positionsBasis{Names: r.names.checksum(list), Since: r.statementEnd}
+	for i, end := range ends(&r.state.Opening) {
+		basis.Ends = append(basis.Ends, r.view.Snapshots[i].Position(end))
+	}
+	return basis
+}
+
+func (n accountNames) checksum(list iter.Seq[query.Position]) (sum uint32) {
+	var text []byte
+	for p := range list {
+		account, isMaker := n.makerOnly(p.Account)
+		if !isMaker {
+			account, _ = n.Text(n.taker, p.Account)
+		}
+		symbol, _ := n.Text("sym", p.Instrument)
+		text = fmt.Appendf(text[:0], "%s\x00%s\x00", account, symbol)
+		sum = crc32.Update(sum, crc32.IEEETable, text)
+	}
+	return sum
+}
+
+// checkBasis looks for a restore to before the end of the saved positions. The same files may have been imported again
+// since, so that alone is only a doubt. If they came in another order, the codes stand for other names.
+func (r *positionsRun) checkBasis() error {
+	basis := r.saved.Basis
+	if basis == nil {
+		return nil
+	}
+	r.statementEnd = basis.Since
+	for i, end := range basis.Ends[:min(len(basis.Ends), len(r.view.Snapshots))] {
+		rewound, ok := errors.AsType[*stream.RewoundError](r.view.Snapshots[i].Check(end))
+		if !ok {
+			continue
+		}
+		if r.names.checksum(slices.Values(r.saved.Positions)) != basis.Names {
+			return fmt.Errorf("%w cannot be used: the stream was rewound to record %d, and its accounts or symbols "+
+				"have changed; use an earlier --opening or none", ErrState, rewound.To)
+		}
+		r.note("the stream was rewound to record %d after --opening was saved; unless the same records were "+
+			"stored again, use an earlier --opening or none", rewound.To)
+		return nil
+	}
+	return nil
+}

@@ -1,0 +1,115 @@
+package report
+
+import (
+	"context"
+
+	"example.com/ledger/query"
+	"example.com/ledger/shapes"
+	"example.com/ledger/stream"
+)
+
+// A statement stands for the fills before a period, but nothing shows which records its author had seen. This file
+// warns of those that may have come too late for it. For Tuesday, with Monday's statement:
+//
+//	stored records                      warning
+//	Mon, bust of Mon, Mon, Tue          none: the statement is younger than the bust
+//	Mon, bust of Mon, Tue               the bust may have come overnight
+//	Mon, Tue, bust of Mon               the bust is not applied
+//	Mon, Tue, Mon                       the last fill is left out
+
+// watchLateRecords warns of late fills, and makes q count the late amendments.
+func (r *positionsRun) watchLateRecords(ctx context.Context, q *query.Query) error {
+	parts, err := r.split(r.holds, r.names.accountNames)
+	isWhole := parts.allFills && r.args.number("from") == 0
+	if err != nil || isWhole {
+		return err
+	}
+	start, err := r.findStart(ctx, parts.period)
+	if err != nil {
+		return err
+	}
+	if seq, found := r.findLateFill(ctx, parts.positions, start); found {
+		r.note("fills from before the period were stored after its start, such as record %d; they are left out, "+
+			"so correct the statement unless it includes them", seq)
+	}
+	if !r.state.Amended {
+		return nil
+	}
+	positions, err := query.NewFilter(r.schema, parts.positions)
+	if err != nil {
+		return err
+	}
+	if r.args.number("from") == 0 { // which would say exactly where the statement ends
+		r.includeOvernightAmendments(ctx, start.seqs)
+	}
+	queries.WatchAmendments(q, start.seqs)
+	queries.WatchUnselected(q, positions, func(a query.Amendment) {
+		isStoredLater := a.Stream < len(start.seqs) && a.Seq >= start.seqs[a.Stream]
+		tradeTime := a.Time // many have the time of their trade, which retention may have dropped
+		if a.Matched {
+			tradeTime = a.TradeTime
+		}
+		if tradeTime <= start.time && (isStoredLater || a.Time > start.time) {
+			r.amendments.beforeOpening.add(a)
+		}
+	})
+	return nil
+}
+
+// includeOvernightAmendments moves each partition's start back over the amendments that directly precede it.
+func (r *positionsRun) includeOvernightAmendments(ctx context.Context, starts []stream.Seq) {
+	for i, snap := range r.view.Snapshots {
+		last, found := r.lastOriginal(ctx, snap, query.Lt("seq", starts[i]))
+		if found {
+			starts[i] = last + 1
+		} else {
+			starts[i] = min(starts[i], snap.First())
+		}
+	}
+}
+
+// noteFillsOfStatement warns of new fills that may be in the statement which the saved positions began with.
+func (r *positionsRun) noteFillsOfStatement(ctx context.Context) {
+	if r.statementEnd == nil {
+		return
+	}
+	start := periodStart{seqs: make([]stream.Seq, len(r.view.Snapshots)), time: *r.statementEnd}
+	copy(start.seqs, ends(&r.saved.Opening))
+	if seq, found := r.findLateFill(ctx, r.holds, start); found {
+		r.note("new fills are older than the statement that --opening began with, such as record %d; "+
+			"they count twice if the statement includes them", seq)
+	}
+}
+
+// findLateFill returns a fill for which p holds, and which is stored after a start but has an earlier time.
+func (r *positionsRun) findLateFill(ctx context.Context, p query.Pred, start periodStart) (stream.Seq, bool) {
+	_, to := r.bounds()
+	earlier := query.And(p, r.isFill(), query.Lt("ts", start.time), query.Lt("seq", to))
+	for i, snap := range r.view.Snapshots {
+		if seq, found := r.lastOriginal(ctx, snap, query.And(earlier, query.Ge("seq", start.seqs[i]))); found {
+			return seq, true
+		}
+	}
+	return 0, false
+}
+
+// lastOriginal returns the last record for which p holds and which is no amendment. As findLast does, it passes over
+// what it cannot read.
+func (r *positionsRun) lastOriginal(ctx context.Context, snap *stream.Snapshot, p query.Pred) (stream.Seq, bool) {
+	field, amendment := "ts", int64(0)
+	if r.state.Amended {
+		field, amendment = "flags", shapes.FlagBust|shapes.FlagCorrect
+	}
+	q := query.From(snap).Where(p).OnMissing(func(*stream.DroppedError) {})
+	for rows, err := range q.Reverse().Rows(ctx, field) {
+		if err != nil {
+			continue
+		}
+		for i, bits := range rows.Bits(0) {
+			if bits&amendment == 0 {
+				return rows.Seq(i), true
+			}
+		}
+	}
+	return 0, false
+}
