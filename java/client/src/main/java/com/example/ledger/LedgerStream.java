@@ -5,7 +5,6 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.Set;
 
 /**
@@ -206,26 +205,7 @@ public final class LedgerStream<T> {
         if (ids.stream().anyMatch(id -> id instanceof CharSequence text && text.isEmpty())) {
             throw new IllegalArgumentException("an empty string is no ID");
         }
-        return readNow(Scan.all().where(schema().field(field).name() + " in ?", ids));
-    }
-
-    /**
-     * {@return the last record of a plain stream or one partition in which a field is within a range} It sees all that
-     * was acknowledged before the call, whatever the client's staleness.
-     *
-     * @param field a field that holds numbers
-     * @param least the lowest value, as an exact number
-     * @param most the highest value
-     * @throws GapException if records are gone that are later than the result, and not the stream's oldest
-     */
-    public Optional<T> findLast(String field, Number least, Number most) {
-        target.requireSingle("its last record");
-        String name = schema().field(field).name();
-        Scan scan = Scan.all().where(name + " >= ? && " + name + " <= ?", least, most).reverse().limit(1);
-        return readNow(scan).stream().findFirst();
-    }
-
-    private List<T> readNow(Scan scan) {
+        Scan scan = Scan.all().where(schema().field(field).name() + " in ?", ids);
         List<T> found = new ArrayList<>();
         Scanner scanner = new Scanner(nodes, target, scan.ignoreAmendments(), 0);
         try (StreamReader<T> reader = StreamReader.open(scanner, codec)) {

@@ -20,10 +20,25 @@ record Checkpoint(String subject, int number, long start, long offset, List<Mark
 
     private static final String VERSION = "ledger1";
     private static final int MARKS_AT = 4;
+    private static final int RADIX = 36; // of the marks, to make them short
 
-    /** The state of a lane: how many batches it has stored, and the offset after its last message. */
-    record Mark(long batches, long end) {
-        static final Mark EMPTY = new Mark(0, 0);
+    /**
+     * The state of a lane.
+     *
+     * @param batches how many it has stored
+     * @param end the offset after its last message
+     * @param seq the record of that message, or -1. No earlier record has a higher offset.
+     */
+    record Mark(long batches, long end, long seq) {
+        static final Mark EMPTY = new Mark(0, 0, -1);
+
+        static Mark parse(String batches, String end, String seq) {
+            return new Mark(Long.parseLong(batches, RADIX), Long.parseLong(end, RADIX), Long.parseLong(seq, RADIX));
+        }
+
+        String text() {
+            return Long.toString(batches, RADIX) + " " + Long.toString(end, RADIX) + " " + Long.toString(seq, RADIX);
+        }
     }
 
     /** Returns nothing for a commit that is of another subject, or was not made by exactly-once delivery. */
@@ -33,8 +48,8 @@ record Checkpoint(String subject, int number, long start, long offset, List<Mark
             return Optional.empty();
         }
         List<Mark> marks = new ArrayList<>();
-        for (int i = MARKS_AT; i + 1 < words.length; i += 2) {
-            marks.add(new Mark(Long.parseLong(words[i]), Long.parseLong(words[i + 1])));
+        for (int i = MARKS_AT; i + 2 < words.length; i += 3) {
+            marks.add(Mark.parse(words[i], words[i + 1], words[i + 2]));
         }
         int number = Integer.parseInt(words[2]);
         return Optional.of(new Checkpoint(subject, number, Long.parseLong(words[3]), commit.offset(), marks));
@@ -42,7 +57,7 @@ record Checkpoint(String subject, int number, long start, long offset, List<Mark
 
     OffsetAndMetadata toCommit() {
         StringBuilder text = new StringBuilder(VERSION + " " + subject + " " + number + " " + start);
-        marks.forEach(mark -> text.append(' ').append(mark.batches).append(' ').append(mark.end));
+        marks.forEach(mark -> text.append(' ').append(mark.text()));
         return new OffsetAndMetadata(offset, text.toString());
     }
 

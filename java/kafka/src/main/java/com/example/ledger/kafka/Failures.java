@@ -4,6 +4,7 @@ import com.example.ledger.LedgerException;
 import com.example.ledger.LedgerException.Reason;
 import com.example.ledger.RewoundException;
 import java.time.Duration;
+import java.util.Set;
 import org.apache.kafka.connect.errors.ConnectException;
 import org.apache.kafka.connect.errors.RetriableException;
 
@@ -13,8 +14,12 @@ final class Failures {
     static final Duration PAUSE = Duration.ofMillis(200);
 
     // The codes of docs/wire.md that have no reason of their own.
+    private static final int OVERLOADED = 6;
+    private static final int SHUTDOWN = 7;
     private static final int DEADLINE_EXCEEDED = 11;
     private static final int WRITE_STALL = 35;
+    private static final int CLOSED = 49;
+    private static final Set<Integer> PASSING = Set.of(OVERLOADED, SHUTDOWN, DEADLINE_EXCEEDED, WRITE_STALL, CLOSED);
 
     private Failures() {}
 
@@ -26,7 +31,7 @@ final class Failures {
         return switch (e.reason()) {
             case UNAVAILABLE, TIMEOUT, NO_SPACE, PRODUCER_BUSY, FENCED, BATCHES_LOST, ABORTED, POSITION_FORGOTTEN,
                     WRONG_PARTITION, CONSUMER_MOVED -> true;
-            default -> e.code() == DEADLINE_EXCEEDED || e.code() == WRITE_STALL;
+            default -> PASSING.contains(e.code());
         };
     }
 

@@ -46,9 +46,16 @@ final class Feed implements Destination.Writer, AutoCloseable {
         offsetField = destination.offsetField;
         origins = Origins.of(settings.numberOf(partition.topic()), partition);
         topicId = topics.id(partition.topic());
+        long first = topics.firstOffset(partition);
+        Checkpoint checkpoint = lastCheckpoint(first);
         try {
-            openLanes(destination);
-            resume();
+            openLanes(destination, checkpoint);
+            if (lanes.stream().anyMatch(Lane::isForeign)) {
+                // Another task may have taken over and stored the first batch. A second takeover counts that.
+                close();
+                openLanes(destination, checkpoint);
+            }
+            resume(checkpoint, first);
         } catch (RuntimeException e) {
             close();
             throw e;
@@ -56,21 +63,21 @@ final class Feed implements Destination.Writer, AutoCloseable {
     }
 
     /** The name has all that makes offsets comparable. So a producer without batches exposes a change of any part. */
-    private void openLanes(Destination destination) {
+    private void openLanes(Destination destination, Checkpoint checkpoint) {
         int number = settings.numberOf(partition.topic());
         String name = "kafka/" + settings.connector + "/" + number + "/" + topicId + "/" + partition.partition();
         for (LedgerStream<Map<String, Object>> member : destination.members) {
-            lanes.add(new Lane(member, offsetField, origins, name));
+            StoredOffsets offsets = new StoredOffsets(member, offsetField, origins);
+            lanes.add(new Lane(offsets, name, checkpoint.mark(lanes.size())));
         }
         lanes.forEach(Lane::load);
     }
 
-    private void resume() {
-        long first = topics.firstOffset(partition);
-        Checkpoint checkpoint = lastCheckpoint(first);
+    private void resume(Checkpoint checkpoint, long first) {
         start = Math.max(checkpoint.start(), settings.startOf(partition).offset());
         next = new Resumption(settings, partition, lanes, checkpoint).offset();
         refuseDropped(next, first);
+        refuseUnmarked(checkpoint);
         // Some lanes of a set are ahead. Their ends would not tell what to skip, because a key can have moved since.
         for (Lane lane : lanes) {
             if (lane.end() > next) {
@@ -86,6 +93,16 @@ final class Feed implements Destination.Writer, AutoCloseable {
         long begin = commit.filter(c -> c.metadata().isEmpty()).map(OffsetAndMetadata::offset).orElse(first);
         Checkpoint none = new Checkpoint(subject(), settings.numberOf(partition.topic()), begin, begin, List.of());
         return commit.flatMap(c -> Checkpoint.parse(c, subject())).orElse(none);
+    }
+
+    /** Nothing in the stream shows whether the messages before such a commit are stored. */
+    private void refuseUnmarked(Checkpoint checkpoint) {
+        if (checkpoint.marks().isEmpty() && next < checkpoint.offset()) {
+            throw new ConnectException("the offsets " + next + " to " + (checkpoint.offset() - 1) + " of " + partition
+                    + " were committed without exactly-once delivery, and may be stored. To continue after them, add "
+                    + partition.topic() + ":" + partition.partition() + ":" + checkpoint.offset() + " to "
+                    + SinkSettings.START_OFFSETS + ". To store them, reset the connector's offsets");
+        }
     }
 
     private String subject() {
@@ -205,12 +222,13 @@ final class Feed implements Destination.Writer, AutoCloseable {
         }
         quiet = next == committed;
         committed = next;
-        List<Checkpoint.Mark> marks = lanes.stream().map(l -> new Checkpoint.Mark(l.batches(), l.end())).toList();
+        List<Checkpoint.Mark> marks = lanes.stream().map(Lane::mark).toList();
         return new Checkpoint(subject(), settings.numberOf(partition.topic()), start, next, marks).toCommit();
     }
 
     @Override
     public void close() {
         lanes.forEach(Lane::close);
+        lanes.clear();
     }
 }

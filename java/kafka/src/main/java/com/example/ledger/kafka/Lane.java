@@ -1,66 +1,90 @@
 package com.example.ledger.kafka;
 
 import com.example.ledger.Batch;
-import com.example.ledger.Field;
-import com.example.ledger.GapException;
 import com.example.ledger.LedgerException;
 import com.example.ledger.LedgerStream;
 import com.example.ledger.Producer;
 import com.example.ledger.ProducerOptions;
 import com.example.ledger.Receipt;
 import com.example.ledger.Scan;
-import com.example.ledger.StreamReader;
-import java.math.BigInteger;
+import com.example.ledger.kafka.Checkpoint.Mark;
+import com.example.ledger.kafka.StoredOffsets.Fate;
 import java.time.Duration;
-import java.util.Map;
-import java.util.Optional;
 import java.util.function.LongConsumer;
 import org.apache.kafka.connect.errors.RetriableException;
 
 /**
  * The messages of one Kafka partition in one Ledger partition. One producer stores them in the order of their offsets,
- * so the last record tells how far the lane is.
+ * so the highest stored offset tells how far the lane is.
  */
 final class Lane implements AutoCloseable {
     /** The least time between two batches. A poll has few messages, and each batch costs the server a sync. */
     static final Duration LINGER = Duration.ofMillis(20);
 
-    private final LedgerStream<Map<String, Object>> member;
-    private final Field field;
-    private final Origins origins;
+    private final LedgerStream<?> member;
+    private final StoredOffsets stored;
+    private final Mark committed;
     private final Producer<?> producer;
     private final Batch batch;
 
     private long end; // the offset after the last message that was added
     private long lastSeq = -1; // of the last record as of a flush, if one is known
+    private boolean hasCommitted; // the stream has the last record of the committed mark
+    private boolean endInDoubt;
     private Receipt lastReceipt; // of the last batch, until a flush
     private int lastSize;
     private long sentAt = System.nanoTime() - LINGER.toNanos();
 
-    /** Takes the producer over. Nothing may be read before that, because an earlier task could still append. */
-    Lane(LedgerStream<Map<String, Object>> member, Field field, Origins origins, String producerName) {
-        this.member = member;
-        this.field = field;
-        this.origins = origins;
+    /** Takes the producer over. The end must not be read before that, because an earlier task could still append. */
+    Lane(StoredOffsets stored, String producerName, Mark committed) {
+        this.stored = stored;
+        this.committed = committed;
+        member = stored.member();
         batch = member.newBatch();
-        producer = member.producer(producerName, new ProducerOptions().takeover());
+        ProducerOptions options = new ProducerOptions().takeover();
+        // A stream forgets idle producers. While it has this lane's records, those prevent duplicates without it.
+        if (fateOfCommitted() == Fate.PRESENT) {
+            options = options.newName();
+        }
+        producer = member.producer(producerName, options);
     }
 
-    /** Looks up the last record. Without one, the end stays 0. */
+    private Fate fateOfCommitted() {
+        return committed.seq() < 0 ? Fate.DROPPED : stored.fateOf(committed.seq(), committed.end() - 1);
+    }
+
+    /** Looks up the highest offset. Without a record, the end stays 0. */
     void load() {
-        findLast().ifPresent(last -> {
-            end = origins.offsetOf(((BigInteger) last.get(field.name())).longValueExact()) + 1;
-            lastSeq = (Long) last.get("seq");
-        });
+        Fate fate = fateOfCommitted();
+        hasCommitted = fate == Fate.PRESENT;
+        StoredOffsets.Highest highest = stored.highest(hasCommitted ? Scan.all().from(committed.seq()) : Scan.all());
+        end = highest.end;
+        lastSeq = highest.seq;
+        boolean onlyEarlierRemain = fate == Fate.DROPPED && end < committed.end() && batches() >= committed.batches();
+        endInDoubt = end == 0 || highest.precedesGap() || onlyEarlierRemain;
     }
 
-    private Optional<Map<String, Object>> findLast() {
-        return member.findLast(field.name(), origins.valueOf(0), origins.last());
+    /** Reports whether the lane has records, and nothing shows that its producer has stored them. */
+    boolean isForeign() {
+        return end > 0 && batches() == 0 && !hasCommitted;
     }
 
-    /** Takes the end from elsewhere, once retention has dropped the last record. */
+    /** Reports whether retention or a repair may have dropped the last record that the producer has stored. */
+    boolean mayLackLastRecord() {
+        return endInDoubt && batches() > 0;
+    }
+
+    /** Takes the end from elsewhere, once the last record is dropped. */
     void assumeEnd(long offset) {
-        end = offset;
+        if (offset > end) {
+            end = offset;
+            lastSeq = -1;
+        }
+    }
+
+    /** Returns the state as of a flush. */
+    Mark mark() {
+        return new Mark(batches(), end, lastSeq);
     }
 
     long end() {
@@ -74,15 +98,7 @@ final class Lane implements AutoCloseable {
 
     /** Passes on the stored offsets that are not below one. */
     void readOffsets(long least, LongConsumer found) {
-        String name = field.name();
-        Scan scan = Scan.all().where(name + " >= ? && " + name + " <= ?", origins.valueOf(least), origins.last());
-        try (StreamReader<?> reader = member.scan(scan.ignoreAmendments())) {
-            for (Batch read = reader.next(); read != null; read = reader.next()) {
-                for (int i = 0; i < read.size(); i++) {
-                    found.accept(origins.offsetOf(read.getLong(i, field)));
-                }
-            }
-        }
+        stored.read(least, found);
     }
 
     void add(Batch from, int record, long offset) {
@@ -103,7 +119,7 @@ final class Lane implements AutoCloseable {
         }
         lastSize = batch.size();
         try {
-            lastReceipt = batches() == 0 ? sendFirst() : producer.submit(batch);
+            lastReceipt = batches() == 0 && !hasCommitted ? sendFirst() : producer.submit(batch);
         } catch (LedgerException e) {
             throw explained(e);
         }
@@ -116,9 +132,9 @@ final class Lane implements AutoCloseable {
      * offsets. So the first batch is stored under a lock that they share: the name of a producer that appends nothing.
      */
     private Receipt sendFirst() {
-        Producer<?> lock = member.producer("kafka-lock/" + origins.base(), new ProducerOptions());
+        Producer<?> lock = member.producer("kafka-lock/" + stored.origins().base(), new ProducerOptions());
         try (lock) {
-            if (findLast().isPresent()) {
+            if (stored.highest(Scan.all()).end > 0) {
                 throw new RetriableException("another task has appended to " + member.name());
             }
             Receipt receipt = producer.submit(batch);
@@ -150,22 +166,7 @@ final class Lane implements AutoCloseable {
 
     /** Notices a restore after a flush. The producer would notice it only with its next batch, which may never come. */
     void confirmLastRecord() {
-        if (lastSeq < 0) {
-            return;
-        }
-        boolean isThere;
-        try (StreamReader<?> reader = member.scan(Scan.all().from(lastSeq).to(lastSeq + 1).ignoreAmendments())) {
-            Batch read = reader.next();
-            isThere = read != null && read.getLong(0, field) == origins.valueOf(end - 1);
-        } catch (GapException droppedByRetention) {
-            return;
-        } catch (LedgerException e) {
-            if (e.reason() != LedgerException.Reason.INVALID) {
-                throw e;
-            }
-            isThere = false; // the stream ends before it
-        }
-        if (!isThere) {
+        if (lastSeq >= 0 && stored.fateOf(lastSeq, end - 1) == Fate.UNDONE) {
             throw new RetriableException(member.name() + " no longer has the record " + lastSeq + " that was stored");
         }
     }

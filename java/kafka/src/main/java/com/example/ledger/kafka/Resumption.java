@@ -15,8 +15,11 @@ import org.apache.kafka.connect.errors.ConnectException;
  * a record, or no batch, before its mark  the stream was restored      its end, or the start
  * no record, and the batches of its mark  retention has dropped them   the checkpoint
  * no record, and other batches            nobody knows                 an offset that the operator gives
- * a record, and no batch                  another producer stored it   nowhere
+ * the record of its mark, and no batch    the producer was forgotten   as in the first row
+ * another record, and no batch            another producer stored it   nowhere
  * </pre>
+ *
+ * <p>A record counts as none if a later one of the lane may have been dropped.
  */
 final class Resumption {
     private final SinkSettings settings;
@@ -35,7 +38,7 @@ final class Resumption {
 
     /** Returns the offset before which no lane lacks a message. */
     long offset() {
-        boolean hasStored = checkpoint.marks().stream().anyMatch(mark -> mark.batches() > 0);
+        boolean hasStored = checkpoint.marks().stream().anyMatch(mark -> mark.end() > 0);
         if (hasStored && checkpoint.number() != number) {
             throw new ConnectException(partition + " was stored with the number " + checkpoint.number()
                     + ", and another would store it again. Set it back in " + SinkSettings.TOPIC_NUMBERS);
@@ -50,14 +53,14 @@ final class Resumption {
     }
 
     private long offsetOf(Lane lane, Mark mark) {
-        if (lane.end() > 0 && lane.batches() == 0) {
+        if (lane.isForeign()) {
             throw new ConnectException(settings.stream + " has records with the topic number " + number
                     + " that the connector " + settings.connector + " has not stored from this " + partition
                     + ". The topic was recreated, or another topic or connector has used the number. Give a renamed "
                     + "connector its old name. To store this topic from its start, give it an unused number in "
                     + SinkSettings.TOPIC_NUMBERS);
         }
-        if (lane.end() == 0 && lane.batches() > 0) {
+        if (lane.mayLackLastRecord()) {
             return offsetWithoutRecords(lane, mark);
         }
         if (lane.end() < mark.end()) {
@@ -70,13 +73,13 @@ final class Resumption {
     private long offsetWithoutRecords(Lane lane, Mark mark) {
         if (lane.batches() == mark.batches()) {
             lane.assumeEnd(mark.end());
-            return checkpoint.offset();
+            return Math.max(lane.end(), checkpoint.offset());
         }
         long batches = lanes.stream().mapToLong(Lane::batches).sum();
         SinkSettings.Start given = settings.startOf(partition);
         if (given.batches() == batches) {
             lane.assumeEnd(given.offset());
-            return given.offset();
+            return lane.end();
         }
         throw new ConnectException(settings.stream + " no longer has the last record of " + partition
                 + ", and Kafka has no commit from when it was stored. Find the first offset that was not stored, and "

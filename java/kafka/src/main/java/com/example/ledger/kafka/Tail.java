@@ -3,6 +3,7 @@ package com.example.ledger.kafka;
 import com.example.ledger.Batch;
 import com.example.ledger.ConsumerPosition;
 import com.example.ledger.GapException;
+import com.example.ledger.LedgerException;
 import com.example.ledger.LedgerStream;
 import com.example.ledger.RewoundException;
 import com.example.ledger.Scan;
@@ -106,10 +107,19 @@ final class Tail implements AutoCloseable {
     /** Lets retention have the records before an offset that Kafka has committed. */
     void release(Map<String, ?> committed) {
         long end = Math.min(next, SourceOffsets.parse(committed).next());
-        if (end > held) {
-            consumer.commit(end);
-            held = end;
+        if (end <= held) {
+            return;
         }
+        try {
+            consumer.commit(end);
+        } catch (LedgerException e) {
+            // A task that was frozen finds that its successor has released more.
+            boolean isOvertaken = e.reason() == LedgerException.Reason.INVALID && consumer.get().orElse(0) >= end;
+            if (!isOvertaken) {
+                throw e;
+            }
+        }
+        held = end;
     }
 
     private RuntimeException explained(RuntimeException failure) {

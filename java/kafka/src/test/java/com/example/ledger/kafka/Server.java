@@ -11,6 +11,7 @@ import com.example.ledger.LedgerException;
 import com.example.ledger.Scan;
 import com.example.ledger.StreamReader;
 import java.io.IOException;
+import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
@@ -63,7 +64,7 @@ final class Server {
         while (ledger == null) {
             assertTrue(process.isAlive(), "the server has ended");
             try {
-                ledger = Ledger.connect(location, new ClientOptions().token(TOKEN));
+                ledger = connect();
             } catch (LedgerException notYet) {
                 Thread.sleep(10);
             }
@@ -117,6 +118,26 @@ final class Server {
         Files.move(home.resolve("data/" + dir), Files.createTempDirectory(home, "lost").resolve("stream"));
         finish("backup backup/" + dir + " data/" + dir);
         start();
+    }
+
+    /** Deletes the files of a stream that match a pattern, and gives them up with a repair. */
+    void lose(String stream, String pattern) throws Exception {
+        ledger.close();
+        ledger = null;
+        process.destroy(); // a kill could leave the records in a journal too
+        process.waitFor();
+        try (DirectoryStream<Path> files = Files.newDirectoryStream(home.resolve("data/" + stream), pattern)) {
+            for (Path file : files) {
+                Files.delete(file);
+            }
+        }
+        finish("repair data/" + stream + " --apply");
+        start();
+    }
+
+    /** Opens a further client, which the caller closes. */
+    Ledger connect() {
+        return Ledger.connect(location, new ClientOptions().token(TOKEN));
     }
 
     /** Returns the settings for a stream, and further ones that are written as NAME=VALUE. */

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Proxy;
 import java.math.BigDecimal;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -139,6 +140,20 @@ class SourceTest extends WithServer {
         assertEquals(4, consumerPosition());
         poll(1, taskAt(2));
         assertEquals(2, consumerPosition());
+    }
+
+    @Test
+    void frozenTaskLeavesItsSuccessorsPosition() throws Exception {
+        create("");
+        append(4);
+        SourceSettings settings = new SourceSettings(server.settings("fills", "ledger.topic=out"));
+        try (Tail frozen = new Tail(settings, server.ledger().open("fills"), null)) {
+            assertEquals(4, frozen.poll(Duration.ofMinutes(1)).size());
+            append(6);
+            server.ledger().open("fills").position("kafka.test").commit(10);
+            frozen.release(Map.of("seq", 10));
+        }
+        assertEquals(10, consumerPosition());
     }
 
     @Test
