@@ -83,6 +83,8 @@ func TestStoriesOfExecutions(t *testing.T) {
 	add("O4", "refused", 0, shapes.Execution{Kind: shapes.Reject, Sym: acme, Px: 5, Qty: 10})
 	add("O5", "reused", 1,
 		shapes.Execution{Kind: shapes.Execute, Sym: bolt, Account: 2, Side: shapes.Sell, Px: 9, Qty: 7})
+	add("O7", "moved", 1, shapes.Execution{Kind: shapes.New, Session: 1, Sym: acme, Px: 5, Qty: 10})
+	add("O7", "moved", 1, shapes.Execution{Kind: shapes.Execute, Session: 2, Sym: acme, Px: 5, Qty: 10})
 	add("O6", "apart", 1, shapes.Execution{Kind: shapes.New, Sym: acme, Px: 5, Qty: 10})
 	add("O6", "apart", 1, shapes.Execution{Kind: shapes.Execute, Sym: acme, Px: 5, Qty: 10})
 	root, last := t.TempDir(), len(reports)-1
@@ -100,6 +102,9 @@ func TestStoriesOfExecutions(t *testing.T) {
 	b.answers("reports", "legs", "Filled in legs · ordered 5 · open unknown|"+
 		"buy ACME · filled 5 · average price 7|sell BOLT · filled 5 · average price 6")
 	b.check("story-legs")
+	b.answers("reports", "moved", "Open, unless order 2 is the same order · ordered 10 · filled 0 · open 10|"+
+		"Status unknown, unless order 1 is the same order · ordered unknown · filled 10 · open unknown · "+
+		"average price 5")
 	b.answers("reports", "refused", "Rejected · ordered 10 · filled 0 · open 0")
 	b.answers("reports", "apart", "Status unknown · ordered 10 · filled unknown · open unknown")
 	b.mentions(".warn", "in dropcopy are not counted")

@@ -132,6 +132,15 @@ function statusOf({ ordered, ending, entry }, filled, events, successor) {
   return [entry ? 'Open' : 'Pending', ordered];
 }
 
+// mayContinue reports whether the later of two orders may be the rest of the earlier one, in another session or on
+// another day. That needs an earlier one that has not ended, and a later one that was not accepted by itself.
+export function mayContinue(earlier, later) {
+  if (earlier.open === 0n || later.events.some((e) => entries.includes(e.event))) return false;
+  const agrees = (a, b) => !a || !b || a === b;
+  const hasSameParty = Object.keys(earlier.party).every((key) => agrees(earlier.party[key], later.party[key]));
+  return hasSameParty && agrees(earlier.events.at(-1).order, later.events[0].order);
+}
+
 // ordersOf returns the orders in a story. The quantities of one that has other symbols or sides among its fills, as
 // a spread has, do not add up: then only its legs have a filled quantity and a price.
 export function ordersOf({ events, counted, unreadable, successor }, id) {

@@ -3,7 +3,7 @@
 import { amount, grouped } from './decimal.js';
 import { address, exact, h, table } from './dom.js';
 import { forDesk, warnings } from './form.js';
-import { ordersOf } from './story-state.js';
+import { mayContinue, ordersOf } from './story-state.js';
 import { full } from './time.js';
 
 const idTitles = { order: 'Order', client: 'Client order', exec: 'ExecID', partition: 'Partition', seq: 'Record' };
@@ -51,8 +51,10 @@ function fillFigures({ filled, price }, story) {
   return filled ? figure('average price', isUnpriced ? null : price) : [];
 }
 
-function answer(order, story) {
-  const status = story.gaps.length ? `${order.status}, as far as the records remain` : order.status;
+// twin is the number of another order that may be a part of this one, or 0.
+function answer(order, story, twin) {
+  let status = story.gaps.length ? `${order.status}, as far as the records remain` : order.status;
+  if (twin) status += `, unless order ${twin} is the same order`;
   const inLegs = order.legs.length > 0;
   const line = h(
     'p',
@@ -112,13 +114,18 @@ function eventTable({ events, filled }) {
   return table('Order', columns, rows, 'story cards').box;
 }
 
+function twinOf(orders, at) {
+  const isTwin = (other, i) => (i < at ? mayContinue(other, orders[at]) : i > at && mayContinue(orders[at], other));
+  return orders.findIndex(isTwin) + 1;
+}
+
 // tell returns the parts that show a story of the stream name.
 export function tell(name, story, id) {
   const orders = ordersOf(story, id);
   const several = orders.length > 1;
   const parts = orders.flatMap((order, at) => [
     several && h('h2', {}, `Order ${at + 1} of ${orders.length} with this ID`),
-    ...answer(order, story),
+    ...answer(order, story, twinOf(orders, at)),
     ...doubts(order),
     ...sources(name, at === orders.length - 1 ? story : { ...story, successor: undefined }),
     eventTable(order),
