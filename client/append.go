@@ -7,6 +7,7 @@ import (
 	"runtime"
 	"slices"
 	"sync"
+	"time"
 
 	"example.com/ledger/internal/codeguard"
 	"example.com/ledger/stream"
@@ -40,8 +41,9 @@ type appends struct {
 	pause  bool  // run waits before they are sent again
 	moved  error // the link's node doesn't lead: run goes to another one
 
-	apart      bool // the caller makes full batches, and keeps few of them in flight: none waits for a group
-	remembered int  // of the producer's batches, as a server said last: see window
+	apart        bool      // the caller makes full batches, and keeps few of them in flight: none waits for a group
+	remembered   int       // of the producer's batches, as a server said last: see window
+	rememberedAt time.Time // when it said so
 
 	// Memory that is used again, because the collector would otherwise take half the time of a producer's Send.
 	queueMemory   []*batch // all of it; queue has moved on from its beginning
@@ -163,6 +165,9 @@ func (s *Stream) weightOf(size int) int64 {
 // enqueue puts a batch at the end of the queue, and returns its Pending. appends.mu must be held.
 func (s *Stream) enqueue(b *batch) *Pending {
 	a := &s.appends
+	if len(a.queue) == 0 {
+		a.expireWindow()
+	}
 	if len(a.sparePendings) == 0 {
 		a.sparePendings = make([]Pending, 16)
 	}
@@ -202,7 +207,9 @@ func (s *Stream) withdraw(p *Pending) bool {
 	if i < a.sent || a.queue[i].unknown {
 		return false
 	}
-	if s.ordered && a.frames > 0 { // it only waits for a response, which is no reason to end the stream
+	// One that only waits for its group counts as sent. Nor is any wait for a response a reason to end the stream.
+	countsAsSent := s.ordered || i < windowLeast
+	if countsAsSent && a.frames > 0 {
 		return false
 	}
 	s.refused(i, context.Canceled)
@@ -267,6 +274,7 @@ func (s *Stream) failed(i int, err error) {
 		a.kept++
 	case errors.Is(err, stream.ErrProducerWindow): // it is there, but where is forgotten
 		a.base++
+		a.tries = 0 // hundreds may follow, each in a round of its own
 		p.unknown = false
 		s.finish(i, 0, err)
 	case refusedAfterLookup(err):

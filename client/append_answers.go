@@ -3,6 +3,7 @@ package client
 import (
 	"errors"
 	"fmt"
+	"time"
 
 	"example.com/ledger/wire"
 )
@@ -37,7 +38,9 @@ func (r answers) receive(l *link, h wire.Header, body []byte) (bool, error) {
 	}
 	a.frames--
 	if remembered > 0 {
-		a.remembered = remembered
+		a.remembered, a.rememberedAt = remembered, time.Now()
+	} else {
+		a.expireWindow()
 	}
 	for _, o := range outcomes {
 		s.apply(o)

@@ -3,6 +3,7 @@ package client
 import (
 	"maps"
 	"slices"
+	"time"
 
 	"example.com/ledger/wire"
 )
@@ -16,12 +17,22 @@ const (
 	framesMax = 256
 	// windowLeast is how many batches may be with any server.
 	windowLeast = 256
+	// windowLife is how long a larger window holds. Each new producer of the stream can shrink it.
+	windowLife = time.Second
 	// keptGroupBytes is the most memory that a stream, and its link, keep for the next group.
 	keptGroupBytes = 256 << 10
 )
 
 // window returns how many batches may be with the server, which must still know each when it comes again.
 func (a *appends) window() int { return min(max(a.remembered, windowLeast), wire.GroupMax) }
+
+// expireWindow forgets what the response to a group said long ago. It runs after other responses and after an idle
+// time, which keeps the clock out of a busy producer's Send.
+func (a *appends) expireWindow() {
+	if a.remembered > 0 && time.Since(a.rememberedAt) > windowLife {
+		a.remembered = 0
+	}
+}
 
 // combines reports whether batches may travel in groups on the present link.
 func (a *appends) combines() bool { return a.link.welcome.Groups && !a.apart }

@@ -32,7 +32,11 @@ func TestGroupIsAppendedWholeOrNotAtAll(t *testing.T) {
 	b.untilLeader(func(n *Node) error {
 		x, remembered := b.group(n, 2, 299)          // enough to be packed
 		if errors.Is(x.Err, errors.ErrUnsupported) { // the leader has changed; an earlier try may have stored it
-			return b.single(n, 300).Err
+			err := b.single(n, 300).Err
+			if errors.Is(err, stream.ErrProducerGap) { // none has, and this node leads again
+				return ErrNotLeader
+			}
+			return err
 		}
 		if x.Err == nil {
 			b.equal([]int{int(x.First), int(x.End), remembered}, []int{1, 300, stream.ProducerWindow})

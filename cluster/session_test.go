@@ -12,7 +12,13 @@ var sessionProducer = stream.ProducerID{7}
 
 func sessionBench(t *testing.T, level uint32) *bench {
 	b := newBenchWith(t, 3, nil, func(o *Options) { o.level = level })
-	b.untilLeader(func(n *Node) error { return n.Create(b.ctx, "orders", StreamOptions{Schema: orders}) })
+	b.untilLeader(func(n *Node) error {
+		err := n.Create(b.ctx, "orders", StreamOptions{Schema: orders})
+		if errors.Is(err, stream.ErrExists) { // by a try whose leader was replaced
+			return nil
+		}
+		return err
+	})
 	for _, n := range b.nodes {
 		b.is(n.Barrier(b.ctx), nil)
 	}

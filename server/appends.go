@@ -152,6 +152,7 @@ func (o *opened) process(group []*request) {
 	}
 	// The last waits for the disk itself, because it is then woken soonest.
 	batches[len(batches)-1].Options.Async = false
+	o.remembered = 0 // other producers may have begun since the last group
 	durable := o.appendGroup(group, batches)
 	for _, r := range group {
 		o.conn.answer(r.id, r.answer(batches[r.from:r.to], durable, o.remembered))

@@ -70,7 +70,8 @@ func TestEveryNodeGivesWayToReplicatedAppends(t *testing.T) {
 			t.Errorf("idle node %d lends %d processors", i, n)
 		}
 	}
-	c, err := client.Dial(ctx, members[0].address, client.Options{Token: testToken})
+	addresses := members[0].address + "," + members[1].address + "," + members[2].address
+	c, err := client.Dial(ctx, addresses, client.Options{Token: testToken})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -1,6 +1,7 @@
 package everywhere
 
 import (
+	"context"
 	"errors"
 	"math/rand/v2"
 	"slices"
@@ -152,6 +153,34 @@ func TestWideWindowKeepsTheLimitOfRequests(t *testing.T) {
 		}
 		if len(s.conns) != 1 {
 			s.Errorf("the client connected %d times", len(s.conns))
+		}
+	}, "server")
+}
+
+// A Wait that ends early must not take back a batch that only waits for its group.
+func TestImpatientWaitLeavesNoHole(t *testing.T) {
+	t.Parallel()
+	producerSites(t, func(s *producerSite) {
+		ticks := s.create(store.Config{})
+		c := must(client.Dial(s.ctx, s.nodes[0].first, client.Options{Token: "secret", Dial: s.dial}))
+		defer c.Close()
+		raw, record := must(c.Open(s.ctx, "s")), make([]byte, tickSchema.Width())
+		_, _, err := raw.Append(s.ctx, record)
+		check(s.T, err)
+
+		ended, end := context.WithCancel(s.ctx)
+		end()
+		s.deafen()
+		must(raw.AppendAsync(s.ctx, record)) // its Wait would read the connection itself
+		for range 19 {
+			_, _, err := must(raw.AppendAsync(s.ctx, record)).Wait(ended)
+			wantError(s.T, err, client.ErrFateUnknown)
+		}
+		s.hear()
+		_, _, err = raw.Append(s.ctx, record)
+		check(s.T, err)
+		if got := len(s.stored(ticks)); got != 22 {
+			s.Errorf("%d records, want 22", got)
 		}
 	}, "server")
 }

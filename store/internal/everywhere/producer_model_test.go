@@ -124,7 +124,7 @@ func TestProducerStaysFencedAfterRestart(t *testing.T) {
 func TestProducerOutlivesForgottenAnswers(t *testing.T) {
 	t.Parallel()
 	producerSites(t, func(s *producerSite) {
-		ticks := s.create(store.Config{Durability: stream.Os})
+		ticks := s.create(store.Config{})
 		for i := range 300 {
 			o := stream.AppendOptions{Producer: stream.ProducerID{1, byte(i), byte(i >> 8)}, Number: 1}
 			must(ticks.AppendWith(s.ctx, []tick{{}}, o))
@@ -147,7 +147,7 @@ func TestProducerOutlivesForgottenAnswers(t *testing.T) {
 		if got := s.stored(ticks)[300:]; len(got) != 599 || !slices.IsSorted(got) {
 			s.Errorf("%d records, want 599 in order", len(got))
 		}
-	}, "server")
+	}, "server", "cluster")
 }
 
 // A producer that was disconnected must notice that another one has used its name meanwhile.

@@ -35,6 +35,7 @@ final class Sender {
     private int handle;
     private int chain;
     private int window = WINDOW_MIN;
+    private long windowUntil; // after which new producers of the stream may have made it smaller
     private long newestAtOpen; // the server's newest batch number
     private boolean asleep; // with nothing left to send
     private long deadline;
@@ -110,6 +111,9 @@ final class Sender {
     /** Returns how many batches to send now. */
     private int nextGroup() {
         long waiting = queue.tail - queue.sent;
+        if (window > WINDOW_MIN && Waits.left(windowUntil) <= 0) {
+            window = WINDOW_MIN;
+        }
         long room = window - (queue.sent - queue.head);
         if (queue.acknowledged < newestAtOpen) {
             // Another instance may have stored these numbers. A cluster would refuse them, and yet store the next.
@@ -221,6 +225,7 @@ final class Sender {
             return;
         }
         window = Math.max(WINDOW_MIN, in.getInt(Wire.HEADER + 8));
+        windowUntil = Waits.after(Waits.SECOND);
         int left = batches;
         for (int at = Wire.HEADER + 16; left > 0; at += OUTCOME_FIELDS) {
             int covered = at + OUTCOME_FIELDS <= end ? in.getInt(at) : 0;

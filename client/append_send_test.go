@@ -1,0 +1,24 @@
+package client
+
+import (
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"example.com/ledger/wire"
+)
+
+// A burst must not rely on what the server said about the last one, if other producers may have begun since.
+func TestWindowExpires(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		for idle, want := range map[time.Duration]int{windowLife / 2: wire.GroupMax, 2 * windowLife: windowLeast} {
+			s := new(Stream)
+			s.appends.remembered, s.appends.rememberedAt = wire.GroupMax, time.Now()
+			time.Sleep(idle)
+			s.enqueue(newBatch(make([]byte, 16)))
+			if got := s.appends.window(); got != want {
+				t.Errorf("after %v, the window is %d, want %d", idle, got, want)
+			}
+		}
+	})
+}
