@@ -14,18 +14,23 @@ import (
 // A positionsBasis says what saved positions were computed from. It changes no amount, and stands outside the file's
 // checksum, so that releases without it still read the file.
 type positionsBasis struct {
-	// Ends are those of the partitions, with the history that they count in.
-	Ends []stream.Position `json:"ends"`
+	// Lineages has that of each partition.
+	Lineages []savedLineage `json:"lineages"`
 	// Names is the checksum of the accounts and symbols that the codes of the positions stood for.
 	Names uint32 `json:"names"`
 	// Since is the time before which a statement stood for the fills, if one did.
 	Since *int64 `json:"since,omitempty"`
 }
 
+// A savedLineage is text, because programs that edit JSON round large numbers.
+type savedLineage struct {
+	ID uint64 `json:"id,string"`
+}
+
 func (r *positionsRun) basisOf(list iter.Seq[query.Position]) *positionsBasis {
 	basis := &positionsBasis{Names: r.names.checksum(list), Since: r.statementEnd}
-	for i, end := range ends(&r.state.Opening) {
-		basis.Ends = append(basis.Ends, r.view.Snapshots[i].Position(end))
+	for _, snap := range r.view.Snapshots {
+		basis.Lineages = append(basis.Lineages, savedLineage{snap.Position(0).Lineage})
 	}
 	return basis
 }
@@ -52,7 +57,10 @@ func (r *positionsRun) checkBasis() error {
 		return nil
 	}
 	r.statementEnd = basis.Since
-	for i, end := range basis.Ends[:min(len(basis.Ends), len(r.view.Snapshots))] {
+	had := ends(&r.saved.Opening)
+	for i := range min(len(basis.Lineages), len(had), len(r.view.Snapshots)) {
+		end := r.view.Snapshots[i].Position(had[i])
+		end.Lineage, end.Session = basis.Lineages[i].ID, 0
 		rewound, ok := errors.AsType[*stream.RewoundError](r.view.Snapshots[i].Check(end))
 		if !ok {
 			continue

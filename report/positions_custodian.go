@@ -28,10 +28,6 @@ type statement struct {
 	px, qty     uint8       // decimals
 	printed     bool        // Ledger has written it, so its signs mean what they say
 	lots        []statementLot
-
-	// The costs of those lots as they are written: their sum, and that before each of them.
-	costs       big.Rat
-	costsBefore map[string]bool
 }
 
 // A statementLot is a row of a statement.
@@ -73,8 +69,7 @@ func (x *execution) readStatement(names *draftNames, all instruments) (*statemen
 	}
 	px, _ := x.schema.Member("px")
 	qty, _ := x.schema.Member("qty")
-	s := &statement{inputTable: t, names: names, instruments: all, px: px.Scale, qty: qty.Scale,
-		costsBefore: map[string]bool{}}
+	s := &statement{inputTable: t, names: names, instruments: all, px: px.Scale, qty: qty.Scale}
 	s.printed = !slices.ContainsFunc(printedColumns, func(name string) bool { return !slices.Contains(t.header, name) })
 	if err := s.checkColumns(); err != nil {
 		return nil, err
@@ -149,24 +144,7 @@ func (s *statement) isTotal(r inputRow) bool {
 		_, known := s.names.Number(field, name)
 		return !known && totalLabel.MatchString(name)
 	}
-	switch {
-	case isLabel(s.names.taker, account):
-		return true
-	case !isLabel("sym", symbol):
-		return false
-	}
-	mayBeTicker := symbol == "TOTAL" && (account != "" || !s.has("account"))
-	return !mayBeTicker || !s.isHolding(r)
-}
-
-// isHolding reports whether a row has a quantity, and a cost that is not the sum of the rows just before it.
-func (s *statement) isHolding(r inputRow) bool {
-	quantity, _ := r.number("quantity")
-	cost, _ := r.number("cost")
-	if quantity == nil || cost == nil {
-		return false
-	}
-	return !s.costsBefore[new(big.Rat).Sub(&s.costs, cost).String()]
+	return isLabel(s.names.taker, account) || isLabel("sym", symbol)
 }
 
 func (s *statement) add(r inputRow) (err error) {
@@ -187,8 +165,6 @@ func (s *statement) add(r inputRow) (err error) {
 	}
 	if l.quantity.Sign() != 0 {
 		s.lots = append(s.lots, l)
-		s.costsBefore[s.costs.String()] = true
-		s.costs.Add(&s.costs, l.cost)
 	}
 	return nil
 }

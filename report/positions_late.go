@@ -56,16 +56,48 @@ func (r *positionsRun) watchLateRecords(ctx context.Context, q *query.Query) err
 	return nil
 }
 
-// includeOvernightAmendments moves each partition's start back over the amendments that directly precede it.
+// includeOvernightAmendments moves each partition's start back over the amendments that no fill follows before it.
+// It asks no bucket, because a statement must work without the records that it replaces.
 func (r *positionsRun) includeOvernightAmendments(ctx context.Context, starts []stream.Seq) {
+	day := roleName(r.view.Snapshots[0], "day")
+	comparesDays := r.view.Partitioned && r.holdsExecutions()
+	afterFills := make([]query.Pred, len(starts))
+	var lastDay int64
 	for i, snap := range r.view.Snapshots {
-		last, found := r.lastOriginal(ctx, snap, query.Lt("seq", starts[i]))
+		var local stream.Seq
+		for _, tiered := range snap.Tiered() {
+			local = max(local, tiered.To)
+		}
+		afterFills[i] = query.And(r.isFill(), query.Ge("seq", local), query.Lt("seq", starts[i]))
+		last, found := r.lastOriginal(ctx, snap, afterFills[i])
 		if found {
-			starts[i] = last + 1
-		} else {
-			starts[i] = min(starts[i], snap.First())
+			afterFills[i] = query.And(afterFills[i], query.Gt("seq", last))
+		}
+		if found && comparesDays {
+			_, own, _ := firstValue(ctx, snap, query.Eq("seq", last), day)
+			lastDay = max(lastDay, own)
 		}
 	}
+	var recent query.Pred
+	if lastDay > 0 { // an idle partition may end with a bust of long ago
+		recent = query.Or(query.Eq(day, 0), query.Ge(day, lastDay))
+	}
+	for i, snap := range r.view.Snapshots {
+		if seq, _, found := firstValue(ctx, snap, query.And(afterFills[i], recent), "ts"); found {
+			starts[i] = seq
+		}
+	}
+}
+
+// firstValue returns a field of the first readable record for which p holds.
+func firstValue(ctx context.Context, snap *stream.Snapshot, p query.Pred, field string) (stream.Seq, int64, bool) {
+	q := query.From(snap).Where(p).OnMissing(func(*stream.DroppedError) {})
+	for rows, err := range q.Limit(1).Rows(ctx, field) {
+		if err == nil {
+			return rows.Seq(0), rows.Bits(0)[0], true
+		}
+	}
+	return 0, 0, false
 }
 
 // noteFillsOfStatement warns of new fills that may be in the statement which the saved positions began with.

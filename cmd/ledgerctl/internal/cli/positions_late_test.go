@@ -2,6 +2,7 @@ package cli
 
 import (
 	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 )
@@ -12,10 +13,11 @@ func TestLateRecordsAreNamed(t *testing.T) {
 		't': on(13, "E3,,0,O3,A,X,sell,13,50,0"),
 		'm': on(12, "E4,,0,O4,A,X,buy,11,7,0"),
 		'b': "2026-10-12T15:00:00Z,20261013,execute,B1,E1,512,O1,A,X,buy,10,100,0",
+		'x': "2026-10-12T22:00:00Z,20261012,cancel,X1,,0,O9,A,X,buy,10,1,0",
 		'c': "2026-10-12T15:00:00Z,20261013,execute,C2,E2,256,O2,A,X,buy,12,90,0",
 	}
 	for _, layout := range []string{"", "--partitions 2 --key account"} {
-		for _, arrivals := range []string{"t", "b", "bt", "tb", "ct", "cbt", "tm", "tmb"} {
+		for _, arrivals := range []string{"t", "b", "bt", "tb", "ct", "cbt", "tm", "tmb", "xt", "bxt"} {
 			add := newExecutions(t, layout)
 			add(on(12, "E0,,0,O0,A,X,buy,9,1,0"), on(12, "B0,E0,512,O0,A,X,buy,9,1,0"),
 				on(12, "E1,,0,O1,A,X,buy,10,100,0"), on(12, "E2,,0,O2,A,X,buy,12,100,0"))
@@ -32,6 +34,34 @@ func TestLateRecordsAreNamed(t *testing.T) {
 			}
 		}
 	}
+}
+
+func TestOldBustOfAnIdlePartitionIsNotLate(t *testing.T) {
+	add := newExecutions(t, "--partitions 2 --key account")
+	for _, a := range strings.Fields("A B C D E F") {
+		add(on(1, "E"+a+",,0,O,"+a+",X,buy,5,10,0"), on(1, "B"+a+",E"+a+",512,O,"+a+",X,buy,5,10,0"))
+	}
+	add(on(12, "E1,,0,O1,A,X,buy,10,5,0"), on(13, "E2,,0,O2,A,X,buy,10,5,0"))
+	writeInput(t, "o.csv", "account,symbol,quantity,cost\nA,X,5,50\n")
+	if _, notes := succeeds(t, "positions s --since 2026-10-13 --opening o.csv"); notes != "" {
+		t.Error(notes)
+	}
+}
+
+func TestStatementNeedsNoBucket(t *testing.T) {
+	add := newExecutions(t, "")
+	bucket := t.TempDir()
+	add(on(12, "E1,,0,O1,A,X,buy,10,5,0"))
+	succeeds(t, "seal s")
+	add(on(13, "E2,,0,O2,A,X,buy,10,5,0"))
+	succeeds(t, "tier set s file://"+filepath.ToSlash(bucket))
+	succeeds(t, "tier upload s")
+	succeeds(t, "retain s --before 2026-10-13 --yes")
+	if err := os.RemoveAll(bucket); err != nil {
+		t.Fatal(err)
+	}
+	writeInput(t, "o.csv", "account,symbol,quantity,cost\nA,X,5,50\n")
+	prints(t, "positions s --since 2026-10-13 --opening o.csv", "A,X,10,100,0,5,0,1")
 }
 
 func TestSavedPositionsRememberTheirStatement(t *testing.T) {

@@ -149,7 +149,7 @@ func TestStatementsAsCustodiansWriteThem(t *testing.T) {
 		{header + ",Open Date\nA,X,10,100,46027\nA,X,1490,29800,46065", "", "in the order of the file"},
 		{header + ",date\nA,X,10,100,01/02/2026\nA,X,1490,29800,02/01/2026", "", "the day or the month"},
 		{header + ",Date\nA,X,10,100,2026-10-09\nA,X,1490,29800,2026-10-12", "", "the statements of several days"},
-		{header + "\nA,X,10,100\nA,X,1490,29800\nA,TOTAL,1500,29900", "", "[4]"},
+		{header + "\nA,X,10,100\nA,X,1490,29800\nA,TOTAL,1500,29900.01", "", "[4]"},
 		{header + ",Position Type\nA,X,10,100,Equity\nA,X,1490,29800,Equity", "", `not used: ["Position Type"]`},
 		{header + ",Position Type\nA,X,10,100,Long\nA,X,1490,29800,Margin", "", ""},
 		{header + ",Currency,Currency\nA,X,10,100,EUR,EUR\nA,X,1490,29800,EUR,EUR", "", "not used"},
@@ -164,8 +164,6 @@ func TestStatementsAsCustodiansWriteThem(t *testing.T) {
 		writeInput(t, "o.csv", header+rows)
 		prints(t, "positions s --opening o.csv", "A,X,-15,-350,0,0,10,1")
 	}
-	writeInput(t, "o.csv", header+"\nA,X,10,100\nA,TOTAL,5,250")
-	prints(t, `positions s --opening o.csv --where sym=="TOTAL"`, "A,TOTAL,5,250,0,0,0,0")
 	for text, reason := range map[string]string{
 		header + ",direction\nA,X,-1,1,long":       "negative",
 		header + ",side\nA,X,1,1,B\nA,X,1,1,hedge": "neither long nor short",
