@@ -75,14 +75,21 @@ func (n *Node) appendAll(ctx context.Context, name string, batches []Batch, term
 // any node, 0 if there is none. One that was under way when Producer was called counts, too: it is
 // waited for. That costs as much as an append. Errors: stream.ErrNotFound, ctx's.
 func (n *Node) Producer(ctx context.Context, name string, id stream.ProducerID) (newest uint64, err error) {
+	p, err := n.producerInfo(ctx, name, id)
+	return p.Newest, err
+}
+
+// producerInfo is Producer with the records of that batch.
+func (n *Node) producerInfo(ctx context.Context, name string, id stream.ProducerID) (p stream.ProducerInfo, err error) {
 	if err := n.settle(ctx); err != nil {
-		return 0, err
+		return p, err
 	}
 	err = n.Pin(name, [16]byte{}).look(ctx, func(st *state.Stream) error {
-		newest, _, _ = st.Producer(id)
+		newest, b, _ := st.Producer(id)
+		p = stream.ProducerInfo{Newest: newest, First: stream.Seq(b.First), End: stream.Seq(b.End())}
 		return nil
 	})
-	return newest, err
+	return p, err
 }
 
 // settle returns when all that any node had in its log is applied here, or never will be: a Barrier

@@ -6,6 +6,7 @@ import (
 	"example.com/ledger/cluster/internal/raftlog"
 	"example.com/ledger/internal/access"
 	"example.com/ledger/internal/disk"
+	"example.com/ledger/stream"
 )
 
 // Internal returns operations for Ledger's own packages. It is not part of the supported API.
@@ -30,6 +31,11 @@ func (internalAPI) AppendAllInTerm(ctx context.Context, n *Node, name string, ba
 func (internalAPI) AppendGroup(ctx context.Context, n *Node, name string, b Batch, counts []uint32,
 	term uint64) (_ Result, remembered int) {
 	return n.appendGroup(ctx, name, b, counts, term)
+}
+
+func (internalAPI) ProducerInfo(ctx context.Context, n *Node, name string,
+	id stream.ProducerID) (stream.ProducerInfo, error) {
+	return n.producerInfo(ctx, name, id)
 }
 
 // RestrictToTerm makes a new Consumer's changes take effect in one term or not at all. 0 is any term.

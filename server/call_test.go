@@ -39,6 +39,7 @@ func callProbes() []probe {
 		call("w", "intern", `,"field":"none","entries":[{"text":"A"}]`, "", stream.ErrOption),
 		call("w", "sync", "", "", nil),
 		call("w", "producer", `,"producer":[7]`, "0", nil),
+		call("w", "producer_end", `,"producer":[7]`, "0", nil),
 		call("m", "remove", `,"name":"z"`, "", stream.ErrNotFound),
 		call("m", "seal", `,"name":"b"`, `"End"`, nil),
 		call("m", "compact", `,"name":"b"`, "", stream.ErrNotCompacted),

@@ -144,9 +144,9 @@ func (w nodeWriter) askLeader(ctx context.Context, f func(context.Context) error
 	return fromCluster(err)
 }
 
-func (w nodeWriter) NewestBatch(ctx context.Context, id stream.ProducerID) (newest uint64, err error) {
+func (w nodeWriter) NewestBatch(ctx context.Context, id stream.ProducerID) (newest stream.ProducerInfo, err error) {
 	err = w.askLeader(ctx, func(ctx context.Context) (err error) {
-		newest, err = w.node.Producer(ctx, w.h.Name(), id)
+		newest, err = cluster.Internal(access.Key{}).ProducerInfo(ctx, w.node, w.h.Name(), id)
 		return err
 	})
 	return newest, err
@@ -196,7 +196,8 @@ func (s *nodeSession) Newest(ctx context.Context) (uint64, error) {
 		return 0, nil
 	}
 	// Below format level 5, the rival's last batch may have been logged after the session opened.
-	return s.w.NewestBatch(ctx, s.o.Producer)
+	batch, err := s.w.NewestBatch(ctx, s.o.Producer)
+	return batch.Newest, err
 }
 
 func (w nodeWriter) Maintain(ctx context.Context, principal string, f func(host.Maintainer) error) error {

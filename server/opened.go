@@ -56,7 +56,7 @@ type opened struct {
 
 	// Of the one goroutine that appends at the time.
 	broken     chain
-	remembered int // the latest host.Batch.Remembered
+	remembered int // the latest host.Batch.Remembered of the present group
 	one        [1]*request
 }
 
@@ -191,7 +191,8 @@ func (o *opened) takeSeat(ctx context.Context, h *Handle, m *wire.Open) (newest 
 		if m.Fresh || h.writer == nil {
 			return 0, nil
 		}
-		return h.writer.NewestBatch(ctx, m.Producer)
+		batch, err := h.writer.NewestBatch(ctx, m.Producer)
+		return batch.Newest, err
 	case h.writer == nil:
 		o.unseated = ErrReadOnly
 		return 0, nil

@@ -85,7 +85,8 @@ func (s *dirSession) hold(w *DirWriter) {
 }
 
 func (s *dirSession) Newest(ctx context.Context) (uint64, error) {
-	return s.writer.NewestBatch(ctx, s.producer)
+	batch, err := s.writer.NewestBatch(ctx, s.producer)
+	return batch.Newest, err
 }
 
 func (s *dirSession) Close() {

@@ -103,15 +103,15 @@ func (w *DirWriter) WaitDurable(ctx context.Context, end stream.Seq) error {
 func (w *DirWriter) Sync() error { return w.Stream.Sync() }
 
 // NewestBatch implements Writer.
-func (w *DirWriter) NewestBatch(ctx context.Context, id stream.ProducerID) (uint64, error) {
+func (w *DirWriter) NewestBatch(ctx context.Context, id stream.ProducerID) (stream.ProducerInfo, error) {
 	p, err := w.Stream.Producer(id)
 	if errors.Is(err, stream.ErrProducerUnknown) {
-		return 0, nil
+		return stream.ProducerInfo{}, nil
 	}
 	if err == nil && w.Stream.Info().Durability == stream.Commit {
 		err = w.WaitDurable(ctx, p.End)
 	}
-	return p.Newest, err
+	return p, err
 }
 
 // Term implements Writer. The directory's lock keeps other writers out.

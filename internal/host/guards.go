@@ -143,11 +143,11 @@ func (p *Guarded) AppendChain(ctx context.Context, w Writer, s Session, chain []
 // Otherwise it gives the batch its error.
 func (p *Guarded) isRetry(ctx context.Context, w Writer, b *Batch, err error) bool {
 	if _, refused := errors.AsType[*unique.Refusal](err); refused && b.Options.Number > 0 {
-		newest, failed := w.NewestBatch(ctx, b.Options.Producer)
+		batch, failed := w.NewestBatch(ctx, b.Options.Producer)
 		if failed != nil {
 			err = failed
 		}
-		p.newest = max(p.newest, newest)
+		p.newest = max(p.newest, batch.Newest)
 	}
 	if p.hasStored(b) {
 		return true

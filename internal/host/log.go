@@ -96,7 +96,15 @@ func (l log) Sync(ctx context.Context) error {
 }
 
 func (l log) Producer(ctx context.Context, id stream.ProducerID) (uint64, error) {
-	return with(ctx, l, NeedAppend, func(p Part) (uint64, error) { return p.Writer().NewestBatch(ctx, id) })
+	batch, err := l.NewestBatch(ctx, id)
+	return batch.Newest, err
+}
+
+// NewestBatch is Writer.NewestBatch. Package wirecall looks for it.
+func (l log) NewestBatch(ctx context.Context, id stream.ProducerID) (stream.ProducerInfo, error) {
+	return with(ctx, l, NeedAppend, func(p Part) (stream.ProducerInfo, error) {
+		return p.Writer().NewestBatch(ctx, id)
+	})
 }
 
 func (l log) Describe(ctx context.Context) (store.Description, error) {

@@ -24,8 +24,8 @@ type Writer interface {
 	WaitDurable(ctx context.Context, end stream.Seq) error
 	// Sync puts all acknowledged records on disk.
 	Sync() error
-	// NewestBatch is store.Log.Producer.
-	NewestBatch(ctx context.Context, id stream.ProducerID) (uint64, error)
+	// NewestBatch is store.Log.Producer, with that batch's records.
+	NewestBatch(ctx context.Context, id stream.ProducerID) (stream.ProducerInfo, error)
 	// OpenSession decides whether an instance may use a producer, and records that durably.
 	OpenSession(ctx context.Context, o SessionOptions) (Session, error)
 	// Term returns a number that changes when another writer may have appended. It fails on a follower.

@@ -39,7 +39,8 @@ func (t writerTarget) AppendWith(ctx context.Context, rows []byte, o stream.Appe
 
 // Producer implements target.
 func (t writerTarget) Producer(ctx context.Context, id stream.ProducerID) (uint64, error) {
-	return t.NewestBatch(ctx, id)
+	batch, err := t.NewestBatch(ctx, id)
+	return batch.Newest, err
 }
 
 // Get implements target.

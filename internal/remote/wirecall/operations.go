@@ -2,6 +2,7 @@ package wirecall
 
 import (
 	"context"
+	"errors"
 
 	"example.com/ledger/internal/unique"
 	"example.com/ledger/partition"
@@ -96,6 +97,22 @@ var (
 		return s.Alter(ctx, c.Change)
 	})
 )
+
+// Only the Java client asks where a producer's newest batch ends.
+var _ = define("producer_end", 0, func(ctx context.Context, s *store.Stream, c Call) (stream.Seq, error) {
+	log, err := s.Log(ctx, "a producer")
+	if err != nil {
+		return 0, err
+	}
+	hosted, ok := log.(interface {
+		NewestBatch(context.Context, stream.ProducerID) (stream.ProducerInfo, error)
+	})
+	if !ok {
+		return 0, errors.ErrUnsupported
+	}
+	batch, err := hosted.NewestBatch(ctx, c.Producer)
+	return batch.End, err
+})
 
 func open(ctx context.Context, s *store.Stream, _ Call) (Opened, error) {
 	parts, err := s.Parts(ctx)

@@ -4,6 +4,7 @@ import com.example.ledger.LedgerException.Outcome;
 import com.example.ledger.LedgerException.Reason;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.locks.ReentrantLock;
 
@@ -27,6 +28,7 @@ public final class Producer<T> implements AutoCloseable {
     private final Symbols symbols;
     private final Pipeline pipeline;
     private final UniqueKeys keys; // null without a unique key
+    private final byte[] id;
     private final long newest;
     private final Set<Producer<?>> open; // of the client
     private final ReentrantLock turn = new ReentrantLock(); // for keys and scratch
@@ -35,6 +37,7 @@ public final class Producer<T> implements AutoCloseable {
     Producer(LedgerStream<T> stream, String name, ProducerOptions options, Set<Producer<?>> open) {
         this.stream = stream;
         this.open = open;
+        id = Claim.idOf(name);
         symbols = stream.appender.symbols;
         scratch = stream.newBatch();
         keys = UniqueKeys.of(stream.nodes, stream.target, options);
@@ -76,6 +79,16 @@ public final class Producer<T> implements AutoCloseable {
     /** {@return how many batches of the name are acknowledged now, including those of earlier producers} */
     public long acknowledged() {
         return pipeline.acknowledged();
+    }
+
+    /**
+     * {@return the sequence number after the last record that the name has stored} It asks the server. The result is 0
+     * if there is no such record, or the stream no longer knows it.
+     */
+    public long storedEnd() {
+        Map<String, Object> request = stream.target.call("producer_end");
+        request.put("producer", id);
+        return stream.nodes.run(c -> c.value(request)).number();
     }
 
     /**

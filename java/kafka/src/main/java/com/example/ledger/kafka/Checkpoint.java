@@ -27,7 +27,7 @@ record Checkpoint(String subject, int number, long start, long offset, List<Mark
      *
      * @param batches how many it has stored
      * @param end the offset after its last message
-     * @param seq the record of that message, or -1. No earlier record has a higher offset.
+     * @param seq the record of that message, or -1
      */
     record Mark(long batches, long end, long seq) {
         static final Mark EMPTY = new Mark(0, 0, -1);

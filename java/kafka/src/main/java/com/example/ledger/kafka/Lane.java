@@ -1,6 +1,7 @@
 package com.example.ledger.kafka;
 
 import com.example.ledger.Batch;
+import com.example.ledger.GapException;
 import com.example.ledger.LedgerException;
 import com.example.ledger.LedgerStream;
 import com.example.ledger.Producer;
@@ -9,13 +10,15 @@ import com.example.ledger.Receipt;
 import com.example.ledger.Scan;
 import com.example.ledger.kafka.Checkpoint.Mark;
 import com.example.ledger.kafka.StoredOffsets.Fate;
+import com.example.ledger.kafka.StoredOffsets.Stored;
 import java.time.Duration;
 import java.util.function.LongConsumer;
 import org.apache.kafka.connect.errors.RetriableException;
 
 /**
  * The messages of one Kafka partition in one Ledger partition. One producer stores them in the order of their offsets,
- * so the highest stored offset tells how far the lane is.
+ * so its last record tells how far the lane is. The stream's last record with such an offset would not: a bust that
+ * another program has made from a copy of a fill has that fill's.
  */
 final class Lane implements AutoCloseable {
     /** The least time between two batches. A poll has few messages, and each batch costs the server a sync. */
@@ -29,8 +32,8 @@ final class Lane implements AutoCloseable {
 
     private long end; // the offset after the last message that was added
     private long lastSeq = -1; // of the last record as of a flush, if one is known
-    private boolean hasCommitted; // the stream has the last record of the committed mark
-    private boolean endInDoubt;
+    private boolean hasBegun; // an earlier task has stored records, even if the stream has forgotten its producer
+    private boolean isForeign;
     private Receipt lastReceipt; // of the last batch, until a flush
     private int lastSize;
     private long sentAt = System.nanoTime() - LINGER.toNanos();
@@ -42,44 +45,64 @@ final class Lane implements AutoCloseable {
         member = stored.member();
         batch = member.newBatch();
         ProducerOptions options = new ProducerOptions().takeover();
-        // A stream forgets idle producers. While it has this lane's records, those prevent duplicates without it.
-        if (fateOfCommitted() == Fate.PRESENT) {
+        // A stream forgets idle producers. The commit then shows that the name may begin again.
+        if (fateOfCommitted() != Fate.UNDONE) {
             options = options.newName();
         }
         producer = member.producer(producerName, options);
     }
 
     private Fate fateOfCommitted() {
-        return committed.seq() < 0 ? Fate.DROPPED : stored.fateOf(committed.seq(), committed.end() - 1);
+        return committed.seq() < 0 ? Fate.UNDONE : stored.fateOf(committed.seq(), committed.end() - 1);
     }
 
-    /** Looks up the highest offset. Without a record, the end stays 0. */
+    /** Looks up the last record. Without one, the end stays 0. */
     void load() {
+        if (batches() > 0) {
+            hasBegun = true;
+            loadRecord(producer.storedEnd() - 1);
+            return;
+        }
         Fate fate = fateOfCommitted();
-        hasCommitted = fate == Fate.PRESENT;
-        StoredOffsets.Highest highest = stored.highest(hasCommitted ? Scan.all().from(committed.seq()) : Scan.all());
-        end = highest.end;
-        lastSeq = highest.seq;
-        boolean onlyEarlierRemain = fate == Fate.DROPPED && end < committed.end() && batches() >= committed.batches();
-        endInDoubt = end == 0 || highest.precedesGap() || onlyEarlierRemain;
+        hasBegun = fate != Fate.UNDONE;
+        switch (fate) {
+            case PRESENT -> stored.read(Scan.all().from(committed.seq()), 0, this::advanceTo);
+            case DROPPED -> lastSeq = committed.seq();
+            case UNDONE -> isForeign = !stored.isEmpty();
+        }
+    }
+
+    private void loadRecord(long seq) {
+        if (seq < 0) {
+            return;
+        }
+        try {
+            stored.at(seq).ifPresent(this::advanceTo);
+        } catch (GapException dropped) {
+            lastSeq = seq;
+        }
+    }
+
+    private void advanceTo(Stored record) {
+        if (record.offset() >= end) {
+            end = record.offset() + 1;
+            lastSeq = record.seq();
+        }
     }
 
     /** Reports whether the lane has records, and nothing shows that its producer has stored them. */
     boolean isForeign() {
-        return end > 0 && batches() == 0 && !hasCommitted;
+        return isForeign;
     }
 
-    /** Reports whether retention or a repair may have dropped the last record that the producer has stored. */
-    boolean mayLackLastRecord() {
-        return endInDoubt && batches() > 0;
+    /** Reports whether retention or a repair has dropped the last record that was stored. */
+    boolean lacksLastRecord() {
+        return hasBegun && end == 0;
     }
 
     /** Takes the end from elsewhere, once the last record is dropped. */
     void assumeEnd(long offset) {
-        if (offset > end) {
-            end = offset;
-            lastSeq = -1;
-        }
+        end = offset;
     }
 
     /** Returns the state as of a flush. */
@@ -98,7 +121,8 @@ final class Lane implements AutoCloseable {
 
     /** Passes on the stored offsets that are not below one. */
     void readOffsets(long least, LongConsumer found) {
-        stored.read(least, found);
+        Scan range = lastSeq < 0 ? Scan.all() : Scan.all().to(lastSeq + 1);
+        stored.read(range, least, record -> found.accept(record.offset()));
     }
 
     void add(Batch from, int record, long offset) {
@@ -119,7 +143,7 @@ final class Lane implements AutoCloseable {
         }
         lastSize = batch.size();
         try {
-            lastReceipt = batches() == 0 && !hasCommitted ? sendFirst() : producer.submit(batch);
+            lastReceipt = batches() == 0 && !hasBegun ? sendFirst() : producer.submit(batch);
         } catch (LedgerException e) {
             throw explained(e);
         }
@@ -134,7 +158,7 @@ final class Lane implements AutoCloseable {
     private Receipt sendFirst() {
         Producer<?> lock = member.producer("kafka-lock/" + stored.origins().base(), new ProducerOptions());
         try (lock) {
-            if (stored.highest(Scan.all()).end > 0) {
+            if (!stored.isEmpty()) {
                 throw new RetriableException("another task has appended to " + member.name());
             }
             Receipt receipt = producer.submit(batch);

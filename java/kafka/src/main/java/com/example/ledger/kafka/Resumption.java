@@ -6,8 +6,8 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.connect.errors.ConnectException;
 
 /**
- * Decides where a Kafka partition is read again. The records of each lane are the truth. The checkpoint only adds what
- * they cannot show, and counts only if the lane has not gone back behind it.
+ * Decides where a Kafka partition is read again. The last record of each lane is the truth. The checkpoint only adds
+ * what that cannot show, and counts only if the lane has not gone back behind it.
  *
  * <pre>
  * the lane has                            which means                  it continues at
@@ -18,8 +18,6 @@ import org.apache.kafka.connect.errors.ConnectException;
  * the record of its mark, and no batch    the producer was forgotten   as in the first row
  * another record, and no batch            another producer stored it   nowhere
  * </pre>
- *
- * <p>A record counts as none if a later one of the lane may have been dropped.
  */
 final class Resumption {
     private final SinkSettings settings;
@@ -60,7 +58,7 @@ final class Resumption {
                     + "connector its old name. To store this topic from its start, give it an unused number in "
                     + SinkSettings.TOPIC_NUMBERS);
         }
-        if (lane.mayLackLastRecord()) {
+        if (lane.lacksLastRecord()) {
             return offsetWithoutRecords(lane, mark);
         }
         if (lane.end() < mark.end()) {
@@ -73,13 +71,13 @@ final class Resumption {
     private long offsetWithoutRecords(Lane lane, Mark mark) {
         if (lane.batches() == mark.batches()) {
             lane.assumeEnd(mark.end());
-            return Math.max(lane.end(), checkpoint.offset());
+            return checkpoint.offset();
         }
         long batches = lanes.stream().mapToLong(Lane::batches).sum();
         SinkSettings.Start given = settings.startOf(partition);
         if (given.batches() == batches) {
             lane.assumeEnd(given.offset());
-            return lane.end();
+            return given.offset();
         }
         throw new ConnectException(settings.stream + " no longer has the last record of " + partition
                 + ", and Kafka has no commit from when it was stored. Find the first offset that was not stored, and "

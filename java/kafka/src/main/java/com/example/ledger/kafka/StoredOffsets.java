@@ -7,8 +7,8 @@ import com.example.ledger.LedgerException;
 import com.example.ledger.LedgerStream;
 import com.example.ledger.Scan;
 import com.example.ledger.StreamReader;
+import java.util.Optional;
 import java.util.function.Consumer;
-import java.util.function.LongConsumer;
 
 /**
  * Reads the offsets of one Kafka partition from one Ledger partition. It looks at no other field, so a lost dictionary
@@ -24,63 +24,48 @@ record StoredOffsets(LedgerStream<?> member, Field field, Origins origins) {
         UNDONE
     }
 
-    /** The record with the highest offset. */
-    static final class Highest {
-        long end; // the offset after it, or 0
-        long seq = -1;
-        private long gapEnd; // of the last gap that the search has met
+    /** The record of a message. */
+    record Stored(long seq, long offset) {}
 
-        /** Reports whether later records are gone, which may have had higher offsets. */
-        boolean precedesGap() {
-            return gapEnd > seq + 1;
-        }
-    }
-
-    Fate fateOf(long seq, long offset) {
-        try (StreamReader<?> reader = member.scan(Scan.all().from(seq).to(seq + 1).ignoreAmendments())) {
-            Batch read = reader.next();
-            boolean isThere = read != null && read.getLong(0, field) == origins.valueOf(offset);
-            return isThere ? Fate.PRESENT : Fate.UNDONE;
-        } catch (GapException gap) {
-            return Fate.DROPPED;
+    /** Returns nothing if the record is no message of this partition. It throws a GapException if that is gone. */
+    Optional<Stored> at(long seq) {
+        try (StreamReader<?> reader = member.scan(notBelow(Scan.all().from(seq).to(seq + 1), 0))) {
+            return Optional.ofNullable(reader.next()).map(read -> storedIn(read, 0));
         } catch (LedgerException e) {
             if (e.reason() != LedgerException.Reason.INVALID) {
                 throw e;
             }
-            return Fate.UNDONE; // the stream ends before it
+            return Optional.empty(); // the stream ends before it
         }
     }
 
-    /**
-     * Searches a range backward. The newest record need not have the highest offset: a bust that another program has
-     * made from a copy of a fill has that fill's. So each find is followed by a search for a higher one before it.
-     */
-    Highest highest(Scan range) {
-        Highest highest = new Highest();
-        Scan rest = range;
-        while (true) {
-            try (StreamReader<?> reader = member.scan(notBelow(rest, highest.end).reverse().limit(1))) {
-                Batch read = next(reader, gap -> highest.gapEnd = Math.max(highest.gapEnd, gap.to()));
-                if (read == null) {
-                    return highest;
-                }
-                highest.end = origins.offsetOf(read.getLong(0, field)) + 1;
-                highest.seq = read.seq(0);
-            }
-            rest = range.to(highest.seq + 1);
+    Fate fateOf(long seq, long offset) {
+        try {
+            return at(seq).equals(Optional.of(new Stored(seq, offset))) ? Fate.PRESENT : Fate.UNDONE;
+        } catch (GapException gap) {
+            return Fate.DROPPED;
         }
     }
 
-    /** Passes on the offsets that are not below one. */
-    void read(long least, LongConsumer found) {
-        Consumer<GapException> skip = gap -> {};
-        try (StreamReader<?> reader = member.scan(notBelow(Scan.all(), least))) {
-            for (Batch read = next(reader, skip); read != null; read = next(reader, skip)) {
+    boolean isEmpty() {
+        try (StreamReader<?> reader = member.scan(notBelow(Scan.all(), 0).reverse().limit(1))) {
+            return next(reader) == null;
+        }
+    }
+
+    /** Passes on the records of a range whose offsets are not below one. */
+    void read(Scan range, long least, Consumer<Stored> found) {
+        try (StreamReader<?> reader = member.scan(notBelow(range, least))) {
+            for (Batch read = next(reader); read != null; read = next(reader)) {
                 for (int i = 0; i < read.size(); i++) {
-                    found.accept(origins.offsetOf(read.getLong(i, field)));
+                    found.accept(storedIn(read, i));
                 }
             }
         }
+    }
+
+    private Stored storedIn(Batch batch, int record) {
+        return new Stored(batch.seq(record), origins.offsetOf(batch.getLong(record, field)));
     }
 
     private Scan notBelow(Scan range, long least) {
@@ -88,12 +73,12 @@ record StoredOffsets(LedgerStream<?> member, Field field, Origins origins) {
         return range.where(condition, origins.valueOf(least - 1), origins.last()).ignoreAmendments();
     }
 
-    private static Batch next(StreamReader<?> reader, Consumer<GapException> onGap) {
+    private static Batch next(StreamReader<?> reader) {
         while (true) {
             try {
                 return reader.next();
             } catch (GapException gap) {
-                onGap.accept(gap);
+                // The reader continues after it.
             }
         }
     }

@@ -69,6 +69,26 @@ class SinkResumptionTest extends WithSink {
         produce(EAST, 5);
         worker().drain();
         assertEquals(range(20, 25), storedMessages());
+
+        server.dropAll("fills");
+        appendCopy(early);
+        kafka.commits.clear();
+        assertStops("no longer has the last record of east-0", this::worker);
+    }
+
+    @Test
+    void copyOfARecordThatARestoreHasLost() throws Exception {
+        create("");
+        produce(EAST, 5);
+        worker().drain().close();
+        server.backUp("fills");
+        produce(EAST, 5);
+        worker().drain().close();
+        Map<String, Object> lost = server.records("fills").get(8);
+        server.restore("fills");
+        appendCopy(lost);
+        worker().drain();
+        assertEquals(range(0, 10), storedMessages());
     }
 
     /** Stores ten messages of a partition in a segment of their own. */
@@ -91,29 +111,32 @@ class SinkResumptionTest extends WithSink {
         server.lose("fills", "*010.seg");
         assertEquals(LedgerException.Reason.GAP, assertThrows(LedgerException.class, this::stored).reason());
         assertEquals(0, worker().drain().delivered);
-
-        kafka.commits.remove(EAST); // so nothing says that the gap had none of its messages
-        assertStops("add east:0:OFFSET@1 to ledger.start.offsets", this::worker);
+        kafka.commits.clear();
         partitions.forEach(partition -> produce(partition, 1));
-        assertEquals(3, worker("ledger.start.offsets=east:0:10@1").drain().delivered);
+        assertEquals(3, worker().drain().delivered);
     }
 
-    @Test
-    void streamForgetsTheProducer() throws Exception {
-        create("--durability os");
-        produce(EAST, 10);
-        worker().drain().close();
-        Map<String, Object> other = Map.of("ts", 0L, "n", NO_MESSAGE, "sym", "S0", "kafka_offset", 0L);
-        for (int i = 0; i < 4200; i++) {
-            try (Ledger client = server.connect()) { // each is a new producer
-                client.open("fills").append(List.of(other));
-            }
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void streamForgetsTheProducer(boolean withRetention) throws Exception {
+        create("");
+        fillSegment(EAST);
+        for (int i = 0; i < 5; i++) { // until no journal has its batch
+            appendCopy(server.records("fills").get(i));
+            server.run("seal", "fills", "");
+        }
+        server.lose("fills", "producers");
+        assertEquals(0, worker().drain().delivered);
+        Checkpoint commit = Checkpoint.parse(kafka.commits.get(EAST), kafka.id("east") + "/fills").orElseThrow();
+        assertEquals(new Checkpoint.Mark(0, 10, 9), commit.mark(0));
+        if (withRetention) {
+            server.dropAll("fills");
         }
         for (int messages = 0; messages < 3; messages++) {
             produce(EAST, messages);
             worker().drain().close();
         }
-        assertEquals(range(0, produced), storedMessages());
+        assertEquals(range(withRetention ? 10 : 0, produced), storedMessages());
     }
 
     @Test
