@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"syscall"
 	"testing"
@@ -147,6 +148,14 @@ func (r *relay) freezeWorker(connector string) {
 	r.catchUp(other)
 	victim.Signal(syscall.SIGCONT)
 	victim.AwaitHealth()
+	// It is healthy before it has rejoined. If the other worker were killed then, Connect would leave it its fenced
+	// source task, which has ended, and show that as running.
+	r.Await("new tasks for the woken worker", func() bool {
+		tasks := slices.Concat(other.Tasks("source"), other.Tasks("copy"), other.Tasks("mirror"))
+		return slices.ContainsFunc(tasks, func(task rig.Task) bool {
+			return task.State == "RUNNING" && task.Worker == victim.Address
+		})
+	})
 }
 
 func (r *relay) killLeader() {
