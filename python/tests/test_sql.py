@@ -252,7 +252,8 @@ class SQLTest(Comparison):
             db.register("t", s.dataset())
             for _ in range(20):
                 self.assertEqual(len(db.sql("select note from t limit 1").fetchall()), 1)
-            until(lambda: all(list(c._inbox) == [0] for c in s._nodes._connections))
+                # DuckDB may still hold a scan after its result, and scans that overlap need a connection each.
+                until(lambda: all(list(c._inbox) == [0] for c in s._nodes._connections))
             self.assertLessEqual(len(s._nodes._connections), 2)
         program = f"""import duckdb, ledger_client
 t = ledger_client.connect({self.addresses()!r}, token="desk").stream({s.name!r}).dataset()
