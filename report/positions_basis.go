@@ -57,6 +57,7 @@ func (r *positionsRun) checkBasis() error {
 		return nil
 	}
 	r.statementEnd = basis.Since
+	hasOtherNames := r.names.checksum(slices.Values(r.saved.Positions)) != basis.Names
 	had := ends(&r.saved.Opening)
 	for i := range min(len(basis.Lineages), len(had), len(r.view.Snapshots)) {
 		end := r.view.Snapshots[i].Position(had[i])
@@ -65,13 +66,19 @@ func (r *positionsRun) checkBasis() error {
 		if !ok {
 			continue
 		}
-		if r.names.checksum(slices.Values(r.saved.Positions)) != basis.Names {
+		if hasOtherNames {
 			return fmt.Errorf("%w cannot be used: the stream was rewound to record %d, and its accounts or symbols "+
 				"have changed; use an earlier --opening or none", ErrState, rewound.To)
 		}
 		r.note("the stream was rewound to record %d after --opening was saved; unless the same records were "+
 			"stored again, use an earlier --opening or none", rewound.To)
 		return nil
+	}
+	// A volume that is rolled back begins no lineage. But numbers may also have been named since, so this is no proof.
+	isEdited := r.saved.Checksum == nil
+	if hasOtherNames && !isEdited {
+		r.note("accounts or symbols have other names than when --opening was saved; if the stream was rolled " +
+			"back, use an earlier --opening or none")
 	}
 	return nil
 }

@@ -105,4 +105,10 @@ func TestSavedPositionsAfterARestore(t *testing.T) {
 	restore()
 	add(carol, bob, last) // so each has the other's code
 	failsWith(t, "positions s --opening after.json", "accounts or symbols have changed")
+
+	// Without its lineages, the stream looks like one on a volume that was rolled back.
+	if err := os.Remove(filepath.Join("s", "drops.json")); err != nil {
+		t.Fatal(err)
+	}
+	notesThat(t, "positions s --opening after.json", "have other names")
 }
