@@ -22,7 +22,7 @@ PQARROW = -tags pqarrow
 FAST = GOGC=$${GOGC:-400} TMPDIR="$$(.ci/tmpdir)"
 
 # The last release, which `make compat` compares with.
-RELEASE ?= c68f28e3
+RELEASE ?= 745f641c
 # `make lint` checks the files added after this commit. It stays when RELEASE moves.
 LINT_BASE ?= a7945b9
 # `make mutants-changed` plants the faults of the files changed since this commit.
