@@ -20,7 +20,7 @@ import (
 	"example.com/ledger/stream"
 )
 
-// serverSettings are the argument of a server's process.
+// serverSettings are the argument of a server's process. The last release's suite sends them too, so only add fields.
 type serverSettings struct {
 	Dir, Access string
 	Address     string // HOST:PORT, or the path of a Unix socket
