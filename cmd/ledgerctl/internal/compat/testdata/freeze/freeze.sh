@@ -338,3 +338,4 @@ freeze c68f28e3 summarized
 freeze c68f28e3 snapshots
 freeze c68f28e3 rules
 freeze c68f28e3 cluster
+freeze 745f641c streams
