@@ -1,7 +1,8 @@
 //go:build unix
 
 // Package kafka has no Go code but these tests. They run the plugin of java/kafka in real workers, with a broker and a
-// cluster, so only make test-kafka runs them. The plugin's own tests have the cases that need no real worker.
+// cluster, so only make test-kafka and make compat run them. The plugin's own tests have the cases that need no real
+// worker.
 package kafka
 
 import (
@@ -32,6 +33,9 @@ consumer.session.timeout.ms=6000
 consumer.heartbeat.interval.ms=500
 `
 
+// quickJVM are flags for a JVM that runs for minutes at most.
+var quickJVM = []string{"-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-Xmx768m"}
+
 // A site is the processes that all tests share, because starting them takes most of the time.
 type site struct {
 	*rig.Group
@@ -55,7 +59,7 @@ func TestConnect(t *testing.T) {
 			t.Error(err)
 		}
 	}()
-	s.connect = s.StartConnect(root, "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-Xmx768m")
+	s.connect = s.StartConnect(root, quickJVM...)
 	s.cluster = s.StartLedger(s.ledgerctl, "node", 3)
 	for i := range s.workers {
 		s.workers[i] = s.connect.StartWorker(quickWorker)
