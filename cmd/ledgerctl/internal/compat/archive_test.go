@@ -115,6 +115,9 @@ func TestFrozenCoverEveryFormat(t *testing.T) {
 		"c68f28e3": {"root 6", "compressed segment 1", "group 1 in catalogue", "group 1 in tier", "bucket catalogue 1",
 			"index run 1", "index settings", "evidence summary 1", "replay snapshot 1 in a stream", "FIX reading 2",
 			"level 10"},
+		"745f641c": {"level 12", "FIX reading 3", "drops.json with max_ts", "root with erased", "root with lapsed",
+			"root with sources", "tail with sources", "erased object", "tier location", "named.json 2",
+			"named.json with names", "fees.json with fees", "fees.json with basis", "partition.json with others"},
 	} {
 		for _, format := range want {
 			if !have[commit+" "+format] {
@@ -191,7 +194,17 @@ func formats(t *testing.T, name string, b []byte) []string {
 	if _, reading, ok := bytes.Cut(b, []byte("(fix) reading|")); ok {
 		return []string{format, "FIX reading " + string(reading[:1])}
 	}
-	return []string{format}
+	return append([]string{format}, optionalMembers(kind, b)...)
+}
+
+// optionalMembers names the members that a kind of JSON file has gained without a new version.
+func optionalMembers(kind string, b []byte) (found []string) {
+	for _, member := range []string{"max_ts", "erased", "lapsed", "sources", "names", "fees", "basis", "others"} {
+		if bytes.Contains(b, []byte(`"`+member+`":`)) {
+			found = append(found, kind+" with "+member)
+		}
+	}
+	return found
 }
 
 // markedFormat names a compressed segment or a derived file, and returns "" for other files.
@@ -206,6 +219,10 @@ func markedFormat(name string, b []byte) string {
 		return "bucket catalogue " + version
 	case bytes.HasPrefix(b, []byte("LIX")):
 		return "index run " + version
+	case path.Base(name) == "erased":
+		return "erased object"
+	case strings.HasSuffix(name, "/tier/location"):
+		return "tier location"
 	case strings.HasSuffix(name, "/index/settings.json"):
 		return "index settings"
 	case strings.HasSuffix(name, "/evidence/summary"): // TestFrozenSummary checks the version, which is only signed

@@ -64,8 +64,7 @@ func TestFrozenSnapshotsInAStream(t *testing.T) {
 			if log := p.runVersion(c.root, c.version, 300, 300, 310); log != "" {
 				t.Errorf("the second start logs %q", log)
 			}
-			p.expect("dump --columns seq,id,account,qty "+c.root+"/totals", lines("seq,id,account,qty", 0, 310,
-				func(i int) string { return fmt.Sprintf("%d,ORDER-%d,A%d,%d", i, i, i%3, (1+i%3)*(1+i/3)) }))
+			p.expectTotals(c.root, 310)
 			p.run(fmt.Sprintf("verify %s/orders %[1]s/totals %[1]s/state", c.root))
 		})
 	}
@@ -87,7 +86,12 @@ func TestFrozenSnapshotsAreListedReadAndDiscarded(t *testing.T) {
 // runVersion appends the orders [from, to), and requires that version of the service to start at the given snapshot.
 // It returns the log.
 func (p program) runVersion(root string, version uint32, snapshot, from, to int) string {
-	t, ctx := p.t, p.t.Context()
+	return p.runWith(replay.Options{Version: version}, root, snapshot, from, to)
+}
+
+// runWith is runVersion with further options. Without a Dir, the snapshots are in the stream state.
+func (p program) runWith(options replay.Options, root string, snapshot, from, to int) string {
+	t, ctx, version := p.t, p.t.Context(), options.Version
 	db, err := local.Open(filepath.Join(p.dir, root), local.Options{})
 	check(t, err)
 	defer func() { check(t, db.Close()) }()
@@ -103,9 +107,11 @@ func (p program) runVersion(root string, version uint32, snapshot, from, to int)
 	check(t, err)
 
 	var log strings.Builder
-	options := replay.Options{Version: version, Logger: slog.New(slog.NewTextHandler(&log, nil))}
-	options.Snapshots, err = replay.EnsureSnapshots(ctx, db, "state")
-	check(t, err)
+	options.Logger = slog.New(slog.NewTextHandler(&log, nil))
+	if options.Dir == "" {
+		options.Snapshots, err = replay.EnsureSnapshots(ctx, db, "state")
+		check(t, err)
+	}
 	options.Convert = func(older uint32, b []byte) ([]byte, error) {
 		state := versionedTotals{version: older}
 		if err := state.UnmarshalBinary(b); err != nil {
@@ -120,4 +126,11 @@ func (p program) runVersion(root string, version uint32, snapshot, from, to int)
 		t.Errorf("the service started at input %d, want %d", start, snapshot)
 	}
 	return log.String()
+}
+
+// expectTotals compares the outputs of the service, which must end at end.
+func (p program) expectTotals(root string, end int) {
+	p.t.Helper()
+	p.expect("dump --columns seq,id,account,qty "+root+"/totals", lines("seq,id,account,qty", 0, end,
+		func(i int) string { return fmt.Sprintf("%d,ORDER-%d,A%d,%d", i, i, i%3, (1+i%3)*(1+i/3)) }))
 }

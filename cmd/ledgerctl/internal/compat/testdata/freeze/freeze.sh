@@ -283,6 +283,96 @@ cluster() { # the key protects nothing but this store
 	mkdir bucket
 	killed cluster "file://$PWD/bucket" "${fields[@]}" desk:u8
 }
+reinstated() { # the key protects nothing but this store
+	ctl evidence keygen venue
+	mkdir bucket
+	killed reinstated "file://$PWD/bucket" "${fields[@]}"
+}
+combined() {
+	ctl create killed --capacity 2048 "${fields[@]/#/--field=}"
+	killed combined killed
+}
+lapsed() { # the first 100 records are from 1970 and are erased; the others in the bucket expire by a setting
+	local name
+	for name in mistyped corrected; do
+		mkdir $name-bucket
+		ctl create $name --capacity 100 "${fields[@]/#/--field=}"
+		records | sed -E '2,101s/^[0-9]+/1970-01-02/; 652,$d' | ctl append $name
+		ctl tier set $name "file://$PWD/$name-bucket"
+		ctl tier upload $name
+		ctl retain $name --before-seq 600 --yes
+		ctl tier expire $name --keep-days 20000 --yes
+		ctl tier set $name "file://$PWD/$name-bucket" --keep-days 7
+		ctl tier expire $name --yes
+		records | sed 2,651d | ctl append $name
+	done
+	# The setting is corrected while the objects are away, so the records are yet to come back.
+	mkdir away
+	mv corrected-bucket/*/segments/* away
+	ctl tier set corrected "file://$PWD/corrected-bucket"
+	mv away/* corrected-bucket/*/segments
+	rmdir away
+}
+gateway() {
+	killed gateway
+	ctl retain data/orders --before-seq 100 --yes
+}
+replayed() {
+	local runs=(3:100 3:200 4:250 3:250) root name
+	killed snapshots -standby rolled-back "${runs[@]}"
+	killed snapshots -dir in-files/snapshots in-files "${runs[@]}"
+	killed snapshots discarded 3:100 3:200 3:250
+	ctl snapshots discard discarded/state "$("$source/ctl" snapshots list discarded/state | tail -1 | cut -d, -f1)" --yes
+	killed snapshots original 3:100 3:200 3:250
+	for root in rolled-back in-files discarded original; do
+		ctl retain $root/orders --before-seq 100 --yes
+	done
+	ctl migrate original/orders migrated-orders --capacity 128
+	rm -r original/orders
+	mv original migrated
+	mv migrated-orders migrated/orders
+
+	# The bucket gets 200 inputs. Its outputs were stored when there were 250, and their tail when there were 251.
+	killed snapshots lost 3:250
+	mkdir bucket
+	for name in orders totals; do
+		ctl tier set lost/$name "file://$PWD/bucket"
+		ctl tier upload lost/$name
+	done
+	printf 'ts,id,account,qty\n250,ORDER-250,A1,2\n' | ctl append lost/orders
+	program tail lost/totals
+	rm -r lost
+}
+positions() {
+	local columns=ts,account,sym,side,px,qty,fee
+	local period=(--since 2026-10-13 --opening statement.csv --fees fee)
+	# The stream is a restored copy, so that it has a lineage.
+	ctl create original --capacity 2 --field account:u16 --field sym:u16 --field side:u8 --field px:i64:2 \
+		--field qty:i32 --field fee:i64:2 --strings account,sym
+	ctl backup original fills
+	ctl backup fills earlier
+	rm -r original
+	printf '%s\n' $columns 2026-10-13T15:00:00Z,alice,ACME,buy,10,100,5 2026-10-13T15:00:01Z,alice,ACME,sell,12,40,1 |
+		ctl append fills --learn account,sym
+	printf '%s\n' account,symbol,quantity,cost,open_fees carol,ZINC,10,1000,3 >statement.csv
+	ctl positions fills "${period[@]}" --save named.json
+	ctl positions fills --fees fee --save fees.json
+	rm statement.csv
+
+	# The fills are in partition 0. The bust has another account, which puts it into partition 1.
+	ctl create set --shape execution --capacity 16 --partitions 2 --key account
+	printf '%s\n' ts,day,kind,exec,ref,flags,order,account,sym,side,px,qty \
+		2026-10-13T15:00:00Z,20261013,execute,E1,,0,O1,alice,ACME,buy,10,7 \
+		2026-10-13T15:00:01Z,20261013,execute,E2,,0,O2,bob,ACME,buy,11,2 \
+		2026-10-13T15:00:02Z,20261013,execute,B1,E2,512,O2,carol,ACME,buy,11,2 |
+		ctl append set --defaults --learn account,sym
+	ctl positions set@0 --save partition.json
+}
+contracts() { # second.fix is left for the test to import
+	cp "$here"/../fix/contracts/* .
+	ctl create executions --shape execution --capacity 16
+	ctl import executions first.fix --preset fix --rules senders.rules
+}
 
 freeze() { # COMMIT FUNCTION ARGUMENT...
 	commit=$1 source=$work/$1 archive=$here/../stores/$1-$2.tar.gz
@@ -339,3 +429,10 @@ freeze c68f28e3 snapshots
 freeze c68f28e3 rules
 freeze c68f28e3 cluster
 freeze 745f641c streams
+freeze 745f641c contracts
+freeze 745f641c positions
+freeze 745f641c lapsed
+freeze 745f641c gateway
+freeze 745f641c replayed
+freeze 745f641c reinstated
+freeze 745f641c combined

@@ -3,8 +3,8 @@ package main
 import (
 	"context"
 	"encoding/json"
+	"flag"
 	"fmt"
-	"os"
 
 	"example.com/ledger/replay"
 	"example.com/ledger/store"
@@ -32,19 +32,24 @@ func (s *totals) Apply(in *order, out []order) []order {
 func (s *totals) MarshalBinary() ([]byte, error) { return json.Marshal(s) }
 func (s *totals) UnmarshalBinary(b []byte) error { return json.Unmarshal(b, s) }
 
-// snapshots ROOT VERSION:END... runs a service once for each argument, in that version and up to that input. Its
-// snapshots are in the stream "state". It is killed after the last run.
+// snapshots ROOT VERSION:END... runs a service once for each argument, in that version and up to that input. It is
+// killed after the last run.
 func main() {
-	ctx, root := context.Background(), os.Args[1]
+	options := replay.Options{}
+	flag.StringVar(&options.Dir, "dir", "", "keep the snapshots there, and not in the stream state")
+	flag.BoolVar(&options.Standby, "standby", false, "make each run a takeover")
+	flag.Parse()
+	ctx, root := context.Background(), flag.Arg(0)
 	db, err := local.Open(root, local.Options{})
 	check(err)
 	in, err := store.Ensure[order](ctx, db, "orders", store.Config{Capacity: 100})
 	check(err)
 	out, err := store.Ensure[order](ctx, db, "totals", store.Config{Capacity: 100})
 	check(err)
-	options := replay.Options{}
-	options.Snapshots, err = replay.EnsureSnapshots(ctx, db, "state")
-	check(err)
+	if options.Dir == "" {
+		options.Snapshots, err = replay.EnsureSnapshots(ctx, db, "state")
+		check(err)
+	}
 	options.Convert = func(_ uint32, older []byte) ([]byte, error) {
 		var s totals
 		check(s.UnmarshalBinary(older))
@@ -52,7 +57,7 @@ func main() {
 		return s.MarshalBinary()
 	}
 	next := 0
-	for _, run := range os.Args[2:] {
+	for _, run := range flag.Args()[1:] {
 		var end int
 		_, err = fmt.Sscanf(run, "%d:%d", &options.Version, &end)
 		check(err)
