@@ -32,6 +32,10 @@ and write-ahead logs of one or more streams. The command changes nothing, and
 the writer can keep running. It prints one row per problem, and exits with 3 if
 there are any, or with 1 if the system only failed to read some files.
 
+If DIR is a directory of streams, all of them are checked, at any depth. Hidden
+directories are left out, and a link is followed only if it leads to a stream.
+A server's URL stands for the streams that ls lists there.
+
 Crash leftovers that the next writer recovers from, such as a torn write, are
 not problems.
 
@@ -43,7 +47,7 @@ stream. On a server, the server hashes the records.
 
 --format json prints one object: {"ok":…,"problems":[…],"streams":[…]}.`,
 		Example: `  ledgerctl verify data/fills
-  ledgerctl verify data/* --format json | jq .ok
+  ledgerctl verify data --format json | jq .ok
   ledgerctl verify data/fills --against monday.checkpoint --pubkey venue.pub`,
 		Args: func(_ *cobra.Command, args []string) error {
 			if err := someStreams(args); err != nil {
@@ -65,14 +69,11 @@ func (a *app) verify(ctx context.Context, dirs []string, l *verifyFlags) error {
 	if err != nil {
 		return err
 	}
-	var list []verified
-	result := error(nil)
-	for _, dir := range dirs {
-		list = append(list, a.verifyAll(ctx, dir)...)
-	}
-	if err := a.verifyEvidence(ctx, list, dirs, trust); err != nil {
+	list, err := a.verifyEach(ctx, dirs, trust)
+	if err != nil {
 		return err
 	}
+	result := error(nil)
 	for _, v := range list {
 		switch {
 		case ctx.Err() != nil:
@@ -98,6 +99,37 @@ func (a *app) verify(ctx context.Context, dirs []string, l *verifyFlags) error {
 		a.verifySummary(v)
 	}
 	return result
+}
+
+// verifyEach returns a report for each stream and partition that the arguments stand for.
+func (a *app) verifyEach(ctx context.Context, dirs []string, trust evidence.VerifyOptions) ([]verified, error) {
+	var list []verified
+	container := verified{Report: &verify.Report{OK: true}} // the first directory of streams, or server
+	for _, dir := range dirs {
+		for _, target := range a.verifyTargets(ctx, dir) {
+			if target.location != dir {
+				container.Dir = cmp.Or(container.Dir, dir)
+			}
+			if target.err != nil {
+				list = append(list, newVerified(target.location, nil, target.err))
+				continue
+			}
+			list = append(list, a.verifyAll(ctx, target.location)...)
+		}
+	}
+	missing, err := a.verifyEvidence(ctx, list, dirs, trust)
+	for _, c := range missing {
+		const text = "there is a checkpoint of the stream or partition %x, which is missing or was replaced"
+		if container.Dir == "" {
+			list[0].addFinding(text, c.Stream).File = dirs[0]
+			continue
+		}
+		container.addFinding(text, c.Stream) // the streams that remain may be intact
+	}
+	if !container.OK {
+		list = append(list, container)
+	}
+	return list, err
 }
 
 // A verified is one stream's report, or why there is none.
@@ -240,6 +272,7 @@ func (a *app) verifyListing(list []verified, l *listFlags) error {
 
 // verifySummary tells a person how it went.
 func (a *app) verifySummary(v verified) {
+	a.stream = v.Dir // which the hints name
 	if v.err != nil {
 		a.complain(v.err, a.hint(v.err))
 		return

@@ -77,8 +77,10 @@ func (v *verified) tampered() bool {
 		!slices.ContainsFunc(v.Problems, func(p verify.Problem) bool { return p.Kind != kindTampered })
 }
 
-// verifyEvidence checks the tamper evidence of the streams in list, which the locations in args expand to.
-func (a *app) verifyEvidence(ctx context.Context, list []verified, args []string, trust evidence.VerifyOptions) error {
+// verifyEvidence checks the tamper evidence of the streams in list, which the locations in args expand to. It
+// returns the checkpoints whose streams are missing.
+func (a *app) verifyEvidence(ctx context.Context, list []verified, args []string,
+	trust evidence.VerifyOptions) (missing []evidence.Checkpoint, _ error) {
 	unmatched, complete := slices.Clone(trust.Against), true
 	for i := range list {
 		v := &list[i]
@@ -90,20 +92,17 @@ func (a *app) verifyEvidence(ctx context.Context, list []verified, args []string
 		complete = complete && (ok || errors.Is(v.err, stream.ErrNotFound))
 	}
 	if len(unmatched) < len(trust.Against) && !slices.ContainsFunc(args, isWhole) { // the others are their siblings'
-		return ctx.Err()
+		return nil, ctx.Err()
 	}
-	for _, c := range unmatched {
-		if complete { // otherwise it may belong to a stream that could not be read
-			list[0].addFinding("there is a checkpoint of the stream or partition %x, which is missing or was replaced",
-				c.Stream).File = args[0]
-		}
+	if complete { // otherwise they may belong to a stream that could not be read
+		missing = unmatched
 	}
 	for i := range list {
 		if v := &list[i]; v.evidence == nil && v.err == nil && v.evidenceErr == nil && isSigned(list, v.Dir) {
 			v.addNote("this partition has no tamper evidence, unlike others; ledgerctl evidence init enables it")
 		}
 	}
-	return ctx.Err()
+	return missing, ctx.Err()
 }
 
 // setOf returns the set that a location is a partition of, or "".
