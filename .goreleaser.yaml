@@ -1,5 +1,4 @@
-# goreleaser release --clean, from a tagged commit. The version that ledgerctl
-# prints is the tag, which the Go tool stamps into what it builds from a checkout.
+# make dist runs this. It builds a snapshot, which needs no git tag: the version is that of the file VERSION.
 version: 2
 project_name: ledger
 
@@ -90,7 +89,7 @@ checksum:
   algorithm: sha256
 
 snapshot:
-  version_template: "{{ incpatch .Version }}-next"
+  version_template: '{{ mustReadFile "VERSION" }}'
 
 changelog:
   disable: true # CHANGELOG.md is written by hand

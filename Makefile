@@ -1,4 +1,5 @@
-# Everything here needs Go and the module proxy, no more. `make help` lists it.
+# A target needs only Go and the module proxy, unless its description says otherwise. `make help` lists the
+# descriptions, which follow ##, under the headings that follow ##@.
 
 GO ?= go
 # Python 3.10 or later, for test-python and bench-queries. The latter needs bench/queries/requirements.txt.
@@ -7,6 +8,9 @@ PYTHON ?= python3
 SPARK_PYTHON ?= $(PYTHON)
 # Maven 3.8 or later on a JDK 17 or later, for jar, test-java, bench-clients and dist.
 MAVEN ?= mvn -B -ntp
+# Where `make install` installs. The library's Makefile runs in another directory, and so needs an absolute path.
+PREFIX ?= /usr/local
+ABSOLUTE_PREFIX = $(if $(filter-out /%,$(firstword $(PREFIX))),$(CURDIR)/)$(PREFIX)
 # What runs tests: anything that takes go test's arguments.
 GOTEST ?= $(GO) test
 # Every target runs tests this way. Go's cache of results does not see the programs that a test builds or starts, so
@@ -21,7 +25,7 @@ PQARROW = -tags pqarrow
 # Tests have small heaps and many short-lived files. Fewer collections and a tmpfs save much of their CPU time.
 FAST = GOGC=$${GOGC:-400} TMPDIR="$$(.ci/tmpdir)"
 
-# The last release, which `make compat` compares with.
+# The last release, which `make compat` compares with. When it changes, the file VERSION must rise.
 RELEASE ?= 745f641c
 # `make lint` checks the files added after this commit. It stays when RELEASE moves.
 LINT_BASE ?= a7945b9
@@ -50,14 +54,7 @@ KILL   ?= $(if $(INPUT),40000,200000)
 NAMES  ?= $(if $(INPUT),$(firstword $(subst _, ,$(basename $(notdir $(INPUT))))),ACME,BOLT,CRUX,DYNA,ECHO,FLUX,GRID,HALO)
 FLAGS   = --dir $(DEMO) --keep 0 --trades --quotes --names $(NAMES) $(if $(INPUT),--input $(INPUT) --preset $(PRESET) --date $(DATE))
 
-.PHONY: help demo demo-cluster demo-tier test race vet lint compat cross fuzz crash faults faults-sample cluster-faults cluster-sim mutants mutants-changed soak bench bench-full interop test-web test-s3 iceberg test-iceberg dropcopy test-dropcopy dist clean
-.PHONY: test-portable test-windows race-concurrent race-others
-.PHONY: kafka-plugin kafka-programs test-kafka bench-kafka
-.PHONY: jar test-java test-java-maven mutants-java bench-clients
-.PHONY: libledger install test-libledger bench-libledger
-.PHONY: bench-record bench-sql mutants-rotating
-.PHONY: demo-archive test-spark lint-scripts bench-queries race-quick cross-quick test-long test-32 test-32-quick test-python docs
-.PHONY: race-dropcopy test-all test-invariants test-bench test-generators stress tidy test-arm64 test-arm64-quick test-dist test-dist-quick
+.DEFAULT_GOAL = help
 
 # A test declares its own tiers, with internal/testkit/longtest. These variables only name parts of the product.
 ALL = $(or $(PKG),./...)
@@ -80,10 +77,24 @@ RACED_FIRST = $(filter-out $(shell $(GO) list $(RACED_LATER)),$(shell $(GO) list
 RACE = CGO_ENABLED=1 GORACE="atexit_sleep_ms=50 $$GORACE"
 RACE_QUICK = $(RACE) $(FAST) $(TIER) -race -short -timeout 30m
 EMULATED = GOOS=linux GOARCH=arm64 CGO_ENABLED=0 $(FAST) $(TIER) -exec "'$(CURDIR)/.ci/qemu-arm64'"
+REMOVE_OTHER_JARS = for file in java/*/target/ledger-*; do \
+	case $$file in *-$$(cat VERSION)[.-]*) ;; *) rm -rf "$$file" ;; esac; done
 PLATFORMS = darwin/arm64 windows/amd64 linux/386
 
-help: ## list the targets
-	@grep -E '^[a-z0-9-]+:.*##' $(MAKEFILE_LIST) | sed 's/:.*## /\t/' | expand -t 17
+##@ Every day
+.PHONY: build install demo test test-all vet lint clean
+
+build: ## bin/ledgerctl
+	$(GO) build -o bin/ ./cmd/ledgerctl
+
+install: install-ledgerctl ## ledgerctl and, on Linux, the C library, below PREFIX=/usr/local, or DESTDIR and PREFIX
+	@if [ "$$($(GO) env GOOS)" != linux ]; then \
+		echo "ledgerctl is installed. The library for C, C++ and Rust exists only for Linux."; \
+	elif ! $(MAKE) -C libledger install PREFIX='$(ABSOLUTE_PREFIX)'; then \
+		echo "ledgerctl is installed, but not the library for C, C++ and Rust, which needs a C compiler for glibc." \
+			"make install-ledgerctl leaves it out." >&2; \
+		exit 1; \
+	fi
 
 demo: ## an exchange's day: journal, match, kill -9, recover, report, verify
 	@mkdir -p data bin && rm -rf $(DEMO) $(DEMO)-retention
@@ -94,7 +105,7 @@ demo: ## an exchange's day: journal, match, kill -9, recover, report, verify
 	@echo "== It restarts, recovers, checks every acknowledged order, and finishes the day."
 	@bin/exchange $(FLAGS)
 	@echo "== Compiling ledgerctl, with its server, Arrow, Parquet and S3. The first time, two minutes more."
-	@$(GO) build -o bin/ ./cmd/ledgerctl
+	@$(MAKE) -s --no-print-directory build
 	@echo "== The same streams from the command line."
 	bin/ledgerctl tail $(DEMO)/fills --lines 3 --format table
 	bin/ledgerctl query $(DEMO)/fills --select 'count(), sum(qty), vwap(px,qty)' --by sym --format table
@@ -109,6 +120,34 @@ demo: ## an exchange's day: journal, match, kill -9, recover, report, verify
 	bin/ledgerctl import $(DEMO)/executions examples/fix/broker.log --preset fix --quiet > /dev/null
 	bin/ledgerctl lifecycle $(DEMO)/executions DESK-1 --history --format table
 	@echo "== The day in a browser: run bin/ledgerctl serve $(DEMO), and search for DESK-1."
+
+test: ## the short tier of tests; PKG=./stream RUN=TestName for a part
+	$(FAST) $(TIER) -short -timeout 20m $(ALL)
+
+test-all: ## the full tier, with temporary files in memory if there is room; TMPDIR=dir chooses the place
+	$(FAST) $(TIER) $(PQARROW) -timeout 20m $(ALL)
+
+vet: ## vet and gofmt
+	$(GO) vet $(PQARROW) ./...
+	$(GO) vet -tags faultfs ./internal/testkit/faults/...
+	$(GO) vet -tags compat ./cmd/ledgerctl/internal/compat
+	@test -z "$$(gofmt -l .)" || { gofmt -l .; echo "gofmt would change these"; exit 1; }
+
+lint: $(GOLANGCI_LINT) ## golangci-lint on the files added after LINT_BASE, in every module; needs git and python3
+	.ci/lint $(LINT_BASE) $(GOLANGCI_LINT)
+
+$(CURDIR)/bin/lint-$(LINT_VERSION)/golangci-lint:
+	GOBIN=$(@D) $(GO) install github.com/golangci/golangci-lint/v2/cmd/golangci-lint@v$(LINT_VERSION)
+
+clean: ## remove what was built and the demo's data
+	rm -rf bin data dist java/*/target
+
+##@ More demos
+.PHONY: demo-cluster demo-tier demo-archive
+
+demo-cluster: ## an exchange on three processes: the leader is killed twice
+	@mkdir -p data && rm -rf data/cluster
+	$(GO) run ./examples/failover --dir data/cluster
 
 demo-tier: ## a day in a bucket: upload, drop here, read over both, lose the machine, restore, verify; BUCKET=URL
 	@rm -rf data/tier && mkdir -p data/tier/archive data/tier/disk bin
@@ -133,30 +172,75 @@ demo-tier: ## a day in a bucket: upload, drop here, read over both, lose the mac
 demo-archive: ## a journal's life on a cluster and MinIO, checked with DuckDB and Spark; needs minio, duckdb, pyspark
 	LEDGER_SPARK_PYTHON=$(SPARK_PYTHON) $(TEST) ./cmd/ledgerctl -v -run '^TestLifeOfAJournal$$' -life
 
-demo-cluster: ## an exchange on three processes: the leader is killed twice
-	@mkdir -p data && rm -rf data/cluster
-	$(GO) run ./examples/failover --dir data/cluster
+##@ Other programs and packages
+.PHONY: install-ledgerctl libledger jar kafka-plugin kafka-programs iceberg dropcopy
 
-test: ## the short tier: one case of each model, crash test and location; PKG=./stream RUN=TestName for a part
-	$(FAST) $(TIER) -short -timeout 20m $(ALL)
+install-ledgerctl: build ## install only ledgerctl, which needs no C compiler
+	mkdir -p '$(DESTDIR)$(ABSOLUTE_PREFIX)/bin'
+	install -m 755 "bin/ledgerctl$$($(GO) env GOEXE)" '$(DESTDIR)$(ABSOLUTE_PREFIX)/bin/'
 
-test-all: ## the full tier, with temporary files in memory if there is room; TMPDIR=dir chooses the place
-	$(FAST) $(TIER) $(PQARROW) -timeout 20m $(ALL)
+libledger: ## the library for C, C++ and Rust, in bin/libledger; needs Linux with glibc, and a C compiler
+	$(MAKE) -C libledger
 
-test-long: ## the same with more seeds and cases
+# Scripts find the jars and the archive by patterns, so those of another version must go.
+jar: ## the Java client, in java/client/target; needs MAVEN
+	@$(REMOVE_OTHER_JARS)
+	$(MAVEN) -q -f java/pom.xml -pl client -Dmaven.test.skip package
+
+kafka-plugin: ## the same, and the archive for Kafka Connect in java/kafka/target
+	@$(REMOVE_OTHER_JARS)
+	$(MAVEN) -q -f java/pom.xml -pl client,kafka -Dmaven.test.skip package
+
+kafka-programs: build kafka-plugin ## ledgerctl, and in bin/kafka the jars of a broker and a worker from Maven Central
+	rm -rf bin/kafka
+	$(MAVEN) -q -f internal/testkit/rig dependency:copy-dependencies -DoutputDirectory=$(CURDIR)/bin/kafka
+
+iceberg: ## bin/ledger-iceberg, which keeps Iceberg tables of tiered streams
+	cd tier/iceberg && CGO_ENABLED=0 $(GO) build -o ../../bin/ ./ledger-iceberg
+
+dropcopy: ## bin/ledger-dropcopy, which receives a live FIX drop copy
+	cd importer/dropcopy && CGO_ENABLED=0 $(GO) build -o ../../bin/ ./ledger-dropcopy
+
+##@ The source and the manual
+.PHONY: help docs tidy lint-scripts cross cross-quick
+
+help: ## list the targets
+	@awk -F ':.*## ' '/^##@ / { print gap substr($$0, 5) ":"; gap = "\n" } \
+		/^[a-z0-9-]+:.*## / { printf "  %-18s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
+
+docs: ## regenerate docs/cli.md from the help of ledgerctl
+	$(TEST) ./cmd/ledgerctl/internal/cli -run '^TestReference$$' -update-reference
+
+tidy: ## the rules for the tree: layers, lengths, links and doc comments
+	$(TEST) ./internal/testkit/tidy
+
+lint-scripts: ## lint the Python and JavaScript added after LINT_BASE; needs git, ruff, mypy and npm
+	.ci/lint-scripts $(LINT_BASE)
+
+cross: ## vet, tests included, for other systems and machines
+	for p in $(PLATFORMS); do GOOS=$${p%/*} GOARCH=$${p#*/} $(GO) vet ./... || exit 1; done
+
+cross-quick: ## only type-check for them, and the other modules for Linux, which compiles nothing
+	$(TEST) ./internal/testkit/tidy -run '^TestPlatforms$$' -platforms '$(PLATFORMS)' \
+		-modules 'bench importer/dropcopy tier/iceberg'
+
+##@ Longer tests, and the race detector
+.PHONY: test-long test-invariants stress fuzz race race-quick race-concurrent race-others
+
+test-long: ## the long tier: the full tier with more seeds and cases
 	LEDGER_LONG_TESTS=1 $(FAST) $(TIER) $(PQARROW) -timeout 30m $(ALL)
 
 test-invariants: ## the core's short tier, with the checks of stale batches that other builds omit
 	$(FAST) $(TIER) -short -tags invariants -timeout 20m $(or $(PKG),$(CORE))
 
-test-portable: ## the same with the code of macOS in place of Linux's own, and a TMPDIR as long as a Mac's
-	$(FAST) .ci/long-tmpdir $(TIER) -short -tags invariants,portable -timeout 20m $(or $(PKG),$(CORE) ./control)
-
-test-windows: ## the core's short tier as Windows programs; needs Debian's wine, wine64 and binutils-mingw-w64-x86-64
-	$(FAST) .ci/wine $(TIER) -short -exec wine -timeout 30m $(or $(PKG),$(CORE))
-
 stress: ## the short tier ROUNDS=10 times, beside a busy loop for each core; TARGET=test-all for another tier
 	.ci/stress $(or $(ROUNDS),10) $(or $(TARGET),test)
+
+fuzz: ## every fuzz target for a while: TIME=10s each
+	@for p in $$($(GO) list ./...); do for f in $$($(GO) test $(PQARROW) -list '^Fuzz' $$p | grep ^Fuzz); do \
+		echo "$$p $$f"; \
+		$(GO) test $(PQARROW) -run '^$$' -fuzz "^$$f$$" -fuzztime $(or $(TIME),10s) -fuzzminimizetime 100x $$p || exit 1; \
+		done; done
 
 race: ## the long tier under the race detector
 	LEDGER_LONG_TESTS=1 $(RACE) $(TIER) $(PQARROW) -race -timeout 30m $(ALL)
@@ -170,6 +254,15 @@ race-concurrent: ## the part of race-quick that is in the engine, store, client,
 race-others: ## the rest of race-quick: queries, imports, buckets, commands, examples and sequential libraries
 	$(RACE_QUICK) $(or $(PKG),$(filter-out $(RACED_FIRST),$(shell $(GO) list ./...)))
 
+##@ Tests on other platforms
+.PHONY: test-portable test-windows test-32 test-32-quick test-arm64 test-arm64-quick
+
+test-portable: ## test-invariants with the code of macOS in place of Linux's own, and a Mac's long TMPDIR
+	$(FAST) .ci/long-tmpdir $(TIER) -short -tags invariants,portable -timeout 20m $(or $(PKG),$(CORE) ./control)
+
+test-windows: ## the core's short tier as Windows programs; needs Debian's wine, wine64 and binutils-mingw-w64-x86-64
+	$(FAST) .ci/wine $(TIER) -short -exec wine -timeout 30m $(or $(PKG),$(CORE))
+
 test-32: ## the long tier as 32-bit programs; needs Linux on x86
 	LEDGER_LONG_TESTS=1 GOARCH=386 CGO_ENABLED=0 $(TIER) $(PQARROW) -timeout 20m $(ALL)
 
@@ -182,79 +275,66 @@ test-arm64: ## the core's tests as arm64 programs; needs Linux and qemu-user
 test-arm64-quick: ## the same for the short tier of the assembly and of the code that calls it
 	$(EMULATED) -short -timeout 20m $(or $(PKG),./internal/kernel ./internal/packed ./segment ./query)
 
+##@ Tests of clients and other parts
+.PHONY: test-python test-java test-java-maven test-kafka test-libledger test-web test-s3 test-spark test-iceberg
+.PHONY: test-dropcopy race-dropcopy test-generators test-bench interop
+
+test-python: ## the Python package against real servers; docs/internals/testing.md lists what PYTHON needs
+	PYTHON=$(PYTHON) $(TEST) -v ./python ./examples/python
+
+test-java: test-java-maven ## test-java-maven, and the conformance suite with the Java client
+	$(FAST) $(TEST) -parallel $(PARALLEL) ./internal/testkit/clients -run '^TestClients$$' -client java
+
+# Maven would not lint classes that an earlier build has compiled.
+test-java-maven: build ## lint, test and install java/ with MAVEN, then run its example and guide outside the clone
+	rm -rf java/*/target bench/peers/java/target
+	LEDGERCTL=$(CURDIR)/bin/ledgerctl $(MAVEN) -f java/pom.xml -Plint install
+	$(FAST) $(TEST) ./examples/java -maven '$(MAVEN)'
+
+test-kafka: kafka-programs ## the Kafka plugin in real workers, under ROUNDS=1 of each fault; ARGS=-lobster for a real day
+	$(FAST) $(TEST) -v -timeout 40m ./internal/testkit/kafka -rounds $(or $(ROUNDS),1) $(ARGS)
+
+test-libledger: ## libledger under sanitizers, and its conformance; uses g++, pkg-config, cmake and cargo
+	rm -rf bin/installed && $(MAKE) install PREFIX=bin/installed
+	LIBLEDGER=$(CURDIR)/bin/installed $(FAST) $(TIER) -timeout 30m ./libledger $(ARGS)
+
+AXE ?= $(CURDIR)/bin/axe/package/axe.min.js
+test-web: $(AXE) ## the web view in Chromium, checked by axe-core from npm unless AXE=; SHOTS=dir keeps screenshots
+	@$(if $(SHOTS),mkdir -p $(SHOTS))
+	AXE_CORE=$(AXE) LEDGER_SHOTS=$(abspath $(SHOTS)) $(FAST) $(TEST) -tags browser -timeout 15m ./server/web
+
+$(CURDIR)/bin/axe/package/axe.min.js:
+	mkdir -p bin/axe && cd bin/axe && npm pack --silent axe-core@4.14.1 && tar xzf axe-core-4.14.1.tgz package/axe.min.js
+
+test-s3: ## buckets on versitygw, a real S3 server, which is built first: some minutes
+	@test -x bin/versitygw || GOBIN=$(CURDIR)/bin $(GO) install github.com/versity/versitygw/cmd/versitygw@v1.8.0
+	LEDGER_VERSITYGW=$(CURDIR)/bin/versitygw $(TEST) ./tier/bucket
+
+test-spark: ## Spark reads exports and archived tables; needs Java, and pyspark in SPARK_PYTHON
+	LEDGER_SPARK_PYTHON=$(SPARK_PYTHON) $(TEST) -run TestSpark ./tier/tables
+
+test-iceberg: ## ledger-iceberg, a module of its own; its tests ask DuckDB, too, if it is on the PATH
+	cd tier/iceberg && CGO_ENABLED=0 $(GO) vet ./... && CGO_ENABLED=0 $(TIER) $(ALL)
+
+test-dropcopy: ## ledger-dropcopy, a module of its own; the tests of sessions need g++ and libquickfix-dev
+	cd importer/dropcopy && $(GO) vet ./... && $(TIER) $(ALL)
+
+race-dropcopy: ## the short tier and the sessions of the drop copy under the race detector
+	cd importer/dropcopy && $(RACE) $(TIER) -race -short $(ALL)
+
 test-generators: ## the assembly is what its generators write
 	for module in internal/*/gen; do (cd $$module && $(TEST) ./...) || exit 1; done
 
 test-bench: ## the benchmarks build, and Ledger and its peers give equal results
 	cd bench && CGO_ENABLED=0 $(TIER) $(ALL)
 
-test-python: ## the Python package against real servers; docs/internals/testing.md lists what PYTHON needs
-	PYTHON=$(PYTHON) $(TEST) -v ./python ./examples/python
+interop: ## DuckDB, Polars and Arrow's JavaScript read what is written: needs a C compiler and npm
+	cd bench && $(TEST) -tags duckdb,duckdb_arrow ./interop
+	npm install --prefix bench/interop --no-package-lock && cd bench && $(TEST) -tags node ./interop
 
-jar: ## the Java client, in java/client/target; needs MAVEN
-	$(MAVEN) -q -f java/pom.xml -pl client -Dmaven.test.skip package
-
-kafka-plugin: ## the same, and the archive for Kafka Connect in java/kafka/target
-	$(MAVEN) -q -f java/pom.xml -pl client,kafka -Dmaven.test.skip package
-
-test-java: test-java-maven ## test-java-maven, and the conformance suite with the Java client
-	$(FAST) $(TEST) -parallel $(PARALLEL) ./internal/testkit/clients -run '^TestClients$$' -client java
-
-# Maven would not lint classes that an earlier build has compiled.
-test-java-maven: ## lint, test and install java/ with MAVEN, then build and run its example and guide outside the clone
-	$(GO) build -ldflags='-s -w' -o bin/ ./cmd/ledgerctl
-	rm -rf java/*/target bench/peers/java/target
-	LEDGERCTL=$(CURDIR)/bin/ledgerctl $(MAVEN) -f java/pom.xml -Plint install
-	$(FAST) $(TEST) ./examples/java -maven '$(MAVEN)'
-
-kafka-programs: kafka-plugin ## ledgerctl, and in bin/kafka the jars of a broker and a worker from Maven Central
-	$(GO) build -ldflags='-s -w' -o bin/ ./cmd/ledgerctl
-	rm -rf bin/kafka
-	$(MAVEN) -q -f internal/testkit/rig dependency:copy-dependencies -DoutputDirectory=$(CURDIR)/bin/kafka
-
-test-kafka: kafka-programs ## the plugin in real workers, under ROUNDS=1 of each fault; ARGS=-lobster uses a real day
-	$(FAST) $(TEST) -v -timeout 40m ./internal/testkit/kafka -rounds $(or $(ROUNDS),1) $(ARGS)
-
-libledger: ## the library for C, C++ and Rust, in bin/libledger; needs Linux with glibc, and a C compiler
-	$(MAKE) -C libledger
-
-install: ## install that library below PREFIX=/usr/local, or DESTDIR and PREFIX
-	$(MAKE) -C libledger install $(if $(PREFIX),PREFIX='$(if $(filter /%,$(PREFIX)),,$(CURDIR)/)$(PREFIX)')
-
-test-libledger: ## its tests, with sanitizers, and the conformance suite; they use g++, pkg-config, cmake and cargo
-	rm -rf bin/installed && $(MAKE) install PREFIX=bin/installed
-	LIBLEDGER=$(CURDIR)/bin/installed $(FAST) $(TIER) -timeout 30m ./libledger $(ARGS)
-
-docs: ## regenerate docs/cli.md from the help of ledgerctl
-	$(TEST) ./cmd/ledgerctl/internal/cli -run '^TestReference$$' -update-reference
-
-tidy: ## the rules for the tree: layers, lengths, links and doc comments
-	$(TEST) ./internal/testkit/tidy
-
-vet: ## vet and gofmt
-	$(GO) vet $(PQARROW) ./...
-	$(GO) vet -tags faultfs ./internal/testkit/faults/...
-	$(GO) vet -tags compat ./cmd/ledgerctl/internal/compat
-	@test -z "$$(gofmt -l .)" || { gofmt -l .; echo "gofmt would change these"; exit 1; }
-
-lint: $(GOLANGCI_LINT) ## golangci-lint on the files added after LINT_BASE, in every module; needs git and python3
-	.ci/lint $(LINT_BASE) $(GOLANGCI_LINT)
-
-$(CURDIR)/bin/lint-$(LINT_VERSION)/golangci-lint:
-	GOBIN=$(@D) $(GO) install github.com/golangci/golangci-lint/v2/cmd/golangci-lint@v$(LINT_VERSION)
-
-lint-scripts: ## lint the Python and JavaScript added after LINT_BASE; needs git, ruff, mypy and npm
-	.ci/lint-scripts $(LINT_BASE)
-
-compat: ## compare the Go API, flags, output, routes and protocol with RELEASE: ONLY=api, programs or earlier; needs git
-	PYTHON=$(PYTHON) .ci/compat $(RELEASE) $(ONLY)
-
-cross: ## vet, tests included, for other systems and machines
-	for p in $(PLATFORMS); do GOOS=$${p%/*} GOARCH=$${p#*/} $(GO) vet ./... || exit 1; done
-
-cross-quick: ## only type-check for them, and the other modules for Linux, which compiles nothing
-	$(TEST) ./internal/testkit/tidy -run '^TestPlatforms$$' -platforms '$(PLATFORMS)' \
-		-modules 'bench importer/dropcopy tier/iceberg'
+##@ Faults
+.PHONY: crash faults faults-sample cluster-faults cluster-sim soak mutants mutants-changed mutants-rotating
+.PHONY: mutants-java
 
 crash: ## a long run of crash images: RUNS lives for each mode from SEED
 	$(TEST) ./stream -run TestCrashImages -timeout 0 -crash.runs $(or $(RUNS),200) -crash.seed $(or $(SEED),1)
@@ -266,12 +346,16 @@ faults-sample: ## the campaign's quickest runs, a minute or so; lists what it sk
 	$(TEST) -tags faultfs -timeout 20m -skip '^TestCluster' -run "$$(sed -n 's/^func \(Test[A-Za-z]*\).*/^\1$$/p' \
 		internal/testkit/faults/*_faultfs_test.go | paste -sd '|' -)" ./internal/testkit/faults
 
-cluster-faults: ## real clusters with their own networks and disks under faults: a sample, or all of it with FULL=1; needs root
+cluster-faults: ## real clusters under network and disk faults: a sample, or all with FULL=1; needs root
 	$(TEST) -tags faultfs ./internal/testkit/faults -run '^TestCluster' -timeout 0 -v \
 		$(if $(FULL),-faults.full) $(ARGS)
 
 cluster-sim: ## a long run of simulated clusters: RUNS histories from SEED
 	$(TEST) ./cluster/internal/sim -run TestHistories -timeout 0 -v -sim.runs $(or $(RUNS),1000) -sim.seed $(or $(SEED),1)
+
+soak: ## the four programs of examples/desk for TIME=1h, killed at random and checked; prints what they used
+	@mkdir -p data && rm -rf data/soak && $(GO) build -o bin/ ./examples/desk
+	bin/desk soak data/soak $(or $(TIME),1h) && rm -rf data/soak
 
 mutants: ## plant known faults, one at a time, and see each found by its test: ONLY=regexp of files and tests
 	$(TEST) ./internal/testkit/mutants -run TestPlanted -timeout 0 -v -plant "$(or $(ONLY),.)"
@@ -286,15 +370,8 @@ mutants-rotating: ## the same for the 30 faults that are due at TURN, and at mos
 mutants-java: ## plant faults in the Java client, and see each found by the conformance suite; needs a JDK
 	$(FAST) $(TEST) ./internal/testkit/clients -run TestPlantedJava -v -plant
 
-soak: ## the four programs of examples/desk for TIME=1h, killed at random and checked; prints what they used
-	@mkdir -p data && rm -rf data/soak && $(GO) build -o bin/ ./examples/desk
-	bin/desk soak data/soak $(or $(TIME),1h) && rm -rf data/soak
-
-fuzz: ## every fuzz target for a while: TIME=10s each
-	@for p in $$($(GO) list ./...); do for f in $$($(GO) test $(PQARROW) -list '^Fuzz' $$p | grep ^Fuzz); do \
-		echo "$$p $$f"; \
-		$(GO) test $(PQARROW) -run '^$$' -fuzz "^$$f$$" -fuzztime $(or $(TIME),10s) -fuzzminimizetime 100x $$p || exit 1; \
-		done; done
+##@ Benchmarks
+.PHONY: bench bench-full bench-record bench-queries bench-sql bench-clients bench-libledger bench-kafka
 
 bench: ## Ledger, its peers and the machine's limits, a few minutes
 	cd bench && CGO_ENABLED=0 $(GO) run .
@@ -304,6 +381,16 @@ bench-full: ## the same with all peers, DuckDB among them, and more rounds
 
 bench-record: ## the run that docs/internals/performance.md reports; needs an idle machine and PYTHON
 	PYTHON=$(PYTHON) bench/record $(ARGS)
+
+bench-queries: ## the same queries on Ledger, DuckDB and Polars; needs Linux and PYTHON; ARGS=--help lists the flags
+	CGO_ENABLED=0 $(GO) build -o bin/ ./cmd/ledgerctl ./cmd/ledgerctl/internal/querydriver
+	$(PYTHON) -B -m unittest discover -q -s bench/queries
+	$(PYTHON) -B bench/queries/run.py $(ARGS)
+
+bench-sql: ## SQL on a dataset against an export; needs Linux, and duckdb, numpy and pyarrow in PYTHON
+	CGO_ENABLED=0 $(GO) build -o bin/ ./cmd/ledgerctl
+	$(PYTHON) -B bench/sql/ratios.py $(ARGS)
+	$(PYTHON) -B bench/sql/appends.py
 
 bench-clients: jar ## the Java client against Go's; ARGS=-help lists the flags
 	cd bench && CGO_ENABLED=0 $(GO) run ./clients -jar $$(ls ../java/client/target/ledger-client-*[0-9].jar) $(ARGS)
@@ -316,52 +403,17 @@ bench-libledger: libledger ## appends and a following reader in C against packag
 bench-kafka: kafka-programs ## the Kafka sink against one that discards its messages; ARGS=-help lists the flags
 	cd bench && CGO_ENABLED=0 $(GO) run ./kafka $(ARGS)
 
-bench-sql: ## SQL on a dataset against an export; needs Linux, and duckdb, numpy and pyarrow in PYTHON
-	CGO_ENABLED=0 $(GO) build -o bin/ ./cmd/ledgerctl
-	$(PYTHON) -B bench/sql/ratios.py $(ARGS)
-	$(PYTHON) -B bench/sql/appends.py
+##@ Releases
+.PHONY: version compat dist test-dist test-dist-quick
 
-bench-queries: ## the same queries on Ledger, DuckDB and Polars; needs Linux and PYTHON; ARGS=--help lists the flags
-	CGO_ENABLED=0 $(GO) build -o bin/ ./cmd/ledgerctl ./cmd/ledgerctl/internal/querydriver
-	$(PYTHON) -B -m unittest discover -q -s bench/queries
-	$(PYTHON) -B bench/queries/run.py $(ARGS)
+version: ## write the number in the file VERSION to the packages and pages that repeat it
+	$(TEST) ./internal/testkit/tidy -run '^TestVersionCopies$$' -update-version
 
-interop: ## DuckDB, Polars and Arrow's JavaScript read what is written: needs a C compiler and npm
-	cd bench && $(TEST) -tags duckdb,duckdb_arrow ./interop
-	npm install --prefix bench/interop --no-package-lock && cd bench && $(TEST) -tags node ./interop
-
-AXE ?= $(CURDIR)/bin/axe/package/axe.min.js
-test-web: $(AXE) ## the web view in Chromium, checked by axe-core from npm unless AXE=; SHOTS=dir keeps screenshots
-	@$(if $(SHOTS),mkdir -p $(SHOTS))
-	AXE_CORE=$(AXE) LEDGER_SHOTS=$(abspath $(SHOTS)) $(FAST) $(TEST) -tags browser -timeout 15m ./server/web
-
-$(CURDIR)/bin/axe/package/axe.min.js:
-	mkdir -p bin/axe && cd bin/axe && npm pack --silent axe-core@4.14.1 && tar xzf axe-core-4.14.1.tgz package/axe.min.js
-
-test-spark: ## Spark reads exports and archived tables; needs Java, and pyspark in SPARK_PYTHON
-	LEDGER_SPARK_PYTHON=$(SPARK_PYTHON) $(TEST) -run TestSpark ./tier/tables
-
-test-s3: ## buckets on versitygw, a real S3 server, which is built first: some minutes
-	@test -x bin/versitygw || GOBIN=$(CURDIR)/bin $(GO) install github.com/versity/versitygw/cmd/versitygw@v1.8.0
-	LEDGER_VERSITYGW=$(CURDIR)/bin/versitygw $(TEST) ./tier/bucket
-
-iceberg: ## bin/ledger-iceberg, which keeps Iceberg tables of tiered streams
-	cd tier/iceberg && CGO_ENABLED=0 $(GO) build -o ../../bin/ ./ledger-iceberg
-
-test-iceberg: ## its tests, a module of their own; they ask DuckDB, too, if it is on the PATH
-	cd tier/iceberg && CGO_ENABLED=0 $(GO) vet ./... && CGO_ENABLED=0 $(TIER) $(ALL)
-
-dropcopy: ## bin/ledger-dropcopy, which receives a live FIX drop copy
-	cd importer/dropcopy && CGO_ENABLED=0 $(GO) build -o ../../bin/ ./ledger-dropcopy
-
-test-dropcopy: ## its tests, a module of their own; those of sessions need g++ and libquickfix-dev
-	cd importer/dropcopy && $(GO) vet ./... && $(TIER) $(ALL)
-
-race-dropcopy: ## the short tier and the sessions of that module under the race detector
-	cd importer/dropcopy && $(RACE) $(TIER) -race -short $(ALL)
+compat: ## compare the APIs, programs and clients with RELEASE; ONLY= takes the checks in .ci/compat; needs git
+	PYTHON=$(PYTHON) .ci/compat $(RELEASE) $(ONLY)
 
 # Builds run in turn, because parallel ones would compile the same packages twice.
-dist: ## archives for six systems and their checksums, of the present commit, in dist/; DIST_PLATFORM=linux/amd64 for one
+dist: ## archives for six systems, in dist/; DIST_PLATFORM=linux/amd64 for one; needs MAVEN
 	sed '$(if $(DIST_PLATFORM),$(ONE_PLATFORM))' $(DIST_CONFIG) | \
 		$(GORELEASER) release --config - --snapshot --clean --parallelism 1 --skip=$(DIST_SKIP)
 
@@ -370,6 +422,3 @@ test-dist: ## the version and licences of an archive and the image, and installi
 
 test-dist-quick: ## the same in this directory, with the packages that were compiled for the tests
 	PYTHON=$(PYTHON) .ci/dist-test quick
-
-clean: ## remove what was built and the demo's data
-	rm -rf bin data dist java/*/target

@@ -5,7 +5,7 @@
 
   <groupId>com.example.ledger</groupId>
   <artifactId>ledger-parent</artifactId>
-  <version>0.1.0</version>
+  <version>1.7.0</version>
   <packaging>pom</packaging>
   <name>Ledger for Java</name>
 
@@ -82,6 +82,14 @@
       <plugin>
         <artifactId>maven-jar-plugin</artifactId>
         <version>3.4.2</version>
+        <configuration>
+          <archive>
+            <manifest>
+              <!-- This is the version that Package.getImplementationVersion returns, and that Connect shows. -->
+              <addDefaultImplementationEntries>true</addDefaultImplementationEntries>
+            </manifest>
+          </archive>
+        </configuration>
       </plugin>
       <plugin>
         <artifactId>maven-source-plugin</artifactId>

@@ -5,8 +5,6 @@ GO ?= go
 OUT ?= $(abspath ../bin/libledger)
 PREFIX ?= /usr/local
 CFLAGS ?= -O2
-# The first number is that of the files' names, and never changes. The second is LEDGER_ABI_VERSION.
-VERSION = 1.$(shell sed -n 's/^.define LEDGER_ABI_VERSION //p' include/ledger.h)
 
 # Go would stop a goroutine with a signal, which is fatal on a thread that has given up its signal stack, as Rust's do
 # before their destructors run. The setting has no //go:debug line.
@@ -34,10 +32,10 @@ $(OUT)/lib/libledger.so: loader/loader.c loader/calls.h include/ledger.h
 $(OUT)/include/%: include/%
 	install -D -m 644 $< $@
 
-FILL_IN = mkdir -p $(@D) && sed 's/@VERSION@/$(VERSION)/' $< >$@
-$(OUT)/lib/pkgconfig/%: package/% include/ledger.h
+FILL_IN = mkdir -p $(@D) && sed "s/@VERSION@/$$(cat ../VERSION)/" $< >$@
+$(OUT)/lib/pkgconfig/%: package/% ../VERSION
 	$(FILL_IN)
-$(OUT)/lib/cmake/Ledger/%: package/% include/ledger.h
+$(OUT)/lib/cmake/Ledger/%: package/% ../VERSION
 	$(FILL_IN)
 
 # install replaces a file and does not overwrite it, so a program that is running keeps its library.

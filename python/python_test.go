@@ -19,6 +19,7 @@ import (
 
 	_ "example.com/ledger/server" // a change to the server invalidates cached results
 
+	"example.com/ledger"
 	"example.com/ledger/internal/testkit/longtest"
 )
 
@@ -152,6 +153,11 @@ assert version >= (70, 1) or version >= (64,) and u.find_spec("wheel")`
 		"import ledger, ledger_client; print(ledger.Stream.__module__, ledger_client.connect.__name__)")
 	if err != nil || out != "ledger_client.legacy connect\n" {
 		t.Errorf("importing the installed package: %v: %s", err, out)
+	}
+	out, err = python(t, elsewhere, []string{"PYTHONPATH=" + site}, "-S", "-c",
+		"import importlib.metadata as m, ledger_client; print(m.version('ledger-client'), ledger_client.__version__)")
+	if want := ledger.Version() + " " + ledger.Version() + "\n"; err != nil || out != want {
+		t.Errorf("the installed versions are %q, want %q: %v", out, want, err)
 	}
 	_, err = os.Stat(filepath.Join(site, "ledger_client", "py.typed"))
 	check(t, err)

@@ -3,9 +3,11 @@
 package java
 
 import (
+	"archive/zip"
 	"bytes"
 	"context"
 	"flag"
+	"io/fs"
 	"net"
 	"os"
 	"os/exec"
@@ -14,6 +16,7 @@ import (
 	"strings"
 	"testing"
 
+	"example.com/ledger"
 	"example.com/ledger/client"
 	"example.com/ledger/internal/testkit/poll"
 	"example.com/ledger/server"
@@ -85,7 +88,18 @@ func TestInstalledClient(t *testing.T) {
 		t.Fatalf("%v: %s", err, out)
 	}
 	t.Run("journal", func(t *testing.T) { testJournal(t, dir) })
-	t.Run("guide", func(t *testing.T) { testGuide(t, must(filepath.Glob(dir + "/target/dependency/ledger-*.jar"))[0]) })
+	jar := must(filepath.Glob(dir + "/target/dependency/ledger-*.jar"))[0]
+	t.Run("guide", func(t *testing.T) { testGuide(t, jar) })
+	t.Run("version", func(t *testing.T) { testVersion(t, jar) })
+}
+
+func testVersion(t *testing.T, jar string) {
+	archive := must(zip.OpenReader(jar))
+	defer archive.Close()
+	manifest := string(must(fs.ReadFile(archive, "META-INF/MANIFEST.MF")))
+	if !strings.Contains(manifest, "Implementation-Version: "+ledger.Version()+"\r\n") {
+		t.Errorf("the manifest lacks the version %s:\n%s", ledger.Version(), manifest)
+	}
 }
 
 // blocks returns the content of a page's code blocks in a language.

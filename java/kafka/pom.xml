@@ -6,7 +6,7 @@
   <parent>
     <groupId>com.example.ledger</groupId>
     <artifactId>ledger-parent</artifactId>
-    <version>0.1.0</version>
+    <version>1.7.0</version>
   </parent>
 
   <artifactId>ledger-kafka</artifactId>
@@ -50,17 +50,6 @@
         <configuration>
           <!-- The tests are too short to repay the optimizing compiler. -->
           <argLine>-XX:TieredStopAtLevel=1 -XX:+UseSerialGC</argLine>
-        </configuration>
-      </plugin>
-      <plugin>
-        <artifactId>maven-jar-plugin</artifactId>
-        <configuration>
-          <archive>
-            <manifest>
-              <!-- Connect shows this version. -->
-              <addDefaultImplementationEntries>true</addDefaultImplementationEntries>
-            </manifest>
-          </archive>
         </configuration>
       </plugin>
       <plugin>

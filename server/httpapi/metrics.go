@@ -9,6 +9,7 @@ import (
 	dto "github.com/prometheus/client_model/go"
 	"google.golang.org/protobuf/proto"
 
+	"example.com/ledger"
 	"example.com/ledger/internal/access"
 	"example.com/ledger/metrics"
 	"example.com/ledger/server"
@@ -19,6 +20,13 @@ import (
 const consumerSeriesMax = 1000
 
 var addSource = metrics.Internal(access.Key{}).Add
+
+// buildInfo shows which servers an upgrade has reached.
+var buildInfo = prometheus.NewGaugeFunc(prometheus.GaugeOpts{
+	Name:        "ledger_build_info",
+	Help:        "Always 1; the label is the server's version.",
+	ConstLabels: prometheus.Labels{"version": ledger.Version()},
+}, func() float64 { return 1 })
 
 // metrics answers with the figures of the streams that the caller may read and that are open, or have a
 // bucket or tamper evidence. A scrape takes no writer's lock.
@@ -52,7 +60,7 @@ func (c *call) metrics() error {
 	registry := prometheus.NewRegistry()
 	now := c.h.registry.Cluster()
 	err := errors.Join(registry.Register(collector), registry.Register(clusterMetrics{now}),
-		registry.Register(peerMetrics{now}))
+		registry.Register(peerMetrics{now}), registry.Register(buildInfo))
 	if err != nil {
 		return err
 	}

@@ -13,6 +13,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"example.com/ledger"
 	"example.com/ledger/store"
 )
 
@@ -200,21 +201,15 @@ func newHelp() *cobra.Command {
 	}
 }
 
-// version says what was built: the module's version, and the commit where the
-// build knows it.
+// version says what was built: Ledger's version, and the commit where the build knows it.
 func version() string {
-	info, ok := debug.ReadBuildInfo()
-	if !ok {
-		return "(unknown)"
-	}
-	text := info.Main.Version
-	if text == "" {
-		text = "(devel)"
-	}
 	settings := map[string]string{}
-	for _, s := range info.Settings {
-		settings[s.Key] = s.Value
+	if info, ok := debug.ReadBuildInfo(); ok {
+		for _, s := range info.Settings {
+			settings[s.Key] = s.Value
+		}
 	}
+	text := ledger.Version()
 	if rev := settings["vcs.revision"]; rev != "" {
 		text += " " + rev[:min(len(rev), 12)]
 		if settings["vcs.modified"] == "true" {

@@ -58,6 +58,7 @@ func (a *app) serve(ctx context.Context, root string, f *serveFlags) error {
 	if err != nil {
 		return errors.Join(err, s.closeStreams())
 	}
+	s.log.Info("starting", "version", version())
 	reloads := make(chan os.Signal, 1)
 	signal.Ignore(syscall.SIGHUP) // which ends other verbs
 	signal.Notify(reloads, syscall.SIGHUP)

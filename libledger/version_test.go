@@ -1,0 +1,32 @@
+//go:build linux
+
+package libledger
+
+import (
+	"strings"
+	"testing"
+
+	"example.com/ledger"
+)
+
+// TestInstalledVersion asks each part of what make install has installed, and the crate.
+func TestInstalledVersion(t *testing.T) {
+	installed := prefix(t, "pkg-config", "cmake", "cargo")
+	want := ledger.Version()
+	project := t.TempDir()
+	write(t, project+"/CMakeLists.txt", "cmake_minimum_required(VERSION 3.16)\nproject(version NONE)\n"+
+		"find_package(Ledger REQUIRED)\nmessage(STATUS \"found ${Ledger_VERSION}\")\n")
+	for _, part := range []struct {
+		command []string
+		prints  string
+	}{
+		{[]string{installed + "/bin/ledgerctl", "--version"}, "ledgerctl " + want},
+		{[]string{"pkg-config", "--modversion", "ledger"}, want + "\n"},
+		{[]string{"cmake", "-S", project, "-B", project + "/build", "-DCMAKE_PREFIX_PATH=" + installed}, "found " + want},
+		{[]string{"cargo", "tree", "--offline", "--manifest-path", copyOf(t, "rust") + "/Cargo.toml"}, "ledger v" + want},
+	} {
+		if got := run(t, ".", part.command...); !strings.Contains(got, part.prints) {
+			t.Errorf("%s prints no %q:\n%s", part.command[0], part.prints, got)
+		}
+	}
+}
