@@ -18,7 +18,7 @@
 //   - A Producer appends without waiting, and stores each batch exactly once.
 //   - A Stream is the same stream without a struct. It is used for queries and maintenance.
 //
-// This program appends a fill and reads it back:
+// This program appends two fills and reads them back:
 //
 //	package main
 //
@@ -51,8 +51,11 @@
 //		if err != nil {
 //			log.Fatal(err)
 //		}
-//		fill := Fill{TS: time.Now(), ClOrdID: "A-17", Sym: "BTC-USD", Px: 64123_50, Qty: 3}
-//		if _, err := fills.Append(ctx, []Fill{fill}); err != nil { // returns when the fill is on disk
+//		traded := []Fill{
+//			{TS: time.Now(), ClOrdID: "A-17", Sym: "BTC-USD", Px: 64123_50, Qty: 3},
+//			{TS: time.Now(), ClOrdID: "A-18", Sym: "BTC-USD", Px: 64125_50, Qty: 1},
+//		}
+//		if _, err := fills.Append(ctx, traded); err != nil { // returns when the fills are on disk
 //			log.Fatal(err)
 //		}
 //		for batch, err := range fills.Scan(ctx, store.ScanRequest{Where: `sym == "BTC-USD"`}) {
@@ -117,6 +120,6 @@
 //	metrics          the engine's metrics for Prometheus
 //	arrow, parquet   exports
 //
-// This package itself has [Tape], which merges snapshots of the engine by time, and [Ledger], which package store
-// replaces. The manual starts at docs/README.md.
+// This package itself has [Version]; [Tape], which merges snapshots of the engine by time; and [Ledger], which
+// package store replaces. The manual starts at docs/README.md.
 package ledger

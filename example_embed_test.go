@@ -37,8 +37,11 @@ func Example_embed() {
 	if err != nil {
 		log.Fatal(err)
 	}
-	fill := Fill{TS: time.Now(), ClOrdID: "A-17", Sym: "BTC-USD", Px: 64123_50, Qty: 3}
-	if _, err := fills.Append(ctx, []Fill{fill}); err != nil { // returns when the fill is on disk
+	traded := []Fill{
+		{TS: time.Now(), ClOrdID: "A-17", Sym: "BTC-USD", Px: 64123_50, Qty: 3},
+		{TS: time.Now(), ClOrdID: "A-18", Sym: "BTC-USD", Px: 64125_50, Qty: 1},
+	}
+	if _, err := fills.Append(ctx, traded); err != nil { // returns when the fills are on disk
 		log.Fatal(err)
 	}
 	for batch, err := range fills.Scan(ctx, store.ScanRequest{Where: `sym == "BTC-USD"`}) {
@@ -49,7 +52,9 @@ func Example_embed() {
 			fmt.Println(f.ClOrdID, f.Sym, f.Px, f.Qty)
 		}
 	}
-	// Output: A-17 BTC-USD 6412350 3
+	// Output:
+	// A-17 BTC-USD 6412350 3
+	// A-18 BTC-USD 6412550 1
 }
 
 // chdir enters dir and returns what leaves it again.

@@ -51,8 +51,8 @@ type guide struct {
 var guides = map[string]guide{
 	"README.md": {
 		replace: []string{"exchange --dir", "exchange --orders 20000 --dir"},
-		want: map[string]string{"exchange": "fingerprint", "ledgerctl ls": "trades", "ledgerctl query": "HALO",
-			"ledgerctl book": "HALO", "ledgerctl positions": "ACME"},
+		want: map[string]string{"exchange": "fingerprint", "ledgerctl ls": "trades",
+			"ledgerctl query data/demo": "HALO", "ledgerctl book": "HALO", "ledgerctl positions": "ACME"},
 	},
 	"docs/getting-started.md": {want: map[string]string{"ledgerctl verify": "ok: 2 records", "ledgerctl tail": "seq,ts,"}},
 	"docs/binary-formats.md": {
@@ -170,7 +170,8 @@ func checkNoHiddenCommands(t *testing.T, page string) {
 
 // TestGuidesHaveNoHistory: only the pages on upgrading name releases.
 func TestGuidesHaveNoHistory(t *testing.T) {
-	history := regexp.MustCompile(`(?i)4a7f566|a7945b9|d54550d|4aa0460|c68f28e3|(older|earlier)\s+(release|client|server)`)
+	const releases = "4a7f566|a7945b9|d54550d|4aa0460|c68f28e3|745f641c"
+	history := regexp.MustCompile(`(?i)` + releases + `|(older|earlier)\s+(release|client|server)`)
 	allowed := []string{"docs/upgrading.md", "docs/upgrading-older.md", "docs/guarantees.md", "docs/cli.md"}
 	for _, name := range manualPages(t) {
 		found := history.FindString(readPage(t, name))
