@@ -17,7 +17,8 @@ func main() {
 	}
 	// A server combines only the batches that happen to wait, so this calls what it would call.
 	o := &stream.AppendOptions{Producer: stream.ProducerID{7}, Number: 3}
-	_, err = stream.Internal(access.Key{}).AppendChain(s, batch(3), []uint32{1, 2, 97, 100}, o, func(stream.Seq, bool) {})
+	counts := []uint32{1, 2, 97, 100}
+	_, err = stream.Internal(access.Key{}).AppendChain(s, batch(3), counts, o, func(stream.Seq, bool) {})
 	check(err)
 	kill(os.Args[1], 0)
 }

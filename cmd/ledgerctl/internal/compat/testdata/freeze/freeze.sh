@@ -318,11 +318,12 @@ gateway() {
 	ctl retain data/orders --before-seq 100 --yes
 }
 replayed() {
-	local runs=(3:100 3:200 4:250 3:250) root name
+	local runs=(3:100 3:200 4:250 3:250) root name newest
 	killed snapshots -standby rolled-back "${runs[@]}"
 	killed snapshots -dir in-files/snapshots in-files "${runs[@]}"
 	killed snapshots discarded 3:100 3:200 3:250
-	ctl snapshots discard discarded/state "$("$source/ctl" snapshots list discarded/state | tail -1 | cut -d, -f1)" --yes
+	newest=$("$source/ctl" snapshots list discarded/state | tail -1 | cut -d, -f1)
+	ctl snapshots discard discarded/state "$newest" --yes
 	killed snapshots original 3:100 3:200 3:250
 	for root in rolled-back in-files discarded original; do
 		ctl retain $root/orders --before-seq 100 --yes
