@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"example.com/ledger/internal/metafile"
 	"example.com/ledger/store"
 	"example.com/ledger/store/local"
 )
@@ -26,7 +27,8 @@ func gatewayOrder(i int) order {
 // The gateway was killed after 250 batches of one order. Retention has dropped the first 100, and has noted their
 // latest time. Without that, they could be as late as order 100, within the hour.
 func TestFrozenTimesOfDroppedRecords(t *testing.T) {
-	p := unpack(t, "745f641c-gateway")
+	const frozenGateway = "745f641c-gateway"
+	p := unpack(t, frozenGateway)
 	if notes, err := p.sendOrder(time.Hour, 250); err != nil || notes != "" {
 		t.Errorf("a new order: %v, with the notes %q", err, notes)
 	}
@@ -37,6 +39,23 @@ func TestFrozenTimesOfDroppedRecords(t *testing.T) {
 	p.expect("dump data/orders --to 251 --columns seq,id,account", lines("seq,id,account", 100, 251,
 		func(i int) string { return fmt.Sprintf("%d,ORDER-%[1]d,A%d", i, i%3) }))
 	p.run("verify data/orders")
+
+	p = unpack(t, frozenGateway)
+	p.editDrop("data/orders", func(d *metafile.Drop) { d.MaxTime = 0 })
+	if notes, err := p.sendOrder(time.Hour, 250); !errors.Is(err, store.ErrKeysGone) && notes == "" {
+		t.Errorf("a new order without the noted time: %v, and no note", err)
+	}
+}
+
+// editDrop changes the first range that a stream has dropped.
+func (p program) editDrop(dir string, edit func(*metafile.Drop)) {
+	name := filepath.Join(dir, metafile.DropsFile)
+	drops, err := metafile.DecodeDrops(name, []byte(p.read(name)))
+	check(p.t, err)
+	edit(&drops.Ranges[0])
+	content, err := drops.Encode()
+	check(p.t, err)
+	p.write(name, string(content))
 }
 
 // sendOrder continues the gateway, which must have stored the orders before i, and must refuse the last of them again.

@@ -120,12 +120,7 @@ func TestFrozenLevel12Continues(t *testing.T) {
 func (p program) expectExpiryWithdrawn(name string) {
 	p.t.Helper()
 	dir := "restored/" + name + "/"
-	drops, err := metafile.DecodeDrops(metafile.DropsFile, []byte(p.read(dir+metafile.DropsFile)))
-	check(p.t, err)
-	drops.Ranges[0].To = 500
-	content, err := drops.Encode()
-	check(p.t, err)
-	p.write(dir+metafile.DropsFile, string(content))
+	p.editDrop(dir, func(d *metafile.Drop) { d.To = 500 })
 	p.remove(dir + segment.Name(250))
 	p.expectReport(dir+" --skip-tiered", name, 3, `"kind": "tampered"`)
 }

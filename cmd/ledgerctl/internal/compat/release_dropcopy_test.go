@@ -83,6 +83,21 @@ func TestReleaseDropCopyUpgrade(t *testing.T) {
 	p.expect("dump executions --columns exec,sym", "exec,sym\nE1,ACME\nE2,ACME\nE3,ACME\n")
 }
 
+// The working tree reads how far the release has seen the stream go, and refuses an older copy of it.
+func TestReleaseDropCopyRefusesAnOlderStream(t *testing.T) {
+	since(t, "745f641c")
+	p, address := newProgram(t, *oldPath), ports.Reserve(t)
+	host, port, err := net.SplitHostPort(address)
+	check(t, err)
+	p.write("dropcopy.cfg", fmt.Sprintf(acceptorSettings, host, port))
+	p.run("create executions --shape execution --capacity 64")
+	p.run("backup executions older")
+	v := venue{t: t, address: address}
+	v.session(p, "E1")
+	p.path = *newPath
+	p.sibling(dropCopy).expectFailure("dropcopy.cfg older", "stream.json")
+}
+
 // Before its venue has logged on, the drop copy is unhealthy and has all its metrics.
 func TestReleaseDropCopyMonitoring(t *testing.T) {
 	lastReleaseOnly(t)

@@ -104,6 +104,10 @@ func (p program) observeFeatures(root, keys string, f facts) {
 	if atLeast("c68f28e3") {
 		p.observeBackOffice(root, f)
 	}
+	if atLeast("745f641c") {
+		p.observeLots(root, f)
+		p.observeStructs(root, f)
+	}
 }
 
 // keygen returns the path of a new key pair without its extension.
@@ -142,6 +146,7 @@ func TestReleaseFeatureResponses(t *testing.T) {
 		f.addJSON(t, "append of IDs", s.request(t, "POST /api/v1/streams/ids/records", withIDs, http.StatusOK), shape)
 		f.addJSON(t, "verify", s.request(t, "POST /api/v1/streams/signed/verify", "", http.StatusOK), shape)
 		f.addBackOffice(t, s)
+		f.addLots(t, s)
 		f.addMetrics(t, s)
 	})
 }
@@ -173,6 +178,11 @@ func (p program) observeClients(s server, keys string) facts {
 	if atLeast("c68f28e3") {
 		printed += p.sibling("service").run(url + " c68f28e3")
 		scripts = append(scripts, "lookups.py")
+	}
+	if atLeast("745f641c") {
+		printed += p.sibling("service").run(url + " 745f641c")
+		scripts = append(scripts, "tables.py")
+		f.addListings(p, url, []listing{{line: "snapshots list ROOT/go-managed", detail: values}})
 	}
 	printed += p.python(s.wire, scripts...)
 	for line := range strings.Lines(printed) {

@@ -82,6 +82,7 @@ func TestReleaseArchiveOutput(t *testing.T) {
 		})
 		s := p.serve("data")
 		f.addJSON(t, "an indexed stream", s.request(t, "GET /api/v1/streams/fills", "", http.StatusOK), shape)
+		f.addMetrics(t, s) // with those of a bucket
 	})
 }
 

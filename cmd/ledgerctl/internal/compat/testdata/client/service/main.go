@@ -64,6 +64,7 @@ func main() {
 	}
 	orders := ensure(db, "go-orders")
 	produce(orders)
+	sendSingly(db)
 	read(orders)
 	resume(orders)
 	standby(orders)
@@ -86,6 +87,28 @@ func produce(orders store.Typed[order]) {
 	appended := must(second.Append(ctx, batch(4)))[0]
 	fmt.Println("produced", appended.First, appended.End, appended.Repeated)
 	check(second.Close())
+}
+
+// sendSingly sends more batches than may be on their way, which a client of 745f641c combines if the server allows it.
+// Each must keep its own outcome and its number.
+func sendSingly(db *store.Store) {
+	const count = 600
+	orders := must(store.Ensure[order](ctx, db, "go-single", store.Config{Capacity: 1024}))
+	producer := must(orders.OpenProducer(ctx, "gateway", store.ProducerOptions{New: true}))
+	var sent []*store.Pending
+	for i := range int64(count) {
+		sent = append(sent, must(producer.Send(ctx, batch(i))))
+	}
+	for i, pending := range sent {
+		if a := must(pending.Wait(ctx))[0]; int(a.First) != i || int(a.End) != i+1 || a.Repeated {
+			log.Panicf("batch %d was stored as %+v", i+1, a)
+		}
+	}
+	check(producer.Close())
+	producer = must(orders.OpenProducer(ctx, "gateway", store.ProducerOptions{Takeover: true}))
+	fmt.Println("single batches", producer.Newest())
+	check(producer.Close())
+	scan(orders, "qty == 1 || qty == 300 || qty >= 600")
 }
 
 func scan(s store.Typed[order], where string) {
