@@ -374,6 +374,10 @@ contracts() { # second.fix is left for the test to import
 	ctl create executions --shape execution --capacity 16
 	ctl import executions first.fix --preset fix --rules senders.rules
 }
+kafka() { # needs Maven and a JDK
+	make -C "$source" kafka-programs >/dev/null
+	records | program kafka "$source" --capacity 256 "${fields[@]/#/--field=}" --field kafka_offset:u64
+}
 
 freeze() { # COMMIT FUNCTION ARGUMENT...
 	commit=$1 source=$work/$1 archive=$here/../stores/$1-$2.tar.gz
@@ -437,3 +441,4 @@ freeze 745f641c gateway
 freeze 745f641c replayed
 freeze 745f641c reinstated
 freeze 745f641c combined
+freeze 745f641c kafka
