@@ -10,7 +10,16 @@ from pathlib import Path
 import griffe
 
 # Programs only receive objects of these classes, whose constructors take private types.
-RECEIVED = "Client Consumer PendingAppend Producer Reader Stream _dataset.Dataset _dataset.Scanner".split()
+RECEIVED = [
+    "Client",
+    "Consumer",
+    "PendingAppend",
+    "Producer",
+    "Reader",
+    "Stream",
+    "_dataset.Dataset",
+    "_dataset.Scanner",
+]
 
 
 def load(directory: str) -> griffe.Module:
@@ -23,7 +32,9 @@ def define_api(package: griffe.Module) -> None:
     """Corrects what griffe concludes from the names."""
     package["open"].public = True  # __all__ lacks it, so that it does not replace the builtin
     for path in RECEIVED:
-        package[path]["__init__"].public = False
+        # A re-exported class has only temporary copies of its members.
+        definition = package.modules_collection[package[path].canonical_path]
+        definition["__init__"].public = False
 
     # Stream.dataset leads to these classes. The package does not import them, because they need pyarrow.
     dataset = package["_dataset"]
@@ -59,7 +70,7 @@ def main(old_directory: str, new_directory: str) -> None:
     new = load(new_directory)
     define_api(old)
     breakages = filter(breaks_programs, griffe.find_breaking_changes(old, new))
-    breaks = [breakage.explain(griffe.ExplanationStyle.MARKDOWN) for breakage in breakages]
+    breaks = [f"{b.obj.module.path} {b.explain(griffe.ExplanationStyle.MARKDOWN)}" for b in breakages]
     breaks += other_breaks(old, new)
     if "legacy" in new.members:  # otherwise griffe has reported it
         breaks += other_breaks(old["legacy"], new["legacy"])
