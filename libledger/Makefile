@@ -16,7 +16,8 @@ COPIES = $(OUT)/include/ledger.h $(OUT)/include/ledger.hpp $(OUT)/lib/pkgconfig/
 .PHONY: all engine install
 all: engine $(OUT)/lib/libledger.so $(COPIES)
 
-# Go decides whether there is work. The loader comes first, because it refuses another C library at once.
+# Go decides whether there is work. It sees only the files in engine/, so that directory has links to the headers.
+# The loader comes first, because it refuses another C library at once.
 engine: $(OUT)/lib/libledger.so
 	CGO_ENABLED=1 CC='$(CC)' $(GO) build -trimpath -tags libledger -buildmode=c-shared -ldflags='$(ENGINE_FLAGS)' \
 		-o $(OUT)/lib/libledger-engine.so.1 ./engine

@@ -3,6 +3,8 @@
 package libledger
 
 import (
+	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -27,6 +29,19 @@ func TestInstalledVersion(t *testing.T) {
 	} {
 		if got := run(t, ".", part.command...); !strings.Contains(got, part.prints) {
 			t.Errorf("%s prints no %q:\n%s", part.command[0], part.prints, got)
+		}
+	}
+}
+
+// Go's build cache must depend on the headers. Otherwise a build after an upgrade can keep the old engine.
+func TestEngineIsRebuiltWithItsHeaders(t *testing.T) {
+	prefix(t, "go")
+	listed := run(t, ".", "env", "CGO_ENABLED=1", "go", "list", "-tags", "libledger", "-f", `{{join .HFiles " "}}`,
+		"./engine")
+	for _, header := range []string{"include/ledger.h", "loader/calls.h"} {
+		name := filepath.Base(header)
+		if !slices.Contains(strings.Fields(listed), name) || read(t, "engine/"+name) != read(t, header) {
+			t.Errorf("the engine's package lacks a link to %s; it has: %s", header, listed)
 		}
 	}
 }
