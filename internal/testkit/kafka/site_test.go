@@ -6,6 +6,7 @@
 package kafka
 
 import (
+	"bytes"
 	"flag"
 	"fmt"
 	"maps"
@@ -15,6 +16,7 @@ import (
 	"testing"
 	"time"
 
+	"example.com/ledger"
 	"example.com/ledger/internal/testkit/rig"
 )
 
@@ -67,9 +69,17 @@ func TestConnect(t *testing.T) {
 	for _, w := range s.workers {
 		w.AwaitHealth()
 	}
+	s.run(t, "version", s.testVersion)
 	s.run(t, "guide", s.followGuide)
 	s.run(t, "refusals", s.testRefusals)
 	s.run(t, "faults", s.testFaults)
+}
+
+func (s *site) testVersion(t *testing.T) {
+	_, plugins := s.workers[0].Call(http.MethodGet, "/connector-plugins", nil)
+	if bytes.Count(plugins, []byte(`"version":"`+ledger.Version()+`"`)) != 2 {
+		t.Errorf("want the sink and the source with the version %s: %s", ledger.Version(), plugins)
+	}
 }
 
 // run runs a part, unless an earlier one has failed.
