@@ -192,7 +192,7 @@ func backupVersions(fsys disk.FS, dest string, st *state.Stream) *schema.History
 }
 
 // unfinishedFile is in a backup's directory while some of its streams are newer than others.
-const unfinishedFile = ".unfinished"
+const unfinishedFile = metafile.UnfinishedBackup
 
 // beginBackup marks a directory until end is called: streams of different backups don't belong together.
 func beginBackup(fsys disk.FS, dest string, s *state.State, node uint64) (end func() error, err error) {

@@ -33,6 +33,9 @@ const (
 	NodeFile = "node.json"
 )
 
+// UnfinishedBackup is in the directory of a cluster's backup while some of its streams are newer than others.
+const UnfinishedBackup = ".unfinished"
+
 // Sidecar reports whether a file next to a stream is one of them, by its name.
 func Sidecar(name string) bool {
 	return name == DictionaryFile || name == ImportsFile || name == OwnersFile

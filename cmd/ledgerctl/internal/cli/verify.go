@@ -32,9 +32,11 @@ and write-ahead logs of one or more streams. The command changes nothing, and
 the writer can keep running. It prints one row per problem, and exits with 3 if
 there are any, or with 1 if the system only failed to read some files.
 
-If DIR is a directory of streams, all of them are checked, at any depth. Hidden
-directories are left out, and a link is followed only if it leads to a stream.
-A server's URL stands for the streams that ls lists there.
+If DIR is a directory of streams, all of them are checked, at any depth and
+through links. Notes name what is left out, such as hidden directories. An empty
+directory is an error, because it may have lost its stream or volume. A server's
+URL stands for the streams that ls lists there. In a cluster, one node is
+checked: give a single address to choose it.
 
 Crash leftovers that the next writer recovers from, such as a torn write, are
 not problems.
@@ -45,7 +47,8 @@ whole directory, unless --against gives a checkpoint that was kept elsewhere.
 Every stream and partition then needs a checkpoint, and every checkpoint a
 stream. On a server, the server hashes the records.
 
---format json prints one object: {"ok":…,"problems":[…],"streams":[…]}.`,
+--format json prints one object: {"ok":…,"problems":[…],"streams":[…]}.
+It also has "notes" if something was left out.`,
 		Example: `  ledgerctl verify data/fills
   ledgerctl verify data --format json | jq .ok
   ledgerctl verify data/fills --against monday.checkpoint --pubkey venue.pub`,
@@ -69,7 +72,7 @@ func (a *app) verify(ctx context.Context, dirs []string, l *verifyFlags) error {
 	if err != nil {
 		return err
 	}
-	list, err := a.verifyEach(ctx, dirs, trust)
+	list, notes, err := a.verifyEach(ctx, dirs, trust)
 	if err != nil {
 		return err
 	}
@@ -88,25 +91,29 @@ func (a *app) verify(ctx context.Context, dirs []string, l *verifyFlags) error {
 	}
 	switch f := l.format.v.Choose(a.outTerminal); {
 	case f == listing.JSON:
-		err = a.verifyObject(list, result == nil)
+		err = a.verifyObject(list, notes, result == nil)
 	case f != listing.Table || slices.ContainsFunc(list, verified.hasProblems):
 		err = a.verifyListing(list, &l.listFlags)
 	}
 	if err != nil {
 		return err
 	}
+	a.showNotes(notes)
 	for _, v := range list {
 		a.verifySummary(v)
 	}
 	return result
 }
 
-// verifyEach returns a report for each stream and partition that the arguments stand for.
-func (a *app) verifyEach(ctx context.Context, dirs []string, trust evidence.VerifyOptions) ([]verified, error) {
-	var list []verified
+// verifyEach returns a report for each stream and partition that the arguments stand for, and notes on what it
+// has left out.
+func (a *app) verifyEach(ctx context.Context, dirs []string,
+	trust evidence.VerifyOptions) (list []verified, notes []verify.Note, _ error) {
 	container := verified{Report: &verify.Report{OK: true}} // the first directory of streams, or server
 	for _, dir := range dirs {
-		for _, target := range a.verifyTargets(ctx, dir) {
+		found := a.searchStreams(ctx, dir)
+		notes = append(notes, found.notes...)
+		for _, target := range found.targets {
 			if target.location != dir {
 				container.Dir = cmp.Or(container.Dir, dir)
 			}
@@ -129,7 +136,7 @@ func (a *app) verifyEach(ctx context.Context, dirs []string, trust evidence.Veri
 	if !container.OK {
 		list = append(list, container)
 	}
-	return list, err
+	return list, notes, err
 }
 
 // A verified is one stream's report, or why there is none.
@@ -224,12 +231,13 @@ type verifiedStream struct {
 	Evidence *evidence.Report `json:"evidence,omitempty"`
 }
 
-func (a *app) verifyObject(list []verified, ok bool) error {
+func (a *app) verifyObject(list []verified, notes []verify.Note, ok bool) error {
 	object := struct {
 		OK       bool             `json:"ok"`
 		Problems []verify.Problem `json:"problems"`
 		Streams  []verifiedStream `json:"streams"`
-	}{OK: ok, Problems: []verify.Problem{}}
+		Notes    []verify.Note    `json:"notes,omitempty"`
+	}{OK: ok, Problems: []verify.Problem{}, Notes: notes}
 	for _, v := range list {
 		text := ""
 		if err := cmp.Or(v.err, v.evidenceErr); err != nil {
@@ -277,9 +285,7 @@ func (a *app) verifySummary(v verified) {
 		a.complain(v.err, a.hint(v.err))
 		return
 	}
-	for _, n := range v.Notes {
-		a.note("%s: note: %s", n.File, n.Detail)
-	}
+	a.showNotes(v.Notes)
 	a.evidenceSummary(v)
 	what := "ok"
 	switch {
@@ -294,4 +300,10 @@ func (a *app) verifySummary(v verified) {
 	}
 	a.note("%s: %s: %s in %s and %s, %s", v.Dir, what, plural(v.Records, "record"),
 		plural(uint64(v.Segments), "segment"), plural(uint64(v.Journals), "journal"), units.FormatSize(v.Bytes))
+}
+
+func (a *app) showNotes(notes []verify.Note) {
+	for _, n := range notes {
+		a.note("%s: note: %s", n.File, n.Detail)
+	}
 }

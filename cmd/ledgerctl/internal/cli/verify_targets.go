@@ -6,46 +6,56 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 
-	"example.com/ledger/internal/format/journal"
+	"example.com/ledger/internal/format/streamdir"
 	"example.com/ledger/internal/metafile"
 	"example.com/ledger/partition"
-	"example.com/ledger/segment"
 	"example.com/ledger/store/connect"
 	"example.com/ledger/stream"
+	"example.com/ledger/verify"
 )
 
-// A verifyTarget is a stream or set to verify, or a place that may hide one, with the reason.
+// A verifyTarget is a stream or set to verify, or a place that cannot pass, with the reason.
 type verifyTarget struct {
 	location string
 	err      error
 }
 
-// verifyTargets returns the streams and sets that an argument of verify stands for. It never returns none, so that an
-// empty mount point does not pass.
-func (a *app) verifyTargets(ctx context.Context, location string) []verifyTarget {
-	itself := []verifyTarget{{location: location}}
+// A streamSearch has what an argument of verify stands for. Its notes say what will not be checked.
+type streamSearch struct {
+	targets []verifyTarget
+	notes   []verify.Note
+	visited []fs.FileInfo // so that links lead neither in a circle, nor to one stream twice
+}
+
+func (s *streamSearch) add(location string, err error) {
+	s.targets = append(s.targets, verifyTarget{location, err})
+}
+
+func (s *streamSearch) note(location, text string) {
+	s.notes = append(s.notes, verify.Note{File: location, Detail: text})
+}
+
+// searchStreams returns at least one target, so that an empty mount point does not pass.
+func (a *app) searchStreams(ctx context.Context, location string) streamSearch {
 	if isServer(location) {
-		return a.streamsOfServer(ctx, location)
+		return a.searchServer(ctx, location)
 	}
-	if connect.IsRemote(location) {
-		return itself
+	var s streamSearch
+	if !connect.IsRemote(location) {
+		// Verifying the location itself gives the error if it cannot be read, or if it has no stream.
+		entries, err := os.ReadDir(location)
+		if err == nil && len(entries) > 0 {
+			s.visit(ctx, location)
+		}
 	}
-	// Verifying the location itself gives the error if it cannot be read, or if it has no stream.
-	entries, err := os.ReadDir(location)
-	if err != nil || slices.ContainsFunc(entries, marksStream) {
-		return itself
+	if len(s.targets) == 0 {
+		return streamSearch{targets: []verifyTarget{{location: location}}}
 	}
-	found := searchStreams(ctx, location, entries)
-	if len(found.targets) == 0 {
-		return itself
-	}
-	for _, text := range found.notes {
-		a.note("%s", text)
-	}
-	return found.targets
+	return s
 }
 
 // isServer reports whether a URL names a server, and no stream of it.
@@ -60,76 +70,113 @@ func isServer(location string) bool {
 	return err != nil && connect.IsRemote(location)
 }
 
-func (a *app) streamsOfServer(ctx context.Context, server string) []verifyTarget {
-	var targets []verifyTarget
+func (a *app) searchServer(ctx context.Context, server string) streamSearch {
+	var s streamSearch
 	err := a.eachStream(ctx, server, func(location string) error {
-		targets = append(targets, verifyTarget{location: location})
+		s.add(location, nil)
 		return nil
 	})
-	if err == nil && len(targets) == 0 {
+	if err == nil && len(s.targets) == 0 {
 		err = fmt.Errorf("%w: %s has no stream that you can read", stream.ErrNotFound, server)
 	}
 	if err != nil {
-		return []verifyTarget{{server, err}}
+		return streamSearch{targets: []verifyTarget{{server, err}}}
 	}
-	return targets
+	s.note(server, "one node checks the streams that it lists for you; "+
+		"only verifying its directory finds a stream that has lost its settings")
+	return s
 }
 
-// A streamSearch is the result of searching a directory. Its notes name the directories that were left out.
-type streamSearch struct {
-	targets []verifyTarget
-	notes   []string
-}
-
-// searchStreams finds the streams and sets at any depth below a directory that is neither. The search of ls would not
-// do: it misses a stream without its stream.json and a set's lost partition, which are what verify must report.
-func searchStreams(ctx context.Context, dir string, entries []fs.DirEntry) streamSearch {
-	var found streamSearch
-	for _, e := range entries {
-		path := filepath.Join(dir, e.Name())
-		if path == partition.Dir(dir, 0) && e.IsDir() { // each partition would pass by itself
-			lost := fmt.Errorf("%w: %s has the partition %s but no %s", stream.ErrNotFound, dir, e.Name(),
-				partition.SettingsFile)
-			remedy := "restore that file from a backup; if this is no set, name its streams"
-			found.targets = append(found.targets, verifyTarget{dir, &hintedError{lost, remedy}})
-		}
-		// Hidden directories hold a node's log, an unfinished import or the snapshots of a file system.
-		hidden := strings.HasPrefix(e.Name(), ".") || e.Name() == "lost+found"
-		if !hidden && ctx.Err() == nil {
-			found.visit(ctx, path, e.Type())
-		}
-	}
-	return found
-}
-
-// visit adds one entry of a directory.
-func (s *streamSearch) visit(ctx context.Context, path string, kind fs.FileMode) {
+// visit adds the streams and sets at or below a path. The search of ls would not do: it misses a stream without its
+// stream.json and a set's lost partition, and those are what verify must report.
+func (s *streamSearch) visit(ctx context.Context, path string) {
 	info, err := os.Stat(path)
-	if err == nil && !info.IsDir() {
+	if err != nil { // such as a link into a volume that is not mounted
+		s.add(path, err)
 		return
 	}
+	same := func(other fs.FileInfo) bool { return os.SameFile(info, other) }
+	if !info.IsDir() || slices.ContainsFunc(s.visited, same) || ctx.Err() != nil {
+		return
+	}
+	s.visited = append(s.visited, info)
 	entries, err := os.ReadDir(path)
+	if err != nil {
+		s.add(path, err)
+		return
+	}
+	has := func(name string) bool {
+		return slices.ContainsFunc(entries, func(e fs.DirEntry) bool { return e.Name() == name && !e.IsDir() })
+	}
 	switch {
-	case err != nil: // also for a link into a volume that is not mounted
-		s.targets = append(s.targets, verifyTarget{path, err})
-	case slices.ContainsFunc(entries, marksStream):
-		s.targets = append(s.targets, verifyTarget{location: path})
-	case kind == fs.ModeSymlink: // it could lead in a circle, or to the whole disk
-		s.notes = append(s.notes, path+": note: a link to a directory that is no stream is not followed")
+	case len(entries) == 0:
+		s.add(path, &hintedError{fmt.Errorf("%s is empty", path),
+			"mount its volume or restore its stream, or remove it if it should hold none"})
+	case has(partition.SettingsFile):
+		s.visitSet(ctx, path, entries)
+	case has(metafile.MigrationFile) && !has(metafile.StreamFile): // it is not corrupt, and must not be repaired
+		s.add(path, &hintedError{fmt.Errorf("the migration to %s is unfinished", path),
+			"wait for ledgerctl migrate, or run it again"})
+	case slices.ContainsFunc(entries, isStreamFile):
+		s.add(path, nil)
 	default:
-		below := searchStreams(ctx, path, entries)
-		if len(below.targets) == 0 {
-			below.notes = []string{path + ": note: there is no stream in this directory"}
-		}
-		s.targets = append(s.targets, below.targets...)
-		s.notes = append(s.notes, below.notes...)
+		s.visitContainer(ctx, path, entries)
 	}
 }
 
-// marksStream reports whether a file shows that its directory is a stream or a set, or what remains of one.
-func marksStream(e fs.DirEntry) bool {
-	_, isSegment := segment.ParseName(e.Name())
-	_, isJournal := journal.ParseName(e.Name())
-	isMetadata := slices.Contains([]string{metafile.StreamFile, metafile.DropsFile, partition.SettingsFile}, e.Name())
-	return !e.IsDir() && (isSegment || isJournal || isMetadata)
+// visitSet adds a set, and any stream that lies beside its partitions.
+func (s *streamSearch) visitSet(ctx context.Context, dir string, entries []fs.DirEntry) {
+	s.add(dir, nil)
+	parts, err := partition.Dirs(dir)
+	if err != nil {
+		return // verifying the set reports it
+	}
+	others := slices.DeleteFunc(entries, func(e fs.DirEntry) bool {
+		path := filepath.Join(dir, e.Name())
+		_, err := os.Stat(filepath.Join(path, metafile.StreamFile))
+		return err != nil || slices.Contains(parts, path)
+	})
+	s.visitEntries(ctx, dir, others)
+}
+
+// visitContainer searches a directory that is neither a stream nor a set.
+func (s *streamSearch) visitContainer(ctx context.Context, dir string, entries []fs.DirEntry) {
+	targets, notes := len(s.targets), len(s.notes)
+	if i := slices.IndexFunc(entries, isPartitionName); i >= 0 { // each partition would pass by itself
+		lost := fmt.Errorf("%s has the partition %s but no %s", dir, entries[i].Name(), partition.SettingsFile)
+		s.add(dir, &hintedError{lost, "finish the command that creates the set, or restore that file from a " +
+			"backup; if this is no set, name its streams"})
+	}
+	s.visitEntries(ctx, dir, entries)
+	if len(s.targets) == targets { // one note serves for all that is below
+		s.notes = s.notes[:notes]
+		s.note(dir, "no stream was found in this directory")
+	}
+}
+
+func (s *streamSearch) visitEntries(ctx context.Context, dir string, entries []fs.DirEntry) {
+	for _, e := range entries {
+		path := filepath.Join(dir, e.Name())
+		// Such directories hold a node's log, an unfinished import, or a file system's snapshots and fragments.
+		hidden := strings.HasPrefix(e.Name(), ".") || e.Name() == "lost+found"
+		switch {
+		case e.Name() == metafile.UnfinishedBackup:
+			unfinished := fmt.Errorf("the backup to %s is unfinished, and its streams are inconsistent", dir)
+			s.add(dir, &hintedError{unfinished, "run ledgerctl cluster backup again"})
+		case !hidden:
+			s.visit(ctx, path)
+		case !e.Type().IsRegular():
+			s.note(path, "this directory is not checked")
+		}
+	}
+}
+
+// isStreamFile reports whether a file shows that its directory is a stream, or what remains of one.
+func isStreamFile(e fs.DirEntry) bool { return !e.IsDir() && streamdir.Owns(e.Name()) }
+
+// partitionName matches the first hundred partitions. A name such as 700 is more likely that of a stream.
+var partitionName = regexp.MustCompile(`^0[0-9][0-9]$`)
+
+func isPartitionName(e fs.DirEntry) bool {
+	return !e.Type().IsRegular() && partitionName.MatchString(e.Name())
 }
