@@ -45,3 +45,16 @@ func TestEngineIsRebuiltWithItsHeaders(t *testing.T) {
 		}
 	}
 }
+
+func TestCrateWarnsOfAnotherEngine(t *testing.T) {
+	installed := prefix(t, "cargo", "pkg-config")
+	older, source := t.TempDir(), copyOf(t, ".")
+	write(t, older+"/ledger.pc", "libdir="+installed+"/lib\nName: ledger\nDescription: older\nVersion: 1.1\n")
+	for dir, warns := range map[string]bool{older: true, installed + "/lib/pkgconfig": false} {
+		out := run(t, source+"/rust", "env", "PKG_CONFIG_PATH="+dir, "CARGO_TARGET_DIR="+source+"/target",
+			"sh", "-c", "cargo check --offline 2>&1")
+		if strings.Contains(out, "the crate has the version") != warns {
+			t.Errorf("with %s, want a warning = %v:\n%s", dir, warns, out)
+		}
+	}
+}

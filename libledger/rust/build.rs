@@ -18,15 +18,25 @@ fn setting(name: &str) -> Option<String> {
     env::var(name).ok().filter(|value| !value.is_empty())
 }
 
+fn pkg_config(question: &str) -> Option<String> {
+    let answer = Command::new("pkg-config").args([question, "ledger"]).output().ok()?;
+    let text = String::from_utf8(answer.stdout).ok()?;
+    answer.status.success().then(|| text.trim().into())
+}
+
 fn installed() -> Option<PathBuf> {
     setting("PKG_CONFIG_PATH");
     if let Some(dir) = setting("LEDGER_LIB_DIR") {
         return Some(dir.into());
     }
-    let mut ask = Command::new("pkg-config");
-    let answer = ask.args(["--variable=libdir", "ledger"]).output().ok()?;
-    let dir = String::from_utf8(answer.stdout).ok()?;
-    answer.status.success().then(|| dir.trim().into())
+    let dir = pkg_config("--variable=libdir")?;
+    // The crate has none of the engine's code, so upgrading only the crate corrects nothing in it.
+    let version = pkg_config("--modversion")?;
+    let ours = env!("CARGO_PKG_VERSION");
+    if version != ours {
+        println!("cargo:warning=the crate has the version {ours}, and the engine in {dir} {version}: run make install");
+    }
+    Some(dir.into())
 }
 
 fn build_engine(out: &Path, arch: &str) -> PathBuf {
