@@ -10,7 +10,8 @@ SPARK_PYTHON ?= $(PYTHON)
 MAVEN ?= mvn -B -ntp
 # Where `make install` installs. The library's Makefile runs in another directory, and so needs an absolute path.
 PREFIX ?= /usr/local
-ABSOLUTE_PREFIX = $(if $(filter-out /%,$(firstword $(PREFIX))),$(CURDIR)/)$(PREFIX)
+absolute = $(if $(filter-out /%,$(firstword $1)),$(CURDIR)/)$1
+INSTALL_DIR = $(call absolute,$(DESTDIR))$(call absolute,$(PREFIX))
 # What runs tests: anything that takes go test's arguments.
 GOTEST ?= $(GO) test
 # Every target runs tests this way. Go's cache of results does not see the programs that a test builds or starts, so
@@ -90,9 +91,9 @@ build: ## bin/ledgerctl
 install: install-ledgerctl ## ledgerctl and, on Linux, the C library, below PREFIX=/usr/local, or DESTDIR and PREFIX
 	@if [ "$$($(GO) env GOOS)" != linux ]; then \
 		echo "ledgerctl is installed. The library for C, C++ and Rust exists only for Linux."; \
-	elif ! $(MAKE) -C libledger install PREFIX='$(ABSOLUTE_PREFIX)'; then \
-		echo "ledgerctl is installed, but not the library for C, C++ and Rust, which needs a C compiler for glibc." \
-			"make install-ledgerctl leaves it out." >&2; \
+	elif ! $(MAKE) -C libledger install DESTDIR= PREFIX='$(INSTALL_DIR)'; then \
+		echo "ledgerctl is installed, but not the library for C, C++ and Rust: see the error above." \
+			"make install-ledgerctl leaves the library out, and needs no C compiler." >&2; \
 		exit 1; \
 	fi
 
@@ -176,8 +177,8 @@ demo-archive: ## a journal's life on a cluster and MinIO, checked with DuckDB an
 .PHONY: install-ledgerctl libledger jar kafka-plugin kafka-programs iceberg dropcopy
 
 install-ledgerctl: build ## install only ledgerctl, which needs no C compiler
-	mkdir -p '$(DESTDIR)$(ABSOLUTE_PREFIX)/bin'
-	install -m 755 "bin/ledgerctl$$($(GO) env GOEXE)" '$(DESTDIR)$(ABSOLUTE_PREFIX)/bin/'
+	umask 022 && mkdir -p '$(INSTALL_DIR)/bin'
+	install -m 755 "bin/ledgerctl$$($(GO) env GOEXE)" '$(INSTALL_DIR)/bin/'
 
 libledger: ## the library for C, C++ and Rust, in bin/libledger; needs Linux with glibc, and a C compiler
 	$(MAKE) -C libledger
@@ -409,7 +410,7 @@ bench-kafka: kafka-programs ## the Kafka sink against one that discards its mess
 version: ## write the number in the file VERSION to the packages and pages that repeat it
 	$(TEST) ./internal/testkit/tidy -run '^TestVersionCopies$$' -update-version
 
-compat: ## compare the APIs, programs and clients with RELEASE; ONLY= takes the checks in .ci/compat; needs git
+compat: ## compare APIs and programs with RELEASE; ONLY=CHECK for a part; see docs/internals/releasing.md
 	PYTHON=$(PYTHON) .ci/compat $(RELEASE) $(ONLY)
 
 # Builds run in turn, because parallel ones would compile the same packages twice.
