@@ -31,6 +31,7 @@ func noError(t *testing.T, err error) {
 // crashImages returns what kills and power cuts may leave during f, and what a power cut leaves at least after it.
 func crashImages(d *sim.Disk, f func()) (during []*sim.Disk, after *sim.Disk) {
 	var mu sync.Mutex
+	var found []*sim.Disk // not the result itself: a background goroutine may enter the hook while this function returns
 	rng, seen := rand.New(rand.NewPCG(49, 0)), map[uint64]bool{}
 	d.SetHook(func(op sim.Op) error {
 		if !op.Kind.Changes() {
@@ -45,7 +46,7 @@ func crashImages(d *sim.Disk, f func()) (during []*sim.Disk, after *sim.Disk) {
 		for _, image := range images {
 			if sum := image.Sum(); !seen[sum] {
 				seen[sum] = true
-				during = append(during, image)
+				found = append(found, image)
 			}
 		}
 		return nil
@@ -54,7 +55,7 @@ func crashImages(d *sim.Disk, f func()) (during []*sim.Disk, after *sim.Disk) {
 	d.SetHook(nil)
 	mu.Lock()
 	defer mu.Unlock()
-	return slices.Clone(during), d.CutRandom(rng, 0)
+	return slices.Clone(found), d.CutRandom(rng, 0)
 }
 
 // survivor returns the schema and records of the stream /s in an image, or nil if there is no stream. The stream

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"sync"
 	"testing"
 
@@ -60,8 +61,9 @@ func TestSetPowerCuts(t *testing.T) {
 }
 
 // cutsDuring returns what a power cut may leave at each operation of f.
-func cutsDuring(t *testing.T, d *sim.Disk, f func() error) (images []*sim.Disk) {
+func cutsDuring(t *testing.T, d *sim.Disk, f func() error) []*sim.Disk {
 	var mu sync.Mutex
+	var images []*sim.Disk
 	rng := rand.New(rand.NewPCG(1, 2))
 	d.SetHook(func(sim.Op) error {
 		mu.Lock()
@@ -73,5 +75,7 @@ func cutsDuring(t *testing.T, d *sim.Disk, f func() error) (images []*sim.Disk) 
 	if err := f(); err != nil {
 		t.Fatal(err)
 	}
-	return images
+	mu.Lock() // a background goroutine may still be in the hook
+	defer mu.Unlock()
+	return slices.Clone(images)
 }
