@@ -292,7 +292,7 @@ test-java-maven: build ## lint, test and install java/ with MAVEN, then run its 
 	LEDGERCTL=$(CURDIR)/bin/ledgerctl $(MAVEN) -f java/pom.xml -Plint install
 	$(FAST) $(TEST) ./examples/java -maven '$(MAVEN)'
 
-test-kafka: kafka-programs ## the Kafka plugin in real workers, under ROUNDS=1 of each fault; ARGS=-lobster for a real day
+test-kafka: kafka-programs ## the Kafka plugin in real workers, under ROUNDS=1 of each fault; ARGS=-lobster: a real day
 	$(FAST) $(TEST) -v -timeout 40m ./internal/testkit/kafka -rounds $(or $(ROUNDS),1) $(ARGS)
 
 test-libledger: ## libledger under sanitizers, and its conformance; uses g++, pkg-config, cmake and cargo

@@ -15,7 +15,7 @@ import (
 func TestInstalledVersion(t *testing.T) {
 	installed := prefix(t, "pkg-config", "cmake", "cargo")
 	want := ledger.Version()
-	project := t.TempDir()
+	project, crate := t.TempDir(), copyOf(t, "rust")
 	write(t, project+"/CMakeLists.txt", "cmake_minimum_required(VERSION 3.16)\nproject(version NONE)\n"+
 		"find_package(Ledger REQUIRED)\nmessage(STATUS \"found ${Ledger_VERSION}\")\n")
 	for _, part := range []struct {
@@ -24,8 +24,8 @@ func TestInstalledVersion(t *testing.T) {
 	}{
 		{[]string{installed + "/bin/ledgerctl", "--version"}, "ledgerctl " + want},
 		{[]string{"pkg-config", "--modversion", "ledger"}, want + "\n"},
-		{[]string{"cmake", "-S", project, "-B", project + "/build", "-DCMAKE_PREFIX_PATH=" + installed}, "found " + want},
-		{[]string{"cargo", "tree", "--offline", "--manifest-path", copyOf(t, "rust") + "/Cargo.toml"}, "ledger v" + want},
+		{[]string{"cmake", "-S", project, "-B", t.TempDir(), "-DCMAKE_PREFIX_PATH=" + installed}, "found " + want},
+		{[]string{"cargo", "tree", "--offline", "--manifest-path", crate + "/Cargo.toml"}, "ledger v" + want},
 	} {
 		if got := run(t, ".", part.command...); !strings.Contains(got, part.prints) {
 			t.Errorf("%s prints no %q:\n%s", part.command[0], part.prints, got)

@@ -18,7 +18,8 @@ func TestVersion(t *testing.T) {
 		t.Fatal(err)
 	}
 	want := strings.TrimSpace(string(file))
-	if got := run(t, "--version"); !regexp.MustCompile(`^ledgerctl ` + regexp.QuoteMeta(want) + `[ ,]`).MatchString(got) {
+	got := run(t, "--version")
+	if !regexp.MustCompile(`^ledgerctl ` + regexp.QuoteMeta(want) + `[ ,]`).MatchString(got) {
 		t.Errorf("--version prints %q, want %s", got, want)
 	}
 
