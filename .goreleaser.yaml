@@ -1,4 +1,4 @@
-# make dist runs this. It builds a snapshot, which needs no git tag: the version is that of the file VERSION.
+# make dist runs this. It builds a snapshot, which needs no git tag: the Makefile passes the number in VERSION.
 version: 2
 project_name: ledger
 
@@ -89,7 +89,7 @@ checksum:
   algorithm: sha256
 
 snapshot:
-  version_template: '{{ mustReadFile "VERSION" }}'
+  version_template: "{{ .Env.LEDGER_VERSION }}"
 
 changelog:
   disable: true # CHANGELOG.md is written by hand

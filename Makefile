@@ -415,7 +415,7 @@ compat: ## compare APIs and programs with RELEASE; ONLY=CHECK for a part; see do
 
 # Builds run in turn, because parallel ones would compile the same packages twice.
 dist: ## archives for six systems, in dist/; DIST_PLATFORM=linux/amd64 for one; needs MAVEN
-	sed '$(if $(DIST_PLATFORM),$(ONE_PLATFORM))' $(DIST_CONFIG) | \
+	sed '$(if $(DIST_PLATFORM),$(ONE_PLATFORM))' $(DIST_CONFIG) | LEDGER_VERSION=$$(cat VERSION) \
 		$(GORELEASER) release --config - --snapshot --clean --parallelism 1 --skip=$(DIST_SKIP)
 
 test-dist: ## the version and licences of an archive and the image, and installing from a git URL; tests HEAD
