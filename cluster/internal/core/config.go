@@ -23,6 +23,9 @@ type Config struct {
 	KeepBytes   uint64 // that these have at most; 256 MiB
 	CutEntries  uint64 // cut the log this many at a time; 1,024
 
+	// NoProbation is for the simulator, from which a probation hides faults that show only just after a restart.
+	NoProbation bool
+
 	Logger func(level, message string) // what raft has to say; nil discards
 }
 

@@ -63,6 +63,7 @@ type Core struct {
 	explained    Position // the last required position that was logged
 	firstCommit  uint64   // the commit index on disk when the core was made
 	leaderCommit uint64   // the highest commit index that a leader has mentioned
+	probation    probation
 
 	changed        uint64 // index of the last change of the membership that was applied
 	proposedChange uint64
@@ -91,6 +92,7 @@ func New(config Config, log Log, checkpoint Checkpoint) (c *Core, err error) {
 		floor: s.floor(), last: log.LastIndex(), changed: checkpoint.Changed,
 		joint: len(checkpoint.Conf.GetVotersOutgoing()) > 0, answered: make(map[uint64]int),
 		firstCommit: node.BasicStatus().GetCommit()}
+	c.probation = probation{over: config.NoProbation, ends: make(map[uint64]Position)}
 	if c.floor != (Position{}) {
 		c.termAfter(node.BasicStatus().GetTerm())
 	}
@@ -161,6 +163,7 @@ func (c *Core) Step(in Input) (out Output, err error) {
 	}
 	c.collect(&out)
 	c.orderCut(&out)
+	c.reviewProbation()
 	return out, nil
 }
 
@@ -243,13 +246,10 @@ func (c *Core) receive(m *pb.Message, out *Output) {
 	}
 	c.observe(m)
 	switch m.GetType() {
-	case pb.MsgVote, pb.MsgPreVote:
-		if !c.checkElection(m, out) {
-			return
-		}
-	case pb.MsgVoteResp, pb.MsgPreVoteResp:
+	case pb.MsgVote, pb.MsgPreVote, pb.MsgVoteResp, pb.MsgPreVoteResp:
 		c.refused = c.refused || m.GetReject()
-		if !c.checkElection(m, out) {
+		supported := c.checkProbation(m) // it also learns from the messages that checkElection drops
+		if !c.checkElection(m, out) || !supported {
 			return
 		}
 	case pb.MsgTimeoutNow:

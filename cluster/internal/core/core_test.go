@@ -273,6 +273,7 @@ func TestTermOfCheckpoint(t *testing.T) {
 	if got := c.Status().Term; got != 3 {
 		t.Errorf("term %d, want 3", got)
 	}
+	c.probation.over = true // so that raft sees the request
 	ask := &pb.Message{Type: pb.MsgPreVote.Enum(), From: new(uint64(1)), To: new(uint64(4)), Term: new(uint64(4)),
 		Index: new(uint64(9)), LogTerm: new(uint64(2))}
 	if out, err := c.Step(Input{Messages: []*pb.Message{ask}}); err != nil || len(out.Writes)+len(out.Messages) == 0 {

@@ -84,7 +84,7 @@ func (c *Core) checkFork(m *pb.Message) error {
 // This never blocks a sound election: a rightful leader has every committed entry.
 func (c *Core) checkElection(m *pb.Message, out *Output) bool {
 	at := Position{Term: m.GetLogTerm(), Index: m.GetIndex()}
-	if t := m.GetType(); t == pb.MsgVoteResp || t == pb.MsgPreVoteResp {
+	if isVoteResponse(m) {
 		if m.GetReject() && c.required.below(at) {
 			c.required = at
 		}

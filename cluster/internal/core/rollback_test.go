@@ -48,6 +48,7 @@ func TestRolledBackStaysUnhealthyAcrossRestart(t *testing.T) {
 		t.Fatalf("after the heartbeat: %+v", s)
 	}
 	g.start(m)
+	m.core.probation.over = true // it would withhold the vote too
 	g.feed(m, toNode2(pb.MsgVote, 3, 9, Position{Term: 4, Index: 12}, 0))
 	if m.log.HardState().GetVote() != 0 {
 		t.Error("it votes for a log without what it acknowledged")
@@ -89,6 +90,7 @@ func TestCandidateWithoutCommittedEntriesGivesUp(t *testing.T) {
 	veto.From, veto.To = new(uint64(3)), new(uint64(2))
 	for _, told := range []bool{false, true} {
 		g, m := restored(t, 11, 2)
+		m.core.probation.over = true // it would wait for node 3
 		warnings := 0
 		m.core.config.Logger = func(string, string) { warnings++ }
 		g.step(m, Input{Campaign: true})

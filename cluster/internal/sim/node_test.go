@@ -164,7 +164,8 @@ func (n *node) start() error {
 	}
 	n.log = n.w.bug.log(log)
 	n.core, err = core.New(core.Config{ID: n.id, KeepEntries: 20, CutEntries: 5, MessageBytes: 4 << 10,
-		InflightMessages: 8, InflightBytes: 64 << 10, UncommittedBytes: uncommitted, Logger: n.hear}, n.log, at)
+		InflightMessages: 8, InflightBytes: 64 << 10, UncommittedBytes: uncommitted, Logger: n.hear,
+		NoProbation: !n.w.probation}, n.log, at)
 	if err != nil {
 		return err
 	}

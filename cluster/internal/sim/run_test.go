@@ -74,6 +74,7 @@ func newWorld(t *testing.T, seed uint64, b bug) *world {
 	cryptotest.SetGlobalRandom(t, seed) // raft draws its election timeouts from it
 	w := &world{seed: seed, rng: rand.New(rand.NewPCG(seed, 7)), bug: b, decoded: make(map[string]*state.State)}
 	w.evolving = b == noBug && seed%3 == 0
+	w.probation = b == noBug && seed%2 == 0
 	w.truth.init()
 	w.plan = newPlan(w.rng)
 	if wants := b.wants(); wants != nil {

@@ -37,6 +37,8 @@ type world struct {
 	raised   bool                    // the format level has risen
 	evolving bool                    // all nodes know schema changes from the start, and some are made
 
+	probation bool // as in production; the other histories show that safety does not depend on it
+
 	calls []porcupine.Operation // that were answered
 	log   []line                // the newest of what happened
 	stats stats
