@@ -147,6 +147,7 @@ func (e *engine) open(s *state.State) error {
 	c, err := core.New(core.Config{ID: e.n.id.Node, ElectionTicks: ticksPerElection, HeartbeatTicks: heartbeatTicks,
 		KeepEntries: e.n.o.keepEntries, CutEntries: cmp.Or(e.n.o.keepEntries, cutEntries),
 		MessageBytes: disk.PieceBytes, // a message is read from the log under mu, which every append needs
+		Down:         e.n.isDown,
 		Logger:       e.n.raftSays}, e.log, checkpointOf(s))
 	if err != nil {
 		return err

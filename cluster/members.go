@@ -9,6 +9,7 @@ import (
 	"math/rand/v2"
 	"net"
 	"slices"
+	"syscall"
 	"time"
 
 	pb "go.etcd.io/raft/v3/raftpb"
@@ -44,6 +45,12 @@ func (n *Node) transport(l net.Listener, seeds []string) transport.Config {
 			}
 		},
 	}
+}
+
+// isDown reports whether the last attempt to connect found no process at a node's address. A node that starts
+// connects to the others, which then try again at once.
+func (n *Node) isDown(node uint64) bool {
+	return errors.Is(n.net.Link(node).Err, syscall.ECONNREFUSED)
 }
 
 // messageMax bounds what another node may send in one piece: an entry with the largest batch, or

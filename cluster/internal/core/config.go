@@ -23,6 +23,10 @@ type Config struct {
 	KeepBytes   uint64 // that these have at most; 256 MiB
 	CutEntries  uint64 // cut the log this many at a time; 1,024
 
+	// Down reports whether a node's process is known not to run, so that a probation need not wait for it. Step
+	// calls it. With nil, every node may be running.
+	Down func(node uint64) bool
+
 	// NoProbation is for the simulator, from which a probation hides faults that show only just after a restart.
 	NoProbation bool
 

@@ -8,9 +8,11 @@ import (
 
 // The limits of a probation, in election timeouts since the node started.
 const (
-	// silentTimeouts is the wait for a voter that has not shown its log. Without a leader, a running voter campaigns
-	// at least every two timeouts, so one of its requests may be lost.
-	silentTimeouts = 4
+	// campaignTimeouts is the time within which Raft makes a running voter campaign, if there is no leader.
+	campaignTimeouts = 2
+
+	// silentTimeouts is the wait for a voter that has not shown its log. One of its requests may be lost.
+	silentTimeouts = 2 * campaignTimeouts
 
 	// probationTimeouts is the wait for the voter with the newest log to win. It may have failed meanwhile.
 	probationTimeouts = 12
@@ -23,17 +25,19 @@ const (
 //
 //  1. The leader A and the follower B acknowledge an entry. C lags.
 //  2. A is restored, and forgets the entry.
-//  3. A and C elect one of themselves, who replaces the entry on B.
+//  3. A and C elect one of themselves, which replaces the entry on B.
 //
 // B cannot prevent that: it may respond last, and may not know that the entry was committed. So until a node has
 // caught up with a leader, it supports only a candidate whose log is as new as that of every voter. It learns those
 // logs from the messages of the election, which every release sends.
 //
 // A probation only drops messages, as the network may, so Raft's safety does not depend on it. Its time is limited,
-// because a quorum must be able to elect a leader without the other voters.
+// because a quorum must be able to elect a leader without the other voters. Nor does it make an old image safe:
+// the node still trusts the image's list of voters, and a deposed leader of the image's term.
 type probation struct {
-	over bool
-	ends map[uint64]Position // by node: its log ends here or earlier
+	over      bool
+	explained bool                // the log says what the node waits for
+	ends      map[uint64]Position // by node: its log ends here or earlier
 }
 
 // checkProbation reports whether raft may see a request for a vote, or a response to one.
@@ -52,6 +56,7 @@ func (c *Core) checkProbation(m *pb.Message) bool {
 		otherVoter := id != c.config.ID && kind != raft.ProgressTypeLearner
 		if otherVoter && c.mayBeAhead(id, candidate) {
 			supported = false
+			c.explainProbation(id)
 		}
 	})
 	return supported
@@ -59,11 +64,24 @@ func (c *Core) checkProbation(m *pb.Message) bool {
 
 // mayBeAhead reports whether a voter may be running with a newer log than the candidate's.
 func (c *Core) mayBeAhead(voter uint64, candidate Position) bool {
+	if c.config.Down != nil && c.config.Down(voter) {
+		return false
+	}
 	end, known := c.probation.ends[voter]
 	if !known {
 		return c.ticks < silentTimeouts*c.config.ElectionTicks
 	}
 	return candidate.below(end)
+}
+
+// explainProbation logs once why a running quorum has no leader. The short wait of an ordinary start needs no warning.
+func (c *Core) explainProbation(voter uint64) {
+	if c.probation.explained || c.ticks < campaignTimeouts*c.config.ElectionTicks {
+		return
+	}
+	c.probation.explained = true
+	logger{c.config.Logger}.Warningf("this node has just started, and delays the election for at most %d election "+
+		"timeouts: node %d may have a newer log than the candidate", probationTimeouts, voter)
 }
 
 // reviewProbation ends the probation when the node has caught up with a leader, or when its time is over.

@@ -114,12 +114,17 @@ func TestProbationEnds(t *testing.T) {
 	} {
 		t.Run("node 3 "+c.node3, func(t *testing.T) {
 			g, m := restored(t, 11, 2)
+			warnings := 0
+			m.core.config.Logger = func(string, string) { warnings++ }
 			if c.message != nil {
 				g.feed(m, c.message)
 			}
 			g.step(m, Input{Dead: 3})
 			if got := ticksUntilSupport(g, m, same); got != c.want {
 				t.Errorf("node 2 waits for %d ticks, want %d", got, c.want)
+			}
+			if want := min(c.want, 1); warnings != want {
+				t.Errorf("%d warnings, want %d", warnings, want)
 			}
 		})
 	}
