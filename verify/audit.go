@@ -9,8 +9,6 @@ import (
 
 	"example.com/ledger/internal/dictfile"
 	"example.com/ledger/internal/disk"
-	"example.com/ledger/internal/format/catalogue"
-	"example.com/ledger/internal/format/index"
 	"example.com/ledger/internal/format/journal"
 	"example.com/ledger/internal/format/producer"
 	"example.com/ledger/internal/format/streamdir"
@@ -163,8 +161,7 @@ func idOf(page []byte) []byte {
 func (a *audit) auditNames() {
 	for _, e := range a.entries {
 		switch {
-		case e.Dir && (e.Name == metafile.Quarantine || e.Name == metafile.Consumers || e.Name == metafile.Tier):
-		case e.Dir && (e.Name == metafile.Evidence || e.Name == catalogue.Folder || e.Name == index.Folder):
+		case e.Dir && metafile.StreamFolder(e.Name):
 		case disk.IsLockFile(e):
 		case e.Socket && e.Name == metafile.ControlSocket: // a writer's, or left by one that died
 		case streamdir.OwnsTemp(e.Name) && e.Regular:

@@ -19,6 +19,7 @@ import (
 
 	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/format/streamdir"
+	"example.com/ledger/internal/metafile"
 	"example.com/ledger/schema"
 	"example.com/ledger/segment"
 	"github.com/klauspost/crc32"
@@ -26,7 +27,7 @@ import (
 
 const (
 	// Folder, in a stream's directory, has the groups of local segments.
-	Folder = "catalogue"
+	Folder = metafile.Catalogue
 	// GroupMax is the largest number of segments in a group.
 	GroupMax = 256
 )

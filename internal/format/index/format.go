@@ -14,12 +14,13 @@ import (
 	"fmt"
 	"math/bits"
 
+	"example.com/ledger/internal/metafile"
 	"example.com/ledger/segment"
 	"github.com/klauspost/crc32"
 )
 
 // Folder, in a stream's directory, has the runs and the Settings.
-const Folder = "index"
+const Folder = metafile.Index
 
 // A run's file is a head, its CRC, the segments, the offset of each slot and of the file's end, and the slots.
 const (

@@ -47,8 +47,10 @@ func (a *app) searchStreams(ctx context.Context, location string) streamSearch {
 	var s streamSearch
 	if !connect.IsRemote(location) {
 		// Verifying the location itself gives the error if it cannot be read, or if it has no stream.
+		// A stream or set that is named stands for itself alone, whatever else lies in its directory.
 		entries, err := os.ReadDir(location)
-		if err == nil && len(entries) > 0 {
+		named := hasFile(entries, metafile.StreamFile) || hasFile(entries, partition.SettingsFile)
+		if err == nil && len(entries) > 0 && !named {
 			s.visit(ctx, location)
 		}
 	}
@@ -105,38 +107,44 @@ func (s *streamSearch) visit(ctx context.Context, path string) {
 		s.add(path, err)
 		return
 	}
-	has := func(name string) bool {
-		return slices.ContainsFunc(entries, func(e fs.DirEntry) bool { return e.Name() == name && !e.IsDir() })
-	}
+	newVolume := len(entries) == 1 && entries[0].Name() == lostAndFound
+	migrating := hasFile(entries, metafile.MigrationFile) && !hasFile(entries, metafile.StreamFile)
 	switch {
-	case len(entries) == 0:
+	case len(entries) == 0, newVolume:
 		s.add(path, &hintedError{fmt.Errorf("%s is empty", path),
 			"mount its volume or restore its stream, or remove it if it should hold none"})
-	case has(partition.SettingsFile):
+	case hasFile(entries, partition.SettingsFile):
 		s.visitSet(ctx, path, entries)
-	case has(metafile.MigrationFile) && !has(metafile.StreamFile): // it is not corrupt, and must not be repaired
+	case migrating: // it is not corrupt, and must not be repaired
 		s.add(path, &hintedError{fmt.Errorf("the migration to %s is unfinished", path),
 			"wait for ledgerctl migrate, or run it again"})
 	case slices.ContainsFunc(entries, isStreamFile):
 		s.add(path, nil)
+		s.visitInsideStream(ctx, path, entries)
 	default:
 		s.visitContainer(ctx, path, entries)
 	}
 }
 
-// visitSet adds a set, and any stream that lies beside its partitions.
+// visitSet adds a set, and any stream that lies beside or inside its partitions.
 func (s *streamSearch) visitSet(ctx context.Context, dir string, entries []fs.DirEntry) {
 	s.add(dir, nil)
 	parts, err := partition.Dirs(dir)
 	if err != nil {
 		return // verifying the set reports it
 	}
-	others := slices.DeleteFunc(entries, func(e fs.DirEntry) bool {
-		path := filepath.Join(dir, e.Name())
-		_, err := os.Stat(filepath.Join(path, metafile.StreamFile))
-		return err != nil || slices.Contains(parts, path)
-	})
-	s.visitEntries(ctx, dir, others)
+	for _, part := range parts {
+		inside, _ := os.ReadDir(part) // verifying the set reports an error
+		s.visitInsideStream(ctx, part, inside)
+	}
+	isPartition := func(e fs.DirEntry) bool { return slices.Contains(parts, filepath.Join(dir, e.Name())) }
+	s.visitEntries(ctx, dir, slices.DeleteFunc(entries, isPartition))
+}
+
+// visitInsideStream searches those directories of a stream that are not the stream's own.
+func (s *streamSearch) visitInsideStream(ctx context.Context, dir string, entries []fs.DirEntry) {
+	isOwn := func(e fs.DirEntry) bool { return metafile.StreamFolder(e.Name()) || streamdir.Owns(e.Name()) }
+	s.visitEntries(ctx, dir, slices.DeleteFunc(entries, isOwn))
 }
 
 // visitContainer searches a directory that is neither a stream nor a set.
@@ -158,17 +166,25 @@ func (s *streamSearch) visitEntries(ctx context.Context, dir string, entries []f
 	for _, e := range entries {
 		path := filepath.Join(dir, e.Name())
 		// Such directories hold a node's log, an unfinished import, or a file system's snapshots and fragments.
-		hidden := strings.HasPrefix(e.Name(), ".") || e.Name() == "lost+found"
+		hidden := strings.HasPrefix(e.Name(), ".") || e.Name() == lostAndFound
 		switch {
 		case e.Name() == metafile.UnfinishedBackup:
 			unfinished := fmt.Errorf("the backup to %s is unfinished, and its streams are inconsistent", dir)
 			s.add(dir, &hintedError{unfinished, "run ledgerctl cluster backup again"})
-		case !hidden:
-			s.visit(ctx, path)
-		case !e.Type().IsRegular():
+		case e.Type().IsRegular(), e.Type() == fs.ModeSocket: // a running writer may remove it meanwhile
+		case hidden:
 			s.note(path, "this directory is not checked")
+		default:
+			s.visit(ctx, path)
 		}
 	}
+}
+
+// lostAndFound is all that a new ext4 volume has.
+const lostAndFound = "lost+found"
+
+func hasFile(entries []fs.DirEntry, name string) bool {
+	return slices.ContainsFunc(entries, func(e fs.DirEntry) bool { return e.Name() == name && !e.IsDir() })
 }
 
 // isStreamFile reports whether a file shows that its directory is a stream, or what remains of one.
