@@ -72,7 +72,8 @@ CONCURRENT = . ./arrow ./client/... ./cluster/... ./control ./dictionary ./evide
 	./internal/text/ctxio ./internal/text/records ./internal/wait ./partition ./query ./replay ./report ./segment \
 	./server/... ./store/... ./stream/... ./tier ./tier/bucket ./tier/tables ./verify ./parquet ./libledger/internal/abi
 # Under the race detector, all of them would take too long for .ci/run. It leaves these to .ci/full.
-RACED_LATER = ./arrow ./evidence ./importer/... ./parquet ./query ./report ./server/httpapi ./tier/... ./verify
+RACED_LATER = ./arrow ./evidence ./importer/... ./parquet ./query ./replay ./report ./server/... \
+	./store/internal/... ./tier/... ./verify
 RACED_FIRST = $(filter-out $(shell $(GO) list $(RACED_LATER)),$(shell $(GO) list $(CONCURRENT)))
 # A process under the race detector sleeps for a second at its end unless told not to.
 RACE = CGO_ENABLED=1 GORACE="atexit_sleep_ms=50 $$GORACE"
@@ -249,10 +250,10 @@ race: ## the long tier under the race detector
 race-quick: ## the short tier and every concurrent test under the race detector
 	$(RACE_QUICK) $(ALL)
 
-race-concurrent: ## the part of race-quick that is in the engine, store, client, server and cluster
+race-concurrent: ## the part of race-quick that is in the engine, store, client and cluster
 	$(RACE_QUICK) $(or $(PKG),$(RACED_FIRST))
 
-race-others: ## the rest of race-quick: queries, imports, buckets, commands, examples and sequential libraries
+race-others: ## the rest of race-quick: the server, queries, imports, buckets, commands and other libraries
 	$(RACE_QUICK) $(or $(PKG),$(filter-out $(RACED_FIRST),$(shell $(GO) list ./...)))
 
 ##@ Tests on other platforms

@@ -49,6 +49,7 @@ func (g *group) acknowledgeWithout(leader *member, lagging []*member, data strin
 // TestRestoredNodeElectsNoLaggingLeader restores one node of the bare quorum that has acknowledged an entry. Together
 // with the lagging nodes it could elect a leader that lacks the entry, although running nodes still have it.
 func TestRestoredNodeElectsNoLaggingLeader(t *testing.T) {
+	longtest.Sequential(t)
 	for _, size := range []int{3, 5} {
 		for _, role := range []string{"leader", "follower"} {
 			for seed := range longtest.Pick[uint64](5, 50, 500) {
