@@ -71,7 +71,7 @@ final class Appender {
     /** Returns the partition of each record. */
     int[] route(Target target, Batch batch) {
         Pipeline.checkSchema(target, batch);
-        symbols.resolve(batch);
+        symbols.resolveForRouting(batch);
         int[] partitions = new int[batch.size()];
         if (!target.isSet()) {
             return partitions;
@@ -93,7 +93,7 @@ final class Appender {
         LedgerException failure = routed.attempt(stream.target);
         for (int round = 1; round < ROUTINGS_MAX && failure != null && routed.isMisrouted; round++) {
             try {
-                symbols.forgetCodes();
+                symbols.doubtCodes();
                 failure = routed.attempt(stream.reopen());
             } catch (LedgerException e) {
                 failure = e;

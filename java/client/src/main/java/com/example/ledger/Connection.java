@@ -31,7 +31,7 @@ final class Connection {
     /** Unless it is null, this gets the whole frames that respond to no Call. */
     Bytes otherResponses;
 
-    private final Link link;
+    private final Transport link;
     private final long patience; // after a Ping, until the server counts as dead
     private final Bytes in = new Bytes();
     private final CRC32 crc = new CRC32();
@@ -45,15 +45,15 @@ final class Connection {
     private long sentAt;
     private volatile LedgerException failure;
 
-    Connection(Address address, Link link, long patience, long timeout) {
+    Connection(Address address, Transport link, long patience, long timeout) {
         this.address = address;
         this.link = link;
         this.patience = patience;
         this.timeout = timeout;
     }
 
-    /** Connects, and shows the token. */
-    void open(byte[] token) {
+    /** Connects, shows the token, and returns the body of Welcome. */
+    Bytes open(byte[] token) {
         try {
             link.connect(address, Waits.after(patience));
         } catch (IOException e) {
@@ -68,6 +68,7 @@ final class Connection {
         if ((welcome.getShort(2) & Wire.REQUIRED_FLAGS) != Wire.REQUIRED_FLAGS) {
             throw fail(new LedgerException(Reason.OLD_SERVER, address + " is too old for this client: upgrade it"));
         }
+        return welcome;
     }
 
     long nextRequest() {
@@ -92,11 +93,11 @@ final class Connection {
         return length;
     }
 
-    private static boolean hasChecksum(int type) {
+    static boolean hasChecksum(int type) {
         return type == Wire.APPEND_GROUP || type == Wire.CALL || type == Wire.RESULT;
     }
 
-    private int checksum(Bytes frames, int start, int length) {
+    int checksum(Bytes frames, int start, int length) {
         crc.reset();
         crc.update(frames.view(start, Wire.HEADER));
         crc.update(frames.view(start + Wire.HEADER + 4, length - 4));
@@ -281,11 +282,18 @@ final class Connection {
         link.wake();
     }
 
+    void closeForOthers() {
+        link.closeForOthers();
+    }
+
     LedgerException violation(String what) {
         return fail(new LedgerException(Reason.PROTOCOL, address + " " + what));
     }
 
     private LedgerException fail(IOException cause) {
+        if (cause.getCause() instanceof LedgerException ofSharedSocket) {
+            return fail(ofSharedSocket);
+        }
         String message = address + ": " + (cause.getMessage() == null ? cause : cause.getMessage());
         if (cause.getCause() instanceof CertificateException) {
             return fail(new LedgerException(Reason.PROTOCOL, Outcome.NOT_STORED, message, null, cause));

@@ -60,7 +60,11 @@ public final class ConsumerPosition {
         if (value < 0) {
             throw new IllegalArgumentException(value + " is negative");
         }
-        lock.lock();
+        try {
+            lock.lockInterruptibly();
+        } catch (InterruptedException e) {
+            throw Waits.interrupted();
+        }
         try {
             return nodes.run(c -> {
                 position.open(c);

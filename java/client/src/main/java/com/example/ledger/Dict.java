@@ -9,5 +9,5 @@ import java.lang.annotation.Target;
 /** Stores a String or an enum as a code of the dictionary. That suits values that repeat, such as symbols. */
 @Documented
 @Retention(RetentionPolicy.RUNTIME)
-@Target(ElementType.RECORD_COMPONENT)
+@Target({ElementType.RECORD_COMPONENT, ElementType.PARAMETER, ElementType.FIELD, ElementType.METHOD})
 public @interface Dict {}

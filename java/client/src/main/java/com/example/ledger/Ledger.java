@@ -32,7 +32,7 @@ public final class Ledger implements AutoCloseable {
     }
 
     /**
-     * {@return a client that has reached a server} It tries each address once. Later calls reconnect by themselves.
+     * {@return a client that has reached a server} Like later calls, it retries for the options' timeout.
      *
      * @param location {@code ledger://HOST:PORT}, with commas between all nodes of a cluster, or
      *     {@code ledger+unix:///PATH}

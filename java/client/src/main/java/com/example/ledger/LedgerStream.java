@@ -57,7 +57,7 @@ public final class LedgerStream<T> {
 
     /** {@return the current number of partitions of a set, and otherwise 0} It asks the server. */
     public int partitions() {
-        appender.symbols.forgetCodes(); // a restore may have moved the keys that are strings
+        appender.symbols.doubtCodes(); // a restore may have moved the keys that are strings
         return reopen().parts.size();
     }
 
@@ -67,14 +67,21 @@ public final class LedgerStream<T> {
      * @param index from 0
      */
     public LedgerStream<T> partition(int index) {
-        List<Target> parts = index < target.parts.size() ? target.parts : reopen().parts;
+        List<Target> known = target.parts;
+        List<Target> parts = index < known.size() ? known : reopen().parts;
         Objects.checkIndex(index, parts.size());
         return new LedgerStream<>(nodes, parts.get(index), codec, appender, producers);
     }
 
     Target reopen() {
-        Target current = nodes.run(target::reopen);
-        target = current;
+        Target before = target;
+        Target current = nodes.run(before::reopen);
+        synchronized (appender) {
+            // Another thread may have seen the set grow meanwhile.
+            if (target == before || current.parts.size() > target.parts.size()) {
+                target = current;
+            }
+        }
         return current;
     }
 
@@ -185,7 +192,7 @@ public final class LedgerStream<T> {
     }
 
     /**
-     * {@return a reader, which the caller closes} Its range is fixed when this returns.
+     * {@return a reader, which the caller closes or reads to its end} Its range is fixed when this returns.
      *
      * @param scan the records to read
      */

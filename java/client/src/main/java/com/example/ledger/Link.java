@@ -1,6 +1,5 @@
 package com.example.ledger;
 
-import java.io.Closeable;
 import java.io.EOFException;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -22,7 +21,7 @@ import java.util.concurrent.Executors;
  * A socket that never blocks, because an interrupt would close a blocking channel under its other users. Any thread may
  * wake or close it.
  */
-class Link implements Closeable {
+class Link extends Transport {
     /** The most bytes in one system call. The JDK copies them through a buffer that it keeps for each thread. */
     static final int CHUNK = 128 << 10;
 
@@ -43,6 +42,7 @@ class Link implements Closeable {
         }
     }
 
+    @Override
     final void connect(Address address, long deadline) throws IOException {
         channel.configureBlocking(false);
         if (!address.isUnix()) {
@@ -58,7 +58,7 @@ class Link implements Closeable {
         }
     }
 
-    /** Adds what has arrived, and reports whether there was anything. */
+    @Override
     boolean read(Bytes in) throws IOException {
         int count = channel.read(in.room(CHUNK));
         if (count < 0) {
@@ -68,7 +68,7 @@ class Link implements Closeable {
         return count > 0;
     }
 
-    /** Removes as many bytes as the socket takes. */
+    @Override
     void write(Bytes out) throws IOException {
         blocked = false;
         while (out.size() > 0 && !blocked) {
@@ -79,7 +79,7 @@ class Link implements Closeable {
         }
     }
 
-    /** Waits until a read or an unfinished write can continue. It may return early. */
+    @Override
     final void await(long span) throws IOException {
         await(blocked ? SelectionKey.OP_READ | SelectionKey.OP_WRITE : SelectionKey.OP_READ, span);
     }
@@ -130,7 +130,7 @@ class Link implements Closeable {
         }
     }
 
-    /** Ends the current wait, or else the next one. */
+    @Override
     final void wake() {
         selector.wakeup();
     }

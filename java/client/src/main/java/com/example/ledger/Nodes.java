@@ -4,11 +4,13 @@ import com.example.ledger.LedgerException.Outcome;
 import com.example.ledger.LedgerException.Reason;
 import java.io.IOException;
 import java.security.NoSuchAlgorithmException;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.BlockingDeque;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.LinkedBlockingDeque;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Function;
@@ -26,10 +28,12 @@ final class Nodes {
     final long timeout;
     final long maxStaleness;
 
-    private final byte[] token;
+    private final ClientOptions options;
     private final SSLContext tls;
     private final Set<Session> sessions = ConcurrentHashMap.newKeySet();
     private final BlockingDeque<Session> idle = new LinkedBlockingDeque<>(IDLE_MAX);
+    private final Semaphore ownSockets; // that further sessions may have
+    private final List<SharedSocket> sharedSockets = new ArrayList<>(); // guarded by itself
     private final AtomicReference<String> identity = new AtomicReference<>();
     private volatile int preferred; // the address that has worked last
     private volatile boolean closed;
@@ -38,7 +42,8 @@ final class Nodes {
         this.addresses = addresses;
         timeout = options.timeout;
         maxStaleness = options.maxStaleness;
-        token = Texts.utf8(options.token);
+        this.options = options;
+        ownSockets = new Semaphore(options.ownConnections);
         boolean needsTls = !addresses.stream().allMatch(Address::isLocal);
         tls = options.tls == null && needsTls ? defaultTls() : options.tls;
     }
@@ -51,8 +56,17 @@ final class Nodes {
         }
     }
 
-    /** Connects to any node without retrying, so that a wrong address shows at once. */
+    /** Connects to any node. */
     void start() {
+        if (options.connectsOnce) {
+            connectOnce();
+        } else {
+            run(c -> null);
+        }
+        Waits.daemon("ledger-keepalive", this::tendSessions).start();
+    }
+
+    private void connectOnce() {
         Session first = borrow();
         first.lock.lock();
         try {
@@ -61,7 +75,6 @@ final class Nodes {
             first.lock.unlock();
         }
         giveBack(first);
-        Waits.daemon("ledger-keepalive", this::tendSessions).start();
     }
 
     private void tendSessions() {
@@ -82,9 +95,32 @@ final class Nodes {
         }
     }
 
-    /** Opens a connection, and checks that it leads to the server or cluster that was reached first. */
-    void greet(Connection c, int index) {
-        c.open(token);
+    /** Is newConnection on a socket that sessions share. */
+    Connection newChannel(int index, long patience) {
+        Address address = addresses.get(index);
+        synchronized (sharedSockets) {
+            sharedSockets.removeIf(socket -> !socket.isAlive());
+            for (SharedSocket socket : sharedSockets) {
+                Transport channel = socket.newChannel(address);
+                if (channel != null) {
+                    return new Connection(address, channel, patience, timeout);
+                }
+            }
+            Connection carrier = newConnection(index, patience);
+            SharedSocket socket = new SharedSocket(carrier);
+            Transport first = socket.newChannel(address);
+            socket.start(() -> greet(carrier, index));
+            sharedSockets.add(socket);
+            return new Connection(address, first, patience, timeout);
+        }
+    }
+
+    /**
+     * Opens a connection, checks that it leads to the server or cluster that was reached first, and returns the body of
+     * Welcome.
+     */
+    Bytes greet(Connection c, int index) {
+        Bytes welcome = c.open(options.currentToken());
         Bytes stats = c.ask(Wire.STATS, new Bytes().addInt(0).add("{\"only\":\"identity\"}"), Wire.STATS);
         String cluster = Json.parse(stats.text(4, stats.size() - 4)).get("cluster").get("id").text();
         // Two standalone servers never share a history, even if one is a backup of the other.
@@ -95,6 +131,7 @@ final class Nodes {
             throw new LedgerException(Reason.STREAM_CHANGED, message);
         }
         preferred = index;
+        return welcome;
     }
 
     boolean isCluster() {
@@ -106,7 +143,7 @@ final class Nodes {
     }
 
     Session newSession() {
-        Session session = new Session(this, preferred);
+        Session session = new Session(this, preferred, !ownSockets.tryAcquire());
         sessions.add(session);
         if (closed) {
             session.close();
@@ -122,13 +159,16 @@ final class Nodes {
     }
 
     void giveBack(Session session) {
-        if (!idle.offerFirst(session)) {
+        boolean isSlower = session.shares && ownSockets.availablePermits() > 0; // than a new session would be
+        if (isSlower || !idle.offerFirst(session)) {
             session.close();
         }
     }
 
     void forget(Session session) {
-        sessions.remove(session);
+        if (sessions.remove(session) && !session.shares) {
+            ownSockets.release();
+        }
     }
 
     /** Repeats an idempotent operation until it succeeds, fails for good, or the timeout has passed. */

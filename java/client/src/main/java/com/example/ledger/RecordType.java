@@ -2,8 +2,10 @@ package com.example.ledger;
 
 import static java.lang.invoke.MethodHandles.lookup;
 
+import java.lang.annotation.Annotation;
 import java.lang.invoke.MethodHandle;
 import java.lang.reflect.AccessibleObject;
+import java.lang.reflect.AnnotatedElement;
 import java.lang.reflect.Constructor;
 import java.lang.reflect.Method;
 import java.lang.reflect.RecordComponent;
@@ -14,6 +16,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 
@@ -26,6 +29,13 @@ final class RecordType<T> {
     /** A record component, and the field that stores it. */
     record Component(String label, Class<?> type, Field.Spec spec, MethodHandle getter) {}
 
+    /** The places of a component's annotations. Kotlin puts them on the parameter, the field or the accessor. */
+    private record Annotations(List<AnnotatedElement> places) {
+        <A extends Annotation> A get(Class<A> kind) {
+            return places.stream().map(p -> p.getAnnotation(kind)).filter(Objects::nonNull).findFirst().orElse(null);
+        }
+    }
+
     final Class<T> type;
     final List<Component> components = new ArrayList<>();
     final MethodHandle constructor;
@@ -34,13 +44,17 @@ final class RecordType<T> {
         this.type = type;
         RecordComponent[] declared = type.getRecordComponents();
         try {
-            for (RecordComponent c : declared) {
-                String label = type.getSimpleName() + "." + c.getName();
-                Method accessor = accessible(c.getAccessor());
-                components.add(new Component(label, c.getType(), specOf(c, label), lookup().unreflect(accessor)));
-            }
             Class<?>[] types = Arrays.stream(declared).map(RecordComponent::getType).toArray(Class<?>[]::new);
             Constructor<T> canonical = accessible(type.getDeclaredConstructor(types));
+            for (int i = 0; i < declared.length; i++) {
+                RecordComponent c = declared[i];
+                String label = type.getSimpleName() + "." + c.getName();
+                Method accessor = accessible(c.getAccessor());
+                Annotations annotations = new Annotations(
+                        List.of(c, canonical.getParameters()[i], type.getDeclaredField(c.getName()), accessor));
+                Field.Spec spec = specOf(c, annotations, label);
+                components.add(new Component(label, c.getType(), spec, lookup().unreflect(accessor)));
+            }
             constructor = lookup().unreflectConstructor(canonical);
         } catch (ReflectiveOperationException e) {
             throw new IllegalArgumentException(type + " cannot be used: " + e, e);
@@ -58,12 +72,13 @@ final class RecordType<T> {
         return member;
     }
 
-    private static Field.Spec specOf(RecordComponent c, String label) {
-        Name name = c.getAnnotation(Name.class);
-        Scale scale = c.getAnnotation(Scale.class);
+    private static Field.Spec specOf(RecordComponent c, Annotations annotations, String label) {
+        Name name = annotations.get(Name.class);
+        Scale scale = annotations.get(Scale.class);
+        boolean dict = annotations.get(Dict.class) != null;
         try {
-            String word = (name == null ? snakeCase(c.getName()) : name.value()) + ":" + kindOf(c)
-                    + (scale == null ? "" : ":" + scale.value()) + (c.isAnnotationPresent(Dict.class) ? ":dict" : "");
+            String word = (name == null ? snakeCase(c.getName()) : name.value()) + ":" + kindOf(c, annotations)
+                    + (scale == null ? "" : ":" + scale.value()) + (dict ? ":dict" : "");
             Field.Spec spec = Schema.parseField(word);
             check(c.getType(), spec, scale != null);
             return spec;
@@ -72,10 +87,10 @@ final class RecordType<T> {
         }
     }
 
-    private static String kindOf(RecordComponent c) {
-        Kind kind = c.getAnnotation(Kind.class);
-        Id id = c.getAnnotation(Id.class);
-        boolean dict = c.isAnnotationPresent(Dict.class);
+    private static String kindOf(RecordComponent c, Annotations annotations) {
+        Kind kind = annotations.get(Kind.class);
+        Id id = annotations.get(Id.class);
+        boolean dict = annotations.get(Dict.class) != null;
         boolean isText = c.getType() == String.class || c.getType().isEnum();
         if (isText != (id != null || dict)) {
             throw new IllegalArgumentException("a String or an enum needs @Id or @Dict, and no other type takes them");

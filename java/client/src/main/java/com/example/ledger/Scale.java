@@ -9,7 +9,7 @@ import java.lang.annotation.Target;
 /** Stores a BigDecimal with so many decimals. On an integer, it says that the integer counts such steps. */
 @Documented
 @Retention(RetentionPolicy.RUNTIME)
-@Target(ElementType.RECORD_COMPONENT)
+@Target({ElementType.RECORD_COMPONENT, ElementType.PARAMETER, ElementType.FIELD, ElementType.METHOD})
 public @interface Scale {
     /** {@return the number of decimals, from 0 to 18} */
     int value();

@@ -53,7 +53,7 @@ sealed class Scanner permits Subscription {
     /** Takes one item from the server, or waits for it until the deadline, or handles one failure. */
     final State step(long deadline) {
         batch.clear();
-        if (ended || left == 0) {
+        if (hasEnded()) {
             return State.END;
         }
         State state;
@@ -68,6 +68,10 @@ sealed class Scanner permits Subscription {
             batch.clear();
             recover(e);
             return State.IDLE;
+        } catch (RuntimeException | Error e) { // the cursor has not moved, so the step must come again
+            batch.clear();
+            endCall();
+            throw e;
         }
         LedgerException passed = problem;
         problem = null;
@@ -75,6 +79,10 @@ sealed class Scanner permits Subscription {
             throw passed;
         }
         return state;
+    }
+
+    final boolean hasEnded() {
+        return ended || left == 0;
     }
 
     /** Returns the connection, and forgets the call if that was on another. */

@@ -10,6 +10,8 @@ final class Session {
     private static final long FAILOVER = Waits.SECOND;
 
     final Nodes nodes;
+    /** Whether its connections are channels of a {@link SharedSocket}. */
+    final boolean shares;
     final ReentrantLock lock = new ReentrantLock();
 
     private int index; // of the address
@@ -17,7 +19,8 @@ final class Session {
     private volatile Connection current;
     private volatile boolean closed;
 
-    Session(Nodes nodes, int index) {
+    Session(Nodes nodes, int index, boolean shares) {
+        this.shares = shares;
         this.nodes = nodes;
         this.index = index;
         resetPatience();
@@ -50,11 +53,15 @@ final class Session {
     }
 
     private Connection connect() {
-        Connection next = nodes.newConnection(index, patience);
+        Connection next = shares ? nodes.newChannel(index, patience) : nodes.newConnection(index, patience);
         current = next; // so that close can end the handshake
         try {
             checkOpen();
-            nodes.greet(next, index);
+            if (shares) {
+                next.open(new byte[0]); // the socket has shown the token
+            } else {
+                nodes.greet(next, index);
+            }
         } catch (RuntimeException e) {
             next.close();
             throw e;
@@ -83,9 +90,21 @@ final class Session {
         if (last != null && last.hasTimedOut()) { // a slow network must not make every node look dead for good
             patience = Math.min(patience * 3 / 2, DEAD);
         }
+        if (last != null && needsNewSocket(e)) {
+            last.closeForOthers();
+        }
         disconnect();
         int leader = e.code() == Wire.NOT_LEADER ? nodes.indexOf(e.refusal().text()) : -1;
         index = leader >= 0 && leader != index ? leader : (index + 1) % nodes.addresses.size();
+    }
+
+    /** A server can refuse a whole connection for good, as after a restore. These refusals concern one request. */
+    private static boolean needsNewSocket(LedgerException e) {
+        Refusal refusal = e.refusal();
+        if (refusal == null || refusal.kinds().contains("memory_busy")) {
+            return false;
+        }
+        return refusal.code() != Wire.OVERLOADED && refusal.code() != Wire.NOT_LEADER;
     }
 
     void resetPatience() {

@@ -1,8 +1,11 @@
 package com.example.ledger;
 
+import com.example.ledger.LedgerException.Reason;
+
 /**
  * A reader that follows a stream from a position that the server stores under a name. A batch is committed when the
- * caller asks for the records after it, so every record is delivered at least once. Closing commits nothing.
+ * caller asks for the records after it, so every record is delivered at least once. Closing commits nothing: see
+ * {@link #stop}.
  *
  * <p>The name is exclusive. While another reader holds it, this one waits as a standby, and then continues from the
  * committed position. A reader loses the name with its connection or the cluster's leader, and is then a standby again.
@@ -16,6 +19,40 @@ public final class StreamConsumer<T> extends StreamReader<T> {
     StreamConsumer(Subscription subscription, Codec<T> codec) {
         super(subscription, codec);
         this.subscription = subscription;
+    }
+
+    /**
+     * Makes {@link #commit} the only call that moves the position forward. Call it before the first read.
+     *
+     * @return this consumer
+     */
+    public StreamConsumer<T> manualCommit() {
+        subscription.manual = true;
+        return this;
+    }
+
+    /**
+     * Ends the reading thread's loop after the record or batch that it is handling. That thread then commits what was
+     * returned, unless commits are manual. The consumer keeps its name until it is closed. Any thread may call this,
+     * and it does not wait.
+     */
+    public void stop() {
+        requestStop();
+    }
+
+    @Override
+    void onStop() {
+        if (subscription.manual || !subscription.hasUncommitted(delivered())) {
+            return;
+        }
+        try {
+            commit();
+        } catch (LedgerException e) {
+            boolean isAnothers = e.reason() == Reason.CONSUMER_BUSY || e.reason() == Reason.CONSUMER_MOVED;
+            if (!isAnothers) {
+                throw e;
+            }
+        }
     }
 
     /**

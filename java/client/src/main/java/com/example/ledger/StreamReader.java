@@ -17,17 +17,22 @@ import java.util.concurrent.atomic.AtomicBoolean;
  * }</pre>
  *
  * <p>After a {@link GapException}, a {@link RewoundException} or any other {@link LedgerException}, reading may
- * continue. One thread at a time may read, and any thread may close the reader. It has a connection until then.
+ * continue. One thread at a time may read, and any thread may close the reader. It has a connection until then, or
+ * until its end.
  *
  * @param <T> the type of the records
  */
 public sealed class StreamReader<T> implements Iterable<T>, AutoCloseable permits StreamConsumer {
     /** A poll looks for records behind steps that have none. A filter on a busy stream can have those without end. */
     private static final long CHECKPOINT_GRACE = 20 * Waits.MILLISECOND;
+    /** How soon a waiting reader sees that it was stopped. */
+    private static final long STOP_CHECK = 100 * Waits.MILLISECOND;
 
     private final Scanner scanner;
     private final Codec<T> codec;
     private final AtomicBoolean closed = new AtomicBoolean();
+    private final AtomicBoolean released = new AtomicBoolean(); // another reader may have the session
+    private volatile boolean stopped;
     private volatile Thread user = Thread.currentThread(); // that has read last
     private LedgerException firstProblem; // which the first read throws
     private int delivered; // records of the batch
@@ -84,24 +89,40 @@ public sealed class StreamReader<T> implements Iterable<T>, AutoCloseable permit
 
     private Batch read(long limit) {
         user = Thread.currentThread();
-        if (closed.get()) { // another reader may have the session
+        if (closed.get()) {
+            return null;
+        }
+        if (stopped) {
+            onStop();
             return null;
         }
         if (delivered < scanner.batch.size()) {
             throw new IllegalStateException("an iteration has stopped within a batch: continue it first");
         }
+        if (released.get()) {
+            return null;
+        }
+        Batch batch = fetchLocked(limit);
+        if (batch == null && stopped && !closed.get()) {
+            onStop();
+        }
+        return batch;
+    }
+
+    private Batch fetchLocked(long limit) {
         scanner.session.lock.lock();
         try {
-            delivered = 0;
-            Batch batch = fetch(Waits.after(limit));
-            delivered = scanner.batch.size();
-            return batch;
+            return fetch(Waits.after(limit));
         } catch (LedgerException e) {
             if (closed.get()) {
                 return null;
             }
             throw e;
         } finally {
+            delivered = scanner.batch.size(); // after a failure, the batch is empty or still the last one
+            if (scanner.hasEnded() && !released.getAndSet(true)) {
+                scanner.close();
+            }
             scanner.session.lock.unlock();
         }
     }
@@ -109,8 +130,8 @@ public sealed class StreamReader<T> implements Iterable<T>, AutoCloseable permit
     private Batch fetch(long deadline) {
         Waits.checkInterrupt();
         throwFirstProblem();
-        while (!closed.get()) {
-            Scanner.State state = scanner.step(deadline);
+        while (isReading()) {
+            Scanner.State state = scanner.step(Waits.after(Math.min(Waits.left(deadline), STOP_CHECK)));
             if (state == Scanner.State.END) {
                 break;
             }
@@ -128,8 +149,8 @@ public sealed class StreamReader<T> implements Iterable<T>, AutoCloseable permit
         return new Iterator<>() {
             @Override
             public boolean hasNext() {
-                if (delivered < scanner.batch.size()) {
-                    return !closed.get();
+                if (delivered < scanner.batch.size() && isReading()) {
+                    return true;
                 }
                 if (StreamReader.this.next() == null) {
                     return false;
@@ -140,7 +161,8 @@ public sealed class StreamReader<T> implements Iterable<T>, AutoCloseable permit
 
             @Override
             public T next() {
-                if (!hasNext()) {
+                // A record that hasNext has promised comes even if another thread has ended the reader since.
+                if (delivered >= scanner.batch.size() && !hasNext()) {
                     throw new NoSuchElementException();
                 }
                 T value = codec.decode(scanner.batch, delivered);
@@ -148,6 +170,22 @@ public sealed class StreamReader<T> implements Iterable<T>, AutoCloseable permit
                 return value;
             }
         };
+    }
+
+    /**
+     * Passes over the record at which an iterator has thrown because it does not fit the type. Otherwise each further
+     * attempt throws at the same record. It then counts as returned, for the cursor and for commits.
+     *
+     * @return its sequence number
+     * @throws IllegalStateException unless an iteration has stopped within a batch
+     */
+    public final long skip() {
+        if (delivered >= scanner.batch.size()) {
+            throw new IllegalStateException("no iteration has stopped at a record");
+        }
+        long seq = scanner.batch.seq(delivered);
+        delivered++;
+        return seq;
     }
 
     /** {@return the position after the records that were returned} Pass it to {@link Scan#resume}. */
@@ -180,6 +218,17 @@ public sealed class StreamReader<T> implements Iterable<T>, AutoCloseable permit
         }
     }
 
+    private boolean isReading() {
+        return !stopped && !closed.get();
+    }
+
+    final void requestStop() {
+        stopped = true;
+    }
+
+    /** Runs on the reading thread, before it is told of the end that a stop has caused. */
+    void onStop() {}
+
     final int delivered() {
         return delivered;
     }
@@ -191,7 +240,8 @@ public sealed class StreamReader<T> implements Iterable<T>, AutoCloseable permit
     /** Ends the scan. A thread that is waiting for records sees the end. */
     @Override
     public final void close() {
-        if (closed.getAndSet(true)) {
+        closed.set(true);
+        if (released.getAndSet(true)) {
             return;
         }
         if (!Thread.currentThread().equals(user)) {

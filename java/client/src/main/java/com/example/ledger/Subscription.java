@@ -5,6 +5,7 @@ import java.lang.System.Logger.Level;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
+import java.util.stream.IntStream;
 
 /**
  * A following scan that holds a consumer's name, and commits each step before it takes the next. The lock and the scan
@@ -14,6 +15,10 @@ final class Subscription extends Scanner {
     private static final long STANDBY_POLL_MAX = 200 * Waits.MILLISECOND;
     /** A standalone server's lock ends only with the connection, so only a frozen program can have lost it unawares. */
     private static final long CONFIRMATION_LIFE = Waits.SECOND;
+    private static final long BUSY_WAIT = 2 * Waits.SECOND;
+
+    /** Only {@link #commit} moves the position forward. */
+    volatile boolean manual;
 
     private final String name;
     private List<Position> positions = List.of(); // by partition
@@ -43,7 +48,7 @@ final class Subscription extends Scanner {
             return false;
         }
         if (isAnswered()) { // until then, the cursor may be that of records which a restore has replaced
-            store(c, cursor);
+            store(c, cursor, !manual);
         }
         return true;
     }
@@ -145,10 +150,10 @@ final class Subscription extends Scanner {
         return true;
     }
 
-    private void store(Connection c, Cursor at) {
+    private void store(Connection c, Cursor at, boolean forward) {
         for (int i = 0; i < positions.size(); i++) {
             Position position = positions.get(i);
-            if (at.next(i) > position.next) {
+            if (forward && at.next(i) > position.next) {
                 position.run(c, Position.COMMIT, at.next(i), 0);
             } else if (at.next(i) < position.next) { // the stream was rewound
                 position.run(c, Position.RESET, at.next(i), 0);
@@ -168,13 +173,15 @@ final class Subscription extends Scanner {
         }
         boolean delivers = failure != null || batch.size() > 0;
         boolean confirms = delivers && (session.nodes.isCluster() || Waits.left(confirmedAt + CONFIRMATION_LIFE) < 0);
+        long askedAt = confirmedAt;
         for (int i = 0; i < positions.size(); i++) {
             if (confirms && to.next(i) != cursor.next(i)) {
-                confirmedAt = System.nanoTime();
+                askedAt = System.nanoTime();
                 positions.get(i).lock(c);
             }
             guards.get(i).beforeStep(c, to.next(i), to.get(i, Cursor.HORIZON));
         }
+        confirmedAt = askedAt;
     }
 
     @Override
@@ -186,6 +193,15 @@ final class Subscription extends Scanner {
         }
     }
 
+    /** Reports whether any record before one of the batch is not committed. */
+    boolean hasUncommitted(int record) {
+        if (cursor == null) {
+            return false;
+        }
+        Cursor at = cursorBefore(record);
+        return IntStream.range(0, positions.size()).anyMatch(i -> at.next(i) != positions.get(i).next);
+    }
+
     /** Commits the records before one of the batch. */
     void commit(int record) {
         if (cursor == null) { // a standby that has never held the name
@@ -193,11 +209,17 @@ final class Subscription extends Scanner {
         }
         Cursor at = cursorBefore(record);
         moved = false;
+        // The server may not have noticed yet that this reader's last connection has ended, as after an interrupt.
+        long busyUntil = Waits.after(BUSY_WAIT);
         while (true) {
             try {
                 Connection c = connect();
                 if (c != lockedOn && !tryAcquire(c)) {
-                    break;
+                    if (Waits.left(busyUntil) < 0) {
+                        break;
+                    }
+                    standBy(busyUntil);
+                    continue;
                 }
                 if (moved) {
                     batch.clear();
@@ -206,7 +228,7 @@ final class Subscription extends Scanner {
                 if (!isAnswered()) {
                     rangeOf(c, target, Scan.all().resume(at).follow()); // throws a rewind
                 }
-                store(c, at);
+                store(c, at, true);
                 return;
             } catch (LedgerException e) {
                 recover(e);

@@ -9,6 +9,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.ObjLongConsumer;
 
 /**
@@ -29,11 +30,21 @@ final class Symbols {
         final String text;
         /** The code on some connection, or 0. It is good enough for routing, because the server checks that. */
         volatile long lastCode;
+        /** The epoch in which that code was asked for. */
+        private volatile long epoch;
 
         private Symbol(int number, Field field, String text) {
             this.number = number;
             this.field = field;
             this.text = text;
+        }
+
+        /** A slow response must not replace that to a later request. */
+        private synchronized void learn(long code, long askedIn) {
+            if (askedIn >= epoch) {
+                lastCode = code;
+                epoch = askedIn;
+            }
         }
     }
 
@@ -42,6 +53,7 @@ final class Symbols {
     private final List<Map<String, Symbol>> byText = new ArrayList<>(); // by slot
     private final Map<Integer, Symbol> byNumber = new ConcurrentHashMap<>();
     private final AtomicInteger numbers = new AtomicInteger();
+    private final AtomicLong epoch = new AtomicLong();
 
     Symbols(Nodes nodes, Target target) {
         this.nodes = nodes;
@@ -56,6 +68,15 @@ final class Symbols {
      * call, and not the producer.
      */
     void resolve(Batch batch) {
+        resolveSince(batch, 0);
+    }
+
+    /** Is resolve that also asks again for the codes from before {@link #doubtCodes}. */
+    void resolveForRouting(Batch batch) {
+        resolveSince(batch, epoch.get());
+    }
+
+    private void resolveSince(Batch batch, long leastEpoch) {
         batch.symbols.truncate(0);
         Field[] fields = target.schema.strings;
         Set<Symbol> unstored = null;
@@ -64,7 +85,7 @@ final class Symbols {
                 String text = batch.getString(record, field);
                 Symbol symbol = text == null ? null : of(field, text);
                 batch.symbols.addInt(symbol == null ? 0 : symbol.number);
-                if (symbol != null && symbol.lastCode == 0) {
+                if (symbol != null && (symbol.lastCode == 0 || symbol.epoch < leastEpoch)) {
                     unstored = unstored == null ? new LinkedHashSet<>() : unstored;
                     unstored.add(symbol);
                 }
@@ -98,19 +119,21 @@ final class Symbols {
         return byNumber.get(number);
     }
 
-    void forgetCodes() {
-        byNumber.values().forEach(symbol -> symbol.lastCode = 0);
+    /** The codes stay until they are replaced, because another thread may be routing with them. */
+    void doubtCodes() {
+        epoch.incrementAndGet();
     }
 
     /** Passes on the code that each symbol has on a connection. The server assigns those that are missing. */
     void intern(Connection c, Collection<Symbol> symbols, ObjLongConsumer<Symbol> found) {
+        long askedIn = epoch.get();
         for (Field field : target.schema.strings) {
             List<Symbol> all = symbols.stream().filter(symbol -> symbol.field.slot == field.slot).toList();
             for (int start = 0; start < all.size(); start += REQUEST_MAX) {
                 List<Symbol> some = all.subList(start, Math.min(all.size(), start + REQUEST_MAX));
                 List<Json> codes = intern(c, target, field, some.stream().map(symbol -> symbol.text).toList());
                 for (int i = 0; i < some.size(); i++) {
-                    some.get(i).lastCode = codes.get(i).number();
+                    some.get(i).learn(codes.get(i).number(), askedIn);
                     found.accept(some.get(i), codes.get(i).number());
                 }
             }
