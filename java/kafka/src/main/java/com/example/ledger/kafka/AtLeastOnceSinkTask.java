@@ -10,6 +10,7 @@ import org.apache.kafka.connect.sink.SinkTask;
 
 /** Stores the messages of a put before it returns, and leaves the offsets to Connect. */
 public final class AtLeastOnceSinkTask extends SinkTask {
+    private final Progress progress = new Progress();
     private SinkSettings settings;
     private Destination destination; // null while disconnected
 
@@ -24,13 +25,14 @@ public final class AtLeastOnceSinkTask extends SinkTask {
     @Override
     public void start(Map<String, String> given) {
         settings = new SinkSettings(given);
+        progress.publish(context);
     }
 
     @Override
     public void put(Collection<SinkRecord> messages) {
         try {
             if (destination == null) {
-                destination = new Destination(settings, context.errantRecordReporter());
+                destination = new Destination(settings, context.errantRecordReporter(), progress);
             }
             destination.write(List.copyOf(messages), new Appender());
         } catch (RuntimeException e) {
@@ -71,6 +73,7 @@ public final class AtLeastOnceSinkTask extends SinkTask {
         public void send() {
             if (batch.size() > 0) {
                 destination.stream.appendByKey(batch);
+                progress.stored(batch.size());
                 batch.clear();
             }
         }

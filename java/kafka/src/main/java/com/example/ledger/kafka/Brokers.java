@@ -11,6 +11,7 @@ import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.DescribeClusterOptions;
 import org.apache.kafka.clients.admin.ListConsumerGroupOffsetsSpec;
 import org.apache.kafka.clients.admin.OffsetSpec;
+import org.apache.kafka.clients.admin.TopicDescription;
 import org.apache.kafka.clients.consumer.Consumer;
 import org.apache.kafka.clients.consumer.ConsumerConfig;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
@@ -31,6 +32,7 @@ final class Brokers implements Topics {
 
     private final Admin admin;
     private final String group;
+    private final MissingTopics missing = new MissingTopics(System::nanoTime);
     private final Map<String, Object> probeSettings;
 
     private Consumer<byte[], byte[]> probe; // null until a partition ends in markers
@@ -53,7 +55,20 @@ final class Brokers implements Topics {
 
     @Override
     public String id(String topic) {
-        return await(topic, admin.describeTopics(List.of(topic)).allTopicNames()).get(topic).topicId().toString();
+        return missing.watch(topic, () -> describe(topic).topicId().toString());
+    }
+
+    @Override
+    public int partitions(String topic) {
+        try {
+            return describe(topic).partitions().size();
+        } catch (ConnectException unknown) {
+            return 0; // the task checks what it gets
+        }
+    }
+
+    private TopicDescription describe(String topic) {
+        return await(topic, admin.describeTopics(List.of(topic)).allTopicNames()).get(topic);
     }
 
     @Override

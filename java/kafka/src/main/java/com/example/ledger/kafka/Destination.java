@@ -38,6 +38,7 @@ final class Destination implements AutoCloseable {
     final List<LedgerStream<Map<String, Object>>> members;
     /** Is null for at-least-once delivery. */
     final Field offsetField;
+    final Progress progress;
 
     private final Ledger ledger;
     private final Messages messages;
@@ -48,7 +49,8 @@ final class Destination implements AutoCloseable {
     private final int stepMax; // of messages between two sends
     private boolean schemaConfirmed; // during this call of write
 
-    Destination(SinkSettings settings, ErrantRecordReporter reporter) {
+    Destination(SinkSettings settings, ErrantRecordReporter reporter, Progress progress) {
+        this.progress = progress;
         ledger = settings.connect();
         try {
             stream = ledger.open(settings.stream);

@@ -26,8 +26,11 @@ public final class ExactlyOnceSinkTask extends SinkTask {
 
     private final Function<SinkSettings, Topics> askKafka;
     private final Set<TopicPartition> assigned = new HashSet<>();
+    /** The further partitions, of topics that match topics.regex and have no number. They are paused. */
+    private final Set<TopicPartition> unnumbered = new HashSet<>();
     private final Map<TopicPartition, Feed> feeds = new HashMap<>();
 
+    private final Progress progress = new Progress();
     private SinkSettings settings;
     private Topics topics;
     private Destination destination; // null while disconnected
@@ -51,20 +54,32 @@ public final class ExactlyOnceSinkTask extends SinkTask {
     @Override
     public void start(Map<String, String> given) {
         settings = new SinkSettings(given);
+        progress.publish(context);
         topics = askKafka.apply(settings);
     }
 
     @Override
     public void open(Collection<TopicPartition> partitions) {
-        assigned.addAll(partitions);
+        for (TopicPartition partition : partitions) {
+            if (settings.hasNumber(partition.topic())) {
+                assigned.add(partition);
+            } else {
+                LOG.error("{} is not stored until its topic has a number in {}", partition, SinkSettings.TOPIC_NUMBERS);
+                context.pause(partition);
+                unnumbered.add(partition);
+            }
+        }
+        progress.setUnnumbered(unnumbered.size());
         attempt(this::openFeeds);
         throwFatal();
     }
 
     private void openFeeds() {
         if (destination == null) {
-            destination = new Destination(settings, context.errantRecordReporter());
+            destination = new Destination(settings, context.errantRecordReporter(), progress);
         }
+        // In a rebalance, the first task to join has all partitions for a moment, so only its fair share counts.
+        settings.checkLanes(assigned.size() / settings.tasks(), destination.members.size());
         for (TopicPartition partition : assigned) {
             if (feeds.containsKey(partition)) {
                 continue;
@@ -146,13 +161,22 @@ public final class ExactlyOnceSinkTask extends SinkTask {
     @Override
     public Map<TopicPartition, OffsetAndMetadata> preCommit(Map<TopicPartition, OffsetAndMetadata> current) {
         Map<TopicPartition, OffsetAndMetadata> positions = new HashMap<>(current);
-        positions.keySet().retainAll(assigned); // the last commit also names the partitions that were revoked
-        if (seeking || !feeds.keySet().containsAll(positions.keySet())) {
+        // The last commit also names the partitions that were revoked.
+        positions.keySet().removeIf(p -> !assigned.contains(p) && !unnumbered.contains(p));
+        if (seeking || !positions.keySet().stream().allMatch(p -> feeds.containsKey(p) || unnumbered.contains(p))) {
             return Map.of();
         }
         Map<TopicPartition, OffsetAndMetadata> commits = new HashMap<>();
-        attempt(() -> positions.forEach((p, at) -> commits.put(p, feeds.get(p).checkpoint(at.offset()))));
+        attempt(() -> positions.forEach((p, at) -> commits.put(p, commitOf(p, at.offset()))));
         return commits.size() == positions.size() ? commits : Map.of();
+    }
+
+    /** A paused partition keeps its commit. One without metadata would say that earlier messages are stored. */
+    private OffsetAndMetadata commitOf(TopicPartition partition, long position) {
+        if (!unnumbered.contains(partition)) {
+            return feeds.get(partition).checkpoint(position);
+        }
+        return topics.committed(partition).orElse(new OffsetAndMetadata(0, "unnumbered"));
     }
 
     /** Keeps a fatal failure for the next put, because Connect only logs those of preCommit. */
@@ -198,6 +222,8 @@ public final class ExactlyOnceSinkTask extends SinkTask {
     public void close(Collection<TopicPartition> partitions) {
         for (TopicPartition partition : partitions) {
             assigned.remove(partition);
+            unnumbered.remove(partition);
+            progress.setUnnumbered(unnumbered.size());
             Feed feed = feeds.remove(partition);
             if (feed != null) {
                 feed.close();

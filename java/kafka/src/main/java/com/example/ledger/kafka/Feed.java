@@ -68,7 +68,7 @@ final class Feed implements Destination.Writer, AutoCloseable {
         String name = "kafka/" + settings.connector + "/" + number + "/" + topicId + "/" + partition.partition();
         for (LedgerStream<Map<String, Object>> member : destination.members) {
             StoredOffsets offsets = new StoredOffsets(member, offsetField, origins);
-            lanes.add(new Lane(offsets, name, checkpoint.mark(lanes.size())));
+            lanes.add(new Lane(offsets, name, checkpoint.mark(lanes.size()), destination.progress));
         }
         lanes.forEach(Lane::load);
     }

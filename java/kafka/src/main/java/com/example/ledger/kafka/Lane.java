@@ -12,6 +12,8 @@ import com.example.ledger.kafka.Checkpoint.Mark;
 import com.example.ledger.kafka.StoredOffsets.Fate;
 import com.example.ledger.kafka.StoredOffsets.Stored;
 import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.Queue;
 import java.util.function.LongConsumer;
 import org.apache.kafka.connect.errors.RetriableException;
 
@@ -29,6 +31,9 @@ final class Lane implements AutoCloseable {
     private final Mark committed;
     private final Producer<?> producer;
     private final Batch batch;
+    private final Progress progress;
+    private final Queue<Integer> uncounted = new ArrayDeque<>(); // the sizes of the batches after the counted ones
+    private long counted;
 
     private long end; // the offset after the last message that was added
     private long lastSeq = -1; // of the last record as of a flush, if one is known
@@ -39,7 +44,8 @@ final class Lane implements AutoCloseable {
     private long sentAt = System.nanoTime() - LINGER.toNanos();
 
     /** Takes the producer over. The end must not be read before that, because an earlier task could still append. */
-    Lane(StoredOffsets stored, String producerName, Mark committed) {
+    Lane(StoredOffsets stored, String producerName, Mark committed, Progress progress) {
+        this.progress = progress;
         this.stored = stored;
         this.committed = committed;
         member = stored.member();
@@ -50,6 +56,7 @@ final class Lane implements AutoCloseable {
             options = options.newName();
         }
         producer = member.producer(producerName, options);
+        counted = producer.newest();
     }
 
     private Fate fateOfCommitted() {
@@ -132,6 +139,7 @@ final class Lane implements AutoCloseable {
 
     /** Leaves room for half a batch, which is the most that is added before the next call. */
     void sendIfDue() {
+        countStored();
         if (batch.size() > member.batchMax() / 2 || System.nanoTime() - sentAt >= LINGER.toNanos()) {
             send();
         }
@@ -147,6 +155,7 @@ final class Lane implements AutoCloseable {
         } catch (LedgerException e) {
             throw explained(e);
         }
+        uncounted.add(lastSize);
         batch.clear();
         sentAt = System.nanoTime();
     }
@@ -178,6 +187,14 @@ final class Lane implements AutoCloseable {
         }
         lastSeq = lastReceipt.await() + lastSize - 1;
         lastReceipt = null;
+        countStored();
+    }
+
+    private void countStored() {
+        while (!uncounted.isEmpty() && counted < batches()) {
+            progress.stored(uncounted.remove());
+            counted++;
+        }
     }
 
     /** A stream does not know an open producer after a restore to before its first batch. */
@@ -197,6 +214,7 @@ final class Lane implements AutoCloseable {
 
     @Override
     public void close() {
+        countStored();
         try {
             producer.close(Duration.ZERO);
         } catch (LedgerException inDoubt) {

@@ -50,6 +50,9 @@ public final class LedgerSinkConnector extends SinkConnector {
         if (parsed.exactlyOnce) {
             try (Topics topics = askKafka.apply(parsed)) {
                 topics.ping();
+                parsed.countPartitions(topics);
+            } catch (Settings.Refused e) {
+                throw e;
             } catch (KafkaException e) {
                 throw new Settings.Refused(SinkSettings.BROKERS, Objects.toString(e.getCause(), e.getMessage()));
             }

@@ -8,6 +8,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import org.apache.kafka.clients.producer.RecordMetadata;
 import org.apache.kafka.connect.errors.RetriableException;
 import org.apache.kafka.connect.source.SourceRecord;
 import org.apache.kafka.connect.source.SourceTask;
@@ -31,6 +32,7 @@ public final class LedgerSourceTask extends SourceTask {
     /** The last offset that Connect has got, by source partition. It may not be committed yet. */
     private final Map<Map<String, ?>, Map<String, ?>> returned = new HashMap<>();
 
+    private final Progress progress = new Progress();
     private SourceSettings settings;
     private int index;
     private int count;
@@ -53,6 +55,14 @@ public final class LedgerSourceTask extends SourceTask {
         settings = new SourceSettings(given);
         index = Integer.parseInt(given.get(INDEX));
         count = Integer.parseInt(given.get(COUNT));
+        progress.publish(context);
+    }
+
+    @Override
+    public void commitRecord(SourceRecord message, RecordMetadata stored) {
+        if (stored != null) { // otherwise a transform has dropped it
+            progress.stored(1);
+        }
     }
 
     @Override
@@ -111,17 +121,18 @@ public final class LedgerSourceTask extends SourceTask {
         upkeepAt = System.nanoTime();
     }
 
-    /** Asks each tail in turn, and waits only if none has records. */
+    /** Gathers from each tail in turn, and waits only if none has records. */
     private List<SourceRecord> read() {
         if (tails.isEmpty()) {
             Failures.pause();
             return List.of();
         }
-        List<SourceRecord> messages = List.of();
-        for (int asked = 0; asked <= tails.size() && messages.isEmpty(); asked++) {
-            Duration wait = tails.size() == 1 ? Failures.PAUSE : WAIT_OF_SEVERAL;
-            turn = (turn + 1) % tails.size();
-            messages = tails.get(turn).poll(asked < tails.size() ? Duration.ZERO : wait);
+        List<SourceRecord> messages = new ArrayList<>();
+        for (int asked = 0; asked < tails.size() && messages.size() < Tail.MESSAGES_MAX; asked++) {
+            messages.addAll(nextTail().poll(Duration.ZERO));
+        }
+        if (messages.isEmpty()) {
+            messages.addAll(nextTail().poll(tails.size() == 1 ? Failures.PAUSE : WAIT_OF_SEVERAL));
         }
         if (messages.isEmpty()) {
             return messages;
@@ -130,9 +141,13 @@ public final class LedgerSourceTask extends SourceTask {
         if (!ledger.open(settings.stream).schema().equals(stream.schema())) {
             throw new RetriableException("its schema has changed");
         }
-        SourceRecord last = messages.get(messages.size() - 1);
-        returned.put(last.sourcePartition(), last.sourceOffset());
+        messages.forEach(message -> returned.put(message.sourcePartition(), message.sourceOffset()));
         return messages;
+    }
+
+    private Tail nextTail() {
+        turn = (turn + 1) % tails.size();
+        return tails.get(turn);
     }
 
     /** Connect calls it on the thread that polls. */

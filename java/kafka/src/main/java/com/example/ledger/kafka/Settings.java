@@ -31,6 +31,12 @@ abstract class Settings {
     /** Connect's REST call waits for a validation. */
     static final Duration VALIDATION_TIMEOUT = Duration.ofSeconds(30);
 
+    static final String TASKS = "tasks.max";
+    /** What a server allows for a principal. */
+    private static final int CONNECTIONS_MAX = 256;
+    /** So many producers and readers share a connection. */
+    private static final int USERS_PER_CONNECTION = 256;
+
     final AbstractConfig values;
     final String connector;
     final String stream;
@@ -77,12 +83,29 @@ abstract class Settings {
     /** Throws a {@link Refused} unless the stream suits these settings. */
     abstract void check(Ledger ledger);
 
+    /** Returns the number of tasks. Connect itself refuses one that is malformed. */
+    final int tasks() {
+        String text = Objects.toString(values.originals().get(TASKS), "").strip();
+        return text.matches("[1-9]\\d{0,8}") ? Integer.parseInt(text) : 1;
+    }
+
+    /** Refuses tasks that would wait for each other's connections, if each has so many producers or readers. */
+    final void checkConnections(long users) {
+        long needed = tasks() * (users / USERS_PER_CONNECTION + 1);
+        if (needed > CONNECTIONS_MAX) {
+            throw new Refused(TASKS, "the tasks need " + needed + " connections, and a server allows " + CONNECTIONS_MAX
+                    + " for a principal. Use fewer tasks, or several connectors with different principals");
+        }
+    }
+
     final Ledger connect() {
         return connect(new ClientOptions());
     }
 
     private Ledger connect(ClientOptions defaults) {
-        ClientOptions options = defaults.token(values.getPassword(TOKEN).value());
+        ClientOptions options = defaults.token(values.getPassword(TOKEN).value())
+                .ownConnections(0) // all tasks together have the connections of one principal
+                .connectOnce(); // a task retries by itself, and can be stopped meanwhile
         String trust = values.getString(TRUST);
         try {
             options = trust.isEmpty() ? options : options.trust(Path.of(trust));

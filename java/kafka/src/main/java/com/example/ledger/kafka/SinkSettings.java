@@ -12,13 +12,16 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.regex.PatternSyntaxException;
 import java.util.stream.Stream;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.config.ConfigDef;
 import org.apache.kafka.common.config.ConfigDef.Importance;
+import org.apache.kafka.connect.sink.SinkRecord;
 
 /** The settings of the sink, and what they demand of the stream. */
 final class SinkSettings extends Settings {
@@ -32,6 +35,9 @@ final class SinkSettings extends Settings {
     static final String KAFKA = "ledger.kafka.";
     static final String BROKERS = KAFKA + "bootstrap.servers";
     static final String ISOLATION = "consumer.override.isolation.level";
+    static final String WORKER_ISOLATION = KAFKA + "isolation.level";
+    /** The most pairs of a Kafka and a Ledger partition in a task. Each has a producer, with a thread. */
+    private static final int TASK_LANES_MAX = 4096;
 
     private static final String RESET = "consumer.override.auto.offset.reset";
     private static final String EXACTLY_ONCE = "exactly-once";
@@ -56,18 +62,17 @@ final class SinkSettings extends Settings {
     private final Map<String, String> namesInMessages = new HashMap<>(); // by the stream's field
     private final Map<String, Integer> numbers = new HashMap<>();
     private final Map<TopicPartition, Start> starts = new HashMap<>();
+    private long kafkaPartitions; // 0 unless a validation has counted them
 
     SinkSettings(Map<String, String> given) {
         super(definition(), given);
+        Workers.require("3.6", SinkRecord.class, "originalKafkaOffset");
         refuseUnknown(definition(), given.keySet().stream().filter(name -> !name.startsWith(KAFKA)).toList());
         exactlyOnce = values.getString(DELIVERY).equals(EXACTLY_ONCE);
         offsetField = exactlyOnce ? values.getString(OFFSET_FIELD) : "";
         ignored = Set.copyOf(values.getList(IGNORED_FIELDS));
         optional = Set.copyOf(values.getList(OPTIONAL_FIELDS));
-        isolation = given.get(ISOLATION);
-        if (isolation == null) {
-            throw new Refused(ISOLATION, "set it to read_committed, or Connect delivers aborted transactions too");
-        }
+        isolation = isolationOf(given);
         parseRenamings();
         if (!exactlyOnce) {
             refuseUnused(given.keySet());
@@ -106,9 +111,26 @@ final class SinkSettings extends Settings {
                         "The fields that may be null or missing, and are then stored as 0 or none. * stands for all.");
     }
 
+    /** A task cannot see the worker's own setting, so the operator states it where overrides are forbidden. */
+    private static String isolationOf(Map<String, String> given) {
+        if (given.get(ISOLATION) != null) {
+            return given.get(ISOLATION);
+        }
+        String stated = given.get(WORKER_ISOLATION);
+        if (stated == null) {
+            throw new Refused(ISOLATION, "set it to read_committed, or Connect delivers aborted transactions too. If "
+                    + "the worker has consumer.isolation.level, repeat its value in " + WORKER_ISOLATION + " instead");
+        }
+        if (!List.of("read_committed", "read_uncommitted").contains(stated)) {
+            throw new Refused(WORKER_ISOLATION, "it is read_committed or read_uncommitted, as in the worker");
+        }
+        return stated;
+    }
+
     private void refuseUnused(Set<String> names) {
         for (String name : names) {
-            if (name.startsWith(KAFKA) || List.of(OFFSET_FIELD, TOPIC_NUMBERS, START_OFFSETS).contains(name)) {
+            boolean isForClients = name.startsWith(KAFKA) && !name.equals(WORKER_ISOLATION);
+            if (isForClients || List.of(OFFSET_FIELD, TOPIC_NUMBERS, START_OFFSETS).contains(name)) {
                 throw new Refused(name, "only exactly-once delivery uses it");
             }
         }
@@ -169,6 +191,40 @@ final class SinkSettings extends Settings {
         return m;
     }
 
+    boolean hasNumber(String topic) {
+        return numbers.containsKey(topic);
+    }
+
+    /** Lets {@link #check(Ledger)} know the size of the topics. A number may be that of a topic that is not read. */
+    void countPartitions(Topics topics) {
+        String listed = Objects.toString(values.originals().get("topics"), "").strip();
+        String pattern = Objects.toString(values.originals().get("topics.regex"), "").strip();
+        List<String> names = List.of(listed.split("\\s*,\\s*", -1));
+        try {
+            kafkaPartitions = numbers.keySet().stream().filter(topic -> names.contains(topic) || topic.matches(pattern))
+                    .mapToLong(topic -> partitionsOf(topics, topic)).sum();
+        } catch (PatternSyntaxException e) {
+            throw new Refused("topics.regex", e.getMessage());
+        }
+    }
+
+    private static int partitionsOf(Topics topics, String topic) {
+        int count = topics.partitions(topic);
+        if (count > Origins.PARTITION_MAX + 1) {
+            throw new Refused(DELIVERY, "the topic " + topic + " has more than " + (Origins.PARTITION_MAX + 1)
+                    + " partitions. It needs " + AT_LEAST_ONCE);
+        }
+        return count;
+    }
+
+    /** Refuses a task with so many partitions of Kafka, and of the stream. */
+    void checkLanes(long assigned, int members) {
+        if (assigned * members > TASK_LANES_MAX) {
+            throw new Refused(TASKS, "a task has " + assigned + " Kafka partitions, and can store at most "
+                    + TASK_LANES_MAX / members + " in " + stream + ". Use more tasks");
+        }
+    }
+
     int numberOf(String topic) {
         Integer number = numbers.get(topic);
         if (number == null) {
@@ -200,6 +256,9 @@ final class SinkSettings extends Settings {
     void check(Ledger ledger) {
         LedgerStream<?> opened = ledger.open(stream);
         check(opened);
+        int members = Math.max(1, opened.partitions());
+        checkLanes((kafkaPartitions + tasks() - 1) / tasks(), members);
+        checkConnections(exactlyOnce ? kafkaPartitions / tasks() * members : members);
         // Only opening a producer shows whether the token may append.
         Members.of(opened).get(0).producer("kafka-validation", new ProducerOptions().takeover()).close();
     }

@@ -11,6 +11,7 @@ import java.util.Map;
 import java.util.regex.Pattern;
 import org.apache.kafka.common.config.ConfigDef;
 import org.apache.kafka.common.config.ConfigDef.Importance;
+import org.apache.kafka.connect.source.SourceConnector;
 
 /** The settings of the source, and what they demand of the stream. */
 final class SourceSettings extends Settings {
@@ -27,6 +28,7 @@ final class SourceSettings extends Settings {
 
     SourceSettings(Map<String, String> given) {
         super(definition(), given);
+        Workers.require("3.3", SourceConnector.class, "exactlyOnceSupport");
         refuseUnknown(definition(), given.keySet());
         topic = values.getString(TOPIC);
         if (!TOPIC_NAME.matcher(topic).matches()) {
@@ -50,6 +52,7 @@ final class SourceSettings extends Settings {
     void check(Ledger ledger) {
         LedgerStream<?> opened = ledger.open(stream);
         check(opened);
+        checkConnections(opened.partitions() / tasks());
         try {
             Members.of(opened).get(0).position(consumer).get();
         } catch (LedgerException e) {

@@ -20,8 +20,8 @@ import org.apache.kafka.connect.source.SourceRecord;
 
 /** Follows a plain stream or one partition for the source, and moves its consumer behind Kafka's commits. */
 final class Tail implements AutoCloseable {
-    /** The most messages of one poll, which is usually one transaction. */
-    private static final int MESSAGES_MAX = 8192;
+    /** A poll, which is usually one transaction, stops gathering at so many messages. */
+    static final int MESSAGES_MAX = 8192;
 
     final Map<String, String> partition;
 
@@ -35,6 +35,7 @@ final class Tail implements AutoCloseable {
     private int taken; // records of the batch
     private long next; // the sequence number after those
     private long held; // the consumer's position
+    private RuntimeException failure; // which follows the messages that were returned
 
     /** Continues after an offset, or with null begins at the oldest record. */
     Tail(SourceSettings settings, LedgerStream<?> member, Map<String, ?> offset) {
@@ -68,23 +69,31 @@ final class Tail implements AutoCloseable {
         }
     }
 
-    /** Returns the next messages, which may be none. */
+    /** Returns the messages that are waiting. The limit is for the first, so there may be none. */
     List<SourceRecord> poll(Duration limit) {
-        if (taken == batch.size()) {
-            try {
-                batch = reader.poll(limit);
-            } catch (RuntimeException e) {
-                throw explained(e);
-            }
-            taken = 0;
-        }
         List<SourceRecord> messages = new ArrayList<>();
-        while (taken < batch.size() && messages.size() < MESSAGES_MAX) {
-            messages.add(message(taken));
-            next = batch.seq(taken) + 1;
-            taken++;
+        try {
+            while (failure == null && messages.size() < MESSAGES_MAX
+                    && hasRecord(messages.isEmpty() ? limit : Duration.ZERO)) {
+                messages.add(message(taken));
+                next = batch.seq(taken) + 1;
+                taken++;
+            }
+        } catch (RuntimeException e) {
+            failure = explained(e); // its remedy would skip the gathered messages, so they go first
+        }
+        if (failure != null && messages.isEmpty()) {
+            throw failure;
         }
         return messages;
+    }
+
+    private boolean hasRecord(Duration limit) {
+        if (taken == batch.size()) {
+            batch = reader.poll(limit);
+            taken = 0;
+        }
+        return taken < batch.size();
     }
 
     private SourceRecord message(int record) {

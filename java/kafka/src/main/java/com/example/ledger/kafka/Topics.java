@@ -12,6 +12,9 @@ interface Topics extends AutoCloseable {
     /** Returns what tells a topic from an earlier one of the same name. */
     String id(String topic);
 
+    /** Returns the number of partitions, or 0 if that is unknown, as for a topic that does not exist yet. */
+    int partitions(String topic);
+
     /** Returns the first offset that Kafka's retention has kept. */
     long firstOffset(TopicPartition partition);
 

@@ -27,6 +27,11 @@ class FrozenSinkTest {
 
     private record Topic(String id) implements Topics {
         @Override
+        public int partitions(String topic) {
+            return 0;
+        }
+
+        @Override
         public void ping() {}
 
         @Override
@@ -71,7 +76,7 @@ class FrozenSinkTest {
     }
 
     private static void assertContinues(SinkSettings settings, Topic topic) {
-        try (Destination destination = new Destination(settings, null)) {
+        try (Destination destination = new Destination(settings, null, new Progress())) {
             for (int partition = 0; partition < ENDS.size(); partition++) {
                 try (Feed feed = new Feed(settings, topic, destination, new TopicPartition("fills", partition))) {
                     assertEquals(ENDS.get(partition), feed.next(), "partition " + partition);

@@ -137,7 +137,7 @@ final class Server {
 
     /** Opens a further client, which the caller closes. */
     Ledger connect() {
-        return Ledger.connect(location, new ClientOptions().token(TOKEN));
+        return Ledger.connect(location, new ClientOptions().token(TOKEN).connectOnce());
     }
 
     /** Returns the settings for a stream, and further ones that are written as NAME=VALUE. */

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import java.util.List;
 import java.util.Map;
 import java.util.ServiceLoader;
+import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.config.ConfigDef;
 import org.apache.kafka.connect.connector.Connector;
 import org.apache.kafka.connect.sink.SinkConnector;
@@ -66,6 +67,36 @@ class SettingsTest extends WithSink {
         Map<String, String> atLeastOnce = settings("ledger.delivery=at-least-once");
         atLeastOnce.remove(SinkSettings.ISOLATION);
         assertContains("set it to read_committed", problems(new LedgerSinkConnector(), atLeastOnce));
+    }
+
+    @Test
+    void workerWithoutOverrides() throws Exception {
+        create("");
+        Connector connector = new LedgerSinkConnector(unused -> kafka);
+        for (Map<String, String> settings : List.of(settings(), settings("ledger.delivery=at-least-once"))) {
+            settings.remove(SinkSettings.ISOLATION);
+            settings.put(SinkSettings.WORKER_ISOLATION, "read_committed");
+            assertEquals("", problems(connector, settings));
+            settings.put(SinkSettings.WORKER_ISOLATION, "yes");
+            assertContains("as in the worker", problems(connector, settings));
+        }
+    }
+
+    @Test
+    void sizesThatCannotWork() throws Exception {
+        create("--partitions 4 --key n");
+        for (int i = 0; i < 2048; i++) {
+            kafka.log(new TopicPartition("east", i));
+        }
+        assertContains("can store at most 1024", sink());
+        assertContains("at most 1024", sink("topics=", "topics.regex=e.*", "ledger.topic.numbers=east:0"));
+        assertEquals("", sink("topics=west", "ledger.topic.numbers=east:0,west:1"));
+        assertEquals("", sink("tasks.max=2"));
+        assertContains("need 300 connections", sink("tasks.max=300"));
+        assertContains("need 300 connections", source("fills", "tasks.max=300"));
+        kafka.log(new TopicPartition("east", 2048));
+        assertContains("more than 2048 partitions", sink("tasks.max=8"));
+        assertStops("needs Kafka Connect 9.9", () -> Workers.require("9.9", SinkConnector.class, "later"));
     }
 
     @Test

@@ -46,6 +46,11 @@ final class SimulatedKafka implements Topics {
     public void ping() {}
 
     @Override
+    public int partitions(String topic) {
+        return (int) logs.keySet().stream().filter(partition -> partition.topic().equals(topic)).count();
+    }
+
+    @Override
     public String id(String topic) {
         return ids.computeIfAbsent(topic, unused -> UUID.randomUUID().toString());
     }

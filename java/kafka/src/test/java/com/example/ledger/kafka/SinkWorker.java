@@ -24,6 +24,7 @@ final class SinkWorker implements AutoCloseable {
 
     /** The messages that were delivered. */
     int delivered;
+    final PublishedMetrics metrics = new PublishedMetrics();
 
     private final SimulatedKafka kafka;
     private final SinkTask task;
@@ -37,6 +38,9 @@ final class SinkWorker implements AutoCloseable {
                 ? new ExactlyOnceSinkTask(unused -> kafka)
                 : new AtLeastOnceSinkTask();
         InvocationHandler context = (proxy, method, args) -> {
+            if (method.getName().equals("pluginMetrics")) {
+                return metrics.as(method.getReturnType());
+            }
             if (method.getName().equals("offset")) {
                 seeks.put((TopicPartition) args[0], (Long) args[1]);
             }

@@ -2,6 +2,7 @@ package com.example.ledger.kafka;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Proxy;
@@ -11,6 +12,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import org.apache.kafka.clients.producer.RecordMetadata;
 import org.apache.kafka.connect.data.Decimal;
 import org.apache.kafka.connect.data.Struct;
 import org.apache.kafka.connect.source.SourceRecord;
@@ -24,6 +26,7 @@ import org.junit.jupiter.api.Test;
 class SourceTest extends WithServer {
     private final Map<Map<String, ?>, Map<String, ?>> committed = new HashMap<>();
     private final List<SourceTask> tasks = new ArrayList<>();
+    private final PublishedMetrics metrics = new PublishedMetrics();
     private long appended;
     private int lookups; // of committed offsets
 
@@ -49,6 +52,9 @@ class SourceTest extends WithServer {
         LedgerSourceConnector connector = new LedgerSourceConnector();
         connector.start(settings);
         InvocationHandler context = (proxy, method, args) -> {
+            if (method.getName().equals("pluginMetrics")) {
+                return metrics.as(method.getReturnType());
+            }
             if (method.getName().equals("offsetStorageReader")) {
                 return proxy;
             }
@@ -102,6 +108,30 @@ class SourceTest extends WithServer {
         assertEquals(Decimal.schema(2), message.valueSchema().field("px").schema());
         assertEquals(List.of("out", "ACME"), List.of(message.topic(), message.key()));
         assertEquals("fills", message.headers().lastWithName("ledger.stream").value());
+    }
+
+    @Test
+    void gathersWhatIsWaiting() throws Exception {
+        create("--partitions 3 --key n");
+        SourceTask task = task();
+        assertEquals(List.of(), task.poll());
+        for (int i = 0; i < 120; i++) {
+            append(1);
+        }
+        List<SourceRecord> messages = new ArrayList<>();
+        int polls = 0;
+        for (; messages.size() < 120; polls++) {
+            messages.addAll(poll(1, task));
+        }
+        assertTrue(polls <= 12, polls + " polls");
+        assertEquals(range(0, 120), numbers(messages));
+        server.run("alter", "fills", "--partitions 4"); // the task opens each partition again
+        append(30);
+        assertEquals(range(120, 150), numbers(poll(30, task)));
+
+        task.commitRecord(messages.get(0), new RecordMetadata(null, 0, 0, 0, 0, 0));
+        task.commitRecord(messages.get(1), null);
+        assertEquals(1, metrics.get("records-stored-total"));
     }
 
     @Test
