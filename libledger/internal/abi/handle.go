@@ -35,6 +35,7 @@ type node struct {
 	cancel  context.CancelFunc
 	timeout time.Duration // of calls on a server; 0 is none
 	notes   *notes
+	polled  atomic.Bool // a call has had the timeout 0
 
 	children map[Handle]object // guarded by handles.mu
 }
@@ -57,6 +58,9 @@ func (n *node) call() (context.Context, context.CancelFunc) {
 
 // within returns the context of a call with a timeout, which is none if it is negative.
 func (n *node) within(timeout time.Duration) (context.Context, context.CancelFunc) {
+	if timeout == 0 {
+		n.notePoll()
+	}
 	if timeout < 0 {
 		return n.ctx, func() {}
 	}
@@ -169,11 +173,43 @@ func release(o object) error {
 // Close implements ledger_close.
 func Close(h Handle) error {
 	removed, err := remove(h)
+	if len(removed) == 1 {
+		return release(removed[0])
+	}
 	for _, o := range removed { // first, so that no waiting call has to outlast a producer's flush
 		o.base().cancel()
 	}
-	for _, o := range removed {
-		err = errors.Join(err, release(o))
+	// Siblings close together, so that their waits for a server overlap.
+	for depth := depthMax; depth >= 0; depth-- {
+		var closing sync.WaitGroup
+		failures := make([]error, len(removed))
+		for i, o := range removed {
+			if o.base().depth() == depth {
+				closing.Go(func() { failures[i] = releaseOrRecover(o) })
+			}
+		}
+		closing.Wait()
+		err = errors.Join(err, errors.Join(failures...))
 	}
 	return err
+}
+
+// depthMax is the depth of what is opened through a stream of a store.
+const depthMax = 2
+
+func (n *node) depth() int {
+	if n.parent == nil {
+		return 0
+	}
+	return n.parent.depth() + 1
+}
+
+// releaseOrRecover is release for a goroutine, whose panic would end the host.
+func releaseOrRecover(o object) (err error) {
+	defer func() {
+		if p := recover(); p != nil {
+			err = Recovered(p)
+		}
+	}()
+	return release(o)
 }

@@ -155,6 +155,9 @@ func Next(h Handle, rows Rows, partitions []uint32, timeout time.Duration) (int,
 	if len(rows.Bytes) == 0 {
 		return 0, fmt.Errorf("%w: there is no room for a row", ErrArgument)
 	}
+	if timeout == 0 {
+		r.notePoll()
+	}
 	n, err := r.next(rows.Bytes, partitions, timeout)
 	if err == errEnd {
 		return 0, nil
