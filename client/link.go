@@ -12,6 +12,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"example.com/ledger/internal/descriptors/sockets"
 	"example.com/ledger/internal/remote/framing"
 	"example.com/ledger/wire"
 )
@@ -83,7 +84,7 @@ func (c *Client) connectTo(ctx context.Context, at endpoint) (*link, error) {
 	}
 	ctx, stop := context.WithTimeout(ctx, timeout)
 	defer stop()
-	conn, err := c.o.Dial(ctx, at.network, at.address)
+	conn, err := sockets.Open(func() (net.Conn, error) { return c.o.Dial(ctx, at.network, at.address) })
 	if err != nil {
 		return nil, fmt.Errorf("ledger: %w", err)
 	}

@@ -12,6 +12,7 @@ import (
 
 	"example.com/ledger/cluster/internal/raftlog"
 	"example.com/ledger/cluster/internal/state"
+	"example.com/ledger/internal/descriptors"
 	"example.com/ledger/internal/disk"
 	"example.com/ledger/partition"
 	"example.com/ledger/segment"
@@ -107,12 +108,12 @@ func copyFile(from, to string) error {
 	if _, sealed := segment.ParseName(filepath.Base(from)); sealed && os.Link(from, to) == nil {
 		return nil
 	}
-	r, err := os.Open(from)
+	r, err := descriptors.OpenFile(from, os.O_RDONLY, 0)
 	if err != nil {
 		return err
 	}
 	defer func() { _ = r.Close() }()
-	w, err := os.OpenFile(to, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o640)
+	w, err := descriptors.OpenFile(to, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o640)
 	if err != nil {
 		return err
 	}

@@ -15,6 +15,7 @@ import (
 	"sync"
 	"time"
 
+	"example.com/ledger/internal/descriptors/sockets"
 	"example.com/ledger/internal/disk"
 	"example.com/ledger/stream"
 	"example.com/ledger/wire"
@@ -105,7 +106,7 @@ type server struct {
 func (v *server) run() {
 	for {
 		v.slots <- struct{}{}
-		c, err := v.listener.AcceptUnix()
+		c, err := sockets.Open(v.listener.AcceptUnix)
 		if errors.Is(err, net.ErrClosed) {
 			return
 		}

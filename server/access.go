@@ -14,6 +14,7 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"example.com/ledger/internal/descriptors"
 	"example.com/ledger/internal/remote/secret"
 	"example.com/ledger/partition"
 	"example.com/ledger/wire"
@@ -203,7 +204,7 @@ func SaveToken(path, token string) error {
 	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
 		return fmt.Errorf("ledger: %w", err)
 	}
-	f, err := os.CreateTemp(filepath.Dir(path), ".token-*") // mode 0600
+	f, err := descriptors.CreateTemp(filepath.Dir(path), ".token-*") // mode 0600
 	if err != nil {
 		return fmt.Errorf("ledger: %w", err)
 	}

@@ -13,6 +13,7 @@ import (
 	"golang.org/x/sync/semaphore"
 
 	"example.com/ledger/internal/descriptors"
+	"example.com/ledger/internal/descriptors/sockets"
 	"example.com/ledger/wire"
 )
 
@@ -121,7 +122,7 @@ func (s *Server) Serve(l net.Listener) error {
 	s.mu.Unlock()
 	delay := time.Duration(0)
 	for {
-		c, err := l.Accept()
+		c, err := sockets.Open(l.Accept)
 		switch {
 		case err == nil:
 			delay = 0

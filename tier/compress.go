@@ -9,6 +9,7 @@ import (
 	"io"
 	"os"
 
+	"example.com/ledger/internal/descriptors"
 	"example.com/ledger/internal/disk"
 	"example.com/ledger/schema"
 	"example.com/ledger/segment"
@@ -30,7 +31,7 @@ type spool struct {
 }
 
 func newSpool() (spool, error) {
-	f, err := os.CreateTemp("", "ledger-upload-")
+	f, err := descriptors.CreateTemp("", "ledger-upload-")
 	if err != nil {
 		return spool{}, fmt.Errorf("compression needs a temporary file: %w", err)
 	}

@@ -10,6 +10,8 @@ import (
 	"strings"
 
 	"golang.org/x/sys/unix"
+
+	"example.com/ledger/internal/descriptors"
 )
 
 // readHead reads the beginning of a regular file in the locked directory, in half the time that an
@@ -83,6 +85,7 @@ func appendEntries(entries []Entry, b []byte) (_ []Entry, ok bool) {
 
 // within calls f with the directory's descriptor, which stays open meanwhile.
 func (l *dirLock) within(f func(fd int)) error {
+	descriptors.Reserve() // f opens a file
 	raw, err := l.d.SyscallConn()
 	if err != nil {
 		return err

@@ -7,6 +7,8 @@ import (
 	"io/fs"
 	"os"
 	"syscall"
+
+	"example.com/ledger/internal/descriptors"
 )
 
 // OS returns the file system of the host. Interrupted calls are made again;
@@ -69,7 +71,7 @@ func emptied(f *osFile) (File, error) {
 }
 
 func openRegular(path string, flag int) (*osFile, error) {
-	f, err := os.OpenFile(path, flag|openNoWait, 0o640)
+	f, err := descriptors.OpenFile(path, flag|openNoWait, 0o640)
 	if err != nil {
 		return nil, Classify(whyNotOpen(path, flag, err))
 	}

@@ -8,6 +8,8 @@ import (
 	"syscall"
 
 	"golang.org/x/sys/unix"
+
+	"example.com/ledger/internal/descriptors"
 )
 
 const (
@@ -34,7 +36,7 @@ func uninterrupted(f func() error) error {
 
 // openDir opens a directory; anything else is ENOTDIR.
 func openDir(path string) (*os.File, error) {
-	return os.OpenFile(path, os.O_RDONLY|unix.O_DIRECTORY|openNoWait, 0)
+	return descriptors.OpenFile(path, os.O_RDONLY|unix.O_DIRECTORY|openNoWait, 0)
 }
 
 func (osFS) prepareSync(dir string) (dirSync, error) {

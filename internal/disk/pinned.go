@@ -10,6 +10,8 @@ import (
 	"slices"
 	"sync"
 	"sync/atomic"
+
+	"example.com/ledger/internal/descriptors"
 )
 
 // ErrMoved: the directory at a path is another one than the one that was locked.
@@ -80,6 +82,7 @@ type pinnedFS struct {
 
 // open opens the directory at the path, if it is still the one that was pinned.
 func (p *pinnedFS) open() (*os.Root, error) {
+	descriptors.Reserve()
 	root, err := os.OpenRoot(p.abs)
 	if err != nil {
 		return nil, Classify(err)
@@ -144,7 +147,7 @@ func (p *pinnedFS) openFile(path string, flag int) (File, error) {
 				return &fs.PathError{Op: "open", Path: path, Err: errNotRegular}
 			}
 		}
-		f, err := root.OpenFile(name, flag|openNoWait, 0o640)
+		f, err := descriptors.Open(func() (*os.File, error) { return root.OpenFile(name, flag|openNoWait, 0o640) })
 		if err != nil {
 			return whyNotIn(root, name, err)
 		}
@@ -246,7 +249,7 @@ func (p *pinnedFS) Stat(path string) (e Entry, err error) {
 
 func (p *pinnedFS) ReadDir(path string) (entries []Entry, err error) {
 	ok, err := p.within(path, func(root *os.Root, name string) error {
-		d, err := root.Open(name)
+		d, err := descriptors.Open(func() (*os.File, error) { return root.Open(name) })
 		if err != nil {
 			return err
 		}

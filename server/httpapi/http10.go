@@ -11,6 +11,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"example.com/ledger/internal/descriptors"
 )
 
 // HTTP/1.0, which nginx speaks to its upstreams by default, has neither chunks nor trailers: a body
@@ -61,7 +63,7 @@ func (c *call) hold() (bool, error) {
 func (c *call) spill() bool {
 	s, n := c.held, int64(c.buf.Len())
 	if s.file == nil {
-		f, err := os.CreateTemp("", "ledger-response-")
+		f, err := descriptors.CreateTemp("", "ledger-response-")
 		if err != nil {
 			return false
 		}

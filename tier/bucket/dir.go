@@ -15,6 +15,7 @@ import (
 	"strings"
 	"syscall"
 
+	"example.com/ledger/internal/descriptors"
 	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/wait"
 )
@@ -179,7 +180,7 @@ func (d *Dir) get(ctx context.Context, key string, off, n int64) ([]byte, error)
 	if err != nil {
 		return nil, err
 	}
-	f, err := os.Open(path)
+	f, err := descriptors.OpenFile(path, os.O_RDONLY, 0)
 	if err != nil {
 		return nil, err
 	}
@@ -206,7 +207,7 @@ func (d *Dir) head(ctx context.Context, key string) (o Object, err error) {
 	if err != nil {
 		return o, err
 	}
-	f, err := os.Open(path)
+	f, err := descriptors.OpenFile(path, os.O_RDONLY, 0)
 	if err != nil {
 		return o, err
 	}

@@ -19,6 +19,8 @@ import (
 	"github.com/minio/minio-go/v7"
 	"github.com/minio/minio-go/v7/pkg/credentials"
 	"github.com/minio/minio-go/v7/pkg/encrypt"
+
+	"example.com/ledger/internal/descriptors/sockets"
 )
 
 // Times after which a request is given up. What goes on moving is never cut.
@@ -52,7 +54,10 @@ func openS3(name, prefix string, o Options) (*S3, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrSettings, err)
 	}
-	base.DialContext = (&net.Dialer{Timeout: connectTimeout, KeepAlive: 15 * time.Second}).DialContext
+	dialer := &net.Dialer{Timeout: connectTimeout, KeepAlive: 15 * time.Second}
+	base.DialContext = func(ctx context.Context, network, address string) (net.Conn, error) {
+		return sockets.Open(func() (net.Conn, error) { return dialer.DialContext(ctx, network, address) })
+	}
 	base.ResponseHeaderTimeout = answerTimeout
 	base.MaxIdleConnsPerHost = 64
 	lookup := minio.BucketLookupAuto

@@ -7,6 +7,7 @@ import (
 	"io"
 	"os"
 
+	"example.com/ledger/internal/descriptors"
 	"example.com/ledger/parquet"
 	"example.com/ledger/stream"
 	"example.com/ledger/tier"
@@ -26,7 +27,7 @@ type file struct {
 
 // withTemp calls f with a temporary file.
 func withTemp(f func(*os.File) error) error {
-	temp, err := os.CreateTemp("", "ledger-*.parquet")
+	temp, err := descriptors.CreateTemp("", "ledger-*.parquet")
 	if err != nil {
 		return err
 	}

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"example.com/ledger/internal/descriptors"
 	"example.com/ledger/internal/format/basefile"
 	"example.com/ledger/internal/metafile"
 	"example.com/ledger/schema"
@@ -46,7 +47,7 @@ func (c *Copy) skipTo(seq uint64) error {
 	if err := c.seal(len(c.rows)); err != nil {
 		return err
 	}
-	file, err := os.Create(filepath.Join(c.dir, "base"))
+	file, err := descriptors.OpenFile(filepath.Join(c.dir, "base"), os.O_RDWR|os.O_CREATE|os.O_TRUNC, 0o600)
 	if err != nil {
 		return err
 	}

@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"time"
 
+	"example.com/ledger/internal/descriptors"
 	"example.com/ledger/internal/metafile"
 	"example.com/ledger/schema"
 	"example.com/ledger/segment"
@@ -118,6 +119,7 @@ func (c *Copy) writeSegment(stored *schema.Schema, rows []byte) error {
 	if err != nil {
 		return err
 	}
+	descriptors.Reserve()
 	return os.WriteFile(filepath.Join(c.dir, segment.Name(h.First)), image, 0o600)
 }
 
@@ -126,6 +128,7 @@ func (c *Copy) write(name string, encode func() ([]byte, error)) error {
 	if err != nil {
 		return err
 	}
+	descriptors.Reserve()
 	return os.WriteFile(filepath.Join(c.dir, name), text, 0o600)
 }
 

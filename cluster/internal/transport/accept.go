@@ -11,12 +11,13 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"example.com/ledger/internal/descriptors"
+	"example.com/ledger/internal/descriptors/sockets"
 )
 
 // accept takes connections until Close.
 func (t *Transport) accept() {
 	for {
-		c, err := t.config.Listener.Accept()
+		c, err := sockets.Open(t.config.Listener.Accept)
 		if err != nil {
 			if t.ctx.Err() != nil || errors.Is(err, net.ErrClosed) {
 				return

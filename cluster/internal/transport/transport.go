@@ -27,6 +27,8 @@ import (
 
 	pb "go.etcd.io/raft/v3/raftpb"
 	"google.golang.org/protobuf/proto"
+
+	"example.com/ledger/internal/descriptors/sockets"
 )
 
 // Why a connection was refused.
@@ -114,7 +116,7 @@ func newTransport(self Identity, config Config) *Transport {
 	if t.config.Dial == nil {
 		t.config.Dial = func(ctx context.Context, address string) (net.Conn, error) {
 			var d net.Dialer
-			return d.DialContext(ctx, "tcp", address)
+			return sockets.Open(func() (net.Conn, error) { return d.DialContext(ctx, "tcp", address) })
 		}
 	}
 	return t

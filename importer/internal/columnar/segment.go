@@ -5,6 +5,7 @@ import (
 	"io"
 	"os"
 
+	"example.com/ledger/internal/descriptors"
 	"example.com/ledger/internal/reading/columns"
 	"example.com/ledger/segment"
 )
@@ -25,7 +26,7 @@ type segmentSource struct {
 
 // OpenSegment reads a segment file that describes itself, as export writes it.
 func OpenSegment(in io.Reader) (_ *Reader, err error) {
-	f, err := os.CreateTemp("", "ledger-import-*.seg")
+	f, err := descriptors.CreateTemp("", "ledger-import-*.seg")
 	if err != nil {
 		return nil, err
 	}

@@ -1,6 +1,10 @@
 package columnar
 
-import "os"
+import (
+	"os"
+
+	"example.com/ledger/internal/descriptors"
+)
 
 // A TempFile is a temporary file that disappears when it is closed. Where the system allows it, the
 // file has no name, so that it also disappears if the process is killed.
@@ -11,7 +15,7 @@ type TempFile struct {
 
 // NewTempFile creates an empty TempFile.
 func NewTempFile() (*TempFile, error) {
-	f, err := os.CreateTemp("", "ledger-import-*.tmp")
+	f, err := descriptors.CreateTemp("", "ledger-import-*.tmp")
 	if err != nil {
 		return nil, err
 	}

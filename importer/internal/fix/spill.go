@@ -7,6 +7,8 @@ import (
 	"io"
 	"os"
 	"unsafe"
+
+	"example.com/ledger/internal/descriptors"
 )
 
 // A spill keeps the executions of evicted days, with what their reports have said beyond the stream. An import appends
@@ -31,7 +33,7 @@ func bytesOf[T trade | execution](v *T) []byte {
 
 func (s *spill) write(d *tradingDay) error {
 	if s.file == nil {
-		file, err := os.CreateTemp("", "ledger-import-*.tmp")
+		file, err := descriptors.CreateTemp("", "ledger-import-*.tmp")
 		if err != nil {
 			return fmt.Errorf("keep the ExecIDs of earlier days: %w", err)
 		}

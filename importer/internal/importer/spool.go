@@ -7,6 +7,8 @@ import (
 	"slices"
 	"sync"
 	"sync/atomic"
+
+	"example.com/ledger/internal/descriptors"
 )
 
 const (
@@ -102,9 +104,9 @@ func (s *spool) keep(p part, b []byte) bool {
 
 // create makes the file where the stream will need as much room.
 func (s *spool) create() error {
-	f, err := os.CreateTemp(s.dir, ".ledger-import-*.tmp")
+	f, err := descriptors.CreateTemp(s.dir, ".ledger-import-*.tmp")
 	if err != nil {
-		if f, err = os.CreateTemp("", "ledger-import-*.tmp"); err != nil {
+		if f, err = descriptors.CreateTemp("", "ledger-import-*.tmp"); err != nil {
 			return err
 		}
 	}
