@@ -24,22 +24,13 @@ const (
 	smallBatchBytes = 2048
 )
 
-// appends are a stream's unanswered appends. They are answered in order. After a failure
-// the server appends nothing more of the same chain, so that their order holds: when
-// all are answered the client sends those that are left again, under the next chain.
+// appends are a stream's unanswered appends, and the link that carries them.
 type appends struct {
-	mu     sync.Mutex
-	link   *link // that they go over; nil while there is none
+	mu sync.Mutex
+	producerState
+	link   *link // nil while there is none
 	handle uint32
-	queue  []*batch
-	sent   int // the first of queue are with the server
-	kept   int // of these the first are answered, and to be sent again
 	frames int // that the server has not answered
-	chain  uint32
-	broken bool  // one of the chain has failed
-	tries  int   // how often in a row the server could not take the first one
-	pause  bool  // run waits before they are sent again
-	moved  error // the link's node doesn't lead: run goes to another one
 
 	apart        bool      // the caller makes full batches, and keeps few of them in flight: none waits for a group
 	remembered   int       // of the producer's batches, as a server said last: see window
@@ -50,17 +41,6 @@ type appends struct {
 	sparePendings []Pending
 	message       wire.AppendRecords
 	group         wire.AppendGroup
-
-	renew    bool // the server does not know the producer: run calls renewProducer
-	renewals int  // for the first batch of the queue
-
-	base uint64 // the producer's number of the first that may not be appended
-	next uint64 // of the next one to be sent
-	fail error  // final
-
-	// stored is a sole producer's newest number when it last opened a handle. Another instance may have sent those
-	// batches, and a cluster appends a batch even if the one before it is refused. So later ones wait for them.
-	stored uint64
 }
 
 // Append appends a batch of records in the form of docs/format.md, all or nothing, and
@@ -233,64 +213,14 @@ func (s *Stream) finish(i int, first uint64, err error) {
 	if err != nil && p.unknown && !errors.Is(err, ErrFateUnknown) {
 		err = fmt.Errorf("%w: %w", ErrFateUnknown, err)
 	}
+	if err == nil || p.unknown || errors.Is(err, stream.ErrProducerWindow) {
+		p.pending.number = p.number
+	}
 	p.pending.finish(stream.Seq(first), p.repeated, err)
 	if p.weight > 0 {
 		s.room.Release(p.weight)
 	}
 	p.release()
-}
-
-// failed decides whether an append that the server refused is sent again.
-// appends.mu must be held.
-func (s *Stream) failed(i int, err error) {
-	a := &s.appends
-	p := a.queue[i]
-	p.unknown = p.unknown || errors.Is(err, ErrFateUnknown)
-	elsewhere := errors.Is(err, wire.ErrNotLeader) && len(s.client.endpoints) > 1
-	if elsewhere {
-		a.moved = err
-	}
-	untouched := elsewhere || errors.Is(err, wire.ErrAborted) || errors.Is(err, wire.ErrShutdown) ||
-		errors.Is(err, stream.ErrClosed)
-	var e *wire.Error
-	later := errors.As(err, &e) && e.Retry
-	wentBack := a.lostBatches(err)
-	if wentBack {
-		err = fmt.Errorf("%w: %w", errWentBack, err)
-	}
-	switch repeats := p.keyRefusal(err); {
-	case repeats != nil: // no attempt has stored it, and the next batch takes its number
-		p.unknown = false
-		s.finish(i, 0, repeats)
-	case untouched:
-		a.pause = a.pause || !errors.Is(err, wire.ErrAborted)
-		a.kept++
-	case errors.Is(err, ErrFateUnknown) || p.unknown && later:
-		a.pause = true
-		a.kept++
-	case errors.Is(err, stream.ErrProducerUnknown) && s.renewable(), wentBack && !s.ordered && s.renewable():
-		a.pause, a.renew = true, true
-		a.renewals++
-		a.kept++
-	case errors.Is(err, stream.ErrProducerWindow): // it is there, but where is forgotten
-		a.base++
-		a.tries = 0 // hundreds may follow, each in a round of its own
-		p.unknown = false
-		s.finish(i, 0, err)
-	case refusedAfterLookup(err):
-		p.unknown = p.unknown && p.shifted
-		if errors.Is(err, stream.ErrProducer) { // the number is in use, so the next one was valid
-			for _, next := range a.queue[i+1:] {
-				next.shifted = next.given
-			}
-		}
-		s.refused(i, err)
-	default:
-		if p.unknown || errors.Is(err, wire.ErrFenced) { // if its number may be used, nothing can follow it
-			a.fail = err
-		}
-		s.refused(i, err)
-	}
 }
 
 // refused ends an append that is not sent again. appends.mu must be held.
@@ -323,9 +253,6 @@ func (s *Stream) lost(l *link) {
 
 // detach gives up on the link. Appends that it left unanswered may have been appended. mu must be held.
 func (a *appends) detach() {
-	for _, p := range a.queue[a.kept:a.sent] {
-		p.unknown = true
-	}
-	a.link, a.sent, a.kept, a.broken = nil, 0, 0, false
-	a.frames = 0
+	a.disconnect()
+	a.link, a.frames = nil, 0
 }

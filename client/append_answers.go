@@ -1,7 +1,6 @@
 package client
 
 import (
-	"errors"
 	"fmt"
 	"time"
 
@@ -45,12 +44,8 @@ func (r answers) receive(l *link, h wire.Header, body []byte) (bool, error) {
 	for _, o := range outcomes {
 		s.apply(o)
 	}
-	if a.broken && a.kept == a.sent { // all of the chain are answered
-		a.broken, a.sent, a.kept, a.next = false, 0, 0, a.base
-		a.chain++
-		if a.pause || a.fail != nil {
-			s.awaken()
-		}
+	if a.mend(a.window()) && (a.pause || a.fail != nil) {
+		s.awaken()
 	}
 	if s.send() {
 		l.out.Kick()
@@ -76,7 +71,7 @@ func decodeOutcomes(scratch []wire.Outcome, h wire.Header, body []byte) (_ []wir
 }
 
 // batchesOf returns how many of the oldest unanswered batches were sent with a request. mu must be held.
-func (a *appends) batchesOf(request uint64) (n uint32) {
+func (a *producerState) batchesOf(request uint64) (n uint32) {
 	for _, p := range a.queue[a.kept:a.sent] {
 		if p.request != request {
 			break
@@ -87,7 +82,7 @@ func (a *appends) batchesOf(request uint64) (n uint32) {
 }
 
 // expects reports whether outcomes are those of so many batches, none of them stored after one that has failed.
-func (a *appends) expects(outcomes []wire.Outcome, batches uint32) bool {
+func (a *producerState) expects(outcomes []wire.Outcome, batches uint32) bool {
 	broken, covered := a.broken, uint32(0)
 	for _, o := range outcomes {
 		if broken && o.Error == nil {
@@ -104,16 +99,14 @@ func (s *Stream) apply(o wire.Outcome) {
 	a := &s.appends
 	for range o.Batches {
 		if o.Error != nil {
-			if !a.broken && errors.Is(o.Error, wire.ErrAborted) {
-				a.pause = true // nothing of the chain had failed: the server wants another handle
+			kind := producerKind{s.ordered, s.random, s.declared, len(s.client.endpoints) > 1}
+			if outcome := a.refuse(o.Error, kind); outcome != nil {
+				s.finish(a.kept, 0, outcome)
 			}
-			a.broken = true
-			s.failed(a.kept, o.Error)
 			continue
 		}
 		p := a.queue[a.kept]
-		a.base++
-		a.tries, a.renewals = 0, 0
+		a.acknowledge()
 		p.repeated = o.Repeated
 		s.guarding.noteStored(o.First, p.count)
 		first := o.First

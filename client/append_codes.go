@@ -26,6 +26,9 @@ func (s source) CodesEpoch() (epoch uint64, locked bool) {
 	return l.epoch, false
 }
 
+// SettlesCodes tells codeguard.NewMemory that queued batches may have provisional codes.
+func (source) SettlesCodes() {}
+
 // codesHold reports whether the batch may be sent over a link. appends.mu must be held.
 func (p *batch) codesHold(l *link) bool { return p.verifiedOn == l || p.guard.Holds(l.epoch) }
 
@@ -38,11 +41,12 @@ func (a *appends) awaitsCodes() bool {
 // later batches depend on such a batch, or if another attempt may succeed.
 func (s *Stream) verifyCodes(ctx context.Context, l *link) error {
 	for _, b := range s.appends.unverified(l) {
-		err := b.guard.Verify(ctx, l.epoch, b.rows, s.Learn)
+		var err error
+		b.rows, b.guard, err = b.guard.Settle(ctx, l.epoch, b.rows, s.Learn)
 		if l.broken() { // another link may have answered
 			return errLost
 		}
-		if err := s.settleCodes(b.pending, l, err); err != nil {
+		if err := s.settleCodes(&b, l, err); err != nil {
 			return err
 		}
 	}
@@ -67,15 +71,19 @@ func (a *appends) unverified(l *link) (copies []batch) {
 }
 
 // settleCodes applies the outcome of one batch's verification.
-func (s *Stream) settleCodes(p *Pending, l *link, outcome error) error {
+func (s *Stream) settleCodes(verified *batch, l *link, outcome error) error {
 	a := &s.appends
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	refusal, _ := errors.AsType[*wire.Error](outcome)
-	switch i := a.indexOf(p); {
+	switch i := a.indexOf(verified.pending); {
 	case i < 0: // it was withdrawn
 	case outcome == nil:
-		a.queue[i].verifiedOn = l
+		b := a.queue[i]
+		if b.guard != verified.guard { // its codes were provisional, so no link has had the rows
+			copy(b.rows, verified.rows)
+		}
+		b.guard, b.verifiedOn = verified.guard, l
 	case errors.Is(outcome, ErrFateUnknown), refusal != nil && refusal.Retry:
 		return errLost
 	case s.ordered || a.queue[i].unknown || i < a.sent:

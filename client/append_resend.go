@@ -118,7 +118,7 @@ func (s *Stream) restore(ctx context.Context) error {
 }
 
 // overtaken reports whether the stream has a batch number that this producer has never sent. mu must be held.
-func (a *appends) overtaken() bool {
+func (a *producerState) overtaken() bool {
 	if a.stored < a.base {
 		return false
 	}

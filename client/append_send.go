@@ -23,8 +23,15 @@ const (
 	keptGroupBytes = 256 << 10
 )
 
-// window returns how many batches may be with the server, which must still know each when it comes again.
-func (a *appends) window() int { return min(max(a.remembered, windowLeast), wire.GroupMax) }
+// window returns how many batches may be with the server. If it remembers fewer, a retry learns only that its batch is
+// stored, and not where.
+func (a *appends) window() int {
+	window := min(max(a.remembered, windowLeast), wire.GroupMax)
+	if a.narrowed > 0 {
+		return min(window, a.narrowed+a.settled)
+	}
+	return window
+}
 
 // expireWindow forgets what the response to a group said long ago. It runs after other responses and after an idle
 // time, which keeps the clock out of a busy producer's Send.
@@ -58,9 +65,9 @@ func (s *Stream) send() (sent bool) {
 			break // a grant, another stream's response or the next link continues
 		}
 		for _, p := range batches {
-			p.request, p.given = request, true
+			p.request, p.number, p.given = request, a.next, true
+			a.next++
 		}
-		a.next += uint64(len(batches))
 		a.sent += len(batches)
 		a.frames++
 		sent = true

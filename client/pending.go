@@ -17,6 +17,7 @@ import (
 type Pending struct {
 	s       *Stream
 	first   stream.Seq // set before state
+	number  uint64     // the same; 0 if it is not stored
 	count   uint32
 	state   atomic.Uint32
 	details atomic.Pointer[pendingDetails] // set once, under appends.mu
@@ -137,6 +138,7 @@ type batch struct {
 	shifted  bool // an earlier attempt had a different batch number, and may have been appended under it
 	repeated bool
 	request  uint64
+	number   uint64 // under which it was sent last
 
 	guard      *codeguard.Guard // nil if the caller chose the codes
 	verifiedOn *link

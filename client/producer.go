@@ -21,14 +21,14 @@ var errWentBack = disk.Sentinel("ledger: the stream went back, as after a restor
 	stream.ErrRewound)
 
 // lostBatches reports whether a refusal shows that the stream lacks batches that it has acknowledged. mu must be held.
-func (a *appends) lostBatches(err error) bool {
+func (a *producerState) lostBatches(err error) bool {
 	refusal, ok := errors.AsType[*stream.ProducerError](err)
 	return ok && errors.Is(err, stream.ErrProducerGap) && refusal.Newest+1 < a.base
 }
 
 // certain reports whether none of the queued batches may have been appended by an earlier attempt.
 // mu must be held.
-func (a *appends) certain() bool {
+func (a *producerState) certain() bool {
 	return !slices.ContainsFunc(a.queue, func(p *batch) bool { return p.unknown })
 }
 
@@ -46,11 +46,10 @@ func (s *Stream) chooseProducer() {
 }
 
 // renewable reports whether renewProducer can help if the stream lacks the producer or its last batches.
-// appends.mu must be held.
-func (s *Stream) renewable() bool {
-	a := &s.appends
-	return a.certain() && (s.random && a.renewals < renewalsMax ||
-		s.declared && a.base == 1 && a.renewals < declarationsMax)
+func (a *producerState) renewable(k producerKind) bool {
+	replaceable := k.random && a.renewals < renewalsMax
+	declarable := k.declared && a.base == 1 && a.renewals < declarationsMax
+	return a.certain() && (replaceable || declarable)
 }
 
 // renewProducer replaces a random producer ID that the server does not know, or declares a named one new.

@@ -106,3 +106,14 @@ func (r *receipt) Wait(ctx context.Context) (a store.Appended, err error) {
 	a.Repeated = p.isRepeated() && !r.s.random // as in part.Append
 	return a, err
 }
+
+// Number is store.Pending.Number.
+func (r *receipt) Number() uint64 {
+	p, a := (*Pending)(r), &r.s.appends
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	if p.isFinished() {
+		return p.number
+	}
+	return a.base + uint64(a.indexOf(p))
+}

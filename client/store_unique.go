@@ -90,7 +90,17 @@ func (p *batch) keyRefusal(err error) error {
 // HasOnNote reports whether Warn reaches the user.
 func (b *backend) HasOnNote() bool { return b.client.o.OnNote != nil }
 
-// GoneUntil is unique.GoneUntil at the server.
-func (p *part) GoneUntil(ctx context.Context) (int64, error) {
-	return wirecall.OpGone.Send(ctx, p, wirecall.Request{})
+// SurveyKeys is unique.NewSurvey at the server.
+func (p *part) SurveyKeys(ctx context.Context, fields []string, after int64) (unique.Survey, error) {
+	s, err := wirecall.OpKeys.Send(ctx, p, wirecall.Request{Fields: fields, After: after})
+	if !errors.Is(err, stream.ErrOption) && !errors.Is(err, errors.ErrUnsupported) {
+		return s, err
+	}
+	// An older server saves no keys.
+	s.Before, s.Unsaved = unique.Never, unique.Never
+	s.Gone, err = wirecall.OpGone.Send(ctx, p, wirecall.Request{})
+	if errors.Is(err, errors.ErrUnsupported) { // Guard has warned of this one
+		s.Gone, err = unique.Never, nil
+	}
+	return s, err
 }

@@ -208,10 +208,13 @@ func (a *applier) follow(c command.Command, o state.Outcome) (err error) {
 		a.e.catalog.add(o.Stream.Group()...)
 	case command.Uploaded, command.Expire:
 		a.e.catalog.add(o.Stream)
+	case command.Declare:
+		err = a.e.store.DeclareKeys(o.Stream)
 	case command.Drop:
 		var d state.Dropped
 		if err = json.Unmarshal(c.Body, &d); err == nil {
 			a.e.summarize(o.Stream, d)
+			_ = a.e.store.DeclareKeys(o.Stream) // in case their file was lost; a full disk must not stop the drop
 			err = a.e.store.Drop(o.Stream.Number, d, time.Unix(0, a.state.Clock))
 		}
 		a.e.health.learn(o.Stream, a.e.n.id.Node)

@@ -87,6 +87,7 @@ func (n *Node) producerInfo(ctx context.Context, name string, id stream.Producer
 	err = n.Pin(name, [16]byte{}).look(ctx, func(st *state.Stream) error {
 		newest, b, _ := st.Producer(id)
 		p = stream.ProducerInfo{Newest: newest, First: stream.Seq(b.First), End: stream.Seq(b.End())}
+		p.Forgotten = st.Forgotten(id)
 		return nil
 	})
 	return p, err

@@ -24,6 +24,9 @@ func (m *migration) carry(end uint64, consumers []metafile.Consumer, imports map
 	if err := m.carryTexts(texts); err != nil {
 		return err
 	}
+	if err := m.carryKeys(end); err != nil {
+		return err
+	}
 	if err := m.producers(end); err != nil {
 		return err
 	}

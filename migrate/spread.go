@@ -197,6 +197,9 @@ func (x *spreading) finish(consumers []*spreadConsumer) ([]Report, error) {
 			return reports, fmt.Errorf("%s: %w", t.dest, err)
 		}
 	}
+	if err := x.carryKeys(); err != nil {
+		return reports, err
+	}
 	if err := x.carryConsumers(consumers); err != nil {
 		return reports, err
 	}

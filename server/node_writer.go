@@ -8,6 +8,7 @@ import (
 
 	"example.com/ledger/cluster"
 	"example.com/ledger/internal/access"
+	"example.com/ledger/internal/format/savedkeys"
 	"example.com/ledger/internal/host"
 	"example.com/ledger/store"
 	"example.com/ledger/stream"
@@ -164,6 +165,12 @@ func (w nodeWriter) Term() (uint64, error) {
 func (w nodeWriter) Settle(ctx context.Context) error {
 	_, err := w.NewestBatch(ctx, stream.ProducerID{})
 	return err
+}
+
+func (w nodeWriter) DeclareKeys(ctx context.Context, window savedkeys.Window) error {
+	return w.askLeader(ctx, func(ctx context.Context) error {
+		return cluster.Internal(access.Key{}).DeclareKeys(ctx, w.node, w.h.Name(), window)
+	})
 }
 
 func (w nodeWriter) View() host.WrittenView { return w.h.View }

@@ -29,6 +29,9 @@ func (c *conn) unique(ctx context.Context, m *wire.Unique) (wire.Message, error)
 			p.Leave()
 			err = fmt.Errorf("%w: Unique must come once, before the handle's first append", stream.ErrOption)
 		}
+		if err == nil {
+			p.Announce(ctx, h.writer)
+		}
 		return err
 	})
 	if err != nil {

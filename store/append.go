@@ -8,6 +8,7 @@ import (
 	"sync"
 
 	"example.com/ledger/dictionary"
+	"example.com/ledger/internal/builtin"
 	"example.com/ledger/partition"
 	"example.com/ledger/stream"
 )
@@ -203,6 +204,9 @@ func (s *Stream) InternEntries(ctx context.Context, field string, entries []dict
 	}
 	s.watchGrowth(ctx, field, codes)
 	s.watchLookalikes(field, entries)
+	if text := builtin.Warning(s.Versions(), field, entries, codes); text != "" {
+		s.warn(text)
+	}
 	return codes, nil
 }
 

@@ -111,6 +111,8 @@ type Log interface {
 	BatchMax() int
 	Sync(ctx context.Context) error
 	Producer(ctx context.Context, id stream.ProducerID) (newest uint64, err error)
+	// NewestBatch is Producer with the place of that batch.
+	NewestBatch(ctx context.Context, id stream.ProducerID) (stream.ProducerInfo, error)
 	// OpenPipeline opens a producer, which is anonymous if id is zero.
 	OpenPipeline(ctx context.Context, id stream.ProducerID, o ProducerOptions) (Pipeline, error)
 	Imports(ctx context.Context) ([]byte, error)

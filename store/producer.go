@@ -35,27 +35,29 @@ type ProducerOptions struct {
 	// as in "account,client_order_id". A record whose last field is empty or 0 has no key.
 	//
 	// A batch that repeats a key of its stream or partition is refused with a *DuplicateError. Send returns it, except
-	// that a server reports the keys that other writers have stored since the producer opened: see Pending.Wait.
+	// that a server reports the keys that other writers have stored since the producer opened, and those of
+	// records that retention has dropped: see Pending.Wait.
 	Unique string
 	// Window limits Unique to the records whose ts is less than this before the new record's, or later. 0 means all
 	// that retention has left, which costs a lookup for each batch, and gives a warning once records are gone.
+	// The stream remembers its longest Window, and saves the keys inside it before retention drops their records.
 	Window time.Duration
-	// AllowGaps accepts a batch although records inside its Window were deleted or lost before their keys could be read.
-	// Those keys can then be stored again. Without it, the batch is refused with ErrKeysGone. Without a Window, it only
-	// turns off the warning.
+	// AllowGaps accepts a batch although keys inside its Window were lost. Those can then be stored again. Without it,
+	// the batch is refused with ErrKeysGone. It also turns off the warnings of dropped records.
 	AllowGaps bool
 }
 
 // A Producer appends batches in order and each once, without waiting for one before it sends the next. It
 // numbers them itself, and sends them again after a reconnect or failover. It is safe for concurrent use.
 //
-// The first batch that fails is final: Send and Flush return its error from then on. The stored batches of a name
-// are therefore always the first that it sent, and a program resumes by opening the name again and skipping Newest
-// batches. A crash can take acknowledged batches from a Sealed or Os stream; Newest then goes back with them.
+// The first batch that fails is final: Send and Flush return its error from then on. Only a batch that is refused for a
+// key lets the others continue. A program resumes by opening the name again, and continuing after the record that Last
+// returns. A crash can take acknowledged batches from a Sealed or Os stream; Last and Newest then go back with them.
 type Producer[T any] struct {
 	sender *sender
 	// encode returns values as rows, and the guard of their codes. It may use and replace the buffer.
 	encode func(ctx context.Context, buffer *[]byte, values []T) ([]byte, *codeguard.Guard, error)
+	decode func(context.Context, Records) ([]T, error)
 }
 
 // OpenProducer returns a producer of records in row format.
@@ -77,7 +79,8 @@ func (s *Stream) OpenProducer(ctx context.Context, name string, o ProducerOption
 	asRows := func(_ context.Context, _ *[]byte, rows []byte) ([]byte, *codeguard.Guard, error) {
 		return rows, nil, nil
 	}
-	return &Producer[byte]{sender, asRows}, nil
+	toRows := func(_ context.Context, r Records) ([]byte, error) { return r.AppendRows(nil) }
+	return &Producer[byte]{sender, asRows, toRows}, nil
 }
 
 // OpenProducer is Stream.OpenProducer for values of T.
@@ -86,14 +89,14 @@ func (t Typed[T]) OpenProducer(ctx context.Context, name string, o ProducerOptio
 	if err != nil {
 		return nil, err
 	}
-	return &Producer[T]{sender, t.producerRows}, nil
+	return &Producer[T]{sender, t.producerRows, t.DecodeContext}, nil
 }
 
 func (t Typed[T]) producerRows(ctx context.Context, buffer *[]byte, values []T) ([]byte, *codeguard.Guard, error) {
 	if t.codec == nil {
 		return t.bytes(values), nil, nil
 	}
-	rows, guard, err := t.encode(ctx, (*buffer)[:0], values)
+	rows, guard, err := t.encode(ctx, (*buffer)[:0], values, true)
 	*buffer = rows
 	return rows, guard, err
 }
@@ -116,7 +119,8 @@ func producerID(name string) (id stream.ProducerID) {
 	return id
 }
 
-// Newest returns how many batches the name had stored when the producer was opened.
+// Newest returns how many batches the name had stored when the producer was opened. Refused batches do not count, so
+// skipping as many resumes an input only if none was refused.
 func (p *Producer[T]) Newest() uint64 { return p.sender.newest }
 
 // Send takes the next batch, and waits only while 2,048 batches or, on a server, 8 MiB of large ones are
@@ -148,7 +152,8 @@ func (p *Producer[T]) Append(ctx context.Context, values []T) ([]Appended, error
 // Flush returns when all batches that were sent before are as durable as the stream promises, or with the error of
 // the first that failed. If ctx ends first, the error also wraps ErrFateUnknown, and the producer continues.
 //
-// It also returns, once, each ErrDuplicate and ErrKeysGone that no Pending.Wait has returned.
+// It also returns each ErrDuplicate and ErrKeysGone of those batches that no Wait or Flush had returned when it began.
+// So if goroutines share the producer, only a batch's own Wait confirms it.
 func (p *Producer[T]) Flush(ctx context.Context) error { return p.sender.flush(ctx) }
 
 // Close is Flush with a limit of 10 seconds for a server's answers, and then frees the name. If it returns nil, every
@@ -161,6 +166,20 @@ type Pending struct {
 	index   uint64  // how many batches the producer took before
 	receipt Receipt // nil for an empty batch, and routed for a set
 	refused bool    // for a key, and the sender knows; guarded by its mu
+
+	done chan struct{} // nil until Done is called; guarded by the sender's mu
+}
+
+// Number returns the batch's number among those of the name, from 1. It is 0 for a batch that is known not to be
+// stored, and for an anonymous producer. Until the batch is done, each refusal of an earlier one lowers it.
+//
+// To settle ErrFateUnknown, close the producer and open the name with Takeover. The batch is stored if its Number is
+// from 1 to the new producer's Newest.
+func (p *Pending) Number() uint64 {
+	if r, ok := p.receipt.(interface{ Number() uint64 }); ok && p.sender.name != "" {
+		return r.Number()
+	}
+	return 0
 }
 
 // routed has the receipt of each partition of a set, or nil for one that got no records. It takes the place of a single

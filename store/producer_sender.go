@@ -51,10 +51,16 @@ type sender struct {
 	failure   error // of the earliest batch that is known to have failed
 	failedAt  uint64
 
+	watched  bool // a caller has asked for outcomes without waiting: see watchLocked
+	watching bool
+
 	// Batches that a server has refused for a key.
-	unreported  map[*Pending]*unique.Refusal // to the caller
-	unwithdrawn [][]byte                     // from keys
+	unreported  refusals               // to the caller
+	flushes     map[*refusals]struct{} // what was unreported at some time during each running flush
+	unwithdrawn [][]byte               // from keys
 }
+
+type refusals map[*Pending]*unique.Refusal
 
 func (s *Stream) openSender(ctx context.Context, name string, o ProducerOptions) (*sender, error) {
 	switch {
@@ -68,6 +74,7 @@ func (s *Stream) openSender(ctx context.Context, name string, o ProducerOptions)
 		}
 	}
 	p := &sender{s: s, name: name, options: o, turn: turn{next: make(chan struct{}, 1)}}
+	p.unreported, p.flushes = refusals{}, map[*refusals]struct{}{}
 	keys, err := newUniqueKeys(p)
 	if err != nil {
 		return nil, err
@@ -161,7 +168,7 @@ func (p *sender) settleKnown(from, to uint64) {
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.settled = max(p.settled, from)
+	p.advanceLocked(from)
 }
 
 // refusal returns why no batch can be taken now, or nil.
@@ -218,6 +225,9 @@ func (p *sender) send(ctx context.Context, rows []byte) (*Pending, error) {
 	p.window[p.taken%sendWindow] = pending
 	p.taken++
 	p.room--
+	if p.watched {
+		p.watchLocked()
+	}
 	return pending, nil
 }
 
@@ -278,7 +288,7 @@ func (p *sender) settle(ctx context.Context, n uint64) bool {
 		if !known {
 			return false
 		}
-		p.settled = max(p.settled, oldest.index+1)
+		p.advanceLocked(oldest.index + 1)
 	}
 	return true
 }
@@ -303,11 +313,11 @@ func (p *sender) noteRefusal(pending *Pending, err error) bool {
 	if pending.refused {
 		return true
 	}
-	if p.unreported == nil {
-		p.unreported = make(map[*Pending]*unique.Refusal)
-	}
 	pending.refused = true
 	p.unreported[pending] = r
+	for seen := range p.flushes {
+		(*seen)[pending] = r
+	}
 	p.unwithdrawn = append(p.unwithdrawn, r.Rows)
 	return true
 }
@@ -320,7 +330,7 @@ func (p *sender) withdrawLocked() {
 	}
 }
 
-// report returns the caller's form of a batch's error. If it is a refusal for a key, Flush does not repeat it.
+// report returns the caller's form of a batch's error. If it is a refusal for a key, no later Flush repeats it.
 func (p *sender) report(ctx context.Context, pending *Pending, err error) error {
 	r, ok := errors.AsType[*unique.Refusal](err)
 	if !ok || r.Rows == nil {
@@ -334,22 +344,26 @@ func (p *sender) report(ctx context.Context, pending *Pending, err error) error 
 
 func (p *sender) flush(ctx context.Context) error {
 	p.mu.Lock()
-	taken := p.taken
+	taken, seen := p.taken, maps.Clone(p.unreported)
+	p.flushes[&seen] = struct{}{}
 	p.mu.Unlock()
-	if !p.settle(ctx, taken) {
+	settled := p.settle(ctx, taken)
+	p.mu.Lock()
+	failure := p.failure
+	delete(p.flushes, &seen)
+	p.mu.Unlock()
+	if !settled {
 		return p.named(fmt.Errorf("%w: %w", ErrFateUnknown, ctx.Err()))
 	}
-	p.mu.Lock()
-	failure, refusals := p.failure, p.unreported
-	p.unreported = nil
-	p.mu.Unlock()
-	if len(refusals) == 0 {
+	// A later batch is left to the Flush of whoever has sent it.
+	maps.DeleteFunc(seen, func(pending *Pending, _ *unique.Refusal) bool { return pending.index >= taken })
+	if len(seen) == 0 {
 		return failure
 	}
 	errs := []error{failure}
 	inOrder := func(a, b *Pending) int { return cmp.Compare(a.index, b.index) }
-	for _, pending := range slices.SortedFunc(maps.Keys(refusals), inOrder) {
-		errs = append(errs, p.report(ctx, pending, refusals[pending]))
+	for _, pending := range slices.SortedFunc(maps.Keys(seen), inOrder) {
+		errs = append(errs, p.report(ctx, pending, seen[pending]))
 	}
 	return errors.Join(errs...)
 }

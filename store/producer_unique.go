@@ -9,8 +9,10 @@ import (
 	"math"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
+	"example.com/ledger/internal/codeguard"
 	"example.com/ledger/internal/unique"
 	"example.com/ledger/internal/wait"
 	"example.com/ledger/query"
@@ -23,8 +25,8 @@ import (
 var (
 	// ErrDuplicate means that a batch repeats a key. It comes in a *DuplicateError.
 	ErrDuplicate = unique.ErrDuplicate
-	// ErrKeysGone means that a key cannot be checked, because records inside its window were deleted or lost before
-	// their keys could be read. See ProducerOptions.AllowGaps.
+	// ErrKeysGone means that a key cannot be checked, because keys inside its window were lost, as by a repair.
+	// See ProducerOptions.AllowGaps.
 	ErrKeysGone = unique.ErrGone
 )
 
@@ -56,9 +58,9 @@ type guardedPipeline interface {
 	Guard(ctx context.Context, r unique.Rule, known stream.Seq, warn func()) error
 }
 
-// A goneLog is a Log at a server, which runs unique.GoneUntil itself.
-type goneLog interface {
-	GoneUntil(ctx context.Context) (int64, error)
+// A surveyedLog is a Log at a server, which runs unique.NewSurvey itself.
+type surveyedLog interface {
+	SurveyKeys(ctx context.Context, fields []string, after int64) (unique.Survey, error)
 }
 
 // uniqueKeys is the producer's part of the check that package unique describes. It implements unique.Stored.
@@ -72,6 +74,14 @@ type uniqueKeys struct {
 	stamps    bool      // there is a window, and the stream sets ts
 	compacted bool
 	missing   uint64 // of the last Find
+	tiered    bool   // there is a window, and a bucket
+	unsaved   int64  // see savedkeys.Gaps; Never once the user is warned
+
+	scopes sync.Map // the string of each scopeCode, so that a run of refusals asks for it once
+}
+
+type scopeCode struct {
+	epoch, code uint64
 }
 
 // newUniqueKeys returns nil if the options ask for no check.
@@ -95,12 +105,11 @@ func newUniqueKeys(p *sender) (*uniqueKeys, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", s.Name(), err)
 	}
-	return &uniqueKeys{sender: p, rule: r, key: key, table: unique.NewTable(r.Window)}, nil
+	return &uniqueKeys{sender: p, rule: r, key: key, table: unique.NewTable(r.Window), unsaved: unique.Never}, nil
 }
 
-// warn says, once for a Stream, where keys are not checked. That is too important to depend on OnNote being set.
-func (u *uniqueKeys) warn(text string) {
-	s := u.sender.s
+// warn is noteOnce for what is too important to depend on OnNote being set.
+func (s *Stream) warn(text string) {
 	if b, ok := s.store.backend.(interface{ HasOnNote() bool }); ok && b.HasOnNote() {
 		s.noteOnce(text)
 	} else if _, given := s.noted.LoadOrStore(text, true); !given {
@@ -127,7 +136,7 @@ func (u *uniqueKeys) open(ctx context.Context, pipeline Pipeline) error {
 		return err
 	}
 	warn := func() {
-		u.warn("the server's release cannot check Unique against other open producers, nor tell whether records " +
+		s.warn("the server's release cannot check Unique against other open producers, nor tell whether records " +
 			"inside the window are gone; upgrade it, or give each range of keys one producer")
 	}
 	guarded, ok := pipeline.(guardedPipeline)
@@ -137,17 +146,29 @@ func (u *uniqueKeys) open(ctx context.Context, pipeline Pipeline) error {
 	if err := guarded.Guard(ctx, u.rule, known, warn); err != nil {
 		return err
 	}
+	expired := u.rule.ExpiredBy(u.key.Now())
 	for _, part := range u.parts {
-		if err := u.load(ctx, part); err != nil {
+		if err := u.load(ctx, part, expired); err != nil {
 			return err
 		}
 	}
 	if u.rule.Window == 0 || u.rule.AllowGaps {
 		return u.warnOfGaps(ctx)
 	}
-	gone, err := u.GoneUntil(ctx) // last, so that it covers what was deleted during the load
+	gone, err := u.GoneUntil(ctx, expired) // last, so that it covers what was deleted during the load
 	u.table.Miss(gone)
+	u.warnOfUnsaved(expired)
 	return err
+}
+
+// warnOfUnsaved warns if retention has dropped keys after a time without saving them.
+func (u *uniqueKeys) warnOfUnsaved(expired int64) {
+	if u.unsaved <= expired || u.rule.Window == 0 || u.rule.AllowGaps {
+		return
+	}
+	u.unsaved = unique.Never
+	u.sender.s.warn("retention has dropped records inside the window of Unique without saving their keys, so those " +
+		"can be stored again: the window was not yet declared, or the writer or cluster not yet upgraded")
 }
 
 // warnOfGaps says that a check without a window lacks keys. It cannot refuse batches as a window does, because its gaps
@@ -156,10 +177,10 @@ func (u *uniqueKeys) warnOfGaps(ctx context.Context) error {
 	if u.rule.Window != 0 || u.rule.AllowGaps {
 		return nil
 	}
-	gone, err := u.GoneUntil(ctx)
-	if err == nil && gone != unique.Never {
-		u.warn("Unique without a Window does not know the keys of records that were deleted or lost, so those can " +
-			"be stored again; set a Window that the stream keeps, or AllowGaps")
+	gone, err := u.GoneUntil(ctx, unique.Never)
+	if err == nil && max(gone, u.unsaved) != unique.Never {
+		u.sender.s.warn("Unique without a Window does not know the keys of records that were deleted or lost, " +
+			"so those can be stored again; set a Window that the stream keeps, or AllowGaps")
 	}
 	return err
 }
@@ -175,19 +196,14 @@ func (u *uniqueKeys) readSettings(ctx context.Context) error {
 		return err
 	}
 	c := described.Config
-	u.stamps, u.compacted = c.AppendTime, !c.Compaction.IsZero()
+	u.stamps, u.compacted, u.tiered = c.AppendTime, !c.Compaction.IsZero(), c.Tier != ""
 	if u.compacted {
-		u.warn("Unique does not know the keys of records that compaction has removed before the producer opened")
-	}
-	short := func(age time.Duration) bool { return age != 0 && age < window }
-	if c.Tier == "" && !u.rule.AllowGaps && (short(c.Retention.MaxAge) || short(c.Retention.MaxWriteAge)) {
-		u.warn(fmt.Sprintf("retention deletes records inside the window of Unique, %v, so a producer that opens "+
-			"afterwards refuses batches; keep the records longer, shorten Window, or set AllowGaps", window))
+		s.warn("Unique does not know the keys of records that compaction has removed before the producer opened")
 	}
 	return nil
 }
 
-// findParts adds the partitions from which keys have moved when the set grew. They move only to new partitions.
+// findParts adds the partitions from which keys have moved when the set grew.
 func (u *uniqueKeys) findParts(ctx context.Context) error {
 	s := u.sender.s
 	u.parts = []*Stream{s}
@@ -199,27 +215,26 @@ func (u *uniqueKeys) findParts(ctx context.Context) error {
 	}
 	layout := s.restrict(whole).Layout()
 	if !slices.Contains(u.rule.Fields, layout.Key) {
-		u.warn("Unique is checked within each partition, because it lacks the field by which the set is " +
+		s.warn("Unique is checked within each partition, because it lacks the field by which the set is " +
 			"partitioned; another partition may get the same key")
 		return nil
 	}
-	earlier := 0
-	for _, count := range layout.Before {
-		if count <= s.member {
-			earlier = count
-		}
-	}
-	for i := range earlier {
+	for i := range unique.EarlierPartitions(layout.Before, s.member) {
 		u.parts = slices.Insert(u.parts, i, s.restrict(i))
 	}
 	return nil
 }
 
-// load remembers the window that ends with the last record, as far as it fits.
-func (u *uniqueKeys) load(ctx context.Context, s *Stream) error {
+// load remembers the window that ends with the last record, as far as it fits. It leaves records in the bucket whose ts
+// is up to expired.
+func (u *uniqueKeys) load(ctx context.Context, s *Stream, expired int64) error {
+	from, err := u.afterBucket(ctx, s, expired)
+	if err != nil {
+		return err
+	}
 	var since *int64
-	last := ScanRequest{Reverse: true, Limit: 1, OnNote: noNotes}
-	_, err := unique.Each(s.Scan(ctx, last), func(record []byte) error {
+	last := ScanRequest{From: from, Reverse: true, Limit: 1, OnNote: noNotes}
+	_, err = unique.Each(s.Scan(ctx, last), func(record []byte) error {
 		since = new(u.rule.ExpiredBy(schema.Time(record)) + 1)
 		return nil
 	})
@@ -231,7 +246,7 @@ func (u *uniqueKeys) load(ctx context.Context, s *Stream) error {
 		return nil
 	}
 	room := uint64(unique.GenerationKeys / len(u.parts))
-	window := ScanRequest{Since: since, Reverse: true, Limit: room, OnNote: noNotes}
+	window := ScanRequest{From: from, Since: since, Reverse: true, Limit: room, OnNote: noNotes}
 	_, err = unique.Each(s.Scan(ctx, window), func(rows []byte) error {
 		room -= uint64(len(rows) / s.Schema().Width())
 		return u.table.Add(u.key, rows)
@@ -243,10 +258,26 @@ func (u *uniqueKeys) load(ctx context.Context, s *Stream) error {
 	return err
 }
 
+// afterBucket returns where a scan for the records after a time can begin, so that it needs no bucket, or nil.
+func (u *uniqueKeys) afterBucket(ctx context.Context, s *Stream, after int64) (*stream.Seq, error) {
+	if !u.tiered {
+		return nil, nil
+	}
+	survey, err := internalAPI{}.SurveyKeys(ctx, s, u.rule.Fields, after)
+	if err != nil || survey.From == 0 {
+		return nil, err
+	}
+	u.table.Skip(survey.Before)
+	return &survey.From, nil
+}
+
 // admit notes the keys of a batch that is about to be sent, unless it returns an error.
 func (u *uniqueKeys) admit(ctx context.Context, rows []byte) error {
 	if u.stamps {
 		u.key.Stamp(rows)
+	}
+	for at := 0; u.unsaved != unique.Never && at < len(rows); at += u.key.Schema.Width() {
+		u.warnOfUnsaved(u.rule.ExpiredBy(schema.Time(rows[at:])))
 	}
 	return u.table.Admit(ctx, u, u.rule, u.key, rows)
 }
@@ -273,8 +304,12 @@ func (u *uniqueKeys) Find(ctx context.Context, after int64, ids string,
 		missing++
 	}
 	for _, s := range u.parts {
-		r := ScanRequest{Since: &after, Where: u.key.ID().Name + " in " + ids, OnNote: noNotes}
-		if !u.compacted {
+		from, err := u.afterBucket(ctx, s, after)
+		if err != nil {
+			return 0, err
+		}
+		r := ScanRequest{From: from, Since: &after, Where: u.key.ID().Name + " in " + ids, OnNote: noNotes}
+		if from == nil && !u.compacted {
 			r.From = new(stream.Seq) // so that a dropped prefix is reported
 		}
 		n, err := unique.Each(s.Scan(ctx, r), found)
@@ -295,31 +330,33 @@ func (u *uniqueKeys) Find(ctx context.Context, after int64, ids string,
 }
 
 // GoneUntil implements unique.Stored.
-func (u *uniqueKeys) GoneUntil(ctx context.Context) (int64, error) {
+func (u *uniqueKeys) GoneUntil(ctx context.Context, after int64) (int64, error) {
+	fields := u.rule.Fields
+	if u.rule.Window == 0 { // the writer checks no saved keys then
+		fields = nil
+	}
 	latest := int64(unique.Never)
 	for _, s := range u.parts {
-		gone, err := goneUntil(wait.Linearizable(ctx), s)
-		if errors.Is(err, errors.ErrUnsupported) { // Guard has warned of this server
-			continue
-		}
+		survey, err := internalAPI{}.SurveyKeys(wait.Linearizable(ctx), s, fields, after)
 		if err != nil {
 			return 0, err
 		}
-		latest = max(latest, gone)
+		latest, u.unsaved = max(latest, survey.Gone), max(u.unsaved, survey.Unsaved)
 	}
 	return latest, nil
 }
 
-func goneUntil(ctx context.Context, s *Stream) (int64, error) {
-	if remote, ok := s.log().(goneLog); ok {
-		return remote.GoneUntil(ctx)
+// SurveyKeys is unique.NewSurvey for a plain stream or one partition.
+func (internalAPI) SurveyKeys(ctx context.Context, s *Stream, fields []string, after int64) (unique.Survey, error) {
+	if remote, ok := s.log().(surveyedLog); ok {
+		return remote.SurveyKeys(ctx, fields, after)
 	}
 	v, err := s.Source().View(ctx)
 	if err != nil {
-		return 0, err
+		return unique.Survey{}, err
 	}
 	defer v.Close()
-	return unique.GoneUntil(v.Snapshots[0], 0), nil
+	return unique.NewSurvey(v.Snapshots[0], fields, after)
 }
 
 // explain returns the caller's form of a refusal of rows. Other errors stay as they are.
@@ -342,13 +379,22 @@ func (u *uniqueKeys) explain(ctx context.Context, err error, rows []byte) error 
 	if scope.Kind.IsID() {
 		return e
 	}
+	epoch, _ := codeguard.SourceOf(u.sender.s.Source()).CodesEpoch()
+	key := scopeCode{epoch, uint64(u.key.Schema.Int(record, scope.Index))}
+	if text, known := u.scopes.Load(key); known {
+		e.Scope = text.(string)
+		return e
+	}
 	d, err := u.sender.s.DictionaryOnDemand(ctx)
 	if err == nil && d.Has(scope.Name) {
-		e.Scope, _ = d.Text(scope.Name, uint64(u.key.Schema.Int(record, scope.Index)))
+		e.Scope, _ = d.Text(scope.Name, key.code)
 		err = d.Err()
 	}
 	if err != nil {
 		return fmt.Errorf("%w (its %s may be a code: %v)", e, scope.Name, err)
+	}
+	if e.Scope != "" {
+		u.scopes.Store(key, e.Scope)
 	}
 	return e
 }

@@ -86,7 +86,7 @@ func (t *Typed[T]) appendValues(ctx context.Context, values []T, o *stream.Appen
 	scratch := appendScratches.Get().(*appendScratch)
 	defer appendScratches.Put(scratch)
 	for try := 1; ; try++ {
-		rows, guard, err := t.encode(ctx, scratch.rows[:0], values)
+		rows, guard, err := t.encode(ctx, scratch.rows[:0], values, false)
 		if err != nil {
 			return nil, err
 		}
@@ -137,19 +137,32 @@ func (t Typed[T]) Encode(ctx context.Context, dst []byte, values []T) ([]byte, e
 	if t.codes != nil && codeguard.IsOnlyKnown(ctx) {
 		return t.codes.forReading(nil).codec.Encode(ctx, dst, structs.ValuesOf(values))
 	}
-	rows, guard, err := t.encode(ctx, dst, values)
+	rows, guard, err := t.encode(ctx, dst, values, false)
 	guard.Deliver(ctx)
 	return rows, err
 }
 
-// encode is Encode with a codec. It also returns the guard for an append of the rows.
-func (t Typed[T]) encode(ctx context.Context, dst []byte, values []T) (rows []byte, g *codeguard.Guard, err error) {
+// encode is Encode with a codec. It also returns the guard for an append of the rows. queued is for a producer.
+func (t Typed[T]) encode(ctx context.Context, dst []byte, values []T,
+	queued bool) (rows []byte, g *codeguard.Guard, err error) {
 	codec := t.codec
 	if t.codes != nil {
 		w := t.codes.forWriting()
 		codec, g = w.codec, w.guard
 	}
 	rows, err = codec.Encode(ctx, dst, structs.ValuesOf(values))
+	if err != nil && g != nil {
+		again := func(ctx context.Context, provisional *codeguard.Guard) (err error) {
+			w := t.codes.forWriting()
+			if provisional != nil {
+				w = t.codes.newWriteCache(w.epoch, provisional)
+			}
+			g = w.guard
+			rows, err = w.codec.Encode(ctx, dst, structs.ValuesOf(values))
+			return err
+		}
+		err = t.codes.memory.Retry(ctx, err, t.s.Schema(), queued, again)
+	}
 	if err != nil {
 		return dst, nil, fmt.Errorf("%s: %w", t.s.Name(), err)
 	}

@@ -22,6 +22,7 @@ import (
 type codeCaches struct {
 	s        *Stream
 	source   codeguard.Source
+	memory   *codeguard.Memory
 	bound    uint64 // the epoch in which the struct was bound
 	newCodec func(structs.Stream) *structs.Codec
 
@@ -32,6 +33,7 @@ type codeCaches struct {
 
 func newCodeCaches(s *Stream, newCodec func(structs.Stream) *structs.Codec) *codeCaches {
 	c := &codeCaches{s: s, source: codeguard.SourceOf(s.Source()), newCodec: newCodec}
+	c.memory = codeguard.NewMemory(c.source)
 	c.bound, _ = c.source.CodesEpoch()
 	return c
 }
@@ -39,26 +41,28 @@ func newCodeCaches(s *Stream, newCodec func(structs.Stream) *structs.Codec) *cod
 // A writeCache has the codes of one epoch. It is its codec's Stream, so that the guard learns each of them.
 type writeCache struct {
 	*Stream
-	codec *structs.Codec
-	epoch uint64
-	guard *codeguard.Guard
+	codec  *structs.Codec
+	epoch  uint64
+	guard  *codeguard.Guard
+	memory *codeguard.Memory
 }
 
 // Intern implements structs.Stream.
 func (w *writeCache) Intern(ctx context.Context, field string, values ...string) ([]uint64, error) {
-	codes, err := w.Stream.Intern(ctx, field, values...)
-	for i, code := range codes {
-		w.guard.Add(field, values[i], code)
-	}
-	return codes, err
+	return w.memory.Intern(ctx, w.guard, field, values, w.Stream.Intern)
+}
+
+func (c *codeCaches) newWriteCache(epoch uint64, g *codeguard.Guard) *writeCache {
+	w := &writeCache{Stream: c.s, epoch: epoch, guard: g, memory: c.memory}
+	w.codec = c.newCodec(w)
+	return w
 }
 
 func (c *codeCaches) forWriting() *writeCache {
 	epoch, _ := c.source.CodesEpoch()
 	w := c.writing.Load()
 	if w == nil || w.epoch != epoch {
-		w = &writeCache{Stream: c.s, epoch: epoch, guard: codeguard.New(c.source, c.s.Schema())}
-		w.codec = c.newCodec(w)
+		w = c.newWriteCache(epoch, codeguard.New(c.source, c.s.Schema()))
 		c.writing.Store(w)
 		c.met.Store(true)
 	}

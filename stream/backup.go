@@ -305,7 +305,7 @@ func (b *backup) segments(n *Snapshot) (journal.Ranges, error) {
 		case overtaken(err):
 			return nil, fmt.Errorf("compaction overtook the backup; run it again: %w", err)
 		case dropped: // before the snapshot, or retention overtook us
-			b.gaps = append(b.gaps, metafile.Drop{From: uint64(gap.From), To: uint64(gap.To), Reason: gap.Reason})
+			b.gaps = append(b.gaps, b.dated(gap))
 		case errors.Is(err, ErrCorrupt):
 			b.damaged = append(b.damaged, fmt.Errorf("corrupt in the stream, and not copied: %w", err))
 		case errors.Is(err, ErrFault):
@@ -433,6 +433,9 @@ func (b *backup) readBack(path string, want segment.Header) error {
 
 // finish names what the copy doesn't have, and makes it a stream.
 func (b *backup) finish(n *Snapshot, held journal.Ranges) error {
+	if err := b.keys(uint64(n.End())); err != nil {
+		return err
+	}
 	if err := b.evidence(uint64(n.End())); err != nil {
 		return err
 	}

@@ -33,6 +33,20 @@ func (b *backup) drops(n *Snapshot, held journal.Ranges) metafile.Drops {
 	return drops
 }
 
+// dated returns a gap with the times that the stream has for it by now.
+func (b *backup) dated(gap *DroppedError) metafile.Drop {
+	from, to := uint64(gap.From), uint64(gap.To)
+	found := metafile.Drop{From: from, To: to}
+	drops, _ := readDrops(b.fsys, b.dir, b.info.ID) // without them, the times are not known
+	for _, d := range drops.Ranges {
+		if d.From < to && to <= d.To {
+			found = d.Part(from, to)
+		}
+	}
+	found.Reason = gap.Reason
+	return found
+}
+
 // settings returns the settings of a copy with those drops, and reports its dependence on the bucket.
 func (b *backup) settings(drops metafile.Drops) Info {
 	for _, d := range drops.Ranges {

@@ -3,6 +3,7 @@ package stream
 import (
 	"cmp"
 	"errors"
+	"iter"
 	"math"
 
 	"example.com/ledger/internal/metafile"
@@ -13,13 +14,22 @@ import (
 // are none. Records in a bucket and those that compaction has replaced do not count.
 func (internalAPI) GoneUntil(snap *Snapshot, from Seq) int64 {
 	latest := int64(math.MinInt64)
-	for err := range snap.gaps(max(from, snap.Horizon()), snap.End()) {
-		gap, dropped := errors.AsType[*DroppedError](err)
-		if dropped && !errors.Is(err, ErrTiered) && gap.Reason != metafile.ReasonBefore {
-			latest = max(latest, snap.latestIn(gap))
-		}
+	for gap := range snap.goneFrom(from) {
+		latest = max(latest, snap.latestIn(gap))
 	}
 	return latest
+}
+
+// goneFrom yields the gaps that GoneUntil counts.
+func (snap *Snapshot) goneFrom(from Seq) iter.Seq[*DroppedError] {
+	return func(yield func(*DroppedError) bool) {
+		for err := range snap.gaps(max(from, snap.Horizon()), snap.End()) {
+			gap, dropped := errors.AsType[*DroppedError](err)
+			if dropped && !errors.Is(err, ErrTiered) && gap.Reason != metafile.ReasonBefore && !yield(gap) {
+				return
+			}
+		}
+	}
 }
 
 // latestIn returns the latest ts of a gap. Only retention records it. Otherwise the records are taken to be no later

@@ -70,6 +70,8 @@ func (e *ProducerError) Unwrap() error { return e.Err }
 type ProducerInfo struct {
 	Newest     uint64 // the number of its newest batch: the next one is above it by 1
 	First, End Seq    // that batch's records; both 0 where they are no longer remembered
+
+	Forgotten bool // the stream does not know the producer, which may have stored batches nevertheless
 }
 
 // Producer returns how far a producer is, so that one that starts again knows its
@@ -81,7 +83,8 @@ func (s *Stream) Producer(id ProducerID) (ProducerInfo, error) {
 	defer s.mu.Unlock()
 	newest, b, ok := s.producers.Newest(producer.ID(id))
 	if !ok {
-		return ProducerInfo{}, fmt.Errorf("%w: %x", ErrProducerUnknown, id)
+		unknown := ProducerInfo{Forgotten: s.producers.Forgotten(producer.ID(id))}
+		return unknown, fmt.Errorf("%w: %x", ErrProducerUnknown, id)
 	}
 	return ProducerInfo{Newest: newest, First: Seq(b.First), End: Seq(b.End())}, nil
 }

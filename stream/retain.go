@@ -228,12 +228,16 @@ func (s *Stream) facts() ([]retention.Segment, retention.Totals) {
 
 // drop names the segments in drops.json and removes them from the current version.
 func (s *Stream) drop(chosen []retention.Dropped, tiered bool, at time.Time) error {
+	mark, err := s.saveKeysOrMark(chosen, at)
+	if err != nil {
+		return err
+	}
 	s.mu.Lock()
 	drops, why := s.drops, dropReason(tiered)
 	s.mu.Unlock()
 	gone := make(map[uint64]bool)
 	for _, d := range chosen {
-		drops = drops.Add(metafile.Drop{From: d.First, To: d.End, Reason: why + ": " + d.Reason, At: at,
+		drops = drops.Add(metafile.Drop{From: d.First, To: d.End, Reason: why + ": " + d.Reason + mark, At: at,
 			MaxTime: d.MaxTime})
 		gone[d.First] = true
 	}

@@ -80,10 +80,8 @@ func (f *smallFiles) readAfter(t *Tier) error {
 	if err != nil {
 		return err
 	}
-	for _, name := range []string{metafile.DropsFile, metafile.DictionaryFile} {
-		if err := f.read(t, name); err != nil {
-			return err
-		}
+	if err := errors.Join(f.readDrops(t), f.read(t, metafile.DictionaryFile)); err != nil {
+		return err
 	}
 	f.omitCorruptDictionary()
 	return f.keepEvidence(t, sizes)

@@ -275,7 +275,7 @@ func (r *restore) files(all map[string][]byte, drops metafile.Drops, held []meta
 		}
 	}
 	if err == nil {
-		err = r.clean(held)
+		err = errors.Join(r.clean(held), r.savedKeys(drops))
 	}
 	if err != nil {
 		return err
@@ -332,12 +332,12 @@ func gaps(old metafile.Drops, held []metafile.Drop, start, floor, end uint64) me
 		gap := metafile.Drop{From: at, To: h.From, Reason: reasonMissing, At: now}
 		for _, d := range old.Ranges {
 			if strings.HasPrefix(d.Reason, metafile.ReasonTiered) {
-				d.To = min(d.To, start)
+				d = d.Part(d.From, min(d.To, start))
 			} else if inBucket(d) {
-				d.To = min(d.To, floor)
+				d = d.Part(d.From, min(d.To, floor))
 			}
 			if from, to := max(d.From, gap.From), min(d.To, gap.To); from < to {
-				out = out.Add(metafile.Drop{From: from, To: to, Reason: d.Reason, At: d.At})
+				out = out.Add(d.Part(from, to))
 			}
 		}
 		if gap.From < gap.To { // what has a reason already keeps it

@@ -42,7 +42,7 @@ func (r *restore) leaveInBucket(ctx context.Context, files map[string][]byte, dr
 		if !leave || i == len(r.survey.entries)-1 { // a writer continues from the newest segment
 			continue
 		}
-		r.left = r.left.Add(metafile.Drop{From: e.First, To: e.end(), Reason: reason, At: now})
+		r.leave(e, reason, now)
 		objects = append(objects, e.wanted())
 	}
 	c := &check{survey: r.survey, o: VerifyOptions{Quick: true}, progress: r.o.OnProgress}
@@ -56,6 +56,10 @@ func (r *restore) leaveInBucket(ctx context.Context, files map[string][]byte, dr
 	return codes.Forget(r.dest) // dest may have the remains of another copy
 }
 
+func (r *restore) leave(e Entry, reason string, at time.Time) {
+	r.left = r.left.Add(metafile.Drop{From: e.First, To: e.end(), Reason: reason, At: at, MaxTime: e.header().MaxTime})
+}
+
 // leaveUnreadable leaves a segment in the bucket that a thin restore could not fetch. It can be read once its object
 // is repaired, or restored from an archive storage class.
 func (r *restore) leaveUnreadable(e Entry, err error) {
@@ -63,7 +67,7 @@ func (r *restore) leaveUnreadable(e Entry, err error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	reason := metafile.ReasonTiered + ": unreadable during a thin restore"
-	r.left = r.left.Add(metafile.Drop{From: e.First, To: e.end(), Reason: reason, At: time.Now().UTC()})
+	r.leave(e, reason, time.Now().UTC())
 	r.report.Tiered++
 }
 

@@ -97,6 +97,7 @@ const (
 	FileConsumer   = "consumer"   // a named consumer's position
 	FileDictionary = "dictionary" // what numbers in records stand for
 	FileImports    = "imports"    // how far imports have come
+	FileKeys       = "keys"       // the unique keys of dropped records
 	FileOwners     = "owners"     // which instances of producers are fenced
 )
 
@@ -153,7 +154,7 @@ func inspectOn(fsys disk.FS, path string) (*FileMap, error) {
 		if b, err = src.all(producer.SizeMax); err == nil {
 			l.Ranges = describeProducers(b)
 		}
-	case FileConsumer, FileDictionary, FileImports, FileOwners:
+	case FileConsumer, FileDictionary, FileImports, FileOwners, FileKeys:
 		var b []byte
 		if b, err = src.all(metafile.SidecarMax); err == nil {
 			l.Ranges = describeSidecar(l.Kind, path, b)

@@ -21,6 +21,8 @@ func sidecarKind(path string) string {
 		return FileDictionary
 	case base == metafile.ImportsFile:
 		return FileImports
+	case base == metafile.KeysFile:
+		return FileKeys
 	case base == metafile.OwnersFile:
 		return FileOwners
 	case filepath.Base(filepath.Dir(path)) == metafile.Consumers && strings.HasSuffix(base, ".json"):
@@ -32,6 +34,8 @@ func sidecarKind(path string) string {
 // sidecarKindOf returns the same by a file's first bytes, which begin an object.
 func sidecarKindOf(head string) string {
 	switch {
+	case strings.Contains(head, `"stream"`) && strings.Contains(head, `"inherited"`):
+		return FileKeys
 	case strings.Contains(head, `"stream"`) && strings.Contains(head, `"imports"`):
 		return FileImports
 	case strings.Contains(head, `"stream"`) && strings.Contains(head, `"owners"`):
@@ -63,12 +67,16 @@ func sidecarSummary(kind, path string, b []byte) (string, error) {
 		Fields  map[string][]json.RawMessage // a text for each number from 1
 		Imports []struct{ Records, Done uint64 }
 		Owners  producer.SavedOwners
+		Rules   []struct{}
 	}
 	if err := metafile.DecodeSidecar(path, b, &m); err != nil {
 		return "", err
 	}
 	if _, err := metafile.ParseID(m.Stream); err != nil {
 		return "", err
+	}
+	if kind == FileKeys {
+		return fmt.Sprintf("windows of unique keys: %d", len(m.Rules)), nil
 	}
 	if kind == FileOwners {
 		return fmt.Sprintf("fenced instances of producers: %d", m.Owners.FencedCount()), nil

@@ -55,18 +55,29 @@ func Before(h *schema.History, d *dictionary.Dictionary, field string, entries [
 	case held, named < 0, !Only(h, original):
 		return nil, nil
 	}
-	for _, e := range entries {
-		code, ok := shapes.ParseCode(original, e.Text)
-		if name := shapes.Kind(code).String(); ok && e.Text != name {
-			return nil, fmt.Errorf("%w: %s would store %.40q apart from %q: write that, or do not learn %[2]s",
-				stream.ErrOption, field, e.Text, name)
-		}
+	isBuiltIn := func(e dictionary.Entry) bool { return slices.Contains(shapes.NamesOf(original)[1:], e.Text) }
+	if !slices.ContainsFunc(entries, isBuiltIn) { // the program has kinds of its own, such as NEW: see Warning
+		return nil, nil
 	}
 	var first []dictionary.Entry
 	for _, name := range shapes.NamesOf(original)[1:] {
 		first = append(first, dictionary.Entry{Text: name})
 	}
 	return first, nil
+}
+
+// Warning says that the kinds of executions have got other codes than the built-in ones, or is "".
+func Warning(h *schema.History, field string, entries []dictionary.Entry, codes []uint64) string {
+	if !Only(h, h.Original(field)) {
+		return ""
+	}
+	for i, e := range entries {
+		if code, _ := shapes.ParseCode("kind", e.Text); uint64(code) != codes[i] {
+			return field + " has strings of its own, by which queries cannot recognize fills, busts or corrections; " +
+				"use Ledger's names, such as new and execute, in a new stream"
+		}
+	}
+	return ""
 }
 
 func refusal(field, original, text string) error {

@@ -47,9 +47,12 @@ type Guard struct {
 	schema *schema.Schema
 	base   *dictionary.Dictionary // nil if all codes come from Add
 
+	provisional *Memory // not nil if the codes are from there, and hold in no epoch
+
 	mu sync.Mutex
 	// added is by field and code. A code has several strings if they were added in different epochs.
 	added      map[int]map[uint64][]string
+	ambiguous  bool // some code has several strings
 	verified   map[pair]bool
 	verifiedIn uint64 // the epoch of verified
 }
@@ -66,6 +69,10 @@ func New(source Source, s *schema.Schema) *Guard {
 	if locked {
 		return nil
 	}
+	return newGuard(epoch, s)
+}
+
+func newGuard(epoch uint64, s *schema.Schema) *Guard {
 	return &Guard{epoch: epoch, schema: s, added: map[int]map[uint64][]string{}}
 }
 
@@ -89,6 +96,7 @@ func (g *Guard) Add(field, text string, code uint64) {
 	}
 	if !slices.Contains(g.added[i][code], text) {
 		g.added[i][code] = append(g.added[i][code], text)
+		g.ambiguous = g.ambiguous || len(g.added[i][code]) > 1
 	}
 }
 
@@ -132,7 +140,7 @@ func (c *Collector) Take() *Guard {
 	case 1:
 		return guards[0]
 	}
-	all := &Guard{epoch: guards[0].epoch, schema: guards[0].schema, added: map[int]map[uint64][]string{}}
+	all := newGuard(guards[0].epoch, guards[0].schema)
 	for _, g := range guards {
 		g.mu.Lock()
 		for field, codes := range g.added {

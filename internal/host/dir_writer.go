@@ -7,6 +7,7 @@ import (
 	"fmt"
 
 	"example.com/ledger/control"
+	"example.com/ledger/internal/format/savedkeys"
 	"example.com/ledger/partition"
 	"example.com/ledger/store"
 	"example.com/ledger/stream"
@@ -106,7 +107,7 @@ func (w *DirWriter) Sync() error { return w.Stream.Sync() }
 func (w *DirWriter) NewestBatch(ctx context.Context, id stream.ProducerID) (stream.ProducerInfo, error) {
 	p, err := w.Stream.Producer(id)
 	if errors.Is(err, stream.ErrProducerUnknown) {
-		return stream.ProducerInfo{}, nil
+		return p, nil
 	}
 	if err == nil && w.Stream.Info().Durability == stream.Commit {
 		err = w.WaitDurable(ctx, p.End)
@@ -121,6 +122,11 @@ func (*DirWriter) Term() (uint64, error) { return 0, nil }
 func (w *DirWriter) Settle(context.Context) error {
 	_, err := w.Acknowledge(w.Stream.Cursors().Appended)
 	return err
+}
+
+// DeclareKeys implements Writer.
+func (w *DirWriter) DeclareKeys(_ context.Context, window savedkeys.Window) error {
+	return streams.DeclareKeys(w.Stream, window)
 }
 
 // View implements Writer.

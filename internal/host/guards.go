@@ -1,22 +1,24 @@
 package host
 
 import (
+	"cmp"
 	"context"
 	"errors"
-	"strings"
 	"sync"
+	"sync/atomic"
 
 	"example.com/ledger/internal/unique"
 	"example.com/ledger/schema"
 	"example.com/ledger/stream"
+	"example.com/ledger/wire"
 )
 
 // Guards keep the producers of an open stream from storing each other's keys. The zero value is ready.
 //
 // A producer itself checks its own keys, and those below the sequence number at which it opened. A guard checks the
-// rest, and all of its state can be read from the stream again. So nothing is stored or replicated for it:
+// rest, and the keys that retention has saved. All of its state can be read from the stream again:
 //
-//   - While a producer is alone and the stream has no record that it does not know, the guard does nothing.
+//   - While a producer is alone and the stream has no record that it does not know, the guard has no table.
 //   - Otherwise it reads the records that it lacks into a table, and admits one batch at a time. Admitted batches are
 //     appended without the lock, so that they share syncs. One that meets a known hash waits for all of them.
 //   - In a cluster, the guard is the leader's. It reads what earlier terms have stored, and a batch is appended in the
@@ -28,11 +30,14 @@ type Guards struct {
 
 // A guard serves the producers whose keys have the same fields.
 type guard struct {
+	fields string // their original names
+
 	mu         sync.Mutex
 	producers  map[*Guarded]struct{}
 	table      *unique.Table // nil while a producer is alone
 	first, end stream.Seq    // the table has the keys of these records, and of all admitted batches
 	term       uint64
+	saved      savedKeys
 	unsettled  bool           // a batch that the table lacks may be on its way, or not yet visible
 	appending  sync.WaitGroup // of admitted batches; it grows only under mu
 
@@ -58,6 +63,9 @@ type Guarded struct {
 	known  stream.Seq // the producer checks the records below
 	newest uint64     // batches up to this number are stored
 	tabled bool       // the table has the batches that are being appended
+
+	records  guardedRecords // of check, which then allocates nothing
+	declared atomic.Bool    // retention saves the keys of its window
 }
 
 // Join adds a producer that appends in a version of the stream, and knows the keys below a sequence number.
@@ -66,11 +74,7 @@ func (gs *Guards) Join(info stream.Info, version *schema.Schema, r unique.Rule, 
 	if err != nil {
 		return nil, err
 	}
-	var names []string
-	for _, field := range r.Fields {
-		names = append(names, info.Versions().Original(field))
-	}
-	g := gs.guardOf(strings.Join(names, ","))
+	g := gs.guardOf(unique.Original(info.Versions(), r.Fields))
 	p := &Guarded{Guards: gs, Rule: r, guard: g, key: key, stamps: info.AppendTime && r.Window != 0, known: known}
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -89,7 +93,7 @@ func (gs *Guards) guardOf(key string) *guard {
 		gs.byKey = make(map[string]*guard)
 	}
 	if gs.byKey[key] == nil {
-		gs.byKey[key] = &guard{producers: map[*Guarded]struct{}{}, stored: map[stream.Seq]stream.Seq{}}
+		gs.byKey[key] = &guard{fields: key, producers: map[*Guarded]struct{}{}, stored: map[stream.Seq]stream.Seq{}}
 	}
 	return gs.byKey[key]
 }
@@ -102,7 +106,7 @@ func (p *Guarded) Leave() {
 	delete(g.producers, p)
 	g.unsettled = true
 	if len(g.producers) == 0 {
-		g.table = nil
+		g.table, g.saved = nil, savedKeys{}
 		g.takeReports()
 	}
 }
@@ -126,8 +130,13 @@ func (p *Guarded) AppendChain(ctx context.Context, w Writer, s Session, chain []
 		w.AppendChain(ctx, s, chain[:n])
 		p.report(chain[:n])
 	case p.isRetry(ctx, w, &chain[0], err):
-		n = 1
+		for n < len(chain) && p.hasStored(&chain[n]) {
+			n++
+		}
 		w.AppendChain(ctx, s, chain[:n])
+	case len(chain) > 1 && errors.Is(chain[0].Err, unique.ErrDuplicate):
+		p.screen(ctx, w, chain[1:])
+		return len(chain)
 	default:
 		return 1
 	}
@@ -137,6 +146,30 @@ func (p *Guarded) AppendChain(ctx context.Context, w Writer, s Session, chain []
 		}
 	}
 	return n
+}
+
+// screen gives their outcomes to the batches behind a refused one, none of which can be stored. Those that repeat a key
+// too are refused at once, so that the producer sends only the others again.
+func (p *Guarded) screen(ctx context.Context, w Writer, rest []Batch) {
+	g := p.guard
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	batches := make([][]byte, len(rest))
+	for i := range rest {
+		if p.prepare(rest[i].Rows) == nil {
+			batches[i] = rest[i].Rows
+		}
+	}
+	refusals := make([]error, len(rest))
+	if g.table != nil {
+		g.table.Screen(ctx, &guardedRecords{p: p, w: w}, p.Rule, p.key, batches, refusals)
+	}
+	for i := range rest {
+		rest[i].Err = cmp.Or(refusals[i], p.checkSaved(w, batches[i]))
+		if !errors.Is(rest[i].Err, unique.ErrDuplicate) {
+			rest[i].Err = wire.ErrAborted
+		}
+	}
 }
 
 // isRetry reports whether a batch that was not admitted is already stored, so that it only repeats itself.
@@ -167,15 +200,16 @@ func (p *Guarded) admit(ctx context.Context, w Writer, chain []Batch) (n int, er
 	if p.hasStored(&chain[0]) {
 		return 0, errStored
 	}
+	if err := p.declare(ctx, w); err != nil {
+		return 0, err
+	}
 	g := p.guard
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	if err := g.update(ctx, w, p); err != nil {
 		return 0, err
 	}
-	if g.table == nil {
-		n = len(chain)
-	} else if n, err = p.check(ctx, w, chain); n == 0 {
+	if n, err = p.check(ctx, w, chain); n == 0 {
 		return 0, err
 	}
 	for i := range chain[:n] {
@@ -186,23 +220,38 @@ func (p *Guarded) admit(ctx context.Context, w Writer, chain []Batch) (n int, er
 	return n, nil
 }
 
-// check admits batches to the table until one fails.
+// check admits batches until one fails.
 func (p *Guarded) check(ctx context.Context, w Writer, chain []Batch) (n int, err error) {
-	records := &guardedRecords{p: p, w: w}
+	table := p.guard.table
 	for ; n < len(chain); n++ {
 		rows := chain[n].Rows
-		if len(rows)%p.key.Schema.Width() != 0 {
-			return n, stream.ErrBatchSize
+		err := p.prepare(rows)
+		if err == nil && table != nil {
+			p.records = guardedRecords{p: p, w: w, holding: n > 0}
+			err = table.Admit(ctx, &p.records, p.Rule, p.key, rows)
 		}
-		if p.stamps {
-			p.key.Stamp(rows)
-		}
-		if err := p.guard.table.Admit(ctx, records, p.Rule, p.key, rows); err != nil {
+		if err != nil {
 			return n, err
 		}
-		records.holding = true
+		if err := p.checkSaved(w, rows); err != nil {
+			if table != nil {
+				table.Withdraw(p.key, rows)
+			}
+			return n, err
+		}
 	}
 	return n, nil
+}
+
+// prepare makes a batch ready for the check of its keys.
+func (p *Guarded) prepare(rows []byte) error {
+	if len(rows)%p.key.Schema.Width() != 0 {
+		return stream.ErrBatchSize
+	}
+	if p.stamps {
+		p.key.Stamp(rows)
+	}
+	return nil
 }
 
 // update makes the table cover all records that p does not know. It drops the table if nobody needs it.
@@ -217,6 +266,7 @@ func (g *guard) update(ctx context.Context, w Writer, p *Guarded) error {
 			return err
 		}
 		g.term, g.unsettled = term, false
+		g.saved.current = false // another process may write an earlier partition
 	}
 	published := w.View().Cursors().Published
 	if len(g.producers) == 1 && p.known >= published {

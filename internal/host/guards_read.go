@@ -43,9 +43,17 @@ func (g *guard) read(ctx context.Context, w Writer, p *Guarded, from, to stream.
 		return err
 	}
 	defer snap.Close()
+	if local, before := streams.AfterBucket(snap, p.Rule.ExpiredBy(key.Now())); local > from {
+		g.table.Skip(before)
+		from = min(local, to)
+	}
 	for part, err := range streams.Outline(snap, from, to) {
 		if errors.Is(err, stream.ErrDropped) && !errors.Is(err, stream.ErrTiered) {
-			g.table.Miss(unique.GoneUntil(snap, from))
+			gone, err := g.goneUntil(snap, from)
+			if err != nil {
+				return err
+			}
+			g.table.Miss(gone)
 			continue
 		}
 		if err != nil {
@@ -60,6 +68,16 @@ func (g *guard) read(ctx context.Context, w Writer, p *Guarded, from, to stream.
 		}
 	}
 	return nil
+}
+
+// goneUntil returns the latest ts of the keys from a record on that are neither stored nor saved. A producer has warned
+// only of those that were dropped before it opened, so later ones count as lost.
+func (g *guard) goneUntil(snap *stream.Snapshot, from stream.Seq) (int64, error) {
+	gaps, unsavedEnd, err := streams.KeyGaps(snap, g.fields, from)
+	if from < unsavedEnd {
+		return max(gaps.Gone, gaps.Unsaved), err
+	}
+	return gaps.Gone, err
 }
 
 func (g *guard) readPart(ctx context.Context, w Writer, snap *stream.Snapshot, key unique.Key, part stream.Part) error {
@@ -106,25 +124,32 @@ func (r *guardedRecords) Find(ctx context.Context, after int64, ids string,
 	if err != nil {
 		return 0, err
 	}
+	from := r.first(snap, after)
 	_ = snap.Close() // fails only the second time
 	view, err := InVersion(r.w.View(), key.Schema)
 	if err != nil {
 		return 0, err
 	}
-	request := store.ScanRequest{From: new(r.p.guard.first), Since: &after, Where: key.ID().Name + " in " + ids}
+	request := store.ScanRequest{From: &from, Since: &after, Where: key.ID().Name + " in " + ids}
 	return unique.Each(store.Scan(ctx, viewSource{view}, request, nil), func(rows []byte) error {
 		visit(key, rows)
 		return nil
 	})
 }
 
-func (r *guardedRecords) GoneUntil(ctx context.Context) (int64, error) {
+// first returns where a search for the records after a time begins.
+func (r *guardedRecords) first(snap *stream.Snapshot, after int64) stream.Seq {
+	local, _ := streams.AfterBucket(snap, after)
+	return max(local, r.p.guard.first)
+}
+
+func (r *guardedRecords) GoneUntil(ctx context.Context, after int64) (int64, error) {
 	snap, err := For[View](ctx, r.w.View()).Snapshot()
 	if err != nil {
 		return 0, err
 	}
 	defer snap.Close()
-	return unique.GoneUntil(snap, r.p.guard.first), nil
+	return r.p.guard.goneUntil(snap, r.first(snap, after))
 }
 
 // A viewSource is a report.Source for a scan that neither follows nor compares strings.

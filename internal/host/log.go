@@ -100,7 +100,6 @@ func (l log) Producer(ctx context.Context, id stream.ProducerID) (uint64, error)
 	return batch.Newest, err
 }
 
-// NewestBatch is Writer.NewestBatch. Package wirecall looks for it.
 func (l log) NewestBatch(ctx context.Context, id stream.ProducerID) (stream.ProducerInfo, error) {
 	return with(ctx, l, NeedAppend, func(p Part) (stream.ProducerInfo, error) {
 		return p.Writer().NewestBatch(ctx, id)

@@ -64,7 +64,11 @@ func (p *pipeline) Guard(ctx context.Context, r unique.Rule, known stream.Seq, _
 		if !ok {
 			return nil, errors.ErrUnsupported
 		}
-		return w.guards.Join(w.Stream.Info(), p.log.d.schema, r, known)
+		guarded, err := w.guards.Join(w.Stream.Info(), p.log.d.schema, r, known)
+		if err == nil {
+			guarded.Announce(ctx, w)
+		}
+		return guarded, err
 	})
 	return err
 }
@@ -85,6 +89,7 @@ func (p *pipeline) Send(ctx context.Context, rows []byte) (store.Receipt, error)
 		return nil, r.err
 	}
 	p.number++
+	r.number = p.number
 	p.failure = r.err
 	return r, nil
 }
@@ -125,6 +130,7 @@ func (p *pipeline) Close() {
 type receipt struct {
 	writer   Writer
 	appended store.Appended
+	number   uint64
 	err      error
 }
 
@@ -136,4 +142,12 @@ func (r *receipt) Wait(context.Context) (store.Appended, error) {
 		return store.Appended{}, fmt.Errorf("%w: %w", store.ErrFateUnknown, err)
 	}
 	return r.appended, nil
+}
+
+// Number is store.Pending.Number.
+func (r *receipt) Number() uint64 {
+	if r.err != nil && !errors.Is(r.err, stream.ErrPoisoned) {
+		return 0
+	}
+	return r.number
 }

@@ -3,6 +3,7 @@ package host
 import (
 	"context"
 
+	"example.com/ledger/internal/format/savedkeys"
 	"example.com/ledger/retention"
 	"example.com/ledger/store"
 	"example.com/ledger/stream"
@@ -32,6 +33,8 @@ type Writer interface {
 	Term() (uint64, error)
 	// Settle returns when View shows every batch that any writer has taken, unless it will never be stored.
 	Settle(ctx context.Context) error
+	// DeclareKeys makes retention save the keys inside a window, durably. The error may be errors.ErrUnsupported.
+	DeclareKeys(ctx context.Context, w savedkeys.Window) error
 	View() WrittenView
 	// Maintain calls f with a Maintainer whose changes the audit log attributes to principal.
 	Maintain(ctx context.Context, principal string, f func(Maintainer) error) error

@@ -53,6 +53,9 @@ type Drops struct {
 
 	// Base names the base file of a compacted stream. It is nil before the first pass.
 	Base *Base `json:"base,omitempty"`
+
+	// Keys is the content of KeysFile. Only a bucket's copy has it, because older releases refuse other files there.
+	Keys []byte `json:"keys,omitempty"`
 }
 
 // Add returns the drops with one more range. Numbers that were given up before

@@ -123,6 +123,15 @@ const crcKey = "\"crc\": \""
 
 // seal turns a JSON object into the checksummed form.
 func seal(v any) ([]byte, error) {
+	b, err := members(v)
+	if err != nil {
+		return nil, err
+	}
+	return withChecksum(b), nil
+}
+
+// members returns v as an object that is not closed.
+func members(v any) ([]byte, error) {
 	b, err := json.MarshalIndent(v, "", "  ")
 	if err != nil {
 		return nil, err
@@ -131,11 +140,15 @@ func seal(v any) ([]byte, error) {
 	if !ok {
 		return nil, errors.New("not an object with members")
 	}
+	return b, nil
+}
+
+func withChecksum(b []byte) []byte {
 	b = append(b, ",\n  "+crcKey...)
 	tail := []byte("\"\n}\n")
 	sum := crc32.Update(crc32.ChecksumIEEE(b), crc32.IEEETable, tail)
 	b = fmt.Appendf(b, "%08x", sum)
-	return append(b, tail...), nil
+	return append(b, tail...)
 }
 
 var errSum = errors.New("checksum mismatch")

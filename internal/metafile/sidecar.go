@@ -18,6 +18,9 @@ const (
 	OwnersFile     = "owners.json"     // which instances of producers a server has fenced
 )
 
+// KeysFile has the form of a sidecar, but retention writes it: see package savedkeys.
+const KeysFile = "keys.json"
+
 // SidecarMax bounds a sidecar, in bytes.
 const SidecarMax = 1 << 30
 
@@ -38,7 +41,7 @@ const UnfinishedBackup = ".unfinished"
 
 // Sidecar reports whether a file next to a stream is one of them, by its name.
 func Sidecar(name string) bool {
-	return name == DictionaryFile || name == ImportsFile || name == OwnersFile
+	return name == DictionaryFile || name == ImportsFile || name == OwnersFile || name == KeysFile
 }
 
 // EncodeSidecar returns v, which must be a struct with members, as a sidecar. It has its

@@ -2,8 +2,8 @@
 //
 //   - The producer knows the keys that were stored when it opened, and its own. So it refuses most repetitions at once,
 //     without a request, and at a server of any release.
-//   - The writer, which orders the appends of all producers, knows what others have stored since. It has nothing to do
-//     while a producer is alone. See host.Guards.
+//   - The writer, which orders the appends of all producers, knows what others have stored since. It also has the
+//     keys that retention has saved. See host.Guards.
 package unique
 
 import (
@@ -139,9 +139,14 @@ func (k Key) idList(rows []byte) string {
 	return string(append(list, ']'))
 }
 
+// Now returns the time in the stream's unit.
+func (k Key) Now() int64 {
+	return time.Now().UnixNano() / (int64(time.Second) / k.Schema.Unit().PerSecond())
+}
+
 // Stamp gives records about the time that a stream with AppendTime will, whatever their sender has put there.
 func (k Key) Stamp(rows []byte) {
-	now := time.Now().UnixNano() / (int64(time.Second) / k.Schema.Unit().PerSecond())
+	now := k.Now()
 	for record := range slices.Chunk(rows, k.Schema.Width()) {
 		schema.PutTime(record, now)
 	}

@@ -4,9 +4,9 @@ import (
 	"context"
 	"errors"
 	"iter"
+	"math"
 	"slices"
 
-	"example.com/ledger/internal/access"
 	"example.com/ledger/schema"
 	"example.com/ledger/stream"
 )
@@ -21,13 +21,8 @@ type Stored interface {
 	// Find visits at least the records with a ts after a time whose ID is in a list such as [1,2]. It returns a number
 	// that is 0 if the stream has all its records, and changes when more are gone.
 	Find(ctx context.Context, after int64, ids string, visit func(Key, []byte)) (missing uint64, err error)
-	// GoneUntil is the function GoneUntil for the records that Find would visit.
-	GoneUntil(ctx context.Context) (int64, error)
-}
-
-// GoneUntil returns the latest ts of the records from a sequence number on that were deleted or lost, or Never.
-func GoneUntil(snap *stream.Snapshot, from stream.Seq) int64 {
-	return stream.Internal(access.Key{}).GoneUntil(snap, from)
+	// GoneUntil returns the latest ts of the lost keys among the records that Find would visit.
+	GoneUntil(ctx context.Context, after int64) (int64, error)
 }
 
 // Rows are a step of a scan.
@@ -56,24 +51,66 @@ func Each[R Rows](steps iter.Seq2[R, error], visit func(rows []byte) error) (mis
 	return missing, nil
 }
 
-// lookUp compares the keys of a batch with each other, and with the stored records after a time.
-func (t *Table) lookUp(ctx context.Context, s Stored, r Rule, k Key, rows []byte, after int64) error {
-	latest := map[string]int64{}
-	var key []byte
-	use := func(k Key, rows []byte) {
-		for record := range slices.Chunk(rows, k.Schema.Width()) {
-			key = k.append(key[:0], record)
-			if last, used := latest[string(key)]; !used || schema.Time(record) > last {
-				latest[string(key)] = schema.Time(record)
+// uses has the latest ts of some keys.
+type uses map[string]int64
+
+func (u uses) add(k Key, rows []byte) {
+	for record := range slices.Chunk(rows, k.Schema.Width()) {
+		if !u.after(k, record, schema.Time(record)) {
+			u[string(k.append(nil, record))] = schema.Time(record)
+		}
+	}
+}
+
+// after reports whether a record's key was used after a time.
+func (u uses) after(k Key, record []byte, ts int64) bool {
+	last, used := u[string(k.append(nil, record))]
+	return used && last > ts
+}
+
+// find adds the stored records after a time that have the IDs of rows. Its results are those of Stored.Find.
+func (u uses) find(ctx context.Context, s Stored, k Key, rows []byte, after int64) (missing uint64, err error) {
+	for some := range slices.Chunk(rows, lookupRecords*k.Schema.Width()) {
+		if missing, err = s.Find(ctx, after, k.idList(some), u.add); err != nil {
+			return 0, err
+		}
+	}
+	return missing, nil
+}
+
+// Screen sets a *Refusal for each batch that is certain to repeat a stored key, with one lookup. It admits none.
+func (t *Table) Screen(ctx context.Context, s Stored, r Rule, k Key, batches [][]byte, refusals []error) {
+	width, after := k.Schema.Width(), int64(math.MaxInt64)
+	var suspects []byte
+	for _, rows := range batches {
+		for record := range slices.Chunk(rows, width) {
+			expired := r.ExpiredBy(schema.Time(record))
+			if k.present(record) && max(t.lastUse(k, record), t.forgotten) > expired {
+				suspects, after = append(suspects, record...), min(after, expired)
 			}
 		}
 	}
-	width, missing := k.Schema.Width(), uint64(0)
-	for some := range slices.Chunk(rows, lookupRecords*width) {
-		var err error
-		if missing, err = s.Find(ctx, after, k.idList(some), use); err != nil {
-			return err
+	stored := uses{}
+	_, _ = stored.find(ctx, s, k, suspects, after) // Admit decides about what this has not found
+	for n, rows := range batches {
+		earlier := uses{}
+		for i := 0; i < len(rows)/width && refusals[n] == nil; i++ {
+			record := rows[i*width:][:width]
+			expired := r.ExpiredBy(schema.Time(record))
+			if k.present(record) && (stored.after(k, record, expired) || earlier.after(k, record, expired)) {
+				refusals[n] = &Refusal{Err: ErrDuplicate, Record: i}
+			}
+			earlier.add(k, record)
 		}
+	}
+}
+
+// lookUp compares the keys of a batch with each other, and with the stored records after a time.
+func (t *Table) lookUp(ctx context.Context, s Stored, r Rule, k Key, rows []byte, after int64) error {
+	width, latest := k.Schema.Width(), uses{}
+	missing, err := latest.find(ctx, s, k, rows, after)
+	if err != nil {
+		return err
 	}
 	for i := range len(rows) / width {
 		record := rows[i*width:][:width]
@@ -81,19 +118,17 @@ func (t *Table) lookUp(ctx context.Context, s Stored, r Rule, k Key, rows []byte
 			continue
 		}
 		expired := r.ExpiredBy(schema.Time(record))
-		key = k.append(key[:0], record)
-		last, stored := latest[string(key)]
 		// Only a hash remains of a record that is gone. Fewer than one in 10^12 new keys has one of a full table.
 		remembered := missing > 0 && r.Window != 0 && t.lastUse(k, record) > expired
-		if remembered || (stored && last > expired) {
+		if remembered || latest.after(k, record, expired) {
 			return &Refusal{Err: ErrDuplicate, Record: i}
 		}
-		use(k, record)
+		latest.add(k, record)
 	}
 	if missing == t.missing || r.Window == 0 {
 		return nil
 	}
-	gone, err := s.GoneUntil(ctx)
+	gone, err := s.GoneUntil(ctx, after)
 	if err == nil {
 		t.missing, t.gone = missing, gone
 	}

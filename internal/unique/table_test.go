@@ -24,7 +24,7 @@ func (s *storedRows) Find(_ context.Context, _ int64, _ string, visit func(Key, 
 	return uint64(s.first), nil
 }
 
-func (s *storedRows) GoneUntil(context.Context) (int64, error) {
+func (s *storedRows) GoneUntil(context.Context, int64) (int64, error) {
 	return schema.Time(s.rows[s.first-s.key.Schema.Width():]), nil
 }
 

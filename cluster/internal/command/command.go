@@ -102,8 +102,10 @@ const (
 	Evidence Kind = 26
 	// Keys sets a member's public keys for tamper evidence: its body is the JSON of a state.NodeKeys.
 	Keys Kind = 27
+	// Declare makes drops save unique keys: its body is the JSON of a savedkeys.Window.
+	Declare Kind = 28
 
-	kindMax = Keys
+	kindMax = Declare
 )
 
 // ErrMalformed: bytes that are no entry. No leader writes them.

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"hash/crc64"
 	"io"
+	"io/fs"
 	"path/filepath"
 	"slices"
 
@@ -39,6 +40,7 @@ type Manifest struct {
 	Schemas *schema.History `json:"schemas,omitempty"`
 
 	BaseSize int64 `json:"base_size,omitempty"` // of the base file that Drops names
+	Keys     bool  `json:"keys,omitempty"`      // there may be a keys.json
 }
 
 // A ManifestFile is a sealed file. Its head has the checksum of all else that is in it.
@@ -81,6 +83,8 @@ func ManifestOf(fsys disk.FS, st *stream.Stream) (Manifest, error) {
 	} else if undecided(err) != nil {
 		return Manifest{}, err
 	}
+	_, err = fsys.Stat(filepath.Join(dir, metafile.KeysFile))
+	m.Keys = !errors.Is(err, fs.ErrNotExist)
 	if err := m.addBase(snap); err != nil {
 		return Manifest{}, err
 	}
@@ -104,6 +108,9 @@ func ManifestOf(fsys disk.FS, st *stream.Stream) (Manifest, error) {
 // SendFile writes a sealed file of an open stream to w, if it is right. Errors besides w's: stream.ErrCorrupt,
 // those of the disk.
 func SendFile(ctx context.Context, fsys disk.FS, st *stream.Stream, name string, w io.Writer) error {
+	if name == metafile.KeysFile {
+		return sendKeys(fsys, st.Info(), w)
+	}
 	if basefile.IsName(name) {
 		return sendBase(fsys, filepath.Join(st.Info().Dir, name), w)
 	}
@@ -221,6 +228,11 @@ type fetcher struct {
 // files gets the sealed files that aren't here, oldest first, after the drops.
 func (f *fetcher) files(ctx context.Context, m Manifest) error {
 	dir := f.Dir(f.want.Name)
+	if m.Keys {
+		if err := f.keys(ctx); err != nil {
+			return err
+		}
+	}
 	if len(m.Drops) > 0 {
 		if err := disk.Replace(f.fsys, filepath.Join(dir, metafile.DropsFile), disk.Content(m.Drops)); err != nil {
 			return err

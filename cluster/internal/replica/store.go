@@ -142,6 +142,9 @@ func (s *Store) Open(want *state.Stream) error {
 	if err := s.Sidecars(want); err != nil {
 		return err
 	}
+	if err := s.DeclareKeys(want); err != nil {
+		return err
+	}
 	for _, d := range want.Dropped { // a node that took the checkpoint over may have them yet
 		if err := s.Drop(want.Number, d, time.Unix(0, d.At)); err != nil {
 			return err

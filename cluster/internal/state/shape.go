@@ -15,7 +15,7 @@ import (
 
 // LevelMax is the newest format level that this release knows. A release that gives entries a new
 // kind, or files another content, raises it, and does neither before the log has that level.
-const LevelMax = LevelGroups
+const LevelMax = LevelWindows
 
 // levelPacked is that of streams with layout packed.
 const levelPacked = 2
@@ -54,9 +54,14 @@ const LevelReinstated = 11
 // LevelGroups adds appends with a command.Group.
 const LevelGroups = 12
 
+// LevelWindows adds command.Declare.
+const LevelWindows = 13
+
 // levelOf returns the format level below which a command is refused.
 func levelOf(c command.Command) uint32 {
 	switch {
+	case c.Kind >= command.Declare:
+		return LevelWindows
 	case c.Group != nil:
 		return LevelGroups
 	case c.Kind >= command.Evidence || c.Audited:

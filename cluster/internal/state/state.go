@@ -15,6 +15,7 @@ import (
 
 	"example.com/ledger/cluster/internal/command"
 	"example.com/ledger/internal/format/producer"
+	"example.com/ledger/internal/format/savedkeys"
 	"example.com/ledger/internal/format/streamdir"
 	"example.com/ledger/internal/metafile"
 	"example.com/ledger/internal/packed"
@@ -66,6 +67,8 @@ type Stream struct {
 	// Declared has the fields that were declared to hold strings; in a set, only the first member has it. A leader
 	// declares none below LevelCompressed. It is never changed in place.
 	Declared metafile.Strings `json:"declared,omitempty"`
+	// Windows are those that producers have declared for their unique keys.
+	Windows []savedkeys.Window `json:"windows,omitempty"`
 	sums
 
 	producers producer.Table
@@ -92,6 +95,9 @@ func (s *Stream) Empty() *Stream {
 func (s *Stream) Producer(id [16]byte) (number uint64, answer producer.Batch, ok bool) {
 	return s.producers.Newest(id)
 }
+
+// Forgotten reports whether a producer is unknown, but may have stored batches.
+func (s *Stream) Forgotten(id [16]byte) bool { return s.producers.Forgotten(id) }
 
 // ProducersFile returns the file of the stream's producers, nil if there are none.
 func (s *Stream) ProducersFile() []byte {
@@ -196,6 +202,8 @@ func (s *State) change(st *Stream, c command.Command) Outcome {
 			d.At = s.Clock
 			st.Dropped = mergeDrop(st.Dropped, d)
 		}
+	case command.Declare:
+		o.Err = st.declareWindow(c.Body)
 	case command.Alter:
 		o.Err = st.alter(c.Body)
 	case command.AlterSchema:

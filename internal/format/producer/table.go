@@ -60,6 +60,9 @@ func (t *Table) Newest(id ID) (number uint64, b Batch, ok bool) {
 	return p.newest, b, true
 }
 
+// Forgotten reports whether a producer is unknown, but may have stored batches.
+func (t *Table) Forgotten(id ID) bool { return t.by[id] == nil && t.forgotten.has(id) }
+
 // Begin lets a producer begin that has never sent a batch, also where the filter takes it for a
 // forgotten one. It isn't saved: before the producer's first batch it may be needed again.
 func (t *Table) Begin(id ID) {

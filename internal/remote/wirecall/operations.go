@@ -2,8 +2,8 @@ package wirecall
 
 import (
 	"context"
-	"errors"
 
+	"example.com/ledger/internal/access"
 	"example.com/ledger/internal/unique"
 	"example.com/ledger/partition"
 	"example.com/ledger/retention"
@@ -88,6 +88,9 @@ var (
 	OpProducer = define("producer", 0, func(ctx context.Context, s *store.Stream, c Call) (uint64, error) {
 		return s.Producer(ctx, c.Producer)
 	})
+	OpKeys = define("keys", Reads, func(ctx context.Context, s *store.Stream, c Call) (unique.Survey, error) {
+		return store.Internal(access.Key{}).SurveyKeys(ctx, s, c.Fields, c.After)
+	})
 	OpGone = define("gone", Reads, gone)
 	OpSeal = define("seal", Changes, func(ctx context.Context, s *store.Stream, _ Call) (partition.Range, error) {
 		return single(s.Seal(ctx))
@@ -98,21 +101,26 @@ var (
 	})
 )
 
-// Only the Java client asks where a producer's newest batch ends.
+var opNewestBatch = define("producer_batch", 0, newestBatch)
+
+// NewestBatch implements store.Log.
+func (l Log) NewestBatch(ctx context.Context, id stream.ProducerID) (stream.ProducerInfo, error) {
+	return opNewestBatch.Send(ctx, l.To, Request{Producer: id})
+}
+
+// Only the Java client asks for the end alone.
 var _ = define("producer_end", 0, func(ctx context.Context, s *store.Stream, c Call) (stream.Seq, error) {
-	log, err := s.Log(ctx, "a producer")
-	if err != nil {
-		return 0, err
-	}
-	hosted, ok := log.(interface {
-		NewestBatch(context.Context, stream.ProducerID) (stream.ProducerInfo, error)
-	})
-	if !ok {
-		return 0, errors.ErrUnsupported
-	}
-	batch, err := hosted.NewestBatch(ctx, c.Producer)
+	batch, err := newestBatch(ctx, s, c)
 	return batch.End, err
 })
+
+func newestBatch(ctx context.Context, s *store.Stream, c Call) (stream.ProducerInfo, error) {
+	log, err := s.Log(ctx, "a producer")
+	if err != nil {
+		return stream.ProducerInfo{}, err
+	}
+	return log.NewestBatch(ctx, c.Producer)
+}
 
 func open(ctx context.Context, s *store.Stream, _ Call) (Opened, error) {
 	parts, err := s.Parts(ctx)
@@ -133,7 +141,7 @@ func gone(ctx context.Context, s *store.Stream, _ Call) (int64, error) {
 		return 0, err
 	}
 	defer v.Close()
-	return unique.GoneUntil(v.Snapshots[0], 0), nil
+	return stream.Internal(access.Key{}).GoneUntil(v.Snapshots[0], 0), nil
 }
 
 func describe(ctx context.Context, s *store.Stream, c Call) (Description, error) {

@@ -35,6 +35,8 @@ type Request struct {
 	Text       string             `json:"text,omitzero"`      // of OpEntry, unless Number has a code
 	Following  int                `json:"following,omitzero"` // how many more entries OpEntry returns
 	Field      string             `json:"field,omitzero"`
+	Fields     []string           `json:"fields,omitzero"` // of a unique key
+	After      int64              `json:"after,omitzero"`
 	Entries    []dictionary.Entry `json:"entries,omitzero"`
 	Partitions int                `json:"partitions,omitzero"`
 	Producer   stream.ProducerID  `json:"producer,omitzero"`

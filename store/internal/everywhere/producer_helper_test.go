@@ -27,10 +27,12 @@ type producerSite struct {
 	kind  string
 	root  string
 	nodes []*producerNode
+	peers []string
 	db    *store.Store
 	notes atomic.Int64
 
 	received atomic.Int64 // bytes that clients have read
+	written  atomic.Int64
 
 	mu    sync.Mutex
 	conns []net.Conn
@@ -57,9 +59,8 @@ func producerSites(t *testing.T, test func(*producerSite), kinds ...string) {
 			ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
 			t.Cleanup(cancel)
 			s := &producerSite{T: t, ctx: ctx, kind: kind, root: t.TempDir()}
-			var peers []string
 			for range map[string]int{"server": 1, "cluster": 1, "three nodes": 3}[kind] {
-				peers = s.addNode(peers)
+				s.peers = s.addNode(s.peers)
 			}
 			s.db = s.connect()
 			test(s)
@@ -172,6 +173,11 @@ func (c producerConn) Read(b []byte) (int, error) {
 		return 0, closed
 	}
 	return n, err
+}
+
+func (c producerConn) Write(b []byte) (int, error) {
+	c.site.written.Add(int64(len(b)))
+	return c.Conn.Write(b)
 }
 
 // deafen holds back all answers until hear is called. They are lost if the connection breaks before.

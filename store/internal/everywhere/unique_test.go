@@ -267,26 +267,29 @@ func TestUniqueAfterRetention(t *testing.T) {
 
 		later := s.gateway("s", "later", o)
 		wantError(s.T, failure(later.Append(s.ctx, rawOrders(1200, 199))), store.ErrDuplicate)
-		wantError(s.T, failure(later.Append(s.ctx, rawOrders(gone+499, 400))), store.ErrKeysGone)
-		must(later.Append(s.ctx, rawOrders(gone+500, 400)))
+		wantError(s.T, failure(later.Append(s.ctx, rawOrders(gone+499, int(gone-1000)))), store.ErrDuplicate)
+		must(later.Append(s.ctx, rawOrders(gone+500, int(gone-1000))))
+		must(later.Append(s.ctx, rawOrders(1200, 400)))
 		o.AllowGaps = true
 		must(s.gateway("s", "careless", o).Append(s.ctx, rawOrders(1200, 500)))
 		must(s.gateway("s", "whole", store.ProducerOptions{Unique: "id"}).Append(s.ctx, rawOrders(1200, 4)))
 	})
 }
 
-// Retention has emptied the stream, but has taken nothing of the window. A copy must know that too.
+// Retention has emptied the stream, and has saved the keys. A copy must have them too.
 func TestUniqueInCopiesAfterRetention(t *testing.T) {
 	t.Parallel()
 	producerSites(t, func(s *producerSite) {
 		orders := s.orders(s.db, "s", store.Config{})
-		must(orders.Append(s.ctx, rawOrders(1000, 1)))
+		must(s.gateway("s", "first", hourly).Append(s.ctx, rawOrders(1000, 1)))
 		must(orders.Stream().Seal(s.ctx))
 		must(orders.Stream().Retain(s.ctx, retention.Policy{BeforeSeq: 1}, false))
 		check(s.T, s.db.Close())
 		dir := filepath.Join(s.root, "s")
 		must(migrate.Run(s.ctx, dir, filepath.Join(s.root, "migrated"), migrate.Options{}))
 		must(stream.Backup(s.ctx, dir, filepath.Join(s.root, "backup")))
+		all := migrate.Rule{ID: "all", Of: func([]byte) int { return 0 }}
+		must(migrate.Spread(s.ctx, []string{dir}, []string{filepath.Join(s.root, "spread")}, all, migrate.Options{}))
 		coarse := migrate.Options{Schema: must(orders.Stream().Schema().WithUnit(schema.Microsecond))}
 		must(migrate.Run(s.ctx, dir, filepath.Join(s.root, "coarse"), coarse))
 		s.db = s.connect()
@@ -299,11 +302,12 @@ func TestUniqueInCopiesAfterRetention(t *testing.T) {
 		copied := must(store.BindByName[coarseOrder](must(s.db.Open(s.ctx, "coarse", store.OpenOptions{}))))
 		o := store.ProducerOptions{Unique: "id", Window: 5 * time.Microsecond}
 		west := must(copied.OpenProducer(s.ctx, "west", o))
-		wantError(s.T, failure(west.Append(s.ctx, []coarseOrder{{TS: 5, ID: rawID(1)}})), store.ErrKeysGone)
+		wantError(s.T, failure(west.Append(s.ctx, []coarseOrder{{TS: 5, ID: rawID(1)}})), store.ErrDuplicate)
 		must(west.Append(s.ctx, []coarseOrder{{TS: 6, ID: rawID(1)}}))
-		for _, name := range []string{"migrated", "backup"} {
+		for _, name := range []string{"migrated", "backup", "spread"} {
 			p := s.gateway(name, "east", store.ProducerOptions{Unique: "id", Window: 500})
-			wantError(s.T, failure(p.Append(s.ctx, rawOrders(1499, 1))), store.ErrKeysGone)
+			wantError(s.T, failure(p.Append(s.ctx, rawOrders(1499, 1))), store.ErrDuplicate)
+			must(p.Append(s.ctx, rawOrders(1499, 2)))
 			must(p.Append(s.ctx, rawOrders(1500, 1)))
 		}
 	}, "directory")
@@ -340,6 +344,7 @@ func TestUniqueLateRecordAfterRetention(t *testing.T) {
 		must(orders.Append(s.ctx, rawOrders(100, 1)))
 		must(orders.Stream().Seal(s.ctx))
 		must(orders.Append(s.ctx, rawOrders(9000, 2)))
+		must(orders.Stream().Seal(s.ctx))
 		p := s.gateway("s", "east", store.ProducerOptions{Unique: "id", Window: 50})
 		wantError(s.T, failure(p.Append(s.ctx, rawOrders(120, 1))), store.ErrDuplicate)
 		must(orders.Stream().Retain(s.ctx, retention.Policy{BeforeSeq: 1}, false))
@@ -348,7 +353,7 @@ func TestUniqueLateRecordAfterRetention(t *testing.T) {
 	})
 }
 
-// A new server has not seen the other producer's keys, and says so.
+// A new server has not seen the other producer's records, but has their keys.
 func TestUniqueAfterRetentionAndRestart(t *testing.T) {
 	t.Parallel()
 	producerSites(t, func(s *producerSite) {
@@ -359,7 +364,7 @@ func TestUniqueAfterRetentionAndRestart(t *testing.T) {
 		s.restart()
 		must(east.Append(s.ctx, rawOrders(1200, 300)))
 		wantError(s.T, failure(east.Append(s.ctx, rawOrders(1200, 1))), store.ErrDuplicate)
-		wantError(s.T, failure(west.Append(s.ctx, rawOrders(1200, 1))), store.ErrKeysGone)
+		wantError(s.T, failure(west.Append(s.ctx, rawOrders(1200, 1))), store.ErrDuplicate)
 		must(west.Append(s.ctx, rawOrders(2000, 1)))
 	}, "server")
 }
@@ -410,10 +415,13 @@ func TestUniqueInGrowingSet(t *testing.T) {
 		check(s.T, set.Stream().Grow(s.ctx, 4))
 		send("second", 1, store.ErrDuplicate)
 		send("third", 2, nil)
+		s.dropAll(set.Stream())
+		send("fourth", 1, store.ErrDuplicate)
+		send("fifth", 3, nil)
 		if notes := s.notes.Load(); notes != 0 {
 			s.Errorf("%d warnings for a key that decides the partition", notes)
 		}
-		must(must(set.Partition(0)).OpenProducer(s.ctx, "by ID", store.ProducerOptions{Unique: "id"}))
+		must(must(set.Partition(0)).OpenProducer(s.ctx, "by ID", store.ProducerOptions{Unique: "id", AllowGaps: true}))
 		if notes := s.notes.Load(); notes != 1 {
 			s.Errorf("%d warnings for a key that several partitions may get, want 1", notes)
 		}
