@@ -47,6 +47,8 @@ func TestOtherCLibraryIsRefused(t *testing.T) {
 const version1 = `append cell close consume cursor ensure find finish flush get next note open producer query route scan
 	send set symbol sync text version wait`
 
+const version2 = version1 + ` last number settled`
+
 func TestExportedSymbols(t *testing.T) {
 	dir := prefix(t)
 	for library, start := range map[string]string{"libledger.so.1": "ledger_", "libledger-engine.so.1": "ledger_engine_"} {
@@ -67,7 +69,7 @@ func TestExportedSymbols(t *testing.T) {
 			}
 		}
 		slices.Sort(got)
-		if !slices.Equal(got, strings.Fields(version1)) {
+		if !slices.Equal(got, slices.Sorted(strings.FieldsSeq(version2))) {
 			t.Errorf("%s exports %s", library, got)
 		}
 		if name, err := file.DynString(elf.DT_SONAME); !slices.Equal(name, []string{library}) {

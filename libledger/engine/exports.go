@@ -142,6 +142,23 @@ func ledger_engine_flush(h C.int64_t, timeout C.int64_t, e *C.ledger_error) C.in
 	return do(&call{out: e}, func() error { return abi.Flush(abi.Handle(h), time.Duration(timeout)) })
 }
 
+//export ledger_engine_settled
+func ledger_engine_settled(h C.int64_t, e *C.ledger_error) C.int64_t {
+	return run(&call{out: e}, func() (int64, error) { return abi.Settled(abi.Handle(h)) })
+}
+
+//export ledger_engine_number
+func ledger_engine_number(h, ticket C.int64_t, e *C.ledger_error) C.int64_t {
+	return run(&call{out: e}, func() (int64, error) { return abi.Number(abi.Handle(h), int64(ticket)) })
+}
+
+//export ledger_engine_last
+func ledger_engine_last(h C.int64_t, row unsafe.Pointer, width C.size_t, e *C.ledger_error) C.int64_t {
+	c := &call{out: e}
+	one := c.rows(row, width, 1)
+	return run(c, func() (int, error) { return abi.Last(abi.Handle(h), one) })
+}
+
 //export ledger_engine_scan
 func ledger_engine_scan(h C.int64_t, options C.in_list, e *C.ledger_error) C.int64_t {
 	return run(&call{out: e}, func() (abi.Handle, error) { return abi.Scan(abi.Handle(h), list(options)) })

@@ -25,7 +25,7 @@ extern "C" {
 #endif
 
 /* It grows with each release that adds to this file. */
-#define LEDGER_ABI_VERSION 1
+#define LEDGER_ABI_VERSION 2
 
 /* A store, stream, producer, reader or result. A number is never used twice, and at most 65,536 are open. */
 typedef int64_t ledger_handle;
@@ -213,7 +213,7 @@ int64_t ledger_append(ledger_handle stream, const void *rows, size_t row_size, s
 int64_t ledger_sync(ledger_handle stream, ledger_error *error);
 
 /* Opens a producer, which stores batches in order and each once, without waiting for one before it sends the next.
- * Unless newest is NULL, it receives how many batches the name has stored: skip as many to resume. The name "" cannot
+ * Unless newest is NULL, it receives how many batches the name has stored, without refused ones. The name "" cannot
  * be resumed and takes no options, but can append to a set. See docs/exactly-once.md.
  *
  *   takeover=true       fences earlier producers of the name
@@ -222,9 +222,14 @@ int64_t ledger_sync(ledger_handle stream, ledger_error *error);
 ledger_handle ledger_producer(ledger_handle stream, const char *name, const char *const *options, uint64_t *newest,
                               ledger_error *error);
 
-/* Takes a batch, and returns its ticket: 1 for the handle's first, and so on. It waits only while 2,048 batches or
- * 8 MiB are unacknowledged. After an error the batch was not taken. The first batch that fails later ends the
- * producer, unless its code says otherwise. */
+/* Copies the last record that the name has stored to row, and returns 1, or 0 if it has stored none. Call it before the
+ * first batch, and resume after the place in the input that a field of the row names. The error is LEDGER_GAP if the
+ * record is gone, and LEDGER_PRODUCER_UNKNOWN if the stream may have forgotten the name. */
+int64_t ledger_last(ledger_handle producer, void *row, size_t row_size, ledger_error *error);
+
+/* Takes a batch, and returns its ticket: 1 for the handle's first, and so on. It waits only for new strings, for the
+ * lookup of a unique key, and while 2,048 batches or 8 MiB are unacknowledged. After an error the batch was not taken.
+ * The first batch that fails later ends the producer, unless its code says otherwise. */
 int64_t ledger_send(ledger_handle producer, const void *rows, size_t row_size, size_t count, ledger_error *error);
 
 /* Waits for one of the last 4,096 tickets, and returns what ledger_append would. After LEDGER_TIMEOUT the batch is
@@ -232,8 +237,17 @@ int64_t ledger_send(ledger_handle producer, const void *rows, size_t row_size, s
 int64_t ledger_wait(ledger_handle producer, int64_t ticket, ledger_range *ranges, size_t capacity, int64_t timeout,
                     ledger_error *error);
 
-/* Waits for all batches. The error and its fate are those of the first that has failed. It also reports, once, the
- * refusals for a key that ledger_wait has not returned. */
+/* Returns the ticket up to which all batches have their outcomes, or 0, without waiting. That confirms none of them:
+ * ask ledger_wait for each, with the timeout 0. */
+int64_t ledger_settled(ledger_handle producer, ledger_error *error);
+
+/* Returns the number of a ticket's batch among those of the name. It is 0 if the batch is known not to be stored, or
+ * the name is "". Until the batch is settled, each refusal of an earlier one lowers it. A batch that is settled in
+ * doubt is stored if its number is at most the newest of a producer that takes the name over. */
+int64_t ledger_number(ledger_handle producer, int64_t ticket, ledger_error *error);
+
+/* Waits for all batches. The error and its fate are those of the first that has failed. It also reports the refusals
+ * for a key that no call had returned when it began. If threads share the producer, only ledger_wait confirms. */
 int64_t ledger_flush(ledger_handle producer, int64_t timeout, ledger_error *error);
 
 /* ---- Reading ---- */

@@ -201,6 +201,20 @@ public:
     // How many batches the name had stored when the producer was opened.
     uint64_t newest() const { return newest_; }
 
+    // The last record that the name has stored, after which a program resumes. It throws if that is gone.
+    std::optional<Row> last() const {
+        Row row{};
+        return detail::call(ledger_last, handle(), &row, sizeof(Row)) ? std::optional<Row>(row) : std::nullopt;
+    }
+
+    // The ticket up to which wait has the outcomes at hand.
+    int64_t settled() const { return detail::call(ledger_settled, handle()); }
+
+    // A batch's number among those of the name, or 0 if it is known not to be stored.
+    uint64_t number(int64_t ticket) const {
+        return static_cast<uint64_t>(detail::call(ledger_number, handle(), ticket));
+    }
+
     // Each takes a batch, and returns its ticket.
     int64_t send(const Row *rows, size_t count) const {
         return detail::call(ledger_send, handle(), rows, sizeof(Row), count);

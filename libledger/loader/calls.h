@@ -29,6 +29,9 @@ typedef const ledger_layout *in_layout;
     CALL(producer, (int64_t h, in_text name, in_list options, uint64_t *newest, ledger_error *e),                    \
          (h, name, options, newest, e))                                                                              \
     CALL(send, (int64_t h, in_rows rows, size_t width, size_t count, ledger_error *e), (h, rows, width, count, e))   \
+    CALL(settled, (int64_t h, ledger_error *e), (h, e))                                                              \
+    CALL(number, (int64_t h, int64_t ticket, ledger_error *e), (h, ticket, e))                                       \
+    CALL(last, (int64_t h, void *row, size_t width, ledger_error *e), (h, row, width, e))                            \
     CALL(scan, (int64_t h, in_list options, ledger_error *e), (h, options, e))                                       \
     CALL(consume, (int64_t h, in_text name, in_list options, ledger_error *e), (h, name, options, e))                \
     CALL(find, (int64_t h, in_text field, in_list ids, ledger_error *e), (h, field, ids, e))                         \

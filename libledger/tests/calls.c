@@ -267,6 +267,8 @@ static void producers(void) {
     uint64_t newest = 9;
     ledger_handle p = OK(ledger_producer(s, "gateway", LEDGER_OPTIONS("unique=id"), &newest, &e));
     CHECK(newest == 0);
+    order last;
+    CHECK(OK(ledger_last(p, &last, sizeof last, &e)) == 0 && OK(ledger_settled(p, &e)) == 0);
     FAILS(LEDGER_BUSY, "", ledger_producer(s, "gateway", NULL, NULL, &e));
     for (uint32_t n = 0; n < 5000; n++) {
         order o = make_order(s, n);
@@ -281,6 +283,8 @@ static void producers(void) {
     CHECK(e.fate == LEDGER_IN_DOUBT);
     FAILS(LEDGER_ARGUMENT, "tickets", ledger_wait(p, 5001, &range, 1, 0, &e));
     OK(ledger_flush(p, LEDGER_FOREVER, &e));
+    CHECK(OK(ledger_settled(p, &e)) == 5000 && OK(ledger_number(p, 4000, &e)) == 4000);
+    CHECK(OK(ledger_last(p, &last, sizeof last, &e)) == 1 && last.seq == 4999 && last.sym == make_order(s, 4999).sym);
     OK(ledger_producer(s, "gateway", LEDGER_OPTIONS("takeover=true"), &newest, &e));
     CHECK(newest == 5000);
     CHECK(ledger_send(p, rows, sizeof *rows, 1, &e) == LEDGER_FENCED ||

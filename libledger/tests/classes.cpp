@@ -86,6 +86,8 @@ static void lifetimes() {
     ledger::Store db("lifetimes", {"notes=keep"});
     auto orders = db.ensure<order>("orders", {"write=true"}); // so the lock is free
     CHECK(orders.producer("gateway").newest() == 1);
+    CHECK(orders.producer("gateway").last() && !orders.producer("other").last());
+    CHECK(orders.producer("gateway").settled() == 0);
     auto consumer = orders.consume("risk");
     for (const order &row : consumer) {
         if (row.qty == 2) {

@@ -8,7 +8,7 @@ from typing import Any
 
 import ledger_client as lc
 
-FEATURES = "receipts sets cursors consumers net queries tls unix"
+FEATURES = "names receipts sets cursors consumers net queries tls unix"
 
 
 class MismatchError(Exception):
@@ -117,7 +117,7 @@ class Adapter:
 
     def producer(self, handle: str, stream: str, name: str, *words: str) -> list[int]:
         s = self.streams[stream]
-        producer = s.stream.producer(bytes.fromhex(name), takeover="takeover" in options(words))
+        producer = s.stream.producer(name, takeover="takeover" in options(words))
         self.producers[handle] = s, producer, []
         return [producer.last_batch]
 

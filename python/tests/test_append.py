@@ -54,6 +54,15 @@ class AppendTest(ServerTest):
             self.assertEqual(p.append([(1, 3)], at=1), range(1, 2))
         self.assertEqual(ids(s), [0, 3])
 
+    def test_last_record_of_a_name(self) -> None:
+        s = self.create()
+        with s.producer("gateway") as p:
+            self.assertIsNone(p.last_record())
+            p.append([(1, 7), (1, 8)])
+        s.append([(1, 9)])
+        with s.producer("gateway", takeover=True) as p:
+            self.assertEqual(p.last_record(), list(s.read())[1])
+
     def test_takeover_is_sent_once(self) -> None:
         s, name = self.create(), uuid.uuid4()
         proxy = self.proxy(self.addresses())

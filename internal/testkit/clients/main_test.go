@@ -79,6 +79,9 @@ var scenarios = []scenario{
 	{"old server", "current", oldServer},
 
 	{"lost responses", "", lostResponses},
+	{"transitions", "", transitions},
+	{"send during an outage", "unique", sendDuringOutage},
+	{"unique in a queue", "unique", uniqueInQueue},
 	{"receipts", "receipts", receipts},
 	{"killed client", "", killedClient},
 	{"takeover", "", takeover},

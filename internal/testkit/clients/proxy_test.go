@@ -21,6 +21,8 @@ type faults struct {
 	loseResponses bool // to appends
 	oldWelcome    bool // clears the flag of sessions
 
+	reply *wire.Error // answers the next append, which the server does not get
+
 	// These happen once, to the Result that reaches that many bytes of Results.
 	cutAfter, corruptAfter int
 }
@@ -121,6 +123,11 @@ func (p *proxy) passRequest(l *link, frame []byte) bool {
 	}
 	if !isAppend(frame) {
 		return true
+	}
+	if reply := p.faults.reply; reply != nil {
+		p.faults.reply = nil
+		_, _ = l.near.Write(wire.Append(nil, requestOf(frame), reply)) // the other direction notices a failure
+		return false
 	}
 	l.appends[requestOf(frame)] = true
 	l.losesAppends = l.losesAppends || p.faults.loseAppends

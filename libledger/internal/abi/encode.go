@@ -16,11 +16,29 @@ import (
 )
 
 // A scratch holds the records of an append.
-type scratch struct{ records []byte }
+type scratch struct {
+	records []byte
+	queued  bool // they are a producer's
+}
 
 // encode sets b.records from the host's rows, which stay unchanged. It returns the context for their append.
 // Strings get their codes only once every value has passed, so a batch with a bad value adds none.
 func (s *openStream) encode(ctx context.Context, b *scratch, rows []byte) (context.Context, error) {
+	guarded, err := s.encodeWith(ctx, b, rows, nil)
+	if err == nil {
+		return guarded, nil
+	}
+	again := func(ctx context.Context, provisional *codeguard.Guard) (err error) {
+		guarded, err = s.encodeWith(ctx, b, rows, provisional)
+		return err
+	}
+	err = s.memory.Retry(ctx, err, s.stream.Schema(), b.queued, again)
+	return guarded, err
+}
+
+// encodeWith is one attempt of encode: see codeguard.Memory.Retry.
+func (s *openStream) encodeWith(ctx context.Context, b *scratch, rows []byte,
+	provisional *codeguard.Guard) (context.Context, error) {
 	b.records = append(b.records[:0], rows...)
 	for i := range s.texts {
 		m := &s.texts[i]
@@ -41,6 +59,9 @@ func (s *openStream) encode(ctx context.Context, b *scratch, rows []byte) (conte
 		return ctx, nil
 	}
 	c := s.currentCodes()
+	if provisional != nil {
+		c = s.newCodes(c.epoch, provisional)
+	}
 	for i, f := range s.symbols {
 		done := c.translate(i, f, b.records, s.width)
 		if done == len(rows) {
@@ -122,12 +143,17 @@ func (s *openStream) currentCodes() *codeCache {
 	if c != nil && c.epoch == epoch {
 		return c
 	}
-	c = &codeCache{epoch: epoch, guard: codeguard.New(s.epochs, s.stream.Schema())}
+	c = s.newCodes(epoch, codeguard.New(s.epochs, s.stream.Schema()))
+	s.codes.Store(c)
+	return c
+}
+
+func (s *openStream) newCodes(epoch uint64, g *codeguard.Guard) *codeCache {
+	c := &codeCache{epoch: epoch, guard: g}
 	c.codes = make([]atomic.Pointer[[]atomic.Uint64], len(s.symbols))
 	for i := range c.codes {
 		c.codes[i].Store(new([]atomic.Uint64))
 	}
-	s.codes.Store(c)
 	return c
 }
 
@@ -186,12 +212,11 @@ func (s *openStream) learn(ctx context.Context, c *codeCache, rows []byte) error
 		if texts[i] == nil {
 			continue
 		}
-		codes, err := s.stream.Intern(ctx, f.Name, texts[i]...)
+		codes, err := s.memory.Intern(ctx, c.guard, f.Name, texts[i], s.stream.Intern)
 		if err != nil {
 			return err
 		}
 		for k, code := range codes {
-			c.guard.Add(f.Name, texts[i][k], code)
 			c.add(i, symbols[i][k]-f.table.first, code)
 		}
 	}

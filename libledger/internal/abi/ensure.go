@@ -28,6 +28,7 @@ type openStream struct {
 	symbols []*symbolField
 
 	epochs     codeguard.Source
+	memory     *codeguard.Memory
 	firstEpoch uint64
 	writer     atomic.Pointer[stream.Stream] // of a plain stream in a directory, once it has been appended to
 	codes      atomic.Pointer[codeCache]
@@ -138,6 +139,7 @@ func refuseNumbers(ctx context.Context, s *store.Stream, field string) error {
 func newStream(parent *openStore, opened *store.Stream, symbolic []string, private bool) *openStream {
 	s := &openStream{node: parent.newNode(), stream: opened, remote: parent.remote, width: opened.Schema().Width(),
 		members: members(opened.Schema()), epochs: codeguard.SourceOf(opened.Source())}
+	s.memory = codeguard.NewMemory(s.epochs)
 	s.firstEpoch, _ = s.epochs.CodesEpoch()
 	s.scratches.New = func() any { return new(scratch) }
 	for _, m := range s.members {

@@ -52,7 +52,7 @@ func Producer(h Handle, name string, list []string) (_ Handle, newest uint64, _ 
 		return 0, 0, err
 	}
 	s.noteWriting()
-	h, err = register(&openProducer{node: s.newNode(), stream: s, producer: opened})
+	h, err = register(&openProducer{node: s.newNode(), stream: s, producer: opened, scratch: scratch{queued: true}})
 	return h, opened.Newest(), err
 }
 
@@ -126,4 +126,48 @@ func Flush(h Handle, timeout time.Duration) error {
 	ctx, cancel := p.within(timeout)
 	defer cancel()
 	return p.producer.Flush(ctx)
+}
+
+// Settled implements ledger_settled.
+func Settled(h Handle) (ticket int64, _ error) {
+	p, err := lookup[*openProducer](h)
+	if err != nil {
+		return 0, err
+	}
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return min(p.last, int64(stores.Settled(p.producer))), nil // a batch can be done before it has its ticket
+}
+
+// Number implements ledger_number.
+func Number(h Handle, ticket int64) (int64, error) {
+	p, err := lookup[*openProducer](h)
+	if err != nil {
+		return 0, err
+	}
+	pending, err := p.batch(ticket)
+	if err != nil {
+		return 0, err
+	}
+	return int64(pending.Number()), nil
+}
+
+// Last implements ledger_last.
+func Last(h Handle, row Rows) (found int, _ error) {
+	p, err := lookup[*openProducer](h)
+	if err != nil {
+		return 0, err
+	}
+	if err := p.stream.checkWidth(row); err != nil {
+		return 0, err
+	}
+	ctx, cancel := p.call()
+	defer cancel()
+	r := newReader(p.stream)
+	defer r.cancel()
+	err = stores.Last(ctx, p.producer, func(records store.Records) error {
+		found, r.step.Records = 1, records
+		return r.decode(records, row.Bytes)
+	})
+	return found, err
 }

@@ -56,6 +56,9 @@ extern "C" {
     pub fn ledger_producer(h: i64, name: Text, options: Texts, newest: *mut u64, e: E) -> i64;
     pub fn ledger_send(h: i64, rows: *const c_void, width: usize, count: usize, e: E) -> i64;
     pub fn ledger_wait(h: i64, ticket: i64, ranges: *mut Range, room: usize, timeout: i64, e: E) -> i64;
+    pub fn ledger_settled(h: i64, e: E) -> i64;
+    pub fn ledger_number(h: i64, ticket: i64, e: E) -> i64;
+    pub fn ledger_last(h: i64, row: *mut c_void, size: usize, e: E) -> i64;
     pub fn ledger_flush(h: i64, timeout: i64, e: E) -> i64;
     pub fn ledger_scan(h: i64, options: Texts, e: E) -> i64;
     pub fn ledger_consume(h: i64, name: Text, options: Texts, e: E) -> i64;

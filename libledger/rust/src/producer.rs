@@ -19,9 +19,26 @@ impl<T: Row> Producer<T> {
         Producer { handle, newest, row: PhantomData }
     }
 
-    /// Returns how many batches the name had stored when the producer was opened. Skip as many to resume.
+    /// Returns how many batches the name had stored when the producer was opened. Refused ones do not count.
     pub fn newest(&self) -> u64 {
         self.newest
+    }
+
+    /// Returns the last record that the name has stored, after which a program resumes. It fails if that is gone.
+    pub fn last(&self) -> Result<Option<T>> {
+        let mut row = [T::default()];
+        let found = call(|e| unsafe { ffi::ledger_last(self.handle.raw, row.as_mut_ptr().cast(), size_of::<T>(), e) })?;
+        Ok((found > 0).then_some(row[0]))
+    }
+
+    /// Returns the ticket up to which [`wait`](Self::wait) has the outcomes at hand. It does not wait.
+    pub fn settled(&self) -> Result<i64> {
+        call(|e| unsafe { ffi::ledger_settled(self.handle.raw, e) })
+    }
+
+    /// Returns a batch's number among those of the name, or 0 if it is known not to be stored.
+    pub fn number(&self, ticket: i64) -> Result<u64> {
+        call(|e| unsafe { ffi::ledger_number(self.handle.raw, ticket, e) }).map(|number| number as u64)
     }
 
     /// Takes a batch, and returns its ticket. After an error the batch was not taken.

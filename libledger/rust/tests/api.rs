@@ -54,6 +54,9 @@ fn producers_and_readers() -> Result<()> {
     assert_eq!(producer.wait(producer.send(&rows)?, None)?[0].end, 3);
     let refusal = producer.send(&rows[1..]).unwrap_err();
     assert_eq!((refusal.code, refusal.fate), (Code::DUPLICATE, Fate::NotStored));
+    producer.flush(None)?;
+    assert_eq!((producer.settled()?, producer.number(1)?), (1, 1));
+    assert_eq!(producer.last()?.map(|row| row.qty), Some(2));
     drop(producer);
     assert_eq!(stream.producer("gateway", &[])?.newest(), 1);
 

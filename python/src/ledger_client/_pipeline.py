@@ -1,4 +1,7 @@
-"""Idempotent, pipelined appends of encoded batches to one stream or partition."""
+"""Idempotent, pipelined appends of encoded batches to one stream or partition.
+
+docs/wire.md has the rules, under "A producer's states".
+"""
 
 import os
 import struct
@@ -24,7 +27,7 @@ from ._session import Retry, Session
 from ._target import Target, open_handle
 from ._wire import ANY, NEW_PRODUCER, ROWS_MAX, TAKEOVER, Code, Type
 
-WINDOW = 256  # unacknowledged batches; the server remembers the positions of so many
+WINDOW = 256  # unacknowledged batches; if the server remembers fewer, a retry does not learn its position
 _WINDOW_BYTES = 16 << 20
 # The server returns these after it has looked the batch number up, so they also settle earlier attempts.
 _AFTER_LOOKUP = (Code.SEQ_MISMATCH, Code.NUMBER_IN_USE, Code.WRONG_PARTITION)

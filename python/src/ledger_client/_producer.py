@@ -1,6 +1,9 @@
 """Producers with their own connection, for pipelining, restarts and takeovers."""
 
-from collections.abc import Iterable
+import re
+import uuid
+from collections.abc import Callable, Iterable
+from typing import Any
 
 from ._encoder import Encoder, Record
 from ._pipeline import PendingAppend, Pipeline
@@ -12,6 +15,16 @@ def check_sequence(name: str, value: int | None) -> None:
         raise ValueError(f"{name} must be an int from 0 to 2**64 - 2, got {value!r}")
 
 
+def id_of(name: str) -> bytes:
+    """Returns a name's own 32 digits, or else its version 5 UUID. Streams store the result."""
+    digits = name.replace("-", "")
+    if re.fullmatch("[0-9a-fA-F]{32}", digits):
+        return bytes.fromhex(digits)
+    if not name:
+        raise ValueError("the name of a producer cannot be empty")
+    return uuid.uuid5(uuid.NAMESPACE_URL, "ledger:producer:" + name).bytes
+
+
 class Producer:
     """Appends numbered batches to one stream or partition. Create it with Stream.producer.
 
@@ -21,6 +34,7 @@ class Producer:
 
     def __init__(self, pipeline: Pipeline, encoder: Encoder) -> None:
         self._pipeline, self._encoder = pipeline, encoder
+        self._last_record: Callable[[], dict[str, Any] | None]  # Stream.producer sets it
 
     @property
     def id(self) -> bytes:
@@ -31,6 +45,14 @@ class Producer:
     def last_batch(self) -> int:
         """The number of the last acknowledged batch, including those of earlier runs. Numbers start at 1."""
         return self._pipeline.newest
+
+    def last_record(self) -> dict[str, Any] | None:
+        """Returns the last record that the producer has stored in any run, or None if it has stored none.
+
+        Call it before the first batch, and resume after the place in the input that a field of the record names. It
+        raises GapError if the record is gone, and ServerError 53 if the stream may have forgotten the producer.
+        """
+        return self._last_record()
 
     def append(self, records: Iterable[Record], *, at: int | None = None, raw: bool = False) -> range:
         """Appends one batch and returns its sequence numbers. See Stream.append."""

@@ -7,14 +7,14 @@ from collections.abc import Callable, Iterable, Mapping, Sequence
 from datetime import datetime
 from typing import TYPE_CHECKING, Any
 
-from . import _arrow, _find, _notes, _query
+from . import _arrow, _call, _find, _notes, _query
 from ._consumer import Consumer
 from ._cursor import parse_cursor
 from ._encoder import Encoder, Record
-from ._errors import GapError, StreamChangedError, UnsupportedError, describe_interrupt
+from ._errors import CompactedError, GapError, ServerError, StreamChangedError, UnsupportedError, describe_interrupt
 from ._params import fill
 from ._pipeline import Pipeline
-from ._producer import Producer, check_sequence
+from ._producer import Producer, check_sequence, id_of
 from ._query import QueryResult
 from ._reader import Reader
 from ._scan import Scan
@@ -126,15 +126,19 @@ class Stream:
         """Retries the batches whose append ended with OutcomeUnknownError. If it returns, they are appended."""
         self._writer.flush()
 
-    def producer(self, id: bytes | uuid.UUID | None = None, *, takeover: bool = False, new: bool = False) -> Producer:
-        """Opens a producer, with a random ID unless 16 bytes are given.
+    def producer(
+        self, id: str | bytes | uuid.UUID | None = None, *, takeover: bool = False, new: bool = False
+    ) -> Producer:
+        """Opens a producer, with a random ID unless a name or 16 bytes are given. A name is the same in all languages.
 
         takeover fences another instance that uses the ID. new promises that the ID has never been used.
         """
         self._target.require_single("a producer")
         key = id.bytes if isinstance(id, uuid.UUID) else id
+        if isinstance(key, str):
+            key = id_of(key)
         if key is not None and (not isinstance(key, bytes) or len(key) != 16 or not any(key)):
-            raise ValueError(f"a producer ID is a UUID or 16 bytes that are not all zero, got {id!r}")
+            raise ValueError(f"a producer ID is a name, a UUID or 16 bytes that are not all zero, got {id!r}")
         if takeover and (key is None or new):
             raise ValueError("takeover needs the ID of an existing producer")
         pipeline = Pipeline(Session(self._nodes), self._target, key, takeover, new)
@@ -144,7 +148,24 @@ class Stream:
         except BaseException:
             pipeline.close()
             raise
-        return Producer(pipeline, self._encoder)
+        producer = Producer(pipeline, self._encoder)
+        producer._last_record = lambda: self._last_record(pipeline.producer, new or key is None)
+        return producer
+
+    def _last_record(self, producer: bytes, new: bool) -> dict[str, Any] | None:
+        request = self._target.call("producer_batch", producer=list(producer))
+        batch = self._nodes.run(lambda c, deadline: _call.value(c, request, deadline))
+        if batch["Forgotten"] and not new:
+            raise ServerError(Code.FORGOTTEN, f"{self.name} may have forgotten the producer")
+        if batch["Newest"] == 0:
+            return None
+        start, end = max(0, batch["End"] - 1), batch["End"]
+        scan = self._scan(False, start, end, None, None, False, amendments="ignore")
+        scan.linearizable = True
+        with contextlib.suppress(CompactedError):
+            if records := list(Reader(self._nodes, scan, {}, None)):
+                return records[0]
+        raise GapError(Code.DROPPED, "the producer's last record is gone", a=start, b=end)
 
     def consumer(self, name: str) -> Consumer:
         """Returns the consumer of that name. Without the admin role, the name must start with "PRINCIPAL."."""

@@ -2,7 +2,10 @@ package com.example.ledger;
 
 import com.example.ledger.LedgerException.Outcome;
 import com.example.ledger.LedgerException.Reason;
+import java.util.HashMap;
 import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
 import java.util.Set;
 
 /**
@@ -24,6 +27,8 @@ final class BatchQueue {
     final Bytes content = new Bytes();
     /** The batches that the server has refused for a key, until a caller learns of them. */
     final Set<Receipt> unreported = new LinkedHashSet<>();
+    /** For each thread in a flush, those that were unreported at some time during it. */
+    final Map<Thread, List<Receipt>> flushes = new HashMap<>();
 
     long head;
     long sent;
@@ -77,6 +82,9 @@ final class BatchQueue {
         }
         counts[slot(tail)] = batch.size();
         receipts[slot(tail)] = receipt;
+        if (receipt != null) {
+            receipt.ticket = tail;
+        }
         tail++;
     }
 
@@ -106,14 +114,14 @@ final class BatchQueue {
     long stored(long first) {
         long end = first + count(head);
         acknowledged++;
-        settle(first, null);
+        settle(first, acknowledged, null);
         return end;
     }
 
     /** Settles the first batch, and leaves the others to be sent. */
     void storedSomewhere(LedgerException response) {
         acknowledged++;
-        settle(0, response.with(Outcome.STORED));
+        settle(0, acknowledged, response.with(Outcome.STORED));
     }
 
     /** Settles the first batch, and gives its number to the next. */
@@ -121,8 +129,11 @@ final class BatchQueue {
         if (receipts[slot(head)] == null) {
             receipts[slot(head)] = new Receipt(null); // only flush will see it
         }
-        unreported.add(receipts[slot(head)]);
-        settle(0, response);
+        Receipt receipt = receipts[slot(head)];
+        receipt.ticket = head;
+        unreported.add(receipt);
+        flushes.values().forEach(seen -> seen.add(receipt));
+        settle(0, 0, response);
     }
 
     /** Settles all batches, and ends the pipeline. */
@@ -136,7 +147,8 @@ final class BatchQueue {
         failure = cause.with(inDoubt() > 0 ? Outcome.IN_DOUBT : Outcome.NOT_STORED);
         LedgerException aborted = aborted();
         for (boolean first = true; !isEmpty(); first = false) {
-            settle(0, first || inDoubt() > 0 ? failure : aborted);
+            long number = inDoubt() > 0 ? acknowledged + 1 + (head - failedAt) : 0;
+            settle(0, number, first || inDoubt() > 0 ? failure : aborted);
         }
     }
 
@@ -145,12 +157,10 @@ final class BatchQueue {
         return new LedgerException(Reason.ABORTED, Outcome.NOT_STORED, message, null, failure);
     }
 
-    private void settle(long first, LedgerException outcome) {
+    private void settle(long first, long number, LedgerException outcome) {
         Receipt receipt = receipts[slot(head)];
         if (receipt != null) {
-            receipt.done = true;
-            receipt.first = first;
-            receipt.failure = outcome;
+            receipt.settle(first, number, outcome);
             receipts[slot(head)] = null;
         }
         int size = size(head);

@@ -2,6 +2,13 @@ package com.example.ledger;
 
 import com.example.ledger.LedgerException.Outcome;
 import com.example.ledger.LedgerException.Reason;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.LockSupport;
 import java.util.concurrent.locks.ReentrantLock;
@@ -27,6 +34,7 @@ final class Pipeline {
     private Thread background;
     private boolean closing;
     private Receipt spare;
+    private Executor callbacks; // its one thread ends when it is idle
 
     Pipeline(Nodes nodes, Claim claim, Symbols symbols) {
         this.claim = claim;
@@ -198,6 +206,47 @@ final class Pipeline {
         }
     }
 
+    CompletableFuture<Long> future(Receipt receipt) {
+        lock.lock();
+        try {
+            if (receipt.future == null) {
+                receipt.future = new CompletableFuture<>();
+                if (receipt.done) {
+                    complete(receipt);
+                }
+            }
+            return receipt.future;
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    /** Has another thread complete the future of a receipt that is done. The caller holds the lock. */
+    void complete(Receipt receipt) {
+        if (callbacks == null) {
+            callbacks = new ThreadPoolExecutor(0, 1, 1, TimeUnit.SECONDS, new LinkedBlockingQueue<>(),
+                    work -> Waits.daemon("ledger-receipts-" + target.name, work));
+        }
+        callbacks.execute(() -> {
+            try {
+                if (!receipt.future.isDone()) { // a cancelled future reports no refusal, so flush still must
+                    receipt.future.complete(receipt.await());
+                }
+            } catch (LedgerException e) {
+                receipt.future.completeExceptionally(e);
+            }
+        });
+    }
+
+    long number(Receipt receipt) {
+        lock.lock();
+        try {
+            return receipt.done ? receipt.number : queue.acknowledged + 1 + (receipt.ticket - queue.head);
+        } finally {
+            lock.unlock();
+        }
+    }
+
     private long outcomeOf(Receipt receipt, long limit) {
         long left = limit;
         while (!receipt.done) {
@@ -247,24 +296,29 @@ final class Pipeline {
         }
     }
 
-    /** Is drain that also throws the refusals that no caller has seen. */
+    /** Is drain that also throws the refusals that no caller had seen when it began. */
     void flush(long limit) {
         lock.lock();
         try {
+            long end = queue.tail;
+            List<Receipt> seen = new ArrayList<>(queue.unreported);
+            queue.flushes.put(Thread.currentThread(), seen);
             drain(limit, Outcome.IN_DOUBT);
+            seen.removeIf(refused -> refused.ticket >= end); // those are left to the flush of whoever has sent them
             LedgerException first = null;
-            for (Receipt refused : queue.unreported) {
+            for (Receipt refused : seen) {
+                queue.unreported.remove(refused);
                 if (first == null) {
                     first = refused.failure.with(Outcome.NOT_STORED);
                 } else {
                     first.addSuppressed(refused.failure);
                 }
             }
-            queue.unreported.clear();
             if (first != null) {
                 throw first;
             }
         } finally {
+            queue.flushes.remove(Thread.currentThread());
             lock.unlock();
         }
     }

@@ -5,6 +5,7 @@ import com.example.ledger.LedgerException.Reason;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.locks.ReentrantLock;
 
@@ -12,9 +13,9 @@ import java.util.concurrent.locks.ReentrantLock;
  * Appends batches in order and each once, without waiting for one before it sends the next. It sends them again after
  * a reconnect or a failover. Batches that are waiting travel together, so a batch of one record is cheap.
  *
- * <p>The first batch that fails is final: later calls throw its failure. The stored batches of a name are therefore
- * always the first that it has sent, and a program resumes by opening the name again and skipping {@link #newest}
- * batches. Only a batch that is refused for a {@linkplain ProducerOptions#unique unique key} lets the others continue.
+ * <p>The first batch that fails is final: later calls throw its failure. Only a batch that is refused for a
+ * {@linkplain ProducerOptions#unique unique key} lets the others continue. A program resumes by opening the name again,
+ * and continuing after the record that {@link #last} returns.
  *
  * <p>A producer is thread safe. It has a connection and a daemon thread, so flush or close it before the JVM exits.
  *
@@ -30,6 +31,7 @@ public final class Producer<T> implements AutoCloseable {
     private final UniqueKeys keys; // null without a unique key
     private final byte[] id;
     private final long newest;
+    private final boolean newName;
     private final Set<Producer<?>> open; // of the client
     private final ReentrantLock turn = new ReentrantLock(); // for keys and scratch
     private final Batch scratch;
@@ -38,6 +40,7 @@ public final class Producer<T> implements AutoCloseable {
         this.stream = stream;
         this.open = open;
         id = Claim.idOf(name);
+        newName = options.newName;
         symbols = stream.appender.symbols;
         scratch = stream.newBatch();
         keys = UniqueKeys.of(stream.nodes, stream.target, options);
@@ -71,7 +74,7 @@ public final class Producer<T> implements AutoCloseable {
         }
     }
 
-    /** {@return how many batches the name had stored when this producer was opened} */
+    /** {@return how many batches the name had stored when this producer was opened} Refused ones do not count. */
     public long newest() {
         return newest;
     }
@@ -89,6 +92,39 @@ public final class Producer<T> implements AutoCloseable {
         Map<String, Object> request = stream.target.call("producer_end");
         request.put("producer", id);
         return stream.nodes.run(c -> c.value(request)).number();
+    }
+
+    /**
+     * {@return the last record that the name has stored, or nothing if it has stored none} Call it before the first
+     * batch, and resume after the place in the input that a field of the record names. It needs the role read too.
+     *
+     * @throws LedgerException with the reason GAP if the record is gone, and PRODUCER_FORGOTTEN if the stream may have
+     *     forgotten the name
+     */
+    public Optional<T> last() {
+        Map<String, Object> request = stream.target.call("producer_batch");
+        request.put("producer", id);
+        Json stored = stream.nodes.run(c -> c.value(request));
+        if (stored.get("Forgotten").flag() && !newName) {
+            throw new LedgerException(Reason.PRODUCER_FORGOTTEN, stream.name() + " may have forgotten the producer");
+        }
+        if (stored.get("Newest").number() == 0) {
+            return Optional.empty();
+        }
+        long end = stored.get("End").number();
+        long seq = Math.max(0, end - 1);
+        Scan scan = Scan.all().from(seq).to(end).ignoreAmendments();
+        try (StreamReader<?> reader = StreamReader.open(new Scanner(stream.nodes, stream.target, scan, 0), null)) {
+            Batch batch = reader.next();
+            if (batch != null) {
+                return Optional.of(stream.decode(batch, 0));
+            }
+        } catch (LedgerException e) {
+            if (e.reason() != Reason.COMPACTED) {
+                throw e;
+            }
+        }
+        throw new GapException(seq, end, "the producer's last record is gone");
     }
 
     /**
@@ -208,7 +244,8 @@ public final class Producer<T> implements AutoCloseable {
      * Waits until all batches so far are as durable as the stream promises.
      *
      * @throws LedgerException with the outcome of the first batch that has failed. A refusal for a unique key is thrown
-     *     once, unless its receipt has thrown it. Further ones are its suppressed exceptions.
+     *     unless a receipt or a flush had reported it when this call began. Further ones are its suppressed exceptions.
+     *     So if threads share the producer, only a batch's own receipt confirms it.
      */
     public void flush() {
         pipeline.flush(Waits.FOREVER);

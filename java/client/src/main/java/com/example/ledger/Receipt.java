@@ -1,6 +1,7 @@
 package com.example.ledger;
 
 import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
 
 /** The outcome of a batch that {@link Producer#submit} has taken. It is thread safe. */
 public final class Receipt {
@@ -8,11 +9,43 @@ public final class Receipt {
     boolean done;
     long first;
     LedgerException failure;
+    long ticket;
+    long number;
+    CompletableFuture<Long> future; // null until a caller asks
 
     private final Pipeline pipeline;
 
     Receipt(Pipeline pipeline) {
         this.pipeline = pipeline;
+    }
+
+    /**
+     * {@return the result of {@link #await()}, without waiting} One thread for each producer completes these futures,
+     * in the order of the batches. A slow callback delays later callbacks, but never the connection. It may use the
+     * producer, but must not wait for a later future. Cancelling the future does not withdraw the batch.
+     */
+    public CompletableFuture<Long> future() {
+        return pipeline.future(this);
+    }
+
+    /**
+     * {@return the batch's number among those of the name, or 0 if it is known not to be stored} Until the batch has
+     * its outcome, each refusal of an earlier one lowers it. A batch that has ended in doubt is stored if its number is
+     * at most {@link Producer#newest} after a takeover.
+     */
+    public long number() {
+        return pipeline.number(this);
+    }
+
+    /** Is called with the pipeline's lock. */
+    void settle(long firstRecord, long batchNumber, LedgerException outcome) {
+        done = true;
+        first = firstRecord;
+        number = batchNumber;
+        failure = outcome;
+        if (future != null) {
+            pipeline.complete(this);
+        }
     }
 
     /**

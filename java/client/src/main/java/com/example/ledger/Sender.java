@@ -6,13 +6,14 @@ import java.util.Set;
 import java.util.concurrent.locks.Lock;
 
 /**
- * Brings a pipeline's batches to the server, again and again, until each has an outcome.
+ * Brings a pipeline's batches to the server, again and again, until each has an outcome. docs/wire.md has the rules,
+ * under "A producer's states".
  *
  * <p>Only the thread that drives the pipeline uses it. That thread holds the session's lock and the pipeline's, and
  * gives up the latter whenever it waits, so that callers can add batches.
  */
 final class Sender {
-    /** The server remembers at least so many batches, so a retry learns their sequence numbers. */
+    /** So many batches may be with any server. If it remembers fewer, a retry learns only that its batch is stored. */
     private static final int WINDOW_MIN = 256;
     private static final int FRAMES_MAX = 64;
     /** With so many frames unanswered, small batches wait and form a group. */
@@ -36,6 +37,9 @@ final class Sender {
     private int chain;
     private int window = WINDOW_MIN;
     private long windowUntil; // after which new producers of the stream may have made it smaller
+    // What follows a refused batch is sent in vain, so refusals narrow the window, and outcomes widen it again.
+    private long narrowed = Integer.MAX_VALUE;
+    private long narrowedAt; // the ticket that was first then
     private long newestAtOpen; // the server's newest batch number
     private boolean asleep; // with nothing left to send
     private long deadline;
@@ -108,13 +112,17 @@ final class Sender {
         return frames.size() / 12;
     }
 
+    private long width() {
+        return Math.min(window, narrowed + (queue.head - narrowedAt));
+    }
+
     /** Returns how many batches to send now. */
     private int nextGroup() {
         long waiting = queue.tail - queue.sent;
         if (window > WINDOW_MIN && Waits.left(windowUntil) <= 0) {
             window = WINDOW_MIN;
         }
-        long room = window - (queue.sent - queue.head);
+        long room = width() - (queue.sent - queue.head);
         if (queue.acknowledged < newestAtOpen) {
             // Another instance may have stored these numbers. A cluster would refuse them, and yet store the next.
             room = Math.min(room, newestAtOpen - queue.acknowledged - (queue.sent - queue.head));
@@ -234,7 +242,7 @@ final class Sender {
             }
             long value = in.getLong(at + 8);
             if ((in.getInt(at + 4) & 2) != 0) {
-                refused(Refusal.decode(in, at + OUTCOME_FIELDS, (int) value));
+                readRefusals(in, at, end, left);
                 return;
             }
             long next = value;
@@ -245,6 +253,31 @@ final class Sender {
             left -= covered;
             progress();
         }
+    }
+
+    /** Handles the first failure of a group, and the refusals for a key that directly follow one. */
+    private void readRefusals(Bytes in, int start, int end, int batches) {
+        long first = queue.head;
+        for (int at = start; at + OUTCOME_FIELDS <= end && (in.getInt(at + 4) & 2) != 0;) {
+            int length = (int) in.getLong(at + 8);
+            LedgerException e = Refusal.decode(in, at + OUTCOME_FIELDS, length);
+            if (!isForKey(e)) {
+                if (at == start) {
+                    refused(e);
+                }
+                break;
+            }
+            for (int i = 0; i < in.getInt(at) && queue.head - first < batches; i++) {
+                refused(e);
+            }
+            at += OUTCOME_FIELDS + length;
+        }
+        narrowed = Math.max(1, Math.max(width() / 2, 2 * (queue.head - narrowedAt)));
+        narrowedAt = queue.head;
+    }
+
+    private static boolean isForKey(LedgerException e) {
+        return e.reason() == Reason.DUPLICATE_KEY || e.reason() == Reason.KEYS_GONE;
     }
 
     private void progress() {
@@ -260,7 +293,7 @@ final class Sender {
         int code = e.code();
         frames.truncate(0);
         chain++;
-        boolean forKey = e.reason() == Reason.DUPLICATE_KEY || e.reason() == Reason.KEYS_GONE;
+        boolean forKey = isForKey(e);
         boolean unknown = e.refusal() != null && e.refusal().unknown();
         if (forKey || code == Wire.WRONG_PARTITION) { // the server has looked the number up, so no attempt is stored
             queue.rewind();

@@ -14,7 +14,8 @@ import java.util.function.Consumer;
 
 /**
  * A producer's share of the check for repeated keys: its own keys, and those that were stored when it opened. The
- * server checks those that other writers have stored since. One thread at a time may use it.
+ * server checks those that other writers have stored since, and those that retention has saved. One thread at a time
+ * may use it.
  *
  * <p>A lookup in the stream takes far longer than an append, so two generations of hashes remember the window. The
  * stream is asked only about a key whose hash is known, or whose window reaches back beyond the hashes.
@@ -27,6 +28,7 @@ final class UniqueKeys {
     private final Nodes nodes;
     private final Target target;
     private final Key key;
+    private final List<String> fields;
     private final long window; // in the stream's unit; 0 is no limit
     private final boolean allowGaps;
     private final List<Target> parts = new ArrayList<>(); // that may have the producer's keys
@@ -36,12 +38,19 @@ final class UniqueKeys {
     private boolean stamps; // the stream sets ts
     private long forgotten = NEVER; // records with a ts up to this may be in neither generation
     private long unseen = NEVER; // records with a ts up to this were gone before the producer opened
+    private long unsaved = NEVER; // retention has dropped records with a ts up to this without saving their keys
+    private boolean tiered; // there is a window, and a bucket
+    private boolean olderServer; // which saves no keys
     private boolean warnedOfGaps;
+
+    /** The result of the Call keys. */
+    private record Survey(long from, long before, long gone, long unsaved) {}
 
     private UniqueKeys(Nodes nodes, Target target, ProducerOptions options) {
         this.nodes = nodes;
         this.target = target;
         key = new Key(target, options.unique);
+        fields = options.unique;
         window = options.windowIn(target.schema);
         allowGaps = options.allowGaps;
     }
@@ -62,13 +71,16 @@ final class UniqueKeys {
         if (window != 0) {
             Json config = nodes.run(target::config);
             stamps = config.get("append_time").flag();
+            tiered = config.get("tier").exists();
             if (config.get("compaction").exists()) {
                 warn("does not know the keys of records that compaction has removed");
             }
         }
         findParts();
-        parts.forEach(this::load);
-        unseen = goneUntil(); // last, so that it covers what was deleted meanwhile
+        long expired = expiredBy(target.schema.countAtLeast(Instant.now()));
+        parts.forEach(part -> load(part, afterBucket(part, expired)));
+        unseen = goneUntil(expired); // last, so that it covers what was deleted meanwhile
+        warnOfUnsaved(expired);
     }
 
     /** Adds the partitions from which keys have moved when the set grew. They move only to new partitions. */
@@ -88,9 +100,19 @@ final class UniqueKeys {
         parts.addAll(set.parts.subList(0, (int) earlier));
     }
 
-    private void load(Target part) {
+    /** Returns a scan that has all records after a time, and needs no bucket if those are on the disk. */
+    private Scan afterBucket(Target part, long after) {
+        if (!tiered) {
+            return Scan.all();
+        }
+        Survey survey = survey(part, after);
+        forgotten = Math.max(forgotten, survey.before());
+        return survey.from() == 0 ? Scan.all() : Scan.all().from(survey.from());
+    }
+
+    private void load(Target part, Scan all) {
         List<Long> last = new ArrayList<>();
-        read(part, Scan.all().reverse().limit(1), batch -> last.add(batch.time(0)));
+        read(part, all.reverse().limit(1), batch -> last.add(batch.time(0)));
         if (last.isEmpty()) {
             return;
         }
@@ -100,7 +122,7 @@ final class UniqueKeys {
         }
         long expired = expiredBy(last.get(0));
         int room = GENERATION_MAX / parts.size();
-        long records = read(part, Scan.all().sinceStored(expired + 1).reverse().limit(room), this::use);
+        long records = read(part, all.sinceStored(expired + 1).reverse().limit(room), this::use);
         forgotten = records == room ? Long.MAX_VALUE : Math.max(forgotten, expired);
     }
 
@@ -143,6 +165,7 @@ final class UniqueKeys {
         if (window != 0 && !allowGaps && expired < unknowable) {
             throw keysGone(earliest);
         }
+        warnOfUnsaved(expired);
         use(batch);
     }
 
@@ -174,14 +197,14 @@ final class UniqueKeys {
     private long lookUp(Batch batch, long after) {
         Map<List<String>, Long> latest = new HashMap<>();
         for (int start = 0; start < batch.size(); start += LOOKUP_MAX) {
-            Scan scan = Scan.all().sinceStored(after).whereText(idsOf(batch, start));
-            parts.forEach(part -> read(part, scan, found -> {
+            String ids = idsOf(batch, start);
+            parts.forEach(part -> read(part, afterBucket(part, after).sinceStored(after).whereText(ids), found -> {
                 for (int record = 0; record < found.size(); record++) {
                     latest.merge(key.value(found, record), found.time(record), Math::max);
                 }
             }));
         }
-        long gone = window == 0 ? NEVER : goneUntil();
+        long gone = window == 0 ? NEVER : goneUntil(after);
         for (int record = 0; record < batch.size(); record++) {
             if (!key.isIn(batch, record)) {
                 continue;
@@ -194,7 +217,7 @@ final class UniqueKeys {
             }
             long hash = key.hash(batch, record);
             long remembered = Math.max(newer.lastUse(hash), older.lastUse(hash));
-            if (remembered > expired && remembered <= gone) { // only the hash is left of its record
+            if (remembered > expired && remembered <= Math.max(gone, unsaved)) { // only the hash is left of its record
                 throw keysGone(record);
             }
             latest.merge(value, batch.time(record), Math::max);
@@ -231,15 +254,44 @@ final class UniqueKeys {
         }
     }
 
-    private long goneUntil() {
+    private long goneUntil(long after) {
         long latest = NEVER;
         for (Target part : parts) {
-            latest = Math.max(latest, nodes.run(c -> c.value(part.read("gone", 0))).number());
+            Survey survey = survey(part, after);
+            latest = Math.max(latest, survey.gone());
+            unsaved = Math.max(unsaved, survey.unsaved());
         }
-        if (latest != NEVER) {
+        if (Math.max(latest, unsaved) != NEVER) {
             warnOfGaps();
         }
         return latest;
+    }
+
+    private Survey survey(Target part, long after) {
+        if (olderServer) {
+            return new Survey(0, NEVER, nodes.run(c -> c.value(part.read("gone", 0))).number(), NEVER);
+        }
+        Map<String, Object> request = part.read("keys", 0);
+        request.put("fields", window == 0 ? List.of() : fields); // without a window, no saved key is checked
+        request.put("after", after);
+        try {
+            Json found = nodes.run(c -> c.value(request));
+            return new Survey(found.get("from").number(), Long.parseLong(found.get("before").text()),
+                    Long.parseLong(found.get("gone").text()), Long.parseLong(found.get("unsaved").text()));
+        } catch (LedgerException e) {
+            if (e.code() != Wire.INVALID_OPTION) {
+                throw e;
+            }
+            olderServer = true;
+            return survey(part, after);
+        }
+    }
+
+    private void warnOfUnsaved(long expired) {
+        if (expired < unsaved && !allowGaps && !warnedOfGaps) {
+            warnedOfGaps = true;
+            warn("can repeat those of records that retention has dropped inside its window without saving them");
+        }
     }
 
     /** Without a window, gaps never pass. Refusing batches for them would let retention stop the producer for good. */

@@ -237,15 +237,40 @@ class ServerTest {
         assertEquals(0, ledgerctl("seal", location + "/gone").start().waitFor());
         early.append(ticks(10, 11));
         assertEquals(0, ledgerctl("retain", location + "/gone", "--keep-records", "1", "--yes").start().waitFor());
-        assertFails(Reason.KEYS_GONE, Outcome.NOT_STORED, () -> early.send(ticks(5, 6)));
+        assertFails(Reason.DUPLICATE_KEY, Outcome.NOT_STORED, () -> early.append(ticks(5, 6)));
         early.append(ticks(11, 12));
         early.close();
         try (Producer<Tick> late = s.producer("late", unique)) {
-            assertFails(Reason.KEYS_GONE, Outcome.NOT_STORED, () -> late.send(ticks(12, 13)));
-            late.send(ticks(109, 110));
+            assertFails(Reason.DUPLICATE_KEY, Outcome.NOT_STORED, () -> late.append(ticks(5, 6)));
+            assertEquals(List.of(), late.last().stream().toList());
+            late.append(ticks(12, 14));
+            assertEquals(13, late.last().orElseThrow().n());
+            assertEquals(0, ledgerctl("seal", location + "/gone").start().waitFor());
+            assertEquals(0, ledgerctl("retain", location + "/gone", "--before-seq", "14", "--yes").start().waitFor());
+            assertFails(Reason.GAP, Outcome.NOT_STORED, late::last);
         }
-        try (Producer<Tick> lenient = s.producer("late", unique.allowGaps())) {
-            lenient.send(ticks(12, 13));
+    }
+
+    @Test
+    void futuresAndNumbersWithRefusals() {
+        LedgerStream<Tick> s = stream("futures", 0);
+        try (Producer<Tick> producer = s.producer("p", PLAIN.unique("n").window(Duration.ofDays(1)))) {
+            s.append(ticks(100, 400));
+            List<Receipt> all = new ArrayList<>();
+            for (int n = 1; n < 500; n++) {
+                all.add(producer.submit(ticks(n, n + 1)));
+            }
+            // This callback needs the connection, so it would never end in the connection's thread.
+            assertEquals(500, producer.submit(ticks(500, 501)).future()
+                    .thenApply(first -> producer.append(ticks(501, 502))).join());
+            long stored = 0;
+            for (int n = 1; n < 500; n++) {
+                Receipt receipt = all.get(n - 1);
+                boolean repeats = n >= 100 && n < 400;
+                stored += repeats ? 0 : 1;
+                assertEquals(repeats, receipt.future().handle((first, e) -> e instanceof DuplicateKeyException).join());
+                assertEquals(repeats ? 0 : stored, receipt.number());
+            }
         }
     }
 
