@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"example.com/ledger/cluster/internal/raftlog"
+	"example.com/ledger/cluster/internal/state"
 	"example.com/ledger/internal/access"
 	"example.com/ledger/internal/disk"
 	"example.com/ledger/stream"
@@ -36,6 +37,15 @@ func (internalAPI) AppendGroup(ctx context.Context, n *Node, name string, b Batc
 func (internalAPI) ProducerInfo(ctx context.Context, n *Node, name string,
 	id stream.ProducerID) (stream.ProducerInfo, error) {
 	return n.producerInfo(ctx, name, id)
+}
+
+// ProducersFile returns the producers of a stream as far as the node has applied them, or nil.
+func (internalAPI) ProducersFile(ctx context.Context, n *Node, name string) (file []byte, err error) {
+	err = n.Pin(name, [16]byte{}).look(ctx, func(st *state.Stream) error {
+		file = st.ProducersFile()
+		return nil
+	})
+	return file, err
 }
 
 // RestrictToTerm makes a new Consumer's changes take effect in one term or not at all. 0 is any term.

@@ -3,6 +3,8 @@ package server
 import (
 	"context"
 
+	"example.com/ledger/cluster"
+	"example.com/ledger/internal/access"
 	"example.com/ledger/internal/host"
 	"example.com/ledger/store"
 	"example.com/ledger/stream"
@@ -25,6 +27,15 @@ func (p *servedPart) View(ctx context.Context) (host.View, error) { return p.h.d
 func (p *servedPart) Await(ctx context.Context, next stream.Seq) error { return p.h.Await(ctx, next) }
 
 func (p *servedPart) Writer() host.Writer { return requestWriter{p.h.writer, p.h} }
+
+// ReplicatedProducers returns the file of the stream's producers as this node has applied them. Package host asks.
+func (p *servedPart) ReplicatedProducers(ctx context.Context) ([]byte, error) {
+	w, ok := p.h.writer.(nodeWriter)
+	if !ok {
+		return nil, nil
+	}
+	return cluster.Internal(access.Key{}).ProducersFile(ctx, w.node, p.h.Name())
+}
 
 func (p *servedPart) Complete(_ context.Context, d *store.Description) {
 	first := d.Config.FirstSeq

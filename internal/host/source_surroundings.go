@@ -3,9 +3,13 @@ package host
 import (
 	"context"
 	"errors"
+	"math"
 	"path/filepath"
 	"slices"
 
+	"example.com/ledger/internal/access"
+	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/format/producer"
 	"example.com/ledger/internal/metafile"
 	"example.com/ledger/partition"
 	"example.com/ledger/report"
@@ -41,11 +45,49 @@ func (s Source) checkOutsideSet(ctx context.Context) error {
 	return nil
 }
 
+// A replicatedPart is a Part whose producers a cluster may know instead of its directory.
+type replicatedPart interface {
+	ReplicatedProducers(ctx context.Context) ([]byte, error)
+}
+
+// producerEnds returns where each producer has stopped. In a set and at a server, each imported file is a producer.
+func producerEnds(ctx context.Context, p Part) (ends []stream.Seq, _ error) {
+	dir, err := p.Dir()
+	if err != nil {
+		return nil, err
+	}
+	info, err := stream.ReadInfo(dir)
+	if err != nil {
+		return nil, err
+	}
+	var file []byte
+	if node, ok := p.(replicatedPart); ok && info.Durability == stream.Replicated {
+		file, err = node.ReplicatedProducers(ctx)
+	} else {
+		file, err = stream.Internal(access.Key{}).ProducersUpTo(disk.OS(), info, math.MaxInt64)
+	}
+	if err != nil || file == nil {
+		return nil, err
+	}
+	table, err := producer.Decode(file, info.ID)
+	if err != nil {
+		return nil, err
+	}
+	for _, end := range table.Ends() {
+		ends = append(ends, stream.Seq(end))
+	}
+	return ends, nil
+}
+
 // FileEnds returns the sequence number after each file that was imported into a partition of the source's views.
 func (s Source) FileEnds(ctx context.Context, index int) ([]stream.Seq, error) {
+	ends, err := with(ctx, s.log(index), NeedRead, func(p Part) ([]stream.Seq, error) { return producerEnds(ctx, p) })
+	if err != nil {
+		return nil, err
+	}
 	content, err := s.log(index).Imports(ctx)
 	if err != nil || len(content) == 0 {
-		return nil, err
+		return ends, err
 	}
 	var file struct {
 		Version int               `json:"version"`
@@ -55,7 +97,6 @@ func (s Source) FileEnds(ctx context.Context, index int) ([]stream.Seq, error) {
 	if err := metafile.DecodeSidecar(metafile.ImportsFile, content, &file); err != nil {
 		return nil, err
 	}
-	var ends []stream.Seq
 	for _, imported := range file.Imports {
 		if imported.Done == imported.Records {
 			ends = append(ends, stream.Seq(imported.Next))
