@@ -143,7 +143,7 @@ type tradeRecord struct {
 // amended returns a copy of q that reads the amended records, of which the caller needs the named fields. q must
 // come from oneBudget. o and open may be nil.
 func (q *Query) amended(ctx context.Context, o *AmendmentOptions, fields []string, open openingEnds) (*Query, error) {
-	a := &amender{q: q, opening: open}
+	a := &amender{q: q, opening: open, pinned: q.pins}
 	return a.run(ctx, o, fields)
 }
 
@@ -201,13 +201,13 @@ func (a *amender) edit(stored *tradeRecord, rec []byte) {
 
 // end returns the sequence number from which a snapshot's records do not count.
 func (a *amender) end(snapshot int) uint64 {
+	if snapshot < len(a.pinned) {
+		return uint64(a.pinned[snapshot])
+	}
 	if snapshot >= a.own {
 		return math.MaxUint64
 	}
-	if a.pinned == nil {
-		return a.to
-	}
-	return uint64(a.pinned[snapshot])
+	return a.to
 }
 
 // amendTrades records the edits for a stream whose amendments have the id of their trade.

@@ -44,9 +44,10 @@ type chainLink struct {
 	kept bool // it is in executionChains.byPlace
 	// An amendment's target among all records, and among those of the opening.
 	target, opened choice
-	sides          []choice // of a cancel of both sides of a trade: its targets as a purchase and as a sale
-	resolved       bool     // they have been searched for
-	rivalInScope   bool     // it matters wherever its target is: see findRivals and spreadBusts
+	sides          []choice   // of a cancel of both sides of a trade: its targets as a purchase and as a sale
+	resolved       bool       // they have been searched for
+	rivalInScope   bool       // it matters wherever its target is: see findRivals and spreadBusts
+	correction     *chainLink // of a bust: see findCorrected
 }
 
 // executionChains finds the fills of amendments.
@@ -62,6 +63,8 @@ type executionChains struct {
 	passedOver bool                       // a fill in the scope may have amendments that are not kept: see amend_scope.go
 	moved      bool                       // a correction that is kept may change the sym of its fill
 	compared   int                        // counts the records that the searches for targets have read
+
+	withSummaries bool // scans also yield the memos of isChargedSummary
 }
 
 // A chainEnd is where an amendment's chain leads. fill is nil if the chain breaks off or is a cycle.

@@ -174,7 +174,7 @@ func (c *executionChains) startFromScope(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	copies := And(c.copies(), c.near(c.frontier), hasOneOf(c.roles.prior, c.roles.exec, c.frontier))
+	copies := And(c.copies(), c.onDaysOf(c.frontier), hasOneOf(c.roles.prior, c.roles.exec, c.frontier))
 	return c.eachExecution(ctx, copies, func(l *chainLink) error {
 		c.frontier = append(c.frontier, l)
 		return nil

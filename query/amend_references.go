@@ -155,7 +155,8 @@ func (c *executionChains) findRivals(ctx context.Context, list []*chainLink) err
 // copyReference is how a copy names the fill that counts.
 func (r *executionRoles) copyReference() reference {
 	return reference{from: r.prior, to: r.exec, accepts: func(l, t *chainLink) bool {
-		return t.flags == 0 && !r.isCopy(t.rec) && t.day == l.day && t.sym == l.sym && t.side == l.side
+		sameLot := t.sym == l.sym || (t.px == l.px && t.qty == l.qty) // a copy may name its instrument otherwise
+		return t.flags == 0 && !r.isCopy(t.rec) && t.day == l.day && sameLot && t.side == l.side
 	}}
 }
 
@@ -255,7 +256,7 @@ func (c *executionChains) replaceCopies(ctx context.Context, list []*chainLink) 
 		}
 	}
 	originals := map[*chainLink]*chainLink{}
-	err := c.eachReferred(ctx, c.roles.copyReference(), copies, c.near(copies), func(l, t *chainLink) {
+	err := c.eachReferred(ctx, c.roles.copyReference(), copies, c.onDaysOf(copies), func(l, t *chainLink) {
 		if known := originals[l]; known == nil || l.isRatherCopyOf(t, known) {
 			originals[l] = t
 		}
@@ -273,6 +274,9 @@ func (l *chainLink) isRatherCopyOf(t, other *chainLink) bool {
 	if hasValues(t) != hasValues(other) {
 		return hasValues(t)
 	}
+	if (t.sym == l.sym) != (other.sym == l.sym) {
+		return t.sym == l.sym
+	}
 	if (t.order == l.order) != (other.order == l.order) {
 		return t.order == l.order
 	}
@@ -282,4 +286,9 @@ func (l *chainLink) isRatherCopyOf(t, other *chainLink) bool {
 // isCopy reports whether a record is the memo of a fill that another record counts. prior has the exec of that one.
 func (r *executionRoles) isCopy(rec []byte) bool {
 	return r.kindOf(rec) == shapes.Memo && numberOf(r.flags, rec)&shapes.FlagReplay != 0
+}
+
+// isChargedSummary holds for a memo with a fee of a multileg trade: its summary, or a leg where summaries count.
+func (r *executionRoles) isChargedSummary(rec []byte) bool {
+	return r.kindOf(rec) == shapes.Memo && numberOf(r.flags, rec)&fixrecord.Charged != 0 && !r.isCopy(rec)
 }

@@ -44,7 +44,7 @@ func (l *chainLink) fit(t *chainLink) int {
 	switch {
 	case isUnusual && !l.orderVouchesFor(t):
 		return fitsNot
-	case t.day < l.day && l.contradicts(t):
+	case l.doubtsValuesOf(t):
 		return fitsDespiteValues
 	case isUnusual:
 		return fitsDespiteRecord
@@ -56,6 +56,47 @@ func (l *chainLink) fit(t *chainLink) int {
 		return fitsDay
 	}
 	return fitsOnlyID
+}
+
+// doubtsValuesOf reports whether the values of a bust speak against t. Where they are those of a correction, they speak
+// for the records that it can have corrected, and against those of later days.
+func (l *chainLink) doubtsValuesOf(t *chainLink) bool {
+	if !l.contradicts(t) {
+		return false
+	}
+	if l.correction == nil {
+		return t.day < l.day
+	}
+	return t.day > l.correction.day || t.order != l.order
+}
+
+// findCorrected searches again for the busts that quote a correction of their order, and have no sure target.
+func (c *executionChains) findCorrected(ctx context.Context, list []*chainLink) error {
+	busts := slices.DeleteFunc(slices.Clone(list), func(l *chainLink) bool {
+		t := l.target.link
+		if t == nil || !l.isBust() || l.qty == 0 || l.order == "" {
+			return true
+		}
+		return l.target.fit >= fitsOrder && !l.contradicts(t)
+	})
+	way := reference{from: c.roles.order, to: c.roles.order, accepts: func(l, t *chainLink) bool {
+		return t.flags != 0 && l.session == t.session && l.canFollow(t) && l.quotes(t)
+	}}
+	err := c.eachReferred(ctx, way, busts, c.flagged(), func(l, t *chainLink) {
+		if l.correction == nil || t.day > l.correction.day {
+			l.correction = t
+		}
+	})
+	if err != nil {
+		return err
+	}
+	busts = slices.DeleteFunc(busts, func(l *chainLink) bool {
+		return l.correction == nil || (l.correction.day >= l.day && l.target.fit == fitsOrderAndDay)
+	})
+	for _, l := range busts {
+		l.target, l.opened, l.sides = choice{}, choice{}, nil
+	}
+	return c.eachReferred(ctx, c.roles.directReference(), busts, Pred{}, c.offer)
 }
 
 // canFollow reports whether t is what an amendment usually refers to: no bust, not later, and of its instrument.
@@ -170,6 +211,10 @@ func (c *executionChains) findTargets(ctx context.Context, list []*chainLink) er
 	if err := c.eachReferred(ctx, direct, open, Not(near), c.offer); err != nil {
 		return err
 	}
+	if err := c.findCorrected(ctx, list); err != nil {
+		return err
+	}
+	open = slices.Clone(list)
 	for _, way := range c.roles.indirectReferences() {
 		// A record that fits only in its ID may be of an older day.
 		open = slices.DeleteFunc(open, func(l *chainLink) bool { return l.target.fit > fitsOnlyID })
@@ -191,16 +236,23 @@ func (c *executionChains) findTargets(ctx context.Context, list []*chainLink) er
 
 // near returns the condition that a record has one of the days and one of the symbols of some records.
 func (c *executionChains) near(list []*chainLink) Pred {
-	var days, symbols []int64
+	var symbols []int64
 	for _, l := range list {
-		days = append(days, storedBits(c.q.s, l.rec, c.roles.day.Index))
 		symbols = append(symbols, storedBits(c.q.s, l.rec, c.roles.sym.Index))
 	}
-	near := In(c.roles.day.Name, days...)
+	near := c.onDaysOf(list)
 	if c.roles.sym.Name == "" || slices.ContainsFunc(list, (*chainLink).fitsAnySymbol) {
 		return near
 	}
 	return And(near, In(c.roles.sym.Name, symbols...))
+}
+
+func (c *executionChains) onDaysOf(list []*chainLink) Pred {
+	var days []int64
+	for _, l := range list {
+		days = append(days, storedBits(c.q.s, l.rec, c.roles.day.Index))
+	}
+	return In(c.roles.day.Name, days...)
 }
 
 // eachReferred visits each pair of a listed record and one that it names, and that satisfies a condition. Of
@@ -387,7 +439,8 @@ func (c *executionChains) linkReader(snapshot int, visit func(*chainLink) error)
 		if err := records.record(rec, b, row); err != nil {
 			return err
 		}
-		if c.roles.kindOf(rec) != shapes.Execute && !c.roles.isCopy(rec) {
+		isSummary := c.withSummaries && c.roles.isChargedSummary(rec)
+		if c.roles.kindOf(rec) != shapes.Execute && !c.roles.isCopy(rec) && !isSummary {
 			return nil
 		}
 		return visit(c.link(at, rec))

@@ -85,7 +85,26 @@ func naiveRuledOut(all []shapes.Execution, fills map[int]int, at int) bool {
 
 // naiveTarget returns the index of the record that an amendment refers to, or -1.
 func naiveTarget(all []shapes.Execution, a shapes.Execution) int {
-	best, bestRank := -1, []int64(nil)
+	best, fit := naiveBest(all, a, func(e shapes.Execution) bool { return e.Day < a.Day })
+	if best < 0 || a.Flags != shapes.FlagBust || (fit >= 4 && !naiveContradicts(a, all[best])) {
+		return best
+	}
+	corrected := -1 // the last day on which the order had a correction to the bust's values
+	for _, e := range all {
+		ofOrder := e.Kind == shapes.Execute && e.Order == a.Order && e.Session == a.Session && e.Sym == a.Sym
+		if ofOrder && e.Flags == shapes.FlagCorrect && e.TS <= a.TS && e.Px == a.Px && e.Qty == a.Qty {
+			corrected = max(corrected, int(e.Day))
+		}
+	}
+	if corrected >= 0 {
+		best, _ = naiveBest(all, a, func(e shapes.Execution) bool { return int(e.Day) > corrected || e.Order != a.Order })
+	}
+	return best
+}
+
+// naiveBest returns the best target with its fit. One that the amendment contradicts is last if doubted holds for it.
+func naiveBest(all []shapes.Execution, a shapes.Execution, doubted func(shapes.Execution) bool) (int, int64) {
+	best, bestRank := -1, []int64{-2}
 	for i, e := range all {
 		if e.Kind != shapes.Execute || e.Exec != a.Ref || e.Session != a.Session || e.Flags != 0 && e.Exec == e.Ref {
 			continue
@@ -98,14 +117,14 @@ func naiveTarget(all []shapes.Execution, a shapes.Execution) int {
 			}
 			rank[0] = 1
 		}
-		if e.Day < a.Day && naiveContradicts(a, e) {
+		if doubted(e) && naiveContradicts(a, e) {
 			rank[0] = -1
 		}
 		if slices.Compare(rank, bestRank) > 0 {
 			best, bestRank = i, rank
 		}
 	}
-	return best
+	return best, bestRank[0]
 }
 
 // naiveFill returns the index of the fill that an amendment leads to, or -1, and the amendment's rank among those

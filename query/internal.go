@@ -33,6 +33,19 @@ func (internalAPI) AmendAcross(q *Query, others []*stream.Snapshot, opened []str
 	q.others, q.othersOpened = others, opened
 }
 
+// Pin hides the records of each snapshot from its element of ends on, amendments too. Those of AmendAcross follow the
+// query's own. A snapshot without an element is hidden entirely.
+func (internalAPI) Pin(q *Query, ends []stream.Seq) {
+	q.pins = make([]stream.Seq, len(q.snapshots())+len(q.others))
+	copy(q.pins, ends)
+	if q.several == nil {
+		q.Where(Lt("seq", q.pins[0]))
+	}
+}
+
+// WatchLostFees makes Positions call visit for each memo whose fee belongs to no fill.
+func (internalAPI) WatchLostFees(q *Query, visit func(stream.Seq)) { q.onLostFee = visit }
+
 // UseFileEnds tells Positions where imported files end, if it asks. The times across such an end show no direction.
 func (internalAPI) UseFileEnds(q *Query, ends func(snapshot int) []stream.Seq) { q.fileEnds = ends }
 

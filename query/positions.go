@@ -35,7 +35,7 @@ type PositionOptions struct {
 	Instrument string // "" is "sym" if there is such a field, else all are one
 	Taker      string // the account that came in; "" is "taker_acct", or in executions or without that field "account"
 	Maker      string // the account that rested, which gets the other side; "" is "maker_acct" if there is one
-	Fee        string // the field with the taker's fee for a fill, negative for a rebate; "" is none
+	Fee        string // the field with the taker's fee, negative for a rebate, or a sum such as "fee-rebate"; "" is none
 	Method     CostMethod
 	// ByTime books each position's fills in the order of ts. Equal times count by sequence number, or in
 	// reverse where the records are stored newest first, which does not depend on the query's condition.
@@ -125,6 +125,12 @@ func (q *Query) PositionsSeq(ctx context.Context, o PositionOptions) (iter.Seq[P
 		return nil, err
 	}
 	p.all.pending, p.all.edits = nil, amended.edits
+	if p.memoFees, err = p.findMemoFees(ctx, history); err != nil {
+		return nil, err
+	}
+	if a.fees != nil {
+		a.fees.memos = p.memoFees
+	}
 	if d := p.divide(ctx); d.byKeys() {
 		list, err := p.bookRanges(ctx, d, a)
 		if err == nil || ctx.Err() != nil {
@@ -165,7 +171,9 @@ type positionRun struct {
 	o      PositionOptions
 	fields []string // price, quantity, side, taker, and the optional ones
 	empty  accounts
-	fee    column // the last of the fields, with PositionOptions.Fee
+	fee    feeSum // the last of the fields
+
+	memoFees []memoFees
 }
 
 func (q *Query) newPositionRun(o PositionOptions) (*positionRun, error) {
@@ -198,13 +206,10 @@ func (q *Query) newPositionRun(o PositionOptions) (*positionRun, error) {
 	if o.ByTime {
 		a.time, p.fields = len(p.fields), append(p.fields, "ts")
 	}
-	if o.Fee != "" {
-		p.fields = append(p.fields, o.Fee)
-	}
-	if err := q.refuseIDs(p.fields...); err != nil {
+	if err := p.bindFee(); err != nil {
 		return nil, err
 	}
-	if err := p.bindFee(); err != nil {
+	if err := q.refuseIDs(p.fields...); err != nil {
 		return nil, err
 	}
 	if a.instrument >= 0 && q.holdsExecutions() {
@@ -220,13 +225,13 @@ func (q *Query) newPositionRun(o PositionOptions) (*positionRun, error) {
 }
 
 func (p *positionRun) bindFee() (err error) {
-	if p.o.Fee == "" {
-		return nil
+	p.fee, err = parseFeeSum(p.q.s, p.o.Fee)
+	for _, field := range p.fee.fields {
+		if p.o.Dictionary != nil && p.o.Dictionary.Has(field.Name) {
+			return fmt.Errorf("%w: %s holds strings, not fees", ErrInvalid, field.Name)
+		}
+		p.fields = append(p.fields, field.Name)
 	}
-	if p.o.Dictionary != nil && p.o.Dictionary.Has(p.o.Fee) {
-		return fmt.Errorf("%w: %s holds strings, not fees", ErrInvalid, p.o.Fee)
-	}
-	p.fee, err = lookup(p.q.s, p.o.Fee, 0)
 	return err
 }
 
@@ -234,7 +239,8 @@ func (p *positionRun) bindFee() (err error) {
 func (p *positionRun) newAccounts() (*accounts, error) {
 	a := p.empty
 	if p.o.Fee != "" {
-		a.fees = newFeeBook(a.mem, a.method, len(p.fields)-1, p.fee.scale)
+		a.fees = newFeeBook(a.mem, a.method, len(p.fields)-len(p.fee.fields), p.fee)
+		a.fees.memos = p.memoFees
 	}
 	if a.keys = keytable.New(2, nil, a.mem); p.o.Opening == nil {
 		return &a, nil

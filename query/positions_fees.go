@@ -25,7 +25,9 @@ const feeDecimalsMin = 8
 type feeBook struct {
 	mem      *Budget
 	method   CostMethod
-	column   int
+	column   int // of the first field of sum
+	sum      feeSum
+	memos    []memoFees // by field; may be nil
 	scale    uint8
 	factor   int64 // from the field's decimals to scale
 	holdings []feeHolding
@@ -43,9 +45,10 @@ type feeLot struct {
 	fee int192
 }
 
-func newFeeBook(mem *Budget, method CostMethod, column int, decimals uint8) *feeBook {
-	scale := max(decimals, feeDecimalsMin)
-	return &feeBook{mem: mem, method: method, column: column, scale: scale, factor: pow10(scale - decimals).Int64()}
+func newFeeBook(mem *Budget, method CostMethod, column int, sum feeSum) *feeBook {
+	scale := max(sum.scale, feeDecimalsMin)
+	return &feeBook{mem: mem, method: method, column: column, sum: sum, scale: scale,
+		factor: pow10(scale - sum.scale).Int64()}
 }
 
 // of returns the fee of a record. b may be nil.
@@ -53,16 +56,34 @@ func (b *feeBook) of(r *Rows, i int) int64 {
 	if b == nil {
 		return 0
 	}
-	return r.vals[b.column][i]
+	if b.isPlain() {
+		return r.vals[b.column][i]
+	}
+	fee, _ := b.total(r, i)
+	return fee
+}
+
+// isPlain reports whether a fee is one field as it is stored.
+func (b *feeBook) isPlain() bool {
+	return len(b.sum.factors) == 1 && b.sum.factors[0] == 1 && b.memos == nil
+}
+
+func (b *feeBook) total(r *Rows, i int) (int64, bool) {
+	return b.sum.total(func(field int) int64 {
+		if own := r.vals[b.column+field][i]; own != 0 || b.memos == nil {
+			return own
+		}
+		return b.memos[field][recordPlace{r.Stream(i), r.Seq(i)}]
+	})
 }
 
 // check refuses fees that of would misread. b may be nil.
 func (b *feeBook) check(r *Rows) error {
-	if b == nil || r.Columns[b.column].Kind.Signed() {
+	if b == nil || (b.isPlain() && r.Columns[b.column].Kind.Signed()) {
 		return nil
 	}
-	for i, fee := range r.Bits(b.column) {
-		if fee < 0 {
+	for i := range r.Len() {
+		if _, fits := b.total(r, i); !fits {
 			return fmt.Errorf("%w: record %d: the fee %v is too large", ErrInvalid, r.Seq(i), r.At(i, b.column))
 		}
 	}

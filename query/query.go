@@ -62,6 +62,8 @@ type surroundings struct {
 	fileEnds     func(snapshot int) []stream.Seq
 	bystanders   *Filter
 	onBystander  func(Amendment)
+	pins         []stream.Seq
+	onLostFee    func(stream.Seq)
 }
 
 const (

@@ -22,6 +22,9 @@ func (q *Query) snapshots() []*stream.Snapshot {
 func (q *Query) of(i int) *Query {
 	one := *q
 	one.v, one.several, one.place = q.several[i], nil, fmt.Sprintf(", in stream %d", i)
+	if i < len(q.pins) {
+		one.Where(Lt("seq", q.pins[i]))
+	}
 	if i < len(q.after) {
 		one.Where(Ge("seq", q.after[i]))
 	}

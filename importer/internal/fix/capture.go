@@ -24,6 +24,9 @@ func (p *Mapper) splitCapture(m *Message) {
 		}
 	}
 	for _, s := range sides {
+		if s.group != nil {
+			s.group.entries = sides
+		}
 		parts, err := p.captureParts(s, len(sides) > 1)
 		if err != nil {
 			p.refuse(s, err)

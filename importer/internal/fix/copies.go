@@ -58,6 +58,9 @@ func idOf(f *schema.Member, rec []byte) []byte {
 func (h *History) tradeOf(rec []byte, hashed *hashes, e *execution) trade {
 	t := trade{lot: hashed.lot, exec: hashed.exec, order: hashed.orderID, ts: e.ts, account: e.account,
 		client: e.client, session: uint32(h.get(rec, &h.session)), form: formOf(uint64(h.get(rec, &h.flags)))}
+	for _, f := range [...]*schema.Member{&h.px, &h.qty, &h.side} {
+		t.amounts = (t.amounts ^ t.amounts>>29 ^ uint64(h.get(rec, f))) * spread
+	}
 	if !e.rebuilt || t.form == stoppedForm { // others may have the CumQty of a later fill
 		t.cumQty = e.cumQty
 	}
@@ -91,7 +94,7 @@ func (h *History) addFill(d *tradingDay, rec []byte, r *Report, hashed *hashes, 
 	h.pair(original, &t)
 	d.trades.addWithID(&t)
 	if original.exec == t.exec && original.cumQty == 0 { // it may be another slice with that ExecID
-		h.suspect(d, r, hashed.order)
+		h.suspect(d, rec, r, hashed.order)
 	}
 }
 
@@ -175,7 +178,40 @@ func (s *copySearch) original() *trade {
 			return found
 		}
 	}
-	return nil
+	return s.underOtherName()
+}
+
+// underOtherName searches the fills of other symbols, because two reports may describe one instrument with different
+// tags. Without a rule, the time must be a part of the proof. The legs of a spread may share all of that.
+func (s *copySearch) underOtherName() *trade {
+	t := s.fill
+	var twin *trade
+	found := s.find(s.day, byExecInAnySymbol, t, 0, func(o *trade) bool {
+		otherWay := o.session != t.session || o.form.isCapture() != t.form.isCapture()
+		if o.lot == t.lot || !otherWay || !agree(o.order, t.order) {
+			return false
+		}
+		hasRule := s.linkTo(o).sign != ""
+		if !hasRule && agree(o.client, t.client) {
+			twin = o
+		}
+		isSure := o.ts == t.ts && s.report.Timed && !s.report.Multileg
+		return (hasRule || isSure) && s.provesByExecID(o)
+	})
+	hasOwnIDs := t.form == ownIDForm || s.day.trades.has(ownIDForm)
+	if found == nil && hasOwnIDs && s.report.Timed && !s.report.Multileg {
+		found = s.find(s.day, byTimeInAnySymbol, t, t.form, func(o *trade) bool {
+			otherType := o.form.isCapture() != t.form.isCapture() && (o.form == ownIDForm || t.form == ownIDForm)
+			return o.lot != t.lot && otherType && s.isOfSameOrder(o) && s.linkTo(o).sign != separateSign
+		})
+	}
+	if found != nil {
+		s.doubts.add("copies that name their instrument otherwise", "each counts under the name of its first report; "+
+			`if a position is split, use a new stream and a rule such as "map sym=48"`)
+	} else if twin != nil {
+		s.offerPairing("fills with the IDs, price and quantity of one in another symbol", s.linkTo(twin), execSign)
+	}
+	return found
 }
 
 func (s *copySearch) linkTo(o *trade) *link { return s.link(o.session, s.fill.session) }

@@ -37,7 +37,8 @@ func (s *storedOrder) add(l *Layout, rec []byte) {
 // resent fill arrives after later ones.
 type orderTotal struct {
 	filled    int64
-	admitted  int64 // the part of filled that this History has admitted on day
+	admitted  int64 // the part of filled that this History has admitted
+	amended   bool  // it has admitted an amendment
 	cumQty    int64
 	last      int64 // the time of the latest report
 	day       Day
@@ -89,6 +90,7 @@ func (t *orderTotals) add(rec []byte, r *Report, order uint64, today *tradingDay
 	}
 	total.filled += qty
 	total.admitted += qty
+	total.amended = total.amended || t.isAmendment(rec)
 	total.ignored = total.ignored || r.Multileg // legs and summaries count in different units
 	total.confirmed = total.confirmed || qty > 0 && r.HasCumQty && r.CumQty == total.cumQty
 	total.parts.add(r)
@@ -124,7 +126,7 @@ func (t *orderTotals) beginDay(total *orderTotal, rec []byte, r *Report, order u
 	if found := today.stored.Find(order); found != nil {
 		stored = *found
 	}
-	total.day, total.compared, total.admitted = today.day, false, 0
+	total.day, total.compared = today.day, false
 	total.filled += stored.filled
 	total.parts.addStored(stored)
 	total.last = max(total.last, stored.last)

@@ -24,6 +24,7 @@ type execution struct {
 	late    bool // it has fixrecord.Late
 	stored  bool // the stream has it
 	claimed bool // a report has been taken for this stored record, and has supplied what that lacks
+	charged bool // one of its records has a fee
 }
 
 // isUnclaimed reports whether nothing is known about an execution but its record.

@@ -2,6 +2,7 @@ package fix
 
 import (
 	"fmt"
+	"math/big"
 	"slices"
 )
 
@@ -28,6 +29,14 @@ var (
 		renamed: [][2]int32{{1427, 17}, {1009, 32}, {752, 442}, {1154, 15}, {1155, 120}},
 		own:     []int32{1, 11, 12, 14, 37, 38, 41, 44, 109, 440, 447, 448, 452, 453}}
 )
+
+// A splitGroup has the entries of one message, which share its fees.
+type splitGroup struct {
+	whole   *Message
+	entries []*Message     // those that count
+	inside  map[int32]bool // the tags that each entry has for itself
+	bounds  []*big.Rat     // the quantity before each entry, and that of all; nil until it is needed
+}
 
 // split returns a message for each entry, which also has the fields outside the group.
 func (g *group) split(m *Message) ([]*Message, error) {
@@ -57,11 +66,21 @@ func (g *group) split(m *Message) ([]*Message, error) {
 			shared = append(shared, f)
 		}
 	}
-	var parts []*Message
+	all := &splitGroup{whole: m, inside: inside}
 	for i, end := range append(starts[1:], len(m.fields)) {
-		parts = append(parts, g.entry(m, m.fields[starts[i]:end], shared))
+		if end == len(m.fields) { // this entry has what follows the group already, such as the legs
+			shared = shared[:starts[0]]
+		}
+		part := g.entry(m, m.fields[starts[i]:end], shared)
+		part.group, part.own = all, m.fields[starts[i]:end]
+		all.entries = append(all.entries, part)
 	}
-	return parts, nil
+	for _, f := range m.fields[last:] {
+		if g.count == noSides && (f.tag == commissionTag || f.tag == miscFeeAmtTag) {
+			inside[f.tag] = true
+		}
+	}
+	return all.entries, nil
 }
 
 func (g *group) entry(m *Message, own, shared []field) *Message {

@@ -15,6 +15,8 @@ import (
 type Stream interface {
 	// Day yields the records of Layout.DayFilter, each valid until the next. ts is the time of a report of that day.
 	Day(day Day, ts int64) iter.Seq2[[]byte, error]
+	// Since yields the records from the date of a day on for which a filter holds.
+	Since(day Day, filter string) iter.Seq2[[]byte, error]
 	// HasBefore reports whether there is a record from before a day.
 	HasBefore(day Day) (bool, error)
 	// Session returns the name of a session's code, or "".
@@ -53,7 +55,7 @@ type History struct {
 
 	doubts    Doubts
 	uncounted statusTally // of the evicted days
-	short     int         // their shortOrders
+	short     int         // their suspects
 }
 
 // A tradingDay has the hashes of the executions of one day.
@@ -75,6 +77,7 @@ type tradingDay struct {
 	late      executions                // stored resends of the next days
 	uncounted map[uint64]uncounted      // by order
 	suspects  map[uint64]int64          // by order: see History.suspect
+	earlier   map[uint64]int64          // by order: see History.earlierFills
 	unproven  hashtable.Table[struct{}] // the lots and ExecIDs of the stored copies that lack proof
 }
 
@@ -124,6 +127,8 @@ func (h *History) Admit(rec []byte, r *Report) (Verdict, error) {
 		return 0, err
 	case known != nil && r.Status && !r.Counts:
 		return Skipped, nil
+	case known != nil && h.keepsFee(today, rec, r, &hashed, known):
+		return First, nil
 	case known != nil:
 		if today.unproven.Find(hashed.lot^hashed.exec) != nil && known.stored {
 			h.doubts.add(storedCopies, "they stay memos; to judge them again, import the logs into a new stream")
@@ -150,9 +155,10 @@ func (h *History) add(today *tradingDay, rec []byte, r *Report, hashed *hashes, 
 		h.noteSharedID(today, rec, r, hashed.order)
 	}
 	h.orders.add(rec, r, hashed.order, today)
+	h.relieve(today, rec, hashed.order)
 	if isFill && bytes.Equal(h.exec.Bytes(rec), h.order.Bytes(rec)) {
 		// The order's earlier fills have this ExecID too. A later import could take them for this one.
-		h.suspect(today, r, hashed.order)
+		h.suspect(today, rec, r, hashed.order)
 	}
 }
 
@@ -213,6 +219,9 @@ func (h *History) addStored(d *tradingDay, rec []byte) (order uint64) {
 	e.stored = true
 	if Day(h.get(rec, &h.day)) != d.day {
 		d.late.add(&e)
+		return hashed.order
+	}
+	if h.addStoredFee(d, rec, &e) {
 		return hashed.order
 	}
 	d.executions.add(&e)
@@ -290,7 +299,7 @@ func (h *History) evict(d *tradingDay) error {
 		return nil
 	}
 	h.tallyStatus(&h.uncounted, d)
-	h.short += h.shortOrders(d)
+	h.short += len(d.suspects)
 	h.orders.forget(d.day)
 	if h.spill == nil {
 		return nil
@@ -301,7 +310,7 @@ func (h *History) evict(d *tradingDay) error {
 
 func (h *History) load(day Day, ts int64) (*tradingDay, error) {
 	d := &tradingDay{day: day, routes: map[uint32]*routes{}, previous: map[uint32]Day{},
-		uncounted: map[uint64]uncounted{}, suspects: map[uint64]int64{}}
+		uncounted: map[uint64]uncounted{}, suspects: map[uint64]int64{}, earlier: map[uint64]int64{}}
 	for rec, err := range h.stream.Day(day, ts) {
 		if err != nil {
 			return nil, err

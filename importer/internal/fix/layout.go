@@ -15,6 +15,8 @@ type Layout struct {
 	px, qty, account, sym, session  schema.Member
 	day, flags, kind, side          schema.Member
 	exec, ref, order, client, prior schema.Member
+
+	feeFields []schema.Member // a Mapper sets them
 }
 
 // NewLayout finds the fields in s. current returns the name that a field of the shape has there.

@@ -27,6 +27,7 @@ type MapperOptions struct {
 	Symbol func(code uint64) string
 	Rules  *Rules
 	Memory *Memory
+	Fees   []FeeField
 	// Round rounds times that are finer than the stream's unit.
 	Round bool
 }
@@ -54,6 +55,10 @@ type Mapper struct {
 	ids                []idField
 	single             uint64 // the slots whose tags must have one value
 
+	fees          []boundFee
+	unmappedFee   string            // a field that has the name of a fee, and no tags
+	feeCurrencies map[string]string // by Symbol, where a price has none
+
 	clock     clock
 	tradeDate calendar
 	scratch   []byte
@@ -74,6 +79,8 @@ type sender struct {
 func NewMapper(l *Layout, o MapperOptions) *Mapper {
 	p := &Mapper{Layout: l, rules: o.Rules, memory: o.Memory, senders: map[string]sender{}, symbolOf: o.Symbol,
 		clock: clock{unit: l.schema.Unit(), round: o.Round}}
+	p.feeCurrencies = map[string]string{}
+	p.bindFees(o)
 	p.prices = o.Parser(l.px.Field, false)
 	p.quantities = o.Parser(l.qty.Field, false)
 	p.cumulative = values.NewParser(l.qty.Field, values.Rules{}, values.Target{})
@@ -100,7 +107,9 @@ func NewMapper(l *Layout, o MapperOptions) *Mapper {
 }
 
 // NeedsColumns reports whether a rule may read any tag.
-func (p *Mapper) NeedsColumns() bool { return len(p.rules.bySender) > 0 || p.memory.hasRules }
+func (p *Mapper) NeedsColumns() bool {
+	return len(p.rules.bySender) > 0 || p.memory.hasRules || len(p.fees) > 0 || p.unmappedFee != ""
+}
 
 // Rounded returns the number of times that were rounded.
 func (p *Mapper) Rounded() uint64 { return p.clock.rounded }
@@ -113,6 +122,10 @@ func (p *Mapper) Map(rec []byte, m *Message, r *Report) error {
 		return err
 	}
 	if err := p.putAll(rec, m, r); err != nil {
+		return err
+	}
+	m.price = r.price
+	if err := p.putFees(rec, m, r); err != nil {
 		return err
 	}
 	p.Doubts.see(m, r)

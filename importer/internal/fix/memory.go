@@ -25,6 +25,9 @@ const (
 	priceEntry    = "price"    // a symbol, and a priceForm of its fills; package report reads these too
 	contractEntry = "contract" // a Symbol, the terms of a contract, and its name
 	originEntry   = "origin"   // a SenderCompID, and an OnBehalfOfCompID of its fills
+	feeEntry      = "fee"      // a field, a SenderCompID, its tags, and a number; here the last entry holds
+
+	unconvertedEntry = "unconverted" // a symbol, and a day or none, whose fees are incomplete; for package report
 )
 
 // A reading is a way to make symbols, accounts and prices of reports. A stream keeps the one that it began with, or a
@@ -63,6 +66,7 @@ type Memory struct {
 	roots       map[string]bool              // the first words of longer symbols
 	contracts   map[string]*contracts        // by Symbol
 	origins     map[string]map[string]uint16 // by sender
+	fees        []feeMapping
 }
 
 // NewMemory reads the entries among texts. Without any, a stream that has records keeps its original reading. store
@@ -110,6 +114,8 @@ func (m *Memory) learn(parts []string) bool {
 		return m.contractsOf(parts[1]).add(parts[2], parts[3])
 	case kind == originEntry && len(parts) == 3:
 		m.addOriginator(parts[1], parts[2])
+	case kind == feeEntry && len(parts) == 5:
+		m.fees = append(m.fees, feeMapping{parts[1], parts[2], parts[3]})
 	case kind == fillsEntry:
 		m.sendsFills[parts[1]] = true
 	case kind == senderEntry:

@@ -22,7 +22,11 @@ type Message struct {
 	isEntry bool   // it was made of one entry of a group
 	source  uint32 // some of formFlags
 	habits  *habits
-	err     error // why it cannot be mapped
+	err     error       // why it cannot be mapped
+	group   *splitGroup // of an entry
+	own     []field     // those of the entry alone
+
+	price priceForm // Mapper.Map sets it
 
 	slots [slotCount]extent // last, because an Ahead passes it between processors, and most of it is never read
 }

@@ -57,7 +57,7 @@ func (h *History) describeFill(e *execution, rec []byte, flags uint32) {
 // executionOf returns what a stored record says about its execution. Order events and amendments get no tags: they
 // count no position twice, or are told apart by their ExecRefID.
 func (h *History) executionOf(rec []byte, hashed *hashes) execution {
-	e := execution{identity: hashed.identity, values: hashed.values, ts: schema.Time(rec)}
+	e := execution{identity: hashed.identity, values: hashed.values, ts: schema.Time(rec), charged: h.isCharged(rec)}
 	if !h.isFill(rec) && !h.isCopy(rec) {
 		return e
 	}
@@ -71,6 +71,7 @@ func (h *History) executionOf(rec []byte, hashed *hashes) execution {
 // describe sets e as executionOf would, and adds what only the report says.
 func (h *History) describe(e *execution, rec []byte, r *Report, hashed *hashes) {
 	e.identity, e.values, e.ts = hashed.identity, hashed.values, schema.Time(rec)
+	e.charged = r.charged
 	if r.Kind != shapes.Execute {
 		return
 	}
@@ -208,6 +209,7 @@ func (s *repeatSearch) claim(all *executions, i int32) {
 		claimed.ts = known.ts // by which the record's own message still finds it
 	}
 	claimed.stored, claimed.late, claimed.claimed = known.stored, known.late, true
+	claimed.charged = known.charged
 	all.replace(i, &claimed)
 }
 
@@ -254,7 +256,8 @@ func (h *History) noteSharedID(d *tradingDay, rec []byte, r *Report, order uint6
 	switch {
 	case r.habits.sharesIDs:
 	case r.HasCumQty && r.CumQty == h.filled(d, order)+h.get(rec, &h.qty):
-		h.doubts.add(furtherFills, "each counts")
+		h.doubts.add(furtherFills, "each counts, but a later import may take such a fill for a repeat; import all "+
+			"logs of a day together, or use a new stream and "+advice("", "shared-ids"))
 	case !h.doubts.again(doubtedFills):
 		h.doubts.add(doubtedFills, "each counts, so if they are repeats, use a new stream and "+
 			advice(r.habits.sender, "trust-ids"))
@@ -280,7 +283,7 @@ func (h *History) checkDropped(d *tradingDay, rec []byte, s *repeatSearch, known
 		h.doubtRepeats()
 		return
 	}
-	h.suspect(d, s.Report, order)
+	h.suspect(d, rec, s.Report, order)
 }
 
 func (h *History) doubtRepeats() {
@@ -290,48 +293,3 @@ func (h *History) doubtRepeats() {
 }
 
 var sharedIDsRemedy = "if the sender gives several fills one ExecID, use a new stream and " + advice("", "shared-ids")
-
-// ownFills returns the quantity of the records that an order has on a day. Unlike History.filled, it believes nothing.
-func (h *History) ownFills(d *tradingDay, order uint64) (filled int64) {
-	if stored := d.stored.Find(order); stored != nil {
-		filled = stored.filled
-	}
-	if total := h.orders.totals.Find(order); total != nil && total.day == d.day {
-		filled += total.admitted
-	}
-	return filled
-}
-
-// suspect keeps the CumQty of a report that may have been taken for another fill. If the order's fills never reach it,
-// a note says so.
-func (h *History) suspect(d *tradingDay, r *Report, order uint64) {
-	isComparable := r.HasCumQty && !r.Multileg && r.Flags&fixrecord.Capture == 0 && !r.habits.sharesIDs
-	if !isComparable || r.CumQty <= h.ownFills(d, order) {
-		return
-	}
-	if stored := d.stored.Find(order); stored == nil || !stored.amended {
-		d.suspects[order] = max(d.suspects[order], r.CumQty)
-	}
-}
-
-// shortOrders counts the suspects of a day whose fills have not reached their CumQty.
-func (h *History) shortOrders(d *tradingDay) (count int) {
-	for order, cumQty := range d.suspects {
-		if h.ownFills(d, order) < cumQty {
-			count++
-		}
-	}
-	return count
-}
-
-func (h *History) shortNotes() []string {
-	count := h.short
-	for _, d := range h.days {
-		count += h.shortOrders(d)
-	}
-	if count == 0 {
-		return nil
-	}
-	return []string{fmt.Sprintf("orders that lack fills of their CumQty, which may have been taken for repeats: %d; %s",
-		count, sharedIDsRemedy)}
-}

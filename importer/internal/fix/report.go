@@ -69,9 +69,10 @@ type Report struct {
 	OwnID     bool // and has an ID that every repetition has too
 
 	// Copy is set by History.Admit if it has made the record a memo.
-	Copy   *Copy
-	habits *habits
-	price  priceForm
+	Copy    *Copy
+	habits  *habits
+	price   priceForm
+	charged bool // it states a fee other than 0
 
 	// These tell apart the fills of one identity: see repeats.go.
 	cumQtyMark    uint32

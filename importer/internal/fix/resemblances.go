@@ -75,14 +75,11 @@ func (h *History) offerPairing(subject string, l *link, by sign) {
 // noteCopy takes note of a fill that does not count.
 func (h *History) noteCopy(original, duplicate *trade) {
 	l := h.link(original.session, duplicate.session)
-	if h.doubts.againFor(copiedFills, l.names) {
+	if l.sign != "" || h.doubts.againFor(copiedFills, l.names) { // a rule has decided it
 		return
 	}
-	detail := "each counts once, and its copy is stored as a memo"
-	if l.sign == "" {
-		detail += "; if they are different trades, use a new stream and " + advice("", "separate "+l.names)
-	}
-	h.doubts.addFor(copiedFills, l.names, detail)
+	h.doubts.addFor(copiedFills, l.names, "each counts once, and its copy is stored as a memo; if they are different "+
+		"trades, use a new stream and "+advice("", "separate "+l.names))
 }
 
 // lacksProof reports whether a stored copy contradicts its original, or shares only the values with it. A record cannot

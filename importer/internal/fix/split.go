@@ -145,8 +145,15 @@ func (p *Mapper) splitExecution(m *Message) {
 
 // splitLegs returns a report for each leg if a trade is only in its legs, and otherwise nothing.
 func (p *Mapper) splitLegs(m *Message, isTrade bool) ([]*Message, error) {
-	if !isZero(m.value(lastQty)) || !bytes.Contains(m.raw, []byte("637=")) {
+	if !isZero(m.value(lastQty)) {
 		return nil, nil
+	}
+	pricedLegs := legGroup
+	if !bytes.Contains(m.raw, []byte("637=")) {
+		if !isTrade || !p.usesLegPrice(m) {
+			return nil, nil
+		}
+		pricedLegs.renamed = append(slices.Clip(legGroup.renamed), [2]int32{legPriceTag, 31})
 	}
 	// Orders have a LastQty of 0 too. An older stream has counted the OrderQty of such a report, as a rule may ask for.
 	_, mapped := m.habits.replacements[lastQty]
@@ -159,7 +166,7 @@ func (p *Mapper) splitLegs(m *Message, isTrade bool) ([]*Message, error) {
 		p.noteUncountedLegs(m)
 		return nil, nil
 	}
-	legs, err := legGroup.split(m)
+	legs, err := pricedLegs.split(m)
 	lacksAmounts := func(leg *Message) bool {
 		return leg.slots[lastPx] == m.slots[lastPx] || leg.slots[lastQty] == m.slots[lastQty]
 	}
@@ -175,6 +182,26 @@ func (p *Mapper) splitLegs(m *Message, isTrade bool) ([]*Message, error) {
 		leg.put(multiLegReportingType, "2")
 	}
 	return legs, err
+}
+
+const legPriceTag = 566
+
+// usesLegPrice reports whether the legs of a trade count at their LegPrice. That may be a limit, so a rule must say it.
+func (p *Mapper) usesLegPrice(m *Message) bool {
+	_, mapped := m.habits.replacements[lastQty]
+	if mapped || hasOnlyOrderQty(m) || m.habits.wholeFills { // the report itself counts
+		return false
+	}
+	if !slices.ContainsFunc(m.fields, func(f field) bool { return f.tag == legPriceTag }) {
+		p.noteUncountedLegs(m)
+		return false
+	}
+	if slices.Equal(m.habits.fallbacks[lastPx], Column{{tag: legPriceTag}}) {
+		return true
+	}
+	p.Doubts.add("trades whose legs have a LegPrice (566), and no LegLastPx (637)",
+		"they do not count; if that is the traded price, import with --again, and "+m.advice("fallback px=566"))
+	return false
 }
 
 func (p *Mapper) noteUncountedLegs(m *Message) {

@@ -12,6 +12,7 @@ import (
 // write it as it is.
 type trade struct {
 	lot, exec, order uint64 // hashes; lot covers the symbol, side, price and quantity, and order is 0 for none
+	amounts          uint64 // lot without the symbol
 	ts               int64
 	session, account uint32
 	client, cumQty   uint32 // as in an execution
@@ -74,6 +75,8 @@ const (
 	byMinute  // and session and form
 	byForm
 	byMoment // the same seconds, in any time zone
+	byTimeInAnySymbol
+	byExecInAnySymbol
 	searchKinds
 )
 
@@ -90,6 +93,10 @@ func (s search) key(t *trade, perSecond int64) uint64 {
 		return t.lot ^ t.exec
 	case byExecAndTime:
 		return (t.lot ^ t.exec) + uint64(t.ts)*spread
+	case byTimeInAnySymbol:
+		return t.amounts + uint64(t.ts)*spread
+	case byExecInAnySymbol:
+		return t.amounts ^ t.exec
 	case byMoment:
 		return t.lot + uint64(t.ts/perSecond%3600/4)*spread
 	case byOrder:
@@ -164,7 +171,7 @@ func (all *trades) find(s search, like trade, as form, perSecond int64, accept f
 			break
 		}
 		t := all.at(link - 1)
-		taken := s != byExec && s != byExecAndTime && (t.isCopy || t.copies&(1<<as) != 0)
+		taken := s != byExec && s != byExecAndTime && s != byExecInAnySymbol && (t.isCopy || t.copies&(1<<as) != 0)
 		switch {
 		case taken && link == list.first:
 			list.first = index.next[link-1]

@@ -95,12 +95,43 @@ func settleFIXRules(p *Preset) error {
 			p.Rules[i].As = Constant(rule.As.key, Text())
 		}
 	}
-	for _, name := range p.wantedTags() {
+	for _, name := range p.withoutFees().wantedTags() {
 		if _, err := fix.ParseColumn(name); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+func (r Rule) mapsFees() bool { return r.As.about == Decimal().about && fix.IsFee(r.To, r.From) }
+
+// withoutFees leaves out the mappings that package fix carries out.
+func (p Preset) withoutFees() Preset {
+	p.Rules = slices.DeleteFunc(slices.Clone(p.Rules), Rule.mapsFees)
+	return p
+}
+
+// feeFields returns the further fields that have a mapping of fees, or none at all.
+func (r *Reader) feeFields(p Preset) (fields []fix.FeeField, _ error) {
+	tags := map[string]string{}
+	for _, rule := range p.Rules {
+		if !rule.mapsFees() {
+			continue
+		}
+		if m, ok := r.schema.Member(rule.To); !ok || m.Kind.IsID() {
+			return nil, fmt.Errorf("the stream has no field %q for a number; it has %s", rule.To, r.schema)
+		}
+		tags[rule.To] = rule.From
+	}
+	for _, m := range r.schema.Members() {
+		isFree := !p.hasRule(m.Name) && !slices.Contains(p.Drop, m.Name) && !m.Kind.IsID()
+		if isFree || tags[m.Name] != "" {
+			f := fix.FeeField{Member: m, Original: r.versions.names(m.Name)[0], Tags: tags[m.Name]}
+			f.Default, _ = r.versions.optional(m.Name)
+			fields = append(fields, f)
+		}
+	}
+	return fields, nil
 }
 
 // wantedTags returns the columns of the user's mappings and filters.

@@ -49,6 +49,11 @@ func openFIX(r *Reader, p Preset, rules *fix.Rules, skipChecks bool) (decoder, e
 	if err != nil {
 		return nil, err
 	}
+	fees, err := r.feeFields(p)
+	if err != nil {
+		return nil, err
+	}
+	p = p.withoutFees()
 	scanner := fix.NewScanner(textio.FromUTF16(r.all), skipChecks)
 	d := &fixDecoder{r: r, names: p.wantedTags(), scanner: scanner}
 	if err := d.bind(p); err != nil {
@@ -62,7 +67,7 @@ func openFIX(r *Reader, p Preset, rules *fix.Rules, skipChecks bool) (decoder, e
 		return p.hasRule(field) && !rules.IsDefault(field) || slices.Contains(p.Drop, field)
 	}
 	d.mapper = fix.NewMapper(layout, fix.MapperOptions{Parser: r.env.parser, Mapped: mapped, Rules: rules,
-		Memory: memory, Round: p.Round, Symbol: d.symbol})
+		Memory: memory, Round: p.Round, Symbol: d.symbol, Fees: fees})
 	r.logs.watch(d)
 	if !r.in.Once {
 		ahead := fix.ScanAhead(scanner, len(d.tags) > 0 || d.mapper.NeedsColumns())
@@ -180,8 +185,14 @@ func (d *fixDecoder) finish(r *Reader) {
 	if d.messages+r.rejected == 0 {
 		r.env.notes = append(r.env.notes, "it has no FIX message")
 	}
+	absent := d.mapper.AbsentFees()
 	for i, name := range d.names {
-		if d.reports > 0 && !d.found[i] {
+		if !d.found[i] {
+			absent = append(absent, name)
+		}
+	}
+	for _, name := range absent {
+		if d.reports > 0 {
 			r.env.notes = append(r.env.notes, "no execution report has the tag "+name)
 		}
 	}

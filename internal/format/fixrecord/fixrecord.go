@@ -20,6 +20,7 @@ const (
 	Late     = 1 << 21 // in a resend that has no time but its own
 	Vague    = 1 << 22 // an amendment whose fill may have further terms in its symbol
 	Rebuilt  = 1 << 23 // in another resend with PossResend, whose original may have other tags
+	Charged  = 1 << 24 // in a memo whose fee counts if its fills have none: of a multileg trade, or of a repeat
 )
 
 const (
