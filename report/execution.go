@@ -43,10 +43,13 @@ type execution struct {
 
 	names  *dictionary.Dictionary    // if not nil, it replaces the stream's in conditions and results
 	around map[[16]byte]surroundings // by stream
-	joined *joined                   // may be nil
-	holds  query.Pred                // the condition, set by selection
-	gaps   []Gap                     // all so far
-	events []Event                   // not yet written
+
+	fileEnds map[int][]stream.Seq // by partition, so that all runs of positions have the same
+
+	joined *joined    // may be nil
+	holds  query.Pred // the condition, set by selection
+	gaps   []Gap      // all so far
+	events []Event    // not yet written
 }
 
 // admit takes a scan slot.

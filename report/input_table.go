@@ -32,7 +32,9 @@ type inputColumn struct {
 	fallbacks []string // they count only if the header has none of the names
 	required  bool
 	numeric   bool
-	advisory  bool // if several columns have its name, none is used
+	advisory  bool     // if several columns have its name, none is used
+	mapped    string   // the header that the user has given, in place of all names
+	taken     []string // the names that the user has given to any column
 }
 
 // An inputRow is a row of a table.
@@ -129,9 +131,12 @@ func plainName(name string) string { return nameSeparators.Replace(textio.FoldNa
 
 // find returns the places of the cells that name c.
 func (c inputColumn) find(header []string) (places []int) {
+	if c.mapped != "" {
+		return inputColumn{names: []string{plainName(c.mapped)}}.find(header)
+	}
 	for _, name := range c.names {
 		for i, cell := range header {
-			if plainName(cell) == name {
+			if plainName(cell) == name && !slices.Contains(c.taken, name) {
 				places = append(places, i)
 			}
 		}
@@ -140,7 +145,7 @@ func (c inputColumn) find(header []string) (places []int) {
 		}
 	}
 	if len(places) == 0 && c.fallbacks != nil {
-		return inputColumn{names: c.fallbacks}.find(header)
+		return inputColumn{names: c.fallbacks, taken: c.taken}.find(header)
 	}
 	return places
 }
@@ -170,6 +175,11 @@ func (t *inputTable) bind(header []string) error {
 			return fmt.Errorf("both %.40q and %.40q can be the %s", header[places[0]], header[places[1]], c.names[0])
 		case len(places) == 1:
 			t.places[c.names[0]] = places[0]
+		case c.mapped != "":
+			return fmt.Errorf("the header has no column %.40q, which --map names", c.mapped)
+		case c.required && t.param == "opening":
+			return fmt.Errorf("the header has no column %s; --map %s=HEADER names another",
+				strings.Join(c.names, " or "), c.names[0])
 		case c.required:
 			return fmt.Errorf("the header has no column %s", strings.Join(c.names, " or "))
 		}
@@ -221,7 +231,7 @@ func (t *inputTable) noteRest(derived ...string) {
 	}
 	if len(t.skipped) > 0 {
 		slices.Sort(t.skipped)
-		t.x.note("--%s: rows skipped as comments or totals: %d, on the lines %v", t.param, len(t.skipped),
+		t.x.note("--%s: rows skipped as cash, comments or totals: %d, on the lines %v", t.param, len(t.skipped),
 			t.skipped[:min(examples, len(t.skipped))])
 	}
 }

@@ -8,11 +8,13 @@ import (
 	"fmt"
 	"iter"
 	"math"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
 
 	"example.com/ledger/query"
+	"example.com/ledger/stream"
 )
 
 var positionsQuery = Definition{
@@ -36,15 +38,16 @@ negative quantity is a sale.
 
 ` + partialHelp + `
 
---save keeps the positions in a file, and --opening continues from them with the
-newer records, even if the older ones have been dropped. It fails if a newer
-record busts or corrects a trade that the file includes. --opening also takes a
-CSV with the columns account, symbol, quantity and cost, which is the total.
-Those positions hold before the first selected fill. The result of --lots is
-such a CSV, with a row for each open lot.
+--day gives the positions at the end of a trading day, with the profit and the
+trades of that day. A record without a field day counts for its date in UTC.
 
-With --since, positions start flat. --carry carries the earlier positions in:
-realised, bought, sold and trades are then those of the period.
+--save keeps the positions in a file, and --opening continues from them, even if
+the older records have been dropped. If a newer record changes an earlier day,
+its position is computed again, which needs those records. --opening also takes
+the result of --lots, or a custodian's CSV with the columns account, symbol,
+quantity and cost, which is the total. That holds at the start of the period.
+
+With --since, positions start flat. --carry carries the earlier positions in.
 
 Cost and profit are price times quantity. --instruments turns them into money,
 from a CSV with the columns symbol, multiplier, price_factor and currency. A
@@ -54,20 +57,21 @@ root, such as MES, stands for all its contracts.
 lot that its fill opens, and reduces the profit when that lot is closed.`,
 	Example: `  ledgerctl positions data/trades
   ledgerctl positions data/trades --method average --where sym==3
-  ledgerctl positions data/trades --since 2026-10-13 --carry
+  ledgerctl positions data/trades --day 2026-10-13
   ledgerctl positions data/trades --instruments instruments.csv --fees fee
-  ledgerctl positions data/trades --save monday.json
-  ledgerctl positions data/trades --opening monday.json --save tuesday.json`,
+  ledgerctl positions fills --day 2026-10-13 --opening mon.json --save tue.json`,
 	Params: slices.Concat([]Param{
 		choice("method", "the cost `method`, fifo or average (fifo)", "fifo", "average"),
 		choice("order", "time or seq: the `order` in which fills count (time, within a minute)", "time", "seq"),
 		{Name: "taker", Type: Field, Default: "taker_acct", Help: "the `field` with the taker's account"},
 		{Name: "maker", Type: Field, Help: "the `field` with the maker's account (maker_acct if there is one)"},
+		{Name: "day", check: parsedBy(parseDay), Help: "show the trading day of this `date`, with the earlier positions"},
 		{Name: "opening", Type: Input, Help: "begin with the positions in this `file`: from --save, or CSV"},
 		{Name: "opening_account", Flag: "opening-account", Help: "the `account` of an --opening CSV that names none"},
+		{Name: "map", Type: Fields, Help: "`COLUMN=HEADER` names a column of an --opening CSV, as in cost=Book"},
 		{Name: "carry", Type: Bool, Help: "with --since: carry the earlier positions in, and show the period's profit"},
 		{Name: "instruments", Type: Input, Help: "a CSV `file` with each symbol's multiplier, price factor and currency"},
-		{Name: "fees", Type: Field, Help: "show the profit net of the fees in this `field`, too"},
+		{Name: "fees", Type: Field, Help: "show the profit net of the fees in this `field`, or in a sum such as fee-rebate"},
 		{Name: "lots", Type: Bool, Help: "print a row for each open lot"},
 		{Name: "save", Type: Output, Help: "write the positions to this `file`, too"},
 	}, notationParams, RangeParams(), []Param{amendmentsParam, partialParam, rawParam}),
@@ -78,8 +82,12 @@ func checkPositionArgs(a Args) error {
 	namesSeparator := a.has("decimal") || a.has("thousands")
 	startsFlat := a.has("since") && !a.flag("carry") && !a.isStatement()
 	switch {
-	case a.flag("carry") && !a.has("since"):
-		return invalid("--carry needs --since, the start of the period")
+	case a.flag("carry") && !a.has("since") && !a.has("day") && !a.has("where"):
+		return invalid(carryNeedsPeriod)
+	case a.has("day") && (a.has("since") || a.has("until") || a.has("from")):
+		return invalid("a trading day is the whole period: leave out --since, --until and --from")
+	case a.has("map") && !a.isStatement():
+		return invalid("--map needs a CSV as --opening")
 	case a.has("instruments") && a.flag("raw"):
 		return invalid("--instruments gives money, which has no stored form: leave out --raw-values")
 	case a.has("fees") && a.flag("raw"):
@@ -117,11 +125,25 @@ type positionsRun struct {
 
 	// statementEnd is the time before which a statement stands for the fills, also through saved positions.
 	statementEnd *int64
+
+	where      query.Pred // the argument where
+	start, end cut        // of the period
+	chain      []opening  // the first statement, and then any printed lots that the positions go back to
+	rolled     bool
+	feeScale   uint8       // of the fields of the argument fees
+	markCells  [2]string   // the columns day and end
+	lostFee    *stream.Seq // a memo whose fee counts for no fill
 }
 
 func positions(ctx context.Context, x *execution) error {
 	x.useOwnAccount()
-	if err := x.checkNamedFields("taker", "maker", "fees"); err != nil {
+	if err := x.checkNamedFields("taker", "maker"); err != nil {
+		return err
+	}
+	if _, _, err := queries.FeeFields(x.schema, x.args["fees"]); err != nil {
+		return invalid("%s; --fees names another field", bare(err))
+	}
+	if err := x.takeDayCondition(); err != nil {
 		return err
 	}
 	columns, keys, err := x.positionColumns()
@@ -138,6 +160,10 @@ func positions(ctx context.Context, x *execution) error {
 	}
 	columns[0].Text = names.Has(names.maker) && !x.args.flag("raw")
 	r := &positionsRun{execution: x, names: &draftNames{accountNames: names, x: x}, amendments: x.newAmendmentLog()}
+	_, r.feeScale, _ = queries.FeeFields(x.schema, x.args["fees"])
+	if err := r.readPeriod(); err != nil {
+		return err
+	}
 	if r.since, err = x.takePeriodStart(); err != nil {
 		return err
 	}
@@ -162,6 +188,8 @@ func positions(ctx context.Context, x *execution) error {
 	return r.write(p, list)
 }
 
+var fieldName = regexp.MustCompile(`\w+`)
+
 // describeRules sets the options, and their stored form.
 func (r *positionsRun) describeRules() {
 	o := &r.options
@@ -180,7 +208,8 @@ func (r *positionsRun) describeRules() {
 		Method: cmp.Or(r.args["method"], "fifo"), Where: r.args["where"],
 		Accounts: []string{r.names.taker, r.names.maker}, Fields: query.FieldChanges(first),
 		ByTime: o.ByTime, Tolerance: int64(o.Tolerance), Amended: amends(r.amendments.Mode, first)}
-	s.Fees = first.Versions().Original(o.Fee) // so that the file outlives a new name of the field
+	// The first names let the file outlive a new name of a field.
+	s.Fees = fieldName.ReplaceAllStringFunc(o.Fee, first.Versions().Original)
 	_, to := r.bounds()
 	s.Seqs = r.view.Ends()
 	s.Seqs[0] = min(s.Seqs[0], to)
@@ -220,9 +249,6 @@ func (r *positionsRun) useStatement(ctx context.Context, q *query.Query) (failur
 	if err != nil {
 		return nil, err
 	}
-	if r.options.Opening, err = r.statement.opening(selected); err != nil {
-		return nil, err
-	}
 	if first := queries.FirstTime(selected); first != math.MinInt64 {
 		r.statementEnd = &first
 	}
@@ -232,16 +258,82 @@ func (r *positionsRun) useStatement(ctx context.Context, q *query.Query) (failur
 	return r.passReplacedGaps(q)
 }
 
-func (r *positionsRun) useSaved(ctx context.Context, q *query.Query) error {
+func (r *positionsRun) useSaved(ctx context.Context, q *query.Query) {
 	if others := r.around[streamOf(r.view)].others; others != nil {
 		queries.AmendAcross(q, others.Snapshots, r.saved.Others)
 	}
-	if err := r.saved.checkRules(ctx, r.execution, r.options, r.names.accountNames); err != nil {
+	r.noteFillsOfStatement(ctx)
+}
+
+// bindOpening sets the opening positions that the condition selects.
+func (r *positionsRun) bindOpening(ctx context.Context) (err error) {
+	if r.where, err = r.parseWhere(ctx); err != nil {
 		return err
 	}
-	r.options.Opening = &r.saved.Opening
-	r.noteFillsOfStatement(ctx)
-	return nil
+	if r.saved != nil {
+		err = r.saved.checkRules(ctx, r.execution, r.options, r.names.accountNames)
+		r.options.Opening = &r.saved.Opening
+		return err
+	}
+	selected, err := query.NewFilter(r.schema, r.holds)
+	if err == nil && r.statement != nil {
+		r.options.Opening, err = r.statement.opening(selected)
+	}
+	return err
+}
+
+func (r *positionsRun) informQuery(ctx context.Context, q *query.Query) {
+	r.useFileEnds(ctx, q)
+	queries.WatchLostFees(q, func(seq stream.Seq) { r.lostFee = &seq })
+}
+
+// inOneRun is computeEither for a period that needs no roll.
+func (r *positionsRun) inOneRun(ctx context.Context, q *query.Query) (whole, list iter.Seq[query.Position], err error) {
+	r.informQuery(ctx, q)
+	gapFailure := func() error { return nil }
+	if r.statement != nil {
+		if gapFailure, err = r.useStatement(ctx, q); err != nil {
+			return nil, nil, err
+		}
+	} else if r.saved != nil {
+		r.useSaved(ctx, q)
+	}
+	if whole, err = q.PositionsSeq(ctx, r.options); err != nil {
+		return nil, nil, err
+	}
+	if err := gapFailure(); err != nil || r.since == nil {
+		return whole, whole, err
+	}
+	list, err = inPeriod(ctx, *q, r.options, *r.since, whole)
+	return whole, list, err
+}
+
+// computeEither returns the positions with all their totals, and with those of the period.
+func (r *positionsRun) computeEither(ctx context.Context,
+	q *query.Query) (whole, list iter.Seq[query.Position], err error) {
+	r.beginChain()
+	if !r.rolls() {
+		whole, list, err = r.inOneRun(ctx, q)
+		if !isOutdated(err) || r.saved == nil || r.args.has("since") {
+			return whole, list, err
+		}
+		r.resetAmendments()
+	}
+	s, err := r.roll(ctx)
+	isRefused := isOutdated(err) || errors.Is(err, ErrState) || errors.Is(err, query.ErrIncomplete)
+	if isRefused && r.statement != nil && r.args.has("since") {
+		r.note("--opening cannot be continued from its end, so it counts as a custodian's statement: %s", bare(err))
+		r.resetAmendments()
+		r.beginChain()
+		return r.inOneRun(ctx, q)
+	}
+	r.rolled, r.holds = true, query.And(r.holds, r.before(r.end))
+	whole = slices.Values(s.end)
+	if r.start == (cut{}) {
+		return whole, whole, err
+	}
+	r.holds = query.And(r.holds, r.after(r.start))
+	return whole, withoutEarlier(whole, s.start), err
 }
 
 func (r *positionsRun) compute(ctx context.Context) (iter.Seq[query.Position], error) {
@@ -253,29 +345,17 @@ func (r *positionsRun) compute(ctx context.Context) (iter.Seq[query.Position], e
 	if err != nil {
 		return nil, err
 	}
-	r.useFileEnds(ctx, q)
-	gapFailure := func() error { return nil }
-	if r.statement != nil {
-		gapFailure, err = r.useStatement(ctx, q)
-	} else if r.saved != nil {
-		err = r.useSaved(ctx, q)
+	if err := r.bindOpening(ctx); err != nil {
+		return nil, err
 	}
+	whole, list, err := r.computeEither(ctx, q)
 	if err != nil {
 		return nil, err
 	}
-	whole, err := q.PositionsSeq(ctx, r.options)
-	if err != nil {
+	if err := r.markEnd(ctx); err != nil {
 		return nil, err
 	}
-	if err := gapFailure(); err != nil {
-		return nil, err
-	}
-	list := whole
-	if r.since != nil {
-		if list, err = inPeriod(ctx, *q, r.options, *r.since, whole); err != nil {
-			return nil, err
-		}
-	}
+	r.noteCutDay(ctx, r.start.Until)
 	r.noteFillOrder(*r.options.Order)
 	r.noteUnnamedMakers(ctx, r.names.accountNames, r.options.Opening)
 	r.amendments.note(ctx, q)
@@ -291,10 +371,12 @@ func (r *positionsRun) compute(ctx context.Context) (iter.Seq[query.Position], e
 func explainOpening(err error) error {
 	switch {
 	case errors.Is(err, query.ErrOpeningAmended):
-		return fmt.Errorf("%w is out of date%s; use an earlier --opening or none, or --partial if the "+
+		return fmt.Errorf("%w is out of date%s; use an earlier --opening, or --partial if the "+
 			"trade was dropped", ErrState, strings.TrimPrefix(err.Error(), query.ErrOpeningAmended.Error()))
+	case errors.Is(err, errIncludesPeriod):
+		return fmt.Errorf("%w; use an earlier --opening", err)
 	case errors.Is(err, query.ErrOpeningLate):
-		return fmt.Errorf("%w includes later fills%s; use an earlier --opening or none, or --order seq",
+		return fmt.Errorf("%w includes later fills%s; use an earlier --opening, or --order seq",
 			ErrState, strings.TrimPrefix(err.Error(), query.ErrOpeningLate.Error()))
 	}
 	return err
@@ -307,7 +389,10 @@ func (r *positionsRun) review(ctx context.Context, list iter.Seq[query.Position]
 		empty = false
 		break
 	}
-	r.noteFlatStart(ctx, names)
+	if !r.rolled {
+		r.noteFlatStart(ctx, names)
+	}
+	r.noteMissingFees(list)
 	r.noteSidelessFills(ctx)
 	r.noteMixedPrices(names, list)
 	r.noteUnpriced(ctx, "px", unpricedAsZero)

@@ -20,6 +20,8 @@ type positionsBasis struct {
 	Names uint32 `json:"names"`
 	// Since is the time before which a statement stood for the fills, if one did.
 	Since *int64 `json:"since,omitempty"`
+	// Chain is positionsRun.chain. It counts only where it gives the saved positions.
+	Chain []opening `json:"chain,omitempty"`
 }
 
 // A savedLineage is text, because programs that edit JSON round large numbers.
@@ -28,7 +30,7 @@ type savedLineage struct {
 }
 
 func (r *positionsRun) basisOf(list iter.Seq[query.Position]) *positionsBasis {
-	basis := &positionsBasis{Names: r.names.checksum(list), Since: r.statementEnd}
+	basis := &positionsBasis{Names: r.names.checksum(list), Since: r.statementEnd, Chain: r.chain}
 	for _, snap := range r.view.Snapshots {
 		basis.Lineages = append(basis.Lineages, savedLineage{snap.Position(0).Lineage})
 	}

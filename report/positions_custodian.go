@@ -28,6 +28,7 @@ type statement struct {
 	px, qty     uint8       // decimals
 	printed     bool        // Ledger has written it, so its signs mean what they say
 	lots        []statementLot
+	mark        *printedMark // nil unless the argument lots has printed it
 }
 
 // A statementLot is a row of a statement.
@@ -48,9 +49,11 @@ func statementColumns(hasSymbol bool) []inputColumn {
 		{names: []string{"symbol", "sym"}, required: hasSymbol},
 		{names: []string{"direction", "longshort", "ls", "side", "positiontype", "buysell"}},
 		{names: []string{"lotdate", "opendate", "dateacquired", "acquired", "acquisitiondate", "purchasedate",
-			"opened", "tradedate", "date"}, advisory: true},
+			"opened", "tradedate", "date"}, advisory: true, fallbacks: []string{"opendatetime", "open"}},
 		{names: []string{"openfees"}, numeric: true},
 		{names: []string{"lot"}, advisory: true},
+		{names: []string{"day"}, advisory: true},
+		{names: []string{"end"}, advisory: true},
 		{names: []string{"currency"}, advisory: true},
 	}
 }
@@ -63,7 +66,11 @@ var (
 
 // readStatement reads the argument opening, and gives codes to its names.
 func (x *execution) readStatement(names *draftNames, all instruments) (*statement, error) {
-	t, err := x.readTable("opening", statementColumns(x.hasField("sym")))
+	columns := statementColumns(x.hasField("sym"))
+	if err := mapColumns(columns, x.args["map"]); err != nil {
+		return nil, err
+	}
+	t, err := x.readTable("opening", columns)
 	if err != nil {
 		return nil, err
 	}
@@ -72,6 +79,9 @@ func (x *execution) readStatement(names *draftNames, all instruments) (*statemen
 	s := &statement{inputTable: t, names: names, instruments: all, px: px.Scale, qty: qty.Scale}
 	s.printed = !slices.ContainsFunc(printedColumns, func(name string) bool { return !slices.Contains(t.header, name) })
 	if err := s.checkColumns(); err != nil {
+		return nil, err
+	}
+	if err := s.readMark(); err != nil {
 		return nil, err
 	}
 	s.checkDirections()
@@ -148,7 +158,7 @@ func (s *statement) isTotal(r inputRow) bool {
 }
 
 func (s *statement) add(r inputRow) (err error) {
-	if s.isTotal(r) {
+	if s.isTotal(r) || s.isCash(r) {
 		s.skipped = append(s.skipped, r.line)
 		return nil
 	}

@@ -17,6 +17,9 @@ import (
 //	Mon, Tue, bust of Mon               the bust is not applied
 //	Mon, Tue, Mon                       the last fill is left out
 
+const lateFillsNote = "fills from before the period were stored after its start, such as record %d; " +
+	"they are left out, so correct the statement unless it includes them"
+
 // watchLateRecords warns of late fills, and makes q count the late amendments.
 func (r *positionsRun) watchLateRecords(ctx context.Context, q *query.Query) error {
 	parts, err := r.split(r.holds, r.names.accountNames)
@@ -29,8 +32,7 @@ func (r *positionsRun) watchLateRecords(ctx context.Context, q *query.Query) err
 		return err
 	}
 	if seq, found := r.findLateFill(ctx, parts.positions, start); found {
-		r.note("fills from before the period were stored after its start, such as record %d; they are left out, "+
-			"so correct the statement unless it includes them", seq)
+		r.note(lateFillsNote, seq)
 	}
 	if !r.state.Amended {
 		return nil
@@ -115,14 +117,7 @@ func (r *positionsRun) noteFillsOfStatement(ctx context.Context) {
 
 // findLateFill returns a fill for which p holds, and which is stored after a start but has an earlier time.
 func (r *positionsRun) findLateFill(ctx context.Context, p query.Pred, start periodStart) (stream.Seq, bool) {
-	_, to := r.bounds()
-	earlier := query.And(p, r.isFill(), query.Lt("ts", start.time), query.Lt("seq", to))
-	for i, snap := range r.view.Snapshots {
-		if seq, found := r.lastOriginal(ctx, snap, query.And(earlier, query.Ge("seq", start.seqs[i]))); found {
-			return seq, true
-		}
-	}
-	return 0, false
+	return r.findFill(ctx, query.And(p, query.Lt("ts", start.time)), start.seqs)
 }
 
 // lastOriginal returns the last record for which p holds and which is no amendment. As findLast does, it passes over

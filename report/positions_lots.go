@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"math/big"
+	"regexp"
 	"slices"
 	"strconv"
 
@@ -16,15 +17,12 @@ import (
 
 // opening returns the positions of a statement for which a condition holds. They hold before the first selected fill.
 func (s *statement) opening(selected *query.Filter) (*query.Opening, error) {
-	var positions [][]statementLot
-	places := map[[2]uint64]int{}
-	for _, l := range s.lots {
-		key := [2]uint64{l.account, l.symbol}
-		if _, ok := places[key]; !ok {
-			places[key] = len(positions)
-			positions = append(positions, nil)
+	positions := s.byPosition()
+	for i, lots := range positions {
+		var err error
+		if positions[i], err = s.withoutSummary(lots); err != nil {
+			return nil, err
 		}
-		positions[places[key]] = append(positions[places[key]], l)
 	}
 	if err := s.sortLots(positions); err != nil {
 		return nil, err
@@ -54,6 +52,8 @@ func (s *statement) opening(selected *query.Filter) (*query.Opening, error) {
 // lotDateFormats are the readings of a column of dates. 01/02/26 has several, which need only agree in the order.
 var lotDateFormats = []string{"mdy", "dmy", "%m/%d/%y", "%d/%m/%y", "%y/%m/%d", "%d.%m.%y", "%d-%b-%y"}
 
+var commaBeforeTime = regexp.MustCompile(`[,;] ?(\d\d?:)`)
+
 // lotKeys are one reading of the column that orders the lots, by line. A cell that it cannot read has no key.
 type lotKeys map[int]int64
 
@@ -70,7 +70,9 @@ func (s *statement) sortLots(positions [][]statementLot) error {
 			if err != nil {
 				return err
 			}
-			date := func(text string) (int64, error) { return reader.Read(text, "") }
+			date := func(text string) (int64, error) {
+				return reader.Read(commaBeforeTime.ReplaceAllString(text, " $1"), "")
+			}
 			readings = append(readings, s.readKeys(column, date))
 		}
 	case s.printed && s.has("lot"):

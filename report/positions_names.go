@@ -103,13 +103,21 @@ func (d *draftNames) recode(saved *savedPositions) error {
 		}
 		codes[name.Code] = code
 	}
-	for i := range saved.Positions {
-		p := &saved.Positions[i]
-		if code, ok := accounts[p.Account]; ok {
-			p.Account = code
+	lists := [][]query.Position{saved.Positions}
+	if saved.Basis != nil {
+		for _, o := range saved.Basis.Chain {
+			lists = append(lists, o.Positions)
 		}
-		if code, ok := symbols[p.Instrument]; ok {
-			p.Instrument = code
+	}
+	for _, list := range lists {
+		for i := range list {
+			p := &list[i]
+			if code, ok := accounts[p.Account]; ok {
+				p.Account = code
+			}
+			if code, ok := symbols[p.Instrument]; ok {
+				p.Instrument = code
+			}
 		}
 	}
 	return nil

@@ -34,7 +34,9 @@ func (x *execution) positionColumns() ([]printing.ResultColumn, []printing.Colum
 			printing.ResultColumn{Column: query.Column{Name: "net_realised", Scale: max(scale, moneyScale)}})
 	}
 	if x.args.flag("lots") {
-		columns = append(columns, countColumn("lot"))
+		columns = append(columns, countColumn("lot"),
+			printing.ResultColumn{Column: query.Column{Name: "day"}, Text: true},
+			printing.ResultColumn{Column: query.Column{Name: "end"}, Text: true})
 	}
 	return columns, keys, nil
 }
@@ -42,8 +44,8 @@ func (x *execution) positionColumns() ([]printing.ResultColumn, []printing.Colum
 // feeDecimals returns those of query.Fees.
 func (x *execution) feeDecimals() uint8 {
 	const least = 8
-	field, _ := x.schema.Member(x.args["fees"])
-	return max(field.Scale, least)
+	_, decimals, _ := queries.FeeFields(x.schema, x.args["fees"]) // the query has checked it
+	return max(decimals, least)
 }
 
 // byLot divides a position into one for each lot. The first has the totals, so that all columns add up as before.
@@ -118,6 +120,8 @@ func (r *positionsRun) writeEach(p *printing.Results, positions []query.Position
 			r.addCells(p, rows[i])
 			if withLots {
 				p.Row.Int(int64(i + 1))
+				p.Row.Text(r.markCells[0])
+				p.Row.Text(r.markCells[1])
 			}
 			if err := p.End(w.Write); err != nil {
 				return err
@@ -165,15 +169,14 @@ func (r *positionsRun) addCells(p *printing.Results, position query.Position) {
 	if position.Fees == nil {
 		return
 	}
-	field, _ := r.schema.Member(r.args["fees"])
-	p.Row.Text(exactly(position.Fees.Paid.Rat(), field.Scale))
-	p.Row.Text(exactly(position.Fees.Open.Rat(), field.Scale))
+	p.Row.Text(exactly(position.Fees.Paid.Rat(), r.feeScale))
+	p.Row.Text(exactly(position.Fees.Open.Rat(), r.feeScale))
 	if lacksProfit {
 		p.Row.Empty()
 		return
 	}
 	net := held.money(position.Realised) // fees are money already
-	p.Row.Text(exactly(net.Sub(net, position.Fees.Realised.Rat()), max(decimals, field.Scale)))
+	p.Row.Text(exactly(net.Sub(net, position.Fees.Realised.Rat()), max(decimals, r.feeScale)))
 }
 
 // exactly returns a decimal number with all its decimals, and at least some.

@@ -37,6 +37,11 @@ func inPeriod(ctx context.Context, q query.Query, o query.PositionOptions, since
 	if err != nil {
 		return nil, err
 	}
+	return withoutEarlier(list, earlier), nil
+}
+
+// withoutEarlier subtracts the totals that positions had at the start of a period.
+func withoutEarlier(list iter.Seq[query.Position], earlier []query.Position) iter.Seq[query.Position] {
 	return func(yield func(query.Position) bool) {
 		rest := earlier // in the same order as list, which has all of them
 		for p := range list {
@@ -46,6 +51,7 @@ func inPeriod(ctx context.Context, q query.Query, o query.PositionOptions, since
 				p.Sold = difference(p.Sold, rest[0].Sold)
 				p.Trades -= rest[0].Trades
 				if p.Fees != nil {
+					p.Fees = new(*p.Fees) // list may be read again
 					p.Fees.Paid = difference(p.Fees.Paid, rest[0].Fees.Paid)
 					p.Fees.Realised = difference(p.Fees.Realised, rest[0].Fees.Realised)
 				}
@@ -55,7 +61,7 @@ func inPeriod(ctx context.Context, q query.Query, o query.PositionOptions, since
 				return
 			}
 		}
-	}, nil
+	}
 }
 
 func difference(a, b query.Value) query.Value {
@@ -80,7 +86,7 @@ func (x *execution) noteFlatStart(ctx context.Context, names accountNames) {
 	case since != nil && x.mayHaveRecordsBefore(ctx, *since):
 		x.note("with --since, " + advice + "--carry carries the earlier positions in")
 	case x.whereOmitsEarlierFills(ctx, names):
-		x.note("--where leaves out earlier fills, and " + advice + "for a period, give --since and --carry")
+		x.note("--where leaves out earlier fills, and " + advice + "give --day, or --since and --carry")
 	}
 }
 
@@ -160,17 +166,28 @@ func (x *execution) passReplacedGaps(q *query.Query) (failure func() error, _ er
 	if err != nil {
 		return nil, err
 	}
+	return x.passGaps(q, func(partition int, gap stream.DroppedError) bool {
+		return x.goneUntil(partition, gap) < queries.FirstTime(selected)
+	}), nil
+}
+
+// goneUntil returns the latest time that the records of a gap may have had.
+func (x *execution) goneUntil(partition int, gap stream.DroppedError) int64 {
+	return stream.Internal(access.Key{}).GoneUntil(x.view.Snapshots[partition], gap.From)
+}
+
+// passGaps is passReplacedGaps for the gaps that isReplaced accepts.
+func (x *execution) passGaps(q *query.Query, isReplaced func(int, stream.DroppedError) bool) func() error {
 	var replaced []*stream.DroppedError
 	for i, snap := range x.view.Snapshots {
 		for _, d := range snap.Dropped() {
-			latest := stream.Internal(access.Key{}).GoneUntil(snap, d.From)
-			if latest < queries.FirstTime(selected) && !d.Is(stream.ErrTiered) {
+			if isReplaced(i, d) && !d.Is(stream.ErrTiered) {
 				replaced = append(replaced, x.view.Locate(i, d))
 			}
 		}
 	}
-	if len(replaced) == 0 {
-		return func() error { return nil }, nil
+	if len(replaced) == 0 && !x.args.flag("partial") {
+		return func() error { return nil }
 	}
 	var other error
 	q.OnMissing(func(gap *stream.DroppedError) {
@@ -185,7 +202,7 @@ func (x *execution) passReplacedGaps(q *query.Query) (failure func() error, _ er
 			other = fmt.Errorf("%w: %w", query.ErrIncomplete, new(*gap))
 		}
 	})
-	return func() error { return other }, nil
+	return func() error { return other }
 }
 
 // mayHaveRecordsBefore does not ask a bucket.

@@ -43,8 +43,10 @@ type savedPositions struct {
 	Fees string `json:"fees,omitempty"`
 	// Others has the ends of the other partitions, whose amendments the positions of one partition include.
 	Others []stream.Seq `json:"others,omitempty"`
-	// Names has the accounts and symbols that the stream had no code for. Only version 2 has any.
+	// Names has the accounts and symbols that the stream had no code for. Version 1 has none.
 	Names []draftName `json:"names,omitempty"`
+	// End is set if the positions end with a trading day, and so may lack some stored fills. Only version 3 has it.
+	End *mark `json:"end,omitempty"`
 	query.Opening
 	// Basis is nil in older files.
 	Basis *positionsBasis `json:"basis,omitempty"`
@@ -53,7 +55,7 @@ type savedPositions struct {
 }
 
 // The versions of savedPositions. A file gets the lowest that can hold it.
-const plainVersion, namesVersion = 1, 2
+const plainVersion, namesVersion, dayVersion = 1, 2, 3
 
 // encode passes the JSON of s without its positions to write, and then that of each in list. It
 // returns their checksum, which does not depend on the layout of a file.
@@ -92,7 +94,7 @@ func (s savedPositions) opening(state string) (*savedPositions, error) {
 	switch err := json.Unmarshal([]byte(state), &got); {
 	case err != nil:
 		return nil, fmt.Errorf("%w is not a file of positions: %w", ErrState, err)
-	case got.Version != plainVersion && got.Version != namesVersion:
+	case got.Version < plainVersion || got.Version > dayVersion:
 		return nil, fmt.Errorf("%w is not a file of positions, or of a later release", ErrState)
 	case got.corrupt():
 		return nil, fmt.Errorf("%w is corrupt: its checksum does not match; remove that member if the file "+
@@ -136,19 +138,21 @@ func loadOpening(x *execution, now savedPositions) (*savedPositions, error) {
 	if err != nil {
 		return nil, err
 	}
-	had := ends(&saved.Opening)
-	for i, end := range ends(&now.Opening)[:min(len(had), len(x.view.Snapshots))] {
+	return saved, x.checkEnds(ends(&saved.Opening), saved.Last, ends(&now.Opening))
+}
+
+// checkEnds refuses an opening with records that the query lacks. last has the checksums of its last records.
+func (x *execution) checkEnds(had []stream.Seq, last []uint32, now []stream.Seq) error {
+	for i, end := range now[:min(len(had), len(x.view.Snapshots))] {
 		// On a lagging follower or an older copy, a state saved now would count records twice later.
 		if had[i] > end {
-			return nil, fmt.Errorf("%w includes records up to %d, but the query ends at %d", ErrState, had[i], end)
+			return fmt.Errorf("%w includes records up to %d, but the query ends at %d", ErrState, had[i], end)
 		}
-		if i < len(saved.Last) && saved.Last[i] != 0 &&
-			cmp.Or(query.ChecksumBefore(x.view.Snapshots[i], had[i]), saved.Last[i]) != saved.Last[i] {
-			return nil, fmt.Errorf("%w cannot be used: the stream was rewound: record %d has changed",
-				ErrState, had[i]-1)
+		if i < len(last) && last[i] != 0 && cmp.Or(query.ChecksumBefore(x.view.Snapshots[i], had[i]), last[i]) != last[i] {
+			return fmt.Errorf("%w cannot be used: the stream was rewound: record %d has changed", ErrState, had[i]-1)
 		}
 	}
-	return saved, nil
+	return nil
 }
 
 // checkPeriod refuses positions that may include fills from the start of a period on. since may be nil.
@@ -219,9 +223,10 @@ func savePositions(x *execution, saved savedPositions, list iter.Seq[query.Posit
 	if len(saved.Names) > 0 {
 		saved.Version = namesVersion
 	}
-	for i, end := range ends(&saved.Opening) {
-		saved.Last = append(saved.Last, query.ChecksumBefore(x.view.Snapshots[i], end))
+	if saved.End != nil {
+		saved.Version = dayVersion
 	}
+	saved.Last = x.lastChecksums(ends(&saved.Opening))
 	basis, err := json.Marshal(saved.Basis)
 	if err != nil {
 		return err

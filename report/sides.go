@@ -167,7 +167,8 @@ func (x *execution) noteFees(ctx context.Context, names accountNames) {
 	if x.holdsExecutions() {
 		fills = query.And(fills, query.Eq(roleName(x.view.Snapshots[0], "kind"), int(shapes.Execute)))
 	}
-	if seq, _, found := x.findLast(ctx, query.And(fills, query.Ne(field, 0), query.Eq("qty", 0)), field); found {
+	stated, _, _ := queries.FeeFields(x.schema, field) // the query has checked it
+	if seq, _, found := x.findLast(ctx, query.And(fills, stated, query.Eq("qty", 0)), "qty"); found {
 		x.note("the fees of records without a quantity are left out, such as that of record %d", seq)
 	}
 	if _, _, charged := x.findLast(ctx, query.And(fills, query.Gt(field, 0)), field); charged {

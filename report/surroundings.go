@@ -76,8 +76,15 @@ func (x *execution) useFileEnds(ctx context.Context, q *query.Query) {
 	if !ok {
 		return
 	}
+	if x.fileEnds == nil {
+		x.fileEnds = map[int][]stream.Seq{}
+	}
 	queries.UseFileEnds(q, func(partition int) []stream.Seq {
+		if ends, known := x.fileEnds[partition]; known {
+			return ends
+		}
 		ends, err := source.FileEnds(ctx, partition)
+		x.fileEnds[partition] = ends
 		if err != nil {
 			x.note("the order of fills with equal times is judged without the history of imports: %v", err)
 		}

@@ -36,6 +36,7 @@ var samples = map[string]string{
 	"currency": "1", "round": "1", "signed_qty": "0",
 	"exec": "0", "history": "1", "carry": "0", "opening": "account,symbol,quantity,cost\n1,1,2,20",
 	"instruments": "symbol,multiplier\n1,50", "fees": "qty", "lots": "1", "opening_account": "1",
+	"day": "2026-10-13", "map": "cost=cost",
 }
 
 // recordSamples replace samples, and are always sent, for the resources that have them.
@@ -120,7 +121,7 @@ func (a *api) operation(doc object, method, path string, op object) {
 		if name == "param" {
 			values.Set("where", "qty > ?")
 		}
-		needsStatement := name == "opening_account" || name == "decimal" || name == "thousands"
+		needsStatement := name == "opening_account" || name == "decimal" || name == "thousands" || name == "map"
 		if needsStatement && strings.HasSuffix(path, "/positions") {
 			values.Set("opening", "symbol,quantity,cost\n1,2,20")
 			values.Set("opening_account", "1")

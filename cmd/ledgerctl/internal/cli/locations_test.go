@@ -46,7 +46,7 @@ var flagClasses = map[string]string{
 	"candles": "memory amendments price quantity order empty plot follow" + groupFlagNames,
 	"levels":  "memory amendments price quantity tick sides by output/" + rangeFlagNames,
 	"positions": "memory amendments method order taker maker opening/ save/ partial output/ carry instruments/" +
-		" opening-account fees lots decimal thousands" + rangeFlagNames,
+		" day map opening-account fees lots decimal thousands" + rangeFlagNames,
 	"book": "memory amendments levels quotes records ignore-venue opening/ save/ partial output/" + rangeFlagNames,
 	"bars": "memory amendments ticks volume price quantity by output/" + rangeFlagNames,
 	"lifecycle": "schema-version memory amendments where partial output/ max-staleness order-field fill-field" +

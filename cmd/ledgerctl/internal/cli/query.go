@@ -188,7 +188,7 @@ func (q *queryCommand) explain(names []string, err error) error {
 		return &hintedError{gap, "the matches depend on them; --asof-partial leaves them out"}
 	case dropped && errors.Is(err, query.ErrIncomplete) && q.Name == "positions" && q.stateIn != "":
 		return &hintedError{gap, "the result depends on them; --partial leaves them out, " +
-			"and a CSV as --opening replaces those before --since"}
+			"and a CSV as --opening replaces those before --day or --since"}
 	case dropped && errors.Is(err, query.ErrIncomplete):
 		return &hintedError{gap, "the result depends on them; --partial leaves them out"}
 	case len(names) > 1 && errors.Is(err, stream.ErrCorrupt):

@@ -204,7 +204,9 @@ func TestPositionsInTimeOrder(t *testing.T) {
 	add("saved", []string{"1709562605,9,0,1,1\n"})
 	w.run("positions saved --opening second.json")
 	add("saved", rows[:1])
-	w.wantPiped("", "positions saved --opening second.json", "!includes later fills")
+	if got, want := w.run("positions saved --opening second.json"), w.run("positions saved"); got != want {
+		t.Errorf("after a late fill: %s, want %s", got, want)
+	}
 }
 
 func TestPointBetweenSemicolons(t *testing.T) {

@@ -5,6 +5,7 @@ package compat
 import (
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -29,6 +30,8 @@ var additions = []addition{
 	{covers: "positions --carry", commands: []string{"positions $URL/executions --since 2026-10-13 --carry"}},
 	{covers: "positions --instruments", commands: []string{"positions $URL/executions --instruments instruments.csv"}},
 	{commands: []string{"positions $URL/executions --opening opening.csv"}},
+	{covers: "positions --day", commands: []string{"positions $URL/executions --day 2026-10-13"}},
+	{covers: "positions --map", commands: []string{"positions $URL/executions --opening opening.csv --map cost=cost"}},
 	{covers: "positions --lots, positions --fees", commands: []string{"positions $URL/executions --lots --fees qty"}},
 	{covers: "positions --opening-account, positions --decimal, positions --thousands", commands: []string{
 		"positions $URL/executions --opening holdings.csv --opening-account A --decimal . --thousands ,"}},
@@ -84,6 +87,9 @@ func (p program) prepareAdditions(url string) {
 `, "append "+url+"/executions --defaults --learn account,sym", 0)
 }
 
+// lotsEnd matches the last columns of --lots, which differ between streams, and which release 6 lacks.
+var lotsEnd = regexp.MustCompile(`(?m),(day,end|\d*,stream=.*)$`)
+
 // try returns the output of an addition's commands, or the message of the first that fails.
 func (p program) try(a addition, url string) (out string, refused bool) {
 	for _, line := range a.commands {
@@ -94,7 +100,7 @@ func (p program) try(a addition, url string) (out string, refused bool) {
 		if err != nil {
 			return stderr.String(), true
 		}
-		out += string(text)
+		out += lotsEnd.ReplaceAllString(string(text), "")
 	}
 	return out, false
 }

@@ -17,7 +17,8 @@ print("short forms", list(executions.read()))
 print("batch_max", executions.batch_max)
 
 print("net find", client.stream("ruled").find("exec", ["V4", "V5"], amendments="apply"))
-print("lots", list(client.stream("charged").query("positions", fees="fee", lots=True)))
+lots = client.stream("charged").query("positions", fees="fee", lots=True)
+print("lots", [list(row.items())[:12] for row in lots])  # a release may add columns
 
 if importlib.util.find_spec("pyarrow"):
     copy = client.create("py-streamed", executions.schema, capacity=16)

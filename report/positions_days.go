@@ -1,0 +1,158 @@
+package report
+
+import (
+	"context"
+	"errors"
+	"regexp"
+	"strconv"
+	"strings"
+	"time"
+
+	"example.com/ledger/query"
+	"example.com/ledger/stream"
+)
+
+// A trading day is a number such as 20261013. A record without one counts for the date of its ts in UTC.
+const firstDay, lastDay = 1900_01_01, 2200_01_01
+
+// A cut divides the fills into earlier and later ones. With the zero value, all are earlier.
+type cut struct {
+	Day   int64  `json:"day,omitempty"`   // the last day of the earlier ones
+	Until *int64 `json:"until,omitempty"` // the first ts of the later ones; it overrides Day
+}
+
+// beforeAll is the cut of positions that start flat.
+var beforeAll = cut{Day: -1}
+
+func dayOf(t time.Time) int64 { return int64(t.Year()*10000 + int(t.Month())*100 + t.Day()) }
+
+func dateOf(day int64) time.Time {
+	return time.Date(int(day/10000), time.Month(day/100%100), int(day%100), 0, 0, 0, 0, time.UTC)
+}
+
+func parseDay(text string) (int64, error) {
+	for _, layout := range []string{time.DateOnly, "20060102"} {
+		if t, err := time.Parse(layout, text); err == nil && dayOf(t) > firstDay && dayOf(t) < lastDay {
+			return dayOf(t), nil
+		}
+	}
+	return 0, errors.New("want a date between the years 1900 and 2200, as in 2026-10-13")
+}
+
+func (x *execution) dayAt(ts int64) int64 {
+	return dayOf(time.Unix(ts/x.schema.Unit().PerSecond(), 0).UTC())
+}
+
+// midnight returns the start in UTC of the date that is some days after a day.
+func (x *execution) midnight(day int64, later int) int64 {
+	return dateOf(day).AddDate(0, 0, later).Unix() * x.schema.Unit().PerSecond()
+}
+
+// dayField returns the name of the field with the trading day, or "".
+func (x *execution) dayField() string {
+	m, ok := x.view.Snapshots[0].Versions().Member(x.schema, "day")
+	if !ok || m.Kind.IsID() || m.Kind.Size() < 4 || m.Scale > 0 {
+		return ""
+	}
+	return m.Name
+}
+
+func (x *execution) hasDay() query.Pred {
+	if x.dayField() == "" {
+		return query.Or()
+	}
+	return query.Between(x.dayField(), firstDay, lastDay)
+}
+
+// before holds for the earlier fills of a cut.
+func (x *execution) before(c cut) query.Pred {
+	switch {
+	case c.Until != nil:
+		return query.Lt("ts", *c.Until)
+	case c.Day == 0:
+		return query.And()
+	case c == beforeAll:
+		return query.Or()
+	}
+	byDate := query.And(query.Not(x.hasDay()), query.Lt("ts", x.midnight(c.Day, 1)))
+	if x.dayField() == "" {
+		return byDate
+	}
+	return query.Or(query.Between(x.dayField(), firstDay, c.Day), byDate)
+}
+
+func (x *execution) after(c cut) query.Pred { return query.Not(x.before(c)) }
+
+var nestedText = regexp.MustCompile(`"(\\.|[^"\\])*"|\([^()"]*\)`)
+
+// takeDayCondition turns the term day == N of a condition into the argument day, if positions are carried in.
+func (x *execution) takeDayCondition() error {
+	if !x.args.flag("carry") || x.args.has("since") || x.args.has("day") {
+		return nil
+	}
+	where := x.args["where"]
+	outer := where
+	for nestedText.MatchString(outer) {
+		outer = nestedText.ReplaceAllStringFunc(outer, func(s string) string { return strings.Repeat("_", len(s)) })
+	}
+	term := regexp.MustCompile(`(?:^|&&)\s*` + regexp.QuoteMeta(x.dayField()) + `\s*==\s*(\d{8})\s*(&&|$)`)
+	at := term.FindStringSubmatchIndex(outer)
+	if at == nil || strings.Contains(outer, "||") {
+		return invalid(carryNeedsPeriod)
+	}
+	x.args["day"] = where[at[2]:at[3]]
+	x.args["where"] = strings.Trim(where[:at[0]]+where[at[4]:], "& ")
+	if _, err := parseDay(x.args["day"]); err != nil {
+		return inParam("where", err)
+	}
+	return checkPositionArgs(x.args)
+}
+
+const carryNeedsPeriod = "--carry needs --since, the start of the period, or a day as in --where 'day == 20261013'"
+
+// noteCutDay warns if a period begins at midnight, and the trading day of that date does not. since may be nil.
+func (r *positionsRun) noteCutDay(ctx context.Context, since *int64) {
+	if since == nil || r.dayField() == "" || *since != r.midnight(r.dayAt(*since), 0) {
+		return
+	}
+	where, err := r.parseWhere(ctx)
+	if err != nil { // the query reports it
+		return
+	}
+	const week = 7
+	field, day := r.dayField(), r.dayAt(*since)
+	early := query.And(query.Between("ts", r.midnight(day, -week), *since-1), query.Ge(field, day))
+	late := query.And(query.Between("ts", *since, r.midnight(day, week)), query.Lt(field, day))
+	if seq, found := r.findFill(ctx, query.And(where, r.hasDay(), query.Or(early, late)), nil); found {
+		r.note("--since cuts a trading day, as record %d shows; give --day %s instead, which selects as "+
+			"--where '%s == %d' does", seq, dateOf(day).Format(time.DateOnly), field, day)
+	}
+}
+
+// findFill returns a stored fill for which p holds. from has the first record to search in each partition, or is nil.
+func (r *positionsRun) findFill(ctx context.Context, p query.Pred, from []stream.Seq) (stream.Seq, bool) {
+	_, to := r.bounds()
+	for i, snap := range r.view.Snapshots {
+		wanted := query.And(p, r.isFill(), query.Ge("seq", seqAt(from, i)), query.Lt("seq", to))
+		if seq, found := r.lastOriginal(ctx, snap, wanted); found {
+			return seq, true
+		}
+	}
+	return 0, false
+}
+
+// seqAt returns 0 for a partition that is newer than a list.
+func seqAt(list []stream.Seq, partition int) stream.Seq {
+	if partition >= len(list) {
+		return 0
+	}
+	return list[partition]
+}
+
+// dayText returns a day as a cell, which is empty for none.
+func dayText(day int64) string {
+	if day <= 0 {
+		return ""
+	}
+	return strconv.FormatInt(day, 10)
+}

@@ -1,0 +1,204 @@
+package report
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"net/url"
+	"slices"
+	"strconv"
+	"strings"
+
+	"example.com/ledger/query"
+	"example.com/ledger/stream"
+)
+
+// A mark says where an opening ends: it has the fills that are both before its cut and stored before its ends. A
+// custodian's statement has no ends, and stands for all fills before its cut.
+type mark struct {
+	cut
+	// Ends has the next record of each partition. For a query of one partition, those of the others follow.
+	Ends []stream.Seq `json:"ends,omitempty"`
+	// Next has each partition's first fill after the cut, or its end. Retention may drop what precedes it.
+	Next []stream.Seq `json:"next,omitempty"`
+	// Latest is query.Opening.Latest.
+	Latest int64 `json:"latest,omitempty"`
+}
+
+// An opening has the positions at a mark.
+type opening struct {
+	mark
+	Positions []query.Position `json:"positions,omitempty"`
+}
+
+func (s *savedPositions) allEnds() []stream.Seq { return slices.Concat(ends(&s.Opening), s.Others) }
+
+// firstFills returns mark.Next.
+func (r *positionsRun) firstFills(ctx context.Context, c cut) ([]stream.Seq, error) {
+	start, err := r.findStart(ctx, query.And(r.isFill(), r.after(c)))
+	for i, end := range ends(&r.state.Opening) {
+		start.seqs[i] = min(start.seqs[i], end)
+	}
+	return start.seqs, err
+}
+
+// findLastDay gives a mark without a day that of its last fill. It then still stands for the same fills.
+func (r *positionsRun) findLastDay(ctx context.Context, m *mark) error {
+	if m.Day != 0 {
+		return nil
+	}
+	m.Day = beforeAll.Day
+	for field, p := range map[string]query.Pred{"ts": query.Not(r.hasDay()), r.dayField(): r.hasDay()} {
+		if field == "" {
+			continue
+		}
+		result, err := r.netFills(query.And(p, r.before(cut{Until: m.Until})), m.Ends).Run(ctx, query.Max(field))
+		if err != nil {
+			return err
+		}
+		if result.Len() == 0 || result.At(0, 0).IsNull() {
+			continue
+		}
+		day, _ := result.At(0, 0).Int64()
+		if field == "ts" {
+			day = r.dayAt(day)
+		}
+		m.Day = max(m.Day, day)
+	}
+	if m.Day == beforeAll.Day && m.Latest != 0 { // the records are dropped
+		m.Day = r.dayAt(m.Latest)
+	}
+	return nil
+}
+
+// markEnd prepares the mark of the result, for the arguments save and lots.
+func (r *positionsRun) markEnd(ctx context.Context) (err error) {
+	if !r.args.flag("save") && !r.args.flag("lots") {
+		return nil
+	}
+	m := mark{cut: r.end, Ends: r.state.allEnds(), Latest: r.options.Order.Latest}
+	if m.Next, err = r.firstFills(ctx, r.end); err != nil {
+		return err
+	}
+	if r.end.Day != 0 {
+		r.state.End = &m
+	}
+	first := &r.chain[0].mark
+	if first.Next == nil && first.cut != beforeAll {
+		if first.Next, err = r.firstFills(ctx, first.cut); err != nil {
+			return err
+		}
+	}
+	if !r.args.flag("lots") || r.selectsOtherPeriod() {
+		return nil
+	}
+	if err := r.findLastDay(ctx, &m); err != nil {
+		return err
+	}
+	r.markCells = [2]string{dayText(m.Day), r.markText(m, *first)}
+	return nil
+}
+
+// selectsOtherPeriod reports whether the condition may select a period, whose end no cut describes.
+func (r *positionsRun) selectsOtherPeriod() bool {
+	parts, err := r.split(r.where, r.names.accountNames)
+	return !r.args.has("day") && (err != nil || !parts.allFills)
+}
+
+// markText returns the cell end of printed lots. first is the mark of the chain's first statement.
+func (r *positionsRun) markText(m, first mark) string {
+	text := "stream=" + r.state.Stream
+	add := func(key string, value any) {
+		text += "&" + key + "=" + strings.ReplaceAll(strings.Trim(fmt.Sprint(value), "[]"), " ", "/")
+	}
+	add("ends", m.Ends)
+	add("next", m.Next)
+	add("last", r.lastChecksums(m.Ends))
+	add("latest", m.Latest)
+	if m.Until != nil {
+		add("until", *m.Until)
+	}
+	if first.Until != nil {
+		add("first_until", *first.Until)
+	}
+	if first.cut != beforeAll {
+		add("first_day", first.Day)
+		add("first_next", first.Next)
+	}
+	return text
+}
+
+func (x *execution) lastChecksums(ends []stream.Seq) (sums []uint32) {
+	for i, snap := range x.view.Snapshots {
+		sums = append(sums, query.ChecksumBefore(snap, seqAt(ends, i)))
+	}
+	return sums
+}
+
+// A printedMark is what the columns day and end of a statement say.
+type printedMark struct {
+	mark
+	first  mark
+	stream string
+	last   []uint32
+}
+
+func parseMark(day, text string) (*printedMark, error) {
+	values, failure := url.ParseQuery(text)
+	number := func(key string) *int64 {
+		if !values.Has(key) {
+			return nil
+		}
+		n, err := strconv.ParseInt(values.Get(key), 10, 64)
+		failure = cmp.Or(failure, err)
+		return &n
+	}
+	list := func(key string) (all []stream.Seq) {
+		for part := range strings.SplitSeq(values.Get(key), "/") {
+			n, err := strconv.ParseUint(part, 10, 64)
+			failure = cmp.Or(failure, err)
+			all = append(all, stream.Seq(n))
+		}
+		return all
+	}
+	m := &printedMark{stream: values.Get("stream"), first: mark{cut: beforeAll}}
+	m.mark = mark{cut{beforeAll.Day, number("until")}, list("ends"), list("next"), *cmp.Or(number("latest"), new(int64))}
+	for _, sum := range list("last") {
+		m.last = append(m.last, uint32(sum))
+	}
+	if first := number("first_day"); first != nil {
+		m.first = mark{cut: cut{*first, number("first_until")}, Next: list("first_next")}
+	}
+	if day != "" && failure == nil {
+		m.Day, failure = parseDay(day)
+	}
+	if failure != nil {
+		return nil, errors.New("day and end are not as --lots has printed them; restore or remove these columns")
+	}
+	return m, nil
+}
+
+// readMark sets s.mark, if all rows that have a mark agree in it. A row that was added by hand has none.
+func (s *statement) readMark() (err error) {
+	var day, text string
+	for _, row := range s.rows {
+		place, ok := s.places["end"]
+		if !ok || !strings.HasPrefix(row.cells[place], "stream=") {
+			continue
+		}
+		if text == "" {
+			day, text = row.text("day"), row.text("end")
+			if s.mark, err = parseMark(day, text); err != nil {
+				return s.errorAt(row.line, err)
+			}
+		}
+		if row.text("day") != day || row.text("end") != text || !s.has("day") {
+			s.x.note("--opening has no single day and end, as line %d shows, so it counts as a custodian's statement",
+				row.line)
+			s.mark = nil
+			break
+		}
+	}
+	return nil
+}

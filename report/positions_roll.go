@@ -1,0 +1,346 @@
+package report
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"math"
+	"slices"
+	"time"
+
+	"example.com/ledger/query"
+	"example.com/ledger/stream"
+)
+
+// A roll continues from an opening. With Monday's opening, which ends at the bar, and --day Tuesday:
+//
+//	stored records        result
+//	Mon | Tue Wed         Wednesday's fill counts next time
+//	Mon Tue Mon | Tue     both of Tuesday's fills count now
+//	Mon | Tue Mon         the late fill is added to the opening first
+//	Mon | bust of Mon     its position is computed again: see positions_rebuild.go
+//
+// The day's profit is the difference between the positions at its end and at its start. Both have all amendments, so it
+// does not depend on the opening. Notes say how the opening has changed.
+
+// stages are the positions at four points of a roll. Only the differences of their totals have a meaning.
+type stages struct {
+	opened     []query.Position // at the opening's cut, as they were known then
+	revised    []query.Position // the same, as they are known now
+	start, end []query.Position // of the period
+}
+
+// readPeriod sets the cuts of the period.
+func (r *positionsRun) readPeriod() error {
+	c, err := r.args.Condition(r.schema.Unit())
+	r.start, r.end = cut{Until: c.Since}, cut{Until: c.Until}
+	if r.args.has("day") {
+		r.end.Day, err = parseDay(r.args["day"])
+		r.start.Day = dayOf(dateOf(r.end.Day).AddDate(0, 0, -1))
+	}
+	return err
+}
+
+// beginChain sets the statements that the positions go back to.
+func (r *positionsRun) beginChain() {
+	first := opening{mark: mark{cut: beforeAll}}
+	startsWithPeriod := r.start.Until != nil && r.since == nil
+	switch {
+	case r.saved != nil && r.saved.Basis != nil && len(r.saved.Basis.Chain) > 0:
+		r.chain = r.saved.Basis.Chain
+		return
+	case r.saved != nil && r.statementEnd != nil:
+		first.cut = cut{Until: r.statementEnd}
+	case r.saved == nil && startsWithPeriod, r.statement != nil && r.args.has("day"):
+		first.cut = r.start
+	}
+	if r.statement != nil {
+		first.Positions = r.options.Opening.Positions
+	}
+	r.chain = []opening{first}
+}
+
+// rolls reports whether the period or the opening needs a roll.
+func (r *positionsRun) rolls() bool {
+	switch {
+	case r.args.has("day"):
+		return true
+	case r.saved != nil:
+		return r.saved.End != nil || r.chain[0].Day > 0
+	case r.statement == nil || r.statement.mark == nil:
+		return false
+	}
+	return r.statement.mark.stream == r.state.Stream && !r.args.has("from") && !r.selectsOtherPeriod()
+}
+
+// rollOpening returns the opening of a roll, and completes the chain.
+func (r *positionsRun) rollOpening(ctx context.Context) (opening, error) {
+	if s := r.saved; s != nil {
+		m := *cmp.Or(s.End, &mark{Ends: s.allEnds(), Next: ends(&s.Opening), Latest: s.Latest})
+		err := r.findLastDay(ctx, &m)
+		return opening{m, s.Positions}, err
+	}
+	if r.statement == nil || r.statement.mark == nil {
+		return r.chain[0], nil
+	}
+	m := r.statement.mark
+	if m.stream != r.state.Stream {
+		if m.cut != beforeAll {
+			r.chain[0].cut = m.cut
+		}
+		return r.chain[0], nil
+	}
+	r.chain = []opening{{mark: m.first}, {m.mark, r.chain[0].Positions}}
+	return r.chain[1], r.checkEnds(m.Ends, m.last, ends(&r.state.Opening))
+}
+
+// fills returns a query of the fills for which p holds. pins, if not nil, hides the records from those on.
+func (r *positionsRun) fills(p query.Pred, pins []stream.Seq) *query.Query {
+	q := r.from(r.view).Seqs(r.bounds()).Where(query.And(r.where, r.isFill(), r.after(r.chain[0].cut), p))
+	if pins != nil {
+		queries.Pin(q, pins)
+	}
+	return q
+}
+
+func (r *positionsRun) netFills(p query.Pred, pins []stream.Seq) *query.Query {
+	return r.fills(p, pins).Amend(query.AmendmentOptions{Mode: r.amendments.Mode})
+}
+
+// book adds the fills of q to an opening. Only with reports does it contribute to the notes.
+func (r *positionsRun) book(ctx context.Context, q *query.Query, from query.Opening,
+	reports bool) ([]query.Position, error) {
+	o := r.options
+	o.Opening, o.Lots, o.Order = &from, o.Method == query.FIFO, new(query.FillOrder)
+	if !reports {
+		o.Amendments = &query.AmendmentOptions{Mode: o.Amendments.Mode}
+	}
+	r.informQuery(ctx, q)
+	list, err := q.Positions(ctx, o)
+	if reports {
+		o.Order.Latest = max(o.Order.Latest, r.options.Order.Latest)
+		*r.options.Order = *o.Order
+	}
+	return list, err
+}
+
+// advance returns the positions of an opening with the further fills for which p holds. p holds for all that it has.
+func (r *positionsRun) advance(ctx context.Context, o opening, p query.Pred, pins []stream.Seq,
+	reports bool) (list []query.Position, err error) {
+	list = o.Positions
+	partitions := len(r.view.Snapshots)
+	if o.Ends != nil {
+		q, own := r.fills(query.And(p, r.before(o.cut)), pins), min(partitions, len(o.Ends))
+		if others := r.around[streamOf(r.view)].others; others != nil {
+			queries.AmendAcross(q, others.Snapshots, o.Ends[own:])
+		}
+		queries.WatchAmendments(q, r.padded(o.Ends)) // one whose fill is dropped must not pass unnoticed
+		if r.args.flag("partial") {
+			q.OnMissing(r.missing)
+		}
+		list, err = r.book(ctx, q, query.Opening{Seqs: o.Ends[:own], Latest: o.Latest, Positions: list}, reports)
+		if err != nil {
+			return nil, err
+		}
+	}
+	q := r.fills(query.And(p, r.after(o.cut)), pins)
+	failure := r.passGaps(q, func(partition int, gap stream.DroppedError) bool {
+		if o.Next != nil || o.cut == beforeAll {
+			return gap.To <= seqAt(o.Next, partition)
+		}
+		return r.goneUntil(partition, gap) < *cmp.Or(o.Until, new(r.midnight(o.Day, 1)))
+	})
+	list, err = r.book(ctx, q, query.Opening{Seqs: make([]stream.Seq, partitions), Positions: list}, reports)
+	if err != nil {
+		return nil, err
+	}
+	return list, failure()
+}
+
+// padded adds the partitions that a set has gained to a list of ends.
+func (r *positionsRun) padded(ends []stream.Seq) []stream.Seq {
+	return slices.Concat(ends, make([]stream.Seq, max(len(r.view.Snapshots)-len(ends), 0)))
+}
+
+// unchanged returns the positions of an opening in the form that a query gives them.
+func (r *positionsRun) unchanged(ctx context.Context, o opening) ([]query.Position, error) {
+	q := r.fills(query.Or(), nil).OnMissing(func(*stream.DroppedError) {})
+	return r.book(ctx, q, query.Opening{Seqs: make([]stream.Seq, len(r.view.Snapshots)), Positions: o.Positions}, false)
+}
+
+// earlier holds for the fills before the period. If that has no start, it holds for those before its end.
+func (r *positionsRun) earlier() query.Pred { return query.And(r.before(r.start), r.before(r.end)) }
+
+// stagesFrom computes all stages but the first from a base, for an opening with the cut c.
+func (r *positionsRun) stagesFrom(ctx context.Context, base opening, c cut, reports bool) (s stages, err error) {
+	if s.revised, err = r.advance(ctx, base, query.And(r.before(c), r.earlier()), nil, false); err != nil {
+		return s, err
+	}
+	if r.start != (cut{}) {
+		if s.start, err = r.advance(ctx, base, r.earlier(), nil, false); err != nil {
+			return s, err
+		}
+	}
+	s.end, err = r.advance(ctx, base, r.before(r.end), nil, reports)
+	return s, err
+}
+
+var errIncludesPeriod = fmt.Errorf("%w includes fills of the period", ErrState)
+
+// checkPrecedes fails with errIncludesPeriod unless all fills of an opening are before the period.
+func (r *positionsRun) checkPrecedes(ctx context.Context, o opening) error {
+	byDay := r.start.Day > 0 && o.Day > r.start.Day
+	byTime := r.start.Until != nil && o.Latest >= *r.start.Until
+	if byDay || byTime {
+		return errIncludesPeriod
+	}
+	q := r.from(r.view).Where(query.And(r.where, r.isFill(), r.before(o.cut), query.Not(r.earlier())))
+	if o.Ends != nil {
+		queries.Pin(q, o.Ends)
+	}
+	result, err := q.Amend(query.AmendmentOptions{Mode: r.amendments.Mode}).Run(ctx, query.Max("ts"))
+	if err == nil && result.Len() > 0 && !result.At(0, 0).IsNull() {
+		return errIncludesPeriod
+	}
+	return err
+}
+
+// interleaves reports whether a symbol has a fill after a cut that may count before one ahead of the cut.
+func (r *positionsRun) interleaves(ctx context.Context, c cut) (bool, error) {
+	field, tolerance := "seq", int64(0)
+	if r.options.ByTime {
+		field, tolerance = "ts", int64(r.options.Tolerance/time.Second)*r.schema.Unit().PerSecond()
+	}
+	each := func(p query.Pred, visit func(symbol, at int64)) error {
+		fields := []string{field}
+		if r.hasField("sym") {
+			fields = append(fields, "sym")
+		}
+		q := r.netFills(query.And(p, r.before(r.end)), nil).OnMissing(func(*stream.DroppedError) {})
+		for rows, err := range q.Rows(ctx, fields...) {
+			if err != nil {
+				return err
+			}
+			for i, at := range rows.Bits(0) {
+				var symbol int64
+				if len(fields) > 1 {
+					symbol = rows.Bits(1)[i]
+				}
+				visit(symbol, at)
+			}
+		}
+		return nil
+	}
+	firsts, earliest, found := map[int64]int64{}, int64(math.MaxInt64), false
+	err := each(r.after(c), func(symbol, at int64) {
+		if first, ok := firsts[symbol]; !ok || at < first {
+			firsts[symbol], earliest = at, min(earliest, at)
+		}
+	})
+	if err != nil || len(firsts) == 0 {
+		return false, err
+	}
+	err = each(query.And(r.before(c), query.Ge(field, earliest-tolerance)), func(symbol, at int64) {
+		if first, ok := firsts[symbol]; ok && at >= first-tolerance {
+			found = true
+		}
+	})
+	return found, err
+}
+
+// isOutdated reports whether an error means that an opening cannot simply be continued.
+func isOutdated(err error) bool {
+	return errors.Is(err, query.ErrOpeningAmended) || errors.Is(err, query.ErrOpeningLate) ||
+		errors.Is(err, errIncludesPeriod)
+}
+
+// roll returns the positions at the start and the end of the period.
+func (r *positionsRun) roll(ctx context.Context) (s stages, _ error) {
+	o, err := r.rollOpening(ctx)
+	if err != nil {
+		return s, err
+	}
+	held, err := r.unchanged(ctx, o)
+	if err != nil {
+		return s, err
+	}
+	if err = r.checkPrecedes(ctx, o); err == nil {
+		s, err = r.stagesFrom(ctx, o, o.cut, true)
+		s.opened = held
+	}
+	switch {
+	case o.Ends == nil:
+	case isOutdated(err):
+		s, err = r.rebuild(ctx, o, held, err)
+	case err == nil:
+		s, err = r.restoreOrder(ctx, o, s)
+	}
+	if err != nil {
+		return s, err
+	}
+	r.noteRevisions(s)
+	return s, r.reviewStatement(ctx, o)
+}
+
+// reviewStatement warns of what the chain's first statement may lack, among the records that are new to an opening.
+func (r *positionsRun) reviewStatement(ctx context.Context, o opening) error {
+	c := r.chain[0].cut
+	if c == beforeAll {
+		return nil
+	}
+	start := periodStart{seqs: r.padded(o.Ends), time: math.MaxInt64}
+	if o.Ends == nil {
+		var err error
+		if start, err = r.findStart(ctx, query.And(r.isFill(), r.after(c))); err != nil {
+			return err
+		}
+		r.noteDroppedEvening(ctx, c, start)
+	}
+	replaced := query.And(r.where, r.before(c))
+	if seq, found := r.findLateFill(ctx, replaced, start); found {
+		r.note(lateFillsNote, seq)
+	}
+	f, err := query.NewFilter(r.schema, replaced)
+	if err != nil || !r.state.Amended {
+		return err
+	}
+	if o.Ends == nil {
+		r.includeOvernightAmendments(ctx, start.seqs)
+	}
+	q := r.netFills(query.And(r.after(o.cut), r.before(r.end)), nil)
+	queries.WatchAmendments(q, start.seqs)
+	queries.WatchUnselected(q, f, func(a query.Amendment) {
+		if a.Seq >= seqAt(start.seqs, a.Stream) {
+			r.amendments.beforeOpening.add(a)
+		}
+	})
+	for _, err := range q.OnMissing(func(*stream.DroppedError) {}).Limit(1).Rows(ctx, "ts") {
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// noteDroppedEvening warns of dropped records that a statement replaces by their time, because their day is unknown.
+func (r *positionsRun) noteDroppedEvening(ctx context.Context, c cut, start periodStart) {
+	const weekend = 3
+	if r.dayField() == "" || c.Until != nil {
+		return
+	}
+	for i, snap := range r.view.Snapshots {
+		for _, gap := range snap.Dropped() {
+			latest := r.goneUntil(i, gap)
+			if latest < r.midnight(c.Day, -weekend) || gap.Is(stream.ErrTiered) {
+				continue
+			}
+			_, dayWentOn := r.findFill(ctx, query.And(r.before(c), query.Gt("ts", latest)), nil)
+			if !dayWentOn || latest >= start.time {
+				r.note("records up to %d are dropped; if the trading day had begun by then, its first fills are missing",
+					gap.To-1)
+				return
+			}
+		}
+	}
+}
