@@ -367,7 +367,11 @@ func (d composing) Assign(field, text string) (uint64, error) {
 	if err != nil {
 		return 0, err
 	}
-	return d.Dictionary.Assign(field, text)
+	code, err := d.Dictionary.Assign(field, text)
+	if warning := builtin.Warning(d.e.history, field, []dictionary.Entry{{Text: text}}, []uint64{code}); warning != "" {
+		d.e.notes = append(d.e.notes, warning)
+	}
+	return code, err
 }
 
 // errNoSymbol: neither the rows of a file nor its name have a symbol.
