@@ -1,5 +1,6 @@
 // Command kafka compares Ledger's sink for Kafka Connect with a sink that discards its messages. Both read the same
 // topic of JSON fills in the same worker, in turn. Run it with make bench-kafka, on an idle machine.
+// With -source, it measures whether the source keeps up with a gateway.
 package main
 
 import (
@@ -24,6 +25,7 @@ import (
 var (
 	messages = flag.Int("messages", 400_000, "messages in the topic")
 	rounds   = flag.Int("rounds", 5, "rounds after the warm-up, of which the median is shown")
+	source   = flag.Bool("source", false, "measure the source, and not the sink")
 	dir      = flag.String("dir", "data", "for the topic and the streams; it must be on a disk")
 )
 
@@ -63,6 +65,9 @@ func compare() error {
 	r.start(root)
 	machine := facts.Read(r.Dir).Lines()
 	fmt.Println(strings.Join(machine[:len(machine)-1], "\n")) // the last line is for peers that are Go modules
+	if *source {
+		return r.compareSource(ctx)
+	}
 	var ratios []float64
 	for round := 0; round < warmUps+*rounds && r.Err() == nil; round++ {
 		discarded := r.rate(fmt.Sprint("discard", round), map[string]string{"connector.class": "bench.Discarding"}, nil)
@@ -92,7 +97,7 @@ func (r *run) start(root string) {
 	r.Fail(os.MkdirAll(filepath.Join(r.Dir, services), 0o700))
 	r.Write(filepath.Join(services, "org.apache.kafka.connect.sink.SinkConnector"), "bench.Discarding")
 	r.Write(filepath.Join(services, "org.apache.kafka.connect.transforms.Transformation"), "bench.Stopwatch")
-	r.worker = r.connect.StartWorker("value.converter.schemas.enable=false\n")
+	r.worker = r.connect.StartWorker("value.converter.schemas.enable=false\nexactly.once.source.support=enabled\n")
 
 	var fills strings.Builder
 	for n := range int64(*messages) {
