@@ -71,7 +71,9 @@ func java(t *testing.T, dir string, args ...string) *exec.Cmd {
 	ctx, cancel := context.WithTimeout(t.Context(), poll.Patience)
 	t.Cleanup(cancel)
 	cmd := exec.CommandContext(ctx, "java", append([]string{"-XX:TieredStopAtLevel=1"}, args...)...)
-	cmd.Dir, cmd.Env = dir, append(os.Environ(), "LEDGER_TOKEN="+token)
+	file := filepath.Join(t.TempDir(), "token")
+	check(t, os.WriteFile(file, []byte(token), 0o600))
+	cmd.Dir, cmd.Env = dir, append(os.Environ(), "LEDGER_TOKEN="+token, "LEDGER_TOKEN_FILE="+file)
 	return cmd
 }
 

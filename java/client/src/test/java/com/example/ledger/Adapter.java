@@ -131,6 +131,9 @@ public final class Adapter {
 
     private void connect(String location, String token, String timeout, String ca) {
         ClientOptions options = new ClientOptions().token(token).timeout(Duration.ofMillis(Long.parseLong(timeout)));
+        if (System.getenv("LEDGER_TEST_SHARED_SOCKET") != null) {
+            options = options.ownConnections(0);
+        }
         ledger = Ledger.connect(location, ca.isEmpty() ? options : options.trust(Path.of(ca)));
     }
 
