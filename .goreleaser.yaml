@@ -67,6 +67,8 @@ archives:
       - libledger/rust/Cargo.toml
       - libledger/rust/build.rs
       - libledger/rust/src/*
+      - libledger/rust/derive/Cargo.toml
+      - libledger/rust/derive/src/*
       - python/pyproject.toml # pip install ./python works in the unpacked archive
       - python/LICENSE
       - python/src/ledger_client/*.py

@@ -11,7 +11,8 @@ CFLAGS ?= -O2
 ENGINE_FLAGS = -s -w -X runtime.godebugDefault=asyncpreemptoff=1 \
 	-extldflags=-Wl,-soname,libledger-engine.so.1,--version-script=$(CURDIR)/engine/exports.map
 COPIES = $(OUT)/include/ledger.h $(OUT)/include/ledger.hpp $(OUT)/lib/pkgconfig/ledger.pc \
-	$(OUT)/lib/cmake/Ledger/LedgerConfig.cmake $(OUT)/lib/cmake/Ledger/LedgerConfigVersion.cmake
+	$(OUT)/lib/cmake/Ledger/LedgerConfig.cmake $(OUT)/lib/cmake/Ledger/LedgerConfigVersion.cmake \
+	$(OUT)/include/ledger_options.hpp $(OUT)/share/ledger/valgrind.supp
 
 .PHONY: all engine install
 all: engine $(OUT)/lib/libledger.so $(COPIES)
@@ -24,13 +25,16 @@ engine: $(OUT)/lib/libledger.so
 	@rm -f $(OUT)/lib/libledger-engine.so.h
 
 # Neither library can be unloaded, so dlclose must leave this one too.
-$(OUT)/lib/libledger.so: loader/loader.c loader/calls.h include/ledger.h
+$(OUT)/lib/libledger.so: loader/loader.c $(wildcard loader/*.h) include/ledger.h
 	@mkdir -p $(@D)
 	$(CC) -std=c11 -Wall -Wextra $(CFLAGS) -fPIC -shared -pthread -Wl,-soname,libledger.so.1,-z,nodelete $(LDFLAGS) \
 		-o $@.1 $< -ldl
 	ln -sf libledger.so.1 $@
 
 $(OUT)/include/%: include/%
+	install -D -m 644 $< $@
+
+$(OUT)/share/ledger/%: package/%
 	install -D -m 644 $< $@
 
 FILL_IN = mkdir -p $(@D) && sed "s/@VERSION@/$$(cat ../VERSION)/" $< >$@

@@ -7,11 +7,13 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"example.com/ledger/internal/testkit/longtest"
 )
 
 // runCases runs each case of a program in a process and a directory of its own.
-func runCases(t *testing.T, source string) {
-	program := compile(t, source)
+func runCases(t *testing.T, source string, flags ...string) {
+	program := compile(t, source, flags...)
 	names := strings.Fields(run(t, ".", program))
 	if len(names) == 0 {
 		t.Fatal("the program has no cases")
@@ -34,6 +36,27 @@ func TestGuest(t *testing.T) {
 	runCases(t, "tests/guest.c")
 }
 
+func TestSignals(t *testing.T) {
+	prefix(t, "cc", "pkg-config")
+	runCases(t, "tests/signals.c")
+	// A sanitizer gives each thread a signal stack, and has wrappers of its own.
+	t.Run("plain", func(t *testing.T) { runCases(t, "tests/signals.c", "-fno-sanitize=all") })
+}
+
+// The suppressions hide all reports about the engine, and none about the program.
+func TestValgrind(t *testing.T) {
+	if !longtest.Enabled() {
+		t.Skip("tier: it needs LEDGER_LONG_TESTS=1")
+	}
+	installed, dir := prefix(t, "cc", "pkg-config", "valgrind"), t.TempDir()
+	program := compile(t, "tests/memcheck.c", "-fno-sanitize=all")
+	out := run(t, dir, "valgrind", "--suppressions="+installed+"/share/ledger/valgrind.supp", "--fair-sched=yes",
+		"--leak-check=full", "--undef-value-errors=no", "--log-fd=1", program)
+	if !strings.Contains(out, "ERROR SUMMARY: 1 errors") || !strings.Contains(out, "read_beyond_the_end") {
+		t.Errorf("want only the program's own error:\n%s", out)
+	}
+}
+
 // Without a hosted C library, the header sees what it sees with musl: no __GLIBC__.
 func TestOtherCLibraryIsRefused(t *testing.T) {
 	dir := prefix(t, "cc")
@@ -48,6 +71,9 @@ const version1 = `append cell close consume cursor ensure find finish flush get 
 	send set symbol sync text version wait`
 
 const version2 = version1 + ` last number settled`
+
+// wrappers are the functions of the C library that the loader replaces.
+const wrappers = "sigaction sigaltstack siginterrupt signal bsd_signal ssignal sysv_signal __sysv_signal sigset"
 
 func TestExportedSymbols(t *testing.T) {
 	dir := prefix(t)
@@ -64,7 +90,8 @@ func TestExportedSymbols(t *testing.T) {
 		var got []string
 		for _, s := range symbols {
 			isExported := s.Section != elf.SHN_UNDEF && elf.ST_BIND(s.Info) != elf.STB_LOCAL
-			if isExported && s.Name != "ledger_engine_process" { // a variable that only the loader reads
+			isWrapper := start == "ledger_" && slices.Contains(strings.Fields(wrappers), s.Name)
+			if isExported && !isWrapper && s.Name != "ledger_engine_process" { // a variable that only the loader reads
 				got = append(got, strings.TrimPrefix(s.Name, start))
 			}
 		}

@@ -60,7 +60,7 @@ var strict = strings.Fields(`-Wall -Wextra -Werror -pthread -no-pie
 	-fsanitize=address,undefined -fno-sanitize-recover=all`)
 
 // compile returns the program of a source file, which is linked as pkg-config says.
-func compile(t *testing.T, source string) string {
+func compile(t *testing.T, source string, flags ...string) string {
 	t.Helper()
 	compiler := []string{"cc", "-std=c11"}
 	if filepath.Ext(source) == ".cpp" {
@@ -69,7 +69,7 @@ func compile(t *testing.T, source string) string {
 	program := filepath.Join(t.TempDir(), "program")
 	library := strings.Fields(run(t, ".", "pkg-config", "--cflags", "--libs", "ledger"))
 	rest := []string{"-ldl", "-Wl,-rpath," + os.Getenv("LIBLEDGER") + "/lib"}
-	run(t, ".", slices.Concat(compiler, strict, []string{"-o", program, source}, library, rest)...)
+	run(t, ".", slices.Concat(compiler, strict, flags, []string{"-o", program, source}, library, rest)...)
 	return program
 }
 

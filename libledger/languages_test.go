@@ -26,11 +26,41 @@ func TestClasses(t *testing.T) {
 func TestCrate(t *testing.T) {
 	prefix(t, "cargo", "cargo-clippy", "rustfmt", "pkg-config")
 	target := "CARGO_TARGET_DIR=" + t.TempDir()
-	for _, dir := range []string{"rust", "../examples/rust"} {
+	for _, dir := range []string{"rust", "rust/derive", "../examples/rust"} {
 		run(t, dir, "cargo", "fmt", "--check")
 		run(t, dir, "env", target, "cargo", "clippy", "--offline", "--all-targets", "--", "-D", "warnings")
 	}
 	run(t, "rust", "env", target, "cargo", "test", "--offline", "--test", "api")
+	refusesUnsoundRows(t, target)
+}
+
+// refusesUnsoundRows gives the derive macro types for which some bytes are not valid, and mistakes in its attributes.
+func refusesUnsoundRows(t *testing.T, target string) {
+	refusals := map[string]string{
+		"#[repr(C)] struct A { live: bool }":                   "`bool: ",
+		"#[repr(C)] struct B { id: &'static str }":             "str: ",
+		"#[repr(u8)] enum C { #[default] Buy }":                "a Row is a struct",
+		"struct D { seq: u64 }":                                "needs #[repr(C)]",
+		"#[repr(C)] struct E { #[ledger(scal = 2)] px: i64 }":  "px: a field takes",
+		"#[repr(C)] struct F { #[ledger(dict, dict)] px: i8 }": "either one scale or dict",
+	}
+	source := "fn main() {}\n"
+	for item := range refusals {
+		source += "#[derive(Clone, Copy, Default, ledger::Row)] " + item + "\n"
+	}
+	crate, err := filepath.Abs("rust")
+	if err != nil {
+		t.Fatal(err)
+	}
+	dir := copyOf(t, "../examples/rust")
+	write(t, dir+"/Cargo.toml", strings.Replace(read(t, dir+"/Cargo.toml"), "../../libledger/rust", crate, 1))
+	write(t, dir+"/src/main.rs", source)
+	out := run(t, dir, "env", target, "sh", "-c", "! cargo check --offline --message-format short 2>&1")
+	for item, want := range refusals {
+		if !strings.Contains(out, want) {
+			t.Errorf("%s is not refused with %q:\n%s", item, want, out)
+		}
+	}
 }
 
 // survivesKills kills a gateway twice while it acknowledges orders, and then lets it finish.

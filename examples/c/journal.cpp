@@ -23,9 +23,9 @@ int main(int argc, char **argv) try {
     }
     uint64_t count = std::stoull(argv[2]);
     ledger::Store db(argv[1]);
-    auto orders = db.ensure<order>("orders", {"append_time=true"});
+    auto orders = db.ensure<order>("orders", ledger::StreamOptions().append_time());
     // The takeover comes first, so that no earlier gateway can add to what is recovered.
-    auto gateway = orders.producer("gateway", {"takeover=true"});
+    auto gateway = orders.producer("gateway", ledger::ProducerOptions().takeover());
     report(orders, "recovered");
 
     order o{};

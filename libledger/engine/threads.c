@@ -4,9 +4,12 @@
  * call from the host. They would then compete with a pinned real-time thread for its core. So the linker sends Go's
  * calls of pthread_create here. The first one comes from the loader, which has chosen the processors. */
 #define _GNU_SOURCE
+#include "signal_stack.h"
+
 #include <errno.h>
 #include <pthread.h>
 #include <sched.h>
+#include <stdlib.h>
 
 int __real_pthread_create(pthread_t *, const pthread_attr_t *, void *(*)(void *), void *);
 
@@ -15,7 +18,7 @@ static cpu_set_t cpus;
 
 static void remember_cpus(void) { sched_getaffinity(0, sizeof cpus, &cpus); }
 
-int __wrap_pthread_create(pthread_t *thread, const pthread_attr_t *given, void *(*run)(void *), void *argument) {
+static int create_thread(pthread_t *thread, const pthread_attr_t *given, void *(*run)(void *), void *argument) {
     pthread_once(&once, remember_cpus);
     pthread_attr_t attributes;
     pthread_attr_init(&attributes);
@@ -36,6 +39,32 @@ int __wrap_pthread_create(pthread_t *thread, const pthread_attr_t *given, void *
     pthread_attr_destroy(&attributes);
     if (result == EINVAL || result == EPERM) { /* the processors are no longer available, and Go needs the thread */
         return __real_pthread_create(thread, given, run, argument);
+    }
+    return result;
+}
+
+struct start {
+    void *(*run)(void *);
+    void *argument;
+};
+
+/* Go does not let its threads block SIGCHLD and SIGPROF, so the host's handlers run on them too. */
+static void *run_with_signal_stack(void *allocated) {
+    struct start start = *(struct start *)allocated;
+    free(allocated);
+    ensure_signal_stack(); /* without the memory, Go's own stack has to do */
+    return start.run(start.argument);
+}
+
+int __wrap_pthread_create(pthread_t *thread, const pthread_attr_t *given, void *(*run)(void *), void *argument) {
+    struct start *start = malloc(sizeof *start);
+    if (start == NULL) {
+        return EAGAIN;
+    }
+    *start = (struct start){run, argument};
+    int result = create_thread(thread, given, run_with_signal_stack, start);
+    if (result != 0) {
+        free(start);
     }
     return result;
 }

@@ -150,7 +150,7 @@ int64_t ledger_version(void);
 ledger_handle ledger_open(const char *location, const char *const *options, ledger_error *error);
 
 /* Closes a handle and all that were opened through it, even if it fails. Their waiting calls end with LEDGER_CLOSED.
- * A producer is flushed first, for at most 10 seconds. A consumer commits nothing: see ledger_finish. */
+ * Producers are flushed first, for at most 10 seconds in all. A consumer commits nothing: see ledger_finish. */
 int64_t ledger_close(ledger_handle handle, ledger_error *error);
 
 /* Takes the oldest warning of a store, reader or result, or returns 0. It needs notes=keep. A closed handle leaves its

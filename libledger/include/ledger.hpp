@@ -6,11 +6,13 @@
 #define LEDGER_HPP
 
 #include "ledger.h"
+#include "ledger_options.hpp"
 
 #include <algorithm>
 #include <chrono>
 #include <cstdio>
 #include <cstring>
+#include <iterator>
 #include <memory>
 #include <optional>
 #include <stdexcept>
@@ -25,6 +27,15 @@ using Options = std::vector<std::string>; // each is "name=value"
 using Ranges = std::vector<ledger_range>; // one for each partition that has taken rows
 using Timeout = std::chrono::nanoseconds;
 inline constexpr Timeout forever = Timeout::max();
+
+// An argument that takes a string_view, and all that a string does.
+struct Text : std::string {
+    using std::string::string;
+
+    template <class T, std::enable_if_t<std::is_convertible_v<T, std::string> ||
+                                            std::is_convertible_v<T, std::string_view>, int> = 0>
+    Text(T &&text) : std::string(std::forward<T>(text)) {}
+};
 
 class Error : public std::runtime_error {
 public:
@@ -51,6 +62,13 @@ template <size_t N> std::string_view id(const char (&field)[N]) {
 }
 
 namespace detail {
+
+// Typed options go to templates, so that a list in braces still means Options.
+template <class Given, class Wanted> using IfSame = std::enable_if_t<std::is_same_v<Given, Wanted>, int>;
+
+// Admits an array, a span or another contiguous range of exactly these rows.
+template <class Rows, class Row>
+using IfRows = IfSame<std::remove_const_t<std::remove_pointer_t<decltype(std::data(std::declval<Rows &>()))>>, Row>;
 
 template <class Function, class... Arguments> int64_t call(Function function, Arguments... arguments) {
     ledger_error e;
@@ -170,6 +188,11 @@ public:
         return static_cast<size_t>(n);
     }
 
+    template <class Rows, detail::IfRows<Rows, Row> = 0>
+    std::optional<size_t> read(Rows &&rows, Timeout timeout = forever) {
+        return read(std::data(rows), std::size(rows), timeout);
+    }
+
     std::string cursor() const { return detail::call_for_text(ledger_cursor, handle()); }
 
     // Commits and closes a consumer, and returns how many of its rows will come again.
@@ -220,6 +243,9 @@ public:
         return detail::call(ledger_send, handle(), rows, sizeof(Row), count);
     }
     int64_t send(const std::vector<Row> &rows) const { return send(rows.data(), rows.size()); }
+    template <class Rows, detail::IfRows<Rows, Row> = 0> int64_t send(const Rows &rows) const {
+        return send(std::data(rows), std::size(rows));
+    }
     int64_t send(const Row &row) const { return send(&row, 1); }
 
     Ranges wait(int64_t ticket, Timeout timeout = forever) const {
@@ -244,7 +270,7 @@ private:
 template <class Row> class Stream : public Handle {
 public:
     // Returns a symbol in the type of its field: `row.sym = stream.symbol<uint16_t>("sym", "ACME")`.
-    template <class T> T symbol(const std::string &field, const std::string &text) const {
+    template <class T> T symbol(const Text &field, const Text &text) const {
         int64_t number = detail::call(ledger_symbol, handle(), detail::c_str(field), detail::c_str(text));
         if (static_cast<int64_t>(static_cast<T>(number)) != number) {
             throw Error(LEDGER_VALUE, "the type is too small for a symbol of " + field);
@@ -252,15 +278,15 @@ public:
         return static_cast<T>(number);
     }
 
-    std::string text(const std::string &field, uint64_t number) const {
+    std::string text(const Text &field, uint64_t number) const {
         return detail::call_for_text(ledger_text, handle(), detail::c_str(field), number);
     }
 
-    void set(Row &row, const std::string &field, const std::string &value) const {
+    void set(Row &row, const Text &field, const Text &value) const {
         detail::call(ledger_set, handle(), &row, sizeof(Row), detail::c_str(field), detail::c_str(value));
     }
 
-    std::string get(const Row &row, const std::string &field) const {
+    std::string get(const Row &row, const Text &field) const {
         return detail::call_for_text(ledger_get, handle(), &row, sizeof(Row), detail::c_str(field));
     }
 
@@ -275,6 +301,9 @@ public:
         return detail::filled(result, e, std::move(ranges));
     }
     Ranges append(const std::vector<Row> &rows) const { return append(rows.data(), rows.size()); }
+    template <class Rows, detail::IfRows<Rows, Row> = 0> Ranges append(const Rows &rows) const {
+        return append(std::data(rows), std::size(rows));
+    }
 
     // Returns the record's sequence number, and allocates nothing.
     uint64_t append(const Row &row) const {
@@ -285,26 +314,56 @@ public:
 
     void sync() const { detail::call(ledger_sync, handle()); }
 
-    Producer<Row> producer(const std::string &name, const Options &options = {}) const {
+    template <class O, detail::IfSame<O, ProducerOptions> = 0>
+    Producer<Row> producer(const Text &name, const O &options) const {
+        return producer(name, options.list());
+    }
+
+    Producer<Row> producer(const Text &name, const Options &options = {}) const {
         uint64_t newest;
         auto list = detail::c_list(options);
         ledger_handle opened = detail::call(ledger_producer, handle(), detail::c_str(name), list.data(), &newest);
         return {opened, this, newest};
     }
 
+    template <class O, detail::IfSame<O, ScanOptions> = 0>
+    Reader<Row> scan(const O &options) const {
+        return scan(options.list());
+    }
+
     Reader<Row> scan(const Options &options = {}) const {
         return {detail::call(ledger_scan, handle(), detail::c_list(options).data()), this};
     }
 
-    Reader<Row> consume(const std::string &name, const Options &options = {}) const {
+    template <class O, detail::IfSame<O, ConsumerOptions> = 0>
+    Reader<Row> consume(const Text &name, const O &options) const {
+        return consume(name, options.list());
+    }
+
+    Reader<Row> consume(const Text &name, const Options &options = {}) const {
         return {detail::call(ledger_consume, handle(), detail::c_str(name), detail::c_list(options).data()), this};
     }
 
-    Reader<Row> find(const std::string &field, const std::vector<std::string> &ids) const {
+    template <class Ids, class = decltype(std::string_view(*std::begin(std::declval<const Ids &>())))>
+    Reader<Row> find(const Text &field, const Ids &ids) const {
+        return find(field, std::vector<std::string>(std::begin(ids), std::end(ids)));
+    }
+
+    template <class Id, detail::IfSame<Id, std::string_view> = 0>
+    Reader<Row> find(const Text &field, std::initializer_list<Id> ids) const {
+        return find(field, std::vector<std::string>(ids.begin(), ids.end()));
+    }
+
+    Reader<Row> find(const Text &field, const std::vector<std::string> &ids) const {
         return {detail::call(ledger_find, handle(), detail::c_str(field), detail::c_list(ids).data()), this};
     }
 
-    Table query(const std::string &name, const Options &arguments = {}) const {
+    template <class O, detail::IfSame<O, QueryOptions> = 0>
+    Table query(const Text &name, const O &arguments) const {
+        return query(name, arguments.list());
+    }
+
+    Table query(const Text &name, const Options &arguments = {}) const {
         size_t height, width;
         auto list = detail::c_list(arguments);
         Result result(detail::call(ledger_query, handle(), detail::c_str(name), list.data(), &height, &width), this);
@@ -333,11 +392,19 @@ private:
 
 class Store : public Handle {
 public:
-    explicit Store(const std::string &location, const Options &options = {})
+    explicit Store(const Text &location, const Options &options = {})
         : Handle(detail::call(ledger_open, detail::c_str(location), detail::c_list(options).data()), nullptr) {}
 
+    template <class O, detail::IfSame<O, StoreOptions> = 0>
+    Store(const Text &location, const O &options) : Store(location, options.list()) {}
+
+    template <class Row, class O, detail::IfSame<O, StreamOptions> = 0>
+    Stream<Row> ensure(const Text &name, const O &options) const {
+        return ensure<Row>(name, options.list());
+    }
+
     // Row needs `const ledger_layout &ledger_layout_of(const Row *)` in its namespace. `ledgerctl struct` prints both.
-    template <class Row> Stream<Row> ensure(const std::string &name, const Options &options = {}) const {
+    template <class Row> Stream<Row> ensure(const Text &name, const Options &options = {}) const {
         static_assert(std::is_trivially_copyable_v<Row> && std::is_standard_layout_v<Row>, "a row is a plain struct");
         const ledger_layout &layout = ledger_layout_of(static_cast<const Row *>(nullptr));
         auto list = detail::c_list(options);

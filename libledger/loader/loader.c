@@ -3,6 +3,7 @@
  * docs/adr/0072 has the reasons. */
 #define _GNU_SOURCE
 #include "calls.h"
+#include "signals.h"
 
 #include <dirent.h>
 #include <dlfcn.h>
@@ -39,6 +40,9 @@ static struct {
 static char own_directory[PATH_MAX];
 static cpu_set_t first_cpus;
 
+/* The processor of Go's threads if they have only one, and otherwise -1. */
+static int only_cpu = -1;
+
 __attribute__((format(printf, 3, 4))) static int64_t fail(ledger_error *e, int32_t code, const char *format, ...) {
     if (e != NULL) {
         *e = (ledger_error){.code = code};
@@ -50,9 +54,14 @@ __attribute__((format(printf, 3, 4))) static int64_t fail(ledger_error *e, int32
     return code;
 }
 
+static bool may_call(void) { return state == READY && ensure_signal_stack(); }
+
 static int64_t refuse(ledger_error *e) {
     if (state == FORKED) {
         return fail(e, LEDGER_PROCESS, "Ledger cannot run in the child of a fork: fork before ledger_open, or exec");
+    }
+    if (!ensure_signal_stack()) {
+        return fail(e, LEDGER_PROCESS, "cannot give the thread a signal stack: %m");
     }
     return fail(e, LEDGER_HANDLE, "the handle is not open: ledger_open has not succeeded in this process");
 }
@@ -202,6 +211,7 @@ static void *start_runtime(const char *path, ledger_error *e) {
         fail(e, LEDGER_PROCESS, "LEDGER_CPUS=%s is not a list of available processors, such as 0,4-7", chosen);
         return NULL;
     }
+    only_cpu = CPU_COUNT(&cpus) == 1 ? sched_getcpu() : -1;
     sigset_t all, mask;
     sigfillset(&all);
     pthread_sigmask(SIG_SETMASK, &all, &mask);
@@ -218,7 +228,20 @@ static void *start_runtime(const char *path, ledger_error *e) {
     return library;
 }
 
+/* The engine does the same before it opens a file, but Go's runtime opens its poller earlier. */
+static void reserve_standard_descriptors(void) {
+    int fd;
+    do {
+        fd = open("/dev/null", O_RDWR);
+    } while (fd >= 0 && fd <= STDERR_FILENO);
+    if (fd >= 0) {
+        close(fd);
+    }
+}
+
 static int64_t load(ledger_error *e) {
+    reserve_standard_descriptors();
+    move_handlers_to_signal_stack();
     char buffer[PATH_MAX + sizeof ENGINE + 1];
     const char *path = find_engine(buffer, sizeof buffer);
     struct rlimit files;
@@ -251,26 +274,12 @@ static int64_t load(ledger_error *e) {
     return 0;
 }
 
-/* A handler without SA_ONSTACK would overrun the small stack of the Go code that it interrupts. */
-static void move_handlers_to_signal_stack(void) {
-    for (int number = 1; number < NSIG; number++) {
-        struct sigaction action;
-        if (sigaction(number, NULL, &action) != 0 || action.sa_handler == SIG_DFL || action.sa_handler == SIG_IGN) {
-            continue;
-        }
-        if ((action.sa_flags & SA_ONSTACK) == 0) {
-            action.sa_flags |= SA_ONSTACK;
-            sigaction(number, &action, NULL);
-        }
-    }
-}
-
 /* ---- The functions of ledger.h ---- */
 
 int64_t ledger_version(void) { return LEDGER_ABI_VERSION; }
 
 ledger_handle ledger_open(const char *location, const char *const *options, ledger_error *e) {
-    if (state == FORKED) {
+    if (state == FORKED || !ensure_signal_stack()) {
         return refuse(e);
     }
     pthread_mutex_lock(&loading);
@@ -282,8 +291,16 @@ ledger_handle ledger_open(const char *location, const char *const *options, ledg
     return result < 0 ? result : engine.open(location, options, e);
 }
 
+/* A thread that polls on Go's only processor would keep it until its time slice ends. */
+static int64_t yield_after_timeout(int64_t result) {
+    if (result == LEDGER_TIMEOUT && only_cpu >= 0 && sched_getcpu() == only_cpu) {
+        sched_yield();
+    }
+    return result;
+}
+
 #define FORWARD(name, parameters, arguments) \
-    int64_t ledger_##name parameters { return state == READY ? engine.name arguments : refuse(e); }
+    int64_t ledger_##name parameters { return may_call() ? yield_after_timeout(engine.name arguments) : refuse(e); }
 LEDGER_HANDLE_CALLS(FORWARD)
 
 /* The parent of a fork may still store what it has sent, and ranges must not keep those of an earlier call. */
@@ -300,23 +317,23 @@ static int64_t refuse_batch(int32_t fate, ledger_range *ranges, size_t room, led
 
 int64_t ledger_append(int64_t h, in_rows rows, size_t width, size_t count, ledger_range *ranges, size_t room,
                       ledger_error *e) {
-    if (state != READY) {
+    if (!may_call()) {
         return refuse_batch(LEDGER_NOT_STORED, ranges, room, e);
     }
     return engine.append(h, rows, width, count, ranges, room, e);
 }
 
 int64_t ledger_wait(int64_t h, int64_t ticket, ledger_range *ranges, size_t room, int64_t timeout, ledger_error *e) {
-    if (state != READY) {
+    if (!may_call()) {
         return refuse_batch(LEDGER_IN_DOUBT, ranges, room, e);
     }
-    return engine.wait(h, ticket, ranges, room, timeout, e);
+    return yield_after_timeout(engine.wait(h, ticket, ranges, room, timeout, e));
 }
 
 int64_t ledger_flush(int64_t h, int64_t timeout, ledger_error *e) {
-    return state == READY ? engine.flush(h, timeout, e) : refuse_batch(LEDGER_IN_DOUBT, NULL, 0, e);
+    return may_call() ? yield_after_timeout(engine.flush(h, timeout, e)) : refuse_batch(LEDGER_IN_DOUBT, NULL, 0, e);
 }
 
 int64_t ledger_sync(int64_t h, ledger_error *e) {
-    return state == READY ? engine.sync(h, e) : refuse_batch(LEDGER_IN_DOUBT, NULL, 0, e);
+    return may_call() ? engine.sync(h, e) : refuse_batch(LEDGER_IN_DOUBT, NULL, 0, e);
 }

@@ -4,7 +4,9 @@
 #include "../../examples/c/order.h"
 #include "awkward.h"
 
+#include <array>
 #include <cstdlib>
+#include <filesystem>
 #include <thread>
 
 #define CHECK(condition)                                                     \
@@ -118,7 +120,42 @@ static void sets() {
     producer.flush();
 }
 
+static std::string quantities(ledger::Reader<order> reader) {
+    std::string all;
+    for (const order &row : reader) {
+        all += std::to_string(row.qty);
+    }
+    return all;
+}
+
+static void typed_options() {
+    using namespace std::literals;
+    using namespace ledger;
+    Store db(std::filesystem::path("typed"), StoreOptions().keep_notes().timeout(5s).token("t").cluster(""));
+    THROWS(LEDGER_NOT_FOUND, db.ensure<order>("orders", StreamOptions().create(false)));
+    db.ensure<order>("set", StreamOptions().partitions(2).key("qty").private_symbols().max_staleness(1s));
+    auto settings = StreamOptions().durability(Durability::os).sync_every(1s).capacity(100).append_time().write();
+    auto orders = db.ensure<order>("orders, and more"sv.substr(0, 6), settings);
+    auto rows = make_orders(orders, 6);
+    order two[] = {rows[0], rows[1]};
+    CHECK(orders.append(two).at(0).end == 2 && orders.append({rows[2], rows[3]}).at(0).end == 4);
+    auto gateway = orders.producer("gateway"sv, ProducerOptions().takeover().unique("id").window(1h).allow_gaps());
+    gateway.wait(gateway.send(std::array{rows[4], rows[5]}));
+    THROWS(LEDGER_DUPLICATE, gateway.send(two));
+
+    CHECK(quantities(orders.scan({})) == "012345" && quantities(orders.find("id", {"A-1"sv, "A-3"sv})) == "13");
+    CHECK(quantities(orders.find("id", std::array{"A-2"sv})) == "2" && orders.get(rows[0], "sym"sv) == "ACME");
+    CHECK(quantities(orders.scan(ScanOptions().where("sym == ? && qty > ?", "ACME"sv, 3).reverse())) == "54");
+    CHECK(quantities(orders.scan(ScanOptions().where("id == ?", rows[2].id).since(1).until(INT64_MAX))) == "2");
+    CHECK(quantities(orders.scan(ScanOptions().from(1).to(5).limit(3).ignore_amendments())) == "123");
+    CHECK(orders.scan(ScanOptions().last(2).follow()).read(two, 1min) == 2 && two[0].qty == 4);
+    CHECK(orders.consume("risk", ConsumerOptions().from(5).restart()).read(rows) == 1 && rows[0].qty == 5);
+    auto sum = QueryOptions().select("sum(qty)").by("sym").where("qty < ?", 3).partial();
+    CHECK(orders.query("query", sum).rows.at(0).at(1) == "3");
+}
+
 int main() {
+    typed_options();
     structs();
     lifetimes();
     sets();

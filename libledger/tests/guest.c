@@ -10,9 +10,11 @@
 #include <sched.h>
 #include <signal.h>
 #include <stdatomic.h>
+#include <stdbool.h>
 #include <sys/file.h>
 #include <sys/mman.h>
 #include <sys/resource.h>
+#include <sys/stat.h>
 #include <sys/time.h>
 #include <sys/wait.h>
 #include <time.h>
@@ -267,6 +269,31 @@ static void file_limit(void) {
     CHECK(getrlimit(RLIMIT_NOFILE, &limit) == 0 && limit.rlim_cur == 256);
 }
 
+static void log_to_standard_descriptors(void) {
+    for (int fd = 0; fd <= 2; fd++) {
+        struct stat file;
+        CHECK(fstat(fd, &file) != 0 || S_ISCHR(file.st_mode) || (fcntl(fd, F_GETFL) & O_ACCMODE) != O_RDWR);
+        dprintf(fd, "a log line\n");
+    }
+}
+
+static void journal_without_standard_descriptors(bool closes_first) {
+    ledger_handle db = closes_first ? 0 : open_store();
+    CHECK(close(0) == 0 && close(1) == 0 && close(2) == 0);
+    db = closes_first ? open_store() : db;
+    ledger_handle s = OK(ledger_ensure(db, "orders", &order_layout, LEDGER_OPTIONS("capacity=20"), &e));
+    for (uint32_t n = 0; n < 70; n++) {
+        append_orders(s, n, n + 1);
+        log_to_standard_descriptors();
+    }
+    OK(ledger_close(db, &e));
+    CHECK(count_orders(open_orders(open_store())) == 70 && system("! grep -rq 'a log line' data") == 0);
+}
+
+static void descriptors_closed_before_open(void) { journal_without_standard_descriptors(true); }
+
+static void descriptors_closed_after_open(void) { journal_without_standard_descriptors(false); }
+
 /* Calls ledger_open in a copy of the loader, beside which a command has put an engine, and unloads the copy. */
 static int64_t open_in_copy(const char *directory, const char *command) {
     char line[256];
@@ -309,7 +336,7 @@ int main(int argc, char **argv) {
         CASE(truncated_segment), CASE(null_pointer_in_host), CASE(handler_before_open), CASE(handler_between_opens),
         CASE(sigwait_after_open), CASE(no_signals_from_go), CASE(fork_after_open), CASE(child_outlives_writer),
         CASE(pinned_thread), CASE(chosen_processors), CASE(file_limit), CASE(copies), CASE(fork_with_batches),
-        CASE(fork_after_open_in_copy),
+        CASE(fork_after_open_in_copy), CASE(descriptors_closed_before_open), CASE(descriptors_closed_after_open),
     };
     return run_cases(cases, COUNT(cases), argc > 1 ? argv[1] : NULL);
 }

@@ -3,9 +3,11 @@
 //! A gateway journals COUNT orders, and acknowledges each once it is durable. Kill it at any time and start it again:
 //! it rebuilds its state from the journal, and continues with the first order that is not there.
 
+#![forbid(unsafe_code)]
+
 mod order;
 
-use ledger::{Id, Store, Stream};
+use ledger::{Id, ProducerOptions, Store, Stream, StreamOptions};
 use order::Order;
 
 fn report(orders: &Stream<Order>, when: &str) -> ledger::Result<()> {
@@ -24,9 +26,9 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
         return Err("usage: journal LOCATION COUNT".into());
     };
     let db = Store::open(location, &[])?;
-    let orders = db.ensure::<Order>("orders", &["append_time=true"])?;
+    let orders = db.ensure_with::<Order>("orders", StreamOptions::new().append_time(true))?;
     // The takeover comes first, so that no earlier gateway can add to what is recovered.
-    let gateway = orders.producer("gateway", &["takeover=true"])?;
+    let gateway = orders.producer_with("gateway", ProducerOptions::new().takeover(true))?;
     report(&orders, "recovered")?;
 
     let sym = orders.symbol("sym", "ACME")?;

@@ -33,6 +33,7 @@ var versionCopies = map[string]string{
 	"java/lint/pom.xml":                    mavenArtifact,
 	"java/pom.xml":                         mavenArtifact,
 	"libledger/rust/Cargo.toml":            `(?m)^version = "(.*)"`,
+	"libledger/rust/derive/Cargo.toml":     `(?m)^version = "(.*)"`,
 	"python/src/ledger_client/__init__.py": `(?m)^__version__ = "(.*)"`,
 }
 

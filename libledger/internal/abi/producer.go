@@ -134,6 +134,7 @@ func Settled(h Handle) (ticket int64, _ error) {
 	if err != nil {
 		return 0, err
 	}
+	p.notePoll()
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return min(p.last, int64(stores.Settled(p.producer))), nil // a batch can be done before it has its ticket

@@ -2,7 +2,7 @@ use crate::{Code, Error, Result};
 use std::borrow::Cow;
 use std::fmt;
 
-/// A struct that has the form of a record. `ledgerctl struct --language rust` prints one, with this trait.
+/// A struct that has the form of a record. [Derive it](derive@crate::Row), which needs no unsafe code.
 ///
 /// # Safety
 ///
@@ -18,16 +18,40 @@ pub unsafe trait Row: Copy + Default {
 #[derive(Clone, Copy, Debug)]
 pub struct Field {
     pub(crate) name: &'static str,
-    pub(crate) kind: &'static str,
+    kind: Kind,
     pub(crate) offset: u32,
     pub(crate) size: u32,
     pub(crate) class: u32,
 }
 
+#[derive(Clone, Copy, Debug)]
+enum Kind {
+    Given(&'static str),
+    /// That of the type, and a scale or dict.
+    Derived(fn() -> String, &'static str),
+}
+
 impl Field {
     #[doc(hidden)]
     pub const fn new<R, T: Value>(name: &'static str, kind: &'static str, offset: usize, _: fn(&R) -> &T) -> Field {
-        Field { name, kind, offset: offset as u32, size: std::mem::size_of::<T>() as u32, class: T::CLASS }
+        Field { name, kind: Kind::Given(kind), offset: offset as u32, size: T::SIZE as u32, class: T::CLASS }
+    }
+
+    #[doc(hidden)]
+    pub const fn derived<R, T: Value>(
+        name: &'static str,
+        suffix: &'static str,
+        offset: usize,
+        member: fn(&R) -> &T,
+    ) -> Field {
+        Field { kind: Kind::Derived(T::kind, suffix), ..Field::new(name, "", offset, member) }
+    }
+
+    pub(crate) fn kind(&self) -> String {
+        match self.kind {
+            Kind::Given(kind) => kind.into(),
+            Kind::Derived(of_type, suffix) => of_type() + suffix,
+        }
     }
 }
 
@@ -43,10 +67,14 @@ mod sealed {
     pub trait Class {
         /// A ledger_type.
         const CLASS: u32;
+        /// The bytes that hold the value, without padding.
+        const SIZE: usize;
+
+        fn kind() -> String;
     }
 }
 
-/// A type that a field can have: an integer of up to 64 bits, an [`Id`] or a [`Uuid`].
+/// A type that a field can have: an integer of up to 64 bits, an [`Id`], a [`Uuid`] or a [`Side`].
 pub trait Value: sealed::Class {}
 
 impl<T: sealed::Class> Value for T {}
@@ -55,6 +83,11 @@ macro_rules! classes {
     ($class:literal: $($t:ty),*) => {
         $(impl sealed::Class for $t {
             const CLASS: u32 = $class;
+            const SIZE: usize = std::mem::size_of::<$t>();
+
+            fn kind() -> String {
+                stringify!($t).to_lowercase()
+            }
         })*
     };
 }
@@ -65,6 +98,45 @@ classes!(3: Uuid);
 
 impl<const N: usize> sealed::Class for Id<N> {
     const CLASS: u32 = 3;
+    const SIZE: usize = N;
+
+    fn kind() -> String {
+        format!("char{N}")
+    }
+}
+
+impl sealed::Class for Side {
+    const CLASS: u32 = u8::CLASS;
+    const SIZE: usize = u8::SIZE;
+
+    fn kind() -> String {
+        u8::kind()
+    }
+}
+
+/// The side of an order. It is no enum, because a record may hold any byte. The default is that of a zeroed row: buy.
+#[repr(transparent)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
+pub struct Side(pub u8);
+
+impl Side {
+    /// A purchase.
+    pub const BUY: Side = Side(0);
+    /// A sale.
+    pub const SELL: Side = Side(1);
+    /// Neither, or not known, as in an auction.
+    pub const NONE: Side = Side(2);
+}
+
+impl fmt::Display for Side {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match *self {
+            Side::BUY => f.pad("buy"),
+            Side::SELL => f.pad("sell"),
+            Side::NONE => f.pad("none"),
+            Side(other) => other.fmt(f),
+        }
+    }
 }
 
 /// The bytes of a UUID in their natural order. All zeros is none.
@@ -72,7 +144,7 @@ impl<const N: usize> sealed::Class for Id<N> {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 pub struct Uuid(pub [u8; 16]);
 
-/// An ID of up to N bytes of text. The default is none.
+/// An ID of up to N bytes of text. N is that of its kind, such as 24 for char24. The default is none.
 #[repr(C, align(8))]
 #[derive(Clone, Copy, PartialEq, Eq, Hash)]
 pub struct Id<const N: usize>([u8; N]);

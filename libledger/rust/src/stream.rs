@@ -1,6 +1,7 @@
 use crate::ffi::{self, call, call_for_text, List};
 use crate::handle::Handle;
 use crate::{Code, Error, Producer, Reader, Result, Row};
+use crate::{ConsumerOptions, ProducerOptions, QueryOptions, ScanOptions, StoreOptions, StreamOptions};
 use std::marker::PhantomData;
 use std::mem::size_of;
 use std::ptr::{from_mut, from_ref};
@@ -42,12 +43,17 @@ impl Store {
         Ok(Store(Handle::new(raw, None)))
     }
 
+    /// Is [`Store::open`] with typed options.
+    pub fn open_with(location: &str, options: StoreOptions) -> Result<Store> {
+        Store::open(location, &options.list())
+    }
+
     /// Opens a stream whose records are T, and first creates one that does not exist.
     pub fn ensure<T: Row>(&self, name: &str, options: &[&str]) -> Result<Stream<T>> {
         let (name, options, unit) = (ffi::text(name)?, List::new(options)?, ffi::text(T::UNIT)?);
         let mut texts = Vec::new();
         for f in T::FIELDS {
-            texts.push((ffi::text(f.name)?, ffi::text(f.kind)?));
+            texts.push((ffi::text(f.name)?, ffi::text(&f.kind())?));
         }
         let described = T::FIELDS.iter().zip(&texts).map(|(f, (name, kind))| ffi::Field {
             name: name.as_ptr(),
@@ -61,6 +67,11 @@ impl Store {
             ffi::Layout { unit: unit.as_ptr(), size: size_of::<T>(), fields: fields.as_ptr(), count: fields.len() };
         let raw = call(|e| unsafe { ffi::ledger_ensure(self.0.raw, name.as_ptr(), &layout, options.as_ptr(), e) })?;
         Ok(Stream(Handle::new(raw, Some(&self.0)), PhantomData))
+    }
+
+    /// Is [`Store::ensure`] with typed options.
+    pub fn ensure_with<T: Row>(&self, name: &str, options: StreamOptions) -> Result<Stream<T>> {
+        self.ensure(name, &options.list())
     }
 
     /// Takes the warnings, if the store was opened with `notes=keep`.
@@ -138,16 +149,31 @@ impl<T: Row> Stream<T> {
         Ok(Producer::new(Handle::new(raw, Some(&self.0)), newest))
     }
 
+    /// Is [`Stream::producer`] with typed options.
+    pub fn producer_with(&self, name: &str, options: ProducerOptions) -> Result<Producer<T>> {
+        self.producer(name, &options.list())
+    }
+
     /// Reads the records that exist now, or with `follow=true` also later ones.
     pub fn scan(&self, options: &[&str]) -> Result<Reader<T>> {
         let options = List::new(options)?;
         self.reader(|e| unsafe { ffi::ledger_scan(self.0.raw, options.as_ptr(), e) })
     }
 
+    /// Is [`Stream::scan`] with typed options.
+    pub fn scan_with(&self, options: ScanOptions) -> Result<Reader<T>> {
+        self.scan(&options.list())
+    }
+
     /// Follows the stream from the stored position of a name. Asking for more commits the rows before.
     pub fn consume(&self, name: &str, options: &[&str]) -> Result<Reader<T>> {
         let (name, options) = (ffi::text(name)?, List::new(options)?);
         self.reader(|e| unsafe { ffi::ledger_consume(self.0.raw, name.as_ptr(), options.as_ptr(), e) })
+    }
+
+    /// Is [`Stream::consume`] with typed options.
+    pub fn consume_with(&self, name: &str, options: ConsumerOptions) -> Result<Reader<T>> {
+        self.consume(name, &options.list())
     }
 
     /// Reads the records in which a field has one of the IDs.
@@ -176,6 +202,11 @@ impl<T: Row> Stream<T> {
             rows: (0..height as i64).map(row).collect::<Result<_>>()?,
             notes: result.notes()?,
         })
+    }
+
+    /// Is [`Stream::query`] with typed options.
+    pub fn query_with(&self, name: &str, options: QueryOptions) -> Result<Table> {
+        self.query(name, &options.list())
     }
 
     /// Closes the stream now, with its producers and readers. Their waiting calls fail with [`Code::CLOSED`].

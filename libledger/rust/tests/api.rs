@@ -1,6 +1,7 @@
 //! The crate on directories. The tests in C have the rules of each call.
 
 use ledger::{Code, Fate, Id, Result, Store, Stream};
+use ledger::{ConsumerOptions, Durability, ProducerOptions, QueryOptions, ScanOptions, Side, StreamOptions};
 use std::cell::RefCell;
 use std::process::Command;
 use std::time::Duration;
@@ -89,6 +90,88 @@ fn sets() -> Result<()> {
     let mut partitions = [9; 5];
     assert_eq!(set.scan(&[])?.read_with_partitions(&mut rows, &mut partitions, None)?, 5);
     assert_eq!(set.route(&rows[4])?, u64::from(partitions[4]));
+    Ok(())
+}
+
+#[forbid(unsafe_code)]
+mod safe {
+    #[repr(C)]
+    #[derive(Clone, Copy, Default, ledger::Row)]
+    pub(crate) struct Fill {
+        pub seq: u64,
+        pub ts: i64,
+        #[ledger(scale = 2, name = "px")]
+        pub(crate) price: i64,
+        pub r#ref: ::ledger::Id<8>,
+        pub side: ledger::Side,
+    }
+}
+
+#[test]
+fn derived_rows_and_typed_options() -> Result<()> {
+    let second = Duration::from_secs(1);
+    let settings = StreamOptions::new().durability(Durability::Os).sync_every(second).capacity(1000).write(true);
+    let fills = open("derived")?.ensure_with::<safe::Fill>("fills", settings)?;
+    let fill = |n: u8| {
+        Ok(safe::Fill { seq: 0, ts: n.into(), price: n.into(), r#ref: Id::new(&n.to_string())?, side: Side(n) })
+    };
+    let rows = (0..=255).map(fill).collect::<Result<Vec<_>>>()?;
+    let gateway = fills.producer_with("gateway", ProducerOptions::new().takeover(true).unique("ref").window(second))?;
+    gateway.wait(gateway.send(&rows)?, None)?;
+    assert_eq!(gateway.send(&rows[255..]).unwrap_err().code, Code::DUPLICATE);
+
+    let sides = |options| fills.scan_with(options)?.map(|row| Ok(row?.side.0)).collect::<Result<Vec<_>>>();
+    assert_eq!(sides(ScanOptions::new())?, Vec::from_iter(0..=255));
+    assert_eq!(sides(ScanOptions::new().filter("side == ? || px > ?", &[&Side::SELL, &"2.54"]))?, [1, 255]);
+    assert_eq!(sides(ScanOptions::new().filter("side == ?", &[&Side(77)]))?, [77]);
+    assert_eq!(sides(ScanOptions::new().from(3).to(9).reverse(true).limit(2))?, [8, 7]);
+    assert_eq!(sides(ScanOptions::new().since(3).until(5))?, [3, 4]);
+    assert_eq!(fills.consume_with("risk", ConsumerOptions::new().from(2))?.next().unwrap()?.side, Side::NONE);
+    let sum = QueryOptions::new().select("sum(px)").filter("seq < ?", &[&4]);
+    assert_eq!(fills.query_with("query", sum)?.rows, [["0.06"]]);
+    Ok(())
+}
+
+#[test]
+fn padding_is_no_part_of_an_id() -> Result<()> {
+    #[repr(C)]
+    #[derive(Clone, Copy, Debug, Default)]
+    struct Short<const N: usize> {
+        seq: u64,
+        ts: i64,
+        id: Id<N>,
+    }
+    // SAFETY: each field takes any bytes.
+    unsafe impl<const N: usize> ledger::Row for Short<N> {
+        const UNIT: &'static str = "ns";
+        const FIELDS: &'static [ledger::Field] =
+            &[ledger::field!(seq, "seq", "u64"), ledger::field!(ts, "ts", "i64"), ledger::field!(id, "id", "char24")];
+    }
+    let db = open("padding")?;
+    assert_eq!(db.ensure::<Short<17>>("orders", &[]).unwrap_err().code, Code::MISMATCH);
+    db.ensure::<Short<24>>("orders", &[])?;
+    assert_eq!(db.ensure::<Short<23>>("orders", &[]).unwrap_err().code, Code::MISMATCH);
+    Ok(())
+}
+
+/// The crate links the loader statically, and its wrappers must still take the place of the C library's.
+#[test]
+fn late_handler_has_a_large_stack() -> Result<()> {
+    extern "C" {
+        fn signal(number: i32, handler: extern "C" fn(i32)) -> usize;
+        fn raise(number: i32) -> i32;
+    }
+    extern "C" fn report(_: i32) {
+        std::hint::black_box(&mut [0u8; 1 << 20]);
+    }
+    const SIGUSR1: i32 = 10;
+    open("handler")?;
+    // SAFETY: the handler touches only its stack. That of the thread would overflow.
+    let raising = std::thread::Builder::new().stack_size(128 << 10).spawn(|| unsafe {
+        signal(SIGUSR1, report);
+        raise(SIGUSR1)
+    });
+    assert_eq!(raising.unwrap().join().unwrap(), 0);
     Ok(())
 }
 

@@ -1,0 +1,131 @@
+/* The loader's versions of the functions that install handlers and signal stacks. They take the place of the C
+ * library's in a program that links the loader, so that every handler runs on a large stack whenever it is installed.
+ * They are weak, because a program that links statically may have its own. docs/adr/0076 has the reasons. */
+#ifndef LEDGER_SIGNALS_H
+#define LEDGER_SIGNALS_H
+
+#include "signal_stack.h"
+
+#include <dlfcn.h>
+#include <errno.h>
+#include <stdatomic.h>
+
+#define WRAPPER __attribute__((weak))
+
+int __sigaction(int, const struct sigaction *, struct sigaction *);
+
+/* A sanitizer installs its handlers before any constructor has run. */
+static int (*next_sigaction)(int, const struct sigaction *, struct sigaction *) = __sigaction;
+
+/* Another wrapper may follow, such as Java's libjsig. A handler may call sigaction, and could not look that up. */
+__attribute__((constructor(101))) static void find_next_sigaction(void) {
+    void *found = dlsym(RTLD_NEXT, "sigaction");
+    if (found != NULL) {
+        *(void **)&next_sigaction = found;
+    }
+}
+
+/* Such a handler would overrun the small stack of the Go code that it interrupts. */
+static bool lacks_signal_stack(const struct sigaction *action) {
+    return action->sa_handler != SIG_DFL && action->sa_handler != SIG_IGN && (action->sa_flags & SA_ONSTACK) == 0;
+}
+
+static int install_action(int number, const struct sigaction *action, struct sigaction *old) {
+    if (action == NULL || !lacks_signal_stack(action)) {
+        return next_sigaction(number, action, old);
+    }
+    struct sigaction moved = *action;
+    moved.sa_flags |= SA_ONSTACK;
+    return next_sigaction(number, &moved, old);
+}
+
+/* Finds the handlers that have bypassed the wrappers, as all do if the loader was opened with dlopen. */
+static void move_handlers_to_signal_stack(void) {
+    for (int number = 1; number < NSIG; number++) {
+        struct sigaction action;
+        if (next_sigaction(number, NULL, &action) == 0 && lacks_signal_stack(&action)) {
+            install_action(number, &action, NULL);
+        }
+    }
+}
+
+WRAPPER int sigaction(int number, const struct sigaction *action, struct sigaction *old) {
+    return install_action(number, action, old);
+}
+
+/* The C library's older functions do not go through sigaction, so each is repeated here. */
+
+static sighandler_t install_handler(int number, sighandler_t handler, int flags) {
+    if (handler == SIG_ERR) {
+        errno = EINVAL;
+        return SIG_ERR;
+    }
+    struct sigaction action = {.sa_handler = handler, .sa_flags = flags}, old;
+    return install_action(number, &action, &old) == 0 ? old.sa_handler : SIG_ERR;
+}
+
+static atomic_bool interrupts_calls[NSIG];
+
+WRAPPER int siginterrupt(int number, int interrupts) {
+    struct sigaction action;
+    if (next_sigaction(number, NULL, &action) != 0) {
+        return -1;
+    }
+    interrupts_calls[number] = interrupts != 0;
+    action.sa_flags = interrupts ? action.sa_flags & ~SA_RESTART : action.sa_flags | SA_RESTART;
+    return install_action(number, &action, NULL);
+}
+
+WRAPPER sighandler_t signal(int number, sighandler_t handler) {
+    bool interrupts = number > 0 && number < NSIG && interrupts_calls[number];
+    return install_handler(number, handler, interrupts ? 0 : SA_RESTART);
+}
+
+WRAPPER sighandler_t bsd_signal(int number, sighandler_t handler) { return signal(number, handler); }
+
+WRAPPER sighandler_t ssignal(int number, sighandler_t handler) { return signal(number, handler); }
+
+/* This is signal in a program that is compiled with -std=c11. */
+WRAPPER sighandler_t __sysv_signal(int number, sighandler_t handler) {
+    return install_handler(number, handler, SA_RESETHAND | SA_NODEFER);
+}
+
+WRAPPER sighandler_t sysv_signal(int number, sighandler_t handler) { return __sysv_signal(number, handler); }
+
+WRAPPER sighandler_t sigset(int number, sighandler_t handler) {
+    bool holds = handler == SIG_HOLD;
+    struct sigaction action = {.sa_handler = handler}, old;
+    if (install_action(number, holds ? NULL : &action, &old) != 0) {
+        return SIG_ERR;
+    }
+    sigset_t one, blocked;
+    sigemptyset(&one);
+    sigaddset(&one, number);
+    pthread_sigmask(holds ? SIG_BLOCK : SIG_UNBLOCK, &one, &blocked);
+    return sigismember(&blocked, number) ? SIG_HOLD : old.sa_handler;
+}
+
+/* A host's signal stack was sized for its crash reporter, and now gets all handlers. So the library's takes its place,
+ * also on threads that never call Ledger. The host still sees its own, because it may free what this returns. */
+WRAPPER int sigaltstack(const stack_t *next, stack_t *old) {
+    sigset_t all, mask;
+    sigfillset(&all);
+    pthread_sigmask(SIG_SETMASK, &all, &mask); /* the small stack is in place for a moment */
+    bool enables = next != NULL && (next->ss_flags & SS_DISABLE) == 0;
+    int result = kernel_sigaltstack(next, old);
+    if (result == 0 && old != NULL && signal_stack.memory != NULL && old->ss_sp == signal_stack.memory) {
+        int in_use = old->ss_flags & SS_ONSTACK;
+        *old = signal_stack.hidden;
+        old->ss_flags |= in_use;
+    }
+    if (result == 0 && next != NULL) {
+        signal_stack.ready = false;
+    }
+    if (result == 0 && enables) {
+        ensure_signal_stack(); /* the next call of Ledger reports a failure */
+    }
+    pthread_sigmask(SIG_SETMASK, &mask, NULL);
+    return result;
+}
+
+#endif
