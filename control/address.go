@@ -5,6 +5,7 @@ import (
 	"os"
 	"path/filepath"
 
+	"example.com/ledger/internal/descriptors"
 	"example.com/ledger/internal/disk"
 )
 
@@ -15,6 +16,7 @@ const addressMax = 103
 // address returns a path of a socket that is short enough for the system. done is to be
 // called when it is no longer used.
 func address(path string) (short string, done func(), err error) {
+	descriptors.Reserve() // the caller opens a socket
 	done = func() {}
 	if len(path) <= addressMax {
 		return path, done, nil
