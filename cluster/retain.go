@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"reflect"
 	"slices"
 
 	"example.com/ledger/cluster/internal/command"
@@ -69,27 +70,40 @@ func (n *Node) Retain(ctx context.Context, name string, p retention.Policy, dryR
 	}
 	var all []retention.Dropped
 	err := n.each(ctx, name, func(e *engine, l *listed) error {
-		dropped, err := e.retainOne(ctx, l, p, dryRun)
+		dropped, err := e.retainOne(ctx, l, retainRequest{policy: p, dryRun: dryRun})
 		all = append(all, dropped...)
 		return err
 	})
 	return all, err
 }
 
-func (e *engine) retainOne(ctx context.Context, l *listed, p retention.Policy,
-	dryRun bool) ([]retention.Dropped, error) {
+// A retainRequest is one run of retention on a plain stream or a partition.
+type retainRequest struct {
+	policy   retention.Policy
+	dryRun   bool
+	standing bool // the policy is the stream's own, and counts only while it still is
+}
+
+// applyPolicy applies the standing policy of l. A new leader may have listed l before it had applied its whole log.
+func (e *engine) applyPolicy(ctx context.Context, l *listed) error {
+	_, err := e.retainOne(ctx, l, retainRequest{policy: l.policy, standing: true})
+	return err
+}
+
+func (e *engine) retainOne(ctx context.Context, l *listed, r retainRequest) ([]retention.Dropped, error) {
 	name := l.name
 	st := e.store.Stream(l.number)
 	if st == nil {
 		return nil, fmt.Errorf("%w: %s", stream.ErrNotFound, name)
 	}
 	e.showConsumers()
-	chosen, err := st.Retain(p, true)
+	chosen, err := st.Retain(r.policy, true)
 	if err == nil {
 		err = e.n.look(ctx, func(s *state.State) error { // the consumers' files are out of date where a disk is full
 			if x := s.Stream(name); x != nil {
+				replaced := r.standing && !reflect.DeepEqual(x.Retention, r.policy)
 				chosen = slices.DeleteFunc(chosen, func(d retention.Dropped) bool {
-					return d.End > x.Kept(d.Reason == retention.ReasonConsumed)
+					return replaced || d.End > x.Kept(d.Reason == retention.ReasonConsumed)
 				})
 			}
 			return nil
@@ -101,7 +115,7 @@ func (e *engine) retainOne(ctx context.Context, l *listed, p retention.Policy,
 	if err != nil {
 		return nil, err
 	}
-	if dryRun {
+	if r.dryRun {
 		return chosen, nil
 	}
 	for i := 0; i < len(chosen); {
@@ -129,7 +143,7 @@ func (e *engine) retain(evidence bool) {
 		return !l.policy.IsZero() && l.tier.Settings == "" && l.evidence.Enabled == evidence
 	})
 	for _, l := range due {
-		_, err := e.n.Retain(e.ctx, l.name, l.policy, false)
+		err := e.n.each(e.ctx, l.name, func(e *engine, now *listed) error { return e.applyPolicy(e.ctx, now) })
 		if err != nil && e.ctx.Err() == nil && !errors.Is(err, ErrNotLeader) {
 			e.n.o.Logger.Warn("retention failed and will be retried", "stream", l.name, "err", err)
 		}

@@ -213,6 +213,7 @@ func (t *tiering) each(ctx context.Context, name string,
 		}
 		r.Segments, r.Bytes = r.Segments+sum.Segments, r.Bytes+sum.Bytes
 		r.Deleted, r.Locked = r.Deleted+sum.Deleted, r.Locked+sum.Locked
+		r.Erased += sum.Erased
 		sum = r
 		return err
 	})

@@ -56,6 +56,9 @@ func (j *tierJob) expire(ctx context.Context, days int) (none TierReport, _ erro
 	}
 	r, err := j.bucket.Expire(ctx, j.target(), days, max(floor, j.applied().Floor))
 	r.Reinstated = back
+	if err == nil {
+		j.bucket.update(func(s *stream.TierStats) { s.Expired += uint64(r.Expired.To - r.Expired.From) })
+	}
 	return r, a.end(err)
 }
 
@@ -76,6 +79,7 @@ func (j *tierJob) reinstate(ctx context.Context) (none stream.Range, _ error) {
 		return none, a.end(err)
 	}
 	back, err := j.bucket.Reinstate(ctx, j.target(), uint64(kept.From))
+	j.bucket.update(func(s *stream.TierStats) { s.Reinstated += uint64(back.To - back.From) })
 	if err == nil && back != kept { // the bucket has logged why, and the signer must not say that all are back
 		_ = a.end(stream.ErrCorrupt)
 		return back, nil

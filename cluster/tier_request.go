@@ -73,6 +73,7 @@ type tierResponse struct {
 
 // tierErrors are the errors that errors.Is still finds in a response.
 var tierErrors = map[string]error{"fenced": tierapi.ErrFenced, "forked": tierapi.ErrForked, "level": ErrLevel,
+	"clock":      tierapi.ErrClock,
 	"not_leader": ErrNotLeader, "unknown": ErrUnknown, "busy": ErrBusy, "option": stream.ErrOption,
 	"not_found": stream.ErrNotFound, "corrupt": stream.ErrCorrupt, "key": evidence.ErrKey,
 	"tampered": evidence.ErrTampered, "anchor": evidence.ErrAnchor, "unavailable": tierapi.ErrUnavailable}

@@ -192,7 +192,7 @@ func (t *leaderTurn) run(ctx context.Context) (err error) {
 		t.idle = 0
 	}
 	if !l.policy.IsZero() {
-		_, err = j.e.retainOne(ctx, l, l.policy, false)
+		err = j.e.applyPolicy(ctx, l)
 	}
 	return errors.Join(err, t.expire(ctx))
 }

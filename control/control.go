@@ -18,6 +18,7 @@ import (
 	"errors"
 	"time"
 
+	"example.com/ledger/internal/access"
 	"example.com/ledger/internal/metafile"
 	"example.com/ledger/retention"
 	"example.com/ledger/stream"
@@ -104,6 +105,10 @@ func carryOut(s *stream.Stream, r request) (a answer, err error) {
 
 // seal seals what is in memory, and returns which records that were.
 func seal(s *stream.Stream) (from, to stream.Seq, err error) {
+	// Before, because the seal may need the room. Afterwards, so that the caller can see what was dropped.
+	applyPolicy := stream.Internal(access.Key{}).ApplyPolicy
+	applyPolicy(s)
+	defer applyPolicy(s)
 	if from, err = firstUnsealed(s); err != nil {
 		return 0, 0, err
 	}

@@ -38,7 +38,10 @@ const (
 // Open opens the stream in dir for writing or, where another process has it open, finds
 // that one. ctx ends requests: what a writer has begun it finishes. Errors: those of
 // stream.Open, ErrUnanswered, ErrAccess, ErrUnsupported.
+//
+// A writer that it opens applies the stream's retention policy only in Seal.
 func Open(ctx context.Context, dir string, o stream.OpenOptions) (*Stream, error) {
+	o = stream.Internal(access.Key{}).ForMaintenance(o)
 	for began := time.Now(); ; {
 		here, err := stream.Open(dir, o)
 		if err == nil {

@@ -26,7 +26,7 @@ func Serve(o Options) func(*stream.Stream) (stream.Evidence, error) {
 			return nil, err
 		}
 		engine := stream.Internal(access.Key{})
-		return run(l, s, func() { engine.ApplyPolicy(s) },
+		return run(l, s, func() { engine.Signed(s) },
 			func(err error) { engine.Emit(s, stream.Event{Kind: stream.EventEvidence, Err: err}) }), nil
 	}
 }

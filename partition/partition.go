@@ -24,6 +24,7 @@ import (
 	"strings"
 	"sync"
 
+	"example.com/ledger/internal/access"
 	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/metafile"
 	"example.com/ledger/schema"
@@ -167,7 +168,7 @@ func create(dir string, set settings, o stream.Options) error {
 func createOne(dir string, o stream.Options) error {
 	s, err := stream.Create(dir, o)
 	if errors.Is(err, stream.ErrExists) {
-		old, oerr := stream.Open(dir, stream.OpenOptions{})
+		old, oerr := stream.Open(dir, stream.Internal(access.Key{}).ForMaintenance(stream.OpenOptions{}))
 		if oerr != nil {
 			return errors.Join(err, oerr)
 		}

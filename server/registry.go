@@ -156,6 +156,9 @@ func OpenRegistry(root string, o RegistryOptions) (*Registry, error) {
 	if o.Tier.Logger == nil {
 		o.Tier.Logger = o.Logger
 	}
+	if o.Stream.Logger == nil {
+		o.Stream.OnEvent = loggingDrops(o.Logger, o.Stream.OnEvent)
+	}
 	r := &Registry{
 		root: root, o: o, log: o.Logger, began: time.Now(), memory: query.SharedBudget(o.TotalQueryMemory),
 		slots: make(chan struct{}, opensTogether), own: stream.Open, leaderTimeout: leaderTimeout,

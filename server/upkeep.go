@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"example.com/ledger/internal/access"
+	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/reading/follow"
 	"example.com/ledger/stream"
 	"example.com/ledger/tier"
@@ -58,7 +59,8 @@ type upkept struct {
 	retry time.Time // no drop or recovery before; owned by the job while working is set
 
 	mu       sync.Mutex
-	uploader *uploader // nil without a bucket
+	uploader *uploader    // nil without a bucket
+	retired  *tier.Worker // the last uploader, until another one continues its counters
 	figures  Figures
 }
 
@@ -87,6 +89,8 @@ func (u *upkeep) stop() {
 // that is closed at once has changed nothing.
 func (u *upkeep) run() {
 	interval := cmp.Or(u.r.o.BackgroundInterval, backgroundIntervalDefault)
+	unmark := disk.MarkServed(u.r.root)
+	defer unmark()
 	u.lookAtAll(false)
 	close(u.looked)
 	for rest := interval; follow.Sleep(u.ctx, rest) == nil; {
@@ -151,10 +155,12 @@ func (u *upkeep) setTier(k *upkept, info stream.Info) *uploader {
 	}
 	if k.uploader != nil && !k.uploader.Serves(info) {
 		k.uploader.cancel()
-		k.uploader = nil
+		k.retired, k.uploader = k.uploader.Worker, nil
 	}
 	if k.uploader == nil && info.Tier != "" {
 		k.uploader = &uploader{Worker: tier.NewWorker(access.Key{}, info, u.r.o.Tier, &u.buckets)}
+		k.uploader.Succeed(k.retired)
+		k.retired = nil
 		k.uploader.ctx, k.uploader.cancel = context.WithCancel(u.ctx)
 		k.stale.Store(true)
 	}

@@ -32,11 +32,13 @@ type Change struct {
 }
 
 // Alter changes the settings of a stream that nobody has open for writing: it opens the
-// stream, calls Stream.Alter and closes it. Errors: those of both.
+// stream, calls Stream.Alter and closes it. It applies neither the old retention policy nor the new one.
+// Errors: those of both.
 func Alter(dir string, c Change, o OpenOptions) (Info, error) { return alterOn(disk.OS(), dir, c, o) }
 
 // alterOn is Alter on another disk, for the tests of this module.
 func alterOn(fsys disk.FS, dir string, c Change, o OpenOptions) (Info, error) {
+	o.maintenance = true
 	s, err := openOn(fsys, dir, o)
 	if err != nil {
 		return Info{}, err
@@ -60,6 +62,10 @@ func (s *Stream) Alter(c Change) (Info, error) {
 	s.alters.Lock()
 	defer s.alters.Unlock()
 	old := s.newestInfo()
+	if c.Retention != nil || c.Tier != nil {
+		resume := s.suspendPolicy()
+		defer resume()
+	}
 	if c.Evidence && !old.Evidence { // no drop that bypassed the audit log may still be under way
 		s.obsoleteFiles.using.Lock()
 		defer s.obsoleteFiles.using.Unlock()

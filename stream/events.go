@@ -32,6 +32,9 @@ type Event struct {
 	From, To Seq    // records affected, where there are any
 	Bytes    int64  // free bytes, for EventLowDisk
 	Err      error  // the cause, or nil
+
+	Records uint64 // how many were dropped, for EventRetained
+	Rule    string // that dropped them, as in retention.Dropped; several are separated by commas
 }
 
 // level is how loud an event is in a log.
@@ -108,6 +111,9 @@ func (e Event) attrs() []slog.Attr {
 	a := []slog.Attr{slog.String("dir", e.Dir)}
 	if e.To > e.From {
 		a = append(a, slog.Uint64("from", uint64(e.From)), slog.Uint64("to", uint64(e.To)))
+	}
+	if e.Records > 0 {
+		a = append(a, slog.Uint64("records", e.Records), slog.String("rule", e.Rule))
 	}
 	if e.Bytes > 0 {
 		a = append(a, slog.Int64("bytes", e.Bytes))

@@ -205,8 +205,6 @@ func (internalAPI) Begin(s *Stream, a Action) (done func(error), err error) { re
 // InfoWith returns the settings that Alter would store.
 func (internalAPI) InfoWith(i Info, c Change) (Info, error) { return i.with(c) }
 
-func (internalAPI) ApplyPolicy(s *Stream) { s.applyPolicy() }
-
 // BucketFirst returns where the records in the snapshot's bucket begin. It reports false if no bucket can be read.
 func (internalAPI) BucketFirst(snap *Snapshot) (first uint64, ok bool) {
 	if snap.remote.source == nil {

@@ -302,7 +302,7 @@ func newStream(fsys disk.FS, info Info, o OpenOptions) *Stream {
 	s := &Stream{engine: &engine{fsys: fsys, dir: info.Dir, now: orNow(o.Now),
 		writeStallTimeout: cmp.Or(o.RoomWait, o.WriteStallTimeout),
 		backlog:           cmp.Or(o.Backlog, info.Backlog), onSync: o.OnSync,
-		id:     info.ID,
+		id: info.ID, maintenance: o.maintenance,
 		commit: info.Durability == Commit, replica: info.Durability == Replicated}}
 	s.useInfoLocked(info)
 	s.gone = gapLookup{fsys, info.Dir, info.ID, info.compactionKey()}

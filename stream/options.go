@@ -173,7 +173,8 @@ type OpenOptions struct {
 	// Deprecated: Use WriteStallTimeout.
 	RoomWait time.Duration
 
-	replica bool // the caller is package cluster
+	replica     bool // the caller is package cluster
+	maintenance bool // the standing policy is not applied: see retain_periodic.go
 }
 
 // Info describes a stream.

@@ -68,6 +68,7 @@ func (s *Stream) dropReplica(from, to uint64, reason string, tiered bool, at tim
 	if err := s.drop(chosen, tiered, at.UTC()); err != nil {
 		return err
 	}
+	s.emit(dropEvent(chosen))
 	return s.deleteObsolete()
 }
 
@@ -77,7 +78,7 @@ func adoptReplica(fsys disk.FS, dir string) (info Info, first, next uint64, prod
 	if info, err = readInfo(fsys, dir); err != nil {
 		return info, 0, 0, nil, err
 	}
-	s, err := openOn(fsys, dir, OpenOptions{replica: info.Durability == Replicated})
+	s, err := openOn(fsys, dir, OpenOptions{replica: info.Durability == Replicated, maintenance: true})
 	if err != nil {
 		return info, 0, 0, nil, err
 	}

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io/fs"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -134,6 +135,11 @@ func (s *Stream) awaitSealer() error {
 func (s *Stream) retain(p retention.Policy, dryRun bool, sure []retention.Dropped) ([]retention.Dropped, error) {
 	s.obsoleteFiles.using.Lock()
 	defer s.obsoleteFiles.using.Unlock()
+	return s.retainInTurn(p, dryRun, sure)
+}
+
+// retainInTurn is retain for a caller that holds obsoleteFiles.using.
+func (s *Stream) retainInTurn(p retention.Policy, dryRun bool, sure []retention.Dropped) ([]retention.Dropped, error) {
 	chosen, at, err := s.choose(p)
 	if err != nil {
 		return nil, err
@@ -160,11 +166,25 @@ func (s *Stream) retain(p retention.Policy, dryRun bool, sure []retention.Droppe
 	if done(err); err != nil {
 		return nil, err
 	}
-	s.emit(Event{Kind: EventRetained, From: Seq(chosen[0].First), To: Seq(chosen[len(chosen)-1].End)})
+	s.emit(dropEvent(chosen))
 	if len(readers) > 0 {
 		s.noteUnread(chosen, readers)
 	}
 	return chosen, s.deleteObsolete()
+}
+
+// dropEvent reports segments that have been dropped.
+func dropEvent(dropped []retention.Dropped) Event {
+	e := Event{Kind: EventRetained, From: Seq(dropped[0].First), To: Seq(dropped[len(dropped)-1].End)}
+	var rules []string
+	for _, d := range dropped {
+		e.Records += d.Records()
+		if !slices.Contains(rules, d.Reason) {
+			rules = append(rules, d.Reason)
+		}
+	}
+	e.Rule = strings.Join(rules, ",")
+	return e
 }
 
 // choose returns the sealed segments that a policy selects, held or not, and the time to record for their drop.
@@ -360,22 +380,8 @@ func (s *Stream) applyPolicyLocked() {
 	s.checkRoom(least)
 	s.compactor.noteSealed()
 	if !signed {
-		s.applyPolicy()
+		s.applyPolicyUnasked()
 	} else if e := s.evidence.Load(); e != nil {
 		(*e).Sealed() // it applies the policy after its checkpoint, so the sealer does not wait for that
-	}
-}
-
-// applyPolicy applies the standing policy. A failure is an event.
-func (s *Stream) applyPolicy() {
-	info := s.Info()
-	p := info.Retention
-	if p.IsZero() || info.Tier != "" || s.replica { // what a replica drops is in the log
-		return
-	}
-	_, err := s.retain(p, false, nil)
-	if err != nil && !errors.Is(err, ErrClosed) {
-		s.emit(Event{Kind: EventRetained,
-			Err: fmt.Errorf("retention failed and will be retried after the next seal: %w", err)})
 	}
 }

@@ -1,5 +1,9 @@
 package stream
 
+// A writer applies the standing policy unasked: when it opens, after a seal or the checkpoint that signs it, and on a
+// timer. One that is opened for maintenance never does. So a wrong policy costs nothing if it is corrected before a
+// program writes the stream.
+
 import (
 	"errors"
 	"fmt"
@@ -18,7 +22,7 @@ const (
 // retainPeriodically applies the standing policy until the stream is closed: segments age, and consumers
 // release them, while nothing is appended. A tiered stream leaves this to its Tier, and a replica to its cluster.
 func (s *Stream) retainPeriodically() {
-	if s.replica {
+	if s.replica || s.maintenance {
 		return
 	}
 	timer := time.NewTimer(retainInterval)
@@ -36,7 +40,7 @@ func (s *Stream) retainPeriodically() {
 		}
 		due, err := s.droppable(info.Retention)
 		if len(due) > 0 {
-			_, err = s.retain(info.Retention, false, nil)
+			err = s.retainByPolicy()
 		}
 		if errors.Is(err, ErrClosed) || errors.Is(err, ErrPoisoned) {
 			return
@@ -69,3 +73,62 @@ func (s *Stream) droppable(p retention.Policy) ([]retention.Dropped, error) {
 func (internalAPI) Droppable(s *Stream, p retention.Policy) ([]retention.Dropped, error) {
 	return s.droppable(p)
 }
+
+// applyPolicyUnasked is applyPolicy, unless the stream is open for maintenance.
+func (s *Stream) applyPolicyUnasked() {
+	if !s.maintenance {
+		s.applyPolicy()
+	}
+}
+
+// applyPolicy applies the standing policy. A failure is an event.
+func (s *Stream) applyPolicy() {
+	if s.ownPolicy().IsZero() { // the sealer must not wait for the turn without need
+		return
+	}
+	if err := s.retainByPolicy(); err != nil && !errors.Is(err, ErrClosed) {
+		s.emit(Event{Kind: EventRetained,
+			Err: fmt.Errorf("retention failed and will be retried after the next seal: %w", err)})
+	}
+}
+
+// ownPolicy returns the rules that the engine itself applies now. What a replica drops is in its cluster's log.
+func (s *Stream) ownPolicy() retention.Policy {
+	if s.replica || s.policyChanging.Load() {
+		return retention.Policy{}
+	}
+	info := s.Info()
+	if info.Tier != "" {
+		return retention.Policy{}
+	}
+	return info.Retention
+}
+
+// retainByPolicy reads the policy only when it has the turn, so it never applies one that has been replaced.
+func (s *Stream) retainByPolicy() error {
+	s.obsoleteFiles.using.Lock()
+	defer s.obsoleteFiles.using.Unlock()
+	_, err := s.retainInTurn(s.ownPolicy(), false, nil)
+	return err
+}
+
+// suspendPolicy waits for a drop that is under way, and prevents further ones. A change of the policy may come with
+// one that seals a segment, and that seal must not apply the old policy.
+func (s *Stream) suspendPolicy() (resume func()) {
+	s.obsoleteFiles.using.Lock()
+	defer s.obsoleteFiles.using.Unlock()
+	s.policyChanging.Store(true)
+	return func() { s.policyChanging.Store(false) }
+}
+
+// ForMaintenance returns options for a writer that drops only what it is asked to.
+func (internalAPI) ForMaintenance(o OpenOptions) OpenOptions {
+	o.maintenance = true
+	return o
+}
+
+// ApplyPolicy applies the standing policy now.
+func (internalAPI) ApplyPolicy(s *Stream) { s.applyPolicy() }
+
+// Signed tells the engine that a checkpoint covers its sealed segments.
+func (internalAPI) Signed(s *Stream) { s.applyPolicyUnasked() }

@@ -122,6 +122,10 @@ type engine struct {
 
 	tierStart func(*Stream) (Tier, error) // see OpenOptions
 	tier      atomic.Pointer[Tier]
+	lastTier  atomic.Pointer[Tier] // of earlier settings; its successor continues the counters
+
+	maintenance    bool        // see OpenOptions
+	policyChanging atomic.Bool // see suspendPolicy
 
 	evidenceStart    func(*Stream) (Evidence, error) // see OpenOptions
 	evidence         atomic.Pointer[Evidence]

@@ -87,7 +87,16 @@ func (s *Stream) startTier() {
 func (s *Stream) stopTier() {
 	if t := s.tier.Swap(nil); t != nil {
 		_ = (*t).Close() // what it didn't upload is uploaded the next time
+		s.lastTier.Store(t)
 	}
+}
+
+// LastTier returns the Tier that a change of the settings has stopped, or nil.
+func (internalAPI) LastTier(s *Stream) Tier {
+	if t := s.lastTier.Load(); t != nil {
+		return *t
+	}
+	return nil
 }
 
 // remoteOf is where a snapshot finds what isn't here.

@@ -32,11 +32,14 @@ func (t *Tier) adopt(ctx context.Context, s *source, from *tierapi.Owner) error 
 		if base == nil {
 			return fmt.Errorf("%w: the first upload makes this copy its owner", ErrNone)
 		}
-		moved := t.moved()
+		decides, err := t.mayShorten(ctx, base.Files)
+		if err != nil {
+			return err
+		}
 		switch {
 		case from != nil && *from != (tierapi.Owner{Owner: base.Owner, Epoch: base.Epoch}):
 			return nil
-		case t.o.Owner == base.Owner && t.owns(t.state, base) && !moved: // a new epoch would fence nobody
+		case t.o.Owner == base.Owner && t.owns(t.state, base) && decides: // a new epoch would fence nobody
 			return nil
 		}
 		t.compared = false
@@ -66,22 +69,40 @@ func (t *Tier) adopt(ctx context.Context, s *source, from *tierapi.Owner) error 
 		if err := t.setState(state); err != nil {
 			return err
 		}
-		if err := t.markLocation(); err != nil {
+		if err := t.adoptKeepDays(ctx, next, s.files, from == nil); err != nil {
 			return err
 		}
-		if moved { // a server may know the directory by another path, and so cannot record a shorter KeepDays itself
-			next.noteSchema(s.files)
-			if err := s.files.store(ctx, t, next); err != nil {
-				return err
-			}
-		}
 		if err = t.commit(ctx, next); err == nil {
+			t.settleOwnDays(ctx)
 			err = t.carryTail(ctx, next, s, min(shipped, s.durable))
 		}
 		if err != errOutrun {
 			return err
 		}
 	}
+}
+
+// adoptKeepDays puts this directory's setting in force, and records it in next. A server may know the directory by
+// another path, and so could not record a shorter one itself. Only an adoption on request overrules another directory.
+func (t *Tier) adoptKeepDays(ctx context.Context, next *Root, files *smallFiles, requested bool) error {
+	if err := t.markLocation(); err != nil {
+		return err
+	}
+	wanted, err := t.wantedDays()
+	if err != nil {
+		return err
+	}
+	recorded, err := t.recordedDays(ctx, next.Files)
+	if err != nil || recorded.days == wanted {
+		return err
+	}
+	if requested {
+		if err := t.writeOwnDays(recorded.days); err != nil {
+			return err
+		}
+	}
+	next.noteSchema(files)
+	return files.store(ctx, t, next)
 }
 
 // tailEnd returns the end of the pieces that continue a root.

@@ -2,6 +2,8 @@ package tier
 
 import (
 	"context"
+	"math"
+	"slices"
 
 	"example.com/ledger/retention"
 	"golang.org/x/sync/errgroup"
@@ -36,13 +38,21 @@ func (t *Tier) confirm(ctx context.Context, s State, chosen []retention.Dropped)
 	if err != nil {
 		return nil, err
 	}
+	lapsed := func(d retention.Dropped) bool {
+		return d.End > root.Erased && d.End <= root.Floor && d.MaxTime < life.cutoff
+	}
+	if slices.ContainsFunc(chosen, lapsed) { // the local files may be their last copies
+		if _, err := t.checkClock(ctx, root); err != nil { // doubt keeps them
+			life.cutoff = math.MinInt64
+		}
+	}
 	v := &view{store: t.store, root: root}
 	there := make([]bool, len(chosen))
 	g, ctx := errgroup.WithContext(ctx)
 	g.SetLimit(requestsTogether)
 	for i, d := range chosen {
 		if d.End <= root.Floor {
-			there[i] = d.End <= root.Erased || d.MaxTime < life.cutoff
+			there[i] = d.End <= root.Erased || lapsed(d)
 			continue
 		}
 		g.Go(func() (err error) {

@@ -19,15 +19,11 @@ import (
 // A lock may last for years, and each day adds objects. So a locked object leaves the root too if a sweep finds it
 // again, and the later ones of its kind are not tried.
 func (x *expiry) deleteDying(ctx context.Context, deletable uint64) error {
-	due, err := x.pastGrace(ctx)
-	if err != nil {
-		return err
-	}
 	var left []Doomed
 	locked := make(map[string]bool) // by folder
 	for _, d := range x.next.Dying {
 		_, hasRecords := d.firstRecord()
-		if !due[d.Root] || hasRecords && deletable < x.base.Floor && !x.below(ctx, d, deletable) {
+		if !x.due[d.Root] || hasRecords && deletable < x.base.Floor && !x.below(ctx, d, deletable) {
 			left = append(left, d)
 			continue
 		}
@@ -65,13 +61,6 @@ func (x *expiry) below(ctx context.Context, d Doomed, end uint64) bool {
 
 // pastGrace returns the numbers of the roots whose dying objects have had their grace, by the bucket's clock.
 func (x *expiry) pastGrace(ctx context.Context) (map[uint64]bool, error) {
-	if len(x.base.Dying) == 0 {
-		return nil, nil
-	}
-	now, err := x.t.serverTime(ctx, x.base.Number)
-	if err != nil {
-		return nil, err
-	}
 	due := make(map[uint64]bool)
 	for _, d := range x.base.Dying {
 		if _, known := due[d.Root]; known {
@@ -81,7 +70,7 @@ func (x *expiry) pastGrace(ctx context.Context) (map[uint64]bool, error) {
 		if err != nil && !errors.Is(err, bucket.ErrNotFound) { // an old root that is gone is old enough
 			return nil, err
 		}
-		due[d.Root] = now.Sub(o.Modified) >= x.o.Grace
+		due[d.Root] = x.bucketTime.Sub(o.Modified) >= x.o.Grace
 	}
 	return due, nil
 }

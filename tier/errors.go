@@ -18,6 +18,8 @@ var (
 	// ErrUnavailable: the bucket lacks what was stored in it before. As a rule it is a directory whose share is
 	// not mounted. Nothing is written there and nothing dropped, and work continues when it is back.
 	ErrUnavailable = tierapi.ErrUnavailable
+	// ErrClock: this machine's clock is more than a day ahead of the bucket's. Nothing expires.
+	ErrClock = tierapi.ErrClock
 	// ErrNone: the bucket doesn't have the stream. It is stream.ErrNotFound, too.
 	ErrNone = disk.Sentinel("tier: the stream is not in the bucket", stream.ErrNotFound)
 	// ErrCorrupt: an object isn't what it was when it was stored.

@@ -44,19 +44,26 @@ type ExpireReport struct {
 	Expired    stream.Range // the records of Segments
 	Reinstated stream.Range // records that had expired, and that the stream's KeepDays keeps now
 	Held       string       // what holds the expiry back, such as a wrong time or a lock; "" if nothing does
+
+	// These count records that had expired before, and that a higher KeepDays would have brought back.
+	Erased    uint64 // by ExpireOptions.Before
+	PastGrace uint64 // the others whose objects are deleted now, unless they are locked
+
+	Unread string // names the consumers that hold some of the records that go; "" if none does
 }
 
 // shared returns the report in the form that servers and clusters have in common.
 func (r ExpireReport) shared() tierapi.Report {
 	return tierapi.Report{Segments: r.Segments, First: uint64(r.First), Deleted: r.Deleted, Locked: r.Locked,
-		Expired: r.Expired, Reinstated: r.Reinstated, Held: r.Held}
+		Expired: r.Expired, Reinstated: r.Reinstated, Held: r.Held, Erased: r.Erased}
 }
 
 // Expire drops the oldest segments from the bucket: first a root that doesn't list them, then,
 // when the grace is over, the objects, by a later call. It deletes no object whose records the stream's KeepDays
 // keeps, unless they were erased. Errors: ErrNone; stream.ErrOption; stream.ErrNoSigner if the stream has tamper
 // evidence and Options.Evidence has no key; and ErrFenced, also if the directory is a copy or has moved, and Before
-// is later than the bucket's setting allows.
+// is later than the bucket's setting allows. It is ErrForked if the directory is behind its bucket, and ErrClock if
+// the local time cannot be trusted.
 func (t *Tier) Expire(ctx context.Context, o ExpireOptions) (ExpireReport, error) {
 	switch {
 	case o.BySettings && o.Before != 0:
@@ -65,11 +72,22 @@ func (t *Tier) Expire(ctx context.Context, o ExpireOptions) (ExpireReport, error
 		return ExpireReport{}, t.failed("expire", errReplicated)
 	}
 	var back stream.Range
-	if o.BySettings && !o.DryRun {
-		var err error
-		if back, err = t.reinstateFrom(ctx, 0); err != nil {
-			return ExpireReport{}, err
-		}
+	var err error
+	switch {
+	case o.BySettings && o.DryRun:
+		err = t.onNewestRoot(ctx, func(base *Root) (err error) {
+			back, err = t.reinstatableRange(ctx, base)
+			return err
+		})
+		err = t.failed("expire", err)
+	case o.BySettings:
+		back, err = t.reinstateFrom(ctx, 0)
+	}
+	if err != nil {
+		return ExpireReport{}, err
+	}
+	if o.DryRun && back.From < back.To { // the oldest segment is then one that the setting keeps
+		return ExpireReport{First: back.From, Reinstated: back}, nil
 	}
 	report, err := t.expire(ctx, o, nil)
 	report.Reinstated = back
@@ -95,9 +113,15 @@ type expiry struct {
 	base, next *Root
 	life       lifetime
 	report     ExpireReport
+
+	holds      []stream.ConsumerInfo
+	bucketTime time.Time
+	due        map[uint64]bool // see pastGrace
+	deletable  uint64          // see judgeExpired
 }
 
-func (x *expiry) run(ctx context.Context) (err error) {
+// plan fills in next and the report. A dry run ends after it, so a preview cannot differ from the effect.
+func (x *expiry) plan(ctx context.Context) (err error) {
 	t := x.t
 	if x.life, err = t.lifetime(ctx, x.base); err != nil {
 		return err
@@ -105,19 +129,33 @@ func (x *expiry) run(ctx context.Context) (err error) {
 	if x.o.BySettings {
 		x.o.Before = x.life.cutoff
 	}
-	if x.o.Before > x.life.cutoff && t.moved() {
-		return fmt.Errorf("%w: %s", ErrFenced, x.life.needsAdoption())
+	if err := x.checkDirectory(ctx); err != nil {
+		return err
 	}
 	if err := x.unlist(ctx); err != nil {
 		return err
 	}
-	if x.report.Held, err = t.heldBack(ctx, x.base, x.life); err != nil || x.o.DryRun {
+	if err := x.readClock(ctx); err != nil {
 		return err
 	}
-	deletable, err := x.judgeExpired(ctx)
-	if err != nil {
+	if x.report.Held, err = t.heldBack(ctx, x.base, x.life); err != nil {
 		return err
 	}
+	if x.due, err = x.pastGrace(ctx); err != nil {
+		return err
+	}
+	if err := x.judgeExpired(ctx); err != nil {
+		return err
+	}
+	x.nameHolders()
+	return nil
+}
+
+func (x *expiry) run(ctx context.Context) error {
+	if err := x.plan(ctx); err != nil || x.o.DryRun {
+		return err
+	}
+	deletable := x.deletable
 	if err := x.deleteDying(ctx, deletable); err != nil {
 		return err
 	}
@@ -155,9 +193,9 @@ func (x *expiry) unlist(ctx context.Context) error {
 	return nil
 }
 
-// judgeExpired records in next why its records have expired. It returns the end of those that earlier expiries took
-// and that may be deleted: they are erased, or the setting in force excludes them.
-func (x *expiry) judgeExpired(ctx context.Context) (deletable uint64, _ error) {
+// judgeExpired records in next why its records have expired. It sets deletable to the end of those that earlier
+// expiries took and that may be deleted: they are erased, or the setting in force excludes them.
+func (x *expiry) judgeExpired(ctx context.Context) error {
 	base, next := x.base, x.next
 	enough := x.o.Before
 	if !x.o.BySettings { // an erasure is final, so it reads all times
@@ -165,13 +203,15 @@ func (x *expiry) judgeExpired(ctx context.Context) (deletable uint64, _ error) {
 	}
 	found, err := x.t.findExpired(ctx, base, enough)
 	if err != nil {
-		return 0, err
+		return err
 	}
 	if !x.o.BySettings && len(found)+x.report.Segments > 0 {
 		next.Erased = found.keptFrom(x.o.Before, next.Floor)
 	}
 	next.Lapsed = next.Floor - max(base.lapsedFrom(), next.erasedEnd())
-	return found.keptFrom(max(x.o.Before, x.life.cutoff), base.Floor), nil
+	x.deletable = found.keptFrom(max(x.o.Before, x.life.cutoff), base.Floor)
+	x.countFinal(found)
+	return nil
 }
 
 // commit stores next if it differs from base, and returns the newest of the two.
@@ -187,6 +227,9 @@ func (x *expiry) commit(ctx context.Context) (*Root, error) {
 	if x.report.Segments > 0 {
 		x.t.o.Logger.Info("records expired in the bucket", "stream", x.t.dir, "from", gone.From, "to", gone.To,
 			"keep_days", x.life.days, "erased", !x.o.BySettings)
+	}
+	if x.report.Unread != "" {
+		x.t.o.Logger.Warn("the expiry did not wait for a hold", "stream", x.t.dir, "hold", x.report.Unread)
 	}
 	if next.Erased > base.Erased {
 		return next, x.t.store.writeErased(ctx, next.Erased)

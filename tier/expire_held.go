@@ -13,7 +13,7 @@ import (
 // raises the floor, so one segment with a late time keeps all that follow it.
 func (t *Tier) heldBack(ctx context.Context, root *Root, life lifetime) (string, error) {
 	if life.days != life.wanted {
-		return life.needsAdoption(), nil
+		return t.needsAdoption(life), nil
 	}
 	if life.days == 0 {
 		return "", nil

@@ -106,7 +106,7 @@ func TestNoteOfAnErasureIsCheckedAndNeverFalls(t *testing.T) {
 	if end, err := store.readErased(t.Context()); end != 12 || err != nil {
 		t.Errorf("%d, %v", end, err)
 	}
-	wrong := encodeErased(12)
+	wrong := encodeNumber(12)
 	wrong[0] = '9'
 	s.m.Set(store.prefix+erasedKey, wrong)
 	if end, err := store.readErased(t.Context()); end != 0 || err != nil {

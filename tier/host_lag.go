@@ -99,6 +99,7 @@ func (w *Worker) Stats() stream.TierStats {
 		}
 	}
 	out.Waiting, _ = w.local.oldestAbove(out.EndSeq)
+	out.Expired, out.Reinstated = w.floor.counts()
 	out.Requests = w.options.requests.list()
 	return out
 }

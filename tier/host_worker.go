@@ -46,6 +46,7 @@ type Worker struct {
 	options  Options
 	shared   *sharedBucket
 	every    time.Duration
+	floor    *floorCounter
 	writer   atomic.Pointer[stream.Stream] // nil unless this process has the stream open
 
 	observing sync.Mutex // keeps observations in order; taken before mu
@@ -71,7 +72,7 @@ func NewWorker(_ access.Key, info stream.Info, o Options, buckets *Buckets) *Wor
 func newWorker(info stream.Info, o Options, buckets *Buckets, every time.Duration) *Worker {
 	o.requests = new(requestStats)
 	o.Logger = cmp.Or(o.Logger, slog.New(slog.DiscardHandler))
-	w := &Worker{dir: info.Dir, info: info, options: o, every: every}
+	w := &Worker{dir: info.Dir, info: info, options: o, every: every, floor: new(floorCounter)}
 	var err error
 	if w.settings, err = SettingsOf(info); errors.Is(err, bucket.ErrSettings) { // any other failure may pass
 		w.invalid = fmt.Errorf("ledger: %s: %w", w.dir, err)
@@ -160,6 +161,7 @@ func (w *Worker) run(ctx context.Context, job func(*Tier) error) error {
 	}
 	if err == nil {
 		err = job(t)
+		w.floor.observe(t)
 		w.shared.note(ctx, err)
 	}
 	if err == nil || ctx.Err() != nil || errors.Is(err, stream.ErrClosed) ||
@@ -218,6 +220,7 @@ func (w *Worker) Upload(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
+		w.floor.observe(t)
 		return w.expire(ctx, t)
 	})
 	w.mu.Lock()

@@ -4,7 +4,8 @@ package tier
 //
 // The setting is in the stream's stream.json, and each upload records that file in the bucket. A copy of the directory
 // that cp makes is the same owner as the original, and could not be told from a directory that has moved. So both
-// continue to upload and expire, but only the directory in its marked place may shorten the recorded value.
+// continue to upload and expire, but only the directory in its marked place may shorten the recorded value, and
+// only if that value was its own: see keep_own.go.
 
 import (
 	"bytes"
@@ -91,18 +92,22 @@ type lifetime struct {
 	cutoff int64 // the setting in force excludes the records before it
 }
 
+// wantedDays returns the KeepDays of this directory's settings.
+func (t *Tier) wantedDays() (int, error) {
+	if t.clusterSettings != "" { // a replica's stream.json may lag behind the log
+		return keepDaysOf(t.clusterSettings), nil
+	}
+	info, err := t.currentInfo()
+	return keepDaysOf(info.Tier), err
+}
+
 // lifetime returns the setting in force for the bucket whose newest root is given.
 func (t *Tier) lifetime(ctx context.Context, root *Root) (lifetime, error) {
-	settings := t.clusterSettings // a replica's stream.json may lag behind the log
-	if settings == "" {
-		info, err := t.currentInfo()
-		if err != nil {
-			return lifetime{}, err
-		}
-		settings = info.Tier
+	wanted, err := t.wantedDays()
+	if err != nil {
+		return lifetime{}, err
 	}
-	l := lifetime{wanted: keepDaysOf(settings), now: time.Now()}
-	var err error
+	l := lifetime{wanted: wanted, now: time.Now()}
 	l.days, err = t.daysInForce(ctx, root.Files, l.wanted)
 	l.cutoff = Settings{KeepDays: l.days}.Cutoff(l.now, t.info.Schema.Unit())
 	return l, err
@@ -110,54 +115,58 @@ func (t *Tier) lifetime(ctx context.Context, root *Root) (lifetime, error) {
 
 // daysInForce returns wanted, or the value in a root's files if this directory may not shorten that.
 func (t *Tier) daysInForce(ctx context.Context, files []Ref, wanted int) (int, error) {
-	if wanted == 0 || len(files) == 0 || !t.moved() {
+	if wanted == 0 || len(files) == 0 {
 		return wanted, nil
 	}
 	recorded, err := t.recordedDays(ctx, files)
-	if err != nil || keepsLonger(recorded, wanted) {
-		return recorded, err
+	if err != nil || !keepsLonger(recorded.days, wanted) {
+		return wanted, err
+	}
+	if may, err := t.mayShorten(ctx, files); err != nil || !may {
+		return recorded.days, err
 	}
 	return wanted, nil
 }
 
-// recordedSetting is the KeepDays of the stream.json with that checksum.
+// recordedSetting is the KeepDays of a stream.json in the bucket.
 type recordedSetting struct {
-	sum  Sum
+	file Ref // zero if it is lost, which proves no limit
 	days int
 }
 
-// recordedDays returns the KeepDays in the stream.json among a root's files. A lost file proves no limit.
-func (t *Tier) recordedDays(ctx context.Context, files []Ref) (int, error) {
+// recordedDays returns the setting among a root's files.
+func (t *Tier) recordedDays(ctx context.Context, files []Ref) (none recordedSetting, _ error) {
 	i := slices.IndexFunc(files, func(f Ref) bool { return f.Name == metafile.StreamFile })
 	if i < 0 {
-		return 0, nil
+		return none, nil
 	}
-	if known := t.recorded.Load(); known != nil && known.sum == files[i].SHA256 {
-		return known.days, nil
+	if known := t.recorded.Load(); known != nil && known.file == files[i] {
+		return *known, nil
 	}
-	b, err := t.store.smallFile(ctx, files[i])
+	// The local file is usually the same, which saves a request.
+	b, err := streamdir.Read(t.fsys, filepath.Join(t.dir, metafile.StreamFile), sidecarMax)
+	if err != nil || sha256.Sum256(b) != files[i].SHA256 {
+		b, err = t.store.smallFile(ctx, files[i])
+	}
 	var m metafile.Stream
 	if err == nil {
 		m, err = metafile.DecodeStream(metafile.StreamFile, b)
 	}
 	if damage(err) {
 		t.store.warn.damaged(err)
-		return 0, nil
+		return none, nil
 	}
 	if err != nil {
-		return 0, err
+		return none, err
 	}
-	days := keepDaysOf(string(m.Tier))
-	t.recorded.Store(&recordedSetting{files[i].SHA256, days})
-	return days, nil
+	found := recordedSetting{files[i], keepDaysOf(string(m.Tier))}
+	t.recorded.Store(&found)
+	return found, nil
 }
 
 // keepRecordedDays gives the stream.json that is about to be uploaded the setting in force. Otherwise a copy would
 // shorten the recorded value, and a restore would bring that back.
 func (t *Tier) keepRecordedDays(ctx context.Context, root *Root, f *smallFiles) error {
-	if !t.moved() {
-		return nil
-	}
 	m, err := metafile.DecodeStream(metafile.StreamFile, f.content[metafile.StreamFile])
 	if err != nil {
 		return err
@@ -190,7 +199,7 @@ func (t *Tier) noteRaise(ctx context.Context, next *Root, f *smallFiles) error {
 		return err
 	}
 	recorded, err := t.recordedDays(ctx, next.Files)
-	if err != nil || !keepsLonger(keepDaysOf(string(m.Tier)), recorded) {
+	if err != nil || !keepsLonger(keepDaysOf(string(m.Tier)), recorded.days) {
 		return err
 	}
 	erased, err := t.store.readErased(ctx)
@@ -205,10 +214,20 @@ func (t *Tier) noteRaise(ctx context.Context, next *Root, f *smallFiles) error {
 // erasedKey is an object that repeats Root.Erased. A release that shares the bucket may drop that, and roots get lost.
 const erasedKey = "erased"
 
-// encodeErased adds a checksum, because a wrong digit would erase records.
-func encodeErased(end uint64) []byte {
-	digits := strconv.AppendUint(nil, end, 10)
+// encodeNumber adds a checksum, because a wrong digit would erase records.
+func encodeNumber(n uint64) []byte {
+	digits := strconv.AppendUint(nil, n, 10)
 	return fmt.Appendf(digits, " %08x", crc32.ChecksumIEEE(digits))
+}
+
+// decodeNumber returns 0 and false for anything that encodeNumber has not written.
+func decodeNumber(b []byte) (n uint64, valid bool) {
+	digits, _, _ := bytes.Cut(b, []byte(" "))
+	n, _ = strconv.ParseUint(string(digits), 10, 64)
+	if !bytes.Equal(b, encodeNumber(n)) {
+		return 0, false
+	}
+	return n, true
 }
 
 // writeErased never lowers the number.
@@ -216,7 +235,7 @@ func (s *store) writeErased(ctx context.Context, end uint64) error {
 	if known, err := s.readErased(ctx); err != nil || known >= end {
 		return err
 	}
-	b := encodeErased(end)
+	b := encodeNumber(end)
 	return s.replace(ctx, erasedKey, bytes.NewReader(b), sha256.Sum256(b))
 }
 
@@ -226,18 +245,18 @@ func (s *store) readErased(ctx context.Context) (uint64, error) {
 	if err != nil && !damage(err) {
 		return 0, err
 	}
-	digits, _, _ := bytes.Cut(b, []byte(" "))
-	end, _ := strconv.ParseUint(string(digits), 10, 64)
-	if !bytes.Equal(b, encodeErased(end)) {
-		return 0, nil
-	}
+	end, _ := decodeNumber(b)
 	return end, nil
 }
 
 // needsAdoption says why a directory's setting is not in force.
-func (l lifetime) needsAdoption() string {
-	return "this directory is a copy or has moved, so the bucket still keeps records " + describeDays(l.days) +
-		"; if it is the one that continues, run ledgerctl tier adopt"
+func (t *Tier) needsAdoption(l lifetime) string {
+	cause := "another copy of this directory has set --keep-days"
+	if t.moved() {
+		cause = "this directory is a copy or has moved"
+	}
+	return cause + ", so the bucket still keeps records " + describeDays(l.days) +
+		"; if this directory is the one that continues, run ledgerctl tier adopt"
 }
 
 // keepsExpired says why expired records are neither deleted nor back.

@@ -248,6 +248,21 @@ func (x *keptModel) testSystem() {
 	x.turn()
 }
 
+// leaveBehind continues in a copy with a new setting, while a timer still works on the old directory.
+func (x *keptModel) leaveBehind() {
+	x.note("leave behind")
+	old := x.dir
+	x.dir, x.moved = x.copyDir(), true
+	x.alter()
+	for range 2 {
+		x.mayExpire()
+		_, _ = x.tier(old).Expire(x.t.Context(), ExpireOptions{BySettings: true}) // it may be fenced
+		_, _ = x.serve(old)
+		x.wait(25 * time.Hour)
+	}
+	x.turn()
+}
+
 func (x *keptModel) move() {
 	x.note("move")
 	dest := filepath.Join(x.t.TempDir(), "fills")
@@ -291,7 +306,7 @@ func TestKeptRecordsSurviveYears(t *testing.T) {
 				x := &keptModel{keptStream: newKeptStream(t, segment.Layout(seed%3)), since: map[int]time.Time{},
 					lapsed: map[int]bool{}, random: rand.New(rand.NewPCG(uint64(seed), 0))}
 				steps := []func(){x.grow, x.grow, x.grow, x.alter, x.alter, x.alter, x.testSystem, x.move, x.restore,
-					x.erase}
+					x.erase, x.leaveBehind}
 				x.grow()
 				for _, i := range x.random.Perm(2 * len(steps)) {
 					steps[i%len(steps)]()

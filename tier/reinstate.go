@@ -52,6 +52,15 @@ func (t *Tier) reinstatable(ctx context.Context, root *Root) ([]*expiredSegment,
 	return chosen, nil
 }
 
+// reinstatableRange returns the records of the reinstatable segments.
+func (t *Tier) reinstatableRange(ctx context.Context, root *Root) (none stream.Range, _ error) {
+	chosen, err := t.reinstatable(ctx, root)
+	if err != nil || len(chosen) == 0 {
+		return none, err
+	}
+	return stream.Range{From: stream.Seq(chosen[len(chosen)-1].first), To: stream.Seq(root.Floor)}, nil
+}
+
 // reinstate lists the reinstatable segments again in a new root, none below limit, and returns their records.
 func (t *Tier) reinstate(ctx context.Context, base *Root, limit uint64) (none stream.Range, _ error) {
 	chosen, err := t.reinstatable(ctx, base)

@@ -86,6 +86,7 @@ func (r *replica) open(target tierapi.Target) (*Tier, error) {
 	if err == nil {
 		t.clusterSettings = target.Settings
 		t.markFirstLocation()
+		t.raiseOwnDays() // another node may record them, and this one lead when they are lowered
 		r.t, r.target = t, target
 		t.usedByCluster.Store(target.Used)
 	}
@@ -173,6 +174,9 @@ func (r *replica) Check(ctx context.Context, target tierapi.Target) error {
 		err = lostUploads(t, target)
 	case root != nil && target.Uploaded > 0:
 		err = t.checkOwner(State{}, root)
+	}
+	if err == nil {
+		t.settleOwnDays(ctx)
 	}
 	if err == nil || errors.Is(err, ErrFenced) {
 		t.updateCatalogue(ctx)
@@ -282,7 +286,7 @@ func (r *replica) Expirable(ctx context.Context, target tierapi.Target, days int
 	}
 	o := t.expireOptions(days)
 	o.DryRun = true
-	report, err := t.Expire(ctx, o)
+	report, err := t.expire(ctx, o, nil)
 	if err != nil || report.Segments == 0 {
 		return 0, err
 	}
@@ -309,11 +313,8 @@ func (r *replica) Reinstatable(ctx context.Context, target tierapi.Target) (none
 	if root == nil {
 		return none, nil
 	}
-	chosen, err := t.reinstatable(ctx, root)
-	if err != nil || len(chosen) == 0 {
-		return none, t.failed("find expired records", err)
-	}
-	return stream.Range{From: stream.Seq(chosen[len(chosen)-1].first), To: stream.Seq(root.Floor)}, nil
+	back, err := t.reinstatableRange(ctx, root)
+	return back, t.failed("find expired records", err)
 }
 
 // Reinstate implements tierapi.Bucket.

@@ -49,6 +49,9 @@ func newHost(s *stream.Stream, o Options, every time.Duration) (*host, error) {
 	if w.invalid != nil {
 		return nil, w.invalid
 	}
+	if last, ok := stream.Internal(access.Key{}).LastTier(s).(*host); ok {
+		w.Succeed(last.Worker)
+	}
 	h := w.attach(s)
 	if h.passive = every == 0; h.passive {
 		return h, nil

@@ -17,6 +17,8 @@ type source struct {
 	shipped uint64       // see Root.Shipped; only an upload sets it
 	cut     *tierapi.Cut // nil unless the stream is replicated
 
+	filesOnly bool // no segment is uploaded
+
 	sources *[]sourceEnd // nil until Tier.sourcesOf has stored them
 }
 
@@ -96,5 +98,5 @@ func (s *source) index() uint64 {
 
 // ready reports whether a sealed segment may be uploaded.
 func (s *source) ready(ctx context.Context, h segment.Header) bool {
-	return h.End() <= s.durable && (s.cut == nil || s.cut.Agreed(ctx, h))
+	return !s.filesOnly && h.End() <= s.durable && (s.cut == nil || s.cut.Agreed(ctx, h))
 }

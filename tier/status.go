@@ -23,6 +23,8 @@ type Status struct {
 
 	// Reinstatable is the number of expired records that the next upload may bring back.
 	Reinstatable uint64
+	// KeepDays is the setting that the bucket has recorded. Other copies of the directory expire by it.
+	KeepDays int
 }
 
 // Status asks for the newest root, and compares it with the stream. It changes nothing.
@@ -64,8 +66,10 @@ func (t *Tier) status(ctx context.Context) (s Status, err error) {
 	}
 	s.Recovery = stream.Seq(recovery)
 	s.Segments, s.Bytes = root.size()
-	if s.Fenced {
-		return s, nil
+	recorded, err := t.recordedDays(ctx, root.Files)
+	s.KeepDays = recorded.days
+	if err != nil || s.Fenced {
+		return s, err
 	}
 	if err := t.describeExpiry(ctx, root, &s); !damage(err) { // Verify reports damage
 		return s, err

@@ -72,6 +72,9 @@ func (t *Tier) upload(ctx context.Context, s *source, report *UploadReport) (err
 			_, err = t.refresh(ctx)
 		}
 	}
+	if err == nil {
+		t.settleOwnDays(ctx)
+	}
 	if err == nil && report.Roots == 0 || errors.Is(err, ErrFenced) {
 		t.updateCatalogue(ctx)
 	}
@@ -239,6 +242,7 @@ func (t *Tier) commit(ctx context.Context, next *Root) error {
 	if err := t.noteEnd(next.End); err != nil {
 		return err
 	}
+	t.raiseOwnDays()
 	if err := t.store.commit(ctx, next); err != nil {
 		return err
 	}

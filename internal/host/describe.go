@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"math"
 	"os"
 	"path/filepath"
 	"slices"
@@ -17,6 +18,7 @@ import (
 	"example.com/ledger/partition"
 	"example.com/ledger/report"
 	"example.com/ledger/retention"
+	"example.com/ledger/schema"
 	"example.com/ledger/store"
 	"example.com/ledger/stream"
 )
@@ -157,6 +159,14 @@ func PlanRetention(v View, p retention.Policy, now time.Time) ([]retention.Dropp
 	if err = errors.Join(listErr, err, keptErr, snap.Close()); err != nil {
 		return nil, err
 	}
+	plan := SelectUnheld(list, consumers, p, now, v.Info().Schema.Unit())
+	return slices.DeleteFunc(plan, func(d retention.Dropped) bool { return d.End > held }), nil
+}
+
+// SelectUnheld returns the sealed segments of a stream's list that a policy selects and no consumer holds.
+func SelectUnheld(list []stream.SegmentInfo, consumers []stream.ConsumerInfo, p retention.Policy, now time.Time,
+	unit schema.Unit) []retention.Dropped {
+	held := uint64(math.MaxUint64)
 	var sealed []retention.Segment
 	var total retention.Totals
 	for _, s := range list {
@@ -174,8 +184,8 @@ func PlanRetention(v View, p retention.Policy, now time.Time) ([]retention.Dropp
 			held = min(held, uint64(c.HeldFrom()))
 		}
 	}
-	plan := p.Select(sealed, total, now, v.Info().Schema.Unit())
-	return slices.DeleteFunc(plan, func(d retention.Dropped) bool { return d.End > held }), nil
+	plan := p.Select(sealed, total, now, unit)
+	return slices.DeleteFunc(plan, func(d retention.Dropped) bool { return d.End > held })
 }
 
 // readImports returns the content of a stream's imports.json, or nil if it has none.

@@ -14,10 +14,8 @@ const (
 	expireHeldEvery = time.Hour
 )
 
-// NoteExpiry adds the report of a server's expiry to its figures and its log, and returns when the next one is due.
+// NoteExpiry adds what held back a server's expiry to its figures and its log, and returns when the next one is due.
 func NoteExpiry(r Report, s *stream.TierStats, log *slog.Logger, name string) (pause time.Duration) {
-	s.Expired += uint64(r.Expired.To - r.Expired.From)
-	s.Reinstated += uint64(r.Reinstated.To - r.Reinstated.From)
 	if r.Held != "" && r.Held != s.ExpiryHeld {
 		log.Warn("the expiry in the bucket is held back", "stream", name, "by", r.Held)
 	}

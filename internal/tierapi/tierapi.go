@@ -16,6 +16,8 @@ import (
 var (
 	ErrFenced = errors.New("tier: another copy of the stream owns it in the bucket; see ledgerctl tier adopt")
 	ErrForked = errors.New("tier: the bucket has different records with the same sequence numbers")
+	// ErrClock is tier.ErrClock.
+	ErrClock = errors.New("tier: the local clock is far ahead of the bucket's")
 
 	ErrUnavailable = errors.New("tier: the archive is unavailable")
 )
@@ -89,6 +91,7 @@ type Report struct {
 	Expired    stream.Range `json:"expired,omitzero"`
 	Reinstated stream.Range `json:"reinstated,omitzero"`
 	Held       string       `json:"held,omitempty"`
+	Erased     uint64       `json:"erased,omitempty"`
 
 	// These are of a repair, as in tier.RepairReport.
 	Root     uint64         `json:"root,omitempty"`

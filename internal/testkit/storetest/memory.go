@@ -58,7 +58,7 @@ func (m *Memory) Tick(d time.Duration) {
 
 func (m *Memory) now() time.Time {
 	if m.clock.IsZero() {
-		m.clock = time.Unix(1_700_000_000, 0)
+		m.clock = time.Now().Truncate(time.Second)
 	}
 	return m.clock
 }

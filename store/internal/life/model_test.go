@@ -85,6 +85,9 @@ func TestLongLife(t *testing.T) {
 				for range longtest.Pick(1, 2, 5) { // each round tries every operation, in another order
 					for _, i := range l.rand.Perm(len(operations)) {
 						l.step(operations[i])
+						if l.rand.IntN(4) == 0 {
+							l.step(operation{"correct a policy", standalone, (*life).correctPolicy})
+						}
 					}
 				}
 				l.compare(l.newProgram())

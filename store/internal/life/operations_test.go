@@ -35,6 +35,7 @@ var operations = []operation{
 	{"lose the dictionary", standalone, (*life).loseDictionary},
 	{"change the schema", always, (*life).changeSchema},
 	{"retain", always, (*life).retain},
+	{"apply a policy", untiered, (*life).applyPolicy},
 	{"upload", always, (*life).upload},
 	{"lose the bucket", always, (*life).loseBucket},
 	{"restore from the bucket", standalone, (*life).restoreFromBucket},

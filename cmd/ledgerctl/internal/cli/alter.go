@@ -23,6 +23,7 @@ type alterFlags struct {
 	syncEvery  *flagValue[time.Duration]
 	policy     policyFlags
 	keepAll    bool
+	yes        bool
 	partitions int
 	backlog    backlogFlags
 	fields     fieldFlags
@@ -38,6 +39,8 @@ durability, capacity or layout seals the active segment. Raising the durability
 syncs all existing records.
 
 Retention flags replace the whole policy, so give every rule that should apply.
+The command drops nothing, and says what the next writer will. If one is
+running, it asks for confirmation on a terminal unless you pass --yes.
 On a cluster, the durability, layout and sync settings cannot change.
 
 --add, --change, --rename and --drop create a new schema version. No record is
@@ -71,6 +74,7 @@ new records of such a key. If the command is interrupted, run it again.
 	flags.Var(f.syncEvery, "sync-every", "sync interval for the modes sealed and os, as in 100ms; 0 disables it")
 	f.policy.add(cmd)
 	flags.BoolVar(&f.keepAll, "keep-all", false, "remove the retention policy")
+	flags.BoolVarP(&f.yes, "yes", "y", false, "do not ask for confirmation")
 	flags.IntVar(&f.partitions, "partitions", 0, "increase the partition count to `n`; stop a local writer first")
 	f.backlog.add(cmd)
 	complete(cmd, "durability", "commit", "sealed", "os")
@@ -90,7 +94,11 @@ func (a *app) alter(ctx context.Context, dir string, f *alterFlags) error {
 			return a.grow(ctx, s, dir, f.partitions)
 		case unchanged:
 			return usagef("nothing to change: give at least one flag")
-		case c.Schema != nil:
+		}
+		if err := a.confirmPolicy(ctx, s, dir, c, f.yes); err != nil {
+			return err
+		}
+		if c.Schema != nil {
 			return a.alterSchema(ctx, s, dir, c)
 		}
 		return a.eachPart(ctx, dir, func(part *store.Stream, location string) error {

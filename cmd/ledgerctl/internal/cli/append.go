@@ -100,6 +100,8 @@ func (a *app) append(ctx context.Context, location string, f *appendFlags) error
 	if f.batch < 1 {
 		return usagef("--batch must be at least 1")
 	}
+	reportDrops := a.watchDrops(location)
+	defer reportDrops()
 	s, err := a.open(ctx, location, store.OpenOptions{Write: true})
 	if err == nil {
 		s, err = a.forInput(s, f.input.Raw)

@@ -126,6 +126,7 @@ func (a *app) runBackup(ctx context.Context, dir, dest string, o stream.BackupOp
 	} else if o.SelfContained {
 		a.note("%s is self-contained; a tier and its retention policy are not copied", dest)
 	}
+	a.notePolicyOfCopy(dest)
 	return nil
 }
 

@@ -4,12 +4,14 @@ import (
 	"context"
 	"errors"
 	"maps"
+	"path/filepath"
 	"slices"
 	"time"
 
 	"github.com/spf13/cobra"
 
 	"example.com/ledger/cluster"
+	"example.com/ledger/internal/host/dirbackup"
 	"example.com/ledger/stream"
 	"example.com/ledger/wire"
 )
@@ -217,6 +219,10 @@ DEST, or on a copy of DEST if you want to keep the backup.`,
 			if n := r.Streams[name].Tiered; n > 0 {
 				a.warnTier("the copy of %s depends on the bucket for %s", name, plural(n, "record"))
 			}
+		}
+		names, _ := dirbackup.Names(ctx, args[1]) // they only add warnings
+		for _, name := range names {
+			a.notePolicyOfCopy(filepath.Join(args[1], name))
 		}
 		return nil
 	})

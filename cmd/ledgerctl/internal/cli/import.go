@@ -165,6 +165,8 @@ func (a *app) importOriginal(ctx context.Context, args []string, f *importFlags)
 		a.note(importing.DurabilityNote, *wanted, args[0], info.Durability)
 	}
 	unit := sch.Unit()
+	reportDrops := a.watchDrops(args[0])
+	defer reportDrops()
 	own := a.writerOptions()
 	r, err := legacy.Import(ctx, args[0], args[1:],
 		stream.Options{Schema: sch, Durability: f.durability.v, Evidence: own.Evidence, OnEvent: own.OnEvent}, f.DryRun)

@@ -72,6 +72,8 @@ func (a *app) importVenue(ctx context.Context, args []string, f *importFlags) (e
 	if err != nil {
 		return a.importFailed(err, importing.Report{})
 	}
+	reportDrops := a.watchDrops(args[0])
+	defer reportDrops()
 	bar := a.importBar(f.Files)
 	defer bar.end()
 	f.more.Progress = bar.add

@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"example.com/ledger/evidence"
+	"example.com/ledger/internal/access"
 	"example.com/ledger/internal/remote/evidencecall"
 	"example.com/ledger/stream"
 	"example.com/ledger/tier"
@@ -98,7 +99,8 @@ func (a *app) signMigration(ctx context.Context, sources []string, dest string, 
 }
 
 func (a *app) startEvidence(ctx context.Context, dir string, start evidence.Start) error {
-	s, err := stream.Open(dir, stream.OpenOptions{Tier: tier.Attend(tier.Options{})})
+	o := stream.Internal(access.Key{}).ForMaintenance(stream.OpenOptions{Tier: tier.Attend(tier.Options{})})
+	s, err := stream.Open(dir, o)
 	if err != nil {
 		return err
 	}

@@ -3,6 +3,7 @@ package cli
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"slices"
 	"strings"
 
@@ -36,7 +37,8 @@ never dropped. Sequence numbers do not change, and drops.json records which
 ranges were dropped and why.
 
 The command prints the dropped segments. On a terminal it asks for confirmation
-unless you pass --yes. To set a permanent policy, use alter.
+unless you pass --yes. It applies only these rules, and not the stream's
+permanent policy, which alter sets.
 
 ` + controlHelp,
 		Example: `  ledgerctl retain data/fills --max-age 30d --dry-run
@@ -55,19 +57,25 @@ func (a *app) retain(ctx context.Context, dir string, f *retainFlags) (err error
 	if !f.policy.given() {
 		return usagef("no retention rule: give at least one, such as --max-age 30d")
 	}
+	var confirmed []retention.Policy // for each partition
+	if a.inTerminal && !f.yes && !f.dryRun {
+		err := a.withStream(ctx, dir, func(s *store.Stream) (err error) {
+			confirmed, err = a.confirmRetain(ctx, s, dir, f)
+			return asUsage(err)
+		})
+		if err != nil {
+			return err
+		}
+	}
+	next := 0
 	return a.eachPart(ctx, dir, func(part *store.Stream, location string) error {
 		p, err := f.policy.policy(part.Schema().Unit())
 		if err != nil {
 			return err
 		}
-		if a.inTerminal && !f.yes && !f.dryRun {
-			plan, err := part.Retain(ctx, p, true)
-			if err != nil {
-				return asUsage(err)
-			}
-			if len(plan[0]) > 0 && !a.ask("drop %s from %s?", droppedText(plan[0]), location) {
-				return errDeclined
-			}
+		if next < len(confirmed) {
+			p = confirmed[next]
+			next++
 		}
 		gone, err := part.Retain(ctx, p, f.dryRun)
 		if err == nil {
@@ -86,6 +94,60 @@ func (a *app) retain(ctx context.Context, dir string, f *retainFlags) (err error
 		}
 		return a.noteHold(ctx, part)
 	})
+}
+
+// confirmRetain asks once about all partitions, and returns for each a policy that drops what was confirmed. The rules
+// themselves may select more by the time of the answer.
+func (a *app) confirmRetain(ctx context.Context, s *store.Stream, dir string,
+	f *retainFlags) ([]retention.Policy, error) {
+	p, err := f.policy.policy(s.Schema().Unit())
+	if err != nil {
+		return nil, err
+	}
+	plans, err := s.Retain(ctx, p, true)
+	if err != nil {
+		return nil, err
+	}
+	if all := slices.Concat(plans...); len(all) > 0 {
+		a.note("%s", planText(all, p, s.Schema().Unit()))
+		if !a.ask("drop %s from %s?", droppedText(all), dir) {
+			return nil, errDeclined
+		}
+	}
+	parts := []*store.Stream{s}
+	if s.Partitions() > 0 {
+		if parts, err = s.Parts(ctx); err != nil {
+			return nil, err
+		}
+	}
+	policies := make([]retention.Policy, len(parts))
+	for i, plan := range plans {
+		if policies[i], err = policyWithin(ctx, parts[i], p, plan); err != nil {
+			return nil, err
+		}
+	}
+	return policies, nil
+}
+
+// policyWithin returns p if it still selects nothing outside its plan, and otherwise a rule that ends with the plan.
+func policyWithin(ctx context.Context, part *store.Stream, p retention.Policy,
+	plan []retention.Dropped) (none retention.Policy, _ error) {
+	planned := make(map[uint64]bool)
+	var bounded retention.Policy
+	for _, d := range plan {
+		planned[d.First] = true
+		bounded.BeforeSeq = d.End
+	}
+	for _, candidate := range []retention.Policy{p, bounded} {
+		now, err := part.Retain(ctx, candidate, true)
+		if err != nil {
+			return none, err
+		}
+		if !slices.ContainsFunc(now[0], func(d retention.Dropped) bool { return !planned[d.First] }) {
+			return candidate, nil
+		}
+	}
+	return none, fmt.Errorf("%w: the rules select more segments than were confirmed; run the command again", errDeclined)
 }
 
 // noteHold names the consumer that holds the most records.

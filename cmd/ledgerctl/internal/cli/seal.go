@@ -13,13 +13,16 @@ func newSeal(a *app) *cobra.Command {
 		Use:   "seal DIR",
 		Short: "Seal the active segment now",
 		Long: `Seal the active segment before it is full: write the records in the write-ahead
-log to an immutable segment file. If there are none, do nothing.
+log to an immutable segment file. Then apply the retention policy, and print
+what it drops.
 
 ` + controlHelp + `
 
 DIR may be ledger://HOST:PORT/NAME, on a server or cluster.`,
 		Example: `  ledgerctl seal data/fills`,
 	}, func(ctx context.Context, args []string) (err error) {
+		reportDrops := a.watchDrops(args[0])
+		defer reportDrops()
 		return a.eachPart(ctx, args[0], func(part *store.Stream, location string) error {
 			sealed, err := part.Seal(ctx)
 			if err != nil {

@@ -4,13 +4,12 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
 
 	"example.com/ledger/cluster"
-	"example.com/ledger/internal/access"
 	"example.com/ledger/stream"
 	"example.com/ledger/tier"
 )
@@ -37,21 +36,9 @@ value brings them back.`,
 		if err := a.checkExpiryKey(args[0]); err != nil {
 			return err
 		}
-		now, segments := time.Now(), 0
-		err := eachTier(args[0], tier.Options{}, func(t tierTarget) error {
-			r, err := a.expireTier(ctx, t, now, days, true)
-			if segments += r.Segments; err == nil && o.DryRun {
-				a.note(t.label+"would drop %s; the bucket would keep the records from %d on",
-					plural(uint64(r.Segments), "segment"), r.First)
-				a.warnHeld(t, r.Held)
-			}
+		now := time.Now()
+		if err := a.confirmExpiry(ctx, args[0], now, days, o.DryRun, yes); err != nil || o.DryRun {
 			return err
-		})
-		if err != nil || o.DryRun {
-			return err
-		}
-		if segments > 0 && !yes && !a.ask("drop %s from the bucket permanently?", plural(uint64(segments), "segment")) {
-			return errDeclined
 		}
 		return eachTier(args[0], tier.Options{Evidence: a.evidenceOptions()}, func(t tierTarget) error {
 			r, err := a.expireTier(ctx, t, now, days, false)
@@ -65,6 +52,9 @@ value brings them back.`,
 			a.warnHeld(t, r.Held)
 			a.note(t.label+"dropped %s, deleted %s; the bucket keeps the records from %d on",
 				plural(uint64(r.Segments), "segment"), plural(uint64(r.Deleted), "object"), r.First)
+			if r.Erased > 0 {
+				a.note("%serased %s that had expired before", t.label, plural(r.Erased, "record"))
+			}
 			if r.Locked > 0 {
 				a.note(t.label+"kept %s under a lock; an expiry deletes locked objects when the lock ends",
 					plural(uint64(r.Locked), "object"))
@@ -77,6 +67,78 @@ value brings them back.`,
 	cmd.Flags().BoolVarP(&o.DryRun, "dry-run", "n", false, "only print what would be dropped")
 	cmd.Flags().BoolVarP(&yes, "yes", "y", false, "do not ask for confirmation")
 	return cmd
+}
+
+// An expiryPlan is what the dry runs of one or all partitions would take.
+type expiryPlan struct {
+	segments                   int
+	records, erased, pastGrace uint64
+}
+
+func (p *expiryPlan) add(r tier.ExpireReport) {
+	p.segments += r.Segments
+	p.records += uint64(r.Expired.To - r.Expired.From)
+	p.erased += r.Erased
+	p.pastGrace += r.PastGrace
+}
+
+// String is the text of both the preview and the question.
+func (p expiryPlan) String() string {
+	var steps []string
+	if p.segments > 0 || p.erased+p.pastGrace == 0 {
+		steps = append(steps, "drop "+plural(uint64(p.segments), "segment"))
+	}
+	if p.erased > 0 {
+		steps = append(steps, "erase "+plural(p.erased, "expired record")+" that could still be brought back")
+	}
+	if p.pastGrace > 0 {
+		steps = append(steps, "delete the objects of "+plural(p.pastGrace, "expired record"))
+	}
+	return strings.Join(steps, ", and ")
+}
+
+// confirmExpiry prints the plan, or asks about it. An answer may take long, so it asks again if the plan has changed.
+// The deletion of objects whose grace is over was part of an earlier expiry, and needs no second confirmation.
+func (a *app) confirmExpiry(ctx context.Context, location string, now time.Time, days int, dryRun, yes bool) error {
+	var confirmed expiryPlan
+	for {
+		var all expiryPlan
+		err := eachTier(location, tier.Options{}, func(t tierTarget) error {
+			r, err := a.expireTier(ctx, t, now, days, true)
+			if err != nil {
+				return err
+			}
+			all.add(r)
+			if r.Unread != "" && confirmed == (expiryPlan{}) {
+				a.warnTier("%s%s, but a hold does not keep records in the bucket", t.label, r.Unread)
+			}
+			if dryRun {
+				a.noteExpiryPlan(t, r)
+			}
+			return nil
+		})
+		if err != nil || dryRun || yes || all == confirmed || all.records+all.erased == 0 {
+			return err
+		}
+		question := "%s?"
+		if days > 0 {
+			question = "permanently %s?"
+		}
+		if !a.ask(question, all) {
+			return errDeclined
+		}
+		confirmed = all
+	}
+}
+
+func (a *app) noteExpiryPlan(t tierTarget, r tier.ExpireReport) {
+	var plan expiryPlan
+	plan.add(r)
+	if back := r.Reinstated; back.From < back.To {
+		a.note("%swould bring back %s that had expired", t.label, plural(uint64(back.To-back.From), "record"))
+	}
+	a.note("%swould %s; the bucket would keep the records from %d on", t.label, plan, r.First)
+	a.warnHeld(t, r.Held)
 }
 
 // checkExpiryKey refuses a key that an expiry would not use.
@@ -102,7 +164,7 @@ func (a *app) expireTier(ctx context.Context, t tierTarget, now time.Time, days 
 		r, err := a.askLeader(ctx, t,
 			cluster.TierRequest{Action: cluster.ExpireTier, KeepDays: s.KeepDays, BySettings: bySettings})
 		return tier.ExpireReport{Segments: r.Segments, First: stream.Seq(r.First), Deleted: r.Deleted,
-			Locked: r.Locked, Reinstated: r.Reinstated, Held: r.Held}, err
+			Locked: r.Locked, Reinstated: r.Reinstated, Held: r.Held, Erased: r.Erased}, err
 	}
 	info, err := stream.ReadInfo(t.dir)
 	if err != nil {
@@ -128,103 +190,4 @@ func (a *app) warnHeld(t tierTarget, held string) {
 	if held != "" {
 		a.warnTier("%sthe expiry is held back: %s", t.label, held)
 	}
-}
-
-// previewExpiry says how many records the settings next would expire, if they change the days to keep. It reports
-// whether there are any.
-func (a *app) previewExpiry(ctx context.Context, dirs []string, next tier.Settings) (expires bool) {
-	if next.LockDays > next.KeepDays && next.KeepDays > 0 {
-		a.warnTier("locks last %d days, so they will hold back the deletion of records after %d", next.LockDays,
-			next.KeepDays)
-	}
-	var records uint64
-	changed := false
-	for _, dir := range dirs {
-		info, err := stream.ReadInfo(dir)
-		old, _ := tier.SettingsOf(info) // without valid ones, nothing expires
-		if err != nil || next.KeepDays == 0 || next.KeepDays == old.KeepDays {
-			continue
-		}
-		n, err := recordsBefore(ctx, dir, next.Cutoff(time.Now(), info.Schema.Unit()))
-		if err != nil { // a bucket that is gone must remain replaceable
-			a.warnTier("cannot count the records that --keep-days %d would expire: %s", next.KeepDays,
-				printable(oneLine(err)))
-			return true
-		}
-		records += n
-		changed = true
-	}
-	switch {
-	case records > 0:
-		a.warnTier("--keep-days %d would expire %s now", next.KeepDays, plural(records, "record"))
-	case changed:
-		a.note("--keep-days %d would expire no records now", next.KeepDays)
-	}
-	return records > 0
-}
-
-// previewAdoption says how many records a copy's own setting would expire, because an adoption puts that in force.
-func (a *app) previewAdoption(ctx context.Context, location string) {
-	// The adoption reports what is wrong with the stream or the bucket.
-	_ = eachTier(location, tier.Options{}, func(t tierTarget) error {
-		info, err := stream.ReadInfo(t.dir)
-		if err != nil || t.settings.KeepDays == 0 {
-			return err
-		}
-		records, err := recordsBefore(ctx, t.dir, t.settings.Cutoff(time.Now(), info.Schema.Unit()))
-		if err == nil && records > 0 {
-			a.warnTier("%sthis copy has --keep-days %d, which would expire %s now", t.label, t.settings.KeepDays,
-				plural(records, "record"))
-		}
-		return err
-	})
-}
-
-// recordsBefore counts the records of the oldest sealed segments, on the disk or in the bucket, that an expiry with
-// this cutoff would take.
-func recordsBefore(ctx context.Context, dir string, cutoff int64) (records uint64, err error) {
-	remote := tier.NewRemote(ctx, dir, tier.Options{Patience: -1})
-	err = readTierDir(dir, remote, func(r *stream.Reader) error {
-		snap, err := r.Snapshot()
-		if err != nil {
-			return err
-		}
-		defer func() { _ = snap.Close() }() // it was only read
-		for p, err := range stream.Internal(access.Key{}).Outline(snap, snap.First(), snap.End()) {
-			if errors.Is(err, stream.ErrDropped) {
-				continue
-			}
-			if h, sealed := p.Header(); err != nil || !sealed || h.MaxTime >= cutoff {
-				return err
-			}
-			records += uint64(p.Len())
-		}
-		return nil
-	})
-	return records, errors.Join(err, remote.Close())
-}
-
-// applyKeepDays follows tier set. It brings back the expired records that the new setting keeps, without waiting for a
-// server, and says if the setting is not in force.
-func (a *app) applyKeepDays(ctx context.Context, location string) error {
-	return eachTier(location, tier.Options{Evidence: a.evidenceOptions()}, func(t tierTarget) error {
-		status, err := t.Status(ctx)
-		if err != nil || status.Fenced { // the settings are stored, and the next upload reports the rest
-			return nil
-		}
-		if status.Reinstatable > 0 {
-			r, err := a.uploadTier(ctx, t)
-			if errors.Is(err, stream.ErrNoSigner) { // the key of a running writer has signed the change
-				a.note("%sthe writer that has the signing key brings back the expired records", t.label)
-				return nil
-			}
-			if err != nil {
-				return fmt.Errorf("the settings are stored, but the expired records that they keep are not back: %w", err)
-			}
-			a.noteReinstated(t, r.Reinstated)
-			status, _ = t.Status(ctx) // it only adds a warning
-		}
-		a.warnHeld(t, status.Held)
-		return nil
-	})
 }

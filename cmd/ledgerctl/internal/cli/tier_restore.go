@@ -158,6 +158,10 @@ var errSalvaged = &hintedError{fmt.Errorf("%w: the archive is corrupt, and the r
 
 func (r bucketRestore) restore(ctx context.Context, item restoreItem, dir string) error {
 	err := r.fetch(ctx, item, dir)
+	if err == nil || errors.Is(err, errSalvaged) {
+		r.a.notePolicyOfCopy(dir)
+		r.a.previewAdoption(ctx, dir)
+	}
 	if errors.Is(err, tier.ErrCorrupt) && r.thin {
 		return &hintedError{err, "--salvage, in place of --thin, restores what is left"}
 	}

@@ -47,9 +47,16 @@ func (a *app) setTier(ctx context.Context, location string, s tier.Settings, yes
 		}
 	}
 	loses := a.previewExpiry(ctx, dirs, s) || strands
+	if s.URL == "" && a.previewWithoutBucket(location) {
+		loses = true
+	}
 	if loses && !yes && a.inTerminal && a.errTerminal && !a.ask("change the tier of %s?", location) {
 		return errDeclined
 	}
+	_ = eachTier(location, tier.Options{}, func(t tierTarget) error { // the stream may have no bucket so far
+		t.NoteKeepDays(access.Key{})
+		return nil
+	})
 	text := ""
 	if s.URL != "" {
 		text = s.String()
