@@ -40,6 +40,11 @@ public final class LedgerStream<T> {
         return target.schema;
     }
 
+    /** {@return the fields that had been added, renamed or retired when the stream was opened} */
+    public SchemaChanges changes() {
+        return target.changes();
+    }
+
     /** {@return the most records in one batch} */
     public int batchMax() {
         return Pipeline.limit(target);

@@ -97,15 +97,8 @@ final class Opener {
     }
 
     private Set<String> stringFields(Target target) {
-        Map<String, Object> request = target.read("dictionary", 0);
-        request.put("brief", true);
         Set<String> names = new HashSet<>();
-        ifAllowed(() -> {
-            Json dictionary = nodes.run(c -> c.value(request));
-            dictionary.get("fields").names().forEach(field -> names.add(target.nameOf(field)));
-            dictionary.get("omitted").names().forEach(field -> names.add(target.nameOf(field)));
-            dictionary.get("declared").items().forEach(field -> names.add(target.nameOf(field.text())));
-        });
+        ifAllowed(() -> names.addAll(nodes.run(c -> StringFields.ask(c, target, 0))));
         return names;
     }
 

@@ -185,6 +185,7 @@ sealed class Scanner permits Subscription {
         if (cursor != null && !cursor.hasSameWriters(incoming)) {
             dictionary.forget();
         }
+        target.version.strings().check(c, target, batch, maxStaleness);
         dictionary.decode(c, batch);
         advance(c, null);
         left -= Math.min(left, batch.size());

@@ -96,10 +96,13 @@ final class Subscription extends Scanner {
     }
 
     private void load(Connection c, List<Position> fresh) {
-        createMissing(c, fresh);
+        // A restore takes the stored position back with the records, so the consumer seems to be reset or removed.
+        RewoundException rewind = canContinue(fresh) && fresh.get(0).exists() ? null : findRewind(c);
+        createMissing(c, fresh, rewind != null);
         List<TombstoneGuard> freshGuards = new ArrayList<>();
         fresh.forEach(position -> freshGuards.add(new TombstoneGuard(c, position)));
-        if (!canContinue(fresh)) {
+        boolean keepsCursor = rewind == null ? canContinue(fresh) : positions.size() == fresh.size();
+        if (!keepsCursor) {
             cursor = new Cursor(fresh.size());
             for (int i = 0; i < fresh.size(); i++) {
                 cursor.setStream(i, fresh.get(i).part.id);
@@ -111,15 +114,35 @@ final class Subscription extends Scanner {
         }
         positions = fresh;
         guards = freshGuards;
+        if (rewind != null && !keepsCursor) { // otherwise the scan reports it
+            throw rewind;
+        }
+    }
+
+    /** Returns null unless the stream has lost records before the cursor. */
+    private RewoundException findRewind(Connection c) {
+        if (cursor == null || session.nodes.isCluster()) {
+            return null;
+        }
+        try {
+            rangeOf(c, target, Scan.all().resume(cursor).follow());
+        } catch (RewoundException rewind) {
+            return rewind;
+        } catch (LedgerException e) {
+            if (e.reason() != Reason.GAP && e.reason() != Reason.COMPACTED) { // a reset may have passed over those
+                throw e;
+            }
+        }
+        return null;
     }
 
     /**
      * An existing consumer starts at 0 in a partition that was added later, so that it sees any gap there. Partition 0
      * is stored last, so that it shows whether the consumer exists.
      */
-    private void createMissing(Connection c, List<Position> fresh) {
+    private void createMissing(Connection c, List<Position> fresh, boolean isRestored) {
         boolean isNew = !fresh.get(0).exists();
-        if (isNew && existed) {
+        if (isNew && existed && !isRestored) {
             throw new LedgerException(Reason.CONSUMER_REMOVED, "the consumer " + name + " was removed");
         }
         Cursor start = isNew ? rangeOf(c, target, scan) : null;

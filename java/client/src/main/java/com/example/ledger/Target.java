@@ -1,12 +1,15 @@
 package com.example.ledger;
 
 import com.example.ledger.LedgerException.Reason;
+import java.math.BigInteger;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Base64;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 
 /**
  * A plain stream, one partition or a set, in one version of its schema. Every request carries its ID and the version's
@@ -14,7 +17,11 @@ import java.util.Map;
  */
 final class Target {
     /** A version of the schema. The map has the name of each of its fields, by every name that the field has had. */
-    record Version(Schema schema, Map<String, String> names) {}
+    record Version(Schema schema, Map<String, String> names, StringFields strings) {
+        Version(Schema schema, Map<String, String> names) {
+            this(schema, names, new StringFields(schema));
+        }
+    }
 
     final String name;
     final byte[] id;
@@ -96,6 +103,27 @@ final class Target {
             });
         }
         return new Version(new Schema(Schema.unitOf(entry.get("schema").get("unit").text()), specs), names);
+    }
+
+    SchemaChanges changes() {
+        Map<String, Long> defaults = new HashMap<>();
+        for (Field field : schema.fields()) {
+            if (!versions.get(0).names.containsKey(field.name())) {
+                defaults.put(field.name(), 0L);
+            }
+        }
+        for (Json entry : opened.get("history").items()) {
+            Json given = entry.get("defaults");
+            for (String field : given.names()) {
+                defaults.replace(nameOf(field), new BigInteger(given.get(field).text()).longValue());
+            }
+        }
+        Map<String, String> renamed = new HashMap<>(version.names);
+        renamed.keySet().removeIf(schema::has);
+        Set<String> absent = new HashSet<>();
+        versions.forEach(other -> absent.addAll(other.names.keySet()));
+        absent.removeAll(version.names.keySet());
+        return new SchemaChanges(Map.copyOf(defaults), Map.copyOf(renamed), Set.copyOf(absent));
     }
 
     /** Returns the name in this version of a field, given any that it has had. */
