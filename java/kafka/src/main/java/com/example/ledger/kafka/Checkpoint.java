@@ -13,12 +13,14 @@ import org.apache.kafka.clients.consumer.OffsetAndMetadata;
  * @param number the topic's number
  * @param start the offset at which the connector first read the partition
  * @param marks by lane
+ * @param skips in one word after the marks, which earlier releases ignore
  */
-record Checkpoint(String subject, int number, long start, long offset, List<Mark> marks) {
+record Checkpoint(String subject, int number, long start, long offset, List<Mark> marks, Skips skips) {
     /** So many marks fit the 4,096 characters that a broker accepts by default. */
     static final int LANES_MAX = 128;
 
     private static final String VERSION = "ledger1";
+    private static final int METADATA_MAX = 4096;
     private static final int MARKS_AT = 4;
     private static final int RADIX = 36; // of the marks, to make them short
 
@@ -43,8 +45,12 @@ record Checkpoint(String subject, int number, long start, long offset, List<Mark
 
     /** Returns nothing for a commit that is of another subject, or was not made by exactly-once delivery. */
     static Optional<Checkpoint> parse(OffsetAndMetadata commit, String subject) {
+        return parse(commit).filter(checkpoint -> checkpoint.subject.equals(subject));
+    }
+
+    static Optional<Checkpoint> parse(OffsetAndMetadata commit) {
         String[] words = commit.metadata().split(" ", -1);
-        if (words.length < MARKS_AT || !words[0].equals(VERSION) || !words[1].equals(subject)) {
+        if (words.length < MARKS_AT || !words[0].equals(VERSION)) {
             return Optional.empty();
         }
         List<Mark> marks = new ArrayList<>();
@@ -52,13 +58,23 @@ record Checkpoint(String subject, int number, long start, long offset, List<Mark
             marks.add(Mark.parse(words[i], words[i + 1], words[i + 2]));
         }
         int number = Integer.parseInt(words[2]);
-        return Optional.of(new Checkpoint(subject, number, Long.parseLong(words[3]), commit.offset(), marks));
+        Skips skips = words.length > MARKS_AT + 3 * marks.size() ? Skips.parse(words[words.length - 1]) : Skips.NONE;
+        return Optional.of(new Checkpoint(words[1], number, Long.parseLong(words[3]), commit.offset(), marks, skips));
     }
 
     OffsetAndMetadata toCommit() {
         StringBuilder text = new StringBuilder(VERSION + " " + subject + " " + number + " " + start);
         marks.forEach(mark -> text.append(' ').append(mark.text()));
+        String skipped = skips.text(METADATA_MAX - text.length() - 1);
+        if (!skipped.isEmpty()) {
+            text.append(' ').append(skipped);
+        }
         return new OffsetAndMetadata(offset, text.toString());
+    }
+
+    /** Returns the offset after the last message that was stored, or 0. */
+    long storedEnd() {
+        return marks.stream().mapToLong(Mark::end).max().orElse(0);
     }
 
     /** Returns the mark of a lane, which may have been added since. */

@@ -46,6 +46,8 @@ final class Destination implements AutoCloseable {
     private final Batch record;
     private final Batch unrouted;
     private final List<SinkRecord> unroutedMessages = new ArrayList<>();
+    /** The fields for numbers that have had only 0. They may have got their first string since they were opened. */
+    private final List<Field> unused = new ArrayList<>();
     private final int stepMax; // of messages between two sends
     private boolean schemaConfirmed; // during this call of write
 
@@ -61,7 +63,10 @@ final class Destination implements AutoCloseable {
             throw e;
         }
         offsetField = settings.exactlyOnce ? stream.schema().field(settings.offsetField) : null;
-        messages = new Messages(settings, stream.schema());
+        messages = new Messages(settings, stream.schema(), stream.changes());
+        stream.schema().fields().stream().filter(f -> !f.isString() && !f.isId() && !f.isTime() && f.scale() == 0)
+                .forEach(unused::add);
+        unused.remove(offsetField);
         deadLetters = new DeadLetters(reporter);
         record = stream.newBatch();
         unrouted = stream.newBatch();
@@ -104,7 +109,8 @@ final class Destination implements AutoCloseable {
             refuse(message, e.getMessage().replaceFirst("^record 0, ", ""));
             return;
         }
-        if (isPartial) {
+        boolean hasFirstValue = unused.removeIf(field -> record.getDecimal(0, field).signum() != 0);
+        if (isPartial || hasFirstValue) {
             confirmSchema();
         }
         writer.mark(message, record);

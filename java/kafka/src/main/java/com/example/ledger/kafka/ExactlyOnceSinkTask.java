@@ -163,12 +163,17 @@ public final class ExactlyOnceSinkTask extends SinkTask {
         Map<TopicPartition, OffsetAndMetadata> positions = new HashMap<>(current);
         // The last commit also names the partitions that were revoked.
         positions.keySet().removeIf(p -> !assigned.contains(p) && !unnumbered.contains(p));
-        if (seeking || !positions.keySet().stream().allMatch(p -> feeds.containsKey(p) || unnumbered.contains(p))) {
+        if (seeking || !positions.keySet().stream().allMatch(p -> canCommit(p, positions.get(p).offset()))) {
             return Map.of();
         }
         Map<TopicPartition, OffsetAndMetadata> commits = new HashMap<>();
         attempt(() -> positions.forEach((p, at) -> commits.put(p, commitOf(p, at.offset()))));
         return commits.size() == positions.size() ? commits : Map.of();
+    }
+
+    private boolean canCommit(TopicPartition partition, long position) {
+        Feed feed = feeds.get(partition);
+        return feed == null ? unnumbered.contains(partition) : feed.canCommit(position);
     }
 
     /** A paused partition keeps its commit. One without metadata would say that earlier messages are stored. */

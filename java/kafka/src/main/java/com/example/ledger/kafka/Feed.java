@@ -33,6 +33,10 @@ final class Feed implements Destination.Writer, AutoCloseable {
     private final Map<Long, Long> stored = new HashMap<>();
 
     private long storedEnd; // the offset after those
+    private Resumption resumption;
+    private Skips skips;
+    private Copies copies;
+    private long proof = -1; // the offset whose message must show that moved records are from this topic
     private long start;
     private long next; // the offset after the last that Connect has delivered
     private long committed = -1; // next, as of the last checkpoint
@@ -49,11 +53,11 @@ final class Feed implements Destination.Writer, AutoCloseable {
         long first = topics.firstOffset(partition);
         Checkpoint checkpoint = lastCheckpoint(first);
         try {
-            openLanes(destination, checkpoint);
+            openLanes(destination, checkpoint, first);
             if (lanes.stream().anyMatch(Lane::isForeign)) {
                 // Another task may have taken over and stored the first batch. A second takeover counts that.
                 close();
-                openLanes(destination, checkpoint);
+                openLanes(destination, checkpoint, first);
             }
             resume(checkpoint, first);
         } catch (RuntimeException e) {
@@ -63,19 +67,32 @@ final class Feed implements Destination.Writer, AutoCloseable {
     }
 
     /** The name has all that makes offsets comparable. So a producer without batches exposes a change of any part. */
-    private void openLanes(Destination destination, Checkpoint checkpoint) {
+    private void openLanes(Destination destination, Checkpoint checkpoint, long first) {
         int number = settings.numberOf(partition.topic());
         String name = "kafka/" + settings.connector + "/" + number + "/" + topicId + "/" + partition.partition();
         for (LedgerStream<Map<String, Object>> member : destination.members) {
             StoredOffsets offsets = new StoredOffsets(member, offsetField, origins);
             lanes.add(new Lane(offsets, name, checkpoint.mark(lanes.size()), destination.progress));
         }
-        lanes.forEach(Lane::load);
+        lanes.forEach(lane -> lane.load(first));
     }
 
-    private void resume(Checkpoint checkpoint, long first) {
-        start = Math.max(checkpoint.start(), settings.startOf(partition).offset());
-        next = new Resumption(settings, partition, lanes, checkpoint).offset();
+    private void resume(Checkpoint own, long first) {
+        Optional<Checkpoint> beforeMove = checkpointBeforeMove();
+        Checkpoint checkpoint = beforeMove.orElse(own);
+        start = checkpoint.start();
+        resumption = new Resumption(settings, partition, lanes, checkpoint);
+        next = beforeMove.isPresent() ? resumption.offsetOfMoved(first) : resumption.offset();
+        skips = resumption.skips(beforeMove.isPresent() ? Math.max(next, checkpoint.offset()) : next);
+        if (resumption.hasNewStart()) {
+            next = Math.max(next, settings.startOf(partition).offset());
+        }
+        next = skips.pass(next);
+        copies = new Copies(lanes, next);
+        if (beforeMove.isPresent()) {
+            proof = copies.first();
+            lanes.forEach(lane -> lane.adoptBefore(next));
+        }
         refuseDropped(next, first);
         refuseUnmarked(checkpoint);
         // Some lanes of a set are ahead. Their ends would not tell what to skip, because a key can have moved since.
@@ -87,11 +104,27 @@ final class Feed implements Destination.Writer, AutoCloseable {
         }
     }
 
+    /** If records lack their producer, returns this connector's commit of the topic, whichever stream it was for. */
+    private Optional<Checkpoint> checkpointBeforeMove() {
+        if (lanes.stream().noneMatch(Lane::isForeign)) {
+            return Optional.empty();
+        }
+        return topics.committed(partition).flatMap(Checkpoint::parse)
+                .filter(c -> c.subject().startsWith(topicId + "/"))
+                .filter(c -> c.number() == settings.numberOf(partition.topic()));
+    }
+
+    /** Reports whether a position is past the proof. An earlier commit would vouch for records of unknown origin. */
+    boolean canCommit(long position) {
+        return position > proof;
+    }
+
     /** A commit without metadata is that of at-least-once delivery, whose records have no offsets. */
     private Checkpoint lastCheckpoint(long first) {
         Optional<OffsetAndMetadata> commit = topics.committed(partition);
         long begin = commit.filter(c -> c.metadata().isEmpty()).map(OffsetAndMetadata::offset).orElse(first);
-        Checkpoint none = new Checkpoint(subject(), settings.numberOf(partition.topic()), begin, begin, List.of());
+        int number = settings.numberOf(partition.topic());
+        Checkpoint none = new Checkpoint(subject(), number, begin, begin, List.of(), Skips.NONE);
         return commit.flatMap(c -> Checkpoint.parse(c, subject())).orElse(none);
     }
 
@@ -158,11 +191,10 @@ final class Feed implements Destination.Writer, AutoCloseable {
     }
 
     private void refuseDropped(long needed, long first) {
-        if (needed < first) {
+        if (skips.pass(needed) < first) {
             throw new ConnectException("Kafka has dropped the offsets " + needed + " to " + (first - 1) + " of "
                     + partition + ", which " + settings.stream + " lacks. To continue without them, add "
-                    + partition.topic() + ":" + partition.partition() + ":" + first + " to "
-                    + SinkSettings.START_OFFSETS);
+                    + resumption.entryFor(first) + " to " + SinkSettings.START_OFFSETS);
         }
     }
 
@@ -177,6 +209,9 @@ final class Feed implements Destination.Writer, AutoCloseable {
     @Override
     public boolean has(SinkRecord message) {
         long offset = message.originalKafkaOffset();
+        if (skips.pass(offset) > offset) {
+            return true;
+        }
         if (offset >= storedEnd) {
             stored.clear();
             return false;
@@ -191,6 +226,12 @@ final class Feed implements Destination.Writer, AutoCloseable {
 
     @Override
     public void add(SinkRecord message, Batch from, int record, int member) {
+        if (copies.adopt(message.originalKafkaOffset(), from, record)) {
+            return;
+        }
+        if (message.originalKafkaOffset() <= proof) {
+            throw resumption.foreign();
+        }
         Lane lane = lanes.get(member);
         if (message.originalKafkaOffset() < lane.end()) {
             throw new IllegalArgumentException("partition " + member + " of " + settings.stream + " has later "
@@ -223,7 +264,7 @@ final class Feed implements Destination.Writer, AutoCloseable {
         quiet = next == committed;
         committed = next;
         List<Checkpoint.Mark> marks = lanes.stream().map(Lane::mark).toList();
-        return new Checkpoint(subject(), settings.numberOf(partition.topic()), start, next, marks).toCommit();
+        return new Checkpoint(subject(), settings.numberOf(partition.topic()), start, next, marks, skips).toCommit();
     }
 
     @Override

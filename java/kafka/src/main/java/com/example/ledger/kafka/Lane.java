@@ -63,11 +63,16 @@ final class Lane implements AutoCloseable {
         return committed.seq() < 0 ? Fate.UNDONE : stored.fateOf(committed.seq(), committed.end() - 1);
     }
 
-    /** Looks up the last record. Without one, the end stays 0. */
-    void load() {
+    /** Looks up the last record, given the first offset that Kafka has. Without one, the end stays 0. */
+    void load(long first) {
         if (batches() > 0) {
             hasBegun = true;
             loadRecord(producer.storedEnd() - 1);
+            // Copies may follow. The commit vouches for those that a task has compared, or that none can compare.
+            boolean vouches = committed.batches() == batches() || end < first;
+            if (committed.end() > end && vouches && fateOfCommitted() == Fate.PRESENT) {
+                advanceTo(new Stored(committed.seq(), committed.end() - 1));
+            }
             return;
         }
         Fate fate = fateOfCommitted();
@@ -100,6 +105,29 @@ final class Lane implements AutoCloseable {
     /** Reports whether the lane has records, and nothing shows that its producer has stored them. */
     boolean isForeign() {
         return isForeign;
+    }
+
+    boolean isEmpty() {
+        return !hasBegun && !isForeign;
+    }
+
+    StoredOffsets stored() {
+        return stored;
+    }
+
+    /** Takes the foreign records below an offset for its own. */
+    void adoptBefore(long offset) {
+        if (isForeign) {
+            hasBegun = true;
+            stored.read(0, 0, offset, this::advanceTo);
+        }
+    }
+
+    /** Takes a record that another program has copied for that of the next message. */
+    void adopt(Stored record) {
+        send();
+        flush(); // which would otherwise set the last record later
+        advanceTo(record);
     }
 
     /** Reports whether retention or a repair has dropped the last record that was stored. */

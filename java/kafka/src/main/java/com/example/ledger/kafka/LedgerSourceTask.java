@@ -1,6 +1,7 @@
 package com.example.ledger.kafka;
 
 import com.example.ledger.Ledger;
+import com.example.ledger.LedgerException;
 import com.example.ledger.LedgerStream;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -74,7 +75,7 @@ public final class LedgerSourceTask extends SourceTask {
             if (System.nanoTime() - upkeepAt > UPKEEP_INTERVAL) {
                 upkeep();
             }
-            return read();
+            return readOrConfirmSchema();
         } catch (RuntimeException e) {
             stop();
             if (!Failures.passes(e)) {
@@ -137,12 +138,27 @@ public final class LedgerSourceTask extends SourceTask {
         if (messages.isEmpty()) {
             return messages;
         }
-        // A reader keeps its version of the schema, and would leave out a field that these records have.
+        confirmSchema(); // a reader would leave out a field that these records have
+        messages.forEach(message -> returned.put(message.sourcePartition(), message.sourceOffset()));
+        return messages;
+    }
+
+    /** A reader keeps its version of the schema, and fails at a value that only a wider field holds. */
+    private List<SourceRecord> readOrConfirmSchema() {
+        try {
+            return read();
+        } catch (LedgerException e) {
+            if (!Failures.passes(e)) {
+                confirmSchema();
+            }
+            throw e;
+        }
+    }
+
+    private void confirmSchema() {
         if (!ledger.open(settings.stream).schema().equals(stream.schema())) {
             throw new RetriableException("its schema has changed");
         }
-        messages.forEach(message -> returned.put(message.sourcePartition(), message.sourceOffset()));
-        return messages;
     }
 
     private Tail nextTail() {

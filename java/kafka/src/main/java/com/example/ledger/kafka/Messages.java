@@ -3,6 +3,7 @@ package com.example.ledger.kafka;
 import com.example.ledger.Batch;
 import com.example.ledger.Field;
 import com.example.ledger.Schema;
+import com.example.ledger.SchemaChanges;
 import java.time.OffsetDateTime;
 import java.time.format.DateTimeParseException;
 import java.util.ArrayList;
@@ -29,11 +30,17 @@ final class Messages {
     private record Input(Field field, String name, boolean optional) {}
 
     private final SinkSettings settings;
+    private final EarlierVersions earlier;
     private final String unit;
     private final List<Input> inputs = new ArrayList<>();
     private final Set<String> names;
 
     Messages(SinkSettings settings, Schema schema) {
+        this(settings, schema, SchemaChanges.NONE);
+    }
+
+    Messages(SinkSettings settings, Schema schema, SchemaChanges changes) {
+        earlier = new EarlierVersions(settings, schema, changes);
         this.settings = settings;
         unit = Structs.unitOf(schema);
         for (Field field : settings.filledFields(schema)) {
@@ -47,7 +54,7 @@ final class Messages {
      * whether it has left out a field only because the schema lacks it.
      */
     boolean convert(Object message, Batch batch) {
-        Map<?, ?> members = membersOf(message);
+        Map<?, ?> members = earlier.update(membersOf(message));
         batch.clear().add(0);
         int used = 0;
         for (Input input : inputs) {

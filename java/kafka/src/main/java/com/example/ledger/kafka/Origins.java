@@ -34,8 +34,4 @@ record Origins(long base) {
     long offsetOf(long value) {
         return value - base - 1;
     }
-
-    long last() {
-        return valueOf(OFFSET_MAX);
-    }
 }

@@ -9,6 +9,7 @@ import com.example.ledger.Scan;
 import com.example.ledger.StreamReader;
 import java.util.Optional;
 import java.util.function.Consumer;
+import java.util.function.ObjIntConsumer;
 
 /**
  * Reads the offsets of one Kafka partition from one Ledger partition. It looks at no other field, so a lost dictionary
@@ -55,22 +56,35 @@ record StoredOffsets(LedgerStream<?> member, Field field, Origins origins) {
 
     /** Passes on the records of a range whose offsets are not below one. */
     void read(Scan range, long least, Consumer<Stored> found) {
-        try (StreamReader<?> reader = member.scan(notBelow(range, least))) {
+        each(notBelow(range, least), (batch, record) -> found.accept(storedIn(batch, record)));
+    }
+
+    /** Passes on the records from a sequence number on whose offsets are from least up to end. */
+    void read(long seq, long least, long end, Consumer<Stored> found) {
+        each(between(Scan.all().from(seq), least, end), (batch, record) -> found.accept(storedIn(batch, record)));
+    }
+
+    void each(Scan scan, ObjIntConsumer<Batch> found) {
+        try (StreamReader<?> reader = member.scan(scan)) {
             for (Batch read = next(reader); read != null; read = next(reader)) {
                 for (int i = 0; i < read.size(); i++) {
-                    found.accept(storedIn(read, i));
+                    found.accept(read, i);
                 }
             }
         }
     }
 
-    private Stored storedIn(Batch batch, int record) {
+    Stored storedIn(Batch batch, int record) {
         return new Stored(batch.seq(record), origins.offsetOf(batch.getLong(record, field)));
     }
 
     private Scan notBelow(Scan range, long least) {
+        return between(range, least, Origins.OFFSET_MAX + 1);
+    }
+
+    Scan between(Scan range, long least, long end) {
         String condition = field.name() + " > ? && " + field.name() + " <= ?";
-        return range.where(condition, origins.valueOf(least - 1), origins.last()).ignoreAmendments();
+        return range.where(condition, origins.valueOf(least - 1), origins.valueOf(end - 1)).ignoreAmendments();
     }
 
     private static Batch next(StreamReader<?> reader) {

@@ -173,7 +173,9 @@ class SinkResumptionTest extends WithSink {
     void largestCheckpointFitsACommit() {
         Checkpoint.Mark mark = new Checkpoint.Mark(1L << 40, Origins.OFFSET_MAX, 1L << 46);
         List<Checkpoint.Mark> marks = Collections.nCopies(Checkpoint.LANES_MAX, mark);
-        Checkpoint largest = new Checkpoint("s".repeat(300), Origins.NUMBER_MAX, mark.end(), mark.end(), marks);
+        Skips skips = new Skips(List.of(new Skips.Range(mark.end() - 1, mark.end())));
+        Checkpoint largest =
+                new Checkpoint("s".repeat(300), Origins.NUMBER_MAX, mark.end(), mark.end(), marks, skips);
         assertTrue(largest.toCommit().metadata().length() <= 4096);
         assertEquals(Optional.of(largest), Checkpoint.parse(largest.toCommit(), largest.subject()));
     }
