@@ -38,8 +38,8 @@ func (x *execution) noteFillOrder(o query.FillOrder) {
 			units.Plural(uint64(o.Reordered), "position"))
 	}
 	if o.Reversed > 0 {
-		x.note("in %s, fills with equal times count in reverse, because they seem to be stored newest first",
-			units.Plural(uint64(o.Reversed), "position"))
+		x.note("in %s, fills with equal times count in reverse, because they seem to be stored newest first; "+
+			"--order seq takes them as stored", units.Plural(uint64(o.Reversed), "position"))
 	}
 	if o.Tolerated > 0 {
 		x.note("the fills of %s are up to a minute out of time order, and count as stored; --order time sorts them",

@@ -392,7 +392,7 @@ func (r *positionsRun) review(ctx context.Context, list iter.Seq[query.Position]
 	if !r.rolled {
 		r.noteFlatStart(ctx, names)
 	}
-	r.noteMissingFees(list)
+	r.noteMissingFees(ctx, list)
 	r.noteSidelessFills(ctx)
 	r.noteMixedPrices(names, list)
 	r.noteUnpriced(ctx, "px", unpricedAsZero)

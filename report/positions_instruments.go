@@ -128,25 +128,6 @@ func (x *execution) noteMixedPrices(names accountNames, list iter.Seq[query.Posi
 	}
 }
 
-// noteMissingFees warns of the fees that FIX reports have stated, and that no fill has.
-func (r *positionsRun) noteMissingFees(list iter.Seq[query.Position]) {
-	if !r.args.has("fees") || !r.holdsExecutions() {
-		return
-	}
-	if r.lostFee != nil {
-		r.note("the fee of record %d is left out, because its multileg trade has no fills; import them", *r.lostFee)
-	}
-	seen := map[string]bool{}
-	for p := range list {
-		symbol := r.names.symbol(p)
-		entry := "(fix) unconverted|" + escapeEntry.Replace(symbol) + "|" + dayText(r.end.Day)
-		if _, found := r.names.Number("session", entry); found && !seen[symbol] {
-			seen[symbol] = true
-			r.note("the fees of %.60q lack some that the import could not convert; book those separately", symbol)
-		}
-	}
-}
-
 // hasSecondCurrency reports whether any symbol has one. There are usually far fewer symbols than positions.
 func (n accountNames) hasSecondCurrency() bool {
 	for code := range uint64(n.Len("sym")) {

@@ -175,7 +175,8 @@ func (x *execution) noteFees(ctx context.Context, names accountNames) {
 		return
 	}
 	if _, _, found := x.findLast(ctx, query.And(fills, query.Lt(field, 0)), field); found {
-		x.note("no fee in %s is positive; negative ones count as rebates, and raise the net profit", field)
+		x.note("no fee in %s is positive; negative ones count as rebates, and raise the net profit; "+
+			"if they are charges, give --fees=-%[1]s", field)
 	}
 }
 

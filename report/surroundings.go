@@ -19,7 +19,8 @@ type memberSource interface {
 // An importedSource is a Source that remembers its imports.
 type importedSource interface {
 	// FileEnds returns the sequence number after each file that was imported into a partition of the view.
-	FileEnds(ctx context.Context, partition int) ([]stream.Seq, error)
+	// Those before known may be forgotten.
+	FileEnds(ctx context.Context, partition int) (ends []stream.Seq, known stream.Seq, _ error)
 }
 
 // surroundings belong to one stream of a query. Both may be nil.
@@ -83,11 +84,34 @@ func (x *execution) useFileEnds(ctx context.Context, q *query.Query) {
 		if ends, known := x.fileEnds[partition]; known {
 			return ends
 		}
-		ends, err := source.FileEnds(ctx, partition)
+		ends, known, err := source.FileEnds(ctx, partition)
 		x.fileEnds[partition] = ends
 		if err != nil {
 			x.note("the order of fills with equal times is judged without the history of imports: %v", err)
 		}
+		if known > 0 {
+			x.noteForgottenFiles(ctx, x.view.Snapshots[partition], known)
+		}
 		return ends
 	})
+}
+
+// noteForgottenFiles warns of fills before known that share a date without a time. Only their file shows their order.
+func (x *execution) noteForgottenFiles(ctx context.Context, snap *stream.Snapshot, known stream.Seq) {
+	zoneStep := 15 * 60 * x.schema.Unit().PerSecond() // midnight in any time zone is a multiple
+	previous := int64(-1)
+	q := query.From(snap).Where(query.And(x.holds, query.Lt("seq", known)))
+	for rows, err := range q.OnMissing(func(*stream.DroppedError) {}).Rows(ctx, "ts") {
+		if err != nil { // the query reports it, if it needs those records
+			return
+		}
+		for i, ts := range rows.Bits(0) {
+			if ts == previous && ts%zoneStep == 0 {
+				x.note("the ends of the oldest imported files are forgotten, so fills with only a date, such as record %d, "+
+					"may count in reverse; unless --opening includes them, give one that does", rows.Seq(i))
+				return
+			}
+			previous = ts
+		}
+	}
 }

@@ -80,14 +80,18 @@ func producerEnds(ctx context.Context, p Part) (ends []stream.Seq, _ error) {
 }
 
 // FileEnds returns the sequence number after each file that was imported into a partition of the source's views.
-func (s Source) FileEnds(ctx context.Context, index int) ([]stream.Seq, error) {
+// Those before known may be forgotten.
+func (s Source) FileEnds(ctx context.Context, index int) (ends []stream.Seq, known stream.Seq, _ error) {
 	ends, err := with(ctx, s.log(index), NeedRead, func(p Part) ([]stream.Seq, error) { return producerEnds(ctx, p) })
 	if err != nil {
-		return nil, err
+		return nil, 0, err
+	}
+	if len(ends) >= producer.ProducersMax {
+		known = slices.Min(ends)
 	}
 	content, err := s.log(index).Imports(ctx)
 	if err != nil || len(content) == 0 {
-		return ends, err
+		return ends, known, err
 	}
 	var file struct {
 		Version int               `json:"version"`
@@ -95,12 +99,12 @@ func (s Source) FileEnds(ctx context.Context, index int) ([]stream.Seq, error) {
 		Imports []metafile.Import `json:"imports"`
 	}
 	if err := metafile.DecodeSidecar(metafile.ImportsFile, content, &file); err != nil {
-		return nil, err
+		return nil, 0, err
 	}
 	for _, imported := range file.Imports {
 		if imported.Done == imported.Records {
 			ends = append(ends, stream.Seq(imported.Next))
 		}
 	}
-	return ends, nil
+	return ends, known, nil
 }

@@ -46,7 +46,8 @@ func (p *Mapper) complete(m *Message) {
 	}
 	if whole {
 		m.slots[lastQty], m.slots[cumQty] = m.slots[orderQty], m.slots[orderQty]
-		p.Doubts.add("filled orders without a LastQty or CumQty", "their OrderQty (38) counts as the fill")
+		p.Doubts.add("filled orders without a LastQty or CumQty",
+			"their OrderQty (38) counts as the fill, so check that each was filled at once")
 	}
 	if isZero(m.value(lastPx)) && m.has(avgPx) && isOnlyFill(m) && !m.has(multiLegReportingType) {
 		if !m.has(lastPx) && isZero(m.value(avgPx)) {

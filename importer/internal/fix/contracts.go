@@ -201,7 +201,7 @@ func (p *Mapper) nameContract(own string, m *Message) (string, error) {
 			name = fitting[0]
 		} else if len(fitting) > 1 && !slices.Contains(fitting, own) {
 			p.Doubts.add("symbols that fit several contracts", fmt.Sprintf("%q is kept apart from %q and %q, "+
-				"because it lacks the tags that tell them apart", own, fitting[0], fitting[1]))
+				"because it lacks the tags that tell them apart; ask the sender which it is", own, fitting[0], fitting[1]))
 		}
 		if len(entryOf(contractEntry, root, text, name)) > entryMax {
 			return own, nil

@@ -61,16 +61,17 @@ func (d *Doubts) addFor(subject, about, detail string) {
 // see takes note of a report that gives a record.
 func (d *Doubts) see(m *Message, r *Report) {
 	if r.Unclear {
-		d.add("reports that have a LastQty but not the ExecType of a trade", "they are stored as memos")
+		d.add("reports that have a LastQty but not the ExecType of a trade",
+			"they are stored as memos; if they are trades, book them separately")
 	}
 	if m.unusual && hasFactor(m) && !isZero(m.value(lastQty)) {
 		d.add("fills with a Factor (228)", "their cost lacks it; multiply the price_factor in --instruments by it")
 	}
 	if r.Emptied {
-		d.add("corrections with a LastQty of 0", "they are stored as busts")
+		d.add("corrections with a LastQty of 0", "they are stored as busts, so check that their trades are void")
 	}
 	if r.Flags&fixrecord.Capture != 0 && m.char(execType) == 'F' && !m.has(side) {
-		d.add("trade capture reports without a side", "they are stored, and change no position")
+		d.add("trade capture reports without a side", "they change no position, so book them separately")
 	}
 }
 

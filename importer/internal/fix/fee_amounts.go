@@ -100,7 +100,11 @@ func (p *Mapper) amountOf(fee statedFee, f *boundFee, m *Message, part portion) 
 
 // unitsOf returns what a rate is multiplied by.
 func unitsOf(basis feeBasis, m *Message) (*big.Rat, error) {
-	quantity := cmp.Or(numberOf(m.value(lastQty)), new(big.Rat))
+	qty, px := lastQty, lastPx
+	if endsOrder(m) {
+		qty, px = cumQty, avgPx
+	}
+	quantity := cmp.Or(numberOf(m.value(qty)), new(big.Rat))
 	switch {
 	case basis == unknownBasis:
 		return nil, unconvertible("has a CommType (13) or MiscFeeBasis (891) that gives no amount")
@@ -109,7 +113,7 @@ func unitsOf(basis feeBasis, m *Message) (*big.Rat, error) {
 	case basis == perUnit, basis == perContract:
 		return quantity, nil
 	}
-	value := valueOf(m, quantity)
+	value := valueOf(m, quantity, numberOf(m.value(px)))
 	if value == nil {
 		return nil, unconvertible("is a percentage, and neither GrossTradeAmt (381) nor the price gives the trade's value")
 	}
@@ -119,9 +123,12 @@ func unitsOf(basis feeBasis, m *Message) (*big.Rat, error) {
 	return value.Abs(value), nil
 }
 
-// valueOf returns what a fill is worth, or nil.
-func valueOf(m *Message, quantity *big.Rat) *big.Rat {
-	value, multiplier := numberOf(m.value(lastPx)), numberOf([]byte(worthOf(m, m.price).multiplier))
+// endsOrder holds for a report that is calculated, done for the day, canceled or expired. Its fee covers all fills.
+func endsOrder(m *Message) bool { return strings.IndexByte("B34C", m.char(execType)) >= 0 }
+
+// valueOf returns what a quantity is worth at a price, or nil. It overwrites px.
+func valueOf(m *Message, quantity, px *big.Rat) *big.Rat {
+	value, multiplier := px, numberOf([]byte(worthOf(m, m.price).multiplier))
 	kind := string(m.value(securityType))
 	isContract := kind == "FUT" || kind == "OPT" || kind == "OOF" || m.has(maturityMonthYear) || m.has(strikePrice) ||
 		namesContract(m.value(symbol), false)

@@ -200,7 +200,7 @@ func (p *Mapper) putFee(rec []byte, f *boundFee, m *Message, r *Report) error {
 
 // leaveOutFee names a fee that does not count. The stream remembers its symbol and day, so that positions can warn too.
 func (p *Mapper) leaveOutFee(rec []byte, m *Message, r *Report, reason string) error {
-	isTrade := r.Kind == shapes.Execute || r.Leg || r.Summary
+	isTrade := r.Kind == shapes.Execute || r.Leg || r.Summary || m.char(execType) == 'B'
 	if !isTrade || r.TradeFlags&shapes.FlagBust != 0 {
 		return nil
 	}

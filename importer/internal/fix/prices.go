@@ -109,7 +109,8 @@ func (p *Mapper) convertPrice(m *Message) priceForm {
 		return percentPrice
 	case !chosen && !isZero(m.value(lastQty)):
 		p.Doubts.add("fills whose PriceType (423) is not per unit",
-			"their price times their quantity is not their cost")
+			"their price times their quantity is not their cost; if another tag has a price per unit, use a new "+
+				`stream and a rule such as "map px=TAG"`)
 	}
 	return otherPrice
 }

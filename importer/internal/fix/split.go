@@ -85,7 +85,7 @@ func (p *Mapper) unwrap(outer *Message) (unread bool) {
 		case errors.Is(err, io.EOF) && count > 0:
 			return unread
 		case errors.Is(err, io.EOF):
-			p.Doubts.add("wrapped messages (35=n) without a FIX message", "they are not read, and may hold trades")
+			p.Doubts.add("wrapped messages (35=n) without a FIX message", "they are not read; check them for trades")
 			return true
 		case err != nil:
 			p.refuse(outer, outer.wrong(xmlData, err))
@@ -176,7 +176,8 @@ func (p *Mapper) splitLegs(m *Message, isTrade bool) ([]*Message, error) {
 	}
 	if direction, _ := sideOf(m); direction == shapes.Sell {
 		p.Doubts.add("sales of a multileg instrument that have their legs in one report",
-			"each LegSide (624) counts as it is written, unless the buyer's side of the report counts too")
+			"each LegSide (624) counts as it is written, unless the buyer's side of the report counts too; "+
+				"check the signs of those positions")
 	}
 	for _, leg := range legs {
 		leg.put(multiLegReportingType, "2")

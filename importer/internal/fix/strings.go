@@ -154,7 +154,7 @@ func (p *Mapper) nameInstrument(name string, hasTraits bool, m *Message, day Day
 		return name, nil
 	case n.ambiguous && r.Kind == shapes.Execute && r.Flags&amendmentFlags == 0:
 		p.Doubts.add("symbols of fills that fit several instruments",
-			fmt.Sprintf("%q is booked to the first, because it lacks the tags that tell them apart", name))
+			fmt.Sprintf("%q is booked to the first, because no tag tells them apart; ask the sender which it is", name))
 	case n.suffix != "":
 		p.Doubts.add("symbols that stand for several instruments", fmt.Sprintf("%q is kept apart from %q; "+
 			"if they are the same, use a new stream and %s", name+" "+n.suffix, name, advice("", "ignore "+tags)))

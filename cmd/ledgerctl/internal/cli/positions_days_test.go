@@ -167,6 +167,35 @@ func TestFIXFeesAreMoney(t *testing.T) {
 	}
 }
 
+func TestFeeOfAnOrderEventIsNamed(t *testing.T) {
+	const fill, event = "150=F|17=E|32=10|31=2|55=X", "17=C|14=10|6=2|55=X|150="
+	for _, c := range []struct {
+		first, second string
+		named         bool
+	}{
+		{fill, event + "B|12=3", true},
+		{fill, event + "3|12=0.1|13=1", true},
+		{fill, event + "4|12=0.1|13=2", true},
+		{fill, event + "B|12=3|15=USD|479=EUR", true},
+		{fill + "|12=3", event + "B|12=3|136=1|137=1", true},
+		{fill + "|12=3", event + "B|12=3", false},
+		{fill + "|12=0.1|13=1", event + "B|12=0.1|13=1", false},
+		{fill, fill + "|49=W|12=3", false},
+		{"150=0|17=N|55=X|12=3", "150=4|17=C|55=X|12=3", false},
+	} {
+		for _, flags := range []string{"", "--partitions 2 --key sym"} {
+			newExecutions(t, flags)
+			importReports(t, "--map fee=12+137", c.first)
+			importReports(t, "", c.second)
+			for _, period := range []string{"", "--day 2026-10-12"} {
+				if _, notes := succeeds(t, "positions s --fees fee "+period); strings.Contains(notes, "separately") != c.named {
+					t.Errorf("%v %s %s: notes %q", c, flags, period, notes)
+				}
+			}
+		}
+	}
+}
+
 func TestFIXFeesAreAddedLater(t *testing.T) {
 	newExecutions(t, "")
 	succeeds(t, "alter s --add tax:i64:4")
