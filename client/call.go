@@ -59,6 +59,9 @@ func (l *link) invoke(ctx context.Context, request wirecall.Request, f itemFunc)
 
 func (l *link) invokeOnce(ctx context.Context, request wirecall.Request, f itemFunc) error {
 	request.IDFields = l.welcome.IDFields && request.Op == wirecall.OpOpen.Name
+	if !l.welcome.AllowUnknown {
+		request = withoutAllowUnknown(request)
+	}
 	text, err := json.Marshal(request)
 	switch {
 	case err != nil:

@@ -28,6 +28,9 @@ func (s source) fetch(ctx context.Context, r store.ScanRequest, emit stepFunc) e
 func (s source) scanHere(ctx context.Context, r store.ScanRequest, emit stepFunc) error {
 	f := &localFilter{source: s, Condition: report.Condition{
 		Where: r.Where, Since: r.Since, Until: r.Until, AllowUnknown: r.Follow}}
+	if r.AllowUnknown && !r.Follow {
+		f.onUnknown = r.OnEvent
+	}
 	if err := f.bind(ctx); err != nil {
 		return err
 	}
@@ -43,8 +46,9 @@ func (s source) scanHere(ctx context.Context, r store.ScanRequest, emit stepFunc
 
 type localFilter struct {
 	report.Condition
-	source source
-	filter *query.Filter
+	source    source
+	filter    *query.Filter
+	onUnknown func(report.Event)
 	// outdated reports whether a string of the condition has entered the dictionary. It is nil if none is missing.
 	outdated func(context.Context) (bool, error)
 	// bound is the cursor of the first records that the filter was bound for.
@@ -70,7 +74,7 @@ func (f *localFilter) bind(ctx context.Context) (err error) {
 	}
 	if err == nil && needed {
 		reports := report.Internal(access.Key{})
-		f.filter, f.outdated, err = reports.Bind(ctx, f.Condition, f.source.d.schema, f.source.Dictionary)
+		f.filter, f.outdated, err = reports.Bind(ctx, f.Condition, f.source.d.schema, f.source.Dictionary, f.onUnknown)
 	}
 	return err
 }

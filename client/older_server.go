@@ -1,14 +1,17 @@
 package client
 
 import (
+	"cmp"
+	"errors"
 	"fmt"
 	"maps"
 	"strings"
 
 	"example.com/ledger/internal/remote/wirecall"
+	"example.com/ledger/report"
 )
 
-// A server refuses every option that it does not know. Its message is all that tells which one that was.
+// A server refuses every option that it does not know. Before release 7, only its message tells so.
 
 // withoutIgnore returns a request without --amendments ignore, if that is what the server has refused. Such a server
 // reads the records of these requests as they are stored.
@@ -31,10 +34,28 @@ func withoutIgnore(r wirecall.Request, refusal error) (_ wirecall.Request, ok bo
 func adviseUpgrade(r wirecall.Request, refusal error) error {
 	text, opening := refusal.Error(), strings.TrimSpace(r.Query.Args["opening"])
 	switch {
-	case strings.Contains(text, " has no parameter "), strings.Contains(text, "there is no query "):
+	case r.Op == wirecall.OpQuery && errors.Is(refusal, report.ErrUnknownOption),
+		strings.Contains(text, " has no parameter "), strings.Contains(text, "there is no query "):
 		return fmt.Errorf("%w on this server: upgrade the server", refusal)
 	case strings.Contains(text, "is not a file of positions: ") && !strings.HasPrefix(opening, "{"):
 		return fmt.Errorf("%w; this server takes no CSV there: upgrade the server", refusal)
 	}
 	return refusal
+}
+
+// withoutAllowUnknown returns a request for a server on which an unknown string is always an error.
+func withoutAllowUnknown(r wirecall.Request) wirecall.Request {
+	r.Scan.AllowUnknown = false
+	r.Query.Args = maps.Clone(r.Query.Args)
+	delete(r.Query.Args, report.AllowUnknown)
+	return r
+}
+
+// withKind completes the note of a scan on a server that sends no kinds. Such a server has only these two.
+func withKind(e report.Event) report.Event {
+	if e.Kind == "" && strings.HasPrefix(e.Note, "compaction has removed expired tombstones") {
+		e.Kind = report.NoteTombstones
+	}
+	e.Kind = cmp.Or(e.Kind, report.NoteAmendments)
+	return e
 }

@@ -75,7 +75,9 @@ func (s source) scanOnServer(ctx context.Context, r *store.ScanRequest, emit ste
 				pinAmendments(r, step.Cursor)
 			case wirecall.KindEvent:
 				var e report.Event
-				if err = item.JSON(&e); err == nil && r.OnNote != nil {
+				if err = item.JSON(&e); err == nil && r.OnEvent != nil {
+					r.OnEvent(withKind(e))
+				} else if err == nil && r.OnNote != nil {
 					r.OnNote(e.Note)
 				}
 				return err

@@ -60,8 +60,18 @@ func lookupAny(s *schema.Schema, name string, pos int) (column, error) {
 }
 
 func noField(s *schema.Schema, name string, pos int) error {
-	return badAt(pos, "there is no field %s; there are %s", quote(name), fieldNames(s))
+	return noFieldError{badAt(pos, "there is no field %s; there are %s", quote(name), fieldNames(s)), name}
 }
+
+type noFieldError struct {
+	error
+	name string
+}
+
+func (e noFieldError) Unwrap() error { return e.error }
+
+// MissingField lets package report find the parameter that has named the field.
+func (e noFieldError) MissingField() string { return e.name }
 
 // head describes c as a column of results.
 func (c column) head() Column {

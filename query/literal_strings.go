@@ -1,6 +1,7 @@
 package query
 
 import (
+	"math"
 	"strconv"
 	"strings"
 
@@ -25,8 +26,14 @@ func (c *comparand) stringLiteral(f scopedField, t token) (literal, error) {
 			return l, nil
 		}
 	}
+	if e, ok := f.texts.(excusing); ok && e.Excuses(f.name, t.text) {
+		return literal{mag: math.MaxUint64, pos: t.pos}, c.checkUnordered(t.pos)
+	}
 	return l, badAt(t.pos, "%s has no string %v", c.name, t)
 }
+
+// excusing is implemented by the Texts of package report, which may let an unknown string match no record.
+type excusing interface{ Excuses(field, text string) bool }
 
 // storedStrings is implemented by the Texts of package report, which may fail to load and may accept
 // unknown strings. With other Texts an unquoted number is always a code, as Pred.String writes it.

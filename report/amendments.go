@@ -80,8 +80,12 @@ func (l *amendmentLog) note(ctx context.Context, q *query.Query) {
 // noteCounts reports and resets the counts.
 func (l *amendmentLog) noteCounts() {
 	note := func(c *amendmentCount, what string) {
+		kind := NoteAmendments
+		if c == &l.applied {
+			kind = NoteSummary
+		}
 		if c.n > 0 {
-			l.x.note("busts and corrections: %d %s (see record %d, trade %s)",
+			l.x.noteAs(kind, "busts and corrections: %d %s (see record %d, trade %s)",
 				c.n, what, c.example.Seq, cmp.Or(c.example.ID, strconv.FormatUint(c.example.Trade, 10)))
 		}
 		c.n = 0
@@ -108,8 +112,9 @@ func (l *amendmentLog) noteUnapplied(ctx context.Context, snap *stream.Snapshot,
 	// An error here concerns values that the result does not depend on.
 	found, _ := q.HasAmendments(ctx)
 	if found {
-		l.x.note("records with the flag of a bust (512) or a correction (256) count as stored, because the stream " +
-			"lacks flags:u32 or trade:u64; --amendments apply accepts other types, and ignore hides this note")
+		l.x.noteAs(NoteAmendments,
+			"records with the flag of a bust (512) or a correction (256) count as stored, because the stream "+
+				"lacks flags:u32 or trade:u64; --amendments apply accepts other types, and ignore hides this note")
 	}
 	return found
 }
@@ -154,7 +159,8 @@ func (x *execution) noteStored(ctx context.Context, name string, snap *stream.Sn
 	}
 	// An error here concerns values that the result does not depend on.
 	if found, _ := q.HasAmendments(ctx); found {
-		x.note("%s has busts or corrections, and %s; --amendments apply applies them", name, effect)
+		x.noteAs(NoteAmendments,
+			"%s has busts or corrections, and %s; --amendments apply applies them", name, effect)
 	}
 }
 

@@ -106,7 +106,9 @@ func (x *execution) bindAsOf(ctx context.Context) error {
 		return fmt.Errorf("%w: %w", ErrDictionary, err)
 	}
 	j := &joined{snapshot: view.Snapshots[0], schema: view.Snapshots[0].Schema(), dictionary: right}
-	holds, err := query.ParseWhereTexts(j.schema, x.args["asof_where"], composing{Dictionary: right})
+	codes := x.codes(ctx, view, nil)
+	codes.d = right
+	holds, err := query.ParseWhereTexts(j.schema, x.args["asof_where"], joinedTexts{right, codes})
 	if err != nil {
 		return inParam("asof-where", err)
 	}
@@ -114,7 +116,8 @@ func (x *execution) bindAsOf(ctx context.Context) error {
 		x.surround(ctx, source, view)
 	}
 	j.Join = query.Join{Name: strings.TrimSuffix(prefix, "="), Right: x.from(view).Where(holds),
-		On: x.args.list("on"), Texts: left, RightTexts: right, Offset: parsed(x.args["asof_offset"], parseShift)}
+		On: x.args.list("on"), Texts: left, RightTexts: joinedTexts{right, codes},
+		Offset: parsed(x.args["asof_offset"], parseShift)}
 	if x.args.has("tolerance") {
 		j.Tolerance = new(parsed(x.args["tolerance"], parseSpan))
 	}

@@ -108,7 +108,7 @@ func book(ctx context.Context, x *execution) (err error) {
 func bookLevels(ctx context.Context, x *execution, o query.BookOptions) error {
 	columns, keys, err := printing.BookColumns(x.schema)
 	if err != nil {
-		return invalid("%v", err)
+		return asInvalid(err)
 	}
 	q, err := x.history(ctx)
 	if err != nil {

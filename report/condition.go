@@ -93,7 +93,7 @@ func (r Request) Resolve(unit schema.Unit) (Request, error) {
 		return r, err
 	}
 	args := Args{}
-	for _, p := range d.Params {
+	for _, p := range d.accepted() {
 		if !r.Args.has(p.Name) {
 			continue
 		}
@@ -121,11 +121,17 @@ func (composer) Composed(text string) string {
 	return composed
 }
 
-// composing is a dictionary that has been loaded, and a composer.
-type composing struct {
+// joinedTexts are the strings of a joined stream, where an unquoted number is always a code.
+type joinedTexts struct {
 	*dictionary.Dictionary
-	composer
+	codes *lazyDictionary
 }
+
+// Composed returns text in NFC.
+func (t joinedTexts) Composed(text string) string { return t.codes.Composed(text) }
+
+// Excuses is as for the stream's own strings.
+func (t joinedTexts) Excuses(field, text string) bool { return t.codes.Excuses(field, text) }
 
 type lazyDictionary struct {
 	composer
@@ -136,6 +142,8 @@ type lazyDictionary struct {
 	allowUnknown bool
 	awaited      map[string]*awaitedField // nil unless allowUnknown applied
 	peeked       bool                     // Stored has tried to load d
+	onUnknown    func(Event)              // if not nil, a string that has not traded yet is a note
+	noted        []string                 // the fields that it was called for
 }
 
 // failure returns the error of parsing a parameter, which may be the dictionary's.

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"example.com/ledger/internal/text/wording"
 	"example.com/ledger/query"
 )
 
@@ -13,12 +14,31 @@ import (
 // cause. Raw values and conditions on numbers need no dictionary.
 var ErrDictionary = errors.New("cannot read the dictionary")
 
+// ErrUnknownOption means that a request has an option or a parameter that the release which runs it does not know.
+var ErrUnknownOption = errors.New("unknown option")
+
 // An ArgumentError is a mistake in a request. It wraps query.ErrInvalid.
 type ArgumentError struct {
 	Message string `json:"message"`        // names parameters as flags: "--every"
 	Text    string `json:"text,omitempty"` // the argument, for a syntax error
 	Pos     int    `json:"pos,omitempty"`  // the error's byte offset in Text
+
+	missing string // the field that the stream lacks, if that is the mistake
+	unknown bool
 }
+
+// Params returns the parameters that the message names, as a request spells them.
+func (e *ArgumentError) Params() (names []string) {
+	for _, part := range wording.Parts(e.Message) {
+		if part.Param != "" {
+			names = append(names, part.Param)
+		}
+	}
+	return names
+}
+
+// Is lets errors.Is find ErrUnknownOption.
+func (e *ArgumentError) Is(target error) bool { return e.unknown && target == ErrUnknownOption }
 
 // Error returns the message.
 func (e *ArgumentError) Error() string { return e.Message }
@@ -28,6 +48,11 @@ func (e *ArgumentError) Unwrap() error { return query.ErrInvalid }
 
 func invalid(format string, args ...any) error {
 	return &ArgumentError{Message: fmt.Sprintf(format, args...)}
+}
+
+// asInvalid makes the error of another package a mistake in the request.
+func asInvalid(err error) error {
+	return &ArgumentError{Message: err.Error(), missing: missingField(err)}
 }
 
 // inParam attributes an error to a parameter.

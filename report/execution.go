@@ -50,6 +50,8 @@ type execution struct {
 	holds  query.Pred // the condition, set by selection
 	gaps   []Gap      // all so far
 	events []Event    // not yet written
+
+	unknown []string // the notes so far about strings that a field lacks
 }
 
 // admit takes a scan slot.
@@ -123,7 +125,7 @@ func (x *execution) release() {
 func (x *execution) failure(err error) error {
 	switch {
 	case errors.Is(err, query.ErrInvalid) && !errors.As(err, new(*ArgumentError)):
-		return invalid("%s", bare(err))
+		return &ArgumentError{Message: bare(err), missing: missingField(err)}
 	case x.leave != nil && x.scan.Err() != nil &&
 		(errors.Is(err, x.scan.Err()) || errors.Is(err, context.Cause(x.scan))):
 		return wait.Cause(x.scan, err)
@@ -142,7 +144,7 @@ func (x *execution) bounds() (from, to stream.Seq) {
 
 // scope returns the names that the query's expressions may use.
 func (x *execution) scope(ctx context.Context) (query.Scope, *lazyDictionary) {
-	codes := &lazyDictionary{ctx: ctx, load: x.source.Dictionary}
+	codes := x.codes(ctx, x.view, x.source.Dictionary)
 	if x.names != nil {
 		codes.load = func(context.Context) (*dictionary.Dictionary, error) { return x.names, nil }
 	}
@@ -215,8 +217,10 @@ func (x *execution) gap(g Gap) {
 	x.events = append(x.events, Event{Gap: &g})
 }
 
-func (x *execution) note(format string, args ...any) {
-	x.events = append(x.events, Event{Note: fmt.Sprintf(format, args...)})
+func (x *execution) note(format string, args ...any) { x.noteAs(NoteResult, format, args...) }
+
+func (x *execution) noteAs(kind NoteKind, format string, args ...any) {
+	x.events = append(x.events, Event{Note: fmt.Sprintf(format, args...), Kind: kind})
 }
 
 func (x *execution) writeEvents() error {
@@ -279,7 +283,7 @@ func (x *execution) hasField(name string) bool {
 func (x *execution) columns(names ...[]string) ([]printing.ResultColumn, error) {
 	columns, err := printing.FieldColumns(x.schema, names)
 	if err != nil {
-		return nil, invalid("%v", err)
+		return nil, asInvalid(err)
 	}
 	return columns, nil
 }

@@ -64,7 +64,7 @@ func (x *execution) keys() ([]printing.Column, error) {
 	}
 	keys, err := printing.Columns(x.schema, x.args.list("by"), false)
 	if err != nil {
-		return nil, invalid("%v", err)
+		return nil, asInvalid(err)
 	}
 	return keys, nil
 }

@@ -87,7 +87,8 @@ func latest(ctx context.Context, x *execution) error {
 		return err
 	}
 	o.Fields = p.Fields()
-	if o.Having, _, err = (Condition{Where: x.args["having"]}).Bind(ctx, x.schema, x.source.Dictionary); err != nil {
+	codes := x.codes(ctx, x.view, x.source.Dictionary)
+	if o.Having, _, err = (Condition{Where: x.args["having"]}).filter(x.schema, codes); err != nil {
 		return blame("having", err)
 	}
 	q, err := x.history(ctx)
@@ -130,7 +131,7 @@ func (x *execution) recordPrinter(ctx context.Context) (*printing.Records, error
 	p, err := printing.NewRecords(x.schema, printing.RecordOptions{Columns: x.args.fieldNames("columns"),
 		Nulls: x.args.list("null"), Raw: x.args.flag("raw"), Partitioned: x.view.Partitioned})
 	if err != nil {
-		return nil, invalid("%v", err)
+		return nil, asInvalid(err)
 	}
 	if err := p.LoadDictionary(ctx, x.source.Dictionary); err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrDictionary, err)

@@ -140,7 +140,7 @@ func (x *execution) noteVenues(events []query.Event) {
 func lifecycle(ctx context.Context, x *execution) error {
 	columns, err := printing.EventColumns(x.schema)
 	if err != nil {
-		return invalid("%v", err)
+		return asInvalid(err)
 	}
 	if err := x.checkStandardCodes(ctx, "kind"); err != nil {
 		x.note("executions are not recognized: %s", bare(err))

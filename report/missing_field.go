@@ -3,16 +3,14 @@ package report
 import (
 	"cmp"
 	"errors"
-	"fmt"
 	"strings"
-
-	"example.com/ledger/query"
 )
 
 // nameFieldFlag adds to an error about a missing field the flag that selected the field. Packages query and printing
 // find such errors, and know no flags. An error that already names a flag is returned as it is.
 func (x *execution) nameFieldFlag(params []Param, err error) error {
-	if !errors.Is(err, query.ErrInvalid) || strings.Contains(err.Error(), "--") {
+	bad, ok := errors.AsType[*ArgumentError](err)
+	if !ok || bad.missing == "" {
 		return err
 	}
 	for _, p := range params {
@@ -20,7 +18,7 @@ func (x *execution) nameFieldFlag(params []Param, err error) error {
 			continue
 		}
 		for name := range strings.FieldsFuncSeq(x.args[p.Name], func(r rune) bool { return r == ',' || r == '=' }) {
-			if saysMissing(err, strings.TrimSpace(name)) {
+			if strings.TrimSpace(name) == bad.missing {
 				return invalid("--%s: %s", cmp.Or(p.Flag, p.Name), bare(err))
 			}
 		}
@@ -28,7 +26,11 @@ func (x *execution) nameFieldFlag(params []Param, err error) error {
 	return err
 }
 
-func saysMissing(err error, field string) bool {
-	return strings.Contains(err.Error(), fmt.Sprintf("no field %q", field)) ||
-		strings.Contains(err.Error(), fmt.Sprintf("no column %q", field))
+// missingField returns the field whose absence an error of those packages reports, or "".
+func missingField(err error) string {
+	var e interface{ MissingField() string }
+	if errors.As(err, &e) {
+		return e.MissingField()
+	}
+	return ""
 }

@@ -96,8 +96,12 @@ func (x *execution) compared(ctx context.Context, side string, source Source, v 
 	if err := x.checkKindsOf(ctx, source, v.Snapshots[0]); err != nil {
 		return nil, err
 	}
-	holds, unknown, err := c.Bind(ctx, s.schema, source.Dictionary)
-	if s.query, s.unknown = x.from(v).Where(holds), unknown; x.args.flag("partial") {
+	codes := x.codes(ctx, v, source.Dictionary)
+	if c.AllowUnknown { // the other stream may have the string
+		codes.allowUnknown, codes.onUnknown = true, nil
+	}
+	holds, _, err := c.filter(s.schema, codes)
+	if s.query, s.unknown = x.from(v).Where(holds), codes.awaited != nil; x.args.flag("partial") {
 		s.query.OnMissing(x.missing)
 	}
 	return s, err
@@ -166,8 +170,8 @@ func reconcile(ctx context.Context, x *execution) error {
 	}
 	amendments.noteCounts()
 	x.noteExecutionScope(ctx, r, left, right)
-	x.note("%d equal, %d differing, %d missing, %d extra; compared: %s", r.Equal, r.Differing, r.Missing, r.Extra,
-		cmp.Or(strings.Join(leftNames[r.Keys:], ", "), "only the key"))
+	x.noteAs(NoteSummary, "%d equal, %d differing, %d missing, %d extra; compared: %s",
+		r.Equal, r.Differing, r.Missing, r.Extra, cmp.Or(strings.Join(leftNames[r.Keys:], ", "), "only the key"))
 	w := &differenceWriter{result: r, left: left, right: right, w: x.w}
 	err = x.beginRows(w.columns())
 	for i := 0; i < r.Len() && err == nil; i++ {

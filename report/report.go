@@ -8,6 +8,7 @@ package report
 
 import (
 	"context"
+	"fmt"
 	"slices"
 )
 
@@ -65,11 +66,11 @@ func (r Request) Definition() (Definition, error) {
 	}
 	d := all[at]
 	for name := range r.Args {
-		if !slices.ContainsFunc(d.Params, func(p Param) bool { return p.Name == name }) {
-			return d, invalid("%s has no parameter %.40q", d.Name, name)
+		if !slices.ContainsFunc(d.accepted(), func(p Param) bool { return p.Name == name }) {
+			return d, &ArgumentError{Message: fmt.Sprintf("%s has no parameter %.40q", d.Name, name), unknown: true}
 		}
 	}
-	for _, p := range d.Params {
+	for _, p := range d.accepted() {
 		if !r.Args.has(p.Name) {
 			continue
 		}
@@ -98,6 +99,9 @@ func Run(ctx context.Context, source Source, r Request, w Writer, o Options) err
 		if x.args[p.Name] = r.Args[p.Name]; !r.Args.has(p.Name) {
 			x.args[p.Name] = p.Default
 		}
+	}
+	if r.Args.flag(AllowUnknown) {
+		x.args[AllowUnknown] = "true"
 	}
 	x.memory = newBudget(x.args, o)
 	defer x.memory.Reset()

@@ -33,7 +33,7 @@ type Writer interface {
 	Event(e Event) error
 }
 
-// An Event is something that a query reports besides rows. One field is set.
+// An Event is something that a query reports besides rows. One field is set, and with a Note its Kind.
 type Event struct {
 	Gap   *Gap   `json:"gap,omitempty"`
 	Note  string `json:"note,omitempty"`  // a warning for the user
@@ -41,6 +41,28 @@ type Event struct {
 	// Resume is set when a following query has caught up, and output should be flushed. It holds
 	// the arguments of a request that continues after the rows so far.
 	Resume Args `json:"resume,omitempty"`
+
+	Kind NoteKind `json:"kind,omitempty"` // empty from a server before release 7
+}
+
+// A NoteKind says what a note is about, whatever its wording. A later release may add kinds.
+type NoteKind string
+
+// The kinds of notes.
+const (
+	NoteResult        NoteKind = "result"         // a query's result may not be what was meant
+	NoteSummary       NoteKind = "summary"        // counts what a query was asked to do
+	NoteAmendments    NoteKind = "amendments"     // busts or corrections were not applied, or not with certainty
+	NoteTombstones    NoteKind = "tombstones"     // the reader may miss deletions
+	NoteUnknownString NoteKind = "unknown_string" // see AllowUnknown
+)
+
+// Severity returns "info" or "warning".
+func (k NoteKind) Severity() string {
+	if k == NoteSummary {
+		return "info"
+	}
+	return "warning"
 }
 
 // A Gap is a range of dropped records that a result lacks.

@@ -9,8 +9,10 @@ import (
 	"unicode/utf8"
 
 	"example.com/ledger/internal/access"
+	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/remote/evidencecall"
 	"example.com/ledger/internal/remote/wirecall"
+	"example.com/ledger/report"
 	"example.com/ledger/store"
 	"example.com/ledger/stream"
 	"example.com/ledger/wire"
@@ -32,7 +34,11 @@ func (c *conn) call(ctx context.Context, id uint64, r *reading, m *wire.Call, re
 	decoder := json.NewDecoder(bytes.NewReader(m.JSON))
 	decoder.DisallowUnknownFields() // a newer client's option must not be ignored
 	if err := decoder.Decode(&x.Request); err != nil {
-		return nil, fmt.Errorf("%w: the request is malformed or needs a newer server: %w", stream.ErrOption, err)
+		err = fmt.Errorf("%w: the request is malformed or needs a newer server: %w", stream.ErrOption, err)
+		if json.Unmarshal(m.JSON, new(wirecall.Request)) != nil {
+			return nil, err
+		}
+		return x.finish(nil, disk.Sentinel(err.Error(), errors.Join(err, report.ErrUnknownOption)))
 	}
 	if x.Arrow != nil && x.Op != wirecall.OpScan {
 		return nil, fmt.Errorf("%w: arrow applies only to scan, not to %.40q", stream.ErrOption, x.Op)
@@ -126,7 +132,7 @@ func (x *call) onStream(ctx context.Context, s *store.Stream) (any, error) {
 
 func (x *call) onScan(ctx context.Context, s *store.Stream) error {
 	x.Scan.Checkpoints = true
-	x.Scan.OnNote = x.note
+	x.Scan.OnEvent = x.note
 	steps := s.Scan(ctx, x.Scan)
 	if x.Arrow == nil {
 		return x.scan(s, steps)

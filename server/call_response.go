@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"example.com/ledger/internal/remote/wirecall"
+	"example.com/ledger/internal/text/wording"
 	"example.com/ledger/query"
 	"example.com/ledger/report"
 	"example.com/ledger/store"
@@ -35,8 +36,8 @@ type response struct {
 	request uint64
 	flow    *reading
 	items   []byte
-	notes   []string // of a scan, for its next step: an Arrow item may be open meanwhile
-	paging  bool     // holds one of conn.pages
+	notes   []report.Event // of a scan, for its next step: an Arrow item may be open meanwhile
+	paging  bool           // holds one of conn.pages
 
 	holdsText, holdsTables bool // memory of the budgets for requests and for queries
 }
@@ -47,7 +48,19 @@ func (r *response) add(kind wirecall.Kind, value any) (err error) {
 }
 
 // note takes a warning of a scan. Clients that do not expect an event there skip it.
-func (r *response) note(text string) { r.notes = append(r.notes, text) }
+func (r *response) note(e report.Event) { r.notes = append(r.notes, e) }
+
+// addEvent gives a note what clients in other languages need to word and rank it.
+func (r *response) addEvent(e report.Event) error {
+	if e.Note == "" {
+		return r.add(wirecall.KindEvent, e)
+	}
+	return r.add(wirecall.KindEvent, struct {
+		report.Event
+		Severity string         `json:"severity"`
+		Parts    []wording.Part `json:"parts,omitempty"`
+	}{e, e.Kind.Severity(), wording.Parts(e.Note)})
+}
 
 // send writes all items, even beyond the client's credit.
 func (r *response) send() error {
@@ -136,8 +149,8 @@ func (r *response) scan(s *store.Stream, steps iter.Seq2[store.Records, error]) 
 		if records.Cursor == nil {
 			return err
 		}
-		for _, text := range r.notes {
-			if err := r.add(wirecall.KindEvent, report.Event{Note: text}); err != nil {
+		for _, e := range r.notes {
+			if err := r.addEvent(e); err != nil {
 				return err
 			}
 		}
@@ -218,7 +231,7 @@ func (w queryWriter) Write(row *report.Row) error {
 
 // Event implements report.Writer.
 func (w queryWriter) Event(e report.Event) error {
-	if err := w.add(wirecall.KindEvent, e); err != nil || e.Resume == nil {
+	if err := w.addEvent(e); err != nil || e.Resume == nil {
 		return err
 	}
 	return w.flush()

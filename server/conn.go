@@ -144,7 +144,7 @@ func (c *conn) welcome() error {
 		Version: wire.Version, ReadOnly: c.server.registry.ReadOnly(), Moves: true, BodyMax: wire.BodyMax,
 		Pending: uint32(limits.Pending), Server: c.server.id, StreamIDs: true, Calls: true, Versions: true,
 		Horizons: true, Sessions: true, IDFields: true, ConsumerLocks: true, Shared: true, Arrow: true, Unique: true,
-		Groups: true,
+		Groups: true, AllowUnknown: true,
 	})
 	c.granted.Store(appendsBytes - wire.CreditDefault)
 	c.out.Put(0, &wire.Grant{Bytes: appendsBytes - wire.CreditDefault})

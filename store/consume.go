@@ -67,7 +67,7 @@ func (s *Stream) locate(ctx context.Context, start Start) (seq, horizon stream.S
 		span, err := s.firstSpan(ctx, ScanRequest{Resume: *start.cursor, Follow: true})
 		return span.Next.Seq, span.Horizon, err
 	}
-	r := ScanRequest{Since: start.Since, Limit: 1, Checkpoints: true, OnNote: s.noteTombstones}
+	r := ScanRequest{Since: start.Since, Limit: 1, Checkpoints: true, OnEvent: s.noteOnly(report.NoteTombstones)}
 	if start.End {
 		r.Last = new(uint64)
 	}

@@ -8,6 +8,7 @@ import (
 
 	"example.com/ledger/internal/wait"
 	"example.com/ledger/query"
+	"example.com/ledger/report"
 	"example.com/ledger/stream"
 )
 
@@ -49,7 +50,7 @@ func (s *Stream) findRequest(field string, ids []string) (r ScanRequest, _ error
 	if slices.Contains(ids, "") {
 		return r, fmt.Errorf("%w: an empty string is no ID", query.ErrInvalid)
 	}
-	r = ScanRequest{Where: field + " in ?", Params: []any{ids}, OnNote: noNotes}
+	r = ScanRequest{Where: field + " in ?", Params: []any{ids}, OnEvent: s.noteOnly(report.NoteUnknownString)}
 	if _, remote := s.Source().(Executor); !remote {
 		r.Amendments = AmendmentsIgnore // saves the search for a warning; older servers would refuse it
 	}

@@ -1,11 +1,14 @@
 package store
 
 import (
+	"cmp"
 	"iter"
-	"regexp"
+	"reflect"
+	"slices"
 	"strings"
 
 	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/text/wording"
 	"example.com/ledger/report"
 )
 
@@ -13,66 +16,53 @@ import (
 // expect it. A Go program has set a field instead, so a Store replaces the flags just before its caller sees them.
 
 // KeepFlags makes the messages of a Store that is not yet shared name flags, for ledgerctl and for a server's clients.
+// Such a store also leaves it to each request to allow unknown strings.
 func (internalAPI) KeepFlags(s *Store) *Store {
 	s.keepsFlags = true
 	return s
 }
 
-// goNames are the names in Go of the flags of one kind of call. A flag with its value has precedence.
-type goNames map[string]string
+// goNames returns the name in Go of a parameter of one kind of call, or "".
+type goNames func(wording.Part) string
 
-var scanNames = goNames{
-	"amendments apply": "AmendmentsApply", "amendments ignore": "AmendmentsIgnore", "amendments": "Amendments",
-	"follow": "Follow", "reverse": "Reverse", "spin": "Spin", "from": "From", "to": "To", "since": "Since",
-	"until": "Until", "where": "Where", "schema-version": "OpenOptions.Schema of version",
+func scanNames(p wording.Part) string {
+	if p.Param == "schema_version" {
+		return "OpenOptions.Schema of version"
+	}
+	return fieldOf[ScanRequest](p)
 }
 
-var configNames = goNames{
-	"durability": "Durability", "append-time": "AppendTime", "sync-every": "SyncEvery", "max-lag": "Backlog",
-	"journals": "Journals", "layout": "Layout", "max-age": "Retention.MaxAge", "max-write-age": "Retention.MaxWriteAge",
+func configNames(p wording.Part) string {
+	nested := map[string]string{
+		"max_lag": "Backlog", "max_age": "Retention.MaxAge", "max_write_age": "Retention.MaxWriteAge"}
+	return cmp.Or(nested[p.Param], fieldOf[Config](p))
 }
 
-// queryNames is no variable, because that would link every query into a program that runs none.
-func queryNames() goNames {
-	names := goNames{"schema-version": scanNames["schema-version"]}
+func queryNames(p wording.Part) string {
 	for _, d := range report.Definitions() {
-		for _, p := range d.Params {
-			names[p.Name] = `Args["` + p.Name + `"]`
-			if p.Flag != "" {
-				names[p.Flag] = names[p.Name]
-			}
+		if slices.ContainsFunc(d.Params, func(known report.Param) bool { return known.Name == p.Param }) {
+			return p.Spell(`Args["`+p.Param+`"]`, " ")
 		}
 	}
-	return names
+	return scanNames(p)
 }
 
-// flagOrLiteral matches a flag and the word after it. It also matches what must stay as it is: the caller's own text in
-// quotes, and a command to run, up to the end of its clause.
-var flagOrLiteral = regexp.MustCompile(
-	`"(?:[^"\\]|\\.)*"|\bledgerctl [^;,]*|(?:^|[ (])--([a-z][a-z_-]*)( apply\b| ignore\b)?`)
-
-// replace returns a message with the names in Go.
-func (names goNames) replace(message string) string {
-	return flagOrLiteral.ReplaceAllStringFunc(message, func(match string) string {
-		parts := flagOrLiteral.FindStringSubmatch(match)
-		flag, value := parts[1], parts[2]
-		before, _, _ := strings.Cut(match, "--")
-		if name, ok := names[flag+value]; ok {
-			return before + name
-		}
-		if name, ok := names[flag]; ok {
-			return before + name + value
-		}
-		return match
-	})
+// fieldOf returns the field of T for a parameter, or the constant for its value, as in AmendmentsApply.
+func fieldOf[T any](p wording.Part) string {
+	letters := strings.ReplaceAll(p.Param, "_", "")
+	field, ok := reflect.TypeFor[T]().FieldByNameFunc(func(name string) bool { return strings.EqualFold(name, letters) })
+	if !ok || p.Value == "" {
+		return field.Name
+	}
+	return field.Name + strings.ToUpper(p.Value[:1]) + p.Value[1:]
 }
 
 // reword returns a message as the store's caller should read it.
 func (s *Store) reword(message string, names goNames) string {
-	if s.keepsFlags || !strings.Contains(message, "--") {
+	if s.keepsFlags {
 		return message
 	}
-	return names.replace(message)
+	return wording.Rename(message, names)
 }
 
 // reworded is reword for an error, which may be nil. The result wraps it.

@@ -9,6 +9,8 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+
+	"example.com/ledger/internal/text/wording"
 )
 
 func TestFlagsAreReplaced(t *testing.T) {
@@ -19,11 +21,13 @@ func TestFlagsAreReplaced(t *testing.T) {
 		{scanNames, "--amendments apply cannot be combined with --follow", "AmendmentsApply cannot be combined with Follow"},
 		{scanNames, `--where: no field " --to \" --to"; see --to`, `Where: no field " --to \" --to"; see To`},
 		{scanNames, "run ledgerctl repair --from B; then --from", "run ledgerctl repair --from B; then From"},
+		{scanNames, "--where: the stream's sym has no string 'a --to b'", "Where: the stream's sym has no string 'a --to b'"},
+		{scanNames, `' " (--to) --`, `' " (To) --`},
 		{scanNames, "data/a--to --other", "data/a--to --other"},
 		{configNames, "--max-write-age: use --max-age", "Retention.MaxWriteAge: use Retention.MaxAge"},
-		{queryNames(), "--raw-values or --amendments ignore", `Args["raw"] or Args["amendments"] ignore`},
+		{queryNames, "--raw-values or --amendments ignore", `Args["raw"] or Args["amendments"] ignore`},
 	} {
-		if got := c.names.replace(c.message); got != c.want {
+		if got := wording.Rename(c.message, c.names); got != c.want {
 			t.Errorf("%s\n got %s\nwant %s", c.message, got, c.want)
 		}
 	}
@@ -33,12 +37,15 @@ func TestFlagsAreReplaced(t *testing.T) {
 func TestEveryFlagHasAGoName(t *testing.T) {
 	flag, seen := regexp.MustCompile(`(^|\W)--[a-z]+`), 0
 	for pattern, names := range map[string]goNames{
-		"store/[a-pr-z]*.go": scanNames, "store/query*.go": queryNames(), "store/*/*.go": nil,
+		"store/[a-pr-z]*.go": scanNames, "store/query*.go": queryNames, "store/*/*.go": nil,
 		"store/internal/structs/*.go": nil, "client/*.go": scanNames, "server/*.go": configNames,
-		"report/*.go": queryNames(), "query/*.go": queryNames(), "internal/host/*.go": nil, "internal/unique/*.go": nil,
+		"report/*.go": queryNames, "query/*.go": queryNames, "internal/host/*.go": nil, "internal/unique/*.go": nil,
 		"stream/*.go": nil, "partition/*.go": nil, "dictionary/*.go": nil, "schema/*.go": nil, "retention/*.go": nil,
 		"internal/dictfile/*.go": nil, "internal/format/*/*.go": nil, "cluster/evidence*.go": nil, "replay/*.go": nil,
 	} {
+		if names == nil {
+			names = func(wording.Part) string { return "" }
+		}
 		files, err := filepath.Glob(filepath.Join("..", pattern))
 		if err != nil || len(files) == 0 {
 			t.Fatalf("%s: no files: %v", pattern, err)
@@ -52,9 +59,9 @@ func TestEveryFlagHasAGoName(t *testing.T) {
 					continue
 				}
 				seen++
-				left := regexp.MustCompile(`ledgerctl [^;,]*`).ReplaceAllString(names.replace(message), "")
+				left := regexp.MustCompile(`ledgerctl [^;,]*`).ReplaceAllString(wording.Rename(message, names), "")
 				if flag.MatchString(left) {
-					t.Errorf("%s: a Go program would read %q", file, names.replace(message))
+					t.Errorf("%s: a Go program would read %q", file, wording.Rename(message, names))
 				}
 			}
 		}

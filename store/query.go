@@ -28,13 +28,13 @@ func (s *Stream) Query(ctx context.Context, name string, args report.Args) (*rep
 	r, table := report.Request{Name: name, Args: args}, new(report.Table)
 	if r.Follows() {
 		err := &report.ArgumentError{Message: "--follow has no final result: use QueryWith"}
-		return nil, s.store.reworded(err, queryNames())
+		return nil, s.store.reworded(err, queryNames)
 	}
 	if err := s.QueryWith(ctx, r, table, QueryOptions{}); err != nil {
 		return nil, err
 	}
 	for i, note := range table.Notes {
-		table.Notes[i] = s.store.reword(note, queryNames())
+		table.Notes[i] = s.store.reword(note, queryNames)
 	}
 	return table, nil
 }
@@ -87,7 +87,7 @@ func Query[T any](ctx context.Context, s *Stream, name string, args report.Args)
 // QueryWith is Query with the result streamed to w. The errors are those of report.Run.
 func (s *Stream) QueryWith(ctx context.Context, r report.Request, w report.Writer, o QueryOptions) error {
 	if err := s.query(ctx, r, w, o); err != nil {
-		return s.store.reworded(err, queryNames())
+		return s.store.reworded(err, queryNames)
 	}
 	return nil
 }
@@ -96,6 +96,9 @@ func (s *Stream) query(ctx context.Context, r report.Request, w report.Writer, o
 	r, err := r.Resolve(s.Schema().Unit())
 	if err = cmp.Or(s.usable(ctx), err); err != nil {
 		return err
+	}
+	if !s.store.keepsFlags {
+		r.Args[report.AllowUnknown] = cmp.Or(r.Args[report.AllowUnknown], "true")
 	}
 	executor, remote := s.Source().(Executor)
 	given := map[string]*Stream{}

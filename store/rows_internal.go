@@ -46,5 +46,5 @@ func (internalAPI) FindRequest(s *Stream, field string, ids []string) (ScanReque
 
 // ParseNumber reads a decimal number as Typed does.
 func (internalAPI) ParseNumber(text string, f schema.Field) (int64, error) {
-	return structs.ParseNumber(text, f.Kind, f.Scale)
+	return structs.ParseField(text, f)
 }

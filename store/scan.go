@@ -7,11 +7,9 @@ import (
 	"fmt"
 	"iter"
 	"math"
-	"strconv"
 
 	"example.com/ledger/internal/metafile"
 	"example.com/ledger/report"
-	"example.com/ledger/schema"
 	"example.com/ledger/stream"
 )
 
@@ -64,26 +62,10 @@ type ScanRequest struct {
 	AmendmentsTo []stream.Seq `json:"amendments_to,omitempty"`
 	// OnNote receives warnings about the records. If it is nil, the store's OnNote gets each once for a Stream.
 	OnNote func(text string) `json:"-"`
-}
-
-// ScanRequestOf returns the request that the arguments of report.RangeParams describe.
-//
-// Plumbing: for the locations and front ends of this module.
-func ScanRequestOf(args report.Args, unit schema.Unit) (ScanRequest, error) {
-	c, err := args.Condition(unit)
-	r := ScanRequest{Where: c.Where, Since: c.Since, Until: c.Until, Amendments: args["amendments"]}
-	for name, field := range map[string]**stream.Seq{"from": &r.From, "to": &r.To} {
-		if args[name] == "" {
-			continue
-		}
-		seq, err := strconv.ParseUint(args[name], 10, 64)
-		if err != nil {
-			return r, &report.ArgumentError{
-				Message: fmt.Sprintf("--%s: %.40q is not a whole number from 0", name, args[name])}
-		}
-		*field = new(stream.Seq(seq))
-	}
-	return r, err
+	// OnEvent, if not nil, takes the place of OnNote, and receives each note with its kind.
+	OnEvent func(report.Event) `json:"-"`
+	// AllowUnknown makes a string that a field does not have yet match no record, with a note. Stream.Scan sets it.
+	AllowUnknown bool `json:"allow_unknown,omitempty"`
 }
 
 // Scan yields records by sequence number. Partitions are merged by ts, each in its own order. While
@@ -99,8 +81,12 @@ func ScanRequestOf(args report.Args, unit schema.Unit) (ScanRequest, error) {
 // From and Resume continue an earlier read. Since and Last do not, so they skip older tombstones without an error.
 // Since gives a warning if one of those may be of its period.
 func (s *Stream) Scan(ctx context.Context, r ScanRequest) iter.Seq2[Records, error] {
-	if onNote := r.OnNote; onNote != nil && !s.store.keepsFlags {
-		r.OnNote = func(text string) { onNote(s.store.reword(text, scanNames)) }
+	r.AllowUnknown = r.AllowUnknown || !s.store.keepsFlags
+	if receive := r.receiver(); receive != nil {
+		r.OnEvent = func(e report.Event) {
+			e.Note = s.store.reword(e.Note, scanNames)
+			receive(e)
+		}
 	}
 	return s.store.rewordedSteps(s.scanSteps(ctx, r))
 }
@@ -120,9 +106,10 @@ func (s *Stream) scanSteps(ctx context.Context, r ScanRequest) iter.Seq2[Records
 	if err != nil {
 		return func(yield func(Records, error) bool) { yield(Records{}, err) }
 	}
-	if r.OnNote == nil {
-		r.OnNote = s.noteOnce
+	if r.OnEvent = r.receiver(); r.OnEvent == nil {
+		r.OnEvent = s.noteEvent
 	}
+	r.OnNote = func(text string) { r.OnEvent(report.Event{Note: text}) } // for an Executor that knows no kinds
 	if r.applies() && s.member != whole {
 		return s.scanWithinSet(ctx, r)
 	}
@@ -179,6 +166,7 @@ func Scan(ctx context.Context, source report.Source, r ScanRequest, admit report
 			yield(Records{}, err)
 			return
 		}
+		r.OnEvent = r.receiver()
 		s := &scanner{source: source, request: r, admit: admit, yield: yield, left: cmp.Or(r.Limit, math.MaxUint64)}
 		defer s.releaseAmendments()
 		if err := s.run(ctx); err != nil && !errors.Is(err, errStopped) {

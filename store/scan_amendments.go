@@ -92,13 +92,14 @@ type memberSource interface {
 // noteOtherPartitions warns of a partition that was opened by its directory, so that scanWithinSet cannot be used.
 func (s *scanner) noteOtherPartitions(ctx context.Context, v *report.View) {
 	member, ok := s.source.(memberSource)
-	if !ok || v.Partitioned || s.request.OnNote == nil || !canBeAmended(v.Snapshots[0]) {
+	if !ok || v.Partitioned || s.request.OnEvent == nil || !canBeAmended(v.Snapshots[0]) {
 		return
 	}
 	others, err := member.OtherPartitions(ctx)
 	if err != nil {
-		s.request.OnNote("this is one partition, and the busts and corrections in the others are not applied: " +
-			err.Error())
+		s.note(report.NoteAmendments,
+			"this is one partition, and the busts and corrections in the others are not applied: "+
+				err.Error())
 	} else if others != nil {
 		others.Close()
 	}

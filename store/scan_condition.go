@@ -27,7 +27,12 @@ func (s *scanner) bind(ctx context.Context, v *report.View) error {
 	}
 	s.undecided = r.Follow && r.Where != "" && beforeFirstRecord(v)
 	c := report.Condition{Where: r.Where, Since: r.Since, Until: r.Until, AllowUnknown: r.Follow}
-	s.filter, s.outdated, err = report.Internal(access.Key{}).Bind(ctx, c, v.Snapshots[0].Schema(), s.loader())
+	var onUnknown func(report.Event)
+	if r.AllowUnknown && !r.Follow {
+		c.AllowUnknown = !slices.ContainsFunc(v.Snapshots, func(snap *stream.Snapshot) bool { return snap.End() > 0 })
+		onUnknown = func(e report.Event) { s.note(e.Kind, e.Note) }
+	}
+	s.filter, s.outdated, err = report.Internal(access.Key{}).Bind(ctx, c, v.Snapshots[0].Schema(), s.loader(), onUnknown)
 	return err
 }
 

@@ -33,23 +33,49 @@ func (s *Stream) noteOnce(text string) {
 	}
 }
 
-// noteTombstones is noteOnce for a scan that only finds a position.
-func (s *Stream) noteTombstones(text string) {
-	if text == s.store.reword(tombstonesNote, scanNames) {
-		s.noteOnce(text)
+// noteEvent is noteOnce for a scan's note. There is no end of unknown strings, so only the last is remembered.
+func (s *Stream) noteEvent(e report.Event) {
+	if e.Kind == report.NoteUnknownString {
+		if last, ok := s.noted.Swap(e.Kind, e.Note); ok && last != e.Note {
+			s.noted.Delete(last)
+		}
+	}
+	s.noteOnce(e.Note)
+}
+
+// noteOnly returns noteEvent for one kind of note.
+func (s *Stream) noteOnly(kind report.NoteKind) func(report.Event) {
+	return func(e report.Event) {
+		if e.Kind == kind {
+			s.noteEvent(e)
+		}
+	}
+}
+
+// receiver returns the function that takes the scan's notes, or nil.
+func (r ScanRequest) receiver() func(report.Event) {
+	if r.OnEvent != nil || r.OnNote == nil {
+		return r.OnEvent
+	}
+	return func(e report.Event) { r.OnNote(e.Note) }
+}
+
+func (s *scanner) note(kind report.NoteKind, text string) {
+	if s.request.OnEvent != nil {
+		s.request.OnEvent(report.Event{Note: text, Kind: kind})
 	}
 }
 
 // noteRange gives the warnings about the scan's range.
 func (s *scanner) noteRange(ctx context.Context, v *report.View) {
 	r := s.request
-	if r.OnNote == nil {
+	if r.OnEvent == nil {
 		return
 	}
 	if r.Since != nil && len(r.Resume) == 0 && r.From == nil && r.To == nil && !r.Reverse {
 		expired := func(snap *stream.Snapshot) bool { return expiredSince(ctx, snap, *r.Since) }
 		if slices.ContainsFunc(v.Snapshots, expired) {
-			r.OnNote(tombstonesNote)
+			s.note(report.NoteTombstones, tombstonesNote)
 		}
 	}
 	if r.Amendments != "" || !canBeAmended(v.Snapshots[0]) {
@@ -61,7 +87,7 @@ func (s *scanner) noteRange(ctx context.Context, v *report.View) {
 	}
 	for i, span := range s.cursor {
 		if queries.MayBeAmended(ctx, s.filter, v.Snapshots[i], span.Next.Seq, span.End) {
-			r.OnNote(storedNote)
+			s.note(report.NoteAmendments, storedNote)
 			return
 		}
 	}
@@ -100,7 +126,7 @@ func (s *scanner) noteFollowed(r Records) {
 		return nil
 	})
 	if !s.watchesFlags {
-		s.request.OnNote(followedNote)
+		s.note(report.NoteAmendments, followedNote)
 	}
 }
 
@@ -108,9 +134,9 @@ func (s *scanner) noteFollowed(r Records) {
 func (s *scanner) noteDoubtful() func(query.Amendment) {
 	given := map[string]bool{}
 	note := func(what string, a query.Amendment) {
-		if s.request.OnNote != nil && a.Selected && !given[what] {
+		if a.Selected && !given[what] {
 			given[what] = true
-			s.request.OnNote(fmt.Sprintf("a bust or correction %s (see record %d)", what, a.Seq))
+			s.note(report.NoteAmendments, fmt.Sprintf("a bust or correction %s (see record %d)", what, a.Seq))
 		}
 	}
 	return func(a query.Amendment) {

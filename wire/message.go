@@ -73,6 +73,7 @@ func (m *Hello) decode(b []byte) error {
 //	                      1024: a scan may ask for Arrow batches
 //	                      2048: the server accepts Unique
 //	                      4096: the server accepts AppendGroup
+//	                      8192: a scan or query may have allow_unknown
 //	     4    4 body      the longest body that it takes, in bytes
 //	     8    4 pending   how many requests may be unanswered
 //	    12    4 zero
@@ -97,6 +98,7 @@ type Welcome struct {
 	Arrow         bool
 	Unique        bool
 	Groups        bool
+	AllowUnknown  bool
 }
 
 // Type returns TypeWelcome.
@@ -107,7 +109,7 @@ func (m *Welcome) appendBody(b []byte) []byte {
 	b = le.AppendUint16(b, uint16(bitIf(m.ReadOnly, 1)|bitIf(m.Moves, 2)|bitIf(m.StreamIDs, 4)|bitIf(m.Calls, 8)|
 		bitIf(m.Versions, 16)|bitIf(m.Horizons, 32)|bitIf(m.Sessions, 64)|bitIf(m.IDFields, 128)|
 		bitIf(m.ConsumerLocks, 256)|bitIf(m.Shared, 512)|bitIf(m.Arrow, 1024)|bitIf(m.Unique, 2048)|
-		bitIf(m.Groups, 4096)))
+		bitIf(m.Groups, 4096)|bitIf(m.AllowUnknown, 8192)))
 	b = le.AppendUint32(b, m.BodyMax)
 	b = le.AppendUint32(b, m.Pending)
 	b = le.AppendUint32(b, 0)
@@ -122,7 +124,7 @@ func (m *Welcome) decode(b []byte) error {
 		Pending: le.Uint32(b[8:]), Server: [16]byte(b[16:]), StreamIDs: b[2]&4 != 0, Calls: b[2]&8 != 0,
 		Versions: b[2]&16 != 0, Horizons: b[2]&32 != 0, Sessions: b[2]&64 != 0, IDFields: b[2]&128 != 0,
 		ConsumerLocks: b[3]&1 != 0, Shared: b[3]&2 != 0, Arrow: b[3]&4 != 0, Unique: b[3]&8 != 0,
-		Groups: b[3]&16 != 0}
+		Groups: b[3]&16 != 0, AllowUnknown: b[3]&32 != 0}
 	return nil
 }
 

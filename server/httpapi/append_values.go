@@ -2,7 +2,6 @@ package httpapi
 
 import (
 	"errors"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -10,6 +9,7 @@ import (
 	"example.com/ledger/internal/text/records"
 	"example.com/ledger/internal/text/textio"
 	"example.com/ledger/internal/text/values"
+	"example.com/ledger/internal/text/wording"
 )
 
 // dialectParams apply to any CSV, also of stored values.
@@ -78,24 +78,13 @@ func (c *call) textOptions() (o records.Options, err error) {
 	return o, nil
 }
 
-var quotedOrFlag = regexp.MustCompile(`"(?:[^"\\]|\\.)*"|--learn |--[a-z][a-z-]*`)
-
-// flagsAsParams rewrites the flags in a message as parameters. Quoted input is left alone.
+// flagsAsParams rewrites the flags in a message as the parameters of an append.
 func flagsAsParams(message string) string {
-	return quotedOrFlag.ReplaceAllStringFunc(message, func(match string) string {
-		switch match {
-		case "--learn ":
-			return "learn="
-		case "--raw-values":
-			return "raw=1"
-		case "--round", "--currency", "--signed-qty":
-			return flagParam(match[2:]) + "=1"
-		}
-		if flag, ok := strings.CutPrefix(match, "--"); ok {
-			return flagParam(flag)
-		}
-		return match
+	renamed := wording.Rename(message, func(p wording.Part) string {
+		suffixes := map[string]string{"learn": "=", "raw": "=1", "round": "=1", "currency": "=1", "signed_qty": "=1"}
+		return p.Param + suffixes[p.Param]
 	})
+	return strings.ReplaceAll(renamed, " learn= ", " learn=") // a field follows
 }
 
 // inParams returns the error of a line with the wording of the HTTP API.

@@ -96,5 +96,8 @@ func (c *call) conditionHash(r store.ScanRequest) (*uint32, error) {
 	if r.Amendments == "apply" {
 		_, _ = h.Write([]byte(r.Amendments))
 	}
+	if r.Reverse {
+		_, _ = h.Write([]byte("reverse"))
+	}
 	return new(h.Sum32()), nil
 }

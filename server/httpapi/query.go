@@ -3,7 +3,6 @@ package httpapi
 import (
 	"cmp"
 	"context"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -11,6 +10,7 @@ import (
 
 	"example.com/ledger/internal/listing"
 	"example.com/ledger/internal/reading/follow"
+	"example.com/ledger/internal/text/wording"
 	"example.com/ledger/report"
 	"example.com/ledger/store"
 )
@@ -157,17 +157,7 @@ func (c *call) note(text string) {
 	c.w.Header().Add("Ledger-Note", strconv.QuoteToASCII(withoutDashes(text)))
 }
 
-var flagName = regexp.MustCompile(`(^| )--[a-z][a-z-]*`)
-
 // withoutDashes turns the flags that a message names into parameters.
 func withoutDashes(message string) string {
-	return flagName.ReplaceAllStringFunc(message, func(match string) string {
-		space, flag, _ := strings.Cut(match, "--")
-		for _, d := range report.Definitions() {
-			if at := slices.IndexFunc(d.Params, func(p report.Param) bool { return p.Flag == flag }); at >= 0 {
-				return space + d.Params[at].Name
-			}
-		}
-		return space + flag
-	})
+	return wording.Rename(message, func(p wording.Part) string { return p.Spell(p.Param, " ") })
 }

@@ -1,11 +1,10 @@
 package httpapi
 
 import (
-	"cmp"
 	"errors"
-	"math"
 	"net/http"
 
+	"example.com/ledger/internal/access"
 	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/reading/follow"
 	"example.com/ledger/report"
@@ -20,6 +19,18 @@ const limitJSON = 1000
 
 // lastMax bounds the parameter last.
 const lastMax = 100_000
+
+var stores = store.Internal(access.Key{})
+
+// scanParams returns the options of a scan, with what is special about them in HTTP.
+func scanParams() (params []param) {
+	special := map[string]string{"limit": ", 0 for all; without it 1000 in JSON, else all", "follow": ", in JSON lines"}
+	for _, p := range stores.ScanParams() {
+		p.Help += special[p.Name]
+		params = append(params, paramOf(p))
+	}
+	return params
+}
 
 // records answers with the records of a range.
 func (c *call) records() error {
@@ -55,20 +66,21 @@ type page struct {
 
 func (p *page) parse() (err error) {
 	r := &p.request
-	if *r, err = store.ScanRequestOf(p.args(report.RangeParams()), p.stream.Schema().Unit()); err != nil {
+	if *r, err = stores.ParseScan(p.args(stores.ScanParams()), p.stream.Schema().Unit()); err != nil {
 		return err
 	}
-	r.Amendments, r.OnNote = p.params.Get("amendments"), p.note
-	limit, limited, limitErr := p.uint("limit", math.MaxUint64)
+	r.OnNote, r.Checkpoints = p.note, true
 	last, _, err := p.uint("last", lastMax)
-	r.Limit, r.Follow, r.Checkpoints = limit, p.follow, true
-	switch {
-	case last > 0:
-		r.Last = &last
-	case !limited && p.format == typeJSON:
+	if last == 0 {
+		r.Last = nil
+	}
+	if last == 0 && p.params.Get("limit") == "" && p.format == typeJSON {
 		r.Limit = limitJSON
 	}
-	if err = cmp.Or(limitErr, err); err != nil || p.params.Get("next") == "" {
+	if r.Reverse && r.Amendments == store.AmendmentsApply && p.params.Get("next") != "" {
+		return badRequest("net records in reverse cannot be read in pages: give limit=0 in place of next")
+	}
+	if err != nil || p.params.Get("next") == "" {
 		return err
 	}
 	if r.From != nil || r.To != nil {
@@ -93,7 +105,7 @@ func (p *page) start(cursor store.Cursor) error {
 	if err != nil {
 		return err
 	}
-	named := len(cursor) == 1 && (p.request.From != nil || p.request.Resume != nil)
+	named := len(cursor) == 1 && !p.request.Reverse && (p.request.From != nil || p.request.Resume != nil)
 	if len(gaps) > 0 && (p.strict || named && gaps[0].From == cursor[0].Next.Seq) {
 		return &gaps[0]
 	}

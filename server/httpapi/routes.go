@@ -54,11 +54,6 @@ func (r route) names() []string {
 
 // Parameters that several routes have.
 var (
-	paramFrom  = param{"from", "integer", "from this sequence number on"}
-	paramTo    = param{"to", "integer", "up to this sequence number, itself not included"}
-	paramSince = param{"since", "string",
-		"from this time on: RFC 3339, a date, or a number with ns, us, ms or s"}
-	paramUntil = param{"until", "string", "up to this time, itself not included"}
 	paramWhere = param{"where", "string",
 		"only records for which this condition holds, such as: px >= 64000.00"}
 	paramValue = param{"param", "string", "the value of the next ? in where; may be repeated"}
@@ -126,16 +121,9 @@ func ofStream(list ...route) []route {
 func recordRoutes() []route {
 	return ofStream(route{
 		path: "/records", summary: "Records, by number",
-		params: []param{
-			paramFrom, paramTo, paramSince, paramUntil, paramWhere,
-			{"limit", "integer", "at most this many records, 0 for all; without it 1000 in JSON, else all"},
-			{"last", "integer", "the last records of the range, this many"},
-			{"next", "string", "go on after an answer that was not complete, with the same condition"},
-			{"amendments", "string", "apply: the net records, after busts and corrections; ignore: no warning of them"},
-			paramGaps,
-			{"follow", "boolean", "1: go on with new records as they come, in JSON lines"},
-			paramColumns, paramFormat, paramRaw, paramNum, paramNoEscape,
-		},
+		params: append(scanParams(),
+			param{"next", "string", "go on after an answer that was not complete, with the same condition"},
+			paramGaps, paramColumns, paramFormat, paramRaw, paramNum, paramNoEscape),
 		produces: []string{typeJSON, typeCSV, typeLines, typeArrow}, answer: "Rows", serve: (*call).records,
 	}, route{
 		method: http.MethodPost, role: server.RoleAppend,

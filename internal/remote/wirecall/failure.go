@@ -6,6 +6,7 @@ import (
 
 	"example.com/ledger/dictionary"
 	"example.com/ledger/evidence"
+	"example.com/ledger/internal/text/wording"
 	"example.com/ledger/partition"
 	"example.com/ledger/query"
 	"example.com/ledger/report"
@@ -23,6 +24,7 @@ var sentinels = map[string]error{
 	"too_many":        query.ErrTooMany,
 	"memory":          query.ErrMemory,
 	"memory_busy":     query.ErrMemoryBusy,
+	"unknown_option":  report.ErrUnknownOption,
 	"state":           report.ErrState,
 	"dictionary":      report.ErrDictionary,
 	"closed_field":    dictionary.ErrClosed,
@@ -57,6 +59,7 @@ type Failure struct {
 	Kinds   []string   `json:"kinds,omitempty"` // keys of sentinels
 	Limit   bool       `json:"limit,omitzero"`  // the request exceeds a limit that only servers have
 
+	Parts    []wording.Part        `json:"parts,omitempty"` // of Message, if it names parameters
 	Argument *report.ArgumentError `json:"argument,omitzero"`
 	Corrupt  *stream.CorruptError  `json:"corrupt,omitzero"`  // without Err
 	Producer *stream.ProducerError `json:"producer,omitzero"` // without Err
@@ -71,6 +74,7 @@ func NewFailure(err error, redact func(string) string) *Failure {
 	if !errors.As(err, &f.Argument) { // which quotes only the client's input
 		f.Message, f.Wire.Text = redact(f.Message), redact(f.Wire.Text)
 	}
+	f.Parts = wording.Parts(f.Message)
 	for name, sentinel := range sentinels {
 		if errors.Is(err, sentinel) {
 			f.Kinds = append(f.Kinds, name)

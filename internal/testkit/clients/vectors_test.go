@@ -67,6 +67,9 @@ func values(s *suite) {
 	var accepted [][]string
 	var want []record
 	for _, v := range vectors("values.tsv") {
+		if len(v) > 4 { // a spelling, which the words of an adapter cannot express
+			continue
+		}
 		r := withValue(v[0], must(url.PathUnescape(v[1])))
 		if v[2] == "refused" { // with the valid record before it
 			a.expect(a.ask(batch("append", handle, withValue("tiny:i8", "1"), r)...), "error value refused")

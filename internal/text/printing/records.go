@@ -63,7 +63,7 @@ next:
 		for _, c := range all {
 			have = append(have, c.Field.Name)
 		}
-		return nil, fmt.Errorf("no column %q in this stream; it has %s", name, strings.Join(have, ", "))
+		return nil, noColumnError{name, strings.Join(have, ", ")}
 	}
 	return chosen, nil
 }
@@ -309,3 +309,12 @@ func (r *Records) loadCell(c *cell, n int, partitions []int) error {
 	}
 	return r.reader.Read(c.values, c.Number)
 }
+
+type noColumnError struct{ name, others string }
+
+func (e noColumnError) Error() string {
+	return fmt.Sprintf("no column %q in this stream; it has %s", e.name, e.others)
+}
+
+// MissingField lets package report find the parameter that has named the column.
+func (e noColumnError) MissingField() string { return e.name }

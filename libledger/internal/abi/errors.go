@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"runtime/debug"
 
+	"example.com/ledger/internal/text/wording"
 	"example.com/ledger/partition"
 	"example.com/ledger/query"
 	"example.com/ledger/schema"
@@ -114,9 +115,14 @@ func Recovered(value any) error {
 	return InDoubt(fmt.Errorf("%w: %v\n%s", errBug, value, debug.Stack()))
 }
 
+// withOptions returns a message that names parameters as a call's options do.
+func withOptions(message string) string {
+	return wording.Rename(message, func(p wording.Part) string { return p.Spell(p.Param, "=") })
+}
+
 // Describe returns what C learns of an error.
 func Describe(err error) Failure {
-	f := Failure{Code: codeOf(err), Fate: fateOf(err), Message: err.Error()}
+	f := Failure{Code: codeOf(err), Fate: fateOf(err), Message: withOptions(err.Error())}
 	if e, ok := errors.AsType[shortError](err); ok {
 		f.A = uint64(e)
 	}

@@ -31,6 +31,7 @@ func (n *notes) newChild() *notes {
 }
 
 func (n *notes) add(text string) {
+	text = withOptions(text)
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	switch {

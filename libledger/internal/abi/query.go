@@ -20,7 +20,7 @@ func (*openResult) close() error { return nil }
 
 // queryArguments leaves it to the query to refuse a name.
 func queryArguments(s *openStream, list []string) (report.Args, error) {
-	args, c := report.Args{}, condition{}
+	args, c := report.Args{report.AllowUnknown: "true"}, condition{}
 	o := options{param: c.addParam}
 	for _, item := range list {
 		if name, _, _ := strings.Cut(item, "="); name != param {

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"example.com/ledger/internal/wait"
+	"example.com/ledger/report"
 	"example.com/ledger/store"
 	"example.com/ledger/stream"
 )
@@ -27,32 +28,37 @@ func Scan(h Handle, list []string) (Handle, error) {
 	if err != nil {
 		return 0, err
 	}
-	var request store.ScanRequest
 	var c condition
-	var limit *uint64
-	err = options{
-		"from":       into(&request.From, optional(count[stream.Seq])),
-		"to":         into(&request.To, optional(count[stream.Seq])),
-		"since":      into(&request.Since, optional(timestamp)),
-		"until":      into(&request.Until, optional(timestamp)),
-		"last":       into(&request.Last, optional(count[uint64])),
-		"limit":      into(&limit, optional(count[uint64])),
-		"reverse":    into(&request.Reverse, flag),
-		"follow":     into(&request.Follow, flag),
-		"cursor":     into(&request.Resume, parseCursor),
-		"amendments": into(&request.Amendments, verbatim),
-		"where":      into(&c.where, verbatim),
-		param:        c.addParam,
-	}.parse(list)
+	var cursor store.Cursor
+	args, unit := report.Args{}, s.stream.Schema().Unit()
+	o := options{"cursor": into(&cursor, parseCursor), param: c.addParam}
+	for _, p := range stores.ScanParams() {
+		o[p.Name] = func(text string) (err error) {
+			switch args[p.Name] = text; p.Type {
+			case report.Time: // which is never converted
+				var ts int64
+				ts, err = timestamp(text)
+				args[p.Name] = fmt.Sprint(ts, unit.String())
+			case report.Integer:
+				_, err = count[uint64](text)
+			case report.Bool:
+				_, err = flag(text)
+			default:
+			}
+			return err
+		}
+	}
+	if err := o.parse(list); err != nil {
+		return 0, err
+	}
+	request, err := stores.ParseScan(args, unit)
 	if err != nil {
 		return 0, err
 	}
-	if limit != nil && *limit == 0 { // it would mean no limit
+	if args["limit"] != "" && request.Limit == 0 { // it would mean no limit
 		return 0, fmt.Errorf("%w: limit must be at least 1", ErrArgument)
 	}
-	if limit != nil {
-		request.Limit = *limit
-	}
+	c.where, request.Resume = request.Where, cursor
 	if request.Where, err = c.filled(s); err != nil {
 		return 0, err
 	}
@@ -77,7 +83,7 @@ func Find(h Handle, field string, ids []string) (Handle, error) {
 
 // scan waits for the first step, so that the range is fixed and a bad request is refused when the call returns.
 func (r *openReader) scan(ctx context.Context, request store.ScanRequest) (Handle, error) {
-	request.Checkpoints = true
+	request.Checkpoints, request.AllowUnknown = true, true
 	r.steps = r.stream.stream.Scan(ctx, request)
 	r.reverse, r.cursor = request.Reverse, request.Resume
 	if err := r.fetch(r.timeoutOrForever()); err != nil {

@@ -14,6 +14,7 @@ import (
 	"unsafe"
 
 	"example.com/ledger/schema"
+	"example.com/ledger/shapes"
 )
 
 // putInteger stores the low bytes of v in dst, which has 1, 2, 4 or 8.
@@ -103,6 +104,14 @@ func printableLength(field unsafe.Pointer, size int) int {
 		return at + printable
 	}
 	return size
+}
+
+// ParseField is ParseNumber, and also takes the name of a side or a kind.
+func ParseField(text string, f schema.Field) (int64, error) {
+	if code, ok := shapes.ParseCode(f.Name, text); ok && f.Scale == 0 {
+		return int64(code), nil
+	}
+	return ParseNumber(text, f.Kind, f.Scale)
 }
 
 // ParseNumber is schema.ParseDecimal for what decimal libraries print: it also takes zeros beyond the scale,

@@ -186,7 +186,7 @@ func (c *Codec) encodeField(column *column, stored []byte, value unsafe.Pointer,
 	case idText:
 		return values.PutID(column.Field, stored, unsafe.Slice(unsafe.StringData(text), len(text)))
 	}
-	v, err := ParseNumber(text, column.Kind, column.Scale)
+	v, err := ParseField(text, column.Field)
 	putInteger(stored, v)
 	return err
 }

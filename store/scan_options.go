@@ -1,0 +1,59 @@
+package store
+
+import (
+	"fmt"
+	"slices"
+	"strconv"
+
+	"example.com/ledger/report"
+	"example.com/ledger/schema"
+	"example.com/ledger/stream"
+)
+
+// ScanParams describes the options of a scan that front ends take as text. Each is named as in the JSON of a
+// ScanRequest. To add one, list it here and set it in ParseScan: TestScanOptions then names the doors that lack it.
+func (internalAPI) ScanParams() []report.Param {
+	return append(report.RangeParams(), []report.Param{
+		{Name: "amendments", Help: "apply: the net records, after busts and corrections; ignore: no warning of them"},
+		{Name: "last", Type: report.Integer, Help: "start at the last `n` matching records"},
+		{Name: "limit", Type: report.Integer, Help: "end after `n` records"},
+		{Name: "reverse", Type: report.Bool, Help: "read the last record first"},
+		{Name: "follow", Type: report.Bool, Help: "continue with new records"},
+	}...)
+}
+
+// ParseScan returns the request that the arguments of ScanParams describe.
+func (api internalAPI) ParseScan(args report.Args, unit schema.Unit) (ScanRequest, error) {
+	numbers, switches := map[string]*uint64{"limit": new(uint64)}, map[string]bool{}
+	for _, p := range api.ScanParams() {
+		var err error
+		switch text := args[p.Name]; {
+		case text == "":
+		case p.Type == report.Bool:
+			switches[p.Name], err = slices.Contains([]string{"1", "true"}, text), p.Check(text)
+		case p.Type == report.Integer:
+			numbers[p.Name] = new(uint64)
+			if *numbers[p.Name], err = strconv.ParseUint(text, 10, 64); err != nil {
+				err = fmt.Errorf("%.40q is not a whole number from 0", text)
+			}
+		}
+		if err != nil {
+			return ScanRequest{}, &report.ArgumentError{Message: fmt.Sprintf("--%s: %v", p.Name, err)}
+		}
+	}
+	c, err := args.Condition(unit)
+	return ScanRequest{From: (*stream.Seq)(numbers["from"]), To: (*stream.Seq)(numbers["to"]),
+		Since: c.Since, Until: c.Until, Where: c.Where, Amendments: args["amendments"],
+		Last: numbers["last"], Limit: *numbers["limit"], Reverse: switches["reverse"], Follow: switches["follow"]}, err
+}
+
+// ScanRequestOf returns the request that the arguments of report.RangeParams describe.
+//
+// Plumbing: for the locations and front ends of this module.
+func ScanRequestOf(args report.Args, unit schema.Unit) (ScanRequest, error) {
+	ranges := report.Args{"amendments": args["amendments"]} // a query's limit is not that of its scan
+	for _, p := range report.RangeParams() {
+		ranges[p.Name] = args[p.Name]
+	}
+	return internalAPI{}.ParseScan(ranges, unit)
+}
