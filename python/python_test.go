@@ -86,7 +86,7 @@ func TestPackage(t *testing.T) {
 	root := t.TempDir()
 	for _, name := range []string{
 		"python/src", "python/tests", "docs/python.md", "docs/sql.md", "examples/python/slippage.py",
-		"docs/back-office.md", "examples/fix/broker.log",
+		"docs/back-office.md", "examples/fix/broker.log", "internal/testkit/clients/testdata/values.tsv",
 	} {
 		copyFiles(t, root, name)
 	}
@@ -104,7 +104,7 @@ func TestPackage(t *testing.T) {
 		"test_frames":   {"pyarrow", "pandas", "polars", "duckdb"},
 		"test_find":     {"pyarrow", "pandas", "polars"},
 		"test_batches":  {"pyarrow", "pandas"},
-		"test_warnings": {"pyarrow"},
+		"test_warnings": {"pyarrow"}, "test_value_table": {"pyarrow"}, "test_options": {"pyarrow", "pandas", "polars"},
 		"test_slippage": {"pyarrow", "duckdb", "matplotlib"}, "test_net_fills": {"pyarrow", "duckdb"},
 	}
 	files, err := filepath.Glob("tests/test_*.py")

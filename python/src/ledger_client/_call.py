@@ -9,11 +9,13 @@ from typing import Any
 
 from ._connection import Connection
 from ._errors import ProtocolError, ServerError, UnsupportedError, from_failure
-from ._wire import BODY_MAX, CREDIT, HAS_CALLS, HEADER, Type
+from ._older_server import without_ignore
+from ._wire import BODY_MAX, CREDIT, HAS_ALLOW_UNKNOWN, HAS_CALLS, HEADER, Type
 
 
 class Item(IntEnum):
     IDLE = 0  # not sent by servers: nothing has arrived for a moment
+    # Begin of what TestConstants generates.
     VALUE = 1
     FAILURE = 2
     STEP = 3
@@ -21,8 +23,10 @@ class Item(IntEnum):
     COLUMNS = 5
     ROW = 6
     EVENT = 7
+    PROGRESS = 8
     SESSIONS = 9
     ARROW = 10
+    # End of what TestConstants generates.
 
 
 def has_calls(c: Connection) -> bool:
@@ -46,28 +50,25 @@ def items(c: Connection, call: dict[str, Any]) -> Generator[tuple[int, bytes], N
     try:
         yield from _items(c, call)
     except ServerError as e:
-        if plain := _without_ignore(call, e.text):
+        if plain := without_ignore(call, e.text):
             yield from _items(c, plain)
         else:
             raise
 
 
-def _without_ignore(call: dict[str, Any], refusal: str) -> dict[str, Any] | None:
-    """Returns a call without amendments="ignore" if an older server has refused that, which it does anyway."""
-    scan, query = dict(call.get("scan", {})), call.get("query", {})
-    args = dict(query.get("args", {}))
-    if scan.pop("amendments", None) == "ignore" and 'unknown field "amendments"' in refusal:
-        return {**call, "scan": scan}
-    reads_as_stored = query.get("name") in ("query", "latest")
-    if args.pop("amendments", None) == "ignore" and reads_as_stored and 'has no parameter "amendments"' in refusal:
-        return {**call, "query": {**query, "args": args}}
-    return None
+def _allowing_unknown(call: dict[str, Any]) -> dict[str, Any]:
+    """Returns a call in which a string that has not traded yet matches nothing."""
+    if "scan" in call:
+        return {**call, "scan": {**call["scan"], "allow_unknown": True}}
+    if query := call.get("query"):
+        return {**call, "query": {**query, "args": {"allow_unknown": "true", **query["args"]}}}
+    return call
 
 
 def _items(c: Connection, call: dict[str, Any]) -> Generator[tuple[int, bytes], None, None]:
     if not has_calls(c):
         raise UnsupportedError(f"{c.address} is too old for {call['op']!r}: upgrade the server")
-    text = to_json(call)
+    text = to_json(_allowing_unknown(call) if c.flags & HAS_ALLOW_UNKNOWN else call)
     request = c.start(Type.CALL, struct.pack("<I", len(text)) + text)
     pending, used, last = bytearray(), 0, False
     try:
@@ -87,7 +88,7 @@ def _items(c: Connection, call: dict[str, Any]) -> Generator[tuple[int, bytes], 
                 kind, content = pending[0], bytes(memoryview(pending)[5:end])
                 del pending[:end]
                 if kind == Item.FAILURE:
-                    raise from_failure(json.loads(content))
+                    raise from_failure(json.loads(content), call["op"])
                 yield kind, content
         if pending:
             raise ProtocolError(f"{c.address}: the response ends within an item")

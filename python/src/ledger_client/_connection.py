@@ -205,7 +205,7 @@ class Connection:
             self.credit += int.from_bytes(body[:4], "little")
         elif kind == Type.ERROR and request == 0:
             raise self._fail(from_frame(body))
-        elif kind not in (Type.PONG, Type.GOAWAY) and kind < 128 and (frames := self._inbox.get(request)) is not None:
+        elif kind not in (Type.PONG, Type.GO_AWAY) and kind < 128 and (frames := self._inbox.get(request)) is not None:
             frames.append(Frame(kind, body))
         return True
 

@@ -12,6 +12,7 @@ from ._codes import REQUEST_MAX
 from ._connection import Connection
 from ._dictionary import SPELLING, Dictionary, StringCode
 from ._ids import to_id
+from ._named_codes import NAMED_CODES, parse_code
 from ._records import by_name, values_of
 from ._schema import Field
 from ._session import Nodes
@@ -23,16 +24,6 @@ from ._versions import Default
 Record = Mapping[str, Any] | Sequence[Any]
 
 _STRING_MAX = 256  # bytes
-
-# The codes of package shapes, which apply unless the field has a dictionary.
-_KINDS = (
-    "limit reduce cancel ioc print market halt resume replace fok post-only execute clear "
-    "new reject expire pending memo"
-)
-NAMED_CODES = {
-    "side": {"buy": 0, "sell": 1, "none": 2},
-    "kind": {name: code for code, name in enumerate(_KINDS.split(), 1)},
-}
 
 
 def placed(error: Exception, place: str) -> Exception:
@@ -194,10 +185,10 @@ class Encoder:
         return to_integer(value, field, self._schema.unit)
 
     def _named_code(self, text: str, field: Field) -> int:
-        """Returns the code of a side or kind in any letter case, and explains why another string has none."""
+        """Returns the code of a side or kind in any spelling, and explains why another string has none."""
         names = {} if self.holds_strings(field) else NAMED_CODES.get(field.name, {})
-        if text.lower() in names:
-            return names[text.lower()]
+        if names and (code := parse_code(field.name, text)) is not None:
+            return code
         if names:
             raise ValueError(f"{text!r:.80} has no code; use one of {', '.join(names)}")
         advice = f"to store new strings, open the stream with learn=[{field.name!r}]"

@@ -5,6 +5,7 @@ from collections.abc import Sequence
 from typing import Any
 
 from ._wire import Code
+from ._wording import worded
 
 
 class LedgerError(Exception):
@@ -16,6 +17,8 @@ class LedgerError(Exception):
 
 class LedgerWarning(UserWarning):
     """A result may not be what was meant, as when it has busts or corrections that were not applied."""
+
+    kind = ""  # of a server's note, such as "unknown_string": see docs/wire.md
 
 
 class UnavailableError(LedgerError):
@@ -74,6 +77,8 @@ class PartialTableError(LedgerError):
 class ServerError(LedgerError):
     """A request was refused. docs/wire.md defines code, a, b and kinds."""
 
+    params: tuple[str, ...] = ()  # that the message names, as a request spells them
+
     def __init__(
         self,
         code: int,
@@ -90,7 +95,7 @@ class ServerError(LedgerError):
         self.retry, self.unknown, self.kinds = retry, unknown, tuple(kinds)
 
     def __str__(self) -> str:
-        return f"{self.text} (error {self.code})"
+        return f"{self.text} (error {self.code})" if self.code else self.text
 
 
 class AccessError(ServerError):
@@ -172,14 +177,17 @@ def from_frame(body: bytes) -> ServerError:
     return _CLASSES.get(code, ServerError)(code, text, a=a, b=b, retry=bool(retry & 1), unknown=bool(fate & 1))
 
 
-def from_failure(failure: dict[str, Any]) -> ServerError:
+def from_failure(failure: dict[str, Any], op: str = "scan") -> ServerError:
     """Decodes the failure item of a Call."""
     e = failure["error"]
     code = e["Code"]
-    text = e["Text"] if code in (Code.NOT_LEADER, Code.DROPPED) else failure["message"]
+    parts = failure.get("parts", ())
+    text = e["Text"] if code in (Code.NOT_LEADER, Code.DROPPED) else worded(failure["message"], parts, op)
     kinds = failure.get("kinds", ())
     error = CompactedError if "compacted" in kinds else _CLASSES.get(code, ServerError)
-    return error(code, text, a=e["A"], b=e["B"], retry=e["Retry"], unknown=e["Unknown"], kinds=kinds)
+    result = error(code, text, a=e["A"], b=e["B"], retry=e["Retry"], unknown=e["Unknown"], kinds=kinds)
+    result.params = tuple(part["param"] for part in parts if "param" in part)
+    return result
 
 
 def code_of(error: BaseException) -> int | None:

@@ -266,7 +266,7 @@ class Pipeline:
         c.finish(first._request)
         if error.code in _AFTER_LOOKUP and not error.unknown:
             first._doubts = 0
-        elif not error.unknown and error.code != Code.WINDOW:
+        elif not error.unknown and error.code != Code.OLD_DUPLICATE:
             first._doubts -= 1
         for batch in rest:
             try:
@@ -280,7 +280,7 @@ class Pipeline:
 
     def _recover(self, error: ServerError) -> None:
         """Raises the first batch's error, unless the pipeline can continue after it."""
-        if error.code == Code.WINDOW and self.queue[0]._doubts > 1:  # an earlier attempt appended it
+        if error.code == Code.OLD_DUPLICATE and self.queue[0]._doubts > 1:  # an earlier attempt appended it
             self.newest = self.queue[0].number
             self._pop(OutcomeUnknownError(self.target.name, error))
         elif error.code == Code.FORGOTTEN and self._new and not self._declare and self._untouched():

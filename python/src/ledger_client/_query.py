@@ -4,7 +4,7 @@ import base64
 import contextlib
 import json
 from collections.abc import Iterator, Mapping
-from datetime import datetime, timedelta
+from datetime import date, datetime, timedelta
 from decimal import Decimal
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
@@ -14,9 +14,11 @@ from . import _arrow, _call
 from ._call import Item
 from ._connection import Connection
 from ._errors import GapError, ProtocolError
+from ._notes import Note
 from ._portable import portable_table
 from ._schema import Field, Schema
 from ._time import Timestamp, epoch_ns, parse_rfc3339
+from ._to_frames import ToFrames
 from ._values import to_integer
 from ._wire import Code
 
@@ -26,7 +28,7 @@ if TYPE_CHECKING:
 _KINDS: dict[int, type] = {0: str, 1: int, 2: Decimal, 3: Timestamp, 4: bool}  # by listing.Kind
 
 
-class QueryResult:
+class QueryResult(ToFrames):
     """The complete result of a query. Iterating yields each row as a dict."""
 
     def __init__(self, schema: Schema) -> None:
@@ -36,6 +38,7 @@ class QueryResult:
         self.gaps: list[GapError] = []  # dropped records within the requested range
         self.state: bytes | None = None  # the result of save=True
         self._schema = schema
+        self._notes: list[Note] = []
         self._types: list[tuple[type, Field | None]] = []
 
     def __len__(self) -> int:
@@ -78,6 +81,8 @@ def format_argument(name: str, value: object) -> str:
         return _file_text(name, value)
     if isinstance(value, datetime):
         return Timestamp.from_epoch_ns(epoch_ns(value)).isoformat()
+    if isinstance(value, date):
+        return value.isoformat()
     if isinstance(value, timedelta):
         microseconds = value // timedelta(microseconds=1)
         return f"{microseconds}us" if microseconds % 10**6 else f"{microseconds // 10**6}s"
@@ -116,7 +121,9 @@ def _add_event(result: QueryResult, event: dict[str, Any]) -> None:
     if (gap := event.get("gap")) and not gap["Prefix"]:
         result.gaps.append(GapError(Code.DROPPED, gap["Reason"], a=gap["From"], b=gap["To"]))
     if "note" in event:
-        result.notes.append(event["note"])
+        note = Note.of(event, "query")
+        result._notes.append(note)
+        result.notes.append(note.text)
     if "state" in event:
         result.state = base64.b64decode(event["state"])
 

@@ -13,13 +13,14 @@ from ._portable import portable_table
 from ._scan import Pause, Scan, Step, Steps
 from ._session import Nodes
 from ._time import from_stored
+from ._to_frames import ToFrames
 from ._values import to_decimal
 
 if TYPE_CHECKING:
     import pyarrow
 
 
-class Reader:
+class Reader(ToFrames):
     """Yields each record as a dict of seq, ts and the fields, and for a set also partition.
 
     After a GapError or a RewoundError, iteration may continue. Any other error is raised again by later calls.
@@ -67,10 +68,11 @@ class Reader:
     def cursor(self) -> str:
         """The position after the records returned so far. Pass it as resume to Stream.read or Stream.tail."""
         step, layout = self._step, self._schema.record
-        spans = list(step.cursor)
+        spans, reverse = list(step.cursor), "reverse" in self._scan.filters
         for i in reversed(range(self._index, len(step.rows) // layout.size)):
             partition = step.partitions[i] if step.partitions else 0
-            spans[partition] = spans[partition]._replace(next=layout.unpack_from(step.rows, i * layout.size)[0])
+            seq, span = layout.unpack_from(step.rows, i * layout.size)[0], spans[partition]
+            spans[partition] = span._replace(end=seq + 1) if reverse else span._replace(next=seq)
         return format_cursor(tuple(spans))
 
     def to_arrow(self, *, portable: bool = False) -> "pyarrow.Table":
@@ -79,7 +81,7 @@ class Reader:
         DuckDB compares times in nanoseconds or milliseconds wrongly, without an error. For SQL, set portable, which
         gives the types of Stream.dataset, except that narrow integers are int32.
         """
-        if self._scan.follow and self._idle_timeout is None:
+        if self._scan.follow and self._idle_timeout is None and "limit" not in self._scan.filters:
             raise UnsupportedError("a tail has no end: use arrow_batches(), or set idle_timeout")
         self._check_arrow(portable)
         steps = list(self._remaining())

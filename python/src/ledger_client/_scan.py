@@ -50,7 +50,7 @@ class Scan:
     start: int | None = None
     end: int | None = None
     last: int | None = None
-    filters: dict[str, Any] = field(default_factory=dict)  # where, since, until and those of amendments
+    filters: dict[str, Any] = field(default_factory=dict)  # other options, for the rest of the scan
     cursor: Cursor = ()
     by_handle: bool = False  # use Read and Tail even if the server has Call, until compaction requires it
     columns: list[str] | None = None  # asks for these as Arrow; a server without Arrow sends whole rows
@@ -104,7 +104,17 @@ class Scan:
                 if advanced:
                     retry.progress()
                     quiet_since = time.monotonic()
+                self._keep_rest(step)
                 yield step
+                if self.filters.get("limit") == 0:  # which a server would take for no limit
+                    return
+
+    def _keep_rest(self, step: Step) -> None:
+        """Leaves the options with which another connection continues after a step."""
+        if "limit" in self.filters:
+            self.filters["limit"] -= len(step.rows) // self.target.schema.record.size
+        if "reverse" in self.filters and self.filters.get("amendments") == "apply":  # the cursor's ends will move
+            self.filters.setdefault("amendments_to", [span.end for span in step.cursor])
 
     def _probe(self, c: Connection, max_staleness: float) -> None:
         describe(c, self.target.name, self.target, max_staleness, time.monotonic() + 5 * _PROBE_SECONDS)
@@ -131,7 +141,7 @@ class Scan:
                 elif kind == Item.SESSIONS:
                     sessions = struct.unpack_from(f"<{len(content) // 8}Q", content)
                 elif kind == Item.EVENT:
-                    _notes.warn(self.target.name, json.loads(content)["note"])
+                    _notes.Note.of(json.loads(content), "scan").give(self.target.name)
                 elif kind == Item.ARROW:
                     arrow = content
                 elif kind == Item.STEP:
@@ -147,7 +157,7 @@ class Scan:
     def _by_handle(self, c: Connection, max_staleness: float | None, retry: Retry) -> Steps:
         """Uses Read and Tail, for servers without Call."""
         if self.filters:
-            raise UnsupportedError(f"{c.address} is too old for where, since, until and amendments: upgrade the server")
+            raise UnsupportedError(f"{c.address} is too old for {', '.join(self.filters)}: upgrade the server")
         opened = open_handle(c, self.target.name, retry.deadline, of=self.target, max_staleness=max_staleness)
         try:
             yield from self._ranges(c, opened)

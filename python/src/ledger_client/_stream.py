@@ -4,7 +4,7 @@ import contextlib
 import sys
 import uuid
 from collections.abc import Callable, Iterable, Mapping, Sequence
-from datetime import datetime
+from datetime import date
 from typing import TYPE_CHECKING, Any
 
 from . import _arrow, _call, _find, _notes, _query
@@ -20,7 +20,8 @@ from ._reader import Reader
 from ._scan import Scan
 from ._session import Nodes, Session
 from ._target import Target, describe
-from ._values import stored_nulls, to_integer, to_time
+from ._time import parse_bound
+from ._values import stored_nulls, to_bound
 from ._wire import Code
 from ._writer import Writer
 
@@ -38,6 +39,10 @@ class Stream:
         self._nodes, self._target, self._version_named = nodes, target, version_named
         self._encoder = Encoder(nodes, target, learn)
         self._writer = Writer(nodes, self._encoder.forget)
+
+    def __repr__(self) -> str:
+        partitions = f", {len(self._target.parts)} partitions" if self._target.parts else ""
+        return f"<Stream {self.name!r}{partitions}: {self.schema}>"
 
     def partition_count(self) -> int:
         """Returns the current number of partitions of a set, or 0."""
@@ -177,8 +182,8 @@ class Stream:
         start: int | None = None,
         end: int | None = None,
         *,
-        since: datetime | int | str | None = None,
-        until: datetime | int | str | None = None,
+        since: date | int | str | None = None,
+        until: date | int | str | None = None,
         where: str | None = None,
         params: Sequence[object] | None = None,
         last: int | None = None,
@@ -187,6 +192,8 @@ class Stream:
         nulls: Mapping[str, Any] | None = None,
         on_gap: Callable[[GapError], object] | None = None,
         amendments: str | None = None,
+        limit: int | None = None,
+        reverse: bool = False,
     ) -> Reader:
         """Reads the records in [start, end) and [since, until) that match where. The default is all that exist.
 
@@ -195,9 +202,10 @@ class Stream:
         raw returns the stored integers. nulls names the value that means null, by field.
         on_gap receives each GapError, which is otherwise raised.
         amendments is "apply" for the net records after busts and corrections, or "ignore" for no warning of them.
+        limit ends the read after that many records. reverse reads the newest first. A date begins at midnight in UTC.
         """
         filters = {"since": since, "until": until, "where": fill(where, params), "amendments": amendments}
-        scan = self._scan(False, start, end, last, resume, raw, **filters)
+        scan = self._scan(False, start, end, last, resume, raw, limit=limit, reverse=bool(reverse) or None, **filters)
         return Reader(self._nodes, scan, stored_nulls(self.schema, nulls, raw), on_gap)
 
     def find(
@@ -229,7 +237,7 @@ class Stream:
         self,
         start: int | None = None,
         *,
-        since: datetime | int | str | None = None,
+        since: date | int | str | None = None,
         where: str | None = None,
         params: Sequence[object] | None = None,
         last: int | None = None,
@@ -239,13 +247,15 @@ class Stream:
         on_gap: Callable[[GapError], object] | None = None,
         idle_timeout: float | None = None,
         amendments: str | None = None,
+        until: date | int | str | None = None,
+        limit: int | None = None,
     ) -> Reader:
         """Is like read, but then waits for new records. last=0 returns only those appended after this call.
 
         It ends when it is closed, or after idle_timeout seconds without a record. It cannot apply amendments.
         """
-        where = fill(where, params)
-        scan = self._scan(True, start, None, last, resume, raw, since=since, where=where, amendments=amendments)
+        filters = {"since": since, "until": until, "where": fill(where, params), "amendments": amendments}
+        scan = self._scan(True, start, None, last, resume, raw, limit=limit, **filters)
         return Reader(self._nodes, scan, stored_nulls(self.schema, nulls, raw), on_gap, idle_timeout)
 
     def dataset(
@@ -289,14 +299,17 @@ class Stream:
         """
         if arguments.get("params") is not None:
             arguments["where"] = fill(str(arguments.get("where") or ""), arguments.pop("params"))
+        for bound in arguments.keys() & {"since", "until"}:
+            with contextlib.suppress(ValueError):  # the server has more forms, such as an age
+                arguments[bound] = parse_bound(arguments[bound])
         args = {k.removesuffix("_"): _query.format_argument(k, v) for k, v in arguments.items() if v is not None}
         follow, raw, partial = (args.get(flag) in ("true", "1") for flag in ("follow", "raw", "partial"))
         if follow:
             raise UnsupportedError("a query returns one complete result and cannot follow: use tail()")
         call = self._target.call("query", self._nodes.max_staleness, query={"name": name, "args": args})
         result = self._nodes.run(lambda c, _: _query.run(c, call, self.schema, raw))
-        for note in filter(_notes.qualifies, result.notes):
-            _notes.warn(self.name, note)
+        for note in result._notes:
+            note.give(self.name)
         if name in ("latest", "asof"):  # which return whole records
             self._warn_of_later_fields()
         for gap in result.gaps:
@@ -335,8 +348,10 @@ class Stream:
             raise ValueError(f"start {start} is greater than end {end}")
         filters = {name: value for name, value in filters.items() if value is not None}
         for name in filters.keys() & {"since", "until"}:
-            convert = to_integer if raw else to_time
-            filters[name] = convert(filters[name], self.schema.columns[1], self.schema.unit)
+            filters[name] = to_bound(filters[name], self.schema.columns[1], self.schema.unit, raw)
+        check_sequence("limit", filters.get("limit"))
+        if filters.get("limit") == 0:
+            raise ValueError("limit must be at least 1, or None for all records")
         cursor = () if resume is None else parse_cursor(resume)
         if cursor and cursor[0].stream != (self._target.parts or (self._target,))[0].id:
             raise StreamChangedError(Code.CHANGED, f"the cursor belongs to a different stream than {self.name}")

@@ -12,15 +12,16 @@ from . import _notes
 from ._arrow import integer_type
 from ._column_types import Unsupported, first_value, widen_float32
 from ._dictionary import SPELLING, StringCode
-from ._encoder import NAMED_CODES, Encoder, placed
+from ._encoder import Encoder, placed
 from ._frames import Frame
+from ._named_codes import NAMED_CODES
 from ._portable import nanos_name, portable_column
 from ._records import POSITIONS
 from ._schema import Field
 from ._target import Target
 from ._time import Timestamp
 from ._values import NotTextError, RoundedError, is_missing
-from ._vector import UNITS, stored_column
+from ._vector import UNITS, stored_column, units_of_counts
 
 _PLACE = "row {}, column {}"
 
@@ -60,6 +61,7 @@ class TableEncoder:
         self._strings: dict[str, dict[str, Any]] = {f.name: {} for f in self._fields}  # those converted so far
         self._new: dict[str, dict[str, None]] = {}
         self._float32: set[str] = set()  # the fields whose columns have that type
+        self._units: dict[str, dict[str, int]] = {}  # by field: units_of_counts for all slices so far
         self.rows = 0  # in the slices before the current one
         self.length = sys.maxsize if frame.length is None else frame.length  # of the table, once it is known
         if not raw:
@@ -117,7 +119,22 @@ class TableEncoder:
             if row >= 0:
                 value = column[row].as_py()
                 raise self._placed(RoundedError(f"the float32 {value} may already be rounded", value), row, field)
+        if not self._raw and self._encoder.holds_times(field):
+            self._check_units(column, field)
         return self._convert(column, field)
+
+    def _check_units(self, column: Any, field: Field) -> None:
+        """Refuses counts of which some would be converted as Unix times, and others be left in the stream's unit."""
+        first_rows, own = self._units.setdefault(field.name, {}), self._target.schema.unit
+        for unit, row in units_of_counts(column, self._nulls.get(field.name, 0)).items():
+            first_rows.setdefault(unit, self.rows + row)
+        others = sorted(first_rows.keys() - {"", own})
+        if others and "" in first_rows:
+            raise ValueError(
+                f"{_PLACE.format(first_rows[''], field.name)}: the number is not between 2000 and 2100 in {others[0]}, "
+                f"as that of row {first_rows[others[0]]} is, so the column's unit is unclear; "
+                "convert it to times with a zone"
+            )
 
     def _placed(self, error: Exception, row: int, field: Field) -> Exception:
         """Returns the error of a row in the current slice, with a remedy for the whole column if there is one."""

@@ -15,7 +15,7 @@ from ._versions import Default, Version, tag, versions_from_json
 from ._wire import (
     BOUNDED,
     HAS_ID_FIELDS,
-    HAS_STREAM_ID,
+    HAS_STREAM_IDS,
     HAS_VERSIONS,
     KNOWS_ID_FIELDS,
     ROWS_MAX,
@@ -127,7 +127,7 @@ def open_handle(
 ) -> Opened:
     """Sends Open, for the stream and version of a target if given. producer is the producer ID and the instance ID."""
     stream_id = of.id if of else None
-    expected = stream_id if stream_id and c.flags & HAS_STREAM_ID else b""
+    expected = stream_id if stream_id and c.flags & HAS_STREAM_IDS else b""
     if expected:
         flags |= WITH_ID
     if of and of.version and c.flags & HAS_VERSIONS:

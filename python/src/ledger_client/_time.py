@@ -1,7 +1,7 @@
 """Exact conversion between datetimes and stored times."""
 
 import re
-from datetime import datetime, timedelta, timezone
+from datetime import date, datetime, timedelta, timezone
 from typing import Any, SupportsIndex
 
 NANOSECONDS = {"ns": 1, "us": 1000, "ms": 1_000_000}
@@ -132,6 +132,15 @@ def parse_iso(text: str) -> Timestamp:
     digits = zone[1:].replace(":", "").ljust(4, "0")
     seconds = datetime.fromisoformat(f"{clock}{'-' if zone[0] == '-' else '+'}{digits[:2]}:{digits[2:]}")
     return Timestamp.from_epoch_ns(epoch_ns(seconds) + int(fraction.ljust(9, "0")))
+
+
+def parse_bound(value: Any) -> Any:
+    """Returns a date or an ISO string as a time, and any other value unchanged. A date begins at midnight in UTC."""
+    if isinstance(value, date) and not isinstance(value, datetime):
+        value = value.isoformat()
+    if not isinstance(value, str):
+        return value
+    return parse_iso(f"{value}T00:00Z" if re.fullmatch(r"\d{4}-\d\d-\d\d", value) else value)
 
 
 def parse_rfc3339(text: str) -> Timestamp:

@@ -4,6 +4,7 @@ These are shortcuts for the usual types. Encoder.convert defines the result, so 
 they are unsure, and leave it to decide and to word the error.
 """
 
+from numbers import Integral
 from typing import Any
 
 import pyarrow
@@ -35,6 +36,25 @@ def stored_column(array: Any, field: Field, unit: str, raw: bool) -> Any | None:
         return None if stored is None else stored.cast(integer_type(field))
     except (pyarrow.ArrowException, OverflowError):
         return None
+
+
+def units_of_counts(column: Any, null: int) -> dict[str, int]:
+    """Returns the first row whose integer is a Unix time in each unit, and under "" the first that is none.
+
+    0 and the value for null are the same in any unit.
+    """
+    if isinstance(column, list):
+        counts = (int(value) if isinstance(value, Integral) else 0 for value in column)
+        column = pyarrow.array([count if count.bit_length() < 64 else 0 for count in counts], pyarrow.int64())
+    if not pyarrow.types.is_integer(column.type):
+        return {}
+    column = column.cast(pyarrow.int64(), safe=False)
+    masks = {"": pc.and_(pc.not_equal(column, 0), pc.not_equal(column, null))}
+    for unit, size in UNITS.items():
+        start, stop = PLAUSIBLE.start // size, PLAUSIBLE.stop // size
+        masks[unit] = pc.and_(pc.greater_equal(column, start), pc.less(column, stop))
+        masks[""] = pc.and_not(masks[""], masks[unit])
+    return {unit: mask.index(True).as_py() for unit, mask in masks.items() if pc.any(mask).as_py()}
 
 
 def _ids(texts: Any, field: Field) -> Any | None:

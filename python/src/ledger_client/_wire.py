@@ -7,17 +7,31 @@ from typing import NamedTuple
 
 HEADER = struct.Struct("<IBBHQ")
 ANY = 2**64 - 1
-BODY_MAX = 8 << 20
-ROWS_MAX = BODY_MAX - 40  # bytes of records in one Append
-CREDIT = 1 << 20
 DEAD_SECONDS = 15.0
 
-# Flags of Welcome.
-HAS_MOVES, HAS_STREAM_ID, HAS_CALLS, HAS_VERSIONS, HAS_HORIZONS, HAS_SESSIONS = 2, 4, 8, 16, 32, 64
-HAS_ID_FIELDS, HAS_ARROW = 128, 1024
 # Flags of Open.
 TAKEOVER, NEW_PRODUCER, BOUNDED, WITH_ID, WITH_TAG, KNOWS_ID_FIELDS = 1, 2, 4, 8, 16, 64
 STALENESS_MAX_MS = 2**24 - 1
+
+# Begin of what TestConstants generates.
+BODY_MAX = 8388608
+CREDIT = 1048576
+
+# Flags of Welcome.
+HAS_READ_ONLY = 1
+HAS_MOVES = 2
+HAS_STREAM_IDS = 4
+HAS_CALLS = 8
+HAS_VERSIONS = 16
+HAS_HORIZONS = 32
+HAS_SESSIONS = 64
+HAS_ID_FIELDS = 128
+HAS_CONSUMER_LOCKS = 256
+HAS_SHARED = 512
+HAS_ARROW = 1024
+HAS_UNIQUE = 2048
+HAS_GROUPS = 4096
+HAS_ALLOW_UNKNOWN = 8192
 
 
 class Type(IntEnum):
@@ -27,6 +41,7 @@ class Type(IntEnum):
     OPENED = 4
     APPEND = 5
     APPENDED = 6
+    WAIT = 7
     READ = 8
     TAIL = 9
     RECORDS = 10
@@ -35,18 +50,24 @@ class Type(IntEnum):
     GRANT = 13
     PING = 14
     PONG = 15
-    GOAWAY = 16
+    GO_AWAY = 16
     ERROR = 17
     COMMIT = 18
     STATS = 19
+    MANAGE = 20
+    SPAN = 21
     LEARN = 22
     CALL = 23
     RESULT = 24
     RELEASE = 25
     SESSION = 26
+    UNIQUE = 27
+    APPEND_GROUP = 28
+    APPENDED_GROUP = 29
 
 
 class Code(IntEnum):
+    PROTOCOL = 1
     CHECKSUM = 2
     UNAUTHORIZED = 3
     ACCESS = 4
@@ -55,6 +76,8 @@ class Code(IntEnum):
     SHUTDOWN = 7
     ABORTED = 8
     NO_HANDLE = 9
+    CANCELED = 10
+    DEADLINE = 11
     PRODUCER_BUSY = 12
     FENCED = 13
     REWOUND = 14
@@ -63,20 +86,42 @@ class Code(IntEnum):
     DIVERGED = 17
     STALE = 18
     DROPPED = 32
+    POISONED = 33
+    NO_SPACE = 34
+    BUSY = 35
     SEQ_MISMATCH = 36
+    BATCH_SIZE = 37
+    TOO_LARGE = 38
+    NOT_DURABLE = 39
+    EXISTS = 40
+    INVALID_NAME = 41
+    LOCKED = 42
+    VERSION = 43
+    UNREADABLE = 44
     NUMBER_IN_USE = 45
-    WINDOW = 46
+    OLD_DUPLICATE = 46
+    INVALID_OPTION = 47
     RANGE = 48
     CLOSED = 49
     NOT_FOUND = 50
+    CORRUPT = 51
     NUMBER_GAP = 52
     FORGOTTEN = 53
+    CONSUMER_BUSY = 54
     CONSUMER_REMOVED = 55
     CONSUMER_MOVED = 56
     WRONG_PARTITION = 57
     SCHEMA_CHANGED = 60
+    NEEDS_MIGRATION = 61
+    NO_SUCH_VERSION = 62
+    NO_SIGNER = 63
+    DUPLICATE_KEY = 64
+    KEYS_GONE = 65
 
 
+# End of what TestConstants generates.
+
+ROWS_MAX = BODY_MAX - 40  # bytes of records in one Append
 CHECKSUMMED = (Type.APPEND, Type.RECORDS, Type.CALL, Type.RESULT)
 
 
