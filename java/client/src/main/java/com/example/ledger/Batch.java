@@ -176,8 +176,7 @@ public final class Batch {
                 case STRING -> putDictionaryString(field, value.toString());
                 case CHARS -> putChars(at, field, value);
                 case UUID -> putUuid(at, value.isEmpty() ? new UUID(0, 0) : Texts.parseUuid(value.toString()));
-                case NUMBER, TIME -> throw new IllegalArgumentException(
-                        "it takes numbers; for dictionary strings, open the stream with :dict or @Dict on the field");
+                case NUMBER, TIME -> putName(field, value);
             }
         } catch (IllegalArgumentException e) {
             throw refuse(field, e);
@@ -207,6 +206,14 @@ public final class Batch {
         }
     }
 
+    private void putName(Field field, CharSequence name) {
+        if (!Codes.applyTo(field.name()) || Codes.of(field.name(), name.toString()) == null) {
+            throw new IllegalArgumentException(
+                    "it takes numbers; for dictionary strings, open the stream with :dict or @Dict on the field");
+        }
+        field.write(rows, filling, Values.stored(schema, field, name));
+    }
+
     private void putDictionaryString(Field field, String text) {
         boolean plain = text.length() <= STRING_MAX && Texts.isPrintableAscii(text);
         if (!plain) {
@@ -231,7 +238,8 @@ public final class Batch {
      *
      * @param field the field
      * @param value for a number, an integer type, a BigDecimal, its text or a Boolean, where 5 is 5.00 at the scale 2;
-     *     for a time, an Instant or a Long in the stream's unit; for an ID or a string, text, a UUID or an enum
+     *     for a time, an Instant or a Long in the stream's unit; for an ID or a string, text, a UUID or an enum;
+     *     for side and kind, also a name or an enum
      */
     public Batch put(Field field, Object value) {
         int at = recordFor(field) + field.offset;

@@ -5,6 +5,7 @@ import com.example.ledger.LedgerException.Reason;
 /** One request and what has arrived of its response: a single frame, or the items of Results. */
 final class Call implements AutoCloseable {
     // The kinds of items.
+    // Begin of what TestConstants generates.
     static final int VALUE = 1;
     static final int FAILURE = 2;
     static final int STEP = 3;
@@ -12,7 +13,10 @@ final class Call implements AutoCloseable {
     static final int COLUMNS = 5;
     static final int ROW = 6;
     static final int EVENT = 7;
+    static final int PROGRESS = 8;
     static final int SESSIONS = 9;
+    static final int ARROW = 10;
+    // End of what TestConstants generates.
 
     // What next returns in place of a kind.
     static final int WAITING = -1;
@@ -26,6 +30,8 @@ final class Call implements AutoCloseable {
     final Bytes data = new Bytes();
     /** The size of the current item's content. */
     int length;
+    /** How a failure names parameters. */
+    Wording wording = Wording.METHODS;
 
     private final Connection connection;
     private int type; // of the last frame
@@ -120,7 +126,7 @@ final class Call implements AutoCloseable {
         length = data.getInt(1);
         data.skip(ITEM_HEADER);
         if (kind == FAILURE) {
-            throw Refusal.decode(json());
+            throw Refusal.decode(json(), wording);
         }
         return kind;
     }

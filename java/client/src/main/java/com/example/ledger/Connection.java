@@ -39,6 +39,7 @@ final class Connection {
     private long requests;
     private int frameStart; // in out
     private boolean welcomed;
+    private int flags; // of Welcome
     private boolean pinged; // and nothing has arrived since
     private long pingedAt;
     private long heardAt;
@@ -65,10 +66,16 @@ final class Connection {
         pingedAt = System.nanoTime();
         Bytes welcome = register(0).response(Wire.WELCOME);
         welcomed = true;
-        if ((welcome.getShort(2) & Wire.REQUIRED_FLAGS) != Wire.REQUIRED_FLAGS) {
+        flags = welcome.getShort(2);
+        if ((flags & Wire.REQUIRED_FLAGS) != Wire.REQUIRED_FLAGS) {
             throw fail(new LedgerException(Reason.OLD_SERVER, address + " is too old for this client: upgrade it"));
         }
         return welcome;
+    }
+
+    /** Reports whether the server can let a string that has not traded yet match nothing. */
+    boolean allowsUnknown() {
+        return (flags & Wire.HAS_ALLOW_UNKNOWN) != 0;
     }
 
     long nextRequest() {

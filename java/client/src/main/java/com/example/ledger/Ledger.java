@@ -68,6 +68,7 @@ public final class Ledger implements AutoCloseable {
      * <tr><td>BigDecimal with {@link Scale}<td>i64
      * <tr><td>Instant<td>ts, or a time whose name ends in _ts, which may be null
      * <tr><td>UUID<td>uuid, which may be null
+     * <tr><td>enum named side or kind<td>the code of its name, such as BUY, in a u8
      * <tr><td>String or enum with {@link Id}<td>char8 to char64, which may be null
      * <tr><td>String or enum with {@link Dict}<td>a dictionary code in a u32, which may be null
      * </table>

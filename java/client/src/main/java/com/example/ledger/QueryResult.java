@@ -1,6 +1,5 @@
 package com.example.ledger;
 
-import java.lang.System.Logger.Level;
 import java.math.BigDecimal;
 import java.time.OffsetDateTime;
 import java.util.ArrayList;
@@ -18,7 +17,7 @@ public final class QueryResult {
     private static final int BOOLEAN = 4;
 
     private final List<Map<String, Object>> rows = new ArrayList<>();
-    private final List<String> notes = new ArrayList<>();
+    private final List<Json> notes = new ArrayList<>();
     private final List<GapException> gaps = new ArrayList<>();
     private List<Json> head = List.of();
 
@@ -29,9 +28,15 @@ public final class QueryResult {
             throw new IllegalArgumentException("a query has one complete result, and takes neither follow nor save");
         }
         Map<String, Object> request = target.read("query", nodes.maxStaleness);
-        request.put("query", Json.object("name", name, "args", Map.copyOf(arguments)));
-        QueryResult result = nodes.run(c -> receive(c, request));
-        result.notes.forEach(note -> Nodes.LOG.log(Level.WARNING, "{0}: {1}", target.name, note));
+        QueryResult result = nodes.run(c -> {
+            Map<String, String> args = new LinkedHashMap<>(Map.copyOf(arguments));
+            if (c.allowsUnknown()) {
+                args.putIfAbsent("allow_unknown", "true");
+            }
+            request.put("query", Json.object("name", name, "args", args));
+            return receive(c, request);
+        });
+        result.notes.forEach(note -> Wording.ARGUMENTS.log(target.name, note));
         if (!result.gaps.isEmpty() && !isSet(arguments, "partial")) {
             throw result.gaps.get(0);
         }
@@ -47,6 +52,7 @@ public final class QueryResult {
         QueryResult result = new QueryResult();
         long never = Waits.after(Waits.FOREVER); // the server limits a query's time
         try (Call call = c.call(request)) {
+            call.wording = Wording.ARGUMENTS;
             for (int kind = call.next(never); kind != Call.DONE; kind = call.next(never)) {
                 switch (kind) {
                     case Call.COLUMNS -> result.head = call.json().items();
@@ -90,7 +96,7 @@ public final class QueryResult {
             gaps.add(new GapException(gap.get("From").number(), gap.get("To").number(), gap.get("Reason").text()));
         }
         if (event.get("note").exists()) {
-            notes.add(event.get("note").text());
+            notes.add(event);
         }
     }
 
@@ -106,7 +112,7 @@ public final class QueryResult {
 
     /** {@return the server's warnings, which are also logged} */
     public List<String> notes() {
-        return Collections.unmodifiableList(notes);
+        return notes.stream().map(note -> Wording.ARGUMENTS.text(note, "note")).toList();
     }
 
     /** {@return the missing records that the result lacks, if the query has the argument partial} */

@@ -6,12 +6,15 @@ import java.lang.invoke.MethodHandle;
 import java.lang.invoke.MethodHandles;
 import java.math.BigDecimal;
 import java.math.BigInteger;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 
 /** Converts a Java record to a version of a schema that has its fields, in any order. */
 final class RecordCodec<T> implements Codec<T> {
     /** The getter takes an Object, and returns a long for a primitive and otherwise an Object. */
-    private record Column(String label, Class<?> type, Field field, MethodHandle getter, boolean primitive) {}
+    private record Column(String label, Class<?> type, Field field, MethodHandle getter, boolean primitive,
+            Map<?, Object> constants) {}
 
     private final Class<T> type;
     private final List<Column> columns;
@@ -28,7 +31,23 @@ final class RecordCodec<T> implements Codec<T> {
         boolean primitive = c.type().isPrimitive();
         MethodHandle getter = MethodHandles.explicitCastArguments( // which turns a boolean into 0 or 1
                 c.getter(), methodType(primitive ? long.class : Object.class, Object.class));
-        return new Column(c.label(), c.type(), schema.field(c.spec().name()), getter, primitive);
+        Field field = schema.field(c.spec().name());
+        return new Column(c.label(), c.type(), field, getter, primitive, constants(c.type(), field));
+    }
+
+    /** Returns the constants of an enum by what a field holds for them. */
+    private static Map<?, Object> constants(Class<?> type, Field field) {
+        if (!type.isEnum()) {
+            return Map.of();
+        }
+        if (field.numeric) {
+            return Codes.constants(field.name(), type);
+        }
+        Map<String, Object> byName = new HashMap<>();
+        for (Object constant : type.getEnumConstants()) {
+            byName.put(((Enum<?>) constant).name(), constant);
+        }
+        return byName;
     }
 
     @Override
@@ -93,10 +112,9 @@ final class RecordCodec<T> implements Codec<T> {
         if (value == null || !c.type.isEnum()) {
             return value;
         }
-        for (Object constant : c.type.getEnumConstants()) {
-            if (((Enum<?>) constant).name().equals(value)) {
-                return constant;
-            }
+        Object constant = c.constants.get(value instanceof BigInteger code ? (Object) code.longValue() : value);
+        if (constant != null) {
+            return constant;
         }
         throw new IllegalStateException(c.label + " cannot hold the " + value + " of record " + batch.seq(record));
     }

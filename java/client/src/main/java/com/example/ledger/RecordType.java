@@ -77,7 +77,8 @@ final class RecordType<T> {
         Scale scale = annotations.get(Scale.class);
         boolean dict = annotations.get(Dict.class) != null;
         try {
-            String word = (name == null ? snakeCase(c.getName()) : name.value()) + ":" + kindOf(c, annotations)
+            String field = name == null ? snakeCase(c.getName()) : name.value();
+            String word = field + ":" + kindOf(c, field, annotations)
                     + (scale == null ? "" : ":" + scale.value()) + (dict ? ":dict" : "");
             Field.Spec spec = Schema.parseField(word);
             check(c.getType(), spec, scale != null);
@@ -87,10 +88,14 @@ final class RecordType<T> {
         }
     }
 
-    private static String kindOf(RecordComponent c, Annotations annotations) {
+    private static String kindOf(RecordComponent c, String field, Annotations annotations) {
         Kind kind = annotations.get(Kind.class);
         Id id = annotations.get(Id.class);
         boolean dict = annotations.get(Dict.class) != null;
+        if (c.getType().isEnum() && id == null && !dict && Codes.applyTo(field)) {
+            Codes.constants(field, c.getType()); // refuses an unfit enum before a stream is created
+            return kind == null ? "u8" : kind.value();
+        }
         boolean isText = c.getType() == String.class || c.getType().isEnum();
         if (isText != (id != null || dict)) {
             throw new IllegalArgumentException("a String or an enum needs @Id or @Dict, and no other type takes them");
@@ -125,7 +130,7 @@ final class RecordType<T> {
             throw new IllegalArgumentException("seq is a long");
         }
         boolean wrongId = type == UUID.class ? !spec.kind().equals("uuid") : isNumber && spec.isId();
-        boolean takesNoScale = type == BigInteger.class || type == boolean.class;
+        boolean takesNoScale = type == BigInteger.class || type == boolean.class || type.isEnum();
         if (wrongId || (hasScale && takesNoScale)) {
             throw new IllegalArgumentException(spec + " cannot hold a " + type.getSimpleName());
         }

@@ -22,11 +22,15 @@ record Refusal(int code, boolean unknown, boolean retry, long a, long b, String 
 
     /** Decodes the failure of a Call. */
     static LedgerException decode(Json failure) {
+        return decode(failure, Wording.METHODS);
+    }
+
+    static LedgerException decode(Json failure, Wording wording) {
         Json e = failure.get("error");
         List<String> kinds = failure.get("kinds").items().stream().map(Json::text).toList();
         Refusal refusal = new Refusal((int) e.get("Code").number(), e.get("Unknown").flag(), e.get("Retry").flag(),
                 e.get("A").number(), e.get("B").number(), e.get("Text").text(), kinds);
-        return refusal.exception(failure.get("message").text());
+        return refusal.exception(wording.text(failure, "message"));
     }
 
     /** Reports whether the same request may succeed on another connection. */

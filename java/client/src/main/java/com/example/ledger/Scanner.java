@@ -1,6 +1,5 @@
 package com.example.ledger;
 
-import java.lang.System.Logger.Level;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
@@ -138,7 +137,7 @@ sealed class Scanner permits Subscription {
                 sessions.truncate(0);
                 sessions.add(call.data, 0, call.length);
             }
-            case Call.EVENT -> Nodes.LOG.log(Level.WARNING, "{0}: {1}", target.name, call.json().get("note").text());
+            case Call.EVENT -> Wording.METHODS.log(target.name, call.json());
             case Call.STEP -> readStep(c);
             case Call.PROBLEM -> {
                 Json item = call.json();
@@ -157,6 +156,9 @@ sealed class Scanner permits Subscription {
         Map<String, Object> request = scan.request(target.schema, cursor);
         request.computeIfPresent("limit", (name, given) -> left);
         request.put("amendments_to", amendmentsTo);
+        if (c.allowsUnknown()) {
+            request.put("allow_unknown", true);
+        }
         dictionary.start(c);
         sessions.truncate(0);
         call = call(c, target, request, maxStaleness);

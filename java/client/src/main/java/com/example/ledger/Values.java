@@ -14,6 +14,16 @@ final class Values {
 
     /** Returns the integer that a number or time field stores for a value. */
     static long stored(Schema schema, Field field, Object value) {
+        boolean isName = value instanceof CharSequence || value instanceof Enum;
+        if (isName && field.scale() == 0 && Codes.applyTo(field.name())) {
+            Long code = Codes.of(field.name(), text(value));
+            if (code != null) {
+                return code;
+            }
+            if (text(value).chars().noneMatch(Character::isDigit)) {
+                throw unfit(value, "a number, or the name of a " + field.name());
+            }
+        }
         if (!field.isTime()) {
             return field.stored(decimal(value));
         }

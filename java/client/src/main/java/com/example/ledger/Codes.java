@@ -1,0 +1,81 @@
+package com.example.ledger;
+
+import java.util.HashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.regex.Pattern;
+
+/** The names of sides and kinds, as docs/values.md has them. */
+final class Codes {
+    // Begin of what TestConstants generates.
+    private static final List<String> SIDES = List.of(
+            "buy b bid bot bought cover buytocover buytoopen buytoclose",
+            "sell s ask offer sld sold short ss sellshort shortsell sellshortexempt selltoopen selltoclose",
+            "none");
+    private static final List<String> KINDS = List.of(
+            "",
+            "limit",
+            "reduce",
+            "cancel",
+            "ioc",
+            "print",
+            "market",
+            "halt",
+            "resume",
+            "replace",
+            "fok",
+            "post-only postonly",
+            "execute",
+            "clear",
+            "new",
+            "reject",
+            "expire",
+            "pending",
+            "memo");
+    // End of what TestConstants generates.
+
+    private static final Map<String, Map<String, Long>> BY_FIELD = Map.of("side", index(SIDES), "kind", index(KINDS));
+    private static final Pattern INNER_SEPARATOR = Pattern.compile("(?<=.)[ _-](?=.)");
+
+    private Codes() {}
+
+    private static Map<String, Long> index(List<String> spellings) {
+        Map<String, Long> codes = new HashMap<>();
+        for (int i = 0; i < spellings.size(); i++) {
+            long code = i;
+            Pattern.compile("\\S+").matcher(spellings.get(i)).results().forEach(name -> codes.put(name.group(), code));
+        }
+        return codes;
+    }
+
+    static boolean applyTo(String field) {
+        return BY_FIELD.containsKey(field);
+    }
+
+    /** Returns the code of a name in the field side or kind, or null. */
+    static Long of(String field, String name) {
+        Map<String, Long> codes = BY_FIELD.get(field);
+        String lower = name.toLowerCase(Locale.ROOT);
+        Long code = codes.get(lower);
+        return code != null ? code : codes.get(INNER_SEPARATOR.matcher(lower).replaceAll(""));
+    }
+
+    /** Returns an enum's constants by their codes. It refuses an enum that could not be read back as it was written. */
+    static Map<Long, Object> constants(String field, Class<?> type) {
+        Map<Long, Object> constants = new HashMap<>();
+        for (Object constant : type.getEnumConstants()) {
+            String name = ((Enum<?>) constant).name();
+            Long code = of(field, name);
+            if (code == null) {
+                throw new IllegalArgumentException(name + " is no " + field + " of Ledger; @Dict stores any name");
+            }
+            Object other = constants.put(code, constant);
+            if (other != null) {
+                throw new IllegalArgumentException(other + " and " + name + " are the same " + field
+                        + ", and would be read back as one: keep the difference in another component");
+            }
+        }
+        return constants;
+    }
+}

@@ -1,0 +1,47 @@
+package com.example.ledger;
+
+import static java.util.concurrent.TimeUnit.NANOSECONDS;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+
+import org.junit.jupiter.api.Test;
+
+/** The names of sides, kinds and parameters. */
+class NamesTest {
+    enum Side { SELL, BUY }
+
+    enum Event { POST_ONLY, EXECUTE }
+
+    enum Sale { SELL, SELL_SHORT }
+
+    record Order(long ts, Side side, Event kind) {}
+
+    record Lossy(long ts, Sale side) {}
+
+    record Mistaken(long ts, Event side) {}
+
+    @Test
+    void enumsAreCodes() {
+        RecordType<Order> type = new RecordType<>(Order.class);
+        Schema schema = type.schema(NANOSECONDS);
+        assertEquals("ns side:u8 kind:u8", schema.toString());
+        RecordCodec<Order> codec = new RecordCodec<>(type, schema);
+        Batch batch = new Batch(schema);
+        Order order = new Order(1, Side.BUY, Event.POST_ONLY);
+        codec.encode(order, batch);
+        assertEquals(0, batch.getUnscaled(0, schema.field("side")));
+        assertEquals(11, batch.getUnscaled(0, schema.field("kind")));
+        assertEquals(order, codec.decode(batch, 0));
+        assertThrows(IllegalArgumentException.class, () -> codec.encode(new Order(1, null, Event.EXECUTE), batch));
+        assertThrows(IllegalArgumentException.class, () -> new RecordType<>(Lossy.class));
+        assertThrows(IllegalArgumentException.class, () -> new RecordType<>(Mistaken.class));
+    }
+
+    @Test
+    void parameters() {
+        Json failure = Json.parse("""
+                {"parts": [{"param": "amendments", "value": "apply"}, {"text": " or "}, {"param": "sync_every"}]}""");
+        assertEquals("net() or syncEvery()", Wording.METHODS.text(failure, "message"));
+        assertEquals("amendments=apply or sync_every", Wording.ARGUMENTS.text(failure, "message"));
+    }
+}
