@@ -42,10 +42,15 @@ final class EarlierVersions {
             return "";
         }
         if (field.isTime()) {
-            return unscaled;
+            return new Times.Stored(unscaled);
         }
         String digits = field.kind().equals("u64") ? Long.toUnsignedString(unscaled) : Long.toString(unscaled);
         return new BigDecimal(new BigInteger(digits), field.scale());
+    }
+
+    /** Returns the name that a member of a message has in the newest version. */
+    String newestName(String name) {
+        return renamed.getOrDefault(name, name);
     }
 
     /** Returns the members of a message as the newest version names them. */

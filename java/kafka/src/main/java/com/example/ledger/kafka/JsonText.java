@@ -5,6 +5,7 @@ import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.core.JsonToken;
 import java.io.IOException;
+import java.math.BigDecimal;
 import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
 import java.util.List;
@@ -17,6 +18,9 @@ import java.util.Map;
 final class JsonText {
     private static final JsonFactory JSON = new JsonFactory();
     private static final char REPLACEMENT = 0xfffd;
+
+    /** A number with a point or an exponent. An ID keeps it as it is written. */
+    record Fraction(BigDecimal number, String text) {}
 
     private JsonText() {}
 
@@ -62,7 +66,7 @@ final class JsonText {
         return switch (token) {
             case VALUE_STRING -> parser.getText();
             case VALUE_NUMBER_INT -> parser.getNumberValue();
-            case VALUE_NUMBER_FLOAT -> parser.getDecimalValue();
+            case VALUE_NUMBER_FLOAT -> new Fraction(parser.getDecimalValue(), parser.getText());
             case VALUE_TRUE, VALUE_FALSE -> parser.getBooleanValue();
             case VALUE_NULL -> null;
             case START_ARRAY -> List.of();

@@ -4,15 +4,14 @@ import com.example.ledger.Batch;
 import com.example.ledger.Field;
 import com.example.ledger.Schema;
 import com.example.ledger.SchemaChanges;
-import java.time.OffsetDateTime;
-import java.time.format.DateTimeParseException;
+import java.math.BigDecimal;
 import java.util.ArrayList;
 import java.util.Collection;
-import java.util.Date;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.apache.kafka.connect.data.Struct;
@@ -31,7 +30,7 @@ final class Messages {
 
     private final SinkSettings settings;
     private final EarlierVersions earlier;
-    private final String unit;
+    private final TimeUnit unit;
     private final List<Input> inputs = new ArrayList<>();
     private final Set<String> names;
 
@@ -42,7 +41,7 @@ final class Messages {
     Messages(SinkSettings settings, Schema schema, SchemaChanges changes) {
         earlier = new EarlierVersions(settings, schema, changes);
         this.settings = settings;
-        unit = Structs.unitOf(schema);
+        unit = schema.unit();
         for (Field field : settings.filledFields(schema)) {
             inputs.add(new Input(field, settings.nameInMessages(field), isOptional(field)));
         }
@@ -59,7 +58,10 @@ final class Messages {
         int used = 0;
         for (Input input : inputs) {
             Object value = members.get(input.name);
-            if (value != null) {
+            if (value != null && input.field.isTime()) {
+                batch.put(input.field, time(message, input, value));
+                used++;
+            } else if (value != null) {
                 put(batch, input.field, value);
                 used++;
             } else if (!input.optional) {
@@ -82,7 +84,6 @@ final class Messages {
             return map;
         }
         if (message instanceof Struct struct) {
-            refuseOtherUnits(struct);
             Map<String, Object> members = new HashMap<>();
             struct.schema().fields().forEach(f -> members.put(f.name(), struct.getWithoutDefault(f.name())));
             return members;
@@ -97,19 +98,6 @@ final class Messages {
             throw new IllegalArgumentException("the message is a tombstone: drop those with the transform Filter");
         }
         throw new IllegalArgumentException("the message has no fields: it is a " + message.getClass().getSimpleName());
-    }
-
-    /** The source's structs name the unit of their times. */
-    private void refuseOtherUnits(Struct struct) {
-        for (Input input : inputs) {
-            var member = input.field.isTime() ? struct.schema().field(input.name) : null;
-            Map<String, String> parameters = member == null ? null : member.schema().parameters();
-            String given = parameters == null ? unit : parameters.getOrDefault(Structs.UNIT, unit);
-            if (!given.equals(unit)) {
-                throw new IllegalArgumentException(
-                        input.name + " counts " + given + ", and " + settings.stream + " counts " + unit);
-            }
-        }
     }
 
     private boolean isOptional(Field field) {
@@ -130,10 +118,13 @@ final class Messages {
     private static void put(Batch batch, Field field, Object value) {
         boolean isWhole = value instanceof Long || value instanceof Integer;
         boolean isText = field.isId() || field.isString();
-        if (isWhole && field.scale() == 0) {
+        if (value instanceof JsonText.Fraction fraction) {
+            boolean mayBeRounded = fraction.text().contains("e") || fraction.text().contains("E");
+            batch.put(field, isText && !mayBeRounded ? fraction.text() : fraction.number());
+        } else if (isText && isSpelledInDigits(field, value)) {
+            batch.put(field, value.toString());
+        } else if (isWhole && field.scale() == 0) {
             batch.putLong(field, ((Number) value).longValue());
-        } else if (field.isTime()) {
-            batch.put(field, time(field, value));
         } else if (!isText && (value instanceof Double || value instanceof Float)) {
             batch.putUnscaled(field, steps(field, (Number) value));
         } else if (value instanceof Collection || value instanceof Map || value instanceof Struct) {
@@ -143,23 +134,35 @@ final class Messages {
         }
     }
 
-    @SuppressWarnings("JavaUtilDate") // Connect's Timestamp
-    private static Object time(Field field, Object value) {
-        if (value instanceof Date date) {
-            return date.toInstant();
+    /** Reports whether a number stands for its digits. Among strings, 0 may mean none, and a side may be a code. */
+    private static boolean isSpelledInDigits(Field field, Object value) {
+        if (!(value instanceof Number number) || value instanceof Double || value instanceof Float) {
+            return false;
         }
-        if (!(value instanceof String text)) {
-            return value;
+        if (value instanceof BigDecimal decimal && decimal.scale() != 0) {
+            return false;
         }
+        boolean mayBeCode = number.doubleValue() == 0 || field.name().equals("side") || field.name().equals("kind");
+        return field.isId() || !mayBeCode;
+    }
+
+    private Object time(Object message, Input input, Object value) {
         try {
-            if (text.indexOf(':') < 0) {
-                return Long.valueOf(text);
-            }
-            return OffsetDateTime.parse(text).toInstant();
-        } catch (NumberFormatException | DateTimeParseException e) {
-            throw new IllegalArgumentException(
-                    field + ": it takes an integer or a time such as 2026-10-12T09:30:00Z: " + e.getMessage(), e);
+            TimeUnit stated = message instanceof Struct struct ? statedUnit(struct, input.name) : null;
+            Object plain = value instanceof JsonText.Fraction fraction ? fraction.text() : value;
+            return Times.read(plain, stated == null ? settings.timeUnit : stated, unit);
+        } catch (IllegalArgumentException e) {
+            throw new IllegalArgumentException(input.field + ": " + e.getMessage(), e);
         }
+    }
+
+    private TimeUnit statedUnit(Struct message, String name) {
+        for (var member : message.schema().fields()) {
+            if (earlier.newestName(member.name()).equals(name)) {
+                return Times.unitOf(member.schema());
+            }
+        }
+        return null;
     }
 
     /** Returns the only decimal of the field's scale that a binary number can stand for. */

@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.regex.PatternSyntaxException;
@@ -32,6 +33,7 @@ final class SinkSettings extends Settings {
     static final String IGNORED_FIELDS = "ledger.ignored.fields";
     static final String OPTIONAL_FIELDS = "ledger.optional.fields";
     static final String RENAMED_FIELDS = "ledger.renamed.fields";
+    static final String TIME_UNIT = "ledger.time.unit";
     static final String KAFKA = "ledger.kafka.";
     static final String BROKERS = KAFKA + "bootstrap.servers";
     static final String ISOLATION = "consumer.override.isolation.level";
@@ -58,6 +60,8 @@ final class SinkSettings extends Settings {
     final Set<String> ignored;
     final Set<String> optional;
     final String isolation;
+    /** What a number counts if its schema does not say. Is null if its size decides. */
+    final TimeUnit timeUnit;
 
     private final Map<String, String> namesInMessages = new HashMap<>(); // by the stream's field
     private final Map<String, Integer> numbers = new HashMap<>();
@@ -73,6 +77,7 @@ final class SinkSettings extends Settings {
         ignored = Set.copyOf(values.getList(IGNORED_FIELDS));
         optional = Set.copyOf(values.getList(OPTIONAL_FIELDS));
         isolation = isolationOf(given);
+        timeUnit = Times.UNITS.get(values.getString(TIME_UNIT));
         parseRenamings();
         if (!exactlyOnce) {
             refuseUnused(given.keySet());
@@ -105,6 +110,9 @@ final class SinkSettings extends Settings {
                         "TOPIC:PARTITION:OFFSET for each partition whose earlier messages are not needed.")
                 .define(RENAMED_FIELDS, LIST, "", Importance.MEDIUM,
                         "NAME:FIELD for each field of messages that has another name in the stream, as in time:ts.")
+                .define(TIME_UNIT, STRING, "auto", ConfigDef.ValidString.in("auto", "s", "ms", "us", "ns"),
+                        Importance.MEDIUM, "What a time counts if its schema does not say. With auto, it is the unit "
+                                + "that puts it between 2000 and 2100, or else the stream's.")
                 .define(IGNORED_FIELDS, LIST, "", Importance.MEDIUM,
                         "The fields of messages that are not stored. * stands for all that the stream lacks.")
                 .define(OPTIONAL_FIELDS, LIST, "", Importance.MEDIUM,

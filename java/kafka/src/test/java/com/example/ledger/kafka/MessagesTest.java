@@ -74,12 +74,12 @@ class MessagesTest {
             v:i64      | {"ts": 1, "v": 1e999999999}               | is out of range
             v:u8       | {"ts": 1, "v": -1}                        | is out of range
             v:char8    | {"ts": 1, "v": "123456789"}               | has 9 bytes, and the limit is 8
-            v:u16:dict | {"ts": 1, "v": 7}                         | it takes text
+            v:u16:dict | {"ts": 1, "v": 0}                         | it takes text
             v:i64      | {"ts": 1, "v": "ACME"}                    | is not a number
             v:i64      | {"ts": 1, "v": {"a": [1]}}                | not a nested one
             v:char8    | {"ts": 1, "v": null}                      | v is null or missing
             v:i64      | {"v": 1}                                  | ts is null or missing
-            v:i64      | {"ts": 1.5, "v": 1}                       | it takes an Instant, or a Long
+            v:i64      | {"ts": 1.5, "v": 1}                       | needs ledger.time.unit
             v:i64      | {"ts": "2026-10-12T09:30:00", "v": 1}     | a time such as
             v:i64      | {"ts": 1, "v": 1, "w": 2}                 | fills cannot store w
             v:i64      | {"ts": 1, "v": 1, "seq": 2}               | fills cannot store seq
@@ -129,7 +129,7 @@ class MessagesTest {
         Struct nanos = new Struct(new Structs(Schema.parse("ns v:i64")).schema).put("ts", 5L).put("v", 1L);
         assertEquals(5, convert("v:i64", nanos, "seq", "").time(0));
         Struct micros = new Struct(new Structs(Schema.parse("us v:i64")).schema).put("ts", 5L).put("v", 1L);
-        assertStops("ts counts microseconds, and fills counts nanoseconds", () -> convert("v:i64", micros, "seq", ""));
+        assertEquals(5000, convert("v:i64", micros, "seq", "").time(0));
     }
 
     @Test

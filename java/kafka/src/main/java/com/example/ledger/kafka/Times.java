@@ -1,0 +1,143 @@
+package com.example.ledger.kafka;
+
+import static java.util.concurrent.TimeUnit.DAYS;
+import static java.util.concurrent.TimeUnit.MICROSECONDS;
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
+import static java.util.concurrent.TimeUnit.NANOSECONDS;
+import static java.util.concurrent.TimeUnit.SECONDS;
+
+import java.math.BigDecimal;
+import java.time.DateTimeException;
+import java.time.Instant;
+import java.time.LocalDateTime;
+import java.time.OffsetDateTime;
+import java.time.ZoneOffset;
+import java.util.Date;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.apache.kafka.connect.data.Schema;
+
+/** Reads the times of messages by the rules of docs/values.md. */
+final class Times {
+    static final Map<String, TimeUnit> UNITS =
+            Map.of("s", SECONDS, "ms", MILLISECONDS, "us", MICROSECONDS, "ns", NANOSECONDS);
+
+    // From 2000 up to 2100, in seconds. No number is in that range in two units.
+    private static final long PLAUSIBLE_BEGIN = 946_684_800L;
+    private static final long PLAUSIBLE_END = 4_102_444_800L;
+    private static final List<TimeUnit> DETECTED = List.of(NANOSECONDS, MICROSECONDS, MILLISECONDS, SECONDS);
+    /** A smaller number has too few digits for a date and a time of day. */
+    private static final long COMPACT_BEGIN = 19_900_101_000_000L;
+
+    private static final Map<String, TimeUnit> LOGICAL_TYPES = Map.of("io.debezium.time.Date", DAYS,
+            "io.debezium.time.Timestamp", MILLISECONDS, "io.debezium.time.MicroTimestamp", MICROSECONDS,
+            "io.debezium.time.NanoTimestamp", NANOSECONDS, "timestamp-millis", MILLISECONDS,
+            "timestamp-micros", MICROSECONDS, "timestamp-nanos", NANOSECONDS);
+    private static final List<String> TIMES_OF_DAY = List.of("io.debezium.time.Time", "io.debezium.time.MicroTime",
+            "io.debezium.time.NanoTime", "org.apache.kafka.connect.data.Time");
+
+    private static final Pattern COUNT = Pattern.compile("([-+]?\\d{1,30}(?:\\.\\d{1,30})?)([mun]?s)?");
+    private static final Pattern ZONED =
+            Pattern.compile("(\\d{4}-\\d\\d-\\d\\d)[T ]([\\d:.,]+) ?(?:Z|UTC|GMT|([-+][\\d:]+))");
+    private static final Pattern FIX = Pattern.compile("(\\d{4})(\\d\\d)(\\d\\d)-([\\d:.]+)");
+    private static final Pattern COMPACT =
+            Pattern.compile("(199\\d|20\\d\\d)(\\d\\d)(\\d\\d)(\\d\\d)(\\d\\d)(\\d\\d)(\\d*)");
+
+    /** A count that is in the stream's unit, whatever its size. */
+    record Stored(long count) {}
+
+    private Times() {}
+
+    /** Returns the unit that a schema gives its numbers, or null. The source's structs name it in a parameter. */
+    static TimeUnit unitOf(Schema schema) {
+        String name = String.valueOf(schema.name());
+        if (TIMES_OF_DAY.contains(name)) {
+            throw new IllegalArgumentException(name + " is a time of day without a date");
+        }
+        String named = schema.parameters() == null ? null : schema.parameters().get(Structs.UNIT);
+        return named == null ? LOGICAL_TYPES.get(name) : TimeUnit.valueOf(named.toUpperCase(Locale.ROOT));
+    }
+
+    /**
+     * Returns an Instant, or a Long in the stream's unit. A value of another type is left for the batch to refuse.
+     * Unless a unit is stated, the size of a number decides.
+     */
+    @SuppressWarnings("JavaUtilDate") // Connect's Timestamp
+    static Object read(Object value, TimeUnit stated, TimeUnit stream) {
+        try {
+            if (value instanceof Stored stored) {
+                return stored.count;
+            }
+            if (value instanceof Date date) {
+                return date.toInstant();
+            }
+            if (value instanceof Long || value instanceof Integer) {
+                return count(((Number) value).longValue(), stated, stream);
+            }
+            boolean isExact = value instanceof String || value instanceof BigDecimal;
+            return isExact ? parse(value.toString(), stated, stream) : value;
+        } catch (ArithmeticException | DateTimeException e) {
+            throw new IllegalArgumentException(
+                    "it takes a Unix time, or a time such as 2026-10-12T09:30:00Z with its zone: " + e.getMessage(), e);
+        }
+    }
+
+    private static Object parse(String text, TimeUnit stated, TimeUnit stream) {
+        Matcher m = COUNT.matcher(text);
+        if (m.matches()) {
+            BigDecimal number = new BigDecimal(m.group(1));
+            TimeUnit unit = m.group(2) == null ? stated : UNITS.get(m.group(2));
+            if (number.scale() == 0) {
+                return count(number.longValueExact(), unit, stream);
+            }
+            unit = unit == null ? detect(number.toBigInteger().longValueExact()) : unit;
+            if (unit == null) {
+                throw new DateTimeException(text + " needs " + SinkSettings.TIME_UNIT);
+            }
+            return count(number.multiply(BigDecimal.valueOf(unit.toNanos(1))).longValueExact(), NANOSECONDS, stream);
+        }
+        if (m.usePattern(ZONED).matches()) {
+            ZoneOffset zone = m.group(3) == null ? ZoneOffset.UTC : ZoneOffset.of(m.group(3));
+            return LocalDateTime.parse(m.group(1) + "T" + m.group(2).replace(',', '.')).toInstant(zone);
+        }
+        return OffsetDateTime.parse(m.usePattern(FIX).matches() ? m.replaceFirst("$1-$2-$3T$4Z") : text).toInstant();
+    }
+
+    private static Object count(long count, TimeUnit stated, TimeUnit stream) {
+        TimeUnit unit = stated == null ? detect(count) : stated;
+        if (unit == null && count >= COMPACT_BEGIN) {
+            return compact(count);
+        }
+        if (unit == null || unit == stream || count == 0) {
+            return count;
+        }
+        return Instant.EPOCH.plus(count, unit.toChronoUnit());
+    }
+
+    private static TimeUnit detect(long count) {
+        for (TimeUnit unit : DETECTED) {
+            long seconds = unit.toSeconds(count);
+            if (seconds >= PLAUSIBLE_BEGIN && seconds < PLAUSIBLE_END) {
+                return unit;
+            }
+        }
+        return null;
+    }
+
+    /** Reads digits such as 20261012093000 as a time in UTC. Any others stay a count. */
+    private static Object compact(long count) {
+        Matcher m = COMPACT.matcher(Long.toString(count));
+        if (!m.matches()) {
+            return count;
+        }
+        try {
+            return OffsetDateTime.parse(m.replaceFirst("$1-$2-$3T$4:$5:$6.$7") + "0Z").toInstant();
+        } catch (DateTimeException noDate) {
+            return count;
+        }
+    }
+}
