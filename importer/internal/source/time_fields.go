@@ -1,6 +1,7 @@
 package source
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -91,9 +92,13 @@ func mappedTime(ts Conv) Conv {
 		}
 		e.clocks = append(e.clocks, live.Reader)
 		noted := false
+		var edge unitEdge
 		return func(text, day string) (int64, error) {
 			v, err := read(text, day)
-			if err == nil || text == "" || recognized(err) {
+			if err == nil {
+				return v, edge.check(text, v)
+			}
+			if text == "" || recognized(err) {
 				return v, err
 			}
 			n, notCount := strconv.ParseInt(text, 10, 64)
@@ -112,8 +117,29 @@ func mappedTime(ts Conv) Conv {
 				e.notes = append(e.notes, fmt.Sprintf("%s: %s is not a Unix time between 2000 and 2100, so it is "+
 					"read as %s since 1970; --map %[1]s=COLUMN:FORMAT names a format", f.Name, text, e.times.Unit))
 			}
-			return v, nil
+			return v, edge.check(text, v)
 		}, nil
 	}
 	return c
+}
+
+// A unitEdge finds a column whose numbers cross 2000 or 2100, so that only some of them are converted.
+type unitEdge struct{ converted, kept int64 } // the last number of each sort
+
+// check takes a cell and its stored time. A number far from the others is a placeholder, and no time in their unit.
+func (e *unitEdge) check(text string, stored int64) error {
+	if !codetext.IsDigits(text) {
+		return nil
+	}
+	if n, _ := strconv.ParseInt(text, 10, 64); n == stored { // a longer number is no count
+		e.kept = cmp.Or(n, e.kept)
+	} else {
+		e.converted = n
+	}
+	const near = 100
+	if min(e.kept, e.converted) > max(e.kept, e.converted)/near {
+		return fmt.Errorf("%d is a Unix time between 2000 and 2100, and %d is none: name the column's unit, "+
+			"as in --map FIELD=COLUMN:ms", e.converted, e.kept)
+	}
+	return nil
 }

@@ -204,3 +204,14 @@ func TestTimeFieldsFromOtherSources(t *testing.T) {
 	isRefused(t, "import short in.csv -p csv --time-column t --time-format %m%d%Y%H%M%S --map venue_ts=v",
 		"leading zero")
 }
+
+func TestTimeFieldAcrossTheEdge(t *testing.T) {
+	t.Chdir(t.TempDir())
+	for i, pair := range [][2]string{{"946684799999", "946684800000"}, {"4102444799999", "4102444800000"}} {
+		writeInput(t, "in.csv", "t,v\n1751328001,"+pair[0]+"\n1751328002,"+pair[1]+"\n")
+		line := fmt.Sprintf("import s%d in.csv -p csv --time-column t --map venue_ts=v", i)
+		isRefused(t, line, "name the column's unit")
+		succeeds(t, line+":ms")
+		prints(t, fmt.Sprint("dump --raw-values --columns venue_ts s", i), pair[0]+"000000 "+pair[1]+"000000")
+	}
+}
