@@ -336,7 +336,7 @@ interop: ## DuckDB, Polars and Arrow's JavaScript read what is written: needs a 
 
 ##@ Faults
 .PHONY: crash faults faults-sample cluster-faults cluster-sim soak mutants mutants-changed mutants-rotating
-.PHONY: mutants-java
+.PHONY: mutants-java mutants-values
 
 crash: ## a long run of crash images: RUNS lives for each mode from SEED
 	$(TEST) ./stream -run TestCrashImages -timeout 0 -crash.runs $(or $(RUNS),200) -crash.seed $(or $(SEED),1)
@@ -368,6 +368,9 @@ mutants-changed: ## the same for the faults in files changed since MUTANTS_BASE;
 mutants-rotating: ## the same for the 30 faults that are due at TURN, and at most 5 of changed files; needs git
 	$(TEST) ./internal/testkit/mutants -run TestPlanted -timeout 0 -v -plant.turn $(TURN) \
 		-plant.changed "$(MUTANTS_BASE)"
+
+mutants-values: ## plant a difference in each client, and see the table of values find it; needs MAVEN and pyarrow
+	MAVEN='$(MAVEN)' $(FAST) $(TEST) ./internal/testkit/clients -run TestPlantedValues -v -plant
 
 mutants-java: ## plant faults in the Java client, and see each found by the conformance suite; needs a JDK
 	$(FAST) $(TEST) ./internal/testkit/clients -run TestPlantedJava -v -plant

@@ -6,6 +6,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"os"
 
 	"example.com/ledger/retention"
 	"example.com/ledger/store"
@@ -148,6 +149,9 @@ func find(s *suite) {
 		a.write(append([]string{"find", handle, c.field}, c.ids...)...)
 		s.same(a.succeeded().rows, c.want)
 	}
+	if os.Getenv(serverVariable) == "" { // a server before release 7 refuses it
+		unknownString(s, a, handle, rows)
+	}
 }
 
 func query(s *suite) {
@@ -178,4 +182,15 @@ func netRecords(s *suite) {
 	}
 	s.same(got, []record{{"1", "11.50"}, {"2", "12.00"}})
 	a.ends(reader)
+}
+
+// unknownString reads a stream whose rows all have the symbol S0.
+func unknownString(s *suite, a *adapter, handle string, rows []record) {
+	a.ends(a.open("scan", handle, "where=sym == 'new'"))
+	a.write("find", handle, "sym", "new", "S0")
+	s.same(a.succeeded().rows, rows)
+	if s.supports("queries") {
+		a.write("query", handle, "query", "by=sym", "where=sym == 'new'")
+		s.same(a.succeeded().rows, nil)
+	}
 }
