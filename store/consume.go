@@ -148,6 +148,8 @@ type consumption struct {
 	yield     func(Records, error) bool
 	consumers []Consumer
 	committed Cursor
+	handled   Cursor            // after the last step that the body has had, which may not be committed
+	rewinding bool              // the stream has lost some of those records, and the body does not know yet
 	guards    []*tombstoneGuard // nil for a stream that is not compacted
 
 	warnedStandby, warnedUnlocked bool
@@ -171,10 +173,21 @@ func (c *consumption) loop(ctx context.Context) error {
 		if err == nil {
 			err = c.run(ctx)
 		}
-		if !errors.Is(err, stream.ErrConsumerMoved) && !errors.Is(err, stream.ErrConsumerBusy) {
+		c.rewinding = mayFollowRestore(err) && c.stream.rewound(ctx, c.handled)
+		if c.rewinding {
+			c.unlock()
+		} else if !errors.Is(err, stream.ErrConsumerMoved) && !errors.Is(err, stream.ErrConsumerBusy) {
 			return err
 		}
 	}
+}
+
+// mayFollowRestore reports whether a restore can have caused a failure. It takes the stored position back with the
+// records, so the consumer seems to be reset or removed.
+func mayFollowRestore(err error) bool {
+	signs := []error{stream.ErrConsumerMoved, stream.ErrConsumerBusy, stream.ErrConsumerRemoved, stream.ErrRange,
+		stream.ErrRewound}
+	return slices.ContainsFunc(signs, func(sign error) bool { return errors.Is(err, sign) })
 }
 
 // load locks the name, reads the position in each partition, and stores one where there is none. An existing
@@ -200,6 +213,9 @@ func (c *consumption) load(ctx context.Context) error {
 			return c.stream.inPartition(i, err)
 		}
 	}
+	if c.rewinding {
+		c.handled = nil
+	}
 	c.options.Restart = c.options.Restart && c.options.Start.cursor != nil
 	return nil
 }
@@ -213,6 +229,9 @@ func (c *consumption) starts(ctx context.Context, parts []*Stream) ([]Start, err
 	start := c.options.Start
 	if exists && !c.options.Restart {
 		start = FromSeq(0)
+	}
+	if c.rewinding {
+		start = FromCursor(c.handled)
 	}
 	if start.cursor == nil {
 		return slices.Repeat([]Start{start}, len(parts)), nil
@@ -237,7 +256,8 @@ func (c *consumption) starts(ctx context.Context, parts []*Stream) ([]Start, err
 func (c *consumption) positionOf(ctx context.Context, part *Stream, consumer Consumer,
 	start Start) (stream.Position, error) {
 	p, exists, err := consumer.Position(ctx)
-	if err != nil || exists && !c.options.Restart {
+	continues := exists && !c.options.Restart && !c.rewinding
+	if err != nil || continues {
 		return p, err
 	}
 	seq, horizon, err := part.locate(ctx, start)
@@ -272,6 +292,7 @@ func (c *consumption) run(ctx context.Context) error {
 		if deliver && !c.yield(records, err) {
 			return nil
 		}
+		c.handled = append(c.handled[:0], records.Cursor...)
 		if c.options.Restart {
 			c.options.Start = FromCursor(records.Cursor)
 		}

@@ -87,7 +87,7 @@ func (c *consumption) unlock() {
 
 // holding calls f, and repeats it if the name was lost and has been locked again. reached is how far the
 // loop's body has got. If no other loop has passed that, the scan continues: a failover then repeats no
-// record, and the scan still reports a rewind.
+// record.
 func (c *consumption) holding(ctx context.Context, reached Cursor, f func() error) error {
 	for {
 		err := f()
@@ -98,6 +98,9 @@ func (c *consumption) holding(ctx context.Context, reached Cursor, f func() erro
 		parts, err := c.lock(ctx)
 		if err != nil {
 			return err
+		}
+		if c.stream.rewound(ctx, reached) { // a commit would pass over the records that have these numbers now
+			return stream.ErrConsumerMoved
 		}
 		for i, span := range reached {
 			if err := c.checkUnmoved(ctx, parts[i], c.committed[i].Next, span.Next.Seq); err != nil {

@@ -34,6 +34,9 @@ func (internalAPI) MayEncodeAgain(try int, err error) bool {
 	return try < encodeTries && mayEncodeAgain(err)
 }
 
+// StoreOf returns the store in which a stream was opened.
+func (internalAPI) StoreOf(s *Stream) *Store { return s.store }
+
 // Rewound reports whether the stream has lost records before a cursor.
 func (internalAPI) Rewound(ctx context.Context, s *Stream, cursor Cursor) bool {
 	return s.rewound(ctx, cursor)

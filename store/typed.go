@@ -14,6 +14,7 @@ import (
 
 	"example.com/ledger/internal/codeguard"
 	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/reading/follow"
 	"example.com/ledger/report"
 	"example.com/ledger/store/internal/structs"
 	"example.com/ledger/stream"
@@ -256,7 +257,11 @@ func (t Typed[T]) loadAndConvert(ctx context.Context, values []T, r *Records, bu
 
 // Scan is Stream.Scan with decoded records, which the caller may keep.
 func (t Typed[T]) Scan(ctx context.Context, r ScanRequest) iter.Seq2[[]T, error] {
-	return t.decoded(ctx, t.s.Scan(ctx, r), scanValues)
+	steps := t.s.Scan(ctx, r)
+	if r.Follow {
+		ctx = follow.Patient(ctx) // an outage may begin between a step's records and its strings
+	}
+	return t.decoded(ctx, steps, scanValues)
 }
 
 // scanValues are yielded at a time by Scan. Those of a whole step would leave the processor's caches before they are
@@ -265,7 +270,7 @@ const scanValues = 2048
 
 // Consume is Stream.Consume with decoded records, which the caller may keep.
 func (t Typed[T]) Consume(ctx context.Context, name string, o ConsumeOptions) iter.Seq2[[]T, error] {
-	return t.decoded(ctx, t.s.Consume(ctx, name, o), math.MaxInt)
+	return t.decoded(follow.Patient(ctx), t.s.Consume(ctx, name, o), math.MaxInt)
 }
 
 // decoded yields each step in parts of at most so many values.
