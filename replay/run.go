@@ -47,6 +47,8 @@ type runner[In, Out any] struct {
 	applied sharedPosition // next after the last step
 	started atomic.Bool    // the start has succeeded
 
+	formerOutput [16]byte // the ID in the restored snapshot, if the output is a migrated copy of that stream
+
 	unstored stream.Seq // outputs that Verify has made after the stored ones
 
 	next  stream.Position // of the input

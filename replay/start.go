@@ -81,6 +81,9 @@ func (r *runner[In, Out]) start(ctx context.Context) error {
 	if err == nil && r.shelf != nil && !r.verifying {
 		err = r.beginKeeping(ctx, restored)
 	}
+	if err == nil && !r.verifying {
+		err = r.inherit(ctx)
+	}
 	if err == nil && r.turn != nil {
 		err = r.turn.takeNumber(ctx, r.next.Seq)
 	}
@@ -194,7 +197,9 @@ func (r *runner[In, Out]) moveTo(ctx context.Context, s snapshot) error {
 	migrated := s.input.Stream != r.in.Stream().ID()
 	if r.output != nil {
 		r.output.next = s.output.Seq
-		migrated = migrated || s.output.Stream != r.output.ID()
+		if s.output.Stream != r.output.ID() {
+			migrated, r.formerOutput = true, s.output.Stream
+		}
 	}
 	if !migrated {
 		r.next = s.input

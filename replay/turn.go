@@ -25,6 +25,7 @@ const standbyPoll = 100 * time.Millisecond
 type turn struct {
 	lock, counter store.Consumer
 	number        uint64 // 0 until the state is restored; only the goroutine of Run uses it
+	isFirst       bool   // no takeover had been counted when the lock was taken
 
 	using    chan struct{} // a mutex for the consumers and the rest, whose waits end with a context
 	locked   bool
@@ -69,6 +70,7 @@ func (r *runner[In, Out]) awaitTurn(ctx context.Context, end func()) (release fu
 	if err != nil {
 		return nil, err
 	}
+	t.isFirst = t.resets == 0
 	r.turn = t
 	// An idle instance must take a lost lock again too. The last snapshot is written after ctx has ended.
 	stop := repeat(context.WithoutCancel(ctx), standbyPoll, func(ctx context.Context) {
@@ -101,8 +103,10 @@ func (t *turn) countResets(ctx context.Context) (uint64, error) {
 }
 
 // lastResets returns the count as of the last call of the consumer, and 0 if that does not exist.
-func (t *turn) lastResets() uint64 {
-	counting, ok := t.counter.(interface{ Moves() uint64 })
+func (t *turn) lastResets() uint64 { return resetsOf(t.counter) }
+
+func resetsOf(c store.Consumer) uint64 {
+	counting, ok := c.(interface{ Moves() uint64 })
 	if !ok || counting.Moves() == wire.AnyMoves {
 		return 0
 	}
@@ -117,6 +121,22 @@ func (t *turn) use(ctx context.Context, f func() error) error {
 	}
 	defer func() { <-t.using }()
 	return f()
+}
+
+// raiseCount makes the count of takeovers at least that of another consumer. Only a reset adds to it.
+func (t *turn) raiseCount(ctx context.Context, other store.Consumer, at stream.Seq) error {
+	if _, _, err := other.Position(ctx); err != nil {
+		return err
+	}
+	return t.use(ctx, func() error {
+		for count := t.resets; count < resetsOf(other); count++ {
+			if err := t.counter.Reset(ctx, at); err != nil {
+				return err
+			}
+			t.resets = t.lastResets()
+		}
+		return nil
+	})
 }
 
 // takeNumber counts the takeover, which ends the instance before this one. at is the state's next input.
