@@ -27,8 +27,9 @@ func sameWriter(a, b store.Span) bool {
 	return a.Next.Lineage == b.Next.Lineage && a.Next.Session == b.Next.Session
 }
 
-// decode copies records to the host's rows, which have room for them, with symbols in place of codes.
-func (r *openReader) decode(records store.Records, rows []byte) error {
+// decode copies records to the host's rows, which have room for them, with symbols in place of codes. Without
+// mayAsk, it returns errMustAsk if it needs the dictionary.
+func (r *openReader) decode(records store.Records, rows []byte, mayAsk bool) error {
 	s, c := r.stream, &r.decoding
 	rows = rows[:records.Len()*s.width]
 	copied, err := records.AppendRows(rows[:0])
@@ -37,6 +38,9 @@ func (r *openReader) decode(records store.Records, rows []byte) error {
 	}
 	if &copied[0] != &rows[0] {
 		copy(rows, copied)
+	}
+	if err := r.checkNumbers(rows, mayAsk); err != nil {
+		return err
 	}
 	if s.symbols == nil {
 		return nil
@@ -53,6 +57,9 @@ func (r *openReader) decode(records store.Records, rows []byte) error {
 			code := load(rows[at+f.Offset:], f.size)
 			symbol, known := c.symbols[i][code]
 			if !known {
+				if !mayAsk {
+					return errMustAsk
+				}
 				if err := r.learn(i, rows[at:]); err != nil {
 					return err
 				}
@@ -64,10 +71,43 @@ func (r *openReader) decode(records store.Records, rows []byte) error {
 	return nil
 }
 
+// checkNumbers refuses to pass codes as numbers, in a field that has got its first string since it was opened.
+func (r *openReader) checkNumbers(rows []byte, mayAsk bool) error {
+	s := r.stream
+	isUsed := func(m schema.Member) bool {
+		for at, size := m.Offset, m.Kind.Size(); at < len(rows); at += s.width {
+			if load(rows[at:], size) != 0 {
+				return true
+			}
+		}
+		return false
+	}
+	unproven := *s.unproven.Load()
+	if !slices.ContainsFunc(unproven, isUsed) {
+		return nil
+	}
+	if !mayAsk {
+		return errMustAsk
+	}
+	ctx, cancel := r.lookup()
+	defer cancel()
+	d, err := s.stream.DictionaryOnDemand(ctx)
+	if err != nil {
+		return err
+	}
+	for _, m := range unproven {
+		if d.Has(m.Name) && isUsed(m) {
+			return recordError{errHoldsStrings(s.stream, m)}
+		}
+	}
+	s.unproven.Store(new(slices.DeleteFunc(slices.Clone(unproven), isUsed)))
+	return nil
+}
+
 // learn adds the codes of one field to the cache.
 func (r *openReader) learn(field int, rows []byte) error {
 	s, f, symbols := r.stream, r.stream.symbols[field], r.decoding.symbols[field]
-	ctx, cancel := r.call()
+	ctx, cancel := r.lookup()
 	defer cancel()
 	d, err := s.stream.DictionaryOnDemand(ctx)
 	if err != nil {

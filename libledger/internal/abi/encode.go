@@ -163,21 +163,21 @@ func (c *codeCache) translate(field int, f *symbolField, records []byte, width i
 	codes := *c.codes[field].Load()
 	switch f.size {
 	case 1:
-		return translateAs[uint8](records, width, f.Offset, f.table.first, codes)
+		return translateAs[uint8](records, width, f.Offset, f.table.numbering, codes)
 	case 2:
-		return translateAs[uint16](records, width, f.Offset, f.table.first, codes)
+		return translateAs[uint16](records, width, f.Offset, f.table.numbering, codes)
 	case 4:
-		return translateAs[uint32](records, width, f.Offset, f.table.first, codes)
+		return translateAs[uint32](records, width, f.Offset, f.table.numbering, codes)
 	}
-	return translateAs[uint64](records, width, f.Offset, f.table.first, codes)
+	return translateAs[uint64](records, width, f.Offset, f.table.numbering, codes)
 }
 
-func translateAs[T uint8 | uint16 | uint32 | uint64](records []byte, width, offset int, first uint64,
+func translateAs[T uint8 | uint16 | uint32 | uint64](records []byte, width, offset int, n numbering,
 	codes []atomic.Uint64) int {
 	for at := offset; at < len(records); at += width {
 		value := (*T)(unsafe.Add(unsafe.Pointer(unsafe.SliceData(records)), at))
 		var code uint64
-		if index := uint64(*value) - first; index < uint64(len(codes)) {
+		if index := n.indexOf(uint64(*value)); index < uint64(len(codes)) {
 			code = codes[index].Load()
 		}
 		if code == 0 && *value != 0 {
@@ -195,7 +195,7 @@ func (s *openStream) learn(ctx context.Context, c *codeCache, rows []byte) error
 		codes, listed := *c.codes[i].Load(), map[uint64]bool{0: true}
 		for at := 0; at < len(rows); at += s.width {
 			symbol := load(rows[at+f.Offset:], f.size)
-			index := symbol - f.table.first
+			index := f.table.indexOf(symbol)
 			known := index < uint64(len(codes)) && codes[index].Load() != 0
 			if known || listed[symbol] {
 				continue
@@ -217,7 +217,7 @@ func (s *openStream) learn(ctx context.Context, c *codeCache, rows []byte) error
 			return err
 		}
 		for k, code := range codes {
-			c.add(i, symbols[i][k]-f.table.first, code)
+			c.add(i, f.table.indexOf(symbols[i][k]), code)
 		}
 	}
 	return nil

@@ -26,6 +26,8 @@ type openStream struct {
 	members []schema.Member // with seq and ts
 	texts   []schema.Member // the IDs that are text
 	symbols []*symbolField
+	// unproven has the fields for numbers in which readers have met only 0. They may yet get their first string.
+	unproven atomic.Pointer[[]schema.Member]
 
 	epochs     codeguard.Source
 	memory     *codeguard.Memory
@@ -107,8 +109,7 @@ func checkSymbolic(ctx context.Context, s *store.Stream, symbolic []string) erro
 	for _, m := range s.Schema().Members() {
 		isSymbolic := slices.Contains(symbolic, m.Name)
 		if d.Has(m.Name) && !isSymbolic {
-			return fmt.Errorf("%w: %s: %s holds strings, so its kind must be %v:dict",
-				stream.ErrSchemaMismatch, s.Name(), m.Name, m.Kind)
+			return errHoldsStrings(s, m)
 		}
 		if !isSymbolic || d.Has(m.Name) {
 			continue
@@ -118,6 +119,11 @@ func checkSymbolic(ctx context.Context, s *store.Stream, symbolic []string) erro
 		}
 	}
 	return nil
+}
+
+func errHoldsStrings(s *store.Stream, m schema.Member) error {
+	return fmt.Errorf("%w: %s: %s holds strings, so its kind must be %v:dict",
+		stream.ErrSchemaMismatch, s.Name(), m.Name, m.Kind)
 }
 
 // refuseNumbers fails if a field without strings has a value other than 0, which would later be taken for a code.
@@ -147,9 +153,17 @@ func newStream(parent *openStore, opened *store.Stream, symbolic []string, priva
 			s.texts = append(s.texts, m)
 		}
 		if slices.Contains(symbolic, m.Name) {
-			s.symbols = append(s.symbols, newSymbolField(m, private))
+			f := newSymbolField(m)
+			if private {
+				f.table = privateTable(parent.location, opened, m.Name)
+			}
+			s.symbols = append(s.symbols, f)
 		}
 	}
+	unproven := slices.DeleteFunc(slices.Clone(opened.Schema().Members()), func(m schema.Member) bool {
+		return m.Kind.IsID() || m.Scale != 0 || slices.Contains(symbolic, m.Name)
+	})
+	s.unproven.Store(&unproven)
 	return s
 }
 

@@ -19,8 +19,9 @@ const timeoutDefault = 30 * time.Second
 
 type openStore struct {
 	node
-	db     *store.Store
-	remote bool
+	db       *store.Store
+	remote   bool
+	location string
 }
 
 func (*openStore) kind() string   { return "store" }
@@ -49,6 +50,7 @@ func Open(location string, list []string) (Handle, error) {
 	if location, err = resolve(location); err != nil {
 		return 0, err
 	}
+	s.location = location
 	if !s.remote {
 		s.timeout = 0 // a disk cannot be interrupted, and a timer would cost more than an append
 	}

@@ -168,7 +168,7 @@ func Last(h Handle, row Rows) (found int, _ error) {
 	defer r.cancel()
 	err = stores.Last(ctx, p.producer, func(records store.Records) error {
 		found, r.step.Records = 1, records
-		return r.decode(records, row.Bytes)
+		return r.decode(records, row.Bytes, true)
 	})
 	return found, err
 }

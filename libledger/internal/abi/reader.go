@@ -22,6 +22,7 @@ type openReader struct {
 	stream     *openStream
 	steps      iter.Seq2[store.Records, error]
 	reverse    bool
+	follows    bool
 	isConsumer bool
 	consumer   string
 
@@ -35,6 +36,7 @@ type openReader struct {
 	cursor   store.Cursor // after the last step that was delivered whole
 	final    error        // what each further call returns
 	decoding decodeCache
+	ahead    *decodeJob // the next rows of the step, if they have needed the server
 }
 
 type step struct {
@@ -190,9 +192,9 @@ func (r *openReader) next(rows []byte, partitions []uint32, timeout time.Duratio
 			return 0, err
 		}
 		if r.taken < r.step.Len() {
-			n, err := r.deliver(rows, partitions)
-			if err == nil {
-				return n, nil
+			n, err := r.deliver(rows, partitions, timeout)
+			if err == nil || err == errNothing {
+				return n, err
 			}
 			r.fail(err)
 			break
@@ -200,27 +202,19 @@ func (r *openReader) next(rows []byte, partitions []uint32, timeout time.Duratio
 		r.advance(0)
 		if timeout > 0 && deadline.IsZero() {
 			deadline = time.Now().Add(timeout)
-		} else if timeout > 0 {
-			timeout = max(0, time.Until(deadline))
 		}
 		if err := r.fetch(timeout); err != nil {
 			return 0, err
+		}
+		if timeout > 0 {
+			timeout = max(0, time.Until(deadline))
 		}
 	}
 	return 0, r.final
 }
 
-func (r *openReader) deliver(rows []byte, partitions []uint32) (int, error) {
-	part := r.step.Records
-	n := min(part.Len()-r.taken, len(rows)/r.stream.width)
-	part.At = part.At[r.taken : r.taken+n]
-	err := r.decode(part, rows)
-	// The rows before one that cannot be read come first, so that the host loses none by continuing after it.
-	for n > 1 && errors.As(err, new(recordError)) {
-		n /= 2
-		part.At = part.At[:n]
-		err = r.decode(part, rows)
-	}
+func (r *openReader) deliver(rows []byte, partitions []uint32, timeout time.Duration) (int, error) {
+	n, err := r.decodeWithin(rows, timeout)
 	if err != nil {
 		return 0, err
 	}
@@ -295,6 +289,9 @@ func (r *openReader) close() error {
 func (r *openReader) stop() {
 	if r.state == unstarted || r.state == ended {
 		return
+	}
+	if r.ahead != nil {
+		<-r.ahead.done // it reads the step
 	}
 	close(r.resume)
 	for range r.arrived {

@@ -85,7 +85,7 @@ func Find(h Handle, field string, ids []string) (Handle, error) {
 func (r *openReader) scan(ctx context.Context, request store.ScanRequest) (Handle, error) {
 	request.Checkpoints, request.AllowUnknown = true, true
 	r.steps = r.stream.stream.Scan(ctx, request)
-	r.reverse, r.cursor = request.Reverse, request.Resume
+	r.follows, r.reverse, r.cursor = request.Follow, request.Reverse, request.Resume
 	if err := r.fetch(r.timeoutOrForever()); err != nil {
 		return 0, errors.Join(err, release(r))
 	}

@@ -1,6 +1,7 @@
 package abi
 
 import (
+	"cmp"
 	"encoding/binary"
 	"fmt"
 	"math"
@@ -10,25 +11,50 @@ import (
 	"example.com/ledger/dictionary"
 	"example.com/ledger/internal/access"
 	"example.com/ledger/schema"
+	"example.com/ledger/store"
 )
 
 // A symbolTable numbers strings for the life of the process. The host's rows hold these numbers, because a restore can
 // give a dictionary's code to another string while the host still has it.
 type symbolTable struct {
-	first uint64
+	numbering
 
 	mu      sync.RWMutex
-	texts   []string // from first on
+	texts   []string // by index
 	numbers map[string]uint64
 }
 
 // Programs copy a symbol from an order to a fill, so all fields of one size share a table. The tables' ranges do not
 // overlap, so a symbol in a field of another size is refused and not misread.
 var (
-	byteSymbols  = &symbolTable{first: 1}
-	shortSymbols = &symbolTable{first: 1 << 8}
-	wideSymbols  = &symbolTable{first: 1 << 16}
+	byteSymbols  = &symbolTable{}
+	shortSymbols = &symbolTable{numbering: 8}
+	wideSymbols  = &symbolTable{numbering: 16}
 )
+
+// privateSymbols has the tables of symbols=private, which outlive their handles. Each is listed under its stream's ID,
+// for another spelling of the location, and under its place, for a partition or a migrated copy.
+var privateSymbols = struct {
+	sync.Mutex
+	tables map[privateKey]*symbolTable
+}{tables: map[privateKey]*symbolTable{}}
+
+type privateKey struct {
+	id           [16]byte
+	place, field string
+}
+
+func privateTable(location string, s *store.Stream, field string) *symbolTable {
+	set, _, _ := strings.Cut(s.Name(), "@")
+	field = s.Versions().Original(field)
+	byID, byPlace := privateKey{id: s.ID(), field: field}, privateKey{place: location + "/" + set, field: field}
+	privateSymbols.Lock()
+	defer privateSymbols.Unlock()
+	tables := privateSymbols.tables
+	table := cmp.Or(tables[byPlace], tables[byID], &symbolTable{})
+	tables[byID], tables[byPlace] = table, table
+	return table
+}
 
 // A symbolField is a field that holds dictionary codes in the stream, and symbols in the host.
 type symbolField struct {
@@ -38,18 +64,16 @@ type symbolField struct {
 	table *symbolTable
 }
 
-func newSymbolField(m schema.Member, private bool) *symbolField {
+func newSymbolField(m schema.Member) *symbolField {
 	f := &symbolField{Member: m, size: m.Kind.Size(), table: wideSymbols}
 	f.last = 1<<(8*min(f.size, 4)) - 1
 	if m.Kind.Signed() {
 		f.last = min(f.last, math.MaxUint64>>(65-8*f.size))
 	}
-	switch {
-	case private:
-		f.table = &symbolTable{first: 1}
-	case f.size == 1:
+	switch f.size {
+	case 1:
 		f.table = byteSymbols
-	case f.size == 2:
+	case 2:
 		f.table = shortSymbols
 	}
 	return f
@@ -65,7 +89,7 @@ func (f *symbolField) symbol(text string) (uint64, error) {
 	defer t.mu.Unlock()
 	number, known := t.numbers[text]
 	if !known {
-		number = t.first + uint64(len(t.texts))
+		number = t.symbolAt(uint64(len(t.texts)))
 	}
 	if number > f.last {
 		return 0, fmt.Errorf("%w: no symbol that fits %v is left for %.80q: widen the field, "+
@@ -101,7 +125,7 @@ func (f *symbolField) text(symbol uint64) (string, error) {
 	t := f.table
 	t.mu.RLock()
 	defer t.mu.RUnlock()
-	if index := symbol - t.first; index < uint64(len(t.texts)) {
+	if index := t.indexOf(symbol); index < uint64(len(t.texts)) {
 		return t.texts[index], nil
 	}
 	return "", fmt.Errorf("%w: %d is no symbol for %v: get one from ledger_symbol", schema.ErrRange, symbol, f.Field)

@@ -1,0 +1,78 @@
+package abi
+
+import (
+	"errors"
+	"fmt"
+	"math"
+	"slices"
+	"testing"
+
+	"example.com/ledger/stream"
+)
+
+func TestNumberingsAreInvertible(t *testing.T) {
+	const shorts, signedShorts = 65280, 32512
+	for index := range uint64(shorts) {
+		short, wideIndex := numbering(8).symbolAt(index), index*65537
+		if numbering(8).indexOf(short) != index || (short <= math.MaxInt16) != (index < signedShorts) {
+			t.Fatalf("the symbol %d is %#x", index, short)
+		}
+		if wide := numbering(16).symbolAt(wideIndex); numbering(16).indexOf(wide) != wideIndex {
+			t.Fatalf("the wide symbol %d is %#x", wideIndex, wide)
+		}
+	}
+	if beyond := numbering(8).symbolAt(shorts); beyond <= math.MaxUint16 {
+		t.Errorf("%#x follows the last symbol", beyond)
+	}
+}
+
+func TestNarrowedSymbolsAreRefused(t *testing.T) {
+	filled := func(n numbering, count int) *symbolField {
+		f := &symbolField{last: math.MaxUint32, table: &symbolTable{numbering: n}}
+		for i := range count {
+			must(f.symbol(fmt.Sprint(i)))
+		}
+		return f
+	}
+	byBits := map[int]*symbolField{8: filled(0, 200), 16: filled(8, 5000), 32: filled(16, 5000)}
+	for _, bits := range [][2]int{{16, 8}, {32, 8}, {32, 16}} {
+		for _, symbol := range byBits[bits[0]].table.numbers {
+			if text, err := byBits[bits[1]].text(symbol % (1 << bits[1])); err == nil {
+				t.Fatalf("%#x in %d bits is %q", symbol, bits[1], text)
+			}
+		}
+	}
+}
+
+func TestPrivateSymbolsOutliveHandles(t *testing.T) {
+	db, s, dir := openTrades(t, "notes=keep", "symbols=private", "partitions=2", "key=trade")
+	acme := must(Symbol(s, "sym", "ACME"))
+	must(0, Close(db))
+	for _, place := range [][2]string{{dir, "trades"}, {dir, "trades@1"}, {dir + "/.", "trades"}} {
+		db = must(Open(place[0], nil))
+		s = must(Ensure(db, place[1], tradeLayout, []string{"symbols=private"}))
+		must(Symbol(s, "sym", "BOLT"))
+		if text, err := Text(s, "sym", acme); text != "ACME" {
+			t.Errorf("%v: got %q, %v", place, text, err)
+		}
+		must(0, Close(db))
+	}
+}
+
+func TestReaderRefusesAFirstString(t *testing.T) {
+	db, numbers, _ := openTrades(t, "notes=keep")
+	layout := tradeLayout
+	layout.Fields = slices.Clone(layout.Fields)
+	layout.Fields[4].Kind = "u16:dict"
+	named := must(Ensure(db, "trades", layout, nil))
+	rows := rowsOf([]trade{{TS: 1}, {TS: 2, Venue: uint16(must(Symbol(named, "venue", "XNAS")))}})
+	must(Append(named, rows, nil))
+	reader := must(Scan(numbers, nil))
+	if n := must(Next(reader, rows, nil, -1)); n != 1 {
+		t.Fatalf("got %d rows, and only one has no string", n)
+	}
+	_, err := Next(reader, rows, nil, -1)
+	if !errors.Is(err, stream.ErrSchemaMismatch) {
+		t.Errorf("got %v", err)
+	}
+}
