@@ -7,7 +7,7 @@ from enum import IntEnum
 from typing import TYPE_CHECKING, Any
 
 from ._connection import Connection
-from ._cursor import Span
+from ._cursor import Cursor, Span
 from ._errors import GapError, ServerError
 from ._params import fill
 from ._producer import check_sequence
@@ -70,7 +70,15 @@ class Consumer:
         where = fill(where, params)
         if where is not None:
             scan.filters["where"] = where
-        scan.before_step = TombstoneGuard(self._nodes, self._target, span.horizon, self._store_horizon).before_step
+        guard = TombstoneGuard(self._nodes, self._target, span.horizon, self._store_horizon)
+
+        def before_step(before: Cursor, after: Cursor) -> None:
+            # After a restore, the commit of a lost record would pass over the one that has its number now.
+            if after[0].next < before[0].next and self.position() > after[0].next:
+                self.reset(after[0].next)
+            guard.before_step(before, after)
+
+        scan.before_step = before_step
         return Reader(self._nodes, scan, stored_nulls(self._stream.schema, nulls, raw), on_gap, idle_timeout)
 
     def commit(self, next_seq: int) -> None:

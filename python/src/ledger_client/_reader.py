@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING, Any
 
 from . import _arrow
 from ._cursor import format_cursor
-from ._errors import GapError, LedgerError, UnsupportedError
+from ._errors import GapError, LedgerError, UnavailableError, UnsupportedError
 from ._ids import from_id
 from ._portable import portable_table
 from ._scan import Pause, Scan, Step, Steps
@@ -23,8 +23,8 @@ if TYPE_CHECKING:
 class Reader(ToFrames):
     """Yields each record as a dict of seq, ts and the fields, and for a set also partition.
 
-    After a GapError or a RewoundError, iteration may continue. Any other error is raised again by later calls.
-    One thread may iterate. Any thread may call close.
+    After a GapError, a RewoundError or an UnavailableError, iteration may continue. Any other error is raised again by
+    later calls. One thread may iterate. Any thread may call close.
     """
 
     def __init__(
@@ -40,6 +40,7 @@ class Reader(ToFrames):
         self._decodes = bool(nulls) or not self._raw or any(f.is_id for f in self._schema.fields)
         if scan.target.parts and "partition" in self._schema.names:
             scan.target.require_single("reading a field named partition")
+        self._nodes = nodes
         self._steps = _steps(nodes, scan)
         self._lock = threading.Lock()  # held while _steps runs
         self._closed = False
@@ -159,6 +160,9 @@ class Reader(ToFrames):
         with self._lock:
             try:
                 return next(self._steps, None)
+            except UnavailableError:
+                self._steps = _steps(self._nodes, self._scan)  # which continues at the scan's cursor
+                raise
             except BaseException as e:
                 self._failure = e if isinstance(e, Exception) else LedgerError("the read was interrupted")
                 raise
