@@ -38,8 +38,16 @@ final class Failures {
 
     /** Is {@link #passes} for a sink. Unlike a source, it can continue in a stream that was replaced or restored. */
     static boolean passesForSink(RuntimeException failure) {
-        boolean isReplaced = failure instanceof LedgerException e && e.reason() == Reason.STREAM_CHANGED;
-        return isReplaced || failure instanceof RewoundException || passes(failure);
+        return isReplaced(failure) || failure instanceof RewoundException || passes(failure);
+    }
+
+    /** Reports whether another stream has the name now. If that is a set, only the server's words tell. */
+    static boolean isReplaced(RuntimeException failure) {
+        if (!(failure instanceof LedgerException e)) {
+            return false;
+        }
+        boolean isSetNow = e.reason() == Reason.NOT_FOUND && e.getMessage().contains(" is a set of partitions");
+        return isSetNow || e.reason() == Reason.STREAM_CHANGED;
     }
 
     static void pause() {

@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import org.apache.kafka.clients.producer.RecordMetadata;
+import org.apache.kafka.connect.errors.ConnectException;
 import org.apache.kafka.connect.errors.RetriableException;
 import org.apache.kafka.connect.source.SourceRecord;
 import org.apache.kafka.connect.source.SourceTask;
@@ -79,12 +80,21 @@ public final class LedgerSourceTask extends SourceTask {
         } catch (RuntimeException e) {
             stop();
             if (!Failures.passes(e)) {
-                throw e;
+                throw explained(e);
             }
             LOG.warn("opening {} again: {}", settings.stream, e.getMessage());
             Failures.pause();
             return List.of();
         }
+    }
+
+    private RuntimeException explained(RuntimeException e) {
+        if (Failures.isReplaced(e)) {
+            return new ConnectException(e.getMessage() + ". After a migration, stop the connector and set its offset "
+                    + "to {\"seq\": N}, where N follows the last seq in the topic. After repartitioning, N is the "
+                    + "position of the consumer " + settings.consumer, e);
+        }
+        return e;
     }
 
     private void connect() {

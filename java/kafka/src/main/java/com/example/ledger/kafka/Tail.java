@@ -46,11 +46,7 @@ final class Tail implements AutoCloseable {
         consumer = member.position(settings.consumer);
         batch = member.newBatch();
         Scan scan = offset == null ? Scan.all() : SourceOffsets.parse(offset).scan();
-        try {
-            reader = member.scan(scan.follow().ignoreAmendments());
-        } catch (LedgerException e) {
-            throw explained(e);
-        }
+        reader = member.scan(scan.follow().ignoreAmendments());
         try {
             next = reader.cursor().next(0);
             startConsumer(offset == null);
@@ -141,11 +137,6 @@ final class Tail implements AutoCloseable {
         }
         if (failure instanceof RewoundException rewind) {
             return stop("Kafka has records that the stream has lost: " + rewind.getMessage(), rewind.to(), rewind);
-        }
-        if (failure instanceof LedgerException e && e.reason() == LedgerException.Reason.STREAM_CHANGED) {
-            return new ConnectException(member.name() + ": " + e.getMessage() + ". After a migration, stop the "
-                    + "connector and set its offset to {\"seq\": N}, where N follows the last seq in the topic. After "
-                    + "repartitioning, N is the position of the consumer " + settings.consumer, e);
         }
         return failure;
     }
