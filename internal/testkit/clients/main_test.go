@@ -105,6 +105,7 @@ var scenarios = []scenario{
 	{"query", "queries", query},
 	{"net", "net", netRecords},
 	{"consumer", "consumers", consumer},
+	{"outage within a step", "consumers", outageWithinStep},
 	{"standby", "consumers locks", standby},
 	{"reset consumer", "consumers locks", resetConsumer},
 	{"consumer of a set", "consumers locks sets", consumerOfSet},

@@ -38,7 +38,7 @@ var planted = []struct{ name, scenario, file, old, new string }{
 	{"a scan starts again after a reconnect", "long scan", "Scanner.java",
 		"scan.request(target.schema, cursor)", "scan.request(target.schema, null)"},
 	{"a consumer commits before it delivers", "consumer", "Subscription.java",
-		"        boolean delivers =", "store(c, to); boolean delivers ="},
+		"        boolean delivers =", "store(c, to, true); boolean delivers ="},
 	{"a consumer stores no horizon", "missed deletion", "TombstoneGuard.java",
 		"if (firstRecords || olderBase) {", "if (false) {"},
 }

@@ -19,6 +19,7 @@ type faults struct {
 	refuse        bool // closes new connections
 	loseAppends   bool
 	loseResponses bool // to appends
+	downAtStrings bool // ends the connection that asks for dictionary strings, and then refuses
 	oldWelcome    bool // clears the flag of sessions
 
 	reply *wire.Error // answers the next append, which the server does not get
@@ -120,6 +121,12 @@ func isAppend(frame []byte) bool {
 func (p *proxy) passRequest(l *link, frame []byte) bool {
 	if typeOf(frame) == wire.TypePong {
 		p.pongs++
+	}
+	asksForStrings := bytes.Contains(frame, []byte(`"dictionary"`)) || bytes.Contains(frame, []byte(`"entry"`))
+	if p.faults.downAtStrings && asksForStrings {
+		p.faults.refuse = true
+		l.close()
+		return false
 	}
 	if !isAppend(frame) {
 		return true
