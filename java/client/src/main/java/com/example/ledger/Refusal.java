@@ -10,6 +10,8 @@ import java.util.List;
  */
 record Refusal(int code, boolean unknown, boolean retry, long a, long b, String text, List<String> kinds) {
     private static final int FIELDS = 24;
+    private static final String BATCHES_LOST =
+            "the stream went back, as after a restore, and has lost acknowledged batches: ";
 
     /** Decodes the body of an Error. */
     static LedgerException decode(Bytes in, int at, int length) {
@@ -17,7 +19,7 @@ record Refusal(int code, boolean unknown, boolean retry, long a, long b, String 
         boolean retry = (in.getByte(at + 3) & 1) != 0;
         String text = in.text(at + FIELDS, length - FIELDS);
         return new Refusal(in.getShort(at), unknown, retry, in.getLong(at + 8), in.getLong(at + 16), text, List.of())
-                .exception(text);
+                .exception(in.getShort(at) == Wire.NUMBER_GAP ? BATCHES_LOST + text : text);
     }
 
     /** Decodes the failure of a Call. */
