@@ -279,7 +279,7 @@ test-arm64-quick: ## the same for the short tier of the assembly and of the code
 
 ##@ Tests of clients and other parts
 .PHONY: test-python test-java test-java-maven test-kafka test-libledger test-web test-s3 test-spark test-iceberg
-.PHONY: test-dropcopy race-dropcopy test-generators test-bench interop
+.PHONY: test-drills test-dropcopy race-dropcopy test-generators test-bench interop
 
 test-python: ## the Python package against real servers; docs/internals/testing.md lists what PYTHON needs
 	PYTHON=$(PYTHON) $(TEST) -v ./python ./examples/python
@@ -295,6 +295,12 @@ test-java-maven: build ## lint, test and install java/ with MAVEN, then run its 
 
 test-kafka: kafka-programs ## the Kafka plugin in real workers, under ROUNDS=1 of each fault; ARGS=-lobster: a real day
 	$(FAST) $(TEST) -v -timeout 40m ./internal/testkit/kafka -rounds $(or $(ROUNDS),1) $(ARGS)
+
+test-drills: build libledger dropcopy ## running programs under each procedure, or those of ONLY, and SEEDS=6 mixtures
+	test -d bin/kafka || $(MAKE) kafka-programs
+	.ci/build-drills
+	$(FAST) $(TEST) -timeout 40m ./internal/testkit/clients -run '^TestDrills$$/$(ONLY)' -drills $(CURDIR)/bin \
+		-drill-seeds $(or $(SEEDS),6) $(ARGS)
 
 test-libledger: ## libledger under sanitizers, and its conformance; uses g++, pkg-config, cmake and cargo
 	rm -rf bin/installed && $(MAKE) install PREFIX=bin/installed

@@ -1,7 +1,5 @@
 package com.example.ledger.kafka;
 
-import static org.junit.jupiter.api.Assertions.assertTrue;
-
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Proxy;
 import java.util.ArrayList;
@@ -79,7 +77,9 @@ final class SinkWorker implements AutoCloseable {
         Map<TopicPartition, OffsetAndMetadata> current = new HashMap<>();
         positions.forEach((p, offset) -> current.put(p, new OffsetAndMetadata(offset)));
         Map<TopicPartition, OffsetAndMetadata> allowed = task.preCommit(current);
-        allowed.forEach((p, commit) -> assertTrue(commit.offset() <= positions.get(p), "Connect would ignore it"));
+        if (allowed.keySet().stream().anyMatch(p -> allowed.get(p).offset() > positions.get(p))) {
+            throw new AssertionError("Connect would ignore the commit");
+        }
         kafka.commits.putAll(allowed);
         return !allowed.isEmpty();
     }
