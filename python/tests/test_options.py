@@ -60,6 +60,19 @@ class OptionsTest(ServerTest):
             self.assertEqual(vars(caught.warning)["kind"], "unknown_string")
         self.assertRaises(ServerError, s.read, where="side == 'bye'")
 
+    def test_lost_dictionary(self) -> None:
+        name, server = self.fills().name, self.servers[0]
+        server.kill()
+        (server.dir / name / "dictionary.json").unlink()
+        for repaired in (False, True):
+            if repaired:
+                server.kill()
+                self.ctl("repair", str(server.dir / name), "--apply")
+            server.start()
+            s = self.connect().stream(name)
+            self.assertRaises(ServerError, s.read, where="sym == 'ACME'")
+            self.assertRaises(ServerError, s.query, where="sym == 'ACME'")
+
     def test_messages(self) -> None:
         s = self.fills()
         with self.assertRaisesRegex(ServerError, r'^amendments="apply" cannot be combined with tail\(\)') as caught:

@@ -15,7 +15,6 @@ import java.net.URLDecoder;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.text.Normalizer;
-import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -58,7 +57,8 @@ class ValueTableTest {
 
     private static String printed(Field field, Object value) {
         if (value instanceof Instant time) {
-            return Long.toString(Duration.between(Instant.EPOCH, time).toNanos());
+            BigDecimal whole = BigDecimal.valueOf(time.getEpochSecond()).movePointRight(9); // may exceed a long
+            return whole.add(BigDecimal.valueOf(time.getNano())).toPlainString();
         }
         if (value instanceof BigDecimal number) {
             return number.toPlainString();
