@@ -299,7 +299,7 @@ test-kafka: kafka-programs ## the Kafka plugin in real workers, under ROUNDS=1 o
 test-drills: build libledger dropcopy ## running programs under each procedure, or those of ONLY, and SEEDS=6 mixtures
 	test -d bin/kafka || $(MAKE) kafka-programs
 	.ci/build-drills
-	$(FAST) $(TEST) -timeout 40m ./internal/testkit/clients -run '^TestDrills$$/$(ONLY)' -drills $(CURDIR)/bin \
+	$(FAST) $(TEST) -timeout 40m ./internal/testkit/clients -run "TestDrills/$(ONLY)" -drills $(CURDIR)/bin \
 		-drill-seeds $(or $(SEEDS),6) $(ARGS)
 
 test-libledger: ## libledger under sanitizers, and its conformance; uses g++, pkg-config, cmake and cargo
