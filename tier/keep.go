@@ -251,7 +251,7 @@ func (s *store) readErased(ctx context.Context) (uint64, error) {
 
 // needsAdoption says why a directory's setting is not in force.
 func (t *Tier) needsAdoption(l lifetime) string {
-	cause := "another copy of this directory has set --keep-days"
+	cause := "another copy of this directory may have set --keep-days"
 	if t.moved() {
 		cause = "this directory is a copy or has moved"
 	}

@@ -10,7 +10,6 @@ package tier
 import (
 	"context"
 	"math"
-	"os"
 	"path/filepath"
 
 	"example.com/ledger/internal/access"
@@ -81,13 +80,9 @@ func (t *Tier) mayShorten(ctx context.Context, files []Ref) (bool, error) {
 	if own, noted := t.ownDays(); noted {
 		return !keepsLonger(recorded.days, own), nil
 	}
-	// Earlier releases kept no note. The settings that were written last are then the operator's last word.
-	local, err := os.Stat(filepath.Join(t.dir, metafile.StreamFile))
-	if err != nil {
-		return false, err
-	}
-	object, err := t.store.locate(ctx, recorded.file.key())
-	return err == nil && !local.ModTime().Before(object.Modified), err
+	// Earlier releases kept no note, so nothing proves whose value the bucket has. A node that has just joined has none
+	// either, but its setting comes from the cluster's log.
+	return t.replicated(), nil
 }
 
 // NoteKeepDays records the present setting as this directory's own, before it is replaced. It sends no request. It is

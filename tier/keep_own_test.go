@@ -3,12 +3,10 @@ package tier
 import (
 	"errors"
 	"os"
-	"path/filepath"
 	"testing"
 	"time"
 
 	"example.com/ledger/internal/disk/volumetest"
-	"example.com/ledger/internal/metafile"
 	"example.com/ledger/segment"
 	"example.com/ledger/stream"
 )
@@ -53,9 +51,8 @@ func TestNoDirectoryLowersWhatAnotherHasRecorded(t *testing.T) {
 		},
 		"a copy, before the upgrade": func(k *keptStream) {
 			raise(k, k.copyDir())
-			earlier := time.Now().Add(-time.Hour)
-			noError(k.t, os.Remove(k.tier(k.dir).ownDaysPath()),
-				os.Chtimes(filepath.Join(k.dir, metafile.StreamFile), earlier, earlier))
+			noError(k.t, os.Remove(k.tier(k.dir).ownDaysPath()))
+			k.set(k.dir, 7) // a newer stream.json proves nothing
 		},
 	} {
 		t.Run(name, func(t *testing.T) {

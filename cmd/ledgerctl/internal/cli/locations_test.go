@@ -29,7 +29,7 @@ var flagClasses = map[string]string{
 	"create": "shape field strings like/ unit capacity journals durability layout sync-every first-seq append-time " +
 		"compact-by tombstone tombstone-lifetime " +
 		"partitions key max-lag max-lag-wait" + policyFlagNames + signingFlagNames,
-	"alter": "durability capacity layout journals sync-every keep-all partitions max-lag max-lag-wait" +
+	"alter": "yes durability capacity layout journals sync-every keep-all partitions max-lag max-lag-wait" +
 		" add drop rename change" + policyFlagNames + signingFlagNames,
 	"append": "batch linger acks at# defaults learn raw delimiter schema-version" + valueFlagNames + listingFlagNames +
 		signingFlagNames,

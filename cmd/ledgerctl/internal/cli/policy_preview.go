@@ -41,16 +41,16 @@ func (a *app) confirmPolicy(ctx context.Context, s *store.Stream, location strin
 		return nil
 	}
 	effect := planText(plan, *c.Retention, s.Schema().Unit())
-	switch {
-	case tiered:
-		a.note("the new policy drops from the disk, once the bucket has them, %s", effect)
-	case !writerRuns(location):
+	if tiered {
+		effect += "; they leave the disk after their upload, and stay readable until they expire in the bucket"
+	}
+	if !writerRuns(location) {
 		a.warnTier("the next writer will drop %s; until then, ledgerctl alter can correct the policy", effect)
-	default:
-		a.warnTier("the running writer will at once drop %s", effect)
-		if !yes && a.inTerminal && a.errTerminal && !a.ask("change the policy of %s?", location) {
-			return errDeclined
-		}
+		return nil
+	}
+	a.warnTier("the running writer will at once drop %s", effect)
+	if !yes && a.inTerminal && a.errTerminal && !a.ask("change the policy of %s?", location) {
+		return errDeclined
 	}
 	return nil
 }
@@ -146,12 +146,14 @@ func writerRuns(location string) bool {
 		return true
 	}
 	dir, _ := filepath.Abs(location) // the stream has been opened by this path
-	root := filepath.Dir(dir)
-	if isPartitions(root) {
-		root = filepath.Dir(root)
-	}
-	if disk.Served(root) {
-		return true
+	target, _ := filepath.EvalSymlinks(dir)
+	for _, root := range []string{filepath.Dir(dir), filepath.Dir(target)} {
+		if isPartitions(root) {
+			root = filepath.Dir(root)
+		}
+		if disk.Served(root) {
+			return true
+		}
 	}
 	lock, err := disk.Briefly().Lock(dir)
 	if err == nil {

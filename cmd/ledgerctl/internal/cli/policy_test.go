@@ -89,6 +89,9 @@ func TestServerCountsAsAWriterAndLogsItsDrops(t *testing.T) {
 	if marks := disk.Served("."); marks {
 		poll.Until(t, "the server's mark", func() bool { return disk.Served("data") })
 		w.atTerminal(1, "at once drop 4 records", "alter data/s --max-age 6m", declining)
+		w.check(os.Mkdir("links", 0o700))
+		w.check(os.Symlink("../data/s", "links/s"))
+		w.atTerminal(1, "at once drop 4 records", "alter links/s --max-age 6m", declining)
 	}
 	w.run("alter data/s --max-age 6m")
 	poll.Until(t, "the log", func() bool { return strings.Contains(string(w.read("log")), "records=4 rule=max-age") })
@@ -142,5 +145,20 @@ func TestRmNamesHoldsAndTheTargetOfALink(t *testing.T) {
 	}
 	w.atTerminal(1, "consumer risk holds 3 unread records", "rm link", declining)
 	w.atTerminal(1, "remove real and the link link to it", "rm link", declining)
-	w.tierSays(0, "removed real and the link", "rm link --yes")
+	w.tierSays(0, "removed real and the link", "rm link/ --yes")
+	if _, err := os.Lstat("link"); err == nil {
+		t.Error("the link is left")
+	}
+}
+
+func TestTierSetWithoutEffectLeavesTheBucketAlone(t *testing.T) {
+	w := newWorkspace(t)
+	w.aged("production")
+	url := w.bucketURL("bucket")
+	w.run("tier set production --keep-days 7", url)
+	w.tierSays(0, "has not reached the bucket", "tier set production", url)
+	w.run("tier upload production")
+	w.check(os.CopyFS("test", os.DirFS("production")))
+	w.run("tier set test --keep-days 7", url)
+	w.run("tier restore --stream production", url, "restored")
 }

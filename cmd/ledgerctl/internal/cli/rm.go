@@ -38,6 +38,9 @@ DIR may be ledger://HOST:PORT/NAME, on a server or cluster.`,
 
 func (a *app) rm(ctx context.Context, dir string, yes bool) error {
 	named := withLinkTarget(dir)
+	if named != dir {
+		dir = filepath.Clean(dir) // with a final slash, the link would stay
+	}
 	content, err := a.content(ctx, dir)
 	if !yes {
 		_, marker := os.Lstat(filepath.Join(dir, metafile.Removed))

@@ -87,9 +87,16 @@ func recordsBefore(ctx context.Context, dir string, cutoff int64) (records uint6
 	return records, errors.Join(err, remote.Close())
 }
 
+// raises reports whether a change of --keep-days keeps records for longer.
+func raises(old, next int) bool { return old != 0 && (next == 0 || next > old) }
+
 // recordKeepDays stores a changed setting in the bucket, where other copies of the directory find it.
-func (a *app) recordKeepDays(ctx context.Context, t tierTarget, status tier.Status) error {
+func (a *app) recordKeepDays(ctx context.Context, t tierTarget, status tier.Status, raised bool) error {
 	switch {
+	case status.Root == 0 && raised:
+		return errors.New("nothing has been uploaded so far; run ledgerctl tier upload")
+	case status.Held != "" && !raises(status.KeepDays, t.settings.KeepDays):
+		return nil // it may be a test system, whose files must not replace those of production
 	case status.Root == 0, status.KeepDays == t.settings.KeepDays:
 		return nil
 	case status.Fenced:
@@ -104,11 +111,11 @@ func (a *app) recordKeepDays(ctx context.Context, t tierTarget, status tier.Stat
 
 // applyKeepDays follows tier set. It records the new setting and brings back the expired records that it keeps, without
 // waiting for a server, and says if the setting is not in force.
-func (a *app) applyKeepDays(ctx context.Context, location string) error {
+func (a *app) applyKeepDays(ctx context.Context, location string, raised bool) error {
 	return eachTier(location, tier.Options{Evidence: a.evidenceOptions()}, func(t tierTarget) error {
 		status, err := t.Status(ctx)
 		if err == nil {
-			err = a.recordKeepDays(ctx, t, status)
+			err = a.recordKeepDays(ctx, t, status, raised)
 		}
 		if err != nil {
 			a.warnTier("%sthe settings are stored, but --keep-days has not reached the bucket, so other copies still "+

@@ -53,8 +53,10 @@ func (a *app) setTier(ctx context.Context, location string, s tier.Settings, yes
 	if loses && !yes && a.inTerminal && a.errTerminal && !a.ask("change the tier of %s?", location) {
 		return errDeclined
 	}
+	raised := false
 	_ = eachTier(location, tier.Options{}, func(t tierTarget) error { // the stream may have no bucket so far
 		t.NoteKeepDays(access.Key{})
+		raised = raised || raises(t.settings.KeepDays, s.KeepDays)
 		return nil
 	})
 	text := ""
@@ -84,7 +86,7 @@ func (a *app) setTier(ctx context.Context, location string, s tier.Settings, yes
 		a.note("%s: sealed segments go to the bucket with ledgerctl tier upload, or while ledgerctl serve runs",
 			location)
 	}
-	return a.applyKeepDays(ctx, location)
+	return a.applyKeepDays(ctx, location, raised)
 }
 
 // prepareBucket probes the bucket of s. If that has lost what was stored in it, the user must confirm first, and
