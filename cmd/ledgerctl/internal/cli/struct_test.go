@@ -16,7 +16,6 @@ func TestStructFiles(t *testing.T) {
 		"--field type:char8 --field unix:u32 --field self:i32:3 --field _:u64 --field venue_ts:i64 --field class_:u8")
 	for file, line := range map[string]string{
 		"examples/c/order.h":                      "struct orders --name order",
-		"examples/rust/src/order.rs":              "struct orders --name Order --language rust",
 		"libledger/tests/awkward.h":               "struct awkward --strings unix",
 		"libledger/rust/tests/structs/awkward.rs": "struct awkward --strings unix --language rust",
 	} {

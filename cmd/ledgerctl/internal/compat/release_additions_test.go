@@ -46,6 +46,7 @@ var additions = []addition{
 	{covers: "backup --order", local: "it copies directories"},
 	{covers: "tier restore --thin", local: "it writes a directory"},
 	{covers: "serve --private", local: "it is the server's own"},
+	{covers: "alter --yes", local: "the client asks"},
 }
 
 // ignoring has the commands that a warning of any release advises, which must therefore work everywhere.
