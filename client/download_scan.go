@@ -74,7 +74,8 @@ func (f *localFilter) bind(ctx context.Context) (err error) {
 	}
 	if err == nil && needed {
 		reports := report.Internal(access.Key{})
-		f.filter, f.outdated, err = reports.Bind(ctx, f.Condition, f.source.d.schema, f.source.Dictionary, f.onUnknown)
+		f.filter, f.outdated, err = reports.BindNoting(ctx, f.Condition, f.source.d.schema, f.source.Dictionary,
+			f.onUnknown)
 	}
 	return err
 }

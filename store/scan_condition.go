@@ -32,7 +32,8 @@ func (s *scanner) bind(ctx context.Context, v *report.View) error {
 		c.AllowUnknown = !slices.ContainsFunc(v.Snapshots, func(snap *stream.Snapshot) bool { return snap.End() > 0 })
 		onUnknown = func(e report.Event) { s.note(e.Kind, e.Note) }
 	}
-	s.filter, s.outdated, err = report.Internal(access.Key{}).Bind(ctx, c, v.Snapshots[0].Schema(), s.loader(), onUnknown)
+	reports := report.Internal(access.Key{})
+	s.filter, s.outdated, err = reports.BindNoting(ctx, c, v.Snapshots[0].Schema(), s.loader(), onUnknown)
 	return err
 }
 
