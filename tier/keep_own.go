@@ -85,16 +85,18 @@ func (t *Tier) mayShorten(ctx context.Context, files []Ref) (bool, error) {
 	return t.replicated(), nil
 }
 
-// NoteKeepDays records the present setting as this directory's own, before it is replaced. It sends no request. It is
-// for Ledger's own packages, and not part of the supported API.
-func (t *Tier) NoteKeepDays(access.Key) {
-	wanted, err := t.wantedDays()
-	if err != nil {
-		return
+// NoteKeepDays records the present setting as the directory's own before it is replaced, and returns it. It needs no
+// bucket, because the old one may be gone. It is for Ledger's own packages, and not part of the supported API.
+func NoteKeepDays(_ access.Key, dir string) int {
+	m, err := readStreamFile(dir)
+	if err != nil || len(m.Tier) == 0 {
+		return 0
 	}
+	t, wanted := &Tier{dir: dir, fsys: disk.OS()}, keepDaysOf(string(m.Tier))
 	if own, noted := t.ownDays(); !noted || keepsLonger(wanted, own) {
 		_ = t.writeOwnDays(wanted)
 	}
+	return wanted
 }
 
 // UploadSettings is Upload of the small files only. It is for Ledger's own packages, and not part of the supported API.

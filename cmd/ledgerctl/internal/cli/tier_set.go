@@ -54,11 +54,10 @@ func (a *app) setTier(ctx context.Context, location string, s tier.Settings, yes
 		return errDeclined
 	}
 	raised := false
-	_ = eachTier(location, tier.Options{}, func(t tierTarget) error { // the stream may have no bucket so far
-		t.NoteKeepDays(access.Key{})
-		raised = raised || raises(t.settings.KeepDays, s.KeepDays)
-		return nil
-	})
+	for _, dir := range dirs {
+		old := tier.NoteKeepDays(access.Key{}, dir)
+		raised = raised || raises(old, s.KeepDays)
+	}
 	text := ""
 	if s.URL != "" {
 		text = s.String()
