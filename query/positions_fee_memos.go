@@ -8,7 +8,6 @@ import (
 	"math"
 	"slices"
 
-	"example.com/ledger/internal/format/fixrecord"
 	"example.com/ledger/schema"
 	"example.com/ledger/shapes"
 )
@@ -19,6 +18,7 @@ import (
 //	fills               memo          fees that count
 //	E1: 0               a copy: 3     3
 //	E1: 3               a copy: 3     3
+//	E1: 3               a copy: 5     3, and the copy is named
 //	legs of 1, 2: 0, 0  summary: 3    1 and 2, by quantity
 //	legs of 1, 2: 2, 1  summary: 3    2 and 1
 
@@ -80,19 +80,25 @@ func (p *positionRun) daysWithMemoFees(ctx context.Context, c *executionChains) 
 	return slices.Sorted(maps.Keys(days)), err
 }
 
-// addMemoFees adds those of one day, whose trades it holds in memory. Usually all fills have their own fee.
+// addMemoFees adds those of one day, whose trades it holds in memory. Usually all reports of a price and
+// quantity have the same fee, and need no pairing.
 func (c *executionChains) addMemoFees(ctx context.Context, all memoFees, field schema.Member, day uint64) error {
 	r, today := c.roles, Eq(c.roles.day.Name, day)
-	lacksFee := And(Eq(r.kind.Name, int(shapes.Execute)), Eq(field.Name, 0))
-	mayBeSummary := Not(Between(r.flags.Name, 0, fixrecord.Charged-1))
-	amounts := map[[2]uint64]bool{}
+	amounts, lastFees := map[[2]uint64]bool{}, map[[2]uint64]int64{}
 	mem := c.q.budget.Step()
 	defer mem.Reset()
 	orders := map[string]bool{}
-	err := c.eachExecution(ctx, And(today, Or(lacksFee, mayBeSummary)), func(l *chainLink) error {
-		amounts[[2]uint64{l.px, l.qty}] = true
+	err := c.eachExecution(ctx, today, func(l *chainLink) error {
+		amount, fee := [2]uint64{l.px, l.qty}, storedBits(c.q.s, l.rec, field.Index)
+		last, known := lastFees[amount]
+		lastFees[amount] = fee
 		if r.isChargedSummary(l.rec) {
 			orders[l.order] = true
+		} else if known && fee == last {
+			return nil
+		}
+		if known || fee == 0 || orders[l.order] {
+			amounts[amount] = true
 		}
 		return mem.Reserve(4 * wordSize)
 	})
@@ -132,7 +138,7 @@ func (r *executionRoles) isLeg(rec []byte) bool {
 	return numberOf(r.flags, rec)&shapes.FlagImplied != 0
 }
 
-// passFees returns the fees that records take from the memos of a list, and the summaries that have no legs.
+// passFees returns the fees that records take from the memos of a list, and the memos whose fills have another.
 func (c *executionChains) passFees(list []*chainLink, field schema.Member) (fees memoFees, lost []*chainLink) {
 	r := c.roles
 	own := func(l *chainLink) int64 { return storedBits(c.q.s, l.rec, field.Index) }
@@ -155,6 +161,7 @@ func (c *executionChains) passFees(list []*chainLink, field schema.Member) (fees
 		}
 	}
 	fees = memoFees{}
+	stated, parts := memoFees{}, map[*chainLink][]*chainLink{} // summaries of one time share their legs
 	for _, memo := range list {
 		if !r.isChargedSummary(memo.rec) || own(memo) == 0 {
 			continue
@@ -165,17 +172,31 @@ func (c *executionChains) passFees(list []*chainLink, field schema.Member) (fees
 			legs = orders[keys[1]]
 		}
 		legs = nearestBySymbol(legs, memo)
-		if len(legs) == 0 {
-			lost = append(lost, memo)
-		} else if !slices.ContainsFunc(legs, func(l *chainLink) bool { return own(l) != 0 }) {
+		parts[memo] = legs
+		stated.divide(own(memo), legs)
+		if !slices.ContainsFunc(legs, func(l *chainLink) bool { return own(l) != 0 }) {
 			fees.divide(own(memo), legs)
 		}
 	}
+	counted := func(l *chainLink) int64 { return cmp.Or(own(l), fees[l.place()]) }
 	c.eachCopy(list, func(memo, fill *chainLink) { // second, because the legs of a summary may be copies
-		if own(fill) == 0 && fees[fill.place()] == 0 {
-			fees[fill.place()] = cmp.Or(own(memo), fees[memo.place()])
+		if counted(fill) == 0 {
+			fees[fill.place()] = counted(memo)
+		} else if own(memo) == 0 {
+			fees[memo.place()] = counted(fill)
+		} else if own(memo) != counted(fill) {
+			lost = append(lost, memo)
 		}
 	})
+	for memo, legs := range parts {
+		var difference int64
+		for _, l := range legs {
+			difference += stated[l.place()] - counted(l)
+		}
+		if difference != 0 || len(legs) == 0 {
+			lost = append(lost, memo)
+		}
+	}
 	return fees, lost
 }
 

@@ -130,9 +130,9 @@ type positionsRun struct {
 	start, end cut        // of the period
 	chain      []opening  // the first statement, and then any printed lots that the positions go back to
 	rolled     bool
-	feeScale   uint8       // of the fields of the argument fees
-	markCells  [2]string   // the columns day and end
-	lostFee    *stream.Seq // a memo whose fee counts for no fill
+	feeScale   uint8        // of the fields of the argument fees
+	markCells  [2]string    // the columns day and end
+	lostFees   []stream.Seq // the memos whose fee counts for no fill
 }
 
 func positions(ctx context.Context, x *execution) error {
@@ -284,7 +284,7 @@ func (r *positionsRun) bindOpening(ctx context.Context) (err error) {
 
 func (r *positionsRun) informQuery(ctx context.Context, q *query.Query) {
 	r.useFileEnds(ctx, q)
-	queries.WatchLostFees(q, func(seq stream.Seq) { r.lostFee = &seq })
+	queries.WatchLostFees(q, func(seq stream.Seq) { r.lostFees = append(r.lostFees, seq) })
 }
 
 // inOneRun is computeEither for a period that needs no roll.

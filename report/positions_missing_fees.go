@@ -17,8 +17,10 @@ func (r *positionsRun) noteMissingFees(ctx context.Context, list iter.Seq[query.
 	if !r.args.has("fees") || !r.holdsExecutions() {
 		return
 	}
-	if r.lostFee != nil {
-		r.note("the fee of record %d is left out, because its multileg trade has no fills; import them", *r.lostFee)
+	slices.Sort(r.lostFees)
+	if lost := slices.Compact(r.lostFees); len(lost) > 0 {
+		r.note("copies or multileg summaries whose fee is left out, because their fills have another or are missing: %d, "+
+			"such as record %d; if it is right, book the difference separately", len(lost), lost[len(lost)-1])
 	}
 	for _, field := range fieldName.FindAllString(r.args["fees"], -1) {
 		r.noteOrderFees(ctx, field)

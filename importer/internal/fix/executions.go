@@ -12,6 +12,7 @@ type execution struct {
 	identity uint64
 	ts       int64
 	values   uint32 // a hash; it also makes a collision of identities an error rather than a lost fill
+	fees     uint32 // a hash of those in one of its records, or 0
 
 	// These tell apart the fills of one identity, and are 0 if they are unknown. A record lacks the last two.
 	account uint32
@@ -24,7 +25,6 @@ type execution struct {
 	late    bool // it has fixrecord.Late
 	stored  bool // the stream has it
 	claimed bool // a report has been taken for this stored record, and has supplied what that lacks
-	charged bool // one of its records has a fee
 }
 
 // isUnclaimed reports whether nothing is known about an execution but its record.

@@ -286,17 +286,27 @@ func (m *Message) fieldsWith(tag int32) ([]field, portion) {
 	return fields, portion{bound(i), bound(i + 1)}
 }
 
-// isCharged reports whether a stored record has a fee that counts.
-func (l *Layout) isCharged(rec []byte) bool {
-	if l.kindOf(rec) == shapes.Memo && !l.isCopy(rec) {
-		return l.get(rec, &l.flags)&fixrecord.Charged != 0
+// feesOf returns a hash of those fees of a record that count, or 0 if it has none.
+func (l *Layout) feesOf(rec []byte) uint32 {
+	if l.kindOf(rec) == shapes.Memo && l.get(rec, &l.flags)&(shapes.FlagReplay|fixrecord.Charged) == 0 {
+		return 0
 	}
-	return slices.ContainsFunc(l.feeFields, func(f schema.Member) bool { return l.get(rec, &f) != 0 })
+	var hash uint64
+	for i := range l.feeFields {
+		hash = (hash ^ hash>>29 ^ uint64(l.get(rec, &l.feeFields[i]))) * spread
+	}
+	return uint32(hash>>32 | min(hash, 1))
 }
 
 // keepsFee reports whether a repeat is stored as a memo, because it has the fee that its execution has lacked.
 func (h *History) keepsFee(d *tradingDay, rec []byte, r *Report, hashed *hashes, known *execution) bool {
-	if !r.charged || known.charged || r.Status || !r.sharesID || !h.holdsCopies() {
+	fees := h.feesOf(rec)
+	if !r.charged || fees == known.fees || r.Status {
+		return false
+	}
+	if known.fees != 0 || !r.sharesID || !h.holdsCopies() {
+		h.doubts.add("repeats with another fee than their stored report", fmt.Sprintf("that of %q is left out; if it "+
+			"is right, book the difference separately, or use a new stream", idOf(&h.exec, rec)))
 		return false
 	}
 	if h.isFill(rec) {
@@ -313,7 +323,7 @@ func (h *History) keepsFee(d *tradingDay, rec []byte, r *Report, hashed *hashes,
 		}
 		return false
 	}
-	known.charged, d.changed = true, true
+	known.fees, d.changed = fees, true
 	return true
 }
 
@@ -326,12 +336,12 @@ func (h *History) addStoredFee(d *tradingDay, rec []byte, e *execution) bool {
 	for _, i := range d.executions.candidates(e) {
 		known := d.executions.at(i)
 		isBetter := best == nil || (known.ts == e.ts && best.ts != e.ts)
-		if known.values == e.values && !known.charged && isBetter {
+		if known.values == e.values && known.fees == 0 && isBetter {
 			best = known
 		}
 	}
 	if best != nil {
-		best.charged = true
+		best.fees = e.fees
 	}
 	return best != nil || h.isCopy(rec)
 }

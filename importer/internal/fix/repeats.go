@@ -57,7 +57,7 @@ func (h *History) describeFill(e *execution, rec []byte, flags uint32) {
 // executionOf returns what a stored record says about its execution. Order events and amendments get no tags: they
 // count no position twice, or are told apart by their ExecRefID.
 func (h *History) executionOf(rec []byte, hashed *hashes) execution {
-	e := execution{identity: hashed.identity, values: hashed.values, ts: schema.Time(rec), charged: h.isCharged(rec)}
+	e := execution{identity: hashed.identity, values: hashed.values, ts: schema.Time(rec), fees: h.feesOf(rec)}
 	if !h.isFill(rec) && !h.isCopy(rec) {
 		return e
 	}
@@ -71,7 +71,7 @@ func (h *History) executionOf(rec []byte, hashed *hashes) execution {
 // describe sets e as executionOf would, and adds what only the report says.
 func (h *History) describe(e *execution, rec []byte, r *Report, hashed *hashes) {
 	e.identity, e.values, e.ts = hashed.identity, hashed.values, schema.Time(rec)
-	e.charged = r.charged
+	e.fees = h.feesOf(rec)
 	if r.Kind != shapes.Execute {
 		return
 	}
@@ -209,7 +209,7 @@ func (s *repeatSearch) claim(all *executions, i int32) {
 		claimed.ts = known.ts // by which the record's own message still finds it
 	}
 	claimed.stored, claimed.late, claimed.claimed = known.stored, known.late, true
-	claimed.charged = known.charged
+	claimed.fees = known.fees
 	all.replace(i, &claimed)
 }
 

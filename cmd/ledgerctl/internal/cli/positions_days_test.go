@@ -196,6 +196,38 @@ func TestFeeOfAnOrderEventIsNamed(t *testing.T) {
 	}
 }
 
+// Of two reports of a trade, the first with a fee counts. A note appears exactly if they contradict each other.
+func TestFIXFeesThatDisagreeAreNamed(t *testing.T) {
+	const (
+		fill    = "150=F|17=E|32=10|31=2|55=X"
+		leg     = fill + "|442=2"
+		summary = "150=F|17=S|32=10|31=1|55=S|442=3"
+	)
+	for name, log := range map[string]string{
+		"copy":           fill + "|12=%d " + fill + "|49=W|12=%d",
+		"two copies":     fill + " " + fill + "|49=W|12=%d " + fill + "|49=Z|12=%d",
+		"capture":        fill + "|12=%d 35=AE|" + fill + "|552=1|54=1|1=A|12=%d",
+		"repeat":         fill + "|12=%d " + fill + "|97=Y|12=%d",
+		"summary":        leg + "|12=%d " + summary + "|12=%d",
+		"copied summary": leg + "|12=%d " + leg + "|49=W " + summary + "|49=W|12=%d",
+	} {
+		for _, fees := range [][2]int{{0, 3}, {3, 0}, {3, 3}, {3, 5}, {3, 1}, {3, -3}} {
+			t.Run(fmt.Sprint(name, fees), func(t *testing.T) {
+				newExecutions(t, "--partitions 2 --key sym")
+				disagree := fees[0]*fees[1] != 0 && fees[0] != fees[1]
+				for _, flags := range []string{"--map fee=12", "--again"} {
+					imported := importReports(t, flags, strings.Fields(fmt.Sprintf(log, fees[0], fees[1]))...)
+					const daily = "positions s --fees fee --day 2026-10-12"
+					hasTotals(t, daily, "fees", "A X:3/1")
+					if _, notes := succeeds(t, daily); strings.Contains(imported+notes, "separately") != disagree {
+						t.Errorf("%s: notes %q", flags, imported+notes)
+					}
+				}
+			})
+		}
+	}
+}
+
 func TestFIXFeesAreAddedLater(t *testing.T) {
 	newExecutions(t, "")
 	succeeds(t, "alter s --add tax:i64:4")
