@@ -9,6 +9,7 @@ import (
 
 	"example.com/ledger/cluster/internal/command"
 	"example.com/ledger/cluster/internal/state"
+	"example.com/ledger/internal/access"
 	"example.com/ledger/retention"
 	"example.com/ledger/stream"
 )
@@ -118,6 +119,7 @@ func (e *engine) retainOne(ctx context.Context, l *listed, r retainRequest) ([]r
 	if r.dryRun {
 		return chosen, nil
 	}
+	stream.Internal(access.Key{}).SaveKeysAhead(st, chosen) // in the applier, this would delay every stream's appends
 	for i := 0; i < len(chosen); {
 		k := i + 1
 		for k < len(chosen) && chosen[k].First == chosen[k-1].End && chosen[k].Reason == chosen[i].Reason {

@@ -37,7 +37,24 @@ func (internalAPI) DeclareKeys(s *Stream, w savedkeys.Window) error {
 		return err
 	}
 	f.Declare(w)
+	s.obsoleteFiles.keysSaved = nil
 	return f.Write(s.fsys, s.dir)
+}
+
+// SaveKeysAhead does the slow part of a drop, for a caller whose drop would make appends wait. After a failure, the
+// drop tries again.
+func (internalAPI) SaveKeysAhead(s *Stream, chosen []retention.Dropped) {
+	s.obsoleteFiles.using.Lock()
+	defer s.obsoleteFiles.using.Unlock()
+	s.mu.Lock()
+	err := s.usable()
+	s.mu.Unlock()
+	if err != nil || s.saveKeys(chosen, s.now()) != nil {
+		return
+	}
+	for _, d := range chosen {
+		s.obsoleteFiles.keysSaved = s.obsoleteFiles.keysSaved.Add(d.First, d.End)
+	}
 }
 
 // saveKeysOrMark precedes a drop, and returns the end of its reason. Retention is the remedy for a full disk and for a
@@ -52,6 +69,10 @@ func (s *Stream) saveKeysOrMark(chosen []retention.Dropped, at time.Time) (mark 
 }
 
 func (s *Stream) saveKeys(chosen []retention.Dropped, at time.Time) error {
+	unsaved := func(d retention.Dropped) bool { return len(s.obsoleteFiles.keysSaved.Gaps(d.First, d.End)) > 0 }
+	if !slices.ContainsFunc(chosen, unsaved) {
+		return nil
+	}
 	f, err := savedkeys.Read(s.fsys, s.dir, s.id)
 	if err != nil || len(f.Rules) == 0 {
 		return err

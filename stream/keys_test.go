@@ -93,3 +93,25 @@ func TestSavedKeysDoNotKeepADiskFull(t *testing.T) {
 		t.Errorf("%d keys, gone until %d", saved, gone)
 	}
 }
+
+func TestSavedKeysAheadSpareTheDrop(t *testing.T) {
+	for _, lengthened := range []bool{false, true} {
+		q := newKeyedQueue(t)
+		chosen, err := q.s.Retain(retention.Policy{BeforeSeq: 1}, true)
+		q.ok(err)
+		internalAPI{}.SaveKeysAhead(q.s, chosen)
+		if lengthened {
+			q.ok(internalAPI{}.DeclareKeys(q.s, savedkeys.Window{Fields: "id", Span: 60}))
+		}
+		rewritten := false
+		q.disk.SetHook(func(op sim.Op) error {
+			if strings.Contains(op.Path, metafile.KeysFile+".") && op.Len > 0 {
+				rewritten = true
+			}
+			return nil
+		})
+		if saved, gone := q.drop(); saved != 1 || gone != savedkeys.Never || rewritten != lengthened {
+			t.Errorf("longer window %v: %d keys, gone until %d, rewritten %v", lengthened, saved, gone, rewritten)
+		}
+	}
+}

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/format/journal"
 	"example.com/ledger/internal/metafile"
 	"example.com/ledger/retention"
 	"example.com/ledger/segment"
@@ -24,6 +25,8 @@ type retiredFile interface {
 // obsoleteFiles unlinks files that retention took, when no snapshot shows them.
 type obsoleteFiles struct {
 	using sync.Mutex // one retention at a time
+	// keysSaved are the records whose drop SaveKeysAhead has prepared. It is under using.
+	keysSaved journal.Ranges
 
 	mu    sync.Mutex
 	files []retiredFile     // to be unlinked

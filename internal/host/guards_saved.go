@@ -89,6 +89,7 @@ func (s *savedKeys) refresh(w Writer, fields string) (err error) {
 		return nil
 	}
 	if s.sources == nil {
+		s.writes = writes // a restore may have replaced what was written before
 		if s.sources, err = keySources(w.View().Info(), fields); err != nil {
 			return err
 		}
@@ -96,7 +97,7 @@ func (s *savedKeys) refresh(w Writer, fields string) (err error) {
 	s.current, s.any = false, false
 	for i := range s.sources {
 		source := &s.sources[i]
-		if err := source.read(fields); err != nil {
+		if err := source.read(fields, s.writes); err != nil {
 			return err
 		}
 		hasKeys := source.rule != nil && len(source.rule.Keys) > 0
@@ -106,14 +107,14 @@ func (s *savedKeys) refresh(w Writer, fields string) (err error) {
 	return nil
 }
 
-func (s *keySource) read(fields string) error {
+func (s *keySource) read(fields string, seen uint64) error {
 	// A small file can be replaced twice within a tick of the clock, and so look unchanged.
 	const small = 1 << 20
 	file, _ := os.Stat(filepath.Join(s.dir, metafile.KeysFile)) // Read reports the error
 	if Unchanged(s.file, file) && file.Size() > small {
 		return nil
 	}
-	f, err := savedkeys.Read(disk.OS(), s.dir, s.id)
+	f, err := savedkeys.ReadNewer(s.dir, s.id, seen)
 	if err != nil {
 		return err
 	}

@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"slices"
 	"sync/atomic"
+	"weak"
 
 	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/format/streamdir"
@@ -119,6 +120,29 @@ func (f *File) Write(fsys disk.FS, dir string) error {
 	if err != nil {
 		return err
 	}
-	defer writes.Add(1)
-	return streamdir.Replace(fsys, dir, metafile.KeysFile, disk.Content(b))
+	if err := streamdir.Replace(fsys, dir, metafile.KeysFile, disk.Content(b)); err != nil {
+		writes.Add(1) // the file may be replaced nevertheless
+		return err
+	}
+	newest.Store(&written{writes.Add(1), dir, weak.Make(f)})
+	return nil
+}
+
+// newest spares appends the wait for a large file that this process has just written.
+var newest atomic.Pointer[written]
+
+type written struct {
+	number uint64 // among Writes
+	dir    string
+	file   weak.Pointer[File]
+}
+
+// ReadNewer is Read for a caller that has seen a number of Writes, and will not change the result.
+func ReadNewer(dir string, id [16]byte, seen uint64) (*File, error) {
+	if w := newest.Load(); w != nil && w.number > seen && w.number == Writes() && w.dir == dir {
+		if f := w.file.Value(); f != nil && !f.Unreadable {
+			return f, nil
+		}
+	}
+	return Read(disk.OS(), dir, id)
 }

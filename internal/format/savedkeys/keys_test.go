@@ -3,6 +3,9 @@ package savedkeys
 import (
 	"bytes"
 	"crypto/sha256"
+	"errors"
+	"fmt"
+	"hash/crc32"
 	"math/rand/v2"
 	"os"
 	"reflect"
@@ -97,4 +100,36 @@ func TestOldestKeysBeyondTheLimitAreLost(t *testing.T) {
 	if f.Add(r, keys, Never); len(r.Keys) != 1024 || r.Gaps.Gone != 6 {
 		t.Errorf("%d keys, gone until %d", len(r.Keys), r.Gaps.Gone)
 	}
+}
+
+func TestOnlyTheNewestWriteIsShared(t *testing.T) {
+	f, dir, id, seen := example(), t.TempDir(), [16]byte{1}, Writes()
+	must(0, f.Write(disk.OS(), dir))
+	if must(ReadNewer(dir, id, seen)) != f {
+		t.Error("the file was read again")
+	}
+	if must(ReadNewer(dir, id, Writes())) == f || must(ReadNewer(t.TempDir(), id, seen)) == f {
+		t.Error("an earlier write, or that of another directory, was shared")
+	}
+}
+
+// FuzzDecode gives each input a checksum, without which it would only reach salvage.
+func FuzzDecode(f *testing.F) {
+	golden := must(os.ReadFile("testdata/keys-1.json"))
+	f.Add(golden[:bytes.LastIndex(golden, []byte(`"crc"`))])
+	f.Fuzz(func(t *testing.T, members []byte) {
+		sum := crc32.ChecksumIEEE(fmt.Appendf(nil, `%s"crc": ""}`, members))
+		file, err := Decode(fmt.Appendf(nil, `%s"crc": "%08x"}`, members, sum), streamID)
+		if errors.Is(err, disk.ErrVersion) {
+			return
+		}
+		must(file, err).Cut(2)
+		for _, r := range file.Rules {
+			file.Add(r, []Key{{5, 2000, 3}}, 0)
+		}
+		encoded := must(file.Encode())
+		if again := must(must(Decode(encoded, streamID)).Encode()); !bytes.Equal(again, encoded) {
+			t.Errorf("%s became %s", encoded, again)
+		}
+	})
 }

@@ -9,9 +9,11 @@ import (
 	"path/filepath"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"testing"
 
 	"example.com/ledger/internal/testkit/poll"
+	"example.com/ledger/retention"
 	"example.com/ledger/store"
 	"example.com/ledger/stream"
 	"example.com/ledger/verify"
@@ -181,5 +183,72 @@ func (s *producerSite) awaitDisconnect() {
 		s.mu.Lock()
 		defer s.mu.Unlock()
 		return !slices.ContainsFunc(s.conns, func(c net.Conn) bool { return c.(*net.TCPConn).SetNoDelay(true) == nil })
+	})
+}
+
+func TestRetriedWindowTakesFewEntries(t *testing.T) {
+	t.Parallel()
+	const count = 200
+	producerSites(t, func(s *producerSite) {
+		width := must(store.Ensure[rawOrder](s.ctx, s.db, "s", store.Config{})).Stream().Schema().Width()
+		p, node := s.gateway("s", "east", hourly), s.nodes[0].node
+		must(p.Append(s.ctx, rawOrders(1, count)))
+		s.deafen()
+		allWritten := s.written.Load() + int64(count*width)
+		for n := range count {
+			must(p.Send(s.ctx, rawOrders(1, n)))
+		}
+		poll.Until(s.T, "the stored window", func() bool {
+			if s.written.Load() < allWritten { // most batches wait for one response, and then travel together
+				s.mu.Lock()
+				close(s.deaf)
+				s.deaf = make(chan struct{})
+				s.mu.Unlock()
+			}
+			snap := must(node.Snapshot(s.ctx, "s"))
+			defer snap.Close()
+			return snap.End() > count
+		})
+		before := node.Status().Last
+		s.breakConnections()
+		s.hear()
+		check(s.T, p.Flush(s.ctx))
+		if entries := node.Status().Last - before; entries > count/4 {
+			s.Errorf("the retry of %d batches took %d entries of the log", count, entries)
+		}
+	}, "cluster")
+}
+
+func TestResumeInAConsumedQueue(t *testing.T) {
+	t.Parallel()
+	producerSites(t, func(s *producerSite) {
+		orders, o := s.orders(s.db, "s", store.Config{}), hourly
+		o.Takeover = true
+		line := func(n int) []rawOrder { return []rawOrder{{TS: 1, ID: rawID(n), Batch: int64(n)}} }
+		must(s.gateway("s", "east", o).Append(s.ctx, line(7)))
+		must(orders.Stream().Seal(s.ctx))
+		var consumed atomic.Int64
+		ctx, cancel := context.WithCancel(s.ctx)
+		var consumer sync.WaitGroup
+		defer consumer.Wait()
+		defer cancel()
+		consumer.Go(func() {
+			for some := range orders.Consume(ctx, "engine", store.ConsumeOptions{}) {
+				for _, order := range some {
+					consumed.Store(order.Batch)
+				}
+			}
+		})
+		poll.Until(s.T, "an empty queue", func() bool {
+			dropped, err := orders.Stream().Retain(s.ctx, retention.Policy{Consumed: true}, false)
+			return err == nil && len(dropped[0]) > 0
+		})
+		p, place := s.gateway("s", "east", o), int(consumed.Load())
+		wantError(s.T, failure(p.Last(s.ctx)), stream.ErrDropped)
+		wantError(s.T, failure(p.Append(s.ctx, line(place))), store.ErrDuplicate)
+		must(p.Append(s.ctx, line(place+1)))
+		if last := must(p.Last(s.ctx)); last[0].Batch != 8 {
+			s.Errorf("the last record is %v", last)
+		}
 	})
 }

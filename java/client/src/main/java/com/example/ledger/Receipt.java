@@ -23,6 +23,7 @@ public final class Receipt {
      * {@return the result of {@link #await()}, without waiting} One thread for each producer completes these futures,
      * in the order of the batches. A slow callback delays later callbacks, but never the connection. It may use the
      * producer, but must not wait for a later future. Cancelling the future does not withdraw the batch.
+     * Flush and close do not wait for callbacks, so join the last one before the JVM exits.
      */
     public CompletableFuture<Long> future() {
         return pipeline.future(this);

@@ -252,6 +252,53 @@ class ServerTest {
     }
 
     @Test
+    void everyRunningFlushThrowsARefusal() throws Exception {
+        LedgerStream<Tick> s = stream("flushes", 0);
+        try (Producer<Tick> producer = s.producer("p", PLAIN.unique("n").window(Duration.ofDays(1)))) {
+            s.append(ticks(1, 2));
+            List<FutureTask<?>> flushes = new ArrayList<>();
+            freezeServer();
+            try {
+                producer.send(ticks(1, 2));
+                for (int i = 0; i < 4; i++) {
+                    flushes.add(new FutureTask<>(() -> assertThrows(DuplicateKeyException.class, producer::flush)));
+                    Thread thread = new Thread(flushes.get(i));
+                    thread.start();
+                    while (thread.isAlive() && thread.getState() != Thread.State.TIMED_WAITING) {
+                        Thread.sleep(1);
+                    }
+                }
+            } finally {
+                signal("CONT");
+            }
+            for (FutureTask<?> flush : flushes) {
+                flush.get();
+            }
+            producer.submit(ticks(2, 3)).future().thenRun(producer::flush).join();
+        }
+    }
+
+    @Test
+    void aWindowOnTheDiskNeedsNoBucket(@TempDir Path dir) throws Exception {
+        stream("untiered", 3);
+        Path bucket = Files.createDirectory(dir.resolve("bucket"));
+        for (String line : List.of("migrate data/untiered tiered", "seal tiered", "tier set tiered file://" + bucket,
+                "tier upload tiered", "retain tiered --before-seq 3 --yes")) {
+            assertEquals(0, ledgerctl(line.split(" ")).start().waitFor(), line);
+        }
+        Files.move(bucket, dir.resolve("away"));
+        Files.move(home.resolve("tiered"), home.resolve("data/tiered"));
+        LedgerStream<Tick> s = stream("tiered", 0);
+        long now = TimeUnit.MILLISECONDS.toNanos(System.currentTimeMillis());
+        s.append(ticks(now, now + 1));
+        assertThrows(LedgerException.class, () -> read(s, Scan.all()));
+        try (Producer<Tick> producer = s.producer("p", PLAIN.unique("n").window(Duration.ofDays(1)))) {
+            assertThrows(DuplicateKeyException.class, () -> producer.append(ticks(now, now + 1)));
+            assertEquals(4, producer.append(ticks(now + 1, now + 2)));
+        }
+    }
+
+    @Test
     void futuresAndNumbersWithRefusals() {
         LedgerStream<Tick> s = stream("futures", 0);
         try (Producer<Tick> producer = s.producer("p", PLAIN.unique("n").window(Duration.ofDays(1)))) {
