@@ -94,10 +94,7 @@ func newSource(c *cell) program {
 }
 
 func (p *drillSource) start() error {
-	if p.source != p.streams[0] {
-		p.source = p.streams[0]
-		p.followMove()
-	}
+	p.source = p.streams[0]
 	return p.startAs("source")
 }
 

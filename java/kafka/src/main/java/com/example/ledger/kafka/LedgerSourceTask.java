@@ -106,6 +106,9 @@ public final class LedgerSourceTask extends SourceTask {
         for (int i = index; i < members; i += count) {
             Map<String, String> partition = SourceOffsets.partition(all.get(i).name());
             Map<String, ?> offset = returned.containsKey(partition) ? returned.get(partition) : committed(partition);
+            if (offset == null) {
+                offset = new Migrations(ledger, settings, context.offsetStorageReader()).inheritedOffset(all.get(i));
+            }
             tails.add(new Tail(settings, all.get(i), offset));
         }
         upkeepAt = System.nanoTime();

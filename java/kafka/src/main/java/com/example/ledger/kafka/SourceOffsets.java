@@ -37,6 +37,10 @@ final class SourceOffsets {
         return Map.of(CURSOR, cursor.toString());
     }
 
+    static Map<String, Long> of(long next) {
+        return Map.of(SEQ, next);
+    }
+
     static Position parse(Map<String, ?> offset) {
         if (offset.keySet().equals(Set.of(CURSOR)) && offset.get(CURSOR) instanceof String text) {
             Cursor cursor = Cursor.parse(text);
