@@ -12,7 +12,7 @@ from ._errors import GapError, ServerError
 from ._params import fill
 from ._producer import check_sequence
 from ._reader import Reader
-from ._scan import Scan
+from ._scan import Scan, find_rewind
 from ._session import Nodes
 from ._target import Target, shared_handle
 from ._tombstones import TombstoneGuard
@@ -43,7 +43,9 @@ class Consumer:
         self._lock = threading.Lock()
         self._moves = ANY  # how often the position had been reset, by the last response
         self._absent = False  # the last response said that there is no such consumer
-        self._position = 0  # by the last response
+        self._position = self._lineage = 0  # by the last response
+        self._scan: Scan | None = None  # of the newest tail, until a reset
+        self._checked: Connection | None = None  # on which the stream still had the records of that tail
 
     def position(self) -> int:
         """Returns the sequence number of the first record that has not been committed."""
@@ -75,19 +77,30 @@ class Consumer:
         def before_step(before: Cursor, after: Cursor) -> None:
             # After a restore, the commit of a lost record would pass over the one that has its number now.
             if after[0].next < before[0].next and self.position() > after[0].next:
-                self.reset(after[0].next)
+                self._do(_Action.RESET, after[0].next)
             guard.before_step(before, after)
 
         scan.before_step = before_step
+        self._scan = scan
         return Reader(self._nodes, scan, stored_nulls(self._stream.schema, nulls, raw), on_gap, idle_timeout)
 
     def commit(self, next_seq: int) -> None:
-        """Records that everything below next_seq is processed. It creates the consumer and only moves forward."""
-        self._do(_Action.COMMIT, next_seq)
+        """Records that everything below next_seq is processed. It creates the consumer and only moves forward.
+
+        It leaves out the records of its tail that a restore has lost, because other records get their numbers.
+        """
+        lineage = self._lineage
+        stored = self._do(_Action.COMMIT, next_seq)
+        if stored.lineage != lineage:  # a restore under a running server keeps the connection
+            self._checked = None
+            surviving = self._nodes.run(lambda c, deadline: self._surviving(c, stored.next, deadline))
+            if surviving < stored.next:
+                self._do(_Action.RESET, surviving)
 
     def reset(self, next_seq: int) -> None:
         """Sets the position, also backward."""
         self._do(_Action.RESET, next_seq)
+        self._scan = None
 
     def hold(self, records: int) -> None:
         """Makes retention keep up to this many uncommitted records. 0 ends the hold. It needs the admin role."""
@@ -105,6 +118,17 @@ class Consumer:
             if e.code not in (Code.RANGE, Code.READ_ONLY):  # another commit is ahead, or there will be none
                 raise
 
+    def _surviving(self, c: Connection, next_seq: int, deadline: float) -> int:
+        """Lowers a commit to where a restore has cut the tail's records. It asks once on each connection."""
+        cursor = self._scan.cursor if self._scan else ()
+        if c is self._checked or not cursor or next_seq > cursor[0].next:
+            return next_seq
+        cut = find_rewind(c, self._target, cursor, deadline)
+        if cut is None:
+            self._checked = c
+            return next_seq
+        return min(next_seq, cut)
+
     def _do(self, action: _Action, value: int, horizon: int = 0) -> Span:
         check_sequence(f"the argument of {action.name.lower()}", value)
 
@@ -114,7 +138,8 @@ class Consumer:
                 flags, optional = 1, struct.pack("<Q", self._moves)
             if c.flags & HAS_HORIZONS:
                 flags, optional = flags | 2, optional + struct.pack("<Q", horizon)
-            head = struct.pack("<IHHQ", shared_handle(c, self._target, deadline), action, flags, value)
+            argument = self._surviving(c, value, deadline) if action == _Action.COMMIT else value
+            head = struct.pack("<IHHQ", shared_handle(c, self._target, deadline), action, flags, argument)
             return c.ask(Type.COMMIT, head + optional + self.name.encode(), Type.END, deadline)
 
         with self._lock:
@@ -123,5 +148,5 @@ class Consumer:
             if len(body) >= 40:
                 (self._moves,) = struct.unpack_from("<Q", body, 32)
                 self._absent = self._moves == ANY and position == 0
-            self._position = position
+            self._position, self._lineage = position, lineage
         return Span(self._target.id, lineage, position, published, int.from_bytes(body[40:48], "little"))

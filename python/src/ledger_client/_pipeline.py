@@ -287,6 +287,7 @@ class Pipeline:
             self._declare, self._connection = True, None
         elif error.code == Code.NUMBER_GAP and error.b < self.newest:
             text = f"{self.target.name} went back, as after a restore, and has lost acknowledged batches: {error.text}"
+            text += "; open the producer again, and send what the stream lacks"
             raise type(error)(error.code, text, a=error.a, b=error.b)
         else:
             raise error

@@ -14,7 +14,16 @@ from ._call import Item
 from ._connection import Connection
 from ._cursor import Cursor, Span, cursor_from_json, cursor_to_json, with_sessions
 from ._dictionary import Dictionary
-from ._errors import GapError, LedgerError, RewoundError, ServerError, UnsupportedError, code_of, from_failure
+from ._errors import (
+    CompactedError,
+    GapError,
+    LedgerError,
+    RewoundError,
+    ServerError,
+    UnsupportedError,
+    code_of,
+    from_failure,
+)
 from ._session import Retry, Session
 from ._target import Opened, Target, describe, open_handle, release_handle
 from ._wire import ANY, CREDIT, HAS_ARROW, HAS_SESSIONS, HEADER, Code, Type
@@ -215,6 +224,24 @@ class Scan:
                 yield Step((span._replace(lineage=lineage, session=session, next=first + count),), body[36:])
         finally:
             c.finish(request, cancel=True)
+
+
+def find_rewind(c: Connection, target: Target, cursor: Cursor, deadline: float) -> int | None:
+    """Returns the first sequence number that was reused, if that is before the cursor of a plain stream."""
+    if not _call.has_calls(c) or cursor[0].lineage == ANY:
+        return None
+    accepted = cursor if c.flags & HAS_SESSIONS else with_sessions(cursor, ())
+    call = target.call("scan", 0, scan={"follow": True, "resume": cursor_to_json(accepted)})
+    # Any other problem is left to the tail.
+    with contextlib.suppress(CompactedError), contextlib.closing(_call.items(c, call)) as items:
+        for kind, content in items:
+            if kind == Item.STEP:
+                break
+            if kind == Item.PROBLEM:
+                problem = from_failure(json.loads(content)["failure"])
+                return problem.a if isinstance(problem, RewoundError) else None
+            c.check_deadline(deadline)
+    return None
 
 
 def _decode_step(content: bytes) -> Step:

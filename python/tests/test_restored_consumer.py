@@ -1,0 +1,30 @@
+"""A consumer that is handling a record while a restore loses it."""
+
+import shutil
+
+from harness import ServerTest
+
+
+class RestoredConsumerTest(ServerTest):
+    def test_a_crash_after_a_stale_commit_skips_nothing(self) -> None:
+        server = self.servers[0]
+        for stops in (True, False):
+            stream = self.create("n:u32", "--capacity=64")
+            live, backup = server.dir / stream.name, self.home / stream.name
+            stream.append([(1, 1)])
+            risk = stream.consumer("risk")
+            with self.subTest(stops=stops), risk.tail() as tail:
+                risk.commit(next(tail)["seq"] + 1)
+                self.ctl("backup", str(live), str(backup))
+                stream.append([(2, 2)])
+                lost = next(tail)
+                if stops:
+                    server.kill()
+                shutil.move(live, self.home / f"{stream.name}.old")
+                shutil.move(backup, live)
+                if stops:
+                    server.start()
+                self.ctl("append", self.url(stream.name), stdin="ts,n\n3ns,3\n4ns,4\n")
+                risk.commit(lost["seq"] + 1)
+                with self.connect().stream(stream.name).consumer("risk").tail() as restarted:
+                    self.assertEqual(next(restarted)["n"], 3)
