@@ -7,6 +7,7 @@ import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.Arrays;
+import java.util.Map;
 import java.util.Objects;
 import java.util.UUID;
 
@@ -34,6 +35,8 @@ public final class Batch {
     final Bytes partitions = new Bytes();
     /** The symbol of each string in 4 bytes, while the batch is being sent: see {@link Symbols}. */
     final Bytes symbols = new Bytes();
+    /** For a reader, the strings by code of the fields that have got their first since the stream was opened. */
+    Map<Field, Map<Long, String>> gained = Map.of();
 
     private String[] strings = new String[0]; // by record, and then by slot
     private int size;

@@ -30,6 +30,17 @@ final class Connection {
     long credit = Wire.CREDIT;
     /** Unless it is null, this gets the whole frames that respond to no Call. */
     Bytes otherResponses;
+    /** While this is false, a new request throws MustAsk before anything is sent. */
+    boolean mayAsk = true;
+
+    /** The caller cannot continue without waiting for a response. */
+    static final class MustAsk extends RuntimeException {
+        private static final long serialVersionUID = 1;
+
+        MustAsk() {
+            super(null, null, false, false);
+        }
+    }
 
     private final Transport link;
     private final long patience; // after a Ping, until the server counts as dead
@@ -130,6 +141,9 @@ final class Connection {
     }
 
     private Call start(int type, Bytes body) {
+        if (!mayAsk) {
+            throw new MustAsk();
+        }
         if (body.size() > Wire.BODY_MAX - 4) {
             throw new IllegalArgumentException("the request has " + body.size() + " bytes, and the limit is 8 MiB");
         }

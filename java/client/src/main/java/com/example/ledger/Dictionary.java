@@ -1,8 +1,10 @@
 package com.example.ledger;
 
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 
 /**
  * The strings of a reader's codes, which are fetched in pages as records need them.
@@ -16,9 +18,12 @@ final class Dictionary {
 
     private final Target target;
     private final List<List<String[]>> pages = new ArrayList<>(); // by slot
+    private final Set<Field> gained;
+    private final Map<Field, List<String[]>> gainedPages = new HashMap<>();
 
     Dictionary(Target target) {
         this.target = target;
+        gained = target.version.strings().gained;
         for (int i = 0; i < target.schema.strings.length; i++) {
             pages.add(new ArrayList<>());
         }
@@ -30,36 +35,59 @@ final class Dictionary {
         if (!pages.isEmpty()) {
             fetch(c, target.schema.strings[0], 0);
         }
+        gained.forEach(field -> fetch(c, field, 0));
     }
 
     void forget() {
         pages.forEach(List::clear);
+        gainedPages.clear();
     }
 
     /** Replaces the codes of a batch by their strings. A code without one stays. */
     void decode(Connection c, Batch batch) {
         for (Field field : target.schema.strings) {
-            long absentFrom = Integer.MAX_VALUE; // a node stores a string before its first record
-            for (int record = 0; record < batch.size(); record++) {
-                long code = batch.bits(record, field);
-                if (code <= 0 || code >= absentFrom) {
-                    continue;
-                }
-                int index = (int) (code - 1);
-                String text = cached(field, index);
-                if (text == null) {
-                    absentFrom = Math.min(absentFrom, fetch(c, field, index / PAGE));
-                    text = cached(field, index);
-                }
-                if (text != null && !text.isEmpty()) {
-                    batch.setString(record, field, text);
-                }
+            decode(c, batch, field);
+        }
+        if (gained.isEmpty()) {
+            return;
+        }
+        batch.gained = new HashMap<>();
+        for (Field field : gained) {
+            batch.gained.put(field, new HashMap<>());
+            decode(c, batch, field);
+        }
+    }
+
+    private void decode(Connection c, Batch batch, Field field) {
+        long absentFrom = Integer.MAX_VALUE; // a node stores a string before its first record
+        for (int record = 0; record < batch.size(); record++) {
+            long code = batch.bits(record, field);
+            if (code <= 0 || code >= absentFrom) {
+                continue;
+            }
+            int index = (int) (code - 1);
+            String text = cached(field, index);
+            if (text == null) {
+                absentFrom = Math.min(absentFrom, fetch(c, field, index / PAGE));
+                text = cached(field, index);
+            }
+            if (text == null || text.isEmpty()) {
+                continue;
+            }
+            if (field.isString()) {
+                batch.setString(record, field, text);
+            } else {
+                batch.gained.get(field).put(code, text);
             }
         }
     }
 
+    private List<String[]> pagesOf(Field field) {
+        return field.isString() ? pages.get(field.slot) : gainedPages.computeIfAbsent(field, f -> new ArrayList<>());
+    }
+
     private String cached(Field field, int index) {
-        List<String[]> known = pages.get(field.slot);
+        List<String[]> known = pagesOf(field);
         String[] page = index / PAGE < known.size() ? known.get(index / PAGE) : null;
         return page == null ? null : page[index % PAGE];
     }
@@ -81,7 +109,7 @@ final class Dictionary {
             boolean onlyReserves = text.startsWith("(") && text.matches("\\(reserved code " + (first + i) + "\\)'*");
             page[i] = onlyReserves ? "" : text;
         }
-        List<String[]> known = pages.get(field.slot);
+        List<String[]> known = pagesOf(field);
         while (known.size() <= pageIndex) {
             known.add(null);
         }

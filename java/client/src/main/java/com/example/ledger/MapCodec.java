@@ -31,6 +31,12 @@ record MapCodec(Schema schema) implements Codec<Map<String, Object>> {
         for (Field field : schema.fields()) {
             row.put(field.name(), batch.get(record, field));
         }
+        batch.gained.forEach((field, texts) -> {
+            long code = batch.bits(record, field);
+            if (code == 0 || texts.containsKey(code)) {
+                row.put(field.name(), texts.get(code));
+            }
+        });
         return row;
     }
 }

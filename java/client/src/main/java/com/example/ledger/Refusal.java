@@ -11,7 +11,8 @@ import java.util.List;
 record Refusal(int code, boolean unknown, boolean retry, long a, long b, String text, List<String> kinds) {
     private static final int FIELDS = 24;
     private static final String BATCHES_LOST =
-            "the stream went back, as after a restore, and has lost acknowledged batches: ";
+            "the stream went back, as after a restore, and has lost acknowledged batches; "
+                    + "open the producer again, and send what the stream lacks: ";
 
     /** Decodes the body of an Error. */
     static LedgerException decode(Bytes in, int at, int length) {

@@ -10,7 +10,7 @@ import java.util.stream.IntStream;
  */
 sealed class Scanner permits Subscription {
     /** What {@link #step} has come to. */
-    enum State { RECORDS, CHECKPOINT, IDLE, STANDBY, END }
+    enum State { RECORDS, CHECKPOINT, IDLE, STANDBY, END, MUST_ASK }
 
     /** The bytes that the server may send ahead. The usual credit is used up by one large step. */
     private static final int READ_AHEAD = 4 << 20;
@@ -32,6 +32,7 @@ sealed class Scanner permits Subscription {
     private List<?> amendmentsTo;
     private Connection connection; // of the call
     private Call call;
+    private int item = Call.WAITING; // the kind of the call's current item, until that is handled
     private long answeredAt; // when the call's first step arrived
     private boolean answered;
     private boolean ended;
@@ -49,6 +50,21 @@ sealed class Scanner permits Subscription {
         retry = new Retry(session);
     }
 
+    /** Is step that waits for no connection and no other response. After MUST_ASK, the next step continues it. */
+    final State stepWithoutAsking(long deadline) {
+        Connection c = connection;
+        if (call == null || !c.isAlive()) {
+            batch.clear();
+            return State.MUST_ASK;
+        }
+        c.mayAsk = false;
+        try {
+            return step(deadline);
+        } finally {
+            c.mayAsk = true;
+        }
+    }
+
     /** Takes one item from the server, or waits for it until the deadline, or handles one failure. */
     final State step(long deadline) {
         batch.clear();
@@ -63,6 +79,9 @@ sealed class Scanner permits Subscription {
                 return State.STANDBY;
             }
             state = receive(c, deadline);
+        } catch (Connection.MustAsk e) {
+            batch.clear();
+            return State.MUST_ASK;
         } catch (LedgerException e) {
             batch.clear();
             recover(e);
@@ -128,7 +147,10 @@ sealed class Scanner permits Subscription {
         if (call == null) {
             start(c);
         }
-        switch (call.next(deadline)) {
+        if (item == Call.WAITING) {
+            item = call.next(deadline);
+        }
+        switch (item) {
             case Call.WAITING -> {
                 return State.IDLE;
             }
@@ -140,15 +162,16 @@ sealed class Scanner permits Subscription {
             case Call.EVENT -> Wording.METHODS.log(target.name, call.json());
             case Call.STEP -> readStep(c);
             case Call.PROBLEM -> {
-                Json item = call.json();
-                LedgerException failure = Refusal.decode(item.get("failure"));
-                incoming = Cursor.of(item.get("cursor"));
+                Json found = call.json();
+                LedgerException failure = Refusal.decode(found.get("failure"));
+                incoming = Cursor.of(found.get("cursor"));
                 dictionary.forget();
                 advance(c, failure);
                 problem = failure;
             }
             default -> {} // an item of a later release
         }
+        item = Call.WAITING;
         return batch.size() > 0 ? State.RECORDS : State.CHECKPOINT;
     }
 
@@ -187,7 +210,8 @@ sealed class Scanner permits Subscription {
         if (cursor != null && !cursor.hasSameWriters(incoming)) {
             dictionary.forget();
         }
-        target.version.strings().check(c, target, batch, maxStaleness);
+        target.version.strings().notice(batch);
+        target.version.strings().settle(c, target, maxStaleness);
         dictionary.decode(c, batch);
         advance(c, null);
         left -= Math.min(left, batch.size());
@@ -220,6 +244,7 @@ sealed class Scanner permits Subscription {
             call.close();
         }
         call = null;
+        item = Call.WAITING;
         answered = false;
     }
 

@@ -93,6 +93,10 @@ final class Sender {
         if (queue.isEmpty()) {
             return;
         }
+        if (!claim.target.version.strings().isSettled()) {
+            settleFields();
+            return;
+        }
         for (int batches = nextGroup(); batches > 0; batches = nextGroup()) {
             Set<Symbol> missing = writer.unconfirmed(batches);
             if (missing != null) {
@@ -136,6 +140,15 @@ final class Sender {
             return 0;
         }
         return writer.groupSize(Math.min(waiting, room));
+    }
+
+    private void settleFields() {
+        lock.unlock();
+        try {
+            claim.target.version.strings().settle(connection, claim.target, 0);
+        } finally {
+            lock.lock();
+        }
     }
 
     private void confirm(Set<Symbol> missing) {

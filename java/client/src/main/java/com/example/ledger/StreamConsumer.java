@@ -42,7 +42,11 @@ public final class StreamConsumer<T> extends StreamReader<T> {
 
     @Override
     void onStop() {
-        if (subscription.manual || !subscription.hasUncommitted(delivered())) {
+        if (subscription.manual) {
+            return;
+        }
+        awaitScanner();
+        if (!subscription.hasUncommitted(delivered())) {
             return;
         }
         try {
@@ -64,6 +68,7 @@ public final class StreamConsumer<T> extends StreamReader<T> {
         if (hasUnseenProblem()) { // no record was returned yet
             return;
         }
+        awaitScanner();
         subscription.session.lock.lock();
         try {
             subscription.commit(delivered());

@@ -4,6 +4,7 @@ import java.time.Duration;
 import java.util.Iterator;
 import java.util.NoSuchElementException;
 import java.util.Objects;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
@@ -27,8 +28,11 @@ public sealed class StreamReader<T> implements Iterable<T>, AutoCloseable permit
     private static final long CHECKPOINT_GRACE = 20 * Waits.MILLISECOND;
     /** How soon a waiting reader sees that it was stopped. */
     private static final long STOP_CHECK = 100 * Waits.MILLISECOND;
+    /** How long even the shortest poll waits for a commit, for strings or for a connection. */
+    private static final long RESPONSE_GRACE = 100 * Waits.MILLISECOND;
 
     private final Scanner scanner;
+    private final Batch empty;
     private final Codec<T> codec;
     private final AtomicBoolean closed = new AtomicBoolean();
     private final AtomicBoolean released = new AtomicBoolean(); // another reader may have the session
@@ -36,10 +40,12 @@ public sealed class StreamReader<T> implements Iterable<T>, AutoCloseable permit
     private volatile Thread user = Thread.currentThread(); // that has read last
     private LedgerException firstProblem; // which the first read throws
     private int delivered; // records of the batch
+    private StepJob job; // whose result no read has taken yet
 
     StreamReader(Scanner scanner, Codec<T> codec) {
         this.scanner = scanner;
         this.codec = codec;
+        empty = new Batch(scanner.batch.schema);
     }
 
     static <T> StreamReader<T> open(Scanner scanner, Codec<T> codec) {
@@ -78,7 +84,7 @@ public sealed class StreamReader<T> implements Iterable<T>, AutoCloseable permit
     }
 
     /**
-     * Is {@link #next} with a limit. An attempt to reconnect can exceed that.
+     * Is {@link #next} with a limit. If the server is silent, it returns about 0.1 seconds late at most.
      *
      * @param limit how long to wait
      * @return as for next, or an empty batch if no record has arrived
@@ -96,51 +102,100 @@ public sealed class StreamReader<T> implements Iterable<T>, AutoCloseable permit
             onStop();
             return null;
         }
-        if (delivered < scanner.batch.size()) {
+        if (delivered < current().size()) {
             throw new IllegalStateException("an iteration has stopped within a batch: continue it first");
         }
         if (released.get()) {
             return null;
         }
-        Batch batch = fetchLocked(limit);
+        Batch batch = fetchAndRelease(limit);
         if (batch == null && stopped && !closed.get()) {
             onStop();
         }
         return batch;
     }
 
-    private Batch fetchLocked(long limit) {
-        scanner.session.lock.lock();
+    private Batch fetchAndRelease(long limit) {
         try {
-            return fetch(Waits.after(limit));
+            return fetch(limit);
         } catch (LedgerException e) {
             if (closed.get()) {
                 return null;
             }
             throw e;
         } finally {
-            delivered = scanner.batch.size(); // after a failure, the batch is empty or still the last one
-            if (scanner.hasEnded() && !released.getAndSet(true)) {
-                scanner.close();
+            delivered = current().size(); // after a failure, the batch is empty or still the last one
+            if (job == null && scanner.hasEnded() && !released.getAndSet(true)) {
+                closeScanner();
             }
-            scanner.session.lock.unlock();
         }
     }
 
-    private Batch fetch(long deadline) {
+    private Batch fetch(long limit) {
+        long deadline = Waits.after(limit);
         Waits.checkInterrupt();
         throwFirstProblem();
         while (isReading()) {
-            Scanner.State state = scanner.step(Waits.after(Math.min(Waits.left(deadline), STOP_CHECK)));
+            Scanner.State state = step(Math.min(Waits.left(deadline), STOP_CHECK), limit == Waits.FOREVER);
             if (state == Scanner.State.END) {
                 break;
             }
             long grace = state == Scanner.State.CHECKPOINT ? CHECKPOINT_GRACE : 0;
-            if (state == Scanner.State.RECORDS || Waits.left(deadline + grace) <= 0) {
-                return scanner.batch;
+            if (current().size() > 0 || Waits.left(deadline + grace) <= 0) {
+                return current();
             }
         }
         return null;
+    }
+
+    private Scanner.State step(long span, boolean mayAsk) {
+        if (job != null) {
+            return finishJob(span);
+        }
+        long deadline = Waits.after(span);
+        scanner.session.lock.lock();
+        try {
+            Scanner.State state = mayAsk ? scanner.step(deadline) : scanner.stepWithoutAsking(deadline);
+            if (state != Scanner.State.MUST_ASK) {
+                return state;
+            }
+        } finally {
+            scanner.session.lock.unlock();
+        }
+        job = new StepJob(scanner, deadline);
+        return finishJob(RESPONSE_GRACE);
+    }
+
+    private Scanner.State finishJob(long span) {
+        Scanner.State state = awaitJob(span);
+        if (state == null) {
+            return Scanner.State.IDLE;
+        }
+        job = null;
+        return state;
+    }
+
+    private Scanner.State awaitJob(long span) {
+        try {
+            return job.await(span);
+        } catch (ExecutionException e) {
+            job = null;
+            if (e.getCause() instanceof Error error) {
+                throw error;
+            }
+            throw (RuntimeException) e.getCause();
+        }
+    }
+
+    /** Waits until no other thread uses the scanner. Records that have arrived are left to the next read. */
+    final void awaitScanner() {
+        if (job != null) {
+            awaitJob(Waits.FOREVER);
+        }
+    }
+
+    private Batch current() {
+        return job == null ? scanner.batch : empty;
     }
 
     /** {@return the records that remain} All iterators of a reader share its position. */
@@ -149,7 +204,7 @@ public sealed class StreamReader<T> implements Iterable<T>, AutoCloseable permit
         return new Iterator<>() {
             @Override
             public boolean hasNext() {
-                if (delivered < scanner.batch.size() && isReading()) {
+                if (delivered < current().size() && isReading()) {
                     return true;
                 }
                 if (StreamReader.this.next() == null) {
@@ -162,7 +217,7 @@ public sealed class StreamReader<T> implements Iterable<T>, AutoCloseable permit
             @Override
             public T next() {
                 // A record that hasNext has promised comes even if another thread has ended the reader since.
-                if (delivered >= scanner.batch.size() && !hasNext()) {
+                if (delivered >= current().size() && !hasNext()) {
                     throw new NoSuchElementException();
                 }
                 T value = codec.decode(scanner.batch, delivered);
@@ -180,7 +235,7 @@ public sealed class StreamReader<T> implements Iterable<T>, AutoCloseable permit
      * @throws IllegalStateException unless an iteration has stopped within a batch
      */
     public final long skip() {
-        if (delivered >= scanner.batch.size()) {
+        if (delivered >= current().size()) {
             throw new IllegalStateException("no iteration has stopped at a record");
         }
         long seq = scanner.batch.seq(delivered);
@@ -199,15 +254,16 @@ public sealed class StreamReader<T> implements Iterable<T>, AutoCloseable permit
      * @param record its index in the batch
      */
     public final Cursor cursorAfter(int record) {
-        return positionBefore(Objects.checkIndex(record, scanner.batch.size()) + 1);
+        return positionBefore(Objects.checkIndex(record, current().size()) + 1);
     }
 
     private Cursor positionBefore(int record) {
         throwFirstProblem(); // the scanner is past it, and a saved cursor would hide it
-        if (scanner.cursor == null) {
+        Cursor position = job == null ? scanner.cursor : job.before;
+        if (position == null) {
             throw new IllegalStateException("a standby has no position");
         }
-        return scanner.cursorBefore(record);
+        return job == null ? scanner.cursorBefore(record) : position;
     }
 
     private void throwFirstProblem() {
@@ -244,10 +300,14 @@ public sealed class StreamReader<T> implements Iterable<T>, AutoCloseable permit
         if (released.getAndSet(true)) {
             return;
         }
-        if (!Thread.currentThread().equals(user)) {
+        if (!Thread.currentThread().equals(user) || job != null) {
             scanner.session.close(); // which wakes the user, and keeps the session from being lent again
             return;
         }
+        closeScanner();
+    }
+
+    private void closeScanner() {
         scanner.session.lock.lock();
         try {
             scanner.close();

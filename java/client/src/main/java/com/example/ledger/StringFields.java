@@ -1,16 +1,22 @@
 package com.example.ledger;
 
-import com.example.ledger.LedgerException.Reason;
+import java.lang.System.Logger.Level;
 import java.util.Arrays;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.CopyOnWriteArraySet;
 
 /**
  * Finds out which fields hold strings. A field that was empty when its stream was opened counts as one for numbers, but
- * may yet get its first string. So the server is asked again when a reader meets its first value. It is thread safe.
+ * may yet get its first string. So the server is asked again at its first value. It is thread safe.
  */
 final class StringFields {
+    /** The fields for numbers that have turned out to hold strings. */
+    final Set<Field> gained = new CopyOnWriteArraySet<>();
+
+    private final Set<Field> used = new CopyOnWriteArraySet<>();
     private volatile Field[] unproven;
 
     StringFields(Schema schema) {
@@ -30,21 +36,40 @@ final class StringFields {
         return names;
     }
 
-    /** Refuses records whose codes would be taken for numbers. */
-    void check(Connection c, Target target, Batch batch, long maxStaleness) {
-        Set<String> strings = null;
+    /** Notes the fields that have their first value in a batch. It needs no connection. */
+    void notice(Batch batch) {
         for (Field field : unproven) {
-            if (!isUsed(field, batch)) {
-                continue;
+            if (isUsed(field, batch)) {
+                used.add(field);
+                unproven = Arrays.stream(unproven).filter(other -> !other.equals(field)).toArray(Field[]::new);
             }
-            if (strings == null) {
-                strings = ask(c, target, maxStaleness);
+        }
+    }
+
+    boolean isSettled() {
+        return used.isEmpty();
+    }
+
+    /** Asks about the fields that were noticed. A program may mean its numbers as codes, so it is only warned. */
+    void settle(Connection c, Target target, long maxStaleness) {
+        if (isSettled()) {
+            return;
+        }
+        List<Field> asked = List.copyOf(used);
+        Set<String> strings = Set.of();
+        try {
+            strings = ask(c, target, maxStaleness);
+        } catch (LedgerException e) {
+            if (e.refusal() == null || e.refusal().isTransient()) { // a gateway may lack the role read
+                throw e;
             }
-            if (strings.contains(field.name())) {
-                throw new LedgerException(Reason.SCHEMA_MISMATCH,
-                        target.name + " has strings in " + field.name() + " now: open the stream again");
+        }
+        for (Field field : asked) {
+            if (strings.contains(field.name()) && gained.add(field)) {
+                Nodes.LOG.log(Level.WARNING, "{0} has strings in {1} now, and its numbers stand for those: "
+                        + "open the stream again", target.name, field.name());
             }
-            unproven = Arrays.stream(unproven).filter(other -> !other.equals(field)).toArray(Field[]::new);
+            used.remove(field);
         }
     }
 

@@ -77,6 +77,7 @@ final class Symbols {
     }
 
     private void resolveSince(Batch batch, long leastEpoch) {
+        target.version.strings().notice(batch);
         batch.symbols.truncate(0);
         Field[] fields = target.schema.strings;
         Set<Symbol> unstored = null;

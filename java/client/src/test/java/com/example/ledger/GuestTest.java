@@ -18,11 +18,14 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
+import java.util.Map;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.IntConsumer;
+import java.util.logging.Logger;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterEach;
@@ -151,6 +154,28 @@ class GuestTest {
                 }
             }
         }
+    }
+
+    @Test
+    void aFirstStringStopsNobody() {
+        record Numbered(long ts, int venue) {}
+        open(counting, 1);
+        LedgerStream<Numbered> writer = ledger.ensure("venues", Numbered.class, UNSYNCED);
+        LedgerStream<Numbered> numbers = ledger.open("venues", Numbered.class);
+        LedgerStream<Map<String, Object>> maps = ledger.open("venues");
+        ledger.open("venues", Schema.parse("ns venue:i32:dict")).append(List.of(Map.of("ts", 1L, "venue", "XNAS")));
+        List<String> warnings = new CopyOnWriteArrayList<>();
+        Logger log = Logger.getLogger(Nodes.LOG.getName());
+        log.setFilter(line -> !warnings.add(line.getMessage()));
+        try (StreamReader<Numbered> codes = numbers.scan(Scan.all());
+                StreamReader<Map<String, Object>> texts = maps.scan(Scan.all())) {
+            assertEquals(1, codes.iterator().next().venue());
+            assertEquals("XNAS", texts.iterator().next().get("venue"));
+            writer.append(List.of(new Numbered(2, 1)));
+        } finally {
+            log.setFilter(null);
+        }
+        assertEquals(3, warnings.stream().filter(line -> line.contains("has strings")).count());
     }
 
     @Test

@@ -368,6 +368,31 @@ class ServerTest {
         }
     }
 
+    /** The consumer is waiting for its commit, and the reader for the strings of a step. */
+    @Test
+    void pollsReturnWhileTheServerIsFrozen() throws Exception {
+        LedgerStream<Tick> s = stream("polls", 0);
+        try (StreamConsumer<Tick> risk = s.consume("risk", Scan.all());
+                StreamReader<Tick> tail = s.scan(Scan.all().follow())) {
+            s.append(ticks(0, 3));
+            assertEquals(3, risk.next().size());
+            s.append(ticks(3, 5));
+            freezeServer();
+            try {
+                for (int i = 0; i < 10; i++) {
+                    assertEquals(0, risk.poll(Duration.ofMillis(i)).size() + tail.poll(Duration.ZERO).size());
+                    assertEquals(List.of(3L, 0L), List.of(risk.cursor().next(0), tail.cursor().next(0)));
+                }
+            } finally {
+                signal("CONT");
+            }
+            risk.commit();
+            assertEquals(OptionalLong.of(3), s.position("risk").get());
+            ticks(3, 5).forEach(tick -> assertEquals(tick, risk.iterator().next()));
+            ticks(0, 5).forEach(tick -> assertEquals(tick, tail.iterator().next()));
+        }
+    }
+
     @Test
     void waitsEndWithTheirOutcome() throws Exception {
         LedgerStream<Tick> s = stream("waits", 7);

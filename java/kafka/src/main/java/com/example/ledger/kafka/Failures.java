@@ -31,7 +31,6 @@ final class Failures {
         return switch (e.reason()) {
             case UNAVAILABLE, TIMEOUT, NO_SPACE, PRODUCER_BUSY, FENCED, BATCHES_LOST, ABORTED, POSITION_FORGOTTEN,
                     WRONG_PARTITION, CONSUMER_MOVED -> true;
-            case SCHEMA_MISMATCH -> e.getMessage().endsWith("open the stream again"); // after a field's first string
             default -> PASSING.contains(e.code());
         };
     }
