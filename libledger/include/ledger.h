@@ -179,7 +179,8 @@ ledger_handle ledger_ensure(ledger_handle store, const char *name, const ledger_
  * A symbol is valid until the process ends, also across restores, in all such fields of the same size in any stream.
  * It is not the stored code, so do not save it or send it to another process. A process has 255 symbols for fields of
  * one byte and 65,280 for those of two. Beyond that, this call and ledger_next fail with LEDGER_VALUE.
- * One that was assigned to a narrower field is refused, unless the narrower symbols have nearly run out. A private
+ * One that was assigned to a narrower field is refused, unless the narrower symbols have nearly run out. For that,
+ * open a stream with a field of one byte before the first symbol of two: otherwise only some are refused. A private
  * symbol is valid in its own field, in every handle of that stream. */
 int64_t ledger_symbol(ledger_handle stream, const char *field, const char *text, ledger_error *error);
 

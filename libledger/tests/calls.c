@@ -250,7 +250,7 @@ static void symbols(void) {
 
     for (int i = 2; i < 65280; i++) {
         snprintf(text, sizeof text, "S%d", i);
-        CHECK(OK(ledger_symbol(s, "sym", text, &e)) >= 256);
+        CHECK(OK(ledger_symbol(s, "sym", text, &e)) == 256 + i);
     }
     FAILS(LEDGER_VALUE, "symbols=private", ledger_symbol(s, "sym", "one more", &e));
     ledger_handle own = OK(ledger_ensure(db, "other", &order_layout, LEDGER_OPTIONS("symbols=private"), &e));

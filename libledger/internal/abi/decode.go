@@ -39,9 +39,7 @@ func (r *openReader) decode(records store.Records, rows []byte, mayAsk bool) err
 	if &copied[0] != &rows[0] {
 		copy(rows, copied)
 	}
-	if err := r.checkNumbers(rows, mayAsk); err != nil {
-		return err
-	}
+	s.checkNumbers(rows)
 	if s.symbols == nil {
 		return nil
 	}
@@ -68,39 +66,6 @@ func (r *openReader) decode(records store.Records, rows []byte, mayAsk bool) err
 			put(rows[at+f.Offset:], f.size, symbol)
 		}
 	}
-	return nil
-}
-
-// checkNumbers refuses to pass codes as numbers, in a field that has got its first string since it was opened.
-func (r *openReader) checkNumbers(rows []byte, mayAsk bool) error {
-	s := r.stream
-	isUsed := func(m schema.Member) bool {
-		for at, size := m.Offset, m.Kind.Size(); at < len(rows); at += s.width {
-			if load(rows[at:], size) != 0 {
-				return true
-			}
-		}
-		return false
-	}
-	unproven := *s.unproven.Load()
-	if !slices.ContainsFunc(unproven, isUsed) {
-		return nil
-	}
-	if !mayAsk {
-		return errMustAsk
-	}
-	ctx, cancel := r.lookup()
-	defer cancel()
-	d, err := s.stream.DictionaryOnDemand(ctx)
-	if err != nil {
-		return err
-	}
-	for _, m := range unproven {
-		if d.Has(m.Name) && isUsed(m) {
-			return recordError{errHoldsStrings(s.stream, m)}
-		}
-	}
-	s.unproven.Store(new(slices.DeleteFunc(slices.Clone(unproven), isUsed)))
 	return nil
 }
 

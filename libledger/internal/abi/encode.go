@@ -24,6 +24,7 @@ type scratch struct {
 // encode sets b.records from the host's rows, which stay unchanged. It returns the context for their append.
 // Strings get their codes only once every value has passed, so a batch with a bad value adds none.
 func (s *openStream) encode(ctx context.Context, b *scratch, rows []byte) (context.Context, error) {
+	s.checkNumbers(rows)
 	guarded, err := s.encodeWith(ctx, b, rows, nil)
 	if err == nil {
 		return guarded, nil
@@ -163,13 +164,13 @@ func (c *codeCache) translate(field int, f *symbolField, records []byte, width i
 	codes := *c.codes[field].Load()
 	switch f.size {
 	case 1:
-		return translateAs[uint8](records, width, f.Offset, f.table.numbering, codes)
+		return translateAs[uint8](records, width, f.Offset, f.table.numbering(), codes)
 	case 2:
-		return translateAs[uint16](records, width, f.Offset, f.table.numbering, codes)
+		return translateAs[uint16](records, width, f.Offset, f.table.numbering(), codes)
 	case 4:
-		return translateAs[uint32](records, width, f.Offset, f.table.numbering, codes)
+		return translateAs[uint32](records, width, f.Offset, f.table.numbering(), codes)
 	}
-	return translateAs[uint64](records, width, f.Offset, f.table.numbering, codes)
+	return translateAs[uint64](records, width, f.Offset, f.table.numbering(), codes)
 }
 
 func translateAs[T uint8 | uint16 | uint32 | uint64](records []byte, width, offset int, n numbering,
@@ -195,7 +196,7 @@ func (s *openStream) learn(ctx context.Context, c *codeCache, rows []byte) error
 		codes, listed := *c.codes[i].Load(), map[uint64]bool{0: true}
 		for at := 0; at < len(rows); at += s.width {
 			symbol := load(rows[at+f.Offset:], f.size)
-			index := f.table.indexOf(symbol)
+			index := f.table.numbering().indexOf(symbol)
 			known := index < uint64(len(codes)) && codes[index].Load() != 0
 			if known || listed[symbol] {
 				continue
@@ -217,7 +218,7 @@ func (s *openStream) learn(ctx context.Context, c *codeCache, rows []byte) error
 			return err
 		}
 		for k, code := range codes {
-			c.add(i, f.table.indexOf(symbols[i][k]), code)
+			c.add(i, f.table.numbering().indexOf(symbols[i][k]), code)
 		}
 	}
 	return nil

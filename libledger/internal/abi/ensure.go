@@ -11,6 +11,7 @@ import (
 
 	"example.com/ledger/internal/access"
 	"example.com/ledger/internal/codeguard"
+	"example.com/ledger/internal/reading/follow"
 	"example.com/ledger/schema"
 	"example.com/ledger/store"
 	"example.com/ledger/stream"
@@ -26,7 +27,7 @@ type openStream struct {
 	members []schema.Member // with seq and ts
 	texts   []schema.Member // the IDs that are text
 	symbols []*symbolField
-	// unproven has the fields for numbers in which readers have met only 0. They may yet get their first string.
+	// unproven has the fields for numbers that have had only 0 in rows. They may yet get their first string.
 	unproven atomic.Pointer[[]schema.Member]
 
 	epochs     codeguard.Source
@@ -109,7 +110,8 @@ func checkSymbolic(ctx context.Context, s *store.Stream, symbolic []string) erro
 	for _, m := range s.Schema().Members() {
 		isSymbolic := slices.Contains(symbolic, m.Name)
 		if d.Has(m.Name) && !isSymbolic {
-			return errHoldsStrings(s, m)
+			return fmt.Errorf("%w: %s: %s holds strings, so its kind must be %v:dict",
+				stream.ErrSchemaMismatch, s.Name(), m.Name, m.Kind)
 		}
 		if !isSymbolic || d.Has(m.Name) {
 			continue
@@ -121,9 +123,40 @@ func checkSymbolic(ctx context.Context, s *store.Stream, symbolic []string) erro
 	return nil
 }
 
-func errHoldsStrings(s *store.Stream, m schema.Member) error {
-	return fmt.Errorf("%w: %s: %s holds strings, so its kind must be %v:dict",
-		stream.ErrSchemaMismatch, s.Name(), m.Name, m.Kind)
+// checkNumbers warns if a field for numbers has got its first string since it was opened. It refuses nothing, because
+// a program may mean its numbers as codes.
+func (s *openStream) checkNumbers(rows []byte) {
+	isUsed := func(m schema.Member) bool {
+		for at, size := m.Offset, m.Kind.Size(); at < len(rows); at += s.width {
+			if load(rows[at:], size) != 0 {
+				return true
+			}
+		}
+		return false
+	}
+	unproven := *s.unproven.Load()
+	if !slices.ContainsFunc(unproven, isUsed) {
+		return
+	}
+	s.unproven.Store(new(slices.DeleteFunc(slices.Clone(unproven), isUsed)))
+	if s.remote {
+		go s.noteStrings(unproven) // neither a send nor a poll may wait for the server
+	} else {
+		s.noteStrings(unproven)
+	}
+}
+
+func (s *openStream) noteStrings(fields []schema.Member) {
+	d, err := s.stream.DictionaryOnDemand(follow.Patient(s.ctx))
+	if err != nil { // a gateway may lack the role read
+		return
+	}
+	for _, m := range fields {
+		if d.Has(m.Name) {
+			s.notes.add(fmt.Sprintf("%s has strings in %s now, and its numbers stand for those: "+
+				"open it again with the kind %v:dict", s.stream.Name(), m.Name, m.Kind))
+		}
+	}
 }
 
 // refuseNumbers fails if a field without strings has a value other than 0, which would later be taken for a code.

@@ -2,7 +2,7 @@ package abi
 
 import "math"
 
-// A numbering is the order in which a table gives out its symbols. The value 0 counts from 1. Any other is the number
+// A numbering is the order in which a table gives out its symbols. Except for the constants below, it is the number
 // of bits in the low half of a symbol, which is what an assignment to a narrower field keeps.
 //
 // The low half counts down from 255, and changes only when the high half has had all its values. So a narrowed symbol
@@ -12,11 +12,22 @@ import "math"
 //	0x01ff, 0x02ff ... 0x7fff, 0x01fe ... 0x7f00, and then 0x80ff ... 0xff00
 type numbering uint8
 
+const (
+	from1       numbering = iota
+	from256               // for two bytes, in a process without narrower symbols
+	downFrom127           // and then up from 128, so that it meets the low bytes of from256 late
+)
+
 // outOfRange is the result for a symbol or an index that a numbering does not have.
 const outOfRange = math.MaxUint64
 
 func (n numbering) symbolAt(index uint64) uint64 {
-	if n == 0 {
+	switch {
+	case n == from256:
+		return index + 256
+	case n == downFrom127 && index < 127:
+		return 127 - index
+	case n <= downFrom127:
 		return index + 1
 	}
 	values := uint64(1) << n
@@ -34,7 +45,12 @@ func (n numbering) symbolAt(index uint64) uint64 {
 
 // indexOf is the inverse of symbolAt. It runs for each value of an append.
 func (n numbering) indexOf(symbol uint64) uint64 {
-	if n == 0 {
+	switch {
+	case n == from256:
+		return symbol - 256
+	case n == downFrom127 && symbol-1 < 127:
+		return 127 - symbol
+	case n <= downFrom127:
 		return symbol - 1
 	}
 	half := uint64(1) << n / 2

@@ -52,7 +52,7 @@ func serveTrades(t *testing.T) (db, s Handle, l *heldListener) {
 	serving := server.New(registry, server.Options{Access: server.TokenAccess("secret")})
 	l = &heldListener{Listener: must(net.Listen("tcp", "127.0.0.1:0"))}
 	go func() { _ = serving.Serve(l) }() // a failure shows in the requests
-	db = must(Open("ledger://"+l.Addr().String(), []string{"token=secret"}))
+	db = must(Open("ledger://"+l.Addr().String(), []string{"token=secret", "notes=keep"}))
 	t.Cleanup(func() { must(0, errors.Join(Close(db), serving.Shutdown(context.Background()), registry.Close())) })
 	return db, must(Ensure(db, "trades", tradeLayout, nil)), l
 }

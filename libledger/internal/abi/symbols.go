@@ -7,6 +7,7 @@ import (
 	"math"
 	"strings"
 	"sync"
+	"sync/atomic"
 
 	"example.com/ledger/dictionary"
 	"example.com/ledger/internal/access"
@@ -17,20 +18,40 @@ import (
 // A symbolTable numbers strings for the life of the process. The host's rows hold these numbers, because a restore can
 // give a dictionary's code to another string while the host still has it.
 type symbolTable struct {
-	numbering
+	order atomic.Uint32 // a numbering, which changes only while there is no text
 
 	mu      sync.RWMutex
 	texts   []string // by index
 	numbers map[string]uint64
 }
 
+func newSymbolTable(n numbering) *symbolTable {
+	t := &symbolTable{}
+	t.order.Store(uint32(n))
+	return t
+}
+
+func (t *symbolTable) numbering() numbering { return numbering(t.order.Load()) }
+
 // Programs copy a symbol from an order to a fill, so all fields of one size share a table. The tables' ranges do not
 // overlap, so a symbol in a field of another size is refused and not misread.
 var (
-	byteSymbols  = &symbolTable{}
-	shortSymbols = &symbolTable{numbering: 8}
-	wideSymbols  = &symbolTable{numbering: 16}
+	byteSymbols  = newSymbolTable(from1)
+	shortSymbols = newSymbolTable(from256)
+	wideSymbols  = newSymbolTable(16)
 )
+
+// keepApart precedes the first symbol of one byte. Until then no short symbol can be narrowed, so those are
+// consecutive, as programs may expect.
+func keepApart(bytes, shorts *symbolTable) {
+	shorts.mu.Lock()
+	defer shorts.mu.Unlock()
+	if len(shorts.texts) == 0 {
+		shorts.order.Store(8)
+	} else if shorts.numbering() == from256 {
+		bytes.order.Store(uint32(downFrom127))
+	}
+}
 
 // privateSymbols has the tables of symbols=private, which outlive their handles. Each is listed under its stream's ID,
 // for another spelling of the location, and under its place, for a partition or a migrated copy.
@@ -72,6 +93,7 @@ func newSymbolField(m schema.Member) *symbolField {
 	}
 	switch f.size {
 	case 1:
+		keepApart(byteSymbols, shortSymbols)
 		f.table = byteSymbols
 	case 2:
 		f.table = shortSymbols
@@ -89,7 +111,7 @@ func (f *symbolField) symbol(text string) (uint64, error) {
 	defer t.mu.Unlock()
 	number, known := t.numbers[text]
 	if !known {
-		number = t.symbolAt(uint64(len(t.texts)))
+		number = t.numbering().symbolAt(uint64(len(t.texts)))
 	}
 	if number > f.last {
 		return 0, fmt.Errorf("%w: no symbol that fits %v is left for %.80q: widen the field, "+
@@ -125,7 +147,7 @@ func (f *symbolField) text(symbol uint64) (string, error) {
 	t := f.table
 	t.mu.RLock()
 	defer t.mu.RUnlock()
-	if index := t.indexOf(symbol); index < uint64(len(t.texts)) {
+	if index := t.numbering().indexOf(symbol); index < uint64(len(t.texts)) {
 		return t.texts[index], nil
 	}
 	return "", fmt.Errorf("%w: %d is no symbol for %v: get one from ledger_symbol", schema.ErrRange, symbol, f.Field)

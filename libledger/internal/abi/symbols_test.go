@@ -1,13 +1,13 @@
 package abi
 
 import (
-	"errors"
 	"fmt"
 	"math"
 	"slices"
+	"strings"
 	"testing"
 
-	"example.com/ledger/stream"
+	"example.com/ledger/internal/testkit/poll"
 )
 
 func TestNumberingsAreInvertible(t *testing.T) {
@@ -28,7 +28,7 @@ func TestNumberingsAreInvertible(t *testing.T) {
 
 func TestNarrowedSymbolsAreRefused(t *testing.T) {
 	filled := func(n numbering, count int) *symbolField {
-		f := &symbolField{last: math.MaxUint32, table: &symbolTable{numbering: n}}
+		f := &symbolField{last: math.MaxUint32, table: newSymbolTable(n)}
 		for i := range count {
 			must(f.symbol(fmt.Sprint(i)))
 		}
@@ -59,20 +59,43 @@ func TestPrivateSymbolsOutliveHandles(t *testing.T) {
 	}
 }
 
-func TestReaderRefusesAFirstString(t *testing.T) {
-	db, numbers, _ := openTrades(t, "notes=keep")
+func TestShortSymbolsAreConsecutiveUntilTheyCanBeNarrowed(t *testing.T) {
+	for _, shortsFirst := range []bool{false, true} {
+		bytes := &symbolField{last: math.MaxUint8, table: newSymbolTable(from1)}
+		shorts := &symbolField{last: math.MaxUint16, table: newSymbolTable(from256)}
+		if shortsFirst && must(shorts.symbol("first")) != 256 {
+			t.Error("the first symbol is not 256")
+		}
+		for i := range 255 {
+			keepApart(bytes.table, shorts.table)
+			want := fmt.Sprint(i)
+			if got := must(bytes.text(must(bytes.symbol(want)))); got != want {
+				t.Fatalf("%s became %s", want, got)
+			}
+			if text, err := bytes.text(must(shorts.symbol(want)) % 256); err == nil && i < 60 {
+				t.Fatalf("%s was narrowed to %q", want, text)
+			}
+		}
+	}
+}
+
+func TestAFirstStringWarnsReadersAndWriters(t *testing.T) {
+	directory, _, _ := openTrades(t, "notes=keep")
+	served, _, _ := serveTrades(t)
 	layout := tradeLayout
 	layout.Fields = slices.Clone(layout.Fields)
 	layout.Fields[4].Kind = "u16:dict"
-	named := must(Ensure(db, "trades", layout, nil))
-	rows := rowsOf([]trade{{TS: 1}, {TS: 2, Venue: uint16(must(Symbol(named, "venue", "XNAS")))}})
-	must(Append(named, rows, nil))
-	reader := must(Scan(numbers, nil))
-	if n := must(Next(reader, rows, nil, -1)); n != 1 {
-		t.Fatalf("got %d rows, and only one has no string", n)
-	}
-	_, err := Next(reader, rows, nil, -1)
-	if !errors.Is(err, stream.ErrSchemaMismatch) {
-		t.Errorf("got %v", err)
+	for _, db := range []Handle{directory, served} {
+		reading, writing := must(Ensure(db, "trades", tradeLayout, nil)), must(Ensure(db, "trades", tradeLayout, nil))
+		named := must(Ensure(db, "trades", layout, nil))
+		trades := []trade{{TS: 1}, {TS: 2, Venue: uint16(must(Symbol(named, "venue", "XNAS")))}}
+		must(Append(named, rowsOf(trades), nil))
+		if n := must(Next(must(Scan(reading, nil)), rowsOf(trades), nil, -1)); n != 2 || trades[1].Venue != 1 {
+			t.Fatalf("got %v", trades[:n])
+		}
+		must(Append(writing, rowsOf(trades), nil))
+		for _, h := range []Handle{reading, writing} {
+			poll.Until(t, "a warning", func() bool { return strings.Contains(takeNote(h), "has strings in venue") })
+		}
 	}
 }
