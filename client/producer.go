@@ -17,8 +17,8 @@ const (
 	declarationsMax = 2
 )
 
-var errWentBack = disk.Sentinel("ledger: the stream went back, as after a restore, and has lost acknowledged batches",
-	stream.ErrRewound)
+var errWentBack = disk.Sentinel("ledger: the stream went back, as after a restore, and has lost acknowledged "+
+	"batches; open the producer again, and send what the stream lacks", stream.ErrRewound)
 
 // lostBatches reports whether a refusal shows that the stream lacks batches that it has acknowledged. mu must be held.
 func (a *producerState) lostBatches(err error) bool {

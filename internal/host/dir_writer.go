@@ -60,8 +60,8 @@ func (w *DirWriter) checkRouting(rows []byte, o stream.AppendOptions) error {
 		return err
 	}
 	if want := w.strayTo(route, rows); want != w.Index {
-		return cmp.Or(lookup, fmt.Errorf("%w: by its %s, a record belongs to partition %d, not %d",
-			partition.ErrKey, key, want, w.Index))
+		return cmp.Or(lookup, fmt.Errorf("%w: by its %s, a record belongs to partition %d, not %d; "+
+			"if the set has grown, open it again", partition.ErrKey, key, want, w.Index))
 	}
 	return nil
 }

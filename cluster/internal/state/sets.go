@@ -246,7 +246,8 @@ func (s *Stream) checkRouting(c command.Command, sent *schema.Schema) (err error
 	}
 	for at := 0; at < len(rows); at += width {
 		if p := route(rows[at : at+width]); p != s.partition {
-			return fmt.Errorf("%w: record %d of the batch belongs to partition %d of %d by its %s",
+			return fmt.Errorf("%w: record %d of the batch belongs to partition %d of %d by its %s; "+
+				"if the set has grown, open it again",
 				partition.ErrKey, at/width, p, x.Partitions, x.Key)
 		}
 	}
