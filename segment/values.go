@@ -112,6 +112,10 @@ func (v *Values) Copy(dst []byte, lo int) {
 		v.packed.copyTo(dst, v.lo+lo)
 		return
 	}
+	if v.stride == size {
+		copy(dst, v.base[lo*size : len(v.base) : len(v.base)][:len(dst)])
+		return
+	}
 	pull(dst, v.base[lo*v.stride:], v.stride, len(dst)/size, size)
 }
 

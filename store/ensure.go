@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"reflect"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"example.com/ledger/schema"
@@ -160,7 +161,7 @@ func bindByName[T any](s *Stream, fields *structs.Struct, trusted, stamped bool)
 			return Typed[T]{}, err
 		}
 		newCodec := func(s structs.Stream) *structs.Codec { return fields.Codec(version, s, stamped) }
-		typed := Typed[T]{s: view, codec: newCodec(view)}
+		typed := Typed[T]{s: view, codec: newCodec(view), direct: new(atomic.Pointer[direct])}
 		if typed.codec.StringFields() != nil {
 			typed.codes = newCodeCaches(view, newCodec)
 		}

@@ -29,15 +29,23 @@ func (r Records) AppendRows(dst []byte) ([]byte, error) { return r.appendRowsAt(
 func (r *Records) appendRowsAt(dst []byte, at []uint32) ([]byte, error) {
 	rows := dst
 	for i, end := 0, 0; i < len(at); i = end {
-		for end = i + 1; end < len(at) && at[end] == at[end-1]+1; {
-			end++
-		}
+		end = i + consecutive(at[i:])
 		var err error
 		if rows, err = r.Segment.Rows(rows, int(at[i]), int(at[end-1])+1); err != nil {
 			return dst, err
 		}
 	}
 	return rows, nil
+}
+
+// consecutive returns how many of the first positions follow each other without a gap.
+func consecutive(at []uint32) int {
+	for i, position := range at {
+		if position != at[0]+uint32(i) {
+			return i
+		}
+	}
+	return len(at)
 }
 
 // FromRows returns all of the given records, which are in row format.

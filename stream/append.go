@@ -195,6 +195,9 @@ func (s *Stream) appendLocked(want uint64, recs []byte, b *numberedBatch) (first
 		}
 		m, e = g.active, b.entriesOrNil()
 	}
+	if s.loan != 0 && s.loan <= g.recalls {
+		return 0, 0, errRecalled
+	}
 	first = g.appended
 	if want != anySeq && want != first {
 		return 0, 0, fmt.Errorf("%w: the next is %d, not %d", ErrSeqMismatch, first, want)

@@ -114,6 +114,10 @@ func (internalAPI) RestoreMeta(s *Stream) (restored bool, err error) {
 	return s.restoreMeta()
 }
 
+func (internalAPI) Append(s *Stream, recs []byte) (first, end Seq, err error) {
+	return s.appendWait(anySeq, recs, nil)
+}
+
 func (internalAPI) AppendWith(s *Stream, recs []byte, o *AppendOptions) (first, end Seq, repeated bool, err error) {
 	return s.appendWith(recs, o, true)
 }

@@ -8,6 +8,7 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+	"unsafe"
 
 	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/metafile"
@@ -89,7 +90,8 @@ type pageProbe struct {
 	id      [16]byte      // of the stream
 	recheck time.Duration // ends a wait, so that the tail can check what the mapping does not show
 	seen    cursorState
-	buf     [metafile.BellAt]byte
+	buf     [metafile.BellAt]byte // the page at the last look, without the published number
+	decoded cursorState           // of buf; zero if that is not valid
 }
 
 // changed loads the page, and reports whether it differs from seen, which it updates. A page with a wrong checksum
@@ -97,15 +99,25 @@ type pageProbe struct {
 func (p *pageProbe) changed() bool {
 	// The published number comes first, so that the other words are at least as new.
 	published := atomic.LoadUint64(pageWord(p.view, metafile.PublishedAt))
-	for at := 0; at < len(p.buf); at += 8 {
-		binary.LittleEndian.PutUint64(p.buf[at:], atomic.LoadUint64(pageWord(p.view, at)))
+	same := p.decoded.page == p.file
+	for at, page := 0, p.view.Bytes(); at < len(p.buf); at += 8 {
+		word := atomic.LoadUint64((*uint64)(unsafe.Pointer(&page[at])))
+		if at != metafile.PublishedAt && word != binary.LittleEndian.Uint64(p.buf[at:]) {
+			binary.LittleEndian.PutUint64(p.buf[at:], word)
+			same = false
+		}
 	}
-	now, err := decodeState(p.buf[:], p.id, p.file)
-	now.published = published
-	if err != nil || now == p.seen {
+	if !same { // an unsynced append changes nothing that has a checksum
+		var err error
+		if p.decoded, err = decodeState(p.buf[:], p.id, p.file); err != nil {
+			return false
+		}
+	}
+	p.decoded.published = published
+	if published == p.seen.published && p.decoded == p.seen {
 		return false
 	}
-	p.seen = now
+	p.seen = p.decoded
 	return true
 }
 

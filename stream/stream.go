@@ -47,6 +47,7 @@ type Stream struct {
 	view      view
 	principal string          // see As
 	ctx       context.Context // of the request that has this handle, or nil
+	loan      uint64          // 0 unless the handle is from Lend
 }
 
 // An engine is the state that all handles of an open stream share.
@@ -63,6 +64,7 @@ type engine struct {
 	onSync            func(time.Duration)
 	schema            *schema.Schema // of journals and new segments; schema, width and tag change only in alterDeeply
 	width             int
+	recalls           uint64 // under mu: see loan.go
 	converted         []byte // under mu: see storedLocked
 	extension         []byte // under mu: see writeNumbers
 	newestTime        int64  // under mu: the largest ts, where the engine stamps it

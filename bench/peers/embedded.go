@@ -12,6 +12,7 @@ type embeddedSystem struct {
 	name     string
 	writer   *rig.Process
 	follower *rig.Process // nil if another process cannot read the journal while it is written
+	keeper   *rig.Process // reads the journal in batches that it may keep; nil if there is no such choice
 }
 
 // compareEmbedded keeps all workers running, since none has a busy thread while its journal is closed. They take turns
@@ -19,12 +20,14 @@ type embeddedSystem struct {
 func (r *run) compareEmbedded() error {
 	g := rig.NewGroup(r.ctx, r.dir)
 	followed := func(name string, command ...string) embeddedSystem {
-		return embeddedSystem{name, g.Start(command...), g.Start(command...)}
+		return embeddedSystem{name: name, writer: g.Start(command...), follower: g.Start(command...)}
 	}
 	systems := []embeddedSystem{
 		followed(ledgerStore, r.programs.worker, "store", "store"),
 		followed(ledgerStream, r.programs.worker, "stream", "stream"),
+		{name: byHand, writer: g.Start(r.programs.worker, "hand", "hand")},
 	}
+	systems[0].keeper = g.Start(r.programs.worker, "keeping", "store")
 	if r.peers {
 		archive := g.Start(r.programs.peer("archive", "archive", filepath.Join(r.sharedMemory, "archive"))...)
 		systems = append(systems, followed(chronicle, r.programs.peer("chronicle", "chronicle")...),
@@ -52,6 +55,9 @@ func (s embeddedSystem) measure(g *rig.Group, records int, to *results) {
 	to.add(singleAppends, s.name, w.Ask("append", records, 1))
 	w.Ask("close")
 	to.add(reads, s.name, w.Ask("read", records))
+	if s.keeper != nil {
+		to.add(reads, ledgerKeeping, s.keeper.Ask("read", records))
+	}
 
 	begin(0)
 	to.add(batchAppends, s.name, w.Ask("append", records, batch))

@@ -15,13 +15,15 @@ const batch = 256
 
 // The systems. Ledger's names begin with ledger.
 const (
-	ledger       = "Ledger"
-	ledgerStore  = "Ledger store"
-	ledgerStream = "Ledger stream"
-	chronicle    = "Chronicle Queue"
-	aeronArchive = "Aeron Archive"
-	aeronCluster = "Aeron Cluster"
-	kafka        = "Kafka"
+	ledger        = "Ledger"
+	ledgerStore   = "Ledger store"
+	ledgerStream  = "Ledger stream"
+	ledgerKeeping = "Ledger store, keeping batches"
+	byHand        = "By hand on stream"
+	chronicle     = "Chronicle Queue"
+	aeronArchive  = "Aeron Archive"
+	aeronCluster  = "Aeron Cluster"
+	kafka         = "Kafka"
 )
 
 // The units. More is better only for perSecond.

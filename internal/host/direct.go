@@ -39,19 +39,30 @@ func plainHolder(s *store.Stream) *held {
 }
 
 // OpenedWriter returns the writer of a plain stream in a directory, in the version of s, or nil if there is none yet.
-// An append without a number may use it in place of s, until it fails with stream.ErrClosed. Exclusively does not
-// wait for such appends.
+// An append without a number may use it in place of s, until it fails with stream.ErrClosed.
 func OpenedWriter(s *store.Stream) *stream.Stream {
-	d := plainHolder(s)
-	if d == nil {
+	if src, ok := s.Source().(Source); ok {
+		return src.log(0).Lend()
+	}
+	return nil
+}
+
+// Lend is OpenedWriter for package store.
+func (l log) Lend() *stream.Stream {
+	d, ok := l.d.Holder.(*held)
+	if !ok || d.Layout().Partitions > 0 {
 		return nil
 	}
-	w := d.members()[0].writer.Load()
-	if w == nil {
+	d.writing.RLock()
+	defer d.writing.RUnlock()
+	if d.writer == nil {
 		return nil
 	}
-	w, _ = w.WithSchema(s.Schema()) // an append through s reports the error
-	return w
+	p, err := d.members()[0].writing(l.d.schema)
+	if err != nil { // an append through the log reports it
+		return nil
+	}
+	return streams.Lend(p.dir.Stream)
 }
 
 // Exclusively calls f with the writer of a plain stream in a directory, in the version of s. Every other
@@ -74,6 +85,9 @@ func Exclusively(s *store.Stream, f func(*stream.Stream) error) error {
 	}
 	w, err := d.members()[0].writer.Load().WithSchema(s.Schema())
 	if err != nil {
+		return err
+	}
+	if err := streams.Recall(w); err != nil {
 		return err
 	}
 	return f(w)

@@ -1,10 +1,12 @@
 package main
 
 import (
+	"cmp"
 	"encoding/binary"
 	"fmt"
 	"math/bits"
 	"time"
+	"unsafe"
 )
 
 // A row is a fill as it is stored, in 64 bytes. Fills.java generates the same bytes for the peers.
@@ -79,6 +81,24 @@ func (r *row) generate(seq uint64, ts int64) {
 	copy(r.OrderID[16:], "-NEW")
 	r.Px, r.Qty = pxOf(random), qtyOf(random)
 	r.Account, r.Sym, r.Side = accountOf(random), symOf(random), sideOf(random)
+}
+
+// A generator makes fills without allocating.
+type generator struct {
+	rows  [batchMax]row // hold the IDs
+	fills [batchMax]fill
+}
+
+func (g *generator) generate(first uint64, n int, ts int64) []fill {
+	for i := range n {
+		seq, r, f := first+uint64(i), &g.rows[i], &g.fills[i]
+		r.generate(seq, cmp.Or(ts, timeOf(seq)))
+		f.TS = time.Unix(0, r.TS)
+		f.OrderID = unsafe.String(&r.OrderID[0], idLength)
+		f.Px, f.Qty, f.Side = r.Px, r.Qty, r.Side
+		f.Account, f.Sym = accounts[r.Account], symbols[r.Sym]
+	}
+	return g.fills[:n]
 }
 
 // is reports whether the row has the generated values, whatever its time.

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"time"
-	"unsafe"
 
 	"example.com/ledger/schema"
 	"example.com/ledger/store"
@@ -85,8 +84,8 @@ func (j *rowJournal) read(dir string, n int, delays []int64) (time.Duration, err
 type structJournal struct {
 	db    *store.Store
 	typed store.Typed[fill]
-	rows  [batchMax]row
-	fills [batchMax]fill
+	keeps bool // a reader gets batches that it may keep
+	generator
 }
 
 func (j *structJournal) create(dir string, d stream.Durability) (err error) {
@@ -108,15 +107,7 @@ func (j *structJournal) create(dir string, d stream.Durability) (err error) {
 }
 
 func (j *structJournal) append(first uint64, n int, ts int64) error {
-	for i := range n {
-		seq, r, f := first+uint64(i), &j.rows[i], &j.fills[i]
-		r.generate(seq, cmp.Or(ts, timeOf(seq)))
-		f.TS = time.Unix(0, r.TS)
-		f.OrderID = unsafe.String(&r.OrderID[0], idLength) // the benchmark itself allocates nothing
-		f.Px, f.Qty, f.Side = r.Px, r.Qty, r.Side
-		f.Account, f.Sym = accounts[r.Account], symbols[r.Sym]
-	}
-	_, err := j.typed.Append(context.Background(), j.fills[:n])
+	_, err := j.typed.Append(context.Background(), j.generate(first, n, ts))
 	return err
 }
 
@@ -141,8 +132,12 @@ func (j *structJournal) read(dir string, n int, delays []int64) (time.Duration, 
 	if follows {
 		answer()
 	}
+	scan := typed.ScanReusing
+	if j.keeps {
+		scan = typed.Scan
+	}
 	began, seq := time.Now(), uint64(0)
-	for fills, err := range typed.Scan(ctx, store.ScanRequest{Follow: follows, Spin: follows, Limit: uint64(n)}) {
+	for fills, err := range scan(ctx, store.ScanRequest{Follow: follows, Spin: follows, Limit: uint64(n)}) {
 		if err != nil {
 			return 0, err
 		}

@@ -1,7 +1,7 @@
 // Command worker is Ledger's side of bench/peers. It takes the commands that the package comment of the driver lists.
 //
-//	worker stream|store DIR   an embedded journal
-//	worker client URL         a producer for a server or cluster
+//	worker stream|store|keeping|hand DIR   an embedded journal
+//	worker client URL                      a producer for a server or cluster
 package main
 
 import (
@@ -21,7 +21,7 @@ type worker interface {
 
 func main() {
 	if len(os.Args) != 3 {
-		log.Fatal("usage: worker stream|store DIR, or worker client URL")
+		log.Fatal("usage: worker stream|store|keeping|hand DIR, or worker client URL")
 	}
 	if err := run(os.Args[1], os.Args[2]); err != nil {
 		log.Fatal(err)
@@ -45,6 +45,10 @@ func run(kind, place string) error {
 		return serve(&embedded{dir: place, journal: new(rowJournal)})
 	case "store":
 		return serve(&embedded{dir: place, journal: new(structJournal)})
+	case "keeping":
+		return serve(&embedded{dir: place, journal: &structJournal{keeps: true}})
+	case "hand":
+		return serve(&embedded{dir: place, journal: newHandJournal()})
 	case "client":
 		return serve(&client{url: place})
 	}

@@ -1,6 +1,7 @@
 package journal
 
 import (
+	"bytes"
 	"encoding/binary"
 	"errors"
 	"hash/crc32"
@@ -34,6 +35,7 @@ type Follower struct {
 	windowAt int64
 	frame    []byte // the copy that is checked
 	barrier  atomic.Uint32
+	headers  []byte // both copies, when they were last found to be of this life
 }
 
 // Follow opens the journal of a scan for reading on.
@@ -240,8 +242,17 @@ func (f *Follower) checkHeader() error {
 	if err != nil {
 		return err
 	}
+	if b == nil {
+		return ErrMoved
+	}
+	one, two := b[:HeaderSize], b[HeaderCopy:][:HeaderSize]
+	if bytes.HasPrefix(f.headers, one) && bytes.HasSuffix(f.headers, two) {
+		return nil
+	}
+	b = slices.Clone(b) // so that what is kept is what was checked
 	if h, ok, err := DecodeHeaders(b); err != nil || !ok || h != f.header {
 		return ErrMoved
 	}
+	f.headers = b[:HeaderCopy+HeaderSize]
 	return nil
 }

@@ -1,7 +1,6 @@
 package structs
 
 import (
-	"encoding/binary"
 	"hash/maphash"
 	"math/bits"
 	"math/rand/v2"
@@ -12,19 +11,19 @@ import (
 // A codeTable maps strings to their codes. A Go map with a lock would take as long as the rest of an append. Any
 // goroutine may call find at any time; calls of add must not overlap, and the first precedes all else.
 type codeTable struct {
-	slots atomic.Pointer[[]atomic.Pointer[codeEntry]] // a power of two, and at most half of them used
+	slots atomic.Pointer[[]codeSlot] // a power of two
 	used  int
 }
 
-// A codeEntry never changes once it is in a slot.
-type codeEntry struct {
+// A codeSlot has all that the lookup of a short string reads, so that it costs one cache miss at most.
+type codeSlot struct {
+	code       atomic.Uint64
 	head, tail uint64
-	code       uint64
-	text       string
+	text       atomic.Pointer[string] // nil in a free slot; it is set last
 }
 
-// keyBytes is the length up to which a string is known by its length, head and tail.
-const keyBytes = 16
+// keyBytes is the length up to which a string is known by its head and tail.
+const keyBytes = 15
 
 // Strings may come from outside, so nobody can tell beforehand which of them collide.
 var (
@@ -32,88 +31,93 @@ var (
 	headSalt, tailSalt = rand.Uint64(), rand.Uint64()
 )
 
-// keyOf returns all bytes of a short string, and a hash of any other.
-func keyOf(text string) (head, tail uint64) {
-	b := unsafe.Slice(unsafe.StringData(text), len(text))
-	switch n := len(b); {
+// probe returns the slot that has a string, or else the free one for it. It also returns the string's key: the length
+// and all bytes of a short one, and a hash of any other.
+func probe(slots []codeSlot, text string) (_ *codeSlot, found bool, head, tail uint64) {
+	p, n := unsafe.Pointer(unsafe.StringData(text)), len(text)
+	tail = uint64(n)
+	switch {
 	case n > keyBytes:
-		return maphash.String(seed, text), 0
+		head, tail = maphash.String(seed, text), keyBytes+1
 	case n >= 8:
-		return binary.LittleEndian.Uint64(b), binary.LittleEndian.Uint64(b[n-8:])
+		head = wordAt(p, 0)
+		tail |= wordAt(p, n-8) &^ 0xff // the head has that byte
 	case n >= 4:
-		return uint64(binary.LittleEndian.Uint32(b)), uint64(binary.LittleEndian.Uint32(b[n-4:]))
+		head = halfWordAt(p, 0) | halfWordAt(p, n-4)<<32
 	case n > 0:
-		return uint64(b[0]) | uint64(b[n/2])<<8 | uint64(b[n-1])<<16, 0
+		head = uint64(text[0]) | uint64(text[n/2])<<8 | uint64(text[n-1])<<16
 	}
-	return 0, 0
-}
-
-func hashOf(head, tail uint64) uint {
 	const odd = 0x9e3779b97f4a7c15
 	high, low := bits.Mul64(head^headSalt, tail^tailSalt)
-	return uint((high ^ low) * odd >> 32)
-}
-
-// find returns the entry of a string, or nil.
-func (t *codeTable) find(text string) *codeEntry {
-	slots := *t.slots.Load()
-	head, tail := keyOf(text)
-	for at := hashOf(head, tail); ; at++ {
-		e := slots[at&uint(len(slots)-1)].Load()
-		if e == nil {
-			return nil
+	for at := uint((high ^ low) * odd >> 32); ; at++ {
+		slot := &slots[at&uint(len(slots)-1)]
+		other := slot.text.Load()
+		if other == nil {
+			return slot, false, head, tail
 		}
-		sameKey := e.head == head && e.tail == tail && len(e.text) == len(text)
-		if sameKey && (len(text) <= keyBytes || e.text == text) {
-			return e
+		if slot.head == head && slot.tail == tail && (n <= keyBytes || *other == text) {
+			return slot, true, head, tail
 		}
 	}
+}
+
+// find returns the code of a string.
+func (t *codeTable) find(text string) (code uint64, found bool) {
+	slot, found, _, _ := probe(*t.slots.Load(), text)
+	return slot.code.Load(), found
 }
 
 // putCodes stores the codes of the strings from index i on, and returns the index of the first that has none.
 func (t *codeTable) putCodes(to, from Values, i, size int) int {
-	for ; i < from.n; i++ {
-		e := t.find(*(*string)(from.at(i)))
-		if e == nil {
+	for slots := *t.slots.Load(); i < from.n; i++ {
+		slot, found, _, _ := probe(slots, *(*string)(from.at(i)))
+		if !found {
 			break
 		}
-		copyValue(to.at(i), unsafe.Pointer(&e.code), uintptr(size)) // its low bytes come first
+		slot.put(to.at(i), uintptr(size))
 	}
 	return i
 }
 
+// put stores the code in a field.
+func (s *codeSlot) put(field unsafe.Pointer, size uintptr) {
+	code := s.code.Load()
+	copyValue(field, unsafe.Pointer(&code), size) // its low bytes come first
+}
+
 // add gives a string a code, in place of any that it had.
 func (t *codeTable) add(text string, code uint64) {
-	if t.slots.Load() == nil || 2*(t.used+1) > len(*t.slots.Load()) {
-		t.grow()
+	// A collision costs as much as a lookup, so a table stays sparse for as long as that takes little memory.
+	const sparseSlots = 1 << 15
+	needed := max(2*(t.used+1), min(3*(t.used+1), sparseSlots))
+	if t.slots.Load() == nil || needed > len(*t.slots.Load()) {
+		t.grow(1 << bits.Len(uint(needed)))
 	}
-	e := &codeEntry{code: code, text: text}
-	e.head, e.tail = keyOf(text)
-	if place(*t.slots.Load(), e) {
+	if place(*t.slots.Load(), &text, code) {
 		t.used++
 	}
 }
 
 // grow replaces the slots. A goroutine that still reads the old ones misses only later strings.
-func (t *codeTable) grow() {
-	slots := make([]atomic.Pointer[codeEntry], 1<<bits.Len(uint(4*t.used+15)))
+func (t *codeTable) grow(size int) {
+	slots := make([]codeSlot, size)
 	if old := t.slots.Load(); old != nil {
 		for i := range *old {
-			if e := (*old)[i].Load(); e != nil {
-				place(slots, e)
+			if slot := &(*old)[i]; slot.text.Load() != nil {
+				place(slots, slot.text.Load(), slot.code.Load())
 			}
 		}
 	}
 	t.slots.Store(&slots)
 }
 
-// place puts an entry into its slot, and reports whether that was free.
-func place(slots []atomic.Pointer[codeEntry], e *codeEntry) bool {
-	for at := hashOf(e.head, e.tail); ; at++ {
-		slot := &slots[at&uint(len(slots)-1)]
-		if old := slot.Load(); old == nil || old.text == e.text {
-			slot.Store(e)
-			return old == nil
-		}
+// place puts a code into its string's slot, and reports whether that was free.
+func place(slots []codeSlot, text *string, code uint64) bool {
+	slot, found, head, tail := probe(slots, *text)
+	slot.code.Store(code)
+	if !found {
+		slot.head, slot.tail = head, tail
+		slot.text.Store(text)
 	}
+	return !found
 }

@@ -29,10 +29,14 @@ type Codec struct {
 	stamped bool     // the stream sets ts
 	moves   []move   // of the fields whose bytes are the same in both
 	columns []column // the others
+	plan    recordPlan
 }
 
 // A move copies 1, 2, 4 or 8 bytes between a struct and a record.
-type move struct{ offset, at, size uintptr }
+type move struct {
+	offset, at, size uintptr
+	within, whole    uintptr // its offset in the field, and the size of that
+}
 
 // A column is a field of the struct with its place in the record.
 type column struct {
@@ -93,6 +97,7 @@ func (s *Struct) Codec(version *schema.Schema, stream Stream, stamped bool) *Cod
 	if same {
 		return nil
 	}
+	codec.planRecord()
 	return codec
 }
 
@@ -100,7 +105,8 @@ func (s *Struct) Codec(version *schema.Schema, stream Stream, stamped bool) *Cod
 func (c *Codec) addMoves(column *column) {
 	size := uintptr(min(column.size, 8))
 	for done := uintptr(0); done < uintptr(column.size); done += size {
-		c.moves = append(c.moves, move{offset: column.offset + done, at: uintptr(column.at) + done, size: size})
+		c.moves = append(c.moves, move{offset: column.offset + done, at: uintptr(column.at) + done, size: size,
+			within: done, whole: uintptr(column.size)})
 	}
 }
 
@@ -144,30 +150,49 @@ func (c *Codec) Load(ctx context.Context, rows []byte) error {
 	return nil
 }
 
-// Decode sets zero values from as many records. The error is report.ErrDictionary for a code that needs Load.
-func (c *Codec) Decode(to Values, rows []byte) error {
-	if to.n == 0 {
-		return nil
+// A Block has records for Decode.
+type Block struct {
+	Bytes   []byte
+	ByField bool // they are from segment's CopyFields, and not rows
+	Shared  bool // strings may refer to the bytes
+}
+
+// field returns the values of n records that have an offset and a size in a row.
+func (c *Codec) field(b *Block, n int, at, size uintptr) Values {
+	records := c.records(b.Bytes, n)
+	if !b.ByField {
+		return records.shifted(at)
 	}
-	records := c.records(rows, to.n)
-	for _, m := range c.moves {
-		copyEach(to.shifted(m.offset), records.shifted(m.at), m.size)
+	records.stride = size
+	return records.shifted(at * uintptr(n))
+}
+
+// Decode sets zero values from as many records. The error is report.ErrDictionary for a code that needs Load.
+func (c *Codec) Decode(to Values, b *Block) error {
+	for i := range c.moves {
+		m := &c.moves[i]
+		from := c.field(b, to.n, m.at-m.within, m.whole)
+		copyEach(to.shifted(m.offset), from.shifted(m.within), m.size)
 	}
 	for i := range c.columns {
 		column := &c.columns[i]
-		failed, err := c.decode(column, to.shifted(column.offset), records.shifted(uintptr(column.at)))
+		from := c.field(b, to.n, uintptr(column.at), uintptr(column.size))
+		failed, err := c.decode(column, to.shifted(column.offset), from, b.Shared)
 		if err != nil {
-			return fmt.Errorf("record %d: %s: %w", schema.Seq(records.bytes(failed, 8)), column.label, err)
+			return fmt.Errorf("record %d: %s: %w", schema.Seq(c.field(b, to.n, 0, 8).bytes(failed, 8)), column.label, err)
 		}
 	}
 	return nil
 }
 
 // decode converts one column. With an error it returns the index of the record.
-func (c *Codec) decode(column *column, to, from Values) (int, error) {
+func (c *Codec) decode(column *column, to, from Values, shared bool) (int, error) {
 	switch {
 	case column.form == dictText:
 		return column.decodeStrings(to, from)
+	case column.usual == usualTime && column.at == tsAt:
+		setTimes(to, from)
+		return 0, nil
 	case column.form == instant:
 		unit, optional := c.schema.Unit(), column.Name != "ts"
 		for i := range from.n {
@@ -175,7 +200,7 @@ func (c *Codec) decode(column *column, to, from Values) (int, error) {
 		}
 		return 0, nil
 	case column.form == idText && !column.texts.methods:
-		column.decodeIDs(to, from)
+		column.decodeIDs(to, from, shared)
 		return 0, nil
 	}
 	texts := column.texts
@@ -200,17 +225,32 @@ func (c *Codec) decode(column *column, to, from Values) (int, error) {
 	return 0, nil
 }
 
+// tsAt is the offset of ts in a record.
+const tsAt = 8
+
+func setTimes(to, from Values) {
+	for i := range from.n {
+		*(*time.Time)(to.at(i)) = time.Unix(0, *(*int64)(from.at(i))).UTC()
+	}
+}
+
 // sharedIDBytes is the size of the allocations that IDs share. An ID that the caller keeps holds on to no more.
 const sharedIDBytes = 512
 
 // decodeIDs sets strings. Bytes that a string has are never written again: later IDs are appended behind them.
-func (c *column) decodeIDs(to, from Values) {
+func (c *column) decodeIDs(to, from Values, shared bool) {
 	longest := c.size // an ID with escapes is longer, and makes AppendID allocate
 	if c.Kind == schema.UUID {
 		longest = len("01234567-89ab-cdef-0123-456789abcdef")
 	}
 	var free []byte
-	for i := range from.n {
+	for i := 0; i < from.n; i++ {
+		if shared && c.usual == usualID {
+			i = referToIDs(to, from, i, c.size)
+		}
+		if i == from.n {
+			break
+		}
 		if cap(free) < longest {
 			free = make([]byte, 0, min(sharedIDBytes, (from.n-i)*longest))
 		}
@@ -225,6 +265,20 @@ func (c *column) decodeIDs(to, from Values) {
 		}
 		free = text[len(text):]
 	}
+}
+
+// referToIDs sets strings that are the stored bytes themselves, from index i on. It returns the index of the first ID
+// that is empty or not printable.
+func referToIDs(to, from Values, i, size int) int {
+	for ; i < from.n; i++ {
+		id := from.at(i)
+		n := printableLength(id, size)
+		if n == 0 {
+			break
+		}
+		*(*string)(to.at(i)) = unsafe.String((*byte)(id), n)
+	}
+	return i
 }
 
 // copyEach is copyValue for each value.
@@ -242,7 +296,10 @@ func copyEach(to, from Values, size uintptr) {
 }
 
 func copyAs[T any](to, from Values) {
-	for i := range from.n {
-		*(*T)(to.at(i)) = *(*T)(from.at(i))
+	var toAt, fromAt uintptr
+	for range from.n {
+		*(*T)(unsafe.Add(to.first, toAt)) = *(*T)(unsafe.Add(from.first, fromAt))
+		toAt += to.stride
+		fromAt += from.stride
 	}
 }

@@ -63,6 +63,10 @@ func wordAt(p unsafe.Pointer, at int) uint64 {
 	return binary.LittleEndian.Uint64((*[wordSize]byte)(unsafe.Add(p, at))[:])
 }
 
+func halfWordAt(p unsafe.Pointer, at int) uint64 {
+	return uint64(binary.LittleEndian.Uint32((*[wordSize / 2]byte)(unsafe.Add(p, at))[:]))
+}
+
 // unprintable returns 0 if no byte of a word is below 0x20 or above 0x7e. Otherwise the first such byte is the lowest
 // that is not 0 in the result.
 func unprintable(word uint64) uint64 {

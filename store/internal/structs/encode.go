@@ -28,14 +28,11 @@ func (c *Codec) Encode(ctx context.Context, dst []byte, from Values) ([]byte, er
 	rows := all[len(dst):]
 	for {
 		clear(rows)
-		var unknown unknownStrings
-		var err error
-		if from.n == 1 {
-			err = c.encodeRecord(unsafe.Pointer(&rows[0]), from.first, &unknown)
-		} else if from.n > 1 {
-			err = c.encodeColumns(c.records(rows, from.n), from, &unknown)
+		if from.n == 0 || (from.n == 1 && c.EncodeKnown(unsafe.Pointer(&rows[0]), from.first)) {
+			return all, nil
 		}
-		if err != nil {
+		var unknown unknownStrings
+		if err := c.encodeColumns(c.records(rows, from.n), from, &unknown); err != nil {
 			return dst, err
 		}
 		if unknown == nil {
@@ -45,38 +42,6 @@ func (c *Codec) Encode(ctx context.Context, dst []byte, from Values) ([]byte, er
 			return dst, err
 		}
 	}
-}
-
-// encodeRecord fills one zeroed record. Setting up the loops of encodeColumns would double its time.
-func (c *Codec) encodeRecord(record, value unsafe.Pointer, unknown *unknownStrings) error {
-	for _, m := range c.moves {
-		copyValue(unsafe.Add(record, m.at), unsafe.Add(value, m.offset), m.size)
-	}
-	for i := range c.columns {
-		column := &c.columns[i]
-		to, from := unsafe.Add(record, column.at), unsafe.Add(value, column.offset)
-		// The usual values of the usual types take no call of encodeField, which would cost as much as they do.
-		switch column.usual {
-		case usualTime:
-			if v, ok := nanosecondsOf((*time.Time)(from)); ok && v != 0 {
-				*(*int64)(to) = v
-				continue
-			}
-		case usualID:
-			if putPrintable(to, column.size, *(*string)(from)) {
-				continue
-			}
-		case usualString:
-			if e := column.strings.codes.find(*(*string)(from)); e != nil {
-				putInteger(unsafe.Slice((*byte)(to), column.size), int64(e.code))
-				continue
-			}
-		}
-		if err := c.encodeField(column, unsafe.Slice((*byte)(to), column.size), from, unknown); err != nil {
-			return column.refuse(0, err)
-		}
-	}
-	return nil
 }
 
 // encodeColumns fills zeroed records, one field after the other.

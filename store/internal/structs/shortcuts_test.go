@@ -59,9 +59,9 @@ func TestCodeTableAgreesWithAMap(t *testing.T) {
 	for i := range uint64(50_000) {
 		text := nearlyEqualText(rng)
 		code, known := model[text]
-		e := cache.codes.find(text)
-		if known != (e != nil) || (known && e.code != code) {
-			t.Fatalf("%q has the entry %+v, want the code %d (known: %v)", text, e, code, known)
+		got, found := cache.codes.find(text)
+		if known != found || (known && got != code) {
+			t.Fatalf("%q has the code %d (found: %v), want %d (known: %v)", text, got, found, code, known)
 		}
 		if !known || i%100 == 0 {
 			model[text] = i

@@ -68,8 +68,8 @@ type stringList struct {
 
 // encodeString stores a string's code, or notes that it has none.
 func (c *column) encodeString(stored []byte, text string, unknown *unknownStrings) error {
-	if e := c.strings.codes.find(text); e != nil {
-		putInteger(stored, int64(e.code))
+	if code, found := c.strings.codes.find(text); found {
+		putInteger(stored, int64(code))
 		return nil
 	}
 	if *unknown == nil {

@@ -1,0 +1,195 @@
+package store
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"iter"
+	"math"
+	"slices"
+	"time"
+
+	"example.com/ledger/internal/access"
+	"example.com/ledger/internal/reading/follow"
+	"example.com/ledger/report"
+	"example.com/ledger/schema"
+	"example.com/ledger/segment"
+	"example.com/ledger/store/internal/structs"
+	"example.com/ledger/stream"
+)
+
+var segments = segment.Internal(access.Key{})
+
+// decodeWait is how long Decode waits for dictionary strings.
+const decodeWait = 10 * time.Second
+
+// Decode returns a copy of the records of one step of Scan or Consume of t.Stream. If T has dictionary strings, prefer
+// DecodeContext: Decode fails with report.ErrDictionary until t has appended or loaded some. After that it waits up to
+// 10 seconds for those that t lacks, as it does after a reconnect.
+func (t Typed[T]) Decode(r Records) ([]T, error) {
+	if t.codes == nil || !t.codes.met.Load() {
+		return t.decodeOnce(context.Background(), &r, false)
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), decodeWait)
+	defer cancel()
+	return t.DecodeContext(ctx, r)
+}
+
+// DecodeContext is Decode that first loads the dictionary strings that the records need.
+func (t Typed[T]) DecodeContext(ctx context.Context, r Records) ([]T, error) {
+	return t.decodeOnce(ctx, &r, true)
+}
+
+func (t Typed[T]) decodeOnce(ctx context.Context, r *Records, load bool) ([]T, error) {
+	buffer := rowBuffers.Get().(*[]byte)
+	defer rowBuffers.Put(buffer)
+	d := decoder[T]{Typed: t, loads: load, buffer: buffer}
+	return d.decode(ctx, r)
+}
+
+// A decoder converts the steps of one reader.
+type decoder[T any] struct {
+	Typed[T]
+	loads   bool // dictionary strings
+	reuses  bool // values, whose IDs then refer to buffer
+	values  []T
+	buffer  *[]byte
+	checked *schema.Schema // of the last step
+}
+
+func (d *decoder[T]) decode(ctx context.Context, r *Records) ([]T, error) {
+	n := len(r.At)
+	if n == 0 {
+		return []T{}, nil
+	}
+	version := r.Segment.Schema()
+	if version != d.checked && !version.Equal(d.s.Schema()) {
+		return nil, fmt.Errorf("%w: the records are not from %s in the version that is bound",
+			stream.ErrSchemaMismatch, d.s.Name())
+	}
+	d.checked = version
+	if !d.reuses || n > len(d.values) {
+		d.values = make([]T, n)
+	} else if d.codec != nil {
+		clear(d.values[:n])
+	}
+	values := d.values[:n:n]
+	if err := d.fill(ctx, values, r); err != nil {
+		return nil, err
+	}
+	return values, nil
+}
+
+// fill sets zero values from as many records.
+func (d *decoder[T]) fill(ctx context.Context, values []T, r *Records) error {
+	if d.codec == nil {
+		rows, err := r.appendRowsAt(d.bytes(values)[:0], r.At)
+		copy(d.bytes(values), rows)
+		return err
+	}
+	if d.codes == nil || !d.loads {
+		return d.convert(d.codec, values, r)
+	}
+	err := d.convert(d.codes.forDecoding(r.Cursor), values, r)
+	if err == nil || !errors.Is(err, report.ErrDictionary) { // that is rare, so no pass looks for unknown codes first
+		return err
+	}
+	*d.buffer, err = r.AppendRows((*d.buffer)[:0])
+	if err != nil {
+		return err
+	}
+	codec, err := d.codes.load(ctx, d.s, r.Cursor, *d.buffer)
+	if err != nil {
+		return fmt.Errorf("%s: %w", d.s.Name(), err)
+	}
+	clear(values)
+	return d.convert(codec, values, r)
+}
+
+// convertRecords are converted at a time. The codec passes over them once for each field, so they must stay in the
+// processor's first cache.
+const convertRecords = 256
+
+// convert is fill with the strings that a codec knows.
+func (d *decoder[T]) convert(codec *structs.Codec, values []T, r *Records) (err error) {
+	width, held := d.checked.Width(), len(values)
+	if !d.reuses {
+		held = min(held, convertRecords)
+	}
+	*d.buffer = slices.Grow((*d.buffer)[:0], held*(width+8)) // as CopyFields needs it
+	free := (*d.buffer)[:cap(*d.buffer)]
+	for done := 0; done < len(values); done += convertRecords {
+		end := min(done+convertRecords, len(values))
+		at := r.At[done:end]
+		block := structs.Block{Bytes: free, Shared: d.reuses}
+		block.ByField = segments.HasColumns(&r.Segment) && len(at) > 1 && consecutive(at) == len(at)
+		if block.ByField {
+			err = segments.CopyFields(r.Segment.Slice(int(at[0]), int(at[0])+len(at)), free)
+		} else {
+			block.Bytes, err = r.appendRowsAt(free[:0], at)
+		}
+		if err != nil {
+			return err
+		}
+		if err := codec.Decode(structs.ValuesOf(values[done:end]), &block); err != nil {
+			return fmt.Errorf("%s: %w", d.s.Name(), err)
+		}
+		if d.reuses {
+			free = free[len(at)*width:]
+		}
+	}
+	return nil
+}
+
+// scanValues are yielded at a time by Scan. Those of a whole step would leave the processor's caches before they are
+// used. Consume yields whole steps, because it commits them.
+const scanValues = 2048
+
+// Scan is Stream.Scan with decoded records, which the caller may keep.
+func (t Typed[T]) Scan(ctx context.Context, r ScanRequest) iter.Seq2[[]T, error] {
+	return t.scan(ctx, r, scanValues, false)
+}
+
+// ScanReusing is Scan that decodes each batch into the memory of the one before. A batch and the strings of its ID
+// fields are valid only until the loop's next iteration, when their bytes change. So use strings.Clone to keep an ID,
+// also as a map's key. Dictionary strings and all other fields stay valid in a copy of the struct.
+func (t Typed[T]) ScanReusing(ctx context.Context, r ScanRequest) iter.Seq2[[]T, error] {
+	return t.scan(ctx, r, convertRecords, true)
+}
+
+func (t Typed[T]) scan(ctx context.Context, r ScanRequest, most int, reuse bool) iter.Seq2[[]T, error] {
+	steps := t.s.Scan(ctx, r)
+	if r.Follow {
+		ctx = follow.Patient(ctx) // an outage may begin between a step's records and its strings
+	}
+	return t.decoded(ctx, steps, most, reuse)
+}
+
+// Consume is Stream.Consume with decoded records, which the caller may keep.
+func (t Typed[T]) Consume(ctx context.Context, name string, o ConsumeOptions) iter.Seq2[[]T, error] {
+	return t.decoded(follow.Patient(ctx), t.s.Consume(ctx, name, o), math.MaxInt, false)
+}
+
+// ConsumeReusing is Consume with batches that are valid for as long as those of ScanReusing.
+func (t Typed[T]) ConsumeReusing(ctx context.Context, name string, o ConsumeOptions) iter.Seq2[[]T, error] {
+	return t.decoded(follow.Patient(ctx), t.s.Consume(ctx, name, o), math.MaxInt, true)
+}
+
+// decoded yields each step in parts of at most so many values.
+func (t Typed[T]) decoded(ctx context.Context, steps iter.Seq2[Records, error], most int,
+	reuse bool) iter.Seq2[[]T, error] {
+	return func(yield func([]T, error) bool) {
+		d := decoder[T]{Typed: t, loads: true, reuses: reuse, buffer: new([]byte)}
+		for records, err := range steps {
+			for rest, more := records.At, true; more; more = len(rest) > 0 {
+				n := min(most, len(rest))
+				records.At, rest = rest[:n], rest[n:]
+				values, unreadable := d.decode(ctx, &records)
+				if !yield(values, cmp.Or(err, unreadable)) || unreadable != nil {
+					return
+				}
+			}
+		}
+	}
+}
