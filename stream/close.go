@@ -32,6 +32,10 @@ func (s *Stream) Close() error {
 	s.room.Broadcast()
 	close(s.ticks.stop)
 	close(s.obsoleteFiles.stop)
+	indexTime := closeIndexTime
+	if len(s.unsyncedFiles) > closeIndexEarlier { // their syncs leave the processor idle
+		s.ticks.done.Go(func() { indexTime -= s.finishIndex(indexTime) })
+	}
 	err := s.settleLocked()
 	s.settled = true
 	s.stopWork()
@@ -55,7 +59,7 @@ func (s *Stream) Close() error {
 	s.wake.all()
 	if err == nil {
 		s.updateCatalogue()
-		s.finishIndex()
+		s.finishIndex(indexTime)
 	}
 	s.closeFiles()
 	disk.Unpin(s.fsys)

@@ -112,17 +112,18 @@ func (s *Stream) indexPace() func() error {
 }
 
 // finishIndex is the work of Close, by which streams that only short commands write get an index.
-func (s *Stream) finishIndex() {
+func (s *Stream) finishIndex(limit time.Duration) (took time.Duration) {
 	if !s.indexer.changed.Load() {
-		return
+		return 0
 	}
 	began := time.Now()
 	_ = s.updateIndex(s.indexer.recent, closeMergeMax, func() error { // a failure costs only time
-		if time.Since(began) > closeIndexTime {
+		if time.Since(began) > limit {
 			return ErrClosed
 		}
 		return nil
 	})
+	return time.Since(began)
 }
 
 // updateIndex indexes the local segments from a record on, unless nothing has happened since the last update.

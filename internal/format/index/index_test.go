@@ -277,7 +277,7 @@ func FuzzSlot(f *testing.F) {
 			return
 		}
 		outside := func(p pair) bool { return h.slotOf(p) != slot || positionOf(p) >= int(h.Segments) }
-		again := must(c.decode(nil, slot, allHashes, c.append(nil, slot, pairs)))
+		again := must(c.decode(nil, slot, allHashes, c.append(nil, slot, slices.Clone(pairs))))
 		if !slices.IsSorted(pairs) || slices.ContainsFunc(pairs, outside) || !slices.Equal(pairs, again) {
 			t.Fatalf("%x, and encoded again %x", pairs, again)
 		}

@@ -1,10 +1,12 @@
 package index
 
 import (
+	"math"
 	"math/bits"
 	"slices"
 	"unsafe"
 
+	"example.com/ledger/internal/access"
 	"example.com/ledger/internal/disk"
 	"example.com/ledger/schema"
 	"example.com/ledger/segment"
@@ -49,56 +51,94 @@ func (h *head) appendPairs(dst []pair, g segment.Segment, position int) ([]pair,
 
 func (h *head) appendField(dst []pair, g segment.Segment, m schema.Member, position int) ([]pair, error) {
 	n := min(keyBlock, g.Len())
-	words, hashes, present := make([]uint64, n), make([]uint64, n), make([]uint64, n)
-	seed, isID := Hash(m.Index), m.Kind.IsID()
+	scratch, present, hashes := make([]uint64, n), make([]uint64, n), make([]uint64, n)
+	seed, from, dense := sharedWords(g, m)
 	dst = slices.Grow(dst, g.Len())
 	for lo := 0; lo < g.Len(); lo += keyBlock {
 		n = min(keyBlock, g.Len()-lo)
+		clear(hashes)
 		clear(present)
-		for i := range hashes {
-			hashes[i] = seed
-		}
-		for w := range m.Words {
+		for w, salt := from, seed; w < m.Words; w, salt = w+1, 0 {
 			column, err := g.Values(m.Index + w)
 			if err != nil {
 				return nil, err
 			}
-			widen(words[:n], &column, lo)
-			for i, word := range words[:n] {
-				hashes[i] = mix(hashes[i] ^ word)
-				present[i] |= word
-			}
+			mixAll(hashes, present, wordsOf(&column, lo, scratch[:n]), salt)
 		}
-		for i, hash := range hashes[:n] {
-			if present[i] != 0 || !isID {
-				dst = append(dst, h.cut(hash)|uint64(position))
-			}
-		}
+		kept := toPairs(hashes[:n], present, dense, h.cut(math.MaxUint64), uint64(position))
+		dst = append(dst, hashes[:kept]...)
 	}
 	return dst, nil
 }
 
-// widen fills dst with the values from lo on.
-func widen(dst []uint64, column *segment.Values, lo int) {
-	if column.Kind().Size() == 8 {
-		column.Copy(unsafe.Slice((*byte)(unsafe.Pointer(&dst[0])), 8*len(dst)), lo)
-		return
+var onlyValue = segment.Internal(access.Key{}).OnlyValue
+
+// sharedWords returns the hash of the words with which all values of a field begin, such as a gateway's prefix, and
+// their number. It leaves at least one. dense says that every record has a key.
+func sharedWords(g segment.Segment, m schema.Member) (hash uint64, n int, dense bool) {
+	hash, dense = Hash(m.Index), !m.Kind.IsID()
+	for ; n < m.Words-1; n++ {
+		word, shared := onlyValue(g, m.Index+n)
+		if !shared || g.Check(m.Index+n) != nil { // the caller reports the error
+			break
+		}
+		hash = mix(hash ^ uint64(word))
+		dense = dense || word != 0
 	}
-	for i := range dst {
-		dst[i] = uint64(column.At(lo + i))
+	return hash, n, dense
+}
+
+// mixAll adds a word to each hash. In their caller, this loop and the next would lose their registers.
+//
+//go:noinline
+func mixAll(hashes, present, words []uint64, salt uint64) {
+	hashes, present = hashes[:len(words)], present[:len(words)]
+	for i, word := range words {
+		hashes[i] = mix(hashes[i] ^ word ^ salt)
+		present[i] |= word
 	}
+}
+
+// toPairs turns the hashes of the keys that are present into pairs, and returns their number.
+//
+//go:noinline
+func toPairs(hashes, present []uint64, dense bool, mask, position uint64) (n int) {
+	for i, hash := range hashes {
+		if dense || present[i] != 0 {
+			hashes[n] = hash&mask | position
+			n++
+		}
+	}
+	return n
+}
+
+// wordsOf returns as many values from lo on as scratch has room for.
+func wordsOf(column *segment.Values, lo int, scratch []uint64) []uint64 {
+	stored, plain := column.Slice()
+	switch {
+	case column.Kind().Size() < 8:
+		for i := range scratch {
+			scratch[i] = uint64(column.At(lo + i))
+		}
+	case plain:
+		return unsafe.Slice((*uint64)(unsafe.Pointer(&stored[8*lo])), len(scratch))
+	default:
+		column.Copy(unsafe.Slice((*byte)(unsafe.Pointer(&scratch[0])), 8*len(scratch)), lo)
+	}
+	return scratch
 }
 
 // A sorter sorts pairs in linear time, which the even spread of hashes allows. It keeps its memory.
 type sorter struct {
-	out  []pair
-	ends []uint32
+	out, part []pair
+	ends      []uint32
 }
 
 // cachedPairs can be sorted within the processor's cache. More are first divided by their top partBits.
 const (
 	cachedPairs = 1 << 14
-	partBits    = 7
+	piecePairs  = 1 << 15
+	partBits    = 8
 )
 
 // distinct returns the distinct pairs in order, valid until the next call. They all have the same top shared bits.
@@ -109,23 +149,36 @@ func (s *sorter) distinct(pairs []pair, shared uint8) []pair {
 		s.sort(s.out, pairs, shared)
 		return slices.Compact(s.out)
 	}
-	var ends [1 << partBits]uint32
-	spread(s.out, pairs, ends[:], shared)
-	begin := uint32(0)
-	for _, end := range ends {
-		s.sort(pairs[begin:end], s.out[begin:end], shared+partBits)
-		begin = end
+	// Each pass over all pairs waits for memory. So pieces that fit the cache are divided by themselves, and a part is
+	// finished as soon as it is collected from them.
+	ends := make([][1 + 1<<partBits]uint32, (len(pairs)+piecePairs-1)/piecePairs)
+	for i := range ends {
+		piece := pairs[i*piecePairs : min((i+1)*piecePairs, len(pairs))]
+		s.part = slices.Grow(s.part[:0], len(piece))[:len(piece)]
+		spread(s.part, piece, ends[i][1:], shared)
+		copy(piece, s.part)
 	}
-	return slices.Compact(pairs)
+	n := 0
+	for part := range 1 << partBits {
+		s.part = s.part[:0]
+		for i := range ends {
+			s.part = append(s.part, pairs[i*piecePairs:][ends[i][part]:ends[i][part+1]]...)
+		}
+		sorted := s.out[n:][:len(s.part)]
+		clear(sorted) // brings it into the cache in order
+		s.sort(sorted, s.part, shared+partBits)
+		n += len(slices.Compact(sorted))
+	}
+	return s.out[:n]
 }
 
 // spread orders pairs by the bits after the shared ones that choose an element of ends, whose length is a power of
 // two. Each element gets the end of its pairs in out. It reports whether more than a few pairs have the same bits.
 func spread(out, pairs []pair, ends []uint32, shared uint8) (crowded bool) {
-	up, down := shared&63, uint(64-bits.TrailingZeros(uint(len(ends))))&63
+	down, mask := uint(64-int(shared)-bits.TrailingZeros(uint(len(ends))))&63, uint64(len(ends)-1)
 	clear(ends)
 	for _, p := range pairs {
-		ends[p<<up>>down]++
+		ends[p>>down&mask]++
 	}
 	var sum, all uint32
 	for i, n := range ends {
@@ -134,9 +187,10 @@ func spread(out, pairs []pair, ends []uint32, shared uint8) (crowded bool) {
 		all |= n
 	}
 	for _, p := range pairs {
-		end := &ends[p<<up>>down]
-		out[*end] = p
-		*end++
+		end := &ends[p>>down&mask]
+		at := *end
+		*end = at + 1
+		out[at] = p
 	}
 	return all >= crowd
 }
@@ -146,7 +200,7 @@ const crowd = 32
 
 // sort puts the pairs into out in order.
 func (s *sorter) sort(out, pairs []pair, shared uint8) {
-	size := 1 << min(max(1, bits.Len(uint(len(pairs)))), 18)
+	size := 1 << min(max(1, bits.Len(uint(len(pairs)*2/3))), 18)
 	s.ends = slices.Grow(s.ends[:0], size)[:size]
 	if spread(out, pairs, s.ends, shared) { // by repeated keys
 		begin := uint32(0)
@@ -157,10 +211,28 @@ func (s *sorter) sort(out, pairs []pair, shared uint8) {
 			begin = end
 		}
 	}
-	for i, p := range out {
-		for ; i > 0 && out[i-1] > p; i-- {
-			out[i] = out[i-1]
-		}
-		out[i] = p
+	insert(out)
+}
+
+// insert sorts pairs that are nearly in order. Whether a pair belongs before the last two cannot be predicted, so
+// that takes no branch.
+func insert(pairs []pair) {
+	if len(pairs) < 2 {
+		return
 	}
+	second, highest := min(pairs[0], pairs[1]), max(pairs[0], pairs[1])
+	var third pair
+	for i, p := range pairs[2:] {
+		p, highest = min(p, highest), max(p, highest)
+		p, second = min(p, second), max(p, second)
+		if p >= third {
+			pairs[i], third = p, p
+			continue
+		}
+		for ; i > 0 && pairs[i-1] > p; i-- {
+			pairs[i] = pairs[i-1]
+		}
+		pairs[i] = p
+	}
+	pairs[len(pairs)-2], pairs[len(pairs)-1] = second, highest
 }

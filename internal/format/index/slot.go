@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"math"
 	"math/bits"
+	"slices"
 
 	"github.com/klauspost/crc32"
 )
@@ -31,47 +32,66 @@ func (c *slotCodec) checksum(slot uint64, b []byte) uint32 {
 	return crc32.Update(c.digest+uint32(slot), castagnoli, b)
 }
 
-// append appends the bytes of a slot. Bits are written lowest first, a word at a time: the word at the end is written
-// again with each code, and no code needs a branch.
+// append appends the bytes of a slot. It overwrites pairs.
+//
+// Here and in decode, each step has a loop in a function of its own. Together they need more registers than there
+// are. The masks of the shifts change no count, but save the compiler a check.
 func (c *slotCodec) append(b []byte, slot uint64, pairs []pair) []byte {
 	start := len(b)
 	b = binary.AppendUvarint(le.AppendUint32(b, 0), uint64(len(pairs)))
-	riceBits, positionBits, hashShift := c.riceBits&63, c.positionBits&63, c.hashShift&63 // as in decode
-	zerosMax := 1 << (c.valueBits - riceBits)                                             // of all codes together
-	at := uint(len(b))
-	b = append(b, make([]byte, (len(pairs)*int(riceBits+1)+zerosMax)/8+16)...)
-	previous, low := slot<<c.valueBits, uint64(1)<<riceBits-1
-	var pending uint64 // the bits from byte at on
-	var n uint         // how many those are
-	for _, p := range pairs {
-		value := p>>hashShift<<positionBits | uint64(positionOf(p))
-		difference := value - previous
-		previous = value
-		n += uint(difference >> riceBits)
-		if n+1+riceBits > 63 { // the zeros end in a later byte, and those before it are complete
-			at += n / 8
-			pending, n = 0, n&7
-		}
-		pending |= (difference&low<<1 | 1) << (n & 63)
-		n += 1 + riceBits
-		le.PutUint64(b[at:], pending)
-		at += n / 8
-		pending >>= n & 56
-		n &= 7
-	}
-	b = b[:at+(n+7)/8]
+	toDifferences(pairs, slot<<c.valueBits, c.hashShift-c.positionBits)
+	zerosMax := 1 << (c.valueBits - c.riceBits) // of all codes together
+	at := len(b)
+	b = append(b, make([]byte, (len(pairs)*int(c.riceBits+1)+zerosMax)/8+16)...)
+	b = b[:at+putCodes(b[at:], pairs, c.riceBits)]
 	le.PutUint32(b[start:], c.checksum(slot, b[start+crcSize:]))
 	return b
 }
 
+// toDifferences closes the gap of so many bits in each pair, and subtracts the value before.
+//
+//go:noinline
+func toDifferences(pairs []pair, previous uint64, gap uint) {
+	for i, p := range pairs {
+		position := p % segmentsMax
+		value := (p-position)>>(gap&63) | position
+		pairs[i], previous = value-previous, value
+	}
+}
+
+// putCodes writes Rice codes into zeros, and returns their size. Bits are written lowest first, a word at a time: the
+// word at the end is written again with each code, and no code needs a branch.
+func putCodes(b []byte, differences []uint64, riceBits uint) int {
+	low := uint64(1)<<riceBits - 1
+	var pending uint64 // the bits from byte at on
+	var at, n uint     // n is how many those are
+	for _, difference := range differences {
+		n += uint(difference >> (riceBits & 63))
+		if n+riceBits > 62 { // the zeros end in a later byte, and those before it are complete
+			at += n / 8
+			pending, n = 0, n&7
+		}
+		pending |= (difference&low<<1 + 1) << (n & 63)
+		n += 1 + riceBits
+		le.PutUint64(b[at:at+8:at+8], pending)
+		at += n / 8
+		pending >>= n & 56
+		n &= 7
+	}
+	return int(at + (n+7)/8)
+}
+
 // bitsAt returns at least 57 bits of b from a bit on. Those beyond its end are 0.
 func bitsAt(b []byte, at uint) uint64 {
-	if at/8+8 <= uint(len(b)) {
-		return le.Uint64(b[at/8:]) >> (at % 8)
+	first := at / 8
+	if first+8 <= uint(len(b)) {
+		return le.Uint64(b[first:first+8:first+8]) >> (at % 8)
 	}
-	var rest [8]byte
-	copy(rest[:], b[min(at/8, uint(len(b))):])
-	return le.Uint64(rest[:]) >> (at % 8)
+	var word uint64
+	for i := uint(len(b)); i > first; i-- { // a call of copy would make the callers spill their registers
+		word = word<<8 | uint64(b[i-1])
+	}
+	return word >> (at % 8)
 }
 
 // allHashes makes decode read a whole slot.
@@ -86,37 +106,59 @@ func (c *slotCodec) decode(dst []pair, slot, last uint64, b []byte) ([]pair, err
 	if n <= 0 {
 		return nil, ErrUnusable
 	}
-	at, end := 8*uint(crcSize+n), 8*uint(len(b))
-	value, limit := slot<<c.valueBits, (slot+1)<<c.valueBits
-	// The masks change no count. They save the compiler a check in each shift of this loop, where lookups spend most.
-	riceBits, positionBits, hashShift := c.riceBits&63, c.positionBits&63, c.hashShift&63
-	low, positions := uint64(1)<<riceBits-1, uint64(1)<<positionBits-1
-	highest := last>>hashShift<<positionBits | positions
-	for range count {
+	b = b[crcSize+n:]
+	if count > 8*uint64(len(b)) {
+		return nil, ErrUnusable
+	}
+	positions, up := uint64(1)<<c.positionBits-1, (c.hashShift-c.positionBits)&63
+	first, limit := slot<<c.valueBits, (slot+1)<<c.valueBits
+	dst = slices.Grow(dst, int(count))
+	values := dst[len(dst):][:count]
+	n, ok := getValues(values, b, c.riceBits, first, min(last>>up|positions, limit-1))
+	if !ok || (n < len(values) && values[n] >= limit) {
+		return nil, ErrUnusable
+	}
+	for i, value := range values[:n] {
+		position := value & positions
+		if position >= c.segments {
+			return nil, ErrUnusable
+		}
+		values[i] = (value-position)<<up | position
+	}
+	return dst[:len(dst)+n], nil
+}
+
+// getValues adds up Rice codes from a value on, and stops after the first sum above highest. It returns how many
+// precede that one.
+func getValues(values []uint64, b []byte, riceBits uint, value, highest uint64) (n int, ok bool) {
+	unit, at := uint64(1)<<riceBits, uint(0)
+	for ; n < len(values); n++ {
 		word := bitsAt(b, at)
-		zeros := uint(bits.TrailingZeros64(word))
-		word >>= (zeros + 1) & 63
+		zeros := uint(bits.TrailingZeros64(word | 1<<63))
+		word = word >> (zeros & 63) >> 1
 		if zeros+riceBits > 56 { // the code does not fit in one load
 			zeros = zerosAt(b, at)
 			word = bitsAt(b, at+zeros+1)
+			if zeros > slotPairs {
+				return 0, false
+			}
 		}
-		value += uint64(zeros)<<riceBits | word&low
+		value += uint64(zeros)*unit | word&(unit-1)
 		at += zeros + 1 + riceBits
-		if at > end || zeros > slotPairs || value >= limit || value&positions >= c.segments {
-			return nil, ErrUnusable
-		}
+		values[n] = value
 		if value > highest {
 			break
 		}
-		dst = append(dst, value>>positionBits<<hashShift|value&positions)
 	}
-	return dst, nil
+	return n, at <= 8*uint(len(b))
 }
 
 // zerosAt counts the zeros from a bit on, until they are more than a code can have.
 func zerosAt(b []byte, at uint) (zeros uint) {
-	for zeros <= slotPairs && bitsAt(b, at+zeros)&1 == 0 {
-		zeros++
+	for ; at/8 < uint(len(b)) && zeros <= slotPairs; at, zeros = at+1, zeros+1 {
+		if b[at/8]>>(at%8)&1 != 0 {
+			return zeros
+		}
 	}
-	return zeros
+	return slotPairs + 1
 }

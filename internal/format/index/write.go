@@ -57,13 +57,10 @@ func (w *runWriter) putOffset() {
 	_, _ = w.offsets.Write(le.AppendUint64(w.offsets.AvailableBuffer(), uint64(w.at)))
 }
 
-// put writes the slots below end. pairs has all their pairs, in order.
+// put writes the slots below end. pairs has all their pairs, in order, and is overwritten.
 func (w *runWriter) put(pairs []pair, end uint64) error {
 	for ; w.next < end; w.next++ {
-		n := 0
-		for n < len(pairs) && w.slotOf(pairs[n]) == w.next {
-			n++
-		}
+		n := countUpTo(pairs, (w.next+1)<<(64-w.SlotBits)-1)
 		w.scratch = w.codec.append(w.scratch[:0], w.next, pairs[:n])
 		pairs = pairs[n:]
 		if _, err := w.data.Write(w.scratch); err != nil {
@@ -73,6 +70,16 @@ func (w *runWriter) put(pairs []pair, end uint64) error {
 		w.putOffset()
 	}
 	return nil
+}
+
+// countUpTo returns how many of the sorted pairs are at most last, which are few.
+func countUpTo(pairs []pair, last pair) (n int) {
+	for step := 16; step > 0; step /= 16 {
+		for n+step <= len(pairs) && pairs[n+step-1] <= last {
+			n += step
+		}
+	}
+	return n
 }
 
 // A mergeInput yields the pairs of a run with the positions that they have in the merged run.
@@ -88,14 +95,16 @@ type mergeInput struct {
 // take appends the remaining pairs up to last to dst.
 func (in *mergeInput) take(dst []pair, last pair) (_ []pair, err error) {
 	for {
-		for i, p := range in.decoded[in.taken:] {
-			if p > last {
-				in.taken += i
-				return dst, nil
+		rest := in.decoded[in.taken:]
+		n, kept, shift := countUpTo(rest, last), in.kept, in.shift
+		for _, p := range rest[:n] {
+			if positionOf(p) < kept {
+				dst = append(dst, p+shift)
 			}
-			if positionOf(p) < in.kept {
-				dst = append(dst, p+in.shift)
-			}
+		}
+		if n < len(rest) {
+			in.taken += n
+			return dst, nil
 		}
 		in.decoded, in.taken = in.decoded[:0], 0
 		if in.next == in.slots() {
@@ -108,8 +117,8 @@ func (in *mergeInput) take(dst []pair, last pair) (_ []pair, err error) {
 	}
 }
 
-// mergeStepBits makes a merge sort the pairs of 32 slots at a time, which fit in the processor's cache.
-const mergeStepBits = 5
+// mergeStepBits makes a merge sort the pairs of 16 slots at a time, which fit in the processor's cache.
+const mergeStepBits = 4
 
 // merge writes one run of those segments of consecutive runs that end by end. It returns nil if there are none.
 // An error of pause ends it.
