@@ -168,16 +168,55 @@ func size(dir string, onDisk int64) int64 {
 	return onDisk
 }
 
+// rewritesMax is how often one writer saves a small dictionary as JSON, which people can read. A writer that keeps
+// adding strings gets the indexed form, in which each costs one sync.
+const rewritesMax = 3
+
 // save writes a table's changes, or else all of it.
 func save(fsys disk.FS, dir string, t *dictfile.Table) error {
-	switch done, err := amend(fsys, dir, t.Append); {
+	inUse, last := len(metafile.StringsOf(t)), t.Saved
+	indexed := t.Indexed() || last.Times >= rewritesMax || metafile.DictionarySize(t) > metafile.DictionaryJSONMax
+	t.Saved = dictfile.Saves{}
+	done, err := amend(fsys, dir, t.Append)
+	switch {
 	case err != nil:
-		return err
+	case done && last.Dir == dir && last.Fields == inUse:
 	case done:
-		return noteInUse(fsys, dir, t)
-	case metafile.DictionarySize(t) <= metafile.DictionaryJSONMax:
-		return replace(fsys, dir, t)
+		err = finishAmending(fsys, dir, t)
+	case indexed:
+		err = replaceIndexed(fsys, dir, t)
+	default:
+		err = replace(fsys, dir, t)
 	}
+	if err == nil {
+		t.Saved = dictfile.Saves{Dir: dir, Fields: inUse, Times: last.Times + 1}
+	}
+	return err
+}
+
+// amend calls f with the file in dir, if that is a regular file that may be written, and no copy shares it.
+func amend(fsys disk.FS, dir string, f func(disk.File) (bool, error)) (done bool, err error) {
+	path := filepath.Join(dir, File)
+	if e, err := fsys.Stat(path); err != nil || !e.Regular || disk.Shared(fsys, path) {
+		return false, nil
+	}
+	file, err := fsys.OpenRW(path)
+	if err != nil {
+		return false, nil // replacing it may work
+	}
+	done, err = f(file)
+	return done, errors.Join(err, file.Close())
+}
+
+// finishAmending does what the process that renamed the file may have left undone.
+func finishAmending(fsys disk.FS, dir string, t *dictfile.Table) error {
+	if err := fsys.SyncDir(dir); err != nil {
+		return err
+	}
+	return noteInUse(fsys, dir, t)
+}
+
+func replaceIndexed(fsys disk.FS, dir string, t *dictfile.Table) error {
 	commit, b, err := t.Whole()
 	if err == nil {
 		err = streamdir.Replace(fsys, dir, File, disk.Content(b))
@@ -187,22 +226,6 @@ func save(fsys disk.FS, dir string, t *dictfile.Table) error {
 	}
 	commit.Done()
 	return noteInUse(fsys, dir, t)
-}
-
-// amend calls f with the file in dir, if that is a regular file that may be written.
-func amend(fsys disk.FS, dir string, f func(disk.File) (bool, error)) (done bool, err error) {
-	path := filepath.Join(dir, File)
-	if e, err := fsys.Stat(path); err != nil || !e.Regular {
-		return false, nil
-	}
-	file, err := fsys.OpenRW(path)
-	if err != nil {
-		return false, nil // replacing it may work
-	}
-	if done, err = f(file); done && err == nil {
-		err = fsys.SyncDir(dir) // the process that renamed the file may have died before this step
-	}
-	return done, errors.Join(err, file.Close())
 }
 
 func replace(fsys disk.FS, dir string, t *dictfile.Table) error {
@@ -255,8 +278,13 @@ func mirror(fsys disk.FS, d *Dictionary, field string, codes []uint64, dir strin
 	if err != nil {
 		return err
 	}
-	if done {
-		return streamdir.AddStrings(fsys, dir, metafile.FormatID(id), metafile.StringsOf(d.t))
+	other := *d.t
+	other.Stream = metafile.FormatID(id)
+	switch {
+	case done:
+		return finishAmending(fsys, dir, &other)
+	case d.t.Indexed():
+		return replaceIndexed(fsys, dir, other.Clone())
 	}
-	return copyTable(fsys, dir, d.t, id)
+	return replace(fsys, dir, &other)
 }

@@ -101,10 +101,46 @@ func TestSaveSurvivesCrashes(t *testing.T) {
 		read(killed.CutRandom(random, 0), next.Len("id"))
 		return nil
 	})
-	for _, more := range []int{largeCount, 1, 1, 60, 1} {
+	for _, more := range []int{1, 1, 1, 1, 1, largeCount, 1, 1, 60, 1} {
 		grow(t, d, more)
 		ok(t, save(machine.FS(), "/", d.t))
 		saved += more
+	}
+}
+
+func TestNewStringCostsOneSync(t *testing.T) {
+	machine, d, syncs := sim.New(), New([16]byte{1}), 0
+	machine.SetHook(func(op sim.Op) error {
+		if op.Kind == sim.OpSync || op.Kind == sim.OpDataSync || op.Kind == sim.OpSyncDir {
+			syncs++
+		}
+		return nil
+	})
+	const added = 1000
+	for range added {
+		grow(t, d, 1)
+		ok(t, save(machine.FS(), "/", d.t))
+	}
+	b, err := streamdir.Read(machine.FS(), "/"+File, metafile.SidecarMax)
+	ok(t, err)
+	if syncs < added || syncs > added+10 || len(b) > 400_000 {
+		t.Errorf("%d strings took %d syncs and %d bytes", added, syncs, len(b))
+	}
+}
+
+func TestHardLinkedCopyKeepsItsStrings(t *testing.T) {
+	dir, copied, d := t.TempDir(), t.TempDir(), New([16]byte{1})
+	for i := range 10 {
+		if i == 8 {
+			ok(t, os.Link(filepath.Join(dir, File), filepath.Join(copied, File)))
+		}
+		grow(t, d, 1)
+		ok(t, d.Save(dir))
+	}
+	other, err := Load(copied, [16]byte{1})
+	ok(t, err)
+	if other.Len("id") != 8 {
+		t.Errorf("the copy has %d strings, want 8", other.Len("id"))
 	}
 }
 

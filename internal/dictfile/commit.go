@@ -16,7 +16,9 @@ const (
 	// patchesMax bounds the changed entries that every root repeats.
 	patchesMax = 1024
 	// wasteMax is how many replaced bytes a file may have in addition to as many as it has live ones.
+	// A small file may have less, because a bucket gets all of it after each change.
 	wasteMax = 1 << 20
+	wasteMin = 64 << 10
 )
 
 // ErrTooLarge means that a dictionary would exceed half of SizeMax. The other half is for replaced runs.
@@ -80,7 +82,7 @@ func (t *Table) compact() bool {
 			return false
 		}
 	}
-	return t.end > 0 && t.end <= 2*live+wasteMax
+	return t.end > 0 && t.end <= 2*live+min(wasteMax, wasteMin+8*live)
 }
 
 // kept returns how many runs stay as they are. The others are merged with the new entries, so that each

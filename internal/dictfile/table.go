@@ -20,10 +20,18 @@ type Table struct {
 	Stream string // its ID in hexadecimal
 	Fields map[string]*List
 	Closed map[string]bool
+	Saved  Saves
 
 	end  int64 // of the file's last commit; 0 if the table is not known to match an indexed file
 	mark [trailerSize]byte
 	torn bool
+}
+
+// Saves describes how this process has saved a table, so that the next time can leave out what is done.
+type Saves struct {
+	Dir    string // in which the file's name is synced
+	Fields int    // that stream.json lists as in use
+	Times  int
 }
 
 // New returns an empty table.
@@ -77,3 +85,6 @@ func (t *Table) Torn() bool { return t.torn }
 
 // Detach makes the next save write the whole file.
 func (t *Table) Detach() { t.end = 0 }
+
+// Indexed reports whether the table matches an indexed file.
+func (t *Table) Indexed() bool { return t.end > 0 }
