@@ -16,7 +16,8 @@ import (
 const (
 	groupRequests = 256     // appends that are answered together at most
 	groupBytes    = 4 << 20 // about as many bytes of them
-	groupBatches  = 2048    // and about as many batches
+	groupBatches  = 8192    // and about as many batches
+	smallBytes    = 1 << 20 // the limit in place of groupBytes for small batches, which are copied together
 	appendsBytes  = 8 << 20 // of appends that a connection may have on their way to the engine
 	aloneBytes    = 8 << 10 // after a larger append, the next one may be arriving though none of it is buffered
 	grantBytes    = wire.CreditDefault / 4
@@ -132,6 +133,9 @@ func (o *opened) run() {
 func (o *opened) gather(group []*request) []*request {
 	size, batches := len(group[0].body.bytes), group[0].batchCount()
 	for len(o.queue) > 0 && len(group) < groupRequests && size < groupBytes && batches < groupBatches {
+		if batches > len(group) && size >= smallBytes {
+			break
+		}
 		r := <-o.queue
 		size += len(r.body.bytes)
 		batches += r.batchCount()

@@ -6,7 +6,7 @@ import "sync"
 // more than it saves.
 const (
 	combinedBatchBytes = 4 << 10
-	combinedBytes      = 2 << 20
+	combinedBytes      = 3 << 20
 )
 
 // Combinable returns how many of the first batches are small, whole, and numbered consecutively. A producer's first

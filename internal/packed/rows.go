@@ -167,7 +167,7 @@ func AppendRows(rows, b []byte, width int) []byte {
 				e := binary.LittleEndian.Uint64(entries)
 				entries = entries[rowsEntry:]
 				size := rowsBytes(k, int(e>>32))
-				unpackWords(&values[i], b[:size], uint32(e), int(e>>32))
+				unpackWords(&values[i], k, b, uint32(e), int(e>>32))
 				b = b[size:]
 			}
 			put(to[4*w:], &values, k, width)
@@ -186,11 +186,12 @@ func put(dst []byte, values *[2][Block]uint32, k, width int) {
 	}
 }
 
-// unpackWords fills dst with values that are packed in b, and with some after them.
-func unpackWords(dst *[Block]uint32, b []byte, lo uint32, width int) {
+// unpackWords fills dst with the k values that b begins with, and may set those after them to anything.
+func unpackWords(dst *[Block]uint32, k int, b []byte, lo uint32, width int) {
 	if width == 0 {
-		for i := range dst {
-			dst[i] = lo
+		dst[0] = lo
+		for done := 1; done < k; done *= 2 {
+			copy(dst[done:k], dst[:done])
 		}
 		return
 	}
@@ -199,6 +200,6 @@ func unpackWords(dst *[Block]uint32, b []byte, lo uint32, width int) {
 		copy(bytesOf(&whole), b)
 		b = bytesOf(&whole)[:Size(width)]
 	}
-	v := View{Bits: b, Width: width, Size: 32}
+	v := View{Bits: b[:Size(width)], Width: width, Size: 32}
 	v.Unpack(bytesOf(dst), uint64(lo))
 }

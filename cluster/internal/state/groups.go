@@ -3,6 +3,7 @@ package state
 import (
 	"errors"
 	"fmt"
+	"slices"
 
 	"example.com/ledger/cluster/internal/command"
 	"example.com/ledger/internal/format/producer"
@@ -14,7 +15,7 @@ import (
 var ErrNotWhole = errors.New("state: the group cannot be appended as a whole")
 
 // appendGroup appends all batches of a group, which have so many records in the version sent, or none.
-func (s *Stream) appendGroup(c command.Command, sent *schema.Schema, records uint64) Outcome {
+func (s *Stream) appendGroup(c command.Command, sent *schema.Schema, records uint64, level uint32) Outcome {
 	entries := make([]producer.Entry, c.Group.Len())
 	next := s.Next
 	for i := range entries {
@@ -38,7 +39,18 @@ func (s *Stream) appendGroup(c command.Command, sent *schema.Schema, records uin
 	if s.checkRouting(c, sent) != nil {
 		return Outcome{Err: ErrNotWhole}
 	}
+	// A wide group must fit into one command, which has two segments at most.
+	if len(entries) >= widensFrom && level >= LevelWindows && s.Capacity >= 4*producer.WideWindow {
+		s.Wide = s.producers.Widen(c.Producer)
+	}
 	s.producers.AddAll(entries)
 	s.Next = next
-	return Outcome{First: entries[0].First, End: next, Remembered: s.producers.LastingWindow()}
+	o := Outcome{First: entries[0].First, End: next, Remembered: s.producers.LastingWindow()}
+	if slices.Contains(s.Wide, producer.ID(c.Producer)) {
+		o.Remembered = producer.WideWindow
+	}
+	return o
 }
+
+// widensFrom is the size of a group that shows its producer to be limited by its window. Every client sends as many.
+const widensFrom = 256

@@ -54,7 +54,7 @@ const LevelReinstated = 11
 // LevelGroups adds appends with a command.Group.
 const LevelGroups = 12
 
-// LevelWindows adds command.Declare.
+// LevelWindows adds command.Declare and Stream.Wide.
 const LevelWindows = 13
 
 // levelOf returns the format level below which a command is refused.

@@ -69,6 +69,8 @@ type Stream struct {
 	Declared metafile.Strings `json:"declared,omitempty"`
 	// Windows are those that producers have declared for their unique keys.
 	Windows []savedkeys.Window `json:"windows,omitempty"`
+	// Wide has the producers with a producer.WideWindow. It is never changed in place.
+	Wide []producer.ID `json:"wide,omitempty"`
 	sums
 
 	producers producer.Table
@@ -184,7 +186,7 @@ func (s *State) change(st *Stream, c command.Command) Outcome {
 	o := Outcome{First: st.Next, End: st.Next}
 	switch c.Kind {
 	case command.Append:
-		o = st.append(c)
+		o = st.append(c, s.Level)
 	case command.Seal:
 		st.Sealed = st.Next
 	case command.Policy:
@@ -280,7 +282,7 @@ func mergeDrop(all []Dropped, d Dropped) []Dropped {
 // BatchMax is how many records a batch may have.
 func (s *Stream) BatchMax() int { return 2 * s.Capacity }
 
-func (s *Stream) append(c command.Command) Outcome {
+func (s *Stream) append(c command.Command, level uint32) Outcome {
 	sent := s.SchemaOf(c.Version)
 	if sent == nil {
 		return Outcome{Err: fmt.Errorf("%w: no schema version %d", ErrBatch, int(c.Version.Index)+1)}
@@ -296,7 +298,7 @@ func (s *Stream) append(c command.Command) Outcome {
 		return Outcome{Err: fmt.Errorf("%w: %d bytes", ErrBatch, len(c.Body))}
 	}
 	if c.Group != nil {
-		return s.appendGroup(c, sent, n)
+		return s.appendGroup(c, sent, n, level)
 	}
 	e := producer.Entry{ID: c.Producer, Batch: producer.Batch{Number: c.Number, First: s.Next, Count: n, Sum: c.Sum}}
 	if c.Number != 0 {
@@ -455,6 +457,7 @@ func Decode(path string, b []byte) (*State, error) {
 				return nil, fmt.Errorf("%s: producers of %s: %w", path, st.Name, err)
 			}
 			st.producers = *t
+			st.producers.SetWide(st.Wide)
 		}
 		owners, err := in.Streams[i].Owners.Load()
 		if err != nil {

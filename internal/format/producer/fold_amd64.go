@@ -42,15 +42,23 @@ func power(n int) uint64 {
 
 // update is crc64.Update with the ECMA polynomial.
 func update(sum uint64, p []byte) uint64 {
+	if canFold && len(p) > foldBytes/2 && len(p) < foldBytes { // as one record has
+		var padded [foldBytes]byte // zeros in front change no sum that begins with nothing
+		own := padded[foldBytes-len(p):]
+		copy(own, p)
+		binary.LittleEndian.PutUint64(own, binary.LittleEndian.Uint64(p)^^sum)
+		sum, p = ^uint64(0), padded[:]
+	}
 	n := len(p) &^ (foldBytes - 1)
 	if n == 0 || !canFold {
 		return updateLanes(sum, p)
 	}
 	var rest [2]uint64
 	foldCLMUL(&rest, unsafe.SliceData(p), n, ^sum, &foldBy)
-	var last [16]byte
-	binary.LittleEndian.PutUint64(last[:], rest[0])
-	binary.LittleEndian.PutUint64(last[8:], rest[1])
-	sum = updateLanes(^uint64(0), last[:]) // begins with nothing: the bytes have it all
+	l := newLanes()
+	sum = ^l.next(l.next(rest[0]) ^ rest[1]) // begins with nothing: the bytes have it all
+	if n == len(p) {
+		return sum
+	}
 	return updateLanes(sum, p[n:])
 }

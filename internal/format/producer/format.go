@@ -53,11 +53,10 @@ func (t *Table) Encode(id [16]byte, upto uint64) []byte {
 	binary.LittleEndian.PutUint16(b[4:], version)
 	copy(b[8:], id[:])
 	binary.LittleEndian.PutUint64(b[24:], upto)
-	window := t.window()
 	for _, id := range slices.SortedFunc(maps.Keys(t.by),
 		func(a, b ID) int { return slices.Compare(a[:], b[:]) }) {
 		p := t.by[id]
-		batches := p.batches[max(0, len(p.batches)-window):]
+		batches := p.batches[max(0, len(p.batches)-t.windowFor(id)):]
 		b = append(b, id[:]...)
 		b = binary.LittleEndian.AppendUint64(b, p.newest)
 		b = binary.LittleEndian.AppendUint64(b, p.last)

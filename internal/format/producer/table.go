@@ -35,6 +35,7 @@ type Table struct {
 	saved     uint64          // batches that begin below are in the file that it was read from
 	changed   bool            // since it was read, or Saved
 	held      func(ID) bool   // see Protect; may be nil
+	wide      []ID            // see SetWide
 }
 
 // A state is what is known of one producer.
@@ -99,7 +100,7 @@ func (t *Table) Check(e Entry) (old Batch, again bool, newest uint64, err error)
 		return int(min(1, b.Number-n))
 	})
 	switch {
-	case !found || i < len(p.batches)-t.window():
+	case !found || i < len(p.batches)-t.windowFor(e.ID):
 		return Batch{}, false, p.newest, ErrWindow
 	case p.batches[i].Sum != e.Sum || p.batches[i].Count != e.Count:
 		return p.batches[i], false, p.newest, ErrMismatch
@@ -124,7 +125,7 @@ func (t *Table) Add(e Entry) {
 		delete(t.begun, e.ID)
 	}
 	t.changed = true
-	p.add(&e.Batch, t.window())
+	p.add(&e.Batch, t.windowFor(e.ID))
 }
 
 func (p *state) add(b *Batch, window int) {
@@ -144,7 +145,7 @@ func (t *Table) AddAll(entries []Entry) {
 		if i == len(entries) {
 			break
 		}
-		p, window := t.by[id], t.window()
+		p, window := t.by[id], t.windowFor(id)
 		for ; p != nil && i < len(entries) && entries[i].ID == id && entries[i].Number > p.newest; i++ {
 			p.add(&entries[i].Batch, window)
 			t.changed = true
@@ -155,7 +156,7 @@ func (t *Table) AddAll(entries []Entry) {
 // Clone returns a table that remembers the same.
 func (t *Table) Clone() *Table {
 	c := &Table{by: make(map[ID]*state, len(t.by)), forgotten: slices.Clone(t.forgotten),
-		saved: t.saved, changed: t.changed}
+		saved: t.saved, changed: t.changed, wide: t.wide}
 	for id, p := range t.by {
 		c.by[id] = &state{newest: p.newest, last: p.last, batches: slices.Clone(p.batches)}
 	}
