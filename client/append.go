@@ -39,6 +39,7 @@ type appends struct {
 	// Memory that is used again, because the collector would otherwise take half the time of a producer's Send.
 	queueMemory   []*batch // all of it; queue has moved on from its beginning
 	sparePendings []Pending
+	spareBatches  *[]*batch // from batchLists; nil while the queue is empty
 	message       wire.AppendRecords
 	group         wire.AppendGroup
 }
@@ -78,8 +79,14 @@ func (s *Stream) AppendAsync(ctx context.Context, recs []byte) (*Pending, error)
 var emptyFields [wire.HeaderSize + wire.AppendFields]byte
 
 func (s *Stream) submit(ctx context.Context, want uint64, recs []byte) (*Pending, error) {
-	width := s.schema.Width()
-	n := len(recs) / width
+	return s.submitGuarded(ctx, want, recs, codeguard.From(ctx, s.schema))
+}
+
+func (s *Stream) submitGuarded(ctx context.Context, want uint64, recs []byte, g *codeguard.Guard) (*Pending, error) {
+	width, n := s.schema.Width(), 1
+	if len(recs) != width {
+		n = len(recs) / width
+	}
 	switch {
 	case n*width != len(recs):
 		return nil, fmt.Errorf("%w: got %d bytes, record width is %d", stream.ErrBatchSize, len(recs), width)
@@ -100,8 +107,7 @@ func (s *Stream) submit(ctx context.Context, want uint64, recs []byte) (*Pending
 			return nil, err
 		}
 	}
-	b := newBatch(recs)
-	b.count, b.want, b.weight, b.guard = uint32(n), want, weight, codeguard.From(ctx, s.schema)
+	frame := frameOf(recs)
 	a := &s.appends
 	a.mu.Lock()
 	if a.fail != nil {
@@ -109,6 +115,8 @@ func (s *Stream) submit(ctx context.Context, want uint64, recs []byte) (*Pending
 		s.room.Release(weight)
 		return nil, a.fail
 	}
+	b := a.newBatch(recs, frame)
+	b.count, b.want, b.weight, b.guard = uint32(n), want, weight, g
 	p := s.enqueue(b)
 	l := a.link
 	sent := s.send()
@@ -149,7 +157,7 @@ func (s *Stream) enqueue(b *batch) *Pending {
 		a.expireWindow()
 	}
 	if len(a.sparePendings) == 0 {
-		a.sparePendings = make([]Pending, 16)
+		a.sparePendings = make([]Pending, 64)
 	}
 	b.pending = &a.sparePendings[0]
 	a.sparePendings = a.sparePendings[1:]
@@ -220,7 +228,7 @@ func (s *Stream) finish(i int, first uint64, err error) {
 	if p.weight > 0 {
 		s.room.Release(p.weight)
 	}
-	p.release()
+	a.release(p)
 }
 
 // refused ends an append that is not sent again. appends.mu must be held.
@@ -255,4 +263,5 @@ func (s *Stream) lost(l *link) {
 func (a *appends) detach() {
 	a.disconnect()
 	a.link, a.frames = nil, 0
+	a.remembered = min(a.remembered, wire.GroupMax) // a cluster takes retries one by one
 }

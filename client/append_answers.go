@@ -59,7 +59,7 @@ func decodeOutcomes(scratch []wire.Outcome, h wire.Header, body []byte) (_ []wir
 	case wire.TypeAppendedGroup:
 		var m wire.AppendedGroup
 		err = wire.Decode(h, body, &m)
-		return m.Outcomes, int(min(m.Remembered, wire.GroupMax)), err
+		return m.Outcomes, int(min(m.Remembered, windowMost)), err
 	case wire.TypeError:
 		m := new(wire.Error)
 		err = wire.Decode(h, body, m)

@@ -16,10 +16,7 @@ import (
 
 // CodesEpoch implements codeguard.Source. Once a link is broken, the epoch is that of the next.
 func (s source) CodesEpoch() (epoch uint64, locked bool) {
-	c := s.d.client
-	c.mu.Lock()
-	l := c.link
-	c.mu.Unlock()
+	l := s.d.client.latest.Load()
 	if l.broken() {
 		return l.epoch + 1, false
 	}

@@ -17,6 +17,8 @@ const (
 	framesMax = 256
 	// windowLeast is how many batches may be with any server.
 	windowLeast = 256
+	// windowMost is how many may be with one that remembers them.
+	windowMost = 8192
 	// windowLife is how long a larger window holds. Each new producer of the stream can shrink it.
 	windowLife = time.Second
 	// keptGroupBytes is the most memory that a stream, and its link, keep for the next group.
@@ -26,7 +28,7 @@ const (
 // window returns how many batches may be with the server. If it remembers fewer, a retry learns only that its batch is
 // stored, and not where.
 func (a *appends) window() int {
-	window := min(max(a.remembered, windowLeast), wire.GroupMax)
+	window := max(a.remembered, windowLeast)
 	if a.narrowed > 0 {
 		return min(window, a.narrowed+a.settled)
 	}
@@ -92,7 +94,8 @@ func (a *appends) gathers(room int) bool {
 	if a.frames == 0 || !a.combines() || !waiting[0].combinable() || !waiting[len(waiting)-1].combinable() {
 		return false
 	}
-	return a.frames >= promptFrames || len(waiting) > room
+	full := min(len(waiting), room) >= wire.GroupMax
+	return !full && (a.frames >= promptFrames || len(waiting) > room)
 }
 
 // nextFrame returns the batches of the next frame, at least one.
@@ -102,7 +105,7 @@ func (a *appends) nextFrame(room int) []*batch {
 		return waiting[:1]
 	}
 	n := 0
-	for n < min(room, len(waiting)) && waiting[n].combinable() && waiting[n].codesHold(a.link) {
+	for n < min(room, len(waiting), wire.GroupMax) && waiting[n].combinable() && waiting[n].codesHold(a.link) {
 		n++
 	}
 	return waiting[:max(1, n)]

@@ -15,7 +15,7 @@ func TestWindowExpires(t *testing.T) {
 			s := new(Stream)
 			s.appends.remembered, s.appends.rememberedAt = wire.GroupMax, time.Now()
 			time.Sleep(idle)
-			s.enqueue(newBatch(make([]byte, 16)))
+			s.enqueue(s.appends.newBatch(make([]byte, 16), nil))
 			if got := s.appends.window(); got != want {
 				t.Errorf("after %v, the window is %d, want %d", idle, got, want)
 			}

@@ -20,6 +20,7 @@ import (
 	"net"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"example.com/ledger/internal/reading/follow"
@@ -81,8 +82,10 @@ type Client struct {
 
 	mu   sync.Mutex
 	link *link
-	next int       // of endpoints: the one to connect to
-	hint *endpoint // a node that is said to lead, and isn't one of endpoints: it is tried first, once
+	// latest repeats link for CodesEpoch, which each Send calls.
+	latest atomic.Pointer[link]
+	next   int       // of endpoints: the one to connect to
+	hint   *endpoint // a node that is said to lead, and isn't one of endpoints: it is tried first, once
 }
 
 // Dial connects to a server: HOST:PORT, unix:PATH for a Unix socket, or the URL of its
@@ -117,6 +120,7 @@ func Dial(ctx context.Context, address string, o Options) (_ *Client, failure er
 		l, err := c.connect(ctx)
 		if err == nil {
 			c.link = l
+			c.latest.Store(l)
 			return c, nil
 		}
 		failure = errors.Join(failure, err)
@@ -192,6 +196,7 @@ func (c *Client) live(ctx context.Context) (*link, error) {
 			c.mu.Lock()
 			l.epoch = c.link.epoch + 1
 			c.link = l
+			c.latest.Store(l)
 			c.mu.Unlock()
 			if c.ctx.Err() != nil { // Close saw the old one
 				l.fail(ErrClosed)

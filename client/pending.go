@@ -144,26 +144,48 @@ type batch struct {
 	verifiedOn *link
 }
 
-var batchPool = sync.Pool{New: func() any { return new(batch) }}
+// batchLists hold unused batches. A stream takes a whole list while it has a queue, because a pool's operations for
+// each batch would be a tenth of a Send.
+var batchLists = sync.Pool{New: func() any { return new([]*batch) }}
 
-// newBatch returns a batch with a copy of the records.
-func newBatch(recs []byte) *batch {
-	b := batchPool.Get().(*batch)
+// frameOf returns a frame with a copy of the records, or nil if they are a small batch.
+func frameOf(recs []byte) []byte {
 	if len(recs) <= smallBatchBytes {
-		b.rows = append(b.rows, recs...)
-		return b
+		return nil
 	}
-	b.frame = append(emptyFields[:len(emptyFields):len(emptyFields)], recs...) // make would zero it first
-	b.rows = b.frame[len(emptyFields):]
+	return append(emptyFields[:len(emptyFields):len(emptyFields)], recs...) // make would zero it first
+}
+
+// newBatch returns a batch with the result of frameOf, or else with a copy of the records. mu must be held.
+func (a *appends) newBatch(recs, frame []byte) *batch {
+	if a.spareBatches == nil {
+		a.spareBatches = batchLists.Get().(*[]*batch)
+	}
+	spare := a.spareBatches
+	if len(*spare) == 0 {
+		*spare = append(*spare, new(batch))
+	}
+	b := (*spare)[len(*spare)-1]
+	*spare = (*spare)[:len(*spare)-1]
+	if frame != nil {
+		b.frame, b.rows = frame, frame[len(emptyFields):]
+	} else {
+		b.rows = append(b.rows, recs...)
+	}
 	return b
 }
 
-// release ends the use of a batch. A small one keeps its memory for the next.
-func (b *batch) release() {
+// release ends the use of a batch that has left the queue. A small one keeps its memory for the next.
+func (a *appends) release(b *batch) {
 	rows := b.rows[:0]
 	if b.frame != nil {
 		rows = nil
 	}
-	*b = batch{rows: rows}
-	batchPool.Put(b)
+	*b = batch{}
+	b.rows = rows
+	*a.spareBatches = append(*a.spareBatches, b)
+	if len(a.queue) == 0 {
+		batchLists.Put(a.spareBatches)
+		a.spareBatches = nil
+	}
 }

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 
+	"example.com/ledger/internal/codeguard"
 	"example.com/ledger/store"
 	"example.com/ledger/stream"
 	"example.com/ledger/wire"
@@ -80,7 +81,19 @@ func (p *part) openPipeline(ctx context.Context, o StreamOptions) (*pipeline, er
 
 // Send implements store.Pipeline.
 func (p *pipeline) Send(ctx context.Context, rows []byte) (store.Receipt, error) {
-	pending, err := p.submit(ctx, p.want, rows)
+	return p.SendGuarded(ctx, rows, codeguard.From(ctx, p.schema))
+}
+
+// Window returns how many batches may be with the server.
+func (p *pipeline) Window() int {
+	p.appends.mu.Lock()
+	defer p.appends.mu.Unlock()
+	return p.appends.window()
+}
+
+// SendGuarded is Send with a guard that the context does not have.
+func (p *pipeline) SendGuarded(ctx context.Context, rows []byte, g *codeguard.Guard) (store.Receipt, error) {
+	pending, err := p.submitGuarded(ctx, p.want, rows, g)
 	if err != nil {
 		return nil, err
 	}

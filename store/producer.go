@@ -124,7 +124,8 @@ func producerID(name string) (id stream.ProducerID) {
 func (p *Producer[T]) Newest() uint64 { return p.sender.newest }
 
 // Send takes the next batch, and waits only while 2,048 batches or, on a server, 8 MiB of large ones are
-// unacknowledged. It may overwrite seq and ts in values, which the caller can use again when it returns.
+// unacknowledged. A cluster may raise the former to 16,384. It may overwrite seq and ts in values, which the
+// caller can use again when it returns.
 //
 // After an error the batch was not taken and has no number. That is final only if an earlier batch has failed. A
 // producer with a name refuses an empty batch with stream.ErrBatchSize, because Newest could not count it.
@@ -137,7 +138,7 @@ func (p *Producer[T]) Send(ctx context.Context, values []T) (*Pending, error) {
 	if err != nil {
 		return nil, err
 	}
-	return p.sender.send(guard.Attach(ctx), rows)
+	return p.sender.send(ctx, rows, guard)
 }
 
 // Append is Send and Wait.

@@ -11,13 +11,14 @@ import (
 	"sync/atomic"
 	"time"
 
+	"example.com/ledger/internal/codeguard"
 	"example.com/ledger/internal/unique"
 	"example.com/ledger/stream"
 )
 
 const (
 	// sendWindow is how many batches a Producer takes before it waits for the oldest: one group
-	// that is with a server, and one that is being gathered.
+	// that is with a server, and one that is being gathered. It grows with the server's window.
 	sendWindow = 2048
 	// closeWait is how long Producer.Close waits for a server.
 	closeWait = 10 * time.Second
@@ -30,6 +31,8 @@ type sender struct {
 	name    string
 	options ProducerOptions
 	newest  uint64
+	width   int
+	remote  remotePipeline // the only pipeline, if it is one of these
 	close   func() error
 
 	turn   turn        // held during a Send
@@ -43,21 +46,27 @@ type sender struct {
 	stopped atomic.Bool
 
 	mu        sync.Mutex
-	pipelines []Pipeline           // by partition; changed only with the turn
-	window    [sendWindow]*Pending // the batches from settled up to taken
+	pipelines []Pipeline // by partition; changed only with the turn
+	window    []*Pending // a ring of the batches from settled up to taken; changed only with the turn
 	settled   uint64
-	taken     uint64 // changed only with the turn
+	taken     atomic.Uint64 // changed only with the turn, and without mu
 	closed    bool
 	failure   error // of the earliest batch that is known to have failed
 	failedAt  uint64
 
-	watched  bool // a caller has asked for outcomes without waiting: see watchLocked
+	watched  atomic.Bool // a caller has asked for outcomes without waiting: see watchLocked
 	watching bool
 
 	// Batches that a server has refused for a key.
 	unreported  refusals               // to the caller
 	flushes     map[*refusals]struct{} // what was unreported at some time during each running flush
 	unwithdrawn [][]byte               // from keys
+}
+
+// A remotePipeline is the Pipeline of package client.
+type remotePipeline interface {
+	SendGuarded(ctx context.Context, rows []byte, g *codeguard.Guard) (Receipt, error)
+	Window() int
 }
 
 type refusals map[*Pending]*unique.Refusal
@@ -74,6 +83,7 @@ func (s *Stream) openSender(ctx context.Context, name string, o ProducerOptions)
 		}
 	}
 	p := &sender{s: s, name: name, options: o, turn: turn{next: make(chan struct{}, 1)}}
+	p.width, p.window = s.Schema().Width(), make([]*Pending, sendWindow)
 	p.unreported, p.flushes = refusals{}, map[*refusals]struct{}{}
 	keys, err := newUniqueKeys(p)
 	if err != nil {
@@ -91,6 +101,9 @@ func (s *Stream) openSender(ctx context.Context, name string, o ProducerOptions)
 		return nil, p.named(err)
 	}
 	p.newest = p.pipelines[0].Newest()
+	if s.Partitions() == 0 {
+		p.remote, _ = p.pipelines[0].(remotePipeline)
+	}
 	return p, nil
 }
 
@@ -144,31 +157,47 @@ func (p *sender) endTurn() { p.turn.give() }
 // their outcomes are known, as those of a group are. The caller has the turn.
 func (p *sender) makeRoom(ctx context.Context) {
 	const atOnce = 256
-	if p.taken >= sendWindow {
-		oldest := p.taken - sendWindow
-		if !p.settle(ctx, oldest+1) {
-			return
-		}
-		p.settleKnown(oldest+1, oldest+atOnce)
+	for p.remote != nil && 2*p.remote.Window() > len(p.window) {
+		p.mu.Lock()
+		p.window = slices.Repeat(p.window, 2) // which puts each batch into its new slot
+		p.mu.Unlock()
+	}
+	taken, size := p.taken.Load(), uint64(len(p.window))
+	if taken >= size && !p.settle(ctx, taken-size+1) {
+		return
 	}
 	p.mu.Lock()
-	defer p.mu.Unlock()
-	p.room = p.settled + sendWindow - p.taken
+	settled := p.settled
+	p.mu.Unlock()
+	if taken >= size && settled < taken-size+atOnce {
+		settled = p.settleKnown(settled, taken-size+atOnce)
+	}
+	p.room = settled + size - taken
 }
 
+// slot returns the place of a batch in the window, whose size is a power of two.
+func (p *sender) slot(index uint64) **Pending { return &p.window[index&uint64(len(p.window)-1)] }
+
 // settleKnown settles the batches of a range until one would have to wait for a server. Those before it are settled.
-// The caller has the turn, so the window does not change.
-func (p *sender) settleKnown(from, to uint64) {
+// It returns how far it got. The caller has the turn, so the window does not change.
+func (p *sender) settleKnown(from, to uint64) uint64 {
 	ended, end := context.WithCancel(context.Background())
 	end()
+	// Unless keys are checked, a pipeline stores nothing after a failure. So the last batch can confirm all.
+	if last := (*p.slot(to - 1)).receipt; p.remote != nil && p.keys == nil && last != nil {
+		if _, err := last.Wait(ended); err == nil {
+			from = to
+		}
+	}
 	for ; from < to; from++ {
-		if known, _ := p.window[from%sendWindow].wait(ended, func(Appended) {}); !known { // it calls fail
+		if known, _ := (*p.slot(from)).wait(ended, func(Appended) {}); !known { // it calls fail
 			break
 		}
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.advanceLocked(from)
+	return from
 }
 
 // refusal returns why no batch can be taken now, or nil.
@@ -184,10 +213,14 @@ func (p *sender) refusal(ctx context.Context) error {
 	return ctx.Err()
 }
 
-// send takes a batch. The caller has the turn.
-func (p *sender) send(ctx context.Context, rows []byte) (*Pending, error) {
-	if err := p.s.checkWidth(rows); err != nil {
-		return nil, err
+// send takes a batch. Without a guard, that of the context applies. The caller has the turn.
+func (p *sender) send(ctx context.Context, rows []byte, g *codeguard.Guard) (*Pending, error) {
+	count := 1
+	if len(rows) != p.width {
+		if err := p.s.checkWidth(rows); err != nil {
+			return nil, err
+		}
+		count = len(rows) / p.width
 	}
 	if p.keys != nil {
 		if err := p.keys.admit(ctx, rows); err != nil {
@@ -195,22 +228,24 @@ func (p *sender) send(ctx context.Context, rows []byte) (*Pending, error) {
 		}
 	}
 	if len(p.spare) == 0 {
-		p.spare = make([]Pending, 8)
+		p.spare = make([]Pending, 64)
 	}
 	pending := &p.spare[0]
 	p.spare = p.spare[1:]
-	pending.sender, pending.index = p, p.taken
+	pending.sender, pending.index = p, p.taken.Load()
 	var err error
-	switch count := len(rows) / p.s.Schema().Width(); {
+	switch {
 	case count == 0 && p.name != "":
 		err = fmt.Errorf("%w: an empty batch cannot be counted", stream.ErrBatchSize)
 	case count == 0:
 	case p.s.Partitions() > 0:
-		pending.receipt, err = p.sendRouted(ctx, rows)
+		pending.receipt, err = p.sendRouted(g.Attach(ctx), rows)
 	case count > 1 && count > p.s.BatchMax(): // asking takes a lock, and one record always fits
 		err = fmt.Errorf("%w: %d records, and the limit is %d", stream.ErrBatchTooLarge, count, p.s.BatchMax())
+	case g != nil && p.remote != nil:
+		pending.receipt, err = p.remote.SendGuarded(ctx, rows, g)
 	default:
-		pending.receipt, err = p.pipelines[0].Send(ctx, rows)
+		pending.receipt, err = p.pipelines[0].Send(g.Attach(ctx), rows)
 	}
 	if err != nil && p.keys != nil {
 		p.keys.withdraw(rows)
@@ -219,13 +254,16 @@ func (p *sender) send(ctx context.Context, rows []byte) (*Pending, error) {
 	if err != nil {
 		return nil, p.named(err)
 	}
+	*p.slot(pending.index) = pending
+	p.taken.Store(pending.index + 1)
+	p.room--
+	if p.keys == nil && !p.watched.Load() { // after the store, so that a new watcher sees the batch
+		return pending, nil
+	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.withdrawLocked()
-	p.window[p.taken%sendWindow] = pending
-	p.taken++
-	p.room--
-	if p.watched {
+	if p.watched.Load() {
 		p.watchLocked()
 	}
 	return pending, nil
@@ -252,7 +290,7 @@ func (p *sender) sendRouted(ctx context.Context, rows []byte) (Receipt, error) {
 		}
 		if err != nil {
 			receipts[i] = refused{err}
-			_ = p.fail(p.taken, errors.Join(p.s.inPartition(i, err), ErrPartial)) // Wait reports it
+			_ = p.fail(p.taken.Load(), errors.Join(p.s.inPartition(i, err), ErrPartial)) // Wait reports it
 		}
 		begun = true
 	}
@@ -281,7 +319,7 @@ func (p *sender) settle(ctx context.Context, n uint64) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	for p.settled < n {
-		oldest := p.window[p.settled%sendWindow]
+		oldest := *p.slot(p.settled)
 		p.mu.Unlock()
 		known, _ := oldest.wait(ctx, func(Appended) {}) // it calls fail
 		p.mu.Lock()
@@ -295,7 +333,7 @@ func (p *sender) settle(ctx context.Context, n uint64) bool {
 
 // drain is flush for a batch that is not taken yet, whose fate is therefore known. The caller has the turn.
 func (p *sender) drain(ctx context.Context) error {
-	p.settle(ctx, p.taken)
+	p.settle(ctx, p.taken.Load())
 	p.mu.Lock()
 	p.withdrawLocked()
 	p.mu.Unlock()
@@ -344,7 +382,7 @@ func (p *sender) report(ctx context.Context, pending *Pending, err error) error 
 
 func (p *sender) flush(ctx context.Context) error {
 	p.mu.Lock()
-	taken, seen := p.taken, maps.Clone(p.unreported)
+	taken, seen := p.taken.Load(), maps.Clone(p.unreported)
 	p.flushes[&seen] = struct{}{}
 	p.mu.Unlock()
 	settled := p.settle(ctx, taken)

@@ -29,8 +29,8 @@ func (internalAPI) Settled(p *Producer[byte]) uint64 {
 
 // watchLocked has a goroutine settle the batches. Otherwise only callers that wait do so, which costs less.
 func (p *sender) watchLocked() {
-	p.watched = true
-	if !p.watching && p.settled < p.taken {
+	p.watched.Store(true)
+	if !p.watching && p.settled < p.taken.Load() {
 		p.watching = true
 		go p.watch()
 	}
@@ -39,8 +39,8 @@ func (p *sender) watchLocked() {
 func (p *sender) watch() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	for p.settled < p.taken {
-		taken := p.taken
+	for p.settled < p.taken.Load() {
+		taken := p.taken.Load()
 		p.mu.Unlock()
 		p.settle(context.Background(), taken) // closing the pipelines ends the wait
 		p.mu.Lock()
@@ -51,7 +51,7 @@ func (p *sender) watch() {
 // advanceLocked notes that the first n batches have their outcomes.
 func (p *sender) advanceLocked(n uint64) {
 	for ; p.settled < n; p.settled++ {
-		if done := p.window[p.settled%sendWindow].done; done != nil {
+		if done := (*p.slot(p.settled)).done; done != nil {
 			close(done)
 		}
 	}

@@ -69,6 +69,22 @@ func (c *codeCaches) forWriting() *writeCache {
 	return w
 }
 
+// Declare gives the strings of a field their codes now, with one request and one sync. Otherwise the first append of
+// each string through this handle waits for that. The error is stream.ErrOption unless the field has the tag dict.
+func (t Typed[T]) Declare(ctx context.Context, field string, strings ...string) error {
+	if !slices.Contains(t.codec.StringFields(), field) {
+		return fmt.Errorf("%w: %s: the struct has no field %q with the tag dict", stream.ErrOption, t.s.Name(), field)
+	}
+	declare := func(ctx context.Context, _ *codeguard.Guard) error {
+		return t.codes.forWriting().codec.Declare(ctx, field, strings)
+	}
+	err := declare(ctx, nil)
+	if err = t.codes.memory.Retry(ctx, err, t.s.Schema(), false, declare); err != nil {
+		return fmt.Errorf("%s: %w", t.s.Name(), err)
+	}
+	return nil
+}
+
 // mayEncodeAgain reports whether a batch was refused for its codes, and no part of it can be stored.
 func mayEncodeAgain(err error) bool {
 	return errors.Is(err, codeguard.ErrChanged) && !errors.Is(err, ErrFateUnknown) && !errors.Is(err, ErrPartial)

@@ -3,7 +3,8 @@
 // A dictionary only grows while its writer is open, but a restore or a rollback takes it back, and the lost codes then
 // go to other strings. So a code is known to hold for one epoch: one connection to a server, or one opening of the
 // writer. The part that encodes strings notes them in a Guard, and the part that sends rows checks them if the epoch
-// has changed in between. The Guard travels in the context, because the interfaces between the two carry only rows.
+// has changed in between. A producer passes the Guard to its connection. Elsewhere it travels in the context, because
+// the interfaces between the two carry only rows.
 package codeguard
 
 import (

@@ -67,6 +67,38 @@ func TestCombinedSendsKeepTheirNumbers(t *testing.T) {
 	}, "directory", "server", "cluster", "three nodes")
 }
 
+// The answers to several thousand batches are lost at once.
+func TestClusterRemembersAWideWindow(t *testing.T) {
+	t.Parallel()
+	producerSites(t, func(s *producerSite) {
+		ticks := s.create(store.Config{})
+		p := s.producer(ticks, "gateway")
+		must(p.Append(s.ctx, []tick{{}}))
+		var pendings []*store.Pending
+		send := func(n int) {
+			for range n {
+				pendings = append(pendings, must(p.Send(s.ctx, []tick{{N: uint32(len(pendings) + 1)}})))
+			}
+		}
+		s.deafen()
+		send(2000) // these make full groups
+		s.hear()
+		send(30_000)
+		s.breakConnections()
+		send(10_000)
+		check(s.T, p.Close())
+		stored := s.stored(ticks)
+		for i, pending := range pendings {
+			if at := must(pending.Wait(s.ctx))[0]; int(at.First) != i+1 || int(stored[at.First]) != i+1 {
+				s.Fatalf("batch %d is said to be at %v", i+2, at)
+			}
+		}
+		if len(stored) != len(pendings)+1 {
+			s.Errorf("%d records, want %d", len(stored), len(pendings)+1)
+		}
+	}, "cluster", "three nodes")
+}
+
 // The batches wait together while no answer arrives, so the refused one is in the middle of a group.
 func TestRefusalInAGroupSparesTheBatchesBefore(t *testing.T) {
 	t.Parallel()

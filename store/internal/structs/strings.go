@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"sync"
 
@@ -90,6 +91,22 @@ func (c *column) encodeString(stored []byte, text string, unknown *unknownString
 	list.listed[text] = true
 	list.texts = append(list.texts, text)
 	return nil
+}
+
+// Declare is Encode for the strings of one field alone.
+func (c *Codec) Declare(ctx context.Context, field string, texts []string) error {
+	if c.partial {
+		return errPartial
+	}
+	column := &c.columns[slices.IndexFunc(c.columns, func(c column) bool { return c.Name == field })]
+	var unknown unknownStrings
+	var code [wordSize]byte
+	for _, text := range texts {
+		if err := column.encodeString(code[:], text, &unknown); err != nil {
+			return fmt.Errorf("%s: %w", column.label, err)
+		}
+	}
+	return c.intern(ctx, unknown)
 }
 
 // intern puts the codes of strings into the caches, with one request for each column.
