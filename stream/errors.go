@@ -66,7 +66,7 @@ var (
 	ErrConsumerName = disk.Sentinel("ledger: invalid consumer name", ErrName)
 	// ErrStreamChanged: the directory holds another stream now than the one that was
 	// opened there.
-	ErrStreamChanged = errors.New("ledger: the stream in this directory was replaced; open it again, without a saved cursor")
+	ErrStreamChanged = errors.New("ledger: the stream in this directory was replaced; reopen it without a cursor")
 	// ErrConsumerBusy: another loop reads under this consumer's name, in this process or
 	// another, and its name is exclusive.
 	ErrConsumerBusy = errors.New("ledger: this consumer's name is in use")

@@ -26,7 +26,7 @@ type symbolTable struct {
 }
 
 func newSymbolTable(n numbering) *symbolTable {
-	t := &symbolTable{}
+	t := &symbolTable{numbers: map[string]uint64{}}
 	t.order.Store(uint32(n))
 	return t
 }
@@ -72,7 +72,7 @@ func privateTable(location string, s *store.Stream, field string) *symbolTable {
 	privateSymbols.Lock()
 	defer privateSymbols.Unlock()
 	tables := privateSymbols.tables
-	table := cmp.Or(tables[byPlace], tables[byID], &symbolTable{})
+	table := cmp.Or(tables[byPlace], tables[byID], newSymbolTable(from1))
 	tables[byID], tables[byPlace] = table, table
 	return table
 }
@@ -118,9 +118,6 @@ func (f *symbolField) symbol(text string) (uint64, error) {
 			"or give it all its symbols with symbols=private", schema.ErrRange, f.Field, text)
 	}
 	if !known {
-		if t.numbers == nil {
-			t.numbers = map[string]uint64{}
-		}
 		text = strings.Clone(text)
 		t.numbers[text] = number
 		t.texts = append(t.texts, text)
