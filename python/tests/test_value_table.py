@@ -87,5 +87,5 @@ class ValueTableTest(ServerTest):
                     for source in (table, table.to_reader(max_chunksize=1)):
                         self.assertRaisesRegex(ValueError, "unit is unclear", s.append_table, source)
         own = [946_684_800 * 10**9 - 1, 946_684_800 * 10**9]
-        s.append_table(pyarrow.table({"ts": own, "venue_ts": [0, NOW]}))
-        self.assertEqual([(r["ts"], r["venue_ts"]) for r in s.read(raw=True)], [(own[0], 0), (own[1], NOW * 10**9)])
+        s.append_table(pyarrow.table({"ts": own, "venue_ts": [-1, NOW]}))
+        self.assertEqual([(r["ts"], r["venue_ts"]) for r in s.read(raw=True)], [(own[0], -1), (own[1], NOW * 10**9)])

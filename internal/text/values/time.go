@@ -18,6 +18,7 @@ type Clock struct {
 	optional bool // 0 means no time
 	live     bool
 	counting bool // a bare number was in the stream's unit, so the later ones are too
+	digits   int  // of the last bare number whose size has shown its unit
 }
 
 // NewClock returns the clock of a file that is checked as a whole. Call End after its last row.
@@ -52,11 +53,17 @@ func (c *Clock) Parse(text, date string) (int64, error) {
 	if err != nil && c.detect {
 		return c.fallBack(text, err)
 	}
+	if len(text) != c.digits && codetext.IsDigits(text) {
+		c.digits = len(text)
+	}
 	if err == nil && c.Rounded() {
 		c.rules.countRounded()
 	}
 	return ts, err
 }
+
+// unixUnits has the unit of a Unix time between 2000 and 2100, by its number of digits.
+var unixUnits = map[int]string{9: "s", 10: "s", 12: "ms", 13: "ms", 15: "us", 16: "us", 18: "ns", 19: "ns"}
 
 // fallBack tries the forms of conditions on a text that detection has refused with cause.
 func (c *Clock) fallBack(text string, cause error) (int64, error) {
@@ -68,7 +75,12 @@ func (c *Clock) fallBack(text string, cause error) (int64, error) {
 	case !c.live:
 		return 0, cause
 	case numeric && !strings.Contains(text, "."):
-		c.counting = text != "0"
+		// After a Unix time, a number of about its size has its unit.
+		unit, isNear := unixUnits[c.digits], len(text) >= c.digits-1 && len(text) <= c.digits+1
+		c.counting = unit == "" && text != "0"
+		if ts, err := units.ParseTime(text+unit, c.unit); isNear && err == nil {
+			return ts, nil
+		}
 		return units.ParseTime(text, c.unit)
 	}
 	if ts, err := c.ReadDate(text); err == nil {

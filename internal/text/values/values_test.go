@@ -150,6 +150,36 @@ func TestStrings(t *testing.T) {
 	}
 }
 
+func TestAppendedTimesKeepTheirUnit(t *testing.T) {
+	const year2000, year2100 = 946_684_800, 4_102_444_800
+	for _, nanos := range []int64{1, 1e3, 1e6, 1e9} {
+		begin, end := year2000*1e9/nanos, year2100*1e9/nanos
+		for _, c := range []struct {
+			column []int64
+			factor int64
+		}{
+			{[]int64{end - 1, end, end - 2}, nanos},
+			{[]int64{begin, begin - 1, begin / 2, begin + 1}, nanos},
+			{[]int64{0, begin, 0, 7, begin}, nanos},
+			{[]int64{7, begin - 1, end}, 1},
+		} {
+			clock, err := values.NewLiveClock("venue_ts", schema.Nanosecond, values.Rules{})
+			if err != nil {
+				t.Fatal(err)
+			}
+			for _, n := range c.column {
+				want := n
+				if n > 7 {
+					want *= c.factor
+				}
+				if got, err := clock.Parse(big.NewInt(n).String(), ""); got != want || err != nil {
+					t.Errorf("%d in %v: got %d, %v", n, c.column, got, err)
+				}
+			}
+		}
+	}
+}
+
 func TestPlainValuesDoNotAllocate(t *testing.T) {
 	sym, _ := symbols(t, true, "A", "B")
 	px := values.NewParser(schema.Field{Name: "px", Kind: schema.I64, Scale: 8}, values.Rules{}, values.Target{})

@@ -41,7 +41,7 @@ def stored_column(array: Any, field: Field, unit: str, raw: bool) -> Any | None:
 def units_of_counts(column: Any, null: int) -> dict[str, int]:
     """Returns the first row whose integer is a Unix time in each unit, and under "" the first that is none.
 
-    0 and the value for null are the same in any unit.
+    The value for null, and a placeholder such as 0 or -1, are no time in any unit.
     """
     if isinstance(column, list):
         counts = (int(value) if isinstance(value, Integral) else 0 for value in column)
@@ -49,7 +49,8 @@ def units_of_counts(column: Any, null: int) -> dict[str, int]:
     if not pyarrow.types.is_integer(column.type):
         return {}
     column = column.cast(pyarrow.int64(), safe=False)
-    masks = {"": pc.and_(pc.not_equal(column, 0), pc.not_equal(column, null))}
+    smallest = PLAUSIBLE.start // UNITS["s"] // 100
+    masks = {"": pc.and_(pc.greater(pc.abs(column), smallest), pc.not_equal(column, null))}
     for unit, size in UNITS.items():
         start, stop = PLAUSIBLE.start // size, PLAUSIBLE.stop // size
         masks[unit] = pc.and_(pc.greater_equal(column, start), pc.less(column, stop))
