@@ -28,7 +28,8 @@ using Ranges = std::vector<ledger_range>; // one for each partition that has tak
 using Timeout = std::chrono::nanoseconds;
 inline constexpr Timeout forever = Timeout::max();
 
-// An argument that takes a string_view, and all that a string does.
+// An argument that takes a string_view, and all that a string does. Its overloads are templates, so that a literal
+// selects those for a string.
 struct Text : std::string {
     using std::string::string;
 
@@ -65,6 +66,9 @@ namespace detail {
 
 // Typed options go to templates, so that a list in braces still means Options.
 template <class Given, class Wanted> using IfSame = std::enable_if_t<std::is_same_v<Given, Wanted>, int>;
+
+// Admits texts of which at least one, such as a string_view, is no string.
+template <class... Texts> using IfView = std::enable_if_t<!(std::is_convertible_v<Texts, std::string> && ...), int>;
 
 // Admits an array, a span or another contiguous range of exactly these rows.
 template <class Rows, class Row>
@@ -270,7 +274,7 @@ private:
 template <class Row> class Stream : public Handle {
 public:
     // Returns a symbol in the type of its field: `row.sym = stream.symbol<uint16_t>("sym", "ACME")`.
-    template <class T> T symbol(const Text &field, const Text &text) const {
+    template <class T> T symbol(const std::string &field, const std::string &text) const {
         int64_t number = detail::call(ledger_symbol, handle(), detail::c_str(field), detail::c_str(text));
         if (static_cast<int64_t>(static_cast<T>(number)) != number) {
             throw Error(LEDGER_VALUE, "the type is too small for a symbol of " + field);
@@ -278,15 +282,31 @@ public:
         return static_cast<T>(number);
     }
 
-    std::string text(const Text &field, uint64_t number) const {
+    template <class T, class F, class V, detail::IfView<F, V> = 0> T symbol(F &&field, V &&text) const {
+        return symbol<T>(Text(field), Text(text));
+    }
+
+    template <int = 0> std::string text(const Text &field, uint64_t number) const {
+        return text(std::string(field), number);
+    }
+
+    std::string text(const std::string &field, uint64_t number) const {
         return detail::call_for_text(ledger_text, handle(), detail::c_str(field), number);
     }
 
-    void set(Row &row, const Text &field, const Text &value) const {
+    template <int = 0> void set(Row &row, const Text &field, const Text &value) const {
+        set(row, std::string(field), std::string(value));
+    }
+
+    void set(Row &row, const std::string &field, const std::string &value) const {
         detail::call(ledger_set, handle(), &row, sizeof(Row), detail::c_str(field), detail::c_str(value));
     }
 
-    std::string get(const Row &row, const Text &field) const {
+    template <int = 0> std::string get(const Row &row, const Text &field) const {
+        return get(row, std::string(field));
+    }
+
+    std::string get(const Row &row, const std::string &field) const {
         return detail::call_for_text(ledger_get, handle(), &row, sizeof(Row), detail::c_str(field));
     }
 
@@ -319,7 +339,11 @@ public:
         return producer(name, options.list());
     }
 
-    Producer<Row> producer(const Text &name, const Options &options = {}) const {
+    template <int = 0> Producer<Row> producer(const Text &name, const Options &options = {}) const {
+        return producer(std::string(name), options);
+    }
+
+    Producer<Row> producer(const std::string &name, const Options &options = {}) const {
         uint64_t newest;
         auto list = detail::c_list(options);
         ledger_handle opened = detail::call(ledger_producer, handle(), detail::c_str(name), list.data(), &newest);
@@ -340,7 +364,11 @@ public:
         return consume(name, options.list());
     }
 
-    Reader<Row> consume(const Text &name, const Options &options = {}) const {
+    template <int = 0> Reader<Row> consume(const Text &name, const Options &options = {}) const {
+        return consume(std::string(name), options);
+    }
+
+    Reader<Row> consume(const std::string &name, const Options &options = {}) const {
         return {detail::call(ledger_consume, handle(), detail::c_str(name), detail::c_list(options).data()), this};
     }
 
@@ -354,7 +382,11 @@ public:
         return find(field, std::vector<std::string>(ids.begin(), ids.end()));
     }
 
-    Reader<Row> find(const Text &field, const std::vector<std::string> &ids) const {
+    template <int = 0> Reader<Row> find(const Text &field, const std::vector<std::string> &ids) const {
+        return find(std::string(field), ids);
+    }
+
+    Reader<Row> find(const std::string &field, const std::vector<std::string> &ids) const {
         return {detail::call(ledger_find, handle(), detail::c_str(field), detail::c_list(ids).data()), this};
     }
 
@@ -363,7 +395,11 @@ public:
         return query(name, arguments.list());
     }
 
-    Table query(const Text &name, const Options &arguments = {}) const {
+    template <int = 0> Table query(const Text &name, const Options &arguments = {}) const {
+        return query(std::string(name), arguments);
+    }
+
+    Table query(const std::string &name, const Options &arguments = {}) const {
         size_t height, width;
         auto list = detail::c_list(arguments);
         Result result(detail::call(ledger_query, handle(), detail::c_str(name), list.data(), &height, &width), this);
@@ -392,7 +428,10 @@ private:
 
 class Store : public Handle {
 public:
-    explicit Store(const Text &location, const Options &options = {})
+    template <int = 0>
+    explicit Store(const Text &location, const Options &options = {}) : Store(std::string(location), options) {}
+
+    explicit Store(const std::string &location, const Options &options = {})
         : Handle(detail::call(ledger_open, detail::c_str(location), detail::c_list(options).data()), nullptr) {}
 
     template <class O, detail::IfSame<O, StoreOptions> = 0>
@@ -403,8 +442,13 @@ public:
         return ensure<Row>(name, options.list());
     }
 
+    template <class Row, class Name, detail::IfView<Name> = 0>
+    Stream<Row> ensure(Name &&name, const Options &options = {}) const {
+        return ensure<Row>(Text(name), options);
+    }
+
     // Row needs `const ledger_layout &ledger_layout_of(const Row *)` in its namespace. `ledgerctl struct` prints both.
-    template <class Row> Stream<Row> ensure(const Text &name, const Options &options = {}) const {
+    template <class Row> Stream<Row> ensure(const std::string &name, const Options &options = {}) const {
         static_assert(std::is_trivially_copyable_v<Row> && std::is_standard_layout_v<Row>, "a row is a plain struct");
         const ledger_layout &layout = ledger_layout_of(static_cast<const Row *>(nullptr));
         auto list = detail::c_list(options);

@@ -154,7 +154,38 @@ static void typed_options() {
     CHECK(orders.query("query", sum).rows.at(0).at(1) == "3");
 }
 
+// The overloads for a string_view stand beside the released signatures.
+static void overloads() {
+    using namespace std::literals;
+    using namespace ledger;
+    using S = Stream<order>;
+    using String = const std::string &;
+    S (Store::*ensure)(String, const Options &) const = &Store::ensure<order>;
+    uint16_t (S::*symbol)(String, String) const = &S::symbol<uint16_t>;
+    std::string (S::*text)(String, uint64_t) const = &S::text;
+    void (S::*set)(order &, String, String) const = &S::set;
+    std::string (S::*get)(const order &, String) const = &S::get;
+    Producer<order> (S::*producer)(String, const Options &) const = &S::producer;
+    Reader<order> (S::*consume)(String, const Options &) const = &S::consume;
+    Reader<order> (S::*find)(String, const std::vector<std::string> &) const = &S::find;
+    Table (S::*query)(String, const Options &) const = &S::query;
+
+    Store db("overloads"sv);
+    S s = db.ensure<order>("orders"sv);
+    order row = make_orders((db.*ensure)("orders", {}), 1).at(0);
+    (s.*set)(row, "qty", "7");
+    s.set(row, "sym"s, "X"sv);
+    CHECK((s.*symbol)("sym", "X") == row.sym && s.symbol<uint16_t>("sym", "X"sv) == row.sym);
+    CHECK((s.*text)("sym", row.sym) == "X" && s.text("sym"sv, row.sym) == "X" && (s.*get)(row, "sym") == "X");
+    s.append(row);
+    CHECK((s.*producer)("a", {}).newest() == 0 && s.producer("b"sv).newest() == 0);
+    CHECK((s.*consume)("a", {}).read(&row, 1) == 1 && s.consume("b"sv).read(&row, 1) == 1);
+    CHECK(quantities((s.*find)("sym", {"X"})) == "7" && quantities(s.find("sym"sv, {"X"})) == "7");
+    CHECK((s.*query)("query", {}).rows == s.query("query"sv).rows);
+}
+
 int main() {
+    overloads();
     typed_options();
     structs();
     lifetimes();

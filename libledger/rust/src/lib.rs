@@ -10,6 +10,7 @@ mod error;
 mod ffi;
 mod handle;
 mod options;
+mod padding;
 mod producer;
 mod reader;
 mod row;

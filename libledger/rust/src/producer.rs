@@ -1,6 +1,6 @@
 use crate::ffi::{self, call};
 use crate::handle::Handle;
-use crate::{Range, Result, Row};
+use crate::{padding, Range, Result, Row};
 use std::marker::PhantomData;
 use std::mem::size_of;
 use std::sync::Arc;
@@ -28,6 +28,7 @@ impl<T: Row> Producer<T> {
     pub fn last(&self) -> Result<Option<T>> {
         let mut row = [T::default()];
         let found = call(|e| unsafe { ffi::ledger_last(self.handle.raw, row.as_mut_ptr().cast(), size_of::<T>(), e) })?;
+        unsafe { padding::check::<T>(row.as_ptr().cast(), usize::from(found > 0), None) }?;
         Ok((found > 0).then_some(row[0]))
     }
 
@@ -43,7 +44,9 @@ impl<T: Row> Producer<T> {
 
     /// Takes a batch, and returns its ticket. After an error the batch was not taken.
     pub fn send(&self, rows: &[T]) -> Result<i64> {
-        call(|e| unsafe { ffi::ledger_send(self.handle.raw, rows.as_ptr().cast(), size_of::<T>(), rows.len(), e) })
+        padding::zeroed(rows, |first| {
+            call(|e| unsafe { ffi::ledger_send(self.handle.raw, first, size_of::<T>(), rows.len(), e) })
+        })
     }
 
     /// Waits for one of the last 4,096 tickets. After a timeout, the batch is still on its way.

@@ -1,6 +1,6 @@
 use crate::ffi::{self, call, call_for_text};
 use crate::handle::Handle;
-use crate::{Code, Result, Row};
+use crate::{padding, Code, Result, Row};
 use std::marker::PhantomData;
 use std::mem::size_of;
 use std::sync::Arc;
@@ -41,8 +41,12 @@ impl<T: Row> Reader<T> {
             n => (rows.len().min(n), partitions.as_mut_ptr()),
         };
         let (raw, rows, timeout) = (self.handle.raw, rows.as_mut_ptr().cast(), ffi::timeout(timeout));
-        call(|e| unsafe { ffi::ledger_next(raw, rows, size_of::<T>(), room, partitions, timeout, e) })
-            .map(|n| n as usize)
+        let count = call(|e| unsafe { ffi::ledger_next(raw, rows, size_of::<T>(), room, partitions, timeout, e) })?;
+        if let Err(too_long) = unsafe { padding::check::<T>(rows, count as usize, None) } {
+            self.handle.close()?; // or the next call would skip or commit these rows
+            return Err(too_long);
+        }
+        Ok(count as usize)
     }
 
     /// Returns the position after the last row, for the option `cursor`.

@@ -21,6 +21,8 @@ pub struct Field {
     kind: Kind,
     pub(crate) offset: u32,
     pub(crate) size: u32,
+    /// The size without padding.
+    pub(crate) used: u32,
     pub(crate) class: u32,
 }
 
@@ -34,7 +36,8 @@ enum Kind {
 impl Field {
     #[doc(hidden)]
     pub const fn new<R, T: Value>(name: &'static str, kind: &'static str, offset: usize, _: fn(&R) -> &T) -> Field {
-        Field { name, kind: Kind::Given(kind), offset: offset as u32, size: T::SIZE as u32, class: T::CLASS }
+        let (size, used) = (std::mem::size_of::<T>() as u32, T::SIZE as u32);
+        Field { name, kind: Kind::Given(kind), offset: offset as u32, size, used, class: T::CLASS }
     }
 
     #[doc(hidden)]

@@ -1,10 +1,11 @@
 use crate::ffi::{self, call, call_for_text, List};
 use crate::handle::Handle;
-use crate::{Code, Error, Producer, Reader, Result, Row};
+use crate::{padding, Code, Error, Producer, Reader, Result, Row};
 use crate::{ConsumerOptions, ProducerOptions, QueryOptions, ScanOptions, StoreOptions, StreamOptions};
 use std::marker::PhantomData;
 use std::mem::size_of;
-use std::ptr::{from_mut, from_ref};
+use std::ptr::from_mut;
+use std::slice::from_ref;
 use std::sync::Arc;
 
 /// The sequence numbers that a partition has given to its rows of a batch.
@@ -107,31 +108,38 @@ impl<T: Row> Stream<T> {
 
     /// Sets a field exactly from a number such as "10.25", an ID, a UUID, or the string of a symbol.
     pub fn set(&self, row: &mut T, field: &str, text: &str) -> Result<()> {
-        let (row, field, text) = (from_mut(row).cast(), ffi::text(field)?, ffi::text(text)?);
-        call(|e| unsafe { ffi::ledger_set(self.0.raw, row, size_of::<T>(), field.as_ptr(), text.as_ptr(), e) })
-            .map(drop)
+        let mut changed = *row;
+        let (raw, name, text) = (from_mut(&mut changed).cast(), ffi::text(field)?, ffi::text(text)?);
+        call(|e| unsafe { ffi::ledger_set(self.0.raw, raw, size_of::<T>(), name.as_ptr(), text.as_ptr(), e) })?;
+        unsafe { padding::check::<T>(raw, 1, Some(field)) }?;
+        *row = changed;
+        Ok(())
     }
 
     /// Is the inverse of [`Stream::set`].
     pub fn get(&self, row: &T, field: &str) -> Result<String> {
-        let (row, field) = (from_ref(row).cast(), ffi::text(field)?);
-        call_for_text(|text, size, e| unsafe {
-            ffi::ledger_get(self.0.raw, row, size_of::<T>(), field.as_ptr(), text, size, e)
+        let field = ffi::text(field)?;
+        padding::zeroed(from_ref(row), |row| {
+            call_for_text(|text, size, e| unsafe {
+                ffi::ledger_get(self.0.raw, row, size_of::<T>(), field.as_ptr(), text, size, e)
+            })
         })
     }
 
     /// Returns the partition to which a row would go now.
     pub fn route(&self, row: &T) -> Result<u64> {
-        call(|e| unsafe { ffi::ledger_route(self.0.raw, from_ref(row).cast(), size_of::<T>(), e) }).map(|n| n as u64)
+        padding::zeroed(from_ref(row), |row| call(|e| unsafe { ffi::ledger_route(self.0.raw, row, size_of::<T>(), e) }))
+            .map(|n| n as u64)
     }
 
     /// Appends a batch, and returns when it is as durable as the stream promises.
     pub fn append(&self, rows: &[T]) -> Result<Vec<Range>> {
         let room = rows.len().min(4096); // a range has a row, and a set has at most 1,000 partitions
         let mut ranges = vec![Range::default(); room];
-        let (first, width) = (rows.as_ptr().cast(), size_of::<T>());
-        let result =
-            call(|e| unsafe { ffi::ledger_append(self.0.raw, first, width, rows.len(), ranges.as_mut_ptr(), room, e) });
+        let width = size_of::<T>();
+        let result = padding::zeroed(rows, |first| {
+            call(|e| unsafe { ffi::ledger_append(self.0.raw, first, width, rows.len(), ranges.as_mut_ptr(), room, e) })
+        });
         ffi::filled(result, ranges)
     }
 

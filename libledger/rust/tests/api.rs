@@ -148,9 +148,24 @@ fn padding_is_no_part_of_an_id() -> Result<()> {
             &[ledger::field!(seq, "seq", "u64"), ledger::field!(ts, "ts", "i64"), ledger::field!(id, "id", "char24")];
     }
     let db = open("padding")?;
-    assert_eq!(db.ensure::<Short<17>>("orders", &[]).unwrap_err().code, Code::MISMATCH);
-    db.ensure::<Short<24>>("orders", &[])?;
-    assert_eq!(db.ensure::<Short<23>>("orders", &[]).unwrap_err().code, Code::MISMATCH);
+    let (short, whole) = (db.ensure::<Short<20>>("orders", &[])?, db.ensure::<Short<24>>("orders", &[])?);
+    let (fitting, long) = ("20261012-DESK7-ORDER", "20261012-DESK7-ORDER0001");
+    let rows = [Short { seq: 0, ts: 1, id: Id::new(long)? }; 2];
+    // SAFETY: the layouts are equal. The end of each ID becomes padding that is not zero.
+    let dirty = unsafe { &*std::ptr::from_ref(&rows).cast::<[Short<20>; 2]>() };
+    assert_eq!(short.get(&dirty[0], "id")?, fitting);
+    assert_eq!(short.set(&mut Short::default(), "id", long).unwrap_err().code, Code::MISMATCH);
+    short.append(dirty)?;
+    let producer = short.producer("gateway", &[])?;
+    producer.wait(producer.send(dirty)?, None)?;
+    assert_eq!(producer.last()?.unwrap().id.text(), fitting);
+    assert_eq!(short.find("id", &[fitting])?.collect::<Result<Vec<_>>>()?.len(), 4);
+
+    whole.append(&rows)?;
+    let mut consumer = short.consume("risk", &["from=4"])?;
+    assert_eq!(consumer.next().unwrap().unwrap_err().code, Code::MISMATCH);
+    assert!(consumer.finish().is_err());
+    assert_eq!(whole.consume("risk", &["from=4"])?.next().unwrap()?.seq, 4);
     Ok(())
 }
 
