@@ -18,6 +18,7 @@ import (
 	"example.com/ledger/cluster/internal/replica"
 	"example.com/ledger/cluster/internal/state"
 	"example.com/ledger/cluster/internal/transport"
+	"example.com/ledger/internal/descriptors"
 	"example.com/ledger/internal/disk"
 )
 
@@ -178,6 +179,7 @@ func joinOn(ctx context.Context, fsys disk.FS, root string, j JoinOptions, o Opt
 	id.Address = o.address() // an earlier attempt may have had another one
 	if o.Listener == nil {   // an address that can't be had is no member's
 		o.Advertise = id.Address
+		descriptors.Reserve()
 		if o.Listener, err = net.Listen("tcp", o.Listen); err != nil {
 			return nil, fmt.Errorf("cluster: join: %w", err)
 		}

@@ -15,6 +15,7 @@ import (
 	"example.com/ledger/cluster/internal/replica"
 	"example.com/ledger/cluster/internal/state"
 	"example.com/ledger/cluster/internal/transport"
+	"example.com/ledger/internal/descriptors"
 	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/wait"
 )
@@ -185,6 +186,7 @@ func (n *Node) start(previous string) error {
 	}
 	l := n.o.Listener
 	if l == nil {
+		descriptors.Reserve()
 		if l, err = net.Listen("tcp", n.o.Listen); err != nil {
 			return err
 		}

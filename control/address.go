@@ -22,7 +22,7 @@ func address(path string) (short string, done func(), err error) {
 		return path, done, nil
 	}
 	if disk.Linux {
-		dir, err := os.Open(filepath.Dir(path))
+		dir, err := descriptors.OpenFile(filepath.Dir(path), os.O_RDONLY, 0)
 		if err != nil {
 			return "", done, err
 		}

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"example.com/ledger/internal/access"
+	"example.com/ledger/internal/descriptors/sockets"
 	"example.com/ledger/internal/metafile"
 	"example.com/ledger/retention"
 	"example.com/ledger/schema"
@@ -205,7 +206,8 @@ func (s *Stream) dial() (*net.UnixConn, error) {
 		return nil, err
 	}
 	defer done()
-	c, err := net.DialUnix("unix", nil, &net.UnixAddr{Name: short, Net: "unix"})
+	at := &net.UnixAddr{Name: short, Net: "unix"}
+	c, err := sockets.Open(func() (*net.UnixConn, error) { return net.DialUnix("unix", nil, at) })
 	if errors.Is(err, fs.ErrPermission) {
 		return nil, fmt.Errorf("%w: %w", ErrAccess, err)
 	}

@@ -16,6 +16,7 @@ import (
 	"sync"
 	"time"
 
+	"example.com/ledger/internal/descriptors"
 	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/metafile"
 
@@ -351,7 +352,7 @@ func gaps(old metafile.Drops, held []metafile.Drop, start, floor, end uint64) me
 }
 
 func fileSum(path string) (Sum, error) {
-	f, err := os.Open(path)
+	f, err := descriptors.OpenFile(path, os.O_RDONLY, 0)
 	if err != nil {
 		return Sum{}, err
 	}

@@ -9,6 +9,7 @@ import (
 	"io"
 	"os"
 
+	"example.com/ledger/internal/descriptors"
 	"example.com/ledger/schema"
 	"example.com/ledger/segment"
 	"example.com/ledger/tier/bucket"
@@ -40,7 +41,7 @@ func (t *Tier) storeSegmentAs(ctx context.Context, l localSegment, how storing) 
 	if f.Header() != l.h {
 		return Entry{}, fmt.Errorf("%w: %s is another segment now", ErrCorrupt, l.path)
 	}
-	d, err := os.Open(l.path)
+	d, err := descriptors.OpenFile(l.path, os.O_RDONLY, 0)
 	if err != nil {
 		return Entry{}, err
 	}

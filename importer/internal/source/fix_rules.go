@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"example.com/ledger/importer/internal/fix"
+	"example.com/ledger/internal/descriptors"
 	"example.com/ledger/internal/text/textio"
 )
 
@@ -26,7 +27,7 @@ func readRules(path string) ([]string, error) {
 	if path == "" {
 		return nil, nil
 	}
-	file, err := os.Open(path)
+	file, err := descriptors.OpenFile(path, os.O_RDONLY, 0)
 	if err != nil {
 		return nil, err
 	}

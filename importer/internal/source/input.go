@@ -16,6 +16,7 @@ import (
 	"github.com/ulikunitz/xz"
 
 	"example.com/ledger/importer/internal/workbook"
+	"example.com/ledger/internal/descriptors"
 	"example.com/ledger/internal/text/ctxio"
 )
 
@@ -118,12 +119,13 @@ func openPath(ctx context.Context, path string, progress func(int64)) ([]*File, 
 		}
 	}
 	if !info.Mode().IsRegular() {
-		in := onceInput(ctx, path, progress, func() (io.ReadCloser, error) { return os.Open(path) })
+		in := onceInput(ctx, path, progress,
+			func() (io.ReadCloser, error) { return descriptors.OpenFile(path, os.O_RDONLY, 0) })
 		in.base = plainName(path)
 		return []*File{in}, nil
 	}
 	return []*File{{Name: path, base: plainName(path), open: func() (io.ReadCloser, error) {
-		f, err := os.Open(path)
+		f, err := descriptors.OpenFile(path, os.O_RDONLY, 0)
 		if err != nil {
 			return nil, err
 		}
@@ -145,7 +147,7 @@ func decompressNamed(name string, r io.Reader, c io.Closer) (io.ReadCloser, erro
 
 // openZip returns the members of an archive, and nil if path is none.
 func openZip(path string, progress func(int64)) ([]*File, error) {
-	f, err := os.Open(path)
+	f, err := descriptors.OpenFile(path, os.O_RDONLY, 0)
 	if err != nil {
 		return nil, err
 	}

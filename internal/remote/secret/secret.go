@@ -7,6 +7,7 @@ import (
 	"os"
 	"strings"
 
+	"example.com/ledger/internal/descriptors"
 	"example.com/ledger/internal/text/textio"
 )
 
@@ -15,7 +16,7 @@ const secretMax = 1 << 20
 
 // Read reads a file, and refuses one that other users can access.
 func Read(path string) ([]byte, error) {
-	f, err := os.Open(path)
+	f, err := descriptors.OpenFile(path, os.O_RDONLY, 0)
 	if err != nil {
 		return nil, fmt.Errorf("ledger: %w", err)
 	}

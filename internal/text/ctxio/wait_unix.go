@@ -10,6 +10,8 @@ import (
 	"syscall"
 
 	"golang.org/x/sys/unix"
+
+	"example.com/ledger/internal/descriptors"
 )
 
 // waiter returns a function that waits until a file can be read without waiting, or ctx
@@ -23,6 +25,7 @@ func waiter(ctx context.Context, src io.ReadCloser) (wait func() error, stop fun
 	if err != nil {
 		return nil, nil
 	}
+	descriptors.Reserve()
 	// The pipe's other end is closed when ctx ends, which ends the wait for it.
 	ended, end, err := os.Pipe()
 	if err != nil {
