@@ -6,6 +6,7 @@ import com.example.ledger.Ledger;
 import com.example.ledger.Producer;
 import com.example.ledger.ProducerOptions;
 import java.lang.System.Logger.Level;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -26,7 +27,7 @@ import quickfix.field.MsgType;
  *
  * <pre>
  * mvn package
- * LEDGER_TOKEN=... java -jar target/journal.jar journal.cfg
+ * LEDGER_TOKEN_FILE=token java -jar target/journal.jar journal.cfg
  * </pre>
  *
  * <p>No execution is lost, because QuickFIX/J counts a message as received only after fromApp has returned, and that
@@ -50,7 +51,10 @@ public final class Journal extends ApplicationAdapter {
         if (settings.size() != 1) {
             throw new ConfigError("ExecIDs are unique only within a session, so give each a journal and a stream");
         }
-        ClientOptions credential = new ClientOptions().token(System.getenv().getOrDefault("LEDGER_TOKEN", ""));
+        String file = System.getenv("LEDGER_TOKEN_FILE"); // whose token can change while the journal runs
+        ClientOptions credential = file == null
+                ? new ClientOptions().token(System.getenv().getOrDefault("LEDGER_TOKEN", ""))
+                : new ClientOptions().tokenFile(Path.of(file));
         // The takeover fences an earlier run that is only frozen. A resent report has its original time, so the window
         // need not cover an outage.
         ProducerOptions once = new ProducerOptions().takeover().unique("day", "exec").window(Duration.ofDays(1));
