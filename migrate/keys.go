@@ -74,7 +74,8 @@ func (m *migration) convertKeys(f *savedkeys.File) {
 			latest = max(latest, r.Keys[i].Time)
 		}
 		r.Span, r.Gaps = max(1, m.convertTime(r.Span)), m.convertGaps(r.Gaps)
-		if r.Fields = m.unchangedFields(r.Fields); r.Fields != "" {
+		r.Fields = m.unchangedFields(r.Fields)
+		if r.Fields != "" {
 			f.Rules = append(f.Rules, r)
 		} else {
 			f.Inherited.Gone = max(f.Inherited.Gone, latest)

@@ -106,7 +106,8 @@ func (s *Stream) scanSteps(ctx context.Context, r ScanRequest) iter.Seq2[Records
 	if err != nil {
 		return func(yield func(Records, error) bool) { yield(Records{}, err) }
 	}
-	if r.OnEvent = r.receiver(); r.OnEvent == nil {
+	r.OnEvent = r.receiver()
+	if r.OnEvent == nil {
 		r.OnEvent = s.noteEvent
 	}
 	r.OnNote = func(text string) { r.OnEvent(report.Event{Note: text}) } // for an Executor that knows no kinds

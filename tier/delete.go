@@ -23,7 +23,8 @@ func (x *expiry) deleteDying(ctx context.Context, deletable uint64) error {
 	locked := make(map[string]bool) // by folder
 	for _, d := range x.next.Dying {
 		_, hasRecords := d.firstRecord()
-		if !x.due[d.Root] || hasRecords && deletable < x.base.Floor && !x.below(ctx, d, deletable) {
+		isDue, needsProof := x.due[d.Root], hasRecords && deletable < x.base.Floor
+		if !isDue || (needsProof && !x.below(ctx, d, deletable)) {
 			left = append(left, d)
 			continue
 		}
