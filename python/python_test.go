@@ -86,7 +86,7 @@ func TestPackage(t *testing.T) {
 	root := t.TempDir()
 	for _, name := range []string{
 		"python/src", "python/tests", "docs/python.md", "docs/sql.md", "examples/python/slippage.py",
-		"docs/back-office.md", "examples/fix/broker.log", "internal/testkit/clients/testdata/values.tsv",
+		"docs/back-office.md", "examples/fix/broker.log", "internal/testkit/clients/testdata",
 	} {
 		copyFiles(t, root, name)
 	}

@@ -60,18 +60,8 @@ func lookupAny(s *schema.Schema, name string, pos int) (column, error) {
 }
 
 func noField(s *schema.Schema, name string, pos int) error {
-	return noFieldError{badAt(pos, "there is no field %s; there are %s", quote(name), fieldNames(s)), name}
+	return &placedError{pos, "there is no field " + quote(name) + "; there are " + fieldNames(s), name}
 }
-
-type noFieldError struct {
-	error
-	name string
-}
-
-func (e noFieldError) Unwrap() error { return e.error }
-
-// MissingField lets package report find the parameter that has named the field.
-func (e noFieldError) MissingField() string { return e.name }
 
 // head describes c as a column of results.
 func (c column) head() Column {

@@ -33,15 +33,19 @@ func (e *SyntaxError) Unwrap() error { return ErrInvalid }
 // A placedError is a problem with a part of a query; pos is its place in the
 // text if there is one.
 type placedError struct {
-	pos int
-	msg string
+	pos     int
+	msg     string
+	missing string // the field that the stream lacks, if that is the problem
 }
+
+// MissingField lets package report find the parameter that has named the field.
+func (e *placedError) MissingField() string { return e.missing }
 
 func (e *placedError) Error() string { return "query: " + e.msg }
 func (e *placedError) Unwrap() error { return ErrInvalid }
 
 func badAt(pos int, format string, args ...any) error {
-	return &placedError{pos, fmt.Sprintf(format, args...)}
+	return &placedError{pos: pos, msg: fmt.Sprintf(format, args...)}
 }
 
 // inText gives an error of a part its text.

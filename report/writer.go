@@ -75,11 +75,12 @@ type Gap struct {
 
 // A Table is a Writer that keeps the result in memory.
 type Table struct {
-	Columns []Column
-	Rows    [][]string // an empty cell has no value
-	Gaps    []Gap
-	Notes   []string
-	State   []byte
+	Columns   []Column
+	Rows      [][]string // an empty cell has no value
+	Gaps      []Gap
+	Notes     []string
+	State     []byte
+	NoteKinds []NoteKind // of each of Notes
 }
 
 // Begin implements Writer.
@@ -104,7 +105,7 @@ func (t *Table) Event(e Event) error {
 	case e.Gap != nil:
 		t.Gaps = append(t.Gaps, *e.Gap)
 	case e.Note != "":
-		t.Notes = append(t.Notes, e.Note)
+		t.Notes, t.NoteKinds = append(t.Notes, e.Note), append(t.NoteKinds, e.Kind)
 	case e.State != nil:
 		t.State = e.State
 	}

@@ -27,7 +27,7 @@ type QueryOptions struct {
 func (s *Stream) Query(ctx context.Context, name string, args report.Args) (*report.Table, error) {
 	r, table := report.Request{Name: name, Args: args}, new(report.Table)
 	if r.Follows() {
-		err := &report.ArgumentError{Message: "--follow has no final result: use QueryWith"}
+		err := &report.ArgumentError{Message: "--follow has no final result; in Go, use QueryWith"}
 		return nil, s.store.reworded(err, queryNames)
 	}
 	if err := s.QueryWith(ctx, r, table, QueryOptions{}); err != nil {

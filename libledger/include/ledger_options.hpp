@@ -70,6 +70,7 @@ private:
 // Those of ledger_open.
 struct StoreOptions : detail::Builder<StoreOptions> {
     StoreOptions &keep_notes() { return set("notes", "keep"); }
+    StoreOptions &note_kinds(bool on = true) { return set_flag("note_kinds", on); }
     StoreOptions &timeout(std::chrono::nanoseconds span) { return set_span("timeout", span); }
     StoreOptions &token(std::string_view text) { return set("token", text); }
     StoreOptions &ca(std::string_view text) { return set("ca", text); }

@@ -4,6 +4,8 @@ import json
 from collections.abc import Callable
 from datetime import date
 from decimal import Decimal
+from urllib.error import HTTPError
+from urllib.parse import urlencode
 
 from harness import ServerTest
 from ledger_client import LedgerWarning, ServerError, Stream
@@ -30,6 +32,26 @@ class OptionsTest(ServerTest):
                 self.assertEqual(head + [r["n"] for r in s.read(resume=reader.cursor, reverse=reverse)], want)
         self.assertEqual(s.tail(limit=2).to_arrow().num_rows, 2)
         self.assertRaises(ValueError, s.read, limit=0)
+
+    def test_limit_across_a_reconnection(self) -> None:
+        s, proxy = self.create("n:u64"), self.proxy(self.addresses())
+        for first in range(0, 80_000, 1000):
+            s.append([(NOW, n) for n in range(first, first + 1000)], raw=True)
+        for reverse in (False, True):
+            proxy.cut_after = 1_400_000  # after the first frame of records
+            far = self.connect(proxy.address).stream(s.name)
+            proxy.cut_after, before = None, proxy.connections
+            got = [r["n"] for r in far.read(limit=70_000, reverse=reverse, raw=True)]
+            self.assertTrue(got == sorted(range(80_000), reverse=reverse)[:70_000], len(got))
+            self.assertGreater(proxy.connections, before)
+
+    def test_http_names_no_flag(self) -> None:
+        name, saved = self.create("account:u32 side:u8 px:i64 qty:i64").name, self.home / "saved.json"
+        self.ctl("positions", self.url(name), f"--save={saved}")
+        query = urlencode({"method": "average", "opening": saved.read_text()})
+        with self.assertRaises(HTTPError) as caught:
+            self.servers[0].get(f"/api/v1/streams/{name}/positions?{query}")
+        self.assertIn("use method fifo", json.load(caught.exception)["detail"])
 
     def test_http_pages_in_reverse(self) -> None:
         path = f"/api/v1/streams/{self.fills().name}/records?reverse=1&limit=3&columns=seq&num=1"

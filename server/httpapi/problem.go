@@ -144,15 +144,12 @@ func toProblem(err error) problem {
 	if errors.As(err, &dropped) {
 		p.Oldest = strconv.FormatUint(uint64(dropped.To), 10)
 	}
-	p.Title, p.Detail = http.StatusText(p.Status), plain(err)
+	p.Title, p.Detail = http.StatusText(p.Status), withoutDashes(plain(err))
 	if leader, ok := errors.AsType[*wire.LeaderError](err); ok {
 		p.LeaderAddress = leader.Service
 	}
 	if hint, ok := errors.AsType[*leaderHint](err); ok {
 		p.Leader, p.Detail = hint.url, "this node is not the leader: send the request to "+hint.url
-	}
-	if errors.As(err, new(*report.ArgumentError)) {
-		p.Detail = withoutDashes(p.Detail)
 	}
 	return p
 }

@@ -7,6 +7,7 @@ package printing
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -108,6 +109,9 @@ type RecordOptions struct {
 	Workers     int      // that may format at once; 0 is 1
 }
 
+// ErrNulls marks a mistake in RecordOptions.Nulls.
+var ErrNulls = errors.New("--null")
+
 // NewRecords returns a printer. Unless it is raw, call SetDictionary before anything else.
 func NewRecords(s *schema.Schema, o RecordOptions) (_ *Records, err error) {
 	var chosen []Column
@@ -123,7 +127,7 @@ func NewRecords(s *schema.Schema, o RecordOptions) (_ *Records, err error) {
 	}
 	nulls, err := ParseNulls(s, o.Nulls)
 	if err != nil {
-		return nil, fmt.Errorf("--null: %w", err)
+		return nil, fmt.Errorf("%w: %w", ErrNulls, err)
 	}
 	r := &Records{symbol: -1, raw: o.Raw, workers: o.Workers}
 	if field, ok := s.Index(dictionary.SymbolField); ok {

@@ -18,8 +18,9 @@ type Part struct {
 	Value string `json:"value,omitempty"` // that Text gives the parameter
 }
 
-// irregular has the parameters whose names do not follow from their text. Package stream knows no flags.
-var irregular = map[string]string{"--raw-values": "raw", "SyncEvery": "sync_every"}
+// irregular has the parameters whose names do not follow from their text. Only Go has those with capitals.
+var irregular = map[string]string{"--raw-values": "raw", "SyncEvery": "sync_every", "AppendTime": "append_time",
+	"Unique": "unique", "Window": "window", "AllowGaps": "allow_gaps", "AmendmentsTo": "amendments_to"}
 
 // choices has the values that a message may write after a parameter.
 var choices = map[string][]string{"amendments": {"apply", "ignore"}, "order": {"time", "seq"}}

@@ -4,6 +4,8 @@ import (
 	"slices"
 	"sync"
 	"syscall"
+
+	"example.com/ledger/report"
 )
 
 // notesMax warnings wait for one handle.
@@ -13,6 +15,7 @@ const notesMax = 1024
 type notes struct {
 	store *notes // which inherits these; nil for its own
 	keep  bool
+	kinds bool // notes begin with their severity and kind
 
 	mu      sync.Mutex
 	closed  bool
@@ -27,7 +30,16 @@ func (n *notes) newChild() *notes {
 	if n.store != nil {
 		n = n.store
 	}
-	return &notes{store: n, keep: n.keep}
+	return &notes{store: n, keep: n.keep, kinds: n.kinds}
+}
+
+// addEvent takes a note of a scan or query.
+func (n *notes) addEvent(s *openStream, e report.Event) {
+	text := s.stream.Name() + ": " + e.Note
+	if n.kinds && e.Kind != "" {
+		text = "[" + e.Kind.Severity() + " " + string(e.Kind) + "] " + text
+	}
+	n.add(text)
 }
 
 func (n *notes) add(text string) {

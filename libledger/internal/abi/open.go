@@ -33,13 +33,14 @@ func Open(location string, list []string) (Handle, error) {
 	o := connect.Options{OnNote: s.notes.add, OnRecovery: s.noteRecovery}
 	var files tlsFiles
 	err := options{
-		"notes":   into(&s.notes.keep, either("print", "keep")),
-		"timeout": into(&s.timeout, duration),
-		"token":   into(&o.Client.Token, verbatim),
-		"cluster": into(&o.Client.Cluster, verbatim),
-		"ca":      into(&files.ca, verbatim),
-		"cert":    into(&files.cert, verbatim),
-		"key":     into(&files.key, verbatim),
+		"notes":      into(&s.notes.keep, either("print", "keep")),
+		"note_kinds": into(&s.notes.kinds, flag),
+		"timeout":    into(&s.timeout, duration),
+		"token":      into(&o.Client.Token, verbatim),
+		"cluster":    into(&o.Client.Cluster, verbatim),
+		"ca":         into(&files.ca, verbatim),
+		"cert":       into(&files.cert, verbatim),
+		"key":        into(&files.key, verbatim),
 	}.parse(list)
 	if err != nil {
 		return 0, err

@@ -79,10 +79,11 @@ func Query(h Handle, name string, list []string) (_ Handle, rows, columns int, _
 			return 0, 0, 0, fmt.Errorf("%w; partial=true gives the result without them", &gap.DroppedError)
 		}
 		table.Notes = append(table.Notes, "the result lacks records: "+gap.Error())
+		table.NoteKinds = append(table.NoteKinds, report.NoteResult)
 	}
 	result := &openResult{node: s.newNode(), table: table}
-	for _, note := range table.Notes {
-		result.notes.add(s.stream.Name() + ": " + note)
+	for i, note := range table.Notes {
+		result.notes.addEvent(s, report.Event{Note: note, Kind: table.NoteKinds[i]})
 	}
 	h, err = register(result)
 	return h, len(table.Rows), len(table.Columns), err

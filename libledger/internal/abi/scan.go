@@ -63,7 +63,7 @@ func Scan(h Handle, list []string) (Handle, error) {
 		return 0, err
 	}
 	r := newReader(s)
-	request.OnNote = func(text string) { r.notes.add(s.stream.Name() + ": " + text) }
+	request.OnEvent = func(e report.Event) { r.notes.addEvent(s, e) }
 	return r.scan(r.ctx, request)
 }
 
@@ -78,6 +78,11 @@ func Find(h Handle, field string, ids []string) (Handle, error) {
 		return 0, err
 	}
 	r := newReader(s)
+	request.OnEvent = func(e report.Event) {
+		if e.Kind == report.NoteUnknownString {
+			r.notes.addEvent(s, e)
+		}
+	}
 	return r.scan(wait.Linearizable(r.ctx), request)
 }
 

@@ -56,7 +56,10 @@ func TestMessagesNameOptions(t *testing.T) {
 	db, s, _ := openTrades(t, "notes=keep")
 	_, scan := Scan(s, []string{"amendments=apply", "follow=true"})
 	_, ensure := Ensure(db, "other", tradeLayout, []string{"sync_every=1s"})
-	for want, err := range map[string]error{"amendments=apply cannot": scan, "sync_every": ensure} {
+	_, stamped := Ensure(db, "trades", tradeLayout, []string{"append_time=true"})
+	_, _, producer := Producer(s, "gateway", []string{"window=1h"})
+	for want, err := range map[string]error{"amendments=apply cannot": scan, "sync_every": ensure,
+		"without append_time": stamped, "window and allow_gaps need unique": producer} {
 		wantCode(t, err, "ARGUMENT")
 		if got := Describe(err).Message; !strings.Contains(got, want) {
 			t.Errorf("got %s, want %s", got, want)

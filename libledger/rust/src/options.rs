@@ -62,6 +62,11 @@ impl StoreOptions {
         self.set("notes", "keep")
     }
 
+    /// Begins each note of a read or query with its severity and kind, as in `[warning unknown_string]`.
+    pub fn note_kinds(self) -> Self {
+        self.set("note_kinds", "true")
+    }
+
     /// Limits each call on a server. Zero is no limit.
     pub fn timeout(self, span: Duration) -> Self {
         self.set("timeout", nanoseconds(span))

@@ -7,7 +7,6 @@ import (
 	"runtime"
 	"slices"
 	"strconv"
-	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -45,7 +44,7 @@ func (a *app) newPrinter(f *recordFlags, s *store.Stream) (*recordPrinter, error
 	p, err := printing.NewRecords(s.Schema(), printing.RecordOptions{
 		Columns: f.columns, Nulls: f.nulls, Raw: f.rawValues, Partitioned: s.Partitions() > 0,
 		Workers: runtime.GOMAXPROCS(0)})
-	if err != nil && !strings.HasPrefix(err.Error(), "--null") {
+	if err != nil && !errors.Is(err, printing.ErrNulls) {
 		return nil, usagef("--columns: %v", err)
 	}
 	if err != nil {

@@ -112,7 +112,12 @@ public final class QueryResult {
 
     /** {@return the server's warnings, which are also logged} */
     public List<String> notes() {
-        return notes.stream().map(note -> Wording.ARGUMENTS.text(note, "note")).toList();
+        return notesWithKinds().stream().map(Note::text).toList();
+    }
+
+    /** {@return the same notes, each with its kind and severity} */
+    public List<Note> notesWithKinds() {
+        return notes.stream().map(Wording.ARGUMENTS::note).toList();
     }
 
     /** {@return the missing records that the result lacks, if the query has the argument partial} */

@@ -37,9 +37,15 @@ enum Wording {
         return NEXT_WORD.matcher(param).replaceAll(m -> m.group(1).toUpperCase(Locale.ROOT)) + "()";
     }
 
-    void log(String stream, Json note) {
-        Json severity = note.get("severity");
-        Level level = severity.exists() && severity.text().equals("info") ? Level.INFO : Level.WARNING;
-        Nodes.LOG.log(level, "{0}: {1}", stream, text(note, "note"));
+    Note note(Json event) {
+        Json kind = event.get("kind");
+        Json severity = event.get("severity");
+        return new Note(
+                text(event, "note"), kind.exists() ? kind.text() : "", severity.exists() ? severity.text() : "warning");
+    }
+
+    void log(String stream, Json event) {
+        Note note = note(event);
+        Nodes.LOG.log(note.severity().equals("info") ? Level.INFO : Level.WARNING, "{0}: {1}", stream, note.text(), note);
     }
 }
