@@ -139,6 +139,7 @@ int64_t ledger_version(void);
  * starts the engine.
  *
  *   notes=keep    keeps warnings for ledger_note; by default, or with notes=print, they go to standard error
+ *   note_kinds=true   begins each note of a scan, search or query as in "[warning unknown_string] "
  *
  * A directory needs none of the following, and accepts them so that a program can run at any location.
  *
