@@ -70,7 +70,7 @@ func TestOtherCLibraryIsRefused(t *testing.T) {
 const version1 = `append cell close consume cursor ensure find finish flush get next note open producer query route scan
 	send set symbol sync text version wait`
 
-const version2 = version1 + ` last number settled`
+const version2 = version1 + ` declare last number settled`
 
 // wrappers are the functions of the C library that the loader replaces.
 const wrappers = "sigaction sigaltstack siginterrupt signal bsd_signal ssignal sysv_signal __sysv_signal sigset"

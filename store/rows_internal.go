@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 
+	"example.com/ledger/internal/codeguard"
 	"example.com/ledger/schema"
 	"example.com/ledger/store/internal/structs"
 )
@@ -50,4 +51,16 @@ func (internalAPI) FindRequest(s *Stream, field string, ids []string) (ScanReque
 // ParseNumber reads a decimal number as Typed does.
 func (internalAPI) ParseNumber(text string, f schema.Field) (int64, error) {
 	return structs.ParseField(text, f)
+}
+
+// Send is Producer.Send with the guard of the rows' codes. It also returns how many batches may be unacknowledged,
+// which is a power of two.
+func (internalAPI) Send(ctx context.Context, p *Producer[byte], rows []byte,
+	g *codeguard.Guard) (_ *Pending, window int, _ error) {
+	if err := p.sender.takeTurn(ctx); err != nil {
+		return nil, 0, err
+	}
+	defer p.sender.endTurn()
+	pending, err := p.sender.send(ctx, rows, g)
+	return pending, len(p.sender.window), err
 }

@@ -49,6 +49,14 @@ func ledger_engine_symbol(h C.int64_t, field, text C.in_text, e *C.ledger_error)
 	return run(c, func() (uint64, error) { return abi.Symbol(abi.Handle(h), name, value) })
 }
 
+//export ledger_engine_declare
+func ledger_engine_declare(h C.int64_t, field C.in_text, texts C.in_list, e *C.ledger_error) C.int64_t {
+	c := &call{out: e}
+	name := c.text("field", field)
+	c.need("texts", unsafe.Pointer(texts))
+	return do(c, func() error { return abi.Declare(abi.Handle(h), name, list(texts)) })
+}
+
 //export ledger_engine_text
 func ledger_engine_text(h C.int64_t, field C.in_text, symbol C.uint64_t, text *C.char, size C.size_t,
 	e *C.ledger_error) C.int64_t {

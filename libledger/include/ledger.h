@@ -185,6 +185,10 @@ ledger_handle ledger_ensure(ledger_handle store, const char *name, const ledger_
  * symbol is valid in its own field, in every handle of that stream. */
 int64_t ledger_symbol(ledger_handle stream, const char *field, const char *text, ledger_error *error);
 
+/* Stores the strings of a field with "dict" now, with one sync. Otherwise the first row with each string waits for
+ * that, because ledger_symbol stores nothing. texts ends with NULL. It needs the right to append. */
+int64_t ledger_declare(ledger_handle stream, const char *field, const char *const *texts, ledger_error *error);
+
 /* Is the inverse of ledger_symbol. */
 int64_t ledger_text(ledger_handle stream, const char *field, uint64_t symbol, char *text, size_t size,
                     ledger_error *error);
@@ -233,7 +237,8 @@ int64_t ledger_last(ledger_handle producer, void *row, size_t row_size, ledger_e
 
 /* Takes a batch, and returns its ticket: 1 for the handle's first, and so on. It waits only for new strings, for the
  * lookup of a unique key, and while 2,048 batches or 8 MiB are unacknowledged. After an error the batch was not taken.
- * The first batch that fails later ends the producer, unless its code says otherwise. */
+ * The first batch that fails later ends the producer, unless its code says otherwise.
+ * A cluster may allow eight times as many batches, and ledger_wait then takes eight times as many tickets. */
 int64_t ledger_send(ledger_handle producer, const void *rows, size_t row_size, size_t count, ledger_error *error);
 
 /* Waits for one of the last 4,096 tickets, and returns what ledger_append would. After LEDGER_TIMEOUT the batch is

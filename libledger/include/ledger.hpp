@@ -273,6 +273,11 @@ private:
 
 template <class Row> class Stream : public Handle {
 public:
+    // Stores the strings of a field now, so that no append waits for one.
+    void declare(const Text &field, const std::vector<std::string> &texts) const {
+        detail::call(ledger_declare, handle(), detail::c_str(field), detail::c_list(texts).data());
+    }
+
     // Returns a symbol in the type of its field: `row.sym = stream.symbol<uint16_t>("sym", "ACME")`.
     template <class T> T symbol(const std::string &field, const std::string &text) const {
         int64_t number = detail::call(ledger_symbol, handle(), detail::c_str(field), detail::c_str(text));

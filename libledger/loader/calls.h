@@ -19,6 +19,7 @@ typedef const ledger_layout *in_layout;
     CALL(ensure, (int64_t h, in_text name, in_layout layout, in_list options, ledger_error *e),                      \
          (h, name, layout, options, e))                                                                              \
     CALL(symbol, (int64_t h, in_text field, in_text text, ledger_error *e), (h, field, text, e))                     \
+    CALL(declare, (int64_t h, in_text field, in_list texts, ledger_error *e), (h, field, texts, e))                  \
     CALL(text, (int64_t h, in_text field, uint64_t symbol, char *text, size_t size, ledger_error *e),                \
          (h, field, symbol, text, size, e))                                                                          \
     CALL(set, (int64_t h, void *row, size_t width, in_text field, in_text text, ledger_error *e),                    \

@@ -240,6 +240,13 @@ static void symbols(void) {
     }
     FAILS(LEDGER_ARGUMENT, "with dict", ledger_symbol(s, "px", "A", &e));
 
+    /* Declared strings get their codes in order, and a list with a bad one adds none. */
+    ledger_handle declared = OK(ledger_ensure(db, "declared", &order_layout, NULL, &e));
+    FAILS(LEDGER_VALUE, "", ledger_declare(declared, "sym", LEDGER_OPTIONS("ACME", "\xff"), &e));
+    OK(ledger_declare(declared, "sym", LEDGER_OPTIONS("BOLT", "", "ACME"), &e));
+    append_orders(declared, 0, 1);
+    CHECK(next_order(OK(ledger_scan(declared, LEDGER_OPTIONS("where=sym == 2"), &e))).seq == 0);
+
     /* The two streams give the strings opposite codes, and a row is still right in both. */
     ledger_handle other = OK(ledger_ensure(db, "other", &order_layout, NULL, &e));
     append_orders(s, 0, 2);

@@ -63,6 +63,8 @@ static void structs() {
     THROWS(LEDGER_VALUE, ledger::set_id(row.type, "123456789"));
     THROWS(LEDGER_ARGUMENT, awkward.set(row, "type", std::string("a\0b", 3)));
     THROWS(LEDGER_VALUE, awkward.symbol<uint16_t>("unix", "A"));
+    awkward.declare("unix", {"A", "B"});
+    THROWS(LEDGER_ARGUMENT, awkward.declare("type", {"A"}));
     CHECK(awkward.append(row) == 0);
     auto reader = awkward.scan();
     row = *reader.begin();

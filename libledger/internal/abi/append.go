@@ -10,10 +10,7 @@ import (
 	"example.com/ledger/stream"
 )
 
-var (
-	streams      = stream.Internal(access.Key{})
-	noConditions stream.AppendOptions
-)
+var streams = stream.Internal(access.Key{})
 
 // A Range has the memory of a ledger_range.
 type Range struct{ First, End, Partition uint64 }
@@ -43,7 +40,7 @@ func Append(h Handle, rows Rows, ranges []Range) (int, error) {
 	if _, err := s.encode(s.ctx, b, rows.Bytes); err != nil { // a directory needs no guard for its codes
 		return 0, err
 	}
-	first, end, _, err := streams.AppendWith(w, b.records, &noConditions)
+	first, end, err := streams.Append(w, b.records)
 	s.scratches.Put(b)
 	if err != nil && errors.Is(err, stream.ErrClosed) {
 		return appendThroughStore(h, rows, ranges)
@@ -75,11 +72,11 @@ func appendThroughStore(h Handle, rows Rows, ranges []Range) (int, error) {
 func (s *openStream) append(ctx context.Context, rows []byte, ranges []Range) (int, error) {
 	for try := 1; ; try++ {
 		b := s.scratches.Get().(*scratch)
-		guarded, err := s.encode(ctx, b, rows)
+		guard, err := s.encode(ctx, b, rows)
 		if err != nil {
 			return 0, err
 		}
-		results, err := s.stream.Append(guarded, b.records)
+		results, err := s.stream.Append(guard.Attach(ctx), b.records)
 		n := putRanges(ranges, results)
 		if err == nil { // otherwise the records may still be on their way
 			s.scratches.Put(b)

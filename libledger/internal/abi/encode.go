@@ -21,25 +21,25 @@ type scratch struct {
 	queued  bool // they are a producer's
 }
 
-// encode sets b.records from the host's rows, which stay unchanged. It returns the context for their append.
+// encode sets b.records from the host's rows, which stay unchanged. It returns the guard for their append.
 // Strings get their codes only once every value has passed, so a batch with a bad value adds none.
-func (s *openStream) encode(ctx context.Context, b *scratch, rows []byte) (context.Context, error) {
+func (s *openStream) encode(ctx context.Context, b *scratch, rows []byte) (*codeguard.Guard, error) {
 	s.checkNumbers(rows)
-	guarded, err := s.encodeWith(ctx, b, rows, nil)
+	guard, err := s.encodeWith(ctx, b, rows, nil)
 	if err == nil {
-		return guarded, nil
+		return guard, nil
 	}
 	again := func(ctx context.Context, provisional *codeguard.Guard) (err error) {
-		guarded, err = s.encodeWith(ctx, b, rows, provisional)
+		guard, err = s.encodeWith(ctx, b, rows, provisional)
 		return err
 	}
 	err = s.memory.Retry(ctx, err, s.stream.Schema(), b.queued, again)
-	return guarded, err
+	return guard, err
 }
 
 // encodeWith is one attempt of encode: see codeguard.Memory.Retry.
 func (s *openStream) encodeWith(ctx context.Context, b *scratch, rows []byte,
-	provisional *codeguard.Guard) (context.Context, error) {
+	provisional *codeguard.Guard) (*codeguard.Guard, error) {
 	b.records = append(b.records[:0], rows...)
 	for i := range s.texts {
 		m := &s.texts[i]
@@ -57,7 +57,7 @@ func (s *openStream) encodeWith(ctx context.Context, b *scratch, rows []byte,
 		}
 	}
 	if s.symbols == nil {
-		return ctx, nil
+		return nil, nil
 	}
 	c := s.currentCodes()
 	if provisional != nil {
@@ -75,7 +75,7 @@ func (s *openStream) encodeWith(ctx context.Context, b *scratch, rows []byte,
 			return nil, fmt.Errorf("%w: the rows were changed during the call", ErrArgument)
 		}
 	}
-	return c.guard.Attach(ctx), nil
+	return c.guard, nil
 }
 
 // These are variables so that they stay in registers. The compiler would load a constant again for each word.

@@ -120,8 +120,18 @@ func withOptions(message string) string {
 	return wording.Rename(message, func(p wording.Part) string { return p.Spell(p.Param, "=") })
 }
 
+// emptyPoll is described once, because a host may get it millions of times a second.
+var emptyPoll = describe(errNothing)
+
 // Describe returns what C learns of an error.
 func Describe(err error) Failure {
+	if err == errNothing {
+		return emptyPoll
+	}
+	return describe(err)
+}
+
+func describe(err error) Failure {
 	f := Failure{Code: codeOf(err), Fate: fateOf(err), Message: withOptions(err.Error())}
 	if e, ok := errors.AsType[shortError](err); ok {
 		f.A = uint64(e)

@@ -3,14 +3,13 @@ package abi
 import (
 	"context"
 	"fmt"
+	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"example.com/ledger/store"
 )
-
-// ticketsKept is twice the batches that a producer can have on their way.
-const ticketsKept = 4096
 
 type openProducer struct {
 	node
@@ -20,9 +19,34 @@ type openProducer struct {
 	sending sync.Mutex // gives tickets the order of the batches
 	scratch scratch
 
-	mu      sync.Mutex // apart from sending, which may wait for a server
-	last    int64      // the newest ticket
-	pending [ticketsKept]*store.Pending
+	mu        sync.Mutex       // apart from sending, which may wait for a server
+	last      int64            // the newest ticket
+	forgotten int64            // the newest that has left pending
+	pending   []*store.Pending // a ring of twice the batches that can be on their way
+
+	deadline atomic.Pointer[sharedDeadline]
+}
+
+// A sharedDeadline is the context of the sends that begin within a short time. A timer for each would cost more than
+// the send.
+type sharedDeadline struct {
+	ctx  context.Context
+	made time.Time
+}
+
+func (p *openProducer) sendContext() context.Context {
+	if p.timeout == 0 {
+		return p.ctx
+	}
+	d, shared := p.deadline.Load(), min(p.timeout/100, 50*time.Millisecond)
+	if d == nil || time.Since(d.made) > shared {
+		now := time.Now()
+		ctx, cancel := context.WithDeadline(p.ctx, now.Add(p.timeout).Add(shared))
+		context.AfterFunc(ctx, cancel) // no earlier, because a send may still be waiting
+		d = &sharedDeadline{ctx, now}
+		p.deadline.Store(d)
+	}
+	return d.ctx
 }
 
 func (*openProducer) kind() string   { return "producer" }
@@ -52,7 +76,8 @@ func Producer(h Handle, name string, list []string) (_ Handle, newest uint64, _ 
 		return 0, 0, err
 	}
 	s.noteWriting()
-	h, err = register(&openProducer{node: s.newNode(), stream: s, producer: opened, scratch: scratch{queued: true}})
+	h, err = register(&openProducer{node: s.newNode(), stream: s, producer: opened, scratch: scratch{queued: true},
+		pending: make([]*store.Pending, 1)})
 	return h, opened.Newest(), err
 }
 
@@ -65,9 +90,7 @@ func Send(h Handle, rows Rows) (ticket int64, _ error) {
 	if err := p.stream.checkWidth(rows); err != nil {
 		return 0, err
 	}
-	ctx, cancel := p.call()
-	defer cancel()
-	if ticket, err = p.send(ctx, rows.Bytes); err != nil {
+	if ticket, err = p.send(p.sendContext(), rows.Bytes); err != nil {
 		return 0, fated{err, notStored} // any doubt is about an earlier batch
 	}
 	return ticket, nil
@@ -76,29 +99,33 @@ func Send(h Handle, rows Rows) (ticket int64, _ error) {
 func (p *openProducer) send(ctx context.Context, rows []byte) (ticket int64, _ error) {
 	p.sending.Lock()
 	defer p.sending.Unlock()
-	guarded, err := p.stream.encode(ctx, &p.scratch, rows)
+	guard, err := p.stream.encode(ctx, &p.scratch, rows)
 	if err != nil {
 		return 0, err
 	}
-	pending, err := p.producer.Send(guarded, p.scratch.records)
+	pending, window, err := stores.Send(ctx, p.producer, p.scratch.records, guard)
 	if err != nil {
 		return 0, err
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.last++
-	p.pending[p.last%ticketsKept] = pending
+	if len(p.pending) < 2*window {
+		p.pending = slices.Repeat(p.pending, 2*window/len(p.pending)) // which puts each ticket into its new slot
+	}
+	p.pending[p.last%int64(len(p.pending))] = pending
+	p.forgotten = max(p.forgotten, p.last-int64(len(p.pending)))
 	return p.last, nil
 }
 
 func (p *openProducer) batch(ticket int64) (*store.Pending, error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if ticket < 1 || ticket > p.last || ticket <= p.last-ticketsKept {
+	if ticket <= p.forgotten || ticket > p.last {
 		return nil, fmt.Errorf("%w: %d is not one of the last %d tickets, which end with %d; ledger_flush covers all",
-			ErrArgument, ticket, ticketsKept, p.last)
+			ErrArgument, ticket, p.last-p.forgotten, p.last)
 	}
-	return p.pending[ticket%ticketsKept], nil
+	return p.pending[ticket%int64(len(p.pending))], nil
 }
 
 // Wait implements ledger_wait. ranges is zeroed.

@@ -37,6 +37,30 @@ func Symbol(h Handle, field, text string) (uint64, error) {
 	return f.parse(text)
 }
 
+// Declare implements ledger_declare. It encodes rows that have only the strings.
+func Declare(h Handle, field string, texts []string) error {
+	f, err := lookupSymbolField(h, field)
+	if err != nil {
+		return err
+	}
+	s, err := lookup[*openStream](h)
+	if err != nil {
+		return err
+	}
+	rows := make([]byte, len(texts)*s.width)
+	for i, text := range texts {
+		symbol, err := f.parse(text)
+		if err != nil {
+			return err
+		}
+		put(rows[i*s.width+f.Offset:], f.size, symbol)
+	}
+	ctx, cancel := s.call()
+	defer cancel()
+	_, err = s.encode(ctx, new(scratch), rows)
+	return err
+}
+
 // Text implements ledger_text.
 func Text(h Handle, field string, symbol uint64) (string, error) {
 	f, err := lookupSymbolField(h, field)

@@ -46,6 +46,7 @@ extern "C" {
     pub fn ledger_note(h: i64, text: *mut u8, size: usize, e: E) -> i64;
     pub fn ledger_ensure(h: i64, name: Text, layout: *const Layout, options: Texts, e: E) -> i64;
     pub fn ledger_symbol(h: i64, field: Text, text: Text, e: E) -> i64;
+    pub fn ledger_declare(h: i64, field: Text, texts: Texts, e: E) -> i64;
     pub fn ledger_text(h: i64, field: Text, symbol: u64, text: *mut u8, size: usize, e: E) -> i64;
     pub fn ledger_set(h: i64, row: *mut c_void, width: usize, field: Text, text: Text, e: E) -> i64;
     pub fn ledger_get(h: i64, row: *const c_void, width: usize, field: Text, text: *mut u8, size: usize, e: E) -> i64;

@@ -99,6 +99,12 @@ impl<T: Row> Stream<T> {
             .map_err(|_| Error::new(Code::VALUE, format!("the type is too small for a symbol of {field}")))
     }
 
+    /// Stores the strings of a field now, so that no append waits for one.
+    pub fn declare(&self, field: &str, texts: &[&str]) -> Result<()> {
+        let (field, texts) = (ffi::text(field)?, List::new(texts)?);
+        call(|e| unsafe { ffi::ledger_declare(self.0.raw, field.as_ptr(), texts.as_ptr(), e) }).map(drop)
+    }
+
     /// Returns the string of a symbol.
     pub fn text(&self, field: &str, symbol: impl TryInto<u64>) -> Result<String> {
         let field = ffi::text(field)?;

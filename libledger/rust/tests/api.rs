@@ -50,6 +50,8 @@ fn values() -> Result<()> {
 #[test]
 fn producers_and_readers() -> Result<()> {
     let stream = open("readers")?.ensure::<Order>("orders", &[])?; // the store outlives its value
+    stream.declare("sym", &["BOLT", "ACME"])?;
+    assert_eq!(stream.declare("qty", &["BOLT"]).unwrap_err().code, Code::ARGUMENT);
     let rows = orders(&stream, 3)?;
     let producer = stream.producer("gateway", &["unique=id"])?;
     assert_eq!(producer.wait(producer.send(&rows)?, None)?[0].end, 3);
