@@ -52,6 +52,15 @@ class ValuesTest(ServerTest):
         self.assertEqual([r["sym"] for r in s.read(raw=True)], [1], "a refused batch must not store its strings")
         self.assertRaisesRegex(TypeError, "raw=True", s.append, [{**good, "sym": 1}])
 
+    def test_declared_strings_get_the_first_codes(self) -> None:
+        s = self.create("sym:u16")
+        self.assertRaises(ValueError, s.declare, "ts", ["A"])
+        self.assertRaises(TypeError, s.declare, "sym", "ACME")
+        self.assertRaises(TypeError, s.declare, "sym", ["CRUX", 7])
+        s.declare("sym", ["BOLT", "", "ACME", "BOLT"])
+        s.append([(1, "ACME")])
+        self.assertEqual([r["sym"] for r in s.read(raw=True)], [2])
+
     def test_strings_need_learn(self) -> None:
         s = self.create("account:u32")
         self.assertRaisesRegex(ValueError, "learn", s.append, [(1, "alice")])

@@ -33,7 +33,7 @@ def placed(error: Exception, place: str) -> Exception:
 
 
 class Encoder:
-    """Caches the stream's dictionary, whose codes a Pipeline confirms. Only encode and forget are thread safe."""
+    """Caches the stream's dictionary, whose codes a Pipeline confirms. Encode, declare and forget are thread safe."""
 
     def __init__(self, nodes: Nodes, target: Target, learn: Iterable[str]) -> None:
         self._nodes, self._target, self._schema = nodes, target, target.schema
@@ -78,6 +78,24 @@ class Encoder:
                     if isinstance(row[at], str):
                         row[at] = codes[row[at]]
         return rows
+
+    def declare(self, name: str, texts: Iterable[str]) -> None:
+        field = self._schema.columns[self._schema.index(name)]
+        if isinstance(texts, str):
+            raise TypeError("expected a list of strings, got one string")
+        self._nodes.check()
+        with self._lock:
+            self.refresh()
+            if field.is_id or field.scale or not self._learns(name):
+                raise ValueError(f"{field} takes no new strings; an integer field does with learn=[{name!r}]")
+            new: dict[str, None] = {}
+            for text in texts:
+                if not isinstance(text, str):
+                    raise TypeError(f"expected a string, got {type(text).__name__}")
+                if isinstance(self.convert(text, field, raw=False), str):
+                    new[text] = None
+            if new:
+                self.add_strings(name, list(new))
 
     def forget(self) -> None:
         """Makes the next batch load the dictionary again."""

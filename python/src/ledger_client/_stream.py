@@ -55,6 +55,10 @@ class Stream:
             raise ValueError(f"{self.name} has {len(parts)} partitions, and none has index {index}")
         return Stream(self._nodes, parts[index], self._encoder.learn, self._version_named)
 
+    def declare(self, field: str, strings: Iterable[str]) -> None:
+        """Stores the strings of a field now. Otherwise the first append of each waits for the server's disk."""
+        self._encoder.declare(field, strings)
+
     def append(self, records: Iterable[Record], *, at: int | None = None, raw: bool = False) -> range:
         """Appends one batch atomically and exactly once, and returns its sequence numbers.
 

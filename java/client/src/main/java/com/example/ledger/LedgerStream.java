@@ -90,6 +90,24 @@ public final class LedgerStream<T> {
         return current;
     }
 
+    /**
+     * Stores the strings of a field now. Otherwise the first append of each string waits for the server's disk.
+     *
+     * @param field the name of a field with dictionary strings
+     * @param strings such as the day's symbols. If one is invalid, none is stored.
+     */
+    public void declare(String field, Collection<String> strings) {
+        Field declared = schema().field(field);
+        if (declared.form != Field.Form.STRING) {
+            throw new IllegalArgumentException(declared + " has no dictionary strings");
+        }
+        Batch batch = newBatch();
+        for (String text : strings) {
+            batch.add(0).putString(declared, text);
+        }
+        appender.symbols.resolve(batch);
+    }
+
     /** {@return an empty batch of this stream's schema} */
     public Batch newBatch() {
         return new Batch(target.schema);

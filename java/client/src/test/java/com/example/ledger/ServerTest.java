@@ -160,6 +160,16 @@ class ServerTest {
     }
 
     @Test
+    void declaredStringsGetTheFirstCodes() {
+        LedgerStream<Tick> s = stream("declared", 0);
+        assertThrows(IllegalArgumentException.class, () -> s.declare("n", List.of("S0")));
+        assertThrows(IllegalArgumentException.class, () -> s.declare("sym", List.of("S0", "S".repeat(5000))));
+        s.declare("sym", List.of("BOLT", "", "S0"));
+        s.append(ticks(0, 1));
+        assertEquals(ticks(0, 1), read(s, Scan.all().where("sym == 2")));
+    }
+
+    @Test
     void scans() {
         LedgerStream<Tick> s = stream("scans", 10);
         assertEquals(ticks(2, 5), read(s, Scan.all().from(2).to(5)));
