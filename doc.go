@@ -80,7 +80,7 @@
 //     its first Append. Writers in several processes need a server.
 //   - Each Append waits for the disk by default. For throughput, append batches or use a Producer.
 //   - An append that fails may have been stored, for example if its context ended, so do not simply repeat it.
-//     A Producer resends by itself, and after a restart its Newest says how many batches were stored.
+//     A Producer resends by itself, and after a restart its Last returns the last record that it stored.
 //   - Sealed files are mapped into memory. Use a local file system, and do not copy a directory that is being
 //     written: use local.Backup.
 //
