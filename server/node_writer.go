@@ -153,13 +153,7 @@ func (w nodeWriter) NewestBatch(ctx context.Context, id stream.ProducerID) (newe
 	return newest, err
 }
 
-func (w nodeWriter) Term() (uint64, error) {
-	leader := w.node.Leader()
-	if !leader.Here {
-		return 0, &wire.LeaderError{Service: leader.Service}
-	}
-	return leader.Term, nil
-}
+func (w nodeWriter) Term() (uint64, error) { return w.leaderTerm() }
 
 // Settle asks for a batch number, which waits for all that is in the log of any node.
 func (w nodeWriter) Settle(ctx context.Context) error {
