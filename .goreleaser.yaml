@@ -51,7 +51,13 @@ archives:
       - docs/**/*
       # Files that the pages link to. TestArchiveLinks checks that none is missing.
       - bench/README.md
+      - doc.go
+      - examples/README.md
+      - java/README.md
+      - libledger/README.md
+      - python/README.md
       - bench/peers/servers.go
+      - bench/peers/worker/by_hand.go
       - bench/peers/java/src/main/java/peers/*.java
       - bench/queries/*.py
       - cmd/ledgerctl/internal/querydriver/main.go
