@@ -8,7 +8,7 @@ from urllib.error import HTTPError
 from urllib.parse import urlencode
 
 from harness import ServerTest
-from ledger_client import LedgerWarning, ServerError, Stream
+from ledger_client import LedgerWarning, ServerError, Stream, UnavailableError
 from ledger_client._notes import Note
 
 NOW = 1_791_815_400  # 2026-10-12T14:30:00Z
@@ -44,6 +44,13 @@ class OptionsTest(ServerTest):
             got = [r["n"] for r in far.read(limit=70_000, reverse=reverse, raw=True)]
             self.assertTrue(got == sorted(range(80_000), reverse=reverse)[:70_000], len(got))
             self.assertGreater(proxy.connections, before)
+
+    def test_read_gives_up_if_no_frame_gets_through(self) -> None:
+        s, proxy = self.create("n:u64"), self.proxy(self.addresses())
+        s.append([(NOW, n) for n in range(1000)], raw=True)
+        proxy.cut_after = 10_000
+        far = self.connect(proxy.address, timeout=1).stream(s.name)
+        self.assertRaises(UnavailableError, lambda: list(far.read(raw=True)))
 
     def test_http_names_no_flag(self) -> None:
         name, saved = self.create("account:u32 side:u8 px:i64 qty:i64").name, self.home / "saved.json"

@@ -95,7 +95,8 @@ class Scan:
         with contextlib.closing(source(c, 0 if self.linearizable else nodes.max_staleness, retry)) as steps:
             for step in steps:
                 if isinstance(step, Pause):
-                    if not first and not probes:
+                    awaits_records = any(span.next < span.end < ANY for span in self.cursor)
+                    if not first and not probes and not awaits_records:  # silence is all that a quiet stream has
                         retry.progress()
                     elif probes and time.monotonic() - quiet_since >= _PROBE_SECONDS:
                         self._probe(c, max(nodes.max_staleness or 0, _PROBE_SECONDS))
