@@ -47,8 +47,9 @@ class OptionsTest(ServerTest):
 
     def test_read_gives_up_if_no_frame_gets_through(self) -> None:
         s, proxy = self.create("n:u64"), self.proxy(self.addresses())
-        s.append([(NOW, n) for n in range(1000)], raw=True)
-        proxy.cut_after = 10_000
+        for _ in range(30):
+            s.append([(NOW, n) for n in range(1000)], raw=True)
+        proxy.cut_after = 400_000  # the frame arrives in several parts, and the client waits between them
         far = self.connect(proxy.address, timeout=1).stream(s.name)
         self.assertRaises(UnavailableError, lambda: list(far.read(raw=True)))
 
