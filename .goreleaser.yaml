@@ -44,7 +44,7 @@ archives:
     files:
       - LICENSE
       - README.md
-      - CHANGELOG.md
+      - CHANGELOG*.md
       - CONTRIBUTING.md
       - SECURITY.md
       - docs/*.*

@@ -210,7 +210,7 @@ help: ## list the targets
 	@awk -F ':.*## ' '/^##@ / { print gap substr($$0, 5) ":"; gap = "\n" } \
 		/^[a-z0-9-]+:.*## / { printf "  %-18s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
 
-docs: ## regenerate docs/cli.md from the help of ledgerctl
+docs: ## regenerate docs/reference/cli.md from the help of ledgerctl
 	$(TEST) ./cmd/ledgerctl/internal/cli -run '^TestReference$$' -update-reference
 
 tidy: ## the rules for the tree: layers, lengths, links and doc comments

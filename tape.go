@@ -12,7 +12,7 @@ type Entry struct {
 	Stream int        // index of its snapshot in the call to Tape
 	Seq    stream.Seq // with Stream, the record's identity
 	Time   int64      // in its stream's unit
-	Record []byte     // in the form of docs/format.md; valid until the loop's next turn
+	Record []byte     // in the form of docs/spec/format.md; valid until the loop's next turn
 }
 
 // Tape yields the records of several snapshots as one, by time: of partitions

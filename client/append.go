@@ -44,7 +44,7 @@ type appends struct {
 	group         wire.AppendGroup
 }
 
-// Append appends a batch of records in the form of docs/format.md, all or nothing, and
+// Append appends a batch of records in the form of docs/spec/format.md, all or nothing, and
 // returns their numbers, [first, end). What is on disk then is the stream's Durability.
 // If the connection breaks meanwhile the batch is sent again, and appended once.
 //

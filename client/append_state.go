@@ -8,7 +8,7 @@ import (
 	"example.com/ledger/wire"
 )
 
-// A producerState has the rules of docs/wire.md, "A producer's states". It does no I/O, and has no lock or clock. The
+// A producerState has the rules of docs/spec/wire.md, "A producer's states". It has no I/O, lock or clock. The
 // batches without an outcome are divided thus:
 //
 //	answered, to be sent again | with the server | waiting

@@ -17,7 +17,7 @@ import (
 // they were appended can't be seen.
 type Batch struct {
 	First stream.Seq // of the first record; the others follow
-	Rows  []byte     // in the form of docs/format.md; the caller's own
+	Rows  []byte     // in the form of docs/spec/format.md; the caller's own
 
 	Published stream.Seq // readers saw the records below when it was sent
 	Durable   stream.Seq // the records below were on disk

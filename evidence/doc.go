@@ -7,7 +7,7 @@
 // one, anyone who controls the disk and the signer can rewrite history.
 //
 // Enable starts the evidence of a stream, and Serve signs checkpoints in the background of its writer.
-// docs/evidence.md is the guide, and docs/format-evidence.md has the formats.
+// docs/evidence.md is the guide, and docs/spec/format-evidence.md has the formats.
 package evidence
 
 import (

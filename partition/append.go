@@ -20,7 +20,7 @@ type spreading struct {
 	memory [][]byte // that recs are in
 }
 
-// Append appends a batch of records in the form of docs/format.md, each to the partition
+// Append appends a batch of records in the form of docs/spec/format.md, each to the partition
 // of its key, and returns the numbers that they got, a range for each partition, by
 // partition. Within a partition they stay in order; their numbers are stamped into recs,
 // too. What is on disk on return is the durability of the partitions.

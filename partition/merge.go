@@ -20,7 +20,7 @@ const DelayDefault = 50 * time.Millisecond
 type Entry struct {
 	ID
 	Time   int64  // in the schema's unit
-	Record []byte // in the form of docs/format.md; valid until the loop's next turn
+	Record []byte // in the form of docs/spec/format.md; valid until the loop's next turn
 	// Late reports that a record with a later time came before it.
 	Late bool
 	// Next is the position after it in its partition.

@@ -6,7 +6,7 @@
 // tails and queries merge the partitions by time. Each partition is a stream in its own
 // folder, with all that package stream has for it: see Stream.Partition.
 //
-// docs/partitions.md explains it, docs/format.md has the bytes of partitions.json.
+// docs/partitions.md explains it, docs/spec/format.md has the bytes of partitions.json.
 //
 // Programs should append and read through package store, with Config.Partitions and Config.Key. It routes records
 // in the same way at every location. Use this package to back up or migrate a set, or to reach its engines.
@@ -63,7 +63,7 @@ func ParseID(text string) (ID, error) {
 	return ID{int(partition), stream.Seq(seq)}, nil
 }
 
-// A KeyFunc returns the key of a record in the form of docs/format.md. It must return the
+// A KeyFunc returns the key of a record in the form of docs/spec/format.md. It must return the
 // same for a record for ever, and may be called from any number of goroutines.
 type KeyFunc func(record []byte) uint64
 

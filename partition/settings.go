@@ -136,7 +136,7 @@ func idKeyError(f schema.Field) error {
 		ErrKey, f.Name, f.Kind)
 }
 
-// Of returns the partition of n that a key belongs to: docs/format.md describes it, for
+// Of returns the partition of n that a key belongs to: docs/spec/format.md describes it, for
 // programs in other languages. Where n grows, a key keeps its partition or moves to a new
 // one; none moves among the old ones.
 func Of(key uint64, n int) int {

@@ -70,7 +70,7 @@ func FuzzSettings(f *testing.F) {
 	})
 }
 
-// TestOf pins where keys go: docs/format.md has this table. Where partitions are added a
+// TestOf pins where keys go: docs/spec/format.md has this table. Where partitions are added a
 // key stays or goes to a new one, and the keys of each are about as many.
 func TestOf(t *testing.T) {
 	for _, c := range []struct {

@@ -10,7 +10,7 @@ import (
 	"example.com/ledger/stream"
 )
 
-// A snapshot file, version 1. Little-endian. docs/format.md is normative.
+// A snapshot file, version 1. Little-endian. docs/spec/format.md is normative.
 //
 //	offset size field
 //	     0    8 magic

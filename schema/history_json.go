@@ -14,7 +14,7 @@ type versionJSON struct {
 	Retired  []string          `json:"retired,omitempty"`
 }
 
-// MarshalJSON returns the versions as an array, in the form that docs/format.md gives for stream.json.
+// MarshalJSON returns the versions as an array, in the form that docs/spec/format.md gives for stream.json.
 func (h *History) MarshalJSON() ([]byte, error) {
 	list := make([]versionJSON, h.Len())
 	for i, v := range h.versions {

@@ -16,7 +16,7 @@ import (
 // AppendCanonical appends the bytes that tell schemas apart: the unit (u8), the
 // number of fields (u8), then for each field its name, padded with zeros to 12
 // bytes, its kind (u8) and its scale (u8). Long names and the words of IDs are
-// in the form that a segment's footer has: see docs/format.md.
+// in the form that a segment's footer has: see docs/spec/format.md.
 func (s *Schema) AppendCanonical(b []byte) []byte {
 	b = append(b, byte(s.unit), byte(len(s.fields)))
 	for _, f := range s.fields {

@@ -15,7 +15,7 @@ import (
 	"example.com/ledger/segment"
 )
 
-// fillSchema is the compact fill of docs/format.md: 40 bytes, 28 in columns.
+// fillSchema is the compact fill of docs/spec/format.md: 40 bytes, 28 in columns.
 func fillSchema(t testing.TB) *schema.Schema {
 	t.Helper()
 	return mustSchema(t,

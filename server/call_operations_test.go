@@ -47,7 +47,7 @@ func callWithoutArguments(t *testing.T, s *site, op, name string) error {
 }
 
 func TestEveryOperationIsServed(t *testing.T) {
-	page, err := os.ReadFile("../docs/wire.md")
+	page, err := os.ReadFile("../docs/spec/wire.md")
 	check(t, err)
 	for _, op := range operationNames(t) {
 		t.Run(op, func(t *testing.T) {
@@ -56,7 +56,7 @@ func TestEveryOperationIsServed(t *testing.T) {
 				t.Errorf("it has no server side: %v", err)
 			}
 			if !strings.Contains(string(page), "\n| `"+op+"` |") {
-				t.Error("docs/wire.md does not list it")
+				t.Error("docs/spec/wire.md does not list it")
 			}
 		})
 	}

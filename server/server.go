@@ -60,7 +60,7 @@ func (l Limits) withDefaults() Limits {
 	return l
 }
 
-// A Server speaks the protocol of docs/wire.md for the streams of a Registry. Its
+// A Server speaks the protocol of docs/spec/wire.md for the streams of a Registry. Its
 // methods may be called from any number of goroutines.
 type Server struct {
 	registry *Registry

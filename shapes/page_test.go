@@ -35,9 +35,9 @@ func checkTable(t *testing.T, page, heading string, want []string) {
 	}
 }
 
-// TestShapesPage: docs/shapes.md has every field, code and flag of this package.
+// TestShapesPage: docs/reference/shapes.md has every field, code and flag of this package.
 func TestShapesPage(t *testing.T) {
-	page := readText(t, "../docs/shapes.md")
+	page := readText(t, "../docs/reference/shapes.md")
 	for _, name := range shapes.Names() {
 		s, _ := shapes.ByName(name)
 		checkTable(t, page, name, strings.Fields(s.String())[1:])

@@ -32,7 +32,7 @@ var goKinds = map[schema.Kind]reflect.Kind{
 	schema.U64: reflect.Uint64, schema.Char40: reflect.Array,
 }
 
-// TestOffsets pins the bytes of every shape. The first two are docs/format.md's.
+// TestOffsets pins the bytes of every shape. The first two are docs/spec/format.md's.
 // If it fails, streams in the field no longer fit the structs: add a shape
 // instead of changing one.
 func TestOffsets(t *testing.T) {

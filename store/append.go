@@ -22,7 +22,7 @@ type Appended struct {
 // ErrPartial means that an append failed in some partitions and succeeded in others.
 var ErrPartial = errors.New("some partitions accepted their records of the batch")
 
-// Append adds records in the row format of docs/format.md, each to the partition of its key. It
+// Append adds records in the row format of docs/spec/format.md, each to the partition of its key. It
 // returns when they are as durable as the stream promises. It may overwrite seq and ts in rows.
 //
 // Each partition accepts all or none of its records. If only some partitions do, the error wraps

@@ -13,7 +13,7 @@ import (
 // anySeq is AppendAt's want where the caller doesn't care.
 const anySeq = math.MaxUint64
 
-// Append appends a batch of complete records in the form of docs/format.md and
+// Append appends a batch of complete records in the form of docs/spec/format.md and
 // returns their numbers, [first, end). The batch is all or nothing. Its seq
 // bytes are stamped, its padding is zeroed, in recs itself; recs may be used
 // again when Append returns. What is on disk then is the stream's Durability.

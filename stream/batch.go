@@ -42,10 +42,10 @@ func (b Batch) Lag() uint64 { return uint64(b.end - b.End()) }
 // caller's own loop over them faults, which nothing can prevent.
 func (b Batch) Segment() segment.Segment { return b.g }
 
-// Record appends record i of the batch in the form of docs/format.md to dst.
+// Record appends record i of the batch in the form of docs/spec/format.md to dst.
 func (b Batch) Record(dst []byte, i int) ([]byte, error) { return b.g.Record(dst, i) }
 
-// Rows appends all records of the batch in the form of docs/format.md to dst.
+// Rows appends all records of the batch in the form of docs/spec/format.md to dst.
 func (b Batch) Rows(dst []byte) ([]byte, error) { return b.g.Rows(dst, 0, b.g.Len()) }
 
 // Range yields the records of [from, to) in order, a batch for each segment.

@@ -6,7 +6,7 @@ import (
 	"example.com/ledger/segment"
 )
 
-// Get appends record seq in the form of docs/format.md to dst, of which only
+// Get appends record seq in the form of docs/spec/format.md to dst, of which only
 // what is beyond its length is written. Errors: ErrNotFound above the end,
 // ErrDropped, ErrCorrupt.
 func (snap *Snapshot) Get(dst []byte, seq Seq) ([]byte, error) {

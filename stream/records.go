@@ -55,7 +55,7 @@ func Records[T any](dst []T, b Batch) ([]T, error) {
 	return all, nil
 }
 
-// RecordOf returns a record in the form of docs/format.md, as a tail of partitions yields
+// RecordOf returns a record in the form of docs/spec/format.md, as a tail of partitions yields
 // it, as a value of the Go struct T: see Records. Errors: ErrSchemaMismatch, ErrBatchSize,
 // and in race builds ErrStale for a record that was kept past its loop iteration.
 func RecordOf[T any](s *schema.Schema, record []byte) (T, error) {

@@ -33,7 +33,7 @@ type Range struct{ From, To Seq }
 // Report returns what Open found and did.
 func (s *Stream) Report() OpenReport { return s.report }
 
-// recover carries a plan out: steps 6 and 7 of docs/format.md. Nobody else uses
+// recover carries a plan out: steps 6 and 7 of docs/spec/format.md. Nobody else uses
 // the stream yet. A crash at any point leads here again.
 func (s *Stream) recover(v *dirState) error {
 	p := v.plan

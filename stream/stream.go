@@ -14,7 +14,7 @@
 // Alter changes its settings.
 //
 // What is on disk when Append returns is the stream's Durability: Commit,
-// Sealed or Os. docs/format.md has every byte, docs/guarantees.md what is promised.
+// Sealed or Os. docs/spec/format.md has every byte, docs/reference/guarantees.md what is promised.
 //
 // Most programs should use package store, which adds structs with strings and times, producers and queries, and
 // moves to a server unchanged. Use this package directly for the lowest latency of single records, or to read

@@ -8,7 +8,7 @@
 //
 // Open gives the Tier of a stream's directory. Upload brings what is sealed and durable;
 // Confirm lets retention drop what is up there for certain; Restore makes a stream of the
-// bucket alone. docs/tier.md is the user's page, docs/format.md has the objects.
+// bucket alone. docs/tier.md is the user's page, docs/spec/format.md has the objects.
 package tier
 
 import (

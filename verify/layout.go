@@ -54,7 +54,7 @@ const (
 type Range struct {
 	Offset  int64  `json:"offset"`  // of its first byte in the file
 	Length  int64  `json:"length"`  // bytes; 0 where bytes are missing
-	Meaning string `json:"meaning"` // as named in docs/format.md
+	Meaning string `json:"meaning"` // as named in docs/spec/format.md
 	Value   string `json:"value"`   // what the bytes say, where that is short; or ""
 	Class   Class  `json:"class"`
 	Check   Check  `json:"check"`

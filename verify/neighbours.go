@@ -12,7 +12,7 @@ import (
 )
 
 // superseded reports whether nothing reads a journal that reaches from its header's first
-// record to end (docs/format.md, "Recovery"): a newer one starts at or below it, or
+// record to end (docs/spec/format.md, "Recovery"): a newer one starts at or below it, or
 // all that it has is covered.
 func superseded(h journal.Header, end uint64, others []journal.Header, covered journal.Ranges) bool {
 	for _, o := range others {

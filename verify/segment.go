@@ -14,7 +14,7 @@ import (
 )
 
 // The fields of a segment's header and of a column file's footer, as
-// docs/format.md has them. They are said here a second time on purpose: what
+// docs/spec/format.md has them. They are said here a second time on purpose: what
 // checks files shares as little as it can with what writes them.
 type fieldAt struct {
 	off, len int64

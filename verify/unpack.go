@@ -8,7 +8,7 @@ import (
 	"example.com/ledger/schema"
 )
 
-// A packed column, as docs/format.md has it: read here value by value, and not by what
+// A packed column, as docs/spec/format.md has it: read here value by value, and not by what
 // packs them.
 const (
 	blockValues = 1024

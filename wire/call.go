@@ -6,7 +6,7 @@ package wire
 //	offset size field
 //	     0    4 crc      as for AppendRecords
 //	     4    4 length   of the request
-//	     8      request  a JSON object: see docs/wire.md
+//	     8      request  a JSON object: see docs/spec/wire.md
 //	            records  for the operation "append"
 type Call struct {
 	JSON []byte

@@ -1,5 +1,5 @@
 // Package wire has the frames that a ledger's clients and servers exchange over
-// TCP, as docs/wire.md defines them: byte for byte, for any language.
+// TCP, as docs/spec/wire.md defines them: byte for byte, for any language.
 //
 // It works on bytes and opens nothing: package server and package client do the
 // reading and writing. Decoding never allocates more than the frame it was given.
@@ -93,7 +93,7 @@ var typeNames = [...]string{
 	TypeUnique: "Unique", TypeAppendGroup: "AppendGroup", TypeAppendedGroup: "AppendedGroup",
 }
 
-// String returns the type's name in docs/wire.md.
+// String returns the type's name in docs/spec/wire.md.
 func (t Type) String() string {
 	if int(t) < len(typeNames) && typeNames[t] != "" {
 		return typeNames[t]
@@ -101,7 +101,7 @@ func (t Type) String() string {
 	return fmt.Sprintf("type %d", uint8(t))
 }
 
-// ErrProtocol: a peer sent bytes that docs/wire.md doesn't allow. The connection
+// ErrProtocol: a peer sent bytes that docs/spec/wire.md doesn't allow. The connection
 // ends.
 var ErrProtocol = errors.New("ledger: protocol violated")
 

@@ -299,10 +299,10 @@ const AppendFields = 40
 //	     8    8 number    of the producer's batch; 0: not numbered
 //	    16    8 want      the number that the first record must get; 2⁶⁴−1: any
 //	    24    4 count     of records, at least 1
-//	    28    4 chain     see docs/wire.md
+//	    28    4 chain     see docs/spec/wire.md
 //	    32    4 timeout   in milliseconds; 0: the server's
 //	    36    4 zero
-//	    40      records   in the form of docs/format.md
+//	    40      records   in the form of docs/spec/format.md
 type AppendRecords struct {
 	Handle        uint32
 	Number        uint64

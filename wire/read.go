@@ -134,7 +134,7 @@ const RecordsFields = 40
 //	    16    8 published
 //	    24    8 durable
 //	    32    8 lineage
-//	    40      records    in the form of docs/format.md
+//	    40      records    in the form of docs/spec/format.md
 type Records struct {
 	Count     uint32
 	First     uint64

@@ -22,7 +22,7 @@ import (
 // page is tested without being listed.
 var ownTests = map[string]string{
 	"docs/c.md":                 "TestCMakeProject and TestCargoProject in libledger",
-	"docs/cli.md":               "TestReference in internal/cli",
+	"docs/reference/cli.md":     "TestReference in internal/cli",
 	"docs/cluster.md":           "TestClusterGuide",
 	"docs/drop-copy.md":         "TestGuide in importer/dropcopy",
 	"docs/install.md":           ".ci/dist-test",
@@ -91,7 +91,7 @@ func manualPages(t *testing.T) []string {
 		}
 		pages = append(pages, found...)
 	}
-	return slices.DeleteFunc(pages, regexp.MustCompile(`^docs/(format|wire)`).MatchString)
+	return pages
 }
 
 // TestGuides follows each page from top to bottom in an empty directory, as a new user would.
@@ -172,7 +172,8 @@ func checkNoHiddenCommands(t *testing.T, page string) {
 func TestGuidesHaveNoHistory(t *testing.T) {
 	const releases = "4a7f566|a7945b9|d54550d|4aa0460|c68f28e3|745f641c"
 	history := regexp.MustCompile(`(?i)` + releases + `|(older|earlier)\s+(release|client|server)`)
-	allowed := []string{"docs/upgrading.md", "docs/upgrading-older.md", "docs/guarantees.md", "docs/cli.md"}
+	allowed := []string{"docs/upgrading.md", "docs/upgrading-older.md", "docs/reference/guarantees.md",
+		"docs/reference/cli.md"}
 	for _, name := range manualPages(t) {
 		found := history.FindString(readPage(t, name))
 		if found != "" && !slices.Contains(allowed, name) {

@@ -1,4 +1,4 @@
-"""Checks a Ledger proof. Written from docs/format-evidence.md, with the standard library only.
+"""Checks a Ledger proof. Written from docs/spec/format-evidence.md, with the standard library only.
 
 Usage: check.py PROOF PUBKEY_FILE
 

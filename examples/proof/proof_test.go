@@ -1,5 +1,5 @@
 // Package proof has no Go code but this test: check.py is a proof checker in another language, written from
-// docs/format-evidence.md alone. It must accept, refuse and show what package evidence does.
+// docs/spec/format-evidence.md alone. It must accept, refuse and show what package evidence does.
 package proof
 
 import (

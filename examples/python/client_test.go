@@ -1,5 +1,5 @@
 // Package python has no Go code but this test: ledger.py is a client in another language,
-// written from docs/wire.md alone. It must do what the Go client does.
+// written from docs/spec/wire.md alone. It must do what the Go client does.
 package python
 
 import (

@@ -40,7 +40,7 @@ except ModuleNotFoundError as e:
 # Values of Refused.code.
 SHUTDOWN, ABORTED, REWOUND, CHANGED, DROPPED, WINDOW, CLOSED = 7, 8, 14, 15, 32, 46, 49
 
-# Deprecated: constants of the protocol (docs/wire.md), kept for programs that import them.
+# Deprecated: constants of the protocol (docs/spec/wire.md), kept for programs that import them.
 HELLO, WELCOME, OPEN, OPENED, APPEND, APPENDED = 1, 2, 3, 4, 5, 6
 READ, TAIL, RECORDS, END, CANCEL, GRANT, PING, PONG, GOAWAY, ERROR = range(8, 18)
 HEADER = struct.Struct("<IBBHQ")

@@ -3,7 +3,7 @@
 
     read.py DIR > records.csv
 
-A second reader of the format, written from docs/format.md alone, with nothing but
+A second reader of the format, written from docs/spec/format.md alone, with nothing but
 Python's standard library. It takes no lock and changes nothing. It stops with an
 error where records are gone and drops.json doesn't say so. It is no verify: it
 doesn't look for acknowledged frames behind damage in the newest journal, and it
@@ -236,7 +236,7 @@ class Stream:
         return [(first, end, base if reason == "compacted" else reason) for first, end, reason in ranges]
 
     def base(self, named: dict) -> Callable[[], Iterator[tuple[int, ...]]]:
-        """How to read the base file of a compacted stream: see docs/format-compaction.md."""
+        """How to read the base file of a compacted stream: see docs/spec/format-compaction.md."""
         path = os.path.join(self.dir, f"{int(named['horizon']):020d}-{named['checksum']:08x}.base")
         data = read(path)
         check(len(data) >= 96 and data[:8] == b"LEDGBAS1", path, "no header")

@@ -1,5 +1,5 @@
 // Package reader has no Go code but this test: read.py is a reader of streams in
-// another language, written from docs/format.md alone. What it prints must be
+// another language, written from docs/spec/format.md alone. What it prints must be
 // what the engine reads.
 package reader
 

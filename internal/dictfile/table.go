@@ -1,5 +1,5 @@
 // Package dictfile holds a dictionary's content and its indexed file format, version 2, in which finding
-// or adding a string does not depend on the number of strings. docs/format.md describes the format.
+// or adding a string does not depend on the number of strings. docs/spec/format.md describes the format.
 package dictfile
 
 import (

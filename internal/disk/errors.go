@@ -41,7 +41,7 @@ func (s *sentinel) Unwrap() error { return s.of }
 type CorruptError struct {
 	Path   string // of the file; "" where a file is missing
 	Offset int64  // in the file, bytes; -1 where no place can be named
-	Field  string // as named in docs/format.md; "" where none
+	Field  string // as named in docs/spec/format.md; "" where none
 	From   uint64 // sequence numbers affected: [From, To); equal where unknown
 	To     uint64
 	Detail string

@@ -17,7 +17,7 @@ const (
 	typeCSV    = "text/csv"
 	typeArrow  = "application/vnd.apache.arrow.stream"
 	typeEvents = "text/event-stream"
-	typeRows   = "application/vnd.ledger.records" // as docs/format.md has them
+	typeRows   = "application/vnd.ledger.records" // as docs/spec/format.md has them
 )
 
 // formatNames are what the parameter format takes, for clients that can't set

@@ -18,7 +18,7 @@ import (
 	"example.com/ledger/importer/internal/columnar"
 )
 
-// The limits of docs/limits.md.
+// The limits of docs/reference/limits.md.
 const (
 	fileMax     = 1 << 30
 	partMax     = 2 << 30  // a sheet or the shared strings, unpacked

@@ -1,5 +1,5 @@
 // Package basefile reads and writes the base file of a compacted stream: the newest record of each key
-// below a horizon, in sequence order. docs/format-compaction.md specifies the bytes.
+// below a horizon, in sequence order. docs/spec/format-compaction.md specifies the bytes.
 package basefile
 
 import (

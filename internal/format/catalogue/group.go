@@ -1,5 +1,5 @@
 // Package catalogue reads and writes the files that describe a stream's old segments, so that a process need not
-// open each segment or ask the bucket. docs/format.md has their bytes.
+// open each segment or ask the bucket. docs/spec/format.md has their bytes.
 //
 // A Group has the headers and column bounds of up to GroupMax segments. A stream's writer keeps groups of the local
 // segments in Folder. Package tier keeps groups of the bucket's segments, and an Archive that lists them.

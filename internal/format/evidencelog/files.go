@@ -1,6 +1,6 @@
 // Package evidencelog stores a stream's tamper evidence as an append-only sequence of frames. It does not
 // interpret them, so core packages can copy and check the files without linking package evidence.
-// docs/format-evidence.md describes the bytes.
+// docs/spec/format-evidence.md describes the bytes.
 package evidencelog
 
 import (

@@ -1,4 +1,4 @@
-// Package index finds the segments that may hold an ID. docs/format.md has its bytes, and ADR 0066 the reasons.
+// Package index finds the segments that may hold an ID. docs/spec/format.md has its bytes, and ADR 0066 the reasons.
 //
 // The index of a stream is a folder of runs. A run lists some consecutive segments, and has one pair of a hash and a
 // segment's position for each distinct key in each of them. A Builder writes small runs from records, and merges them

@@ -9,7 +9,7 @@ import (
 	"example.com/ledger/internal/testkit/longtest"
 )
 
-// A repair carries a plan out on evidence, one step of docs/format.md after the
+// A repair carries a plan out on evidence, one step of docs/spec/format.md after the
 // other. Of each step only what recovery can see of it is there.
 type repair struct {
 	t    *testing.T

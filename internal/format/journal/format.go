@@ -1,6 +1,6 @@
 // Package journal reads and writes the journals that make the active segment
 // survive: their headers and frames, the replay of one journal, and the one
-// recovery procedure over the whole ring (docs/format.md, "Recovery").
+// recovery procedure over the whole ring (docs/spec/format.md, "Recovery").
 //
 // Decoding works on bytes and opens nothing. A Journal is written by one
 // goroutine at a time; its syncs may overlap, each on a file description of

@@ -7,7 +7,7 @@ import (
 )
 
 // A life writes one life of a journal into memory, by the words of
-// docs/format.md and not by the code under test.
+// docs/spec/format.md and not by the code under test.
 type life struct {
 	data  []byte
 	h     Header

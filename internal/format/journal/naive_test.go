@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-// naive reads a journal by the words of docs/format.md, with no thought of
+// naive reads a journal by the words of docs/spec/format.md, with no thought of
 // speed: what a Scan must agree with.
 type naive struct {
 	data     []byte

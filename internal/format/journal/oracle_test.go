@@ -8,7 +8,7 @@ import (
 	"strings"
 )
 
-// An oracle follows the steps of docs/format.md, "Recovery", number by number
+// An oracle follows the steps of docs/spec/format.md, "Recovery", number by number
 // over a small world, without sets of ranges: what a Plan must agree with.
 type oracle struct {
 	e       Evidence

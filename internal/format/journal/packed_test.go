@@ -12,7 +12,7 @@ import (
 	"example.com/ledger/internal/testkit/longtest"
 )
 
-// packSlowly makes the payload of a packed frame by the words of docs/format.md, a bit at a
+// packSlowly makes the payload of a packed frame by the words of docs/spec/format.md, a bit at a
 // time.
 func packSlowly(recs []byte, width int) []byte {
 	out := binary.LittleEndian.AppendUint64(slices.Clone(recs[:8]), uint64(len(recs)/width))
@@ -140,7 +140,7 @@ func TestPackedBytes(t *testing.T) {
 	}
 }
 
-// TestPacked: records come back as they were, in the bytes that docs/format.md says, and in
+// TestPacked: records come back as they were, in the bytes that docs/spec/format.md says, and in
 // three quarters of the plain ones or not at all.
 func TestPacked(t *testing.T) {
 	longtest.Sequential(t)

@@ -44,7 +44,7 @@ type Live struct {
 type Plan struct {
 	Stop       uint64  // all below is found, sealed, dropped or lost; nothing after it became durable
 	Next       uint64  // the number that the next record gets: Stop, or above the orphan frames
-	Watermark  uint64  // W of docs/format.md
+	Watermark  uint64  // W of docs/spec/format.md
 	Missing    []Range // proven to have been durable, and not found: refuse, change nothing
 	Lost       []Range // holes below covered numbers whose durability nothing proves (Os)
 	Live       []Live  // oldest first; the last one was active

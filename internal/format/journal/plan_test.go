@@ -9,7 +9,7 @@ import (
 )
 
 // TestRecoverAgainstRules: the plan of any evidence is what the words of
-// docs/format.md say.
+// docs/spec/format.md say.
 func TestRecoverAgainstRules(t *testing.T) {
 	longtest.Sequential(t)
 	seen := make(map[string]int)

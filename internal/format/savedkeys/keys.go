@@ -1,5 +1,5 @@
 // Package savedkeys has keys.json: the windows that producers have declared for their unique keys, and the hashes of
-// the keys that retention has dropped inside them. See docs/format.md.
+// the keys that retention has dropped inside them. See docs/spec/format.md.
 package savedkeys
 
 import (

@@ -1,4 +1,4 @@
-// Package snapshotlog encodes replay snapshots as the records of a stream. docs/format.md is normative.
+// Package snapshotlog encodes replay snapshots as the records of a stream. docs/spec/format.md is normative.
 //
 // A snapshot is a run of chunks with the bytes of its file, and then a commit record that describes them. Chunks
 // without a commit record are what an interrupted write has left, and nothing reads them.

@@ -11,7 +11,7 @@ import (
 	"example.com/ledger/internal/metafile"
 )
 
-// TestOwns: the names of docs/format.md are a stream's, finished or not, and no others.
+// TestOwns: the names of docs/spec/format.md are a stream's, finished or not, and no others.
 func TestOwns(t *testing.T) {
 	for _, name := range []string{"stream.json", "drops.json", "cursors", "reserve", "journal.0", "journal.3",
 		"00000000000000000000.seg", "00000000000000065536.seg", "dictionary.json", "imports.json"} {

@@ -1,5 +1,5 @@
 // Package wirecall encodes the content of wire.Call and wire.Result, for servers and clients.
-// docs/wire.md defines it. The JSON names, including those of nested types, are part of the protocol.
+// docs/spec/wire.md defines it. The JSON names, including those of nested types, are part of the protocol.
 package wirecall
 
 import (

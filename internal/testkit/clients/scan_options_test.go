@@ -43,7 +43,8 @@ func scanDoors() []scanDoor {
 		routed = append(routed, p.Name)
 	}
 	return []scanDoor{
-		{"`dump`, `tail`", namesIn("docs/cli.md", `## ledgerctl (dump|tail)\n.*?\n## `, `(?m)^ +(?:-\w, )?--([a-z-]+)`),
+		{"`dump`, `tail`", namesIn("docs/reference/cli.md", `## ledgerctl (dump|tail)\n.*?\n## `,
+			`(?m)^ +(?:-\w, )?--([a-z-]+)`),
 			map[string]string{"last": "lines"},
 			map[string]string{"allow_unknown": typos, "resume": "no: a consumer keeps the place"}},
 		{"HTTP", routed, map[string]string{"resume": "next"}, map[string]string{"allow_unknown": typos, "spin": remote}},

@@ -15,9 +15,9 @@ import (
 	"example.com/ledger/wire"
 )
 
-// transitions runs each cell of the table in docs/wire.md, with each error that its row names.
+// transitions runs each cell of the table in docs/spec/wire.md, with each error that its row names.
 func transitions(s *suite) {
-	_, section, _ := strings.Cut(string(must(os.ReadFile(root+"/docs/wire.md"))), "### A producer's states")
+	_, section, _ := strings.Cut(string(must(os.ReadFile(root+"/docs/spec/wire.md"))), "### A producer's states")
 	section, _, _ = strings.Cut(section, "\n#")
 	rows := regexp.MustCompile(`(?m)^\| ([A-Z].*) \| (.*) \| (.*) \|$`).FindAllStringSubmatch(section, -1)
 	if len(rows) < 9 {

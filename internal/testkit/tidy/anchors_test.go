@@ -66,7 +66,7 @@ func TestAnchors(t *testing.T) {
 func TestContents(t *testing.T) {
 	pages := prosePages(t)
 	for name := range pages {
-		inManual := path.Dir(name) == "docs" || path.Dir(name) == "docs/reference"
+		inManual := slices.Contains([]string{"docs", "docs/reference", "docs/spec"}, path.Dir(name))
 		listed := strings.Contains(pages["docs/README.md"], "]("+strings.TrimPrefix(name, "docs/")+")")
 		if inManual && !listed && name != "docs/README.md" {
 			t.Errorf("docs/README.md does not list %s", name)

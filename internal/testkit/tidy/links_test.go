@@ -74,7 +74,7 @@ func TestNamedFiles(t *testing.T) {
 
 // TestNamedTests: each guarantee names tests that are there.
 func TestNamedTests(t *testing.T) {
-	page, err := os.ReadFile(filepath.Join("..", "..", "..", "docs", "guarantees.md"))
+	page, err := os.ReadFile(filepath.Join("..", "..", "..", "docs", "reference", "guarantees.md"))
 	if err != nil {
 		t.Fatal(err)
 	}

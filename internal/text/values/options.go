@@ -1,5 +1,5 @@
 // Package values converts text to the integers that records store. Import, append and the HTTP API
-// all use it, so they accept the same spellings. docs/values.md has the rules.
+// all use it, so they accept the same spellings. docs/reference/values.md has the rules.
 //
 // A value is converted exactly or refused. If an option would settle it, the error names its flag.
 // Parsers are not safe for concurrent use, and do not keep the texts that they are given.

@@ -18,7 +18,7 @@ class LedgerError(Exception):
 class LedgerWarning(UserWarning):
     """A result may not be what was meant, as when it has busts or corrections that were not applied."""
 
-    kind = ""  # of a server's note, such as "unknown_string": see docs/wire.md
+    kind = ""  # of a server's note, such as "unknown_string": see docs/spec/wire.md
 
 
 class UnavailableError(LedgerError):
@@ -75,7 +75,7 @@ class PartialTableError(LedgerError):
 
 
 class ServerError(LedgerError):
-    """A request was refused. docs/wire.md defines code, a, b and kinds."""
+    """A request was refused. docs/spec/wire.md defines code, a, b and kinds."""
 
     params: tuple[str, ...] = ()  # that the message names, as a request spells them
 

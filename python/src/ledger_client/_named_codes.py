@@ -1,4 +1,4 @@
-"""The names of sides and kinds, as docs/values.md has them. They apply unless the field has a dictionary."""
+"""The names of sides and kinds, as docs/reference/values.md has them. They apply unless the field has a dictionary."""
 
 import re
 

@@ -1,6 +1,6 @@
 """Idempotent, pipelined appends of encoded batches to one stream or partition.
 
-docs/wire.md has the rules, under "A producer's states".
+docs/spec/wire.md has the rules, under "A producer's states".
 """
 
 import os

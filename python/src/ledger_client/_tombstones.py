@@ -1,4 +1,4 @@
-"""How a consumer of a compacted stream notices the deletions that it has missed. See docs/format-compaction.md."""
+"""How a consumer of a compacted stream notices the deletions that it has missed. See docs/spec/format-compaction.md."""
 
 import contextlib
 from collections.abc import Callable

@@ -41,7 +41,7 @@ def versions_from_json(history: list[dict[str, Any]]) -> tuple[Version, ...]:
 
 
 def tag(schema: Schema, stream_id: bytes) -> int:
-    """Returns the checksum that names a version of a stream's schema: see docs/format.md."""
+    """Returns the checksum that names a version of a stream's schema: see docs/spec/format.md."""
     columns = [column for f in schema.fields for column in _canonical(f)]
     return zlib.crc32(stream_id + bytes([_UNITS.index(schema.unit) + 1, len(columns)]) + b"".join(columns))
 

@@ -1,4 +1,4 @@
-"""Frame types, error codes and limits of docs/wire.md."""
+"""Frame types, error codes and limits of docs/spec/wire.md."""
 
 import struct
 import zlib

@@ -13,7 +13,7 @@ from ._wire import ANY, Code
 
 
 def partition_of(key: int, partitions: int) -> int:
-    """The hash of docs/format.md: the finalizer of MurmurHash3, then jump consistent hashing."""
+    """The hash of docs/spec/format.md: the finalizer of MurmurHash3, then jump consistent hashing."""
     key &= ANY
     for factor in (0xFF51AFD7ED558CCD, 0xC4CEB9FE1A85EC53):
         key = (key ^ key >> 33) * factor & ANY

@@ -61,7 +61,7 @@ func TestImportPage(t *testing.T) {
 
 // TestImportPageTimes reads the table of times in the page about values.
 func TestImportPageTimes(t *testing.T) {
-	page := manualPage(t, "values.md")
+	page := manualPage(t, "reference/values.md")
 	rows := regexp.MustCompile("(?m)^\\| `(.+)` \\| `(.+)` \\| (\\d.+) \\|$").FindAllStringSubmatch(page, -1)
 	var shown []string
 	for _, row := range rows {

@@ -11,9 +11,9 @@ import (
 	"github.com/spf13/cobra"
 )
 
-var updateReference = flag.Bool("update-reference", false, "rewrite docs/cli.md from the command tree")
+var updateReference = flag.Bool("update-reference", false, "rewrite docs/reference/cli.md from the command tree")
 
-const referencePath = "../../../../docs/cli.md"
+const referencePath = "../../../../docs/reference/cli.md"
 
 const referenceHeader = `# Command reference
 
@@ -26,7 +26,7 @@ flag's description is its default.
 | --- | --- |
 `
 
-// TestReference fails if docs/cli.md differs from the help. "make docs" regenerates the page.
+// TestReference fails if docs/reference/cli.md differs from the help. "make docs" regenerates the page.
 func TestReference(t *testing.T) {
 	t.Setenv("LEDGER_CONFIG", "") // the default of serve --config
 	want := reference(newRoot(&app{errs: io.Discard, out: newOutput(io.Discard)}))
@@ -43,7 +43,7 @@ func TestReference(t *testing.T) {
 		t.Fatal(err)
 	}
 	if strings.ReplaceAll(string(got), "\r\n", "\n") != want {
-		t.Error(`docs/cli.md is out of date: run "make docs"`)
+		t.Error(`docs/reference/cli.md is out of date: run "make docs"`)
 	}
 }
 

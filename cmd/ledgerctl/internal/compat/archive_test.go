@@ -130,7 +130,7 @@ func TestFrozenCoverEveryFormat(t *testing.T) {
 var magics = map[string]string{"OXLS": "segment", "OXLJ": "journal", "OXLC": "cursors",
 	"OXLP": "producers", "OXLR": "Raft log"}
 
-// formats names the formats of a file by docs/format.md, without the engine's decoders.
+// formats names the formats of a file by docs/spec/format.md, without the engine's decoders.
 func formats(t *testing.T, name string, b []byte) []string {
 	if len(b) < 8 {
 		return nil

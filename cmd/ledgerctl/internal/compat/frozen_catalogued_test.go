@@ -31,7 +31,7 @@ func (p program) corrupt(name string, from, to int) {
 }
 
 // bindGroup gives the frozen group the file IDs of the unpacked segments, as if the stream had never moved. It follows
-// docs/format.md, and changes nothing but those IDs and the digest.
+// docs/spec/format.md, and changes nothing but those IDs and the digest.
 func (p program) bindGroup() {
 	const prefixSize, headerSize, entrySize = 24, 64, 80
 	le := binary.LittleEndian

@@ -27,7 +27,7 @@ func readFrame(t *testing.T, r io.Reader) (wire.Header, []byte) {
 	return h, body
 }
 
-// call sends a request of docs/wire.md as it is written, and returns its value.
+// call sends a request of docs/spec/wire.md as it is written, and returns its value.
 func (s server) call(t *testing.T, request string, rows []byte) string {
 	t.Helper()
 	conn, err := net.Dial("tcp", s.wire)

@@ -1,7 +1,7 @@
 // Package legacy brings the segments of the original engine into a stream.
 //
 // A legacy segment is a file of rows whose header has no checksum of its own
-// (docs/format.md, version 1). One whose count is 0 was being written when its
+// (docs/spec/format.md, version 1). One whose count is 0 was being written when its
 // process died: its records are counted from the file's size, wherever it
 // is among the files. Losing sight of such a file was the original's roll
 // bug.

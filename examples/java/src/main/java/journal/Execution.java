@@ -43,7 +43,7 @@ record Execution(
         @Kind("u8") int kind,
         @Kind("u8") int side) {
 
-    // The codes of docs/shapes.md.
+    // The codes of docs/reference/shapes.md.
     private static final int EXECUTE = 12;
     private static final Map<Character, Integer> FLAGS =
             Map.of(ExecType.TRADE, 0, ExecType.TRADE_CORRECT, 256, ExecType.TRADE_CANCEL, 512);

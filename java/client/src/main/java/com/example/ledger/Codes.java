@@ -6,7 +6,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.regex.Pattern;
 
-/** The names of sides and kinds, as docs/values.md has them. */
+/** The names of sides and kinds, as docs/reference/values.md has them. */
 final class Codes {
     // Begin of what TestConstants generates.
     private static final List<String> SIDES = List.of(

@@ -121,7 +121,7 @@ public sealed class LedgerException extends RuntimeException
         return outcome;
     }
 
-    /** {@return the server's error code, as docs/wire.md lists them, or 0} */
+    /** {@return the server's error code, as docs/spec/wire.md lists them, or 0} */
     public int code() {
         return refusal == null ? 0 : refusal.code();
     }

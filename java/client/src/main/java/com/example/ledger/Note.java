@@ -4,7 +4,7 @@ package com.example.ledger;
  * A remark of the server on a query or scan. It is also the third parameter of the message that is logged for it.
  *
  * @param text the remark, which a later release may reword
- * @param kind what it is about, such as unknown_string: see docs/wire.md. It is empty from a server of release 6.
+ * @param kind what it is about, such as unknown_string: see docs/spec/wire.md. It is empty from a server of release 6.
  * @param severity warning or info
  */
 public record Note(String text, String kind, String severity) {}

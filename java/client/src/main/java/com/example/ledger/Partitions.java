@@ -1,6 +1,6 @@
 package com.example.ledger;
 
-/** The hash of docs/format.md that assigns keys to partitions. */
+/** The hash of docs/spec/format.md that assigns keys to partitions. */
 final class Partitions {
     private Partitions() {}
 

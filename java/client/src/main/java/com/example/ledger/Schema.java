@@ -168,7 +168,7 @@ public final class Schema {
         return Json.object("unit", unitName(unit), "fields", list);
     }
 
-    /** Returns the checksum that names this version of a stream's schema: see docs/format.md. */
+    /** Returns the checksum that names this version of a stream's schema: see docs/spec/format.md. */
     int tag(byte[] streamId) {
         Bytes columns = new Bytes();
         int count = 0;

@@ -6,7 +6,7 @@ import java.util.Set;
 import java.util.concurrent.locks.Lock;
 
 /**
- * Brings a pipeline's batches to the server, again and again, until each has an outcome. docs/wire.md has the rules,
+ * Brings a pipeline's batches to the server repeatedly, until each has an outcome. docs/spec/wire.md has the rules,
  * under "A producer's states".
  *
  * <p>Only the thread that drives the pipeline uses it. That thread holds the session's lock and the pipeline's, and

@@ -2,7 +2,7 @@ package com.example.ledger;
 
 /**
  * Makes a consumer of one compacted partition notice the deletions that it has missed. A position alone does not say
- * which records a consumer has, so the guard stores a horizon before it gets any. See docs/format-compaction.md.
+ * which records a consumer has, so the guard stores a horizon before it gets any. See docs/spec/format-compaction.md.
  */
 final class TombstoneGuard {
     private final Position position;

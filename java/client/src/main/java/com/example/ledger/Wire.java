@@ -1,6 +1,6 @@
 package com.example.ledger;
 
-/** The numbers of docs/wire.md. */
+/** The numbers of docs/spec/wire.md. */
 final class Wire {
     static final int HEADER = 16;
     static final long ANY = -1;

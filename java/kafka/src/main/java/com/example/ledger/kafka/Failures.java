@@ -13,7 +13,7 @@ final class Failures {
     /** The time between two attempts. */
     static final Duration PAUSE = Duration.ofMillis(200);
 
-    // The codes of docs/wire.md that have no reason of their own.
+    // The codes of docs/spec/wire.md that have no reason of their own.
     private static final int OVERLOADED = 6;
     private static final int SHUTDOWN = 7;
     private static final int DEADLINE_EXCEEDED = 11;

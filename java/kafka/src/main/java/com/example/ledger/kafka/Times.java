@@ -21,7 +21,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.apache.kafka.connect.data.Schema;
 
-/** Reads the times of messages by the rules of docs/values.md. */
+/** Reads the times of messages by the rules of docs/reference/values.md. */
 final class Times {
     static final Map<String, TimeUnit> UNITS =
             Map.of("s", SECONDS, "ms", MILLISECONDS, "us", MICROSECONDS, "ns", NANOSECONDS);
