@@ -99,18 +99,18 @@ type mergedDictionary struct {
 	content     []byte
 }
 
-// keepStrings adds the strings that only root has to the dictionary in f. A dictionary that has lost strings is shorter
-// than the bucket's, or has reserved their codes since, so no other is compared.
+// keepStrings adds the strings that only root has to the dictionary in f. Their sizes do not tell which has more,
+// because an indexed file shrinks when it is rewritten.
 func (t *Tier) keepStrings(ctx context.Context, root *Root, f *smallFiles) error {
 	const name = metafile.DictionaryFile
 	own := f.content[name]
 	i := slices.IndexFunc(root.Files, func(r Ref) bool { return r.Name == name })
-	if i < 0 || int64(len(own)) >= root.Files[i].Size && !metafile.MayHavePlaceholders(own) {
+	if i < 0 {
 		return nil
 	}
 	m := mergedDictionary{own: sha256.Sum256(own), stored: root.Files[i].SHA256}
-	if m.own == m.stored {
-		return nil
+	if size := root.Files[i].Size; size > 0 && size <= int64(len(own)) && sha256.Sum256(own[:size]) == m.stored {
+		return nil // it is the same file, perhaps with later commits
 	}
 	if last := t.tail.merged.Load(); last != nil && last.own == m.own && last.stored == m.stored {
 		f.content[name] = last.content

@@ -142,3 +142,29 @@ func TestCorruptDictionaryIsStoredIfThereIsNoOther(t *testing.T) {
 		}
 	}
 }
+
+// A dictionary shrinks when it becomes indexed, and when its replaced runs are removed.
+func TestBucketKeepsStringsThatALongerFileLacks(t *testing.T) {
+	a := newUploaded(t)
+	d := dictionary.New(a.s.Info().ID) // which reserves no codes
+	path := filepath.Join(a.tr.dir, metafile.DictionaryFile)
+	var older, newer []byte
+	for i := 0; len(newer) >= len(older); i++ {
+		if i == 2000 {
+			t.Fatal("the file never shrank")
+		}
+		_, err := d.Assign("qty", fmt.Sprint("string ", i))
+		noError(t, err, d.Save(a.tr.dir))
+		older = newer
+		newer, err = os.ReadFile(path)
+		noError(t, err)
+	}
+	noError(t, a.upload(a.tr, 1))
+	noError(t, os.WriteFile(path, older, 0o600))
+	noError(t, a.upload(a.tr, 1))
+	got, err := a.tr.DictionaryFile(t.Context())
+	noError(t, err)
+	if !metafile.DictionaryCovers(got, newer) {
+		t.Error("the bucket has lost a string")
+	}
+}

@@ -1,7 +1,6 @@
 package metafile
 
 import (
-	"bytes"
 	"encoding/json"
 	"slices"
 	"strconv"
@@ -27,9 +26,6 @@ func IsPlaceholder(code uint64, text string) bool {
 	rest, ok := strings.CutPrefix(text, placeholderPrefix)
 	return ok && strings.TrimRight(rest, "'") == strconv.FormatUint(code, 10)+")"
 }
-
-// MayHavePlaceholders reports false if a dictionary file of either format has no Placeholder.
-func MayHavePlaceholders(b []byte) bool { return bytes.Contains(b, []byte(placeholderPrefix)) }
 
 type dictionaryFile struct {
 	Version int                          `json:"version"`
