@@ -51,7 +51,7 @@ func (f *openFile) ReadAt(p []byte, at int64) (int, error) {
 	return f.file.ReadAt(p, at)
 }
 
-// openOnDemand is Load, except that the entries of an indexed file are read when they are needed.
+// openOnDemand is Load, except that the entries of a large file are read when they are needed.
 // It shares the open file and the loaded entries of previous, which may be nil.
 func openOnDemand(dir string, id [16]byte, previous *Dictionary) (*Dictionary, error) {
 	declared, err := streamdir.ReadStrings(disk.OS(), dir)
@@ -109,7 +109,11 @@ func openTable(dir string, previous *Dictionary) (*dictfile.Table, *openFile, er
 		return nil, f, err
 	}
 	t, err := dictfile.Open(path, f, size, previous.t)
-	return t, f, err
+	if err != nil || f == previous.file || metafile.DictionarySize(t) > metafile.DictionaryJSONMax {
+		return t, f, err
+	}
+	defer func() { _ = f.file.Close() }() // a small one is not worth a descriptor
+	return t, nil, t.Load()
 }
 
 func isIndexed(file io.ReaderAt) bool {

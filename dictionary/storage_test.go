@@ -192,3 +192,23 @@ func TestReplicateChangesAllOrNothing(t *testing.T) {
 		t.Errorf("codes %v, changed %v", codes, changed)
 	}
 }
+
+// A server may have thousands of small dictionaries, and only the collector would close their files.
+func TestSmallDictionaryNeedsNoOpenFile(t *testing.T) {
+	dir, id := t.TempDir(), [16]byte{1}
+	d := New(id)
+	var read *Dictionary
+	for range 2 * rewritesMax {
+		grow(t, d, 1)
+		ok(t, d.Save(dir))
+		var err error
+		read, err = openOnDemand(dir, id, read)
+		ok(t, err)
+		if read.file != nil {
+			t.Fatalf("a file with %d strings stays open", d.Len("id"))
+		}
+		if got := read.Texts(); !reflect.DeepEqual(got, d.Texts()) {
+			t.Fatalf("got %v (%v), want %v", got, read.Err(), d.Texts())
+		}
+	}
+}
