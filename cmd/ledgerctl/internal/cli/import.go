@@ -33,7 +33,7 @@ func newImport(a *app) *cobra.Command {
 	f := &importFlags{}
 	cmd := a.verb(&cobra.Command{
 		Use:   "import DIR FILE... --preset NAME [flags]",
-		Short: "Import CSV, JSON, Parquet, Arrow and venue files",
+		Short: "Import FIX logs, CSV, JSON, Parquet, Arrow and venue files",
 		Long: `Append the rows of files to the stream in DIR, creating it if necessary.
 --preset names the input format. --list-presets lists the presets, or describes
 the one given with --preset. Files may be compressed (gz, zst, xz, zip), and "-"

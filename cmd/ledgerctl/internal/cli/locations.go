@@ -114,7 +114,7 @@ func commandName(cmd *cobra.Command) string {
 // command it replaces a partition's name by its directory.
 func (a *app) checkLocations(cmd *cobra.Command, args []string) error {
 	name, kind := commandName(cmd), localArg
-	if cmd.GroupID == groupRead {
+	if cmd.GroupID == groupRead || cmd.GroupID == groupAnalyse || cmd.GroupID == groupInspect {
 		kind = streamArg
 	}
 	for i, arg := range args {

@@ -19,10 +19,12 @@ import (
 
 // Groups of verbs in the help.
 const (
-	groupWrite = "write"
-	groupRead  = "read"
-	groupKeep  = "keep"
-	groupHelp  = "help"
+	groupWrite   = "write"
+	groupRead    = "read"
+	groupAnalyse = "analyse"
+	groupInspect = "inspect"
+	groupKeep    = "keep"
+	groupHelp    = "help"
 )
 
 func init() {
@@ -43,8 +45,9 @@ func newRootFor(a *app, args []string) *cobra.Command {
 	}
 	a.stale = durationFlag()
 	a.version = flagValue[int]{name: "n", parse: parseCapacity}
-	reads := slices.Concat([]*cobra.Command{newDump(a), newGet(a), newTail(a)}, newQueries(a),
-		[]*cobra.Command{newExport(a)})
+	records := []*cobra.Command{newDump(a), newGet(a), newTail(a), newExport(a)}
+	analyses := newQueries(a)
+	reads := slices.Concat(records, analyses)
 	a.addSchemaVersion(reads...)
 	a.addStaleness(reads...)
 	named := slices.IndexFunc(reads, func(c *cobra.Command) bool { return len(args) > 0 && c.Name() == args[0] })
@@ -56,7 +59,9 @@ func newRootFor(a *app, args []string) *cobra.Command {
 	add(groupWrite, newCreate(a), a.signs(newAppend(a)), a.signs(newImport(a)), a.signs(newSeal(a)))
 	listings := []*cobra.Command{newLs(a), newStat(a), newSegments(a), newConsumers(a)}
 	a.addStaleness(listings...)
-	add(groupRead, slices.Concat(reads, listings, []*cobra.Command{newInspect(a), newStruct(a)})...)
+	add(groupRead, records...)
+	add(groupAnalyse, analyses...)
+	add(groupInspect, append(listings, newInspect(a), newStruct(a))...)
 	add(groupKeep, newVerify(a), newRepair(a), newBackup(a), newMigrate(a), a.signs(newRetain(a)), newIndex(a),
 		newCompact(a), a.signs(newAlter(a)), newTier(a), newEvidence(a), newSnapshots(a), newRm(a),
 		newServe(a), newCluster(a), newBench(a))
@@ -108,7 +113,9 @@ Tampering also exits with 3. reconcile exits with 4 if the streams differ.`,
 	root.Flags().BoolVar(&showVersion, "version", false, "print the version")
 	root.AddGroup(
 		&cobra.Group{ID: groupWrite, Title: "Write:"},
-		&cobra.Group{ID: groupRead, Title: "Read:"},
+		&cobra.Group{ID: groupRead, Title: "Read records:"},
+		&cobra.Group{ID: groupAnalyse, Title: "Analyse:"},
+		&cobra.Group{ID: groupInspect, Title: "Inspect:"},
 		&cobra.Group{ID: groupKeep, Title: "Operate:"},
 		&cobra.Group{ID: groupHelp, Title: "Help:"},
 	)

@@ -115,3 +115,12 @@ func FuzzArguments(f *testing.F) {
 		}
 	})
 }
+
+func TestHelpDividesTheReadingCommands(t *testing.T) {
+	usage := verbs()[0].UsageString()
+	for _, want := range []string{"Read records:\n  dump ", "Analyse:\n  query ", "Inspect:\n  ls ", "Import FIX"} {
+		if !strings.Contains(usage, want) {
+			t.Errorf("the help lacks %q", want)
+		}
+	}
+}
