@@ -87,6 +87,9 @@ func book(ctx context.Context, x *execution) (err error) {
 	if err := x.checkSideNumbers(ctx); err != nil {
 		return err
 	}
+	if err := checkAmountFields(x.schema); err != nil {
+		return err
+	}
 	o.Amendments = amendmentModes[x.args["amendments"]]
 	if x.hasField("prior") {
 		o.Dictionary, err = x.idStrings(ctx, x.source)

@@ -138,6 +138,9 @@ func (x *execution) noteVenues(events []query.Event) {
 }
 
 func lifecycle(ctx context.Context, x *execution) error {
+	if err := checkAmountFields(x.schema); err != nil {
+		return err
+	}
 	columns, err := printing.EventColumns(x.schema)
 	if err != nil {
 		return asInvalid(err)
@@ -175,6 +178,9 @@ func orderLifecycle(ctx context.Context, x *execution, columns []printing.Result
 		x.surround(ctx, source, v)
 		fills, fillsSplit = x.from(v), len(v.Snapshots) > 1
 		fillSnapshot, fillSchema = v.Snapshots[0], v.Snapshots[0].Schema()
+		if err := checkAmountFields(fillSchema); err != nil {
+			return invalid("fills: %v", err)
+		}
 	}
 	if err := x.setIDFields(&o, fillSchema); err != nil {
 		return err

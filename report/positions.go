@@ -140,6 +140,9 @@ func positions(ctx context.Context, x *execution) error {
 	if err := x.checkNamedFields("taker", "maker"); err != nil {
 		return err
 	}
+	if err := checkAmountFields(x.schema); err != nil {
+		return err
+	}
 	if _, _, err := queries.FeeFields(x.schema, x.args["fees"]); err != nil {
 		return invalid("%s; --fees names another field", bare(err))
 	}

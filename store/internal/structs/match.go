@@ -28,6 +28,8 @@ const (
 func (f field) stored() (field, form, error) {
 	isText := f.typ.Kind() == reflect.String || hasText(f.typ)
 	switch {
+	case f.hint != "" && strings.Contains(f.Name, "="):
+		return f, 0, f.invalid("%q is not a name", f.Name)
 	case f.unit != 0 && f.Name != "ts":
 		return f, 0, f.invalid("only ts has a unit, which all times of a record share")
 	case f.typ == timeType:
@@ -175,7 +177,8 @@ func (c *column) difference(name string, version *schema.Schema, chosen bool) st
 		want.Scale = m.Scale
 	}
 	if !ok {
-		return fmt.Sprintf("the stream has no field for %s: run ledgerctl alter %s --add %v", c.label, name, want)
+		return fmt.Sprintf("the stream has no field for %s: run ledgerctl alter %s --add %v%s",
+			c.label, name, want, c.hint)
 	}
 	if want == m.Field {
 		return ""

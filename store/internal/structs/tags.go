@@ -36,6 +36,7 @@ type field struct {
 	scaled bool // the tag has a scale, which may be 0
 	dict   bool
 	unit   schema.Unit // 0 unless the tag has one
+	hint   string      // ends its errors if the tag seems to lack its name
 }
 
 var known sync.Map // reflect.Type to *Struct
@@ -85,6 +86,9 @@ func (s *Struct) add(f field, goName, tag string) error {
 	f.Name = tag[:call] + name
 	if f.Name == "" {
 		f.Name = snakeCase(goName)
+	} else if onlyOptions(tag) {
+		f.hint = fmt.Sprintf("; a tag begins with the field's name, so write `ledger:\",%s\"` or `ledger:\"%s,%s\"`",
+			tag, snakeCase(goName), tag)
 	}
 	if other := s.field(f.Name); other != nil {
 		return f.invalid("%s also has the name %s", other.label, f.Name)
@@ -96,6 +100,17 @@ func (s *Struct) add(f field, goName, tag string) error {
 	}
 	s.fields = append(s.fields, f)
 	return nil
+}
+
+// onlyOptions reports whether a tag's name is an option too. That is no error, because a field can be named uuid.
+func onlyOptions(tag string) bool {
+	var probe field
+	for option := range strings.SplitSeq(tag, ",") {
+		if probe.set(strings.TrimSpace(option)) != nil {
+			return false
+		}
+	}
+	return true
 }
 
 // set applies one option of a tag.
@@ -130,7 +145,7 @@ func (f *field) set(option string) error {
 }
 
 func (f *field) invalid(format string, args ...any) error {
-	return fmt.Errorf("%w: %s: %s", schema.ErrSchema, f.label, fmt.Sprintf(format, args...))
+	return fmt.Errorf("%w: %s: %s%s", schema.ErrSchema, f.label, fmt.Sprintf(format, args...), f.hint)
 }
 
 // field returns the field with a name, or nil.

@@ -1,6 +1,14 @@
 package structs
 
-import "testing"
+import (
+	"errors"
+	"fmt"
+	"reflect"
+	"strings"
+	"testing"
+
+	"example.com/ledger/schema"
+)
 
 func TestSnakeCase(t *testing.T) {
 	for name, want := range map[string]string{
@@ -11,5 +19,31 @@ func TestSnakeCase(t *testing.T) {
 		if got := snakeCase(name); got != want {
 			t.Errorf("%s becomes %s, want %s", name, got, want)
 		}
+	}
+}
+
+func TestTagWithoutAName(t *testing.T) {
+	text, number := reflect.TypeFor[string](), reflect.TypeFor[int64]()
+	derive := func(typ reflect.Type, tag string) error {
+		s, err := Of(reflect.StructOf([]reflect.StructField{{Name: "TS", Type: number},
+			{Name: "Value", Type: typ, Tag: reflect.StructTag(fmt.Sprintf("ledger:%q", tag))}}))
+		if err == nil {
+			_, err = s.Schema()
+		}
+		return err
+	}
+	for tag, typ := range map[string]reflect.Type{
+		"char24": text, "dict": text, "dict=u16": text, "uuid": reflect.TypeFor[[16]byte](), "scale=2,i32": number,
+	} {
+		err := derive(typ, tag)
+		if !errors.Is(err, schema.ErrSchema) || !strings.Contains(err.Error(), `ledger:",`+tag+`"`) {
+			t.Errorf("%s: %v", tag, err)
+		}
+		if err := derive(typ, ","+tag); err != nil {
+			t.Errorf("the remedy for %s: %v", tag, err)
+		}
+	}
+	if err := derive(number, "uuid"); err != nil {
+		t.Errorf("a number that is named uuid: %v", err)
 	}
 }
