@@ -74,6 +74,7 @@ func TestOrderStory(t *testing.T) {
 	b.do(chromedp.Reload())
 	b.shows(".answer, .party",
 		"Partly filled · ordered 300 · filled 250 · open 50 · average price 10.448|buy ACME for account A1")
+	b.shows(".story tr:first-child [data-label=Price]", "10.40")
 	b.check("story")
 	b.downloads("Order.csv", `"2026-10-12T14:35:00.000000000Z","Fill E7 busted",10.5,50,250,"ACME","buy","A1",`)
 	for _, id := range []string{`<b>"'/?`, "..", strings.Repeat("x", 100)} {

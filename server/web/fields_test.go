@@ -27,12 +27,12 @@ func TestTapeShowsEveryField(t *testing.T) {
 	create(t, filepath.Join(root, "quotes"), "quote", []shapes.Quote{{TS: ts, BidPx: px, AskPx: px + 1}})
 	b := open(t, browser(t), serve(t, root), 390)
 	for _, c := range []struct{ name, columns, value string }{
-		{"reports", "Time|Price|Quantity|Symbol|Side|Kind|order|exec|ref|client|prior|account|session|day|flags|seq",
-			"ORDER-20261012-00000001"},
-		{"trades", "Time|Price|Quantity|Symbol|Side|trade|taker_order|maker_order|taker_acct|maker_acct|venue|flags|" +
-			"venue_seq|venue_ts", "4712"},
-		{"quotes", "Time|bid_px|ask_px|bid_qty|ask_qty|Symbol|bid_orders|ask_orders|venue|level|flags|" +
-			"venue_seq|venue_ts|seq", fmt.Sprint(px + 1)},
+		{"reports", "Time|Price|Quantity|Symbol|Side|Kind|Order|ExecID|Ref|Client|Prior|Account|Session|Day|Flags|" +
+			"Record", "ORDER-20261012-00000001"},
+		{"trades", "Time|Price|Quantity|Symbol|Side|Trade|Taker order|Maker order|Taker account|Maker account|" +
+			"Venue|Flags|Venue seq|Venue time", "4712"},
+		{"quotes", "Time|Bid price|Ask price|Bid quantity|Ask quantity|Symbol|Bid orders|Ask orders|Venue|Level|" +
+			"Flags|Venue seq|Venue time|Record", fmt.Sprint(px + 1)},
 	} {
 		b.goTo("#/"+c.name, "true")
 		b.shows(".tape th", c.columns)

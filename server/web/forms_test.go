@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"path/filepath"
+	"slices"
 	"testing"
 
 	"github.com/chromedp/chromedp"
@@ -38,8 +39,11 @@ func create[T any](t *testing.T, dir, shape string, records []T, symbols ...stri
 	}
 	typed, err := stream.Bind[T](s)
 	must(t, err)
-	_, _, err = typed.Append(records)
-	must(t, err, s.Close())
+	for batch := range slices.Chunk(records, capacity) {
+		_, _, err = typed.Append(batch)
+		must(t, err)
+	}
+	must(t, s.Close())
 }
 
 // twins serves the same 6,000 fills as the stream fills and as the partitioned stream set.

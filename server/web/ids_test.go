@@ -30,7 +30,7 @@ func TestTapeShowsIDs(t *testing.T) {
 
 	b := open(t, browser(t), serve(t, root), 1280)
 	b.goTo("#/fills", tapeReady)
-	b.shows(".tape th", "Time|Price|Quantity|client_order_id")
+	b.shows(".tape th", "Time|Price|Quantity|Client order ID")
 	b.shows(".tape td:last-child:not(.num)", "|"+markup)
 }
 

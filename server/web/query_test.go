@@ -25,11 +25,17 @@ const formReady = `document.querySelector('#run')`
 // download clicks the CSV button and returns the file that the browser saves.
 func (b *tab) download(name string) string {
 	b.t.Helper()
+	return b.downloadWith("#csv, caption button", name)
+}
+
+func (b *tab) downloadWith(button, name string) string {
+	b.t.Helper()
 	dir := b.t.TempDir()
 	_, err := chromedp.Call(b.ctx, cdpbrowser.SetDownloadBehavior,
 		cdpbrowser.SetDownloadBehaviorParams{Behavior: "allow", DownloadPath: dir})
 	must(b.t, err)
-	b.do(chromedp.Click("#csv, caption button"))
+	b.wait(fmt.Sprintf(`document.querySelector(%q)`, button))
+	b.eval(`document.querySelector(%q).click()`, button) // in one step, because some screens redraw themselves
 	var content []byte
 	poll.Until(b.t, name+" is downloaded", func() bool { // the browser renames the file when it is complete
 		content, err = os.ReadFile(filepath.Join(dir, name))

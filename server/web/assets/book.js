@@ -2,12 +2,16 @@
 
 import { get, streamPath } from './api.js';
 import { named } from './codes.js';
-import { address, appendCommand, empty, group, h, notice, row, table } from './dom.js';
+import { address, appendCommand, empty, group, h, notice, partNote, row, saveRows, table } from './dom.js';
 import { warnings, WarningList } from './form.js';
+import { saveRecords } from './record-file.js';
+import { amountCell } from './records.js';
 import { listSymbols } from './symbols.js';
 import { full, timeCell } from './time.js';
 
 const before = 30; // records shown before the number
+const depth = 15; // levels shown
+const allLevels = 2 ** 31 - 1; // in HTTP, 0 stands for the default
 const levels = [
   { name: 'Orders', num: true, kind: 'fine' },
   { name: 'Quantity', num: true },
@@ -81,7 +85,7 @@ export async function show(main, { name, facts, signal }) {
       table(
         `Order ${order}`,
         columns,
-        response.rows.map((e) => [timeCell(e.ts), e.event, e.px, e.qty, e.seq]),
+        response.rows.map((e) => [timeCell(e.ts), e.event, ...[e.px, e.qty].map((n) => amountCell(e.event, n)), e.seq]),
       ).box,
     );
   };
@@ -91,19 +95,27 @@ export async function show(main, { name, facts, signal }) {
   const draw = async () => {
     const turn = ++latest;
     const at = Number(slider.value);
+    const where = symbol.value;
+    const selection = { to: at, where };
+    const readBook = (count, stop) => get(streamPath(name, 'book'), { at, levels: count, where, partial: 1 }, stop);
+    const saveBook = async ({ cancelled, say }) => {
+      const all = await readBook(allLevels, AbortSignal.any([signal, cancelled]));
+      saveRows('Levels', levels, all.rows.map(levelCells));
+      say(...warnings({ gaps: all.gaps }));
+    };
     try {
       const [b, r] = await Promise.all([
-        get(streamPath(name, 'book'), { at, levels: 15, where: symbol.value, partial: 1 }, signal),
-        get(streamPath(name, 'records'), { to: at, last: before, where: symbol.value }, signal),
+        readBook(depth, signal),
+        get(streamPath(name, 'records'), { ...selection, last: before }, signal),
       ]);
       if (turn !== latest) return;
-      drawBook(book, b.rows);
+      drawBook(book, b.rows, saveBook);
       const lacking = b.gaps.length ? ['The book lacks the orders of the missing records.'] : [];
       warned.set('book', { gaps: b.gaps, notes: [...lacking, ...b.notes] });
       warned.set('records', r);
       const newest = r.rows.at(-1);
       time.textContent = newest ? full(newest.ts) : '';
-      drawRequests(requests, r.rows, (order) => follow(order).catch(failed));
+      drawRequests(requests, r.rows, { name, signal, selection }, (order) => follow(order).catch(failed));
     } catch (err) {
       if (turn !== latest || signal.aborted) return;
       warned.clear();
@@ -122,19 +134,21 @@ export async function show(main, { name, facts, signal }) {
   await draw();
 }
 
+const levelCells = (l) => [
+  l.bid_orders,
+  group(l.bid_qty ?? ''),
+  h('span', { class: 'up' }, l.bid_px ?? ''),
+  h('span', { class: 'down' }, l.ask_px ?? ''),
+  group(l.ask_qty ?? ''),
+  l.ask_orders,
+];
+
 // drawBook shows the levels with bars for their quantities.
-function drawBook(box, rows) {
+function drawBook(box, rows, save) {
   const most = Math.max(...rows.flatMap((l) => [Number(l.bid_qty ?? 0), Number(l.ask_qty ?? 0)]), 1);
-  const t = table('Levels, the best first', levels, []);
+  const t = table('Levels, the best first', levels, [], '', save);
   for (const l of rows) {
-    const line = row(levels, [
-      l.bid_orders,
-      group(l.bid_qty ?? ''),
-      h('span', { class: 'up' }, l.bid_px ?? ''),
-      h('span', { class: 'down' }, l.ask_px ?? ''),
-      group(l.ask_qty ?? ''),
-      l.ask_orders,
-    ]);
+    const line = row(levels, levelCells(l));
     for (const [cell, qty, side] of [
       [1, l.bid_qty, 'left'],
       [4, l.ask_qty, 'right'],
@@ -145,40 +159,27 @@ function drawBook(box, rows) {
     t.body.append(line);
   }
   box.replaceChildren(rows.length ? t.box : notice('Nothing rests in this book.'));
+  if (rows.length >= depth) box.append(partNote(`the best ${depth} levels`));
 }
 
 // drawRequests shows the journal's last records; an order's number shows its life.
-function drawRequests(box, rows, follow) {
+function drawRequests(box, rows, source, follow) {
+  const link = (r) =>
+    h('button', { type: 'button', class: 'link', title: 'Show its life', onclick: () => follow(r.order) }, r.order);
+  const kind = (r) => named('kind', r.kind);
   const columns = [
-    { name: 'Time', mono: true },
-    { name: 'Price', num: true },
-    { name: 'Quantity', num: true },
-    { name: 'Side' },
-    { name: 'Kind' },
-    { name: 'Order', num: true },
-    { name: 'Record', num: true },
+    { name: 'Time', key: 'ts', mono: true, cell: (r) => timeCell(r.ts) },
+    { name: 'Price', num: true, cell: (r) => amountCell(kind(r), r.px) },
+    { name: 'Quantity', num: true, cell: (r) => amountCell(kind(r), r.qty) },
+    { name: 'Side', cell: (r) => named('side', r.side) },
+    { name: 'Kind', cell: kind },
+    { name: 'Order', num: true, cell: link },
+    { name: 'Record', num: true, cell: (r) => r.seq },
   ];
-  box.replaceChildren(
-    h('h2', {}, 'Last records before it'),
-    table(
-      'Last records',
-      columns,
-      rows
-        .toReversed()
-        .map((r) => [
-          timeCell(r.ts),
-          r.px,
-          r.qty,
-          named('side', r.side),
-          named('kind', r.kind),
-          h(
-            'button',
-            { type: 'button', class: 'link', title: 'Show its life', onclick: () => follow(r.order) },
-            String(r.order),
-          ),
-          r.seq,
-        ]),
-      'short',
-    ).box,
-  );
+  const label = 'Last records';
+  const cell = (r, column) => column.cell(r);
+  const save = (download) => saveRecords({ ...source, label, columns, cell, newestFirst: true }, download);
+  const lines = rows.toReversed().map((r) => columns.map((column) => cell(r, column)));
+  box.replaceChildren(h('h2', {}, 'Last records before it'), table(label, columns, lines, 'short', save).box);
+  if (rows.length >= before) box.append(partNote(`the last ${before} records`));
 }

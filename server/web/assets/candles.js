@@ -1,6 +1,7 @@
 // Candles, volume and the volume-weighted average price, kept up to date.
 
 import { get, streamPath } from './api.js';
+import { amount, decimalsOf, rounded, written } from './decimal.js';
 import { h } from './dom.js';
 import { chartTick, chartTime } from './time.js';
 import {
@@ -18,7 +19,8 @@ const seconds = { s: 1, m: 60, h: 3600, d: 86400 };
 export const toSeconds = (every) => Number(every.slice(0, -1)) * seconds[every.at(-1)];
 
 export class Chart {
-  constructor(name, signal, warnings) {
+  constructor(name, signal, warnings, oldest) {
+    this.oldest = oldest;
     this.warnings = warnings;
     this.name = name;
     this.signal = signal;
@@ -102,12 +104,14 @@ export class Chart {
     const step = toSeconds(every) * 1000;
     const edge = (n) => time && new Date((Math.floor(Date.parse(time) / step) + n) * step).toISOString();
     const range = { since: edge(-candlesShown), until: around && edge(candlesAround) };
+    const isCut = Date.parse(range.since) > Date.parse(query.since ?? this.oldest);
     if (query.since > range.since) range.since = query.since;
     const response = await get(streamPath(this.name, 'candles'), { every, where, ...range }, this.signal);
     if (this.query !== query) return; // another choice was made meanwhile
     const { rows } = response;
     this.warnings.set('candles', response);
     this.warnings.set('new candles', {});
+    this.warnings.set('range', { notes: isCut ? [cutNote(range.since)] : [] });
     this.last = undefined;
     this.marked = around && Date.parse(edge(0)) / 1000;
     this.rows.clear();
@@ -184,9 +188,18 @@ export class Chart {
   // is pointed at.
   show(time) {
     const r = this.rows.get(time ?? this.marked) ?? this.rows.get(this.last);
-    const ohlc = r && `O ${r.open}  H ${r.high}  L ${r.low}  C ${r.close}  Vol ${r.volume}  VWAP ${r.vwap ?? '–'}`;
+    const ohlc = r && `O ${r.open}  H ${r.high}  L ${r.low}  C ${r.close}  Vol ${r.volume}  VWAP ${vwapOf(r)}`;
     this.legend.textContent = r ? `${chartTime(Date.parse(r.ts) / 1000)}  ${ohlc}` : 'No prices in this range';
   }
+}
+
+const cutNote = (since) =>
+  `The chart and its VWAP line begin at ${chartTime(Date.parse(since) / 1000)}. Longer candles reach further back.`;
+
+// vwapOf writes a candle's average with the decimals of its prices.
+function vwapOf({ open, high, low, close, vwap }) {
+  const decimals = decimalsOf([open, high, low, close]);
+  return vwap ? written(rounded(amount(vwap), decimals), decimals) : '–';
 }
 
 // faint is a colour, rgb(…), that shows what is under it.

@@ -1,4 +1,4 @@
-// The names of the codes in the fields side and kind, as package shapes defines them.
+// The names of the codes in the fields side, kind and flags, as package shapes defines them.
 
 import { isLongInteger, isNumber } from './csv.js';
 
@@ -12,6 +12,35 @@ const names = new Map([
 
 // named returns a value as text. Dictionary strings and unknown codes are unchanged.
 export const named = (field, value) => (typeof value === 'number' && names.get(field)?.[value]) || String(value ?? '');
+
+const flags = 'synthetic,hidden,maker done,auction,block,implied,,,correction,bust,aggregate,replay,snapshot,more' +
+  ',gap,odd lot';
+const flagsByBit = flags.split(',');
+
+// hasStandardFlags reports whether fields are those of a shape with flags. In other streams the bits are the user's.
+export function hasStandardFlags(fields = []) {
+  const has = (name) => fields.some((f) => f.name === name);
+  const hasParties = has('taker') && has('maker');
+  return hasParties || has('trade') || has('venue_seq') || holdsExecutions(fields);
+}
+
+// flagNames returns the names of the bits that are set in a number.
+export function flagNames(value) {
+  const set = [];
+  for (let bit = 0; bit < 32; bit++) if (value & (1 << bit)) set.push(flagsByBit[bit] || `bit ${bit}`);
+  return set;
+}
+
+const withoutAmounts = ['cancel', 'reduce', 'market', 'halt', 'resume', 'clear', 'reject', 'expire', 'pending', 'bust'];
+
+// isUnstated reports whether the price or quantity of a kind of event is a zero that stands for none.
+export const isUnstated = (kind, value) => Number(value) === 0 && withoutAmounts.includes(kind.toLowerCase());
+
+// isTrade reports whether a record's price is that of a new trade.
+export function isTrade(record) {
+  if (amendment(record)) return false;
+  return !('kind' in record) || ['execute', 'print'].includes(named('kind', record.kind));
+}
 
 // isID reports whether a field of a schema holds IDs, which are text.
 export const isID = (field) => field.kind === 'uuid' || field.kind.startsWith('char');

@@ -21,12 +21,14 @@ function cell({ value, isText }) {
   return `"${mark}${value.replaceAll('"', '""')}"`;
 }
 
-// download saves rows of {value, isText}. The byte order mark tells spreadsheets that the file is UTF-8.
-export function download(file, names, rows) {
-  const header = names.map((value) => ({ value, isText: true }));
-  const text = [header, ...rows].map((r) => `${r.map(cell).join()}\r\n`).join('');
+// csvLines returns a part of a file for rows of {value, isText}. A browser can keep a blob on the disk.
+export const csvLines = (rows) => new Blob([rows.map((r) => `${r.map(cell).join()}\r\n`).join('')]);
+
+// download saves parts from csvLines. The byte order mark tells spreadsheets that the file is UTF-8.
+export function download(file, names, parts) {
+  const header = csvLines([names.map((value) => ({ value, isText: true }))]);
   const link = document.createElement('a');
-  link.href = URL.createObjectURL(new Blob(['\ufeff', text], { type: 'text/csv' }));
+  link.href = URL.createObjectURL(new Blob(['\ufeff', header, ...parts], { type: 'text/csv' }));
   link.download = file;
   link.click();
   setTimeout(() => URL.revokeObjectURL(link.href), 60_000);

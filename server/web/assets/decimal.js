@@ -24,9 +24,28 @@ export function written(n, decimals = 0) {
 // grouped is written with groups of digits. It writes nothing for null.
 export const grouped = (n, decimals) => (n === null ? '' : written(n, decimals).replace(/\d+/, group));
 
+// decimalsOf returns the most places that one of some decimals has.
+export const decimalsOf = (column) =>
+  column.reduce((most, text) => Math.max(most, String(text ?? '').split('.')[1]?.length ?? 0), 0);
+
+// rounded rounds halves away from zero.
+export function rounded(n, decimals) {
+  const step = 10n ** BigInt(places - decimals);
+  const half = n < 0n ? -step / 2n : step / 2n;
+  return ((n + half) / step) * step;
+}
+
+// trimmed returns a function that writes a column's decimals without final zeros after the second place. Spaces as wide
+// as a digit keep the points in line.
+export function trimmed(column) {
+  const trim = (text) => String(text ?? '').replace(/(\.\d{2,}?)0+$/, '$1');
+  const decimals = decimalsOf(column.map(trim));
+  return (text) => trim(text).replace(/\.\d+$/, (fraction) => fraction.padEnd(decimals + 1, '\u2007'));
+}
+
 // aligned returns a function that writes each of a column's decimals with as many places as the longest has.
 export function aligned(column) {
-  const decimals = column.reduce((most, text) => Math.max(most, String(text ?? '').split('.')[1]?.length ?? 0), 0);
+  const decimals = decimalsOf(column);
   return (text) => grouped(amount(text), decimals);
 }
 
@@ -35,9 +54,6 @@ export function aligned(column) {
 export function averagePrice(fills) {
   const quantity = sum(fills.map((fill) => fill.qty));
   if (!quantity) return null;
-  const decimals = fills.reduce((most, fill) => Math.max(most, written(fill.px).split('.')[1]?.length ?? 0), 6);
-  const step = 10n ** BigInt(places - decimals);
-  const exact = sum(fills.map((fill) => fill.px * fill.qty)) / quantity;
-  const half = exact < 0n ? -step / 2n : step / 2n;
-  return ((exact + half) / step) * step;
+  const decimals = Math.max(6, decimalsOf(fills.map((fill) => written(fill.px))));
+  return rounded(sum(fills.map((fill) => fill.px * fill.qty)) / quantity, decimals);
 }

@@ -1,6 +1,6 @@
 // Elements, and the few shapes that all screens share. Text is never parsed as HTML.
 
-import { download, isLongInteger } from './csv.js';
+import { csvLines, download, isLongInteger } from './csv.js';
 
 // h makes an element: h('td', {class: 'num'}, text, child, …).
 export function h(tag, props = {}, ...children) {
@@ -17,8 +17,9 @@ export function h(tag, props = {}, ...children) {
 const kind = (c) => [c.num ? 'num' : c.mono && 'mono', c.kind].filter(Boolean).join(' ') || null;
 
 // table makes a table in a box that scrolls, also by keyboard. Columns are
-// {name, num, mono, kind}, rows are lists of texts or elements. Its button downloads the rows that it has at the time.
-export function table(label, columns, rows, boxKind = '', downloads = true) {
+// {name, heading, key, num, mono, kind}, rows are lists of texts or elements. Its button downloads the rows that it has
+// at the time, so a table that shows only a part must pass save, as for downloadButton. With false, it has no button.
+export function table(label, columns, rows, boxKind = '', save) {
   const body = h(
     'tbody',
     {},
@@ -30,11 +31,11 @@ export function table(label, columns, rows, boxKind = '', downloads = true) {
     h(
       'tr',
       {},
-      columns.map((c) => h('th', { scope: 'col', class: kind(c) }, c.name)),
+      columns.map((c) => h('th', { scope: 'col', class: kind(c), title: c.heading && c.key }, c.heading ?? c.name)),
     ),
   );
-  const onclick = () => saveRows(label, columns, body.rows);
-  const caption = downloads && h('caption', {}, h('button', { type: 'button', onclick }, 'Download CSV'));
+  const saveShown = () => saveRows(label, columns, Array.from(body.rows, (line) => [...line.cells]));
+  const caption = save !== false && h('caption', {}, downloadButton(save ?? saveShown));
   const box = h(
     'div',
     { class: `scroll ${boxKind}`, role: 'region', 'aria-label': label, tabindex: 0 },
@@ -68,17 +69,55 @@ function hideCutColumns(box, head, body) {
 // exact shows content that a download has as the text value, such as a time of day for a time with its date and zone.
 export const exact = (value, content = value) => h('data', { value }, content);
 
-// saveRows downloads the rows of a table.
-export function saveRows(label, columns, lines) {
-  const saved = (cell, i) => {
-    const data = cell.querySelector('data');
-    if (data || !columns[i].num) return { value: data?.value ?? cell.textContent, isText: true };
-    const value = cell.textContent.replaceAll(',', '');
+// shownAs shows content in place of a cell's text, which a download keeps, such as names for the number of the flags.
+export const shownAs = (text, ...content) => h('span', { 'data-saved': text, title: text }, ...content);
+
+// savedRow returns the values that a file has for cells, which are texts or elements.
+export function savedRow(columns, cells) {
+  return cells.map((cell, i) => {
+    const find = (selector) => (cell?.matches?.(selector) ? cell : cell?.querySelector?.(selector));
+    const text = find('[data-saved]')?.dataset.saved ?? cell?.textContent ?? String(cell ?? '');
+    const data = find('data');
+    if (data || !columns[i].num) return { value: data?.value ?? text, isText: true };
+    const value = text.replaceAll(',', '');
     return { value, isText: isLongInteger(value) };
-  };
-  const rows = Array.from(lines, (line) => Array.from(line.cells, saved));
-  download(`${label.split(',')[0]}.csv`, columns.map((c) => c.name), rows);
+  });
 }
+
+// saveFile downloads parts from csvLines under the name of a table.
+export const saveFile = (label, columns, parts) =>
+  download(`${label.split(',')[0]}.csv`, columns.map((c) => c.name), parts);
+
+// saveRows downloads lists of cells.
+export const saveRows = (label, columns, rows) =>
+  saveFile(label, columns, [csvLines(rows.map((cells) => savedRow(columns, cells)))]);
+
+// downloadButton returns a button and its status. It calls save with say, which sets the status, and the signal
+// cancelled, which a second click raises.
+export function downloadButton(save, id) {
+  const status = h('div', { class: 'saved', role: 'status' });
+  const say = (...parts) => status.replaceChildren(...parts);
+  let running;
+  const control = button(id, 'Download CSV', async ({ detail: clicks }) => {
+    if (clicks > 1) return; // a double click must not cancel
+    if (running) return running.abort();
+    running = new AbortController();
+    control.textContent = 'Cancel the download';
+    say();
+    try {
+      await save({ say, cancelled: running.signal });
+    } catch (err) {
+      const reason = err.name === 'AbortError' ? 'the download was cancelled' : err.message;
+      say(h('p', { class: 'down' }, `Nothing was saved: ${reason}`));
+    }
+    running = undefined;
+    control.textContent = 'Download CSV';
+  });
+  return [control, status];
+}
+
+// partNote says which part of its rows a table shows.
+export const partNote = (part) => h('p', { class: 'faint part' }, `The table shows ${part}. The download has all.`);
 
 export async function copyLink({ target }) {
   try {
@@ -99,7 +138,9 @@ export function row(columns, cells) {
   return h(
     'tr',
     {},
-    cells.map((cell, i) => h('td', { class: kind(columns[i]), 'data-label': columns[i].name }, cell ?? '')),
+    cells.map((cell, i) =>
+      h('td', { class: kind(columns[i]), 'data-label': columns[i].heading ?? columns[i].name }, cell ?? ''),
+    ),
   );
 }
 

@@ -2,9 +2,10 @@
 
 import { get, streamPath } from './api.js';
 import { holdsExecutions, isID, literal } from './codes.js';
-import { address, button, copyLink, h, notice, table } from './dom.js';
+import { address, button, copyLink, group, h, notice, partNote, table } from './dom.js';
 import { forDesk, warnings } from './form.js';
 import { rolesOf, seenBy } from './parties.js';
+import { saveRecords } from './record-file.js';
 import { recordCell, recordColumns } from './records.js';
 import { tell } from './story.js';
 import { holdsOrders, readStory } from './story-source.js';
@@ -38,16 +39,19 @@ async function search(stream, allStreams, id) {
   if (story) return { found: true, isStory: true, parts: tell(name, story, id) };
 
   const where = names.map((field) => `${field} == ${literal(id)}`).join(' || ');
-  const response = await get(streamPath(name, 'records'), { where, amendments: 'ignore' }, signal);
+  const selection = { where, amendments: 'ignore' };
+  const response = await get(streamPath(name, 'records'), selection, signal);
   const parts = warnings({ gaps: response.gaps, notes: response.notes.map(forDesk) });
   if (!response.rows.length) return { parts };
-  if (!response.complete) parts.push(notice(`Only the first ${response.rows.length} records are shown.`));
+  if (!response.complete) parts.push(partNote(`the first ${group(response.rows.length)} records`));
   const roles = (r) => rolesOf(r, new Set([id]));
   const isParty = response.rows.some((r) => roles(r).length);
   const rolesOrTaker = (r) => (roles(r).length ? roles(r) : ['taker']);
   const columns = isParty ? seenBy(recordColumns(facts), rolesOrTaker) : recordColumns(facts);
-  const rows = response.rows.map((r) => columns.map((column) => recordCell(name, r, column)));
-  return { found: true, parts: [...parts, table('Records', columns, rows, 'cards').box] };
+  const cell = (r, column) => recordCell(name, r, column);
+  const rows = response.rows.map((r) => columns.map((column) => cell(r, column)));
+  const save = (download) => saveRecords({ name, signal, selection, label: 'Records', columns, cell }, download);
+  return { found: true, parts: [...parts, table('Records', columns, rows, 'cards', save).box] };
 }
 
 async function allNames(signal) {

@@ -1,6 +1,6 @@
 // A table that draws one page of its rows at a time.
 
-import { button, copyLink, group, h, row, saveRows, table } from './dom.js';
+import { button, copyLink, downloadButton, group, h, row, table } from './dom.js';
 
 const pageRows = 200;
 
@@ -22,7 +22,7 @@ export function pagedTable(label, columns, rows, cells, save, boxKind = '') {
     next.disabled = end === rows.length;
   }
   turn(0);
-  const csv = button('csv', 'Download CSV', save ?? (() => saveRows(label, columns, rows.map(line))));
+  const csv = downloadButton(save, 'csv');
   const tools = [position, rows.length > pageRows && [previous, next], csv, button('share', 'Copy link', copyLink)];
   return h('div', {}, h('div', { class: 'tools' }, ...tools), box);
 }

@@ -3,10 +3,11 @@
 import { get, streamPath } from './api.js';
 import { holdsExecutions } from './codes.js';
 import { aligned, amount, sum, written } from './decimal.js';
-import { address, group, h, notice, row, saveRows, table } from './dom.js';
+import { address, group, h, notice, partNote, saveRows, table } from './dom.js';
 import { explain, field, forDesk, input, timeOf, values, warnings } from './form.js';
 import { pagedTable } from './paged.js';
 import { seenBy } from './parties.js';
+import { saveRecords } from './record-file.js';
 import { recordCell, recordColumns } from './records.js';
 import { offerSorting, sorted } from './sorting.js';
 import { equalsFor } from './symbols.js';
@@ -73,7 +74,7 @@ function positionTable(rows, params, target) {
   const holder = h('div');
   const draw = () => {
     const ordered = sorted(rows, columns, params.get('sort'));
-    const save = () => saveRows('Positions', columns, ordered.map((p) => row(columns, columns.map((c) => p[c.key]))));
+    const save = () => saveRows('Positions', columns, ordered.map((p) => columns.map((c) => p[c.key])));
     holder.replaceChildren(pagedTable('Positions', columns, ordered, cells, save, 'cards'));
     offerSorting(holder, columns, params.get('sort'), (order) => {
       params.set('sort', order);
@@ -99,7 +100,7 @@ async function positions({ name, facts, params, signal }, args) {
     : 'Cost and realised profit are price times quantity. Without instruments, the total takes all as one currency.';
   const period = args.since ? ' Earlier positions are carried in, and Realised to Fills cover the period.' : '';
   const meaning = h('p', { class: 'faint' }, units + period);
-  return [meaning, ...deskWarnings(response), totals(response.rows), positionTable(response.rows, params, target)];
+  return [...deskWarnings(response), totals(response.rows), positionTable(response.rows, params, target), meaning];
 }
 
 // kept returns those of some parameters that the address has.
@@ -125,13 +126,15 @@ async function fills({ name, facts, params, signal }, args) {
   const response = await get(streamPath(name, 'records'), { ...selection, limit: fillsMax }, signal);
   const { rows } = response;
   const all = fillColumns(facts, rows, params.get('account'));
-  const cells = (r) => all.map((column) => recordCell(name, r, column));
+  const cell = (r, column) => recordCell(name, r, column);
+  const cells = (r) => all.map((column) => cell(r, column));
+  const save = (download) => saveRecords({ name, signal, selection, label: 'Fills', columns: all, cell }, download);
   const back = h('a', { href: address(name, 'positions', { ...args, ...kept(params, 'sort') }) }, 'All positions');
   return [
     h('p', {}, back, ' · ', h('span', { class: 'mono' }, where)),
     ...deskWarnings(response),
-    response.complete ? '' : notice(`Only the first ${group(fillsMax)} fills are shown: choose a shorter period.`),
-    rows.length ? pagedTable('Fills', all, rows, cells, null, 'cards') : notice('There are no fills.'),
+    response.complete ? '' : partNote(`the first ${group(fillsMax)} fills`),
+    rows.length ? pagedTable('Fills', all, rows, cells, save, 'cards') : notice('There are no fills.'),
   ];
 }
 
@@ -153,7 +156,7 @@ export async function show(main, context) {
   const methods = ['fifo', 'average'].map((m) => h('option', { selected: m === params.get('method') }, m));
   const form = h(
     'form',
-    { class: 'tools', 'aria-label': 'Fills to count' },
+    { class: 'tools period', 'aria-label': 'Fills to count' },
     field('Filter ', input('where', params, 'e.g. sym == "ACME"'), 'grow'),
     field('Since ', input('since', params, 'e.g. 2026-10-12')),
     field('Until ', input('until', params, 'e.g. 16:00')),

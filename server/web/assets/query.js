@@ -3,6 +3,7 @@
 import { get, streamPath } from './api.js';
 import { h } from './dom.js';
 import { clearError, explain, field, input, remember, timeOf, values, warnings } from './form.js';
+import { functionHelp } from './functions.js';
 import { showResult } from './result.js';
 
 // Each input is a parameter, its label, an example and its size.
@@ -55,7 +56,7 @@ export async function show(main, { name, facts, params, signal, failed }) {
   const status = h('span', { class: 'faint', role: 'status' });
   const form = queryForm(facts, params, cancel, status);
   const output = h('div', { id: 'result' });
-  main.replaceChildren(h('h1', {}, 'Query'), form, output);
+  main.replaceChildren(h('h1', {}, 'Query'), form, output, functionHelp(name, facts.schema.fields ?? []));
   form.elements.select.value ||= 'count()';
   let current = new AbortController();
   let chart = params.get('chart');

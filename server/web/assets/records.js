@@ -1,7 +1,7 @@
 // The columns and cells of a table of records.
 
-import { amendment, isID, isText, named } from './codes.js';
-import { address, badge, exact, h } from './dom.js';
+import { amendment, flagNames, hasStandardFlags, isID, isText, isUnstated, named } from './codes.js';
+import { address, badge, exact, h, shownAs } from './dom.js';
 import { full } from './time.js';
 
 const firstNames = ['ts', 'px', 'qty', 'bid_px', 'ask_px', 'bid_qty', 'ask_qty', 'sym', 'side', 'kind', 'order'];
@@ -9,6 +9,15 @@ const lastNames = ['flags', 'venue_seq', 'venue_ts'];
 const titles = new Map(
   Object.entries({ ts: 'Time', px: 'Price', qty: 'Quantity', sym: 'Symbol', side: 'Side', kind: 'Kind' }),
 );
+
+const words = new Map(Object.entries({ ts: 'time', px: 'price', qty: 'quantity', acct: 'account', id: 'ID' }));
+const headings = new Map([...titles, ['seq', 'Record'], ['exec', 'ExecID']]);
+
+// headingOf writes a field's name like the other headings: bid_px is Bid price. A download has the name itself.
+function headingOf(key) {
+  const text = key.split('_').map((word) => words.get(word) ?? word).join(' ');
+  return headings.get(key) ?? text[0].toUpperCase() + text.slice(1);
+}
 
 // namesOf returns the names of all columns. Prices come first, where even a phone shows them without scrolling.
 function namesOf(facts, market) {
@@ -24,21 +33,37 @@ function namesOf(facts, market) {
 export const recordColumns = (facts, market) =>
   namesOf(facts, market).map((key) => {
     const field = facts.schema.fields?.find((f) => f.name === key);
+    const namesFlags = key === 'flags' && hasStandardFlags(facts.schema.fields);
     return {
       key,
+      namesFlags,
+      heading: headingOf(key),
       field,
       name: titles.get(key) ?? key,
       num: !['sym', 'side', 'kind'].includes(key) && (key === 'seq' || (field && !isID(field))),
       mono: key === 'ts' || (field && isID(field)),
-      kind: { sym: 'sym', ts: 'whole' }[key],
+      kind: namesFlags ? 'words' : { sym: 'sym', ts: 'whole' }[key],
     };
   });
 
+// amountCell shows the price or the quantity of a kind of event, or nothing if it has none.
+export const amountCell = (kind, value) => (isUnstated(kind, value) ? shownAs(value) : value);
+
+// flagsCell names a record's flags. Without a kind, it also has the badge of a bust or a correction.
+function flagsCell(record) {
+  const marked = 'kind' in record ? '' : amendment(record);
+  const others = flagNames(record.flags).filter((name) => name !== marked).join(', ');
+  return marked ? shownAs(marked, badge(marked, 'warn'), others && ` ${others}`) : shownAs(record.flags, others);
+}
+
 // recordCell shows a value of a record in a stream. An ID leads to its order. A column can have its own cell.
-export function recordCell(stream, record, { key, field, cell }) {
+export function recordCell(stream, record, { key, field, cell, namesFlags }) {
   if (cell) return cell(record);
   const value = record[key];
   if (key === 'ts') return exact(value, full(value));
+  if (namesFlags && typeof value === 'number') return flagsCell(record);
+  const isAmount = key === 'px' || key === 'qty';
+  if (isAmount && isUnstated(amendment(record) || named('kind', record.kind), value)) return shownAs(value);
   if (amendment(record) && key === ('kind' in record ? 'kind' : 'flags')) return badge(amendment(record), 'warn');
   if (value && field && isID(field)) return h('a', { href: address(stream, 'order', { id: value }) }, value);
   return isText(field, value) ? exact(value) : named(key, value);

@@ -1,7 +1,8 @@
 // A query's result as a table, a chart and a file. Values stay strings; only the chart's geometry is rounded.
 
-import { isText, named } from './codes.js';
-import { download, isNumber } from './csv.js';
+import { flagNames, hasStandardFlags, isText, named } from './codes.js';
+import { csvLines, download, isNumber } from './csv.js';
+import { trimmed } from './decimal.js';
 import { h, notice } from './dom.js';
 import { pagedTable } from './paged.js';
 import { drawBars, drawLines } from './plot.js';
@@ -17,6 +18,8 @@ function fieldOf(column, select, facts) {
   return facts.schema.fields?.find((f) => f.name === (pick?.[1] ?? column));
 }
 
+const flagsText = (value) => (typeof value === 'number' ? flagNames(value).join(', ') || 'none' : value);
+
 // showResult appends the rows of the query args. chart names the column to draw; onChart reports a new choice.
 export async function showResult(output, rows, { name, facts, args, chart, onChart, signal }) {
   if (!rows.length) return output.append(notice('The query returned no rows.'));
@@ -26,10 +29,17 @@ export async function showResult(output, rows, { name, facts, args, chart, onCha
   const numeric = names.filter((n) => !keys.includes(n) && !coded(n) && rows.every((r) => isNumber(r[n] ?? 0)));
   const columns = names.map((n) => ({ name: n, mono: true, num: numeric.includes(n), time: args.every && n === 'ts' }));
   const text = (r, n) => named(by.includes(n) ? n : coded(n), r[n]);
-  const cells = (r) => columns.map((c) => (c.time ? full(r.ts) : text(r, c.name)));
   const fields = names.map((n) => fieldOf(n, args.select, facts));
+  const writerOf = ({ name: n, num, time }, at) => {
+    if (time) return (r) => full(r.ts);
+    if (fields[at]?.name === 'flags' && hasStandardFlags(facts.schema.fields)) return (r) => flagsText(r[n]);
+    const write = num && !fields[at] ? trimmed(rows.map((r) => r[n])) : String;
+    return (r) => write(text(r, n));
+  };
+  const writers = new Map(columns.map((column, at) => [column.name, writerOf(column, at)]));
+  const cells = (r) => names.map((n) => writers.get(n)(r));
   const saved = (r) => names.map((n, i) => ({ value: text(r, n), isText: isText(fields[i], r[n]) }));
-  const save = () => download(`${name}.csv`, names, rows.map(saved));
+  const save = () => download(`${name}.csv`, names, [csvLines(rows.map(saved))]);
   const panes = h('div', { class: 'pair' }, pagedTable('Result', columns, rows, cells, save));
   output.append(panes);
   if (!keys.length || !numeric.length) return;
@@ -37,12 +47,14 @@ export async function showResult(output, rows, { name, facts, args, chart, onCha
   const choice = h('select', { id: 'chart' }, numeric.map((n) => h('option', { value: n, selected: n === chart }, n)));
   const plot = h('div', { class: 'plot' });
   panes.append(h('div', {}, h('div', { class: 'tools' }, h('label', {}, 'Chart of ', choice)), plot));
-  const label = (r) => by.map((key) => text(r, key)).join(', ');
+  const label = (r) => by.map((key) => writers.get(key)?.(r)).join(', ');
   let drawn;
   const draw = async () => {
     drawn?.abort();
     drawn = new AbortController();
-    const points = rows.map((r) => ({ ts: r.ts, label: label(r), value: r[choice.value] }));
+    const trim = trimmed(rows.map((r) => r[choice.value]));
+    const shown = (value) => (typeof value === 'string' ? trim(value) : value);
+    const points = rows.map((r) => ({ ts: r.ts, label: label(r), value: shown(r[choice.value]) }));
     if (args.every && !args.top) await drawLines(plot, choice.value, points, AbortSignal.any([signal, drawn.signal]));
     else drawBars(plot, points, (p) => (args.every ? `${full(p.ts)} ${p.label}` : p.label));
   };

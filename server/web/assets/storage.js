@@ -2,7 +2,7 @@
 // would drop now.
 
 import { get, poll, streamPath } from './api.js';
-import { badge, bytes, facts as list, group, h, key, row, strip, table } from './dom.js';
+import { badge, bytes, facts as list, group, h, key, partNote, row, saveRows, strip, table } from './dom.js';
 import { full } from './time.js';
 
 const columns = [
@@ -119,23 +119,21 @@ function draw(body, f, segments, journals) {
   const times = f.writer?.sync_times ?? [];
   if (times.length)
     info.push(['Half of the syncs within', within(times, 0.5)], ['99 % within', within(times, 0.99)]);
-  const newest = segments.rows.slice(-rowsMax).reverse();
+  const newest = segments.rows.toReversed();
   const scrolled = body.querySelector('.scroll')?.scrollTop ?? 0;
-  const { box } = table(
-    'Segments',
-    columns,
-    newest.map((s) => [
-      s.first_seq,
-      group(s.count),
-      s.drop ? badge(`drops: ${s.drop}`, 'warn') : s.state,
-      full(s.min_ts),
-      full(s.max_ts),
-      full(s.sealed_at),
-      bytes(s.bytes),
-      s.layout,
-      s.file || 'in memory',
-    ]),
-  );
+  const cells = (s) => [
+    s.first_seq,
+    group(s.count),
+    s.drop ? badge(`drops: ${s.drop}`, 'warn') : s.state,
+    full(s.min_ts),
+    full(s.max_ts),
+    full(s.sealed_at),
+    bytes(s.bytes),
+    s.layout,
+    s.file || 'in memory',
+  ];
+  const save = () => saveRows('Segments', columns, newest.map(cells));
+  const { box } = table('Segments', columns, newest.slice(0, rowsMax).map(cells), '', save);
   body.replaceChildren(
     list(info),
     h('h2', {}, `${group(f.segments)} segments, by number`),
@@ -158,13 +156,7 @@ function draw(body, f, segments, journals) {
       times.length ? syncTable(times) : '',
     ),
     h('h2', {}, 'Segments, the newest first'),
-    segments.rows.length > rowsMax
-      ? h(
-          'p',
-          { class: 'faint' },
-          `The newest ${rowsMax} of ${group(segments.rows.length)}; ledgerctl segments lists all.`,
-        )
-      : '',
+    newest.length > rowsMax ? partNote(`the newest ${rowsMax} of ${group(newest.length)}`) : '',
     box,
   );
   box.scrollTop = scrolled;

@@ -1,7 +1,8 @@
 // An order's story in the words of a support desk: the answer first, then what it leaves out, then the events.
 
-import { amount, grouped } from './decimal.js';
-import { address, exact, h, table } from './dom.js';
+import { isUnstated } from './codes.js';
+import { aligned, amount, grouped } from './decimal.js';
+import { address, exact, h, shownAs, table } from './dom.js';
 import { forDesk, warnings } from './form.js';
 import { mayContinue, ordersOf } from './story-state.js';
 import { full } from './time.js';
@@ -101,11 +102,13 @@ function eventTable({ events, filled }) {
   const ids = Object.keys(idTitles).filter((key) => key in events[0]);
   const parts = Object.keys(partyTitles).filter((key) => events.some((e) => e.party[key]));
   const happened = (e) => h('span', { class: ['bust', 'correct', 'reject'].includes(e.event) && 'down' }, inWords(e));
+  const price = aligned(events.map((e) => e.record.px)); // a record has the decimals of its symbol
+  const amounts = (key, write) => (e) => shownAs(number(e[key]), isUnstated(e.event, e[key]) ? null : write(e[key]));
   const columns = [
     { name: 'Time', mono: true, kind: 'whole', cell: (e) => exact(e.ts, full(e.ts)) },
     { name: 'What happened', kind: 'whole', cell: happened },
-    { name: 'Price', num: true, cell: (e) => number(e.px) },
-    { name: 'Quantity', num: true, cell: (e) => number(e.qty) },
+    { name: 'Price', num: true, cell: amounts('px', price) },
+    { name: 'Quantity', num: true, cell: amounts('qty', number) },
     ...(filled === null ? [] : [{ name: 'Filled so far', num: true, cell: (e) => grouped(e.total) }]),
     ...parts.map((key) => ({ name: partyTitles[key], cell: (e) => e.party[key] })),
     ...ids.map((key) => ({ name: idTitles[key], mono: true, cell: (e) => e[key] })),

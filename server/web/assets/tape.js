@@ -1,9 +1,10 @@
 // A stream's records as they come, next to the prices that they make.
 
 import { get, streamPath, tail } from './api.js';
-import { amends, executions, holdsExecutions, isID } from './codes.js';
-import { appendCommand, button, empty, h, row, table } from './dom.js';
+import { amends, executions, holdsExecutions, isID, isTrade } from './codes.js';
+import { appendCommand, button, empty, h, partNote, row, table } from './dom.js';
 import { clearError, explain, field, input, remember, timeOf, values, WarningList } from './form.js';
+import { saveRecords } from './record-file.js';
 import { recordCell, recordColumns } from './records.js';
 import { listSymbols } from './symbols.js';
 import { clock, full, newestDay, timeCell } from './time.js';
@@ -47,12 +48,12 @@ class Screen {
     const market = hasNumber('px') && hasNumber('qty') && !has('order'); // prices of orders are wishes
     const reports = holdsExecutions(fields);
     const events = has('order') && ['px', 'qty', 'kind'].every(hasNumber) && (hasNumber('venue_seq') || reports);
-    this.tape = new Tape(name, recordColumns(facts, market));
+    this.tape = new Tape(name, recordColumns(facts, market), (download) => this.save(download));
     this.ids = [...ids, 'order', 'trade', 'taker', 'maker', 'taker_order', 'maker_order'];
     this.since = params.size ? undefined : newestDay(facts); // until the user asks for something
     this.trades = events ? executions : '';
     this.warnings = new WarningList();
-    this.chart = market || events ? new Chart(name, signal, this.warnings) : null;
+    this.chart = market || events ? new Chart(name, signal, this.warnings, facts.min_ts) : null;
     this.messages = h('div');
     this.waiting = empty(
       'This stream has no records yet. They show here as they arrive:',
@@ -60,7 +61,7 @@ class Screen {
     );
     this.body = h('div', { class: `market${market ? '' : ' plain'}` }, this.chart?.box, this.tape.table.box);
     this.body.hidden = !facts.records;
-    this.parts = [this.messages, this.warnings.box, facts.records ? '' : this.waiting, this.body];
+    this.parts = [this.messages, this.warnings.box, facts.records ? '' : this.waiting, this.body, this.tape.part];
     this.form = this.controls(params, has('sym'));
   }
 
@@ -146,9 +147,19 @@ class Screen {
     }
   }
 
+  get selection() {
+    return { where: this.where, since: this.since, amendments: 'ignore' }; // the table names amendments
+  }
+
   records(params, signal) {
-    const selection = { where: this.where, since: this.since, amendments: 'ignore' }; // the table names amendments
-    return get(streamPath(this.name, 'records'), { ...selection, ...params }, signal);
+    return get(streamPath(this.name, 'records'), { ...this.selection, ...params }, signal);
+  }
+
+  save(download) {
+    const { name, signal, selection } = this;
+    const { columns } = this.tape;
+    const cell = (record, column) => recordCell(name, record, column);
+    return saveRecords({ name, signal, selection, label: 'Records', columns, cell, newestFirst: true }, download);
   }
 
   drawCandles() {
@@ -224,10 +235,12 @@ function length(facts) {
 
 // A Tape is a table of the newest records, the newest first.
 class Tape {
-  constructor(stream, columns) {
+  constructor(stream, columns, save) {
     this.stream = stream;
     this.columns = columns;
-    this.table = table('Records, newest first', this.columns, [], 'tape');
+    this.table = table('Records, newest first', this.columns, [], 'tape', save);
+    this.part = partNote('one page of the matching records');
+    this.part.hidden = true;
     this.note = h('span', { class: 'faint', role: 'status' });
     this.last = new Map(); // the price before, by symbol
     this.held = []; // rows that aren't drawn yet
@@ -235,7 +248,7 @@ class Tape {
 
   line(r) {
     let kind = '';
-    if (r.px !== undefined) {
+    if (r.px !== undefined && isTrade(r)) {
       const before = this.last.get(r.sym);
       const px = Number(r.px);
       if (before !== undefined && px !== before) kind = px > before ? 'up' : 'down';
@@ -243,7 +256,7 @@ class Tape {
     }
     const cell = (column) => {
       if (column.key === 'ts') return timeCell(r.ts);
-      if (column.key === 'px') return h('span', { class: kind }, r.px);
+      if (column.key === 'px' && kind) return h('span', { class: kind }, r.px);
       return recordCell(this.stream, r, column);
     };
     return row(this.columns, this.columns.map(cell));
@@ -253,6 +266,8 @@ class Tape {
     this.held = [];
     this.last.clear();
     this.table.body.replaceChildren(...rows.map((r) => this.line(r)).reverse());
+    this.part.hidden = rows.length < lines;
+    this.table.box.querySelector('.saved').replaceChildren();
     this.table.box.scrollTop = 0;
     this.note.textContent = '';
   }
@@ -273,6 +288,7 @@ class Tape {
     if (this.note.textContent === noMatch) this.note.textContent = '';
     this.table.body.prepend(...this.held.map((r) => this.line(r)).reverse());
     while (this.table.body.rows.length > lines) this.table.body.lastChild.remove();
+    this.part.hidden = this.table.body.rows.length < lines;
     this.held = [];
     this.timer = setTimeout(() => {
       this.timer = 0;
