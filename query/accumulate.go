@@ -104,7 +104,7 @@ func (h *hashAggregation) times(of batch) []uint64 {
 // number, and within the window by arrival.
 func (h *hashAggregation) update(acc int, of batch, a, b vector) error {
 	x, l, scratch := &h.p.accumulators[acc], h.groups.lane(acc), h.c.b.register(2)
-	seq := h.c.b.g.SeqAt(h.c.b.lo)
+	seq := h.c.b.rank(h.c.b.lo)
 	switch {
 	case x.op == accCount && of.same:
 		l.Rows[int(of.ids[0])*l.Stride] += uint64(len(of.ids))

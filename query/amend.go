@@ -115,6 +115,8 @@ type amender struct {
 	side     schema.Member
 	own      int // the snapshots from this index on are other partitions, of which only the amendments count
 
+	asker uint64 // its number for findings; 0 until it asks
+
 	groups    map[tradeKey]int // indexes in histories
 	histories [][]tradeRecord  // all records of an amended id, by snapshot and sequence number
 	edits     []editList       // by snapshot

@@ -60,7 +60,8 @@ func TestFlaggedPartsWhileSegmentsComeAndGo(t *testing.T) {
 				return seq < max(from, uint64(v.First())) || seq >= min(to, uint64(v.End()))
 			})
 			var got []uint64
-			err := From(v).eachFlagged(t.Context(), v, always, from, to, func(b *block, row int) error {
+			a := &amender{q: From(v)}
+			err := a.eachFlagged(t.Context(), v, always, from, to, func(b *block, row int) error {
 				got = append(got, b.g.SeqAt(row))
 				return nil
 			})

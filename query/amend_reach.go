@@ -62,7 +62,7 @@ func (c *executionChains) findAmendments(ctx context.Context) error {
 		}
 		complete = round == roundsMax || outgrown
 		if complete {
-			err = c.eachExecution(ctx, c.flagged(), c.keepAmendment)
+			err = c.eachExecution(ctx, c.flagged(), c.keepAmendment, c.amongAmendments()...)
 		} else {
 			err = c.nextRound(ctx)
 		}
@@ -85,7 +85,7 @@ func (c *executionChains) findMoves(ctx context.Context) error {
 			return nil
 		}
 		return batch.add(ctx, l)
-	})
+	}, c.amongAmendments()...)
 	if err != nil {
 		return err
 	}
@@ -131,7 +131,7 @@ func (c *executionChains) firstRound(ctx context.Context) (complete bool, _ erro
 	}
 	batch, inside := &amendmentBatch{executionChains: c}, c.newScopeBatch()
 	for i, list := range lists {
-		err := eachFlaggedIn(ctx, c.q.s, list, c.preselector(), c.linkReader(i, func(l *chainLink) error {
+		err := eachFlaggedIn(ctx, c.q.s, list, c.preselector(c.amongAmendments()), c.linkReader(i, func(l *chainLink) error {
 			if c.inScope(l) || c.isWatched(i, l.seq) {
 				return inside.add(ctx, l)
 			}
@@ -262,7 +262,8 @@ func (c *executionChains) nextRound(ctx context.Context) error {
 	where := And(c.flagged(), c.amendersOf(from), c.roles.referringTo(c.frontier))
 	c.frontier = nil
 	batch := &amendmentBatch{executionChains: c, named: true}
-	if err := c.eachExecution(ctx, where, func(l *chainLink) error { return batch.add(ctx, l) }); err != nil {
+	add := func(l *chainLink) error { return batch.add(ctx, l) }
+	if err := c.eachExecution(ctx, where, add, c.amongAmendments()...); err != nil {
 		return err
 	}
 	return batch.examine(ctx)

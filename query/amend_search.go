@@ -76,9 +76,10 @@ func (q *Query) firstAmendment(from uint64) uint64 {
 
 // eachFlagged visits the amendments in [from, to), from the first segment that may follow a trade
 // for which where holds. That trade can be in another snapshot. row is a position in the block's segment.
-func (q *Query) eachFlagged(ctx context.Context, v *stream.Snapshot, where *tree, from, to uint64,
+func (a *amender) eachFlagged(ctx context.Context, v *stream.Snapshot, where *tree, from, to uint64,
 	visit func(b *block, row int) error) error {
-	return eachFlaggedIn(ctx, v.Schema(), slices.Collect(q.flaggedParts(v, where, from, to)), q.preselector(), visit)
+	list := slices.Collect(a.q.flaggedParts(v, where, from, to))
+	return eachFlaggedIn(ctx, v.Schema(), list, a.q.following(a.amongAmendments()), visit)
 }
 
 // flaggedParts yields the parts that eachFlagged has to read.
@@ -206,7 +207,7 @@ func (a *amender) search(ctx context.Context) error {
 	var ids []tradeKey
 	for i, v := range a.q.snapshots() {
 		from, reader := max(a.q.firstAmendment(a.from), uint64(a.opening.end(i))), &fieldReader{fields: a.identity}
-		err := a.q.eachFlagged(ctx, v, a.filter.t, from, a.end(i), func(b *block, row int) error {
+		err := a.eachFlagged(ctx, v, a.filter.t, from, a.end(i), func(b *block, row int) error {
 			key, err := reader.key(b, row)
 			if _, known := a.groups[tradeKey(key)]; err != nil || known || a.excludes(key) {
 				return err

@@ -269,6 +269,8 @@ func (c *executionChains) eachReferredBy(ctx context.Context, ways []reference, 
 		return nil
 	}
 	var named []Pred
+	var leads []lead
+	led := true
 	referring := make([]referrers, len(ways))
 	for i, way := range ways {
 		referring[i] = newReferrers(way, list)
@@ -276,11 +278,24 @@ func (c *executionChains) eachReferredBy(ctx context.Context, ways []reference, 
 		if same >= 0 && ways[same].within == nil {
 			continue
 		}
-		wanted := hasOneOf(way.to, way.from, list)
+		ids := idsFor(way.to, way.from, list)
+		var within Pred
 		if way.within != nil {
-			wanted = And(way.within(list), wanted)
+			within = way.within(list)
 		}
-		named = append(named, wanted)
+		bound, err := bindPred(c.q.s, within)
+		if err != nil {
+			return err
+		}
+		if len(ids) == 0 {
+			continue
+		}
+		l, known := c.leadFor(way.to.Name, ids)
+		l.within, led = bound, led && known
+		named, leads = append(named, And(within, l.condition(ids))), append(leads, l)
+	}
+	if !led {
+		leads = nil
 	}
 	var held int64
 	defer func() { c.q.budget.Release(held) }()
@@ -298,7 +313,7 @@ func (c *executionChains) eachReferredBy(ctx context.Context, ways []reference, 
 			held += size
 		}
 		return ctx.Err()
-	})
+	}, leads...)
 	if err != nil {
 		return err
 	}
@@ -384,21 +399,27 @@ func (r *referrers) offer(t *chainLink, visit func(l, t *chainLink)) (isHeld boo
 
 // hasOneOf returns the condition that a field has an ID that one of the records has in the field source.
 func hasOneOf(field, source schema.Member, list []*chainLink) Pred {
-	var ids []string
-	for _, l := range list {
-		if id := textOf(source, l.rec); id != "" && field.Kind.IsID() && fitsID(field, id) {
-			ids = append(ids, id)
-		}
-	}
+	ids := idsFor(field, source, list)
 	if len(ids) == 0 {
 		return Or()
 	}
 	return In(field.Name, ids...)
 }
 
+// idsFor returns the IDs that some records have in the field source, as far as a field can hold them.
+func idsFor(field, source schema.Member, list []*chainLink) (ids []string) {
+	for _, l := range list {
+		if id := textOf(source, l.rec); id != "" && field.Kind.IsID() && fitsID(field, id) {
+			ids = append(ids, id)
+		}
+	}
+	return ids
+}
+
 // eachExecution visits the fills, copies and amendments for which a condition holds. It skips gaps, which the query
-// reports.
-func (c *executionChains) eachExecution(ctx context.Context, where Pred, visit func(*chainLink) error) error {
+// reports. With leads, it may pass over the records that none of them has.
+func (c *executionChains) eachExecution(ctx context.Context, where Pred, visit func(*chainLink) error,
+	leads ...lead) error {
 	t, err := bindPred(c.q.s, where)
 	if err != nil || t == never {
 		return err
@@ -414,7 +435,8 @@ func (c *executionChains) eachExecution(ctx context.Context, where Pred, visit f
 				failed = read(w.b, w.b.lo+selectedAt(sel, k))
 			}
 		}
-		way := &walk{window: rowsWindow, stretch: true, missing: ignoreGap, threads: c.preselector(), spreadIDs: true}
+		way := &walk{window: rowsWindow, stretch: true, missing: ignoreGap, spreadIDs: true}
+		way.threads, way.unindexed = c.preselector(leads), beatIndex(leads, v)
 		err := w.eachIn(v, uint64(v.Oldest()), c.end(i), way, take, func() bool { return failed == nil })
 		if err != nil || failed != nil {
 			return cmp.Or(err, failed)
@@ -424,8 +446,8 @@ func (c *executionChains) eachExecution(ctx context.Context, where Pred, visit f
 }
 
 // preselector returns one for a walk with a linkReader.
-func (c *executionChains) preselector() *preselector {
-	return c.q.preselector().opening(c.recordReader().fields)
+func (c *executionChains) preselector(leads []lead) *preselector {
+	return c.q.following(leads).opening(c.recordReader().fields)
 }
 
 // linkReader returns a function that passes a record of a snapshot to visit, unless it is an order event.

@@ -195,7 +195,7 @@ type rightBatch struct {
 // read yields the right records, and numbers their keys in table.
 func (j *joinPlan) read(ctx context.Context, table *keytable.Table) iter.Seq2[*rightBatch, error] {
 	return func(yield func(*rightBatch, error) bool) {
-		b := &rightBatch{keys: make([][]uint64, len(j.keys)), values: make([][]int64, j.values())}
+		b := new(rightBatch)
 		var failure error
 		right := j.right
 		right.joined = true
@@ -232,6 +232,7 @@ func (j *joinPlan) gap(d stream.DroppedError) error {
 
 func (j *joinPlan) convert(b *rightBatch, rows *Rows, table *keytable.Table) error {
 	n := rows.Len()
+	b.keys, b.values = sized(&b.keys, len(j.keys)), sized(&b.values, j.values())
 	b.times, b.ids = append(b.times[:0], rows.Bits(0)...), sized(&b.ids, n)
 	for i := 0; j.rightBy > 1 && i < n; i++ {
 		b.times[i] *= j.rightBy

@@ -1,38 +1,62 @@
 package query
 
 import (
+	"cmp"
 	"context"
 	"slices"
+
+	"example.com/ledger/internal/keytable"
+	"example.com/ledger/stream"
 )
 
-// A join is divided by its keys: each worker merges its own range of both streams. A group can have records in every
-// range, so the workers' groups are merged as those of parts are.
+// A join is shuffled by its keys: each shard merges its own records of both streams. A group can have records in every
+// shard, so the groups are merged as those of parts are. Sets are shuffled even by one worker, because a plain scan
+// reads the right side once for each left partition. A join with an index is divided by parts.
 
-// divideJoin returns the division of a plan with a join.
+// mergesJoin reports whether the plan has a join that needs its records in the order of time.
+func (p *plan) mergesJoin() bool { return p.join != nil && p.join.index == nil }
+
+func (q *Query) joinsSets() bool { return q.join != nil && q.several != nil }
+
+// divideJoin returns the division of a plan that mergesJoin.
 func (q *Query) divideJoin(ctx context.Context, p *plan) division {
-	j := p.join
-	if q.workersMax() == 1 || len(j.keys) == 0 {
-		return division{}
+	var cols []int
+	for _, key := range p.join.keys {
+		cols = append(cols, key.left)
 	}
-	var d division
-	for _, key := range j.keys {
-		d.cols = append(d.cols, key.left)
-	}
-	// Between workers, first and last are decided by windows, and here several have records of one window.
-	groups := p.keyIDs()
-	spansRanges := slices.ContainsFunc(d.cols, func(col int) bool { return !slices.Contains(groups, col) })
-	if spansRanges && slices.ContainsFunc(p.accumulators, accumulator.choosesRecord) {
-		return division{}
-	}
-	right := j.right
+	right := p.join.right
 	right.workers, right.share = q.workers, q.share
 	selected, err := right.recordPlan()
-	left := p.where.beforeJoin()
-	if err != nil || q.survey(left).records == 0 || right.survey(selected.where).records == 0 {
+	if err != nil || selected.where == never {
 		return division{}
 	}
-	d.workers = max(q.rangesFor(ctx, left), right.rangesFor(ctx, selected.where))
-	if d.byKeys() && j.index == nil && !right.rangesKeepOrder() { // of equal times, the later row is the match
+	workers := max(q.shufflersFor(ctx, p.where.beforeJoin()), right.shufflersFor(ctx, selected.where))
+	d := shuffleAmong(workers, p.mem, cols)
+	if slices.ContainsFunc(cols, func(col int) bool { return columnAt(p.s, col).kind.Size() == wordSize }) {
+		d.shards = d.workers // IDs are many, which makes them even
+	}
+	if !p.groupsBy(cols) && slices.ContainsFunc(p.accumulators, accumulator.choosesRecord) {
+		d = d.inOrder()
+	}
+	return q.joinPass(d, d.workers)
+}
+
+// groupsBy reports whether all records of a group agree in some columns.
+func (p *plan) groupsBy(cols []int) bool {
+	keys := p.keyIDs()
+	return !slices.ContainsFunc(cols, func(col int) bool { return !slices.Contains(keys, col) })
+}
+
+// inOrder returns d with at most one shard, because only the records of one shard have an order.
+func (d division) inOrder() division {
+	d.shards = min(d.shards, 1)
+	return d
+}
+
+// joinPass limits the workers of a join's division.
+func (q *Query) joinPass(d division, workers int) division {
+	d.workers = min(d.workers, workers)
+	if d.workers <= 1 && !q.joinsSets() {
 		return division{}
 	}
 	return d
@@ -42,18 +66,99 @@ func (x accumulator) choosesRecord() bool {
 	return x.op == accFirst || x.op == accLast || x.op == accEarliest || x.op == accLatest
 }
 
-// within returns a copy of j that reads only the right records which match a range of the left ones.
-func (j *joinPlan) within(left *keyRange) (*joinPlan, error) {
-	own, right := *j, *left
-	right.cols, right.codes = nil, nil
+// addRight makes the right side the first input of a shuffle, so that it comes first among equal times.
+func (j *joinPlan) addRight(x *shuffle, share int) (*shuffleInput, error) {
+	var places []int
+	var codes []translation
 	for i, key := range j.keys {
-		column, err := lookupStored(j.right.s, j.fields[1+i])
-		if err != nil {
-			return nil, err
-		}
-		right.cols = append(right.cols, column.id)
-		right.codes = append(right.codes, key.codes)
+		places, codes = append(places, 1+i), append(codes, key.codes)
 	}
-	own.right.workers, own.right.only, own.gaps = 1, &right, slices.Clone(j.gaps)
-	return &own, nil
+	var failure error
+	right := j.right
+	right.joined, right.share = true, share
+	right.missing = func(d *stream.DroppedError) { failure = cmp.Or(failure, j.gap(*d)) }
+	in, err := x.addRows(&right, j.fields, places)
+	if err != nil {
+		return nil, err
+	}
+	in.codes, in.scale, j.settled = codes, j.rightBy, true
+	return in, x.failure(failure)
+}
+
+// joinShuffled returns the groups of a join that is shuffled. They belong to the shards if the order of records
+// matters, or if no group is in two. Otherwise each worker has its own, which makes fewer to merge.
+func (e *execution) joinShuffled() ([]*groups, error) {
+	p, j := e.p, e.p.join
+	tables := p.mem.Step()
+	defer tables.Reset()
+	x := newShuffle(e.ctx, p.division, tables)
+	defer x.close()
+	x.byTime = true
+	right, err := j.addRight(x, e.q.share)
+	if err != nil {
+		return nil, err
+	}
+	where := p.where.afterJoin()
+	left, err := x.add(e, x.cols, where.columns(slices.Clone(p.cols)))
+	if err != nil {
+		return nil, err
+	}
+	left.scale, left.offset = j.leftBy, j.offset
+	var all []*groups
+	var joiners []*joiner
+	var latest []*keytable.Table
+	for range max(x.shards, x.workers) {
+		all, joiners = append(all, newGroups(p)), append(joiners, j.newJoiner(tables))
+		latest = append(latest, keytable.NewShard(len(j.keys), make([]uint64, 2+j.values()), tables))
+	}
+	byShard := slices.ContainsFunc(p.accumulators, accumulator.choosesRecord) || p.groupsBy(x.cols)
+	err = x.run(func(worker, shard int) error {
+		h, m, g := left.hand(worker), joiners[worker], all[worker]
+		if byShard {
+			g = all[shard]
+		}
+		h.hash.join, m.latest = m, latest[shard]
+		if err := m.turnTo(right.hand(worker), shard); err != nil {
+			return err
+		}
+		if err := h.aggregate(g, where, shard, left.feeds...); err != nil {
+			return err
+		}
+		if err := m.keepRest(); err != nil {
+			return err
+		}
+		x.fit(m.latest)
+		return nil
+	})
+	for i, m := range joiners {
+		e.unmatched.Add(m.unmatched)
+		latest[i].Free()
+	}
+	return all, err
+}
+
+// turnTo begins a merge with the due right records of a shard.
+func (m *joiner) turnTo(right *hand, shard int) error {
+	n, err := right.unpack(shard, right.in.feeds...)
+	from := 0
+	m.ended, m.shuffled = false, true
+	m.pull = func() (*rightBatch, error, bool) {
+		if from == n {
+			return nil, nil, false
+		}
+		rows := right.rows(from, n)
+		from += rows.Len()
+		return &m.converted, m.convert(&m.converted, rows, m.latest), true
+	}
+	return err
+}
+
+// keepRest notes the right records that follow the last left one, for the next round.
+func (m *joiner) keepRest() (err error) {
+	for ; !m.ended && err == nil; err = m.refill() {
+		for i := m.next; i < len(m.batch.times); i++ {
+			m.batch.keep(i, m.latest.Rows()[len(m.keys):], m.latest.Stride())
+		}
+	}
+	return err
 }

@@ -37,9 +37,12 @@ type joiner struct {
 	next                int
 	ended               bool
 	lastLeft, lastRight int64
+
+	shuffled  bool       // the records come from a shuffle, which has checked their order
+	converted rightBatch // the memory of batch then
 }
 
-func (j *joinPlan) start(ctx context.Context, mem *Budget) *joiner {
+func (j *joinPlan) newJoiner(mem *Budget) *joiner {
 	m := &joiner{joinPlan: j, keys: make([][]uint64, len(j.keys)), batch: &rightBatch{}, ended: j.index != nil,
 		lastLeft: math.MinInt64, lastRight: math.MinInt64}
 	if j.index != nil {
@@ -47,6 +50,12 @@ func (j *joinPlan) start(ctx context.Context, mem *Budget) *joiner {
 	}
 	m.matches.values = make([][]uint64, j.values())
 	m.latest = keytable.New(len(j.keys), make([]uint64, 2+j.values()), mem)
+	return m
+}
+
+// start returns a joiner that reads the right records itself, and must be closed.
+func (j *joinPlan) start(ctx context.Context, mem *Budget) *joiner {
+	m := j.newJoiner(mem)
 	m.pull, m.stop = iter.Pull2(j.read(ctx, m.latest))
 	return m
 }
@@ -70,7 +79,7 @@ func (m *joiner) refill() error {
 	case err != nil || !ok:
 		m.ended, m.batch, m.next = true, &rightBatch{}, 0
 		return err
-	case b.times[0] < m.lastRight || !slices.IsSorted(b.times):
+	case !m.shuffled && (b.times[0] < m.lastRight || !slices.IsSorted(b.times)):
 		return errUnordered
 	}
 	m.batch, m.next, m.lastRight = b, 0, b.times[len(b.times)-1]
@@ -115,7 +124,7 @@ func scatter[T any](items []T, sel []uint32) {
 
 // mergeAll matches records that are in time order.
 func (m *joiner) mergeAll(times []int64) error {
-	if times[0] < m.lastLeft || !slices.IsSorted(times) {
+	if !m.shuffled && (times[0] < m.lastLeft || !slices.IsSorted(times)) {
 		return errUnordered
 	}
 	m.lastLeft = times[len(times)-1]
@@ -135,13 +144,7 @@ func (m *joiner) merge(times []int64, i int) int {
 	for ; i < len(times); i++ {
 		ts := times[i]*m.leftBy + m.offset
 		for ; next < len(right.times) && right.times[next] <= ts; next++ {
-			if id := right.ids[next]; id != keytable.Absent {
-				at := int(id) * stride
-				rows[at], rows[at+1] = 1, uint64(right.times[next])
-				for c, column := range right.values {
-					rows[at+2+c] = uint64(column[next])
-				}
-			}
+			right.keep(next, rows, stride)
 		}
 		if next == len(right.times) && !m.ended {
 			break
@@ -156,6 +159,17 @@ func (m *joiner) merge(times []int64, i int) int {
 	}
 	m.next = next
 	return i
+}
+
+// keep makes record i the last of its key. rows begins with the first value of joiner.latest.
+func (b *rightBatch) keep(i int, rows []uint64, stride int) {
+	if id := b.ids[i]; id != keytable.Absent {
+		at := int(id) * stride
+		rows[at], rows[at+1] = 1, uint64(b.times[i])
+		for c, column := range b.values {
+			rows[at+2+c] = uint64(column[i])
+		}
+	}
 }
 
 // search matches records in any order.

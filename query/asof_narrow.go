@@ -21,6 +21,17 @@ func (t *tree) beforeJoin() *tree {
 	return combine(opAnd, slices.DeleteFunc(slices.Clone(t.kids), (*tree).readsJoin))
 }
 
+// afterJoin returns what remains to be tested of t where beforeJoin holds.
+func (t *tree) afterJoin() *tree {
+	if !t.readsJoin() {
+		return always
+	}
+	if t.op != opAnd {
+		return t
+	}
+	return combine(opAnd, slices.DeleteFunc(slices.Clone(t.kids), func(k *tree) bool { return !k.readsJoin() }))
+}
+
 func (t *tree) readsJoin() bool {
 	if t.op == opTest {
 		return t.test.term.readsJoin()

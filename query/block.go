@@ -34,6 +34,9 @@ type block struct {
 	mid  [2]int     // the fields of midColumn
 	over bool       // a sum of both was more than 64 bits hold
 
+	ranksBefore uint64 // of the records of earlier snapshots
+	copied      bool   // it shows records that a shuffle has copied, and no segment
+
 	blocks *segment.Values // one of the columns that are packed; nil if none is
 	pairs  [2]packed.Pairs // scratch: two columns' packed values
 	less   [2][]uint64     // scratch: the same with 64 bits each
@@ -83,7 +86,8 @@ func (b *block) col(id int) *buffer { return &b.cols[id+2] }
 
 // open turns to a segment, of which these columns will be used: they are checked.
 func (b *block) open(g segment.Segment, cols []int) error {
-	b.g, b.size, b.blocks = g, b.most, nil
+	b.g, b.size, b.blocks, b.copied = g, b.most, nil, false
+	b.col(colSeq).stored = nil
 	for i := range b.cols {
 		b.cols[i].have, b.cols[i].largest = 0, math.Inf(1)
 	}
@@ -110,6 +114,7 @@ func (b *block) open(g segment.Segment, cols []int) error {
 // close releases the segment.
 func (b *block) close() {
 	b.g, b.part, b.blocks, b.matches = segment.Segment{}, nil, nil, nil
+	b.ranksBefore, b.copied = 0, false
 	if len(b.registers) > registersKept {
 		b.registers = nil
 	}

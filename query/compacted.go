@@ -62,7 +62,7 @@ func (w *worker) eachIn(v *stream.Snapshot, from, to uint64, way *walk, take fun
 	give func() bool) error {
 	more := true
 	lookup := way.lookup
-	if lookup == nil {
+	if lookup == nil && !way.unindexed {
 		lookup = indexLookup(v, w.where)
 	}
 	w.listsUnsifted = way.spreadIDs && lookup != nil

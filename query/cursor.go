@@ -28,9 +28,6 @@ type cursor struct {
 	long  []uint32 // scratch: the same of a window longer than a block
 	cols  []int    // scratch: columns to open
 
-	only                        *keyRange // if not nil, the records of other keys are not selected
-	hashes, translated, inRange []uint64  // scratch
-
 	sparse        bool // few records of the last window were selected
 	selectedFew   bool // the same for the last part that a walk has read
 	listsUnsifted bool // see walk.spreadIDs
@@ -64,7 +61,7 @@ func (c *cursor) init() {
 
 // reset gets the cursor ready for a condition on records of schema s.
 func (c *cursor) reset(ctx context.Context, s *schema.Schema, where *tree) {
-	c.ctx, c.where, c.only = ctx, where, nil
+	c.ctx, c.where = ctx, where
 	c.sparse, c.selectedFew, c.listsUnsifted = false, false, false
 	if c.b == nil || c.b.s != s {
 		c.b = newBlock(s)
@@ -77,7 +74,7 @@ func (c *cursor) reset(ctx context.Context, s *schema.Schema, where *tree) {
 // clear forgets the query; the memory stays for the next one.
 func (c *cursor) clear() {
 	c.b.close()
-	c.ctx, c.where, c.part, c.left, c.only = nil, nil, nil, nil, nil
+	c.ctx, c.where, c.part, c.left = nil, nil, nil, nil
 	c.g, c.found = segment.Segment{}, Selection{}
 }
 
@@ -247,16 +244,11 @@ func (c *cursor) width(cols []int) (n int) {
 func (c *cursor) pick(lo, hi int, t *tree) (sel []uint32, n int) {
 	b := c.b
 	b.load(lo, hi)
-	var mask []uint64
-	switch {
-	case c.only != nil:
-		mask = c.rangeMask(t)
-	case t == always:
+	if t == always {
 		c.sparse = false
 		return nil, b.n
-	default:
-		mask = b.eval(t)
 	}
+	mask := b.eval(t)
 	n = kernel.Count(mask, b.n)
 	c.sparse = n <= b.n/sparseStride
 	if n == b.n {
@@ -297,11 +289,12 @@ type walk struct {
 	damaged  func(error) error // may be nil
 	passed   func(records int) // may be nil
 	needless func() bool       // rules out the part that the cursor has entered; may be nil
-	threads  *preselector      // may be nil; unused with reverse
+	threads  *preselector      // may be nil
 
 	// spreadIDs says that the condition lists IDs from all over a period. With an index, most listed parts then have
 	// one, and it is cheaper to test the narrow columns first than to sift.
 	spreadIDs bool
+	unindexed bool // eachIn begins no lookup
 }
 
 // each goes through the windows that have records for which the condition
@@ -316,7 +309,6 @@ func (c *cursor) each(w *walk, take func(sel []uint32, n int), give func() bool)
 		if k == 0 && w.ahead || k > 0 && (slow >= slowParts || w.parts[i].Remote()) {
 			asked = c.askAhead(w, k, asked)
 		}
-		c.approach(w.parts, k, w.cols)
 		more, err := true, w.parts[i].err
 		if found := w.threads.of(c, w, k, slow >= slowParts); found.known {
 			began := time.Now()
@@ -387,7 +379,7 @@ func (c *cursor) windows(pt *part, w *walk, take func(sel []uint32, n int),
 		c.left, skipped = never, true
 	}
 	if skipped {
-		c.tally(pt, false)
+		pt.Skip()
 		w.pass(pt.Len())
 		return true, nil
 	}
@@ -395,7 +387,7 @@ func (c *cursor) windows(pt *part, w *walk, take func(sel []uint32, n int),
 		return false, err
 	}
 	defer pt.Release()
-	c.tally(pt, true)
+	pt.Count()
 	if err := disk.Guard(c.openPart); err != nil {
 		return false, err
 	}
@@ -444,21 +436,9 @@ func (c *cursor) windows(pt *part, w *walk, take func(sel []uint32, n int),
 	return more, nil
 }
 
-// tally adds a part to the stream's statistics.
-func (c *cursor) tally(pt *part, read bool) {
-	switch {
-	case !c.only.isFirst():
-	case read:
-		pt.Count()
-	default:
-		pt.Skip()
-	}
-}
-
 // pickLong is pick with what is left of the condition, for windows of any length.
 func (c *cursor) pickLong(lo, hi int) (sel []uint32, n int) {
-	selectsAll := c.left == always && c.only == nil
-	if selectsAll || hi-lo <= blockColumns {
+	if c.left == always || hi-lo <= blockColumns {
 		return c.pick(lo, hi, c.left)
 	}
 	c.long = c.long[:0]

@@ -245,7 +245,7 @@ func (d *directAggregation) begin(lo, hi uint16, c claim) error {
 		d.room, d.roomQ, d.left = math.MaxInt64, math.MaxInt64, recordsMax
 		d.lo, d.hi = lo, hi
 		d.clear(int(lo), int(hi)+1)
-		d.seq = d.c.b.g.SeqAt(d.c.b.lo)
+		d.seq = d.c.b.rank(d.c.b.lo)
 	}
 	d.room -= c.pq
 	d.roomQ -= c.q

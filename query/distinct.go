@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"math"
 	"math/bits"
+	"sync/atomic"
 
 	"example.com/ledger/internal/budget"
 	"example.com/ledger/internal/kernel"
@@ -30,7 +31,7 @@ type distinctCount struct {
 }
 
 // distinct gives each worker its own sets. Bitmaps are cheap to unite, so they can be filled by parts. Hash tables are
-// not, so with them each worker takes its own values.
+// not, so with them the values are shuffled.
 func (r *revisit) distinct() error {
 	first, err := r.newSets()
 	if err != nil {
@@ -48,6 +49,11 @@ func (r *revisit) distinct() error {
 		}
 		counts = append(counts, next)
 	}
+	var emptied []atomic.Int64 // the values of each group in finished shards
+	if d.shards > 0 && len(first.sets) <= emptiedSetsMax {
+		emptied = make([]atomic.Int64, len(first.sets))
+		d.empty = func(i int) { counts[i].emptyTables(emptied) }
+	}
 	err = r.scanWords(d, func(worker int, ids []uint32, values, _ []uint64) error {
 		return counts[worker].add(ids, values)
 	})
@@ -56,9 +62,27 @@ func (r *revisit) distinct() error {
 		for _, other := range counts[1:] {
 			s.unite(&other.sets[id])
 		}
-		r.a.values[id] = intValue(int192Of(s.len()), 0)
+		n := s.len()
+		if emptied != nil {
+			n += emptied[id].Load()
+		}
+		r.a.values[id] = intValue(int192Of(n), 0)
 	}
 	return err
+}
+
+// emptiedSetsMax is the number of sets above which emptying them for each shard costs more than it saves.
+const emptiedSetsMax = 1024
+
+// emptyTables moves the counts of the hash tables to totals, except for the smallest value, which they always count.
+func (d *distinctCount) emptyTables(totals []atomic.Int64) {
+	for id := range d.sets {
+		if s := &d.sets[id]; s.shift > 0 && s.n > 1 {
+			totals[id].Add(int64(s.n - 1))
+			s.n = 1
+			clear(s.words)
+		}
+	}
 }
 
 func (d *distinctCount) add(ids []uint32, values []uint64) error {

@@ -1,6 +1,7 @@
 package query
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"math"
@@ -12,15 +13,20 @@ import (
 	"example.com/ledger/internal/parallel"
 )
 
-// A query with many groups is divided by their keys. Each worker runs all of it for its range, up to a sorted result,
-// and the rows of these results are then copied into one table.
+// A query with many groups is shuffled by their keys. Each shard runs all of it, up to a sorted result, and the rows of
+// these results are then copied into one table.
 
 // errManyKeys means that the tables of a division by parts grow so large that merging them would undo the gain.
 var errManyKeys = errors.New("query: too many groups to divide the parts")
 
+// errManyRecords means that a shuffle cannot keep the records for the further passes of its shards.
+var errManyRecords = errors.New("query: too many records to read at once")
+
 const (
-	// hashedPerMerged is how many keys a worker can hash and pass over in the time that it takes to merge a group.
-	hashedPerMerged = 40
+	// shuffledPerMerged is how many records a worker can shuffle in the time that it takes to merge a group.
+	shuffledPerMerged = 40
+	// directGain is how much that rises for keys that lie close together, because those of a shard do not.
+	directGain = 16
 	// A worker's table is always merged up to mergedGroupsMin groups, and never beyond mergedGroupsMax.
 	mergedGroupsMin = 1 << 13
 	mergedGroupsMax = 1 << 18
@@ -29,14 +35,18 @@ const (
 // outgrows reports whether a worker's groups are too many for a division by parts. They are cheap if their keys lie
 // close together, or if intervals keep the workers' tables apart.
 func (e *execution) outgrows(g *groups) bool {
-	most := min(max(e.records/(hashedPerMerged*e.workers), mergedGroupsMin), mergedGroupsMax)
-	if g.p.cut != nil || g.table.IsDirect() {
+	most := e.records / (shuffledPerMerged * e.workers)
+	if g.table.IsDirect() {
+		most *= directGain
+	}
+	most = min(max(most, mergedGroupsMin), mergedGroupsMax)
+	if g.p.cut != nil {
 		most = mergedGroupsMax
 	}
 	return g.table.Len() > most/max(1, shareMin/e.q.share) // tests lower it with the share
 }
 
-// mayDivideGroups reports whether runRanges can run a plan. A limit on the groups needs them in one table.
+// mayDivideGroups reports whether runShards can run a plan. A limit on the groups needs them in one table.
 func (p *plan) mayDivideGroups() bool {
 	return len(p.keys) > 0 && p.join == nil && p.limit == math.MaxInt32 && p.visit == nil
 }
@@ -49,10 +59,30 @@ func (p *plan) keyIDs() []int {
 	return cols
 }
 
-// divideGroups returns a division by the keys of the groups, without the words that all their IDs begin with.
-func (q *Query) divideGroups(p *plan) division {
+// revisitedColumns returns the columns of all passes, and whether there is more than one.
+func (p *plan) revisitedColumns() (cols []int, revisits bool) {
+	cols = slices.Clone(p.cols)
+	for i := range p.aggs {
+		a := &p.aggs[i]
+		if a.term == nil {
+			continue
+		}
+		cols, revisits = a.term.columns(cols), true
+		for _, word := range a.words {
+			cols = word.columns(cols)
+		}
+		if a.fn == fnTWAP {
+			cols = addColumn(cols, colTime)
+		}
+	}
+	return cols, revisits
+}
+
+// divideGroups returns a shuffle by the keys of the groups, without the words that all their IDs begin with.
+func (q *Query) divideGroups(ctx context.Context, p *plan) division {
 	read := q.survey(p.where)
-	d := division{workers: q.rangesOf(uint64(read.records)), cols: p.keyIDs()}
+	d := shuffleAmong(max(2, q.shufflersFor(ctx, p.where)), p.mem, p.keyIDs())
+	d.shards = d.workers // many keys make them even
 	for _, c := range p.by {
 		if c.mayBePadded() {
 			varying := c.id + len(read.prefix(c))
@@ -62,33 +92,114 @@ func (q *Query) divideGroups(p *plan) division {
 	return d
 }
 
-// runRanges is runPlan for a division by the keys of the groups.
-func (q *Query) runRanges(ctx context.Context, p *plan, selected int, d division) (*Result, error) {
-	mem := p.mem.Step()
-	defer mem.Reset()
-	results, err := inRanges(ctx, q, mem, d, func(ctx context.Context, one *Query) (*Result, error) {
-		own := *p
-		own.only, own.aggs, own.mem = one.only, slices.Clone(p.aggs), mem
-		one.missing = nil // they are in the statistics
-		r, err := one.runWhole(ctx, &own, selected)
-		if err == nil && q.top > 0 {
-			err = r.g.table.Sort(r.rows, r.signed)
+// shardResults returns the result of each shard, by key.
+func (q *Query) shardResults(ctx context.Context, p plan, selected int, d division) ([]*Result, error) {
+	x := newShuffle(ctx, d, p.mem)
+	defer x.close()
+	cols, revisits := p.revisitedColumns()
+	p.cols, p.direct.ok = cols, false
+	in, err := x.add(&execution{ctx: ctx, q: q, p: &p}, d.cols, p.cols)
+	if err != nil {
+		return nil, err
+	}
+	if revisits {
+		if x.readAtOnce(); !x.atOnce {
+			return nil, errManyRecords
 		}
-		return r, err
+	}
+	shards, results := make([]*groups, x.shards), make([]*Result, x.shards)
+	tables := make([]*keytable.Table, x.shards)
+	err = x.run(func(worker, shard int) error {
+		h, state := in.hand(worker), x.stateOf(worker, shard)
+		if tables[state] == nil {
+			tables[state] = keytable.NewShard(p.width, p.initialRow, in.buffers)
+		}
+		if shards[shard] == nil {
+			shards[shard] = newGroups(p.withOwnValues())
+			shards[shard].table = tables[state]
+		}
+		h.reset(ctx, &p)
+		err := h.aggregateEach(shards[shard], shard)
+		if err != nil {
+			return err
+		}
+		if !x.isLast {
+			x.fit(tables[state])
+			return nil
+		}
+		results[shard], err = h.finishShard(shards[shard], shard, selected)
+		shards[shard] = nil
+		if !x.atOnce {
+			tables[state].Free()
+		}
+		tables[state].Reset()
+		return err
 	})
 	if err != nil {
 		return nil, err
 	}
-	for _, r := range results {
-		if !slices.Equal(r.Stats.Missing, results[0].Stats.Missing) {
-			return nil, errChanged
-		}
+	stats, err := in.stats()
+	stats.Gone = stats.Missing
+	results[0].Stats = stats
+	return results, err
+}
+
+// withOwnValues returns a copy of p whose further passes have their own results.
+func (p *plan) withOwnValues() *plan {
+	own := *p
+	own.aggs = slices.Clone(p.aggs)
+	return &own
+}
+
+// finishShard returns a copy of the rows that a shard adds to the result, in the order of their keys.
+func (h *hand) finishShard(g *groups, shard, selected int) (*Result, error) {
+	defer g.mem.Reset()
+	ctx, q := h.in.ctx, h.in.q
+	g.workers = 1
+	g.p.replay = func(pass *plan) error {
+		h.reset(ctx, pass)
+		return h.aggregateEach(h.groups, shard)
+	}
+	if err := q.revisit(ctx, g); err != nil {
+		return nil, err
+	}
+	r, err := q.result(ctx, g, selected, Stats{})
+	if err == nil && q.top > 0 {
+		err = g.table.Sort(r.rows, r.signed)
+	}
+	if err != nil {
+		return nil, err
+	}
+	kept, err := newUnion(h.in.p.withOwnValues(), []*Result{r})
+	for i := 0; err == nil && i < len(r.rows); i++ {
+		kept.rows[i] = uint32(i)
+		kept.copyGroup(uint32(i), r, r.rows[i])
+	}
+	return kept, err
+}
+
+// runShards is runPlan for a shuffle by the keys of the groups.
+func (q *Query) runShards(ctx context.Context, p *plan, selected int) (*Result, error) {
+	d, step := q.divideGroups(ctx, p), *p
+	step.mem = p.mem.Step()
+	defer step.mem.Reset()
+	results, err := q.shardResults(ctx, step, selected, d)
+	if err != nil {
+		return nil, err
 	}
 	all, err := newUnion(p, results)
 	if err != nil {
 		return nil, err
 	}
-	if err := all.fill(ctx, results); err != nil {
+	lists := make([]sortedIDs, len(results))
+	for i, r := range results {
+		lists[i] = sortedIDs{r.g.table, r.rows}
+	}
+	union := sortedIDs{all.g.table, all.rows}
+	err = union.fill(ctx, d.workers, lists, all.signed, func(to uint32, shard int, group uint32) {
+		all.copyGroup(to, results[shard], group)
+	})
+	if err != nil {
 		return nil, err
 	}
 	if q.top > 0 {
@@ -128,73 +239,53 @@ func newUnion(p *plan, results []*Result) (_ *Result, err error) {
 	return &all, err
 }
 
-// fill merges sorted results into r. The keys of the longest one cut them all into sections, which are independent.
-func (r *Result) fill(ctx context.Context, results []*Result) error {
-	const sectionRows = 1 << 12
-	longest := slices.MaxFunc(results, func(a, b *Result) int { return a.Len() - b.Len() })
-	sections := 1 + r.Len()/sectionRows
-	start := func(of *Result, section int) int {
+// sortedIDs are some ids of a table, in the order of their keys.
+type sortedIDs struct {
+	table *keytable.Table
+	ids   []uint32
+}
+
+// fill makes u the union of lists that share no key. put writes a row of its table. The keys of the longest list cut
+// them all into sections, which are independent and are sorted in the cache.
+func (u sortedIDs) fill(ctx context.Context, workers int, lists []sortedIDs, signed []bool,
+	put func(to uint32, list int, id uint32)) error {
+	const sectionRows = 1 << 13
+	longest := slices.MaxFunc(lists, func(a, b sortedIDs) int { return len(a.ids) - len(b.ids) })
+	sections := 1 + len(u.ids)/sectionRows
+	start := func(of sortedIDs, section int) int {
 		if section == sections {
-			return of.Len()
+			return len(of.ids)
 		}
 		if section == 0 {
 			return 0
 		}
-		border := longest.g.table.Key(longest.rows[int64(longest.Len())*int64(section)/int64(sections)])
-		return sort.Search(of.Len(), func(i int) bool {
-			return keytable.CompareKeys(of.g.table.Key(of.rows[i]), border, r.signed) >= 0
+		border := longest.table.Key(longest.ids[int64(len(longest.ids))*int64(section)/int64(sections)])
+		return sort.Search(len(of.ids), func(i int) bool {
+			return keytable.CompareKeys(of.table.Key(of.ids[i]), border, signed) >= 0
 		})
 	}
-	return parallel.Each(ctx, len(results), sections, func(_ parallel.Worker, section int) error {
-		var lists []sortedIDs
-		var at uint32
-		for i, of := range results {
-			from, to := start(of, section), start(of, section+1)
-			at += uint32(from)
-			lists = append(lists, sortedIDs{source: i, table: of.g.table, left: of.rows[from:to]})
-			of.g.prefetch(of.rows[from:to])
+	return parallel.Each(ctx, workers, sections, func(_ parallel.Worker, section int) error {
+		pieces, first := make([][]uint32, len(lists)), 0
+		for i, of := range lists {
+			from := start(of, section)
+			pieces[i], first = of.ids[from:start(of, section+1)], first+from
 		}
-		mergeByKey(lists, r.signed, func(source int, group uint32) {
-			r.copyGroup(at, results[source], group)
-			at++
-		})
-		return ctx.Err()
+		at := uint32(first)
+		for i, piece := range pieces {
+			for _, id := range piece {
+				put(at, i, id)
+				u.ids[at] = at
+				at++
+			}
+		}
+		return cmp.Or(ctx.Err(), u.table.Sort(u.ids[first:at], signed))
 	})
 }
 
-// sortedIDs are some ids of a table, in the order of their keys.
-type sortedIDs struct {
-	source int
-	table  *keytable.Table
-	left   []uint32
-}
-
-// mergeByKey visits the ids of lists that share no key, in the order of their keys. It changes lists.
-func mergeByKey(lists []sortedIDs, signed []bool, visit func(source int, id uint32)) {
-	compare := func(a, b sortedIDs) int {
-		return keytable.CompareKeys(a.table.Key(a.left[0]), b.table.Key(b.left[0]), signed)
-	}
-	lists = slices.DeleteFunc(lists, func(l sortedIDs) bool { return len(l.left) == 0 })
-	slices.SortFunc(lists, compare)
-	for len(lists) > 0 {
-		next := lists[0]
-		visit(next.source, next.left[0])
-		next.left = next.left[1:]
-		if len(next.left) == 0 {
-			lists = lists[1:]
-			continue
-		}
-		place, _ := slices.BinarySearchFunc(lists[1:], next, compare)
-		copy(lists, lists[1:1+place])
-		lists[place] = next
-	}
-}
-
-// copyGroup makes a group of another result the group and the row with the number to.
+// copyGroup makes a group of another result the group with the number to.
 func (r *Result) copyGroup(to uint32, of *Result, group uint32) {
 	stride := r.g.table.Stride()
 	copy(r.g.table.Rows()[int(to)*stride:][:stride], of.g.table.Rows()[int(group)*stride:])
-	r.rows[to] = to
 	for acc, excess := range of.g.excess {
 		if int(group) < len(excess) {
 			r.g.excess[acc][to] = excess[group]

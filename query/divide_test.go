@@ -1,7 +1,6 @@
 package query
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"math/rand/v2"
@@ -173,24 +172,6 @@ func TestPositionsDoNotDependOnWorkers(t *testing.T) {
 			})
 		}
 		done()
-	}
-}
-
-// A value that reached another worker in a later partition would count twice as a distinct one.
-func TestRangesDoNotDependOnOtherQueries(t *testing.T) {
-	shared := SharedBudget(64 << 20)
-	ranges := func() ([]int, error) {
-		return inRanges(t.Context(), &Query{}, NewBudget(shared, 32<<20), division{workers: 16, cols: []int{0}},
-			func(_ context.Context, one *Query) (int, error) { return one.only.workers, nil })
-	}
-	if got, err := ranges(); fmt.Sprint(got) != "[5 5 5 5 5]" || err != nil {
-		t.Errorf("alone: %v, %v", got, err)
-	}
-	if err := shared.Reserve(63 << 20); err != nil {
-		t.Fatal(err)
-	}
-	if got, err := ranges(); !needsOneWorker(err) || shared.Used() != 63<<20 {
-		t.Errorf("beside another query: %v, %v, and %d bytes are used", got, err, shared.Used())
 	}
 }
 

@@ -26,7 +26,7 @@ func (b *block) eval(t *tree) []uint64 {
 func (b *block) evalInto(t *tree, m, among []uint64, depth int) {
 	switch t.op {
 	case opIn:
-		if t.col == colSeq {
+		if t.col == colSeq && !b.copied {
 			b.seqsInto(t.set, m)
 			return
 		}

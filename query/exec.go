@@ -15,219 +15,248 @@ import (
 
 var workerPool = sync.Pool{New: func() any { return newWorker() }}
 
-// execute scans all parts and returns the groups.
+// execute scans the parts of all snapshots and returns the groups.
 func (q *Query) execute(ctx context.Context, p *plan) (*groups, Stats, error) {
-	if p.division.byKeys() {
-		return q.executeRanges(ctx, p)
+	if p.hasHomes && len(p.keys) == 0 { // a group is all there is
+		return nil, Stats{}, errSpread
 	}
-	return q.executeParts(ctx, p)
-}
-
-// executeRanges is execute for a division by keys that are not those of the groups.
-func (q *Query) executeRanges(ctx context.Context, p *plan) (*groups, Stats, error) {
-	type outcome struct {
-		*groups
-		Stats
+	e := &execution{ctx: ctx, q: q, p: p, reserved: 1}
+	scan := e.byParts
+	if p.division.shards > 0 {
+		scan = e.joinShuffled
 	}
-	all, err := inRanges(ctx, q, p.mem, p.division, func(ctx context.Context, one *Query) (o outcome, err error) {
-		own := *p
-		own.only = one.only
-		if p.join != nil {
-			if own.join, err = p.join.within(one.only); err != nil {
-				return o, err
-			}
-		}
-		o.groups, o.Stats, err = one.executeParts(ctx, &own)
-		return o, err
-	})
+	all, err := scan()
+	if err == nil {
+		err = mergeGroups(ctx, e.workers, all)
+	}
+	if e.workers > 1 && errors.Is(err, ErrMemory) {
+		err = errParallel
+	}
 	if err != nil {
 		return nil, Stats{}, err
 	}
-	first := all[0]
-	for _, o := range all[1:] {
-		if p.join != nil && !slices.Equal(o.p.join.gaps, first.p.join.gaps) {
-			return nil, Stats{}, errChanged
-		}
-		first.Unmatched += o.Unmatched
-		if err := first.addAll(o.groups); err != nil {
-			return nil, Stats{}, err
-		}
+	g := all[0]
+	g.workers = max(1, e.workers)
+	stats, err := e.stats()
+	if err == nil && p.width == 0 && g.len() == 0 {
+		_, err = g.find(nil, 1)
 	}
-	if p.join != nil {
-		p.join.gaps, p.join.settled = first.p.join.gaps, first.p.join.settled
-	}
-	first.p, first.workers = p, len(all)
-	return first.groups, first.Stats, nil
+	return g, stats, err
 }
 
-// executeParts is execute for one worker, or a division by parts.
-func (q *Query) executeParts(ctx context.Context, p *plan) (*groups, Stats, error) {
-	x := &execution{ctx: ctx, q: q, p: p, reserved: 1}
-	first := workerPool.Get().(*worker)
-	first.reset(ctx, p)
-	workers := []*worker{first}
+// mergeGroups adds all groups to the first, in pairs.
+func mergeGroups(ctx context.Context, workers int, all []*groups) error {
+	for len(all) > 1 {
+		if all[0].len() < windowComputed {
+			workers = 1
+		}
+		kept, added := all[:len(all)-len(all)/2], all[len(all)-len(all)/2:]
+		merge := func(_ parallel.Worker, i int) error { return kept[i].addAll(added[i]) }
+		if err := parallel.Each(ctx, workers, len(added), merge); err != nil {
+			return err
+		}
+		all = kept
+	}
+	return nil
+}
+
+// byParts returns the groups of each worker of a division by parts. All snapshots share one queue.
+func (e *execution) byParts() (all []*groups, _ error) {
+	first := e.hire()
+	e.parts = first.parts[:0]
 	defer func() {
-		for _, w := range workers {
+		first.parts = e.parts
+		for _, w := range e.crew {
 			w.finish()
 		}
-		releaseHelpers(p.mem, x.reserved)
+		releaseHelpers(e.p.mem, e.reserved)
 	}()
-	var stats Stats
-	var from, to uint64
-	var err error
-	if p.where != never {
-		from, to = p.seqs()
-		if err := q.begin(from, to); err != nil {
-			return nil, stats, err
+	for i := range e.q.snapshots() {
+		if err := e.queueSnapshot(first, i); err != nil {
+			return nil, err
 		}
 	}
-	if p.join != nil {
-		first.hash.join = p.join.start(ctx, p.mem)
-		defer first.hash.join.close()
+	if err := e.runAll(); err != nil {
+		return nil, err
 	}
-	for from, to := range listRanges(q.v, max(from, uint64(q.v.Oldest())), to, false) {
-		if err := x.list(q, first, from, to); err != nil {
-			return nil, stats, err
-		}
-		if workers = x.runAll(q, workers); x.err != nil {
-			break
-		}
+	for _, w := range e.crew {
+		all = append(all, w.groups)
 	}
-	if j := first.hash.join; x.err == nil && j != nil {
-		stats.Unmatched, x.err = j.unmatched, j.drain()
-	}
-	for i := 1; x.err == nil && i < len(workers); i++ {
-		x.err = first.groups.addAll(workers[i].groups)
-	}
-	if x.workers > 1 && errors.Is(x.err, ErrMemory) {
-		x.err = errParallel
-	}
-	if x.err != nil {
-		return nil, stats, x.err
-	}
-	if stats.Missing, err = x.missed(q); err != nil {
-		return nil, stats, err
-	}
-	stats.Read = int(x.read.Load())
-	stats.Skipped = x.listed - stats.Read
-	if p.width == 0 && first.groups.len() == 0 {
-		_, err = first.groups.find(nil, 1)
-	}
-	return first.groups, stats, err
+	return all, nil
 }
 
-// runAll scans the listed parts. It returns the workers, to which it may add.
-func (e *execution) runAll(q *Query, workers []*worker) []*worker {
-	first := workers[0]
+// queueSnapshot lists the parts of a snapshot, and scans those that cannot wait for the next one.
+func (e *execution) queueSnapshot(first *worker, snapshot int) error {
+	if e.p.mergesJoin() {
+		first.hash.join = e.p.join.start(e.ctx, e.p.mem)
+		defer first.hash.join.close()
+	}
+	err := e.listSnapshot(first, snapshot, func() error {
+		if e.p.mergesJoin() || len(e.parts) >= listRuns/2 {
+			return e.runAll()
+		}
+		return nil
+	})
+	if err == nil && e.p.mergesJoin() {
+		err = first.hash.join.drain()
+	}
+	return err
+}
+
+// hire adds a worker to the crew.
+func (e *execution) hire() *worker {
+	w := workerPool.Get().(*worker)
+	w.reset(e.ctx, e.p)
+	w.hash.worker = len(e.crew)
+	if e.p.join != nil && !e.p.mergesJoin() {
+		w.hash.join = e.p.join.newJoiner(e.p.mem)
+	}
+	e.crew = append(e.crew, w)
+	return w
+}
+
+// runAll scans the listed parts, and empties the list.
+func (e *execution) runAll() error {
 	e.next.Store(0)
 	e.asked, e.records = 0, recordsIn(e.parts)
-	if wanted := q.workersFor(e.parts); wanted > len(workers) {
+	if wanted := e.q.workersFor(e.parts); wanted > len(e.crew) && !e.p.mergesJoin() {
 		releaseHelpers(e.p.mem, e.reserved)
 		e.reserved = reserveHelpers(e.p.mem, wanted)
 	}
-	for len(workers) < e.reserved {
-		w := workerPool.Get().(*worker)
-		w.reset(e.ctx, e.p)
-		w.hash.worker = len(workers)
-		workers = append(workers, w)
+	for len(e.crew) < e.reserved {
+		e.hire()
 	}
-	e.workers = len(workers)
-	first.groups.workers = e.workers
-	if e.workers == 1 {
-		e.run(first)
-		return workers
+	if e.workers = len(e.crew); e.workers == 1 {
+		e.run(e.crew[0])
+	} else {
+		_ = parallel.Each(e.ctx, e.workers, e.workers, func(turn parallel.Worker, i int) error {
+			e.crew[i].turn = turn
+			e.run(e.crew[i])
+			return nil // e has the error
+		})
 	}
-	all := workers
-	_ = parallel.Each(e.ctx, e.workers, e.workers, func(turn parallel.Worker, i int) error {
-		all[i].turn = turn
-		e.run(all[i])
-		return nil // e has the error
-	})
-	return workers
+	clear(e.parts)
+	e.parts = e.parts[:0]
+	return e.err
 }
 
 // An execution is one run of a query, shared by its workers.
 type execution struct {
-	ctx      context.Context
-	q        *Query
-	p        *plan
-	listed   int    // parts of the range
-	parts    []part // that headers don't rule out
-	records  int    // in those parts
-	workers  int
-	reserved int // workers whose buffers are charged
-	next     atomic.Int64
-	read     atomic.Int64
+	ctx       context.Context
+	q         *Query
+	p         *plan
+	pinned    bool      // each snapshot has its own range of numbers, as in Rows
+	crew      []*worker // of a division by parts
+	listed    int       // parts of the range
+	parts     []part    // that headers don't rule out
+	records   int       // in those parts
+	workers   int
+	reserved  int // workers whose buffers are charged
+	next      atomic.Int64
+	read      atomic.Int64
+	unmatched atomic.Int64
 
 	slow atomic.Int32 // how many parts in a row took so long that their columns may come from disk
 
 	mu      sync.Mutex
 	asked   int // parts below have been asked for, or were never worth it
-	missing []*stream.DroppedError
+	missing []snapshotGap
 	err     error
 	errAt   int // the part that err is of
 }
 
-// list makes the list of parts, in the memory of w.
-func (e *execution) list(q *Query, w *worker, from, to uint64) error {
-	if e.p.where == never {
+// A snapshotGap is a range that is gone from one of the snapshots.
+type snapshotGap struct {
+	*stream.DroppedError
+	snapshot int
+}
+
+// listSnapshot adds the parts of a snapshot to e.parts, and calls listed after each of its listRanges.
+func (e *execution) listSnapshot(w *worker, snapshot int, listed func() error) (err error) {
+	q, p := e.q.of(snapshot), e.p
+	if e.pinned {
+		if p, err = q.recordPlan(); err != nil {
+			return err
+		}
+	}
+	if p.where == never {
 		return nil
 	}
-	w.parts = w.parts[:0]
+	from, to := p.seqs()
+	if err := q.begin(from, to); err != nil {
+		return err
+	}
+	for from, to := range listRanges(q.v, max(from, uint64(q.v.Oldest())), to, false) {
+		if err := e.list(w, snapshot, from, to); err != nil {
+			return err
+		}
+		if err := listed(); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// list adds the parts of a range to e.parts.
+func (e *execution) list(w *worker, snapshot int, from, to uint64) error {
+	q, start := e.q.of(snapshot), len(e.parts)
 	first, last := e.p.where.times()
 	lookup := indexLookup(q.v, e.p.where)
 	wanted := func(p stream.Part) bool { return w.enter(new(partOf(p))) }
 	listed := streamAPI.PartsWhere(q.v, stream.Seq(from), stream.Seq(to), first, last, lookup, &e.listed, wanted)
 	for p, err := range listed {
 		if err != nil {
-			if err := e.miss(within(err, from, to)); err != nil {
+			if err := e.miss(within(err, from, to), snapshot); err != nil {
 				return err
 			}
 			continue
 		}
 		e.listed++
-		w.parts = append(w.parts, partOf(p))
-		if last := len(w.parts) - 1; w.ruledOut(&w.parts[last]) {
-			w.tally(&w.parts[last], false)
-			w.parts = w.parts[:last]
+		e.parts = append(e.parts, partOf(p))
+		if last := len(e.parts) - 1; w.ruledOut(&e.parts[last]) {
+			e.parts[last].Skip()
+			e.parts = e.parts[:last]
 		}
 	}
-	stored := len(w.parts)
-	w.parts = q.edits[q.v].apply(q.s, w.parts, from, to)
-	e.listed += len(w.parts) - stored
-	if e.p.skipsByRank() {
-		e.p.ranking.arrange(&w.cursor, w.parts)
+	added := q.edits[q.v].apply(q.s, e.parts[start:], from, to)
+	e.listed += start + len(added) - len(e.parts)
+	for i := range added {
+		added[i].snapshot = uint32(snapshot)
 	}
-	e.parts = w.parts
+	if e.p.skipsByRank() {
+		e.p.ranking.arrange(&w.cursor, added)
+	}
+	e.parts = append(e.parts[:start], added...)
 	return nil
 }
 
 // miss notes a range that is gone; every other error comes back.
-func (e *execution) miss(err error) error {
+func (e *execution) miss(err error, snapshot int) error {
 	d, ok := errors.AsType[*stream.DroppedError](err)
 	if !ok {
 		return err
 	}
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	e.missing = append(e.missing, d)
+	e.missing = append(e.missing, snapshotGap{d, snapshot})
 	return nil
 }
 
-// missed reports what was gone, by number, and returns it.
-func (e *execution) missed(q *Query) ([]stream.DroppedError, error) {
-	if len(e.missing) == 0 {
-		return nil, nil
-	}
-	slices.SortFunc(e.missing, func(a, b *stream.DroppedError) int { return cmp.Compare(a.From, b.From) })
-	var all []stream.DroppedError
-	for _, d := range e.missing {
-		if err := q.miss(d); err != nil {
-			return nil, err
+// stats returns what was read. It reports what was gone, by snapshot and number.
+func (e *execution) stats() (Stats, error) {
+	read := int(e.read.Load())
+	stats := Stats{Read: read, Skipped: e.listed - read, Unmatched: e.unmatched.Load()}
+	slices.SortFunc(e.missing, func(a, b snapshotGap) int {
+		return cmp.Or(cmp.Compare(a.snapshot, b.snapshot), cmp.Compare(a.From, b.From))
+	})
+	for _, gap := range e.missing {
+		q := e.q.of(gap.snapshot)
+		if err := q.miss(gap.DroppedError); err != nil {
+			return Stats{}, err
 		}
-		all = append(all, *q.placed(d))
+		stats.Missing = append(stats.Missing, *q.placed(gap.DroppedError))
 	}
-	return all, nil
+	return stats, nil
 }
 
 // run takes part after part until none is left or one failed.
@@ -238,15 +267,22 @@ func (e *execution) run(w *worker) {
 		if i >= len(e.parts) {
 			break
 		}
-		if err := e.part(w, i); err != nil {
+		w.hash.watcher = nil
+		if e.p.watchesKeys && e.workers > 1 && i < len(e.parts)/2 { // later, starting again costs more than merging
+			w.hash.watcher = e
+		}
+		err := w.turnTo(e.q, e.parts[i].snapshot)
+		if err == nil {
+			err = e.part(w, i)
+		}
+		if err != nil {
 			e.fail(err, i)
 			return
 		}
-		// Later on, starting again would cost more than merging.
-		if e.p.watchesKeys && e.workers > 1 && i < len(e.parts)/2 && e.outgrows(w.groups) {
-			e.fail(errManyKeys, i)
-			return
-		}
+	}
+	if j := w.hash.join; j != nil {
+		e.unmatched.Add(j.unmatched)
+		j.unmatched = 0
 	}
 	if err := w.direct.flush(); err != nil {
 		e.fail(err, len(e.parts))
@@ -261,7 +297,6 @@ func (e *execution) part(w *worker, i int) error {
 	if e.slow.Load() >= slowParts || e.parts[i].Remote() {
 		e.askAhead(w, i)
 	}
-	w.approach(e.parts, i, e.p.cols)
 	timed := len(e.parts) > slowParts // else there is none to ask for ahead
 	var began time.Time
 	if timed {
@@ -271,11 +306,14 @@ func (e *execution) part(w *worker, i int) error {
 	if errors.Is(err, ErrIncomplete) { // a gap in the joined stream
 		return err
 	}
+	if err != nil && w.collector != nil { // a shuffle would name only a piece of a gap
+		return err
+	}
 	if err != nil {
-		return e.miss(err)
+		return e.miss(err, int(e.parts[i].snapshot))
 	}
 	if !read {
-		w.tally(&e.parts[i], false)
+		e.parts[i].Skip()
 		return nil
 	}
 	if timed && e.parts[i].wasSlow(began) {
@@ -283,8 +321,10 @@ func (e *execution) part(w *worker, i int) error {
 	} else if e.slow.Load() < slowParts {
 		e.slow.Store(0)
 	}
-	e.read.Add(1)
-	w.tally(&e.parts[i], true)
+	if counted := e.parts[i].counted; counted == nil || !counted.Swap(true) {
+		e.read.Add(1)
+	}
+	e.parts[i].Count()
 	return nil
 }
 

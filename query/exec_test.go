@@ -32,10 +32,10 @@ func TestAskAhead(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	x := &execution{ctx: context.Background(), p: p, workers: 1}
+	x := &execution{ctx: context.Background(), q: q, p: p, workers: 1}
 	w := newWorker()
 	w.reset(x.ctx, p)
-	if err := x.list(q, w, 0, uint64(v.End())); err != nil {
+	if err := x.list(w, 0, 0, uint64(v.End())); err != nil {
 		t.Fatal(err)
 	}
 	x.slow.Store(slowParts)

@@ -2,6 +2,7 @@ package query
 
 import (
 	"fmt"
+	"slices"
 
 	"example.com/ledger/internal/budget"
 	"example.com/ledger/internal/keytable"
@@ -21,6 +22,9 @@ type groups struct {
 	ids    []uint32   // scratch
 
 	workers int // that have found the groups
+
+	snapshot uint32   // whose records are being added
+	homes    []uint32 // the snapshot of each group, with plan.hasHomes
 }
 
 func newGroups(p *plan) *groups {
@@ -81,6 +85,9 @@ func (g *groups) find(keys [][]uint64, n int) ([]uint32, error) {
 	}
 	if g.table.Len() > g.p.limit {
 		return nil, fmt.Errorf("%w: more than %d", ErrTooMany, g.p.limit)
+	}
+	if g.p.hasHomes {
+		return ids, g.checkHomes(ids)
 	}
 	return ids, nil
 }
@@ -148,10 +155,15 @@ func (g *groups) merge(id uint32, slots []int192) error {
 // addAll merges all groups of o, and frees o.
 func (g *groups) addAll(o *groups) error {
 	o.table.FreeIndex()
-	g.workers = max(g.workers, o.workers)
 	slots := make([]int192, len(g.p.accumulators))
-	for from := uint32(0); from < o.len(); from += windowComputed {
-		n := min(windowComputed, o.len()-from)
+	for from, n := uint32(0), uint32(0); from < o.len(); from += n {
+		n = min(windowComputed, o.len()-from)
+		if g.p.hasHomes {
+			g.snapshot = o.homes[from]
+			if other := slices.IndexFunc(o.homes[from:][:n], func(h uint32) bool { return h != g.snapshot }); other > 0 {
+				n = uint32(other)
+			}
+		}
 		for i := range n {
 			g.queue(o.table.Key(from + i))
 		}

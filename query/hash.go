@@ -20,11 +20,12 @@ type hashAggregation struct {
 	bucket []uint64   // of the same: their intervals
 	gids   []uint32   // of the same: their groups
 
-	join          *joiner   // may be nil
-	kept, keptIDs []uint32  // scratch: the records that are not null
-	extremes      [2]uint64 // scratch
-	best          []uint64  // scratch: extremes by group
-	bestIDs       []uint32  // scratch: their groups
+	watcher       *execution // if not nil, it limits the groups: see errManyKeys
+	join          *joiner    // may be nil
+	kept, keptIDs []uint32   // scratch: the records that are not null
+	extremes      [2]uint64  // scratch
+	best          []uint64   // scratch: extremes by group
+	bestIDs       []uint32   // scratch: their groups
 }
 
 // reset gets it ready for a query.
@@ -65,6 +66,9 @@ func (h *hashAggregation) add(lo, hi int, t *tree, timed bool, n int64) error {
 		}
 		if err := h.window(sel, count, timed, n); err != nil {
 			return err
+		}
+		if h.watcher != nil && h.watcher.outgrows(h.groups) {
+			return errManyKeys
 		}
 	}
 	return nil

@@ -2,7 +2,6 @@ package query
 
 import (
 	"slices"
-	"sync/atomic"
 
 	"example.com/ledger/internal/budget"
 	"example.com/ledger/internal/keytable"
@@ -10,38 +9,50 @@ import (
 )
 
 // distinctIDs counts each group's different IDs, in tables of all pairs of an ID and a group.
-func (r *revisit) distinctIDs() error {
+func (r *revisit) distinctIDs() (err error) {
 	prefix, words := r.varyingWords()
 	width := len(words) + int(bit(r.g.len() > 1))
 	d := r.byValue(r.g.workers, words...)
 	tables := make([]*keytable.Table, d.workers)
+	counts := make([][]uint32, d.workers)
 	for i := range tables {
 		tables[i] = keytable.New(width, nil, r.mem)
+		if d.shards > 0 {
+			tables[i] = keytable.NewShard(width, nil, r.mem)
+		}
 		defer tables[i].Free()
+		if counts[i], err = budget.Make[uint32](r.mem, r.g.table.Len()); err != nil {
+			return err
+		}
+	}
+	d.empty = func(i int) {
+		countPairs(counts[i], tables[i], len(words), isZero(prefix))
+		tables[i].Reset()
 	}
 	if err := r.insertPairs(d, tables, words, width); err != nil {
 		return err
 	}
-	counts, mayBeNull := make([]atomic.Int64, r.g.len()), isZero(prefix)
-	err := parallel.Each(r.ctx, len(tables), len(tables), func(_ parallel.Worker, i int) error {
-		own, err := budget.Make[uint32](r.mem, len(counts))
-		if err != nil {
-			return err
-		}
-		countPairs(own, tables[i], len(words), mayBeNull)
-		for group, n := range own {
-			counts[group].Add(int64(n))
-		}
+	err = parallel.Each(r.ctx, len(tables), len(tables), func(_ parallel.Worker, i int) error {
+		tables[i].FreeIndex()
+		d.empty(i)
 		return nil
 	})
-	for group := range counts {
-		r.a.values[group] = intValue(int192Of(counts[group].Load()), 0)
+	for group := range r.g.len() {
+		var sum int64
+		for _, own := range counts {
+			sum += int64(own[group])
+		}
+		r.a.values[group] = intValue(int192Of(sum), 0)
 	}
 	return err
 }
 
 // countPairs counts the pairs of each group. Their IDs have a number of words.
 func countPairs(counts []uint32, pairs *keytable.Table, words int, mayBeNull bool) {
+	if len(counts) == 1 && !mayBeNull {
+		counts[0] += uint32(pairs.Len())
+		return
+	}
 	for key := range slices.Chunk(pairs.Rows(), pairs.Stride()) {
 		if mayBeNull && isZero(key[:words]) { // dropping no ID here is cheaper than testing each record
 			continue

@@ -137,9 +137,12 @@ func (l *latestSearch) scan(ctx context.Context, q *Query, snapshot uint64) (str
 	if err != nil || l.table.Len() == possible {
 		return stream.Seq(to), err
 	}
-	w := &walk{parts: readable, reverse: true, window: rowsWindow, cols: s.out.ids, missing: q.miss}
+	w := &walk{parts: readable, reverse: true, window: rowsWindow, stretch: true, cols: s.out.ids, missing: q.miss}
 	if len(l.keys) == 1 {
 		w.needless = func() bool { return l.knowsAllKeys(&s.w.cursor, s.out.ids[0]) }
+	}
+	if possible < 0 {
+		w.threads = q.preselector()
 	}
 	failed := s.w.each(w, func(sel []uint32, n int) { l.take(s, sel, n) }, func() bool {
 		if err = l.add(&s.out, snapshot); err == nil && l.table.Len() > q.groups {

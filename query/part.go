@@ -3,6 +3,7 @@ package query
 import (
 	"errors"
 	"math"
+	"sync/atomic"
 
 	"example.com/ledger/internal/access"
 	"example.com/ledger/internal/format/index"
@@ -20,6 +21,9 @@ type part struct {
 	h      segment.Header // of a sealed one
 	sealed bool
 	err    error // instead of records: why they can't be read
+
+	snapshot uint32       // its place among those of an execution
+	counted  *atomic.Bool // shared by the pieces that a shuffle cuts it into; else nil
 
 	// The edits of amendments: see amend_view.go.
 	cutOff    int              // records before First that the stored part had

@@ -48,19 +48,19 @@ func (c *cursor) step(s step, mask []uint64, slots []int192) {
 		c.minMax(s, mask, slots)
 	case stepFirst:
 		i := b.lo + b.endOf(mask, true)
-		if seq := b.g.SeqAt(i); seq < slots[s.x][1] {
+		if seq := b.rank(i); seq < slots[s.x][1] {
 			slots[s.x] = int192{b.at(s.a, i), seq}
 		}
 	case stepLast:
 		i := b.lo + b.endOf(mask, false)
-		if seq := b.g.SeqAt(i); seq >= slots[s.x][1] {
+		if seq := b.rank(i); seq >= slots[s.x][1] {
 			slots[s.x] = int192{b.at(s.a, i), seq}
 		}
 	case stepEarliest, stepLatest:
-		best, first := &slots[s.x], b.g.SeqAt(b.lo)
+		best, first := &slots[s.x], b.rank(b.lo)
 		if c.part.sorted() {
 			i := b.lo + b.endOf(mask, s.op == stepEarliest)
-			x := int192{b.at(s.a, i), order(b.at(colTime, i), true), b.g.SeqAt(i)}
+			x := int192{b.at(s.a, i), order(b.at(colTime, i), true), b.rank(i)}
 			if before(&x, best) == (s.op == stepEarliest) {
 				*best = x
 			}

@@ -71,8 +71,10 @@ type plan struct {
 	initialRow []uint64
 	mem        *Budget
 
-	division division  // of a scan, if it is by keys
-	only     *keyRange // of one of its workers; else nil
+	division division // of a join
+	hasHomes bool     // a group must not have records in two snapshots: see errSpread
+	// replay, if not nil, runs a further pass on the records of one shard.
+	replay func(pass *plan) error
 	// watchesKeys makes a division by parts end with errManyKeys if its tables grow large.
 	watchesKeys bool
 

@@ -131,8 +131,8 @@ func (q *Query) PositionsSeq(ctx context.Context, o PositionOptions) (iter.Seq[P
 	if a.fees != nil {
 		a.fees.memos = p.memoFees
 	}
-	if d := p.divide(ctx); d.byKeys() {
-		list, err := p.bookRanges(ctx, d, a)
+	if d := p.divide(ctx); d.shards > 1 {
+		list, err := p.bookShuffled(ctx, d, a)
 		if err == nil || ctx.Err() != nil {
 			return list, err
 		}
@@ -273,7 +273,7 @@ type accounts struct {
 	mem        *Budget
 	keys       *keytable.Table // numbers the pairs of account and instrument
 	shards     []holdingShard
-	helpers    int // other workers, whose shards hold back trades too
+	helpers    int // other accounts of a shuffle, which hold back trades too
 	legs       legBatch
 	makerCodes translation // to accounts; nil unless makers are strings
 	makers     []int64     // of the current run

@@ -1,59 +1,50 @@
 package query
 
 import (
+	"cmp"
 	"context"
 	"iter"
 	"math"
 	"slices"
 
 	"example.com/ledger/internal/budget"
+	"example.com/ledger/internal/keytable"
 	"example.com/ledger/stream"
 )
 
-// Holdings do not depend on each other, so workers divide the fills by their holdings' keys. A fill with a maker
+// Holdings do not depend on each other, so the fills are shuffled by their holdings' keys. A fill with a maker
 // changes two holdings, which share only the instrument.
 
-// divide returns the division of the fills. A limit on the positions needs them in one table.
+// divide returns the division of the fills. Its key has places among p.fields. A limit on the positions needs them in
+// one table.
 func (p *positionRun) divide(ctx context.Context) division {
-	if p.all.workersMax() == 1 || p.empty.limit < math.MaxInt32 {
+	if p.all.workersMax() == 1 || p.empty.limit < math.MaxInt32 || p.all.wholeRange("positions") != nil {
 		return division{}
 	}
-	var names []string
+	var key []int
 	if p.empty.maker < 0 {
-		names = append(names, p.fields[3])
+		key = append(key, 3)
 	}
 	if p.empty.instrument >= 0 {
-		names = append(names, p.fields[p.empty.instrument])
-	}
-	var d division
-	for _, name := range names {
-		c, err := lookupStored(p.q.s, name)
-		if err != nil {
-			return division{}
-		}
-		d.cols = append(d.cols, c.id)
+		key = append(key, p.empty.instrument)
 	}
 	selected, err := p.all.recordPlan()
 	if err != nil {
 		return division{}
 	}
-	d.workers = p.all.rangesFor(ctx, selected.where)
-	if d.byKeys() && !p.all.rangesKeepOrder() {
-		return division{}
-	}
-	return d
+	return shuffleAmong(p.all.shufflersFor(ctx, selected.where), p.q.budget, key)
 }
 
-// A bookedRange is the outcome of one worker.
-type bookedRange struct {
+// A bookedShard is the outcome of one shard.
+type bookedShard struct {
 	accounts *accounts
 	ids      []uint32 // of its holdings, by key
 	times    selectedTimes
 }
 
-// bookRanges is bookAll for several workers. whole has the opening positions, and is not changed. Nothing is reported
+// bookShuffled is bookAll for several workers. whole has the opening positions, and is not changed. Nothing is reported
 // or kept unless it succeeds.
-func (p *positionRun) bookRanges(ctx context.Context, d division, whole *accounts) (iter.Seq[Position], error) {
+func (p *positionRun) bookShuffled(ctx context.Context, d division, whole *accounts) (iter.Seq[Position], error) {
 	own, all := *p, *p.all
 	var gaps []stream.DroppedError
 	if p.all.missing != nil {
@@ -64,7 +55,7 @@ func (p *positionRun) bookRanges(ctx context.Context, d division, whole *account
 	own.q, own.all, own.empty.mem = &limited, &all, limited.budget
 	scratch := *whole
 	scratch.mem = limited.budget
-	list, err := own.mergeRanges(ctx, d, &scratch)
+	list, err := own.mergeShards(ctx, d, &scratch)
 	if err != nil {
 		limited.budget.Reset()
 		return nil, err
@@ -75,18 +66,18 @@ func (p *positionRun) bookRanges(ctx context.Context, d division, whole *account
 	return list, nil
 }
 
-func (p *positionRun) mergeRanges(ctx context.Context, d division, whole *accounts) (iter.Seq[Position], error) {
-	ranges, err := inRanges(ctx, p.all, p.q.budget, d, p.bookRange)
+func (p *positionRun) mergeShards(ctx context.Context, d division, whole *accounts) (iter.Seq[Position], error) {
+	shards, err := p.bookShards(ctx, d)
 	if err != nil {
 		return nil, err
 	}
 	times, total := noTimes, 0
 	var lists []sortedIDs
-	for i, r := range ranges {
+	for _, r := range shards {
 		r.accounts.keepSecondCurrencies()
 		times.include(r.times)
 		total += len(r.ids)
-		lists = append(lists, sortedIDs{source: i, table: r.accounts.keys, left: r.ids})
+		lists = append(lists, sortedIDs{r.accounts.keys, r.ids})
 	}
 	if p.o.ByTime {
 		sorted, err := p.inTimeOrder(ctx, whole, times)
@@ -97,53 +88,92 @@ func (p *positionRun) mergeRanges(ctx context.Context, d division, whole *accoun
 			return sorted.positions(p.o.Lots)
 		}
 	}
-	order, err := budget.Make[[2]uint32](p.q.budget, total)
+	table, errTable := keytable.NewRows(2, []uint64{0}, total, p.q.budget) // the value has the shard and the id there
+	order, err := budget.Make[uint32](p.q.budget, total)
+	if err = cmp.Or(errTable, err); err != nil {
+		return nil, err
+	}
+	err = sortedIDs{table, order}.fill(ctx, d.workers, lists, nil, func(to uint32, shard int, id uint32) {
+		copy(table.Key(to), lists[shard].table.Key(id))
+		table.Value(to)[0] = uint64(shard)<<32 | uint64(id)
+	})
+	return positionsOf(order, p.o.Lots, func(row uint32) (*accounts, uint32) {
+		place := table.Value(row)[0]
+		return shards[place>>32].accounts, uint32(place)
+	}), err
+}
+
+// openShards returns shards with their own opening positions.
+func (p *positionRun) openShards(x *shuffle) ([]bookedShard, error) {
+	openings := make([]Opening, x.shards)
+	for _, opened := range cmp.Or(p.o.Opening, new(Opening)).Positions {
+		var key uint64
+		if p.empty.maker < 0 {
+			key = opened.Account
+		}
+		if p.empty.instrument >= 0 {
+			key = fold(key, opened.Instrument)
+		}
+		if err := appendCharged(x.inputs[0].buffers, &openings[shardOf(key, x.shards)].Positions, opened); err != nil {
+			return nil, err
+		}
+	}
+	shards := make([]bookedShard, x.shards)
+	return shards, x.eachShard(func(_, shard int) error {
+		own := *p
+		own.o.Opening, own.empty.helpers = &openings[shard], x.shards-1
+		a, err := own.newAccounts()
+		shards[shard] = bookedShard{accounts: a, times: noTimes}
+		return err
+	})
+}
+
+func (p *positionRun) bookShards(ctx context.Context, d division) ([]bookedShard, error) {
+	x := newShuffle(ctx, d, p.q.budget)
+	defer x.close()
+	fields := slices.Clone(p.fields)
+	if x.byTime = p.all.several != nil; x.byTime {
+		fields = append(fields, "ts")
+	}
+	if p.memoFees != nil {
+		fields = append(fields, "seq")
+	}
+	in, err := x.addRows(p.all, fields, d.cols)
 	if err != nil {
 		return nil, err
 	}
-	order = order[:0]
-	mergeByKey(lists, nil, func(source int, id uint32) { order = append(order, [2]uint32{uint32(source), id}) })
-	return func(yield func(Position) bool) {
-		for batch := range slices.Chunk(order, readAhead) {
-			for _, at := range batch {
-				ranges[at[0]].accounts.prefetch(at[1])
-			}
-			for _, at := range batch {
-				if !yield(ranges[at[0]].accounts.position(at[1], p.o.Lots)) {
-					return
-				}
-			}
+	shards, err := p.openShards(x)
+	if err != nil {
+		return nil, err
+	}
+	return shards, x.run(func(worker, shard int) error {
+		h, s := in.hand(worker), &shards[shard]
+		err := h.eachRun(shard, in.feeds, func(from, to int) error { return p.bookRun(s, h, from, to) })
+		if err == nil && x.isLast {
+			s.ids, err = s.accounts.finish(p.o.Lots)
 		}
-	}, nil
+		return err
+	})
 }
 
-// bookRange books the fills of one worker's query.
-func (p *positionRun) bookRange(ctx context.Context, one *Query) (r bookedRange, err error) {
-	if r.accounts, err = p.newAccounts(); err != nil {
-		return r, err
+// bookRun adds to a shard some of the records that a hand shows.
+func (p *positionRun) bookRun(s *bookedShard, h *hand, from, to int) (err error) {
+	times := s.times // neighbouring shards share a cache line
+	for ; from < to && err == nil; from += rowsWindow {
+		rows := h.rows(from, to)
+		if p.memoFees != nil {
+			h.locateRows()
+		}
+		if p.o.ByTime {
+			times.observe(rows.Bits(p.empty.time))
+		}
+		err = s.accounts.add(rows)
 	}
-	a := r.accounts
-	a.helpers = one.only.workers - 1
-	if r.times, err = p.bookStored(ctx, one, a); err != nil {
-		return r, err
-	}
-	if r.ids, err = a.finish(p.o.Lots); err != nil {
-		return r, err
-	}
-	if p.o.Opening != nil { // every worker has begun with all its holdings
-		r.ids = slices.DeleteFunc(r.ids, func(id uint32) bool {
-			key := a.keys.Key(id)
-			sum := key[1]
-			if a.maker < 0 {
-				sum += key[0]
-			}
-			return !one.only.has(sum)
-		})
-	}
-	return r, nil
+	s.times = times
+	return err
 }
 
-// include adds the times of another range. How they interleave does not matter, because no holding is in both.
+// include adds the times of another shard. How they interleave does not matter, because no holding is in both.
 func (s *selectedTimes) include(other selectedTimes) {
 	s.earliest, s.latest = min(s.earliest, other.earliest), max(s.latest, other.latest)
 	s.unsorted = s.unsorted || other.unsorted

@@ -40,18 +40,28 @@ func (a *accounts) positions(withLots bool) (iter.Seq[Position], error) {
 		return nil, err
 	}
 	a.keepSecondCurrencies()
+	return positionsOf(ids, withLots, func(id uint32) (*accounts, uint32) { return a, id }), nil
+}
+
+// positionsOf yields a position for each row. find returns its holding.
+func positionsOf(rows []uint32, withLots bool, find func(row uint32) (*accounts, uint32)) iter.Seq[Position] {
 	return func(yield func(Position) bool) {
-		for batch := range slices.Chunk(ids, readAhead) {
-			for _, id := range batch {
-				a.prefetch(id)
+		var owners [readAhead]*accounts
+		var ids [readAhead]uint32
+		for batch := range slices.Chunk(rows, readAhead) {
+			for i, row := range batch {
+				owners[i], ids[i] = find(row)
 			}
-			for _, id := range batch {
-				if !yield(a.position(id, withLots)) {
+			for i := range batch {
+				owners[i].prefetch(ids[i])
+			}
+			for i := range batch {
+				if !yield(owners[i].position(ids[i], withLots)) {
 					return
 				}
 			}
 		}
-	}, nil
+	}
 }
 
 func (a *accounts) position(id uint32, withLots bool) Position {

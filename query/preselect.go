@@ -28,8 +28,9 @@ const (
 // A preselector belongs to one walk. A nil one finds nothing.
 type preselector struct {
 	workers, share int
-	opens          []int // columns that are read for the selected rows
-	fromDisk       bool  // the parts may not be in memory, so their columns are asked for together
+	opens          []int  // columns that are read for the selected rows
+	leads          []lead // if not nil, the walk wants only their rows
+	fromDisk       bool   // the parts may not be in memory, so their columns are asked for together
 
 	first int            // the walk's part for round[0]
 	round []preselection // of consecutive parts
@@ -51,6 +52,14 @@ func newPreselector(workers, share int) *preselector {
 
 func (q *Query) preselector() *preselector { return newPreselector(q.workersMax(), q.share) }
 
+// following returns a preselector for a walk that wants only the rows of some leads, which may be nil.
+func (q *Query) following(leads []lead) *preselector {
+	if leads == nil {
+		return q.preselector()
+	}
+	return &preselector{workers: min(q.workersMax(), preselectorsMax), share: q.share, leads: leads}
+}
+
 // opening returns p, for a walk whose caller reads further columns of the selected rows. p may be nil.
 func (p *preselector) opening(cols []int) *preselector {
 	if p != nil {
@@ -62,14 +71,14 @@ func (p *preselector) opening(cols []int) *preselector {
 // of returns what is known of part k of a walk. It is called for each part in turn, while c has that walk. fromDisk
 // means that the walk asks for columns ahead.
 func (p *preselector) of(c *cursor, w *walk, k int, fromDisk bool) preselection {
-	if p == nil || w.reverse {
+	if p == nil {
 		return preselection{}
 	}
 	if k == 0 || k >= p.first+len(p.round) {
 		p.first, p.round = k, nil
 		p.fromDisk = p.fromDisk || fromDisk
-		if c.selectedFew {
-			p.runRound(c, w.parts[k:], w.cols...)
+		if c.selectedFew || p.leads != nil {
+			p.runRound(c, w, k)
 		}
 	}
 	if p.round == nil {
@@ -78,45 +87,50 @@ func (p *preselector) of(c *cursor, w *walk, k int, fromDisk bool) preselection 
 	return p.round[k-p.first]
 }
 
-// runRound tests the first parts of a list, if they are enough work to divide. The walk reads cols.
-func (p *preselector) runRound(c *cursor, list []part, cols ...int) {
+// runRound tests the parts of a walk from k on, if they are enough work to divide.
+func (p *preselector) runRound(c *cursor, way *walk, k int) {
+	partAt := func(i int) *part { return &way.parts[way.place(k+i)] }
 	n, records := 0, 0
-	for n < len(list) && list[n].err == nil && !list[n].Remote() {
+	for k+n < len(way.parts) && partAt(n).err == nil && !partAt(n).Remote() {
 		if n >= p.workers && records >= p.workers*roundShares*p.share {
 			break
 		}
-		records += list[n].Len()
+		records += partAt(n).Len()
 		n++
 	}
 	p.round = make([]preselection, max(1, n))
 	workers := min(p.workers, n, records/p.share)
-	if workers < 2 {
+	if workers < 2 && p.leads == nil {
 		return
 	}
-	began, opens := time.Now(), slices.Concat(cols, p.opens)
+	began, opens := time.Now(), slices.Concat(way.cols, p.opens)
 	_ = parallel.Each(c.ctx, workers, n, func(_ parallel.Worker, i int) error { // the walk sees the context too
 		w := workerPool.Get().(*worker)
 		defer w.finish()
 		w.cursor.reset(c.ctx, c.b.s, c.where)
 		w.listsUnsifted = c.listsUnsifted
 		if p.fromDisk {
-			w.willNeed(&list[i], nil)
+			w.willNeed(partAt(i), nil)
 		}
-		p.round[i] = w.preselect(&list[i], opens)
+		p.round[i] = w.preselect(partAt(i), opens, p.leads)
 		return c.ctx.Err()
 	})
 	p.fromDisk = time.Since(began) > time.Duration(n)*slowPart+time.Duration(records)*slowRecord
 }
 
 // preselect finds the rows of a part for which the condition holds.
-func (c *cursor) preselect(pt *part, opens []int) preselection {
+func (c *cursor) preselect(pt *part, opens []int, leads []lead) preselection {
 	if !c.enter(pt) || c.left == always || c.acquire(nil) != nil {
 		return preselection{}
 	}
 	defer pt.Release()
 	var rows []uint32
 	most := pt.Len() / preselectedStride
-	err := disk.Guard(func() error {
+	err := disk.Guard(func() (err error) {
+		if found := c.follow(leads); found.known {
+			rows, err = c.selectAmong(found.rows)
+			return err
+		}
 		if err := c.open(); err != nil {
 			return err
 		}
@@ -172,12 +186,10 @@ func (c *cursor) listedWindows(pt *part, rows []uint32, w *walk, take func(sel [
 		if err := c.ctx.Err(); err != nil {
 			return false, err
 		}
-		lo := rows[0]
-		n, _ := slices.BinarySearch(rows, uint32(c.b.windowEnd(int(lo), c.hi)))
-		n = min(n, w.window)
-		c.from, c.to = int(lo), int(rows[n-1])+1
-		sel := rows[:n]
-		rows = rows[n:]
+		var sel []uint32
+		sel, rows = c.nextListed(rows, w)
+		lo, n := sel[0], len(sel)
+		c.from, c.to = int(lo), int(sel[n-1])+1
 		for i := range sel {
 			sel[i] -= lo
 		}
@@ -191,4 +203,16 @@ func (c *cursor) listedWindows(pt *part, rows []uint32, w *walk, take func(sel [
 		}
 	}
 	return more, nil
+}
+
+// nextListed splits off the rows of a walk's next window.
+func (c *cursor) nextListed(rows []uint32, w *walk) (window, rest []uint32) {
+	if w.reverse {
+		n, _ := slices.BinarySearch(rows, uint32(max(0, int(rows[len(rows)-1])+1-c.b.size)))
+		n = max(n, len(rows)-w.window)
+		return rows[n:], rows[:n]
+	}
+	n, _ := slices.BinarySearch(rows, uint32(c.b.windowEnd(int(rows[0]), c.hi)))
+	n = min(n, w.window)
+	return rows[:n], rows[n:]
 }

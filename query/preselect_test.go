@@ -85,7 +85,7 @@ func TestPreselectorLeavesDensePartsToTheWalk(t *testing.T) {
 	c.init()
 	c.reset(t.Context(), w.s, orPanic(bindPred(w.s, Eq("n", 7))))
 	p := &preselector{workers: 2, share: 300}
-	p.runRound(&c, parts(nil, v, 0, 900))
+	p.runRound(&c, &walk{parts: parts(nil, v, 0, 900)}, 0)
 	if got := fmt.Sprint(p.round[:3]); got != "[{[5 299] true} {[] false} {[0] true}]" {
 		t.Errorf("the round has %s", got)
 	}

@@ -28,8 +28,8 @@ type Query struct {
 	session  *session // nil: all day
 	nulls    map[string]int64
 	workers  int
-	share    int       // records that a further goroutine is worth
-	only     *keyRange // of one worker of a division by keys; else nil
+	share    int   // records that a further goroutine is worth
+	atOnce   int64 // bytes that a shuffle may read in a single round
 	top      int
 	topBy    int
 	groups   int
@@ -83,7 +83,7 @@ const (
 // Last, and with them the open and close of candles, go by number where all records of a
 // group are in one snapshot, and by ts otherwise.
 func From(snapshots ...*stream.Snapshot) *Query {
-	q := &Query{groups: math.MaxInt32, share: shareMin}
+	q := &Query{groups: math.MaxInt32, share: shareMin, atOnce: atOnceMax}
 	if len(snapshots) == 0 {
 		q.fail("no snapshot")
 		return q
@@ -191,7 +191,7 @@ func (q *Query) bind(aggs []Agg, spread bool) (*plan, error) {
 	if q.err != nil {
 		return nil, q.err
 	}
-	p := &plan{s: q.s, limit: min(q.groups, math.MaxInt32), spread: spread, only: q.only}
+	p := &plan{s: q.s, limit: min(q.groups, math.MaxInt32), spread: spread}
 	p.binder = binder{scope: Scope{Schema: q.s, Join: q.join}, nulls: q.nulls}
 	var err error
 	if p.where, err = q.pred.node().bind(&p.binder, false); err != nil {
@@ -229,6 +229,7 @@ func (q *Query) bind(aggs []Agg, spread bool) (*plan, error) {
 		err = badAt(0, "%v is an ID, and IDs have no order to take the top by", aggs[q.topBy])
 	}
 	p.complete()
+	p.hasHomes = q.several != nil && p.ordered()
 	return p, err
 }
 
@@ -248,9 +249,6 @@ type Stats struct {
 }
 
 func (q *Query) workersFor(parts []part) int {
-	if q.join != nil { // it needs the parts in order, and is divided by keys
-		return 1
-	}
 	return max(1, min(q.workersMax(), len(parts), 1+recordsIn(parts)/q.share))
 }
 

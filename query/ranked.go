@@ -120,13 +120,13 @@ func covers(outer, inner stream.DroppedError) bool {
 
 // rank is the first pass. It has one worker, so that every part meets the best values of all earlier ones.
 func (q *attempt) rank(ctx context.Context, p plan, best *ranking) (Stats, error) {
-	p.general, p.ranking, p.division = true, best, division{}
+	p.general, p.ranking, p.division = true, best, q.joinPass(p.division, 1)
 	p.cols = best.term.columns(p.groupColumns())
 	p.mem = p.mem.Step()
 	defer p.mem.Reset()
 	one := q.Query
 	one.workers = 1
-	_, stats, err := one.executeAny(ctx, &p)
+	_, stats, err := one.execute(ctx, &p)
 	if err != nil {
 		return stats, err
 	}

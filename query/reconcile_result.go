@@ -175,6 +175,7 @@ func (c *reconciler) collect(ctx context.Context, s *reconcileSide, queues *keyt
 	if wanted == 0 {
 		return nil
 	}
+	c.narrow(s, wanted)
 	for rows, err := range s.rows(ctx, s.q.Reverse()) {
 		before := s.surplusLen()
 		if err == nil {

@@ -56,3 +56,31 @@ func (s *tupleSieve) pass(tuples [][]uint64) ([][]uint64, []uint32) {
 	}
 	return s.tuples, s.at
 }
+
+// narrow limits the second pass of a side to the first keys of its surplus records, if those are few and are compared
+// as they are stored. Unlike the sieve, a condition is tested by several workers. It would change the order in which
+// unsorted partitions are merged.
+func (c *reconciler) narrow(s *reconcileSide, surplus uint64) {
+	const most = 1 << 13
+	key, prefix := s.columns[0], c.prefixes[0]
+	asStored := key.id >= 0 && s.recodingAt(0) == nil && s.converters[0] == nil
+	if !asStored || surplus > most || s.q.several != nil || s.q.workersMax() == 1 {
+		return
+	}
+	var ids [][]uint64
+	var numbers set
+	for tuple := range uint32(c.counts.Len()) {
+		if int64(c.counts.Value(tuple)[0])*s.sign <= 0 {
+			continue
+		}
+		id := make([]uint64, wordCount(s.q.s.MemberOf(key.id).Kind))
+		copy(id[copy(id, prefix):wordCount(key.kind)], c.counts.Key(tuple))
+		number := order(id[0], key.kind.Signed())
+		ids, numbers = append(ids, id), append(numbers, span{number, number})
+	}
+	if key.kind.IsID() {
+		s.q.Where(idIn(key.id, ids, false).pred())
+	} else {
+		s.q.Where(leaf(key.id, key.kind, numbers.or(nil)).pred())
+	}
+}

@@ -64,7 +64,6 @@ func (q *Query) result(ctx context.Context, g *groups, selected int, stats Stats
 	for i := range selected {
 		r.Columns = append(r.Columns, g.p.aggs[i].col)
 	}
-	g.table.FreeIndex()
 	r.signed = swapIDs(g.table, keys)
 	err := r.choose(ctx, selected)
 	switch {

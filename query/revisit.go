@@ -122,15 +122,18 @@ func (r *revisit) copiesOf(bytes int64) int {
 	return int(min(int64(r.g.workers), 1+room/max(1, bytes)))
 }
 
-// byKeys returns a division of a pass by some columns, or else one for a single worker.
+// byKeys returns a shuffle of a pass by some columns, or else a division for a single worker.
 func (r *revisit) byKeys(workers int, cols []int) division {
 	if workers == 1 || len(cols) == 0 || r.g.p.join != nil { // a join has its own keys
 		return division{workers: 1}
 	}
-	return division{workers: min(workers, r.q.rangesFor(r.ctx, r.g.p.where)), cols: cols}
+	if workers = min(workers, r.q.shufflersFor(r.ctx, r.g.p.where), shardsMax); workers == 1 {
+		return division{workers: 1}
+	}
+	return division{workers: workers, shards: workers, cols: cols}
 }
 
-// byValue returns a division in which equal values of some terms go to the same worker.
+// byValue returns a division in which equal values of some terms go to the same shard.
 func (r *revisit) byValue(workers int, terms ...*term) division {
 	var cols []int
 	for _, t := range terms {
@@ -162,12 +165,7 @@ func (r *revisit) scan(d division, t *term, f func(worker int, ids []uint32, v v
 func (r *revisit) pass(d division, cols []int, visit func(h *hashAggregation, all batch) (int, error)) error {
 	var seen atomic.Uint64
 	p := *r.g.p
-	p.watchesKeys = false
-	if p.join == nil {
-		p.division = d
-	} else {
-		p.division.workers = min(p.division.workers, d.workers)
-	}
+	p.watchesKeys, p.direct.ok = false, false
 	p.general, p.known, p.cols, p.stride = true, r.g, p.groupColumns(), r.stride
 	for _, id := range cols {
 		p.cols = addColumn(p.cols, id)
@@ -177,22 +175,50 @@ func (r *revisit) pass(d division, cols []int, visit func(h *hashAggregation, al
 		seen.Add(uint64(n))
 		return err
 	}
-	for i := range r.q.snapshots() {
-		one := *r.q
-		if r.q.several != nil {
-			one = *r.q.of(i)
-		}
-		one.workers, one.missing = d.workers, nil
-		p.mem = r.mem.Step()
-		if _, _, err := one.execute(r.ctx, &p); err != nil {
-			return err
-		}
-		p.mem.Reset()
+	p.mem = r.mem.Step()
+	defer p.mem.Reset()
+	if err := r.execute(&p, d); err != nil {
+		return err
 	}
 	if seen.Load() != r.total && r.stride == 0 {
 		return errChanged
 	}
 	return nil
+}
+
+// execute runs the plan of a pass. In a shuffle by d, the visitor gets the number of the state as that of its worker.
+func (r *revisit) execute(p *plan, d division) error {
+	if p.replay != nil {
+		return p.replay(p)
+	}
+	q := *r.q
+	q.workers, q.missing = d.workers, nil
+	if d.shards == 0 {
+		p.division = q.joinPass(p.division, d.workers)
+		if r.a.fn == fnTWAP {
+			p.division = p.division.inOrder()
+		}
+		_, _, err := q.execute(r.ctx, p)
+		return err
+	}
+	x := newShuffle(r.ctx, d, p.mem)
+	defer x.close()
+	in, err := x.add(&execution{ctx: r.ctx, q: &q, p: p}, d.cols, p.cols)
+	if err != nil {
+		return err
+	}
+	if d.empty != nil {
+		x.readAtOnce()
+	}
+	return x.run(func(worker, shard int) error {
+		h := in.hand(worker)
+		h.hash.worker = x.stateOf(worker, shard)
+		err := h.aggregateEach(h.groups, shard)
+		if err == nil && x.atOnce {
+			d.empty(worker)
+		}
+		return err
+	})
 }
 
 // A wordVisitor receives the lowest words of some values, with their groups.

@@ -260,7 +260,7 @@ func (s *rowScan) walk(from, to uint64, reverse bool, cols []int, take func([]ui
 		missing: s.missing,
 		edits:   s.q.edits[s.q.v],
 	}
-	if s.left < 0 { // a round would be wasted on a short answer
+	if s.left < 0 && s.q.last == 0 { // a round would be wasted on a short answer
 		way.threads = s.q.preselector()
 	}
 	return s.w.eachIn(s.q.v, max(from, uint64(s.q.v.Oldest())), to, way, take, give)
@@ -288,6 +288,10 @@ func (s *rowScan) take(sel []uint32, n int) {
 	}
 	for c, id := range out.ids {
 		out.vals[c] = slices.Grow(out.vals[c][:0], keep)[:keep]
+		if bounds, known := s.w.known(id); known && bounds.lo == bounds.hi && keep > 0 { // as the padding of an ID
+			fillWith(out.vals[c], int64(order(bounds.lo, b.col(id).kind.Signed())))
+			continue
+		}
 		b.copyColumn(out.vals[c], id, skip, sel)
 		if s.reverse {
 			slices.Reverse(out.vals[c])

@@ -21,7 +21,7 @@ func (q *Query) Run(ctx context.Context, aggs ...Agg) (*Result, error) {
 	if err != nil {
 		return nil, err
 	}
-	run := attempt{Query: *q}
+	run := attempt{Query: *q, plain: q.workersMax() == 1 && !q.joinsSets()}
 	run.missing = nil // reported once, below
 	for changes := 0; ; {
 		mem := q.memory()
@@ -39,7 +39,8 @@ func (q *Query) Run(ctx context.Context, aggs ...Agg) (*Result, error) {
 			run.ranks = rankAlways
 		case errors.Is(err, errUnranked):
 			run.ranks = rankNever
-		case needsOneWorker(err) && run.workersMax() > 1:
+		case needsOneWorker(err) && !run.plain:
+			run.plain, run.indexed = true, false
 			run.workers, run.ranks = 1, rankIfSingle // the ranking may have been chosen for lack of memory
 		case err == errChanged && changes < changesMax:
 			changes++
@@ -60,6 +61,7 @@ type attempt struct {
 	Query
 	spread  bool // a group is in several snapshots, so first and last go by time
 	indexed bool // the joined streams are not in time order
+	plain   bool // it has one worker and no shuffle
 	ranks   rankingUse
 }
 
@@ -76,21 +78,13 @@ func (q *attempt) run(ctx context.Context, mem *Budget, aggs []Agg) (*Result, er
 			return nil, err
 		}
 	}
-	if p.join != nil {
+	if p.mergesJoin() && !q.plain {
 		p.division = q.divideJoin(ctx, p)
 	}
 	if q.canRank(p) {
 		return q.runTop(ctx, p, len(aggs))
 	}
 	return q.runPlan(ctx, p, len(aggs))
-}
-
-// executeAny is execute for any number of snapshots.
-func (q *Query) executeAny(ctx context.Context, p *plan) (*groups, Stats, error) {
-	if q.several != nil {
-		return q.executeAll(ctx, p)
-	}
-	return q.execute(ctx, p)
 }
 
 // runPlan aggregates all groups. The plan's first selected aggregates are the result's columns.
@@ -106,21 +100,22 @@ func (q *Query) runPlan(ctx context.Context, p *plan, selected int) (*Result, er
 	}
 	p.mem.Reset()
 	p.watchesKeys, p.mem = false, mem
-	if d := q.divideGroups(p); d.byKeys() {
-		return q.runRanges(ctx, p, selected, d)
+	if r, err = q.runShards(ctx, p, selected); !errors.Is(err, errManyRecords) {
+		return r, err
 	}
 	return q.runWhole(ctx, p, selected)
 }
 
 // runWhole is runPlan with all groups in one table.
 func (q *Query) runWhole(ctx context.Context, p *plan, selected int) (*Result, error) {
-	g, stats, err := q.executeAny(ctx, p)
+	g, stats, err := q.execute(ctx, p)
 	if err != nil {
 		return nil, err
 	}
 	if err := q.revisit(ctx, g); err != nil {
 		return nil, err
 	}
+	g.table.FreeIndex()
 	return q.result(ctx, g, selected, stats)
 }
 

@@ -17,7 +17,7 @@ func (w *worker) scan(pt *part) (read bool, err error) {
 	if w.p.skipsByRank() && w.p.ranking.excludes(&w.cursor) {
 		return false, nil
 	}
-	if w.p.width == 0 && !w.p.general && w.left == always && pt.whole() {
+	if w.p.width == 0 && w.collector == nil && !w.p.general && w.left == always && pt.whole() {
 		if done, err := w.fromBounds(); done || err != nil {
 			return false, err
 		}
@@ -70,6 +70,8 @@ func (w *worker) scanRecords() error {
 	var err error
 	switch {
 	case w.lo == w.hi:
+	case w.collector != nil:
+		w.collector.collect()
 	case w.p.cut != nil:
 		err = w.intervals(w.lo, w.hi, w.left, w.part.sorted())
 	case len(w.p.keys) > 0 || w.p.general:

@@ -93,7 +93,9 @@ func (f *Filter) Scan(ctx context.Context, v *stream.Snapshot, s Scan) iter.Seq2
 		w.cursor.reset(ctx, f.s, where)
 		way := s.walk()
 		way.edits = f.edits
-		way.threads = newPreselector(s.Workers, shareMin)
+		if !s.Reverse { // which usually wants only a few records
+			way.threads = newPreselector(s.Workers, shareMin)
+		}
 		way.lookup = f.lookupIn(v)
 		if err := w.eachIn(v, uint64(s.From), uint64(s.To), way, w.selection(s.Reverse),
 			func() bool { return yield(&w.found, nil) }); err != nil {

@@ -1,14 +1,12 @@
 package query
 
 import (
-	"context"
 	"errors"
 	"fmt"
 
+	"example.com/ledger/internal/budget"
 	"example.com/ledger/stream"
 )
-
-// A query of several snapshots scans one after the other, and merges the groups of each.
 
 // snapshots are all that the query reads.
 func (q *Query) snapshots() []*stream.Snapshot {
@@ -20,6 +18,9 @@ func (q *Query) snapshots() []*stream.Snapshot {
 
 // of returns the query of one of several snapshots.
 func (q *Query) of(i int) *Query {
+	if q.several == nil {
+		return q
+	}
 	one := *q
 	one.v, one.several, one.place = q.several[i], nil, fmt.Sprintf(", in stream %d", i)
 	if i < len(q.pins) {
@@ -43,32 +44,6 @@ func (q *Query) placed(d *stream.DroppedError) *stream.DroppedError {
 // snapshots, so it can't be found by number.
 var errSpread = errors.New("query: a group is in several snapshots")
 
-// executeAll is execute for several snapshots.
-func (q *Query) executeAll(ctx context.Context, p *plan) (*groups, Stats, error) {
-	if len(p.keys) == 0 && p.ordered() { // a group is all there is
-		return nil, Stats{}, errSpread
-	}
-	var all *groups
-	var stats Stats
-	for i := range q.several {
-		g, s, err := q.of(i).execute(ctx, p)
-		if err != nil {
-			return nil, stats, err
-		}
-		stats.Read += s.Read
-		stats.Unmatched += s.Unmatched
-		stats.Skipped += s.Skipped
-		stats.Missing = append(stats.Missing, s.Missing...)
-		g.numberAs(uint64(i))
-		if all == nil {
-			all = g
-		} else if err := all.addStream(g); err != nil {
-			return nil, stats, err
-		}
-	}
-	return all, stats, nil
-}
-
 // ordered reports whether the plan wants a first or a last record by number.
 func (p *plan) ordered() bool {
 	for _, x := range p.accumulators {
@@ -79,27 +54,39 @@ func (p *plan) ordered() bool {
 	return false
 }
 
-// numberAs puts a snapshot's place where the number of an earliest or latest record is:
-// among equal times the order of snapshots counts.
-func (g *groups) numberAs(n uint64) {
-	for k, x := range g.p.accumulators {
-		if x.op != accEarliest && x.op != accLatest {
-			continue
-		}
-		for id := range g.len() {
-			if g.words(id, x.count)[0] > 0 {
-				g.words(id, k)[2] = n
-			}
-		}
+// turnTo prepares a worker for a part of one of the query's snapshots.
+func (w *worker) turnTo(q *Query, snapshot uint32) error {
+	if snapshot == w.groups.snapshot {
+		return nil
 	}
-}
-
-// addStream merges the groups of the next snapshot.
-func (g *groups) addStream(o *groups) error {
-	apart := g.len() + o.len()
-	err := g.addAll(o)
-	if err == nil && g.p.ordered() && g.len() < apart {
-		return errSpread
+	err := w.direct.flush()
+	w.groups.snapshot, w.b.ranksBefore = snapshot, 0
+	for _, v := range q.several[:snapshot] {
+		w.b.ranksBefore += uint64(v.End())
 	}
 	return err
+}
+
+// rank orders record i of the segment among all records: by snapshot, and then by number.
+func (b *block) rank(i int) uint64 {
+	if b.copied {
+		return 0
+	}
+	return b.ranksBefore + b.g.SeqAt(i)
+}
+
+// checkHomes notes the current snapshot as the home of new groups, and fails if one of ids has another.
+func (g *groups) checkHomes(ids []uint32) (err error) {
+	if g.homes, err = budget.Move(g.mem, g.homes, g.table.Len()-len(g.homes)); err != nil {
+		return err
+	}
+	for len(g.homes) < g.table.Len() {
+		g.homes = append(g.homes, g.snapshot)
+	}
+	for _, id := range ids {
+		if g.homes[id] != g.snapshot {
+			return errSpread
+		}
+	}
+	return nil
 }

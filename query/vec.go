@@ -86,7 +86,7 @@ func (b *block) packed(id int, sel []uint32) vec {
 		return out
 	}
 	c.have |= havePacked
-	if id == colSeq {
+	if id == colSeq && !b.copied {
 		fillSeqs(w, b.g.SeqAt(b.lo), sel)
 		return out
 	}
@@ -95,7 +95,12 @@ func (b *block) packed(id int, sel []uint32) vec {
 
 // take returns the values of v at the positions sel, in the memory of scratch. Neither is empty.
 func take(v vec, sel []uint32, scratch []uint64) vec {
-	out := vec{p: unsafe.Pointer(&scratch[0]), n: len(sel), kind: v.kind}
+	return takeTo(unsafe.Pointer(&scratch[0]), v, sel)
+}
+
+// takeTo is take for memory that is aligned only for the kind of v.
+func takeTo(to unsafe.Pointer, v vec, sel []uint32) vec {
+	out := vec{p: to, n: len(sel), kind: v.kind}
 	switch v.kind.Size() {
 	case 1:
 		kernel.Take(words[uint8](out), words[uint8](v), sel)

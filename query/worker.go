@@ -22,7 +22,8 @@ type worker struct {
 	turn   parallel.Worker // that runs it in a division by parts
 	parts  []part          // of the query, for the worker that made the list
 
-	scanOpen func() error // the method scanRecords, made once
+	collector *hand        // if not nil, it gets the records of the parts
+	scanOpen  func() error // the method scanRecords, made once
 }
 
 func newWorker() *worker {
@@ -38,10 +39,7 @@ func newWorker() *worker {
 func (w *worker) reset(ctx context.Context, p *plan) {
 	w.p = p
 	w.cursor.reset(ctx, p.s, p.where)
-	w.only, w.turn, w.hash.worker, w.hash.known = p.only, parallel.Worker{}, 0, nil
-	if p.only != nil && p.division.byKeys() { // else all of the query is limited to the range, and has one worker
-		w.hash.worker = p.only.index
-	}
+	w.turn, w.hash.worker, w.hash.known = parallel.Worker{}, 0, nil
 	if p.known != nil {
 		w.hash.known = p.known.table.Reader()
 	}
@@ -62,7 +60,7 @@ func (w *worker) finish() {
 	w.cursor.clear()
 	w.p, w.hash.p, w.direct.p = nil, nil, nil
 	clear(w.parts)
-	w.turn, w.hash.known = parallel.Worker{}, nil
+	w.turn, w.hash.known, w.hash.watcher, w.collector = parallel.Worker{}, nil, nil, nil
 	w.groups, w.hash.groups, w.direct.groups, w.hash.join = nil, nil, nil, nil
 	workerPool.Put(w)
 }

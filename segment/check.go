@@ -62,12 +62,20 @@ func (f *File) checkColumn(ctx context.Context, v *view, field int) error {
 			p := v.cols[c]
 			err = v.fetched(ctx, p.off, p.bytes, func() error {
 				return disk.Guard(func() error {
-					if !known { // else only its directory is wanted again
+					// Workers that read pieces of one segment arrive together, and one check serves them all.
+					turn := &v.checking[c%len(v.checking)]
+					turn.Lock()
+					defer turn.Unlock()
+					if f.checked.Load()&checkedColumn(c) == 0 { // else only its directory is wanted again
 						if err := v.checkValues(c, foot.Columns[c].CRC); err != nil {
 							return err
 						}
 					}
-					return v.openColumn(c, foot.Columns[c].Packed)
+					err := v.openColumn(c, foot.Columns[c].Packed)
+					if err == nil {
+						f.checked.Or(checkedColumn(c))
+					}
+					return err
 				})
 			})
 		}

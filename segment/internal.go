@@ -23,6 +23,14 @@ func (internalAPI) OpenSelf(fsys disk.FS, path string) (*File, Meta, error) {
 // InMemory reports whether the records are rows in memory, and not those of a file.
 func (internalAPI) InMemory(seg Segment) bool { return seg.v == nil }
 
+// WholeFile returns the file of which seg has all records, or nil.
+func (internalAPI) WholeFile(seg Segment) *File {
+	if seg.v == nil || seg.n != seg.v.all.n {
+		return nil
+	}
+	return seg.v.f
+}
+
 // OnlyValue returns the value of a field if the bounds of the segment's file show that it has no other.
 func (internalAPI) OnlyValue(seg Segment, field int) (value int64, ok bool) {
 	if seg.v == nil {

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"fmt"
 	"math"
+	"sync"
 	"sync/atomic"
 	"unsafe"
 
@@ -24,6 +25,8 @@ type view struct {
 	packed []atomic.Pointer[packedColumn]
 	all    Segment     // all records of the file
 	lease  lease.Lease // ends when the file is unmapped
+
+	checking [4]sync.Mutex // by column, while its checksum is computed
 }
 
 // newView returns the view of a file that was just mapped. An error is that of a packed

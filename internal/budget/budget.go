@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"runtime"
 	"sync"
+	"sync/atomic"
 )
 
 // Package query exports and documents these errors.
@@ -30,6 +31,9 @@ type Budget struct {
 	limit  int64
 	shared bool
 
+	working atomic.Int64  // see Work
+	turn    chan struct{} // see TakeTurn
+
 	mu      sync.Mutex
 	used    int64
 	garbage int64 // released since the last collection that this budget forced
@@ -44,7 +48,9 @@ func New(parent *Budget, limit int64) *Budget {
 }
 
 // Shared returns a budget for several queries. It reports ErrBusy instead of ErrExceeded.
-func Shared(limit int64) *Budget { return &Budget{limit: limit, shared: true} }
+func Shared(limit int64) *Budget {
+	return &Budget{limit: limit, shared: true, turn: make(chan struct{}, 1)}
+}
 
 // Step returns a budget within b whose reservations can be released together.
 func (b *Budget) Step() *Budget { return New(b, b.limit) }

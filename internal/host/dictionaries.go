@@ -32,6 +32,7 @@ type Loader func(*Dictionaries, []stream.Info) (*dictionary.Dictionary, error)
 var dictionaries = dictionary.Internal(access.Key{})
 
 type cachedDictionary struct {
+	readOnly bool // nobody adds to d, so it stays right for as long as there is no file
 	d        *dictionary.Dictionary
 	file     os.FileInfo // nil if there is none, or d is outdated; the next d still shares its open file
 	settings os.FileInfo // of stream.json, which declares fields
@@ -50,7 +51,8 @@ func largest(parts []stream.Info) (index int, file os.FileInfo, uneven bool) {
 
 func (c *cachedDictionary) update(part stream.Info, file os.FileInfo) (err error) {
 	settings, _ := os.Stat(filepath.Join(part.Dir, metafile.StreamFile)) // opening the stream reports the error
-	if c.d == nil || c.d.Err() != nil || !Unchanged(c.file, file) || !Unchanged(c.settings, settings) {
+	sameFile := Unchanged(c.file, file) || (c.readOnly && c.file == nil && file == nil)
+	if c.d == nil || c.d.Err() != nil || !sameFile || !Unchanged(c.settings, settings) {
 		c.file, c.settings = file, settings
 		c.d, err = dictionaries.OpenOnDemand(part.Dir, part.ID, c.d)
 		c.versions = 0
@@ -87,6 +89,7 @@ func (c *Dictionaries) OnDemand(parts []stream.Info) (*dictionary.Dictionary, er
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	index, file, _ := largest(parts)
+	c.shared.readOnly = true
 	err := c.shared.update(parts[index], file)
 	return c.shared.d, err
 }

@@ -85,7 +85,7 @@ func LookUp(ids, index []uint32, at []uint64, base uint64) (missing bool) {
 	return all == math.MaxUint32
 }
 
-// Take sets dst[i] to src[at[i]]. The positions must ascend.
+// Take sets dst[i] to src[at[i]]. Only the last position is checked, so they must ascend or be a permutation.
 func Take[T Word](dst, src []T, at []uint32) {
 	if len(at) == 0 {
 		return

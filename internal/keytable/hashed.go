@@ -56,6 +56,17 @@ func hashCapacity(slots int) int {
 	return slots / 8 * 5
 }
 
+// shardSlots is the size from which the index of a shard is dense.
+const shardSlots = 1 << 14
+
+// capacity is hashCapacity for t.
+func (t *Table) capacity(slots int) int {
+	if t.isShard && slots >= shardSlots {
+		return slots / 8 * 5
+	}
+	return hashCapacity(slots)
+}
+
 // slotsFor returns the size of a hash table for n keys.
 func slotsFor(n int) int {
 	size := 16
@@ -69,6 +80,9 @@ func slotsFor(n int) int {
 // and writes the slots in order and needs no keys.
 func (t *Table) buildHashed(n int) error {
 	size := slotsFor(n)
+	for size > shardSlots && t.capacity(size/2) >= n {
+		size /= 2
+	}
 	slots, err := budget.Make[uint64](t.mem, size)
 	if err != nil {
 		return err

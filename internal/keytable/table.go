@@ -28,6 +28,7 @@ type Table struct {
 	initial []uint64
 	rows    []uint64 // for each id: the key, then the value
 	n       int
+	isShard bool
 
 	axes   []axis
 	direct []uint32 // id+1 by position, then a 0; nil while keys are hashed
@@ -46,6 +47,16 @@ func New(width int, initial []uint64, mem *budget.Budget) *Table {
 	}
 	return t
 }
+
+// NewShard is New for one of many tables, which are large together. So its index is as dense as that of a large one.
+func NewShard(width int, initial []uint64, mem *budget.Budget) *Table {
+	t := New(width, initial, mem)
+	t.isShard = true
+	return t
+}
+
+// Expect makes room for the rows of n keys in all, if the budget has it.
+func (t *Table) Expect(n int) { t.rows, _ = budget.Move(t.mem, t.rows, (n-t.n)*t.Stride()) }
 
 // NewRows returns a table of n rows that the caller fills. It has no index, so it is not for Insert and Lookup.
 func NewRows(width int, initial []uint64, n int, mem *budget.Budget) (_ *Table, err error) {
@@ -181,13 +192,20 @@ func (t *Table) prepare(more int) error {
 	for c := range t.axes {
 		inside = t.axes[c].include(t.keys[c]) && inside
 	}
-	if inside || t.n+more <= hashCapacity(len(t.slots)) {
+	if inside || t.n+more <= t.capacity(len(t.slots)) {
 		return nil
 	}
 	if size, ok := t.planDirect(more); ok {
 		return t.buildDirect(size)
 	}
 	return t.buildHashed(t.n + more)
+}
+
+// Reset removes all keys, and keeps the memory for the next ones.
+func (t *Table) Reset() {
+	clear(t.direct)
+	clear(t.slots)
+	t.rows, t.n = t.rows[:0], 0
 }
 
 // FreeIndex releases what only Insert and Lookup need. Neither may be called afterwards.

@@ -1,0 +1,55 @@
+package budget
+
+import (
+	"context"
+	"time"
+)
+
+// Room returns the limit of b, or what is free in its shared budget if that is less. Memory that only makes a query
+// faster should be a small part of it.
+func Room(b *Budget) int64 {
+	root := b
+	for root.parent != nil {
+		root = root.parent
+	}
+	if !root.shared {
+		return b.limit
+	}
+	return min(b.limit, root.limit-root.Used())
+}
+
+// Work notes that a query of a shared budget is running, and so will soon release memory, until done is called.
+func Work(shared *Budget) (done func()) {
+	shared.working.Add(1)
+	return func() { shared.working.Add(-1) }
+}
+
+// TakeTurn waits for the queries that have met ErrBusy earlier. They run again one at a time, so that they do not
+// take the memory from each other once more.
+func TakeTurn(ctx context.Context, shared *Budget) (done func(), err error) {
+	if !shared.shared { // it only lies within the shared one
+		return nil, ErrBusy
+	}
+	select {
+	case shared.turn <- struct{}{}:
+		return func() { <-shared.turn }, nil
+	case <-ctx.Done():
+		return nil, context.Cause(ctx)
+	}
+}
+
+// AwaitRoom reports whether a shared budget gets so many free bytes. It gives up when ctx ends, and when no query has
+// run for the time patience. The memory is then held by results that their clients do not read.
+func AwaitRoom(ctx context.Context, shared *Budget, bytes int64, patience time.Duration) bool {
+	const period = 5 * time.Millisecond
+	for idle := time.Duration(0); idle < patience && ctx.Err() == nil; idle += period {
+		if Room(shared) >= bytes {
+			return true
+		}
+		if shared.working.Load() > 0 {
+			idle = 0
+		}
+		time.Sleep(period)
+	}
+	return false
+}
