@@ -33,13 +33,14 @@ type execution struct {
 	request context.Context
 	memory  *query.Budget // held until the result is written
 
-	scan    context.Context                 // of the current or last scan slot
-	workers int                             // that the slot allows; 0 means no limit
-	slot    atomic.Pointer[context.Context] // scan, for other goroutines
-	leave   func()                          // gives up the slot; nil without one
-	cleanup []func()
-	view    *View
-	schema  *schema.Schema
+	scan     context.Context                 // of the current or last scan slot
+	workers  int                             // that the slot allows; 0 means no limit
+	slot     atomic.Pointer[context.Context] // scan, for other goroutines
+	leave    func()                          // gives up the slot; nil without one
+	onResult func()                          // is called when the first slot is given up; then nil
+	cleanup  []func()
+	view     *View
+	schema   *schema.Schema
 
 	names  *dictionary.Dictionary    // if not nil, it replaces the stream's in conditions and results
 	around map[[16]byte]surroundings // by stream
@@ -74,6 +75,10 @@ func (x *execution) yieldSlot() {
 	if x.leave != nil {
 		x.leave()
 		x.leave = nil
+	}
+	if x.onResult != nil {
+		x.onResult()
+		x.onResult = nil
 	}
 }
 

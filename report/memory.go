@@ -4,8 +4,11 @@ import (
 	"cmp"
 	"context"
 	"runtime"
+	"sync"
 	"time"
 
+	"example.com/ledger/internal/budget"
+	"example.com/ledger/internal/listing"
 	"example.com/ledger/internal/text/units"
 	"example.com/ledger/internal/wait"
 	"example.com/ledger/query"
@@ -35,10 +38,36 @@ func (x *execution) spareMemory() {
 		}
 		return nil
 	})
+	done := budget.Work(shared)
 	x.leave = func() {
+		done()
 		cancel(nil)
 		leave()
 	}
+}
+
+// memoryWait is how long the first query in line waits for memory while others run.
+const memoryWait = 30 * time.Second
+
+// awaitingMemory repeats an attempt that has lacked memory when there is room for it. It holds no scan slot meanwhile.
+func awaitingMemory(ctx context.Context, o Options, attempt func(onResult func()) (lacked int64, err error)) error {
+	lacked, err := attempt(func() {})
+	if lacked == 0 || o.SharedMemory == nil {
+		return err
+	}
+	done, err := budget.TakeTurn(ctx, o.SharedMemory)
+	if err != nil {
+		return err
+	}
+	done = sync.OnceFunc(done)
+	defer done()
+	waiting, cancel := context.WithTimeout(ctx, memoryWait)
+	defer cancel()
+	for hasRoom := true; hasRoom && lacked > 0; { // the last attempt may need less than its limit
+		hasRoom = budget.AwaitRoom(waiting, o.SharedMemory, lacked, memoryStall)
+		lacked, err = attempt(done)
+	}
+	return err
 }
 
 // from starts a query of a view, within the request's limits.
@@ -59,13 +88,20 @@ func (x *execution) from(v *View) *query.Query {
 const printerBytes = 4 << 20
 
 // printers returns how many workers may format the result, in what is left of the budget. A query that needs admission
-// has given up its slot by then.
+// has given up its slot by then, so it takes only a few, and pays for what a slow client keeps alive.
 func (x *execution) printers() int {
-	const most = 16 // one goroutine writes their text
-	if x.o.Admit != nil {
-		return 1
-	}
+	const most, mostAdmitted = 16, 4 // one goroutine writes their text
 	wanted := cmp.Or(int(x.args.number("workers")), runtime.GOMAXPROCS(0))
 	room := (x.memory.Limit() - x.memory.Used()) / printerBytes
-	return min(wanted, 1+int(min(room, most-1)))
+	if x.o.Admit == nil {
+		return min(wanted, 1+int(min(room, most-1)))
+	}
+	sender, sends := x.w.(listing.Sender)
+	divides := sends && sender.Listing() != nil
+	isLarge, isScarce := x.memory.Used() > printerBytes, budget.Room(x.memory) < x.memory.Limit()
+	n := max(1, min(wanted, x.workers, mostAdmitted))
+	if !divides || !isLarge || isScarce || x.memory.Reserve(int64(n-1)*printerBytes) != nil {
+		return 1
+	}
+	return n
 }

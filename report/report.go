@@ -8,8 +8,11 @@ package report
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
+
+	"example.com/ledger/query"
 )
 
 // A Definition declares one query.
@@ -94,7 +97,14 @@ func Run(ctx context.Context, source Source, r Request, w Writer, o Options) err
 	if err != nil {
 		return err
 	}
-	x := &execution{source: source, args: Args{}, w: w, o: o, request: ctx}
+	return awaitingMemory(ctx, o, func(onResult func()) (lacked int64, err error) {
+		x := &execution{source: source, args: Args{}, w: w, o: o, request: ctx, onResult: onResult}
+		return x.run(d, r)
+	})
+}
+
+// run makes one attempt. If it has failed for the memory of others and has written nothing, lacked is its limit.
+func (x *execution) run(d Definition, r Request) (lacked int64, _ error) {
 	for _, p := range d.Params {
 		if x.args[p.Name] = r.Args[p.Name]; !r.Args.has(p.Name) {
 			x.args[p.Name] = p.Default
@@ -103,14 +113,19 @@ func Run(ctx context.Context, source Source, r Request, w Writer, o Options) err
 	if r.Args.flag(AllowUnknown) {
 		x.args[AllowUnknown] = "true"
 	}
-	x.memory = newBudget(x.args, o)
+	x.memory = newBudget(x.args, x.o)
 	defer x.memory.Reset()
 	defer x.release()
-	if ctx, err = x.acquire(); err != nil {
-		return err
+	ctx, err := x.acquire()
+	if err != nil {
+		return 0, err
 	}
 	if err := x.checkFillKinds(ctx, d); err != nil {
-		return err
+		return 0, err
 	}
-	return x.nameFieldFlag(d.Params, x.failure(d.run(ctx, x)))
+	err = x.nameFieldFlag(d.Params, x.failure(d.run(ctx, x)))
+	if errors.Is(err, query.ErrMemoryBusy) && x.leave != nil && x.onResult != nil && x.scan.Err() == nil {
+		lacked, x.onResult = x.memory.Limit(), nil
+	}
+	return lacked, err
 }

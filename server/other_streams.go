@@ -3,6 +3,7 @@ package server
 import (
 	"context"
 
+	"example.com/ledger/internal/listing"
 	"example.com/ledger/report"
 	"example.com/ledger/store"
 )
@@ -27,6 +28,17 @@ func (o *otherStreams) open(ctx context.Context, name string) (report.Source, er
 	o.names = append(o.names, name)
 	return other.Source(), nil
 }
+
+// Listing implements listing.Wrapper, unless Write has roles to check.
+func (o *otherStreams) Listing() listing.Writer {
+	if inner, ok := o.Writer.(listing.Sender); ok && len(o.names) == 0 {
+		return inner.Listing()
+	}
+	return nil
+}
+
+// AfterPiece implements listing.Sender. It is called only if there is a Listing.
+func (o *otherStreams) AfterPiece() error { return o.Writer.(listing.Sender).AfterPiece() }
 
 // Write implements report.Writer.
 func (o *otherStreams) Write(row *report.Row) error {

@@ -47,8 +47,8 @@ func (l *lender) workers(granted int) int {
 }
 
 // lend returns the context and the number of workers for a scan that begins.
-func (l *lender) lend(ctx context.Context, granted int) (context.Context, int) {
-	limit := func() int { return l.workers(granted) }
+func (l *lender) lend(ctx context.Context, granted func() int) (context.Context, int) {
+	limit := func() int { return l.workers(granted()) }
 	return parallel.WithLimit(ctx, limit), limit()
 }
 

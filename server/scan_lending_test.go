@@ -2,6 +2,7 @@ package server
 
 import (
 	"context"
+	"fmt"
 	"runtime"
 	"sync/atomic"
 	"testing"
@@ -23,8 +24,8 @@ func TestLoneScanBorrowsIdleProcessors(t *testing.T) {
 	}
 	defer leave()
 	_, second, leaveSecond, err := j.admission("b", false)(t.Context())
-	if err != nil || second != 4 || j.idle.workers(8) != 8 {
-		t.Errorf("two scans have %d and %d workers: %v", j.idle.workers(8), second, err)
+	if err != nil || second != 5 || j.idle.workers(j.share()) != 5 {
+		t.Errorf("two scans have %d and %d workers: %v", j.idle.workers(j.share()), second, err)
 	}
 	leaveSecond()
 	if n := j.idle.workers(8); n != 16 {
@@ -89,5 +90,19 @@ func TestEveryNodeGivesWayToReplicatedAppends(t *testing.T) {
 	}
 	for _, m := range members {
 		poll.Until(t, "a node notes the append", func() bool { return m.registry.scans.idle.quietFrom.Load() > 0 })
+	}
+}
+
+func TestEachProcessorAdmitsAScan(t *testing.T) {
+	j := newJobs(63)
+	for i := range 63 {
+		if j.busy >= j.limit {
+			t.Fatalf("only %d scans run", i)
+		}
+		workers, release, err := j.acquire(t.Context(), fmt.Sprint(i), false)
+		if err != nil || workers < 1 || workers*(i+1) > 63 {
+			t.Fatalf("%d scans have %d workers each: %v", i+1, workers, err)
+		}
+		defer release()
 	}
 }

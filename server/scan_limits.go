@@ -52,7 +52,7 @@ func (j *jobs) admission(who string, running bool) report.Admit {
 			}
 			return func() { j.stepBack(w) }
 		})
-		ctx, workers := j.idle.lend(ctx, w.workers)
+		ctx, workers := j.idle.lend(ctx, j.share)
 		return ctx, workers, func() {
 			refuse(nil)
 			cancel()

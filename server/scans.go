@@ -20,7 +20,7 @@ type jobs struct {
 	idle  lender
 
 	mu      sync.Mutex
-	busy    int
+	busy    int            // scans
 	by      map[string]int // scans of a principal
 	aside   map[string]int // scans of a principal that have given up their workers to wait for a bucket
 	waiting []*waiter      // the longest first
@@ -28,8 +28,7 @@ type jobs struct {
 
 type waiter struct {
 	who          string
-	running      bool // it follows, or has had a slot before
-	workers      int
+	running      bool          // it follows, or has had a slot before
 	aside, ended bool          // under jobs.mu
 	ready        chan struct{} // closed when the scan may begin
 }
@@ -38,7 +37,7 @@ func newJobs(limit int) *jobs {
 	return &jobs{limit: limit, by: make(map[string]int), aside: make(map[string]int)}
 }
 
-// enter waits until who may scan, with as many workers as the result says. Call end when the scan has ended.
+// enter waits until who may scan. Call end when the scan has ended.
 func (j *jobs) enter(ctx context.Context, who string, running bool) (*waiter, error) {
 	w := &waiter{who: who, running: running, ready: make(chan struct{})}
 	j.mu.Lock()
@@ -110,7 +109,7 @@ func (j *jobs) resume(w *waiter) {
 		return
 	}
 	w.aside = false
-	j.busy += w.workers
+	j.busy++
 	j.idle.scans.Add(1)
 	j.by[w.who]++
 	if j.aside[w.who]--; j.aside[w.who] == 0 {
@@ -120,7 +119,7 @@ func (j *jobs) resume(w *waiter) {
 
 // free gives back what a scan had. mu must be held.
 func (j *jobs) free(w *waiter) {
-	j.busy -= w.workers
+	j.busy--
 	j.idle.scans.Add(-1)
 	if j.by[w.who]--; j.by[w.who] == 0 {
 		delete(j.by, w.who)
@@ -128,8 +127,7 @@ func (j *jobs) free(w *waiter) {
 	j.grant()
 }
 
-// grant lets those begin that there are workers for: half of the free ones each, so
-// that the next finds some. mu must be held.
+// grant lets those begin that there are workers for. mu must be held.
 func (j *jobs) grant() {
 	for i := 0; i < len(j.waiting) && j.busy < j.limit; {
 		w := j.waiting[i]
@@ -137,11 +135,14 @@ func (j *jobs) grant() {
 			i++
 			continue
 		}
-		w.workers = (j.limit - j.busy + 1) / 2
-		j.busy += w.workers
+		j.busy++
 		j.idle.scans.Add(1)
 		j.by[w.who]++
 		j.waiting = slices.Delete(j.waiting, i, i+1)
 		close(w.ready)
 	}
 }
+
+// share returns how many workers each scan may run now. It leaves one share for the next scan, so that one need not
+// wait until the others pause.
+func (j *jobs) share() int { return max(1, (j.limit+1)/(int(max(1, j.idle.scans.Load()))+1)) }

@@ -8,5 +8,5 @@ func (j *jobs) acquire(ctx context.Context, who string, running bool) (workers i
 	if err != nil {
 		return 0, nil, err
 	}
-	return w.workers, func() { j.end(w) }, nil
+	return j.share(), func() { j.end(w) }, nil
 }

@@ -50,6 +50,7 @@ type scanner struct {
 
 	examined, total int64
 	workers         int // of the current step
+	wanted          int // see WithFormatter
 
 	amended      []*query.Filter   // by partition, if amendments apply: see scan_amendments.go
 	pinned       []stream.Position // the ends of the amendments that they apply
@@ -132,6 +133,7 @@ func (s *scanner) withView(ctx context.Context, f func(context.Context, *report.
 		}
 		defer done()
 		ctx, s.workers = slot, workers
+		s.wanted = wantedRecords(ctx, workers)
 	}
 	v, err := s.source.View(ctx)
 	if err != nil {

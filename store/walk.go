@@ -145,6 +145,9 @@ func (w *walker) scan(from, to stream.Seq) error {
 	if w.view.Partitioned || w.admit != nil {
 		o.Records = mergeRecords
 	}
+	if !w.view.Partitioned {
+		o.Records = max(o.Records, w.wanted)
+	}
 	if w.admit == nil { // a server's page may end at any record, and what was tested ahead would be lost
 		o.Workers = w.workers
 	}
@@ -175,7 +178,7 @@ func (s *scanner) pageLimit(width int) func() bool {
 	began, left := time.Now(), s.left
 	return func() bool {
 		return s.left == 0 ||
-			s.admit != nil && (left-s.left >= uint64(pageBytes/width) || time.Since(began) > pageTime)
+			s.admit != nil && (left-s.left >= uint64(max(s.wanted, pageBytes/width)) || time.Since(began) > pageTime)
 	}
 }
 

@@ -22,9 +22,15 @@ type divisible interface {
 	writePiece(text []byte) error
 }
 
-// A Wrapper is a RowWriter that passes its rows on to a Writer, and need not see them.
+// A Wrapper is a RowWriter that passes its rows on to a Writer, and need not see them. Listing may be nil.
 type Wrapper interface {
 	Listing() Writer
+}
+
+// A Sender is a Wrapper whose Writer only fills a buffer, which it can send after each piece.
+type Sender interface {
+	Wrapper
+	AfterPiece() error
 }
 
 var pieceBuffers = sync.Pool{New: func() any { return new(bytes.Buffer) }}
@@ -60,6 +66,9 @@ func InPieces(w RowWriter, workers, n int, write func(worker, piece int, w RowWr
 		}
 		if err := whole.writePiece(p.text.Bytes()); err != nil {
 			return err
+		}
+		if sender, ok := w.(Sender); ok && p.err == nil {
+			return sender.AfterPiece()
 		}
 		return p.err
 	})

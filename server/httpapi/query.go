@@ -137,6 +137,22 @@ func (w *resultWriter) Write(row *report.Row) error {
 	return w.flush()
 }
 
+// Listing implements listing.Wrapper, except where a timer writes too.
+func (w *resultWriter) Listing() listing.Writer {
+	if w.follow {
+		return nil
+	}
+	return w.rows
+}
+
+// AfterPiece implements listing.Sender.
+func (w *resultWriter) AfterPiece() error {
+	if !w.full() {
+		return nil
+	}
+	return w.flush()
+}
+
 // Event implements report.Writer.
 func (w *resultWriter) Event(e report.Event) error {
 	w.mu.Lock()

@@ -44,7 +44,7 @@ func (c *call) records() error {
 	if err := p.parse(); err != nil {
 		return err
 	}
-	for step, err := range c.stream.Scan(out.ctx, p.request) {
+	for step, err := range c.stream.Scan(stores.WithFormatter(out.ctx, p.useWorkers), p.request) {
 		if err := p.take(step, err); err != nil {
 			return err
 		}
@@ -62,6 +62,23 @@ type page struct {
 	hash    *uint32 // of the condition
 	sink    sink    // nil until the scan has its range
 	next    string  // the cursor, if records remain
+}
+
+// useWorkers lets the workers of the scan's slot format text, and returns how many records fill about two chunks.
+func (p *page) useWorkers(workers int) (records int) {
+	const most, cellBytes = 4, 24 // a slow client keeps the buffers of each worker
+	t, isText := p.sink.(*textSink)
+	if !isText || p.follow {
+		return 0
+	}
+	t.p.SetWorkers(min(workers, most))
+	if workers == 1 {
+		return 0
+	}
+	if p.format != typeCSV { // the names take as much again
+		return chunkBytes / cellBytes / len(t.p.Head())
+	}
+	return 2 * chunkBytes / cellBytes / len(t.p.Head())
 }
 
 func (p *page) parse() (err error) {

@@ -147,6 +147,9 @@ func NewRecords(s *schema.Schema, o RecordOptions) (_ *Records, err error) {
 	return r, nil
 }
 
+// SetWorkers changes RecordOptions.Workers.
+func (r *Records) SetWorkers(n int) { r.workers = n }
+
 // Head returns the columns of the listing.
 func (r *Records) Head() []listing.Column { return r.heads }
 
