@@ -2,6 +2,7 @@
 
 import json
 from dataclasses import dataclass, replace
+from urllib.parse import quote
 
 OPEN = 1_791_811_800 * 10**9  # 2026-10-12T13:30:00Z
 SECOND = 10**9
@@ -34,6 +35,7 @@ class Query:
     compared: tuple[str, ...] = ()  # Ledger's columns that the peers compute, if not all
     suffix: str = "csv"
     status: int = 0  # ledgerctl's exit code
+    url: str = ""  # if set, a warm Ledger is a server, which answers this path over HTTP
 
 
 def aggregate(
@@ -316,6 +318,37 @@ QUERIES = [
         on_executions("broker-net-median", "median(qty)", where=f"kind == {EXECUTE}"),
         "--amendments=apply",
         sql=f"SELECT median(qty) FROM {amended('true', 'qty')}",
+    ),
+    report(
+        "broker-last-reports",
+        "latest",
+        "--by=order",
+        "--columns=seq,px,qty",
+        "--where=account == 40",
+        compared="seq,px,qty",
+        sql="SELECT max(seq), arg_max(px, seq), arg_max(qty, seq) FROM executions WHERE account = 40"
+        ' GROUP BY "order" ORDER BY 1',
+    ),
+    replace(
+        report(
+            "broker-http-fills",
+            "dump",
+            "--amendments=apply",
+            "--columns=seq,exec,px,qty",
+            f"--where=kind == {EXECUTE} && side == 0",
+            compared="seq,exec,px,qty",
+            sql=f"SELECT seq, exec, px, qty FROM {amended('side = 0', 'seq', 'exec', 'px', 'qty')} ORDER BY seq",
+        ),
+        url="executions/records?format=csv&raw=true&amendments=apply&columns=seq,exec,px,qty&where="
+        + quote(f"kind == {EXECUTE} && side == 0"),
+    ),
+    extend(
+        on_executions("broker-join-symbol", "count(), sum(px - o.px)", where=f"kind == {EXECUTE}"),
+        "--asof=o={data}/executions",
+        "--on=sym",
+        f"--asof-where=kind == {NEW}",
+        sql=f"SELECT count(), sum(f.px - o.px) FROM (FROM executions WHERE kind = {EXECUTE}) f"
+        f" ASOF LEFT JOIN (FROM executions WHERE kind = {NEW}) o USING (sym, ts)",
     ),
     report(
         "broker-lifecycle",

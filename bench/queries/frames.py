@@ -103,6 +103,20 @@ def net_fills(rows: pl.LazyFrame) -> pl.LazyFrame:
     return amended(rows.filter(col.account == 40), "px", "qty").select("seq", "px", "qty").sort("seq")
 
 
+def net_purchases(rows: pl.LazyFrame) -> pl.LazyFrame:
+    return amended(rows.filter(col.side == 0), "px", "qty").select("seq", "exec", "px", "qty").sort("seq")
+
+
+def last_reports(rows: pl.LazyFrame) -> pl.LazyFrame:
+    return rows.filter(col.account == 40).unique("order", keep="last").select("seq", "px", "qty").sort("seq")
+
+
+def with_last_order(rows: pl.LazyFrame) -> pl.LazyFrame:
+    orders = rows.filter(col.kind == catalog.NEW)
+    pairs = rows.filter(FILL).join_asof(orders, on="ts", by="sym", check_sortedness=False)
+    return pairs.select(pl.len(), (px - col.px_right).sum())
+
+
 def against_statement(rows: pl.LazyFrame, statement: pl.LazyFrame) -> pl.LazyFrame:
     fills = amended(rows, "qty").select("seq", "exec", "qty")
     pairs = fills.join(statement, on="exec", how="full", coalesce=True).filter(qty.ne_missing(col.qty_right))
@@ -190,6 +204,9 @@ PLANS: dict[str, Plan] = {
     "broker-candles": candles,
     "broker-positions": positions,
     "broker-net-fills": net_fills,
+    "broker-http-fills": net_purchases,
+    "broker-last-reports": last_reports,
+    "broker-join-symbol": with_last_order,
     "broker-net-median": lambda rows: amended(rows, "qty").select(qty.median()),
     "broker-lifecycle": listed("seq,px,qty", pl.any_horizontal(col("order", "client") == catalog.WANTED_ORDER)),
     "broker-1000-ids": listed("seq,qty", col.exec.is_in(catalog.WANTED_EXECS)),

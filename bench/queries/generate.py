@@ -24,6 +24,7 @@ SCHEMAS = {
     "fills": ["--shape=fill"],
     "orders": ["--shape=order"],
     "executions": ["--shape=execution"],
+    "executions_set": ["--shape=execution", "--partitions=8", "--key=account"],
     "statement": ["--field=qty:i64:8", "--field=exec:char24"],
 }
 
@@ -195,6 +196,7 @@ def generate(data: Path, records: int, names: list[str], stores: list[str], ledg
         "orders": orders,
         "reports": reports,
         "executions": broker.executions,
+        "executions_set": broker.executions,
         "statement": broker.statement,
         "day": day.trades,
         "day_quotes": day.quotes,

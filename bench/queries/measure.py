@@ -3,11 +3,15 @@
 import json
 import os
 import re
+import shutil
+import socket
 import subprocess
 import tempfile
 import time
 from collections.abc import Callable, Iterable
+from contextlib import closing
 from dataclasses import dataclass
+from http.client import HTTPConnection
 from pathlib import Path
 from typing import Literal
 
@@ -84,6 +88,34 @@ def ledger_warm(driver: str, query: Query, data: Path, out: Path, runs: int) -> 
         args = command(driver, query, data, out)[1:]
         stdout = os.devnull if "{out}" in query.args else str(out)
         return best(runs, out, lambda: timed(lambda: execute(args, stdout, query.status), 0, child.pid))
+
+
+def download(port: int, path: str, out: Path) -> None:
+    with closing(HTTPConnection("127.0.0.1", port)) as connection, open(out, "wb") as file:
+        connection.request("GET", f"/api/v1/streams/{path}")
+        response = connection.getresponse()
+        if response.status != 200:
+            raise RuntimeError(f"status {response.status}: {response.read(200)!r}")
+        shutil.copyfileobj(response, file, 1 << 18)
+
+
+def ledger_http(ledgerctl: str, query: Query, data: Path, out: Path, runs: int) -> Cost:
+    with socket.create_server(("127.0.0.1", 0)) as free:
+        port = free.getsockname()[1]
+    args = [ledgerctl, "serve", str(data), "--read-only", "--no-auth", f"--http=127.0.0.1:{port}", "--wire=127.0.0.1:0"]
+    env = {**os.environ, "GOMAXPROCS": str(threads())}
+    with subprocess.Popen(args, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL, env=env) as server:
+        try:
+            for _ in range(100):
+                try:
+                    download(port, query.url, out)  # verifies the checksums
+                except ConnectionRefusedError:
+                    time.sleep(0.1)
+                    continue
+                return best(runs, out, lambda: timed(lambda: download(port, query.url, out), 0, server.pid))
+            raise RuntimeError("the server has not started")
+        finally:
+            server.terminate()
 
 
 def peak_mib(pid: int = 0) -> float:

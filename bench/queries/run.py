@@ -95,6 +95,8 @@ def run_engine(o: argparse.Namespace, query: Query, store: str, out: Path) -> me
         return server.measure(query, out, o.runs)
     if store == DUCKDB_NEW:
         return measure.duckdb_new(o.duckdb, *args)
+    if mode == "warm" and query.url:
+        return measure.ledger_http(o.ledgerctl, *args)
     if mode == "warm":
         return measure.ledger_warm(o.driver, *args)
     if mode == "new":

@@ -18,7 +18,10 @@ from run import isolated
 
 STREAM = "{data}/executions"
 JOIN = (f"--where=kind == {EXECUTE}", f"--asof=o={STREAM}", "--on=order", f"--asof-where=kind == {NEW}")
+SLIPPAGE = ("query", STREAM, "-s", "count(), sum(px - o.px)", *JOIN)
 LARGE = {
+    "distinct-ids": ("query", STREAM, "-s", "distinct(exec)"),
+    "join": SLIPPAGE,
     "top-20-orders": ("query", STREAM, "-s", "sum(qty)", "--by=order", "--top=20"),
     "median-by-sym": ("query", STREAM, "-s", "median(px)", "--by=sym"),
     "join-median": ("query", STREAM, "-s", "median(px - o.px)", *JOIN),
@@ -26,9 +29,15 @@ LARGE = {
     "dump-csv": ("dump", STREAM, "--format=csv"),
     "verify": ("verify", STREAM),
 }
-OPERATIONS = LARGE | {query.name: query.args for query in QUERIES if query.kind == "broker"}
+SHUFFLED = ("top-20-orders", "distinct-ids", "join", "positions")
+ON_SET = {"join-set": tuple(arg.replace(STREAM, STREAM + "_set") for arg in SLIPPAGE)}
+OPERATIONS = LARGE | ON_SET | {query.name: query.args for query in QUERIES if query.kind == "broker"}
 SUCCESS = (0, 4)  # 4 means that reconcile has found differences
 WORKERS = 16
+WORK_TARGETS = {WORKERS: 1.5, 64: 2}  # the CPU time of so many workers, divided by that of one
+SET_TARGET = 1.3
+SPEEDUP_TARGET = 1.7
+ENOUGH_SECONDS = 4  # of CPU time, after which a run is not repeated
 PROFILE_SECONDS = 2  # of CPU time, which gives 200 samples
 
 
@@ -88,47 +97,74 @@ def options() -> argparse.Namespace:
     return parser.parse_args()
 
 
-def measure(o: argparse.Namespace, name: str, args: list[str], scratch: Path) -> float:
-    """Print the line of an operation, and return its speedup."""
-    kinds = [(o.ledgerctl, 1), (o.ledgerctl, o.cores), *([(o.base, 1)] if o.base else [])]
-    files = [scratch / f"{i}.out" for i in range(len(kinds))]
-    rounds = [
-        [run(binary, args, cores, out) for (binary, cores), out in zip(kinds, files, strict=True)]
-        for _ in range(o.runs)
-    ]
-    filecmp.clear_cache()
-    if not filecmp.cmp(files[0], files[1], shallow=False):
-        sys.exit(f"{name}: the result depends on the number of cores")
-    one, many = (min(runs[k].elapsed for runs in rounds) for k in range(2))
-    cpu = [min(runs[k].cpu for runs in rounds) for k in range(len(kinds))]
-    line = f"{name:24}{one:9.2f}{many:9.2f}{one / many:9.2f}"
-    line += f"{cpu[0] / cpu[2]:9.2f}" if o.base else f"{'-':>9}"
+def bound(work: float, serial: float) -> float:
+    """Return the best speedup of WORKERS cores by Amdahl's law, if they need work times the CPU time of one."""
+    return 1 / (work * (serial + (1 - serial) / WORKERS))
+
+
+def measure(o: argparse.Namespace, name: str, args: list[str], scratch: Path) -> dict[int, Run]:
+    """Print the line of an operation, and return its least times by the number of threads."""
+    threads = list(dict.fromkeys([1, o.cores, *WORK_TARGETS]))
+    kinds = [(o.ledgerctl, n) for n in threads] + ([(o.base, 1)] if o.base else [])
+    first, other = scratch / "first.out", scratch / "other.out"
+    runs: list[list[Run]] = [[] for _ in kinds]
+    for _ in range(o.runs):
+        for k, (binary, n) in enumerate(kinds):
+            if sum(r.cpu for r in runs[k]) > ENOUGH_SECONDS:
+                continue
+            runs[k].append(run(binary, args, n, other if k else first))
+            filecmp.clear_cache()
+            if 0 < k < len(threads) and not filecmp.cmp(first, other, shallow=False):
+                sys.exit(f"{name}: the result depends on the number of cores")
+    least = [Run(min(r.elapsed for r in of), min(r.cpu for r in of)) for of in runs]
+    times = dict(zip(threads, least, strict=False))
+    one, many = times[1], times[o.cores]
+    line = f"{name:24}{one.elapsed:9.2f}{many.elapsed:9.2f}{one.elapsed / many.elapsed:9.2f}"
+    line += f"{one.cpu / least[-1].cpu:9.2f}" if o.base else f"{'-':>9}"
+    line += "".join(f"{times[n].cpu / one.cpu:9.2f}" for n in WORK_TARGETS)
     if o.driver:
-        line += f"{run(o.ledgerctl, args, WORKERS, files[1]).cpu / cpu[0]:9.2f}"
-        repeats = min(10, 1 + int(PROFILE_SECONDS / cpu[0]))
-        line += f"{serial_share(o.driver, args, repeats, scratch):9.0%}"
+        serial = serial_share(o.driver, args, min(10, 1 + int(PROFILE_SECONDS / one.cpu)), scratch)
+        line += f"{serial:9.0%}{bound(times[WORKERS].cpu / one.cpu, serial):9.1f}"
     print(line, flush=True)
-    return one / many
+    return times
+
+
+def print_targets(times: dict[str, dict[int, Run]], cores: int) -> None:
+    def verdict(text: str, value: float, met: bool) -> None:
+        print(f"{'met' if met else 'MISSED':8}{text}: {value:.2f}")
+
+    for name in filter(times.__contains__, SHUFFLED):
+        for n, most in WORK_TARGETS.items():
+            work = times[name][n].cpu / times[name][1].cpu
+            verdict(f"{name} on {n} threads takes at most {most} times the CPU time of one", work, work <= most)
+    if "join" in times and "join-set" in times:
+        work = times["join-set"][1].cpu / times["join"][1].cpu
+        verdict(f"a join on a set of 8 takes at most {SET_TARGET} times the CPU time", work, work <= SET_TARGET)
+    speedups = [times[name][1].elapsed / times[name][cores].elapsed for name in LARGE if name in times]
+    if speedups:
+        mean = geometric_mean(speedups)
+        text = f"{cores} cores gain {SPEEDUP_TARGET} in the geometric mean of {len(speedups)} large operations"
+        verdict(text, mean, mean >= SPEEDUP_TARGET)
 
 
 def main() -> None:
     o = options()
     with tempfile.TemporaryDirectory(prefix="ledger-scaling-") as scratch:
         data = (o.data or Path(scratch)) / str(o.records)
-        isolated("generate", "generate", data, o.records, ["executions", "statement"], ["columns"], o.ledgerctl)
+        tables = ["executions", "executions_set", "statement"]
+        isolated("generate", "generate", data, o.records, tables, ["columns"], o.ledgerctl)
         print("Elapsed seconds of new processes. CPU/base: the CPU time on one core, divided by that of --base.")
-        print(f"With {WORKERS} workers: their CPU time divided by that of one, and the serial share.\n")
-        print(f"{'':24}{'1 core':>9}{f'{o.cores} cores':>9}{'speedup':>9}{'CPU/base':>9}{'CPU/one':>9}{'serial':>9}")
-        speedups = {
+        print("CPU@N: the CPU time of N threads, divided by that of one.")
+        print(f"With {WORKERS} threads: the serial share, and the bound that both put on their speedup.\n")
+        heads = ["1 core", f"{o.cores} cores", "speedup", "CPU/base", *(f"CPU@{n}" for n in WORK_TARGETS)]
+        print(" " * 24 + "".join(f"{head:>9}" for head in [*heads, "serial", "bound"]))
+        times = {
             name: measure(o, name, [arg.format(data=data / "columns") for arg in args], Path(scratch))
             for name, args in OPERATIONS.items()
             if re.search(o.only, name)
         }
-    large = [speedups[name] for name in LARGE if name in speedups]
-    if large:
-        print(f"\nLarge operations: {geometric_mean(large):.2f} in the geometric mean, and at least {min(large):.2f}")
-    if speedups:
-        print(f"All {len(speedups)}: {geometric_mean(speedups.values()):.2f} in the geometric mean")
+    print()
+    print_targets(times, o.cores)
 
 
 if __name__ == "__main__":
