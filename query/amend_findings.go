@@ -81,7 +81,8 @@ func (a *amender) leadFor(field string, ids []string) (lead, bool) {
 	}
 	t := findings.topics[key]
 	if t == nil {
-		t = &topic{topicKey: key, asker: a.asker, since: map[string]int{}, files: map[weak.Pointer[segment.File]]finding{}}
+		t = &topic{topicKey: key, asker: a.asker, since: map[string]int{}}
+		t.files = map[weak.Pointer[segment.File]]finding{}
 		findings.topics[key] = t
 		findings.bytes += topicBytes
 	}

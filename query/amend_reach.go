@@ -131,7 +131,8 @@ func (c *executionChains) firstRound(ctx context.Context) (complete bool, _ erro
 	}
 	batch, inside := &amendmentBatch{executionChains: c}, c.newScopeBatch()
 	for i, list := range lists {
-		err := eachFlaggedIn(ctx, c.q.s, list, c.preselector(c.amongAmendments()), c.linkReader(i, func(l *chainLink) error {
+		threads := c.preselector(c.amongAmendments())
+		err := eachFlaggedIn(ctx, c.q.s, list, threads, c.linkReader(i, func(l *chainLink) error {
 			if c.inScope(l) || c.isWatched(i, l.seq) {
 				return inside.add(ctx, l)
 			}

@@ -160,7 +160,8 @@ func (g *groups) addAll(o *groups) error {
 		n = min(windowComputed, o.len()-from)
 		if g.p.hasHomes {
 			g.snapshot = o.homes[from]
-			if other := slices.IndexFunc(o.homes[from:][:n], func(h uint32) bool { return h != g.snapshot }); other > 0 {
+			other := slices.IndexFunc(o.homes[from:][:n], func(h uint32) bool { return h != g.snapshot })
+			if other > 0 {
 				n = uint32(other)
 			}
 		}

@@ -104,7 +104,8 @@ func (x *shuffle) close() {
 
 // add lists the parts of an input.
 func (x *shuffle) add(e *execution, keys, cols []int) (*shuffleInput, error) {
-	in := &shuffleInput{execution: e, x: x, keys: keys, scale: 1, hands: make([]*hand, x.workers), buffers: x.mem.Step()}
+	in := &shuffleInput{execution: e, x: x, keys: keys, scale: 1, hands: make([]*hand, x.workers)}
+	in.buffers = x.mem.Step()
 	x.inputs, e.workers = append(x.inputs, in), x.workers
 	if x.byTime {
 		in.cols = []int{colTime}
