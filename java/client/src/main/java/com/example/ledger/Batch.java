@@ -20,10 +20,10 @@ import java.util.UUID;
  * producer.send(batch);
  * }</pre>
  *
- * <p>The put methods set a field of the record that was added last. A field that is not set is 0, or none. If a value
+ * <p>The put methods set a field of the record that was added last. A field that is not set is 0, or null. If a value
  * does not fit exactly, they remove that record and throw an IllegalArgumentException; the other records stay.
  *
- * <p>No ID, no string and no time are null. The empty string also stands for none. A batch is not thread safe.
+ * <p>A missing ID, string or time is null. An empty string also counts as missing. A batch is not thread safe.
  */
 public final class Batch {
     private static final int STRING_MAX = 256;
@@ -377,7 +377,7 @@ public final class Batch {
     }
 
     /**
-     * Appends an ID or a dictionary string to a buffer. It appends nothing for none.
+     * Appends an ID or a dictionary string to a buffer. It appends nothing if the value is missing.
      *
      * @param record its index in the batch
      * @param field an ID or string field

@@ -164,7 +164,7 @@ public final class ClientOptions {
      * {@return these options with another limit on connections}
      *
      * @param count how many producers, readers and concurrent calls have a connection of their own; 32 by default.
-     *     The others share one for every 256, which costs each request two handovers between threads.
+     *     The others share connections, 256 on each, which costs each request two handovers between threads.
      */
     public ClientOptions ownConnections(int count) {
         if (count < 0) {

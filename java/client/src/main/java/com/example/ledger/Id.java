@@ -11,6 +11,6 @@ import java.lang.annotation.Target;
 @Retention(RetentionPolicy.RUNTIME)
 @Target({ElementType.RECORD_COMPONENT, ElementType.PARAMETER, ElementType.FIELD, ElementType.METHOD})
 public @interface Id {
-    /** {@return the most bytes of UTF-8: a multiple of 8, up to 64} */
+    /** {@return the maximum length in bytes of UTF-8: a multiple of 8, up to 64} */
     int value();
 }

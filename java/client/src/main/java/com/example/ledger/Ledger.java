@@ -63,7 +63,7 @@ public final class Ledger implements AutoCloseable {
      * <table class="striped">
      * <caption>How components are stored</caption>
      * <tr><th>Component<th>Field
-     * <tr><td>byte, short, int, long<td>i8, i16, i32, i64. With {@link Scale}, the value counts steps.
+     * <tr><td>byte, short, int, long<td>i8, i16, i32, i64. With {@link Scale}, the value is unscaled.
      * <tr><td>boolean, BigInteger<td>u8, u64
      * <tr><td>BigDecimal with {@link Scale}<td>i64
      * <tr><td>Instant<td>ts, or a time whose name ends in _ts, which may be null
@@ -86,7 +86,7 @@ public final class Ledger implements AutoCloseable {
     }
 
     /**
-     * Is {@link #ensure(String, Class)} with settings.
+     * Like {@link #ensure(String, Class)}, but with settings.
      *
      * @param <T> the record
      * @param name the stream or set
@@ -100,7 +100,7 @@ public final class Ledger implements AutoCloseable {
     }
 
     /**
-     * Is {@link #ensure(String, Class)} for records as maps.
+     * Like {@link #ensure(String, Class)}, but for records as maps.
      *
      * @param name the stream or set
      * @param schema its fields
@@ -115,7 +115,7 @@ public final class Ledger implements AutoCloseable {
     }
 
     /**
-     * Is {@link #ensure(String, Class)} that creates nothing.
+     * Like {@link #ensure(String, Class)}, but never creates the stream.
      *
      * @param <T> the record
      * @param name the stream, set or partition
@@ -140,7 +140,7 @@ public final class Ledger implements AutoCloseable {
     }
 
     /**
-     * Is {@link #open(String)} in the version that has some fields.
+     * Like {@link #open(String)}, but in the schema version that has the given fields.
      *
      * @param name the stream, set or partition
      * @param schema the fields, in any order. Those with :dict take strings, even if the stream has none yet.

@@ -49,7 +49,7 @@ public sealed class LedgerException extends RuntimeException
         WRONG_PARTITION,
         /** See {@link DuplicateKeyException}. */
         DUPLICATE_KEY,
-        /** A key cannot be checked, because records inside its window are gone. The producer continues. */
+        /** A key cannot be checked, because records inside its window are missing. The producer continues. */
         KEYS_GONE,
         /** See {@link GapException}. */
         GAP,

@@ -11,7 +11,7 @@ import java.util.Set;
  * A plain stream, a partition set or one partition, in one version of its schema for life. It is thread safe, and needs
  * no closing. If another stream takes its name, calls fail with the reason STREAM_CHANGED.
  *
- * @param <T> the type of the records: a Java record, or a map by the names of the fields
+ * @param <T> the type of the records: a Java record, or a map keyed by field name
  */
 public final class LedgerStream<T> {
     final Nodes nodes;
@@ -45,7 +45,7 @@ public final class LedgerStream<T> {
         return target.changes();
     }
 
-    /** {@return the most records in one batch} */
+    /** {@return the maximum number of records in a batch} */
     public int batchMax() {
         return Pipeline.limit(target);
     }
@@ -160,7 +160,7 @@ public final class LedgerStream<T> {
     }
 
     /**
-     * Is {@link #append(Batch)} for values.
+     * Like {@link #append(Batch)}, but takes the records as objects.
      *
      * @param records the batch
      * @return the sequence number of its first record
@@ -182,7 +182,7 @@ public final class LedgerStream<T> {
     }
 
     /**
-     * Is {@link #appendByKey(Batch)} for values.
+     * Like {@link #appendByKey(Batch)}, but takes the records as objects.
      *
      * @param records the records
      * @return what each partition has stored
@@ -224,12 +224,12 @@ public final class LedgerStream<T> {
     }
 
     /**
-     * {@return the stored records in which a field has one of some values} It sees all that was acknowledged before the
+     * {@return the stored records whose field has one of the given values} It sees all that was acknowledged before the
      * call, whatever the client's staleness.
      *
      * @param field an ID field, for which the server may have an index, or any other
      * @param ids the values, as for {@link Conditions#fill}
-     * @throws GapException if records in the middle of the stream are gone
+     * @throws GapException if records in the middle of the stream were deleted or lost
      */
     public List<T> find(String field, Collection<?> ids) {
         if (ids.stream().anyMatch(id -> id instanceof CharSequence text && text.isEmpty())) {
@@ -248,7 +248,7 @@ public final class LedgerStream<T> {
      * {@return a reader that continues at a consumer's position, which the caller closes}
      *
      * @param name the consumer. Without the role admin, it must begin with the principal's name and a dot.
-     * @param scan has the filter, and with from or last the start of a consumer that does not exist yet
+     * @param scan the filter. If the consumer does not exist yet, from or last says where it starts.
      */
     public StreamConsumer<T> consume(String name, Scan scan) {
         StreamConsumer<T> consumer = new StreamConsumer<>(Subscription.of(nodes, target, name, scan), codec);
@@ -274,7 +274,7 @@ public final class LedgerStream<T> {
      * @param name such as query, candles or positions
      * @param arguments the parameters of the HTTP API. Build a condition with {@link Conditions#fill}.
      * @return the result
-     * @throws GapException if the result lacks records that are gone, unless the argument partial is true
+     * @throws GapException if the result lacks deleted or lost records, unless the argument partial is true
      */
     public QueryResult query(String name, Map<String, String> arguments) {
         return QueryResult.run(nodes, target, name, arguments);

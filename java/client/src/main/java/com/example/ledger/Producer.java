@@ -138,7 +138,7 @@ public final class Producer<T> implements AutoCloseable {
     }
 
     /**
-     * Is {@link #send(Batch)} for values.
+     * Like {@link #send(Batch)}, but takes the records as objects.
      *
      * @param records the batch
      */
@@ -147,7 +147,7 @@ public final class Producer<T> implements AutoCloseable {
     }
 
     /**
-     * Is {@link #send(Batch)} for a caller that needs the outcome of each batch.
+     * Like {@link #send(Batch)}, but for a caller that needs the outcome of each batch.
      *
      * @param batch the batch
      * @return its receipt
@@ -159,7 +159,7 @@ public final class Producer<T> implements AutoCloseable {
     }
 
     /**
-     * Is {@link #submit(Batch)} for values.
+     * Like {@link #submit(Batch)}, but takes the records as objects.
      *
      * @param records the batch
      * @return its receipt
@@ -186,7 +186,7 @@ public final class Producer<T> implements AutoCloseable {
     }
 
     /**
-     * Is {@link #append(Batch)} for values.
+     * Like {@link #append(Batch)}, but takes the records as objects.
      *
      * @param records the batch
      * @return the sequence number of its first record
@@ -252,7 +252,7 @@ public final class Producer<T> implements AutoCloseable {
     }
 
     /**
-     * Is {@link #flush()} with a limit, after which the producer continues.
+     * Like {@link #flush()}, but with a timeout, after which the producer continues.
      *
      * @param limit how long to wait
      */
@@ -267,7 +267,7 @@ public final class Producer<T> implements AutoCloseable {
     }
 
     /**
-     * Is {@link #close()} with a limit, after which the remaining batches are in doubt.
+     * Like {@link #close()}, but with a timeout, after which the remaining batches are in doubt.
      *
      * @param limit how long to wait
      */

@@ -60,7 +60,7 @@ public final class ProducerOptions {
     /**
      * {@return these options with keys that may be used again} Without a window, each batch costs a lookup.
      *
-     * @param span a key counts only if its ts is less than this before the new record's, or later
+     * @param span a key may be used again once the new record's ts is at least this much later
      */
     public ProducerOptions window(Duration span) {
         return new ProducerOptions(takeover, newName, unique, Waits.nanos(span), allowGaps);

@@ -105,7 +105,7 @@ public final class QueryResult {
         return head.stream().map(column -> column.get("Name").text()).toList();
     }
 
-    /** {@return the rows by the names of their columns} A value is a BigDecimal, String, Instant, Boolean or null. */
+    /** {@return the rows, as maps keyed by column name} A value is a BigDecimal, String, Instant, Boolean or null. */
     public List<Map<String, Object>> rows() {
         return Collections.unmodifiableList(rows);
     }

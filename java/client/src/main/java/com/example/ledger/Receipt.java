@@ -60,7 +60,7 @@ public final class Receipt {
     }
 
     /**
-     * Is {@link #await()} with a limit, after which the batch is in doubt and stays on its way.
+     * Like {@link #await()}, but with a timeout. After it, the batch is in doubt, and is still being sent.
      *
      * @param limit how long to wait
      * @return the sequence number of its first record

@@ -6,7 +6,7 @@ import java.lang.annotation.Retention;
 import java.lang.annotation.RetentionPolicy;
 import java.lang.annotation.Target;
 
-/** Stores a BigDecimal with so many decimals. On an integer, it says that the integer counts such steps. */
+/** Sets the decimals of a BigDecimal. An integer holds the unscaled value: at the scale 2, 1025 means 10.25. */
 @Documented
 @Retention(RetentionPolicy.RUNTIME)
 @Target({ElementType.RECORD_COMPONENT, ElementType.PARAMETER, ElementType.FIELD, ElementType.METHOD})

@@ -60,7 +60,7 @@ public final class Scan {
     /**
      * {@return this scan without earlier records}
      *
-     * @param time the least ts
+     * @param time the earliest ts that is included
      */
     public Scan since(Instant time) {
         return with("since", time);
@@ -97,7 +97,7 @@ public final class Scan {
     /**
      * {@return this scan, starting near the end}
      *
-     * @param records how many of the last matching records it has. With 0, a following scan has only new ones.
+     * @param records how many of the last matching records to read. With 0, follow() returns only new records.
      */
     public Scan last(long records) {
         return withCount("last", records, 0);
@@ -106,7 +106,7 @@ public final class Scan {
     /**
      * {@return this scan, ending early}
      *
-     * @param records after how many it ends; at least 1
+     * @param records the maximum number of records; at least 1
      */
     public Scan limit(long records) {
         return withCount("limit", records, 1);

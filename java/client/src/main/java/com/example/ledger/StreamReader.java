@@ -84,7 +84,7 @@ public sealed class StreamReader<T> implements Iterable<T>, AutoCloseable permit
     }
 
     /**
-     * Is {@link #next} with a limit. If the server is silent, it returns about 0.1 seconds late at most.
+     * Like {@link #next}, but with a timeout. If the server is silent, it returns about 0.1 seconds late at most.
      *
      * @param limit how long to wait
      * @return as for next, or an empty batch if no record has arrived

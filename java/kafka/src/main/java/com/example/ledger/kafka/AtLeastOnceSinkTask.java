@@ -14,7 +14,7 @@ public final class AtLeastOnceSinkTask extends SinkTask {
     private SinkSettings settings;
     private Destination destination; // null while disconnected
 
-    /** Is called by Connect. */
+    /** Called by Connect. */
     public AtLeastOnceSinkTask() {}
 
     @Override

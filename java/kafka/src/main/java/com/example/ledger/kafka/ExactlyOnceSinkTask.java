@@ -37,7 +37,7 @@ public final class ExactlyOnceSinkTask extends SinkTask {
     private boolean seeking; // Connect's positions are those from before a seek, until it has polled again
     private RuntimeException fatal;
 
-    /** Is called by Connect. */
+    /** Called by Connect. */
     public ExactlyOnceSinkTask() {
         this(Brokers::new);
     }

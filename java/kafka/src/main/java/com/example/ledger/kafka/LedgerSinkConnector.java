@@ -20,7 +20,7 @@ public final class LedgerSinkConnector extends SinkConnector {
     private Map<String, String> given;
     private boolean exactlyOnce = true;
 
-    /** Is called by Connect. */
+    /** Called by Connect. */
     public LedgerSinkConnector() {
         this(Brokers::new);
     }

@@ -14,7 +14,7 @@ import org.apache.kafka.connect.source.SourceConnector;
 public final class LedgerSourceConnector extends SourceConnector {
     private Map<String, String> given;
 
-    /** Is called by Connect. */
+    /** Called by Connect. */
     public LedgerSourceConnector() {}
 
     @Override

@@ -44,7 +44,7 @@ public final class LedgerSourceTask extends SourceTask {
     private int turn; // of the tail that was asked last
     private long upkeepAt;
 
-    /** Is called by Connect. */
+    /** Called by Connect. */
     public LedgerSourceTask() {}
 
     @Override
