@@ -159,7 +159,8 @@ func (l lead) rowsIn(c *cursor, file weak.Pointer[segment.File]) preselection {
 	w := workerPool.Get().(*worker)
 	defer w.finish()
 	w.cursor.reset(c.ctx, l.s, search)
-	if f.known = !w.enter(c.part); !f.known {
+	f.known = !w.enter(c.part)
+	if !f.known {
 		f.preselection = w.preselect(c.part, nil, nil)
 	}
 	findings.Lock()

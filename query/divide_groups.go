@@ -103,7 +103,8 @@ func (q *Query) shardResults(ctx context.Context, p plan, selected int, d divisi
 		return nil, err
 	}
 	if revisits {
-		if x.readAtOnce(); !x.atOnce {
+		x.readAtOnce()
+		if !x.atOnce {
 			return nil, errManyRecords
 		}
 	}

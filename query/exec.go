@@ -126,7 +126,8 @@ func (e *execution) runAll() error {
 	for len(e.crew) < e.reserved {
 		e.hire()
 	}
-	if e.workers = len(e.crew); e.workers == 1 {
+	e.workers = len(e.crew)
+	if e.workers == 1 {
 		e.run(e.crew[0])
 	} else {
 		_ = parallel.Each(e.ctx, e.workers, e.workers, func(turn parallel.Worker, i int) error {

@@ -132,7 +132,8 @@ func (p *positionRun) bookShards(ctx context.Context, d division) ([]bookedShard
 	x := newShuffle(ctx, d, p.q.budget)
 	defer x.close()
 	fields := slices.Clone(p.fields)
-	if x.byTime = p.all.several != nil; x.byTime {
+	x.byTime = p.all.several != nil
+	if x.byTime {
 		fields = append(fields, "ts")
 	}
 	if p.memoFees != nil {

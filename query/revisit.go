@@ -127,7 +127,8 @@ func (r *revisit) byKeys(workers int, cols []int) division {
 	if workers == 1 || len(cols) == 0 || r.g.p.join != nil { // a join has its own keys
 		return division{workers: 1}
 	}
-	if workers = min(workers, r.q.shufflersFor(r.ctx, r.g.p.where), shardsMax); workers == 1 {
+	workers = min(workers, r.q.shufflersFor(r.ctx, r.g.p.where), shardsMax)
+	if workers == 1 {
 		return division{workers: 1}
 	}
 	return division{workers: workers, shards: workers, cols: cols}
