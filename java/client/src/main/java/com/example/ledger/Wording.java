@@ -46,6 +46,7 @@ enum Wording {
 
     void log(String stream, Json event) {
         Note note = note(event);
-        Nodes.LOG.log(note.severity().equals("info") ? Level.INFO : Level.WARNING, "{0}: {1}", stream, note.text(), note);
+        Level level = note.severity().equals("info") ? Level.INFO : Level.WARNING;
+        Nodes.LOG.log(level, "{0}: {1}", stream, note.text(), note);
     }
 }
