@@ -46,7 +46,7 @@ func (x *execution) spareMemory() {
 	}
 }
 
-// memoryWait is how long the first query in line waits for memory while others run.
+// memoryWait is how long a query waits for memory, including its time in line. Then it has one more attempt.
 const memoryWait = 30 * time.Second
 
 // awaitingMemory repeats an attempt that has lacked memory when there is room for it. It holds no scan slot meanwhile.
@@ -55,14 +55,14 @@ func awaitingMemory(ctx context.Context, o Options, attempt func(onResult func()
 	if lacked == 0 || o.SharedMemory == nil {
 		return err
 	}
+	waiting, cancel := context.WithTimeout(ctx, memoryWait)
+	defer cancel()
 	done, err := budget.TakeTurn(ctx, o.SharedMemory)
 	if err != nil {
 		return err
 	}
 	done = sync.OnceFunc(done)
 	defer done()
-	waiting, cancel := context.WithTimeout(ctx, memoryWait)
-	defer cancel()
 	for hasRoom := true; hasRoom && lacked > 0; { // the last attempt may need less than its limit
 		hasRoom = budget.AwaitRoom(waiting, o.SharedMemory, lacked, memoryStall)
 		lacked, err = attempt(done)

@@ -1,7 +1,9 @@
 package report
 
 import (
+	"context"
 	"errors"
+	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -29,5 +31,50 @@ func TestQueryWaitsForTheMemoryOfOthers(t *testing.T) {
 				t.Errorf("others run: %v; %d rows, %v", othersRun, len(result.Rows), err)
 			}
 		})
+	}
+}
+
+func TestWaitsForMemoryDoNotAddUp(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		shared := query.SharedBudget(8 << 20)
+		if err := shared.Reserve(shared.Limit()); err != nil {
+			t.Fatal(err)
+		}
+		began := time.Now()
+		var line sync.WaitGroup
+		for range 100 {
+			line.Go(func() {
+				attempt := func(func()) (int64, error) { return 1, shared.Reserve(1) }
+				err := awaitingMemory(t.Context(), Options{SharedMemory: shared}, attempt)
+				if !errors.Is(err, query.ErrMemoryBusy) {
+					t.Errorf("got %v, want %v", err, query.ErrMemoryBusy)
+				}
+			})
+		}
+		line.Wait()
+		if waited := time.Since(began); waited > memoryWait+time.Second {
+			t.Errorf("the last query has waited for %v", waited)
+		}
+	})
+}
+
+func TestQueryIsRepeatedIfOthersMadeItExceedItsLimit(t *testing.T) {
+	const limit = 8 << 20
+	j := newJournal(t, 1)
+	for others, want := range map[int64]int64{0: 0, limit: limit} {
+		shared := query.SharedBudget(limit)
+		if err := shared.Reserve(others); err != nil {
+			t.Fatal(err)
+		}
+		d := Definition{run: func(_ context.Context, x *execution) error {
+			step := x.memory.Step()
+			_ = step.Reserve(1) // like a table that does without doubling
+			return step.Reserve(limit + 1)
+		}}
+		x := &execution{source: j, args: Args{}, request: t.Context(), onResult: func() {},
+			o: Options{Admit: admitBriefly, SharedMemory: shared}}
+		if lacked, err := x.run(d, Request{}); lacked != want || !errors.Is(err, query.ErrMemory) {
+			t.Errorf("others have %d bytes: it lacked %d, want %d; %v", others, lacked, want, err)
+		}
 	}
 }

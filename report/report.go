@@ -8,11 +8,10 @@ package report
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 
-	"example.com/ledger/query"
+	"example.com/ledger/internal/budget"
 )
 
 // A Definition declares one query.
@@ -124,7 +123,7 @@ func (x *execution) run(d Definition, r Request) (lacked int64, _ error) {
 		return 0, err
 	}
 	err = x.nameFieldFlag(d.Params, x.failure(d.run(ctx, x)))
-	if errors.Is(err, query.ErrMemoryBusy) && x.leave != nil && x.onResult != nil && x.scan.Err() == nil {
+	if budget.Crowded(x.memory, err) && x.leave != nil && x.onResult != nil && x.scan.Err() == nil {
 		lacked, x.onResult = x.memory.Limit(), nil
 	}
 	return lacked, err

@@ -33,6 +33,7 @@ type Budget struct {
 
 	working atomic.Int64  // see Work
 	turn    chan struct{} // see TakeTurn
+	metBusy atomic.Bool   // see Crowded
 
 	mu      sync.Mutex
 	used    int64
@@ -76,6 +77,7 @@ func (b *Budget) Reserve(bytes int64) error {
 		return fmt.Errorf("%w: more than %s is needed", ErrExceeded, size(b.limit))
 	case b.parent != nil:
 		if err := b.parent.Reserve(bytes); err != nil {
+			b.metBusy.CompareAndSwap(false, b.parent.shared)
 			return err
 		}
 	}

@@ -2,6 +2,7 @@ package budget
 
 import (
 	"context"
+	"errors"
 	"time"
 )
 
@@ -22,6 +23,12 @@ func Room(b *Budget) int64 {
 func Work(shared *Budget) (done func()) {
 	shared.working.Add(1)
 	return func() { shared.working.Add(-1) }
+}
+
+// Crowded reports whether other queries may have caused the error of the one that has b. A table that has met ErrBusy
+// grows in other steps, which can exceed a limit that is enough otherwise.
+func Crowded(b *Budget, err error) bool {
+	return errors.Is(err, ErrBusy) || (errors.Is(err, ErrExceeded) && b.metBusy.Load())
 }
 
 // TakeTurn waits for the queries that have met ErrBusy earlier. They run again one at a time, so that they do not
