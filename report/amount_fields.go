@@ -23,7 +23,7 @@ func checkAmountFields(s *schema.Schema) error {
 			other = amountNames[name][i]
 		}
 		missing = append(missing, name)
-		renames = append(renames, "--rename "+other+"="+name)
+		renames = append(renames, "ledgerctl alter STREAM --rename "+other+"="+name)
 	}
 	if missing == nil {
 		return nil
@@ -33,6 +33,6 @@ func checkAmountFields(s *schema.Schema) error {
 		names = append(names, m.Name)
 	}
 	return invalid("no column %q in this stream; it has %s; the price must be named px and the quantity qty, "+
-		"and renaming a field rewrites no record: ledgerctl alter STREAM %s",
-		missing[0], strings.Join(names, ", "), strings.Join(renames, " "))
+		"and renaming a field rewrites no record: %s",
+		missing[0], strings.Join(names, ", "), strings.Join(renames, "; "))
 }

@@ -7,7 +7,7 @@ import (
 
 func TestMissingAmountsHaveARemedy(t *testing.T) {
 	for fields, want := range map[string]string{
-		"price:i64 quantity:i64": "--rename price=px --rename quantity=qty",
+		"price:i64 quantity:i64": "--rename price=px; ledgerctl alter STREAM --rename quantity=qty",
 		"px:i64 size:i64":        "--rename size=qty",
 		"rate:i64 qty:i64":       "--rename FIELD=px",
 	} {
