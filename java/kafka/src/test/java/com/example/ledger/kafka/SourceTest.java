@@ -135,6 +135,17 @@ class SourceTest extends WithServer {
     }
 
     @Test
+    void startsBeforeItsPredecessorHasEnded() throws Exception {
+        create("--durability os");
+        append(1);
+        metrics.heldByAnEarlierTask = true;
+        SourceTask task = task(0, 1);
+        metrics.heldByAnEarlierTask = false;
+        task.commitRecord(poll(1, task).get(0), new RecordMetadata(null, 0, 0, 0, 0, 0));
+        assertEquals(1, metrics.get("records-stored-total"));
+    }
+
+    @Test
     void resumesAtAnyMessage() throws Exception {
         create("");
         append(6);
