@@ -136,7 +136,7 @@ class SourceTest extends WithServer {
 
     @Test
     void startsBeforeItsPredecessorHasEnded() throws Exception {
-        create("--durability os");
+        create("--durability commit");
         append(1);
         metrics.heldByAnEarlierTask = true;
         SourceTask task = task(0, 1);
