@@ -71,7 +71,7 @@ func (t *idTable[V]) reserve(mem *Budget) error {
 		return nil
 	}
 	old := *t
-	slots, err := budget.Make[idSlot[V]](mem, max(8, 2*len(t.slots)))
+	slots, err := budget.MakeDense[idSlot[V]](mem, max(8, 2*len(t.slots)))
 	if err != nil {
 		return err
 	}

@@ -366,7 +366,7 @@ func (a *accounts) find(accounts, instruments []uint64) ([]uint32, error) {
 		return nil, fmt.Errorf("%w: more than %d positions", ErrTooMany, a.limit)
 	}
 	for len(a.shards)*shardHoldings < a.keys.Len() {
-		holdings, err := budget.Make[holding](a.mem, shardHoldings)
+		holdings, err := budget.MakeDense[holding](a.mem, shardHoldings)
 		if err != nil {
 			return nil, err
 		}

@@ -11,6 +11,8 @@ import (
 
 func useHugePages(b []byte) { advise(b, unix.MADV_HUGEPAGE) }
 
+func populatePages(b []byte) { advise(b, unix.MADV_POPULATE_WRITE) }
+
 func dropPages(b []byte) { advise(b, unix.MADV_DONTNEED) }
 
 // advise applies to the whole pages within b, which spans several.

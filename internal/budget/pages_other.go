@@ -4,4 +4,6 @@ package budget
 
 func useHugePages([]byte) {}
 
+func populatePages([]byte) {}
+
 func dropPages([]byte) {}

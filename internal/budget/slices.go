@@ -30,6 +30,17 @@ func Make[T any](b *Budget, n int) ([]T, error) {
 	return s, nil
 }
 
+// MakeDense is Make for a slice whose pages will all be used, such as a hash table. A new page that is read before it
+// is written would fault twice, and the second fault interrupts every core of the process.
+func MakeDense[T any](b *Budget, n int) ([]T, error) {
+	const worthACall = 128 << 10
+	s, err := Make[T](b, n)
+	if bytesFor[T](len(s)) >= worthACall {
+		populatePages(raw(s))
+	}
+	return s, err
+}
+
 // Grow is slices.Grow for a slice that is nil or comes from this budget.
 func Grow[T any](b *Budget, s []T, more int) ([]T, error) {
 	return grow(b, s, more, func(to []T) { copy(to, s) })

@@ -3,8 +3,10 @@ package keytable
 import (
 	"fmt"
 	"slices"
+	"unsafe"
 
 	"example.com/ledger/internal/budget"
+	"example.com/ledger/internal/prefetch"
 )
 
 // Counts keeps a signed count for each key, and forgets a key as soon as its count returns to 0. If additions and
@@ -58,7 +60,7 @@ func (c *Counts) reserve(more int) (err error) {
 	if err != nil || c.n+more <= hashCapacity(len(c.index.words)) {
 		return err
 	}
-	words, err := budget.Make[uint64](c.mem, slotsFor(c.n+more))
+	words, err := budget.MakeDense[uint64](c.mem, slotsFor(c.n+more))
 	if err != nil {
 		return err
 	}
@@ -78,7 +80,7 @@ func (c *Counts) addAhead(hashes []uint64, keys [][]uint64, from int, delta uint
 	rows := c.rows[:cap(c.rows)]
 	for i := -2 * prefetchAhead; i < len(hashes); i++ {
 		if far := i + 2*prefetchAhead; far < len(hashes) {
-			prefetch(&c.index.words[c.index.home(hashes[far])])
+			prefetch.Line(uintptr(unsafe.Pointer(&c.index.words[c.index.home(hashes[far])])))
 		}
 		if near := i + prefetchAhead; near >= 0 && near < len(hashes) {
 			l := c.index.line(c.index.home(hashes[near]))
@@ -86,8 +88,8 @@ func (c *Counts) addAhead(hashes []uint64, keys [][]uint64, from int, delta uint
 			id := uint32(l[firstSlot(found)]) - 1
 			id &= uint32(-int64(found) >> 63) // without a match, loading row 0 is cheaper than a branch
 			row := int(id) * (c.width + 1)
-			prefetch(&rows[row])
-			prefetch(&rows[row+c.width])
+			prefetch.Line(uintptr(unsafe.Pointer(&rows[row])))
+			prefetch.Line(uintptr(unsafe.Pointer(&rows[row+c.width])))
 		}
 		if i >= 0 {
 			c.add(hashes[i], keys, from+i, delta)

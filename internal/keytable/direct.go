@@ -117,3 +117,6 @@ func (t *Table) insertDirect(ids []uint32) {
 		ids[i] = *slot - 1
 	}
 }
+
+// isTooWide reports whether the keys rule out a direct index for good. The bounds are then no longer kept.
+func (a axis) isTooWide() bool { return a.least < a.most && uint64(a.most-a.least) >= keysMax }

@@ -8,6 +8,7 @@ import (
 
 	"example.com/ledger/internal/budget"
 	"example.com/ledger/internal/kernel"
+	"example.com/ledger/internal/prefetch"
 )
 
 // tagMask selects the half of a slot that holds the hash.
@@ -83,7 +84,7 @@ func (t *Table) buildHashed(n int) error {
 	for size > shardSlots && t.capacity(size/2) >= n {
 		size /= 2
 	}
-	slots, err := budget.Make[uint64](t.mem, size)
+	slots, err := budget.MakeDense[uint64](t.mem, size)
 	if err != nil {
 		return err
 	}
@@ -192,7 +193,7 @@ func (t *Table) searchSlots(ids []uint32, insert bool) {
 	for k, i := range absent {
 		if k+prefetchAhead < len(absent) { // searchBuckets has loaded only the first bucket
 			home := Home(hashes[absent[k+prefetchAhead]], shift)
-			prefetch(&slots[(home+BucketSlots*isUsed(slots[home+BucketSlots-1]))&last])
+			prefetch.Line(uintptr(unsafe.Pointer(&slots[(home+BucketSlots*isUsed(slots[home+BucketSlots-1]))&last])))
 		}
 		tag := hashes[i] & tagMask
 		for at := Home(tag, shift); ; at = (at + BucketSlots) & last {

@@ -3,8 +3,10 @@ package keytable
 import (
 	"fmt"
 	"slices"
+	"unsafe"
 
 	"example.com/ledger/internal/budget"
+	"example.com/ledger/internal/prefetch"
 )
 
 // A Single is a table for a caller that has one key at a time, because what it does next depends on the
@@ -56,7 +58,7 @@ func (s Single) Insert(key []uint64) (value []uint64, found bool, err error) {
 // Expect says that a key will be looked up soon, so that its cache miss overlaps the caller's work until then.
 func (s Single) Expect(key []uint64) {
 	if len(s.t.slots) > cachedSlots {
-		prefetch(&s.t.slots[Home(hashKey(key), s.t.shift)])
+		prefetch.Line(uintptr(unsafe.Pointer(&s.t.slots[Home(hashKey(key), s.t.shift)])))
 	}
 }
 

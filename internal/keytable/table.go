@@ -23,12 +23,13 @@ const keysMax = 1 << 30
 
 // A Table gives ids to keys, counting from 0. It belongs to one goroutine.
 type Table struct {
-	mem     *budget.Budget
-	width   int
-	initial []uint64
-	rows    []uint64 // for each id: the key, then the value
-	n       int
-	isShard bool
+	mem      *budget.Budget
+	width    int
+	initial  []uint64
+	rows     []uint64 // for each id: the key, then the value
+	n        int
+	isShard  bool
+	expected int // keys: see Expect
 
 	axes   []axis
 	direct []uint32 // id+1 by position, then a 0; nil while keys are hashed
@@ -55,8 +56,12 @@ func NewShard(width int, initial []uint64, mem *budget.Budget) *Table {
 	return t
 }
 
-// Expect makes room for the rows of n keys in all, if the budget has it.
-func (t *Table) Expect(n int) { t.rows, _ = budget.Move(t.mem, t.rows, (n-t.n)*t.Stride()) }
+// Expect makes room for the rows of n keys in all, if the budget has it. The index follows only when it is full, because
+// it has no unused pages.
+func (t *Table) Expect(n int) {
+	t.expected = n
+	t.rows, _ = budget.Move(t.mem, t.rows, (n-t.n)*t.Stride())
+}
 
 // NewRows returns a table of n rows that the caller fills. It has no index, so it is not for Insert and Lookup.
 func NewRows(width int, initial []uint64, n int, mem *budget.Budget) (_ *Table, err error) {
@@ -189,14 +194,19 @@ func (t *Table) addAll(places []uint16) {
 // prepare makes the index fit the batch.
 func (t *Table) prepare(more int) error {
 	inside := t.direct != nil
-	for c := range t.axes {
-		inside = t.axes[c].include(t.keys[c]) && inside
+	if inside || !slices.ContainsFunc(t.axes, axis.isTooWide) {
+		for c := range t.axes {
+			inside = t.axes[c].include(t.keys[c]) && inside
+		}
 	}
 	if inside || t.n+more <= t.capacity(len(t.slots)) {
 		return nil
 	}
 	if size, ok := t.planDirect(more); ok {
 		return t.buildDirect(size)
+	}
+	if t.expected > t.n+more && t.buildHashed(t.expected) == nil {
+		return nil
 	}
 	return t.buildHashed(t.n + more)
 }

@@ -85,3 +85,20 @@ func TestKeysWithOneHash(t *testing.T) {
 		t.Fatalf("%d keys, want 150", table.Len())
 	}
 }
+
+func TestWrongExpectationsLoseNoKey(t *testing.T) {
+	const keys = 5000
+	for _, expected := range []int{10, keys / 2, 4 * keys, 1 << 24} { // the last exceeds the budget
+		table := NewShard(2, nil, budget.New(nil, 8<<20))
+		for i := range 2 * keys {
+			if i == 100 {
+				table.Expect(expected)
+			}
+			key, id := uint64(i%keys), []uint32{0}
+			err := table.Insert([][]uint64{{key / 200 << 40}, {key}}, id) // the first 200 fit a direct index
+			if err != nil || uint64(id[0]) != key {
+				t.Fatalf("expecting %d keys: key %d has the id %d, %v", expected, key, id[0], err)
+			}
+		}
+	}
+}
