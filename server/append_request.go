@@ -1,6 +1,7 @@
 package server
 
 import (
+	"slices"
 	"time"
 
 	"example.com/ledger/internal/host"
@@ -55,12 +56,14 @@ func (r *request) addBatches(batches []host.Batch, id stream.ProducerID) []host.
 		return append(batches, b)
 	}
 	rows, width := r.m.Rows, len(r.m.Rows)/int(r.m.Count) // the writer compares that with the stream's
-	for _, count := range r.counts {
+	batches = slices.Grow(batches, len(r.counts))[:r.to]
+	for i, count := range r.counts {
 		size := int(count) * width
-		b.Rows, b.Count = rows[:size:size], count
-		batches = append(batches, b)
+		next := &batches[r.from+i]
+		*next = b // changing b itself would stall each copy
+		next.Rows, next.Count = rows[:size:size], count
+		next.Options.Number += uint64(i)
 		rows = rows[size:]
-		b.Options.Number++
 	}
 	return batches
 }

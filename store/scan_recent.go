@@ -36,49 +36,49 @@ func (s *scanner) followRecent(ctx context.Context) (followed bool, err error) {
 		if err != nil {
 			return true, err
 		}
-		records, ok := s.selectRecent(batch)
-		if !ok {
+		next, records := batch.Next(), Records{Segment: batch.Segment()}
+		if !s.selectRecent(&records, &next) {
 			break
 		}
-		if err := s.emitRecent(batch, records); err != nil {
+		if err := s.emitRecent(&records, &next, batch.Lag()); err != nil {
 			return true, err
 		}
 	}
 	return true, nil
 }
 
-// selectRecent returns the matching records of a batch, unless the batch needs a page.
-func (s *scanner) selectRecent(batch stream.Batch) (_ Records, ok bool) {
-	n := batch.Len()
-	if batch.First() != s.cursor[0].Next.Seq || batch.Next().Horizon != 0 || n > blockRecords || uint64(n) >= s.left {
-		return Records{}, false
+// selectRecent lists the matching records of a batch that ends at next. It reports false if the batch needs a page.
+func (s *scanner) selectRecent(records *Records, next *stream.Position) bool {
+	n := records.Segment.Len()
+	continues := stream.Seq(records.Segment.First()) == s.cursor[0].Next.Seq
+	if !continues || next.Horizon != 0 || n > blockRecords || uint64(n) >= s.left {
+		return false
 	}
-	if s.request.Where != "" && openingOf(batch.Next()) != s.bound[0] {
-		return Records{}, false
+	if s.request.Where != "" && openingOf(*next) != s.bound[0] {
+		return false
 	}
-	records := Records{Segment: batch.Segment()}
 	if s.filter.All() {
 		records.At = s.all.first(n)
-		return records, true
+		return true
 	}
 	var err error
 	s.selected, err = s.filter.Select(s.selected[:0], records.Segment)
 	records.At = s.selected
-	return records, err == nil
+	return err == nil
 }
 
 // emitRecent moves the cursor past a batch, and yields its records and the checkpoint of a scan that has caught up.
-func (s *scanner) emitRecent(batch stream.Batch, records Records) error {
+func (s *scanner) emitRecent(records *Records, next *stream.Position, lag uint64) error {
 	span := &s.cursor[0]
-	span.Next = batch.Next()
-	span.End = batch.End() + stream.Seq(batch.Lag())
-	s.left -= uint64(records.Len())
-	if records.Len() > 0 {
-		if err := s.emit(records, nil); err != nil {
+	span.Next = *next
+	span.End = next.Seq + stream.Seq(lag)
+	s.left -= uint64(len(records.At))
+	if len(records.At) > 0 {
+		if err := s.emit(*records, nil); err != nil {
 			return err
 		}
 	}
-	if s.request.Checkpoints && batch.Lag() == 0 {
+	if s.request.Checkpoints && lag == 0 {
 		return s.emit(Records{}, nil)
 	}
 	return nil

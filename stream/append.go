@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"fmt"
 	"math"
+	"runtime/debug"
 
 	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/format/producer"
@@ -159,14 +160,20 @@ func (s *Stream) appendWait(want uint64, recs []byte, b *numberedBatch) (Seq, Se
 // appendGuardedLocked is appendLocked that poisons the stream if another program has truncated a mapped journal or
 // the cursors page. Otherwise the fault would end the process, with all its other streams.
 func (s *Stream) appendGuardedLocked(want uint64, recs []byte, b *numberedBatch) (first, end uint64, err error) {
-	fault := disk.Guard(func() error {
-		first, end, err = s.appendLocked(want, recs, b)
-		return nil
-	})
-	if fault != nil {
-		s.poison(fault)
-		return 0, 0, s.fail
-	}
+	// This is disk.Guard, whose two further calls would be a twentieth of a single append.
+	old, done := debug.SetPanicOnFault(true), false
+	defer func() {
+		debug.SetPanicOnFault(old)
+		if done {
+			return
+		}
+		if fault := disk.Fault(recover()); fault != nil {
+			s.poison(fault)
+			err = s.fail
+		}
+	}()
+	first, end, err = s.appendLocked(want, recs, b)
+	done = true
 	return first, end, err
 }
 
@@ -353,10 +360,7 @@ func (s *Stream) spread(recs []byte, n int, e []producer.Entry) error {
 
 // writeNumbers puts producers' numbers into the journal of m, in front of their records, and remembers them.
 func (s *Stream) writeNumbers(m *memtable, entries []producer.Entry) error {
-	s.extension = s.extension[:0]
-	for i := range entries {
-		s.extension = entries[i].Append(s.extension)
-	}
+	s.extension = producer.AppendEntries(s.extension[:0], entries)
 	if err := m.j.Extension(s.extension, s.durable); err != nil {
 		return err
 	}

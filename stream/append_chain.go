@@ -1,6 +1,7 @@
 package stream
 
 import (
+	"slices"
 	"sync"
 
 	"example.com/ledger/internal/format/journal"
@@ -21,7 +22,7 @@ func (s *Stream) appendChain(recs []byte, counts []uint32, o *AppendOptions,
 	stored func(first Seq, repeated bool)) (remembered int, err error) {
 	list := entryLists.Get().(*[]producer.Entry)
 	defer entryLists.Put(list)
-	*list = s.entriesOf((*list)[:0], recs, counts, o)
+	*list = s.entriesOf(*list, recs, counts, o)
 
 	s.mu.Lock()
 	end, err := s.appendRunsLocked(recs, *list, stored)
@@ -38,15 +39,17 @@ func (s *Stream) appendChain(recs []byte, counts []uint32, o *AppendOptions,
 	return remembered, err
 }
 
-// entriesOf is entryOf for each batch of a chain.
+// entriesOf is entryOf for each batch of a chain. It uses the memory of entries.
 func (s *Stream) entriesOf(entries []producer.Entry, recs []byte, counts []uint32, o *AppendOptions) []producer.Entry {
 	width, from := s.view.width, s.summedFrom()
 	s.view.schema.ClearPadding(recs)
+	entries = slices.Grow(entries[:0], len(counts))[:len(counts)]
 	for i, count := range counts {
 		size := int(count) * width
-		batch := producer.Batch{Number: o.Number + uint64(i), Count: uint64(count),
-			Sum: producer.Sum(recs[:size], width, from)}
-		entries = append(entries, producer.Entry{ID: producer.ID(o.Producer), Batch: batch})
+		e := &entries[i]
+		e.ID = producer.ID(o.Producer)
+		e.Batch = producer.Batch{Number: o.Number + uint64(i), Count: uint64(count)}
+		e.Sum = producer.Sum(recs[:size], width, from)
 		recs = recs[size:]
 	}
 	return entries

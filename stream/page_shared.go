@@ -146,7 +146,7 @@ func (p *pageProbe) await(spin bool) (changed bool, err error) {
 }
 
 // spinsPerCheck is how often a spinning tail loads the cursor before it looks at anything else.
-const spinsPerCheck = 512
+const spinsPerCheck = 8192
 
 func (p *pageProbe) spin() (changed bool, err error) {
 	published := pageWord(p.view, metafile.PublishedAt)

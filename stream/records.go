@@ -5,6 +5,7 @@ import (
 	"reflect"
 	"slices"
 	"sync"
+	"sync/atomic"
 
 	"example.com/ledger/internal/lease"
 	"example.com/ledger/schema"
@@ -12,7 +13,7 @@ import (
 
 // fitting has for each struct that was found to be a record the schema of it,
 // the last one if there are several: a loop over batches asks again and again.
-var fitting sync.Map // reflect.Type → *schema.Schema
+var fitting sync.Map // reflect.Type → *atomic.Pointer[schema.Schema]
 
 // CheckType applies the rules of Bind to T and a schema, for callers that have no open stream.
 // The error is ErrSchemaMismatch and names every difference.
@@ -22,14 +23,21 @@ func CheckType[T any](s *schema.Schema) error { return fits[T](s) }
 func fits[T any](s *schema.Schema) error {
 	t := reflect.TypeFor[T]()
 	if known, ok := fitting.Load(t); ok {
-		if k := known.(*schema.Schema); k == s || k.Equal(s) {
+		k := known.(*atomic.Pointer[schema.Schema])
+		if k.Load() == s {
+			return nil
+		}
+		if k.Load().Equal(s) {
+			k.Store(s) // so that a tail compares the fields once, and not for each record
 			return nil
 		}
 	}
 	if err := bindable(t, s); err != nil {
 		return fmt.Errorf("%w: %w", ErrSchemaMismatch, err)
 	}
-	fitting.Store(t, s)
+	k := new(atomic.Pointer[schema.Schema])
+	k.Store(s)
+	fitting.Store(t, k)
 	return nil
 }
 

@@ -21,26 +21,29 @@ func Guard(f func() error) (err error) {
 	done := false
 	defer func() {
 		debug.SetPanicOnFault(old)
-		if done {
-			return
-		}
-		switch r := recover().(type) {
-		case nil: // runtime.Goexit
-		case interface {
-			runtime.Error
-			Addr() uintptr
-		}:
-			err = faultAt(r.Addr())
-		case error:
-			if !errors.Is(r, lease.ErrStale) {
-				panic(r)
-			}
-			err = r
-		default:
-			panic(r)
+		if !done {
+			err = Fault(recover())
 		}
 	}()
 	err = f()
 	done = true
 	return err
+}
+
+// Fault returns Guard's error for the result of recover, or continues the panic.
+func Fault(recovered any) error {
+	switch r := recovered.(type) {
+	case nil: // runtime.Goexit
+		return nil
+	case interface {
+		runtime.Error
+		Addr() uintptr
+	}:
+		return faultAt(r.Addr())
+	case error:
+		if errors.Is(r, lease.ErrStale) {
+			return r
+		}
+	}
+	panic(recovered)
 }

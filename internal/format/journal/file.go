@@ -242,7 +242,7 @@ func (j *Journal) Mark(closing bool, durable uint64) error {
 	if closing {
 		kind = KindClosing
 	}
-	putFrame(j.tail[:], j.seed, kind, 0, false, durable)
+	putFrame(j.tail[:], nil, j.seed, frameWord(kind, 0, false), durable)
 	return j.put(j.tail[:], j.pos)
 }
 
@@ -253,8 +253,7 @@ func (j *Journal) append(kind uint32, payload []byte, count int, more bool, dura
 	}
 	if j.stores {
 		b := j.bytes[j.pos : j.pos+int64(size) : j.pos+int64(size)]
-		copy(b[FrameSize:], payload)
-		putFrame(b, j.seed, kind, count, more, durable)
+		putFrame(b, payload, j.seed, frameWord(kind, count, more), durable)
 		j.pos += int64(size)
 		return nil
 	}
@@ -265,8 +264,7 @@ func (j *Journal) append(kind uint32, payload []byte, count int, more bool, dura
 		return err
 	}
 	b, full := j.gather.grow(size, j.pos)
-	copy(b[FrameSize:], payload)
-	putFrame(b, j.seed, kind, count, more, durable)
+	putFrame(b, payload, j.seed, frameWord(kind, count, more), durable)
 	j.gather.mu.Unlock()
 	j.pos += int64(size)
 	if full {

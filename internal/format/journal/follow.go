@@ -10,9 +10,11 @@ import (
 	"path/filepath"
 	"slices"
 	"sync/atomic"
+	"unsafe"
 
 	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/packed"
+	"example.com/ledger/internal/prefetch"
 )
 
 // A Follower reads a journal on from where a scan of it ended, while its writer
@@ -136,6 +138,8 @@ func (f *Follower) Next(rows []byte, until uint64) ([]byte, error) {
 		return rows, err
 	}
 	f.off, f.seq = off, seq
+	// The next record would otherwise wait for this memory, at the barrier of checkHeader.
+	prefetch.Line(uintptr(unsafe.Pointer(unsafe.SliceData(out))) + uintptr(len(out)) + 256)
 	return out, nil
 }
 

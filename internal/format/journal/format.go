@@ -176,12 +176,18 @@ func seed(salt uint64) uint32 {
 	return ^sum
 }
 
-// putFrame fills in the head of the frame b, whose payload is in place.
-func putFrame(b []byte, seed uint32, kind uint32, count int, more bool, durable uint64) {
+// frameWord returns the second word of a frame's head.
+func frameWord(kind uint32, count int, more bool) uint32 {
 	word := uint32(count) | kind<<28
 	if more {
 		word |= moreBit
 	}
+	return word
+}
+
+// putAnyFrame is putFrame for any payload and processor.
+func putAnyFrame(b, payload []byte, seed, word uint32, durable uint64) {
+	copy(b[FrameSize:], payload)
 	binary.LittleEndian.PutUint32(b[4:], word)
 	binary.LittleEndian.PutUint64(b[8:], durable)
 	binary.LittleEndian.PutUint32(b, crc32.Update(seed, castagnoli, b[4:]))

@@ -50,8 +50,7 @@ func (j *Journal) storeMoving(kind uint32, payload []byte, count int, more bool,
 	size := int64(FrameSize + len(payload))
 	store := func() error {
 		b := j.bytes[j.pos : j.pos+size]
-		copy(b[FrameSize:], payload)
-		putFrame(b, j.seed, kind, count, more, durable)
+		putFrame(b, payload, j.seed, frameWord(kind, count, more), durable)
 		return nil
 	}
 	err := disk.Guard(store)

@@ -7,6 +7,7 @@ package producer
 
 import (
 	"encoding/binary"
+	"slices"
 )
 
 // An ID names a producer.
@@ -42,13 +43,25 @@ const (
 )
 
 // Append appends the entry's 48 bytes to b.
-func (e Entry) Append(b []byte) []byte { return e.Batch.append(append(b, e.ID[:]...)) }
+func (e Entry) Append(b []byte) []byte { return AppendEntries(b, []Entry{e}) }
 
-func (b Batch) append(to []byte) []byte {
-	for _, v := range [...]uint64{b.Number, b.First, b.Count, b.Sum} {
-		to = binary.LittleEndian.AppendUint64(to, v)
+// AppendEntries is Append for each entry.
+func AppendEntries(b []byte, entries []Entry) []byte {
+	start, size := len(b), len(entries)*EntrySize
+	b = slices.Grow(b, size)[:start+size]
+	for i := range entries {
+		to := b[start+i*EntrySize:][:EntrySize]
+		*(*ID)(to) = entries[i].ID
+		entries[i].put(to[len(ID{}):])
 	}
-	return to
+	return b
+}
+
+func (b *Batch) put(to []byte) {
+	binary.LittleEndian.PutUint64(to, b.Number)
+	binary.LittleEndian.PutUint64(to[8:], b.First)
+	binary.LittleEndian.PutUint64(to[16:], b.Count)
+	binary.LittleEndian.PutUint64(to[24:], b.Sum)
 }
 
 // DecodeEntry reads an entry from b, which has at least EntrySize bytes.

@@ -3,7 +3,6 @@
 package producer
 
 import (
-	"encoding/binary"
 	"hash/crc64"
 	"math/bits"
 	"unsafe"
@@ -23,6 +22,24 @@ const foldBytes = 64
 //go:noescape
 func foldCLMUL(rest *[2]uint64, p *byte, n int, sum uint64, by *folds)
 
+// foldWords returns the sum after n words, which follow those of sum. Neither is inverted. by has a factor for each.
+//
+//go:noescape
+func foldWords(p *byte, n int, sum uint64, by *uint64, barrett *[2]uint64) uint64
+
+// wordsBy has the factors that move each of 32 words to the place of the last.
+var wordsBy = func() (by [32]uint64) {
+	by[len(by)-1] = power(64 - 1)
+	for i := len(by) - 1; i > 0; i-- {
+		by[i-1] = timesPower(by[i], 64)
+	}
+	return by
+}()
+
+// barrett has x^127 divided by the polynomial, and the polynomial without its lowest term, both reversed. With them
+// two multiplications give a remainder.
+var barrett = [2]uint64{0x9c3e466c172963d5, crc64.ECMA&^(1<<63)<<1 | 1}
+
 var canFold = cpu.X86.HasPCLMULQDQ
 
 var foldBy = folds{foldsOver(64), foldsOver(16)}
@@ -32,8 +49,9 @@ var foldBy = folds{foldsOver(64), foldsOver(16)}
 func foldsOver(n int) [2]uint64 { return [2]uint64{power(8*n + 64 - 1), power(8*n - 1)} }
 
 // power returns x to the power of n modulo the polynomial, reversed.
-func power(n int) uint64 {
-	v := bits.Reverse64(1)
+func power(n int) uint64 { return timesPower(bits.Reverse64(1), n) }
+
+func timesPower(v uint64, n int) uint64 {
 	for range n {
 		v = v>>1 ^ crc64.ECMA&-(v&1)
 	}
@@ -42,12 +60,8 @@ func power(n int) uint64 {
 
 // update is crc64.Update with the ECMA polynomial.
 func update(sum uint64, p []byte) uint64 {
-	if canFold && len(p) > foldBytes/2 && len(p) < foldBytes { // as one record has
-		var padded [foldBytes]byte // zeros in front change no sum that begins with nothing
-		own := padded[foldBytes-len(p):]
-		copy(own, p)
-		binary.LittleEndian.PutUint64(own, binary.LittleEndian.Uint64(p)^^sum)
-		sum, p = ^uint64(0), padded[:]
+	if words := len(p) / 8; canFold && len(p)%8 == 0 && words > 0 && words <= len(wordsBy) { // as one record has
+		return ^foldWords(&p[0], words, ^sum, &wordsBy[len(wordsBy)-words], &barrett)
 	}
 	n := len(p) &^ (foldBytes - 1)
 	if n == 0 || !canFold {

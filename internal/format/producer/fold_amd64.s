@@ -48,3 +48,37 @@ join:
 	FOLD(X0, X4, X3)
 	MOVOU X0, (DI)
 	RET
+
+// func foldWords(p *byte, n int, sum uint64, by *uint64, barrett *[2]uint64) uint64
+// Requires: PCLMULQDQ, SSE2
+TEXT ·foldWords(SB), NOSPLIT, $0-48
+	MOVQ p+0(FP), SI
+	MOVQ n+8(FP), CX
+	MOVQ sum+16(FP), X0
+	MOVQ by+24(FP), DX
+	MOVQ barrett+32(FP), AX
+
+	// The earlier sum moves with the first word.
+	MOVQ      (DX), X2
+	PCLMULQDQ $0x00, X2, X0
+
+word:
+	MOVQ      -8(SI)(CX*8), X1
+	MOVQ      -8(DX)(CX*8), X2
+	PCLMULQDQ $0x00, X2, X1
+	PXOR      X1, X0
+	DECQ      CX
+	JNZ       word
+
+	// The low half is in the place of the last word, and its remainder is added to the high half.
+	MOVOU     (AX), X2
+	MOVOU     X0, X1
+	PCLMULQDQ $0x00, X2, X1
+	MOVQ      X1, AX        // the quotient, which is also its product with the lowest term
+	PCLMULQDQ $0x10, X2, X1
+	PXOR      X1, X0
+	PSRLDQ    $8, X0
+	MOVQ      X0, BX
+	XORQ      BX, AX
+	MOVQ      AX, ret+40(FP)
+	RET

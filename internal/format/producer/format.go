@@ -62,7 +62,8 @@ func (t *Table) Encode(id [16]byte, upto uint64) []byte {
 		b = binary.LittleEndian.AppendUint64(b, p.last)
 		b = binary.LittleEndian.AppendUint64(b, uint64(len(batches)))
 		for _, x := range batches {
-			b = x.append(b)
+			b = append(b, make([]byte, batchSize)...)
+			x.put(b[len(b)-batchSize:])
 		}
 	}
 	binary.LittleEndian.PutUint32(b[32:], uint32(len(t.by)))

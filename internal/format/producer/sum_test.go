@@ -34,8 +34,8 @@ func TestUpdate(t *testing.T) {
 	for i := range p {
 		p[i] = byte(random.Uint32())
 	}
-	for n := 0; n <= len(p); n += 1 + n/100 {
-		sum, from := random.Uint64(), n%3
+	for n := 0; n <= len(p); n += 1 + n/300 {
+		sum, from := random.Uint64(), n/8%3
 		want := crc64.Update(sum, ecma, p[from:max(n, from)])
 		if got := update(sum, p[from:max(n, from)]); got != want {
 			t.Fatalf("%d bytes: %x, want %x", n, got, want)

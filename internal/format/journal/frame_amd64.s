@@ -1,0 +1,40 @@
+//go:build !purego
+
+#include "go_asm.h"
+#include "textflag.h"
+
+// func putSmallFrame(b, payload *byte, n int, seed, word uint32, durable uint64)
+// Requires: SSE4.2
+TEXT ·putSmallFrame(SB), NOSPLIT, $0-40
+	MOVQ b+0(FP), DI
+	MOVQ payload+8(FP), SI
+	MOVQ n+16(FP), CX
+	MOVL seed+24(FP), AX
+	MOVL word+28(FP), R8
+	MOVQ durable+32(FP), R9
+
+	PREFETCHT0 512(SI)
+	PREFETCHT0 512(DI)
+	PREFETCHT0 576(DI)
+
+	NOTL   AX
+	CRC32L R8, AX
+	CRC32Q R9, AX
+	XORL   BX, BX
+
+	PCALIGN $32
+
+next:
+	MOVQ   (SI)(BX*1), DX
+	MOVQ   DX, const_FrameSize(DI)(BX*1)
+	CRC32Q DX, AX
+	ADDQ   $8, BX
+	CMPQ   BX, CX
+	JB     next
+
+	// The head comes last, as in putAnyFrame.
+	NOTL AX
+	MOVL R8, 4(DI)
+	MOVQ R9, 8(DI)
+	MOVL AX, (DI)
+	RET

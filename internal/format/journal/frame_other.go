@@ -1,0 +1,8 @@
+//go:build !amd64 || purego
+
+package journal
+
+// putFrame fills b with a frame. word is from frameWord.
+func putFrame(b, payload []byte, seed, word uint32, durable uint64) {
+	putAnyFrame(b, payload, seed, word, durable)
+}
