@@ -29,7 +29,10 @@ func (internalAPI) CopyFields(seg Segment, dst []byte) error {
 
 func (seg *Segment) copyFields(dst []byte) error {
 	s, n := seg.Schema(), seg.n
-	number(dst, 8, n, seg.first)
+	seqs, first := valuesIn[uint64](dst, n), seg.first
+	for i := range seqs {
+		seqs[i] = first + uint64(i)
+	}
 	for field := TimeField; field < s.NumFields(); field++ {
 		values, err := seg.Values(field)
 		if err != nil {

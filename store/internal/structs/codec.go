@@ -28,11 +28,12 @@ type Codec struct {
 	partial bool     // it only decodes
 	stamped bool     // the stream sets ts
 	moves   []move   // of the fields whose bytes are the same in both
-	columns []column // the others
+	joined  []move   // the same in fewer moves, for records that are rows
+	columns []column // the other fields
 	plan    recordPlan
 }
 
-// A move copies 1, 2, 4 or 8 bytes between a struct and a record.
+// A move copies 1, 2, 4, 8 or 16 bytes between a struct and a record.
 type move struct {
 	offset, at, size uintptr
 	within, whole    uintptr // its offset in the field, and the size of that
@@ -169,8 +170,12 @@ func (c *Codec) field(b *Block, n int, at, size uintptr) Values {
 
 // Decode sets zero values from as many records. The error is report.ErrDictionary for a code that needs Load.
 func (c *Codec) Decode(to Values, b *Block) error {
-	for i := range c.moves {
-		m := &c.moves[i]
+	moves := c.joined
+	if b.ByField {
+		moves = c.moves
+	}
+	for i := range moves {
+		m := &moves[i]
 		from := c.field(b, to.n, m.at-m.within, m.whole)
 		copyEach(to.shifted(m.offset), from.shifted(m.within), m.size)
 	}
@@ -229,61 +234,22 @@ func (c *Codec) decode(column *column, to, from Values, shared bool) (int, error
 const tsAt = 8
 
 func setTimes(to, from Values) {
+	var second, began int64 // neighbours are mostly in the same second, and then need no division
 	for i := range from.n {
-		*(*time.Time)(to.at(i)) = time.Unix(0, *(*int64)(from.at(i))).UTC()
+		v := *(*int64)(from.at(i))
+		if v < began || uint64(v-began) >= uint64(time.Second) {
+			second = v / int64(time.Second)
+			began = second * int64(time.Second)
+		}
+		*(*time.Time)(to.at(i)) = time.Unix(second, v-began).UTC()
 	}
-}
-
-// sharedIDBytes is the size of the allocations that IDs share. An ID that the caller keeps holds on to no more.
-const sharedIDBytes = 512
-
-// decodeIDs sets strings. Bytes that a string has are never written again: later IDs are appended behind them.
-func (c *column) decodeIDs(to, from Values, shared bool) {
-	longest := c.size // an ID with escapes is longer, and makes AppendID allocate
-	if c.Kind == schema.UUID {
-		longest = len("01234567-89ab-cdef-0123-456789abcdef")
-	}
-	var free []byte
-	for i := 0; i < from.n; i++ {
-		if shared && c.usual == usualID {
-			i = referToIDs(to, from, i, c.size)
-		}
-		if i == from.n {
-			break
-		}
-		if cap(free) < longest {
-			free = make([]byte, 0, min(sharedIDBytes, (from.n-i)*longest))
-		}
-		var text []byte
-		if n := printableLength(from.at(i), c.size); n > 0 && c.usual == usualID {
-			text = append(free, from.bytes(i, n)...)
-		} else {
-			text = c.AppendID(free, from.bytes(i, c.size))
-		}
-		if len(text) > 0 {
-			*(*string)(to.at(i)) = unsafe.String(&text[0], len(text))
-		}
-		free = text[len(text):]
-	}
-}
-
-// referToIDs sets strings that are the stored bytes themselves, from index i on. It returns the index of the first ID
-// that is empty or not printable.
-func referToIDs(to, from Values, i, size int) int {
-	for ; i < from.n; i++ {
-		id := from.at(i)
-		n := printableLength(id, size)
-		if n == 0 {
-			break
-		}
-		*(*string)(to.at(i)) = unsafe.String((*byte)(id), n)
-	}
-	return i
 }
 
 // copyEach is copyValue for each value.
 func copyEach(to, from Values, size uintptr) {
 	switch size {
+	case pairSize:
+		copyAs[[pairSize]byte](to, from)
 	case 8:
 		copyAs[[8]byte](to, from)
 	case 4:
@@ -295,11 +261,17 @@ func copyEach(to, from Values, size uintptr) {
 	}
 }
 
+// copyAs takes four values in each step, because a step costs more than a copy.
 func copyAs[T any](to, from Values) {
-	var toAt, fromAt uintptr
-	for range from.n {
-		*(*T)(unsafe.Add(to.first, toAt)) = *(*T)(unsafe.Add(from.first, fromAt))
-		toAt += to.stride
-		fromAt += from.stride
+	i := 0
+	for ; i+4 <= from.n; i += 4 {
+		dst, src := to.at(i), from.at(i)
+		*(*T)(dst) = *(*T)(src)
+		*(*T)(unsafe.Add(dst, to.stride)) = *(*T)(unsafe.Add(src, from.stride))
+		*(*T)(unsafe.Add(dst, 2*to.stride)) = *(*T)(unsafe.Add(src, 2*from.stride))
+		*(*T)(unsafe.Add(dst, 3*to.stride)) = *(*T)(unsafe.Add(src, 3*from.stride))
+	}
+	for ; i < from.n; i++ {
+		*(*T)(to.at(i)) = *(*T)(from.at(i))
 	}
 }

@@ -46,7 +46,7 @@ func (c *Codec) Encode(ctx context.Context, dst []byte, from Values) ([]byte, er
 
 // encodeColumns fills zeroed records, one field after the other.
 func (c *Codec) encodeColumns(to, from Values, unknown *unknownStrings) error {
-	for _, m := range c.moves {
+	for _, m := range c.joined {
 		copyEach(to.shifted(m.at), from.shifted(m.offset), m.size)
 	}
 	for j := range c.columns {

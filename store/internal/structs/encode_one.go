@@ -8,7 +8,7 @@ import (
 // A recordPlan lists the work for one record by its kind, so that no step has to ask what its field is. Setting up
 // the loops of encodeColumns would take longer than the work.
 type recordPlan struct {
-	words, smaller              []step // are copied
+	pairs, words, smaller       []step // are copied
 	times, ids, strings, others []step
 }
 
@@ -24,10 +24,14 @@ func (s step) places(record, value unsafe.Pointer) (to, from unsafe.Pointer) {
 
 func (c *Codec) planRecord() {
 	p := &c.plan
-	for _, m := range c.moves {
+	c.joined = joinMoves(c.moves)
+	for _, m := range c.joined {
 		list := &p.smaller
-		if m.size == wordSize {
+		switch m.size {
+		case wordSize:
 			list = &p.words
+		case pairSize:
+			list = &p.pairs
 		}
 		*list = append(*list, step{uint32(m.offset), uint32(m.at), uint32(m.size), nil})
 	}
@@ -37,6 +41,25 @@ func (c *Codec) planRecord() {
 		list := lists[column.usual]
 		*list = append(*list, step{uint32(column.offset), uint32(column.at), uint32(column.size), column})
 	}
+}
+
+// pairSize is the most that one move copies.
+const pairSize = 2 * wordSize
+
+// joinMoves makes one move out of two equal ones that are neighbours in both the struct and the record.
+func joinMoves(moves []move) (joined []move) {
+	for _, m := range moves {
+		for len(joined) > 0 && m.size < pairSize {
+			last := joined[len(joined)-1]
+			if last.size != m.size || last.offset+m.size != m.offset || last.at+m.size != m.at {
+				break
+			}
+			m = move{offset: last.offset, at: last.at, size: 2 * m.size}
+			joined = joined[:len(joined)-1]
+		}
+		joined = append(joined, m)
+	}
+	return joined
 }
 
 // EncodeKnown fills one zeroed record. It reports false for a new string or a bad value, which need Encode.
@@ -49,6 +72,10 @@ func (c *Codec) EncodeKnown(record, value unsafe.Pointer) bool {
 			return false
 		}
 		slot.put(to, uintptr(s.size))
+	}
+	for _, s := range p.pairs {
+		to, from := s.places(record, value)
+		*(*[pairSize]byte)(to) = *(*[pairSize]byte)(from)
 	}
 	for _, s := range p.words {
 		to, from := s.places(record, value)

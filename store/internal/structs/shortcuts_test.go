@@ -2,8 +2,11 @@ package structs
 
 import (
 	"bytes"
+	"math"
 	"math/rand/v2"
+	"slices"
 	"testing"
+	"time"
 	"unsafe"
 
 	"example.com/ledger/schema"
@@ -70,5 +73,67 @@ func TestCodeTableAgreesWithAMap(t *testing.T) {
 	}
 	if cache.codes.used != len(model) {
 		t.Errorf("%d slots are used for %d strings", cache.codes.used, len(model))
+	}
+}
+
+func TestSharedIDsAgreeWithAppendID(t *testing.T) {
+	rng := rand.New(rand.NewPCG(7, 8))
+	c := column{size: 24, usual: usualID}
+	c.Kind = schema.Char24
+	for range 20_000 {
+		stored, usual := make([][24]byte, 1+rng.IntN(20)), nearlyEqualText(rng)
+		for i := range stored {
+			copy(stored[i][:], usual)
+		}
+		stored[rng.IntN(len(stored))][rng.IntN(24)] = []byte{0, 0x1f, 'B', 0x7f, 0xff}[rng.IntN(5)]
+		got := make([]string, len(stored))
+		c.decodeIDs(ValuesOf(got), ValuesOf(stored), true)
+		for i := range stored {
+			if want := string(c.AppendID(nil, stored[i][:])); got[i] != want {
+				t.Fatalf("ID %d of %q is read as %q, want %q", i, stored, got[i], want)
+			}
+		}
+	}
+}
+
+func TestSetTimesAgreesWithUnix(t *testing.T) {
+	rng := rand.New(rand.NewPCG(9, 10))
+	stored, got := make([]int64, 10_000), make([]time.Time, 10_000)
+	for i := range stored {
+		near := []int64{0, -5e9, 1_790_000_000e9, math.MaxInt64}[rng.IntN(4)] // the last wraps around
+		stored[i] = near + rng.Int64N(3)*5e8 + rng.Int64N(3) - 1
+	}
+	setTimes(ValuesOf(got), ValuesOf(stored))
+	for i, v := range stored {
+		if !got[i].Equal(time.Unix(0, v)) || got[i].Location() != time.UTC {
+			t.Fatalf("%d is read as %v", v, got[i])
+		}
+	}
+}
+
+func TestJoinedMovesCopyTheSameBytes(t *testing.T) {
+	places := func(moves []move) (pairs [][2]uintptr) {
+		for _, m := range moves {
+			for i := range m.size {
+				pairs = append(pairs, [2]uintptr{m.offset + i, m.at + i})
+			}
+		}
+		return pairs
+	}
+	rng := rand.New(rand.NewPCG(11, 12))
+	for range 2000 {
+		var moves []move
+		var m move
+		for range 12 {
+			m.offset += m.size + uintptr(rng.IntN(9)/8)
+			m.at += m.size + uintptr(rng.IntN(9)/8)
+			m.size = 1 << rng.IntN(4)
+			moves = append(moves, m)
+		}
+		joined := joinMoves(moves)
+		oddSize := slices.ContainsFunc(joined, func(m move) bool { return pairSize%m.size != 0 })
+		if oddSize || !slices.Equal(places(joined), places(moves)) {
+			t.Fatalf("%v became %v", moves, joined)
+		}
 	}
 }
