@@ -331,18 +331,15 @@ func (d *dirState) unsynced() (files []*segment.File) {
 // checkUnsynced reads the files that may not be on disk: after a power loss they may
 // be anything. Those that don't check out are bad.
 func (d *dirState) checkUnsynced(known openFiles) error {
-	unsynced := make(map[*segment.File]bool)
-	for _, f := range d.unsynced() {
-		unsynced[f] = !d.current || known[filepath.Base(f.Path())].File != f
-	}
+	unchecked := slices.DeleteFunc(d.unsynced(), func(f *segment.File) bool {
+		return d.current && known[filepath.Base(f.Path())].File == f
+	})
+	failures := checkEach(unchecked)
 	var err error
 	d.files = slices.DeleteFunc(d.files, func(f *segment.File) bool {
-		if err != nil || !unsynced[f] {
-			return false
-		}
-		cerr := checkWhole(f)
+		cerr := failures[f]
 		switch {
-		case cerr == nil:
+		case cerr == nil, err != nil:
 			return false
 		case errors.Is(cerr, fs.ErrNotExist): // retention took it meanwhile
 			return true

@@ -5,11 +5,14 @@ import (
 	"errors"
 	"io/fs"
 	"path/filepath"
+	"runtime"
+	"sync"
 	"time"
 
 	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/format/streamdir"
 	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/parallel"
 	"example.com/ledger/segment"
 )
 
@@ -78,6 +81,26 @@ func openCursors(fsys disk.FS, dir string) (m disk.Mapping, moves bool, err erro
 		return nil, false, cerr
 	}
 	return m, moves, err
+}
+
+// checkEach is checkWhole for several files. Every command on an Os stream waits for that, so large files are checked
+// at the same time.
+func checkEach(files []*segment.File) map[*segment.File]error {
+	const largeBytes, atOnce = 1 << 20, 4
+	workers := 1
+	if len(files) > 0 && files[0].Size() >= largeBytes {
+		workers = min(atOnce, runtime.GOMAXPROCS(0))
+	}
+	var mu sync.Mutex
+	failures := make(map[*segment.File]error)
+	_ = parallel.Each(context.Background(), workers, len(files), func(_ parallel.Worker, i int) error {
+		err := disk.Guard(func() error { return checkWhole(files[i]) })
+		mu.Lock()
+		defer mu.Unlock()
+		failures[files[i]] = err
+		return nil
+	})
+	return failures
 }
 
 // checkWhole checks all of a file and unmaps it again.
