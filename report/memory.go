@@ -4,8 +4,6 @@ import (
 	"cmp"
 	"context"
 	"runtime"
-	"sync"
-	"time"
 
 	"example.com/ledger/internal/budget"
 	"example.com/ledger/internal/listing"
@@ -24,15 +22,12 @@ func newBudget(a Args, o Options) *query.Budget {
 	return query.NewBudget(o.SharedMemory, min(limit, cmp.Or(o.MaxMemory, limit)))
 }
 
-// memoryStall is how long a query may wait for a bucket with memory that others lack.
-const memoryStall = 2 * time.Second
-
 // spareMemory ends the scan if it stalls with memory while over half of the shared budget is taken. So queries
 // that wait for a bucket cannot keep more than half.
 func (x *execution) spareMemory() {
 	ctx, cancel := context.WithCancelCause(x.scan)
 	own, shared, leave := x.memory, x.o.SharedMemory, x.leave
-	x.scan = wait.OnStall(ctx, memoryStall, func() func() {
+	x.scan = wait.OnStall(ctx, budget.Stall, func() func() {
 		if own.Used() > 0 && shared.Used() > shared.Limit()/2 {
 			cancel(query.ErrMemoryBusy)
 		}
@@ -44,30 +39,6 @@ func (x *execution) spareMemory() {
 		cancel(nil)
 		leave()
 	}
-}
-
-// memoryWait is how long a query waits for memory, including its time in line. Then it has one more attempt.
-const memoryWait = 30 * time.Second
-
-// awaitingMemory repeats an attempt that has lacked memory when there is room for it. It holds no scan slot meanwhile.
-func awaitingMemory(ctx context.Context, o Options, attempt func(onResult func()) (lacked int64, err error)) error {
-	lacked, err := attempt(func() {})
-	if lacked == 0 || o.SharedMemory == nil {
-		return err
-	}
-	waiting, cancel := context.WithTimeout(ctx, memoryWait)
-	defer cancel()
-	done, err := budget.TakeTurn(ctx, o.SharedMemory)
-	if err != nil {
-		return err
-	}
-	done = sync.OnceFunc(done)
-	defer done()
-	for hasRoom := true; hasRoom && lacked > 0; { // the last attempt may need less than its limit
-		hasRoom = budget.AwaitRoom(waiting, o.SharedMemory, lacked, memoryStall)
-		lacked, err = attempt(done)
-	}
-	return err
 }
 
 // from starts a query of a view, within the request's limits.

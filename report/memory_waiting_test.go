@@ -23,7 +23,7 @@ func TestQueryWaitsForTheMemoryOfOthers(t *testing.T) {
 			if othersRun {
 				defer budget.Work(shared)()
 			}
-			defer time.AfterFunc(memoryWait/2, shared.Reset).Stop()
+			defer time.AfterFunc(budget.Wait/2, shared.Reset).Stop()
 			result := new(Table)
 			err := Run(t.Context(), j, Request{"query", Args{"by": "seq"}}, result,
 				Options{Admit: admitBriefly, SharedMemory: shared})
@@ -45,14 +45,14 @@ func TestWaitsForMemoryDoNotAddUp(t *testing.T) {
 		for range 100 {
 			line.Go(func() {
 				attempt := func(func()) (int64, error) { return 1, shared.Reserve(1) }
-				err := awaitingMemory(t.Context(), Options{SharedMemory: shared}, attempt)
+				err := budget.Retry(t.Context(), shared, attempt)
 				if !errors.Is(err, query.ErrMemoryBusy) {
 					t.Errorf("got %v, want %v", err, query.ErrMemoryBusy)
 				}
 			})
 		}
 		line.Wait()
-		if waited := time.Since(began); waited > memoryWait+time.Second {
+		if waited := time.Since(began); waited > budget.Wait+time.Second {
 			t.Errorf("the last query has waited for %v", waited)
 		}
 	})

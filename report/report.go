@@ -96,7 +96,7 @@ func Run(ctx context.Context, source Source, r Request, w Writer, o Options) err
 	if err != nil {
 		return err
 	}
-	return awaitingMemory(ctx, o, func(onResult func()) (lacked int64, err error) {
+	return budget.Retry(ctx, o.SharedMemory, func(onResult func()) (lacked int64, err error) {
 		x := &execution{source: source, args: Args{}, w: w, o: o, request: ctx, onResult: onResult}
 		return x.run(d, r)
 	})

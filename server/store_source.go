@@ -96,5 +96,7 @@ func (s source) Query(ctx context.Context, r report.Request, w report.Writer) er
 	return s.d.r.memoryFailure(r.Args, err)
 }
 
-// NewBudget returns the memory for the amendments of one scan, which has the limits of a query.
-func (s source) NewBudget() *query.Budget { return query.NewBudget(s.d.r.memory, s.d.r.o.QueryMemory) }
+// QueryMemory gives a scan the limits of a query.
+func (s source) QueryMemory() (shared *query.Budget, each int64) {
+	return s.d.r.memory, s.d.r.o.QueryMemory
+}

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"example.com/ledger/internal/access"
+	"example.com/ledger/internal/budget"
 	"example.com/ledger/query"
 	"example.com/ledger/report"
 	"example.com/ledger/stream"
@@ -39,7 +40,33 @@ func (r ScanRequest) checkAmendments() error {
 }
 
 // A budgetedSource is a report.Source that limits the memory of each request.
-type budgetedSource interface{ NewBudget() *query.Budget }
+type budgetedSource interface {
+	QueryMemory() (shared *query.Budget, each int64)
+}
+
+// resolveWithinBudget resolves the request. If other requests have the memory for its amendments, it waits as a query
+// does.
+func (s *scanner) resolveWithinBudget(ctx context.Context) error {
+	source, limited := s.source.(budgetedSource)
+	if !limited || !s.request.applies() {
+		return s.withView(ctx, s.resolve)
+	}
+	shared, limit := source.QueryMemory()
+	return budget.Retry(ctx, shared, func(func()) (lacked int64, _ error) {
+		s.memory, s.pinned = query.NewBudget(shared, limit), nil
+		err := s.withView(ctx, func(ctx context.Context, v *report.View) error {
+			defer budget.Work(shared)()
+			return s.resolve(ctx, v)
+		})
+		if err != nil {
+			s.releaseAmendments()
+		}
+		if budget.Crowded(s.memory, err) {
+			return limit, err
+		}
+		return 0, err
+	})
+}
 
 // findAmendments prepares the filters that yield the net records of the scan's range.
 func (s *scanner) findAmendments(ctx context.Context, v *report.View) (err error) {
@@ -62,9 +89,6 @@ func (s *scanner) findAmendments(ctx context.Context, v *report.View) (err error
 	}
 	for i, snap := range v.Snapshots {
 		s.pinned = append(s.pinned, snap.Position(ends[i]))
-	}
-	if source, ok := s.source.(budgetedSource); ok {
-		s.memory = source.NewBudget()
 	}
 	s.noteOtherPartitions(ctx, v)
 	q := query.From(v.Snapshots...).Workers(s.workers).Within(s.memory)

@@ -73,11 +73,14 @@ func (s *scanner) run(ctx context.Context) error {
 	if s.request.Spin {
 		ctx = wait.Spinning(ctx)
 	}
-	err := s.step(ctx, s.resolve)
+	err := s.resolveWithinBudget(ctx)
 	for began := time.Now(); errors.Is(err, errLagging) && time.Since(began) < lagTimeout; {
 		if err = follow.Sleep(ctx, partition.DelayDefault); err == nil {
-			err = s.step(ctx, s.resolve)
+			err = s.resolveWithinBudget(ctx)
 		}
+	}
+	if err == nil && s.request.Checkpoints {
+		err = s.emit(Records{}, nil)
 	}
 	for err == nil && s.left > 0 {
 		switch {

@@ -32,7 +32,7 @@ type Budget struct {
 	shared bool
 
 	working atomic.Int64  // see Work
-	turn    chan struct{} // see TakeTurn
+	turn    chan struct{} // see takeTurn
 	metBusy atomic.Bool   // see Crowded
 
 	mu      sync.Mutex
