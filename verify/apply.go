@@ -28,11 +28,12 @@ const pending = ".repair"
 //     whose range it names: that is why their copies come first.
 //  6. The names of what was copied go.
 //  7. Consumers, each by itself.
+//  8. The cursors page, for readers that are open.
 //
 // Each step is on disk before the next one begins. ctx is asked between them.
 func (p *plan) apply(ctx context.Context) error {
 	steps := []func() error{p.writeSmallFiles, p.writeImages, p.nameImages, p.writeHeaders,
-		p.copyAway, p.writeDrops, p.removeAway, p.consumersAway}
+		p.copyAway, p.writeDrops, p.removeAway, p.consumersAway, p.notifyReaders}
 	for _, step := range steps {
 		if err := ctx.Err(); err != nil {
 			return err
@@ -42,6 +43,19 @@ func (p *plan) apply(ctx context.Context) error {
 		}
 	}
 	return nil
+}
+
+// notifyReaders replaces the cursors page by a copy. An open reader looks only at that file, and would otherwise keep
+// reading the damaged ones until the next append.
+func (p *plan) notifyReaders() error {
+	page := readPart(p.fsys, p.path(metafile.CursorFile), metafile.CursorSize)
+	if len(page) < metafile.CursorSize { // without a page, readers scan the directory each time
+		return nil
+	}
+	if disk.KeepsOpenFiles(p.fsys) { // neither a reader's page nor a file that it has mapped can be replaced there
+		return nil
+	}
+	return p.replace(metafile.CursorFile, page)
 }
 
 func (p *plan) path(name string) string { return filepath.Join(p.dir, name) }

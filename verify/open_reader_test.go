@@ -1,0 +1,37 @@
+package verify_test
+
+import (
+	"bytes"
+	"os"
+	"path/filepath"
+	"testing"
+
+	"example.com/ledger/internal/disk"
+	"example.com/ledger/stream"
+	"example.com/ledger/verify"
+)
+
+func TestOpenReaderSeesARepair(t *testing.T) {
+	if disk.KeepsOpenFiles(disk.OS()) {
+		t.Skip("a mapped file cannot be replaced here")
+	}
+	dir, _ := retained.make(t)
+	backup := filepath.Join(t.TempDir(), "backup")
+	copyDir(backup, dir)
+	reader := must(stream.OpenReader(dir))
+	defer func() { check(reader.Close()) }()
+	get := func() ([]byte, error) {
+		snap := must(reader.Snapshot())
+		defer func() { check(snap.Close()) }()
+		return snap.Get(nil, 16)
+	}
+	want := must(get())
+
+	file := must(os.OpenFile(filepath.Join(dir, seg16), os.O_WRONLY, 0))
+	must(file.WriteAt(make([]byte, must(file.Stat()).Size()-64), 64))
+	check(file.Close())
+	must(verify.Repair(t.Context(), dir, verify.RepairOptions{Apply: true, From: backup}))
+	if got, err := get(); err != nil || !bytes.Equal(got, want) {
+		t.Errorf("after the repair the reader gets %x, %v; want %x", got, err, want)
+	}
+}
