@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"slices"
+	"strings"
 	"time"
 	"unsafe"
 
@@ -96,13 +97,18 @@ func (j *handJournal) read(dir string, n int, _ []int64) (time.Duration, error) 
 	return time.Since(began), checkCount(seq, n)
 }
 
+// A reader has its own copies of the strings. With the writer's, the check of each record would compare only addresses.
+var accountsRead, symbolsRead = copiesOf(accounts), copiesOf(symbols)
+
+func copiesOf(texts []string) []string { return strings.Fields(strings.Join(texts, " ")) }
+
 func (j *handJournal) convert(rows []row) []fill {
 	fills := j.source.fills[:len(rows)]
 	for i := range rows {
 		r := &rows[i]
 		id := unsafe.String(&r.OrderID[0], bytes.IndexByte(r.OrderID[:], 0))
 		fills[i] = fill{Seq: r.Seq, TS: time.Unix(0, r.TS), OrderID: id, Px: r.Px, Qty: r.Qty,
-			Account: accounts[r.Account], Sym: symbols[r.Sym], Side: r.Side, Flags: r.Flags}
+			Account: accountsRead[r.Account], Sym: symbolsRead[r.Sym], Side: r.Side, Flags: r.Flags}
 	}
 	return fills
 }
