@@ -17,8 +17,8 @@ const modulePath = "example.com/ledger"
 // lower ones. "dir/..." is dir and all packages below it. The longest entry that matches a package decides.
 var layers = []struct{ name, packages string }{
 	{"base", `internal/access internal/budget internal/descriptors/... internal/digits internal/disk
-		internal/kernel internal/keytable internal/lease internal/packed internal/parallel internal/raftfiles
-		internal/timemath internal/wait`},
+		internal/kernel internal/keytable internal/lease internal/packed internal/parallel internal/prefetch
+		internal/raftfiles internal/timemath internal/wait`},
 	{"formats", `schema shapes segment retention verify internal/format/...
 		internal/compaction internal/dictfile internal/metafile`},
 	{"engine", `. stream/... partition query migrate dictionary internal/reading/... internal/text/codetext
