@@ -35,6 +35,14 @@ func (t *Tier) heal(ctx context.Context, dryRun bool, report *HealReport) error 
 		return err
 	}
 	defer writer.Close()
+	err = t.healLocked(ctx, dryRun, report)
+	if dryRun || len(report.Healed) == 0 {
+		return err
+	}
+	return errors.Join(err, streamdir.NotifyReaders(t.fsys, t.dir))
+}
+
+func (t *Tier) healLocked(ctx context.Context, dryRun bool, report *HealReport) error {
 	root, err := t.refresh(ctx)
 	var damaged error // of the bucket: it does not keep the other segments from being healed
 	if lost, ok := errors.AsType[*lostRoot](err); ok && lost.last != nil {

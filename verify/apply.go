@@ -45,18 +45,7 @@ func (p *plan) apply(ctx context.Context) error {
 	return nil
 }
 
-// notifyReaders replaces the cursors page by a copy. An open reader looks only at that file, and would otherwise keep
-// reading the damaged ones until the next append.
-func (p *plan) notifyReaders() error {
-	page := readPart(p.fsys, p.path(metafile.CursorFile), metafile.CursorSize)
-	if len(page) < metafile.CursorSize { // without a page, readers scan the directory each time
-		return nil
-	}
-	if disk.KeepsOpenFiles(p.fsys) { // neither a reader's page nor a file that it has mapped can be replaced there
-		return nil
-	}
-	return p.replace(metafile.CursorFile, page)
-}
+func (p *plan) notifyReaders() error { return streamdir.NotifyReaders(p.fsys, p.dir) }
 
 func (p *plan) path(name string) string { return filepath.Join(p.dir, name) }
 

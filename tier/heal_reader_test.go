@@ -1,0 +1,35 @@
+package tier
+
+import (
+	"os"
+	"testing"
+
+	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/testkit/storetest"
+	"example.com/ledger/segment"
+)
+
+func TestOpenReaderSeesHealedSegments(t *testing.T) {
+	if disk.KeepsOpenFiles(disk.OS()) {
+		t.Skip("a mapped file cannot be replaced here")
+	}
+	tr, s := newTiered(t, 96, 96, new(storetest.Memory))
+	noError(t, s.Close())
+	reader, _ := newReader(t, tr, 0)
+	readAll := func() {
+		snap, err := reader.Snapshot()
+		noError(t, err)
+		wantRecords(t, snap, 96)
+		noError(t, snap.Close())
+	}
+	readAll()
+
+	path := segmentPath(tr.dir, 0)
+	content, err := os.ReadFile(path)
+	noError(t, err)
+	clear(content[segment.HeaderSize:])
+	noError(t, os.WriteFile(path, content, 0o640))
+	_, err = tr.Heal(t.Context(), false)
+	noError(t, err)
+	readAll()
+}
