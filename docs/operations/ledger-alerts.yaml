@@ -62,7 +62,7 @@ groups:
           severity: critical
         annotations:
           summary: "{{ $labels.instance }} knows of no node that leads its cluster"
-          description: "Appends wait until a majority of the nodes is up. Reading goes on."
+          description: "Appends wait until a majority of the nodes is up. Reads continue."
 
       - alert: LedgerNodeLags
         expr: ledger_cluster_lag_entries > 1000
