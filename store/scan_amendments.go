@@ -9,6 +9,7 @@ import (
 
 	"example.com/ledger/internal/access"
 	"example.com/ledger/internal/budget"
+	"example.com/ledger/internal/wait"
 	"example.com/ledger/query"
 	"example.com/ledger/report"
 	"example.com/ledger/stream"
@@ -52,7 +53,11 @@ func (s *scanner) resolveWithinBudget(ctx context.Context) error {
 		return s.withView(ctx, s.resolve)
 	}
 	shared, limit := source.QueryMemory()
-	return budget.Retry(ctx, shared, func(func()) (lacked int64, _ error) {
+	return budget.Retry(ctx, shared, func(endTurn func()) (lacked int64, _ error) {
+		ctx := wait.OnStall(ctx, budget.Stall, func() func() { // the others in line must not wait for a bucket too
+			endTurn()
+			return nil
+		})
 		s.memory, s.pinned = query.NewBudget(shared, limit), nil
 		err := s.withView(ctx, func(ctx context.Context, v *report.View) error {
 			defer budget.Work(shared)()
