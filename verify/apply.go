@@ -28,12 +28,11 @@ const pending = ".repair"
 //     whose range it names: that is why their copies come first.
 //  6. The names of what was copied go.
 //  7. Consumers, each by itself.
-//  8. The cursors page, for readers that are open.
 //
 // Each step is on disk before the next one begins. ctx is asked between them.
 func (p *plan) apply(ctx context.Context) error {
 	steps := []func() error{p.writeSmallFiles, p.writeImages, p.nameImages, p.writeHeaders,
-		p.copyAway, p.writeDrops, p.removeAway, p.consumersAway, p.notifyReaders}
+		p.copyAway, p.writeDrops, p.removeAway, p.consumersAway}
 	for _, step := range steps {
 		if err := ctx.Err(); err != nil {
 			return err
@@ -44,8 +43,6 @@ func (p *plan) apply(ctx context.Context) error {
 	}
 	return nil
 }
-
-func (p *plan) notifyReaders() error { return streamdir.NotifyReaders(p.fsys, p.dir) }
 
 func (p *plan) path(name string) string { return filepath.Join(p.dir, name) }
 

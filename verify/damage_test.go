@@ -284,12 +284,16 @@ func same(t *testing.T, what string, before, after map[string]string) {
 }
 
 // nothingDeleted: each file's content is still somewhere, but for a drops.json
-// that only grew, and a journal whose header was written again.
+// that only grew, a journal whose header was written again, and the count of changes in the cursors page.
 func nothingDeleted(t *testing.T, before, after map[string]string) {
 	t.Helper()
 	var kept []string
 	for _, b := range after {
 		kept = append(kept, b)
+	}
+	const at = metafile.ChangesAt
+	if old, now := before["cursors"], after["cursors"]; min(len(old), len(now)) >= metafile.CursorSize {
+		kept = append(kept, now[:at]+old[at:at+8]+now[at+8:])
 	}
 	for name, b := range before {
 		_, err := metafile.DecodeDrops(name, []byte(b))

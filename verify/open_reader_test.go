@@ -26,6 +26,7 @@ func TestOpenReaderSeesARepair(t *testing.T) {
 		return snap.Get(nil, 16)
 	}
 	want := must(get())
+	page := must(os.Stat(filepath.Join(dir, "cursors")))
 
 	file := must(os.OpenFile(filepath.Join(dir, seg16), os.O_WRONLY, 0))
 	must(file.WriteAt(make([]byte, must(file.Stat()).Size()-64), 64))
@@ -33,5 +34,8 @@ func TestOpenReaderSeesARepair(t *testing.T) {
 	must(verify.Repair(t.Context(), dir, verify.RepairOptions{Apply: true, From: backup}))
 	if got, err := get(); err != nil || !bytes.Equal(got, want) {
 		t.Errorf("after the repair the reader gets %x, %v; want %x", got, err, want)
+	}
+	if !os.SameFile(page, must(os.Stat(filepath.Join(dir, "cursors")))) {
+		t.Error("the cursors page was replaced, so the next writer takes the stream for a copy")
 	}
 }

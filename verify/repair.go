@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/format/streamdir"
 )
 
 // What an Action does.
@@ -130,6 +131,7 @@ func repair(ctx context.Context, fsys disk.FS, dir string, o RepairOptions) (r *
 		useful := o.Apply && p.useful()
 		if useful {
 			err = p.apply(ctx)
+			err = errors.Join(err, streamdir.NotifyReaders(fsys, dir)) // also of a part of the plan
 		}
 		r.Actions = append(r.Actions, p.actions()...)
 		if !useful || err != nil {

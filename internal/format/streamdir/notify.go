@@ -1,6 +1,9 @@
 package streamdir
 
 import (
+	"encoding/binary"
+	"errors"
+	"fmt"
 	"path/filepath"
 
 	"example.com/ledger/internal/disk"
@@ -8,15 +11,22 @@ import (
 )
 
 // NotifyReaders is for a tool that has replaced files while it held the writer's lock. An open reader watches only the
-// cursors page, and would keep the old files until the next append. So the page is replaced by a copy.
+// cursors page, and would keep the old files until the next append. So this counts a change there, as a writer does.
+// It writes in place, because another file would look like the page of a copy.
 func NotifyReaders(fsys disk.FS, dir string) error {
-	if disk.KeepsOpenFiles(fsys) { // neither a reader's page nor a file that it has mapped can be replaced there
-		return nil
-	}
 	path := filepath.Join(dir, metafile.CursorFile)
 	page, _ := Read(fsys, path, SmallMax)
-	if len(page) == 0 { // without a page, readers scan the directory each time
+	_, valid, _ := metafile.DecodeCursors(page)
+	if !valid || len(page) < metafile.CursorSize { // readers then scan the directory each time
 		return nil
 	}
-	return Replace(fsys, dir, metafile.CursorFile, disk.Content(page))
+	f, err := fsys.OpenRW(path)
+	if err == nil {
+		_, err = f.WriteAt(binary.LittleEndian.AppendUint64(nil, metafile.Changes(page)+1), metafile.ChangesAt)
+		err = errors.Join(err, f.Close())
+	}
+	if err != nil {
+		return fmt.Errorf("readers that are open could not be told of the new files, so restart them: %w", err)
+	}
+	return nil
 }
