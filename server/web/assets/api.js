@@ -1,5 +1,7 @@
 // The HTTP API: requests, the session's token, and the live tail.
 
+import { clock } from './time.js';
+
 const tokenKey = 'ledger.token';
 let connected = () => {};
 
@@ -75,7 +77,23 @@ async function readJSON(res) {
 // get returns an answer in JSON: get('streams'), get('streams/fills/candles', {every: '1m'}).
 export async function get(path, params = {}, signal) {
   const res = await request(`api/v1/${path}${query(params)}`, { signal });
-  return { ...(await readJSON(res)), notes: notes(res) };
+  return { ...(await readJSON(res)), notes: [...notes(res), ...staleNotes(res)] };
+}
+
+const staleSeconds = 3; // as for the events of a tail
+let behindAt; // kept until a fresh answer, so that a screen's requests share one note
+
+// staleNote has its time, because nothing removes it from the screen when the node has caught up.
+export function staleNote() {
+  behindAt ??= new Date().toISOString();
+  return `At ${clock(behindAt)} this node was behind its cluster, so the newest records may be missing.`;
+}
+
+function staleNotes(res) {
+  const age = res.headers.get('Ledger-Staleness');
+  if (Number(age) > staleSeconds) return [staleNote()];
+  if (age !== null) behindAt = undefined;
+  return [];
 }
 
 // notes decodes the Ledger-Note headers, which are string literals of Go.

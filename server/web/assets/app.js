@@ -129,19 +129,16 @@ function askToken() {
         onsubmit: (e) => {
           e.preventDefault();
           signIn(input.value.trim()).then(show, (err) => {
-            wrong.textContent = err.message;
+            wrong.textContent = err.status === 401 ? 'The server does not accept this token.' : err.message;
           });
         },
       },
       h(
         'p',
         {},
-        'Open the link that ledgerctl serve printed when it began, or enter the token from the file that it named.',
+        'Enter your token. If ledgerctl serve generated one, it named the token’s file when it started.',
       ),
-      h('label', { for: 'token' }, 'Token '),
-      input,
-      ' ',
-      h('button', {}, 'Sign in'),
+      h('div', { class: 'tools' }, h('label', { for: 'token' }, 'Token'), input, h('button', {}, 'Sign in')),
       wrong,
     ),
   );

@@ -9,28 +9,28 @@ const columns = [
   { name: 'State' },
   { name: 'Lag, entries', num: true },
   { name: 'Address for clients', mono: true },
-  { name: 'For nodes', mono: true },
+  { name: 'Address for nodes', mono: true },
 ];
 const kinds = { up: 'up', down: 'down', unknown: 'faint' };
 
 // state is how a node is. Of itself the server's node knows more.
 function state(c, m) {
-  if (m.node === c.node && c.taking_over) return badge('fetches files', 'warn');
-  if (m.node === c.node && !c.healthy) return badge('lacks entries', 'warn');
+  if (m.node === c.node && c.taking_over) return badge('fetching files', 'warn');
+  if (m.node === c.node && !c.healthy) return badge('missing entries', 'warn');
   return badge(m.state, kinds[m.state]);
 }
 
 // summary says who leads, and whom to ask for what this node doesn't know.
 function summary(c) {
   if (c.leader === '0')
-    return notice('No node leads: appends wait until a majority is up. Reading goes on.', true);
+    return notice('This node knows of no leader. Appends need a majority of the nodes. Reads continue.', true);
   if (c.leader === c.node) return h('p', { class: 'faint' }, `This node leads, in term ${group(c.term)}.`);
   const leader = c.members.find((m) => m.node === c.leader);
   return h(
     'p',
     { class: 'faint' },
-    `Node ${c.leader}${leader?.address ? ` at ${leader.address}` : ''} leads, in term ${group(c.term)}, ` +
-      'and knows how the others are.',
+    `Node ${c.leader}${leader?.address ? ` at ${leader.address}` : ''} leads, in term ${group(c.term)}. ` +
+      'Only the leader’s page shows the state of every node.',
   );
 }
 

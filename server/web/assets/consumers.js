@@ -28,7 +28,7 @@ export async function show(main, { name, signal }) {
       if (rows.length === 0) {
         body.replaceChildren(
           empty(
-            'No consumer has committed a place in this stream yet. An operator makes one with:',
+            'No consumer has committed a position in this stream yet. An operator creates one with:',
             `ledgerctl consumers DIR/${name} --name settlement --position 0`,
           ),
         );

@@ -29,6 +29,7 @@ const syncColumns = [
 const rowsMax = 200;
 const journalStates = { active: 'takes appends', sealing: 'being sealed', free: 'to be used again' };
 const kinds = {
+  tiered: 'in the bucket',
   sealed: 'sealed',
   sealing: 'being sealed',
   active: 'active',
@@ -100,14 +101,14 @@ function draw(body, f, segments, journals) {
       .join(', ') || 'keep all';
   const info = [
     ['Records', group(f.records)],
-    ['Size of records', bytes(f.bytes)],
-    ['Size of all files', bytes(f.directory_bytes)],
+    ['Size of local records', bytes(f.bytes)],
+    ['Size of local files', bytes(f.directory_bytes)],
     ['Durability', f.durability + (f.sync_every !== '0' ? `, synced every ${f.sync_every}` : '')],
     ['On disk up to', group(f.durable_seq)],
     ['Not on disk yet', group(BigInt(f.next_seq) - BigInt(f.durable_seq))],
     ['Retention', retention],
     ['Quarantined files', f.quarantined ? badge(f.quarantined, 'warn') : '0'],
-    ['Record', `${f.width} bytes, ${group(f.capacity)} a segment`],
+    ['Record', `${f.width} bytes, ${group(f.capacity)} per segment`],
   ];
   if (f.writer)
     info.push(
@@ -130,7 +131,7 @@ function draw(body, f, segments, journals) {
     full(s.sealed_at),
     bytes(s.bytes),
     s.layout,
-    s.file || 'in memory',
+    s.file || (s.state === 'tiered' ? 'in the bucket' : 'in memory'),
   ];
   const save = () => saveRows('Segments', columns, newest.map(cells));
   const { box } = table('Segments', columns, newest.slice(0, rowsMax).map(cells), '', save);

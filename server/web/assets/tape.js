@@ -1,13 +1,13 @@
 // A stream's records as they come, next to the prices that they make.
 
-import { get, streamPath, tail } from './api.js';
+import { get, staleNote, streamPath, tail } from './api.js';
 import { amends, executions, holdsExecutions, isID, isTrade } from './codes.js';
 import { appendCommand, button, empty, h, partNote, row, table } from './dom.js';
 import { clearError, explain, field, input, remember, timeOf, values, WarningList } from './form.js';
 import { saveRecords } from './record-file.js';
 import { recordCell, recordColumns } from './records.js';
 import { listSymbols } from './symbols.js';
-import { clock, full, newestDay, timeCell } from './time.js';
+import { full, newestDay, timeCell } from './time.js';
 import { Chart, toSeconds } from './candles.js';
 
 const lines = 100; // of the tape
@@ -15,10 +15,6 @@ const drawEvery = 250; // ms: nobody reads faster, and drawing takes processors 
 const lengths = ['1s', '10s', '1m', '5m', '1h', '1d']; // of candles
 const burstMax = 10_000; // records that a filter examines per event before the tail skips ahead
 const noMatch = 'No records match';
-
-// No event says that a node has caught up, so the note has its time.
-const staleNote = () =>
-  `At ${clock(new Date().toISOString())} this node was behind its cluster, so the newest records may be missing.`;
 
 const both = (a, b) => (a && b ? `(${a}) && ${b}` : a || b);
 
@@ -101,7 +97,7 @@ class Screen {
 
   setPaused(paused) {
     this.paused = paused;
-    this.pause.textContent = paused ? 'Go on' : 'Pause';
+    this.pause.textContent = paused ? 'Resume' : 'Pause';
     this.pause.setAttribute('aria-pressed', String(paused));
   }
 

@@ -89,7 +89,7 @@ function draw(name, report, segments, facts) {
       true,
     ),
     !tampered && strip('Damage by sequence number', 0n, BigInt(facts.next_seq), [...ranges(segments), ...damage]),
-    !tampered && key({ sealed: 'intact', bad: 'corrupt', gone: 'dropped or lost' }),
+    !tampered && key({ sealed: 'intact', tiered: 'in the bucket', bad: 'corrupt', gone: 'dropped or lost' }),
     table(
       'Problems',
       columns,
