@@ -55,10 +55,11 @@ public final class Ledger implements AutoCloseable {
     }
 
     /**
-     * Opens a stream of Java records, and creates it first if it does not exist. That needs the role admin.
+     * Opens a stream of Java records, and creates it first if it does not exist. Creating needs the role admin.
      *
-     * <p>Each component is a field, whose name is its snake case or its {@link Name}. The component ts is required, and
-     * a {@code long seq} gets the sequence number when a record is read. {@link Kind} chooses another integer.
+     * <p>Each component becomes a field. The field has the component's name in snake case, unless {@link Name} gives
+     * another. The component ts is required, and a {@code long seq} gets the sequence number when a record is read.
+     * {@link Kind} stores a component in another integer type than the table shows.
      *
      * <table class="striped">
      * <caption>How components are stored</caption>

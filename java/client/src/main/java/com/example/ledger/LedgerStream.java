@@ -8,8 +8,9 @@ import java.util.Objects;
 import java.util.Set;
 
 /**
- * A plain stream, a partition set or one partition, in one version of its schema for life. It is thread safe, and needs
- * no closing. If another stream takes its name, calls fail with the reason STREAM_CHANGED.
+ * A plain stream, a partition set or one partition. This object keeps the schema version with which it was opened. It
+ * is thread safe, and needs no closing. If the stream is removed and another one is created under the same name,
+ * calls fail with the reason STREAM_CHANGED.
  *
  * @param <T> the type of the records: a Java record, or a map keyed by field name
  */

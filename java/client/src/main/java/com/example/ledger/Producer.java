@@ -13,7 +13,7 @@ import java.util.concurrent.locks.ReentrantLock;
  * Appends batches in order and each once, without waiting for one before it sends the next. It sends them again after
  * a reconnect or a failover. Batches that are waiting travel together, so a batch of one record is cheap.
  *
- * <p>The first batch that fails is final: later calls throw its failure. Only a batch that is refused for a
+ * <p>Once a batch fails, the producer stops, and later calls throw that failure. Only a batch that is refused for a
  * {@linkplain ProducerOptions#unique unique key} lets the others continue. A program resumes by opening the name again,
  * and continuing after the record that {@link #last} returns.
  *
@@ -243,9 +243,10 @@ public final class Producer<T> implements AutoCloseable {
     /**
      * Waits until all batches so far are as durable as the stream promises.
      *
-     * @throws LedgerException with the outcome of the first batch that has failed. A refusal for a unique key is thrown
-     *     unless a receipt or a flush had reported it when this call began. Further ones are its suppressed exceptions.
-     *     So if threads share the producer, only a batch's own receipt confirms it.
+     * @throws LedgerException with the outcome of the first batch that has failed. If several batches were refused for
+     *     a unique key, the later refusals are its suppressed exceptions. A refusal is left out if a receipt or a flush
+     *     had reported it before this call began, even to another thread. So threads that share the producer must each
+     *     check their own receipts.
      */
     public void flush() {
         pipeline.flush(Waits.FOREVER);

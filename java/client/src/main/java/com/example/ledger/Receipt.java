@@ -30,9 +30,9 @@ public final class Receipt {
     }
 
     /**
-     * {@return the batch's number among those of the name, or 0 if it is known not to be stored} Until the batch has
-     * its outcome, each refusal of an earlier one lowers it. A batch that has ended in doubt is stored if its number is
-     * at most {@link Producer#newest} after a takeover.
+     * {@return the batch's number under the producer's name, or 0 if it is known not to be stored} A refused batch uses
+     * no number, so the number of a pending batch falls whenever an earlier batch is refused. A batch that has ended in
+     * doubt is stored if its number is at most {@link Producer#newest} after a takeover.
      */
     public long number() {
         return pipeline.number(this);

@@ -18,8 +18,8 @@ import java.util.concurrent.atomic.AtomicBoolean;
  * }</pre>
  *
  * <p>After a {@link GapException}, a {@link RewoundException} or any other {@link LedgerException}, reading may
- * continue. One thread at a time may read, and any thread may close the reader. It has a connection until then, or
- * until its end.
+ * continue. One thread at a time may read, and any thread may close the reader. The reader holds a connection until it
+ * is closed or the scan ends.
  *
  * @param <T> the type of the records
  */
