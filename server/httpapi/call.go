@@ -119,8 +119,12 @@ func (c *call) open() error {
 
 // reportStaleness tells a reader how old a node's response may be.
 func (c *call) reportStaleness() {
-	if age, ok := c.h.registry.Staleness(); ok && c.r.Method == http.MethodGet {
+	switch age, known := c.h.registry.Staleness(); {
+	case c.r.Method != http.MethodGet:
+	case known:
 		c.w.Header().Set("Ledger-Staleness", strconv.FormatFloat(age.Seconds(), 'f', 3, 64))
+	case age > 0:
+		c.note("this node has had no quorum since it started, so the newest records may be missing")
 	}
 }
 

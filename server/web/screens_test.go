@@ -294,7 +294,7 @@ func TestSignIn(t *testing.T) {
 	b.wait(`document.querySelector('#token')`)
 	b.check("sign-in")
 	b.do(chromedp.SendKeys("#token", "wrong"), chromedp.Click("main form button"))
-	b.wait(`document.querySelector('[role=alert]').textContent`)
+	b.wait(`document.querySelector('[role=alert]').textContent.includes('does not accept this token')`)
 	b.do(chromedp.Evaluate[chromedp.Void](`document.querySelector('#token').value = ''`),
 		chromedp.SendKeys("#token", token), chromedp.Click("main form button"))
 	b.wait(`document.querySelector('tbody a')`)

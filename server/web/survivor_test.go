@@ -37,5 +37,9 @@ func TestWithoutQuorum(t *testing.T) {
 		t.Cleanup(func() { _ = alone.Close() })
 		b := open(t, chrome, serveWith(t, roots[1], server.RegistryOptions{Node: alone}), 1280)
 		b.wait(shows + ` && document.querySelector('section [role=alert]')`)
+		if hasStream {
+			b.eval(`void import('./api.js').then((api) => api.get('streams/fills/query')).then((r) => window.got = r)`)
+			b.wait(`window.got?.notes.some((note) => note.includes('no quorum since it started'))`)
+		}
 	}
 }
