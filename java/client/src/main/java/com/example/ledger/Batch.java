@@ -45,7 +45,7 @@ public final class Batch {
     /**
      * Creates an empty batch.
      *
-     * @param schema that of the stream: see {@link LedgerStream#schema}
+     * @param schema the stream's schema: see {@link LedgerStream#schema}
      */
     public Batch(Schema schema) {
         this.schema = schema;
@@ -100,7 +100,7 @@ public final class Batch {
      * {@return this batch, with a copy of another batch's record} The put methods cannot change the copy.
      *
      * @param from a batch of the same schema
-     * @param record its index there
+     * @param record the record's index in that batch
      */
     public Batch add(Batch from, int record) {
         if (!from.schema.equals(schema)) {
@@ -188,8 +188,8 @@ public final class Batch {
     }
 
     /**
-     * {@return this batch, with an ID from a message's bytes in the last record} Other fields than char8 to char64
-     * allocate a String.
+     * {@return this batch, with an ID from a message's bytes in the last record} The call allocates a String unless the
+     * field's kind is char8 to char64.
      *
      * @param field an ID or string field
      * @param text UTF-8
@@ -240,9 +240,9 @@ public final class Batch {
      * {@return this batch, with any value in the last record}
      *
      * @param field the field
-     * @param value for a number, an integer type, a BigDecimal, its text or a Boolean, where 5 is 5.00 at the scale 2;
-     *     for a time, an Instant or a Long in the stream's unit; for an ID or a string, text, a UUID or an enum;
-     *     for side and kind, also a name or an enum
+     * @param value the value. A numeric field takes an integer type, a BigDecimal, a number as text or a Boolean; at
+     *     the scale 2, the integer 5 means 5.00. A time takes an Instant, or a Long in the stream's unit. An ID or
+     *     string field takes text, a UUID or an enum. The fields side and kind also take a name or an enum.
      */
     public Batch put(Field field, Object value) {
         int at = recordFor(field) + field.offset;

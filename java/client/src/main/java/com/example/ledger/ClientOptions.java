@@ -154,7 +154,7 @@ public final class ClientOptions {
     /**
      * {@return these options with scans and queries that may lag behind a cluster's leader}
      *
-     * @param span how far; 0 means that a read sees all that was acknowledged before it
+     * @param span the maximum lag; 0 means that a read sees all that was acknowledged before it
      */
     public ClientOptions maxStaleness(Duration span) {
         return new ClientOptions(token, tls, timeout, Waits.nanos(span), ownConnections, connectsOnce);
@@ -164,7 +164,8 @@ public final class ClientOptions {
      * {@return these options with another limit on connections}
      *
      * @param count how many producers, readers and concurrent calls have a connection of their own; 32 by default.
-     *     The others share connections, 256 on each, which costs each request two handovers between threads.
+     *     Beyond that number, up to 256 of them share each further connection. A request on a shared connection costs
+     *     two handovers between threads.
      */
     public ClientOptions ownConnections(int count) {
         if (count < 0) {

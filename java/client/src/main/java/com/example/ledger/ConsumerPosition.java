@@ -7,7 +7,8 @@ import java.util.concurrent.locks.ReentrantLock;
  * The stored position of a consumer in a plain stream or one partition, for programs that keep their own cursor and for
  * operators. It neither takes nor respects the lock of a {@link StreamConsumer}. It is thread safe.
  *
- * <p>Once another client has reset or removed the consumer, changes fail until {@link #get} has seen that.
+ * <p>Once another client has reset or removed the consumer, calls that change the position fail until you call
+ * {@link #get} again.
  */
 public final class ConsumerPosition {
     private final Nodes nodes;
@@ -19,7 +20,9 @@ public final class ConsumerPosition {
         this.position = position;
     }
 
-    /** {@return the sequence number of the first record that is not committed, unless there is no such consumer} */
+    /**
+     * {@return the sequence number of the first record that is not committed, or empty if the consumer does not exist}
+     */
     public OptionalLong get() {
         return run(Position.READ, 0);
     }
@@ -45,7 +48,7 @@ public final class ConsumerPosition {
     /**
      * Makes retention keep records that are not committed. It needs the role admin.
      *
-     * @param records how many at most; 0 ends the hold
+     * @param records the maximum number of records to keep; 0 ends the hold
      */
     public void hold(long records) {
         run(Position.HOLD, records);

@@ -6,8 +6,9 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * What remains of a scan, in each partition. Unlike a sequence number, it reveals that its records were replaced. Its
- * text is the same as in Go and Python. It is immutable.
+ * The range that a scan has yet to read in each partition. Unlike a sequence number, a cursor lets a resumed scan
+ * detect that a restore or a power loss has replaced records. A cursor's text is the same as in Go and Python. This
+ * class is immutable.
  */
 public final class Cursor {
     // Each partition has a span of these words. The first six are in the order of a step.

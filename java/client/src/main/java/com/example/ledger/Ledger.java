@@ -130,8 +130,8 @@ public final class Ledger implements AutoCloseable {
 
     /**
      * Opens a stream in its newest version, with records as maps. {@link Batch#put} and {@link Batch#get} list the
-     * types of their values. A field takes strings if the stream's dictionary has it. Finding that out needs the role
-     * read.
+     * types of their values. A field takes strings if the stream's dictionary lists that field. Reading the dictionary
+     * needs the role read.
      *
      * @param name the stream, set or partition
      * @return the stream

@@ -27,7 +27,7 @@ public sealed class LedgerException extends RuntimeException
         INVALID,
         /** There is no such stream. */
         NOT_FOUND,
-        /** The stream has no such version of its schema, or other fixed settings. */
+        /** The stream has no such schema version, or its fixed settings differ from the requested settings. */
         SCHEMA_MISMATCH,
         /** The name or the cursor belongs to another stream, or the address to another cluster. */
         STREAM_CHANGED,
@@ -73,7 +73,10 @@ public sealed class LedgerException extends RuntimeException
     public enum Outcome {
         /** No record is stored, and none will be. This is also the outcome of calls that append nothing. */
         NOT_STORED,
-        /** The batch may be stored, now or later. Do not send it again: the next producer of the name can tell. */
+        /**
+         * The batch may be stored, now or later. Do not simply send it again. If a named producer sent it, take that
+         * name over, and check {@link Producer#newest} or {@link Producer#last}.
+         */
         IN_DOUBT,
         /** The batch is stored. */
         STORED,

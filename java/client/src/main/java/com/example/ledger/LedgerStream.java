@@ -115,10 +115,11 @@ public final class LedgerStream<T> {
     }
 
     /**
-     * Adds values to a batch. If one does not fit, it adds none and throws an IllegalArgumentException.
+     * Adds values to a batch. If any value does not fit, the call adds no record and throws an
+     * IllegalArgumentException.
      *
      * @param records the values. A map needs ts and every field, and its seq is ignored.
-     * @param batch one of this stream's schema
+     * @param batch a batch with this stream's schema
      * @return the batch
      */
     public Batch encode(List<? extends T> records, Batch batch) {
@@ -138,7 +139,7 @@ public final class LedgerStream<T> {
     /**
      * {@return a record of a batch as a value}
      *
-     * @param batch one of this stream's schema
+     * @param batch a batch with this stream's schema
      * @param record its index in the batch
      */
     public T decode(Batch batch, int record) {
@@ -193,7 +194,7 @@ public final class LedgerStream<T> {
     }
 
     /**
-     * {@return the partition of each record, for a program that has a producer for each} A plain stream gives 0.
+     * {@return the partition of each record, for a program with one producer per partition} A plain stream gives 0.
      * After a failure with the reason WRONG_PARTITION, call {@link #partitions}, and route the records again.
      *
      * @param batch the records, whose new dictionary strings are stored
@@ -205,7 +206,7 @@ public final class LedgerStream<T> {
     /**
      * {@return a producer of a plain stream or one partition, which the caller closes}
      *
-     * @param name what identifies it across runs. One producer at a time has a name.
+     * @param name identifies the producer across runs. Only one producer at a time can hold a name.
      * @param options its settings
      */
     public Producer<T> producer(String name, ProducerOptions options) {
@@ -225,10 +226,10 @@ public final class LedgerStream<T> {
     }
 
     /**
-     * {@return the stored records whose field has one of the given values} It sees all that was acknowledged before the
-     * call, whatever the client's staleness.
+     * {@return the stored records whose field has one of the given values} The search covers every record that was
+     * acknowledged before the call, regardless of {@link ClientOptions#maxStaleness}.
      *
-     * @param field an ID field, for which the server may have an index, or any other
+     * @param field any field. The server may have an index for an ID field.
      * @param ids the values, as for {@link Conditions#fill}
      * @throws GapException if records in the middle of the stream were deleted or lost
      */
@@ -249,7 +250,8 @@ public final class LedgerStream<T> {
      * {@return a reader that continues at a consumer's position, which the caller closes}
      *
      * @param name the consumer. Without the role admin, it must begin with the principal's name and a dot.
-     * @param scan the filter. If the consumer does not exist yet, from or last says where it starts.
+     * @param scan the filter. If the consumer does not exist yet, {@link Scan#from} or {@link Scan#last} sets its
+     *     start.
      */
     public StreamConsumer<T> consume(String name, Scan scan) {
         StreamConsumer<T> consumer = new StreamConsumer<>(Subscription.of(nodes, target, name, scan), codec);

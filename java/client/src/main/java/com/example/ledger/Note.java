@@ -1,7 +1,8 @@
 package com.example.ledger;
 
 /**
- * A remark of the server on a query or scan. It is also the third parameter of the message that is logged for it.
+ * A remark of the server on a query or scan. The client logs each note, and passes this object as the third parameter
+ * of the log message.
  *
  * @param text the remark, which a later release may reword
  * @param kind what it is about, such as unknown_string: see docs/spec/wire.md. It is empty from a server of release 6.

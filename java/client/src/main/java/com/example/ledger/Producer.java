@@ -10,12 +10,13 @@ import java.util.Set;
 import java.util.concurrent.locks.ReentrantLock;
 
 /**
- * Appends batches in order and each once, without waiting for one before it sends the next. It sends them again after
- * a reconnect or a failover. Batches that are waiting travel together, so a batch of one record is cheap.
+ * Appends batches in order and exactly once, without waiting for an acknowledgement between them. It retries
+ * unacknowledged batches after a reconnect or a failover. Waiting batches are sent together, so a batch of one record
+ * is cheap.
  *
- * <p>Once a batch fails, the producer stops, and later calls throw that failure. Only a batch that is refused for a
- * {@linkplain ProducerOptions#unique unique key} lets the others continue. A program resumes by opening the name again,
- * and continuing after the record that {@link #last} returns.
+ * <p>Once a batch fails, the producer stops, and later calls throw that failure. Only a refusal for a
+ * {@linkplain ProducerOptions#unique unique key} does not stop it. After a stop, a program resumes by opening the name
+ * again, and continuing after the record that {@link #last} returns.
  *
  * <p>A producer is thread safe. It has a connection and a daemon thread, so flush or close it before the JVM exits.
  *
@@ -74,7 +75,10 @@ public final class Producer<T> implements AutoCloseable {
         }
     }
 
-    /** {@return how many batches the name had stored when this producer was opened} Refused ones do not count. */
+    /**
+     * {@return how many batches were stored under this producer's name when it was opened} Refused batches do not
+     * count.
+     */
     public long newest() {
         return newest;
     }
@@ -85,8 +89,8 @@ public final class Producer<T> implements AutoCloseable {
     }
 
     /**
-     * {@return the sequence number after the last record that the name has stored} It asks the server. The result is 0
-     * if there is no such record, or the stream no longer knows it.
+     * {@return the sequence number after the last record stored under this producer's name} It asks the server. The
+     * result is 0 if there is no such record, or the stream no longer knows it.
      */
     public long storedEnd() {
         Map<String, Object> request = stream.target.call("producer_end");
@@ -95,11 +99,12 @@ public final class Producer<T> implements AutoCloseable {
     }
 
     /**
-     * {@return the last record that the name has stored, or nothing if it has stored none} Call it before the first
-     * batch, and resume after the place in the input that a field of the record names. It needs the role read too.
+     * {@return the last record stored under this producer's name, or empty if there is none} To resume after a restart,
+     * store each record's input position in a field. Call this method before the first batch, and continue after the
+     * position in the returned record. The call also needs the role read.
      *
-     * @throws LedgerException with the reason GAP if the record is gone, and PRODUCER_FORGOTTEN if the stream may have
-     *     forgotten the name
+     * @throws LedgerException with the reason GAP if the record was deleted or lost, and PRODUCER_FORGOTTEN if the
+     *     stream may have forgotten the name
      */
     public Optional<T> last() {
         Map<String, Object> request = stream.target.call("producer_batch");
@@ -128,8 +133,8 @@ public final class Producer<T> implements AutoCloseable {
     }
 
     /**
-     * Takes a copy of the next batch. It waits only for new dictionary strings, for the lookup of a unique key, and
-     * while 4,096 batches or 8 MiB are unacknowledged. After an exception, this batch was not taken.
+     * Copies a batch and queues it for sending. The call waits only for new dictionary strings, for the lookup of a
+     * unique key, and while 4,096 batches or 8 MiB are unacknowledged. If the call throws, the batch was not queued.
      *
      * @param batch at least one record, and at most {@link LedgerStream#batchMax}
      */
@@ -261,7 +266,10 @@ public final class Producer<T> implements AutoCloseable {
         pipeline.flush(Waits.nanos(limit));
     }
 
-    /** Flushes, and frees the name. If it returns, every batch is stored. */
+    /**
+     * Flushes, and frees the name. If the first call returns normally, every batch is stored, except for those whose
+     * refusal was already reported.
+     */
     @Override
     public void close() {
         close(Duration.ofNanos(Waits.FOREVER));

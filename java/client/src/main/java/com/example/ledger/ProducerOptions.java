@@ -31,7 +31,7 @@ public final class ProducerOptions {
 
     /**
      * {@return these options for a name that has never stored a batch} Use it if the stream mistakes a new name for a
-     * forgotten one. For a name that was forgotten, it causes duplicates.
+     * forgotten one. If the stream really has forgotten the name, this option can cause duplicates.
      */
     public ProducerOptions newName() {
         return new ProducerOptions(takeover, true, unique, window, allowGaps);
@@ -60,7 +60,7 @@ public final class ProducerOptions {
     /**
      * {@return these options with keys that may be used again} Without a window, each batch costs a lookup.
      *
-     * @param span a key may be used again once the new record's ts is at least this much later
+     * @param span a record may repeat a key if its ts is at least this much later than that of the key's earlier record
      */
     public ProducerOptions window(Duration span) {
         return new ProducerOptions(takeover, newName, unique, Waits.nanos(span), allowGaps);

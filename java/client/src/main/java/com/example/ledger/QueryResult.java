@@ -120,7 +120,7 @@ public final class QueryResult {
         return notes.stream().map(Wording.ARGUMENTS::note).toList();
     }
 
-    /** {@return the missing records that the result lacks, if the query has the argument partial} */
+    /** {@return the ranges of deleted or lost records that the result lacks, if the query has the argument partial} */
     public List<GapException> gaps() {
         return Collections.unmodifiableList(gaps);
     }

@@ -21,9 +21,9 @@ public final class Receipt {
 
     /**
      * {@return the result of {@link #await()}, without waiting} One thread for each producer completes these futures,
-     * in the order of the batches. A slow callback delays later callbacks, but never the connection. It may use the
-     * producer, but must not wait for a later future. Cancelling the future does not withdraw the batch.
-     * Flush and close do not wait for callbacks, so join the last one before the JVM exits.
+     * in the order of the batches. A slow callback delays later callbacks, but never the connection. A callback may use
+     * the producer, but must not wait for a later future. Cancelling the future does not withdraw the batch. Flush and
+     * close do not wait for callbacks, so join the future of the last callback before the JVM exits.
      */
     public CompletableFuture<Long> future() {
         return pipeline.future(this);
@@ -60,7 +60,8 @@ public final class Receipt {
     }
 
     /**
-     * Like {@link #await()}, but with a timeout. After it, the batch is in doubt, and is still being sent.
+     * Like {@link #await()}, but with a timeout. After a timeout, the batch is in doubt, and the producer keeps sending
+     * it.
      *
      * @param limit how long to wait
      * @return the sequence number of its first record

@@ -122,7 +122,9 @@ public final class Scan {
         return with("follow", true);
     }
 
-    /** {@return this scan with the net records, after busts and corrections} It cannot follow. */
+    /**
+     * {@return this scan with the net records, after busts and corrections} It cannot be combined with {@link #follow}.
+     */
     public Scan net() {
         return with("amendments", "apply");
     }
@@ -133,9 +135,10 @@ public final class Scan {
     }
 
     /**
-     * {@return this scan, continuing another} It takes the place of from, to and last. Give the filters again.
+     * {@return this scan, continuing an earlier scan} The cursor replaces {@link #from}, {@link #to} and {@link #last}.
+     * Give the filters again.
      *
-     * @param cursor where the other scan has stopped
+     * @param cursor where the earlier scan stopped
      */
     public Scan resume(Cursor cursor) {
         return with("resume", cursor);

@@ -8,8 +8,9 @@ import com.example.ledger.LedgerException.Reason;
  * {@link #stop}.
  *
  * <p>The name is exclusive. While another reader holds it, this one waits as a standby, and then continues from the
- * committed position. A reader loses the name with its connection or the cluster's leader, and is then a standby again.
- * The batch that it was handling may also go to its successor. If an operator resets the consumer, it continues there.
+ * committed position. A reader loses the name when its connection breaks or the cluster's leader changes, and then
+ * becomes a standby again. The batch that it was handling may also go to its successor. If an operator resets the
+ * consumer, the reader continues at the new position.
  *
  * @param <T> the type of the records
  */
@@ -62,7 +63,8 @@ public final class StreamConsumer<T> extends StreamReader<T> {
     /**
      * Commits the records that were returned, without waiting for more.
      *
-     * @throws LedgerException with the reason CONSUMER_BUSY or CONSUMER_MOVED if the position is not this reader's
+     * @throws LedgerException with the reason CONSUMER_BUSY or CONSUMER_MOVED if another reader holds the name, or
+     *     another client has moved the position
      */
     public void commit() {
         if (hasUnseenProblem()) { // no record was returned yet

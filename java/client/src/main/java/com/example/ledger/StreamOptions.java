@@ -5,9 +5,10 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The settings with which {@link Ledger#ensure} creates a stream. An existing stream keeps its own, which operators may
- * have changed, but must have the key and the append time that are asked for. Use ledgerctl for the other settings,
- * such as retention. It is immutable: each method returns a changed copy.
+ * The settings with which {@link Ledger#ensure} creates a stream. An existing stream keeps its settings, which
+ * operators may have changed. But if these options ask for a partition key or {@link #appendTime}, the stream must have
+ * it. Use ledgerctl for the other settings, such as retention. This class is immutable: each method returns a changed
+ * copy.
  */
 public final class StreamOptions {
     /** Is null unless it was set. */

@@ -228,8 +228,8 @@ public sealed class StreamReader<T> implements Iterable<T>, AutoCloseable permit
     }
 
     /**
-     * Passes over the record at which an iterator has thrown because it does not fit the type. Otherwise each further
-     * attempt throws at the same record. It then counts as returned, for the cursor and for commits.
+     * Skips a record that does not fit the Java type, after an iterator has thrown at it. Without this call, each
+     * further attempt throws at the same record. The skipped record counts as returned, for the cursor and for commits.
      *
      * @return its sequence number
      * @throws IllegalStateException unless an iteration has stopped within a batch

@@ -16,10 +16,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Stores each message once. It recovers from every passing failure as from a crash: it drops its feeds and the messages
- * in hand, opens the feeds again, and has Connect seek to where they continue.
+ * Stores each message once. It recovers from every transient failure as from a crash: it drops its feeds and the
+ * messages in hand, opens the feeds again, and has Connect seek to where they continue.
  *
- * <p>It never lets Connect repeat a put. Connect would repeat those messages before it delivers the ones of the seek.
+ * <p>It never lets Connect repeat a put. Connect would repeat those messages before it delivers the messages from the
+ * new offset.
  */
 public final class ExactlyOnceSinkTask extends SinkTask {
     private static final Logger LOG = LoggerFactory.getLogger(ExactlyOnceSinkTask.class);
@@ -157,7 +158,7 @@ public final class ExactlyOnceSinkTask extends SinkTask {
                 && a.originalTopic().equals(b.originalTopic());
     }
 
-    /** Commits all partitions or none, because Connect would commit one that is left out without its metadata. */
+    /** Commits all partitions or none, because Connect would commit an omitted partition without its metadata. */
     @Override
     public Map<TopicPartition, OffsetAndMetadata> preCommit(Map<TopicPartition, OffsetAndMetadata> current) {
         Map<TopicPartition, OffsetAndMetadata> positions = new HashMap<>(current);
