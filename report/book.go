@@ -87,7 +87,7 @@ func book(ctx context.Context, x *execution) (err error) {
 	if err := x.checkSideNumbers(ctx); err != nil {
 		return err
 	}
-	if err := checkAmountFields(x.schema); err != nil {
+	if err := checkAmountFields(x.view.Snapshots[0]); err != nil {
 		return err
 	}
 	o.Amendments = amendmentModes[x.args["amendments"]]

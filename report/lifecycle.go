@@ -138,7 +138,7 @@ func (x *execution) noteVenues(events []query.Event) {
 }
 
 func lifecycle(ctx context.Context, x *execution) error {
-	if err := checkAmountFields(x.schema); err != nil {
+	if err := checkAmountFields(x.view.Snapshots[0]); err != nil {
 		return err
 	}
 	columns, err := printing.EventColumns(x.schema)
@@ -178,7 +178,7 @@ func orderLifecycle(ctx context.Context, x *execution, columns []printing.Result
 		x.surround(ctx, source, v)
 		fills, fillsSplit = x.from(v), len(v.Snapshots) > 1
 		fillSnapshot, fillSchema = v.Snapshots[0], v.Snapshots[0].Schema()
-		if err := checkAmountFields(fillSchema); err != nil {
+		if err := checkAmountFields(fillSnapshot); err != nil {
 			return invalid("fills: %v", err)
 		}
 	}

@@ -140,7 +140,7 @@ func positions(ctx context.Context, x *execution) error {
 	if err := x.checkNamedFields("taker", "maker"); err != nil {
 		return err
 	}
-	if err := checkAmountFields(x.schema); err != nil {
+	if err := checkAmountFields(x.view.Snapshots[0]); err != nil {
 		return err
 	}
 	if _, _, err := queries.FeeFields(x.schema, x.args["fees"]); err != nil {
