@@ -82,6 +82,9 @@ func Ensure[T any](ctx context.Context, db *Store, name string, c Config) (Typed
 	if err != nil {
 		return Typed[T]{}, errors.Join(err, s.Close())
 	}
+	for _, warning := range fields.Warnings() {
+		s.noteOnce(warning)
+	}
 	typed.s.declareStrings(ctx, typed.codec.StringFields())
 	return typed, nil
 }

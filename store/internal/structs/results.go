@@ -39,8 +39,8 @@ func (s *Struct) Results(ctx context.Context, to Values, table *report.Table, fr
 	for _, f := range s.fields {
 		at := slices.Index(names, f.Name)
 		if at < 0 {
-			return fmt.Errorf("%w: the result has no column %s for %s; it has %s", stream.ErrSchemaMismatch,
-				f.Name, f.label, strings.Join(names, ", "))
+			return fmt.Errorf("%w: the result has no column %s for %s; it has %s%s", stream.ErrSchemaMismatch,
+				f.Name, f.label, strings.Join(names, ", "), f.hint)
 		}
 		if err := r.check(&f, table.Columns[at]); err != nil {
 			return fmt.Errorf("%w: %s: %w", stream.ErrSchemaMismatch, f.label, err)

@@ -113,6 +113,17 @@ func onlyOptions(tag string) bool {
 	return true
 }
 
+// Warnings describes each field whose tag has named it after a kind. A field named uuid is too usual for that.
+func (s *Struct) Warnings() []string {
+	var warnings []string
+	for _, f := range s.fields {
+		if f.hint != "" && f.Name != "uuid" {
+			warnings = append(warnings, fmt.Sprintf("%s is stored under the name %s%s", f.label, f.Name, f.hint))
+		}
+	}
+	return warnings
+}
+
 // set applies one option of a tag.
 func (f *field) set(option string) error {
 	key, value, hasValue := strings.Cut(option, "=")
