@@ -124,15 +124,15 @@ func guideBlock(t *testing.T, language string) string {
 	return block[1]
 }
 
-// followGuide builds and runs the guide's first program, and then one of its readers.
-func followGuide(t *testing.T, reader string) {
+// followGuide builds and runs the guide's first program, and then another, which must print ids.
+func followGuide(t *testing.T, reader, ids string) {
 	dir := t.TempDir()
 	write(t, dir+"/first.c", guideBlock(t, "c"))
 	line, want, _ := strings.Cut(strings.TrimPrefix(guideBlock(t, "console"), "$ "), "\n")
 	if got := run(t, dir, "sh", "-ec", strings.Replace(line, "cc ", "cc -Wall -Wextra -Werror ", 1)); got != want {
 		t.Errorf("the first program prints %q", got)
 	}
-	if got := run(t, dir, reader); got != "A-7\n" {
+	if got := run(t, dir, reader); got != ids {
 		t.Errorf("the reader prints %q", got)
 	}
 }
@@ -149,7 +149,7 @@ func TestCMakeProject(t *testing.T) {
 	run(t, dir, "cmake", "--build", "build")
 	survivesKills(t, dir+"/build/journal_c")
 	survivesKills(t, dir+"/build/journal_cpp")
-	followGuide(t, dir+"/build/guide")
+	followGuide(t, dir+"/build/guide", "A-7\n")
 }
 
 // cargoProject builds the example and the guide's program with the crate of a git repository.
@@ -172,7 +172,7 @@ func TestCargoProject(t *testing.T) {
 		"EMAIL=test@example.com", "sh", "-ec", "git init -q; git add .; git commit -qm libledger")
 	programs := cargoProject(t, repository)
 	survivesKills(t, programs+"journal")
-	followGuide(t, programs+"guide")
+	followGuide(t, programs+"guide", "A-7\nA-8\n")
 }
 
 func TestCargoBuildsTheEngine(t *testing.T) {
