@@ -17,6 +17,8 @@ import (
 type HealReport struct {
 	Healed []stream.Range // records whose segments are on this disk again
 	Aside  []string       // damaged files, in quarantine
+	// Warning, if not empty, says why open readers must be restarted.
+	Warning string
 }
 
 // Heal brings back segments of this disk that are damaged or missing, from the bucket. What
@@ -39,7 +41,10 @@ func (t *Tier) heal(ctx context.Context, dryRun bool, report *HealReport) error 
 	if dryRun || len(report.Healed) == 0 {
 		return err
 	}
-	return errors.Join(err, streamdir.NotifyReaders(t.fsys, t.dir))
+	if untold := streamdir.NotifyReaders(t.fsys, t.dir); untold != nil {
+		report.Warning = untold.Error()
+	}
+	return err
 }
 
 func (t *Tier) healLocked(ctx context.Context, dryRun bool, report *HealReport) error {

@@ -2,6 +2,8 @@ package tier
 
 import (
 	"os"
+	"path/filepath"
+	"strings"
 	"testing"
 
 	"example.com/ledger/internal/disk"
@@ -32,4 +34,26 @@ func TestOpenReaderSeesHealedSegments(t *testing.T) {
 	_, err = tr.Heal(t.Context(), false)
 	noError(t, err)
 	readAll()
+}
+
+// readOnlyCursors is a directory whose cursors page belongs to another user.
+type readOnlyCursors struct{ disk.FS }
+
+func (f readOnlyCursors) OpenRW(path string) (disk.File, error) {
+	if filepath.Base(path) == "cursors" {
+		return nil, os.ErrPermission
+	}
+	return f.FS.OpenRW(path)
+}
+
+func TestHealWarnsIfItCannotTellReaders(t *testing.T) {
+	tr, s := newTiered(t, 96, 96, new(storetest.Memory))
+	noError(t, s.Close())
+	noError(t, os.Truncate(segmentPath(tr.dir, 0), segment.HeaderSize))
+	tr.fsys = readOnlyCursors{tr.fsys}
+	r, err := tr.Heal(t.Context(), false)
+	noError(t, err)
+	if len(r.Healed) != 1 || !strings.Contains(r.Warning, "restart them") {
+		t.Errorf("Heal reports %+v", r)
+	}
 }

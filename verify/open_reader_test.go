@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 
 	"example.com/ledger/internal/disk"
@@ -37,5 +38,24 @@ func TestOpenReaderSeesARepair(t *testing.T) {
 	}
 	if !os.SameFile(page, must(os.Stat(filepath.Join(dir, "cursors")))) {
 		t.Error("the cursors page was replaced, so the next writer takes the stream for a copy")
+	}
+}
+
+// readOnlyCursors is a directory whose cursors page belongs to another user.
+type readOnlyCursors struct{ disk.FS }
+
+func (f readOnlyCursors) OpenRW(path string) (disk.File, error) {
+	if filepath.Base(path) == "cursors" {
+		return nil, os.ErrPermission
+	}
+	return f.FS.OpenRW(path)
+}
+
+func TestRepairWarnsIfItCannotTellReaders(t *testing.T) {
+	dir, _ := retained.make(t)
+	check(os.Truncate(filepath.Join(dir, seg16), 64))
+	r := must(verify.RepairOn(t.Context(), readOnlyCursors{disk.OS()}, dir, verify.RepairOptions{Apply: true}))
+	if !r.After.OK || !strings.Contains(r.Warning, "restart them") {
+		t.Errorf("the repair leaves %v, with the warning %q", r.After.Problems, r.Warning)
 	}
 }

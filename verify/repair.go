@@ -50,6 +50,8 @@ type RepairReport struct {
 	Actions []Action `json:"actions"` // in order; none if the stream was clean
 	Before  *Report  `json:"before"`
 	After   *Report  `json:"after,omitempty"` // nil unless applied
+	// Warning, if not empty, says why open readers must be restarted.
+	Warning string `json:"warning,omitempty"`
 }
 
 // Repair plans the repair of a damaged stream, and with o.Apply carries the plan out:
@@ -131,7 +133,9 @@ func repair(ctx context.Context, fsys disk.FS, dir string, o RepairOptions) (r *
 		useful := o.Apply && p.useful()
 		if useful {
 			err = p.apply(ctx)
-			err = errors.Join(err, streamdir.NotifyReaders(fsys, dir)) // also of a part of the plan
+			if untold := streamdir.NotifyReaders(fsys, dir); untold != nil { // also of a part of the plan
+				r.Warning = untold.Error()
+			}
 		}
 		r.Actions = append(r.Actions, p.actions()...)
 		if !useful || err != nil {

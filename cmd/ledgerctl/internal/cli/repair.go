@@ -81,6 +81,9 @@ func (a *app) repair(ctx context.Context, dir string, f *repairFlags) error {
 	if err := a.listActions(r.Actions, f); err != nil {
 		return err
 	}
+	if r.Warning != "" {
+		a.note("warning: %s", r.Warning)
+	}
 	for _, n := range r.Before.Notes {
 		if strings.HasPrefix(filepath.Base(n.File), dictionary.File) {
 			a.note("%s: %s", n.File, n.Detail)

@@ -121,6 +121,9 @@ The exit code is 3 if the bucket is corrupt afterwards.`,
 func (a *app) healDisk(ctx context.Context, t tierTarget, dry bool) error {
 	r, err := t.Heal(ctx, dry)
 	a.noteRanges(t, dry, "restored", "would restore", r.Healed)
+	if r.Warning != "" {
+		a.note("%swarning: %s", t.label, r.Warning)
+	}
 	if err == nil && len(r.Healed) == 0 {
 		a.note("%sno local segment needs repair from the bucket", t.label)
 	}
