@@ -38,6 +38,7 @@ type site struct {
 	registry *server.Registry
 	away     atomic.Bool
 	note     atomic.Value // a string that is added to every response
+	stale    atomic.Bool  // responses are those of a node that is behind its cluster
 }
 
 func serve(t *testing.T, root string) *site {
@@ -65,6 +66,9 @@ func serveTo(t *testing.T, root string, o server.RegistryOptions, access *server
 		}
 		if note := s.note.Load(); note != nil {
 			w.Header().Add("Ledger-Note", fmt.Sprintf("%+q", note))
+		}
+		if s.stale.Load() {
+			w.Header().Set("Ledger-Staleness", "60")
 		}
 		view.ServeHTTP(w, req)
 	}))

@@ -49,7 +49,7 @@ func TestCluster(t *testing.T) {
 	follows := serveWith(t, roots[1], server.RegistryOptions{Node: nodes[1]})
 	chrome := browser(t)
 	b := open(t, chrome, leads, 1280)
-	b.wait(`document.querySelector('main pre')?.textContent.includes('ledger://')`)
+	b.wait(`document.querySelector('main pre')?.textContent.includes('ledger://10.0.0.1:7481,10.0.0.2:7481,')`)
 	b.wait(`document.querySelectorAll('section tbody tr').length === 3 &&
 		[...document.querySelectorAll('section .badge')].every((e) => e.textContent === 'up') &&
 		[...document.querySelectorAll('section td:nth-child(2)')].map((e) => e.textContent).join() === 'leader,voter,voter'`)

@@ -65,3 +65,15 @@ func TestListedFunctionsRun(t *testing.T) {
 	b.submit("select", value(b, chromedp.Evaluate[string](listed)))
 	b.shows(".rows th:last-child", "spread")
 }
+
+func TestCommandsNameThisServer(t *testing.T) {
+	root := t.TempDir()
+	create(t, filepath.Join(root, "events"), "mbo", []shapes.OrderEvent{})
+	b := open(t, browser(t), serve(t, root), 1280)
+	for screen, arguments := range map[string]string{
+		"": "< records.csv", "/book": "< orders.csv", "/consumers": "--name",
+	} {
+		b.goTo("#/events"+screen, "true")
+		b.mentions(".empty pre", b.site.URL+"/events "+arguments)
+	}
+}

@@ -15,6 +15,7 @@ import (
 	"example.com/ledger/retention"
 	"example.com/ledger/shapes"
 	"example.com/ledger/stream"
+	"example.com/ledger/tier"
 )
 
 // column downloads the screen's first table, and returns one of its columns.
@@ -127,4 +128,46 @@ func TestDownloadsAfterRetention(t *testing.T) {
 	if n := strings.Count(file, `"sealed"`); n != segments-dropped {
 		t.Errorf("the file has %d sealed segments, want %d", n, segments-dropped)
 	}
+}
+
+func TestResultsOfAStaleNodeWarn(t *testing.T) {
+	root := t.TempDir()
+	newStream(t, root, 10)
+	b := open(t, browser(t), serve(t, root), 1280)
+	b.goTo("#/fills?symbol=", tapeReady)
+	b.download("Records.csv")
+	b.shows(".saved", "Records saved: 10")
+	b.site.stale.Store(true)
+	b.download("Records.csv")
+	b.mentions(".saved", "behind its cluster")
+	b.goTo("#/fills/query?select=count()", formReady)
+	b.mentions("main", "behind its cluster")
+}
+
+func TestDownloadsIncludeTheBucket(t *testing.T) {
+	root := t.TempDir()
+	dir := filepath.Join(root, "fills")
+	create(t, dir, "fill", []shapes.Fill{})
+	s, err := stream.Open(dir, stream.OpenOptions{Tier: tier.Attend(tier.Options{})})
+	must(t, err)
+	settings := tier.Settings{URL: "file://" + filepath.ToSlash(t.TempDir())}
+	_, err = s.Alter(stream.Change{Durability: new(stream.Commit), Tier: new(settings.String())})
+	must(t, err)
+	for i := range 3 {
+		_, _, err = s.Append(fills(t, i, 1))
+		must(t, err, s.Seal())
+	}
+	uploader, _, err := tier.OpenStream(dir, tier.Options{})
+	must(t, err)
+	_, err = uploader.Upload(t.Context())
+	must(t, err)
+	_, err = s.Retain(retention.Policy{BeforeSeq: 2}, false)
+	must(t, err, s.Close())
+
+	b := open(t, browser(t), serve(t, root), 1280)
+	b.goTo("#/fills?symbol=", tapeReady)
+	b.download("Records.csv")
+	b.shows(".saved", "Records saved: 3")
+	b.goTo("#/fills/storage", "true")
+	b.mentions("[aria-label=Segments]", "in the bucket")
 }

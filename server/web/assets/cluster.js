@@ -49,6 +49,7 @@ export class Nodes {
       if (err.status === 401) throw err;
     });
     if (!c) return;
+    this.addresses = c.members.map((m) => m.address).filter(Boolean).join();
     this.put('told', this.told, [summary(c)]);
     this.put(
       'rows',

@@ -1,7 +1,7 @@
 // Where the stream's consumers are, and how their lag changes.
 
 import { get, poll, streamPath } from './api.js';
-import { empty, group, h, table } from './dom.js';
+import { empty, group, h, rootOf, table } from './dom.js';
 import { axisStyle, library, seriesColor } from './plot.js';
 import { full } from './time.js';
 
@@ -16,7 +16,7 @@ const columns = [
 ];
 const samplesMax = 600;
 
-export async function show(main, { name, signal }) {
+export async function show(main, { name, facts, signal }) {
   const body = h('div');
   const plot = new LagPlot(signal);
   main.replaceChildren(h('h1', {}, 'Consumers'), body, plot.box);
@@ -29,7 +29,7 @@ export async function show(main, { name, signal }) {
         body.replaceChildren(
           empty(
             'No consumer has committed a position in this stream yet. An operator creates one with:',
-            `ledgerctl consumers DIR/${name} --name settlement --position 0`,
+            `ledgerctl consumers ${rootOf(facts)}/${name} --name settlement --position 0`,
           ),
         );
         return;

@@ -154,10 +154,15 @@ export function empty(text, command) {
   return h('div', { class: 'empty' }, h('p', {}, text), command && h('pre', { tabindex: 0 }, command));
 }
 
-// appendCommand appends to a stream: through the server if that has it open for
-// writing.
-export const appendCommand = (name, facts, file) =>
-  `ledgerctl append ${facts.writer ? `ledger://${location.hostname}:7481` : 'DIR'}/${name} < ${file}`;
+// rootOf is where ledgerctl can write a stream. The page does not know the wire protocol's port, but its own port
+// serves too, unless it is one node's of a cluster or the page is mounted in another program.
+export function rootOf(facts) {
+  if (facts.durability === 'replicated') return 'ledger://HOST:PORT';
+  if (!facts.writer) return 'DIR';
+  return location.pathname === '/' ? location.origin : 'ledger://HOST:PORT';
+}
+
+export const appendCommand = (name, facts, file) => `ledgerctl append ${rootOf(facts)}/${name} < ${file}`;
 
 export const notice = (text, bad) =>
   h('div', { class: `notice${bad ? ' bad' : ''}`, role: bad ? 'alert' : null }, text);

@@ -84,11 +84,11 @@ export async function show(main, { signal, address }) {
           empty(
             ...(answer.cluster
               ? [
-                  'This cluster has no streams yet. Make one:',
-                  `ledgerctl create ledger://${location.hostname}:7481/fills --shape fill`,
+                  'This cluster has no streams yet. Create one:',
+                  `ledgerctl create ledger://${nodes.addresses || 'HOST:PORT'}/fills --shape fill`,
                 ]
               : [
-                  'This server has no streams yet. Make one in the directory that it serves, or import a file:',
+                  'This server has no streams yet. Create one in the directory that it serves, or import a file:',
                   'ledgerctl create DIR/fills --shape fill\n' +
                     'ledgerctl import DIR/btc BTCUSDT-trades-*.zip --preset binance-trades',
                 ]),
