@@ -158,7 +158,8 @@ func (p *Producer[T]) Append(ctx context.Context, values []T) ([]Appended, error
 func (p *Producer[T]) Flush(ctx context.Context) error { return p.sender.flush(ctx) }
 
 // Close is Flush with a limit of 10 seconds for a server's answers, and then frees the name. If it returns nil, every
-// batch is stored. Closing the Stream or the Store closes its producers in the same way.
+// batch is stored, except those whose refusal a Wait or Flush has already returned. Closing the Stream or the Store
+// closes its producers in the same way.
 func (p *Producer[T]) Close() error { return p.sender.close() }
 
 // A Pending is a batch that a Producer has taken.
