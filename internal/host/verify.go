@@ -26,16 +26,8 @@ func VerifyDir(ctx context.Context, dir string, progress func(done, total int64)
 	if len(listed.InUse()) == 0 {
 		return r, nil
 	}
-	found, err := codes.Beyond(ctx, dir, func(info stream.Info) (map[string]int, error) {
-		d, err := dictionary.Load(dir, info.ID)
-		if err != nil {
-			return nil, err
-		}
-		lengths := map[string]int{}
-		for _, field := range listed.InUse() {
-			lengths[field] = d.Len(field)
-		}
-		return lengths, nil
+	found, err := codes.Unnamed(ctx, dir, listed.InUse(), func(info stream.Info) (codes.Strings, error) {
+		return dictionary.Load(dir, info.ID)
 	})
 	note := func(format string, args ...any) {
 		r.Notes = append(r.Notes, verify.Note{File: metafile.DictionaryFile, Detail: fmt.Sprintf(format, args...)})
@@ -45,7 +37,8 @@ func VerifyDir(ctx context.Context, dir string, progress func(done, total int64)
 	}
 	for _, field := range slices.Sorted(maps.Keys(found)) {
 		note("has no string for %d of the codes in %s, from %d on; if it is an older copy, "+
-			"ledgerctl repair --from a newer backup restores them", len(found[field]), field, found[field][0])
+			"ledgerctl repair --from a newer backup restores the strings that were not learned again",
+			len(found[field]), field, found[field][0])
 	}
 	return r, nil
 }

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 )
@@ -19,6 +20,37 @@ func TestVerifyNotesOlderDictionary(t *testing.T) {
 		}
 		w.run("repair s --from newer --apply")
 		w.wantSymbols("A B C")
+		if got := w.run("verify s --format json"); strings.Contains(got, "of the codes") {
+			t.Errorf("after the repair: %s", got)
+		}
+	}
+}
+
+// A new string or a repair reserves the lost codes, which gives them an entry but no string.
+func TestVerifyNotesReservedCodes(t *testing.T) {
+	symbols := []string{"A", "B", "C"}
+	for kept := range len(symbols) {
+		w := newWorkspace(t)
+		w.run("create s --field sym:u16 --durability os --capacity 2")
+		older := []byte("corrupt")
+		for i, symbol := range symbols {
+			w.feed(byAppend, "1Z,"+symbol)
+			if i < kept {
+				older = w.read("s/dictionary.json")
+			}
+		}
+		w.run("backup s newer")
+		w.write("s/dictionary.json", older)
+		w.run("repair s --apply")
+		want := fmt.Sprintf("%d of the codes in sym, from %d on", len(symbols)-kept, kept+1)
+		for _, symbol := range []string{"D", "E"} {
+			if got := w.run("verify s --format json"); !strings.Contains(got, want) {
+				t.Errorf("before %s, want %q: %s", symbol, want, got)
+			}
+			w.feed(byAppend, "2Z,"+symbol)
+		}
+		w.run("repair s --from newer --apply")
+		w.wantSymbols("A B C D E")
 		if got := w.run("verify s --format json"); strings.Contains(got, "of the codes") {
 			t.Errorf("after the repair: %s", got)
 		}
