@@ -76,4 +76,7 @@ func TestCommandsNameThisServer(t *testing.T) {
 		b.goTo("#/events"+screen, "true")
 		b.mentions(".empty pre", b.site.URL+"/events "+arguments)
 	}
+	b = open(t, browser(t), twins(t), 1280)
+	b.goTo("#/set/consumers", "true")
+	b.mentions(".empty pre", b.site.URL+"/set --name")
 }

@@ -154,11 +154,13 @@ export function empty(text, command) {
   return h('div', { class: 'empty' }, h('p', {}, text), command && h('pre', { tabindex: 0 }, command));
 }
 
+export const hasWriter = (facts) => [facts, ...(facts.partitions ?? [])].some((part) => part.writer);
+
 // rootOf is where ledgerctl can write a stream. The page does not know the wire protocol's port, but its own port
 // serves too, unless it is one node's of a cluster or the page is mounted in another program.
 export function rootOf(facts) {
   if (facts.durability === 'replicated') return 'ledger://HOST:PORT';
-  if (!facts.writer) return 'DIR';
+  if (!hasWriter(facts)) return 'DIR';
   return location.pathname === '/' ? location.origin : 'ledger://HOST:PORT';
 }
 

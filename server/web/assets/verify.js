@@ -1,7 +1,7 @@
 // Proves a stream right, or shows what is wrong with it, in its place.
 
 import { get, streamPath, verify } from './api.js';
-import { badge, bytes, group, h, key, notice, strip, table } from './dom.js';
+import { badge, bytes, group, h, hasWriter, key, notice, strip, table } from './dom.js';
 import { ranges } from './storage.js';
 
 const columns = [
@@ -103,7 +103,7 @@ function draw(name, report, segments, facts) {
     ).box,
     h('h2', {}, 'What can be done'),
     tampered && h('p', {}, 'A repair does not undo tampering. Restore the records from a backup that verifies.'),
-    facts.writer && h('p', {}, 'A repair needs exclusive access: stop the server first.'),
+    hasWriter(facts) && h('p', {}, 'A repair needs exclusive access: stop the server first.'),
     h(
       'pre',
       { tabindex: 0 },
