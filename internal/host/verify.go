@@ -36,9 +36,9 @@ func VerifyDir(ctx context.Context, dir string, progress func(done, total int64)
 		note("was not compared with the records: %v", err)
 	}
 	for _, field := range slices.Sorted(maps.Keys(found)) {
-		note("has no string for %d of the codes in %s, from %d on; if it is an older copy, "+
-			"ledgerctl repair --from a newer backup restores the strings that were not learned again",
-			len(found[field]), field, found[field][0])
+		note("has no string for %d of the codes in %s, from %d on, which is right if they were stored as numbers; "+
+			"if it is an older copy, ledgerctl repair --from a newer backup restores the strings that were not "+
+			"learned again", len(found[field]), field, found[field][0])
 	}
 	return r, nil
 }
