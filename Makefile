@@ -26,8 +26,18 @@ PQARROW = -tags pqarrow
 # Tests have small heaps and many short-lived files. Fewer collections and a tmpfs save much of their CPU time.
 FAST = GOGC=$${GOGC:-400} TMPDIR="$$(.ci/tmpdir)"
 
+# Without debug information, Go compiles a fifth faster. Stack traces and profiles need none. All targets share the flag,
+# and so the build cache, but for those that build programs to keep.
+ifeq ($(filter install% dist libledger iceberg dropcopy,$(MAKECMDGOALS)),)
+export GOFLAGS := -gcflags=all=-dwarf=false $(shell $(GO) env GOFLAGS)
+endif
+BUILD = GOGC=$${GOGC:-400} $(GO) build
+# What the targets put into bin.
+BUILT = ledgerctl ledgerctl.exe exchange exchange.exe desk querydriver ledger-iceberg ledger-dropcopy libledger \
+	installed kafka drills .compat axe eslint mypy versitygw lint-[0-9]* go-licenses-*
+
 # The last release, which `make compat` compares with. When it changes, the file VERSION must rise.
-RELEASE ?= 745f641c
+RELEASE ?= 6968b905
 # `make lint` checks the files added after this commit. It stays when RELEASE moves.
 LINT_BASE ?= a7945b9
 # `make mutants-changed` plants the faults of the files changed since this commit.
@@ -59,9 +69,7 @@ FLAGS   = --dir $(DEMO) --keep 0 --trades --quotes --names $(NAMES) $(if $(INPUT
 
 # A test declares its own tiers, with internal/testkit/longtest. These variables only name parts of the product.
 ALL = $(or $(PKG),./...)
-# The core and every package of this module that it links. They map files, compute offsets and have the assembly.
-CORE = $(shell $(GO) list -deps -f '{{if and .Module .Module.Main}}{{.ImportPath}}{{end}}' \
-	. ./shapes ./partition ./query ./verify ./migrate ./dictionary ./stream/...)
+CORE = $(shell GO=$(GO) .ci/core-packages)
 # The code outside the core that decodes lengths, for which the word size also matters.
 ENCODINGS = ./wire ./replay ./internal/digits ./internal/text/units ./internal/remote/framing \
 	./internal/remote/wirecall ./cluster/internal/command ./cluster/internal/raftlog ./cluster/internal/transport
@@ -87,7 +95,7 @@ PLATFORMS = darwin/arm64 windows/amd64 linux/386
 .PHONY: build install demo test test-all vet lint clean
 
 build: ## bin/ledgerctl
-	$(GO) build -o bin/ ./cmd/ledgerctl
+	$(BUILD) -o bin/ ./cmd/ledgerctl
 
 install: install-ledgerctl ## ledgerctl and, on Linux, the C library, below PREFIX=/usr/local, or DESTDIR and PREFIX
 	@if [ "$$($(GO) env GOOS)" != linux ]; then \
@@ -99,9 +107,10 @@ install: install-ledgerctl ## ledgerctl and, on Linux, the C library, below PREF
 	fi
 
 demo: ## an exchange's day: journal, match, kill -9, recover, report, verify
-	@mkdir -p data bin && rm -rf $(DEMO) $(DEMO)-retention
+	@.ci/demo-data renew '$(DEMO)' orders fills trades quotes executions snapshots acks flow
+	@.ci/demo-data renew '$(DEMO)-retention' fills
 	@echo "== Compiling the engine and examples/exchange. The first time, this takes a minute on two cores."
-	@$(GO) build -o bin/ ./examples/exchange
+	@$(BUILD) -o bin/ ./examples/exchange
 	@echo "== A trading day begins. The process is killed (SIGKILL) after $(KILL) acknowledged orders."
 	@bin/exchange $(FLAGS) --kill-after $(KILL) || true
 	@echo "== It restarts, recovers, checks every acknowledged order, and finishes the day."
@@ -141,19 +150,22 @@ lint: $(GOLANGCI_LINT) ## golangci-lint on the files added after LINT_BASE, in e
 $(CURDIR)/bin/lint-$(LINT_VERSION)/golangci-lint:
 	GOBIN=$(@D) $(GO) install github.com/golangci/golangci-lint/v2/cmd/golangci-lint@v$(LINT_VERSION)
 
-clean: ## remove what was built and the demo's data
-	rm -rf bin data dist java/*/target
+clean: ## remove what the targets have built, and the demos' data; your own journals stay
+	rm -rf $(addprefix bin/,$(BUILT)) dist java/*/target
+	.ci/demo-data remove '$(DEMO)' '$(DEMO)-retention' data/cluster data/tier data/soak
+	@rmdir bin data 2>/dev/null || true
 
 ##@ More demos
 .PHONY: demo-cluster demo-tier demo-archive
 
 demo-cluster: ## an exchange on three processes: the leader is killed twice
-	@mkdir -p data && rm -rf data/cluster
-	$(GO) run ./examples/failover --dir data/cluster
+	@.ci/demo-data renew data/cluster nodes
+	$(GO) run ./examples/failover --dir data/cluster/nodes
 
 demo-tier: ## a day in a bucket: upload, drop here, read over both, lose the machine, restore, verify; BUCKET=URL
-	@rm -rf data/tier && mkdir -p data/tier/archive data/tier/disk bin
-	@$(GO) build -o bin/ ./examples/exchange ./cmd/ledgerctl
+	@.ci/demo-data renew data/tier archive disk day before.csv
+	@mkdir data/tier/archive data/tier/disk
+	@$(BUILD) -o bin/ ./examples/exchange ./cmd/ledgerctl
 	@echo "== An exchange's day, of which nothing is dropped."
 	bin/exchange --dir data/tier/day --keep 0 --quiet && mv data/tier/day/fills data/tier/disk/
 	@echo "== Sealed segments go to the bucket."
@@ -362,8 +374,10 @@ cluster-sim: ## a long run of simulated clusters: RUNS histories from SEED
 	$(TEST) ./cluster/internal/sim -run TestHistories -timeout 0 -v -sim.runs $(or $(RUNS),1000) -sim.seed $(or $(SEED),1)
 
 soak: ## the four programs of examples/desk for TIME=1h, killed at random and checked; prints what they used
-	@mkdir -p data && rm -rf data/soak && $(GO) build -o bin/ ./examples/desk
-	bin/desk soak data/soak $(or $(TIME),1h) && rm -rf data/soak
+	@.ci/demo-data renew data/soak desk
+	@$(BUILD) -o bin/ ./examples/desk
+	bin/desk soak data/soak/desk $(or $(TIME),1h)
+	@.ci/demo-data remove data/soak
 
 mutants: ## plant known faults, one at a time, and see each found by its test: ONLY=regexp of files and tests
 	$(TEST) ./internal/testkit/mutants -run TestPlanted -timeout 0 -v -plant "$(or $(ONLY),.)"

@@ -39,6 +39,9 @@ type journals struct {
 
 // openJournals opens the day in dir, or begins it. Prices have scale decimal digits.
 func openJournals(ctx context.Context, dir string, scale uint8) (*journals, error) {
+	if err := refuseOthersFiles(dir); err != nil {
+		return nil, err
+	}
 	db, err := local.Open(dir, local.Options{})
 	if err != nil {
 		return nil, err
@@ -48,6 +51,26 @@ func openJournals(ctx context.Context, dir string, scale uint8) (*journals, erro
 		return nil, errors.Join(err, db.Close())
 	}
 	return j, nil
+}
+
+// refuseOthersFiles keeps a new day from taking a user's files for its own snapshots, which it would delete.
+func refuseOthersFiles(dir string) error {
+	exists := func(name string) bool {
+		_, err := os.Stat(filepath.Join(dir, name))
+		return err == nil
+	}
+	if exists("orders") { // opening the day checks their schema
+		return nil
+	}
+	if exists("fills") { // snapshots are deleted only if the fills are missing
+		return nil
+	}
+	for _, name := range []string{"snapshots", "books"} {
+		if exists(name) {
+			return fmt.Errorf("%s is not from a day of this program; use another --dir", filepath.Join(dir, name))
+		}
+	}
+	return nil
 }
 
 func (j *journals) open(ctx context.Context, scale uint8) (err error) {

@@ -203,3 +203,19 @@ func TestDamagedJournal(t *testing.T) {
 		t.Errorf("it says\n%s", out)
 	}
 }
+
+func TestNewDayKeepsOtherFiles(t *testing.T) {
+	for _, name := range []string{"snapshots", "books"} {
+		dir := t.TempDir()
+		mine := filepath.Join(dir, name, "mine")
+		if err := os.MkdirAll(mine, 0o750); err != nil {
+			t.Fatal(err)
+		}
+		for range 2 { // the first attempt must not make the directory look like a day's
+			program(t, exitFailed, small(dir)...)
+		}
+		if _, err := os.Stat(mine); err != nil {
+			t.Error(err)
+		}
+	}
+}

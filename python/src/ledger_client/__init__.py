@@ -37,7 +37,7 @@ from ._schema import Field, Schema
 from ._stream import Stream
 from ._time import Timestamp
 
-__version__ = "1.7.0"
+__version__ = "1.8.0"
 
 __all__ = [
     "AbortedError",
