@@ -4,6 +4,7 @@ import (
 	"reflect"
 	"testing"
 
+	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/report"
 	"example.com/ledger/schema"
 	"example.com/ledger/shapes"
@@ -13,6 +14,7 @@ import (
 
 // Positions that a server saved can be continued on a download, and the other way round, in every version.
 func TestDownloadKeepsVersions(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	for name, partitions := range map[string]int{"plain": 0, "set": 3} {
 		t.Run(name, func(t *testing.T) {

@@ -10,11 +10,13 @@ import (
 
 	"example.com/ledger/internal/format/producer"
 	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/server"
 	"example.com/ledger/stream"
 )
 
 func TestForgottenRandomProducerIsReplaced(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	h := newHost(t, newRoot(t, stream.Commit, "a"), server.Options{})
 	c := h.dial(Options{})

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"testing"
 
+	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/partition"
 	"example.com/ledger/query"
 	"example.com/ledger/report"
@@ -18,6 +19,7 @@ import (
 )
 
 func TestQueryWithTooManyGroupsRunsOnClient(t *testing.T) {
+	longtest.Slow(t)
 	const groups = 100_001
 	f := newFixture(t, 2, false)
 	f.fill(0, groups)

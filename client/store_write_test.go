@@ -6,6 +6,7 @@ import (
 	"sync"
 	"testing"
 
+	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/store"
 	"example.com/ledger/stream"
 )
@@ -54,6 +55,7 @@ func TestExplicitProducers(t *testing.T) {
 }
 
 func TestClosedStreamsReleaseHandles(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	for name, legacy := range map[string]bool{"current": false, "legacy": true} {
 		t.Run(name, func(t *testing.T) {

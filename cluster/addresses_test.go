@@ -8,6 +8,8 @@ import (
 	"slices"
 	"sync"
 	"testing"
+
+	"example.com/ledger/internal/testkit/longtest"
 )
 
 func newOrdersBench(t *testing.T, nodes int, set func(*Options)) *bench {
@@ -37,6 +39,7 @@ func (b *bench) awaitAddresses() {
 }
 
 func TestNodesMove(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	const fresh = "127.0.0.1:0"
 	restart := func(b *bench, which []int, addresses ...string) {
@@ -144,6 +147,7 @@ func TestCloneStops(t *testing.T) {
 }
 
 func TestRestoredNodeCatchesUp(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	for _, leader := range []bool{false, true} {
 		t.Run(fmt.Sprint("leader=", leader), func(t *testing.T) {

@@ -10,6 +10,7 @@ import (
 	"example.com/ledger/cluster/internal/command"
 	"example.com/ledger/cluster/internal/state"
 	"example.com/ledger/dictionary"
+	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/schema"
 	"example.com/ledger/stream"
 )
@@ -146,6 +147,7 @@ func TestOldLevel(t *testing.T) {
 
 // TestLevel: the format level rises when all nodes know it, and keeps older releases out.
 func TestLevel(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	b := newBench(t, 3)
 	if _, err := b.leader().RaiseLevel(b.ctx); err != nil {

@@ -5,10 +5,12 @@ import (
 	"path/filepath"
 	"testing"
 
+	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/stream"
 )
 
 func TestBackupHasEverythingAcknowledged(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	b := newOrdersBench(t, 3, func(o *Options) { o.CheckpointBytes = 1 << 30 })
 	i := b.aFollower()
@@ -38,6 +40,7 @@ func TestBackupHasEverythingAcknowledged(t *testing.T) {
 }
 
 func TestBackupOfCrashedNode(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	for _, nodes := range []int{1, 2} {
 		b := newOrdersBench(t, nodes, func(o *Options) { o.CheckpointBytes = 1 << 30 })

@@ -6,10 +6,12 @@ import (
 	"testing"
 
 	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/stream"
 )
 
 func TestBackupRefusesDestinationUnchanged(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	b := newOrdersBench(t, 2, func(o *Options) { o.CheckpointBytes = 1 << 30 })
 	dest := t.TempDir()

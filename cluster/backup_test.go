@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"example.com/ledger/cluster/internal/state"
+	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/stream"
 )
 
@@ -77,6 +78,7 @@ func TestBackup(t *testing.T) {
 // TestBackupInterrupted: after a backup that ended in the middle some streams are newer than others. No
 // cluster is made of them, until another one has ended.
 func TestBackupInterrupted(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	b := newBench(t, 1)
 	dest := filepath.Join(t.TempDir(), "some", "copy")

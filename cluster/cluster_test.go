@@ -17,6 +17,7 @@ import (
 	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/disk/sim"
 	"example.com/ledger/internal/disk/volumetest"
+	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/internal/testkit/poll"
 	"example.com/ledger/schema"
 	"example.com/ledger/stream"
@@ -298,6 +299,7 @@ func sealedFiles(t *testing.T, dir string) map[string][]byte {
 // the middle of them, then all at once. Nothing acknowledged is missing or there twice, and
 // all have the same files.
 func TestRestarts(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	b := newBench(t, 3)
 	if err := b.leader().Create(b.ctx, "orders", StreamOptions{Schema: orders, Capacity: 64}); err != nil {

@@ -119,6 +119,7 @@ func (c *churn) checkLive() {
 }
 
 func TestCompactedReplicasAreIdentical(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	c := newChurn(t, byValue)
 	c.append(12)
@@ -151,6 +152,7 @@ func TestCompactedReplicasAreIdentical(t *testing.T) {
 }
 
 func TestClusterCompactsInTheBackground(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	settings := byValue
 	settings.Manual = false
@@ -160,6 +162,7 @@ func TestClusterCompactsInTheBackground(t *testing.T) {
 }
 
 func TestCorruptBaseIsFetchedAgain(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	c := newChurn(t, byValue)
 	c.append(12)
@@ -182,6 +185,7 @@ func TestCorruptBaseIsFetchedAgain(t *testing.T) {
 }
 
 func TestClusterCompactionRefusals(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	c := newChurn(t, byValue)
 	n, o := c.leader(), StreamOptions{Schema: orders, Compaction: byValue}
@@ -218,6 +222,7 @@ func TestAdoptCompactedStream(t *testing.T) {
 }
 
 func TestCompactionAcrossASchemaChange(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	c := newChurn(t, byValue)
 	c.append(6)
@@ -234,6 +239,7 @@ func TestCompactionAcrossASchemaChange(t *testing.T) {
 }
 
 func TestBackupOfACompactedReplica(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	c, dest := newChurn(t, byValue), filepath.Join(t.TempDir(), "copy")
 	for range 2 {
@@ -250,6 +256,7 @@ func TestBackupOfACompactedReplica(t *testing.T) {
 }
 
 func TestBackupOfAnOvertakenCheckpoint(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	c, dest := newChurn(t, byValue), filepath.Join(t.TempDir(), "copy")
 	c.append(3)
@@ -267,6 +274,7 @@ func TestBackupOfAnOvertakenCheckpoint(t *testing.T) {
 
 // All nodes lose power at the nth change that one of them makes to a base file, drops.json or a replaced segment.
 func TestPowerCutsDuringAPass(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	rng := rand.New(rand.NewPCG(3, 34))
 	c := &churn{bench: newBenchOn(t, 3, []*sim.Disk{sim.New(), sim.New(), sim.New()})}

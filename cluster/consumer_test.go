@@ -8,6 +8,7 @@ import (
 
 	"example.com/ledger/cluster/internal/command"
 	"example.com/ledger/cluster/internal/state"
+	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/retention"
 	"example.com/ledger/stream"
 )
@@ -15,6 +16,7 @@ import (
 // TestConsumer: a consumer goes on where it committed, whichever node leads; what it holds isn't
 // dropped; and each node's directory lists it.
 func TestConsumer(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	b := newBench(t, 3)
 	if err := b.leader().Create(b.ctx, "orders", StreamOptions{Schema: orders, Capacity: 64}); err != nil {
@@ -105,6 +107,7 @@ func TestConsumerRemoved(t *testing.T) {
 // TestHeldWithoutFile: what a consumer holds isn't dropped where its file can't be written, as on a full
 // disk, nor where the leader chose it before it was held.
 func TestHeldWithoutFile(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	b := newBench(t, 1)
 	n := b.leader()

@@ -36,6 +36,7 @@ type rotting struct {
 // TestDamage: bits flip in files of a node, or old ones are put back, one node after the other, while it runs and
 // while it is stopped. All nodes show all acknowledged records in the end, and no other, to new readers and old.
 func TestDamage(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	r := &rotting{rng: rand.New(rand.NewPCG(*damageSeed, 1)), did: make(map[string]int)}
 	keeps := r.rng.IntN(2) == 0

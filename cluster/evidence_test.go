@@ -41,6 +41,7 @@ func (b *signedBench) plainOrders(dir string, key evidence.Key) evidence.Checkpo
 }
 
 func TestEvidenceSurvivesFailover(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	b := newSignedBench(t, 3, nil)
 	b.signedOrders()
@@ -84,6 +85,7 @@ func TestEvidenceSurvivesFailover(t *testing.T) {
 }
 
 func TestEvidenceAuditsAndReachesNewNodes(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	b := newSignedBench(t, 1, nil)
 	b.signedOrders()
@@ -171,6 +173,7 @@ func TestEvidenceKeepsSignedNumbersFree(t *testing.T) {
 }
 
 func TestEvidenceTamperedLeaderSignsNothing(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	events := make(chan stream.Event, 100)
 	b := newSignedBench(t, 3, nil, func(o *Options) {
@@ -213,6 +216,7 @@ func TestEvidenceTamperedLeaderSignsNothing(t *testing.T) {
 }
 
 func TestEvidenceKeys(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	b := newSignedBench(t, 1, nil)
 	shared, first, second := b.keys[0][0], b.newKey(), b.newKey()
@@ -294,6 +298,7 @@ func TestEvidenceOfSets(t *testing.T) {
 }
 
 func TestEvidenceAdoptionAndBackup(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	b := newSignedBench(t, 0, nil)
 	plain, own := b.newKey(), b.newKey()
@@ -324,6 +329,7 @@ func TestEvidenceAdoptionAndBackup(t *testing.T) {
 
 // The leader signs the deletion, and only the follower knows where its backup ends.
 func TestEvidenceOfAFollowersOvertakenBackup(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	b := newSignedBench(t, 2, nil)
 	b.signedOrders()
@@ -349,6 +355,7 @@ func TestEvidenceOfAFollowersOvertakenBackup(t *testing.T) {
 }
 
 func TestEvidenceAfterRecoverAlone(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	b := newSignedBench(t, 1, nil)
 	b.signedOrders()
@@ -466,6 +473,7 @@ func TestEvidencePowerCuts(t *testing.T) {
 
 // Leaders stop while they sign, alter and drop. Every intent gets an outcome, and no node raises an alarm.
 func TestEvidenceLeaderKilled(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	b := newSignedBench(t, 3, nil, func(o *Options) {
 		o.ElectionTimeout, o.Evidence.Interval = 150*time.Millisecond, 20*time.Millisecond

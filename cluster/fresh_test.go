@@ -6,11 +6,14 @@ import (
 	"slices"
 	"testing"
 	"time"
+
+	"example.com/ledger/internal/testkit/longtest"
 )
 
 // TestFresh: a follower has what was acknowledged before it was asked to. Without a majority it says how
 // old its records may be, and serves who minds only more than that.
 func TestFresh(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	b := newBench(t, 3)
 	if err := b.leader().Create(b.ctx, "orders", StreamOptions{Schema: orders}); err != nil {

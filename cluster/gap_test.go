@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/retention"
 	"example.com/ledger/segment"
 	"example.com/ledger/stream"
@@ -59,6 +60,7 @@ func gapBench(t *testing.T) *bench {
 }
 
 func TestInteriorGap(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	b := gapBench(t)
 	segments := func(root string) (files [][]byte) {

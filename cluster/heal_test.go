@@ -12,6 +12,7 @@ import (
 	"example.com/ledger/cluster/internal/state"
 	"example.com/ledger/internal/access"
 	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/retention"
 	"example.com/ledger/segment"
 	"example.com/ledger/stream"
@@ -244,6 +245,7 @@ func TestOtherRecordsThanLog(t *testing.T) {
 // TestDiverged: a node with a file other than the majority's doesn't serve the stream until it has
 // theirs, and others do.
 func TestDiverged(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	b, files := healBench(t, time.Hour, segment.Columns)
 	b.stop(1)
@@ -378,6 +380,7 @@ func TestHealedBeforeReported(t *testing.T) {
 // TestTakeOverFromRotten: a new node asks the leader for a file whose corruption nobody has noticed. A node that
 // merely lagged would not do: the messages queued for it can bring it up to date without any file.
 func TestTakeOverFromRotten(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	b := newBenchWith(t, 3, nil, func(o *Options) { o.scrubRest, o.ElectionTimeout = time.Hour, steadyTimeout })
 	leader := b.leader()

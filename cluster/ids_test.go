@@ -8,6 +8,7 @@ import (
 
 	"example.com/ledger/cluster/internal/command"
 	"example.com/ledger/cluster/internal/state"
+	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/internal/testkit/schematest"
 	"example.com/ledger/schema"
 	"example.com/ledger/segment"
@@ -48,6 +49,7 @@ func TestIDsAndLongNamesNeedLevel(t *testing.T) {
 
 // A node is away while a stream gains IDs, and a new one joins later. They and a restored backup have every record.
 func TestIDsReachEveryNode(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	b, rng, wide := newBench(t, 3), rand.New(rand.NewPCG(49, 0)), schematest.Widest()
 	first := schematest.Parse("account:u16")

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"testing"
 
+	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/internal/testkit/ports"
 	"example.com/ledger/stream"
 )
@@ -37,6 +38,7 @@ func TestJoinWithStreams(t *testing.T) {
 // TestJoinAgain: a node joined, and never heard that it had; its directory is gone. Another try takes its
 // place. So does one at the address of a node that votes and has lost its disk, but not while that is up.
 func TestJoinAgain(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	b := newBench(t, 3)
 	i := b.standByGhost()

@@ -43,6 +43,7 @@ type orderBatch struct {
 // Every acknowledged ID is found once, with its record, after kills, the loss of a disk and schema changes: on each
 // node, in a new cluster made from a backup, and in a copy restored from a bucket.
 func TestOrdersMatchModel(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	for i := range longtest.Pick[uint64](1, 1, 3) {
 		seed := *ordersSeed + i

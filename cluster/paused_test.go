@@ -6,6 +6,8 @@ import (
 	"sync"
 	"testing"
 	"time"
+
+	"example.com/ledger/internal/testkit/longtest"
 )
 
 // A pausingContext holds up the first caller of Err, as a pause of the process would.
@@ -22,6 +24,7 @@ func (c pausingContext) Err() error {
 // A leader receives nothing while it is paused, so that time must not count against a node. The test has only a lower
 // bound on time, which a slow machine cannot break.
 func TestSetVotersStillWaitsAfterAPause(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	const timeout = 50 * time.Millisecond
 	const allowance = 10 * timeout
@@ -42,6 +45,7 @@ func TestSetVotersStillWaitsAfterAPause(t *testing.T) {
 
 // On an overloaded machine the leader's clock is slow, so a node that has stopped counts as up for longer.
 func TestJoinAtTheAddressOfAStoppedNodeWithASlowClock(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	b := newBench(t, 1)
 	i := b.addNode(JoinOptions{Learner: true})

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"example.com/ledger/cluster/internal/state"
+	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/internal/testkit/schematest"
 	"example.com/ledger/partition"
 	"example.com/ledger/schema"
@@ -96,6 +97,7 @@ func (e *evolving) wantIdentical() {
 }
 
 func TestSchemaChangesWhileNodesAreDownOrJoin(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	e := newSteadyBench(t).evolving(segment.Packed)
 	for i := range 3 {
@@ -128,6 +130,7 @@ func TestHealFileOfEarlierVersion(t *testing.T) {
 }
 
 func TestRetryAcrossSchemaChangeAndFailover(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	b := newSteadyBench(t)
 	b.ok(b.leader().Create(b.ctx, "orders", smallOrders))
@@ -232,6 +235,7 @@ func TestSchemaChangeOfSet(t *testing.T) {
 
 // A backup of a running node and one of a stopped node both make a new cluster with all versions.
 func TestBackupAndAdoptionOfAlteredStream(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	e := newBench(t, 1).evolving(segment.Columns)
 	running, root := t.TempDir(), t.TempDir()

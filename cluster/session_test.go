@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"example.com/ledger/cluster/internal/state"
+	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/stream"
 )
 
@@ -56,6 +57,7 @@ func (b *bench) appendAs(n *Node, instance byte, number uint64) error {
 }
 
 func TestTakeoverIsFinal(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	b := sessionBench(t, state.LevelMax)
 	b.untilLeader(func(n *Node) error { return b.appendAs(n, 1, 1) })

@@ -20,6 +20,7 @@ import (
 // A follower cannot open its evidence while the leader signs. It waits, and neither raises an alarm nor replaces
 // its files.
 func TestFollowerWithoutDescriptors(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	b := newSignedBench(t, 3, []*sim.Disk{sim.New(), sim.New(), sim.New()})
 	b.signedOrders()
@@ -49,6 +50,7 @@ func TestFollowerWithoutDescriptors(t *testing.T) {
 
 // A follower that cannot read whose its set is must not take it for another's and move it aside.
 func TestSetGrowsWithoutDescriptors(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	b := newBenchOn(t, 3, []*sim.Disk{sim.New(), sim.New(), sim.New()})
 	b.ok(b.leader().CreatePartitions(b.ctx, "trades", smallOrders, 2, "n"))
@@ -75,6 +77,7 @@ func TestSetGrowsWithoutDescriptors(t *testing.T) {
 // A follower runs out of descriptors at each file that it opens for a change of a stream, in turn. It waits, and
 // then has the change.
 func TestChangesWaitForDescriptors(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	changes := map[string]func(b *bench, name string) error{
 		"capacity": func(b *bench, name string) error { return b.leader().Alter(b.ctx, name, 96) },
@@ -98,6 +101,7 @@ func TestChangesWaitForDescriptors(t *testing.T) {
 
 // A repeated removal finds the stream closed, and is refused descriptors again.
 func TestInterruptedRemovalWaitsForDescriptors(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	b := newBenchOn(t, 3, []*sim.Disk{sim.New(), sim.New(), sim.New()})
 	for _, refused := range []uint64{0b10101, 0b101001} {

@@ -11,12 +11,14 @@ import (
 	"example.com/ledger/cluster/internal/replica"
 	"example.com/ledger/cluster/internal/state"
 	"example.com/ledger/internal/disk/sim"
+	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/stream"
 )
 
 // TestFull: the node that leads runs full, and another one leads; all do, and appends are refused, but
 // not what makes room; then they go on. A disk without any room is no node's end either.
 func TestFull(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	const reserve, size = 64 << 20, 1 << 30
 	disks := []*sim.Disk{sim.New(), sim.New(), sim.New()}

@@ -10,6 +10,7 @@ import (
 	"example.com/ledger/cluster/internal/state"
 	"example.com/ledger/evidence"
 	"example.com/ledger/internal/disk/sim"
+	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/internal/wait"
 )
 
@@ -24,6 +25,7 @@ func (b *bench) appliedOf(n *Node) uint64 {
 }
 
 func TestFullFollowerFailsClientsAndShowsInStatus(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	const size = 1 << 30
 	disks := []*sim.Disk{sim.New(), sim.New()}
@@ -72,6 +74,7 @@ func TestAppliedIsUnknownUnlessANodeSaysIt(t *testing.T) {
 }
 
 func TestEveryNodeLearnsWhileTheBucketIsDown(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	b := newSignedBench(t, 2, nil, withTier)
 	b.ok(b.leader().Create(b.ctx, "orders", smallOrders))

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/stream"
 )
 
@@ -56,6 +57,7 @@ func TestTakeOver(t *testing.T) {
 // TestTakeOverRenewed: a stream was removed while a node was away, and another one has its name. One that
 // is older went on, and is to be fetched, too.
 func TestTakeOverRenewed(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	b := newBench(t, 3)
 	create := func(name string) {
@@ -116,6 +118,7 @@ func modTimes(t *testing.T, dir string) map[string]time.Time {
 
 // TestRepair: a node whose files are gone or damaged gets them from the others when it is opened.
 func TestRepair(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	b := newBench(t, 3)
 	for _, name := range []string{"one", "two", "three"} {
@@ -158,6 +161,7 @@ func TestRepair(t *testing.T) {
 // TestRepairRemoved: a stream is damaged here while it is removed elsewhere, and another one gets its
 // name. No node has what the old one lacks any more.
 func TestRepairRemoved(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	b := newBench(t, 3)
 	create := func(name string) {
@@ -218,6 +222,7 @@ func TestCuts(t *testing.T) {
 // TestOthersStream: somebody made a stream of his own in a node's directory. The cluster's gets the name,
 // also on a node that was away then, and his is kept under another one.
 func TestOthersStream(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	b := newBench(t, 3)
 	own := func(i int, name string) {

@@ -9,12 +9,14 @@ import (
 	"testing"
 
 	"example.com/ledger/dictionary"
+	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/stream"
 )
 
 // TestLearn: a text gets one number, whoever asks for it, at whichever node, and keeps it through a
 // failover, a replay, at a node that begins with a checkpoint, and in a backup.
 func TestLearn(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	b := newBenchWith(t, 3, nil, func(o *Options) { o.CheckpointBytes = 4 << 10 })
 	if err := b.leader().Create(b.ctx, "orders", StreamOptions{Schema: orders, Capacity: 64}); err != nil {

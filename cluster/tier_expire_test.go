@@ -8,6 +8,7 @@ import (
 
 	"example.com/ledger/cluster/internal/state"
 	"example.com/ledger/evidence"
+	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/schema"
 	"example.com/ledger/stream"
 	"example.com/ledger/tier"
@@ -39,6 +40,7 @@ func (b *bench) upload() error {
 }
 
 func TestTierExpiryIsTakenBack(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	b := newSignedBench(t, 1, nil, withTier)
 	b.add()

@@ -103,6 +103,7 @@ func (b uncheckedBucket) Expire(ctx context.Context, t tierapi.Target, days int,
 // stream, so that one death of the leader interrupts all of them. The life is: first upload, drop,
 // expiry and tail.
 func TestLeaderDiesAtEveryBucketRequest(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	const expired, sealed, total = 64, 128, 150
 	lastRequest := longtest.Short(95, 75) // lives differ in length, so several streams must be able to finish

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/stream"
 	"example.com/ledger/tier"
 )
@@ -18,6 +19,7 @@ func (b *bench) unmount(dir string) (mount func()) {
 }
 
 func TestTierWaitsForItsShare(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	b := newBenchWith(t, 3, nil, withTier)
 	s := b.dirBucket()
@@ -61,6 +63,7 @@ func TestTierStartsAfreshOnRequest(t *testing.T) {
 }
 
 func TestBackupNoticesAnEmptyDestination(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	b := newOrdersBench(t, 1, func(*Options) {})
 	dest := t.TempDir()

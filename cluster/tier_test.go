@@ -13,6 +13,7 @@ import (
 	"example.com/ledger/cluster/internal/state"
 	"example.com/ledger/dictionary"
 	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/internal/tierapi"
 	"example.com/ledger/partition"
 	"example.com/ledger/retention"
@@ -176,6 +177,7 @@ func TestTierRefusesAnEmptyBucket(t *testing.T) {
 }
 
 func TestTierRestoreToNewCluster(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	old := newBenchWith(t, 1, nil, withTier)
 	s := old.dirBucket()
@@ -402,6 +404,7 @@ func TestTierDropsKeepTheirReason(t *testing.T) {
 }
 
 func TestTierRefusals(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	b := newBenchWith(t, 1, nil, func(o *Options) {
 		withTier(o)
@@ -484,6 +487,7 @@ func TestTierNeedsAQuorumOfChecksums(t *testing.T) {
 }
 
 func TestTierRepairsALostRoot(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	for _, lost := range []string{"root/*", "*"} {
 		b := newBenchWith(t, 1, nil, withTier)

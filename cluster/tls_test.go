@@ -12,6 +12,8 @@ import (
 	"sync"
 	"testing"
 	"time"
+
+	"example.com/ledger/internal/testkit/longtest"
 )
 
 // issue returns a certificate for 127.0.0.1, or an authority if ca is nil.
@@ -70,6 +72,7 @@ func (l *logText) has(text string) bool {
 func (l *logText) logger() *slog.Logger { return slog.New(slog.NewTextHandler(l, nil)) }
 
 func TestTLSFailuresAreReported(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	ca := issue(t, nil, nil)
 	good := trusting(issue(t, ca, nil), ca)

@@ -7,6 +7,8 @@ import (
 	"sync"
 	"testing"
 	"time"
+
+	"example.com/ledger/internal/testkit/longtest"
 )
 
 // TestTransferToItself: a node that leads already is no error, as the question may come twice.
@@ -116,6 +118,7 @@ func TestHandover(t *testing.T) {
 
 // TestDrain: a node is let go only if the others can do without it, and it doesn't lead then.
 func TestDrain(t *testing.T) {
+	longtest.Slow(t)
 	// Not parallel: a handover has only two election timeouts.
 	b := newBench(t, 3)
 	old := b.leader()

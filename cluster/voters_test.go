@@ -5,6 +5,8 @@ import (
 	"slices"
 	"testing"
 	"time"
+
+	"example.com/ledger/internal/testkit/longtest"
 )
 
 // standBy adds nodes that vote when they are told to.
@@ -87,6 +89,7 @@ func TestReplace(t *testing.T) {
 // TestVotersInterrupted: all nodes are killed at each point of a change of the voters, or the one that
 // leads is: the change is finished, or has never been, and nothing is lost.
 func TestVotersInterrupted(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	b := newBench(t, 3)
 	if err := b.leader().Create(b.ctx, "orders", StreamOptions{Schema: orders, Capacity: 64}); err != nil {

@@ -83,6 +83,7 @@ func countRecords(dir string) (n uint64) {
 
 // Several backups of one stream end anywhere, and retention overtakes them at random.
 func TestUntouchedBackupsVerify(t *testing.T) {
+	longtest.Slow(t)
 	overtaken := 0
 	for seed := range longtest.Pick(1, 3, 40) {
 		random := rand.New(rand.NewPCG(uint64(seed), 46))
@@ -154,6 +155,7 @@ func TestBackupThatLostItsLastSegment(t *testing.T) {
 
 // Without appends in between, each version starts at the end of the copy, and must be in it if its log has it.
 func TestBackupsDuringAlterations(t *testing.T) {
+	longtest.Slow(t)
 	s := newOnDisk(t, 10)
 	s.add(200)
 	c := s.checkpoint()

@@ -59,6 +59,7 @@ func crashesOf(t *testing.T, o stream.Options) (crashes []crash) {
 
 // After any crash, verification raises no alarm, signing continues, and no checkpoint is contradicted.
 func TestRecoveryKeepsCheckpoints(t *testing.T) {
+	longtest.Slow(t)
 	var crashes []crash
 	for _, o := range []stream.Options{{}, {Durability: stream.Sealed}, {Durability: stream.Os, SyncEvery: time.Hour}} {
 		o.Capacity = 50

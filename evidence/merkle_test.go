@@ -25,7 +25,7 @@ func plain(path []Hash) (hashes [][]byte) {
 
 // Roots and proofs agree with an independent implementation at sizes 0, 1 and 2^k ± 1.
 func TestAgainstIndependentMerkleTree(t *testing.T) {
-	longtest.Sequential(t)
+	longtest.SlowSequential(t)
 	r := newRig(t, stream.Options{Capacity: 1000, Durability: stream.Sealed})
 	r.learn(3)
 	checkpoints := []Checkpoint{r.enable()}

@@ -103,7 +103,7 @@ func sameStatement(t *testing.T, text []byte, record, consistency Result) {
 }
 
 func TestChangedProofsFail(t *testing.T) {
-	longtest.Sequential(t)
+	longtest.SlowSequential(t)
 	record, consistency := samples(t)
 	for _, p := range []*Proof{record, consistency} {
 		text := p.Encode()

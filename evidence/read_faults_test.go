@@ -11,7 +11,7 @@ import (
 )
 
 func TestReadFaultsAreNotTampering(t *testing.T) {
-	longtest.Sequential(t)
+	longtest.SlowSequential(t)
 	r := newRig(t, stream.Options{Capacity: 256})
 	r.learn(3)
 	r.enable()

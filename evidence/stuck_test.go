@@ -16,6 +16,7 @@ import (
 )
 
 func TestRetentionEmptiesAFullDisk(t *testing.T) {
+	longtest.Slow(t)
 	for _, free := range longtest.Short([]int64{100}, []int64{0, 100}) { // none, or enough for a part of a frame
 		r := newRig(t, stream.Options{Capacity: 100})
 		r.learn(1000) // the log's file is larger than the reserve

@@ -12,6 +12,7 @@ import (
 	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/format/evidencelog"
 	"example.com/ledger/internal/format/streamdir"
+	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/retention"
 	"example.com/ledger/stream"
 )
@@ -61,6 +62,7 @@ func TestSignerSavesASummary(t *testing.T) {
 }
 
 func TestSummaryGivesTheTreeOfTheLog(t *testing.T) {
+	longtest.Slow(t)
 	r, all := summarized(t)
 	r.reopen(r.fs)
 	r.append(3)
@@ -97,6 +99,7 @@ func TestSummaryGivesTheTreeOfTheLog(t *testing.T) {
 }
 
 func TestSummaryIsBoundToItsKeyAndLog(t *testing.T) {
+	longtest.Slow(t)
 	r, _ := summarized(t)
 	log, path := r.log.t.log, r.log.summaryPath()
 	keyless := must(Open(r.s, Options{}))

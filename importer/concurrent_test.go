@@ -74,6 +74,7 @@ func withBatchMax(db *store.Store, records int) *store.Store {
 // At each of the first steps of an import, another client imports the same file. It gives the strings other codes,
 // and gets so far ahead that the stream forgets the checksums of the first batches.
 func TestImportThatIsOvertaken(t *testing.T) {
+	longtest.Slow(t)
 	const batch, capacity = 32, 2000
 	const records = batch * (stream.ProducerWindow + 10)
 	for _, begun := range []bool{false, true} {

@@ -87,6 +87,7 @@ func (s site) holdsFills(want []string) {
 
 // Overlapping pieces of a log, in any order and by any route, give each fill once.
 func TestFIXCountsEachFillOnce(t *testing.T) {
+	longtest.Slow(t)
 	for seed := range longtest.Pick(1, 1, 4) {
 		executionsEverywhere(t, func(s site) {
 			random := rand.New(rand.NewPCG(uint64(seed), uint64(s.partitions)))
@@ -114,6 +115,7 @@ func TestFIXCountsEachFillOnce(t *testing.T) {
 // A complete log gives no note, whether it comes at once or in overlapping parts. The exception is that its few values
 // make some fills look like those of another session or day.
 func TestFIXCompleteLogHasNoNotes(t *testing.T) {
+	longtest.Slow(t)
 	twins := regexp.MustCompile("fills with the .* of one .*; both count.*\n")
 	lines, fills := dropCopy(rand.New(rand.NewPCG(1, 1)))
 	for _, size := range []int{len(lines), 25} {
@@ -132,6 +134,7 @@ func TestFIXCompleteLogHasNoNotes(t *testing.T) {
 
 // Another client imports an overlapping log between the check and the first append, or between two batches.
 func TestFIXImportThatIsOvertaken(t *testing.T) {
+	longtest.Slow(t)
 	lines, fills := dropCopy(rand.New(rand.NewPCG(2, 2)))
 	logs := func(lines []string) importer.Options {
 		file := put(t.TempDir(), "drop.log", []byte(strings.Join(lines, "")))

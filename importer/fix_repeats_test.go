@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"example.com/ledger/importer"
+	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/report"
 	"example.com/ledger/store"
 )
@@ -15,6 +16,7 @@ func slice(n int) string { return fmt.Sprintf("%s17=E|14=%d00|52=20261012-12:00:
 
 // Only what a record lacks tells these fills apart. One import counts them. Separate ones print a rule that does.
 func TestFIXFillsThatOnlyTheirReportsTellApart(t *testing.T) {
+	longtest.Slow(t)
 	for name, fills := range map[string][]string{
 		"CumQty":     {slice(1), slice(2)},
 		"originator": {slice(1) + "|115=A", slice(1) + "|115=B"},

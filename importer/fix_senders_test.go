@@ -234,6 +234,7 @@ var printedRule = regexp.MustCompile(`--rules: ("[^"]+")`)
 func TestFIXSenders(t *testing.T) {
 	for _, c := range senderHabits {
 		t.Run(c.name, func(t *testing.T) {
+			longtest.OneIn(t, 14)
 			s := smallSite(t)
 			if c.advised {
 				_, notes, err := s.importLogs(direct, importer.Options{DryRun: true}, c.log)

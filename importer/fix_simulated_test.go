@@ -356,6 +356,7 @@ func findRemedy(t *testing.T, imports [][]string, want []string) (s site, rules 
 // For every seed and order of files the positions are true, or a printed rule makes them true. Importing all of it
 // again then changes nothing.
 func TestFIXSimulatedSenders(t *testing.T) {
+	longtest.Slow(t)
 	for seed := range longtest.Pick[uint64](3, 33, 550) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			sender := newSimulation(seed)

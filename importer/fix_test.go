@@ -193,6 +193,7 @@ func inUTF16(text string) string {
 func TestFIXReports(t *testing.T) {
 	for _, c := range slices.Concat(fixMappings, fixRepeats, fixNotes) {
 		t.Run(c.name, func(t *testing.T) {
+			longtest.OneIn(t, 8)
 			s := site{T: t, root: t.TempDir()}
 			if len(c.options.Map) == 0 { // mappings change the schema
 				s.shrinkIfShort()
@@ -212,6 +213,7 @@ func TestFIXReports(t *testing.T) {
 }
 
 func TestFIXBadReports(t *testing.T) {
+	longtest.Slow(t)
 	for text, tag := range map[string]string{
 		"31=": "31", "32=": "32", "17=": "17", "55=": "55", "54=": "54", "54=Z": "54", "150=H": "19", "150=|32=": "150",
 		"31=1.123456789": "31", "32=100000000000": "32", "32=-5": "32", "31=1,5": "31", "20=7": "20", "32=1|32=2": "32",
@@ -258,6 +260,7 @@ func TestFIXRefusedOptions(t *testing.T) {
 
 // A log that was imported with rejects is completed by a second import that skips the checks.
 func TestFIXAgain(t *testing.T) {
+	longtest.Slow(t)
 	for _, r := range []route{direct, served} {
 		s, log := site{T: t, root: t.TempDir()}, strings.Replace(reports("", "1=SECRET"), "SECRET", "***", 1)
 		if _, _, err := s.importLogs(r, importer.Options{}, log); !strings.Contains(fmt.Sprint(err), "--skip-checks") {
@@ -272,6 +275,7 @@ func TestFIXAgain(t *testing.T) {
 }
 
 func TestFIXFilesWithoutMessages(t *testing.T) {
+	longtest.Slow(t)
 	for _, r := range []route{direct, served} {
 		s := site{T: t, root: t.TempDir()}
 		_, _, err := s.importLogs(r, importer.Options{}, "", "logon\n")

@@ -6,12 +6,14 @@ import (
 	"testing"
 
 	"example.com/ledger/importer"
+	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/store"
 )
 
 const bond, mixed = "423=1|31=99.5|", "only some prices are divided"
 
 func TestFIXPrintsInstruments(t *testing.T) {
+	longtest.Slow(t)
 	for _, c := range []struct {
 		name, earlier, log, rules string
 		original                  bool

@@ -56,6 +56,7 @@ func (g growth) write(t *testing.T, db *store.Store) {
 }
 
 func TestWritersAreWarnedOfUniqueStrings(t *testing.T) {
+	longtest.Slow(t)
 	for _, g := range growths {
 		notes := ""
 		db := must(connect.Open(t.Context(), t.TempDir(), connect.Options{OnNote: func(text string) { notes += text }}))
@@ -74,7 +75,7 @@ func TestWritersAreWarnedOfUniqueStrings(t *testing.T) {
 }
 
 func TestImportsAreWarnedOfUniqueStrings(t *testing.T) {
-	longtest.Sequential(t)
+	longtest.SlowSequential(t)
 	events := growth{"events of orders", "id", 250_000, 3, "the field id has 80000 different"}
 	for _, g := range append(growths, events) {
 		file := []byte("ts,value\n")
@@ -95,6 +96,7 @@ func TestImportsAreWarnedOfUniqueStrings(t *testing.T) {
 }
 
 func TestSeriesOfSmallImportsIsWarnedOfUniqueStrings(t *testing.T) {
+	longtest.Slow(t)
 	const rows = 4000
 	for _, g := range []growth{{"unique IDs", "id", 16_000, 1, "id has 12000 different"}, growths[1], growths[2]} {
 		notes := ""

@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"example.com/ledger/importer"
+	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/partition"
 	"example.com/ledger/store"
 	"example.com/ledger/stream"
@@ -86,6 +87,7 @@ func TestImportGoesOn(t *testing.T) {
 }
 
 func TestDedupeAndTicksEverywhere(t *testing.T) {
+	longtest.Slow(t)
 	everywhere(t, 32, func(s site) {
 		o := s.file(0, 100)
 		o.Ticks = []string{"S3=0.25"}

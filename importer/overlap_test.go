@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"example.com/ledger/importer"
+	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/store"
 )
 
@@ -46,6 +47,7 @@ func (s site) fails(r route, o importer.Options, want error) {
 }
 
 func TestStatementExportedAgain(t *testing.T) {
+	longtest.Slow(t)
 	everywhere(t, 32, func(s site) {
 		const old = " 10,0,1,A 10,0,1,A 20,0,2,B "
 		s.imports(s.first, s.rows("a"+old), 3, 0)

@@ -145,6 +145,7 @@ func listening(t *testing.T, partitions, records int, f func(s site, address str
 }
 
 func TestImportKeepsBatchesInFlight(t *testing.T) {
+	longtest.Slow(t)
 	for name, c := range map[string]struct {
 		partitions, want        int
 		dedupe, again, unshared bool
@@ -209,6 +210,7 @@ func TestPipelinedImportContinuesAfterReconnect(t *testing.T) {
 
 // A claim on the producer would refuse the batches that follow one at a time, and those of an identical import.
 func TestPipelinedImportContinuesWithoutSharing(t *testing.T) {
+	longtest.Slow(t)
 	for _, dedupe := range []bool{false, true} {
 		listening(t, 0, pipelineRecords, func(s site, address string) {
 			r, o := &relay{hold: 16, cut: true, older: true}, s.file(0, pipelineRecords)

@@ -36,7 +36,7 @@ func dailyExecutions(r *rand.Rand, days int) []shapes.Execution {
 }
 
 func TestAmendedViewMatchesNaiveFills(t *testing.T) {
-	longtest.Sequential(t)
+	longtest.SlowSequential(t)
 	for seed := range longtest.Pick[uint64](1, 4, 40) {
 		r := rand.New(rand.NewPCG(seed, 71))
 		log := dailyExecutions(r, 14)

@@ -13,7 +13,7 @@ import (
 // TestBookCheckpoints: books that begin at a checkpoint are those that begin with the first
 // record, of requests and of events, and the checkpoint stays as it was.
 func TestBookCheckpoints(t *testing.T) {
-	longtest.Sequential(t)
+	longtest.SlowSequential(t)
 	const records = 3 * checkpointRecords
 	for _, kind := range []Records{Requests, Events} {
 		s := shapes.OrderSchema()

@@ -56,6 +56,7 @@ func sameForAllWorkers(t *testing.T, name string, v *stream.Snapshot, memory int
 }
 
 func TestAggregatesDoNotDependOnWorkers(t *testing.T) {
+	longtest.Slow(t)
 	selects := []string{"count()", "sum(g)", "vwap(wpx,wqty)", "first(px)", "last(qty)", "latest(px)", "max(h)",
 		"median(px)", "quantile(g,0.9)", "median(px-qty)", "distinct(a)", "distinct(g)", "distinct(px+qty)",
 		"twap(px)", "stddev(qty)", "sum(px)/count()"}
@@ -108,7 +109,7 @@ func TestAggregatesDoNotDependOnWorkers(t *testing.T) {
 
 // Further workers need several MiB more, and guess quantiles from samples only among many records.
 func TestWorkersFitTheBudgetOfOne(t *testing.T) {
-	longtest.Sequential(t) // the other tests run the same workers on fewer records
+	longtest.SlowSequential(t) // the other tests run the same workers on fewer records
 	recs := makeRows(allKinds, 0, 300_000, "mixed", "sorted", 5)
 	v, done := snapshot(t, allKinds, recs, stream.Options{Capacity: 10_000}, true)
 	defer done()
@@ -148,6 +149,7 @@ func TestLongTopFitsTheBudgetOfOne(t *testing.T) {
 }
 
 func TestPositionsDoNotDependOnWorkers(t *testing.T) {
+	longtest.Slow(t)
 	for _, times := range []string{"sorted", "jitter"} {
 		recs := makeRows(allKinds, 0, 6000, "small", times, 7)
 		v, done := snapshot(t, allKinds, recs, stream.Options{Capacity: 300}, true)

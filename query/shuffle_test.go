@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/schema"
 	"example.com/ledger/stream"
 )
@@ -52,6 +53,7 @@ func attemptText(t *testing.T, run attempt, aggs []Agg) (string, error) {
 }
 
 func TestShufflesOfSetsEqualPlainScans(t *testing.T) {
+	longtest.Slow(t)
 	random := rand.New(rand.NewPCG(3, 4))
 	keys := [][]string{nil, {"a"}, {"b", "qty"}, {"g"}, {"seq"}}
 	for _, times := range []string{"sorted", "jitter"} {

@@ -86,7 +86,7 @@ var roleRequests = map[string][]Args{
 
 // An optional field must never count as absent because it is an ID.
 func TestEveryRoleAsIDAgreesOrIsRefused(t *testing.T) {
-	longtest.Sequential(t)
+	longtest.SlowSequential(t)
 	limit, execute := fmt.Sprint(int(shapes.Limit)), fmt.Sprint(int(shapes.Execute))
 	worlds := map[string][]string{
 		"px qty side sym venue trade order flags taker_acct maker_acct taker maker bid_px bid_qty venue_seq": {

@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/shapes"
 	"example.com/ledger/stream"
 	"example.com/ledger/wire"
@@ -12,6 +13,7 @@ import (
 
 // A joining node has the files of a stream before it knows the stream. Only a quorum may end a tail there.
 func TestAwaitConfirmsThatAStreamIsGone(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	ctx := bounded(t)
 	members := startMembers(t, ctx)

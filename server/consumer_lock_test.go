@@ -5,6 +5,7 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/stream"
 	"example.com/ledger/wire"
 )
@@ -19,6 +20,7 @@ func lockProbes(u user, connection int) []probe {
 }
 
 func TestConsumerLockOfHandle(t *testing.T) {
+	longtest.Slow(t)
 	atEachSite(t, func(t *testing.T, s *site) {
 		s.grant("ops admin *")
 		r := s.raw("ops")

@@ -9,6 +9,7 @@ import (
 
 	"example.com/ledger/client"
 	"example.com/ledger/cluster"
+	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/shapes"
 	"example.com/ledger/stream"
 )
@@ -29,6 +30,7 @@ func (c silentConn) Write(b []byte) (int, error) {
 
 // The client's timeout is longer than the test's, so only asking another node can move it.
 func TestClientLeavesSilentLeader(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	ctx := bounded(t)
 	members := startMembers(t, ctx)

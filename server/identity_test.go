@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"example.com/ledger/client"
+	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/stream"
 )
 
@@ -88,6 +89,7 @@ func TestNodeHandlesOfRecreatedStream(t *testing.T) {
 
 // TestNoFailoverToCopy: a server or cluster made from a backup has the same stream IDs.
 func TestNoFailoverToCopy(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	for name, clustered := range map[string][2]bool{"servers": {}, "clusters": {true, true}, "mixed": {true, false}} {
 		t.Run(name, func(t *testing.T) {

@@ -10,6 +10,7 @@ import (
 	"example.com/ledger/client"
 	"example.com/ledger/internal/access"
 	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/schema"
 	"example.com/ledger/shapes"
 	"example.com/ledger/stream"
@@ -49,6 +50,7 @@ func (f weakFile) DataSync() error {
 // that was appending goes on as if nothing had happened: nothing is lost, nothing is
 // there twice.
 func TestPoisonedStream(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	root := t.TempDir()
 	st, err := stream.Create(filepath.Join(root, "a"),

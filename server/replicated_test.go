@@ -18,6 +18,7 @@ import (
 	"example.com/ledger/internal/access"
 	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/testkit/faults"
+	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/internal/testkit/poll"
 	"example.com/ledger/schema"
 	"example.com/ledger/stream"
@@ -250,6 +251,7 @@ func TestClientFindsNewMember(t *testing.T) {
 // TestLeaderStandsStill: when the disk of the node that leads answers nothing any more, its clients
 // hear of it, and append on at another one: they don't wait for the disk.
 func TestLeaderStandsStill(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()

@@ -13,6 +13,7 @@ import (
 
 	"example.com/ledger/internal/format/catalogue"
 	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/internal/testkit/poll"
 	"example.com/ledger/internal/testkit/storetest"
 	"example.com/ledger/internal/wait"
@@ -94,6 +95,7 @@ var bucketCalls = map[string]func(context.Context, *store.Stream) error{
 }
 
 func TestBucketWaitsEndWithTheirRequest(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	o := newOutage(t)
 	check(t, os.Remove(o.catalogue)) // with it, describe needs no bucket
@@ -123,6 +125,7 @@ func TestLocalWorkDoesNotWaitForABucket(t *testing.T) {
 }
 
 func TestScansThatWaitForABucketHoldNoSlot(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	o := newOutage(t)
 	old, scans := o.store("old"), o.server.registry.scans
@@ -150,6 +153,7 @@ func TestScansThatWaitForABucketHoldNoSlot(t *testing.T) {
 
 // A read of one stream must leave its connection to the others, and a shutdown must end it with a reason.
 func TestStalledRequestsBlockNeitherConnectionNorShutdown(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	o := newOutage(t)
 	c := o.raw("ops")

@@ -20,6 +20,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/internal/testkit/poll"
 	"example.com/ledger/internal/testkit/wiretest"
 	"example.com/ledger/stream"
@@ -289,6 +290,7 @@ func TestRoles(t *testing.T) {
 // TestProtocolViolations: what breaks the protocol ends the connection, and the client
 // is told why where it may be one.
 func TestProtocolViolations(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	s, address := serve(t, newRoot(t, "a"), Options{Access: TokenAccess("secret")})
 	large := dialRaw(t, address)
@@ -383,6 +385,7 @@ func TestHalfOpen(t *testing.T) {
 
 // TestManyConnections: idle connections up to the limits, and no more.
 func TestManyConnections(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	const most = 200
 	s, address := serve(t, newRoot(t, "a"), Options{Limits: Limits{Connections: most,

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/testkit/longtest"
 )
 
 // An outrun is a disk on which the writer goes on each time a reader opens a journal.
@@ -33,6 +34,7 @@ func (o *outrun) ReadDir(path string) ([]disk.Entry, error) {
 // TestReaderOutrun: a writer that rolls and seals while a reader looks may make no
 // sense of that look. It is tried again, and no snapshot shows a gap or damage.
 func TestReaderOutrun(t *testing.T) {
+	longtest.Slow(t)
 	snapshots := 25
 	if runtime.GOOS == "windows" {
 		snapshots = 5 // Wine would take many minutes for thousands of files

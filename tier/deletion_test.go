@@ -329,7 +329,7 @@ func TestRepairReplacesCorruptObjects(t *testing.T) {
 }
 
 func TestLocksKeepManifestsAndExpiriesSmall(t *testing.T) {
-	longtest.Sequential(t)
+	longtest.SlowSequential(t)
 	onSimulatedClock(t, func(t *testing.T) {
 		k := newKeptStream(t, segment.Columns)
 		locked := &lockedBucket{namedMemory: k.m, on: true}

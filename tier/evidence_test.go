@@ -16,6 +16,7 @@ import (
 	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/format/evidencelog"
 	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/internal/testkit/storetest"
 	"example.com/ledger/internal/tierapi"
 	"example.com/ledger/retention"
@@ -115,6 +116,7 @@ func (x *signedStream) verified(l *evidence.Log, against ...evidence.Checkpoint)
 }
 
 func TestEvidenceIsRestored(t *testing.T) {
+	longtest.Slow(t)
 	x := newSigned(t, 20)
 	old := x.checkpoint()
 	x.grow(1)
@@ -267,6 +269,7 @@ func TestExpiryBeforeEvidenceIsLogged(t *testing.T) {
 }
 
 func TestLostEvidenceInTheBucket(t *testing.T) {
+	longtest.Slow(t)
 	x := newSigned(t, 16)
 	old := x.checkpoint()
 	x.grow(1)

@@ -277,6 +277,7 @@ func (l *indexLife) live(steps ...func()) {
 }
 
 func TestIndexAgainstScans(t *testing.T) {
+	longtest.Slow(t)
 	for seed := range uint64(longtest.Pick(1, 6, 100)) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			l := newIndexLife(t, seed)

@@ -299,7 +299,7 @@ func (x *keptModel) erase() {
 // TestKeptRecordsSurviveYears loses no record that a setting in force keeps, and keeps none in the bucket that it
 // excludes, through years of settings, copies, restores, erasures and failures.
 func TestKeptRecordsSurviveYears(t *testing.T) {
-	longtest.Sequential(t)
+	longtest.SlowSequential(t)
 	for seed := range longtest.Pick(2, 8, 300) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			onSimulatedClock(t, func(t *testing.T) {

@@ -58,6 +58,7 @@ var dictionaryLosses = map[string]func(path string) error{
 }
 
 func TestBucketKeepsItsNewestDictionary(t *testing.T) {
+	longtest.Slow(t)
 	all := []string{"root", "tail", "root tail", "tail tail", "tail root"}
 	for state, lose := range dictionaryLosses {
 		for _, places := range longtest.Short([]string{"root tail"}, all) {

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/internal/testkit/storetest"
 	"example.com/ledger/retention"
 	"example.com/ledger/stream"
@@ -54,6 +55,7 @@ func TestMissingObjects(t *testing.T) {
 		"table":           {remove: []string{"parquet/"}, problem: "parquet/", restored: true},
 	} {
 		t.Run(name, func(t *testing.T) {
+			longtest.OneIn(t, 8)
 			t.Parallel()
 			a := newDirArchive(t)
 			a.remove(c.remove...)

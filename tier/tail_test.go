@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"example.com/ledger/internal/access"
+	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/internal/testkit/storetest"
 	"example.com/ledger/stream"
 	"example.com/ledger/verify"
@@ -119,6 +120,7 @@ func TestTail(t *testing.T) {
 // TestTailKilled: whoever ships dies at each request in turn, before it arrives or before its
 // answer does, and goes on: no record is missing, or there twice.
 func TestTailKilled(t *testing.T) {
+	longtest.Slow(t)
 	for _, fate := range []storetest.Fate{storetest.Lost, storetest.Done} {
 		for k := 0; ; k++ {
 			m := new(storetest.Memory)

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/internal/testkit/storetest"
 	"example.com/ledger/schema"
 	"example.com/ledger/segment"
@@ -167,6 +168,7 @@ func TestUpload(t *testing.T) {
 // TestUploadKilled: the uploader dies at each request in turn, before the request arrives or
 // before its answer does. What is in the bucket then is right, and the next one finishes.
 func TestUploadKilled(t *testing.T) {
+	longtest.Slow(t)
 	dir := newStream(t, 40)
 	for _, fate := range []storetest.Fate{storetest.Lost, storetest.Done} {
 		for k := 0; ; k++ {

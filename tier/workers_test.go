@@ -4,12 +4,14 @@ import (
 	"fmt"
 	"testing"
 
+	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/internal/testkit/storetest"
 	"example.com/ledger/query"
 	"example.com/ledger/stream"
 )
 
 func TestQueriesOfABucketDoNotDependOnWorkers(t *testing.T) {
+	longtest.Slow(t)
 	dir := newStreamOf(t, 280_000, stream.Options{Schema: fills, Capacity: 20_000, Durability: stream.Os})
 	tr, _ := tiered(t, dir, 50_000, new(storetest.Memory))
 	r, _ := newReader(t, tr, 0)

@@ -179,6 +179,7 @@ func (h *history) damageCatalogue(random *rand.Rand) {
 }
 
 func TestYearsAgainstModel(t *testing.T) {
+	longtest.Slow(t)
 	for seed := range longtest.Pick(1, 6, 90) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			random := rand.New(rand.NewPCG(uint64(seed), 0))

@@ -9,6 +9,7 @@ import (
 
 	"example.com/ledger/internal/format/journal"
 	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/schema"
 	"example.com/ledger/segment"
 	"example.com/ledger/stream"
@@ -186,6 +187,7 @@ func TestDamage(t *testing.T) {
 	}
 	for _, d := range damages() {
 		t.Run(d.name, func(t *testing.T) {
+			longtest.OneIn(t, 3)
 			m := made[d.kind].Clone()
 			d.do(t, m)
 			dir := save(m, t.TempDir())

@@ -128,7 +128,7 @@ func resealPacked(b []byte, footer, columns int) {
 // TestPackedFlips: a flipped bit of a packed file costs records only where they are: in
 // values, and in a directory's least values and widths.
 func TestPackedFlips(t *testing.T) {
-	longtest.Sequential(t)
+	longtest.SlowSequential(t)
 	m := packedCommit.load()
 	sealedOnly(t, m, seg32)
 	kept, lost := 0, 0

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"testing"
 
+	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/stream"
 )
 
@@ -30,6 +31,7 @@ func outcome(t *testing.T, args ...string) string {
 // TestLiveMaintenance: verbs that change a stream say and do the same whether it is closed
 // or being written.
 func TestLiveMaintenance(t *testing.T) {
+	longtest.Slow(t)
 	root := t.TempDir()
 	live, closed := filepath.Join(root, "live"), filepath.Join(root, "closed")
 	const records = "ts,n\n1ns,1\n2ns,2\n3ns,3\n4ns,4\n5ns,5\n6ns,6\n7ns,7\n"

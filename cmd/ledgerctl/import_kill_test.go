@@ -10,6 +10,7 @@ import (
 	"syscall"
 	"testing"
 
+	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/internal/testkit/poll"
 	"example.com/ledger/schema"
 	"example.com/ledger/stream"
@@ -20,6 +21,7 @@ import (
 // with each row in the stream once, in the file's order, and with texts for all
 // symbols.
 func TestImportKilled(t *testing.T) {
+	longtest.Slow(t)
 	const rows = 60000
 	dir, path := filepath.Join(t.TempDir(), "s"), filepath.Join(t.TempDir(), "rows.csv")
 	var b strings.Builder

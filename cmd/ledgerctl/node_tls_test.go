@@ -13,12 +13,14 @@ import (
 	"syscall"
 	"testing"
 
+	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/internal/testkit/poll"
 	"example.com/ledger/internal/testkit/ports"
 )
 
 // TestNodeCertificates runs the manual's recipe, forms a cluster with its files, and renews them.
 func TestNodeCertificates(t *testing.T) {
+	longtest.Slow(t)
 	if _, err := exec.LookPath("openssl"); err != nil {
 		t.Skip("openssl is not installed")
 	}

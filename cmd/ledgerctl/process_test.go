@@ -135,6 +135,7 @@ func wholeStream(t *testing.T, dir string, acked uint64, batch uint64) {
 // TestAppendSignals: an append that is told to end leaves a complete stream, closed,
 // and says how far it came.
 func TestAppendSignals(t *testing.T) {
+	longtest.Slow(t)
 	for _, sig := range []syscall.Signal{syscall.SIGINT, syscall.SIGTERM, syscall.SIGHUP} {
 		t.Run(sig.String(), func(t *testing.T) {
 			if signal.Ignored(sig) {
@@ -251,6 +252,7 @@ func TestTailAwaits(t *testing.T) {
 // TestTailFollows: a tail in another process prints what a writer appends, in all
 // that are streamed formats, and ends with 0 on Ctrl-C.
 func TestTailFollows(t *testing.T) {
+	longtest.Slow(t)
 	for _, format := range longtest.Sample([]string{"csv", "jsonl", "json", "table"}, 4) {
 		t.Run(format, func(t *testing.T) {
 			dir := filepath.Join(t.TempDir(), "s")

@@ -8,11 +8,14 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"example.com/ledger/internal/testkit/longtest"
 )
 
 // TestImportRemote: an import into a server's stream that is killed goes on where it ended, and a file
 // is not appended twice. Its texts get the server's numbers.
 func TestImportRemote(t *testing.T) {
+	longtest.Slow(t)
 	root := t.TempDir()
 	run(t, "create", filepath.Join(root, "trades"), "--field", "sym:u16", "--field", "px:i64:2", "-q")
 	s := startServe(t, root)

@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/internal/testkit/poll"
 	"example.com/ledger/segment"
 	"example.com/ledger/stream"
@@ -80,6 +81,7 @@ var beyondLimit = "--where=seq >= 0" + strings.Repeat(" ", 5000)
 // TestServeCopies: queries on a server, and on downloaded records, give the directory's results and
 // errors, and leave nothing behind.
 func TestServeCopies(t *testing.T) {
+	longtest.Slow(t)
 	root, temporary := t.TempDir(), t.TempDir()
 	orders, fills := makeMarket(t, root)
 	holed := filepath.Join(root, "holed")

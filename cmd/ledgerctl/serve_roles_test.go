@@ -10,6 +10,7 @@ import (
 	"strings"
 	"testing"
 
+	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/internal/testkit/ports"
 )
 
@@ -23,6 +24,7 @@ func writePrivate(t *testing.T, dir, name, content string) string {
 }
 
 func TestAppendRoleAlone(t *testing.T) {
+	longtest.Slow(t)
 	for _, kind := range []string{"standalone", "cluster"} {
 		t.Run(kind, func(t *testing.T) { appendWithoutReadRole(t, kind == "cluster") })
 	}

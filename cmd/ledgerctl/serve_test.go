@@ -15,6 +15,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"example.com/ledger/internal/testkit/longtest"
 )
 
 // A served is a server of ledgerctl that runs, and the clients' environment.
@@ -114,6 +116,7 @@ func (s *served) stop() {
 
 // TestServe: verbs work on a stream of a server as on its directory.
 func TestServe(t *testing.T) {
+	longtest.Slow(t)
 	root := t.TempDir()
 	dir := filepath.Join(root, "trades")
 	run(t, "create", dir, "--field", "sym:u32", "--field", "px:i64:2", "-q")

@@ -77,6 +77,7 @@ func day(n int) (input []byte, fills []Fill, positions map[string]int64) {
 }
 
 func TestKilledBrokerFillsEachOrderOnce(t *testing.T) {
+	longtest.Slow(t)
 	token := filepath.Join(t.TempDir(), "token")
 	check(server.SaveToken(token, "secret"))
 	t.Setenv("LEDGER_TOKEN_FILE", token)

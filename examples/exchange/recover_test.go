@@ -11,6 +11,7 @@ import (
 
 	"example.com/ledger/examples/exchange/flow"
 	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/shapes"
 	"example.com/ledger/stream"
 )
@@ -47,6 +48,7 @@ func rewriteFills(t *testing.T, dir string, change func([]shapes.Fill) []shapes.
 
 // TestFillsLostInTheMiddle: a power loss may leave a hole. All fills are then made again.
 func TestFillsLostInTheMiddle(t *testing.T) {
+	longtest.Slow(t)
 	dir := t.TempDir()
 	args := []string{"--dir", dir, "--orders", "120000", "--batch", "2048", "--keep", "0"}
 	want := endState(t, program(t, exitFine, args...))
@@ -71,6 +73,7 @@ func TestFillsLostInTheMiddle(t *testing.T) {
 // TestRestartFromSnapshot: a restart needs neither the orders before its snapshot nor those before the
 // generator's bookmark, and ends with the fingerprint of a day that was never interrupted.
 func TestRestartFromSnapshot(t *testing.T) {
+	longtest.Slow(t)
 	dir := t.TempDir()
 	args := []string{"--dir", dir, "--orders", "130000", "--batch", "1000", "--keep", "0", "--flow", "steady"}
 	killed(t, append(args, "--kill-after", "110000")...)
@@ -108,6 +111,7 @@ func TestRestartFromSnapshot(t *testing.T) {
 
 // TestContradictions: what can't be the work of a kill is refused.
 func TestContradictions(t *testing.T) {
+	longtest.Slow(t)
 	first := func(change func(*shapes.Fill)) func(t *testing.T, dir string) {
 		return func(t *testing.T, dir string) {
 			rewriteFills(t, dir, func(f []shapes.Fill) []shapes.Fill { change(&f[0]); return f })

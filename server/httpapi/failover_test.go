@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"example.com/ledger/client"
+	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/report"
 	"example.com/ledger/store"
 	"example.com/ledger/stream"
@@ -129,6 +130,7 @@ func awaitLine(t *testing.T, lines *bufio.Scanner, part string) {
 }
 
 func TestTailsLeaveCutOffNode(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	f := newFleet(t, 3)
 	victim, others, bound := f.nodes[2], f.dial(0, 2), new(time.Second)
@@ -163,6 +165,7 @@ func TestTailsLeaveCutOffNode(t *testing.T) {
 }
 
 func TestTailsOutliveLostQuorum(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	f := newFleet(t, 3)
 	writer := f.dial(0, 3)
@@ -209,6 +212,7 @@ func TestTailsOutliveLostQuorum(t *testing.T) {
 }
 
 func TestEmptyNodeDoesNotDenyStreams(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	f := newFleet(t, 1)
 	peers := newGate(t)

@@ -5,9 +5,12 @@ import (
 	"net/http"
 	"testing"
 	"time"
+
+	"example.com/ledger/internal/testkit/longtest"
 )
 
 func TestIdleFollowSendsSpaces(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	for _, path := range []string{"/records?from=1", "/candles?every=1h"} {
 		t.Run(path, func(t *testing.T) {

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/server"
 )
 
@@ -25,6 +26,7 @@ func TestQueryMemoryLimit(t *testing.T) {
 }
 
 func TestListsOfTailsAreCharged(t *testing.T) {
+	longtest.Slow(t)
 	a := newAPI(t, 3)
 	path := "/api/v1/streams/trades/tail?where=qty+in+[" + strings.Repeat("1,", 450_000) + "1]"
 	for range 4 { // each is charged with 23 MiB

@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"testing"
 
+	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/internal/wait"
 	"example.com/ledger/retention"
 	"example.com/ledger/server"
@@ -34,6 +35,7 @@ func (silentTier) Stats() stream.TierStats { return stream.TierStats{} }
 func (silentTier) Close() error            { return nil }
 
 func TestCloseEndsRequestsThatWaitForABucket(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	var a *api
 	root := newRoot(t, 3*capacity)

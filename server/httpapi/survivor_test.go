@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"example.com/ledger/cluster"
+	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/server"
 	"example.com/ledger/store"
 	"example.com/ledger/stream"
@@ -15,6 +16,7 @@ import (
 
 // TestRestartWithoutQuorum checks that such a node serves what it has, and says that it may be behind.
 func TestRestartWithoutQuorum(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	f := newFleet(t, 1)
 	leader, learner := f.nodes[0], f.add(newGate(t), true)

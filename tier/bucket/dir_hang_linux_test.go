@@ -8,10 +8,13 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"example.com/ledger/internal/testkit/longtest"
 )
 
 // Opening a pipe that nobody writes to blocks like a mount that hangs.
 func TestDirThatHangsEndsWithTheContext(t *testing.T) {
+	longtest.Slow(t)
 	root := t.TempDir()
 	pipe := filepath.Join(root, "key")
 	d, err := OpenDir(root)

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/internal/testkit/storetest"
 	"example.com/ledger/retention"
 	"example.com/ledger/schema"
@@ -45,6 +46,7 @@ func newFills(t *testing.T, records int) string {
 // and the upload goes on when that is over; one that lies about what it has is found out, and
 // nothing is dropped here.
 func TestBadServers(t *testing.T) {
+	longtest.Slow(t)
 	faulty := new(storetest.Faulty)
 	o := storetest.Fake(t, faulty.Wrap)
 	dir := newFills(t, 40)

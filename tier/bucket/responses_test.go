@@ -15,6 +15,7 @@ import (
 	"testing"
 	"time"
 
+	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/internal/testkit/storetest"
 	"example.com/ledger/tier"
 	"example.com/ledger/tier/bucket"
@@ -61,6 +62,7 @@ func everyRequest(t *testing.T, b *bucket.S3) map[string]error {
 
 // TestErrorCodes: the code decides whether a request is retried, and a final error has the server's reason.
 func TestErrorCodes(t *testing.T) {
+	longtest.Slow(t)
 	var cases sync.WaitGroup // the client pauses after each error that may be retried
 	defer cases.Wait()
 	for _, c := range []struct {
@@ -124,6 +126,7 @@ func TestLockedDelete(t *testing.T) {
 
 // TestStalls: every request ends when its response stops arriving, and may be retried.
 func TestStalls(t *testing.T) {
+	longtest.Slow(t)
 	bucket.SetAnswerTimeout(t, 50*time.Millisecond)
 	bucket.SetStallTimeout(t, 50*time.Millisecond)
 	b := mustOpen(t, mock(t, func(w http.ResponseWriter, r *http.Request) {

@@ -20,7 +20,7 @@ import (
 // TestSetPowerCuts cuts power at every operation of a set's creation and removal. A layout never
 // lists a missing partition, and repeating the step completes it.
 func TestSetPowerCuts(t *testing.T) {
-	longtest.Sequential(t)
+	longtest.SlowSequential(t)
 	sch, err := schema.New(schema.Nanosecond, schema.Field{Name: "n", Kind: schema.I64})
 	if err != nil {
 		t.Fatal(err)

@@ -171,7 +171,7 @@ func TestFetchAcrossSchemaChanges(t *testing.T) {
 // After an interrupted fetch the log must be able to continue from the old checkpoint. Files arrive in any
 // order, so the interruption may leave a gap; the node then fetches again when it starts.
 func TestPowerLossDuringFetchOfVersions(t *testing.T) {
-	longtest.Sequential(t)
+	longtest.SlowSequential(t)
 	e, d := newEvolution(t, 3), sim.New()
 	p, want := e.node(d, 2), e.state(len(e.log)).Stream("orders")
 	must(t, p.store.Close())

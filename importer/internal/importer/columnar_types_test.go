@@ -20,6 +20,7 @@ import (
 
 	"example.com/ledger/importer/internal/source"
 	"example.com/ledger/internal/testkit/arrowparquet"
+	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/internal/text/importing"
 	"example.com/ledger/internal/text/values"
 	"example.com/ledger/schema"
@@ -237,6 +238,7 @@ func typeCases() []typeCase {
 func TestColumnTypes(t *testing.T) {
 	for i, c := range typeCases() {
 		t.Run(fmt.Sprint(i), func(t *testing.T) {
+			longtest.OneIn(t, 5)
 			t.Parallel()
 			name := cmp.Or(c.name, "v")
 			b := batchOf(name, c.values)

@@ -17,6 +17,7 @@ import (
 
 	"example.com/ledger/importer/internal/source"
 	"example.com/ledger/internal/testkit/arrowparquet"
+	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/schema"
 	"example.com/ledger/stream"
 )
@@ -173,6 +174,7 @@ func parquetIDCases(t *testing.T) []idCase {
 }
 
 func TestImportsIntoIDs(t *testing.T) {
+	longtest.Slow(t)
 	t.Run("text", func(t *testing.T) { checkIDCases(t, textIDCases()) })
 	t.Run("arrow", func(t *testing.T) { checkIDCases(t, arrowIDCases()) })
 	t.Run("parquet", func(t *testing.T) { checkIDCases(t, parquetIDCases(t)) })
@@ -204,6 +206,7 @@ func TestPresetFillsAUUIDInPlaceOfItsHalves(t *testing.T) {
 
 // The IDs share their words, so a key that ignored one would lose rows. Rows without an ID have no key.
 func TestDedupeByIDsAgreesWithAMap(t *testing.T) {
+	longtest.Slow(t)
 	words := []string{"AAAAAAAA", "BBBBBBBB", "CCCCCCCC"}
 	for seed := range uint64(6) {
 		rng := rand.New(rand.NewPCG(seed, 49))

@@ -11,6 +11,7 @@ import (
 
 	"example.com/ledger/dictionary"
 	"example.com/ledger/internal/format/jsonfile"
+	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/schema"
 	"example.com/ledger/stream"
 )
@@ -27,6 +28,7 @@ func manyRows(n int) string {
 // endings are ways in which an import of n rows may have ended: how many rows are
 // in the stream, and what the position on disk says of them.
 func TestResume(t *testing.T) {
+	longtest.Slow(t)
 	const rows = 300
 	content := manyRows(rows)
 	for _, c := range []struct {

@@ -152,7 +152,7 @@ func smalls(t testing.TB, batches int) []*small {
 // meta: verify finds it; in a free byte: no record changes. The reader gives
 // right records, or an error that says where.
 func TestEveryBit(t *testing.T) {
-	longtest.Sequential(t)
+	longtest.SlowSequential(t)
 	var flips, free atomic.Int64
 	t.Run("of", func(t *testing.T) {
 		for _, x := range smalls(t, 8) {

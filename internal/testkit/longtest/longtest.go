@@ -1,6 +1,6 @@
 // Package longtest lets a test declare what it runs in each of the three tiers:
 //
-//	short  go test -short, make test            one case of each model, crash test and location
+//	short  go test -short, make test            the quick tests, and samples of long tables
 //	full   go test, make test-all               every test
 //	long   LEDGER_LONG_TESTS=1, make test-long  more seeds and cases
 //
@@ -12,6 +12,7 @@ package longtest
 
 import (
 	"flag"
+	"hash/crc32"
 	"os"
 	"testing"
 )
@@ -58,6 +59,14 @@ func Sample[T any](cases []T, n int) []T {
 		sample = append(sample, cases[i])
 	}
 	return sample
+}
+
+// OneIn is Slow for all but about one in n subtests of a long table. Their names decide, so each run has the same ones.
+func OneIn(t testing.TB, n uint32) {
+	t.Helper()
+	if crc32.ChecksumIEEE([]byte(t.Name()))%n != 0 {
+		Slow(t)
+	}
 }
 
 // Only skips the test outside the long tier.

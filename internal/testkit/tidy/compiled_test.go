@@ -6,10 +6,13 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"example.com/ledger/internal/testkit/longtest"
 )
 
 // TestShortTierCompilesLittle guards against imports in tests that add much to the time of `make test`.
 func TestShortTierCompilesLittle(t *testing.T) {
+	longtest.Slow(t)
 	cmd := exec.CommandContext(t.Context(), "go", "list", "-deps", "-test", "-tags=", "./...")
 	var stderr strings.Builder
 	cmd.Dir, cmd.Stderr = "../../..", &stderr

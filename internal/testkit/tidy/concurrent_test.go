@@ -7,11 +7,14 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"example.com/ledger/internal/testkit/longtest"
 )
 
 // TestConcurrentLibrariesAreListed: .ci/run uses the race detector only on the Makefile's CONCURRENT, so a library
 // must be there if its code or a test starts a goroutine. Programs and test helpers are left to .ci/full.
 func TestConcurrentLibrariesAreListed(t *testing.T) {
+	longtest.Slow(t)
 	list := regexp.MustCompile(`(?m)^CONCURRENT = (.*)`).FindStringSubmatch(readScript(t, "Makefile"))
 	if list == nil {
 		t.Fatal("the Makefile has no CONCURRENT")

@@ -15,6 +15,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"example.com/ledger/internal/testkit/longtest"
 )
 
 // tradingFiles are the upper part of package query: the questions that are built on the executor. Their methods are
@@ -26,6 +28,7 @@ var tradingFiles = []string{
 
 // TestQueryPointsDown lets a reader of the executor skip the trading queries: no lower file uses one of their names.
 func TestQueryPointsDown(t *testing.T) {
+	longtest.Slow(t)
 	fset, uses := usesIn(t, "../../../query")
 	matched := map[string]bool{}
 	isUpper := func(pos token.Pos) bool {

@@ -7,6 +7,8 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+
+	"example.com/ledger/internal/testkit/longtest"
 )
 
 var (
@@ -74,6 +76,7 @@ func TestNamedFiles(t *testing.T) {
 
 // TestNamedTests: each guarantee names tests that are there.
 func TestNamedTests(t *testing.T) {
+	longtest.Slow(t)
 	page, err := os.ReadFile(filepath.Join("..", "..", "..", "docs", "reference", "guarantees.md"))
 	if err != nil {
 		t.Fatal(err)

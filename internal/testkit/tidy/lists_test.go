@@ -11,6 +11,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"example.com/ledger/internal/testkit/longtest"
 )
 
 // go test ignores a name that matches nothing, so a stale pattern would silently change what CI runs.
@@ -86,6 +88,7 @@ func checkPattern(t *testing.T, file, pattern string, packages map[string][]stri
 }
 
 func TestRunPatterns(t *testing.T) {
+	longtest.Slow(t)
 	// Computed patterns, which are in double quotes, cannot become stale.
 	pattern := regexp.MustCompile(` -(?:run|skip)[ =]'?(\^?Test[^' \n]*)`)
 	tags, dirs := regexp.MustCompile(`-tags[ =](\S+)`), regexp.MustCompile(`\B\./\S+`)

@@ -68,6 +68,7 @@ func generated(content []byte) bool {
 
 // TestFilesAreShort: a file has one idea, and a function one job.
 func TestFilesAreShort(t *testing.T) {
+	longtest.Slow(t)
 	sources(t, func(path string, content []byte) {
 		if generated(content) {
 			return
@@ -99,6 +100,7 @@ func TestFilesAreShort(t *testing.T) {
 // TestExportedIsDocumented: every exported name of a package that others import
 // says what it is, and every package has a comment that touches its clause.
 func TestExportedIsDocumented(t *testing.T) {
+	longtest.Slow(t)
 	documented := make(map[string]bool)
 	sources(t, func(path string, content []byte) {
 		if strings.HasSuffix(path, "_test.go") {

@@ -183,6 +183,7 @@ func savedPositionsOfSet(x *table) mirror {
 // A reader that stops at random must end up with the table's state, or get ErrCompacted. It must not get that
 // unless a tombstone has expired since its first record.
 func TestRestartsAgainstAMap(t *testing.T) {
+	longtest.Slow(t)
 	for name, test := range map[string]struct {
 		keys       uint64
 		partitions int

@@ -27,6 +27,7 @@ import (
 const consumerKinds = "directory server cluster"
 
 func TestConsumerStandbyTakesOver(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	for _, partitions := range []int{0, 2} {
 		t.Run(fmt.Sprint(partitions), func(t *testing.T) {
@@ -82,6 +83,7 @@ func TestConsumerKeepsNameAfterReset(t *testing.T) {
 }
 
 func TestConsumerFreesNameWhenLoopEnds(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	consumerSites(t, consumerKinds, 2, func(t *testing.T, s *consumerSite) {
 		s.add(0)
@@ -109,6 +111,7 @@ func TestConsumerFreesNameWhenLoopEnds(t *testing.T) {
 }
 
 func TestConsumerOfSetExcludesPartition(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	consumerSites(t, consumerKinds, 2, func(t *testing.T, s *consumerSite) {
 		parts := must(s.Parts(s.ctx))
@@ -259,6 +262,7 @@ func afterEachLoss(t *testing.T, test func(*testing.T, *consumerSite, *consumerL
 }
 
 func TestConsumerReplacedCannotCommit(t *testing.T) {
+	longtest.Slow(t)
 	afterEachLoss(t, func(t *testing.T, s *consumerSite, first *consumerLoop, lose func()) {
 		second := s.loop(s.program("s").Typed, store.ConsumeOptions{})
 		lose()
@@ -280,6 +284,7 @@ func TestConsumerReplacedCannotCommit(t *testing.T) {
 }
 
 func TestConsumerReplacedWhileIdleGetsNothing(t *testing.T) {
+	longtest.Slow(t)
 	afterEachLoss(t, func(_ *testing.T, s *consumerSite, first *consumerLoop, lose func()) {
 		first.proceed()
 		poll.Until(s.t, "the step is committed", func() bool { return s.position() == 1 })
@@ -301,6 +306,7 @@ func TestConsumerReplacedWhileIdleGetsNothing(t *testing.T) {
 }
 
 func TestConsumerAloneRepeatsNothing(t *testing.T) {
+	longtest.Slow(t)
 	afterEachLoss(t, func(_ *testing.T, s *consumerSite, first *consumerLoop, lose func()) {
 		lose()
 		s.add(1)
@@ -342,6 +348,7 @@ func (m *consumerModel) handled() int {
 }
 
 func TestConsumerModel(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	records := longtest.Short(30, 150)
 	for seed, partitions := range longtest.Short([]int{2}, []int{0, 2}) {

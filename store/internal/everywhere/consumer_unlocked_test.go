@@ -112,6 +112,7 @@ func TestConsumerRunsBeyondLimitOfNames(t *testing.T) {
 
 // A loop within a loop of the same name waits for ever, so its program must learn why.
 func TestConsumerSaysThatItStandsBy(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	consumerSites(t, "directory server", 0, func(_ *testing.T, s *consumerSite) {
 		s.add(0)

@@ -11,6 +11,7 @@ import (
 
 	"example.com/ledger/internal/host"
 	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/internal/testkit/poll"
 	"example.com/ledger/internal/unique"
 	"example.com/ledger/retention"
@@ -37,6 +38,7 @@ func (s *producerSite) tierAll(orders *store.Stream, end uint64) (archive string
 }
 
 func TestUniqueNeedsNoBucketForALocalWindow(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	producerSites(t, func(s *producerSite) {
 		orders, now := s.orders(s.db, "s", store.Config{}), time.Now().UnixNano()
@@ -56,6 +58,7 @@ func TestUniqueNeedsNoBucketForALocalWindow(t *testing.T) {
 }
 
 func TestUniqueAfterRestoreFromBucket(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	producerSites(t, func(s *producerSite) {
 		orders := s.orders(s.db, "s", store.Config{})
@@ -101,6 +104,7 @@ func TestUniqueRetriesAStoredChainAtOnce(t *testing.T) {
 }
 
 func TestOwnKindsOfExecutions(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	producerSites(t, func(s *producerSite) {
 		for i, c := range []struct {

@@ -75,7 +75,7 @@ func flipByte(t *testing.T, path string, at func([]byte) int) {
 }
 
 func TestRepairKeepsIDsAndLongNames(t *testing.T) {
-	longtest.Sequential(t)
+	longtest.SlowSequential(t)
 	remove := func(dir, name string) { check(t, os.Remove(filepath.Join(dir, name))) }
 	flip := func(dir, name string, at func([]byte) int) { flipByte(t, filepath.Join(dir, name), at) }
 	inChecksum := func(b []byte) int { return len(b) - 6 }
@@ -127,6 +127,7 @@ func TestRepairKeepsIDsAndLongNames(t *testing.T) {
 }
 
 func TestRestoreIDsFromBucket(t *testing.T) {
+	longtest.Slow(t)
 	for _, layout := range idLayouts {
 		w, root := newWideStream(t, stream.Options{Layout: layout}), t.TempDir()
 		b := must(bucket.Open("file://"+filepath.ToSlash(root), bucket.Options{}))

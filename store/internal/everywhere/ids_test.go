@@ -126,6 +126,7 @@ func (m idModel) fill(t *testing.T, s *store.Stream, rng *rand.Rand, n int) {
 
 // A plain stream gains long names and IDs up to 62 columns, and renames and retires them.
 func TestIDsThroughSchemaChanges(t *testing.T) {
+	longtest.Slow(t)
 	var adding schema.Change
 	for _, m := range schematest.Widest().Members()[2:] {
 		adding.Add = append(adding.Add, schema.NewField{Field: m.Field})
@@ -211,6 +212,7 @@ func TestCapacityOfWideRecords(t *testing.T) {
 }
 
 func TestCompactionByID(t *testing.T) {
+	longtest.Slow(t)
 	atEachLocation(t, func(t *testing.T, db *store.Store) {
 		for i, key := range []string{"id", "client_order_id", "venue," + schematest.LongName} {
 			sch := schematest.Parse("a:char64 b:char64 id:uuid client_order_id:char16 venue:char8 qty:u8 " +

@@ -21,6 +21,7 @@ const otherWriter = 1
 // Whatever groups its batches travel in, each Pending tells where its own records are. Answers are lost, and another
 // writer's records come between.
 func TestCombinedSendsKeepTheirNumbers(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	producerSites(t, func(s *producerSite) {
 		ticks := s.create(store.Config{Capacity: 4096})
@@ -69,6 +70,7 @@ func TestCombinedSendsKeepTheirNumbers(t *testing.T) {
 
 // The answers to several thousand batches are lost at once.
 func TestClusterRemembersAWideWindow(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	producerSites(t, func(s *producerSite) {
 		ticks := s.create(store.Config{})

@@ -65,6 +65,7 @@ func (r *producerRun) step(random *rand.Rand) {
 }
 
 func TestProducerAgainstModel(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	for seed := range longtest.Short[uint64](1, 2) {
 		producerSites(t, func(s *producerSite) {
@@ -122,6 +123,7 @@ func TestProducerStaysFencedAfterRestart(t *testing.T) {
 
 // With many producers a stream remembers where fewer batches are than may be on their way.
 func TestProducerOutlivesForgottenAnswers(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	producerSites(t, func(s *producerSite) {
 		ticks := s.create(store.Config{})

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"example.com/ledger/client"
+	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/partition"
 	"example.com/ledger/schema"
 	"example.com/ledger/server"
@@ -28,6 +29,7 @@ func TestProducerErrorsAreTheReleasedOnes(t *testing.T) {
 }
 
 func TestProducerNameIsExclusive(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	producerSites(t, func(s *producerSite) {
 		ticks := s.create(store.Config{})
@@ -113,6 +115,7 @@ func TestProducerStopsAtTheFirstFailure(t *testing.T) {
 }
 
 func TestProducerRoutesToASet(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	producerSites(t, func(s *producerSite) {
 		set := s.create(store.Config{Partitions: 8})
@@ -151,6 +154,7 @@ func TestProducerRoutesToASet(t *testing.T) {
 
 // A server disconnects a client that has too many unanswered requests.
 func TestProducersShareTheLimitOfAConnection(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	producerSites(t, func(s *producerSite) {
 		s.create(store.Config{Partitions: 8})
@@ -274,6 +278,7 @@ func TestProducerKeepsItsSchemaVersion(t *testing.T) {
 }
 
 func TestProducerThatWasForgotten(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	producerSites(t, func(s *producerSite) {
 		ticks := s.create(store.Config{Durability: stream.Os})

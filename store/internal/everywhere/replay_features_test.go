@@ -13,6 +13,7 @@ import (
 	"testing"
 
 	"example.com/ledger/client"
+	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/internal/testkit/poll"
 	"example.com/ledger/partition"
 	"example.com/ledger/replay"
@@ -25,6 +26,7 @@ import (
 )
 
 func TestReplayPartitionIntoItsNamesake(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	consumerSites(t, "directory server cluster", 0, func(t *testing.T, s *consumerSite) {
 		config := store.Config{Capacity: 64, Partitions: 3, Key: "account"}
@@ -60,6 +62,7 @@ func TestReplayPartitionIntoItsNamesake(t *testing.T) {
 
 // The first instance is stuck in a step while it loses its lock, and the second takes over.
 func TestReplacedInstanceActsNoMore(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	consumerSites(t, "server cluster", 0, func(t *testing.T, s *consumerSite) {
 		j := newReplayJob(s)
@@ -92,6 +95,7 @@ func TestReplacedInstanceActsNoMore(t *testing.T) {
 }
 
 func TestOnlyInstanceKeepsItsTurnThroughAFailover(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	consumerSites(t, "server cluster", 0, func(t *testing.T, s *consumerSite) {
 		j, state := newReplayJob(s), newReplaySums()

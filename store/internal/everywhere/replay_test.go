@@ -94,6 +94,7 @@ func (j *replayJob) verify(state *replaySums) {
 }
 
 func TestReplayAtEachLocation(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	consumerSites(t, "directory server cluster", 0, func(t *testing.T, s *consumerSite) {
 		j, o := newReplayJob(s), replay.Options{Dir: t.TempDir(), Every: 50}
@@ -128,6 +129,7 @@ func TestReplayAtEachLocation(t *testing.T) {
 
 // One following run survives the loss of the leader, or a restart of the server, wherever that strikes it.
 func TestReplaySurvivesFailover(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	for _, moment := range longtest.Short([]string{"any"}, []string{"start", "append", "snapshot", "any"}) {
 		t.Run(moment, func(t *testing.T) {

@@ -113,6 +113,7 @@ func readPages(t *testing.T, f *fixture, r store.ScanRequest) (all []tick, missi
 
 // A server sends this in several pages.
 func TestLongScan(t *testing.T) {
+	longtest.Slow(t)
 	everywhere(t, 8192, []int{0, 2}, func(t *testing.T, f *fixture) {
 		const records = 100_000
 		f.fill(0, records)

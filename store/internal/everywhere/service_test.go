@@ -21,6 +21,7 @@ import (
 )
 
 func TestReplayStandbyTakesOver(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	atEachLocation(t, func(t *testing.T, db *store.Store) {
 		fees := must(store.Ensure[fee](t.Context(), db, "fees", store.Config{Capacity: 64}))
@@ -102,6 +103,7 @@ func TestReadersChangeNothing(t *testing.T) {
 
 // The times sometimes go back, producers restart, and runs of new keys fill their tables.
 func TestUniqueKeysAgainstModel(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	atEachLocation(t, func(t *testing.T, db *store.Store) {
 		for i, o := range []store.ProducerOptions{{Unique: "id"}, {Unique: "id", Window: 40}, {Unique: "qty", Window: 40}} {

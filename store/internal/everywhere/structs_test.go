@@ -13,6 +13,7 @@ import (
 
 	"github.com/google/uuid"
 
+	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/report"
 	"example.com/ledger/retention"
 	"example.com/ledger/schema"
@@ -93,6 +94,7 @@ func wantText(t *testing.T, err, kind error, parts ...string) {
 
 // The model is the slice of what was appended. Writers and the reader have handles, and so caches, of their own.
 func TestStructsRoundTrip(t *testing.T) {
+	longtest.Slow(t)
 	atEachLocation(t, func(t *testing.T, db *store.Store) {
 		for _, c := range []store.Config{{Capacity: 64}, {Capacity: 64, Partitions: 3, Key: "sym"}} {
 			ctx, name := t.Context(), fmt.Sprint("fills", c.Partitions)

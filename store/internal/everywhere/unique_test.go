@@ -127,6 +127,7 @@ func (s *producerSite) race(p *store.Producer[rawOrder], seed int, steps *atomic
 // Whatever the order of the appends, no key is stored twice, exactly the accepted batches are stored, and each refusal
 // names a key that is stored or that is twice in its batch.
 func TestUniqueWithConcurrentProducers(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	producerSites(t, func(s *producerSite) {
 		s.orders(s.db, "plain", store.Config{})
@@ -201,6 +202,7 @@ func (s *producerSite) checkOutcomes(sent []sentBatch, keys map[orderKey]bool, r
 
 // Producers with different windows take turns with a writer that checks nothing. The times sometimes go back.
 func TestUniqueProducersAgainstModel(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	producerSites(t, func(s *producerSite) {
 		orders, random := s.orders(s.db, "s", store.Config{}), rand.New(rand.NewPCG(82, 6))
@@ -391,6 +393,7 @@ func TestUniqueAfterRepair(t *testing.T) {
 
 // Each partition has two producers. Keys that move to a new partition stay known.
 func TestUniqueInGrowingSet(t *testing.T) {
+	longtest.Slow(t)
 	t.Parallel()
 	producerSites(t, func(s *producerSite) {
 		o := store.ProducerOptions{Unique: "account,id", Window: time.Hour}

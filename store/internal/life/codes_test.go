@@ -56,6 +56,7 @@ func eachSetback(t *testing.T, setbacks []setback, before func(*life) (after fun
 }
 
 func TestWritersAfterASetback(t *testing.T) {
+	longtest.Slow(t)
 	for _, w := range writers {
 		t.Run(w.name, func(t *testing.T) {
 			eachSetback(t, setbacks, func(l *life) func() {

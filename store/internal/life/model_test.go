@@ -74,6 +74,7 @@ func (l *life) newProgram() *program {
 }
 
 func TestLongLife(t *testing.T) {
+	longtest.Slow(t)
 	for _, location := range locations {
 		for seed := range longtest.Pick(1, 3, 10) {
 			t.Run(fmt.Sprint(location, seed), func(t *testing.T) {

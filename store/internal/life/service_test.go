@@ -96,6 +96,7 @@ type service struct {
 }
 
 func TestLongLifeOfAService(t *testing.T) {
+	longtest.Slow(t)
 	for _, location := range locations {
 		for seed := range longtest.Pick(1, 1, 5) {
 			t.Run(fmt.Sprint(location, seed), func(t *testing.T) {

@@ -8,11 +8,14 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"example.com/ledger/internal/testkit/longtest"
 )
 
 // TestImportColumnar: what export writes as Parquet and Arrow, import reads back, also
 // from files that DuckDB and Polars have made of ours.
 func TestImportColumnar(t *testing.T) {
+	longtest.Slow(t)
 	again, err := filepath.Abs("testdata")
 	if err != nil {
 		t.Fatal(err)

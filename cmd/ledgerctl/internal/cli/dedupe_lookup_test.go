@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/segment"
 )
 
@@ -19,6 +20,7 @@ func dedupeRows(from, to int) string {
 }
 
 func TestDedupeLooksUpItsKeys(t *testing.T) {
+	longtest.Slow(t)
 	w := newWorkspace(t)
 	w.run("create s --field id:char16 --field n:u64 --capacity 512 --durability os")
 	w.pipe(dedupeRows(0, 5000), "append s")

@@ -104,6 +104,7 @@ func (w workspace) loseDictionary() {
 }
 
 func TestLostDictionaryIsCorruption(t *testing.T) {
+	longtest.Slow(t)
 	for name, prepare := range map[string]func(workspace){
 		"new":     func(workspace) {},
 		"altered": func(w workspace) { w.run("alter s --add fee:u8") },
@@ -146,6 +147,7 @@ func TestRepairTakesAnotherPartitionsDictionary(t *testing.T) {
 }
 
 func TestBucketKeepsLostStrings(t *testing.T) {
+	longtest.Slow(t)
 	for learned, want := range map[string]string{"C": "A B C", "A": "1 B A"} {
 		w := newWorkspace(t)
 		w.run("create s --field sym:u16 --capacity 1")
@@ -184,6 +186,7 @@ func TestLostCodesAreNotReused(t *testing.T) {
 		for loss, want := range map[string]string{"deleted": "1 2 3 D", "quarantined": "1 2 3 D", "older": "A 2 3 D"} {
 			for _, learn := range []string{byAppend, byImport} {
 				t.Run(flags+" "+loss+" "+learn[:6], func(t *testing.T) {
+					longtest.OneIn(t, 12)
 					w := newWorkspace(t)
 					w.run("create s --field sym:u16 --durability os " + flags)
 					w.feed(learn, "1Z,A")
@@ -222,6 +225,7 @@ func TestLostCodesAreNotReused(t *testing.T) {
 }
 
 func TestCodesInBucketAreNotReused(t *testing.T) {
+	longtest.Slow(t)
 	for _, summary := range []bool{true, false} {
 		w := newWorkspace(t)
 		w.run("create s --field sym:u16 --capacity 2")
@@ -248,6 +252,7 @@ func TestCodesInBucketAreNotReused(t *testing.T) {
 }
 
 func TestRepairRestoresDictionary(t *testing.T) {
+	longtest.Slow(t)
 	for _, repair := range []string{"repair s --apply", "repair s --apply --from copy"} {
 		for learned, want := range map[string]string{"": "A B", "C": "A B C", "A": "1 B A"} {
 			w := newWorkspace(t)
@@ -273,6 +278,7 @@ func TestRepairRestoresDictionary(t *testing.T) {
 }
 
 func TestBackupKeepsLostValues(t *testing.T) {
+	longtest.Slow(t)
 	for learned, want := range map[string]string{"C": "A B C", "A": "1 B A"} {
 		w := newWorkspace(t)
 		w.run("create s --field sym:u16 --capacity 8")
@@ -293,6 +299,7 @@ func TestBackupKeepsLostValues(t *testing.T) {
 }
 
 func TestCodesInFormerBucketAreNotReused(t *testing.T) {
+	longtest.Slow(t)
 	w := newWorkspace(t)
 	w.run("create s --field sym:u16 --capacity 2")
 	w.setTier("s")
@@ -311,6 +318,7 @@ func TestCodesInFormerBucketAreNotReused(t *testing.T) {
 }
 
 func TestRetentionSummarizesOlderSegments(t *testing.T) {
+	longtest.Slow(t)
 	for _, layout := range []string{"columns", "packed", "rows"} {
 		w := newWorkspace(t)
 		w.run("create s --field sym:u16 --capacity 1024 --layout " + layout)

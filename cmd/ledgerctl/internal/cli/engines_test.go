@@ -5,9 +5,12 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"example.com/ledger/internal/testkit/longtest"
 )
 
 func TestPortableExportRoundTrip(t *testing.T) {
+	longtest.Slow(t)
 	w := newWorkspace(t)
 	w.write("in.csv", []byte(`ts,sym,id,px,venue_ts,ts_ns
 2026-01-01T00:00:00.123456789Z,AAPL,18446744073709551615,-1.00000001,1970-01-01T00:00:00Z,7
@@ -30,6 +33,7 @@ func TestPortableExportRoundTrip(t *testing.T) {
 }
 
 func TestTierTablesOfSet(t *testing.T) {
+	longtest.Slow(t)
 	w := newWorkspace(t)
 	w.run("create s --field sym:u32 --capacity 2 --durability os --partitions 2 --key sym")
 	w.feed(byAppend, "1Z,A", "2Z,B", "3Z,C", "4Z,D", "5Z,E", "6Z,F")

@@ -7,6 +7,7 @@ import (
 
 	"example.com/ledger/control"
 	"example.com/ledger/evidence"
+	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/stream"
 )
 
@@ -40,6 +41,7 @@ func newSigned(t *testing.T, flags string) workspace {
 }
 
 func TestEvidenceProofs(t *testing.T) {
+	longtest.Slow(t)
 	w := newSigned(t, "")
 	w.save("proof", "evidence prove s 3")
 	for _, format := range []string{"--format csv", "--format json", "--raw-values"} {
@@ -97,6 +99,7 @@ func TestVerifyOfASetThatLostPartitions(t *testing.T) {
 }
 
 func TestEvidenceFlagsTakeEffectOrAreRefused(t *testing.T) {
+	longtest.Slow(t)
 	w := newSigned(t, "")
 	w.run("evidence keygen other")
 	w.check(os.Mkdir("anchor", 0o700))
@@ -140,6 +143,7 @@ func TestVerifyFindsRollback(t *testing.T) {
 }
 
 func TestEvidenceOfSets(t *testing.T) {
+	longtest.Slow(t)
 	w := newSigned(t, "--partitions 2 --key sym")
 	w.run("verify s" + trusting)
 	w.run("verify s@1" + trusting)

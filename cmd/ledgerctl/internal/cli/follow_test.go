@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"example.com/ledger/dictionary"
+	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/internal/testkit/poll"
 	"example.com/ledger/partition"
 	"example.com/ledger/schema"
@@ -94,6 +95,7 @@ func TestFollowCandles(t *testing.T) {
 // TestFollowPartitionCandles: candles of partitions are those of all records by time, each
 // printed when any partition has a record of a later interval.
 func TestFollowPartitionCandles(t *testing.T) {
+	longtest.Slow(t)
 	s, err := schema.New(schema.Millisecond, schema.Field{Name: "px", Kind: schema.I32})
 	if err != nil {
 		t.Fatal(err)

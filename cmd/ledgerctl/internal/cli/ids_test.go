@@ -54,6 +54,7 @@ func (w workspace) wantIDs(what, lines string, want map[string][]string) {
 }
 
 func TestIDsRoundTrip(t *testing.T) {
+	longtest.Slow(t)
 	w := newWorkspace(t)
 	rows, want := schematest.RandomIDs(schematest.WithIDs(t), 7, 1300)
 	for _, layout := range layouts {

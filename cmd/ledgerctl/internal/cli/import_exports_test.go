@@ -97,6 +97,7 @@ func TestEveryExportComesBackOrIsRefused(t *testing.T) {
 }
 
 func TestRawExportKeepsPricesAndTimes(t *testing.T) {
+	longtest.Slow(t)
 	other := exportedStreams(t)
 	for _, format := range []string{"parquet", "arrow", "arrows"} {
 		succeeds(t, "export source --raw-values -o raw."+format)
@@ -149,6 +150,7 @@ func TestTextThatLooksLikeRawValues(t *testing.T) {
 }
 
 func TestMappedTimeField(t *testing.T) {
+	longtest.Slow(t)
 	t.Chdir(t.TempDir())
 	const july = "1751328000023000"
 	for i, c := range []struct{ value, flags, want string }{ // want is in microseconds, or a refusal

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/partition"
 	"example.com/ledger/stream"
 )
@@ -33,6 +34,7 @@ func (w workspace) createKeyed() {
 }
 
 func TestMigrateIgnoresFlagOrder(t *testing.T) {
+	longtest.Slow(t)
 	w := newWorkspace(t)
 	w.createKeyed()
 	made := 0

@@ -3,6 +3,8 @@ package cli
 import (
 	"strings"
 	"testing"
+
+	"example.com/ledger/internal/testkit/longtest"
 )
 
 // backOffice creates the stream s. Account A buys 10 futures on Monday, and sells 4 on Tuesday at a price that is
@@ -83,6 +85,7 @@ func TestStoryOfAnOrder(t *testing.T) {
 }
 
 func TestPositionsForABackOffice(t *testing.T) {
+	longtest.Slow(t)
 	backOffice(t)
 	const tuesday = "positions s --since 2026-10-13"
 	notesThat(t, tuesday, "--carry")
@@ -114,6 +117,7 @@ func TestPositionsForABackOffice(t *testing.T) {
 }
 
 func TestInstrumentsThatAnImportPrints(t *testing.T) {
+	longtest.Slow(t)
 	t.Chdir(t.TempDir())
 	writeInput(t, "a.log", "8=FIX.4.4|9=0|35=8|49=V|56=D|34=1|52=20261012-14:30:00|17=E|37=O|150=F|54=1|1=A|"+
 		"55=T4%|32=2|31=99|423=1|231=1000|15=USD|10=000|\n")

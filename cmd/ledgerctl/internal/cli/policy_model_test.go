@@ -159,6 +159,7 @@ func (s *operatedStream) step(f func()) {
 // TestCommandsDeleteOnlyWhenAsked changes the policy between any two commands. A record is gone exactly if a command
 // that deletes has run while a rule in force selected it, and every preview has the number that would go.
 func TestCommandsDeleteOnlyWhenAsked(t *testing.T) {
+	longtest.Slow(t)
 	for seed := range longtest.Pick(2, 4, 50) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			s := &operatedStream{workspace: newWorkspace(t), random: rand.New(rand.NewPCG(uint64(seed), 0)), dir: "s"}

@@ -6,9 +6,11 @@ import (
 	"testing"
 
 	"example.com/ledger/internal/testkit/fixlog"
+	"example.com/ledger/internal/testkit/longtest"
 )
 
 func TestPositionsOfATradingDay(t *testing.T) {
+	longtest.Slow(t)
 	add := newExecutions(t, "")
 	add(on(12, "E1,,0,O1,A,X,buy,5,10,0"), "2026-10-12T22:30:00Z,20261013,execute,E2,,0,O2,A,X,buy,6,5,0")
 	succeeds(t, "positions s --save evening.json")
@@ -154,6 +156,7 @@ func TestFIXFeesAreMoney(t *testing.T) {
 		{fill + "55=X 49=W|" + fill + "55=X|65=LN|12=3 49=Z|" + fill + "55=X|12=3", "A X:3/1", "otherwise"},
 	} {
 		t.Run("", func(t *testing.T) {
+			longtest.OneIn(t, 5)
 			newExecutions(t, "")
 			if notes := importReports(t, "--map fee=12+137", strings.Fields(c.log)...); !strings.Contains(notes, c.note) {
 				t.Errorf("notes %q, want %q", notes, c.note)
@@ -169,7 +172,7 @@ func TestFIXFeesAreMoney(t *testing.T) {
 
 func TestFeeOfAnOrderEventIsNamed(t *testing.T) {
 	const fill, event = "150=F|17=E|32=10|31=2|55=X", "17=C|14=10|6=2|55=X|150="
-	for _, c := range []struct {
+	for _, c := range longtest.Sample([]struct {
 		first, second string
 		named         bool
 	}{
@@ -182,7 +185,7 @@ func TestFeeOfAnOrderEventIsNamed(t *testing.T) {
 		{fill + "|12=0.1|13=1", event + "B|12=0.1|13=1", false},
 		{fill, fill + "|49=W|12=3", false},
 		{"150=0|17=N|55=X|12=3", "150=4|17=C|55=X|12=3", false},
-	} {
+	}, 9) {
 		for _, flags := range []string{"", "--partitions 2 --key sym"} {
 			newExecutions(t, flags)
 			importReports(t, "--map fee=12+137", c.first)
@@ -213,6 +216,7 @@ func TestFIXFeesThatDisagreeAreNamed(t *testing.T) {
 	} {
 		for _, fees := range [][2]int{{0, 3}, {3, 0}, {3, 3}, {3, 5}, {3, 1}, {3, -3}} {
 			t.Run(fmt.Sprint(name, fees), func(t *testing.T) {
+				longtest.OneIn(t, 18)
 				newExecutions(t, "--partitions 2 --key sym")
 				disagree := fees[0]*fees[1] != 0 && fees[0] != fees[1]
 				for _, flags := range []string{"--map fee=12", "--again"} {
@@ -281,6 +285,7 @@ func TestFIXSharedIDsDoublesARebuiltResend(t *testing.T) {
 
 // The bust has no account, so it is in another partition than some of the fills.
 func TestRollWithOtherOptions(t *testing.T) {
+	longtest.Slow(t)
 	add := newExecutions(t, "--partitions 2 --key account")
 	succeeds(t, "create trades --shape trade --capacity 8 --durability os --partitions 2 --key sym")
 	succeeds(t, "alter trades --add account:u32")

@@ -5,6 +5,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"example.com/ledger/internal/testkit/longtest"
 )
 
 // Whatever arrives after Monday's statement, Tuesday's result equals that of one run or has a warning.
@@ -17,7 +19,8 @@ func TestLateRecordsAreNamed(t *testing.T) {
 		'c': "2026-10-12T15:00:00Z,20261013,execute,C2,E2,256,O2,A,X,buy,12,90,0",
 	}
 	for _, layout := range []string{"", "--partitions 2 --key account"} {
-		for _, arrivals := range []string{"t", "b", "bt", "tb", "ct", "cbt", "tm", "tmb", "xt", "bxt"} {
+		orders := []string{"tmb", "t", "b", "bt", "tb", "ct", "cbt", "tm", "xt", "bxt"}
+		for _, arrivals := range longtest.Short(orders[:1], orders) {
 			add := newExecutions(t, layout)
 			add(on(12, "E0,,0,O0,A,X,buy,9,1,0"), on(12, "B0,E0,512,O0,A,X,buy,9,1,0"),
 				on(12, "E1,,0,O1,A,X,buy,10,100,0"), on(12, "E2,,0,O2,A,X,buy,12,100,0"))
@@ -37,6 +40,7 @@ func TestLateRecordsAreNamed(t *testing.T) {
 }
 
 func TestOldBustOfAnIdlePartitionIsNotLate(t *testing.T) {
+	longtest.Slow(t)
 	add := newExecutions(t, "--partitions 2 --key account")
 	for _, a := range strings.Fields("A B C D E F") {
 		add(on(1, "E"+a+",,0,O,"+a+",X,buy,5,10,0"), on(1, "B"+a+",E"+a+",512,O,"+a+",X,buy,5,10,0"))
@@ -78,6 +82,7 @@ func TestSavedPositionsRememberTheirStatement(t *testing.T) {
 }
 
 func TestSavedPositionsAfterARestore(t *testing.T) {
+	longtest.Slow(t)
 	add := newExecutions(t, "")
 	bob, carol := on(12, "E2,,0,O2,bob,X,buy,10,100,0"), on(12, "E3,,0,O3,carol,X,sell,10,7,0")
 	last := on(12, "E4,,0,O4,alice,X,buy,10,1,0")

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+
+	"example.com/ledger/internal/testkit/longtest"
 )
 
 // fillsAt returns CSV of fills that are written as SECOND:ACCOUNT:WHAT. In the order a, b, c they realise 200
@@ -20,6 +22,7 @@ func fillsAt(fills string) string {
 }
 
 func TestPositionsTellLateFromNewestFirst(t *testing.T) {
+	longtest.Slow(t)
 	w := newWorkspace(t)
 	const forward = "1:2:a 2:2:a 3:2:a 4:2:a 5:2:a 6:2:a "
 	for i, c := range []struct{ name, create, fills, flags, realised string }{

@@ -58,6 +58,7 @@ func totals(t *testing.T, out string, columns ...string) string {
 }
 
 func TestRollingForwardEqualsOneRun(t *testing.T) {
+	longtest.Slow(t)
 	for seed := range longtest.Short[uint64](2, 8) {
 		r := rand.New(rand.NewPCG(seed, 86))
 		add := newExecutions(t, "")
@@ -103,6 +104,7 @@ func TestRollingForwardEqualsOneRun(t *testing.T) {
 }
 
 func TestPeriodsSayWhatTheyLeaveOut(t *testing.T) {
+	longtest.Slow(t)
 	add := newExecutions(t, "")
 	add(on(12, "E1,,0,O1,A,X,buy,10,100,1"), on(12, "E2,,0,O2,A,X,buy,10,50,1"), on(12, "E3,,0,O3,B,X,buy,10,5,1"))
 	succeeds(t, "seal s")
@@ -131,6 +133,7 @@ func TestPeriodsSayWhatTheyLeaveOut(t *testing.T) {
 }
 
 func TestStatementsAsCustodiansWriteThem(t *testing.T) {
+	longtest.Slow(t)
 	newExecutions(t, "")(on(13, "E1,,0,O1,A,X,sell,25,10,0"))
 	const header, want = "account,symbol,quantity,cost", "A,X,1490,29800,150,0,10,1"
 	for _, c := range []struct{ text, flags, said string }{

@@ -46,7 +46,7 @@ func TestHelp(t *testing.T) {
 
 // TestExamples: what the help shows is accepted.
 func TestExamples(t *testing.T) {
-	longtest.Sequential(t)
+	longtest.SlowSequential(t)
 	shown := 0
 	for _, v := range verbs() {
 		for _, line := range strings.FieldsFunc(strings.ReplaceAll(v.Example, "\\\n", " "),

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/testkit/longtest"
 )
 
 func (w workspace) settings(dir string) metafile.Stream {
@@ -24,6 +25,7 @@ func (w workspace) wantVersion(dir string, want int) {
 }
 
 func TestFormatVersionNeverDecreases(t *testing.T) {
+	longtest.Slow(t)
 	w := newWorkspace(t)
 	w.run("create s --field sym:u16 --capacity 1024")
 	w.run("backup s early")

@@ -10,6 +10,7 @@ import (
 	"example.com/ledger/dictionary"
 	"example.com/ledger/evidence"
 	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/internal/testkit/storetest"
 	"example.com/ledger/migrate"
 	"example.com/ledger/partition"
@@ -45,6 +46,7 @@ func (w workspace) saveCheckpoint(dir string) {
 }
 
 func TestEvidenceThroughABucket(t *testing.T) {
+	longtest.Slow(t)
 	for _, flags := range []string{"", "--partitions 2 --key sym"} {
 		w := signedWorkspace(t, flags)
 		url := w.bucketURL("bucket")
@@ -65,6 +67,7 @@ func TestEvidenceThroughABucket(t *testing.T) {
 }
 
 func TestEvidenceWarnsOfAShortRestore(t *testing.T) {
+	longtest.Slow(t)
 	for _, flags := range []string{"", "--partitions 2 --key sym"} {
 		w := signedWorkspace(t, flags)
 		url := w.bucketURL("bucket")
@@ -83,6 +86,7 @@ func TestEvidenceWarnsOfAShortRestore(t *testing.T) {
 }
 
 func TestEvidenceOfANodeNeedsNoKey(t *testing.T) {
+	longtest.Slow(t)
 	for _, flags := range []string{"", "--partitions 2 --key sym"} {
 		w := signedWorkspace(t, flags)
 		w.check(os.Mkdir("node", 0o750))
@@ -95,6 +99,7 @@ func TestEvidenceOfANodeNeedsNoKey(t *testing.T) {
 }
 
 func TestEvidenceOfABackupThatRetentionOvertook(t *testing.T) {
+	longtest.Slow(t)
 	for _, tiered := range []bool{false, true} {
 		w := signedWorkspace(t, "")
 		w.feed("append s", "7Z,a") // no checkpoint ends here
@@ -158,6 +163,7 @@ func TestEvidenceRecordsARepair(t *testing.T) {
 }
 
 func TestEvidenceOfAMigration(t *testing.T) {
+	longtest.Slow(t)
 	for _, c := range []struct{ from, to string }{
 		{"", "--capacity 4"}, {"--partitions 2 --key sym", "--capacity 4"}, {"--partitions 2 --key sym", "--partitions 3"},
 	} {
@@ -235,6 +241,7 @@ func TestEvidenceSeesTheStringsOfAllPartitions(t *testing.T) {
 }
 
 func TestEvidenceOfImports(t *testing.T) {
+	longtest.Slow(t)
 	for _, flags := range []string{"", "--partitions 2 --key sym"} {
 		w := signedWorkspace(t, "")
 		w.run("create big --field sym:u32 " + flags + withKey)

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/tier"
 )
 
@@ -23,6 +24,7 @@ func (w workspace) uploadWarns(want bool) {
 }
 
 func TestUploadKeepsALostDictionary(t *testing.T) {
+	longtest.Slow(t)
 	for name, flags := range map[string]string{"stream": "", "set": "--partitions 2 --key sym"} {
 		t.Run(name, func(t *testing.T) {
 			w := newWorkspace(t)
@@ -59,6 +61,7 @@ func TestUploadKeepsALostDictionary(t *testing.T) {
 }
 
 func TestRestoredStreamReportsADictionaryThatWasAlwaysCorrupt(t *testing.T) {
+	longtest.Slow(t)
 	for name, size := range map[string]int{"empty": 0, "truncated": 30} {
 		t.Run(name, func(t *testing.T) {
 			w := newWorkspace(t)

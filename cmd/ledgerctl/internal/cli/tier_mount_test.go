@@ -4,6 +4,8 @@ import (
 	"errors"
 	"os"
 	"testing"
+
+	"example.com/ledger/internal/testkit/longtest"
 )
 
 func (w workspace) unmount(dir string) {
@@ -11,6 +13,7 @@ func (w workspace) unmount(dir string) {
 }
 
 func TestTierCommandsRefuseAMountPoint(t *testing.T) {
+	longtest.Slow(t)
 	w := newWorkspace(t)
 	want := w.tieredAt("a", "")
 	w.run("create new --field sym:u32")

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/partition"
 	"example.com/ledger/stream"
 	"example.com/ledger/tier"
@@ -41,6 +42,7 @@ func (w workspace) tierSays(wantCode int, want, line string, more ...string) {
 }
 
 func TestTierRestoresSets(t *testing.T) {
+	longtest.Slow(t)
 	w := newWorkspace(t)
 	want := w.tieredAt("a", "--partitions 2 --key sym")
 	w.tieredAt("b", "--partitions 1 --key sym")
@@ -67,6 +69,7 @@ func TestTierRestoresSets(t *testing.T) {
 }
 
 func TestSelfContainedBackup(t *testing.T) {
+	longtest.Slow(t)
 	for _, flags := range []string{"--layout packed", "--partitions 2 --key sym"} {
 		w := newWorkspace(t)
 		want := w.tieredAt("s", flags)
@@ -145,6 +148,7 @@ func TestLagTimeIncludesBucket(t *testing.T) {
 
 // The bucket lacks the unsealed records, and its last segment ends inside a batch.
 func TestImportAfterPartialRestore(t *testing.T) {
+	longtest.Slow(t)
 	for _, flags := range []string{"", "--partitions 1 --key id"} {
 		w := newWorkspace(t)
 		text := []byte("time,id\n")

@@ -4,6 +4,8 @@ import (
 	"os"
 	"path/filepath"
 	"testing"
+
+	"example.com/ledger/internal/testkit/longtest"
 )
 
 // removeObjects removes the files of the bucket that match pattern.
@@ -19,6 +21,7 @@ func (w workspace) removeObjects(pattern string) {
 }
 
 func TestTierLostRoot(t *testing.T) {
+	longtest.Slow(t)
 	for name, flags := range map[string]string{"stream": "", "set": "--partitions 2 --key sym"} {
 		t.Run(name, func(t *testing.T) {
 			w := newWorkspace(t)

@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"example.com/ledger/dictionary"
+	"example.com/ledger/internal/testkit/longtest"
 )
 
 // pipeText runs a command with text on standard input and in the file in.csv.
@@ -41,6 +42,7 @@ const (
 )
 
 func TestEntrancesReadTheSameValues(t *testing.T) {
+	longtest.Slow(t)
 	w := newWorkspace(t)
 	for i, c := range []struct{ flags, row, want string }{
 		{"", "2024-03-04 14:30:05+00:00,1,SELL,1200.0,1e-02", "2024-03-04T14:30:05.000000000Z,1,1,1200,0.01"},
@@ -76,6 +78,7 @@ func TestEntrancesReadTheSameValues(t *testing.T) {
 }
 
 func TestSidesAreRightOrRefused(t *testing.T) {
+	longtest.Slow(t)
 	w := newWorkspace(t)
 	const (
 		words  = fillHeader + "1709562605,1,BUY,100,10\n1709562606,1,Short,40,12\n"
@@ -125,6 +128,7 @@ func TestSidesAreRightOrRefused(t *testing.T) {
 }
 
 func TestDigitsAreNeverCodes(t *testing.T) {
+	longtest.Slow(t)
 	w := newWorkspace(t)
 	const create = " --durability os --capacity 64 --field sym:u32"
 	w.run("create s" + create)
@@ -160,6 +164,7 @@ func TestDigitsAreNeverCodes(t *testing.T) {
 }
 
 func TestPositionsInTimeOrder(t *testing.T) {
+	longtest.Slow(t)
 	w := newWorkspace(t)
 	random := rand.New(rand.NewPCG(1, 2))
 	rows := make([]string, 300)

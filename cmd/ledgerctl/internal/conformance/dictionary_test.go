@@ -44,6 +44,7 @@ func (c *cell) holdsOrders(target string, count int) {
 
 // TestLargeDictionary grows an indexed dictionary at every location, and copies it in every way.
 func TestLargeDictionary(t *testing.T) {
+	longtest.Slow(t)
 	path := filepath.Join(t.TempDir(), "token")
 	if err := server.SaveToken(path, token); err != nil {
 		t.Fatal(err)

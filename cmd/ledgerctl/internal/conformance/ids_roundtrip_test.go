@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/server"
 	"example.com/ledger/store"
 )
@@ -61,6 +62,7 @@ func (c *cell) storedIDs(name string) result {
 
 // TestIDRoundTrips writes awkward IDs in every format, and reads each file back at every entrance.
 func TestIDRoundTrips(t *testing.T) {
+	longtest.Slow(t)
 	c := &cell{t, &fixture{site: site{location: served}, base: t.TempDir()}}
 	defer c.close(t)
 	path := filepath.Join(c.base, "token")

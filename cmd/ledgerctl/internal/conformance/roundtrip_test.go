@@ -137,6 +137,7 @@ var entrances = map[string]func(c *cell, name, file, format string) error{
 
 // TestRoundTrips writes random records in every format, and reads each file back at every entrance.
 func TestRoundTrips(t *testing.T) {
+	longtest.Slow(t)
 	path := filepath.Join(t.TempDir(), "token")
 	if err := server.SaveToken(path, token); err != nil {
 		t.Fatal(err)

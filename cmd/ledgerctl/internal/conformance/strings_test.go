@@ -67,6 +67,7 @@ func TestStoredNumberGetsNoString(t *testing.T) {
 }
 
 func TestBuiltInNameHasItsCode(t *testing.T) {
+	longtest.Slow(t)
 	atEachLocation(t, func(c *cell) {
 		const columns = " --preset csv --time-column time --map exec=id --map account=account:text --map sym=sym:text" +
 			" --map side=side:side --map qty=qty --map px=px "

@@ -71,7 +71,7 @@ func TestConformance(t *testing.T) {
 	fullSet := map[string]string{directory: tiered, served: plain, readOnly: tiered, replicated: gapped}
 	// It gives IDs to these fixtures, and none to the others.
 	fullIDs := map[string]string{directory: tiered, readOnly: gapped, replicated: plain}
-	// The short tier has one of those fixtures at each location.
+	// The race detector has one of those fixtures at each location, and the short tier only the server's.
 	shortData := map[string]string{directory: plain, served: tiered, readOnly: gapped, replicated: gapped}
 	for _, location := range locations {
 		for _, s := range []site{{location, false}, {location, true}} {
@@ -89,6 +89,9 @@ func TestConformance(t *testing.T) {
 							}
 							if data != shortData[location] {
 								longtest.MoreCases(t)
+							}
+							if location != served {
+								longtest.Slow(t)
 							}
 							runCells(t, s, data, hasIDs)
 						})

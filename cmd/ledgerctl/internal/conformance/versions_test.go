@@ -60,6 +60,9 @@ func TestSchemaVersions(t *testing.T) {
 				if s.set != (location == served) {
 					longtest.MoreCases(t)
 				}
+				if location != directory {
+					longtest.Slow(t)
+				}
 				t.Parallel()
 				c := &cell{t, &fixture{site: s, base: t.TempDir()}}
 				defer c.close(t)

@@ -18,6 +18,7 @@ import (
 
 // Weeks that are rolled day by day, with the command of the manual, equal a single run and the truth.
 func TestSimulatedWeeks(t *testing.T) {
+	longtest.Slow(t)
 	path := filepath.Join(t.TempDir(), "token")
 	if err := server.SaveToken(path, token); err != nil {
 		t.Fatal(err)
