@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"hash/crc32"
+	"slices"
 
 	"example.com/ledger/internal/dictfile"
 )
@@ -39,10 +40,11 @@ const (
 // UnfinishedBackup is in the directory of a cluster's backup while some of its streams are newer than others.
 const UnfinishedBackup = ".unfinished"
 
+// Sidecars has the names of all files of that form.
+var Sidecars = []string{DictionaryFile, ImportsFile, OwnersFile, KeysFile}
+
 // Sidecar reports whether a file next to a stream is one of them, by its name.
-func Sidecar(name string) bool {
-	return name == DictionaryFile || name == ImportsFile || name == OwnersFile || name == KeysFile
-}
+func Sidecar(name string) bool { return slices.Contains(Sidecars, name) }
 
 // EncodeSidecar returns v, which must be a struct with members, as a sidecar. It has its
 // checksum where stream.json has it.

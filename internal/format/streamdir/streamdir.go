@@ -12,11 +12,9 @@ import (
 	"strings"
 
 	"example.com/ledger/internal/disk"
-	"example.com/ledger/internal/format/basefile"
 	"example.com/ledger/internal/format/journal"
 	"example.com/ledger/internal/metafile"
 	"example.com/ledger/schema"
-	"example.com/ledger/segment"
 )
 
 // ErrNotFound: there is no stream, or no such record yet. It is fs.ErrNotExist, too.
@@ -52,24 +50,13 @@ func JournalMax() int64 { return journal.Size(CapacityMax, schema.WidthMax) }
 
 // Owns reports whether a stream gives the name to one of its files, or to one that is
 // being written to replace it.
-func Owns(name string) bool { return ownsFinished(name) || OwnsTemp(name) }
+func Owns(name string) bool { return KindOf(name) != "" || OwnsTemp(name) }
 
 // OwnsTemp reports whether the name is that of a file that is being written to replace
 // one of a stream. Without a writer it was left by an interrupted replacement.
 func OwnsTemp(name string) bool {
 	base, ok := strings.CutSuffix(name, disk.TempSuffix)
-	return ok && ownsFinished(base)
-}
-
-func ownsFinished(name string) bool {
-	switch name {
-	case metafile.StreamFile, metafile.Removed, metafile.DropsFile, metafile.CursorFile,
-		metafile.Reserve, metafile.ProducersFile, metafile.MigrationFile, metafile.SchemasFile:
-		return true
-	}
-	_, isSegment := segment.ParseName(name)
-	_, isJournal := journal.ParseName(name)
-	return isSegment || isJournal || basefile.IsName(name) || metafile.Sidecar(name)
+	return ok && KindOf(base) != ""
 }
 
 // Dropped returns the numbers that drops.json names as gone.
