@@ -1,16 +1,15 @@
 package report
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
 
+	"example.com/ledger/internal/roles"
 	"example.com/ledger/schema"
 	"example.com/ledger/stream"
 )
-
-// amountNames has the usual other names of the fields px and qty.
-var amountNames = map[string][]string{"px": {"price", "last_px"}, "qty": {"quantity", "last_qty", "size"}}
 
 // checkAmountFields fails with a remedy if a stream lacks px or qty, for a query that cannot name other fields.
 func checkAmountFields(snap *stream.Snapshot) error {
@@ -38,13 +37,10 @@ func amountsRemedy(h *schema.History) string {
 		}
 	}
 	newest := h.Newest().Schema
-	has := func(name string) bool { _, ok := newest.Member(name); return ok }
+	found := roles.Resolver{History: h, Schema: newest}.All()
 	var renames []string
 	for _, name := range missingAmounts(newest) {
-		other := "FIELD"
-		if i := slices.IndexFunc(amountNames[name], has); i >= 0 {
-			other = amountNames[name][i]
-		}
+		other := cmp.Or(found[name], "FIELD")
 		renames = append(renames, "ledgerctl alter STREAM --rename "+other+"="+name)
 	}
 	return "and renaming a field rewrites no record: " + strings.Join(renames, "; ")

@@ -13,6 +13,7 @@ import (
 
 	"example.com/ledger/internal/host"
 	"example.com/ledger/internal/listing"
+	"example.com/ledger/internal/roles"
 	"example.com/ledger/internal/text/status"
 	"example.com/ledger/internal/text/units"
 	"example.com/ledger/partition"
@@ -72,6 +73,7 @@ type settings struct {
 	Versions   []versionFacts   `json:"schema_versions,omitempty"` // only if there are several
 
 	Compaction stream.Compaction `json:"compaction,omitzero"`
+	Roles      map[string]string `json:"roles"` // the field of each role, by its standard name
 }
 
 // writerFacts count what happened since the server opened the stream.
@@ -204,6 +206,7 @@ func (c *call) facts() error {
 			Retention: i.Retention, AppendTime: i.AppendTime, CreatedAt: i.CreatedAt.UTC(), Schema: i.Schema,
 			Versions:   versionsOf(i.History),
 			Compaction: i.Compaction,
+			Roles:      roles.Resolver{History: i.Versions(), Schema: i.Schema}.All(),
 		}
 		all = append(all, f)
 		return nil

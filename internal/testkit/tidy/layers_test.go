@@ -20,7 +20,7 @@ var layers = []struct{ name, packages string }{
 		internal/kernel internal/keytable internal/lease internal/packed internal/parallel internal/prefetch
 		internal/raftfiles internal/timemath internal/wait`},
 	{"formats", `schema shapes segment retention verify internal/format/...
-		internal/compaction internal/dictfile internal/metafile`},
+		internal/compaction internal/dictfile internal/metafile internal/roles`},
 	{"engine", `. stream/... partition query migrate dictionary internal/reading/... internal/text/codetext
 		internal/builtin internal/codeguard internal/unique`},
 	{"features", `evidence tier/... internal/tierapi report internal/text/... arrow parquet wire control

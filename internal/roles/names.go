@@ -1,0 +1,76 @@
+// Package roles finds the field that holds a price, a symbol or the like, whatever its owner has called it. Trading
+// queries, the web view and imports all ask here, so that they agree.
+package roles
+
+import (
+	"slices"
+	"strings"
+	"unicode"
+)
+
+// The roles. Each is its standard name, which the field has in package shapes.
+const (
+	Price    = "px"
+	Quantity = "qty"
+	Symbol   = "sym"
+	Account  = "account"
+	Side     = "side"
+	Order    = "order"
+	Trade    = "trade"
+	Exec     = "exec"
+	Client   = "client"
+	Prior    = "prior"
+)
+
+// usualNames has the names of each role, first the one that messages use. A name that often means something else, such
+// as amount, type, id or limit_price, does not belong here.
+var usualNames = map[string][]string{
+	Price: {"price", "px", "prc", "fill_price", "fill_px", "filled_price", "trade_price", "trade_px", "exec_price",
+		"exec_px", "execution_price", "executed_price", "last_price", "last_px", "unit_price"},
+	Quantity: {"quantity", "qty", "size", "sz", "shares", "volume", "vol", "units", "contracts", "fill_qty",
+		"fill_quantity", "fill_size", "filled_qty", "filled_quantity", "trade_qty", "trade_quantity", "trade_size",
+		"exec_qty", "executed_qty", "executed_quantity", "last_qty", "last_shares", "last_size"},
+	Symbol: {"symbol", "sym", "symbol_id", "ticker", "instrument", "instrument_id", "instrument_name", "inst_id",
+		"security", "security_id", "product", "product_id", "contract", "pair", "currency_pair", "stock"},
+	Account: {"account", "acct", "account_id", "acct_id", "account_name", "account_number", "account_no", "portfolio"},
+	Side:    {"side", "buy_sell", "direction", "order_side", "trade_side", "taker_side", "aggressor_side"},
+	Order:   {"order", "order_id", "ord_id", "oid", "order_number", "order_no", "order_ref"},
+	Trade:   {"trade", "trade_id", "trade_number", "trade_no", "fill_id", "match_id"},
+	Exec:    {"exec", "exec_id", "execution_id"},
+	Client:  {"client", "client_order_id", "cl_ord_id", "client_oid", "cloid"},
+	Prior:   {"prior", "prior_order_id", "orig_order_id", "orig_cl_ord_id"},
+}
+
+var byFoldedName = func() map[string]string {
+	index := map[string]string{}
+	for role, names := range usualNames {
+		for _, name := range names {
+			index[Fold(name)] = role
+		}
+	}
+	return index
+}()
+
+// Fold returns the letters and digits of a name in lower case, so that "Fill Price" and fill_price are equal.
+func Fold(name string) string {
+	return strings.Map(func(r rune) rune {
+		if unicode.IsLetter(r) || unicode.IsDigit(r) {
+			return unicode.ToLower(r)
+		}
+		return -1
+	}, name)
+}
+
+// Of returns the role that a field or a file's column with this name usually has, or "".
+func Of(name string) string { return byFoldedName[Fold(name)] }
+
+// Word returns a role as messages name it, such as "price".
+func Word(role string) string { return usualNames[role][0] }
+
+// Among returns those of some names that may have a role. Its standard name excludes all others.
+func Among(role string, names []string) []string {
+	if slices.Contains(names, role) {
+		return []string{role}
+	}
+	return slices.DeleteFunc(slices.Clone(names), func(name string) bool { return Of(name) != role })
+}
