@@ -118,6 +118,7 @@ func TestFrozenCoverEveryFormat(t *testing.T) {
 		"745f641c": {"level 12", "FIX reading 3", "drops.json with max_ts", "root with erased", "root with lapsed",
 			"root with sources", "tail with sources", "erased object", "tier location", "named.json 2",
 			"named.json with names", "fees.json with fees", "fees.json with basis", "partition.json with others"},
+		"6968b905": {"keys.json 1", "keys in a bucket", "level 13", "tuesday.json 3", "dictionary.json 2"},
 	} {
 		for _, format := range want {
 			if !have[commit+" "+format] {
@@ -219,6 +220,8 @@ func markedFormat(name string, b []byte) string {
 		return "bucket catalogue " + version
 	case bytes.HasPrefix(b, []byte("LIX")):
 		return "index run " + version
+	case strings.HasPrefix(name, "bucket/") && bytes.Contains(b, []byte(`"keys": "`)):
+		return "keys in a bucket"
 	case path.Base(name) == "erased":
 		return "erased object"
 	case strings.HasSuffix(name, "/tier/location"):

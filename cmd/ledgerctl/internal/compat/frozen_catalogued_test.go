@@ -66,7 +66,7 @@ func TestFrozenLocalCatalogue(t *testing.T) {
 
 // A lookup succeeds beside a segment with corrupt columns only if the index rules that segment out. Its bounds do not.
 func TestFrozenIndex(t *testing.T) {
-	longtest.Sequential(t)
+	longtest.SlowSequential(t)
 	p := unpack(t, frozenCatalogued)
 	p.expectTable("stat orders", "indexed_records\n648\n")
 	p.corrupt(segmentOfOrders(10), 64, 9*64) // eight columns, each padded to 64 bytes

@@ -21,6 +21,7 @@ const frozenCluster = "c68f28e3-cluster"
 var frozenClusterStreams = []string{"fills", "late"}
 
 func TestFrozenLevel10(t *testing.T) {
+	longtest.Slow(t)
 	p := unpack(t, frozenCluster)
 	p.remove("node/late") // the Raft log alone must restore it
 	n, err := cluster.Open(filepath.Join(p.dir, "node"), cluster.Options{Listen: "127.0.0.1:0"})

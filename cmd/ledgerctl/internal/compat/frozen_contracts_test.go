@@ -17,7 +17,7 @@ import (
 //   - EXACT has the rule exact-names, so its NQ gets a second name.
 //   - HUB has the rule shared-ids, so a third fill with the same ExecID counts.
 func TestFrozenThirdReading(t *testing.T) {
-	longtest.Sequential(t)
+	longtest.SlowSequential(t)
 	const columns = "sym,quantity,cost,realised,trades\n"
 	p := unpack(t, "745f641c-contracts")
 	p.run("import executions first.fix --preset fix --again")

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"example.com/ledger/dictionary"
+	"example.com/ledger/internal/testkit/longtest"
 )
 
 func TestFrozenIndexedDictionary(t *testing.T) {
@@ -32,4 +33,17 @@ func checkIndexedDictionary(t *testing.T, p program) {
 		t.Errorf("a new string got the code %d, %v", code, err)
 	}
 	p.run("verify orders")
+}
+
+// The writer added ten strings, one at a time, and was killed.
+func TestFrozenSmallIndexedDictionary(t *testing.T) {
+	longtest.Sequential(t)
+	p := unpack(t, "6968b905-symbols")
+	p.run("verify data/quotes")
+	p.pipe("ts,sym\n2026-10-13,SYM10\n2026-10-13,SYM9\n", "append data/quotes --learn sym", 0)
+	p.expect("dump data/quotes --to 11 --columns sym", lines("sym", 0, 11, func(i int) string {
+		return fmt.Sprint("SYM", i)
+	}))
+	p.expect("dump data/quotes --from 9 --columns sym --raw-values", "sym\n10\n11\n10\n")
+	p.run("verify data/quotes")
 }

@@ -79,7 +79,7 @@ func (p program) expectTable(line, want string) {
 }
 
 func TestFrozenExecutions(t *testing.T) {
-	longtest.Sequential(t)
+	longtest.SlowSequential(t)
 	p := unpack(t, frozenExecutions)
 	p.run("import executions monday.fix tuesday.fix --preset fix --again")
 	p.expectTable("dump executions", executions)

@@ -55,7 +55,7 @@ func (p program) expectOrderIDs(dir string, from, to int) {
 }
 
 func TestFrozenCompressedBucket(t *testing.T) {
-	longtest.Sequential(t)
+	longtest.SlowSequential(t)
 	p := unpack(t, frozenExpired)
 	plain, compressed := p.glob("bucket/*/segments/*.seg"), p.glob("bucket/*/segments/*.segz")
 	if len(plain) != 2 || len(compressed) != 10 {
@@ -115,7 +115,7 @@ func TestFrozenThinRestore(t *testing.T) {
 // Nothing is at the stored URL, so whatever is known of the tiered records comes from the frozen files. Each query
 // fails once its file is removed.
 func TestFrozenBucketCatalogue(t *testing.T) {
-	longtest.Sequential(t)
+	longtest.SlowSequential(t)
 	p := unpack(t, frozenExpired)
 	p.expectTable("stat signed --raw-values", "records,tiered_records,min_ts,indexed_records\n"+
 		fmt.Sprintf("500,200,%d,500\n", fillAt(expiredEnd).Time))

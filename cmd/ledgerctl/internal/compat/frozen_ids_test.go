@@ -33,6 +33,7 @@ func (p program) expectOrders(dir string) {
 }
 
 func TestFrozenIDs(t *testing.T) {
+	longtest.Slow(t)
 	commits := []string{"38a416f", "4aa0460"}
 	for _, commit := range longtest.Short(commits[1:], commits) {
 		t.Run(commit, func(t *testing.T) { checkIDs(t, unpack(t, commit+"-ids")) })

@@ -16,7 +16,7 @@ const frozenLapsed = "745f641c-lapsed"
 // Nothing raises the setting of corrected, so its records come back only because the manifest says why they expired.
 // Those of 1970 stay away only because the bucket says that they were erased.
 func TestFrozenLapsedRecordsComeBack(t *testing.T) {
-	longtest.Sequential(t)
+	longtest.SlowSequential(t)
 	for _, name := range longtest.Short([]string{"corrected"}, []string{"corrected", "mistyped"}) {
 		t.Run(name, func(t *testing.T) {
 			p := unpack(t, frozenLapsed)

@@ -32,7 +32,7 @@ func (p program) warnings(line string) string {
 }
 
 func TestFrozenPositionsWithFeesAndNames(t *testing.T) {
-	longtest.Sequential(t)
+	longtest.SlowSequential(t)
 	p := unpack(t, frozenPositions)
 	// The names dave and BOLT take the codes that carol and ZINC have in the file.
 	p.pipe(feeColumns+`2026-10-14T15:00:00Z,dave,BOLT,buy,7,1,0.5
@@ -83,4 +83,24 @@ func TestFrozenPositionsOfAPartition(t *testing.T) {
 	if text := p.warnings(line); text != "" {
 		t.Errorf("%s warns: %s", line, text)
 	}
+}
+
+// Tuesday ended with 6 ACME at 9, 7 at 10 and 1 at 11. Wednesday's sale of 8 at 13 was stored before Tuesday's last
+// fill, so only the end that an opening records keeps the two days apart.
+func TestFrozenPositionsOfADay(t *testing.T) {
+	longtest.Sequential(t)
+	p := unpack(t, "6968b905-days")
+	for _, opening := range []string{"tuesday.json", "tuesday.csv"} {
+		p.expectTable("positions executions --day 2026-10-14 --opening "+opening,
+			"account,sym,quantity,cost,realised,trades\nalice,ACME,6,61,30,1\n")
+	}
+}
+
+// The first log was imported with --map fee=12+137:4, and has fees of 1.75. The second has 0.02 for each of 40 shares,
+// and 0.1.
+func TestFrozenFeeMapping(t *testing.T) {
+	longtest.Sequential(t)
+	p := unpack(t, "6968b905-fees")
+	p.run("import executions second.fix --preset fix")
+	p.expectTable("dump executions", "exec,fee\nE1,1.75\nE2,0.9\n")
 }

@@ -47,6 +47,7 @@ func TestFrozenCombinedBatches(t *testing.T) {
 }
 
 func TestFrozenLevel12(t *testing.T) {
+	longtest.Slow(t)
 	p := unpack(t, frozenReinstated)
 	p.remove("node/late") // the Raft log alone must restore it
 	n, err := cluster.Open(filepath.Join(p.dir, "node"), cluster.Options{Listen: "127.0.0.1:0"})

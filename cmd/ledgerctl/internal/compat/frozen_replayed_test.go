@@ -18,6 +18,7 @@ const frozenReplayed = "745f641c-replayed"
 // Version 3 ran to input 200, version 4 to 250, and then version 3 again. The snapshots record that order, so the state
 // of version 4 is abandoned, and nothing is guessed.
 func TestFrozenOrderOfSnapshots(t *testing.T) {
+	longtest.Slow(t)
 	p := unpack(t, frozenReplayed)
 	p.expectTable("snapshots list rolled-back/state",
 		"version,input,status\n3,200,older\n4,250,abandoned\n3,250,current\n")

@@ -35,7 +35,7 @@ VENUE>DESK,20261014,V8,V4,,A2,ACME,0,12,512,12,7
 `
 
 func TestFrozenRules(t *testing.T) {
-	longtest.Sequential(t)
+	longtest.SlowSequential(t)
 	p := unpack(t, frozenRules)
 	p.expectFailure("import ruled second.fix --preset fix --map sym=55", "map sym=48")
 	p.run("import ruled first.fix --preset fix --again")

@@ -10,9 +10,11 @@ import (
 
 	"example.com/ledger/cluster"
 	"example.com/ledger/dictionary"
+	"example.com/ledger/internal/testkit/longtest"
 )
 
 func TestFrozenClusterSets(t *testing.T) {
+	longtest.Slow(t)
 	for commit, level := range map[string]uint32{"15ac80d": 4, "d54550d": 8} {
 		t.Run(commit, func(t *testing.T) { checkClusterSets(t, unpack(t, commit+"-sets"), level) })
 	}

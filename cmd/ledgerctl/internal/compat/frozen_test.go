@@ -47,7 +47,7 @@ func encode(t *testing.T, from, to int) (b []byte) {
 }
 
 // releases lists the releases, oldest first.
-var releases = []string{"4a7f566", "a7945b9", "d54550d", "4aa0460", "c68f28e3", "745f641c"}
+var releases = []string{"4a7f566", "a7945b9", "d54550d", "4aa0460", "c68f28e3", "745f641c", "6968b905"}
 
 // eachRelease runs a test on the streams of every release, or in the short tier on those of the first.
 func eachRelease(t *testing.T, test func(t *testing.T, p program, release string)) {
@@ -131,7 +131,7 @@ func TestFrozenProducers(t *testing.T) {
 }
 
 func TestFrozenLayouts(t *testing.T) {
-	longtest.Sequential(t)
+	longtest.SlowSequential(t)
 	p := unpack(t, "a7945b9-layouts")
 	p.exercise("journals", 0)
 	p.exercise("packed", 0)
@@ -211,6 +211,7 @@ func TestFrozenBucket(t *testing.T) {
 }
 
 func TestFrozenNodes(t *testing.T) {
+	longtest.Slow(t)
 	levels := map[string]uint32{"e76a145": 1, "55d127a": 2, "a7945b9": 3, "4aa0460": 9}
 	for commit, level := range longtest.Short(map[string]uint32{"4aa0460": 9}, levels) {
 		t.Run(commit, func(t *testing.T) {

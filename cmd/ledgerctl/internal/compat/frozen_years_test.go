@@ -27,7 +27,7 @@ func (p program) expectYears(dir string, end int) {
 }
 
 func TestFrozenLongHistory(t *testing.T) {
-	longtest.Sequential(t)
+	longtest.SlowSequential(t)
 	p := unpack(t, frozenYears)
 	segments, err := filepath.Glob(filepath.Join(p.dir, "bucket", "*", "segments", "*"))
 	check(t, err)

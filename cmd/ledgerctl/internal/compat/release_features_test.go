@@ -108,6 +108,9 @@ func (p program) observeFeatures(root, keys string, f facts) {
 		p.observeLots(root, f)
 		p.observeStructs(root, f)
 	}
+	if atLeast("6968b905") {
+		f.addListings(p, root, []listing{{line: "positions ROOT/charged --fees fee --day 2026-10-13", detail: values}})
+	}
 }
 
 // keygen returns the path of a new key pair without its extension.
@@ -183,6 +186,10 @@ func (p program) observeClients(s server, keys string) facts {
 		printed += p.sibling("service").run(url + " 745f641c")
 		scripts = append(scripts, "tables.py")
 		f.addListings(p, url, []listing{{line: "snapshots list ROOT/go-managed", detail: values}})
+	}
+	if atLeast("6968b905") {
+		printed += p.sibling("service").run(url + " 6968b905")
+		scripts = append(scripts, "frames.py")
 	}
 	printed += p.python(s.wire, scripts...)
 	for line := range strings.Lines(printed) {

@@ -378,6 +378,33 @@ kafka() { # needs Maven and a JDK
 	make -C "$source" kafka-programs >/dev/null
 	records | program kafka "$source" --capacity 256 "${fields[@]/#/--field=}" --field kafka_offset:u64
 }
+keys() { # the bucket begins after the drops, so it has 200 keys without their records
+	program keys data
+	ctl backup data/orders backup/orders
+	program keys tiered
+	mkdir bucket
+	ctl tier set tiered/orders "file://$PWD/bucket"
+	program tail tiered/orders
+}
+queues() { killed keys node; }
+days() { # Monday's statement has 10 ACME for 90; Wednesday's session begins before Tuesday's last fill is stored
+	ctl create executions --shape execution --capacity 2
+	printf '%s\n' ts,day,kind,exec,order,account,sym,side,px,qty \
+		2026-10-13T15:00:00Z,20261013,execute,E1,O1,alice,ACME,buy,10,7 \
+		2026-10-13T16:00:00Z,20261013,execute,E2,O2,alice,ACME,sell,12,4 \
+		2026-10-13T23:00:00Z,20261014,execute,E3,O3,alice,ACME,sell,13,8 \
+		2026-10-13T17:00:00Z,20261013,execute,E4,O4,alice,ACME,buy,11,1 |
+		ctl append executions --defaults --learn account,sym
+	printf '%s\n' account,symbol,quantity,cost alice,ACME,10,90 >monday.csv
+	ctl positions executions --day 2026-10-13 --opening monday.csv --save tuesday.json
+	"$source/ctl" positions executions --day 2026-10-13 --opening monday.csv --lots >tuesday.csv
+	rm monday.csv
+}
+fees() { # second.fix is left for the test to import
+	cp "$here"/../fix/fees/* .
+	ctl import executions first.fix --preset fix --map fee=12+137:4
+}
+symbols() { killed symbols; }
 
 freeze() { # COMMIT FUNCTION ARGUMENT...
 	commit=$1 source=$work/$1 archive=$here/../stores/$1-$2.tar.gz
@@ -442,3 +469,9 @@ freeze 745f641c replayed
 freeze 745f641c reinstated
 freeze 745f641c combined
 freeze 745f641c kafka
+freeze 6968b905 streams
+freeze 6968b905 keys
+freeze 6968b905 queues
+freeze 6968b905 days
+freeze 6968b905 fees
+freeze 6968b905 symbols
