@@ -52,7 +52,7 @@ func (t Typed[T]) decodeOnce(ctx context.Context, r *Records, load bool) ([]T, e
 type decoder[T any] struct {
 	Typed[T]
 	loads   bool // dictionary strings
-	reuses  bool // values, whose IDs then refer to buffer
+	reuses  bool // values
 	values  []T
 	buffer  *[]byte
 	checked *schema.Schema // of the last step
@@ -113,16 +113,13 @@ const convertRecords = 256
 
 // convert is fill with the strings that a codec knows.
 func (d *decoder[T]) convert(codec *structs.Codec, values []T, r *Records) (err error) {
-	width, held := d.checked.Width(), len(values)
-	if !d.reuses {
-		held = min(held, convertRecords)
-	}
+	width, held := d.checked.Width(), min(len(values), convertRecords)
 	*d.buffer = slices.Grow((*d.buffer)[:0], held*(width+8)) // as CopyFields needs it
 	free := (*d.buffer)[:cap(*d.buffer)]
 	for done := 0; done < len(values); done += convertRecords {
 		end := min(done+convertRecords, len(values))
 		at := r.At[done:end]
-		block := structs.Block{Bytes: free, Shared: d.reuses}
+		block := structs.Block{Bytes: free}
 		block.ByField = segments.HasColumns(&r.Segment) && len(at) > 1 && consecutive(at) == len(at)
 		if block.ByField {
 			err = segments.CopyFields(r.Segment.Slice(int(at[0]), int(at[0])+len(at)), free)
@@ -134,9 +131,6 @@ func (d *decoder[T]) convert(codec *structs.Codec, values []T, r *Records) (err 
 		}
 		if err := codec.Decode(structs.ValuesOf(values[done:end]), &block); err != nil {
 			return fmt.Errorf("%s: %w", d.s.Name(), err)
-		}
-		if d.reuses {
-			free = free[len(at)*width:]
 		}
 	}
 	return nil
@@ -151,9 +145,8 @@ func (t Typed[T]) Scan(ctx context.Context, r ScanRequest) iter.Seq2[[]T, error]
 	return t.scan(ctx, r, scanValues, false)
 }
 
-// ScanReusing is Scan that decodes each batch into the memory of the one before. A batch and the strings of its ID
-// fields are valid only until the loop's next iteration, when their bytes change. So use strings.Clone to keep an ID,
-// also as a map's key. Dictionary strings and all other fields stay valid in a copy of the struct.
+// ScanReusing is Scan that decodes each batch into the slice of the one before, so the slice is valid only until the
+// loop's next iteration. A copy of a struct stays valid, with its strings.
 func (t Typed[T]) ScanReusing(ctx context.Context, r ScanRequest) iter.Seq2[[]T, error] {
 	return t.scan(ctx, r, convertRecords, true)
 }

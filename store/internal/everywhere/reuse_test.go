@@ -5,7 +5,6 @@ import (
 	"iter"
 	"math/rand/v2"
 	"slices"
-	"strings"
 	"testing"
 	"time"
 
@@ -43,12 +42,11 @@ func randomMixedFill(random *rand.Rand, seq int) mixedFill {
 	return f
 }
 
-// keepFills copies what the documentation says must be copied.
+// keepFills copies the structs, and keeps their strings.
 func keepFills(t *testing.T, batches iter.Seq2[[]mixedFill, error], n int) (all []mixedFill) {
 	for batch, err := range batches {
 		check(t, err)
 		for i, f := range batch {
-			f.ID, f.Short, f.Trade = strings.Clone(f.ID), strings.Clone(f.Short), strings.Clone(f.Trade)
 			all = append(all, f)
 			batch[i].ID = "changed by the caller"
 		}

@@ -155,7 +155,6 @@ func (c *Codec) Load(ctx context.Context, rows []byte) error {
 type Block struct {
 	Bytes   []byte
 	ByField bool // they are from segment's CopyFields, and not rows
-	Shared  bool // strings may refer to the bytes
 }
 
 // field returns the values of n records that have an offset and a size in a row.
@@ -182,7 +181,7 @@ func (c *Codec) Decode(to Values, b *Block) error {
 	for i := range c.columns {
 		column := &c.columns[i]
 		from := c.field(b, to.n, uintptr(column.at), uintptr(column.size))
-		failed, err := c.decode(column, to.shifted(column.offset), from, b.Shared)
+		failed, err := c.decode(column, to.shifted(column.offset), from)
 		if err != nil {
 			return fmt.Errorf("record %d: %s: %w", schema.Seq(c.field(b, to.n, 0, 8).bytes(failed, 8)), column.label, err)
 		}
@@ -191,7 +190,7 @@ func (c *Codec) Decode(to Values, b *Block) error {
 }
 
 // decode converts one column. With an error it returns the index of the record.
-func (c *Codec) decode(column *column, to, from Values, shared bool) (int, error) {
+func (c *Codec) decode(column *column, to, from Values) (int, error) {
 	switch {
 	case column.form == dictText:
 		return column.decodeStrings(to, from)
@@ -205,7 +204,7 @@ func (c *Codec) decode(column *column, to, from Values, shared bool) (int, error
 		}
 		return 0, nil
 	case column.form == idText && !column.texts.methods:
-		column.decodeIDs(to, from, shared)
+		column.decodeIDs(to, from)
 		return 0, nil
 	}
 	texts := column.texts

@@ -76,7 +76,7 @@ func TestCodeTableAgreesWithAMap(t *testing.T) {
 	}
 }
 
-func TestSharedIDsAgreeWithAppendID(t *testing.T) {
+func TestDecodedIDsAgreeWithAppendID(t *testing.T) {
 	rng := rand.New(rand.NewPCG(7, 8))
 	c := column{size: 24, usual: usualID}
 	c.Kind = schema.Char24
@@ -87,7 +87,7 @@ func TestSharedIDsAgreeWithAppendID(t *testing.T) {
 		}
 		stored[rng.IntN(len(stored))][rng.IntN(24)] = []byte{0, 0x1f, 'B', 0x7f, 0xff}[rng.IntN(5)]
 		got := make([]string, len(stored))
-		c.decodeIDs(ValuesOf(got), ValuesOf(stored), true)
+		c.decodeIDs(ValuesOf(got), ValuesOf(stored))
 		for i := range stored {
 			if want := string(c.AppendID(nil, stored[i][:])); got[i] != want {
 				t.Fatalf("ID %d of %q is read as %q, want %q", i, stored, got[i], want)
