@@ -145,7 +145,7 @@ type Options struct {
 	foldsCase   bool                                                        // its file system ignores case
 	level       uint32                                                      // the newest format level that it knows; for tests
 	scrubRest   time.Duration                                               // between two rounds; for tests
-	trust       time.Duration                                               // for which a check of a column holds; for tests
+	trust       time.Duration                                               // for which a check of a small file holds; for tests
 	tierEvery   time.Duration                                               // of the work on a bucket; for tests
 	tailUnit    time.Duration                                               // a second of the tier's settings; for tests
 	logBytes    int64                                                       // of each file of the log; for tests

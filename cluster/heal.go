@@ -18,10 +18,7 @@ import (
 	"example.com/ledger/segment"
 )
 
-var (
-	watchDamage = segment.Internal(access.Key{}).WatchDamage
-	checkAgain  = segment.Internal(access.Key{}).CheckAgain
-)
+var watchDamage = segment.Internal(access.Key{}).WatchDamage
 
 // healed are figures of a node since it was opened.
 type healed struct {
@@ -59,14 +56,6 @@ func (e *engine) unwatchSet(st *state.Stream) {
 	}
 }
 
-// distrustSets is distrust for partition sets. It runs in the applier.
-func (e *engine) distrustSets(s *state.State) error {
-	for name := range e.watched {
-		checkAgain(e.store.Dir(name))
-	}
-	return e.store.WriteLayouts(s)
-}
-
 // fetchFaster is how much faster damaged files are fetched than good ones are read through.
 const fetchFaster = 8
 
@@ -94,11 +83,9 @@ func (e *engine) heal() {
 	}
 }
 
-// distrust has what was read checked again: a file may rot after its first check, and whoever reads it then
-// is to notice. Small files are written again.
+// distrust writes small files again that have changed. The checks of segments expire by themselves.
 func (e *engine) distrust() {
-	checkAgain(e.n.root)
-	if err := e.n.look(e.ctx, e.distrustSets); err != nil && e.ctx.Err() == nil {
+	if err := e.n.look(e.ctx, e.store.WriteLayouts); err != nil && e.ctx.Err() == nil {
 		e.n.o.Logger.Warn("cannot restore partitions.json", "err", err)
 	}
 	if dirs, err := e.store.RestoreMeta(); (err != nil || len(dirs) > 0) && e.ctx.Err() == nil {

@@ -16,6 +16,7 @@ import (
 	"example.com/ledger/retention"
 	"example.com/ledger/segment"
 	"example.com/ledger/stream"
+	"example.com/ledger/verify"
 )
 
 var createReplica = stream.Internal(access.Key{}).CreateReplica
@@ -150,6 +151,8 @@ func TestRotAfterRead(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
+		_, err = verify.Stream(b.ctx, dir) // ends the checks, as a minute would
+		b.ok(err)
 		b.await("the records are right again", func() bool {
 			got, err := valuesOf(take)
 			return err == nil && slices.Equal(got, want) && b.nodes[1].Status().Replaced > damage

@@ -43,7 +43,11 @@ func (f *File) Check(ctx context.Context) error {
 	if err != nil {
 		a.add(err)
 	}
-	return errors.Join(a.errs...)
+	err = errors.Join(a.errs...)
+	if errors.Is(err, ErrCorrupt) {
+		distrust(f.path)
+	}
+	return err
 }
 
 // rereadHeader returns an error unless the mapped header is the one that was opened.
@@ -149,7 +153,7 @@ func (a *audit) column(c int, want ColumnInfo) error {
 	if c == 0 && ascending(values, int(v.geo.Count)) != a.f.h.Sorted() {
 		return corrupt(offFlags, "flags", "%#x, but ts sorted is %v", a.f.h.Flags, !a.f.h.Sorted())
 	}
-	a.f.checked.Or(checkedColumn(c))
+	a.f.trust(c)
 	return nil
 }
 
@@ -189,7 +193,7 @@ func (a *audit) rows(g Segment) error {
 	case !h.Legacy && sorted != h.Sorted():
 		return corrupt(offFlags, "flags", "%#x, but ts sorted is %v", h.Flags, sorted)
 	}
-	a.f.checked.Or(checkedColumn(0))
+	a.f.trust(0)
 	return nil
 }
 

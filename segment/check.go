@@ -10,7 +10,7 @@ import (
 	"github.com/klauspost/crc32"
 )
 
-// Bits of File.checked. Each is set once what it stands for was found right.
+// Bits of File.checked. Each is set once what it stands for was found right. See also expiry.go.
 const checkedFooter = 1 << 0
 
 func checkedColumn(c int) uint64 { return 2 << c }
@@ -49,7 +49,7 @@ func (f *File) checkColumn(ctx context.Context, v *view, field int) error {
 	if v.geo.Layout == Rows {
 		c = 0
 	}
-	known := f.checked.Load()&checkedColumn(c) != 0
+	known := f.checked.Load()&checkedColumn(c) != 0 || f.useAging(c)
 	if known && (v.packed == nil || v.packed[c].Load() != nil) {
 		return nil
 	}
@@ -70,21 +70,21 @@ func (f *File) checkColumn(ctx context.Context, v *view, field int) error {
 						if err := v.checkValues(c, foot.Columns[c].CRC); err != nil {
 							return err
 						}
+						f.trust(c)
 					}
-					err := v.openColumn(c, foot.Columns[c].Packed)
-					if err == nil {
-						f.checked.Or(checkedColumn(c))
-					}
-					return err
+					return v.openColumn(c, foot.Columns[c].Packed)
 				})
 			})
 		}
 	}
 	if err != nil {
+		f.expiry.aging.And(^checkedColumn(c))
 		f.damaged()
 		return in(f.path, f.h.First, f.h.End(), err)
 	}
-	f.checked.Or(checkedColumn(c))
+	if v.geo.Layout == Rows {
+		f.trust(c)
+	}
 	return nil
 }
 

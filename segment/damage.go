@@ -2,7 +2,6 @@ package segment
 
 import (
 	"path/filepath"
-	"slices"
 	"sync"
 )
 
@@ -44,38 +43,8 @@ func (f *File) damaged() {
 	}
 }
 
-// watched reports whether somebody wants to hear of the file.
-func (f *File) watched() bool {
-	watchers.mu.RLock()
-	defer watchers.mu.RUnlock()
-	if len(watchers.by) == 0 {
-		return false
-	}
-	root := f.root()
-	for _, of := range watchers.by {
-		if of == root {
-			return true
-		}
-	}
-	return false
-}
-
 // root is the directory of the file's stream and its neighbours.
 func (f *File) root() string { return filepath.Dir(filepath.Dir(absolute(f.path))) }
-
-// checkAgain has the columns of all files of the streams in root compared with their checksums again when
-// they are next touched. Those that aren't mapped are when they are, if root is watched.
-func checkAgain(root string) {
-	maps.mu.Lock()
-	files := slices.Clone(maps.files)
-	maps.mu.Unlock()
-	root = absolute(root)
-	for _, f := range files {
-		if f.root() == root {
-			f.checked.And(checkedFooter)
-		}
-	}
-}
 
 func absolute(path string) string {
 	if a, err := filepath.Abs(path); err == nil {

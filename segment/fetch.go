@@ -51,20 +51,21 @@ func (seg *Segment) willNeed(off, n int) {
 }
 
 // forget makes a mapping that was just made be checked again where its bytes come from
-// elsewhere, as they are not those of the mapping before, and where the file is watched.
+// elsewhere, as they are not those of the mapping before, and after a finding that distrust could not tell it.
 func (f *File) forget(m disk.Mapping) {
 	_, far := m.(disk.Fetcher)
 	if far && !f.far { // once, as others read it without a lock from then on
 		f.far = true
 	}
-	if far || f.watched() {
-		f.checked.And(checkedFooter)
+	if findings := disk.Findings.Load(); far || findings != f.expiry.findings {
+		f.expiry.findings = findings
+		f.dropChecks()
 	}
 }
 
-// Touched returns the fields, and TimeField, that have been read and checked since the file was mapped.
+// Touched returns the fields, and TimeField, that have been read and whose checks have not expired.
 func (f *File) Touched() (fields []int) {
-	checked := f.checked.Load()
+	checked := f.trusted()
 	for c := range 1 + f.s.NumFields() {
 		if checked&checkedColumn(c) != 0 {
 			fields = append(fields, c-1)

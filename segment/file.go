@@ -41,6 +41,7 @@ type File struct {
 	torn int64
 
 	footer atomic.Pointer[Footer]
+	expiry expiry
 
 	listing  listing // has the bounds of a file from OpenListed; otherwise nil
 	listedAt int

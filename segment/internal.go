@@ -44,6 +44,4 @@ func (internalAPI) WatchDamage(root string, f func(path string)) (stop func()) {
 	return watchDamage(root, f)
 }
 
-func (internalAPI) CheckAgain(root string) {
-	checkAgain(root)
-}
+func (internalAPI) Distrust(path string) { distrust(path) }

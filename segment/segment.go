@@ -6,6 +6,7 @@
 // a run of records, of which ColumnOf gives one field and Rows copies. Nothing
 // that was read unchecked leaves the package: a column's CRC is checked when the
 // column is first touched, and that of the footer, which has it, before.
+// A column's check holds for at most a minute.
 //
 // Bytes of a mapped file live until its File is released. Once the memory is gone, reading
 // a Segment returns ErrStale, and Slice of a Column or Values panics with it. At is checked

@@ -41,7 +41,7 @@ func (s *Stream) buildBase(ctx context.Context, plan passPlan) (h basefile.Heade
 		}
 	}
 	version := versions.At(plan.horizon)
-	snap, err := s.SnapshotWith(ReadOptions{Schema: versions.Version(version).Stored})
+	snap, err := s.SnapshotWith(ReadOptions{Recheck: true, Schema: versions.Version(version).Stored})
 	if err != nil {
 		return h, err
 	}

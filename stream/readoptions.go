@@ -3,14 +3,14 @@ package stream
 import "example.com/ledger/schema"
 
 // ReadOptions are what a reader chooses. The zero value shows all that is published,
-// and checks each column once.
+// and trusts the check of a column for at most a minute.
 type ReadOptions struct {
 	// UpTo is where snapshots and tails end.
 	UpTo Bound
 	// Recheck compares each column of a sealed file with its checksum in every
-	// snapshot that touches it, not only the first time that the process does. It
+	// snapshot that touches it, however recent its last check is. It
 	// finds what rotted or was overwritten since, and costs that time again.
-	// Segments that are elsewhere are checked when they are brought, and then once.
+	// Segments that are elsewhere are checked as they are without it.
 	// Queries of such a snapshot do not use the index.
 	Recheck bool
 	// Remote, if not nil, has segments that retention dropped here because they are

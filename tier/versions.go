@@ -3,6 +3,7 @@ package tier
 import (
 	"fmt"
 
+	"example.com/ledger/internal/access"
 	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/metafile"
 	"example.com/ledger/schema"
@@ -73,6 +74,7 @@ func versionEnd(h *schema.History, seq, end uint64) uint64 {
 
 // storedRows appends a batch's records to dst as they are stored, whatever the version of its snapshot.
 func storedRows(dst []byte, b stream.Batch) ([]byte, error) {
+	segment.Internal(access.Key{}).CheckAgain(b.Segment())
 	return b.Segment().Stored().Rows(dst, 0, b.Len())
 }
 

@@ -17,8 +17,10 @@ import (
 	"io/fs"
 	"slices"
 
+	"example.com/ledger/internal/access"
 	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/format/streamdir"
+	"example.com/ledger/segment"
 )
 
 // Kinds of problems.
@@ -98,7 +100,7 @@ var ErrNotFound = streamdir.ErrNotFound
 //
 // It runs alongside a live writer, whose files change meanwhile: problems are
 // checked a second time, and only those that are still there are reported. It
-// holds no lock and changes nothing.
+// holds no lock and changes nothing. Readers in this process check a corrupt file again at their next read.
 func Stream(ctx context.Context, dir string) (*Report, error) {
 	return streamOn(ctx, disk.OS(), dir, nil)
 }
@@ -118,6 +120,11 @@ func streamOn(ctx context.Context, fsys disk.FS, dir string,
 	}
 	if err != nil {
 		return nil, fmt.Errorf("ledger: verify %s: %w", dir, err)
+	}
+	for _, p := range d.report.Problems {
+		if kind := streamdir.KindOf(p.File); kind == streamdir.KindSegment || kind == streamdir.KindBase {
+			segment.Internal(access.Key{}).Distrust(p.File)
+		}
 	}
 	return d.report, nil
 }

@@ -7,8 +7,10 @@ import (
 	"io"
 	"os"
 
+	"example.com/ledger/internal/access"
 	"example.com/ledger/internal/descriptors"
 	"example.com/ledger/parquet"
+	"example.com/ledger/segment"
 	"example.com/ledger/stream"
 	"example.com/ledger/tier"
 )
@@ -77,6 +79,7 @@ func (f *file) copy(ctx context.Context, snap *stream.Snapshot, w *parquet.Write
 			err = ctx.Err()
 		}
 		if err == nil {
+			segment.Internal(access.Key{}).CheckAgain(b.Segment())
 			err = w.Write(b.Segment(), nil)
 		}
 		if err != nil {

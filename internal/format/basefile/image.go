@@ -7,12 +7,13 @@ import (
 	"slices"
 	"sort"
 	"sync/atomic"
+	"time"
 
 	"example.com/ledger/internal/disk"
 	"example.com/ledger/schema"
 )
 
-// An Image reads the bytes of a base file, which may be mapped. A block is verified when it is first used.
+// An Image reads the bytes of a base file, which may be mapped. A block is verified at its first use in each period.
 // Errors are a *disk.CorruptError or disk.ErrFault. It is safe for concurrent use.
 type Image struct {
 	Header
@@ -20,12 +21,13 @@ type Image struct {
 	path     string
 	data     []byte
 	index    []byte // a copy, so that a search cannot fault
-	verified []atomic.Bool
+	opened   time.Time
+	verified []atomic.Uint64 // by block: the period of its last check
 }
 
 // Decode verifies the header and the index. path is for errors only.
 func Decode(path string, data []byte) (*Image, error) {
-	m := &Image{path: path, data: data}
+	m := &Image{path: path, data: data, opened: time.Now()}
 	if err := disk.Guard(m.decode); err != nil {
 		return nil, err
 	}
@@ -51,7 +53,7 @@ func (m *Image) decode() (err error) {
 			return corrupt(m.indexOffset()+int64(i)*entrySize, errors.New("the index is out of order"))
 		}
 	}
-	m.verified = make([]atomic.Bool, m.Blocks())
+	m.verified = make([]atomic.Uint64, m.Blocks())
 	return nil
 }
 
@@ -71,11 +73,17 @@ func (m *Image) Find(seq uint64) int {
 	return sort.Search(m.Blocks(), func(i int) bool { return m.first(i+1) > seq })
 }
 
+// period returns a number above 0 that grows whenever earlier checks expire.
+func (m *Image) period() uint64 {
+	return 1 + uint64(time.Since(m.opened).Abs()/disk.CheckLifetime) + disk.Findings.Load()
+}
+
 // block returns the verified rows of block i. It may fault.
 func (m *Image) block(i int) ([]byte, error) {
 	offset := HeaderSize + i*BlockRows*m.Width
 	rows := m.data[offset:min(offset+BlockRows*m.Width, int(m.indexOffset()))]
-	if m.verified[i].Load() {
+	period := m.period()
+	if m.verified[i].Load() == period {
 		return rows, nil
 	}
 	from, to := m.BlockRange(i)
@@ -92,7 +100,7 @@ func (m *Image) block(i int) ([]byte, error) {
 		}
 		next = seq + 1
 	}
-	m.verified[i].Store(true)
+	m.verified[i].Store(period)
 	return rows, nil
 }
 
