@@ -166,8 +166,11 @@ func size(dir string, onDisk int64) int64 {
 		return onDisk
 	}
 	defer func() { _ = file.Close() }()
-	if t, err := dictfile.Open(path, file, onDisk, nil); err == nil {
+	switch t, err := dictfile.Open(path, file, onDisk, nil); {
+	case err == nil:
 		return metafile.DictionarySize(t)
+	case errors.Is(err, dictfile.ErrCut): // another partition has all strings
+		return 0
 	}
 	return onDisk
 }

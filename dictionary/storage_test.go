@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"example.com/ledger/internal/dictfile"
+	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/disk/sim"
 	"example.com/ledger/internal/format/streamdir"
 	"example.com/ledger/internal/metafile"
@@ -108,6 +109,45 @@ func TestSaveSurvivesCrashes(t *testing.T) {
 	}
 }
 
+func TestReaderBesideAWriterSeesNoCut(t *testing.T) {
+	machine, d := sim.New(), New([16]byte{1})
+	learn := func() {
+		grow(t, d, 1)
+		ok(t, save(machine.FS(), "/", d.t))
+	}
+	for range rewritesMax + 2 {
+		learn()
+	}
+	b, err := streamdir.Read(overtakenFS{machine.FS(), learn}, "/"+File, metafile.SidecarMax)
+	ok(t, err)
+	read, err := decode(File, b, [16]byte{1})
+	ok(t, err)
+	if read.Len("id") != d.Len("id") {
+		t.Errorf("%d of %d strings were read", read.Len("id"), d.Len("id"))
+	}
+}
+
+// An overtakenFS calls write whenever the size of a file has been taken.
+type overtakenFS struct {
+	disk.FS
+	write func()
+}
+
+type overtakenFile struct {
+	disk.File
+	write func()
+}
+
+func (o overtakenFS) Open(path string) (disk.File, error) {
+	f, err := o.FS.Open(path)
+	return overtakenFile{f, o.write}, err
+}
+
+func (o overtakenFile) Size() (int64, error) {
+	defer o.write()
+	return o.File.Size()
+}
+
 func TestNewStringCostsOneSync(t *testing.T) {
 	machine, d, syncs := sim.New(), New([16]byte{1}), 0
 	machine.SetHook(func(op sim.Op) error {
@@ -160,7 +200,7 @@ func TestMirrorAppendsOrCopies(t *testing.T) {
 		ok(t, err)
 		got, err := decode(File, b, id)
 		ok(t, err)
-		appended := before != nil && bytes.HasPrefix(b, before)
+		appended := before != nil && bytes.HasPrefix(b[dictfile.PrefixSize:], before[dictfile.PrefixSize:])
 		if appended != step.appends || !reflect.DeepEqual(got.t.Fields["id"].Entries(0), d.t.Fields["id"].Entries(0)) {
 			t.Fatalf("%+v: appended %v, or the entries differ", step, appended)
 		}

@@ -67,6 +67,9 @@ func (t *Table) Append(f disk.File) (bool, error) {
 	if _, err := f.WriteAt(c.mark[:], c.at+int64(len(c.bytes))); err != nil { // Open does without it
 		return false, err
 	}
+	if _, err := f.WriteAt(c.mark[:], int64(HeaderSize)); err != nil { // see synced.go
+		return false, err
+	}
 	c.Done()
 	return true, nil
 }

@@ -29,6 +29,9 @@ func (f *memoryFile) ReadAt(p []byte, at int64) (int, error) {
 }
 
 func (f *memoryFile) WriteAt(p []byte, at int64) (int, error) {
+	if at == int64(HeaderSize) && len(p) == trailerSize {
+		return copy(f.content[at:], p), nil
+	}
 	if at != int64(len(f.content)) {
 		return 0, errors.New("not an append")
 	}
@@ -192,8 +195,31 @@ func TestDamageIsRefusedOrHarmless(t *testing.T) {
 	}
 }
 
+func TestEveryCutIsCorruption(t *testing.T) {
+	content, first := twoCommits(t)
+	for size := range content {
+		table, err := load(content[:size])
+		if err == nil && table.Fields["f"].Len() == 43 {
+			continue
+		}
+		if !errors.Is(err, disk.ErrCorrupt) {
+			t.Fatalf("%d of %d bytes: strings are lost, and the error is %v", size, len(content), err)
+		}
+		if size < first {
+			continue
+		}
+		if table, err := Salvage(content[:size]); err != nil || table.Fields["f"].Len() != 40 {
+			t.Fatalf("%d of %d bytes: the first commit is not salvaged: %v", size, len(content), err)
+		}
+		if table, err := Open("file", Bytes(content), int64(size), nil); err != nil || table.Fields["f"].Len() != 43 {
+			t.Fatalf("a file that has grown from %d bytes: %v", size, err)
+		}
+	}
+}
+
 func TestEveryPrefixIsACommit(t *testing.T) {
 	content, first := twoCommits(t)
+	copy(content[HeaderSize:], content[first-trailerSize:first]) // as before the second commit is synced
 	for size := first; size <= len(content); size++ {
 		table, err := load(content[:size])
 		check(t, err)

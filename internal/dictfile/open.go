@@ -19,7 +19,7 @@ const (
 	// HeaderSize is the number of bytes that Detect needs.
 	HeaderSize = len(fileHeader)
 
-	// A commit is a head, runs, a root, padding and a trailer. The head and the trailer are equal.
+	// A commit is a head, runs, a root, padding and a trailer. The head and the trailer are equal, but see synced.go.
 	trailerSize = 16
 
 	// SizeMax bounds a file, and so its offsets.
@@ -70,14 +70,18 @@ func decodeMarker(b []byte) (marker, bool) {
 // Errors: disk.ErrCorrupt, disk.ErrVersion, and those of file.
 func Open(path string, file io.ReaderAt, size int64, previous *Table) (*Table, error) {
 	in := &input{file, path}
-	header, err := in.read(0, int64(HeaderSize))
+	header, err := in.read(0, min(max(size, int64(HeaderSize)), int64(PrefixSize)))
 	switch {
 	case err != nil:
 		return nil, err
 	case Detect(header) && header[len(magic)] > '2' && header[len(magic)] <= '9':
 		return nil, fmt.Errorf("%w: %s is of version %c", disk.ErrVersion, path, header[len(magic)])
-	case string(header) != fileHeader || size > SizeMax:
+	case string(header[:HeaderSize]) != fileHeader || size > SizeMax:
 		return nil, in.corrupt(0, "not a dictionary")
+	}
+	synced := SyncedSize(header)
+	if synced > size && in.reaches(synced) { // a writer has appended since the caller took the size
+		size = synced
 	}
 	t, end, err := in.lastFinished(size)
 	for err == nil && end < size {
@@ -92,6 +96,8 @@ func Open(path string, file io.ReaderAt, size int64, previous *Table) (*Table, e
 		return nil, err
 	case t == nil:
 		return nil, in.corrupt(int64(HeaderSize), "no complete commit")
+	case end < synced:
+		return nil, in.cut(end, synced)
 	}
 	t.torn = t.torn || end != size
 	t.reuse(previous)

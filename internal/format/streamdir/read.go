@@ -6,6 +6,7 @@ import (
 	"io"
 	"math"
 
+	"example.com/ledger/internal/dictfile"
 	"example.com/ledger/internal/disk"
 )
 
@@ -18,7 +19,13 @@ func Read(fsys disk.FS, path string, limit int64) ([]byte, error) {
 		return nil, err
 	}
 	defer f.Close()
-	return readHead(f, size)
+	b, err := readHead(f, size)
+	// A dictionary may have grown since its size was taken, and must not then seem to have lost its end.
+	if missing := min(dictfile.SyncedSize(b), limit) - int64(len(b)); err == nil && missing > 0 {
+		rest, err := io.ReadAll(io.NewSectionReader(f, int64(len(b)), missing))
+		return append(b, rest...), err
+	}
+	return b, err
 }
 
 // Map is Read without a copy, for files that nobody changes meanwhile. It returns nil for an
