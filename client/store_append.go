@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"time"
 
 	"example.com/ledger/internal/remote/wirecall"
 	"example.com/ledger/partition"
@@ -19,6 +20,9 @@ func (p *part) setBatchMax(n int) { p.batchMax.Store(int64(min(n, rowsMax/p.d.sc
 
 // BatchMax implements store.Log.
 func (p *part) BatchMax() int { return int(p.batchMax.Load()) }
+
+// MaxAge returns the age limit of wirecall.Opened.
+func (p *part) MaxAge() time.Duration { return time.Duration(p.maxAge.Load()) }
 
 // Append implements store.Log. It waits for durability even with Async, because a later Sync could
 // reach a restarted server that has lost the batch.

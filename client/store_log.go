@@ -25,6 +25,7 @@ type part struct {
 	wirecall.Log
 	source
 	batchMax atomic.Int64
+	maxAge   atomic.Int64
 
 	busy     *semaphore.Weighted // guards the handles, which are opened on first use
 	reader   *Stream

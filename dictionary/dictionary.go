@@ -28,7 +28,6 @@ import (
 	"example.com/ledger/internal/metafile"
 	"example.com/ledger/internal/reading/codes"
 	"example.com/ledger/schema"
-	"example.com/ledger/stream"
 )
 
 // File is the name of a dictionary in its stream's directory.
@@ -52,9 +51,10 @@ type Dictionary struct {
 	composed map[string]map[string]uint64 // by field: codes of texts that are stored in another Unicode form
 	dirty    bool
 
-	dir  string               // of the stream; "" if it is unknown
-	file *openFile            // nil unless entries are read on demand
-	held map[string]codes.Set // by field: codes beyond the list that records hold
+	dir    string               // of the stream; "" if it is unknown
+	locked disk.FS              // reaches the directory that the writer has locked; nil if there is only the path
+	file   *openFile            // nil unless entries are read on demand
+	held   map[string]codes.Set // by field: codes beyond the list that records hold
 
 	versions *schema.History  // nil if the schema has one version
 	declared metafile.Strings // string fields, which need not have entries; never changed in place
@@ -68,13 +68,15 @@ func New(id [16]byte) *Dictionary { return &Dictionary{t: dictfile.New(metafile.
 
 // Load reads the dictionary of the stream in dir, which has that id; it is empty
 // if the stream has never had one. A lost or damaged one, or another stream's, is stream.ErrCorrupt.
-func Load(dir string, id [16]byte) (*Dictionary, error) {
-	declared, err := streamdir.ReadStrings(disk.OS(), dir)
+func Load(dir string, id [16]byte) (*Dictionary, error) { return load(disk.OS(), dir, id) }
+
+func load(fsys disk.FS, dir string, id [16]byte) (*Dictionary, error) {
+	declared, err := streamdir.ReadStrings(fsys, dir)
 	if err != nil {
 		return nil, err
 	}
 	path := filepath.Join(dir, File)
-	b, err := streamdir.Read(disk.OS(), path, metafile.SidecarMax)
+	b, err := streamdir.Read(fsys, path, metafile.SidecarMax)
 	if errors.Is(err, fs.ErrNotExist) {
 		b, err = nil, streamdir.MissingDictionary(dir, declared)
 	} else if err == nil && b == nil {
@@ -110,12 +112,6 @@ func (d *Dictionary) SetEntries(field string, list []Entry) error {
 	return nil
 }
 
-// Of returns the dictionary of a stream that this program has open.
-func Of(s *stream.Stream) (*Dictionary, error) {
-	info := s.Info()
-	return Load(info.Dir, info.ID)
-}
-
 // Open is Load for whoever doesn't have the stream at hand.
 func Open(dir string) (*Dictionary, error) {
 	path := filepath.Join(dir, metafile.StreamFile)
@@ -148,9 +144,9 @@ func (d *Dictionary) SaveSome(dir string, upTo map[string]uint64) error {
 	}
 	if some, left := d.only(upTo); left {
 		d.t.Detach()
-		return replace(disk.OS(), dir, some)
+		return replace(d.fs(), dir, some)
 	}
-	err := save(disk.OS(), dir, d.t)
+	err := save(d.fs(), dir, d.t)
 	d.dirty = err != nil
 	return err
 }
@@ -181,7 +177,7 @@ func (d *Dictionary) only(upTo map[string]uint64) (_ *dictfile.Table, left bool)
 // Clone returns a copy that can be changed on its own.
 func (d *Dictionary) Clone() *Dictionary {
 	return &Dictionary{t: d.t.Clone(), composed: maps.Clone(d.composed), dirty: d.dirty, dir: d.dir,
-		held: maps.Clone(d.held), versions: d.versions, declared: d.declared}
+		locked: d.locked, held: maps.Clone(d.held), versions: d.versions, declared: d.declared}
 }
 
 // Err returns the reason why a lookup has failed, in a dictionary that reads its entries on demand: see

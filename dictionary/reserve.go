@@ -60,6 +60,9 @@ func (d *Dictionary) search(field string) error {
 		}
 		held.Merge(more)
 	}
+	if err := d.checkInPlace(); err != nil {
+		return err
+	}
 	if d.held == nil {
 		d.held = map[string]codes.Set{}
 	}

@@ -24,7 +24,7 @@ func openExecutions(t testing.TB, capacity int) *stream.Stream {
 func appendIndexed(w *stream.Stream, log []shapes.Execution) *stream.Snapshot {
 	for _, e := range log {
 		row := unsafe.Slice((*byte)(unsafe.Pointer(&e)), unsafe.Sizeof(e))
-		first, _, _, err := streamAPI.AppendWith(w, row, &stream.AppendOptions{})
+		first, _, err := streamAPI.Append(w, row)
 		orPanic(first, err)
 	}
 	orPanic(0, w.Seal())

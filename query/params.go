@@ -10,6 +10,8 @@ import (
 	"strings"
 	"time"
 	"unicode/utf8"
+
+	"example.com/ledger/schema"
 )
 
 // Parameters are filled in where the condition is written, so a server of any release can run the result.
@@ -19,9 +21,11 @@ import (
 //	Fill("client == ? && qty > ?", id, 100)
 //	Fill("client in ?", ids)
 //
-// A parameter is always one value or one list, whatever it contains. It may be a string, a number, an
-// encoding.TextMarshaler such as a time or a UUID, or a slice of those. Numbers are in the field's own terms, as in
-// the text of a condition. The error is ErrInvalid.
+// A parameter is always one value or one list, whatever it contains. It may be a string, a number, a Scaled, a bool,
+// a duration, the [16]byte of a UUID, an encoding.TextMarshaler such as a time, or a slice of those. Numbers are in the
+// field's own terms, as in the text of a condition. The error is ErrInvalid.
+//
+// Prefer Stream.Fill of package store, which knows the fields, and so takes every type that a struct can store.
 func Fill(condition string, params ...any) (string, error) {
 	var out []byte
 	var open byte // the quote of the string that is being copied
@@ -57,7 +61,7 @@ func Fill(condition string, params ...any) (string, error) {
 
 func paramText(param any) (string, error) {
 	list := reflect.ValueOf(param)
-	if list.Kind() != reflect.Slice || list.Type().Elem().Kind() == reflect.Uint8 {
+	if list.Kind() != reflect.Slice || list.Type().Elem() == reflect.TypeFor[byte]() {
 		return valueText(param)
 	}
 	items := make([]string, list.Len())
@@ -82,6 +86,15 @@ func valueText(param any) (string, error) {
 		return quoted(v.String()), nil
 	case v.Type() == reflect.TypeFor[time.Duration]():
 		return strconv.FormatInt(v.Int(), 10) + "ns", nil
+	case v.Type() == reflect.TypeFor[Scaled]():
+		return param.(Scaled).literal()
+	case v.Kind() == reflect.Bool && v.Bool():
+		return "1", nil
+	case v.Kind() == reflect.Bool:
+		return "0", nil
+	case v.Type() == reflect.TypeFor[[16]byte]():
+		id := param.([16]byte)
+		return quoted(string(schema.Field{Kind: schema.UUID}.AppendID(nil, id[:]))), nil
 	case v.CanInt():
 		return strconv.FormatInt(v.Int(), 10), nil
 	case v.CanUint():

@@ -156,7 +156,7 @@ func TestRetentionKeepsTheProfitOfLaterDays(t *testing.T) {
 				orPanic(0, w.Seal())
 			}
 			row := orPanic(binary.Append(nil, binary.LittleEndian, fill))
-			first, _, _, err := streamAPI.AppendWith(w, row, &stream.AppendOptions{})
+			first, _, err := streamAPI.Append(w, row)
 			orPanic(first, err)
 		}
 		orPanic(0, w.Seal())

@@ -21,6 +21,7 @@ import (
 	"example.com/ledger/cluster"
 	"example.com/ledger/evidence"
 	"example.com/ledger/internal/budget"
+	"example.com/ledger/internal/host"
 	"example.com/ledger/internal/metafile"
 	"example.com/ledger/partition"
 	"example.com/ledger/query"
@@ -157,7 +158,7 @@ func OpenRegistry(root string, o RegistryOptions) (*Registry, error) {
 		o.Tier.Logger = o.Logger
 	}
 	if o.Stream.Logger == nil {
-		o.Stream.OnEvent = loggingDrops(o.Logger, o.Stream.OnEvent)
+		o.Stream.OnEvent = host.LoggingDrops(o.Logger, o.Stream.OnEvent)
 	}
 	r := &Registry{
 		root: root, o: o, log: o.Logger, began: time.Now(), memory: query.SharedBudget(o.TotalQueryMemory),

@@ -182,12 +182,13 @@ func (s *served) Consumer(index int, version *schema.Schema, name string) store.
 	}, unlock)
 }
 
-// withFiles calls f with the partitions' directories, while the registry has them all open.
-func (s *served) withFiles(ctx context.Context, f func([]stream.Info) error) error {
+// withFiles calls f with the partitions' directories and any writers, while the registry has them all open.
+func (s *served) withFiles(ctx context.Context, f func([]stream.Info, []*stream.Stream) error) error {
 	if err := s.Refresh(ctx); err != nil {
 		return err
 	}
 	var infos []stream.Info
+	var writers []*stream.Stream
 	for _, m := range s.known() {
 		h, err := s.r.AcquireID(ctx, m.name, m.info.ID)
 		if err != nil {
@@ -195,8 +196,11 @@ func (s *served) withFiles(ctx context.Context, f func([]stream.Info) error) err
 		}
 		defer h.Release()
 		infos = append(infos, h.Info()) // acquiring a reader has refreshed it
+		if w, ok := h.View.(*stream.Stream); ok {
+			writers = append(writers, w)
+		}
 	}
-	return f(infos)
+	return f(infos, writers)
 }
 
 // Dictionary is also for a principal that may only append, which needs it to encode strings.
@@ -204,7 +208,7 @@ func (s *served) Dictionary(ctx context.Context, load host.Loader) (codes *dicti
 	if err := s.who.Check(RoleRead|RoleAppend, s.name); err != nil {
 		return nil, err
 	}
-	err = s.withFiles(ctx, func(infos []stream.Info) (err error) {
+	err = s.withFiles(ctx, func(infos []stream.Info, _ []*stream.Stream) (err error) {
 		codes, err = load(&s.r.family(s.name).codes, infos)
 		return err
 	})

@@ -43,8 +43,11 @@ func (a standalone) intern(ctx context.Context, s *served, field string,
 	family := a.r.family(s.name)
 	family.changing.Lock()
 	defer family.changing.Unlock()
-	err = s.withFiles(ctx, func(infos []stream.Info) (err error) {
-		codes, err = family.codes.Intern(infos, field, entries)
+	err = s.withFiles(ctx, func(infos []stream.Info, writers []*stream.Stream) (err error) {
+		if len(writers) < len(infos) {
+			return ErrReadOnly
+		}
+		codes, err = family.codes.Intern(writers, infos, field, entries)
 		return err
 	})
 	return codes, err

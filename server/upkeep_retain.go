@@ -2,7 +2,6 @@ package server
 
 import (
 	"errors"
-	"log/slog"
 	"time"
 
 	"example.com/ledger/internal/access"
@@ -131,16 +130,4 @@ func (r *Registry) withBriefWriter(name string, withTier func(*stream.Stream) (s
 		return err
 	}
 	return errors.Join(f(s), s.Close())
-}
-
-// loggingDrops returns a hook that logs each drop, and passes all events on to next unless that is nil.
-func loggingDrops(log *slog.Logger, next func(stream.Event)) func(stream.Event) {
-	return func(e stream.Event) {
-		if e.Kind == stream.EventRetained && e.Err == nil {
-			log.Info("ledger: retained", "dir", e.Dir, "from", e.From, "to", e.To, "records", e.Records, "rule", e.Rule)
-		}
-		if next != nil {
-			next(e)
-		}
-	}
 }

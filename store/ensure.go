@@ -47,8 +47,8 @@ import (
 //
 // c.Schema is optional. If it is set, it is the version to use, and supplies the unit and scales that the tags leave
 // out. The rest of c configures a new stream. An existing one keeps its settings, which operators may have changed,
-// but must have c.Key and c.AppendTime if they are set. Checking c.AppendTime needs the right to read; without it,
-// a zero time.Time in TS is still refused.
+// and a warning names each that c sets to something else. It must have c.Key and c.AppendTime if they are set. Without
+// the right to read, only c.Key and an age limit are compared, and a zero time.Time in TS is refused.
 //
 // The stream records which fields have the option dict, so a filter on them works before the first record.
 //
@@ -74,7 +74,7 @@ func Ensure[T any](ctx context.Context, db *Store, name string, c Config) (Typed
 	if err != nil {
 		return Typed[T]{}, err
 	}
-	stamped, err := s.checkFixed(ctx, c)
+	stamped, err := s.checkConfig(ctx, c)
 	var typed Typed[T]
 	if err == nil {
 		typed, err = bindByName[T](s, fields, o.Schema != nil, stamped)
@@ -83,7 +83,7 @@ func Ensure[T any](ctx context.Context, db *Store, name string, c Config) (Typed
 		return Typed[T]{}, errors.Join(err, s.Close())
 	}
 	for _, warning := range fields.Warnings() {
-		s.noteOnce(warning)
+		s.warn(warning)
 	}
 	typed.s.declareStrings(ctx, typed.codec.StringFields())
 	return typed, nil
@@ -163,6 +163,7 @@ func bindByName[T any](s *Stream, fields *structs.Struct, trusted, stamped bool)
 		if err != nil {
 			return Typed[T]{}, err
 		}
+		view.fields = fields
 		newCodec := func(s structs.Stream) *structs.Codec { return fields.Codec(version, s, stamped) }
 		typed := Typed[T]{s: view, codec: newCodec(view), direct: new(atomic.Pointer[direct])}
 		if typed.codec.StringFields() != nil {
@@ -216,22 +217,32 @@ func (s *Store) openOrCreate(ctx context.Context, name string, o OpenOptions, c 
 	}
 }
 
-// checkFixed compares the settings that a program relies on and that no alter can change. It reports whether the
-// stream is known to set the time.
-func (s *Stream) checkFixed(ctx context.Context, c Config) (stamped bool, _ error) {
+// checkConfig refuses another value of a setting that a program relies on and that no alter can change, and warns of
+// the other differences. It reports whether the stream is known to set the time.
+func (s *Stream) checkConfig(ctx context.Context, c Config) (stamped bool, _ error) {
 	h := s.Versions()
 	if key := s.driver.Layout().Key; c.Key != "" && h.Original(key) != h.Original(c.Key) {
 		return false, fmt.Errorf("%w: %s exists, and is not partitioned by %s", stream.ErrOption, s.name, c.Key)
 	}
-	if !c.AppendTime {
+	if c == (Config{Schema: c.Schema}) {
 		return false, nil
 	}
 	d, err := s.log().Describe(ctx)
 	switch {
 	case errors.Is(err, wire.ErrAccess): // a gateway may have only the right to append
+		s.warnOfAgeLimit(c)
 		return false, nil
-	case err == nil && !d.Config.AppendTime:
+	case err != nil && !c.AppendTime:
+		s.warn(fmt.Sprintf("Config was not compared with the stream's settings: %v", err))
+		return false, nil
+	case err != nil:
+		return false, err
+	case c.AppendTime && !d.Config.AppendTime:
 		return false, fmt.Errorf("%w: %s exists, and was created without AppendTime", stream.ErrOption, s.name)
 	}
-	return true, err
+	d.Config.Partitions = s.driver.Layout().Partitions
+	for _, warning := range c.differences(d.Config) {
+		s.warn(warning)
+	}
+	return c.AppendTime, nil
 }

@@ -138,6 +138,9 @@ func (p *Producer[T]) Send(ctx context.Context, values []T) (*Pending, error) {
 	if err != nil {
 		return nil, err
 	}
+	if len(rows) >= p.sender.width {
+		p.sender.s.watchTime(rows)
+	}
 	return p.sender.send(ctx, rows, guard)
 }
 

@@ -70,6 +70,9 @@ func Query[T any](ctx context.Context, s *Stream, name string, args report.Args)
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", s.Name(), err)
 	}
+	for _, warning := range fields.ResultWarnings(table, s.Schema(), report.Request{Name: name, Args: args}) {
+		s.warn(warning)
+	}
 	if w, canWarn := s.store.backend.(warner); canWarn {
 		for _, note := range table.Notes {
 			w.Warn(s.Name() + ": " + note)

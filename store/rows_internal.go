@@ -23,7 +23,7 @@ func (internalAPI) Ensure(ctx context.Context, db *Store, name string, o OpenOpt
 	if err != nil {
 		return nil, err
 	}
-	if _, err := s.checkFixed(ctx, c); err != nil {
+	if _, err := s.checkConfig(ctx, c); err != nil {
 		return nil, errors.Join(err, s.Close())
 	}
 	s.declareStrings(ctx, strings)

@@ -33,7 +33,7 @@ type ScanRequest struct {
 	Until *int64 `json:"until,omitempty"`
 	// Where is a condition such as `sym == "AAPL" && qty > 100`.
 	Where string `json:"where,omitempty"`
-	// Params has a value for each ? in Where: see query.Fill. Use them for all text that comes from outside.
+	// Params has a value for each ? in Where: see Stream.Fill. Use them for all text that comes from outside.
 	Params []any `json:"-"`
 	// Resume continues an earlier scan, in place of From and To.
 	Resume Cursor `json:"resume,omitempty"`
@@ -97,8 +97,9 @@ func (s *Stream) scanSteps(ctx context.Context, r ScanRequest) iter.Seq2[Records
 	if err == nil {
 		err = r.checkAmendments()
 	}
-	if err == nil {
-		r, err = r.withParams()
+	if err == nil && len(r.Params) > 0 {
+		r.Where, err = s.Fill(ctx, r.Where, r.Params...)
+		r.Params = nil
 	}
 	if err == nil && r.Spin {
 		err = s.checkSpin(ctx)

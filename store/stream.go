@@ -11,6 +11,7 @@ import (
 	"example.com/ledger/partition"
 	"example.com/ledger/report"
 	"example.com/ledger/schema"
+	"example.com/ledger/store/internal/structs"
 	"example.com/ledger/stream"
 )
 
@@ -34,6 +35,10 @@ type Stream struct {
 	known   *knownVersions
 	assumed bool // the stream had several schema versions at Open, and the caller named none
 	chosen  bool // the caller named the version
+
+	fields   *structs.Struct // to which the handle is bound by name, or nil
+	early    uint64          // see endOf1970
+	sawEarly *atomic.Bool
 }
 
 // Name returns the stream's name in its store.

@@ -51,6 +51,18 @@ func (t *Typed[T]) resolve() {
 // directWords of a record are converted on the stack.
 const directWords = 32
 
+// directRows returns the records of values, perhaps in the memory of record, or nil if the general route is needed.
+func directRows[T any](d *direct, values []T, record *[directWords]uint64) []byte {
+	first := unsafe.Pointer(unsafe.SliceData(values))
+	if d.codec == nil {
+		return unsafe.Slice((*byte)(first), len(values)*d.width)
+	}
+	if len(values) == 1 && d.width <= 8*directWords && d.codec.EncodeKnown(unsafe.Pointer(record), first) {
+		return unsafe.Slice((*byte)(unsafe.Pointer(record)), d.width)
+	}
+	return nil
+}
+
 // appendPlain is Append. It appends to result, which can then be on the caller's stack.
 func (t *Typed[T]) appendPlain(ctx context.Context, values []T, result []Appended) ([]Appended, error) {
 	var d *direct
@@ -59,15 +71,11 @@ func (t *Typed[T]) appendPlain(ctx context.Context, values []T, result []Appende
 	}
 	var record [directWords]uint64
 	var rows []byte
-	switch {
-	case d == nil, t.s.closed.Load(), ctx.Err() != nil:
-	case d.codec == nil:
-		rows = unsafe.Slice((*byte)(unsafe.Pointer(unsafe.SliceData(values))), len(values)*d.width)
-	case len(values) != 1, d.width > 8*directWords:
-	case d.codec.EncodeKnown(unsafe.Pointer(&record), unsafe.Pointer(&values[0])):
-		rows = unsafe.Slice((*byte)(unsafe.Pointer(&record)), d.width)
+	if d != nil && !t.s.closed.Load() && ctx.Err() == nil {
+		rows = directRows(d, values, &record)
 	}
 	if len(rows) > 0 {
+		t.s.watchTime(rows)
 		first, end, err := streams.Append(d.writer, rows)
 		if err == nil {
 			return append(result, Appended{Range: partition.Range{First: first, End: end}}), nil

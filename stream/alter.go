@@ -144,7 +144,7 @@ func (s *Stream) storeInfoLocked(info Info) error {
 		// The others are read without mu by what works on a segment or a journal: they
 		// change only where nothing does.
 		if info.Backlog != s.info.Backlog {
-			s.backlog, s.outwaited = info.Backlog, false
+			s.setBacklog(info.Backlog)
 		}
 		s.info.Backlog, s.info.Journals = info.Backlog, info.Journals
 		s.info.SyncEvery, s.info.Retention, s.info.Tier = info.SyncEvery, info.Retention, info.Tier

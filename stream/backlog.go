@@ -2,6 +2,7 @@ package stream
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"slices"
 	"time"
@@ -36,10 +37,25 @@ func (b Backlog) limit() time.Duration {
 	return b.Wait
 }
 
+// setBacklog starts to apply a limit. Under mu.
+func (s *Stream) setBacklog(b Backlog) {
+	s.backlog, s.outwaited, s.heldSince = b, false, time.Time{}
+	s.limitsLag.Store(b.Records > 0)
+}
+
+// appendingFor returns a handle whose appends wait for no consumer after ctx has ended. Only a stream that may wait
+// pays for a new one.
+func (s *Stream) appendingFor(ctx context.Context) *Stream {
+	if !s.limitsLag.Load() {
+		return s
+	}
+	return internalAPI{}.StreamFor(ctx, s)
+}
+
 // awaitConsumersLocked waits until the slowest named consumer is near enough for a new
-// segment. Under mu, which it releases meanwhile.
+// segment. Under mu, which it releases meanwhile. The wait also ends with the handle's request.
 func (s *Stream) awaitConsumersLocked() error {
-	began := time.Now()
+	ctx := cmp.Or(s.ctx, context.Background())
 	for poll := backlogPollMin; ; poll = min(2*poll, backlogPollMax) {
 		end := s.appended
 		s.mu.Unlock()
@@ -49,11 +65,17 @@ func (s *Stream) awaitConsumersLocked() error {
 			return err
 		}
 		if err != nil || !ok || position >= end || end-position <= s.backlog.Records {
-			s.outwaited = false
+			s.outwaited, s.heldSince = false, time.Time{}
 			return nil // positions that can't be read hold nobody back: Stats reports them
 		}
 		if s.outwaited {
 			return nil
+		}
+		if s.loan != 0 { // the store's own route knows the caller's deadline
+			return errRecalled
+		}
+		if s.heldSince.IsZero() {
+			s.heldSince = time.Now()
 		}
 		if poll == backlogPollMin {
 			s.counts.consumerWaits++
@@ -61,14 +83,18 @@ func (s *Stream) awaitConsumersLocked() error {
 				Err: fmt.Errorf("appends wait for consumer %s, which has %d records to read", name,
 					end-position)})
 		}
-		if limit := s.backlog.limit(); time.Since(began) >= limit {
+		if limit := s.backlog.limit(); time.Since(s.heldSince) >= limit {
 			s.outwaited = true
 			s.emit(Event{Kind: EventWriteStall, From: Seq(position), To: Seq(end),
 				Err: fmt.Errorf("appends no longer wait for consumer %s: timed out after %v", name, limit)})
 			return nil
 		}
+		if err := ctx.Err(); err != nil {
+			return fmt.Errorf("ledger: nothing was appended to %s while it waited for consumer %s: %w", s.dir, name, err)
+		}
 		s.mu.Unlock()
 		select {
+		case <-ctx.Done():
 		case <-s.ticks.stop: // Close
 		case <-time.After(poll):
 		}

@@ -119,7 +119,8 @@ type backup struct {
 	writer segment.Writer
 	gaps   []metafile.Drop // found while copying
 
-	evidenceFailed bool // damaged says so
+	evidenceFailed  bool // damaged says so
+	consumersUnread bool // the copy may have the only good file of one, so it forgets none
 
 	damaged []error // what is told when all else has been copied
 	report  BackupReport
@@ -444,7 +445,7 @@ func (b *backup) finish(n *Snapshot, held journal.Ranges) error {
 		b.report.FirstSeq = Seq(held[0].From)
 	}
 	drops := b.drops(n, held)
-	if err := writeDrops(b.fsys, b.dest, drops); err != nil {
+	if err := b.writeDrops(drops); err != nil {
 		return err
 	}
 	if err := b.removeCompacted(n); err != nil {

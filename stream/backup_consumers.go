@@ -24,6 +24,7 @@ func (b *backup) readConsumers() (out []metafile.Consumer) {
 	entries, err := b.fsys.ReadDir(folder)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		b.damaged = append(b.damaged, fmt.Errorf("the consumers are not in the copy: %w", err))
+		b.consumersUnread = true
 	}
 	for _, e := range entries {
 		name, ok := strings.CutSuffix(e.Name, consumerSuffix)
@@ -39,6 +40,7 @@ func (b *backup) readConsumers() (out []metafile.Consumer) {
 			out = append(out, c)
 		} else if !errors.Is(err, fs.ErrNotExist) {
 			b.damaged = append(b.damaged, fmt.Errorf("consumer %s is not in the copy: %w", name, err))
+			b.consumersUnread = true
 		}
 	}
 	return out
@@ -60,7 +62,7 @@ func (b *backup) consumers(list []metafile.Consumer, end uint64) error {
 	for _, e := range old { // first, as a new name may differ from one of these only in case
 		name, isConsumer := strings.CutSuffix(e.Name, consumerSuffix)
 		kept := slices.ContainsFunc(list, func(c metafile.Consumer) bool { return c.Name == name })
-		if e.Regular && isConsumer && !kept {
+		if e.Regular && isConsumer && !kept && !b.consumersUnread {
 			if err := b.fsys.Remove(filepath.Join(folder, e.Name)); err != nil {
 				return err
 			}

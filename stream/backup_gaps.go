@@ -2,6 +2,7 @@ package stream
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -31,6 +32,23 @@ func (b *backup) drops(n *Snapshot, held journal.Ranges) metafile.Drops {
 		}
 	}
 	return drops
+}
+
+// writeDrops replaces the copy's drops.json. If the stream's own is corrupt, drops are only guesses, and the copy may
+// have the last record of the lineages, the base file and what is in the bucket.
+func (b *backup) writeDrops(drops metafile.Drops) error {
+	if _, err := readDrops(b.fsys, b.dir, b.info.ID); errors.Is(err, ErrCorrupt) {
+		b.damaged = append(b.damaged, fmt.Errorf("%s is not in the copy: %w", metafile.DropsFile, err))
+		old, err := readDrops(b.fsys, b.dest, b.info.ID)
+		if err == nil {
+			for _, d := range drops.Ranges { // the first reason for a record wins
+				old = old.Add(d)
+			}
+			old.ID = drops.ID
+			drops = old
+		}
+	}
+	return writeDrops(b.fsys, b.dest, drops)
 }
 
 // dated returns a gap with the times that the stream has for it by now.

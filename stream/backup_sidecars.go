@@ -62,13 +62,27 @@ func (b *backup) producers(end uint64) error {
 	var err error
 	if b.replica != nil {
 		content = b.replica.producers
-	} else {
+	} else if !b.keepsProducers(end) {
 		content, err = producersUpTo(b.fsys, b.info, end)
 	}
 	if err != nil || content == nil {
 		return err
 	}
 	return streamdir.Replace(b.fsys, b.dest, metafile.ProducersFile, disk.Content(content))
+}
+
+// keepsProducers notes a corrupt file of producers, and reports whether the copy's own is then still right. With
+// newer records it is not: it would let their batches be appended twice.
+func (b *backup) keepsProducers(end uint64) bool {
+	if _, err := readProducers(b.fsys, b.info); errors.Is(err, ErrCorrupt) {
+		b.damaged = append(b.damaged, fmt.Errorf("%s is not in the copy: %w", metafile.ProducersFile, err))
+		for _, f := range b.have {
+			if f.Header().End() == end {
+				return true
+			}
+		}
+	}
+	return false
 }
 
 // bucket copies the note that the stream's bucket has objects. Without it, a copy that takes over while the

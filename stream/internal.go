@@ -118,12 +118,14 @@ func (internalAPI) Append(s *Stream, recs []byte) (first, end Seq, err error) {
 	return s.appendWait(anySeq, recs, nil)
 }
 
-func (internalAPI) AppendWith(s *Stream, recs []byte, o *AppendOptions) (first, end Seq, repeated bool, err error) {
-	return s.appendWith(recs, o, true)
+func (internalAPI) AppendWith(ctx context.Context, s *Stream, recs []byte,
+	o *AppendOptions) (first, end Seq, repeated bool, err error) {
+	return s.appendingFor(ctx).appendWith(recs, o, true)
 }
 
-func (internalAPI) AppendUnflushed(s *Stream, recs []byte, o *AppendOptions) (first, end Seq, again bool, err error) {
-	return s.appendWith(recs, o, false)
+func (internalAPI) AppendUnflushed(ctx context.Context, s *Stream, recs []byte,
+	o *AppendOptions) (first, end Seq, again bool, err error) {
+	return s.appendingFor(ctx).appendWith(recs, o, false)
 }
 
 func (internalAPI) AppendChain(s *Stream, recs []byte, counts []uint32, o *AppendOptions,

@@ -301,9 +301,10 @@ func newStream(fsys disk.FS, info Info, o OpenOptions) *Stream {
 	}
 	s := &Stream{engine: &engine{fsys: fsys, dir: info.Dir, now: orNow(o.Now),
 		writeStallTimeout: cmp.Or(o.RoomWait, o.WriteStallTimeout),
-		backlog:           cmp.Or(o.Backlog, info.Backlog), onSync: o.OnSync,
-		id: info.ID, maintenance: o.maintenance,
+		onSync:            o.OnSync,
+		id:                info.ID, maintenance: o.maintenance,
 		commit: info.Durability == Commit, replica: info.Durability == Replicated}}
+	s.setBacklog(cmp.Or(o.Backlog, info.Backlog))
 	s.useInfoLocked(info)
 	s.gone = gapLookup{fsys, info.Dir, info.ID, info.compactionKey()}
 	s.compactor.sealed = make(chan struct{}, 1)

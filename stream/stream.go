@@ -60,7 +60,9 @@ type engine struct {
 	now               func() time.Time
 	writeStallTimeout time.Duration // see OpenOptions
 	backlog           Backlog
-	outwaited         bool // under mu: the slowest consumer stands still and isn't waited for
+	outwaited         bool        // under mu: the slowest consumer stands still and isn't waited for
+	heldSince         time.Time   // under mu: when appends began to wait for it, even if they have given up
+	limitsLag         atomic.Bool // backlog has a limit
 	onSync            func(time.Duration)
 	schema            *schema.Schema // of journals and new segments; schema, width and tag change only in alterDeeply
 	width             int

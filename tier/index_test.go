@@ -92,7 +92,7 @@ func (l *indexLife) appendTo(s *stream.Stream, records int) {
 				noError(l.t, s.Schema().PutInt(rec, m.Index, v))
 			}
 		}
-		_, _, _, err := stream.Internal(access.Key{}).AppendWith(s, rec, &stream.AppendOptions{})
+		_, _, err := stream.Internal(access.Key{}).Append(s, rec)
 		noError(l.t, err)
 	}
 	noError(l.t, s.Seal(), s.Sync())

@@ -2,6 +2,7 @@ package verify
 
 import (
 	"errors"
+	"fmt"
 	"path"
 	"path/filepath"
 	"strings"
@@ -84,23 +85,39 @@ func (a *audit) auditConsumers() {
 	}
 }
 
-// consumerFiles plans to set damaged consumers aside: where they were nobody knows.
+// consumerFiles plans to set damaged consumers aside. Only a backup knows where they were.
 func (r *planner) consumerFiles() {
 	id := metafile.FormatID(r.id)
 	for _, c := range r.consumers {
 		if _, ok := c.problem(id); !ok {
-			r.do.consumers = append(r.do.consumers, consumerMove{id: id, name: c.name,
-				Action: Action{Op: OpQuarantine, File: c.file,
-					Detail: "not a valid consumer file of this stream; the consumer restarts at 0 without a hold"}})
+			x := consumerMove{id: id, name: c.name, Action: Action{Op: OpQuarantine, File: c.file,
+				Detail: "not a valid consumer file of this stream; the consumer restarts at 0 without a hold"}}
+			r.restoreConsumer(&x)
+			r.do.consumers = append(r.do.consumers, x)
 		}
 	}
+}
+
+// restoreConsumer makes a move put the backup's copy in place, if that is intact.
+func (r *planner) restoreConsumer(x *consumerMove) {
+	if r.do.backup == nil {
+		return
+	}
+	c, err := readConsumer(r.do.fsys, r.do.backup.dir, x.name)
+	if _, ok := c.problem(x.id); err != nil || !ok {
+		return
+	}
+	x.restored, _ = c.m.Encode() // it was just decoded
+	x.Op = OpRebuild
+	x.Detail = fmt.Sprintf("from %s; the consumer reads again from %d", r.do.backup.dir, c.m.Position)
 }
 
 // A consumerMove sets the file of a consumer aside.
 type consumerMove struct {
 	Action
 	id, name string
-	kept     bool // a commit has written the file again meanwhile
+	restored []byte // takes the file's place, unless it is nil
+	kept     bool   // a commit has written the file again meanwhile
 }
 
 // consumersAway sets consumers aside. Unlike the rest of a stream they change
@@ -134,6 +151,9 @@ func (p *plan) consumerAway(x *consumerMove) (err error) {
 		}
 	}
 	moved, err := p.copyOrMove(x.File)
+	if err == nil && x.restored != nil {
+		return p.replace(x.File, x.restored)
+	}
 	if err == nil && !moved {
 		err = p.fsys.Remove(p.path(x.File))
 	}

@@ -1,6 +1,7 @@
 package verify
 
 import (
+	"errors"
 	"fmt"
 	"math"
 	"path/filepath"
@@ -58,6 +59,26 @@ func (r *planner) replaceLostDictionary() error {
 	r.do.metadata = append(r.do.metadata,
 		rewrite{at: -1, data: b, Action: Action{Op: OpRebuild, File: name, Detail: detail}})
 	return nil
+}
+
+// salvageDictionary keeps the strings that are left in a dictionary that has lost its end. They may be newer than
+// those of any copy.
+func (r *planner) salvageDictionary() {
+	const name = metafile.DictionaryFile
+	if err := metafile.CheckSidecar(name, r.dirState.sidecars[name], ""); !errors.Is(err, dictfile.ErrCut) {
+		return
+	}
+	r.recoverFromPartitions()
+	t, err := dictfile.Salvage(r.dirState.sidecars[name])
+	if err != nil {
+		return // it is quarantined like any other corrupt file
+	}
+	if b, err := metafile.EncodeDictionary(t); err == nil && r.intact(b) && r.recoverSidecar(name, b) {
+		salvaged := r.recovered[name]
+		salvaged.Detail = "without its lost strings, whose codes stay reserved; " +
+			"to get them back, repair --from a newer backup before you append"
+		r.recovered[name] = salvaged
+	}
 }
 
 // recoverFromPartitions takes strings from the other partitions of the stream's set, which all have the same codes.

@@ -77,24 +77,38 @@ func (a *audit) recoverSidecar(path string, other []byte) (added bool) {
 	return merged != nil
 }
 
-// restoreSidecars plans to restore sidecars from quarantine, and the dictionary from the backup.
+// restoreSidecars plans to restore sidecars from quarantine and from the backup.
 func (r *planner) restoreSidecars() error {
-	if from := r.do.backup; from != nil {
-		path := filepath.Join(from.dir, metafile.DictionaryFile)
-		b, err := streamdir.Read(r.do.fsys, path, metafile.SidecarMax)
-		if err != nil && !notExist(err) {
+	if err := r.recoverFromBackup(metafile.DictionaryFile); err != nil {
+		return err
+	}
+	if b, ok := r.dirState.sidecars[metafile.ImportsFile]; ok && !r.intact(b) { // a missing one may be deleted on purpose
+		if err := r.recoverFromBackup(metafile.ImportsFile); err != nil {
 			return err
 		}
-		if r.intact(b) {
-			r.recoverSidecar(path, b)
-		}
 	}
+	r.salvageDictionary()
 	if err := r.replaceLostDictionary(); err != nil {
 		return err
 	}
 	for _, name := range slices.Sorted(maps.Keys(r.recovered)) {
 		r.made[name] = true
 		r.do.metadata = append(r.do.metadata, r.recovered[name])
+	}
+	return nil
+}
+
+func (r *planner) recoverFromBackup(name string) error {
+	if r.do.backup == nil {
+		return nil
+	}
+	path := filepath.Join(r.do.backup.dir, name)
+	b, err := streamdir.Read(r.do.fsys, path, metafile.SidecarMax)
+	if err != nil && !notExist(err) {
+		return err
+	}
+	if r.intact(b) {
+		r.recoverSidecar(path, b)
 	}
 	return nil
 }

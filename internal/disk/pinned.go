@@ -56,6 +56,19 @@ func Unpin(fsys FS) {
 	}
 }
 
+// Moved reports whether the directory of an FS that Pin returned is no longer at its path.
+func Moved(fsys FS) bool {
+	p, ok := fsys.(*pinnedFS)
+	if !ok {
+		return false
+	}
+	info, err := os.Stat(p.dir)
+	if err != nil {
+		return errors.Is(err, fs.ErrNotExist)
+	}
+	return !os.SameFile(info, p.info)
+}
+
 // Syncs returns how many syncs of files and of directories there have been through an FS
 // that Pin returned, whatever they were for; 0 for any other.
 func Syncs(fsys FS) (files, dirs uint64) {

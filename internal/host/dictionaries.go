@@ -94,11 +94,17 @@ func (c *Dictionaries) OnDemand(parts []stream.Info) (*dictionary.Dictionary, er
 	return c.shared.d, err
 }
 
-// Intern is store.Stream.InternEntries for the writer of all partitions. If an entry is invalid,
+// Intern is store.Stream.InternEntries for the writers of all partitions. If an entry is invalid,
 // nothing changes. Otherwise every partition has the codes on disk when it returns.
-func (c *Dictionaries) Intern(parts []stream.Info, field string, entries []dictionary.Entry) ([]uint64, error) {
+func (c *Dictionaries) Intern(writers []*stream.Stream, parts []stream.Info, field string,
+	entries []dictionary.Entry) ([]uint64, error) {
 	if len(entries) == 0 {
-		return []uint64{}, declare(parts, field)
+		for i, part := range parts {
+			if err := declare(streams.FS(writers[i]), part, field); err != nil {
+				return nil, err
+			}
+		}
+		return []uint64{}, nil
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -109,6 +115,9 @@ func (c *Dictionaries) Intern(parts []stream.Info, field string, entries []dicti
 	d := c.draft.d
 	field = d.OriginalName(field)
 	c.draft.file = nil // until it matches the disk again
+	if err := dictionaries.Pin(d, streams.FS(writers[index])); err != nil {
+		return nil, err
+	}
 	dictionaries.List(d, field).ForgetChanges()
 	first, err := builtin.Before(parts[index].Versions(), d, field, entries, func() (bool, error) {
 		return dictionaries.HoldsCodes(d, field)
@@ -125,7 +134,7 @@ func (c *Dictionaries) Intern(parts []stream.Info, field string, entries []dicti
 		changed := dictionaries.List(d, field).Changes()
 		for i, part := range parts {
 			if err == nil && i != index {
-				err = dictionaries.Mirror(disk.OS(), d, field, changed, part.Dir, part.ID)
+				err = dictionaries.Mirror(streams.FS(writers[i]), d, field, changed, part.Dir, part.ID)
 			}
 		}
 	}
@@ -139,18 +148,13 @@ func (c *Dictionaries) Intern(parts []stream.Info, field string, entries []dicti
 	return codes[len(first):], nil
 }
 
-// declare lists a string field in every partition. The caller has their locks.
-func declare(parts []stream.Info, field string) error {
-	for _, part := range parts {
-		if _, err := stringField(part.Versions(), field); err != nil {
-			return err
-		}
-		declared := metafile.Strings{part.Versions().Original(field): metafile.StringsDeclared}
-		if err := streamdir.AddStrings(disk.OS(), part.Dir, metafile.FormatID(part.ID), declared); err != nil {
-			return err
-		}
+// declare lists a string field in a partition. The caller has its lock.
+func declare(fsys disk.FS, part stream.Info, field string) error {
+	if _, err := stringField(part.Versions(), field); err != nil {
+		return err
 	}
-	return nil
+	declared := metafile.Strings{part.Versions().Original(field): metafile.StringsDeclared}
+	return streamdir.AddStrings(fsys, part.Dir, metafile.FormatID(part.ID), declared)
 }
 
 // stringField returns a field's index in the newest stored schema, if it can hold codes.

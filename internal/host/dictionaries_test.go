@@ -31,16 +31,17 @@ func TestRefusedStringsOpenNoFiles(t *testing.T) {
 	for i := range entries {
 		entries[i].Text = fmt.Sprint("order-", i)
 	}
+	writers := []*stream.Stream{s}
 	var c Dictionaries
-	if _, err := c.Intern(parts, "id", entries); err != nil {
+	if _, err := c.Intern(writers, parts, "id", entries); err != nil {
 		t.Fatal(err)
 	}
 	for range 100 {
-		if _, err := c.Intern(parts, "id", []dictionary.Entry{{Text: "valid"}, {}}); !errors.Is(err, stream.ErrOption) {
+		if _, err := c.Intern(writers, parts, "id", []dictionary.Entry{{Text: "valid"}, {}}); !errors.Is(err, stream.ErrOption) {
 			t.Fatalf("an empty string: %v", err)
 		}
 	}
-	codes, err := c.Intern(parts, "id", []dictionary.Entry{{Text: "next"}})
+	codes, err := c.Intern(writers, parts, "id", []dictionary.Entry{{Text: "next"}})
 	if err := errors.Join(err, s.Close()); err != nil || codes[0] != 5001 {
 		t.Fatalf("the next string has the code %v: %v", codes, err)
 	}

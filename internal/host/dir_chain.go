@@ -10,9 +10,9 @@ import (
 )
 
 // AppendChain implements Writer.
-func (w *DirWriter) AppendChain(_ context.Context, s Session, chain []Batch) {
+func (w *DirWriter) AppendChain(ctx context.Context, s Session, chain []Batch) {
 	for len(chain) > 0 {
-		n := w.appendFirst(s, chain)
+		n := w.appendFirst(ctx, s, chain)
 		failed := chain[n-1].Err != nil
 		chain = chain[n:]
 		if failed {
@@ -26,7 +26,7 @@ func (w *DirWriter) AppendChain(_ context.Context, s Session, chain []Batch) {
 
 // appendFirst gives the first batches their outcomes, at least one, and returns how many those are. If one has
 // failed, so has the last.
-func (w *DirWriter) appendFirst(s Session, chain []Batch) int {
+func (w *DirWriter) appendFirst(ctx context.Context, s Session, chain []Batch) int {
 	b := &chain[0]
 	if width := w.Stream.Schema().Width(); len(b.Rows) != int(b.Count)*width {
 		b.Err = fmt.Errorf("%w: %d records in %d bytes, and a record has %d",
@@ -45,7 +45,7 @@ func (w *DirWriter) appendFirst(s Session, chain []Batch) int {
 	b.Err = w.admit(b.Rows, &b.Options)
 	if b.Err == nil {
 		a := &b.Appended
-		a.First, a.End, a.Repeated, b.Err = streams.AppendUnflushed(w.Stream, b.Rows, &b.Options)
+		a.First, a.End, a.Repeated, b.Err = streams.AppendUnflushed(ctx, w.Stream, b.Rows, &b.Options)
 	}
 	return 1
 }

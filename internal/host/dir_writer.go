@@ -22,11 +22,11 @@ type DirWriter struct {
 }
 
 // Append implements Writer.
-func (w *DirWriter) Append(_ context.Context, rows []byte, o stream.AppendOptions) (a store.Appended, err error) {
+func (w *DirWriter) Append(ctx context.Context, rows []byte, o stream.AppendOptions) (a store.Appended, err error) {
 	if err := w.admit(rows, &o); err != nil {
 		return a, err
 	}
-	a.First, a.End, a.Repeated, err = streams.AppendWith(w.Stream, rows, &o)
+	a.First, a.End, a.Repeated, err = streams.AppendWith(ctx, w.Stream, rows, &o)
 	return a, err
 }
 

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"log/slog"
 	"os"
 	"path/filepath"
 	"sync"
@@ -63,6 +64,9 @@ func New(root string, t Tiering, o Options) *Directory {
 	}
 	if o.Stream.Tier == nil {
 		o.Stream.Tier = t.Serve(o.Stream.Logger)
+	}
+	if o.Stream.Logger == nil && o.Stream.OnEvent == nil {
+		o.Stream.OnEvent = LoggingDrops(slog.Default(), nil)
 	}
 	if o.OnRecovery == nil {
 		o.OnRecovery = func(stream.OpenReport) {}

@@ -234,7 +234,13 @@ func (d *held) Dictionary(_ context.Context, load Loader) (*dictionary.Dictionar
 	if err != nil {
 		return nil, err
 	}
-	return load(&d.codes, d.infos(info))
+	codes, err := load(&d.codes, d.infos(info))
+	for _, m := range d.members() { // the records come from the writers, so their strings must too
+		if w := m.writer.Load(); w != nil && disk.Moved(streams.FS(w)) {
+			return dictionary.Of(w)
+		}
+	}
+	return codes, err
 }
 
 // CodesEpoch implements Holder.
@@ -249,7 +255,11 @@ func (d *held) Intern(_ context.Context, field string, entries []dictionary.Entr
 		return nil, err
 	}
 	defer d.writing.RUnlock()
-	return d.codes.Intern(d.infos(d.Settings(0)), field, entries)
+	var writers []*stream.Stream
+	for _, m := range d.members() {
+		writers = append(writers, m.writer.Load())
+	}
+	return d.codes.Intern(writers, d.infos(d.Settings(0)), field, entries)
 }
 
 // declare lists a string field without becoming the writer: a consumer that starts first must not shut that one out.
@@ -261,15 +271,17 @@ func (d *held) declare(field string) error {
 		if err != nil {
 			return err
 		}
-		unlock := func() error { return nil }
-		if d.writer == nil {
+		fsys, unlock := disk.OS(), func() error { return nil }
+		if w := m.writer.Load(); w != nil {
+			fsys = streams.FS(w)
+		} else {
 			lock, err := disk.LockStream(disk.Briefly(), info.Dir)
 			if err != nil {
 				return err
 			}
 			unlock = lock.Close
 		}
-		err = declare([]stream.Info{info}, field)
+		err = declare(fsys, info, field)
 		if err := errors.Join(err, unlock()); err != nil {
 			return err
 		}

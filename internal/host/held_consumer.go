@@ -2,10 +2,12 @@ package host
 
 import (
 	"context"
+	"fmt"
 	"io"
 	"sync"
 
 	"example.com/ledger/internal/access"
+	"example.com/ledger/internal/disk"
 	"example.com/ledger/schema"
 	"example.com/ledger/store"
 	"example.com/ledger/stream"
@@ -27,7 +29,19 @@ func (d *held) Consumer(index int, _ *schema.Schema, name string) store.Consumer
 	return &consumer{log: d.members()[index], name: name}
 }
 
+// checkInPlace keeps the position in a writer's records out of a copy that has taken over the writer's path.
+func (c *consumer) checkInPlace() error {
+	if w := c.log.writer.Load(); w != nil && disk.Moved(streams.FS(w)) {
+		return fmt.Errorf("%w: %s was moved or replaced under its writer; open the stream again for consumer %s",
+			stream.ErrStreamChanged, c.log.info.Dir, c.name)
+	}
+	return nil
+}
+
 func (c *consumer) with(reload bool, f func(*stream.Consumer) error) error {
+	if err := c.checkInPlace(); err != nil {
+		return err
+	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.open == nil || reload {
@@ -69,6 +83,9 @@ func (c *consumer) Hold(_ context.Context, records uint64) error {
 // Remove implements store.Consumer. It also removes a consumer whose file is corrupt.
 func (c *consumer) Remove(context.Context) error {
 	if _, err := c.log.current(); err != nil {
+		return err
+	}
+	if err := c.checkInPlace(); err != nil {
 		return err
 	}
 	return stream.RemoveConsumer(c.log.info.Dir, c.name)

@@ -81,6 +81,14 @@ func (l log) BatchMax() int {
 	return records
 }
 
+// MaxAge returns the age limit on the times that callers supply, or 0.
+func (l log) MaxAge() time.Duration {
+	if settings := l.d.Settings(l.index); !settings.AppendTime {
+		return settings.Retention.MaxAge
+	}
+	return 0
+}
+
 func (l log) Consumer(name string) store.Consumer { return l.d.Consumer(l.index, l.d.schema, name) }
 
 func (l log) Append(ctx context.Context, rows []byte, o stream.AppendOptions) (store.Appended, error) {

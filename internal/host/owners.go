@@ -23,8 +23,9 @@ type Owners struct {
 	Name string // of the stream
 	Log  *slog.Logger
 
-	dir string
-	id  string // of the stream
+	fsys disk.FS // of the writer
+	dir  string
+	id   string // of the stream
 
 	saving sync.Mutex // taken before mu
 	saved  uint64     // the value of changes that the file reflects; guarded by saving
@@ -48,13 +49,13 @@ func (o *Owners) load(w *stream.Stream) error {
 		return nil
 	}
 	info := w.Info()
-	o.dir, o.id = info.Dir, metafile.FormatID(info.ID)
+	o.fsys, o.dir, o.id = streams.FS(w), info.Dir, metafile.FormatID(info.ID)
 	table, err := o.read()
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
 	case errors.Is(err, stream.ErrCorrupt), errors.Is(err, metafile.ErrForeign):
 		o.Log.Error("earlier producer takeovers are forgotten", "stream", o.Name, "err", err)
-		_, _ = streamdir.SetAside(disk.OS(), o.dir, metafile.OwnersFile) // otherwise the next save replaces it
+		_, _ = streamdir.SetAside(o.fsys, o.dir, metafile.OwnersFile) // otherwise the next save replaces it
 	case err != nil:
 		return err // the next caller tries again
 	}
@@ -67,7 +68,7 @@ func (o *Owners) load(w *stream.Stream) error {
 
 func (o *Owners) read() (*producer.Owners, error) {
 	path := filepath.Join(o.dir, metafile.OwnersFile)
-	b, err := streamdir.Read(disk.OS(), path, metafile.SidecarMax)
+	b, err := streamdir.Read(o.fsys, path, metafile.SidecarMax)
 	if err != nil {
 		return nil, err
 	}
@@ -88,7 +89,7 @@ func (o *Owners) read() (*producer.Owners, error) {
 func (o *Owners) write(table producer.SavedOwners) error {
 	b, err := metafile.EncodeSidecar(ownersFile{Version: 1, Stream: o.id, Owners: table})
 	if err == nil {
-		err = streamdir.Replace(disk.OS(), o.dir, metafile.OwnersFile, disk.Content(b))
+		err = streamdir.Replace(o.fsys, o.dir, metafile.OwnersFile, disk.Content(b))
 	}
 	if err != nil {
 		return fmt.Errorf("%s: %w", filepath.Join(o.dir, metafile.OwnersFile), err)

@@ -85,7 +85,7 @@ func (p *pipeline) Send(ctx context.Context, rows []byte) (store.Receipt, error)
 		r.writer = part.Writer()
 		return p.append(ctx, r.writer, rows)
 	})
-	if r.err != nil && p.guarded != nil && isHarmless(ctx, r.err) {
+	if _, local := r.writer.(*heldWriter); local && r.err != nil && isHarmless(ctx, r.err) {
 		return nil, r.err
 	}
 	p.number++
@@ -94,7 +94,7 @@ func (p *pipeline) Send(ctx context.Context, rows []byte) (store.Receipt, error)
 	return r, nil
 }
 
-// isHarmless reports whether a guard has refused a batch, or has given up on it when the context ended.
+// isHarmless reports whether a guard has refused a batch, or the context has ended a wait before its append.
 func isHarmless(ctx context.Context, err error) bool {
 	_, refused := errors.AsType[*unique.Refusal](err)
 	return refused || errors.Is(err, ctx.Err())

@@ -1,12 +1,14 @@
 package importer
 
 import (
+	"cmp"
 	"encoding/hex"
 	"errors"
 	"path/filepath"
 	"slices"
 
 	"example.com/ledger/importer/internal/source"
+	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/format/jsonfile"
 	"example.com/ledger/internal/metafile"
 	"example.com/ledger/stream"
@@ -42,6 +44,7 @@ type positions struct {
 	Stream  string     `json:"stream"` // its id
 	Imports []position `json:"imports"`
 
+	fsys   disk.FS // of the stream's writer; nil if there is only the path
 	dir    string
 	claims map[string][]source.Folder // by content ID: the partition of the input that has it in this run
 }
@@ -87,5 +90,5 @@ func (p *positions) set(x position) {
 }
 
 func (p *positions) save() error {
-	return jsonfile.Write(p.dir, PositionFile, p)
+	return jsonfile.WriteOn(cmp.Or(p.fsys, disk.OS()), p.dir, PositionFile, p)
 }

@@ -10,6 +10,8 @@ import (
 
 	"github.com/RoaringBitmap/roaring/v2/roaring64"
 
+	"example.com/ledger/dictionary"
+	"example.com/ledger/internal/access"
 	"example.com/ledger/stream"
 )
 
@@ -28,6 +30,10 @@ func (im *importer) write(ctx context.Context, s *stream.Stream, inputs []input)
 	}
 	p, err := loadPositions(im.o.Dir, s.Info().ID)
 	if err != nil {
+		return err
+	}
+	p.fsys = stream.Internal(access.Key{}).FS(s)
+	if err := dictionary.Internal(access.Key{}).Pin(im.dict, p.fsys); err != nil {
 		return err
 	}
 	sender := im.directSender(s)

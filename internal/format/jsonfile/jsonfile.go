@@ -53,10 +53,13 @@ func Read(dir, name string, v any) (ok bool, err error) {
 
 // Write replaces the file name of the stream in dir. It is on disk when Write
 // returns nil; after an error the old content is there, or the new one.
-func Write(dir, name string, v any) error {
+func Write(dir, name string, v any) error { return WriteOn(disk.OS(), dir, name, v) }
+
+// WriteOn is Write through a writer's file system.
+func WriteOn(fsys disk.FS, dir, name string, v any) error {
 	b, err := Encode(v)
 	if err != nil {
 		return err
 	}
-	return streamdir.Replace(disk.OS(), dir, name, disk.Content(b))
+	return streamdir.Replace(fsys, dir, name, disk.Content(b))
 }

@@ -124,7 +124,7 @@ func newestBatch(ctx context.Context, s *store.Stream, c Call) (stream.ProducerI
 
 func open(ctx context.Context, s *store.Stream, _ Call) (Opened, error) {
 	parts, err := s.Parts(ctx)
-	o := Opened{Schema: s.Schema(), Layout: s.Layout()}
+	o := Opened{Schema: s.Schema(), Layout: s.Layout(), MaxAge: store.Internal(access.Key{}).MaxAge(s)}
 	if h := s.Versions(); h.Len() > 1 {
 		o.History = h
 	}

@@ -75,6 +75,8 @@ type Opened struct {
 	BatchMax []int            `json:"batch_max"` // per partition
 	// History is set if the schema has several versions. Schema is the version of the request.
 	History *schema.History `json:"history,omitzero"`
+	// MaxAge is the first partition's age limit, unless the stream sets the times itself.
+	MaxAge time.Duration `json:"max_age_ns,omitzero"`
 }
 
 // Description is the value of OpDescribe. The errors replace those in Stats.

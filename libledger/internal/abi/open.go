@@ -31,6 +31,7 @@ func (s *openStore) close() error { return s.db.Close() }
 func Open(location string, list []string) (Handle, error) {
 	s := &openStore{node: node{timeout: timeoutDefault, notes: new(notes)}, remote: connect.IsRemote(location)}
 	o := connect.Options{OnNote: s.notes.add, OnRecovery: s.noteRecovery}
+	o.Stream.OnEvent = s.noteDrop
 	var files tlsFiles
 	err := options{
 		"notes":      into(&s.notes.keep, either("print", "keep")),
@@ -65,6 +66,13 @@ func Open(location string, list []string) (Handle, error) {
 	}
 	stores.KeepFlags(s.db) // the options have the names of flags, and not of Go's fields
 	return register(s)
+}
+
+// noteDrop tells the program what retention has dropped.
+func (s *openStore) noteDrop(e stream.Event) {
+	if e.Kind == stream.EventRetained && e.Err == nil {
+		s.notes.add(fmt.Sprintf("%s: retention (%s) dropped %d records of [%d, %d)", e.Dir, e.Rule, e.Records, e.From, e.To))
+	}
 }
 
 // resolve makes a directory independent of the host's working directory.

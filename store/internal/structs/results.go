@@ -69,16 +69,22 @@ func (r *results) sourceOf(column string) string {
 	if r.request.Name == "positions" && column == "account" { // of two fields, and never code 0
 		return ""
 	}
-	const argument = `\(\s*([\pL\w.]+)[\s)]+`
+	_, source := r.callOf(column)
+	return source
+}
+
+// callOf returns the function and the field of a column such as last(sym). Any other column is its own field.
+func (r *results) callOf(column string) (function, source string) {
+	const argument = `(\w*)\s*\(\s*([\pL\w.]+)[\s)]+`
 	named := regexp.MustCompile(argument + `(?i:as)\s*["']?` + regexp.QuoteMeta(column) + `["']?\s*(,|$)`)
 	match := named.FindStringSubmatch(r.request.Args["select"])
 	if match == nil {
 		match = regexp.MustCompile(argument).FindStringSubmatch(column)
 	}
 	if match == nil {
-		return column
+		return "", column
 	}
-	return match[1]
+	return strings.ToLower(match[1]), match[2]
 }
 
 // parsesText reports whether a field of type t gets a cell through UnmarshalText. A named integer does so only

@@ -10,6 +10,7 @@ import (
 	"errors"
 	"fmt"
 	"reflect"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -23,8 +24,9 @@ import (
 type Struct struct {
 	typ     reflect.Type
 	fields  []field
-	skipped bool // the type has other fields, except padding
-	partial bool // see Partial
+	skipped bool     // the type has other fields, except padding
+	partial bool     // see Partial
+	opaque  []string // the labels of embedded types that have only unexported fields
 }
 
 // A field is one field of a Struct. Its Kind is 0 unless the tag has one.
@@ -67,6 +69,9 @@ func (s *Struct) collect(t reflect.Type, offset uintptr) error {
 		switch {
 		case declared.Name == "_":
 		case declared.Anonymous && !tagged && f.typ.Kind() == reflect.Struct && !hasText(f.typ):
+			if isOpaque(f.typ) {
+				s.opaque = append(s.opaque, f.label)
+			}
 			errs = append(errs, s.collect(f.typ, f.offset))
 		case tag == "-", !declared.IsExported() && !tagged && !declared.Anonymous:
 			s.skipped = true
@@ -77,6 +82,12 @@ func (s *Struct) collect(t reflect.Type, offset uintptr) error {
 		}
 	}
 	return errors.Join(errs...)
+}
+
+// isOpaque reports whether a struct has data, but no field that collect would look at.
+func isOpaque(t reflect.Type) bool {
+	visible := func(f reflect.StructField) bool { return f.IsExported() || f.Anonymous }
+	return t.Size() > 0 && !slices.ContainsFunc(slices.Collect(t.Fields()), visible)
 }
 
 func (s *Struct) add(f field, goName, tag string) error {
@@ -114,12 +125,17 @@ func onlyOptions(tag string) bool {
 }
 
 // Warnings describes each field whose tag has named it after a kind. A field named uuid is too usual for that.
+// It also describes each embedded type of which nothing is stored.
 func (s *Struct) Warnings() []string {
 	var warnings []string
 	for _, f := range s.fields {
 		if f.hint != "" && f.Name != "uuid" {
 			warnings = append(warnings, fmt.Sprintf("%s is stored under the name %s%s", f.label, f.Name, f.hint))
 		}
+	}
+	for _, label := range s.opaque {
+		warnings = append(warnings, label+" is not stored, because it has no exported fields; "+
+			"if that is intended, tag it `ledger:\"-\"`")
 	}
 	return warnings
 }

@@ -30,8 +30,12 @@ func (a *app) connect(ctx context.Context, location string) (*store.Store, error
 	if db := a.stores[location]; db != nil {
 		return db, nil
 	}
+	writer := a.writerOptions()
+	if writer.OnEvent == nil {
+		writer.OnEvent = func(stream.Event) {} // a command has its own output, and no log
+	}
 	db, err := connect.Open(ctx, location, connect.Options{
-		Stream:     a.writerOptions(),
+		Stream:     writer,
 		Evidence:   a.evidenceOptions(),
 		OnRecovery: a.noteRecovery,
 		OnNote:     func(text string) { a.note("ledgerctl: %s", text) },

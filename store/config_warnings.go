@@ -1,0 +1,81 @@
+package store
+
+import (
+	"cmp"
+	"fmt"
+	"time"
+
+	"example.com/ledger/schema"
+	"example.com/ledger/stream"
+)
+
+// differences describes each setting that c states and that an existing stream does not have.
+func (c Config) differences(has Config) (warnings []string) {
+	differs := func(name string, stated bool, want, got any, remedy string) {
+		if stated && want != got {
+			remedy = cmp.Or(remedy, "run ledgerctl alter, or call Stream.Alter with stream.Change."+name)
+			warnings = append(warnings, fmt.Sprintf("Config.%s is %+v, but the stream exists and keeps %+v; "+
+				"to change that, %s", name, want, got, remedy))
+		}
+	}
+	for _, each := range []*Config{&c, &has} {
+		each.Backlog.Wait = cmp.Or(each.Backlog.Wait, stream.BacklogWaitDefault)
+	}
+	c.Compaction.TombstoneLifetime = cmp.Or(c.Compaction.TombstoneLifetime, has.Compaction.TombstoneLifetime)
+	const migrate = "copy it to a new stream"
+	differs("Retention", !c.Retention.IsZero(), c.Retention.String(), has.Retention.String(), "")
+	differs("Capacity", c.Capacity != 0, c.Capacity, has.Capacity, "")
+	differs("Durability", c.Durability != 0, c.Durability, has.Durability, "")
+	differs("Layout", c.Layout != 0, c.Layout, has.Layout, "")
+	differs("SyncEvery", c.SyncEvery != 0, c.SyncEvery, has.SyncEvery, "")
+	differs("Backlog", c.Backlog.Records != 0, c.Backlog, has.Backlog, "")
+	differs("Journals", c.Journals != 0, c.Journals, has.Journals, "")
+	differs("Partitions", c.Partitions != 0, c.Partitions, has.Partitions, "call Stream.Grow, which can only add some")
+	differs("Compaction", c.Compaction.Key != "", c.Compaction, has.Compaction, migrate)
+	differs("FirstSeq", c.FirstSeq != 0, c.FirstSeq, has.FirstSeq, migrate)
+	return warnings
+}
+
+// maxAge returns the age limit on the times that callers supply, or 0. A Log knows it without a request.
+func (s *Stream) maxAge() time.Duration {
+	if l, ok := s.log().(interface{ MaxAge() time.Duration }); ok {
+		return l.MaxAge()
+	}
+	return 0
+}
+
+func (internalAPI) MaxAge(s *Stream) time.Duration { return s.maxAge() }
+
+// warnOfAgeLimit compares the one setting that a caller knows without the right to read.
+func (s *Stream) warnOfAgeLimit(c Config) {
+	if limit := s.maxAge(); limit > 0 && !c.Retention.IsZero() && limit != c.Retention.MaxAge {
+		s.warn(fmt.Sprintf("Config.Retention is %v, but the stream exists and keeps max-age %v; "+
+			"to change that, call Stream.Alter with stream.Change.Retention", c.Retention, limit))
+	}
+}
+
+// endOf1970 returns the times that watchTime looks for: those below the result. A server's own store looks for none,
+// because its warnings would not reach the program.
+func (s *Stream) endOf1970() uint64 {
+	if _, ofProgram := s.store.backend.(interface{ HasOnNote() bool }); !ofProgram {
+		return 0
+	}
+	return 365 * 24 * 60 * 60 * uint64(s.Schema().Unit().PerSecond())
+}
+
+// watchTime warns if a batch begins with a time in the wrong unit, which retention would take for an old one.
+func (s *Stream) watchTime(rows []byte) {
+	if uint64(schema.Time(rows)) < s.early && !s.sawEarly.Load() {
+		s.warnOf1970(schema.Time(rows))
+	}
+}
+
+func (s *Stream) warnOf1970(ts int64) {
+	if s.sawEarly.Swap(true) {
+		return
+	}
+	if limit := s.maxAge(); limit > 0 {
+		s.warn(fmt.Sprintf("the ts %d is in 1970, because the stream counts %v; with its max-age of %v, retention "+
+			"drops such records as soon as their segment is sealed", ts, s.Schema().Unit(), limit))
+	}
+}

@@ -1,0 +1,51 @@
+package structs
+
+import (
+	"fmt"
+	"reflect"
+	"slices"
+	"strings"
+
+	"example.com/ledger/report"
+	"example.com/ledger/schema"
+)
+
+// ResultWarnings describes each integer without a scale that Results has set from a decimal. It counts whole units,
+// unlike the same integer in a record.
+func (s *Struct) ResultWarnings(table *report.Table, version *schema.Schema, of report.Request) (warnings []string) {
+	r := results{request: of}
+	for _, f := range s.fields {
+		t := f.typ
+		if t.Kind() == reflect.Pointer {
+			t = t.Elem()
+		}
+		at := slices.IndexFunc(table.Columns, func(c report.Column) bool { return c.Name == f.Name })
+		if kind := table.Columns[at].Kind; f.scaled || integerKind(t) == 0 || kind == report.TimeColumn ||
+			kind == report.TextColumn {
+			continue
+		}
+		hasPoint := slices.ContainsFunc(table.Rows, func(row []string) bool { return strings.Contains(row[at], ".") })
+		if hasPoint || r.keepsScale(version, f.Name) {
+			warnings = append(warnings, fmt.Sprintf("%s gets whole units of the decimal %s; "+
+				"give its tag the scale of the record's field, or scale=0 for whole units", f.label, f.Name))
+		}
+	}
+	return warnings
+}
+
+// tradingSources has the fields behind the columns of trading queries.
+var tradingSources = map[string]string{
+	"open": "px", "high": "px", "low": "px", "close": "px",
+	"volume": "qty", "position": "qty", "bought": "qty", "sold": "qty",
+}
+
+// keepsScale reports whether a column has values of a decimal field. Its cells need not show that, because they are
+// printed with the decimals of their symbol.
+func (r *results) keepsScale(version *schema.Schema, column string) bool {
+	function, source := r.callOf(column)
+	if field, ok := tradingSources[column]; ok && function == "" && r.request.Name != "query" {
+		source = field
+	}
+	m, _ := version.Member(source)
+	return m.Scale > 0 && function != "count" && function != "distinct"
+}

@@ -1,0 +1,74 @@
+package store
+
+import (
+	"context"
+	"encoding"
+	"fmt"
+	"reflect"
+	"slices"
+
+	"example.com/ledger/query"
+	"example.com/ledger/schema"
+)
+
+// Fill is query.Fill for a condition on this stream, such as the argument "where" of a query. Scans use it for their
+// Params. A value that is compared with one field means what it would if a struct stored it there, so it may also be
+// an enum, a time.Duration or the bytes of an ID.
+//
+// The exception is an integer and a field with decimals: 101 is 101.00, and the store warns of that once. Pass a
+// struct's own price as a query.Scaled.
+func (s *Stream) Fill(ctx context.Context, condition string, params ...any) (string, error) {
+	params = slices.Clone(params)
+	compared := queries.ParamFields(condition, s.Schema())
+	for i := range min(len(params), len(compared)) {
+		var err error
+		params[i], err = s.paramFor(ctx, compared[i], params[i])
+		if err != nil {
+			return "", err
+		}
+	}
+	return query.Fill(condition, params...)
+}
+
+// paramFor converts a value or a list for the fields of its comparison.
+func (s *Stream) paramFor(ctx context.Context, fields []schema.Member, param any) (_ any, err error) {
+	var known *bool // so that a list asks once
+	hasStrings := func() bool {
+		if known == nil {
+			d, failure := s.DictionaryOnDemand(ctx)
+			known, err = new(failure == nil && d.Has(fields[0].Name)), failure
+		}
+		return *known
+	}
+	convert := func(value any) any {
+		if len(fields) == 1 {
+			value = s.fields.Param(fields[0].Field, value, hasStrings)
+		}
+		s.warnOfBareInteger(fields, value)
+		return value
+	}
+	list := reflect.ValueOf(param)
+	if list.Kind() != reflect.Slice || list.Type().Elem() == reflect.TypeFor[byte]() {
+		param = convert(param)
+		return param, err
+	}
+	values := make([]any, list.Len())
+	for i := range values {
+		values[i] = convert(list.Index(i).Interface())
+	}
+	return values, err
+}
+
+func (s *Stream) warnOfBareInteger(fields []schema.Member, value any) {
+	at := slices.IndexFunc(fields, func(m schema.Member) bool { return m.Scale > 0 })
+	if at < 0 {
+		return
+	}
+	v := reflect.ValueOf(value)
+	_, hasText := value.(encoding.TextMarshaler)
+	if isInteger := v.CanInt() || v.CanUint(); isInteger && !hasText && !v.IsZero() {
+		s.warn(fmt.Sprintf("%s has %d decimals, and an integer parameter counts whole units; "+
+			"pass query.Scaled{Steps: n, Scale: %[2]d} for a struct's value, or Scale: 0 for whole units",
+			fields[at].Name, fields[at].Scale))
+	}
+}
