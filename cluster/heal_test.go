@@ -16,7 +16,7 @@ import (
 	"example.com/ledger/retention"
 	"example.com/ledger/segment"
 	"example.com/ledger/stream"
-	"example.com/ledger/verify"
+	verifying "example.com/ledger/verify"
 )
 
 var createReplica = stream.Internal(access.Key{}).CreateReplica
@@ -151,7 +151,7 @@ func TestRotAfterRead(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		_, err = verify.Stream(b.ctx, dir) // ends the checks, as a minute would
+		_, err = verifying.Stream(b.ctx, dir) // ends the checks, as a minute would
 		b.ok(err)
 		b.await("the records are right again", func() bool {
 			got, err := valuesOf(take)

@@ -17,7 +17,7 @@ import (
 	"example.com/ledger/partition"
 	"example.com/ledger/retention"
 	"example.com/ledger/stream"
-	"example.com/ledger/verify"
+	verifying "example.com/ledger/verify"
 )
 
 var smallOrders = StreamOptions{Schema: orders, Capacity: 64}
@@ -192,7 +192,7 @@ func TestSetHeals(t *testing.T) {
 	e, err := b.nodes[i].current(b.ctx)
 	b.ok(err)
 	e.distrust()
-	_, err = verify.Stream(b.ctx, partition.Path(b.dirs[i], "fills@1"))
+	_, err = verifying.Stream(b.ctx, partition.Path(b.dirs[i], "fills@1"))
 	b.ok(err)
 	_, err = partition.ReadLayout(filepath.Dir(layout))
 	b.ok(err)
