@@ -12,7 +12,7 @@ import (
 )
 
 // Param returns the parameter of query.Fill that matches the records in which a struct has stored value in the field
-// f. s is the struct that the stream is bound to, or nil. hasStrings tells whether f holds dictionary codes.
+// f. s is the struct that the stream is bound to, or nil. hasStrings reports whether f holds dictionary codes.
 func (s *Struct) Param(f schema.Field, value any, hasStrings func() bool) any {
 	v := reflect.ValueOf(value)
 	if !v.IsValid() || f.Name == "ts" {
