@@ -17,12 +17,12 @@ import (
 	"example.com/ledger/stream"
 )
 
-// Options describe an import. Files and Preset are required. Strings have the syntax of the flags of
+// Options describe an import. Only Files is required. Strings have the syntax of the flags of
 // "ledgerctl import".
 type Options struct {
 	Files  []string  // in the order of appending; they may be compressed, and "-" is Stdin
 	Stdin  io.Reader // unlike a file, its content is not recognized by a later import
-	Preset string    // one of Presets
+	Preset string    // one of Presets; "" infers it and all other options that are not set, and tells Note
 
 	Map        []string // FIELD=COLUMN, such as "px=price:2" or "sym=ticker:text"
 	Set        []string // FIELD=VALUE for all rows
@@ -41,6 +41,11 @@ type Options struct {
 	Delimiter  string   // between CSV cells; "" detects it
 	Ticks      []string // SYMBOL=STEP: refuse other prices, now and in later text input
 	Sheet      string   // the name or number of a workbook's sheet; "" if only one has rows
+
+	DateColumn string   // if TimeColumn has only the time of day
+	Columns    []string // the names, for CSV without a header
+	Empty      []string // FIELD=VALUE for empty cells
+	Only, Skip []string // COLUMN=VALUE,VALUE: the rows to import, and to leave out
 
 	SkipChecks bool   // FIX: accept messages with a wrong BodyLength or CheckSum
 	Multileg   string // FIX: the reports of a multileg fill that count, "legs" or "summary"; "" is legs
@@ -80,11 +85,11 @@ func Presets() (names []string) {
 //
 // All files are checked before the first append. A file is recognized by its content, so after an
 // error or a crash the same call appends only what is missing. The Report is valid with an error too.
-// Invalid options give stream.ErrOption.
+// Invalid options give stream.ErrOption, and files that need more of them ErrUndecided.
 //
 // While Import writes to a plain stream in a directory, other changes to that stream through db wait.
 func Import(ctx context.Context, db *store.Store, name string, o Options) (Report, error) {
-	r, err := o.run(ctx, db, name, importing.Flags{})
+	r, err := o.run(ctx, db, name, importing.Flags{Location: name})
 	if err == nil && o.Note != nil && len(r.Unused) > 0 {
 		o.Note("columns that are not kept: " + strings.Join(r.Unused, ", "))
 	}
@@ -92,14 +97,23 @@ func Import(ctx context.Context, db *store.Store, name string, o Options) (Repor
 }
 
 func (o Options) run(ctx context.Context, db *store.Store, name string, f importing.Flags) (importing.Report, error) {
-	resolved, err := o.resolve(f)
+	s := o.settings(f)
+	if o.Preset == "" {
+		return o.inferAndRun(ctx, db, name, s)
+	}
+	resolved, err := o.resolve(s)
 	if err != nil {
-		return importing.Report{}, fmt.Errorf("%w: import into %s: %w", stream.ErrOption, name, err)
+		return importing.Report{}, optionError(name, err)
 	}
 	return engine.Into(ctx, db, name, resolved)
 }
 
-func (o Options) resolve(f importing.Flags) (engine.Options, error) {
+func optionError(name string, err error) error {
+	return fmt.Errorf("%w: import into %s: %w", stream.ErrOption, name, err)
+}
+
+func (o Options) settings(f importing.Flags) source.Settings {
+	f.DateColumn, f.Columns, f.Empty, f.Only, f.Skip = o.DateColumn, o.Columns, o.Empty, o.Only, o.Skip
 	s := source.Settings{
 		Preset: o.Preset, Maps: o.Map, Sets: o.Set, TimeColumn: o.TimeColumn,
 		Symbol: o.Symbol, Ticks: o.Ticks, Key: o.Key, Dedupe: o.Dedupe, Again: o.Again, DryRun: o.DryRun,
@@ -112,6 +126,10 @@ func (o Options) resolve(f importing.Flags) (engine.Options, error) {
 	if o.Delimiter != "" {
 		s.Delimiter = &o.Delimiter
 	}
+	return s
+}
+
+func (o Options) resolve(s source.Settings) (engine.Options, error) {
 	resolved, err := engine.Resolve(&s, o.Files, o.Stdin)
 	resolved.Rejects = o.Rejects
 	if o.Note != nil {

@@ -18,8 +18,7 @@ type internalAPI struct{}
 
 // Check reports invalid options, which needs no store.
 func (internalAPI) Check(o Options, f importing.Flags) error {
-	_, err := o.resolve(f)
-	return err
+	return o.check(o.settings(f))
 }
 
 // Import is the function Import with all options and all counts.
@@ -28,8 +27,18 @@ func (internalAPI) Import(ctx context.Context, db *store.Store, name string, o O
 	return o.run(ctx, db, name, f)
 }
 
-// IsBadRow reports whether an import failed at a row that Options.Rejects would have taken.
-func (internalAPI) IsBadRow(err error) bool { return errors.As(err, new(*source.RowError)) }
+// RowAdvice returns what to do if an import has failed at a row that Options.Rejects would have taken, or "".
+func (internalAPI) RowAdvice(err error) string {
+	const advice = "correct the row, or skip bad rows with --rejects FILE"
+	wrong, ok := errors.AsType[*source.RowError](err)
+	switch {
+	case !ok:
+		return ""
+	case wrong.MayBeOtherKind:
+		return advice + "; if it is no trade, select rows with --only COLUMN=VALUE or --skip COLUMN=VALUE"
+	}
+	return advice
+}
 
 // SheetAsCSV returns the only sheet of a small workbook as CSV.
 func (internalAPI) SheetAsCSV(workbook io.Reader) (string, error) { return source.SheetAsCSV(workbook) }

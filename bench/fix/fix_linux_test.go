@@ -1,4 +1,4 @@
-// Package fix measures the import of FIX logs, as whole processes.
+// Package fix measures the import of FIX logs and of brokers' exports, as whole processes.
 package fix
 
 import (

@@ -58,6 +58,8 @@ type Options struct {
 	Dedupe  bool      // leave out rows whose key another row, or a record of the stream, has
 	Rejects io.Writer // nil to stop at a bad row; else bad rows go here, as JSON lines
 
+	Inferred *Inferred // nil if the user has named the preset
+
 	overrides source.Overrides // of a schema that the files determine
 
 	spoolMax int64 // for tests; 0 is the constant
@@ -255,7 +257,7 @@ func (im *importer) resolve(ctx context.Context, inputs []input) error {
 		return errors.New("the stream replaces times, so --dedupe needs a key: name its fields with --key")
 	}
 	im.texts = im.dict.Lens()
-	return im.ticks(im.dict)
+	return im.addEntries(im.dict)
 }
 
 // newSchema is that of a stream that is made.
@@ -317,6 +319,7 @@ func (im *importer) check(ctx context.Context, in *input) error {
 			continue
 		}
 		in.records++
+		im.preview(rec)
 		in.spooled = in.spooled && im.spool.add(rec)
 	}
 	im.finish(r)

@@ -129,7 +129,9 @@ func (im *importer) directImports(ctx context.Context) (*positions, error) {
 
 // sameWay refuses an input that gave other records when it was imported before.
 func (im *importer) sameWay(in *input, old *position) error {
-	if old.Mapping == in.mapping && (old.Records == in.records || im.o.Dedupe) {
+	isAsBefore := im.o.Inferred != nil && im.o.Inferred.AsBefore
+	isSame := old.Mapping == in.mapping || isAsBefore
+	if isSame && (old.Records == in.records || im.o.Dedupe) {
 		return nil
 	}
 	if im.judge != nil {

@@ -81,7 +81,7 @@ func (im *importer) lockedDictionary(id [16]byte, end stream.Seq, inputs []input
 		inputs[i].extent.mixed = true // the symbol may get another code
 	}
 	im.spool.drop()
-	return im.ticks(im.dict)
+	return im.addEntries(im.dict)
 }
 
 // A recordSource has the records of one input.

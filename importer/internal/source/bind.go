@@ -36,6 +36,7 @@ type boundFilter struct {
 	column int
 	values []string
 	not    bool
+	name   string // of the column
 }
 
 func (f *boundFilter) keeps(cells []string) bool {
@@ -80,7 +81,7 @@ func (r *Reader) bind(p Preset) error {
 		if err != nil {
 			return err
 		}
-		r.filters = append(r.filters, boundFilter{column, f.Values, f.Not})
+		r.filters = append(r.filters, boundFilter{column, f.Values, f.Not, f.Column})
 	}
 	for i, name := range b.columns {
 		if !b.used[i] && (i >= r.fileColumns || !b.usedWithTime(i)) {

@@ -12,6 +12,7 @@ import (
 	"example.com/ledger/dictionary"
 	"example.com/ledger/internal/access"
 	"example.com/ledger/internal/builtin"
+	"example.com/ledger/internal/text/textio"
 	"example.com/ledger/internal/text/values"
 	"example.com/ledger/internal/text/walltime"
 	"example.com/ledger/schema"
@@ -190,7 +191,7 @@ func TableBy(other string, table map[string]int64) Conv {
 		if text == "" {
 			return 0, errEmpty
 		}
-		if v, ok := lookUpFolded(table, text); ok && other == "" {
+		if v, ok := lookUpFolded(table, textio.Comparable(text)); ok && other == "" {
 			return v, nil
 		}
 		return 0, fmt.Errorf("%q is none of %s", shorten(text), about)

@@ -40,11 +40,8 @@ func newCSV(r io.Reader, p Preset, s *schema.Schema, from *File) (*csvTable, err
 			t.needed = slices.DeleteFunc(t.needed, func(needed string) bool { return needed == name })
 		}
 	}
-	o := textio.CSVOptions{Delimiter: f.Comma, Skip: f.Skip, NoEscape: f.NoEscape, Match: t.match,
-		Least: len(f.Columns) - f.Optional, Width: len(f.Columns), Time: t.timeIn(t.names)}
-	if _, t.sheet = r.(*sheetText); t.sheet {
-		o.Delimiter, o.NoEscape, o.Grid = ",", true, true
-	}
+	_, t.sheet = r.(*sheetText)
+	o := t.options()
 	if len(p.Filters) > 0 {
 		o.Unwanted = func(header, cells []string) bool {
 			if len(f.Columns) > 0 {
@@ -69,6 +66,16 @@ func newCSV(r io.Reader, p Preset, s *schema.Schema, from *File) (*csvTable, err
 		return nil, t.WithSearchLimit(t.noHeader())
 	}
 	return t, t.foldFields(p, s)
+}
+
+func (t *csvTable) options() textio.CSVOptions {
+	f := t.format
+	o := textio.CSVOptions{Delimiter: f.Comma, Skip: f.Skip, NoEscape: f.NoEscape, Match: t.match,
+		Least: len(f.Columns) - f.Optional, Width: len(f.Columns), Time: t.timeIn(t.names)}
+	if t.sheet {
+		o.Delimiter, o.NoEscape, o.Grid = ",", true, true
+	}
+	return o
 }
 
 // neededColumns returns the columns that the rules and filters read, the time first.
@@ -183,7 +190,10 @@ func unwanted(filters []Filter, header, cells []string) bool {
 			return slices.Contains(f.Values, cell) || slices.Contains(f.Values, textio.Comparable(cell))
 		}
 		i, _ := textio.FindColumn(header, f.Column)
-		return i >= 0 && i < len(cells) && (f.Not && listed(cells[i]) || !f.Not && !slices.ContainsFunc(cells, listed))
+		if i >= len(cells) {
+			return f.Not && listed("") && IsFootnote(cells)
+		}
+		return i >= 0 && (f.Not && listed(cells[i]) || !f.Not && !slices.ContainsFunc(cells, listed))
 	})
 }
 

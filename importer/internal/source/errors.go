@@ -15,6 +15,9 @@ type RowError struct {
 	Text   string // of the value, shortened
 	Err    error
 
+	// MayBeOtherKind says that the row has an empty cell or no side, as a deposit among trades does.
+	MayBeOtherKind bool
+
 	isTag bool // Column is a tag of FIX
 }
 

@@ -29,6 +29,7 @@ type Mapping struct {
 //	text              a text, which the dictionary gives a number
 //	side              buy, sell, bid, ask and the like: 0 and 1
 //	sign              a side, from the sign of a quantity
+//	per=COLUMN        an amount, to be divided by the quantity in that column
 //	char8 … char64    an ID that is stored in the record
 //	uuid              a UUID, in two fields: FIELD_hi and FIELD_lo; or in FIELD, if the stream has that ID
 //	uuid:inline       a UUID, in one field of that kind
@@ -210,6 +211,9 @@ func parseConv(part string) (Conv, schema.Kind, error) {
 		return Side(), schema.U8, nil
 	case "sign":
 		return Sign(), schema.U8, nil
+	}
+	if column, ok := strings.CutPrefix(part, "per="); ok && column != "" {
+		return per(column), 0, nil
 	}
 	if digits, ok := strings.CutPrefix(part, "e"); ok {
 		n, err := strconv.ParseUint(digits, 10, 8)

@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"hash"
 	"io"
+	"slices"
 	"sync/atomic"
 	"time"
 
@@ -52,6 +53,8 @@ type Reader struct {
 	Rejects     io.Writer // see Config; it may change between rows
 	rejected    uint64
 	skipped     uint64
+	left        leftOut
+	wantedAny   bool
 	Fingerprint string // what the records are made by
 	unused      []string
 	unfilled    []string
@@ -204,7 +207,8 @@ func (r *Reader) Step(rec []byte) (good bool, err error) {
 		return false, r.failed(err)
 	}
 	cells = r.withFolders(cells)
-	wanted := r.wanted(cells)
+	excluding := r.excluding(cells)
+	wanted := excluding == nil
 	if r.vet != nil {
 		if wrong := r.vet(cells, wanted); wrong != nil {
 			return false, r.Refuse(wrong)
@@ -212,8 +216,10 @@ func (r *Reader) Step(rec []byte) (good bool, err error) {
 	}
 	if !wanted {
 		r.skipped++
+		r.left.add(excluding.name, cells[excluding.column])
 		return false, nil
 	}
+	r.wantedAny = true
 	if r.raw != nil {
 		if err := r.watchRaw(cells); err != nil {
 			return false, r.failed(err)
@@ -221,6 +227,7 @@ func (r *Reader) Step(rec []byte) (good bool, err error) {
 	}
 	r.current = rec
 	if wrong := r.record(rec, cells); wrong != nil {
+		wrong.MayBeOtherKind = slices.Contains(cells, "") || wrong.Column == r.columnOf(values.SideField)
 		return false, r.Refuse(wrong)
 	}
 	if r.raw != nil {
@@ -300,14 +307,14 @@ func (r *Reader) end() error {
 // Sum is the SHA-256 of the whole input, in hex, after the last row.
 func (r *Reader) Sum() string { return hex.EncodeToString(r.hash.Sum(nil)) }
 
-// wanted reports whether all filters keep a row.
-func (r *Reader) wanted(cells []string) bool {
+// excluding returns the first filter that does not keep a row, or nil.
+func (r *Reader) excluding(cells []string) *boundFilter {
 	for i := range r.filters {
 		if !r.filters[i].keeps(cells) {
-			return false
+			return &r.filters[i]
 		}
 	}
-	return true
+	return nil
 }
 
 // reject sets a row aside.

@@ -9,6 +9,7 @@ type Summary struct {
 	Unused, Unfilled           []string // columns and fields
 	UsedDate, UsedZone         bool     // a time had none of its own
 	Notes                      []string
+	LeftOut                    string // the skipped rows, by their kind
 }
 
 // Finish is called once, when the reading has ended. It may change the reader's fingerprint.
@@ -18,6 +19,11 @@ func (r *Reader) Finish() Summary {
 		Unused: r.unused, Unfilled: r.unfilled, Notes: r.env.notes}
 	if t, ok := r.table.(*csvTable); ok {
 		s.Notes = append(s.Notes, t.notes()...)
+	}
+	if len(r.left.kinds) > 0 && !r.wantedAny {
+		s.Notes = append(s.Notes, "warning: the filters keep no row; they leave out "+r.left.describe(r.skipped))
+	} else if len(r.filters) > 0 && r.decoder == nil {
+		s.LeftOut = r.left.describe(r.skipped)
 	}
 	if r.raw != nil && r.raw.matched {
 		s.Notes = append(s.Notes, "check its prices and strings: "+rawTextAdvice)

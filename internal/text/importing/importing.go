@@ -20,6 +20,10 @@ type Flags struct {
 	SkipLines            *int
 	Progress             func(bytes int64) // told of bytes read; may be nil
 
+	// For the command that an inferred import prints.
+	Location   string
+	OtherFlags []string // that the importer does not know
+
 	// For a new stream.
 	Shape             string
 	Unit              *schema.Unit

@@ -37,7 +37,7 @@ func (n Numbers) hint(text string) string {
 		return fmt.Sprintf("the limit of an exponent is %d in either direction", exponentMax)
 	case thirtySeconds.MatchString(bare), oneApostrophe.MatchString(bare):
 		return "if it is a price in fractions such as 32nds, convert it to a decimal first"
-	case !n.Currency && strings.ContainsFunc(text, isCurrency):
+	case !n.Currency && hasCurrency(text):
 		n.Currency = true
 		if n.reads(text) || n.separatorHint(text) != "" {
 			return "--currency allows a currency symbol"
@@ -47,6 +47,10 @@ func (n Numbers) hint(text string) string {
 		return "its groups of digits are not thousands"
 	}
 	return n.separatorHint(text)
+}
+
+func hasCurrency(text string) bool {
+	return strings.ContainsFunc(text, isCurrency) || cutUnit(text) != strings.TrimSpace(text)
 }
 
 func (n Numbers) reads(text string) bool {

@@ -42,7 +42,7 @@ func (o *Options) Params() []Param {
 			"repeats"},
 		{Name: "decimal", Text: &o.Decimal, Help: "the decimal `separator`"},
 		{Name: "thousands", Text: &o.Thousands, Help: "the thousands `separator` (none)"},
-		{Name: "currency", Switch: &o.Currency, Help: "numbers may have a currency symbol, as in $12.50"},
+		{Name: "currency", Switch: &o.Currency, Help: "numbers may have a currency, as in $12.50 or 12.50 SEK"},
 		{Name: "round", Switch: &o.Round, Help: "round numbers and times that have too many decimals"},
 		{Name: "signed-qty", Switch: &o.SignedQty, Help: "take the side from the sign of qty"},
 	}

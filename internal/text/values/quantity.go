@@ -3,6 +3,7 @@ package values
 import (
 	"errors"
 	"fmt"
+	"math/big"
 
 	"example.com/ledger/shapes"
 )
@@ -38,6 +39,19 @@ func (p *Parser) Sign(text string, from Origin) (shapes.Side, error) {
 		return shapes.Sell, nil
 	}
 	return shapes.Buy, nil
+}
+
+// Fraction parses a number exactly, whatever the scale of the field.
+func (p *Parser) Fraction(text string, from Origin) (*big.Rat, error) {
+	d, err := p.numeral(text, from)
+	if err != nil {
+		return nil, err
+	}
+	v, ok := new(big.Rat).SetString(d.plain(d.positional()))
+	if !ok {
+		return nil, p.rules.Numbers.notNumber(text, p.field)
+	}
+	return v, nil
 }
 
 // CheckNegative returns ErrSign unless side is the right one for a negative quantity.

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 	"unicode"
@@ -17,7 +18,7 @@ import (
 type Numbers struct {
 	Decimal   string // the decimal separator; "" is a point
 	Thousands string // the separator of digit groups; "" is none
-	Currency  bool   // a currency symbol may precede or follow a number
+	Currency  bool   // a currency symbol or code may precede or follow a number
 }
 
 // Named reports whether a separator is given. Validated forgets that of a decimal point.
@@ -72,7 +73,7 @@ func (n Numbers) split(text string) (d numeral, ok bool) {
 func (n Numbers) cutSign(text string) (rest string, negative bool) {
 	trim := func(s string) string {
 		if n.Currency {
-			return strings.TrimFunc(s, func(r rune) bool { return isCurrency(r) || unicode.IsSpace(r) })
+			return strings.TrimFunc(cutUnit(s), func(r rune) bool { return isCurrency(r) || unicode.IsSpace(r) })
 		}
 		return strings.TrimSpace(s)
 	}
@@ -92,6 +93,28 @@ func (n Numbers) cutSign(text string) (rest string, negative bool) {
 }
 
 func isCurrency(r rune) bool { return unicode.Is(unicode.Sc, r) }
+
+// notUnits look like the code of a currency, but change the sign or the size of their number.
+var notUnits = []string{"DEBIT", "CREDIT", "MIO", "MIL", "MLN", "MRD", "BLN", "TSD", "BPS", "PCT", "MILLION", "BILLION"}
+
+// cutUnit removes a code such as SEK or USDT from the end of a number, or one such as SEK or US$ from its start.
+func cutUnit(text string) string {
+	const capitals = "ABCDEFGHIJKLMNOPQRSTUVWXYZ"
+	text = strings.TrimSpace(text)
+	isCode := func(code string) bool { return len(code) >= 3 && !slices.Contains(notUnits, code) }
+	if rest := strings.TrimRight(text, capitals); isCode(text[len(rest):]) {
+		return rest
+	}
+	rest := strings.TrimLeft(text, capitals)
+	code := text[:len(text)-len(rest)]
+	if strings.HasPrefix(rest, "$") && len(code) <= 3 {
+		return rest
+	}
+	if isCode(code) && len(code) == 3 {
+		return rest
+	}
+	return strings.TrimSuffix(text, "kr")
+}
 
 // cutExponent moves the exponent from *s to d. It returns false if that is malformed.
 func (d *numeral) cutExponent(s *string) bool {

@@ -24,6 +24,7 @@ lookup table (side=Side:{1=buy,2=sell}) or a time format. FIELD= removes a
 mapping. In JSON a column is a path: data.p, bids[0][1], or data[].p for each
 element of an array. A field whose name ends in _ts is read as a time. Folders
 such as sym=AAA are columns, and with parquet and arrow FILE may be a directory.
+px=Amount:per=Quantity:8 divides an amount by a quantity, and rounds the price.
 
 text is for values that repeat, such as symbols. For IDs that are unique to an
 order, TYPE is char8 to char64, or uuid:inline. A plain uuid creates the two
@@ -32,12 +33,19 @@ integers FIELD_hi and FIELD_lo, or fills FIELD if the stream has that ID.`
 func newImport(a *app) *cobra.Command {
 	f := &importFlags{}
 	cmd := a.verb(&cobra.Command{
-		Use:   "import DIR FILE... --preset NAME [flags]",
+		Use:   "import DIR FILE... [flags]",
 		Short: "Import FIX logs, CSV, JSON, Parquet, Arrow and venue files",
 		Long: `Append the rows of files to the stream in DIR, creating it if necessary.
---preset names the input format. --list-presets lists the presets, or describes
-the one given with --preset. Files may be compressed (gz, zst, xz, zip), and "-"
-is standard input. The presets for CSV also read xlsx workbooks; see --sheet.
+Files may be compressed (gz, zst, xz, zip).
+
+The format is recognized by its content, and a table's mapping is inferred from
+the whole file. Every guess is printed, and a flag overrides its part. If the
+file leaves a question open, nothing is stored, and the error has a command to
+complete. The stream remembers the mapping for the next file with that header.
+--dry-run also shows the first records.
+
+--preset names the format, and turns inference off. Standard input, "-", needs
+it. --list-presets lists the presets, or describes the one given with --preset.
 
 Rows with excess decimals, out-of-range values, ambiguous times or syntax errors
 are rejected. Files are validated before anything is appended: one bad row stops
@@ -70,11 +78,9 @@ ambiguous, a note or an error prints a line for the file of --rules.
 --preset oxls reads the segment files of the original engine, and keeps their
 sequence numbers. If a crash left a file's record count at 0, all of its
 complete records are imported.`,
-		Example: `  ledgerctl import data/aapl AAPL_2012-06-21_34200000_57600000_message_50.csv \
-    --preset lobster
-  ledgerctl import data/btc BTCUSDT-trades-2024-08-*.zip \
-    --preset binance-trades --rejects bad.jsonl
-  ledgerctl import data/executions drop.log --preset fix
+		Example: `  ledgerctl import data/fills statement.csv --tz Europe/London
+  ledgerctl import data/executions drop.log
+  ledgerctl import data/btc BTCUSDT-trades-2024-08-*.zip --rejects bad.jsonl
   ledgerctl import data/mine trades.csv.gz --preset csv --time-column time \
     --map px=price:2 --map qty=size --map sym=ticker:text
   ledgerctl import data/ws messages.jsonl --preset jsonl --only type=trade \
@@ -87,8 +93,6 @@ complete records are imported.`,
 				return nil
 			case len(args) < 2 || slices.Contains(args, ""):
 				return usagef("expected the stream's directory and at least one file")
-			case f.Preset == "":
-				return usagef("--preset is required; --list-presets lists the presets")
 			}
 			a.stream = args[0]
 			return nil

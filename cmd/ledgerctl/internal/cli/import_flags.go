@@ -22,14 +22,15 @@ type importFlags struct {
 	unit       flagValue[schema.Unit]
 	durability flagValue[stream.Durability]
 	changed    func(flag string) bool
+	lookup     func(flag string) *pflag.Flag
 }
 
 func (f *importFlags) add(cmd *cobra.Command) {
-	f.changed = cmd.Flags().Changed
+	f.changed, f.lookup = cmd.Flags().Changed, cmd.Flags().Lookup
 	f.unit = flagValue[schema.Unit]{name: "unit", parse: schema.ParseUnit}
 	f.durability = flagValue[stream.Durability]{name: "mode", parse: stream.ParseDurability}
 	flags := cmd.Flags()
-	flags.StringVarP(&f.Preset, "preset", "p", "", "`name` of the input format")
+	flags.StringVarP(&f.Preset, "preset", "p", "", "`name` of the input format; turns inference off")
 	flags.BoolVar(&f.list, "list-presets", false, "list the presets, or describe the one given with --preset")
 	flags.BoolVarP(&f.DryRun, "dry-run", "n", false, "validate the files without writing")
 	flags.StringArrayVar(&f.Ticks, "tick", nil,
@@ -59,16 +60,16 @@ func (f *importFlags) add(cmd *cobra.Command) {
 func (f *importFlags) addCells(flags *pflag.FlagSet) {
 	flags.StringArrayVar(&f.Map, "map", nil, "map `FIELD=COLUMN`, as in px=price:2; repeatable")
 	flags.StringArrayVar(&f.Set, "set", nil, "set `FIELD=VALUE` in all rows, as in venue=3 or side=none")
-	flags.StringArrayVar(&f.more.Empty, "empty", nil,
+	flags.StringArrayVar(&f.Empty, "empty", nil,
 		"use `FIELD=VALUE` for empty cells, as in fee=0; FIELD= is 0")
-	flags.StringArrayVar(&f.more.Only, "only", nil, "import only rows with `COLUMN=VALUE`, as in type=trade,match")
-	flags.StringArrayVar(&f.more.Skip, "skip", nil, "skip rows with `COLUMN=VALUE`, as in Date=Total")
+	flags.StringArrayVar(&f.Only, "only", nil, "import only rows with `COLUMN=VALUE`, as in type=trade,match")
+	flags.StringArrayVar(&f.Skip, "skip", nil, "skip rows with `COLUMN=VALUE`, as in Date=Total")
 	flags.StringVar(&f.TimeColumn, "time-column", "", "`column` with the timestamp")
-	flags.StringVar(&f.more.DateColumn, "date-column", "", "`column` with the date, if it is separate from the time")
+	flags.StringVar(&f.DateColumn, "date-column", "", "`column` with the date, if it is separate from the time")
 	flags.StringVar(&f.Symbol, "symbol", "",
 		"the `symbol` of all rows (from the file's name); itch: the symbols to import, as in A,B")
 	flags.StringVar(&f.more.FileName, "file-name", "", "`pattern` of the files' names, as in '{symbol}_{date}_*'")
-	flags.StringSliceVar(&f.more.Columns, "columns", nil, "csv: the columns' `names`, for files without a header")
+	flags.StringSliceVar(&f.Columns, "columns", nil, "csv: the columns' `names`, for files without a header")
 	f.more.Delimiter = flags.String("delimiter", ",",
 		"csv: the delimiter, unless another is detected; \\t is a tab")
 	f.more.SkipLines = flags.Int("skip-lines", 0, "csv: skip `n` lines before the header")
@@ -88,6 +89,11 @@ func (f *importFlags) addCells(flags *pflag.FlagSet) {
 func (f *importFlags) settle() error {
 	f.NoEscape = f.noEscape
 	m := &f.more
+	for _, name := range []string{"rejects", "evidence-key", "anchor", "anchor-cmd"} {
+		if f.changed(name) {
+			m.OtherFlags = append(m.OtherFlags, flagWords(f.lookup(name))...)
+		}
+	}
 	m.Unit, m.Durability = ifGiven(f, "unit", &f.unit.v), ifGiven(f, "durability", &f.durability.v)
 	m.PxScale, m.QtyScale = ifGiven(f, "px-scale", m.PxScale), ifGiven(f, "qty-scale", m.QtyScale)
 	m.Delimiter, m.SkipLines = ifGiven(f, "delimiter", m.Delimiter), ifGiven(f, "skip-lines", m.SkipLines)
@@ -97,6 +103,18 @@ func (f *importFlags) settle() error {
 	f.Round, f.SignedQty = v.Round, v.SignedQty
 	_, err := importing.ParseFold(f.Fold) // also for --list-presets and oxls, which do not reach the importer
 	return err
+}
+
+// flagWords returns a flag as it was given.
+func flagWords(flag *pflag.Flag) (words []string) {
+	values := []string{flag.Value.String()}
+	if list, ok := flag.Value.(pflag.SliceValue); ok {
+		values = list.GetSlice()
+	}
+	for _, value := range values {
+		words = append(words, "--"+flag.Name, value)
+	}
+	return words
 }
 
 func ifGiven[T any](f *importFlags, flag string, value *T) *T {

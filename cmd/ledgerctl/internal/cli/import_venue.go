@@ -64,7 +64,7 @@ func (a *app) describePreset(name string) error {
 
 // importVenue appends rows of files.
 func (a *app) importVenue(ctx context.Context, args []string, f *importFlags) (err error) {
-	f.Files, f.Stdin = args[1:], a.in
+	f.Files, f.Stdin, f.more.Location = args[1:], a.in, args[0]
 	if err := imports.Check(f.Options, f.more); err != nil {
 		return &usageError{err}
 	}
@@ -139,6 +139,9 @@ func named(columns []string) []string {
 
 // importFailed adds to an error how far the import came.
 func (a *app) importFailed(err error, r importing.Report) error {
+	if errors.Is(err, importer.ErrUndecided) {
+		return err // it may end with a command to copy
+	}
 	text := "nothing was appended"
 	if r.Appended > 0 {
 		text = "appended before the error: " + plural(r.Appended, "record")
@@ -156,8 +159,8 @@ func (a *app) importFailed(err error, r importing.Report) error {
 	if errors.As(err, &outside) && (outside.Field == "px" || outside.Field == "qty") {
 		text += fmt.Sprintf("; --%s-scale sets the decimals of a new stream", outside.Field)
 	}
-	if imports.IsBadRow(err) {
-		text += "; correct the row, or skip bad rows with --rejects FILE"
+	if advice := imports.RowAdvice(err); advice != "" {
+		text += "; " + advice
 	}
 	if hint := a.hint(err); hint != "" && !errors.Is(err, errInterrupted) {
 		text += "; " + hint

@@ -1,0 +1,92 @@
+package importer
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	engine "example.com/ledger/importer/internal/importer"
+	"example.com/ledger/importer/internal/infer"
+	"example.com/ledger/importer/internal/source"
+	"example.com/ledger/internal/text/importing"
+	"example.com/ledger/store"
+	"example.com/ledger/stream"
+)
+
+// inferAndRun imports with the options that the files and the stream suggest.
+func (o Options) inferAndRun(ctx context.Context, db *store.Store, name string,
+	given source.Settings) (importing.Report, error) {
+	if err := o.check(given); err != nil {
+		return importing.Report{}, optionError(name, err)
+	}
+	dest, err := destination(ctx, db, name)
+	if err != nil {
+		return importing.Report{}, err
+	}
+	plan, err := infer.Infer(ctx, given, o.Files, dest)
+	if err != nil {
+		return importing.Report{}, err
+	}
+	if o.Note != nil {
+		for _, text := range plan.Notes {
+			o.Note(text)
+		}
+	}
+	resolved, err := o.resolve(plan.Settings)
+	if err != nil {
+		return importing.Report{}, optionError(name, err)
+	}
+	resolved.Inferred = &engine.Inferred{Field: infer.MemoryField, Remember: plan.Remember, AsBefore: plan.AsBefore}
+	r, err := engine.Into(ctx, db, name, resolved)
+	if plan.Unused != nil {
+		r.Unused = plan.Unused
+	}
+	return r, err
+}
+
+// check refuses invalid options. Without a preset, it checks those that every preset takes.
+func (o Options) check(s source.Settings) error {
+	if s.Preset == "" {
+		s = source.Settings{Preset: "csv", TimeColumn: "ts", Values: s.Values, Ticks: s.Ticks,
+			Flags: importing.Flags{Only: s.Only, Skip: s.Skip, Empty: s.Empty, Delimiter: s.Delimiter, Shape: s.Shape}}
+	}
+	_, err := o.resolve(s)
+	return err
+}
+
+func destination(ctx context.Context, db *store.Store, name string) (infer.Destination, error) {
+	s, err := db.Open(ctx, name, store.OpenOptions{})
+	if errors.Is(err, stream.ErrNotFound) {
+		return infer.Destination{}, nil
+	}
+	if err != nil {
+		return infer.Destination{}, err
+	}
+	defer s.Close()
+	d, err := s.DictionaryOnDemand(ctx)
+	if err != nil {
+		return infer.Destination{}, fmt.Errorf("%s: %w", name, err)
+	}
+	dest := infer.Destination{History: s.Versions(), HasRecords: mayHaveRecords(ctx, s)}
+	for _, m := range dest.History.Newest().Schema.Members() {
+		if d.Has(m.Name) {
+			dest.Strings = append(dest.Strings, m.Name)
+		}
+	}
+	for code := range d.Len(infer.MemoryField) {
+		text, _ := d.Text(infer.MemoryField, uint64(code)+1)
+		dest.Memory = append(dest.Memory, text)
+	}
+	return dest, d.Err()
+}
+
+// mayHaveRecords is true if the caller may not read the stream, as with only the role append.
+func mayHaveRecords(ctx context.Context, s *store.Stream) bool {
+	parts, err := s.Parts(ctx)
+	for _, part := range parts {
+		if end, err := part.Locate(ctx, store.Start{End: true}); err != nil || end > 0 {
+			return true
+		}
+	}
+	return err != nil
+}

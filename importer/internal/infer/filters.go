@@ -1,0 +1,141 @@
+package infer
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"example.com/ledger/importer/internal/source"
+	"example.com/ledger/internal/text/textio"
+)
+
+// A statedFilter is a given or remembered --only or --skip.
+type statedFilter struct {
+	source.Filter
+	column   *column
+	isGiven  bool
+	excluded []string // by an --only
+}
+
+type statedFilters []*statedFilter
+
+// statedFilters returns each --skip before any --only, so that the latter sees only the values that are new.
+func (in *inference) statedFilters() (filters statedFilters, _ error) {
+	for i, text := range slices.Concat(in.Settings.Skip, in.Settings.Only) {
+		f, err := source.ParseFilter(text, i < len(in.Settings.Skip))
+		if err != nil {
+			return nil, err
+		}
+		c := in.table.find(f.Column)
+		if c == nil {
+			return nil, undecided("%s has no column %q for --only or --skip; it has %s", in.table.files[0].Name,
+				f.Column, listed(namesOf(in.table.columns)))
+		}
+		filters = append(filters, &statedFilter{Filter: f, column: c, isGiven: slices.Contains(in.given.Only, text)})
+	}
+	return filters, nil
+}
+
+func (filters statedFilters) exclude(r *row) bool {
+	const excludedMax = 100
+	for _, f := range filters {
+		if f.column.index >= len(r.cells) {
+			continue
+		}
+		value := textio.Comparable(r.cell(f.column))
+		if slices.Contains(f.Values, value) != f.Not {
+			continue
+		}
+		if !f.Not && !r.misfit && len(f.excluded) < excludedMax && !slices.Contains(f.excluded, value) {
+			f.excluded = append(f.excluded, strings.Clone(value))
+		}
+		return true
+	}
+	return false
+}
+
+// reviewExcluded keeps a remembered --only from dropping a kind of row that its author has never seen.
+func (in *inference) reviewExcluded(filters statedFilters) {
+	for _, f := range filters {
+		others := where(f.excluded, func(value string) bool { return verdictOf(value) != noTrade })
+		if len(others) == 0 {
+			continue
+		}
+		if !f.isGiven {
+			in.ask(fmt.Sprintf("earlier imports took only the rows with %s in %q, and this file also has %s: list all "+
+				"values to import", listed(f.Values), f.Column, listed(others)), "--only", f.Column+"=VALUES")
+		}
+		if others = where(others, fitsFilter); len(others) > 0 {
+			in.decisions.Skip = append(in.decisions.Skip, f.Column+"="+strings.Join(others, ","))
+		}
+	}
+}
+
+func fitsFilter(value string) bool { return !strings.ContainsAny(value, ",\n\t") }
+
+// isSelectedBy reports whether the user has listed the values of a column that are to be imported.
+func (in *inference) isSelectedBy(c *column) bool {
+	return slices.ContainsFunc(in.Settings.Only, func(text string) bool { return in.table.find(leftOf(text)) == c })
+}
+
+// selectSection handles a statement in which each row begins with the name of its section, as the header does.
+func (in *inference) selectSection() {
+	if len(in.rows) == 0 || len(in.table.columns) == 0 {
+		return
+	}
+	first := in.table.columns[0]
+	belongs := func(r *row) bool { return r.cell(first) == first.name }
+	if first.name != "" && belongs(in.rows[0]) && !in.isSelectedBy(first) {
+		in.Settings.Only = append(in.Settings.Only, first.name+"="+first.name)
+		in.rows = where(in.rows, belongs)
+	}
+}
+
+// leaveOut adds a --skip for each unwanted row, with a value in one of the columns that no wanted row has.
+func (in *inference) leaveOut(unwanted, wanted []*row, columns []*column) {
+	type cell struct {
+		column *column
+		value  string
+	}
+	first := in.table.columns[0]
+	columns = where(columns, func(c *column) bool { return c != nil })
+	withFirst := append(slices.Clone(columns), first)
+	needed := map[cell]bool{}
+	for _, r := range wanted {
+		for _, c := range withFirst {
+			if c.index < len(r.cells) {
+				needed[cell{c, r.cell(c)}] = true
+			}
+		}
+	}
+	skipped := map[*column][]string{}
+	for _, r := range unwanted {
+		i := slices.IndexFunc(withFirst, func(c *column) bool {
+			value := r.cell(c)
+			if c.index >= len(r.cells) && !source.IsFootnote(r.cells) {
+				return false
+			}
+			// The sample proves nothing about other values: see sampler.
+			isNoAmount := isNothing(value) && slices.Contains(columns, c)
+			isDecoration := r.misfit || otherWord.hasWord(value)
+			isLabel := c == first && value != "" && !isFigure(value) && isDecoration
+			isProven := c.sorts || isNoAmount || isLabel
+			return isProven && fitsFilter(value) && !needed[cell{c, value}]
+		})
+		if i < 0 && !r.misfit { // the import reports a misfit itself
+			in.ask(fmt.Sprintf("line %d is no trade, but no single value tells it from the trades", r.line),
+				"--skip", "COLUMN=VALUE")
+			return
+		}
+		if i >= 0 {
+			skipped[withFirst[i]] = append(skipped[withFirst[i]], textio.Comparable(r.cell(withFirst[i])))
+		}
+	}
+	for _, c := range withFirst {
+		if values := skipped[c]; len(values) > 0 {
+			slices.Sort(values)
+			in.Settings.Skip = append(in.Settings.Skip, c.name+"="+strings.Join(slices.Compact(values), ","))
+			delete(skipped, c)
+		}
+	}
+}

@@ -1,0 +1,246 @@
+// Package infer chooses the options of an import that names no preset. It only produces options: package source
+// converts every value, so the printed command stores the same records. See ADR 0087.
+//
+// One pass over the files keeps a sample with every kind of row and every spelling of a cell (survey.go). Each decision
+// is then made on that sample, unless a flag or the stream's memory has made it. What the sample leaves open becomes a
+// question, and an import with questions stores nothing.
+package infer
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"example.com/ledger/importer/internal/source"
+	"example.com/ledger/internal/roles"
+	"example.com/ledger/internal/text/values"
+	"example.com/ledger/schema"
+	"example.com/ledger/shapes"
+)
+
+// ErrUndecided means that the files can be read in more than one way, or in no known way.
+var ErrUndecided = errors.New("the import needs more options")
+
+// A Destination is what a stream contributes. The zero value stands for a new stream.
+type Destination struct {
+	History    *schema.History
+	HasRecords bool
+	Strings    []string // the fields that hold strings
+	Memory     []string // the strings of MemoryField
+}
+
+// A Plan is the result of inference.
+type Plan struct {
+	Settings source.Settings
+	Notes    []string // every guess, and last the command that states them
+	Unused   []string // the columns that are not kept; nil unless a table's mapping was inferred
+	Remember []string // new strings for MemoryField
+	// AsBefore says that the stream has read files with this header before, and that no flag changes how.
+	AsBefore bool
+}
+
+// An inference makes the decisions about one table.
+type inference struct {
+	Plan
+	dest      Destination
+	given     source.Settings   // the user's flags
+	stated    map[string]string // by field, what follows "FIELD=" in a given or remembered --map
+	decisions source.Settings   // for the next file
+	recalled  bool              // the stream knows the header
+
+	table   *table
+	rows    []*row // the sample, without the rows that stated filters exclude
+	records []*row // those that are to be stored
+	numbers values.Numbers
+
+	side, px, qty, sym *column // each may be nil
+	pxIsAmount         bool    // the price is px divided by qty
+	sideWords          map[string]verdict
+
+	questions []question
+}
+
+// A question is something that the files do not decide.
+type question struct {
+	text   string
+	answer []string // flags that settle it, with a placeholder in capitals; may be nil
+}
+
+// Infer completes settings that have no preset.
+func Infer(ctx context.Context, given source.Settings, paths []string, dest Destination) (Plan, error) {
+	if shape, ok := shapes.ByName(given.Shape); ok && dest.History == nil {
+		dest.History = schema.NewHistory(shape)
+	}
+	files, closeAll, err := openFiles(ctx, paths)
+	defer closeAll()
+	if err != nil {
+		return Plan{}, err
+	}
+	in := &inference{Plan: Plan{Settings: given}, dest: dest, given: given}
+	preset, t, err := recognize(files, given)
+	if err != nil {
+		return Plan{}, err
+	}
+	in.note("the format is %s", preset)
+	if t != nil {
+		if err := in.inferTable(ctx, t); err != nil {
+			return Plan{}, err
+		}
+	}
+	if len(in.questions) > 0 {
+		return Plan{}, in.refusal(paths)
+	}
+	in.Settings.Preset = preset
+	in.note("the same with all flags: %s", command(&in.Settings, paths))
+	return in.Plan, nil
+}
+
+func (in *inference) inferTable(ctx context.Context, t *table) error {
+	in.table = t
+	for {
+		in.recall()
+		err := in.survey(ctx)
+		if err == nil {
+			break
+		}
+		if !errors.Is(err, errNewKeys) {
+			return err
+		}
+	}
+	if len(in.rows) == 0 && !in.recalled {
+		return undecided("%s has no rows to infer a mapping from, or --only and --skip keep none", t.files[0].Name)
+	}
+	in.findSide()
+	if in.holdsTrades() {
+		in.mapTrades()
+	} else {
+		in.mapOwnColumns()
+	}
+	in.mapStatedFields()
+	in.Settings.Values.Numbers = in.numbers
+	in.Unused = append([]string{}, t.lists...)
+	for _, c := range t.columns {
+		if !c.kept && c.name != "" {
+			in.Unused = append(in.Unused, c.name)
+		}
+	}
+	in.remember()
+	return nil
+}
+
+func (in *inference) mapTrades() {
+	in.chooseDecimal(in.columnsNamed(anyPrice, anyQuantity), in.columnsNamed(money, fee))
+	in.choosePriceAndQuantity()
+	in.selectTrades()
+	in.mapTime()
+	in.mapSymbol()
+	in.mapSide()
+	in.mapPriceAndQuantity()
+	in.mapFee()
+	in.mapLabels()
+	in.protectOtherFields()
+}
+
+// holdsTrades errs towards trades. Their doubts become questions, whereas any other table is stored as it is.
+func (in *inference) holdsTrades() bool {
+	if in.table.isListing() || in.matchesStream() {
+		return false
+	}
+	hasPrice := in.isStated(roles.Price) || len(in.columnsNamed(anyPrice)) > 0
+	hasQuantity := in.isStated(roles.Quantity) || len(in.columnsNamed(anyQuantity)) > 0
+	isMarketData := len(in.columnsNamed(quoteOrBar)) >= 2
+	if in.side != nil {
+		return true
+	}
+	if isMarketData {
+		return false
+	}
+	has := func(p *pattern) bool { return len(in.columnsNamed(p)) > 0 }
+	if has(plainQuantity) && has(plainMoney) && has(kindName) { // a statement without prices
+		return true
+	}
+	if hasPrice && hasQuantity {
+		return true
+	}
+	return len(in.columnsNamed(exchangeOfAssets)) >= 2
+}
+
+func (in *inference) note(format string, args ...any) {
+	in.Notes = append(in.Notes, fmt.Sprintf(format, args...))
+}
+
+// ask adds a question, unless it is there already.
+func (in *inference) ask(text string, answer ...string) {
+	if !slices.ContainsFunc(in.questions, func(q question) bool { return q.text == text }) {
+		in.questions = append(in.questions, question{text, answer})
+	}
+}
+
+// doubt asks about the column of a role. If a flag or an earlier import has chosen the column, it only warns.
+func (in *inference) doubt(role, text string) {
+	if in.isStated(role) {
+		in.note("warning: %s", text)
+		return
+	}
+	in.askColumn(role, text)
+}
+
+func (in *inference) askColumn(role, text string) { in.ask(text, "--map", in.field(role)+"=COLUMN") }
+
+func undecided(format string, args ...any) error {
+	return fmt.Errorf("%w: %s", ErrUndecided, fmt.Sprintf(format, args...))
+}
+
+// refusal names all questions, and the user's command with a flag for each.
+func (in *inference) refusal(paths []string) error {
+	var texts []string
+	line := command(&in.given, paths)
+	for i, q := range in.questions {
+		texts = append(texts, fmt.Sprintf("(%d) %s", i+1, q.text))
+		if answer := " " + shellWords(q.answer); q.answer != nil && !strings.Contains(line, answer) {
+			line += answer
+		}
+	}
+	return undecided("%s: %s. Nothing was stored. Complete this command: %s", in.table.files[0].Name,
+		strings.Join(texts, "; "), line)
+}
+
+// listed quotes some texts of a file for a message.
+func listed(texts []string) string {
+	const shownMax = 12
+	var quoted []string
+	for _, text := range texts[:min(len(texts), shownMax)] {
+		quoted = append(quoted, fmt.Sprintf("%.60q", text))
+	}
+	if len(texts) > shownMax {
+		quoted = append(quoted, fmt.Sprintf("and %d more", len(texts)-shownMax))
+	}
+	return strings.Join(quoted, ", ")
+}
+
+// where returns the items that pass a test.
+func where[T any](items []T, test func(T) bool) (passed []T) {
+	for _, item := range items {
+		if test(item) {
+			passed = append(passed, item)
+		}
+	}
+	return passed
+}
+
+// highest returns the items with the highest rank above 0.
+func highest[T any](items []T, rank func(T) int) (best []T) {
+	top := 1
+	for _, item := range items {
+		r := rank(item)
+		if r > top {
+			top, best = r, nil
+		}
+		if r == top {
+			best = append(best, item)
+		}
+	}
+	return best
+}

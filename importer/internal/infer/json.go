@@ -1,0 +1,148 @@
+package infer
+
+import (
+	"bytes"
+	"errors"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/go-json-experiment/json/jsontext"
+
+	"example.com/ledger/importer/internal/source"
+)
+
+const (
+	keysMax     = 512
+	restartsMax = 32
+)
+
+// errNewKeys means that the table has gained columns, so that its survey must begin again.
+var errNewKeys = errors.New("an object has a new key")
+
+// jsonKeys are the paths that the objects of a file have shown so far.
+type jsonKeys struct {
+	paths    []string        // of plain values, in the order of their appearance
+	outer    map[string]bool // the names of the objects' own members
+	restarts int
+}
+
+func recognizeJSON(f *source.File) (string, *table, error) {
+	keys := &jsonKeys{outer: map[string]bool{}}
+	if err := f.FirstDocuments(firstRows, keys.learn); err != nil {
+		return "", nil, err
+	}
+	if len(keys.paths) == 0 {
+		return "", nil, undecided("it is JSON without named values: give --preset jsonl, --time-column and --map")
+	}
+	lacks := func(key string) bool { return !keys.outer[key] }
+	if !slices.ContainsFunc([]string{"type", "maker_order_id", "taker_order_id", "product_id", "sequence"}, lacks) {
+		return "coinbase", nil, nil
+	}
+	t := newTable(f, nil)
+	t.keys = keys
+	t.open = func(f *source.File) (*source.Cells, error) { return f.JSONCells(namesOf(t.columns)) }
+	t.useKeys()
+	return "jsonl", t, nil
+}
+
+func (k *jsonKeys) learn(document []byte) {
+	d := jsontext.NewDecoder(bytes.NewReader(document), jsontext.AllowDuplicateNames(true))
+	if d.PeekKind() == '{' {
+		_ = k.walk(d, "") // the import reports a malformed object, with its line
+	}
+}
+
+var plainKey = regexp.MustCompile(`^[^.\["]+$`)
+
+func (k *jsonKeys) walk(d *jsontext.Decoder, path string) error {
+	token, err := d.ReadToken()
+	if err != nil {
+		return err
+	}
+	kind := token.Kind()
+	if kind != '{' && kind != '[' {
+		if len(k.paths) <= keysMax && !slices.Contains(k.paths, path) {
+			k.paths = append(k.paths, path)
+		}
+		return nil
+	}
+	for d.PeekKind() != '}' && d.PeekKind() != ']' {
+		inner := path + "[]"
+		if kind == '{' {
+			inner, err = k.member(d, path)
+			if err != nil {
+				return err
+			}
+		}
+		if err := k.walk(d, inner); err != nil {
+			return err
+		}
+	}
+	_, err = d.ReadToken()
+	return err
+}
+
+// member reads a name, and returns the path of its value.
+func (k *jsonKeys) member(d *jsontext.Decoder, path string) (string, error) {
+	token, err := d.ReadToken()
+	if err != nil {
+		return "", err
+	}
+	name := token.String()
+	if path == "" && len(k.outer) <= keysMax {
+		k.outer[name] = true
+	}
+	if !plainKey.MatchString(name) {
+		name = strconv.Quote(name)
+	}
+	return strings.TrimPrefix(path+"."+name, "."), nil
+}
+
+// envelope matches the part of a path that only wraps the record.
+var envelope = regexp.MustCompile(`^(.*\[\]|data|result|payload|message|msg)\.`)
+
+// useKeys makes columns of the paths. The elements of a list are the rows if they have more keys than the object around
+// them, as the trades of a message do, and the fees of a trade do not.
+func (t *table) useKeys() {
+	listOf := func(path string) string { return path[:max(0, strings.LastIndex(path, "[]"))] }
+	sizes, rows := map[string]int{}, ""
+	for _, path := range t.keys.paths {
+		list := listOf(path)
+		sizes[list]++
+		if sizes[list] > sizes[rows] && !strings.Contains(list, "[]") {
+			rows = list
+		}
+	}
+	t.columns, t.lists = nil, nil
+	for _, path := range t.keys.paths {
+		hasInner := slices.ContainsFunc(t.keys.paths, func(other string) bool {
+			return strings.HasPrefix(other, path+".") || strings.HasPrefix(other, path+"[]")
+		})
+		switch list := listOf(path); {
+		case hasInner: // it was null once
+		case list == "", list == rows:
+			t.addColumn(path, envelope.ReplaceAllString(path, ""))
+		default:
+			t.lists = append(t.lists, path)
+		}
+	}
+}
+
+// watchKeys returns errNewKeys if the current object has a member that the first ones lacked.
+func (t *table) watchKeys(cells *source.Cells) error {
+	if t.keys == nil {
+		return nil
+	}
+	if len(t.keys.paths) > keysMax || t.keys.restarts > restartsMax {
+		return undecided("its objects have too many different keys: give --preset jsonl, --time-column and --map")
+	}
+	if !slices.ContainsFunc(cells.Keys(), func(key string) bool { return !t.keys.outer[key] }) {
+		return nil
+	}
+	t.keys.restarts++
+	t.keys.learn(cells.Document())
+	t.useKeys()
+	return errNewKeys
+}

@@ -1,0 +1,174 @@
+package infer
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"unicode"
+
+	"example.com/ledger/internal/text/values"
+)
+
+// spelledWith returns the digits of a number that has this decimal separator, and the options that it needs.
+func spelledWith(decimal, text string) (plain string, needs values.Numbers, ok bool) {
+	for _, currency := range []bool{false, true} {
+		for _, thousands := range []string{"", ",", ".", " ", "'", "\u2019"} {
+			if thousands == decimal {
+				continue
+			}
+			needs = values.Numbers{Decimal: decimal, Thousands: thousands, Currency: currency}
+			if plain, ok := needs.Plain(text); ok {
+				return plain, needs, true
+			}
+		}
+	}
+	return "", values.Numbers{}, false
+}
+
+// separatorProofs has an example of each kind of number.
+type separatorProofs struct{ point, comma, either string }
+
+func (in *inference) proofsIn(columns []*column) (p separatorProofs) {
+	rows := where(in.rows, func(r *row) bool { return !r.misfit })
+	for _, c := range where(columns, func(c *column) bool { return !anyTime.names(c) }) {
+		for _, text := range c.valuesIn(rows) {
+			withPoint, _, isPoint := spelledWith(".", text)
+			withComma, _, isComma := spelledWith(",", text)
+			switch {
+			case withPoint == withComma:
+			case !isComma:
+				p.point = text
+			case !isPoint:
+				p.comma = text
+			case !strings.Contains(p.either, ","):
+				p.either = text
+			}
+		}
+	}
+	return p
+}
+
+// chooseDecimal decides between a point and a comma. The witnesses count if the main columns do not show it.
+func (in *inference) chooseDecimal(main, witnesses []*column) {
+	in.numbers = in.Settings.Values.Numbers
+	implied := map[string]string{".": ",", ",": "."}[in.numbers.Thousands]
+	in.numbers.Decimal = cmp.Or(in.numbers.Decimal, implied)
+	if in.numbers.Decimal != "" {
+		return
+	}
+	for _, spec := range in.stated {
+		if c := in.table.find(columnOf(spec)); c != nil {
+			main = append(main, c)
+		}
+	}
+	p := in.proofsIn(main)
+	if p.point == "" && p.comma == "" {
+		p = in.proofsIn(slices.Concat(main, witnesses))
+	}
+	switch {
+	case p.point != "" && p.comma != "":
+		in.ask(fmt.Sprintf("%.40q has a decimal point, and %.40q a decimal comma", p.point, p.comma), "--decimal", "SIGN")
+	case p.comma != "":
+		in.numbers.Decimal = ","
+		in.note("the decimal separator is a comma, as in %.40q", p.comma)
+	case p.point != "":
+		in.numbers.Decimal = "."
+	case strings.Contains(p.either, ","), p.either != "" && in.table.semicolons:
+		in.ask(fmt.Sprintf("the sign in %.40q may separate decimals or thousands: name the decimal separator", p.either),
+			"--decimal", "SIGN")
+	}
+	in.decisions.Values.Decimal = in.numbers.Decimal
+}
+
+func (in *inference) plain(text string) (string, values.Numbers, bool) {
+	return spelledWith(cmp.Or(in.numbers.Decimal, "."), text)
+}
+
+func (in *inference) isNumber(text string) bool {
+	_, _, ok := in.plain(text)
+	return ok
+}
+
+// approximate is for comparing columns. It returns 0 for a cell that is no number.
+func (in *inference) approximate(r *row, c *column) float64 {
+	plain, _, _ := in.plain(r.cell(c))
+	v, _ := strconv.ParseFloat(plain, 64)
+	return v
+}
+
+func (in *inference) isNegative(r *row, c *column) bool { return in.approximate(r, c) < 0 }
+
+// unitOf returns the currency sign or code beside a number.
+func unitOf(text string) string {
+	unit := strings.Map(func(r rune) rune {
+		if unicode.IsLetter(r) || unicode.Is(unicode.Sc, r) {
+			return r
+		}
+		return -1
+	}, text)
+	if strings.EqualFold(unit, "e") { // an exponent
+		return ""
+	}
+	return unit
+}
+
+// An extent is the most digits that a column has before and after the point.
+type extent struct {
+	whole, decimals int
+	exact           int // decimals, without the numbers that look like the noise of floating point
+}
+
+// measure also turns on the options that the column's numbers need.
+func (in *inference) measure(c *column) (e extent) {
+	const noisyDigits = 15
+	for _, text := range c.valuesIn(in.records) {
+		plain, needs, ok := in.plain(text)
+		if !ok {
+			continue // the import names the row
+		}
+		mayBeFraction := strings.ContainsAny(needs.Thousands, "'\u2019") && !strings.ContainsAny(text, ".,")
+		if c == in.px && mayBeFraction && in.Settings.Values.Thousands == "" {
+			in.ask("a price has an apostrophe: convert fractions such as 32nds to decimals, or name the separator of "+
+				"thousands", "--thousands", "SIGN")
+		}
+		in.numbers.Thousands = cmp.Or(in.numbers.Thousands, needs.Thousands)
+		in.numbers.Currency = in.numbers.Currency || needs.Currency
+		whole, fraction, _ := strings.Cut(strings.TrimLeft(plain, "-0"), ".")
+		e.whole, e.decimals = max(e.whole, len(whole)), max(e.decimals, len(fraction))
+		if len(strings.TrimLeft(whole+fraction, "0")) < noisyDigits {
+			e.exact = max(e.exact, len(fraction))
+		}
+	}
+	return e
+}
+
+// The digits of a decimal field. Eight decimals are the finest that most venues use, and leave room for 92 billion.
+const (
+	fieldDigits = 18
+	usualScale  = 8
+	spareDigits = 2
+)
+
+// scaleFor returns the decimals of a field: the stream's, or as many as a later file is likely to need.
+func (in *inference) scaleFor(field string, c *column) string {
+	e := in.measure(c)
+	scale := max(0, min(usualScale, fieldDigits-spareDigits-e.whole), min(e.exact, fieldDigits-e.whole))
+	if e.decimals > scale && e.decimals <= usualScale+spareDigits && e.decimals+e.whole <= fieldDigits {
+		scale = e.decimals
+	}
+	given := map[string]*uint8{"px": in.given.PxScale, "qty": in.given.QtyScale}[field]
+	if m, exists := in.member(field); exists {
+		scale = int(m.Scale)
+	}
+	if given != nil {
+		scale = int(*given)
+	}
+	isStated := strings.Contains(in.stated[field], ":")
+	if e.decimals > scale && !in.Settings.Values.Round && !isStated {
+		in.ask(fmt.Sprintf("%q has up to %d decimals, and the field %s holds %d: allow rounding", c.name, e.decimals,
+			field, scale), "--round")
+	}
+	return strconv.Itoa(scale)
+}

@@ -1,0 +1,130 @@
+package infer
+
+import (
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+
+	"example.com/ledger/internal/roles"
+	"example.com/ledger/internal/text/codetext"
+	"example.com/ledger/schema"
+)
+
+// matchesStream reports whether the table was written for the user's own stream: each column is a field or the time.
+func (in *inference) matchesStream() bool {
+	if _, isInferred := in.member(MemoryField); isInferred || in.dest.History == nil {
+		return false
+	}
+	others := where(in.table.columns, func(c *column) bool {
+		_, isField := in.member(c.name)
+		return !isField
+	})
+	return len(others) == 1 && len(in.table.columns) == 1+len(in.dest.History.Newest().Schema.Members())
+}
+
+var (
+	wordStart = regexp.MustCompile(`([a-z])([A-Z])`)
+	notInName = regexp.MustCompile(`[^a-z0-9]+`)
+)
+
+// fieldName turns "Bid Size" and bidSize into bid_size.
+func fieldName(c *column) string {
+	name := withoutAccents(wordStart.ReplaceAllString(c.title, "${1}_$2"))
+	name = strings.Trim(notInName.ReplaceAllString(name, "_"), "_")
+	if name == "" || name == "ts" || name == "seq" || isDigit(name[0]) {
+		name = strings.TrimSuffix(fmt.Sprintf("column%d_%s", c.index+1, name), "_")
+	}
+	return name[:min(len(name), schema.LongNameMax-len("_ts"))]
+}
+
+// mapOwnColumns gives each column of a table that holds no trades a field of its name.
+func (in *inference) mapOwnColumns() {
+	in.note("the table is not read as a list of trades, so it keeps its own columns and all its rows")
+	in.records = where(in.rows, func(r *row) bool { return !r.misfit })
+	in.chooseDecimal(in.table.columns, nil)
+	time := in.mapTime()
+	footnotes := where(in.rows, func(r *row) bool { return r.misfit && in.fateOfMisfit(r) == leftOut })
+	in.leaveOut(footnotes, in.records, []*column{time})
+	taken := map[*column]string{}
+	for field, spec := range in.stated {
+		taken[in.table.find(columnOf(spec))] = field
+	}
+	for _, c := range in.table.columns {
+		field, isTaken := taken[c]
+		if !isTaken {
+			field = in.ownField(c)
+		}
+		if field != "" {
+			in.mapColumn(field, c, in.conversionOf(field, c))
+		}
+	}
+	if extra := len(in.Settings.Maps) - schema.MaxFields; extra > 0 {
+		in.ask(fmt.Sprintf("a stream has at most %d fields: leave out %d of %s, each with --map FIELD=", schema.MaxFields,
+			extra, strings.Join(in.decisions.Maps, ", ")), "--map", "FIELD=")
+	}
+}
+
+// ownField returns the field for a column, or "" if it is not kept.
+func (in *inference) ownField(c *column) string {
+	field, texts := fieldName(c), c.valuesIn(in.records)
+	_, exists := in.member(field)
+	if !exists && !strings.HasSuffix(field, "_ts") && in.holdsTimes(c) {
+		field += "_ts"
+	}
+	isNumbering := in.table.isListing() && codetext.IsListing(c.name)
+	isIndex := c.name == "" || strings.HasPrefix(c.name, "__index_level_")
+	_, isStated := in.stated[field]
+	switch {
+	case c.kept, isNumbering, isIndex, isStated, hasLeft(in.Settings.Sets, field), !in.hasField(field):
+		return ""
+	case len(texts) == 0 && !exists:
+		return ""
+	case hasLeft(in.Settings.Maps, field):
+		return fmt.Sprintf("column%d", c.index+1)
+	}
+	return field
+}
+
+// conversionOf proposes the type of a column that has no role, from its values.
+func (in *inference) conversionOf(field string, c *column) string {
+	texts := c.valuesIn(in.records)
+	m, exists := in.member(field)
+	figures := where(texts, func(text string) bool { return !placeholder.matches(fold(text)) })
+	isCode := func(text string) bool { return len(text) > 1 && text[0] == '0' && isDigit(text[1]) }
+	isText := func(text string) bool { return !in.isNumber(text) || isCode(text) }
+	isID := idName.names(c) || slices.Contains([]string{roles.Order, roles.Trade, roles.Exec}, roles.Of(field))
+	hasUnits := slices.ContainsFunc(figures, func(text string) bool { return len([]rune(unitOf(text))) > 1 })
+	isAmount := anyPrice.names(c) || anyQuantity.names(c) || money.names(c) || fee.names(c) || level.names(c)
+	isName := hasUnits && !isAmount // such as ESZ6
+	isNumeric := len(figures) > 0 && !slices.ContainsFunc(figures, isText) && !isName
+	switch {
+	case strings.Contains(in.stated[field], ":"):
+		if isNumeric {
+			in.measure(c)
+		}
+		return ""
+	case exists && m.Kind.IsID():
+		return ""
+	case slices.Contains(in.dest.Strings, field):
+		return "text"
+	case exists && m.Scale > 0:
+		isAmount = true
+	case strings.HasSuffix(field, "_ts"):
+		return in.timeConversion(field, c)
+	case in.holdsNumbers(field):
+	case field == roles.Side, field == "kind" && isNumeric, field == "kind" && exists:
+		return "u8"
+	case !isNumeric && isID && !exists && idKind(texts) != "":
+		return idKind(texts)
+	case !isNumeric, roles.Of(field) == roles.Symbol && !exists:
+		return "text"
+	}
+	if c.hasGapsIn(in.records) && !hasLeft(in.Settings.Empty, field) {
+		in.ask(fmt.Sprintf("%q has empty cells, and a field always has a value", c.name), "--empty", field+"=VALUE")
+	}
+	if in.measure(c).decimals == 0 && !isAmount {
+		return ""
+	}
+	return in.scaleFor(field, c)
+}

@@ -1,0 +1,222 @@
+package infer
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"example.com/ledger/internal/roles"
+	"example.com/ledger/internal/text/textio"
+	"example.com/ledger/shapes"
+)
+
+// A verdict is what the text in the column of sides says about its row.
+type verdict string
+
+const (
+	unknown verdict = ""
+	buy     verdict = "buy"
+	sell    verdict = "sell"
+	noSide  verdict = "none"
+	noTrade verdict = "no trade"
+)
+
+func (v verdict) isSide() bool { return v != unknown && v != noTrade }
+
+// phrases name a side only as a whole. "Long" alone names a position.
+var phrases = map[string]verdict{"openlong": buy, "closeshort": buy, "openshort": sell, "closelong": sell,
+	"reinvestshares": buy}
+
+func verdictOf(text string) verdict {
+	if code, ok := shapes.ParseCode(roles.Side, strings.TrimSpace(text)); ok && shapes.Side(code) != shapes.NoSide {
+		return verdict(shapes.Side(code).String())
+	}
+	if v, ok := phrases[fold(text)]; ok {
+		return v
+	}
+	// A sentence begins with what happened, and may continue with any name, such as "Best Buy" or "Total Market".
+	words := strings.Fields(text)
+	start := strings.Join(words[:min(len(words), 3)], " ")
+	buys, sells, isOther := buyWord.hasWord(start), sellWord.hasWord(start), otherWord.hasWord(start)
+	switch {
+	case doubtfulWord.hasWord(text):
+		return unknown
+	case isOther && !buys && !sells:
+		return noTrade
+	case isOther, buys == sells:
+		return unknown
+	case buys:
+		return buy
+	}
+	return sell
+}
+
+func (in *inference) sideOf(r *row) verdict { return in.sideWords[r.cell(in.side)] }
+
+// maySort reports whether the words of a column may tell sides, or trades from other rows.
+func (in *inference) maySort(c *column) bool {
+	if c == in.statedColumn(roles.Side) {
+		return true
+	}
+	if symbolRank(c) > 0 || otherSide.names(c) {
+		return false
+	}
+	if sideName.names(c) || kindName.names(c) || statusName.names(c) {
+		return true
+	}
+	// Under another name, single letters and free text prove nothing.
+	const wordsMax = 64
+	texts := c.valuesIn(in.rows)
+	return len(texts) <= wordsMax && slices.ContainsFunc(texts, func(text string) bool {
+		return len(text) > 2 && verdictOf(text).isSide()
+	})
+}
+
+// findSide chooses the column that gives the most rows a side.
+func (in *inference) findSide() {
+	in.sideWords = map[string]verdict{}
+	sorting := where(in.table.columns, func(c *column) bool { return c.sorts })
+	for _, c := range sorting {
+		for _, text := range c.valuesIn(in.rows) {
+			in.sideWords[text] = verdictOf(text)
+		}
+	}
+	if in.isStated(roles.Side) {
+		in.useStatedSide()
+		return
+	}
+	best := highest(sorting, func(c *column) int {
+		return len(where(in.rows, func(r *row) bool { return !r.misfit && in.sideWords[r.cell(c)].isSide() }))
+	})
+	if named := where(best, sideName.names); len(named) > 0 {
+		best = named
+	}
+	if len(best) == 0 { // its words may be unknown
+		best = where(sorting, func(c *column) bool {
+			return roles.Of(c.title) == roles.Side && len(c.valuesIn(in.rows)) > 0 && len(in.columnsNamed(anyPrice)) > 0
+		})
+	}
+	if len(best) == 0 {
+		return
+	}
+	in.side = best[0]
+	for _, other := range best[1:] {
+		contradicts := func(r *row) bool {
+			own := in.sideWords[r.cell(other)]
+			return own.isSide() && in.sideOf(r).isSide() && own != in.sideOf(r)
+		}
+		if slices.ContainsFunc(in.rows, contradicts) {
+			in.askColumn(roles.Side, "the columns "+listed(namesOf(best))+" give different sides")
+		}
+	}
+}
+
+// useStatedSide adds the words of a stated table to the known ones. Any other stated conversion decides alone.
+func (in *inference) useStatedSide() {
+	_, conversion, _ := strings.Cut(in.stated[in.field(roles.Side)], ":")
+	table := sideTable(conversion)
+	if table == nil && conversion != "" && conversion != "side" {
+		return
+	}
+	in.side = in.statedColumn(roles.Side)
+	for _, pair := range table {
+		word, meaning, _ := strings.Cut(pair, "=")
+		v, ok := map[string]verdict{"0": buy, "1": sell, "2": noSide, "none": noSide}[meaning]
+		if !ok {
+			v = verdictOf(meaning)
+		}
+		for text := range in.sideWords {
+			typed := textio.Comparable(text)
+			differsInCase := len(word) > 1 && strings.EqualFold(typed, word)
+			if typed == word || differsInCase {
+				in.sideWords[text] = v
+			}
+		}
+	}
+}
+
+// sideTable returns the pairs of a conversion such as {B=buy,S=sell}, or nil.
+func sideTable(conversion string) []string {
+	if !strings.HasPrefix(conversion, "{") || !strings.HasSuffix(conversion, "}") {
+		return nil
+	}
+	return strings.Split(conversion[1:len(conversion)-1], ",")
+}
+
+func (in *inference) mapSide() {
+	field := in.field(roles.Side)
+	if in.side == nil {
+		in.mapSideWithoutWords()
+		return
+	}
+	var pairs []string
+	allKnown, fitsTable := true, true
+	for _, text := range in.side.valuesIn(in.records) {
+		code, isKnown := shapes.ParseCode(roles.Side, text)
+		allKnown = allKnown && isKnown && shapes.Side(code).String() == string(in.sideWords[text])
+		fitsTable = fitsTable && !strings.ContainsAny(text, ",={}\n\t")
+		pairs = append(pairs, textio.Comparable(text)+"="+string(in.sideWords[text]))
+	}
+	slices.Sort(pairs)
+	const shortTable = 12
+	signsAgree := !slices.ContainsFunc(in.records, func(r *row) bool {
+		return in.isNegative(r, in.qty) != (in.sideOf(r) == sell)
+	})
+	isHandy := fitsTable && len(pairs) <= shortTable
+	switch {
+	case allKnown:
+		in.addMap(field, in.side, "side")
+	case signsAgree && !isHandy:
+		in.useSigns()
+	case fitsTable:
+		in.addMap(field, in.side, "{"+strings.Join(pairs, ",")+"}")
+	default:
+		in.askColumn(roles.Side, fmt.Sprintf("the sides in %q have commas or braces, which no table can list", in.side.name))
+	}
+	// The next file has other words, so only the user's own are remembered.
+	decision, isStated := in.stated[field]
+	if !isStated {
+		decision = in.side.name
+	}
+	in.decide(field, decision)
+}
+
+func (in *inference) useSigns() {
+	in.Settings.Values.SignedQty = true
+	in.note("side is the sign of the quantity: a negative one is a sale")
+}
+
+func (in *inference) mapSideWithoutWords() {
+	if in.isStated(roles.Side) || in.Settings.Values.SignedQty || in.qty == nil {
+		return
+	}
+	hasSigns := func(c *column) bool {
+		return slices.ContainsFunc(in.records, func(r *row) bool { return in.isNegative(r, c) })
+	}
+	alwaysPays := func(c *column) bool {
+		return !fee.names(c) && !slices.ContainsFunc(in.records, func(r *row) bool { return !in.isNegative(r, c) })
+	}
+	switch {
+	case hasSigns(in.qty), slices.ContainsFunc(in.columnsNamed(plainMoney), alwaysPays):
+		if in.hasField(in.field(roles.Side)) {
+			in.useSigns()
+			in.decisions.Values.SignedQty = true
+		}
+	case !in.hasField(in.field(roles.Side)):
+	case len(in.unexplained()) == 0:
+		in.addSet(in.field(roles.Side) + "=none")
+		in.note("the trades have no side")
+	default:
+		in.ask("no column has the usual words for a purchase and a sale, and no quantity is negative: name the column "+
+			"and its words, or give --signed-qty if all are purchases, or --set side=none",
+			"--map", in.field(roles.Side)+"=COLUMN:{WORD=buy,OTHER=sell}")
+	}
+}
+
+// unexplained returns the columns that may have a role under an unknown name.
+func (in *inference) unexplained() []*column {
+	return where(in.table.columns, func(c *column) bool {
+		hasRole := c.kept || c == in.px || c == in.qty || c == in.side
+		return !hasRole && !idName.names(c) && !fee.names(c) && c.name != ""
+	})
+}

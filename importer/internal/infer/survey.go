@@ -1,0 +1,243 @@
+package infer
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"hash/maphash"
+	"io"
+	"slices"
+	"strings"
+
+	"example.com/ledger/importer/internal/source"
+	"example.com/ledger/internal/roles"
+)
+
+// The limits of the sample.
+const (
+	firstRows      = 1000 // are all kept
+	sampleRowsMax  = 100_000
+	sampleBytesMax = 128 << 20
+	spellingsMax   = 2000   // rows that are kept for one column, after which only a new length counts
+	pairsMax       = 20_000 // rows that are kept for a symbol's currency
+)
+
+// A sampler keeps each row that has something new. A row's kind is its words in the columns that sort, and which of its
+// prices and quantities are empty or zero. Inferred filters use nothing else, so what they do to the sample, they do to
+// the file. For each kind, the sample has each spelling of each column.
+type sampler struct {
+	in    *inference
+	bytes int
+
+	started           bool
+	sorting, amounts  []*column
+	symbols, currency []*column
+
+	seed      maphash.Seed
+	seen      map[uint64]bool
+	recent    [1 << 14]uint64 // a cache of seen, which is asked for every cell
+	spellings []int           // by column
+	pairs     int
+}
+
+// survey reads all rows of all files, and fills in.rows.
+func (in *inference) survey(ctx context.Context) error {
+	in.rows, in.questions = nil, nil
+	filters, err := in.statedFilters()
+	if err != nil {
+		return err
+	}
+	s := &sampler{in: in, seed: maphash.MakeSeed(), seen: map[uint64]bool{}}
+	for _, f := range in.table.files {
+		if err := s.read(ctx, f, filters); err != nil {
+			return fmt.Errorf("%s: %w", f.Name, err)
+		}
+	}
+	s.start()
+	in.reviewExcluded(filters)
+	in.selectSection()
+	return nil
+}
+
+func (s *sampler) read(ctx context.Context, f *source.File, filters statedFilters) error {
+	cells, err := s.in.table.open(f)
+	if err != nil {
+		return err
+	}
+	defer cells.Close()
+	s.in.table.semicolons = cells.Semicolons
+	var r row
+	for n := 0; ; n++ {
+		if n%1024 == 0 && ctx.Err() != nil {
+			return ctx.Err()
+		}
+		r.cells, r.misfit, err = cells.Next()
+		if errors.Is(err, io.EOF) {
+			return nil
+		}
+		if err != nil {
+			return err
+		}
+		if r.cells == nil { // nothing of it can be read, which the import will say
+			continue
+		}
+		if err := s.in.table.watchKeys(cells); err != nil {
+			return err
+		}
+		if filters.exclude(&r) || !s.isNew(&r) {
+			continue
+		}
+		if err := s.keep(r, cells.Line()); err != nil {
+			return err
+		}
+	}
+}
+
+func (s *sampler) keep(r row, line int) error {
+	const stringSize = 16
+	r.cells, r.line = slices.Clone(r.cells), line
+	for i, cell := range r.cells {
+		r.cells[i] = strings.Clone(cell)
+		s.bytes += stringSize + len(cell)
+	}
+	s.in.rows = append(s.in.rows, &r)
+	if len(s.in.rows) > sampleRowsMax || s.bytes > sampleBytesMax {
+		return undecided("its kinds of row exceed the limit of %d rows or %d MiB: give --preset and --map",
+			sampleRowsMax, sampleBytesMax>>20)
+	}
+	if len(s.in.rows) == firstRows {
+		s.start()
+	}
+	return nil
+}
+
+// start chooses the columns that make a row's kind, by their names and the first rows.
+func (s *sampler) start() {
+	if s.started {
+		return
+	}
+	s.started = true
+	in := s.in
+	for _, c := range in.table.columns {
+		c.sorts = in.maySort(c)
+		isStated := c == in.statedColumn(roles.Price) || c == in.statedColumn(roles.Quantity)
+		if c.sorts {
+			s.sorting = append(s.sorting, c)
+		} else if isStated || anyPrice.names(c) || anyQuantity.names(c) || money.names(c) {
+			s.amounts = append(s.amounts, c)
+		}
+	}
+	s.symbols, s.currency = highest(in.table.columns, symbolRank), in.columnsNamed(currency, contractTerm)
+	s.spellings = make([]int, len(in.table.columns))
+}
+
+func (s *sampler) isNew(r *row) bool {
+	if !s.started {
+		return true
+	}
+	kind := s.hashCells(uint64(len(r.cells)), r, s.sorting)
+	if r.misfit {
+		return s.add(mix(kind, maphash.String(s.seed, r.cells[0])))
+	}
+	for _, c := range s.amounts {
+		if cell := r.cell(c); isNothing(cell) {
+			kind = mix(kind+uint64(c.index), maphash.String(s.seed, cell))
+		}
+	}
+	isNew := s.add(kind)
+	for i, cell := range r.cells[:min(len(r.cells), len(s.spellings))] {
+		form := uint64(len(cell))
+		if s.spellings[i] < spellingsMax {
+			form = spelling(cell)
+		}
+		if s.add(mix(mix(kind, uint64(i)), form)) {
+			s.spellings[i]++
+			isNew = true
+		}
+	}
+	if len(s.currency) > 0 && s.pairs < pairsMax && s.add(s.hashCells(s.hashCells(kind, r, s.symbols), r, s.currency)) {
+		s.pairs++
+		isNew = true
+	}
+	return isNew
+}
+
+func (s *sampler) hashCells(hash uint64, r *row, columns []*column) uint64 {
+	for _, c := range columns {
+		hash = mix(hash, maphash.String(s.seed, r.cell(c)))
+	}
+	return hash
+}
+
+// add reports whether a hash is new.
+func (s *sampler) add(hash uint64) bool {
+	slot := &s.recent[hash%uint64(len(s.recent))]
+	if *slot == hash {
+		return false
+	}
+	*slot = hash
+	isNew := !s.seen[hash]
+	s.seen[hash] = true
+	return isNew
+}
+
+func mix(hash, value uint64) uint64 {
+	hash = (hash ^ value) * 0x9e3779b97f4a7c15
+	return hash ^ hash>>32
+}
+
+// classes makes all digits equal, and all ASCII letters.
+var classes = func() (table [256]byte) {
+	for i := range table {
+		c := byte(i)
+		switch {
+		case isDigit(c):
+			c = '9'
+		case (c|0x20)-'a' < 26:
+			c = 'a'
+		}
+		table[i] = c
+	}
+	return table
+}()
+
+// spelling hashes what decides how a cell is read: its pattern, its zeros at both ends, and whether a date's first or
+// second number can be a month.
+func spelling(cell string) (hash uint64) {
+	if cell == "" {
+		return 0
+	}
+	for i := range len(cell) {
+		hash = hash*33 + uint64(classes[cell[i]])
+	}
+	zeros := 0
+	for zeros < len(cell) && cell[len(cell)-1-zeros] == '0' {
+		zeros++
+	}
+	traits := uint64(zeros) << 3
+	if cell[0] == '0' {
+		traits |= 4
+	}
+	part, number := 0, 0
+	for i := 0; i < min(len(cell), 6) && part < 2; i++ {
+		if isDigit(cell[i]) {
+			number = number*10 + int(cell[i]-'0')
+			continue
+		}
+		if number > 12 {
+			traits |= 1 << part
+		}
+		part, number = part+1, 0
+	}
+	return hash<<8 + hash>>56 + traits
+}
+
+// isNothing reports whether a cell is empty, zero, or a placeholder for a number.
+func isNothing(cell string) bool {
+	for i := range len(cell) {
+		if cell[i]-'1' <= 8 {
+			return false
+		}
+	}
+	return true
+}

@@ -1,0 +1,145 @@
+package infer
+
+import (
+	"cmp"
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+
+	"example.com/ledger/internal/text/values"
+	"example.com/ledger/internal/text/walltime"
+	"example.com/ledger/schema"
+)
+
+// timeFormats returns the formats to try. Of those that give equal times, the first is used.
+func timeFormats() []string {
+	formats := []string{"auto", "date", "dmy", "mdy", "%Y%m%d;%H%M%S", "%Y-%m-%d;%H:%M:%S", "%Y%m%d %H:%M:%S %f", "%H%M%S"}
+	for _, date := range []string{"%d/%m/%y", "%m/%d/%y", "%d-%m-%y", "%m-%d-%y", "%d.%m.%y", "%d-%b-%y", "%d %b %y",
+		"%y-%m-%d", "%y/%m/%d", "%y.%m.%d"} {
+		for _, clock := range []string{"", " %H:%M", " %H:%M:%S", " %I:%M %p", " %I:%M:%S %p"} {
+			formats = append(formats, date+clock)
+		}
+	}
+	return formats
+}
+
+// A reading is what a format makes of a column of times, and perhaps one of dates.
+type reading struct {
+	time, date *column
+	format     string
+	values     []int64 // one for each row, 0 where it fails
+	good       int
+	needsZone  bool
+	needsDate  bool
+}
+
+func (in *inference) read(time, date *column, format string, rows []*row) reading {
+	r := reading{time: time, date: date, format: format, values: make([]int64, len(rows))}
+	f, err := walltime.ParseFormat(format)
+	if err != nil {
+		return r
+	}
+	zone, _ := values.LoadZone(in.Settings.Values.Zone) // the options were checked
+	// Any date will do to recognize a time of day.
+	clock, err := walltime.NewReader(f, walltime.Options{Unit: schema.Nanosecond, Zone: zone, Date: "2001-01-01",
+		Fold: walltime.FoldEarlier, Round: true})
+	if err != nil {
+		return r
+	}
+	for i, row := range rows {
+		if ts, err := clock.Read(row.cell(time), row.cell(date)); err == nil {
+			r.values[i] = ts
+			r.good++
+		}
+	}
+	r.needsDate, r.needsZone = clock.Used()
+	return r
+}
+
+func (r reading) span() int64 {
+	good := where(r.values, func(ts int64) bool { return ts != 0 })
+	return slices.Max(good) - slices.Min(good)
+}
+
+// readings returns the formats that read the most rows. Rows that are no trades count too: they may have a day above 12.
+func (in *inference) readings(time, date *column, stated string) []reading {
+	const probes = 8
+	formats := timeFormats()
+	if stated != "" {
+		formats = []string{stated}
+	}
+	filled := func(r *row) bool { return !r.misfit && r.cell(time) != "" }
+	rows, first := where(in.rows, filled), where(in.records, filled)
+	first = first[:min(len(first), probes)]
+	var all []reading
+	for _, format := range formats {
+		if in.read(time, date, format, first).good > 0 {
+			all = append(all, in.read(time, date, format, rows))
+		}
+	}
+	best := highest(all, func(r reading) int { return r.good })
+	// If days are read as years, a month becomes decades.
+	return where(best, func(r reading) bool { return !strings.HasPrefix(r.format, "%y") || r.span() <= best[0].span() })
+}
+
+// settleFormat chooses among the readings of one column, or asks with that answer.
+func (in *inference) settleFormat(all []reading, answer ...string) reading {
+	var formats []string
+	differ := false
+	for _, r := range all {
+		formats = append(formats, r.format)
+		differ = differ || !slices.Equal(r.values, all[0].values)
+	}
+	if differ {
+		in.ask(fmt.Sprintf("the dates in %q do not show which number is the day: the format is one of %s",
+			cmp.Or(all[0].date, all[0].time).name, listed(formats)), answer...)
+	}
+	// Detection reads this file, but the next one may need the order of day and month.
+	dayFirst, monthFirst := slices.Index(formats, "dmy"), slices.Index(formats, "mdy")
+	if (dayFirst < 0) != (monthFirst < 0) {
+		return all[max(dayFirst, monthFirst)]
+	}
+	return all[0]
+}
+
+var zoneInName = regexp.MustCompile(
+	`(?i)(?:^|[^a-z]|time|date)(?:UTC|GMT) ?(?:([+-])0?(\d\d?)(?::?00)?)?(?:[^\w+:-]|_|$)`)
+
+// zoneOfFile returns the zone that a header such as "Date (UTC)" or a column of zones names, or "".
+func (in *inference) zoneOfFile(r reading) string {
+	for _, c := range in.columnsNamed(zoneName) {
+		names := c.valuesIn(in.records)
+		if len(names) > 1 {
+			in.ask(fmt.Sprintf("the times are in the zones %s: import each by itself", listed(names)),
+				"--only", c.name+"=ZONE")
+		}
+		// An abbreviation such as EST may stand for summer time too.
+		if len(names) > 0 && strings.Contains(names[0], "/") {
+			return names[0]
+		}
+	}
+	m := zoneInName.FindStringSubmatch(r.time.name + ", " + cmp.Or(r.date, r.time).name)
+	switch {
+	case m == nil:
+		return ""
+	case isNothing(m[2]):
+		return "UTC"
+	}
+	return "Etc/GMT" + map[string]string{"+": "-", "-": "+"}[m[1]] + m[2] // these zones have their signs reversed
+}
+
+// settleZone returns the zone of times that have none.
+func (in *inference) settleZone(r reading) string {
+	own := in.zoneOfFile(r)
+	zone := cmp.Or(in.decisions.Values.Zone, own)
+	if zone == "" {
+		in.ask(fmt.Sprintf("the times in %q have no zone: name one, such as UTC or America/New_York", r.time.name),
+			"--tz", "ZONE")
+	}
+	if own != "" && zone != own {
+		in.note("warning: --tz %s overrides %s, which the file names as its zone", zone, own)
+	}
+	in.Settings.Values.Zone = zone
+	return zone
+}

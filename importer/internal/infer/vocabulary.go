@@ -1,0 +1,198 @@
+package infer
+
+import (
+	"regexp"
+	"strings"
+	"sync"
+	"unicode"
+
+	"golang.org/x/text/unicode/norm"
+
+	"example.com/ledger/internal/roles"
+	"example.com/ledger/internal/text/textio"
+)
+
+// These are the words of headers, in English and the larger languages of western Europe. They add to the names of
+// package roles what only files have. No entry is about one broker.
+
+// A pattern is compiled on first use, so that other commands do not pay for it.
+type pattern struct{ compiled func() *regexp.Regexp }
+
+// containing matches a text that contains one of the alternatives, which blanks separate.
+func containing(alternatives string) *pattern {
+	return &pattern{sync.OnceValue(func() *regexp.Regexp {
+		return regexp.MustCompile(strings.Join(strings.Fields(alternatives), "|"))
+	})}
+}
+
+func oneOf(alternatives string) *pattern { return containing("^(" + alternatives + ")$") }
+
+// phrase matches a noun with any of the qualifiers before and after it.
+func phrase(nouns, qualifiers string) *pattern {
+	return oneOf("(" + qualifiers + ")*(" + nouns + ")(" + qualifiers + ")*")
+}
+
+func (p *pattern) matches(text string) bool { return p.compiled().MatchString(text) }
+
+func (p *pattern) names(c *column) bool { return c != nil && p.matches(c.key) }
+
+// withoutAccents returns a text in lower case.
+func withoutAccents(text string) string {
+	return strings.Map(func(r rune) rune {
+		r = unicode.ToLower(r)
+		switch {
+		case unicode.Is(unicode.Mn, r):
+			return -1
+		case r == 'ø':
+			return 'o'
+		}
+		return r
+	}, norm.NFD.String(textio.Comparable(text)))
+}
+
+// fold makes "Ausführungs-Kurs" and ausfuhrungskurs equal.
+func fold(name string) string { return roles.Fold(withoutAccents(strings.ReplaceAll(name, "#", "no"))) }
+
+const (
+	fillers    = `of the per in at on de da do del di du d par por pro je`
+	currencies = `usd[tc]? eur euro gbp gbx chf cad aud nzd jpy inr sek nok dkk pln brl hkd sgd rs`
+	executed   = `fill fills filled exec executed execution traded? deal dealt matched match transact(ion|ed)? trans txn tx
+		ausfue?hrungs? ausgefue?hrte? handels transaktions? transactie affars avsluts executee? operation operazione
+		operacion operacao negocio eseguit[oa]`
+	averaged   = `avg average durchschnitts moyen medio`
+	prices     = `price px prc kurs preis prix cours koers prijs precio prezzo preco pris cena kurssi`
+	quantities = `quantity qty size sz shares units contracts stue?cke? stue?ckzahl anzahl anteile menge aantal antall?
+		quantite qte cantidad titulos quantita quantidade ilosc liczba maara`
+	amounts = `amount amt volume vol nominale? lots?`
+	monies  = `amount amt total value cost proceeds consideration notional money principal turnover subtotal funds cash
+		betrag wert umsatz belopp belop bedrag waarde totaal montant importe importo controvalore valor`
+	times = `time timestamp ts date datetime day epoch unix when at datum zeit uhrzeit zeitpunkt tag dag dato tijd tid
+		heure fecha hora data ora`
+	zones = `utc\d* gmt\d* [ecmp][sd]?t ces?t ist jst ms us ns milli micro nano`
+	ids   = `id no nr num number nummer ref reference`
+)
+
+var (
+	wasExecuted = containing(executed)
+	isAverage   = containing(averaged)
+
+	anyPrice   = containing(prices + ` ^rate$ unitcost costper`)
+	plainPrice = phrase(prices+` unitcost costper`, fillers+" "+currencies+" "+executed+" "+averaged+
+		` t unit share asset coin spot stock gross trading stue?ck aktie unitaire unitario`)
+	otherPrice = containing(`limit stop trigger strike clos open entry exit mark index settle bid ask order orig prev high
+		low current currency ccy type wechsel devisen wissel valuta vaxlings liq basis ^cprice wert`)
+	limitPrice = containing(`^limit$ (limit lmt order)(` + prices + `)`)
+	lastFill   = oneOf(`last(fill)?(px price qty quantity shares size)`)
+
+	anyQuantity   = containing(quantities + " " + amounts + ` ^(filled executed)$`)
+	plainQuantity = phrase(quantities+` filled executed`, fillers+" "+executed+
+		` no number num shares? asset base tokens? coins? nominale? total`)
+	vagueQuantity = phrase(amounts, fillers+" "+executed+` base asset coin crypto token`)
+	otherQuantity = containing(`cum leaves remain unfilled order open clos position balance fee comm tax quote total net
+		gross dividend display disclos lotsize ticksize contractsize bid ask orig cancel ` + currencies)
+	isFilled      = containing(`fill exec ausgef eseguit`)
+	orderQuantity = containing(`(order ordered total orig original)(` + quantities + " " + amounts + `) remaining unfilled`)
+
+	money        = containing(monies + ` quoteqty size(` + currencies + `)`)
+	plainMoney   = phrase(monies, fillers+" "+currencies+" "+executed+" "+monies+` net gross quote brutto netto kurs`)
+	grossMoney   = containing(`gross brutto subtotal principal notional consideration kurswert`)
+	fee          = containing(`fee comm brokerage gebue?hr provision courtage kurtasje kosten frais comision corretagem`)
+	plainFee     = oneOf(`fees? commissions?`)
+	exchangeRate = containing(`(exchange fx conversion)rate (wechsel devisen valuta vaxlings vekslings)kurs wisselkoers`)
+	notFee       = containing(`currency ccy asset coin unit rate type comment commodity feed incl excl`)
+	currency     = oneOf(`(price trade quote instrument local)?(currency ccy curr wae?hrung valuta devise divisa moeda)` +
+		`(primary code price priceshare)?`)
+	feeCurrency = containing(`(fee comm).*(currency ccy asset coin) currency.*(fee comm)`)
+
+	anyTime = containing(`time date ^ts ts$ epoch unix ^day$ ^when$ (ed ion)(at on)$ datum zeit tag$ dag$
+		dato tijd ^tid heure fecha hora ^data ^ora`)
+	plainTime = phrase(times, times+" "+fillers+" "+zones+" "+executed+` and activity event`)
+	zoneName  = oneOf(`(time)?zone tz`)
+	otherTime = containing(`settle expir matur value valuta valeur force zone likvid oppgjor liquid vencim record pay`)
+
+	symbols = []*pattern{ // the best name last
+		oneOf(`name market item naam nom nome nombre namn navn bezeichnung`),
+		phrase(`instrument inst contract security stock asset coin product produkt produit producto scrip investment fund
+			wertpapier vardepapper verdipapir titre titolo ativo code`, `name code id base beskrivning`),
+		phrase(`isin cusip sedol wkn figi`, `code isin wkn security instrument`),
+		phrase(`symbol sym ticker pair symbole simbolo`,
+			`trading trade currency asset stock security instrument ticker name code id`),
+	}
+	anySymbol     = containing(`sym ticker pair isin instrument contract security stock asset coin product market`)
+	baseCurrency  = oneOf(`(base)?currency(name)?`)
+	quoteCurrency = oneOf(`(quote counter)(currency asset)`)
+	contractTerm  = containing(`strike expir`)
+
+	sideName = phrase(`side direction dir buysell buyorsell sellbuy bs action type typ tipo art sens richtung kaufverkauf`,
+		fillers+" "+executed+` order taker aggressor trading activity`)
+	otherSide = containing(`maker position posside liquidity contra counterparty`)
+	kindName  = phrase(`type typ tipo art kind action activity event operation transaction transaktion code`,
+		fillers+" "+executed+` activity event record entry sub`)
+	orderStatus = oneOf(`(order ord)?(status state)`)
+	orderTerm   = containing(`timeinforce ^tif$`)
+	orderType   = containing(`^order`)
+	// In these columns, every word matters.
+	statusName = oneOf(`(order ord trade exec execution fill transaction)?(status state statut stato estado) levelofdetail
+		datadiscriminator header`)
+
+	level            = containing(`bid ask open high low close last mid balance`)
+	quoteOrBar       = containing(`^(best)?(bid ask high low)`)
+	exchangeOfAssets = containing(`^(buy sell bought sold sent received isin)` + " " + quantities)
+
+	accountName = phrase(`account acct portfolio konto depot compte`, ids+` client trading name display`)
+	orderName   = oneOf(`(ib broker)?order(tx)?(` + ids + `)`)
+	tradeName   = oneOf(`(` + executed + `)(` + ids + `)`)
+	clientName  = oneOf(`(client cl)(order ord o)(` + ids + `)`)
+	idName      = containing(`(^ [^b])id$ uuid hash$ reference$`)
+)
+
+// The words of cells.
+var (
+	buyWord = oneOf(`buy bought bot purchase purchased bto kauf wertpapierkauf koop aankoop achat compra acquisto kop kopt
+		kjop kjopt kob kobt kupno osto`)
+	sellWord = oneOf(`sell sold sld sale sto stc verkauf wertpapierverkauf verkoop vente venta venda vendita salj salt salg
+		solgt sprzedaz myynti`)
+	otherWord = oneOf(`dividend[esoi]* c?div deposits? withdraw(als?)? transfers? interests? fees? tax(es)? withholding
+		settlement funding split (sub)?total summary rewards? (un)?stak(e ing) income airdrop rebate distribution send
+		receive journal(ed)? closedlot lot einzahlung auszahlung zinsen ausschuttung steuern?
+		utdelning insattning uttag ranta utbytte`)
+	unfilledWord = oneOf(`cancell?ed rejected expired pending open working new failed submitted unfilled gestrichen
+		abgelaufen offen`)
+	// Such a row changes another one, or only a part of it has traded.
+	doubtfulWord = oneOf(`cancel(l?ed|lation)? ca cxl bust(ed)? correct(ed|ion)? revers(ed|al) storno storniert void
+		reinvest(ed|ment)?`)
+	orderEvent = oneOf(`(order)?(new add added created? placed? modify modified replaced? amend(ed)? changed? deleted?
+		reject(ed)? expired? quote)(order)?`)
+	movingWord = oneOf(`split transfers? journal(ed)? send receive merger spinoff
+		assign(ed ment) exercised? expir(ed ation)`)
+	negation    = oneOf(`not non nicht`)
+	placeholder = oneOf(`(nan na null none)?`)
+	partialWord = oneOf(`partial(ly)?(filled)? partly part teilausgefuhrt`)
+	tradeWord   = oneOf(`(exch)?trades? fill filled executed executions? match(ed)? deal traded`)
+	doneWord    = oneOf(`complete completed done settled closed success(ful)? confirmed finished ok data order ausgefuhrt
+		abgerechnet execute eseguito`)
+	neutralWord = oneOf(`limit market stop margin cash spot exchange stocks? equity etf maker taker \d+`)
+)
+
+func symbolRank(c *column) int {
+	for i := len(symbols); i > 0; i-- {
+		if symbols[i-1].names(c) {
+			return i
+		}
+	}
+	if roles.Of(c.title) == roles.Symbol {
+		return 2
+	}
+	return 0
+}
+
+// hasWord reports whether one of the words of a cell matches.
+func (p *pattern) hasWord(cell string) bool {
+	isGap := func(r rune) bool { return !unicode.IsLetter(r) && !unicode.IsDigit(r) }
+	for word := range strings.FieldsFuncSeq(withoutAccents(cell), isGap) {
+		if p.matches(word) {
+			return true
+		}
+	}
+	return false
+}
