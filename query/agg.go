@@ -1,6 +1,9 @@
 package query
 
-import "strconv"
+import (
+	"slices"
+	"strconv"
+)
 
 // An Agg is one number that a query makes of many records. The zero Agg counts.
 type Agg struct {
@@ -146,4 +149,27 @@ func (a Agg) Factors() []string {
 		return []string{a.a}
 	}
 	return nil
+}
+
+// Summarized returns the fields of which aggregates give a typical or an extreme value, and the weights of the VWAPs.
+func (internalAPI) Summarized(aggs []Agg) (fields, weights []string) {
+	var visit func(*expr)
+	visit = func(e *expr) {
+		switch {
+		case e == nil:
+		case e.op != xAggregate:
+			visit(e.a)
+			visit(e.b)
+		case e.agg.fn == fnFormula:
+			visit(e.agg.x)
+		case e.agg.fn == fnVWAP:
+			fields, weights = append(fields, e.agg.a), append(weights, e.agg.b)
+		case !slices.Contains([]fn{fnCount, fnSum, fnNotional, fnDistinct}, e.agg.fn):
+			fields = append(fields, e.agg.a)
+		}
+	}
+	for i := range aggs {
+		visit(&expr{op: xAggregate, agg: &aggs[i]})
+	}
+	return fields, weights
 }

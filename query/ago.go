@@ -4,6 +4,7 @@ import (
 	"strings"
 	"time"
 
+	"example.com/ledger/internal/timemath"
 	"example.com/ledger/schema"
 )
 
@@ -15,7 +16,7 @@ var agoUnits = map[string]time.Duration{
 }
 
 // ago reads how long before now a time is: "now", "now-30s", or without now- in weeks,
-// days, hours and minutes: "10m", "1h30m".
+// days, hours and minutes: "10m", "1h30m", "5 minutes ago".
 func ago(s string) (d time.Duration, ok bool) {
 	rest, fromNow := strings.CutPrefix(s, "now")
 	if fromNow {
@@ -28,6 +29,12 @@ func ago(s string) (d time.Duration, ok bool) {
 	}
 	if rest == "" || len(rest) > countMax {
 		return 0, false
+	}
+	if rest[0] == '-' && !fromNow && len(rest) > 1 { // as journalctl has it
+		rest = rest[1:]
+	}
+	if short := timemath.ShortUnits(strings.TrimSuffix(rest, " ago")); short != rest && short != "" {
+		rest, fromNow = short, true // no Unix time is written so
 	}
 	for rest != "" {
 		n := 0
@@ -50,7 +57,7 @@ func ago(s string) (d time.Duration, ok bool) {
 			return 0, false
 		}
 		d += count * unit
-		rest = rest[end:]
+		rest, fromNow = rest[end:], true // seconds may follow, as in 1m30s
 	}
 	return d, true
 }

@@ -39,7 +39,8 @@ func (m AmendmentMode) Applies(s *schema.Schema) bool {
 		m == AmendmentsBySchema && s.Field(flags).Kind == schema.U32 && (trade.Kind == schema.U64 || trade.Kind.IsID()))
 }
 
-func (m AmendmentMode) check(s *schema.Schema) error {
+func (m AmendmentMode) check(q *Query) error {
+	s := q.s
 	flags, _ := s.Member("flags")
 	switch {
 	case m > IgnoreAmendments:
@@ -47,7 +48,7 @@ func (m AmendmentMode) check(s *schema.Schema) error {
 	case m != IgnoreAmendments && flags.Kind.IsID() && hasField(s, "trade"):
 		return fmt.Errorf("%w: flags is an ID (%v), which cannot mark busts and corrections; "+
 			"choose --amendments ignore", ErrInvalid, flags.Kind)
-	case m == ApplyAmendments && !m.Applies(s):
+	case m == ApplyAmendments && !q.applies(m):
 		return fmt.Errorf("%w: amendments need a field trade and a field flags of at least 16 bits", ErrInvalid)
 	}
 	return nil
@@ -163,7 +164,7 @@ func (a *amender) run(ctx context.Context, o *AmendmentOptions, fields []string)
 	find := a.amendTrades
 	if q.holdsExecutions() && a.o.Mode != IgnoreAmendments {
 		find = a.amendExecutions
-	} else if !a.o.Mode.Applies(q.s) {
+	} else if !q.applies(a.o.Mode) {
 		return &out, nil
 	}
 	a.own = len(q.snapshots())

@@ -8,6 +8,7 @@ import (
 	"unsafe"
 
 	"example.com/ledger/internal/keytable"
+	"example.com/ledger/internal/roles"
 )
 
 // BarOptions configures Bars. Exactly one of Ticks and Volume is above 0.
@@ -42,16 +43,16 @@ func (q *Query) Bars(ctx context.Context, o BarOptions) (iter.Seq[Bar], error) {
 	case q.cuts() || q.top > 0:
 		return nil, fmt.Errorf("%w: bars have neither intervals nor a top", ErrInvalid)
 	case o.Volume > 0:
-		o.Quantity = defaultTo(o.Quantity, "qty")
+		o.Quantity = defaultTo(o.Quantity, q.field(roles.Quantity))
 	}
 	words, by, err := storedNames(q.s, q.by)
 	if err != nil {
 		return nil, err
 	}
-	fields := append([]string{"ts", defaultTo(o.Price, "px")}, words...)
+	fields := append([]string{"ts", defaultTo(o.Price, q.field(roles.Price))}, words...)
 	b := &barBuilder{q: q.trades().oneBudget().priced(fields[barPrice]), o: o, keys: make([][]uint64, len(words))}
-	b.q.by, b.quantity = nil, q.optional(&fields, o.Quantity, "qty")
-	if err := q.refuseIDs(fields[barPrice], defaultTo(o.Quantity, "qty")); err != nil {
+	b.q.by, b.quantity = nil, q.optional(&fields, o.Quantity, q.volumeField(o.Price))
+	if err := q.refuseIDs(fields[barPrice], defaultTo(o.Quantity, q.field(roles.Quantity))); err != nil {
 		return nil, err
 	}
 	for _, name := range fields {

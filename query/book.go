@@ -10,6 +10,7 @@ import (
 	"slices"
 
 	"example.com/ledger/internal/budget"
+	"example.com/ledger/internal/roles"
 	"example.com/ledger/shapes"
 	"example.com/ledger/stream"
 )
@@ -211,8 +212,8 @@ func (q *Query) bookReplay(o *BookOptions, yield func(BestQuote, error) bool) (*
 		}
 	}
 	r.fields = []string{
-		defaultTo(o.Price, "px"), defaultTo(o.Quantity, "qty"), defaultTo(o.Order, "order"),
-		defaultTo(o.Kind, "kind"), defaultTo(o.Side, "side"), "ts",
+		defaultTo(o.Price, q.field(roles.Price)), defaultTo(o.Quantity, q.field(roles.Quantity)),
+		defaultTo(o.Order, q.field(roles.Order)), defaultTo(o.Kind, "kind"), defaultTo(o.Side, q.field(roles.Side)), "ts",
 	}
 	px, err := lookup(q.s, r.fields[0], 0)
 	if err != nil {
@@ -224,14 +225,20 @@ func (q *Query) bookReplay(o *BookOptions, yield func(BestQuote, error) bool) (*
 	}
 	r.px, r.qty = px.scale, qty.scale
 	r.instrument = q.optional(&r.fields, o.Instrument, "sym")
-	r.prior = q.optional(&r.fields, "", "prior")
-	if r.priorCodes, err = mergeCodes(r.q.budget, o.Dictionary, "prior", r.fields[2]); err != nil {
+	has := func(role string) bool { // these fields change the rules, which a caller that names its fields relies on
+		isNamed := o.Price != "" || o.Quantity != "" || o.Order != ""
+		return q.hasRole(role) && (!isNamed || !q.resolver().IsGuessed(role))
+	}
+	if r.prior = -1; has(roles.Prior) {
+		r.prior = q.optional(&r.fields, "", roles.Prior)
+	}
+	if r.priorCodes, err = mergeCodes(r.q.budget, o.Dictionary, q.field(roles.Prior), r.fields[2]); err != nil {
 		return nil, err
 	}
-	asked, traded := hasField(q.s, "client"), hasField(q.s, "trade")
+	asked, traded := has(roles.Client), has(roles.Trade)
 	r.rules = bookRules{left: o.Left, quotes: yield != nil,
 		match: o.Records == Requests || o.Records == RecordsBySchema && asked && !traded}
-	if r.describe(); o.Amendments.Applies(q.s) {
+	if r.describe(); q.applies(o.Amendments) {
 		r.flags = q.optional(&r.fields, "", "flags")
 	}
 	if r.venue = -1; !r.rules.match && !o.IgnoreVenue {

@@ -1,6 +1,7 @@
 package query
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"math"
@@ -137,5 +138,5 @@ func (q *Query) checkBookRoles(o *BookOptions) error {
 	if !o.IgnoreVenue {
 		names = append(names, "venue")
 	}
-	return q.checkRoles(names...)
+	return cmp.Or(q.checkRoles(names...), q.checkSymbol(o.Price, o.Instrument))
 }

@@ -8,6 +8,8 @@ import (
 	"maps"
 	"slices"
 	"strings"
+
+	"example.com/ledger/internal/roles"
 )
 
 // Empty is what Candles does with an interval without records that is
@@ -84,10 +86,8 @@ func (q *Query) CandlesSeq(ctx context.Context, o CandleOptions) (iter.Seq[Candl
 	if err != nil {
 		return nil, err
 	}
-	o.Price = defaultTo(o.Price, "px")
-	if hasField(q.s, "qty") && o.Quantity == "" {
-		o.Quantity = "qty"
-	}
+	o.Quantity = defaultTo(o.Quantity, q.volumeField(o.Price))
+	o.Price = defaultTo(o.Price, q.field(roles.Price))
 	if err := q.refuseIDs(o.Price, o.Other, o.Quantity); err != nil {
 		return nil, err
 	}
@@ -110,7 +110,7 @@ func (q *Query) CandlesSeq(ctx context.Context, o CandleOptions) (iter.Seq[Candl
 func (q *Query) priced(prices ...string) *Query {
 	priced := *q
 	priced.nulls = maps.Clone(q.nulls)
-	if unpriced, ok := Unpriced(q.s); ok && slices.Contains(prices, "px") {
+	if unpriced, ok := Unpriced(q.s); ok && slices.Contains(prices, usualRoles(q.s).Field(roles.Price)) {
 		priced.Where(Not(unpriced))
 	}
 	for _, f := range prices {

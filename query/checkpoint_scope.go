@@ -24,7 +24,7 @@ func (r *bookReplay) describe() {
 	r.scope.Through, r.end = math.MaxInt64, math.MaxUint64
 	r.scope.Fields = FieldChanges(r.q.snapshots()[0])
 	r.scope.Options = fmt.Sprintf("fields=%s requests=%t left=%d amendments=%t", strings.Join(r.fields, ","),
-		r.rules.match, r.rules.left, r.o.Amendments.Applies(r.q.s))
+		r.rules.match, r.rules.left, r.q.applies(r.o.Amendments))
 	if r.o.IgnoreVenue {
 		r.scope.Options += " ignore_venue=true"
 	}

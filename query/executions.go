@@ -42,9 +42,9 @@ func (q *Query) holdsExecutions() bool {
 	return q.s != nil && HoldsExecutions(q.v.Versions(), q.s)
 }
 
-// role returns the field that has or had a name. Its Name is empty if there is none.
+// role returns the field that has a role, or has or had a name. Its Name is empty if there is none.
 func (q *Query) role(name string) schema.Member {
-	m, _ := q.v.Versions().Member(q.s, name)
+	m, _ := q.v.Versions().Member(q.s, q.field(name))
 	return m
 }
 

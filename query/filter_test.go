@@ -211,7 +211,7 @@ func TestFilterRefuses(t *testing.T) {
 		Eq("e", "1.234"),
 		Eq("b", "1.0"),
 		Eq("h", "abc"),
-		Not(Eq("ts", "yesterday")),
+		Not(Eq("ts", "soon")),
 	} {
 		if _, err := NewFilter(allKinds, p); !isInvalid(err) {
 			t.Errorf("%v: %v, want ErrInvalid", p, err)

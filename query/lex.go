@@ -3,6 +3,7 @@ package query
 import (
 	"encoding/hex"
 	"strings"
+	"time"
 )
 
 type tokenKind uint8
@@ -56,7 +57,7 @@ func lex(text string) ([]token, error) {
 				inside += "+-"
 			}
 			for j < len(text) && (isLetter(text[j]) || isDigit(text[j]) ||
-				strings.IndexByte(inside, text[j]) >= 0) {
+				strings.IndexByte(inside, text[j]) >= 0 || j-i == len(time.DateOnly) && startsWithClock(text[i:])) {
 				j++
 			}
 			out = append(out, token{tokValue, text[i:j], i})
@@ -82,6 +83,12 @@ func lex(text string) ([]token, error) {
 
 // startsWithDate also accepts malformed dates, so that 2026-1-5 is an error and not a difference.
 func startsWithDate(s string) bool { return len(s) >= 6 && hasForm(s[:6], "0000-0") }
+
+// startsWithClock reports whether a date is followed by a space and a time of day.
+func startsWithClock(s string) bool {
+	const form = "0000-00-00 00:"
+	return hasForm(s[:min(len(s), len(form))], form)
+}
 
 func sign(s string) string {
 	for _, x := range signs {

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"example.com/ledger/internal/roles"
 	"example.com/ledger/schema"
 	"example.com/ledger/shapes"
 	"example.com/ledger/stream"
@@ -98,7 +99,7 @@ func Lifecycle(ctx context.Context, orders, fills *Query, order uint64, o Lifecy
 	}
 	of, ff := o.OrderFields, o.FillFields
 	if len(of) == 0 {
-		of = []string{"order"}
+		of = []string{orders.field(roles.Order)}
 	}
 	if fills != nil && len(ff) == 0 {
 		for _, name := range []string{"taker", "maker", "taker_order", "maker_order"} {
@@ -111,7 +112,7 @@ func Lifecycle(ctx context.Context, orders, fills *Query, order uint64, o Lifecy
 		}
 	}
 	ofOrders := o
-	if !hasField(orders.s, "trade") && fills != nil { // ApplyAmendments refers to the fills then
+	if !orders.hasRole(roles.Trade) && fills != nil { // ApplyAmendments refers to the fills then
 		ofOrders.Amendments = nil
 	}
 	inline, err := o.inlineOrder(orders, fills, of, ff)
@@ -187,7 +188,7 @@ func mergeEvents(orders *schema.Schema, asked, done []Event) []Event {
 // events returns the records of one stream that name the order.
 func events(ctx context.Context, q *Query, named Pred, o LifecycleOptions, fill bool) ([]Event, error) {
 	var out []Event
-	px, qty := defaultTo(o.Price, "px"), defaultTo(o.Quantity, "qty")
+	px, qty := defaultTo(o.Price, q.field(roles.Price)), defaultTo(o.Quantity, q.field(roles.Quantity))
 	history := q.oneBudget().Where(named).OnMissing(o.OnMissing).withHistory()
 	if err := q.refuseIDs(px, qty); err != nil {
 		return nil, err

@@ -7,6 +7,7 @@ import (
 	"maps"
 	"slices"
 
+	"example.com/ledger/internal/roles"
 	"example.com/ledger/schema"
 	"example.com/ledger/shapes"
 )
@@ -31,13 +32,13 @@ func namesBySeq(ctx context.Context, orders, fills *Query, idField string, fillF
 			return false
 		}
 	}
-	traits := []string{"side"}
-	if hasField(orders.s, "sym") && hasField(fills.s, "sym") {
-		traits = append(traits, "sym")
+	traits, fillTraits := []string{orders.field(roles.Side)}, []string{fills.field(roles.Side)}
+	if orders.hasRole(roles.Symbol) && fills.hasRole(roles.Symbol) {
+		traits, fillTraits = append(traits, orders.field(roles.Symbol)), append(fillTraits, fills.field(roles.Symbol))
 	}
 	references := map[int64]orderTraits{}
 	for _, name := range fillFields {
-		for value, t := range traitsBy(ctx, From(fills.v).Reverse().Limit(sampledFills), name, traits) {
+		for value, t := range traitsBy(ctx, From(fills.v).Reverse().Limit(sampledFills), name, fillTraits) {
 			if name == "maker" {
 				t.side ^= 1
 			}

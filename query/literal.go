@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"example.com/ledger/schema"
-	"example.com/ledger/shapes"
 )
 
 // A number is a literal bound to a field: its place among the field's values.
@@ -56,14 +55,14 @@ func (l literal) bind(c column) (number, error) {
 			return t, nil
 		}
 	}
-	if c.id == colTime || c.unit != 0 && isDate(l.text) {
-		t, msg := readTime(l.text, c.unit, false)
+	if c.id == colTime || c.unit != 0 && (isDate(l.text) || isDayWord(l.text)) {
+		t, msg := readBound(l.text, c.unit, false)
 		if msg != "" {
 			return number{}, badAt(l.pos, "%s", msg)
 		}
 		return t, nil
 	}
-	if n, ok := shapes.ParseCode(c.name, l.text); ok && c.scale == 0 {
+	if n, ok := standardCode(c.name, l.text); ok && c.scale == 0 {
 		return place(false, n, c.kind), nil
 	}
 	if n, ok := readHex(l.text); ok && c.scale == 0 {

@@ -123,11 +123,12 @@ func (internalAPI) WithoutLists(condition string) string {
 	var out strings.Builder
 	copied := 0
 	for i, t := range toks {
-		if !t.is("[") {
+		followsIn := i > 0 && toks[i-1].word("in")
+		if opens := t.is("[") || (t.is("(") && followsIn); !opens {
 			continue
 		}
 		for k := i + 1; toks[k].kind == tokValue || toks[k].kind == tokString; k += 2 {
-			if toks[k+1].is("]") {
+			if toks[k+1].is("]") || toks[k+1].is(")") {
 				out.WriteString(condition[copied : t.pos+1])
 				copied = toks[k+1].pos
 			}

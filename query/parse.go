@@ -67,8 +67,9 @@ type parser struct {
 	depth int
 
 	operands     int
-	grouped      bool  // operands are aggregates and keys, not a record's fields
-	selected     []Agg // whose names are operands
+	grouped      bool     // operands are aggregates and keys, not a record's fields
+	selected     []Agg    // whose names are operands
+	keys         []string // that a list of aggregates may repeat
 	translations map[[2]string]translation
 }
 
@@ -109,17 +110,19 @@ func (p *parser) or() (*node, error) {
 
 // chain reads operands joined by one operator.
 func (p *parser) chain(o op, sign, word string, operand func() (*node, error)) (*node, error) {
-	n, err := operand()
-	if err != nil {
-		return nil, err
-	}
-	kids := []*node{n}
-	for p.peek().is(sign) || p.peek().word(word) {
-		p.next()
-		if n, err = operand(); err != nil {
+	var kids []*node
+	for {
+		from := p.peek().pos
+		n, err := operand()
+		if err != nil {
 			return nil, err
 		}
+		n.from, n.to = from, p.peek().pos
 		kids = append(kids, n)
+		if !p.peek().is(sign) && !p.peek().word(word) {
+			break
+		}
+		p.next()
 	}
 	if len(kids) == 1 {
 		return kids[0], nil
@@ -157,5 +160,5 @@ func (p *parser) isField() bool {
 }
 
 var comparisons = map[string]op{
-	"==": opEq, "!=": opNe, "<>": opNe, "<": opLt, "<=": opLe, ">": opGt, ">=": opGe,
+	"==": opEq, "=": opEq, "!=": opNe, "<>": opNe, "<": opLt, "<=": opLe, ">": opGt, ">=": opGe,
 }

@@ -3,8 +3,6 @@ package query
 import (
 	"slices"
 	"strings"
-
-	"example.com/ledger/shapes"
 )
 
 // opensOperand reports whether the next bracket holds arithmetic rather than a condition.
@@ -26,7 +24,7 @@ func (p *parser) opensOperand() bool {
 func (t token) followsOperand() bool {
 	_, arithmetic := t.binary()
 	_, compares := comparisons[t.text]
-	return arithmetic || compares && t.kind == tokSign || t.is("=") ||
+	return arithmetic || compares && t.kind == tokSign ||
 		slices.ContainsFunc([]string{"in", "between", "not", "is"}, t.word)
 }
 
@@ -84,8 +82,6 @@ func (c *comparand) read() (negate bool, err error) {
 		c.op, err = opBetween, c.bounds()
 	case negate:
 		err = badAt(o.pos, "expected in or between after not, found %v", o)
-	case o.is("="):
-		err = badAt(o.pos, `"=" is not a comparison: write "=="`)
 	case !ok || o.kind != tokSign:
 		err = badAt(o.pos, "expected a comparison of %s, found %v", c.name, o)
 	default:
@@ -115,6 +111,9 @@ func (c *comparand) value() error {
 		} else if more && c.peek().text[0] == '-' {
 			t.text += c.next().text
 		}
+	case f.unit != 0 && t.kind == tokWord && isDayWord(t.text) && !c.isName(t) && !more:
+		t.kind = tokValue
+		c.next()
 	case !more && (t.kind == tokValue || t.kind == tokString):
 		c.next()
 	default:
@@ -157,10 +156,14 @@ func (c *comparand) bounds() error {
 }
 
 func (c *comparand) list() error {
-	err := c.want("[", "before the values of "+c.name)
-	for err == nil && !c.take("]") {
+	opening, closing := "[", "]"
+	if c.peek().is("(") {
+		opening, closing = "(", ")"
+	}
+	err := c.want(opening, "before the values of "+c.name)
+	for err == nil && !c.take(closing) {
 		if len(c.right) > 0 {
-			err = c.want(",", "or \"]\" after a value of "+c.name)
+			err = c.want(",", "or "+quote(closing)+" after a value of "+c.name)
 		}
 		if err == nil {
 			err = c.value()
@@ -251,7 +254,7 @@ func (c *comparand) resolve(e *expr) (*expr, error) {
 		return e, c.checkCodes(c.left, e, e.tok.pos)
 	}
 	l, err := c.literal(f, e.tok)
-	code, named := shapes.ParseCode(f.name, l.text)
+	code, named := standardCode(f.name, l.text)
 	_, relative := ago(l.text)
 	switch {
 	case err != nil:
@@ -262,7 +265,7 @@ func (c *comparand) resolve(e *expr) (*expr, error) {
 		e.value = intValue(int192{code}, 0)
 	case f.id == colTime:
 		if !relative {
-			if _, msg := readTime(l.text, c.scope.Schema.Unit(), false); msg != "" {
+			if _, msg := readBound(l.text, c.scope.Schema.Unit(), false); msg != "" {
 				return nil, badAt(l.pos, "%s", msg)
 			}
 		}

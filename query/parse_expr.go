@@ -157,7 +157,7 @@ func (p *parser) number(t token) (*expr, error) {
 		e.value = intValue(int192{n}, 0)
 	} else if duration, ok := readDuration(text); ok {
 		e.value = durationValue(duration, unit)
-	} else if ts, err := ParseTime(unit, text); err == nil {
+	} else if ts, err := ParseTime(unit, inFull(text, unit)); err == nil {
 		e.value = intValue(int192Of(ts), 0)
 	} else {
 		return nil, badAt(t.pos, "%v is not a number, a duration or a time", t)

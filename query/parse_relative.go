@@ -20,35 +20,46 @@ func ResolveTimes(text string, unit schema.Unit) string {
 	if err != nil {
 		return text
 	}
-	p := &parser{toks: toks}
-	var found [][]token
-	for i := range toks {
-		if p.at = i; p.takeTimestamp() {
-			found = append(found, p.comparedValues()...)
-		}
-	}
-	slices.SortFunc(found, func(a, b []token) int { return a[0].pos - b[0].pos })
 	var out strings.Builder
 	copied := 0
-	for _, value := range found {
-		if ts, ok := relativeTime(value, unit); ok && value[0].pos >= copied {
-			last := value[len(value)-1]
-			fmt.Fprintf(&out, `%s"%d%s"`, text[copied:value[0].pos], ts, unit)
-			copied = last.pos + len(last.text) + 2*int(bit(last.kind == tokString))
-			if last.kind == tokString && text[last.pos] == 'x' { // it has two digits for each byte
-				copied += 1 + len(last.text)
-			}
+	for _, value := range comparedTimes(toks) {
+		if absolute, ok := absoluteTime(value, unit); ok && value[0].pos >= copied {
+			fmt.Fprintf(&out, `%s"%s"`, text[copied:value[0].pos], absolute)
+			copied = value[len(value)-1].endIn(text)
 		}
 	}
 	return out.String() + text[copied:]
 }
 
-// takeTimestamp takes ts, or an aggregate that is one of its values, unless it is part of arithmetic.
-func (p *parser) takeTimestamp() bool {
-	before, t := p.toks[:p.at], p.next()
-	if t.kind != tokWord || t.text != "ts" && !strings.HasSuffix(t.text, ".ts") {
-		return false
+// endIn returns the position after a token of text.
+func (t token) endIn(text string) int {
+	switch {
+	case t.kind != tokString:
+		return t.pos + len(t.text)
+	case text[t.pos] == 'x':
+		return t.pos + len("x''") + 2*len(t.text)
 	}
+	return t.pos + len("''") + len(t.text)
+}
+
+func isTimestamp(name string) bool { return name == "ts" || strings.HasSuffix(name, ".ts") }
+
+// comparedTimes returns the parts of toks that ts is compared with, in their order.
+func comparedTimes(toks []token) (found [][]token) {
+	p := &parser{toks: toks}
+	for i, t := range toks {
+		if p.at = i; t.kind == tokWord && isTimestamp(t.text) && p.takeSubject() {
+			found = append(found, p.comparedValues()...)
+		}
+	}
+	slices.SortFunc(found, func(a, b []token) int { return a[0].pos - b[0].pos })
+	return found
+}
+
+// takeSubject takes a field, or an aggregate that is one of its values, unless it is part of arithmetic.
+func (p *parser) takeSubject() bool {
+	before := p.toks[:p.at]
+	p.next()
 	for _, t := range slices.Backward(before) {
 		function := slices.IndexFunc(fnNames[:], t.word)
 		if t.is("(") && p.take(")") || function >= 0 && oneValue[fn(function)] != 0 {
@@ -68,7 +79,7 @@ func (p *parser) comparedValues() (values [][]token) {
 		o = p.next()
 	}
 	_, more := comparisons[o.text]
-	for more = more || o.word("between") || o.word("in") && p.take("["); more; {
+	for more = more || o.word("between") || o.word("in") && (p.take("[") || p.take("(")); more; {
 		if value := p.skipValue(); len(value) > 0 {
 			values = append(values, value)
 		}
@@ -97,7 +108,7 @@ func (p *parser) skipValue() []token {
 	return value
 }
 
-func relativeTime(value []token, unit schema.Unit) (int64, bool) {
+func absoluteTime(value []token, unit schema.Unit) (string, bool) {
 	text := value[0].text
 	switch {
 	case value[0].word("now") && (len(value) < 3 || len(value) == 3 && value[1].is("-")):
@@ -106,8 +117,10 @@ func relativeTime(value []token, unit schema.Unit) (int64, bool) {
 			text += t.text
 		}
 	case len(value) > 1:
-		return 0, false
+		return "", false
+	case isDayWord(text):
+		return inFull(text, unit), true
 	}
 	n, ok := timeAgo(text, unit)
-	return int64(order(n.order, true)), ok && n.out == 0
+	return fmt.Sprintf("%d%s", int64(order(n.order, true)), unit), ok && n.out == 0
 }

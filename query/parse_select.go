@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 	"strings"
+	"time"
 
 	"example.com/ledger/schema"
 )
@@ -15,6 +16,22 @@ import (
 // The error is a *SyntaxError. See docs/queries.md for the functions and operators.
 func ParseSelect(s *schema.Schema, text string) ([]Agg, error) {
 	return Scope{Schema: s}.ParseSelect(text)
+}
+
+// ParseSelect is Scope.ParseSelect for a query that groups by keys. As in SQL, the list may name those, although the
+// result has them anyway. zone is that of times without an offset, or nil.
+func (internalAPI) ParseSelect(s Scope, text string, keys []string, zone *time.Location) ([]Agg, error) {
+	return parse(s, text, func(p *parser) ([]Agg, error) {
+		p.keys = keys
+		for _, t := range wallTimes(p.toks, zone) {
+			var msg string
+			t.kind = tokString
+			if t.text, msg = withOffset(t.text, zone); msg != "" {
+				return nil, badAt(t.pos, "%s", msg)
+			}
+		}
+		return p.selectList()
+	})
 }
 
 func anAggregate() string { return "one of " + strings.Join(fnNames[:], " ") }
@@ -31,6 +48,12 @@ func (p *parser) selectList() (list []Agg, _ error) {
 		e, err := p.expression(anAggregate())
 		if err != nil {
 			return nil, err
+		}
+		isKey := e.op == xField && slices.Contains(p.keys, e.tok.text)
+		if isKey && p.take(",") {
+			continue
+		} else if isKey && p.peek().kind == tokEnd {
+			return list, nil
 		}
 		if !e.hasAggregate() {
 			return nil, badAt(pos, "expected %s, found %s: for the value of each record, "+
@@ -64,6 +87,9 @@ func (e *expr) hasAggregate() bool {
 // aggregate reads the arguments of the function that t names.
 func (p *parser) aggregate(t token) (*expr, error) {
 	at := slices.IndexFunc(fnNames[:], t.word)
+	if t.word("mean") {
+		at = int(fnAvg)
+	}
 	if at < 0 {
 		return nil, badAt(t.pos, "expected %s, found %v", anAggregate(), t)
 	}
@@ -85,6 +111,11 @@ func (p *parser) arguments(a *Agg, name string) (err error) {
 	}
 	if a.fn == fnCount && (p.take("*") || p.peek().is(")") || p.peek().kind == tokEnd) {
 		return p.want(")", "after count(")
+	}
+	hasOperand := p.peekSecond().kind == tokWord || p.peekSecond().is("(")
+	if a.fn == fnCount && p.peek().word("distinct") && hasOperand {
+		p.next()
+		a.fn = fnDistinct
 	}
 	a.posA = p.peek().pos
 	a.a, a.x, err = p.argument(name)

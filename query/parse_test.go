@@ -67,7 +67,6 @@ func TestParseWhereErrors(t *testing.T) {
 	}{
 		{"sym", 3, "expected a comparison of sym, found the end"},
 		{"sym == ", 7, "expected a value for sym, found the end"},
-		{"sym = 3", 4, `write "=="`},
 		{"symbol == 3", 0, `there is no field "symbol"; there are seq, ts, px, qty`},
 		{"sym == 3 px == 4", 9, `expected && or ||, found "px"`},
 		{"sym == 3 ^", 9, `"^" has no meaning here`},

@@ -10,6 +10,7 @@ import (
 
 	"example.com/ledger/internal/budget"
 	"example.com/ledger/internal/keytable"
+	"example.com/ledger/internal/roles"
 	"example.com/ledger/shapes"
 )
 
@@ -27,7 +28,8 @@ const (
 )
 
 // PositionOptions configures Positions. The zero value takes px, qty, side and
-// sym, and the accounts of taker_acct and maker_acct.
+// sym, or fields with their usual names, and the accounts of taker_acct and maker_acct.
+// A stream without accounts is the one account 0.
 type PositionOptions struct {
 	Price      string // "" is "px"
 	Quantity   string // "" is "qty"; negative only in a sale
@@ -104,8 +106,8 @@ func (q *Query) PositionsSeq(ctx context.Context, o PositionOptions) (iter.Seq[P
 	if q.err != nil {
 		return nil, q.err
 	}
-	onlyAccount := q.role("taker_acct").Name == "" && q.checkRole("taker_acct", "") == nil && hasField(q.s, "account")
-	if o.Taker == "" && (q.holdsExecutions() || onlyAccount) {
+	onlyAccount := q.role("taker_acct").Name == "" && q.checkRole("taker_acct", "") == nil && q.hasRole(roles.Account)
+	if o.Taker == "" && !q.resolver().IsOneAccount() && (q.holdsExecutions() || onlyAccount) {
 		o.Taker = cmp.Or(q.role("account").Name, "account")
 	}
 	p, err := q.trades().oneBudget().newPositionRun(o)
@@ -178,15 +180,18 @@ type positionRun struct {
 
 func (q *Query) newPositionRun(o PositionOptions) (*positionRun, error) {
 	p := &positionRun{q: q, all: q.withHistory(), o: o, fields: []string{
-		defaultTo(o.Price, "px"), defaultTo(o.Quantity, "qty"),
-		defaultTo(o.Side, "side"), defaultTo(o.Taker, "taker_acct"),
+		defaultTo(o.Price, q.field(roles.Price)), defaultTo(o.Quantity, q.field(roles.Quantity)),
+		defaultTo(o.Side, q.field(roles.Side)), defaultTo(o.Taker, "taker_acct"),
 	}}
 	px, err := lookup(q.s, p.fields[0], 0)
 	if err = cmp.Or(err, q.checkDefault(o.Side, "side", ""), q.checkDefault(o.Instrument, "sym", ""),
-		q.checkDefault(o.Maker, "maker_acct", "--maker")); err != nil {
+		q.checkDefault(o.Maker, "maker_acct", "--maker"), q.checkSymbol(o.Price, o.Instrument)); err != nil {
 		return nil, err
 	}
 	qty, err := lookup(q.s, p.fields[1], 0)
+	if o.Side == "" && qty.kind.Signed() && q.signIsSide() {
+		p.empty.bySign, p.fields[2] = true, p.fields[1]
+	}
 	if err = cmp.Or(err, CheckStandardCodes(o.Dictionary, p.fields[2], "side")); err != nil {
 		return nil, err
 	}
@@ -197,12 +202,12 @@ func (q *Query) newPositionRun(o PositionOptions) (*positionRun, error) {
 	}
 	a := &p.empty
 	a.method, a.limit, a.px, a.qty, a.mem = o.Method, q.groups, px.scale, qty.scale, q.budget
-	if !hasField(q.s, "side") && o.Side == "" && qty.kind.Signed() {
-		a.bySign, p.fields[2] = true, p.fields[1]
+	if a.takerMask = -1; o.Taker == "" && o.Maker == "" && q.resolver().IsOneAccount() {
+		a.takerMask, p.fields[3] = 0, p.fields[1]
 	}
 	a.instrument = q.optional(&p.fields, o.Instrument, "sym")
 	a.maker = q.optional(&p.fields, o.Maker, "maker_acct")
-	a.legs.own = a.maker < 0 && q.holdsExecutions()
+	a.legs.own = a.maker < 0 && (q.holdsExecutions() || a.takerMask == 0)
 	if o.ByTime {
 		a.time, p.fields = len(p.fields), append(p.fields, "ts")
 	}
@@ -222,6 +227,12 @@ func (q *Query) newPositionRun(o PositionOptions) (*positionRun, error) {
 		err = p.all.goOn(o.Opening)
 	}
 	return p, err
+}
+
+// signIsSide reports whether a signed quantity stands for the side. Beside qty, a guess does not overrule the sign.
+func (q *Query) signIsSide() bool {
+	isOverruled := hasField(q.s, roles.Quantity) && q.resolver().IsGuessed(roles.Side)
+	return isOverruled || !q.hasRole(roles.Side)
 }
 
 func (p *positionRun) bindFee() (err error) {
@@ -248,14 +259,14 @@ func (p *positionRun) newAccounts() (*accounts, error) {
 	return &a, a.open(p.o.Opening)
 }
 
-// optional adds a field to fields: name, or byDefault if there is such a field.
+// optional adds a field to fields: name, or that of the role byDefault if there is one.
 // It returns its place, -1 if it added none.
 func (q *Query) optional(fields *[]string, name, byDefault string) int {
 	if name == "" {
-		if !hasField(q.s, byDefault) {
+		if !q.hasRole(byDefault) {
 			return -1
 		}
-		name = byDefault
+		name = q.field(byDefault)
 	}
 	*fields = append(*fields, name)
 	return len(*fields) - 1
@@ -268,6 +279,7 @@ type accounts struct {
 	instrument int // columns of the rows; -1 is none
 	maker      int
 	time       int
+	takerMask  int64 // 0 if the stream is one account, and another column stands in for the taker's
 	bySign     bool  // there is no field for the side
 	px, qty    uint8 // decimals
 	mem        *Budget
@@ -317,7 +329,7 @@ func (a *accounts) add(r *Rows) error {
 		if a.instrument >= 0 {
 			instrument = r.vals[a.instrument][i]
 		}
-		b.add(r.vals[3][i], instrument, px[i], signed, a.fees.of(r, i))
+		b.add(r.vals[3][i]&a.takerMask, instrument, px[i], signed, a.fees.of(r, i))
 		if makers != nil {
 			b.add(makers[i], instrument, px[i], -signed, 0)
 		}

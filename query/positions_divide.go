@@ -22,7 +22,7 @@ func (p *positionRun) divide(ctx context.Context) division {
 		return division{}
 	}
 	var key []int
-	if p.empty.maker < 0 {
+	if p.empty.maker < 0 && p.empty.takerMask != 0 {
 		key = append(key, 3)
 	}
 	if p.empty.instrument >= 0 {

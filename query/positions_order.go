@@ -93,7 +93,7 @@ type reordering struct {
 // inTimeOrder returns a, which was booked by sequence number, or else accounts that are booked by time.
 func (p *positionRun) inTimeOrder(ctx context.Context, a *accounts, times selectedTimes) (*accounts, error) {
 	mode := cmp.Or(p.o.Amendments, p.q.pending, new(AmendmentOptions)).Mode
-	amends := mode != IgnoreAmendments && (p.q.holdsExecutions() || mode.Applies(p.q.s))
+	amends := mode != IgnoreAmendments && (p.q.holdsExecutions() || p.q.applies(mode))
 	r := &reordering{positionRun: p, times: times, line: p.q.newTimeline(amends), keys: keytable.New(3, nil, a.mem)}
 	r.tolerance = uint64(max(p.o.Tolerance, 0) / (time.Second / time.Duration(p.q.s.Unit().PerSecond())))
 	directionMatters := times.unsorted || times.tied || p.o.Opening != nil
@@ -295,7 +295,7 @@ func (r *reordering) timedLegs(a *accounts, run *Rows, snapshotOf func(i int) in
 	visit func(stream.Seq, timedLeg) error) error {
 	makers, err := a.makersOf(run)
 	for i := 0; i < run.Len() && err == nil; i++ {
-		l := timedLeg{account: run.vals[3][i], px: run.vals[0][i], fee: a.fees.of(run, i)}
+		l := timedLeg{account: run.vals[3][i] & a.takerMask, px: run.vals[0][i], fee: a.fees.of(run, i)}
 		l.ts, l.snapshot = run.vals[a.time][i], int32(snapshotOf(i))
 		l.rank, l.falling = r.line.rank(int(l.snapshot), run.Seq(i))
 		if a.instrument >= 0 {

@@ -55,6 +55,8 @@ type node struct {
 	vals  []literal // of a comparison: 1; between: 2; in: any number
 	pos   int
 
+	from, to int // of its text, with its brackets and the spaces after it
+
 	left, right *expr // of a comparison, instead of field and vals
 	bound       *tree // instead of everything else; such a node is never negated or printed
 }

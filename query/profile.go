@@ -7,6 +7,7 @@ import (
 	"iter"
 	"slices"
 
+	"example.com/ledger/internal/roles"
 	"example.com/ledger/schema"
 )
 
@@ -56,7 +57,7 @@ func (q *Query) VolumeAtPriceSeq(ctx context.Context, o LevelOptions) (iter.Seq[
 	if q.err != nil {
 		return nil, q.err
 	}
-	px, qty := defaultTo(o.Price, "px"), defaultTo(o.Quantity, "qty")
+	px, qty := defaultTo(o.Price, q.field(roles.Price)), defaultTo(o.Quantity, q.field(roles.Quantity))
 	if o.Tick < 0 {
 		return nil, fmt.Errorf("%w: steps of %d", ErrInvalid, o.Tick)
 	}
@@ -69,12 +70,12 @@ func (q *Query) VolumeAtPriceSeq(ctx context.Context, o LevelOptions) (iter.Seq[
 	}
 	by := append(slices.Clip(slices.Clone(q.by)), px)
 	if o.Side != "" {
-		if err := q.checkEventRoles(o.Side); err != nil {
+		if err := q.checkEventRoles(); err != nil {
 			return nil, err
 		}
 		by = append(by, o.Side)
 	}
-	events := o.Side == "side" && hasOrderEvents(q.s) && !q.holdsExecutions()
+	events := o.Side != "" && o.Side == q.field(roles.Side) && q.holdsOrderEvents() && !q.holdsExecutions()
 	if events {
 		by = append(by, "kind")
 	}

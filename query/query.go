@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"example.com/ledger/internal/keytable"
+	"example.com/ledger/internal/roles"
 	"example.com/ledger/schema"
 	"example.com/ledger/stream"
 )
@@ -64,6 +65,7 @@ type surroundings struct {
 	onBystander  func(Amendment)
 	pins         []stream.Seq
 	onLostFee    func(stream.Seq)
+	stated       roles.Stated
 }
 
 const (

@@ -3,11 +3,52 @@ package query
 import (
 	"fmt"
 
+	"example.com/ledger/internal/roles"
 	"example.com/ledger/schema"
 )
 
-// Trading queries use some fields only if the schema has them, and find them by name. If such a field is
-// renamed or retired, the same records would give another result, so the query is refused.
+// Trading queries use some fields only if the schema has them. If such a field is retired, or is renamed and has no
+// role in package roles, the same records would give another result, so the query is refused.
+
+func (q *Query) resolver() roles.Resolver {
+	return roles.Resolver{History: q.v.Versions(), Schema: q.s, Stated: q.stated}
+}
+
+// field returns the name of the field with a role. If there is none, the schema lacks that name.
+func (q *Query) field(role string) string { return q.resolver().Field(role) }
+
+func (q *Query) hasRole(role string) bool { return hasField(q.s, q.field(role)) }
+
+// guessesPrice reports whether a query that was given this price relies on usual names. Only then does it look for
+// fields that it can do without: a caller that names its fields has left those out on purpose.
+func (q *Query) guessesPrice(given string) bool {
+	return given == "" && q.field(roles.Price) != roles.Price
+}
+
+// volumeField returns the default quantity of candles and bars, or "".
+func (q *Query) volumeField(price string) string {
+	field := q.field(roles.Quantity)
+	if hasField(q.s, field) && (field == roles.Quantity || q.guessesPrice(price)) {
+		return field
+	}
+	return ""
+}
+
+// checkSymbol refuses to count all instruments as one where several fields may be the symbol.
+func (q *Query) checkSymbol(price, instrument string) error {
+	if q.guessesPrice(price) && instrument == "" && q.resolver().Check(roles.Symbol) != nil {
+		return fmt.Errorf("%w: several fields may be the symbol: set Instrument", ErrInvalid)
+	}
+	return nil
+}
+
+// applies is AmendmentMode.Applies, but ApplyAmendments also finds the trade's ID by its role. The default does not,
+// because in a schema of the user's own the bits of flags may mean anything.
+func (q *Query) applies(m AmendmentMode) bool {
+	_, hasFlags := amendmentFlags(q.s)
+	isRequested := m == ApplyAmendments && hasFlags && q.hasRole(roles.Trade)
+	return isRequested || m.Applies(q.s)
+}
 
 // lastVersionWith returns the newest version before the query's own for which holds is true, or 0.
 func (q *Query) lastVersionWith(holds func(*schema.Schema) bool) int {
@@ -34,7 +75,7 @@ func (q *Query) checkRoles(names ...string) error {
 // checkRole is checkRoles for one field. flag, unless empty, is the one that selects another field.
 func (q *Query) checkRole(name, flag string) error {
 	has := func(s *schema.Schema) bool { return hasField(s, name) }
-	if has(q.s) {
+	if q.hasRole(name) || q.field(name) == "" {
 		return nil
 	}
 	n := q.lastVersionWith(has)
@@ -66,7 +107,7 @@ func (q *Query) checkAmendments(m AmendmentMode) error {
 	if m < IgnoreAmendments && q.holdsExecutions() {
 		return q.checkRoles("flags")
 	}
-	if err := m.check(q.s); err != nil || m.Applies(q.s) {
+	if err := m.check(q); err != nil || q.applies(m) {
 		return err
 	}
 	if n := q.lastVersionWith(m.Applies); n > 0 {
@@ -77,16 +118,14 @@ func (q *Query) checkAmendments(m AmendmentMode) error {
 }
 
 // checkEventRoles is checkRoles for the fields that tell whether the field side is that of a resting order.
-func (q *Query) checkEventRoles(side string) error {
-	if q.holdsExecutions() || !hasOrderEvents(q.s) && q.lastVersionWith(hasOrderEvents) == 0 {
+func (q *Query) checkEventRoles() error {
+	if q.holdsExecutions() || !q.holdsOrderEvents() && q.lastVersionWith(hasOrderEvents) == 0 {
 		return nil
 	}
-	names := []string{"kind", "order", "venue_seq"}
-	if q.snapshots()[0].Versions().Original(side) == "side" {
-		names = append(names, "side")
-	}
-	return q.checkRoles(names...)
+	return q.checkRoles("kind", roles.Order, "venue_seq")
 }
+
+func (q *Query) holdsOrderEvents() bool { return hasField(q.s, "kind") && q.hasRole(roles.Order) }
 
 func hasOrderEvents(s *schema.Schema) bool {
 	return hasField(s, "kind") && hasField(s, "order")

@@ -3,6 +3,7 @@ package query
 import (
 	"fmt"
 
+	"example.com/ledger/internal/roles"
 	"example.com/ledger/shapes"
 )
 
@@ -49,4 +50,12 @@ func (c *comparand) withBuiltInKinds(n *node, f scopedField, right []*expr) *nod
 		return &node{op: opNot, kids: []*node{n}}
 	}
 	return n
+}
+
+// standardCode is shapes.ParseCode, also for a side under another of its usual names.
+func standardCode(field, text string) (uint64, bool) {
+	if code, isSide := shapes.ParseCode(roles.Side, text); isSide && roles.Of(field) == roles.Side {
+		return code, true
+	}
+	return shapes.ParseCode(field, text)
 }

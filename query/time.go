@@ -21,12 +21,17 @@ func ParseTime(u schema.Unit, s string) (int64, error) { return parseTime(u, s, 
 // ParseBound reads a time like ParseTime, but rounds one that is finer than u up.
 // So both ends of a half-open range keep exactly the times that they mean. It also
 // takes times that count back from now, in weeks, days, hours and minutes (10m,
-// 1h30m, 7d), or in all units after "now-" (now-30s), and "now".
+// 1h30m, 7d), or in all units after "now-" (now-30s), and "now". It accepts
+// "today" and "yesterday" in UTC, a space for the T, no seconds, and a Unix time of this
+// century in any unit.
 func ParseBound(u schema.Unit, s string) (int64, error) {
 	if n, ok := timeAgo(s, u); ok && n.out == 0 {
 		return int64(order(n.order, true)), nil
 	}
-	return parseTime(u, s, true)
+	if _, msg := withOffset(s, nil); msg != "" {
+		return 0, badAt(0, "%s", msg)
+	}
+	return parseTime(u, inFull(s, u), true)
 }
 
 func parseTime(u schema.Unit, s string, up bool) (int64, error) {

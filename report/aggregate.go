@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"example.com/ledger/internal/text/printing"
+	"example.com/ledger/internal/text/units"
 	"example.com/ledger/internal/text/values"
 	"example.com/ledger/query"
 )
@@ -54,7 +55,7 @@ compare dictionary codes. --raw-values prints the stored integers.
 ` + gapHelp,
 	Example: `  ledgerctl query data/fills --select 'count(), sum(qty), vwap(px,qty)' --by sym
   ledgerctl query data/fills --select 'sum(qty) as volume' --by sym --top 10
-  ledgerctl query data/fills -s 'min(px), max(px)' --every 1h --since 2026-10-12
+  ledgerctl query data/fills -s 'max(px)' --by sym --every 1h --since 2026-10-12
   ledgerctl query data/fills -s 'avg(px)' --where 'sym == 3 && side == 0'
   ledgerctl query data/fills -s 'sum(px*qty)' --by sym --having 'count() > 100'
   ledgerctl query fills --asof q=quotes --on sym -s 'avg(px - q.bid_px)'`,
@@ -78,16 +79,16 @@ compare dictionary codes. --raw-values prints the stored integers.
 // parseAggregates reads the arguments select and having.
 func parseAggregates(ctx context.Context, x *execution) (_ []query.Agg, having query.GroupFilter, _ error) {
 	scope, codes := x.scope(ctx)
-	aggs, err := scope.ParseSelect(x.args["select"])
-	if err = codes.failure("select", err); err != nil {
-		return nil, having, err
-	}
 	var names []string
 	if x.args.has("every") {
 		names = append(names, "ts")
 	}
 	for _, name := range x.args.list("by") {
 		names = append(names, strings.TrimSpace(name))
+	}
+	aggs, err := queries.ParseSelect(scope, x.args["select"], names, parsed(x.args["tz"], units.ParseZone))
+	if err = codes.failure("select", err); err != nil {
+		return nil, having, err
 	}
 	for _, agg := range aggs {
 		names = append(names, agg.String())
@@ -131,6 +132,7 @@ func aggregate(ctx context.Context, x *execution) error {
 	amendments.noteCounts()
 	x.noteAmendments(ctx)
 	x.noteUnpricedAggregates(ctx)
+	x.noteMixedAggregates(ctx, aggs)
 	columns, err := aggregateColumns(x, keys, aggs, result)
 	if err != nil {
 		return err

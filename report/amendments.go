@@ -106,7 +106,7 @@ func (l *amendmentLog) noteCounts() {
 // noteUnapplied warns of flags that look like amendments in a schema that does not define them. q reads
 // the stream of snap. The result reports whether there was a warning.
 func (l *amendmentLog) noteUnapplied(ctx context.Context, snap *stream.Snapshot, q *query.Query) bool {
-	if l.Mode != query.AmendmentsBySchema || amends(l.Mode, snap) {
+	if l.Mode != query.AmendmentsBySchema || l.x.amends(l.Mode, snap) {
 		return false
 	}
 	// An error here concerns values that the result does not depend on.
@@ -114,7 +114,7 @@ func (l *amendmentLog) noteUnapplied(ctx context.Context, snap *stream.Snapshot,
 	if found {
 		l.x.noteAs(NoteAmendments,
 			"records with the flag of a bust (512) or a correction (256) count as stored, because the stream "+
-				"lacks flags:u32 or trade:u64; --amendments apply accepts other types, and ignore hides this note")
+				"lacks flags:u32 or trade:u64; --amendments apply accepts other types and names, and ignore hides this note")
 	}
 	return found
 }
@@ -137,10 +137,10 @@ func (l *amendmentLog) amendBoth(left *query.Query, ofLeft *stream.Snapshot, rig
 	if !l.x.args.has("amendments") {
 		return
 	}
-	if amends(query.ApplyAmendments, ofRight) {
+	if l.x.amends(query.ApplyAmendments, ofRight) {
 		right.Amend(l.AmendmentOptions)
 	}
-	if amends(query.ApplyAmendments, ofLeft) || !amends(query.ApplyAmendments, ofRight) {
+	if l.x.amends(query.ApplyAmendments, ofLeft) || !l.x.amends(query.ApplyAmendments, ofRight) {
 		left.Amend(l.AmendmentOptions)
 	}
 }
@@ -149,10 +149,10 @@ func (l *amendmentLog) amendBoth(left *query.Query, ofLeft *stream.Snapshot, rig
 // that stream, of which snap is a snapshot. effect says what the query does with them.
 func (x *execution) noteStored(ctx context.Context, name string, snap *stream.Snapshot, q *query.Query,
 	effect string) {
-	if x.args.has("amendments") || !amends(query.ApplyAmendments, snap) {
+	if x.args.has("amendments") || !x.amends(query.ApplyAmendments, snap) {
 		return
 	}
-	if !amends(query.AmendmentsBySchema, snap) {
+	if !x.amends(query.AmendmentsBySchema, snap) {
 		bySchema := amendmentLog{x: x}
 		bySchema.noteUnapplied(ctx, snap, q)
 		return

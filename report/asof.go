@@ -5,11 +5,13 @@ import (
 	"context"
 	"fmt"
 	"regexp"
+	"slices"
 	"strings"
 	"time"
 
 	"example.com/ledger/dictionary"
 	"example.com/ledger/internal/access"
+	"example.com/ledger/internal/roles"
 	"example.com/ledger/internal/text/printing"
 	"example.com/ledger/internal/text/units"
 	"example.com/ledger/query"
@@ -124,8 +126,10 @@ func (x *execution) bindAsOf(ctx context.Context) error {
 	if x.args.flag("asof_partial") {
 		j.Right.OnMissing(x.missing)
 	}
-	if _, symbols := j.schema.Member("sym"); symbols && x.hasField("sym") && !x.args.has("on") {
-		x.note("records are joined whatever their symbols; --on sym matches them")
+	theirs := x.rolesOf(j.snapshot).Field(roles.Symbol)
+	if _, symbols := j.schema.Member(theirs); symbols && x.hasField(x.sym) && !x.args.has("on") {
+		pair := slices.Compact([]string{x.sym, theirs})
+		x.note("records are joined whatever their symbols; --on %s matches them", strings.Join(pair, "="))
 	}
 	for i := range view.Snapshots {
 		j.trimmed = j.trimmed || view.Start(i) > 0

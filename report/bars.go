@@ -6,6 +6,7 @@ import (
 	"math"
 	"slices"
 
+	"example.com/ledger/internal/roles"
 	"example.com/ledger/query"
 )
 
@@ -57,6 +58,12 @@ func (c *candleRun) barOptions() (o query.BarOptions, err error) {
 }
 
 func bars(ctx context.Context, x *execution) error {
+	if x.args.has("ticks") && !x.args.has("quantity") && x.qty != roles.Quantity && x.stated[roles.Quantity] == "" {
+		if _, _, isSigned := x.findLast(ctx, query.Lt(x.qty, 0), x.qty); isSigned { // which bars would refuse
+			x.note("there is no volume, because %s has negative values", x.qty)
+			x.qty = ""
+		}
+	}
 	c, err := bindCandles(x)
 	if err != nil {
 		return err
@@ -84,6 +91,7 @@ func bars(ctx context.Context, x *execution) error {
 		return err
 	}
 	c.amendments.note(ctx, q)
+	x.noteMixedTrades(ctx, o.Quantity)
 	x.noteUnpriced(ctx, o.Price, unpricedLeftOut)
 	p, err := x.begin(c.columns, c.keys)
 	if err != nil {

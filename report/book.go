@@ -1,6 +1,7 @@
 package report
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -8,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"example.com/ledger/internal/roles"
 	"example.com/ledger/internal/text/printing"
 	"example.com/ledger/internal/text/units"
 	"example.com/ledger/query"
@@ -87,11 +89,12 @@ func book(ctx context.Context, x *execution) (err error) {
 	if err := x.checkSideNumbers(ctx); err != nil {
 		return err
 	}
-	if err := checkAmountFields(x.view.Snapshots[0]); err != nil {
+	err = x.requireRoles(x.view.Snapshots[0], roles.Price, roles.Quantity, roles.Order, roles.Side)
+	if err = cmp.Or(err, x.askRoles(roles.Symbol, roles.Prior, roles.Client, roles.Trade)); err != nil {
 		return err
 	}
 	o.Amendments = amendmentModes[x.args["amendments"]]
-	if x.hasField("prior") {
+	if x.hasField(x.roles().Field(roles.Prior)) {
 		o.Dictionary, err = x.idStrings(ctx, x.source)
 	}
 	if err == nil && x.args.has("opening") {
@@ -109,7 +112,7 @@ func book(ctx context.Context, x *execution) (err error) {
 }
 
 func bookLevels(ctx context.Context, x *execution, o query.BookOptions) error {
-	columns, keys, err := printing.BookColumns(x.schema)
+	columns, keys, err := printing.BookColumns(x.schema, x.sym, x.px, x.qty)
 	if err != nil {
 		return asInvalid(err)
 	}
@@ -171,7 +174,8 @@ func useCheckpoints(x *execution, o *query.BookOptions) {
 	if cache == nil || x.view.Partitioned || x.args.has("until") || x.args.has("opening") {
 		return
 	}
-	rules := fmt.Sprint(x.holds, o.Records, o.Amendments, o.IgnoreVenue, snap.Dropped(), snap.Horizon(), x.schema)
+	rules := fmt.Sprint(x.holds, o.Records, o.Amendments, o.IgnoreVenue, snap.Dropped(), snap.Horizon(), x.schema,
+		x.stated)
 	key := trackKey{x.view.ID, rules, x.args.flag("partial")}
 	_, to := x.bounds()
 	if saved := cache.before(key, snap, min(to, snap.End())); saved != nil {

@@ -5,6 +5,7 @@ import (
 	"iter"
 	"slices"
 
+	"example.com/ledger/internal/roles"
 	"example.com/ledger/internal/text/printing"
 	"example.com/ledger/internal/text/units"
 	"example.com/ledger/query"
@@ -53,10 +54,10 @@ from open to close, the wick from low to high, the volume below.
 	Example: `  ledgerctl candles data/fills --every 1m --where sym==3
   ledgerctl candles data/fills --every 1h --by sym --since 2026-10-12
   ledgerctl candles data/fills --every 5m --where sym==3 --empty carry --plot
-  ledgerctl candles data/trades --every 1d --price price --quantity size
-  ledgerctl candles data/quotes --every 1m --price bid_px,ask_px
-  ledgerctl candles data/fills --every 1w --tz America/New_York -o weeks.csv
-  ledgerctl candles data/fills --every 1h --session 09:30-16:00 --follow`,
+  ledgerctl candles data/trades --every 1d --by sym --role price=paid
+  ledgerctl candles data/quotes --every 1m --by sym --price bid_px,ask_px
+  ledgerctl candles data/fills --every 1w --by sym --tz Asia/Tokyo -o weeks.csv
+  ledgerctl candles data/fills --every 1h --by sym --session 09:30-16:00 -f`,
 	Params: groupParams(
 		Param{Name: "price", Type: Fields, Default: "px", Help: "the `field` with the price, or two whose mean it is"},
 		Param{Name: "quantity", Type: Field, Help: "the `field` with the quantity (qty if there is one)"},
@@ -89,6 +90,9 @@ type candleRun struct {
 }
 
 func bindCandles(x *execution) (*candleRun, error) {
+	if err := x.askAmounts(); err != nil {
+		return nil, err
+	}
 	prices := x.args.list("price")
 	c := &candleRun{execution: x, amendments: x.newAmendmentLog(), options: query.CandleOptions{
 		Price: prices[0], Quantity: x.args["quantity"], ByTime: x.args["order"] == "time",
@@ -98,8 +102,11 @@ func bindCandles(x *execution) (*candleRun, error) {
 	if len(prices) == 2 {
 		c.options.Other = prices[1]
 	}
-	if c.options.Quantity == "" && x.hasField("qty") {
-		c.options.Quantity = "qty"
+	isOfPrice := roles.Of(prices[0]) == roles.Price || prices[0] == x.px || !x.roles().IsGuessed(roles.Quantity)
+	if c.options.Quantity == "" && x.hasField(x.qty) && isOfPrice {
+		c.options.Quantity = x.qty
+	} else if err := x.roles().Check(roles.Quantity); err != nil && c.options.Quantity == "" {
+		x.note("there is no volume, because %v", err)
 	}
 	price, err := printing.Columns(x.schema, prices, false)
 	var quantity []printing.Column
@@ -137,6 +144,9 @@ func (c *candleRun) compute(ctx context.Context) (*query.Query, iter.Seq[query.C
 	}
 	queries.WatchAmendments(q, c.watched)
 	list, err := q.CandlesSeq(ctx, c.options)
+	if err == nil {
+		c.noteMixedTrades(ctx, c.options.Quantity)
+	}
 	return q, list, err
 }
 

@@ -63,9 +63,11 @@ func (c Condition) inTimes(holds query.Pred) query.Pred {
 	return holds
 }
 
-// Condition returns the condition of the arguments where, since and until.
+// Condition returns the condition of the arguments where, since and until, in the zone of tz.
 func (a Args) Condition(unit schema.Unit) (c Condition, err error) {
-	c.Where = a["where"]
+	if c.Where, err = a.inZone("where"); err != nil {
+		return c, err
+	}
 	if c.Since, err = a.time("since", unit); err == nil {
 		c.Until, err = a.time("until", unit)
 	}
@@ -76,7 +78,11 @@ func (a Args) time(name string, unit schema.Unit) (*int64, error) {
 	if !a.has(name) {
 		return nil, nil
 	}
-	ts, err := query.ParseBound(unit, a[name])
+	text, err := a.inZone(name)
+	if err != nil {
+		return nil, err
+	}
+	ts, err := query.ParseBound(unit, text)
 	if err != nil {
 		return nil, inParam(name, err)
 	}
@@ -97,7 +103,12 @@ func (r Request) Resolve(unit schema.Unit) (Request, error) {
 		if !r.Args.has(p.Name) {
 			continue
 		}
-		if args[p.Name] = r.Args[p.Name]; p.Type == Time {
+		if args[p.Name] = r.Args[p.Name]; p.isCondition() {
+			if args[p.Name], err = r.Args.inZone(p.Name); err != nil {
+				return r, err
+			}
+		}
+		if p.Type == Time {
 			ts, err := r.Args.time(p.Name, unit)
 			if err != nil {
 				return r, err
@@ -105,7 +116,7 @@ func (r Request) Resolve(unit schema.Unit) (Request, error) {
 			args[p.Name] = absolute(*ts, unit)
 		} else if p.Name == "where" || p.Name == "having" {
 			args[p.Name] = ResolveWhere(args[p.Name], unit)
-		} else if p.Type == Expression && p.Name != "select" { // whose text names the columns
+		} else if p.isCondition() {
 			args[p.Name] = ResolveWhere(args[p.Name], schema.Millisecond) // which any other stream can express
 		}
 	}

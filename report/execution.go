@@ -23,6 +23,7 @@ var queries = query.Internal(access.Key{})
 // An execution is one run of a query. A query computes its result while it holds a view and a scan
 // slot. Both are released before the writer is called, because a writer may wait for a slow client.
 type execution struct {
+	roleFields
 	nulls map[string]int64 // of the argument null, by field
 	kept  keptCondition    // of the last round of a following query
 
@@ -53,6 +54,9 @@ type execution struct {
 	events []Event    // not yet written
 
 	unknown []string // the notes so far about strings that a field lacks
+
+	notedSymbols, notedSigns bool // see noteMixedTrades
+	hasWritten               bool // the writer may have been called
 }
 
 // admit takes a scan slot.
@@ -229,6 +233,7 @@ func (x *execution) noteAs(kind NoteKind, format string, args ...any) {
 }
 
 func (x *execution) writeEvents() error {
+	x.hasWritten = true
 	for _, e := range x.events {
 		if err := x.w.Event(e); err != nil {
 			return err
@@ -306,9 +311,9 @@ func (x *execution) checkNamedFields(params ...string) error {
 	return nil
 }
 
-// symbolColumn returns the column and the key of the field sym, or nothing if there is none.
+// symbolColumn returns the column and the key of the symbol, or nothing if there is none.
 func (x *execution) symbolColumn() ([]printing.ResultColumn, []printing.Column) {
-	columns, err := x.columns([]string{"sym", "sym"})
+	columns, err := x.columns([]string{"sym", x.sym})
 	if err != nil {
 		return nil, nil
 	}

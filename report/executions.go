@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 
+	"example.com/ledger/internal/roles"
 	"example.com/ledger/internal/text/printing"
 	"example.com/ledger/query"
 	"example.com/ledger/schema"
@@ -29,8 +30,12 @@ func roleName(snap *stream.Snapshot, name string) string {
 	return m.Name
 }
 
-// amends is AmendmentMode.Applies, which cannot recognize executions whose fields were renamed.
-func amends(m query.AmendmentMode, snap *stream.Snapshot) bool {
+// amends is AmendmentMode.Applies, which cannot recognize executions or a trade's ID under other names.
+func (x *execution) amends(m query.AmendmentMode, snap *stream.Snapshot) bool {
+	_, hasFlags := snap.Schema().Index("flags")
+	if m == query.ApplyAmendments && hasFlags && x.rolesOf(snap).Field(roles.Trade) != roles.Trade {
+		return true
+	}
 	return m.Applies(snap.Schema()) || m != query.IgnoreAmendments && holdsExecutions(snap)
 }
 
@@ -45,15 +50,6 @@ func (x *execution) noteOrderEvents(name string, snap *stream.Snapshot, flag, co
 	}
 	x.note("%s holds order events as well as fills, and all of them count; --%s '%s == %s' takes the fills",
 		name, flag, cmp.Or(kind, "kind"), execute)
-}
-
-// useOwnAccount replaces the default of the argument taker by the field account, if the stream has only that.
-func (x *execution) useOwnAccount() {
-	account := roleName(x.view.Snapshots[0], "account")
-	wasRenamed := !x.holdsExecutions() && roleName(x.view.Snapshots[0], "taker_acct") != ""
-	if account != "" && x.args["taker"] == "taker_acct" && !x.hasField("taker_acct") && !wasRenamed {
-		x.args["taker"] = account
-	}
 }
 
 // executionLifecycle prints the usual columns of a lifecycle, and then the IDs of each record.
@@ -83,7 +79,7 @@ func executionLifecycle(ctx context.Context, x *execution, columns []printing.Re
 		names = append(names, "ref", "prior")
 	}
 	for _, name := range names {
-		if m, ok := snap.Versions().Member(x.schema, name); ok {
+		if m, ok := snap.Versions().Member(x.schema, x.roles().Field(name)); ok {
 			ids = append(ids, func(rec []byte) string { return string(m.AppendID(nil, m.Bytes(rec))) })
 			columns = append(columns, printing.ResultColumn{Column: query.Column{Name: name}, Text: true})
 		}
@@ -132,7 +128,7 @@ func (x *execution) noteOrders(events []query.Event) {
 		x.note("%d orders have this id, and are listed one after the other; --where selects one by %s, %s or %s",
 			orders, day.Name, roleName(snap, "session"), cmp.Or(roleName(snap, "order"), "order"))
 	}
-	if sym, ok := snap.Versions().Member(x.schema, "sym"); ok && variesInOrder(events, sym) {
+	if sym, ok := x.schema.Member(x.sym); ok && variesInOrder(events, sym) {
 		x.note("records of several symbols count as one order, and filled adds them up; --where selects one by %s",
 			sym.Name)
 	}

@@ -130,7 +130,7 @@ func TestWarningsAndRefusalsOfExecutions(t *testing.T) {
 		{"legs", "positions", nil, 1, "neither buy nor sell"},
 		{"legs", "positions", Args{"where": "sym == 0"}, 1, "!neither"},
 		{"legs", "positions", Args{"maker": "other"}, 0, "--maker names another field"},
-		{"trades", "positions", nil, 0, "--taker names another field"},
+		{"trades", "positions", nil, 0, "--role price=FIELD"},
 		{"trades", "levels", nil, 0, "--price names another field"},
 		{"monday", "reconcile", Args{"right": "tuesday"}, 2, "1 missing, 1 extra"},
 		{"monday", "reconcile", Args{"right": "tuesday", "ignore": "day"}, 0, "different days"},

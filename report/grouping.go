@@ -33,8 +33,7 @@ func groupParams(own ...Param) []Param {
 		{Name: "every", check: parsedBy(units.ParseInterval),
 			Help:    "group by time `interval`, as in 1s, 5m, 1h, 1d, 1w, 1mo, 1y",
 			Suggest: []string{"1s", "10s", "1m", "5m", "1h", "1d", "1w", "1mo", "1y"}},
-		{Name: "tz", check: parsedBy(units.ParseZone),
-			Help: "time `zone` of days, weeks and months, as in America/New_York (UTC)"},
+		zoneParam,
 		{Name: "offset", check: parsedBy(units.ParseDuration),
 			Help: "days begin this `duration` after midnight, as in 17h"},
 		{Name: "session", check: parsedBy(parseHours), Help: "use only these `hours` of each day, as in 09:30-16:00"},
@@ -103,8 +102,8 @@ func (x *execution) grouped(ctx context.Context, keys []printing.Column) (*query
 	}
 	if x.args.has("every") {
 		q.EveryInterval(interval)
-	} else if x.args.has("tz") && !x.args.has("session") {
-		x.note("--tz has no effect without --every or --session")
+	} else if x.args.has("tz") && !x.args.mayNameTimes() {
+		x.note("--tz has no effect without --every, --session or a time to read, except on the times in a table")
 	}
 	return q, nil
 }

@@ -105,7 +105,7 @@ func latest(ctx context.Context, x *execution) error {
 	}
 	amendments.noteCounts()
 	x.noteStored(ctx, "the stream", x.view.Snapshots[0], q, "the latest records are printed as stored")
-	x.noteUnpriced(ctx, "px", unpricedAtZero)
+	x.noteUnpriced(ctx, x.px, unpricedAtZero)
 	if !x.args.has("order") {
 		x.noteNewestFirst()
 	}

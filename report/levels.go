@@ -1,9 +1,11 @@
 package report
 
 import (
+	"cmp"
 	"context"
 	"slices"
 
+	"example.com/ledger/internal/roles"
 	"example.com/ledger/internal/text/printing"
 	"example.com/ledger/internal/text/units"
 	"example.com/ledger/query"
@@ -40,9 +42,12 @@ func levels(ctx context.Context, x *execution) error {
 	by := x.args.list("by")
 	o := query.LevelOptions{Price: x.args["price"], Quantity: x.args["quantity"]}
 	if x.args.flag("sides") {
-		o.Side = "side"
+		if err := x.requireRoles(x.view.Snapshots[0], roles.Side); err != nil {
+			return err
+		}
+		o.Side = x.side
 	}
-	if err := x.checkNamedFields("price", "quantity"); err != nil {
+	if err := cmp.Or(x.askAmounts(), x.checkNamedFields("price", "quantity")); err != nil {
 		return err
 	}
 	columns, keys, err := levelColumns(x, by, o)
@@ -69,6 +74,7 @@ func levels(ctx context.Context, x *execution) error {
 		return err
 	}
 	amendments.note(ctx, q)
+	x.noteMixedTrades(ctx, o.Quantity)
 	x.noteUnpriced(ctx, o.Price, unpricedAtZero)
 	p, err := x.begin(columns, keys)
 	if err != nil {
@@ -95,7 +101,7 @@ func (x *execution) checkLevels(ctx context.Context, o query.LevelOptions) error
 		return err
 	}
 	coded := []string{"side"}
-	if x.hasField("order") {
+	if x.hasField(x.roles().Field(roles.Order)) {
 		coded = append(coded, "kind")
 	}
 	if err := x.checkStandardCodes(ctx, coded...); err != nil {

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"example.com/ledger/internal/roles"
 	"example.com/ledger/internal/text/printing"
 	"example.com/ledger/query"
 	"example.com/ledger/schema"
@@ -68,23 +69,32 @@ venues use the same id.
 var usualFillFields = []string{"taker", "maker", "taker_order", "maker_order"}
 
 // setIDFields sets the fields that hold the order's id. fills may be nil.
-func (x *execution) setIDFields(o *query.LifecycleOptions, fills *schema.Schema) error {
+func (x *execution) setIDFields(o *query.LifecycleOptions, fills *stream.Snapshot) error {
 	o.OrderFields, o.FillFields = x.args.fieldNames("order_field"), x.args.fieldNames("fill_field")
 	if o.OrderFields == nil {
-		o.OrderFields = []string{"order"}
+		if err := x.roles().Check(roles.Order); err != nil {
+			return asInvalid(err)
+		}
+		o.OrderFields = []string{x.roles().Field(roles.Order)}
 	}
 	for _, name := range o.OrderFields {
 		if !x.hasField(name) && name != "seq" {
 			return invalid("orders: there is no field %.70q; --order-field names the field that holds the id", name)
 		}
 	}
-	inFills := func(name string) bool { _, ok := fills.Member(name); return ok }
+	inFills := func(name string) bool { _, ok := fills.Schema().Member(name); return ok }
 	for _, name := range o.FillFields {
 		if fills == nil || !inFills(name) {
 			return invalid("--fill-field: there is no stream of fills with a field %.70q", name)
 		}
 	}
 	if fills != nil && o.FillFields == nil && !slices.ContainsFunc(usualFillFields, inFills) {
+		ours, _ := x.schema.Member(o.OrderFields[0])
+		theirs, found := fills.Schema().Member(x.rolesOf(fills).Field(roles.Order))
+		if found && theirs.Kind == ours.Kind && !inFills("kind") { // with a kind, not all records are fills
+			o.FillFields = []string{theirs.Name}
+			return nil
+		}
 		x.note("the fills are left out, because they have none of the fields %s; "+
 			"--fill-field names the field that holds the id", strings.Join(usualFillFields, ", "))
 	}
@@ -138,10 +148,10 @@ func (x *execution) noteVenues(events []query.Event) {
 }
 
 func lifecycle(ctx context.Context, x *execution) error {
-	if err := checkAmountFields(x.view.Snapshots[0]); err != nil {
+	if err := x.requireRoles(x.view.Snapshots[0], roles.Price, roles.Quantity); err != nil {
 		return err
 	}
-	columns, err := printing.EventColumns(x.schema)
+	columns, err := printing.EventColumns(x.schema, x.px, x.qty)
 	if err != nil {
 		return asInvalid(err)
 	}
@@ -178,11 +188,11 @@ func orderLifecycle(ctx context.Context, x *execution, columns []printing.Result
 		x.surround(ctx, source, v)
 		fills, fillsSplit = x.from(v), len(v.Snapshots) > 1
 		fillSnapshot, fillSchema = v.Snapshots[0], v.Snapshots[0].Schema()
-		if err := checkAmountFields(fillSnapshot); err != nil {
+		if err := cmp.Or(x.checkStated(fillSchema), x.requireRoles(fillSnapshot, roles.Price, roles.Quantity)); err != nil {
 			return invalid("fills: %v", err)
 		}
 	}
-	if err := x.setIDFields(&o, fillSchema); err != nil {
+	if err := x.setIDFields(&o, fillSnapshot); err != nil {
 		return err
 	}
 	if o.OrderDictionary, err = x.idStrings(ctx, x.source); err != nil {

@@ -51,7 +51,7 @@ func (x *execution) from(v *View) *query.Query {
 	if x.o.MaxGroups > 0 {
 		q.MaxGroups(x.o.MaxGroups)
 	}
-	x.around[streamOf(v)].apply(q)
+	x.around[streamOf(v)].apply(q, x.stated)
 	return q
 }
 

@@ -22,15 +22,15 @@ func (x *execution) idStrings(ctx context.Context, source Source) (*dictionary.D
 	return d, nil
 }
 
-// accountNames are the strings of the two fields that hold accounts.
+// accountNames are the strings of the two fields that hold accounts, and of the symbol.
 type accountNames struct {
 	*dictionary.Dictionary
-	taker, maker string
+	taker, maker, sym string
 }
 
 func (x *execution) accountNames(ctx context.Context) (accountNames, error) {
 	d, err := x.idStrings(ctx, x.source)
-	return accountNames{d, x.args["taker"], cmp.Or(x.args["maker"], "maker_acct")}, err
+	return accountNames{d, x.args["taker"], cmp.Or(x.args["maker"], "maker_acct"), x.sym}, err
 }
 
 // makerOnly returns the name of an account that only the maker's field has.

@@ -13,6 +13,7 @@ import (
 	"strings"
 	"time"
 
+	"example.com/ledger/internal/roles"
 	"example.com/ledger/query"
 	"example.com/ledger/stream"
 )
@@ -22,9 +23,9 @@ var positionsQuery = Definition{
 	Usage:   "DIR [flags]",
 	Summary: "Print each account's position and realised profit",
 	Help: `Print each account's position and realised profit or loss per symbol, from a
-stream of fills. Positive is long and negative is short. The fills need the
-fields px, qty, side, and taker_acct or account. In the shape execution, fills
-without an account count for account 0.
+stream of fills. Positive is long and negative is short. The fills need a price,
+a quantity and a side. A stream without accounts is account 0, as are fills
+without an account in the shape execution.
 
   fifo      an opposite trade closes the oldest lots first; exact
   average   it closes at the average cost
@@ -65,7 +66,7 @@ lot that its fill opens, and reduces the profit when that lot is closed.`,
 		choice("order", "time or seq: the `order` in which fills count (time, within a minute)", "time", "seq"),
 		{Name: "taker", Type: Field, Default: "taker_acct", Help: "the `field` with the taker's account"},
 		{Name: "maker", Type: Field, Help: "the `field` with the maker's account (maker_acct if there is one)"},
-		{Name: "day", check: parsedBy(parseDay), Help: "show the trading day of this `date`, with the earlier positions"},
+		{Name: "day", check: checkDay, Help: "show the trading day of this `date`, with the earlier positions"},
 		{Name: "opening", Type: Input, Help: "begin with the positions in this `file`: from --save, or CSV"},
 		{Name: "opening_account", Flag: "opening-account", Help: "the `account` of an --opening CSV that names none"},
 		{Name: "map", Type: Fields, Help: "`COLUMN=HEADER` names a column of an --opening CSV, as in cost=Book"},
@@ -136,17 +137,15 @@ type positionsRun struct {
 }
 
 func positions(ctx context.Context, x *execution) error {
-	x.useOwnAccount()
-	if err := x.checkNamedFields("taker", "maker"); err != nil {
-		return err
-	}
-	if err := checkAmountFields(x.view.Snapshots[0]); err != nil {
+	err := cmp.Or(x.bindAccount(), x.requireRoles(x.view.Snapshots[0], roles.Price, roles.Quantity),
+		x.askRoles(roles.Symbol, roles.Side))
+	if err != nil {
 		return err
 	}
 	if _, _, err := queries.FeeFields(x.schema, x.args["fees"]); err != nil {
 		return invalid("%s; --fees names another field", bare(err))
 	}
-	if err := x.takeDayCondition(); err != nil {
+	if err := x.takeDayCondition(ctx); err != nil {
 		return err
 	}
 	columns, keys, err := x.positionColumns()
@@ -199,6 +198,9 @@ func (r *positionsRun) describeRules() {
 	*o = query.PositionOptions{Taker: r.args["taker"], Maker: r.args["maker"], Fee: r.args["fees"],
 		Lots: r.args.flag("save") || r.args.flag("lots"), ByTime: r.args["order"] != "seq",
 		Order: new(query.FillOrder), Amendments: &r.amendments.AmendmentOptions}
+	if r.hasField(r.side) {
+		o.Side = r.side
+	}
 	if !r.args.has("order") {
 		o.Tolerance = time.Minute // the clocks of a feed's sources differ
 	}
@@ -209,8 +211,8 @@ func (r *positionsRun) describeRules() {
 	s := &r.state
 	*s = savedPositions{Version: plainVersion, Stream: hex.EncodeToString(r.view.ID[:]),
 		Method: cmp.Or(r.args["method"], "fifo"), Where: r.args["where"],
-		Accounts: []string{r.names.taker, r.names.maker}, Fields: query.FieldChanges(first),
-		ByTime: o.ByTime, Tolerance: int64(o.Tolerance), Amended: amends(r.amendments.Mode, first)}
+		Accounts: []string{r.names.taker, r.names.maker}, Fields: r.roleChanges(),
+		ByTime: o.ByTime, Tolerance: int64(o.Tolerance), Amended: r.amends(r.amendments.Mode, first)}
 	// The first names let the file outlive a new name of a field.
 	s.Fees = fieldName.ReplaceAllStringFunc(o.Fee, first.Versions().Original)
 	_, to := r.bounds()
@@ -342,7 +344,7 @@ func (r *positionsRun) computeEither(ctx context.Context,
 func (r *positionsRun) compute(ctx context.Context) (iter.Seq[query.Position], error) {
 	r.options.Dictionary = r.names.accountNames
 	q, err := r.history(ctx)
-	if err == nil && !r.names.Has("side") {
+	if err == nil && !r.names.Has(r.side) {
 		err = r.checkSideNumbers(ctx)
 	}
 	if err != nil {
@@ -397,15 +399,16 @@ func (r *positionsRun) review(ctx context.Context, list iter.Seq[query.Position]
 	}
 	r.noteMissingFees(ctx, list)
 	r.noteSidelessFills(ctx)
+	r.noteUnnamedSymbol(ctx, names)
 	r.noteMixedPrices(names, list)
-	r.noteUnpriced(ctx, "px", unpricedAsZero)
+	r.noteUnpriced(ctx, r.px, unpricedAsZero)
 	r.noteSimilarAccounts(names, list)
 	r.noteSecondCurrency(names, list)
 	r.noteFees(ctx, names)
 	switch {
 	case !empty:
 		r.noteOwnerlessFills(ctx, names)
-	case r.holdsExecutions():
+	case r.holdsExecutions(), names.taker == "":
 		r.note("no fill is selected")
 	default:
 		r.note("no fill names an account in %s; --taker and --maker name other fields", r.args["taker"])

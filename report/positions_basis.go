@@ -44,7 +44,7 @@ func (n accountNames) checksum(list iter.Seq[query.Position]) (sum uint32) {
 		if !isMaker {
 			account, _ = n.Text(n.taker, p.Account)
 		}
-		symbol, _ := n.Text("sym", p.Instrument)
+		symbol, _ := n.Text(n.sym, p.Instrument)
 		text = fmt.Appendf(text[:0], "%s\x00%s\x00", account, symbol)
 		sum = crc32.Update(sum, crc32.IEEETable, text)
 	}

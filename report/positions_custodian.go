@@ -66,7 +66,7 @@ var (
 
 // readStatement reads the argument opening, and gives codes to its names.
 func (x *execution) readStatement(names *draftNames, all instruments) (*statement, error) {
-	columns := statementColumns(x.hasField("sym"))
+	columns := statementColumns(x.hasField(x.sym))
 	if err := mapColumns(columns, x.args["map"]); err != nil {
 		return nil, err
 	}
@@ -74,8 +74,8 @@ func (x *execution) readStatement(names *draftNames, all instruments) (*statemen
 	if err != nil {
 		return nil, err
 	}
-	px, _ := x.schema.Member("px")
-	qty, _ := x.schema.Member("qty")
+	px, _ := x.schema.Member(x.px)
+	qty, _ := x.schema.Member(x.qty)
 	s := &statement{inputTable: t, names: names, instruments: all, px: px.Scale, qty: qty.Scale}
 	s.printed = !slices.ContainsFunc(printedColumns, func(name string) bool { return !slices.Contains(t.header, name) })
 	if err := s.checkColumns(); err != nil {
@@ -106,7 +106,7 @@ func (x *execution) readStatement(names *draftNames, all instruments) (*statemen
 func (s *statement) checkColumns() error {
 	args := s.x.args
 	switch {
-	case !s.has("account") && !args.has("opening_account"):
+	case !s.has("account") && !args.has("opening_account") && args.has("taker"):
 		return invalid("--opening: the header has no column account; name the account with --opening-account")
 	case s.has("account") && args.has("opening_account"):
 		return invalid("--opening has a column of accounts: leave out --opening-account")
@@ -154,7 +154,7 @@ func (s *statement) isTotal(r inputRow) bool {
 		_, known := s.names.Number(field, name)
 		return !known && totalLabel.MatchString(name)
 	}
-	return isLabel(s.names.taker, account) || isLabel("sym", symbol)
+	return isLabel(s.names.taker, account) || isLabel(s.x.sym, symbol)
 }
 
 func (s *statement) add(r inputRow) (err error) {
@@ -167,7 +167,7 @@ func (s *statement) add(r inputRow) (err error) {
 	if l.account, err = s.names.code(l.record, s.names.taker, account); err != nil {
 		return fmt.Errorf("account: %w", err)
 	}
-	if l.symbol, err = s.names.code(l.record, "sym", r.text("symbol")); err != nil {
+	if l.symbol, err = s.names.code(l.record, s.x.sym, r.text("symbol")); err != nil {
 		return fmt.Errorf("symbol: %w", err)
 	}
 	if err := s.readAmounts(&l); err != nil {

@@ -1,13 +1,14 @@
 package report
 
 import (
+	"cmp"
 	"context"
 	"errors"
-	"regexp"
 	"strconv"
 	"strings"
 	"time"
 
+	"example.com/ledger/internal/text/units"
 	"example.com/ledger/query"
 	"example.com/ledger/stream"
 )
@@ -28,6 +29,20 @@ func dayOf(t time.Time) int64 { return int64(t.Year()*10000 + int(t.Month())*100
 
 func dateOf(day int64) time.Time {
 	return time.Date(int(day/10000), time.Month(day/100%100), int(day%100), 0, 0, 0, 0, time.UTC)
+}
+
+// dayInZone returns the argument day, with a date in place of a word such as today.
+func (a Args) dayInZone() string {
+	start, _ := queries.InZone(a["day"], cmp.Or(parsed(a["tz"], units.ParseZone), time.UTC))
+	if date, _, found := strings.Cut(start, "T"); found && !strings.ContainsAny(a["day"], "-:") {
+		return date
+	}
+	return a["day"]
+}
+
+func checkDay(text string) error {
+	_, err := parseDay(Args{"day": text}.dayInZone())
+	return err
 }
 
 func parseDay(text string) (int64, error) {
@@ -83,25 +98,26 @@ func (x *execution) before(c cut) query.Pred {
 
 func (x *execution) after(c cut) query.Pred { return query.Not(x.before(c)) }
 
-var nestedText = regexp.MustCompile(`"(\\.|[^"\\])*"|\([^()"]*\)`)
-
 // takeDayCondition turns the term day == N of a condition into the argument day, if positions are carried in.
-func (x *execution) takeDayCondition() error {
+func (x *execution) takeDayCondition(ctx context.Context) error {
+	x.args["day"] = x.args.dayInZone()
+	if x.args.has("day") && x.args.has("tz") && x.dayField() == "" {
+		x.note("--day selects a date in UTC whatever --tz is; for a local day, give --since, --until and --carry")
+	}
 	if !x.args.flag("carry") || x.args.has("since") || x.args.has("day") {
 		return nil
 	}
-	where := x.args["where"]
-	outer := where
-	for nestedText.MatchString(outer) {
-		outer = nestedText.ReplaceAllStringFunc(outer, func(s string) string { return strings.Repeat("_", len(s)) })
+	scope, codes := x.scope(ctx)
+	codes.allowUnknown, codes.onUnknown = true, nil // the opening may have more strings, and is read later
+	where, err := Condition{Where: x.args["where"]}.bind(scope, codes)
+	if err != nil {
+		return err
 	}
-	term := regexp.MustCompile(`(?:^|&&)\s*` + regexp.QuoteMeta(x.dayField()) + `\s*==\s*(\d{8})\s*(&&|$)`)
-	at := term.FindStringSubmatchIndex(outer)
-	if at == nil || strings.Contains(outer, "||") {
+	day, rest, found := queries.CutEquality(where, x.args["where"], x.dayField())
+	if !found {
 		return invalid(carryNeedsPeriod)
 	}
-	x.args["day"] = where[at[2]:at[3]]
-	x.args["where"] = strings.Trim(where[:at[0]]+where[at[4]:], "& ")
+	x.args["day"], x.args["where"] = day, rest
 	if _, err := parseDay(x.args["day"]); err != nil {
 		return inParam("where", err)
 	}

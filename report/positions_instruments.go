@@ -41,7 +41,7 @@ func (x *execution) readInstruments(names accountNames) (instruments, error) {
 	if !x.args.has("instruments") {
 		return nil, nil
 	}
-	if !x.hasField("sym") {
+	if !x.hasField(x.sym) {
 		return nil, invalid("--instruments: the stream has no field sym")
 	}
 	t, err := x.readTable("instruments", instrumentColumns)
@@ -130,8 +130,8 @@ func (x *execution) noteMixedPrices(names accountNames, list iter.Seq[query.Posi
 
 // hasSecondCurrency reports whether any symbol has one. There are usually far fewer symbols than positions.
 func (n accountNames) hasSecondCurrency() bool {
-	for code := range uint64(n.Len("sym")) {
-		symbol, _ := n.Text("sym", code+1)
+	for code := range uint64(n.Len(n.sym)) {
+		symbol, _ := n.Text(n.sym, code+1)
 		if queries.IsInSecondCurrency(symbol) {
 			return true
 		}
@@ -196,7 +196,7 @@ func (i instrument) money(amount query.Value) *big.Rat {
 
 // symbol returns the name of a position's instrument, which is its number if it has none.
 func (n accountNames) symbol(p query.Position) string {
-	if name, ok := n.Text("sym", p.Instrument); ok {
+	if name, ok := n.Text(n.sym, p.Instrument); ok {
 		return composer{}.Composed(name)
 	}
 	return strconv.FormatUint(p.Instrument, 10)

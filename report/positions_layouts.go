@@ -42,7 +42,7 @@ var (
 // isCash reports whether a row has a balance, and no position. A symbol that records have is never cash.
 func (s *statement) isCash(r inputRow) bool {
 	symbol := r.text("symbol")
-	if _, known := s.names.Number("sym", symbol); known && symbol != "" {
+	if _, known := s.names.Number(s.x.sym, symbol); known && symbol != "" {
 		return false
 	}
 	noQuantity, noCost := noAmount.MatchString(r.text("quantity")), noAmount.MatchString(r.text("cost"))

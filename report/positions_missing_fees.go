@@ -82,7 +82,7 @@ type orderFee struct {
 // orderFees yields those of the readable records for which p holds, newest first.
 func (r *positionsRun) orderFees(ctx context.Context, field string, p query.Pred) iter.Seq[orderFee] {
 	const passedOn = shapes.FlagReplay | fixrecord.Charged
-	role := func(name string) string { return roleName(r.view.Snapshots[0], name) }
+	role := func(name string) string { return roleName(r.view.Snapshots[0], r.roles().Field(name)) }
 	q := r.from(r.view).Where(p).OnMissing(func(*stream.DroppedError) {}).Reverse()
 	return func(yield func(orderFee) bool) {
 		for rows, err := range q.Rows(ctx, role("order"), field, role("kind"), role("flags")) {

@@ -38,10 +38,11 @@ func (d *draftNames) code(record []byte, field, name string) (code uint64, err e
 	}
 	number, notNumber := strconv.ParseUint(digits, 10, 64)
 	switch {
+	case field == "" && name == "0": // the one account, as it is printed
 	case !ok && name != "":
 		return 0, fmt.Errorf("the stream has no field %s that can hold it", field)
 	case !ok, known:
-	case field != "sym" && d.x.holdsExecutions() && (name == "" || name == "0"):
+	case field != d.sym && d.x.holdsExecutions() && (name == "" || name == "0"):
 		code = 0
 	case name == "":
 		return 0, errors.New("it is empty")
@@ -63,7 +64,7 @@ func (d *draftNames) assign(field, name string) (uint64, error) {
 	if code, ok := d.Number(field, name); ok {
 		return code, nil
 	}
-	if code, ok := d.Number(d.maker, name); ok && field != "sym" {
+	if code, ok := d.Number(d.maker, name); ok && field != d.sym {
 		return query.MakerAccounts + code, nil
 	}
 	if d.x.args.flag("raw") {
@@ -94,8 +95,8 @@ func (d *draftNames) recode(saved *savedPositions) error {
 	accounts, symbols := map[uint64]uint64{}, map[uint64]uint64{}
 	for _, name := range saved.Names {
 		field, codes := d.taker, accounts
-		if name.Field == "sym" {
-			field, codes = "sym", symbols
+		if slices.Contains(d.x.roles().History.Names(d.sym), name.Field) {
+			field, codes = d.sym, symbols
 		}
 		code, err := d.assign(field, name.Text)
 		if err != nil {

@@ -11,9 +11,9 @@ import (
 
 // positionColumns returns the columns of the result, and the key that selects a row's decimals.
 func (x *execution) positionColumns() ([]printing.ResultColumn, []printing.Column, error) {
-	columns, err := x.columns([]string{"account", x.args["taker"]}, []string{"quantity", "qty"},
-		[]string{"cost", "px", "qty"}, []string{"realised", "px", "qty"},
-		[]string{"bought", "qty"}, []string{"sold", "qty"})
+	columns, err := x.columns(append([]string{"account"}, x.args.list("taker")...), []string{"quantity", x.qty},
+		[]string{"cost", x.px, x.qty}, []string{"realised", x.px, x.qty},
+		[]string{"bought", x.qty}, []string{"sold", x.qty})
 	if err != nil {
 		return nil, nil, err
 	}
@@ -140,7 +140,7 @@ func (r *positionsRun) addCells(p *printing.Results, position query.Position) {
 	} else {
 		p.Cell(printing.Whole(position.Account))
 	}
-	if r.hasField("sym") {
+	if r.hasField(r.sym) {
 		p.Cell(sym)
 	}
 	p.Cell(position.Quantity)

@@ -103,7 +103,7 @@ func (x *execution) split(holds query.Pred, names accountNames) (parts selection
 		return parts, err
 	}
 	kind := roleName(x.view.Snapshots[0], "kind")
-	parts.positions, parts.period, parts.allFills = queries.Split(f, names.taker, names.maker, "sym", "side", kind)
+	parts.positions, parts.period, parts.allFills = queries.Split(f, names.taker, names.maker, x.sym, x.side, kind)
 	return parts, nil
 }
 

@@ -214,8 +214,8 @@ func (r *positionsRun) interleaves(ctx context.Context, c cut) (bool, error) {
 	}
 	each := func(p query.Pred, visit func(symbol, at int64)) error {
 		fields := []string{field}
-		if r.hasField("sym") {
-			fields = append(fields, "sym")
+		if r.hasField(r.sym) {
+			fields = append(fields, r.sym)
 		}
 		q := r.netFills(query.And(p, r.before(r.end)), nil).OnMissing(func(*stream.DroppedError) {})
 		for rows, err := range q.Rows(ctx, fields...) {

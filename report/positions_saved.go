@@ -35,7 +35,7 @@ type savedPositions struct {
 	Tolerance int64 `json:"tolerance,omitempty"`
 	// Accounts has the taker's and the maker's field. Without it, accounts were matched by code.
 	Accounts []string `json:"accounts,omitempty"`
-	// Fields is query.FieldChanges.
+	// Fields is execution.roleChanges.
 	Fields string `json:"fields,omitempty"`
 	// Last has query.ChecksumBefore of each partition's end. Older files lack it.
 	Last []uint32 `json:"last,omitempty"`
@@ -109,7 +109,7 @@ func (s savedPositions) opening(state string) (*savedPositions, error) {
 		return nil, fmt.Errorf("%w was saved with another --fees: %.40q", ErrState, got.Fees)
 	case got.Fields != s.Fields:
 		return nil, fmt.Errorf("%w was saved with another version of the schema, in which fills count differently "+
-			"(field changes %.200q, now %q); use that version, or save the positions again without --opening",
+			"(field changes %.200q, now %q); use that version and --role, or save the positions again without --opening",
 			ErrState, got.Fields, s.Fields)
 	case got.Where != s.Where:
 		return nil, fmt.Errorf("%w has the positions of records for which another condition holds: %q",
@@ -175,7 +175,7 @@ func (s *savedPositions) checkRules(ctx context.Context, x *execution, o query.P
 	}
 	was.ByTime, was.Tolerance = s.ByTime, time.Duration(s.Tolerance)
 	otherOrder := was.ByTime != o.ByTime || was.Tolerance != o.Tolerance
-	if otherOrder && s.Amended == amends(o.Amendments.Mode, x.view.Snapshots[0]) {
+	if otherOrder && s.Amended == x.amends(o.Amendments.Mode, x.view.Snapshots[0]) {
 		problem = "counts fills in another order; change --order, or"
 		if !s.ByTime {
 			problem = "counts fills in another order, as they are stored; give --order seq, or"
@@ -190,8 +190,9 @@ func (s *savedPositions) checkRules(ctx context.Context, x *execution, o query.P
 		mem, missing := x.memory.Step(), false
 		q := query.From(snap).Workers(x.workers).Within(mem).Seqs(0, had[i]).Where(x.holds).
 			OnMissing(func(*stream.DroppedError) { missing = true })
+		queries.UseNames(q, nil, x.stated)
 		differ, err := byCode, error(nil)
-		if !differ && s.Amended != amends(o.Amendments.Mode, x.view.Snapshots[0]) {
+		if !differ && s.Amended != x.amends(o.Amendments.Mode, x.view.Snapshots[0]) {
 			differ, err = q.HasAmendments(ctx)
 		}
 		if differ || err == nil && o.ByTime && otherOrder && unsorted(snap) {

@@ -65,8 +65,8 @@ type quoteWriter struct {
 }
 
 func newQuoteWriter(x *execution) (*quoteWriter, error) {
-	columns, err := x.columns([]string{"ts", "ts"}, []string{"bid_qty", "qty"}, []string{"bid_px", "px"},
-		[]string{"ask_px", "px"}, []string{"ask_qty", "qty"})
+	columns, err := x.columns([]string{"ts", "ts"}, []string{"bid_qty", x.qty}, []string{"bid_px", x.px},
+		[]string{"ask_px", x.px}, []string{"ask_qty", x.qty})
 	if err != nil {
 		return nil, err
 	}

@@ -9,6 +9,7 @@ package report
 import (
 	"context"
 	"fmt"
+	"maps"
 	"slices"
 
 	"example.com/ledger/internal/budget"
@@ -31,13 +32,13 @@ type Definition struct {
 // Definitions returns all queries, in the order of the help.
 func Definitions() []Definition {
 	return []Definition{
-		aggregateQuery.with(aggregate),
-		candlesQuery.with(candles),
-		barsQuery.with(bars),
-		levelsQuery.with(levels),
-		positionsQuery.with(positions),
-		bookQuery.with(book),
-		lifecycleQuery.with(lifecycle),
+		aggregateQuery.with(aggregate, roleParam),
+		candlesQuery.with(candles, roleParam),
+		barsQuery.with(bars, roleParam),
+		levelsQuery.with(levels, roleParam),
+		positionsQuery.with(positions, roleParam),
+		bookQuery.with(book, roleParam),
+		lifecycleQuery.with(lifecycle, roleParam),
 		latestQuery.with(latest),
 		gapsQuery.with(sequenceGaps),
 		reconcileQuery.with(reconcile),
@@ -46,8 +47,12 @@ func Definitions() []Definition {
 
 // with completes a definition. Its variable does not name the function that runs it, because the linker would then
 // keep every query in a program that runs none.
-func (d Definition) with(run func(context.Context, *execution) error) Definition {
-	d.Params = append(slices.Clip(d.Params), memoryParam)
+func (d Definition) with(run func(context.Context, *execution) error, more ...Param) Definition {
+	d.Params = slices.Clip(d.Params)
+	if !slices.ContainsFunc(d.Params, func(p Param) bool { return p.Name == zoneParam.Name }) {
+		d.Params = append(d.Params, zoneParam)
+	}
+	d.Params = append(append(d.Params, more...), memoryParam)
 	d.run = run
 	return d
 }
@@ -98,15 +103,29 @@ func Run(ctx context.Context, source Source, r Request, w Writer, o Options) err
 	}
 	return budget.Retry(ctx, o.SharedMemory, func(onResult func()) (lacked int64, err error) {
 		x := &execution{source: source, args: Args{}, w: w, o: o, request: ctx, onResult: onResult}
-		return x.run(d, r)
+		if lacked, err = x.run(d, r); !x.mayLackSymbols(err) {
+			return lacked, err
+		}
+		netted := &execution{source: source, args: Args{}, w: w, o: o, request: ctx}
+		netted.note("--opening has no symbols, so all values of %s count as one; start without it to separate them", x.sym)
+		args := maps.Clone(r.Args)
+		args["role"] = "symbol="
+		if _, again := netted.run(d, Request{r.Name, args}); netted.hasWritten {
+			return 0, again
+		}
+		return lacked, err
 	})
 }
 
 // run makes one attempt. If it has failed for the memory of others and has written nothing, lacked is its limit.
-func (x *execution) run(d Definition, r Request) (lacked int64, _ error) {
+func (x *execution) run(d Definition, r Request) (lacked int64, err error) {
 	for _, p := range d.Params {
 		if x.args[p.Name] = r.Args[p.Name]; !r.Args.has(p.Name) {
 			x.args[p.Name] = p.Default
+		} else if p.isCondition() {
+			if x.args[p.Name], err = r.Args.inZone(p.Name); err != nil {
+				return 0, err
+			}
 		}
 	}
 	if r.Args.flag(AllowUnknown) {
@@ -119,6 +138,10 @@ func (x *execution) run(d Definition, r Request) (lacked int64, _ error) {
 	if err != nil {
 		return 0, err
 	}
+	if err := x.bindRoles(r.Args); err != nil {
+		return 0, err
+	}
+	x.noteDoubts(ctx)
 	if err := x.checkFillKinds(ctx, d); err != nil {
 		return 0, err
 	}

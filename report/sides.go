@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"example.com/ledger/internal/roles"
 	"example.com/ledger/query"
 	"example.com/ledger/shapes"
 	"example.com/ledger/stream"
@@ -14,7 +15,7 @@ import (
 func (x *execution) checkStandardCodes(ctx context.Context, fields ...string) error {
 	d, unreadable := x.source.Dictionary(ctx) // reported where the dictionary is required
 	for i := 0; i < len(fields) && unreadable == nil; i++ {
-		if err := query.CheckStandardCodes(d, fields[i], fields[i]); err != nil {
+		if err := query.CheckStandardCodes(d, x.roles().Field(fields[i]), fields[i]); err != nil {
 			return err
 		}
 	}
@@ -98,25 +99,25 @@ func (x *execution) findAnywhere(ctx context.Context, p query.Pred, field string
 // look like a stream that has sales and unknown sides, but no purchase. Records without a quantity say nothing:
 // a halt has no side, and a program may leave that of a cancel unset. Call it after selection.
 func (x *execution) checkSideNumbers(ctx context.Context) error {
-	if !x.hasField("side") || x.holdsExecutions() { // a sender may well report only sales and crosses
+	if !x.hasField(x.side) || x.holdsExecutions() { // a sender may well report only sales and crosses
 		return nil
 	}
 	var sized query.Pred
-	if x.hasField("qty") {
-		sized = query.Ne("qty", 0)
+	if x.hasField(x.qty) {
+		sized = query.Ne(x.qty, 0)
 	}
-	if _, _, buys := x.findAnywhere(ctx, query.And(sized, query.Eq("side", int(shapes.Buy))), "side"); buys {
+	if _, _, buys := x.findAnywhere(ctx, query.And(sized, query.Eq(x.side, int(shapes.Buy))), x.side); buys {
 		return nil
 	}
-	seq, side, unknown := x.findLast(ctx, query.And(x.holds, sized, query.Ne("side", int(shapes.Sell))), "side")
-	_, _, sells := x.findLast(ctx, query.Eq("side", int(shapes.Sell)), "side")
+	seq, side, unknown := x.findLast(ctx, query.And(x.holds, sized, query.Ne(x.side, int(shapes.Sell))), x.side)
+	_, _, sells := x.findLast(ctx, query.Eq(x.side, int(shapes.Sell)), x.side)
 	switch {
 	case unknown && sells:
 		return invalid("record %d has side %v and none has 0, so 1 may not mean sell; import the file with a table, "+
-			"as in side=COLUMN:{1=buy,2=sell}, or confirm it with --where 'side in [0, 1]'", seq, side)
+			"as in side=COLUMN:{1=buy,2=sell}, or confirm it with --where '%s in [0, 1]'", seq, side, x.side)
 	case unknown:
 		x.note("no record has side 0 (buy) or 1 (sell); record %d has %v", seq, side)
-	case sells && !strings.Contains(x.args["where"], "side"):
+	case sells && !strings.Contains(x.args["where"], x.side):
 		x.note("no record has side 0 (buy), so all with side 1 count as sales")
 	}
 	return nil
@@ -124,32 +125,32 @@ func (x *execution) checkSideNumbers(ctx context.Context) error {
 
 // noteSidelessFills warns of the selected fills that change no position.
 func (x *execution) noteSidelessFills(ctx context.Context) {
-	standard := query.Between("side", int(shapes.Buy), int(shapes.Sell))
-	sideless := query.And(x.holds, query.Not(standard), query.Gt("qty", 0)) // a bust has no quantity
+	standard := query.Between(x.side, int(shapes.Buy), int(shapes.Sell))
+	sideless := query.And(x.holds, query.Not(standard), query.Gt(x.qty, 0)) // a bust has no quantity
 	if x.holdsExecutions() {
 		sideless = query.And(sideless, query.Eq(roleName(x.view.Snapshots[0], "kind"), int(shapes.Execute)))
-	} else {
+	} else if x.args.has("taker") {
 		sideless = query.And(sideless, query.Ne(x.args["taker"], 0))
 	}
-	if seq, _, found := x.findLast(ctx, sideless, "side"); found {
+	if seq, _, found := x.findLast(ctx, sideless, x.side); found {
 		x.note("fills that are neither buy nor sell are left out, such as record %d", seq)
 	}
 }
 
 // noteOwnerlessFills warns of the selected fills that are left out because they have no account.
 func (x *execution) noteOwnerlessFills(ctx context.Context, names accountNames) {
-	if x.holdsExecutions() {
+	if x.holdsExecutions() || names.taker == "" {
 		return
 	}
 	isAmendment := query.Or()
-	if amends(amendmentModes[x.args["amendments"]], x.view.Snapshots[0]) {
+	if x.amends(amendmentModes[x.args["amendments"]], x.view.Snapshots[0]) {
 		isAmendment = query.Between("flags", shapes.FlagCorrect, 2*shapes.FlagBust-1)
 	}
-	ownerless := query.And(x.holds, query.Eq(names.taker, 0), query.Ne("qty", 0), query.Not(isAmendment))
+	ownerless := query.And(x.holds, query.Eq(names.taker, 0), query.Ne(x.qty, 0), query.Not(isAmendment))
 	if x.hasField(names.maker) {
 		ownerless = query.And(ownerless, query.Eq(names.maker, 0))
 	}
-	if seq, _, found := x.findLast(ctx, ownerless, "qty"); found {
+	if seq, _, found := x.findLast(ctx, ownerless, x.qty); found {
 		x.note("fills without an account are left out, such as record %d", seq)
 	}
 }
@@ -168,7 +169,7 @@ func (x *execution) noteFees(ctx context.Context, names accountNames) {
 		fills = query.And(fills, query.Eq(roleName(x.view.Snapshots[0], "kind"), int(shapes.Execute)))
 	}
 	stated, _, _ := queries.FeeFields(x.schema, field) // the query has checked it
-	if seq, _, found := x.findLast(ctx, query.And(fills, stated, query.Eq("qty", 0)), "qty"); found {
+	if seq, _, found := x.findLast(ctx, query.And(fills, stated, query.Eq(x.qty, 0)), x.qty); found {
 		x.note("the fees of records without a quantity are left out, such as that of record %d", seq)
 	}
 	if _, _, charged := x.findLast(ctx, query.And(fills, query.Gt(field, 0)), field); charged {
@@ -183,12 +184,23 @@ func (x *execution) noteFees(ctx context.Context, names accountNames) {
 // checkSigns lets the sign of qty stand for a missing side only if some quantity is negative. Otherwise
 // the sides are probably in another field, or were not imported.
 func (x *execution) checkSigns(ctx context.Context) error {
-	if i, ok := x.schema.Index("qty"); !ok || x.hasField("side") || !x.schema.Field(i).Kind.Signed() {
+	if i, ok := x.schema.Index(x.qty); !ok || !x.schema.Field(i).Kind.Signed() {
+		return x.requireRoles(x.view.Snapshots[0], roles.Side)
+	}
+	// Beside qty, a guess does not overrule the signs: the field may have any convention.
+	mayYield := x.qty == roles.Quantity && x.roles().IsGuessed(roles.Side)
+	if x.hasField(x.side) && !mayYield {
 		return nil
 	}
-	_, _, signed := x.findLast(ctx, query.Lt("qty", 0), "qty")
-	if _, _, found := x.findLast(ctx, query.Gt("qty", 0), "qty"); found && !signed && !x.args.has("opening") {
+	_, _, signed := x.findLast(ctx, query.Lt(x.qty, 0), x.qty)
+	if mayYield && !signed {
+		return nil
+	} else if mayYield {
+		x.side, x.stated[roles.Side] = "", ""
+	}
+	if _, _, found := x.findLast(ctx, query.Gt(x.qty, 0), x.qty); found && !signed && !x.args.has("opening") {
 		return invalid("there is no field side and no negative quantity, so all fills would be purchases; " +
+			"name the field with --role side=FIELD, or " +
 			"let ledgerctl import the file with --map side=COLUMN:side or with --signed-qty if they are")
 	}
 	x.note("there is no field side: a positive quantity is a purchase, and a negative one a sale")
@@ -198,12 +210,13 @@ func (x *execution) checkSigns(ctx context.Context) error {
 // checkVolume refuses quantities whose sign stands for the side, because sales would reduce the volume.
 func (x *execution) checkVolume(ctx context.Context, quantity string) error {
 	i, ok := x.schema.Index(quantity)
-	if !ok || quantity != "qty" || !x.schema.Field(i).Kind.Signed() || strings.Contains(x.args["null"], quantity) {
+	isStandard := ok && quantity == roles.Quantity // any other gets the warning of noteMixedSigns
+	if !isStandard || !x.schema.Field(i).Kind.Signed() || strings.Contains(x.args["null"], quantity) {
 		return nil
 	}
 	signed := query.And(x.holds, query.Lt(quantity, 0))
-	if x.hasField("side") {
-		signed = query.And(signed, query.Eq("side", int(shapes.Sell)))
+	if x.hasField(roles.Side) {
+		signed = query.And(signed, query.Eq(x.side, int(shapes.Sell)))
 	}
 	if seq, qty, found := x.findLast(ctx, signed, quantity); found {
 		return invalid("record %d has the negative quantity %v, which would reduce the volume; let ledgerctl import or "+

@@ -3,6 +3,7 @@ package report
 import (
 	"context"
 
+	"example.com/ledger/internal/roles"
 	"example.com/ledger/query"
 	"example.com/ledger/stream"
 )
@@ -34,7 +35,7 @@ func streamOf(v *View) [16]byte { return v.Snapshots[0].Position(0).Stream }
 // surround prepares the queries of a view for applying amendments. They get the result from execution.from.
 func (x *execution) surround(ctx context.Context, source Source, v *View) {
 	_, done := x.around[streamOf(v)]
-	if done || !amends(amendmentModes[x.args["amendments"]], v.Snapshots[0]) {
+	if done || !x.amends(amendmentModes[x.args["amendments"]], v.Snapshots[0]) {
 		return
 	}
 	var s surroundings
@@ -64,8 +65,8 @@ func (x *execution) surround(ctx context.Context, source Source, v *View) {
 	x.around[streamOf(v)] = s
 }
 
-func (s surroundings) apply(q *query.Query) {
-	queries.UseNames(q, s.names)
+func (s surroundings) apply(q *query.Query, stated roles.Stated) {
+	queries.UseNames(q, s.names, stated)
 	if s.others != nil {
 		queries.AmendAcross(q, s.others.Snapshots, nil)
 	}

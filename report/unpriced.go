@@ -2,7 +2,6 @@ package report
 
 import (
 	"context"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -20,7 +19,7 @@ const (
 // noteUnpriced warns of selected executions whose price is unknown. price is the field that the query takes as the
 // price. Call it after selection.
 func (x *execution) noteUnpriced(ctx context.Context, price, effect string) {
-	if price != "px" {
+	if price != x.px {
 		return
 	}
 	q := x.from(x.view).Seqs(x.bounds()).Where(x.holds)
@@ -30,18 +29,16 @@ func (x *execution) noteUnpriced(ctx context.Context, price, effect string) {
 	x.noteUnpricedIn(ctx, x.schema, *q, effect)
 }
 
-var namesPrice = regexp.MustCompile(`\bpx\b`)
-
 // noteUnpricedAggregates is noteUnpriced for aggregates that use the price of either stream.
 func (x *execution) noteUnpricedAggregates(ctx context.Context) {
 	used := x.args["select"] + " " + x.args["having"] + " " + x.args["by"]
-	if !namesPrice.MatchString(used) {
+	if !slices.Contains(fieldName.FindAllString(used, -1), x.px) {
 		return
 	}
-	if !slices.Contains(x.args.fieldNames("null"), "px=0") {
-		x.noteUnpriced(ctx, "px", unpricedAsZero)
+	if !slices.Contains(x.args.fieldNames("null"), x.px+"=0") {
+		x.noteUnpriced(ctx, x.px, unpricedAsZero)
 	}
-	if j := x.joined; j != nil && strings.Contains(used, j.Name+".px") {
+	if j := x.joined; j != nil && strings.Contains(used, j.Name+"."+x.px) {
 		x.noteUnpricedIn(ctx, j.schema, *j.Right, "in the joined stream, "+unpricedAsZero)
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"example.com/ledger/internal/access"
 	"example.com/ledger/internal/disk"
 	"example.com/ledger/query"
 	"example.com/ledger/report"
@@ -33,9 +34,9 @@ func (s *Stream) noteOnce(text string) {
 	}
 }
 
-// noteEvent is noteOnce for a scan's note. There is no end of unknown strings, so only the last is remembered.
+// noteEvent is noteOnce for a scan's note. Unknown strings and bounds have no end, so only the last is kept.
 func (s *Stream) noteEvent(e report.Event) {
-	if e.Kind == report.NoteUnknownString {
+	if e.Kind == report.NoteUnknownString || e.Kind == report.NoteResult {
 		if last, ok := s.noted.Swap(e.Kind, e.Note); ok && last != e.Note {
 			s.noted.Delete(last)
 		}
@@ -71,6 +72,12 @@ func (s *scanner) noteRange(ctx context.Context, v *report.View) {
 	r := s.request
 	if r.OnEvent == nil {
 		return
+	}
+	if len(r.Resume) == 0 {
+		c := report.Condition{Where: r.Where, Since: r.Since, Until: r.Until}
+		for _, doubt := range report.Internal(access.Key{}).Doubts(ctx, c, r.From, r.To, v, s.loader()) {
+			s.note(report.NoteResult, doubt)
+		}
 	}
 	if r.Since != nil && len(r.Resume) == 0 && r.From == nil && r.To == nil && !r.Reverse {
 		expired := func(snap *stream.Snapshot) bool { return expiredSince(ctx, snap, *r.Since) }

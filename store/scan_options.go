@@ -51,7 +51,7 @@ func (api internalAPI) ParseScan(args report.Args, unit schema.Unit) (ScanReques
 //
 // Plumbing: for the locations and front ends of this module.
 func ScanRequestOf(args report.Args, unit schema.Unit) (ScanRequest, error) {
-	ranges := report.Args{"amendments": args["amendments"]} // a query's limit is not that of its scan
+	ranges := report.Args{"amendments": args["amendments"], "tz": args["tz"]} // a query's limit is not that of its scan
 	for _, p := range report.RangeParams() {
 		ranges[p.Name] = args[p.Name]
 	}

@@ -137,6 +137,9 @@ func (g guide) follow(term *terminal) {
 			continue
 		}
 		output := term.do(s)
+		if warning := doubts.FindString(output); warning != "" {
+			t.Errorf("%s:%d: %sis not an example to follow: %s", term.page, s.line, s.command, warning)
+		}
 		for prefix, text := range g.want {
 			if !strings.HasPrefix(s.command, prefix) {
 				continue
@@ -203,3 +206,7 @@ func saveWorkbook(term *terminal) {
 	}
 	term.save("statement.xlsx", book)
 }
+
+// doubts matches the warnings that a command is probably not what was meant.
+var doubts = regexp.MustCompile(`symbols are mixed|has both signs|no field is the symbol|may be the field|` +
+	`with different values|start of 1970|means its midnight|range .*is empty|from is a sequence number`)

@@ -77,6 +77,17 @@ func (r Resolver) IsGuessed(role string) bool {
 	return !isStated && r.Field(role) != role && r.History.Names(role) == nil
 }
 
+// IsOneAccount reports whether all fills belong to one account, because no field has ever named a party.
+func (r Resolver) IsOneAccount() bool {
+	wasDeclared := func(name string) bool { return r.History.Names(name) != nil }
+	isMatch := wasDeclared("taker") && wasDeclared("maker")
+	if isMatch || wasDeclared("taker_acct") || wasDeclared("maker_acct") {
+		return false
+	}
+	hasNone := len(r.candidates(Account)) == 0 && !r.wasRetired(Account)
+	return hasNone || r.Field(Account) == ""
+}
+
 func (r Resolver) has(field string) bool {
 	_, ok := r.Schema.Member(field)
 	return ok

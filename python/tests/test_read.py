@@ -112,6 +112,19 @@ class ReadTest(ServerTest):
         s.consumer("desk.risk").remove()
         self.assertRaises(lc.ConsumerChangedError, mine.commit, 4)
 
+    def test_ages_zones_and_roles(self) -> None:
+        s = self.create("paid:i64 size:u32")
+        now = datetime.now(timezone.utc).replace(microsecond=0)
+        evening = datetime(2020, 10, 12, 20, tzinfo=timezone.utc)
+        s.append([(evening, 1, 1), (now, 2, 3)])
+        age = timedelta(minutes=30, seconds=1.5)
+        self.assertEqual(s.query(since=age).rows, [(1,)])
+        self.assertEqual(s.query(where="ts >= ?", params=[age]).rows, [(1,)])
+        self.assertEqual([record["paid"] for record in s.read(since=age)], [2])
+        self.assertEqual([record["paid"] for record in s.read(until="yesterday")], [1])
+        self.assertEqual(s.query(since=evening.date() + timedelta(days=1), tz="Asia/Tokyo").rows, [(2,)])
+        self.assertEqual(s.query("levels", role={"price": "paid"}).rows, [(1, 1, 1), (2, 3, 1)])
+
     def test_query(self) -> None:
         s = self.create("sym:u8 px:i64:2 qty:u32")
         noon = datetime(2026, 10, 12, 12, tzinfo=timezone.utc)

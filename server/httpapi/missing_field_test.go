@@ -9,7 +9,7 @@ import (
 func TestMissingFieldNamesItsParameter(t *testing.T) {
 	a := newAPI(t, 10)
 	for path, want := range map[string]string{
-		"positions":              "; taker names another field",
+		"positions?taker=x":      "; taker names another field",
 		"query?by=x":             `by: no column "x"`,
 		"latest?by=x":            `by: there is no field "x"`,
 		"candles?every=1m&by=x":  `by: no column "x"`,

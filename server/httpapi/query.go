@@ -54,6 +54,9 @@ func (c *call) args(params []report.Param) report.Args {
 	return args
 }
 
+// zonedParams are those that tz can apply to. A response has its times in UTC.
+var zonedParams = []string{"every", "session", "since", "until", "day", "where", "having", "asof_where", "right_where"}
+
 // applyHTTPRules handles the parameters whose released HTTP meaning differs from the flag's.
 func (c *call) applyHTTPRules(args report.Args) error {
 	for _, name := range []string{"top", "levels"} {
@@ -66,8 +69,8 @@ func (c *call) applyHTTPRules(args report.Args) error {
 		return badRequest("at is another name for to: leave one out")
 	case at != "":
 		args["to"] = at
-	case args["tz"] != "" && args["every"]+args["session"] == "":
-		return badRequest("tz: the zone of no intervals: give every")
+	case args["tz"] != "" && !slices.ContainsFunc(zonedParams, func(name string) bool { return args[name] != "" }):
+		return badRequest("tz: the zone of no intervals or times: give every, since or until")
 	}
 	return nil
 }

@@ -22,10 +22,14 @@ const lastMax = 100_000
 
 var stores = store.Internal(access.Key{})
 
+func recordParams() []report.Param {
+	return append(stores.ScanParams(), report.Param{Name: "tz", Help: "time zone of dates and times in the request"})
+}
+
 // scanParams returns the options of a scan, with what is special about them in HTTP.
 func scanParams() (params []param) {
 	special := map[string]string{"limit": ", 0 for all; without it 1000 in JSON, else all", "follow": ", in JSON lines"}
-	for _, p := range stores.ScanParams() {
+	for _, p := range recordParams() {
 		p.Help += special[p.Name]
 		params = append(params, paramOf(p))
 	}
@@ -83,7 +87,7 @@ func (p *page) useWorkers(workers int) (records int) {
 
 func (p *page) parse() (err error) {
 	r := &p.request
-	if *r, err = stores.ParseScan(p.args(stores.ScanParams()), p.stream.Schema().Unit()); err != nil {
+	if *r, err = stores.ParseScan(p.args(recordParams()), p.stream.Schema().Unit()); err != nil {
 		return err
 	}
 	r.OnNote, r.Checkpoints = p.note, true

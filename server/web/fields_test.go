@@ -9,7 +9,10 @@ import (
 
 	"github.com/chromedp/chromedp"
 
+	"example.com/ledger/report"
+	"example.com/ledger/schema"
 	"example.com/ledger/shapes"
+	"example.com/ledger/stream"
 )
 
 // clippedCells counts the cells among the first three of a tape's newest row that need scrolling to be read.
@@ -68,4 +71,34 @@ func TestWarningsOfBookAndTape(t *testing.T) {
 	b.shows("[aria-live] .warn", "a note")
 	b.goTo("#/orders?at=09:00", tapeReady)
 	b.shows(".warn", "a note")
+}
+
+func TestOwnFieldNames(t *testing.T) {
+	type fill struct {
+		Seq                                uint64
+		TS, Price, Size, Ticker, Direction int64
+	}
+	var fields []schema.Field
+	for _, name := range []string{"price", "size", "ticker", "direction"} {
+		fields = append(fields, schema.Field{Name: name, Kind: schema.I64})
+	}
+	own, err := schema.New(schema.Nanosecond, fields...)
+	must(t, err)
+	root := t.TempDir()
+	s, err := stream.Create(filepath.Join(root, "own"), stream.Options{Schema: own, Capacity: capacity})
+	must(t, err)
+	typed, err := stream.Bind[fill](s)
+	must(t, err)
+	_, _, err = typed.Append([]fill{{0, begin, 10, 5, 1, 0}, {0, begin + 1, 99, 2, 2, 1}})
+	must(t, err)
+	must(t, s.Close())
+
+	b := open(t, browser(t), serve(t, root), 1280)
+	b.goTo("#/own", `document.querySelector('.market canvas')`)
+	b.shows(".tape th", "Time|Price|Size|Ticker|Direction")
+	b.mentions("#path", "Positions")
+	b.goTo("#/own/positions", "true")
+	b.shows(".rows td", "0|1|5|50|0|5|0|1|0|2|-2|-198|0|0|2|1")
+	b.do(chromedp.Click(".rows tr:last-child a"))
+	b.shows(".rows td:nth-child(2)", "99")
 }

@@ -44,24 +44,24 @@ func (r *Results) Candle(c *query.Candle) {
 }
 
 // symbolColumn returns the column of the symbol, if records have one.
-func symbolColumn(s *schema.Schema) [][]string {
-	if _, ok := s.Index("sym"); ok {
-		return [][]string{{"sym", "sym"}}
+func symbolColumn(s *schema.Schema, sym string) [][]string {
+	if _, ok := s.Index(sym); ok {
+		return [][]string{{"sym", sym}}
 	}
 	return nil
 }
 
 // BookColumns returns the columns of order books, and the key that is the symbol, if
 // there is one.
-func BookColumns(s *schema.Schema) (columns []ResultColumn, keys []Column, err error) {
-	if columns, err = FieldColumns(s, symbolColumn(s)); err != nil {
+func BookColumns(s *schema.Schema, sym, px, qty string) (columns []ResultColumn, keys []Column, err error) {
+	if columns, err = FieldColumns(s, symbolColumn(s, sym)); err != nil {
 		return nil, nil, err
 	}
 	if len(columns) > 0 {
 		keys = columns[0].Fields
 	}
 	sides, err := FieldColumns(s,
-		[][]string{{"bid_qty", "qty"}, {"bid_px", "px"}, {"ask_px", "px"}, {"ask_qty", "qty"}})
+		[][]string{{"bid_qty", qty}, {"bid_px", px}, {"ask_px", px}, {"ask_qty", qty}})
 	if err != nil {
 		return nil, nil, err
 	}
@@ -109,9 +109,9 @@ func levelAt(side []query.BookLevel, i int) query.BookLevel {
 }
 
 // EventColumns returns the columns of what happened to an order.
-func EventColumns(orders *schema.Schema) ([]ResultColumn, error) {
+func EventColumns(orders *schema.Schema, px, qty string) ([]ResultColumn, error) {
 	columns, err := FieldColumns(orders,
-		[][]string{{"ts", "ts"}, {"px", "px"}, {"qty", "qty"}, {"filled", "qty"}})
+		[][]string{{"ts", "ts"}, {"px", px}, {"qty", qty}, {"filled", qty}})
 	if err != nil {
 		return nil, err
 	}

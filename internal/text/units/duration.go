@@ -6,6 +6,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"example.com/ledger/internal/timemath"
 )
 
 // Units of a duration, largest first. A day has 24 hours here.
@@ -30,7 +32,7 @@ func ParseDuration(s string) (time.Duration, error) {
 		return 0, nil
 	}
 	var sum int64
-	rest := s
+	rest := timemath.ShortUnits(s)
 	for rest != "" {
 		number, tail, ok := splitNumber(rest)
 		if !ok || number[0] == '-' {
@@ -58,6 +60,17 @@ func ParseDuration(s string) (time.Duration, error) {
 		return 0, badDuration(s)
 	}
 	return time.Duration(sum), nil
+}
+
+// YearsAsDays writes an age such as 7y in days, and returns other text unchanged. It allows for as many leap days as
+// those years can have, so that retention never drops a record early.
+func YearsAsDays(s string) string {
+	count, isYears := strings.CutSuffix(timemath.ShortUnits(s), "y")
+	years, err := strconv.ParseUint(count, 10, 16)
+	if !isYears || err != nil {
+		return s
+	}
+	return fmt.Sprintf("%dd", years*365+(years+3)/4)
 }
 
 func badDuration(s string) error {

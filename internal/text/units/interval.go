@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"example.com/ledger/internal/timemath"
 	"example.com/ledger/query"
 )
 
@@ -14,7 +15,7 @@ import (
 // 3mo, 1y.
 func ParseInterval(s string) (query.Interval, error) {
 	for unit, months := range map[string]int{"mo": 1, "y": 12} {
-		if digits, ok := strings.CutSuffix(s, unit); ok {
+		if digits, ok := strings.CutSuffix(timemath.ShortUnits(s), unit); ok {
 			if n, err := strconv.ParseUint(digits, 10, 16); err == nil && n > 0 {
 				return query.Interval{Months: int(n) * months}, nil
 			}

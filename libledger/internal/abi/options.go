@@ -7,6 +7,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"example.com/ledger/internal/timemath"
 )
 
 // options has a function for each name that a call takes, which sets the value.
@@ -83,7 +85,7 @@ func timestamp(text string) (int64, error) {
 }
 
 func duration(text string) (time.Duration, error) {
-	d, err := time.ParseDuration(text)
+	d, err := time.ParseDuration(timemath.ShortUnits(text))
 	if err != nil || d < 0 {
 		return 0, fmt.Errorf("want a duration such as 250ms")
 	}

@@ -65,8 +65,9 @@ def _literal(value: object) -> str:
         return _quoted(value)
     if isinstance(value, (UUID, datetime)):
         return _quoted(format_argument("params", value))
-    if isinstance(value, timedelta):
-        return format_argument("params", value)
+    if isinstance(value, timedelta):  # with minutes it is an age beside ts, and no Unix time
+        minutes, rest = divmod(abs(value), timedelta(minutes=1))
+        return f"{'-' if value < timedelta() else ''}{minutes}m{format_argument('params', rest)}"
     if isinstance(value, Integral):
         return str(int(value))
     if isinstance(value, (float, Decimal)) and Decimal(str(value)).is_finite():

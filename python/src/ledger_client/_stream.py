@@ -4,7 +4,7 @@ import contextlib
 import sys
 import uuid
 from collections.abc import Callable, Iterable, Mapping, Sequence
-from datetime import date
+from datetime import date, timedelta
 from typing import TYPE_CHECKING, Any
 
 from . import _arrow, _call, _find, _notes, _query
@@ -20,7 +20,7 @@ from ._reader import Reader
 from ._scan import Scan
 from ._session import Nodes, Session
 from ._target import Target, describe
-from ._time import parse_bound
+from ._time import is_day, parse_bound
 from ._values import stored_nulls, to_bound
 from ._wire import Code
 from ._writer import Writer
@@ -186,8 +186,8 @@ class Stream:
         start: int | None = None,
         end: int | None = None,
         *,
-        since: date | int | str | None = None,
-        until: date | int | str | None = None,
+        since: date | timedelta | int | str | None = None,
+        until: date | timedelta | int | str | None = None,
         where: str | None = None,
         params: Sequence[object] | None = None,
         last: int | None = None,
@@ -241,7 +241,7 @@ class Stream:
         self,
         start: int | None = None,
         *,
-        since: date | int | str | None = None,
+        since: date | timedelta | int | str | None = None,
         where: str | None = None,
         params: Sequence[object] | None = None,
         last: int | None = None,
@@ -251,7 +251,7 @@ class Stream:
         on_gap: Callable[[GapError], object] | None = None,
         idle_timeout: float | None = None,
         amendments: str | None = None,
-        until: date | int | str | None = None,
+        until: date | timedelta | int | str | None = None,
         limit: int | None = None,
     ) -> Reader:
         """Is like read, but then waits for new records. last=0 returns only those appended after this call.
@@ -304,6 +304,8 @@ class Stream:
         if arguments.get("params") is not None:
             arguments["where"] = fill(str(arguments.get("where") or ""), arguments.pop("params"))
         for bound in arguments.keys() & {"since", "until"}:
+            if arguments.get("tz") and is_day(arguments[bound]):  # it begins at that zone's midnight
+                continue
             with contextlib.suppress(ValueError):  # the server has more forms, such as an age
                 arguments[bound] = parse_bound(arguments[bound])
         args = {k.removesuffix("_"): _query.format_argument(k, v) for k, v in arguments.items() if v is not None}

@@ -134,8 +134,18 @@ def parse_iso(text: str) -> Timestamp:
     return Timestamp.from_epoch_ns(epoch_ns(seconds) + int(fraction.ljust(9, "0")))
 
 
+def is_day(value: object) -> bool:
+    """Reports whether a bound names a day without a time."""
+    return bool(re.fullmatch(r"\d{4}-\d\d-\d\d|today|yesterday", str(value)))
+
+
 def parse_bound(value: Any) -> Any:
-    """Returns a date or an ISO string as a time, and any other value unchanged. A date begins at midnight in UTC."""
+    """Returns an age, a date or an ISO string as a time, and any other value unchanged. Dates are in UTC."""
+    now = datetime.now(timezone.utc)
+    if isinstance(value, timedelta):
+        return now.replace(microsecond=now.microsecond // 1000 * 1000) - abs(value)  # every unit has milliseconds
+    if isinstance(value, str) and value in ("today", "yesterday"):
+        value = now.date() - timedelta(days=value == "yesterday")
     if isinstance(value, date) and not isinstance(value, datetime):
         value = value.isoformat()
     if not isinstance(value, str):

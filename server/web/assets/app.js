@@ -3,6 +3,7 @@
 import { ApiError, onState, signIn, streamPath, get } from './api.js';
 import { holdsExecutions, isID } from './codes.js';
 import { address, h, notice } from './dom.js';
+import { hasRole, roleOf } from './roles.js';
 import { zonePicker } from './time.js';
 
 const all = [
@@ -40,10 +41,12 @@ function place() {
   return { name, screen, params: new URLSearchParams(search) };
 }
 
-// hasPositions reports whether fields are those of fills with accounts. Order events have accounts too.
-function hasPositions(fields) {
-  const has = (name) => fields.some((f) => f.name === name);
-  return holdsExecutions(fields) || has('taker_acct') || (has('account') && !has('kind'));
+// hasPositions reports whether a stream has the fills of accounts. Order events have accounts too.
+function hasPositions(facts) {
+  const has = (role) => hasRole(facts, role);
+  const isOneAccount = has('side') && !has('taker');
+  if (holdsExecutions(facts.schema.fields) || has('taker_acct')) return true;
+  return !has('kind') && (has('account') || isOneAccount);
 }
 
 // reload shows an address, even if it is the present one.
@@ -85,9 +88,9 @@ async function show() {
       get(streamPath(name), {}, signal),
     ]);
     if (signal.aborted) return;
-    const fields = new Set((facts.schema.fields ?? []).filter((f) => !isID(f)).map((f) => f.name));
+    const fields = new Set((facts.schema.fields ?? []).filter((f) => !isID(f)).map((f) => roleOf(facts, f.name)));
     screens = all.filter((s) => (s.sets || !facts.partitions) && (s.needs ?? []).every((f) => fields.has(f)));
-    screens = screens.filter((s) => !s.listed || s.listed(facts.schema.fields));
+    screens = screens.filter((s) => !s.listed || s.listed(facts));
     $('path').replaceChildren(
       h('strong', {}, name),
       ...screens.map((s) =>

@@ -6,6 +6,7 @@ import { address, appendCommand, empty, group, h, notice, partNote, row, saveRow
 import { warnings, WarningList } from './form.js';
 import { saveRecords } from './record-file.js';
 import { amountCell } from './records.js';
+import { byRole } from './roles.js';
 import { listSymbols } from './symbols.js';
 import { full, timeCell } from './time.js';
 
@@ -115,7 +116,7 @@ export async function show(main, { name, facts, signal }) {
       warned.set('records', r);
       const newest = r.rows.at(-1);
       time.textContent = newest ? full(newest.ts) : '';
-      drawRequests(requests, r.rows, { name, signal, selection }, (order) => follow(order).catch(failed));
+      drawRequests(requests, r.rows, { name, facts, signal, selection }, (order) => follow(order).catch(failed));
     } catch (err) {
       if (turn !== latest || signal.aborted) return;
       warned.clear();
@@ -177,7 +178,7 @@ function drawRequests(box, rows, source, follow) {
     { name: 'Record', num: true, cell: (r) => r.seq },
   ];
   const label = 'Last records';
-  const cell = (r, column) => column.cell(r);
+  const cell = (r, column) => column.cell(byRole(source.facts, r));
   const save = (download) => saveRecords({ ...source, label, columns, cell, newestFirst: true }, download);
   const lines = rows.toReversed().map((r) => columns.map((column) => cell(r, column)));
   box.replaceChildren(h('h2', {}, 'Last records before it'), table(label, columns, lines, 'short', save).box);

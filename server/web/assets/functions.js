@@ -2,6 +2,7 @@
 
 import { executions, holdsExecutions, isID } from './codes.js';
 import { address, facts as list, h } from './dom.js';
+import { fieldFor } from './roles.js';
 
 const functions = [
   ['count()', 'The number of records'],
@@ -21,19 +22,21 @@ const functions = [
   ['max(px) - min(px) as spread', 'Arithmetic, and a column’s name'],
 ];
 
-// exampleFor returns a query that uses only some fields.
-function exampleFor(fields) {
+// exampleFor returns a query that uses only a stream's own fields.
+function exampleFor(facts) {
+  const fields = facts.schema.fields ?? [];
+  const [px, qty, sym] = ['px', 'qty', 'sym'].map((role) => fieldFor(facts, role));
   const hasNumber = (name) => fields.some((f) => f.name === name && !isID(f));
-  const by = fields.some((f) => f.name === 'sym') && { by: 'sym' };
-  const select = 'count(), sum(qty), vwap(px,qty)';
-  const holdsFills = hasNumber('px') && hasNumber('qty') && !hasNumber('kind');
+  const by = fields.some((f) => f.name === sym) && { by: sym };
+  const select = `count(), sum(${qty}), vwap(${px},${qty})`;
+  const holdsFills = hasNumber(px) && hasNumber(qty) && !hasNumber('kind');
   if (holdsExecutions(fields)) return { select, where: executions, ...by, amendments: 'apply' };
   return { select: holdsFills ? select : 'count(), min(ts), max(ts)', ...by };
 }
 
 // functionHelp returns the list, with a link that runs an example on a stream.
-export function functionHelp(name, fields) {
-  const example = exampleFor(fields);
+export function functionHelp(name, facts) {
+  const example = exampleFor(facts);
   const text = example.by ? `${example.select} by ${example.by}` : example.select;
   return h(
     'details',

@@ -7,15 +7,17 @@ import { forDesk, warnings } from './form.js';
 import { rolesOf, seenBy } from './parties.js';
 import { saveRecords } from './record-file.js';
 import { recordCell, recordColumns } from './records.js';
+import { fieldFor, roleOf } from './roles.js';
 import { tell } from './story.js';
 import { holdsOrders, readStory } from './story-source.js';
 
 const numberedIDs = ['order', 'trade', 'taker', 'maker', 'taker_order', 'maker_order'];
 
 // holders returns the fields that can hold an ID. The server decides, by a condition on an empty range.
-async function holders({ name, fields, signal }, id) {
+async function holders({ name, facts, fields, signal }, id) {
+  const isNumbered = (f) => numberedIDs.includes(roleOf(facts, f.name)) || /(^|_)id$/.test(f.name);
   const found = [];
-  for (const field of fields.filter((f) => isID(f) || numberedIDs.includes(f.name) || /(^|_)id$/.test(f.name))) {
+  for (const field of fields.filter((f) => isID(f) || isNumbered(f))) {
     const where = `${field.name} == ${literal(id)}`;
     try {
       await get(streamPath(name, 'records'), { where, limit: 1, until: '0ns', amendments: 'ignore' }, signal);
@@ -33,7 +35,7 @@ async function search(stream, allStreams, id) {
   const names = await holders(stream, id);
   if (!names.length) return { parts: [] };
   const fitsPath = id !== '.' && id !== '..';
-  const hasStory = names.includes('order') && holdsOrders(stream) && fitsPath;
+  const hasStory = names.includes(fieldFor(facts, 'order')) && holdsOrders(stream) && fitsPath;
   const otherShape = (err) => (err.status === 400 && !holdsExecutions(stream.fields) ? null : Promise.reject(err));
   const story = hasStory && (await readStory(stream, allStreams, id).catch(otherShape));
   if (story) return { found: true, isStory: true, parts: tell(name, story, id) };

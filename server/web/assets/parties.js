@@ -20,7 +20,8 @@ export function rolesOf(record, orders) {
 
 // seenBy returns the columns of a table of matches with the side of one party. roles returns that party's in a record.
 export function seenBy(columns, roles) {
-  const side = { name: 'Side', cell: (r) => roles(r).map((role) => sideOf(r, role)).join(' and ') };
+  const key = columns.find((column) => column.role === 'side')?.key;
+  const side = { name: 'Side', cell: (r) => roles(r).map((role) => sideOf({ side: r[key] }, role)).join(' and ') };
   const role = { name: 'Role', cell: (r) => roles(r).join(' and ') };
-  return columns.flatMap((column) => (column.key === 'side' ? [side, role] : column));
+  return columns.flatMap((column) => (column.role === 'side' ? [side, role] : column));
 }

@@ -9,6 +9,7 @@ import { pagedTable } from './paged.js';
 import { seenBy } from './parties.js';
 import { saveRecords } from './record-file.js';
 import { recordCell, recordColumns } from './records.js';
+import { fieldFor, hasRole } from './roles.js';
 import { offerSorting, sorted } from './sorting.js';
 import { equalsFor } from './symbols.js';
 
@@ -34,19 +35,21 @@ const deskWarnings = ({ gaps, notes }) => warnings({ gaps, notes: notes.map(forD
 // fillsFor returns a function that writes the condition for the fills of one of some positions.
 async function fillsFor(stream, rows) {
   const { fields } = stream.facts.schema;
-  const has = (name) => fields.some((f) => f.name === name);
+  const has = (role) => hasRole(stream.facts, role);
   const equalsOf = (name, key) => equalsFor(stream, name, rows.map((p) => p[key]));
-  const accounts = await Promise.all([takerOf(fields), 'maker_acct'].filter(has).map((n) => equalsOf(n, 'account')));
-  const symbol = has('sym') && (await equalsOf('sym', 'sym'));
+  const parties = [takerOf(stream.facts), 'maker_acct'].filter(has);
+  const accounts = await Promise.all(parties.map((n) => equalsOf(n, 'account')));
+  const symbol = has('sym') && (await equalsOf(fieldFor(stream.facts, 'sym'), 'sym'));
   return (position) => {
-    const conditions = [`(${accounts.map((equals) => equals(position.account)).join(' || ')})`];
+    const owned = accounts.map((equals) => equals(position.account)).join(' || ');
+    const conditions = owned ? [`(${owned})`] : [];
     if (symbol) conditions.push(symbol(position.sym));
     if (holdsExecutions(fields)) conditions.push('kind == "execute"');
-    return conditions.join(' && ');
+    return conditions.join(' && ') || 'seq >= 0';
   };
 }
 
-const takerOf = (fields) => (fields.some((f) => f.name === 'taker_acct') ? 'taker_acct' : 'account');
+const takerOf = (facts) => (hasRole(facts, 'taker_acct') ? 'taker_acct' : fieldFor(facts, 'account'));
 
 // totals adds up the amounts of each currency. A total is left empty if one of its positions lacks the amount.
 function totals(rows) {
@@ -88,8 +91,7 @@ function positionTable(rows, params, target) {
 }
 
 async function positions({ name, facts, params, signal }, args) {
-  const { fields } = facts.schema;
-  const options = { ...args, taker: takerOf(fields), carry: args.since && 1 };
+  const options = { ...args, carry: args.since && 1 };
   const response = await get(streamPath(name, 'positions'), options, signal);
   if (!response.rows.length) return [...deskWarnings(response), notice('There are no fills.')];
   const fillsOf = await fillsFor({ name, facts, signal }, response.rows);
@@ -109,11 +111,11 @@ const kept = (params, ...names) => Object.fromEntries([...params].filter(([name]
 // fillColumns returns the columns of an account's fills. A match has the account's side, and not the taker's.
 function fillColumns(facts, rows, account) {
   const columns = recordColumns(facts).map((column) => {
-    if (!['px', 'qty'].includes(column.key)) return column;
+    if (!['px', 'qty'].includes(column.role)) return column;
     return { ...column, cell: writers([column], rows)[0] };
   });
   if (account === null || !facts.schema.fields.some((f) => f.name === 'maker_acct')) return columns;
-  const accounts = { taker: takerOf(facts.schema.fields), maker: 'maker_acct' };
+  const accounts = { taker: takerOf(facts), maker: 'maker_acct' };
   const roles = (r) => Object.keys(accounts).filter((role) => String(r[accounts[role]] ?? '') === account);
   return seenBy(columns, roles);
 }

@@ -56,7 +56,7 @@ export async function show(main, { name, facts, params, signal, failed }) {
   const status = h('span', { class: 'faint', role: 'status' });
   const form = queryForm(facts, params, cancel, status);
   const output = h('div', { id: 'result' });
-  main.replaceChildren(h('h1', {}, 'Query'), form, output, functionHelp(name, facts.schema.fields ?? []));
+  main.replaceChildren(h('h1', {}, 'Query'), form, output, functionHelp(name, facts));
   form.elements.select.value ||= 'count()';
   let current = new AbortController();
   let chart = params.get('chart');

@@ -2,6 +2,7 @@
 
 import { amendment, flagNames, hasStandardFlags, isID, isText, isUnstated, named } from './codes.js';
 import { address, badge, exact, h, shownAs } from './dom.js';
+import { fieldFor, roleOf } from './roles.js';
 import { full } from './time.js';
 
 const firstNames = ['ts', 'px', 'qty', 'bid_px', 'ask_px', 'bid_qty', 'ask_qty', 'sym', 'side', 'kind', 'order'];
@@ -19,9 +20,9 @@ function headingOf(key) {
   return headings.get(key) ?? text[0].toUpperCase() + text.slice(1);
 }
 
-// namesOf returns the names of all columns. Prices come first, where even a phone shows them without scrolling.
+// namesOf returns the roles or names of all columns. Prices come first, where a phone shows them without scrolling.
 function namesOf(facts, market) {
-  const fields = (facts.schema.fields ?? []).map((f) => f.name);
+  const fields = (facts.schema.fields ?? []).map((f) => roleOf(facts, f.name));
   const place = market ? [] : [...(facts.partitions ? ['partition'] : []), 'seq'];
   if (!fields.includes('px') && !fields.includes('bid_px')) return [...place, 'ts', ...fields];
   const own = fields.filter((name) => !firstNames.includes(name) && !lastNames.includes(name));
@@ -31,18 +32,20 @@ function namesOf(facts, market) {
 
 // recordColumns returns the columns of a table. With market, it leaves out the records' places in the stream.
 export const recordColumns = (facts, market) =>
-  namesOf(facts, market).map((key) => {
+  namesOf(facts, market).map((role) => {
+    const key = fieldFor(facts, role);
     const field = facts.schema.fields?.find((f) => f.name === key);
     const namesFlags = key === 'flags' && hasStandardFlags(facts.schema.fields);
     return {
       key,
+      role,
       namesFlags,
       heading: headingOf(key),
       field,
       name: titles.get(key) ?? key,
-      num: !['sym', 'side', 'kind'].includes(key) && (key === 'seq' || (field && !isID(field))),
+      num: !['sym', 'side', 'kind'].includes(role) && (key === 'seq' || (field && !isID(field))),
       mono: key === 'ts' || (field && isID(field)),
-      kind: namesFlags ? 'words' : { sym: 'sym', ts: 'whole' }[key],
+      kind: namesFlags ? 'words' : { sym: 'sym', ts: 'whole' }[role],
     };
   });
 
@@ -57,14 +60,14 @@ function flagsCell(record) {
 }
 
 // recordCell shows a value of a record in a stream. An ID leads to its order. A column can have its own cell.
-export function recordCell(stream, record, { key, field, cell, namesFlags }) {
+export function recordCell(stream, record, { key, role, field, cell, namesFlags }) {
   if (cell) return cell(record);
   const value = record[key];
   if (key === 'ts') return exact(value, full(value));
   if (namesFlags && typeof value === 'number') return flagsCell(record);
-  const isAmount = key === 'px' || key === 'qty';
+  const isAmount = role === 'px' || role === 'qty';
   if (isAmount && isUnstated(amendment(record) || named('kind', record.kind), value)) return shownAs(value);
   if (amendment(record) && key === ('kind' in record ? 'kind' : 'flags')) return badge(amendment(record), 'warn');
   if (value && field && isID(field)) return h('a', { href: address(stream, 'order', { id: value }) }, value);
-  return isText(field, value) ? exact(value) : named(key, value);
+  return isText(field, value) ? exact(value) : named(role, value);
 }

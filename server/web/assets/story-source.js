@@ -4,11 +4,12 @@
 import { get, streamPath } from './api.js';
 import { holdsExecutions, literal } from './codes.js';
 import { orderFields } from './parties.js';
+import { byRole, fieldFor } from './roles.js';
 
 const seqsMax = 500; // in one request
 const matchFields = Object.values(orderFields).flat();
 
-const has = (stream, name) => stream.fields.some((f) => f.name === name);
+const has = (stream, name) => stream.fields.some((f) => f.name === fieldFor(stream.facts, name));
 
 // holdsOrders tells a stream of orders from one of fills, which can have the same fields unless there is a kind.
 export function holdsOrders(stream) {
@@ -21,7 +22,8 @@ function fillFieldsOf(stream) {
   const holdsFills = holdsExecutions(stream.fields) || !holdsOrders(stream);
   if (!holdsFills || !has(stream, 'px') || !has(stream, 'qty')) return [];
   const ofMatches = matchFields.filter((name) => has(stream, name));
-  return ofMatches.length ? ofMatches : ['order', 'order_id'].filter((name) => has(stream, name));
+  const ofOrders = [...new Set([fieldFor(stream.facts, 'order'), 'order_id'])];
+  return ofMatches.length ? ofMatches : ofOrders.filter((name) => has(stream, name));
 }
 
 export const isExecution = (e) => ['fill', 'execute', 'print'].includes(e.event);
@@ -31,7 +33,7 @@ export const isAmendment = (e) => ['bust', 'correct'].includes(e.event);
 const placeOf = (e) => `${e.partition ?? ''}/${e.seq}`;
 
 // addRecords gives each of a stream's events its record.
-async function addRecords({ name, signal }, events) {
+async function addRecords({ name, facts, signal }, events) {
   const seqs = [...new Set(events.map((e) => e.seq))];
   const records = new Map();
   for (let at = 0; at < seqs.length; at += seqsMax) {
@@ -39,7 +41,7 @@ async function addRecords({ name, signal }, events) {
     const { rows } = await get(streamPath(name, 'records'), { where, amendments: 'ignore', limit: 2 ** 31 }, signal);
     for (const record of rows) records.set(placeOf(record), record).set(placeOf({ seq: record.seq }), record);
   }
-  for (const e of events) e.record = records.get(placeOf(e)) ?? {};
+  for (const e of events) e.record = byRole(facts, records.get(placeOf(e)) ?? {});
 }
 
 // read returns the story in a stream of orders, and perhaps one of fills. Each event that is a fill has net, which
@@ -123,10 +125,11 @@ function withoutEarlierGaps(story) {
 // successorOf returns the new ID that a venue has given an order in a replacement. Only executions are followed there.
 async function successorOf(orders, id) {
   if (holdsExecutions(orders.fields) || !has(orders, 'prior') || !has(orders, 'kind')) return undefined;
-  const where = `kind == "replace" && prior == ${literal(id)} && order != ${literal(id)}`;
+  const [prior, order] = ['prior', 'order'].map((role) => fieldFor(orders.facts, role));
+  const where = `kind == "replace" && ${prior} == ${literal(id)} && ${order} != ${literal(id)}`;
   const params = { where, limit: 1, amendments: 'ignore' };
   const { rows } = await get(streamPath(orders.name, 'records'), params, orders.signal);
-  return rows[0]?.order;
+  return rows[0]?.[order];
 }
 
 // readStory returns null if a stream of orders has no story for the ID. allStreams returns the streams that may have

@@ -3,6 +3,7 @@
 import { get, streamPath } from './api.js';
 import { isID, literal } from './codes.js';
 import { h } from './dom.js';
+import { fieldFor } from './roles.js';
 import { newestDay } from './time.js';
 
 const symbolsMax = 5000; // in the list, which a browser opens slowly beyond that
@@ -26,14 +27,15 @@ export async function equalsFor({ name, facts, signal }, field, values) {
 // If the stream may have more, the last option asks for a name.
 export async function listSymbols(select, { name, facts, signal }) {
   const since = newestDay(facts);
-  const params = { select: 'count()', by: 'sym', top: symbolsMax, since, amendments: 'ignore' };
+  const by = fieldFor(facts, 'sym');
+  const params = { select: 'count()', by, top: symbolsMax, since, amendments: 'ignore' };
   const { rows } = await get(streamPath(name, 'query'), params, signal).catch((err) => {
     if (err.code !== 'corrupt') throw err;
     return { rows: [] }; // the records on the screen may be intact
   });
-  const equals = await equalsFor({ name, facts, signal }, 'sym', rows.map((r) => r.sym));
+  const equals = await equalsFor({ name, facts, signal }, by, rows.map((r) => r[by]));
   const option = (sym) => h('option', { value: equals(sym) }, String(sym ?? 'none'));
-  select.append(...rows.map((r) => option(r.sym)));
+  select.append(...rows.map((r) => option(r[by])));
   if (!rows.length || (!since && rows.length < symbolsMax)) return;
   select.append(h('option', { value: other }, 'another…'));
   const ask = () => {

@@ -9,6 +9,7 @@ import { recordCell, recordColumns } from './records.js';
 import { listSymbols } from './symbols.js';
 import { full, newestDay, timeCell } from './time.js';
 import { Chart, toSeconds } from './candles.js';
+import { fieldFor, hasRole } from './roles.js';
 
 const lines = 100; // of the tape
 const drawEvery = 250; // ms: nobody reads faster, and drawing takes processors from a writer
@@ -38,14 +39,16 @@ class Screen {
   constructor({ name, facts, params, signal, failed }) {
     Object.assign(this, { name, facts, signal, failed });
     const fields = facts.schema.fields ?? [];
-    const has = (wanted) => fields.some((f) => f.name === wanted);
+    const has = (role) => hasRole(facts, role);
     const ids = fields.filter(isID).map((f) => f.name);
     const hasNumber = (f) => has(f) && !ids.includes(f);
-    const market = hasNumber('px') && hasNumber('qty') && !has('order'); // prices of orders are wishes
+    const isOfOrders = fields.some((f) => f.name === 'order') || (has('order') && has('kind'));
+    const market = hasNumber('px') && hasNumber('qty') && !isOfOrders; // prices of orders are wishes
     const reports = holdsExecutions(fields);
     const events = has('order') && ['px', 'qty', 'kind'].every(hasNumber) && (hasNumber('venue_seq') || reports);
     this.tape = new Tape(name, recordColumns(facts, market), (download) => this.save(download));
-    this.ids = [...ids, 'order', 'trade', 'taker', 'maker', 'taker_order', 'maker_order'];
+    const numbered = ['order', 'trade', 'taker', 'maker', 'taker_order', 'maker_order'];
+    this.ids = [...ids, ...numbered.map((role) => fieldFor(facts, role))];
     this.since = params.size ? undefined : newestDay(facts); // until the user asks for something
     this.trades = events ? executions : '';
     this.warnings = new WarningList();
@@ -244,15 +247,16 @@ class Tape {
 
   line(r) {
     let kind = '';
-    if (r.px !== undefined && isTrade(r)) {
-      const before = this.last.get(r.sym);
-      const px = Number(r.px);
+    const [price, symbol] = ['px', 'sym'].map((role) => r[this.columns.find((c) => c.role === role)?.key]);
+    if (price !== undefined && isTrade(r)) {
+      const before = this.last.get(symbol);
+      const px = Number(price);
       if (before !== undefined && px !== before) kind = px > before ? 'up' : 'down';
-      this.last.set(r.sym, px);
+      this.last.set(symbol, px);
     }
     const cell = (column) => {
       if (column.key === 'ts') return timeCell(r.ts);
-      if (column.key === 'px' && kind) return h('span', { class: kind }, r.px);
+      if (column.role === 'px' && kind) return h('span', { class: kind }, price);
       return recordCell(this.stream, r, column);
     };
     return row(this.columns, this.columns.map(cell));

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"example.com/ledger/dictionary"
+	"example.com/ledger/internal/roles"
 	"example.com/ledger/internal/text/codetext"
 	"example.com/ledger/report"
 	"example.com/ledger/schema"
@@ -66,6 +67,10 @@ func (s *Struct) Results(ctx context.Context, to Values, table *report.Table, fr
 
 // sourceOf returns the field whose strings a column of text has, as in last(sym) or last(q.sym) as name.
 func (r *results) sourceOf(column string) string {
+	if column == roles.Symbol && (r.request.Name == "positions" || r.request.Name == "book") {
+		stated, _ := roles.Parse(r.request.Args["role"]) // nil without the argument
+		return roles.Resolver{History: schema.NewHistory(r.schema), Schema: r.schema, Stated: stated}.Field(column)
+	}
 	if r.request.Name == "positions" && column == "account" { // of two fields, and never code 0
 		return ""
 	}

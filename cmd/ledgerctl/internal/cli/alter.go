@@ -84,7 +84,7 @@ new records of such a key. If the command is interrupted, run it again.
 
 func (a *app) alter(ctx context.Context, dir string, f *alterFlags) error {
 	return a.withStream(ctx, dir, func(s *store.Stream) error {
-		c, err := f.change(s.Schema().Unit())
+		c, err := f.change(a, s.Schema().Unit())
 		switch unchanged := c == (stream.Change{}); {
 		case err != nil:
 			return err
@@ -131,7 +131,7 @@ func parseCapacity(s string) (int, error) {
 }
 
 // change is what the flags ask for.
-func (f *alterFlags) change(u schema.Unit) (stream.Change, error) {
+func (f *alterFlags) change(a *app, u schema.Unit) (stream.Change, error) {
 	var c stream.Change
 	if fields, err := f.fields.parse(); err != nil {
 		return c, err
@@ -166,7 +166,7 @@ func (f *alterFlags) change(u schema.Unit) (stream.Change, error) {
 	case f.keepAll:
 		c.Retention = &retention.Policy{}
 	case f.policy.given():
-		p, err := f.policy.policy(u)
+		p, err := f.policy.policy(a, u)
 		if err != nil {
 			return c, err
 		}

@@ -37,9 +37,13 @@ type app struct {
 	stores  map[string]*store.Store   // that the command has opened, by location
 	version flagValue[int]            // --schema-version
 	stale   *flagValue[time.Duration] // --max-staleness
+	zone    flagValue[*time.Location] // --tz, in which listings have their times
+	args    []string                  // as they were given
 	signing *signingFlags             // of the running command; nil if it has none
 	signers map[*cobra.Command]*signingFlags
 	shared  bool // stores belongs to a Runner and outlives the command
+
+	notedBound bool // see parseBound
 }
 
 // Main runs the command with the process's arguments and returns its exit code.
@@ -75,7 +79,7 @@ func endings() []os.Signal {
 }
 
 func (a *app) run(ctx context.Context, args []string) int {
-	a.ctx, a.errs = ctx, terminal.Escaping(a.errs)
+	a.ctx, a.errs, a.args = ctx, terminal.Escaping(a.errs), args
 	root := newRootFor(a, args)
 	root.SetArgs(args)
 	root.SetIn(a.in)

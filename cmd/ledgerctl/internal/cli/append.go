@@ -30,15 +30,16 @@ type appendFlags struct {
 	linger *flagValue[time.Duration]
 	acks   bool
 	learn  []string
+	file   string // in place of standard input
 	at     flagValue[uint64]
 }
 
 func newAppend(a *app) *cobra.Command {
 	f := &appendFlags{}
 	cmd := &cobra.Command{
-		Use:   "append DIR [flags] < INPUT",
-		Short: "Append records from standard input",
-		Long: `Append records from standard input as they arrive. The input is CSV or JSON
+		Use:   "append DIR [FILE] [flags]",
+		Short: "Append records from a file or standard input",
+		Long: `Append records from FILE, or from standard input as they arrive: CSV or JSON
 lines, detected from its first byte, or binary records with --raw.
 
 CSV starts with a header that names the columns, in any order. JSON lines are
@@ -70,6 +71,7 @@ when it is acknowledged.`,
 		f.given = cmd.Flags().Changed("batch")
 		return a.append(ctx, args[0], f)
 	})
+	cmd.Args = a.streamAndFile(&f.file)
 	f.at = flagValue[uint64]{name: "seq", parse: parseSeq}
 	f.linger = durationFlag()
 	flags := cmd.Flags()
@@ -99,6 +101,14 @@ func (a *app) append(ctx context.Context, location string, f *appendFlags) error
 	f.input.RawValues, f.input.NoEscape = f.rawValues, f.noEscape
 	if f.batch < 1 {
 		return usagef("--batch must be at least 1")
+	}
+	if f.file != "" && f.file != "-" {
+		file, err := os.Open(f.file)
+		if err != nil {
+			return err
+		}
+		defer file.Close()
+		a.in, a.inTerminal = file, false
 	}
 	reportDrops := a.watchDrops(location)
 	defer reportDrops()

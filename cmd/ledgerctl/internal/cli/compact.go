@@ -2,6 +2,7 @@ package cli
 
 import (
 	"context"
+	"regexp"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -19,7 +20,7 @@ type compactFlags struct {
 }
 
 func (f *compactFlags) add(cmd *cobra.Command) {
-	f.lifetime = durationFlag()
+	f.lifetime = ageFlag()
 	flags := cmd.Flags()
 	flags.StringVar(&f.key, "compact-by", "", "keep only the newest record per value of these `fields`")
 	flags.StringVar(&f.tombstone, "tombstone", "", "`filter` for records that delete their key, as in 'qty == 0'")
@@ -27,7 +28,8 @@ func (f *compactFlags) add(cmd *cobra.Command) {
 }
 
 func (f *compactFlags) value() (stream.Compaction, error) {
-	c := stream.Compaction{Key: f.key, Tombstone: f.tombstone, TombstoneLifetime: f.lifetime.v}
+	tombstone := singleEquals.ReplaceAllString(f.tombstone, "$1==$2") // it is stored, and every release must read it
+	c := stream.Compaction{Key: f.key, Tombstone: tombstone, TombstoneLifetime: f.lifetime.v}
 	switch {
 	case c.Key == "" && (c.Tombstone != "" || f.lifetime.set()):
 		return c, usagef("--tombstone and --tombstone-lifetime need --compact-by")
@@ -98,3 +100,5 @@ func (a *app) noteCompaction(d store.Description) {
 			units.Plural(base.Records, "record"), base.Horizon)
 	}
 }
+
+var singleEquals = regexp.MustCompile(`([\w ])=([^=])`)

@@ -10,7 +10,6 @@ import (
 
 	"example.com/ledger/internal/listing"
 	"example.com/ledger/internal/text/status"
-	"example.com/ledger/internal/text/units"
 	"example.com/ledger/store"
 	"example.com/ledger/stream"
 )
@@ -159,7 +158,7 @@ func (a *app) changeConsumer(ctx context.Context, part *store.Stream, dir string
 	}
 	at, exists, err := c.Position(ctx)
 	if err == nil && f.setPosition {
-		if at.Seq, err = positionIn(ctx, part, f.position); err == nil {
+		if at.Seq, err = a.positionIn(ctx, part, f.position); err == nil {
 			err = c.Reset(ctx, at.Seq)
 		}
 	}
@@ -215,7 +214,7 @@ func isTimePosition(text string) bool {
 }
 
 // positionIn returns the sequence number that --position means. One beyond the end is refused.
-func positionIn(ctx context.Context, part *store.Stream, text string) (stream.Seq, error) {
+func (a *app) positionIn(ctx context.Context, part *store.Stream, text string) (stream.Seq, error) {
 	if seq, err := parseSeq(text); err == nil {
 		end, err := part.Locate(ctx, store.Start{End: true})
 		if err == nil && stream.Seq(seq) > end {
@@ -225,7 +224,7 @@ func positionIn(ctx context.Context, part *store.Stream, text string) (stream.Se
 	}
 	start := store.Start{End: text == "end"}
 	if text != "end" && text != "oldest" {
-		ts, err := units.ParseBound(text, part.Schema().Unit())
+		ts, err := a.parseBound(text, part.Schema().Unit())
 		if err != nil {
 			return 0, usagef("--position: %q is not a sequence number, a time, oldest or end: %w", text, err)
 		}

@@ -128,7 +128,7 @@ func (a *app) create(ctx context.Context, dir string, f *createFlags) error {
 	if err := records.NewEncoder(s, dictionary.New([16]byte{})).Learn(f.strings...); err != nil {
 		return usagef("--strings: %w", err)
 	}
-	policy, err := f.policy.policy(s.Unit())
+	policy, err := f.policy.policy(a, s.Unit())
 	if err != nil {
 		return err
 	}

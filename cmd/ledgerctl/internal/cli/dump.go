@@ -34,7 +34,7 @@ func newDump(a *app) *cobra.Command {
 
 Ranges are half-open: [from, to) and [since, until). A record must match all
 ranges and --where. Segments that cannot match are skipped. Times are printed as
-RFC 3339 in UTC and scaled fields as decimals; append accepts this output.
+RFC 3339 and scaled fields as decimals; append accepts this output.
 
 ` + report.ConditionHelp + values.IDHelp + `
 
@@ -70,7 +70,7 @@ func (a *app) dump(ctx context.Context, location string, f *dumpFlags) error {
 		return a.dumpLatest(ctx, location, f)
 	}
 	return a.withStream(ctx, location, func(s *store.Stream) error {
-		r, err := store.ScanRequestOf(f.ranges, s.Schema().Unit())
+		r, err := a.scanRequest(f.ranges, s)
 		if err != nil {
 			return err
 		}
@@ -128,7 +128,7 @@ func (a *app) dumpLatest(ctx context.Context, location string, f *dumpFlags) err
 	args := report.Args{
 		"columns": strings.Join(f.columns, ","), "null": strings.Join(f.nulls, ","),
 		"raw": strconv.FormatBool(f.rawValues), "reverse": strconv.FormatBool(f.reverse),
-		"limit": strconv.FormatUint(f.limit, 10),
+		"limit": strconv.FormatUint(f.limit, 10), "tz": a.zone.text,
 	}
 	maps.Copy(args, f.ranges)
 	maps.Copy(args, f.latest)

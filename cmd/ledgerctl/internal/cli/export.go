@@ -75,6 +75,7 @@ See ledgerctl dump --help for the syntax of --where.
   ledgerctl export data/fills -o part.seg --from 1000 --to 2000
   ledgerctl export data/fills -o - --format arrows | program`,
 	}, func(ctx context.Context, args []string) error { return a.export(ctx, args[0], f) })
+	cmd.Args = a.streamAndFile(&f.out)
 	f.format = flagValue[exporter.Format]{name: "format", parse: exporter.ParseFormat}
 	cmd.Flags().StringVarP(&f.out, "output", "o", "",
 		"output `file`, whose extension selects the format; - is standard output")
@@ -176,7 +177,7 @@ type exportRun struct {
 }
 
 func (e *exportRun) write(ctx context.Context, w io.Writer) error {
-	r, err := store.ScanRequestOf(e.flags.ranges, e.source.Schema().Unit())
+	r, err := e.scanRequest(e.flags.ranges, e.source)
 	if err != nil {
 		return err
 	}
@@ -266,7 +267,7 @@ type textSink struct {
 
 func (e *exportRun) textSink(ctx context.Context, w io.Writer) (exporter.Sink, error) {
 	toFile, f := e.flags.out != "-", e.flags.recordFlags
-	b := &app{out: newOutput(w), outFile: toFile, outTerminal: !toFile && e.outTerminal}
+	b := &app{out: newOutput(w), outFile: toFile, outTerminal: !toFile && e.outTerminal, zone: e.zone}
 	if f.format.v = listing.CSV; e.format == exporter.JSONL {
 		f.format.v = listing.JSONL
 	}

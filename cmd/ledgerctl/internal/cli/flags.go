@@ -7,11 +7,13 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	"example.com/ledger/cmd/ledgerctl/internal/terminal"
 	"example.com/ledger/internal/listing"
 	"example.com/ledger/internal/text/formula"
 	"example.com/ledger/internal/text/units"
+	"example.com/ledger/internal/timemath"
 )
 
 // A flagValue is a flag whose text is read by a function of package units.
@@ -46,6 +48,18 @@ func sizeFlag() *flagValue[int64] {
 
 func durationFlag() *flagValue[time.Duration] {
 	return &flagValue[time.Duration]{name: "duration", parse: units.ParseDuration}
+}
+
+// A longUnitsValue lets one of pflag's own durations take units such as min.
+type longUnitsValue struct{ pflag.Value }
+
+// Set implements pflag.Value.
+func (v longUnitsValue) Set(text string) error { return v.Value.Set(timemath.ShortUnits(text)) }
+
+// ageFlag is durationFlag for how long records are kept.
+func ageFlag() *flagValue[time.Duration] {
+	parse := func(s string) (time.Duration, error) { return units.ParseDuration(units.YearsAsDays(s)) }
+	return &flagValue[time.Duration]{name: "duration", parse: parse}
 }
 
 // listFlags are those of every listing.
@@ -85,6 +99,14 @@ func (a *app) listing(l *listFlags, columns []listing.Column) listing.Writer {
 	if a.part != nil {
 		return a.part.begin(a, l, columns)
 	}
+	if a.zone.v != nil {
+		return &zonedListing{Writer: a.plainListing(l, columns), columns: columns, zone: a.zone.v}
+	}
+	return a.plainListing(l, columns)
+}
+
+// plainListing writes the cells as they are.
+func (a *app) plainListing(l *listFlags, columns []listing.Column) listing.Writer {
 	f, out := l.format.v.Choose(a.outTerminal), io.Writer(a.out)
 	if f != listing.Table { // which has escape sequences of its own
 		out = a.shown()
@@ -156,4 +178,14 @@ func (a *app) oneStream(_ *cobra.Command, args []string) error {
 	}
 	a.stream = args[0]
 	return nil
+}
+
+// streamAndFile is oneStream for a command that may also name a file, which it stores in path.
+func (a *app) streamAndFile(path *string) cobra.PositionalArgs {
+	return func(cmd *cobra.Command, args []string) error {
+		if len(args) == 2 && *path == "" && args[1] != "" {
+			*path, args = args[1], args[:1]
+		}
+		return a.oneStream(cmd, args)
+	}
 }

@@ -3,6 +3,8 @@ package cli
 import (
 	"cmp"
 	"fmt"
+	"os"
+	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -11,6 +13,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"example.com/ledger/store/connect"
+	"example.com/ledger/stream"
 )
 
 // remoteHelp describes streams on servers.
@@ -35,9 +38,9 @@ const (
 // argKinds gives the kinds of a command's arguments; the last applies to all further ones. Without
 // an entry, a reading command takes streams, and any other takes local paths.
 var argKinds = map[string][]argKind{
-	"create": {streamArg}, "append": {streamArg}, "import": {streamArg, localArg}, "seal": {streamArg},
-	"compact": {streamArg},
-	"get":     {streamArg, otherArg}, "inspect": {localArg}, "alter": {streamArg}, "rm": {streamArg},
+	"create": {streamArg}, "append": {streamArg, localArg}, "import": {streamArg, localArg}, "seal": {streamArg},
+	"compact": {streamArg}, "export": {streamArg, localArg},
+	"get": {streamArg, otherArg}, "inspect": {localArg}, "alter": {streamArg}, "rm": {streamArg},
 	"retain": {streamArg}, "verify": {streamArg},
 
 	"evidence init": {streamArg}, "evidence checkpoint": {streamArg}, "evidence prove": {streamArg, otherArg},
@@ -77,12 +80,15 @@ func (v pathValue) Set(text string) error {
 	return v.Value.Set(text)
 }
 
-// guardPathFlags makes a pathValue of every flag whose help calls its value a file or a directory.
+// guardPathFlags makes a pathValue of every flag whose help calls its value a file or a directory, and a
+// listValue of every string that it calls a list.
 func guardPathFlags(cmd *cobra.Command) {
 	cmd.Flags().VisitAll(func(f *pflag.Flag) {
 		switch value, _ := pflag.UnquoteUsage(f); {
 		case f.Name == "like":
 			f.Value = pathValue{f.Value, streamArg}
+		case f.Value.Type() == "string" && slices.Contains([]string{"fields", "names", "addresses", "list"}, value):
+			f.Value = listValue{f.Value}
 		case value == "file" || value == "dir" || value == "directory":
 			f.Value = pathValue{f.Value, localArg}
 			if f.DefValue == "[]" { // pflag no longer recognizes the empty list, and would print it in the help
@@ -127,6 +133,10 @@ func (a *app) checkLocations(cmd *cobra.Command, args []string) error {
 		} else if err != nil {
 			return usagef("%s: %w", name, err)
 		}
+		if kind == streamArg && isSegmentFile(arg) {
+			return fmt.Errorf("%s is a segment file: give its stream, %s, or examine it with ledgerctl inspect %[1]s",
+				arg, streamAbove(arg))
+		}
 		if kind == localArg && i == 0 {
 			args[i] = partitionDir(arg)
 		}
@@ -135,4 +145,20 @@ func (a *app) checkLocations(cmd *cobra.Command, args []string) error {
 		return usagef("--max-staleness applies only to a cluster, and %s is local", cmp.Or(a.stream, "this"))
 	}
 	return nil
+}
+
+func isSegmentFile(path string) bool {
+	if filepath.Ext(path) != ".seg" {
+		return false
+	}
+	info, err := os.Stat(path)
+	return err == nil && info.Mode().IsRegular()
+}
+
+// streamAbove names the stream that a segment file belongs to. An exported one has none.
+func streamAbove(path string) string {
+	if _, err := stream.ReadInfo(filepath.Dir(path)); err == nil {
+		return filepath.Dir(path)
+	}
+	return "which is a directory"
 }

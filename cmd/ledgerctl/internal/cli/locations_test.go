@@ -15,9 +15,9 @@ import (
 
 const (
 	listingFlagNames = " no-escape format raw-values"
-	rangeFlagNames   = " from# to# since until where param max-staleness schema-version" + listingFlagNames
-	groupFlagNames   = " every tz offset session by null output/ workers" + rangeFlagNames
-	policyFlagNames  = " before before-seq keep-records max-bytes max-age max-write-age consumed"
+	rangeFlagNames   = " tz from# to# since until where param max-staleness schema-version" + listingFlagNames
+	groupFlagNames   = " every role offset session by null output/ workers" + rangeFlagNames
+	policyFlagNames  = " tz before before-seq keep-records max-bytes max-age max-write-age consumed"
 	anchorFlagNames  = " anchor anchor-cmd"
 	signingFlagNames = " evidence-key/" + anchorFlagNames
 	nodeFlagNames    = " node node-advertise node-ca/ node-cert/ node-key/"
@@ -38,26 +38,26 @@ var flagClasses = map[string]string{
 		"columns delimiter skip-lines sheet skip-checks multileg rules/" +
 		valueFlagNames + listingFlagNames + signingFlagNames,
 	"dump": "amendments columns null limit reverse latest-by having order partial memory" + rangeFlagNames,
-	"get":  "schema-version columns null max-staleness" + listingFlagNames,
-	"tail": "amendments schema-version lines follow spin since where param columns null max-staleness" +
+	"get":  "tz schema-version columns null max-staleness" + listingFlagNames,
+	"tail": "tz amendments schema-version lines follow spin since where param columns null max-staleness" +
 		listingFlagNames,
 	"query": "memory select top having asof on tolerance asof-offset asof-where asof-partial amendments" +
 		groupFlagNames,
 	"candles": "memory amendments price quantity order empty plot follow" + groupFlagNames,
-	"levels":  "memory amendments price quantity tick sides by output/" + rangeFlagNames,
+	"levels":  "memory amendments price quantity tick sides role by output/" + rangeFlagNames,
 	"positions": "memory amendments method order taker maker opening/ save/ partial output/ carry instruments/" +
-		" day map opening-account fees lots decimal thousands" + rangeFlagNames,
-	"book": "memory amendments levels quotes records ignore-venue opening/ save/ partial output/" + rangeFlagNames,
-	"bars": "memory amendments ticks volume price quantity by output/" + rangeFlagNames,
+		" role day map opening-account fees lots decimal thousands" + rangeFlagNames,
+	"book": "memory amendments role levels quotes records ignore-venue opening/ save/ partial output/" + rangeFlagNames,
+	"bars": "memory amendments role ticks volume price quantity by output/" + rangeFlagNames,
 	"lifecycle": "schema-version memory amendments where partial output/ max-staleness order-field fill-field" +
-		" exec history param" + listingFlagNames,
+		" role tz exec history param" + listingFlagNames,
 	"latest": "amendments memory by having order columns null limit reverse save/ partial output/" + rangeFlagNames,
 	"gaps":   "memory field by resets output/" + rangeFlagNames,
 	"reconcile": "schema-version memory key compare ignore right-where partial output/ since until where max-staleness" +
-		" amendments param" + listingFlagNames,
-	"export": "schema-version output/ portable columns null from to since until where param max-staleness amendments" +
+		" tz amendments param" + listingFlagNames,
+	"export": "tz schema-version output/ portable columns null from to since until where param max-staleness amendments" +
 		listingFlagNames,
-	"consumers": "name position hold remove yes max-staleness" + listingFlagNames,
+	"consumers": "tz name position hold remove yes max-staleness" + listingFlagNames,
 	"migrate":   "add drop rename change unit capacity layout quick skip-stranded partitions key" + signingFlagNames,
 	"retain":    "dry-run yes" + policyFlagNames + listingFlagNames + signingFlagNames,
 	"tier set": "endpoint region path-style sse lock lock-days legal-hold keep-days bandwidth tail-every off yes compress" +
@@ -67,8 +67,8 @@ var flagClasses = map[string]string{
 		"election-timeout drain-delay drain-timeout query-memory total-query-memory log config/ check" + nodeFlagNames +
 		" evidence-interval" + signingFlagNames,
 
-	"ls":   "max-staleness" + listingFlagNames,
-	"stat": "versions max-staleness" + listingFlagNames, "segments": "max-staleness" + listingFlagNames,
+	"ls":   "tz max-staleness" + listingFlagNames,
+	"stat": "tz versions max-staleness" + listingFlagNames, "segments": "tz max-staleness" + listingFlagNames,
 	"inspect": "format no-escape", "verify": "format no-escape against/ pubkey/ skip-tiered",
 	"repair": "apply from/ format no-escape" + signingFlagNames, "rm": "yes",
 	"backup":       "quick self-contained order",
@@ -89,8 +89,8 @@ var flagClasses = map[string]string{
 	"seal":          signingFlagNames,
 	"evidence init": "key/" + anchorFlagNames, "evidence checkpoint": "key/ latest" + anchorFlagNames,
 	"evidence rotate": "key/ new-key/" + anchorFlagNames, "evidence new-generation": "key/ reason" + anchorFlagNames,
-	"evidence prove": "against/ since/", "evidence check": "pubkey/ against/" + listingFlagNames,
-	"evidence status": "format no-escape", "evidence log": "format no-escape",
+	"evidence prove": "against/ since/", "evidence check": "tz pubkey/ against/" + listingFlagNames,
+	"evidence status": "tz format no-escape", "evidence log": "tz format no-escape",
 }
 
 const valueFlagNames = " tz time-format date fold decimal thousands currency round signed-qty"

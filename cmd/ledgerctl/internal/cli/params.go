@@ -35,7 +35,7 @@ func (v paramValue) Type() string {
 	return "string"
 }
 
-// Set implements pflag.Value. A list may be given in several flags.
+// Set implements pflag.Value. A list or a condition may be given in several flags.
 func (v paramValue) Set(text string) error {
 	switch v.Param.Type {
 	case report.Output: // a file's name
@@ -46,6 +46,7 @@ func (v paramValue) Set(text string) error {
 			text = strconv.FormatBool(on)
 		}
 	case report.Expression:
+		text = joinExpressions(v.Name, v.args[v.Name], text)
 		if text == "" && v.Default != "" { // an empty value would select the default
 			text = " "
 		}

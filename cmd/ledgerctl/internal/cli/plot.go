@@ -10,6 +10,7 @@ import (
 
 	"example.com/ledger/cmd/ledgerctl/internal/chart"
 	"example.com/ledger/cmd/ledgerctl/internal/terminal"
+	"example.com/ledger/internal/roles"
 	"example.com/ledger/report"
 )
 
@@ -65,8 +66,10 @@ func plotted(cell string) float64 {
 // draw draws one group. The keys are between the time and the column open.
 func (p *plotter) draw(rows [][]string, open int) error {
 	q := p.q
+	stated, _ := roles.Parse(q.args["role"]) // nil without the flag
+	fields := roles.Resolver{History: q.queried.Versions(), Schema: q.queried.Schema(), Stated: stated}
 	o := chart.Options{Width: cmp.Or(q.width, plotWidth), Height: plotHeight, Color: q.color(q.outTerminal),
-		Title: cmp.Or(q.args["price"], "px") + " every " + q.args["every"]}
+		Title: cmp.Or(q.args["price"], fields.Field(roles.Price)) + " every " + q.args["every"]}
 	for i := 1; i < open; i++ {
 		o.Title += ", " + p.Columns[i].Name + " " + terminal.Printable(rows[0][i])
 	}

@@ -28,7 +28,7 @@ type policyFlags struct {
 func (f *policyFlags) add(cmd *cobra.Command) {
 	f.beforeSeq = flagValue[uint64]{name: "seq", parse: parseSeq}
 	f.keepRecords = flagValue[uint64]{name: "n", parse: parseSeq}
-	f.maxBytes, f.maxAge, f.maxWriteAge = sizeFlag(), durationFlag(), durationFlag()
+	f.maxBytes, f.maxAge, f.maxWriteAge = sizeFlag(), ageFlag(), ageFlag()
 	flags := cmd.Flags()
 	flags.StringVar(&f.before, retention.ReasonBeforeTime, "",
 		"drop segments whose records are all before this `time`")
@@ -51,7 +51,7 @@ func (f *policyFlags) given() bool {
 
 // policy returns the rules for a stream of the unit u. A rule that would keep or
 // drop everything because its value is 0 is a usage error.
-func (f *policyFlags) policy(u schema.Unit) (retention.Policy, error) {
+func (f *policyFlags) policy(a *app, u schema.Unit) (retention.Policy, error) {
 	var p retention.Policy
 	var errs []error
 	zero := func(set, isZero bool, name string) {
@@ -60,7 +60,7 @@ func (f *policyFlags) policy(u schema.Unit) (retention.Policy, error) {
 		}
 	}
 	if f.before != "" {
-		ts, err := units.ParseBound(f.before, u)
+		ts, err := a.parseBound(units.YearsAsDays(f.before), u)
 		if err != nil {
 			errs = append(errs, fmt.Errorf("--%s: %w", retention.ReasonBeforeTime, err))
 		}

@@ -19,6 +19,7 @@ import (
 	"example.com/ledger/internal/access"
 	"example.com/ledger/internal/listing"
 	"example.com/ledger/internal/text/textio"
+	"example.com/ledger/internal/text/units"
 	"example.com/ledger/query"
 	"example.com/ledger/report"
 	"example.com/ledger/store"
@@ -218,6 +219,12 @@ func (w *resultWriter) Begin(columns []report.Column) error {
 		w.Writer = &plotter{Table: report.Table{Columns: columns}, q: w.q}
 	} else {
 		w.q.names, w.q.rawValues = w.q.codeNames, w.q.args["raw"] == "true"
+		// Programs read the CSV and JSON of these two queries, which have UTC with any --tz.
+		keepsUTC := w.q.Name == "query" || w.q.Name == "candles"
+		isTable := w.q.format.v.Choose(w.to.outTerminal) == listing.Table
+		if zone := w.q.args["tz"]; zone != "" && (isTable || !keepsUTC) {
+			w.to.zone.v, _ = units.ParseZone(zone) // the request has been checked
+		}
 		w.Writer = w.to.listing(&w.q.listFlags, columns)
 	}
 	if w.q.Name == "reconcile" {

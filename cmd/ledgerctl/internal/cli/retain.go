@@ -69,7 +69,7 @@ func (a *app) retain(ctx context.Context, dir string, f *retainFlags) (err error
 	}
 	next := 0
 	return a.eachPart(ctx, dir, func(part *store.Stream, location string) error {
-		p, err := f.policy.policy(part.Schema().Unit())
+		p, err := f.policy.policy(a, part.Schema().Unit())
 		if err != nil {
 			return err
 		}
@@ -100,7 +100,7 @@ func (a *app) retain(ctx context.Context, dir string, f *retainFlags) (err error
 // themselves may select more by the time of the answer.
 func (a *app) confirmRetain(ctx context.Context, s *store.Stream, dir string,
 	f *retainFlags) ([]retention.Policy, error) {
-	p, err := f.policy.policy(s.Schema().Unit())
+	p, err := f.policy.policy(a, s.Schema().Unit())
 	if err != nil {
 		return nil, err
 	}

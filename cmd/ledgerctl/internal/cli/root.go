@@ -53,6 +53,7 @@ func newRootFor(a *app, args []string) *cobra.Command {
 	named := slices.IndexFunc(reads, func(c *cobra.Command) bool { return len(args) > 0 && c.Name() == args[0] })
 	if named >= 0 {
 		add(groupRead, reads[named])
+		a.addZoneFlags(root)
 		guardPathFlags(root)
 		return root
 	}
@@ -66,6 +67,7 @@ func newRootFor(a *app, args []string) *cobra.Command {
 		newCompact(a), a.signs(newAlter(a)), newTier(a), newEvidence(a), newSnapshots(a), newRm(a),
 		newServe(a), newCluster(a), newBench(a))
 	add(groupHelp, newCompletion(a), newMan(a))
+	a.addZoneFlags(root)
 	guardPathFlags(root)
 	return root
 }
@@ -150,6 +152,7 @@ func flagError(err error) error {
 func (a *app) verb(cmd *cobra.Command, run func(ctx context.Context, args []string) error) *cobra.Command {
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		a.began = true
+		a.noteRepeated(cmd)
 		if runtime.GOOS == "windows" {
 			expanded, err := expandWildcards(commandName(cmd), args)
 			if err != nil {

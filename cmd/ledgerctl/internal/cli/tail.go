@@ -37,7 +37,7 @@ syntax.`,
 	}
 	a.streamVerb(cmd, func(ctx context.Context, args []string) error {
 		return a.withStream(ctx, args[0], func(s *store.Stream) error {
-			r, err := store.ScanRequestOf(f.ranges, s.Schema().Unit())
+			r, err := a.scanRequest(f.ranges, s)
 			if err != nil {
 				return err
 			}

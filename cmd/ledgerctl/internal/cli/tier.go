@@ -118,6 +118,7 @@ that is not mounted, is refused. --yes starts a new archive there.`,
 	cmd.Flags().Int64Var(&s.Bandwidth, "bandwidth", 0, "upload limit in bytes per second (unlimited)")
 	cmd.Flags().DurationVar(&tail, "tail-every", 0,
 		"also upload unsealed records at this interval; at least 5s (never)")
+	cmd.Flag("tail-every").Value = longUnitsValue{cmd.Flag("tail-every").Value}
 	cmd.Flags().BoolVar(&s.Compress, "compress", false, "compress the columns of new uploads with zstd")
 	cmd.Flags().BoolVar(&off, "off", false, "disable tiering for the stream")
 	cmd.Flags().BoolVarP(&yes, "yes", "y", false, "do not ask for confirmation")

@@ -70,10 +70,11 @@ func fillWhere(cmd *cobra.Command) error {
 	if !cmd.Flags().Changed("param") {
 		return nil
 	}
-	where := cmd.Flag("where").Value
+	where := cmd.Flag("where").Value.(paramValue)
 	filled, err := query.Fill(where.String(), *cmd.Flag("param").Value.(*whereParams)...)
 	if err != nil {
 		return usagef("--param: %w", err)
 	}
-	return where.Set(filled)
+	where.args[where.Name] = filled
+	return nil
 }

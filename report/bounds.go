@@ -1,0 +1,83 @@
+package report
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"example.com/ledger/internal/text/units"
+	"example.com/ledger/query"
+	"example.com/ledger/stream"
+)
+
+var zoneParam = Param{Name: "tz", check: parsedBy(units.ParseZone),
+	Help: "time `zone` of dates and times, as in America/New_York (UTC)"}
+
+// inZone returns a time or a condition with the offsets of the argument tz.
+func (a Args) inZone(name string) (string, error) {
+	if !a.has("tz") || !a.has(name) {
+		return a[name], nil
+	}
+	zone, err := units.ParseZone(a["tz"])
+	if err != nil {
+		return "", inParam("tz", err)
+	}
+	text, err := queries.InZone(a[name], zone)
+	if err != nil {
+		return "", inParam(name, err)
+	}
+	return text, nil
+}
+
+// mayNameTimes reports whether some argument may have a time that tz applies to.
+func (a Args) mayNameTimes() bool {
+	hasBound := slices.ContainsFunc([]string{"session", "since", "until"}, a.has)
+	conditions := a["where"] + a["having"] + a["asof_where"]
+	return hasBound || strings.Contains(conditions, "ts") || strings.Contains(a["select"], "if(")
+}
+
+// isCondition is false for the list of aggregates, whose text names the columns and so must stay.
+func (p Param) isCondition() bool { return p.Type == Expression && p.Name != "select" }
+
+// Doubts returns warnings about a selection that is valid, but probably not what was meant. from and to may be nil.
+func (internalAPI) Doubts(ctx context.Context, c Condition, from, to *stream.Seq, v *View, load loader) []string {
+	var where query.Pred
+	if len(c.Where) < longCondition && strings.Contains(c.Where, "ts") { // a longer one was not typed
+		codes := &lazyDictionary{ctx: ctx, load: load, allowUnknown: true}
+		where, _ = query.ParseWhereTexts(v.Snapshots[0].Schema(), c.Where, codes) // the query reports an error
+	}
+	notes := queries.Doubts(ctx, c.inTimes(where), v.Snapshots)
+	switch {
+	case c.Since == nil || c.Until == nil:
+	case *c.Since == *c.Until:
+		notes = append(notes, "the range is empty, because it ends before --until; for a whole day, give the next date there")
+	case *c.Since > *c.Until:
+		notes = append(notes, "the range is empty, because --since is later than --until; exchange them")
+	}
+	const far = 1000 // a reader may be ahead of a follower by some records
+	switch end := v.Snapshots[0].End(); {
+	case from == nil:
+	case *from > end && *from-end > max(far, end/10):
+		notes = append(notes, fmt.Sprintf("--from is a sequence number, and the stream ends at %d; for a time, give --since",
+			end))
+	case to != nil && *from > *to:
+		notes = append(notes, "the range is empty, because --from is above --to; both are sequence numbers")
+	}
+	return notes
+}
+
+// noteDoubts gives those warnings for a query. Call it before the query changes its arguments.
+func (x *execution) noteDoubts(ctx context.Context) {
+	c, err := x.args.Condition(x.schema.Unit())
+	if err != nil { // the query reports it
+		return
+	}
+	from, to := stream.Seq(x.args.number("from")), new(stream.Seq(x.args.number("to")))
+	if !x.args.has("to") {
+		to = nil
+	}
+	for _, note := range (internalAPI{}).Doubts(ctx, c, &from, to, x.view, x.source.Dictionary) {
+		x.note("%s", note)
+	}
+}

@@ -1,0 +1,132 @@
+package report
+
+import (
+	"context"
+	"fmt"
+	"math"
+	"slices"
+	"strings"
+
+	"example.com/ledger/internal/roles"
+	"example.com/ledger/query"
+)
+
+// These warnings are about results that are exact, and mean nothing because they add up unlike things. They pass over
+// what they cannot read, which is for the query itself to report. Call them after selection.
+
+// mixes reports whether the selected fills of some group differ in a field.
+func (x *execution) mixes(ctx context.Context, field string, keys []string) bool {
+	isDecisive := func(key string) bool { // an order or a trade has one instrument
+		return key == field || key == "seq" || slices.Contains([]string{roles.Order, roles.Trade, roles.Exec}, roles.Of(key))
+	}
+	m, ok := x.schema.Member(field)
+	if !ok || slices.ContainsFunc(keys, isDecisive) {
+		return false
+	}
+	selected := query.And(x.holds, x.isFill())
+	if x.holdsExecutions() && !m.Kind.IsID() {
+		selected = query.And(selected, query.Ne(field, 0)) // a bust may omit it
+	}
+	if m.Kind.IsID() {
+		return x.hasGroup(ctx, selected, keys, "distinct("+field+") > 1")
+	}
+	// Two records usually decide, and the groups near them most other cases.
+	const nearby = 4096
+	_, one, found := x.findLast(ctx, selected, field)
+	if !found {
+		return false
+	}
+	seq, _, found := x.findLast(ctx, query.And(selected, query.Ne(field, one.String())), field)
+	if !found || len(keys) == 0 {
+		return found
+	}
+	varies := fmt.Sprintf("min(%s) != max(%[1]s)", field)
+	near := query.And(selected, query.Between("seq", seq-min(seq, nearby), seq+nearby))
+	return x.hasGroup(ctx, near, keys, varies) || x.hasGroup(ctx, selected, keys, varies)
+}
+
+// hasGroup reports whether a condition on aggregates holds for some group of the selected records.
+func (x *execution) hasGroup(ctx context.Context, selected query.Pred, keys []string, condition string) bool {
+	having, err := query.Scope{Schema: x.schema}.ParseHaving(condition)
+	if err != nil {
+		return false
+	}
+	memory := x.memory.Step()
+	defer memory.Reset()
+	q := x.from(x.view).Within(memory).MaxGroups(math.MaxInt32).Seqs(x.bounds()).Where(selected).By(keys...)
+	result, err := q.Having(having).Run(ctx, query.Count())
+	return err == nil && result.Len() > 0
+}
+
+// noteMixedSymbols warns if a row has the prices of several symbols, and reports whether it has warned.
+func (x *execution) noteMixedSymbols(ctx context.Context) bool {
+	keys := x.args.fieldNames("by")
+	for _, m := range x.schema.Members() {
+		mayBeSymbol := x.lacksSymbol() && roles.Of(m.Name) == roles.Symbol
+		if (m.Name == x.sym || mayBeSymbol) && x.mixes(ctx, m.Name, keys) {
+			x.note("the prices of several symbols are mixed; --by %s separates them, and --where selects one",
+				strings.Join(append(keys, m.Name), ","))
+			return true
+		}
+	}
+	return false
+}
+
+// lacksSymbol is false if the user has stated that there is none.
+func (x *execution) lacksSymbol() bool { return x.sym != "" && !x.hasField(x.sym) }
+
+// noteMixedSigns warns if a row weights prices with purchases and sales that cancel each other.
+func (x *execution) noteMixedSigns(ctx context.Context, quantity string) bool {
+	m, ok := x.schema.Member(quantity)
+	if !ok || !m.Kind.Signed() {
+		return false
+	}
+	selected := x.holds
+	if null, ok := x.nulls[quantity]; ok {
+		selected = query.And(selected, query.Ne(quantity, null))
+	}
+	_, _, isMixed := x.findLast(ctx, query.And(selected, query.Lt(quantity, 0)), quantity)
+	bothSigns := fmt.Sprintf("min(%s) < 0 && max(%[1]s) > 0", quantity)
+	if isMixed = isMixed && x.hasGroup(ctx, selected, x.args.fieldNames("by"), bothSigns); isMixed {
+		x.note("%s has both signs, so sales cancel purchases in a volume or a VWAP; separate them with --by or --where, "+
+			"or use abs(%[1]s) in a query", quantity)
+	}
+	return isMixed
+}
+
+// noteMixedTrades gives both warnings for candles, bars and levels. One that follows gives each once.
+func (x *execution) noteMixedTrades(ctx context.Context, quantity string) {
+	x.notedSymbols = x.notedSymbols || x.noteMixedSymbols(ctx)
+	x.notedSigns = x.notedSigns || x.noteMixedSigns(ctx, quantity)
+}
+
+// noteMixedAggregates gives them for the aggregates whose result is a price.
+func (x *execution) noteMixedAggregates(ctx context.Context, aggs []query.Agg) {
+	fields, weights := queries.Summarized(aggs)
+	if slices.ContainsFunc(fields, func(name string) bool { return name == x.px || roles.Of(name) == roles.Price }) {
+		x.noteMixedSymbols(ctx)
+	}
+	slices.Sort(weights)
+	for _, weight := range slices.Compact(weights) {
+		x.noteMixedSigns(ctx, weight)
+	}
+}
+
+// noteUnnamedSymbol warns if positions have no symbol, and some strings vary as symbols would.
+func (x *execution) noteUnnamedSymbol(ctx context.Context, names accountNames) {
+	if !x.lacksSymbol() {
+		return
+	}
+	var varying []string
+	for _, m := range x.schema.Members() {
+		role := roles.Of(m.Name)
+		isUnexplained := names.Has(m.Name) && role == "" && m.Name != "kind" && m.Name != names.maker
+		if (isUnexplained || role == roles.Symbol) && x.mixes(ctx, m.Name, x.args.list("taker")) {
+			varying = append(varying, m.Name)
+		}
+	}
+	if varying != nil {
+		x.note("no field is the symbol, so fills with a different %s close each other; --role symbol=%s separates them, "+
+			"and --where selects one", strings.Join(varying, " or "), varying[0])
+	}
+}

@@ -1,0 +1,141 @@
+package report
+
+import (
+	"errors"
+	"maps"
+	"slices"
+	"strings"
+
+	"example.com/ledger/internal/roles"
+	"example.com/ledger/internal/text/printing"
+	"example.com/ledger/query"
+	"example.com/ledger/schema"
+	"example.com/ledger/stream"
+)
+
+var roleParam = Param{Name: "role", Type: Fields, check: parsedBy(roles.Parse),
+	Help: "`ROLE=FIELD` names the field with the price, quantity, symbol, account, side or order"}
+
+// roleFields are the names of the stream's fields by role. One that hasField denies stands for a missing role.
+type roleFields struct {
+	px, qty, sym, side string
+	stated             roles.Stated
+}
+
+func (x *execution) rolesOf(snap *stream.Snapshot) roles.Resolver {
+	return roles.Resolver{History: snap.Versions(), Schema: snap.Schema(), Stated: x.stated}
+}
+
+func (x *execution) roles() roles.Resolver { return x.rolesOf(x.view.Snapshots[0]) }
+
+// bindRoles finds the fields of the roles. given are the request's arguments, without defaults.
+func (x *execution) bindRoles(given Args) error {
+	x.stated = roles.Stated{}
+	maps.Copy(x.stated, parsed(given["role"], roles.Parse))
+	for param, role := range map[string]string{"price": roles.Price, "quantity": roles.Quantity, "taker": roles.Account,
+		"order_field": roles.Order} {
+		if field, isStated := x.stated[role]; isStated && given.has(param) && given[param] != field {
+			return invalid("--role and --%s name different fields: leave one out", strings.ReplaceAll(param, "_", "-"))
+		}
+	}
+	r := x.roles()
+	x.px, x.qty, x.sym, x.side = r.Field(roles.Price), r.Field(roles.Quantity), r.Field(roles.Symbol), r.Field(roles.Side)
+	for param, field := range map[string]string{"price": x.px, "quantity": x.qty} {
+		if x.args.has(param) && !given.has(param) {
+			x.args[param] = field
+		}
+	}
+	if given.has("fills") { // which may have the stated fields
+		return nil
+	}
+	return x.checkStated(x.schema)
+}
+
+// checkStated refuses a stated field that is neither in the stream nor in other.
+func (x *execution) checkStated(other *schema.Schema) error {
+	for _, field := range slices.Sorted(maps.Values(x.stated)) {
+		if _, inOther := other.Member(field); field != "" && !inOther && !x.hasField(field) {
+			return invalid("--role: the stream has no field %.70q", field)
+		}
+	}
+	return nil
+}
+
+// requireRoles fails unless a stream has one field for each role.
+func (x *execution) requireRoles(snap *stream.Snapshot, needed ...string) error {
+	r := x.rolesOf(snap)
+	if err := r.Check(needed...); err != nil {
+		return asInvalid(err)
+	}
+	for _, role := range needed {
+		if _, err := printing.Columns(r.Schema, []string{r.Field(role)}, false); err != nil {
+			return invalid("%v; name the field with --role %s=FIELD", err, roles.Word(role))
+		}
+	}
+	return nil
+}
+
+// askRoles fails if several fields may have a role that the query can do without. Programs rely on the result for a
+// stream whose price and quantity need no guess, so that only gets a warning.
+func (x *execution) askRoles(optional ...string) error {
+	err := x.roles().Check(optional...)
+	if err != nil && (x.px != roles.Price || x.qty != roles.Quantity) {
+		return asInvalid(err)
+	} else if err != nil {
+		x.note("the result uses neither field, because %v", err)
+	}
+	return nil
+}
+
+// askAmounts fails if the argument price or quantity has kept its default, because several fields may be meant.
+func (x *execution) askAmounts() error {
+	for _, role := range []string{roles.Price, roles.Quantity} {
+		if err := x.roles().Check(role); err != nil && x.args[roles.Word(role)] == role {
+			return asInvalid(err)
+		}
+	}
+	return nil
+}
+
+// bindAccount replaces the default of the argument taker by the field of the account, or by "" if there is one account.
+func (x *execution) bindAccount() error {
+	r := x.roles()
+	_, isStated := x.stated[roles.Account]
+	wasRenamed := !x.holdsExecutions() && roleName(x.view.Snapshots[0], "taker_acct") != ""
+	hasTaker := x.hasField("taker_acct") || wasRenamed
+	switch account := r.Field(roles.Account); {
+	case x.args["taker"] != "taker_acct", hasTaker && !isStated:
+	case x.hasField(account):
+		x.args["taker"] = account
+	case r.IsOneAccount() && !x.args.has("maker"):
+		x.args["taker"] = ""
+	case isStated:
+		return invalid("--role: fills with a taker and a maker cannot be one account")
+	case r.Check(roles.Account) != nil:
+		return asInvalid(r.Check(roles.Account))
+	}
+	return x.checkNamedFields("taker", "maker")
+}
+
+// roleChanges is query.FieldChanges, and lists the roles that other fields than the standard ones have. Saved positions
+// can be continued only while it stays the same.
+func (x *execution) roleChanges() string {
+	changes := query.FieldChanges(x.view.Snapshots[0])
+	r := x.roles()
+	for _, role := range []string{roles.Price, roles.Quantity, roles.Symbol, roles.Side} {
+		field := r.Field(role)
+		isAbsent := field == "" && !x.hasField(role)
+		if field != role && !isAbsent {
+			changes += " " + role + "=" + r.History.Original(field)
+		}
+	}
+	return strings.TrimSpace(changes)
+}
+
+// mayLackSymbols reports whether a refused opening may fit if no field is the symbol. Up to release 7, only
+// the field sym was a symbol, so an opening of that time has all of a stream's other symbols in one.
+func (x *execution) mayLackSymbols(refusal error) bool {
+	isRefused := errors.Is(refusal, ErrState) || errors.As(refusal, new(*ArgumentError))
+	isStandard := x.px == roles.Price && x.qty == roles.Quantity && !x.args.has("role")
+	return isRefused && isStandard && x.args.has("opening") && x.sym != roles.Symbol && !x.hasWritten
+}
