@@ -83,13 +83,21 @@ func (l *link) invokeOnce(ctx context.Context, request wirecall.Request, f itemF
 	}
 	l.out.Flush()
 	l.readResponse(ctx, id)
+	cut := wirecall.Cut
+	if request.Scan.Follow {
+		cut = wirecall.CutJoined
+	}
 	var a answer
 	var pending []byte
 	for used := uint32(0); err == nil && !a.last; {
-		if a, err = r.take(ctx); err == nil {
-			pending, err = deliver(ctx, append(pending, a.body...), f)
+		if a, err = r.take(ctx); err != nil {
+			break
 		}
-		if used += wire.HeaderSize + a.h.Length; err == nil && used >= wire.CreditDefault/4 {
+		pending, used = append(pending, a.body...), used+wire.HeaderSize+a.h.Length
+		if request.Scan.Follow && !a.last && len(pending) < gatherBytes && r.has(wire.TypeResult) {
+			continue // a reader that is behind gets all that has arrived in one step
+		}
+		if pending, err = deliver(ctx, pending, cut, f); err == nil && used >= wire.CreditDefault/4 {
 			l.out.Put(id, &wire.Grant{Bytes: used})
 			l.out.Flush()
 			used = 0
@@ -112,9 +120,9 @@ func hasExtendedFields(r wirecall.Request) bool {
 }
 
 // deliver passes the complete items of b to f, and moves the rest to the start of b.
-func deliver(ctx context.Context, b []byte, f itemFunc) ([]byte, error) {
+func deliver(ctx context.Context, b []byte, cut func([]byte) (wirecall.Item, int, error), f itemFunc) ([]byte, error) {
 	for rest := b; ; {
-		item, size, err := wirecall.Cut(rest)
+		item, size, err := cut(rest)
 		switch {
 		case size == 0:
 			return append(b[:0], rest...), err

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"iter"
+	"slices"
 	"sync"
 
 	"example.com/ledger/internal/metafile"
@@ -164,6 +165,9 @@ func (s *Stream) Span(ctx context.Context, from, to stream.Seq, since, until int
 // readBytes is how many bytes of records may wait for the loop that reads them.
 const readBytes = 4 << 20
 
+// gatherBytes is how many of them a following loop takes at once.
+const gatherBytes = readBytes / 2
+
 // A flow is the answers to a Read or Tail that the loop has not come to yet. Credit
 // bounds them.
 type flow struct {
@@ -195,6 +199,34 @@ func (f *flow) receive(_ *link, h wire.Header, body []byte) (bool, error) {
 }
 
 func (f *flow) lost(*link) { f.add(answer{err: errLost}) }
+
+// has reports whether the next answer has arrived, and is of that type.
+func (f *flow) has(t wire.Type) bool {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	return len(f.queue) > 0 && f.queue[0].h.Type == t
+}
+
+// gather adds the records that wait directly behind r to it, and returns the size of their frames.
+func (f *flow) gather(r *wire.Records) (size int) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	r.Rows = slices.Clip(r.Rows)
+	for ; len(f.queue) > 0 && len(r.Rows)+len(f.queue[0].body) < wire.CreditDefault/2; f.queue = f.queue[1:] {
+		var next wire.Records
+		a := f.queue[0]
+		if a.h.Type != wire.TypeRecords || wire.Decode(a.h, a.body, &next) != nil {
+			break
+		}
+		if next.Lineage != r.Lineage || next.First != r.First+uint64(r.Count) {
+			break
+		}
+		next.First, next.Count, next.Rows = r.First, r.Count+next.Count, append(r.Rows, next.Rows...)
+		*r = next
+		size += wire.HeaderSize + len(a.body)
+	}
+	return size
+}
 
 func (f *flow) take(ctx context.Context) (answer, error) {
 	for {
@@ -259,6 +291,7 @@ func (l *link) records(ctx context.Context, s *Stream, m *wire.Read,
 			l.fail(err)
 			return false, err
 		}
+		used += f.gather(&r)
 		b := Batch{First: stream.Seq(r.First), Rows: r.Rows, count: int(r.Count), schema: s.schema,
 			Published: stream.Seq(r.Published), Durable: stream.Seq(r.Durable)}
 		m.From, m.Lineage, m.Session = uint64(b.End()), r.Lineage, 0

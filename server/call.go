@@ -134,6 +134,9 @@ func (x *call) onScan(ctx context.Context, s *store.Stream) error {
 	x.Scan.Checkpoints = true
 	x.Scan.OnEvent = x.note
 	steps := s.Scan(ctx, x.Scan)
+	if x.Arrow == nil && x.Scan.Follow {
+		return x.scan(s, x.conn.paced(ctx, x.Scan.Resume, steps))
+	}
 	if x.Arrow == nil {
 		return x.scan(s, steps)
 	}

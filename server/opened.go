@@ -32,6 +32,7 @@ type opened struct {
 	unseated error             // why the handle named a producer and got no seat
 
 	consumer consumerLock
+	pace     pace
 	guarded  atomic.Pointer[host.Guarded] // nil unless the client has sent Unique
 
 	checked bool // moved has looked at the directory for this handle; guarded by mu

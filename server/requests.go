@@ -198,6 +198,9 @@ func (c *conn) consumer(ctx context.Context, m *wire.Commit) (wire.Message, erro
 	now := &wire.End{}
 	err = o.with(ctx, func(h *Handle) (err error) {
 		*now, err = o.consumer.do(ctx, h, c.who, m)
+		if err == nil && m.Action != wire.ActionLock && o.consumer.holds(m.Name) {
+			o.pace.noteCommit(h.entry.id, stream.Seq(now.Next))
+		}
 		return err
 	})
 	if err != nil {

@@ -1,14 +1,16 @@
 """The Call request and the items of its response."""
 
+import itertools
 import json
 import math
 import struct
-from collections.abc import Generator
+from collections.abc import Generator, Iterator
 from enum import IntEnum
 from typing import Any
 
 from ._connection import Connection
 from ._errors import ProtocolError, ServerError, UnsupportedError, from_failure
+from ._join import join_steps
 from ._older_server import without_ignore
 from ._wire import BODY_MAX, CREDIT, HAS_ALLOW_UNKNOWN, HAS_CALLS, HEADER, Type
 
@@ -65,12 +67,28 @@ def _allowing_unknown(call: dict[str, Any]) -> dict[str, Any]:
     return call
 
 
+def _cut(pending: bytearray) -> Iterator[tuple[int, bytes]]:
+    """Takes the complete items out of a buffer."""
+    while len(pending) >= 5 and len(pending) >= (end := 5 + int.from_bytes(pending[1:5], "little")):
+        kind, content = pending[0], bytes(memoryview(pending)[5:end])
+        del pending[:end]
+        yield kind, content
+
+
+def _joined(waiting: Iterator[tuple[int, bytes]]) -> Iterator[tuple[int, bytes]]:
+    for kind, group in itertools.groupby(waiting, lambda item: item[0]):
+        contents = [content for _, content in group]
+        for content in join_steps(contents) if kind == Item.STEP else contents:
+            yield kind, content
+
+
 def _items(c: Connection, call: dict[str, Any]) -> Generator[tuple[int, bytes], None, None]:
     if not has_calls(c):
         raise UnsupportedError(f"{c.address} is too old for {call['op']!r}: upgrade the server")
     text = to_json(_allowing_unknown(call) if c.flags & HAS_ALLOW_UNKNOWN else call)
     request = c.start(Type.CALL, struct.pack("<I", len(text)) + text)
     pending, used, last = bytearray(), 0, False
+    follows = call.get("scan", {}).get("follow")
     try:
         while not last:
             frame = c.receive(request)
@@ -84,9 +102,9 @@ def _items(c: Connection, call: dict[str, Any]) -> Generator[tuple[int, bytes], 
             if used >= CREDIT // 4 and not last:
                 c.grant(request, used)
                 used = 0
-            while len(pending) >= 5 and len(pending) >= (end := 5 + int.from_bytes(pending[1:5], "little")):
-                kind, content = pending[0], bytes(memoryview(pending)[5:end])
-                del pending[:end]
+            if follows and not last and len(pending) < CREDIT and c.has_result(request):
+                continue  # a reader that is behind gets all that has arrived in one step
+            for kind, content in _joined(_cut(pending)) if follows else _cut(pending):
                 if kind == Item.FAILURE:
                     raise from_failure(json.loads(content), call["op"])
                 yield kind, content

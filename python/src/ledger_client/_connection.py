@@ -109,6 +109,15 @@ class Connection:
                         raise
             return frames.popleft() if frames else None
 
+    def has_result(self, request: int) -> bool:
+        """Reports whether the request's next frame has arrived and is a Result. It does not wait."""
+        with self._lock:
+            frames = self._inbox[request]
+            if not frames:
+                with contextlib.suppress(LedgerError):  # the next receive reports it
+                    self._read(0)
+            return bool(frames) and frames[0][0] == Type.RESULT
+
     def grant(self, request: int, size: int) -> None:
         with contextlib.suppress(LedgerError):  # the next receive reports it
             self.send(Type.GRANT, request, struct.pack("<I", size))

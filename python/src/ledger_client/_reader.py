@@ -1,5 +1,6 @@
 """The iterator over the records of a read or a tail."""
 
+import itertools
 import threading
 import time
 from collections.abc import Callable, Iterator
@@ -64,6 +65,19 @@ class Reader(ToFrames):
             self._decode(record)
         self._index += 1
         return record
+
+    def batches(self) -> Iterator[list[dict[str, Any]]]:
+        """Yields the remaining records in lists of those that have arrived. A consumer commits once for each."""
+        while self._advance():
+            waiting = len(self._step.rows) // self._schema.record.size - self._index
+            start = self._index
+            try:
+                records = list(itertools.islice(self, waiting))
+            except BaseException:
+                self._index = start  # the caller has got none of them
+                raise
+            if records:  # else another thread has closed the reader
+                yield records
 
     @property
     def cursor(self) -> str:

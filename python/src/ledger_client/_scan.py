@@ -24,12 +24,12 @@ from ._errors import (
     code_of,
     from_failure,
 )
+from ._join import WITH_HORIZONS
 from ._session import Retry, Session
 from ._target import Opened, Target, describe, open_handle, release_handle
 from ._wire import ANY, CREDIT, HAS_ARROW, HAS_SESSIONS, HEADER, Code, Type
 
 _PROBE_SECONDS = 2.0  # an idle tail asks this often whether its node is still in contact with the quorum
-_WITH_HORIZONS = 1 << 31  # in a step's number of spans
 
 
 class Step(NamedTuple):
@@ -247,7 +247,7 @@ def find_rewind(c: Connection, target: Target, cursor: Cursor, deadline: float) 
 
 def _decode_step(content: bytes) -> Step:
     spans, indexes = struct.unpack_from("<II", content)
-    layout = "<16sQQQQ" if spans & _WITH_HORIZONS else "<16sQQQ"
-    at = 8 + struct.calcsize(layout) * (spans & ~_WITH_HORIZONS)
+    layout = "<16sQQQQ" if spans & WITH_HORIZONS else "<16sQQQ"
+    at = 8 + struct.calcsize(layout) * (spans & ~WITH_HORIZONS)
     cursor = tuple(Span(*span) for span in struct.iter_unpack(layout, content[8:at]))
     return Step(cursor, content[at + 2 * indexes :], struct.unpack_from(f"<{indexes}H", content, at))

@@ -22,7 +22,7 @@ final class Call implements AutoCloseable {
     static final int WAITING = -1;
     static final int DONE = -2;
 
-    private static final int ITEM_HEADER = 5;
+    static final int ITEM_HEADER = 5;
     private static final int RESULT_FIELDS = 8;
 
     final long request;
@@ -129,6 +129,13 @@ final class Call implements AutoCloseable {
             throw Refusal.decode(json(), wording);
         }
         return kind;
+    }
+
+    /** Returns the end of the step whose header is at an offset of data, or -1 if no whole step is there. */
+    int endOfStep(int at) {
+        int room = data.size() - at - ITEM_HEADER;
+        boolean isWhole = room >= 0 && data.getByte(at) == STEP && room >= data.getUnsignedInt(at + 1);
+        return isWhole ? at + ITEM_HEADER + data.getInt(at + 1) : -1;
     }
 
     private boolean hasItem() {

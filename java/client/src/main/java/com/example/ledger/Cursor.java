@@ -107,13 +107,13 @@ public final class Cursor {
     }
 
     /** Takes the spans of a step and the sessions that hold for it, and returns the offset after the spans. */
-    int readStep(Bytes step, Bytes sessions) {
-        int spans = step.getInt(0) & ~WITH_HORIZONS;
-        int present = (step.getInt(0) & WITH_HORIZONS) == 0 ? HORIZON : HORIZON + 1;
+    int readStep(Bytes step, int start, Bytes sessions) {
+        int spans = step.getInt(start) & ~WITH_HORIZONS;
+        int present = (step.getInt(start) & WITH_HORIZONS) == 0 ? HORIZON : HORIZON + 1;
         if (spans != size()) {
             words = new long[Math.min(spans, step.size()) * WORDS];
         }
-        int at = 8;
+        int at = start + 8;
         for (int span = 0; span < spans; span++) {
             set(span, HORIZON, 0);
             for (int word = 0; word < present; word++) {
@@ -133,6 +133,15 @@ public final class Cursor {
             }
         }
         return true;
+    }
+
+    /** Reports whether both have the same partitions, writers and horizons, so that their steps can be one. */
+    boolean continues(Cursor other) {
+        boolean same = size() == other.size() && hasSameWriters(other);
+        for (int span = 0; same && span < size(); span++) {
+            same = get(span, HORIZON) == other.get(span, HORIZON);
+        }
+        return same;
     }
 
     List<Object> toJson() {

@@ -27,6 +27,7 @@ sealed class Scanner permits Subscription {
     private final Retry retry;
     private final Dictionary dictionary;
     private final Bytes sessions = new Bytes();
+    private final Cursor waiting = new Cursor(0);
     private Cursor incoming = new Cursor(0);
     private long left; // until the limit
     private List<?> amendmentsTo;
@@ -185,7 +186,7 @@ sealed class Scanner permits Subscription {
         dictionary.start(c);
         sessions.truncate(0);
         call = call(c, target, request, maxStaleness);
-        if (!scan.follows()) { // a slow consumer would only have more small steps to commit
+        if (!scan.follows()) { // a following step is no larger than the usual credit
             c.tell(Wire.GRANT, call.request, READ_AHEAD - Wire.CREDIT);
         }
     }
@@ -196,17 +197,37 @@ sealed class Scanner permits Subscription {
         return c.call(request);
     }
 
-    private void readStep(Connection c) {
+    /** Adds the records of the step between two offsets of the call's data to the batch. */
+    private void addStep(Connection c, int start, int end) {
         Bytes step = call.data;
-        int indexes = incoming.readStep(step, sessions);
-        int rows = indexes + 2 * step.getInt(4);
-        int size = call.length - rows;
+        int indexes = incoming.readStep(step, start, sessions);
+        int rows = indexes + 2 * step.getInt(start + 4);
+        int size = end - rows;
         if (size < 0 || size % target.schema.width != 0 || incoming.size() == 0) {
             throw c.violation("has sent a malformed step");
         }
         batch.partitions.add(step, indexes, rows - indexes);
         batch.rows.add(step, rows, size);
-        batch.grow(size / target.schema.width);
+        batch.grow(batch.size() + size / target.schema.width);
+    }
+
+    /** Adds the steps that wait behind the current one, so that a slow reader catches up. It returns their end. */
+    private int addWaitingSteps(Connection c) {
+        int at = call.length;
+        for (int end = call.endOfStep(at); end >= 0 && end <= Wire.CREDIT; end = call.endOfStep(at)) {
+            waiting.readStep(call.data, at + Call.ITEM_HEADER, sessions);
+            if (!waiting.continues(incoming)) {
+                break;
+            }
+            addStep(c, at + Call.ITEM_HEADER, end);
+            at = end;
+        }
+        return at;
+    }
+
+    private void readStep(Connection c) {
+        addStep(c, 0, call.length);
+        int end = scan.follows() && batch.size() > 0 ? addWaitingSteps(c) : call.length;
         if (cursor != null && !cursor.hasSameWriters(incoming)) {
             dictionary.forget();
         }
@@ -214,6 +235,7 @@ sealed class Scanner permits Subscription {
         target.version.strings().settle(c, target, maxStaleness);
         dictionary.decode(c, batch);
         advance(c, null);
+        call.length = end; // only now, because after MUST_ASK the step is read again
         left -= Math.min(left, batch.size());
     }
 
@@ -278,7 +300,7 @@ sealed class Scanner permits Subscription {
                     case Call.PROBLEM -> throw Refusal.decode(call.json().get("failure"));
                     case Call.STEP -> {
                         Cursor range = new Cursor(0);
-                        range.readStep(call.data, new Bytes());
+                        range.readStep(call.data, 0, new Bytes());
                         return range;
                     }
                     default -> {} // sessions and notes

@@ -148,6 +148,26 @@ class ServerTest {
     }
 
     @Test
+    void consumerTakesAllThatWaits() throws InterruptedException {
+        LedgerStream<Tick> ticks = ledger.ensure("behind", Tick.class, UNSYNCED);
+        ticks.append(List.of(new Tick(0, 1, 0, "A")));
+        try (StreamConsumer<Tick> risk = ticks.consume("risk", Scan.all())) {
+            assertEquals(1, risk.next().size());
+            for (int n = 1; n <= 50; n++) {
+                ticks.append(List.of(new Tick(0, 1, n, "S" + n % 3)));
+                Thread.sleep(1); // so that the server sends it alone
+            }
+            int steps = 0;
+            for (long next = 1; next <= 50; steps++) {
+                Batch batch = risk.next();
+                assertEquals(next, batch.seq(0));
+                next += batch.size();
+            }
+            assertTrue(steps < 8, steps + " steps");
+        }
+    }
+
+    @Test
     void copiesARecord() {
         LedgerStream<Tick> s = stream("copies", 0);
         Batch from = s.encode(ticks(0, 3), s.newBatch());
