@@ -4,7 +4,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"log/slog"
+	"math"
 	"slices"
+	"time"
 
 	"example.com/ledger/internal/remote/wirecall"
 	"example.com/ledger/internal/unique"
@@ -18,6 +21,8 @@ type guarding struct {
 	known   uint64 // the producer checks the records below; guarded by appends.mu
 	lineage uint64 // in which that number counts
 	warn    func() // of a server that cannot check
+
+	unsaved *int64 // that of the first connection's survey; guarded by Stream.opening
 }
 
 // Guard makes the server check the pipeline's batches against those of other producers. It precedes the first Send.
@@ -68,7 +73,39 @@ func (s *Stream) guardHandle(ctx context.Context, l *link, handle uint32) error 
 	m := &wire.Unique{Handle: handle, AllowGaps: g.rule.AllowGaps, Known: g.known, Window: g.rule.Window,
 		Fields: g.rule.Fields}
 	s.appends.mu.Unlock()
-	return l.call(ctx, m, new(wire.Unique))
+	if err := l.call(ctx, m, new(wire.Unique)); err != nil {
+		return err
+	}
+	s.warnOfUnsaved(ctx, l)
+	return nil
+}
+
+// warnOfUnsaved warns once if keys were dropped without being saved since the producer opened, as in a rolling upgrade.
+// The last server remembered them, but this one cannot. The server logs that too, so a failure here is ignored.
+func (s *Stream) warnOfUnsaved(ctx context.Context, l *link) {
+	g := s.guarding
+	if g.rule.Window == 0 || g.rule.AllowGaps {
+		return
+	}
+	ctx, cancel := context.WithTimeout(ctx, time.Second)
+	defer cancel()
+	var survey unique.Survey
+	survey.Unsaved = unique.Never
+	after := g.rule.ExpiredBy(unique.Key{Schema: s.schema}.Now())
+	request := wirecall.Request{Op: wirecall.OpKeys.Name, Name: s.name, Fields: g.rule.Fields, After: after}
+	_ = l.invoke(ctx, request, into(&survey))
+	if g.unsaved == nil {
+		g.unsaved = &survey.Unsaved
+	}
+	if survey.Unsaved <= *g.unsaved {
+		return
+	}
+	*g.unsaved = math.MaxInt64
+	if note := s.client.o.OnNote; note != nil {
+		note(s.name + ": " + unique.UnsavedWarning)
+	} else {
+		slog.Warn("ledger: "+unique.UnsavedWarning, "stream", s.name)
+	}
 }
 
 // noteStored extends what the producer knows by a batch of its own. appends.mu must be held.

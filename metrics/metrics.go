@@ -13,6 +13,7 @@ package metrics
 import (
 	"fmt"
 	"maps"
+	"runtime"
 	"sync"
 	"time"
 
@@ -113,6 +114,7 @@ func (c *Collector) Describe(ch chan<- *prometheus.Desc) {
 	ch <- up
 	ch <- about
 	ch <- leaked
+	ch <- goroutines
 	c.syncs.Describe(ch)
 }
 
@@ -131,6 +133,7 @@ func (c *Collector) Collect(ch chan<- prometheus.Metric) {
 		}
 	}
 	ch <- prometheus.MustNewConstMetric(leaked, prometheus.CounterValue, float64(lost))
+	ch <- prometheus.MustNewConstMetric(goroutines, prometheus.GaugeValue, float64(runtime.NumGoroutine()))
 	c.syncs.Collect(ch)
 }
 

@@ -106,6 +106,7 @@ func TestFigures(t *testing.T) {
 		t.Errorf("the consumer's commit is %v old", age)
 	}
 	want := map[string]float64{
+		"ledger_goroutines": max(1, got["ledger_goroutines"]), "ledger_unique_window_records": 0,
 		"ledger_up": 1, "ledger_stream_info/commit": 1, "ledger_poisoned": 0,
 		"ledger_records": 36, "ledger_segments": float64(st.Segments), "ledger_size_bytes": float64(st.Bytes),
 		"ledger_first_sequence": 64, "ledger_next_sequence": 100, "ledger_durable_sequence": 100,
@@ -228,5 +229,5 @@ func ExampleCollector() {
 	// c.Add("fills", s) for each stream; promhttp.HandlerFor(reg, …) serves it.
 	n, err := testutil.GatherAndCount(reg)
 	fmt.Println(n, err)
-	// Output: 1 <nil>
+	// Output: 2 <nil>
 }

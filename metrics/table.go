@@ -93,6 +93,9 @@ var written = []metric{
 	ofStream("seal_backlog_segments", gauge,
 		"Segments waiting to be sealed. Appends stall when no journal is free.",
 		func(f figures) float64 { return float64(f.Sealing) }),
+	ofStream("unique_window_records", gauge,
+		"Sealed records on disk inside the window of Unique. Beyond a producer's table, each batch costs a lookup.",
+		func(f figures) float64 { return float64(f.UniqueWindow) }),
 	ofStream("poisoned", gauge,
 		"1 after a failed write or sync: nothing is appended until the stream is opened again.",
 		func(f figures) float64 { return number(f.Poisoned) }),
@@ -203,4 +206,6 @@ var (
 
 	leaked = prometheus.NewDesc("ledger_leaked_snapshots_total",
 		"Snapshots that were garbage-collected without being closed.", nil, nil)
+
+	goroutines = prometheus.NewDesc("ledger_goroutines", "Goroutines of the process.", nil, nil)
 )

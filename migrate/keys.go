@@ -2,6 +2,7 @@ package migrate
 
 import (
 	"cmp"
+	"errors"
 	"math"
 	"strings"
 
@@ -11,76 +12,107 @@ import (
 	"example.com/ledger/stream"
 )
 
+func (m *migration) keyPlace() savedkeys.Place { return savedkeys.Place{FS: m.fsys, Dir: m.dest} }
+
 // carryKeys brings the unique keys that retention has saved.
 func (m *migration) carryKeys(end uint64) error {
-	f, err := savedkeys.Read(m.fsys, m.old.Dir, m.old.ID)
+	f, _, err := m.convertedKeys(m.old, end, false)
 	if err != nil {
 		return err
 	}
-	f.Cut(end)
-	m.convertKeys(f)
-	return f.Write(m.fsys, m.dest)
+	return m.keyPlace().Commit(f)
 }
 
 // carryKeys gives each new stream the keys of all old ones, because a hash does not tell where its record would go.
 // The new streams have no gaps, so they inherit the times of the keys that are not known.
 func (x *spreading) carryKeys() error {
-	all := savedkeys.New("")
+	all, first := savedkeys.New(""), x.to[0]
 	for i, reader := range x.readers {
-		f, err := savedkeys.Read(x.fsys, reader.Info().Dir, reader.Info().ID)
+		f, declared, err := first.convertedKeys(reader.Info(), uint64(x.from[i].End()), true)
 		if err != nil {
 			return err
 		}
-		f.Cut(uint64(x.from[i].End()))
-		var declared []string
+		all.Inherited = all.Inherited.Add(f.Inherited)
 		for _, r := range f.Rules {
-			for k := range r.Keys {
-				r.Keys[k].Seq = 0 // which no Cut removes
-			}
 			merged := all.Declare(r.Window)
-			all.Add(merged, r.Keys, savedkeys.Never)
-			all.Inherited = all.Inherited.Add(merged.Gaps)
-			declared = append(declared, r.Fields)
+			for _, run := range r.Runs {
+				merged.Add(run)
+			}
 		}
 		if declared == nil {
 			declared = []string{""}
 		}
 		for _, fields := range declared {
-			gaps, _, err := stream.Internal(access.Key{}).KeyGaps(x.from[i], fields, 0)
+			gaps, err := stream.Internal(access.Key{}).KeyGaps(x.from[i], fields, 0)
 			if err != nil {
 				return err
 			}
-			all.Inherited = all.Inherited.Add(gaps)
+			all.Inherited = all.Inherited.Add(first.convertGaps(gaps))
 		}
 	}
-	x.to[0].convertKeys(all)
 	for _, t := range x.to {
 		all.Stream = t.meta.ID
-		if err := all.Write(x.fsys, t.dest); err != nil {
+		if err := errors.Join(t.keyPlace().FetchAll(all, first.keyPlace().Send)); err != nil {
+			return err
+		}
+		if err := t.keyPlace().Commit(all); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// convertKeys makes a file that of the new stream. Keys whose values the migration changes are lost.
-func (m *migration) convertKeys(f *savedkeys.File) {
-	rules := f.Rules
-	f.Stream, f.Rules, f.Inherited = m.meta.ID, nil, m.convertGaps(f.Inherited)
-	for _, r := range rules {
-		latest := int64(savedkeys.Never)
-		for i := range r.Keys {
-			r.Keys[i].Time = m.convertTime(r.Keys[i].Time)
-			latest = max(latest, r.Keys[i].Time)
+// convertedKeys writes the runs of an old stream into the new one, and returns their file, and the old fields of its
+// rules. Keys whose values the migration changes are lost, and so are corrupt ones.
+func (m *migration) convertedKeys(old stream.Info, end uint64, renumber bool) (f *savedkeys.File, declared []string,
+	_ error) {
+	from := savedkeys.Place{FS: m.fsys, Dir: old.Dir, Stream: old.ID}
+	var damage error
+	err := from.Visit(func(source *savedkeys.File) error {
+		source.Cut(end)
+		f, declared, damage = savedkeys.New(m.meta.ID), nil, nil
+		f.Damaged, f.Inherited = source.Damaged, m.convertGaps(source.Inherited)
+		for _, r := range source.Rules {
+			declared = append(declared, r.Fields)
+			rule := &savedkeys.Rule{Counted: r.Counted, Gaps: m.convertGaps(r.Gaps)}
+			rule.Fields, rule.Span = m.unchangedFields(r.Fields), max(1, m.convertTime(r.Span))
+			if rule.Fields != "" {
+				f.Rules = append(f.Rules, rule)
+			}
+			for _, run := range r.Runs {
+				err := m.convertRun(from, run, rule, renumber)
+				if err != nil && !errors.Is(err, stream.ErrCorrupt) {
+					return err
+				}
+				if err != nil || rule.Fields == "" {
+					damage = errors.Join(damage, err)
+					f.Inherited.Gone = max(f.Inherited.Gone, m.convertTime(run.Latest))
+				}
+			}
 		}
-		r.Span, r.Gaps = max(1, m.convertTime(r.Span)), m.convertGaps(r.Gaps)
-		r.Fields = m.unchangedFields(r.Fields)
-		if r.Fields != "" {
-			f.Rules = append(f.Rules, r)
-		} else {
-			f.Inherited.Gone = max(f.Inherited.Gone, latest)
-		}
+		return damage
+	})
+	if errors.Is(err, damage) {
+		err = nil
 	}
+	return f, declared, err
+}
+
+func (m *migration) convertRun(from savedkeys.Place, run savedkeys.Run, into *savedkeys.Rule, renumber bool) error {
+	if into.Fields == "" {
+		return nil
+	}
+	run.Renumbered = run.Renumbered || renumber
+	converted, err := m.keyPlace().Merge(from, []savedkeys.Run{run}, func(k savedkeys.Key) (savedkeys.Key, bool) {
+		if k.Time = m.convertTime(k.Time); renumber {
+			k.Seq = 0
+		}
+		return k, true
+	})
+	if err == nil {
+		into.Add(converted)
+	}
+	return err
 }
 
 func (m *migration) convertGaps(g savedkeys.Gaps) savedkeys.Gaps {

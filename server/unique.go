@@ -25,6 +25,9 @@ func (c *conn) unique(ctx context.Context, m *wire.Unique) (wire.Message, error)
 			return err
 		}
 		p, err := h.entry.guards.Join(h.Settings(), o.schema, rule, stream.Seq(m.Known))
+		if err == nil {
+			p.Log = c.log.With("stream", o.name)
+		}
 		if err == nil && !o.keepGuarded(p) {
 			p.Leave()
 			err = fmt.Errorf("%w: Unique must come once, before the handle's first append", stream.ErrOption)
@@ -61,6 +64,7 @@ func (o *opened) appendBatches(h *Handle, session host.Session, batches []host.B
 			return 0, err
 		}
 		p.Leave()
+		next.Log = p.Log
 		p = next
 		o.guarded.Store(p)
 	}

@@ -167,8 +167,7 @@ func (u *uniqueKeys) warnOfUnsaved(expired int64) {
 		return
 	}
 	u.unsaved = unique.Never
-	u.sender.s.warn("retention has dropped records inside the window of Unique without saving their keys, so those " +
-		"can be stored again: the window was not yet declared, or the writer or cluster not yet upgraded")
+	u.sender.s.warn(unique.UnsavedWarning)
 }
 
 // warnOfGaps says that a check without a window lacks keys. It cannot refuse batches as a window does, because its gaps
@@ -247,12 +246,21 @@ func (u *uniqueKeys) load(ctx context.Context, s *Stream, expired int64) error {
 	}
 	room := uint64(unique.GenerationKeys / len(u.parts))
 	window := ScanRequest{From: from, Since: since, Reverse: true, Limit: room, OnNote: noNotes}
+	unread := ScanRequest{From: from, To: new(stream.Seq), Since: new(*since), Limit: 1, OnNote: noNotes}
 	_, err = unique.Each(s.Scan(ctx, window), func(rows []byte) error {
-		room -= uint64(len(rows) / s.Schema().Width())
+		for record := range slices.Chunk(rows, s.Schema().Width()) {
+			room--
+			*unread.To, *unread.Since = stream.Seq(schema.Seq(record)), max(*unread.Since, schema.Time(record)+1)
+		}
 		return u.table.Add(u.key, rows)
 	})
 	u.table.Skip(*since - 1)
-	if room == 0 {
+	if err != nil || room > 0 {
+		return err
+	}
+	// With a bound on the times of the rest, the lookups end when retention has dropped it.
+	later, err := unique.Any(s.Scan(ctx, unread))
+	if u.table.Skip(*unread.Since - 1); later {
 		u.table.Skip(math.MaxInt64)
 	}
 	return err
@@ -267,7 +275,7 @@ func (u *uniqueKeys) afterBucket(ctx context.Context, s *Stream, after int64) (*
 	if err != nil || survey.From == 0 {
 		return nil, err
 	}
-	u.table.Skip(survey.Before)
+	u.table.Bypass(survey.Before)
 	return &survey.From, nil
 }
 
@@ -327,6 +335,27 @@ func (u *uniqueKeys) Find(ctx context.Context, after int64, ids string,
 	}
 	u.missing = missing
 	return missing, u.warnOfGaps(ctx)
+}
+
+// Has implements unique.Stored.
+func (u *uniqueKeys) Has(ctx context.Context, after, latest int64) (bool, error) {
+	ctx = wait.Linearizable(ctx)
+	for _, s := range u.parts {
+		from, err := u.afterBucket(ctx, s, after)
+		if err != nil {
+			return false, err
+		}
+		r := ScanRequest{From: from, Since: &after, Until: new(max(after, latest) + 1), Limit: 1, OnNote: noNotes}
+		found, err := unique.Any(s.Scan(ctx, r))
+		if found && u.table.Len() >= unique.GenerationKeys {
+			u.sender.s.warn("the stream keeps more records inside the window of Unique than a producer remembers, so " +
+				"each batch costs a lookup; send larger batches, or let retention drop the records sooner")
+		}
+		if found || err != nil {
+			return found, err
+		}
+	}
+	return false, nil
 }
 
 // GoneUntil implements unique.Stored.

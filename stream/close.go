@@ -50,6 +50,8 @@ func (s *Stream) Close() error {
 	<-s.obsoleteFiles.done
 	s.obsoleteFiles.using.Lock() // a Retain that was under way has ended
 	defer s.obsoleteFiles.using.Unlock()
+	s.keys.await()
+	s.keys.changes.Add(1)
 	s.obsoleteFiles.end(s.deleteLate)
 	if err == nil && !s.savedProducers.Empty() && !s.savedProducers.Changed() {
 		s.mu.Lock()

@@ -13,6 +13,7 @@ func (s *Stream) awaitIdle() {
 	}
 	s.mu.Unlock()
 	s.deleteObsoleteOrReport()
+	s.keys.await()
 	s.updateCatalogue()
 	_ = s.updateIndex(0, 0, func() error { return nil }) // a failure costs only time
 	s.events.awaitDelivered()

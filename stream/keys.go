@@ -5,79 +5,123 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync"
+	"sync/atomic"
 	"time"
 
+	"example.com/ledger/internal/format/journal"
 	"example.com/ledger/internal/format/savedkeys"
-	"example.com/ledger/internal/metafile"
 	"example.com/ledger/retention"
 	"example.com/ledger/schema"
 )
 
-// keysLost ends the reason of a drop whose keys could not be saved.
-const keysLost = " (keys lost)"
+// A keySaver is a writer's state for the unique keys of the records that it drops.
+type keySaver struct {
+	changes atomic.Uint64 // counts the writes of keys.json, and the end of the writer
+	longest atomic.Int64  // of the declared windows
+
+	mu       sync.Mutex         // held from reading keys.json to writing it
+	declared []savedkeys.Window // since the stream was opened; they outlive a loss of the file
+	ahead    journal.Ranges     // the records whose drop SaveKeysAhead has prepared
+	now      int64              // of the last drop, by the records' times
+	merging  chan struct{}      // is closed when mergeKeys ends; nil unless that runs
+	corrupt  []uint64           // the IDs of the runs that could not be merged
+}
+
+func (g *gapLookup) keyPlace() savedkeys.Place {
+	return savedkeys.Place{FS: g.fsys, Dir: g.dir, Stream: g.id}
+}
+
+// writeKeys replaces keys.json. The caller holds keys.mu.
+func (s *Stream) writeKeys(f *savedkeys.File) error {
+	err := s.gone.keyPlace().Write(f)
+	s.keys.changes.Add(1) // also after an error, because the file may be replaced nevertheless
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.showChange()
+	return err
+}
+
+// lockKeys takes keys.mu unless the stream is unusable. Close waits for it.
+func (s *Stream) lockKeys() error {
+	s.keys.mu.Lock()
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	err := s.usable()
+	if err != nil {
+		s.keys.mu.Unlock()
+	}
+	return err
+}
 
 // DeclareKeys makes all later drops save the keys inside a window.
 func (internalAPI) DeclareKeys(s *Stream, w savedkeys.Window) error {
-	f, err := savedkeys.ReadHead(s.fsys, s.dir, s.id)
+	if err := s.lockKeys(); err != nil {
+		return err
+	}
+	defer s.keys.mu.Unlock()
+	f, err := s.gone.keyPlace().Read()
 	if err != nil {
 		return err
 	}
+	s.keys.longest.Store(max(s.keys.longest.Load(), w.Span))
+	s.keys.declared = append(slices.DeleteFunc(s.keys.declared, w.Covers), w)
 	if r := f.Rule(w.Fields); r != nil && r.Covers(w) {
+		if f.IsOld() {
+			_ = s.writeKeys(f) // the old file still works, and the next drop tries again
+		}
 		return nil
 	}
-	s.obsoleteFiles.using.Lock()
-	defer s.obsoleteFiles.using.Unlock()
-	s.mu.Lock()
-	err = s.usable()
-	s.mu.Unlock()
-	if err != nil {
-		return err
-	}
-	if f, err = savedkeys.Read(s.fsys, s.dir, s.id); err != nil {
-		return err
-	}
 	f.Declare(w)
-	s.obsoleteFiles.keysSaved = nil
-	return f.Write(s.fsys, s.dir)
+	s.keys.ahead = nil
+	return s.writeKeys(f)
 }
 
 // SaveKeysAhead does the slow part of a drop, for a caller whose drop would make appends wait. After a failure, the
 // drop tries again.
 func (internalAPI) SaveKeysAhead(s *Stream, chosen []retention.Dropped) {
-	s.obsoleteFiles.using.Lock()
-	defer s.obsoleteFiles.using.Unlock()
-	s.mu.Lock()
-	err := s.usable()
-	s.mu.Unlock()
-	if err != nil || s.saveKeys(chosen, s.now()) != nil {
+	if s.lockKeys() != nil {
+		return
+	}
+	defer s.keys.mu.Unlock()
+	if s.saveKeys(chosen, s.now()) != nil {
 		return
 	}
 	for _, d := range chosen {
-		s.obsoleteFiles.keysSaved = s.obsoleteFiles.keysSaved.Add(d.First, d.End)
+		s.keys.ahead = s.keys.ahead.Add(d.First, d.End)
 	}
 }
 
-// saveKeysOrMark precedes a drop, and returns the end of its reason. Retention is the remedy for a full disk and for a
-// damaged segment, so neither stops it.
-func (s *Stream) saveKeysOrMark(chosen []retention.Dropped, at time.Time) (mark string, _ error) {
+// saveOrLoseKeys precedes a drop. Retention is the remedy for a full disk and for a damaged segment, so neither stops
+// it.
+func (s *Stream) saveOrLoseKeys(chosen []retention.Dropped, at time.Time) (lost bool, _ error) {
+	s.keys.mu.Lock()
+	defer s.keys.mu.Unlock()
 	err := s.saveKeys(chosen, at)
 	if errors.Is(err, ErrNoSpace) || errors.Is(err, ErrCorrupt) || errors.Is(err, ErrFault) {
 		s.emit(Event{Kind: EventRetained, Err: fmt.Errorf("the unique keys of dropped records are lost: %w", err)})
-		return keysLost, nil
+		return true, nil
 	}
-	return "", err
+	return false, err
 }
 
 func (s *Stream) saveKeys(chosen []retention.Dropped, at time.Time) error {
-	unsaved := func(d retention.Dropped) bool { return len(s.obsoleteFiles.keysSaved.Gaps(d.First, d.End)) > 0 }
-	if !slices.ContainsFunc(chosen, unsaved) {
+	isSaved := func(d retention.Dropped) bool { return s.keys.ahead.Covers(d.First, d.End) }
+	if chosen = slices.DeleteFunc(slices.Clone(chosen), isSaved); len(chosen) == 0 {
 		return nil
 	}
-	f, err := savedkeys.Read(s.fsys, s.dir, s.id)
-	if err != nil || len(f.Rules) == 0 {
+	f, err := s.gone.keyPlace().Read()
+	if err != nil {
 		return err
 	}
-	newest := ReadOptions{Schema: s.newestInfo().Versions().Newest().Stored}
+	for _, w := range s.keys.declared {
+		f.Declare(w)
+	}
+	if len(f.Rules) == 0 {
+		return nil
+	}
+	// The keys get a new checksum, so their records are checked now.
+	newest := ReadOptions{Schema: s.newestInfo().Versions().Newest().Stored, Recheck: true}
 	snap, err := s.versions.snapshotIn(s.view, s.published.Load(), &s.gone, newest) // without the bucket
 	if err != nil {
 		return err
@@ -85,30 +129,23 @@ func (s *Stream) saveKeys(chosen []retention.Dropped, at time.Time) error {
 	defer snap.Close()
 	// The records' times decide, as they do for a window. But one in the future must not expire the others.
 	now := int64(savedkeys.Never)
-	for _, file := range s.versions.files() {
+	for _, file := range snap.v.files {
 		now = max(now, file.Header().MaxTime)
 	}
-	now = min(now, timeIn(at, snap.s.Unit()))
+	s.keys.now = min(now, timeIn(at, snap.s.Unit()))
+	defer s.startMergingKeys() // which also removes the runs that a failure leaves
 	for _, r := range f.Rules {
-		for _, d := range snap.v.drops { // now, because this drop may be merged with them
-			if gap := (&DroppedError{From: Seq(d.From), To: Seq(d.To), Reason: d.Reason}); isRetained(gap) {
-				snap.countUnsaved(r, gap)
-			}
-		}
-		if err := snap.addKeys(f, r, chosen, now); err != nil {
+		snap.countAllUnsaved(r) // now, because this drop may be merged with earlier ones
+		if err := snap.addKeys(r, chosen, r.Expired(s.keys.now)); err != nil {
 			return err
 		}
 	}
-	return f.Write(s.fsys, s.dir)
+	return s.writeKeys(f)
 }
 
-// addKeys gives a rule the keys of segments. It keeps two windows, so that a record may be late by one.
-func (snap *Snapshot) addKeys(f *savedkeys.File, r *savedkeys.Rule, chosen []retention.Dropped, now int64) error {
+// addKeys gives a rule the keys of segments, and lets those go whose ts is up to expired.
+func (snap *Snapshot) addKeys(r *savedkeys.Rule, chosen []retention.Dropped, expired int64) error {
 	const atOnce = 1 << 20
-	expired := now
-	for range 2 {
-		expired = max(expired, savedkeys.Never+r.Span) - r.Span
-	}
 	var fields []schema.Member
 	for name := range strings.SplitSeq(r.Fields, ",") {
 		field, ok := snap.Versions().Member(snap.s, name)
@@ -117,110 +154,66 @@ func (snap *Snapshot) addKeys(f *savedkeys.File, r *savedkeys.Rule, chosen []ret
 		}
 		fields = append(fields, field)
 	}
-	var keys []savedkeys.Key
+	r.Expire(expired)
+	keys := make([]savedkeys.Key, 0, min(atOnce, chosen[0].Records()))
+	save := func() error {
+		run, err := snap.gone.keyPlace().Save(keys)
+		r.Add(run)
+		keys = keys[:0]
+		return err
+	}
+	add := func(k savedkeys.Key) error {
+		if k.Time <= expired {
+			r.Gaps.Gone = max(r.Gaps.Gone, k.Time)
+		} else if keys = append(keys, k); len(keys) == atOnce {
+			return save()
+		}
+		return nil
+	}
 	for _, d := range chosen {
 		r.Counted = r.Counted.Add(d.First, d.End)
 		if d.MaxTime <= expired {
 			r.Gaps.Gone = max(r.Gaps.Gone, d.MaxTime)
-			continue
-		}
-		var err error
-		if keys, err = snap.appendKeys(keys, fields, d.Segment); err != nil {
+		} else if err := snap.eachKey(fields, d.Segment, add); err != nil {
 			return err
 		}
-		if len(keys) >= atOnce {
-			f.Add(r, keys, expired)
-			keys = keys[:0]
-		}
 	}
-	f.Add(r, keys, expired)
-	return nil
+	return save()
 }
 
-func (snap *Snapshot) appendKeys(keys []savedkeys.Key, fields []schema.Member,
-	of retention.Segment) ([]savedkeys.Key, error) {
+func (snap *Snapshot) eachKey(fields []schema.Member, of retention.Segment, visit func(savedkeys.Key) error) error {
 	var rows []byte
 	for batch, err := range snap.Range(Seq(of.First), Seq(of.End)) {
 		if err == nil {
 			rows, err = batch.Rows(rows[:0])
 		}
 		if err != nil {
-			return nil, err
+			return err
 		}
 		for record := range slices.Chunk(rows, snap.s.Width()) {
-			if hash, present := savedkeys.Hash(snap.s, fields, record); present {
-				keys = append(keys, savedkeys.Key{Hash: hash, Time: schema.Time(record), Seq: schema.Seq(record)})
+			hash, present := savedkeys.Hash(snap.s, fields, record)
+			if !present {
+				continue
+			}
+			if err := visit(savedkeys.Key{Hash: hash, Time: schema.Time(record), Seq: schema.Seq(record)}); err != nil {
+				return err
 			}
 		}
 	}
-	return keys, nil
+	return nil
 }
 
-func isRetained(gap *DroppedError) bool {
-	return strings.HasPrefix(gap.Reason, metafile.ReasonRetention) && !strings.HasSuffix(gap.Reason, keysLost)
-}
-
-// countUnsaved notes the records of a gap that were dropped without a rule.
-func (snap *Snapshot) countUnsaved(r *savedkeys.Rule, gap *DroppedError) {
-	for _, unsaved := range r.Counted.Gaps(uint64(gap.From), uint64(gap.To)) {
-		r.Gaps.Unsaved = max(r.Gaps.Unsaved, snap.latestIn(gap))
-		r.UnsavedEnd = max(r.UnsavedEnd, unsaved.To)
-		r.Counted = r.Counted.Add(unsaved.From, unsaved.To)
+// windowRecords returns how many records are in the sealed segments of the longest window, which ends at a ts.
+func (s *Stream) windowRecords(snap *Snapshot, end int64) (n uint64) {
+	w := savedkeys.Window{Span: s.keys.longest.Load()}
+	if w.Span == 0 {
+		return 0
 	}
-}
-
-// KeyGaps is GoneUntil for the records whose keys in some fields are not saved. It also returns the end of those that
-// were dropped without a rule.
-func (internalAPI) KeyGaps(snap *Snapshot, fields string, from Seq) (_ savedkeys.Gaps, unsavedEnd Seq, _ error) {
-	f, err := savedkeys.ReadHead(snap.gone.fsys, snap.gone.dir, snap.gone.id)
-	if err != nil {
-		return savedkeys.Gaps{}, 0, err
-	}
-	r := f.Declare(savedkeys.Window{Fields: fields})
-	gaps, retained := f.Inherited, int64(savedkeys.Never)
-	for gap := range snap.goneFrom(from) {
-		if isRetained(gap) {
-			retained = max(retained, snap.latestIn(gap))
-			snap.countUnsaved(r, gap)
-		} else {
-			gaps.Gone = max(gaps.Gone, snap.latestIn(gap))
+	start := w.Before(min(end, timeIn(s.now(), snap.s.Unit())))
+	for _, file := range snap.v.files {
+		if h := file.Header(); h.MaxTime > start {
+			n += h.Count
 		}
 	}
-	// A rule also counts records that are still in the bucket.
-	gaps = gaps.Add(savedkeys.Gaps{Gone: min(r.Gaps.Gone, retained), Unsaved: min(r.Gaps.Unsaved, retained)})
-	if f.Damaged {
-		gaps.Gone = max(gaps.Gone, gaps.Unsaved)
-	}
-	return gaps, Seq(r.UnsavedEnd), nil
-}
-
-// AfterBucket returns where a search for the records after a time can begin without asking the bucket, or 0. It also
-// returns the latest ts of the records below.
-func (internalAPI) AfterBucket(snap *Snapshot, after int64) (from Seq, before int64) {
-	before = savedkeys.Never
-	end, latest := uint64(0), before
-	for _, d := range snap.v.drops {
-		if d.From != end || d.MaxTime > after {
-			break
-		}
-		end = d.To
-		if d.MaxTime == 0 { // as in Drops.Add, these are taken to be no later than the next
-			continue
-		}
-		latest = max(latest, d.MaxTime)
-		if tiered(d) || d.Reason == metafile.ReasonExpired {
-			from, before = Seq(end), latest
-		}
-	}
-	return from, before
-}
-
-// keys copies the saved keys. It follows the segments, so that it has those of any that retention took meanwhile.
-func (b *backup) keys(end uint64) error {
-	f, err := savedkeys.Read(b.fsys, b.dir, b.info.ID)
-	if err != nil {
-		return err
-	}
-	f.Cut(end)
-	return f.Write(b.fsys, b.dest)
+	return n
 }

@@ -2,14 +2,18 @@ package stream
 
 import (
 	"math/rand/v2"
+	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"testing"
 
+	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/disk/sim"
 	"example.com/ledger/internal/format/savedkeys"
 	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/retention"
 	"example.com/ledger/schema"
 )
@@ -45,22 +49,56 @@ func newKeyedQueue(t *testing.T) keyedQueue {
 	return q
 }
 
-// drop drops the record, and returns how many keys are saved and the latest ts of those that are lost.
+// drop drops the records, and returns how many keys are saved and the latest ts of those that are lost.
 func (q keyedQueue) drop() (saved int, gone int64) {
-	_, err := q.s.Retain(retention.Policy{BeforeSeq: 1}, false)
+	_, err := q.s.Retain(retention.Policy{BeforeSeq: 1000}, false)
 	q.ok(err)
+	q.s.awaitIdle()
 	snap, err := q.s.Snapshot()
 	q.ok(err)
 	defer snap.Close()
-	gaps, _, err := internalAPI{}.KeyGaps(snap, "id", 0)
+	gaps, err := internalAPI{}.KeyGaps(snap, "id", 0)
 	q.ok(err)
-	f, err := savedkeys.Read(q.s.fsys, "/s", q.s.id)
+	place := q.s.gone.keyPlace()
+	f, err := place.Read()
 	q.ok(err)
-	return len(f.Rule("id").Keys), gaps.Gone
+	for _, run := range f.Runs() {
+		q.ok(place.Check(run))
+		saved += int(run.Count)
+	}
+	return saved, gaps.Gone
 }
 
+// add seals records with new keys at these times.
+func (q keyedQueue) add(times ...int64) {
+	for _, ts := range times {
+		record := make([]byte, q.s.Schema().Width())
+		schema.PutTime(record, ts)
+		q.ok(q.s.Schema().PutUint(record, 0, 7+uint64(q.s.Cursors().Appended)))
+		_, _, err := q.s.Append(record)
+		q.ok(err)
+	}
+	q.ok(q.s.Seal())
+}
+
+// makeOld leaves the keys as release 7 does.
+func (q keyedQueue) makeOld() {
+	place := q.s.gone.keyPlace()
+	f, err := place.Read()
+	q.ok(err)
+	b, _, err := place.EncodeOld(f)
+	q.ok(err)
+	q.ok(disk.Replace(place.FS, "/s/"+metafile.KeysFile, disk.Content(b)))
+	q.ok(place.Sweep(savedkeys.New("")))
+}
+
+// The drop migrates keys.json 1, adds a run, and rewrites the first without its expired key.
 func TestSavedKeysSurvivePowerCuts(t *testing.T) {
 	q, random := newKeyedQueue(t), rand.New(rand.NewPCG(1, 2))
+	q.add(slices.Repeat([]int64{190}, 8)...)
+	q.drop()
+	q.makeOld()
+	q.add(slices.Repeat([]int64{260}, 8)...)
 	var mu sync.Mutex
 	var images []*sim.Disk
 	q.disk.SetHook(func(sim.Op) error {
@@ -71,13 +109,68 @@ func TestSavedKeysSurvivePowerCuts(t *testing.T) {
 	})
 	q.drop()
 	q.ok(q.s.Close())
-	for _, image := range images {
-		s, err := openOn(image.FS(), "/s", OpenOptions{})
+	for i := 0; i < len(images); i += longtest.Pick(23, 1, 1) {
+		s, err := openOn(images[i].FS(), "/s", OpenOptions{})
 		q.ok(err)
-		if saved, gone := (keyedQueue{t, image, s}).drop(); saved != 1 || gone != savedkeys.Never {
-			t.Fatalf("%d keys, gone until %d:\n%v", saved, gone, image)
+		saved, gone := keyedQueue{t, images[i], s}.drop()
+		if want := map[int]int64{17: savedkeys.Never, 16: 100}; gone != want[saved] {
+			t.Fatalf("%d keys, gone until %d:\n%v", saved, gone, images[i])
 		}
 		q.ok(s.Close())
+	}
+}
+
+func TestSavedKeysLeaveTheWindow(t *testing.T) {
+	q := newKeyedQueue(t)
+	q.add(100, 1000)
+	if st, err := q.s.Stats(); err != nil || st.UniqueWindow != 2 {
+		t.Errorf("%d records in the window, %v", st.UniqueWindow, err)
+	}
+	for now := int64(1000); now < 1400; now += 20 {
+		q.add(now, now, now, now)
+		saved, gone := q.drop()
+		entries, err := q.s.fsys.ReadDir("/s")
+		q.ok(err)
+		runs := slices.DeleteFunc(entries, func(e disk.Entry) bool { return !metafile.IsKeyRun(e.Name) })
+		if saved > 33 || len(runs) > 6 || gone > now-100 {
+			t.Fatalf("at %d: %d keys in %d runs, gone until %d", now, saved, len(runs), gone)
+		}
+	}
+}
+
+func TestSavedKeysAreMergedBesideDrops(t *testing.T) {
+	q, drops := newKeyedQueue(t), longtest.Pick(35, 150, 1500)
+	for range drops {
+		q.add(100)
+		_, err := q.s.Retain(retention.Policy{BeforeSeq: 10000}, false)
+		q.ok(err)
+	}
+	saved, gone := q.drop()
+	f, err := q.s.gone.keyPlace().Read()
+	q.ok(err)
+	if saved != drops+1 || gone != savedkeys.Never || len(f.Runs()) > min(drops-31, 96) {
+		t.Errorf("%d keys in %d runs, gone until %d", saved, len(f.Runs()), gone)
+	}
+}
+
+func TestBackupCopiesEachRunOnce(t *testing.T) {
+	q := newKeyedQueue(t)
+	b := &backup{fsys: q.disk.FS(), dir: "/s", dest: "/copy", info: q.s.Info()}
+	q.ok(b.fsys.Mkdir(b.dest))
+	var writes atomic.Int32
+	q.disk.SetHook(func(op sim.Op) error {
+		if strings.Contains(op.Path, "copy") && strings.HasSuffix(op.Path, ".keys.tmp") && op.Len > 0 {
+			writes.Add(1)
+		}
+		return nil
+	})
+	for range 3 {
+		q.add(100)
+		q.drop()
+		q.ok(b.keys(100))
+	}
+	if writes.Load() != 3 {
+		t.Errorf("%d writes for 3 runs", writes.Load())
 	}
 }
 

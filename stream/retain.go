@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"example.com/ledger/internal/disk"
-	"example.com/ledger/internal/format/journal"
 	"example.com/ledger/internal/metafile"
 	"example.com/ledger/retention"
 	"example.com/ledger/segment"
@@ -25,8 +24,6 @@ type retiredFile interface {
 // obsoleteFiles unlinks files that retention took, when no snapshot shows them.
 type obsoleteFiles struct {
 	using sync.Mutex // one retention at a time
-	// keysSaved are the records whose drop SaveKeysAhead has prepared. It is under using.
-	keysSaved journal.Ranges
 
 	mu    sync.Mutex
 	files []retiredFile     // to be unlinked
@@ -251,7 +248,7 @@ func (s *Stream) facts() ([]retention.Segment, retention.Totals) {
 
 // drop names the segments in drops.json and removes them from the current version.
 func (s *Stream) drop(chosen []retention.Dropped, tiered bool, at time.Time) error {
-	mark, err := s.saveKeysOrMark(chosen, at)
+	keysLost, err := s.saveOrLoseKeys(chosen, at)
 	if err != nil {
 		return err
 	}
@@ -260,8 +257,8 @@ func (s *Stream) drop(chosen []retention.Dropped, tiered bool, at time.Time) err
 	s.mu.Unlock()
 	gone := make(map[uint64]bool)
 	for _, d := range chosen {
-		drops = drops.Add(metafile.Drop{From: d.First, To: d.End, Reason: why + ": " + d.Reason + mark, At: at,
-			MaxTime: d.MaxTime})
+		drops = drops.Add(metafile.Drop{From: d.First, To: d.End, Reason: why + ": " + d.Reason, At: at,
+			MaxTime: d.MaxTime, KeysLost: keysLost})
 		gone[d.First] = true
 	}
 	return s.replaceDrops(drops, gone)

@@ -40,6 +40,10 @@ type Stats struct {
 
 	Base Base `json:",omitzero"` // of a compacted stream; Records, Dropped and Bytes include it
 
+	// UniqueWindow is how many sealed records on this disk are inside the longest window of unique keys that a
+	// producer has declared since the stream was opened.
+	UniqueWindow uint64 `json:",omitzero"`
+
 	SinceOpen // what happened since the stream was opened: they begin with 0 each time
 
 	Sealing   int   // segments that wait to be sealed
@@ -117,6 +121,7 @@ func (s *Stream) Stats() (Stats, error) {
 	if err := st.add(n); err != nil {
 		return Stats{}, err
 	}
+	st.UniqueWindow = s.windowRecords(n, st.MaxTime)
 	if waits { // readers of a Commit stream don't see these yet
 		st.DurableLag = since(max(newest, st.MaxTime), oldest)
 	}

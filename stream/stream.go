@@ -113,6 +113,7 @@ type engine struct {
 
 	ticks         ticks
 	obsoleteFiles obsoleteFiles
+	keys          keySaver
 	compactor     compactor
 	cataloguer    cataloguer
 	indexer       indexer

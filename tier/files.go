@@ -80,7 +80,7 @@ func (f *smallFiles) readAfter(t *Tier) error {
 	if err != nil {
 		return err
 	}
-	if err := errors.Join(f.readDrops(t), f.read(t, metafile.DictionaryFile)); err != nil {
+	if err := errors.Join(f.read(t, metafile.DropsFile), f.read(t, metafile.DictionaryFile)); err != nil {
 		return err
 	}
 	f.omitCorruptDictionary()
@@ -168,7 +168,9 @@ func (f *smallFiles) store(ctx context.Context, t *Tier, next *Root) error {
 		return err
 	}
 	before := next.Files
-	next.Files = slices.DeleteFunc(slices.Clone(before), func(r Ref) bool { return !isEvidenceFile(r.Name) && !f.lost(r) })
+	next.Files = slices.DeleteFunc(slices.Clone(before), func(r Ref) bool {
+		return !isEvidenceFile(r.Name) && !isKeyRun(r) && !f.lost(r)
+	})
 	used := make(map[string]bool) // keys
 	g, gctx := errgroup.WithContext(ctx)
 	g.SetLimit(uploadsTogether)

@@ -153,7 +153,7 @@ func (t *Tier) filesAt(c tierapi.Cut) (f *smallFiles, err error) {
 	if f.set, err = membershipOf(t.dir); err != nil {
 		return nil, err
 	}
-	return f, errors.Join(f.keepEvidence(t, sizes), f.readDrops(t))
+	return f, errors.Join(f.keepEvidence(t, sizes), f.read(t, metafile.DropsFile))
 }
 
 // Check implements tierapi.Bucket.

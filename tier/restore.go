@@ -143,6 +143,9 @@ func (r *restore) run(ctx context.Context) (err error) {
 	if err := r.restoreEvidence(ctx); err != nil {
 		return err
 	}
+	if err := r.savedKeys(ctx, drops); err != nil {
+		return err
+	}
 	if err := r.files(all, drops, held); err != nil {
 		return err
 	}
@@ -226,7 +229,7 @@ func (s *store) download(ctx context.Context, fsys disk.FS, e Entry, path string
 func (r *restore) smallFiles(ctx context.Context) (map[string][]byte, error) {
 	all := make(map[string][]byte)
 	for _, f := range r.root.Files {
-		if isEvidenceFile(f.Name) {
+		if isEvidenceFile(f.Name) || isKeyRun(f) {
 			continue
 		}
 		if b, err := r.store.smallFile(ctx, f); err == nil {
@@ -276,7 +279,7 @@ func (r *restore) files(all map[string][]byte, drops metafile.Drops, held []meta
 		}
 	}
 	if err == nil {
-		err = errors.Join(r.clean(held), r.savedKeys(drops))
+		err = r.clean(held)
 	}
 	if err != nil {
 		return err

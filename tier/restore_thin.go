@@ -35,10 +35,11 @@ func (r *restore) leaveInBucket(ctx context.Context, files map[string][]byte, dr
 			reasons[e.First] = d.Reason
 		}
 	}
-	now := time.Now().UTC()
+	now, windowStart := time.Now().UTC(), r.windowStart()
 	var objects []wanted
 	for i, e := range r.survey.entries {
 		reason, leave := reasons[e.First]
+		leave = leave && e.header().MaxTime <= windowStart
 		if !leave || i == len(r.survey.entries)-1 { // a writer continues from the newest segment
 			continue
 		}

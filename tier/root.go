@@ -84,6 +84,8 @@ type Root struct {
 
 	extended   bool // see metafile.Extended; the version records it
 	compressed bool // the stream has used compression; likewise
+
+	keys []byte // the stream's keys.json, or nil; those of its runs that the bucket has are among Files
 }
 
 // A Ref is a small object, and the file that it is in the stream's directory.
@@ -246,15 +248,17 @@ func (r *Root) encode() ([]byte, error) {
 	if r.compressed {
 		r.Version = rootVersionCompressed
 	}
-	return metafile.EncodeSidecar(r)
+	return metafile.EncodeSidecar(r.stored())
 }
 
 // decodeRoot reads a root and checks that it can be one. It reads no object.
 func decodeRoot(b []byte) (*Root, error) {
-	r := new(Root)
-	if err := metafile.DecodeSidecarUpTo(rootVersionCompressed, "", b, r); err != nil {
+	stored := new(storedRoot)
+	if err := metafile.DecodeSidecarUpTo(rootVersionCompressed, "", b, stored); err != nil {
 		return nil, err
 	}
+	r := &stored.Root
+	r.keys, r.Files = stored.Keys, slices.Insert(r.Files, 0, stored.KeyRuns...) // their names sort first
 	r.extended = r.Version == rootVersionExtended
 	r.compressed = r.Version == rootVersionCompressed
 	if _, err := metafile.ParseID(r.Stream); err != nil {
@@ -272,7 +276,8 @@ func decodeRoot(b []byte) (*Root, error) {
 		err = fmt.Errorf("entries up to %d, but the end is %d", end, r.End)
 	}
 	for _, f := range r.Files {
-		if !ownFile(f.Name) && !isEvidenceFile(f.Name) || f.Size < 0 || f.Size > sidecarMax {
+		known := ownFile(f.Name) || isEvidenceFile(f.Name) || isKeyRun(f)
+		if !known || f.Size < 0 || f.Size > sidecarMax {
 			err = errors.Join(err, fmt.Errorf("a file %.80q of %d bytes", f.Name, f.Size))
 		}
 	}

@@ -1,54 +1,160 @@
 package tier
 
 import (
-	"bytes"
+	"context"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"io"
+	"math"
+	"slices"
 
+	"example.com/ledger/internal/format/journal"
 	"example.com/ledger/internal/format/savedkeys"
 	"example.com/ledger/internal/metafile"
 )
 
-// keyedDrops is drops.json, and the bucket's copy of it, which also has the saved keys.
-type keyedDrops struct{ local, uploaded []byte }
-
-// readDrops reads the bucket's copy of drops.json. Keys are saved before their drop, so they are read only after one.
-func (f *smallFiles) readDrops(t *Tier) error {
-	if err := f.read(t, metafile.DropsFile); err != nil {
-		return err
-	}
-	local := f.content[metafile.DropsFile]
-	if last := t.drops.Load(); last != nil && bytes.Equal(last.local, local) {
-		f.content[metafile.DropsFile] = last.uploaded
-		return nil
-	}
-	drops, err := metafile.DecodeDrops(metafile.DropsFile, local)
-	if err != nil {
-		return nil // there is none, or the stream reports it
-	}
-	keys, err := savedkeys.Read(t.fsys, t.dir, t.info.ID)
-	if err != nil || keys.IsZero() {
-		return err
-	}
-	if drops.Keys, err = keys.Encode(); err != nil {
-		return err
-	}
-	uploaded, err := drops.Encode()
-	if err != nil {
-		return err
-	}
-	f.content[metafile.DropsFile] = uploaded
-	t.drops.Store(&keyedDrops{local, uploaded})
-	return nil
+// A storedRoot has the saved keys in members of their own. An older release ignores those, but would refuse the runs
+// among the files.
+type storedRoot struct {
+	Root
+	Keys    []byte `json:"keys,omitempty"`
+	KeyRuns []Ref  `json:"key_runs,omitempty"`
 }
 
-// savedKeys restores the keys that the bucket's drops.json has.
-func (r *restore) savedKeys(drops metafile.Drops) error {
-	if drops.Keys == nil {
+func (r *Root) stored() storedRoot {
+	s := storedRoot{Root: *r, Keys: r.keys}
+	s.Files = slices.DeleteFunc(slices.Clone(r.Files), isKeyRun)
+	s.KeyRuns = slices.DeleteFunc(slices.Clone(r.Files), func(f Ref) bool { return !isKeyRun(f) })
+	return s
+}
+
+func isKeyRun(r Ref) bool { return metafile.IsKeyRun(r.Name) }
+
+func (r *Root) keyRun(run savedkeys.Run) (Ref, bool) {
+	for _, f := range r.Files {
+		if f.Name == run.Name() {
+			return f, true
+		}
+	}
+	return Ref{}, false
+}
+
+// newKeyBytes returns the size of the runs that were stored for this root.
+func (r *Root) newKeyBytes() (n int64) {
+	for _, f := range r.Files {
+		if isKeyRun(f) && f.Root == r.Number {
+			n += f.Size
+		}
+	}
+	return n
+}
+
+// storeKeys gives a root the stream's keys.json, and the runs with keys of records that the bucket lacks. An expiry
+// changes which those are, so every root needs this. If the keys are damaged, the root keeps those that it has.
+func (t *Tier) storeKeys(ctx context.Context, next *Root) error {
+	place := savedkeys.Place{FS: t.fsys, Dir: t.dir, Stream: t.info.ID}
+	err := place.Visit(func(f *savedkeys.File) error {
+		old, err := savedkeys.Decode(next.keys, next.Stream)
+		if err != nil || f.IsZero() || f.HasLostKeysOf(old) {
+			return err
+		}
+		drops, err := t.readDrops()
+		if err != nil {
+			return err
+		}
+		files := slices.DeleteFunc(slices.Clone(next.Files), isKeyRun)
+		for _, run := range f.Runs() {
+			ref, stored := next.keyRun(run)
+			if !stored && next.hasRecordsOf(run, drops) {
+				continue
+			}
+			if !stored {
+				if ref, err = t.storeRun(ctx, place, run, next.Number); err != nil {
+					return err
+				}
+			}
+			files = append(files, ref)
+		}
+		before := next.Files
+		next.Files = files
+		next.supersede(before)
+		next.keys, err = f.Encode()
+		return err
+	})
+	if errors.Is(err, ErrCorrupt) {
+		t.store.warn.damaged(fmt.Errorf("the saved keys are not uploaded: %w", err))
 		return nil
 	}
-	keys, err := savedkeys.Decode(drops.Keys, r.stream.ID)
+	return err
+}
+
+func (r *Root) hasRecordsOf(run savedkeys.Run, drops metafile.Drops) bool {
+	isHole := func(d metafile.Drop) bool { return !inBucket(d) && d.From < run.End && run.First < d.To }
+	return !run.Renumbered && run.First >= r.Floor && !slices.ContainsFunc(drops.Ranges, isHole)
+}
+
+func (t *Tier) storeRun(ctx context.Context, place savedkeys.Place, run savedkeys.Run, root uint64) (Ref, error) {
+	sum := sha256.New()
+	if err := place.Send(run, sum); err != nil {
+		return Ref{}, err
+	}
+	ref := Ref{Name: run.Name(), Root: root, Size: run.Size(), SHA256: Sum(sum.Sum(nil))}
+	return ref, place.With(run, func(object *io.SectionReader) error {
+		return t.store.put(ctx, ref.key(), &throttled{object, t, ctx}, ref.SHA256)
+	})
+}
+
+// windowStart returns the ts after which the restored stream needs its records on disk, to save their keys again.
+func (r *restore) windowStart() int64 {
+	start := int64(math.MaxInt64)
+	f, err := savedkeys.Decode(r.root.keys, r.stream.ID)
+	if err != nil || len(r.survey.entries) == 0 { // savedKeys reports the error
+		return start
+	}
+	newest := r.survey.entries[len(r.survey.entries)-1]
+	for _, rule := range f.Rules {
+		start = min(start, rule.Before(newest.header().MaxTime))
+	}
+	return start
+}
+
+// savedKeys restores the root's keys, or those that release 7 has put into drops.json.
+func (r *restore) savedKeys(ctx context.Context, drops metafile.Drops) error {
+	encoded := r.root.keys
+	if encoded == nil {
+		encoded = drops.Keys
+	}
+	if encoded == nil {
+		return nil
+	}
+	f, err := savedkeys.Decode(encoded, r.stream.ID)
 	if err != nil {
 		return err
 	}
-	keys.Cut(r.end)
-	return keys.Write(r.fsys, r.dest)
+	f.Cut(r.end)
+	place := savedkeys.Place{FS: r.fsys, Dir: r.dest, Stream: r.id}
+	if f.IsOld() {
+		return place.Commit(f)
+	}
+	for _, rule := range f.Rules {
+		for _, run := range slices.Clone(rule.Runs) {
+			if _, stored := r.root.keyRun(run); !stored {
+				rule.Remove(run)
+				rule.Counted = journal.Ranges(rule.Counted.Gaps(0, r.end)).Add(run.First, run.End).Gaps(0, r.end)
+			}
+		}
+	}
+	damage, err := place.FetchAll(f, func(run savedkeys.Run, w io.Writer) error {
+		ref, _ := r.root.keyRun(run)
+		_, err := r.store.readFile(ctx, content{key: ref.key(), size: ref.Size}, func(b []byte, _ int64) error {
+			_, err := w.Write(b)
+			return err
+		})
+		return r.store.needed(ref.key(), 0, 0, err)
+	})
+	if err := errors.Join(err, r.tolerate(damage)); err != nil {
+		return err
+	}
+	return place.Commit(f)
 }

@@ -83,7 +83,6 @@ type Tier struct {
 	clusterSettings string // as the log has them; "" unless a cluster's node has opened the Tier
 
 	recorded atomic.Pointer[recordedSetting] // as last read
-	drops    atomic.Pointer[keyedDrops]      // the same
 
 	usedByCluster atomic.Bool // see tierapi.Target.Used
 

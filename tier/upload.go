@@ -23,7 +23,7 @@ const (
 // An UploadReport is what an upload did.
 type UploadReport struct {
 	Segments int   // stored, or found there
-	Bytes    int64 // of these
+	Bytes    int64 // of these, and of the saved keys that were stored
 	Roots    int
 	End      stream.Seq // the bucket has the records below
 
@@ -135,6 +135,7 @@ func (t *Tier) step(ctx context.Context, base *Root, s *source, report *UploadRe
 		return false, err
 	}
 	report.Roots++
+	report.Bytes += next.newKeyBytes()
 	report.End = stream.Seq(next.End)
 	for _, e := range stored {
 		report.Segments++
@@ -237,6 +238,9 @@ func (t *Tier) next(ctx context.Context, base *Root, more []Entry, files *smallF
 // commit stores a root. Before, it is on disk that its records may be in the bucket.
 func (t *Tier) commit(ctx context.Context, next *Root) error {
 	if err := t.stillThere(ctx); err != nil {
+		return err
+	}
+	if err := t.storeKeys(ctx, next); err != nil {
 		return err
 	}
 	if err := t.noteEnd(next.End); err != nil {

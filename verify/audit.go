@@ -44,6 +44,7 @@ func auditDir(d *dirState) *audit {
 	a.auditUnread()
 	a.auditSchemas()
 	a.auditSidecars()
+	a.auditKeys()
 	a.auditLostDictionary()
 	a.auditQuarantined()
 	a.auditEvidence()

@@ -51,6 +51,7 @@ type dirState struct {
 
 	quarantined map[string][]byte // intact sidecars in quarantine, by path
 	evidence    evidenceState
+	keys        keysState
 
 	lostStrings []string // the fields whose codes are in use, if the dictionary is missing
 }
@@ -128,6 +129,9 @@ func scanDir(ctx context.Context, fsys disk.FS, dir string, before *dirState,
 		return nil, ctx.Err()
 	}
 	if err := v.readSidecars(fsys); err != nil {
+		return nil, err
+	}
+	if err := v.readKeys(ctx, fsys); err != nil {
 		return nil, err
 	}
 	if err := v.readSchemas(fsys); err != nil {

@@ -16,7 +16,6 @@ import (
 	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/format/journal"
 	"example.com/ledger/internal/format/producer"
-	"example.com/ledger/internal/format/savedkeys"
 	"example.com/ledger/internal/metafile"
 	"example.com/ledger/schema"
 	"example.com/ledger/segment"
@@ -98,6 +97,9 @@ func (a *audit) planRepair(ctx context.Context, fsys disk.FS, from *backup) (*pl
 	if err := r.restoreEvidence(); err != nil {
 		return nil, err
 	}
+	if err := r.repairKeys(); err != nil {
+		return nil, err
+	}
 	r.sidecars()
 	r.consumerFiles()
 	r.otherTypes()
@@ -161,8 +163,6 @@ func (r *planner) sidecars() {
 	for _, p := range r.report.Problems {
 		if p.File == metafile.ProducersFile {
 			r.forgetProducers()
-		} else if p.File == metafile.KeysFile {
-			r.forgetKeys()
 		} else if metafile.Sidecar(p.File) {
 			r.aside(p.File, 0, 0, without[p.File])
 		}
@@ -180,17 +180,6 @@ func (r *planner) forgetProducers() {
 	t.ForgetAll()
 	r.do.metadata = append(r.do.metadata, rewrite{at: -1, data: t.Encode(r.id, 0), Action: Action{
 		Op: OpRebuild, File: metafile.ProducersFile, Detail: without[metafile.ProducersFile]}})
-}
-
-// forgetKeys plans a file which says that the saved keys are lost. Without one they could be stored again.
-func (r *planner) forgetKeys() {
-	if r.made[metafile.KeysFile] {
-		return
-	}
-	r.made[metafile.KeysFile] = true
-	data, _ := savedkeys.Lost(metafile.FormatID(r.id)).Encode() // its members are plain
-	r.do.metadata = append(r.do.metadata, rewrite{at: -1, data: data, Action: Action{
-		Op: OpRebuild, File: metafile.KeysFile, Detail: without[metafile.KeysFile]}})
 }
 
 // aside plans to move a file to quarantine, once, and unless it is replaced.

@@ -163,6 +163,7 @@ var scenarios = []struct {
 	{"a node differs", "LedgerDiverged", func(*told, int) {}},
 	{"damage that nobody repairs", "LedgerFileDamaged", func(*told, int) {}},
 	{"a node's disk is full", "LedgerNodeFull", func(*told, int) {}},
+	{"a large window", "LedgerUniqueWindowLarge", func(s *told, _ int) { s.UniqueWindow = 1 << 20 }},
 	{"snapshots leak", "LedgerSnapshotsLeak", func(s *told, n int) { s.Leaked = int64(n / 10) }},
 }
 

@@ -266,6 +266,15 @@ groups:
           summary: "Retention is about to overtake consumer {{ $labels.consumer }} of stream {{ $labels.stream }}"
           description: "It is {{ $value }} records behind; its hold keeps no more than that for it for long."
 
+      - alert: LedgerUniqueWindowLarge
+        expr: ledger_unique_window_records > 750000
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "The producers of stream {{ $labels.stream }} will soon need a lookup for each batch"
+          description: "{{ $value }} records on disk are inside the window of Unique."
+
       - alert: LedgerSnapshotsLeak
         expr: increase(ledger_leaked_snapshots_total[1h]) > 0
         labels:

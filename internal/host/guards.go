@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"log/slog"
 	"sync"
 	"sync/atomic"
 
@@ -38,6 +39,7 @@ type guard struct {
 	first, end stream.Seq    // the table has the keys of these records, and of all admitted batches
 	term       uint64
 	saved      savedKeys
+	refreshed  bool           // saved was, since the chain arrived and since the last look at the records
 	unsettled  bool           // a batch that the table lacks may be on its way, or not yet visible
 	appending  sync.WaitGroup // of admitted batches; it grows only under mu
 
@@ -56,6 +58,7 @@ type failedBatch struct {
 type Guarded struct {
 	Guards *Guards
 	Rule   unique.Rule
+	Log    *slog.Logger // may be nil
 
 	guard  *guard
 	key    unique.Key
@@ -63,6 +66,7 @@ type Guarded struct {
 	known  stream.Seq // the producer checks the records below
 	newest uint64     // batches up to this number are stored
 	tabled bool       // the table has the batches that are being appended
+	warned bool       // of keys that were not saved
 
 	records  guardedRecords // of check, which then allocates nothing
 	declared atomic.Bool    // retention saves the keys of its window
@@ -106,7 +110,8 @@ func (p *Guarded) Leave() {
 	delete(g.producers, p)
 	g.unsettled = true
 	if len(g.producers) == 0 {
-		g.table, g.saved = nil, savedKeys{}
+		g.table = nil
+		g.saved.close()
 		g.takeReports()
 	}
 }
@@ -154,6 +159,7 @@ func (p *Guarded) screen(ctx context.Context, w Writer, rest []Batch) {
 	g := p.guard
 	g.mu.Lock()
 	defer g.mu.Unlock()
+	g.refreshed = false
 	batches := make([][]byte, len(rest))
 	for i := range rest {
 		if p.prepare(rest[i].Rows) == nil {
@@ -261,12 +267,13 @@ func (g *guard) update(ctx context.Context, w Writer, p *Guarded) error {
 		return err
 	}
 	g.takeReports()
+	g.refreshed = false
 	if g.unsettled || term != g.term {
 		if err := g.settle(ctx, w); err != nil {
 			return err
 		}
 		g.term, g.unsettled = term, false
-		g.saved.current = false // another process may write an earlier partition
+		g.saved.expire()
 	}
 	published := w.View().Cursors().Published
 	if len(g.producers) == 1 && p.known >= published {

@@ -1,8 +1,10 @@
 package host
 
 import (
+	"cmp"
 	"context"
 	"errors"
+	"log/slog"
 
 	"example.com/ledger/dictionary"
 	"example.com/ledger/internal/unique"
@@ -43,13 +45,13 @@ func (g *guard) read(ctx context.Context, w Writer, p *Guarded, from, to stream.
 		return err
 	}
 	defer snap.Close()
-	if local, before := streams.AfterBucket(snap, p.Rule.ExpiredBy(key.Now())); local > from {
-		g.table.Skip(before)
+	if local, before := streams.AfterBucket(snap, p.savedFields(), p.Rule.ExpiredBy(key.Now())); local > from {
+		g.table.Bypass(before)
 		from = min(local, to)
 	}
 	for part, err := range streams.Outline(snap, from, to) {
 		if errors.Is(err, stream.ErrDropped) && !errors.Is(err, stream.ErrTiered) {
-			gone, err := g.goneUntil(snap, from)
+			gone, err := p.goneUntil(snap, from)
 			if err != nil {
 				return err
 			}
@@ -70,12 +72,14 @@ func (g *guard) read(ctx context.Context, w Writer, p *Guarded, from, to stream.
 	return nil
 }
 
-// goneUntil returns the latest ts of the keys from a record on that are neither stored nor saved. A producer has warned
-// only of those that were dropped before it opened, so later ones count as lost.
-func (g *guard) goneUntil(snap *stream.Snapshot, from stream.Seq) (int64, error) {
-	gaps, unsavedEnd, err := streams.KeyGaps(snap, g.fields, from)
-	if from < unsavedEnd {
-		return max(gaps.Gone, gaps.Unsaved), err
+// goneUntil returns the latest ts of the keys from a record on that are lost. Those that were dropped before the window
+// could be declared, as in a rolling upgrade, give only a warning.
+func (p *Guarded) goneUntil(snap *stream.Snapshot, from stream.Seq) (int64, error) {
+	gaps, err := streams.KeyGaps(snap, p.guard.fields, from)
+	cares := p.Rule.Window != 0 && !p.Rule.AllowGaps
+	if err == nil && cares && !p.warned && gaps.Unsaved > p.Rule.ExpiredBy(p.key.Now()) {
+		p.warned = true
+		cmp.Or(p.Log, slog.Default()).Warn(unique.UnsavedWarning, "fields", p.guard.fields)
 	}
 	return gaps.Gone, err
 }
@@ -120,26 +124,41 @@ func (r *guardedRecords) Settle(ctx context.Context) error {
 
 func (r *guardedRecords) Find(ctx context.Context, after int64, ids string,
 	visit func(unique.Key, []byte)) (missing uint64, err error) {
-	snap, key, err := newestSnapshot(ctx, r.w, r.p)
-	if err != nil {
-		return 0, err
-	}
-	from := r.first(snap, after)
-	_ = snap.Close() // fails only the second time
-	view, err := InVersion(r.w.View(), key.Schema)
+	source, key, from, err := r.source(ctx, after)
 	if err != nil {
 		return 0, err
 	}
 	request := store.ScanRequest{From: &from, Since: &after, Where: key.ID().Name + " in " + ids}
-	return unique.Each(store.Scan(ctx, viewSource{view}, request, nil), func(rows []byte) error {
+	return unique.Each(store.Scan(ctx, source, request, nil), func(rows []byte) error {
 		visit(key, rows)
 		return nil
 	})
 }
 
+func (r *guardedRecords) Has(ctx context.Context, after, latest int64) (bool, error) {
+	source, _, from, err := r.source(ctx, after)
+	if err != nil {
+		return false, err
+	}
+	request := store.ScanRequest{From: &from, Since: &after, Until: new(max(after, latest) + 1), Limit: 1}
+	return unique.Any(store.Scan(ctx, source, request, nil))
+}
+
+// source returns the stream in its newest version, and the result of first.
+func (r *guardedRecords) source(ctx context.Context, after int64) (viewSource, unique.Key, stream.Seq, error) {
+	r.p.guard.refreshed = false
+	snap, key, err := newestSnapshot(ctx, r.w, r.p)
+	if err != nil {
+		return viewSource{}, key, 0, err
+	}
+	defer snap.Close()
+	view, err := InVersion(r.w.View(), key.Schema)
+	return viewSource{view}, key, r.first(snap, after), err
+}
+
 // first returns where a search for the records after a time begins.
 func (r *guardedRecords) first(snap *stream.Snapshot, after int64) stream.Seq {
-	local, _ := streams.AfterBucket(snap, after)
+	local, _ := streams.AfterBucket(snap, r.p.savedFields(), after)
 	return max(local, r.p.guard.first)
 }
 
@@ -149,7 +168,7 @@ func (r *guardedRecords) GoneUntil(ctx context.Context, after int64) (int64, err
 		return 0, err
 	}
 	defer snap.Close()
-	return r.p.guard.goneUntil(snap, r.first(snap, after))
+	return r.p.goneUntil(snap, r.first(snap, after))
 }
 
 // A viewSource is a report.Source for a scan that neither follows nor compares strings.

@@ -3,15 +3,12 @@ package host
 import (
 	"context"
 	"errors"
-	"os"
 	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
 
-	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/format/savedkeys"
-	"example.com/ledger/internal/metafile"
 	"example.com/ledger/internal/unique"
 	"example.com/ledger/partition"
 	"example.com/ledger/schema"
@@ -38,124 +35,126 @@ func (p *Guarded) declare(ctx context.Context, w Writer) error {
 	return err
 }
 
-// savedKeys are the keys that retention has saved for a guard.
-type savedKeys struct {
-	sources []keySource
-	writes  uint64 // savedkeys.Writes, before they were read
-	current bool
-	any     bool // of the sources can refuse a batch
+// savedFields returns the fields whose saved keys are checked for the producer, which needs a window for that.
+func (p *Guarded) savedFields() string {
+	if p.Rule.Window == 0 {
+		return ""
+	}
+	return p.guard.fields
 }
+
+// savedKeys are the keys that retention has saved for a guard. The first source is its own stream.
+type savedKeys []*keySource
 
 // A keySource is the guard's own stream, or a partition from which keys have moved to it when their set grew.
 type keySource struct {
-	dir  string
-	id   [16]byte
-	file os.FileInfo
-	rule *savedkeys.Rule // may be nil
-	lost int64           // the latest ts of the keys in a file that cannot be read
+	savedkeys.Lookup
+	lost    int64       // the latest ts of the keys that corruption has taken
+	current func() bool // nil if the keys must be read
+
+	earlier *stream.Reader // of such a partition, which another process may write
 }
 
-func keySources(info stream.Info, fields string) ([]keySource, error) {
-	sources := []keySource{{dir: info.Dir, id: info.ID}}
+// earlierPartitions returns the directories from which keys in some fields have moved to a stream.
+func earlierPartitions(info stream.Info, fields string) (dirs []string, _ error) {
 	index, err := strconv.Atoi(filepath.Base(info.Dir))
 	if err != nil {
-		return sources, nil
+		return nil, nil
 	}
 	set := filepath.Dir(info.Dir)
 	layout, err := partition.ReadLayout(set)
 	if errors.Is(err, stream.ErrNotFound) {
-		return sources, nil
+		return nil, nil
 	}
 	if err != nil {
 		return nil, err
 	}
 	if !slices.Contains(strings.Split(fields, ","), info.Versions().Original(layout.Key)) {
-		return sources, nil
+		return nil, nil
 	}
 	for i := range unique.EarlierPartitions(layout.Before, index) {
-		earlier, err := streams.ReadInfo(disk.OS(), partition.Dir(set, i))
-		if err != nil {
-			return nil, err
-		}
-		sources = append(sources, keySource{dir: earlier.Dir, id: earlier.ID})
+		dirs = append(dirs, partition.Dir(set, i))
 	}
-	return sources, nil
+	return dirs, nil
 }
 
-// refresh reads the files that have changed.
-func (s *savedKeys) refresh(w Writer, fields string) (err error) {
-	writes := savedkeys.Writes()
-	if s.current && writes == s.writes {
-		return nil
-	}
-	if s.sources == nil {
-		s.writes = writes // a restore may have replaced what was written before
-		if s.sources, err = keySources(w.View().Info(), fields); err != nil {
-			return err
-		}
-	}
-	s.current, s.any = false, false
-	for i := range s.sources {
-		source := &s.sources[i]
-		if err := source.read(fields, s.writes); err != nil {
-			return err
-		}
-		hasKeys := source.rule != nil && len(source.rule.Keys) > 0
-		s.any = s.any || hasKeys || source.lost != unique.Never
-	}
-	s.writes, s.current = writes, true
-	return nil
-}
-
-func (s *keySource) read(fields string, seen uint64) error {
-	// A small file can be replaced twice within a tick of the clock, and so look unchanged.
-	const small = 1 << 20
-	file, _ := os.Stat(filepath.Join(s.dir, metafile.KeysFile)) // Read reports the error
-	if Unchanged(s.file, file) && file.Size() > small {
-		return nil
-	}
-	f, err := savedkeys.ReadNewer(s.dir, s.id, seen)
+func (s *savedKeys) open(info stream.Info, fields string) error {
+	dirs, err := earlierPartitions(info, fields)
 	if err != nil {
 		return err
 	}
-	s.rule, s.lost = f.Rule(fields), unique.Never
-	if f.Unreadable {
-		fields = "" // whatever its head says, no key is saved
-	}
-	if f.Damaged { // producers may have opened before that was known
-		if s.lost, err = lostIn(s.dir, fields); err != nil {
+	*s = savedKeys{{}}
+	for _, dir := range dirs {
+		r, err := stream.OpenReader(dir)
+		if err != nil {
+			s.close()
 			return err
 		}
+		*s = append(*s, &keySource{earlier: r})
 	}
-	s.file = file
 	return nil
 }
 
-// lostIn returns the latest ts of the keys that a stream has neither stored nor saved.
-func lostIn(dir, fields string) (int64, error) {
-	r, err := stream.OpenReader(dir)
-	if err != nil {
-		return 0, err
+func (s *savedKeys) close() {
+	for _, source := range *s {
+		source.Close()
+		if source.earlier != nil {
+			_ = source.earlier.Close() // it was only read
+		}
 	}
-	defer r.Close()
-	snap, err := r.Snapshot()
-	if err != nil {
-		return 0, err
+	*s = nil
+}
+
+func (s *savedKeys) expire() {
+	for _, source := range *s {
+		source.current = nil
 	}
-	defer snap.Close()
-	gaps, _, err := streams.KeyGaps(snap, fields, 0)
-	return max(gaps.Gone, gaps.Unsaved), err
+}
+
+// refresh opens the runs that are new.
+func (s *savedKeys) refresh(w Writer, fields string) error {
+	if *s == nil {
+		if err := s.open(w.View().Info(), fields); err != nil {
+			return err
+		}
+	}
+	for _, source := range *s {
+		if err := source.refresh(w, fields); err != nil {
+			s.close()
+			return err
+		}
+	}
+	return nil
+}
+
+func (s *keySource) mayRefuse() bool { return !s.IsEmpty() || s.lost != unique.Never }
+
+func (s *keySource) refresh(w Writer, fields string) (err error) {
+	switch {
+	case s.current != nil && s.current():
+	case s.earlier != nil:
+		s.lost, s.current, err = streams.UseSavedKeys(s.earlier, fields, &s.Lookup)
+	default:
+		s.lost, s.current, err = streams.UseSavedKeys(w.View(), fields, &s.Lookup)
+	}
+	return err
 }
 
 // checkSaved refuses a batch that repeats a saved key. It must follow every look at the records: a key is saved before
 // its record is dropped, so one of the two finds it.
 func (p *Guarded) checkSaved(w Writer, rows []byte) error {
-	saved := &p.guard.saved
+	g := p.guard
 	if p.Rule.Window == 0 {
 		return nil
 	}
-	if err := saved.refresh(w, p.guard.fields); err != nil || !saved.any {
-		return err
+	if !g.refreshed { // on a cluster's node it costs system calls
+		if err := g.saved.refresh(w, g.fields); err != nil {
+			return err
+		}
+		g.refreshed = true
+	}
+	if !slices.ContainsFunc(g.saved, (*keySource).mayRefuse) {
+		return nil
 	}
 	width := p.key.Schema.Width()
 	for i := range len(rows) / width {
@@ -165,11 +164,15 @@ func (p *Guarded) checkSaved(w Writer, rows []byte) error {
 			continue
 		}
 		expired := p.Rule.ExpiredBy(schema.Time(record))
-		for _, source := range saved.sources {
-			if source.rule != nil && source.rule.LastUse(hash) > expired {
+		for _, source := range g.saved {
+			used, err := source.UsedAfter(hash, expired)
+			if used {
 				return &unique.Refusal{Err: unique.ErrDuplicate, Record: i}
 			}
-			if source.lost > expired && !p.Rule.AllowGaps {
+			if err != nil && !errors.Is(err, stream.ErrCorrupt) && !errors.Is(err, stream.ErrFault) {
+				return err
+			}
+			if lost := err != nil || source.lost > expired; lost && !p.Rule.AllowGaps {
 				return &unique.Refusal{Err: unique.ErrGone, Record: i}
 			}
 		}

@@ -19,6 +19,8 @@ type Drop struct {
 	At     time.Time `json:"at"` // when it was given up
 	// MaxTime is the latest ts of the records, or 0 if it is not known.
 	MaxTime int64 `json:"max_ts,string,omitzero"`
+	// KeysLost is set if the unique keys of the records could not be saved.
+	KeysLost bool `json:"keys_lost,omitzero"`
 }
 
 // Part returns some of the range, for a copy of the stream. The latest ts is that of the range's end, so an earlier
@@ -54,7 +56,7 @@ type Drops struct {
 	// Base names the base file of a compacted stream. It is nil before the first pass.
 	Base *Base `json:"base,omitempty"`
 
-	// Keys is the content of KeysFile. Only a bucket's copy has it, because older releases refuse other files there.
+	// Keys is the content of KeysFile. Only a bucket's copy from release 7 has it.
 	Keys []byte `json:"keys,omitempty"`
 }
 
@@ -70,7 +72,7 @@ func (d Drops) Add(n Drop) Drops {
 			continue
 		}
 		if n.From < old.From {
-			out.Ranges = append(out.Ranges, Drop{n.From, old.From, n.Reason, n.At, n.MaxTime})
+			out.Ranges = append(out.Ranges, Drop{n.From, old.From, n.Reason, n.At, n.MaxTime, n.KeysLost})
 		}
 		n.From = max(n.From, old.To)
 	}
@@ -80,7 +82,8 @@ func (d Drops) Add(n Drop) Drops {
 	slices.SortFunc(out.Ranges, func(a, b Drop) int { return cmp.Compare(a.From, b.From) })
 	merged := out.Ranges[:0]
 	for _, r := range out.Ranges {
-		if k := len(merged) - 1; k >= 0 && merged[k].To == r.From && merged[k].Reason == r.Reason {
+		if k := len(merged) - 1; k >= 0 && merged[k].To == r.From && merged[k].Reason == r.Reason &&
+			merged[k].KeysLost == r.KeysLost {
 			merged[k].To = r.To
 			// Records without a known time are taken to be no later than those after them.
 			if r.MaxTime == 0 || merged[k].MaxTime == 0 || r.MaxTime > merged[k].MaxTime {
@@ -107,10 +110,10 @@ func (d Drops) Without(from, to uint64) Drops {
 			continue
 		}
 		if r.From < from {
-			out.Ranges = append(out.Ranges, Drop{r.From, from, r.Reason, r.At, r.MaxTime})
+			out.Ranges = append(out.Ranges, Drop{r.From, from, r.Reason, r.At, r.MaxTime, r.KeysLost})
 		}
 		if to < r.To {
-			out.Ranges = append(out.Ranges, Drop{to, r.To, r.Reason, r.At, r.MaxTime})
+			out.Ranges = append(out.Ranges, Drop{to, r.To, r.Reason, r.At, r.MaxTime, r.KeysLost})
 		}
 	}
 	return out
@@ -144,6 +147,9 @@ func DecodeDrops(path string, b []byte) (Drops, error) {
 		if r.From >= r.To || i > 0 && r.From < d.Ranges[i-1].To {
 			return Drops{}, &disk.CorruptError{Path: path, Offset: -1,
 				Detail: fmt.Sprintf("range %d is out of order", i)}
+		}
+		if strings.HasSuffix(r.Reason, " (keys lost)") { // the form of release 7
+			d.Ranges[i].KeysLost = true
 		}
 	}
 	if !d.baseMatches() {

@@ -56,7 +56,7 @@ func TestDropsAddAgainstMap(t *testing.T) {
 		for i := range rapid.IntRange(0, 10).Draw(t, "adds") {
 			from := rapid.Uint64Range(0, 60).Draw(t, "from")
 			n := Drop{from, from + rapid.Uint64Range(0, min(12, 64-from)).Draw(t, "length"),
-				rapid.SampledFrom([]string{"a", "b", "c"}).Draw(t, "reason"), time.Unix(int64(i), 0), 0}
+				rapid.SampledFrom([]string{"a", "b", "c"}).Draw(t, "reason"), time.Unix(int64(i), 0), 0, false}
 			old := slices.Clone(d.Ranges)
 			next := d.Add(n)
 			if !slices.Equal(d.Ranges, old) {
@@ -99,13 +99,13 @@ func utc(ranges []Drop) []Drop {
 // later time; another reason begins another range.
 func TestDropsMerge(t *testing.T) {
 	at := func(n int64) time.Time { return time.Unix(n, 0).UTC() }
-	d := Drops{}.Add(Drop{10, 20, "a", at(5), 0}).Add(Drop{20, 30, "a", at(3), 0}).Add(Drop{30, 40, "b",
-		at(9), 0}).Add(Drop{5, 35, "a", at(7), 0})
-	want := []Drop{{5, 30, "a", at(7), 0}, {30, 40, "b", at(9), 0}}
+	d := Drops{}.Add(Drop{10, 20, "a", at(5), 0, false}).Add(Drop{20, 30, "a", at(3), 0, false}).Add(Drop{30, 40, "b",
+		at(9), 0, false}).Add(Drop{5, 35, "a", at(7), 0, false})
+	want := []Drop{{5, 30, "a", at(7), 0, false}, {30, 40, "b", at(9), 0, false}}
 	if !slices.Equal(d.Ranges, want) {
 		t.Errorf("the ranges are %v, want %v", d.Ranges, want)
 	}
-	for _, n := range []Drop{{7, 7, "x", at(0), 0}, {9, 8, "x", at(0), 0}, {6, 39, "x", at(0), 0}} {
+	for _, n := range []Drop{{7, 7, "x", at(0), 0, false}, {9, 8, "x", at(0), 0, false}, {6, 39, "x", at(0), 0, false}} {
 		if again := d.Add(n); !slices.Equal(again.Ranges, want) {
 			t.Errorf("Add(%v) made %v", n, again.Ranges)
 		}

@@ -52,9 +52,9 @@ func sampleStream(t testing.TB) Stream {
 func sampleDrops() Drops {
 	at := time.Date(2026, 11, 30, 12, 0, 0, 0, time.UTC)
 	return Drops{Version: 1, ID: "000102030405060708090a0b0c0d0e0f", Ranges: []Drop{
-		{0, 65536, ReasonRetention + ": max-age", at, 0},
-		{65536, 65540, ReasonLoss, at.Add(time.Second), 0},
-		{1<<63 + 1, 1<<64 - 1, `repair "by hand", "crc": "00000000"`, at.Add(time.Hour), 0},
+		{0, 65536, ReasonRetention + ": max-age", at, 0, false},
+		{65536, 65540, ReasonLoss, at.Add(time.Second), 0, false},
+		{1<<63 + 1, 1<<64 - 1, `repair "by hand", "crc": "00000000"`, at.Add(time.Hour), 0, false},
 	}}
 }
 

@@ -5,7 +5,9 @@ import (
 	"errors"
 	"fmt"
 	"hash/crc32"
+	"path/filepath"
 	"slices"
+	"strings"
 
 	"example.com/ledger/internal/dictfile"
 )
@@ -52,7 +54,12 @@ func EncodeSidecar(v any) ([]byte, error) { return seal(v) }
 
 // DecodeSidecar reads what EncodeSidecar wrote into v. Errors: disk.ErrCorrupt,
 // disk.ErrVersion. path is for them only.
-func DecodeSidecar(path string, b []byte, v any) error { return DecodeSidecarUpTo(version, path, b, v) }
+func DecodeSidecar(path string, b []byte, v any) error {
+	if strings.HasPrefix(filepath.Base(path), KeysFile) { // in quarantine it may have a suffix
+		return DecodeSidecarUpTo(KeysVersion, path, b, v)
+	}
+	return DecodeSidecarUpTo(version, path, b, v)
+}
 
 // DecodeSidecarUpTo is DecodeSidecar for a file of version 1 to newest.
 func DecodeSidecarUpTo(newest int, path string, b []byte, v any) error {

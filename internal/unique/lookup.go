@@ -21,6 +21,8 @@ type Stored interface {
 	// Find visits at least the records with a ts after a time whose ID is in a list such as [1,2]. It returns a number
 	// that is 0 if the stream has all its records, and changes when more are gone.
 	Find(ctx context.Context, after int64, ids string, visit func(Key, []byte)) (missing uint64, err error)
+	// Has reports whether Find could visit a record with a ts up to latest.
+	Has(ctx context.Context, after, latest int64) (bool, error)
 	// GoneUntil returns the latest ts of the lost keys among the records that Find would visit.
 	GoneUntil(ctx context.Context, after int64) (int64, error)
 }
@@ -49,6 +51,15 @@ func Each[R Rows](steps iter.Seq2[R, error], visit func(rows []byte) error) (mis
 		}
 	}
 	return missing, nil
+}
+
+// Any reports whether a scan has a record.
+func Any[R Rows](steps iter.Seq2[R, error]) (found bool, err error) {
+	_, err = Each(steps, func([]byte) error {
+		found = true
+		return nil
+	})
+	return found, err
 }
 
 // uses has the latest ts of some keys.

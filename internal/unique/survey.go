@@ -9,18 +9,23 @@ import (
 	"example.com/ledger/stream"
 )
 
+// UnsavedWarning is for a Survey's Unsaved inside a producer's window.
+const UnsavedWarning = "retention has dropped records inside the window of Unique without saving their keys, so " +
+	"those can be stored again: the window was not yet declared, or the writer or cluster not yet upgraded"
+
 // A Survey tells a producer where a stream has the keys after some time, and which it lacks.
 type Survey struct {
 	From   stream.Seq `json:"from"`          // the records below have left the disk, and need not be read
-	Before int64      `json:"before,string"` // their latest ts
+	Before int64      `json:"before,string"` // the latest ts of those whose keys are not saved
 	savedkeys.Gaps
 }
 
 // NewSurvey returns that for a key's fields. Without any, no saved key counts.
 func NewSurvey(snap *stream.Snapshot, fields []string, after int64) (s Survey, err error) {
 	streams := stream.Internal(access.Key{})
-	s.From, s.Before = streams.AfterBucket(snap, after)
-	s.Gaps, _, err = streams.KeyGaps(snap, Original(snap.Versions(), fields), s.From)
+	original := Original(snap.Versions(), fields)
+	s.From, s.Before = streams.AfterBucket(snap, original, after)
+	s.Gaps, err = streams.KeyGaps(snap, original, s.From)
 	return s, err
 }
 

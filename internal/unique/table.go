@@ -71,6 +71,8 @@ type Table struct {
 	newer, older generation
 	forgotten    int64 // records with a ts up to this may be in neither generation
 	unseen       int64 // records with a ts up to this were gone before the table could read them
+	bypassed     bool  // records in the bucket were not read, because the writer has their saved keys
+	excuse       excuse
 
 	missing uint64 // the number of records that were gone at the last lookup,
 	gone    int64  // and their latest ts
@@ -89,6 +91,12 @@ func NewTable(keep int64) *Table {
 
 // Skip notes that the stream has records with a ts up to latest that the table was not given.
 func (t *Table) Skip(latest int64) { t.forgotten = max(t.forgotten, latest) }
+
+// Bypass is Skip for the result of a Survey: there may be later records, whose keys are saved.
+func (t *Table) Bypass(before int64) {
+	t.Skip(before)
+	t.bypassed = true
+}
 
 // Miss notes that records with a ts up to latest were gone before the table could be given them.
 func (t *Table) Miss(latest int64) { t.unseen = max(t.unseen, latest) }
@@ -168,6 +176,9 @@ func (t *Table) Crowded() bool {
 	return n >= GenerationKeys || (n >= generationLeast && spansWindow)
 }
 
+// Len returns the number of keys in the table.
+func (t *Table) Len() int { return t.newer.hashes.Len() + t.older.hashes.Len() }
+
 // Rotate forgets the older generation. Lookups must be able to see its records.
 func (t *Table) Rotate() {
 	t.Skip(t.older.latest)
@@ -192,7 +203,15 @@ func (t *Table) Admit(ctx context.Context, s Stored, r Rule, k Key, rows []byte)
 		}
 	}
 	expired := r.ExpiredBy(earliest)
-	if known || expired < t.forgotten {
+	// Saved keys are kept for two windows. A record that is later than one may need those that only the bucket has.
+	needsBucket := t.bypassed && (r.Window == 0 || earliest < r.ExpiredBy(k.Now()))
+	unsure := needsBucket || expired < t.forgotten
+	if unsure && !known && r.Window != 0 {
+		if unsure, err = t.mustLookUp(ctx, s, expired); err != nil {
+			return err
+		}
+	}
+	if known || unsure {
 		if err := t.lookUp(ctx, s, r, k, rows, expired); err != nil {
 			return err
 		}

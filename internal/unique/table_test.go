@@ -24,6 +24,10 @@ func (s *storedRows) Find(_ context.Context, _ int64, _ string, visit func(Key, 
 	return uint64(s.first), nil
 }
 
+func (s *storedRows) Has(_ context.Context, _, latest int64) (bool, error) {
+	return s.first < len(s.rows) && schema.Time(s.rows[s.first:]) <= latest, nil
+}
+
 func (s *storedRows) GoneUntil(context.Context, int64) (int64, error) {
 	return schema.Time(s.rows[s.first-s.key.Schema.Width():]), nil
 }

@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"hash/crc64"
 	"io"
-	"io/fs"
 	"path/filepath"
 	"slices"
 
@@ -39,8 +38,9 @@ type Manifest struct {
 	// Schemas is nil for a stream with one schema version. It may be newer than any checkpoint.
 	Schemas *schema.History `json:"schemas,omitempty"`
 
-	BaseSize int64 `json:"base_size,omitempty"` // of the base file that Drops names
-	Keys     bool  `json:"keys,omitempty"`      // there may be a keys.json
+	BaseSize int64  `json:"base_size,omitempty"` // of the base file that Drops names
+	Keys     bool   `json:"keys,omitempty"`      // there may be a keys.json
+	KeyFile  []byte `json:"key_file,omitempty"`  // that file, which lists the runs
 }
 
 // A ManifestFile is a sealed file. Its head has the checksum of all else that is in it.
@@ -83,8 +83,9 @@ func ManifestOf(fsys disk.FS, st *stream.Stream) (Manifest, error) {
 	} else if undecided(err) != nil {
 		return Manifest{}, err
 	}
-	_, err = fsys.Stat(filepath.Join(dir, metafile.KeysFile))
-	m.Keys = !errors.Is(err, fs.ErrNotExist)
+	if err := m.addKeys(keyPlace(fsys, st.Info())); err != nil {
+		return Manifest{}, err
+	}
 	if err := m.addBase(snap); err != nil {
 		return Manifest{}, err
 	}
@@ -109,7 +110,10 @@ func ManifestOf(fsys disk.FS, st *stream.Stream) (Manifest, error) {
 // those of the disk.
 func SendFile(ctx context.Context, fsys disk.FS, st *stream.Stream, name string, w io.Writer) error {
 	if name == metafile.KeysFile {
-		return sendKeys(fsys, st.Info(), w)
+		return sendOldKeys(keyPlace(fsys, st.Info()), w)
+	}
+	if metafile.IsKeyRun(name) {
+		return sendRun(keyPlace(fsys, st.Info()), name, w)
 	}
 	if basefile.IsName(name) {
 		return sendBase(fsys, filepath.Join(st.Info().Dir, name), w)
@@ -229,7 +233,7 @@ type fetcher struct {
 func (f *fetcher) files(ctx context.Context, m Manifest) error {
 	dir := f.Dir(f.want.Name)
 	if m.Keys {
-		if err := f.keys(ctx); err != nil {
+		if err := f.keys(ctx, m); err != nil {
 			return err
 		}
 	}

@@ -15,7 +15,7 @@ import (
 
 // LevelMax is the newest format level that this release knows. A release that gives entries a new
 // kind, or files another content, raises it, and does neither before the log has that level.
-const LevelMax = LevelWindows
+const LevelMax = LevelKeyRuns
 
 // levelPacked is that of streams with layout packed.
 const levelPacked = 2
@@ -56,6 +56,9 @@ const LevelGroups = 12
 
 // LevelWindows adds command.Declare and Stream.Wide.
 const LevelWindows = 13
+
+// LevelKeyRuns lets a stopped node keep its saved keys in runs, which release 7 cannot read.
+const LevelKeyRuns = 14
 
 // levelOf returns the format level below which a command is refused.
 func levelOf(c command.Command) uint32 {

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"sync"
 
+	"example.com/ledger/internal/format/runfile"
 	"example.com/ledger/internal/parallel"
 	"example.com/ledger/segment"
 )
@@ -27,7 +28,7 @@ type audit struct {
 }
 
 func (r *run) audit(pause func() error) (*audit, error) {
-	in, err := r.open(sequential)
+	in, err := r.open(runfile.Sequential)
 	if err != nil {
 		return nil, err
 	}

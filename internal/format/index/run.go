@@ -3,12 +3,12 @@ package index
 import (
 	"errors"
 	"io"
-	"math/bits"
 	"path/filepath"
 	"sync"
 	"sync/atomic"
 
 	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/format/runfile"
 	"example.com/ledger/internal/format/streamdir"
 )
 
@@ -29,16 +29,11 @@ type run struct {
 	released bool
 }
 
-// Opening a file takes ten times as long as searching it, so runs that are in use stay mapped. But Windows could not
-// remove them, and the mappings of a process are limited.
+// A run that is in use stays mapped.
 const (
-	mayMap      = bits.UintSize == 64
-	mapAfter    = 4  // lookups
-	longList    = 64 // hashes, whose reads cost more than a mapping
-	mappingsMax = 2048
+	mapAfter = 4  // lookups
+	longList = 64 // hashes, whose reads cost more than a mapping
 )
-
-var mappings atomic.Int32
 
 func openRun(fsys disk.FS, folder string, file disk.Entry, stream [16]byte) (*run, error) {
 	path := filepath.Join(folder, file.Name)
@@ -62,17 +57,13 @@ func (r *run) noteLookup(hashes int) {
 	}
 	total := r.lookups.Add(weight)
 	reached := total >= mapAfter && total-weight < mapAfter
-	if !reached || !mayMap || disk.KeepsOpenFiles(r.fsys) {
+	if !reached {
 		return
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if r.released || mappings.Load() >= mappingsMax {
-		return
-	}
-	if m, err := streamdir.Map(r.fsys, r.path, r.file.Size); err == nil && m != nil {
-		r.mapping = m
-		mappings.Add(1)
+	if !r.released {
+		r.mapping = runfile.Map(r.fsys, r.path, r.file.Size)
 	}
 }
 
@@ -81,11 +72,8 @@ func (r *run) release() {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.released = true
-	if r.mapping != nil {
-		_ = r.mapping.Unmap() // it was only read
-		r.mapping = nil
-		mappings.Add(-1)
-	}
+	runfile.Unmap(r.mapping)
+	r.mapping = nil
 }
 
 // read calls f with a reader for random access.
@@ -93,7 +81,7 @@ func (r *run) read(f func(*runReader) error) error {
 	r.mu.RLock()
 	defer r.mu.RUnlock()
 	if r.mapping != nil {
-		whole := window{b: r.mapping.Bytes()}
+		whole := runfile.Whole(r.mapping.Bytes())
 		return disk.Guard(func() error { return f(&runReader{run: r, offsets: whole, data: whole}) })
 	}
 	in, err := r.open(0)
@@ -103,9 +91,6 @@ func (r *run) read(f func(*runReader) error) error {
 	defer in.close()
 	return f(in)
 }
-
-// sequential is how many bytes are read at a time on a pass over a whole run.
-const sequential = 64 << 10
 
 // open returns a reader that reads at least ahead bytes at a time.
 func (r *run) open(ahead int64) (*runReader, error) {
@@ -121,13 +106,7 @@ type runReader struct {
 	*run
 	from          disk.File // nil if the windows have all of it
 	ahead         int64
-	offsets, data window
-}
-
-// A window has the bytes of a file from an offset on.
-type window struct {
-	at int64
-	b  []byte
+	offsets, data runfile.Window
 }
 
 func (r *runReader) close() { _ = r.from.Close() } // it was only read
@@ -140,26 +119,15 @@ func (r *runReader) noted(err error) error {
 }
 
 // bytes returns the bytes [from, to), and moves the window there if it must.
-func (r *runReader) bytes(w *window, from, to int64) ([]byte, error) {
+func (r *runReader) bytes(w *runfile.Window, from, to int64) ([]byte, error) {
 	if from < 0 || to < from || to > r.file.Size || to-from > slotBytesMax {
 		return nil, r.noted(ErrUnusable)
 	}
-	if from >= w.at && to <= w.at+int64(len(w.b)) {
-		return w.b[from-w.at : to-w.at], nil
-	}
-	if r.from == nil {
-		return nil, r.noted(ErrUnusable)
-	}
-	w.b = append(w.b[:0], make([]byte, min(max(to-from, r.ahead), r.file.Size-from))...)
-	n, err := r.from.ReadAt(w.b, from)
-	w.at, w.b = from, w.b[:n]
-	if int64(n) >= to-from {
-		return w.b[:to-from], nil
-	}
+	b, err := w.Bytes(r.from, from, to, min(r.ahead, r.file.Size-from))
 	if errors.Is(err, io.EOF) {
 		err = ErrUnusable
 	}
-	return nil, r.noted(err)
+	return b, r.noted(err)
 }
 
 func (r *runReader) segments() ([]Segment, error) {

@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 
 	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/format/runfile"
 	"github.com/klauspost/crc32"
 )
 
@@ -36,7 +37,7 @@ func (p Place) writeRun(h head, list []Segment, fill func(*runWriter) error) (*r
 	err := disk.Make(p.FS, path+disk.TempSuffix, len(list) >= syncedFrom, func(f disk.File) error {
 		w := &runWriter{head: h, codec: newSlotCodec(&h, digest), at: h.offsetAt(h.slots() + 1)}
 		w.offsets = bufio.NewWriter(io.NewOffsetWriter(f, 0))
-		w.data = bufio.NewWriterSize(io.NewOffsetWriter(f, w.at), sequential)
+		w.data = bufio.NewWriterSize(io.NewOffsetWriter(f, w.at), runfile.Sequential)
 		_, _ = w.offsets.Write(append(start, segments...))
 		w.putOffset()
 		if err := fill(w); err != nil {
@@ -127,7 +128,7 @@ func (p Place) merge(runs []*run, end uint64, pause func() error) (*run, error) 
 	var inputs []*mergeInput
 	var all []Segment
 	for _, r := range runs {
-		in, err := r.open(sequential)
+		in, err := r.open(runfile.Sequential)
 		if err != nil {
 			return nil, err
 		}

@@ -1,39 +1,22 @@
 package savedkeys
 
 import (
-	"encoding/binary"
+	"bytes"
+	"cmp"
+	"encoding/json"
 	"errors"
-	"io/fs"
-	"path/filepath"
 	"slices"
-	"sync/atomic"
-	"weak"
 
 	"example.com/ledger/internal/disk"
-	"example.com/ledger/internal/format/streamdir"
 	"example.com/ledger/internal/metafile"
 )
 
-const (
-	keySize  = 24
-	headSize = 32 << 10 // usually has all members but the keys
-)
-
-var le = binary.LittleEndian
-
-// Encode returns the bytes of the file.
+// Encode returns the bytes of keys.json. Without runs it is valid as version 1.
 func (f *File) Encode() ([]byte, error) {
-	var data []byte
-	for _, r := range f.Rules {
-		r.Count = len(r.Keys)
-		data = slices.Grow(data, r.Count*keySize)
-		for _, k := range r.Keys {
-			data = le.AppendUint64(data, k.Hash)
-			data = le.AppendUint64(data, uint64(k.Time))
-			data = le.AppendUint64(data, k.Seq)
-		}
+	if f.Version = 1; len(f.Runs()) > 0 {
+		f.Version = metafile.KeysVersion
 	}
-	return metafile.EncodeWithData(f, data)
+	return metafile.EncodeSidecar(f)
 }
 
 // Lost returns the file that replaces a damaged one.
@@ -45,10 +28,10 @@ func Lost(stream string) *File {
 
 // salvage is Lost with the windows that can still be read, so that later drops save their keys.
 func salvage(b []byte, stream string) *File {
-	f, head := Lost(stream), New("")
+	f, damaged := Lost(stream), New("")
 	f.Unreadable = true
-	_ = metafile.DecodeBeforeData(b, head) // the next producer declares what is missing
-	for _, r := range head.Rules {
+	_ = json.Unmarshal(b, damaged) // the next producer declares what is missing
+	for _, r := range damaged.Rules {
 		if r != nil && r.Span > 0 {
 			f.Declare(r.Window)
 		}
@@ -56,93 +39,91 @@ func salvage(b []byte, stream string) *File {
 	return f
 }
 
-// Decode returns a stream's file, or Lost if that is damaged or another stream's. The error is disk.ErrVersion.
+// A wholeFile is keys.json with the keys that version 1 has in it.
+type wholeFile struct {
+	*File
+	Rules []wholeRule `json:"rules"`
+	Data  []byte      `json:"data"`
+}
+
+type wholeRule struct {
+	Rule
+	Count int `json:"count"` // of its keys in Data
+}
+
+// Decode returns a stream's file, or Lost if that is damaged or another stream's. The keys of version 1 become runs in
+// memory, which Place.Write stores. The error is disk.ErrVersion.
 func Decode(b []byte, stream string) (*File, error) {
 	f := New("")
-	data, err := metafile.DecodeWithData(metafile.KeysFile, b, f)
+	whole := wholeFile{File: f}
+	err := metafile.DecodeSidecarUpTo(metafile.KeysVersion, metafile.KeysFile, b, &whole)
 	if errors.Is(err, disk.ErrVersion) {
 		return nil, err
 	}
 	if err != nil || f.Stream != stream {
 		return salvage(b, stream), nil
 	}
-	for _, r := range f.Rules {
-		if r == nil || r.Count < 0 || r.Count > len(data)/keySize {
+	data := whole.Data
+	for _, r := range whole.Rules {
+		if r.Span <= 0 || r.Count < 0 || r.Count > len(data)/keySize || slices.ContainsFunc(r.Runs, isMalformed) {
 			return salvage(b, stream), nil
 		}
-		r.Keys = make([]Key, r.Count)
-		for i := range r.Keys {
-			r.Keys[i] = Key{le.Uint64(data), int64(le.Uint64(data[8:])), le.Uint64(data[16:])}
-			data = data[keySize:]
-		}
+		r.Add(runInMemory(data[:r.Count*keySize]))
+		data = data[r.Count*keySize:]
+		f.Rules = append(f.Rules, &r.Rule)
 	}
 	return f, nil
 }
 
-// Read is Decode for the stream in a directory, which may have no file.
-func Read(fsys disk.FS, dir string, id [16]byte) (*File, error) {
-	b, err := streamdir.Read(fsys, filepath.Join(dir, metafile.KeysFile), metafile.SidecarMax)
-	if errors.Is(err, fs.ErrNotExist) {
-		return New(metafile.FormatID(id)), nil
+func isMalformed(r Run) bool { return r.Count == 0 || r.Slots == 0 || max(r.Count, r.Slots) > countMax }
+
+func runInMemory(data []byte) Run {
+	if len(data) == 0 {
+		return Run{}
 	}
-	if err != nil {
-		return nil, err
+	keys := make([]Key, 0, len(data)/keySize)
+	for b := range slices.Chunk(data, keySize) {
+		keys = append(keys, decodeKey(b))
 	}
-	return Decode(b, metafile.FormatID(id))
+	var image bytes.Buffer
+	image.Grow(len(data) + len(data)/8)
+	run, _ := encodeRun(&image, len(keys), sorted(keys)) // neither fails
+	run.image, run.Renumbered = image.Bytes(), run.First == 0
+	return run
 }
 
-// ReadHead is Read for a caller that needs no keys. It may not notice that a large file is damaged.
-func ReadHead(fsys disk.FS, dir string, id [16]byte) (*File, error) {
-	file, err := fsys.Open(filepath.Join(dir, metafile.KeysFile))
-	if err != nil {
-		return Read(fsys, dir, id)
-	}
-	defer file.Close()
-	f, head := New(""), make([]byte, headSize)
-	_, err = file.ReadAt(head, 0)
-	if err != nil || metafile.DecodeBeforeData(head, f) != nil || slices.Contains(f.Rules, nil) {
-		return Read(fsys, dir, id)
-	}
-	return f, nil
-}
+// IsOld reports whether the file has its keys in it, as version 1 does.
+func (f *File) IsOld() bool { return f.Version == 1 && len(f.Runs()) > 0 }
 
-var writes atomic.Uint64
+// oldKeysMax is about how many keys a reader of version 1 can hold.
+const oldKeysMax = 4 << 20
 
-// Writes counts the files that this process has written. It spares each append a look at the directory.
-func Writes() uint64 { return writes.Load() }
-
-// Write replaces the file in a directory, unless f is zero. Its errors are those of disk.Replace.
-func (f *File) Write(fsys disk.FS, dir string) error {
-	if f.IsZero() {
-		return nil
-	}
-	b, err := f.Encode()
-	if err != nil {
-		return err
-	}
-	if err := streamdir.Replace(fsys, dir, metafile.KeysFile, disk.Content(b)); err != nil {
-		writes.Add(1) // the file may be replaced nevertheless
-		return err
-	}
-	newest.Store(&written{writes.Add(1), dir, weak.Make(f)})
-	return nil
-}
-
-// newest spares appends the wait for a large file that this process has just written.
-var newest atomic.Pointer[written]
-
-type written struct {
-	number uint64 // among Writes
-	dir    string
-	file   weak.Pointer[File]
-}
-
-// ReadNewer is Read for a caller that has seen a number of Writes, and will not change the result.
-func ReadNewer(dir string, id [16]byte, seen uint64) (*File, error) {
-	if w := newest.Load(); w != nil && w.number > seen && w.number == Writes() && w.dir == dir {
-		if f := w.file.Value(); f != nil && !f.Unreadable {
-			return f, nil
+// EncodeOld returns a place's file as version 1, for a node of release 7. If the keys are too many, the oldest count as
+// lost, and complete is false.
+func (p Place) EncodeOld(f *File) (_ []byte, complete bool, _ error) {
+	whole := wholeFile{File: new(*f), Data: []byte{}}
+	whole.Version, complete = 1, true
+	for _, r := range f.Rules {
+		old := wholeRule{Rule: Rule{Window: r.Window, Counted: r.Counted, Gaps: r.Gaps}}
+		var kept []Run
+		room := oldKeysMax
+		newestFirst := func(a, b Run) int { return cmp.Compare(b.Latest, a.Latest) }
+		for _, run := range slices.SortedFunc(slices.Values(r.Runs), newestFirst) {
+			if room > 0 {
+				kept, room = append(kept, run), room-int(run.Count)
+			} else {
+				old.Gaps.Gone, complete = max(old.Gaps.Gone, run.Latest), false
+			}
 		}
+		for k, err := range p.merged(kept) {
+			if err != nil {
+				return nil, false, err
+			}
+			whole.Data = k.append(whole.Data)
+			old.Count++
+		}
+		whole.Rules = append(whole.Rules, old)
 	}
-	return Read(disk.OS(), dir, id)
+	b, err := metafile.EncodeSidecar(whole)
+	return b, complete, err
 }

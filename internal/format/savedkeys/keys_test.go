@@ -9,10 +9,15 @@ import (
 	"math/rand/v2"
 	"os"
 	"reflect"
+	"regexp"
+	"slices"
 	"testing"
 
 	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/disk/sim"
+	"example.com/ledger/internal/format/streamdir"
 	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/schema"
 )
 
@@ -25,29 +30,45 @@ func must[T any](v T, err error) T {
 	return v
 }
 
-func example() *File {
-	f := New(streamID)
-	r := f.Declare(Window{"account,id", 500})
-	r.Counted = r.Counted.Add(0, 3)
-	f.Add(r, []Key{{7, 10, 0}, {9, 1100, 1}, {8, 1200, 2}}, 200)
-	return f
+func newPlace(fsys disk.FS) Place {
+	must(0, fsys.Mkdir("/s"))
+	return Place{FS: fsys, Dir: "/s", Stream: [16]byte{1}}
 }
 
+func (p Place) bytes(name string) []byte { return must(streamdir.Read(p.FS, p.path(name), 1<<20)) }
+
+func keepAll(k Key) (Key, bool) { return k, true }
+
 func TestGolden(t *testing.T) {
-	f := example()
-	golden := must(os.ReadFile("testdata/keys-1.json"))
-	if got := must(f.Encode()); !bytes.Equal(got, golden) || !reflect.DeepEqual(must(Decode(golden, streamID)), f) {
-		t.Errorf("got %s", got)
-	}
-	if err := metafile.CheckSidecar("", golden, streamID); err != nil {
-		t.Error(err)
-	}
-	for i := range golden {
-		golden[i] ^= 1
-		if !must(Decode(golden, streamID)).Damaged {
-			t.Errorf("a change of byte %d is not noticed", i)
+	p, old := newPlace(sim.New().FS()), must(os.ReadFile("testdata/keys-1.json"))
+	f := must(Decode(old, streamID))
+	must(0, p.Write(f))
+	for name, golden := range map[string]string{metafile.KeysFile: "keys-2.json", f.Runs()[0].Name(): "run-1.keys"} {
+		if got := p.bytes(name); !bytes.Equal(got, must(os.ReadFile("testdata/"+golden))) {
+			t.Errorf("%s is %q", name, got)
 		}
-		golden[i] ^= 1
+	}
+	var keys []Key
+	for k, err := range p.merged(must(p.Read()).Runs()) {
+		keys = append(keys, must(k, err))
+	}
+	if !reflect.DeepEqual(keys, []Key{{8, 1200, 2}, {9, 1100, 1}}) || f.Rules[0].Gaps.Gone != 10 {
+		t.Errorf("got %v and %+v", keys, f.Rules[0])
+	}
+	back, complete, err := p.EncodeOld(must(p.Read()))
+	omitted := regexp.MustCompile(`\s*"(unsaved_end|crc)".*`)
+	if err != nil || !complete || !bytes.Equal(omitted.ReplaceAll(back, nil), omitted.ReplaceAll(old, nil)) {
+		t.Errorf("as version 1: %s, %v", back, err)
+	}
+	for _, golden := range [][]byte{old, p.bytes(metafile.KeysFile)} {
+		must(0, metafile.CheckSidecar(metafile.KeysFile, golden, streamID))
+		for i := range golden {
+			golden[i] ^= 1
+			if !must(Decode(golden, streamID)).Damaged {
+				t.Errorf("a change of byte %d is not noticed", i)
+			}
+			golden[i] ^= 1
+		}
 	}
 }
 
@@ -66,57 +87,104 @@ func TestHashFollowsTheFormat(t *testing.T) {
 	}
 }
 
-func TestKeysAgainstModel(t *testing.T) {
-	random, dir, id := rand.New(rand.NewPCG(1, 2)), t.TempDir(), [16]byte{1}
-	latest := map[uint64]int64{}
-	for round := range int64(8) {
-		f, expired := must(Read(disk.OS(), dir, id)), 100*round-200
-		var keys []Key
-		for range 1000 {
-			k := Key{Hash: random.Uint64N(3000), Time: 100*round + random.Int64N(150)}
-			keys, latest[k.Hash] = append(keys, k), max(latest[k.Hash], k.Time)
+func TestRunsAgainstModel(t *testing.T) {
+	for _, fsys := range []disk.FS{sim.New().FS(), sim.New().WindowsFS()} {
+		random, p, f := rand.New(rand.NewPCG(1, 2)), newPlace(fsys), New(streamID)
+		r := f.Declare(Window{"id", 1000})
+		var model []Key
+		var l Lookup
+		randomHash := func() uint64 { return random.Uint64N(3000) * 0x9e3779b97f4a7c15 }
+		for round := range longtest.Pick(50, 300, 1000) {
+			from := len(model)
+			for range random.IntN(100) {
+				model = append(model, Key{randomHash(), random.Int64N(1000), uint64(len(model))})
+			}
+			r.Add(must(p.Save(slices.Clone(model[from:]))))
+			for runs := Due(r.Runs, r.Window, 0); runs != nil; runs = Due(r.Runs, r.Window, 0) {
+				r.Remove(runs...)
+				r.Add(must(p.Merge(p, runs, keepAll)))
+			}
+			if round%7 == 6 {
+				model = model[:len(model)*9/10]
+				f.Cut(uint64(len(model)))
+			}
+			must(0, p.Commit(f))
+			must(0, l.Use(p, must(p.Read()).Runs()))
+			for range 100 {
+				hash, after := randomHash(), random.Int64N(1000)
+				want := slices.ContainsFunc(model, func(k Key) bool { return k.Hash == hash && k.Time > after })
+				if must(l.UsedAfter(hash, after)) != want {
+					t.Fatalf("round %d: key %d after %d: want %v", round, hash, after, want)
+				}
+			}
 		}
-		r := f.Declare(Window{"id", 100})
-		f.Add(r, keys, expired)
-		must(0, f.Write(disk.OS(), dir))
-		gone := must(ReadHead(disk.OS(), dir, id)).Rule("id").Gaps.Gone
-		for hash, want := range latest {
-			if want <= gone {
-				want = Never
-			}
-			if got := r.LastUse(hash); got != want || gone > expired {
-				t.Fatalf("round %d: key %d was last used at %d, want %d; gone until %d", round, hash, got, want, gone)
-			}
+		l.Close()
+		must(0, p.Sweep(f))
+		if files := must(fsys.ReadDir(p.Dir)); len(files) != len(r.Runs)+1 {
+			t.Errorf("%d files for %d runs", len(files), len(r.Runs))
 		}
 	}
 }
 
-func TestOldestKeysBeyondTheLimitAreLost(t *testing.T) {
-	f, r := &File{Rules: make([]*Rule, keysMax/1024)}, &Rule{}
+func TestHundredMillionKeysAreInFewRuns(t *testing.T) {
+	const segment, total = 1 << 16, 100_000_000
+	r, written := &Rule{Window: Window{"id", 1}}, uint64(0)
+	write := func(count uint32) {
+		written += uint64(count)
+		r.Add(Run{ID: written, Count: count})
+	}
+	for range total / segment {
+		write(segment)
+		for runs := Due(r.Runs, r.Window, 0); runs != nil; runs = Due(r.Runs, r.Window, 0) {
+			var count uint32
+			for _, run := range runs {
+				count += run.Count
+			}
+			r.Remove(runs...)
+			write(count)
+		}
+		if len(r.Runs) >= 80 || written > 2*total {
+			t.Fatalf("%d runs after %d keys were written", len(r.Runs), written)
+		}
+	}
+}
+
+// A changed byte fails the check, never hides a key, and gets no new checksum.
+func TestCorruptRun(t *testing.T) {
+	p, random := newPlace(sim.New().FS()), rand.New(rand.NewPCG(1, 2))
 	var keys []Key
-	for n := range int64(1030) {
-		keys = append(keys, Key{Hash: uint64(-n), Time: n + 1})
+	for n := range uint64(40) {
+		keys = append(keys, Key{random.Uint64(), 5, n})
 	}
-	if f.Add(r, keys, Never); len(r.Keys) != 1024 || r.Gaps.Gone != 6 {
-		t.Errorf("%d keys, gone until %d", len(r.Keys), r.Gaps.Gone)
-	}
-}
-
-func TestOnlyTheNewestWriteIsShared(t *testing.T) {
-	f, dir, id, seen := example(), t.TempDir(), [16]byte{1}, Writes()
-	must(0, f.Write(disk.OS(), dir))
-	if must(ReadNewer(dir, id, seen)) != f {
-		t.Error("the file was read again")
-	}
-	if must(ReadNewer(dir, id, Writes())) == f || must(ReadNewer(t.TempDir(), id, seen)) == f {
-		t.Error("an earlier write, or that of another directory, was shared")
+	good := must(p.Save(keys))
+	run := good
+	run.image = p.bytes(run.Name())
+	var l Lookup
+	must(0, l.Use(p, []Run{run}))
+	for i := 0; i < len(run.image); i += longtest.Pick(13, 1, 1) {
+		run.image[i] ^= 1 << (i % 8)
+		if err := p.Check(run); !errors.Is(err, disk.ErrCorrupt) {
+			t.Errorf("byte %d: %v", i, err)
+		}
+		for _, k := range keys {
+			if used, err := l.UsedAfter(k.Hash, 4); !used && !errors.Is(err, disk.ErrCorrupt) {
+				t.Fatalf("byte %d hides a key: %v", i, err)
+			}
+		}
+		if merged, err := p.Merge(p, []Run{run}, keepAll); err == nil && merged.Checksum != good.Checksum {
+			t.Errorf("byte %d is merged", i)
+		}
+		run.image[i] ^= 1 << (i % 8)
 	}
 }
 
 // FuzzDecode gives each input a checksum, without which it would only reach salvage.
 func FuzzDecode(f *testing.F) {
-	golden := must(os.ReadFile("testdata/keys-1.json"))
-	f.Add(golden[:bytes.LastIndex(golden, []byte(`"crc"`))])
+	for _, name := range []string{"keys-1.json", "keys-2.json"} {
+		golden := must(os.ReadFile("testdata/" + name))
+		f.Add(golden[:bytes.LastIndex(golden, []byte(`"crc"`))])
+	}
+	image := must(os.ReadFile("testdata/run-1.keys"))
 	f.Fuzz(func(t *testing.T, members []byte) {
 		sum := crc32.ChecksumIEEE(fmt.Appendf(nil, `%s"crc": ""}`, members))
 		file, err := Decode(fmt.Appendf(nil, `%s"crc": "%08x"}`, members, sum), streamID)
@@ -124,8 +192,13 @@ func FuzzDecode(f *testing.F) {
 			return
 		}
 		must(file, err).Cut(2)
-		for _, r := range file.Rules {
-			file.Add(r, []Key{{5, 2000, 3}}, 0)
+		for _, run := range file.Runs() {
+			var l Lookup
+			run.image = image
+			must(0, l.Use(Place{}, []Run{run}))
+			if used, _ := l.UsedAfter(5, Never); used {
+				t.Errorf("%+v has a key that was never saved", run)
+			}
 		}
 		encoded := must(file.Encode())
 		if again := must(must(Decode(encoded, streamID)).Encode()); !bytes.Equal(again, encoded) {

@@ -14,6 +14,7 @@ const (
 	KindSegment = "segment"
 	KindJournal = "journal"
 	KindBase    = "base"
+	KindKeyRun  = "run of keys"
 )
 
 var fixedNames = append([]string{metafile.StreamFile, metafile.Removed, metafile.DropsFile, metafile.CursorFile,
@@ -21,7 +22,7 @@ var fixedNames = append([]string{metafile.StreamFile, metafile.Removed, metafile
 
 // Kinds lists all that a stream keeps in its directory. TestEveryKindOfFile holds each to the same rules.
 func Kinds() []string {
-	return slices.Concat([]string{KindSegment, KindJournal, KindBase}, fixedNames, metafile.StreamFolders)
+	return slices.Concat([]string{KindSegment, KindJournal, KindBase, KindKeyRun}, fixedNames, metafile.StreamFolders)
 }
 
 // KindOf returns the kind of a finished file at the top of a stream's directory, or "" if it is not the stream's.
@@ -34,6 +35,9 @@ func KindOf(name string) string {
 	}
 	if basefile.IsName(name) {
 		return KindBase
+	}
+	if metafile.IsKeyRun(name) {
+		return KindKeyRun
 	}
 	if slices.Contains(fixedNames, name) {
 		return name

@@ -42,7 +42,6 @@ var (
 	kindsWithoutData = map[string]string{
 		metafile.Reserve:      "it is only disk space",
 		streamdir.KindJournal: "all records are sealed here; package verify changes each bit of one in use",
-		metafile.KeysFile:     "damage marks its keys as lost",
 	}
 	kindsRebuilt = map[string]string{
 		metafile.CursorFile:    "by the next writer",

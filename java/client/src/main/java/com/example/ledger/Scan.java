@@ -70,6 +70,10 @@ public final class Scan {
         return with("since", time);
     }
 
+    Scan untilStored(long time) {
+        return with("until", time);
+    }
+
     /**
      * {@return this scan without later records}
      *

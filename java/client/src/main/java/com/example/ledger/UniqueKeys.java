@@ -24,6 +24,7 @@ final class UniqueKeys {
     private static final int GENERATION_MAX = 1 << 20;
     private static final int GENERATION_MIN = 4096; // so that a short window does not start one with every batch
     private static final int LOOKUP_MAX = 4096;
+    private static final int EXCUSE_AFTER = 256; // lookups
 
     private final Nodes nodes;
     private final Target target;
@@ -42,6 +43,13 @@ final class UniqueKeys {
     private boolean tiered; // there is a window, and a bucket
     private boolean olderServer; // which saves no keys
     private boolean warnedOfGaps;
+    private boolean warnedOfLookups;
+    private boolean bypassed; // records in the bucket were not read, because the server has their saved keys
+    private Excuse excuse; // may be null
+    private int lookups; // since one was asked for
+
+    /** Says that the stream has no record with a ts in (after, forgotten]. It lasts a second, for the sake of gone. */
+    private record Excuse(long after, long forgotten, long gone, long deadline) {}
 
     /** The result of the Call keys. */
     private record Survey(long from, long before, long gone, long unsaved) {}
@@ -107,6 +115,7 @@ final class UniqueKeys {
         }
         Survey survey = survey(part, after);
         forgotten = Math.max(forgotten, survey.before());
+        bypassed |= survey.from() != 0;
         return survey.from() == 0 ? Scan.all() : Scan.all().from(survey.from());
     }
 
@@ -122,8 +131,44 @@ final class UniqueKeys {
         }
         long expired = expiredBy(last.get(0));
         int room = GENERATION_MAX / parts.size();
-        long records = read(part, all.sinceStored(expired + 1).reverse().limit(room), this::use);
-        forgotten = records == room ? Long.MAX_VALUE : Math.max(forgotten, expired);
+        long[] oldest = {0};
+        long records = read(part, all.sinceStored(expired + 1).reverse().limit(room), batch -> {
+            use(batch);
+            oldest[0] = batch.seq(batch.size() - 1);
+        });
+        forgotten = Math.max(forgotten, expired);
+        if (records == room) { // with a bound on the times of the rest, the lookups end when retention has dropped it
+            boolean later = hasAny(part, all.to(oldest[0]).sinceStored(newer.latest + 1));
+            forgotten = later ? Long.MAX_VALUE : Math.max(forgotten, newer.latest);
+        }
+    }
+
+    private boolean hasAny(Target part, Scan scan) {
+        return read(part, scan.limit(1), batch -> {}) > 0;
+    }
+
+    /** Reports whether retention has dropped all forgotten records after a time, so that the server checks them. */
+    private boolean isExcused(long after) {
+        if (excuse != null) {
+            if (after >= excuse.after() && forgotten == excuse.forgotten() && Waits.left(excuse.deadline()) > 0) {
+                return true;
+            }
+        } else if (++lookups < EXCUSE_AFTER) {
+            return false;
+        }
+        excuse = null;
+        lookups = 0;
+        if (forgotten != Long.MAX_VALUE && parts.stream().noneMatch(part -> hasForgotten(part, after))) {
+            excuse = new Excuse(after, forgotten, goneUntil(after), Waits.after(Waits.SECOND));
+        } else if (!warnedOfLookups && newer.size() + older.size() >= GENERATION_MAX) {
+            warnedOfLookups = true;
+            warn("has more records inside its window than a producer remembers, so each batch costs a lookup");
+        }
+        return excuse != null;
+    }
+
+    private boolean hasForgotten(Target part, long after) {
+        return hasAny(part, afterBucket(part, after).sinceStored(after).untilStored(Math.max(after, forgotten) + 1));
     }
 
     /** Returns the latest ts whose key a record at a time may use again. */
@@ -159,7 +204,12 @@ final class UniqueKeys {
         }
         long expired = expiredBy(batch.time(earliest));
         long unknowable = unseen;
-        if (known || expired < forgotten) {
+        // Saved keys are kept for two windows. A record that is later than one may need those that only the bucket has.
+        boolean needsBucket = bypassed && batch.time(earliest) < expiredBy(target.schema.countAtLeast(Instant.now()));
+        boolean unsure = needsBucket || expired < forgotten;
+        if (unsure && !known && window != 0 && isExcused(expired)) {
+            unknowable = Math.max(unseen, Math.min(excuse.gone(), forgotten));
+        } else if (known || unsure) {
             unknowable = Math.max(unseen, Math.min(lookUp(batch, expired), forgotten));
         }
         if (window != 0 && !allowGaps && expired < unknowable) {

@@ -1,0 +1,40 @@
+package stream
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"path/filepath"
+
+	"example.com/ledger/internal/format/savedkeys"
+	"example.com/ledger/internal/metafile"
+)
+
+// keys copies the saved keys. It follows the segments, so that it has those of any that retention took meanwhile.
+func (b *backup) keys(end uint64) error {
+	from := savedkeys.Place{FS: b.fsys, Dir: b.dir, Stream: b.info.ID}
+	to := savedkeys.Place{FS: b.fsys, Dir: b.dest, Stream: b.info.ID}
+	var keys *savedkeys.File
+	var damage, failure error
+	err := from.Visit(func(f *savedkeys.File) error {
+		keys = f
+		f.Cut(end)
+		damage, failure = to.FetchAll(f, from.Send)
+		return damage
+	})
+	if failure != nil || !errors.Is(err, damage) {
+		return cmp.Or(failure, err)
+	}
+	if keys.Unreadable {
+		damage = &CorruptError{Path: filepath.Join(b.dir, metafile.KeysFile), Offset: -1, Detail: "unreadable"}
+	}
+	if damage != nil {
+		b.damaged = append(b.damaged, fmt.Errorf("saved keys are not in the copy: %w", damage))
+	}
+	if keys.Damaged {
+		if old, err := to.Read(); err != nil || keys.HasLostKeysOf(old) {
+			return err
+		}
+	}
+	return to.Commit(keys)
+}

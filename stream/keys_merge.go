@@ -1,0 +1,109 @@
+package stream
+
+import (
+	"errors"
+	"slices"
+
+	"example.com/ledger/internal/format/savedkeys"
+)
+
+// startMergingKeys merges runs in the background, so that no drop waits for that. The caller holds keys.mu.
+func (s *Stream) startMergingKeys() {
+	k := &s.keys
+	if k.merging != nil {
+		return
+	}
+	k.merging = make(chan struct{})
+	go func() {
+		k.mu.Lock()
+		defer k.mu.Unlock()
+		if err := s.mergeKeys(); err != nil {
+			s.events.log.Warn("the saved keys could not be merged; the next drop retries", "dir", s.dir, "error", err)
+		}
+		close(k.merging)
+		k.merging = nil
+	}()
+}
+
+// await returns when no merge is running. Close waits too, or a stream that only short commands write would get none.
+func (k *keySaver) await() {
+	k.mu.Lock()
+	merging := k.merging
+	k.mu.Unlock()
+	if merging != nil {
+		<-merging
+	}
+}
+
+// mergeKeys does the merges that are due, and removes the runs that are no longer listed. The caller holds keys.mu.
+func (s *Stream) mergeKeys() error {
+	place := s.gone.keyPlace()
+	for {
+		f, err := place.Read()
+		if err != nil || f.Unreadable || f.IsZero() {
+			return err
+		}
+		if err := place.Sweep(f); err != nil {
+			return err
+		}
+		window, runs := s.dueKeys(f)
+		if runs == nil {
+			return nil
+		}
+		if err := s.mergeRuns(window, runs); err != nil {
+			return err
+		}
+	}
+}
+
+// dueKeys returns the runs of a merge that leaves most of the free space to appends, or nil.
+func (s *Stream) dueKeys(f *savedkeys.File) (savedkeys.Window, []savedkeys.Run) {
+	isCorrupt := func(run savedkeys.Run) bool { return slices.Contains(s.keys.corrupt, run.ID) }
+	for _, r := range f.Rules {
+		runs := savedkeys.Due(slices.DeleteFunc(r.Runs, isCorrupt), r.Window, s.keys.now)
+		if runs == nil {
+			continue
+		}
+		needed := lowDiskBelow(s.Info())
+		for _, run := range runs {
+			needed += 2 * run.Size()
+		}
+		if free, err := s.fsys.Free(s.dir); err != nil || free > needed {
+			return r.Window, runs
+		}
+	}
+	return savedkeys.Window{}, nil
+}
+
+// mergeRuns replaces runs by one. It releases keys.mu while it writes that.
+func (s *Stream) mergeRuns(w savedkeys.Window, runs []savedkeys.Run) error {
+	place, expired, gone := s.gone.keyPlace(), w.Expired(s.keys.now), int64(savedkeys.Never)
+	s.keys.mu.Unlock()
+	merged, err := place.Merge(place, runs, func(k savedkeys.Key) (savedkeys.Key, bool) {
+		if k.Time <= expired {
+			gone = max(gone, k.Time)
+		}
+		return k, k.Time > expired
+	})
+	s.keys.mu.Lock()
+	for _, run := range runs {
+		if errors.Is(err, ErrCorrupt) && errors.Is(place.Check(run), ErrCorrupt) {
+			s.keys.corrupt = append(s.keys.corrupt, run.ID)
+		}
+	}
+	if err != nil {
+		return err
+	}
+	f, err := place.Read()
+	if err != nil {
+		return err
+	}
+	r := f.Rule(w.Fields)
+	if r == nil || r.Window != w || !f.ListsAll(runs) { // a drop or a longer window has come between
+		return nil
+	}
+	r.Remove(runs...)
+	r.Add(merged)
+	r.Gaps.Gone = max(r.Gaps.Gone, gone)
+	return s.writeKeys(f)
+}

@@ -1,0 +1,143 @@
+package stream
+
+import (
+	"cmp"
+	"errors"
+	"slices"
+	"strings"
+
+	"example.com/ledger/internal/format/savedkeys"
+	"example.com/ledger/internal/metafile"
+)
+
+// isRetained reports whether retention has dropped a gap without losing keys.
+func (snap *Snapshot) isRetained(gap *DroppedError) bool {
+	lostKeys := func(d metafile.Drop) bool { return d.KeysLost && d.From < uint64(gap.To) && uint64(gap.From) < d.To }
+	return strings.HasPrefix(gap.Reason, metafile.ReasonRetention) && !slices.ContainsFunc(snap.v.drops, lostKeys)
+}
+
+// countAllUnsaved notes the records that retention has deleted or moved to the bucket without a rule.
+func (snap *Snapshot) countAllUnsaved(r *savedkeys.Rule) {
+	for _, d := range snap.v.drops {
+		gap := &DroppedError{From: Seq(d.From), To: Seq(d.To), Reason: d.Reason}
+		switch {
+		case r.Counted.Covers(d.From, d.To):
+		case tiered(d) && d.MaxTime != 0:
+			r.CountUnsaved(d.From, d.To, d.MaxTime)
+		case tiered(d) || snap.isRetained(gap):
+			r.CountUnsaved(d.From, d.To, snap.latestIn(gap))
+		}
+	}
+}
+
+// KeyGaps is GoneUntil for the records whose keys in some fields are not saved.
+func (internalAPI) KeyGaps(snap *Snapshot, fields string, from Seq) (savedkeys.Gaps, error) {
+	f, err := snap.gone.keyPlace().Read()
+	if err != nil {
+		return savedkeys.Gaps{}, err
+	}
+	r := f.Declare(savedkeys.Window{Fields: fields})
+	gaps, retained := f.Inherited, int64(savedkeys.Never)
+	for gap := range snap.goneFrom(from) {
+		if latest := snap.latestIn(gap); snap.isRetained(gap) {
+			retained = max(retained, latest)
+			r.CountUnsaved(uint64(gap.From), uint64(gap.To), latest)
+		} else {
+			gaps.Gone = max(gaps.Gone, latest)
+		}
+	}
+	// A rule also counts records that are still in the bucket.
+	gaps = gaps.Add(savedkeys.Gaps{Gone: min(r.Gaps.Gone, retained), Unsaved: min(r.Gaps.Unsaved, retained)})
+	if f.Damaged {
+		gaps.Gone = max(gaps.Gone, gaps.Unsaved)
+	}
+	return gaps, nil
+}
+
+// AfterBucket returns where a search for the keys after a time can begin without asking the bucket, or 0. The records
+// below are no later than that time, or have their keys in these fields saved. It also returns the latest ts of those
+// whose keys are not.
+func (internalAPI) AfterBucket(snap *Snapshot, fields string, after int64) (from Seq, before int64) {
+	f, err := snap.gone.keyPlace().Read()
+	if err != nil { // the bucket has the records
+		f = savedkeys.New("")
+	}
+	r := f.Declare(savedkeys.Window{Fields: fields})
+	before = savedkeys.Never
+	end, latest, undated := uint64(0), before, before
+	for _, d := range snap.v.drops {
+		if d.From != end {
+			break
+		}
+		end = d.To
+		unsaved := cmp.Or(d.MaxTime, timeIn(d.At, snap.s.Unit()))
+		if d.Reason == metafile.ReasonBefore {
+			unsaved = savedkeys.Never
+		} else if r.Counted.Covers(d.From, d.To) && !d.KeysLost {
+			unsaved = min(unsaved, r.Gaps.Latest())
+		}
+		if d.MaxTime == 0 { // as in Drops.Add, these are taken to be no later than the next
+			undated = max(undated, unsaved)
+			continue
+		}
+		latest, undated = max(latest, unsaved, min(undated, d.MaxTime)), savedkeys.Never
+		if latest > after {
+			break
+		}
+		if tiered(d) || d.Reason == metafile.ReasonExpired {
+			from, before = Seq(end), latest
+		}
+	}
+	return from, before
+}
+
+// UseSavedKeys makes a lookup search the saved keys in some fields. It returns the latest ts of those that corruption
+// has taken, and a function that reports whether the lookup still has all keys.
+func (internalAPI) UseSavedKeys(of interface{ Snapshot() (*Snapshot, error) }, fields string,
+	l *savedkeys.Lookup) (lost int64, current func() bool, _ error) {
+	current = func() bool { return false }
+	if watched, ok := of.(interface{ watchKeys() func() bool }); ok {
+		current = watched.watchKeys()
+	}
+	snap, err := of.Snapshot()
+	if err != nil {
+		return 0, nil, err
+	}
+	defer snap.Close()
+	place := snap.gone.keyPlace()
+	snap.onlyLocal()
+	var damage error
+	err = place.Visit(func(f *savedkeys.File) error {
+		r := f.Declare(savedkeys.Window{Fields: fields})
+		if lost = savedkeys.Never; f.Damaged { // producers may have opened before that was known
+			snap.countAllUnsaved(r)
+			lost = r.Gaps.Add(f.Inherited).Latest()
+		}
+		damage = l.Use(place, r.Runs)
+		return damage
+	})
+	if errors.Is(damage, ErrCorrupt) && errors.Is(err, damage) { // it matters only to the keys that need that run
+		err = nil
+	}
+	return lost, current, err
+}
+
+func (s *Stream) watchKeys() (unchanged func() bool) {
+	seen := s.keys.changes.Load()
+	return func() bool { return s.keys.changes.Load() == seen }
+}
+
+// watchKeys serves a cluster's node, and partitions that others write. Their writer counts changes in the cursors page.
+func (r *Reader) watchKeys() (unchanged func() bool) {
+	poll := func() (_ [3]uint64, valid bool) {
+		r.mu.Lock()
+		defer r.mu.Unlock()
+		state, err := r.pollCursors()
+		return [3]uint64{state.page, state.cursor.Generation, state.changes}, err == nil
+	}
+	seen, wasValid := poll()
+	return func() bool {
+		now, valid := poll()
+		return wasValid && valid && now == seen
+	}
+}
