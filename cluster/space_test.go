@@ -22,7 +22,8 @@ func TestFull(t *testing.T) {
 	t.Parallel()
 	const reserve, size = 64 << 20, 1 << 30
 	disks := []*sim.Disk{sim.New(), sim.New(), sim.New()}
-	b := newBenchOn(t, 3, disks)
+	// An unplanned election could make the follower whose disk is filled the leader.
+	b := newBenchWith(t, 3, disks, func(o *Options) { o.ElectionTimeout = steadyTimeout })
 	b.o.ReserveBytes = reserve
 	for i := range b.nodes {
 		disks[i].SetCapacity(size)
