@@ -92,12 +92,14 @@ func traitsBy(ctx context.Context, q *Query, field string, traits []string) iter
 	}
 }
 
+var errSeqsInSet = fmt.Errorf("%w: they name orders by sequence number, which each partition counts by itself; "+
+	"name one partition of both streams, as in NAME@0", ErrInvalid)
+
 // seqsOfOrder returns the condition that a fill has the sequence number of one of an order's records.
 func seqsOfOrder(ctx context.Context, orders *Query, named Pred, fills *schema.Schema,
 	fillFields []string) (Pred, error) {
 	if orders.several != nil {
-		return Pred{}, fmt.Errorf("%w: they name orders by sequence number, which each partition counts by itself; "+
-			"name one partition of both streams, as in NAME@0", ErrInvalid)
+		return Pred{}, errSeqsInSet
 	}
 	var terms []Pred
 	for rows, err := range From(orders.v).Where(named).Limit(eventsMax).Rows(ctx, "seq") {

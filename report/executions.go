@@ -67,6 +67,9 @@ func executionLifecycle(ctx context.Context, x *execution, columns []printing.Re
 	if err != nil {
 		return err
 	}
+	if x.args.flag("state") {
+		return x.listOrders(ctx, nil, o, amendments, append([]query.Event{}, events...))
+	}
 	x.noteOrders(slices.DeleteFunc(slices.Clone(events), func(e query.Event) bool { return e.Amendment != nil }))
 	amendments.noteCounts()
 	snap, split := x.view.Snapshots[0], len(x.view.Snapshots) > 1
@@ -81,7 +84,7 @@ func executionLifecycle(ctx context.Context, x *execution, columns []printing.Re
 	for _, name := range names {
 		if m, ok := snap.Versions().Member(x.schema, x.roles().Field(name)); ok {
 			ids = append(ids, func(rec []byte) string { return string(m.AppendID(nil, m.Bytes(rec))) })
-			columns = append(columns, printing.ResultColumn{Column: query.Column{Name: name}, Text: true})
+			columns = append(columns, textColumn(name))
 		}
 	}
 	kind, _ := snap.Versions().Index(x.schema, "kind")

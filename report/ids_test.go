@@ -79,6 +79,7 @@ var roleRequests = map[string][]Args{
 	"positions": {{}},
 	"book":      {{}, {"quotes": "true"}},
 	"lifecycle": {{"order": "1"}, {"order": "1", "fills": "x"}},
+	"orders":    {{}, {"fills": "x"}},
 	"latest":    {{"by": "sym,order"}},
 	"gaps":      {{"by": "sym,venue"}},
 	"reconcile": {{"right": "x", "key": "trade", "right_where": "seq != 1"}},

@@ -22,9 +22,8 @@ var latestQuery = Definition{
 	Help: `Print the record with the highest sequence number for each key, in sequence
 order. This is the same as dump --latest-by.
 
---where filters the records before the choice, and --having after it. Use
---having for open orders: --where 'qty > 0' would find the last record of a
-closed order that still had a quantity.
+--where filters the records before the choice, and --having after it. For open
+orders, use ledgerctl orders --open.
 
 Partitions are ordered by ts unless the key includes the partition key.
 
@@ -32,7 +31,7 @@ Partitions are ordered by ts unless the key includes the partition key.
 
 ` + partialHelp,
 	Example: `  ledgerctl latest data/quotes --by sym
-  ledgerctl latest data/orders --by account,order --having 'qty > 0'`,
+  ledgerctl latest data/quotes --by sym,venue --having 'bid_qty > 0'`,
 	Params: append([]Param{
 		{Name: "by", Type: Fields, Help: "the `list` of fields that form the key"},
 		{Name: "having", Type: Expression, Help: "print only the latest records that match this `condition`"},

@@ -13,6 +13,13 @@ import (
 	"example.com/ledger/stream"
 )
 
+var (
+	fillsParam = Param{Name: "fills", Type: Stream, Positional: true,
+		Help: "the stream with the fills, if it is another one"}
+	fillFieldParam = Param{Name: "fill_field", Flag: "fill-field", Type: Fields,
+		Help: "the `list` of fields of FILLS that hold the id (taker, maker, taker_order, maker_order)"}
+)
+
 var lifecycleQuery = Definition{
 	Name:    "lifecycle",
 	Usage:   "ORDERS [FILLS] ORDER [flags]",
@@ -43,7 +50,7 @@ venues use the same id.
     --order-field id --fill-field order_id`,
 	Path: "/orders/{order}",
 	Params: []Param{
-		{Name: "fills", Type: Stream, Positional: true, Help: "the stream with the fills, if it is another one"},
+		fillsParam,
 		{Name: "order", Type: String, Positional: true, Help: "the order's number, or its id if ids are strings"},
 		{Name: "where", Type: Expression, Help: "read only records of ORDERS that match this `condition`"},
 		amendmentsParam, partialParam, rawParam,
@@ -51,12 +58,15 @@ venues use the same id.
 		{Name: "history", Type: Bool, Help: "list busts and corrections as events, after the fills as first reported"},
 		{Name: "order_field", Flag: "order-field", Type: Fields,
 			Help: "the `list` of fields of ORDERS that hold the id (order)"},
-		{Name: "fill_field", Flag: "fill-field", Type: Fields,
-			Help: "the `list` of fields of FILLS that hold the id (taker, maker, taker_order, maker_order)"},
+		fillFieldParam,
+		{Name: "state", Type: Bool, Help: "print the rows of orders instead; events numbers their rows of --history from 0"},
 	},
 	check: func(a Args) error {
 		if !a.has("order") {
 			return invalid("which order? name a stream of orders, one of fills if there is one, and the order's number")
+		}
+		if a.flag("state") && (a.has("where") || a.has("order_field") || a.flag("history")) {
+			return invalid("--state cannot be combined with --where, --order-field or --history")
 		}
 		if a.flag("history") && a["amendments"] == "ignore" {
 			return invalid("--history shows what busts and corrections do: leave out --amendments ignore")
@@ -160,7 +170,7 @@ func lifecycle(ctx context.Context, x *execution) error {
 	}
 	amendments := x.newAmendmentLog()
 	o := query.LifecycleOptions{Amendments: &amendments.AmendmentOptions, Exec: x.args.flag("exec"),
-		History: x.args.flag("history")}
+		History: x.args.flag("history") || x.args.flag("state")}
 	if x.args.flag("partial") { // not x.missing: the two streams can have equal gaps
 		o.OnMissing = func(d *stream.DroppedError) { x.events = append(x.events, Event{Gap: &Gap{DroppedError: *d}}) }
 	}
@@ -170,33 +180,44 @@ func lifecycle(ctx context.Context, x *execution) error {
 	return orderLifecycle(ctx, x, columns, o, amendments)
 }
 
-// orderLifecycle prints an order's records from a stream of orders, and perhaps one of fills.
-func orderLifecycle(ctx context.Context, x *execution, columns []printing.ResultColumn,
-	o query.LifecycleOptions, amendments *amendmentLog) (err error) {
-	var fills *query.Query
-	var fillSnapshot *stream.Snapshot
-	var fillSchema *schema.Schema
-	ordersSplit, fillsSplit := len(x.view.Snapshots) > 1, false
+// openFills returns the stream of the argument fills or nil, and sets the fields and strings that name orders.
+func (x *execution) openFills(ctx context.Context, o *query.LifecycleOptions) (fills *View, err error) {
+	var snap *stream.Snapshot
 	if x.args.has("fills") {
 		source, v, err := x.openOther(ctx, "fills", x.args["fills"])
 		if err == nil {
 			o.FillDictionary, err = x.idStrings(ctx, source)
 		}
 		if err != nil {
-			return err
+			return nil, err
 		}
 		x.surround(ctx, source, v)
-		fills, fillsSplit = x.from(v), len(v.Snapshots) > 1
-		fillSnapshot, fillSchema = v.Snapshots[0], v.Snapshots[0].Schema()
-		if err := cmp.Or(x.checkStated(fillSchema), x.requireRoles(fillSnapshot, roles.Price, roles.Quantity)); err != nil {
-			return invalid("fills: %v", err)
+		fills, snap = v, v.Snapshots[0]
+		if err := cmp.Or(x.checkStated(snap.Schema()), x.requireRoles(snap, roles.Price, roles.Quantity)); err != nil {
+			return nil, invalid("fills: %v", err)
 		}
 	}
-	if err := x.setIDFields(&o, fillSnapshot); err != nil {
+	if err := x.setIDFields(o, snap); err != nil {
+		return nil, err
+	}
+	o.OrderDictionary, err = x.idStrings(ctx, x.source)
+	return fills, err
+}
+
+// orderLifecycle prints an order's records from a stream of orders, and perhaps one of fills.
+func orderLifecycle(ctx context.Context, x *execution, columns []printing.ResultColumn,
+	o query.LifecycleOptions, amendments *amendmentLog) error {
+	v, err := x.openFills(ctx, &o)
+	if err != nil {
 		return err
 	}
-	if o.OrderDictionary, err = x.idStrings(ctx, x.source); err != nil {
-		return err
+	var fills *query.Query
+	var fillSnapshot *stream.Snapshot
+	var fillSchema *schema.Schema
+	ordersSplit, fillsSplit := len(x.view.Snapshots) > 1, false
+	if v != nil {
+		fills, fillsSplit = x.from(v), len(v.Snapshots) > 1
+		fillSnapshot, fillSchema = v.Snapshots[0], v.Snapshots[0].Schema()
 	}
 	if o.Name, err = x.orderName(o); err != nil {
 		return err
@@ -208,6 +229,9 @@ func orderLifecycle(ctx context.Context, x *execution, columns []printing.Result
 	events, err := amendments.lifecycle(ctx, orders, fills, x.args.number("order"), o)
 	if err != nil {
 		return err
+	}
+	if x.args.flag("state") {
+		return x.listOrders(ctx, v, o, amendments, append([]query.Event{}, events...))
 	}
 	x.noteVenues(events)
 	x.noteUnpricedEvents(events, x.schema, false)

@@ -38,6 +38,7 @@ func Definitions() []Definition {
 		levelsQuery.with(levels, roleParam),
 		positionsQuery.with(positions, roleParam),
 		bookQuery.with(book, roleParam),
+		ordersQuery.with(orders, roleParam),
 		lifecycleQuery.with(lifecycle, roleParam),
 		latestQuery.with(latest),
 		gapsQuery.with(sequenceGaps),

@@ -32,7 +32,7 @@ func (x *execution) checkFillKinds(ctx context.Context, d Definition) error {
 	if err := x.checkKindsOf(ctx, x.source, x.view.Snapshots[0]); err != nil {
 		return err
 	}
-	if trading && d.Name != "lifecycle" && d.Name != "book" {
+	if trading && d.Name != "lifecycle" && d.Name != "book" && d.Name != "orders" {
 		x.noteAbsentFills(ctx)
 	}
 	return nil

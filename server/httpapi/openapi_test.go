@@ -36,7 +36,7 @@ var samples = map[string]string{
 	"currency": "1", "round": "1", "signed_qty": "0",
 	"exec": "0", "history": "1", "carry": "0", "opening": "account,symbol,quantity,cost\n1,1,2,20",
 	"instruments": "symbol,multiplier\n1,50", "fees": "qty", "lots": "1", "opening_account": "1",
-	"day": "2026-10-13", "map": "cost=cost",
+	"day": "2026-10-13", "map": "cost=cost", "open": "1", "state": "0",
 }
 
 // recordSamples replace samples, and are always sent, for the resources that have them.
@@ -125,6 +125,9 @@ func (a *api) operation(doc object, method, path string, op object) {
 		if needsStatement && strings.HasSuffix(path, "/positions") {
 			values.Set("opening", "symbol,quantity,cost\n1,2,20")
 			values.Set("opening_account", "1")
+		}
+		if name == "fills" || name == "fill_field" {
+			values = url.Values{"fills": {"trades"}, "fill_field": {"qty"}}
 		}
 		if name == "top" {
 			values.Set("by", "sym")

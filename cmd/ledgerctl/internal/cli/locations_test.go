@@ -50,7 +50,8 @@ var flagClasses = map[string]string{
 	"book": "memory amendments role levels quotes records ignore-venue opening/ save/ partial output/" + rangeFlagNames,
 	"bars": "memory amendments role ticks volume price quantity by output/" + rangeFlagNames,
 	"lifecycle": "schema-version memory amendments where partial output/ max-staleness order-field fill-field" +
-		" role tz exec history param" + listingFlagNames,
+		" role tz exec history state param" + listingFlagNames,
+	"orders": "memory amendments role fill-field open limit partial output/" + rangeFlagNames,
 	"latest": "amendments memory by having order columns null limit reverse save/ partial output/" + rangeFlagNames,
 	"gaps":   "memory field by resets output/" + rangeFlagNames,
 	"reconcile": "schema-version memory key compare ignore right-where partial output/ since until where max-staleness" +
@@ -118,7 +119,7 @@ func TestEveryFlagIsClassified(t *testing.T) {
 		"bars":      "--ticks 2",
 		"positions": "--taker taker --maker maker",
 		"import":    "in.csv --preset csv --map sym=sym:text --time-column ts",
-		"latest":    "--by sym", "gaps": "--field sym"}
+		"latest":    "--by sym", "gaps": "--field sym", "orders": "--role order=taker"}
 	values := map[string]string{"bool": "true", "mode": "os", "layout": "rows", "duration": "1s"}
 	eachFlag(newRoot(&app{}), func(name string, flag *pflag.Flag) {
 		classes := strings.Fields(flagClasses[name])

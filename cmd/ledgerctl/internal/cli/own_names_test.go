@@ -40,7 +40,8 @@ func TestRenamedFieldsGiveEqualResults(t *testing.T) {
 	lines := []string{"candles @ --every 10s --by SYM", "bars @ --volume 20 --by SYM", "levels @ --sides --by SYM",
 		"positions @", "positions @ --method average --order time", "positions @ --day 2026-10-13",
 		"positions @ --where SYM=='S1' --to 20 --save @.json", "positions @ --where SYM=='S1' --opening @.json",
-		"positions @ --opening held.csv --instruments worth.csv", "book @", "book @ --quotes", "lifecycle @ 3 --history"}
+		"positions @ --opening held.csv --instruments worth.csv", "book @", "book @ --quotes", "lifecycle @ 3 --history",
+		"orders @"}
 	for seed := range uint64(longtest.Pick(1, 12, 100)) {
 		w, random := newWorkspace(t), rand.New(rand.NewPCG(seed, 1))
 		w.write("held.csv", []byte("account,symbol,quantity,cost\nA1,S1,5,500\nA1,NEW,1,8\n"))

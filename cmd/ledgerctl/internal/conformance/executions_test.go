@@ -24,6 +24,11 @@ var executions = withIDs(
 		want.add(1, 2)
 		c.equal(r, want)
 	}),
+	onExecutions("orders", "", "/orders?format=json", map[string]string{}, func(c *cell, r result) {
+		want := newTable("order filled status")
+		want.add("O2", "80.00000000", "partial")
+		c.equal(r, want)
+	}),
 	onExecutions("lifecycle", "C1", "/orders/C1?format=json", map[string]string{"order": "C1"},
 		func(c *cell, r result) {
 			want := newTable("event exec filled")

@@ -11,7 +11,7 @@ import (
 // The rows of the support table.
 const (
 	readGroup     = "`dump`, `get`, `tail`, `export`"
-	queryGroup    = "`query`, `candles`, `bars`, `levels`, `positions`, `book`, `lifecycle`"
+	queryGroup    = "`query`, `candles`, `bars`, `levels`, `positions`, `book`, `orders`, `lifecycle`"
 	rangeGroup    = "`--from`, `--to`"
 	followGroup   = "`tail --follow`, `candles --follow`"
 	spinGroup     = "[`tail --follow --spin`](latency.md#sleep-or-spin)"

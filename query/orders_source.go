@@ -1,0 +1,446 @@
+package query
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"iter"
+	"math"
+	"slices"
+	"strconv"
+
+	"example.com/ledger/internal/keytable"
+	"example.com/ledger/internal/roles"
+	"example.com/ledger/schema"
+	"example.com/ledger/shapes"
+	"example.com/ledger/stream"
+)
+
+// An orderEvent is a record as far as it concerns one order. A match of two orders is two events.
+type orderEvent struct {
+	eventPlace
+	ts, px, qty          int64
+	account, sym, source int64
+	entrySeq             stream.Seq // of a fill that names its order by sequence number
+	net                  *netFill   // nil unless the fill was amended
+	order, client, prior nameID
+	day, flags           uint32
+	kind                 shapes.Kind
+	side                 shapes.Side
+	followsGap           bool
+}
+
+// A netFill is what busts and corrections have left of a fill, and when.
+type netFill struct{ ts, px, qty int64 }
+
+type dayExec struct {
+	day  uint32
+	exec string
+}
+
+// The numbers that an orderSource reads. The first are those of rowRoles.
+const (
+	ofAccount = iota
+	ofSymbol
+	ofSide
+	ofPrice
+	ofQuantity
+	ofKind
+	ofFlags
+	ofDay
+	ofSource
+	orderNumbers
+)
+
+// An orderSource turns the records of the stream of orders, or of that of fills, into events.
+type orderSource struct {
+	run       *orderRun
+	q         *Query
+	strings   Dictionary
+	fields    []string
+	members   [orderNumbers]schema.Member // without a Name if the stream lacks one
+	names     []nameColumn                // order, client and prior; or the fields in which a fill names orders
+	qtyFactor int64                       // to the decimals of the result
+	amends    bool
+	amended   map[recordPlace]*netFill
+	byExec    map[dayExec]*netFill // the same, for the copies of a fill
+	hasGap    bool                 // since the last event
+}
+
+// A nameColumn is a field with the IDs of orders.
+type nameColumn struct {
+	schema.Member
+	table     *nameTable
+	at, words int      // in orderSource.fields
+	ids       []uint32 // of the current rows
+}
+
+// noValues stands for a field that the stream lacks.
+var noValues [rowsWindow]int64
+
+func (r *orderRun) openSources(ctx context.Context, fills *Query) (err error) {
+	r.qtyScale = max(r.q.role(roles.Quantity).Scale, cmp.Or(fills, r.q).role(roles.Quantity).Scale)
+	if r.own, err = r.newSource(r.q, Pred{}, r.o.OrderDictionary); err != nil {
+		return err
+	}
+	order, amendments := r.q.role(roles.Order), r.o.Amendments
+	if fills != nil {
+		if r.fills, err = r.newSource(fills, fills.trades().pred, r.o.FillDictionary); err != nil {
+			return fmt.Errorf("fills: %w", err)
+		}
+		r.bySeq = !order.Kind.IsID() && namesBySeq(ctx, r.q, fills, order.Name, r.o.FillFields, r.o.FillDictionary)
+		if r.bySeq && r.q.several != nil {
+			return fmt.Errorf("fills: %w", errSeqsInSet)
+		}
+	}
+	if err := r.bindNames(ctx); err != nil {
+		return err
+	}
+	if r.hasKinds && !r.isReports {
+		trades := In(r.q.role("kind").Name, int(shapes.Execute), shapes.KindFilled, shapes.KindLeft)
+		r.tradesInOrders, err = r.hasRecord(ctx, trades)
+	}
+	r.fillsApart, r.isFeed = fills != nil, r.q.hasRole(roles.Trade) && r.hasKinds
+	r.hasImportKinds = hasField(r.q.s, "venue_seq")
+	if err == nil && r.o.Events != nil {
+		err = r.narrow(ctx)
+	}
+	if err == nil && fills != nil {
+		err = r.fills.findAmendments(ctx, amendments)
+		amendments = nil
+	}
+	if err != nil {
+		return err
+	}
+	return r.own.findAmendments(ctx, amendments)
+}
+
+func (r *orderRun) newSource(q *Query, holds Pred, d Dictionary) (*orderSource, error) {
+	s := &orderSource{run: r, strings: d, fields: []string{"ts"}}
+	s.q = From(q.snapshots()...).Workers(q.workers).Within(r.mem).Where(holds)
+	s.q.surroundings = q.surroundings
+	if r.o.Until != nil {
+		s.q.Where(Lt("ts", *r.o.Until))
+	}
+	if r.o.To != nil {
+		s.q.Where(Lt("seq", *r.o.To))
+	}
+	more := []string{"kind", "flags", "", "venue"}
+	if r.isReports {
+		more = []string{"kind", "flags", "day", "session"}
+	}
+	for i, role := range slices.Concat(rowRoles, more) {
+		if s.members[i] = q.role(role); s.members[i].Name != "" {
+			s.fields = append(s.fields, s.members[i].Name)
+		} else if i == ofPrice || i == ofQuantity {
+			return nil, noField(q.s, role, 0)
+		}
+	}
+	s.qtyFactor, _ = powersOfTen[r.qtyScale-s.members[ofQuantity].Scale].int64()
+	return s, q.refuseIDs(s.fields...)
+}
+
+// findScope returns the numbers within whose values an ID is unique: the session, or as in a book the symbol and the
+// venue. Records may omit those beside a text ID, which then stands alone.
+func (r *orderRun) findScope(ctx context.Context, order schema.Member) (scope []int, err error) {
+	if r.isReports {
+		return []int{ofSource}, nil
+	}
+	for _, column := range []int{ofSource, ofSymbol} {
+		name := r.own.members[column].Name
+		isOmitted := name == "" || (!r.bySeq && cmp.Or(r.fills, r.own).members[column].Name == "")
+		if !isOmitted && (order.Kind.IsID() || hasStrings(r.o.OrderDictionary, order.Name)) {
+			if isOmitted, err = r.hasRecord(ctx, Eq(name, 0)); err != nil {
+				return nil, err
+			}
+		}
+		if !isOmitted {
+			scope, r.scope = append(scope, column), append(r.scope, name)
+		}
+	}
+	return scope, nil
+}
+
+// bindNames prepares the tables of IDs.
+func (r *orderRun) bindNames(ctx context.Context) error {
+	order, client, prior := r.q.role(roles.Order), r.q.role(roles.Client), r.q.role(roles.Prior)
+	scope, err := r.findScope(ctx, order)
+	r.ids, r.clients = &nameTable{field: order, scope: scope}, &nameTable{field: client, scope: scope}
+	priors := r.ids
+	if r.isReports {
+		priors = r.clients
+	}
+	err = cmp.Or(err, r.own.addName(order, r.ids), r.own.addName(client, r.clients), r.own.addName(prior, priors))
+	for i := 0; r.fills != nil && i < len(r.o.FillFields); i++ {
+		m, found := r.fills.q.s.Member(r.o.FillFields[i])
+		if !found {
+			return noField(r.fills.q.s, r.o.FillFields[i], 0)
+		}
+		err = cmp.Or(err, r.fills.addName(m, r.ids))
+	}
+	for _, t := range []*nameTable{r.ids, r.clients} {
+		t.Table = keytable.New(len(scope)+max(1, t.words), []uint64{0}, r.mem)
+	}
+	return err
+}
+
+func (s *orderSource) addName(m schema.Member, t *nameTable) error {
+	n := nameColumn{Member: m, table: t, at: len(s.fields), ids: make([]uint32, rowsWindow)}
+	if m.Name != "" && t.field.Name != "" {
+		if m.Kind.IsID() != t.field.Kind.IsID() || isText(m.Kind) != isText(t.field.Kind) {
+			return fmt.Errorf("%w: %s (%v) cannot hold the IDs of %s (%v)", ErrInvalid, m.Name, m.Kind,
+				t.field.Name, t.field.Kind)
+		}
+		c, _ := lookupAny(s.q.s, m.Name, 0)
+		if s.run.o.Events == nil { // a survey would cost more than it saves
+			c.kind = s.q.survey(always).usedKind(c)
+		}
+		for _, word := range c.words(s.q.s) {
+			s.fields = append(s.fields, word.name)
+		}
+		n.words = len(s.fields) - n.at
+		t.words = max(t.words, n.words)
+	}
+	s.names = append(s.names, n)
+	return nil
+}
+
+// findAmendments learns the net values of fills. The scan still reads the stored ones, which have changed the book.
+func (s *orderSource) findAmendments(ctx context.Context, o *AmendmentOptions) (tooLarge error) {
+	options, until := *cmp.Or(o, new(AmendmentOptions)), s.run.o.Until
+	counts := func(m Amendment) bool { return until == nil || m.Time < *until }
+	if options.OnAmendment != nil {
+		options.OnAmendment = func(m Amendment) {
+			if counts(m) {
+				o.OnAmendment(m)
+			}
+		}
+	}
+	s.amends = options.Mode != IgnoreAmendments && (s.q.holdsExecutions() || s.q.applies(options.Mode))
+	s.amended, s.byExec = map[recordPlace]*netFill{}, map[dayExec]*netFill{}
+	px, qty, exec := s.members[ofPrice], s.members[ofQuantity], s.q.role("exec")
+	a := &amender{q: s.q}
+	for _, v := range s.q.snapshots() {
+		a.pinned = append(a.pinned, *cmp.Or(s.run.o.To, new(v.End())))
+	}
+	a.onMatched = func(m Amendment, rec []byte, trade *tradeRecord) {
+		if !counts(m) {
+			return
+		}
+		net := &netFill{ts: m.Time}
+		if !m.Bust {
+			net.px, net.qty = storedBits(s.q.s, rec, px.Index), storedBits(s.q.s, rec, qty.Index)
+			tooLarge = cmp.Or(tooLarge, s.rescale(&net.qty, m.Seq))
+		}
+		s.amended[trade.place()] = net
+		s.byExec[dayExec{uint32(numberOf(s.members[ofDay], trade.rec)), textOf(exec, trade.rec)}] = net
+	}
+	_, err := a.run(ctx, &options, []string{px.Name, qty.Name})
+	return cmp.Or(err, tooLarge)
+}
+
+func (s *orderSource) rescale(qty *int64, seq stream.Seq) error {
+	isTooLarge := s.qtyFactor > 1 && *qty > math.MaxInt64/s.qtyFactor
+	if *qty < 0 || isTooLarge {
+		return fmt.Errorf("%w: record %d: the quantity is negative or too large", ErrInvalid, seq)
+	}
+	*qty *= s.qtyFactor
+	return nil
+}
+
+func (s *orderSource) each(ctx context.Context, visit func(*orderEvent) error) error {
+	for events, err := range s.batches(ctx) {
+		for i := 0; i < len(events) && err == nil; i++ {
+			err = visit(&events[i])
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// batches yields the events. Each batch is valid until the next.
+func (s *orderSource) batches(ctx context.Context) iter.Seq2[[]orderEvent, error] {
+	if report := s.run.o.OnMissing; report != nil {
+		s.q.OnMissing(func(d *stream.DroppedError) {
+			s.hasGap = true
+			report(d)
+		})
+	}
+	return func(yield func([]orderEvent, error) bool) {
+		var events []orderEvent
+		for rows, err := range s.q.withHistory().storedRows(ctx, s.fields...) {
+			if err == nil {
+				events, err = s.read(events[:0], rows)
+			}
+			if len(events) > 0 {
+				events[0].followsGap, s.hasGap = s.hasGap, false
+			}
+			if !yield(events, err) || err != nil {
+				return
+			}
+		}
+	}
+}
+
+func (s *orderSource) read(events []orderEvent, rows *Rows) ([]orderEvent, error) {
+	var v [orderNumbers][]int64
+	for i, m := range s.members {
+		if v[i] = noValues[:]; m.Name != "" {
+			v[i] = rows.Bits(slices.Index(s.fields, m.Name))
+		}
+	}
+	if err := s.numberNames(rows); err != nil {
+		return nil, err
+	}
+	for i, ts := range rows.Bits(0) {
+		e := orderEvent{ts: ts, px: v[ofPrice][i], qty: v[ofQuantity][i], account: v[ofAccount][i], sym: v[ofSymbol][i],
+			source: v[ofSource][i], day: uint32(v[ofDay][i]), flags: uint32(v[ofFlags][i]),
+			kind: shapes.Kind(min(uint64(v[ofKind][i]), math.MaxUint8)), side: shapes.Side(v[ofSide][i])}
+		e.stream, e.seq, e.isFill = rows.Stream(i), rows.Seq(i), s == s.run.fills
+		if e.isFill {
+			e.kind = shapes.Execute
+		} else if !s.run.hasKinds {
+			e.kind = shapes.Limit
+		}
+		if s.amends && e.flags&amendmentBits != 0 && (e.isTrade() || e.isCopy()) {
+			continue
+		}
+		if err := s.rescale(&e.qty, e.seq); err != nil {
+			return nil, err
+		}
+		if len(s.amended) > 0 && e.isTrade() {
+			e.net = s.amended[e.recordPlace]
+		}
+		if e.isFill {
+			events = s.appendParties(events, e, rows, i)
+			continue
+		}
+		s.name(&e, rows, i)
+		events = append(events, e)
+	}
+	return events, nil
+}
+
+// appendParties appends a fill once for each order that it names.
+func (s *orderSource) appendParties(events []orderEvent, e orderEvent, rows *Rows, i int) []orderEvent {
+	for k := range s.names {
+		n := &s.names[k]
+		previous := e.order
+		e.order, e.entrySeq = n.id(rows, i), stream.Seq(rows.vals[n.at][i])
+		isFirstOrder := n.Name == "maker" && e.flags&shapes.FlagHidden == 0 // as in namesAnOrder
+		isNamed := e.order != 0 && e.order != previous
+		if s.run.bySeq {
+			isNamed = e.entrySeq != 0 || isFirstOrder
+		}
+		if isNamed {
+			events = append(events, e)
+		}
+	}
+	return events
+}
+
+// name sets the IDs of an event. For executions, it follows executionRoles.orderIDs.
+func (s *orderSource) name(e *orderEvent, rows *Rows, i int) {
+	order, client, prior := &s.names[0], &s.names[1], &s.names[2]
+	e.order, e.client, e.prior = order.id(rows, i), client.id(rows, i), prior.id(rows, i)
+	if !s.run.isReports {
+		if !order.Kind.IsID() { // in a book, 0 is an ID like any other
+			e.order = nameID(order.ids[i] + 1)
+		}
+		return
+	}
+	if e.isCopy() {
+		_, exec := prior.table.describe(e.prior, nil)
+		e.net, e.prior = s.byExec[dayExec{e.day, string(exec)}], 0
+	}
+	if isEmpty := e.kind != shapes.Replace && prior.placeholder(rows, i) != ""; isEmpty || e.prior == e.client {
+		e.prior = 0
+	}
+	isUndecided := e.kind == shapes.Reject || e.kind == shapes.Pending
+	if text := order.placeholder(rows, i); text != "" && (isUndecided || text == "NONE") {
+		e.order = 0
+	}
+	if text := client.placeholder(rows, i); text != "" && text != "0" {
+		e.client = 0
+	}
+}
+
+// numberNames sets the ids of each nameColumn.
+func (s *orderSource) numberNames(rows *Rows) error {
+	padding := (&Rows{vals: [][]int64{noValues[:]}, n: rows.n}).keyWords(0)
+	var scope [][]uint64
+	for _, column := range s.run.ids.scope {
+		if s.run.bySeq && s == s.run.fills {
+			return nil
+		}
+		scope = append(scope, s.recoded(rows, slices.Index(s.fields, s.members[column].Name), s.run.own.members[column]))
+	}
+	for _, n := range s.names {
+		if n.words == 0 {
+			continue
+		}
+		keys := slices.Clone(scope)
+		for word := range n.words {
+			keys = append(keys, s.recoded(rows, n.at+word, n.table.field))
+		}
+		keys = append(keys, slices.Repeat([][]uint64{padding}, n.table.words-n.words)...)
+		if err := n.table.Insert(keys, n.ids[:rows.n]); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func hasStrings(d Dictionary, field string) bool { return d != nil && d.Has(field) }
+
+// recoded returns a column with the codes that its strings have in a field of the stream of orders.
+func (s *orderSource) recoded(rows *Rows, column int, to schema.Member) []uint64 {
+	from, codes, theirs := s.fields[column], rows.keyWords(column), s.run.own.strings
+	isSame := s == s.run.own && from == to.Name
+	isNamed := hasStrings(s.strings, from)
+	if areNumbers := !isNamed && !hasStrings(theirs, to.Name); isSame || areNumbers {
+		return codes
+	}
+	codes = slices.Clone(codes)
+	for i, code := range codes {
+		text, hasText := "", false
+		if isNamed {
+			text, hasText = s.strings.Text(from, code)
+		}
+		if !hasText {
+			text = strconv.FormatUint(code, 10)
+		}
+		if other, found := codeOfID(theirs, to.Name, text); found {
+			codes[i] = other
+		} else if hasText && hasStrings(theirs, to.Name) {
+			codes[i] = ^code // which no string has
+		}
+	}
+	return codes
+}
+
+// id returns the name in a row, or 0 if the field is empty.
+func (n *nameColumn) id(rows *Rows, i int) nameID {
+	for _, word := range rows.vals[n.at : n.at+n.words] {
+		if word[i] != 0 {
+			return nameID(n.ids[i] + 1)
+		}
+	}
+	return 0
+}
+
+// placeholder returns the text in a row if isPlaceholder holds for it. The first letter rules out most.
+func (n *nameColumn) placeholder(rows *Rows, i int) string {
+	if n.words == 0 || uint64(rows.vals[n.at][i])>>56 != 0 {
+		return ""
+	}
+	switch byte(rows.vals[n.at][i]) {
+	case '0', 'N', 'n', 'U', 'u':
+		if _, text := n.table.describe(n.id(rows, i), nil); isPlaceholder(string(text)) {
+			return string(text)
+		}
+	}
+	return ""
+}

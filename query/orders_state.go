@@ -1,0 +1,382 @@
+package query
+
+import (
+	"cmp"
+	"fmt"
+	"math"
+
+	"example.com/ledger/internal/format/fixrecord"
+	"example.com/ledger/shapes"
+)
+
+// This file has what an event does to its order. docs/reference/trading.md explains the statuses and the notes.
+
+type orderNotes uint16
+
+const (
+	noteNoStart orderNotes = 1 << iota
+	noteNoFills
+	noteGap
+	noteLegs
+	noteUnclear
+	noteShrunk
+	noteUnpriced
+	noteOverfilled
+	noteReopened
+	noteRenewed
+	noteCopies
+	noteNamesake
+	notePostOnly
+
+	// With one of these, the open quantity of an order that has not ended is unknown.
+	notesUnknown = noteNoStart | noteNoFills | noteGap | noteLegs | noteUnclear
+)
+
+var orderNoteTexts = [...]string{"start missing", "fills missing", "records dropped", "filled in legs",
+	"unclear event", "filled or reduced", "price missing", "overfilled", "reopened by amendment", "renewed",
+	"copied fills", "same ID as another order", "post-only"}
+
+func (n orderNotes) all(yield func(string) bool) {
+	for i := 0; n>>i != 0; i++ {
+		if n>>i&1 != 0 && !yield(orderNoteTexts[i]) {
+			return
+		}
+	}
+}
+
+type fillTotal struct {
+	filled int64
+	value  int192
+}
+
+func (t *fillTotal) add(other fillTotal) {
+	t.filled += other.filled
+	t.value.add(other.value)
+}
+
+type orderState struct {
+	fillTotal
+	px, qty              int64
+	left                 int64 // in the book; for executions, settle sets it
+	account, sym, source int64
+	entry, firstFill     int64
+	last, lastEvent      int64 // without and with busts and corrections
+	more                 *rareOrderState
+	number               uint32 // in the orderTable; that of another order after a merge
+	day                  uint32 // of the last record
+	order, client        nameID
+	accepted             nameID // the sender's ID in the record of New
+	notes                orderNotes
+	ending               shapes.Kind // Cancel, Reject, Expire or 0
+	side                 shapes.Side
+	hasStart, isAccepted bool
+	isSelected           bool
+}
+
+// rareOrderState is what most orders do without.
+type rareOrderState struct {
+	captured, copied fillTotal // which may be the same fills
+	unreduced        int64     // of shapes.KindFilled, until its Reduce arrives
+	events           []int
+}
+
+func (t *orderTable) rare(s *orderState) *rareOrderState {
+	if s.more == nil {
+		s.more = new(rareOrderState)
+		t.uncharged += footprint[rareOrderState]()
+	}
+	return s.more
+}
+
+func (e *orderEvent) isTrade() bool {
+	return e.kind == shapes.Execute || e.kind == shapes.Print || e.kind == shapes.KindFilled
+}
+
+func (e *orderEvent) isCopy() bool { return e.kind == shapes.Memo && e.flags&shapes.FlagReplay != 0 }
+
+func (e *orderEvent) isImmediate() bool {
+	return e.kind == shapes.IOC || e.kind == shapes.FOK || e.kind == shapes.Market
+}
+
+func (e *orderEvent) enters() bool {
+	return e.kind == shapes.New || e.kind == shapes.Limit || e.kind == shapes.PostOnly || e.isImmediate()
+}
+
+func (e *orderEvent) opens() bool {
+	return e.prior == 0 && (e.kind == shapes.New || e.kind == shapes.Pending || e.kind == shapes.Reject)
+}
+
+func (t *orderTable) apply(s *orderState, e *orderEvent) error {
+	if t.isReports {
+		t.applyReport(s, e)
+	} else {
+		t.applyRequest(s, e)
+	}
+	if !e.isFill {
+		s.order, s.client = cmp.Or(s.order, e.order), cmp.Or(s.client, e.client)
+		s.account, s.sym = cmp.Or(s.account, e.account), cmp.Or(s.sym, e.sym)
+	}
+	s.last, s.lastEvent, s.day = e.ts, max(s.lastEvent, e.ts), e.day
+	if s.filled < 0 || s.qty < 0 {
+		return fmt.Errorf("%w: record %d: the order's quantity exceeds 63 bits", ErrInvalid, e.seq)
+	}
+	if bytes := t.uncharged; bytes > 0 {
+		t.uncharged = 0
+		return t.mem.Reserve(bytes)
+	}
+	return nil
+}
+
+// applyReport is for executions, whose order events have the whole quantity of the order.
+func (t *orderTable) applyReport(s *orderState, e *orderEvent) {
+	isLeg := e.flags&shapes.FlagImplied != 0
+	if s.ending == shapes.Expire && e.day > s.day && e.kind != shapes.Reject { // it was only done for the day
+		s.ending = 0
+		s.notes |= noteRenewed
+	}
+	switch {
+	case e.kind == shapes.Execute, e.isCopy():
+		t.applyReportedFill(s, e)
+	case e.kind == shapes.Memo:
+		if isLeg || e.flags&fixrecord.Charged != 0 {
+			return
+		}
+		if e.day > s.day && s.filled > 0 && differ(e.qty, s.qty) && differ(e.px, s.px) {
+			s.notes |= noteUnclear // a stock split restates the fills too
+		}
+		s.px, s.qty = cmp.Or(e.px, s.px), cmp.Or(e.qty, s.qty)
+	case isLeg && s.isAccepted && (e.enters() || e.kind == shapes.Replace):
+	case e.enters(), e.kind == shapes.Replace:
+		s.hasStart = s.hasStart || (e.enters() && e.prior == 0)
+		isResent := e.enters() && e.prior == 0 && s.isAccepted && s.qty > 0
+		if !isResent {
+			s.accept(e)
+			s.qty = cmp.Or(e.qty, s.qty)
+		}
+	default:
+		s.applyAnswer(e)
+		s.px, s.qty = cmp.Or(s.px, e.px), cmp.Or(s.qty, e.qty)
+	}
+}
+
+func (t *orderTable) applyReportedFill(s *orderState, e *orderEvent) {
+	isOpposite := e.side <= shapes.Sell && e.side == s.side.Opposite()
+	if differ(e.sym, s.sym) || isOpposite || e.flags&shapes.FlagImplied != 0 {
+		s.notes |= noteLegs
+	}
+	if e.net != nil && e.net.qty < e.qty {
+		s.notes |= noteReopened
+	}
+	s.notes &^= noteRenewed
+	switch {
+	case e.isCopy() && e.flags&(fixrecord.Capture|fixrecord.Confirms) != 0:
+	case e.isCopy():
+		s.fill(&t.rare(s).copied, e)
+	case e.flags&fixrecord.Capture != 0:
+		s.fill(&t.rare(s).captured, e)
+	default:
+		s.fill(&s.fillTotal, e)
+	}
+}
+
+// applyRequest is for the other streams, where a replacement has the quantity that remains, as in a book.
+func (t *orderTable) applyRequest(s *orderState, e *orderEvent) {
+	switch {
+	case e.kind >= shapes.KindLeft && !t.hasImportKinds:
+		s.notes |= noteUnclear
+	case e.isTrade():
+		t.applyTrade(s, e)
+	case e.kind == shapes.New && s.isAccepted:
+	case e.enters(), e.kind == shapes.Replace:
+		t.applyTerms(s, e)
+	case e.kind == shapes.KindLeft:
+		if e.qty < s.left && !t.fillsApart {
+			s.notes |= noteShrunk
+		}
+		s.left = min(s.left, e.qty)
+	case e.kind == shapes.Reduce:
+		s.reduce(e.qty)
+	case e.kind != shapes.Memo:
+		s.applyAnswer(e)
+	}
+}
+
+func (t *orderTable) applyTerms(s *orderState, e *orderEvent) {
+	isRefill := s.more != nil && s.more.unreduced > 0
+	if isRefill {
+		s.more.unreduced = 0
+	}
+	hasEnded := s.hasStart && !isRefill && (s.left == 0 || s.ending != 0)
+	if e.kind == shapes.Replace && hasEnded {
+		return
+	}
+	s.accept(e)
+	if s.hasStart = s.hasStart || e.enters(); s.hasStart && e.qty > 0 {
+		s.qty, s.left = s.qty-s.left+e.qty, e.qty
+	}
+	switch {
+	case e.enters() && (e.qty == 0 || e.side > shapes.Sell):
+		s.ending = shapes.Reject
+	case e.isImmediate(), e.qty == 0:
+		s.ending = shapes.Cancel
+	case e.kind == shapes.PostOnly && !t.isFeed:
+		s.notes |= notePostOnly
+	}
+}
+
+func (t *orderTable) applyTrade(s *orderState, e *orderEvent) {
+	if e.isFill == t.fillsApart {
+		s.fill(&s.fillTotal, e)
+	}
+	if e.isFill != t.tradesInOrders && e.kind != shapes.Print {
+		s.left -= min(s.left, e.qty)
+	}
+	if e.kind == shapes.KindFilled {
+		t.rare(s).unreduced += e.qty
+	}
+	if e.px == 0 && !s.hasStart {
+		s.notes |= noteUnpriced
+	}
+}
+
+func (s *orderState) reduce(qty int64) {
+	if s.more != nil {
+		traded := min(qty, s.more.unreduced)
+		s.more.unreduced -= traded
+		qty -= traded
+	}
+	switch {
+	case s.left == 0, s.ending != 0:
+	case qty >= s.left:
+		s.ending = shapes.Cancel
+	default:
+		s.qty, s.left = s.qty-qty, s.left-qty
+	}
+}
+
+// accept takes the terms of an entry or a replacement, apart from the quantity.
+func (s *orderState) accept(e *orderEvent) {
+	if !s.isAccepted {
+		s.side = e.side
+	}
+	s.order, s.client = cmp.Or(e.order, s.order), cmp.Or(e.client, s.client)
+	s.account, s.px = cmp.Or(e.account, s.account), cmp.Or(e.px, s.px)
+	s.isAccepted, s.ending = true, 0
+}
+
+// applyAnswer is for the kinds that mean the same in all streams.
+func (s *orderState) applyAnswer(e *orderEvent) {
+	isWorking := s.isAccepted || s.firstFill != math.MaxInt64
+	if e.opens() && !isWorking && !s.hasStart {
+		s.hasStart, s.px, s.qty, s.left = true, e.px, e.qty, e.qty
+	}
+	switch e.kind {
+	case shapes.Pending:
+	case shapes.Cancel, shapes.Expire:
+		s.ending = e.kind
+	case shapes.Reject: // of the order, or only of a request to change it or of a duplicate
+		isOfOther := s.filled > 0 || differ(e.client, s.client) || e.order != s.order
+		if e.prior == 0 && (!isWorking || !isOfOther) {
+			s.ending = cmp.Or(s.ending, e.kind)
+		}
+	default:
+		s.notes |= noteUnclear
+	}
+}
+
+func (s *orderState) fill(total *fillTotal, e *orderEvent) {
+	net := netFill{e.ts, e.px, e.qty}
+	if e.net != nil {
+		net = *e.net
+	}
+	if net.qty > 0 {
+		s.firstFill = min(s.firstFill, e.ts)
+	}
+	s.lastEvent = max(s.lastEvent, net.ts)
+	total.filled += net.qty
+	total.value.addMul(uint64(net.px), uint64(net.qty), true, true)
+}
+
+// merge joins two parts of an order that had no ID in common so far. s may be nil.
+func (t *orderTable) merge(s, other *orderState) *orderState {
+	if s == nil {
+		return other
+	}
+	if other.number < s.number {
+		s, other = other, s
+	}
+	s.add(other.fillTotal)
+	if more := other.more; more != nil {
+		t.rare(s).captured.add(more.captured)
+		s.more.copied.add(more.copied)
+		s.more.events = append(s.more.events, more.events...)
+	}
+	if other.isAccepted || s.qty == 0 {
+		s.px, s.qty = other.px, other.qty
+	}
+	s.accepted, s.ending = cmp.Or(s.accepted, other.accepted), cmp.Or(s.ending, other.ending)
+	s.account, s.sym = cmp.Or(s.account, other.account), cmp.Or(s.sym, other.sym)
+	s.firstFill, s.lastEvent = min(s.firstFill, other.firstFill), max(s.lastEvent, other.lastEvent)
+	s.hasStart, s.isAccepted = s.hasStart || other.hasStart, s.isAccepted || other.isAccepted
+	s.isSelected, s.notes = s.isSelected || other.isSelected, s.notes|other.notes
+	other.number = s.number
+	return s
+}
+
+// settle completes an order after the last record.
+func (t *orderTable) settle(s *orderState) {
+	t.applyClears(s)
+	if s.more != nil && s.more.copied.filled > s.more.captured.filled {
+		s.add(s.more.copied)
+		s.notes |= noteCopies
+	} else if s.more != nil {
+		s.add(s.more.captured)
+	}
+	if !s.hasStart {
+		s.notes |= noteNoStart
+	}
+	if !t.isReports && !t.isFeed && !t.tradesInOrders && !t.fillsApart {
+		s.notes |= noteNoFills
+	}
+	if t.isReports {
+		s.left = max(0, s.qty-s.filled)
+	}
+	if s.qty > 0 && s.filled > s.qty && s.notes&noteLegs == 0 {
+		s.notes |= noteOverfilled
+	}
+	if s.left > 0 && s.number <= t.beforeGap {
+		s.notes |= noteGap
+	}
+	if s.left == 0 || s.ending != 0 { // these doubt only that it is open
+		s.notes &^= noteReopened | noteRenewed | notePostOnly
+	}
+}
+
+// Open quantities that are no number.
+const (
+	openUnknown  = -1 // the order may have ended
+	openUnstated = -2 // it can trade, but no report has its quantity
+)
+
+func (s *orderState) status() (status string, open int64) {
+	isUsedUp := s.qty > 0 && s.left == 0 && s.notes&(noteLegs|noteUnclear) == 0
+	switch {
+	case isUsedUp && s.filled >= s.qty:
+		return "filled", 0
+	case s.ending == shapes.Reject:
+		return "rejected", 0
+	case s.ending == shapes.Expire:
+		return "expired", 0
+	case s.ending != 0 && s.notes&noteNoFills != 0, isUsedUp && s.notes&noteShrunk != 0:
+		return "unknown", 0 // it may have been filled first
+	case s.ending != 0, isUsedUp: // a bust does not return an order to a book
+		return "cancelled", 0
+	case s.notes&notesUnknown != 0, s.qty == 0 && s.filled > 0:
+		return "unknown", openUnknown
+	case s.filled > 0:
+		return "partial", s.left
+	case s.isAccepted:
+		return "open", cmp.Or(s.left, openUnstated)
+	}
+	return "pending", cmp.Or(s.left, openUnstated)
+}

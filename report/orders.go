@@ -1,0 +1,193 @@
+package report
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"example.com/ledger/internal/roles"
+	"example.com/ledger/internal/text/printing"
+	"example.com/ledger/internal/text/units"
+	"example.com/ledger/query"
+	"example.com/ledger/schema"
+	"example.com/ledger/stream"
+)
+
+var ordersQuery = Definition{
+	Name:    "orders",
+	Usage:   "ORDERS [FILLS] [flags]",
+	Summary: "Print the state of each order",
+	Help: `Print one row for each order, after its replacements, busts and corrections.
+status is pending, open, partial, filled, cancelled, rejected, expired or
+unknown. What the records do not tell is empty, and note says why.
+
+--until and --to give the state at that point. The other filters select whole
+orders. In --where, account, sym, side, px and qty are those of the row. Other
+fields must match in one of the order's records.`,
+	Example: `  ledgerctl orders data/executions --open
+  ledgerctl orders data/orders data/fills --where 'account == 7'`,
+	Params: append([]Param{
+		fillsParam, fillFieldParam,
+		{Name: "open", Type: Bool, Help: "print only the orders that can still trade"},
+		{Name: "limit", Shorthand: "n", Type: Integer, check: between(0, 1<<63), Help: "print at most `n` orders (0: all)"},
+		amendmentsParam, partialParam, rawParam,
+	}, RangeParams()...),
+}
+
+func orders(ctx context.Context, x *execution) error {
+	err := x.requireRoles(x.view.Snapshots[0], roles.Order, roles.Price, roles.Quantity)
+	if err = cmp.Or(err, x.askRoles(roles.Symbol, roles.Side, roles.Account, roles.Client, roles.Prior)); err != nil {
+		return err
+	}
+	if _, err := x.selection(ctx); err != nil {
+		return err
+	}
+	if err := cmp.Or(x.checkStandardCodes(ctx, "side", "kind"), x.checkSideNumbers(ctx)); err != nil {
+		return err
+	}
+	amendments := x.newAmendmentLog()
+	o := query.LifecycleOptions{Amendments: &amendments.AmendmentOptions}
+	fills, err := x.openFills(ctx, &o)
+	if err != nil {
+		return err
+	}
+	return x.listOrders(ctx, fills, o, amendments, nil)
+}
+
+// orderOptions returns the options for the arguments. of has the fields and strings that name orders.
+func (x *execution) orderOptions(fills *View, of query.LifecycleOptions) (query.OrderOptions, error) {
+	c, err := x.args.Condition(x.schema.Unit())
+	o := query.OrderOptions{FillFields: of.FillFields, OrderDictionary: of.OrderDictionary, Amendments: of.Amendments,
+		FillDictionary: of.FillDictionary, Since: c.Since, Until: c.Until, Open: x.args.flag("open")}
+	if _, to := x.bounds(); x.args.has("to") {
+		o.To = &to
+	}
+	if x.args.flag("partial") {
+		o.OnMissing = x.missing
+	}
+	for i := 0; fills != nil && of.FillFields == nil && i < len(usualFillFields); i++ {
+		if name := roleName(fills.Snapshots[0], usualFillFields[i]); name != "" {
+			o.FillFields = append(o.FillFields, name)
+		}
+	}
+	return o, err
+}
+
+// listOrders prints all selected orders, or those of a lifecycle if events is not nil. fills may be nil.
+func (x *execution) listOrders(ctx context.Context, fills *View, of query.LifecycleOptions, amendments *amendmentLog,
+	events []query.Event) error {
+	o, err := x.orderOptions(fills, of)
+	if err != nil {
+		return err
+	}
+	holds, err := x.parseWhere(ctx)
+	if err != nil {
+		return err
+	}
+	var ofFills *query.Query
+	if o.Events = events; fills != nil {
+		ofFills = x.from(fills)
+	}
+	list, err := query.Orders(ctx, x.from(x.view).Where(holds).Where(query.Ge("seq", x.args.number("from"))), ofFills, o)
+	if err != nil {
+		return err
+	}
+	traded := cmp.Or(fills, x.view)
+	columns := x.orderColumns(traded.Snapshots[0])
+	if events == nil {
+		amendments.noteUnapplied(ctx, traded.Snapshots[0], x.from(traded))
+		amendments.noteCounts()
+		x.noteOrderList(list)
+	} else {
+		columns = append(columns, textColumn("events"))
+	}
+	x.nulls = map[string]int64{x.roles().Field(roles.Account): 0, x.sym: 0}
+	_, keys := x.symbolColumn()
+	p, err := x.begin(columns, keys)
+	if err != nil {
+		return err
+	}
+	left := x.args.number("limit")
+	for order := range list.All {
+		if printOrder(p, order); events != nil {
+			p.Row.Text(strings.Trim(fmt.Sprint(order.Events), "[]"))
+		}
+		if err := cmp.Or(p.End(x.w.Write), x.request.Err()); err != nil {
+			return err
+		}
+		if left--; left == 0 {
+			break
+		}
+	}
+	return nil
+}
+
+func (x *execution) noteOrderList(list *query.OrderList) {
+	if roleName(x.view.Snapshots[0], "kind") == "" {
+		x.note("the stream has no field kind, so each record enters an order, and none cancels one")
+	}
+	var counts []string
+	for _, note := range slices.Sorted(maps.Keys(list.Notes)) {
+		counts = append(counts, fmt.Sprintf("%s (%d)", note, list.Notes[note]))
+	}
+	if counts != nil {
+		x.note("orders with a note: %s", strings.Join(counts, ", "))
+	}
+	if list.Notes["fills missing"] > 0 {
+		x.note("the stream has no fills; if another stream has them, name that too")
+	}
+	if list.Unknown > 0 && x.args.flag("open") {
+		x.note("--open leaves out %s with the status unknown", units.Plural(uint64(list.Unknown), "order"))
+	}
+	if list.Strays > 0 {
+		x.note("fills of orders that the stream lacks are left out: %d", list.Strays)
+	}
+}
+
+func textColumn(name string) printing.ResultColumn {
+	return printing.ResultColumn{Column: query.Column{Name: name}, Text: true}
+}
+
+// orderColumns returns the columns of printOrder. traded is the stream with the fills.
+func (x *execution) orderColumns(traded *stream.Snapshot) (columns []printing.ResultColumn) {
+	field := func(name string) printing.ResultColumn {
+		if own := roleName(x.view.Snapshots[0], x.roles().Field(name)); own != "" {
+			found, _ := x.columns([]string{name, own})
+			return found[0]
+		}
+		return textColumn(name)
+	}
+	for _, name := range []string{"order", "client", "account", "sym", "side", "px"} {
+		columns = append(columns, field(name))
+	}
+	px, _ := traded.Schema().Member(x.rolesOf(traded).Field(roles.Price))
+	qty, _ := traded.Schema().Member(x.rolesOf(traded).Field(roles.Quantity))
+	for _, name := range []string{"qty", "filled", "open"} {
+		c := field("qty")
+		c.Column = query.Column{Name: name, Kind: schema.I64, Scale: max(c.Scale, qty.Scale)}
+		columns = append(columns, c)
+	}
+	average := query.Column{Name: "avg_px", Scale: px.Scale + 4}
+	columns = append(columns, printing.ResultColumn{Column: average}, textColumn("status"))
+	for _, name := range []string{"entry_ts", "first_fill_ts", "last_ts"} {
+		columns = append(columns, printing.ResultColumn{Column: query.Column{Name: name, Kind: schema.I64, Time: true}})
+	}
+	if x.holdsExecutions() {
+		return append(columns, field("session"), textColumn("note"))
+	}
+	return append(columns, field("venue"), textColumn("note"))
+}
+
+func printOrder(p *printing.Results, o *query.Order) {
+	p.Begin(func(int) query.Value { return o.Symbol })
+	p.Row.Buf = append(p.Row.Buf, o.IDText...) // of the text and the value, one is empty
+	p.Cell(o.ID)
+	p.Row.Buf = append(p.Row.Buf, o.ClientText...)
+	p.Cells(o.Client, o.Account, o.Symbol, o.Side, o.Price, o.Quantity, o.Filled, o.Open, o.Average)
+	p.Row.Text(o.Status)
+	p.Cells(o.Entry, o.FirstFill, o.Last, o.Source)
+	p.Row.Text(strings.Join(o.Notes, "; "))
+}
