@@ -70,3 +70,11 @@ func TestDemosKeepJournals(t *testing.T) {
 		}
 	}
 }
+
+func TestCleanKeepsJournalsInAnEmptiedDemo(t *testing.T) {
+	c := newCheckout(t)
+	out := c.run("make demo; mkdir data/demo/fills; rm -r data/demo/*; mkdir data/demo/fills; make clean")
+	if got := c.run("ls data/demo"); got != "fills\n" {
+		t.Errorf("make clean leaves %q:\n%s", got, out)
+	}
+}
