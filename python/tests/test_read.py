@@ -125,6 +125,18 @@ class ReadTest(ServerTest):
         self.assertEqual(s.query(since=evening.date() + timedelta(days=1), tz="Asia/Tokyo").rows, [(2,)])
         self.assertEqual(s.query("levels", role={"price": "paid"}).rows, [(1, 1, 1), (2, 3, 1)])
 
+    def test_ages_as_text_agree_with_queries(self) -> None:
+        s = self.create("n:u32")
+        now = datetime.now(timezone.utc).replace(microsecond=0)
+        s.append([(now - timedelta(minutes=age), age) for age in (20000, 5000, 200, 70, 1)])
+        counts = {"now": 0, "30m": 1, "30min": 1, "now-1800s": 1, "1h30m": 2, "2 hours ago": 2, "-1d": 3, "1W": 4}
+        for age, count in {**counts, "tomorrow": 0}.items():
+            self.assertEqual(len(list(s.read(since=age))), count, age)
+            self.assertEqual(s.query(since=age).rows, [(count,)], age)
+        for text in ("30s", "1M", "1.5h", "5m!", "now-", "999999999w"):
+            with self.assertRaises(ValueError, msg=text):
+                list(s.read(since=text))
+
     def test_query(self) -> None:
         s = self.create("sym:u8 px:i64:2 qty:u32")
         noon = datetime(2026, 10, 12, 12, tzinfo=timezone.utc)

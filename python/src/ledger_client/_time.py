@@ -9,6 +9,20 @@ _EPOCH = datetime(1970, 1, 1, tzinfo=timezone.utc)
 _MICROSECOND = timedelta(microseconds=1)
 PLAUSIBLE = range(946_684_800 * 10**9, 4_102_444_800 * 10**9)  # 2000 to 2099, where no count is a time in two units
 ISO_8601 = re.compile(r"(\d{4}-\d\d-\d\d[T ]\d\d:\d\d(?::\d\d)?)(?:\.(\d{1,9}))?(Z|[+-]\d\d(?::?\d\d)?)?", re.ASCII)
+_DAYS = {"yesterday": -1, "today": 0, "tomorrow": 1}
+_AGE_PART = re.compile(r"(\d{1,9}) ?([A-Za-z]+) ?", re.ASCII)
+_AGE_UNITS = {
+    name: unit
+    for unit, names in {
+        timedelta(weeks=1): "w W week weeks",
+        timedelta(days=1): "d D day days",
+        timedelta(hours=1): "h H hr hrs hour hours",
+        timedelta(minutes=1): "m min mins minute minutes",
+        timedelta(seconds=1): "s sec secs second seconds",
+        timedelta(milliseconds=1): "ms",
+    }.items()
+    for name in names.split()
+}
 
 
 def epoch_ns(value: datetime) -> int:
@@ -136,7 +150,25 @@ def parse_iso(text: str) -> Timestamp:
 
 def is_day(value: object) -> bool:
     """Reports whether a bound names a day without a time."""
-    return bool(re.fullmatch(r"\d{4}-\d\d-\d\d|today|yesterday", str(value)))
+    return bool(re.fullmatch(r"\d{4}-\d\d-\d\d|today|yesterday|tomorrow", str(value)))
+
+
+def parse_age(value: Any) -> Any:
+    """Returns text such as "5m", "now-30s" or "2 hours ago" as a timedelta, and any other value unchanged."""
+    if not isinstance(value, str):
+        return value
+    if value == "now":
+        return timedelta()
+    if re.fullmatch(r"-?\d+m?s", value):  # in a query, it counts from 1970
+        raise ValueError(f'{value!r:.80} may be an age or a Unix time: write an age as in "now-30s", or give an int')
+    age = re.sub(r"^(now)?-| ago$", "", value)
+    parts = _AGE_PART.findall(age)
+    if not parts or _AGE_PART.sub("", age) or any(unit not in _AGE_UNITS for _, unit in parts):
+        return value
+    microseconds = sum(int(count) * (_AGE_UNITS[unit] // _MICROSECOND) for count, unit in parts)
+    if microseconds * 1000 > 2**62:  # the limit of queries
+        raise ValueError(f"the age {value!r:.80} is above 146 years")
+    return microseconds * _MICROSECOND
 
 
 def parse_bound(value: Any) -> Any:
@@ -144,8 +176,8 @@ def parse_bound(value: Any) -> Any:
     now = datetime.now(timezone.utc)
     if isinstance(value, timedelta):
         return now.replace(microsecond=now.microsecond // 1000 * 1000) - abs(value)  # every unit has milliseconds
-    if isinstance(value, str) and value in ("today", "yesterday"):
-        value = now.date() - timedelta(days=value == "yesterday")
+    if isinstance(value, str) and value in _DAYS:
+        value = now.date() + timedelta(days=_DAYS[value])
     if isinstance(value, date) and not isinstance(value, datetime):
         value = value.isoformat()
     if not isinstance(value, str):

@@ -8,7 +8,7 @@ from decimal import Decimal, InvalidOperation
 from typing import Any
 
 from ._schema import Field, Schema
-from ._time import from_unix, parse_bound, parse_iso, to_stored
+from ._time import from_unix, parse_age, parse_bound, parse_iso, to_stored
 
 _DATE = re.compile(r"(\d{4})-?(\d\d)-?(\d\d)", re.ASCII)
 _NO_TRUTH_VALUES = ("px", "qty", "sym")
@@ -71,7 +71,7 @@ def to_time(value: Any, field: Field, unit: str) -> int:
 
 def to_bound(value: Any, field: Field, unit: str, raw: bool) -> int:
     """Returns the stored time of since or until. With raw, an int is in the stream's unit whatever its size."""
-    return (to_integer if raw else to_time)(parse_bound(value), field, unit)
+    return (to_integer if raw else to_time)(parse_bound(parse_age(value)), field, unit)
 
 
 def to_day(value: Any) -> Any:
