@@ -84,11 +84,13 @@ func (e *expr) hasAggregate() bool {
 	return e != nil && (e.op == xAggregate || e.op == xIf || e.a.hasAggregate() || e.b.hasAggregate())
 }
 
+var pandasNames = map[string]fn{"mean": fnAvg, "std": fnStddev, "nunique": fnDistinct}
+
 // aggregate reads the arguments of the function that t names.
 func (p *parser) aggregate(t token) (*expr, error) {
 	at := slices.IndexFunc(fnNames[:], t.word)
-	if t.word("mean") {
-		at = int(fnAvg)
+	if known, ok := pandasNames[strings.ToLower(t.text)]; ok {
+		at = int(known)
 	}
 	if at < 0 {
 		return nil, badAt(t.pos, "expected %s, found %v", anAggregate(), t)

@@ -71,7 +71,7 @@ func areAllAfter(ctx context.Context, snapshots []*stream.Snapshot, ts int64) bo
 // doubt1970 guesses what a time at the start of 1970 was meant to be.
 func doubt1970(ts int64, u schema.Unit) string {
 	const reason = "counts from the start of 1970, long before the first record"
-	for _, layout := range []string{"20060102", "2006", "20060102150405"} {
+	for _, layout := range []string{"20060102", "2006", "200601021504", "20060102150405"} {
 		t, err := time.Parse(layout, strconv.FormatInt(ts, 10))
 		if err == nil && t.Unix() > centuryBegin && t.Unix() < centuryEnd {
 			spelled := strings.TrimSuffix(t.Format(time.RFC3339), "T00:00:00Z")

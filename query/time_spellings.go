@@ -92,6 +92,10 @@ func inFull(s string, u schema.Unit) string {
 	if _, msg := bareTime(s, u); msg == "" {
 		return s
 	}
+	// 2026101409 may be a date and an hour, or a second in 2034.
+	if _, err := time.Parse("2006010215", s); err == nil && strings.HasPrefix(s, "20") {
+		return s
+	}
 	whole, _, _ := strings.Cut(unix, ".")
 	n, _ := strconv.ParseInt(whole, 10, 64) // on failure it is in no century
 	for _, unit := range []string{"ns", "us", "ms", "s"} {

@@ -31,6 +31,7 @@ func TestHabitualSpellings(t *testing.T) {
 		"query s --where|sym NOT IN ('A', 'B')":                                 "query s --where sym=='C'",
 		"query s -s|count(distinct sym), mean(qty)":                             "query s -s distinct(sym),avg(qty)",
 		"query s --by sym,side -s|sym, sum(qty), side":                          "query s --by sym,side -s sum(qty)",
+		"query s -s nunique(sym),std(qty)":                                      "query s -s distinct(sym),stddev(qty)",
 		"query s --by sym -s sym":                                               "dump s --columns sym -n 3",
 		"query s -s count() -s sum(qty)":                                        "query s -s count(),sum(qty)",
 		"dump s --where qty>? --param 9 --where|sym=='A' or sym=='B'":           "dump s --where qty>9&&sym!='C'",
@@ -57,6 +58,7 @@ func TestHabitualSpellings(t *testing.T) {
 	for line, want := range map[string]string{
 		"query s --since|2020-10-13 09:30":                                    "give --tz",
 		"dump s --tz America/New_York --where|ts > '2020-11-01 01:30'":        "skip or repeat",
+		"query s --since 2020101309":                                          "write 2020101309s",
 		"query s -s sym,count()":                                              "expected one of",
 		"positions s --carry --where|sym=='B' or sym=='A' && day == 20201013": "--carry needs",
 		"export s a.csv -o b.csv":                                             "unexpected argument",
@@ -86,6 +88,7 @@ func TestDoubtfulBounds(t *testing.T) {
 	w := newHabits(t)
 	for _, verb := range []string{"query s ", "dump s "} {
 		w.wantNotes(map[string]string{
+			"query s --since 202010130930":                          "write 2020-10-13T09:30:00Z",
 			verb + "--since 30s":                                    "write now-30s",
 			verb + "--where ts>90s":                                 "write now-90s",
 			verb + "--since 20201013":                               "write 2020-10-13",
