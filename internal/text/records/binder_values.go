@@ -45,8 +45,9 @@ func newConverter(s *schema.Schema, o Options) (*converter, error) {
 		c.clocks, c.parsers = append(c.clocks, clock), append(c.parsers, parser)
 	}
 	c.parsers = c.parsers[1:]
-	side, hasSide := o.index(s, values.SideField)
-	qty, hasQty := o.index(s, values.QuantityField)
+	sideField, qtyField := values.SignFields(o.Versions, s, o.SignedQty)
+	side, hasSide := o.index(s, sideField)
+	qty, hasQty := o.index(s, qtyField)
 	if hasSide && hasQty && !c.raw && !c.parsers[side].HasStrings() && !c.parsers[qty].HasStrings() {
 		c.side, c.qty, c.signed = side, qty, o.SignedQty
 	} else if o.SignedQty {

@@ -83,11 +83,12 @@ func (o Options) RulesIn(h *schema.History, s *schema.Schema) (r Rules, err erro
 	if _, err := walltime.NewReader(r.Format, walltime.Options{Unit: s.Unit(), Date: o.Date}); err != nil {
 		return r, fmt.Errorf("--date: %w", err)
 	}
-	if m, _ := Member(h, s, SideField); o.SignedQty && m.Kind.IsID() {
+	sideField, qtyField := SignFields(h, s, o.SignedQty)
+	if m, _ := Member(h, s, sideField); o.SignedQty && m.Kind.IsID() {
 		return r, fmt.Errorf("--signed-qty cannot put a side into %v, which is an ID", m.Field)
 	}
-	_, side := Index(h, s, SideField)
-	if _, qty := Index(h, s, QuantityField); o.SignedQty && (!side || !qty) {
+	_, side := Index(h, s, sideField)
+	if _, qty := Index(h, s, qtyField); o.SignedQty && (!side || !qty) {
 		return r, errors.New("--signed-qty needs a stream with the fields side and qty")
 	}
 	return r, nil

@@ -8,6 +8,7 @@ import (
 	"unicode/utf8"
 
 	"example.com/ledger/dictionary"
+	"example.com/ledger/internal/roles"
 	"example.com/ledger/internal/text/codetext"
 	"example.com/ledger/schema"
 	"example.com/ledger/shapes"
@@ -38,6 +39,7 @@ type Parser struct {
 	plain   bool         // the quick parser's result is final
 	amount  bool         // the field holds prices or quantities, and not ids
 	named   bool         // its numbers have names in package shapes
+	isSide  bool         // it has a usual name of the side, such as direction
 	words   bool         // a side must not be a number
 	strings *stringCodes // nil if the field holds numbers
 	hint    string       // how to store strings in the field
@@ -56,6 +58,7 @@ type Target struct {
 func NewParser(f schema.Field, r Rules, t Target) *Parser {
 	p := &Parser{field: f, rules: r, quick: newQuick(f, r), hint: t.Hint,
 		amount: f.Scale > 0 || f.Name == QuantityField || f.Name == dictionary.PriceField,
+		isSide: roles.Of(f.Name) == roles.Side,
 		named:  f.Scale == 0 && shapes.NamesOf(f.Name) != nil}
 	switch {
 	case t.Dictionary != nil && (t.Declared || t.Dictionary.Len(f.Name) > 0 || t.Learn && f.Name != SideField):
@@ -99,8 +102,11 @@ func (p *Parser) Parse(text string, from Origin) (int64, error) {
 	return p.number(text, from)
 }
 
-// word converts a boolean, and explains why any other word is refused.
+// word converts a side or a boolean, and explains why any other word is refused.
 func (p *Parser) word(text string) (int64, error) {
+	if code, ok := shapes.ParseCode(SideField, text); ok && p.isSide {
+		return int64(code), nil
+	}
 	switch {
 	case p.named:
 		return 0, p.unknownName(text)

@@ -1,6 +1,7 @@
 package values
 
 import (
+	"example.com/ledger/internal/roles"
 	"example.com/ledger/schema"
 	"example.com/ledger/shapes"
 )
@@ -33,4 +34,17 @@ func Member(h *schema.History, s *schema.Schema, name string) (schema.Member, bo
 		return m, ok
 	}
 	return h.Member(s, name)
+}
+
+// SignFields returns the names of the side and of the quantity whose sign may stand for it. s may lack them, and h may
+// be nil. Usual names such as size count only with --signed-qty, because programs rely on their signs being stored.
+func SignFields(h *schema.History, s *schema.Schema, signedQty bool) (side, quantity string) {
+	if !signedQty {
+		return SideField, QuantityField
+	}
+	if h == nil {
+		h = schema.NewHistory(s)
+	}
+	r := roles.Resolver{History: h, Schema: s}
+	return r.Field(roles.Side), r.Field(roles.Quantity)
 }
