@@ -1,7 +1,6 @@
 package report
 
 import (
-	"cmp"
 	"context"
 	"math"
 	"slices"
@@ -64,15 +63,12 @@ func bars(ctx context.Context, x *execution) error {
 			x.qty = ""
 		}
 	}
-	c, err := bindCandles(x)
+	c, err := bindCandles(x, true)
 	if err != nil {
 		return err
 	}
-	end := c.columns[0]
-	end.Name = "end_ts"
-	c.columns = append(c.columns, end, countColumn("complete"))
 	o, err := c.barOptions()
-	if err = cmp.Or(err, checkDistinctColumns(c.columns)); err != nil {
+	if err != nil {
 		return err
 	}
 	x.noteMixedKinds()
@@ -105,7 +101,7 @@ func bars(ctx context.Context, x *execution) error {
 		} else {
 			p.Row.Int(0)
 		}
-		if err := p.End(x.w.Write); err != nil {
+		if err := p.EndCandle(&bar.Candle, x.w.Write); err != nil {
 			return err
 		}
 	}

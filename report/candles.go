@@ -89,7 +89,8 @@ type candleRun struct {
 	watched    []stream.Seq // when following: amendments from here on are reported even if they are too late
 }
 
-func bindCandles(x *execution) (*candleRun, error) {
+// bindCandles also binds bars, which have more columns.
+func bindCandles(x *execution, isBar bool) (*candleRun, error) {
 	if err := x.askAmounts(); err != nil {
 		return nil, err
 	}
@@ -120,7 +121,25 @@ func bindCandles(x *execution) (*candleRun, error) {
 		return nil, err
 	}
 	c.columns = printing.CandleColumns(c.keys, price, quantity)
+	count := len(c.columns) - 1
+	if isBar {
+		end := c.columns[0]
+		end.Name = "end_ts"
+		c.columns = append(c.columns, end, countColumn("complete"))
+	}
+	if c.hasVolumeLast() {
+		volume := count - 2
+		c.columns = slices.Concat(c.columns[:volume], c.columns[count:], c.columns[volume:count])
+	}
 	return c, checkDistinctColumns(c.columns)
+}
+
+// hasVolumeLast reports whether release 7 answered this request without volume and vwap. Programs may read the other
+// columns by position, so those keep their places.
+func (c *candleRun) hasVolumeLast() bool {
+	isNamed := c.args.has("quantity") || c.stated[roles.Quantity] != ""
+	isFound := c.options.Quantity != "" && c.options.Quantity != roles.Quantity && !isNamed
+	return isFound && !c.isPriceFound
 }
 
 func checkDistinctColumns(columns []printing.ResultColumn) error {
@@ -151,7 +170,7 @@ func (c *candleRun) compute(ctx context.Context) (*query.Query, iter.Seq[query.C
 }
 
 func candles(ctx context.Context, x *execution) error {
-	c, err := bindCandles(x)
+	c, err := bindCandles(x, false)
 	if err != nil {
 		return err
 	}
@@ -178,7 +197,7 @@ func candles(ctx context.Context, x *execution) error {
 func writeCandles(p *printing.Results, list iter.Seq[query.Candle], w Writer) error {
 	for c := range list {
 		p.Candle(&c)
-		if err := p.End(w.Write); err != nil {
+		if err := p.EndCandle(&c, w.Write); err != nil {
 			return err
 		}
 	}

@@ -20,6 +20,7 @@ var roleParam = Param{Name: "role", Type: Fields, check: parsedBy(roles.Parse),
 type roleFields struct {
 	px, qty, sym, side string
 	stated             roles.Stated
+	isPriceFound       bool // by its role, under another name than px
 }
 
 func (x *execution) rolesOf(snap *stream.Snapshot) roles.Resolver {
@@ -40,6 +41,7 @@ func (x *execution) bindRoles(given Args) error {
 	}
 	r := x.roles()
 	x.px, x.qty, x.sym, x.side = r.Field(roles.Price), r.Field(roles.Quantity), r.Field(roles.Symbol), r.Field(roles.Side)
+	x.isPriceFound = x.px != roles.Price && !given.has("price")
 	for param, field := range map[string]string{"price": x.px, "quantity": x.qty} {
 		if x.args.has(param) && !given.has(param) {
 			x.args[param] = field

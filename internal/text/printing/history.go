@@ -43,6 +43,14 @@ func (r *Results) Candle(c *query.Candle) {
 	r.Row.Int(c.Count)
 }
 
+// EndCandle is End for a row that Candle has begun. It adds the volume and the VWAP if their columns are the last.
+func (r *Results) EndCandle(c *query.Candle, write func(*listing.Row) error) error {
+	if r.Row.Len() < len(r.columns) {
+		r.Cells(c.Volume, c.VWAP)
+	}
+	return r.End(write)
+}
+
 // symbolColumn returns the column of the symbol, if records have one.
 func symbolColumn(s *schema.Schema, sym string) [][]string {
 	if _, ok := s.Index(sym); ok {

@@ -73,13 +73,14 @@ func (p *plotter) draw(rows [][]string, open int) error {
 	for i := 1; i < open; i++ {
 		o.Title += ", " + p.Columns[i].Name + " " + terminal.Printable(rows[0][i])
 	}
+	volume := slices.IndexFunc(p.Columns[open:], func(c report.Column) bool { return c.Name == "volume" })
 	candles := make([]chart.Candle, len(rows))
 	for i, row := range rows {
 		v := row[open:]
 		candles[i] = chart.Candle{Time: shortTime(row[0]),
 			Open: plotted(v[0]), High: plotted(v[1]), Low: plotted(v[2]), Close: plotted(v[3])}
-		if p.Columns[open+4].Name == "volume" && v[4] != "" {
-			candles[i].Volume = plotted(v[4])
+		if volume >= 0 && v[volume] != "" {
+			candles[i].Volume = plotted(v[volume])
 		}
 		_, decimals, _ := strings.Cut(v[3], ".")
 		o.Digits = max(o.Digits, len(decimals))
