@@ -100,8 +100,12 @@ func TestInferredTables(t *testing.T) {
 			`{"type":"trade","time":"` + tradedAt + `","symbol":"ACME","side":"buy","size":3,"price":10.5,"fees":[{"x":1},{"x":2}]}`},
 		"two currencies": {file: "Time,Symbol,Side,Qty,Price,Currency\n" + tradedAt + ",ACME,Buy,3,10.5,USD\n" +
 			tradedAt + ",ACME,Buy,3,10.5,EUR\n", want: bought + "\n" + bought, note: "several currencies"},
-		"split":        {file: usualHeader + tradedAt + ",ACME,Buy,3,10.5\n" + tradedAt + ",ACME,Split,3,\n", note: "will lack"},
-		"negative fee": {file: "Time,Symbol,Side,Qty,Price,Fee\n" + tradedAt + ",ACME,Buy,3,10.5,-1\n", note: "rebate"},
+		"split":          {file: usualHeader + tradedAt + ",ACME,Buy,3,10.5\n" + tradedAt + ",ACME,Split,3,\n", note: "will lack"},
+		"negative fee":   {file: "Time,Symbol,Side,Qty,Price,Fee\n" + tradedAt + ",ACME,Buy,3,10.5,-1\n", note: "rebate"},
+		"fee in percent": {file: "Time,Symbol,Side,Qty,Price,Fee %\n" + tradedAt + ",ACME,Buy,3,10.5,1\n", note: "a rate"},
+		"fee in coins": {file: "Time,Symbol,Side,Qty,Price,Fee (BTC),Total Less Fee\n" + tradedAt + ",ACME,Buy,3,10.5,1,31\n",
+			note: "not kept: Fee (BTC), Total Less Fee"},
+		"offset in the header": {file: "Date (+01:00),Symbol,Side,Qty,Price\n2026-10-13 16:00,ACME,Buy,3,10.5\n"},
 		"labels": {file: "Time,Account,Order ID,Symbol,Side,Qty,Price,Commission\n" + tradedAt + ",007,01,ACME,Buy,3,10.5,\n",
 			fields: "account order fee", want: "2026-10-13T15:00 007 01 0"},
 		"quotes": {file: "timestamp,Bid Price,askPrice,Bid Size,Contract\n" + tradedAt + ",10,10.25,7,ESZ6\n",
@@ -149,6 +153,14 @@ func TestUndecidedTablesStoreNothing(t *testing.T) {
 		"Time,Symbol,Side,Qty,Price,Strike\n" + trade + ",\n" + trade + ",50":             "--map sym=COLUMN",
 		"Time,Symbol,Side,Qty,Price,Amount\n" + trade + ",31.5\n" + trade + ",3150":       "--map sym=COLUMN",
 		"Created At,Symbol,Side,Qty,Price,Updated At\n" + trade + ",2026-10-14T09:00:00Z": "--time-column COLUMN",
+		"Time,Symbol,Side,Qty,Price,Type\n" + trade + ",Fixed income":                     "--only Type=VALUES",
+		"Time,Symbol,Side,Qty,Price,Is Cancelled\n" + trade + ",true":                     "--only 'Is Cancelled=VALUES'",
+		"Time,Symbol,Side,Qty,Price,Put/Call\n" + trade + ",P\n" + trade + ",C":           "--map sym=COLUMN",
+		"Time,Product,Side,Qty,Price,Name\n" + trade + ",A\n" + trade + ",B":              "--map sym=COLUMN",
+		"Time,Symbol,Side,Qty,Price,Remaining\n" + trade + ",2":                           "--map qty=COLUMN",
+		"Time,Symbol,Side,Qty,Price,Close Price,Close Date\n" + trade + ",9,2026-10-14":   "--map px=COLUMN",
+		"Time,Symbol,Side,Qty,Price,Total,Order Type\n" + trade + ",31,Limit":             "--map px=COLUMN",
+		usualHeader + tradedAt + ",A,Sell,2,1\n" + tradedAt + ",A,Sell,-2,1":              "--map qty=COLUMN",
 		"1672531436,90.54,90.56\n":                                                        "Kraken's trades",
 	} {
 		s := emptySite(t)
@@ -212,6 +224,16 @@ func TestStreamRemembersItsMapping(t *testing.T) {
 				t.Errorf("%d partitions, %v: stored\n%s", partitions, routes, got)
 			}
 		}
+	}
+}
+
+// A month of purchases does not show whether a sale will have a negative quantity, or only a positive amount.
+func TestPurchasesDecideNothingAboutSales(t *testing.T) {
+	const start = "Time,Symbol,Qty,Price,Amount\n" + tradedAt
+	s := emptySite(t)
+	must(s.infer(direct, importer.Options{}, start+",ACME,3,10.5,-31.5"))
+	if _, err := s.infer(direct, importer.Options{}, start+",ACME,2,12,24"); !errors.Is(err, importer.ErrUndecided) {
+		t.Errorf("a sale without a sign: %v, and the stream has\n%s", err, s.stored(ofTrade))
 	}
 }
 

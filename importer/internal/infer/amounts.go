@@ -52,7 +52,7 @@ func (l crossCheck) deviation(px, qty, amount *column) float64 {
 	}
 	for i, value := range l.numbers[amount] {
 		if product := l.numbers[px][i] * l.numbers[qty][i]; product > 0 && value > 0 {
-			differences = append(differences, math.Abs(value/product-1))
+			differences = append(differences, max(0, math.Abs(value-product)-lastDigit(value))/product)
 		}
 	}
 	if len(differences) == 0 {
@@ -62,11 +62,18 @@ func (l crossCheck) deviation(px, qty, amount *column) float64 {
 	return differences[len(differences)/2]
 }
 
+// lastDigit returns by how much a small amount may have been cut.
+func lastDigit(amount float64) float64 {
+	_, fraction, _ := strings.Cut(strconv.FormatFloat(amount, 'f', -1, 64), ".")
+	return min(math.Pow10(-max(2, len(fraction))), amount/10)
+}
+
 // witness returns the amount that is nearest to px times qty.
 func (l crossCheck) witness(px, qty *column) (best *column, least float64) {
 	least = math.Inf(1)
 	for _, c := range l.columns {
-		isAmount := money.names(c) || vagueQuantity.names(c)
+		isTotal := c.key == "price" && px != nil && strings.Contains(px.key, "per") // beside a price per unit
+		isAmount := money.names(c) || vagueQuantity.names(c) || isTotal
 		if d := l.deviation(px, qty, c); d < least && isAmount {
 			best, least = c, d
 		}
@@ -239,9 +246,16 @@ func (in *inference) confirm(l crossCheck) {
 	}
 }
 
-// mayBeMoney is false for the files of venues' APIs, in which "amount" is the quantity. They have Unix times.
+// mayBeMoney is false for the files of venues' APIs, in which "amount" is the quantity. They have Unix times, or
+// the decimals of coins.
 func (in *inference) mayBeMoney(c *column) bool {
-	const unixSeconds = 1e9
+	const unixSeconds, coinDecimals = 1e9, 8
+	if slices.ContainsFunc(c.valuesIn(in.rows), func(text string) bool {
+		_, fraction, _ := strings.Cut(text, ".")
+		return len(fraction) == coinDecimals && !strings.HasSuffix(fraction, "0000") && unitOf(text) == ""
+	}) {
+		return false
+	}
 	return !slices.ContainsFunc(in.columnsNamed(anyTime), func(time *column) bool {
 		v, err := strconv.ParseFloat(in.rows[0].cell(time), 64)
 		return err == nil && v > unixSeconds && unitOf(in.rows[0].cell(c)) == ""

@@ -20,10 +20,52 @@ func (in *inference) checkPrices() {
 	if in.anyRecord(func(r *row) bool { return in.isNegative(r, in.px) }) {
 		in.doubt(roles.Price, fmt.Sprintf("%q has negative values, which may be prices or payments", in.px.name))
 	}
+	ends := in.columnsNamed(closing)
+	if slices.ContainsFunc(ends, anyPrice.names) && slices.ContainsFunc(ends, anyTime.names) {
+		in.doubt(roles.Price, "each row seems to have an opening and a closing trade, of which an import stores only one")
+	}
+	if in.isBetterThanLimit() {
+		in.doubt(roles.Price, fmt.Sprintf("a limit order has cost less than %q gives, so that may be its limit", in.px.name))
+	}
 	hasOwnLimit := len(in.columnsNamed(limitPrice)) > 0
 	if !in.hasFillPrice() && !hasOwnLimit && in.hasPricesWithoutFills() {
 		in.doubt(roles.Price, fmt.Sprintf("the rows are orders, so %q may be their limit and not the price of their fills",
 			in.px.name))
+	}
+}
+
+func (in *inference) isBetterThanLimit() bool {
+	const cent = 0.01
+	amounts, types := in.columnsNamed(plainMoney), where(in.columnsNamed(sideName), orderType.names)
+	if len(amounts) != 1 || len(types) == 0 || in.hasFillPrice() {
+		return false
+	}
+	return in.anyRecord(func(r *row) bool {
+		limit := in.approximate(r, in.px) * in.approximate(r, in.qty)
+		saved := (limit - cent - math.Abs(in.approximate(r, amounts[0]))) / limit
+		return in.sideOf(r) == buy && saved > 10*exactly && saved < withFees && limitPrice.hasWord(r.cell(types[0]))
+	})
+}
+
+// checkSales finds a negative sale among positive ones, or the reverse, which may take another sale back.
+func (in *inference) checkSales() {
+	sign := func(r *row) string { return strconv.FormatBool(in.isNegative(r, in.qty)) }
+	sales := where(in.records, func(r *row) bool { return in.sideOf(r) == sell })
+	if word := variesWithin(sales, in.side, sign); word != "" {
+		in.doubt(roles.Quantity, fmt.Sprintf("rows with %.40q have quantities of both signs, so some may be reversals", word))
+	}
+}
+
+// checkPayments compares the signs of the quantities with those of an amount.
+func (in *inference) checkPayments() {
+	for _, amount := range in.columnsNamed(plainMoney) {
+		has := func(sign float64) bool {
+			return in.anyRecord(func(r *row) bool { return !in.isNegative(r, in.qty) && sign*in.approximate(r, amount) > 0 })
+		}
+		if has(1) && has(-1) {
+			in.ask(fmt.Sprintf("positive quantities have both signs in %q, so some may be sales: name a column of sides, or "+
+				"confirm that all are purchases", amount.name), "--signed-qty")
+		}
 	}
 }
 
@@ -58,6 +100,17 @@ func (in *inference) checkQuantities() {
 		in.ask(fmt.Sprintf("%q has units, and a symbol begins with a digit, so the end of its number is unknown: remove "+
 			"the units, or leave out that symbol", in.qty.name), "--skip", in.sym.name+"=SYMBOL")
 	}
+	if in.sym == nil && in.anyRecord(func(r *row) bool {
+		return unitOf(r.cell(in.qty)) != unitOf(in.records[0].cell(in.qty))
+	}) {
+		in.ask(fmt.Sprintf("the units in %q show several instruments, so the file needs a column of symbols", in.qty.name))
+	}
+	mayBeOrdered := in.quantityRank(in.qty) < filled && len(in.columnsNamed(cumulative, tradeName)) == 0
+	for _, rest := range in.columnsNamed(remainder) {
+		if mayBeOrdered && in.anyRecord(func(r *row) bool { return in.approximate(r, rest) != 0 }) {
+			in.doubt(roles.Quantity, fmt.Sprintf("%q is not 0, so %q may be the ordered quantity", rest.name, in.qty.name))
+		}
+	}
 	line := func(r *row) string { return strconv.Itoa(r.line) }
 	mayBeCumulative := in.listsOrders() && !lastFill.names(in.qty) && len(in.columnsNamed(tradeName)) == 0
 	for _, order := range in.columnsNamed(orderName) {
@@ -70,7 +123,12 @@ func (in *inference) checkQuantities() {
 
 // checkSymbols looks for different instruments with one name, such as a share and its options.
 func (in *inference) checkSymbols() {
-	for _, term := range in.columnsNamed(contractTerm) {
+	terms := where(in.table.columns, func(c *column) bool {
+		mayBeClass := slices.Contains([]string{"product", "asset", "code", "market"}, in.sym.key)
+		mayBeFiner := mayBeClass && symbolRank(c) == 1 && c.key != "market" && !c.hasGapsIn(in.records)
+		return contractTerm.names(c) || mayBeFiner
+	})
+	for _, term := range terms {
 		if name := variesWithin(in.records, in.sym, func(r *row) string { return "=" + r.cell(term) }); name != "" {
 			in.doubt(roles.Symbol, fmt.Sprintf("%.40q in %q stands for several instruments, which differ in %q", name,
 				in.sym.name, term.name))

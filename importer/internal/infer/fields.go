@@ -60,6 +60,11 @@ func columnOf(spec string) string {
 	return name
 }
 
+func hasColumn(specs map[string]string, c *column) bool {
+	names := func(spec string) bool { return columnOf(spec) == c.name }
+	return slices.ContainsFunc(slices.Collect(maps.Values(specs)), names)
+}
+
 // leftOf returns the NAME of NAME=VALUE.
 func leftOf(pair string) string {
 	name, _, _ := strings.Cut(pair, "=")
@@ -97,11 +102,6 @@ func (in *inference) decide(field, spec string) {
 	in.decisions.Maps = append(in.decisions.Maps, field+"="+spec)
 }
 
-func (in *inference) addSet(pair string) {
-	in.Settings.Sets = append(in.Settings.Sets, pair)
-	in.decisions.Sets = append(in.decisions.Sets, pair)
-}
-
 // mapStatedFields adds the stated mappings that no other step has used.
 func (in *inference) mapStatedFields() {
 	for _, field := range slices.Sorted(maps.Keys(in.stated)) {
@@ -134,7 +134,7 @@ func (in *inference) protectOtherFields() {
 		case c != nil:
 			in.mapColumn(m.Name, c, in.conversionOf(m.Name, c))
 		case m.Name == "kind":
-			in.addSet("kind=execute")
+			in.Settings.Sets = append(in.Settings.Sets, "kind=execute")
 		}
 	}
 }

@@ -1,7 +1,9 @@
 package infer
 
 import (
+	"cmp"
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 	"unicode"
@@ -49,12 +51,17 @@ func (in *inference) chooseSymbol() {
 	if len(best) == 0 && len(in.columnsNamed(quoteCurrency)) > 0 {
 		best = in.columnsNamed(baseCurrency)
 	}
+	if len(best) == 0 && len(in.records) > 0 {
+		best = where(in.unexplained(), func(c *column) bool {
+			return !c.sorts && !in.anyRecord(func(r *row) bool { return !currencyPair.matches(r.cell(c)) })
+		})
+	}
 	if len(best) == 0 {
 		_, isNeeded := in.member(in.field(roles.Symbol))
 		hasCandidates := in.dest.History == nil && len(in.unexplained()) > 0
 		if isNeeded || hasCandidates {
-			in.ask("no column is known to have the symbol: name it with --map "+in.field(roles.Symbol)+
-				"=COLUMN, or give the symbol of all rows", "--symbol", "SYMBOL")
+			in.askColumn(roles.Symbol, "no column is known to have the symbol: name it, or give --symbol if all rows have "+
+				"the same one")
 		}
 		return
 	}
@@ -102,6 +109,10 @@ func (in *inference) mapFee() {
 	if flaw != "" {
 		in.note("warning: check the fee in %q: %s", c.name, flaw)
 	}
+	isOther := func(other *column) bool { return other != c && !hasColumn(in.stated, other) }
+	if others := where(in.feeColumns(in.records), isOther); len(others) > 0 && in.recalled {
+		in.note("warning: the fee lacks %s", listed(namesOf(others)))
+	}
 	in.mapColumn(feeField, c, in.scaleFor(feeField, c))
 	if c.hasGapsIn(in.records) && !hasLeft(in.Settings.Empty, feeField) {
 		in.Settings.Empty = append(in.Settings.Empty, feeField+"=0")
@@ -115,14 +126,14 @@ func (in *inference) flawOfFee(c *column) string {
 		return in.anyRecord(func(r *row) bool { return !slices.Contains([]float64{0, 1}, in.approximate(r, rate)) })
 	})
 	isForeign := func(r *row) bool {
-		unit := unitOf(r.cell(c))
+		unit := cmp.Or(unitOf(r.cell(c)), unitInName(c))
 		if len(units) > 0 {
 			unit = r.cell(units[0])
 		}
 		isSign := utf8.RuneCountInString(unit) <= 1
 		isQuote := strings.HasSuffix(r.cell(in.sym), unit) && r.cell(in.sym) != unit
 		isListed := slices.ContainsFunc(currencies, func(c *column) bool { return r.cell(c) == unit })
-		return !isSign && !isQuote && !isListed && unit != unitOf(r.cell(in.px))
+		return !isSign && !isQuote && !isListed && unit != cmp.Or(unitOf(r.cell(in.px)), unitInName(in.px))
 	}
 	isOdd := func(text string) bool {
 		plain, _, ok := in.plain(text)
@@ -132,12 +143,24 @@ func (in *inference) flawOfFee(c *column) string {
 	switch {
 	case slices.ContainsFunc(c.valuesIn(in.records), isOdd):
 		return "some values are no numbers, or have too many decimals"
+	case strings.Contains(c.title, "%"):
+		return "it is a rate"
 	case hasRate, slices.ContainsFunc(charged, isForeign):
 		return "it may be in another currency than the price"
 	case 2*len(where(charged, func(r *row) bool { return in.isNegative(r, c) })) > len(charged):
 		return "it is negative, which Ledger takes for a rebate"
 	}
 	return ""
+}
+
+var codeAtEnd = regexp.MustCompile(`[a-z][ _(\[]+([A-Z]{3,4})[)\]]?$`)
+
+// unitInName returns the BTC of "Fee (BTC)". The column may be nil.
+func unitInName(c *column) string {
+	if c == nil || !codeAtEnd.MatchString(c.title) {
+		return ""
+	}
+	return codeAtEnd.FindStringSubmatch(c.title)[1]
 }
 
 // mapLabels keeps the account, the currency and the IDs, where one column has each.
@@ -170,6 +193,9 @@ func (in *inference) mapLabels() {
 		if in.isOpen(label.role) && len(candidates) > 0 {
 			// An account's number tells more accounts apart than its name.
 			c = highest(candidates, func(c *column) int { return len(c.valuesIn(in.records)) })[0]
+		}
+		if label.role == roles.Account && len(candidates) > 0 && !in.hasField(in.field(label.role)) {
+			in.note("warning: the stream has no field for %q, so positions will mix those accounts", candidates[0].name)
 		}
 		if c == nil {
 			continue

@@ -31,7 +31,7 @@ func (in *inference) newJudge() judge {
 	j := judge{in: in, words: map[*column]map[string]fate{}}
 	j.symbols = where(in.table.columns, func(c *column) bool { return symbolRank(c) > 0 && len(c.valuesIn(in.rows)) > 0 })
 	for _, c := range in.table.columns {
-		isKind := kindName.names(c) || statusName.names(c)
+		isKind := kindName.names(c) || statusName.names(c) || voidFlag.names(c)
 		mayHideSides := in.side == nil && !orderType.names(c)
 		isSettled := c == in.side || c == in.statedColumn(roles.Side) || in.isSelectedBy(c)
 		if !c.sorts || isSettled {
@@ -45,9 +45,13 @@ func (in *inference) newJudge() judge {
 		j.columns = append(j.columns, c)
 		j.words[c] = map[string]fate{}
 		for _, text := range texts {
-			if statusName.names(c) {
+			switch {
+			case voidFlag.names(c) && falseWord.matches(fold(text)):
+			case voidFlag.names(c):
+				j.words[c][text] = doubtful
+			case statusName.names(c):
 				j.words[c][text] = in.fateOfStatus(text, namesTrades)
-			} else {
+			default:
 				j.words[c][text] = fateOfKind(text, namesTrades || mayHideSides)
 			}
 		}
@@ -55,13 +59,22 @@ func (in *inference) newJudge() judge {
 	return j
 }
 
+// isOnlyOther is true of "Funding fee", but not of "Fixed income" or "Pending settlement", which may describe a trade.
+func isOnlyOther(text string) bool {
+	isUnknown := func(word string) bool { return !otherWord.matches(word) && !neutralWord.matches(word) }
+	if otherWord.matches(fold(text)) {
+		return true
+	}
+	return otherWord.hasWord(text) && !slices.ContainsFunc(wordsOf(text), isUnknown)
+}
+
 // fateOfKind judges a word of a column such as "type". Unless the column is known to tell trades from other rows, it
 // may have types of orders or accounts, and its unknown words mean nothing.
 func fateOfKind(text string, tellsTrades bool) fate {
-	switch v := verdictOf(text); {
-	case v == noTrade && !tradeWord.hasWord(text):
+	switch {
+	case isOnlyOther(text):
 		return leftOut
-	case v.isSide():
+	case verdictOf(text).isSide():
 		return stored
 	case doubtfulWord.hasWord(text), otherWord.hasWord(text), orderEvent.matches(fold(text)):
 		return doubtful
@@ -75,8 +88,10 @@ func (in *inference) fateOfStatus(text string, namesTrades bool) fate {
 	isPartial, isUnfilled := partialWord.hasWord(text), unfilledWord.hasWord(text)
 	showsFills := isFilled.names(in.qty) || lastFill.names(in.qty)
 	switch {
-	case otherWord.hasWord(text):
+	case isOnlyOther(text), strings.HasSuffix(fold(text), "summary"):
 		return leftOut
+	case otherWord.hasWord(text):
+		return doubtful
 	case namesTrades && fold(text) == "order": // it sums up the executions below it
 		return leftOut
 	case showsFills && isPartial, showsFills && isUnfilled: // that much has traded, whatever became of the rest

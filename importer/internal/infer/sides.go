@@ -25,7 +25,7 @@ func (v verdict) isSide() bool { return v != unknown && v != noTrade }
 
 // phrases name a side only as a whole. "Long" alone names a position.
 var phrases = map[string]verdict{"openlong": buy, "closeshort": buy, "openshort": sell, "closelong": sell,
-	"reinvestshares": buy}
+	"reinvestshares": buy, "shortcover": buy, "bc": buy}
 
 func verdictOf(text string) verdict {
 	if code, ok := shapes.ParseCode(roles.Side, strings.TrimSpace(text)); ok && shapes.Side(code) != shapes.NoSide {
@@ -39,6 +39,8 @@ func verdictOf(text string) verdict {
 	start := strings.Join(words[:min(len(words), 3)], " ")
 	buys, sells, isOther := buyWord.hasWord(start), sellWord.hasWord(start), otherWord.hasWord(start)
 	switch {
+	case len(words) > 0 && fold(words[0]) == "reinvestment" && !doubtfulWord.hasWord(strings.Join(words[1:], " ")):
+		return buy
 	case doubtfulWord.hasWord(text):
 		return unknown
 	case isOther && !buys && !sells:
@@ -61,7 +63,7 @@ func (in *inference) maySort(c *column) bool {
 	if symbolRank(c) > 0 || otherSide.names(c) {
 		return false
 	}
-	if sideName.names(c) || kindName.names(c) || statusName.names(c) {
+	if sideName.names(c) || bothSides.names(c) || kindName.names(c) || statusName.names(c) || voidFlag.names(c) {
 		return true
 	}
 	// Under another name, single letters and free text prove nothing.
@@ -93,7 +95,8 @@ func (in *inference) findSide() {
 	}
 	if len(best) == 0 { // its words may be unknown
 		best = where(sorting, func(c *column) bool {
-			return roles.Of(c.title) == roles.Side && len(c.valuesIn(in.rows)) > 0 && len(in.columnsNamed(anyPrice)) > 0
+			isSide := roles.Of(c.title) == roles.Side || bothSides.names(c)
+			return isSide && len(c.valuesIn(in.rows)) > 0 && len(in.columnsNamed(anyPrice)) > 0
 		})
 	}
 	if len(best) == 0 {
@@ -149,6 +152,7 @@ func (in *inference) mapSide() {
 		in.mapSideWithoutWords()
 		return
 	}
+	in.checkSales()
 	var pairs []string
 	allKnown, fitsTable := true, true
 	for _, text := range in.side.valuesIn(in.records) {
@@ -187,7 +191,7 @@ func (in *inference) useSigns() {
 }
 
 func (in *inference) mapSideWithoutWords() {
-	if in.isStated(roles.Side) || in.Settings.Values.SignedQty || in.qty == nil {
+	if in.isStated(roles.Side) || in.given.Values.SignedQty || in.qty == nil {
 		return
 	}
 	hasSigns := func(c *column) bool {
@@ -197,14 +201,16 @@ func (in *inference) mapSideWithoutWords() {
 		return !fee.names(c) && !slices.ContainsFunc(in.records, func(r *row) bool { return !in.isNegative(r, c) })
 	}
 	switch {
-	case hasSigns(in.qty), slices.ContainsFunc(in.columnsNamed(plainMoney), alwaysPays):
-		if in.hasField(in.field(roles.Side)) {
-			in.useSigns()
-			in.decisions.Values.SignedQty = true
-		}
 	case !in.hasField(in.field(roles.Side)):
+	case hasSigns(in.qty), in.Settings.Values.SignedQty:
+		in.useSigns()
+		in.checkPayments()
+		in.decisions.Values.SignedQty = true
+	// The other cases do not show how the source writes a sale, so they are not remembered.
+	case slices.ContainsFunc(in.columnsNamed(plainMoney), alwaysPays):
+		in.useSigns()
 	case len(in.unexplained()) == 0:
-		in.addSet(in.field(roles.Side) + "=none")
+		in.Settings.Sets = append(in.Settings.Sets, in.field(roles.Side)+"=none")
 		in.note("the trades have no side")
 	default:
 		in.ask("no column has the usual words for a purchase and a sale, and no quantity is negative: name the column "+

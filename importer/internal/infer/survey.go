@@ -123,7 +123,7 @@ func (s *sampler) start() {
 		isStated := c == in.statedColumn(roles.Price) || c == in.statedColumn(roles.Quantity)
 		if c.sorts {
 			s.sorting = append(s.sorting, c)
-		} else if isStated || anyPrice.names(c) || anyQuantity.names(c) || money.names(c) {
+		} else if isStated || anyPrice.names(c) || anyQuantity.names(c) || money.names(c) || remainder.names(c) {
 			s.amounts = append(s.amounts, c)
 		}
 	}

@@ -119,7 +119,8 @@ func (in *inference) zoneOfFile(r reading) string {
 			return names[0]
 		}
 	}
-	m := zoneInName.FindStringSubmatch(r.time.name + ", " + cmp.Or(r.date, r.time).name)
+	names := strings.NewReplacer("(+", "(UTC+", "(-", "(UTC-").Replace(r.time.name + ", " + cmp.Or(r.date, r.time).name)
+	m := zoneInName.FindStringSubmatch(names)
 	switch {
 	case m == nil:
 		return ""
@@ -138,7 +139,8 @@ func (in *inference) settleZone(r reading) string {
 			"--tz", "ZONE")
 	}
 	if own != "" && zone != own {
-		in.note("warning: --tz %s overrides %s, which the file names as its zone", zone, own)
+		in.ask(fmt.Sprintf("the file names its own zone, which is not %s: use that, or override it with --preset", zone),
+			"--tz", own)
 	}
 	in.Settings.Values.Zone = zone
 	return zone

@@ -72,6 +72,9 @@ func (in *inference) timeCandidates() []reading {
 			}
 		}
 	}
+	if slices.Contains(dates, stated) && stated != nil && len(clocks) > 0 {
+		in.note("warning: ts is only the date in %q, without the time of day in %q", stated.name, clocks[0].name)
+	}
 	if stated != nil {
 		return where(candidates, func(r reading) bool { return r.time == stated })
 	}

@@ -2,6 +2,7 @@ package infer
 
 import (
 	"regexp"
+	"slices"
 	"strings"
 	"sync"
 	"unicode"
@@ -66,7 +67,7 @@ const (
 	amounts = `amount amt volume vol nominale? lots?`
 	monies  = `amount amt total value cost proceeds consideration notional money principal turnover subtotal funds cash
 		betrag wert umsatz belopp belop bedrag waarde totaal montant importe importo controvalore valor`
-	times = `time timestamp ts date datetime day epoch unix when at datum zeit uhrzeit zeitpunkt tag dag dato tijd tid
+	times = `time timestamp ts td date datetime day epoch unix when at datum zeit uhrzeit zeitpunkt tag dag dato tijd tid
 		heure fecha hora data ora`
 	zones = `utc\d* gmt\d* [ecmp][sd]?t ces?t ist jst ms us ns milli micro nano`
 	ids   = `id no nr num number nummer ref reference`
@@ -99,34 +100,40 @@ var (
 	fee          = containing(`fee comm brokerage gebue?hr provision courtage kurtasje kosten frais comision corretagem`)
 	plainFee     = oneOf(`fees? commissions?`)
 	exchangeRate = containing(`(exchange fx conversion)rate (wechsel devisen valuta vaxlings vekslings)kurs wisselkoers`)
-	notFee       = containing(`currency ccy asset coin unit rate type comment commodity feed incl excl`)
-	currency     = oneOf(`(price trade quote instrument local)?(currency ccy curr wae?hrung valuta devise divisa moeda)` +
+	notFee       = containing(`currency ccy asset coin unit rate type comment commodity feed incl excl less plus after
+		before with netof bps pct percent tier`)
+	currency = oneOf(`(price trade quote instrument local)?(currency ccy curr wae?hrung valuta devise divisa moeda)` +
 		`(primary code price priceshare)?`)
 	feeCurrency = containing(`(fee comm).*(currency ccy asset coin) currency.*(fee comm)`)
 
-	anyTime = containing(`time date ^ts ts$ epoch unix ^day$ ^when$ (ed ion)(at on)$ datum zeit tag$ dag$
+	anyTime = containing(`time date ^ts ts$ epoch unix ^day$ ^td$ ^when$ (ed ion)(at on)$ datum zeit tag$ dag$
 		dato tijd ^tid heure fecha hora ^data ^ora`)
 	plainTime = phrase(times, times+" "+fillers+" "+zones+" "+executed+` and activity event`)
 	zoneName  = oneOf(`(time)?zone tz`)
 	otherTime = containing(`settle expir matur value valuta valeur force zone likvid oppgjor liquid vencim record pay`)
 
 	symbols = []*pattern{ // the best name last
-		oneOf(`name market item naam nom nome nombre namn navn bezeichnung`),
+		oneOf(`name market item company(name)? naam nom nome nombre namn navn bezeichnung`),
 		phrase(`instrument inst contract security stock asset coin product produkt produit producto scrip investment fund
 			wertpapier vardepapper verdipapir titre titolo ativo code`, `name code id base beskrivning`),
 		phrase(`isin cusip sedol wkn figi`, `code isin wkn security instrument`),
-		phrase(`symbol sym ticker pair symbole simbolo`,
+		phrase(`symbol sym ticker pairs? symbole simbolo`,
 			`trading trade currency asset stock security instrument ticker name code id`),
 	}
 	anySymbol     = containing(`sym ticker pair isin instrument contract security stock asset coin product market`)
-	baseCurrency  = oneOf(`(base)?currency(name)?`)
-	quoteCurrency = oneOf(`(quote counter)(currency asset)`)
-	contractTerm  = containing(`strike expir`)
+	baseCurrency  = oneOf(`(base)?currency(name)? (amount size quantity)(currency unit asset)`)
+	quoteCurrency = oneOf(`(quote counter price)(currency asset unit)`)
+	contractTerm  = containing(`strike expir ^exp$ putcall callput ^right$ optiontype ^contract(month)?$`)
 
-	sideName = phrase(`side direction dir buysell buyorsell sellbuy bs action type typ tipo art sens richtung kaufverkauf`,
+	sideName = phrase(`side direction dir buysell buyorsell sellbuy bs action type typ tipo art sens richtung`,
 		fillers+" "+executed+` order taker aggressor trading activity`)
-	otherSide = containing(`maker position posside liquidity contra counterparty`)
-	kindName  = phrase(`type typ tipo art kind action activity event operation transaction transaktion code`,
+	bothSides  = oneOf(`bs kv cv av kauf(er)?verkauf(er)? achatvente compraven[dt]a koopverkoop kopsalj`)
+	voidFlag   = oneOf(`(is)?(cancell?ed busted void(ed)? reversed storn(o iert))(flag indicator)?`)
+	closing    = containing(`^(clos exit)`)
+	remainder  = containing(`remain unfilled leaves`)
+	cumulative = containing(`^cum`)
+	otherSide  = containing(`maker position posside liquidity contra counterparty`)
+	kindName   = phrase(`type typ tipo art kind action activity event operation transaction transaktion code`,
 		fillers+" "+executed+` activity event record entry sub`)
 	orderStatus = oneOf(`(order ord)?(status state)`)
 	orderTerm   = containing(`timeinforce ^tif$`)
@@ -154,7 +161,7 @@ var (
 		solgt sprzedaz myynti`)
 	otherWord = oneOf(`dividend[esoi]* c?div deposits? withdraw(als?)? transfers? interests? fees? tax(es)? withholding
 		settlement funding split (sub)?total summary rewards? (un)?stak(e ing) income airdrop rebate distribution send
-		receive journal(ed)? closedlot lot einzahlung auszahlung zinsen ausschuttung steuern?
+		receive journal(ed)? closedlot einzahlung auszahlung zinsen ausschuttung steuern?
 		utdelning insattning uttag ranta utbytte`)
 	unfilledWord = oneOf(`cancell?ed rejected expired pending open working new failed submitted unfilled gestrichen
 		abgelaufen offen`)
@@ -163,13 +170,15 @@ var (
 		reinvest(ed|ment)?`)
 	orderEvent = oneOf(`(order)?(new add added created? placed? modify modified replaced? amend(ed)? changed? deleted?
 		reject(ed)? expired? quote)(order)?`)
-	movingWord = oneOf(`split transfers? journal(ed)? send receive merger spinoff
-		assign(ed ment) exercised? expir(ed ation)`)
-	negation    = oneOf(`not non nicht`)
-	placeholder = oneOf(`(nan na null none)?`)
-	partialWord = oneOf(`partial(ly)?(filled)? partly part teilausgefuhrt`)
-	tradeWord   = oneOf(`(exch)?trades? fill filled executed executions? match(ed)? deal traded`)
-	doneWord    = oneOf(`complete completed done settled closed success(ful)? confirmed finished ok data order ausgefuhrt
+	movingWord = oneOf(`shares stock rewards? airdrop split transfers? journal(ed)? send receive
+		merger spinoff assign(ed ment) exercised? expir(ed ation)`)
+	falseWord    = oneOf(`(false f no n nein 0)?`)
+	currencyPair = oneOf(`[A-Z]{2,6}\s?[-/_]\s?(USD[TC]? EUR GBP JPY CHF BTC ETH) (USD[TC]? EUR BTC)-[A-Z]{2,6}`)
+	negation     = oneOf(`not non nicht`)
+	placeholder  = oneOf(`(nan na null none)?`)
+	partialWord  = oneOf(`partial(ly)?(filled)? partly part teilausgefuhrt`)
+	tradeWord    = oneOf(`(exch)?trades? fill filled executed executions? match(ed)? deal traded`)
+	doneWord     = oneOf(`complete completed done settled closed success(ful)? confirmed finished ok data order ausgefuhrt
 		abgerechnet execute eseguito`)
 	neutralWord = oneOf(`limit market stop margin cash spot exchange stocks? equity etf maker taker \d+`)
 )
@@ -186,13 +195,9 @@ func symbolRank(c *column) int {
 	return 0
 }
 
-// hasWord reports whether one of the words of a cell matches.
-func (p *pattern) hasWord(cell string) bool {
+func wordsOf(cell string) []string {
 	isGap := func(r rune) bool { return !unicode.IsLetter(r) && !unicode.IsDigit(r) }
-	for word := range strings.FieldsFuncSeq(withoutAccents(cell), isGap) {
-		if p.matches(word) {
-			return true
-		}
-	}
-	return false
+	return strings.FieldsFunc(withoutAccents(cell), isGap)
 }
+
+func (p *pattern) hasWord(cell string) bool { return slices.ContainsFunc(wordsOf(cell), p.matches) }

@@ -17,6 +17,15 @@ import (
 	"example.com/ledger/stream"
 )
 
+const inferenceHelp = `The format is recognized by its content, and a table's mapping is inferred from
+the whole file. Every guess is printed, and a flag overrides its part. If the
+file leaves a question open, nothing is stored, and the error has a command to
+complete. The stream remembers the mapping for the next file with that header.
+--dry-run also shows the first records.
+
+--preset names the format, and turns inference off. Standard input, "-", needs
+it. --list-presets lists the presets, or describes the one given with --preset.`
+
 const mapHelp = `--map FIELD=COLUMN[:TYPE] maps a column to a field, for the presets csv and
 jsonl or to override another preset. TYPE is a kind and scale for a new stream
 (px=price:i64:2), e4 for integers in units of 10^-4, int, text, side, sign, a
@@ -38,14 +47,7 @@ func newImport(a *app) *cobra.Command {
 		Long: `Append the rows of files to the stream in DIR, creating it if necessary.
 Files may be compressed (gz, zst, xz, zip).
 
-The format is recognized by its content, and a table's mapping is inferred from
-the whole file. Every guess is printed, and a flag overrides its part. If the
-file leaves a question open, nothing is stored, and the error has a command to
-complete. The stream remembers the mapping for the next file with that header.
---dry-run also shows the first records.
-
---preset names the format, and turns inference off. Standard input, "-", needs
-it. --list-presets lists the presets, or describes the one given with --preset.
+` + inferenceHelp + `
 
 Rows with excess decimals, out-of-range values, ambiguous times or syntax errors
 are rejected. Files are validated before anything is appended: one bad row stops
