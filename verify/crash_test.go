@@ -40,7 +40,6 @@ func toDisk(m memory) *sim.Disk {
 func TestRepairCrashes(t *testing.T) {
 	var images atomic.Int64
 	t.Run("damages", func(t *testing.T) {
-		longtest.OneIn(t, 5)
 		for i, d := range damages() {
 			if len(d.kinds) == 0 {
 				continue

@@ -189,7 +189,7 @@ func (p program) observeClients(s server, keys string) facts {
 	}
 	if atLeast("6968b905") {
 		printed += p.sibling("service").run(url + " 6968b905")
-		scripts = append(scripts, "frames.py")
+		scripts = append(scripts, "dataframes.py")
 	}
 	printed += p.python(s.wire, scripts...)
 	for line := range strings.Lines(printed) {

@@ -22,5 +22,5 @@ with named.producer("gateway") as producer:
 if all(importlib.util.find_spec(module) for module in ("pyarrow", "pandas", "polars")):
     columns = ["account", "side", "px", "qty"]
     print("pandas", charged.read().to_pandas(floats=True)[columns].to_dict("records"))
-    print("Polars", charged.read().to_polars().select(columns).to_dicts())
+    print("Polars", charged.read().to_polars(floats=True).select(columns).to_dicts())
 client.close()
