@@ -86,7 +86,7 @@ func TestPackage(t *testing.T) {
 	root := t.TempDir()
 	for _, name := range []string{
 		"python/src", "python/tests", "docs/python.md", "docs/sql.md", "examples/python/slippage.py",
-		"docs/back-office.md", "examples/fix/broker.log", "internal/testkit/clients/testdata",
+		"docs/reference/sql.md", "docs/back-office.md", "examples/fix/broker.log", "internal/testkit/clients/testdata",
 	} {
 		copyFiles(t, root, name)
 	}
@@ -100,11 +100,13 @@ func TestPackage(t *testing.T) {
 	needs := map[string][]string{
 		"test_arrow": {"pyarrow"}, "test_ids": {"pyarrow"}, "test_guide": {"pyarrow", "pandas", "polars"},
 		"test_dataset": {"pyarrow"}, "test_sql": {"pyarrow", "pandas", "polars", "duckdb"},
-		"test_table":    {"pyarrow", "pandas", "polars", "duckdb"},
-		"test_frames":   {"pyarrow", "pandas", "polars", "duckdb"},
-		"test_find":     {"pyarrow", "pandas", "polars"},
-		"test_batches":  {"pyarrow", "pandas"},
-		"test_warnings": {"pyarrow"}, "test_value_table": {"pyarrow"}, "test_options": {"pyarrow", "pandas", "polars"},
+		"test_table":      {"pyarrow", "pandas", "polars", "duckdb"},
+		"test_frames":     {"pyarrow", "pandas", "polars", "duckdb"},
+		"test_statements": {"pyarrow", "pandas", "polars", "duckdb"},
+		"test_arithmetic": {"pyarrow", "pandas", "polars", "duckdb"},
+		"test_find":       {"pyarrow", "pandas", "polars"},
+		"test_batches":    {"pyarrow", "pandas"},
+		"test_warnings":   {"pyarrow"}, "test_value_table": {"pyarrow"}, "test_options": {"pyarrow", "pandas", "polars"},
 		"test_slippage": {"pyarrow", "duckdb", "matplotlib"}, "test_net_fills": {"pyarrow", "duckdb"},
 	}
 	files, err := filepath.Glob("tests/test_*.py")
@@ -158,6 +160,11 @@ assert version >= (70, 1) or version >= (64,) and u.find_spec("wheel")`
 		"import importlib.metadata as m, ledger_client; print(m.version('ledger-client'), ledger_client.__version__)")
 	if want := ledger.Version() + " " + ledger.Version() + "\n"; err != nil || out != want {
 		t.Errorf("the installed versions are %q, want %q: %v", out, want, err)
+	}
+	out, err = python(t, elsewhere, []string{"PYTHONPATH=" + site}, "-S", filepath.Join(site, "bin", "ledger-sql"),
+		"data", "select 1")
+	if err == nil || !strings.HasPrefix(out, "ledger-sql: SQL needs DuckDB") {
+		t.Errorf("ledger-sql without DuckDB: %v: %s", err, out)
 	}
 	_, err = os.Stat(filepath.Join(site, "ledger_client", "py.typed"))
 	check(t, err)

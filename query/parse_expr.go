@@ -118,7 +118,7 @@ func (p *parser) call(t token) (_ *expr, err error) {
 		return nil, badAt(t.pos, "%s is an aggregate, but the value of one record is needed here; "+
 			"conditions on aggregates belong in having", t.text)
 	case !scalar:
-		return nil, badAt(t.pos, "there is no function %v; there are abs, round and if", t)
+		return nil, badAt(t.pos, "there is no function %v; there are abs, round and if, and ledger-sql has more", t)
 	}
 	p.next()
 	e := &expr{op: o, tok: t}

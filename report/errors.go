@@ -64,7 +64,7 @@ func inParam(name string, err error) error {
 	column, rest := 1+utf8.RuneCountInString(syntax.Text[:syntax.Pos]), syntax.Text[syntax.Pos:]
 	message := fmt.Sprintf("--%s: column %d: %s", name, column, syntax.Msg)
 	if rest != "" && strings.HasPrefix(syntax.Msg, "expected one of") && !strings.Contains(syntax.Msg, "each record") {
-		message += "; for other aggregates export to Parquet, which DuckDB reads"
+		message += "; for other aggregates and for SQL, use ledger-sql of the Python package"
 	}
 	return &ArgumentError{Message: message, Text: syntax.Text, Pos: syntax.Pos}
 }

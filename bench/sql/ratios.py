@@ -16,6 +16,7 @@ import tempfile
 import time
 from collections.abc import Callable, Iterator
 from datetime import datetime, timezone
+from functools import partial
 from pathlib import Path
 from typing import Any
 
@@ -37,6 +38,7 @@ RECENT = f"""
         select sym, px - lag(px) over (partition by sym order by seq) as move from fills where ts >= '{SINCE}'
     ) group by sym order by sym"""
 FULL = "select sym, sum(px * qty), sum(qty) from fills group by sym order by sym"
+PURCHASES = FULL.replace("group by", "where side = 'buy' group by")
 
 
 def generate(path: Path, records: int) -> None:
@@ -88,6 +90,18 @@ def on_dataset(address: str, stream: str, sql: str) -> Any:
     with ledger_client.connect(address, token=TOKEN) as client, database() as db:
         db.register("fills", client.stream(stream).dataset())
         return db.sql(sql).fetchall()
+
+
+def in_one_call(address: str, sql: str) -> Any:
+    with ledger_client.connect(address, token=TOKEN) as client:
+        return client.sql(sql).rows
+
+
+def by_hand(address: str, sql: str) -> Any:
+    """Sets up what the one call does."""
+    with ledger_client.connect(address, token=TOKEN) as client, database() as db:
+        db.register("fills", client.stream("fills").dataset(decimals="duckdb").snapshot())
+        return db.sql(sql.replace("'buy'", "0")).fetchall()
 
 
 def on_export(ledgerctl: str, url: str, file: Path, sql: str, *flags: str) -> Any:
@@ -163,6 +177,9 @@ def measure(ledgerctl: str, home: Path, records: int, runs: int) -> None:
             "export of these columns": export(FULL, "--columns=sym,px,qty"),
         }
         compare("three columns of all records", runs, lambda: on_dataset(address, "fills", FULL), exports)
+        for title, sql in ("five minutes", RECENT), ("all records", FULL), ("purchases", PURCHASES):
+            call: dict[str, Callable[[], Any]] = {"client.sql (target: 1.2)": partial(in_one_call, address, sql)}
+            compare(f"{title}, set up by hand", runs, partial(by_hand, address, sql), call)
     small, large = peaks(ledgerctl, home, "small"), peaks(ledgerctl, home, "fills")
     for who, few, many in zip(("client", "server"), small, large, strict=True):
         print(f"peak memory of the {who}: {few:.0f} MiB for {records // 10:,} records, ", end="")
@@ -178,7 +195,7 @@ def main() -> None:
     parser.add_argument("--scan", nargs=2, help=argparse.SUPPRESS)
     args = parser.parse_args()
     if args.scan:
-        on_dataset(args.scan[0], args.scan[1], FULL)
+        in_one_call(args.scan[0], FULL.replace("fills", args.scan[1]))
         print(memory("self", "VmHWM"))
         return
     with tempfile.TemporaryDirectory() as temporary:

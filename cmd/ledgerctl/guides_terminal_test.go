@@ -32,7 +32,7 @@ type terminal struct {
 var (
 	assignment = regexp.MustCompile(`^(export \w+=.*|\w+=(\S*|"[^"]*"))\n$`)
 	endless    = regexp.MustCompile(`--follow|curl .* -N `)
-	optional   = regexp.MustCompile(`^(curl|duckdb|openssl|python3) `)
+	optional   = regexp.MustCompile(`^(curl|duckdb|openssl|python3|ledger-sql) `)
 )
 
 func newTerminal(t *testing.T, page, bin string) *terminal {
@@ -44,7 +44,8 @@ func newTerminal(t *testing.T, page, bin string) *terminal {
 		"PYTHONPATH="+clone+"/python/src", "PYTHONDONTWRITEBYTECODE=1", "PYTHON="+cmp.Or(os.Getenv("PYTHON"), "python3"),
 		"GOPROXY=off", "GOWORK=off", "GOFLAGS="+os.Getenv("GOFLAGS")+" -buildvcs=false -ldflags=-s", "no_proxy=*")
 	term := &terminal{t: t, page: page, dir: t.TempDir(), env: env, stop: func() {}}
-	term.variables = `python3() { command "$PYTHON" "$@"; }` + "\n"
+	term.variables = `python3() { command "$PYTHON" "$@"; }` + "\n" +
+		`alias ledger-sql='python3 -c "import sys, ledger_client._command as c; sys.exit(c.main())"'` + "\n"
 	t.Cleanup(func() { term.stop() })
 	return term
 }
@@ -99,7 +100,7 @@ func (term *terminal) requireProgram(s step) {
 		return
 	}
 	probe := "command -v " + program[1]
-	if program[1] == "python3" {
+	if program[1] == "python3" || program[1] == "ledger-sql" {
 		probe = "python3 -c 'import sys, duckdb, pandas, pyarrow, pytz; assert sys.version_info >= (3, 10)'"
 	}
 	if term.shell(probe).Run() != nil {

@@ -77,6 +77,8 @@ type Column struct {
 	Name string
 	Kind Kind
 	Null bool // of Text: an empty cell is no text, and null in JSON
+	// Type is what a query declares of its numbers or times, whatever their values: see docs/spec/wire.md. It may be "".
+	Type string `json:",omitempty"`
 }
 
 // A Row is the cells of one row, in the order of the columns. Its zero value has

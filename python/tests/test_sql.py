@@ -312,24 +312,17 @@ print(len(unfinished[0].fetchone()[0]), next(unfinished[1]).num_columns)"""
         with self.assertRaisesRegex(Exception, r"records \[0, \d+\) are missing"):
             polars.scan_pyarrow_dataset(pinned).collect()
 
-    def test_guide(self) -> None:
-        page = (Path(__file__).parents[2] / "docs" / "sql.md").read_text()
-        (command,) = re.findall(r"^ledgerctl (create .*)", page, re.MULTILINE)
-        self.ctl(*command.replace("data/", f"ledger://{self.addresses()}/").split())
-        now = datetime.now(timezone.utc)
+    def test_reference(self) -> None:
+        page = (Path(__file__).parents[2] / "docs" / "reference" / "sql.md").read_text()
+        client, now = self.connect(), datetime.now(timezone.utc)
         prices = ((now - timedelta(hours=1), "90"), (now - timedelta(seconds=2), "187.25"), (now, "187.5"))
-        self.connect().stream("fills").append((ts, "AAPL", px, 100) for ts, px in prices)
-        examples = re.findall(r"```python\n(.*?)```", page, re.DOTALL)
-        names: dict[str, Any] = {}
-        with mock.patch.object(lc, "open", return_value=self.connect(token="desk")):
-            exec("\n".join(examples), names)  # noqa: S102
-        self.addCleanup(names["client"].close)
-        self.assertEqual(names["moves"], [("AAPL", None), ("AAPL", Decimal("0.25"))])
-        self.assertEqual((names["newest"], names["pairs"]), ([(2,)], [(2,)]))
+        client.create("fills", "sym:u16 px:i64:2 qty:u32").append((ts, "AAPL", px, 100) for ts, px in prices)
+        names: dict[str, Any] = {"client": client}
+        exec("\n".join(re.findall(r"```python\n(.*?)```", page, re.DOTALL)), names)  # noqa: S102
         self.assertEqual(len(names["previous"].fetchall()), 2)
         self.assertRegex(names["previous"].explain(), "(?i)asof.join")  # and no loop over all pairs
         self.assertEqual(str(names["frame"]["ts_ns"].dtype), "int64[pyarrow]")
-        self.assertEqual((names["volume"]["qty"].to_list(), len(names["frame"])), ([300], 2))
+        self.assertEqual(names["volume"]["qty"].to_list(), [300])
 
 
 class ClusterTest(Comparison, test_cluster.Cluster):

@@ -1,6 +1,7 @@
 package printing
 
 import (
+	"fmt"
 	"slices"
 
 	"example.com/ledger/dictionary"
@@ -22,6 +23,9 @@ type ResultColumn struct {
 	// Optional marks times of a field, where 0 means no time and is printed as 0.
 	Optional bool
 }
+
+// AverageDigits is how many more decimals package query gives an average than its values have.
+const AverageDigits = 4
 
 // CandleColumns returns the columns of candles; those of keys, the columns that
 // they are grouped by, follow the first. price is one column, or two whose mean it is;
@@ -50,7 +54,7 @@ func CandleColumns(keys, price, quantity []Column) []ResultColumn {
 				Column: query.Column{Name: "volume", Scale: quantity[0].Field.Scale},
 				Fields: quantity,
 			},
-			ResultColumn{Column: query.Column{Name: "vwap"}},
+			ResultColumn{Column: query.Column{Name: "vwap", Scale: columns[len(columns)-1].Scale + AverageDigits}},
 		)
 	}
 	return append(columns, ResultColumn{Column: query.Column{Name: "count"}, Count: true})
@@ -62,6 +66,7 @@ type Results struct {
 	Row listing.Row // the row at hand
 
 	sheet   *sheet // of Query
+	unit    schema.Unit
 	columns []ResultColumn
 	clock   *units.Clock   // nil with raw values
 	clocks  []*units.Clock // by column; nil unless it is printed as times
@@ -80,7 +85,7 @@ type Results struct {
 // NewResults returns a printer of results with these columns. texts nil prints
 // values as they are stored.
 func NewResults(u schema.Unit, columns []ResultColumn, texts *Texts) *Results {
-	p := &Results{columns: columns, texts: texts, symbolKey: -1}
+	p := &Results{unit: u, columns: columns, texts: texts, symbolKey: -1}
 	if texts != nil {
 		p.clock = units.NewClock(u)
 	}
@@ -124,9 +129,26 @@ func (r *Results) nullCode(column int) (code int64, ok bool) {
 func (r *Results) Head() []listing.Column {
 	heads := make([]listing.Column, len(r.columns))
 	for i, c := range r.columns {
-		heads[i] = listing.Column{Name: c.Name, Kind: r.kind(c), Null: true}
+		heads[i] = listing.Column{Name: c.Name, Kind: r.kind(c), Null: true, Type: r.declaredType(c)}
 	}
 	return heads
+}
+
+// declaredType lets a client choose a type without the cells, which have only the decimals that their symbol needs.
+func (r *Results) declaredType(c ResultColumn) string {
+	scale := c.Scale
+	if r.texts == nil {
+		scale = 0
+	}
+	switch {
+	case r.kind(c) == listing.Text:
+		return ""
+	case r.kind(c) == listing.Time:
+		return finerUnit(r.unit, c.Scale).String()
+	case c.Kind == 0:
+		return fmt.Sprint("decimal:", scale)
+	}
+	return fmt.Sprint(c.Kind, ":", scale)
 }
 
 func (r *Results) kind(c ResultColumn) listing.Kind {

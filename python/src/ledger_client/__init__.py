@@ -34,6 +34,7 @@ from ._producer import Producer
 from ._query import QueryResult
 from ._reader import Reader
 from ._schema import Field, Schema
+from ._sql_result import SQLResult
 from ._stream import Stream
 from ._time import Timestamp
 
@@ -64,6 +65,7 @@ __all__ = [
     "QueryResult",
     "Reader",
     "RewoundError",
+    "SQLResult",
     "Schema",
     "ServerError",
     "Stream",

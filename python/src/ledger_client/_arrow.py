@@ -8,6 +8,7 @@ from typing import Any, Literal
 from . import _notes
 from ._dictionary import Dictionary, listed
 from ._ids import from_id
+from ._named_codes import name_of
 from ._scan import Step
 from ._schema import Field, Schema
 from ._target import Target
@@ -66,7 +67,7 @@ def _ids(rows: memoryview, field: Field, offset: int, width: int) -> Any:
     return load().array(texts, load().string())
 
 
-def with_nulls(stored: Any, null: int | None) -> Any:
+def with_nulls(stored: Any, null: int | str | None) -> Any:
     if null is None:
         return stored
     pa = load()
@@ -96,8 +97,49 @@ def typed(stored: Any, field: Field, unit: str, texts: list[str] | None) -> Any:
     return stored.view(field_type(field, unit))
 
 
+def code_names(codes: Any, field: str) -> Any:
+    """Returns an array of the codes of sides or kinds as their names."""
+    distinct = codes.dictionary_encode()
+    names = [name_of(field, code) for code in distinct.dictionary.to_pylist()]
+    return load().array(names, load().string()).take(distinct.indices)
+
+
+def with_names(table: Any, columns: list[str]) -> Any:
+    for at, field in enumerate(table.schema):
+        if field.name in columns and load().types.is_integer(field.type):
+            names = code_names(table.column(at).combine_chunks(), field.name)
+            table = table.set_column(at, field.with_type(names.type), names)
+    return table
+
+
+def narrowed(whole: Any) -> Any:
+    """Returns whole decimals as int64. A sum beyond 64 bits keeps its wider type, and so its value."""
+    try:
+        return whole.cast(load().int64())
+    except load().ArrowInvalid:
+        return whole
+
+
+def declared_column(head: dict[str, Any], cells: Sequence[str], schema: Schema) -> Any:
+    """Converts the numbers or times of a query to the Type of docs/spec/wire.md, or raises ArrowInvalid."""
+    pa, name = load(), head["Name"]
+    texts = pa.array([cell or None for cell in cells], pa.string())
+    if head["Type"] in NANOSECONDS:
+        return with_nulls(texts, "0").cast(pa.timestamp(head["Type"], "UTC"))  # a field is 0 where it has no time
+    kind, scale = head["Type"].split(":")
+    field = Field(name, kind, int(scale))
+    numbers = texts.cast(pa.decimal256(76, field.scale)).cast(pa.decimal128(38, field.scale))
+    if field in schema.columns and not field.is_time:
+        return numbers.cast(field_type(field, schema.unit))
+    is_narrow = head["Kind"] == 1
+    has_integers_name = any(f.name == name and not f.scale for f in schema.columns)  # as in "sum(qty) as qty"
+    if not field.scale and (is_narrow or has_integers_name):
+        return narrowed(numbers)
+    return numbers
+
+
 def result_column(values: Sequence[Any], kind: type, field: Field | None, schema: Schema) -> Any:
-    """Converts a column of a query. field is the stream's field that holds all its values, if there is one."""
+    """Converts a column without a declared type. field is the stream's field that holds all its values, if any."""
     pa = load()
     if kind in (str, bool):
         return pa.array(values, pa.string() if kind is str else pa.bool_())

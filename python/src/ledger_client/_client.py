@@ -3,14 +3,17 @@
 import json
 import os
 import ssl
-from collections.abc import Callable, Iterable, Sequence
+from collections.abc import Callable, Iterable, Mapping, Sequence
+from contextlib import AbstractContextManager
 from datetime import timedelta
+from typing import Any
 
 from . import _create
 from ._address import Path, parse_addresses, tls_context
 from ._errors import LedgerError, ServerError
 from ._schema import Field, Schema
 from ._session import Nodes
+from ._sql_result import SQLResult, load_duckdb
 from ._stream import Stream
 from ._target import describe
 from ._wire import STALENESS_MAX_MS, Type
@@ -49,6 +52,22 @@ class Client:
             e.text += self._explain(name)
             raise
         return Stream(nodes, target.with_schema(schema), learn, version_named=schema is not None)
+
+    def sql(self, statement: str, params: Sequence[object] | Mapping[str, object] | None = None) -> SQLResult:
+        """Runs one select in DuckDB. params has a value for each ?, or for each name such as $symbol.
+
+        Each stream is a table of the records that exist at the call, in its newest schema. net_fills.STREAM has its
+        fills after busts and corrections. orders.STREAM and positions.STREAM have the results of those queries.
+        A mistake in the statement raises DuckDB's own error. See docs/sql.md.
+        """
+        with self._execute(statement, params) as executed:
+            return SQLResult(executed)
+
+    def _execute(self, statement: str, params: object) -> AbstractContextManager[Any]:
+        load_duckdb()
+        from ._sql import execute  # which imports DuckDB
+
+        return execute(self.streams(), self.stream, statement, params)
 
     def create(
         self,

@@ -8,12 +8,14 @@ import pyarrow
 from . import _arrow
 from ._dictionary import Dictionary, listed
 from ._errors import LedgerError
+from ._named_codes import named_fields
 from ._portable import nanos_name, portable_column, portable_table, time_in_microseconds
 from ._schema import Field
 from ._target import Target
 from ._values import to_decimal
 
 PARTITION = Field("partition", "u16")
+FOR_SQL = "sql"  # DuckDB's decimals, names for sides and kinds, and null for no string or time
 
 
 class Column(NamedTuple):
@@ -36,7 +38,7 @@ class Column(NamedTuple):
         return pyarrow.scalar(min(stored, 2**63 - 1), self.type)  # seq is stored without a sign
 
 
-def _for_engine(kind: Any, decimals: str | None) -> Any:
+def for_engine(kind: Any, decimals: str | None) -> Any:
     """Returns a decimal type with which an engine can compute. No type suits both: DuckDB cannot read 256 bits."""
     if not decimals or not pyarrow.types.is_decimal(kind):
         return kind
@@ -50,12 +52,18 @@ class Columns:
     """The types never change, because an engine plans a query with the types before it scans."""
 
     def __init__(self, target: Target, dictionary: Dictionary, nulls: dict[str, int], decimals: str | None) -> None:
+        self.named: list[str] = []  # the fields whose codes are shown by their built-in names
+        if decimals == FOR_SQL:
+            self.named = [name for name in named_fields(target.schema) if name not in dictionary.texts]
+            optional = [f for f in target.schema.fields if f.is_time or (f.name in dictionary.texts and not f.scale)]
+            nulls = {f.name: 0 for f in optional}
         self.unit, self._stream, self._nulls = target.schema.unit, target.name, nulls
-        portable = portable_table(_arrow.records_table(target, [], dictionary, nulls, raw=False)).schema
+        empty = _arrow.records_table(target, [], dictionary, nulls, raw=False)
+        portable = portable_table(_arrow.with_names(empty, self.named)).schema
         # Polars adds up an int32 column in 32 bits, and wraps without an error.
         narrow = {f.name for f in portable if f.type == pyarrow.int32() and f.name in target.schema.names}
         widened = [f.with_type(pyarrow.int64()) if f.name in narrow else f for f in portable]
-        self.schema = pyarrow.schema([f.with_type(_for_engine(f.type, decimals)) for f in widened], portable.metadata)
+        self.schema = pyarrow.schema([f.with_type(for_engine(f.type, decimals)) for f in widened], portable.metadata)
         fields = {f.name: f for f in ((PARTITION,) if target.parts else ()) + target.schema.columns}
         times = {nanos_name(name, fields): f for name, f in fields.items() if f.is_time}
         self.all = [Column(f.name, (times | fields)[f.name], f.type, f.nullable) for f in self.schema]
@@ -88,6 +96,8 @@ class Columns:
         _arrow.warn_of_missing_times(self._stream, stored, field)
         if column.name != field.name:
             return stored
+        if column.name in self.named:
+            return _arrow.code_names(stored, column.name)
         if column.type == pyarrow.string():
             return self._decode(stored, field, dictionary.texts.get(field.name, []))
         return portable_column(column.name, _arrow.typed(stored, field, self.unit, None)).cast(column.type)

@@ -4,7 +4,7 @@ import struct
 import threading
 from collections.abc import Callable, Mapping, Sequence
 from enum import IntEnum
-from typing import TYPE_CHECKING, Any
+from typing import Any, Protocol
 
 from ._connection import Connection
 from ._cursor import Cursor, Span
@@ -19,8 +19,11 @@ from ._tombstones import TombstoneGuard
 from ._values import stored_nulls
 from ._wire import ANY, HAS_HORIZONS, HAS_MOVES, Code, Type
 
-if TYPE_CHECKING:
-    from ._stream import Stream
+
+class _Stream(Protocol):
+    """What a consumer needs of the stream that creates it."""
+
+    def _warn_of_later_fields(self) -> None: ...
 
 
 class _Action(IntEnum):
@@ -37,7 +40,7 @@ class Consumer:
     It does not lock the name: run one reader per consumer.
     """
 
-    def __init__(self, stream: "Stream", nodes: Nodes, target: Target, name: str) -> None:
+    def __init__(self, stream: _Stream, nodes: Nodes, target: Target, name: str) -> None:
         self.name = name
         self._stream, self._nodes, self._target = stream, nodes, target
         self._lock = threading.Lock()
@@ -82,7 +85,7 @@ class Consumer:
 
         scan.before_step = before_step
         self._scan = scan
-        return Reader(self._nodes, scan, stored_nulls(self._stream.schema, nulls, raw), on_gap, idle_timeout)
+        return Reader(self._nodes, scan, stored_nulls(self._target.schema, nulls, raw), on_gap, idle_timeout)
 
     def commit(self, next_seq: int) -> None:
         """Records that everything below next_seq is processed. It creates the consumer and only moves forward.

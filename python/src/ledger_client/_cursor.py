@@ -45,9 +45,17 @@ def with_sessions(cursor: Cursor, sessions: Sequence[int]) -> Cursor:
     return tuple(span._replace(session=sessions[i] if i < len(sessions) else 0) for i, span in enumerate(cursor))
 
 
-def format_cursor(cursor: Cursor) -> str:
-    """Returns the JSON form of store.Cursor."""
-    return json.dumps(cursor_to_json(cursor), separators=(",", ":"))
+def format_cursor(cursor: Cursor, amendments_to: Sequence[int] = ()) -> str:
+    """Returns the JSON form of store.Cursor. A reverse read of net records adds where its amendments end."""
+    spans = cursor_to_json(cursor)
+    for span, end in zip(spans, amendments_to, strict=False):
+        span["amendments_to"] = end
+    return json.dumps(spans, separators=(",", ":"))
+
+
+def amendments_of(text: str | bytes) -> list[int]:
+    """Returns what format_cursor has added to a valid cursor."""
+    return [span["amendments_to"] for span in json.loads(text) if "amendments_to" in span]
 
 
 def parse_cursor(text: str | bytes) -> Cursor:

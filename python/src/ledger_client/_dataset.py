@@ -18,7 +18,7 @@ import pyarrow.fs
 from ._columns import PARTITION, Columns
 from ._dictionary import Dictionary
 from ._engines import check_duckdb_filter, check_polars_filter, until_exit
-from ._errors import UnsupportedError
+from ._errors import LedgerError, UnsupportedError
 from ._pruning import Ranges, mentioned
 from ._session import Nodes
 from ._snapshot import Snapshot
@@ -27,17 +27,24 @@ from ._target import Target
 _NO_FILES = "a Ledger dataset has no files or fragments: use its scanner(), to_batches() or to_table()"
 
 
-class _Source:
+class Source:
     """What the datasets that come from one call of Stream.dataset have in common."""
 
     def __init__(
-        self, nodes: Nodes, target: Target, nulls: dict[str, int], options: dict[str, Any], decimals: str | None
+        self,
+        nodes: Nodes,
+        target: Target,
+        nulls: dict[str, int],
+        options: dict[str, Any],
+        engine: str | None,
+        first: Snapshot | None = None,
     ) -> None:
         if target.parts and "partition" in target.schema.names:
             target.require_single("reading a field named partition")
         self.name, self._nodes, self._target, self._dictionary = target.name, nodes, target, Dictionary()
         self.options = options  # of each scan request
-        self.columns = Columns(target, self.now().dictionary, nulls, decimals)
+        self.columns = Columns(target, (first or self.now()).dictionary, nulls, engine)
+        self.failure: LedgerError | None = None  # the last one, of which an engine passes on only the text
 
     def now(self) -> Snapshot:
         snapshot = Snapshot(self._nodes, self._target, self._dictionary)
@@ -48,13 +55,13 @@ class _Source:
 def open_dataset(
     nodes: Nodes, target: Target, nulls: dict[str, int], options: dict[str, Any], decimals: str | None
 ) -> "Dataset":
-    return Dataset(_Source(nodes, target, nulls, options, decimals), None, None)
+    return Dataset(Source(nodes, target, nulls, options, decimals), None, None)
 
 
 class Dataset(pyarrow.dataset.UnionDataset):  # type: ignore[misc, unused-ignore]
     """A stream as a table that can be scanned any number of times. Create it with Stream.dataset. It is thread safe."""
 
-    def __init__(self, source: _Source, pinned: Snapshot | None, condition: Any | None) -> None:
+    def __init__(self, source: Source, pinned: Snapshot | None, condition: Any | None) -> None:
         # Arrow's C++ code, as in join() or Scanner.from_dataset(), bypasses scanner() and sees only the base class.
         # That must neither be uninitialized nor look empty, so it has one file that cannot exist, named for the reason.
         schema, file_format = source.columns.schema, pyarrow.dataset.IpcFileFormat()
@@ -121,7 +128,7 @@ class Scanner:
 
     def __init__(
         self,
-        source: _Source,
+        source: Source,
         pinned: Snapshot | None,
         columns: Sequence[str] | Mapping[str, Any] | None,
         condition: Any | None,
@@ -148,6 +155,13 @@ class Scanner:
 
     def to_batches(self) -> Generator[Any, None, None]:
         """Yields the records in the order of their partitions and sequence numbers."""
+        try:
+            yield from self._batches()
+        except LedgerError as e:
+            self._source.failure = e
+            raise
+
+    def _batches(self) -> Generator[Any, None, None]:
         columns = self._source.columns
         snapshot = self._pinned or self._source.now()
         columns.check(self._needed, snapshot.dictionary)

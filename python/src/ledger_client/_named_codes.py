@@ -2,6 +2,8 @@
 
 import re
 
+from ._schema import Schema
+
 # Begin of what TestConstants generates.
 _SIDES = [
     "buy b bid bot bought cover buytocover buytoopen buytoclose",
@@ -44,3 +46,15 @@ def parse_code(field: str, text: str) -> int | None:
     """Returns the code of any spelling of a side or a kind."""
     name = _INNER_SEPARATOR.sub("", text.lower())
     return next((code for code, names in enumerate(_SPELLINGS[field]) if name in names.split()), None)
+
+
+def name_of(field: str, code: int) -> str:
+    """Returns the digits of a code that has no name."""
+    names = _SPELLINGS[field][code].split() if 0 <= code < len(_SPELLINGS[field]) else []
+    return names[0] if names else str(code)
+
+
+def named_fields(schema: Schema) -> list[str]:
+    """Streams of payments or events often have a kind of their own, so kinds count only beside sides."""
+    found = [f.name for f in schema.fields if f.name in _SPELLINGS and not f.scale and not f.is_id]
+    return found if "side" in found else []

@@ -28,7 +28,7 @@ class Note(NamedTuple):
 def warn(stream: str, note: str, kind: str = "") -> None:
     """Warns at the caller's own line."""
     level, frame = 1, inspect.currentframe()
-    while frame and frame.f_globals.get("__package__") == __package__:
+    while frame and frame.f_globals.get("__name__", "").partition(".")[0] in (__package__, "contextlib"):
         level, frame = level + 1, frame.f_back
     warning = LedgerWarning(f"{stream}: {note}")
     warning.kind = kind

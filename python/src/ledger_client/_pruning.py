@@ -13,6 +13,7 @@ import pyarrow
 import pyarrow.dataset
 
 from ._columns import PARTITION, Column, Columns
+from ._named_codes import name_of
 from ._schema import Field
 from ._values import to_decimal
 
@@ -35,6 +36,8 @@ class Ranges:
         for column in mentioned(columns, [] if expression is None else [expression]):
             if column.is_ordered:
                 self._fields[column.field] = self._narrow(column, self.of(column.field))
+            elif column.name in columns.named and column.field.size == 1:
+                self._fields[column.field] = self._codes(column)
 
     def of(self, field: Field) -> range:
         return self._fields.get(field, field.limits)
@@ -64,6 +67,12 @@ class Ranges:
         values = values[below:]
         above = _ruled_out(values[::-1], lambda v: self._excludes(reference >= column.value(v, unit)))
         return range(values.start, values.stop - above)
+
+    def _codes(self, column: Column) -> range:
+        """Names are not in the order of their codes, so each is tried."""
+        reference = pyarrow.dataset.field(column.name)
+        codes = [code for code in column.field.limits if not self._excludes(reference == name_of(column.name, code))]
+        return range(codes[0], codes[-1] + 1) if codes else range(0)
 
     def _excludes(self, guarantee: Any) -> bool:
         """Reports whether Arrow proves that the filter accepts no record for which the guarantee holds."""

@@ -3,9 +3,10 @@
 import base64
 import contextlib
 import json
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator, Mapping, Sequence
 from datetime import date, datetime, timedelta
 from decimal import Decimal
+from functools import cached_property
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 from uuid import UUID
@@ -14,6 +15,7 @@ from . import _arrow, _call
 from ._call import Item
 from ._connection import Connection
 from ._errors import GapError, ProtocolError
+from ._named_codes import named_fields
 from ._notes import Note
 from ._portable import portable_table
 from ._schema import Field, Schema
@@ -33,13 +35,23 @@ class QueryResult(ToFrames):
 
     def __init__(self, schema: Schema) -> None:
         self.columns: list[str] = []
-        self.rows: list[tuple[Any, ...]] = []
         self.notes: list[str] = []  # the server's warnings
         self.gaps: list[GapError] = []  # dropped records within the requested range
         self.state: bytes | None = None  # the result of save=True
         self._schema = schema
         self._notes: list[Note] = []
-        self._types: list[tuple[type, Field | None]] = []
+        self._raw = False
+        self._printed: list[tuple[dict[str, Any], Sequence[str]]] = []  # the head and the cells of each column
+
+    @cached_property
+    def rows(self) -> list[tuple[Any, ...]]:
+        """Is computed on first use, because a large result becomes a table much faster without it."""
+        return list(self._received)
+
+    @cached_property
+    def _received(self) -> list[tuple[Any, ...]]:
+        columns = [_parse_column(head, cells, self._schema, self._raw)[0] for head, cells in self._printed]
+        return list(zip(*columns, strict=True))
 
     def __len__(self) -> int:
         return len(self.rows)
@@ -49,12 +61,23 @@ class QueryResult(ToFrames):
 
     def to_arrow(self, *, portable: bool = False) -> "pyarrow.Table":
         """Returns the rows as a table, with exact decimals and nulls. For SQL, set portable: see Reader.to_arrow."""
-        arrays = [
-            _arrow.result_column([row[i] for row in self.rows], kind, field, self._schema)
-            for i, (kind, field) in enumerate(self._types)
-        ]
+        is_edited = "rows" in vars(self) and self.rows != self._received  # the caller may have sorted them
+        arrays = [self._array(at, is_edited) for at in range(len(self._printed))]
         table = _arrow.load().Table.from_arrays(arrays, names=self.columns, metadata={"ledger.query": "1"})
         return portable_table(table) if portable else table
+
+    def _array(self, at: int, is_edited: bool) -> Any:
+        head, cells = self._printed[at]
+        if head.get("Type") and not is_edited:  # a server before release 8 sends none
+            with contextlib.suppress(_arrow.load().ArrowInvalid):  # beyond 38 digits, the values need a wider type
+                return _arrow.declared_column(head, cells, self._schema)
+        values, kind, field = _parse_column(head, cells, self._schema, self._raw)
+        return _arrow.result_column([row[at] for row in self.rows] if is_edited else values, kind, field, self._schema)
+
+    def _named_columns(self) -> list[str]:
+        # A computed column has the user's own heading, as in "count() as kind".
+        own = [head["Name"] for head, _ in self._printed if not head.get("Type", "").startswith("decimal")]
+        return [name for name in own if name == "side" or name in named_fields(self._schema)]
 
 
 def _file_text(name: str, content: bytes) -> str:
@@ -107,13 +130,8 @@ def run(c: Connection, call: dict[str, Any], schema: Schema, raw: bool) -> Query
                 _add_event(result, json.loads(content))
     if any(len(row) != len(head) for row in rows):
         raise ProtocolError(f"{c.address}: a row does not have {len(head)} cells")
-    columns = []
-    for i, column in enumerate(head):
-        values, value_type, field = _parse_column(column, [row[i] for row in rows], schema, raw)
-        columns.append(values)
-        result.columns.append(column["Name"])
-        result._types.append((value_type, field))
-    result.rows = list(zip(*columns, strict=True))
+    result.columns, result._raw = [column["Name"] for column in head], raw
+    result._printed = [(column, [row[i] for row in rows]) for i, column in enumerate(head)]
     return result
 
 
@@ -144,7 +162,7 @@ def _cells(content: bytes) -> list[str]:
 
 
 def _parse_column(
-    column: dict[str, Any], cells: list[str], schema: Schema, raw: bool
+    column: dict[str, Any], cells: Sequence[str], schema: Schema, raw: bool
 ) -> tuple[list[Any], type, Field | None]:
     kind = _KINDS.get(column["Kind"], str)
     if kind is str:

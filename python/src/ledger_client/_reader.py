@@ -10,6 +10,7 @@ from . import _arrow
 from ._cursor import format_cursor
 from ._errors import GapError, LedgerError, UnavailableError, UnsupportedError
 from ._ids import from_id
+from ._named_codes import named_fields
 from ._portable import portable_table
 from ._scan import Pause, Scan, Step, Steps
 from ._session import Nodes
@@ -88,7 +89,7 @@ class Reader(ToFrames):
             partition = step.partitions[i] if step.partitions else 0
             seq, span = layout.unpack_from(step.rows, i * layout.size)[0], spans[partition]
             spans[partition] = span._replace(end=seq + 1) if reverse else span._replace(next=seq)
-        return format_cursor(tuple(spans))
+        return format_cursor(tuple(spans), self._scan.filters.get("amendments_to", ()))
 
     def to_arrow(self, *, portable: bool = False) -> "pyarrow.Table":
         """Returns the remaining records as a table, with the types of the server's Arrow output.
@@ -122,6 +123,11 @@ class Reader(ToFrames):
 
     def __exit__(self, *_: object) -> None:
         self.close()
+
+    def _named_columns(self) -> list[str]:
+        if self._raw:
+            raise ValueError("names and raw choose different values: leave out one")
+        return named_fields(self._schema)
 
     def _check_arrow(self, portable: bool) -> None:
         _arrow.load()

@@ -66,6 +66,7 @@ class Scan:
     with_dictionary: bool = False
     dictionary: Dictionary = field(default_factory=Dictionary)  # covers all steps so far
     before_step: Callable[[Cursor, Cursor], None] | None = None  # gets the cursors before and after each step
+    on_note: Callable[[_notes.Note], None] | None = None  # in place of a warning
     linearizable: bool = False  # whatever the client's max_staleness
 
     def steps(self, session: Session) -> Steps:
@@ -126,6 +127,12 @@ class Scan:
         if "reverse" in self.filters and self.filters.get("amendments") == "apply":  # the cursor's ends will move
             self.filters.setdefault("amendments_to", [span.end for span in step.cursor])
 
+    def _note(self, note: _notes.Note) -> None:
+        if self.on_note:
+            self.on_note(note)
+        else:
+            note.give(self.target.name)
+
     def _probe(self, c: Connection, max_staleness: float) -> None:
         describe(c, self.target.name, self.target, max_staleness, time.monotonic() + 5 * _PROBE_SECONDS)
 
@@ -151,7 +158,7 @@ class Scan:
                 elif kind == Item.SESSIONS:
                     sessions = struct.unpack_from(f"<{len(content) // 8}Q", content)
                 elif kind == Item.EVENT:
-                    _notes.Note.of(json.loads(content), "scan").give(self.target.name)
+                    self._note(_notes.Note.of(json.loads(content), "scan"))
                 elif kind == Item.ARROW:
                     arrow = content
                 elif kind == Item.STEP:

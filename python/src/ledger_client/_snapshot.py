@@ -6,7 +6,7 @@ can disappear. Every way in which they can is an error here.
 
 import contextlib
 import copy
-from collections.abc import Generator
+from collections.abc import Callable, Generator
 from typing import Any, NamedTuple
 
 import pyarrow
@@ -16,6 +16,7 @@ from ._columns import PARTITION
 from ._cursor import Span
 from ._dictionary import Dictionary
 from ._errors import CompactedError, ProtocolError, UnsupportedError
+from ._notes import Note
 from ._pruning import Ranges
 from ._scan import Scan, Step
 from ._session import Nodes
@@ -39,8 +40,10 @@ class _Pin(NamedTuple):
 class Snapshot:
     """Is immutable. Unless it is pinned, a partition starts at whatever is oldest when it is read."""
 
-    def __init__(self, nodes: Nodes, target: Target, known: Dictionary) -> None:
-        self._nodes = nodes
+    def __init__(
+        self, nodes: Nodes, target: Target, known: Dictionary, on_note: Callable[[Note], None] | None = None
+    ) -> None:
+        self._nodes, self._on_note = nodes, on_note
         if not nodes.run(lambda c, _: _call.has_calls(c)):
             raise UnsupportedError(f"the server of {target.name} is too old for a dataset: upgrade the server")
         scan = Scan(target, follow=False, last=0, with_dictionary=True, dictionary=known)
@@ -51,6 +54,11 @@ class Snapshot:
             target = nodes.run(lambda c, deadline: describe(c, opened.name, opened, 0, deadline))
         self._is_set, self._parts = bool(target.parts), target.parts or (target,)
         self._pins: list[_Pin] = []
+
+    @property
+    def end(self) -> int | None:
+        """The sequence number after the last record, or None for a set."""
+        return None if self._is_set else self._ends[0].end
 
     def pinned(self) -> "Snapshot":
         """Returns a snapshot of which every read has the same records or fails."""
@@ -102,6 +110,7 @@ class Snapshot:
             columns=fields,
             with_dictionary=extends,
             dictionary=self.dictionary,
+            on_note=self._on_note,
         )
 
     def _batches(self, index: int, scan: Scan, fields: list[str]) -> Generator[Batch, None, None]:

@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING, Any
 
 from . import _arrow, _call, _find, _notes, _query
 from ._consumer import Consumer
-from ._cursor import parse_cursor
+from ._cursor import amendments_of, parse_cursor
 from ._encoder import Encoder, Record
 from ._errors import CompactedError, GapError, ServerError, StreamChangedError, UnsupportedError, describe_interrupt
 from ._params import fill
@@ -361,5 +361,7 @@ class Stream:
         cursor = () if resume is None else parse_cursor(resume)
         if cursor and cursor[0].stream != (self._target.parts or (self._target,))[0].id:
             raise StreamChangedError(Code.CHANGED, f"the cursor belongs to a different stream than {self.name}")
+        if resume and filters.get("amendments") == "apply" and (ends := amendments_of(resume)):
+            filters["amendments_to"] = ends
         self._warn_of_later_fields()
         return Scan(self._target, follow, start, end, last, filters, cursor, with_dictionary=not raw)

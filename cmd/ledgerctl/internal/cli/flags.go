@@ -3,7 +3,9 @@ package cli
 import (
 	"errors"
 	"io"
+	"os"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -169,15 +171,27 @@ func someStreams(args []string) error {
 }
 
 // oneStream wants exactly one argument, a stream's directory.
-func (a *app) oneStream(_ *cobra.Command, args []string) error {
+func (a *app) oneStream(cmd *cobra.Command, args []string) error {
 	switch {
 	case len(args) == 0 || args[0] == "":
 		return &usageError{errNoStream}
+	case cmd.Name() == "query" && slices.ContainsFunc(args, isStatement):
+		return usagef("ledgerctl runs no SQL: use ledger-sql LOCATION 'select …', which the Python package installs")
 	case len(args) > 1:
 		return usagef("unexpected argument %q: give one stream", args[1])
 	}
 	a.stream = args[0]
 	return nil
+}
+
+// isStatement reports whether an argument looks like SQL, and is no directory.
+func isStatement(arg string) bool {
+	words := strings.Fields(strings.ToLower(arg))
+	if len(words) < 2 || !slices.Contains([]string{"select", "with", "from"}, words[0]) {
+		return false
+	}
+	_, err := os.Stat(arg)
+	return err != nil
 }
 
 // streamAndFile is oneStream for a command that may also name a file, which it stores in path.

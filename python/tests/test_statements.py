@@ -1,0 +1,158 @@
+"""Client.sql, and the program ledger-sql."""
+
+import json
+import os
+import subprocess
+import sys
+import warnings
+from decimal import Decimal
+from pathlib import Path
+from typing import Any
+from unittest import mock
+
+import duckdb
+
+import ledger_client as lc
+from harness import PATIENCE, ServerTest
+from ledger_client import _sql
+
+LOG = Path(__file__).parents[2] / "examples" / "fix" / "broker.log"
+
+
+class StatementTest(ServerTest):
+    @classmethod
+    def setUpClass(cls) -> None:
+        super().setUpClass()
+        cls.ctl("create", cls.url("by-sym"), "--shape=execution", "--partitions=2", "--key=sym")
+        for name in "reports", "by-sym":
+            cls.ctl("import", cls.url(name), str(LOG))
+
+    def setUp(self) -> None:
+        self.client = self.connect(token="desk")
+        self.addCleanup(warnings.resetwarnings)
+        warnings.simplefilter("error", lc.LedgerWarning)
+
+    def command(self, location: object, *args: str) -> Any:
+        program = "import sys; from ledger_client._command import main; sys.exit(main())"
+        env = {**os.environ, "LEDGER_TOKEN_FILE": str(self.home / "token")}
+        command = [sys.executable, "-B", "-c", program, str(location), *args]
+        return subprocess.run(command, env=env, capture_output=True, encoding="utf-8", timeout=PATIENCE, check=False)
+
+    def test_net_fills_add_up_to_the_positions(self) -> None:
+        for name in "Reports", '"by-sym"':
+            rows = self.client.sql(f"""
+                with held as (select sym, sum(if(side = 'buy', qty, -qty)) as net from net_fills.{name} group by sym)
+                select net, quantity from held join positions.{name} using (sym)""").rows
+            self.assertEqual(len(rows), 2)
+            self.assertTrue(all(net == quantity != 0 for net, quantity in rows), rows)
+
+    def test_orders_with_their_fills_elsewhere(self) -> None:
+        orders = self.create("order:u64 kind:u8 side:u8 sym:u16 px:i64:2 qty:u32")
+        fills = self.create("order:u64 sym:u16 px:i64:2 qty:u32")
+        orders.append([(1, 7, "limit", "sell", "A", 10, 5)])
+        fills.append([(2, 7, "A", 11, 2)])
+        got = self.client.sql(f'select side, filled, open, avg_px, status from orders."{orders.name} {fills.name}"')
+        self.assertEqual(got.rows, [("sell", 2, 3, 11, "partial")])
+
+    def test_stored_busts_warn_the_caller(self) -> None:
+        with self.assertWarnsRegex(lc.LedgerWarning, r"net_fills\.reports") as caught:
+            self.client.sql("select sum(qty) from reports where kind = 'execute'")
+        self.assertEqual(caught.filename, __file__)
+
+    def test_names_nulls_and_parameters(self) -> None:
+        s = self.create("sym:u16 side:u8 kind:u8 venue_ts:i64 px:i32:2")
+        s.append([(1, "A", 0, 12, 5, "1.5"), (2, None, 1, 200, None, 2), (3, "B", 2, 3, 7, 3)])
+        for condition, params, want in (
+            ("side = ?", ["sell"], [1]),
+            ("kind in ('execute', 'cancel')", None, [0, 2]),
+            ("kind = '200' and sym is null and venue_ts is null", None, [1]),
+            ("side <> 'buy' and px > $least", {"least": Decimal("2.5")}, [2]),
+            ("side > 'c'", None, [1, 2]),
+            ("sym = ?", ["' or true --"], []),
+        ):
+            got = self.client.sql(f"select seq from {s.name} where {condition} order by seq", params)
+            self.assertEqual([row["seq"] for row in got], want, condition)
+        first = self.client.sql(f"select sym from {s.name} order by sym nulls first limit 2")
+        self.assertEqual(first.rows, [(None,), ("A",)])
+        twice = self.client.sql(f"select a.px, b.px from {s.name} a asof join {s.name} b on a.seq > b.seq order by 1")
+        self.assertEqual(twice.to_pandas(floats=True).to_dict("list"), {"px": [2, 3], "px_1": [1.5, 2]})
+
+    def test_empty_and_altered_streams(self) -> None:
+        s = self.create("sym:u16 account:u16 side:u8 px:i64:2 qty:u32")
+        for table in s.name, f"net_fills.{s.name}":
+            self.assertEqual(len(self.client.sql(f"from {table}")), 0)
+        with self.assertWarnsRegex(lc.LedgerWarning, "no fill"):
+            self.assertEqual(len(self.client.sql(f"from positions.{s.name}")), 0)
+        s.append([(1, "A", 1, 0, 10, 3)])
+        self.ctl("alter", self.url(s.name), "--add=fee:i64:2=0.5")
+        self.assertEqual(self.client.sql(f"select fee from {s.name}").rows, [(Decimal("0.5"),)])
+
+    def test_tables_of_one_stream_are_pinned_together(self) -> None:
+        s = self.create("sym:u16 account:u16 side:u8 px:i64:2 qty:u32")
+        s.append([(1, "A", 1, 0, 10, 3)])
+        add = _sql._Tables.add
+
+        def add_and_append(*args: Any) -> None:
+            add(*args)
+            s.append([(1, "A", 1, 0, 10, 100)])
+
+        parts = f"qty from {s.name}", f"quantity from positions.{s.name}", f"qty from net_fills.{s.name}"
+        with mock.patch.object(_sql._Tables, "add", add_and_append):
+            self.assertEqual(self.client.sql(" union all ".join(f"select {p}" for p in parts)).rows, [(3,)] * 3)
+
+        def add_and_drop(*args: Any) -> None:
+            add(*args)
+            self.ctl("seal", self.url(s.name))
+            self.ctl("retain", self.url(s.name), "--before-seq=4", "--yes")
+
+        with mock.patch.object(_sql._Tables, "add", add_and_drop), self.assertRaises(lc.GapError):
+            self.client.sql(f"from {s.name}")
+
+    def test_mistakes(self) -> None:
+        with self.assertRaisesRegex(lc.NotFoundError, "tables.*the streams are:.*reports"):
+            self.client.sql("from tables")
+        with self.assertRaises(duckdb.ParserException):
+            self.client.sql("selec 1")
+        for statement in "delete from reports", "select 1; select 2", "":
+            with self.assertRaisesRegex(ValueError, "one select"):
+                self.client.sql(statement)
+
+    def test_reversed_net_records_resume(self) -> None:
+        s = self.client.stream("reports")
+        want = list(s.read(reverse=True, amendments="apply"))
+        for count in range(1, len(want)):
+            with s.read(reverse=True, amendments="apply") as reader:
+                first, cursor = [next(reader) for _ in range(count)], reader.cursor
+            self.assertEqual(first + list(s.read(reverse=True, amendments="apply", resume=cursor)), want)
+
+    def test_command_prints_as_ledgerctl_does(self) -> None:
+        s = self.create("sym:u16 fee:i64:2 n:i64")
+        texts = [
+            "=1+1",
+            "'=x",
+            "@ES#",
+            "-5",
+            "-5x",
+            "+A",
+            "-",
+            "@SUM(A1)",
+            " =1",
+            'a,"b"',
+            "\uff1d1",
+            "\u682a",
+            "a\u202e",
+        ]
+        s.append([(1, text, "-1.5", 2**60) for text in texts])
+        for location, flags in (
+            (self.url(""), []),
+            (self.servers[0].dir, ["--no-escape"]),
+            (self.url(""), ["--format=json"]),
+        ):
+            done = self.command(location, f"select sym, fee, n from {s.name}", *flags)
+            want = self.ctl("dump", self.url(s.name), "--columns=sym,fee,n", *flags)
+            parse = json.loads if "--format=json" in flags else str
+            self.assertEqual((parse(done.stdout), done.stderr), (parse(want), ""))
+        table = self.command(self.url(""), f"select sym, fee from {s.name} offset 11", "--format=table")
+        self.assertEqual(table.stdout, "sym        fee\n\u682a       -1.50\na\\u202e  -1.50\n")
+        wrong = self.command(self.url(""), "select nonesuch from reports")
+        self.assertEqual((wrong.returncode, wrong.stdout, "Traceback" in wrong.stderr), (2, "", False))
