@@ -161,8 +161,15 @@ func (q *Query) amendedFor(ctx context.Context, aggs []Agg) (*Query, error) {
 	if q.pending == nil {
 		return out, nil
 	}
+	cols := p.where.columns(slices.Clone(p.cols))
+	for _, a := range p.aggs { // further passes read columns that the first does not
+		cols = a.term.columns(cols)
+		for _, word := range a.words {
+			cols = word.columns(cols)
+		}
+	}
 	var fields []string
-	for _, id := range p.where.columns(slices.Clone(p.cols)) {
+	for _, id := range cols {
 		if id >= 0 && id < q.s.NumFields() {
 			fields = append(fields, q.s.MemberOf(id).Name)
 		}
