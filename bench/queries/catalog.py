@@ -139,6 +139,25 @@ SELECT {", ".join(values)} FROM (FROM executions WHERE kind = {EXECUTE} AND flag
 LEFT JOIN (FROM executions WHERE flags != 0 AND {where}) a ON f.exec = a.ref WHERE a.flags IS DISTINCT FROM {BUST})"""
 
 
+def order_states(name: str, where: str, *args: str) -> Query:
+    """The SQL groups by the sender's ID alone, and follows no replacements."""
+    sql = f"""
+SELECT "order", client, account, sym, side, px, qty, filled, greatest(qty - filled, 0), value / nullif(filled, 0),
+  CASE WHEN filled >= qty THEN 'filled' WHEN filled > 0 THEN 'partial' ELSE 'open' END, entry, first_fill, latest
+FROM (
+  SELECT "order", any_value(client) client, max(account) account, max(sym) sym, max(side) side, min(seq) seq,
+    max(if(kind = {NEW}, px, 0)) px, max(if(kind = {NEW}, qty, 0)) qty, sum(net) filled, sum(px::DOUBLE * net) AS value,
+    min(ts) entry, min(if(net > 0, ts, NULL)) first_fill, max(changed) latest
+  FROM (
+    SELECT f.* REPLACE (coalesce(a.px, f.px) AS px), coalesce(a.ts, f.ts) changed,
+      if(f.kind = {NEW} OR a.flags = {BUST}, 0, coalesce(a.qty, f.qty)) net
+    FROM (FROM executions WHERE flags = 0) f LEFT JOIN (FROM executions WHERE flags != 0) a ON f.exec = a.ref)
+  GROUP BY "order")
+WHERE {where} ORDER BY seq"""
+    compared = "order,client,account,sym,side,px,qty,filled,open,avg_px,status,entry_ts,first_fill_ts,last_ts"
+    return replace(report(name, "orders", *args, compared=compared, sql=sql), kind="orders")
+
+
 TOTALS = "count(), sum(qty)"
 LATENCIES = "quantile(ts - venue_ts, 0.5), quantile(ts - venue_ts, 0.99), quantile(ts - venue_ts, 0.999)"
 LATENCIES_SQL = """
@@ -305,6 +324,8 @@ QUERIES = [
         sql="SELECT sym, sum(if(side = 0, qty, -qty))"
         f" FROM {amended('account = 40', 'sym', 'side', 'qty')} GROUP BY sym ORDER BY sym",
     ),
+    order_states("orders", "true"),
+    order_states("orders-open", "filled < qty", "--open"),
     report(
         "broker-net-fills",
         "dump",

@@ -128,7 +128,8 @@ def differences(query: Query, files: dict[str, Path]) -> dict[str, str]:
 
 
 def run_query(o: argparse.Namespace, query: Query, scratch: Path) -> dict[str, measure.Cost | None]:
-    files = {s: scratch / f"{s}.{query.suffix}" for s in o.stores if (s, query.kind) != ("polars", "replay")}
+    has_plan = query.kind not in ("replay", "orders")
+    files = {s: scratch / f"{s}.{query.suffix}" for s in o.stores if s != "polars" or has_plan}
     if query.name not in quest.SQL:
         files.pop(QUESTDB, None)
     costs: dict[str, measure.Cost | None] = {}

@@ -33,6 +33,7 @@ TARGETS = [
     Target("filters and aggregates 3 times as fast as DuckDB, geometric mean", "aggregate", ("duckdb",), 3, mean=True),
     Target("exports as fast as Polars", "export", ("polars",), 1),
     Target("positions and book within 2 times the simpler SQL", "replay", ("duckdb",), 0.5),
+    Target("the states of orders as fast as DuckDB", "orders", ("duckdb",), 1),
     Target("latest record by key 5 times as fast as DuckDB", "latest", ("duckdb",), 5),
     Target("as-of join 3 times as fast as DuckDB", "asof", ("duckdb",), 3),
     Target("as-of join faster than Polars", "asof", ("polars",), 1),
