@@ -96,6 +96,9 @@ func (p *positionRun) inTimeOrder(ctx context.Context, a *accounts, times select
 	amends := mode != IgnoreAmendments && (p.q.holdsExecutions() || p.q.applies(mode))
 	r := &reordering{positionRun: p, times: times, line: p.q.newTimeline(amends), keys: keytable.New(3, nil, a.mem)}
 	r.tolerance = uint64(max(p.o.Tolerance, 0) / (time.Second / time.Duration(p.q.s.Unit().PerSecond())))
+	if a.instrument >= 0 {
+		r.line.symbol = p.fields[a.instrument]
+	}
 	directionMatters := times.unsorted || times.tied || p.o.Opening != nil
 	if directionMatters && !times.isEmpty() {
 		if err := r.line.judge(ctx, times.earliest, times.latest, p.q.fileEnds); err != nil {

@@ -27,6 +27,7 @@ import (
 type timeline struct {
 	fills   []*Query // the stored fills of each snapshot
 	fields  []string // ts, and flags if some records are amendments
+	symbol  string   // its field, or ""
 	mem     *Budget
 	minute  int64 // in the stream's unit
 	courses []course
@@ -126,6 +127,9 @@ func (t *timeline) judge(ctx context.Context, earliest, latest int64, fileEnds f
 	}
 	for i := range t.courses {
 		if err := t.courses[i].addFlatDays(t.mem); err != nil {
+			return err
+		}
+		if err := t.spareGroupedFiles(ctx, i); err != nil {
 			return err
 		}
 	}

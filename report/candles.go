@@ -1,6 +1,7 @@
 package report
 
 import (
+	"cmp"
 	"context"
 	"iter"
 	"slices"
@@ -63,6 +64,7 @@ from open to close, the wick from low to high, the volume below.
 		Param{Name: "quantity", Type: Field, Help: "the `field` with the quantity (qty if there is one)"},
 		choice("order", "seq or time: `what` makes a price the first or the last (seq)", "seq", "time"),
 		choice("empty", "`how` to print intervals without records: skip, null or carry (skip)", emptyNames...),
+		Param{Name: "running", Type: Bool, Help: "add the volume and the VWAP of each day or session so far"},
 		Param{Name: "follow", Shorthand: "f", Type: Bool, Help: "continue with new candles as they complete"},
 		amendmentsParam,
 	),
@@ -72,6 +74,8 @@ from open to close, the wick from low to high, the volume below.
 			return invalid("how long is a candle? --every is missing, as in --every 1m")
 		case a.flag("follow") && a.has("empty"):
 			return invalid("--follow cannot be combined with --empty")
+		case a.flag("running") && a.flag("raw"):
+			return invalid("--running cannot be combined with --raw-values")
 		case len(a.list("price")) > 2:
 			return invalid("--price: the mean of two fields, and no more")
 		}
@@ -127,11 +131,14 @@ func bindCandles(x *execution, isBar bool) (*candleRun, error) {
 		end.Name = "end_ts"
 		c.columns = append(c.columns, end, countColumn("complete"))
 	}
-	if c.hasVolumeLast() {
+	if c.hasVolumeLast() && !x.args.flag("running") {
 		volume := count - 2
 		c.columns = slices.Concat(c.columns[:volume], c.columns[count:], c.columns[volume:count])
 	}
-	return c, checkDistinctColumns(c.columns)
+	if x.args.flag("running") {
+		err = c.addRunningColumns()
+	}
+	return c, cmp.Or(err, checkDistinctColumns(c.columns))
 }
 
 // hasVolumeLast reports whether release 7 answered this request without volume and vwap. Programs may read the other
@@ -187,21 +194,15 @@ func candles(ctx context.Context, x *execution) error {
 	}
 	c.amendments.note(ctx, q)
 	x.noteUnpriced(ctx, c.options.Price, unpricedLeftOut)
+	running, err := c.beginRunning(ctx)
+	if err != nil {
+		return err
+	}
 	p, err := x.begin(c.columns, c.keys)
 	if err != nil {
 		return err
 	}
-	return writeCandles(p, list, x.w)
-}
-
-func writeCandles(p *printing.Results, list iter.Seq[query.Candle], w Writer) error {
-	for c := range list {
-		p.Candle(&c)
-		if err := p.EndCandle(&c, w.Write); err != nil {
-			return err
-		}
-	}
-	return nil
+	return c.write(p, list, running)
 }
 
 // noteOrder warns of candles that would differ if open and close were chosen by time.

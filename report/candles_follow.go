@@ -94,6 +94,12 @@ func (f *candleFollower) round(ctx context.Context) (pending bool, err error) {
 	complete := func(yield func(query.Candle) bool) {
 		list(func(c query.Candle) bool { return c.Start < open && yield(c) })
 	}
+	var running *runningTotals
+	if oldest < open {
+		if running, err = f.beginRunning(ctx); err != nil {
+			return false, err
+		}
+	}
 	start := f.printer
 	if first {
 		start = f.begin
@@ -101,7 +107,7 @@ func (f *candleFollower) round(ctx context.Context) (pending bool, err error) {
 	p, err := start(f.columns, f.keys)
 	f.release()
 	if err == nil {
-		err = writeCandles(p, complete, f.w)
+		err = f.write(p, complete, running)
 	}
 	if err != nil {
 		return false, err

@@ -27,6 +27,9 @@ are skipped and reported on standard error.`
 const partialHelp = `If records that it needs were dropped or lost, it fails and reports them. With
 --partial it skips them, and their effect is missing from the result.`
 
+var offsetParam = Param{Name: "offset", check: parsedBy(units.ParseDuration),
+	Help: "days begin this `duration` after midnight, as in 17h"}
+
 // groupParams returns the parameters of a query that groups by fields and time, after its own.
 func groupParams(own ...Param) []Param {
 	return slices.Concat(own, []Param{
@@ -34,8 +37,7 @@ func groupParams(own ...Param) []Param {
 			Help:    "group by time `interval`, as in 1s, 5m, 1h, 1d, 1w, 1mo, 1y",
 			Suggest: []string{"1s", "10s", "1m", "5m", "1h", "1d", "1w", "1mo", "1y"}},
 		zoneParam,
-		{Name: "offset", check: parsedBy(units.ParseDuration),
-			Help: "days begin this `duration` after midnight, as in 17h"},
+		offsetParam,
 		{Name: "session", check: parsedBy(parseHours), Help: "use only these `hours` of each day, as in 09:30-16:00"},
 		byParam,
 	}, RangeParams(), []Param{
@@ -92,13 +94,10 @@ func (x *execution) grouped(ctx context.Context, keys []printing.Column) (*query
 			x.nulls[prefix+field] = value
 		}
 	}
-	interval := parsed(x.args["every"], units.ParseInterval)
-	interval.Zone = parsed(x.args["tz"], units.ParseZone)
-	interval.Offset = parsed(x.args["offset"], units.ParseDuration)
+	interval := x.args.interval()
 	if x.args.has("session") {
 		session := parsed(x.args["session"], parseHours)
 		q.Session(session.open, session.closing, interval.Zone)
-		interval.Offset = session.open
 	}
 	if x.args.has("every") {
 		q.EveryInterval(interval)
@@ -106,6 +105,16 @@ func (x *execution) grouped(ctx context.Context, keys []printing.Column) (*query
 		x.note("--tz has no effect without --every, --session or a time to read, except on the times in a table")
 	}
 	return q, nil
+}
+
+// interval returns that of the arguments every, tz, and offset or session.
+func (a Args) interval() query.Interval {
+	i := parsed(a["every"], units.ParseInterval)
+	i.Zone, i.Offset = parsed(a["tz"], units.ParseZone), parsed(a["offset"], units.ParseDuration)
+	if a.has("session") {
+		i.Offset = parsed(a["session"], parseHours).open
+	}
+	return i
 }
 
 // parsed returns the value of an argument that has been checked, or zero for an absent one.

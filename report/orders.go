@@ -140,7 +140,7 @@ func (x *execution) noteOrderList(list *query.OrderList) {
 		x.note("the stream has no fills; if another stream has them, name that too")
 	}
 	if list.Unknown > 0 && x.args.flag("open") {
-		x.note("--open leaves out %s with the status unknown", units.Plural(uint64(list.Unknown), "order"))
+		x.note("the list of open orders leaves out %s with the status unknown", units.Plural(uint64(list.Unknown), "order"))
 	}
 	if list.Strays > 0 {
 		x.note("fills of orders that the stream lacks are left out: %d", list.Strays)
@@ -170,7 +170,7 @@ func (x *execution) orderColumns(traded *stream.Snapshot) (columns []printing.Re
 		c.Column = query.Column{Name: name, Kind: schema.I64, Scale: max(c.Scale, qty.Scale)}
 		columns = append(columns, c)
 	}
-	average := query.Column{Name: "avg_px", Scale: px.Scale + 4}
+	average := query.Column{Name: "avg_px", Scale: px.Scale + printing.AverageDigits}
 	columns = append(columns, printing.ResultColumn{Column: average}, textColumn("status"))
 	for _, name := range []string{"entry_ts", "first_fill_ts", "last_ts"} {
 		columns = append(columns, printing.ResultColumn{Column: query.Column{Name: name, Kind: schema.I64, Time: true}})

@@ -40,13 +40,15 @@ negative quantity is a sale.
 ` + partialHelp + `
 
 --day gives the positions at the end of a trading day, with the profit and the
-trades of that day. A record without a field day counts for its date in UTC.
+trades of that day. A record without a field day counts by --tz and --offset,
+which --save keeps. A day that begins at noon or later has the next date.
 
 --save keeps the positions in a file, and --opening continues from them, even if
 the older records have been dropped. If a newer record changes an earlier day,
 its position is computed again, which needs those records. --opening also takes
 the result of --lots, or a custodian's CSV with the columns account, symbol,
-quantity and cost, which is the total. That holds at the start of the period.
+quantity and cost, which is the total. That holds at the start of the period,
+or with --day at the end of the date in its column as_of.
 
 With --since, positions start flat. --carry carries the earlier positions in.
 
@@ -73,6 +75,11 @@ lot that its fill opens, and reduces the profit when that lot is closed.`,
 		{Name: "carry", Type: Bool, Help: "with --since: carry the earlier positions in, and show the period's profit"},
 		{Name: "instruments", Type: Input, Help: "a CSV `file` with each symbol's multiplier, price factor and currency"},
 		{Name: "fees", Type: Field, Help: "show the profit net of the fees in this `field`, or in a sum such as fee-rebate"},
+		{Name: "marks", Type: Input, Help: "add the unrealised profit at the prices in this `file` of symbol and price"},
+		{Name: "marks_stream", Flag: "marks-stream", Type: Stream,
+			Help: "the same at the last prices of this `stream`, which --marks also takes"},
+		{Name: "changes", Type: Bool, Help: "add the revised and the skipped profit since --opening"},
+		offsetParam,
 		{Name: "lots", Type: Bool, Help: "print a row for each open lot"},
 		{Name: "save", Type: Output, Help: "write the positions to this `file`, too"},
 	}, notationParams, RangeParams(), []Param{amendmentsParam, partialParam, rawParam}),
@@ -87,6 +94,14 @@ func checkPositionArgs(a Args) error {
 		return invalid(carryNeedsPeriod)
 	case a.has("day") && (a.has("since") || a.has("until") || a.has("from")):
 		return invalid("a trading day is the whole period: leave out --since, --until and --from")
+	case a.flag("changes") && (!a.has("day") || !a.has("opening")):
+		return invalid("--changes needs --day and --opening")
+	case a.has("marks") && a.has("marks_stream"):
+		return invalid("give either --marks or --marks-stream")
+	case a.flag("raw") && (a.has("marks") || a.has("marks_stream") || a.flag("changes")):
+		return invalid("--marks and --changes give money, which has no stored form: leave out --raw-values")
+	case a.has("offset") && !a.has("day") && !a.flag("carry") && !a.flag("save") && !a.flag("lots"):
+		return invalid("--offset moves the start of a trading day: add --day")
 	case a.has("map") && !a.isStatement():
 		return invalid("--map needs a CSV as --opening")
 	case a.has("instruments") && a.flag("raw"):
@@ -97,7 +112,7 @@ func checkPositionArgs(a Args) error {
 		return invalid("--opening begins where its file ends: leave out --from")
 	case a.has("opening_account") && !a.isStatement():
 		return invalid("--opening-account needs a CSV as --opening")
-	case namesSeparator && !a.isStatement() && !a.has("instruments"):
+	case namesSeparator && !a.isStatement() && !a.has("instruments") && !a.has("marks"):
 		return invalid("--decimal and --thousands need a CSV as --opening or --instruments")
 	case len(newNotation(a, false).candidates) == 0:
 		return invalid("--decimal and --thousands must be different single characters, and no part of a number")
@@ -134,6 +149,11 @@ type positionsRun struct {
 	feeScale   uint8        // of the fields of the argument fees
 	markCells  [2]string    // the columns day and end
 	lostFees   []stream.Seq // the memos whose fee counts for no fill
+
+	calendar         calendar
+	prices           *marketPrices // may be nil
+	revised, skipped map[positionKey]change
+	changed          map[positionKey]query.Position // those of both
 }
 
 func positions(ctx context.Context, x *execution) error {
@@ -148,10 +168,6 @@ func positions(ctx context.Context, x *execution) error {
 	if err := x.takeDayCondition(ctx); err != nil {
 		return err
 	}
-	columns, keys, err := x.positionColumns()
-	if err != nil {
-		return err
-	}
 	if err := x.checkSigns(ctx); err != nil {
 		return err
 	}
@@ -160,7 +176,6 @@ func positions(ctx context.Context, x *execution) error {
 	if err != nil {
 		return err
 	}
-	columns[0].Text = names.Has(names.maker) && !x.args.flag("raw")
 	r := &positionsRun{execution: x, names: &draftNames{accountNames: names, x: x}, amendments: x.newAmendmentLog()}
 	_, r.feeScale, _ = queries.FeeFields(x.schema, x.args["fees"])
 	if err := r.readPeriod(); err != nil {
@@ -176,14 +191,32 @@ func positions(ctx context.Context, x *execution) error {
 	if err := r.readOpening(); err != nil {
 		return err
 	}
+	return r.run(ctx)
+}
+
+// run computes and prints the positions, once the opening is read.
+func (r *positionsRun) run(ctx context.Context) error {
+	if err := r.readCalendar(); err != nil {
+		return err
+	}
+	if err := r.readPrices(ctx); err != nil {
+		return err
+	}
+	columns, keys, err := r.positionColumns()
+	if err != nil {
+		return err
+	}
 	list, err := r.compute(ctx)
 	if err != nil {
 		return explainOpening(err)
 	}
+	if r.args.flag("changes") {
+		list = r.withChanged(list)
+	}
 	if err := r.review(ctx, list); err != nil {
 		return err
 	}
-	p, err := x.begin(columns, keys)
+	p, err := r.begin(columns, keys)
 	if err != nil {
 		return err
 	}
@@ -282,6 +315,7 @@ func (r *positionsRun) bindOpening(ctx context.Context) (err error) {
 	}
 	selected, err := query.NewFilter(r.schema, r.holds)
 	if err == nil && r.statement != nil {
+		r.dateStatement(ctx)
 		r.options.Opening, err = r.statement.opening(selected)
 	}
 	return err
@@ -361,6 +395,7 @@ func (r *positionsRun) compute(ctx context.Context) (iter.Seq[query.Position], e
 		return nil, err
 	}
 	r.noteCutDay(ctx, r.start.Until)
+	r.noteStoredDays(ctx)
 	r.noteFillOrder(*r.options.Order)
 	r.noteUnnamedMakers(ctx, r.names.accountNames, r.options.Opening)
 	r.amendments.note(ctx, q)
@@ -405,6 +440,9 @@ func (r *positionsRun) review(ctx context.Context, list iter.Seq[query.Position]
 	r.noteSimilarAccounts(names, list)
 	r.noteSecondCurrency(names, list)
 	r.noteFees(ctx, names)
+	if r.prices != nil {
+		r.noteMarks(list)
+	}
 	switch {
 	case !empty:
 		r.noteOwnerlessFills(ctx, names)

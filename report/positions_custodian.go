@@ -29,6 +29,7 @@ type statement struct {
 	printed     bool        // Ledger has written it, so its signs mean what they say
 	lots        []statementLot
 	mark        *printedMark // nil unless the argument lots has printed it
+	day         int64        // with which it ends; 0 if it holds at the start of the period
 }
 
 // A statementLot is a row of a statement.
@@ -51,6 +52,7 @@ func statementColumns(hasSymbol bool) []inputColumn {
 		{names: []string{"lotdate", "opendate", "dateacquired", "acquired", "acquisitiondate", "purchasedate",
 			"opened", "tradedate", "date"}, advisory: true, fallbacks: []string{"opendatetime", "open"}},
 		{names: []string{"openfees"}, numeric: true},
+		{names: []string{"asof", "asofdate", "statementdate", "reportdate", "positiondate", "businessdate"}, advisory: true},
 		{names: []string{"lot"}, advisory: true},
 		{names: []string{"day"}, advisory: true},
 		{names: []string{"end"}, advisory: true},
@@ -61,7 +63,8 @@ func statementColumns(hasSymbol bool) []inputColumn {
 // The printed result has printedColumns, and perhaps derivedColumns. Neither says anything about what is open.
 var (
 	printedColumns = []string{"realised", "bought", "sold", "trades"}
-	derivedColumns = []string{"currency", "fees", "openfees", "netrealised", "lot"}
+	derivedColumns = []string{"currency", "fees", "openfees", "netrealised", "lot", "avgpx", "mark", "unrealised",
+		"revised", "skipped", "netrevised", "netskipped"}
 )
 
 // readStatement reads the argument opening, and gives codes to its names.
@@ -126,12 +129,18 @@ func (s *statement) checkColumns() error {
 	return nil
 }
 
-// noteSeveralDates warns of a column named only "date". It may be the date of the statement, and not of a lot.
-func (s *statement) noteSeveralDates() {
+// hasPlainDate reports whether a column is named only "date". It may be the date of the statement, or of a lot.
+func (s *statement) hasPlainDate() bool {
 	place, ok := s.places["lotdate"]
-	if !ok || !strings.EqualFold(strings.TrimSpace(s.header[place]), "date") {
+	isMapped := slices.Contains(s.columns[0].taken, "date")
+	return ok && !isMapped && plainName(s.header[place]) == "date"
+}
+
+func (s *statement) noteSeveralDates() {
+	if !s.hasPlainDate() {
 		return
 	}
+	place := s.places["lotdate"]
 	differs := func(l statementLot) bool { return l.row.cells[place] != s.lots[0].row.cells[place] }
 	if slices.ContainsFunc(s.lots, differs) {
 		s.x.note("--opening: the column date counts as the date of a lot, so the rows of all dates are added up; " +

@@ -13,13 +13,14 @@ import (
 	"example.com/ledger/stream"
 )
 
-// A trading day is a number such as 20261013. A record without one counts for the date of its ts in UTC.
+// A trading day is a number such as 20261013. A record without one counts for the day of its ts in a calendar.
 const firstDay, lastDay = 1900_01_01, 2200_01_01
 
 // A cut divides the fills into earlier and later ones. With the zero value, all are earlier.
 type cut struct {
-	Day   int64  `json:"day,omitempty"`   // the last day of the earlier ones
-	Until *int64 `json:"until,omitempty"` // the first ts of the later ones; it overrides Day
+	Day      int64  `json:"day,omitempty"`   // the last day of the earlier ones
+	Until    *int64 `json:"until,omitempty"` // the first ts of the later ones; it overrides Day
+	calendar        // of Day
 }
 
 // beforeAll is the cut of positions that start flat.
@@ -54,15 +55,6 @@ func parseDay(text string) (int64, error) {
 	return 0, errors.New("want a date between the years 1900 and 2200, as in 2026-10-13")
 }
 
-func (x *execution) dayAt(ts int64) int64 {
-	return dayOf(time.Unix(ts/x.schema.Unit().PerSecond(), 0).UTC())
-}
-
-// midnight returns the start in UTC of the date that is some days after a day.
-func (x *execution) midnight(day int64, later int) int64 {
-	return dateOf(day).AddDate(0, 0, later).Unix() * x.schema.Unit().PerSecond()
-}
-
 // dayField returns the name of the field with the trading day, or "".
 func (x *execution) dayField() string {
 	m, ok := x.view.Snapshots[0].Versions().Member(x.schema, "day")
@@ -89,7 +81,7 @@ func (x *execution) before(c cut) query.Pred {
 	case c == beforeAll:
 		return query.Or()
 	}
-	byDate := query.And(query.Not(x.hasDay()), query.Lt("ts", x.midnight(c.Day, 1)))
+	byDate := query.And(query.Not(x.hasDay()), query.Lt("ts", x.midnight(c, 1)))
 	if x.dayField() == "" {
 		return byDate
 	}
@@ -100,10 +92,6 @@ func (x *execution) after(c cut) query.Pred { return query.Not(x.before(c)) }
 
 // takeDayCondition turns the term day == N of a condition into the argument day, if positions are carried in.
 func (x *execution) takeDayCondition(ctx context.Context) error {
-	x.args["day"] = x.args.dayInZone()
-	if x.args.has("day") && x.args.has("tz") && x.dayField() == "" {
-		x.note("--day selects a date in UTC whatever --tz is; for a local day, give --since, --until and --carry")
-	}
 	if !x.args.flag("carry") || x.args.has("since") || x.args.has("day") {
 		return nil
 	}
@@ -136,9 +124,10 @@ func (r *positionsRun) noteCutDay(ctx context.Context, since *int64) {
 		return
 	}
 	const week = 7
-	field, day := r.dayField(), r.dayAt(*since)
-	early := query.And(query.Between("ts", r.midnight(day, -week), *since-1), query.Ge(field, day))
-	late := query.And(query.Between("ts", *since, r.midnight(day, week)), query.Lt(field, day))
+	field, c := r.dayField(), r.dayAt(*since)
+	day := c.Day
+	early := query.And(query.Between("ts", r.midnight(c, -week), *since-1), query.Ge(field, day))
+	late := query.And(query.Between("ts", *since, r.midnight(c, week)), query.Lt(field, day))
 	if seq, found := r.findFill(ctx, query.And(where, r.hasDay(), query.Or(early, late)), nil); found {
 		r.note("--since cuts a trading day, as record %d shows; give --day %s instead, which selects as "+
 			"--where '%s == %d' does", seq, dateOf(day).Format(time.DateOnly), field, day)

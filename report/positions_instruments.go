@@ -6,11 +6,13 @@ import (
 	"iter"
 	"maps"
 	"math/big"
+	"net/url"
 	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 
+	"example.com/ledger/internal/format/fixrecord"
 	"example.com/ledger/query"
 )
 
@@ -22,6 +24,7 @@ type instrument struct {
 	worth     *big.Rat // the multiplier times the price factor
 	currency  string
 	inPercent bool // the price factor is 0.01
+	inPence   bool // it turns a minor currency into its major one, and a FIX import has stored the fees in the minor
 }
 
 // instruments are those of the argument instruments, by symbol.
@@ -53,7 +56,55 @@ func (x *execution) readInstruments(names accountNames) (instruments, error) {
 		return nil, err
 	}
 	t.noteRest()
+	if x.args.has("fees") && x.holdsExecutions() {
+		x.findPence(all, names)
+	}
 	return all, nil
+}
+
+// findPence sets inPence, by the Currency (15) that FIX imports have remembered for each symbol.
+func (x *execution) findPence(all instruments, names accountNames) {
+	example := ""
+	for code := range uint64(names.Len("session")) {
+		entry, _ := names.Text("session", code+1)
+		match := currencyEntry.FindStringSubmatch(entry)
+		if match == nil || fixrecord.MajorCurrency(match[2]) == "" {
+			continue
+		}
+		symbol, _ := url.PathUnescape(strings.TrimSpace(match[1] + " " + match[3])) // the inverse of escapeEntry
+		held := all.of(symbol)
+		if held.inPercent || held.worth.Cmp(big.NewRat(1, 100)) == 0 {
+			held.inPence = true
+			all[symbol], example = held, symbol
+		}
+	}
+	if example != "" {
+		x.note("symbols such as %.60q have prices and fees in pence or cents, so their fees are divided by 100", example)
+	}
+}
+
+var currencyEntry = regexp.MustCompile(`^\(fix\) symbol\|(.*)\|(?:.*,)?15=(\w+).*\|(.*)$`)
+
+// decimals returns how many the conversion into money adds at most, to a profit and to a fee.
+func (all instruments) decimals() (profit, fee uint8) {
+	for _, i := range all {
+		ofProfit, _ := i.worth.FloatPrec()
+		ofFee, _ := i.feeWorth().FloatPrec()
+		profit, fee = max(profit, uint8(ofProfit)), max(fee, uint8(ofFee))
+	}
+	return profit, fee
+}
+
+func (i instrument) feeWorth() *big.Rat {
+	if i.inPence {
+		return big.NewRat(1, 100)
+	}
+	return big.NewRat(1, 1)
+}
+
+// fee returns a stored fee in the instrument's currency.
+func (i instrument) fee(amount query.Value) *big.Rat {
+	return new(big.Rat).Mul(amount.Rat(), i.feeWorth())
 }
 
 func (all instruments) add(r inputRow, names accountNames) error {

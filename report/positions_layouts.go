@@ -22,7 +22,7 @@ func mapColumns(columns []inputColumn, list string) error {
 		i := slices.IndexFunc(columns, func(c inputColumn) bool { return slices.Contains(c.names, plainName(name)) })
 		if i < 0 || plainName(header) == "" || columns[i].mapped != "" {
 			return invalid("--map %.60q: write COLUMN=HEADER, once for any of account, symbol, quantity, cost, "+
-				"direction, lot_date and open_fees", pair)
+				"direction, lot_date, as_of and open_fees", pair)
 		}
 		columns[i].mapped, columns[i].required, columns[i].advisory = header, true, false
 		for other := range columns {

@@ -24,9 +24,7 @@ func (s *statement) opening(selected *query.Filter) (*query.Opening, error) {
 			return nil, err
 		}
 	}
-	if err := s.sortLots(positions); err != nil {
-		return nil, err
-	}
+	s.sortLots(positions)
 	o := &query.Opening{Seqs: make([]stream.Seq, len(s.x.view.Snapshots))}
 	for _, lots := range positions {
 		zero := query.WholeValue(0)
@@ -59,29 +57,19 @@ type lotKeys map[int]int64
 
 // sortLots puts the lots of each position in the order of their dates, or of their printed numbers. Where those do not
 // show the order, the lots stay as they are in a statement without that column, with a warning.
-func (s *statement) sortLots(positions [][]statementLot) error {
+func (s *statement) sortLots(positions [][]statementLot) {
 	column := "lotdate"
 	var readings []lotKeys
 	switch {
 	case s.has(column):
-		options := walltime.Options{Unit: schema.Millisecond, Round: true}
-		for _, format := range lotDateFormats {
-			reader, err := walltime.NewReader(walltime.Must(format), options)
-			if err != nil {
-				return err
-			}
-			date := func(text string) (int64, error) {
-				return reader.Read(commaBeforeTime.ReplaceAllString(text, " $1"), "")
-			}
-			readings = append(readings, s.readKeys(column, date))
-		}
+		readings = s.readDates(column)
 	case s.printed && s.has("lot"):
 		column = "lot"
 		readings = append(readings, s.readKeys(column, func(text string) (int64, error) {
 			return strconv.ParseInt(text, 10, 64)
 		}))
 	default:
-		return nil
+		return
 	}
 	most := len(slices.MaxFunc(readings, func(a, b lotKeys) int { return len(a) - len(b) }))
 	readings = slices.DeleteFunc(readings, func(keys lotKeys) bool { return len(keys) < most })
@@ -95,7 +83,18 @@ func (s *statement) sortLots(positions [][]statementLot) error {
 		s.x.note("--opening: positions whose lots count in the order of the file, as if the oldest were first: %d; "+
 			"%v; write the dates as in 2026-10-12", len(doubts), doubts[0])
 	}
-	return nil
+}
+
+// readDates returns a column in milliseconds, by each of lotDateFormats.
+func (s *statement) readDates(column string) (readings []lotKeys) {
+	options := walltime.Options{Unit: schema.Millisecond, Round: true}
+	for _, format := range lotDateFormats {
+		reader, _ := walltime.NewReader(walltime.Must(format), options) // both are valid
+		readings = append(readings, s.readKeys(column, func(text string) (int64, error) {
+			return reader.Read(commaBeforeTime.ReplaceAllString(text, " $1"), "")
+		}))
+	}
+	return readings
 }
 
 func (s *statement) readKeys(column string, parse func(string) (int64, error)) lotKeys {
@@ -161,7 +160,7 @@ func (s *statement) addLot(p *query.Position, l statementLot) error {
 		return errors.New("the quantity or the price is too large")
 	}
 	feeDecimals := s.x.feeDecimals()
-	fee, err := valueOf(l.fee, feeDecimals)
+	fee, err := valueOf(new(big.Rat).Quo(l.fee, s.instruments.of(l.row.text("symbol")).feeWorth()), feeDecimals)
 	if err != nil {
 		return err
 	}

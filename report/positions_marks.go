@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"example.com/ledger/query"
 	"example.com/ledger/stream"
@@ -62,12 +63,15 @@ func (r *positionsRun) findLastDay(ctx context.Context, m *mark) error {
 		}
 		day, _ := result.At(0, 0).Int64()
 		if field == "ts" {
-			day = r.dayAt(day)
+			day = r.dayAt(day).Day
 		}
 		m.Day = max(m.Day, day)
 	}
 	if m.Day == beforeAll.Day && m.Latest != 0 { // the records are dropped
-		m.Day = r.dayAt(m.Latest)
+		m.Day = r.dayAt(m.Latest).Day
+	}
+	if m.Day > 0 {
+		m.calendar = r.calendar
 	}
 	return nil
 }
@@ -122,6 +126,12 @@ func (r *positionsRun) markText(m, first mark) string {
 	if first.Until != nil {
 		add("first_until", *first.Until)
 	}
+	for i, c := range []calendar{m.calendar, first.calendar} {
+		if prefix := []string{"", "first_"}[i]; c != (calendar{}) {
+			add(prefix+"tz", url.QueryEscape(c.Zone))
+			add(prefix+"offset", int64(c.Offset))
+		}
+	}
 	if first.cut != beforeAll {
 		add("first_day", first.Day)
 		add("first_next", first.Next)
@@ -162,13 +172,17 @@ func parseMark(day, text string) (*printedMark, error) {
 		}
 		return all
 	}
+	cutOf := func(day int64, prefix string) cut {
+		offset := time.Duration(*cmp.Or(number(prefix+"offset"), new(int64)))
+		return cut{day, number(prefix + "until"), calendar{values.Get(prefix + "tz"), offset}}
+	}
 	m := &printedMark{stream: values.Get("stream"), first: mark{cut: beforeAll}}
-	m.mark = mark{cut{beforeAll.Day, number("until")}, list("ends"), list("next"), *cmp.Or(number("latest"), new(int64))}
+	m.mark = mark{cutOf(beforeAll.Day, ""), list("ends"), list("next"), *cmp.Or(number("latest"), new(int64))}
 	for _, sum := range list("last") {
 		m.last = append(m.last, uint32(sum))
 	}
 	if first := number("first_day"); first != nil {
-		m.first = mark{cut: cut{*first, number("first_until")}, Next: list("first_next")}
+		m.first = mark{cut: cutOf(*first, "first_"), Next: list("first_next")}
 	}
 	if day != "" && failure == nil {
 		m.Day, failure = parseDay(day)

@@ -4,39 +4,54 @@ import (
 	"iter"
 	"math/big"
 	"slices"
+	"strings"
 
 	"example.com/ledger/internal/text/printing"
 	"example.com/ledger/query"
 )
 
 // positionColumns returns the columns of the result, and the key that selects a row's decimals.
-func (x *execution) positionColumns() ([]printing.ResultColumn, []printing.Column, error) {
-	columns, err := x.columns(append([]string{"account"}, x.args.list("taker")...), []string{"quantity", x.qty},
-		[]string{"cost", x.px, x.qty}, []string{"realised", x.px, x.qty},
-		[]string{"bought", x.qty}, []string{"sold", x.qty})
+func (r *positionsRun) positionColumns() ([]printing.ResultColumn, []printing.Column, error) {
+	columns, err := r.columns(append([]string{"account"}, r.args.list("taker")...), []string{"quantity", r.qty},
+		[]string{"cost", r.px, r.qty}, []string{"realised", r.px, r.qty},
+		[]string{"bought", r.qty}, []string{"sold", r.qty})
 	if err != nil {
 		return nil, nil, err
 	}
+	columns[0].Text = r.names.Has(r.names.maker) && !r.args.flag("raw")
 	for i := 1; i < len(columns); i++ {
 		columns[i].Kind = 0 // a sum can exceed its field's kind
 	}
-	moneyScale := columns[2].Scale
-	symbol, keys := x.symbolColumn()
+	ofWorth, ofFeeWorth := r.instruments.decimals()
+	px, money, fees := columns[2].Scale-columns[1].Scale, columns[2].Scale+ofWorth, r.feeDecimals()+ofFeeWorth
+	columns[2].Scale, columns[3].Scale = money, money
+	symbol, keys := r.symbolColumn()
 	columns = append(slices.Insert(columns, 1, symbol...), countColumn("trades"))
-	if x.args.has("instruments") {
-		columns = append(columns, printing.ResultColumn{Column: query.Column{Name: "currency"}, Text: true})
+	add := func(scale uint8, names ...string) {
+		for _, name := range names {
+			columns = append(columns, printing.ResultColumn{Column: query.Column{Name: name, Scale: scale}})
+		}
 	}
-	if x.args.has("fees") {
-		scale := x.feeDecimals()
-		columns = append(columns,
-			printing.ResultColumn{Column: query.Column{Name: "fees", Scale: scale}},
-			printing.ResultColumn{Column: query.Column{Name: "open_fees", Scale: scale}},
-			printing.ResultColumn{Column: query.Column{Name: "net_realised", Scale: max(scale, moneyScale)}})
+	if r.args.has("instruments") {
+		columns = append(columns, textColumn("currency"))
 	}
-	if x.args.flag("lots") {
-		columns = append(columns, countColumn("lot"),
-			printing.ResultColumn{Column: query.Column{Name: "day"}, Text: true},
-			printing.ResultColumn{Column: query.Column{Name: "end"}, Text: true})
+	if r.args.has("fees") {
+		add(fees, "fees", "open_fees")
+		add(max(fees, money), "net_realised")
+	}
+	if r.prices != nil {
+		add(px+printing.AverageDigits, "avg_px")
+		add(r.prices.scale, "mark")
+		add(money-px+r.prices.scale, "unrealised")
+	}
+	if r.args.flag("changes") {
+		add(money, "revised", "skipped")
+	}
+	if r.args.flag("changes") && r.args.has("fees") {
+		add(max(fees, money), "net_revised", "net_skipped")
+	}
+	if r.args.flag("lots") {
+		columns = append(columns, countColumn("lot"), textColumn("day"), textColumn("end"))
 	}
 	return columns, keys, nil
 }
@@ -110,14 +125,24 @@ func (r *positionsRun) write(p *printing.Results, list iter.Seq[query.Position])
 
 // writeEach prints some positions, or their lots.
 func (r *positionsRun) writeEach(p *printing.Results, positions []query.Position, w printing.RowWriter) error {
-	withLots := r.args.flag("lots")
+	withLots, withChanges := r.args.flag("lots"), r.args.flag("changes")
 	for k := range positions {
 		rows := positions[k : k+1]
 		if withLots {
 			rows = byLot(positions[k])
 		}
 		for i := range rows {
-			r.addCells(p, rows[i])
+			decimals := r.addCells(p, rows[i])
+			var more []string
+			if r.prices != nil {
+				more = r.priceCells(rows[i], decimals)
+			}
+			if withChanges {
+				more = append(more, r.changeCells(rows[i], i, decimals)...)
+			}
+			for _, cell := range more {
+				p.Row.Text(cell)
+			}
 			if withLots {
 				p.Row.Int(int64(i + 1))
 				p.Row.Text(r.markCells[0])
@@ -132,7 +157,8 @@ func (r *positionsRun) writeEach(p *printing.Results, positions []query.Position
 }
 
 // addCells has cost and profit in money if there are instruments. It leaves out a profit that is no amount of money.
-func (r *positionsRun) addCells(p *printing.Results, position query.Position) {
+// It returns the least decimals of the row's amounts.
+func (r *positionsRun) addCells(p *printing.Results, position query.Position) uint8 {
 	sym := printing.Whole(position.Instrument)
 	p.Begin(func(int) query.Value { return sym })
 	if name, ok := r.names.makerOnly(position.Account); ok && !r.args.flag("raw") {
@@ -145,10 +171,9 @@ func (r *positionsRun) addCells(p *printing.Results, position query.Position) {
 	}
 	p.Cell(position.Quantity)
 	var held instrument
-	var decimals uint8
+	decimals := p.Decimals(p.Row.Len(), position.Cost.Scale())
 	if r.instruments != nil || position.Fees != nil {
 		held = r.instruments.of(r.names.symbol(position))
-		decimals = p.Decimals(p.Row.Len(), position.Cost.Scale())
 	}
 	writeAmount := p.Cell
 	if r.instruments != nil {
@@ -167,20 +192,32 @@ func (r *positionsRun) addCells(p *printing.Results, position query.Position) {
 		p.Row.Text(held.currency)
 	}
 	if position.Fees == nil {
-		return
+		return decimals
 	}
-	p.Row.Text(exactly(position.Fees.Paid.Rat(), r.feeScale))
-	p.Row.Text(exactly(position.Fees.Open.Rat(), r.feeScale))
+	p.Row.Text(exactly(held.fee(position.Fees.Paid), r.feeScale))
+	p.Row.Text(exactly(held.fee(position.Fees.Open), r.feeScale))
 	if lacksProfit {
 		p.Row.Empty()
-		return
+		return decimals
 	}
-	net := held.money(position.Realised) // fees are money already
-	p.Row.Text(exactly(net.Sub(net, position.Fees.Realised.Rat()), max(decimals, r.feeScale)))
+	net := held.money(position.Realised)
+	p.Row.Text(exactly(net.Sub(net, held.fee(position.Fees.Realised)), max(decimals, r.feeScale)))
+	return decimals
 }
 
 // exactly returns a decimal number with all its decimals, and at least some.
 func exactly(n *big.Rat, decimals uint8) string {
 	needed, _ := n.FloatPrec()
 	return n.FloatString(max(needed, int(decimals)))
+}
+
+// halfToEven rounds as the averages of package query do. FloatString rounds a half away from zero.
+func halfToEven(n *big.Rat, decimals uint8) string {
+	if needed, ends := n.FloatPrec(); ends && needed == int(decimals)+1 {
+		kept, isHalf := strings.CutSuffix(n.FloatString(needed), "5")
+		if isHalf && kept[len(kept)-1]%2 == 0 {
+			return kept
+		}
+	}
+	return n.FloatString(int(decimals))
 }

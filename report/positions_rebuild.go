@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"math/big"
 	"reflect"
 	"slices"
@@ -90,16 +89,20 @@ func (r *positionsRun) replay(ctx context.Context, base, o opening, held []query
 	if err := r.checkPrecedes(ctx, base); err != nil {
 		return p, err
 	}
-	then, err := r.advance(ctx, base, r.before(o.cut), o.Ends, false)
+	then, err := r.advance(ctx, base, r.before(o.cut), pass{pins: o.Ends})
 	if err != nil {
 		return p, err
 	}
 	r.resetAmendments()
-	if p.stages, err = r.stagesFrom(ctx, base, o.cut, true); err != nil {
+	if p.stages, err = r.stagesFrom(ctx, base, o.cut, pass{notes: true}); err != nil {
 		return p, err
 	}
 	p.unproven, p.changed = differences(then, held, holdSame), differences(then, p.revised, identical)
-	p.opened, err = r.advance(ctx, base, query.And(r.before(o.cut), r.earlier()), o.Ends, false)
+	if o.calendar != r.calendar { // fills that move into the period leave the days that were reported
+		p.opened = then
+		return p, nil
+	}
+	p.opened, err = r.advance(ctx, base, query.And(r.before(o.cut), r.earlier()), pass{pins: o.Ends})
 	return p, err
 }
 
@@ -133,7 +136,7 @@ func (r *positionsRun) replayChain(ctx context.Context, o opening, s *stages) (a
 func (r *positionsRun) rebuild(ctx context.Context, o opening, held []query.Position, cause error) (stages, error) {
 	asItIs := o
 	asItIs.Ends = nil
-	s, err := r.stagesFrom(ctx, asItIs, o.cut, false)
+	s, err := r.stagesFrom(ctx, asItIs, o.cut, pass{})
 	if err != nil {
 		return s, err
 	}
@@ -177,29 +180,4 @@ func (r *positionsRun) nameOf(p query.Position) string {
 		account, _ = r.names.Text(r.names.taker, p.Account)
 	}
 	return fmt.Sprintf("%q in %q", cmp.Or(account, fmt.Sprint(p.Account)), r.names.symbol(p))
-}
-
-// noteRevisions reports how late records have changed the days that the opening has. No column includes that profit.
-func (r *positionsRun) noteRevisions(s stages) {
-	if r.start == (cut{}) {
-		return
-	}
-	opened, revised := byKey(s.opened), byKey(s.revised)
-	changed := differences(s.opened, s.revised, identical)
-	for _, p := range slices.SortedFunc(maps.Values(changed), comparePositions) {
-		was, now := opened[keyOf(p)], revised[keyOf(p)]
-		change := func(from, to query.Value) *big.Rat { return new(big.Rat).Sub(amountOf(to), amountOf(from)) }
-		text := "quantity by " + exactly(change(was.Quantity, now.Quantity), 0)
-		profit := change(was.Realised, now.Realised)
-		profit.Mul(profit, r.instruments.of(r.names.symbol(p)).worth)
-		if !p.SecondCurrency {
-			text += ", realised by " + exactly(profit, 0)
-		}
-		if p.Fees != nil && !p.SecondCurrency {
-			from, to := cmp.Or(was.Fees, &query.Fees{}), cmp.Or(now.Fees, &query.Fees{})
-			text += ", fees by " + exactly(change(from.Paid, to.Paid), 0)
-			text += ", net_realised by " + exactly(profit.Sub(profit, change(from.Realised, to.Realised)), 0)
-		}
-		r.note("earlier days have changed for %s: %s", r.nameOf(p), text)
-	}
 }

@@ -22,7 +22,7 @@ import (
 //	Mon | bust of Mon     its position is computed again: see positions_rebuild.go
 //
 // The day's profit is the difference between the positions at its end and at its start. Both have all amendments, so it
-// does not depend on the opening. Notes say how the opening has changed.
+// does not depend on the opening. positions_changes.go reports what lies between the opening and the day.
 
 // stages are the positions at four points of a roll. Only the differences of their totals have a meaning.
 type stages struct {
@@ -31,14 +31,10 @@ type stages struct {
 	start, end []query.Position // of the period
 }
 
-// readPeriod sets the cuts of the period.
+// readPeriod sets the cuts of a period that is no trading day.
 func (r *positionsRun) readPeriod() error {
 	c, err := r.args.Condition(r.schema.Unit())
 	r.start, r.end = cut{Until: c.Since}, cut{Until: c.Until}
-	if r.args.has("day") {
-		r.end.Day, err = parseDay(r.args["day"])
-		r.start.Day = dayOf(dateOf(r.end.Day).AddDate(0, 0, -1))
-	}
 	return err
 }
 
@@ -54,6 +50,9 @@ func (r *positionsRun) beginChain() {
 		first.cut = cut{Until: r.statementEnd}
 	case r.saved == nil && startsWithPeriod, r.statement != nil && r.args.has("day"):
 		first.cut = r.start
+	}
+	if r.statement != nil && r.statement.day != 0 {
+		first.Day = r.statement.day
 	}
 	if r.statement != nil {
 		first.Positions = r.options.Opening.Positions
@@ -108,17 +107,23 @@ func (r *positionsRun) netFills(p query.Pred, pins []stream.Seq) *query.Query {
 	return r.fills(p, pins).Amend(query.AmendmentOptions{Mode: r.amendments.Mode})
 }
 
-// book adds the fills of q to an opening. Only with reports does it contribute to the notes.
+// A pass says how one of the runs of a roll reads the fills.
+type pass struct {
+	pins  []stream.Seq // if not nil, it hides the records from these on
+	notes bool         // what it finds is reported
+}
+
+// book adds the fills of q to an opening.
 func (r *positionsRun) book(ctx context.Context, q *query.Query, from query.Opening,
-	reports bool) ([]query.Position, error) {
+	how pass) ([]query.Position, error) {
 	o := r.options
 	o.Opening, o.Lots, o.Order = &from, o.Method == query.FIFO, new(query.FillOrder)
-	if !reports {
+	if !how.notes {
 		o.Amendments = &query.AmendmentOptions{Mode: o.Amendments.Mode}
 	}
 	r.informQuery(ctx, q)
 	list, err := q.Positions(ctx, o)
-	if reports {
+	if how.notes {
 		o.Order.Latest = max(o.Order.Latest, r.options.Order.Latest)
 		*r.options.Order = *o.Order
 	}
@@ -126,12 +131,12 @@ func (r *positionsRun) book(ctx context.Context, q *query.Query, from query.Open
 }
 
 // advance returns the positions of an opening with the further fills for which p holds. p holds for all that it has.
-func (r *positionsRun) advance(ctx context.Context, o opening, p query.Pred, pins []stream.Seq,
-	reports bool) (list []query.Position, err error) {
+func (r *positionsRun) advance(ctx context.Context, o opening, p query.Pred,
+	how pass) (list []query.Position, err error) {
 	list = o.Positions
 	partitions := len(r.view.Snapshots)
 	if o.Ends != nil {
-		q, own := r.fills(query.And(p, r.before(o.cut)), pins), min(partitions, len(o.Ends))
+		q, own := r.fills(query.And(p, r.before(o.cut)), how.pins), min(partitions, len(o.Ends))
 		if others := r.around[streamOf(r.view)].others; others != nil {
 			queries.AmendAcross(q, others.Snapshots, o.Ends[own:])
 		}
@@ -139,19 +144,19 @@ func (r *positionsRun) advance(ctx context.Context, o opening, p query.Pred, pin
 		if r.args.flag("partial") {
 			q.OnMissing(r.missing)
 		}
-		list, err = r.book(ctx, q, query.Opening{Seqs: o.Ends[:own], Latest: o.Latest, Positions: list}, reports)
+		list, err = r.book(ctx, q, query.Opening{Seqs: o.Ends[:own], Latest: o.Latest, Positions: list}, how)
 		if err != nil {
 			return nil, err
 		}
 	}
-	q := r.fills(query.And(p, r.after(o.cut)), pins)
+	q := r.fills(query.And(p, r.after(o.cut)), how.pins)
 	failure := r.passGaps(q, func(partition int, gap stream.DroppedError) bool {
 		if o.Next != nil || o.cut == beforeAll {
 			return gap.To <= seqAt(o.Next, partition)
 		}
-		return r.goneUntil(partition, gap) < *cmp.Or(o.Until, new(r.midnight(o.Day, 1)))
+		return r.goneUntil(partition, gap) < *cmp.Or(o.Until, new(r.midnight(o.cut, 1)))
 	})
-	list, err = r.book(ctx, q, query.Opening{Seqs: make([]stream.Seq, partitions), Positions: list}, reports)
+	list, err = r.book(ctx, q, query.Opening{Seqs: make([]stream.Seq, partitions), Positions: list}, how)
 	if err != nil {
 		return nil, err
 	}
@@ -166,23 +171,23 @@ func (r *positionsRun) padded(ends []stream.Seq) []stream.Seq {
 // unchanged returns the positions of an opening in the form that a query gives them.
 func (r *positionsRun) unchanged(ctx context.Context, o opening) ([]query.Position, error) {
 	q := r.fills(query.Or(), nil).OnMissing(func(*stream.DroppedError) {})
-	return r.book(ctx, q, query.Opening{Seqs: make([]stream.Seq, len(r.view.Snapshots)), Positions: o.Positions}, false)
+	return r.book(ctx, q, query.Opening{Seqs: make([]stream.Seq, len(r.view.Snapshots)), Positions: o.Positions}, pass{})
 }
 
 // earlier holds for the fills before the period. If that has no start, it holds for those before its end.
 func (r *positionsRun) earlier() query.Pred { return query.And(r.before(r.start), r.before(r.end)) }
 
 // stagesFrom computes all stages but the first from a base, for an opening with the cut c.
-func (r *positionsRun) stagesFrom(ctx context.Context, base opening, c cut, reports bool) (s stages, err error) {
-	if s.revised, err = r.advance(ctx, base, query.And(r.before(c), r.earlier()), nil, false); err != nil {
+func (r *positionsRun) stagesFrom(ctx context.Context, base opening, c cut, how pass) (s stages, err error) {
+	if s.revised, err = r.advance(ctx, base, query.And(r.before(c), r.earlier()), pass{}); err != nil {
 		return s, err
 	}
 	if r.start != (cut{}) {
-		if s.start, err = r.advance(ctx, base, r.earlier(), nil, false); err != nil {
+		if s.start, err = r.advance(ctx, base, r.earlier(), pass{}); err != nil {
 			return s, err
 		}
 	}
-	s.end, err = r.advance(ctx, base, r.before(r.end), nil, reports)
+	s.end, err = r.advance(ctx, base, r.before(r.end), how)
 	return s, err
 }
 
@@ -266,7 +271,7 @@ func (r *positionsRun) roll(ctx context.Context) (s stages, _ error) {
 		return s, err
 	}
 	if err = r.checkPrecedes(ctx, o); err == nil {
-		s, err = r.stagesFrom(ctx, o, o.cut, true)
+		s, err = r.stagesFrom(ctx, o, o.cut, pass{notes: true})
 		s.opened = held
 	}
 	switch {
@@ -279,7 +284,7 @@ func (r *positionsRun) roll(ctx context.Context) (s stages, _ error) {
 	if err != nil {
 		return s, err
 	}
-	r.noteRevisions(s)
+	r.findChanges(s)
 	return s, r.reviewStatement(ctx, o)
 }
 
@@ -332,7 +337,7 @@ func (r *positionsRun) noteDroppedEvening(ctx context.Context, c cut, start peri
 	for i, snap := range r.view.Snapshots {
 		for _, gap := range snap.Dropped() {
 			latest := r.goneUntil(i, gap)
-			if latest < r.midnight(c.Day, -weekend) || gap.Is(stream.ErrTiered) {
+			if latest < r.midnight(c, -weekend) || gap.Is(stream.ErrTiered) {
 				continue
 			}
 			_, dayWentOn := r.findFill(ctx, query.And(r.before(c), query.Gt("ts", latest)), nil)

@@ -45,8 +45,10 @@ type savedPositions struct {
 	Others []stream.Seq `json:"others,omitempty"`
 	// Names has the accounts and symbols that the stream had no code for. Version 1 has none.
 	Names []draftName `json:"names,omitempty"`
-	// End is set if the positions end with a trading day, and so may lack some stored fills. Only version 3 has it.
+	// End is set if the positions end with a trading day, and so may lack some stored fills. Version 3 adds it.
 	End *mark `json:"end,omitempty"`
+	// Calendar is the default of the next query. It is set if any day in the file is not one of UTC. Version 4 adds it.
+	Calendar *calendar `json:"calendar,omitempty"`
 	query.Opening
 	// Basis is nil in older files.
 	Basis *positionsBasis `json:"basis,omitempty"`
@@ -55,7 +57,7 @@ type savedPositions struct {
 }
 
 // The versions of savedPositions. A file gets the lowest that can hold it.
-const plainVersion, namesVersion, dayVersion = 1, 2, 3
+const plainVersion, namesVersion, dayVersion, calendarVersion = 1, 2, 3, 4
 
 // encode passes the JSON of s without its positions to write, and then that of each in list. It
 // returns their checksum, which does not depend on the layout of a file.
@@ -94,7 +96,7 @@ func (s savedPositions) opening(state string) (*savedPositions, error) {
 	switch err := json.Unmarshal([]byte(state), &got); {
 	case err != nil:
 		return nil, fmt.Errorf("%w is not a file of positions: %w", ErrState, err)
-	case got.Version < plainVersion || got.Version > dayVersion:
+	case got.Version < plainVersion || got.Version > calendarVersion:
 		return nil, fmt.Errorf("%w is not a file of positions, or of a later release", ErrState)
 	case got.corrupt():
 		return nil, fmt.Errorf("%w is corrupt: its checksum does not match; remove that member if the file "+
@@ -226,6 +228,9 @@ func savePositions(x *execution, saved savedPositions, list iter.Seq[query.Posit
 	}
 	if saved.End != nil {
 		saved.Version = dayVersion
+	}
+	if saved.Calendar != nil {
+		saved.Version = calendarVersion
 	}
 	saved.Last = x.lastChecksums(ends(&saved.Opening))
 	basis, err := json.Marshal(saved.Basis)

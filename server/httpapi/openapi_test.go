@@ -36,7 +36,8 @@ var samples = map[string]string{
 	"currency": "1", "round": "1", "signed_qty": "0",
 	"exec": "0", "history": "1", "carry": "0", "opening": "account,symbol,quantity,cost\n1,1,2,20",
 	"instruments": "symbol,multiplier\n1,50", "fees": "qty", "lots": "1", "opening_account": "1",
-	"day": "2026-10-13", "map": "cost=cost", "open": "1", "state": "0",
+	"day": "2026-10-13", "map": "cost=cost", "open": "1", "state": "0", "running": "1", "changes": "0",
+	"marks": "symbol,price\n1,2", "marks_stream": "orders",
 }
 
 // recordSamples replace samples, and are always sent, for the resources that have them.
@@ -138,7 +139,9 @@ func (a *api) operation(doc object, method, path string, op object) {
 		if name == "tz" && body == "" {
 			values.Set("where", "ts < tomorrow")
 		}
-		if name == "offset" {
+		if name == "offset" && strings.HasSuffix(path, "/positions") {
+			values.Set("day", "2026-10-13")
+		} else if name == "offset" {
 			values.Set("every", "1d")
 		}
 		for k, v := range base {

@@ -10,6 +10,7 @@ import (
 
 	iso "golang.org/x/text/currency"
 
+	"example.com/ledger/internal/format/fixrecord"
 	"example.com/ledger/schema"
 )
 
@@ -185,13 +186,22 @@ func isMoney(code string) bool {
 // exchangeRate returns the price of a fee's currency in that of the fill, or nil if they are the same.
 func (p *Mapper) exchangeRate(fee statedFee, m *Message) (*big.Rat, error) {
 	base, quote := currenciesOf(m, fee.currency)
+	major, majorOfFee := fixrecord.MajorCurrency(quote), fixrecord.MajorCurrency(fee.currency)
 	switch {
 	case fee.basis == ofValue, fee.basis == basisPoints: // it is the same share in any currency
 		return nil, nil
 	case fee.currency == "" && base != "" && base == string(m.value(currency)):
 		return nil, unconvertible(fmt.Sprintf("names no currency, and may be in %s or %s", base, quote))
-	case fee.currency == "", fee.currency == quote:
+	case fee.currency == "" && major != "":
+		p.Doubts.addFor("fees without a currency", quote, fmt.Sprintf("they count in %s, as the price does, not in %s",
+			quote, major))
 		return nil, nil
+	case fee.currency == "", fee.currency == quote, major != "" && major == majorOfFee:
+		return nil, nil
+	case fee.currency == major:
+		return big.NewRat(100, 1), nil
+	case quote != "" && quote == majorOfFee:
+		return big.NewRat(1, 100), nil
 	case fee.currency == base && !isZero(m.value(lastPx)):
 		return cmp.Or(numberOf(m.value(lastPx)), new(big.Rat)), nil // Map has refused the bad price of a fill
 	case quote != "":

@@ -159,6 +159,9 @@ func (b *binder) rule(rule Rule, p Preset) error {
 	if next.convert, err = rule.As.bind(&r.env, f); err != nil {
 		return err
 	}
+	if isTradingDay(f) && rule.As.about == Decimal().about {
+		next.convert = b.orDate(next.convert)
+	}
 	if text, ok := p.Empty[rule.To]; ok {
 		if next.empty = true; text != "" {
 			if next.emptyValue, err = r.env.emptyValue(next.convert, text); err != nil {

@@ -43,3 +43,10 @@ func FitID(id []byte, size int) []byte {
 	short := append(id[:kept:kept], '~')
 	return hex.AppendEncode(short, digest[:digestBytes])
 }
+
+// MajorCurrency returns the currency of which another is a hundredth, or "". The fees of a fill whose price is in such
+// a minor currency are stored in that too.
+func MajorCurrency(minor string) string { return majorCurrencies[minor] }
+
+var majorCurrencies = map[string]string{"GBX": "GBP", "GBx": "GBP", "GBp": "GBP", "ZAC": "ZAR", "ZAc": "ZAR",
+	"ILA": "ILS", "ILa": "ILS", "USX": "USD", "USd": "USD"}

@@ -43,10 +43,10 @@ var flagClasses = map[string]string{
 		listingFlagNames,
 	"query": "memory select top having asof on tolerance asof-offset asof-where asof-partial amendments" +
 		groupFlagNames,
-	"candles": "memory amendments price quantity order empty plot follow" + groupFlagNames,
+	"candles": "memory amendments price quantity order empty plot follow running" + groupFlagNames,
 	"levels":  "memory amendments price quantity tick sides role by output/" + rangeFlagNames,
 	"positions": "memory amendments method order taker maker opening/ save/ partial output/ carry instruments/" +
-		" role day map opening-account fees lots decimal thousands" + rangeFlagNames,
+		" role day map opening-account fees lots marks/ marks-stream changes offset decimal thousands" + rangeFlagNames,
 	"book": "memory amendments role levels quotes records ignore-venue opening/ save/ partial output/" + rangeFlagNames,
 	"bars": "memory amendments role ticks volume price quantity by output/" + rangeFlagNames,
 	"lifecycle": "schema-version memory amendments where partial output/ max-staleness order-field fill-field" +

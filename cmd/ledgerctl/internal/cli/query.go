@@ -77,6 +77,9 @@ func (q *queryCommand) takeArguments(cmd *cobra.Command, args []string) error {
 // request reads the input file, and checks the flags before any stream is opened.
 func (q *queryCommand) request() (report.Request, error) {
 	r := report.Request{Name: q.Name, Args: q.args}
+	if marks := q.args["marks"]; marks != "" && q.args["marks_stream"] == "" && !namesFile(marks) {
+		q.args["marks"], q.args["marks_stream"] = "", marks
+	}
 	for _, p := range q.Params {
 		if p.Type == report.Output && q.args[p.Name] != "" {
 			q.stateOut, q.args[p.Name] = q.args[p.Name], "true"
@@ -94,12 +97,22 @@ func (q *queryCommand) request() (report.Request, error) {
 		return r, err
 	case q.plot && q.format.set():
 		return r, usagef("--plot cannot be combined with --format")
+	case q.plot && q.args["running"] == "true":
+		return r, usagef("--plot cannot be combined with --running")
 	case q.plot && q.output != "", r.Follows() && (q.plot || q.output != ""):
 		return r, usagef("--plot, --follow and --output cannot be combined")
 	case samePath(q.stateOut, q.output):
 		return r, usagef("--output would overwrite the file of --save: name another file")
 	}
 	return r, nil
+}
+
+// namesFile tells a file, which may be missing, from the location of a stream.
+func namesFile(path string) bool {
+	if info, err := os.Stat(path); err == nil {
+		return !info.IsDir()
+	}
+	return slices.Contains([]string{".csv", ".xlsx"}, strings.ToLower(filepath.Ext(path)))
 }
 
 // readInput replaces the path that a flag gives by the file's text, in UTF-8 as a request needs it.
@@ -225,6 +238,10 @@ func (w *resultWriter) Begin(columns []report.Column) error {
 		if zone := w.q.args["tz"]; zone != "" && (isTable || !keepsUTC) {
 			w.to.zone.v, _ = units.ParseZone(zone) // the request has been checked
 		}
+		if last := len(columns) - 1; isTable && w.q.Name == "positions" && columns[last].Name == "end" {
+			w.Writer = &shortenedListing{Writer: w.to.listing(&w.q.listFlags, columns[:last])} // only --opening reads it
+			return nil
+		}
 		w.Writer = w.to.listing(&w.q.listFlags, columns)
 	}
 	if w.q.Name == "reconcile" {
@@ -252,6 +269,21 @@ func (w *resultWriter) Event(e report.Event) error {
 		return errors.Join(w.Flush(), w.to.out.Flush())
 	}
 	return nil
+}
+
+// A shortenedListing leaves out the last cell of each row.
+type shortenedListing struct {
+	listing.Writer
+	row listing.Row
+}
+
+// Write implements listing.Writer.
+func (l *shortenedListing) Write(row *listing.Row) error {
+	l.row.Reset()
+	for i := range row.Len() - 1 {
+		l.row.Text(string(row.Cell(i)))
+	}
+	return l.Writer.Write(&l.row)
 }
 
 // errDiffer means that reconcile has printed differences.

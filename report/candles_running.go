@@ -1,0 +1,105 @@
+package report
+
+import (
+	"context"
+	"fmt"
+	"iter"
+	"maps"
+	"math"
+	"math/big"
+
+	"example.com/ledger/internal/text/printing"
+	"example.com/ledger/query"
+	"example.com/ledger/schema"
+)
+
+// runningTotals add up the candles of each group, from the start of a day or session.
+type runningTotals struct {
+	days   query.Interval
+	unit   schema.Unit
+	end    int64 // of the current day
+	groups map[string]*runningTotal
+}
+
+type runningTotal struct{ volume, value big.Rat }
+
+func (c *candleRun) addRunningColumns() error {
+	switch i := c.args.interval(); {
+	case c.options.Quantity == "":
+		return invalid("--running needs a volume; --quantity names the field")
+	case i.Length == 0 || dayLength%i.Length != 0:
+		return invalid("--running begins again each day, so --every must divide 24 hours")
+	}
+	for _, column := range c.columns[len(c.columns)-3:][:2] { // volume and vwap
+		column.Name = "running_" + column.Name
+		c.columns = append(c.columns, column)
+	}
+	return nil
+}
+
+// beginRunning returns the totals of the day before the argument since, or nil without the argument running.
+func (c *candleRun) beginRunning(ctx context.Context) (*runningTotals, error) {
+	if !c.args.flag("running") {
+		return nil, nil
+	}
+	t := &runningTotals{days: c.args.interval(), unit: c.schema.Unit(), end: math.MinInt64}
+	t.days.Length = dayLength
+	since, err := c.args.time("since", t.unit)
+	if since == nil {
+		return t, err
+	}
+	start, _, _ := t.days.Bounds(*since, t.unit) // the query has checked the offset
+	args, holds := c.args, c.holds
+	defer func() { c.args, c.holds = args, holds }()
+	c.args = maps.Clone(args)
+	c.args["since"], c.args["until"], c.args["every"] = absolute(start, t.unit), absolute(*since, t.unit), "1d"
+	q, err := c.grouped(ctx, c.keys)
+	if err != nil {
+		return nil, err
+	}
+	o := c.options
+	o.Amendments = &query.AmendmentOptions{Mode: c.amendments.Mode}
+	earlier, err := q.Candles(ctx, o)
+	for i := range earlier {
+		t.add(&earlier[i])
+	}
+	return t, err
+}
+
+func (t *runningTotals) add(c *query.Candle) *runningTotal {
+	if c.Start > t.end || t.groups == nil {
+		_, t.end, _ = t.days.Bounds(c.Start, t.unit)
+		t.groups = map[string]*runningTotal{}
+	}
+	key := fmt.Sprintf("%q%q", c.Keys, c.IDs)
+	if t.groups[key] == nil {
+		t.groups[key] = new(runningTotal)
+	}
+	total, volume := t.groups[key], amountOf(c.Volume)
+	total.volume.Add(&total.volume, volume)
+	total.value.Add(&total.value, volume.Mul(volume, amountOf(c.VWAP))) // which is exact until it is printed
+	return total
+}
+
+// write prints candles. running may be nil.
+func (c *candleRun) write(p *printing.Results, list iter.Seq[query.Candle], running *runningTotals) error {
+	for candle := range list {
+		if p.Candle(&candle); running != nil {
+			total := running.add(&candle)
+			volume, _ := valueOf(&total.volume, c.columns[p.Row.Len()].Scale) // a sum of 64-bit values fits
+			p.Cell(volume)
+			p.Row.Text(c.averageOf(total))
+		}
+		if err := p.EndCandle(&candle, c.w.Write); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (c *candleRun) averageOf(total *runningTotal) string {
+	if total.volume.Sign() == 0 {
+		return ""
+	}
+	return halfToEven(new(big.Rat).Quo(&total.value, &total.volume), c.columns[len(c.columns)-1].Scale)
+}
