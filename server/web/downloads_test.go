@@ -60,7 +60,7 @@ func TestDownloadsOfFillsAreWhole(t *testing.T) {
 	b.countsFrom("Records.csv", "Price", n, -1, n-50)
 	b.shows(".saved", "Records saved: 10,000")
 	b.choose("every", "1s")
-	b.mentions(".warnings", "The chart and its VWAP line begin at")
+	b.mentions(".warnings", "The chart begins at")
 	b.goTo("#/trades?where=px>9700&at=09:31", tapeReady)
 	b.countsFrom("Records.csv", "Price", n, -1, 350)
 

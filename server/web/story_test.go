@@ -38,8 +38,12 @@ func TestStoryWithFillsInAnotherStream(t *testing.T) {
 	b.check("story-375")
 	b.answers("orders", "8", "Partly filled · ordered 90 · filled 60 · open 30 · average price 9")
 	b.answers("", "9",
-		"Partly filled, then cancelled · ordered 2,000 · filled 1,560 · open 0 · average price 9.961538")
+		"Partly filled, then cancelled · ordered 2,000 · filled 1,560 · open 0 · average price 9.9615")
 	b.answers("orders", "10", "Open · ordered 5 · filled 0 · open 5")
+	b.goTo("#/orders/orders", "true")
+	b.shows("td:is([data-label=Order], [data-label=Status], [data-label=Open])", "8|partial|30|10|open|5")
+	b.shows("td a[href='#/orders/order?id=8']", "8")
+	b.check("orders-375")
 	b.goTo("#/fills/order?id=7", "true")
 	b.shows("td:is([data-label=Side], [data-label=Role])", "buy|maker")
 
@@ -58,8 +62,9 @@ func TestStoryInAFeed(t *testing.T) {
 		{TS: begin + 3, Order: 2, Kind: shapes.Reduce, Qty: 20},
 	})
 	b := open(t, browser(t), serve(t, root), 1280)
-	b.answers("feed", "1", "Partly filled, then replaced · ordered 100 · filled 30 · open 0 · average price 10")
-	b.answers("feed", "2", "Open · ordered 50 · filled 0 · open 50")
+	for _, id := range []string{"1", "2"} {
+		b.answers("feed", id, "Partly filled · ordered 80 · filled 30 · open 50 · average price 10")
+	}
 }
 
 func TestStoriesOfExecutions(t *testing.T) {
@@ -92,6 +97,9 @@ func TestStoriesOfExecutions(t *testing.T) {
 	create(t, filepath.Join(root, "dropcopy"), "execution", reports[last:], "ACME")
 	b := open(t, browser(t), serve(t, root), 1280)
 
+	b.goTo("#/reports/orders?show=all", "true")
+	b.shows("td[data-label=Status]", "unknown|open|unknown|rejected|unknown|open|unknown|open")
+	b.check("orders")
 	b.answers("reports", "reused", "Status unknown · ordered unknown · filled 10 · open unknown · average price 5|"+
 		"Status unknown · ordered unknown · filled 7 · open unknown · average price 9")
 	b.shows(".story td:is([data-label=Symbol], [data-label=Side], [data-label=Account])", "ACME|buy|1|BOLT|sell|2")

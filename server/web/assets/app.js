@@ -26,6 +26,14 @@ const all = [
     needs: ['px', 'qty'],
     listed: hasPositions,
   },
+  {
+    path: 'orders',
+    name: 'Orders',
+    load: () => import('./orders.js'),
+    sets: true,
+    needs: ['px', 'qty', 'kind'],
+    listed: (facts) => hasRole(facts, 'order'),
+  },
   { path: 'order', load: () => import('./order.js'), listed: () => false }, // the search box leads there
 ];
 let screens = all; // those that the present stream has

@@ -106,7 +106,7 @@ export class Chart {
     const range = { since: edge(-candlesShown), until: around && edge(candlesAround) };
     const isCut = Date.parse(range.since) > Date.parse(query.since ?? this.oldest);
     if (query.since > range.since) range.since = query.since;
-    const response = await get(streamPath(this.name, 'candles'), { every, where, ...range }, this.signal);
+    const response = await get(streamPath(this.name, 'candles'), { every, where, running: 1, ...range }, this.signal);
     if (this.query !== query) return; // another choice was made meanwhile
     const { rows } = response;
     this.warnings.set('candles', response);
@@ -115,8 +115,7 @@ export class Chart {
     this.last = undefined;
     this.marked = around && Date.parse(edge(0)) / 1000;
     this.rows.clear();
-    this.sum = { day: 0, value: 0, volume: 0 };
-    const all = rows.map((r) => this.points(r, true));
+    const all = rows.map((r) => this.points(r));
     const digits = rows.length ? Math.max(...rows.map((r) => (r.close.split('.')[1] ?? '').length)) : 2;
     const priceFormat = { type: 'price', precision: digits, minMove: 10 ** -digits };
     this.candles.applyOptions({ priceFormat });
@@ -133,23 +132,16 @@ export class Chart {
     performance.mark('ledger-candles');
   }
 
-  // points are what the series show of a candle. With add its volume counts for the
-  // average of its day; without, it may still grow.
-  points(r, add) {
+  // points are what the series show of a candle.
+  points(r) {
     const time = Date.parse(r.ts) / 1000;
     const [open, high, low, close, volume] = [r.open, r.high, r.low, r.close, r.volume].map(Number);
-    const today = Math.floor(time / 86400);
-    if (today !== this.sum.day) this.sum = { day: today, value: 0, volume: 0 };
-    const value = this.sum.value + Number(r.vwap ?? 0) * volume;
-    const all = this.sum.volume + volume;
     this.rows.set(time, r);
     this.last = time;
-    if (add) this.before = { ...this.sum };
-    if (add) this.sum = { day: today, value, volume: all };
     return {
       candle: { time, open, high, low, close },
       volume: { time, value: volume, color: faint(close >= open ? this.colors.up : this.colors.down) },
-      vwap: all ? { time, value: value / all } : { time },
+      vwap: r.running_vwap ? { time, value: Number(r.running_vwap) } : { time },
     };
   }
 
@@ -170,13 +162,12 @@ export class Chart {
     if (query.around) return;
     if (!this.last || this.stale) return this.load(query);
     const since = new Date(this.last * 1000).toISOString();
-    const response = await get(streamPath(this.name, 'candles'), { ...query, since }, this.signal);
+    const response = await get(streamPath(this.name, 'candles'), { ...query, since, running: 1 }, this.signal);
     if (query !== this.query || this.signal.aborted) return;
     // A warning about earlier updates still holds.
     if (response.gaps.length || response.notes.length) this.warnings.set('new candles', response);
     for (const r of response.rows) {
-      if (Date.parse(r.ts) / 1000 === this.last) this.sum = { ...this.before }; // it was counted as it was then
-      const p = this.points(r, true);
+      const p = this.points(r);
       this.candles.update(p.candle);
       this.volume.update(p.volume);
       this.vwap.update(p.vwap);
@@ -188,16 +179,16 @@ export class Chart {
   // is pointed at.
   show(time) {
     const r = this.rows.get(time ?? this.marked) ?? this.rows.get(this.last);
-    const ohlc = r && `O ${r.open}  H ${r.high}  L ${r.low}  C ${r.close}  Vol ${r.volume}  VWAP ${vwapOf(r)}`;
+    const ohlc = r && `O ${r.open}  H ${r.high}  L ${r.low}  C ${r.close}  Vol ${r.volume}  Day’s VWAP ${vwapOf(r)}`;
     this.legend.textContent = r ? `${chartTime(Date.parse(r.ts) / 1000)}  ${ohlc}` : 'No prices in this range';
   }
 }
 
 const cutNote = (since) =>
-  `The chart and its VWAP line begin at ${chartTime(Date.parse(since) / 1000)}. Longer candles reach further back.`;
+  `The chart begins at ${chartTime(Date.parse(since) / 1000)}. Longer candles reach further back.`;
 
-// vwapOf writes a candle's average with the decimals of its prices.
-function vwapOf({ open, high, low, close, vwap }) {
+// vwapOf writes the day's average so far, with the decimals of a candle's prices.
+function vwapOf({ open, high, low, close, running_vwap: vwap }) {
   const decimals = decimalsOf([open, high, low, close]);
   return vwap ? written(rounded(amount(vwap), decimals), decimals) : '–';
 }

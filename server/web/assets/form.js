@@ -50,6 +50,25 @@ export function explain(err, form) {
   return box;
 }
 
+// runPeriodForm shows the result for a form with the times since and until, and passes later values to submit.
+export async function runPeriodForm(form, output, { facts, signal, failed }, { submit, result }) {
+  const withArgs = async (action) => {
+    try {
+      const args = values(form);
+      for (const end of ['since', 'until']) args[end] &&= timeOf(end, args[end], facts.max_ts);
+      await action(args);
+    } catch (err) {
+      if (err.status === 401) failed(err);
+      else if (!signal.aborted) output.replaceChildren(explain(err, form));
+    }
+  };
+  form.addEventListener('submit', (e) => {
+    e.preventDefault();
+    withArgs(submit);
+  });
+  await withArgs(async (args) => output.replaceChildren(...(await result(args))));
+}
+
 const advice =
   /; [^;"]*\b(where|amendments|partial|carry|ledgerctl|order (seq|time)|\w+_field|taker and maker)\b[^;]*$/;
 

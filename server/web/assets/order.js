@@ -38,7 +38,7 @@ async function search(stream, allStreams, id) {
   const hasStory = names.includes(fieldFor(facts, 'order')) && holdsOrders(stream) && fitsPath;
   const otherShape = (err) => (err.status === 400 && !holdsExecutions(stream.fields) ? null : Promise.reject(err));
   const story = hasStory && (await readStory(stream, allStreams, id).catch(otherShape));
-  if (story) return { found: true, isStory: true, parts: tell(name, story, id) };
+  if (story && story.states.length) return { found: true, isStory: true, parts: tell(name, story, id) };
 
   const where = names.map((field) => `${field} == ${literal(id)}`).join(' || ');
   const selection = { where, amendments: 'ignore' };
@@ -65,7 +65,7 @@ async function allNames(signal) {
 const streamOf = (name, facts, signal) => ({ name, facts, fields: facts.schema.fields ?? [], signal });
 
 // describeAll returns all streams. One that cannot be opened has an error.
-async function describeAll(signal) {
+export async function describeAll(signal) {
   const describe = async (name) => {
     try {
       return streamOf(name, await get(streamPath(name), {}, signal), signal);

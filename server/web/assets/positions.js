@@ -4,7 +4,7 @@ import { get, streamPath } from './api.js';
 import { holdsExecutions } from './codes.js';
 import { aligned, amount, sum, written } from './decimal.js';
 import { address, group, h, notice, partNote, saveRows, table } from './dom.js';
-import { explain, field, forDesk, input, timeOf, values, warnings } from './form.js';
+import { field, forDesk, input, runPeriodForm, warnings } from './form.js';
 import { pagedTable } from './paged.js';
 import { seenBy } from './parties.js';
 import { saveRecords } from './record-file.js';
@@ -153,7 +153,7 @@ function instrumentsInput(params) {
 }
 
 export async function show(main, context) {
-  const { name, facts, params, signal, reload } = context;
+  const { name, params, reload } = context;
   const output = h('div', { id: 'result' }, h('p', { class: 'faint', role: 'status' }, 'Loading…'));
   const methods = ['fifo', 'average'].map((m) => h('option', { selected: m === params.get('method') }, m));
   const form = h(
@@ -169,19 +169,8 @@ export async function show(main, context) {
   const chosen = params.has('fills');
   main.replaceChildren(h('h1', {}, chosen ? 'Net fills' : 'Positions'), form, output);
 
-  const withArgs = async (action) => {
-    try {
-      const args = values(form);
-      for (const end of ['since', 'until']) args[end] &&= timeOf(end, args[end], facts.max_ts);
-      await action(args);
-    } catch (err) {
-      if (err.status === 401) context.failed(err);
-      else if (!signal.aborted) output.replaceChildren(explain(err, form));
-    }
-  };
-  form.addEventListener('submit', (e) => {
-    e.preventDefault();
-    withArgs((args) => reload(address(name, 'positions', { ...args, ...kept(params, 'fills', 'account', 'sort') })));
+  await runPeriodForm(form, output, context, {
+    submit: (args) => reload(address(name, 'positions', { ...args, ...kept(params, 'fills', 'account', 'sort') })),
+    result: (args) => (chosen ? fills : positions)(context, args),
   });
-  await withArgs(async (args) => output.replaceChildren(...(await (chosen ? fills : positions)(context, args))));
 }

@@ -18,7 +18,7 @@ export function holdsOrders(stream) {
 }
 
 // fillFieldsOf returns the fields in which a stream of fills names orders. Another stream has none.
-function fillFieldsOf(stream) {
+export function fillFieldsOf(stream) {
   const holdsFills = holdsExecutions(stream.fields) || !holdsOrders(stream);
   if (!holdsFills || !has(stream, 'px') || !has(stream, 'qty')) return [];
   const ofMatches = matchFields.filter((name) => has(stream, name));
@@ -59,7 +59,7 @@ async function read(orders, fills, id) {
   const isAllBusted = netEvents.some(isAmendment); // the server then repeats the history
   const net = new Map(netEvents.filter((e) => isExecution(e) && !isAllBusted).map((e) => [placeOf(e), e]));
   for (const e of events.filter(isExecution)) e.net = net.get(placeOf(e));
-  return { events, gaps, notes };
+  return { events, gaps, notes, readStates: () => get(path, { ...params, state: 1 }, orders.signal) };
 }
 
 // hasOwnFills reports whether a story has a fill of one of the order's symbols. An unrelated stream can have the ID.
@@ -82,7 +82,7 @@ async function withFills(orders, others, id, alone) {
       const hasOtherFills = !isFound && story.events.some((e) => e.event === 'fill');
       if (isFound) found.push({ ...story, counted: [fills.name] });
       else if (hasOtherFills) unreadable.push(fills.name);
-      else searched.push({ name: fills.name, gaps: story.gaps });
+      else searched.push({ name: fills.name, ...story });
     } catch (err) {
       if (!err.status || err.status === 401) throw err;
       unreadable.push(fills.name);
@@ -92,7 +92,8 @@ async function withFills(orders, others, id, alone) {
   found.sort((x, y) => filled(y) - filled(x));
   if (found.length) return { ...found[0], uncounted: found.slice(1).flatMap((story) => story.counted) };
   const counted = [...(has(orders, 'trade') ? [orders.name] : []), ...searched.map((s) => s.name)];
-  return { ...alone, gaps: [...alone.gaps, ...searched.flatMap((s) => s.gaps)], counted, unreadable };
+  const { readStates } = searched[0] ?? alone;
+  return { ...alone, readStates, gaps: [...alone.gaps, ...searched.flatMap((s) => s.gaps)], counted, unreadable };
 }
 
 // withNamesakes names the other streams with fills of an order of executions, which the server cannot merge with its
@@ -143,5 +144,6 @@ export async function readStory(orders, allStreams, id) {
   if (isReports) story = await withNamesakes(orders, await allStreams(), withoutEarlierGaps(alone));
   else if (!alone.events.some(isExecution)) story = await withFills(orders, await allStreams(), id, alone);
   const successor = await successorOf(orders, id);
-  return { counted: [orders.name], uncounted: [], unreadable: [], ...story, successor };
+  const { rows: states } = await story.readStates();
+  return { counted: [orders.name], uncounted: [], unreadable: [], ...story, successor, states };
 }

@@ -4,7 +4,7 @@ import { isUnstated } from './codes.js';
 import { aligned, amount, grouped } from './decimal.js';
 import { address, exact, h, shownAs, table } from './dom.js';
 import { forDesk, warnings } from './form.js';
-import { mayContinue, ordersOf } from './story-state.js';
+import { ordersOf } from './story-events.js';
 import { full } from './time.js';
 
 const idTitles = { order: 'Order', client: 'Client order', exec: 'ExecID', partition: 'Partition', seq: 'Record' };
@@ -14,7 +14,7 @@ const settledNotes = /orders have this id|count as one order|venues have records
 
 const number = (text) => grouped(amount(text));
 
-function inWords(e) {
+function inWords(e, status) {
   const terms = Number(e.px) ? `${number(e.qty)} at ${number(e.px)}` : number(e.qty);
   const fill = e.ref ? `Fill ${e.ref}` : 'A fill';
   const words = {
@@ -34,7 +34,7 @@ function inWords(e) {
     correct: `${fill} corrected to ${terms}`,
     reduce: `Reduced by ${number(e.qty)}`,
     cancel: 'Cancelled',
-    reject: e.refusesRequest ? 'A request was rejected' : 'Rejected',
+    reject: status === 'rejected' ? 'Rejected' : 'A request was rejected',
     expire: 'Expired or done for the day',
     memo: 'Status report, not counted as a fill',
   };
@@ -52,9 +52,16 @@ function fillFigures({ filled, price }, story) {
   return filled ? figure('average price', isUnpriced ? null : price) : [];
 }
 
+function statusInWords({ status, filled, notes }) {
+  if (notes.includes('overfilled')) return 'Overfilled';
+  if (filled && ['cancelled', 'rejected', 'expired'].includes(status)) return `Partly filled, then ${status}`;
+  return { partial: 'Partly filled', unknown: 'Status unknown' }[status] ?? status[0].toUpperCase() + status.slice(1);
+}
+
 // twin is the number of another order that may be a part of this one, or 0.
 function answer(order, story, twin) {
-  let status = story.gaps.length ? `${order.status}, as far as the records remain` : order.status;
+  let status = statusInWords(order);
+  if (story.gaps.length) status += ', as far as the records remain';
   if (twin) status += `, unless order ${twin} is the same order`;
   const inLegs = order.legs.length > 0;
   const line = h(
@@ -71,15 +78,19 @@ function answer(order, story, twin) {
   return [line, h('p', { class: 'party' }, partyInWords(order.party)), ...order.legs.map(leg)];
 }
 
+const namesake = 'same ID as another order';
+const noteTexts = {
+  'start missing': 'The start of this order is missing, so the story is not complete.',
+  'filled in legs': 'The fills differ from the order in symbol or side, so each has its own total.',
+  'reopened by amendment':
+    'A bust or correction has reduced the fills. Ask the broker whether that quantity is working again.',
+};
+const toldElsewhere = [namesake, 'overfilled', 'fills missing', 'records dropped', 'price missing'];
+
 // doubts says what the answer for one order cannot tell.
 function doubts(order) {
-  const texts = [];
-  if (!order.hasStart) texts.push('The start of this order is missing, so the story is not complete.');
-  if (order.legs.length) texts.push('The fills differ from the order in symbol or side, so each has its own total.');
-  if (order.open && order.events.some((e) => e.change < 0n)) {
-    texts.push('A bust or correction has reduced the fills. Ask the broker whether that quantity is working again.');
-  }
-  return texts.map((text) => h('p', { class: 'warn' }, text));
+  const notes = order.notes.filter((note) => !toldElsewhere.includes(note));
+  return notes.map((note) => h('p', { class: 'warn' }, noteTexts[note] ?? `Note: ${note}.`));
 }
 
 // sources says which fills count, and what is missing.
@@ -98,10 +109,11 @@ function sources(name, story) {
   ];
 }
 
-function eventTable({ events, filled }) {
+function eventTable({ events, filled, status }) {
   const ids = Object.keys(idTitles).filter((key) => key in events[0]);
   const parts = Object.keys(partyTitles).filter((key) => events.some((e) => e.party[key]));
-  const happened = (e) => h('span', { class: ['bust', 'correct', 'reject'].includes(e.event) && 'down' }, inWords(e));
+  const happened = (e) =>
+    h('span', { class: ['bust', 'correct', 'reject'].includes(e.event) && 'down' }, inWords(e, status));
   const price = aligned(events.map((e) => e.record.px)); // a record has the decimals of its symbol
   const amounts = (key, write) => (e) => shownAs(number(e[key]), isUnstated(e.event, e[key]) ? null : write(e[key]));
   const columns = [
@@ -118,8 +130,8 @@ function eventTable({ events, filled }) {
 }
 
 function twinOf(orders, at) {
-  const isTwin = (other, i) => (i < at ? mayContinue(other, orders[at]) : i > at && mayContinue(orders[at], other));
-  return orders.findIndex(isTwin) + 1;
+  const isTwin = (other, i) => i !== at && other.id === orders[at].id && other.notes.includes(namesake);
+  return orders[at].notes.includes(namesake) ? orders.findIndex(isTwin) + 1 : 0;
 }
 
 // tell returns the parts that show a story of the stream name.
