@@ -8,6 +8,7 @@ import polars as pl
 
 # Ledger rounds quotients to four decimals. The peers compute them in floating point.
 TOLERANCE = 0.000051
+FLOAT_ERROR = 1e-15  # relative; it shows in averages of prices with eight decimals
 
 
 def read(path: Path, columns: tuple[str, ...]) -> pl.DataFrame:
@@ -30,7 +31,7 @@ def difference(got: list[pl.Series], want: list[pl.Series]) -> str:
     for a, b in zip(got, want, strict=True):
         differs = a.ne_missing(b)
         if a.dtype.is_float() or b.dtype.is_float():
-            differs &= ((a - b).abs() > TOLERANCE).fill_null(True)
+            differs &= ((a - b).abs() > TOLERANCE + b.abs() * FLOAT_ERROR).fill_null(True)
         if differs.any():
             row = differs.arg_true()[0]
             return f"row {row + 1}, column {a.name}: {a[row]}, not {b[row]}"
