@@ -271,10 +271,12 @@ func (r *orderRun) finish() error {
 	if r.own.hasGap || cmp.Or(r.fills, r.own).hasGap {
 		r.beforeGap = r.count
 	}
+	isOneDay := true // of one session, where an ID has one order
 	for s := range r.all {
 		r.settle(s)
+		isOneDay = isOneDay && s.day == r.states.at(1).day && s.source == r.states.at(1).source
 	}
-	if r.isReports {
+	if r.isReports && !isOneDay {
 		return r.markNamesakes()
 	}
 	return nil

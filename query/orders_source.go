@@ -370,6 +370,7 @@ func (s *orderSource) name(e *orderEvent, rows *Rows, i int) {
 // numberNames sets the ids of each nameColumn.
 func (s *orderSource) numberNames(rows *Rows) error {
 	padding := (&Rows{vals: [][]int64{noValues[:]}, n: rows.n}).keyWords(0)
+	hasValue := func(word []int64) bool { return !slices.Equal(word[:rows.n], noValues[:rows.n]) }
 	var scope [][]uint64
 	for _, column := range s.run.ids.scope {
 		if s.run.bySeq && s == s.run.fills {
@@ -378,7 +379,8 @@ func (s *orderSource) numberNames(rows *Rows) error {
 		scope = append(scope, s.recoded(rows, slices.Index(s.fields, s.members[column].Name), s.run.own.members[column]))
 	}
 	for _, n := range s.names {
-		if n.words == 0 {
+		isEmpty := n.words == 0 || (n.Kind.IsID() && !slices.ContainsFunc(rows.vals[n.at:][:n.words], hasValue))
+		if isEmpty { // as prior mostly is
 			continue
 		}
 		keys := slices.Clone(scope)
