@@ -30,10 +30,10 @@ func (c *candleRun) addRunningColumns() error {
 	case i.Length == 0 || dayLength%i.Length != 0:
 		return invalid("--running begins again each day, so --every must divide 24 hours")
 	}
-	last := len(c.columns) - 1 // the count
-	price, volume, average := c.columns[last-3], c.columns[last-2], c.columns[last-1]
-	volume.Name, average.Name, average.Scale = "running_volume", "running_vwap", price.Scale+averageDigits
-	c.columns = append(c.columns, volume, average)
+	for _, column := range c.columns[len(c.columns)-3:][:2] { // volume and vwap
+		column.Name = "running_" + column.Name
+		c.columns = append(c.columns, column)
+	}
 	return nil
 }
 
