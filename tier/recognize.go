@@ -177,7 +177,7 @@ func (t *Tier) checkStart(root *Root) error {
 
 // checkAge looks at a root that ends before the last upload did. An older state of the archive is filled again
 // from this disk. An archive that began later than the stream's is another one.
-func (t *Tier) checkAge(root *Root, s *source) error {
+func (t *Tier) checkAge(ctx context.Context, root *Root, s *source) error {
 	last, _ := t.uploadedHere()
 	uploaded := uint64(last.End)
 	if s.cut != nil {
@@ -190,6 +190,10 @@ func (t *Tier) checkAge(root *Root, s *source) error {
 	if len(tiered) > 0 && root.Start != nil && uint64(tiered[0].From) < *root.Start {
 		return t.store.unavailable(fmt.Sprintf("has only the records [%d, %d), although those below %d were uploaded there",
 			*root.Start, root.End, uploaded))
+	}
+	// Another uploader may have committed since the root was read.
+	if outrun, err := t.store.exists(ctx, t.store.prefix+rootKey(root.Number+1)); outrun || err != nil {
+		return err
 	}
 	t.store.warn.damaged(fmt.Errorf("%s ends at record %d, although those below %d were uploaded there: it was "+
 		"restored to an older state; what is still on this disk is uploaded again", t.store.name(""), root.End, uploaded))

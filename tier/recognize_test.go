@@ -253,6 +253,16 @@ func TestOlderArchiveIsFilledAgain(t *testing.T) {
 	noError(t, a.restore(80))
 }
 
+func TestSecondUploaderIsNoDamage(t *testing.T) {
+	a := newArchive(t, new(storetest.Memory))
+	first := a.tr
+	noError(t, a.upload(a.fresh(), 10), a.upload(first, 10))
+	if strings.Contains(a.log.String(), "damaged") {
+		t.Errorf("the log has %q", &a.log)
+	}
+	noError(t, a.restore(80))
+}
+
 // The mount point has an archive of the same stream, which lacks the earlier records.
 func TestLaterArchiveIsNotTheStreams(t *testing.T) {
 	m := newShare(t)

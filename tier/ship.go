@@ -54,7 +54,7 @@ func (t *Tier) shipTail(ctx context.Context, root *Root, src *source) (_ stream.
 	if err := t.checkOrder(root, src); err != nil {
 		return 0, err
 	}
-	if err := t.checkAge(root, src); err != nil {
+	if err := t.checkAge(ctx, root, src); err != nil {
 		return 0, err
 	}
 	s := &t.tail

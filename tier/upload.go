@@ -90,7 +90,7 @@ func (t *Tier) step(ctx context.Context, base *Root, s *source, report *UploadRe
 	if err := t.checkOrder(base, s); err != nil {
 		return false, err
 	}
-	if err := t.checkAge(base, s); err != nil {
+	if err := t.checkAge(ctx, base, s); err != nil {
 		return false, err
 	}
 	if base == nil {
