@@ -57,7 +57,9 @@ func (a *audit) auditKeys() {
 // could be stored again.
 func (r *planner) repairKeys() error {
 	unreadable := slices.ContainsFunc(r.report.Problems, func(p Problem) bool { return p.File == metafile.KeysFile })
-	if !unreadable && len(r.keys.bad) == 0 {
+	intact := !unreadable && len(r.keys.bad) == 0
+	hasLoss := r.keys.file != nil && r.keys.file.Damaged // a writer or an earlier repair has recorded it
+	if intact && !hasLoss {
 		return nil
 	}
 	from, copied := savedkeys.Place{FS: r.do.fsys, Stream: r.id}, savedkeys.Lost(metafile.FormatID(r.id))
@@ -70,7 +72,11 @@ func (r *planner) repairKeys() error {
 		}
 	}
 	f := r.keys.file
-	if unreadable {
+	undoesLoss := intact && r.hasAllKeys(from, copied)
+	if intact && !undoesLoss {
+		return nil
+	}
+	if unreadable || undoesLoss {
 		f = copied
 		r.restoreRuns(f, from, f.Runs())
 		f.Damaged = f.Damaged || r.hasDropsBeyond(f)
@@ -84,6 +90,15 @@ func (r *planner) repairKeys() error {
 	data, err := f.Encode()
 	r.rebuildKeys(metafile.KeysFile, data, detail)
 	return err
+}
+
+// hasAllKeys reports whether a backup has the keys of all dropped records. It gives its file the stream's windows.
+func (r *planner) hasAllKeys(from savedkeys.Place, copied *savedkeys.File) bool {
+	for _, rule := range r.keys.file.Rules {
+		copied.Declare(rule.Window)
+	}
+	isBad := func(run savedkeys.Run) bool { return from.Check(run) != nil }
+	return !copied.Damaged && !r.hasDropsBeyond(copied) && !slices.ContainsFunc(copied.Runs(), isBad)
 }
 
 // hasDropsBeyond reports whether retention has dropped records of which an older file knows nothing.

@@ -20,7 +20,8 @@ func (d *dirState) readQuarantined(fsys disk.FS) {
 	}
 	entries, _ := fsys.ReadDir(filepath.Join(d.dir, metafile.Quarantine)) // the stream does not depend on it
 	for _, e := range entries {
-		if e.Regular && metafile.Sidecar(originalName(e.Name)) {
+		// An older list of saved keys must never return: the runs that it lacks would be removed.
+		if original := originalName(e.Name); e.Regular && metafile.Sidecar(original) && original != metafile.KeysFile {
 			name := filepath.Join(metafile.Quarantine, e.Name)
 			b, err := streamdir.Read(fsys, filepath.Join(d.dir, name), metafile.SidecarMax)
 			if err == nil && d.intact(b) {
