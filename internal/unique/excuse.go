@@ -8,7 +8,8 @@ import (
 
 // A window can have far more keys than a Table. But once retention has dropped the records that the table has
 // forgotten, the writer checks their saved keys, and a lookup would find nothing. So a table that needs many lookups
-// asks whether that is so, and asks again each second, to hear of keys that are lost.
+// asks whether that is so. The writer answers for keys that it has lost since, but not for those that have expired, so
+// each batch that is late enough to need one asks again. Otherwise an excuse ends only to notice a restore.
 const (
 	excuseAfter = 256 // lookups
 	excuseLife  = time.Second
@@ -21,14 +22,18 @@ type excuse struct {
 	lookups          int       // since the stream was asked
 }
 
+// isLate reports whether the saved keys that a record needs may expire at any time. They are kept for two windows, and
+// half of one is left for the difference between clocks.
+func isLate(r Rule, k Key, ts int64) bool { return ts < k.Now()-r.Window/2 }
+
 // mustLookUp reports whether the stream may have forgotten records with a ts after a time.
-func (t *Table) mustLookUp(ctx context.Context, s Stored, after int64) (bool, error) {
+func (t *Table) mustLookUp(ctx context.Context, s Stored, after int64, late bool) (bool, error) {
 	e := &t.excuse
 	if e.given.IsZero() {
 		if e.lookups++; e.lookups < excuseAfter {
 			return true, nil
 		}
-	} else if after >= e.after && t.forgotten == e.forgotten && time.Since(e.given) < excuseLife {
+	} else if !late && after >= e.after && t.forgotten == e.forgotten && time.Since(e.given) < excuseLife {
 		return false, nil
 	}
 	*e = excuse{}

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"testing"
 	"testing/synctest"
-	"time"
 
 	"example.com/ledger/schema"
 )
@@ -20,7 +19,7 @@ func (*droppingStream) Settle(context.Context) error { return nil }
 
 func (s *droppingStream) Find(context.Context, int64, string, func(Key, []byte)) (uint64, error) {
 	s.lookups++
-	return 0, nil
+	return 1, nil
 }
 
 func (s *droppingStream) Has(_ context.Context, _, latest int64) (bool, error) {
@@ -59,10 +58,16 @@ func TestDroppedRecordsNeedNoLookup(t *testing.T) {
 				t.Errorf("%+v: %d lookups", c, s.lookups)
 			}
 		}
-		s.gone = 50
-		time.Sleep(excuseLife)
-		if err := admit(); !errors.Is(err, ErrGone) {
-			t.Errorf("after a loss: %v", err)
+		excused, searching, bypassing := table, NewTable(rule.Window), NewTable(rule.Window)
+		searching.Skip(100)
+		bypassing.Bypass(Never)
+		for name, each := range map[string]*Table{"excused": excused, "searching": searching, "bypassing": bypassing} {
+			table, s.gone = each, Never
+			before := admit()
+			s.gone = 50
+			if err := admit(); before != nil || !errors.Is(err, ErrGone) {
+				t.Errorf("%s: %v before the keys expire, and %v directly after", name, before, err)
+			}
 		}
 	})
 }

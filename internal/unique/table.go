@@ -206,8 +206,12 @@ func (t *Table) Admit(ctx context.Context, s Stored, r Rule, k Key, rows []byte)
 	// Saved keys are kept for two windows. A record that is later than one may need those that only the bucket has.
 	needsBucket := t.bypassed && (r.Window == 0 || earliest < r.ExpiredBy(k.Now()))
 	unsure := needsBucket || expired < t.forgotten
+	late := unsure && isLate(r, k, earliest)
+	if late {
+		t.missing = 0 // a merge lets keys expire without a drop, so the lookup must ask what is gone
+	}
 	if unsure && !known && r.Window != 0 {
-		if unsure, err = t.mustLookUp(ctx, s, expired); err != nil {
+		if unsure, err = t.mustLookUp(ctx, s, expired, late); err != nil {
 			return err
 		}
 	}
@@ -216,7 +220,11 @@ func (t *Table) Admit(ctx context.Context, s Stored, r Rule, k Key, rows []byte)
 			return err
 		}
 	}
-	if r.Window != 0 && !r.AllowGaps && expired < max(t.unseen, min(t.gone, t.forgotten)) {
+	gone := t.gone
+	if !needsBucket { // the table has all later keys
+		gone = min(gone, t.forgotten)
+	}
+	if r.Window != 0 && !r.AllowGaps && expired < max(t.unseen, gone) {
 		return &Refusal{Err: ErrGone, Record: firstAt(k, rows, earliest)}
 	}
 	t.use()

@@ -48,7 +48,7 @@ final class UniqueKeys {
     private Excuse excuse; // may be null
     private int lookups; // since one was asked for
 
-    /** Says that the stream has no record with a ts in (after, forgotten]. It lasts a second, for the sake of gone. */
+    /** Says that the stream has no record with a ts in (after, forgotten]. It lasts a second, to notice a restore. */
     private record Excuse(long after, long forgotten, long gone, long deadline) {}
 
     /** The result of the Call keys. */
@@ -150,7 +150,10 @@ final class UniqueKeys {
     /** Reports whether retention has dropped all forgotten records after a time, so that the server checks them. */
     private boolean isExcused(long after) {
         if (excuse != null) {
-            if (after >= excuse.after() && forgotten == excuse.forgotten() && Waits.left(excuse.deadline()) > 0) {
+            // The saved keys that a late batch needs may expire at any time. Half a window is left for clock skew.
+            boolean late = after < expiredBy(target.schema.countAtLeast(Instant.now()) - window / 2);
+            boolean covers = after >= excuse.after() && forgotten == excuse.forgotten();
+            if (!late && covers && Waits.left(excuse.deadline()) > 0) {
                 return true;
             }
         } else if (++lookups < EXCUSE_AFTER) {
@@ -203,15 +206,16 @@ final class UniqueKeys {
             settle.run();
         }
         long expired = expiredBy(batch.time(earliest));
-        long unknowable = unseen;
+        long gone = NEVER;
         // Saved keys are kept for two windows. A record that is later than one may need those that only the bucket has.
         boolean needsBucket = bypassed && batch.time(earliest) < expiredBy(target.schema.countAtLeast(Instant.now()));
         boolean unsure = needsBucket || expired < forgotten;
         if (unsure && !known && window != 0 && isExcused(expired)) {
-            unknowable = Math.max(unseen, Math.min(excuse.gone(), forgotten));
+            gone = excuse.gone();
         } else if (known || unsure) {
-            unknowable = Math.max(unseen, Math.min(lookUp(batch, expired), forgotten));
+            gone = lookUp(batch, expired);
         }
+        long unknowable = Math.max(unseen, needsBucket ? gone : Math.min(gone, forgotten));
         if (window != 0 && !allowGaps && expired < unknowable) {
             throw keysGone(earliest);
         }

@@ -281,6 +281,33 @@ class ServerTest {
         }
     }
 
+    /** The producer has not read the first records, as if its table were full, and soon stops looking for them. */
+    @Test
+    void forgottenKeysAreRefusedWithoutLookups() throws IOException, InterruptedException {
+        LedgerStream<Tick> s = stream("excused", 10);
+        s.append(ticks(150, 151));
+        try (Producer<Tick> producer = s.producer("p", PLAIN.unique("n").window(Duration.ofNanos(100)))) {
+            for (long first : List.of(1000L, 2000L)) { // with those records, and with only their saved keys
+                for (long n = first; n < first + 300; n++) {
+                    producer.append(List.of(new Tick(0, 60, n, null)));
+                }
+                List<Tick> repeat = List.of(new Tick(0, 60, first / 1000, null));
+                assertFails(Reason.DUPLICATE_KEY, Outcome.NOT_STORED, () -> producer.append(repeat));
+                dropAll("excused");
+            }
+            s.append(ticks(900, 901));
+            dropAll("excused"); // which lets the saved keys expire
+            assertFails(Reason.KEYS_GONE, Outcome.NOT_STORED,
+                    () -> producer.append(List.of(new Tick(0, 60, 6, null))));
+        }
+    }
+
+    private static void dropAll(String name) throws IOException, InterruptedException {
+        String stream = location + "/" + name;
+        assertEquals(0, ledgerctl("seal", stream).start().waitFor());
+        assertEquals(0, ledgerctl("retain", stream, "--before-seq", "1000000", "--yes").start().waitFor());
+    }
+
     @Test
     void everyRunningFlushThrowsARefusal() throws Exception {
         LedgerStream<Tick> s = stream("flushes", 0);
