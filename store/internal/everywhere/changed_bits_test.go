@@ -11,12 +11,16 @@ import (
 	"time"
 
 	"example.com/ledger/evidence"
+	"example.com/ledger/internal/access"
+	"example.com/ledger/internal/format/savedkeys"
 	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/migrate"
+	"example.com/ledger/retention"
 	"example.com/ledger/schema"
 	"example.com/ledger/segment"
 	"example.com/ledger/stream"
 	"example.com/ledger/tier"
+	"example.com/ledger/tier/tables"
 	"example.com/ledger/verify"
 )
 
@@ -118,7 +122,7 @@ func errorOf[T any](_ T, err error) error { return err }
 
 // TestChangedBitsGetNoNewChecksum is not parallel, because another test's failed verify would end its checks.
 func TestChangedBitsGetNoNewChecksum(t *testing.T) {
-	ctx := t.Context()
+	ctx, events := t.Context(), make(chan error, 16)
 	type path func(*stream.Stream, *stream.Reader) error
 	run := func(name string, o stream.Options, suffix string, rewrite path) {
 		t.Run(name, func(t *testing.T) {
@@ -152,9 +156,48 @@ func TestChangedBitsGetNoNewChecksum(t *testing.T) {
 		return errorOf(r.BuildIndex(ctx, stream.IndexOptions{Integers: []string{"px"}}))
 	})
 	run("upload", stream.Options{}, ".seg", func(s *stream.Stream, _ *stream.Reader) error {
-		must(s.Alter(stream.Change{Tier: new(`{"url":"file://` + filepath.ToSlash(t.TempDir()) + `"}`)}))
-		bucket, _, err := tier.OpenStream(s.Info().Dir, tier.Options{})
-		check(t, err)
-		return errorOf(bucket.Upload(ctx))
+		return errorOf(newBucket(t, s).Upload(ctx))
 	})
+	listening := stream.Options{OnEvent: func(e stream.Event) {
+		if e.Kind == stream.EventRetained {
+			events <- e.Err
+		}
+	}}
+	run("save keys", listening, ".seg", func(s *stream.Stream, _ *stream.Reader) error {
+		check(t, stream.Internal(access.Key{}).DeclareKeys(s, savedkeys.Window{Fields: "px", Span: int64(time.Hour)}))
+		must(s.Retain(retention.Policy{BeforeSeq: 1}, false))
+		return <-events
+	})
+}
+
+func newBucket(t *testing.T, s *stream.Stream) *tier.Tier {
+	must(s.Alter(stream.Change{Tier: new(`{"url":"file://` + filepath.ToSlash(t.TempDir()) + `"}`)}))
+	bucket, _, err := tier.OpenStream(s.Info().Dir, tier.Options{})
+	check(t, err)
+	return bucket
+}
+
+func TestChangedBitsReachNoTable(t *testing.T) {
+	longtest.Slow(t)
+	s := markedStream(t, stream.Options{})
+	bucket := newBucket(t, s)
+	must(bucket.Upload(t.Context()))
+	r := must(stream.OpenReader(s.Info().Dir))
+	defer r.Close()
+	check(t, readMarked(r.Snapshot))
+	changePrice(t, s.Info().Dir, ".seg")
+	wantError(t, errorOf(tables.Update(t.Context(), bucket, r, tables.Options{Remainder: true})), stream.ErrCorrupt)
+}
+
+func TestChangedBitsReachNoTail(t *testing.T) {
+	longtest.Slow(t)
+	s := markedStream(t, stream.Options{})
+	bucket := newBucket(t, s)
+	must(bucket.Upload(t.Context()))
+	sealPrices(t, s, markedPrice)
+	snap := must(s.Snapshot())
+	defer snap.Close()
+	must(snap.Get(nil, 3))
+	changePrice(t, s.Info().Dir, "3.seg")
+	wantError(t, errorOf(bucket.ShipTail(t.Context())), stream.ErrCorrupt)
 }
