@@ -396,7 +396,7 @@ func (u *uniqueKeys) explain(ctx context.Context, err error, rows []byte) error 
 	}
 	if errors.Is(r, ErrKeysGone) {
 		return fmt.Errorf("%w, so record %d of the batch cannot be checked: restore them, shorten Window, or set "+
-			"AllowGaps", ErrKeysGone, r.Record)
+			"AllowGaps; in a cluster, another leader may have their keys", ErrKeysGone, r.Record)
 	}
 	record := rows[r.Record*u.key.Schema.Width():]
 	e := &DuplicateError{Record: r.Record, ID: u.text(u.key.ID(), record), fields: strings.Join(u.rule.Fields, ",")}

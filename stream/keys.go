@@ -60,7 +60,7 @@ func (internalAPI) DeclareKeys(s *Stream, w savedkeys.Window) error {
 		return err
 	}
 	defer s.keys.mu.Unlock()
-	f, err := s.gone.keyPlace().Read()
+	f, err := s.gone.keyPlace().ReadOwn()
 	if err != nil {
 		return err
 	}
@@ -110,7 +110,11 @@ func (s *Stream) saveKeys(chosen []retention.Dropped, at time.Time) error {
 	if chosen = slices.DeleteFunc(slices.Clone(chosen), isSaved); len(chosen) == 0 {
 		return nil
 	}
-	f, err := s.gone.keyPlace().Read()
+	read := s.gone.keyPlace().Read
+	if len(s.keys.declared) > 0 { // other streams need not list their directory
+		read = s.gone.keyPlace().ReadOwn
+	}
+	f, err := read()
 	if err != nil {
 		return err
 	}

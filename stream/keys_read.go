@@ -91,6 +91,19 @@ func (internalAPI) AfterBucket(snap *Snapshot, fields string, after int64) (from
 	return from, before
 }
 
+// FirstWithoutKeys returns where the drops begin whose keys after a time could not be saved, if there are any. Deleted
+// records count only if they are at least so many from the end.
+func (internalAPI) FirstWithoutKeys(snap *Snapshot, after int64, distance uint64) (_ Seq, found bool) {
+	for _, d := range snap.v.drops {
+		inWindow := d.MaxTime == 0 || d.MaxTime > after
+		counts := tiered(d) || d.From+distance <= snap.end
+		if d.KeysLost && inWindow && counts {
+			return Seq(d.From), true
+		}
+	}
+	return 0, false
+}
+
 // UseSavedKeys makes a lookup search the saved keys in some fields. It returns the latest ts of those that corruption
 // has taken, and a function that reports whether the lookup still has all keys.
 func (internalAPI) UseSavedKeys(of interface{ Snapshot() (*Snapshot, error) }, fields string,

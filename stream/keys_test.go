@@ -185,6 +185,18 @@ func TestSavedKeysDoNotKeepADiskFull(t *testing.T) {
 	if saved, gone := q.drop(); saved != 0 || gone != 100 {
 		t.Errorf("%d keys, gone until %d", saved, gone)
 	}
+	snap, err := q.s.Snapshot()
+	q.ok(err)
+	defer snap.Close()
+	for _, c := range []struct {
+		after    int64
+		distance uint64
+		want     bool
+	}{{99, 1, true}, {100, 1, false}, {99, 2, false}} {
+		if _, found := (internalAPI{}).FirstWithoutKeys(snap, c.after, c.distance); found != c.want {
+			t.Errorf("%+v: %v", c, found)
+		}
+	}
 }
 
 func TestSavedKeysAheadSpareTheDrop(t *testing.T) {

@@ -68,6 +68,10 @@ type Guarded struct {
 	tabled bool       // the table has the batches that are being appended
 	warned bool       // of keys that were not saved
 
+	reviewed     bool // takeOverUnsaved has run in reviewedTerm
+	reviewedTerm uint64
+	loggedDamage bool
+
 	records  guardedRecords // of check, which then allocates nothing
 	declared atomic.Bool    // retention saves the keys of its window
 }
@@ -274,6 +278,9 @@ func (g *guard) update(ctx context.Context, w Writer, p *Guarded) error {
 		}
 		g.term, g.unsettled = term, false
 		g.saved.expire()
+	}
+	if err := p.takeOverUnsaved(w); err != nil {
+		return err
 	}
 	published := w.View().Cursors().Published
 	if len(g.producers) == 1 && p.known >= published {

@@ -1,8 +1,10 @@
 package host
 
 import (
+	"cmp"
 	"context"
 	"errors"
+	"log/slog"
 	"path/filepath"
 	"slices"
 	"strconv"
@@ -41,6 +43,35 @@ func (p *Guarded) savedFields() string {
 		return ""
 	}
 	return p.guard.fields
+}
+
+// takeOverUnsaved makes the guard answer for the records whose keys this writer could not save. An earlier leader may
+// have told the producer that they are saved. It relies on that for records in the bucket, and beyond its table.
+func (p *Guarded) takeOverUnsaved(w Writer) error {
+	const smallestTable = unique.GenerationKeys / 2 // Java's
+	if done := p.reviewed && p.reviewedTerm == p.guard.term; done || p.Rule.Window == 0 {
+		return nil
+	}
+	snap, err := w.View().Snapshot()
+	if err != nil {
+		return err
+	}
+	after := savedkeys.Window{Span: p.Rule.Window}.Expired(p.key.Now())
+	if first, found := streams.FirstWithoutKeys(snap, after, smallestTable); found {
+		p.known = min(p.known, first)
+	}
+	p.reviewed, p.reviewedTerm = true, p.guard.term
+	return snap.Close()
+}
+
+// logDamage names the file and the remedy, because a refusal has room for neither.
+func (p *Guarded) logDamage(err error) {
+	if err == nil || p.loggedDamage {
+		return
+	}
+	p.loggedDamage = true
+	cmp.Or(p.Log, slog.Default()).Error("ledger: saved keys are corrupt; run ledgerctl repair --from a backup, or in a "+
+		"cluster, run ledgerctl cluster lead with another node and replace this one", "err", err)
 }
 
 // savedKeys are the keys that retention has saved for a guard. The first source is its own stream.
@@ -172,6 +203,7 @@ func (p *Guarded) checkSaved(w Writer, rows []byte) error {
 			if err != nil && !errors.Is(err, stream.ErrCorrupt) && !errors.Is(err, stream.ErrFault) {
 				return err
 			}
+			p.logDamage(err)
 			if lost := err != nil || source.lost > expired; lost && !p.Rule.AllowGaps {
 				return &unique.Refusal{Err: unique.ErrGone, Record: i}
 			}

@@ -42,6 +42,17 @@ func (p Place) Read() (*File, error) {
 	return Decode(b, metafile.FormatID(p.Stream))
 }
 
+// ReadOwn is Read for the holder of the lock, to whom runs without a keys.json prove that the file was lost.
+func (p Place) ReadOwn() (*File, error) {
+	f, err := p.Read()
+	if err != nil || !f.IsZero() {
+		return f, err
+	}
+	entries, err := p.FS.ReadDir(p.Dir)
+	f.Damaged = slices.ContainsFunc(entries, func(e disk.Entry) bool { return metafile.IsKeyRun(e.Name) })
+	return f, err
+}
+
 // Visit calls use with the place's file, beside a writer. If use has missed a run that was replaced meanwhile, it is
 // called again.
 func (p Place) Visit(use func(*File) error) error {

@@ -24,7 +24,9 @@ func TestDamagedKeysAreRefusedAndRestored(t *testing.T) {
 		"cut run":      func(dir string) error { return os.Truncate(runsIn(dir)[0], 40) },
 		"missing run":  func(dir string) error { return os.Remove(runsIn(dir)[0]) },
 		"cut the list": func(dir string) error { return os.Truncate(filepath.Join(dir, metafile.KeysFile), 40) },
+		"missing list": func(dir string) error { return os.Remove(filepath.Join(dir, metafile.KeysFile)) },
 	}
+	damages["replaced list"] = damages["cut the list"]
 	for name, damage := range damages {
 		producerSites(t, func(s *producerSite) {
 			o, backup := hourly, s.TempDir()
@@ -42,7 +44,7 @@ func TestDamagedKeysAreRefusedAndRestored(t *testing.T) {
 						s.Errorf("%s: verify passes the stream, or fails its backup", name)
 					}
 				})
-				if name != "cut the list" { // which the next producer would replace
+				if name != "cut the list" { // which is repaired before a producer has replaced it
 					wantError(s.T, send(1), store.ErrKeysGone)
 				}
 				s.reopen(func(dir string) {
@@ -61,6 +63,8 @@ func TestDamagedKeysAreRefusedAndRestored(t *testing.T) {
 			if len(runsIn(backup)) != 1 {
 				s.Errorf("%s: the backup has lost its run", name)
 			}
+			s.reopen(func(dir string) { must(verify.Repair(s.ctx, dir, verify.RepairOptions{Apply: true, From: backup})) })
+			wantError(s.T, send(1), store.ErrDuplicate)
 		}, "directory")
 	}
 }
@@ -104,6 +108,28 @@ func TestKeysOfTieredRecords(t *testing.T) {
 		}
 		t.Run(loss, func(t *testing.T) { producerSites(t, test, "server") })
 	}
+}
+
+// The gateway was told that the keys of the bucket's records are saved, but its next writer had no room for them.
+func TestNextWriterLacksSavedKeys(t *testing.T) {
+	longtest.Slow(t)
+	producerSites(t, func(s *producerSite) {
+		orders, now, dir := s.orders(s.db, "s", store.Config{}), time.Now().UnixNano(), filepath.Join(s.root, "s")
+		must(s.gateway("s", "east", hourly).Append(s.ctx, rawOrders(now, 1, 2)))
+		s.tierAll(orders.Stream(), 2)
+		west := s.gateway("s", "west", hourly)
+		must(west.Append(s.ctx, rawOrders(now, 3)))
+		check(s.T, s.nodes[0].stop())
+		check(s.T, os.Remove(runsIn(dir)[0]))
+		check(s.T, os.Remove(filepath.Join(dir, metafile.KeysFile)))
+		path := filepath.Join(dir, metafile.DropsFile)
+		drops := must(metafile.DecodeDrops(path, must(os.ReadFile(path))))
+		drops.Ranges[0].KeysLost = true
+		check(s.T, os.WriteFile(path, must(drops.Encode()), 0o600))
+		s.restart()
+		wantError(s.T, failure(west.Append(s.ctx, rawOrders(now, 1))), store.ErrDuplicate)
+		must(west.Append(s.ctx, rawOrders(now, 4)))
+	}, "server")
 }
 
 // The gateway has not read the old record, and nothing but the drop tells its writer of the saved key.
