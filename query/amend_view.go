@@ -164,9 +164,6 @@ func (q *Query) amendedFor(ctx context.Context, aggs []Agg) (*Query, error) {
 	cols := p.where.columns(slices.Clone(p.cols))
 	for _, a := range p.aggs { // further passes read columns that the first does not
 		cols = a.term.columns(cols)
-		for _, word := range a.words {
-			cols = word.columns(cols)
-		}
 	}
 	var fields []string
 	for _, id := range cols {

@@ -1,11 +1,15 @@
 package query
 
 import (
+	"encoding/binary"
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"testing"
 
 	"example.com/ledger/internal/testkit/longtest"
+	"example.com/ledger/schema"
+	"example.com/ledger/shapes"
 	"example.com/ledger/stream"
 )
 
@@ -24,11 +28,25 @@ func TestPinnedSetIsItsFirstRecords(t *testing.T) {
 
 // No other aggregate, and no rule for amendments, reads the field here.
 func TestEachAggregateAloneSeesCorrections(t *testing.T) {
-	log := dailyExecutions(rand.New(rand.NewPCG(1, 73)), 2)
-	for i := range log {
-		log[i].Client, log[i].Prior = id40("CLIENT-ORDER-%d", i), id40("P%d", i)
+	s := orPanic(schema.New(schema.Nanosecond, schema.Field{Name: "trade", Kind: schema.U64},
+		schema.Field{Name: "note", Kind: schema.Char24}, schema.Field{Name: "flags", Kind: schema.U32}))
+	trades := func(flags uint32, notes int) (rows []byte) {
+		for i := range 20 {
+			rec := make([]byte, s.Width())
+			fields := s.Members()
+			fields[0].Bytes(rec)[0] = byte(1 + i)
+			copy(fields[1].Bytes(rec), fmt.Sprint("a shared beginning ", i%notes))
+			binary.LittleEndian.PutUint32(fields[2].Bytes(rec), flags)
+			rows = append(rows, rec...)
+		}
+		return rows
 	}
-	stored, model := executionsOf(t, log)().Amend(AmendmentOptions{}), executionsOf(t, naiveFills(log)...)()
+	from := func(rows ...[]byte) *Query {
+		v, done := snapshot(t, s, slices.Concat(rows...), stream.Options{Capacity: 128}, true)
+		t.Cleanup(done)
+		return From(v)
+	}
+	stored, model := from(trades(0, 3), trades(shapes.FlagCorrect, 7)).Amend(AmendmentOptions{}), from(trades(0, 7))
 	for _, field := range memberNames(model.s) {
 		sameAggregates(t, stored, model, Distinct(field), First(field), Latest(field))
 	}
