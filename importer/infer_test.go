@@ -74,6 +74,16 @@ const (
 
 func emptySite(t *testing.T) site { return site{T: t, root: t.TempDir()} }
 
+// createWith creates the stream as its user would, with fields of their own.
+func (s site) createWith(declared string, c store.Config) {
+	var fields []schema.Field
+	for text := range strings.FieldsSeq(declared) {
+		fields = append(fields, must(schema.ParseField(text)))
+	}
+	c.Schema, c.Capacity, c.Durability = must(schema.New(schema.Nanosecond, fields...)), 16, stream.Os
+	s.with(direct, func(db *store.Store) { must(0, db.Create(s.Context(), "s", c)) })
+}
+
 func TestInferredTables(t *testing.T) {
 	for name, c := range map[string]struct{ file, fields, want, note string }{
 		"average price": {file: "Placed Time,Filled Time,Symbol,Side,Status,Total Qty,Filled,Price,Avg Price\n" +
@@ -196,13 +206,7 @@ func TestStreamRemembersItsMapping(t *testing.T) {
 		for _, routes := range routePairs(partitions) {
 			s := emptySite(t)
 			if partitions > 0 {
-				var fields []schema.Field
-				for text := range strings.FieldsSeq("sym:u32 side:u8 qty:i64 px:i64:2 import_map:u32") {
-					fields = append(fields, must(schema.ParseField(text)))
-				}
-				c := store.Config{Schema: must(schema.New(schema.Nanosecond, fields...)), Capacity: 16,
-					Durability: stream.Os, Partitions: partitions, Key: "sym"}
-				s.with(direct, func(db *store.Store) { must(0, db.Create(t.Context(), "s", c)) })
+				s.createWith("sym:u32 side:u8 qty:i64 px:i64:2 import_map:u32", store.Config{Partitions: partitions, Key: "sym"})
 			}
 			must(s.infer(routes[0], importer.Options{Zone: "Europe/Berlin", Only: []string{"Desk=A"},
 				Map: []string{"px=Price B", "side=Side:{XQ=sell}"}}, first))
@@ -264,4 +268,19 @@ func FuzzInference(f *testing.F) {
 			t.Errorf("a dry run leaves %v", left)
 		}
 	})
+}
+
+func TestSignsUnderUsualNames(t *testing.T) {
+	for _, table := range []string{
+		"Time,Symbol,Qty,Price\n" + tradedAt + ",A,3,10\n" + tradedAt + ",B,-2,10",
+		usualHeader + tradedAt + ",A,Buy,3,10\n" + tradedAt + ",B,Sell,-2,10",
+	} {
+		s := emptySite(t)
+		s.createWith("symbol:u32 direction:u8 quantity:i64 price:i64:2", store.Config{})
+		must(s.infer(direct, importer.Options{}, table))
+		want := fmt.Sprintf("2026-10-13T15:00 A %d 3\n2026-10-13T15:00 B %d 2", shapes.Buy, shapes.Sell)
+		if got := s.stored("symbol direction quantity"); got != want {
+			t.Errorf("stored\n%s\nfor\n%s", got, table)
+		}
+	}
 }

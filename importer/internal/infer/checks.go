@@ -90,7 +90,7 @@ func (in *inference) checkQuantities() {
 	hasNegative := in.anyRecord(func(r *row) bool { return in.isNegative(r, in.qty) })
 	hasOwnNames := in.field(roles.Quantity) != roles.Quantity || in.field(roles.Side) != roles.Side
 	if hasNegative && hasOwnNames && in.hasField(in.field(roles.Side)) {
-		in.ask("a negative quantity becomes a sale only in the fields qty and side: import into a new stream")
+		in.Settings.Values.SignedQty = true // without it, only qty beside side loses its sign
 	}
 	// 51INCH is 5 of the coin 1INCH.
 	if in.anyRecord(func(r *row) bool {

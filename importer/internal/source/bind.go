@@ -50,6 +50,8 @@ type binder struct {
 	used    map[int]bool
 	filled  map[string]bool
 	ts      Conv // the conversion of the record's time
+
+	side, quantity string // see values.SignFields
 }
 
 // bind finds the column and the field of each rule.
@@ -104,6 +106,7 @@ func (r *Reader) findUnfilled(filled func(field string) bool) {
 
 // rules binds all rules.
 func (b *binder) rules(rules []Rule, p Preset) (err error) {
+	b.side, b.quantity = b.r.signFields(p)
 	if p.SignedQty {
 		if rules, err = b.withSignedSide(rules); err != nil {
 			return err

@@ -43,9 +43,13 @@ func withListingMark(paths []string) []string {
 	return append(paths, seqColumn)
 }
 
+func (r *Reader) signFields(p Preset) (side, quantity string) {
+	return values.SignFields(r.versions.History, r.schema, p.SignedQty)
+}
+
 // withSignedSide adds the rule of --signed-qty.
 func (b *binder) withSignedSide(rules []Rule) ([]Rule, error) {
-	side, quantity := b.r.versions.Current(values.SideField), b.r.versions.Current(values.QuantityField)
+	side, quantity := b.r.versions.Current(b.side), b.r.versions.Current(b.quantity)
 	qty := slices.IndexFunc(rules, func(r Rule) bool { return r.To == quantity })
 	isID := func(name string) bool {
 		m, _ := b.r.schema.Member(name)
@@ -64,7 +68,7 @@ func (b *binder) withSignedSide(rules []Rule) ([]Rule, error) {
 
 // bindMissingSide takes the side from the sign of the quantity in the rows that have none.
 func (b *binder) bindMissingSide() error {
-	i, k := b.find(values.SideField), b.find(values.QuantityField)
+	i, k := b.find(b.side), b.find(b.quantity)
 	if i < 0 || k < 0 || b.r.bindings[i].empty || b.r.bindings[k].from < 0 {
 		return nil
 	}
@@ -84,8 +88,8 @@ func (b *binder) find(field string) int {
 // bindSign makes a negative quantity positive if its row is a sale, and an error if it is not. Next to a
 // side that is given as a number, it is stored as it is unless always is set.
 func (b *binder) bindSign(always bool) {
-	i, k := b.find(values.SideField), b.find(values.QuantityField)
-	if i < 0 || k < 0 || b.r.env.dict.Has(values.SideField) {
+	i, k := b.find(b.side), b.find(b.quantity)
+	if i < 0 || k < 0 || b.r.env.dict.Has(b.side) {
 		return
 	}
 	side, qty := b.r.bindings[i], &b.r.bindings[k]

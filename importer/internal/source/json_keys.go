@@ -66,10 +66,11 @@ func (r *Reader) absentFields(p Preset) ([]string, error) {
 
 // requiredKeys returns the fields that are filled by name alone, and have no other value for a row without their key.
 func (r *Reader) requiredKeys(p Preset) (fields []string) {
+	side, _ := r.signFields(p)
 	for _, f := range r.schema.Members() {
 		_, empty := p.Empty[f.Name]
 		_, optional := r.versions.optional(f.Name)
-		signed := p.SignedQty && f.Name == r.versions.Current("side")
+		signed := p.SignedQty && f.Name == r.versions.Current(side)
 		if p.same(f.Name) && !f.Kind.IsID() && !empty && !optional && !signed && !r.in.hasFolder(f.Name) {
 			fields = append(fields, f.Name)
 		}
