@@ -28,7 +28,7 @@ unknown. What the records do not tell is empty, and note says why.
 orders. In --where, account, sym, side, px and qty are those of the row. Other
 fields must match in one of the order's records.`,
 	Example: `  ledgerctl orders data/executions --open
-  ledgerctl orders data/orders data/fills --where 'account == 7'`,
+  ledgerctl orders data/orders data/fills --where account==7`,
 	Params: append([]Param{
 		fillsParam, fillFieldParam,
 		{Name: "open", Type: Bool, Help: "print only the orders that can still trade"},

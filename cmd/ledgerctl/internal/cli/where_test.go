@@ -49,7 +49,7 @@ func TestWayOut(t *testing.T) {
 		args []string
 		want string
 	}{
-		{[]string{"query", "s", "--select", "mode(px)"}, "DuckDB"},
+		{[]string{"query", "s", "--select", "mode(px)"}, "ledger-sql"},
 		{[]string{"positions", "s"}, "no fill names an account in taker_acct"},
 	} {
 		if _, _, errs := command(t, c.args...); !strings.Contains(errs, c.want) {
