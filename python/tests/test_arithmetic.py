@@ -63,6 +63,7 @@ class ArithmeticTest(ServerTest):
         s.append([(1, "WHOLE", 1, 0, 5000, 1, 1), (2, "FINE", 1, 0, "1.08437123", "0.125", "0.01")])
         quotes = client.create("quoted", "sym:u16 bid:i64:6")
         quotes.append([(0, "WHOLE", 4999), (1, "FINE", "1.08")])
+        instruments = b"symbol,multiplier,price_factor\nWHOLE,50,1\nFINE,0.333,0.01\n"
         for name, arguments in (
             (
                 "query",
@@ -74,6 +75,7 @@ class ArithmeticTest(ServerTest):
             ("levels", {}),
             ("latest", {"by": "sym"}),
             ("positions", {"fees": "fee", "lots": True}),
+            ("positions", {"fees": "fee", "instruments": instruments}),
         ):
             with self.subTest(name=name, arguments=arguments):
                 results = [s.query(name, where=f'sym == "{sym}"', **arguments) for sym in ("NONE", "WHOLE", "FINE")]

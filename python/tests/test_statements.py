@@ -49,10 +49,10 @@ class StatementTest(ServerTest):
     def test_orders_with_their_fills_elsewhere(self) -> None:
         orders = self.create("order:u64 kind:u8 side:u8 sym:u16 px:i64:2 qty:u32")
         fills = self.create("order:u64 sym:u16 px:i64:2 qty:u32")
-        orders.append([(1, 7, "limit", "sell", "A", 10, 5)])
+        orders.append([(1, 7, "limit", "buy", "A", 10, 5)])
         fills.append([(2, 7, "A", 11, 2)])
         got = self.client.sql(f'select side, filled, open, avg_px, status from orders."{orders.name} {fills.name}"')
-        self.assertEqual(got.rows, [("sell", 2, 3, 11, "partial")])
+        self.assertEqual(got.rows, [("buy", 2, 3, 11, "partial")])
 
     def test_stored_busts_warn_the_caller(self) -> None:
         with self.assertWarnsRegex(lc.LedgerWarning, r"net_fills\.reports") as caught:
