@@ -57,6 +57,24 @@ class ArithmeticTest(ServerTest):
         grouped = s.query(select="count() as kind", by="side").to_polars(names=True)
         self.assertEqual(grouped.rows(), [("buy", 1), ("sell", 1)])
 
+    def test_u64_fields_compute_as_integers(self) -> None:
+        s = self.create("a:u64 b:u64 id:u64")
+        s.append([(1, 1, 4, 2**64 - 1), (2, 3, 4, 2**53 + 1)])
+        for result in s.read, lambda: self.connect().sql(f"from {s.name}"):
+            for f in result().to_pandas(), result().to_polars(), result().to_pandas(floats=True):
+                got = [list(column) for column in (f["a"] / f["b"], f["a"] - f["b"], f["a"] & 2, f["id"])]
+                self.assertEqual(got, [[0.25, 0.75], [-3, -1], [0, 2], [2**64 - 1, 2**53 + 1]])
+            self.assertEqual(list(result().to_pandas().nlargest(1, "a")["a"]), [3])
+
+    def test_polars_computes_with_sums(self) -> None:
+        s = self.create("px:i64:2 qty:i64:1 n:u32 m:u32 large:i64:1")
+        s.append([(1, "0.25", "0.5", 3, 4, 9 * 10**17)])
+        select = "max(px) as p, sum(qty) as q, sum(n) as a, sum(m) as b, sum(large * large) as huge"
+        for result in s.query(select=select), self.connect().sql(f"select {select} from {s.name}"):
+            f = result.to_polars()
+            got = (f["p"] * f["q"])[0], (f["q"] * f["q"])[0], (f["a"] / f["b"])[0], f["huge"][0]
+            self.assertEqual(got, (Decimal("0.125"), Decimal("0.25"), 0.75, 81 * 10**34))
+
     def test_results_have_declared_types(self) -> None:
         client = self.connect()
         s = client.create("typed", "sym:u16 account:u16 side:u8 px:i64:8 qty:i64:3 fee:i64:2", unit="us")

@@ -11,6 +11,7 @@ from typing import Any
 from unittest import mock
 
 import duckdb
+import numpy
 
 import ledger_client as lc
 from harness import PATIENCE, ServerTest
@@ -54,6 +55,26 @@ class StatementTest(ServerTest):
         got = self.client.sql(f'select side, filled, open, avg_px, status from orders."{orders.name} {fills.name}"')
         self.assertEqual(got.rows, [("buy", 2, 3, 11, "partial")])
 
+    def test_net_fills_with_flags_that_cannot_mark_a_bust(self) -> None:
+        for fields in "trade:u64 flags:u8 qty:u32", "exec:u64 flags:u32 qty:u32":
+            s = self.create(fields)
+            s.append([(1, 7, 1, 5)])
+            self.assertEqual(self.client.sql(f"select qty from net_fills.{s.name}").rows, [(5,)])
+
+    def test_net_fills_are_refused_after_renames(self) -> None:
+        for field in "flags", "kind":
+            name = f"without_{field}"
+            self.ctl("import", self.url(name), str(LOG))
+            self.ctl("alter", self.url(name), f"--rename={field}=other")
+            with self.assertRaisesRegex(lc.LedgerError, f"field {field}"):
+                self.client.sql(f"from net_fills.{name}")
+
+    def test_a_missing_string_is_null_in_every_table(self) -> None:
+        s = self.create("sym:u16 account:u16 side:u8 px:i64:2 qty:u32")
+        s.append([(1, "A", 1, 0, 10, 3), (2, None, 1, 0, 10, 3)])
+        for table in s.name, f"positions.{s.name}":
+            self.assertEqual(self.client.sql(f"select sym from {table} order by sym").rows, [("A",), (None,)])
+
     def test_stored_busts_warn_the_caller(self) -> None:
         with self.assertWarnsRegex(lc.LedgerWarning, r"net_fills\.reports") as caught:
             self.client.sql("select sum(qty) from reports where kind = 'execute'")
@@ -67,6 +88,9 @@ class StatementTest(ServerTest):
             ("kind in ('execute', 'cancel')", None, [0, 2]),
             ("kind = '200' and sym is null and venue_ts is null", None, [1]),
             ("side <> 'buy' and px > $least", {"least": Decimal("2.5")}, [2]),
+            ("px * 100 = $n", {"n": Decimal("2E+2")}, [1]),
+            ("px * 100 in ?", [[Decimal("3E+2")]], [2]),
+            ("seq = ?", [numpy.int64(2)], [2]),
             ("side > 'c'", None, [1, 2]),
             ("sym = ?", ["' or true --"], []),
         ):

@@ -2,13 +2,15 @@
 
 import contextlib
 import json
-from collections.abc import Callable, Generator, Iterator
+import numbers
+from collections.abc import Callable, Generator, Iterator, Mapping
+from decimal import Decimal
 from typing import Any
 
 import duckdb
 import pyarrow
 
-from ._arrow import with_names
+from ._arrow import with_names, with_nulls
 from ._columns import FOR_SQL, for_engine
 from ._dataset import Dataset, Source
 from ._dictionary import Dictionary
@@ -36,7 +38,7 @@ _SETTINGS = (
 def execute(
     streams: list[str], open_stream: Callable[[str], Stream], statement: str, params: object
 ) -> Generator[Any, None, None]:
-    """Yields a connection of DuckDB from which the result can be fetched."""
+    """Yields a relation of DuckDB from which the result can be fetched."""
     if isinstance(params, (str, bytes)):
         raise TypeError("params is a list with a value for each ?, or a mapping for names such as $symbol")
     streams = sorted({*streams, *(name.partition("@")[0] for name in streams)})  # a set is listed by its partitions
@@ -49,7 +51,7 @@ def execute(
         for schema, name in _named_tables(nodes, streams):
             tables.add(schema, name)
         try:
-            yield db.execute(statement, params)
+            yield db.sql(statement, params=_bindable(params))
         except (duckdb.Error, OSError) as e:  # a reader of Arrow raises the latter
             if failure := tables.failure():
                 raise failure from None
@@ -59,6 +61,19 @@ def execute(
         tables.warn()
 
 
+def _bindable(value: object) -> object:
+    """Returns parameters in the forms that DuckDB reads correctly."""
+    if isinstance(value, Mapping):
+        return {name: _bindable(item) for name, item in value.items()}
+    if isinstance(value, (list, tuple)):
+        return [_bindable(item) for item in value]
+    if isinstance(value, Decimal):  # DuckDB 1.5 takes 1E+2, as normalize() writes 100, for 1.00
+        return Decimal(format(value, "f"))
+    if isinstance(value, numbers.Integral) and not isinstance(value, bool):  # such as a cell of a frame
+        return int(value)
+    return value
+
+
 def _not_found(error: Exception, streams: list[str]) -> LedgerError:
     first_line = str(error).splitlines()[0].removeprefix("Catalog Error: ").rstrip("!.")
     return NotFoundError(Code.NOT_FOUND, f"{first_line}; the streams are: {', '.join(streams[:50]) or 'none'}")
@@ -66,7 +81,8 @@ def _not_found(error: Exception, streams: list[str]) -> LedgerError:
 
 def _parse(db: Any, statement: str) -> Any:
     db.extract_statements(statement)  # raises a syntax error with its place
-    (text,) = db.execute("select json_serialize_sql(?)", [statement]).fetchone()
+    # After fetchone, newer versions of DuckDB refuse all other work on the connection.
+    [(text,)] = db.execute("select json_serialize_sql(?)", [statement]).fetchall()
     tree = json.loads(text)
     if tree["error"] or len(tree["statements"]) != 1:
         raise ValueError(
@@ -121,7 +137,7 @@ class _Tables:
         stream, snapshot = self._pin(own)
         if schema in _QUERIES:
             result = stream.query(schema, fills=fills) if fills else stream.query(schema, to=snapshot.end)
-            table = _for_sql(result.to_arrow(), result._named_columns())
+            table = _for_sql(result.to_arrow(), result._named_columns(), snapshot.dictionary)
         else:
             source = Source(stream._nodes, stream._target, {}, _scan_options(schema, stream), FOR_SQL, snapshot)
             self._sources.append(source)
@@ -159,18 +175,26 @@ class _Tables:
 def _scan_options(schema: str, stream: Stream) -> dict[str, Any]:
     if schema != _NET_FILLS:
         return {}
-    fields = set(stream.schema.names)
+    fields = {f.name: f for version in stream.versions for f in version.fields}  # a renamed field keeps its meaning
     if "kind" not in fields:
-        can_be_amended = "flags" in fields and fields & {"trade", "exec"}
+        can_be_amended = "trade" in fields and "flags" in fields and fields["flags"].size > 1
         return {"amendments": "apply"} if can_be_amended else {}
     if "exec" not in fields:
         raise UnsupportedError(f"{stream.name} has kinds of record, but no executions: select its fills by kind")
+    if "kind" not in stream.schema.names:
+        raise UnsupportedError(
+            f'{stream.name} no longer has the field kind, which tells its fills: use dataset(amendments="apply")'
+        )
     return {"amendments": "apply", "where": 'kind == "execute"'}
 
 
-def _for_sql(result: Any, named: list[str]) -> Any:
-    """Gives the result of a query the types that the tables of streams have."""
+def _for_sql(result: Any, named: list[str], dictionary: Dictionary) -> Any:
+    """Gives the result of a query the types and nulls that the tables of streams have."""
     table = portable_table(with_names(result, named))
+    for at, field in enumerate(table.schema):
+        texts = dictionary.texts.get(field.name)
+        if field.type == pyarrow.string() and texts is not None and "0" not in texts:
+            table = table.set_column(at, field, with_nulls(table.column(at), "0"))  # as a query prints no string
     fields = [field.with_type(for_engine(field.type, FOR_SQL)) for field in table.schema]
     return table.cast(pyarrow.schema(fields))
 

@@ -1,11 +1,14 @@
 """Results as frames of pandas and Polars."""
 
+import contextlib
 import importlib
 from typing import Any
 
-from ._arrow import load, with_names
+from ._arrow import load, narrowed, with_names
 
 _POLARS_DIGITS = 38
+_SUM_SCALE_MAX = 18  # leaves 20 digits for the whole part of a sum
+_U64_DIGITS = 20
 
 
 class ToFrames:
@@ -21,7 +24,7 @@ class ToFrames:
     def to_pandas(self, *, floats: bool = False, names: bool = False) -> Any:
         """Returns to_arrow as a pandas DataFrame. Decimals stay exact, and so do integers beside nulls.
 
-        Integers are int64, so that arithmetic does not wrap. Those of a u64 field are Python's own.
+        Integers are int64, so that arithmetic does not wrap. A u64 field with larger values has Python's own.
         floats gives the nearest float64 of each decimal, which np.log and ohlc() need.
         names gives sides and kinds as strings, such as "buy", instead of their codes.
         """
@@ -29,54 +32,59 @@ class ToFrames:
         table = self._frame_table(floats, names)
         frame = table.to_pandas()
         for at, column in enumerate(table.columns):
-            if column.type == pa.uint64():
-                frame.isetitem(at, pandas.Series(column.to_pylist(), dtype=object))
+            if column.type == pa.decimal128(_U64_DIGITS, 0):
+                whole = [None if value is None else int(value) for value in column.to_pylist()]
+                frame.isetitem(at, pandas.Series(whole, dtype=object))
             elif column.type == pa.int64() and column.null_count:  # which would be rounded to floats
                 frame.isetitem(at, column.to_pandas(types_mapper={column.type: pandas.Int64Dtype()}.get))
         return frame
 
     def to_polars(self, *, floats: bool = False, names: bool = False) -> Any:
-        """Returns to_arrow as a Polars DataFrame. A u64 field is a decimal. The rest is as for to_pandas."""
+        """Returns to_arrow as a Polars DataFrame. Integers beyond int64 are decimals. See to_pandas."""
         polars, pa = _require("polars"), load()
         table = self._frame_table(floats, names)
         for at, field in enumerate(table.schema):
             if pa.types.is_decimal256(field.type):
                 raise ValueError(f"{field.name} has more than the 38 digits of Polars: pass floats=True")
-            if field.type == pa.uint64():
-                table = table.set_column(at, field.name, table.column(at).cast(pa.decimal128(20, 0)))
+            if pa.types.is_decimal(field.type) and not field.type.scale:  # or 3 divided by 4 would be 1
+                table = table.set_column(at, field.name, narrowed(table.column(at)))
         return polars.from_arrow(_with_room_for_products(table))
 
     def _frame_table(self, floats: bool, names: bool) -> Any:
         pa, named = load(), self._named_columns() if names else []
         table = with_names(self.to_arrow(), named)
+        wide = pa.decimal128(_U64_DIGITS, 0)  # a u64 field in SQL
         for at, field in enumerate(table.schema):
-            needs_64_bits = field.type == pa.uint64() and field.name != "seq"
-            if floats and pa.types.is_decimal(field.type):
+            if field.type in (pa.uint64(), wide):  # both libraries lack many operations on the wider types
+                table = table.set_column(at, field.name, narrowed(table.column(at).cast(wide)))
+            elif floats and pa.types.is_decimal(field.type):
                 nearest = table.column(at).cast(pa.string()).cast(pa.float64())  # a direct cast may miss it
                 table = table.set_column(at, field.name, nearest)
-            elif pa.types.is_integer(field.type) and not needs_64_bits:
+            elif pa.types.is_integer(field.type):
                 table = table.set_column(at, field.name, table.column(at).cast(pa.int64()))
         return table
 
 
 def _with_room_for_products(table: Any) -> Any:
-    """Polars rounds a product to the larger scale of its factors, so 0.25 times 0.5 would be 0.12.
-
-    Only the types of fields have digits to spare. Those of sums already have all 38.
-    """
+    """Polars rounds a product to the larger scale of its factors, so 0.25 times 0.5 would be 0.12."""
     pa = load()
-    fields = {
-        at: field
-        for at, field in enumerate(table.schema)
-        if pa.types.is_decimal(field.type) and field.type.scale and field.type.precision < _POLARS_DIGITS
-    }
-    if len(fields) < 2:
+    kinds = {at: kind for at, kind in enumerate(table.schema.types) if pa.types.is_decimal(kind) and kind.scale}
+    if len(kinds) < 2:
         return table
-    scale = sum(sorted(field.type.scale for field in fields.values())[-2:])
-    for at, field in fields.items():
-        if field.type.precision - field.type.scale + scale <= _POLARS_DIGITS:
-            table = table.set_column(at, field.name, table.column(at).cast(pa.decimal128(_POLARS_DIGITS, scale)))
+    fields = [kind for kind in kinds.values() if kind.precision < _POLARS_DIGITS]
+    with_sums = min(_product_scale(list(kinds.values())), _SUM_SCALE_MAX)
+    of_fields = max(_product_scale(fields), with_sums)
+    for at, kind in kinds.items():
+        has_room = kind.precision - kind.scale + of_fields <= _POLARS_DIGITS
+        scale = max(of_fields if has_room else with_sums, kind.scale)
+        with contextlib.suppress(pa.ArrowInvalid):  # a larger sum keeps its type, and so its value
+            wider = table.column(at).cast(pa.decimal128(_POLARS_DIGITS, scale))
+            table = table.set_column(at, table.field(at).name, wider)
     return table
+
+
+def _product_scale(kinds: list[Any]) -> int:
+    return int(sum(sorted(kind.scale for kind in kinds)[-2:]))
 
 
 def _require(name: str) -> Any:
