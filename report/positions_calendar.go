@@ -125,6 +125,17 @@ func (s *statement) date(column string, near int64) (day int64) {
 	return day
 }
 
+// isLastClose reports whether only weekends and holidays lie between a date and the last weekday before the period. An
+// older date may well be that of the lots, whose later fills the statement includes.
+func (r *positionsRun) isLastClose(ctx context.Context, date, weekday cut) bool {
+	const longestBreak = 10 * dayLength
+	if dateOf(weekday.Day).Sub(dateOf(date.Day)) > longestBreak {
+		return false
+	}
+	_, hasTraded := r.findFill(ctx, query.And(r.after(date), r.before(weekday)), nil)
+	return !hasTraded
+}
+
 // dateStatement finds the day with which a custodian's statement ends, and reports the fills between it and the period.
 func (r *positionsRun) dateStatement(ctx context.Context) {
 	s, previous := r.statement, r.start
@@ -143,15 +154,16 @@ func (r *positionsRun) dateStatement(ctx context.Context) {
 		r.note("--opening has no single date before the period, but counts as the positions at its start")
 		return
 	}
-	const longestBreak = 10 * dayLength // an older date is more likely that of a lot
-	isRecent := end.Day <= previous.Day && dateOf(previous.Day).Sub(dateOf(end.Day)) <= longestBreak
-	if r.args.has("day") && (stated != 0 || isRecent) {
+	sinceFriday := map[time.Weekday]int{time.Saturday: 1, time.Sunday: 2}[dateOf(previous.Day).Weekday()]
+	weekday := cut{Day: dayOf(dateOf(previous.Day).AddDate(0, 0, -sinceFriday)), calendar: r.calendar}
+	isDated := stated != 0
+	if !isDated && end.Day <= previous.Day {
+		isDated = r.isLastClose(ctx, end, weekday)
+	}
+	if r.args.has("day") && isDated {
 		s.day = end.Day
 	}
-	if end.Day == 0 {
-		sinceFriday := map[time.Weekday]int{time.Saturday: 1, time.Sunday: 2}[dateOf(previous.Day).Weekday()]
-		end.Day = dayOf(dateOf(previous.Day).AddDate(0, 0, -sinceFriday))
-	}
+	end.Day = cmp.Or(end.Day, weekday.Day)
 	seq, found := r.findFill(ctx, query.And(r.where, r.after(end), r.before(r.start)), nil)
 	switch date := dateOf(end.Day).Format(time.DateOnly); {
 	case found && s.day == 0:

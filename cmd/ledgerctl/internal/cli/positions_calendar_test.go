@@ -95,6 +95,8 @@ func TestFillsAfterAStatement(t *testing.T) {
 		{"date", "2026-10-09", "", "1 8 50", "statement of 2026-10-09"},
 		{"As of", "09/10/2026", "", "1 8 50", "realised by 50"},
 		{"date", "2026-10-09", "--map lot_date=date", "6 8 0", "record 1 are missing"},
+		{"date", "2026-10-08", "", "6 8 0", "ends with 2026-10-08"},
+		{"date", "2026-10-08", "--map as_of=date", "11 8 50", "realised by 50"},
 		{"date", "2026-01-09", "", "6 8 0", "are missing"},
 		{"as_of", "2026-10-12", "", "6 8 0", "no single date before"},
 	} {
