@@ -81,6 +81,26 @@ func TestFollowedCandlesOfExecutions(t *testing.T) {
 	}
 }
 
+func TestFollowedRunningTotals(t *testing.T) {
+	feed := newExecutionFeed(t, reported(0, shapes.Execute, "1", "A", 10))
+	dear := reported(1e9, shapes.Execute, "2", "A", 30)
+	dear.Px *= 5
+	feed.next = []shapes.Execution{dear, reported(2e9, shapes.Execute, "3", "A", 10), busting(2e9, "4", "2", "A"),
+		reported(oneDay, shapes.Execute, "5", "A", 7), reported(oneDay+1e9, shapes.Execute, "6", "A", 1)}
+	var got Table
+	args := Args{"every": "1s", "follow": "1", "running": "1"}
+	err := Run(t.Context(), feed, Request{"candles", args}, &got, Options{})
+	var totals []string
+	for _, row := range got.Rows {
+		for _, cell := range row[len(row)-2:] {
+			totals = append(totals, strings.TrimSuffix(strings.TrimRight(cell, "0"), "."))
+		}
+	}
+	if want := "10 1 40 4 20 1 7 1"; !errors.Is(err, io.EOF) || strings.Join(totals, " ") != want {
+		t.Errorf("%v, %v; want the volumes and averages %s", got.Rows, err, want)
+	}
+}
+
 func TestWarningsAndRefusalsOfExecutions(t *testing.T) {
 	monday, tuesday := reported(1, shapes.Execute, "7", "A", 5), reported(oneDay+1, shapes.Execute, "7", "A", 5)
 	leg := reported(2, shapes.Execute, "8", "A", 5)

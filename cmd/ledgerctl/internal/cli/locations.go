@@ -85,7 +85,7 @@ func (v pathValue) Set(text string) error {
 func guardPathFlags(cmd *cobra.Command) {
 	cmd.Flags().VisitAll(func(f *pflag.Flag) {
 		switch value, _ := pflag.UnquoteUsage(f); {
-		case f.Name == "like":
+		case f.Name == "like", f.Name == "marks":
 			f.Value = pathValue{f.Value, streamArg}
 		case f.Value.Type() == "string" && slices.Contains([]string{"fields", "names", "addresses", "list"}, value):
 			f.Value = listValue{f.Value}

@@ -38,3 +38,14 @@ func TestRunningVWAP(t *testing.T) {
 	}
 	failsWith(t, "candles s --every 1w --running", "divide 24 hours")
 }
+
+func TestMarksTakeAStreamOfAServer(t *testing.T) {
+	cmd, _, err := newRoot(&app{}).Find([]string{"positions"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	const location = "ledger://127.0.0.1:0/prices"
+	if err := cmd.Flags().Set("marks", location); err != nil || namesFile(location) {
+		t.Errorf("%s is not taken as a stream: %v", location, err)
+	}
+}
