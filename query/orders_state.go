@@ -27,6 +27,7 @@ const (
 	noteCopies
 	noteNamesake
 	notePostOnly
+	noteDoneForDay
 
 	// With one of these, the open quantity of an order that has not ended is unknown.
 	notesUnknown = noteNoStart | noteNoFills | noteGap | noteLegs | noteUnclear
@@ -34,7 +35,7 @@ const (
 
 var orderNoteTexts = [...]string{"start missing", "fills missing", "records dropped", "filled in legs",
 	"unclear event", "filled or reduced", "price missing", "overfilled", "reopened by amendment", "renewed",
-	"copied fills", "same ID as another order", "post-only"}
+	"copied fills", "same ID as another order", "post-only", "done for the day"}
 
 func (n orderNotes) all(yield func(string) bool) {
 	for i := 0; n>>i != 0; i++ {
@@ -134,7 +135,18 @@ func (t *orderTable) applyReport(s *orderState, e *orderEvent) {
 		s.ending = 0
 		s.notes |= noteRenewed
 	}
+	if e.day > s.day {
+		s.notes &^= noteDoneForDay
+	}
+	if e.flags&fixrecord.Cancelled != 0 {
+		s.ending = shapes.Cancel
+	}
 	switch {
+	case e.flags&fixrecord.Working != 0:
+		if e.kind == shapes.Expire {
+			s.notes |= noteDoneForDay
+		}
+		s.px, s.qty = cmp.Or(s.px, e.px), cmp.Or(s.qty, e.qty)
 	case e.kind == shapes.Execute, e.isCopy():
 		t.applyReportedFill(s, e)
 	case e.kind == shapes.Memo:
@@ -348,7 +360,7 @@ func (t *orderTable) settle(s *orderState) {
 		s.notes |= noteGap
 	}
 	if s.left == 0 || s.ending != 0 { // these doubt only that it is open
-		s.notes &^= noteReopened | noteRenewed | notePostOnly
+		s.notes &^= noteReopened | noteRenewed | notePostOnly | noteDoneForDay
 	}
 }
 

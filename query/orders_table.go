@@ -8,6 +8,7 @@ import (
 	"math"
 	"slices"
 
+	"example.com/ledger/internal/format/fixrecord"
 	"example.com/ledger/internal/keytable"
 	"example.com/ledger/schema"
 	"example.com/ledger/shapes"
@@ -180,7 +181,7 @@ func (t *orderTable) orderOfReport(e *orderEvent) (s *orderState, _ error) {
 			accepted = cmp.Or(accepted, s.accepted)
 		}
 	}
-	if s == nil && !e.opens() {
+	if s == nil && e.continues(earlier) {
 		s = earlier
 	}
 	if s == nil {
@@ -191,6 +192,17 @@ func (t *orderTable) orderOfReport(e *orderEvent) (s *orderState, _ error) {
 		tables[i].assign(id, s, e.day)
 	}
 	return s, nil
+}
+
+// continues reports whether a report belongs to the order that had one of its IDs on an earlier day. Some venues
+// accept an order again each morning.
+func (e *orderEvent) continues(s *orderState) bool {
+	if s == nil {
+		return false
+	}
+	isWaiting := s.notes&noteDoneForDay != 0 && s.ending == 0
+	isRenewal := isWaiting && e.order == s.order && e.client == s.client && e.sym == s.sym && e.qty == s.qty
+	return !e.opens() || isRenewal || e.flags&fixrecord.Working != 0
 }
 
 // differ reports whether two values are both stated, and not the same.

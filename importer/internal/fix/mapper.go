@@ -297,6 +297,9 @@ func (p *Mapper) putCodes(rec []byte, m *Message, r *Report) error {
 			r.Flags |= fixrecord.Rebuilt
 		}
 	}
+	if p.holdsCopies() {
+		r.Flags |= r.stateFlags(m)
+	}
 	return p.put(rec, &p.flags, int64(r.Flags), m, execType)
 }
 

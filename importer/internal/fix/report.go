@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 
+	"example.com/ledger/internal/format/fixrecord"
 	"example.com/ledger/shapes"
 )
 
@@ -156,6 +157,21 @@ func (r *Report) describe(m *Message, countSummaries bool) error {
 		r.Closed = true
 	}
 	return nil
+}
+
+// stateFlags returns what OrdStatus and LeavesQty say against the kind of a report.
+func (r *Report) stateFlags(m *Message) uint32 {
+	status, hasRest := m.char(ordStatus), !isZero(m.value(leavesQty))
+	isFill := r.Kind == shapes.Execute && r.Flags&amendmentFlags == 0
+	switch {
+	case m.source != 0:
+	case r.Kind == shapes.Reject && !m.has(origClOrdID) && status != 0 && !r.Closed && hasRest, // of a duplicate
+		m.char(execType) == '3' && !r.Closed && hasRest:
+		return fixrecord.Working
+	case status == '4' && isFill, status == '4' && m.char(execType) == 'D':
+		return fixrecord.Cancelled
+	}
+	return 0
 }
 
 // sideOf returns the side of a report's order. Crosses, loans and undisclosed orders have none.

@@ -23,6 +23,12 @@ const (
 	Charged  = 1 << 24 // in a memo whose fee counts if its fills have none: of a multileg trade, or of a repeat
 )
 
+// These bits keep the state of an order where the kind of its record suggests another.
+const (
+	Working   = 1 << 25 // after a rejection, or after being done for the day
+	Cancelled = 1 << 26 // with a fill or a restatement
+)
+
 const (
 	// ShortIDSize is the most bytes that the short form of an ID has.
 	ShortIDSize = 40
