@@ -104,7 +104,8 @@ func (m *migration) convertRun(from savedkeys.Place, run savedkeys.Run, into *sa
 	}
 	run.Renumbered = run.Renumbered || renumber
 	converted, err := m.keyPlace().Merge(from, []savedkeys.Run{run}, func(k savedkeys.Key) (savedkeys.Key, bool) {
-		if k.Time = m.convertTime(k.Time); renumber {
+		k.Time = m.convertTime(k.Time)
+		if renumber {
 			k.Seq = 0
 		}
 		return k, true

@@ -229,7 +229,8 @@ func (q *Query) bookReplay(o *BookOptions, yield func(BestQuote, error) bool) (*
 		isNamed := o.Price != "" || o.Quantity != "" || o.Order != ""
 		return q.hasRole(role) && (!isNamed || !q.resolver().IsGuessed(role))
 	}
-	if r.prior = -1; has(roles.Prior) {
+	r.prior = -1
+	if has(roles.Prior) {
 		r.prior = q.optional(&r.fields, "", roles.Prior)
 	}
 	if r.priorCodes, err = mergeCodes(r.q.budget, o.Dictionary, q.field(roles.Prior), r.fields[2]); err != nil {

@@ -124,7 +124,8 @@ func (internalAPI) WithoutLists(condition string) string {
 	copied := 0
 	for i, t := range toks {
 		followsIn := i > 0 && toks[i-1].word("in")
-		if opens := t.is("[") || (t.is("(") && followsIn); !opens {
+		opens := t.is("[") || (t.is("(") && followsIn)
+		if !opens {
 			continue
 		}
 		for k := i + 1; toks[k].kind == tokValue || toks[k].kind == tokString; k += 2 {

@@ -24,8 +24,8 @@ func (p *parser) opensOperand() bool {
 func (t token) followsOperand() bool {
 	_, arithmetic := t.binary()
 	_, compares := comparisons[t.text]
-	return arithmetic || compares && t.kind == tokSign ||
-		slices.ContainsFunc([]string{"in", "between", "not", "is"}, t.word)
+	isComparison := compares && t.kind == tokSign
+	return arithmetic || isComparison || slices.ContainsFunc([]string{"in", "between", "not", "is"}, t.word)
 }
 
 func (p *parser) comparison() (*node, error) {

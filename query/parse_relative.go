@@ -48,7 +48,8 @@ func isTimestamp(name string) bool { return name == "ts" || strings.HasSuffix(na
 func comparedTimes(toks []token) (found [][]token) {
 	p := &parser{toks: toks}
 	for i, t := range toks {
-		if p.at = i; t.kind == tokWord && isTimestamp(t.text) && p.takeSubject() {
+		p.at = i
+		if t.kind == tokWord && isTimestamp(t.text) && p.takeSubject() {
 			found = append(found, p.comparedValues()...)
 		}
 	}
@@ -78,8 +79,9 @@ func (p *parser) comparedValues() (values [][]token) {
 	if o.word("not") {
 		o = p.next()
 	}
-	_, more := comparisons[o.text]
-	for more = more || o.word("between") || o.word("in") && (p.take("[") || p.take("(")); more; {
+	_, compares := comparisons[o.text]
+	opensList := o.word("in") && (p.take("[") || p.take("("))
+	for more := compares || o.word("between") || opensList; more; {
 		if value := p.skipValue(); len(value) > 0 {
 			values = append(values, value)
 		}

@@ -202,7 +202,8 @@ func (q *Query) newPositionRun(o PositionOptions) (*positionRun, error) {
 	}
 	a := &p.empty
 	a.method, a.limit, a.px, a.qty, a.mem = o.Method, q.groups, px.scale, qty.scale, q.budget
-	if a.takerMask = -1; o.Taker == "" && o.Maker == "" && q.resolver().IsOneAccount() {
+	a.takerMask = -1
+	if o.Taker == "" && o.Maker == "" && q.resolver().IsOneAccount() {
 		a.takerMask, p.fields[3] = 0, p.fields[1]
 	}
 	a.instrument = q.optional(&p.fields, o.Instrument, "sym")

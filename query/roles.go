@@ -119,7 +119,8 @@ func (q *Query) checkAmendments(m AmendmentMode) error {
 
 // checkEventRoles is checkRoles for the fields that tell whether the field side is that of a resting order.
 func (q *Query) checkEventRoles() error {
-	if q.holdsExecutions() || !q.holdsOrderEvents() && q.lastVersionWith(hasOrderEvents) == 0 {
+	hadOrderEvents := q.holdsOrderEvents() || q.lastVersionWith(hasOrderEvents) != 0
+	if q.holdsExecutions() || !hadOrderEvents {
 		return nil
 	}
 	return q.checkRoles("kind", roles.Order, "venue_seq")

@@ -87,7 +87,8 @@ func (x *execution) noteMixedSigns(ctx context.Context, quantity string) bool {
 	}
 	_, _, isMixed := x.findLast(ctx, query.And(selected, query.Lt(quantity, 0)), quantity)
 	bothSigns := fmt.Sprintf("min(%s) < 0 && max(%[1]s) > 0", quantity)
-	if isMixed = isMixed && x.hasGroup(ctx, selected, x.args.fieldNames("by"), bothSigns); isMixed {
+	isMixed = isMixed && x.hasGroup(ctx, selected, x.args.fieldNames("by"), bothSigns)
+	if isMixed {
 		x.note("%s has both signs, so sales cancel purchases in a volume or a VWAP; separate them with --by or --where, "+
 			"or use abs(%[1]s) in a query", quantity)
 	}

@@ -66,7 +66,8 @@ func (s *Stream) warnOfBareInteger(fields []schema.Member, value any) {
 	}
 	v := reflect.ValueOf(value)
 	_, hasText := value.(encoding.TextMarshaler)
-	if isInteger := v.CanInt() || v.CanUint(); isInteger && !hasText && !v.IsZero() {
+	isInteger := v.CanInt() || v.CanUint()
+	if isInteger && !hasText && !v.IsZero() {
 		s.warn(fmt.Sprintf("%s has %d decimals, and an integer parameter counts whole units; "+
 			"pass query.Scaled{Steps: n, Scale: %[2]d} for a struct's value, or Scale: 0 for whole units",
 			fields[at].Name, fields[at].Scale))

@@ -107,7 +107,8 @@ func (s *Stream) saveOrLoseKeys(chosen []retention.Dropped, at time.Time) (lost 
 
 func (s *Stream) saveKeys(chosen []retention.Dropped, at time.Time) error {
 	isSaved := func(d retention.Dropped) bool { return s.keys.ahead.Covers(d.First, d.End) }
-	if chosen = slices.DeleteFunc(slices.Clone(chosen), isSaved); len(chosen) == 0 {
+	chosen = slices.DeleteFunc(slices.Clone(chosen), isSaved)
+	if len(chosen) == 0 {
 		return nil
 	}
 	read := s.gone.keyPlace().Read
@@ -169,7 +170,10 @@ func (snap *Snapshot) addKeys(r *savedkeys.Rule, chosen []retention.Dropped, exp
 	add := func(k savedkeys.Key) error {
 		if k.Time <= expired {
 			r.Gaps.Gone = max(r.Gaps.Gone, k.Time)
-		} else if keys = append(keys, k); len(keys) == atOnce {
+			return nil
+		}
+		keys = append(keys, k)
+		if len(keys) == atOnce {
 			return save()
 		}
 		return nil

@@ -122,7 +122,8 @@ func (internalAPI) UseSavedKeys(of interface{ Snapshot() (*Snapshot, error) }, f
 	var damage error
 	err = place.Visit(func(f *savedkeys.File) error {
 		r := f.Declare(savedkeys.Window{Fields: fields})
-		if lost = savedkeys.Never; f.Damaged { // producers may have opened before that was known
+		lost = savedkeys.Never
+		if f.Damaged { // producers may have opened before that was known
 			snap.countAllUnsaved(r)
 			lost = r.Gaps.Add(f.Inherited).Latest()
 		}

@@ -49,7 +49,8 @@ func (p *Guarded) savedFields() string {
 // have told the producer that they are saved. It relies on that for records in the bucket, and beyond its table.
 func (p *Guarded) takeOverUnsaved(w Writer) error {
 	const smallestTable = unique.GenerationKeys / 2 // Java's
-	if done := p.reviewed && p.reviewedTerm == p.guard.term; done || p.Rule.Window == 0 {
+	done := p.reviewed && p.reviewedTerm == p.guard.term
+	if done || p.Rule.Window == 0 {
 		return nil
 	}
 	snap, err := w.View().Snapshot()
@@ -204,7 +205,8 @@ func (p *Guarded) checkSaved(w Writer, rows []byte) error {
 				return err
 			}
 			p.logDamage(err)
-			if lost := err != nil || source.lost > expired; lost && !p.Rule.AllowGaps {
+			lost := err != nil || source.lost > expired
+			if lost && !p.Rule.AllowGaps {
 				return &unique.Refusal{Err: unique.ErrGone, Record: i}
 			}
 		}

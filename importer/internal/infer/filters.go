@@ -65,7 +65,8 @@ func (in *inference) reviewExcluded(filters statedFilters) {
 			in.ask(fmt.Sprintf("earlier imports took only the rows with %s in %q, and this file also has %s: list all "+
 				"values to import", listed(f.Values), f.Column, listed(others)), "--only", f.Column+"=VALUES")
 		}
-		if others = where(others, fitsFilter); len(others) > 0 {
+		others = where(others, fitsFilter)
+		if len(others) > 0 {
 			in.decisions.Skip = append(in.decisions.Skip, f.Column+"="+strings.Join(others, ","))
 		}
 	}

@@ -193,7 +193,13 @@ func unwanted(filters []Filter, header, cells []string) bool {
 		if i >= len(cells) {
 			return f.Not && listed("") && IsFootnote(cells)
 		}
-		return i >= 0 && (f.Not && listed(cells[i]) || !f.Not && !slices.ContainsFunc(cells, listed))
+		if i < 0 {
+			return false
+		}
+		if f.Not {
+			return listed(cells[i])
+		}
+		return !slices.ContainsFunc(cells, listed)
 	})
 }
 

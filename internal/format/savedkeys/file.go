@@ -13,7 +13,8 @@ import (
 
 // Encode returns the bytes of keys.json. Without runs it is valid as version 1.
 func (f *File) Encode() ([]byte, error) {
-	if f.Version = 1; len(f.Runs()) > 0 {
+	f.Version = 1
+	if len(f.Runs()) > 0 {
 		f.Version = metafile.KeysVersion
 	}
 	return metafile.EncodeSidecar(f)

@@ -210,7 +210,8 @@ func (f *File) Cut(end uint64) {
 	for _, r := range f.Rules {
 		for i := range r.Runs {
 			run := &r.Runs[i]
-			if run.End = min(run.End, end); run.Renumbered {
+			run.End = min(run.End, end)
+			if run.Renumbered {
 				run.End = max(run.End, 1)
 			}
 		}

@@ -26,7 +26,8 @@ type reader struct {
 func (p Place) open(run Run, ahead int64) (*reader, error) {
 	r := &reader{Run: run, path: p.path(run.Name()), whole: run.image, ahead: ahead}
 	if r.whole == nil && ahead == 0 {
-		if r.mapping = runfile.Map(p.FS, r.path, run.Size()); r.mapping != nil {
+		r.mapping = runfile.Map(p.FS, r.path, run.Size())
+		if r.mapping != nil {
 			r.whole = r.mapping.Bytes()
 		}
 	}

@@ -25,7 +25,8 @@ func Due(runs []Run, w Window, now int64) []Run {
 			}
 			smaller = append(smaller, run)
 			count += run.Count
-			if many := len(smaller) >= fanIn && count >= size; many || count >= mergedMax {
+			many := len(smaller) >= fanIn && count >= size
+			if many || count >= mergedMax {
 				return smaller
 			}
 		}

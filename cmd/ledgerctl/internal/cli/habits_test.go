@@ -86,23 +86,23 @@ func TestZonesAndYears(t *testing.T) {
 
 func TestDoubtfulBounds(t *testing.T) {
 	w := newHabits(t)
-	for _, verb := range []string{"query s ", "dump s "} {
+	for _, reading := range []string{"query s ", "dump s "} {
 		w.wantNotes(map[string]string{
-			"query s --since 202010130930":                          "write 2020-10-13T09:30:00Z",
-			verb + "--since 30s":                                    "write now-30s",
-			verb + "--where ts>90s":                                 "write now-90s",
-			verb + "--since 20201013":                               "write 2020-10-13",
-			verb + "--where ts==2020-10-13 --tz Asia/Tokyo":         "ts >= 2020-10-13 && ts < 2020-10-14",
-			verb + "--where ts=today":                               "not the whole day",
-			verb + "--where|ts between 2020-10-12 and '2020-10-13'": "write ts < 2020-10-14",
-			verb + "--since 2020-10-13 --until 2020-10-13":          "give the next date",
-			verb + "--since 1h --until 2h":                          "exchange them",
-			verb + "--from 9 --to 3":                                "is empty",
-			verb + "--from 20201013":                                "the stream ends at 72",
-			verb + "--from 72 --to 72":                              "",
-			verb + "--since 0 --until 2020-10-13":                   "",
-			verb + "--where ts<=2020-10-13T00:00:00.000Z":           "",
-			verb + "--since now-30s":                                "",
+			"query s --since 202010130930":                             "write 2020-10-13T09:30:00Z",
+			reading + "--since 30s":                                    "write now-30s",
+			reading + "--where ts>90s":                                 "write now-90s",
+			reading + "--since 20201013":                               "write 2020-10-13",
+			reading + "--where ts==2020-10-13 --tz Asia/Tokyo":         "ts >= 2020-10-13 && ts < 2020-10-14",
+			reading + "--where ts=today":                               "not the whole day",
+			reading + "--where|ts between 2020-10-12 and '2020-10-13'": "write ts < 2020-10-14",
+			reading + "--since 2020-10-13 --until 2020-10-13":          "give the next date",
+			reading + "--since 1h --until 2h":                          "exchange them",
+			reading + "--from 9 --to 3":                                "is empty",
+			reading + "--from 20201013":                                "the stream ends at 72",
+			reading + "--from 72 --to 72":                              "",
+			reading + "--since 0 --until 2020-10-13":                   "",
+			reading + "--where ts<=2020-10-13T00:00:00.000Z":           "",
+			reading + "--since now-30s":                                "",
 		})
 	}
 }
