@@ -66,6 +66,12 @@ class ArithmeticTest(ServerTest):
                 self.assertEqual(got, [[0.25, 0.75], [-3, -1], [0, 2], [2**64 - 1, 2**53 + 1]])
             self.assertEqual(list(result().to_pandas().nlargest(1, "a")["a"]), [3])
 
+    def test_polars_squares_its_only_decimal(self) -> None:
+        s = self.create("px:i64:2")
+        s.append([(1, "0.25")])
+        px = s.read().to_polars()["px"]
+        self.assertEqual((px * px)[0], Decimal("0.0625"))
+
     def test_polars_computes_with_sums(self) -> None:
         s = self.create("px:i64:2 qty:i64:1 n:u32 m:u32 large:i64:1")
         s.append([(1, "0.25", "0.5", 3, 4, 9 * 10**17)])

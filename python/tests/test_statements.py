@@ -80,6 +80,15 @@ class StatementTest(ServerTest):
             self.client.sql("select sum(qty) from reports where kind = 'execute'")
         self.assertEqual(caught.filename, __file__)
 
+    def test_sides_with_other_codes_warn(self) -> None:
+        for sell in 2, -1:
+            s = self.create("side:i8")
+            s.append([(1, 1), (2, sell)])
+            with self.assertWarnsRegex(lc.LedgerWarning, "1 may not mean sell"):
+                self.client.sql(f"from {s.name} where side = 'sell'")
+            with self.assertWarnsRegex(lc.LedgerWarning, "1 may not mean sell"):
+                s.read().to_pandas(names=True)
+
     def test_names_nulls_and_parameters(self) -> None:
         s = self.create("sym:u16 side:u8 kind:u8 venue_ts:i64 px:i32:2")
         s.append([(1, "A", 0, 12, 5, "1.5"), (2, None, 1, 200, None, 2), (3, "B", 2, 3, 7, 3)])

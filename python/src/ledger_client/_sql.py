@@ -10,7 +10,7 @@ from typing import Any
 import duckdb
 import pyarrow
 
-from ._arrow import with_names, with_nulls
+from ._arrow import warn_of_other_sides, with_names, with_nulls
 from ._columns import FOR_SQL, for_engine
 from ._dataset import Dataset, Source
 from ._dictionary import Dictionary
@@ -23,6 +23,7 @@ from ._wire import Code
 
 _NET_FILLS = "net_fills"
 _QUERIES = ("orders", "positions")  # like _NET_FILLS, schemas that have a table for each stream
+_SAMPLE_ROWS = 1000
 _SETTINGS = (
     # DuckDB takes a dataset for one row, and would join by comparing every pair of records.
     "asof_loop_join_threshold = 0",
@@ -59,6 +60,8 @@ def execute(
                 raise _not_found(e, streams) from None
             raise
         tables.warn()
+        if "side" in statement.lower():
+            tables.check_sides()
 
 
 def _bindable(value: object) -> object:
@@ -163,6 +166,14 @@ class _Tables:
 
     def failure(self) -> LedgerError | None:
         return next((source.failure for source in self._sources if source.failure), None)
+
+    def check_sides(self) -> None:
+        """Looks at a stream's first records, because the statement's own condition may have hidden a side."""
+        for source in self._sources:
+            if "side" in source.columns.named:
+                records = Dataset(source, self._pinned[source.name][1], None)
+                with contextlib.suppress(LedgerError):  # the statement did not need these records
+                    warn_of_other_sides(source.name, records.head(_SAMPLE_ROWS, columns=["side"])["side"])
 
     def warn(self) -> None:
         for name, note in self._notes:

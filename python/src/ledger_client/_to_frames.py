@@ -4,7 +4,7 @@ import contextlib
 import importlib
 from typing import Any
 
-from ._arrow import load, narrowed, with_names
+from ._arrow import load, narrowed, warn_of_other_sides, with_names
 
 _POLARS_DIGITS = 38
 _SUM_SCALE_MAX = 18  # leaves 20 digits for the whole part of a sum
@@ -53,6 +53,8 @@ class ToFrames:
     def _frame_table(self, floats: bool, names: bool) -> Any:
         pa, named = load(), self._named_columns() if names else []
         table = with_names(self.to_arrow(), named)
+        if "side" in named and table.column_names.count("side") == 1:
+            warn_of_other_sides("names=True", table["side"])
         wide = pa.decimal128(_U64_DIGITS, 0)  # a u64 field in SQL
         for at, field in enumerate(table.schema):
             if field.type in (pa.uint64(), wide):  # both libraries lack many operations on the wider types
@@ -69,8 +71,6 @@ def _with_room_for_products(table: Any) -> Any:
     """Polars rounds a product to the larger scale of its factors, so 0.25 times 0.5 would be 0.12."""
     pa = load()
     kinds = {at: kind for at, kind in enumerate(table.schema.types) if pa.types.is_decimal(kind) and kind.scale}
-    if len(kinds) < 2:
-        return table
     fields = [kind for kind in kinds.values() if kind.precision < _POLARS_DIGITS]
     with_sums = min(_product_scale(list(kinds.values())), _SUM_SCALE_MAX)
     of_fields = max(_product_scale(fields), with_sums)
@@ -84,7 +84,9 @@ def _with_room_for_products(table: Any) -> Any:
 
 
 def _product_scale(kinds: list[Any]) -> int:
-    return int(sum(sorted(kind.scale for kind in kinds)[-2:]))
+    scales: list[int] = sorted(kind.scale for kind in kinds)
+    of_square = min(2 * max(scales, default=0), _SUM_SCALE_MAX)
+    return max(sum(scales[-2:]), of_square)
 
 
 def _require(name: str) -> Any:
