@@ -64,6 +64,9 @@ func (x *execution) keys() ([]printing.Column, error) {
 		return nil, nil
 	}
 	keys, err := printing.Columns(x.schema, x.args.list("by"), false)
+	if err != nil && strings.Contains(x.args["by"], "(") {
+		return nil, invalid("--by takes fields, not functions: use --every for intervals of time, or ledger-sql")
+	}
 	if err != nil {
 		return nil, asInvalid(err)
 	}

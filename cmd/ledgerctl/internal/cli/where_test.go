@@ -50,6 +50,7 @@ func TestWayOut(t *testing.T) {
 		want string
 	}{
 		{[]string{"query", "s", "--select", "mode(px)"}, "ledger-sql"},
+		{[]string{"query", "s", "--select", "count()", "--by", "hour(ts)"}, "ledger-sql"},
 		{[]string{"positions", "s"}, "no fill names an account in taker_acct"},
 	} {
 		if _, _, errs := command(t, c.args...); !strings.Contains(errs, c.want) {
