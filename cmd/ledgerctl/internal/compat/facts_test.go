@@ -7,6 +7,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"maps"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -15,7 +16,13 @@ import (
 // facts are observations that a user may rely on. A later release may add to them.
 type facts map[string]bool
 
-func (f facts) add(format string, a ...any) { f[fmt.Sprintf(format, a...)] = true }
+// streamID matches the random part of the column end of positions.
+var streamID = regexp.MustCompile(`stream=[0-9a-f]{32}`)
+
+func (f facts) add(format string, a ...any) {
+	fact := fmt.Sprintf(format, a...)
+	f[streamID.ReplaceAllString(fact, "stream=ID")] = true
+}
 
 // requireIn fails unless all of the release's facts also hold in got.
 func (f facts) requireIn(t *testing.T, got facts) {

@@ -39,6 +39,21 @@ var additions = []addition{
 	{covers: "lifecycle --history", commands: []string{"lifecycle $URL/executions O1 --history"}},
 	{covers: "struct, struct --*", commands: []string{
 		"struct $URL/executions --language rust --name Execution --strings session --schema-version 1"}},
+	// Midnight in Tokyo is the time of the first fill.
+	{covers: "* --tz", commands: []string{"dump $URL/executions --amendments ignore --since 2026-10-13 --tz Asia/Tokyo"}},
+	{commands: []string{"dump $URL/executions --amendments ignore --where ts>=2026-10-13 --tz Asia/Tokyo"}},
+	{commands: []string{"query $URL/executions --amendments ignore -s count() --since 2026-10-13 --tz Asia/Tokyo"}},
+	{commands: []string{"query $URL/executions --amendments ignore -s count() --where ts>=2026-10-13 --tz Asia/Tokyo"}},
+	{commands: []string{"levels $URL/executions --since 2026-10-13 --tz Asia/Tokyo"}},
+	{covers: "* --role", commands: []string{"positions $URL/executions --role price=day"}},
+	{covers: "candles --running", commands: []string{"candles $URL/executions --every 1h --running"}},
+	{covers: "positions --marks", commands: []string{"positions $URL/executions --marks marks.csv"}},
+	{covers: "positions --marks-stream", commands: []string{"positions $URL/executions --marks-stream $URL/executions"}},
+	{covers: "positions --changes", commands: []string{
+		"positions $URL/executions --day 2026-10-13 --opening opening.csv --changes"}},
+	{covers: "positions --offset", commands: []string{"positions $URL/executions --day 2026-10-13 --offset 14h"}},
+	{covers: "orders, orders --*", commands: []string{"orders $URL/executions"}},
+	{covers: "lifecycle --state", commands: []string{"lifecycle $URL/executions O1 --state"}},
 	{covers: "index, index --*", local: "it refuses a URL"},
 	{covers: "tier set --compress", local: "a server's URL is refused, and a cluster needs level 10"},
 	{covers: "snapshots, snapshots *", local: "it reads and appends the records of ordinary streams"},
@@ -77,6 +92,7 @@ func TestReleaseAdditionsAreListed(t *testing.T) {
 
 func (p program) prepareAdditions(url string) {
 	p.write("instruments.csv", "sym,multiplier\nACME,100\n")
+	p.write("marks.csv", "symbol,price\nACME,13\n")
 	p.write("opening.csv", "account,sym,quantity,cost\nA,ACME,5,45\n")
 	p.write("holdings.csv", "sym,quantity,cost\nACME,5,45\n")
 	p.run("create " + url + "/executions --shape execution --capacity 64")

@@ -11,7 +11,7 @@ client = ledger_client.connect(sys.argv[1], token=Path("token").read_text())
 charged = client.stream("charged")
 print("newest", list(charged.read(since=date(2026, 10, 13), reverse=True, limit=1)))
 
-named = client.create("py-named", charged.schema, capacity=16)
+named = client.create("py-named", charged.schema, capacity=16, learn=["account", "sym"])
 named.declare("account", ["alice"])
 named.declare("sym", ["ACME"])
 with named.producer("gateway") as producer:
