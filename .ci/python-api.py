@@ -45,6 +45,8 @@ def define_api(package: griffe.Module) -> None:
 def breaks_programs(breakage: griffe.Breakage) -> bool:
     """The value of an instance's attribute is only the expression that a constructor assigns to it."""
     if breakage.kind is griffe.BreakageKind.ATTRIBUTE_CHANGED_VALUE:
+        if "cached" in breakage.obj.labels:  # a cached_property is read and assigned like such an attribute
+            return False
         return "class-attribute" in breakage.obj.labels or "instance-attribute" not in breakage.obj.labels
     return True
 

@@ -103,7 +103,7 @@ func (r *records) acquire(p stream.Part) error {
 		return rangeError{tampered("the records %d to %d are not stored in version %d of the schema",
 			p.First, p.End-1, version), Range{uint64(p.First), uint64(p.End)}}
 	}
-	segment.Internal(access.Key{}).CheckAgain(g)
+	segment.Internal(access.Key{}).Recheck(g)
 	if r.inspect != nil {
 		if err := r.inspect(p, g); err != nil {
 			p.Release()

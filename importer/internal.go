@@ -27,6 +27,11 @@ func (internalAPI) Import(ctx context.Context, db *store.Store, name string, o O
 	return o.run(ctx, db, name, f)
 }
 
+// IsBadRow reports whether there is a RowAdvice.
+//
+// Deprecated: Use RowAdvice.
+func (api internalAPI) IsBadRow(err error) bool { return api.RowAdvice(err) != "" }
+
 // RowAdvice returns what to do if an import has failed at a row that Options.Rejects would have taken, or "".
 func (internalAPI) RowAdvice(err error) string {
 	const advice = "correct the row, or skip bad rows with --rejects FILE"

@@ -25,10 +25,11 @@ func (internalAPI) WatchUnselected(q *Query, f *Filter, visit func(Amendment)) {
 // IsInSecondCurrency reports whether the positions in a symbol have Position.SecondCurrency.
 func (internalAPI) IsInSecondCurrency(symbol string) bool { return isInSecondCurrency(symbol) }
 
-// UseNames lets q tell what a correction omits by the strings of its stream, and gives it the roles that were stated.
-func (internalAPI) UseNames(q *Query, d Dictionary, stated roles.Stated) {
-	q.names, q.stated = d, stated
-}
+// UseNames lets q tell what a correction omits by the strings of its stream.
+func (internalAPI) UseNames(q *Query, d Dictionary) { q.names = d }
+
+// UseRoles gives q the roles that were stated.
+func (internalAPI) UseRoles(q *Query, stated roles.Stated) { q.stated = stated }
 
 // AmendAcross makes the query of one partition apply the amendments that are in the others. opened has the end of each
 // of those when the query's Opening was saved, or is shorter.

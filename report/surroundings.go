@@ -66,7 +66,8 @@ func (x *execution) surround(ctx context.Context, source Source, v *View) {
 }
 
 func (s surroundings) apply(q *query.Query, stated roles.Stated) {
-	queries.UseNames(q, s.names, stated)
+	queries.UseNames(q, s.names)
+	queries.UseRoles(q, stated)
 	if s.others != nil {
 		queries.AmendAcross(q, s.others.Snapshots, nil)
 	}

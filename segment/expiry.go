@@ -113,24 +113,35 @@ func (v *view) compare(c int) error {
 	return v.checkValues(c, foot.Columns[c].CRC)
 }
 
-// CheckAgain makes the next reads of seg rely on no earlier check. Call it before records get a new checksum,
+// Recheck makes the next reads of seg rely on no earlier check. Call it before records get a new checksum,
 // a signature or an entry in an index.
-func (internalAPI) CheckAgain(seg Segment) {
+func (internalAPI) Recheck(seg Segment) {
 	if seg.v != nil && seg.lease.Err() == nil {
 		seg.v.f.renew(seg.v, seg.v.allChecked())
 	}
 }
 
+// CheckAgain ends the checks of all mapped files, and so of those below a root.
+//
+// Deprecated: Use Recheck.
+func (internalAPI) CheckAgain(_ string) {
+	dropChecksOf(func(*File) bool { return true })
+}
+
 // distrust ends the checks of a file that was found corrupt, for all its readers in this process. They may know it
 // under any path, so its name alone decides.
 func distrust(path string) {
+	name := filepath.Base(path)
+	dropChecksOf(func(f *File) bool { return filepath.Base(f.path) == name })
+}
+
+func dropChecksOf(isChosen func(*File) bool) {
 	disk.Findings.Add(1)
 	maps.mu.Lock()
 	files := slices.Clone(maps.files)
 	maps.mu.Unlock()
-	name := filepath.Base(path)
 	for _, f := range files {
-		if filepath.Base(f.path) == name {
+		if isChosen(f) {
 			f.dropChecks()
 		}
 	}

@@ -187,7 +187,7 @@ func (p Part) addTo(b *index.Builder) error {
 			columns = append(columns, field)
 		}
 	}
-	segmentAPI.CheckAgain(g)
+	segmentAPI.Recheck(g)
 	g.Ahead(columns)
 	return b.Add(index.SegmentOf(h), g)
 }

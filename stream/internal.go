@@ -118,12 +118,12 @@ func (internalAPI) Append(s *Stream, recs []byte) (first, end Seq, err error) {
 	return s.appendWait(anySeq, recs, nil)
 }
 
-func (internalAPI) AppendWith(ctx context.Context, s *Stream, recs []byte,
+func (internalAPI) AppendFor(ctx context.Context, s *Stream, recs []byte,
 	o *AppendOptions) (first, end Seq, repeated bool, err error) {
 	return s.appendingFor(ctx).appendWith(recs, o, true)
 }
 
-func (internalAPI) AppendUnflushed(ctx context.Context, s *Stream, recs []byte,
+func (internalAPI) AppendUnflushedFor(ctx context.Context, s *Stream, recs []byte,
 	o *AppendOptions) (first, end Seq, again bool, err error) {
 	return s.appendingFor(ctx).appendWith(recs, o, false)
 }

@@ -30,8 +30,8 @@ func (snap *Snapshot) countAllUnsaved(r *savedkeys.Rule) {
 	}
 }
 
-// KeyGaps is GoneUntil for the records whose keys in some fields are not saved.
-func (internalAPI) KeyGaps(snap *Snapshot, fields string, from Seq) (savedkeys.Gaps, error) {
+// MissingKeys is GoneUntil for the records whose keys in some fields are not saved.
+func (internalAPI) MissingKeys(snap *Snapshot, fields string, from Seq) (savedkeys.Gaps, error) {
 	f, err := snap.gone.keyPlace().Read()
 	if err != nil {
 		return savedkeys.Gaps{}, err
@@ -54,10 +54,10 @@ func (internalAPI) KeyGaps(snap *Snapshot, fields string, from Seq) (savedkeys.G
 	return gaps, nil
 }
 
-// AfterBucket returns where a search for the keys after a time can begin without asking the bucket, or 0. The records
-// below are no later than that time, or have their keys in these fields saved. It also returns the latest ts of those
-// whose keys are not.
-func (internalAPI) AfterBucket(snap *Snapshot, fields string, after int64) (from Seq, before int64) {
+// KeysAfterBucket returns where a search for the keys after a time can begin without asking the bucket, or 0. The
+// records below are no later than that time, or have their keys in these fields saved. It also returns the latest ts of
+// those whose keys are not.
+func (internalAPI) KeysAfterBucket(snap *Snapshot, fields string, after int64) (from Seq, before int64) {
 	f, err := snap.gone.keyPlace().Read()
 	if err != nil { // the bucket has the records
 		f = savedkeys.New("")

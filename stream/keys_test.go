@@ -57,7 +57,7 @@ func (q keyedQueue) drop() (saved int, gone int64) {
 	snap, err := q.s.Snapshot()
 	q.ok(err)
 	defer snap.Close()
-	gaps, err := internalAPI{}.KeyGaps(snap, "id", 0)
+	gaps, err := internalAPI{}.MissingKeys(snap, "id", 0)
 	q.ok(err)
 	place := q.s.gone.keyPlace()
 	f, err := place.Read()

@@ -74,7 +74,7 @@ func versionEnd(h *schema.History, seq, end uint64) uint64 {
 
 // storedRows appends a batch's records to dst as they are stored, whatever the version of its snapshot.
 func storedRows(dst []byte, b stream.Batch) ([]byte, error) {
-	segment.Internal(access.Key{}).CheckAgain(b.Segment())
+	segment.Internal(access.Key{}).Recheck(b.Segment())
 	return b.Segment().Stored().Rows(dst, 0, b.Len())
 }
 

@@ -26,7 +26,7 @@ func (w *DirWriter) Append(ctx context.Context, rows []byte, o stream.AppendOpti
 	if err := w.admit(rows, &o); err != nil {
 		return a, err
 	}
-	a.First, a.End, a.Repeated, err = streams.AppendWith(ctx, w.Stream, rows, &o)
+	a.First, a.End, a.Repeated, err = streams.AppendFor(ctx, w.Stream, rows, &o)
 	return a, err
 }
 

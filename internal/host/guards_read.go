@@ -45,7 +45,7 @@ func (g *guard) read(ctx context.Context, w Writer, p *Guarded, from, to stream.
 		return err
 	}
 	defer snap.Close()
-	if local, before := streams.AfterBucket(snap, p.savedFields(), p.Rule.ExpiredBy(key.Now())); local > from {
+	if local, before := streams.KeysAfterBucket(snap, p.savedFields(), p.Rule.ExpiredBy(key.Now())); local > from {
 		g.table.Bypass(before)
 		from = min(local, to)
 	}
@@ -75,7 +75,7 @@ func (g *guard) read(ctx context.Context, w Writer, p *Guarded, from, to stream.
 // goneUntil returns the latest ts of the keys from a record on that are lost. Those that were dropped before the window
 // could be declared, as in a rolling upgrade, give only a warning.
 func (p *Guarded) goneUntil(snap *stream.Snapshot, from stream.Seq) (int64, error) {
-	gaps, err := streams.KeyGaps(snap, p.guard.fields, from)
+	gaps, err := streams.MissingKeys(snap, p.guard.fields, from)
 	cares := p.Rule.Window != 0 && !p.Rule.AllowGaps
 	if err == nil && cares && !p.warned && gaps.Unsaved > p.Rule.ExpiredBy(p.key.Now()) {
 		p.warned = true
@@ -158,7 +158,7 @@ func (r *guardedRecords) source(ctx context.Context, after int64) (viewSource, u
 
 // first returns where a search for the records after a time begins.
 func (r *guardedRecords) first(snap *stream.Snapshot, after int64) stream.Seq {
-	local, _ := streams.AfterBucket(snap, r.p.savedFields(), after)
+	local, _ := streams.KeysAfterBucket(snap, r.p.savedFields(), after)
 	return max(local, r.p.guard.first)
 }
 

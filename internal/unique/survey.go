@@ -24,8 +24,8 @@ type Survey struct {
 func NewSurvey(snap *stream.Snapshot, fields []string, after int64) (s Survey, err error) {
 	streams := stream.Internal(access.Key{})
 	original := Original(snap.Versions(), fields)
-	s.From, s.Before = streams.AfterBucket(snap, original, after)
-	s.Gaps, err = streams.KeyGaps(snap, original, s.From)
+	s.From, s.Before = streams.KeysAfterBucket(snap, original, after)
+	s.Gaps, err = streams.MissingKeys(snap, original, s.From)
 	return s, err
 }
 

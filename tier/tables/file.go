@@ -79,7 +79,7 @@ func (f *file) copy(ctx context.Context, snap *stream.Snapshot, w *parquet.Write
 			err = ctx.Err()
 		}
 		if err == nil {
-			segment.Internal(access.Key{}).CheckAgain(b.Segment())
+			segment.Internal(access.Key{}).Recheck(b.Segment())
 			err = w.Write(b.Segment(), nil)
 		}
 		if err != nil {
