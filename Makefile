@@ -115,7 +115,7 @@ demo: ## an exchange's day: journal, match, kill -9, recover, report, verify
 	@bin/exchange $(FLAGS) --kill-after $(KILL) || true
 	@echo "== It restarts, recovers, checks every acknowledged order, and finishes the day."
 	@bin/exchange $(FLAGS)
-	@echo "== Compiling ledgerctl, with its server, Arrow, Parquet and S3. The first time, two minutes more."
+	@echo "== Compiling ledgerctl, with its server, Arrow, Parquet and S3. The first time, over a minute more."
 	@$(MAKE) -s --no-print-directory build
 	@echo "== The same streams from the command line."
 	bin/ledgerctl tail $(DEMO)/fills --lines 3 --format table
