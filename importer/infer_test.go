@@ -258,6 +258,7 @@ func FuzzInference(f *testing.F) {
 	f.Add("Datum;Zeit;ISIN;Typ;Anzahl;Betrag;Status;Fee\n13.01.2026;10:00;X;Kauf;1.000;-2,5 EUR;offen;\n")
 	f.Add("seq,ts,bid,ask,venue_ts,id\n0,1791903600,1,2,01/02/26,x\n")
 	f.Add(`{"a":null}` + "\n" + `{"a":[{"time":1791903600,"side":"b","size":3,"price":1}]}`)
+	f.Add(`{"a":null}` + "\n" + `{"a":[0`)
 	f.Fuzz(func(t *testing.T, content string) {
 		s := emptySite(t)
 		notes, err := s.infer(direct, importer.Options{Zone: "UTC", DryRun: true}, content)

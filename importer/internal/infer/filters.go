@@ -98,6 +98,9 @@ func (in *inference) leaveOut(unwanted, wanted []*row, columns []*column) {
 		column *column
 		value  string
 	}
+	if len(in.table.columns) == 0 { // as in JSON with only nulls
+		return
+	}
 	first := in.table.columns[0]
 	columns = where(columns, func(c *column) bool { return c != nil })
 	withFirst := append(slices.Clone(columns), first)
