@@ -15,6 +15,7 @@ import (
 	"sync/atomic"
 
 	"example.com/ledger/internal/descriptors"
+	"example.com/ledger/internal/remote/framing"
 	"example.com/ledger/internal/remote/secret"
 	"example.com/ledger/partition"
 	"example.com/ledger/wire"
@@ -41,6 +42,8 @@ type Principal struct {
 	ctx    context.Context // ends when the credential is no longer valid
 	revoke context.CancelFunc
 	access *Access // that defines the principal; nil without an access file
+
+	outputs sync.Map // has the *framing.Writer of each connection as a key
 
 	mu      sync.Mutex
 	permits map[*permit]struct{}
@@ -89,6 +92,14 @@ func (p *Principal) Revoked() <-chan struct{} { return p.ctx.Done() }
 // stop is that of context.AfterFunc.
 func (p *Principal) AfterRevoked(f func()) (stop func() bool) { return context.AfterFunc(p.ctx, f) }
 
+// silence ends the responses on the principal's connections. A refusal would be final for a request in progress.
+// Without one, the client reconnects, and continues if it has a new credential.
+func (p *Principal) silence() {
+	for out := range p.outputs.Range {
+		out.(*framing.Writer).End()
+	}
+}
+
 // Access is who may do what: tokens and certificates, each with a principal. Its
 // methods may be called from any number of goroutines.
 //
@@ -102,6 +113,7 @@ func (p *Principal) AfterRevoked(f func()) (stop func() bool) { return context.A
 // or after white space starts a comment. A principal may have several lines; its rules add up.
 type Access struct {
 	path string // "" if there is no file
+	read func(path string) (names map[string]string, rules map[string][]rule, err error)
 
 	mu    sync.Mutex
 	known map[string]*Principal // by credential: cert:NAME or sha256:HEX
@@ -111,7 +123,16 @@ type Access struct {
 // OpenAccess reads an access file. On Unix others than its owner must not have
 // any rights to it.
 func OpenAccess(path string) (*Access, error) {
-	a := &Access{path: path, known: make(map[string]*Principal)}
+	return openAccess(&Access{path: path, read: readAccess})
+}
+
+// OpenTokenAccess is TokenAccess for the token in a file, which Reload reads again. See ReadToken.
+func OpenTokenAccess(path string) (*Access, error) {
+	return openAccess(&Access{path: path, read: readTokenAccess})
+}
+
+func openAccess(a *Access) (*Access, error) {
+	a.known = make(map[string]*Principal)
 	if err := a.Reload(); err != nil {
 		return nil, err
 	}
@@ -157,19 +178,16 @@ func (a *Access) Reload() error {
 	if a.path == "" {
 		return nil
 	}
-	b, err := secret.Read(a.path)
+	names, rules, err := a.read(a.path)
 	if err != nil {
 		return err
-	}
-	names, rules, err := parseAccess(b)
-	if err != nil {
-		return fmt.Errorf("ledger: %s: %w", a.path, err)
 	}
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	a.rules = rules
 	for credential, p := range a.known {
 		if names[credential] != p.name {
+			p.silence()
 			p.revoke()
 			p.setRules(nil)
 			delete(a.known, credential)

@@ -10,8 +10,30 @@ import (
 	"strings"
 
 	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/remote/secret"
 	"example.com/ledger/internal/text/textio"
 )
+
+func readAccess(file string) (names map[string]string, rules map[string][]rule, err error) {
+	b, err := secret.Read(file)
+	if err != nil {
+		return nil, nil, err
+	}
+	names, rules, err = parseAccess(b)
+	if err != nil {
+		return nil, nil, fmt.Errorf("ledger: %s: %w", file, err)
+	}
+	return names, rules, nil
+}
+
+// readTokenAccess is readAccess for a file with one token, which may do everything.
+func readTokenAccess(file string) (names map[string]string, rules map[string][]rule, err error) {
+	token, err := ReadToken(file)
+	if err != nil {
+		return nil, nil, err
+	}
+	return map[string]string{tokenKey(token): "admin"}, map[string][]rule{"admin": {{RoleAdmin, []string{"*"}}}}, nil
+}
 
 // parseAccess returns each credential's principal, and each principal's rules.
 func parseAccess(b []byte) (names map[string]string, rules map[string][]rule, err error) {

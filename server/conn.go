@@ -29,6 +29,8 @@ type conn struct {
 	log    *slog.Logger
 	who    *Principal // nil until there is a credential
 
+	certificate atomic.Pointer[clientCertificate] // nil if the credential is a token
+
 	ctx    context.Context // ends with the connection
 	cancel context.CancelCauseFunc
 	work   sync.WaitGroup // goroutines of requests and handles
@@ -82,6 +84,8 @@ func (c *conn) serve() {
 	defer c.server.forget(c)
 	err := c.welcome()
 	if err == nil {
+		c.who.outputs.Store(c.out, nil)
+		defer c.who.outputs.Delete(c.out)
 		unhook := c.who.AfterRevoked(func() { c.end(fmt.Errorf("%w: revoked", wire.ErrUnauthorized)) })
 		c.work.Go(func() { c.out.Run(c.ctx, c.server.o.Limits.PingInterval) })
 		c.attend()
@@ -193,7 +197,8 @@ func (c *conn) authenticate(hello *wire.Hello) (*Principal, error) {
 		if len(state.VerifiedChains) > 0 && len(state.PeerCertificates[0].URIs) == 1 {
 			name, ours := strings.CutPrefix(state.PeerCertificates[0].URIs[0].String(), "ledger:")
 			if p, known := access.Certificate(name); ours && known {
-				return p, nil
+				c.certificate.Store(&clientCertificate{chain: state.PeerCertificates, shown: time.Now()})
+				return p, c.checkAuthority()
 			}
 		}
 	}

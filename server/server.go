@@ -4,10 +4,12 @@ import (
 	"context"
 	"crypto/rand"
 	"crypto/tls"
+	"crypto/x509"
 	"errors"
 	"log/slog"
 	"net"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"golang.org/x/sync/semaphore"
@@ -69,6 +71,8 @@ type Server struct {
 	id       [16]byte
 	cluster  string              // ID of the node's cluster, if the server is a node
 	frames   *semaphore.Weighted // bytes of Limits.FrameBytes
+
+	clientCAs atomic.Pointer[x509.CertPool] // see RestrictClientCAs
 
 	mu         sync.Mutex
 	listeners  map[net.Listener]bool

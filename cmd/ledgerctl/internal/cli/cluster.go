@@ -33,9 +33,10 @@ Run cluster create on the first node and cluster join on the others, then start
 each node with ledgerctl serve. Clients take a list of nodes and find the
 leader.`,
 		Example: `  ledgerctl cluster create data --node 127.0.0.1:7482
-  ledgerctl serve data &
+  ledgerctl serve data --node 127.0.0.1:7482 &
   ledgerctl cluster join data2 --node 127.0.0.1:7492 --member 127.0.0.1:7482
-  ledgerctl serve data2 --wire 127.0.0.1:7491 --http none &
+  ledgerctl serve data2 --node 127.0.0.1:7492 --wire 127.0.0.1:7491 \
+    --http none &
   ledgerctl create ledger://127.0.0.1:7481,127.0.0.1:7491/orders --shape order
   ledgerctl cluster status ledger://127.0.0.1:7481,127.0.0.1:7491`,
 		ValidArgsFunction: cobra.NoFileCompletions,
@@ -54,7 +55,7 @@ func newClusterCreate(a *app) *cobra.Command {
 		Use:   "create ROOT --node ADDRESS [flags]",
 		Short: "Create a cluster with one node",
 		Long: `Create a cluster whose only node is in the directory ROOT. Start the node with
-ledgerctl serve ROOT. Other nodes can then join and replicate its data.
+ledgerctl serve ROOT --node ADDRESS. Other nodes can then join it.
 
 The cluster adopts the streams and partition sets in ROOT, with their consumers,
 dictionaries, buckets and import history. From then on only the cluster writes
@@ -80,12 +81,18 @@ these show whether a restored stream has lost anything that was signed.`,
 		if err != nil {
 			return explainAdoption(err, o.Evidence)
 		}
-		a.note("node 1 of a new cluster is in %s: start it with ledgerctl serve %s", args[0], args[0])
+		a.note("node 1 of a new cluster is in %s: start it with %s", args[0], serveCommand(args[0]))
 		return n.Close()
 	})
 	f.add(cmd.Flags())
 	a.addSigning(cmd)
 	return cmd
+}
+
+// serveCommand returns a command that starts the node in root, and fails if root has lost it.
+func serveCommand(root string) string {
+	listen, _ := cluster.ListenAddress(root) // it is only for advice
+	return fmt.Sprintf("ledgerctl serve %s --node %s", root, cmp.Or(listen, "ADDRESS"))
 }
 
 // explainAdoption adds the way out for a restored stream that this node cannot sign.
@@ -103,7 +110,7 @@ func newClusterJoin(a *app) *cobra.Command {
 		Use:   "join ROOT --node ADDRESS --member ADDRESS... [flags]",
 		Short: "Add a node to a running cluster",
 		Long: `Add a node in the empty directory ROOT to a running cluster. Start the node with
-ledgerctl serve ROOT. It catches up as a learner and then becomes a voter.
+ledgerctl serve ROOT --node ADDRESS. It catches up as a learner, and then votes.
 --replace removes another node in the same membership change.
 
 While no member responds or leads, the command says so and keeps trying, for
@@ -133,7 +140,7 @@ the time of --wait if that is given. It is safe to run it again.`,
 		if err != nil {
 			return err
 		}
-		a.note("node %d of the cluster is in %s: start it with ledgerctl serve %s", n.Status().Node, args[0], args[0])
+		a.note("node %d of the cluster is in %s: start it with %s", n.Status().Node, args[0], serveCommand(args[0]))
 		return n.Close()
 	})
 	f.add(cmd.Flags())
@@ -375,7 +382,7 @@ their data: empty their directories and join them to the new cluster.`,
 		if err := cluster.RecoverAlone(args[0]); err != nil {
 			return err
 		}
-		a.note("%s is the only node of a new cluster: start it with ledgerctl serve %s", args[0], args[0])
+		a.note("%s is the only node of a new cluster: start it with %s", args[0], serveCommand(args[0]))
 		return nil
 	})
 	cmd.Flags().BoolVarP(&yes, "yes", "y", false, "do not ask for confirmation")

@@ -6,7 +6,6 @@ import (
 	"crypto/tls"
 	"crypto/x509"
 	"errors"
-	"fmt"
 	"log/slog"
 	"net/url"
 	"os"
@@ -59,10 +58,11 @@ Cluster nodes on one machine share that token. An access file has one line per
 credential:
   PRINCIPAL cert|sha256:HEX read,append,admin GLOB...
 A non-loopback address requires --cert and --key. SIGHUP reloads the
-certificates, --node-ca and the access file.
+certificates, their authorities, and the access or token file.
 
 If ROOT is a cluster node (see ledgerctl help cluster), the server runs that
-node. Followers redirect clients to the leader's --advertise and
+node. Always give a node --node: the server then refuses to start if ROOT has
+lost its node. Followers redirect clients to the leader's --advertise and
 --advertise-http addresses. The probes /healthz, /readyz and /leaderz need no
 token.
 
@@ -157,12 +157,14 @@ type service struct {
 	log      *slog.Logger
 	node     *cluster.Node // nil if the root is none's
 	registry *server.Registry
+	wire     *server.Server
 	access   *server.Access // nil with --no-auth
 	token    string         // of the server's own making
 
 	tokenFiles []string    // where clients find it
 	tls        *tls.Config // nil without a certificate
 	cert       atomic.Pointer[tls.Certificate]
+	clientCAs  atomic.Pointer[x509.CertPool]
 }
 
 // newService checks the settings and reads the files that they name.
@@ -217,10 +219,7 @@ func (a *app) newService(root string, f *serveFlags) (s *service, err error) {
 			s.log.Warn("the access file has no credentials, so no client can connect", "file", f.access)
 		}
 	case f.tokenFile != "":
-		var token string
-		if token, err = server.ReadToken(f.tokenFile); err == nil {
-			s.access = server.TokenAccess(token)
-		}
+		s.access, err = server.OpenTokenAccess(f.tokenFile)
 	case !f.noAuth:
 		s.token = server.NewToken()
 		s.access = server.TokenAccess(s.token)
@@ -252,60 +251,3 @@ func (s *service) registryOptions() server.RegistryOptions {
 
 // off reports whether an address says that nothing listens.
 func off(address string) bool { return address == "" || address == "none" }
-
-// loadTLS reads the certificate and who signs those of clients.
-func (s *service) loadTLS() error {
-	if (s.f.cert == "") != (s.f.key == "") { // cobra checks only the command line
-		return usagef("--cert and --key must be given together")
-	}
-	if s.f.cert == "" {
-		if s.f.clientCA != "" {
-			return usagef("--client-ca needs --cert and --key")
-		}
-		return nil
-	}
-	if err := s.loadCertificate(); err != nil {
-		return err
-	}
-	s.tls = &tls.Config{
-		MinVersion:     tls.VersionTLS13,
-		GetCertificate: func(*tls.ClientHelloInfo) (*tls.Certificate, error) { return s.cert.Load(), nil },
-	}
-	if s.f.clientCA == "" {
-		return nil
-	}
-	pem, err := os.ReadFile(s.f.clientCA)
-	if err != nil {
-		return err
-	}
-	s.tls.ClientCAs, s.tls.ClientAuth = x509.NewCertPool(), tls.VerifyClientCertIfGiven
-	if !s.tls.ClientCAs.AppendCertsFromPEM(pem) {
-		return fmt.Errorf("--client-ca: %s has no certificate: want one or more in PEM", s.f.clientCA)
-	}
-	return nil
-}
-
-func (s *service) loadCertificate() error {
-	c, err := tls.LoadX509KeyPair(s.f.cert, s.f.key)
-	if err != nil {
-		return fmt.Errorf("certificate: %w; --cert and --key want a certificate and its key in PEM", err)
-	}
-	s.cert.Store(&c)
-	return nil
-}
-
-// reload reads again what SIGHUP is for. What is invalid leaves all as it was.
-func (s *service) reload() {
-	var err error
-	if s.f.cert != "" {
-		err = s.loadCertificate()
-	}
-	if s.access != nil {
-		err = errors.Join(err, s.access.Reload())
-	}
-	if err = errors.Join(err, s.reloadNode()); err != nil {
-		s.log.Error("not reloaded", "err", err)
-		return
-	}
-	s.log.Info("reloaded")
-}

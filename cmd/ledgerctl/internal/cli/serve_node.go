@@ -85,13 +85,15 @@ func (s *service) openNode(root string) (*cluster.Node, error) {
 		if f.listen+f.ca+f.cert+f.key+f.service+f.advertise != "" || len(f.peers) > 0 ||
 			f.election != nil && f.election.set() {
 			s.log.Warn("this server is not a cluster node: --node, --node-ca, --node-cert, --node-key, " +
-				"--node-advertise, --node-peers, --advertise and --election-timeout do not apply")
+				"--node-advertise, --node-peers, --advertise and --election-timeout do not apply; " +
+				"with --node, a server refuses to start without its node")
 		}
 		return nil, nil
 	}
 	if err != nil {
 		return nil, &hintedError{err,
-			"ledgerctl cluster create creates a cluster, and ledgerctl cluster join adds a node"}
+			"ledgerctl cluster create creates a cluster, and ledgerctl cluster join adds a node; " +
+				"after the loss of a node's disk, join with --replace"}
 	}
 	f := &s.f.node
 	if err := f.resume(root, address, s.f.wire); err != nil {

@@ -21,6 +21,7 @@ import (
 	"example.com/ledger/server/httpapi"
 	"example.com/ledger/server/web"
 	"example.com/ledger/stream"
+	"example.com/ledger/wire"
 )
 
 const drainTimeDefault = 10 * time.Second
@@ -122,7 +123,8 @@ func (s *service) open() (doors []door, err error) {
 			}
 		}
 	}()
-	w := server.New(s.registry, server.Options{Access: s.access, TLS: s.tls, Logger: s.log})
+	w := server.New(s.registry, server.Options{Access: s.access, TLS: s.tlsFor(wire.ALPN), Logger: s.log})
+	s.wire = w
 	if !off(s.f.wire) {
 		l, err := listen(s.f.wire)
 		if err != nil {
@@ -158,7 +160,7 @@ func (s *service) httpDoor(l net.Listener, w *server.Server) door {
 	api := httpapi.New(s.registry, o)
 	connections := &httpConnections{bound: descriptors.HTTP, open: make(map[net.Conn]*list.Element)}
 	h := &http.Server{
-		Handler: web.New(api, web.Options{Hosts: o.Hosts}), TLSConfig: s.tls.Clone(),
+		Handler: web.New(api, web.Options{Hosts: o.Hosts}), TLSConfig: s.tlsFor("h2", "http/1.1"),
 		ReadHeaderTimeout: 5 * time.Second, IdleTimeout: 2 * time.Minute, ConnContext: httpapi.ConnContext,
 		ErrorLog: slog.NewLogLogger(s.log.Handler(), slog.LevelWarn), ConnState: connections.track,
 		MaxHeaderBytes: httpHeadMax,

@@ -1,0 +1,105 @@
+package cli
+
+import (
+	"cmp"
+	"crypto/tls"
+	"fmt"
+)
+
+// loadTLS reads the certificate and who signs those of clients.
+func (s *service) loadTLS() error {
+	if (s.f.cert == "") != (s.f.key == "") { // cobra checks only the command line
+		return usagef("--cert and --key must be given together")
+	}
+	if s.f.cert == "" {
+		if s.f.clientCA != "" {
+			return usagef("--client-ca needs --cert and --key")
+		}
+		return nil
+	}
+	if err := s.loadCertificate(); err != nil {
+		return err
+	}
+	s.tls = &tls.Config{
+		MinVersion:     tls.VersionTLS13,
+		GetCertificate: func(*tls.ClientHelloInfo) (*tls.Certificate, error) { return s.cert.Load(), nil },
+	}
+	if s.f.clientCA == "" {
+		return nil
+	}
+	authorities, _, err := readAuthorities(s.f.clientCA)
+	if err != nil {
+		return fmt.Errorf("--client-ca: %w: want one or more in PEM", err)
+	}
+	s.clientCAs.Store(authorities)
+	return nil
+}
+
+func (s *service) loadCertificate() error {
+	c, err := tls.LoadX509KeyPair(s.f.cert, s.f.key)
+	if err != nil {
+		return fmt.Errorf("certificate: %w; --cert and --key want a certificate and its key in PEM", err)
+	}
+	s.cert.Store(&c)
+	return nil
+}
+
+// tlsFor returns the configuration of a port, or nil without a certificate. Each handshake uses the newest files.
+func (s *service) tlsFor(protocols ...string) *tls.Config {
+	config := s.tls.Clone()
+	if s.f.clientCA == "" {
+		return config
+	}
+	config.GetConfigForClient = func(*tls.ClientHelloInfo) (*tls.Config, error) {
+		now := s.tls.Clone()
+		now.ClientCAs, now.ClientAuth = s.clientCAs.Load(), tls.VerifyClientCertIfGiven
+		now.NextProtos = protocols
+		now.SessionTicketsDisabled = true // a ticket would outlive its authority
+		return now, nil
+	}
+	return config
+}
+
+func (s *service) reloadClientCA() error {
+	authorities, whole, err := readAuthorities(s.f.clientCA)
+	if err != nil {
+		return err
+	}
+	if !whole { // a half-written bundle must not drop an authority
+		return fmt.Errorf("%s has a corrupt certificate", s.f.clientCA)
+	}
+	s.wire.RestrictClientCAs(authorities)
+	s.clientCAs.Store(authorities)
+	return nil
+}
+
+// reload reads all credentials again, and logs which. An invalid file does not hold up the others.
+func (s *service) reload() {
+	var reloaded []string
+	load := func(read func() error, files ...string) {
+		if files[0] == "" {
+			return
+		}
+		if err := read(); err != nil {
+			s.log.Error("not reloaded: the old contents stay in use", "files", files, "err", err)
+			return
+		}
+		reloaded = append(reloaded, files...)
+	}
+	f := s.f
+	load(s.loadCertificate, f.cert, f.key)
+	load(s.reloadClientCA, f.clientCA)
+	load(s.access.Reload, cmp.Or(f.access, f.tokenFile))
+	if s.node != nil {
+		load(s.reloadNode, f.node.ca, f.node.cert, f.node.key)
+	}
+	if s.token != "" {
+		s.log.Warn("the generated token stays valid: only --token-file and --access can change without a restart")
+	}
+	if len(f.signing.options.Keys) > 0 {
+		s.log.Info("the signing keys stay in use: --evidence-key is read only at startup")
+	}
+	if len(reloaded) > 0 {
+		s.log.Info("reloaded", "files", reloaded)
+	}
+}
