@@ -40,7 +40,6 @@ func (c *Client) endpoint(address string) (e endpoint, err error) {
 	if path, ok := strings.CutPrefix(address, "unix:"); ok {
 		e.network, e.address = "unix", path
 	}
-	protocol := wire.ALPN
 	if scheme, _, ok := strings.Cut(address, "://"); ok {
 		u, err := url.Parse(address)
 		if err != nil || scheme != "http" && scheme != "https" || u.Host == "" {
@@ -56,18 +55,27 @@ func (c *Client) endpoint(address string) (e endpoint, err error) {
 		if port == "" {
 			port = map[string]string{"http": "80", "https": "443"}[scheme]
 		}
-		e.web, e.address, protocol = u, net.JoinHostPort(u.Hostname(), port), "http/1.1"
+		e.web, e.address = u, net.JoinHostPort(u.Hostname(), port)
 	}
-	if secure == nil {
-		return e, nil
+	e.secure(secure)
+	return e, nil
+}
+
+// secure makes the endpoint use a configuration of TLS, unless that is nil.
+func (e *endpoint) secure(config *tls.Config) {
+	if config == nil {
+		return
 	}
-	e.tls = secure.Clone()
+	protocol := wire.ALPN
+	if e.web != nil {
+		protocol = "http/1.1"
+	}
+	e.tls = config.Clone()
 	e.tls.MinVersion = tls.VersionTLS13
 	e.tls.NextProtos = []string{protocol}
 	if host, _, err := net.SplitHostPort(e.address); err == nil && e.tls.ServerName == "" {
 		e.tls.ServerName = host
 	}
-	return e, nil
 }
 
 // problemMax is how much is read of an HTTP server's reason to refuse, in bytes.

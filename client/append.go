@@ -104,7 +104,7 @@ func (s *Stream) submitGuarded(ctx context.Context, want uint64, recs []byte, g 
 	weight := s.weightOf(len(recs))
 	if weight > 0 {
 		if err := s.room.Acquire(ctx, weight); err != nil {
-			return nil, err
+			return nil, s.client.explain(err)
 		}
 	}
 	frame := frameOf(recs)

@@ -205,7 +205,7 @@ func (c *Client) retryAs(ctx context.Context, tail *tailRetry, attempt func(*lin
 		}
 		_ = pause(ctx, try) // the loop checks the context
 	}
-	return ctx.Err()
+	return c.explain(ctx.Err())
 }
 
 // uncertainTries limits retries after a server has lost its leadership or closed the stream.

@@ -36,6 +36,9 @@ type Options struct {
 	// TLS, if not nil, secures the connection. Every server that isn't on this
 	// machine should be reached so.
 	TLS *tls.Config
+	// Credentials, if not nil, takes the place of Token and TLS. It is called for each new connection, one call at a
+	// time. An error fails Dial; after a later one the Client keeps the previous credentials.
+	Credentials func() (Credentials, error)
 	// Dial, if not nil, makes connections in place of a net.Dialer.
 	Dial func(ctx context.Context, network, address string) (net.Conn, error)
 	// PingInterval is after how long without sending a ping goes out: 0 means 5 s, and
@@ -46,10 +49,11 @@ type Options struct {
 	// goes on when a machine is lost.
 	DeadTimeout time.Duration
 	Logger      *slog.Logger // nil discards
-	// Cluster, if not empty, is the ID of the cluster to connect to. Without it the first server
+	// Cluster, if not empty, is the ID of the cluster to connect to. Without it the first node
 	// that responds decides. The Client never sends requests to any other: see ErrOtherCluster.
 	Cluster string
 	// OnNote, if not nil, receives warnings of the Store, such as that a query downloads its records.
+	// Why the Client cannot connect otherwise goes to Logger, or to the default logger.
 	OnNote func(string)
 }
 
@@ -79,6 +83,8 @@ type Client struct {
 	dialing chan struct{} // taken by who makes a link
 	pinned  bool          // o.Cluster is final; always true once Dial has returned
 	watcher watcher
+	keyring keyring
+	outage  outage
 
 	mu   sync.Mutex
 	link *link
@@ -91,11 +97,16 @@ type Client struct {
 // Dial connects to a server: HOST:PORT, unix:PATH for a Unix socket, or the URL of its
 // HTTP API, such as https://HOST:PORT, for where only that can be reached. For a cluster it
 // is the addresses of its nodes with commas between them: appends find the one that leads, also
-// one that has joined since, as long as one of these is a member.
+// one that has joined since, as long as one of these is a member. A node is preferred to a standalone server.
 // Dial tries each once; later the Client connects again by itself. Errors:
 // wire.ErrUnauthorized, ErrOtherCluster, the context's, the network's.
-func Dial(ctx context.Context, address string, o Options) (_ *Client, failure error) {
+func Dial(ctx context.Context, address string, o Options) (*Client, error) {
 	c := &Client{address: address, o: o, log: o.Logger, dialing: make(chan struct{}, 1), pinned: o.Cluster != ""}
+	c.outage.failures = make(map[string]dialFailure)
+	if err := c.keyring.init(o); err != nil {
+		return nil, err
+	}
+	c.o.TLS = c.keyring.newest.TLS
 	if err := c.locate(address); err != nil {
 		return nil, err
 	}
@@ -116,17 +127,14 @@ func Dial(ctx context.Context, address string, o Options) (_ *Client, failure er
 		c.o.Dial = new(net.Dialer).DialContext
 	}
 	c.ctx, c.cancel = context.WithCancel(context.Background())
-	for range c.endpoints {
-		l, err := c.connect(ctx)
-		if err == nil {
-			c.link = l
-			c.latest.Store(l)
-			return c, nil
-		}
-		failure = errors.Join(failure, err)
+	l, err := c.connectFirst(ctx)
+	if err != nil {
+		c.cancel()
+		return nil, err
 	}
-	c.cancel()
-	return nil, failure
+	c.link, c.o.Cluster, c.pinned = l, l.node.ID, true
+	c.latest.Store(l)
+	return c, nil
 }
 
 // Close closes the connection. Calls under way return ErrClosed, and appends among
@@ -178,7 +186,7 @@ func (c *Client) live(ctx context.Context) (*link, error) {
 	case c.dialing <- struct{}{}:
 		defer func() { <-c.dialing }()
 	case <-ctx.Done():
-		return nil, ctx.Err()
+		return nil, c.explain(ctx.Err())
 	}
 	for try := 0; ; try++ {
 		c.mu.Lock()
@@ -202,7 +210,9 @@ func (c *Client) live(ctx context.Context) (*link, error) {
 				l.fail(ErrClosed)
 			}
 			continue
-		case errors.Is(err, wire.ErrUnauthorized), ctx.Err() != nil:
+		case ctx.Err() != nil:
+			return nil, c.explain(ctx.Err())
+		case c.isRefused(err):
 			return nil, err
 		case errors.Is(err, ErrOtherCluster) && try >= 2*len(c.endpoints): // no member responded, twice
 			return nil, err
@@ -212,7 +222,7 @@ func (c *Client) live(ctx context.Context) (*link, error) {
 			continue // another node may answer at once
 		}
 		if err := pause(ctx, try); err != nil {
-			return nil, err
+			return nil, c.explain(err)
 		}
 	}
 }
@@ -273,7 +283,7 @@ func (c *Client) call(ctx context.Context, answer wire.Message, ask func(*link) 
 			return err
 		}
 		if err := pause(ctx, try); err != nil {
-			return err
+			return c.explain(err)
 		}
 	}
 }

@@ -22,35 +22,74 @@ var errReplaced = disk.Sentinel("ledger: the stream was replaced after it was op
 // ClusterID returns the ID of the cluster that the Client belongs to, or "" for a standalone server.
 func (c *Client) ClusterID() string { return c.o.Cluster }
 
-// checkCluster asks a new connection for its cluster, before anything else is sent. The first
-// connection, which Dial makes, decides the Client's cluster unless the options name one.
+// connectFirst tries each address once, and prefers a node to a standalone server. That server may be a node that
+// has lost its disk, and its cluster would never get what is written there.
+func (c *Client) connectFirst(ctx context.Context) (*link, error) {
+	var standalone *link
+	var failure error
+	var next int
+	for range c.endpoints {
+		l, err := c.connect(ctx)
+		switch {
+		case err != nil:
+			failure = errors.Join(failure, err)
+		case l.node.ID != "":
+			if standalone != nil {
+				standalone.fail(ErrOtherCluster)
+				c.warn(standalone.at.address + " is not used: it is a standalone server, and not a node of the cluster")
+			}
+			return l, nil
+		case standalone == nil:
+			standalone, next = l, c.next
+		default:
+			l.fail(context.Canceled)
+		}
+	}
+	switch {
+	case standalone == nil:
+		return nil, failure
+	case failure == nil:
+	case standalone.lacksNode:
+		standalone.fail(ErrOtherCluster)
+		return nil, fmt.Errorf("ledger: %s has the settings of a node but runs standalone, as after the loss of its "+
+			"disk, and no node responds: %w", standalone.at.address, failure)
+	default: // such as a pair of which one is on standby
+		c.warn("using the standalone server " + standalone.at.address + ", although not all other addresses respond")
+	}
+	c.next = next
+	return standalone, nil
+}
+
+// checkCluster asks a new connection for its cluster, before anything else is sent.
 func (c *Client) checkCluster(ctx context.Context, l *link) error {
-	now, err := l.identity(ctx)
+	f, err := l.describe(ctx)
 	if err != nil {
 		return err
 	}
-	if now != nil {
-		l.node = *now
+	if f.Cluster != nil {
+		l.node = *f.Cluster
 	}
-	id := l.node.ID
-	if !c.pinned {
-		c.o.Cluster, c.pinned = id, true
-	}
-	if id != c.o.Cluster {
-		return fmt.Errorf("%w: %s is %s, expected %s", ErrOtherCluster, l.at.address,
-			describeCluster(id), describeCluster(c.o.Cluster))
+	l.lacksNode = f.LacksNode
+	if c.pinned && l.node.ID != c.o.Cluster {
+		return fmt.Errorf("%w: %s is %s, expected %s; if the cluster was restored, restart this program or connect "+
+			"again; if a node has lost its disk, replace it with ledgerctl cluster join --replace",
+			ErrOtherCluster, l.at.address, describeCluster(l.node.ID), describeCluster(c.o.Cluster))
 	}
 	return nil
 }
 
 // identity asks the link's node for its view of the cluster. It is nil for a standalone server.
 func (l *link) identity(ctx context.Context) (*wire.Cluster, error) {
+	f, err := l.describe(ctx)
+	return f.Cluster, err
+}
+
+func (l *link) describe(ctx context.Context) (serverFigures, error) {
 	var m wire.Stats
 	if err := l.call(ctx, &wire.Stats{JSON: []byte(wire.IdentityOnly)}, &m); err != nil {
-		return nil, err
+		return serverFigures{}, err
 	}
-	f, err := figuresOf(m)
-	return f.Cluster, err
+	return figuresOf(m)
 }
 
 func describeCluster(id string) string {

@@ -28,6 +28,8 @@ type link struct {
 	node    wire.Cluster // what the server said of itself when the link was made
 	epoch   uint64       // how many links the client had before: see package codeguard
 
+	lacksNode bool // the server is standalone, but has the settings of a node
+
 	relay  *framing.Relay // the right to use in
 	resume chan struct{}  // passes that right to the link's own reader; never full
 
@@ -74,10 +76,18 @@ func (c *Client) connect(ctx context.Context) (*link, error) {
 		c.next = (c.next + 1) % len(c.endpoints) // for when this link breaks
 	}
 	c.mu.Unlock()
-	return c.connectTo(ctx, at)
+	l, err := c.connectTo(ctx, at)
+	if ctx.Err() != nil { // the attempt says nothing about the server
+		return l, err
+	}
+	due := c.outage.record(at.address, err)
+	if due {
+		c.warn(c.outage.reasons() + "; still trying")
+	}
+	return l, err
 }
 
-func (c *Client) connectTo(ctx context.Context, at endpoint) (*link, error) {
+func (c *Client) newLink(ctx context.Context, at endpoint, token string) (*link, error) {
 	timeout := c.o.DeadTimeout
 	if len(c.endpoints) > 1 {
 		timeout = min(timeout, nodeTimeout)
@@ -101,7 +111,7 @@ func (c *Client) connectTo(ctx context.Context, at endpoint) (*link, error) {
 	l.resume = make(chan struct{}, 1)
 	l.relay = framing.NewRelay(func() { l.resume <- struct{}{} })
 	unhook := context.AfterFunc(ctx, func() { _ = conn.Close() })
-	err = l.introduce()
+	err = l.introduce(token)
 	if !unhook() {
 		err = errors.Join(ctx.Err(), err)
 	}
@@ -120,12 +130,12 @@ func (c *Client) connectTo(ctx context.Context, at endpoint) (*link, error) {
 	return l, nil
 }
 
-func (l *link) introduce() error {
+func (l *link) introduce(token string) error {
 	l.in.Watch(l.client.o.DeadTimeout)
 	if err := l.upgrade(); err != nil {
 		return err
 	}
-	l.out.Put(0, &wire.Hello{Least: wire.Version, Greatest: wire.Version, Token: l.client.o.Token})
+	l.out.Put(0, &wire.Hello{Least: wire.Version, Greatest: wire.Version, Token: token})
 	l.out.Flush()
 	h, body, err := l.in.Frame(wire.BodyMax)
 	if err != nil {
@@ -143,6 +153,8 @@ func (l *link) explainGreeting(err error) error {
 	case errors.Is(err, wire.ErrProtocol) || strings.Contains(err.Error(), "tls: no application protocol"):
 		return fmt.Errorf("ledger: %s does not speak the wire protocol; check the port, and use an http:// or "+
 			"https:// URL for the HTTP port: %w", l.at.address, err)
+	case strings.Contains(err.Error(), "tls: ") && strings.Contains(err.Error(), "certificate"):
+		return fmt.Errorf("ledger: %s: %w", l.at.address, err)
 	case errors.Is(err, io.EOF) && l.at.tls == nil:
 		return fmt.Errorf("ledger: the server closed the connection without a response; it may require TLS, "+
 			"have too many connections, or not be the wire port: %w", err)

@@ -44,12 +44,12 @@ func (p *Pending) Wait(ctx context.Context) (first, end stream.Seq, err error) {
 		return p.outcome()
 	}
 	if p.s.withdraw(p) {
-		return 0, 0, ctx.Err()
+		return 0, 0, p.s.client.explain(ctx.Err())
 	}
 	if p.isFinished() {
 		return p.outcome()
 	}
-	return 0, 0, fmt.Errorf("%w: %w", ErrFateUnknown, ctx.Err())
+	return 0, 0, fmt.Errorf("%w: %w", ErrFateUnknown, p.s.client.explain(ctx.Err()))
 }
 
 func (p *Pending) isFinished() bool { return p.state.Load()&finished != 0 }

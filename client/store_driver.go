@@ -72,7 +72,7 @@ func (d *driver) whileOpen(ctx context.Context, f func(context.Context) error) e
 	defer context.AfterFunc(d.ctx, func() { cancel(ErrClosed) })()
 	err := f(ctx)
 	if err != nil && errors.Is(err, ctx.Err()) {
-		return context.Cause(ctx)
+		return d.client.explain(context.Cause(ctx))
 	}
 	return err
 }

@@ -113,7 +113,7 @@ type receipt Pending
 func (r *receipt) Wait(ctx context.Context) (a store.Appended, err error) {
 	p := (*Pending)(r)
 	if !p.await(ctx) {
-		return a, fmt.Errorf("%w: %w", ErrFateUnknown, ctx.Err())
+		return a, fmt.Errorf("%w: %w", ErrFateUnknown, p.s.client.explain(ctx.Err()))
 	}
 	a.First, a.End, err = p.outcome()
 	a.Repeated = p.isRepeated() && !r.s.random // as in part.Append

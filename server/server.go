@@ -29,6 +29,9 @@ type Options struct {
 	TLS    *tls.Config
 	Limits Limits
 	Logger *slog.Logger // nil discards
+	// LacksNode says that the server runs standalone although it has the settings of a cluster's node, as after the
+	// loss of its disk. A client with several addresses then uses it only if all of them are standalone servers.
+	LacksNode bool
 }
 
 // Limits bound what connections take. 0 means the default.

@@ -28,8 +28,8 @@ import (
 // Options configure a Store. Each field applies to one kind of location, so that a program can pass
 // the same options wherever it runs.
 type Options struct {
-	// Client configures the connection to a server. Without Token and TLS, credentials are found as
-	// ledgerctl finds them: see docs/serving.md.
+	// Client configures the connection to a server. Without Token, TLS and Credentials, these are found as
+	// ledgerctl finds them, and read again for each connection: see docs/serving.md.
 	Client client.Options
 	// Stream configures the writers of a directory. By default they accept commands from ledgerctl
 	// and upload to their bucket, as a server does.

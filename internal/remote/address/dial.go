@@ -3,9 +3,7 @@ package address
 import (
 	"context"
 	"crypto/tls"
-	"crypto/x509"
 	"errors"
-	"fmt"
 	"io"
 	"os"
 	"path/filepath"
@@ -33,35 +31,51 @@ func (s Servers) Dial(ctx context.Context, o client.Options) (*client.Client, er
 	return nil, err
 }
 
-func (s Servers) dial(ctx context.Context, o client.Options) (c *client.Client, err error) {
-	discover, tokens := o.Token == "" && o.TLS == nil, []string{o.Token}
-	if s.tls && o.TLS == nil {
-		o.TLS, err = environmentTLS()
+func (s Servers) dial(ctx context.Context, o client.Options) (*client.Client, error) {
+	if o.TLS == nil && o.Credentials == nil {
+		o.Credentials = s.credentials(o.Token)
 	}
-	if err == nil && discover {
-		tokens, err = s.tokens(o.TLS != nil && len(o.TLS.Certificates) > 0)
-	}
-	if err != nil {
-		return nil, err
-	}
-	for _, o.Token = range tokens {
-		if c, err = client.Dial(ctx, strings.Join(s.Nodes, ","), o); !errors.Is(err, wire.ErrUnauthorized) {
-			break
-		}
-	}
-	return c, err
+	return client.Dial(ctx, strings.Join(s.Nodes, ","), o)
 }
 
-// tokens returns at least one token to try, which may be empty. It prefers LEDGER_TOKEN_FILE, then the client
-// certificate, then the tokens of local servers. Those differ if a stopped node belonged to an earlier cluster.
-func (s Servers) tokens(hasCertificate bool) ([]string, error) {
-	if file := os.Getenv("LEDGER_TOKEN_FILE"); file != "" {
-		token, err := secret.ReadToken(file)
-		return []string{token}, err
+// credentials returns a function that reads the files of the environment. It prefers the given token, then
+// LEDGER_TOKEN_FILE, then the client certificate, then the tokens of local servers.
+func (s Servers) credentials(token string) func() (client.Credentials, error) {
+	readTLS := func() (client.Credentials, error) { return client.Credentials{Tokens: []string{token}}, nil }
+	var files TLSFiles
+	if s.tls {
+		files = environmentTLS()
+		readTLS = files.Credentials(token)
 	}
-	if hasCertificate {
-		return []string{""}, nil
+	readTokens := s.localTokens
+	switch file := os.Getenv("LEDGER_TOKEN_FILE"); {
+	case token != "":
+		return readTLS
+	case file != "":
+		readTokens = follow(file, func(file string) ([]string, error) {
+			token, err := secret.ReadToken(file)
+			return []string{token}, err
+		})
+	case files.Cert != "":
+		return readTLS
 	}
+	var tokens []string
+	return func() (client.Credentials, error) {
+		c, err := readTLS()
+		if err != nil {
+			return c, err
+		}
+		found, err := readTokens()
+		if err == nil && len(found) > 0 { // a local server can outlive its file
+			tokens = found
+		}
+		c.Tokens = tokens
+		return c, err
+	}
+}
+
+// localTokens returns the tokens of local servers. They differ if a stopped node belonged to an earlier cluster.
+func (s Servers) localTokens() ([]string, error) {
 	var tokens []string
 	for _, port := range s.ports {
 		file, err := TokenPath(port)
@@ -75,9 +89,6 @@ func (s Servers) tokens(hasCertificate bool) ([]string, error) {
 		case !slices.Contains(tokens, token):
 			tokens = append(tokens, token)
 		}
-	}
-	if len(tokens) == 0 {
-		return []string{""}, nil
 	}
 	return tokens, nil
 }
@@ -94,24 +105,10 @@ func TokenPath(port string) (string, error) {
 	return filepath.Join(dir, "ledger", port+".token"), nil
 }
 
-// environmentTLS reads LEDGER_CA, LEDGER_CLIENT_CERT and LEDGER_CLIENT_KEY.
-func environmentTLS() (*tls.Config, error) {
-	t := &tls.Config{MinVersion: tls.VersionTLS13}
-	if file := os.Getenv("LEDGER_CA"); file != "" {
-		pem, err := os.ReadFile(file)
-		if err != nil {
-			return nil, err
-		}
-		if t.RootCAs = x509.NewCertPool(); !t.RootCAs.AppendCertsFromPEM(pem) {
-			return nil, fmt.Errorf("%s has no certificate", file)
-		}
+func environmentTLS() TLSFiles {
+	files := TLSFiles{CA: os.Getenv("LEDGER_CA"), Cert: os.Getenv("LEDGER_CLIENT_CERT")}
+	if files.Cert != "" {
+		files.Key = os.Getenv("LEDGER_CLIENT_KEY")
 	}
-	if file := os.Getenv("LEDGER_CLIENT_CERT"); file != "" {
-		own, err := tls.LoadX509KeyPair(file, os.Getenv("LEDGER_CLIENT_KEY"))
-		if err != nil {
-			return nil, err
-		}
-		t.Certificates = []tls.Certificate{own}
-	}
-	return t, nil
+	return files
 }

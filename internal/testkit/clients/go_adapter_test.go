@@ -5,8 +5,6 @@ package clients
 import (
 	"bufio"
 	"context"
-	"crypto/tls"
-	"crypto/x509"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -18,6 +16,7 @@ import (
 	"time"
 
 	"example.com/ledger/client"
+	"example.com/ledger/internal/remote/address"
 	"example.com/ledger/schema"
 	"example.com/ledger/store"
 	"example.com/ledger/store/connect"
@@ -137,8 +136,7 @@ func (a *goAdapter) connect(location, token, timeout, ca string) (err error) {
 	a.timeout = must(time.ParseDuration(timeout + "ms"))
 	o := client.Options{Token: token}
 	if ca != "" {
-		o.TLS = &tls.Config{RootCAs: x509.NewCertPool()}
-		o.TLS.RootCAs.AppendCertsFromPEM(must(os.ReadFile(ca)))
+		o.Credentials = address.TLSFiles{CA: ca}.Credentials(token)
 	}
 	a.db, err = connect.Open(context.Background(), location, connect.Options{Client: o})
 	return err

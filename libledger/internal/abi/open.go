@@ -2,14 +2,12 @@ package abi
 
 import (
 	"context"
-	"crypto/tls"
-	"crypto/x509"
 	"fmt"
-	"os"
 	"path/filepath"
 	"strings"
 	"time"
 
+	"example.com/ledger/internal/remote/address"
 	"example.com/ledger/store"
 	"example.com/ledger/store/connect"
 	"example.com/ledger/stream"
@@ -32,22 +30,25 @@ func Open(location string, list []string) (Handle, error) {
 	s := &openStore{node: node{timeout: timeoutDefault, notes: new(notes)}, remote: connect.IsRemote(location)}
 	o := connect.Options{OnNote: s.notes.add, OnRecovery: s.noteRecovery}
 	o.Stream.OnEvent = s.noteDrop
-	var files tlsFiles
+	var files address.TLSFiles
 	err := options{
 		"notes":      into(&s.notes.keep, either("print", "keep")),
 		"note_kinds": into(&s.notes.kinds, flag),
 		"timeout":    into(&s.timeout, duration),
 		"token":      into(&o.Client.Token, verbatim),
 		"cluster":    into(&o.Client.Cluster, verbatim),
-		"ca":         into(&files.ca, verbatim),
-		"cert":       into(&files.cert, verbatim),
-		"key":        into(&files.key, verbatim),
+		"ca":         into(&files.CA, verbatim),
+		"cert":       into(&files.Cert, verbatim),
+		"key":        into(&files.Key, verbatim),
 	}.parse(list)
 	if err != nil {
 		return 0, err
 	}
-	if o.Client.TLS, err = files.load(); err != nil {
-		return 0, fmt.Errorf("%w: %v", ErrArgument, err)
+	if files != (address.TLSFiles{}) {
+		o.Client.Credentials = files.Credentials(o.Client.Token)
+		if _, err := o.Client.Credentials(); err != nil {
+			return 0, fmt.Errorf("%w: %v", ErrArgument, err)
+		}
 	}
 	if location, err = resolve(location); err != nil {
 		return 0, err
@@ -94,32 +95,4 @@ func (s *openStore) noteRecovery(r stream.OpenReport) {
 	for _, name := range r.SetAside {
 		s.notes.add(fmt.Sprintf("recovery moved %s to quarantine", name))
 	}
-}
-
-type tlsFiles struct{ ca, cert, key string }
-
-// load returns nil if no file is named.
-func (f tlsFiles) load() (*tls.Config, error) {
-	if f == (tlsFiles{}) {
-		return nil, nil
-	}
-	config := &tls.Config{MinVersion: tls.VersionTLS13}
-	if f.ca != "" {
-		pem, err := os.ReadFile(f.ca)
-		if err != nil {
-			return nil, fmt.Errorf("ca: %w", err)
-		}
-		config.RootCAs = x509.NewCertPool()
-		if !config.RootCAs.AppendCertsFromPEM(pem) {
-			return nil, fmt.Errorf("ca: %s has no certificate", f.ca)
-		}
-	}
-	if f.cert != "" || f.key != "" {
-		own, err := tls.LoadX509KeyPair(f.cert, f.key)
-		if err != nil {
-			return nil, fmt.Errorf("cert and key: %w", err)
-		}
-		config.Certificates = []tls.Certificate{own}
-	}
-	return config, nil
 }

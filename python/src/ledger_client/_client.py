@@ -1,5 +1,6 @@
 """The entry point."""
 
+import functools
 import json
 import os
 import ssl
@@ -10,6 +11,7 @@ from typing import Any
 
 from . import _create
 from ._address import Path, parse_addresses, tls_context
+from ._credentials import Credential, token_of
 from ._errors import LedgerError, ServerError
 from ._schema import Field, Schema
 from ._session import Nodes
@@ -17,8 +19,6 @@ from ._sql_result import SQLResult, load_duckdb
 from ._stream import Stream
 from ._target import describe
 from ._wire import STALENESS_MAX_MS, Type
-
-_TOKEN_MAX = 4096 - 10  # Hello is limited to 4 KiB
 
 
 class Client:
@@ -145,6 +145,7 @@ def connect(
     addresses: str | Sequence[str],
     *,
     token: str = "",
+    token_file: Path | None = None,
     tls: bool | ssl.SSLContext | None = None,
     ca: Path | None = None,
     cert: Path | None = None,
@@ -155,6 +156,7 @@ def connect(
     """Connects to a server, or to a cluster given the addresses of all its nodes. It fails if none responds.
 
     ca, cert and key are PEM files, and imply TLS. tls=True uses the system's certificate authorities.
+    token_file takes the place of token. All these files are read again for each new connection.
     timeout is how many seconds an operation retries without progress; None retries without limit.
     max_staleness, in seconds, bounds the age of cluster reads. 0 is linearizable, and None accepts any age.
     """
@@ -162,10 +164,10 @@ def connect(
         raise ValueError(f"timeout must be positive or None, got {timeout}")
     if max_staleness is not None and not 0 <= max_staleness * 1000 <= STALENESS_MAX_MS:
         raise ValueError(f"max_staleness must be from 0 to {STALENESS_MAX_MS // 1000} or None, got {max_staleness}")
-    if len(token.encode()) > _TOKEN_MAX:
-        raise ValueError(f"the token is longer than {_TOKEN_MAX} bytes")
+    credential = token_of(token, token_file)
     try:
-        nodes = Nodes(parse_addresses(addresses), token, tls_context(tls, ca, cert, key), timeout, max_staleness)
+        context = Credential(functools.partial(tls_context, tls), ca, cert, key)
+        nodes = Nodes(parse_addresses(addresses), credential, context, timeout, max_staleness)
         with nodes.borrow() as session:
             session.connection()
     except (LedgerError, TypeError, ValueError) as e:

@@ -43,6 +43,8 @@ def _is_local(address: Address) -> bool:
 
 def _connect(addresses: list[Address], options: dict[str, Any]) -> Client:
     nodes = [str(address) for address in addresses]
+    if named := os.environ.get("LEDGER_TOKEN_FILE"):
+        return connect(nodes, token_file=named, **options)
     *earlier, last = _tokens(addresses, bool(options.get("cert")))
     for token in earlier:  # a stopped node may have left that of an earlier cluster
         with contextlib.suppress(AccessError):
@@ -51,8 +53,6 @@ def _connect(addresses: list[Address], options: dict[str, Any]) -> Client:
 
 
 def _tokens(addresses: list[Address], has_certificate: bool) -> list[str]:
-    if named := os.environ.get("LEDGER_TOKEN_FILE"):
-        return [Path(named).read_text(encoding="utf-8-sig").strip()]
     if has_certificate:
         return [""]
     files = [_token_directory() / "ledger" / f"{a.port}.token" for a in addresses if _is_local(a)]

@@ -10,11 +10,13 @@ import threading
 import time
 import weakref
 from collections.abc import Callable, Iterator
-from typing import TypeVar
+from typing import NamedTuple, TypeVar
 
 from ._address import Address
 from ._connection import Connection
+from ._credentials import Credential
 from ._errors import (
+    AccessError,
     ConnectionLostError,
     LedgerError,
     NotLeaderError,
@@ -24,12 +26,18 @@ from ._errors import (
     UnavailableError,
     code_of,
 )
+from ._outage import LOG, Outage
 from ._wire import DEAD_SECONDS, Code, Type
 
 T = TypeVar("T")
 
 _IDLE_MAX = 4  # sessions
 _FAILOVER_SECONDS = 2.0  # of silence, before a client with several addresses tries the next one
+_RENEWAL_SECONDS = 20.0  # in which nodes may refuse a new token, because they do not all reload at the same moment
+_OTHER_CLUSTER_REMEDY = (
+    "if the cluster was restored, restart this program or connect again; "
+    "if a node has lost its disk, replace it with ledgerctl cluster join --replace"
+)
 _TRANSIENT = (
     Code.CHECKSUM,
     Code.OVERLOADED,
@@ -43,14 +51,25 @@ _TRANSIENT = (
 )
 
 
+class _Server(NamedTuple):
+    address: Address
+    cluster_id: str | None
+    lacks_node: bool  # it is standalone, but has the settings of a node
+
+    @property
+    def identity(self) -> str:
+        """Two standalone servers never share a history, even if one is a backup of the other."""
+        return f"cluster {self.cluster_id}" if self.cluster_id else f"the standalone server {self.address}"
+
+
 class Nodes:
     """The settings and sessions of one client. It is thread safe."""
 
     def __init__(
         self,
         addresses: list[Address],
-        token: str,
-        tls: ssl.SSLContext | None = None,
+        token: Credential[bytes],
+        tls: Credential[ssl.SSLContext | None] | None = None,
         timeout: float | None = None,
         max_staleness: float | None = None,
     ) -> None:
@@ -59,7 +78,8 @@ class Nodes:
         self.preferred = 0  # the address that last worked
         self.cluster_id: str | None = None
         self.check_server: Callable[[], None] = lambda: None  # raises if retries are futile
-        self._token, self._tls = token.encode(), tls
+        self.outage = Outage()
+        self._token, self._tls = token, tls
         self._identity: str | None = None
         self._pid = os.getpid()
         self._lock = threading.RLock()
@@ -83,24 +103,61 @@ class Nodes:
 
     def connect(self, index: int, patience: float) -> Connection:
         """Returns a connection to a node of the cluster that was reached first."""
-        c = Connection(self.addresses[index], self._tls, patience)
+        c, server = self._greet(self.addresses[index], patience)
         try:
-            c.hello(self._token)
-            stats = c.ask(Type.STATS, bytes(4) + b'{"only":"identity"}', Type.STATS, time.monotonic() + DEAD_SECONDS)
-            cluster_id = (json.loads(stats[4:]).get("cluster") or {}).get("id")
-            # Two standalone servers never share a history, even if one is a backup of the other.
-            identity = f"cluster {cluster_id}" if cluster_id else f"the standalone server {c.address}"
+            chosen = self._identity or self._choose(server, patience)
             with self._lock:
                 self.check()
-                if self._identity not in (None, identity):
-                    text = f"{c.address} belongs to {identity}, but this client belongs to {self._identity}"
-                    raise StreamChangedError(Code.CHANGED, text)
-                self._identity, self.cluster_id, self.preferred = identity, cluster_id, index
+                self._identity = self._identity or chosen
+                if self._identity != server.identity:
+                    text = f"{c.address} belongs to {server.identity}, but this client belongs to {self._identity}"
+                    raise StreamChangedError(Code.CHANGED, f"{text}; {_OTHER_CLUSTER_REMEDY}")
+                self.cluster_id, self.preferred = server.cluster_id, index
                 self._connections.add(c)
         except BaseException:
             c.close()
             raise
+        self.outage.connected(c.address)
         return c
+
+    def _greet(self, address: Address, patience: float) -> tuple[Connection, _Server]:
+        c = Connection(address, self._tls.current() if self._tls else None, patience)
+        try:
+            c.hello(self._token.current())
+            stats = c.ask(Type.STATS, bytes(4) + b'{"only":"identity"}', Type.STATS, time.monotonic() + DEAD_SECONDS)
+            said = json.loads(stats[4:])
+        except BaseException as e:
+            c.close()
+            renewing = len(self.addresses) > 1 and time.monotonic() - self._token.renewed < _RENEWAL_SECONDS
+            if renewing and isinstance(e, AccessError):
+                raise ConnectionLostError(f"{address} does not accept the new token yet") from e
+            raise
+        return c, _Server(address, (said.get("cluster") or {}).get("id"), bool(said.get("lacks_node")))
+
+    def _choose(self, first: _Server, patience: float) -> str:
+        """Prefers a cluster. A standalone server may be a node that has lost its disk, and replicates nothing."""
+        if first.cluster_id:
+            return first.identity
+        all_respond = True
+        for address in self.addresses:
+            if address == first.address:
+                continue
+            try:
+                c, other = self._greet(address, patience)
+            except LedgerError:
+                all_respond = False
+                continue
+            c.close()
+            if other.cluster_id:
+                LOG.warning("%s is not used: it is a standalone server, and not a node of the cluster", first.address)
+                return other.identity
+        if not all_respond and first.lacks_node:
+            raise ConnectionLostError(
+                f"{first.address} has the settings of a node but runs standalone, as after the loss of its disk"
+            )
+        if not all_respond:  # such as a pair of which one is on standby
+            LOG.warning("using %s, although not all other addresses respond", first.identity)
+        return first.identity
 
     @contextlib.contextmanager
     def borrow(self) -> Iterator["Session"]:
@@ -156,6 +213,7 @@ class Session:
                 if not self.is_transient(e):
                     raise
                 failures.append(e)
+            self.nodes.outage.failed(self.nodes.addresses[self._index], failures[-1])
             self._advance()
         if len(failures) == 1 or not any(self.is_transient(e) for e in failures):
             raise failures[0]
@@ -216,7 +274,7 @@ class Retry:
         if code_of(error) != Code.ABORTED or self._tries:
             self._session.leave(error)
         if time.monotonic() >= self.deadline:
-            raise UnavailableError(f"gave up after {nodes.timeout:g} s: {error}") from error
+            raise UnavailableError(f"gave up after {nodes.timeout:g} s: {nodes.outage.explain(error)}") from error
         if self._tries:
             time.sleep(min(0.005 * 2 ** min(self._tries, 6), 0.2) * random.uniform(0.5, 1))
         self._tries += 1

@@ -8,6 +8,7 @@ from collections.abc import Iterator, Sequence
 from typing import Any
 
 from ._address import Address
+from ._credentials import token_of
 from ._errors import (
     ConnectionLostError,
     GapError,
@@ -102,7 +103,7 @@ class Stream:
         schema is the time unit and the fields that the program expects. Any others are a ValueError.
         """
         self.where, self.token, self.name, self.schema = (host, port), token, name, schema
-        self._session = Session(Nodes([Address(host, port)], token))
+        self._session = Session(Nodes([Address(host, port)], token_of(token)))
         self._named = bool(producer)
         try:
             with _translated():

@@ -42,6 +42,12 @@ func (f *nodeFlags) addServe(flags *pflag.FlagSet) {
 		"time without a leader heartbeat before a follower starts an election (300ms)")
 }
 
+// anySet reports whether one of the flags was given.
+func (f *nodeFlags) anySet() bool {
+	hasTimeout := f.election != nil && f.election.set()
+	return hasTimeout || len(f.peers) > 0 || f.listen+f.ca+f.cert+f.key+f.service+f.advertise != ""
+}
+
 func parseElectionTimeout(s string) (time.Duration, error) {
 	d, err := units.ParseDuration(s)
 	if err == nil && (d < cluster.ElectionTimeoutMin || d > cluster.ElectionTimeoutMax) {
@@ -81,9 +87,7 @@ func (f *nodeFlags) options() (cluster.Options, error) {
 func (s *service) openNode(root string) (*cluster.Node, error) {
 	address, err := cluster.Address(root)
 	if errors.Is(err, cluster.ErrNoCluster) && s.f.node.listen == "" || s.f.readOnly && err == nil {
-		f := s.f.node
-		if f.listen+f.ca+f.cert+f.key+f.service+f.advertise != "" || len(f.peers) > 0 ||
-			f.election != nil && f.election.set() {
+		if s.f.node.anySet() {
 			s.log.Warn("this server is not a cluster node: --node, --node-ca, --node-cert, --node-key, " +
 				"--node-advertise, --node-peers, --advertise and --election-timeout do not apply; " +
 				"with --node, a server refuses to start without its node")

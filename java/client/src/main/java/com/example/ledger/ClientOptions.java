@@ -9,15 +9,10 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.security.GeneralSecurityException;
-import java.security.KeyStore;
-import java.security.cert.Certificate;
-import java.security.cert.CertificateFactory;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.function.Supplier;
 import javax.net.ssl.SSLContext;
-import javax.net.ssl.TrustManagerFactory;
 
 /** The settings of {@link Ledger#connect}. It is immutable: each method returns a changed copy. */
 public final class ClientOptions {
@@ -25,7 +20,7 @@ public final class ClientOptions {
     private static final String BYTE_ORDER_MARK = "\uFEFF";
 
     private final Supplier<String> token;
-    final SSLContext tls;
+    final Supplier<SSLContext> tls;
     final long timeout;
     final long maxStaleness;
     final int ownConnections;
@@ -36,7 +31,7 @@ public final class ClientOptions {
         this(() -> "", null, 30 * Waits.SECOND, 0, 32, false);
     }
 
-    private ClientOptions(Supplier<String> token, SSLContext tls, long timeout, long maxStaleness,
+    private ClientOptions(Supplier<String> token, Supplier<SSLContext> tls, long timeout, long maxStaleness,
             int ownConnections, boolean connectsOnce) {
         this.token = token;
         this.tls = tls;
@@ -111,32 +106,17 @@ public final class ClientOptions {
      */
     public ClientOptions tls(SSLContext context) {
         Objects.requireNonNull(context);
-        return new ClientOptions(token, context, timeout, maxStaleness, ownConnections, connectsOnce);
+        return new ClientOptions(token, () -> context, timeout, maxStaleness, ownConnections, connectsOnce);
     }
 
     /**
      * {@return these options with TLS that trusts only some authorities}
      *
-     * @param authorities a PEM file with their certificates
+     * @param authorities a PEM file with their certificates, which is read again for each new connection
      */
     public ClientOptions trust(Path authorities) {
-        try (InputStream in = Files.newInputStream(authorities)) {
-            KeyStore trusted = KeyStore.getInstance(KeyStore.getDefaultType());
-            trusted.load(null, null);
-            for (Certificate certificate : CertificateFactory.getInstance("X.509").generateCertificates(in)) {
-                trusted.setCertificateEntry("ca" + trusted.size(), certificate);
-            }
-            if (trusted.size() == 0) {
-                throw new IllegalArgumentException(authorities + " has no certificate");
-            }
-            TrustManagerFactory managers = TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
-            managers.init(trusted);
-            SSLContext context = SSLContext.getInstance("TLSv1.3");
-            context.init(null, managers.getTrustManagers(), null);
-            return tls(context);
-        } catch (IOException | GeneralSecurityException e) {
-            throw new IllegalArgumentException("cannot load the certificates of " + authorities + ": " + e, e);
-        }
+        TrustFile file = new TrustFile(authorities);
+        return new ClientOptions(token, file::current, timeout, maxStaleness, ownConnections, connectsOnce);
     }
 
     /**

@@ -317,7 +317,8 @@ final class Connection {
         }
         String message = address + ": " + (cause.getMessage() == null ? cause : cause.getMessage());
         if (cause.getCause() instanceof CertificateException) {
-            return fail(new LedgerException(Reason.PROTOCOL, Outcome.NOT_STORED, message, null, cause));
+            String advice = "; check the server's certificate and the trusted authorities";
+            return fail(new LedgerException(Reason.PROTOCOL, Outcome.NOT_STORED, message + advice, null, cause));
         }
         boolean wasGreeted = pinged && !welcomed;
         return fail(new LedgerException(message + (wasGreeted ? "; check the port and the TLS settings" : ""), cause));

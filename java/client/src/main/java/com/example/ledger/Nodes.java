@@ -3,8 +3,10 @@ package com.example.ledger;
 import com.example.ledger.LedgerException.Outcome;
 import com.example.ledger.LedgerException.Reason;
 import java.io.IOException;
+import java.lang.System.Logger.Level;
 import java.security.NoSuchAlgorithmException;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.BlockingDeque;
@@ -14,6 +16,7 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import javax.net.ssl.SSLContext;
 
 /** The addresses, settings and sessions of one client. It is thread safe. */
@@ -23,13 +26,16 @@ final class Nodes {
     private static final int IDLE_MAX = 8;
     private static final long TEND_EVERY = 500 * Waits.MILLISECOND;
     private static final String CLUSTER = "the cluster ";
+    /** So long may nodes refuse a new token, because they do not all reload at the same moment. */
+    private static final long RENEWAL_GRACE = 20 * Waits.SECOND;
 
     final List<Address> addresses;
     final long timeout;
     final long maxStaleness;
+    final Outage outage = new Outage();
 
     private final ClientOptions options;
-    private final SSLContext tls;
+    private final Supplier<SSLContext> tls;
     private final Set<Session> sessions = ConcurrentHashMap.newKeySet();
     private final BlockingDeque<Session> idle = new LinkedBlockingDeque<>(IDLE_MAX);
     private final Semaphore ownSockets; // that further sessions may have
@@ -37,6 +43,8 @@ final class Nodes {
     private final AtomicReference<String> identity = new AtomicReference<>();
     private volatile int preferred; // the address that has worked last
     private volatile boolean closed;
+    private byte[] lastToken; // guarded by this, as is renewedAt
+    private long renewedAt = System.nanoTime() - RENEWAL_GRACE;
 
     Nodes(List<Address> addresses, ClientOptions options) {
         this.addresses = addresses;
@@ -45,7 +53,7 @@ final class Nodes {
         this.options = options;
         ownSockets = new Semaphore(options.ownConnections);
         boolean needsTls = !addresses.stream().allMatch(Address::isLocal);
-        tls = options.tls == null && needsTls ? defaultTls() : options.tls;
+        tls = options.tls == null && needsTls ? Nodes::defaultTls : options.tls;
     }
 
     private static SSLContext defaultTls() {
@@ -88,7 +96,7 @@ final class Nodes {
     Connection newConnection(int index, long patience) {
         Address address = addresses.get(index);
         try {
-            Link link = tls == null ? new Link(address) : TlsLink.create(address, tls);
+            Link link = tls == null ? new Link(address) : TlsLink.create(address, tls.get());
             return new Connection(address, link, patience, timeout);
         } catch (IOException e) {
             throw new LedgerException(address + ": " + e.getMessage(), e);
@@ -98,6 +106,14 @@ final class Nodes {
     /** Is newConnection on a socket that sessions share. */
     Connection newChannel(int index, long patience) {
         Address address = addresses.get(index);
+        if (identity.get() == null && addresses.size() > 1) { // a channel would not wait while the others are asked
+            Connection scout = newConnection(index, patience);
+            try {
+                greet(scout, index);
+            } finally {
+                scout.close();
+            }
+        }
         synchronized (sharedSockets) {
             sharedSockets.removeIf(socket -> !socket.isAlive());
             for (SharedSocket socket : sharedSockets) {
@@ -120,18 +136,91 @@ final class Nodes {
      * Welcome.
      */
     Bytes greet(Connection c, int index) {
-        Bytes welcome = c.open(options.currentToken());
-        Bytes stats = c.ask(Wire.STATS, new Bytes().addInt(0).add("{\"only\":\"identity\"}"), Wire.STATS);
-        String cluster = Json.parse(stats.text(4, stats.size() - 4)).get("cluster").get("id").text();
-        // Two standalone servers never share a history, even if one is a backup of the other.
-        String found = cluster.isEmpty() ? "the standalone server " + c.address : CLUSTER + cluster;
-        identity.compareAndSet(null, found);
+        Bytes welcome = open(c);
+        Json server = describe(c);
+        String found = identityOf(c, server);
+        if (identity.get() == null) {
+            identity.compareAndSet(null, found.startsWith(CLUSTER) ? found : preferCluster(c, server));
+        }
         if (!identity.get().equals(found)) {
-            String message = c.address + " belongs to " + found + ", and this client to " + identity.get();
+            String message = c.address + " belongs to " + found + ", and this client to " + identity.get()
+                    + "; if the cluster was restored, restart this program or connect again;"
+                    + " if a node has lost its disk, replace it with ledgerctl cluster join --replace";
             throw new LedgerException(Reason.STREAM_CHANGED, message);
         }
         preferred = index;
         return welcome;
+    }
+
+    private Bytes open(Connection c) {
+        byte[] token = options.currentToken();
+        boolean renewing = isRenewed(token) && addresses.size() > 1;
+        try {
+            return c.open(token);
+        } catch (LedgerException e) {
+            if (renewing && e.code() == Wire.UNAUTHORIZED) {
+                throw new LedgerException(c.address + " does not accept the new token yet", e);
+            }
+            throw e;
+        }
+    }
+
+    private synchronized boolean isRenewed(byte[] token) {
+        if (lastToken != null && !Arrays.equals(lastToken, token)) {
+            renewedAt = System.nanoTime();
+        }
+        lastToken = token;
+        return System.nanoTime() - renewedAt < RENEWAL_GRACE;
+    }
+
+    private static Json describe(Connection c) {
+        Bytes stats = c.ask(Wire.STATS, new Bytes().addInt(0).add("{\"only\":\"identity\"}"), Wire.STATS);
+        return Json.parse(stats.text(4, stats.size() - 4));
+    }
+
+    /** Two standalone servers never share a history, even if one is a backup of the other. */
+    private static String identityOf(Connection c, Json server) {
+        String cluster = server.get("cluster").get("id").text();
+        return cluster.isEmpty() ? "the standalone server " + c.address : CLUSTER + cluster;
+    }
+
+    /**
+     * Returns the identity of a cluster at another address, or else that of the standalone server. The server may be a
+     * node that has lost its disk, and its cluster would never get what is written there.
+     */
+    private String preferCluster(Connection standalone, Json server) {
+        LedgerException failure = null;
+        for (int i = 0; i < addresses.size(); i++) {
+            if (addresses.get(i).equals(standalone.address)) {
+                continue;
+            }
+            Connection other = newConnection(i, Session.FAILOVER);
+            try {
+                open(other);
+                String found = identityOf(other, describe(other));
+                if (found.startsWith(CLUSTER)) {
+                    LOG.log(Level.WARNING, standalone.address
+                            + " is not used: it is a standalone server, and not a node of the cluster");
+                    return found;
+                }
+            } catch (LedgerException e) {
+                if (e.reason() == Reason.INTERRUPTED) {
+                    throw e;
+                }
+                failure = e;
+            } finally {
+                other.close();
+            }
+        }
+        if (failure != null && server.get("lacks_node").flag()) {
+            throw new LedgerException(standalone.address + " has the settings of a node but runs standalone,"
+                    + " as after the loss of its disk, and no node responds", failure);
+        }
+        String own = identityOf(standalone, server);
+        if (failure != null) { // such as a pair of which one is on standby
+            LOG.log(Level.WARNING, "using " + own + ", although not all other addresses respond");
+        }
+        return own;
     }
 
     boolean isCluster() {

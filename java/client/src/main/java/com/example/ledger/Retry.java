@@ -41,7 +41,8 @@ final class Retry {
     }
 
     LedgerException giveUp(LedgerException failure) {
-        String message = "gave up after " + Duration.ofNanos(session.nodes.timeout) + ": " + failure.getMessage();
+        String reasons = session.nodes.outage.explain(failure);
+        String message = "gave up after " + Duration.ofNanos(session.nodes.timeout) + ": " + reasons;
         return new LedgerException(Reason.UNAVAILABLE, Outcome.NOT_STORED, message, null, failure);
     }
 }

@@ -7,7 +7,7 @@ import java.util.concurrent.locks.ReentrantLock;
 final class Session {
     private static final long DEAD = 15 * Waits.SECOND;
     /** With several addresses, a silent node is left this soon, because another can continue. */
-    private static final long FAILOVER = Waits.SECOND;
+    static final long FAILOVER = Waits.SECOND;
 
     final Nodes nodes;
     /** Whether its connections are channels of a {@link SharedSocket}. */
@@ -42,6 +42,7 @@ final class Session {
                 if (e.reason() == Reason.INTERRUPTED || e.reason() == Reason.ACCESS) {
                     throw e;
                 }
+                nodes.outage.failed(nodes.addresses.get(index), e);
                 // A node that is down may come back, so its failure outranks that of a wrong address.
                 if (failure == null || isTransient(e)) {
                     failure = e;
@@ -49,7 +50,8 @@ final class Session {
                 leave(e);
             }
         }
-        throw failure;
+        boolean hasOtherReasons = failure.isLost() && nodes.addresses.size() > 1;
+        throw hasOtherReasons ? new LedgerException(nodes.outage.explain(failure), failure) : failure;
     }
 
     private Connection connect() {
@@ -66,6 +68,7 @@ final class Session {
             next.close();
             throw e;
         }
+        nodes.outage.connected(next.address);
         return next;
     }
 

@@ -1,0 +1,85 @@
+//go:build unix
+
+package clients
+
+import (
+	"net"
+	"os"
+	"strings"
+
+	"example.com/ledger/internal/testkit/ports"
+)
+
+// These scenarios are about what an operator does to the servers of a running client.
+
+// says fails unless the reply is an error with each of the texts.
+func (a *adapter) says(r response, texts ...string) {
+	a.Helper()
+	for _, text := range texts {
+		if r.status != "error" || !strings.Contains(r.String(), text) {
+			a.Fatalf("got %v, want an error with %q", r, text)
+		}
+	}
+}
+
+// The first address has lost its disk, and runs as a standalone server.
+func emptiedNode(s *suite) {
+	emptied, member := s.newNode(), s.newNode()
+	member.settings.Peer = ports.Reserve(s)
+	emptied.serve()
+	member.serve()
+	location := "ledger://" + emptied.settings.Address + "," + ports.Reserve(s) + "," + member.settings.Address
+	a := s.client(location)
+	a.append(a.orders(), order(0, "ACME"))
+	(&site{suite: s, nodes: []*node{member}}).holds(order(0, "ACME"))
+
+	member.kill()
+	emptied.kill()
+	emptied.settings.LacksNode = true
+	emptied.serve()
+	a = s.start()
+	a.says(a.ask("connect", location, adminToken, "1000", ""), "runs standalone")
+}
+
+// Of two standalone servers one is on standby, or has settings that it does not use.
+func standalonePair(s *suite) {
+	first, second := s.newNode(), s.newNode()
+	location := "ledger://" + first.settings.Address + "," + second.settings.Address
+	second.serve()
+	s.client(location).roundTrip()
+
+	first.settings.LacksNode = true
+	first.serve()
+	s.client(location).roundTrip()
+}
+
+func renewedCertificate(s *suite) {
+	n := s.newNode()
+	renew := func() (ca string) {
+		ca, n.settings.Key = s.certificate(net.IPv4(127, 0, 0, 1))
+		n.serve()
+		return ca
+	}
+	trusted, location := renew(), "ledger://"+n.settings.Address
+	a := s.start()
+	a.ok("connect", location, adminToken, milliseconds(patience()), trusted)
+	producer := a.producer(a.orders(), 0)
+	n.kill()
+	s.check(os.WriteFile(trusted, nil, 0o600)) // as while it is being replaced
+	n.serve()
+	a.expect(a.deliver(producer, order(0, "")), "ok")
+
+	n.kill()
+	ca, key := s.certificate(net.IPv4(127, 0, 0, 1))
+	s.check(os.Rename(ca, trusted))
+	n.settings.Key = key
+	n.serve()
+	a.expect(a.deliver(producer, order(1, "")), "ok")
+
+	absent := ports.Reserve(s)
+	a.ok("connect", location+","+absent, adminToken, "3000", trusted)
+	handle := a.orders()
+	n.kill()
+	renew()
+	a.says(a.ask(batch("append", handle, order(2, ""))...), "certifica", n.settings.Address, absent)
+}
