@@ -173,7 +173,11 @@ func adoptStream(fsys disk.FS, root, name string, to *state.State) error {
 		a.Tier = state.Tier{Settings: info.Tier, Generation: 1, Previous: ownerIn(fsys, dir)}
 	}
 	for _, c := range consumers {
-		a.Consumers = append(a.Consumers, state.Consumer{Name: c.Name, Position: uint64(c.Position.Seq),
+		moves, err := replica.ReadMoves(fsys, dir, c.Name)
+		if err != nil {
+			return err
+		}
+		a.Consumers = append(a.Consumers, state.Consumer{Name: c.Name, Position: uint64(c.Position.Seq), Moves: moves,
 			Lineage: c.Position.Lineage, Hold: c.Hold, At: c.At.UnixNano(), Horizon: uint64(c.Position.Horizon)})
 	}
 	slices.SortFunc(a.Consumers, func(a, b state.Consumer) int { return cmp.Compare(a.Name, b.Name) })

@@ -34,7 +34,7 @@ func TestAdoptAgain(t *testing.T) {
 		}
 		c, err := stream.OpenConsumer(dir, "desk")
 		if err == nil {
-			err = c.Commit(150)
+			err = errors.Join(c.Reset(0), c.Reset(0), c.Commit(150))
 		}
 		if err != nil {
 			t.Fatal(err)
@@ -45,6 +45,9 @@ func TestAdoptAgain(t *testing.T) {
 		s := new(state.State)
 		if err := adopt(disk.OS(), root, s); err != nil {
 			t.Fatal(err)
+		}
+		if c := s.Streams()[0].Consumers[0]; c.Moves != 2 {
+			t.Errorf("a consumer that was reset twice is adopted as %+v", c)
 		}
 		got, err := s.Encode()
 		if first == nil {

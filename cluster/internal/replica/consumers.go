@@ -10,6 +10,7 @@ import (
 
 	"example.com/ledger/cluster/internal/state"
 	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/format/streamdir"
 	"example.com/ledger/internal/metafile"
 )
 
@@ -19,6 +20,17 @@ const consumerSuffix = ".json"
 func ConsumerFile(id string, c state.Consumer) metafile.Consumer {
 	return metafile.Consumer{ID: id, Name: c.Name, Position: c.Position, Lineage: c.Lineage, Hold: c.Hold,
 		Moves: c.Moves, At: time.Unix(0, c.At).UTC(), Horizon: c.Horizon}
+}
+
+// ReadMoves returns how often a consumer of the stream in dir was reset. A replay numbers its takeovers by that.
+func ReadMoves(fsys disk.FS, dir, name string) (uint64, error) {
+	path := filepath.Join(dir, metafile.Consumers, name+consumerSuffix)
+	b, err := streamdir.Read(fsys, path, streamdir.SmallMax)
+	if err != nil {
+		return 0, err
+	}
+	c, err := metafile.DecodeConsumer(path, b)
+	return c.Moves, err
 }
 
 // ShowConsumers makes the files of a stream's consumers those of the log's, for whoever lists them
