@@ -5,6 +5,8 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"slices"
+	"time"
 
 	"example.com/ledger/cluster/internal/command"
 	"example.com/ledger/cluster/internal/state"
@@ -34,6 +36,7 @@ func (n *Node) RaiseLevel(ctx context.Context) (level uint32, err error) {
 	if err != nil {
 		return 0, err
 	}
+	n.awaitReleases(ctx)
 	body, err := json.Marshal(n.o.level)
 	if err != nil {
 		return 0, err
@@ -46,6 +49,16 @@ func (n *Node) RaiseLevel(ctx context.Context) (level uint32, err error) {
 		return 0, fmt.Errorf("%w: %w", ErrLevel, x.outcome.Err)
 	}
 	return uint32(x.outcome.First), x.outcome.Err
+}
+
+// awaitReleases gives a member that has just been upgraded the time to say so, which it does twice per election timeout.
+func (n *Node) awaitReleases(ctx context.Context) {
+	ctx, cancel := context.WithTimeout(ctx, n.o.ElectionTimeout+time.Second)
+	defer cancel()
+	isOlder := func(m state.Member) bool { return m.Knows() < n.o.level }
+	for ctx.Err() == nil && slices.ContainsFunc(n.members().All, isOlder) {
+		pause(ctx, n.o.ElectionTimeout/ticksPerElection)
+	}
 }
 
 // requireLevel returns ErrLevel if the cluster is below the format level that a feature needs.
