@@ -291,7 +291,7 @@ test-arm64-quick: ## the same for the short tier of the assembly and of the code
 
 ##@ Tests of clients and other parts
 .PHONY: test-python test-java test-java-maven test-kafka test-libledger test-web test-s3 test-spark test-iceberg
-.PHONY: test-drills test-dropcopy race-dropcopy test-generators test-bench interop
+.PHONY: test-monitoring test-drills test-dropcopy race-dropcopy test-generators test-bench interop
 
 test-python: ## the Python package against real servers; docs/internals/testing.md lists what PYTHON needs
 	PYTHON=$(PYTHON) $(TEST) -v ./python ./examples/python
@@ -313,6 +313,9 @@ test-drills: build libledger dropcopy ## running programs under each procedure, 
 	.ci/build-drills
 	$(FAST) $(TEST) -timeout 40m ./internal/testkit/clients -run "TestDrills/$(ONLY)" -drills $(CURDIR)/bin \
 		-drill-seeds $(or $(SEEDS),6) $(ARGS)
+
+test-monitoring: build ## the dashboard and the alerts, on a server and a cluster; needs prometheus
+	$(FAST) $(TEST) ./internal/testkit/monitoring -ledgerctl $(CURDIR)/bin/ledgerctl $(ARGS)
 
 test-libledger: ## libledger under sanitizers, and its conformance; uses g++, pkg-config, cmake and cargo
 	rm -rf bin/installed && $(MAKE) install PREFIX=bin/installed

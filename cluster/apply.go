@@ -214,6 +214,8 @@ func (a *applier) follow(c command.Command, o state.Outcome) (err error) {
 		var d state.Dropped
 		if err = json.Unmarshal(c.Body, &d); err == nil {
 			a.e.summarize(o.Stream, d)
+			// The stream counts unread records by the files of its consumers.
+			a.e.showConsumers()
 			_ = a.e.store.DeclareKeys(o.Stream) // in case their file was lost; a full disk must not stop the drop
 			err = a.e.store.Drop(o.Stream.Number, d, time.Unix(0, a.state.Clock))
 		}

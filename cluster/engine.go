@@ -338,7 +338,7 @@ func (e *engine) write() {
 // that can't be made leaves it as it was. The core sees that nothing gets on, and hands over.
 func (e *engine) carryOut(batch []core.Write, from int) {
 	for i := from; i < len(batch); i++ {
-		err := batch[i].Do(e.log)
+		err := e.doTimed(batch[i])
 		if isShortage(err) {
 			e.n.o.Logger.Warn(shortage(err)+": the log waits", "err", err)
 			e.writers.Go(func() {

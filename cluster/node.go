@@ -50,7 +50,8 @@ type Node struct {
 	events     events
 	expiry     atomic.Int64 // of the certificate, in Unix seconds; 0 if unknown
 
-	onAppend atomic.Pointer[func()] // see internalAPI.OnAppend
+	onAppend atomic.Pointer[func()]              // see internalAPI.OnAppend
+	onSync   atomic.Pointer[func(time.Duration)] // see internalAPI.OnSync
 
 	mu     sync.Mutex
 	engine *engine // nil while the node takes over a checkpoint

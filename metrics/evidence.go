@@ -4,8 +4,6 @@ import (
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
-
-	"example.com/ledger/stream"
 )
 
 var signerUp = prometheus.NewDesc("ledger_evidence_signer",
@@ -37,12 +35,8 @@ func unixSeconds(t time.Time) float64 {
 	return float64(t.UnixMilli()) / 1e3
 }
 
-// collectEvidence sends the metrics of a stream with tamper evidence. A reader cannot tell whether its writer signs.
-func collectEvidence(ch chan<- prometheus.Metric, name string, s source, f figures) {
-	_, reads := s.(*stream.Reader)
-	if r, ok := s.(interface{ ReadOnly() bool }); reads || ok && r.ReadOnly() {
-		return
-	}
+// collectEvidence sends the metrics of a stream with tamper evidence.
+func collectEvidence(ch chan<- prometheus.Metric, name string, f figures) {
 	ch <- prometheus.MustNewConstMetric(signerUp, gauge, number(f.Evidence != nil), name)
 	if f.Evidence == nil {
 		return

@@ -11,6 +11,7 @@
 package metrics
 
 import (
+	"encoding/hex"
 	"fmt"
 	"maps"
 	"runtime"
@@ -113,6 +114,7 @@ func (c *Collector) Describe(ch chan<- *prometheus.Desc) {
 	ch <- asked
 	ch <- up
 	ch <- about
+	ch <- identity
 	ch <- leaked
 	ch <- goroutines
 	c.syncs.Describe(ch)
@@ -141,11 +143,15 @@ func (c *Collector) Collect(ch chan<- prometheus.Metric) {
 // that nobody closed.
 func collect(ch chan<- prometheus.Metric, name string, s source) (lost int64) {
 	info := s.Info()
-	ch <- prometheus.MustNewConstMetric(about, prometheus.GaugeValue, 1, name,
-		info.Durability.String(), info.Layout.String())
 	st, err := s.Stats()
 	ok := err == nil && st.FilesErr == nil && st.ConsumersErr == nil
 	ch <- prometheus.MustNewConstMetric(up, prometheus.GaugeValue, number(ok), name)
+	if s.Schema() == nil { // not even its settings can be read
+		return 0
+	}
+	ch <- prometheus.MustNewConstMetric(about, prometheus.GaugeValue, 1, name,
+		info.Durability.String(), info.Layout.String())
+	ch <- prometheus.MustNewConstMetric(identity, prometheus.GaugeValue, 1, name, hex.EncodeToString(info.ID[:]))
 	perSecond := float64(s.Schema().Unit().PerSecond())
 	if err == nil {
 		f := figures{st, perSecond, info.Tier}
@@ -160,10 +166,10 @@ func collect(ch chan<- prometheus.Metric, name string, s source) (lost int64) {
 				ch <- requests(name, r)
 			}
 		}
-		if info.Evidence {
-			collectEvidence(ch, name, s, f)
+		if info.Evidence && writes(s) {
+			collectEvidence(ch, name, f)
 		}
-		if _, writer := s.(interface{ Seal() error }); writer {
+		if writes(s) {
 			for _, m := range written {
 				ch <- prometheus.MustNewConstMetric(m.desc, m.kind, m.value(f), name)
 			}
@@ -176,6 +182,15 @@ func collect(ch chan<- prometheus.Metric, name string, s source) (lost int64) {
 		}
 	}
 	return st.Leaked
+}
+
+// writes reports whether this process is the one to write a stream. No other knows of its appends or its signer.
+func writes(s source) bool {
+	if served, ok := s.(interface{ ReadOnly() bool }); ok {
+		return !served.ReadOnly()
+	}
+	_, seals := s.(interface{ Seal() error })
+	return seals
 }
 
 func number(b bool) float64 {

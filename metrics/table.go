@@ -78,7 +78,7 @@ var written = []metric{
 	ofStream("unread_dropped_records_total", counter,
 		"Records that retention dropped before a named consumer had read them.",
 		func(f figures) float64 { return float64(f.Unread) }),
-	ofStream("syncs_total", counter, "Syncs of journals.",
+	ofStream("syncs_total", counter, "Syncs of journals, and on a node of the Raft log.",
 		func(f figures) float64 { return float64(f.Syncs) }),
 	ofStream("file_syncs_total", counter, "Syncs of all files, including journals.",
 		func(f figures) float64 { return float64(f.FileSyncs) }),
@@ -203,6 +203,9 @@ var (
 
 	about = prometheus.NewDesc("ledger_stream_info", "Always 1; the labels describe the stream.",
 		[]string{"stream", "durability", "layout"}, nil)
+
+	identity = prometheus.NewDesc("ledger_stream_id_info", "Always 1; replicas of a stream have the same id.",
+		[]string{"stream", "id"}, nil)
 
 	leaked = prometheus.NewDesc("ledger_leaked_snapshots_total",
 		"Snapshots that were garbage-collected without being closed.", nil, nil)

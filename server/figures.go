@@ -2,6 +2,7 @@ package server
 
 import (
 	"context"
+	"errors"
 	"maps"
 	"slices"
 
@@ -9,10 +10,11 @@ import (
 	"example.com/ledger/stream"
 )
 
-// Figures describe a stream that is not open, as the registry's background work last saw it.
+// Figures describe a stream for its metrics.
 type Figures struct {
 	info  stream.Info
 	stats stream.Stats
+	syncs SyncTimes
 	err   error
 }
 
@@ -22,34 +24,80 @@ func (f Figures) Info() stream.Info { return f.info }
 // Schema returns the stream's schema.
 func (f Figures) Schema() *schema.Schema { return f.info.Schema }
 
-// Stats returns what a reader of the stream would, and the figures of its bucket.
+// Stats returns the statistics of the stream and its bucket. A closed stream's writer has counted nothing.
 func (f Figures) Stats() (stream.Stats, error) { return f.stats, f.err }
 
+// SyncTimes returns the durations of the syncs that appends wait for. On a cluster's node those are the Raft log's,
+// which all streams share.
+func (f Figures) SyncTimes() SyncTimes { return f.syncs }
+
+// Figures returns the stream's present figures.
+func (h *Handle) Figures() Figures {
+	f := Figures{info: h.Settings(), syncs: h.SyncTimes()}
+	f.stats, f.err = h.Stats()
+	if replica, ok := h.registry.replicaFigures(h.Name()); ok {
+		w := replica.stats
+		f.stats.SinceOpen, f.syncs = w.SinceOpen, replica.syncs
+		f.stats.Sealing, f.stats.UniqueWindow, f.stats.Poisoned = w.Sealing, w.UniqueWindow, w.Poisoned
+	}
+	return f
+}
+
+// replicaFigures returns those of a node's own writer of a stream, if there is one.
+func (r *Registry) replicaFigures(name string) (f Figures, ok bool) {
+	if r.o.Node == nil {
+		return f, false
+	}
+	stats, err := r.o.Node.Stats(name)
+	if err != nil {
+		return f, false
+	}
+	f = Figures{stats: stats, syncs: r.logSyncs.load()}
+	f.info, f.err = stream.ReadInfo(r.dir(name))
+	for _, count := range f.syncs.Counts {
+		f.stats.Syncs += count
+		f.stats.FileSyncs += count
+	}
+	return f, true
+}
+
 // Monitored returns the streams to report metrics of. The sorted names are of those to Acquire: the open ones,
-// and on a cluster's node all that have a bucket or tamper evidence. A standalone server has its other
-// such streams in closed.
-// Just after the start it waits until they have been read, or ctx ends.
+// and on a cluster's node all that have a bucket or tamper evidence. All other streams are in closed.
+// It waits until those have been read, or ctx ends.
 func (r *Registry) Monitored(ctx context.Context) (names []string, closed map[string]Figures) {
+	open := r.Open()
+	closed = make(map[string]Figures)
 	if r.upkeep != nil {
 		select {
 		case <-r.upkeep.looked:
 		case <-ctx.Done():
 		}
-		names = r.Open()
-		return names, r.upkeep.figuresExcept(names)
-	}
-	names = r.Open()
-	if r.o.Node == nil {
-		return names, nil
+		closed = r.upkeep.figuresExcept(open)
 	}
 	all, _ := r.Names() // the open ones are still worth reporting
+	r.idle.keepOnly(all)
 	for _, name := range all {
-		if info, err := stream.ReadInfo(r.dir(name)); err == nil && (info.Tier != "" || info.Evidence) {
+		_, isOpen := slices.BinarySearch(open, name)
+		_, isKnown := closed[name]
+		if isOpen || isKnown || ctx.Err() != nil {
+			continue
+		}
+		f, isReplica := r.replicaFigures(name)
+		if !isReplica {
+			f = r.idle.get(name, r.dir(name))
+		}
+		needsHandle := f.info.Tier != "" || f.info.Evidence
+		switch {
+		case errors.Is(f.err, stream.ErrNotFound):
+		case isReplica && needsHandle:
 			names = append(names, name)
+		default:
+			closed[name] = f
 		}
 	}
+	names = append(names, open...)
 	slices.Sort(names)
-	return slices.Compact(names), nil
+	return names, closed
 }
 
 // figuresExcept returns the figures of the tiered or signed streams whose names are not in a sorted list.

@@ -20,6 +20,7 @@ import (
 
 	"example.com/ledger/cluster"
 	"example.com/ledger/evidence"
+	"example.com/ledger/internal/access"
 	"example.com/ledger/internal/budget"
 	"example.com/ledger/internal/host"
 	"example.com/ledger/internal/metafile"
@@ -100,6 +101,9 @@ type Registry struct {
 
 	lockedNames sync.Map // has a lockedName for each consumer that is locked at this node of a cluster
 
+	idle     idleFigures
+	logSyncs syncTimes // of a node's Raft log
+
 	producers producers
 	families  sync.Map // a *family per stream or set
 	scans     *jobs
@@ -172,6 +176,7 @@ func OpenRegistry(root string, o RegistryOptions) (*Registry, error) {
 	if o.Node != nil {
 		r.mode, r.owns = clustered{r, o.Node}, false
 		r.scans.idle.watch(o.Node)
+		cluster.Internal(access.Key{}).OnSync(o.Node, r.logSyncs.observe)
 	}
 	if r.owns && o.BackgroundInterval >= 0 {
 		r.upkeep = newUpkeep(r)

@@ -36,10 +36,12 @@ func (s *syncTimes) observe(took time.Duration) {
 
 // SyncTimes returns how long the stream's syncs took. It has none where another program
 // owns the stream.
-func (h *Handle) SyncTimes() (t SyncTimes) {
+func (h *Handle) SyncTimes() SyncTimes { return h.entry.syncs.load() }
+
+func (s *syncTimes) load() (t SyncTimes) {
 	for i := range t.Counts {
-		t.Counts[i] = h.entry.syncs.counts[i].Load()
+		t.Counts[i] = s.counts[i].Load()
 	}
-	t.Total = time.Duration(h.entry.syncs.total.Load())
+	t.Total = time.Duration(s.total.Load())
 	return t
 }

@@ -152,6 +152,9 @@ var scenarios = []struct {
 	}},
 	{"consumer overtaken", "LedgerConsumerFallsBehind", func(s *told, _ int) { s.Consumers[0].Lag = 81 }},
 	{"consumer without a hold", "", func(s *told, _ int) { s.Consumers[0].Lag, s.Consumers[0].Hold = 81, 0 }},
+	{"a server is dead", "LedgerDown", func(*told, int) {}},
+	{"all targets have vanished", "LedgerAllDown", func(*told, int) {}},
+	{"the server's certificate expires", "LedgerCertificateExpires", func(*told, int) {}},
 	{"no leader", "LedgerNoLeader", func(*told, int) {}},
 	{"a node's disk stands still", "LedgerNodeLags", func(*told, int) {}},
 	{"a peer is down", "LedgerPeerDown", func(*told, int) {}},
@@ -183,6 +186,9 @@ func TestAlertsFire(t *testing.T) {
 		db := scraped{}
 		for n := range scrapes {
 			at := start.Add(time.Duration(n) * every)
+			if sc.want == "LedgerAllDown" && n == scrapes/2 {
+				break
+			}
 			here.healthy(n, at)
 			there.healthy(n, at)
 			there.durability, there.DurableSeq, there.DurableLag, there.Syncs = stream.Os, 0, 1e12, 0
@@ -229,11 +235,13 @@ func TestAlertsFire(t *testing.T) {
 	}
 }
 
-// nodeAlerts are those of a cluster's node, whose metrics are package httpapi's.
+// nodeAlerts are those of a server or node, whose metrics are package httpapi's or Prometheus' own.
 var nodeAlerts = []struct {
 	alert, metric string
 	healthy, ill  float64
 }{
+	{"LedgerDown", "up", 1, 0},
+	{"LedgerCertificateExpires", "ledger_certificate_expiry_timestamp_seconds", 1e9 + 15*86400, 1e9 + 13*86400},
 	{"LedgerNoLeader", "ledger_cluster_leader_known", 1, 0},
 	{"LedgerNodeLags", "ledger_cluster_lag_entries", 1000, 1001},
 	{"LedgerDiverged", "ledger_cluster_diverged_streams", 0, 1},

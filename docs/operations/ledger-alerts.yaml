@@ -3,6 +3,34 @@
 groups:
   - name: ledger
     rules:
+      # A target is Ledger's if its job's name begins with "ledger", or if it had Ledger's metrics in the last day.
+      - alert: LedgerDown
+        expr: up{job=~"ledger.*"} == 0 or (up == 0 and on (job, instance) last_over_time(ledger_goroutines[1d]))
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: "{{ $labels.instance }} cannot be scraped"
+          description: "It is down, frozen or unreachable, or it refuses the token. Its other alerts cannot fire."
+
+      # This one also fires if service discovery has dropped the dead targets.
+      - alert: LedgerAllDown
+        expr: count by (job) (last_over_time(ledger_goroutines[1d])) unless on (job) ledger_goroutines
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: "No Ledger process of job {{ $labels.job }} reports metrics"
+          description: "The server or the whole cluster is down or unreachable."
+
+      - alert: LedgerCertificateExpires
+        expr: ledger_certificate_expiry_timestamp_seconds - time() < 14 * 86400
+        labels:
+          severity: warning
+        annotations:
+          summary: "The {{ $labels.use }} certificate {{ $labels.subject }} of {{ $labels.instance }} expires within 14 days"
+          description: "Replace the file and send SIGHUP. After the expiry, clients cannot connect."
+
       - alert: LedgerPoisoned
         expr: ledger_poisoned == 1
         labels:

@@ -13,6 +13,7 @@ package httpapi
 
 import (
 	"context"
+	"crypto/x509"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -48,6 +49,9 @@ type Options struct {
 	// Wire, if not nil, is given the connections of clients that ask for the wire protocol
 	// at wire.UpgradePath, such as server.Server.ServeConn.
 	Wire func(net.Conn)
+	// Certificates, if not nil, returns the certificates in force, by their use, such as "server".
+	// Each scrape of /metrics calls it, and reports when they expire.
+	Certificates func() map[string][]*x509.Certificate
 	// Logger gets a line for each request, without its query string. nil discards.
 	Logger *slog.Logger
 	// Now is the clock; nil means time.Now.

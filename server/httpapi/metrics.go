@@ -2,18 +2,19 @@ package httpapi
 
 import (
 	"errors"
+	"maps"
 	"net/http"
+	"strings"
+	"sync"
 
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 	dto "github.com/prometheus/client_model/go"
 	"google.golang.org/protobuf/proto"
 
-	"example.com/ledger"
 	"example.com/ledger/internal/access"
 	"example.com/ledger/metrics"
 	"example.com/ledger/server"
-	"example.com/ledger/stream"
 )
 
 // consumerSeriesMax bounds the time series of each metric of consumers.
@@ -21,53 +22,33 @@ const consumerSeriesMax = 1000
 
 var addSource = metrics.Internal(access.Key{}).Add
 
-// buildInfo shows which servers an upgrade has reached.
-var buildInfo = prometheus.NewGaugeFunc(prometheus.GaugeOpts{
-	Name:        "ledger_build_info",
-	Help:        "Always 1; the label is the server's version.",
-	ConstLabels: prometheus.Labels{"version": ledger.Version()},
-}, func() float64 { return 1 })
+var process = sync.OnceValue(processMetrics)
 
-// metrics answers with the figures of the streams that the caller may read and that are open, or have a
-// bucket or tamper evidence. A scrape takes no writer's lock.
+// metrics answers with the figures of the streams that the caller may read. A scrape takes no writer's lock.
 func (c *call) metrics() error {
 	collector := metrics.NewCollector()
 	syncs := &dto.MetricFamily{Name: proto.String("ledger_sync_duration_seconds"),
-		Help: proto.String("How long syncs of journals took."), Type: dto.MetricType_HISTOGRAM.Enum()}
-	names, closed := c.h.registry.Monitored(c.r.Context())
-	for name, figures := range closed {
-		if c.who.may(server.RoleRead, name) {
-			addSource(collector, name, figures)
-		}
-	}
-	for _, name := range names {
-		if !c.who.may(server.RoleRead, name) {
-			continue
-		}
-		s, err := c.h.registry.Acquire(c.r.Context(), name)
-		if err != nil {
-			continue // it was closed meanwhile
-		}
-		defer s.Release()
-		switch v := s.View.(type) {
-		case *stream.Stream:
-			collector.Add(name, v)
-			syncs.Metric = append(syncs.Metric, syncMetric(name, s.SyncTimes()))
-		case *stream.Reader:
-			addSource(collector, name, nodeFigures{s, c.h.registry.ReadOnly()})
+		Help: proto.String("How long syncs of journals took, or on a node those of the Raft log."),
+		Type: dto.MetricType_HISTOGRAM.Enum()}
+	readOnly := c.h.registry.ReadOnly()
+	for name, figures := range c.readableFigures() {
+		addSource(collector, name, servedFigures{figures, readOnly})
+		if !readOnly {
+			syncs.Metric = append(syncs.Metric, syncMetric(name, figures.SyncTimes()))
 		}
 	}
 	registry := prometheus.NewRegistry()
 	now := c.h.registry.Cluster()
 	err := errors.Join(registry.Register(collector), registry.Register(clusterMetrics{now}),
-		registry.Register(peerMetrics{now}), registry.Register(buildInfo))
+		registry.Register(peerMetrics{now}), registry.Register(certificateMetrics(c.h.o.Certificates)))
 	if err != nil {
 		return err
 	}
 	gather := prometheus.GathererFunc(func() ([]*dto.MetricFamily, error) {
 		families, err := registry.Gather()
 		for _, f := range families {
-			if len(f.Metric) > consumerSeriesMax && len(f.Metric[0].Label) > 1 && f.GetName() != "ledger_stream_info" {
+			isInfo := strings.HasSuffix(f.GetName(), "_info")
+			if len(f.Metric) > consumerSeriesMax && len(f.Metric[0].Label) > 1 && !isInfo {
 				f.Metric = f.Metric[:consumerSeriesMax]
 			}
 		}
@@ -76,21 +57,37 @@ func (c *call) metrics() error {
 		}
 		return families, err
 	})
-	promhttp.HandlerFor(gather, promhttp.HandlerOpts{ErrorHandling: promhttp.ContinueOnError}).
-		ServeHTTP(c.w, c.r)
+	options := promhttp.HandlerOpts{ErrorHandling: promhttp.ContinueOnError}
+	promhttp.HandlerFor(prometheus.Gatherers{gather, process()}, options).ServeHTTP(c.w, c.r)
 	return nil
 }
 
-// nodeFigures are those of a stream that is open for reading, with what a cluster's node adds to them.
-type nodeFigures struct {
-	*server.Handle
+// readableFigures returns those of the streams that the caller may read, by name.
+func (c *call) readableFigures() map[string]server.Figures {
+	names, all := c.h.registry.Monitored(c.r.Context())
+	maps.DeleteFunc(all, func(name string, _ server.Figures) bool { return !c.who.may(server.RoleRead, name) })
+	for _, name := range names {
+		if !c.who.may(server.RoleRead, name) {
+			continue
+		}
+		s, err := c.h.registry.Acquire(c.r.Context(), name)
+		if err != nil {
+			continue // it was closed meanwhile
+		}
+		all[name] = s.Figures()
+		s.Release()
+	}
+	return all
+}
+
+// servedFigures are a source for the collector.
+type servedFigures struct {
+	server.Figures
 	readOnly bool
 }
 
 // ReadOnly tells the collector that another process writes the stream.
-func (f nodeFigures) ReadOnly() bool { return f.readOnly }
-
-func (f nodeFigures) Info() stream.Info { return f.Settings() }
+func (f servedFigures) ReadOnly() bool { return f.readOnly }
 
 // syncMetric is the histogram of a stream's syncs.
 func syncMetric(name string, t server.SyncTimes) *dto.Metric {

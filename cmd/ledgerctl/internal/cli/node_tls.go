@@ -29,7 +29,7 @@ func (f *nodeFlags) readTLS() (nodeTLS, error) {
 		return nodeTLS{}, fmt.Errorf("certificate %s with key %s: %w", f.cert, f.key, err)
 	}
 	config := &tls.Config{MinVersion: tls.VersionTLS13, Certificates: []tls.Certificate{own},
-		RootCAs: nodes, ClientCAs: nodes, ClientAuth: tls.RequireAndVerifyClientCert}
+		RootCAs: nodes.pool, ClientCAs: nodes.pool, ClientAuth: tls.RequireAndVerifyClientCert}
 	read := nodeTLS{config: config, problem: cluster.CheckTLS(config, f.address())}
 	if !whole {
 		read.damage = fmt.Errorf("%s has a corrupt certificate", f.ca)
@@ -37,23 +37,29 @@ func (f *nodeFlags) readTLS() (nodeTLS, error) {
 	return read, nil
 }
 
+// A bundle has the certificates of authorities. A pool cannot list them.
+type bundle struct {
+	pool         *x509.CertPool
+	certificates []*x509.Certificate
+}
+
 // readAuthorities reads a bundle of certificates. whole is false if some of them are damaged.
-func readAuthorities(path string) (_ *x509.CertPool, whole bool, _ error) {
+func readAuthorities(path string) (_ *bundle, whole bool, _ error) {
 	rest, err := os.ReadFile(path)
 	if err != nil {
 		return nil, false, err
 	}
-	pool, begun, found := x509.NewCertPool(), bytes.Count(rest, []byte("-----BEGIN CERTIFICATE-----")), 0
+	b, begun := &bundle{pool: x509.NewCertPool()}, bytes.Count(rest, []byte("-----BEGIN CERTIFICATE-----"))
 	for block, rest := pem.Decode(rest); block != nil; block, rest = pem.Decode(rest) {
 		if c, err := x509.ParseCertificate(block.Bytes); err == nil && block.Type == "CERTIFICATE" {
-			pool.AddCert(c)
-			found++
+			b.pool.AddCert(c)
+			b.certificates = append(b.certificates, c)
 		}
 	}
-	if found == 0 {
+	if len(b.certificates) == 0 {
 		return nil, false, fmt.Errorf("%s has no certificate", path)
 	}
-	return pool, found >= begun, nil
+	return b, len(b.certificates) >= begun, nil
 }
 
 // reloadNode reads the node's certificate, key and authorities again. After an error the old ones

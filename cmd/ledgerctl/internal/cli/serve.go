@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"crypto/tls"
-	"crypto/x509"
 	"errors"
 	"log/slog"
 	"net/url"
@@ -164,7 +163,7 @@ type service struct {
 	tokenFiles []string    // where clients find it
 	tls        *tls.Config // nil without a certificate
 	cert       atomic.Pointer[tls.Certificate]
-	clientCAs  atomic.Pointer[x509.CertPool]
+	clientCAs  atomic.Pointer[bundle]
 }
 
 // newService checks the settings and reads the files that they name.

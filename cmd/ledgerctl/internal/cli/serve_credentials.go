@@ -3,6 +3,7 @@ package cli
 import (
 	"cmp"
 	"crypto/tls"
+	"crypto/x509"
 	"fmt"
 )
 
@@ -44,6 +45,22 @@ func (s *service) loadCertificate() error {
 	return nil
 }
 
+// certificates returns those in force, for the metrics of their expiry. A node reports its own.
+func (s *service) certificates() map[string][]*x509.Certificate {
+	byUse := make(map[string][]*x509.Certificate)
+	if own := s.cert.Load(); own != nil {
+		for _, der := range own.Certificate {
+			if c, err := x509.ParseCertificate(der); err == nil {
+				byUse["server"] = append(byUse["server"], c)
+			}
+		}
+	}
+	if authorities := s.clientCAs.Load(); authorities != nil {
+		byUse["client-ca"] = authorities.certificates
+	}
+	return byUse
+}
+
 // tlsFor returns the configuration of a port, or nil without a certificate. Each handshake uses the newest files.
 func (s *service) tlsFor(protocols ...string) *tls.Config {
 	config := s.tls.Clone()
@@ -52,7 +69,7 @@ func (s *service) tlsFor(protocols ...string) *tls.Config {
 	}
 	config.GetConfigForClient = func(*tls.ClientHelloInfo) (*tls.Config, error) {
 		now := s.tls.Clone()
-		now.ClientCAs, now.ClientAuth = s.clientCAs.Load(), tls.VerifyClientCertIfGiven
+		now.ClientCAs, now.ClientAuth = s.clientCAs.Load().pool, tls.VerifyClientCertIfGiven
 		now.NextProtos = protocols
 		now.SessionTicketsDisabled = true // a ticket would outlive its authority
 		return now, nil
@@ -68,7 +85,7 @@ func (s *service) reloadClientCA() error {
 	if !whole { // a half-written bundle must not drop an authority
 		return fmt.Errorf("%s has a corrupt certificate", s.f.clientCA)
 	}
-	s.wire.RestrictClientCAs(authorities)
+	s.wire.RestrictClientCAs(authorities.pool)
 	s.clientCAs.Store(authorities)
 	return nil
 }
