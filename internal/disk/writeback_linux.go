@@ -8,3 +8,7 @@ import "golang.org/x/sys/unix"
 func (f *osFile) startWriteback(off, n int64) {
 	_ = f.raw.Control(func(fd uintptr) { _ = unix.SyncFileRange(int(fd), off, n, unix.SYNC_FILE_RANGE_WRITE) })
 }
+
+func (f *osFile) stopReadingAhead() {
+	_ = f.raw.Control(func(fd uintptr) { _ = unix.Fadvise(int(fd), 0, 0, unix.FADV_RANDOM) })
+}

@@ -3,3 +3,5 @@
 package disk
 
 func (f *osFile) startWriteback(_, _ int64) {}
+
+func (f *osFile) stopReadingAhead() {}

@@ -12,6 +12,14 @@ var zeros [zeroPiece]byte
 // meets a full disk nor changes the file's map of blocks. It doesn't sync.
 func WriteZeros(f File, size int64) error { return writeZeros(f, size, size) }
 
+// ReadInPages keeps the folios of f as small as WriteZeros made them, when f is read back from the disk. Reading ahead
+// would make them large. It is a hint.
+func ReadInPages(f File) {
+	if host, ok := f.(*osFile); ok {
+		host.stopReadingAhead()
+	}
+}
+
 // zeroStep is the most that ZerosInSteps leaves to one sync.
 const zeroStep = 4 << 20
 

@@ -79,5 +79,6 @@ func (l *Log) newFile(n, sectors int) (*file, error) {
 	if err != nil {
 		return nil, err
 	}
+	disk.ReadInPages(f)
 	return &file{File: f, n: n, sectors: sectors}, nil
 }

@@ -89,6 +89,7 @@ func (l *Log) openFile(n int) (f *file, begun bool, err error) {
 			_ = f.Close()
 		}
 	}()
+	disk.ReadInPages(f.File)
 	size, err := f.Size()
 	if err != nil {
 		return nil, false, err
