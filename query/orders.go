@@ -200,10 +200,13 @@ func (r *orderRun) replay(ctx context.Context) error {
 		for more := true; more && err == nil; {
 			if len(waiting) == 0 {
 				waiting, err, more = next()
-			} else if more = waiting[0].ts <= last; more {
-				err = r.take(&waiting[0])
-				waiting = waiting[1:]
+				continue
 			}
+			if waiting[0].ts > last {
+				break
+			}
+			err = r.take(&waiting[0])
+			waiting = waiting[1:]
 		}
 		return err
 	}
@@ -305,7 +308,8 @@ func (r *orderRun) list() *OrderList {
 	for s := range r.all {
 		_, open := s.status()
 		isExcluded := r.o.Open && open == 0
-		if s.isSelected = !isExcluded && r.selects(s, rec); !s.isSelected {
+		s.isSelected = !isExcluded && r.selects(s, rec)
+		if !s.isSelected {
 			continue
 		}
 		for note := range s.notes.all {
@@ -347,12 +351,14 @@ func (r *orderRun) describe(o *Order, s *orderState) *Order {
 	o.Status, o.Open = status, number(open, r.qtyScale, open >= 0)
 	knowsFills := s.notes&(noteNoFills|noteLegs|noteShrunk) == 0
 	o.Filled, o.Average = number(s.filled, r.qtyScale, knowsFills), Value{}
-	if scale := cmp.Or(r.fills, r.own).members[ofPrice].Scale; knowsFills && s.notes&noteUnpriced == 0 {
+	if knowsFills && s.notes&(noteUnpriced|noteUnstored) == 0 {
+		scale := cmp.Or(r.fills, r.own).members[ofPrice].Scale
 		o.Average = quotient(s.value, int192Of(s.filled), scale, scale+moreDigits)
 	}
 	o.Entry, o.Last = number(s.entry, 0, s.hasStart), number(s.lastEvent, 0, true)
-	o.FirstFill = number(s.firstFill, 0, s.firstFill != math.MaxInt64)
-	if o.Notes = o.Notes[:0]; s.notes != 0 {
+	o.FirstFill = number(s.firstFill, 0, s.firstFill != math.MaxInt64 && s.notes&noteUnstored == 0)
+	o.Notes = o.Notes[:0]
+	if s.notes != 0 {
 		o.Notes = slices.AppendSeq(o.Notes, s.notes.all)
 	}
 	if r.o.Events != nil {

@@ -21,6 +21,7 @@ type orderEvent struct {
 	eventPlace
 	ts, px, qty          int64
 	account, sym, source int64
+	cumQty               int64      // 0 unless the record keeps it
 	entrySeq             stream.Seq // of a fill that names its order by sequence number
 	net                  *netFill   // nil unless the fill was amended
 	order, client, prior nameID
@@ -31,7 +32,10 @@ type orderEvent struct {
 }
 
 // A netFill is what busts and corrections have left of a fill, and when.
-type netFill struct{ ts, px, qty int64 }
+type netFill struct {
+	ts, px, qty int64
+	before      *netFill // of the amendment before, if any
+}
 
 type dayExec struct {
 	day  uint32
@@ -60,6 +64,7 @@ type orderSource struct {
 	fields    []string
 	members   [orderNumbers]schema.Member // without a Name if the stream lacks one
 	names     []nameColumn                // order, client and prior; or the fields in which a fill names orders
+	ref       nameColumn                  // of executions; without a table
 	qtyFactor int64                       // to the decimals of the result
 	amends    bool
 	amended   map[recordPlace]*netFill
@@ -130,7 +135,8 @@ func (r *orderRun) newSource(q *Query, holds Pred, d Dictionary) (*orderSource, 
 		more = []string{"kind", "flags", "day", "session"}
 	}
 	for i, role := range slices.Concat(rowRoles, more) {
-		if s.members[i] = q.role(role); s.members[i].Name != "" {
+		s.members[i] = q.role(role)
+		if s.members[i].Name != "" {
 			s.fields = append(s.fields, s.members[i].Name)
 		} else if i == ofPrice || i == ofQuantity {
 			return nil, noField(q.s, role, 0)
@@ -169,6 +175,7 @@ func (r *orderRun) bindNames(ctx context.Context) error {
 	priors := r.ids
 	if r.isReports {
 		priors = r.clients
+		r.own.ref = r.own.addWords(r.q.role("ref"))
 	}
 	err = cmp.Or(err, r.own.addName(order, r.ids), r.own.addName(client, r.clients), r.own.addName(prior, priors))
 	for i := 0; r.fills != nil && i < len(r.o.FillFields); i++ {
@@ -185,24 +192,31 @@ func (r *orderRun) bindNames(ctx context.Context) error {
 }
 
 func (s *orderSource) addName(m schema.Member, t *nameTable) error {
-	n := nameColumn{Member: m, table: t, at: len(s.fields), ids: make([]uint32, rowsWindow)}
+	n := nameColumn{Member: m}
 	if m.Name != "" && t.field.Name != "" {
 		if m.Kind.IsID() != t.field.Kind.IsID() || isText(m.Kind) != isText(t.field.Kind) {
 			return fmt.Errorf("%w: %s (%v) cannot hold the IDs of %s (%v)", ErrInvalid, m.Name, m.Kind,
 				t.field.Name, t.field.Kind)
 		}
-		c, _ := lookupAny(s.q.s, m.Name, 0)
-		if s.run.o.Events == nil { // a survey would cost more than it saves
-			c.kind = s.q.survey(always).usedKind(c)
-		}
-		for _, word := range c.words(s.q.s) {
-			s.fields = append(s.fields, word.name)
-		}
-		n.words = len(s.fields) - n.at
+		n = s.addWords(m)
 		t.words = max(t.words, n.words)
 	}
+	n.table, n.ids = t, make([]uint32, rowsWindow)
 	s.names = append(s.names, n)
 	return nil
+}
+
+// addWords makes the scan read the words of a field that are in use.
+func (s *orderSource) addWords(m schema.Member) nameColumn {
+	c, _ := lookupAny(s.q.s, m.Name, 0)
+	if s.run.o.Events == nil { // a survey would cost more than it saves
+		c.kind = s.q.survey(always).usedKind(c)
+	}
+	at := len(s.fields)
+	for _, word := range c.words(s.q.s) {
+		s.fields = append(s.fields, word.name)
+	}
+	return nameColumn{Member: m, at: at, words: len(s.fields) - at}
 }
 
 // findAmendments learns the net values of fills. The scan still reads the stored ones, which have changed the book.
@@ -227,7 +241,7 @@ func (s *orderSource) findAmendments(ctx context.Context, o *AmendmentOptions) (
 		if !counts(m) {
 			return
 		}
-		net := &netFill{ts: m.Time}
+		net := &netFill{ts: m.Time, before: s.amended[trade.place()]}
 		if !m.Bust {
 			net.px, net.qty = storedBits(s.q.s, rec, px.Index), storedBits(s.q.s, rec, qty.Index)
 			tooLarge = cmp.Or(tooLarge, s.rescale(&net.qty, m.Seq))
@@ -287,7 +301,8 @@ func (s *orderSource) batches(ctx context.Context) iter.Seq2[[]orderEvent, error
 func (s *orderSource) read(events []orderEvent, rows *Rows) ([]orderEvent, error) {
 	var v [orderNumbers][]int64
 	for i, m := range s.members {
-		if v[i] = noValues[:]; m.Name != "" {
+		v[i] = noValues[:]
+		if m.Name != "" {
 			v[i] = rows.Bits(slices.Index(s.fields, m.Name))
 		}
 	}
@@ -318,6 +333,7 @@ func (s *orderSource) read(events []orderEvent, rows *Rows) ([]orderEvent, error
 			continue
 		}
 		s.name(&e, rows, i)
+		e.cumQty = s.cumQty(rows, i)
 		events = append(events, e)
 	}
 	return events, nil

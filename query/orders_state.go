@@ -28,6 +28,7 @@ const (
 	noteNamesake
 	notePostOnly
 	noteDoneForDay
+	noteUnstored
 
 	// With one of these, the open quantity of an order that has not ended is unknown.
 	notesUnknown = noteNoStart | noteNoFills | noteGap | noteLegs | noteUnclear
@@ -35,7 +36,7 @@ const (
 
 var orderNoteTexts = [...]string{"start missing", "fills missing", "records dropped", "filled in legs",
 	"unclear event", "filled or reduced", "price missing", "overfilled", "reopened by amendment", "renewed",
-	"copied fills", "same ID as another order", "post-only", "done for the day"}
+	"copied fills", "same ID as another order", "post-only", "done for the day", "some fills missing"}
 
 func (n orderNotes) all(yield func(string) bool) {
 	for i := 0; n>>i != 0; i++ {
@@ -79,6 +80,8 @@ type rareOrderState struct {
 	captured, copied fillTotal // which may be the same fills
 	unreduced        int64     // of shapes.KindFilled, until its Reduce arrives
 	events           []int
+	cumQty, cumQtyAt int64 // the latest that a record keeps, and its time
+	amended          []amendedFill
 }
 
 func (t *orderTable) rare(s *orderState) *rareOrderState {
@@ -138,6 +141,9 @@ func (t *orderTable) applyReport(s *orderState, e *orderEvent) {
 	if e.day > s.day {
 		s.notes &^= noteDoneForDay
 	}
+	if e.cumQty > 0 {
+		t.rare(s).takeCumQty(e)
+	}
 	if e.flags&fixrecord.Cancelled != 0 {
 		s.ending = shapes.Cancel
 	}
@@ -178,6 +184,11 @@ func (t *orderTable) applyReportedFill(s *orderState, e *orderEvent) {
 	}
 	if e.net != nil && e.net.qty < e.qty {
 		s.notes |= noteReopened
+	}
+	if e.net != nil {
+		more := t.rare(s)
+		more.amended = append(more.amended, amendedFill{e.qty, e.net})
+		t.uncharged += footprint[amendedFill]()
 	}
 	s.notes &^= noteRenewed
 	switch {
@@ -223,7 +234,8 @@ func (t *orderTable) applyTerms(s *orderState, e *orderEvent) {
 		return
 	}
 	s.accept(e)
-	if s.hasStart = s.hasStart || e.enters(); s.hasStart && e.qty > 0 {
+	s.hasStart = s.hasStart || e.enters()
+	if s.hasStart && e.qty > 0 {
 		s.qty, s.left = s.qty-s.left+e.qty, e.qty
 	}
 	switch {
@@ -297,7 +309,7 @@ func (s *orderState) applyAnswer(e *orderEvent) {
 }
 
 func (s *orderState) fill(total *fillTotal, e *orderEvent) {
-	net := netFill{e.ts, e.px, e.qty}
+	net := netFill{ts: e.ts, px: e.px, qty: e.qty}
 	if e.net != nil {
 		net = *e.net
 	}
@@ -322,6 +334,8 @@ func (t *orderTable) merge(s, other *orderState) *orderState {
 		t.rare(s).captured.add(more.captured)
 		s.more.copied.add(more.copied)
 		s.more.events = append(s.more.events, more.events...)
+		s.more.amended = append(s.more.amended, more.amended...)
+		s.more.takeCumQty(&orderEvent{ts: more.cumQtyAt, cumQty: more.cumQty})
 	}
 	if other.isAccepted || s.qty == 0 {
 		s.px, s.qty = other.px, other.qty
@@ -351,6 +365,7 @@ func (t *orderTable) settle(s *orderState) {
 		s.notes |= noteNoFills
 	}
 	if t.isReports {
+		s.addUnstoredFills()
 		s.left = max(0, s.qty-s.filled)
 	}
 	if s.qty > 0 && s.filled > s.qty && s.notes&noteLegs == 0 {

@@ -8,6 +8,7 @@ import (
 	"iter"
 	"slices"
 
+	"example.com/ledger/internal/format/fixrecord"
 	"example.com/ledger/schema"
 )
 
@@ -34,27 +35,65 @@ func (s *reconcileSide) amendFills(ctx context.Context, mem *Budget, onAmendment
 // rows yields the compared words of the records of q, which is s.q in either direction.
 func (s *reconcileSide) rows(ctx context.Context, q *Query) iter.Seq2[*Rows, error] {
 	stored := q.storedRows(ctx, s.names...)
-	if len(s.recodings) == 0 {
+	ref, refEnd := s.refWords()
+	if len(s.recodings) == 0 && ref == refEnd {
 		return stored
 	}
 	return func(yield func(*Rows, error) bool) {
 		edited := &Rows{vals: make([][]int64, len(s.names))}
 		for rows, err := range stored {
-			if err == nil {
-				edited.copyValues(rows)
-			}
-			for i := 0; err == nil && i < len(s.recodings); i++ {
-				err = s.recodings[i].apply(edited)
-			}
 			if err != nil {
 				yield(nil, err)
 				return
 			}
-			if edited.n > 0 && !yield(edited, nil) {
+			hasUnproven := ref < refEnd && slices.Contains(rows.Bits(ref), unprovenWord)
+			if hasUnproven || len(s.recodings) > 0 {
+				edited.copyValues(rows)
+				rows = edited
+			}
+			if hasUnproven {
+				clearUnproven(rows.vals[ref:refEnd])
+			}
+			for i := range s.recodings {
+				if err := s.recodings[i].apply(rows); err != nil {
+					yield(nil, err)
+					return
+				}
+			}
+			if rows.n > 0 && !yield(rows, nil) {
 				return
 			}
 		}
 	}
+}
+
+// unprovenWord begins a ref that a fill has only because its stream lacks another. That is no further difference.
+var unprovenWord = int64(binary.LittleEndian.Uint64([]byte(fixrecord.Unproven)))
+
+func clearUnproven(ref [][]int64) {
+	for i, first := range ref[0] {
+		if first != unprovenWord {
+			continue
+		}
+		for _, word := range ref {
+			word[i] = 0
+		}
+	}
+}
+
+func (s *reconcileSide) isRef(c column) bool {
+	return s.q.holdsExecutions() && c.name == s.q.role("ref").Name
+}
+
+// refWords returns the range of words in which the ref of executions is compared. It may be empty.
+func (s *reconcileSide) refWords() (from, to int) {
+	pair := slices.IndexFunc(s.columns, s.isRef)
+	if pair < 0 {
+		return 0, 0
+	}
+	stored, _ := lookupAny(s.q.s, s.columns[pair].name, 0)
+	from = slices.Index(s.names, stored.words(s.q.s)[0].name)
+	return from, from + wordCount(s.columns[pair].kind)
 }
 
 // copyValues makes r a copy of rows whose values can be changed.

@@ -61,9 +61,9 @@ func (s *reconcileSide) usedKind(x survey, pair, word int) schema.Kind {
 	return x.usedKind(stored)
 }
 
-// prefix returns the first words that all values of that ID share. An ID that is recoded keeps all its words.
+// prefix returns the first words that all values of that ID share. An ID that rows may edit keeps all its words.
 func (s *reconcileSide) prefix(x survey, pair, word int) []uint64 {
-	if s.recodingAt(word) != nil {
+	if s.recodingAt(word) != nil || s.isRef(s.columns[pair]) {
 		return nil
 	}
 	return x.prefix(s.columns[pair])

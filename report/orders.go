@@ -139,6 +139,9 @@ func (x *execution) noteOrderList(list *query.OrderList) {
 	if list.Notes["fills missing"] > 0 {
 		x.note("the stream has no fills; if another stream has them, name that too")
 	}
+	if list.Notes["some fills missing"] > 0 {
+		x.note("where some fills are missing, filled is the sender's CumQty; positions lack those fills")
+	}
 	if list.Unknown > 0 && x.args.flag("open") {
 		x.note("the list of open orders leaves out %s with the status unknown", units.Plural(uint64(list.Unknown), "order"))
 	}

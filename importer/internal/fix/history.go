@@ -101,8 +101,8 @@ func (h *History) Close() error {
 	return h.spill.close()
 }
 
-// Admit decides about a record that a Mapper has made with r, and may change it: see Report.Copy. After ErrOtherValues
-// it can be called again.
+// Admit decides about a record that a Mapper has made with r, and may change it: see Report.Copy and Unproven. After
+// ErrOtherValues it can be called again.
 func (h *History) Admit(rec []byte, r *Report) (Verdict, error) {
 	h.pairings = r.habits.pairings
 	hashed := h.hash(rec)
@@ -156,6 +156,10 @@ func (h *History) add(today *tradingDay, rec []byte, r *Report, hashed *hashes, 
 	}
 	h.orders.add(rec, r, hashed.order, today)
 	h.relieve(today, rec, hashed.order)
+	r.Unproven = h.isUnproven(today, rec, r, hashed.order)
+	if r.Unproven {
+		h.KeepCumQty(rec, r)
+	}
 	if isFill && bytes.Equal(h.exec.Bytes(rec), h.order.Bytes(rec)) {
 		// The order's earlier fills have this ExecID too. A later import could take them for this one.
 		h.suspect(today, rec, r, hashed.order)

@@ -63,7 +63,8 @@ func (h *hasher) hashAs(rec []byte, kind shapes.Kind, flags uint64) hashes {
 	values := lot
 	isCapturedFill := flags&(fixrecord.Capture|amendmentFlags) == fixrecord.Capture
 	// Each request for a captured trade may give it another report ID.
-	if ref := h.ref.Bytes(rec); !isCapturedFill && !isEmpty(ref) {
+	ref := h.ref.Bytes(rec)
+	if !isCapturedFill && !isEmpty(ref) && !bytes.HasPrefix(ref, []byte(fixrecord.Unproven)) {
 		values ^= maphash.Bytes(h.seed, ref)
 	}
 

@@ -74,6 +74,9 @@ func (l *Layout) DayFilter(day Day) string {
 	if !l.holdsCopies() {
 		return fmt.Sprintf("%s == %d", l.day.Name, day)
 	}
-	return fmt.Sprintf("%[1]s >= %[2]d && %[1]s <= %[3]d && (%[1]s == %[2]d || %[4]s >= %[5]d && %[4]s < %[6]d)",
-		l.day.Name, day, day.Add(resendDays), l.flags.Name, fixrecord.Late, fixrecord.Vague)
+	isLate := func(state int) string {
+		return fmt.Sprintf("(%[1]s >= %[2]d && %[1]s < %[3]d)", l.flags.Name, state|fixrecord.Late, state|fixrecord.Vague)
+	}
+	return fmt.Sprintf("%[1]s >= %[2]d && %[1]s <= %[3]d && (%[1]s == %[2]d || %[4]s || %[5]s)",
+		l.day.Name, day, day.Add(resendDays), isLate(0), isLate(fixrecord.Cancelled))
 }

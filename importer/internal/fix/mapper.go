@@ -254,9 +254,10 @@ func (p *Mapper) putAmounts(rec []byte, m *Message, r *Report) error {
 	if qty < 0 && r.Flags&shapes.FlagBust == 0 {
 		return m.wrong(qtyFrom, errors.New("a quantity cannot be negative"))
 	}
-	if m.has(cumQty) { // it is not stored, so one that does not fit is only not compared
+	if m.has(cumQty) { // it has no field, so one that does not fit is only not compared
 		r.CumQty, err = p.cumulative.Parse(asString(m.value(cumQty)), 0)
 		r.HasCumQty = err == nil
+		r.precedesEntry = m.group != nil && len(m.group.entries) > 1 && m != m.group.entries[len(m.group.entries)-1]
 	}
 	if err := p.put(rec, &p.px, px, m, pxFrom); err != nil {
 		return err
@@ -343,9 +344,6 @@ func tooLong(err error, size int) error {
 		advice("", "shorten-ids"))
 }
 
-// keptCumQty begins the field ref of a fill under the rule shared-ids, as in "14=200" and "14=200 115=XNYS".
-const keptCumQty = "14="
-
 // putMarks sets what tells apart the fills of one identity.
 func (p *Mapper) putMarks(rec []byte, m *Message, r *Report) (err error) {
 	if r.Kind != shapes.Execute {
@@ -368,7 +366,7 @@ func (p *Mapper) putMarks(rec []byte, m *Message, r *Report) (err error) {
 	if !m.habits.sharesIDs || r.Flags&amendmentFlags != 0 || isCapture {
 		return nil
 	}
-	kept := append([]byte(keptCumQty), total...)
+	kept := append([]byte(fixrecord.SharedID), total...)
 	if len(origin) > 0 {
 		kept = append(append(kept, " 115="...), origin...)
 	}

@@ -62,7 +62,7 @@ func (h *History) executionOf(rec []byte, hashed *hashes) execution {
 		return e
 	}
 	h.describeFill(&e, rec, uint32(h.get(rec, &h.flags)))
-	if kept, ok := bytes.CutPrefix(h.ref.Bytes(rec), []byte(keptCumQty)); ok {
+	if kept, ok := bytes.CutPrefix(h.ref.Bytes(rec), []byte(fixrecord.SharedID)); ok {
 		e.cumQty = markOf(kept[:max(bytes.IndexAny(kept, " \x00"), 0)])
 	}
 	return e

@@ -53,6 +53,9 @@ type Report struct {
 	CumQty    int64 // in the steps of the field qty
 	HasCumQty bool
 	Closed    bool // the order is no longer working
+	Unproven  bool // History.Admit has kept the CumQty in the record
+
+	precedesEntry bool // the CumQty includes further fills of its message
 
 	Resent    bool // PossDupFlag or PossResend is set
 	MayBeOld  bool // it may repeat a report of the day before under a new time

@@ -68,7 +68,7 @@ func (j *fixJudge) admit(ctx context.Context, r *inputReader, rec []byte) (bool,
 		r.Skip()
 		return false, nil
 	}
-	r.KeepCopy()
+	r.KeepChanges()
 	if ts := schema.Time(rec); im.o.Rejects != nil && im.removed.compacted.contains(ts) {
 		return false, r.Refuse(&source.RowError{Err: im.compactedError(ts)})
 	}

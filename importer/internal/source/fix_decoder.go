@@ -21,9 +21,9 @@ type fixDecoder struct {
 	sequences *fix.Sequences
 	total     *uint64 // of the messages in all inputs
 
-	pending    []*fix.Message      // the further reports of the current message
-	unreadable bool                // a status report was skipped for an error
-	copies     map[uint64]fix.Copy // what the first reading has made of the records
+	pending    []*fix.Message // the further reports of the current message
+	unreadable bool           // a status report was skipped for an error
+	changes    *recordChanges // nil in the first reading
 	records    uint64
 
 	names    []string
@@ -170,8 +170,8 @@ func (d *fixDecoder) decodeReport(rec []byte, m *fix.Message) error {
 		return asRowError(err)
 	}
 	d.records++
-	if c, isCopy := d.copies[d.records]; isCopy {
-		c.Apply(d.mapper.Layout, rec)
+	if d.changes != nil {
+		d.changes.apply(d, rec)
 	}
 	return nil
 }

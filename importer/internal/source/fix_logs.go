@@ -28,22 +28,35 @@ type FIXLogs struct {
 	Sequences fix.Sequences
 	Doubts    fix.Doubts
 
-	messages uint64 // good and bad ones
-	// copies has an entry for each file that has been opened: the records that KeepCopy was called for, by their
-	// number. A second reading must repeat their changes.
-	copies map[*File]map[uint64]fix.Copy
+	messages uint64                   // good and bad ones
+	changes  map[*File]*recordChanges // of each file that has been opened
+}
+
+// recordChanges has what a fix.History has made of a file's records, by their number. A second reading repeats it.
+type recordChanges struct {
+	copies   map[uint64]fix.Copy
+	unproven []uint64 // ascending
+}
+
+func (c *recordChanges) apply(d *fixDecoder, rec []byte) {
+	if made, isCopy := c.copies[d.records]; isCopy {
+		made.Apply(d.mapper.Layout, rec)
+	}
+	if _, isUnproven := slices.BinarySearch(c.unproven, d.records); isUnproven {
+		d.mapper.KeepCumQty(rec, &d.report)
+	}
 }
 
 // watch lets a decoder contribute to the checks, unless its file has done so before.
 func (l *FIXLogs) watch(d *fixDecoder) {
-	if copies, again := l.copies[d.r.in]; again {
-		d.copies = copies
+	if changes, again := l.changes[d.r.in]; again {
+		d.changes = changes
 		return
 	}
-	if l.copies == nil {
-		l.copies = map[*File]map[uint64]fix.Copy{}
+	if l.changes == nil {
+		l.changes = map[*File]*recordChanges{}
 	}
-	l.copies[d.r.in] = map[uint64]fix.Copy{}
+	l.changes[d.r.in] = &recordChanges{copies: map[uint64]fix.Copy{}}
 	d.sequences, d.mapper.Doubts, d.total = &l.Sequences, &l.Doubts, &l.messages
 	l.Sequences.BeginFile()
 }
@@ -64,11 +77,18 @@ func (r *Reader) FIXLayout() *fix.Layout { return r.fixDecoder().mapper.Layout }
 // FIXReport returns what the last record's report says beyond that record.
 func (r *Reader) FIXReport() *fix.Report { return &r.fixDecoder().report }
 
-// KeepCopy makes later readings of the file repeat it if a fix.History has turned the last record into a copy.
-func (r *Reader) KeepCopy() {
+// KeepChanges makes later readings of the file repeat what a fix.History has changed in the last record.
+func (r *Reader) KeepChanges() {
+	if r.in.Once {
+		return
+	}
 	d := r.fixDecoder()
-	if d.report.Copy != nil && !r.in.Once {
-		r.logs.copies[r.in][d.records] = *d.report.Copy
+	if d.report.Copy != nil {
+		r.logs.changes[r.in].copies[d.records] = *d.report.Copy
+	}
+	if d.report.Unproven {
+		changes := r.logs.changes[r.in]
+		changes.unproven = append(changes.unproven, d.records)
 	}
 }
 
