@@ -163,7 +163,7 @@ func (a *appends) newBatch(recs, frame []byte) *batch {
 	}
 	spare := a.spareBatches
 	if len(*spare) == 0 {
-		*spare = append(*spare, new(batch))
+		a.addSpares(len(recs))
 	}
 	b := (*spare)[len(*spare)-1]
 	*spare = (*spare)[:len(*spare)-1]
@@ -173,6 +173,21 @@ func (a *appends) newBatch(recs, frame []byte) *batch {
 		b.rows = append(b.rows, recs...)
 	}
 	return b
+}
+
+// addSpares makes batches for so many bytes of records. In a long queue they share their allocations, because the
+// collector would otherwise chase two objects for each.
+func (a *appends) addSpares(size int) {
+	const atOnce = 128
+	if size > smallBatchBytes {
+		size = 0 // its frame has the records
+	}
+	batches := make([]batch, min(len(a.queue)+1, atOnce))
+	rows := make([]byte, len(batches)*size)
+	for i := range batches {
+		batches[i].rows = rows[i*size:][:0:size]
+		*a.spareBatches = append(*a.spareBatches, &batches[i])
+	}
 }
 
 // release ends the use of a batch that has left the queue. A small one keeps its memory for the next.

@@ -124,7 +124,7 @@ func producerID(name string) (id stream.ProducerID) {
 func (p *Producer[T]) Newest() uint64 { return p.sender.newest }
 
 // Send takes the next batch, and waits only while 2,048 batches or, on a server, 8 MiB of large ones are
-// unacknowledged. A cluster may raise the former to 16,384. It may overwrite seq and ts in values, which the
+// unacknowledged. A server may raise the former to 16,384. It may overwrite seq and ts in values, which the
 // caller can use again when it returns.
 //
 // After an error the batch was not taken and has no number. That is final only if an earlier batch has failed. A

@@ -26,7 +26,10 @@ func (s *Stream) appendChain(recs []byte, counts []uint32, o *AppendOptions,
 
 	s.mu.Lock()
 	end, err := s.appendRunsLocked(recs, *list, stored)
-	remembered = s.producers.LastingWindow()
+	if err == nil && producer.Widens(len(counts), s.info.Capacity) {
+		s.producers.Widen(producer.ID(o.Producer))
+	}
+	remembered = s.windowLocked(producer.ID(o.Producer))
 	unsynced := s.commit && end > s.durable
 	if unsynced && !o.Async {
 		_ = s.awaitAndUnlock(end)
@@ -37,6 +40,15 @@ func (s *Stream) appendChain(recs []byte, counts []uint32, o *AppendOptions,
 	}
 	s.mu.Unlock()
 	return remembered, err
+}
+
+// windowLocked returns how many batches a producer may leave unanswered. A wide window counts only once the file of
+// producers shows it, because recovery, backups and migrations start from that.
+func (s *Stream) windowLocked(id producer.ID) int {
+	if slices.Contains(s.savedWide, id) && slices.Contains(s.producers.Wide(), id) {
+		return producer.WideWindow
+	}
+	return s.producers.LastingWindow()
 }
 
 // entriesOf is entryOf for each batch of a chain. It uses the memory of entries.

@@ -24,7 +24,7 @@ const (
 	ProducersMax = producer.ProducersMax
 	// ProducerWindow is to how many of its newest batches a producer gets the first
 	// answer again. With more than 32 producers it is 32,768 for all of them
-	// together, and at least 16 for each.
+	// together, and at least 16 for each. A server remembers more for its busiest producers.
 	ProducerWindow = producer.WindowMax
 )
 

@@ -95,6 +95,7 @@ func (s *Stream) sealLocked(m *memtable) error {
 		next = s.live[1].rows[:s.live[1].n*s.width]
 	}
 	numbered := m.numbered
+	s.savedProducers.SetWide(s.producers.Wide())
 	s.mu.Unlock()
 	saved := s.saveNumbered(m)
 	f, err := s.writeSegment(rows, next, flags, synced, saved)
@@ -115,6 +116,7 @@ func (s *Stream) sealLocked(m *memtable) error {
 	if err != nil {
 		return err
 	}
+	s.savedWide = s.savedProducers.WideInFile()
 	s.replaceLocked(m, f, synced)
 	return nil
 }

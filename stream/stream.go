@@ -104,6 +104,7 @@ type engine struct {
 
 	producers      producer.Table
 	savedProducers *producer.Table // what their file has; the sealer's
+	savedWide      []producer.ID   // those with a wide window in that file, as of the last seal; under mu
 	heldProducers  heldProducers
 	spareNumbered  []producer.Entry // the memory of a sealed segment's list, for the next one
 

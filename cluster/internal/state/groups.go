@@ -39,8 +39,7 @@ func (s *Stream) appendGroup(c command.Command, sent *schema.Schema, records uin
 	if s.checkRouting(c, sent) != nil {
 		return Outcome{Err: ErrNotWhole}
 	}
-	// A wide group must fit into one command, which has two segments at most.
-	if len(entries) >= widensFrom && level >= LevelWindows && s.Capacity >= 4*producer.WideWindow {
+	if level >= LevelWindows && producer.Widens(len(entries), s.Capacity) {
 		s.Wide = s.producers.Widen(c.Producer)
 	}
 	s.producers.AddAll(entries)
@@ -51,6 +50,3 @@ func (s *Stream) appendGroup(c command.Command, sent *schema.Schema, records uin
 	}
 	return o
 }
-
-// widensFrom is the size of a group that shows its producer to be limited by its window. Every client sends as many.
-const widensFrom = 256

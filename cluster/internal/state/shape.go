@@ -194,6 +194,7 @@ func (s *State) Adopt(a Adopted) error {
 	t, err := producer.Decode(a.Producers, st.id)
 	if err == nil {
 		st.producers = *t
+		st.producers.SetWide(st.Wide) // as on a node of any release
 	}
 	return err
 }

@@ -61,6 +61,7 @@ func (t *Table) Encode(id [16]byte, upto uint64) []byte {
 		b = binary.LittleEndian.AppendUint64(b, p.newest)
 		b = binary.LittleEndian.AppendUint64(b, p.last)
 		b = binary.LittleEndian.AppendUint64(b, uint64(len(batches)))
+		b = slices.Grow(b, len(batches)*batchSize)
 		for _, x := range batches {
 			b = append(b, make([]byte, batchSize)...)
 			x.put(b[len(b)-batchSize:])
@@ -98,6 +99,9 @@ func Decode(b []byte, id [16]byte) (*Table, error) {
 		p := &state{newest: binary.LittleEndian.Uint64(body[16:]), last: binary.LittleEndian.Uint64(body[24:])}
 		n := binary.LittleEndian.Uint64(body[32:])
 		t.by[ID(body[:16])] = p
+		if n > WindowMax && len(t.wide) < wideMax {
+			t.wide = append(t.wide, ID(body[:16]))
+		}
 		if body = body[stateSize:]; n > uint64(len(body)/batchSize) {
 			return nil, errors.New("cut short")
 		}
