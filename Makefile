@@ -399,7 +399,7 @@ mutants-java: ## plant faults in the Java client, and see each found by the conf
 	$(FAST) $(TEST) ./internal/testkit/clients -run TestPlantedJava -v -plant
 
 ##@ Benchmarks
-.PHONY: bench bench-full bench-record bench-queries bench-sql bench-day bench-clients bench-libledger bench-kafka
+.PHONY: bench bench-full bench-record bench-queries bench-sql bench-day bench-stalls bench-clients bench-libledger bench-kafka
 
 bench: ## Ledger, its peers and the machine's limits, a few minutes
 	cd bench && CGO_ENABLED=0 $(GO) run .
@@ -422,6 +422,9 @@ bench-sql: ## SQL on a dataset against an export; needs Linux, and duckdb, numpy
 
 bench-day: build ## a queue's trading day; ARGS=-help lists the flags, of which -lag needs make jar
 	cd bench && CGO_ENABLED=0 $(GO) run ./day -python $(PYTHON) -jar '../java/client/target/*' $(ARGS)
+
+bench-stalls: build ## the slowest synced appends, against a baseline and Pebble; ARGS=-help lists the flags
+	cd bench && CGO_ENABLED=0 $(GO) run ./stalls $(ARGS)
 
 bench-clients: jar ## the Java client against Go's; ARGS=-help lists the flags
 	cd bench && CGO_ENABLED=0 $(GO) run ./clients -jar $$(ls ../java/client/target/ledger-client-*[0-9].jar) $(ARGS)
