@@ -25,7 +25,8 @@ type applier struct {
 	e     *engine
 	state *state.State
 	bytes int64 // applied since the last checkpoint
-	load  load
+
+	appended int64 // bytes of records in this round
 
 	// changing: the last entry changed the members, and who votes follows with the next Apply. A
 	// checkpoint between the two would never hear of it.
@@ -75,11 +76,9 @@ func (e *engine) applyLoop() {
 			}
 			e.step(core.Input{Applied: batch[i : i+1]}, true)
 		}
-		if bytes := e.applier.load.bytes; bytes > lightBytes {
-			disk.Appended(bytes)
-		}
-		if e.applier.load.endRound() {
-			disk.Foreground()
+		if e.applier.appended > 0 {
+			disk.Appended(e.applier.appended)
+			e.applier.appended = 0
 		}
 	}
 }
@@ -278,7 +277,7 @@ func (a *applier) create(streams []*state.Stream) error {
 
 func (a *applier) append(c command.Command, o state.Outcome) error {
 	bytes := int64(o.End-o.First) * int64(o.Stream.Schema.Width())
-	a.load.bytes += bytes
+	a.appended += bytes
 	a.e.n.tiers.pacer.appended(bytes)
 	if notify := a.e.n.onAppend.Load(); notify != nil {
 		(*notify)()

@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"math/bits"
 
+	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/packed"
 	"example.com/ledger/schema"
 	"github.com/klauspost/crc32"
@@ -27,6 +28,7 @@ func (w *Writer) pack(m Meta, geo Geometry, rows []byte, h *heads) (footer int64
 	}
 	for at := 0; at < n; at += packed.Block {
 		k := min(packed.Block, n-at)
+		disk.PaceMemory(k * geo.Width)
 		pullAll(moves, rows[at*geo.Width:][:k*geo.Width], geo.Width, h)
 		for c := range moves {
 			packings[c].add(&moves[c], k)

@@ -142,6 +142,7 @@ func (b *baseBuilder) read(p Part, next func(seq uint64) uint64, take func(rows 
 		if b.rows, err = g.Rows(b.rows[:0], lo, hi); err != nil {
 			return err
 		}
+		disk.PaceMemory(len(b.rows))
 		if err := errors.Join(b.interrupted(), take(b.rows)); err != nil {
 			return err
 		}
@@ -155,6 +156,7 @@ func (b *baseBuilder) write(out *basefile.Writer, first, expired uint64) (basefi
 	b.pass.Start(out, expired)
 	for rows, err := range b.snap.BaseRows(0, Seq(first)) {
 		if err == nil {
+			disk.PaceMemory(len(rows))
 			err = errors.Join(b.interrupted(), b.pass.KeepOld(rows))
 		}
 		if err != nil {

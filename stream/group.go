@@ -11,6 +11,7 @@ import (
 	"sync"
 	"time"
 
+	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/format/journal"
 	"example.com/ledger/segment"
 )
@@ -137,28 +138,22 @@ func (s *Stream) syncLocked() {
 	}
 	unsynced := slices.Clone(s.unsyncedFiles)
 	g.target = max(g.target, target)
+	isAwaited, bytes := s.commit, int64(target-s.durable)*int64(s.width)
 	s.mu.Unlock()
 
+	began := time.Now()
 	err := s.syncFiles(unsynced)
 	for i := 0; i < n && err == nil; i++ {
 		err = s.timed(js[i].Sync)
 	}
+	if isAwaited {
+		disk.Synced(began, bytes)
+	}
 
 	s.mu.Lock()
 	s.counts.syncs += uint64(n)
-	for err == nil {
-		// Files that were sealed meanwhile without a sync hold records whose
-		// journal may be in use again: they need one, too.
-		more := slices.DeleteFunc(slices.Clone(s.unsyncedFiles), func(f *segment.File) bool {
-			return f.Header().First >= target || slices.Contains(unsynced, f)
-		})
-		if len(more) == 0 {
-			break
-		}
-		s.mu.Unlock()
-		err = s.syncFiles(more)
-		s.mu.Lock()
-		unsynced = append(unsynced, more...)
+	if err == nil {
+		unsynced, err = s.syncNewFilesLocked(unsynced, target)
 	}
 	g.running = false
 	s.wakeStalled()
@@ -184,6 +179,24 @@ func (s *Stream) syncLocked() {
 		g.work.Signal()
 	}
 	s.idle.Broadcast()
+}
+
+// syncNewFilesLocked syncs the files below target that were sealed without a sync while others were synced, and
+// returns all of them. They hold records whose journal may be in use again. Under mu, which it releases.
+func (s *Stream) syncNewFilesLocked(unsynced []*segment.File, target uint64) (_ []*segment.File, err error) {
+	for err == nil {
+		more := slices.DeleteFunc(slices.Clone(s.unsyncedFiles), func(f *segment.File) bool {
+			return f.Header().First >= target || slices.Contains(unsynced, f)
+		})
+		if len(more) == 0 {
+			break
+		}
+		s.mu.Unlock()
+		err = s.syncFiles(more)
+		s.mu.Lock()
+		unsynced = append(unsynced, more...)
+	}
+	return unsynced, err
 }
 
 // giveWayLocked lets those whom the last sync woke append before this one, if they can run now: they

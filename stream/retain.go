@@ -349,6 +349,7 @@ func (s *Stream) deleteObsolete() error {
 	}
 	var errs []error
 	for _, f := range files {
+		disk.Pace(disk.PieceBytes)
 		f.Evict()
 		err := s.fsys.Remove(f.Path())
 		if errors.Is(err, disk.ErrInUse) {

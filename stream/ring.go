@@ -120,6 +120,7 @@ func (s *Stream) roomLocked(n int, e []producer.Entry) (waited bool, err error) 
 		return waited, nil
 	}
 	s.counts.waits++
+	disk.Behind(int64(s.info.Capacity) * int64(s.width))
 	if len(s.live) > 1 {
 		s.emit(Event{Kind: EventWriteStall, From: Seq(s.live[0].first), To: Seq(s.appended)})
 	}
@@ -355,6 +356,9 @@ func (s *Stream) roll(seq uint64) (*memtable, error) {
 	}
 	if err := m.j.Start(s.header(s.gen, seq, 0)); err != nil {
 		return nil, err
+	}
+	if len(s.live) > 1 { // a whole segment was filled while the one before it was being sealed
+		disk.Behind(int64(len(m.rows)))
 	}
 	s.begin(m, seq)
 	s.counts.rolls++

@@ -7,6 +7,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"example.com/ledger/internal/disk"
 	"example.com/ledger/tier/bucket"
 	"golang.org/x/time/rate"
 )
@@ -25,6 +26,7 @@ type resting struct {
 }
 
 func (c resting) ReadAt(b []byte, off int64) (int, error) {
+	disk.PaceMemory(len(b))
 	if c.read.Add(int64(len(b))) >= restEvery {
 		c.read.Store(0)
 		time.Sleep(restFor)

@@ -12,6 +12,9 @@ type osFile struct {
 	f     *os.File
 	raw   syscall.RawConn
 	syncs *atomic.Uint64 // counts them; nil where nobody asks
+
+	isNew  bool         // Make is filling it
+	unsent atomic.Int64 // bytes written since the last piece
 }
 
 // counted counts a sync that is about to be.
@@ -27,6 +30,9 @@ func (f *osFile) ReadAt(p []byte, off int64) (int, error) {
 }
 
 func (f *osFile) WriteAt(p []byte, off int64) (int, error) {
+	if f.isNew && processPacer.until.Load() != 0 {
+		return f.writeInPieces(p, off)
+	}
 	n, err := f.f.WriteAt(p, off)
 	return n, Classify(err)
 }

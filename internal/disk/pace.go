@@ -1,26 +1,42 @@
 package disk
 
 import (
+	"math"
 	"sync"
 	"sync/atomic"
 	"time"
 )
 
 // A small sync takes as long as the disk needs for everything ahead of it, and a goroutine that waits for the
-// network is not noticed while all processors are busy. So while callers wait for small appends, bulk work that
-// no caller waits for is done in pieces, with pauses. The pace is the process's, as the processors are.
+// network is not noticed while all processors are busy. So while callers wait for synced appends, bulk work is done
+// in pieces, at a rate that follows that of the appends. The pace is the process's, as the processors are.
+// ADR 0084 has the reasons.
 const (
-	// PieceBytes is how much paced work writes or sends at once.
+	// PieceBytes is how much paced work writes or sends at once, at the lowest rate.
 	PieceBytes = 64 << 10
-	// pieceEvery is the time from one such piece to the next.
-	pieceEvery = 500 * time.Microsecond
 	// unpacedBytes is how much is written before looking again whether work is paced.
 	unpacedBytes = 1 << 20
 	// memoryDiscount is how many bytes of work in memory count as one that is written.
 	memoryDiscount = 4
-	// foregroundLasts is how long Foreground has an effect, and the longest wait for a turn. Appends that come to
-	// wait for paced work end the pacing by their absence.
-	foregroundLasts = 10 * time.Millisecond
+
+	// workFactor is the bulk work that is allowed for each appended byte. It causes at most 2.5: a byte of a sealed
+	// file, one of a new log file, and two discounted passes in memory.
+	workFactor = 3
+	// workRateMin is the lowest rate of bulk work, in bytes per second.
+	workRateMin = 128 << 20
+	// lightRate is the rate of appends up to which the network is paced too.
+	lightRate = 8 << 20
+	// bulkRate is the rate of appends above which nothing is paced, because the pauses would cost throughput.
+	bulkRate = 256 << 20
+
+	// rateMemory is the time over which the rate of appends is averaged, and for which one has an effect.
+	rateMemory = 50 * time.Millisecond
+	// turnWaitMax is the longest wait for a turn.
+	turnWaitMax = 10 * time.Millisecond
+	// timerSlack is how late a sleep may end. Later pieces make up for that, or the timer would set the rate.
+	timerSlack = time.Millisecond
+	// instantSync is the time below which a sync has waited for no device, as on tmpfs.
+	instantSync = 20 * time.Microsecond
 )
 
 // A pacer hands out the times of pieces. Its times are durations since the start of the process.
@@ -28,6 +44,8 @@ type pacer struct {
 	until atomic.Int64 // the end of pacing
 
 	mu   sync.Mutex
+	rate float64       // of appends, in bytes per second
+	last time.Duration // the time of that rate
 	next time.Duration // the earliest time of another piece
 }
 
@@ -36,72 +54,98 @@ var (
 	processPacer pacer
 )
 
-// Foreground says that callers are waiting for small appends.
-func Foreground() { processPacer.foreground(time.Since(processStart)) }
+// Appended says that callers have waited for appends of so many bytes.
+func Appended(bytes int64) { processPacer.appended(time.Since(processStart), bytes) }
 
-// Paced reports whether bulk work is being paced.
-func Paced() bool { return processPacer.paces(time.Since(processStart)) }
+// Synced is Appended for a sync that has just ended.
+func Synced(began time.Time, bytes int64) {
+	if time.Since(began) > instantSync {
+		Appended(bytes)
+	}
+}
+
+// Behind says that so many appended bytes have had to wait for paced work. The pace rises to match them.
+func Behind(bytes int64) { processPacer.count(time.Since(processStart), bytes) }
+
+// Light reports whether callers wait for appends, and those are so few that any node can catch up at the pace.
+func Light() bool {
+	rate, paces := processPacer.load(time.Since(processStart))
+	return paces && rate <= lightRate
+}
 
 // Pace waits until so many bytes of bulk work may be written or sent.
 func Pace(bytes int) { time.Sleep(processPacer.reserve(time.Since(processStart), bytes)) }
 
 // PaceMemory is Pace for bytes that are only encoded or checked.
-func PaceMemory(bytes int) {
-	if Paced() {
-		Pace(bytes / memoryDiscount)
-	} else {
-		awaitSpread(bytes / memoryDiscount)
-	}
+func PaceMemory(bytes int) { Pace(bytes / memoryDiscount) }
+
+func (p *pacer) appended(now time.Duration, bytes int64) {
+	p.count(now, bytes)
+	p.until.Store(int64(now + rateMemory))
 }
 
-// paces is false for a time before the start of the process, which only a test's clock shows.
-func (p *pacer) paces(now time.Duration) bool { return now >= 0 && int64(now) < p.until.Load() }
+func (p *pacer) count(now time.Duration, bytes int64) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	since := max(0, now-p.last)
+	p.last = now
+	p.rate *= math.Exp(-since.Seconds() / rateMemory.Seconds())
+	p.rate += float64(bytes) / rateMemory.Seconds()
+}
 
-func (p *pacer) foreground(now time.Duration) { p.until.Store(int64(now + foregroundLasts)) }
+// load returns the rate of appends if work is paced. Only a test's clock shows a time before the start of the process.
+func (p *pacer) load(now time.Duration) (rate float64, paces bool) {
+	if now < 0 || int64(now) >= p.until.Load() {
+		return 0, false
+	}
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.rate, p.rate < bulkRate
+}
+
+func workRate(appendRate float64) float64 { return max(workRateMin, workFactor*appendRate) }
 
 // reserve returns how long a piece has to wait for its turn.
 func (p *pacer) reserve(now time.Duration, bytes int) time.Duration {
-	if !p.paces(now) {
+	rate, paces := p.load(now)
+	if !paces {
 		return 0
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	turn := min(max(now, p.next), now+foregroundLasts)
-	p.next = turn + pieceEvery*time.Duration(bytes)/PieceBytes
-	return turn - now
+	turn := min(max(now-timerSlack, p.next), now+turnWaitMax)
+	seconds := float64(bytes) / workRate(rate)
+	p.next = turn + time.Duration(seconds*float64(time.Second))
+	return max(0, turn-now)
 }
 
-// writePieces calls write for consecutive ranges of a new file of size bytes. While work is paced, each range
-// is on its way to the disk before the next, so that the file's sync has little left to do.
-func writePieces(f File, size int64, write func(from, to int64) error) error {
-	host, ok := f.(*osFile)
-	if !ok || size <= PieceBytes || processPacer.until.Load() == 0 && processSpreader.until.Load() == 0 {
-		return write(0, size)
+// piece returns the size of the next write.
+func (p *pacer) piece(now time.Duration) (bytes int, paces bool) {
+	rate, paces := p.load(now)
+	if !paces {
+		return unpacedBytes, false
 	}
-	for from, to := int64(0), int64(0); from < size; from = to {
-		bytes, paced := awaitPiece()
-		to = min(size, from+bytes)
-		if err := write(from, to); err != nil {
-			return err
-		}
-		if paced {
-			host.startWriteback(from, to-from)
-		}
-	}
-	return nil
+	return PieceBytes * int(workRate(rate)/workRateMin), true
 }
 
-// awaitPiece waits for the turn of a write, and returns its size.
-func awaitPiece() (bytes int64, paced bool) {
-	switch {
-	case Paced():
-		Pace(PieceBytes)
-		return PieceBytes, true
-	case processSpreader.spreads(time.Since(processStart)):
-		awaitSpread(spreadBytes)
-		return spreadBytes, true
+// writeInPieces is WriteAt for a file that Make fills. While work is paced, each piece is on its way to the disk before
+// the next is written, so that the file's sync has little left to do. A file of one piece never waits.
+func (f *osFile) writeInPieces(b []byte, off int64) (written int, _ error) {
+	for written < len(b) {
+		size, paces := processPacer.piece(time.Since(processStart))
+		if paces && f.unsent.Load() >= int64(size) {
+			f.unsent.Store(0)
+			Pace(size)
+			f.startWriteback(0, 0)
+		}
+		n, err := f.f.WriteAt(b[written:min(len(b), written+size)], off+int64(written))
+		written += n
+		f.unsent.Add(int64(n))
+		if err != nil {
+			return written, Classify(err)
+		}
 	}
-	return unpacedBytes, false
+	return written, nil
 }
 
 // StartWriteback asks the system to write a range of f to the disk now. It is a hint and makes nothing durable.

@@ -9,33 +9,53 @@ import (
 	"time"
 )
 
-func TestPacerSpacesPiecesOnlyAfterForeground(t *testing.T) {
+func TestOnlySyncedAppendsStartThePace(t *testing.T) {
 	var p pacer
 	const now = time.Second
 	expect := func(at, want time.Duration) {
 		t.Helper()
+		p.reserve(at, 1<<30)
 		if got := p.reserve(at, PieceBytes); got != want {
 			t.Fatalf("a piece at %v waits %v, want %v", at, got, want)
 		}
 	}
-	for _, at := range []time.Duration{-now, -now, now, now} { // the clock of testing/synctest starts in 2000
-		expect(at, 0)
+	p.count(now, 100)
+	expect(now, 0)
+	p.appended(now, 100)
+	expect(now, turnWaitMax)
+	expect(-now, 0) // the clock of testing/synctest starts in 2000
+	expect(now+rateMemory, 0)
+	p.count(now, bulkRate) // a neighbour at full speed
+	expect(now, 0)
+}
+
+// A worker whose sleeps end at whole milliseconds gets the promised rate.
+func TestPaceFollowsAppends(t *testing.T) {
+	for _, perSecond := range []float64{1e6, 100e6, 250e6} {
+		var p pacer
+		var written float64
+		var wakes time.Duration
+		for now := time.Millisecond; now <= 2*time.Second; now += time.Millisecond {
+			p.appended(now, int64(perSecond/1000))
+			for pieces := 0; now > time.Second && now >= wakes && pieces < 1000; pieces++ {
+				size, _ := p.piece(now)
+				wakes = now + p.reserve(now, size)
+				written += float64(size)
+			}
+		}
+		want := max(workRateMin, workFactor*perSecond)
+		if written < 0.95*want || written > 1.05*want {
+			t.Errorf("appends of %g bytes per second allow %g, want %g", perSecond, written, want)
+		}
 	}
-	p.foreground(now)
-	for i := range time.Duration(100) {
-		expect(now, min(i*pieceEvery, foregroundLasts))
-	}
-	expect(now+foregroundLasts, 0)
 }
 
 func TestFilesWrittenInPiecesAreWhole(t *testing.T) {
 	t.Cleanup(func() { processPacer.until.Store(0) })
 	path := filepath.Join(t.TempDir(), "file")
-	t.Cleanup(func() { processSpreader.until.Store(0) })
 	const ended, lasts = 1, int64(24 * time.Hour)
-	for _, until := range [][2]int64{{ended, 0}, {lasts, 0}, {0, lasts}} {
-		processPacer.until.Store(until[0])
-		processSpreader.until.Store(until[1])
+	for _, until := range []int64{ended, lasts} {
+		processPacer.until.Store(until)
 		for _, size := range []int{1, PieceBytes, PieceBytes + 1, unpacedBytes + zeroPiece + 1} {
 			content := make([]byte, size)
 			_, _ = rand.NewChaCha8([32]byte{}).Read(content)

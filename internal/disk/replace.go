@@ -14,6 +14,9 @@ func Make(fsys FS, path string, sync bool, fill func(File) error) error {
 	if err != nil {
 		return err
 	}
+	if host, ok := f.(*osFile); ok {
+		host.isNew = true
+	}
 	err = fill(f)
 	if err == nil && sync {
 		err = f.Sync()
@@ -94,10 +97,8 @@ func Content(b []byte) func(File) error {
 		if f, ok := f.(*osFile); ok && len(b) >= allocateFrom {
 			f.allocate(int64(len(b)))
 		}
-		return writePieces(f, int64(len(b)), func(from, to int64) error {
-			_, err := f.WriteAt(b[from:to], from)
-			return err
-		})
+		_, err := f.WriteAt(b, 0)
+		return err
 	}
 }
 

@@ -30,17 +30,15 @@ func ZerosInSteps(size int64) func(File) error {
 }
 
 func writeZeros(f File, size, step int64) error {
-	return writePieces(f, size, func(from, to int64) error {
-		for off := from; off < to; off += zeroPiece {
-			if off > 0 && off%step == 0 {
-				if err := f.DataSync(); err != nil {
-					return err
-				}
-			}
-			if _, err := f.WriteAt(zeros[:min(zeroPiece, to-off)], off); err != nil {
+	for off := int64(0); off < size; off += zeroPiece {
+		if off > 0 && off%step == 0 {
+			if err := f.DataSync(); err != nil {
 				return err
 			}
 		}
-		return nil
-	})
+		if _, err := f.WriteAt(zeros[:min(zeroPiece, size-off)], off); err != nil {
+			return err
+		}
+	}
+	return nil
 }

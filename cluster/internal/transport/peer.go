@@ -186,7 +186,7 @@ func (t *Transport) write(ctx context.Context, c net.Conn, r *bufio.Reader, q *q
 
 // awaitTurn paces a node that catches up, and returns how many bytes to write next.
 func (q *queue) awaitTurn(frames net.Buffers) int {
-	if !q.behind.Load() || !disk.Paced() {
+	if !q.behind.Load() || !disk.Light() {
 		return pieceBytes
 	}
 	bytes := 0

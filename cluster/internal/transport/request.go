@@ -69,7 +69,9 @@ func (p *pieces) Write(b []byte) (int, error) {
 		k := min(len(b), pieceBytes-len(p.buf))
 		p.buf, b = append(p.buf, b[:k]...), b[k:]
 		if len(p.buf) == pieceBytes {
-			disk.Pace(pieceBytes)
+			if disk.Light() {
+				disk.Pace(pieceBytes)
+			}
 			p.err = p.flush()
 		}
 	}

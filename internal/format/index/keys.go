@@ -67,8 +67,15 @@ func (h *head) appendField(dst []pair, g segment.Segment, m schema.Member, posit
 		}
 		kept := toPairs(hashes[:n], present, dense, h.cut(math.MaxUint64), uint64(position))
 		dst = append(dst, hashes[:kept]...)
+		pace(n)
 	}
 	return dst, nil
+}
+
+// pace leaves the processor to synced appends during a pass over so many pairs.
+func pace(pairs int) {
+	const bytesEach = 32 // of a seal's work, which takes about as long
+	disk.PaceMemory(bytesEach * pairs)
 }
 
 var onlyValue = segment.Internal(access.Key{}).OnlyValue
@@ -146,6 +153,7 @@ const (
 func (s *sorter) distinct(pairs []pair, shared uint8) []pair {
 	s.out = slices.Grow(s.out[:0], len(pairs))[:len(pairs)]
 	if len(pairs) <= cachedPairs {
+		pace(len(pairs))
 		s.sort(s.out, pairs, shared)
 		return slices.Compact(s.out)
 	}
@@ -157,6 +165,7 @@ func (s *sorter) distinct(pairs []pair, shared uint8) []pair {
 		s.part = slices.Grow(s.part[:0], len(piece))[:len(piece)]
 		spread(s.part, piece, ends[i][1:], shared)
 		copy(piece, s.part)
+		pace(len(piece))
 	}
 	n := 0
 	for part := range 1 << partBits {
@@ -168,6 +177,7 @@ func (s *sorter) distinct(pairs []pair, shared uint8) []pair {
 		clear(sorted) // brings it into the cache in order
 		s.sort(sorted, s.part, shared+partBits)
 		n += len(slices.Compact(sorted))
+		pace(len(sorted))
 	}
 	return s.out[:n]
 }
