@@ -75,6 +75,7 @@ var scenarios = []scenario{
 	{"roles", "", roles},
 	{"TLS", "tls", overTLS},
 	{"renewed certificate", "tls", renewedCertificate},
+	{"unlisted leader", "", unlistedLeader},
 	{"emptied node", "", emptiedNode},
 	{"standalone pair", "", standalonePair},
 	{"Unix socket", "unix", overUnixSocket},

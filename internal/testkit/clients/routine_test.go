@@ -53,6 +53,16 @@ func standalonePair(s *suite) {
 	s.client(location).roundTrip()
 }
 
+// The leader has replaced a node, at an address that the client was not given.
+func unlistedLeader(s *suite) {
+	st := s.cluster()
+	a := s.client(strings.Replace(st.location, st.leader().settings.Address, ports.Reserve(s), 1))
+	handle := a.orders()
+	a.append(handle, order(0, "ACME"))
+	a.expect(a.deliver(a.producer(handle, 0), order(1, "BOLT")), "ok")
+	st.holds(order(0, "ACME"), order(1, "BOLT"))
+}
+
 func renewedCertificate(s *suite) {
 	n := s.newNode()
 	renew := func() (ca string) {

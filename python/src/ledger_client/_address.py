@@ -1,5 +1,7 @@
 """Server addresses, and sockets to them."""
 
+import contextlib
+import ipaddress
 import os
 import socket
 import ssl
@@ -19,6 +21,12 @@ class Address(NamedTuple):
         if self.port is None:
             return f"unix:{self.host}"
         return f"[{self.host}]:{self.port}" if ":" in self.host else f"{self.host}:{self.port}"
+
+
+def is_local(address: Address) -> bool:
+    with contextlib.suppress(ValueError):
+        return ipaddress.ip_address(address.host).is_loopback
+    return address.port is None or address.host == "localhost"
 
 
 def parse_addresses(addresses: str | Sequence[str]) -> list[Address]:

@@ -1,14 +1,13 @@
 """Opens a location as ledgerctl does, with the credentials of the environment."""
 
 import contextlib
-import ipaddress
 import os
 import sys
 from pathlib import Path
 from typing import Any
 
 from . import _private
-from ._address import Address, parse_addresses
+from ._address import Address, is_local, parse_addresses
 from ._client import Client, connect
 from ._errors import AccessError, UnavailableError
 
@@ -26,19 +25,13 @@ def open_location(location: str) -> Client:
         raise ValueError(f"{location}: write a server as ledger://HOST:PORT, and name its streams in the statement")
     addresses = parse_addresses(rest)
     tls: dict[str, Any] = {option: os.environ.get(name) or None for option, name in _TLS_VARIABLES.items()}
-    if all(map(_is_local, addresses)):  # otherwise a token must not travel in the clear
+    if all(map(is_local, addresses)):  # otherwise a token must not travel in the clear
         try:
             return _connect(addresses, {})
         except UnavailableError:
             if not any(tls.values()):
                 raise
     return _connect(addresses, {"tls": True, **tls})
-
-
-def _is_local(address: Address) -> bool:
-    with contextlib.suppress(ValueError):
-        return ipaddress.ip_address(address.host).is_loopback
-    return address.port is None or address.host == "localhost"
 
 
 def _connect(addresses: list[Address], options: dict[str, Any]) -> Client:
@@ -55,7 +48,7 @@ def _connect(addresses: list[Address], options: dict[str, Any]) -> Client:
 def _tokens(addresses: list[Address], has_certificate: bool) -> list[str]:
     if has_certificate:
         return [""]
-    files = [_token_directory() / "ledger" / f"{a.port}.token" for a in addresses if _is_local(a)]
+    files = [_token_directory() / "ledger" / f"{a.port}.token" for a in addresses if is_local(a)]
     return [file.read_text().strip() for file in files if file.exists()] or [""]
 
 

@@ -12,7 +12,7 @@ import weakref
 from collections.abc import Callable, Iterator
 from typing import NamedTuple, TypeVar
 
-from ._address import Address
+from ._address import Address, is_local, parse_addresses
 from ._connection import Connection
 from ._credentials import Credential
 from ._errors import (
@@ -101,9 +101,19 @@ class Nodes:
             for connection in connections:
                 connection.close()
 
-    def connect(self, index: int, patience: float) -> Connection:
+    def trusted(self, named: str) -> Address | None:
+        """Returns the address that a node has named, unless it is none or would get the token in the clear."""
+        try:
+            address = parse_addresses(named)[0]
+        except ValueError:
+            return None
+        has_tls = self._tls is not None and self._tls.current() is not None
+        is_safe = has_tls or is_local(address)
+        return address if is_safe and address.port is not None else None
+
+    def connect(self, address: Address, patience: float) -> Connection:
         """Returns a connection to a node of the cluster that was reached first."""
-        c, server = self._greet(self.addresses[index], patience)
+        c, server = self._greet(address, patience)
         try:
             chosen = self._identity or self._choose(server, patience)
             with self._lock:
@@ -112,7 +122,9 @@ class Nodes:
                 if self._identity != server.identity:
                     text = f"{c.address} belongs to {server.identity}, but this client belongs to {self._identity}"
                     raise StreamChangedError(Code.CHANGED, f"{text}; {_OTHER_CLUSTER_REMEDY}")
-                self.cluster_id, self.preferred = server.cluster_id, index
+                self.cluster_id = server.cluster_id
+                if address in self.addresses:
+                    self.preferred = self.addresses.index(address)
                 self._connections.add(c)
         except BaseException:
             c.close()
@@ -192,6 +204,8 @@ class Session:
     def __init__(self, nodes: Nodes) -> None:
         self.nodes = nodes
         self._index = nodes.preferred
+        self._referrals = 0  # to a leader that is not among the addresses, since the last progress
+        self._unlisted: Address | None = None  # that leader, once it is to be tried
         self._current: Connection | None = None
         self._patience = _FAILOVER_SECONDS if len(nodes.addresses) > 1 else DEAD_SECONDS
 
@@ -202,10 +216,17 @@ class Session:
             return self._current
         self.disconnect()
         self.nodes.check_server()
+        leader, self._unlisted = self._unlisted, None
+        if leader:
+            try:
+                self._current = self.nodes.connect(leader, self._patience)
+                return self._current
+            except LedgerError as e:
+                self.nodes.outage.failed(leader, e)
         failures: list[LedgerError] = []
         for _ in self.nodes.addresses:
             try:
-                self._current = self.nodes.connect(self._index, self._patience)
+                self._current = self.nodes.connect(self.nodes.addresses[self._index], self._patience)
                 return self._current
             except (StreamChangedError, ProtocolError) as e:
                 failures.append(e)
@@ -242,6 +263,16 @@ class Session:
             self._index = known.index(error.text)
         else:
             self._advance()
+        if isinstance(error, NotLeaderError) and error.text not in known:
+            self._note_referral(error.text)
+
+    def _note_referral(self, leader: str) -> None:
+        """The leader may be a new or moved node. The listed addresses come first, as one may be another name for it."""
+        if not leader or len(self.nodes.addresses) == 1:
+            return
+        self._referrals += 1
+        if self._referrals % len(self.nodes.addresses) == 0:
+            self._unlisted = self.nodes.trusted(leader)
 
     def _advance(self) -> None:
         self._index = (self._index + 1) % len(self.nodes.addresses)
@@ -251,6 +282,7 @@ class Session:
         self._patience = min(self._patience * 1.5, DEAD_SECONDS)
 
     def reset_patience(self) -> None:
+        self._referrals = 0
         if len(self.nodes.addresses) > 1:
             self._patience = _FAILOVER_SECONDS
 

@@ -93,8 +93,7 @@ final class Nodes {
         }
     }
 
-    Connection newConnection(int index, long patience) {
-        Address address = addresses.get(index);
+    Connection newConnection(Address address, long patience) {
         try {
             Link link = tls == null ? new Link(address) : TlsLink.create(address, tls.get());
             return new Connection(address, link, patience, timeout);
@@ -104,12 +103,11 @@ final class Nodes {
     }
 
     /** Is newConnection on a socket that sessions share. */
-    Connection newChannel(int index, long patience) {
-        Address address = addresses.get(index);
+    Connection newChannel(Address address, long patience) {
         if (identity.get() == null && addresses.size() > 1) { // a channel would not wait while the others are asked
-            Connection scout = newConnection(index, patience);
+            Connection scout = newConnection(address, patience);
             try {
-                greet(scout, index);
+                greet(scout);
             } finally {
                 scout.close();
             }
@@ -122,10 +120,10 @@ final class Nodes {
                     return new Connection(address, channel, patience, timeout);
                 }
             }
-            Connection carrier = newConnection(index, patience);
+            Connection carrier = newConnection(address, patience);
             SharedSocket socket = new SharedSocket(carrier);
             Transport first = socket.newChannel(address);
-            socket.start(() -> greet(carrier, index));
+            socket.start(() -> greet(carrier));
             sharedSockets.add(socket);
             return new Connection(address, first, patience, timeout);
         }
@@ -135,7 +133,7 @@ final class Nodes {
      * Opens a connection, checks that it leads to the server or cluster that was reached first, and returns the body of
      * Welcome.
      */
-    Bytes greet(Connection c, int index) {
+    Bytes greet(Connection c) {
         Bytes welcome = open(c);
         Json server = describe(c);
         String found = identityOf(c, server);
@@ -148,7 +146,7 @@ final class Nodes {
                     + " if a node has lost its disk, replace it with ledgerctl cluster join --replace";
             throw new LedgerException(Reason.STREAM_CHANGED, message);
         }
-        preferred = index;
+        preferred = Math.max(0, addresses.indexOf(c.address));
         return welcome;
     }
 
@@ -194,7 +192,7 @@ final class Nodes {
             if (addresses.get(i).equals(standalone.address)) {
                 continue;
             }
-            Connection other = newConnection(i, Session.FAILOVER);
+            Connection other = newConnection(addresses.get(i), Session.FAILOVER);
             try {
                 open(other);
                 String found = identityOf(other, describe(other));
@@ -229,6 +227,17 @@ final class Nodes {
 
     int indexOf(String address) {
         return addresses.stream().map(Address::toString).toList().indexOf(address);
+    }
+
+    /** Returns the address that a node has named, or null if it is none or would get the token in the clear. */
+    Address trusted(String named) {
+        try {
+            Address address = Address.parse(named).get(0);
+            boolean isSafe = tls != null || address.isLocal();
+            return isSafe && !address.isUnix() ? address : null;
+        } catch (IllegalArgumentException e) {
+            return null;
+        }
     }
 
     Session newSession() {

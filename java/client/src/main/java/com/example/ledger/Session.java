@@ -15,6 +15,8 @@ final class Session {
     final ReentrantLock lock = new ReentrantLock();
 
     private int index; // of the address
+    private int referrals; // to a leader that is not among the addresses, since the last progress
+    private Address unlisted; // that leader, once it is to be tried
     private long patience;
     private volatile Connection current;
     private volatile boolean closed;
@@ -33,10 +35,14 @@ final class Session {
         if (last != null && last.isAlive()) {
             return last;
         }
+        Connection leader = connectUnlisted();
+        if (leader != null) {
+            return leader;
+        }
         LedgerException failure = null;
         for (int i = 0; i < nodes.addresses.size(); i++) {
             try {
-                return connect();
+                return connect(nodes.addresses.get(index));
             } catch (LedgerException e) {
                 checkOpen();
                 if (e.reason() == Reason.INTERRUPTED || e.reason() == Reason.ACCESS) {
@@ -54,15 +60,31 @@ final class Session {
         throw hasOtherReasons ? new LedgerException(nodes.outage.explain(failure), failure) : failure;
     }
 
-    private Connection connect() {
-        Connection next = shares ? nodes.newChannel(index, patience) : nodes.newConnection(index, patience);
+    /** Returns null unless there is an unlisted leader to try, and it accepts the connection. */
+    private Connection connectUnlisted() {
+        Address address = unlisted;
+        unlisted = null;
+        try {
+            return address == null ? null : connect(address);
+        } catch (LedgerException e) {
+            checkOpen();
+            if (e.reason() == Reason.INTERRUPTED) {
+                throw e;
+            }
+            nodes.outage.failed(address, e);
+            return null;
+        }
+    }
+
+    private Connection connect(Address address) {
+        Connection next = shares ? nodes.newChannel(address, patience) : nodes.newConnection(address, patience);
         current = next; // so that close can end the handshake
         try {
             checkOpen();
             if (shares) {
                 next.open(new byte[0]); // the socket has shown the token
             } else {
-                nodes.greet(next, index);
+                nodes.greet(next);
             }
         } catch (RuntimeException e) {
             next.close();
@@ -98,7 +120,21 @@ final class Session {
         }
         disconnect();
         int leader = e.code() == Wire.NOT_LEADER ? nodes.indexOf(e.refusal().text()) : -1;
+        if (e.code() == Wire.NOT_LEADER && leader < 0) {
+            noteReferral(e.refusal().text());
+        }
         index = leader >= 0 && leader != index ? leader : (index + 1) % nodes.addresses.size();
+    }
+
+    /** The leader may be a new or moved node. The listed addresses come first, as one may be another name for it. */
+    private void noteReferral(String leader) {
+        if (leader.isEmpty() || nodes.addresses.size() == 1) {
+            return;
+        }
+        referrals++;
+        if (referrals % nodes.addresses.size() == 0) {
+            unlisted = nodes.trusted(leader);
+        }
     }
 
     /** A server can refuse a whole connection for good, as after a restore. These refusals concern one request. */
@@ -111,6 +147,7 @@ final class Session {
     }
 
     void resetPatience() {
+        referrals = 0;
         patience = nodes.addresses.size() > 1 ? FAILOVER : DEAD;
     }
 
