@@ -6,6 +6,7 @@ import (
 	"fmt"
 
 	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/reading/follow"
 	"example.com/ledger/stream"
 	"example.com/ledger/wire"
 )
@@ -13,7 +14,7 @@ import (
 // ErrOtherCluster: the only servers that respond are not members of the Client's cluster. A cluster
 // that was created from a backup, or recovered from a single node, is a different cluster. Dial again
 // to use it. It is also stream.ErrStreamChanged.
-var ErrOtherCluster = disk.Sentinel("ledger: the server belongs to a different cluster", stream.ErrStreamChanged)
+var ErrOtherCluster = follow.ErrOtherCluster
 
 // errReplaced is both stream.ErrStreamChanged and, since the opened stream is gone, stream.ErrNotFound.
 var errReplaced = disk.Sentinel("ledger: the stream was replaced after it was opened",

@@ -51,7 +51,7 @@ func (n *Node) RaiseLevel(ctx context.Context) (level uint32, err error) {
 	return uint32(x.outcome.First), x.outcome.Err
 }
 
-// awaitReleases gives a member that has just been upgraded the time to say so, which it does twice per election timeout.
+// awaitReleases gives a member that has just been upgraded the time to say so. It tries twice per election timeout.
 func (n *Node) awaitReleases(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, n.o.ElectionTimeout+time.Second)
 	defer cancel()

@@ -125,6 +125,9 @@ func (r *runner[In, Out]) runInTurn(ctx context.Context, fsys disk.FS) error {
 
 // withWayOn adds the remedy to an error that no restart cures.
 func withWayOn(err error) error {
+	if errors.Is(err, follow.ErrOtherCluster) {
+		return err
+	}
 	if errors.Is(err, stream.ErrDropped) || errors.Is(err, stream.ErrStreamChanged) || errors.Is(err, ErrDiverged) {
 		return fmt.Errorf("%w; unless a backup or the previous program fits these streams, "+
 			"Options.Start begins from a given state and position", err)

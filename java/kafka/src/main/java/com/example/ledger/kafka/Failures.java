@@ -49,6 +49,11 @@ final class Failures {
         return isSetNow || e.reason() == Reason.STREAM_CHANGED;
     }
 
+    /** Reports whether the addresses now lead to another cluster. Only the client's words tell. */
+    static boolean isOtherCluster(RuntimeException failure) {
+        return isReplaced(failure) && failure.getMessage().contains(", and this client to ");
+    }
+
     static void pause() {
         try {
             Thread.sleep(PAUSE.toMillis());

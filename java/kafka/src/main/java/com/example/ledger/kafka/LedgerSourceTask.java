@@ -89,6 +89,9 @@ public final class LedgerSourceTask extends SourceTask {
     }
 
     private RuntimeException explained(RuntimeException e) {
+        if (Failures.isOtherCluster(e)) { // after a restore, the offset for a migration would skip records
+            return new ConnectException(e.getMessage() + ". Restart the task, which then checks its offset", e);
+        }
         if (Failures.isReplaced(e)) {
             return new ConnectException(e.getMessage() + ". After a migration, stop the connector and set its offset "
                     + "to {\"seq\": N}, where N follows the last seq in the topic. After repartitioning, N is the "
