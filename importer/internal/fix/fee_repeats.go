@@ -1,0 +1,70 @@
+package fix
+
+import (
+	"fmt"
+
+	"example.com/ledger/internal/format/fixrecord"
+	"example.com/ledger/shapes"
+)
+
+// A fee counts once, even if only a repeat of its fill states it.
+
+// feesOf returns a hash of those fees of a record that count, or 0 if it has none.
+func (l *Layout) feesOf(rec []byte) uint32 {
+	if l.kindOf(rec) == shapes.Memo && l.get(rec, &l.flags)&(shapes.FlagReplay|fixrecord.Charged) == 0 {
+		return 0
+	}
+	var hash uint64
+	for i := range l.feeFields {
+		hash = (hash ^ hash>>29 ^ uint64(l.get(rec, &l.feeFields[i]))) * spread
+	}
+	return uint32(hash>>32 | min(hash, 1))
+}
+
+// keepsFee reports whether a repeat is stored as a memo, because it has the fee that its execution has lacked.
+func (h *History) keepsFee(d *tradingDay, rec []byte, r *Report, hashed *hashes, known *execution) bool {
+	fees := h.feesOf(rec)
+	if !r.charged || fees == known.fees || r.Status {
+		return false
+	}
+	if known.fees != 0 || !r.sharesID || !h.holdsCopies() {
+		h.doubts.add("repeats with another fee than their stored report", fmt.Sprintf("that of %q is left out; if it "+
+			"is right, book the difference separately, or use a new stream", idOf(&h.exec, rec)))
+		return false
+	}
+	if h.isFill(rec) {
+		t := h.tradeOf(rec, hashed, known)
+		fill := h.find(d, byExec, t, 0, t.sharesChannel)
+		if fill == nil {
+			return false
+		}
+		r.Copy = &Copy{of: string(d.trades.id(fill)), flags: shapes.FlagReplay | fixrecord.Confirms | fixrecord.Charged}
+		r.Copy.Apply(h.Layout, rec)
+	} else if r.Flags&fixrecord.Charged == 0 {
+		if r.Flags&shapes.FlagCorrect != 0 {
+			h.doubts.add("corrections whose fee is not stored", "import the logs into a new stream")
+		}
+		return false
+	}
+	known.fees, d.changed = fees, true
+	return true
+}
+
+// addStoredFee is addStored for a memo of keepsFee, which is no execution of its own. It reports whether rec is one.
+func (h *History) addStoredFee(d *tradingDay, rec []byte, e *execution) bool {
+	if h.get(rec, &h.flags)&fixrecord.Charged == 0 || h.kindOf(rec) != shapes.Memo {
+		return false
+	}
+	var best *execution
+	for _, i := range d.executions.candidates(e) {
+		known := d.executions.at(i)
+		isBetter := best == nil || (known.ts == e.ts && best.ts != e.ts)
+		if known.values == e.values && known.fees == 0 && isBetter {
+			best = known
+		}
+	}
+	if best != nil {
+		best.fees = e.fees
+	}
+	return best != nil || h.isCopy(rec)
+}
