@@ -1,5 +1,5 @@
 // Package access restricts exported functions to this module. A package that has operations for
-// the others exports one function, Internal, which takes a Key. See docs/adr/0008.
+// the others exports functions that take a Key, usually only Internal. See docs/adr/0008.
 package access
 
 // Key is the argument of each Internal function. Other modules cannot import the type, and its
