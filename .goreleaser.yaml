@@ -44,7 +44,7 @@ archives:
     files:
       - LICENSE
       - README.md
-      - CHANGELOG*.md
+      - CHANGELOG.md
       - CONTRIBUTING.md
       - SECURITY.md
       - docs/*.*
@@ -53,6 +53,7 @@ archives:
       - bench/README.md
       - doc.go
       - examples/README.md
+      - examples/trades.csv
       - java/README.md
       - libledger/README.md
       - python/README.md

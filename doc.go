@@ -35,9 +35,9 @@
 //	type Fill struct {
 //		TS      time.Time
 //		ClOrdID string `ledger:"client_order_id,char24"`
-//		Sym     string `ledger:"sym,dict=u16"`
-//		Px      int64  `ledger:"px,scale=2"`
-//		Qty     int64
+//		Symbol  string `ledger:"symbol,dict=u16"`
+//		Price   int64  `ledger:"price,scale=2"`
+//		Size    int64
 //	}
 //
 //	func main() {
@@ -52,18 +52,18 @@
 //			log.Fatal(err)
 //		}
 //		traded := []Fill{
-//			{TS: time.Now(), ClOrdID: "A-17", Sym: "BTC-USD", Px: 64123_50, Qty: 3},
-//			{TS: time.Now(), ClOrdID: "A-18", Sym: "BTC-USD", Px: 64125_50, Qty: 1},
+//			{TS: time.Now(), ClOrdID: "A-17", Symbol: "BTC-USD", Price: 64123_50, Size: 3},
+//			{TS: time.Now(), ClOrdID: "A-18", Symbol: "BTC-USD", Price: 64125_50, Size: 1},
 //		}
 //		if _, err := fills.Append(ctx, traded); err != nil { // returns when the fills are on disk
 //			log.Fatal(err)
 //		}
-//		for batch, err := range fills.Scan(ctx, store.ScanRequest{Where: `sym == "BTC-USD"`}) {
+//		for batch, err := range fills.Scan(ctx, store.ScanRequest{Where: `symbol == "BTC-USD"`}) {
 //			if err != nil {
 //				log.Fatal(err)
 //			}
 //			for _, f := range batch {
-//				fmt.Println(f.ClOrdID, f.Sym, f.Px, f.Qty)
+//				fmt.Println(f.ClOrdID, f.Symbol, f.Price, f.Size)
 //			}
 //		}
 //	}

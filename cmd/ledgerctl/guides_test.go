@@ -50,8 +50,8 @@ type guide struct {
 
 var guides = map[string]guide{
 	"README.md": {
-		replace: []string{"exchange --dir", "exchange --orders 20000 --dir"},
-		want: map[string]string{"exchange": "fingerprint", "ledgerctl ls": "trades",
+		replace: []string{"exchange --dir", "exchange --orders 20000 --dir", " examples/", ` "$CLONE"/examples/`},
+		want: map[string]string{"exchange": "fingerprint", "ledgerctl ls": "trades", "ledgerctl orders": ",open,",
 			"ledgerctl query data/demo": "HALO", "ledgerctl book": "HALO", "ledgerctl positions": "ACME"},
 	},
 	"docs/getting-started.md": {want: map[string]string{"ledgerctl verify": "ok: 2 records", "ledgerctl tail": "seq,ts,"}},
