@@ -163,7 +163,7 @@ func (p *sender) makeRoom(ctx context.Context) {
 		p.mu.Unlock()
 	}
 	taken, size := p.taken.Load(), uint64(len(p.window))
-	if taken >= size && !p.settle(ctx, taken-size+1) {
+	if taken >= size && p.settle(ctx, taken-size+1) != nil {
 		return
 	}
 	p.mu.Lock()
@@ -314,26 +314,26 @@ func (p *sender) fail(index uint64, err error) error {
 	return err
 }
 
-// settle waits for the outcomes of the first n batches. It reports false if ctx ends first.
-func (p *sender) settle(ctx context.Context, n uint64) bool {
+// settle waits for the outcomes of the first n batches. It fails only if ctx ends first.
+func (p *sender) settle(ctx context.Context, n uint64) error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	for p.settled < n {
 		oldest := *p.slot(p.settled)
 		p.mu.Unlock()
-		known, _ := oldest.wait(ctx, func(Appended) {}) // it calls fail
+		known, err := oldest.wait(ctx, func(Appended) {}) // it calls fail
 		p.mu.Lock()
 		if !known {
-			return false
+			return err
 		}
 		p.advanceLocked(oldest.index + 1)
 	}
-	return true
+	return nil
 }
 
 // drain is flush for a batch that is not taken yet, whose fate is therefore known. The caller has the turn.
 func (p *sender) drain(ctx context.Context) error {
-	p.settle(ctx, p.taken.Load())
+	_ = p.settle(ctx, p.taken.Load()) // refusal reports the end of ctx
 	p.mu.Lock()
 	p.withdrawLocked()
 	p.mu.Unlock()
@@ -385,12 +385,15 @@ func (p *sender) flush(ctx context.Context) error {
 	taken, seen := p.taken.Load(), maps.Clone(p.unreported)
 	p.flushes[&seen] = struct{}{}
 	p.mu.Unlock()
-	settled := p.settle(ctx, taken)
+	unsettled := p.settle(ctx, taken)
 	p.mu.Lock()
 	failure := p.failure
 	delete(p.flushes, &seen)
 	p.mu.Unlock()
-	if !settled {
+	if errors.Is(unsettled, ErrFateUnknown) { // a client's, which says why it cannot connect
+		return unsettled
+	}
+	if unsettled != nil {
 		return p.named(fmt.Errorf("%w: %w", ErrFateUnknown, ctx.Err()))
 	}
 	// A later batch is left to the Flush of whoever has sent it.

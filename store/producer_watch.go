@@ -42,7 +42,7 @@ func (p *sender) watch() {
 	for p.settled < p.taken.Load() {
 		taken := p.taken.Load()
 		p.mu.Unlock()
-		p.settle(context.Background(), taken) // closing the pipelines ends the wait
+		_ = p.settle(context.Background(), taken) // closing the pipelines ends the wait
 		p.mu.Lock()
 	}
 	p.watching = false
