@@ -6,6 +6,7 @@ import (
 	"syscall"
 
 	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/errno"
 	"example.com/ledger/stream"
 	"example.com/ledger/wire"
 )
@@ -14,7 +15,7 @@ import (
 var errNodeDisk = disk.Sentinel("ledger: this node cannot read its disk; retry on another node", wire.ErrDiverged)
 
 func (clustered) readFailure(err error) error {
-	if errors.Is(err, syscall.EIO) || errors.Is(err, stream.ErrFault) {
+	if errno.Is(err, syscall.EIO) || errors.Is(err, stream.ErrFault) {
 		return fmt.Errorf("%w: %w", errNodeDisk, err)
 	}
 	return err

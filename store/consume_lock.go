@@ -9,6 +9,7 @@ import (
 	"syscall"
 	"time"
 
+	"example.com/ledger/internal/errno"
 	"example.com/ledger/internal/reading/follow"
 	"example.com/ledger/internal/wait"
 	"example.com/ledger/stream"
@@ -58,13 +59,14 @@ func (c *consumption) tryLock(ctx context.Context) ([]*Stream, error) {
 }
 
 // lockRefusals are the reasons for which a location gives the name to no loop. It may still have records to read.
-var lockRefusals = []error{wire.ErrReadOnly, wire.ErrNotLeader, wire.ErrOverloaded, fs.ErrPermission, syscall.EROFS}
+var lockRefusals = []error{wire.ErrReadOnly, wire.ErrNotLeader, wire.ErrOverloaded, fs.ErrPermission}
 
 // lockPartition takes or confirms the name in one partition. After a refusal the loop continues without it, until
 // a commit is refused too.
 func (c *consumption) lockPartition(ctx context.Context, i int) error {
 	err := c.consumers[i].Lock(ctx)
-	if !slices.ContainsFunc(lockRefusals, func(refusal error) bool { return errors.Is(err, refusal) }) {
+	refused := slices.ContainsFunc(lockRefusals, func(refusal error) bool { return errors.Is(err, refusal) })
+	if !refused && !errno.Is(err, syscall.EROFS) {
 		return c.stream.inPartition(i, err)
 	}
 	c.consumers[i].Unlock()

@@ -6,6 +6,7 @@ import (
 	"syscall"
 
 	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/errno"
 )
 
 // isFatal reports whether a scan cannot continue without a file. A reader can, if the error is about that file.
@@ -15,7 +16,7 @@ func (d *dirState) isFatal(err error) bool {
 
 // hasReadErrors reports whether the system failed to read a file, which it may not do the next time.
 func (d *dirState) hasReadErrors() bool {
-	failed := func(err error) bool { return errors.Is(err, syscall.EIO) || errors.Is(err, ErrFault) }
+	failed := func(err error) bool { return errno.Is(err, syscall.EIO) || errors.Is(err, ErrFault) }
 	badFailed := func(b badFile) bool { return failed(b.err) }
 	return failed(d.dropsErr) || slices.ContainsFunc(d.unread, failed) || slices.ContainsFunc(d.bad, badFailed)
 }

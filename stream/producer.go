@@ -8,6 +8,7 @@ import (
 	"syscall"
 
 	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/errno"
 	"example.com/ledger/internal/format/journal"
 	"example.com/ledger/internal/format/producer"
 	"example.com/ledger/internal/format/streamdir"
@@ -179,7 +180,7 @@ func readProducers(fsys disk.FS, info Info) (*producer.Table, error) {
 // unreadable reports whether an error of reading a file is about what is there.
 func unreadable(fsys disk.FS, path string, err error) bool {
 	e, serr := fsys.Stat(path)
-	return errors.Is(err, ErrCorrupt) || errors.Is(err, syscall.EIO) || serr == nil && !e.Regular
+	return errors.Is(err, ErrCorrupt) || errno.Is(err, syscall.EIO) || serr == nil && !e.Regular
 }
 
 // recallProducers finds out what is known of producers: from their file, and from the

@@ -4,6 +4,8 @@ import (
 	"errors"
 	"slices"
 	"syscall"
+
+	"example.com/ledger/internal/errno"
 )
 
 // Exhausted reports whether the process or the system has run out of descriptors or memory. Such an error says
@@ -13,7 +15,7 @@ func Exhausted(err error) bool {
 }
 
 // Unanswered reports whether the system could not say what a file holds, or whether it exists.
-func Unanswered(err error) bool { return errors.Is(err, syscall.EIO) || Exhausted(err) }
+func Unanswered(err error) bool { return errno.Is(err, syscall.EIO) || Exhausted(err) }
 
 // FromSystem reports whether a system call failed, as opposed to a check of what it returned. Bytes that could not
 // be read are not known to be corrupt.

@@ -1,7 +1,6 @@
 package disk
 
 import (
-	"errors"
 	"fmt"
 	"io/fs"
 	"os"
@@ -9,6 +8,8 @@ import (
 	"unsafe"
 
 	"github.com/edsrzf/mmap-go"
+
+	"example.com/ledger/internal/errno"
 )
 
 // An osMapping is a shared mapping of a file of the host.
@@ -46,7 +47,7 @@ func (f *osFile) Map(n int, writable bool) (Mapping, error) {
 // sayLimit adds to a refused mapping what it usually means: "cannot allocate memory" sends people
 // looking for the wrong thing.
 func sayLimit(err error) error {
-	if errors.Is(err, syscall.ENOMEM) {
+	if errno.Is(err, syscall.ENOMEM) {
 		return fmt.Errorf("%w: the process has too many mappings (vm.max_map_count on Linux) or no addresses left", err)
 	}
 	return err

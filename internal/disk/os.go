@@ -9,6 +9,7 @@ import (
 	"syscall"
 
 	"example.com/ledger/internal/descriptors"
+	"example.com/ledger/internal/errno"
 )
 
 // OS returns the file system of the host. Interrupted calls are made again;
@@ -215,16 +216,16 @@ func Classify(err error) error {
 	if err == nil {
 		return nil
 	}
-	var errno syscall.Errno
-	if !errors.As(err, &errno) {
+	var number syscall.Errno
+	if !errors.As(err, &number) {
 		return err
 	}
 	for _, full := range noSpaceErrnos {
-		if errno == full {
+		if number == full {
 			return &classedError{ErrNoSpace, err}
 		}
 	}
-	if errno == syscall.EFAULT {
+	if errno.Is(err, syscall.EFAULT) {
 		// A buffer handed to the system is in a mapping whose file was cut short.
 		return &classedError{ErrFault, err}
 	}

@@ -17,6 +17,7 @@ import (
 
 	"example.com/ledger/internal/descriptors"
 	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/errno"
 	"example.com/ledger/internal/wait"
 )
 
@@ -61,7 +62,7 @@ func (d *Dir) failed(op, key string, off, n int64, err error) error {
 		err = fmt.Errorf("%w: %w", ErrNotFound, err)
 	case errors.Is(err, fs.ErrExist):
 		err = fmt.Errorf("%w: %w", ErrExists, err)
-	case errors.Is(err, fs.ErrPermission) || errors.Is(err, syscall.EROFS):
+	case errors.Is(err, fs.ErrPermission) || errno.Is(err, syscall.EROFS):
 		err = fmt.Errorf("%w: %w", ErrDenied, err)
 	case errors.Is(err, disk.ErrNoSpace):
 		err = fmt.Errorf("%w: %w", ErrFull, err)

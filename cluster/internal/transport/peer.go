@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/errno"
 )
 
 // What waits for a connection to one node, at most.
@@ -114,7 +115,7 @@ func (t *Transport) send(ctx context.Context, p *peer, q *queue, kind string) {
 				t.config.Duplicate()
 			}
 			if len(q.take()) > 0 || wait == t.retry {
-				t.config.Lost(p.node, errors.Is(err, syscall.ECONNREFUSED))
+				t.config.Lost(p.node, errno.Is(err, syscall.ECONNREFUSED))
 			}
 			if pause(ctx, wait/2+rand.N(wait/2), q.up) {
 				wait = max(t.retry, min(2*wait, retryMax))

@@ -29,6 +29,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"example.com/ledger/internal/descriptors/sockets"
+	"example.com/ledger/internal/errno"
 )
 
 // Why a connection was refused.
@@ -36,7 +37,8 @@ var (
 	// ErrRemoved: this node was removed from the cluster.
 	ErrRemoved = errors.New("transport: this node was removed from the cluster")
 	// ErrOther: the other end is not the node that was meant, or of another cluster.
-	ErrOther = errors.New("transport: another node, or another cluster, answers there")
+	ErrOther = errors.New("transport: another node, or another cluster, answers there; " +
+		"a node from before a restore must join again with an empty directory")
 )
 
 // An Identity is who a node is. A node that has yet to join has neither Cluster nor Node.
@@ -272,7 +274,7 @@ func (t *Transport) connect(ctx context.Context, address string, to uint64, kind
 	switch {
 	case !keep():
 		err = fmt.Errorf("%s does not answer: %w", address, ctx.Err())
-	case errors.Is(err, io.EOF), errors.Is(err, syscall.ECONNRESET):
+	case errors.Is(err, io.EOF), errno.Is(err, syscall.ECONNRESET):
 		err = fmt.Errorf("%s closed the connection; check that it is a node address and that both nodes "+
 			"use TLS or neither: %w", address, err)
 	}

@@ -16,7 +16,7 @@ const modulePath = "example.com/ledger"
 // layers lists the packages from the bottom to the top. Code other than tests imports only its own layer and
 // lower ones. "dir/..." is dir and all packages below it. The longest entry that matches a package decides.
 var layers = []struct{ name, packages string }{
-	{"base", `internal/access internal/budget internal/descriptors/... internal/digits internal/disk
+	{"base", `internal/access internal/budget internal/descriptors/... internal/digits internal/disk internal/errno
 		internal/kernel internal/keytable internal/lease internal/packed internal/parallel internal/prefetch
 		internal/raftfiles internal/timemath internal/wait`},
 	{"formats", `schema shapes segment retention verify internal/format/...

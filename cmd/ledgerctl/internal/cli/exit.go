@@ -15,6 +15,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"example.com/ledger/cmd/ledgerctl/internal/terminal"
+	"example.com/ledger/internal/errno"
 	"example.com/ledger/report"
 	"example.com/ledger/store/connect"
 	"example.com/ledger/stream"
@@ -207,7 +208,7 @@ func serverHint(err error) string {
 		return "set LEDGER_TOKEN_FILE, or LEDGER_CLIENT_CERT and LEDGER_CLIENT_KEY"
 	case leaderless(err):
 		return "the cluster has no quorum, or is electing a leader: see ledgerctl cluster status"
-	case errors.Is(err, syscall.ECONNREFUSED):
+	case errno.Is(err, syscall.ECONNREFUSED):
 		return "is ledgerctl serve running there?"
 	}
 	return ""

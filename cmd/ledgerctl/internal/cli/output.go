@@ -13,6 +13,7 @@ import (
 	"golang.org/x/term"
 
 	"example.com/ledger/cmd/ledgerctl/internal/exporter"
+	"example.com/ledger/internal/errno"
 	"example.com/ledger/internal/listing"
 )
 
@@ -37,7 +38,7 @@ func outputError(err error) error {
 	switch {
 	case err == nil:
 		return nil
-	case errors.Is(err, syscall.EPIPE):
+	case errno.Is(err, syscall.EPIPE):
 		return errPipe
 	}
 	return &writeError{err}
