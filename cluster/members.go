@@ -20,12 +20,13 @@ import (
 	"example.com/ledger/cluster/internal/transport"
 	"example.com/ledger/internal/descriptors"
 	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/errno"
 )
 
 // transport is what the node does with what other nodes send.
 func (n *Node) transport(l net.Listener, seeds []string) transport.Config {
 	return transport.Config{
-		Listener: l, TLS: n.o.TLS, MessageBytesMax: messageMax, Receive: n.receive, Serve: n.serve, Dial: n.o.dial,
+		Listener: l, TLS: n.o.TLS, MessageBytesMax: messageMax, Receive: n.screen, Serve: n.serve, Dial: n.o.dial,
 		Removed:   func(node uint64) bool { return n.members().Removed(node) },
 		Expelled:  func() { n.fail(ErrRemoved) },
 		Duplicate: func() { n.fail(ErrDuplicate) },
@@ -51,7 +52,7 @@ func (n *Node) transport(l net.Listener, seeds []string) transport.Config {
 // isDown reports whether the last attempt to connect found no process at a node's address. A node that starts
 // connects to the others, which then try again at once.
 func (n *Node) isDown(node uint64) bool {
-	return errors.Is(n.net.Link(node).Err, syscall.ECONNREFUSED)
+	return errno.Is(n.net.Link(node).Err, syscall.ECONNREFUSED)
 }
 
 // messageMax bounds what another node may send in one piece: an entry with the largest batch, or

@@ -38,6 +38,8 @@ type Node struct {
 
 	sessions sessions
 
+	markOutdated sync.Once // see screen
+
 	naming turnLock // held while a new name is checked and logged; see withName
 
 	level      atomic.Uint32 // of the format
@@ -181,6 +183,9 @@ func openOn(fsys disk.FS, root string, o Options) (*Node, error) {
 }
 
 func (n *Node) start(previous string) error {
+	if err := checkNotOutdated(n.fsys, n.root, n.id); err != nil {
+		return err
+	}
 	saved, err := readAddresses(n.fsys, n.root)
 	if err != nil {
 		return err

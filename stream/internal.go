@@ -94,6 +94,10 @@ func (internalAPI) BackupReplica(ctx context.Context, fsys disk.FS, dir, dest st
 	return backupReplica(ctx, fsys, dir, dest, end, producers, consumers, pinned)
 }
 
+func (internalAPI) ShowSessions(s *Stream, sessions metafile.Sessions, end uint64) {
+	s.showSessions(sessions, end)
+}
+
 func (internalAPI) DropReplica(s *Stream, from, to uint64, reason string, tiered bool, at time.Time) error {
 	return s.dropReplica(from, to, reason, tiered, at)
 }

@@ -291,7 +291,7 @@ func (r *Reader) install(d *dirState, damaged bool) {
 	p := d.plan
 	n := &version{drops: d.drops.Ranges, lineages: d.drops.Lineages, bad: d.bad, dir: r.dir, unread: d.unread,
 		stored: d.info.stored(), history: d.info.History}
-	n.sessions = readSessions(r.fsys, r.dir, r.gone.id) // after the records, so that it has their writers
+	n.sessions = r.sessionsOf(d) // after the records, so that it has their writers
 	if d.dropsErr != nil {
 		n.unread = append(n.unread, d.dropsErr)
 	}

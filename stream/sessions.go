@@ -16,7 +16,7 @@ import (
 
 // beginSession adds this writer to the list in memory. resetPage stores the list.
 func (s *Stream) beginSession(d *dirState) {
-	if s.replica { // a position must be valid on every node
+	if s.replica { // a position must be valid on every node: see showSessions
 		return
 	}
 	// A copy begins a lineage, which tells readers exactly where it ends.
@@ -24,6 +24,35 @@ func (s *Stream) beginSession(d *dirState) {
 		s.sessions = readSessions(s.fsys, s.dir, s.id)
 	}
 	s.sessions = s.sessions.Begin(d.plan.Next, rand.Uint32())
+}
+
+// showSessions gives a replica the sessions of the records below end, before it gets those records. A replica that is
+// ahead of its log, as after a restart, has no list yet: positions would name too old a session, and seem rewound.
+func (s *Stream) showSessions(sessions metafile.Sessions, end uint64) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if sessions.Last() == s.sessions.Last() || s.appended > end || s.usable() != nil {
+		return
+	}
+	s.sessions = sessions
+	s.show(s.versions.files())
+	_ = disk.Guard(func() error { // a page that was cut short has no list
+		copy(s.page.Bytes()[metafile.SessionsAt:], sessions.Encode())
+		return nil
+	})
+	s.showChange()
+}
+
+// sessionsOf returns the sessions of the records that a scan has found. A replica's list may lack some after a power
+// loss, and while its node fetches files. It is then left out. Under mu.
+func (r *Reader) sessionsOf(d *dirState) metafile.Sessions {
+	if d.info.Durability == Replicated {
+		now, err := r.pollCursors()
+		if err != nil || now.boot != disk.BootID(r.fsys) || now.published < d.sealedEnd() {
+			return nil
+		}
+	}
+	return readSessions(r.fsys, r.dir, r.gone.id)
 }
 
 // saveSessions writes the list into the cursors page and syncs it. If records outlived their session's entry,

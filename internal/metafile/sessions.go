@@ -66,6 +66,9 @@ func (s Sessions) Rewound(id, next uint64) (to uint64, ok bool) {
 	if id == 0 || len(s) == 0 {
 		return next, false
 	}
+	if s.OfReplica() {
+		return s.replicaRewound(id, next)
+	}
 	// The sessions from this index on are not part of the reader's history.
 	foreign := slices.IndexFunc(s, func(x SessionStart) bool { return x.ID>>32 == id>>32 })
 	if foreign < 0 {

@@ -105,3 +105,10 @@ func (c *Core) checkElection(m *pb.Message, out *Output) bool {
 	}
 	return c.healthy() || !at.below(c.floor)
 }
+
+// KnowsVoters reports whether the node has applied every change of the voters that it had acknowledged before it
+// started.
+func (c *Core) KnowsVoters() bool {
+	appliedAll := c.applied == c.last && c.applying == 0 && c.floor == (Position{})
+	return appliedAll || c.ownApplied()
+}

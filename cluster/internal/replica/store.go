@@ -33,6 +33,7 @@ var (
 	dropSegments = stream.Internal(access.Key{}).DropReplica
 	between      = stream.Internal(access.Key{}).BetweenSegments
 	removeStream = stream.Internal(access.Key{}).RemoveReplica
+	showSessions = stream.Internal(access.Key{}).ShowSessions
 )
 
 var (
@@ -139,6 +140,7 @@ func (s *Store) Open(want *state.Stream) error {
 	if err := s.put(want.Number, st); err != nil {
 		return err
 	}
+	showSessions(st, want.Terms, want.Next)
 	if err := s.Sidecars(want); err != nil {
 		return err
 	}

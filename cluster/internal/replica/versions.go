@@ -41,6 +41,9 @@ func (s *Store) Apply(want *state.Stream, c command.Command, first uint64) error
 			return err
 		}
 	}
+	if st := s.Stream(want.Number); st != nil {
+		showSessions(st, want.Terms, want.Next)
+	}
 	return s.appendIn(want.Number, want.Schema, first, rows)
 }
 

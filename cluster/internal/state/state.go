@@ -71,6 +71,9 @@ type Stream struct {
 	Windows []savedkeys.Window `json:"windows,omitempty"`
 	// Wide has the producers with a producer.WideWindow. It is never changed in place.
 	Wide []producer.ID `json:"wide,omitempty"`
+	// Terms has a session for each recent term with records, up to LastTerm. It is never changed in place.
+	Terms    metafile.Sessions `json:"terms,omitempty"`
+	LastTerm uint64            `json:"last_term,omitempty"`
 	sums
 
 	producers producer.Table
@@ -186,7 +189,9 @@ func (s *State) change(st *Stream, c command.Command) Outcome {
 	o := Outcome{First: st.Next, End: st.Next}
 	switch c.Kind {
 	case command.Append:
+		first := st.Next
 		o = st.append(c, s.Level)
+		s.noteTerm(st, first)
 	case command.Seal:
 		st.Sealed = st.Next
 	case command.Policy:
