@@ -77,7 +77,7 @@ func (d *drill) start() {
 	}
 	for _, m := range d.machines {
 		if m != d.first {
-			m.run("cd ../m1; cp -p nodes.pem nodes.key cert.pem key.pem token " + m.dir)
+			m.run("cd ../m1; cp -p nodes.pem nodes.key ca.pem cert.pem key.pem token " + m.dir)
 		}
 		m.run(d.block("Node certificates", 1))
 	}
@@ -126,6 +126,12 @@ func (d *drill) fill() {
 	m.exits(2, "ledgerctl alter $NODES/legs --partitions 2")
 	d.appendTo("E F G H")
 	m.run(both(d.block("Tamper evidence", 1)))
+	m.run(`ledgerctl create $NODES/slow --field qty:u32
+		printf 'ts,qty\n1s,1\n' | ledgerctl append $NODES/slow
+		ledgerctl seal $NODES/slow`)
+	set := d.line(d.block("A bucket", 0), "tier set")
+	m.await(strings.NewReplacer("fills", "slow", "--tail-every 5s", "").Replace(set) + "ledgerctl tier upload data/slow")
+	m.run(`printf 'ts,qty\n2s,2\n' | ledgerctl append $NODES/slow`) // only the backup gets this record
 	m.run(d.block("Backup and restore", 0))
 	d.appendTo("I J K L")
 	m.run("ledgerctl evidence checkpoint $NODES/fills > friday.checkpoint")
@@ -135,8 +141,8 @@ func (d *drill) fill() {
 func (d *drill) awaitBucket(check string) {
 	d.t.Helper()
 	d.first.run("for s in fills legs; do ledgerctl evidence checkpoint $NODES/$s > $s.newest; done")
-	restore := d.line(d.block("Restore from the bucket", 0), "tier restore")
-	d.first.await("rm -rf trial\n" + strings.Replace(restore, " data ", " trial ", 1) + `for s in fills legs; do
+	restore := d.line(d.block("Restore a cluster", 0), "tier restore")
+	d.first.await("rm -rf trial\n" + strings.Replace(restore, " uploaded ", " trial ", 1) + `for s in fills legs; do
 		ledgerctl verify trial/$s --against $s.newest --pubkey signers.pub; done
 		` + check)
 }
@@ -159,7 +165,7 @@ func (d *drill) restoreFromBucket() {
 	d.awaitBucket("ledgerctl consumers trial/fills | grep ,risk,7,")
 	d.lose()
 	d.first.run("cp ../m3/signer.key three.key; cp signer.key ../m3; mv three.key signer.key") // any old key will do
-	d.first.run(d.block("Restore from the bucket", 0))
+	d.first.run(d.block("Restore a cluster", 0))
 	d.startAll()
 	last := d.machines[2]
 	last.await("ledgerctl cluster status ledger://$WIRE || ledgerctl ls ledger://$WIRE")
@@ -167,6 +173,9 @@ func (d *drill) restoreFromBucket() {
 	last.exits(1, "ledgerctl tier status data/absent", "still catching up")
 	last.exits(1, "ledgerctl tier adopt data/absent --yes", "the cluster has no such stream")
 	d.goesOn(15, "1")
+	d.first.run(countLast + "3")
+	d.first.run("ledgerctl tier adopt data/slow --yes; ledgerctl dump $NODES/slow --columns qty", "qty\n1\n2\n")
+	d.first.run("ledgerctl migrate data/slow data/wide --change qty:u64", "takes no appends", "cluster backup")
 	d.first.run("ledgerctl consumers $NODES/fills", "risk,7,")
 	d.first.run("ledgerctl verify data/fills --against friday.checkpoint --pubkey signers.pub")
 }
@@ -184,17 +193,22 @@ func (d *drill) restoreFromBucketWithNewKeys() {
 	d.awaitBucket("true")
 	d.lose()
 	d.newKeys()
-	d.first.exits(1, d.block("Restore from the bucket", 0), "data/fills", "data/legs/002", "new-generation")
-	d.create(d.block("Restore from the bucket", 1))
+	recipe := d.block("Restore a cluster", 0)
+	withoutBackup := strings.Replace(recipe, d.line(recipe, "cp -R"), "rm -r uploaded; mkdir data\n", 1)
+	d.first.exits(1, withoutBackup, "data/fills", "data/legs/002", "new-generation")
+	d.create(d.block("Restore a cluster", 1))
 	d.first.run(both(d.block("Finish the restore", 0)))
 	d.goesOn(17, "2")
 }
 
 func (d *drill) restoreFromBackup() {
 	d.lose()
-	recipe := d.block("Restore from a backup", 0)
+	d.first.exits(1, d.serve, "--replace")
+	d.first.run(d.line(d.block("Restore a cluster", 0), "cp -R"))
+	d.first.run("ledgerctl migrate data/slow data/wide --change qty:u64")
 	d.newKeys()
-	d.create(recipe)
+	d.create(d.block("Restore a cluster", 1))
+	d.first.run(`printf 'ts,qty\n3s,5000000000\n' | ledgerctl append $NODES/wide`, "\n2,1\n")
 	d.first.exits(1, d.block("Finish the restore", 0), "the bucket has different records")
 	d.first.run(both(d.block("Finish the restore", 1)))
 	d.goesOn(11, "3")

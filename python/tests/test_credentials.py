@@ -4,9 +4,8 @@ import hashlib
 import signal
 from concurrent.futures import ThreadPoolExecutor
 
-from harness import PATIENCE, ServerTest, free_address, until
-
 import ledger_client
+from harness import PATIENCE, ServerTest, free_address, until
 
 
 class TokenFileTest(ServerTest):

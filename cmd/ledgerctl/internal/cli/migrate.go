@@ -3,10 +3,12 @@ package cli
 import (
 	"context"
 	"errors"
+	"path/filepath"
 	"slices"
 
 	"github.com/spf13/cobra"
 
+	"example.com/ledger/cluster"
 	"example.com/ledger/migrate"
 	"example.com/ledger/partition"
 	"example.com/ledger/schema"
@@ -53,6 +55,9 @@ and import history are then not copied.
 
 Records that are only in the bucket are downloaded. NEW starts with all records
 on disk and uses the same bucket.
+
+A running cluster cannot adopt NEW. Migrate within a copy of a cluster backup,
+and create a new cluster there.
 
 Tamper evidence is not copied. Pass --evidence-key to the last run: it verifies
 the source (unless --quick), and starts new evidence that cites its checkpoint.`,
@@ -104,6 +109,11 @@ func (a *app) migrate(ctx context.Context, dir, dest string, f *migrateFlags) er
 	if err != nil {
 		return err
 	}
+	if inNodeDirectory(dest) {
+		a.note("ledgerctl: warning: %s will not be part of the cluster: only this node lists it, and it takes no appends. "+
+			"To migrate a cluster's stream, stop its clients, run ledgerctl cluster backup, migrate within a copy of "+
+			"that backup, and run ledgerctl cluster create there; see docs/migration.md", dest)
+	}
 	if info.Durability == stream.Replicated && !spread {
 		a.note(replicaCopyNote)
 	}
@@ -121,6 +131,12 @@ func (a *app) migrate(ctx context.Context, dir, dest string, f *migrateFlags) er
 		return err
 	}
 	return a.signMigration(ctx, signed, dest, spread)
+}
+
+// inNodeDirectory reports whether dir is directly below the root of a cluster's node.
+func inNodeDirectory(dir string) bool {
+	_, err := cluster.ID(filepath.Join(dir, ".."))
+	return err == nil
 }
 
 // copyRecords runs a migration and reports its result.

@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"example.com/ledger/internal/descriptors"
+	"example.com/ledger/internal/errno"
 	"example.com/ledger/internal/remote/address"
 	"example.com/ledger/server"
 	"example.com/ledger/server/httpapi"
@@ -65,11 +66,11 @@ func (a *app) serve(ctx context.Context, root string, f *serveFlags) error {
 	signal.Notify(reloads, syscall.SIGHUP)
 	defer signal.Stop(reloads)
 
+	err = a.announce(s, doors) // first, so that a client that is refused finds the generated token
 	failed := make(chan error, len(doors))
 	for _, d := range doors {
 		go func() { failed <- d.serve() }()
 	}
-	err = a.announce(s, doors)
 	notifySystem("READY=1")
 	for running := err == nil; running; {
 		select {
@@ -123,7 +124,8 @@ func (s *service) open() (doors []door, err error) {
 			}
 		}
 	}()
-	w := server.New(s.registry, server.Options{Access: s.access, TLS: s.tlsFor(wire.ALPN), Logger: s.log})
+	w := server.New(s.registry, server.Options{Access: s.access, TLS: s.tlsFor(wire.ALPN), Logger: s.log,
+		LacksNode: s.node == nil && s.f.node.anySet()})
 	s.wire = w
 	if !off(s.f.wire) {
 		l, err := listen(s.f.wire)
@@ -187,7 +189,7 @@ func listen(address string) (net.Listener, error) {
 		return net.Listen("tcp", address)
 	}
 	l, err := net.Listen("unix", path)
-	if errors.Is(err, syscall.EADDRINUSE) {
+	if errno.Is(err, syscall.EADDRINUSE) {
 		if info, serr := os.Lstat(path); serr == nil && info.Mode()&os.ModeSocket == 0 {
 			return nil, fmt.Errorf("%s exists and is not a socket", path)
 		}
