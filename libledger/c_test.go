@@ -91,7 +91,8 @@ func TestExportedSymbols(t *testing.T) {
 		for _, s := range symbols {
 			isExported := s.Section != elf.SHN_UNDEF && elf.ST_BIND(s.Info) != elf.STB_LOCAL
 			isWrapper := start == "ledger_" && slices.Contains(strings.Fields(wrappers), s.Name)
-			if isExported && !isWrapper && s.Name != "ledger_engine_process" { // a variable that only the loader reads
+			isVariable := s.Name == "ledger_engine_process" || s.Name == "ledger_engine_signals" // for the loader
+			if isExported && !isWrapper && !isVariable {
 				got = append(got, strings.TrimPrefix(s.Name, start))
 			}
 		}

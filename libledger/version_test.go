@@ -38,7 +38,7 @@ func TestEngineIsRebuiltWithItsHeaders(t *testing.T) {
 	prefix(t, "go")
 	listed := run(t, ".", "env", "CGO_ENABLED=1", "go", "list", "-tags", "libledger", "-f", `{{join .HFiles " "}}`,
 		"./engine")
-	for _, header := range []string{"include/ledger.h", "loader/calls.h", "loader/signal_stack.h"} {
+	for _, header := range []string{"include/ledger.h", "loader/calls.h", "loader/signal_hooks.h"} {
 		name := filepath.Base(header)
 		if !slices.Contains(strings.Fields(listed), name) || read(t, "engine/"+name) != read(t, header) {
 			t.Errorf("the engine's package lacks a link to %s; it has: %s", header, listed)

@@ -6,10 +6,10 @@ package main
 
 /*
 #cgo CFLAGS: -Wall -Wextra -Wno-unused-parameter
-#cgo LDFLAGS: -Wl,--wrap=pthread_create
+#cgo LDFLAGS: -Wl,--wrap=pthread_create -Wl,--wrap=sigaction -Wl,-z,now
 #include "../loader/calls.h"
 
-#define DECLARE(name, parameters, arguments) int64_t ledger_engine_##name parameters;
+#define DECLARE(name, parameters, arguments) int64_t ledger_go_##name parameters;
 LEDGER_CALLS(DECLARE)
 */
 import "C"

@@ -4,7 +4,7 @@
  * call from the host. They would then compete with a pinned real-time thread for its core. So the linker sends Go's
  * calls of pthread_create here. The first one comes from the loader, which has chosen the processors. */
 #define _GNU_SOURCE
-#include "signal_stack.h"
+#include "guest.h"
 
 #include <errno.h>
 #include <pthread.h>
@@ -48,11 +48,10 @@ struct start {
     void *argument;
 };
 
-/* Go does not let its threads block SIGCHLD and SIGPROF, so the host's handlers run on them too. */
 static void *run_with_signal_stack(void *allocated) {
     struct start start = *(struct start *)allocated;
     free(allocated);
-    ensure_signal_stack(); /* without the memory, Go's own stack has to do */
+    prepare_engine_thread();
     return start.run(start.argument);
 }
 

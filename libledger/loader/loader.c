@@ -54,13 +54,13 @@ __attribute__((format(printf, 3, 4))) static int64_t fail(ledger_error *e, int32
     return code;
 }
 
-static bool may_call(void) { return state == READY && ensure_signal_stack(); }
+static bool may_call(void) { return state == READY && hooks->prepare_thread(); }
 
 static int64_t refuse(ledger_error *e) {
     if (state == FORKED) {
         return fail(e, LEDGER_PROCESS, "Ledger cannot run in the child of a fork: fork before ledger_open, or exec");
     }
-    if (!ensure_signal_stack()) {
+    if (hooks != NULL && !hooks->prepare_thread()) {
         return fail(e, LEDGER_PROCESS, "cannot give the thread a signal stack: %m");
     }
     return fail(e, LEDGER_HANDLE, "the handle is not open: ledger_open has not succeeded in this process");
@@ -241,7 +241,6 @@ static void reserve_standard_descriptors(void) {
 
 static int64_t load(ledger_error *e) {
     reserve_standard_descriptors();
-    move_handlers_to_signal_stack();
     char buffer[PATH_MAX + sizeof ENGINE + 1];
     const char *path = find_engine(buffer, sizeof buffer);
     struct rlimit files;
@@ -265,6 +264,17 @@ static int64_t load(ledger_error *e) {
         state = FORKED;
         return refuse(e);
     }
+    const struct signal_hooks *found = dlsym(library, "ledger_engine_signals");
+    if (found == NULL) {
+        return fail(e, LEDGER_PROCESS, "%s is older than this library: install the engine of this release", path);
+    }
+    if (!found->knows_runtime()) {
+        return fail(e, LEDGER_PROCESS, "%s would take the program's signals: build it with the Go of go.mod", path);
+    }
+    hooks = found;
+    if (!hooks->prepare_thread()) {
+        return refuse(e);
+    }
     int64_t version = engine.version(); /* it waits until Go has started */
     setrlimit(RLIMIT_NOFILE, &files);   /* Go has raised it, which endangers a host that uses select */
     if (version < LEDGER_ABI_VERSION) {
@@ -279,7 +289,7 @@ static int64_t load(ledger_error *e) {
 int64_t ledger_version(void) { return LEDGER_ABI_VERSION; }
 
 ledger_handle ledger_open(const char *location, const char *const *options, ledger_error *e) {
-    if (state == FORKED || !ensure_signal_stack()) {
+    if (state == FORKED) {
         return refuse(e);
     }
     pthread_mutex_lock(&loading);
@@ -288,7 +298,10 @@ ledger_handle ledger_open(const char *location, const char *const *options, ledg
         move_handlers_to_signal_stack();
     }
     pthread_mutex_unlock(&loading);
-    return result < 0 ? result : engine.open(location, options, e);
+    if (result < 0) {
+        return result;
+    }
+    return may_call() ? engine.open(location, options, e) : refuse(e);
 }
 
 /* A thread that polls on Go's only processor would keep it until its time slice ends. */

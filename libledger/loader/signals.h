@@ -1,10 +1,10 @@
 /* The loader's versions of the functions that install handlers and signal stacks. They take the place of the C
- * library's in a program that links the loader, so that every handler runs on a large stack whenever it is installed.
+ * library's in a program that links the loader, and pass each call on unchanged until the engine has started.
  * They are weak, because a program that links statically may have its own. docs/adr/0076 has the reasons. */
 #ifndef LEDGER_SIGNALS_H
 #define LEDGER_SIGNALS_H
 
-#include "signal_stack.h"
+#include "signal_hooks.h"
 
 #include <dlfcn.h>
 #include <errno.h>
@@ -12,7 +12,7 @@
 
 #define WRAPPER __attribute__((weak))
 
-int __sigaction(int, const struct sigaction *, struct sigaction *);
+static const struct signal_hooks *_Atomic hooks; /* NULL until the engine has started */
 
 /* A sanitizer installs its handlers before any constructor has run. */
 static int (*next_sigaction)(int, const struct sigaction *, struct sigaction *) = __sigaction;
@@ -27,10 +27,10 @@ __attribute__((constructor(101))) static void find_next_sigaction(void) {
 
 /* Such a handler would overrun the small stack of the Go code that it interrupts. */
 static bool lacks_signal_stack(const struct sigaction *action) {
-    return action->sa_handler != SIG_DFL && action->sa_handler != SIG_IGN && (action->sa_flags & SA_ONSTACK) == 0;
+    return has_handler(action) && (action->sa_flags & SA_ONSTACK) == 0;
 }
 
-static int install_action(int number, const struct sigaction *action, struct sigaction *old) {
+static int install_on_signal_stack(int number, const struct sigaction *action, struct sigaction *old) {
     if (action == NULL || !lacks_signal_stack(action)) {
         return next_sigaction(number, action, old);
     }
@@ -39,12 +39,32 @@ static int install_action(int number, const struct sigaction *action, struct sig
     return next_sigaction(number, &moved, old);
 }
 
+static int install_action(int number, const struct sigaction *action, struct sigaction *old) {
+    struct sigaction copy;
+    if (action != NULL) { /* old may be the same memory */
+        copy = *action;
+        action = &copy;
+    }
+    if (hooks == NULL) {
+        int result = next_sigaction(number, action, old);
+        if (result != 0 || hooks == NULL) {
+            return result;
+        }
+        old = NULL; /* the engine has started meanwhile, and may have missed this action */
+    }
+    if (next_sigaction != __sigaction) { /* the engine would bypass that wrapper */
+        return install_on_signal_stack(number, action, old);
+    }
+    return hooks->set_action(number, action, old);
+}
+
 /* Finds the handlers that have bypassed the wrappers, as all do if the loader was opened with dlopen. */
 static void move_handlers_to_signal_stack(void) {
     for (int number = 1; number < NSIG; number++) {
         struct sigaction action;
-        if (next_sigaction(number, NULL, &action) == 0 && lacks_signal_stack(&action)) {
-            install_action(number, &action, NULL);
+        if (__sigaction(number, NULL, &action) == 0 && lacks_signal_stack(&action)) {
+            action.sa_flags |= SA_ONSTACK;
+            __sigaction(number, &action, NULL);
         }
     }
 }
@@ -68,7 +88,7 @@ static atomic_bool interrupts_calls[NSIG];
 
 WRAPPER int siginterrupt(int number, int interrupts) {
     struct sigaction action;
-    if (next_sigaction(number, NULL, &action) != 0) {
+    if (install_action(number, NULL, &action) != 0) {
         return -1;
     }
     interrupts_calls[number] = interrupts != 0;
@@ -105,27 +125,13 @@ WRAPPER sighandler_t sigset(int number, sighandler_t handler) {
     return sigismember(&blocked, number) ? SIG_HOLD : old.sa_handler;
 }
 
-/* A host's signal stack was sized for its crash reporter, and now gets all handlers. So the library's takes its place,
- * also on threads that never call Ledger. The host still sees its own, because it may free what this returns. */
+/* A sanitizer calls this while it starts, when none of the functions that it replaces works yet. */
 WRAPPER int sigaltstack(const stack_t *next, stack_t *old) {
-    sigset_t all, mask;
-    sigfillset(&all);
-    pthread_sigmask(SIG_SETMASK, &all, &mask); /* the small stack is in place for a moment */
-    bool enables = next != NULL && (next->ss_flags & SS_DISABLE) == 0;
-    int result = kernel_sigaltstack(next, old);
-    if (result == 0 && old != NULL && signal_stack.memory != NULL && old->ss_sp == signal_stack.memory) {
-        int in_use = old->ss_flags & SS_ONSTACK;
-        *old = signal_stack.hidden;
-        old->ss_flags |= in_use;
+    if (next != NULL && next->ss_flags == SIGNAL_HOOKS_FLAGS) {
+        hooks = next->ss_sp;
+        return 0;
     }
-    if (result == 0 && next != NULL) {
-        signal_stack.ready = false;
-    }
-    if (result == 0 && enables) {
-        ensure_signal_stack(); /* the next call of Ledger reports a failure */
-    }
-    pthread_sigmask(SIG_SETMASK, &mask, NULL);
-    return result;
+    return hooks == NULL ? kernel_sigaltstack(next, old) : hooks->set_stack(next, old);
 }
 
 #endif

@@ -80,7 +80,7 @@ static void count_signal(int number) {
 
 static void endure_signals(ledger_handle db) {
     struct sigaction action;
-    CHECK(sigaction(SIGALRM, NULL, &action) == 0 && (action.sa_flags & SA_ONSTACK) != 0);
+    CHECK(sigaction(SIGALRM, NULL, &action) == 0 && (action.sa_flags & SA_ONSTACK) == 0);
     struct itimerval often = {{0, 300}, {0, 300}}, never = {{0, 0}, {0, 0}};
     CHECK(setitimer(ITIMER_REAL, &often, NULL) == 0);
     ledger_handle s = open_orders(db);

@@ -173,7 +173,7 @@ fn padding_is_no_part_of_an_id() -> Result<()> {
 
 /// The crate links the loader statically, and its wrappers must still take the place of the C library's.
 #[test]
-fn late_handler_has_a_large_stack() -> Result<()> {
+fn late_handler_has_its_threads_stack() -> Result<()> {
     extern "C" {
         fn signal(number: i32, handler: extern "C" fn(i32)) -> usize;
         fn raise(number: i32) -> i32;
@@ -183,8 +183,8 @@ fn late_handler_has_a_large_stack() -> Result<()> {
     }
     const SIGUSR1: i32 = 10;
     open("handler")?;
-    // SAFETY: the handler touches only its stack. That of the thread would overflow.
-    let raising = std::thread::Builder::new().stack_size(128 << 10).spawn(|| unsafe {
+    // SAFETY: the handler touches only its stack. The signal stack that Rust gives a thread would overflow.
+    let raising = std::thread::Builder::new().stack_size(2 << 20).spawn(|| unsafe {
         signal(SIGUSR1, report);
         raise(SIGUSR1)
     });

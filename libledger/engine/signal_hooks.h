@@ -1,0 +1,1 @@
+../loader/signal_hooks.h

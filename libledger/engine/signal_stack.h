@@ -1,1 +1,0 @@
-../loader/signal_stack.h
