@@ -23,6 +23,7 @@ final class EarlierVersions {
         changes.renamed().forEach((old, now) -> renamed.put(old, settings.nameInMessages(schema.field(now))));
         renamed.keySet().removeAll(settings.ignored);
         retired.addAll(changes.absent());
+        Field side = Sides.of(schema, changes).side();
         for (Field field : settings.filledFields(schema)) {
             String name = settings.nameInMessages(field);
             renamed.remove(name);
@@ -31,8 +32,11 @@ final class EarlierVersions {
             if (wasOptional || settings.optional.contains(field.name()) || settings.optional.contains("*")) {
                 nullable.add(name);
             }
-            if (wasOptional || changes.defaults().containsKey(field.name())) {
-                defaults.put(name, valueOf(field, changes.defaults().getOrDefault(field.name(), 0L)));
+            long unscaled = changes.defaults().getOrDefault(field.name(), 0L);
+            if (field.equals(side) && nullable.contains(name) && unscaled == 0) {
+                defaults.put(name, Sides.NONE);
+            } else if (wasOptional || changes.defaults().containsKey(field.name())) {
+                defaults.put(name, valueOf(field, unscaled));
             }
         }
     }

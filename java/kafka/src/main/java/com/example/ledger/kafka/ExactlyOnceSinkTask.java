@@ -168,7 +168,10 @@ public final class ExactlyOnceSinkTask extends SinkTask {
             return Map.of();
         }
         Map<TopicPartition, OffsetAndMetadata> commits = new HashMap<>();
-        attempt(() -> positions.forEach((p, at) -> commits.put(p, commitOf(p, at.offset()))));
+        attempt(() -> {
+            Feed.confirmStored(positions.keySet().stream().filter(feeds::containsKey).map(feeds::get).toList());
+            positions.forEach((p, at) -> commits.put(p, commitOf(p, at.offset())));
+        });
         return commits.size() == positions.size() ? commits : Map.of();
     }
 

@@ -19,6 +19,7 @@ final class Failures {
     private static final int DEADLINE_EXCEEDED = 11;
     private static final int WRITE_STALL = 35;
     private static final int CLOSED = 49;
+    private static final int SCHEMA_MISMATCH = 62;
     private static final Set<Integer> PASSING = Set.of(OVERLOADED, SHUTDOWN, DEADLINE_EXCEEDED, WRITE_STALL, CLOSED);
 
     private Failures() {}
@@ -37,7 +38,8 @@ final class Failures {
 
     /** Is {@link #passes} for a sink. Unlike a source, it can continue in a stream that was replaced or restored. */
     static boolean passesForSink(RuntimeException failure) {
-        return isReplaced(failure) || failure instanceof RewoundException || passes(failure);
+        boolean hasNewStrings = failure instanceof LedgerException e && e.code() == SCHEMA_MISMATCH;
+        return hasNewStrings || isReplaced(failure) || failure instanceof RewoundException || passes(failure);
     }
 
     /** Reports whether another stream has the name now. If that is a set, only the server's words tell. */

@@ -199,7 +199,11 @@ final class Feed implements Destination.Writer, AutoCloseable {
     }
 
     private void confirmId() {
-        if (!topics.id(partition.topic()).equals(topicId)) {
+        confirmId(topics.id(partition.topic()));
+    }
+
+    private void confirmId(String current) {
+        if (!current.equals(topicId)) {
             throw new ConnectException("the topic " + partition.topic() + " was recreated. To store it from its start, "
                     + "give it an unused number in " + SinkSettings.TOPIC_NUMBERS);
         }
@@ -247,15 +251,25 @@ final class Feed implements Destination.Writer, AutoCloseable {
 
     @Override
     public void flush() {
+        flushLanes(lanes);
+    }
+
+    private static void flushLanes(List<Lane> lanes) {
         lanes.forEach(Lane::send); // all first, so that their syncs overlap
         lanes.forEach(Lane::flush);
     }
 
+    /** Must precede the checkpoints of a commit. Its requests do not grow with the number of Kafka partitions. */
+    static void confirmStored(List<Feed> feeds) {
+        List<Lane> all = feeds.stream().flatMap(feed -> feed.lanes.stream()).toList();
+        flushLanes(all);
+        Lane.confirmLastRecords(all);
+        Map<String, String> ids = new HashMap<>();
+        feeds.forEach(feed -> feed.confirmId(ids.computeIfAbsent(feed.partition.topic(), feed.topics::id)));
+    }
+
     /** Returns the commit for Connect's position, which is also past the messages that no task has got. */
     OffsetAndMetadata checkpoint(long position) {
-        flush();
-        lanes.forEach(Lane::confirmLastRecord);
-        confirmId();
         refuseEarlier(position);
         if (position > next) {
             refuseDropped(next, topics.firstOffset(partition));

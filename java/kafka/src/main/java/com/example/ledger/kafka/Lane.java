@@ -13,8 +13,12 @@ import com.example.ledger.kafka.StoredOffsets.Fate;
 import com.example.ledger.kafka.StoredOffsets.Stored;
 import java.time.Duration;
 import java.util.ArrayDeque;
+import java.util.List;
+import java.util.NavigableMap;
 import java.util.Queue;
+import java.util.TreeMap;
 import java.util.function.LongConsumer;
+import java.util.stream.Collectors;
 import org.apache.kafka.connect.errors.RetriableException;
 
 /**
@@ -233,10 +237,24 @@ final class Lane implements AutoCloseable {
         return failure;
     }
 
-    /** Notices a restore after a flush. The producer would notice it only with its next batch, which may never come. */
-    void confirmLastRecord() {
-        if (lastSeq >= 0 && stored.fateOf(lastSeq, end - 1) == Fate.UNDONE) {
-            throw new RetriableException(member.name() + " no longer has the record " + lastSeq + " that was stored");
+    /**
+     * Notices a restore after a flush. A producer would notice it only with its next batch, which may never come.
+     * It reads each Ledger partition once, because Connect gives a commit five seconds.
+     */
+    static void confirmLastRecords(List<Lane> lanes) {
+        lanes.stream().filter(lane -> lane.lastSeq >= 0).collect(Collectors.groupingBy(lane -> lane.member))
+                .values().forEach(Lane::confirmInPartition);
+    }
+
+    private static void confirmInPartition(List<Lane> lanes) {
+        NavigableMap<Long, Long> values = new TreeMap<>();
+        boolean distinct = true;
+        for (Lane lane : lanes) {
+            distinct &= values.put(lane.lastSeq, lane.stored.origins().valueOf(lane.end - 1)) == null;
+        }
+        Lane any = lanes.get(0);
+        if (!distinct || any.stored.isAnyUndone(values)) {
+            throw new RetriableException(any.member.name() + " no longer has a record that was stored");
         }
     }
 

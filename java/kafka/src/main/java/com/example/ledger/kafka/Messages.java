@@ -5,8 +5,10 @@ import com.example.ledger.Field;
 import com.example.ledger.Schema;
 import com.example.ledger.SchemaChanges;
 import java.math.BigDecimal;
+import java.math.BigInteger;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -15,6 +17,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.apache.kafka.connect.data.Struct;
+import org.apache.kafka.connect.errors.DataException;
 
 /** Turns the value of a message into a record, exactly or not at all. */
 final class Messages {
@@ -24,13 +27,15 @@ final class Messages {
     /** Each is exact, as it is an integer that a double holds. */
     private static final double[] POWERS_OF_TEN =
             IntStream.rangeClosed(0, 18).mapToDouble(n -> Math.pow(10, n)).toArray();
+    private static final Set<String> NO_FLAGS = Set.of("px", "qty", "sym", "side", "kind");
+    private static final String VARIABLE_DECIMAL = "io.debezium.data.VariableScaleDecimal";
 
     /** A field of the stream, and the name that it has in messages. */
-    private record Input(Field field, String name, boolean optional) {}
+    private record Input(Field field, String name, boolean optional, boolean takesFlag, Times times) {}
 
     private final SinkSettings settings;
     private final EarlierVersions earlier;
-    private final TimeUnit unit;
+    private final Sides sides;
     private final List<Input> inputs = new ArrayList<>();
     private final Set<String> names;
 
@@ -41,10 +46,15 @@ final class Messages {
     Messages(SinkSettings settings, Schema schema, SchemaChanges changes) {
         earlier = new EarlierVersions(settings, schema, changes);
         this.settings = settings;
-        unit = schema.unit();
+        sides = Sides.of(schema, changes);
+        Times ts = new Times(schema.unit(), null);
         for (Field field : settings.filledFields(schema)) {
-            inputs.add(new Input(field, settings.nameInMessages(field), isOptional(field)));
+            boolean hasCodes = field.equals(sides.side()) || field.name().equals(changes.renamed().get("kind"));
+            boolean takesFlag = field.scale() == 0 && !hasCodes && !NO_FLAGS.contains(field.name());
+            Times times = field.name().equals("ts") ? ts : new Times(schema.unit(), ts);
+            inputs.add(new Input(field, settings.nameInMessages(field), isOptional(field), takesFlag, times));
         }
+        inputs.sort(Comparator.comparing(input -> input.field.equals(sides.quantity()))); // which needs the side
         names = inputs.stream().map(Input::name).collect(Collectors.toSet());
     }
 
@@ -56,8 +66,16 @@ final class Messages {
         Map<?, ?> members = earlier.update(membersOf(message));
         batch.clear().add(0);
         int used = 0;
+        boolean hasNamedSide = false;
         for (Input input : inputs) {
-            Object value = members.get(input.name);
+            Object value = unwrapped(members.get(input.name));
+            if (value instanceof Boolean && !input.takesFlag) {
+                throw new IllegalArgumentException(input.field + ": it does not take " + value);
+            }
+            hasNamedSide |= input.field.equals(sides.side()) && Sides.isName(value);
+            if (hasNamedSide && input.field.equals(sides.quantity())) {
+                value = sides.magnitude(value, batch);
+            }
             if (value != null && input.field.isTime()) {
                 batch.put(input.field, time(message, input, value));
                 used++;
@@ -98,6 +116,20 @@ final class Messages {
             throw new IllegalArgumentException("the message is a tombstone: drop those with the transform Filter");
         }
         throw new IllegalArgumentException("the message has no fields: it is a " + message.getClass().getSimpleName());
+    }
+
+    /** Debezium sends a NUMERIC column without a fixed scale as a struct. */
+    private static Object unwrapped(Object value) {
+        if (!(value instanceof Struct struct && VARIABLE_DECIMAL.equals(struct.schema().name()))) {
+            return value;
+        }
+        try {
+            byte[] unscaled = struct.getBytes("value");
+            Integer scale = struct.getInt32("scale");
+            return unscaled == null || scale == null ? value : new BigDecimal(new BigInteger(unscaled), scale);
+        } catch (DataException e) {
+            throw new IllegalArgumentException("a " + VARIABLE_DECIMAL + " is malformed: " + e.getMessage(), e);
+        }
     }
 
     private boolean isOptional(Field field) {
@@ -150,7 +182,7 @@ final class Messages {
         try {
             TimeUnit stated = message instanceof Struct struct ? statedUnit(struct, input.name) : null;
             Object plain = value instanceof JsonText.Fraction fraction ? fraction.text() : value;
-            return Times.read(plain, stated == null ? settings.timeUnit : stated, unit);
+            return input.times.read(plain, stated == null ? settings.timeUnit : stated);
         } catch (IllegalArgumentException e) {
             throw new IllegalArgumentException(input.field + ": " + e.getMessage(), e);
         }

@@ -7,7 +7,9 @@ import com.example.ledger.LedgerException;
 import com.example.ledger.LedgerStream;
 import com.example.ledger.Scan;
 import com.example.ledger.StreamReader;
+import java.util.NavigableMap;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.function.ObjIntConsumer;
 
@@ -46,6 +48,25 @@ record StoredOffsets(LedgerStream<?> member, Field field, Origins origins) {
         } catch (GapException gap) {
             return Fate.DROPPED;
         }
+    }
+
+    /** Is fateOf for records of any Kafka partitions. It takes the values of their field by sequence number. */
+    boolean isAnyUndone(NavigableMap<Long, Long> values) {
+        NavigableMap<Long, Long> missing = new TreeMap<>(values);
+        Scan range = Scan.all().from(values.firstKey()).to(values.lastKey() + 1).ignoreAmendments();
+        try (StreamReader<?> reader = member.scan(range.where("seq in ?", values.keySet()))) {
+            Consumer<GapException> dropped = gap -> missing.subMap(gap.from(), gap.to()).clear();
+            for (Batch read = next(reader, dropped); read != null; read = next(reader, dropped)) {
+                for (int i = 0; i < read.size(); i++) {
+                    missing.remove(read.seq(i), read.getUnscaled(i, field));
+                }
+            }
+        } catch (LedgerException e) {
+            if (e.reason() != LedgerException.Reason.INVALID) { // which means that the stream ends before them
+                throw e;
+            }
+        }
+        return !missing.isEmpty();
     }
 
     boolean isEmpty() {
@@ -88,11 +109,15 @@ record StoredOffsets(LedgerStream<?> member, Field field, Origins origins) {
     }
 
     private static Batch next(StreamReader<?> reader) {
+        return next(reader, gap -> {});
+    }
+
+    private static Batch next(StreamReader<?> reader, Consumer<GapException> passed) {
         while (true) {
             try {
                 return reader.next();
             } catch (GapException gap) {
-                // The reader continues after it.
+                passed.accept(gap); // the reader continues after it
             }
         }
     }

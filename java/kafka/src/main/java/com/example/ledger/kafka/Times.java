@@ -9,6 +9,7 @@ import static java.util.concurrent.TimeUnit.SECONDS;
 import java.math.BigDecimal;
 import java.time.DateTimeException;
 import java.time.Instant;
+import java.time.LocalDate;
 import java.time.LocalDateTime;
 import java.time.OffsetDateTime;
 import java.time.ZoneOffset;
@@ -21,7 +22,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.apache.kafka.connect.data.Schema;
 
-/** Reads the times of messages by the rules of docs/reference/values.md. */
+/** Reads the times of one field, message after message, by the rules of docs/reference/values.md. */
 final class Times {
     static final Map<String, TimeUnit> UNITS =
             Map.of("s", SECONDS, "ms", MILLISECONDS, "us", MICROSECONDS, "ns", NANOSECONDS);
@@ -43,6 +44,7 @@ final class Times {
     private static final Pattern COUNT = Pattern.compile("([-+]?\\d{1,30}(?:\\.\\d{1,30})?)([mun]?s)?");
     private static final Pattern ZONED =
             Pattern.compile("(\\d{4}-\\d\\d-\\d\\d)[T ]([\\d:.,]+) ?(?:Z|UTC|GMT|([-+][\\d:]+))");
+    private static final Pattern DATE = Pattern.compile("\\d{4}-\\d\\d-\\d\\d");
     private static final Pattern FIX = Pattern.compile("(\\d{4})(\\d\\d)(\\d\\d)-([\\d:.]+)");
     private static final Pattern COMPACT =
             Pattern.compile("(199\\d|20\\d\\d)(\\d\\d)(\\d\\d)(\\d\\d)(\\d\\d)(\\d\\d)(\\d*)");
@@ -50,7 +52,14 @@ final class Times {
     /** A count that is in the stream's unit, whatever its size. */
     record Stored(long count) {}
 
-    private Times() {}
+    private final TimeUnit stream;
+    private final Times ts; // null for ts itself
+    private long last; // the last number whose size has shown its unit, or 0
+
+    Times(TimeUnit stream, Times ts) {
+        this.stream = stream;
+        this.ts = ts;
+    }
 
     /** Returns the unit that a schema gives its numbers, or null. The source's structs name it in a parameter. */
     static TimeUnit unitOf(Schema schema) {
@@ -67,7 +76,7 @@ final class Times {
      * Unless a unit is stated, the size of a number decides.
      */
     @SuppressWarnings("JavaUtilDate") // Connect's Timestamp
-    static Object read(Object value, TimeUnit stated, TimeUnit stream) {
+    Object read(Object value, TimeUnit stated) {
         try {
             if (value instanceof Stored stored) {
                 return stored.count;
@@ -76,29 +85,32 @@ final class Times {
                 return date.toInstant();
             }
             if (value instanceof Long || value instanceof Integer) {
-                return count(((Number) value).longValue(), stated, stream);
+                return count(((Number) value).longValue(), stated);
             }
             boolean isExact = value instanceof String || value instanceof BigDecimal;
-            return isExact ? parse(value.toString(), stated, stream) : value;
+            return isExact ? parse(value.toString(), stated) : value;
         } catch (ArithmeticException | DateTimeException e) {
             throw new IllegalArgumentException(
                     "it takes a Unix time, or a time such as 2026-10-12T09:30:00Z with its zone: " + e.getMessage(), e);
         }
     }
 
-    private static Object parse(String text, TimeUnit stated, TimeUnit stream) {
+    private Object parse(String text, TimeUnit stated) {
         Matcher m = COUNT.matcher(text);
         if (m.matches()) {
             BigDecimal number = new BigDecimal(m.group(1));
             TimeUnit unit = m.group(2) == null ? stated : UNITS.get(m.group(2));
             if (number.scale() == 0) {
-                return count(number.longValueExact(), unit, stream);
+                return count(number.longValueExact(), unit);
             }
             unit = unit == null ? detect(number.toBigInteger().longValueExact()) : unit;
             if (unit == null) {
                 throw new DateTimeException(text + " needs " + SinkSettings.TIME_UNIT);
             }
-            return count(number.multiply(BigDecimal.valueOf(unit.toNanos(1))).longValueExact(), NANOSECONDS, stream);
+            return count(number.multiply(BigDecimal.valueOf(unit.toNanos(1))).longValueExact(), NANOSECONDS);
+        }
+        if (m.usePattern(DATE).matches()) {
+            return LocalDate.parse(text).atStartOfDay().toInstant(ZoneOffset.UTC);
         }
         if (m.usePattern(ZONED).matches()) {
             ZoneOffset zone = m.group(3) == null ? ZoneOffset.UTC : ZoneOffset.of(m.group(3));
@@ -107,15 +119,34 @@ final class Times {
         return OffsetDateTime.parse(m.usePattern(FIX).matches() ? m.replaceFirst("$1-$2-$3T$4Z") : text).toInstant();
     }
 
-    private static Object count(long count, TimeUnit stated, TimeUnit stream) {
+    private Object count(long count, TimeUnit stated) {
         TimeUnit unit = stated == null ? detect(count) : stated;
-        if (unit == null && count >= COMPACT_BEGIN) {
-            return compact(count);
+        if (unit == null) {
+            Instant time = count >= COMPACT_BEGIN ? compact(count) : null;
+            return time == null ? count(count, unitOfImplausible(count)) : time;
         }
-        if (unit == null || unit == stream || count == 0) {
+        if (stated == null) {
+            last = count;
+        }
+        if (unit == stream || count == 0) {
             return count;
         }
         return Instant.EPOCH.plus(count, unit.toChronoUnit());
+    }
+
+    /** A task may start at any message. So without an earlier time, ts must not suggest another unit. */
+    private TimeUnit unitOfImplausible(long count) {
+        if (isNearLast(count)) {
+            return detect(last);
+        }
+        if (ts != null && ts.isNearLast(count) && detect(ts.last) != stream) {
+            throw new DateTimeException(count + " needs " + SinkSettings.TIME_UNIT);
+        }
+        return stream;
+    }
+
+    private boolean isNearLast(long count) {
+        return last != 0 && Math.abs(Long.toString(count).length() - Long.toString(last).length()) <= 1;
     }
 
     private static TimeUnit detect(long count) {
@@ -128,16 +159,16 @@ final class Times {
         return null;
     }
 
-    /** Reads digits such as 20261012093000 as a time in UTC. Any others stay a count. */
-    private static Object compact(long count) {
+    /** Reads digits such as 20261012093000 as a time in UTC. It returns null for any others. */
+    private static Instant compact(long count) {
         Matcher m = COMPACT.matcher(Long.toString(count));
         if (!m.matches()) {
-            return count;
+            return null;
         }
         try {
             return OffsetDateTime.parse(m.replaceFirst("$1-$2-$3T$4:$5:$6.$7") + "0Z").toInstant();
         } catch (DateTimeException noDate) {
-            return count;
+            return null;
         }
     }
 }

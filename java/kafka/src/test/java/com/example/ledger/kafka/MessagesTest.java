@@ -105,6 +105,26 @@ class MessagesTest {
     }
 
     @Test
+    void aMissingSideIsNone() {
+        for (String message : new String[] {"{\"ts\": 1}", "{\"ts\": 1, \"side\": null}"}) {
+            Batch batch = convert("side:u8", message, "", "*");
+            assertEquals(2, batch.getLong(0, batch.schema().field("side")));
+        }
+    }
+
+    @Test
+    void negativeSalesOfEachType() {
+        SchemaBuilder type = SchemaBuilder.struct().name("io.debezium.data.VariableScaleDecimal")
+                .field("scale", SchemaBuilder.int32().build()).field("value", SchemaBuilder.bytes().build());
+        Struct variable = new Struct(type.build()).put("scale", 1).put("value", new byte[] {-101});
+        for (Object qty : new Object[] {variable, -10.1, -10.1f, new BigDecimal("-10.1")}) {
+            Map<String, Object> message = Map.of("ts", 1, "side", "sell", "qty", qty);
+            assertEquals(new BigDecimal("10.10"), stored("qty:u32:2 side:u8", message));
+        }
+        assertStops("decimals", () -> storedValue("i64", variable));
+    }
+
+    @Test
     void inexactDoubles() {
         for (Object value : new Object[] {0.1 + 0.2, 10.255, 1e13, 16777.21f, Double.NaN, Double.POSITIVE_INFINITY}) {
             assertStops("is not exact", () -> storedValue("i64:2", value));

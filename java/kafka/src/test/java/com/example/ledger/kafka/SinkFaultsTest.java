@@ -121,6 +121,23 @@ class SinkFaultsTest extends WithSink {
     }
 
     @Test
+    void restoreThatAnotherPartitionsRecordsHide() throws Exception {
+        create("");
+        TopicPartition quiet = new TopicPartition("east", 1);
+        partitions = List.of(EAST, quiet);
+        produce(EAST, 3);
+        produce(quiet, 3);
+        SinkWorker worker = worker().drain();
+        server.backUp("fills");
+        produce(quiet, 3);
+        worker.drain();
+        server.restore("fills");
+        produce(EAST, 10);
+        worker.drain();
+        assertAllStoredOnce();
+    }
+
+    @Test
     void restoreOfOnePartition() throws Exception {
         create(SET);
         produce(EAST, 20);

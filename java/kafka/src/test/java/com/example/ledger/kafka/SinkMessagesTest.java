@@ -2,6 +2,9 @@ package com.example.ledger.kafka;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import com.example.ledger.Scan;
+import com.example.ledger.Schema;
+import com.example.ledger.StreamReader;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -96,6 +99,20 @@ class SinkMessagesTest extends WithSink {
         worker.drain();
         assertAllStoredOnce();
         assertEquals(7L, server.records("fills").get(3).get("fee"));
+    }
+
+    @Test
+    void fieldWithNumbersGainsStrings() throws Exception {
+        create("");
+        produce(EAST, 3);
+        SinkWorker worker = worker().drain();
+        server.ledger().open("fills", Schema.parse("ns n:i64:dict sym:u8:dict kafka_offset:u64"))
+                .declare("n", List.of("HOUSE"));
+        produce(EAST, 1);
+        worker.drain();
+        try (StreamReader<Map<String, Object>> last = server.ledger().open("fills").scan(Scan.all().from(3))) {
+            assertEquals("3", last.iterator().next().get("n"));
+        }
     }
 
     @Test

@@ -40,18 +40,26 @@ class ValueTableTest {
         }
     }
 
-    private static List<Row> rows() throws IOException {
-        Path table = Path.of(System.getProperty("repository.root"), "internal/testkit/clients/testdata/values.tsv");
-        List<Row> rows = Files.readAllLines(table).stream().filter(s -> !s.startsWith("#")).map(Row::parse).toList();
-        assertFalse(rows.isEmpty());
-        return rows;
+    private static List<String> lines(String name) throws IOException {
+        Path table = Path.of(System.getProperty("repository.root"), "internal/testkit/clients/testdata", name);
+        List<String> lines = Files.readAllLines(table).stream().filter(s -> !s.startsWith("#")).toList();
+        assertFalse(lines.isEmpty());
+        return lines;
     }
 
-    private static Batch convert(Object message, String unit, Batch batch) {
+    private static List<Row> rows() throws IOException {
+        return lines("values.tsv").stream().map(Row::parse).toList();
+    }
+
+    private static Messages messages(String unit, Schema schema) {
         SinkSettings settings = new SinkSettings(Map.of(Settings.LOCATION, "unused", Settings.STREAM, "fills",
                 "topics", "east", SinkSettings.BROKERS, "unused", SinkSettings.ISOLATION, "read_committed",
                 SinkSettings.TIME_UNIT, unit));
-        new Messages(settings, batch.schema()).convert(message, batch);
+        return new Messages(settings, schema);
+    }
+
+    private static Batch convert(Object message, String unit, Batch batch) {
+        messages(unit, batch.schema()).convert(message, batch);
         return batch;
     }
 
@@ -92,6 +100,25 @@ class ValueTableTest {
             check("kafka", row, batch -> convert(message, "auto", batch));
         }
         assertEquals(List.of(), differences);
+    }
+
+    @Test
+    void wholeRows() throws IOException {
+        for (String line : lines("rows.tsv")) {
+            String[] v = (line + "\t").split("\t", -1);
+            Batch batch = new Batch(Schema.parse("us kafka_offset:u64 " + v[0]));
+            Messages messages = messages("auto", batch.schema());
+            List<String> got = new ArrayList<>();
+            try {
+                for (String members : v[1].split(";", -1)) {
+                    messages.convert("{\"ts\": 1791815400000, " + members + "}", batch);
+                }
+                batch.schema().fields().stream().skip(1).forEach(f -> got.add(Long.toString(batch.getUnscaled(0, f))));
+            } catch (IllegalArgumentException e) {
+                got.add("refused");
+            }
+            assertEquals(v[3].contains("kafka") ? "refused" : v[2], String.join(" ", got), "kafka differs: " + line);
+        }
     }
 
     @Test

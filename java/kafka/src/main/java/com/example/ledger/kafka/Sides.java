@@ -1,0 +1,62 @@
+package com.example.ledger.kafka;
+
+import com.example.ledger.Batch;
+import com.example.ledger.Field;
+import com.example.ledger.Schema;
+import com.example.ledger.SchemaChanges;
+import java.math.BigDecimal;
+
+/** The rules of docs/reference/values.md for a side and its quantity. A field is null unless it holds numbers. */
+record Sides(Field side, Field quantity) {
+    /** The side of a message that has none, because 0 is a purchase. */
+    static final long NONE = 2;
+
+    private static final long SELL = 1;
+
+    static Sides of(Schema schema, SchemaChanges changes) {
+        return new Sides(find("side", schema, changes), find("qty", schema, changes));
+    }
+
+    private static Field find(String original, Schema schema, SchemaChanges changes) {
+        String name = changes.renamed().getOrDefault(original, original);
+        return schema.fields().stream().filter(f -> f.name().equals(name) && !f.isString() && !f.isId())
+                .findAny().orElse(null);
+    }
+
+    /** Reports whether a side is given by name. Beside a number, a quantity keeps its sign. */
+    static boolean isName(Object side) {
+        return side instanceof String text && !text.isEmpty() && text.charAt(0) > '9';
+    }
+
+    /** Returns a quantity without its sign, which must agree with the side in the batch's only record. */
+    Object magnitude(Object value, Batch batch) {
+        Object positive = negated(value);
+        if (positive == null) {
+            return value;
+        }
+        if (batch.getUnscaled(0, side) != SELL) {
+            throw new IllegalArgumentException(quantity + ": a negative quantity means a sale, but the side does not");
+        }
+        return positive;
+    }
+
+    /** Returns null unless a value is negative. A binary number keeps its type, which says how exact it is. */
+    private static Object negated(Object value) {
+        if (value instanceof JsonText.Fraction fraction) {
+            return negated(fraction.number());
+        }
+        if (value instanceof String text) {
+            return text.matches("-[0.]*+[1-9].*") ? text.substring(1) : null;
+        }
+        if (!(value instanceof Number number && number.doubleValue() < 0)) {
+            return null;
+        }
+        if (number instanceof Float) {
+            return -number.floatValue();
+        }
+        if (number instanceof Double) {
+            return -number.doubleValue();
+        }
+        return new BigDecimal(number.toString()).negate();
+    }
+}
