@@ -6,11 +6,13 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"strings"
 	"sync"
 	"time"
 
 	"golang.org/x/sync/semaphore"
 
+	"example.com/ledger/internal/codeguard"
 	"example.com/ledger/retention"
 	"example.com/ledger/schema"
 	"example.com/ledger/stream"
@@ -33,6 +35,7 @@ type Stream struct {
 	declared bool // StreamOptions.NewProducer: fresh is set when the server asks for it
 	random   bool // the producer's id was made for this Stream, and may be replaced
 	ordered  bool
+	numbers  string // the fields of wire.Numbers
 	repeat   bool
 	shared   bool           // other clients may send batches of the producer too: see wire.Open
 	sole     bool           // the producer is a store.Producer, whose numbers no other client may use
@@ -124,6 +127,7 @@ func (c *Client) open(ctx context.Context, name string, o StreamOptions, fresh b
 		room: semaphore.NewWeighted(unansweredBytes), wake: make(chan struct{}, 1), repeat: o.Repeat,
 		stale: o.MaxStaleness, id: o.ID, producer: o.Producer, takeover: o.Takeover, fresh: fresh,
 		declared: o.NewProducer, ordered: o.StopOnError, wanted: o.Schema, shared: o.shared,
+		numbers: strings.Join(codeguard.Numbers(ctx), ","),
 	}
 	_, _ = rand.Read(s.instance[:])
 	if s.random = fresh && o.Producer == (stream.ProducerID{}); s.random {
@@ -244,6 +248,9 @@ func (s *Stream) handle(ctx context.Context, l *link) (uint32, error) {
 	if err := s.guardHandle(ctx, l, opened.Handle); err != nil {
 		l.release(opened.Handle)
 		return 0, err
+	}
+	if s.numbers != "" {
+		l.out.Put(0, &wire.Numbers{Handle: opened.Handle, Fields: s.numbers})
 	}
 	if first {
 		s.opened = opened

@@ -261,7 +261,7 @@ func (o *opened) submit(h *Handle, batches []host.Batch) (int, error) {
 		}
 		defer leave()
 	}
-	n, err := o.appendBatches(h, session, batches)
+	n, err := o.appendUnlessMisread(h, session, batches)
 	if err != nil {
 		return 0, err
 	}

@@ -92,6 +92,7 @@ func (x *call) onStore(ctx context.Context) (any, error) {
 	}
 	if x.readsDictionary() || x.Op == wirecall.OpIntern.Name {
 		x.conn.shareCodes(x.Name)
+		x.conn.noteTold(x.Name, s.Versions(), x.Field)
 	}
 	if err := x.conn.checkCodes(x.Name); err != nil {
 		return nil, err
@@ -113,7 +114,7 @@ func (x *call) onStream(ctx context.Context, s *store.Stream) (any, error) {
 	case wirecall.OpQuery:
 		return nil, x.query(s, x.Query)
 	case wirecall.OpDictionary:
-		return x.conn.tags.respond(ctx, s, x.Tag, x.Brief)
+		return x.dictionary(ctx, s)
 	case wirecall.OpEntry:
 		return x.entry(ctx, s)
 	}

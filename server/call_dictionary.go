@@ -21,14 +21,20 @@ type dictionaryTags struct {
 	known map[weak.Pointer[dictionary.Dictionary]]string
 }
 
-// respond returns the stream's dictionary, or only its tag if the client already has it.
-func (t *dictionaryTags) respond(ctx context.Context, s *store.Stream, has string,
-	brief bool) (wirecall.Dictionary, error) {
-	unchanged := wirecall.Dictionary{Tag: has}
+func (x *call) dictionary(ctx context.Context, s *store.Stream) (wirecall.Dictionary, error) {
 	d, err := onDemand(ctx, s)
 	if err != nil {
-		return unchanged, err
+		return wirecall.Dictionary{}, err
 	}
+	for field := range d.Lens() {
+		x.conn.noteTold(x.Name, s.Versions(), field)
+	}
+	return x.conn.tags.respond(d, x.Tag, x.Brief)
+}
+
+// respond returns a dictionary, or only its tag if the client already has it.
+func (t *dictionaryTags) respond(d *dictionary.Dictionary, has string, brief bool) (wirecall.Dictionary, error) {
+	unchanged := wirecall.Dictionary{Tag: has}
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	key := weak.Make(d)

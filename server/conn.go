@@ -40,6 +40,7 @@ type conn struct {
 	names   atomic.Int32  // of consumers, locked by handles that do not count toward handlesMax
 	tags    dictionaryTags
 	epochs  sync.Map      // by *codesEpoch, its number when the client first got codes
+	told    sync.Map      // has a toldField for each field whose codes the client has got
 	pages   chan struct{} // taken by scans that hold a large page
 
 	freed   atomic.Int64 // bytes of appends that are with the engine, not granted again yet

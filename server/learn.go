@@ -26,6 +26,7 @@ func (c *conn) learn(ctx context.Context, m *wire.Learn) (wire.Message, error) {
 	var answer wire.TextNumbers
 	err = o.with(ctx, func(h *Handle) (err error) {
 		c.shareCodes(o.name)
+		c.noteTold(o.name, h.Info().Versions(), x.Field)
 		answer.Numbers, err = h.Learn(ctx, c.who, x.Field, x.Texts...)
 		return err
 	})

@@ -33,6 +33,7 @@ type opened struct {
 
 	consumer consumerLock
 	pace     pace
+	numbers  numberFields
 	guarded  atomic.Pointer[host.Guarded] // nil unless the client has sent Unique
 
 	checked bool // moved has looked at the directory for this handle; guarded by mu

@@ -99,6 +99,12 @@ func (c *conn) control(h wire.Header, body []byte) error {
 			return err
 		}
 		c.release(m.Handle)
+	case wire.TypeNumbers:
+		var m wire.Numbers
+		if err := wire.Decode(h, body, &m); err != nil {
+			return err
+		}
+		c.stateNumbers(&m)
 	case wire.TypeCancel: // the read answers, if it is still there
 		if r := c.reading(h.Request); r != nil {
 			r.cancel(errCanceled)

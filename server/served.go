@@ -219,7 +219,7 @@ func (s *served) Intern(ctx context.Context, field string, entries []dictionary.
 	if err := s.mayChange(RoleAppend, s.name); err != nil {
 		return nil, err
 	}
-	return s.r.mode.intern(ctx, s, field, entries)
+	return s.intern(ctx, field, entries)
 }
 
 func (s *served) Grow(ctx context.Context, d *host.Driver, partitions int) error {

@@ -21,6 +21,7 @@ type family struct {
 	changing sync.Mutex // held to change the dictionary or the layout
 	codes    host.Dictionaries
 	epoch    codesEpoch
+	first    firstStrings
 
 	mu      sync.Mutex
 	writers int       // partitions that are open for writing

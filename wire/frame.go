@@ -81,6 +81,7 @@ const (
 	TypeAppendedGroup Type = 29
 
 	OptionalTypes Type = 128
+	TypeNumbers   Type = 130
 )
 
 var typeNames = [...]string{
@@ -91,6 +92,7 @@ var typeNames = [...]string{
 	TypeManage: "Manage", TypeSpan: "Span", TypeLearn: "Learn",
 	TypeCall: "Call", TypeResult: "Result", TypeRelease: "Release", TypeSession: "Session",
 	TypeUnique: "Unique", TypeAppendGroup: "AppendGroup", TypeAppendedGroup: "AppendedGroup",
+	TypeNumbers: "Numbers",
 }
 
 // String returns the type's name in docs/spec/wire.md.

@@ -76,6 +76,7 @@ func examples() []struct {
 		{"appended group", 13, &AppendedGroup{Durable: 1, Remembered: 2, Outcomes: []Outcome{
 			{Batches: 3, First: 4, Repeated: true}, {Batches: 5, First: 6},
 			{Batches: 7, Error: &Error{Code: 8, Retry: true, Text: "aborted"}}}}},
+		{"numbers", 0, &Numbers{Handle: 3, Fields: "account,qty"}},
 	}
 }
 
@@ -128,6 +129,8 @@ func blank(t Type) Message {
 		return &Session{}
 	case TypeUnique:
 		return &Unique{}
+	case TypeNumbers:
+		return &Numbers{}
 	case TypeAppendGroup:
 		return &AppendGroup{}
 	case TypeAppendedGroup:
@@ -166,7 +169,8 @@ func TestGoldenFrames(t *testing.T) {
 	}
 	var want []byte
 	// New frames get a new file.
-	files := []string{"frames.golden", "calls.golden", "sessions.golden", "unique.golden", "groups.golden"}
+	files := []string{"frames.golden", "calls.golden", "sessions.golden", "unique.golden", "groups.golden",
+		"numbers.golden"}
 	for _, name := range files {
 		frames, err := os.ReadFile(filepath.Join("testdata", name))
 		if err != nil {

@@ -12,7 +12,7 @@ from urllib.parse import unquote
 import pyarrow
 
 from harness import PATIENCE, ServerTest
-from ledger_client import Stream, Timestamp
+from ledger_client import LedgerError, Stream, Timestamp
 
 TABLE = Path(__file__).parents[2] / "internal/testkit/clients/testdata/values.tsv"
 NOW = 1_791_815_400
@@ -26,8 +26,8 @@ def printed(value: Any) -> str:
     return "" if value is None else str(value)
 
 
-def rows() -> list[list[str]]:
-    lines = TABLE.read_text(encoding="utf-8").splitlines()
+def rows(table: Path = TABLE) -> list[list[str]]:
+    lines = table.read_text(encoding="utf-8").splitlines()
     return [[*map(unquote, line.split("\t")), "", ""][:6] for line in lines if not line.startswith("#")]
 
 
@@ -56,11 +56,27 @@ class ValueTableTest(ServerTest):
         self.assertTrue(streams)
         self.assertFalse(bool(differences), "\n".join(differences))
 
+    def check_rows(self, door: str, append: Callable[[Stream, str], object], refusal: type[Exception]) -> None:
+        streams: dict[str, Stream] = {}
+        for fields, members, want, *_ in rows(TABLE.with_name("rows.tsv")):
+            if fields not in streams:
+                first, *others = fields.split()
+                streams[fields] = self.create(first, "--unit=us", *(f"--field={f}" for f in others))
+            s = streams[fields]
+            try:
+                append(s, "".join(f'{{"ts": {NOW}000, {row}}}\n' for row in members.split(";")))
+                last = list(s.read(last=1, raw=True)).pop()
+                got = " ".join(str(last[f.split(":")[0]]) for f in fields.split())
+            except refusal:
+                got = "refused"
+            self.assertEqual(got, want, f"{door} differs: {members}")
+
     def test_ledgerctl(self) -> None:
         def append(s: Stream, line: str) -> None:
             self.ctl("append", self.url(s.name), *(["--learn=sym"] if "sym" in s.schema.names else []), stdin=line)
 
         self.check("ledgerctl", append, (AssertionError,))
+        self.check_rows("ledgerctl", append, AssertionError)
 
     def test_http(self) -> None:
         def append(s: Stream, line: str) -> None:
@@ -71,11 +87,24 @@ class ValueTableTest(ServerTest):
             opener.open(urllib.request.Request(url, line.encode(), headers), timeout=PATIENCE).close()
 
         self.check("http", append, (urllib.error.HTTPError,))
+        self.check_rows("http", append, urllib.error.HTTPError)
 
     def test_python(self) -> None:
         refusals = (TypeError, ValueError)
         self.check("python", lambda s, line: s.append([json.loads(line)]), refusals)
         self.check("python", lambda s, line: s.append_table(pyarrow.Table.from_pylist([json.loads(line)])), refusals)
+
+    def test_numbers_do_not_become_strings(self) -> None:
+        s = self.create("account:u32")
+        s.append([{"ts": NOW, "account": 0}])
+        self.ctl("append", self.url(s.name), "--learn=account", stdin=f"ts,account\n{NOW},HOUSE\n")
+        batch = [{"ts": NOW, "account": 1}]
+        self.assertRaisesRegex(LedgerError, "holds strings now", s.append, batch)
+        with s.producer() as producer:
+            self.assertRaisesRegex(LedgerError, "holds strings now", producer.append, batch)
+        s.append([{"ts": NOW, "account": "HOUSE"}])
+        s.append(batch, raw=True)
+        self.assertEqual([r["account"] for r in s.read()], [None, "HOUSE", "HOUSE", "HOUSE"])
 
     def test_column_across_the_edge(self) -> None:
         s = self.create("venue_ts:i64")

@@ -45,10 +45,12 @@ class Encoder:
             if field.scale or field.is_time or name == "seq":
                 raise ValueError(f"{field} cannot hold strings")
         self._defaults = target.defaults()
+        self._integers = [f.name for f in self._schema.fields if not (f.is_id or f.scale or f.name in self.learn)]
         self._day = target.name_of("day")
         self._lock = threading.Lock()
         self._dictionary: Dictionary | None = None
         self._codes: dict[str, dict[str, int]] = {}
+        self._was_raw = False  # a batch may have had codes as integers
 
     def encode(self, records: Iterable[Record], raw: bool, limit: int) -> list[list[Any]]:
         """Returns ts and the fields of each record. New strings are stored only if all records are valid."""
@@ -64,6 +66,7 @@ class Encoder:
                 self._check_spellings(i, named)
         self._nodes.check()
         with self._lock:
+            self._was_raw = self._was_raw or raw
             if not raw and rows and (self._dictionary is None or self._has_unknown_field(rows)):
                 self.refresh()
             new: dict[str, dict[str, None]] = {}
@@ -114,6 +117,12 @@ class Encoder:
 
     def holds_strings(self, field: Field) -> bool:
         return field.name in self._codes or field.name in self.learn
+
+    def number_fields(self) -> str:
+        """Names the fields whose integers are known to be no codes, as the frame Numbers does."""
+        if self._was_raw:
+            return ""
+        return ",".join(name for name in self._integers if name not in self._codes)
 
     def holds_times(self, field: Field) -> bool:
         return field.is_time and not self.holds_strings(field)

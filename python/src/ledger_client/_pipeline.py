@@ -43,6 +43,7 @@ class PendingAppend:
         self._pipeline, self._count, self._at = pipeline, len(records), at
         self._records = records
         self._rows = self._pack()
+        self._numbers = pipeline.number_fields()
         self._request = 0
         self._doubts = 0  # attempts that may have appended the batch
         self._outcome: range | LedgerError | None = None
@@ -97,6 +98,7 @@ class Pipeline:
         self.lock = threading.RLock()
         self.queue: deque[PendingAppend] = deque()
         self.on_other_codes: Callable[[], None] = lambda: None
+        self.number_fields: Callable[[], str] = lambda: ""
         self._takeover, self._new = takeover, new
         # An Open that declares the producer new does not register the instance for a later takeover. A named
         # producer therefore waits until the server has refused its first batch.
@@ -104,6 +106,7 @@ class Pipeline:
         self._claimed = False
         self._connection: Connection | None = None  # on which _handle is valid
         self._codes = ConfirmedCodes(target)  # of that connection
+        self._numbers = ""  # the fields that the handle has named
         self._handle = self._chain = 0
         self._sent = 0  # how many batches of the queue await a response on that connection
         self._queued_bytes = 0
@@ -188,6 +191,8 @@ class Pipeline:
         c = self._connection if self._connection and self._sent else self._attach(retry.deadline)
         try:
             while self._sent < min(len(self.queue), WINDOW) and c.credit > 0:
+                if not self._state_numbers(c, self.queue[self._sent]):
+                    break
                 self._confirm_codes(c, self.queue[self._sent], retry.deadline)
                 self._send(c, self.queue[self._sent])
             if done():
@@ -223,7 +228,15 @@ class Pipeline:
             raise FencedError(Code.FENCED, f"another instance has appended to {target.name} with this producer ID")
         self._connection, self._handle, self._claimed = c, opened.handle, True
         self._codes = ConfirmedCodes(target)
+        self._numbers = ""
         return c
+
+    def _state_numbers(self, c: Connection, batch: PendingAppend) -> bool:
+        """Reports whether the server knows the batch's fields for numbers. A change waits for the earlier batches."""
+        if batch._numbers != self._numbers and not self._sent:
+            c.send(Type.NUMBERS, 0, struct.pack("<I", self._handle) + batch._numbers.encode())
+            self._numbers = batch._numbers
+        return batch._numbers == self._numbers
 
     def _confirm_codes(self, c: Connection, batch: PendingAppend, deadline: float) -> None:
         """Encodes a batch again if its codes have changed, unless an earlier attempt may have appended it."""

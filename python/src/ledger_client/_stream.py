@@ -38,7 +38,7 @@ class Stream:
         self.batch_max = target.batch_max  # the most records in one append
         self._nodes, self._target, self._version_named = nodes, target, version_named
         self._encoder = Encoder(nodes, target, learn)
-        self._writer = Writer(nodes, self._encoder.forget)
+        self._writer = Writer(nodes, self._encoder.forget, self._encoder.number_fields)
 
     def __repr__(self) -> str:
         partitions = f", {len(self._target.parts)} partitions" if self._target.parts else ""
@@ -152,6 +152,7 @@ class Stream:
             raise ValueError("takeover needs the ID of an existing producer")
         pipeline = Pipeline(Session(self._nodes), self._target, key, takeover, new)
         pipeline.on_other_codes = self._encoder.forget
+        pipeline.number_fields = self._encoder.number_fields
         try:
             pipeline.claim()
         except BaseException:

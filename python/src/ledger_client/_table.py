@@ -29,7 +29,8 @@ from ._writer import Writer, partition_of
 class _Slice:
     """Converted rows, which are sent in several batches."""
 
-    def __init__(self, schema: Schema, columns: list[Stored], new: dict[str, dict[str, int]]) -> None:
+    def __init__(self, schema: Schema, columns: list[Stored], new: dict[str, dict[str, int]], numbers: str) -> None:
+        self.numbers = numbers  # see Encoder.number_fields
         self._schema, self._columns = schema, columns
         self.count = len(columns[0].array)
         codes = [
@@ -70,7 +71,7 @@ class _Batch(PendingAppend):
     def __init__(self, pipeline: Pipeline, part: _Slice, rows: Any) -> None:
         self._part, self.positions = part, rows
         super().__init__(pipeline, part.code_rows, None)
-        self._count = len(rows)
+        self._count, self._numbers = len(rows), part.numbers
 
     def _pack(self) -> bytes:
         return self._part.records(self.positions)
@@ -123,7 +124,7 @@ def append_table(writer: Writer, target: Target, reopen: Callable[[], Target], e
             first = 0
             for columns in spool.read():
                 progress.start_slice(first)
-                part = _Slice(target.schema, columns, new)
+                part = _Slice(target.schema, columns, new, encoder.number_fields())
                 target = _append_slice(writer, target, reopen, part, progress)
                 first += part.count
     except LedgerError as e:

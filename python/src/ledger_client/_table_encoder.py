@@ -78,6 +78,9 @@ class TableEncoder:
             self.rows += count
         self.length = self.rows
 
+    def number_fields(self) -> str:
+        return "" if self._raw else self._encoder.number_fields()
+
     def add_strings(self) -> dict[str, dict[str, int]]:
         """Stores the new strings of all slices, and returns the codes of their fields."""
         return {name: self._encoder.add_strings(name, list(new)) for name, new in self._new.items()}

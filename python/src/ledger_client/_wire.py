@@ -64,6 +64,7 @@ class Type(IntEnum):
     UNIQUE = 27
     APPEND_GROUP = 28
     APPENDED_GROUP = 29
+    NUMBERS = 130
 
 
 class Code(IntEnum):

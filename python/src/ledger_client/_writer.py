@@ -29,7 +29,8 @@ def partition_of(key: int, partitions: int) -> int:
 class Writer:
     """One batch at a time on one connection. It is thread safe."""
 
-    def __init__(self, nodes: Nodes, on_other_codes: Callable[[], None]) -> None:
+    def __init__(self, nodes: Nodes, on_other_codes: Callable[[], None], number_fields: Callable[[], str]) -> None:
+        self._number_fields = number_fields
         self._on_other_codes = on_other_codes
         self._session = Session(nodes)
         self._lock = threading.RLock()
@@ -57,6 +58,7 @@ class Writer:
         if pipeline is None or pipeline.failure:
             pipeline = self._pipelines[target.id] = Pipeline(self._session, target)
             pipeline.on_other_codes = self._on_other_codes
+            pipeline.number_fields = self._number_fields
         return pipeline
 
     def append_by_key(self, target: Target, rows: list[list[int]], reopen: Callable[[], Target]) -> dict[int, range]:

@@ -1,0 +1,53 @@
+package codeguard
+
+import (
+	"context"
+	"fmt"
+
+	"example.com/ledger/dictionary"
+	"example.com/ledger/internal/metafile"
+	"example.com/ledger/schema"
+	"example.com/ledger/shapes"
+	"example.com/ledger/stream"
+)
+
+// A writer's plain numbers change their meaning too, when another writer gives their field its first string.
+
+type numbersKey struct{}
+
+// WithNumbers returns a context whose new handles tell a server that these fields have plain numbers.
+func WithNumbers(ctx context.Context, fields []string) context.Context {
+	return context.WithValue(ctx, numbersKey{}, fields)
+}
+
+// Numbers returns the fields of WithNumbers, or nil.
+func Numbers(ctx context.Context) []string {
+	fields, _ := ctx.Value(numbersKey{}).([]string)
+	return fields
+}
+
+// CheckNumbers returns stream.ErrSchemaMismatch if rows have a number in a field with strings that is, or may become,
+// the code of a string with another meaning.
+func CheckNumbers(d *dictionary.Dictionary, m schema.Member, rows []byte, width int) error {
+	for ; len(rows) >= width; rows = rows[width:] {
+		number := m.Kind.Int(rows[m.Offset:])
+		if number > 0 && !keepsMeaning(d, m.Name, uint64(number)) {
+			return fmt.Errorf("%w: %s holds strings now, so the number %d would be read as a string: "+
+				"open the stream again, and append strings to that field", stream.ErrSchemaMismatch, m.Name, number)
+		}
+	}
+	return nil
+}
+
+// keepsMeaning holds for a code that is reserved because earlier records have that number, and for a built-in name's.
+func keepsMeaning(d *dictionary.Dictionary, field string, code uint64) bool {
+	if code > uint64(d.Len(field)) {
+		return false
+	}
+	text := d.Entry(field, code).Text
+	builtIn, isNamed := shapes.ParseCode(d.OriginalName(field), text)
+	if isNamed {
+		return uint64(builtIn) == code
+	}
+	return metafile.IsPlaceholder(code, text)
+}
