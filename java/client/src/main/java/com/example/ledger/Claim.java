@@ -107,6 +107,8 @@ final class Claim {
                     .addLong(options.windowIn(target.schema)).add(String.join(",", options.unique));
             c.ask(Wire.UNIQUE, body, Wire.UNIQUE);
         }
+        c.begin(Wire.NUMBERS, 0).addInt(handle.number()).add(target.version.strings().numbers);
+        c.finish();
         opened = true;
         return handle;
     }

@@ -1,5 +1,6 @@
 package com.example.ledger;
 
+import java.lang.System.Logger.Level;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
@@ -61,21 +62,34 @@ final class Codes {
         return code != null ? code : codes.get(INNER_SEPARATOR.matcher(lower).replaceAll(""));
     }
 
-    /** Returns an enum's constants by their codes. It refuses an enum that could not be read back as it was written. */
+    /** Returns the constant that is read for each code: that with Ledger's own name, or else the first. */
     static Map<Long, Object> constants(String field, Class<?> type) {
         Map<Long, Object> constants = new HashMap<>();
         for (Object constant : type.getEnumConstants()) {
             String name = ((Enum<?>) constant).name();
             Long code = of(field, name);
             if (code == null) {
-                throw new IllegalArgumentException(name + " is no " + field + " of Ledger; @Dict stores any name");
+                continue; // an append refuses it
             }
-            Object other = constants.put(code, constant);
-            if (other != null) {
-                throw new IllegalArgumentException(other + " and " + name + " are the same " + field
-                        + ", and would be read back as one: keep the difference in another component");
+            String spellings = (field.equals("side") ? SIDES : KINDS).get(code.intValue());
+            if (!constants.containsKey(code) || spellings.startsWith(name.toLowerCase(Locale.ROOT) + " ")) {
+                constants.put(code, constant);
             }
         }
+        if (constants.isEmpty()) {
+            throw new IllegalArgumentException(
+                    type.getSimpleName() + " has no " + field + " of Ledger; @Dict stores any name");
+        }
         return constants;
+    }
+
+    static void warnOfSynonyms(String field, Class<?> type, Map<Long, Object> constants) {
+        for (Object constant : type.getEnumConstants()) {
+            Object read = constants.get(of(field, ((Enum<?>) constant).name()));
+            if (read != null && !read.equals(constant)) {
+                Nodes.LOG.log(Level.WARNING, "the {0} {1} is stored and read back as {2}: "
+                        + "keep the difference in another component", field, constant, read);
+            }
+        }
     }
 }

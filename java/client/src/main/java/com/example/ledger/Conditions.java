@@ -4,12 +4,21 @@ import java.math.BigDecimal;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Collection;
+import java.util.HashSet;
 import java.util.HexFormat;
+import java.util.Set;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
-/** Puts values into the text of a condition, for the arguments of queries. {@link Scan#where} does so itself. */
+/** Puts values into the text of a condition. Prefer {@link LedgerStream#fill}, which knows the fields. */
 public final class Conditions {
     private static final int SCALE_MAX = 1000;
+    private static final Pattern QUOTED = Pattern.compile("'[^']*'?|\"[^\"]*\"?");
+    private static final Pattern BOUNDS = Pattern.compile("(?is)\\bbetween\\b(.*?)\\band\\b");
+    private static final Pattern LOGICAL = Pattern.compile("(?i)&&|\\|\\||\\b(?:and|or)\\b");
+    private static final Pattern PLACE = Pattern.compile("(?:[*/]\\s*)?\\?(?:\\s*[*/])?");
+    private static final Pattern WORD = Pattern.compile("\\w+");
 
     private Conditions() {}
 
@@ -18,7 +27,8 @@ public final class Conditions {
      * value or one list, whatever it contains.
      *
      * @param condition text such as {@code client in ? && qty > ?}
-     * @param parameters strings, exact numbers, UUIDs, enums, instants, durations, or collections of those
+     * @param parameters strings, exact numbers, UUIDs, enums, instants, durations, or collections of those. An
+     *     integer counts whole units, so pass a long with {@code @Scale(2)} as {@code BigDecimal.valueOf(px, 2)}.
      */
     public static String fill(String condition, Object... parameters) {
         StringBuilder out = new StringBuilder();
@@ -44,6 +54,31 @@ public final class Conditions {
                     + " parameters, one for each ? outside quotes, and has got " + parameters.length);
         }
         return out.toString();
+    }
+
+    /** Returns the words of the comparisons with an integer parameter, in a condition that fill has accepted. */
+    static Set<String> besideIntegers(String condition, Object... parameters) {
+        Set<String> words = new HashSet<>();
+        String bare = BOUNDS.matcher(QUOTED.matcher(condition).replaceAll(" ")).replaceAll(" $1 ");
+        int used = 0;
+        for (String comparison : LOGICAL.split(bare, -1)) {
+            boolean hasInteger = false;
+            for (Matcher place = PLACE.matcher(comparison); place.find(); used++) {
+                boolean isFactor = place.group().length() > 1;
+                hasInteger |= !isFactor && dependsOnScale(parameters[used]);
+            }
+            if (hasInteger) {
+                WORD.matcher(comparison).results().forEach(word -> words.add(word.group()));
+            }
+        }
+        return words;
+    }
+
+    private static boolean dependsOnScale(Object value) {
+        if (value instanceof Collection<?> items) {
+            return items.stream().anyMatch(Conditions::dependsOnScale);
+        }
+        return value instanceof Number number && !(value instanceof BigDecimal) && number.longValue() != 0;
     }
 
     private static String parameter(Object value) {

@@ -1,11 +1,13 @@
 package com.example.ledger;
 
+import java.lang.System.Logger.Level;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 
 /**
  * A plain stream, a partition set or one partition. This object keeps the schema version with which it was opened. It
@@ -22,6 +24,7 @@ public final class LedgerStream<T> {
 
     private final Codec<T> codec;
     private final Set<Producer<?>> producers; // of the client
+    private final Set<Field> warned = ConcurrentHashMap.newKeySet();
 
     LedgerStream(Nodes nodes, Target target, Codec<T> codec, Appender appender, Set<Producer<?>> producers) {
         this.nodes = nodes;
@@ -222,6 +225,7 @@ public final class LedgerStream<T> {
      * @param scan the records to read
      */
     public StreamReader<T> scan(Scan scan) {
+        warnOfDecimals(scan.besideIntegers);
         return StreamReader.open(new Scanner(nodes, target, scan, nodes.maxStaleness), codec);
     }
 
@@ -238,6 +242,7 @@ public final class LedgerStream<T> {
             throw new IllegalArgumentException("an empty string is no ID");
         }
         Scan scan = Scan.all().where(schema().field(field).name() + " in ?", ids);
+        warnOfDecimals(scan.besideIntegers);
         List<T> found = new ArrayList<>();
         Scanner scanner = new Scanner(nodes, target, scan.ignoreAmendments(), 0);
         try (StreamReader<T> reader = StreamReader.open(scanner, codec)) {
@@ -254,6 +259,7 @@ public final class LedgerStream<T> {
      *     start.
      */
     public StreamConsumer<T> consume(String name, Scan scan) {
+        warnOfDecimals(scan.besideIntegers);
         StreamConsumer<T> consumer = new StreamConsumer<>(Subscription.of(nodes, target, name, scan), codec);
         consumer.start();
         return consumer;
@@ -270,12 +276,35 @@ public final class LedgerStream<T> {
     }
 
     /**
+     * {@return the result of {@link Conditions#fill}, for a query on this stream} Like a scan, it warns once if an
+     * integer is compared with a field that has decimals.
+     *
+     * @param condition text such as {@code px >= ?}
+     * @param parameters a value for each ?
+     */
+    public String fill(String condition, Object... parameters) {
+        String filled = Conditions.fill(condition, parameters);
+        warnOfDecimals(Conditions.besideIntegers(condition, parameters));
+        return filled;
+    }
+
+    private void warnOfDecimals(Set<String> besideIntegers) {
+        for (Field field : schema().fields()) {
+            if (field.scale() > 0 && besideIntegers.contains(field.name()) && warned.add(field)) {
+                Nodes.LOG.log(Level.WARNING, "{0}: {1} has {2} decimals, and an integer parameter counts whole units; "
+                        + "pass BigDecimal.valueOf(n, {2}) for a component, or BigDecimal.valueOf(n) for whole units",
+                        name(), field.name(), field.scale());
+            }
+        }
+    }
+
+    /**
      * Runs a query on the server.
      *
      * <pre>{@code fills.query("query", Map.of("select", "vwap(px,qty)", "by", "sym"))}</pre>
      *
      * @param name such as query, candles or positions
-     * @param arguments the parameters of the HTTP API. Build a condition with {@link Conditions#fill}.
+     * @param arguments the parameters of the HTTP API. Build a condition with {@link #fill}.
      * @return the result
      * @throws GapException if the result lacks deleted or lost records, unless the argument partial is true
      */

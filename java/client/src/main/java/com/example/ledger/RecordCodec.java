@@ -41,7 +41,9 @@ final class RecordCodec<T> implements Codec<T> {
             return Map.of();
         }
         if (field.numeric) {
-            return Codes.constants(field.name(), type);
+            Map<Long, Object> byCode = Codes.constants(field.name(), type);
+            Codes.warnOfSynonyms(field.name(), type, byCode);
+            return byCode;
         }
         Map<String, Object> byName = new HashMap<>();
         for (Object constant : type.getEnumConstants()) {
@@ -116,6 +118,6 @@ final class RecordCodec<T> implements Codec<T> {
         if (constant != null) {
             return constant;
         }
-        throw new IllegalStateException(c.label + " cannot hold the " + value + " of record " + batch.seq(record));
+        throw new UnfitRecordException(c.label + " cannot hold the " + value + " of record " + batch.seq(record));
     }
 }

@@ -13,11 +13,15 @@ import java.util.Set;
  * <pre>{@code Scan.all().since(open).where("sym == ? && qty > ?", symbol, 100).follow()}</pre>
  */
 public final class Scan {
-    private static final Scan ALL = new Scan(Map.of());
+    private static final Scan ALL = new Scan(Map.of(), Set.of());
+
+    /** The words that the filter compares with integer parameters. */
+    final Set<String> besideIntegers;
 
     private final Map<String, Object> settings; // by their names in a request
 
-    private Scan(Map<String, Object> settings) {
+    private Scan(Map<String, Object> settings, Set<String> besideIntegers) {
+        this.besideIntegers = besideIntegers;
         this.settings = settings;
     }
 
@@ -29,7 +33,7 @@ public final class Scan {
     private Scan with(String name, Object value) {
         Map<String, Object> changed = new LinkedHashMap<>(settings);
         changed.put(name, Objects.requireNonNull(value, name));
-        return new Scan(changed);
+        return new Scan(changed, besideIntegers);
     }
 
     private Scan withCount(String name, long value, long least) {
@@ -90,7 +94,10 @@ public final class Scan {
      * @param parameters as for {@link Conditions#fill}. Use them for all text that comes from outside.
      */
     public Scan where(String condition, Object... parameters) {
-        return whereText(Conditions.fill(condition, parameters));
+        Scan filtered = whereText(Conditions.fill(condition, parameters));
+        Set<String> words = Conditions.besideIntegers(condition, parameters);
+        words.addAll(besideIntegers);
+        return new Scan(filtered.settings, words);
     }
 
     Scan whereText(String condition) {

@@ -132,7 +132,7 @@ final class SharedSocket {
         // The server still counts a request for a moment after its response, so this stays well below the limit.
         boolean hasRoom = requests.size() <= welcome.getInt(8) / 2;
         return switch (type) {
-            case Wire.HELLO, Wire.RELEASE, Wire.CANCEL, Wire.GRANT -> true;
+            case Wire.HELLO, Wire.RELEASE, Wire.CANCEL, Wire.GRANT, Wire.NUMBERS -> true;
             case Wire.APPEND_GROUP -> hasRoom && connection.credit > 0;
             default -> hasRoom;
         };
@@ -141,6 +141,7 @@ final class SharedSocket {
     private void forward(Channel channel, int type, long number) {
         switch (type) {
             case Wire.HELLO -> channel.answer(Wire.WELCOME, welcome);
+            case Wire.NUMBERS -> send(channel.outbox, 0);
             case Wire.RELEASE -> {
                 if (channel.handles.remove(channel.outbox.getInt(Wire.HEADER))) {
                     send(channel.outbox, 0);

@@ -40,6 +40,7 @@ public sealed class StreamReader<T> implements Iterable<T>, AutoCloseable permit
     private volatile Thread user = Thread.currentThread(); // that has read last
     private LedgerException firstProblem; // which the first read throws
     private int delivered; // records of the batch
+    private boolean unfit; // the record after those has failed to decode
     private StepJob job; // whose result no read has taken yet
 
     StreamReader(Scanner scanner, Codec<T> codec) {
@@ -220,7 +221,9 @@ public sealed class StreamReader<T> implements Iterable<T>, AutoCloseable permit
                 if (delivered >= current().size() && !hasNext()) {
                     throw new NoSuchElementException();
                 }
+                unfit = true; // unless the next call returns
                 T value = codec.decode(scanner.batch, delivered);
+                unfit = false;
                 delivered++;
                 return value;
             }
@@ -230,14 +233,17 @@ public sealed class StreamReader<T> implements Iterable<T>, AutoCloseable permit
     /**
      * Skips a record that does not fit the Java type, after an iterator has thrown at it. Without this call, each
      * further attempt throws at the same record. The skipped record counts as returned, for the cursor and for commits.
+     * The iterator throws an {@link UnfitRecordException}, an ArithmeticException for a number that is too large, or
+     * whatever the record's constructor throws.
      *
      * @return its sequence number
-     * @throws IllegalStateException unless an iteration has stopped within a batch
+     * @throws IllegalStateException unless the next record has failed to decode
      */
     public final long skip() {
-        if (delivered >= current().size()) {
-            throw new IllegalStateException("no iteration has stopped at a record");
+        if (!unfit) {
+            throw new IllegalStateException("no record has failed to decode, so there is none to skip");
         }
+        unfit = false;
         long seq = scanner.batch.seq(delivered);
         delivered++;
         return seq;

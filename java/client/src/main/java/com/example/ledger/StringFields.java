@@ -15,6 +15,8 @@ import java.util.concurrent.CopyOnWriteArraySet;
 final class StringFields {
     /** The fields for numbers that have turned out to hold strings. */
     final Set<Field> gained = new CopyOnWriteArraySet<>();
+    /** The names of the fields for numbers. The server refuses a number that it would take for a string's code. */
+    final String numbers;
 
     private final Set<Field> used = new CopyOnWriteArraySet<>();
     private volatile Field[] unproven;
@@ -22,6 +24,7 @@ final class StringFields {
     StringFields(Schema schema) {
         unproven = schema.fields().stream()
                 .filter(f -> !f.isString() && !f.isId() && !f.isTime() && f.scale() == 0).toArray(Field[]::new);
+        numbers = String.join(",", Arrays.stream(unproven).map(Field::name).toList());
     }
 
     /** Returns the names of the fields that hold strings now. */
@@ -50,7 +53,7 @@ final class StringFields {
         return used.isEmpty();
     }
 
-    /** Asks about the fields that were noticed. A program may mean its numbers as codes, so it is only warned. */
+    /** Asks about the fields that were noticed. The warning is for readers, and for writers to an older server. */
     void settle(Connection c, Target target, long maxStaleness) {
         if (isSettled()) {
             return;

@@ -40,6 +40,7 @@ final class Wire {
     static final int UNIQUE = 27;
     static final int APPEND_GROUP = 28;
     static final int APPENDED_GROUP = 29;
+    static final int NUMBERS = 130;
 
     // Flags of Welcome.
     static final int HAS_READ_ONLY = 1;

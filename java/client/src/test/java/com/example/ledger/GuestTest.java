@@ -11,6 +11,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.example.ledger.LedgerException.Reason;
 import java.io.IOException;
+import java.math.BigDecimal;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
@@ -156,10 +157,11 @@ class GuestTest {
         }
     }
 
-    @Test
-    void aFirstStringStopsNobody() {
+    @ParameterizedTest
+    @ValueSource(ints = {0, 32})
+    void aFirstStringWarnsReadersAndStopsWriters(int own) {
         record Numbered(long ts, int venue) {}
-        open(counting, 1);
+        open(counting.ownConnections(own), 1);
         LedgerStream<Numbered> writer = ledger.ensure("venues", Numbered.class, UNSYNCED);
         LedgerStream<Numbered> numbers = ledger.open("venues", Numbered.class);
         LedgerStream<Map<String, Object>> maps = ledger.open("venues");
@@ -171,11 +173,39 @@ class GuestTest {
                 StreamReader<Map<String, Object>> texts = maps.scan(Scan.all())) {
             assertEquals(1, codes.iterator().next().venue());
             assertEquals("XNAS", texts.iterator().next().get("venue"));
-            writer.append(List.of(new Numbered(2, 1)));
+            for (int venue : new int[] {1, 1, 2}) {
+                List<Numbered> batch = List.of(new Numbered(2, venue));
+                LedgerException e = assertThrows(LedgerException.class, () -> writer.append(batch));
+                assertEquals(Reason.SCHEMA_MISMATCH, e.reason());
+                assertEquals(LedgerException.Outcome.NOT_STORED, e.outcome());
+            }
+            assertEquals(1, writer.append(List.of(new Numbered(2, 0))));
         } finally {
             log.setFilter(null);
         }
         assertEquals(3, warnings.stream().filter(line -> line.contains("has strings")).count());
+    }
+
+    @Test
+    void anIntegerBesideADecimalWarnsOnce() {
+        open(counting, 1);
+        LedgerStream<Elsewhere> stream = ledger.ensure("prices", Elsewhere.class, UNSYNCED);
+        Elsewhere row = new Elsewhere(1, "A", 10100);
+        stream.append(List.of(row));
+        List<String> warnings = new CopyOnWriteArrayList<>();
+        Logger log = Logger.getLogger(Nodes.LOG.getName());
+        log.setFilter(line -> !warnings.add(line.getMessage()));
+        try {
+            assertEquals(List.of(row), stream.find("px", List.of(BigDecimal.valueOf(row.px(), 2))));
+            stream.fill("px > ? and seq < ? || px * ? > 1 && order in ['px?', ?]", 0, 5, 2, 7);
+            assertEquals(List.of(), warnings);
+            stream.scan(Scan.all().where("px between 1 and ?", row.px()).where("seq < 9").limit(1)).close();
+            assertEquals(1, warnings.size());
+            assertEquals(List.of(row), stream.find("px", List.of(101)));
+            assertEquals(1, warnings.size());
+        } finally {
+            log.setFilter(null);
+        }
     }
 
     @Test
@@ -211,14 +241,15 @@ class GuestTest {
 
     @Test
     void skipPassesWhatCannotBeDecoded() {
-        open(counting, 8);
+        open(counting, 9);
         try (StreamConsumer<Narrow> consumer = ledger.open("ticks", Narrow.class).consume("risk", Scan.all().from(2))) {
             for (long seq = 2; seq < 7; seq++) {
-                assertThrows(IllegalStateException.class, consumer.iterator()::next);
+                assertThrows(UnfitRecordException.class, consumer.iterator()::next);
                 assertEquals(seq, consumer.skip());
             }
             assertEquals(7, consumer.iterator().next().n());
             assertThrows(IllegalStateException.class, consumer::skip);
+            assertEquals(8, consumer.iterator().next().n());
         }
     }
 

@@ -12,7 +12,7 @@ class NamesTest {
 
     enum Event { POST_ONLY, EXECUTE }
 
-    enum Sale { SELL, SELL_SHORT }
+    enum Sale { SELL_SHORT, SELL, CROSS }
 
     record Order(long ts, Side side, Event kind) {}
 
@@ -33,8 +33,17 @@ class NamesTest {
         assertEquals(11, batch.getUnscaled(0, schema.field("kind")));
         assertEquals(order, codec.decode(batch, 0));
         assertThrows(IllegalArgumentException.class, () -> codec.encode(new Order(1, null, Event.EXECUTE), batch));
-        assertThrows(IllegalArgumentException.class, () -> new RecordType<>(Lossy.class));
         assertThrows(IllegalArgumentException.class, () -> new RecordType<>(Mistaken.class));
+    }
+
+    @Test
+    void furtherConstants() {
+        RecordType<Lossy> type = new RecordType<>(Lossy.class);
+        Batch batch = new Batch(type.schema(NANOSECONDS));
+        RecordCodec<Lossy> codec = new RecordCodec<>(type, batch.schema());
+        codec.encode(new Lossy(1, Sale.SELL_SHORT), batch);
+        assertEquals(Sale.SELL, codec.decode(batch, 0).side());
+        assertThrows(IllegalArgumentException.class, () -> codec.encode(new Lossy(1, Sale.CROSS), batch));
     }
 
     @Test
