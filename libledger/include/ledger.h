@@ -266,6 +266,8 @@ int64_t ledger_flush(ledger_handle producer, int64_t timeout, ledger_error *erro
  *   from=SEQ, to=SEQ, since=TS, until=TS   half-open ranges; TS counts the stream's unit
  *   where=CONDITION     such as `sym == ? && qty > 100`, with one param=VALUE for each ?; a field with "dict" is
  *                       compared with strings, and not with symbols
+ *   int_param=N         is param for an integer that may be a row's member. A symbol stands for its string, unless
+ *                       the field has strings of digits. For a decimal it counts whole units. Both cases warn once.
  *   last=N, limit=N, reverse=true
  *   follow=true         continues with new records; with last=0 it reads only those
  *   cursor=TEXT         continues after ledger_cursor; give the other options again, except from, to and last
@@ -280,7 +282,7 @@ ledger_handle ledger_scan(ledger_handle stream, const char *const *options, ledg
  *
  *   from=SEQ, since=TS, end=true or cursor=TEXT   where a new consumer starts; by default at the oldest record
  *   restart=true        starts there even if the name has a position
- *   where=CONDITION, param=VALUE, amendments=ignore */
+ *   where=CONDITION, param=VALUE, int_param=N, amendments=ignore */
 ledger_handle ledger_consume(ledger_handle stream, const char *name, const char *const *options, ledger_error *error);
 
 /* Opens a reader of the records in which a field has one of the IDs. It sees all that was acknowledged before. */
@@ -304,7 +306,7 @@ int64_t ledger_finish(ledger_handle reader, ledger_error *error);
 /* ---- Queries ---- */
 
 /* Runs a query such as "query" or "candles" where the data is. The arguments are those of docs/queries.md, such as
- * "select=sum(qty)", and param=VALUE for each ? in where. If records in the range are gone, the error is LEDGER_GAP;
+ * "select=sum(qty)", and a parameter for each ? in where. If records in the range are gone, the error is LEDGER_GAP;
  * with partial=true it is a warning. rows and columns receive the size of the result, which must be closed. */
 ledger_handle ledger_query(ledger_handle stream, const char *name, const char *const *arguments, size_t *rows,
                            size_t *columns, ledger_error *error);

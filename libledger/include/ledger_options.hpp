@@ -15,6 +15,12 @@ namespace ledger {
 
 enum class Durability { commit, sealed, os };
 
+// A parameter that counts steps, as a row's member with that scale does: Scaled{10100, 2} is 101.00.
+struct Scaled {
+    int64_t steps;
+    uint8_t scale;
+};
+
 namespace detail {
 
 // Each method changes the object. Setting an option twice is an error of the call that gets it.
@@ -42,13 +48,40 @@ private:
 
 template <class Self> class Filter : public Builder<Self> {
 public:
-    // Takes a string, an integer or an enum for each ?. A price is a string, such as "10.25", so that it is exact.
+    // Takes a string, an integer, an enum, an ID or a symbol for each ?. A price is a Scaled, or a string such as
+    // "10.25": an integer counts whole units, with a warning.
     template <class... Values> Self &where(std::string_view condition, const Values &...values) {
-        (this->set("param", text_of(values)), ...);
+        (this->set(name_of<Values>(), text_of(values)), ...);
         return this->set("where", condition);
     }
 
 private:
+    template <class T> static const char *name_of() {
+        bool is_integer = std::is_integral_v<T> && !std::is_same_v<T, char>;
+        return is_integer || std::is_enum_v<T> ? "int_param" : "param";
+    }
+
+    static std::string text_of(Scaled value) {
+        for (; value.scale > 0 && value.steps % 10 == 0; value.scale--) { // so that it suits a field with fewer
+            value.steps /= 10;
+        }
+        std::string text = std::to_string(value.steps);
+        size_t sign = value.steps < 0 ? 1 : 0;
+        while (text.size() - sign <= value.scale) {
+            text.insert(sign, 1, '0');
+        }
+        return value.scale == 0 ? text : text.insert(text.size() - value.scale, 1, '.');
+    }
+
+    static std::string text_of(const uint8_t (&uuid)[16]) {
+        std::string text;
+        for (uint8_t byte : uuid) {
+            text += "0123456789abcdef"[byte >> 4];
+            text += "0123456789abcdef"[byte & 15];
+        }
+        return text;
+    }
+
     template <class T> static std::string text_of(const T &value) {
         if constexpr (std::is_same_v<T, char>) {
             return std::string(1, value);

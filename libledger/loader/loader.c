@@ -1,5 +1,5 @@
 /* The loader is the library that programs link. It loads the engine, which has Go's runtime, at the first ledger_open.
- * So Go starts after the host has installed its signal handlers, and a process that cannot run Go gets an error.
+ * So a host has none of Go's threads or handlers until then, and a process that cannot run Go gets an error.
  * docs/adr/0072 has the reasons. */
 #define _GNU_SOURCE
 #include "calls.h"

@@ -156,6 +156,30 @@ static void typed_options() {
     CHECK(orders.query("query", sum).rows.at(0).at(1) == "3");
 }
 
+static void members_as_parameters() {
+    using namespace ledger;
+    Store db("members", StoreOptions().keep_notes());
+    auto stream = db.ensure<awkward_row>("awkward");
+    awkward_row rows[3] = {};
+    stream.set(rows[1], "unix", "ACME");
+    stream.set(rows[2], "unix", "BOLT");
+    rows[1].self = -50;
+    rows[2].self = 10100;
+    rows[1].ref[0] = 0xa1;
+    rows[2].ref[15] = 0x0f;
+    stream.append(rows);
+    for (const awkward_row &row : stream.scan({})) {
+        auto selects = [&](const char *condition, const auto &value) {
+            return stream.scan(ScanOptions().where(condition, value)).read(rows) == 1 && rows[0].seq == row.seq;
+        };
+        CHECK(selects("unix == ?", row.unix_) && selects("ref == ?", row.ref));
+        CHECK(selects("self == ?", Scaled{row.self, 3}));
+    }
+    CHECK(db.notes().empty());
+    stream.scan(ScanOptions().where("self == ?", rows[0].self));
+    CHECK(db.notes().size() == 1);
+}
+
 // The overloads for a string_view stand beside the released signatures.
 static void overloads() {
     using namespace std::literals;
@@ -189,6 +213,7 @@ static void overloads() {
 int main() {
     overloads();
     typed_options();
+    members_as_parameters();
     structs();
     lifetimes();
     sets();

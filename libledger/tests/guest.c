@@ -59,6 +59,21 @@ static void truncated_segment(void) {
     CHECK(beyond[0] == 0 && !"the read has not faulted");
 }
 
+static void truncated_segment_with_late_reporter(void) {
+    OK(ledger_close(open_store(), &e));
+    static char small[16 << 10];
+    CHECK(sigaltstack(&(stack_t){.ss_sp = small, .ss_size = sizeof small}, NULL) == 0);
+    truncated_segment();
+}
+
+static void warning_to_broken_pipe(void) {
+    int ends[2];
+    CHECK(pipe(ends) == 0 && close(ends[0]) == 0 && dup2(ends[1], STDERR_FILENO) >= 0);
+    ledger_handle s = open_orders(OK(ledger_open("data", NULL, &e)));
+    signal(SIGPIPE, SIG_DFL);
+    CHECK(drain(OK(ledger_scan(s, LEDGER_OPTIONS("where=px == ?", "int_param=1"), &e))) == 0);
+}
+
 static void null_pointer_in_host(void) {
     signal(SIGSEGV, report_crash);
     append_orders(open_orders(open_store()), 0, 1);
@@ -337,6 +352,7 @@ int main(int argc, char **argv) {
         CASE(sigwait_after_open), CASE(no_signals_from_go), CASE(fork_after_open), CASE(child_outlives_writer),
         CASE(pinned_thread), CASE(chosen_processors), CASE(file_limit), CASE(copies), CASE(fork_with_batches),
         CASE(fork_after_open_in_copy), CASE(descriptors_closed_before_open), CASE(descriptors_closed_after_open),
+        CASE(truncated_segment_with_late_reporter), CASE(warning_to_broken_pipe),
     };
     return run_cases(cases, COUNT(cases), argc > 1 ? argv[1] : NULL);
 }

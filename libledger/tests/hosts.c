@@ -331,12 +331,17 @@ static void *measure_growth(void *unused) {
     return unused;
 }
 
+static bool may_lock_enough(void) {
+    mlockall(MCL_FUTURE);
+    void *probe = mmap(NULL, 1 << 30, PROT_NONE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
+    munlockall();
+    return probe != MAP_FAILED;
+}
+
 static void locked_memory(void) {
+    bool may_lock = may_lock_enough();
     ready();
-    struct rlimit unlimited = {RLIM_INFINITY, RLIM_INFINITY};
-    if (setrlimit(RLIMIT_MEMLOCK, &unlimited) == 0) {
-        mlockall(MCL_FUTURE);
-    }
+    SHOW(may_lock && mlockall(MCL_FUTURE) == 0);
     for (int i = 0; i < 4; i++) {
         in_thread(measure_growth);
     }

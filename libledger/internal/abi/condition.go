@@ -7,7 +7,7 @@ import (
 	"example.com/ledger/query"
 )
 
-// A condition is the options where and param.
+// A condition is the options where, param and int_param.
 type condition struct {
 	where  string
 	params []any
@@ -21,7 +21,7 @@ func (c *condition) addParam(value string) error {
 func (c *condition) filled(s *openStream) (where string, err error) {
 	where = c.where
 	if c.params != nil {
-		where, err = query.Fill(where, c.params...)
+		where, err = s.fill(where, c.params)
 	}
 	if err != nil {
 		return "", err

@@ -24,7 +24,11 @@ type scratch struct {
 // encode sets b.records from the host's rows, which stay unchanged. It returns the guard for their append.
 // Strings get their codes only once every value has passed, so a batch with a bad value adds none.
 func (s *openStream) encode(ctx context.Context, b *scratch, rows []byte) (*codeguard.Guard, error) {
-	s.checkNumbers(rows)
+	if s.remote {
+		s.checkNumbers(rows)
+	} else if err := s.refuseMisread(ctx, rows); err != nil {
+		return nil, err
+	}
 	guard, err := s.encodeWith(ctx, b, rows, nil)
 	if err == nil {
 		return guard, nil
@@ -216,6 +220,9 @@ func (s *openStream) learn(ctx context.Context, c *codeCache, rows []byte) error
 		codes, err := s.memory.Intern(ctx, c.guard, f.Name, texts[i], s.stream.Intern)
 		if err != nil {
 			return err
+		}
+		if len(*c.codes[i].Load()) == 0 {
+			stringsAge.Add(1)
 		}
 		for k, code := range codes {
 			c.add(i, f.table.numbering().indexOf(symbols[i][k]), code)

@@ -11,7 +11,6 @@ import (
 
 	"example.com/ledger/internal/access"
 	"example.com/ledger/internal/codeguard"
-	"example.com/ledger/internal/reading/follow"
 	"example.com/ledger/schema"
 	"example.com/ledger/store"
 	"example.com/ledger/stream"
@@ -27,6 +26,8 @@ type openStream struct {
 	members []schema.Member // with seq and ts
 	texts   []schema.Member // the IDs that are text
 	symbols []*symbolField
+	numbers []schema.Member // the fields for numbers that could get strings
+	gained  atomic.Pointer[gainedStrings]
 	// unproven has the fields for numbers that have had only 0 in rows. They may yet get their first string.
 	unproven atomic.Pointer[[]schema.Member]
 
@@ -35,8 +36,9 @@ type openStream struct {
 	firstEpoch uint64
 	writer     atomic.Pointer[stream.Stream] // of a plain stream in a directory, once it has been appended to
 	codes      atomic.Pointer[codeCache]
-	scratches  sync.Pool // of *scratch
-	written    sync.Once
+	scratches  sync.Pool   // of *scratch
+	hasWritten atomic.Bool // to a directory
+	warned     sync.Map    // by the warning
 }
 
 func (*openStream) kind() string   { return "stream" }
@@ -87,15 +89,13 @@ func Ensure(h Handle, name string, layout Layout, list []string) (Handle, error)
 
 // noteWriting warns once if this process has become the writer of a stream that a writer with a key would sign.
 func (s *openStream) noteWriting() {
-	if s.remote {
+	if s.remote || s.hasWritten.Swap(true) {
 		return
 	}
-	s.written.Do(func() {
-		if parts, err := s.stream.Describe(s.ctx); err == nil && parts[0].Evidence {
-			s.notes.store.add(s.stream.Name() + " has tamper evidence, but this writer has no key: " +
-				"sign with ledgerctl evidence checkpoint, or write through a server that has the key")
-		}
-	})
+	if parts, err := s.stream.Describe(s.ctx); err == nil && parts[0].Evidence {
+		s.notes.store.add(s.stream.Name() + " has tamper evidence, but this writer has no key: " +
+			"sign with ledgerctl evidence checkpoint, or write through a server that has the key")
+	}
 }
 
 // checkSymbolic refuses a struct that would take dictionary codes for numbers, or the reverse.
@@ -121,42 +121,6 @@ func checkSymbolic(ctx context.Context, s *store.Stream, symbolic []string) erro
 		}
 	}
 	return nil
-}
-
-// checkNumbers warns if a field for numbers has got its first string since it was opened. It refuses nothing, because
-// a program may mean its numbers as codes.
-func (s *openStream) checkNumbers(rows []byte) {
-	isUsed := func(m schema.Member) bool {
-		for at, size := m.Offset, m.Kind.Size(); at < len(rows); at += s.width {
-			if load(rows[at:], size) != 0 {
-				return true
-			}
-		}
-		return false
-	}
-	unproven := *s.unproven.Load()
-	if !slices.ContainsFunc(unproven, isUsed) {
-		return
-	}
-	s.unproven.Store(new(slices.DeleteFunc(slices.Clone(unproven), isUsed)))
-	if s.remote {
-		go s.noteStrings(unproven) // neither a send nor a poll may wait for the server
-	} else {
-		s.noteStrings(unproven)
-	}
-}
-
-func (s *openStream) noteStrings(fields []schema.Member) {
-	d, err := s.stream.DictionaryOnDemand(follow.Patient(s.ctx))
-	if err != nil { // a gateway may lack the role read
-		return
-	}
-	for _, m := range fields {
-		if d.Has(m.Name) {
-			s.notes.add(fmt.Sprintf("%s has strings in %s now, and its numbers stand for those: "+
-				"open it again with the kind %v:dict", s.stream.Name(), m.Name, m.Kind))
-		}
-	}
 }
 
 // refuseNumbers fails if a field without strings has a value other than 0, which would later be taken for a code.
@@ -193,10 +157,15 @@ func newStream(parent *openStore, opened *store.Stream, symbolic []string, priva
 			s.symbols = append(s.symbols, f)
 		}
 	}
-	unproven := slices.DeleteFunc(slices.Clone(opened.Schema().Members()), func(m schema.Member) bool {
+	s.numbers = slices.DeleteFunc(slices.Clone(opened.Schema().Members()), func(m schema.Member) bool {
 		return m.Kind.IsID() || m.Scale != 0 || slices.Contains(symbolic, m.Name)
 	})
-	s.unproven.Store(&unproven)
+	s.unproven.Store(&s.numbers)
+	var names []string
+	for _, m := range s.numbers {
+		names = append(names, m.Name)
+	}
+	s.ctx = codeguard.WithNumbers(s.ctx, names)
 	return s
 }
 

@@ -14,8 +14,11 @@ import (
 // options has a function for each name that a call takes, which sets the value.
 type options map[string]func(value string) error
 
-// param is the only option that may be repeated.
-const param = "param"
+// Only these options may be repeated.
+const (
+	param    = "param"
+	intParam = "int_param"
+)
 
 func (o options) parse(list []string) error {
 	given := map[string]bool{}
@@ -27,7 +30,7 @@ func (o options) parse(list []string) error {
 		case o[name] == nil:
 			return fmt.Errorf("%w: there is no option %.40q; this call takes %s", ErrArgument, name,
 				strings.Join(slices.Sorted(maps.Keys(o)), ", "))
-		case given[name] && name != param:
+		case given[name] && name != param && name != intParam:
 			return fmt.Errorf("%w: the option %s is given twice", ErrArgument, name)
 		}
 		given[name] = true

@@ -6,7 +6,6 @@ import (
 	"slices"
 	"strings"
 
-	"example.com/ledger/query"
 	"example.com/ledger/report"
 )
 
@@ -21,9 +20,9 @@ func (*openResult) close() error { return nil }
 // queryArguments leaves it to the query to refuse a name.
 func queryArguments(s *openStream, list []string) (report.Args, error) {
 	args, c := report.Args{report.AllowUnknown: "true"}, condition{}
-	o := options{param: c.addParam}
+	o := options{param: c.addParam, intParam: c.addInteger}
 	for _, item := range list {
-		if name, _, _ := strings.Cut(item, "="); name != param {
+		if name, _, _ := strings.Cut(item, "="); o[name] == nil {
 			o[name] = func(value string) error {
 				args[name] = value
 				return nil
@@ -32,7 +31,7 @@ func queryArguments(s *openStream, list []string) (report.Args, error) {
 	}
 	err := o.parse(list)
 	if err == nil && c.params != nil {
-		args["where"], err = query.Fill(args["where"], c.params...)
+		args["where"], err = s.fill(args["where"], c.params)
 	}
 	if err != nil {
 		return nil, err

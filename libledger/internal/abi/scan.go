@@ -31,7 +31,7 @@ func Scan(h Handle, list []string) (Handle, error) {
 	var c condition
 	var cursor store.Cursor
 	args, unit := report.Args{}, s.stream.Schema().Unit()
-	o := options{"cursor": into(&cursor, parseCursor), param: c.addParam}
+	o := options{"cursor": into(&cursor, parseCursor), param: c.addParam, intParam: c.addInteger}
 	for _, p := range stores.ScanParams() {
 		o[p.Name] = func(text string) (err error) {
 			switch args[p.Name] = text; p.Type {
@@ -122,6 +122,7 @@ func Consume(h Handle, name string, list []string) (Handle, error) {
 		"amendments": into(&o.Amendments, verbatim),
 		"where":      into(&c.where, verbatim),
 		param:        c.addParam,
+		intParam:     c.addInteger,
 	}.parse(list)
 	if err != nil {
 		return 0, err

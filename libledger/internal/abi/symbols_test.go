@@ -79,7 +79,7 @@ func TestShortSymbolsAreConsecutiveUntilTheyCanBeNarrowed(t *testing.T) {
 	}
 }
 
-func TestAFirstStringWarnsReadersAndWriters(t *testing.T) {
+func TestAFirstStringWarnsReadersAndStopsWriters(t *testing.T) {
 	directory, _, _ := openTrades(t, "notes=keep")
 	served, _, _ := serveTrades(t)
 	layout := tradeLayout
@@ -87,15 +87,59 @@ func TestAFirstStringWarnsReadersAndWriters(t *testing.T) {
 	layout.Fields[4].Kind = "u16:dict"
 	for _, db := range []Handle{directory, served} {
 		reading, writing := must(Ensure(db, "trades", tradeLayout, nil)), must(Ensure(db, "trades", tradeLayout, nil))
+		must(Append(writing, rowsOf([]trade{{TS: 1}}), nil))
+		must(Append(writing, rowsOf([]trade{{TS: 1}}), nil))
 		named := must(Ensure(db, "trades", layout, nil))
 		trades := []trade{{TS: 1}, {TS: 2, Venue: uint16(must(Symbol(named, "venue", "XNAS")))}}
 		must(Append(named, rowsOf(trades), nil))
-		if n := must(Next(must(Scan(reading, nil)), rowsOf(trades), nil, -1)); n != 2 || trades[1].Venue != 1 {
+		if n := must(Next(must(Scan(reading, []string{"from=2"})), rowsOf(trades), nil, -1)); n != 2 || trades[1].Venue != 1 {
 			t.Fatalf("got %v", trades[:n])
 		}
-		must(Append(writing, rowsOf(trades), nil))
-		for _, h := range []Handle{reading, writing} {
-			poll.Until(t, "a warning", func() bool { return strings.Contains(takeNote(h), "has strings in venue") })
+		poll.Until(t, "a warning", func() bool { return strings.Contains(takeNote(reading), "has strings in venue") })
+		for _, h := range []Handle{writing, reading} {
+			_, err := Append(h, rowsOf(trades), nil)
+			wantCode(t, err, "MISMATCH")
+			must(Append(h, rowsOf(trades[:1]), nil))
+		}
+		producer, _, err := Producer(writing, "gateway", nil)
+		_, err = Send(must(producer, err), rowsOf(trades))
+		if err == nil {
+			err = Flush(producer, -1)
+		}
+		wantCode(t, err, "MISMATCH")
+		_ = Close(producer) // it may repeat the failure
+	}
+}
+
+func TestAMemberSelectsItsRowOrWarns(t *testing.T) {
+	directory, _, _ := openTrades(t, "notes=keep")
+	served, _, _ := serveTrades(t)
+	for _, db := range []Handle{directory, served} {
+		s := must(Ensure(db, "trades", tradeLayout, nil))
+		acme, digits := must(Symbol(s, "sym", "ACME")), must(Symbol(s, "sym", "70000"))
+		must(Append(s, rowsOf([]trade{
+			{TS: 1, Trade: 1, Sym: uint16(acme), Px: 100, Qty: -5},
+			{TS: 1_791_815_400, Trade: 2, Sym: uint16(digits), Px: 10000},
+			{TS: 3, Trade: 3},
+		}), nil))
+		for _, c := range []struct {
+			field   string
+			member  any
+			trade   uint64
+			warning string
+		}{
+			{"sym", acme, 1, ""}, {"sym", 0, 3, ""}, {"sym", 70000, 2, ""}, {"sym", digits, 0, "strings of digits"},
+			{"qty", -5, 1, ""}, {"px", 0, 3, ""}, {"px", 100, 2, "has 2 decimals"}, {"px", 1, 1, ""},
+			{"ts", 3, 3, ""}, {"ts", 1_791_815_400, 0, "another unit"},
+		} {
+			rows := make([]trade, 2)
+			reader := must(Scan(s, []string{"where=" + c.field + " == ?", fmt.Sprint("int_param=", c.member)}))
+			n := must(Next(reader, rowsOf(rows), nil, -1))
+			note := takeNote(db)
+			isTold := strings.Contains(note, c.warning) && (note == "") == (c.warning == "")
+			if n > 1 || rows[0].Trade != c.trade || !isTold {
+				t.Errorf("%v: got %v and the warning %q", c, rows[:n], note)
+			}
 		}
 	}
 }

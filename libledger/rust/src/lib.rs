@@ -19,7 +19,7 @@ mod stream;
 pub use error::{Code, Error, Fate, Result};
 pub use ledger_derive::Row;
 pub use options::{
-    ConsumerOptions, Durability, ProducerOptions, QueryOptions, ScanOptions, StoreOptions, StreamOptions,
+    ConsumerOptions, Durability, ProducerOptions, QueryOptions, Scaled, ScanOptions, StoreOptions, StreamOptions,
 };
 pub use producer::Producer;
 pub use reader::Reader;

@@ -1,6 +1,6 @@
 //! Typed options, for the methods whose names end in `_with`. Setting one twice is an error of the call that gets it.
 
-use std::fmt::Display;
+use std::fmt::{self, Display};
 use std::time::Duration;
 
 /// What an acknowledgement promises. See docs/durability.md.
@@ -44,10 +44,38 @@ macro_rules! options {
 macro_rules! filter {
     () => {
         /// Selects records, with a value for each `?`: `filter("sym == ? && qty > ?", &[&"ACME", &100])`.
+        /// A row's symbol stands for its string. A price is a [`Scaled`]: an integer counts whole units, and warns.
         pub fn filter(self, condition: &str, values: &[&dyn Display]) -> Self {
-            values.iter().fold(self.set("where", condition), |options, value| options.set("param", value))
+            values.iter().fold(self.set("where", condition), |options, value| options.set(param_name(value), value))
         }
     };
+}
+
+/// Only an integer both prints a sign on request and ignores a precision, which shows its type through `dyn Display`.
+fn param_name(value: &dyn Display) -> &'static str {
+    match value.to_string().parse::<i128>() {
+        Ok(number) if format!("{value:+.1}") == format!("{number:+}") => "int_param",
+        _ => "param",
+    }
+}
+
+/// A parameter that counts steps, as a row's member with that scale does: 10100 steps at the scale 2 are 101.00.
+#[derive(Clone, Copy, Debug)]
+pub struct Scaled {
+    /// The member's value.
+    pub steps: i64,
+    /// The number of decimals.
+    pub scale: u8,
+}
+
+impl Display for Scaled {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let scale = usize::from(self.scale);
+        let digits = format!("{:01$}", self.steps.unsigned_abs(), scale + 1);
+        let (whole, fraction) = digits.split_at(digits.len() - scale);
+        let sign = if self.steps < 0 { "-" } else { "" };
+        f.pad(format!("{sign}{whole}.{fraction}").trim_end_matches('0').trim_end_matches('.'))
+    }
 }
 
 fn nanoseconds(span: Duration) -> String {

@@ -135,6 +135,31 @@ fn derived_rows_and_typed_options() -> Result<()> {
 }
 
 #[test]
+fn members_as_parameters() -> Result<()> {
+    let db = open("members")?;
+    let stream = db.ensure::<AwkwardRow>("awkward", &[])?;
+    for (n, (symbol, self_)) in [("", 0), ("ACME", -50), ("BOLT", -10000)].into_iter().enumerate() {
+        let (unix, ref_) = (stream.symbol("unix", symbol)?, ledger::Uuid([n as u8; 16]));
+        stream.append(&[AwkwardRow { unix, self_, ref_, ..Default::default() }])?;
+    }
+    let select = |condition, value: &dyn std::fmt::Display| {
+        stream.scan_with(ScanOptions::new().filter(condition, &[value]))?.collect::<Result<Vec<_>>>()
+    };
+    for row in stream.scan(&[])? {
+        let row = row?;
+        assert_eq!(select("unix == ?", &row.unix)?, [row]);
+        assert_eq!(select("unix == ?", &row.unix.to_string())?, []);
+        assert_eq!(select("ref == ?", &row.ref_)?, [row]);
+        assert_eq!(select("self == ?", &ledger::Scaled { steps: row.self_.into(), scale: 3 })?, [row]);
+    }
+    assert_eq!(select("self == ?", &"-10")?, select("self == ?", &-10.0)?);
+    assert!(db.notes()?.iter().all(|note| note.contains("has no string")));
+    assert_eq!(select("self == ?", &-10)?.len(), 1);
+    assert_eq!(db.notes()?.len(), 1);
+    Ok(())
+}
+
+#[test]
 fn padding_is_no_part_of_an_id() -> Result<()> {
     #[repr(C)]
     #[derive(Clone, Copy, Debug, Default)]

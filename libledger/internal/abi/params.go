@@ -1,0 +1,98 @@
+package abi
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"example.com/ledger/internal/access"
+	"example.com/ledger/internal/text/codetext"
+	"example.com/ledger/query"
+	"example.com/ledger/schema"
+)
+
+// An integer is the digits of a parameter that has such a type in the host, so it may be a member of a row.
+type integer string
+
+func (c *condition) addInteger(value string) error {
+	if !codetext.IsDigits(strings.TrimPrefix(value, "-")) {
+		return errors.New("want a whole number")
+	}
+	c.params = append(c.params, integer(value))
+	return nil
+}
+
+// fill puts parameters into a condition. An integer selects the rows that hold it, or else there is a warning.
+func (s *openStream) fill(where string, params []any) (_ string, err error) {
+	compared := query.Internal(access.Key{}).ParamFields(where, s.stream.Schema())
+	for i := range min(len(params), len(compared)) {
+		digits, isInteger := params[i].(integer)
+		if !isInteger || len(compared[i]) == 0 {
+			continue
+		}
+		f := s.symbolField(compared[i][0].Name)
+		if f == nil {
+			s.warnOfUnits(compared[i], string(digits))
+			continue
+		}
+		params[i], err = s.symbolParam(f, string(digits))
+		if err != nil {
+			return "", err
+		}
+	}
+	return query.Fill(where, params...)
+}
+
+// symbolParam returns the string of a symbol. Programs also pass the number 700 for the string "700", so in a field
+// with such strings the digits keep that meaning.
+func (s *openStream) symbolParam(f *symbolField, digits string) (any, error) {
+	symbol, notSymbol := strconv.ParseUint(digits, 10, 64)
+	text, unknown := f.text(symbol)
+	if notSymbol != nil || unknown != nil || text == digits {
+		return digits, nil
+	}
+	ctx, cancel := s.call()
+	defer cancel()
+	d, err := s.stream.DictionaryOnDemand(ctx)
+	if err != nil {
+		return nil, err
+	}
+	_, isString := d.Number(f.Name, digits)
+	switch {
+	case d.Err() != nil:
+		return nil, d.Err()
+	case isString || codetext.IsDigits(text):
+		s.warnOnce(f.Name + " has strings of digits, so an integer parameter stands for its digits, " +
+			"and not for a symbol: pass the string")
+		return digits, nil
+	case symbol == 0:
+		return 0, nil
+	}
+	return text, nil
+}
+
+// warnOfUnits warns if a condition reads an integer in another unit than the one that a row's member counts.
+func (s *openStream) warnOfUnits(fields []schema.Member, digits string) {
+	at := slices.IndexFunc(fields, func(m schema.Member) bool { return m.Scale > 0 })
+	if at >= 0 && digits != "0" {
+		s.warnOnce(fmt.Sprintf("%s has %d decimals, and an integer parameter counts whole units; pass ledger::Scaled "+
+			"with the scale %[2]d for a row's value, or 0 for whole units", fields[at].Name, fields[at].Scale))
+	}
+	if fields[0].Name != "ts" && !fields[0].IsTime() {
+		return
+	}
+	unit := s.stream.Schema().Unit()
+	ts, err := query.ParseBound(unit, digits)
+	if err == nil && strconv.FormatInt(ts, 10) != digits {
+		s.warnOnce(fmt.Sprintf("%s counts %v, but an integer parameter was read as a Unix time in another unit; "+
+			"pass text with the unit, such as 5%[2]v", fields[0].Name, unit))
+	}
+}
+
+func (s *openStream) warnOnce(text string) {
+	if _, warned := s.warned.LoadOrStore(text, true); !warned {
+		s.notes.store.add(s.stream.Name() + ": " + text)
+	}
+}
