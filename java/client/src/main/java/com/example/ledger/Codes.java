@@ -72,7 +72,7 @@ final class Codes {
                 continue; // an append refuses it
             }
             String spellings = (field.equals("side") ? SIDES : KINDS).get(code.intValue());
-            if (!constants.containsKey(code) || spellings.startsWith(name.toLowerCase(Locale.ROOT) + " ")) {
+            if (!constants.containsKey(code) || spellings.split(" ", 2)[0].equalsIgnoreCase(name)) {
                 constants.put(code, constant);
             }
         }
