@@ -87,7 +87,9 @@ final class SharedSocket {
             if (cause.reason() == Reason.INTERRUPTED) { // the channels' threads were not, so they only reconnect
                 connection.close();
             }
-            failure = connection.fail(cause);
+            LedgerException first = connection.fail(cause);
+            boolean mayGreetAgain = welcome == null && cause.isLost(); // although the server may have refused
+            failure = mayGreetAgain ? cause : first;
             channels.forEach(Channel::wake);
         } finally {
             lock.unlock();
