@@ -199,7 +199,7 @@ func TestServeTLS(t *testing.T) {
 	}
 	root, dir := t.TempDir(), t.TempDir()
 	run(t, "create", filepath.Join(root, "a"), "--field", "n:u32", "-q")
-	cmd := exec.CommandContext(t.Context(), "sh", "-c", regexp.MustCompile(`openssl req (?:.*\\\n)*.*`).FindString(string(page)))
+	cmd := exec.CommandContext(t.Context(), "sh", "-c", regexp.MustCompile(`(?s)openssl req .*?-out cert.pem`).FindString(string(page)))
 	cmd.Dir = dir
 	if out, err := cmd.CombinedOutput(); err != nil {
 		t.Fatalf("%v: %s", err, out)
@@ -211,7 +211,7 @@ func TestServeTLS(t *testing.T) {
 	if out, err := tail.CombinedOutput(); err == nil || !strings.Contains(string(out), "set LEDGER_CA") {
 		t.Errorf("without the authority: %v, %s", err, out)
 	}
-	s.env = append(s.env, "LEDGER_CA="+cert)
+	s.env = append(s.env, "LEDGER_CA="+filepath.Join(dir, "ca.pem"))
 	if got := s.run("ts,n\n1,2\n", "append", s.url+"a"); got != "first_seq,count\n0,1\n" {
 		t.Errorf("append printed %q", got)
 	}
