@@ -107,7 +107,7 @@ func TestFigures(t *testing.T) {
 	}
 	want := map[string]float64{
 		"ledger_goroutines": max(1, got["ledger_goroutines"]), "ledger_unique_window_records": 0,
-		"ledger_up": 1, "ledger_stream_info/commit": 1, "ledger_poisoned": 0,
+		"ledger_up": 1, "ledger_stream_info/commit": 1, "ledger_stream_id_info": 1, "ledger_poisoned": 0,
 		"ledger_records": 36, "ledger_segments": float64(st.Segments), "ledger_size_bytes": float64(st.Bytes),
 		"ledger_first_sequence": 64, "ledger_next_sequence": 100, "ledger_durable_sequence": 100,
 		"ledger_durable_lag_records": 0, "ledger_durable_lag_seconds": 0,
