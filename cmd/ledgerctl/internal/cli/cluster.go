@@ -304,7 +304,30 @@ func clusterOfAll(ctx context.Context, at address.Servers) (best *wire.Cluster, 
 			return best, nil
 		}
 	}
+	if best != nil && len(servers) > 1 { // a single address asks for that node's own view
+		best = askUnlistedLeader(ctx, servers, best)
+	}
 	return best, errors.Join(err, ctx.Err())
+}
+
+// askUnlistedLeader returns the view of a leader that has moved or joined, and otherwise the one that is known.
+func askUnlistedLeader(ctx context.Context, asked []string, known *wire.Cluster) *wire.Cluster {
+	i := slices.IndexFunc(known.Members, func(m wire.Member) bool { return m.ID == known.Leader })
+	if i < 0 || known.Leader == known.Node {
+		return known
+	}
+	service := known.Members[i].Service
+	at, err := address.Parse("ledger://" + service)
+	if err != nil || service == "" || slices.Contains(asked, service) {
+		return known
+	}
+	ctx, cancel := context.WithTimeout(ctx, 2*time.Second)
+	defer cancel()
+	now, err := clusterOfOne(ctx, at)
+	if err != nil || now.ID != known.ID {
+		return known
+	}
+	return now
 }
 
 // clusterLate is how long others may take after the one that leads has answered.
