@@ -34,7 +34,7 @@ endif
 BUILD = GOGC=$${GOGC:-400} $(GO) build
 # What the targets put into bin.
 BUILT = ledgerctl ledgerctl.exe exchange exchange.exe desk querydriver ledger-iceberg ledger-dropcopy libledger \
-	installed kafka drills .compat axe eslint mypy versitygw lint-[0-9]* go-licenses-*
+	installed kafka drills ledgerctl-$(RELEASE) .compat axe eslint mypy versitygw lint-[0-9]* go-licenses-*
 
 # The last release, which `make compat` compares with. When it changes, the file VERSION must rise.
 RELEASE ?= 6968b905
@@ -308,11 +308,12 @@ test-java-maven: build ## lint, test and install java/ with MAVEN, then run its 
 test-kafka: kafka-programs ## the Kafka plugin in real workers, under ROUNDS=1 of each fault; ARGS=-lobster: a real day
 	$(FAST) $(TEST) -v -timeout 40m ./internal/testkit/kafka -rounds $(or $(ROUNDS),1) $(ARGS)
 
-test-drills: build libledger dropcopy ## running programs under each procedure, or those of ONLY, and SEEDS=6 mixtures
+test-drills: build libledger dropcopy ## programs under each procedure or ONLY some, AT=server|cluster; SEEDS=3 mixtures
+	test -x bin/ledgerctl-$(RELEASE) || .ci/compat $(RELEASE) ledgerctl
 	test -d bin/kafka || $(MAKE) kafka-programs
 	.ci/build-drills
-	$(FAST) $(TEST) -timeout 40m ./internal/testkit/clients -run "TestDrills/$(ONLY)" -drills $(CURDIR)/bin \
-		-drill-seeds $(or $(SEEDS),6) $(ARGS)
+	$(FAST) $(TEST) -timeout 40m ./internal/testkit/clients -run "TestDrills/($(AT))/($(ONLY))" -drills $(CURDIR)/bin \
+		-drill-release ledgerctl-$(RELEASE) -drill-seeds $(or $(SEEDS),3) $(ARGS)
 
 test-monitoring: build ## the dashboard and the alerts, on a server and a cluster; needs prometheus
 	$(FAST) $(TEST) ./internal/testkit/monitoring -ledgerctl $(CURDIR)/bin/ledgerctl $(ARGS)

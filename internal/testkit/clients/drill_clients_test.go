@@ -5,6 +5,7 @@ package clients
 import (
 	"errors"
 	"fmt"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -27,7 +28,7 @@ func newDrillClient(c *cell, language string) drillClient {
 }
 
 func (p *drillClient) ensure() error {
-	if _, err := p.adapter.call("connect", p.location(), p.token, milliseconds(p.timeout), ""); err != nil {
+	if _, err := p.adapter.call("connect", p.location(), p.token, milliseconds(p.timeout), p.caFile); err != nil {
 		return err
 	}
 	p.stream, p.isLater = p.adapter.newHandle(), p.schemaText == laterSchema
@@ -87,7 +88,7 @@ func (p *drillConsumer) work() error {
 		case strings.HasPrefix(said, "error rewound") && p.mustBeTold:
 			p.told = true
 		case strings.HasPrefix(said, "error gap") && p.has("retention"):
-		case strings.Contains(said, "gave up") && p.has("outage"): // the same reader must continue
+		case must(regexp.MatchString(timedOut, said)) && p.isImpatient(): // the same reader must continue
 		case err != nil:
 			return false, err
 		}
@@ -196,8 +197,11 @@ func (p *drillWriter) send(n int) error {
 
 // try leaves a batch in doubt, so the writer must open its producer again.
 func (p *drillWriter) try() {
-	if p.send(p.issue()) == nil {
+	err := p.send(p.issue())
+	if err == nil {
 		p.fault("a batch was acknowledged without a server")
+	} else if !strings.Contains(strings.ToLower(err.Error()), "connection refused") {
+		p.fault("it does not say why it cannot connect: %v", err)
 	}
 	p.halt()
 }

@@ -23,6 +23,9 @@ func (p *drillConnector) set(settings ...string) { p.settings = append(p.setting
 
 func (p *drillConnector) startAs(kind string) error {
 	p.set("name=drill", "ledger.location="+p.location(), "ledger.token="+p.token, "ledger.stream="+p.streams[0])
+	if p.caFile != "" {
+		p.set("ledger.trust=" + p.caFile)
+	}
 	_, err := p.call(kind, p.settings...)
 	return err
 }

@@ -163,7 +163,7 @@ func (c *cell) check(number, text string) int {
 
 // stored returns how often the stream has each record.
 func (c *cell) stored() map[int]int {
-	dump := c.ctl("dump", c.url(c.streams[len(c.streams)-1]))
+	dump := c.ctl("dump --max-staleness 0", c.url(c.streams[len(c.streams)-1]))
 	rows := must(csv.NewReader(strings.NewReader(dump)).ReadAll())
 	counts := map[int]int{}
 	for i := 1; i < len(rows); i++ {

@@ -6,10 +6,9 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"os/exec"
 	"path/filepath"
-	"slices"
 	"strings"
-	"time"
 
 	"example.com/ledger/store"
 	"example.com/ledger/stream"
@@ -45,7 +44,7 @@ var procedures = []procedure{
 		d.online("alter", "--rename sym=symbol")
 		d.symField = "symbol"
 	}},
-	{"alter-settings", "settings", nil, func(d *drill) { d.online("alter", "--capacity 32 --layout rows") }},
+	{"alter-settings", "settings", nil, (*drill).alterSettings},
 	{"grow", "layout", func(d *drill) { d.createFlags, d.partitions = "--partitions 2 --key n", 2 }, func(d *drill) {
 		d.online("alter", "--partitions 3")
 		d.partitions = 3
@@ -54,8 +53,26 @@ var procedures = []procedure{
 	{"retention", "bucket", nil, (*drill).retain},
 	{"compaction", "layout", func(d *drill) { d.createFlags = "--compact-by sym" }, (*drill).compact},
 	{"unreachable-bucket", "bucket", nil, (*drill).loseBucket},
-	{"outage", "outage", func(d *drill) { d.timeout = time.Second }, (*drill).outage},
-	{"new-token", "token", nil, func(d *drill) { d.offline(d.newToken) }},
+	{"outage", "outage", (*drill).beImpatient, (*drill).outage},
+	{"new-token", "token", nil, (*drill).revokeToken},
+	{"new-certificates", "certificates", (*drill).useTLS, (*drill).renewCertificates},
+	{"new-addresses", "addresses", (*drill).beImpatient, (*drill).moveAll},
+	{"upgrade", "release", func(d *drill) { d.firstProgram = *drillRelease }, (*drill).upgrade},
+}
+
+// nodeProcedures need a cluster. For a standalone server they are "restore" and "new-addresses".
+var nodeProcedures = []procedure{
+	{"lost-disk", "disk", nil, (*drill).loseDisk},
+	{"moved-leader", "addresses", nil, (*drill).moveLeader},
+}
+
+func (d *drill) alterSettings() {
+	if !d.isCluster() {
+		d.online("alter", "--capacity 32 --layout rows")
+		return
+	}
+	d.mustRefuse(d.command("ledgerctl", "alter --layout rows", d.url(d.cells[0].streams[0])), "cluster")
+	d.online("alter", "--capacity 32")
 }
 
 // workInVain makes the records that a restore will lose. In the second round, consumers commit the first.
@@ -76,15 +93,31 @@ func (d *drill) forget() {
 	})
 }
 
+// backUp copies all streams. The result puts the copy in the place of "data", which becomes "old".
+func (d *drill) backUp() (restore func()) {
+	backup := d.unused("backup")
+	if d.isCluster() {
+		d.ctl("cluster backup data", backup)
+	} else {
+		d.ctl("backup data", backup)
+	}
+	return func() {
+		d.move("data", d.unused("old"))
+		if d.isCluster() {
+			mustSucceed(exec.Command("cp", "-R", d.path(backup), d.path("data")).Run())
+		} else {
+			d.ctl("backup", backup, "data")
+		}
+	}
+}
+
 func (d *drill) restoreBackup(copyLater bool) {
-	backup, old := d.unused("backup"), d.unused("old")
-	d.ctl("backup data", backup)
+	restore := d.backUp()
 	d.workInVain()
 	d.offline(func() {
-		d.move("data", old)
-		d.ctl("backup", backup, "data")
+		restore()
 		if copyLater {
-			d.eachStream(func(name string) { d.copyLater(old, name) })
+			d.eachStream(func(name string) { d.copyLater(d.unused("old"), name) })
 		} else {
 			d.forget()
 		}
@@ -128,16 +161,22 @@ func (d *drill) eachDir(f func(dir string)) {
 
 func (d *drill) upload() {
 	mustSucceed(os.Mkdir(d.path("bucket"), 0o700))
-	d.offline(func() {
+	uploadAll := func(location string) {
 		d.eachDir(func(dir string) {
-			d.ctl("seal", dir)
+			d.ctl("seal", location+"/"+filepath.Base(dir))
 			d.ctl("tier set", dir, "file://"+d.path("bucket"))
 			d.ctl("tier upload", dir)
 		})
-	})
+	}
+	if d.isCluster() {
+		uploadAll(d.location())
+	} else {
+		d.offline(func() { uploadAll("data") })
+	}
 }
 
 func (d *drill) restoreBucket() {
+	adopt := func(dir string) { d.ctl("tier adopt", dir, "--yes") }
 	d.upload()
 	mustSucceed(os.CopyFS(d.path("uploaded"), os.DirFS(d.path("bucket"))))
 	d.workInVain()
@@ -146,9 +185,14 @@ func (d *drill) restoreBucket() {
 		d.move("bucket", "later") // a machine that is lost makes no last upload
 		d.move("uploaded", "bucket")
 		d.ctl("tier restore file://"+d.path("bucket"), "data")
-		d.eachDir(func(dir string) { d.ctl("tier adopt", dir, "--yes") })
+		if !d.isCluster() {
+			d.eachDir(adopt)
+		}
 		d.forget()
 	})
+	if d.isCluster() {
+		d.eachDir(adopt)
+	}
 }
 
 const allRecords = "--before 2100-01-01T00:00:00Z --yes"
@@ -160,8 +204,15 @@ func (d *drill) loseBucket() {
 }
 
 // migrate starts a restarted program on the new name. One that is left running finds the copy under the old name.
+// A cluster's streams are migrated in a backup, from which a new cluster is created.
 func (d *drill) migrate(flags string) {
+	leaveCluster := func() {}
+	if d.isCluster() {
+		d.pause()
+		leaveCluster = d.backUp()
+	}
 	d.offline(func() {
+		leaveCluster()
 		d.each(func(c *cell) {
 			for i, name := range c.streams {
 				d.ctl("migrate data/"+name, "data/"+d.unused(name), c.withKey(flags))
@@ -200,15 +251,4 @@ func (d *drill) retain() {
 func (d *drill) compact() {
 	d.online("seal", "")
 	d.online("compact", "")
-}
-
-func (d *drill) outage() {
-	d.offline(func() {
-		for _, c := range slices.Backward(d.cells) {
-			if c.started {
-				c.program.try()
-			}
-		}
-		time.Sleep(2 * d.timeout)
-	})
 }

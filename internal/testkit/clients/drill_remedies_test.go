@@ -12,7 +12,7 @@ const remediesMax = 6
 
 // A remedy is what the operator does before restarting a program that has stopped. Any other stop is a fault.
 type remedy struct {
-	// These are patterns for the cell, for one of the procedures or the stream's flags, and for the error.
+	// These are patterns for the cell, for a procedure, the stream's flags or "impatient", and for the error.
 	program, cause, says string
 	do                   func(c *cell, match []string)
 }
@@ -27,6 +27,11 @@ func setSink(setting string) func(*cell, []string) {
 	return func(c *cell, _ []string) { c.program.(*drillSink).set(setting) }
 }
 
+const (
+	otherCluster = "belongs to .*cluster.*restart this program"
+	timedOut     = "gave up|deadline|does not respond"
+)
+
 var remedies = []remedy{
 	{"python-unique", "", "the client has no unique keys", refused},
 	{"replay|python-consumer", "partitions", "set of partitions|partition set", refused},
@@ -34,9 +39,16 @@ var remedies = []remedy{
 	{"consumer|writer|unique|replay", "migrate-(drop|unit)", "mismatch|different schema", refused},
 	{"dropcopy", "migrate-(fields|drop|unit)", "FIX needs a stream with", refused},
 
+	{"source|replay", "", "belongs to .*cluster.*(After a migration|Options.Start)", func(c *cell, _ []string) {
+		c.fault("the advice is wrong for a new cluster")
+	}},
+	{"source|dropcopy", "restore|migrate", otherCluster, restartOnly}, // they then find out what was lost
+	{"", "restore|migrate", otherCluster, noteRestore},
+
 	{"", "new-token", "(?i)error access|token|credential", restartOnly},
 	{"", "unreachable-bucket", "bucket: ", func(c *cell, _ []string) { c.showBucket(true) }},
-	{"writer|unique", "outage", "gave up|deadline|unknown", restartOnly},
+	{"writer|unique", "impatient", timedOut + "|unknown", restartOnly},
+	{"consumer", "impatient", timedOut, restartOnly}, // at its start: work does not stop for this
 	{"writer|unique|replay", "restore", "went back|out of sequence|were reused", noteRestore},
 	{"consumer|writer|unique|replay", "migrate", "error changed|replaced|another stream|is a set of", restartOnly},
 	{"writer|unique", "grow", "belongs to partition", restartOnly},
@@ -60,6 +72,9 @@ var remedies = []remedy{
 // remedy reports whether an error has one, and carries that out.
 func (c *cell) remedy(err error) bool {
 	causes := strings.Join(c.applied, " ") + c.createFlags
+	if c.isImpatient() {
+		causes += " impatient"
+	}
 	for _, r := range remedies {
 		match := regexp.MustCompile(r.says).FindStringSubmatch(err.Error())
 		if match != nil && must(regexp.MatchString(r.program, c.name)) && must(regexp.MatchString(r.cause, causes)) {

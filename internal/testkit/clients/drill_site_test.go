@@ -3,6 +3,8 @@
 package clients
 
 import (
+	"crypto/tls"
+	"crypto/x509"
 	"fmt"
 	"math/rand/v2"
 	"os"
@@ -12,27 +14,29 @@ import (
 	"slices"
 	"strings"
 	"sync"
-	"syscall"
 	"testing"
 	"time"
 
 	"example.com/ledger/client"
-	"example.com/ledger/internal/testkit/poll"
-	"example.com/ledger/internal/testkit/ports"
+	"example.com/ledger/internal/testkit/rig"
 	"example.com/ledger/store"
 	"example.com/ledger/store/connect"
 )
 
-// A drill is a server with all programs, and what the operator has done to it so far.
+// A drill is a server or cluster with all programs, and what the operator has done to it so far.
 type drill struct {
 	*testing.T
 	pool    *adapterPool
 	dir     string
-	server  *exec.Cmd
+	servers []*drillServer
 	token   string
 	timeout time.Duration // of the clients
 	cells   []*cell
 	applied []string // the names of procedures
+
+	firstProgram string         // with which the servers start
+	authority    *rig.Authority // of their certificate; nil without TLS
+	caFile       string
 
 	createFlags  string
 	partitions   int
@@ -45,7 +49,7 @@ type drill struct {
 func newDrill(t *testing.T, pool *adapterPool, steps []procedure) *drill {
 	pool.renew()
 	d := &drill{T: t, pool: pool, dir: t.TempDir(), timeout: patience(), schemaText: orderSchema, symField: "sym",
-		hasStrings: true}
+		hasStrings: true, firstProgram: "ledgerctl"}
 	for _, p := range steps {
 		if p.prepare != nil {
 			p.prepare(d)
@@ -53,13 +57,15 @@ func newDrill(t *testing.T, pool *adapterPool, steps []procedure) *drill {
 	}
 	mustSucceed(os.Mkdir(d.path("data"), 0o700))
 	d.newToken()
-	t.Cleanup(d.stopServer)
+	for _, address := range pool.addresses {
+		d.addServer(address)
+	}
 	d.serve()
 	return d
 }
 
 func (d *drill) path(name string) string { return filepath.Join(d.dir, name) }
-func (d *drill) location() string        { return "ledger://" + d.pool.address }
+func (d *drill) location() string        { return "ledger://" + strings.Join(d.pool.addresses, ",") }
 func (d *drill) url(name string) string  { return d.location() + "/" + name }
 func (d *drill) move(from, to string)    { mustSucceed(os.Rename(d.path(from), d.path(to))) }
 
@@ -72,12 +78,16 @@ func (d *drill) has(pattern string) bool {
 
 func (d *drill) newToken() {
 	d.token = fmt.Sprintf("%032x%032x", rand.Uint64(), rand.Uint64())
-	mustSucceed(os.WriteFile(d.path("token"), []byte(d.token), 0o600))
+	d.write("token", []byte(d.token))
+}
+
+func (d *drill) write(name string, content []byte) {
+	mustSucceed(os.WriteFile(d.path(name), content, 0o600))
 }
 
 func (d *drill) command(name string, arguments ...string) *exec.Cmd {
 	cmd := exec.Command(built(name), strings.Fields(strings.Join(arguments, " "))...)
-	cmd.Dir, cmd.Env = d.dir, append(os.Environ(), "LEDGER_TOKEN_FILE="+d.path("token"))
+	cmd.Dir, cmd.Env = d.dir, append(os.Environ(), "LEDGER_TOKEN_FILE="+d.path("token"), "LEDGER_CA="+d.caFile)
 	return cmd
 }
 
@@ -95,26 +105,25 @@ func (d *drill) pipe(input string, arguments ...string) string {
 
 func (d *drill) ctl(arguments ...string) string { return d.pipe("", arguments...) }
 
+// mustRefuse runs a command that must fail, with a reason that matches a pattern.
+func (d *drill) mustRefuse(cmd *exec.Cmd, reason string) {
+	var said strings.Builder
+	cmd.Stderr = &said
+	mustSucceed(cmd.Start())
+	limit := time.AfterFunc(patience(), func() { _ = cmd.Process.Kill() }) // it may have ended
+	defer limit.Stop()
+	if err := cmd.Wait(); err == nil || !must(regexp.MatchString(reason, said.String())) {
+		d.Errorf("FAULT %v is not refused with %q: %v: %s", cmd.Args, reason, err, &said)
+	}
+}
+
 func (d *drill) connect() (*store.Store, error) {
-	return connect.Open(d.Context(), d.location(), connect.Options{Client: client.Options{Token: d.token}})
-}
-
-func (d *drill) serve() {
-	d.server = d.command("ledgerctl", "serve data --token-file token --drain-timeout 100ms --wire", d.pool.address,
-		"--http", ports.Reserve(d))
-	mustSucceed(d.server.Start())
-	poll.UntilNil(d, "the server", func() error {
-		db, err := d.connect()
-		if err != nil {
-			return err
-		}
-		return db.Close()
-	})
-}
-
-func (d *drill) stopServer() {
-	_ = d.server.Process.Signal(syscall.SIGTERM) // it may have ended
-	_ = d.server.Wait()                          // it reports the requests that it has cut short
+	o := client.Options{Token: d.token}
+	if d.authority != nil {
+		o.TLS = &tls.Config{RootCAs: x509.NewCertPool()}
+		o.TLS.RootCAs.AppendCertsFromPEM(d.authority.PEM)
+	}
+	return connect.Open(d.Context(), d.location(), connect.Options{Client: o})
 }
 
 // each calls f for the cells that have neither failed nor been refused. Those that share an adapter, or a bucket that
@@ -150,10 +159,10 @@ func (d *drill) pause() {
 	})
 }
 
-// offline calls f while the server is down.
+// offline calls f while all servers are down.
 func (d *drill) offline(f func()) {
 	d.pause()
-	d.stopServer()
+	d.stopServers()
 	f()
 	d.serve()
 }

@@ -20,6 +20,7 @@ import (
 
 var (
 	drillBin      = flag.String("drills", "", "the directory with the programs that make test-drills builds")
+	drillRelease  = flag.String("drill-release", "", "the name of the last release's ledgerctl in that directory")
 	drillSeeds    = flag.Int("drill-seeds", 0, "the number of drills with two or three procedures")
 	drillPrograms = flag.String("drill-programs", "", "a pattern for the programs of the drills")
 )
@@ -58,28 +59,41 @@ func TestDrills(t *testing.T) {
 	if *drillBin == "" {
 		t.Skip("tier: make test-drills builds the programs")
 	}
-	shared := &adapterPool{suite: &suite{T: t}, address: ports.Reserve(t), running: map[string]*adapter{}}
+	t.Run("server", func(t *testing.T) { runDrills(t, 1, procedures) })
+	t.Run("cluster", func(t *testing.T) { runDrills(t, 3, slices.Concat(procedures, nodeProcedures)) })
+}
+
+func runDrills(t *testing.T, servers int, procedures []procedure) {
+	t.Parallel()
+	shared := &adapterPool{suite: &suite{T: t}, running: map[string]*adapter{}}
+	for range servers {
+		shared.addresses = append(shared.addresses, ports.Reserve(t))
+	}
 	for _, p := range procedures {
 		t.Run(p.name, func(t *testing.T) { runDrill(t, shared, p) })
 	}
 	for seed := range *drillSeeds {
-		t.Run(fmt.Sprint("seed-", seed), func(t *testing.T) { runDrill(t, shared, combination(seed)...) })
+		t.Run(fmt.Sprint("seed-", seed), func(t *testing.T) { runDrill(t, shared, combination(procedures, seed)...) })
 	}
 }
 
 // combination returns two or three procedures, of which no two have the same subject.
-func combination(seed int) (chosen []procedure) {
-	random := rand.New(rand.NewPCG(uint64(seed), 1))
+func combination(procedures []procedure, seed int) (chosen []procedure) {
+	random := rand.New(rand.NewPCG(uint64(seed), uint64(len(procedures))))
 	for len(chosen) < 2+seed%2 {
 		p := procedures[random.IntN(len(procedures))]
 		if !slices.ContainsFunc(chosen, func(q procedure) bool { return q.subject == p.subject }) {
 			chosen = append(chosen, p)
 		}
 	}
+	upgrade := slices.IndexFunc(chosen, func(p procedure) bool { return p.subject == "release" })
+	if upgrade > 0 { // the others are to test this release
+		chosen[0], chosen[upgrade] = chosen[upgrade], chosen[0]
+	}
 	return chosen
 }
 
-// runDrill runs all programs on one server, each on its own stream, so that they share the server's restarts.
+// runDrill runs all programs at one location, each on its own stream, so that they share the servers' restarts.
 func runDrill(t *testing.T, shared *adapterPool, steps ...procedure) {
 	d := newDrill(t, shared, steps)
 	kinds := map[*cell]programKind{}
@@ -109,10 +123,10 @@ func runDrill(t *testing.T, shared *adapterPool, steps ...procedure) {
 // An adapterPool keeps one adapter of each language for many drills. A program restarts within it, as a new client.
 type adapterPool struct {
 	*suite
-	address string // of every drill's server
-	mu      sync.Mutex
-	running map[string]*adapter
-	drills  int
+	addresses []string // of every drill's servers
+	mu        sync.Mutex
+	running   map[string]*adapter
+	drills    int
 }
 
 // renew ends the adapters that may run out of handles during the next drill.
