@@ -64,11 +64,16 @@ func (s *orderState) addUnstoredFills() {
 	if s.more == nil || s.more.cumQty == 0 || s.notes&(noteNoStart|noteLegs|noteUnclear) != 0 {
 		return
 	}
-	stated := s.more.cumQty
+	stated, unamended := s.more.cumQty, s.filled
 	for _, fill := range s.more.amended {
 		stated -= fill.lossFrom(s.more.cumQtyAt)
+		unamended += fill.qty - fill.net.qty
 	}
-	if stated > s.filled {
+	switch {
+	case stated <= s.filled:
+	case s.more.cumQty == unamended: // a sender may leave busts in its CumQty, so this proves no gap
+		s.notes |= noteUnamended
+	default:
 		s.filled = stated
 		s.notes |= noteUnstored
 	}

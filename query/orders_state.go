@@ -29,6 +29,7 @@ const (
 	notePostOnly
 	noteDoneForDay
 	noteUnstored
+	noteUnamended
 
 	// With one of these, the open quantity of an order that has not ended is unknown.
 	notesUnknown = noteNoStart | noteNoFills | noteGap | noteLegs | noteUnclear
@@ -36,7 +37,8 @@ const (
 
 var orderNoteTexts = [...]string{"start missing", "fills missing", "records dropped", "filled in legs",
 	"unclear event", "filled or reduced", "price missing", "overfilled", "reopened by amendment", "renewed",
-	"copied fills", "same ID as another order", "post-only", "done for the day", "some fills missing"}
+	"copied fills", "same ID as another order", "post-only", "done for the day", "some fills missing",
+	"CumQty not amended"}
 
 func (n orderNotes) all(yield func(string) bool) {
 	for i := 0; n>>i != 0; i++ {

@@ -82,6 +82,7 @@ const namesake = 'same ID as another order';
 const noteTexts = {
   'start missing': 'The start of this order is missing, so the story is not complete.',
   'some fills missing': 'Some fills are missing, so the filled quantity is the one that the broker states.',
+  'CumQty not amended': 'The broker still counts a busted or corrected quantity, or a fill of that size is missing.',
   'filled in legs': 'The fills differ from the order in symbol or side, so each has its own total.',
   'reopened by amendment':
     'A bust or correction has reduced the fills. Ask the broker whether that quantity is working again.',

@@ -46,11 +46,12 @@ func (v *lossyVenue) order(n int) (state string, lacksFills bool) {
 		v.kept[day] += report("150=G|19=E%d|32=%d|31=10", target, qty)
 		target, targetQty = v.sent, qty
 	}
-	for range v.IntN(12) {
-		qty := 1 + v.IntN(50)
+	const lot = 12 // lost fills never add up to whole lots, so no amendment explains them
+	for range v.IntN(lot) {
+		qty := lot * (1 + v.IntN(4))
 		switch v.IntN(7) {
 		case 0:
-			v.lost += fill(qty)
+			v.lost += fill(qty + 1)
 			lacksFills = true
 		case 1:
 			day = min(day+1, len(v.kept)-1)
@@ -110,6 +111,22 @@ func TestOrdersNoticeMissingFills(t *testing.T) {
 		succeeds(t, "import once all.log -p fix")
 		hasRows(t, "orders once", "status filled open avg_px", whole...)
 		hasRows(t, "reconcile s once", "difference")
+	}
+}
+
+func TestCumQtyDoesNotRestoreAmendedFills(t *testing.T) {
+	for amendment, want := range map[string]string{"150=H|32=30": "20 10", "150=G|32=5": "25 10"} {
+		t.Chdir(t.TempDir())
+		var v lossyVenue
+		var log strings.Builder
+		for _, tags := range []string{"150=0|14=0", "150=F|32=30|14=30", amendment + "|19=E2|14=30", "150=F|32=20|14=50"} {
+			log.WriteString(v.message(0, "37=O1|31=10|"+tags))
+		}
+		writeInput(t, "a.log", log.String())
+		succeeds(t, "create s --shape execution --capacity 16 --durability os")
+		succeeds(t, "import s a.log -p fix")
+		hasRows(t, "orders s", "filled avg_px", want)
+		notesThat(t, "orders s", "CumQty not amended")
 	}
 }
 
