@@ -29,6 +29,7 @@ func setSink(setting string) func(*cell, []string) {
 
 const (
 	otherCluster = "belongs to .*cluster.*restart this program"
+	fieldLost    = "migrate-drop|alter-drop.*migrate" // a copy has only the newest version of the schema
 	timedOut     = "gave up|deadline|does not respond"
 )
 
@@ -36,8 +37,8 @@ var remedies = []remedy{
 	{"python-unique", "", "the client has no unique keys", refused},
 	{"replay|python-consumer", "partitions", "set of partitions|partition set", refused},
 	{"replay|sink", "compact-by", "compacted", refused},
-	{"consumer|writer|unique|replay", "migrate-(drop|unit)", "mismatch|different schema", refused},
-	{"dropcopy", "migrate-(fields|drop|unit)", "FIX needs a stream with", refused},
+	{"consumer|writer|unique|replay", "migrate-unit|" + fieldLost, "mismatch|different schema", refused},
+	{"dropcopy", "migrate-(fields|unit)|" + fieldLost, "FIX needs a stream with", refused},
 
 	{"source|replay", "", "belongs to .*cluster.*(After a migration|Options.Start)", func(c *cell, _ []string) {
 		c.fault("the advice is wrong for a new cluster")
@@ -56,7 +57,7 @@ var remedies = []remedy{
 	{"sink-skips", "", `offset \d+: n:u64`, func(c *cell, _ []string) { c.program.(*drillSink).skip() }},
 	{"sink", "migrate-fields", "symbol is null or missing", setSink("ledger.renamed.fields=sym:symbol")},
 	{"sink", "migrate-fields", "ledger.optional.fields", setSink("ledger.optional.fields=reference_at_the_venue")},
-	{"sink", "migrate-drop", "ledger.ignored.fields", setSink("ledger.ignored.fields=px")},
+	{"sink", fieldLost, "ledger.ignored.fields", setSink("ledger.ignored.fields=px")},
 	{"source", "restore", `(\S+): Kafka has records .*"seq": (\d+)`, func(c *cell, match []string) {
 		c.told = true
 		c.program.(*drillSource).setOffset(match[1], match[2])

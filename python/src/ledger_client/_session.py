@@ -236,6 +236,9 @@ class Session:
                 failures.append(e)
             self.nodes.outage.failed(self.nodes.addresses[self._index], failures[-1])
             self._advance()
+        strangers = [e for e in failures if isinstance(e, StreamChangedError)]
+        if self.nodes.cluster_id and 2 * len(strangers) > len(failures):  # the rest could not form a quorum
+            raise strangers[0]
         if len(failures) == 1 or not any(self.is_transient(e) for e in failures):
             raise failures[0]
         self._wait_longer()

@@ -40,6 +40,8 @@ final class Session {
             return leader;
         }
         LedgerException failure = null;
+        int strangers = 0;
+        LedgerException stranger = null;
         for (int i = 0; i < nodes.addresses.size(); i++) {
             try {
                 return connect(nodes.addresses.get(index));
@@ -53,8 +55,15 @@ final class Session {
                 if (failure == null || isTransient(e)) {
                     failure = e;
                 }
+                if (e.reason() == Reason.STREAM_CHANGED) {
+                    stranger = e;
+                    strangers++;
+                }
                 leave(e);
             }
+        }
+        if (2 * strangers > nodes.addresses.size() && nodes.isCluster()) { // the rest could not form a quorum
+            throw stranger;
         }
         boolean hasOtherReasons = failure.isLost() && nodes.addresses.size() > 1;
         throw hasOtherReasons ? new LedgerException(nodes.outage.explain(failure), failure) : failure;
