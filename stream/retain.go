@@ -347,9 +347,12 @@ func (s *Stream) deleteObsolete() error {
 	if len(files) == 0 {
 		return nil
 	}
+	isPaced := s.Info().Durability != Replicated // a node's appends wait for its drops
 	var errs []error
 	for _, f := range files {
-		disk.Pace(disk.PieceBytes)
+		if isPaced {
+			disk.Pace(disk.PieceBytes)
+		}
 		f.Evict()
 		err := s.fsys.Remove(f.Path())
 		if errors.Is(err, disk.ErrInUse) {
