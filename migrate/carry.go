@@ -12,6 +12,7 @@ import (
 	"example.com/ledger/internal/format/producer"
 	"example.com/ledger/internal/format/streamdir"
 	"example.com/ledger/internal/metafile"
+	"example.com/ledger/segment"
 	"example.com/ledger/stream"
 )
 
@@ -167,12 +168,14 @@ func (m *migration) producers(end uint64) error {
 		return err
 	}
 	var failed error
+	var mapped lastFile
+	defer mapped.become(nil)
 	from := 8 // a numbered batch is known by what its producer sent: not the number,
 	if m.meta.AppendTime {
 		from = 16 // nor the time where the engine sets it
 	}
 	t.Resum(func(b producer.Batch) (sum uint64, ok bool) {
-		rows, err := m.written(b.First, b.End())
+		rows, err := m.written(b.First, b.End(), &mapped)
 		if err != nil {
 			failed = err
 		}
@@ -184,8 +187,18 @@ func (m *migration) producers(end uint64) error {
 	return m.replace(metafile.ProducersFile, func() ([]byte, error) { return t.Encode(m.seg.ID, end), nil })
 }
 
+// A lastFile keeps one segment mapped, because it usually has the next batch too.
+type lastFile struct{ file *segment.File }
+
+func (l *lastFile) become(f *segment.File) {
+	if l.file != nil && l.file != f {
+		l.file.Evict()
+	}
+	l.file = f
+}
+
 // written returns the new stream's records [from, to); nil where some are not there.
-func (m *migration) written(from, to uint64) (rows []byte, err error) {
+func (m *migration) written(from, to uint64, mapped *lastFile) (rows []byte, err error) {
 	for at := from; at < to; {
 		f, _ := m.at(at)
 		if f == nil {
@@ -199,7 +212,7 @@ func (m *migration) written(from, to uint64) (rows []byte, err error) {
 		}
 		rows, err = g.Rows(rows, int(at-h.First), int(end-h.First))
 		f.Release()
-		f.Evict()
+		mapped.become(f)
 		if err != nil {
 			return nil, err
 		}
