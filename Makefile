@@ -122,13 +122,15 @@ demo: ## an exchange's day: journal, match, kill -9, recover, report, verify
 	bin/ledgerctl query $(DEMO)/fills --select 'count(), sum(qty), vwap(px,qty)' --by sym --format table
 	@$(if $(INPUT),,echo "== The order book. The generator cancels a few unknown orders on purpose; book warns of them.")
 	bin/ledgerctl book $(DEMO)/orders --levels 1 --format table
+	@echo "== The first five of the orders that are still open."
+	bin/ledgerctl orders $(DEMO)/orders $(DEMO)/fills --open --limit 5 --format table
 	@echo "== Retention, on a copy: it drops whole segments and records which ones."
 	bin/ledgerctl backup $(DEMO)/fills $(DEMO)-retention/fills --quiet
 	bin/ledgerctl retain $(DEMO)-retention/fills --keep-records 10000 --yes --format table | sed -n '1,4p'
 	bin/ledgerctl query $(DEMO)-retention/fills --select 'count(), min(seq)' --format table
 	bin/ledgerctl verify $(DEMO)/orders $(DEMO)/fills $(DEMO)/trades $(DEMO)/quotes $(DEMO)-retention/fills --format table
 	@echo "== A broker's FIX log, and an order with a replacement, a bust and a correction."
-	bin/ledgerctl import $(DEMO)/executions examples/fix/broker.log --preset fix --quiet > /dev/null
+	bin/ledgerctl import $(DEMO)/executions examples/fix/broker.log --quiet > /dev/null
 	bin/ledgerctl lifecycle $(DEMO)/executions DESK-1 --history --format table
 	@echo "== The day in a browser: run bin/ledgerctl serve $(DEMO), and search for DESK-1."
 
@@ -335,7 +337,7 @@ test-s3: ## buckets on versitygw, a real S3 server, which is built first: some m
 	LEDGER_VERSITYGW=$(CURDIR)/bin/versitygw $(TEST) ./tier/bucket
 
 test-spark: ## Spark reads exports and archived tables; needs Java, and pyspark in SPARK_PYTHON
-	LEDGER_SPARK_PYTHON=$(SPARK_PYTHON) $(TEST) -run TestSpark ./tier/tables
+	LEDGER_SPARK_PYTHON=$(SPARK_PYTHON) $(TEST) ./tier/tables
 
 test-iceberg: ## ledger-iceberg, a module of its own; its tests ask DuckDB, too, if it is on the PATH
 	cd tier/iceberg && CGO_ENABLED=0 $(GO) vet ./... && CGO_ENABLED=0 $(TIER) $(ALL)
@@ -375,7 +377,7 @@ cluster-faults: ## real clusters under network and disk faults: a sample, or all
 		$(if $(FULL),-faults.full) $(ARGS)
 
 cluster-sim: ## a long run of simulated clusters: RUNS histories from SEED
-	$(TEST) ./cluster/internal/sim -run TestHistories -timeout 0 -v -sim.runs $(or $(RUNS),1000) -sim.seed $(or $(SEED),1)
+	$(TEST) ./cluster/internal/sim -timeout 0 -v -sim.runs $(or $(RUNS),1000) -sim.seed $(or $(SEED),1)
 
 soak: ## the four programs of examples/desk for TIME=1h, killed at random and checked; prints what they used
 	@.ci/demo-data renew data/soak desk
@@ -384,13 +386,13 @@ soak: ## the four programs of examples/desk for TIME=1h, killed at random and ch
 	@.ci/demo-data remove data/soak
 
 mutants: ## plant known faults, one at a time, and see each found by its test: ONLY=regexp of files and tests
-	$(TEST) ./internal/testkit/mutants -run TestPlanted -timeout 0 -v -plant "$(or $(ONLY),.)"
+	$(TEST) ./internal/testkit/mutants -timeout 0 -v -plant "$(or $(ONLY),.)"
 
 mutants-changed: ## the same for the faults in files changed since MUTANTS_BASE; needs git
-	$(TEST) ./internal/testkit/mutants -run TestPlanted -timeout 0 -v -plant.changed $(MUTANTS_BASE)
+	$(TEST) ./internal/testkit/mutants -timeout 0 -v -plant.changed $(MUTANTS_BASE)
 
 mutants-rotating: ## the same for the 30 faults that are due at TURN, and at most 5 of changed files; needs git
-	$(TEST) ./internal/testkit/mutants -run TestPlanted -timeout 0 -v -plant.turn $(TURN) \
+	$(TEST) ./internal/testkit/mutants -timeout 0 -v -plant.turn $(TURN) \
 		-plant.changed "$(MUTANTS_BASE)"
 
 mutants-values: ## plant a difference in each client, and see the table of values find it; needs MAVEN and pyarrow
