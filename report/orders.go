@@ -88,7 +88,8 @@ func (x *execution) listOrders(ctx context.Context, fills *View, of query.Lifecy
 		return err
 	}
 	var ofFills *query.Query
-	if o.Events = events; fills != nil {
+	o.Events = events
+	if fills != nil {
 		ofFills = x.from(fills)
 	}
 	list, err := query.Orders(ctx, x.from(x.view).Where(holds).Where(query.Ge("seq", x.args.number("from"))), ofFills, o)
@@ -112,13 +113,15 @@ func (x *execution) listOrders(ctx context.Context, fills *View, of query.Lifecy
 	}
 	left := x.args.number("limit")
 	for order := range list.All {
-		if printOrder(p, order); events != nil {
+		printOrder(p, order)
+		if events != nil {
 			p.Row.Text(strings.Trim(fmt.Sprint(order.Events), "[]"))
 		}
 		if err := cmp.Or(p.End(x.w.Write), x.request.Err()); err != nil {
 			return err
 		}
-		if left--; left == 0 {
+		left--
+		if left == 0 {
 			break
 		}
 	}

@@ -38,7 +38,7 @@ func (t *symbolTable) numbering() numbering { return numbering(t.order.Load()) }
 var (
 	byteSymbols  = newSymbolTable(from1)
 	shortSymbols = newSymbolTable(from256)
-	wideSymbols  = newSymbolTable(16)
+	wideSymbols  = newSymbolTable(halvesOf16)
 )
 
 // keepApart precedes the first symbol of one byte. Until then no short symbol can be narrowed, so those are
@@ -47,7 +47,7 @@ func keepApart(bytes, shorts *symbolTable) {
 	shorts.mu.Lock()
 	defer shorts.mu.Unlock()
 	if len(shorts.texts) == 0 {
-		shorts.order.Store(8)
+		shorts.order.Store(uint32(halvesOf8))
 	} else if shorts.numbering() == from256 {
 		bytes.order.Store(uint32(downFrom127))
 	}

@@ -13,15 +13,15 @@ import (
 func TestNumberingsAreInvertible(t *testing.T) {
 	const shorts, signedShorts = 65280, 32512
 	for index := range uint64(shorts) {
-		short, wideIndex := numbering(8).symbolAt(index), index*65537
-		if numbering(8).indexOf(short) != index || (short <= math.MaxInt16) != (index < signedShorts) {
+		short, wideIndex := halvesOf8.symbolAt(index), index*65537
+		if halvesOf8.indexOf(short) != index || (short <= math.MaxInt16) != (index < signedShorts) {
 			t.Fatalf("the symbol %d is %#x", index, short)
 		}
-		if wide := numbering(16).symbolAt(wideIndex); numbering(16).indexOf(wide) != wideIndex {
+		if wide := halvesOf16.symbolAt(wideIndex); halvesOf16.indexOf(wide) != wideIndex {
 			t.Fatalf("the wide symbol %d is %#x", wideIndex, wide)
 		}
 	}
-	if beyond := numbering(8).symbolAt(shorts); beyond <= math.MaxUint16 {
+	if beyond := halvesOf8.symbolAt(shorts); beyond <= math.MaxUint16 {
 		t.Errorf("%#x follows the last symbol", beyond)
 	}
 }
@@ -34,7 +34,7 @@ func TestNarrowedSymbolsAreRefused(t *testing.T) {
 		}
 		return f
 	}
-	byBits := map[int]*symbolField{8: filled(0, 200), 16: filled(8, 5000), 32: filled(16, 5000)}
+	byBits := map[int]*symbolField{8: filled(from1, 200), 16: filled(halvesOf8, 5000), 32: filled(halvesOf16, 5000)}
 	for _, bits := range [][2]int{{16, 8}, {32, 8}, {32, 16}} {
 		for _, symbol := range byBits[bits[0]].table.numbers {
 			if text, err := byBits[bits[1]].text(symbol % (1 << bits[1])); err == nil {
