@@ -11,6 +11,7 @@ typedef void (*signal_handler)(int, siginfo_t *, void *);
 struct thread_state {
     volatile bool in_engine; /* it is in a call, or is one of Go's threads */
     bool prepared;           /* it has a spare stack, and some signal stack */
+    bool has_small_stack;    /* its own is smaller than the spare one */
     stack_t spare;           /* for the handlers that interrupt the engine */
 };
 
@@ -28,6 +29,7 @@ int set_host_stack(const stack_t *next, stack_t *old);
 
 /* signal_runtime.c */
 extern signal_handler go_handler;
+extern bool takes_sigchld;
 bool knows_runtime(void);
 
 /* signal_actions.c */

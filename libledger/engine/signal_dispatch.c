@@ -25,6 +25,16 @@ static bool interrupts_engine(const ucontext_t *context) {
     return !is_on(&context->uc_stack, at) && !is_on(&this_thread.spare, at);
 }
 
+static bool is_crash_signal(int number) {
+    return is_fault_signal(number) || number == SIGILL || number == SIGTRAP || number == SIGABRT || number == SIGSYS;
+}
+
+/* Release 7 promised a large stack to all handlers but crash reporters. */
+static bool needs_larger_stack(const struct delivery *d) {
+    bool has_it = is_on(&this_thread.spare, stack_pointer(d->context));
+    return this_thread.has_small_stack && !has_it && !is_crash_signal(d->number);
+}
+
 /* Returns the address below which the handler's frame belongs, or 0 if it stays where it is. */
 static uintptr_t choose_stack(const struct delivery *d, int flags) {
     const stack_t *signal_stack = &d->context->uc_stack;
@@ -34,7 +44,7 @@ static uintptr_t choose_stack(const struct delivery *d, int flags) {
     if (!has_switched || is_wanted) {
         return 0;
     }
-    if (!interrupts_engine(d->context)) {
+    if (!interrupts_engine(d->context) && !needs_larger_stack(d)) {
         return stack_pointer(d->context);
     }
     return is_hosts ? top_of(&this_thread.spare) : 0; /* a thread has no spare stack with an earlier loader */

@@ -6,6 +6,7 @@
 #include "guest.h"
 
 #include <link.h>
+#include <stdlib.h>
 #include <string.h>
 
 /* An element of runtime.sigtable, whose index is the signal. Go's linker does not show that symbol to C. */
@@ -20,6 +21,7 @@ extern ElfW(Ehdr) __ehdr_start __attribute__((visibility("hidden")));
 
 static struct go_signal *table;
 signal_handler go_handler;
+bool takes_sigchld; /* and SIGPROF, as in release 7, whose programs may block them in all of their own threads */
 
 static char *start_of(const ElfW(Phdr) *segment) { return (char *)((uintptr_t)&__ehdr_start + segment->p_vaddr); }
 
@@ -59,10 +61,13 @@ static struct go_signal *find_table(void) {
 
 /* The priority puts it before the constructor that starts Go. */
 __attribute__((constructor(101))) static void clear_table(void) {
+    const char *setting = getenv("LEDGER_TAKE_SIGCHLD");
+    takes_sigchld = setting != NULL && strcmp(setting, "1") == 0;
     table = find_table();
     for (int number = 1; table != NULL && number < NSIG; number++) {
         bool is_of_libc = number == 32 || number == 33; /* setuid waits until every thread has handled the latter */
-        if (!is_fault_signal(number) && !is_of_libc) {
+        bool is_taken = takes_sigchld && (number == SIGCHLD || number == SIGPROF);
+        if (!is_fault_signal(number) && !is_of_libc && !is_taken) {
             table[number].flags = 0;
         }
     }

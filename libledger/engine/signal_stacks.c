@@ -65,11 +65,33 @@ static bool prepare_thread(size_t size) {
     return true;
 }
 
-bool prepare_host_thread(void) { return this_thread.prepared || prepare_thread(HOST_STACK_SIZE); }
+static bool is_small_thread(void) {
+    pthread_attr_t attributes;
+    bool is_main = syscall(SYS_gettid) == getpid(); /* its stack grows on demand */
+    if (is_main || pthread_getattr_np(pthread_self(), &attributes) != 0) {
+        return false;
+    }
+    size_t size = 0;
+    pthread_attr_getstacksize(&attributes, &size);
+    pthread_attr_destroy(&attributes);
+    return size < HOST_STACK_SIZE;
+}
+
+bool prepare_host_thread(void) {
+    if (this_thread.prepared) {
+        return true;
+    }
+    if (!prepare_thread(HOST_STACK_SIZE)) {
+        return false;
+    }
+    this_thread.has_small_stack = is_small_thread();
+    return true;
+}
 
 void prepare_engine_thread(void) {
     this_thread.in_engine = true;
-    prepare_thread(ENGINE_STACK_SIZE); /* without the memory, Go's own signal stack has to do */
+    size_t size = takes_sigchld ? HOST_STACK_SIZE : ENGINE_STACK_SIZE;
+    prepare_thread(size); /* without the memory, Go's own signal stack has to do */
 }
 
 /* Is sigaltstack. It hides the spare stack, because the host may free what this returns. */

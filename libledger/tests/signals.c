@@ -9,6 +9,7 @@
 #include <sys/mman.h>
 #include <sys/syscall.h>
 #include <sys/time.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
 #pragma GCC diagnostic ignored "-Wdeprecated-declarations"
@@ -78,6 +79,24 @@ static void during_appends(void) {
     CHECK(setitimer(ITIMER_REAL, &never, NULL) == 0 && count_orders(s) == n);
 }
 
+/* This thread blocks the signal, so one of Go's takes it. */
+static void children_end(void) {
+    setenv("LEDGER_TAKE_SIGCHLD", "1", 1);
+    ledger_handle s = open_orders(open_store());
+    signal(SIGCHLD, report);
+    sighold(SIGCHLD);
+    for (uint32_t n = 0; n < 10; n++) {
+        pid_t child = fork();
+        if (child == 0) {
+            _exit(0);
+        }
+        append_orders(s, n, n + 1);
+        await_handled(n + 1);
+        CHECK(waitpid(child, NULL, 0) == child);
+    }
+    CHECK(count_orders(s) == 10);
+}
+
 static atomic_int follows;
 
 static void *follow(void *stream) {
@@ -131,10 +150,36 @@ static void stacks_of_the_host(void) {
     CHECK(freed > 0);
 }
 
+static void report_twice(int number) {
+    raise(SIGUSR1);
+    report(number);
+}
+
+static void *raise_between_calls(void *stream) {
+    static char memory[1 << 16];
+    stack_t first;
+    append_orders(*(ledger_handle *)stream, 0, 1);
+    CHECK(raise(SIGUSR2) == 0);
+    CHECK(sigaltstack(&(stack_t){.ss_sp = memory, .ss_size = sizeof memory}, &first) == 0);
+    CHECK(raise(SIGUSR2) == 0 && sigaltstack(&first, NULL) == 0);
+    return NULL;
+}
+
+static void small_thread(void) {
+    ledger_handle s = open_orders(open_store());
+    signal(SIGUSR1, report);
+    signal(SIGUSR2, report_twice);
+    pthread_attr_t small;
+    CHECK(pthread_attr_init(&small) == 0 && pthread_attr_setstacksize(&small, 256 << 10) == 0);
+    pthread_t thread;
+    CHECK(pthread_create(&thread, &small, raise_between_calls, &s) == 0 && pthread_join(thread, NULL) == 0);
+    CHECK(handled == 4);
+}
+
 int main(int argc, char **argv) {
     static const test_case cases[] = {
         CASE(each_way_to_install), CASE(during_appends), CASE(waiting_call_delays_no_handler),
-        CASE(stacks_of_the_host),
+        CASE(stacks_of_the_host), CASE(children_end), CASE(small_thread),
     };
     return run_cases(cases, COUNT(cases), argc > 1 ? argv[1] : NULL);
 }
