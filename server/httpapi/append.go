@@ -56,6 +56,7 @@ func (c *call) append() error {
 		return err
 	}
 	o.Versions = c.stream.Versions()
+	o.Note = c.note
 	rows, err := c.readRows(c.stream.Schema(), o)
 	if err != nil {
 		return err

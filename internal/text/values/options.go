@@ -58,6 +58,7 @@ type Rules struct {
 	Date      string
 	Fold      walltime.Fold
 	Rounded   *atomic.Uint64 // counts the values that Round has changed; may be nil
+	Note      func(string)   // gets at most one warning for each field; may be nil
 
 	Separators bool // the user has named a separator, if only the default one
 	DoubtPoint bool // the point of 1.000 may separate thousands: see Doubts

@@ -1,7 +1,9 @@
 package values
 
 import (
+	"fmt"
 	"strings"
+	"time"
 
 	"example.com/ledger/internal/text/codetext"
 	"example.com/ledger/internal/text/units"
@@ -12,6 +14,7 @@ import (
 // A Clock converts the times of one field, row after row.
 type Clock struct {
 	*walltime.Reader
+	field    string
 	rules    Rules
 	unit     schema.Unit
 	detect   bool // the format is auto
@@ -19,13 +22,14 @@ type Clock struct {
 	live     bool
 	counting bool // a bare number was in the stream's unit, so the later ones are too
 	digits   int  // of the last bare number whose size has shown its unit
+	noted    bool
 }
 
 // NewClock returns the clock of a file that is checked as a whole. Call End after its last row.
 func NewClock(field string, unit schema.Unit, r Rules) (*Clock, error) {
 	reader, err := walltime.NewReader(r.Format,
 		walltime.Options{Unit: unit, Zone: r.Zone, Date: r.Date, Fold: r.Fold, Round: r.Round})
-	return &Clock{Reader: reader, rules: r, unit: unit, detect: r.Format.String() == "auto",
+	return &Clock{Reader: reader, field: field, rules: r, unit: unit, detect: r.Format.String() == "auto",
 		optional: field != "ts"}, err
 }
 
@@ -47,7 +51,7 @@ func (c *Clock) Parse(text, date string) (int64, error) {
 		return 0, nil
 	}
 	if c.counting && codetext.IsDigits(text) {
-		return units.ParseTime(text, c.unit)
+		return c.parseCount(text)
 	}
 	ts, err := c.Read(text, date)
 	if err != nil && c.detect {
@@ -81,7 +85,7 @@ func (c *Clock) fallBack(text string, cause error) (int64, error) {
 		if ts, err := units.ParseTime(text+unit, c.unit); isNear && err == nil {
 			return ts, nil
 		}
-		return units.ParseTime(text, c.unit)
+		return c.parseCount(text)
 	}
 	if ts, err := c.ReadDate(text); err == nil {
 		return ts, nil
@@ -90,4 +94,24 @@ func (c *Clock) fallBack(text string, cause error) (int64, error) {
 		return ts, nil
 	}
 	return 0, cause
+}
+
+// parseCount reads a bare number in the stream's unit. It warns of one that may be a distant date in another unit,
+// such as an expiry in 9999. ts often counts from midnight, so there only the size of milliseconds is suspect.
+func (c *Clock) parseCount(text string) (int64, error) {
+	ts, err := units.ParseTime(text, c.unit)
+	isSuspect := len(text) == 13
+	if c.optional {
+		isSuspect = len(text) >= 9
+	}
+	if err != nil || !isSuspect || c.noted || c.rules.Note == nil {
+		return ts, err
+	}
+	year := time.Unix(ts/c.unit.PerSecond(), 0).UTC().Year()
+	if ts > 0 && year < 1980 {
+		c.noted = true
+		c.rules.Note(fmt.Sprintf("%s: %s is read in %v, the stream's unit, so it is in %d; "+
+			"if it has another unit, add that to the number: s, ms or us", c.field, text, c.unit, year))
+	}
+	return ts, nil
 }

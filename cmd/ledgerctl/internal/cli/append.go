@@ -129,6 +129,7 @@ func (a *app) append(ctx context.Context, location string, f *appendFlags) error
 	if f.input.Rules, err = f.values.RulesIn(s.Versions(), s.Schema()); err != nil {
 		return &usageError{err}
 	}
+	f.input.Note = func(text string) { a.note("ledgerctl: %s", text) }
 	b := &records.Batcher{Width: s.Schema().Width(), Size: min(f.batch, s.BatchMax()), Full: f.given,
 		Linger: f.linger.v, Interner: s}
 	if !f.input.Raw && !f.rawValues {

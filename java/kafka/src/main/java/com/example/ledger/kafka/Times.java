@@ -21,11 +21,16 @@ import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.apache.kafka.connect.data.Schema;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** Reads the times of one field, message after message, by the rules of docs/reference/values.md. */
 final class Times {
     static final Map<String, TimeUnit> UNITS =
             Map.of("s", SECONDS, "ms", MILLISECONDS, "us", MICROSECONDS, "ns", NANOSECONDS);
+
+    private static final Logger LOG = LoggerFactory.getLogger(Times.class);
+    private static final long YEAR_1980 = 315_532_800L;
 
     // From 2000 up to 2100, in seconds. No number is in that range in two units.
     private static final long PLAUSIBLE_BEGIN = 946_684_800L;
@@ -55,6 +60,7 @@ final class Times {
     private final TimeUnit stream;
     private final Times ts; // null for ts itself
     private long last; // the last number whose size has shown its unit, or 0
+    private boolean warned;
 
     Times(TimeUnit stream, Times ts) {
         this.stream = stream;
@@ -142,7 +148,19 @@ final class Times {
         if (ts != null && ts.isNearLast(count) && detect(ts.last) != stream) {
             throw new DateTimeException(count + " needs " + SinkSettings.TIME_UNIT);
         }
+        if (!warned && mayBeDistantDate(count)) {
+            warned = true;
+            LOG.warn("the time {} is read in {}, the stream's unit, so it is before 1980. If it has another, set {}",
+                    count, stream, SinkSettings.TIME_UNIT);
+        }
         return stream;
+    }
+
+    /** As for append. ts often counts from midnight, so there only the size of milliseconds is suspect. */
+    boolean mayBeDistantDate(long count) {
+        int digits = Long.toString(count).length();
+        boolean isSuspect = ts == null ? digits == 13 : digits >= 9;
+        return isSuspect && count > 0 && stream.toSeconds(count) < YEAR_1980;
     }
 
     private boolean isNearLast(long count) {

@@ -15,6 +15,7 @@ import java.time.Instant;
 import java.util.Date;
 import java.util.Map;
 import java.util.Random;
+import java.util.concurrent.TimeUnit;
 import org.apache.kafka.connect.data.Decimal;
 import org.apache.kafka.connect.data.SchemaBuilder;
 import org.apache.kafka.connect.data.Struct;
@@ -170,5 +171,14 @@ class MessagesTest {
         }
         assertStops("cannot store kafka_offset", () -> convert("v:char8", message, "w", "v"));
         assertStops("ts is null", () -> convert("v:char8", Map.of(), "*", "*"));
+    }
+
+    @ParameterizedTest
+    @CsvSource({"4102444800000,true,true", "253402300799000,false,true", "5,false,false",
+            "4102444800000000,false,false"})
+    void distantDatesAreNoticed(long count, boolean inTs, boolean inOtherField) {
+        Times ts = new Times(TimeUnit.MICROSECONDS, null);
+        assertEquals(inTs, ts.mayBeDistantDate(count));
+        assertEquals(inOtherField, new Times(TimeUnit.MICROSECONDS, ts).mayBeDistantDate(count));
     }
 }
