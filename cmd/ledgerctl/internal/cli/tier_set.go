@@ -33,18 +33,9 @@ func (a *app) setTier(ctx context.Context, location string, s tier.Settings, yes
 	if err != nil {
 		return err
 	}
-	strands := false
-	for _, dir := range dirs {
-		old, ranges, err := strandedBy(ctx, dir, s)
-		if err != nil {
-			return err
-		}
-		for _, r := range ranges {
-			strands = true
-			a.warnTier("%s: this strands %s, %s, moved to %s; unless they have expired, "+
-				"ledgerctl tier set %s %s makes them readable again", dir, plural(uint64(r.To-r.From), "record"),
-				seqRange(uint64(r.From), uint64(r.To)), old.URL, location, bucketArguments(old))
-		}
+	strands, err := a.previewSettings(ctx, location, dirs, s)
+	if err != nil {
+		return err
 	}
 	loses := a.previewExpiry(ctx, dirs, s) || strands
 	if s.URL == "" && a.previewWithoutBucket(location) {
@@ -86,6 +77,24 @@ func (a *app) setTier(ctx context.Context, location string, s tier.Settings, yes
 			location)
 	}
 	return a.applyKeepDays(ctx, location, raised)
+}
+
+// previewSettings warns of the records that s strands, and of the settings that it turns off.
+func (a *app) previewSettings(ctx context.Context, location string, dirs []string,
+	s tier.Settings) (strands bool, err error) {
+	for _, dir := range dirs {
+		old, ranges, err := strandedBy(ctx, dir, s)
+		if err != nil {
+			return false, err
+		}
+		for _, r := range ranges {
+			strands = true
+			a.warnTier("%s: this strands %s, %s, moved to %s; unless they have expired, "+
+				"ledgerctl tier set %s %s makes them readable again", dir, plural(uint64(r.To-r.From), "record"),
+				seqRange(uint64(r.From), uint64(r.To)), old.URL, location, bucketArguments(old))
+		}
+	}
+	return strands, a.warnOfOmitted(dirs[0], s)
 }
 
 // prepareBucket probes the bucket of s. If that has lost what was stored in it, the user must confirm first, and
