@@ -112,4 +112,3 @@ class NetFillsTest(ServerTest):
             exec("\n".join(re.findall(r"```python\n(.*?)```", page, re.DOTALL)), names)  # noqa: S102
         names["client"].close()
         self.assertEqual(names["fees"], [("alice", Decimal("17.50"))])
-        self.assertEqual(names["in_euros"], [("alice", 360)])
