@@ -190,6 +190,7 @@ func saveITCH(term *terminal, name string, shares uint32) {
 	var file bytes.Buffer
 	z := gzip.NewWriter(&file)
 	_, err := z.Write(slices.Concat(
+		itchfile.Message('S', 0, 10800e9, "O"),
 		itchfile.Message('A', 1, 34200e9, uint64(1), "S", uint32(100), "AAPL    ", uint32(1_632_500)),
 		itchfile.Message('E', 1, 34201e9, uint64(1), shares, uint64(1))))
 	if err := errors.Join(err, z.Close()); err != nil {
