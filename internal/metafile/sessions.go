@@ -23,7 +23,8 @@ type SessionStart struct {
 }
 
 // The list fills the end of the cursors page: CRC-32C u32 of what follows, count u32, and per session ID u64 and
-// From u64.
+// From u64. A replica's list follows an empty one, which is all that release 7 reads: it would take a lagging node
+// for a rewound one.
 const (
 	SessionsAt   = 256
 	sessionsHead = 8
@@ -87,9 +88,13 @@ func (s Sessions) Rewound(id, next uint64) (to uint64, ok bool) {
 
 // Encode returns the bytes of the cursors page from SessionsAt on. An empty list is all zeros.
 func (s Sessions) Encode() []byte {
-	b := make([]byte, CursorSize-SessionsAt)
+	all := make([]byte, CursorSize-SessionsAt)
 	if len(s) == 0 {
-		return b
+		return all
+	}
+	b := all
+	if s.OfReplica() {
+		b = b[sessionsHead:]
 	}
 	binary.LittleEndian.PutUint32(b[4:], uint32(len(s)))
 	for i, session := range s {
@@ -99,7 +104,7 @@ func (s Sessions) Encode() []byte {
 	}
 	end := sessionsHead + len(s)*sessionBytes
 	binary.LittleEndian.PutUint32(b, crc32.Checksum(b[4:end], castagnoli))
-	return b
+	return all
 }
 
 // DecodeSessions reads the list in the cursors page of the stream id. ok is false if the list is damaged, or is
@@ -109,6 +114,9 @@ func DecodeSessions(page []byte, id [16]byte) (s Sessions, ok bool) {
 		return nil, true
 	}
 	b := page[SessionsAt:]
+	if binary.LittleEndian.Uint64(b) == 0 {
+		b = b[sessionsHead:]
+	}
 	count := binary.LittleEndian.Uint32(b[4:])
 	if count == 0 || count > SessionsMax {
 		return nil, count == 0

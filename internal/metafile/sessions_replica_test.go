@@ -2,6 +2,7 @@ package metafile
 
 import (
 	"math/rand/v2"
+	"slices"
 	"testing"
 )
 
@@ -39,6 +40,22 @@ func TestReplicaSessionsAgainstModel(t *testing.T) {
 			}
 			check(old, reader.end)
 			check(restored, min(reader.end, image.end))
+		}
+	}
+}
+
+func TestReplicaSessionsAreEmptyForRelease7(t *testing.T) {
+	id, page := [16]byte{1}, make([]byte, CursorSize)
+	Cursors{ID: id}.Put(page)
+	var s Sessions
+	for i := range uint64(SessionsMax) { // the longest list that a page can claim to have
+		s = append(s, SessionStart{ID: 2 * (i + 1), From: i})
+		copy(page[SessionsAt:], s.Encode())
+		if head := page[SessionsAt:][:sessionsHead]; slices.Max(head) != 0 {
+			t.Fatalf("release 7 reads the head %x", head)
+		}
+		if got, ok := DecodeSessions(page, id); !ok || !slices.Equal(got, s) {
+			t.Fatalf("read back %d of %d sessions, %v", len(got), len(s), ok)
 		}
 	}
 }
