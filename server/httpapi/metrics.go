@@ -4,7 +4,6 @@ import (
 	"errors"
 	"maps"
 	"net/http"
-	"strings"
 	"sync"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -16,9 +15,6 @@ import (
 	"example.com/ledger/metrics"
 	"example.com/ledger/server"
 )
-
-// consumerSeriesMax bounds the time series of each metric of consumers.
-const consumerSeriesMax = 1000
 
 var addSource = metrics.Internal(access.Key{}).Add
 
@@ -46,12 +42,6 @@ func (c *call) metrics() error {
 	}
 	gather := prometheus.GathererFunc(func() ([]*dto.MetricFamily, error) {
 		families, err := registry.Gather()
-		for _, f := range families {
-			isInfo := strings.HasSuffix(f.GetName(), "_info")
-			if len(f.Metric) > consumerSeriesMax && len(f.Metric[0].Label) > 1 && !isInfo {
-				f.Metric = f.Metric[:consumerSeriesMax]
-			}
-		}
 		if len(syncs.Metric) > 0 {
 			families = append(families, syncs)
 		}

@@ -6,11 +6,13 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 
 	"example.com/ledger/cluster"
 	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/retention"
 	"example.com/ledger/server"
 	"example.com/ledger/stream"
@@ -104,5 +106,23 @@ func TestANodeHasTheMetricsOfAServer(t *testing.T) {
 		}
 		a.get(pathAPI + "/streams/quiet")
 		alone.get(pathAPI + "/streams/quiet")
+	}
+}
+
+// An alert cannot fire for a consumer that a scrape leaves out.
+func TestMetricsOfEveryConsumer(t *testing.T) {
+	longtest.Slow(t)
+	const others = 1000
+	root := quietRoot(t)
+	for i := range others {
+		c, err := stream.OpenConsumer(filepath.Join(root, "quiet"), "audit"+strconv.Itoa(i))
+		succeed(t, err)
+		succeed(t, c.Reset(9))
+	}
+	a := serveRoot(t, root, server.RegistryOptions{}, Options{Access: server.TokenAccess(token)})
+	scrape := a.get("/metrics")
+	wantSamples(t, scrape, riskLag+"9")
+	if got := strings.Count(scrape, "ledger_consumer_lag_records{"); got != others+1 {
+		t.Errorf("%d consumers are reported, want %d", got, others+1)
 	}
 }
