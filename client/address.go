@@ -19,6 +19,15 @@ type endpoint struct {
 	network, address string
 	tls              *tls.Config
 	web              *url.URL // of the HTTP server that speaks the protocol after an upgrade; or nil
+	unlisted         bool     // a node has named it
+}
+
+// mayWantTLS reports whether a plain connection would cross the network to a server that the program has not chosen.
+// The listed addresses may be local tunnels that add TLS.
+func (e *endpoint) mayWantTLS() bool {
+	host, _, err := net.SplitHostPort(e.address)
+	isLocal := err != nil || host == "localhost" || net.ParseIP(host).IsLoopback()
+	return e.unlisted && e.tls == nil && !isLocal
 }
 
 // locate finds out from an address how the server is reached, and from a list how those of a

@@ -243,6 +243,7 @@ func (c *Client) leave(l *link, err error) bool {
 		c.next = i
 	case leader.Service != "" && l.at.web == nil: // the cluster has other members by now
 		if e, err := c.endpoint(leader.Service); err == nil {
+			e.unlisted = true
 			c.hint = &e
 		}
 	}

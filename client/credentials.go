@@ -83,10 +83,11 @@ func (c *Client) connectTo(ctx context.Context, at endpoint) (*link, error) {
 
 func (c *Client) connectWith(ctx context.Context, at endpoint, with Credentials) (l *link, err error) {
 	at.secure(with.TLS)
-	if len(with.Tokens) == 0 {
-		return c.newLink(ctx, at, "")
+	tokens := with.Tokens
+	if len(tokens) == 0 || at.mayWantTLS() { // such a server gets a token only after it has responded in the clear
+		tokens = append([]string{""}, tokens...)
 	}
-	for _, token := range with.Tokens {
+	for _, token := range tokens {
 		l, err = c.newLink(ctx, at, token)
 		if !errors.Is(err, wire.ErrUnauthorized) {
 			break
