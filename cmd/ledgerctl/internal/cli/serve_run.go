@@ -125,7 +125,7 @@ func (s *service) open() (doors []door, err error) {
 		}
 	}()
 	w := server.New(s.registry, server.Options{Access: s.access, TLS: s.tlsFor(wire.ALPN), Logger: s.log,
-		LacksNode: s.node == nil && s.f.node.anySet()})
+		LacksNode: s.lacksNode()})
 	s.wire = w
 	if !off(s.f.wire) {
 		l, err := listen(s.f.wire)
