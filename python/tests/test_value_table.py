@@ -106,6 +106,14 @@ class ValueTableTest(ServerTest):
         s.append(batch, raw=True)
         self.assertEqual([r["account"] for r in s.read()], [None, "HOUSE", "HOUSE", "HOUSE"])
 
+    def test_distant_date_is_logged_once(self) -> None:
+        s = self.create("end_ts:i64", "--unit=us")
+        with self.assertLogs("ledger_client", "WARNING") as logs:
+            for end in (0, 5, NOW, 4_102_444_800_000_000, 253_402_300_799_000, 4_102_444_800):
+                s.append([{"ts": 34_200_000_000, "end_ts": end}])
+        self.assertEqual(len(logs.output), 1)
+        self.assertIn("end_ts: 253402300799000 is read in us", logs.output[0])
+
     def test_column_across_the_edge(self) -> None:
         s = self.create("venue_ts:i64")
         for edge in (946_684_800, 4_102_444_800):

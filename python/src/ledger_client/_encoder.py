@@ -13,17 +13,19 @@ from ._connection import Connection
 from ._dictionary import SPELLING, Dictionary, StringCode
 from ._ids import to_id
 from ._named_codes import NAMED_CODES, parse_code
+from ._outage import LOG
 from ._records import by_name, values_of
 from ._schema import Field
 from ._session import Nodes
 from ._target import Target
-from ._time import Timestamp
+from ._time import NANOSECONDS, Timestamp
 from ._values import NotTextError, is_missing, to_day, to_decimal, to_integer, to_time
 from ._versions import Default
 
 Record = Mapping[str, Any] | Sequence[Any]
 
 _STRING_MAX = 256  # bytes
+_YEAR_1980 = 315_532_800 * 10**9
 
 
 def placed(error: Exception, place: str) -> Exception:
@@ -47,6 +49,7 @@ class Encoder:
         self._defaults = target.defaults()
         self._integers = [f.name for f in self._schema.fields if not (f.is_id or f.scale or f.name in self.learn)]
         self._day = target.name_of("day")
+        self._doubted: set[str] = set()  # the fields whose distant date is in the log
         self._lock = threading.Lock()
         self._dictionary: Dictionary | None = None
         self._codes: dict[str, dict[str, int]] = {}
@@ -188,7 +191,10 @@ class Encoder:
         if optional and (not value if isinstance(value, str) else is_missing(value)):
             return 0
         if self.holds_times(field):
-            return to_time(value, field, self._schema.unit)
+            stored = to_time(value, field, self._schema.unit)
+            if stored * NANOSECONDS[self._schema.unit] < _YEAR_1980 and hasattr(value, "__index__"):
+                self._log_distant_date(name, stored)
+            return stored
         if name == self._day and not strings and not field.scale:
             value = to_day(value)
         if isinstance(value, str) and not field.scale and not field.is_time:
@@ -210,6 +216,15 @@ class Encoder:
         if isinstance(value, bool) and name == "side":
             _notes.warn(self._target.name, 'the side True is stored as sell, and False as buy; pass "buy" or "sell"')
         return to_integer(value, field, self._schema.unit)
+
+    def _log_distant_date(self, name: str, count: int) -> None:
+        """Uses the log, because a program may mean the count and turn warnings into errors."""
+        # ts often counts from midnight, so there only the size of milliseconds is suspect.
+        is_suspect = 10**12 <= count < 10**13 if name == "ts" else count >= 10**8
+        if is_suspect and name not in self._doubted:
+            self._doubted.add(name)
+            text = "%s: %s: %d is read in %s, the stream's unit, so it is before 1980; otherwise pass a datetime"
+            LOG.warning(text, self._target.name, name, count, self._schema.unit)
 
     def _named_code(self, text: str, field: Field) -> int:
         """Returns the code of a side or kind in any spelling, and explains why another string has none."""
