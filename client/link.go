@@ -226,6 +226,8 @@ func (l *link) take(h wire.Header, body []byte) error {
 		return nil
 	case wire.TypePong:
 		return nil
+	case wire.TypeNumbers:
+		return l.reportCodes(h, body)
 	case wire.TypeGoAway:
 		l.mu.Lock()
 		l.leaving = true // the server closes when it has answered everything

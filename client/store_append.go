@@ -58,7 +58,9 @@ func (p *part) openWriter(ctx context.Context) (err error) {
 	if p.writer != nil {
 		p.writer.release()
 	}
-	if p.writer, err = p.d.client.OpenWith(ctx, p.name, StreamOptions{ID: p.id, Schema: p.d.schema}); err == nil {
+	o := StreamOptions{ID: p.id, Schema: p.d.schema, watch: p.d.watch.Load()}
+	p.writer, err = p.d.client.OpenWith(ctx, p.name, o)
+	if err == nil {
 		// Roles and capacity can change while the handle is open, so the server checks each batch.
 		p.writer.opened.ReadOnly, p.writer.opened.BatchMax = false, rowsMax
 	}

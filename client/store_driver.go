@@ -7,6 +7,7 @@ import (
 	"maps"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"golang.org/x/sync/semaphore"
@@ -30,6 +31,7 @@ type driver struct {
 	root    *driver // that Open returned
 	stale   *time.Duration
 	codes   dictionaryCache
+	watch   atomic.Pointer[codeWatch]
 	ctx     context.Context // ends when the driver or the client is closed
 	cancel  context.CancelFunc
 

@@ -46,6 +46,7 @@ func (p *part) AppendAhead(ctx context.Context, o stream.AppendOptions) (store.P
 
 func (p *part) openPipeline(ctx context.Context, o StreamOptions) (*pipeline, error) {
 	o.StopOnError, o.ID, o.Schema = true, p.id, p.d.schema
+	o.watch = p.d.watch.Load()
 	anonymous := o.Producer == stream.ProducerID{}
 	var s *Stream
 	err := p.d.whileOpen(ctx, func(ctx context.Context) error {

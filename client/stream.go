@@ -36,6 +36,7 @@ type Stream struct {
 	random   bool // the producer's id was made for this Stream, and may be replaced
 	ordered  bool
 	numbers  string // the fields of wire.Numbers
+	watch    *codeWatch
 	repeat   bool
 	shared   bool           // other clients may send batches of the producer too: see wire.Open
 	sole     bool           // the producer is a store.Producer, whose numbers no other client may use
@@ -97,6 +98,7 @@ type StreamOptions struct {
 	ID [16]byte
 
 	shared bool
+	watch  *codeWatch
 }
 
 // Open opens a stream of the server. Errors: those of stream.Open, and wire.ErrAccess.
@@ -128,6 +130,9 @@ func (c *Client) open(ctx context.Context, name string, o StreamOptions, fresh b
 		stale: o.MaxStaleness, id: o.ID, producer: o.Producer, takeover: o.Takeover, fresh: fresh,
 		declared: o.NewProducer, ordered: o.StopOnError, wanted: o.Schema, shared: o.shared,
 		numbers: strings.Join(codeguard.Numbers(ctx), ","),
+	}
+	if s.numbers == "" && o.watch != nil {
+		s.numbers, s.watch = o.watch.fields, o.watch
 	}
 	_, _ = rand.Read(s.instance[:])
 	if s.random = fresh && o.Producer == (stream.ProducerID{}); s.random {

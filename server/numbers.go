@@ -87,7 +87,8 @@ func (c *conn) noteTold(name string, h *schema.History, field string) {
 
 // numberFields knows the fields in which a handle appends plain numbers.
 type numberFields struct {
-	stated atomic.Pointer[[]schema.Member] // nil without wire.Numbers
+	stated  atomic.Pointer[[]schema.Member] // nil without wire.Numbers
+	watched atomic.Pointer[watchedFields]
 
 	// Of the one goroutine that appends at the time.
 	family     *family
@@ -96,6 +97,8 @@ type numberFields struct {
 	strings    []schema.Member        // the fields that have some
 	proven     []schema.Member        // those in which the handle has stored numbers
 	unproven   []schema.Member        // the other fields that could get strings
+	unreported []schema.Member        // those of strings that reportCodes still looks at
+	settled    []schema.Member        // those that had strings at the first append, or are in the log
 }
 
 // A stringsMoment changes whenever a field may have got its first string.
@@ -111,11 +114,16 @@ func (c *conn) stateNumbers(m *wire.Numbers) {
 		return
 	}
 	var fields []schema.Member
-	for name := range strings.SplitSeq(m.Fields, ",") {
+	names, onlyWatch := strings.CutPrefix(m.Fields, "?")
+	for name := range strings.SplitSeq(names, ",") {
 		field, known := o.schema.Member(name)
 		if known && !slices.Contains(fields, field) {
 			fields = append(fields, field)
 		}
+	}
+	if onlyWatch {
+		o.numbers.watched.Store(&watchedFields{m.Handle, fields})
+		return
 	}
 	o.numbers.stated.Store(&fields)
 }
@@ -145,6 +153,9 @@ func (o *opened) appendUnlessMisread(h *Handle, session host.Session, batches []
 	if n > 0 && batches[0].Err == nil {
 		f.observe(batches[0].Rows, o.schema.Width())
 	}
+	if len(f.unreported) > 0 {
+		o.reportCodes(batches[:n])
+	}
 	return n, err
 }
 
@@ -160,6 +171,7 @@ func (f *numberFields) update(ctx context.Context, h *Handle) error {
 			return err
 		}
 	}
+	isFirst := f.moment.handle == nil
 	f.moment, f.strings, f.unproven = now, nil, nil
 	d, err := f.family.codes.OnDemand([]stream.Info{h.Info()})
 	if err != nil {
@@ -175,6 +187,10 @@ func (f *numberFields) update(ctx context.Context, h *Handle) error {
 			f.unproven = append(f.unproven, field)
 		}
 	}
+	f.unreported = slices.Clone(f.strings)
+	if isFirst {
+		f.settled = slices.Clone(f.strings)
+	}
 	return nil
 }
 
@@ -183,11 +199,13 @@ func (o *opened) meansNumbers(field schema.Member) bool {
 	if stated := f.stated.Load(); stated != nil {
 		return slices.Contains(*stated, field)
 	}
-	if !slices.Contains(f.proven, field) {
-		return false
-	}
+	return slices.Contains(f.proven, field) && !o.wasTold(field)
+}
+
+func (o *opened) wasTold(field schema.Member) bool {
+	f := &o.numbers
 	_, told := o.conn.told.Load(toldField{f.family, f.dictionary.OriginalName(field.Name)})
-	return !told
+	return told
 }
 
 // countReadable returns how many batches may be appended, and why the next may not.

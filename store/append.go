@@ -184,15 +184,27 @@ func (s *Stream) Producer(ctx context.Context, id stream.ProducerID) (uint64, er
 // A dictionary never shrinks otherwise, so it suits values that repeat. For IDs, use the kinds schema.UUID and
 // schema.Char8 to schema.Char64. If a field's strings grow with its records, connect.Options.OnNote is told.
 func (s *Stream) Intern(ctx context.Context, field string, values ...string) ([]uint64, error) {
+	return s.InternEntries(ctx, field, entriesOf(values))
+}
+
+func entriesOf(values []string) []dictionary.Entry {
 	entries := make([]dictionary.Entry, len(values))
 	for i, value := range values {
 		entries[i].Text = value
 	}
-	return s.InternEntries(ctx, field, entries)
+	return entries
 }
 
 // InternEntries is Intern that also raises each symbol's printed decimals, and sets its tick if given.
 func (s *Stream) InternEntries(ctx context.Context, field string, entries []dictionary.Entry) ([]uint64, error) {
+	codes, err := s.internChecked(ctx, field, entries)
+	if len(codes) > 0 {
+		s.store.askedCodes.Store(s.fieldKey(field), true)
+	}
+	return codes, err
+}
+
+func (s *Stream) internChecked(ctx context.Context, field string, entries []dictionary.Entry) ([]uint64, error) {
 	if err := s.usable(ctx); err != nil {
 		return nil, err
 	}

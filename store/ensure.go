@@ -166,6 +166,7 @@ func bindByName[T any](s *Stream, fields *structs.Struct, trusted, stamped bool)
 		view.fields = fields
 		newCodec := func(s structs.Stream) *structs.Codec { return fields.Codec(version, s, stamped) }
 		typed := Typed[T]{s: view, codec: newCodec(view), direct: new(atomic.Pointer[direct])}
+		typed.integers = newIntegerFields(view, typed.codec.StringFields())
 		if typed.codec.StringFields() != nil {
 			typed.codes = newCodeCaches(view, newCodec)
 		}

@@ -85,6 +85,7 @@ func (s *Stream) OpenProducer(ctx context.Context, name string, o ProducerOption
 
 // OpenProducer is Stream.OpenProducer for values of T.
 func (t Typed[T]) OpenProducer(ctx context.Context, name string, o ProducerOptions) (*Producer[T], error) {
+	t.integers.watch()
 	sender, err := t.Stream().openSender(ctx, name, o)
 	if err != nil {
 		return nil, err
@@ -93,6 +94,7 @@ func (t Typed[T]) OpenProducer(ctx context.Context, name string, o ProducerOptio
 }
 
 func (t Typed[T]) producerRows(ctx context.Context, buffer *[]byte, values []T) ([]byte, *codeguard.Guard, error) {
+	t.integers.check(ctx, false)
 	if t.codec == nil {
 		return t.bytes(values), nil, nil
 	}

@@ -48,13 +48,18 @@ type Store struct {
 	backend Backend
 	senders *sync.Map // its keys are the *sender of each open Producer
 
+	askedCodes     *sync.Map // has the fieldKey of each field whose codes the program has asked for
+	integerWriters *sync.Map // from a fieldKey in a directory to a *Stream whose struct appends integers there
+
 	keepsFlags bool // in messages: see flag_names.go
 }
 
 // New returns the Store of a backend. Programs call connect.Open instead.
 //
 // Plumbing: for the locations and front ends of this module.
-func New(b Backend) *Store { return &Store{backend: b, senders: new(sync.Map)} }
+func New(b Backend) *Store {
+	return &Store{backend: b, senders: new(sync.Map), askedCodes: new(sync.Map), integerWriters: new(sync.Map)}
+}
 
 // Backend returns the argument of New. It is for the packages of this module.
 func (s *Store) Backend() Backend { return s.backend }

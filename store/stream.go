@@ -167,7 +167,16 @@ func (s *Stream) inPartition(index int, err error) error {
 // Dictionary returns the strings that codes stand for. The result may be shared: Clone it before
 // changing it. It covers every record that was read before the call.
 func (s *Stream) Dictionary(ctx context.Context) (*dictionary.Dictionary, error) {
-	return s.dictionary(ctx, s.Source().Dictionary)
+	d, err := s.dictionary(ctx, s.Source().Dictionary)
+	if err != nil {
+		return nil, err
+	}
+	for field, n := range d.Lens() {
+		if n > 0 {
+			s.store.askedCodes.Store(s.fieldKey(field), true)
+		}
+	}
+	return d, nil
 }
 
 // DictionaryOnDemand is Dictionary at a cost that does not depend on the number of strings: the entries of
@@ -177,7 +186,7 @@ func (s *Stream) DictionaryOnDemand(ctx context.Context) (*dictionary.Dictionary
 	if source, ok := s.Source().(OnDemandSource); ok {
 		return s.dictionary(ctx, source.DictionaryOnDemand)
 	}
-	return s.Dictionary(ctx)
+	return s.dictionary(ctx, s.Source().Dictionary)
 }
 
 // An OnDemandSource is a report.Source that supports Stream.DictionaryOnDemand.

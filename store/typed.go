@@ -21,7 +21,8 @@ type Typed[T any] struct {
 	codec *structs.Codec // nil if the memory of T is the record
 	codes *codeCaches    // nil unless T has dictionary strings, of which codec knows none
 
-	direct *atomic.Pointer[direct] // nil for a result of Partition
+	direct   *atomic.Pointer[direct] // nil for a result of Partition
+	integers *integerFields
 }
 
 // Bind selects the version of the schema that has the layout of T, by the rules of stream.Bind. The error
@@ -37,7 +38,10 @@ func Bind[T any](s *Stream) (Typed[T], error) {
 		return Typed[T]{}, bindError[T](s, err)
 	}
 	s, err = s.WithSchema(version)
-	return Typed[T]{s: s, direct: new(atomic.Pointer[direct])}, err
+	if err != nil {
+		return Typed[T]{}, err
+	}
+	return Typed[T]{s: s, direct: new(atomic.Pointer[direct]), integers: newIntegerFields(s, nil)}, nil
 }
 
 // bindError names the better remedy for a struct that has the stream's fields, but not the layout of its records.
@@ -58,7 +62,7 @@ func (t Typed[T]) Partition(index int) (Typed[T], error) {
 	if err != nil {
 		return Typed[T]{}, err
 	}
-	return Typed[T]{s: part, codec: t.codec, codes: t.codes}, nil
+	return Typed[T]{s: part, codec: t.codec, codes: t.codes, integers: t.integers}, nil
 }
 
 func (t Typed[T]) bytes(values []T) []byte {
@@ -77,6 +81,16 @@ func (t Typed[T]) AppendWith(ctx context.Context, values []T, o stream.AppendOpt
 }
 
 func (t *Typed[T]) appendValues(ctx context.Context, values []T, o *stream.AppendOptions,
+	result []Appended) ([]Appended, error) {
+	t.integers.watch()
+	done, err := t.encodeAndAppend(ctx, values, o, result)
+	if len(done) > 0 {
+		t.integers.check(ctx, o.Number > 0)
+	}
+	return done, err
+}
+
+func (t *Typed[T]) encodeAndAppend(ctx context.Context, values []T, o *stream.AppendOptions,
 	result []Appended) ([]Appended, error) {
 	if t.codec == nil {
 		return t.s.appendRows(ctx, t.bytes(values), o, result)

@@ -49,7 +49,7 @@ type writeCache struct {
 
 // Intern implements structs.Stream.
 func (w *writeCache) Intern(ctx context.Context, field string, values ...string) ([]uint64, error) {
-	return w.memory.Intern(ctx, w.guard, field, values, w.Stream.Intern)
+	return w.memory.Intern(ctx, w.guard, field, values, w.internForStruct)
 }
 
 func (c *codeCaches) newWriteCache(epoch uint64, g *codeguard.Guard) *writeCache {

@@ -86,7 +86,7 @@ func (t *Typed[T]) appendPlain(ctx context.Context, values []T, result []Appende
 		t.direct.CompareAndSwap(d, nil)
 	}
 	result, err := t.appendValues(ctx, values, &stream.AppendOptions{}, result)
-	if err == nil {
+	if err == nil && len(values) > 0 {
 		t.resolve()
 	}
 	return result, err

@@ -4,6 +4,9 @@ package wire
 // refuses a batch whose number would be read as a string, with stream.ErrSchemaMismatch. It has request 0 and no
 // response, and an older server ignores it. It replaces an earlier one, also for appends that are unanswered.
 //
+// A list that begins with "?" asks for a report instead: the server sends a Numbers with one of the fields when it
+// first stores such a batch.
+//
 //	offset size field
 //	     0    4 handle
 //	     4      names of the fields, with commas between them

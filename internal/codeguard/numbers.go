@@ -39,6 +39,16 @@ func CheckNumbers(d *dictionary.Dictionary, m schema.Member, rows []byte, width 
 	return nil
 }
 
+// ChangesNumbers reports whether a field has a string whose code meant something else as a number.
+func ChangesNumbers(d *dictionary.Dictionary, field string) bool {
+	for code := uint64(d.Len(field)); code > 0; code-- {
+		if !keepsMeaning(d, field, code) {
+			return true
+		}
+	}
+	return false
+}
+
 // keepsMeaning holds for a code that is reserved because earlier records have that number, and for a built-in name's.
 func keepsMeaning(d *dictionary.Dictionary, field string, code uint64) bool {
 	if code > uint64(d.Len(field)) {

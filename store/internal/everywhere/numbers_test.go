@@ -2,7 +2,12 @@ package everywhere
 
 import (
 	"errors"
+	"log/slog"
+	"os"
+	"path/filepath"
+	"strings"
 	"testing"
+	"time"
 
 	"example.com/ledger/internal/codeguard"
 	"example.com/ledger/internal/testkit/longtest"
@@ -60,4 +65,94 @@ func TestNumbersRaceWithTheFirstString(t *testing.T) {
 			s.Errorf("the accounts up to %d are stored, and HOUSE has the code %d", stored, house)
 		}
 	}, kinds[:longtest.Short(1, 3)]...)
+}
+
+// appendHouse gives account its first string. In a directory, all share one writer.
+func (s *producerSite) appendHouse(name string) {
+	type namedOrder struct {
+		TS      int64
+		ID      string `ledger:"id,char8"`
+		Account string `ledger:"account,dict"`
+		Batch   int64
+	}
+	db := s.db
+	if s.kind != "directory" {
+		db = s.connect()
+	}
+	orders := must(store.Ensure[namedOrder](s.ctx, db, name, store.Config{}))
+	must(orders.Append(s.ctx, []namedOrder{{TS: time.Now().UnixNano(), Account: "HOUSE"}}))
+}
+
+func TestIntegersThatBecomeCodesAreNoted(t *testing.T) {
+	order := func(account uint32) []rawOrder { return []rawOrder{{TS: time.Now().UnixNano(), Account: account}} }
+	// A note where none is due shows in the counts of the later cases.
+	cases := []string{"interned", "empty", "looked-up", "reconnected", "decoding", "restarted", "producer",
+		"numbered", "set"}
+	kinds := []string{"directory", "server", "cluster", "three nodes"}
+	producerSites(t, func(s *producerSite) {
+		var want int64
+		for _, name := range cases[:longtest.Short(2, len(cases))] {
+			var c store.Config
+			if name == "set" {
+				c = store.Config{Partitions: 2, Key: "batch"}
+			}
+			gateway := s.orders(s.db, name, c)
+			if name == "reconnected" || name == "decoding" {
+				must(gateway.Append(s.ctx, order(1)))
+			}
+			s.appendHouse(name)
+			send := func(uint64) { must(gateway.Append(s.ctx, order(2))) }
+			switch name {
+			case "interned":
+				must(gateway.Stream().Intern(s.ctx, "account", "DESK"))
+			case "looked-up":
+				must(gateway.Stream().Dictionary(s.ctx))
+			case "reconnected":
+				s.disturb(1)
+				s.breakConnections()
+			case "decoding":
+				must(gateway.Stream().DictionaryOnDemand(s.ctx))
+			case "restarted":
+				gateway = s.orders(s.db, name, c)
+			case "producer":
+				p := must(gateway.OpenProducer(s.ctx, "gateway", store.ProducerOptions{}))
+				send = func(uint64) {
+					must(p.Send(s.ctx, order(2)))
+					check(s.T, p.Flush(s.ctx))
+				}
+			case "numbered":
+				send = func(n uint64) {
+					must(gateway.AppendWith(s.ctx, order(2), stream.AppendOptions{Producer: stream.ProducerID{1}, Number: n}))
+				}
+			}
+			send(1)
+			send(2)
+			if name != "interned" && name != "looked-up" {
+				want++
+			}
+			for s.notes.Load() < want && s.ctx.Err() == nil {
+				time.Sleep(time.Millisecond)
+			}
+			if got := s.notes.Load(); got != want {
+				s.Fatalf("%s: %d notes so far, want %d", name, got, want)
+			}
+		}
+	}, kinds[:longtest.Short(2, 4)]...)
+}
+
+func TestServerLogsCodesOfAClientThatStatesNothing(t *testing.T) {
+	producerSites(t, func(s *producerSite) {
+		log := must(os.Create(filepath.Join(s.TempDir(), "log")))
+		defer func() { check(s.T, log.Close()) }()
+		s.nodes[0].log = slog.New(slog.NewTextHandler(log, nil))
+		s.restart()
+		gateway := s.orders(s.connect(), "orders", store.Config{})
+		for account := range uint32(3) {
+			must(gateway.Stream().Append(s.ctx, must(gateway.Encode(s.ctx, nil, ofAccount(account)))))
+			s.appendHouse("orders")
+		}
+		if text := string(must(os.ReadFile(log.Name()))); strings.Count(text, "field=account") != 1 {
+			s.Errorf("want one warning for account:\n%s", text)
+		}
+	}, "server")
 }

@@ -47,6 +47,7 @@ type producerNode struct {
 	registry *server.Registry
 	server   *server.Server
 	limits   server.Limits
+	log      *slog.Logger
 }
 
 func producerSites(t *testing.T, test func(*producerSite), kinds ...string) {
@@ -91,7 +92,7 @@ func (s *producerSite) addNode(peers []string) []string {
 
 func (n *producerNode) serve(dir string, l net.Listener) {
 	n.registry = must(server.OpenRegistry(dir, server.RegistryOptions{Node: n.node, Stream: patientWrites}))
-	s := server.New(n.registry, server.Options{Access: server.TokenAccess("secret"), Limits: n.limits})
+	s := server.New(n.registry, server.Options{Access: server.TokenAccess("secret"), Limits: n.limits, Logger: n.log})
 	n.server = s
 	n.address.Store(l.Addr().String())
 	go func() { _ = s.Serve(l) }() // a failure shows in the requests
