@@ -21,8 +21,9 @@ const (
 	windowMost = 8192
 	// windowLife is how long a larger window holds. Each new producer of the stream can shrink it.
 	windowLife = time.Second
-	// keptGroupBytes is the most memory that a stream, and its link, keep for the next group.
-	keptGroupBytes = 256 << 10
+	// keptGroupBytes is the most memory that a stream, and its link, keep for the next group. A wide window of
+	// ordinary records fits.
+	keptGroupBytes = 1 << 20
 )
 
 // window returns how many batches may be with the server. If it remembers fewer, a retry learns only that its batch is
