@@ -18,12 +18,14 @@ const (
 	unpacedBytes = 1 << 20
 	// memoryDiscount is how many bytes of work in memory count as one that is written.
 	memoryDiscount = 4
+	// networkDiscount is the same for bytes that are sent.
+	networkDiscount = 2
 
 	// workFactor is the bulk work that is allowed for each appended byte. It causes at most 2.5: a byte of a sealed
 	// file, one of a new log file, and two discounted passes in memory.
 	workFactor = 3
-	// workRateMin is the lowest rate of bulk work, in bytes per second.
-	workRateMin = 128 << 20
+	// workRateMin is the lowest rate of bulk work, in bytes per second: one piece for each tick of the timer.
+	workRateMin = 64 << 20
 	// lightRate is the rate of appends up to which the network is paced too.
 	lightRate = 8 << 20
 	// bulkRate is the rate of appends above which nothing is paced, because the pauses would cost throughput.
@@ -73,11 +75,18 @@ func Light() bool {
 	return paces && rate <= lightRate
 }
 
-// Pace waits until so many bytes of bulk work may be written or sent.
+// Pace waits until so many bytes of bulk work may be written.
 func Pace(bytes int) { time.Sleep(processPacer.reserve(time.Since(processStart), bytes)) }
 
 // PaceMemory is Pace for bytes that are only encoded or checked.
 func PaceMemory(bytes int) { Pace(bytes / memoryDiscount) }
+
+// PaceNetwork is Pace for bytes that are sent to a node that catches up.
+func PaceNetwork(bytes int) {
+	if Light() {
+		Pace(bytes / networkDiscount)
+	}
+}
 
 func (p *pacer) appended(now time.Duration, bytes int64) {
 	p.count(now, bytes)

@@ -194,7 +194,7 @@ func (q *queue) awaitTurn(frames net.Buffers) int {
 	for i := 0; i < len(frames) && bytes < disk.PieceBytes; i++ {
 		bytes += len(frames[i])
 	}
-	disk.Pace(min(bytes, disk.PieceBytes))
+	disk.PaceNetwork(min(bytes, disk.PieceBytes))
 	return disk.PieceBytes
 }
 

@@ -69,9 +69,7 @@ func (p *pieces) Write(b []byte) (int, error) {
 		k := min(len(b), pieceBytes-len(p.buf))
 		p.buf, b = append(p.buf, b[:k]...), b[k:]
 		if len(p.buf) == pieceBytes {
-			if disk.Light() {
-				disk.Pace(pieceBytes)
-			}
+			disk.PaceNetwork(pieceBytes)
 			p.err = p.flush()
 		}
 	}
