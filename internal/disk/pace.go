@@ -29,7 +29,7 @@ const (
 	// lightRate is the rate of appends up to which the network is paced too.
 	lightRate = 8 << 20
 	// bulkRate is the rate of appends above which nothing is paced, because the pauses would cost throughput.
-	bulkRate = 256 << 20
+	bulkRate = 128 << 20
 
 	// rateMemory is the time over which the rate of appends is averaged, and for which one has an effect.
 	rateMemory = 50 * time.Millisecond

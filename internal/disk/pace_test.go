@@ -31,7 +31,7 @@ func TestOnlySyncedAppendsStartThePace(t *testing.T) {
 
 // A worker whose sleeps end at whole milliseconds gets the promised rate.
 func TestPaceFollowsAppends(t *testing.T) {
-	for _, perSecond := range []float64{1e6, 100e6, 250e6} {
+	for _, perSecond := range []float64{1e6, 50e6, 125e6} {
 		var p pacer
 		var written float64
 		var wakes time.Duration
