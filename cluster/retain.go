@@ -97,21 +97,9 @@ func (e *engine) retainOne(ctx context.Context, l *listed, r retainRequest) ([]r
 	if st == nil {
 		return nil, fmt.Errorf("%w: %s", stream.ErrNotFound, name)
 	}
-	e.showConsumers()
-	chosen, err := st.Retain(r.policy, true)
-	if err == nil {
-		err = e.n.look(ctx, func(s *state.State) error { // the consumers' files are out of date where a disk is full
-			if x := s.Stream(name); x != nil {
-				replaced := r.standing && !reflect.DeepEqual(x.Retention, r.policy)
-				chosen = slices.DeleteFunc(chosen, func(d retention.Dropped) bool {
-					return replaced || d.End > x.Kept(d.Reason == retention.ReasonConsumed)
-				})
-			}
-			return nil
-		})
-	}
-	if err == nil && len(chosen) > 0 && l.tier.Settings != "" {
-		chosen, err = e.n.tiers.inBucket(ctx, e, l, chosen)
+	chosen, err := e.chooseDrops(ctx, l, st, r)
+	if err == nil && l.tier.Settings != "" {
+		chosen, err = e.confirmDrops(ctx, l, st, r, chosen)
 	}
 	if err != nil {
 		return nil, err
@@ -133,6 +121,45 @@ func (e *engine) retainOne(ctx context.Context, l *listed, r retainRequest) ([]r
 		i = k
 	}
 	return chosen, nil
+}
+
+// chooseDrops returns the segments that a policy takes, and that no consumer holds.
+func (e *engine) chooseDrops(ctx context.Context, l *listed, st *stream.Stream,
+	r retainRequest) ([]retention.Dropped, error) {
+	e.showConsumers()
+	chosen, err := st.Retain(r.policy, true)
+	if err == nil {
+		err = e.n.look(ctx, func(s *state.State) error { // the consumers' files are out of date where a disk is full
+			if x := s.Stream(l.name); x != nil {
+				replaced := r.standing && !reflect.DeepEqual(x.Retention, r.policy)
+				chosen = slices.DeleteFunc(chosen, func(d retention.Dropped) bool {
+					return replaced || d.End > x.Kept(d.Reason == retention.ReasonConsumed)
+				})
+			}
+			return nil
+		})
+	}
+	return chosen, err
+}
+
+// confirmDrops returns the chosen segments that the bucket has. Another run may drop some meanwhile, whose files then
+// cannot be compared with it. That is no failure.
+func (e *engine) confirmDrops(ctx context.Context, l *listed, st *stream.Stream, r retainRequest,
+	chosen []retention.Dropped) ([]retention.Dropped, error) {
+	for len(chosen) > 0 {
+		confirmed, failure := e.n.tiers.inBucket(ctx, e, l, slices.Clone(chosen))
+		if failure == nil {
+			return confirmed, nil
+		}
+		left, err := e.chooseDrops(ctx, l, st, r)
+		end := chosen[len(chosen)-1].End
+		left = slices.DeleteFunc(left, func(d retention.Dropped) bool { return d.End > end })
+		if err != nil || len(left) >= len(chosen) {
+			return nil, failure
+		}
+		chosen = left
+	}
+	return nil, nil
 }
 
 // retain applies the standing policies, if this node leads. A tiered stream's worker applies its own.
