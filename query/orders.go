@@ -333,30 +333,36 @@ func (r *orderRun) list() *OrderList {
 
 // describe fills o and returns it.
 func (r *orderRun) describe(o *Order, s *orderState) *Order {
-	number := func(n int64, scale uint8, isKnown bool) Value {
-		return Value{num: int192Of(n), set: isKnown, scale: scale, digits: scale}
+	// These set values in place, because copying them took a tenth of a listing.
+	number := func(v *Value, n int64, scale uint8, isKnown bool) {
+		v.num, v.set, v.scale, v.digits = int192Of(n), isKnown, scale, scale
 	}
-	field := func(column int, n int64, isKnown bool) Value {
+	field := func(v *Value, column int, n int64, isKnown bool) {
 		m := &r.own.members[column]
-		v := fieldValue(uint64(n), m.Kind, m.Scale)
+		v.num, v.scale, v.digits = int192Bits(uint64(n), m.Kind.Signed()), m.Scale, m.Scale
 		v.set = isKnown && m.Name != ""
-		return v
 	}
 	o.ID, o.IDText = r.ids.describe(s.order, o.IDText[:0])
 	o.Client, o.ClientText = r.clients.describe(s.client, o.ClientText[:0])
-	o.Account, o.Symbol = field(ofAccount, s.account, true), field(ofSymbol, s.sym, true)
-	o.Side, o.Source = field(ofSide, int64(s.side), true), field(ofSource, s.source, true)
-	o.Price, o.Quantity = field(ofPrice, s.px, s.px != 0), number(s.qty, r.qtyScale, s.qty > 0)
+	field(&o.Account, ofAccount, s.account, true)
+	field(&o.Symbol, ofSymbol, s.sym, true)
+	field(&o.Side, ofSide, int64(s.side), true)
+	field(&o.Source, ofSource, s.source, true)
+	field(&o.Price, ofPrice, s.px, s.px != 0)
+	number(&o.Quantity, s.qty, r.qtyScale, s.qty > 0)
 	status, open := s.status()
-	o.Status, o.Open = status, number(open, r.qtyScale, open >= 0)
+	o.Status = status
+	number(&o.Open, open, r.qtyScale, open >= 0)
 	knowsFills := s.notes&(noteNoFills|noteLegs|noteShrunk) == 0
-	o.Filled, o.Average = number(s.filled, r.qtyScale, knowsFills), Value{}
+	number(&o.Filled, s.filled, r.qtyScale, knowsFills)
+	o.Average = Value{}
 	if knowsFills && s.notes&(noteUnpriced|noteUnstored) == 0 {
 		scale := cmp.Or(r.fills, r.own).members[ofPrice].Scale
 		o.Average = quotient(s.value, int192Of(s.filled), scale, scale+moreDigits)
 	}
-	o.Entry, o.Last = number(s.entry, 0, s.hasStart), number(s.lastEvent, 0, true)
-	o.FirstFill = number(s.firstFill, 0, s.firstFill != math.MaxInt64 && s.notes&noteUnstored == 0)
+	number(&o.Entry, s.entry, 0, s.hasStart)
+	number(&o.Last, s.lastEvent, 0, true)
+	number(&o.FirstFill, s.firstFill, 0, s.firstFill != math.MaxInt64 && s.notes&noteUnstored == 0)
 	o.Notes = o.Notes[:0]
 	if s.notes != 0 {
 		o.Notes = slices.AppendSeq(o.Notes, s.notes.all)

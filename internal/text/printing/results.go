@@ -197,8 +197,9 @@ func (r *Results) Cell(v query.Value) {
 
 // Cells adds values as the next cells of the row.
 func (r *Results) Cells(values ...query.Value) {
-	for _, v := range values {
-		r.Cell(v)
+	for i := range values {
+		r.Row.Buf = r.appendValue(r.Row.Buf, r.Row.Len(), &values[i])
+		r.Row.End()
 	}
 }
 
