@@ -105,7 +105,7 @@ func scheduled(call func(i int)) []time.Duration {
 
 func check(err error) {
 	if err != nil {
-		log.Fatal(err)
+		log.Panic(err) // deferred calls stop the server
 	}
 }
 
