@@ -21,6 +21,8 @@ WANTED_UUID = "123e4567-e89b-12d3-a456-426614174000"
 NEW, EXECUTE = 14, 12  # shapes.Kind
 CORRECT, BUST = 256, 512
 EXEC_PREFIX, ORDER_PREFIX = "E20261012-", "O20261012-"
+LAST_HALF_HOUR = OPEN + 360 * MINUTE
+RECENT = f"sym == 40 && ts >= {LAST_HALF_HOUR}"
 WANTED_ORDER = f"{ORDER_PREFIX}000001234"
 WANTED_EXECS = [f"{EXEC_PREFIX}{i:09}" for i in DENSE_IDS]
 
@@ -137,6 +139,20 @@ def amended(where: str, *fields: str) -> str:
     return f"""(
 SELECT {", ".join(values)} FROM (FROM executions WHERE kind = {EXECUTE} AND flags = 0 AND {where}) f
 LEFT JOIN (FROM executions WHERE flags != 0 AND {where}) a ON f.exec = a.ref WHERE a.flags IS DISTINCT FROM {BUST})"""
+
+
+def candles(name: str, where: str) -> Query:
+    fills = amended(where.replace("&&", "AND"), "ts", "px", "qty")
+    sql = f"""
+SELECT arg_min(px, ts), max(px), min(px), arg_max(px, ts), sum(qty)
+FROM {fills} GROUP BY ts // {MINUTE} ORDER BY ts // {MINUTE}"""
+    return report(name, "candles", "--every=1m", f"--where={where}", compared="open,high,low,close,volume", sql=sql)
+
+
+def net_fills(name: str, where: str) -> Query:
+    args = ("--amendments=apply", "--columns=seq,px,qty", f"--where=kind == {EXECUTE} && {where}")
+    fills = amended(where.replace("&&", "AND"), "seq", "px", "qty")
+    return report(name, "dump", *args, compared="seq,px,qty", sql=f"SELECT seq, px, qty FROM {fills} ORDER BY seq")
 
 
 def order_states(name: str, where: str, *args: str) -> Query:
@@ -307,15 +323,9 @@ QUERIES = [
     on_day("day-round-lots", TOTALS, where="qty % 100 == 0"),
     with_orders("broker-join-account", f"kind == {EXECUTE} && account == 40"),
     with_orders("broker-join-all", f"kind == {EXECUTE}"),
-    report(
-        "broker-candles",
-        "candles",
-        "--every=1m",
-        "--where=sym == 40",
-        compared="open,high,low,close,volume",
-        sql="SELECT arg_min(px, ts), max(px), min(px), arg_max(px, ts), sum(qty)"
-        f" FROM {amended('sym = 40', 'ts', 'px', 'qty')} GROUP BY ts // {MINUTE} ORDER BY ts // {MINUTE}",
-    ),
+    with_orders("broker-join-one-symbol", f"kind == {EXECUTE} && sym == 40"),
+    candles("broker-candles", "sym == 40"),
+    candles("broker-last-candles", RECENT),
     report(
         "broker-positions",
         "positions",
@@ -326,14 +336,13 @@ QUERIES = [
     ),
     order_states("orders", "true"),
     order_states("orders-open", "filled < qty", "--open"),
-    report(
-        "broker-net-fills",
-        "dump",
-        "--amendments=apply",
-        "--columns=seq,px,qty",
-        f"--where=kind == {EXECUTE} && account == 40",
-        compared="seq,px,qty",
-        sql=f"SELECT seq, px, qty FROM {amended('account = 40', 'seq', 'px', 'qty')} ORDER BY seq",
+    net_fills("broker-net-fills", "account == 40"),
+    net_fills("broker-last-fills", RECENT),
+    on_executions(
+        "broker-bought-sold",
+        "sum(if(side == 0, qty, 0)), sum(if(side == 1, qty, 0))",
+        "account,sym",
+        f"kind == {EXECUTE}",
     ),
     extend(
         on_executions("broker-net-median", "median(qty)", where=f"kind == {EXECUTE}"),

@@ -14,6 +14,7 @@ VWAP = (px * qty).sum() / qty.sum()
 HELD = ts.shift(-1) - ts
 LATENCY = ts - col.venue_ts
 FILL = col.kind == catalog.EXECUTE
+RECENT = ts >= catalog.LAST_HALF_HOUR
 
 
 def aggregate(*values: pl.Expr, by: str = "", where: pl.Expr | None = None, every: int = 0) -> Plan:
@@ -99,8 +100,12 @@ def positions(rows: pl.LazyFrame) -> pl.LazyFrame:
     return plan(amended(rows.filter(col.account == 40), "qty"))
 
 
-def net_fills(rows: pl.LazyFrame) -> pl.LazyFrame:
-    return amended(rows.filter(col.account == 40), "px", "qty").select("seq", "px", "qty").sort("seq")
+def quantity_of(side: int) -> pl.Expr:
+    return pl.when(col.side == side).then(qty).otherwise(0).sum()
+
+
+def net_fills(where: pl.Expr) -> Plan:
+    return lambda rows: amended(rows.filter(where), "px", "qty").select("seq", "px", "qty").sort("seq")
 
 
 def net_purchases(rows: pl.LazyFrame) -> pl.LazyFrame:
@@ -166,7 +171,7 @@ PLANS: dict[str, Plan] = {
     "times-by-100k": aggregate(px.min_by(ts), qty.max_by(ts), by="contract"),
     "median-by-100k": aggregate(px.median(), by="contract"),
     "distinct-by-1m": aggregate(col.sym.n_unique(), by="dense"),
-    "buys-by-sym": aggregate(pl.when(col.side == 0).then(qty).otherwise(0).sum(), by="sym"),
+    "buys-by-sym": aggregate(quantity_of(0), by="sym"),
     "sum-absolute": aggregate((px - 1_500_000).abs().sum()),
     "where-product": aggregate(*TOTALS, where=px * qty > 10_000_000_000),
     "latest-record-100k": latest,
@@ -201,9 +206,13 @@ PLANS: dict[str, Plan] = {
     "day-round-lots": aggregate(*TOTALS, where=qty % 100 == 0),
     "broker-join-account": with_orders(FILL & (col.account == 40)),
     "broker-join-all": with_orders(FILL),
+    "broker-join-one-symbol": with_orders(FILL & (col.sym == 40)),
     "broker-candles": candles,
+    "broker-last-candles": lambda rows: candles(rows.filter(RECENT)),
     "broker-positions": positions,
-    "broker-net-fills": net_fills,
+    "broker-net-fills": net_fills(col.account == 40),
+    "broker-last-fills": net_fills(RECENT & (col.sym == 40)),
+    "broker-bought-sold": aggregate(quantity_of(0), quantity_of(1), by="account,sym", where=FILL),
     "broker-http-fills": net_purchases,
     "broker-last-reports": last_reports,
     "broker-join-symbol": with_last_order,
