@@ -28,6 +28,7 @@ const (
 type appends struct {
 	mu sync.Mutex
 	producerState
+	bundling
 	link   *link // nil while there is none
 	handle uint32
 	frames int // that the server has not answered
@@ -79,32 +80,50 @@ func (s *Stream) AppendAsync(ctx context.Context, recs []byte) (*Pending, error)
 var emptyFields [wire.HeaderSize + wire.AppendFields]byte
 
 func (s *Stream) submit(ctx context.Context, want uint64, recs []byte) (*Pending, error) {
-	return s.submitGuarded(ctx, want, recs, codeguard.From(ctx, s.schema))
+	r, err := s.submitGuarded(ctx, &submission{rows: recs, want: want, guard: codeguard.From(ctx, s.schema)})
+	return r.pending, err
 }
 
-func (s *Stream) submitGuarded(ctx context.Context, want uint64, recs []byte, g *codeguard.Guard) (*Pending, error) {
-	width, n := s.schema.Width(), 1
-	if len(recs) != width {
-		n = len(recs) / width
+// A submission is a batch that is not in the queue yet.
+type submission struct {
+	rows  []byte
+	want  uint64
+	guard *codeguard.Guard
+	count uint32 // set by countRecords
+}
+
+func (s *Stream) countRecords(next *submission) error {
+	size, width, n := len(next.rows), s.schema.Width(), 1
+	if size != width {
+		n = size / width
 	}
 	switch {
-	case n*width != len(recs):
-		return nil, fmt.Errorf("%w: got %d bytes, record width is %d", stream.ErrBatchSize, len(recs), width)
+	case n*width != size:
+		return fmt.Errorf("%w: got %d bytes, record width is %d", stream.ErrBatchSize, size, width)
 	case n > s.BatchMax():
-		return nil, fmt.Errorf("%w: %d records; the server's limit is %d",
-			stream.ErrBatchTooLarge, n, s.BatchMax())
+		return fmt.Errorf("%w: %d records; the server's limit is %d", stream.ErrBatchTooLarge, n, s.BatchMax())
 	case s.ReadOnly():
-		return nil, wire.ErrReadOnly
-	case n == 0:
+		return wire.ErrReadOnly
+	}
+	next.count = uint32(n)
+	return nil
+}
+
+func (s *Stream) submitGuarded(ctx context.Context, next *submission) (receipt, error) {
+	if err := s.countRecords(next); err != nil {
+		return receipt{}, err
+	}
+	if next.count == 0 {
 		p := &Pending{s: s}
 		p.state.Store(finished)
-		return p, nil
+		return receipt{pending: p}, nil
 	}
 	s.begun.Do(func() { s.client.work.Go(s.run) })
+	recs := next.rows
 	weight := s.weightOf(len(recs))
 	if weight > 0 {
 		if err := s.room.Acquire(ctx, weight); err != nil {
-			return nil, s.client.explain(err)
+			return receipt{}, s.client.explain(err)
 		}
 	}
 	frame := frameOf(recs)
@@ -113,13 +132,21 @@ func (s *Stream) submitGuarded(ctx context.Context, want uint64, recs []byte, g 
 	if a.fail != nil {
 		a.mu.Unlock()
 		s.room.Release(weight)
-		return nil, a.fail
+		return receipt{}, a.fail
+	}
+	if r, joined := a.join(next); joined { // whatever the bundle waits for will send it
+		a.mu.Unlock()
+		return r, nil
 	}
 	b := a.newBatch(recs, frame)
-	b.count, b.want, b.weight, b.guard = uint32(n), want, weight, g
+	b.count, b.want, b.weight, b.guard = next.count, next.want, weight, next.guard
 	p := s.enqueue(b)
 	l := a.link
 	sent := s.send()
+	a.joinable = nil
+	if a.mayLead(b) {
+		a.joinable = b
+	}
 	others := a.sent > 1
 	if b.given && !others {
 		p.details.Store(&pendingDetails{lone: l, loneRequest: b.request})
@@ -138,7 +165,7 @@ func (s *Stream) submitGuarded(ctx context.Context, want uint64, recs []byte, g 
 	default:
 		l.out.Flush()
 	}
-	return p, nil
+	return receipt{pending: p}, nil
 }
 
 // weightOf returns how much of the room a batch takes. The small ones of a store.Producer take none: its own window
@@ -218,6 +245,7 @@ func (s *Stream) finish(i int, first uint64, err error) {
 	if i < a.sent {
 		a.sent--
 	}
+	a.bundled -= p.joined
 	if err != nil && p.unknown && !errors.Is(err, ErrFateUnknown) {
 		err = fmt.Errorf("%w: %w", ErrFateUnknown, err)
 	}
@@ -261,6 +289,7 @@ func (s *Stream) lost(l *link) {
 
 // detach gives up on the link. Appends that it left unanswered may have been appended. mu must be held.
 func (a *appends) detach() {
+	a.unbundle()
 	a.disconnect()
 	a.link, a.frames = nil, 0
 	a.remembered = min(a.remembered, wire.GroupMax) // a cluster takes retries one by one

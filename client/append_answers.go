@@ -76,7 +76,7 @@ func (a *producerState) batchesOf(request uint64) (n uint32) {
 		if p.request != request {
 			break
 		}
-		n++
+		n += uint32(p.size())
 	}
 	return n
 }
@@ -97,7 +97,12 @@ func (a *producerState) expects(outcomes []wire.Outcome, batches uint32) bool {
 // apply gives the oldest unanswered batches their outcome. appends.mu must be held.
 func (s *Stream) apply(o wire.Outcome) {
 	a := &s.appends
-	for range o.Batches {
+	for left := int(o.Batches); left > 0; {
+		if o.Error != nil || a.queue[a.kept].size() > left {
+			a.unbundle()
+		}
+		p := a.queue[a.kept]
+		left -= p.size()
 		if o.Error != nil {
 			kind := producerKind{s.ordered, s.random, s.declared, len(s.client.endpoints) > 1}
 			if outcome := a.refuse(o.Error, kind); outcome != nil {
@@ -105,12 +110,11 @@ func (s *Stream) apply(o wire.Outcome) {
 			}
 			continue
 		}
-		p := a.queue[a.kept]
-		a.acknowledge()
+		a.acknowledge(p.size())
 		p.repeated = o.Repeated
-		s.guarding.noteStored(o.First, p.count)
-		first := o.First
-		o.First += uint64(p.count)
+		first, records := o.First, p.count*uint32(p.size())
+		s.guarding.noteStored(first, records)
+		o.First += uint64(records)
 		s.finish(a.kept, first, nil)
 	}
 }

@@ -54,6 +54,7 @@ func (s *Stream) verifyCodes(ctx context.Context, l *link) error {
 func (a *appends) unverified(l *link) (copies []batch) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
+	a.unbundle()
 	for _, b := range a.queue {
 		if b.codesHold(l) {
 			continue

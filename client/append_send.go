@@ -63,24 +63,31 @@ func (s *Stream) send() (sent bool) {
 			s.awaken()
 			break // run verifies them
 		}
+		if a.queue[a.sent].size() > room {
+			a.unbundle()
+		}
 		batches, request := s.sendFrame(room)
 		if batches == nil {
 			break // a grant, another stream's response or the next link continues
 		}
 		for _, p := range batches {
 			p.request, p.number, p.given = request, a.next, true
-			a.next++
+			a.next += uint64(p.size())
 		}
 		a.sent += len(batches)
+		a.joinable = nil
 		a.frames++
 		sent = true
 	}
 	return sent
 }
 
+// withServer returns how many batches are unanswered, while there is a link and the chain is not broken.
+func (a *appends) withServer() int { return int(a.next - a.base) }
+
 // room returns how many more batches may be with the server.
 func (a *appends) room() int {
-	room := max(0, a.window()-a.sent)
+	room := max(0, a.window()-a.withServer())
 	if a.base <= a.stored {
 		return int(min(uint64(room), a.stored+1-min(a.next, a.stored+1)))
 	}
@@ -95,8 +102,9 @@ func (a *appends) gathers(room int) bool {
 	if a.frames == 0 || !a.combines() || !waiting[0].combinable() || !waiting[len(waiting)-1].combinable() {
 		return false
 	}
-	full := min(len(waiting), room) >= wire.GroupMax
-	return !full && (a.frames >= promptFrames || len(waiting) > room)
+	batches := len(a.queue) + a.bundled - a.withServer()
+	full := min(batches, room) >= wire.GroupMax
+	return !full && (a.frames >= promptFrames || batches > room)
 }
 
 // nextFrame returns the batches of the next frame, at least one.
@@ -105,8 +113,9 @@ func (a *appends) nextFrame(room int) []*batch {
 	if !a.combines() {
 		return waiting[:1]
 	}
-	n := 0
-	for n < min(room, len(waiting), wire.GroupMax) && waiting[n].combinable() && waiting[n].codesHold(a.link) {
+	n, left := 0, min(room, wire.GroupMax)
+	for n < len(waiting) && waiting[n].size() <= left && waiting[n].combinable() && waiting[n].codesHold(a.link) {
+		left -= waiting[n].size()
 		n++
 	}
 	return waiting[:max(1, n)]
@@ -126,7 +135,7 @@ func (s *Stream) sendFrame(room int) (batches []*batch, request uint64) {
 	request = l.beginAppend(s)
 	a.message = wire.AppendRecords{Handle: a.handle, Number: a.next, Want: p.want, Count: p.count, Chain: a.chain}
 	switch {
-	case len(batches) > 1:
+	case len(batches) > 1 || p.joined > 0:
 		l.credit -= a.makeGroup(batches)
 		l.out.Put(request, &a.group)
 		if cap(a.group.Rows) > keptGroupBytes {
@@ -155,7 +164,9 @@ func (a *appends) makeGroup(batches []*batch) int64 {
 	m := &a.group
 	m.Handle, m.Number, m.Chain, m.Counts, m.Rows = a.handle, a.next, a.chain, m.Counts[:0], m.Rows[:0]
 	for _, p := range batches {
-		m.Counts = append(m.Counts, p.count)
+		for range p.size() {
+			m.Counts = append(m.Counts, p.count)
+		}
 		m.Rows = append(m.Rows, p.rows...)
 	}
 	return int64(fields + 4*len(m.Counts) + len(m.Rows))

@@ -16,7 +16,7 @@ import (
 //
 // These always hold:
 //
-//   - Unless the chain is broken, kept is 0, and queue[i] has the number base+i.
+//   - Unless the chain is broken, kept is 0, and the batches have the numbers from base on.
 //   - The server stores nothing of a chain after its first failure. So nothing is sent until all of a broken chain is
 //     answered, and what is left of it then begins the next.
 //   - A number goes to another batch only if no attempt can have stored a batch under it.
@@ -53,10 +53,10 @@ type producerKind struct {
 	otherNodes                bool // the client has more than one address
 }
 
-// acknowledge notes that the oldest batch with the server is stored.
-func (a *producerState) acknowledge() {
-	a.base++
-	a.settled++
+// acknowledge notes that the oldest batches with the server are stored.
+func (a *producerState) acknowledge(batches int) {
+	a.base += uint64(batches)
+	a.settled += batches
 	a.tries, a.renewals = 0, 0
 }
 
@@ -94,7 +94,7 @@ func (a *producerState) refuse(err error, k producerKind) error {
 		a.renewals++
 	case errors.Is(err, stream.ErrProducerWindow): // its response was lost, and later batches have displaced it
 		p.unknown = false
-		a.acknowledge()
+		a.acknowledge(1)
 		return err
 	default:
 		a.giveUp(p, err, k)

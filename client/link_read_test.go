@@ -176,7 +176,7 @@ func TestEveryKindOfRequestIsRead(t *testing.T) {
 				return err
 			}
 			c.next++
-			_, err = (*receipt)(p).Wait(ctx)
+			_, err = (&receipt{pending: p}).Wait(ctx)
 			return err
 		},
 	} {

@@ -36,6 +36,8 @@ type pendingDetails struct {
 
 	done chan struct{} // made under appends.mu by the first who has to wait, and closed when it is finished
 	err  error         // set before the state
+
+	unbundled []Pending // of the batches that had joined it; set before the state
 }
 
 // Wait returns when the batch is appended, or why it was not. See Append.
@@ -132,6 +134,7 @@ type batch struct {
 	want    uint64
 	weight  int64 // in the stream's room
 	count   uint32
+	joined  int // further batches of that count, whose records follow in rows: see append_bundle.go
 
 	given    bool // to a link, which may still be writing the frame
 	unknown  bool // it may have been appended

@@ -16,6 +16,8 @@ type pipeline struct {
 	store.Extension
 	*Stream
 	want uint64 // the sequence number that the next batch must get, or wire.AnySeq
+
+	receipts []receipt // the newest, which share an allocation
 }
 
 // OpenPipeline implements store.Log.
@@ -94,40 +96,19 @@ func (p *pipeline) Window() int {
 
 // SendGuarded is Send with a guard that the context does not have.
 func (p *pipeline) SendGuarded(ctx context.Context, rows []byte, g *codeguard.Guard) (store.Receipt, error) {
-	pending, err := p.submitGuarded(ctx, p.want, rows, g)
+	r, err := p.submitGuarded(ctx, &submission{rows: rows, want: p.want, guard: g})
 	if err != nil {
 		return nil, err
 	}
 	if p.want != wire.AnySeq {
-		p.want += uint64(pending.count)
+		p.want += uint64(r.pending.count)
 	}
-	return (*receipt)(pending), nil
+	if len(p.receipts) == cap(p.receipts) {
+		p.receipts = make([]receipt, 0, 32)
+	}
+	p.receipts = append(p.receipts, r)
+	return &p.receipts[len(p.receipts)-1], nil
 }
 
 // Close implements store.Pipeline.
 func (p *pipeline) Close() { p.release() }
-
-// A receipt is a Pending as a store.Receipt. It never withdraws the batch, because that would end the producer.
-type receipt Pending
-
-// Wait implements store.Receipt.
-func (r *receipt) Wait(ctx context.Context) (a store.Appended, err error) {
-	p := (*Pending)(r)
-	if !p.await(ctx) {
-		return a, fmt.Errorf("%w: %w", ErrFateUnknown, p.s.client.explain(ctx.Err()))
-	}
-	a.First, a.End, err = p.outcome()
-	a.Repeated = p.isRepeated() && !r.s.random // as in part.Append
-	return a, err
-}
-
-// Number is store.Pending.Number.
-func (r *receipt) Number() uint64 {
-	p, a := (*Pending)(r), &r.s.appends
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	if p.isFinished() {
-		return p.number
-	}
-	return a.base + uint64(a.indexOf(p))
-}

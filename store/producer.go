@@ -93,7 +93,7 @@ func (t Typed[T]) OpenProducer(ctx context.Context, name string, o ProducerOptio
 	return &Producer[T]{sender, t.producerRows, t.DecodeContext}, nil
 }
 
-func (t Typed[T]) producerRows(ctx context.Context, buffer *[]byte, values []T) ([]byte, *codeguard.Guard, error) {
+func (t *Typed[T]) producerRows(ctx context.Context, buffer *[]byte, values []T) ([]byte, *codeguard.Guard, error) {
 	t.integers.check(ctx, false)
 	if t.codec == nil {
 		return t.bytes(values), nil, nil

@@ -65,8 +65,8 @@ func (t Typed[T]) Partition(index int) (Typed[T], error) {
 	return Typed[T]{s: part, codec: t.codec, codes: t.codes, integers: t.integers}, nil
 }
 
-func (t Typed[T]) bytes(values []T) []byte {
-	return unsafe.Slice((*byte)(unsafe.Pointer(unsafe.SliceData(values))), len(values)*t.s.Schema().Width())
+func (*Typed[T]) bytes(values []T) []byte {
+	return unsafe.Slice((*byte)(unsafe.Pointer(unsafe.SliceData(values))), len(values)*int(unsafe.Sizeof(values[0])))
 }
 
 // Append is Stream.Append. Take sequence numbers from the result, not from values. If a value does not fit its field,
