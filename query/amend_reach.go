@@ -129,24 +129,38 @@ func (c *executionChains) firstRound(ctx context.Context) (complete bool, _ erro
 	if lists == nil {
 		return false, c.startFromScope(ctx)
 	}
+	keptAll, err := c.examineFlagged(ctx, lists)
+	return complete && keptAll, err
+}
+
+// examineFlagged is firstRound for the amendments in some parts of each snapshot.
+func (c *executionChains) examineFlagged(ctx context.Context, lists [][]part) (keptAll bool, _ error) {
 	batch, inside := &amendmentBatch{executionChains: c}, c.newScopeBatch()
+	passed, err := inside.screenAmendments(ctx, lists)
+	if err != nil {
+		return false, err
+	}
+	keptAll = passed == nil
 	for i, list := range lists {
-		threads := c.preselector(c.amongAmendments())
-		err := eachFlaggedIn(ctx, c.q.s, list, threads, c.linkReader(i, func(l *chainLink) error {
+		read := c.linkReader(i, func(l *chainLink) error {
 			if c.inScope(l) || c.isWatched(i, l.seq) {
 				return inside.add(ctx, l)
 			}
-			complete = false
+			keptAll = false
 			return batch.add(ctx, l)
-		}))
-		if err != nil {
+		})
+		if passed != nil {
+			list, read = amongPassed(passed, i, list, read)
+		}
+		threads := c.q.following(c.amongAmendments()).opening(c.recordReader().fields)
+		if err := eachFlaggedIn(ctx, c.q.s, list, threads, read); err != nil {
 			return false, err
 		}
 	}
 	if err := inside.examine(ctx); err != nil {
 		return false, err
 	}
-	return complete && !c.passedOver, batch.examine(ctx)
+	return keptAll && !c.passedOver, batch.examine(ctx)
 }
 
 // scopeIsSmall reports whether the fills of the scope can be looked up by ID, given a bound on their number. That
@@ -175,11 +189,36 @@ func (c *executionChains) startFromScope(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	copies := And(c.copies(), c.onDaysOf(c.frontier), hasOneOf(c.roles.prior, c.roles.exec, c.frontier))
+	copies := And(c.copies(), c.onDaysOf(c.frontier))
+	if c.boundsRuleOut(copies, len(c.frontier)) {
+		return nil
+	}
+	copies = And(copies, hasOneOf(c.roles.prior, c.roles.exec, c.frontier))
 	return c.eachExecution(ctx, copies, func(l *chainLink) error {
 		c.frontier = append(c.frontier, l)
 		return nil
 	})
+}
+
+// boundsRuleOut reports whether the bounds of all parts contradict a condition. It gives up if they are more than the
+// IDs that would otherwise be looked up.
+func (c *executionChains) boundsRuleOut(where Pred, ids int) bool {
+	f, err := NewFilter(c.q.s, where)
+	if err != nil {
+		return false // the scan reports it
+	}
+	for i, v := range c.q.snapshots() {
+		if len(v.Tiered()) > 0 {
+			return false
+		}
+		for p := range outline(v, uint64(v.Oldest()), c.end(i)) {
+			ids--
+			if ids < 0 || p.err != nil || f.May(p.Part) {
+				return false
+			}
+		}
+	}
+	return true
 }
 
 // copies holds for the copies of the fills in the scope, through which an amendment can name them.
@@ -261,10 +300,14 @@ func (c *executionChains) nextRound(ctx context.Context) error {
 		from.day = min(from.day, storedBits(c.q.s, l.rec, c.roles.day.Index))
 	}
 	where := And(c.flagged(), c.amendersOf(from), c.roles.referringTo(c.frontier))
+	leads := c.amongAmendments()
+	if leads != nil {
+		leads[0].ids = len(c.frontier)
+	}
 	c.frontier = nil
 	batch := &amendmentBatch{executionChains: c, named: true}
 	add := func(l *chainLink) error { return batch.add(ctx, l) }
-	if err := c.eachExecution(ctx, where, add, c.amongAmendments()...); err != nil {
+	if err := c.eachExecution(ctx, where, add, leads...); err != nil {
 		return err
 	}
 	return batch.examine(ctx)

@@ -49,12 +49,17 @@ func (b *scopeBatch) add(ctx context.Context, l *chainLink) error {
 	return b.examine(ctx)
 }
 
+// hasWantedValues reports whether the query may select the values of an amendment, with those that it inherits.
+func (b *scopeBatch) hasWantedValues(rec []byte) bool {
+	mayInherit := slices.ContainsFunc(b.tested, func(m schema.Member) bool { return b.mayOmit(m, rec) })
+	return mayInherit || b.values.selects(rec)
+}
+
 // examine keeps the amendments that may matter, and empties the batch.
 func (b *scopeBatch) examine(ctx context.Context) error {
 	var wanted, others []*chainLink
 	for _, l := range b.list {
-		mayInherit := slices.ContainsFunc(b.tested, func(m schema.Member) bool { return b.mayOmit(m, l.rec) })
-		if mayInherit || b.values.selects(l.rec) {
+		if b.hasWantedValues(l.rec) {
 			wanted = append(wanted, l)
 		} else {
 			others = append(others, l)
