@@ -119,13 +119,13 @@ def on_executions(name: str, select: str, by: str = "", where: str = "", *, sql:
     return replace(aggregate(name, select, by, where, sql=sql, table="executions"), kind="broker")
 
 
-def with_orders(name: str, where: str) -> Query:
+def with_orders(name: str, where: str, new: str = f"kind == {NEW}") -> Query:
     """Describe the slippage of fills against their orders. An order is new once, so the peers use a plain join."""
     query = on_executions(name, "count(), sum(px - o.px)", where=where)
     fills = f"(FROM executions WHERE {where.replace('&&', 'AND')})"
-    orders = f"(FROM executions WHERE kind = {NEW})"
+    orders = f"(FROM executions WHERE {new.replace('&&', 'AND')})"
     sql = f'SELECT count(), sum(f.px - o.px) FROM {fills} f JOIN {orders} o USING ("order")'
-    return extend(query, "--asof=o={data}/executions", "--on=order", f"--asof-where=kind == {NEW}", sql=sql)
+    return extend(query, "--asof=o={data}/executions", "--on=order", f"--asof-where={new}", sql=sql)
 
 
 def report(name: str, command: str, *args: str, compared: str, sql: str) -> Query:
@@ -323,7 +323,7 @@ QUERIES = [
     on_day("day-round-lots", TOTALS, where="qty % 100 == 0"),
     with_orders("broker-join-account", f"kind == {EXECUTE} && account == 40"),
     with_orders("broker-join-all", f"kind == {EXECUTE}"),
-    with_orders("broker-join-one-symbol", f"kind == {EXECUTE} && sym == 40"),
+    with_orders("broker-join-one-symbol", f"kind == {EXECUTE} && sym == 40", f"kind == {NEW} && sym == 40"),
     candles("broker-candles", "sym == 40"),
     candles("broker-last-candles", RECENT),
     report(

@@ -206,7 +206,7 @@ PLANS: dict[str, Plan] = {
     "day-round-lots": aggregate(*TOTALS, where=qty % 100 == 0),
     "broker-join-account": with_orders(FILL & (col.account == 40)),
     "broker-join-all": with_orders(FILL),
-    "broker-join-one-symbol": with_orders(FILL & (col.sym == 40)),
+    "broker-join-one-symbol": lambda rows: with_orders(FILL)(rows.filter(col.sym == 40)),
     "broker-candles": candles,
     "broker-last-candles": lambda rows: candles(rows.filter(RECENT)),
     "broker-positions": positions,

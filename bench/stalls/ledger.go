@@ -4,23 +4,18 @@ package main
 
 import (
 	"context"
-	"fmt"
 	"os"
 	"path/filepath"
 	"strconv"
-	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
 
-	"example.com/ledger/client"
-	"example.com/ledger/internal/testkit/rig"
 	"example.com/ledger/report"
 	"example.com/ledger/retention"
 	"example.com/ledger/store"
 	"example.com/ledger/store/local"
 	"example.com/ledger/stream"
-	"golang.org/x/sys/unix"
 )
 
 type fill struct {
@@ -118,59 +113,4 @@ func backups(db *store.Store, dir string) func() {
 func queries(db *store.Store, _ string) func() {
 	s := history(db).Stream()
 	return func() { must(s.Query(ctx, "query", report.Args{"select": "vwap(px,qty), median(px)", "by": "qty"})) }
-}
-
-// toConsumer sends 10,000 single orders per second to a synced server. Their delays end at a reader that follows it.
-func toConsumer(dir string) []time.Duration {
-	const gap = 100 * time.Microsecond
-	g := rig.NewGroup(ctx, must(filepath.Abs(dir)))
-	defer func() { check(g.End()) }()
-	url := g.StartLedger(must(filepath.Abs(*ledgerctl)), "server", 1).URL
-	address := strings.TrimPrefix(url, "ledger://")
-	check(g.Err())
-	open := func() *store.Store { return must(client.Dial(ctx, address, client.Options{Token: rig.Token})).Store() }
-	gateway, risk := open(), open()
-	defer gateway.Close()
-	defer risk.Close()
-	orders := newJournal(gateway, "orders", 1, store.Config{Durability: stream.Commit})
-	producer := must(orders.OpenProducer(ctx, "gateway", store.ProducerOptions{}))
-	count := int(*lasts / gap)
-	delays := make(chan []time.Duration)
-	go func() { delays <- consume(risk, 1+count)[1:] }()
-	settle()
-	start, ticks := time.Now(), newTicker(gap)
-	defer ticks.Close()
-	for i := range count {
-		due := start.Add(time.Duration(i) * gap)
-		for time.Now().Before(due) { // spinning would take one of two cores from the server
-			must(ticks.Read(make([]byte, 8)))
-		}
-		must(producer.Send(ctx, orders.next(due)))
-	}
-	check(producer.Close())
-	return <-delays
-}
-
-// newTicker returns a timer of the kernel, because Go's own are rounded up to a millisecond.
-func newTicker(gap time.Duration) *os.File {
-	fd := must(unix.TimerfdCreate(unix.CLOCK_MONOTONIC, unix.TFD_NONBLOCK))
-	every := unix.NsecToTimespec(int64(gap))
-	check(unix.TimerfdSettime(fd, 0, &unix.ItimerSpec{Interval: every, Value: every}, nil))
-	return os.NewFile(uintptr(fd), "timer")
-}
-
-func consume(db *store.Store, count int) []time.Duration {
-	delays := make([]time.Duration, 0, count)
-	orders := must(store.Ensure[fill](ctx, db, "orders", store.Config{}))
-	for batch, err := range orders.ScanReusing(ctx, store.ScanRequest{Follow: true}) {
-		check(err)
-		for _, o := range batch {
-			delays = append(delays, time.Since(o.TS))
-		}
-		if len(delays) == count {
-			return delays
-		}
-	}
-	check(fmt.Errorf("the consumer got %d of %d records", len(delays), count))
-	return nil
 }

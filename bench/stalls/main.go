@@ -42,6 +42,7 @@ var tables = [][]row{{
 	{"single: beside a large query", embedded(1, queries)},
 	{"single: Pebble", inPebble(1)},
 }, {
+	{"server: baseline", throughRelay},
 	{"server: to a consumer", toConsumer},
 }}
 
