@@ -236,9 +236,8 @@ lint-scripts: ## lint the Python and JavaScript added after LINT_BASE; needs git
 cross: ## vet, tests included, for other systems and machines
 	for p in $(PLATFORMS); do GOOS=$${p%/*} GOARCH=$${p#*/} $(GO) vet ./... || exit 1; done
 
-cross-quick: ## only type-check for them, and the other modules for Linux, which compiles nothing
-	$(TEST) ./internal/testkit/tidy -run '^TestPlatforms$$' -platforms '$(PLATFORMS)' \
-		-modules 'bench importer/dropcopy tier/iceberg'
+cross-quick: ## tidy, and only type-check for them, and the other modules for Linux, which compiles nothing
+	$(TEST) ./internal/testkit/tidy -platforms '$(PLATFORMS)' -modules 'bench importer/dropcopy tier/iceberg'
 
 ##@ Longer tests, and the race detector
 .PHONY: test-long test-invariants stress fuzz race race-quick race-concurrent race-others
@@ -299,7 +298,7 @@ test-python: ## the Python package against real servers; docs/internals/testing.
 	PYTHON=$(PYTHON) $(TEST) -v ./python ./examples/python
 
 test-java: test-java-maven ## test-java-maven, and the conformance suite with the Java client
-	$(FAST) $(TEST) -parallel $(PARALLEL) ./internal/testkit/clients -run '^TestClients$$' -client java
+	$(FAST) $(TEST) -parallel $(PARALLEL) ./internal/testkit/clients -client java
 
 # Maven would not lint classes that an earlier build has compiled.
 test-java-maven: build ## lint, test and install java/ with MAVEN, then run its example and guide outside the clone
