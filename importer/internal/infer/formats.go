@@ -67,6 +67,8 @@ var (
 	jsonStart  = regexp.MustCompile(`^\s*(\{\s*["}]|\[\s*[\[{\]])`)
 	// ITCH has no mark, but a day begins with a system event of 12 bytes. Some programs write 0 for its length.
 	itchStart = regexp.MustCompile(`^\x00[\x00\x0c]S\x00\x00`)
+	// The lengths and types of its usual messages.
+	itchMessage = regexp.MustCompile(`^\x00(\x27R|\x24A|\x28F|\x1fE|\x24C|\x17X|\x13D|\x23U|\x2cP)`)
 )
 
 func recognizeFile(f *source.File, given source.Settings) (string, *table, error) {
@@ -95,6 +97,8 @@ func recognizeFile(f *source.File, given source.Settings) (string, *table, error
 		return recognizeJSON(f)
 	case fixMessage.Match(text):
 		return "fix", nil, nil
+	case itchMessage.Match(start):
+		return "", nil, undecided("it is binary, and may be a part of a day of ITCH; if so, give --preset itch")
 	}
 	return recognizeCSV(f, given)
 }

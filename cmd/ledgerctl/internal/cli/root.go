@@ -89,7 +89,7 @@ Exit codes: 0 success, 1 failure, 2 usage error, 3 corruption found.
 Tampering also exits with 3. reconcile exits with 4 if the streams differ.`,
 		Example: `  ledgerctl create data/fills --shape fill
   ledgerctl append data/fills < fills.csv
-  ledgerctl import data/executions broker.log --preset fix
+  ledgerctl import data/executions broker.log
   ledgerctl dump data/fills --since 2026-10-12T09:30:00Z --limit 10
   ledgerctl verify data/fills`,
 		SilenceErrors: true,
