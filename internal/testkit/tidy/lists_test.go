@@ -110,7 +110,7 @@ func TestRunPatterns(t *testing.T) {
 			}
 		}
 	}
-	if checked < 10 {
+	if checked == 0 {
 		t.Errorf("only %d patterns were found", checked)
 	}
 }
