@@ -171,6 +171,9 @@ func TestUndecidedTablesStoreNothing(t *testing.T) {
 		"Time,Symbol,Side,Qty,Price,Close Price,Close Date\n" + trade + ",9,2026-10-14":   "--map px=COLUMN",
 		"Time,Symbol,Side,Qty,Price,Total,Order Type\n" + trade + ",31,Limit":             "--map px=COLUMN",
 		usualHeader + tradedAt + ",A,Sell,2,1\n" + tradedAt + ",A,Sell,-2,1":              "--map qty=COLUMN",
+		"Time,Bid\n" + tradedAt + ",10.25\n" + tradedAt + ",1O.5":                         "--map bid=Bid:TYPE",
+		"Time,px\n" + tradedAt + ",10.25\n" + tradedAt + ",ten":                           "--map px=px:TYPE",
+		"\x00\x13D" + strings.Repeat("\x00", 18):                                          "--preset itch",
 		"1672531436,90.54,90.56\n":                                                        "Kraken's trades",
 	} {
 		s := emptySite(t)

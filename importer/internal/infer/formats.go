@@ -167,7 +167,7 @@ func recognizeCSV(f *source.File, given source.Settings) (string, *table, error)
 			return venue, nil, nil
 		}
 	}
-	const remedy = "it has no header: name its columns, as in --columns time,price,size"
+	const remedy = "it has one column or no header: name its columns, as in --columns time,price,size"
 	if !threeNumbers.MatchString(search.firstRecord) {
 		return "", nil, undecided(remedy + ", or give --preset")
 	}

@@ -117,6 +117,9 @@ func (in *inference) conversionOf(field string, c *column) string {
 		return "u8"
 	case !isNumeric && isID && !exists && idKind(texts) != "":
 		return idKind(texts)
+	case !isNumeric && isAmount:
+		in.askAboutTypo(field, c, figures)
+		return "text"
 	case !isNumeric, roles.Of(field) == roles.Symbol && !exists:
 		return "text"
 	}
@@ -127,4 +130,14 @@ func (in *inference) conversionOf(field string, c *column) string {
 		return ""
 	}
 	return in.scaleFor(field, c)
+}
+
+// askAboutTypo keeps one bad cell from turning all numbers of a column into text.
+func (in *inference) askAboutTypo(field string, c *column, texts []string) {
+	others := where(texts, func(text string) bool { return !in.isNumber(text) })
+	if len(others) == 0 || len(others) == len(texts) {
+		return
+	}
+	in.ask(fmt.Sprintf("%q has numbers, but also %s: correct the file, or give its decimals or text as the type",
+		c.name, listed(others)), "--map", field+"="+c.name+":TYPE")
 }
