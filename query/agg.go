@@ -152,9 +152,14 @@ func (a Agg) Factors() []string {
 }
 
 // Summarized returns the fields of which aggregates give a typical or an extreme value, and the weights of the VWAPs.
-func (internalAPI) Summarized(aggs []Agg) (fields, weights []string) {
+// numbers are the fields whose values they add up or put in order.
+func (internalAPI) Summarized(aggs []Agg) (fields, weights, numbers []string) {
+	anyValues := []fn{fnCount, fnDistinct, fnFirst, fnLast, fnEarliest, fnLatest, fnFormula}
 	var visit func(*expr)
 	visit = func(e *expr) {
+		if e != nil && e.op == xAggregate && !slices.Contains(anyValues, e.agg.fn) {
+			numbers = append(numbers, e.agg.a, e.agg.b)
+		}
 		switch {
 		case e == nil:
 		case e.op != xAggregate:
@@ -171,5 +176,5 @@ func (internalAPI) Summarized(aggs []Agg) (fields, weights []string) {
 	for i := range aggs {
 		visit(&expr{op: xAggregate, agg: &aggs[i]})
 	}
-	return fields, weights
+	return fields, weights, numbers
 }

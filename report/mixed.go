@@ -103,13 +103,36 @@ func (x *execution) noteMixedTrades(ctx context.Context, quantity string) {
 
 // noteMixedAggregates gives them for the aggregates whose result is a price.
 func (x *execution) noteMixedAggregates(ctx context.Context, aggs []query.Agg) {
-	fields, weights := queries.Summarized(aggs)
+	fields, weights, numbers := queries.Summarized(aggs)
+	x.noteCodesAsNumbers(numbers)
 	if slices.ContainsFunc(fields, func(name string) bool { return name == x.px || roles.Of(name) == roles.Price }) {
 		x.noteMixedSymbols(ctx)
 	}
 	slices.Sort(weights)
 	for _, weight := range slices.Compact(weights) {
 		x.noteMixedSigns(ctx, weight)
+	}
+}
+
+// noteCodesAsNumbers warns of those fields that hold dictionary strings, among some that aggregates take as numbers.
+func (x *execution) noteCodesAsNumbers(fields []string) {
+	if x.args.flag("raw") || len(fields) == 0 {
+		return
+	}
+	own, err := x.source.Dictionary(x.request)
+	if err != nil {
+		return
+	}
+	slices.Sort(fields)
+	for _, field := range slices.Compact(fields) {
+		d := own
+		_, inner := x.schemaOf(field)
+		if inner != field {
+			d = x.joined.dictionary
+		}
+		if d.Has(inner) && !slices.Contains(x.args.fieldNames("by"), field) {
+			x.note("%s holds strings, so the result comes from their dictionary codes, not from their text", field)
+		}
 	}
 }
 
