@@ -107,7 +107,7 @@
 //	partition   one set of records spread over several streams
 //	query       filters, aggregates and joins
 //	retention   the policies that drop old segments
-//	verify      checks and repairs files without the engine
+//	verify      checks and repairs files without opening the stream
 //	migrate     copies a stream into another schema or layout
 //
 // The parts of the program ledgerctl, for those who build their own server or tool:

@@ -2,7 +2,7 @@
 // and repairs what can be repaired.
 //
 // Stream and Inspect are an offline doctor: they read the bytes of the files
-// without the engine, alongside a live writer too, and change nothing. A file that can't
+// without opening the stream, alongside a live writer too, and change nothing. A file that can't
 // be read is one of the problems, and all others are checked. Repair plans the repair of a
 // damaged stream, and carries the plan out if told to; it deletes nothing. docs/spec/format.md describes every byte that they check.
 //
