@@ -30,6 +30,9 @@ const (
 	lightRate = 8 << 20
 	// bulkRate is the rate of appends above which nothing is paced, because the pauses would cost throughput.
 	bulkRate = 128 << 20
+	// busyRate takes its place while syncs fill busyShare of the time, as those of a caller at full speed do.
+	busyRate  = 12 << 20
+	busyShare = 0.6
 
 	// rateMemory is the time over which the rate of appends is averaged, and for which one has an effect.
 	rateMemory = 50 * time.Millisecond
@@ -47,7 +50,8 @@ type pacer struct {
 
 	mu   sync.Mutex
 	rate float64       // of appends, in bytes per second
-	last time.Duration // the time of that rate
+	busy float64       // the share of the time that their syncs take
+	last time.Duration // the time of both
 	next time.Duration // the earliest time of another piece
 }
 
@@ -61,8 +65,8 @@ func Appended(bytes int64) { processPacer.appended(time.Since(processStart), byt
 
 // Synced is Appended for a sync that has just ended.
 func Synced(began time.Time, bytes int64) {
-	if time.Since(began) > instantSync {
-		Appended(bytes)
+	if took := time.Since(began); took > instantSync {
+		processPacer.synced(time.Since(processStart), took, bytes)
 	}
 }
 
@@ -93,12 +97,21 @@ func (p *pacer) appended(now time.Duration, bytes int64) {
 	p.until.Store(int64(now + rateMemory))
 }
 
+func (p *pacer) synced(now, took time.Duration, bytes int64) {
+	p.appended(now, bytes)
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.busy += took.Seconds() / rateMemory.Seconds()
+}
+
 func (p *pacer) count(now time.Duration, bytes int64) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	since := max(0, now-p.last)
 	p.last = now
-	p.rate *= math.Exp(-since.Seconds() / rateMemory.Seconds())
+	remembered := math.Exp(-since.Seconds() / rateMemory.Seconds())
+	p.busy *= remembered
+	p.rate *= remembered
 	p.rate += float64(bytes) / rateMemory.Seconds()
 }
 
@@ -109,6 +122,9 @@ func (p *pacer) load(now time.Duration) (rate float64, paces bool) {
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
+	if p.busy > busyShare {
+		return p.rate, p.rate < busyRate
+	}
 	return p.rate, p.rate < bulkRate
 }
 

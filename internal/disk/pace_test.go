@@ -50,6 +50,27 @@ func TestPaceFollowsAppends(t *testing.T) {
 	}
 }
 
+func TestCallerAtFullSpeedEndsThePace(t *testing.T) {
+	const took = 200 * time.Microsecond
+	for name, c := range map[string]struct {
+		gap   time.Duration
+		bytes int64
+		paces bool
+	}{
+		"batches on a schedule":       {5 * took, 32 << 10, true},
+		"single orders at full speed": {took, 64, true},
+		"batches at full speed":       {took, 8 << 10, false},
+	} {
+		var p pacer
+		for now := c.gap; now <= time.Second; now += c.gap {
+			p.synced(now, took, c.bytes)
+		}
+		if _, paces := p.load(time.Second); paces != c.paces {
+			t.Errorf("%s: paced is %v", name, paces)
+		}
+	}
+}
+
 func TestFilesWrittenInPiecesAreWhole(t *testing.T) {
 	t.Cleanup(func() { processPacer.until.Store(0) })
 	path := filepath.Join(t.TempDir(), "file")
