@@ -12,6 +12,6 @@ func TestInternalMethodsDoNotGrow(t *testing.T) {
 	count := 0
 	sources(t, func(_ string, content []byte) { count += len(method.FindAll(content, -1)) })
 	if count == 0 || count > most {
-		t.Errorf("Internal has %d methods, and the limit is %d: put shared code into a package below internal", count, most)
+		t.Errorf("Internal has %d methods, of at most %d: share code through an internal package", count, most)
 	}
 }
