@@ -395,6 +395,13 @@ func (r *rig) live(steps int) {
 	for range steps {
 		r.step(r.capacity)
 	}
+	// The steps after a power cut depend on how far the sealer was, and a short life may fill no segment.
+	if r.layout == segment.Packed && r.packed == 0 {
+		r.appendSome(2*r.capacity, false)
+		if err := r.s.Load().Seal(); err != nil {
+			r.fail("seal: %v", err)
+		}
+	}
 	if err := r.s.Load().Close(); err != nil {
 		r.fail("close: %v", err)
 	}
