@@ -23,6 +23,9 @@ type tiered struct {
 
 	commands atomic.Uint64 // that have succeeded; each ends the workers' backoff
 	files    tierapi.FileMark
+	// floorTurn is held until a floor has moved in both the log and the bucket. In between, a second expiry would take
+	// the move for that of a lost leader, and finish it under its own reason.
+	floorTurn turnLock
 
 	mu    sync.Mutex
 	stats stream.TierStats
@@ -36,7 +39,7 @@ func (t *tiering) bucketOf(id [16]byte, dir string) *tiered {
 		t.buckets = make(map[[16]byte]*tiered)
 	}
 	if t.buckets[id] == nil {
-		t.buckets[id] = new(tiered)
+		t.buckets[id] = &tiered{floorTurn: make(turnLock, 1)}
 		if t.o.Tier != nil {
 			t.buckets[id].Bucket = t.o.Tier.Open(dir, t.cluster, t.paceUpload)
 		}

@@ -30,7 +30,8 @@ type TierReport = tierapi.Report
 //
 // Each engine runs supervise, which starts a worker for each tiered stream, and each request file gets a goroutine.
 // Callers and the transport run the rest. It takes mu, tiered.mu and pacer.mu, never two of them together, and
-// holds none while it waits for the log or a bucket's response.
+// holds none while it waits for the log or a bucket's response. Only tiered.floorTurn, which comes before all other
+// locks, is held during those waits.
 type tiering struct {
 	node    tierNode
 	o       *Options

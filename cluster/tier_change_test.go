@@ -196,7 +196,7 @@ func TestTierExpiresAgainAfterALateUpload(t *testing.T) {
 	b.ok(turn.expire(b.ctx))
 
 	turn.j = b.job(n)
-	turn.j.bucket = &tiered{Bucket: oneDay{turn.j.bucket.Bucket}}
+	replaceBucket(turn.j, oneDay{turn.j.bucket.Bucket})
 	b.ok(turn.expire(b.ctx))
 	b.await("the second expiry", func() bool { return b.job(n).l.tier.Floor == 192 })
 	b.equal(turn.backlog, uint64(0))

@@ -34,13 +34,18 @@ func (t *tiering) expire(ctx context.Context, name string, r TierRequest) (TierR
 
 // expire erases the records that are older than so many days, or applies the settings.
 func (j *tierJob) expire(ctx context.Context, days int) (none TierReport, _ error) {
+	unlock, err := j.bucket.floorTurn.lock(ctx)
+	if err != nil {
+		return none, err
+	}
+	defer unlock()
 	floor, err := j.bucket.Expirable(ctx, j.target(), days)
 	if err != nil {
 		return none, err
 	}
 	var back stream.Range
 	if days == bySettings {
-		if back, err = j.reinstate(ctx); err != nil {
+		if back, err = j.reinstateLocked(ctx); err != nil {
 			return none, err
 		}
 	}
@@ -64,6 +69,15 @@ func (j *tierJob) expire(ctx context.Context, days int) (none TierReport, _ erro
 
 // reinstate brings back the expired records that the settings keep, and returns them.
 func (j *tierJob) reinstate(ctx context.Context) (none stream.Range, _ error) {
+	unlock, err := j.bucket.floorTurn.lock(ctx)
+	if err != nil {
+		return none, err
+	}
+	defer unlock()
+	return j.reinstateLocked(ctx)
+}
+
+func (j *tierJob) reinstateLocked(ctx context.Context) (none stream.Range, _ error) {
 	kept, err := j.bucket.Reinstatable(ctx, j.target())
 	if err != nil || kept.From == kept.To {
 		return none, err
