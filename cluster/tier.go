@@ -242,10 +242,18 @@ func (t *tiering) job(e *engine, l *listed) (*tierJob, error) {
 	return j, nil
 }
 
+// current returns the job's stream as it is listed now, or nil if it is gone or has other settings.
+func (j *tierJob) current() *listed {
+	now := j.e.catalog.find(j.l.name)
+	if now == nil || now.id != j.l.id || now.tier.Generation != j.l.tier.Generation {
+		return nil
+	}
+	return now
+}
+
 // applied returns what this node knows of the bucket now.
 func (j *tierJob) applied() state.Tier {
-	now := j.e.catalog.find(j.l.name)
-	if now != nil && now.id == j.l.id && now.tier.Generation == j.l.tier.Generation {
+	if now := j.current(); now != nil {
 		return now.tier
 	}
 	return j.l.tier

@@ -59,12 +59,23 @@ func (j *tierJob) expire(ctx context.Context, days int) (none TierReport, _ erro
 			return none, a.end(err)
 		}
 	}
-	r, err := j.bucket.Expire(ctx, j.target(), days, max(floor, j.applied().Floor))
+	if days == bySettings { // an erasure is final, so it takes only what it has chosen itself
+		floor = max(floor, j.loggedFloor())
+	}
+	r, err := j.bucket.Expire(ctx, j.target(), days, floor)
 	r.Reinstated = back
 	if err == nil {
 		j.bucket.update(func(s *stream.TierStats) { s.Expired += uint64(r.Expired.To - r.Expired.From) })
 	}
 	return r, a.end(err)
+}
+
+// loggedFloor returns the floor in the log, or 0 if the job's settings have been replaced: their floor ends with them.
+func (j *tierJob) loggedFloor() uint64 {
+	if now := j.current(); now != nil {
+		return now.tier.Floor
+	}
+	return 0
 }
 
 // reinstate brings back the expired records that the settings keep, and returns them.

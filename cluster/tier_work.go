@@ -164,8 +164,8 @@ type leaderTurn struct {
 
 func (t *leaderTurn) run(ctx context.Context) (err error) {
 	j := t.j
-	l := j.e.catalog.find(j.l.name)
-	if l == nil || l.id != j.l.id || l.tier.Generation != j.l.tier.Generation {
+	l := j.current()
+	if l == nil {
 		return nil // the worker is about to be stopped
 	}
 	if t.published == nil && l.tier.Uploaded == 0 { // nobody may have probed an adopted stream's bucket
