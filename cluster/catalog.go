@@ -31,6 +31,10 @@ type listed struct {
 
 	compaction stream.Compaction
 	evidence   state.Evidence
+
+	// retaining is held while the policy changes or drops are logged. All listings of a stream share it, and it comes
+	// before the locks of keepers.
+	retaining turnLock
 }
 
 func (c *catalog) add(streams ...*state.Stream) {
@@ -40,9 +44,13 @@ func (c *catalog) add(streams ...*state.Stream) {
 		c.byName = make(map[string]*listed)
 	}
 	for _, st := range streams {
+		retaining := make(turnLock, 1)
+		if old := c.byName[st.Name]; old != nil {
+			retaining = old.retaining
+		}
 		c.byName[st.Name] = &listed{name: st.Name, set: setID(st), number: st.Number, id: st.StreamID(),
 			batchMax: st.BatchMax(), versions: st.Versions(), policy: st.Retention, tier: st.Tier, compaction: st.Compaction,
-			evidence: st.Evidence}
+			evidence: st.Evidence, retaining: retaining}
 	}
 }
 

@@ -37,6 +37,11 @@ func (n *Node) SetRetention(ctx context.Context, name string, p retention.Policy
 		return err
 	}
 	return n.each(ctx, name, func(e *engine, l *listed) error {
+		unlock, err := l.retaining.lock(ctx)
+		if err != nil {
+			return err
+		}
+		defer unlock()
 		return e.keepers.alter(ctx, l.name, stream.Change{Retention: &p},
 			command.Command{Kind: command.Policy, Stream: l.number}, p)
 	})
@@ -104,10 +109,31 @@ func (e *engine) retainOne(ctx context.Context, l *listed, r retainRequest) ([]r
 	if err != nil {
 		return nil, err
 	}
-	if r.dryRun {
+	if r.dryRun || len(chosen) == 0 {
 		return chosen, nil
 	}
 	stream.Internal(access.Key{}).SaveKeysAhead(st, chosen) // in the applier, this would delay every stream's appends
+	return e.logDrops(ctx, l, st, r, chosen)
+}
+
+// logDrops drops those of the chosen segments that the run would still choose. While it waited for the bucket and the
+// keys, the policy may have been replaced, or another run may have dropped some.
+func (e *engine) logDrops(ctx context.Context, l *listed, st *stream.Stream, r retainRequest,
+	chosen []retention.Dropped) ([]retention.Dropped, error) {
+	unlock, err := l.retaining.lock(ctx)
+	if err != nil {
+		return nil, err
+	}
+	defer unlock()
+	again, err := e.chooseDrops(ctx, l, st, r)
+	if err != nil {
+		return nil, err
+	}
+	due := make(map[uint64]bool, len(again))
+	for _, d := range again {
+		due[d.First] = true
+	}
+	chosen = slices.DeleteFunc(chosen, func(d retention.Dropped) bool { return !due[d.First] })
 	for i := 0; i < len(chosen); {
 		k := i + 1
 		for k < len(chosen) && chosen[k].First == chosen[k-1].End && chosen[k].Reason == chosen[i].Reason {
@@ -126,20 +152,29 @@ func (e *engine) retainOne(ctx context.Context, l *listed, r retainRequest) ([]r
 // chooseDrops returns the segments that a policy takes, and that no consumer holds.
 func (e *engine) chooseDrops(ctx context.Context, l *listed, st *stream.Stream,
 	r retainRequest) ([]retention.Dropped, error) {
+	if now, _ := e.n.roles.get(); r.standing && !now.ready {
+		return nil, nil // the rest of the log may replace the policy
+	}
+	// The state comes first, because the applier has then removed the files of earlier drops.
+	var held, unconsumed uint64 // the consumers' files are out of date where a disk is full
+	applies := false
+	err := e.n.look(ctx, func(s *state.State) error {
+		x := s.Stream(l.name)
+		if x == nil {
+			return missing(l.name, false)
+		}
+		held, unconsumed = x.Kept(false), x.Kept(true)
+		applies = !r.standing || reflect.DeepEqual(x.Retention, r.policy)
+		return nil
+	})
+	if err != nil || !applies {
+		return nil, err
+	}
 	e.showConsumers()
 	chosen, err := st.Retain(r.policy, true)
-	if err == nil {
-		err = e.n.look(ctx, func(s *state.State) error { // the consumers' files are out of date where a disk is full
-			if x := s.Stream(l.name); x != nil {
-				replaced := r.standing && !reflect.DeepEqual(x.Retention, r.policy)
-				chosen = slices.DeleteFunc(chosen, func(d retention.Dropped) bool {
-					return replaced || d.End > x.Kept(d.Reason == retention.ReasonConsumed)
-				})
-			}
-			return nil
-		})
-	}
-	return chosen, err
+	return slices.DeleteFunc(chosen, func(d retention.Dropped) bool {
+		return d.End > held || d.Reason == retention.ReasonConsumed && d.End > unconsumed
+	}), err
 }
 
 // confirmDrops returns the chosen segments that the bucket has. Another run may drop some meanwhile, whose files then

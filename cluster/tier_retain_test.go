@@ -2,6 +2,9 @@ package cluster
 
 import (
 	"context"
+	"errors"
+	"slices"
+	"sync"
 	"testing"
 
 	"example.com/ledger/internal/tierapi"
@@ -51,4 +54,40 @@ func TestRetentionThatIsOvertakenDropsTheRest(t *testing.T) {
 	b.ok(err)
 	b.equal(len(dropped), 2)
 	b.equal(dropped[0].First, uint64(64))
+}
+
+func TestPolicyThatIsReplacedDuringItsRunDropsNothing(t *testing.T) {
+	t.Parallel()
+	before := make(chan func(), 1)
+	b := newBenchWith(t, 1, nil, func(o *Options) {
+		withIdleTier(o)
+		o.Tier = overtaken{o.Tier, before}
+	})
+	b.tieredOrders(b.dirBucket())
+	b.ok(b.upload())
+	b.keep("orders", keepOne)
+	b.ok(b.leader().Barrier(b.ctx))
+	before <- func() { b.keep("orders", retention.Policy{}) }
+	j := b.job(b.leader())
+	b.ok(j.e.applyPolicy(b.ctx, j.l))
+	b.ok(b.leader().Barrier(b.ctx))
+	b.equal(len(before), 0)
+	b.equal(b.hasFile(0, "orders", 0), true)
+}
+
+func TestConcurrentRetentionsReportEachSegmentOnce(t *testing.T) {
+	t.Parallel()
+	b, _ := uploadedOrders(t)
+	n := b.leader()
+	b.ok(n.SetTier(b.ctx, "orders", ""))
+	b.ok(n.Barrier(b.ctx))
+	const runs = 8
+	dropped, failures := make([][]retention.Dropped, runs), make([]error, runs)
+	var running sync.WaitGroup
+	for i := range runs {
+		running.Go(func() { dropped[i], failures[i] = n.Retain(b.ctx, "orders", keepOne, false) })
+	}
+	running.Wait()
+	b.ok(errors.Join(failures...))
+	b.equal(len(slices.Concat(dropped...)), 3)
 }
