@@ -172,6 +172,8 @@ func TestUndecidedTablesStoreNothing(t *testing.T) {
 		"Time,Symbol,Side,Qty,Price,Total,Order Type\n" + trade + ",31,Limit":             "--map px=COLUMN",
 		usualHeader + tradedAt + ",A,Sell,2,1\n" + tradedAt + ",A,Sell,-2,1":              "--map qty=COLUMN",
 		"Time,Bid\n" + tradedAt + ",10.25\n" + tradedAt + ",1O.5":                         "--map bid=Bid:TYPE",
+		"Time,Mid\n" + tradedAt + ",10.25\n" + tradedAt + ",1O.5":                         "--map mid=Mid:TYPE",
+		"Time,NAV\n" + tradedAt + ",10.25\n" + tradedAt + ",1O.5":                         "--map nav=NAV:TYPE",
 		"Time,px\n" + tradedAt + ",10.25\n" + tradedAt + ",ten":                           "--map px=px:TYPE",
 		"\x00\x13D" + strings.Repeat("\x00", 18):                                          "--preset itch",
 		"1672531436,90.54,90.56\n":                                                        "Kraken's trades",

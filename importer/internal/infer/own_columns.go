@@ -115,6 +115,9 @@ func (in *inference) conversionOf(field string, c *column) string {
 	case in.holdsNumbers(field):
 	case field == roles.Side, field == "kind" && isNumeric, field == "kind" && exists:
 		return "u8"
+	case !isNumeric && roles.Of(field) != roles.Symbol && in.hasMistypedDecimal(figures):
+		in.askAboutTypo(field, c, figures)
+		return "text"
 	case !isNumeric && isID && !exists && idKind(texts) != "":
 		return idKind(texts)
 	case !isNumeric && isAmount:
@@ -130,6 +133,18 @@ func (in *inference) conversionOf(field string, c *column) string {
 		return ""
 	}
 	return in.scaleFor(field, c)
+}
+
+// hasMistypedDecimal reports whether half of the texts or more, but not all, are numbers. Decimals tell amounts from
+// IDs, whatever their column is called.
+func (in *inference) hasMistypedDecimal(texts []string) bool {
+	numbers := where(texts, func(text string) bool { return in.isNumber(text) && len([]rune(unitOf(text))) <= 1 })
+	hasDecimals := func(text string) bool {
+		plain, _, _ := in.plain(text)
+		return strings.Contains(plain, ".")
+	}
+	hasTypo := slices.ContainsFunc(texts, func(text string) bool { return !in.isNumber(text) })
+	return hasTypo && 2*len(numbers) >= len(texts) && slices.ContainsFunc(numbers, hasDecimals)
 }
 
 // askAboutTypo keeps one bad cell from turning all numbers of a column into text.
