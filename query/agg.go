@@ -152,14 +152,10 @@ func (a Agg) Factors() []string {
 }
 
 // Summarized returns the fields of which aggregates give a typical or an extreme value, and the weights of the VWAPs.
-// numbers are the fields whose values they add up or put in order.
-func (internalAPI) Summarized(aggs []Agg) (fields, weights, numbers []string) {
-	anyValues := []fn{fnCount, fnDistinct, fnFirst, fnLast, fnEarliest, fnLatest, fnFormula}
+// numbers are the fields that they and having calculate with or put in order, in groups with these keys.
+func (internalAPI) Summarized(aggs []Agg, having GroupFilter, keys []string) (fields, weights, numbers []string) {
 	var visit func(*expr)
 	visit = func(e *expr) {
-		if e != nil && e.op == xAggregate && !slices.Contains(anyValues, e.agg.fn) {
-			numbers = append(numbers, e.agg.a, e.agg.b)
-		}
 		switch {
 		case e == nil:
 		case e.op != xAggregate:
@@ -173,8 +169,11 @@ func (internalAPI) Summarized(aggs []Agg) (fields, weights, numbers []string) {
 			fields = append(fields, e.agg.a)
 		}
 	}
+	search := numberSearch{keys: keys}
+	search.inCondition(having.n)
 	for i := range aggs {
 		visit(&expr{op: xAggregate, agg: &aggs[i]})
+		search.inAggregate(&aggs[i], false)
 	}
-	return fields, weights, numbers
+	return fields, weights, search.found
 }

@@ -132,7 +132,7 @@ func aggregate(ctx context.Context, x *execution) error {
 	amendments.noteCounts()
 	x.noteAmendments(ctx)
 	x.noteUnpricedAggregates(ctx)
-	x.noteMixedAggregates(ctx, aggs)
+	x.noteMixedAggregates(ctx, aggs, having)
 	columns, err := aggregateColumns(x, keys, aggs, result)
 	if err != nil {
 		return err

@@ -121,6 +121,7 @@ func bindCandles(x *execution, isBar bool) (*candleRun, error) {
 	if err != nil {
 		return nil, invalid("%v; --price and --quantity name the fields", err)
 	}
+	x.noteCodesAsNumbers(c.options.Price, c.options.Other, c.options.Quantity)
 	if c.keys, err = x.keys(); err != nil {
 		return nil, err
 	}

@@ -60,6 +60,7 @@ func levels(ctx context.Context, x *execution) error {
 		}
 	}
 	x.noteMixedKinds()
+	x.noteCodesAsNumbers(o.Price, o.Quantity)
 	q, err := x.available(ctx)
 	if err == nil {
 		err = x.checkLevels(ctx, o)

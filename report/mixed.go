@@ -102,9 +102,9 @@ func (x *execution) noteMixedTrades(ctx context.Context, quantity string) {
 }
 
 // noteMixedAggregates gives them for the aggregates whose result is a price.
-func (x *execution) noteMixedAggregates(ctx context.Context, aggs []query.Agg) {
-	fields, weights, numbers := queries.Summarized(aggs)
-	x.noteCodesAsNumbers(numbers)
+func (x *execution) noteMixedAggregates(ctx context.Context, aggs []query.Agg, having query.GroupFilter) {
+	fields, weights, numbers := queries.Summarized(aggs, having, x.args.fieldNames("by"))
+	x.noteCodesAsNumbers(numbers...)
 	if slices.ContainsFunc(fields, func(name string) bool { return name == x.px || roles.Of(name) == roles.Price }) {
 		x.noteMixedSymbols(ctx)
 	}
@@ -114,8 +114,8 @@ func (x *execution) noteMixedAggregates(ctx context.Context, aggs []query.Agg) {
 	}
 }
 
-// noteCodesAsNumbers warns of those fields that hold dictionary strings, among some that aggregates take as numbers.
-func (x *execution) noteCodesAsNumbers(fields []string) {
+// noteCodesAsNumbers warns of those fields that hold dictionary strings, among some that a result takes as numbers.
+func (x *execution) noteCodesAsNumbers(fields ...string) {
 	if x.args.flag("raw") || len(fields) == 0 {
 		return
 	}
@@ -130,7 +130,7 @@ func (x *execution) noteCodesAsNumbers(fields []string) {
 		if inner != field {
 			d = x.joined.dictionary
 		}
-		if d.Has(inner) && !slices.Contains(x.args.fieldNames("by"), field) {
+		if d.Has(inner) {
 			x.note("%s holds strings, so the result comes from their dictionary codes, not from their text", field)
 		}
 	}
