@@ -290,3 +290,12 @@ func TestSignsUnderUsualNames(t *testing.T) {
 		}
 	}
 }
+
+func TestIDsWithADotAreNoMistypedDecimals(t *testing.T) {
+	for _, name := range []string{"ExecID", "ClOrdID", "OrderID", "Account", "Ticker"} {
+		file := "Time," + name + "\n" + tradedAt + ",1001.1\n" + tradedAt + ",1001.1.1\n"
+		if _, err := emptySite(t).infer(direct, importer.Options{}, file); err != nil {
+			t.Errorf("%s: %v", name, err)
+		}
+	}
+}

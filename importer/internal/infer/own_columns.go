@@ -96,6 +96,7 @@ func (in *inference) conversionOf(field string, c *column) string {
 	isID := idName.names(c) || slices.Contains([]string{roles.Order, roles.Trade, roles.Exec}, roles.Of(field))
 	hasUnits := slices.ContainsFunc(figures, func(text string) bool { return len([]rune(unitOf(text))) > 1 })
 	isAmount := anyPrice.names(c) || anyQuantity.names(c) || money.names(c) || fee.names(c) || level.names(c)
+	isLabel := isID && !isAmount || roles.Of(field) == roles.Symbol || accountName.names(c) // Mid is no ID
 	isName := hasUnits && !isAmount // such as ESZ6
 	isNumeric := len(figures) > 0 && !slices.ContainsFunc(figures, isText) && !isName
 	switch {
@@ -115,7 +116,7 @@ func (in *inference) conversionOf(field string, c *column) string {
 	case in.holdsNumbers(field):
 	case field == roles.Side, field == "kind" && isNumeric, field == "kind" && exists:
 		return "u8"
-	case !isNumeric && roles.Of(field) != roles.Symbol && in.hasMistypedDecimal(figures):
+	case !isNumeric && !isLabel && in.hasMistypedDecimal(figures):
 		in.askAboutTypo(field, c, figures)
 		return "text"
 	case !isNumeric && isID && !exists && idKind(texts) != "":
@@ -136,7 +137,7 @@ func (in *inference) conversionOf(field string, c *column) string {
 }
 
 // hasMistypedDecimal reports whether half of the texts or more, but not all, are numbers. Decimals tell amounts from
-// IDs, whatever their column is called.
+// codes where the name of the column does not.
 func (in *inference) hasMistypedDecimal(texts []string) bool {
 	numbers := where(texts, func(text string) bool { return in.isNumber(text) && len([]rune(unitOf(text))) <= 1 })
 	hasDecimals := func(text string) bool {
