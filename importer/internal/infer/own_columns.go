@@ -96,7 +96,8 @@ func (in *inference) conversionOf(field string, c *column) string {
 	isID := idName.names(c) || slices.Contains([]string{roles.Order, roles.Trade, roles.Exec}, roles.Of(field))
 	hasUnits := slices.ContainsFunc(figures, func(text string) bool { return len([]rune(unitOf(text))) > 1 })
 	isAmount := anyPrice.names(c) || anyQuantity.names(c) || money.names(c) || fee.names(c) || level.names(c)
-	isLabel := isID && !isAmount || roles.Of(field) == roles.Symbol || accountName.names(c) // Mid is no ID
+	// The name Mid ends like that of an ID.
+	isLabel := isID && !isAmount || roles.Of(field) == roles.Symbol || accountName.names(c)
 	isName := hasUnits && !isAmount // such as ESZ6
 	isNumeric := len(figures) > 0 && !slices.ContainsFunc(figures, isText) && !isName
 	switch {
