@@ -48,8 +48,7 @@ func (a *audit) auditSegment(f *segmentFile, proven uint64) {
 		return
 	}
 	if a.obsolete(f) {
-		a.note(f.name, "drops.json lists its records as dropped; the next writer removes it, or quarantines it if "+
-			"they were lost to corruption")
+		a.note(f.name, "drops.json lists its records as dropped; the next writer removes or quarantines it")
 		return
 	}
 	switch h := f.walk.header; {
