@@ -173,7 +173,8 @@ func (e *engine) chooseDrops(ctx context.Context, l *listed, st *stream.Stream,
 	e.showConsumers()
 	chosen, err := st.Retain(r.policy, true)
 	return slices.DeleteFunc(chosen, func(d retention.Dropped) bool {
-		return d.End > held || d.Reason == retention.ReasonConsumed && d.End > unconsumed
+		awaitsConsumer := d.Reason == retention.ReasonConsumed && d.End > unconsumed
+		return d.End > held || awaitsConsumer
 	}), err
 }
 

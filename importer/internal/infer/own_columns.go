@@ -97,7 +97,8 @@ func (in *inference) conversionOf(field string, c *column) string {
 	hasUnits := slices.ContainsFunc(figures, func(text string) bool { return len([]rune(unitOf(text))) > 1 })
 	isAmount := anyPrice.names(c) || anyQuantity.names(c) || money.names(c) || fee.names(c) || level.names(c)
 	// The name Mid ends like that of an ID.
-	isLabel := isID && !isAmount || roles.Of(field) == roles.Symbol || accountName.names(c)
+	isOnlyID := isID && !isAmount
+	isLabel := isOnlyID || roles.Of(field) == roles.Symbol || accountName.names(c)
 	isName := hasUnits && !isAmount // such as ESZ6
 	isNumeric := len(figures) > 0 && !slices.ContainsFunc(figures, isText) && !isName
 	switch {
