@@ -18,7 +18,8 @@ type History struct {
 	versions []version
 	declared map[string]int // the index in a version's slots, by every name that a declared field has had
 	slots    map[string]place
-	mappings sync.Map // [2]*Schema to *Mapping
+	mappings *sync.Map // [2]*Schema to *Mapping
+	meanings *Meanings
 }
 
 // A place locates a stored field, under any name that it has had. For the words of an ID the two differ.
@@ -48,11 +49,12 @@ func NewHistory(first *Schema) *History {
 	for _, m := range first.members {
 		v.slots = append(v.slots, slotState{Field: m.Field})
 	}
-	return historyOf([]version{v})
+	return historyOf([]version{v}, nil)
 }
 
-func historyOf(versions []version) *History {
-	h := &History{versions: versions, declared: map[string]int{}, slots: map[string]place{}}
+func historyOf(versions []version, meanings *Meanings) *History {
+	h := &History{versions: versions, declared: map[string]int{}, slots: map[string]place{}, mappings: &sync.Map{},
+		meanings: meanings}
 	for _, v := range versions {
 		for i, s := range v.slots {
 			h.declared[s.Name] = i
@@ -87,7 +89,7 @@ func (h *History) Prefix(n int) *History {
 	if n == h.Len() {
 		return h
 	}
-	return historyOf(h.versions[:n:n])
+	return historyOf(h.versions[:n:n], h.meanings)
 }
 
 // Find returns the history's own copy of s, and the number of the newest version whose Schema or
@@ -259,7 +261,7 @@ func (h *History) extend(slots []slotState, from uint64) (*History, error) {
 			return nil, err
 		}
 	}
-	return historyOf(append(slices.Clip(h.versions), v)), nil
+	return historyOf(append(slices.Clip(h.versions), v), h.meanings), nil
 }
 
 // Change returns the change that leads to version n. It panics unless 2 ≤ n ≤ Len.
@@ -305,5 +307,5 @@ func (h *History) EndingAt(end uint64) *History {
 	for i := range versions {
 		versions[i].From = min(versions[i].From, end)
 	}
-	return historyOf(versions)
+	return historyOf(versions, h.meanings)
 }

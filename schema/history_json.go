@@ -49,7 +49,7 @@ func (h *History) UnmarshalJSON(b []byte) error {
 			return fmt.Errorf("%w: version %d: %w", ErrSchema, i+1, err)
 		}
 	}
-	h.versions, h.declared, h.slots = built.versions, built.declared, built.slots
+	*h = *built
 	return nil
 }
 
