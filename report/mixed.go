@@ -144,7 +144,7 @@ func (x *execution) noteUnnamedSymbol(ctx context.Context, names accountNames) {
 	var varying []string
 	for _, m := range x.schema.Members() {
 		role := roles.Of(m.Name)
-		isUnexplained := names.Has(m.Name) && role == "" && m.Name != "kind" && m.Name != names.maker
+		isUnexplained := names.Has(m.Name) && !roles.IsOfFill(m.Name) && m.Name != "kind" && m.Name != names.maker
 		if (isUnexplained || role == roles.Symbol) && x.mixes(ctx, m.Name, x.args.list("taker")) {
 			varying = append(varying, m.Name)
 		}

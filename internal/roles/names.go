@@ -20,6 +20,16 @@ const (
 	Exec     = "exec"
 	Client   = "client"
 	Prior    = "prior"
+	Kind     = "kind"
+)
+
+// The roles in a stream of orders' states. No shape has them.
+const (
+	Status        = "status"
+	Filled        = "filled" // the cumulative quantity
+	Leaves        = "leaves"
+	OrderPrice    = "order_price" // where the price is that of a fill
+	OrderQuantity = "order_quantity"
 )
 
 // usualNames has the names of each role, first the one that messages use. A name that often means something else, such
@@ -39,6 +49,13 @@ var usualNames = map[string][]string{
 	Exec:    {"exec", "exec_id", "execution_id"},
 	Client:  {"client", "client_order_id", "cl_ord_id", "client_oid", "cloid"},
 	Prior:   {"prior", "prior_order_id", "orig_order_id", "orig_cl_ord_id"},
+	Kind:    {"kind"},
+
+	Status:        {"status", "order_status", "ord_status", "order_state"},
+	Filled:        {"filled", "cum_qty", "cum_quantity", "cumulative_qty", "cumulative_quantity"},
+	Leaves:        {"leaves", "leaves_qty", "leaves_quantity", "remaining_qty", "remaining_quantity"},
+	OrderPrice:    {"order_price", "order_px"},
+	OrderQuantity: {"order_quantity", "order_qty", "orig_qty"},
 }
 
 var byFoldedName = func() map[string]string {
@@ -63,6 +80,11 @@ func Fold(name string) string {
 
 // Of returns the role that a field or a file's column with this name usually has, or "".
 func Of(name string) string { return byFoldedName[Fold(name)] }
+
+// IsOfFill reports whether a name is usual for a part of a fill, and not for the kind or the state of an order.
+func IsOfFill(name string) bool {
+	return !slices.Contains([]string{"", Kind, Status, Filled, Leaves, OrderPrice, OrderQuantity}, Of(name))
+}
 
 // Word returns a role as messages name it, such as "price".
 func Word(role string) string { return usualNames[role][0] }

@@ -126,7 +126,7 @@ func (in *inference) protectOtherFields() {
 	}
 	for _, m := range in.dest.History.Newest().Schema.Members() {
 		c := in.table.find(m.Name)
-		hasRole := roles.Of(m.Name) != "" || m.Name == feeField || m.Name == currencyField
+		hasRole := roles.IsOfFill(m.Name) || m.Name == feeField || m.Name == currencyField
 		switch {
 		case in.isStated(m.Name), hasLeft(in.Settings.Maps, m.Name):
 		case c != nil && hasRole:
