@@ -37,7 +37,7 @@ BUILT = ledgerctl ledgerctl.exe exchange exchange.exe desk querydriver ledger-ic
 	installed kafka drills ledgerctl-$(RELEASE) .compat axe eslint mypy versitygw lint-[0-9]* go-licenses-*
 
 # The last release, which `make compat` compares with. When it changes, the file VERSION must rise.
-RELEASE ?= 6968b905
+RELEASE ?= 1c7f03e6
 # `make lint` checks the files added after this commit. It stays when RELEASE moves.
 LINT_BASE ?= a7945b9
 # `make mutants-changed` plants the faults of the files changed since this commit.
