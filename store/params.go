@@ -16,7 +16,7 @@ import (
 // an enum, a time.Duration or the bytes of an ID.
 //
 // The exception is an integer and a field with decimals: 101 is 101.00, and the store warns of that once. Pass a
-// struct's own price as a query.Scaled.
+// struct's own price as a query.Scaled, unless its type has a MarshalText that gives 101.00.
 func (s *Stream) Fill(ctx context.Context, condition string, params ...any) (string, error) {
 	params = slices.Clone(params)
 	compared := queries.ParamFields(condition, s.Schema())

@@ -3,6 +3,8 @@ package structs
 import (
 	"bytes"
 	"encoding"
+	"fmt"
+	"math"
 	"reflect"
 	"strconv"
 	"time"
@@ -21,16 +23,19 @@ func (s *Struct) Param(f schema.Field, value any, hasStrings func() bool) any {
 	if t, ok := value.(time.Time); ok && t.IsZero() && f.IsTime() {
 		return 0
 	}
+	marshaler, marshals := value.(encoding.TextMarshaler)
 	if s != nil {
 		if own := s.field(f.Name); own != nil && own.typ == v.Type() {
 			_, form, _ := own.stored() // binding has checked it
-			if form <= integer {
-				return storedParam(f, v)
+			if form > integer {
+				return textParam(v)
 			}
-			return textParam(v)
+			if marshals && f.Scale > 0 {
+				return priceParam(f, v, marshaler)
+			}
+			return storedParam(f, v)
 		}
 	}
-	marshaler, marshals := value.(encoding.TextMarshaler)
 	if !marshals {
 		return storedParam(f, v)
 	}
@@ -39,6 +44,30 @@ func (s *Struct) Param(f schema.Field, value any, hasStrings func() bool) any {
 		return storedParam(f, v)
 	}
 	return value
+}
+
+// priceParam converts a value that the struct stores as a count of steps, and that has a text. As a bare integer it
+// would count whole units.
+func priceParam(f schema.Field, v reflect.Value, price encoding.TextMarshaler) any {
+	count := storedParam(f, v)
+	text, err := price.MarshalText()
+	if string(text) == fmt.Sprint(count) {
+		return count // it means the same as the text, and the store warns of it
+	}
+	_, notNumber := strconv.ParseFloat(string(text), 64)
+	if err != nil || notNumber == nil {
+		return price
+	}
+	// No condition understands a text such as $101.25.
+	switch steps := count.(type) {
+	case int64:
+		return string(schema.AppendDecimal(nil, steps, f.Scale))
+	case uint64:
+		if steps <= math.MaxInt64 {
+			return string(schema.AppendDecimal(nil, int64(steps), f.Scale))
+		}
+	}
+	return price
 }
 
 // namesNumber reports whether a condition understands a value's text without a dictionary.
@@ -70,8 +99,11 @@ func storedParam(f schema.Field, v reflect.Value) any {
 	return v.Interface()
 }
 
-// textParam also gives a value the text methods of its pointer.
+// textParam returns the text that a struct stores. That uses the text methods only if the type or its pointer has both.
 func textParam(v reflect.Value) any {
+	if v.Kind() == reflect.String && !hasText(v.Type()) {
+		return v.String()
+	}
 	if v.Kind() != reflect.Pointer && hasText(v.Type()) {
 		return pointerTo(v).Interface()
 	}
