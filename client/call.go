@@ -21,6 +21,8 @@ var (
 	// errNoIDFields means that the server could not parse the request's schema. Nothing was sent.
 	errNoIDFields = disk.Sentinel("the server's release does not support "+metafile.ExtendedFields+
 		": upgrade the server", errors.ErrUnsupported)
+	// errNoMeanings means that the server cannot store the request's meanings. Nothing was sent.
+	errNoMeanings = disk.Sentinel("the server's release cannot store meanings: upgrade the server", errors.ErrUnsupported)
 	// errTooLarge means that a request does not fit in a frame. Nothing was sent.
 	errTooLarge = disk.Sentinel("the request exceeds the server's limit of 8 MiB", stream.ErrOption)
 )
@@ -68,6 +70,8 @@ func (l *link) invokeOnce(ctx context.Context, request wirecall.Request, f itemF
 		return fmt.Errorf("%w: %w", stream.ErrOption, err)
 	case !l.welcome.IDFields && hasExtendedFields(request):
 		return fmt.Errorf("%s %s: %w", request.Op, request.Name, errNoIDFields)
+	case l.welcome.Version < wire.VersionMeanings && (request.Config.Meanings != nil || request.Change.Meanings != nil):
+		return fmt.Errorf("%s %s: %w", request.Op, request.Name, errNoMeanings)
 	case !l.welcome.Calls:
 		return fmt.Errorf("%s %s: %w", request.Op, request.Name, errLegacy)
 	case wire.CallFields+len(text)+len(request.Rows) > wire.BodyMax:

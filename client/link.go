@@ -135,7 +135,7 @@ func (l *link) introduce(token string) error {
 	if err := l.upgrade(); err != nil {
 		return err
 	}
-	l.out.Put(0, &wire.Hello{Least: wire.Version, Greatest: wire.Version, Token: token})
+	l.out.Put(0, &wire.Hello{Least: wire.Version, Greatest: wire.VersionMeanings, Token: token})
 	l.out.Flush()
 	h, body, err := l.in.Frame(wire.BodyMax)
 	if err != nil {

@@ -17,9 +17,12 @@ func (d *driver) Versions() *schema.History { return d.history }
 // historyOf returns the history in the response to OpOpen, or nil if that is malformed.
 func historyOf(o wirecall.Opened) *schema.History {
 	if o.History == nil && o.Schema != nil {
-		return schema.NewHistory(o.Schema)
+		o.History = schema.NewHistory(o.Schema)
 	}
-	return o.History
+	if o.History == nil {
+		return nil
+	}
+	return o.History.WithMeanings(o.Meanings)
 }
 
 // lacksVersion reports whether the caller names a version that the response to OpOpen does not have.
@@ -51,7 +54,8 @@ func (s source) currentVersions(ctx context.Context) (*schema.History, error) {
 	if err != nil && !errors.Is(err, errLegacy) {
 		return nil, err
 	}
-	return cmp.Or(d.Config.History, s.d.history), nil
+	meanings := s.d.history.Meanings().Newest(d.Config.Meanings)
+	return cmp.Or(d.Config.History, s.d.history).WithMeanings(meanings), nil
 }
 
 // WithSchema implements store.Driver.

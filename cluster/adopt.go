@@ -99,6 +99,9 @@ func (p *adoption) add(fsys disk.FS, root, name string) error {
 	case info.Versions().Len() != p.infos[0].Versions().Len():
 		return fmt.Errorf("%w: its schema version differs from that of partition 0; finish the change with "+
 			"ledgerctl alter", stream.ErrSchemaMismatch)
+	case !info.Meanings.Equal(p.infos[0].Meanings):
+		return fmt.Errorf("%w: its meanings differ from those of partition 0; finish the change with ledgerctl alter",
+			stream.ErrOption)
 	case !info.Versions().Extends(p.infos[0].Versions()):
 		return fmt.Errorf("%w: it differs from partition 0", stream.ErrSchemaMismatch)
 	}

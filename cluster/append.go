@@ -14,6 +14,7 @@ import (
 	"example.com/ledger/internal/format/producer"
 	"example.com/ledger/internal/metafile"
 	"example.com/ledger/internal/packed"
+	fieldroles "example.com/ledger/internal/roles"
 	"example.com/ledger/retention"
 	"example.com/ledger/schema"
 	"example.com/ledger/segment"
@@ -229,6 +230,7 @@ type StreamOptions struct {
 	FirstSeq stream.Seq     // the first record's number
 
 	Compaction stream.Compaction // see stream.Options; it needs format level 7
+	Meanings   *schema.Meanings  // see stream.Options; they need format level 15
 }
 
 // Create makes a stream on all nodes. When it returns nil the stream is there on this one.
@@ -257,7 +259,14 @@ func (n *Node) define(ctx context.Context, name string, o StreamOptions) (*engin
 	if err := o.Compaction.Validate(o.Schema, retention.Policy{}); err != nil {
 		return nil, d, err
 	}
+	var err error
+	if d.Meanings, err = fieldroles.State(d.Versions(), o.Meanings); err != nil {
+		return nil, d, fmt.Errorf("%w: %w", stream.ErrOption, err)
+	}
 	e, err := n.leading(ctx)
+	if err == nil && d.Meanings != nil {
+		err = n.requireLevel(ctx, state.LevelMeanings, "meanings")
+	}
 	if err == nil && !o.Compaction.IsZero() { // an older release would ignore the setting
 		err = n.requireLevel(ctx, state.LevelChanges, "compacted streams")
 	}

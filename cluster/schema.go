@@ -33,6 +33,7 @@ func (p Pinned) AlterSchema(ctx context.Context, c schema.Change) error {
 type AlterOptions struct {
 	Capacity  *int              // see Node.Alter
 	Retention *retention.Policy // see Node.SetRetention
+	Meanings  *schema.Meanings  // see stream.Change; they need format level 15
 }
 
 // AlterSchemaWith is AlterSchema with settings in the same log entry, so that all of it happens or nothing.
@@ -61,9 +62,14 @@ func (p Pinned) AlterSchemaWith(ctx context.Context, c schema.Change, o AlterOpt
 			return err
 		}
 	}
-	err = e.keepers.alter(ctx, p.name, stream.Change{Schema: &c, Capacity: o.Capacity, Retention: o.Retention},
-		command.Command{Kind: command.AlterSchema, Stream: l.number},
-		state.NewSchema{Change: c, Capacity: o.Capacity, Retention: o.Retention})
+	if o.Meanings != nil {
+		if err := n.requireLevel(ctx, state.LevelMeanings, "meanings"); err != nil {
+			return err
+		}
+	}
+	change := stream.Change{Schema: &c, Capacity: o.Capacity, Retention: o.Retention, Meanings: o.Meanings}
+	err = e.keepers.alter(ctx, p.name, change, command.Command{Kind: command.AlterSchema, Stream: l.number},
+		state.NewSchema{Change: c, Capacity: o.Capacity, Retention: o.Retention, Meanings: o.Meanings})
 	if err != nil {
 		return err
 	}

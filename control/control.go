@@ -70,6 +70,7 @@ type answer struct {
 	Schemas  bool                `json:"schemas,omitempty"`   // of hello: the writer knows doAlterSchema
 	Evidence bool                `json:"evidence,omitempty"`  // of hello: the writer knows "sync" and Change.Evidence
 	IDFields bool                `json:"id_fields,omitempty"` // of hello: the writer knows IDs and long names
+	Meanings bool                `json:"meanings,omitempty"`  // of hello: the writer knows Change.Meanings
 
 	Compacted stream.CompactReport `json:"compacted,omitzero"`
 }
@@ -80,7 +81,7 @@ func carryOut(s *stream.Stream, r request) (a answer, err error) {
 	case r.Version != version:
 		return a, errors.New("ledger: the writer runs another release: use its ledgerctl")
 	case r.Do == "hello":
-		a.Schemas, a.Evidence, a.IDFields = true, true, true
+		a.Schemas, a.Evidence, a.IDFields, a.Meanings = true, true, true, true
 	case r.Do == "sync":
 		err = s.Sync()
 	case r.Do == "seal":

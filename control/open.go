@@ -107,6 +107,11 @@ func (s *Stream) Alter(c stream.Change) (stream.Info, error) {
 		}
 		r.Do = doAlterSchema
 	}
+	if c.Meanings != nil {
+		if err := s.CheckMeanings(); err != nil {
+			return stream.Info{}, err
+		}
+	}
 	a, err := s.do(r)
 	if err != nil || a.Info == nil {
 		return stream.Info{}, err
@@ -255,6 +260,16 @@ func (s *Stream) checkSchemaChange(c *schema.Change) error {
 	}
 	return fmt.Errorf("%w: process %d writes %s with an older release that %s: upgrade or stop it",
 		errors.ErrUnsupported, a.PID, s.dir, lack)
+}
+
+// CheckMeanings returns errors.ErrUnsupported if the writer's release would ignore stream.Change.Meanings.
+func (s *Stream) CheckMeanings() error {
+	a, err := s.do(request{Do: "hello"})
+	if err != nil || a.Meanings {
+		return err
+	}
+	return fmt.Errorf("%w: process %d writes %s with an older release that cannot store meanings: upgrade or stop it",
+		errors.ErrUnsupported, a.PID, s.dir)
 }
 
 // Sync is stream.Stream.Sync. The error is errors.ErrUnsupported if the writer's release predates tamper evidence.

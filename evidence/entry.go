@@ -88,13 +88,19 @@ type Settings struct {
 	BacklogWait    time.Duration    `json:"backlog_wait_ns,omitempty"`
 	Retention      retention.Policy `json:"retention,omitzero"`
 	Tier           string           `json:"tier,omitempty"`
+	// Meanings is set only if they are Required. An older release may write a stream with others, and erase them.
+	Meanings *schema.Meanings `json:"meanings,omitempty"`
 }
 
 func settingsOf(i stream.Info) *Settings {
 	h := i.Versions()
+	if !i.Meanings.IsRequired() {
+		i.Meanings = nil
+	}
 	return &Settings{Schema: h.Newest().Schema.String(), SchemaVersion: h.Len(), Durability: i.Durability.String(),
 		SyncEvery: i.SyncEvery, Capacity: i.Capacity, Layout: i.Layout.String(), Journals: i.Journals,
-		BacklogRecords: i.Backlog.Records, BacklogWait: i.Backlog.Wait, Retention: i.Retention, Tier: i.Tier}
+		BacklogRecords: i.Backlog.Records, BacklogWait: i.Backlog.Wait, Retention: i.Retention, Tier: i.Tier,
+		Meanings: i.Meanings}
 }
 
 // sameJSON compares values that hold pointers.

@@ -287,6 +287,9 @@ func (m *migration) settle() error {
 	if err := m.settleCompaction(); err != nil {
 		return err
 	}
+	if m.meta.Meanings, err = m.convert.meanings(m.old.Versions()); err != nil {
+		return fmt.Errorf("%w: %w", stream.ErrOption, err)
+	}
 	var id [16]byte
 	was, found, err := m.earlier()
 	switch {

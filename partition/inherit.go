@@ -49,7 +49,7 @@ func (t template) create(dir string) error {
 	i := t.info
 	err := createOne(dir, stream.Options{Schema: i.Schema, Capacity: i.Capacity, Durability: i.Durability,
 		Layout: i.Layout, SyncEvery: i.SyncEvery, Backlog: i.Backlog, Journals: i.Journals, AppendTime: i.AppendTime,
-		History: i.History})
+		History: i.History, Meanings: i.Meanings})
 	if err != nil {
 		return err
 	}

@@ -57,7 +57,15 @@ func Versions(dir string) (*schema.History, error) {
 		return nil, err
 	}
 	shortest, _, err := all.span()
-	return all[shortest], err
+	return all[shortest].WithMeanings(all.meanings()), err
+}
+
+// meanings returns those with the highest revision. The partitions differ only after an interrupted change.
+func (all histories) meanings() (newest *schema.Meanings) {
+	for _, h := range all {
+		newest = newest.Newest(h.Meanings())
+	}
+	return newest
 }
 
 // CheckChange returns ErrKey, which then also matches schema.ErrNeedsMigration and stream.ErrOption, if a set
@@ -140,6 +148,16 @@ func finishChange(dir string, partitions int, o stream.OpenOptions) error {
 		_, err := stream.Alter(Dir(dir, i), stream.Change{Schema: &c}, o)
 		return err
 	})
+	if err != nil {
+		return err
+	}
+	all, err := readHistories(dir, partitions)
+	newest := all.meanings()
+	for i := 0; err == nil && i < len(all); i++ {
+		if !all[i].Meanings().Equal(newest) {
+			_, err = stream.Alter(Dir(dir, i), stream.Change{Meanings: newest}, o)
+		}
+	}
 	return err
 }
 

@@ -67,9 +67,12 @@ func (m *Meanings) Clone() *Meanings {
 	return c
 }
 
-// NewerThan reports whether m has a higher revision than other. Either may be nil, which is the oldest.
-func (m *Meanings) NewerThan(other *Meanings) bool {
-	return m != nil && (other == nil || m.Revision > other.Revision)
+// Newest returns other if it has a higher revision, and otherwise m. Either may be nil, which is the oldest.
+func (m *Meanings) Newest(other *Meanings) *Meanings {
+	if m == nil || (other != nil && other.Revision > m.Revision) {
+		return other
+	}
+	return m
 }
 
 // IsRequired is Required for an m that may be nil.

@@ -12,6 +12,7 @@ import (
 	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/remote/evidencecall"
 	"example.com/ledger/internal/remote/wirecall"
+	"example.com/ledger/internal/roles"
 	"example.com/ledger/report"
 	"example.com/ledger/store"
 	"example.com/ledger/stream"
@@ -87,6 +88,9 @@ func (x *call) onStore(ctx context.Context) (any, error) {
 	if err == nil && x.Op == wirecall.OpOpen.Name && !x.IDFields {
 		err = checkOlderClient(x.Name, s.Versions())
 	}
+	if err == nil {
+		err = x.conn.checkMeanings(x.Name, s.Versions())
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -119,7 +123,8 @@ func (x *call) onStream(ctx context.Context, s *store.Stream) (any, error) {
 		return x.entry(ctx, s)
 	}
 	handler, known := wirecall.Handlers[x.Op]
-	onSets := handler.Traits&wirecall.OnSets != 0 || x.Op == wirecall.OpAlter.Name && x.Change.Schema != nil
+	altersAll := x.Op == wirecall.OpAlter.Name && roles.SharedSetting(x.Change.Schema, x.Change.Meanings) != ""
+	onSets := handler.Traits&wirecall.OnSets != 0 || altersAll
 	switch {
 	case s.Partitions() > 0 && !onSets:
 		return nil, fmt.Errorf("%w: %.40q is not an operation on a whole set", stream.ErrOption, x.Op)

@@ -29,6 +29,8 @@ type conn struct {
 	log    *slog.Logger
 	who    *Principal // nil until there is a credential
 
+	version uint16 // of the protocol, as both speak it
+
 	certificate atomic.Pointer[clientCertificate] // nil if the credential is a token
 
 	ctx    context.Context // ends with the connection
@@ -128,6 +130,7 @@ func (c *conn) welcome() error {
 		c.refuse(err)
 		return err
 	}
+	c.version = min(hello.Greatest, wire.VersionMeanings)
 	c.log = c.log.With("principal", who.Name())
 	admitted := c.server.admit(who)
 	c.who = who
@@ -146,7 +149,7 @@ func (c *conn) welcome() error {
 	}
 	c.ready = true
 	c.out.Put(0, &wire.Welcome{
-		Version: wire.Version, ReadOnly: c.server.registry.ReadOnly(), Moves: true, BodyMax: wire.BodyMax,
+		Version: c.version, ReadOnly: c.server.registry.ReadOnly(), Moves: true, BodyMax: wire.BodyMax,
 		Pending: uint32(limits.Pending), Server: c.server.id, StreamIDs: true, Calls: true, Versions: true,
 		Horizons: true, Sessions: true, IDFields: true, ConsumerLocks: true, Shared: true, Arrow: true, Unique: true,
 		Groups: true, AllowUnknown: true,
@@ -179,9 +182,9 @@ func (c *conn) closeWrite() {
 }
 
 func (c *conn) authenticate(hello *wire.Hello) (*Principal, error) {
-	if hello.Least > wire.Version || hello.Greatest < wire.Version {
-		return nil, fmt.Errorf("%w: versions %d to %d, and the server has %d", wire.ErrProtocol,
-			hello.Least, hello.Greatest, wire.Version)
+	if hello.Least > wire.VersionMeanings || hello.Greatest < wire.Version {
+		return nil, fmt.Errorf("%w: versions %d to %d, and the server has %d to %d", wire.ErrProtocol,
+			hello.Least, hello.Greatest, wire.Version, wire.VersionMeanings)
 	}
 	access := c.server.o.Access
 	if access == nil {

@@ -153,6 +153,9 @@ func (c *conn) open(ctx context.Context, m *wire.Open) (wire.Message, error) {
 	if err == nil && !m.IDFields {
 		err = checkOlderClient(m.Name, h.Settings().Versions())
 	}
+	if err == nil && c.version < wire.VersionMeanings {
+		err = c.checkMeanings(m.Name, h.Settings().Versions())
+	}
 	if err != nil {
 		o.close()
 		return nil, err

@@ -11,6 +11,7 @@ import (
 	"example.com/ledger/internal/host"
 	"example.com/ledger/partition"
 	"example.com/ledger/retention"
+	"example.com/ledger/schema"
 	"example.com/ledger/store"
 	"example.com/ledger/stream"
 )
@@ -41,7 +42,7 @@ func (n clustered) create(ctx context.Context, name string, c store.Config) erro
 	node := n.node
 	err := refuseInCluster(c)
 	o := cluster.StreamOptions{Schema: c.Schema, Capacity: c.Capacity, Layout: c.Layout, FirstSeq: c.FirstSeq,
-		Compaction: c.Compaction}
+		Compaction: c.Compaction, Meanings: c.Meanings}
 	if err == nil {
 		err = c.Compaction.Validate(c.Schema, c.Retention)
 	}
@@ -91,9 +92,10 @@ func (n clustered) alterSchema(ctx context.Context, s *served, d *host.Driver, c
 	return fromCluster(alterReplicatedSchema(ctx, n.node.Pin(s.name, s.Layout().ID), c))
 }
 
-// alterReplicatedSchema changes the schema and the settings with one log entry.
+// alterReplicatedSchema changes the schema, the meanings and the settings with one log entry.
 func alterReplicatedSchema(ctx context.Context, p cluster.Pinned, c stream.Change) error {
-	return p.AlterSchemaWith(ctx, *c.Schema, cluster.AlterOptions{Capacity: c.Capacity, Retention: c.Retention})
+	return p.AlterSchemaWith(ctx, valueOr(c.Schema, schema.Change{}),
+		cluster.AlterOptions{Capacity: c.Capacity, Retention: c.Retention, Meanings: c.Meanings})
 }
 
 // A replicatedStream is the host.Maintainer of a cluster's stream, for one request.
@@ -161,10 +163,10 @@ func (s replicatedStream) Alter(c stream.Change) (stream.Info, error) {
 	info := s.h.Settings()
 	info.Capacity, info.Retention = valueOr(c.Capacity, info.Capacity), valueOr(c.Retention, info.Retention)
 	err := checkReplicatedChange(info, c)
-	if err == nil && c.Schema != nil {
+	if err == nil && (c.Schema != nil || c.Meanings != nil) {
 		err = alterReplicatedSchema(s.ctx, s.node.Pin(s.h.Name(), s.h.entry.id), c)
 		now := s.h.Settings()
-		info.Schema, info.History = now.Schema, now.History
+		info.Schema, info.History, info.Meanings = now.Schema, now.History, now.Meanings
 		return info, err
 	}
 	if err == nil && c.Capacity != nil {

@@ -12,6 +12,7 @@ import (
 	"example.com/ledger/schema"
 	"example.com/ledger/store"
 	"example.com/ledger/stream"
+	"example.com/ledger/wire"
 )
 
 // UseSchema makes the handle append and read in a version of the stream's schema. Call it before the
@@ -64,6 +65,15 @@ func taggedVersion(name string, h *schema.History, id [16]byte, tag *uint32) (*s
 func checkOlderClient(name string, h *schema.History) error {
 	if metafile.Extended(h) {
 		return fmt.Errorf("%w: %s has %s: upgrade the client", stream.ErrVersion, name, metafile.ExtendedFields)
+	}
+	return nil
+}
+
+// checkMeanings refuses a stream whose codes the client would misread, or store "buy" as a sale.
+func (c *conn) checkMeanings(name string, h *schema.History) error {
+	if c.version < wire.VersionMeanings && h.Meanings().IsRequired() {
+		return fmt.Errorf("%w: %s states meanings of its own, which need a newer release: upgrade the client",
+			stream.ErrVersion, name)
 	}
 	return nil
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 
+	"example.com/ledger/internal/roles"
 	"example.com/ledger/partition"
 	"example.com/ledger/retention"
 	"example.com/ledger/stream"
@@ -62,19 +63,20 @@ func (s *Stream) Retain(ctx context.Context, p retention.Policy, dryRun bool) ([
 // is interrupted, call it again.
 //
 // After a change of the schema, open handles keep their version: pass the result's Schema to WithSchema
-// for the new one. The schema of a set changes only as a whole. A refused change is stream.ErrOption, and
-// also schema.ErrNeedsMigration if it could lose a value. The settings that come with it then stay as they are.
+// for the new one. The schema and the meanings of a set change only as a whole. A refused change is stream.ErrOption,
+// and also schema.ErrNeedsMigration if it could lose a value. The settings that come with it then stay as they are.
 func (s *Stream) Alter(ctx context.Context, c stream.Change) (Config, error) {
 	config, err := s.alter(ctx, c)
 	return config, s.store.reworded(err, configNames)
 }
 
 func (s *Stream) alter(ctx context.Context, c stream.Change) (Config, error) {
+	shared := roles.SharedSetting(c.Schema, c.Meanings)
 	switch {
-	case c.Schema != nil && s.member != whole:
-		return Config{}, fmt.Errorf("%w: %s is one partition; change the schema of the whole set %s",
-			stream.ErrOption, s.Name(), s.name)
-	case c.Schema != nil && s.Partitions() > 0:
+	case shared != "" && s.member != whole:
+		return Config{}, fmt.Errorf("%w: %s is one partition; change the %s of the whole set %s",
+			stream.ErrOption, s.Name(), shared, s.name)
+	case shared != "" && s.Partitions() > 0:
 		return s.alterSet(ctx, c)
 	}
 	configs, err := each(ctx, s, func(l Log) (Config, error) { return l.Alter(ctx, c) })

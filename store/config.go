@@ -31,6 +31,10 @@ type Config struct {
 
 	Compaction stream.Compaction `json:"compaction,omitzero"`
 
+	// Meanings states how queries read the fields, such as which code of a side is a purchase. Ensure takes them
+	// from the struct's tags.
+	Meanings *schema.Meanings `json:"meanings,omitempty"`
+
 	Partitions int    `json:"partitions,omitempty"` // 0 for a plain stream
 	Key        string `json:"key,omitempty"`        // the field that routes records to partitions
 }
@@ -46,7 +50,7 @@ func ConfigOf(i stream.Info) Config {
 		History: i.History,
 		Schema:  i.Schema, Capacity: i.Capacity, Durability: i.Durability, Layout: i.Layout, SyncEvery: i.SyncEvery,
 		Retention: i.Retention, Backlog: i.Backlog, Journals: i.Journals, AppendTime: i.AppendTime, Tier: i.Tier,
-		Compaction: i.Compaction,
+		Compaction: i.Compaction, Meanings: i.Meanings,
 	}
 }
 
@@ -55,7 +59,7 @@ func (c Config) StreamOptions() stream.Options {
 	return stream.Options{
 		Schema: c.Schema, Capacity: c.Capacity, Durability: c.Durability, Layout: c.Layout, SyncEvery: c.SyncEvery,
 		Retention: c.Retention, Backlog: c.Backlog, Journals: c.Journals, AppendTime: c.AppendTime,
-		FirstSeq: c.FirstSeq, Compaction: c.Compaction,
+		FirstSeq: c.FirstSeq, Compaction: c.Compaction, Meanings: c.Meanings,
 	}
 }
 

@@ -17,13 +17,15 @@ type knownVersions struct {
 	history *schema.History
 }
 
-// learn keeps h if it has more versions. h is nil for a stream with one version.
-func (k *knownVersions) learn(h *schema.History) {
+// learn keeps h if it has more versions, and m if it is newer. h is nil for a stream with one version.
+func (k *knownVersions) learn(h *schema.History, m *schema.Meanings) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
+	m = k.history.Meanings().Newest(m)
 	if h != nil && h.Len() > k.history.Len() {
 		k.history = h
 	}
+	k.history = k.history.WithMeanings(m)
 }
 
 // Versions returns the history of the schema as of Open, or of the last Alter or Describe. It is never
@@ -68,21 +70,27 @@ func (s *Stream) errVersionUnnamed() error {
 		"use OpenOptions.Schema, WithSchema or Bind", stream.ErrSchemaChanged, s.Name())
 }
 
-// CommonVersions returns the history that all partitions have. They differ only during a change.
+// CommonVersions returns the history that all partitions have, with the newest meanings. They differ only during a
+// change.
 //
 // Plumbing: for the locations and front ends of this module.
 func CommonVersions(histories ...*schema.History) *schema.History {
 	shortest := histories[0]
+	var meanings *schema.Meanings
 	for _, h := range histories {
 		if h.Len() < shortest.Len() {
 			shortest = h
 		}
+		meanings = meanings.Newest(h.Meanings())
 	}
-	return shortest
+	return shortest.WithMeanings(meanings)
 }
 
-// learnVersions notes the history in the settings of each partition.
+// learnVersions notes the history and the meanings in the settings of each partition.
 func (s *Stream) learnVersions(configs []Config) {
+	for _, c := range configs {
+		s.known.learn(nil, c.Meanings)
+	}
 	histories := make([]*schema.History, len(configs))
 	for i, c := range configs {
 		if histories[i] = c.History; c.History == nil {
@@ -90,20 +98,23 @@ func (s *Stream) learnVersions(configs []Config) {
 		}
 	}
 	if len(histories) > 0 && s.member == whole {
-		s.known.learn(CommonVersions(histories...))
+		s.known.learn(CommonVersions(histories...), nil)
 	}
 }
 
-// alterSet changes the schema of a set, and any other settings.
+// alterSet changes the schema or the meanings of a set, and any other settings.
 func (s *Stream) alterSet(ctx context.Context, c stream.Change) (Config, error) {
 	if err := s.usable(ctx); err != nil {
 		return Config{}, err
+	}
+	if c.Schema == nil { // meanings go the way of a schema, which reaches all partitions
+		c.Schema = &schema.Change{}
 	}
 	config, err := s.driver.AlterSchema(ctx, c)
 	if err != nil {
 		return Config{}, err
 	}
-	s.known.learn(config.History)
+	s.known.learn(config.History, config.Meanings)
 	return s.withLayout(config), nil
 }
 

@@ -27,6 +27,9 @@ type Change struct {
 	// Schema adds a version of the schema without rewriting any record. Open handles keep their
 	// version: pass the Schema of the returned Info to WithSchema for the new one.
 	Schema *schema.Change `json:",omitempty"`
+	// Meanings replaces all that the stream states, and changes no record. To add to it, start from a Clone of
+	// Info.Meanings. It may name the fields that Schema adds or renames.
+	Meanings *schema.Meanings `json:",omitempty"`
 	// Evidence permanently enables tamper evidence, whose log must exist. Use evidence.Enable.
 	Evidence bool `json:",omitzero"`
 }
@@ -91,8 +94,8 @@ func (s *Stream) Alter(c Change) (Info, error) {
 	info = s.info
 	s.notifyReaders()
 	s.mu.Unlock()
-	if info.History != old.History {
-		s.saveSchemas(info.History)
+	if info.History != old.History || info.Meanings != old.Meanings {
+		s.saveSchemas(info.Versions())
 	}
 	if info.Tier != old.Tier {
 		s.stopTier()
@@ -123,6 +126,10 @@ func (s *Stream) alterLightly(info Info) error {
 	}
 	if err := s.storeInfoLocked(info); err != nil {
 		return err
+	}
+	if info.Meanings != s.info.Meanings {
+		s.info.Meanings = info.Meanings
+		s.show(s.versions.files())
 	}
 	s.startTicksLocked()
 	return nil
@@ -293,6 +300,12 @@ func (i Info) with(c Change) (Info, error) {
 	if c.Schema != nil {
 		var err error
 		if i, err = i.withSchemaChange(*c.Schema); err != nil {
+			return i, err
+		}
+	}
+	if c.Schema != nil || c.Meanings != nil {
+		var err error
+		if i.Meanings, err = stateMeanings(i.Versions(), c.Meanings); err != nil {
 			return i, err
 		}
 	}

@@ -19,6 +19,9 @@ func (i Info) withSchemaChange(c schema.Change) (Info, error) {
 	if err != nil {
 		return i, fmt.Errorf("%w: %w", ErrOption, err)
 	}
+	if h == before {
+		return i, nil
+	}
 	return i.withHistory(h), nil
 }
 

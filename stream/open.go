@@ -111,7 +111,10 @@ func create(fsys disk.FS, dir string, o Options) error {
 		if err := o.History.CheckTags(info.ID); err != nil {
 			return err
 		}
-		info = info.withHistory(o.History)
+		info = info.withHistory(o.History.WithMeanings(nil))
+	}
+	if info.Meanings, err = o.statedMeanings(); err != nil {
+		return err
 	}
 	// What an interrupted creation or removal left goes first: another stream's consumers
 	// would be damage in this one.

@@ -117,6 +117,9 @@ type Options struct {
 	// History, if not nil, gives the new stream all schema versions of another one. Schema must be one of them.
 	History *schema.History
 
+	// Meanings states how queries read the fields. With nil they go by the fields' names.
+	Meanings *schema.Meanings
+
 	// RoomWait overrides WriteStallTimeout unless it is 0.
 	//
 	// Deprecated: Use WriteStallTimeout.
@@ -201,6 +204,8 @@ type Info struct {
 
 	Compaction Compaction `json:",omitzero"` // see Options
 	Evidence   bool       `json:",omitzero"` // tamper evidence is enabled: see package evidence
+
+	Meanings *schema.Meanings `json:",omitempty"` // nil if the stream has never stated any; do not change them
 }
 
 // MemoryMax is how many bytes the records of all segments may take that are in memory at the
@@ -244,6 +249,9 @@ func (o Options) validate() error {
 		if _, n := o.History.Find(o.Schema); n == 0 {
 			bad("the schema %v is not a version in History", o.Schema)
 		}
+	}
+	if _, err := o.statedMeanings(); err != nil {
+		errs = append(errs, err)
 	}
 	if o.Durability > Replicated {
 		bad("durability %d", o.Durability)
@@ -295,7 +303,7 @@ func (i Info) meta() metafile.Stream {
 		Backlog: metafile.Backlog(i.Backlog), Journals: journals, AppendTime: i.AppendTime,
 		Numbered:  i.Numbered && i.Durability != Replicated, // a cluster has a log that knows them
 		CreatedAt: i.CreatedAt, Tier: json.RawMessage(i.Tier), Compaction: i.Compaction.stored(),
-		Evidence: i.Evidence}
+		Evidence: i.Evidence, Meanings: i.Meanings}
 }
 
 // infoOf is the inverse of Info.meta. path is for errors only.

@@ -290,7 +290,7 @@ func (r *Reader) install(d *dirState, damaged bool) {
 	r.info, r.open = d.info, d.open
 	p := d.plan
 	n := &version{drops: d.drops.Ranges, lineages: d.drops.Lineages, bad: d.bad, dir: r.dir, unread: d.unread,
-		stored: d.info.stored(), history: d.info.History}
+		stored: d.info.stored(), history: d.info.History, meanings: d.info.Meanings}
 	n.sessions = r.sessionsOf(d) // after the records, so that it has their writers
 	if d.dropsErr != nil {
 		n.unread = append(n.unread, d.dropsErr)

@@ -386,5 +386,6 @@ func (s *Stream) show(files []sealed, gone ...obsolete) {
 	mems := append(make([]*memtable, 0, len(s.live)), s.live...)
 	gone = append(gone, s.switchBaseLocked()...)
 	s.versions.install(&version{files: files, mems: mems, drops: s.drops.Ranges, sessions: s.sessions,
-		lineages: s.drops.Lineages, stored: s.schema, history: s.info.History, base: s.compactor.base}, gone...)
+		lineages: s.drops.Lineages, stored: s.schema, history: s.info.History, base: s.compactor.base,
+		meanings: s.info.Meanings}, gone...)
 }

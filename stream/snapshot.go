@@ -37,7 +37,7 @@ type Snapshot struct {
 	closed  atomic.Bool
 	lease   lease.Lease // ends at Close
 
-	unaltered atomic.Pointer[schema.History] // what Versions returns if v has no history
+	versions atomic.Pointer[schema.History] // what Versions returns if v does not have it
 
 	gone   *gapLookup
 	remote remoteHalf

@@ -62,6 +62,8 @@ type version struct {
 	stored  *schema.Schema  // of mems
 	history *schema.History // nil if there is one version
 
+	meanings *schema.Meanings
+
 	bad   []badFile // names without their content (of a Reader)
 	start *uint64   // where the records begin that must be there (of a Reader of a damaged stream)
 	dir   string
@@ -121,7 +123,7 @@ func (v *version) release() {
 func (v *version) clone() *version {
 	return &version{number: v.number, files: v.files, mems: v.mems,
 		drops: v.drops, lineages: v.lineages, bad: v.bad, start: v.start, stored: v.stored, history: v.history,
-		sessions: v.sessions, dir: v.dir, unread: v.unread, owner: v.owner, base: v.base}
+		sessions: v.sessions, dir: v.dir, unread: v.unread, owner: v.owner, base: v.base, meanings: v.meanings}
 }
 
 // unchecked returns the version with files whose columns are checked when they are

@@ -39,12 +39,12 @@ func viewOf(i Info, s *schema.Schema) (view, error) {
 	return v, nil
 }
 
-// Versions returns the history of the stream's schema. Unlike History it is never nil.
+// Versions returns the history of the stream's schema, with its Meanings. Unlike History it is never nil.
 func (i Info) Versions() *schema.History {
 	if i.History != nil {
-		return i.History
+		return i.History.WithMeanings(i.Meanings)
 	}
-	return schema.NewHistory(i.Schema)
+	return schema.NewHistory(i.Schema).WithMeanings(i.Meanings)
 }
 
 // stored returns the schema in which new records are stored.
@@ -55,8 +55,9 @@ func (i Info) stored() *schema.Schema {
 	return i.Schema
 }
 
-// withHistory returns i with the versions h.
+// withHistory returns i with the versions h, and with its meanings if they are newer.
 func (i Info) withHistory(h *schema.History) Info {
+	i.Meanings = i.Meanings.Newest(h.Meanings())
 	if i.Schema, i.History = h.Newest().Schema, h; h.Len() == 1 {
 		i.History = nil
 	}
@@ -98,15 +99,15 @@ func (r *Reader) WithSchema(version *schema.Schema) (*Reader, error) {
 	return &Reader{readerState: r.readerState, view: v, ctx: r.ctx}, nil
 }
 
-// Versions returns the history of the stream's schema when the snapshot was taken. It is never nil.
+// Versions returns the history of the stream's schema, with its meanings, when the snapshot was taken. It is never nil.
 func (snap *Snapshot) Versions() *schema.History {
-	if snap.v.history != nil {
-		return snap.v.history
+	if h := snap.v.history; h != nil && h.Meanings() == snap.v.meanings {
+		return h
 	}
-	if snap.unaltered.Load() == nil {
-		snap.unaltered.Store(schema.NewHistory(snap.s))
+	if snap.versions.Load() == nil {
+		snap.versions.Store(Info{Schema: snap.s, History: snap.v.history, Meanings: snap.v.meanings}.Versions())
 	}
-	return snap.unaltered.Load()
+	return snap.versions.Load()
 }
 
 // snapshotIn takes a snapshot of the present version in the view v, unless o names another schema.

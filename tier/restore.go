@@ -294,7 +294,7 @@ func (r *restore) files(all map[string][]byte, drops metafile.Drops, held []meta
 	if err == nil {
 		err = disk.Replace(r.fsys, filepath.Join(r.dest, metafile.DropsFile), disk.Content(b))
 	}
-	if err == nil && r.stream.Extended() { // a repair needs the long names even if no writer opens the copy
+	if err == nil && (r.stream.Extended() || r.stream.Meanings != nil) { // for a repair before any writer opens it
 		id, _ := metafile.ParseID(r.stream.ID) // it was decoded
 		err = streamdir.WriteSchemas(r.fsys, r.dest, id, r.stream.Versions())
 	}

@@ -17,6 +17,7 @@ func (r *planner) settingsFrom(from *backup) (metafile.Stream, string) {
 	if r.known && r.history.Len() > m.Versions().Len() {
 		m = m.WithVersions(r.history)
 	}
+	m.Meanings = m.Meanings.Newest(r.history.Meanings())
 	tiered := slices.ContainsFunc(r.entries, func(e disk.Entry) bool { return e.Dir && e.Name == metafile.Tier })
 	if tiered && len(m.Tier) == 0 && !m.Retention.IsZero() {
 		m.Retention = retention.Policy{}

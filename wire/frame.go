@@ -15,6 +15,10 @@ import (
 // Version is the protocol's version that this package speaks.
 const Version = 1
 
+// VersionMeanings is Version for peers that know the meanings of streams. No frame differs. A server refuses a client
+// of Version the streams that it would misread, and only a server of VersionMeanings stores meanings.
+const VersionMeanings = 2
+
 const (
 	// ALPN is the protocol's name in TLS, and in HTTP's Upgrade.
 	ALPN = "ledger/1"

@@ -222,7 +222,7 @@ func (d *held) closeWriter() error {
 func (d *held) infos(now stream.Info) (infos []stream.Info) {
 	for _, l := range d.members() {
 		info := l.info
-		info.Schema, info.History = now.Schema, now.History
+		info.Schema, info.History, info.Meanings = now.Schema, now.History, now.Meanings
 		infos = append(infos, info)
 	}
 	return infos
@@ -295,7 +295,11 @@ func (d *held) AlterSchema(ctx context.Context, driver *Driver, c stream.Change)
 		return store.Config{}, err
 	}
 	for i, m := range d.members() { // no partition may get a change that the writer of another cannot make
-		if err := m.maintain(ctx, (*control.Stream).CheckSchemaChanges); err != nil {
+		err := m.maintain(ctx, (*control.Stream).CheckSchemaChanges)
+		if err == nil && c.Meanings != nil {
+			err = m.maintain(ctx, (*control.Stream).CheckMeanings)
+		}
+		if err != nil {
 			return store.Config{}, fmt.Errorf("partition %d: %w", i, err)
 		}
 	}

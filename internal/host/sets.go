@@ -8,6 +8,7 @@ import (
 
 	"example.com/ledger/evidence"
 	"example.com/ledger/internal/remote/evidencecall"
+	"example.com/ledger/internal/roles"
 	"example.com/ledger/partition"
 	"example.com/ledger/schema"
 	"example.com/ledger/stream"
@@ -59,6 +60,12 @@ func (d *Driver) AlterSet(ctx context.Context, dir string, c stream.Change) erro
 		_, err := log{d: d, index: index}.alter(ctx, c)
 		return err
 	}
+	if c.Meanings != nil {
+		var err error
+		if c.Meanings, err = nextMeanings(dir, c.Meanings); err != nil {
+			return err
+		}
+	}
 	settings := c
 	settings.Schema = nil
 	err := partition.ChangeSchema(dir, *c.Schema, func(index int, step schema.Change) error {
@@ -73,10 +80,26 @@ func (d *Driver) AlterSet(ctx context.Context, dir string, c stream.Change) erro
 	layout, err := partition.ReadLayout(dir)
 	for i := 0; err == nil && i < layout.Partitions; i++ {
 		if err = alter(i, settings); err != nil {
-			err = fmt.Errorf("the schema has changed, but not the settings from partition %d on: %w", i, err)
+			err = fmt.Errorf("the settings have not changed from partition %d on: %w", i, err)
 		}
 	}
 	return err
+}
+
+// nextMeanings returns m with a revision that no partition in dir has with other meanings. Each partition
+// would otherwise count from its own revision, and those differ after an interrupted change.
+func nextMeanings(dir string, m *schema.Meanings) (*schema.Meanings, error) {
+	h, err := partition.Versions(dir)
+	if err != nil {
+		return nil, err
+	}
+	m = m.Clone()
+	if stated, err := roles.State(h, m); err == nil && stated != nil {
+		return stated, nil
+	}
+	// They may name a field that the same change adds. The first partition refuses them if they are invalid.
+	m.Revision = h.Meanings().Clone().Revision + 1
+	return m, nil
 }
 
 // CheckChange implements Holder. A program may have opened one partition of a set by its path.
@@ -87,7 +110,8 @@ func (d *held) CheckChange(index int, c stream.Change) error {
 			return err
 		}
 	}
-	if c.Schema == nil {
+	shared := roles.SharedSetting(c.Schema, c.Meanings)
+	if shared == "" {
 		return nil
 	}
 	path, err := filepath.EvalSymlinks(dir)
@@ -99,8 +123,8 @@ func (d *held) CheckChange(index int, c stream.Change) error {
 	}
 	for _, set := range []string{filepath.Dir(path), filepath.Join(dir, "..")} {
 		if exists(set, partition.SettingsFile) {
-			return fmt.Errorf("%w: %s is one partition; change the schema of the whole set %s",
-				stream.ErrOption, dir, set)
+			return fmt.Errorf("%w: %s is one partition; change the %s of the whole set %s",
+				stream.ErrOption, dir, shared, set)
 		}
 	}
 	return nil

@@ -22,12 +22,13 @@ const (
 	FeatureCompaction = "compaction"
 	FeatureEvidence   = "evidence"
 	FeatureExtended   = "extended_fields"
+	FeatureMeanings   = "meanings"
 )
 
 // Evidence is the folder of a stream's tamper evidence: see package evidencelog.
 const Evidence = "evidence"
 
-var knownFeatures = []string{FeatureSchemas, FeatureCompaction, FeatureEvidence, FeatureExtended}
+var knownFeatures = []string{FeatureSchemas, FeatureCompaction, FeatureEvidence, FeatureExtended, FeatureMeanings}
 
 // features returns the format features that the settings use.
 func (s Stream) features() []string {
@@ -43,6 +44,9 @@ func (s Stream) features() []string {
 	}
 	if s.Extended() {
 		used = append(used, FeatureExtended)
+	}
+	if s.Meanings.IsRequired() {
+		used = append(used, FeatureMeanings)
 	}
 	return used
 }
@@ -67,16 +71,17 @@ func checkFeatures(path string, b []byte) error {
 // HasFeatures reports whether the settings use a format feature.
 func (s Stream) HasFeatures() bool { return len(s.features()) > 0 }
 
-// Versions returns the history of the schema. Unlike Schemas it is never nil.
+// Versions returns the history of the schema, with the meanings. Unlike Schemas it is never nil.
 func (s Stream) Versions() *schema.History {
 	if s.Schemas != nil {
-		return s.Schemas
+		return s.Schemas.WithMeanings(s.Meanings)
 	}
-	return schema.NewHistory(s.Schema)
+	return schema.NewHistory(s.Schema).WithMeanings(s.Meanings)
 }
 
-// WithVersions returns the settings with the schema history h.
+// WithVersions returns the settings with the schema history h, and with its meanings if they are newer.
 func (s Stream) WithVersions(h *schema.History) Stream {
+	s.Meanings = s.Meanings.Newest(h.Meanings())
 	if s.Schema, s.Schemas = h.Newest().Stored, h; h.Len() == 1 {
 		s.Schemas = nil
 	}

@@ -81,7 +81,8 @@ type Stream struct {
 	Compaction Compaction `json:"compaction,omitzero"`
 	Evidence   bool       `json:"evidence,omitempty"`
 
-	Strings Strings `json:"strings,omitempty"`
+	Strings  Strings          `json:"strings,omitempty"`
+	Meanings *schema.Meanings `json:"meanings,omitempty"`
 }
 
 // A storedStream is a Stream as it is in the file, where the version must follow from the settings:

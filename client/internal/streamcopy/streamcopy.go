@@ -135,7 +135,8 @@ func (c *Copy) write(name string, encode func() ([]byte, error)) error {
 // Snapshot completes the copy and opens it. Call it once.
 func (c *Copy) Snapshot() (*stream.Snapshot, error) {
 	settings := metafile.Stream{ID: c.drops.ID, Schema: c.meta.Schema, Capacity: int(c.meta.Capacity),
-		Durability: stream.Os.String(), Layout: segment.Columns.String(), CreatedAt: time.Now().UTC()}
+		Durability: stream.Os.String(), Layout: segment.Columns.String(), CreatedAt: time.Now().UTC(),
+		Meanings: c.versions.Meanings()}
 	if c.versions.Len() > 1 {
 		settings = settings.WithVersions(c.versions)
 	}

@@ -170,6 +170,12 @@ func (s *Store) Alter(want *state.Stream) error {
 	if err := addVersions(st, want.Versions()); err != nil {
 		return err
 	}
+	// The files may have newer meanings than the state, from before a restart.
+	if own := st.Info().Meanings; own.Newest(want.Meanings) != own {
+		if _, err := st.Alter(stream.Change{Meanings: want.Meanings}); err != nil {
+			return err
+		}
+	}
 	if err := s.put(want.Number, st); err != nil {
 		return err
 	}
@@ -243,7 +249,8 @@ func (s *Store) Create(want *state.Stream) error {
 	}
 	st, err := createStream(s.fsys, s.Dir(want.Name), want.StreamID(), want.CreatedAt, stream.Options{
 		Schema: want.Schema, History: want.Schemas, Capacity: want.Capacity, Layout: layout, Compaction: want.Compaction,
-		FirstSeq: stream.Seq(want.First), Logger: s.o.Logger, OnEvent: s.o.OnEvent, OnSync: s.o.OnSync})
+		FirstSeq: stream.Seq(want.First), Logger: s.o.Logger, OnEvent: s.o.OnEvent, OnSync: s.o.OnSync,
+		Meanings: want.Meanings})
 	if errors.Is(err, stream.ErrExists) {
 		if err = s.Open(want.Empty()); !errors.Is(err, ErrBehind) {
 			return err

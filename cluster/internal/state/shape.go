@@ -15,7 +15,7 @@ import (
 
 // LevelMax is the newest format level that this release knows. A release that gives entries a new
 // kind, or files another content, raises it, and does neither before the log has that level.
-const LevelMax = LevelKeyRuns
+const LevelMax = LevelMeanings
 
 // levelPacked is that of streams with layout packed.
 const levelPacked = 2
@@ -59,6 +59,9 @@ const LevelWindows = 13
 
 // LevelKeyRuns lets a stopped node keep its saved keys in runs, which release 7 cannot read.
 const LevelKeyRuns = 14
+
+// LevelMeanings adds the meanings of a Definition and of a NewSchema, which an older release would ignore.
+const LevelMeanings = 15
 
 // levelOf returns the format level below which a command is refused.
 func levelOf(c command.Command) uint32 {
@@ -136,6 +139,9 @@ func (s *State) fits(d Definition) error {
 func (d Definition) fieldsFit(level uint32) error {
 	if level < LevelExtended && metafile.Extended(d.Versions()) {
 		return fmt.Errorf("%w: %s need level %d", ErrLevel, metafile.ExtendedFields, LevelExtended)
+	}
+	if level < LevelMeanings && d.Meanings != nil {
+		return fmt.Errorf("%w: meanings need level %d", ErrLevel, LevelMeanings)
 	}
 	return nil
 }

@@ -47,6 +47,7 @@ type Definition struct {
 	Schemas *schema.History `json:"schemas,omitempty"`
 
 	Compaction stream.Compaction `json:"compaction,omitzero"`
+	Meanings   *schema.Meanings  `json:"meanings,omitempty"` // as roles.State returns them
 }
 
 // A Stream is a stream as the log has it.
@@ -91,6 +92,7 @@ func (s *Stream) StreamID() [16]byte { return s.id }
 func (s *Stream) Empty() *Stream {
 	h := s.Versions()
 	d := s.WithVersions(h.Prefix(h.At(s.First)))
+	d.Meanings = nil // they may name the fields of a later version
 	return &Stream{Definition: d, Number: s.Number, CreatedAt: s.CreatedAt, Next: s.First, id: s.id,
 		set: s.set, partition: s.partition}
 }

@@ -7,6 +7,7 @@ import (
 	"fmt"
 
 	"example.com/ledger/cluster/internal/command"
+	"example.com/ledger/internal/roles"
 	"example.com/ledger/partition"
 	"example.com/ledger/retention"
 	"example.com/ledger/schema"
@@ -18,6 +19,7 @@ type NewSchema struct {
 	Change    schema.Change     `json:"change"`
 	Capacity  *int              `json:"capacity,omitempty"`
 	Retention *retention.Policy `json:"retention,omitempty"`
+	Meanings  *schema.Meanings  `json:"meanings,omitempty"`
 }
 
 // applyTo returns the definition that a stream has after the change, or why it is refused.
@@ -27,6 +29,9 @@ func (x NewSchema) applyTo(st *Stream) (Definition, error) {
 		return Definition{}, err
 	}
 	d := st.WithVersions(h)
+	if d.Meanings, err = roles.State(h, x.Meanings); err != nil {
+		return Definition{}, err
+	}
 	if x.Capacity != nil {
 		d.Capacity = *x.Capacity
 	}
@@ -40,16 +45,17 @@ func (x NewSchema) applyTo(st *Stream) (Definition, error) {
 	return d, err
 }
 
-// Versions returns the history of the schema. Unlike Schemas it is never nil.
+// Versions returns the history of the schema, with the meanings. Unlike Schemas it is never nil.
 func (d Definition) Versions() *schema.History {
 	if d.Schemas != nil {
-		return d.Schemas
+		return d.Schemas.WithMeanings(d.Meanings)
 	}
-	return schema.NewHistory(d.Schema)
+	return schema.NewHistory(d.Schema).WithMeanings(d.Meanings)
 }
 
-// WithVersions returns the definition with the schema history h.
+// WithVersions returns the definition with the schema history h, and with its meanings if they are newer.
 func (d Definition) WithVersions(h *schema.History) Definition {
+	d.Meanings = d.Meanings.Newest(h.Meanings())
 	if d.Schema, d.Schemas = h.Newest().Stored, h; h.Len() == 1 {
 		d.Schemas = nil
 	}
@@ -109,7 +115,8 @@ func (s *Stream) alterSchema(body []byte, level uint32) Outcome {
 		return Outcome{Err: err}
 	}
 	// The members of a set have the same versions.
-	if definitions[0].Versions().Len() == s.Versions().Len() && x.Capacity == nil && x.Retention == nil {
+	same := definitions[0].Versions().Len() == s.Versions().Len() && definitions[0].Meanings == group[0].Meanings
+	if same && x.Capacity == nil && x.Retention == nil {
 		return Outcome{Again: true}
 	}
 	for i, st := range group {

@@ -95,7 +95,7 @@ var (
 	OpSeal = define("seal", Changes, func(ctx context.Context, s *store.Stream, _ Call) (partition.Range, error) {
 		return single(s.Seal(ctx))
 	})
-	// OpAlter also runs on a whole set if it changes the schema.
+	// OpAlter also runs on a whole set if it changes the schema or the meanings.
 	OpAlter = define("alter", Changes, func(ctx context.Context, s *store.Stream, c Call) (store.Config, error) {
 		return s.Alter(ctx, c.Change)
 	})
@@ -128,6 +128,7 @@ func open(ctx context.Context, s *store.Stream, _ Call) (Opened, error) {
 	if h := s.Versions(); h.Len() > 1 {
 		o.History = h
 	}
+	o.Meanings = s.Versions().Meanings()
 	for _, part := range parts {
 		id := part.ID()
 		o.IDs, o.BatchMax = append(o.IDs, id[:]...), append(o.BatchMax, part.BatchMax())

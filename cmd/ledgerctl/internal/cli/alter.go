@@ -27,13 +27,14 @@ type alterFlags struct {
 	partitions int
 	backlog    backlogFlags
 	fields     fieldFlags
+	meanings   meaningFlags
 }
 
 func newAlter(a *app) *cobra.Command {
 	f := &alterFlags{}
 	cmd := a.streamVerb(&cobra.Command{
 		Use:   "alter DIR [flags]",
-		Short: "Change a stream's schema or settings",
+		Short: "Change a stream's schema, meanings or settings",
 		Long: `Change a stream's schema, settings or retention policy. A change of schema,
 durability, capacity or layout seals the active segment. Raising the durability
 syncs all existing records.
@@ -49,6 +50,9 @@ rewritten, and programs built for earlier versions can still append and read.
 An ID field has no default and cannot be widened. Field names cannot be reused.
 For any other change, use migrate.
 
+` + meaningsHelp + ` Each replaces only what it names: 'side:{}', price= and
+--holds auto withdraw a statement.
+
 --partitions adds partitions to a partition set. Some keys then map to the new
 partitions. Existing records are not moved, so only ts orders the old and the
 new records of such a key. If the command is interrupted, run it again.
@@ -56,6 +60,7 @@ new records of such a key. If the command is interrupted, run it again.
 ` + controlHelp,
 		Example: `  ledgerctl alter data/fills --add fee:i64:8=0
   ledgerctl alter data/fills --change px:i64:2 --rename qty=size
+  ledgerctl alter data/fills --values 'side:{1=buy,0=sell}' --null fee=0
   ledgerctl alter data/fills --durability sealed --sync-every 100ms
   ledgerctl alter data/fills --max-age 30d --max-bytes 10GiB
   ledgerctl alter data/fills --keep-all`,
@@ -77,6 +82,7 @@ new records of such a key. If the command is interrupted, run it again.
 	flags.BoolVarP(&f.yes, "yes", "y", false, "do not ask for confirmation")
 	flags.IntVar(&f.partitions, "partitions", 0, "increase the partition count to `n`; stop a local writer first")
 	f.backlog.add(cmd)
+	f.meanings.add(cmd)
 	complete(cmd, "durability", "commit", "sealed", "os")
 	complete(cmd, "layout", layouts...)
 	return cmd
@@ -85,6 +91,9 @@ new records of such a key. If the command is interrupted, run it again.
 func (a *app) alter(ctx context.Context, dir string, f *alterFlags) error {
 	return a.withStream(ctx, dir, func(s *store.Stream) error {
 		c, err := f.change(a, s.Schema().Unit())
+		if err == nil && f.meanings.given() {
+			c.Meanings, err = f.meanings.apply(versionsAfter(s.Versions(), c.Schema))
+		}
 		switch unchanged := c == (stream.Change{}); {
 		case err != nil:
 			return err
@@ -98,7 +107,7 @@ func (a *app) alter(ctx context.Context, dir string, f *alterFlags) error {
 		if err := a.confirmPolicy(ctx, s, dir, c, f.yes); err != nil {
 			return err
 		}
-		if c.Schema != nil {
+		if c.Schema != nil || c.Meanings != nil {
 			return a.alterSchema(ctx, s, dir, c)
 		}
 		return a.eachPart(ctx, dir, func(part *store.Stream, location string) error {
@@ -109,6 +118,18 @@ func (a *app) alter(ctx context.Context, dir string, f *alterFlags) error {
 			return asUsage(err)
 		})
 	})
+}
+
+// versionsAfter returns h after the change c, which may be nil. It leaves an invalid change for Alter to refuse.
+func versionsAfter(h *schema.History, c *schema.Change) *schema.History {
+	if c == nil {
+		return h
+	}
+	after, err := h.With(*c, h.Newest().From)
+	if err != nil {
+		return h
+	}
+	return after
 }
 
 func (a *app) grow(ctx context.Context, s *store.Stream, dir string, n int) error {

@@ -4,12 +4,14 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
 
 	"example.com/ledger/dictionary"
+	"example.com/ledger/internal/roles"
 	"example.com/ledger/internal/text/records"
 	"example.com/ledger/internal/text/units"
 	"example.com/ledger/schema"
@@ -36,6 +38,7 @@ type createFlags struct {
 	policy     policyFlags
 	backlog    backlogFlags
 	compaction compactFlags
+	meanings   meaningFlags
 	firstSeq   uint64
 	appendTime bool
 	partitions int
@@ -58,6 +61,8 @@ For IDs that do not repeat, KIND is uuid, or charN for text of up to N bytes:
 char8, char16 and so on to char64, as in order_id:char24. Strings that repeat
 are codes in an integer field. --strings declares such fields, so that filters
 on them work before the first record.
+
+` + meaningsHelp + `
 
 --durability sets what an acknowledged append survives:
   commit  power loss: the batch is synced before it is acknowledged
@@ -99,7 +104,7 @@ func (f *createFlags) add(cmd *cobra.Command) {
 		strings.Join(shapes.Names(), ", "))
 	flags.StringArrayVar(&f.fields, "field", nil, "define a `field`, as in px:i32:2; repeatable")
 	flags.StringSliceVar(&f.strings, "strings", nil, "declare that these `fields` hold strings")
-	flags.StringVar(&f.like, "like", "", "copy the schema of the stream in `dir`")
+	flags.StringVar(&f.like, "like", "", "copy the schema and the meanings of the stream in `dir`")
 	flags.Var(&f.unit, "unit", "unit of ts: ns, us or ms (ns)")
 	flags.IntVar(&f.capacity, "capacity", stream.CapacityDefault, "`records` per segment")
 	flags.IntVar(&f.journals, "journals", stream.JournalsMin, journalsUsage)
@@ -113,6 +118,7 @@ func (f *createFlags) add(cmd *cobra.Command) {
 	f.policy.add(cmd)
 	f.backlog.add(cmd)
 	f.compaction.add(cmd)
+	f.meanings.add(cmd)
 	complete(cmd, "shape", shapes.Names()...)
 	_ = cmd.MarkFlagDirname("like") // it is there
 	complete(cmd, "unit", "ns", "us", "ms")
@@ -121,7 +127,12 @@ func (f *createFlags) add(cmd *cobra.Command) {
 }
 
 func (a *app) create(ctx context.Context, dir string, f *createFlags) error {
-	s, err := a.newSchema(ctx, f)
+	h, err := a.newVersions(ctx, f)
+	if err != nil {
+		return err
+	}
+	s := h.Newest().Schema
+	meanings, err := f.meanings.apply(h)
 	if err != nil {
 		return err
 	}
@@ -155,7 +166,16 @@ func (a *app) create(ctx context.Context, dir string, f *createFlags) error {
 		Retention: policy, Backlog: backlog, Journals: f.journals, FirstSeq: stream.Seq(f.firstSeq),
 		AppendTime: f.appendTime, Partitions: f.partitions, Key: f.key, Compaction: compaction,
 	}
-	if err := a.createSigned(ctx, db, name, c); errors.Is(err, stream.ErrExists) {
+	if !meanings.IsZero() {
+		c.Meanings = meanings
+	}
+	err = a.createSigned(ctx, db, name, c)
+	if errors.Is(err, errors.ErrUnsupported) && c.Meanings != nil && !f.meanings.given() {
+		a.note("ledgerctl: the meanings of %s are not copied: %v", f.like, err)
+		c.Meanings = nil
+		err = a.createSigned(ctx, db, name, c)
+	}
+	if errors.Is(err, stream.ErrExists) {
 		return a.hintExisting(ctx, dir, err)
 	} else if err != nil {
 		return asUsage(err)
@@ -173,7 +193,21 @@ func (a *app) create(ctx context.Context, dir string, f *createFlags) error {
 		each = fmt.Sprintf("%d partitions by %s, each ", c.Partitions, c.Key)
 	}
 	a.note("created %s: %s%s; %s", dir, each, s, settings(c))
+	a.noteMeanings(dir, versionsOf(c), f)
 	return nil
+}
+
+// noteMeanings says what a new stream states, and what queries assume of a side that it does not.
+func (a *app) noteMeanings(dir string, h *schema.History, f *createFlags) {
+	if text := meaningsText(h); text != "" {
+		a.note("meanings: %s", text)
+	}
+	side, ok := h.Newest().Schema.Member(roles.Resolver{History: h, Schema: h.Newest().Schema}.Field(roles.Side))
+	isNumber := ok && !side.Kind.IsID() && !slices.Contains(f.strings, side.Name)
+	if isNumber && f.fields != nil && h.Meanings().Clone().Values[side.Name] == nil {
+		a.note("in %s, 0 is taken for buy and 1 for sell; to state that, or other codes, run: "+
+			"ledgerctl alter %s --values '%[1]s:{0=buy,1=sell}'", side.Name, dir)
+	}
 }
 
 // withdraw removes a new stream whose string fields could not be declared, unless somebody has appended to it.
@@ -238,24 +272,33 @@ func settings(i store.Config) string {
 	return text
 }
 
-// newSchema returns what the records of a new stream hold.
-func (a *app) newSchema(ctx context.Context, f *createFlags) (s *schema.Schema, err error) {
+// newVersions returns the schema of a new stream, with the meanings that --like copies.
+func (a *app) newVersions(ctx context.Context, f *createFlags) (_ *schema.History, err error) {
+	var s *schema.Schema
+	var meanings *schema.Meanings
 	if f.like == "" || f.shape != "" || f.fields != nil {
 		if s, err = f.schema(); err != nil {
 			return nil, &usageError{err}
 		}
-		return s, nil
+		return schema.NewHistory(s), nil
 	}
 	err = a.withStream(ctx, f.like, func(like *store.Stream) error {
+		meanings = roles.Rename(like.Versions(), func(field string) string {
+			m, _ := like.Versions().Member(like.Schema(), field)
+			return m.Name
+		})
 		if s = like.Schema(); !a.signing.given && hasEvidence(ctx, like) {
 			a.note("ledgerctl: the tamper evidence of %s is not copied; ledgerctl evidence init enables it", f.like)
 		}
 		return nil
 	})
 	if err == nil && f.unit.set() {
-		return s.WithUnit(f.unit.v)
+		s, err = s.WithUnit(f.unit.v)
 	}
-	return s, err
+	if err != nil {
+		return nil, err
+	}
+	return schema.NewHistory(s).WithMeanings(meanings), nil
 }
 
 // schema returns the shape, or what the fields make.

@@ -56,6 +56,7 @@ func statColumns(r *status.Row) []listing.Column {
 		{Name: "evidence"},
 		{Name: "directory_bytes", Kind: listing.Number},
 		{Name: "indexed_records", Kind: listing.Number},
+		{Name: "meanings", Null: true},
 	}
 }
 

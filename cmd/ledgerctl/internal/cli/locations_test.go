@@ -27,10 +27,10 @@ const (
 // The marks are: / a path, # refused on partitions. The conformance suite has what a cluster refuses.
 var flagClasses = map[string]string{
 	"create": "shape field strings like/ unit capacity journals durability layout sync-every first-seq append-time " +
-		"compact-by tombstone tombstone-lifetime " +
+		"compact-by tombstone tombstone-lifetime role values null holds " +
 		"partitions key max-lag max-lag-wait" + policyFlagNames + signingFlagNames,
 	"alter": "yes durability capacity layout journals sync-every keep-all partitions max-lag max-lag-wait" +
-		" add drop rename change" + policyFlagNames + signingFlagNames,
+		" add drop rename change role values null holds" + policyFlagNames + signingFlagNames,
 	"append": "batch linger acks at# defaults learn raw delimiter schema-version" + valueFlagNames + listingFlagNames +
 		signingFlagNames,
 	"import": "preset list-presets dry-run tick rejects/ again dedupe key shape unit px-scale qty-scale " +

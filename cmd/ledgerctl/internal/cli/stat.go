@@ -39,6 +39,7 @@ func newStat(a *app) *cobra.Command {
   directory_bytes      total length of all files in the directory, including
                        the write-ahead log and the dictionary; empty if unknown
   indexed_records      records that the index covers; empty if there is none
+  meanings             what the stream states, as flags of create and alter
 
 Records that are unexpectedly missing are reported on standard error, and the
 exit code is then 3.`,
@@ -80,6 +81,7 @@ func (a *app) stat(ctx context.Context, part *store.Stream, l *listFlags) error 
 	} else {
 		row.Uint(d.Index.Records)
 	}
+	row.Text(meaningsText(versionsOf(d.Config)))
 	if d.TierError != "" {
 		a.complain(errors.New(d.TierError), "times and segments cover the disk only")
 	}

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -47,7 +48,7 @@ func (a *app) forInput(s *store.Stream, raw bool) (*store.Stream, error) {
 	return s.WithSchema(h.Newest().Stored)
 }
 
-// alterSchema makes a change that includes the schema, in all partitions.
+// alterSchema makes a change that includes the schema or the meanings, in all partitions.
 func (a *app) alterSchema(ctx context.Context, s *store.Stream, location string, c stream.Change) error {
 	before := s.Versions().Len()
 	now, err := s.Alter(ctx, c)
@@ -62,13 +63,21 @@ func (a *app) alterSchema(ctx context.Context, s *store.Stream, location string,
 	}
 	if n := s.Versions().Len(); n > before {
 		a.note("altered %s: schema version %d: %s", location, n, now.Schema)
-	} else {
+	} else if c.Schema != nil {
 		a.note("%s already has schema version %d: %s", location, n, now.Schema)
 	}
-	if c != (stream.Change{Schema: c.Schema}) {
+	if c.Meanings != nil {
+		a.note("altered %s: meanings: %s", location, cmp.Or(meaningsText(versionsOf(now)), "none"))
+	}
+	if c != (stream.Change{Schema: c.Schema, Meanings: c.Meanings}) {
 		a.note("altered %s: %s", location, settings(now))
 	}
 	return nil
+}
+
+// versionsOf returns the history and the meanings of a stream with the settings c.
+func versionsOf(c store.Config) *schema.History {
+	return stream.Info{Schema: c.Schema, History: c.History, Meanings: c.Meanings}.Versions()
 }
 
 // versions lists the versions of a plain stream's or one partition's schema.
@@ -77,7 +86,7 @@ func (a *app) versions(ctx context.Context, part *store.Stream, l *listFlags) er
 	if err != nil {
 		return err
 	}
-	h := stream.Info{Schema: d.Config.Schema, History: d.Config.History}.Versions()
+	h := versionsOf(d.Config)
 	w := a.listing(l, []listing.Column{{Name: "version", Kind: listing.Number}, {Name: "from_seq", Kind: listing.Exact},
 		{Name: "width", Kind: listing.Number}, {Name: "schema"}, {Name: "change", Null: true}})
 	var row listing.Row
