@@ -76,7 +76,7 @@ type Opened struct {
 	// History is set if the schema has several versions. Schema is the version of the request.
 	History *schema.History `json:"history,omitzero"`
 	// Meanings is what the stream states, if anything.
-	Meanings *schema.Meanings `json:"stated,omitzero"`
+	Meanings *schema.Meanings `json:"stated,omitempty"`
 	// MaxAge is the first partition's age limit, unless the stream sets the times itself.
 	MaxAge time.Duration `json:"max_age_ns,omitzero"`
 }
