@@ -32,6 +32,11 @@ func StatedWords(role string) []string {
 	return nil
 }
 
+// IsWord reports whether a text spells one of the StatedWords of any role.
+func IsWord(text string) bool {
+	return standardWord(Side, text)+standardWord(Status, text)+standardWord(Kind, text) != ""
+}
+
 // SharedSetting names the part of a change that all partitions of a set must share, or is "" if there is none.
 func SharedSetting(c *schema.Change, m *schema.Meanings) string {
 	switch {
@@ -232,6 +237,17 @@ func guess(h *schema.History, role string) string {
 	return h.Original(field)
 }
 
+// ChangesReading reports whether stating m would change what queries make of the stream with the history h.
+func ChangesReading(h *schema.History, m *schema.Meanings) bool {
+	has := h.Meanings().Clone()
+	for field := range m.Values {
+		if has.Values[field] != nil { // the values that it does not list have no word
+			return true
+		}
+	}
+	return !confirms(h.WithMeanings(nil), m)
+}
+
 // confirms reports whether a release without meanings reads the stream as m states, or refuses the query by itself.
 func confirms(h *schema.History, m *schema.Meanings) bool {
 	if len(m.Null) > 0 || m.Holds == schema.HoldsOrders {
@@ -293,28 +309,4 @@ func Rename(h *schema.History, newName func(field string) string) *schema.Meanin
 		}
 	}
 	return m
-}
-
-// ParseNull returns the stored form of a field's null: a decimal number, or min for the lowest that the field holds.
-func ParseNull(f schema.Field, text string) (int64, error) {
-	isSigned := f.Kind.Holds(schema.I8)
-	switch {
-	case f.Kind.IsID():
-		return 0, fmt.Errorf("%v is an ID, which needs no null: an empty one is absent", f)
-	case text != "min":
-		return schema.ParseDecimal(text, f.Kind, f.Scale)
-	case isSigned:
-		return -1 << (8*f.Kind.Size() - 1), nil
-	}
-	return 0, nil
-}
-
-// SpellValues returns the argument of --values for a field's words, in quotes for a shell.
-func SpellValues(field string, words map[string]string) string {
-	var items []string
-	for _, value := range slices.Sorted(maps.Keys(words)) {
-		items = append(items, value+"="+words[value])
-	}
-	text := field + ":{" + strings.Join(items, ",") + "}"
-	return "'" + strings.ReplaceAll(text, "'", `'\''`) + "'"
 }

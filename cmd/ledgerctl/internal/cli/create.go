@@ -199,7 +199,7 @@ func (a *app) create(ctx context.Context, dir string, f *createFlags) error {
 
 // noteMeanings says what a new stream states, and what queries assume of a side that it does not.
 func (a *app) noteMeanings(dir string, h *schema.History, f *createFlags) {
-	if text := meaningsText(h); text != "" {
+	if text := roles.Spell(h); text != "" {
 		a.note("meanings: %s", text)
 	}
 	side, ok := h.Newest().Schema.Member(roles.Resolver{History: h, Schema: h.Newest().Schema}.Field(roles.Side))

@@ -3,8 +3,6 @@ package cli
 import (
 	"errors"
 	"fmt"
-	"maps"
-	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -138,27 +136,4 @@ func setNull(h *schema.History, m *schema.Meanings, text string) (field string, 
 	}
 	m.Null[field], err = roles.ParseNull(member.Field, strings.TrimSpace(value))
 	return field, err
-}
-
-// meaningsText returns the flags that state the meanings of h, with the newest names of the fields.
-func meaningsText(h *schema.History) string {
-	member := func(field string) schema.Member {
-		m, _ := h.Member(h.Newest().Stored, field)
-		return m
-	}
-	m := roles.Rename(h, func(field string) string { return member(field).Name })
-	var flags []string
-	for _, role := range slices.Sorted(maps.Keys(m.Roles)) {
-		flags = append(flags, "--role "+role+"="+m.Roles[role])
-	}
-	for _, field := range slices.Sorted(maps.Keys(m.Values)) {
-		flags = append(flags, "--values "+roles.SpellValues(field, m.Values[field]))
-	}
-	for _, field := range slices.Sorted(maps.Keys(m.Null)) {
-		flags = append(flags, "--null "+field+"="+string(member(field).AppendValue(nil, m.Null[field])))
-	}
-	if m.Holds != "" {
-		flags = append(flags, "--holds "+m.Holds)
-	}
-	return strings.Join(flags, " ")
 }

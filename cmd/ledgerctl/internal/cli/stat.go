@@ -6,6 +6,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"example.com/ledger/internal/roles"
 	"example.com/ledger/internal/text/status"
 	"example.com/ledger/store"
 	"example.com/ledger/stream"
@@ -81,7 +82,7 @@ func (a *app) stat(ctx context.Context, part *store.Stream, l *listFlags) error 
 	} else {
 		row.Uint(d.Index.Records)
 	}
-	row.Text(meaningsText(versionsOf(d.Config)))
+	row.Text(roles.Spell(versionsOf(d.Config)))
 	if d.TierError != "" {
 		a.complain(errors.New(d.TierError), "times and segments cover the disk only")
 	}

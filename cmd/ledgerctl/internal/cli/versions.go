@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"example.com/ledger/internal/listing"
+	"example.com/ledger/internal/roles"
 	"example.com/ledger/schema"
 	"example.com/ledger/store"
 	"example.com/ledger/store/connect"
@@ -67,7 +68,7 @@ func (a *app) alterSchema(ctx context.Context, s *store.Stream, location string,
 		a.note("%s already has schema version %d: %s", location, n, now.Schema)
 	}
 	if c.Meanings != nil {
-		a.note("altered %s: meanings: %s", location, cmp.Or(meaningsText(versionsOf(now)), "none"))
+		a.note("altered %s: meanings: %s", location, cmp.Or(roles.Spell(versionsOf(now)), "none"))
 	}
 	if c != (stream.Change{Schema: c.Schema, Meanings: c.Meanings}) {
 		a.note("altered %s: %s", location, settings(now))

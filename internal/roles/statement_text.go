@@ -1,0 +1,57 @@
+package roles
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"example.com/ledger/schema"
+)
+
+// ParseNull returns the stored form of a field's null: a decimal number, or min for the lowest that the field holds.
+func ParseNull(f schema.Field, text string) (int64, error) {
+	isSigned := f.Kind.Holds(schema.I8)
+	switch {
+	case f.Kind.IsID():
+		return 0, fmt.Errorf("%v is an ID, which needs no null: an empty one is absent", f)
+	case text != "min":
+		return schema.ParseDecimal(text, f.Kind, f.Scale)
+	case isSigned:
+		return -1 << (8*f.Kind.Size() - 1), nil
+	}
+	return 0, nil
+}
+
+// spellValues returns the argument of --values for a field's words, in quotes for a shell.
+func spellValues(field string, words map[string]string) string {
+	var items []string
+	for _, value := range slices.Sorted(maps.Keys(words)) {
+		items = append(items, value+"="+words[value])
+	}
+	text := field + ":{" + strings.Join(items, ",") + "}"
+	return "'" + strings.ReplaceAll(text, "'", `'\''`) + "'"
+}
+
+// Spell returns the flags of create and alter that state the meanings of h, with the newest names of the fields.
+func Spell(h *schema.History) string {
+	member := func(field string) schema.Member {
+		m, _ := h.Member(h.Newest().Stored, field)
+		return m
+	}
+	m := Rename(h, func(field string) string { return member(field).Name })
+	var flags []string
+	for _, role := range slices.Sorted(maps.Keys(m.Roles)) {
+		flags = append(flags, "--role "+role+"="+m.Roles[role])
+	}
+	for _, field := range slices.Sorted(maps.Keys(m.Values)) {
+		flags = append(flags, "--values "+spellValues(field, m.Values[field]))
+	}
+	for _, field := range slices.Sorted(maps.Keys(m.Null)) {
+		flags = append(flags, "--null "+field+"="+string(member(field).AppendValue(nil, m.Null[field])))
+	}
+	if m.Holds != "" {
+		flags = append(flags, "--holds "+m.Holds)
+	}
+	return strings.Join(flags, " ")
+}
