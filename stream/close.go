@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"path/filepath"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -114,6 +115,7 @@ func (s *Stream) closeFiles() {
 		_ = s.page.Unmap()
 		s.page = nil
 	}
+	s.unmarkPage()
 	s.versions.close()
 }
 
@@ -122,6 +124,7 @@ func (s *Stream) closeFiles() {
 func (s *Stream) resetPage() {
 	page, moves, err := openCursors(s.fsys, s.dir)
 	if err == nil {
+		s.markPage()
 		s.movesPage(moves)
 		if err = s.usePage(page); err == nil {
 			if err := s.saveSessions(); err != nil {
@@ -132,6 +135,27 @@ func (s *Stream) resetPage() {
 		_ = page.Unmap()
 	}
 	s.hidePage(err)
+}
+
+// markPage lets readers tell this writer from one that has died. Without the mark they look for its lock.
+func (s *Stream) markPage() {
+	f, err := s.fsys.Open(filepath.Join(s.dir, metafile.CursorFile))
+	if err != nil {
+		return
+	}
+	if err := f.Mark(); err != nil {
+		_ = f.Close() // it was only opened
+		return
+	}
+	s.unmarkPage() // the page that was left to a copy
+	s.pageMark = f
+}
+
+func (s *Stream) unmarkPage() {
+	if s.pageMark != nil {
+		_ = s.pageMark.Close() // nothing was written through it
+		s.pageMark = nil
+	}
 }
 
 // hidePage goes on without a cursors page that others can read.
@@ -155,6 +179,9 @@ func (s *Stream) usePage(page disk.Mapping) error {
 		copy(page.Bytes()[metafile.SessionsAt:], s.sessions.Encode())
 		s.sessionMark().Put(page.Bytes())
 		atomic.StoreUint64(pageWord(page, metafile.PublishedAt), s.published.Load())
+		if s.pageMark != nil {
+			atomic.StoreUint64(pageWord(page, metafile.MarkerAt), s.session)
+		}
 		atomic.SwapUint64(pageWord(page, metafile.RingerAt), s.session) // a swap keeps the stores around it in order
 		if err := s.showDurable(); err != nil {
 			return err

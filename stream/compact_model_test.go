@@ -259,7 +259,7 @@ func TestCompactionCrashImages(t *testing.T) {
 
 // verifyImage reads, recovers and compacts what a crash left.
 func (r *keyedRig) verifyImage(fsys disk.FS) {
-	s, err := openOn(fsys, keyedDir, OpenOptions{Now: r.now})
+	s, err := OpenOn(fsys, keyedDir, OpenOptions{Now: r.now})
 	noError(r.t, err)
 	r.verify(s.Snapshot())
 	_, err = s.Compact(r.t.Context())

@@ -30,6 +30,7 @@ type cursorState struct {
 	changes   uint64 // of drops.json
 	lineage   uint64
 	rings     bool // this session's writer wakes sleepers
+	marks     bool // and has a mark on the page while it lives
 	boot      [16]byte
 }
 
@@ -44,7 +45,8 @@ func decodeState(b []byte, id [16]byte, file uint64) (cursorState, error) {
 	}
 	session := metafile.DecodeSession(b)
 	return cursorState{page: file, cursor: c, published: metafile.Published(b), changes: metafile.Changes(b),
-		lineage: session.Lineage, rings: metafile.Ringer(b) == c.Generation, boot: session.Boot}, nil
+		lineage: session.Lineage, rings: metafile.Ringer(b) == c.Generation, boot: session.Boot,
+		marks: metafile.Marker(b) == c.Generation}, nil
 }
 
 // share returns the mapped page of the session that now describes. It is nil if that writer does not ring, or runs

@@ -44,6 +44,7 @@ type dirState struct {
 	cursor   metafile.Cursors
 	session  *metafile.Session // of the last writer; nil: no page, or another stream's
 	plan     *journal.Plan
+	lostUpTo uint64 // a reader has added losses to drops, and ends here
 
 	// current: the page's last writer used it here, since the system started, so no power loss or copy lies between
 	// the page and the files. Only readers ask, and published is 0 unless it holds.
@@ -252,7 +253,7 @@ func (d *dirState) sealedEnd() uint64 {
 func (d *dirState) end() uint64 {
 	sealed := d.sealedEnd()
 	if d.info.Durability != Commit {
-		return max(d.plan.Stop, sealed)
+		return max(d.plan.Stop, sealed, d.lostUpTo)
 	}
 	end := max(sealed, min(d.plan.Stop, d.plan.Watermark))
 	if end == sealed {

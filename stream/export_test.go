@@ -5,7 +5,7 @@ import "example.com/ledger/internal/disk"
 // Most tests have their streams on a model disk.
 var (
 	CreateOn       = createOn
-	OpenOn         = openOn
+	OpenOn         = openChecked
 	OpenReaderOn   = openReaderOn
 	OpenConsumerOn = openConsumerOn
 	RemoveOn       = func(fsys disk.FS, dir string) error { return removeOn(fsys, dir, false) }

@@ -6,9 +6,9 @@ import (
 	"os"
 	"path/filepath"
 	"runtime"
+	"syscall"
 	"testing"
 
-	"example.com/ledger/internal/disk/sim"
 	"example.com/ledger/internal/disk/volumetest"
 	"example.com/ledger/internal/metafile"
 	"example.com/ledger/retention"
@@ -245,27 +245,13 @@ func TestReaderOneBadFile(t *testing.T) {
 }
 
 // TestStatsSayWhatIsMissing: figures come with the error of records whose file is damaged,
-// and with how many records a writer that died has left in the journals unsynced.
+// and with how many records a failed sync has left in the journals.
 func TestStatsSayWhatIsMissing(t *testing.T) {
-	d, s := onSim(t, Commit, 64)
-	put(t, s, 3)
-	quiet(t, s) // the next sync is then the append's
-	var dead *sim.Disk
-	d.SetHook(func(op sim.Op) error {
-		if op.Kind == sim.OpDataSync && dead == nil {
-			dead = d.Kill()
-		}
-		return nil
-	})
-	put(t, s, 5)
-	d.SetHook(nil)
-	if err := s.Close(); err != nil {
-		t.Fatal(err)
-	}
+	dead := killedInSync(t, syscall.EIO)
 	r := must[*Reader](t)(OpenReaderOn(dead.FS(), "/s"))
 	defer r.Close()
-	if st := must[Stats](t)(r.Stats()); st.NextSeq != 3 || st.Unsynced != 5 || st.FilesErr != nil {
-		t.Errorf("after the writer's death: next %d, %d unsynced, %v; want 3, 5, nil", st.NextSeq,
+	if st := must[Stats](t)(r.Stats()); st.NextSeq != 3 || st.Unsynced != 2 || st.FilesErr != nil {
+		t.Errorf("after the writer's death: next %d, %d unsynced, %v; want 3, 2, nil", st.NextSeq,
 			st.Unsynced, st.FilesErr)
 	}
 	dir, s := onDisk(t, Commit, 16, 16, 16, 16, 1)

@@ -110,7 +110,7 @@ func TestSavedKeysSurvivePowerCuts(t *testing.T) {
 	q.drop()
 	q.ok(q.s.Close())
 	for i := 0; i < len(images); i += longtest.Pick(23, 1, 1) {
-		s, err := openOn(images[i].FS(), "/s", OpenOptions{})
+		s, err := OpenOn(images[i].FS(), "/s", OpenOptions{})
 		q.ok(err)
 		saved, gone := keyedQueue{t, images[i], s}.drop()
 		if want := map[int]int64{17: savedkeys.Never, 16: 100}; gone != want[saved] {

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"path/filepath"
+	"slices"
 	"testing"
 )
 
@@ -35,8 +36,9 @@ type killed struct {
 	dir      string
 	mode     Durability
 	rng      *rand.Rand
-	acked    uint64 // all below was acknowledged
-	retained uint64 // retention was asked to drop below
+	early    *Reader // from before the last kill, or nil
+	acked    uint64  // all below was acknowledged
+	retained uint64  // retention was asked to drop below
 }
 
 // round lets a process write until a random one of its messages, and kills it.
@@ -44,6 +46,7 @@ func (k *killed) round(round int) {
 	k.t.Helper()
 	c := startChild(k.t, "write", k.dir, childMode+"="+k.mode.String(), fmt.Sprintf("%s=%d",
 		childSeed, k.rng.Uint64()))
+	early, _ := OpenReader(k.dir) // none in the first round
 	last := k.rng.IntN(80)
 	if k.mode == Os { // which waits for no disk
 		last = k.rng.IntN(800)
@@ -53,6 +56,9 @@ func (k *killed) round(round int) {
 	}
 	for i := 0; ; i++ {
 		if i == last {
+			if early != nil { // it follows this writer, if that has begun
+				_ = must[*Snapshot](k.t)(early.Snapshot()).Close()
+			}
 			c.kill() // while it goes on
 		}
 		m, ok := c.next()
@@ -74,6 +80,7 @@ func (k *killed) round(round int) {
 	if err := c.cmd.Wait(); err == nil {
 		k.t.Fatalf("round %d: the process ended by itself", round)
 	}
+	k.early = early
 }
 
 // compare reads what is there: alongside no writer, or as the next writer, which
@@ -86,6 +93,14 @@ func (k *killed) compare(write bool) {
 	}
 	defer r.Close()
 	k.check(must[*Snapshot](k.t)(r.Snapshot()), "reader")
+	read := must[[]string](k.t)(contentOf(r))
+	exact := r.writer.presence == writerGone // on Linux
+	if k.early != nil {
+		defer k.early.Close()
+		if got := must[[]string](k.t)(contentOf(k.early)); exact && !slices.Equal(got, read) {
+			k.t.Fatalf("a reader from before the kill has\n%q\nand a new one\n%q", got, read)
+		}
+	}
 	if !write {
 		return
 	}
@@ -94,6 +109,9 @@ func (k *killed) compare(write bool) {
 		k.t.Fatal(err)
 	}
 	k.check(must[*Snapshot](k.t)(s.Snapshot()), fmt.Sprintf("writer, %+v", s.Report()))
+	if got := must[[]string](k.t)(contentOf(s)); exact && !slices.Equal(got, read) {
+		k.t.Fatalf("the writer has\n%q\nand the reader had\n%q", got, read)
+	}
 	if err := s.Close(); err != nil {
 		k.t.Fatal(err)
 	}

@@ -23,9 +23,10 @@ import (
 // number of goroutines.
 //
 // What it sees are whole batches: on a Commit stream those that are known to be
-// durable, on others all that are in the journal. After a power loss the last
-// acknowledged batches may not be known to be durable before a writer has
-// opened the stream.
+// durable, on others all that are in the journal. If there is no writer, it sees what
+// the next one will recover: the same records, and the same gaps after a power loss.
+// For that it may sync the journal of a Commit stream. Outside Linux, and after a failed
+// sync, it cannot tell whether the last batches are durable, and leaves them out.
 //
 // A Reader keeps one version of the schema: ReadOptions.Schema, or the newest when it was opened.
 type Reader struct {
@@ -52,6 +53,8 @@ type readerState struct {
 	seen     bool
 	done     bool
 	ahead    follow
+	writer   writerWatch
+	scans    uint64  // so far
 	buffers  buffers // of segments in memory that no version shows any more
 	page     cursorPage
 	pagePath string
@@ -142,7 +145,8 @@ func (r *Reader) until() uint64 {
 func (r *Reader) refresh() error {
 	if r.seen {
 		now, err := r.pollCursors()
-		if err == nil && (now == r.state || r.readOn(now)) {
+		followed := err == nil && (now == r.state || r.readOn(now))
+		if followed && !r.writerMayHaveLeft() {
 			return nil
 		}
 	}
@@ -197,16 +201,28 @@ const (
 // rescan reads the directory and installs what it found as the present version.
 func (r *Reader) rescan() error {
 	state, serr := r.pollCursors()
-	var d *dirState
-	var err error
+	r.seen = false // until the scan has succeeded
+	d, damaged, err := r.scanAsRecovered(state, serr == nil)
+	if err != nil {
+		return err
+	}
+	r.install(d, damaged)
+	r.state, r.seen = state, serr == nil && !d.hasReadErrors()
+	r.end = max(r.end, d.unreadEnd(state.published))
+	r.durable = max(r.durable, min(r.end, r.writer.confirmed))
+	r.scans++
+	return nil
+}
+
+// scanSteadily reads the directory until it is consistent, or has the same inconsistency twice.
+func (r *Reader) scanSteadily() (d *dirState, damaged bool, err error) {
 	var before inconsistency
-	damaged := false
 	for range scansMax {
 		d, err = scanDir(r.fsys, r.dir, false, r.open)
 		if err == nil && d.info.ID == r.gone.id {
 			// It is the stream that was opened.
 		} else if changed := r.gone.changed(); changed != nil {
-			return changed
+			return nil, false, changed
 		}
 		now := r.inconsistency(d, err)
 		if damaged = now.kind != consistent && now == before; damaged || now.kind == consistent {
@@ -214,13 +230,7 @@ func (r *Reader) rescan() error {
 		}
 		before = now
 	}
-	if err != nil {
-		return err
-	}
-	r.install(d, damaged)
-	r.state, r.seen = state, serr == nil && !d.hasReadErrors()
-	r.end = max(r.end, d.unreadEnd(state.published))
-	return nil
+	return d, damaged, err
 }
 
 // unreadEnd returns how far records may reach in files that the system could not read, so that a snapshot misses
@@ -380,12 +390,15 @@ func orphanTables(p *journal.Plan) []*memtable {
 }
 
 // Cursors returns how far the writer is, as its cursors page says: Appended is
-// Published. Without a page it is what the last scan found.
+// Published. Without a page or without a writer, it is what the last scan found.
 func (r *Reader) Cursors() Cursors {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	state, err := r.pollCursors()
-	if err != nil {
+	if err == nil && !r.done && (!state.sameSession(r.state) || r.writerMayHaveLeft()) {
+		_ = r.rescan() // the next snapshot reports a failure
+	}
+	if err != nil || r.outlived(state) {
 		return Cursors{Appended: Seq(r.end), Published: Seq(r.end), Durable: Seq(min(r.end, r.durable))}
 	}
 	return Cursors{Appended: Seq(state.published), Published: Seq(state.published),

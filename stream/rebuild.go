@@ -154,13 +154,12 @@ func (s *Stream) insert(f *segment.File) {
 // after the stop aside.
 func (s *Stream) nameLoss(v *dirState) error {
 	p := v.plan
-	lost := slices.Clone(p.Lost)
 	if p.Next > p.Stop {
 		if err := s.saveOrphans(v); err != nil {
 			return err
 		}
-		lost = append(lost, journal.Range{From: p.Stop, To: p.Next})
 	}
+	lost := v.losses()
 	if len(lost) == 0 {
 		return nil
 	}

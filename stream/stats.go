@@ -27,7 +27,7 @@ type Stats struct {
 
 	// Unsynced is how many records of a Commit stream a Reader finds in the journals and
 	// doesn't show, as they aren't known to be on disk. Its writer's next sync ends that;
-	// where it has died, the next Open.
+	// where it has died and the reader cannot confirm them, the next Open.
 	Unsynced uint64
 
 	Consumers    []ConsumerInfo // by name; ConsumerInfo.LagTime is from the first record that it has not committed to MaxTime

@@ -120,6 +120,7 @@ type engine struct {
 	indexer       indexer
 
 	page      disk.Mapping // the cursors page
+	pageMark  disk.File    // shows readers that this writer lives; nil if the system cannot
 	pageMoves bool         // stores into it may need room on disk
 	shown     *uint64      // published, in the page
 	bell      *bell.Bell   // in the page

@@ -48,6 +48,7 @@ type readerTail struct {
 	r     *Reader
 	spin  bool
 	probe pageProbe // without a sharedPage, the tail polls
+	scans uint64    // of the reader, at the tail's last snapshot
 
 	pause    time.Duration // before the next poll
 	progress time.Time     // when a snapshot last had records
@@ -97,7 +98,7 @@ func (t *readerTail) snapshot() (*Snapshot, error) {
 	if err != nil {
 		return nil, err
 	}
-	t.probe.seen = r.state
+	t.probe.seen, t.scans = r.state, r.scans
 	if r.seen {
 		t.usePage(r.page.share(r.fsys, r.pagePath, r.state))
 	} else {
@@ -126,7 +127,7 @@ func (t *readerTail) followPage() (goOn bool) {
 		}
 		if !changed {
 			// The mapping does not show that another file has the page's name.
-			if !t.r.idle(t.probe.seen) {
+			if !t.idle() {
 				return true
 			}
 			continue
@@ -145,8 +146,8 @@ func (t *readerTail) followPage() (goOn bool) {
 
 // poll returns when the page has changed or the context has ended.
 func (t *readerTail) poll() {
-	if t.spin && t.r.idle(t.probe.seen) { // a page that cannot be read is not worth spinning on
-		for t.ctx.Err() == nil && t.r.idle(t.probe.seen) {
+	if t.spin && t.idle() { // a page that cannot be read is not worth spinning on
+		for t.ctx.Err() == nil && t.idle() {
 		}
 		return
 	}
@@ -159,7 +160,7 @@ func (t *readerTail) poll() {
 		case <-timer.C:
 		}
 		t.pause = nextPoll(t.pause, time.Since(t.progress))
-		if !t.r.idle(t.probe.seen) {
+		if !t.idle() {
 			return
 		}
 		timer.Reset(t.pause)
@@ -177,11 +178,13 @@ func (r *Reader) advance(now cursorState) (end Seq, ok bool) {
 	return Seq(r.until()), true
 }
 
-// idle reports whether the cursors page is still in the state seen.
-func (r *Reader) idle(seen cursorState) bool {
+// idle reports whether the cursors page is still in the state that the tail has seen. A scan can find more than the
+// page says, if the writer has died.
+func (t *readerTail) idle() bool {
+	r := t.r
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if r.done || !r.seen {
+	if r.done || !r.seen || r.scans != t.scans {
 		return false
 	}
 	b, err := r.page.readIdle(r.fsys, r.pagePath)
@@ -189,7 +192,7 @@ func (r *Reader) idle(seen cursorState) bool {
 		return false
 	}
 	now, err := decodeState(b, r.gone.id, r.page.id)
-	return err == nil && now == seen
+	return err == nil && now == t.probe.seen && !r.writerMayHaveLeft()
 }
 
 // interrupt wakes the reader's sleeping tails, so that they look at their contexts.

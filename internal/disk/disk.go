@@ -7,7 +7,13 @@
 // overlapping writes to the same bytes.
 package disk
 
-import "io"
+import (
+	"errors"
+	"io"
+)
+
+// ErrNotStored is the error of File.Confirm if the device has other bytes, as after a failed sync.
+var ErrNotStored = errors.New("ledger: the bytes are not on the device")
 
 // An FS is a file system. Paths are the host's. The implementation for real
 // files is OS; package sim has the model disk. Errors carry the operation and the
@@ -61,6 +67,15 @@ type File interface {
 	// Map maps the first n bytes of the file, n ≥ 1 and at most its size. The
 	// mapping outlives the File. A writable one needs a File opened for writing.
 	Map(n int, writable bool) (Mapping, error)
+	// Mark shows everyone who can read the file that this description is open, until Close or the death of the
+	// process. A mark excludes nobody. Like the next two, it is errors.ErrUnsupported where the system cannot.
+	Mark() error
+	// Marked reports whether another description of the file has a mark.
+	Marked() (bool, error)
+	// Confirm syncs the file, also through a description for reading, and returns nil if the device then has want at
+	// the file's beginning. Unlike a sync, it can be believed after another one has failed. No other call of the
+	// description may overlap it.
+	Confirm(want []byte) error
 	// Close closes the description, even if it returns an error. It doesn't sync.
 	Close() error
 }

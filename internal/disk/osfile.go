@@ -15,6 +15,8 @@ type osFile struct {
 
 	isNew  bool         // Make is filling it
 	unsent atomic.Int64 // bytes written since the last piece
+
+	markQuery markQuery
 }
 
 // counted counts a sync that is about to be.

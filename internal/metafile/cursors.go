@@ -18,7 +18,10 @@ import (
 //	    16   16 id          of the stream
 //	    32    8 durable     stored after the sync, before the acknowledgement
 //	    40    4 crc         CRC-32C of bytes [0,40)
-//	    44   20 reserved    zero
+//	    44    4 reserved    zero
+//	    48    8 marker      the generation of the last writer that marks this file
+//	                        for as long as it lives: see disk.File.Mark
+//	    56    8 reserved    zero
 //	    64    8 published   one aligned store, outside the checksum: a hint to
 //	                        other processes, which check frames anyway
 //	    72    8 changes     one aligned store, outside the checksum: how often the
@@ -29,6 +32,7 @@ import (
 //	   256 3840 sessions    with a checksum of their own: see Sessions
 const (
 	CursorSize  = 4096
+	MarkerAt    = 48
 	PublishedAt = 64
 	ChangesAt   = 72
 	RingerAt    = 112
@@ -95,3 +99,6 @@ func Changes(b []byte) uint64 { return binary.LittleEndian.Uint64(b[ChangesAt:])
 
 // Ringer reads from the page b the generation of the last writer that rings the bell.
 func Ringer(b []byte) uint64 { return binary.LittleEndian.Uint64(b[RingerAt:]) }
+
+// Marker reads from the page b the generation of the last writer that marks the page's file.
+func Marker(b []byte) uint64 { return binary.LittleEndian.Uint64(b[MarkerAt:]) }

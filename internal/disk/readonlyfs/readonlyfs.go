@@ -3,6 +3,7 @@
 package readonlyfs
 
 import (
+	"bytes"
 	"errors"
 	"io"
 	"io/fs"
@@ -151,6 +152,16 @@ func (f file) Close() error                       { return nil }
 func (f file) WriteAt([]byte, int64) (int, error) { return 0, ErrWrite }
 func (f file) Sync() error                        { return ErrWrite }
 func (f file) DataSync() error                    { return ErrWrite }
+
+func (f file) Mark() error           { return ErrWrite }
+func (f file) Marked() (bool, error) { return false, nil }
+
+func (f file) Confirm(want []byte) error {
+	if !bytes.HasPrefix(f, want) {
+		return disk.ErrNotStored
+	}
+	return nil
+}
 
 func (f file) Map(n int, writable bool) (disk.Mapping, error) {
 	if writable || n < 1 || n > len(f) {

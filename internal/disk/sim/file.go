@@ -1,10 +1,12 @@
 package sim
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"io"
 	"os"
+	"slices"
 	"syscall"
 
 	"example.com/ledger/internal/disk"
@@ -18,6 +20,7 @@ type file struct {
 	id       int
 	writable bool
 	closed   bool
+	marked   bool
 	errors   int // how many of the node's failed writings back it was told of
 }
 
@@ -113,6 +116,65 @@ func (f *file) sync(kind Kind) error {
 	})
 }
 
+// Mark and Marked do not touch the disk, so they are no operations.
+func (f *file) Mark() error {
+	f.d.mu.Lock()
+	defer f.d.mu.Unlock()
+	if !f.marked {
+		f.marked = true
+		f.n.marks++
+	}
+	return nil
+}
+
+func (f *file) Marked() (bool, error) {
+	f.d.mu.Lock()
+	defer f.d.mu.Unlock()
+	if f.marked {
+		return f.n.marks > 1, nil
+	}
+	return f.n.marks > 0, nil
+}
+
+// Confirm is a sync and then a read, which finds no sector that is still undecided.
+func (f *file) Confirm(want []byte) error {
+	if err := f.DataSync(); err != nil {
+		return err
+	}
+	op := f.op(OpRead)
+	op.Len = len(want)
+	return f.do(op, func(verdict error) error {
+		if verdict != nil {
+			return verdict
+		}
+		if !f.n.hasSettled(f.d, want) {
+			return disk.ErrNotStored
+		}
+		return nil
+	})
+}
+
+// hasSettled reports whether the file begins with want in every image.
+func (n *node) hasSettled(d *Disk, want []byte) bool {
+	n.notice(d)
+	tooShort := func(size int64) bool { return size < int64(len(want)) }
+	if len(n.data) < len(want) || slices.ContainsFunc(n.sizes, tooShort) || !rawEqual(n.content()[:len(want)], want) {
+		return false
+	}
+	for _, s := range n.dirty {
+		wanted := d.part(want, s.at)
+		for _, old := range s.old {
+			if old == nil {
+				old = make([]byte, d.sector)
+			}
+			if !bytes.HasPrefix(old, wanted) {
+				return false
+			}
+		}
+	}
+	return true
+}
+
 func (f *file) Map(n int, writable bool) (disk.Mapping, error) {
 	op := f.op(OpMap)
 	op.Len, op.Writable = n, writable
@@ -150,6 +212,9 @@ func (f *file) Map(n int, writable bool) (disk.Mapping, error) {
 func (f *file) Close() error {
 	return f.do(f.op(OpClose), func(verdict error) error {
 		f.closed = true
+		if f.marked {
+			f.n.marks--
+		}
 		f.n.opens--
 		f.d.free(f.n)
 		return verdict

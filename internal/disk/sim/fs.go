@@ -17,6 +17,12 @@ type fsys struct {
 	windows bool // see WindowsFS
 }
 
+// Of returns the disk of an FS, or nil if that is not a model disk's own.
+func Of(f disk.FS) *Disk {
+	model, _ := f.(fsys)
+	return model.d
+}
+
 // parts returns the names on the way from the root to path.
 func parts(path string) []string {
 	path = strings.TrimPrefix(path, filepath.VolumeName(path))

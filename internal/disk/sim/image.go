@@ -88,6 +88,13 @@ func (d *Disk) Pending() []int {
 	return d.cells().versions
 }
 
+// HasFailedWrites reports whether writing any file back has ever failed.
+func (d *Disk) HasFailedWrites() bool {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	return slices.ContainsFunc(d.cells().nodes, func(n *node) bool { return n.errors > 0 })
+}
+
 // Cut returns what a power cut leaves, where choose picks one of n ≥ 2 versions
 // of each undecided cell: 0 is the one that was synced, n-1 the newest. In the
 // image all is settled. The disk itself goes on unchanged.

@@ -10,6 +10,7 @@ type node struct {
 	id    int // in the order made
 	links int // names that it has now
 	opens int // descriptions and mappings of it
+	marks int // descriptions with a mark
 	dir   bool
 
 	names []name // of a directory, sorted

@@ -9,6 +9,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -112,7 +113,8 @@ func (a audit) run() (stream.OpenReport, error) {
 	if err := a.verifies(false); err != nil {
 		return rep, err
 	}
-	if err := a.reads(); err != nil {
+	read, err := a.reads()
+	if err != nil {
 		return rep, fmt.Errorf("reader: %w", err)
 	}
 	s, err := stream.Open(a.dir, stream.OpenOptions{})
@@ -123,7 +125,7 @@ func (a audit) run() (stream.OpenReport, error) {
 		return rep, fmt.Errorf("open: %w", err)
 	}
 	rep = s.Report()
-	if err := a.compare(s, uint64(s.Cursors().Appended)); err != nil {
+	if err := errors.Join(a.compare(s, uint64(s.Cursors().Appended)), read.agreesWith(s)); err != nil {
 		_ = s.Close()
 		return rep, fmt.Errorf("after recovery %+v: %w", rep, err)
 	}
@@ -193,32 +195,51 @@ func (a audit) content(n *stream.Snapshot) error {
 	return errors.Join(Read(n, a.power && a.mode != stream.Commit, gone), bad)
 }
 
-// reads looks at the stream without a writer.
-func (a audit) reads() error {
-	r, err := stream.OpenReader(a.dir)
-	if !a.told.Created && errors.Is(err, stream.ErrNotFound) {
-		return nil
-	}
-	if err != nil {
-		return err
-	}
-	defer r.Close()
-	n, err := r.Snapshot()
+// An outline is the extent of a snapshot. Read checks the records in it.
+type outline struct {
+	first, end stream.Seq
+	gaps       []stream.DroppedError
+	withheld   stream.Seq // records that a reader could not confirm, after a failed sync
+}
+
+// agreesWith returns an error unless a writer has recovered what a reader had.
+func (o outline) agreesWith(s *stream.Stream) error {
+	n, err := s.Snapshot()
 	if err != nil {
 		return err
 	}
 	defer n.Close()
-	if !a.power {
-		if uint64(n.End()) < a.told.Acked {
-			return fmt.Errorf("it ends at %d, and %d was acknowledged", n.End(), a.told.Acked)
-		}
-		return a.content(n)
-	}
-	// After a power loss an error may name what the recovery will name as lost.
-	if err := a.content(n); err != nil && (a.mode == stream.Commit || !errors.Is(err, stream.ErrCorrupt)) {
-		return err
+	if n.First() != o.first || n.End() != o.end+o.withheld || !slices.Equal(n.Dropped(), o.gaps) {
+		return fmt.Errorf("the writer has [%d, %d) without %v, and the reader had %+v", n.First(), n.End(),
+			n.Dropped(), o)
 	}
 	return nil
+}
+
+// reads looks at the stream without a writer.
+func (a audit) reads() (o outline, _ error) {
+	r, err := stream.OpenReader(a.dir)
+	if !a.told.Created && errors.Is(err, stream.ErrNotFound) {
+		return o, nil
+	}
+	if err != nil {
+		return o, err
+	}
+	defer r.Close()
+	n, err := r.Snapshot()
+	if err != nil {
+		return o, err
+	}
+	defer n.Close()
+	stats, err := r.Stats()
+	if err != nil {
+		return o, err
+	}
+	o = outline{first: n.First(), end: n.End(), gaps: n.Dropped(), withheld: stream.Seq(stats.Unsynced)}
+	if uint64(n.End()) < a.bound() {
+		return o, fmt.Errorf("it ends at %d, and %d was promised", n.End(), a.bound())
+	}
+	return o, a.content(n)
 }
 
 // verifies is nil if verify finds what it should. Before a recovery losses of a

@@ -77,7 +77,7 @@ func TestSyncAlongsideRetention(t *testing.T) {
 
 // TestReaderAfterSealedHalf: after a power loss a sealed file may be all that
 // proves a batch of a Commit stream to be durable whose end is in a journal. A
-// reader sees the whole batch, and none that was not proved.
+// reader beside a writer sees the whole batch, and none that was not proved.
 func TestReaderAfterSealedHalf(t *testing.T) {
 	for _, sizes := range [][]int{{5, 6}, {5, 16}, {8}, {5, 6, 1}, {5, 3, 1}} {
 		dir := filepath.Join(scratch(t), "s")
@@ -98,6 +98,8 @@ func TestReaderAfterSealedHalf(t *testing.T) {
 		copyFiles(t, after, dir)
 		check(t, s.Close())
 		forget(t, after)
+		writer, err := disk.OS().Lock(after)
+		check(t, err)
 		r, err := stream.OpenReader(after)
 		check(t, err)
 		n, err := r.Snapshot()
@@ -107,6 +109,7 @@ func TestReaderAfterSealedHalf(t *testing.T) {
 		}
 		check(t, n.Close())
 		check(t, r.Close())
+		check(t, writer.Close())
 	}
 }
 
