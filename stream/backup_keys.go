@@ -19,6 +19,9 @@ func (b *backup) keys(end uint64) error {
 	err := from.Visit(func(f *savedkeys.File) error {
 		keys = f
 		f.Cut(end)
+		if f.IsOld() { // it has its keys in it
+			return nil
+		}
 		damage, failure = to.FetchAll(f, from.Send)
 		return damage
 	})
@@ -35,6 +38,9 @@ func (b *backup) keys(end uint64) error {
 		if old, err := to.Read(); err != nil || keys.HasLostKeysOf(old) {
 			return err
 		}
+	}
+	if keys.IsOld() { // the release that wrote the stream must be able to run on the copy
+		return to.CommitOld(keys)
 	}
 	return to.Commit(keys)
 }

@@ -135,7 +135,7 @@ func (r *restore) savedKeys(ctx context.Context, drops metafile.Drops) error {
 	f.Cut(r.end)
 	place := savedkeys.Place{FS: r.fsys, Dir: r.dest, Stream: r.id}
 	if f.IsOld() {
-		return place.Commit(f)
+		return place.CommitOld(f)
 	}
 	for _, rule := range f.Rules {
 		for _, run := range slices.Clone(rule.Runs) {

@@ -11,7 +11,6 @@ import (
 	"example.com/ledger/internal/access"
 	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/format/savedkeys"
-	"example.com/ledger/internal/format/streamdir"
 	"example.com/ledger/internal/metafile"
 	"example.com/ledger/stream"
 )
@@ -84,17 +83,7 @@ func writeOldKeys(place savedkeys.Place) error {
 	if err != nil || f.Version == 1 {
 		return err
 	}
-	b, complete, err := place.EncodeOld(f)
-	if err != nil {
-		return err
-	}
-	if !complete {
-		return errors.New("they are too many")
-	}
-	if err := streamdir.Replace(place.FS, place.Dir, metafile.KeysFile, disk.Content(b)); err != nil {
-		return err
-	}
-	return place.Sweep(savedkeys.New(f.Stream))
+	return place.CommitOld(f)
 }
 
 // keys gets the unique keys of the records that the other node has dropped.
