@@ -119,6 +119,8 @@ func TestFrozenCoverEveryFormat(t *testing.T) {
 			"root with sources", "tail with sources", "erased object", "tier location", "named.json 2",
 			"named.json with names", "fees.json with fees", "fees.json with basis", "partition.json with others"},
 		"6968b905": {"keys.json 1", "keys in a bucket", "level 13", "tuesday.json 3", "dictionary.json 2"},
+		"1c7f03e6": {"keys.json 2", "key run 1", "keys in a bucket", "level 14", "tuesday.json 4", "dictionary marker",
+			"inferred mapping"},
 	} {
 		for _, format := range want {
 			if !have[commit+" "+format] {
@@ -151,7 +153,11 @@ func formats(t *testing.T, name string, b []byte) []string {
 		return found
 	}
 	if version, ok := bytes.CutPrefix(b, []byte("Ledger dictionary, indexed, v")); ok {
-		return []string{"dictionary.json " + string(version[:1])}
+		found := []string{"dictionary.json " + string(version[:1])}
+		if marker := b[32:48]; bytes.HasSuffix(b, marker) { // a copy of the last trailer
+			found = append(found, "dictionary marker")
+		}
+		return found
 	}
 	if version, ok := bytes.CutPrefix(b, []byte("LEDGBAS")); ok {
 		return []string{"base file " + string(version[:1])}
@@ -195,6 +201,9 @@ func formats(t *testing.T, name string, b []byte) []string {
 	if _, reading, ok := bytes.Cut(b, []byte("(fix) reading|")); ok {
 		return []string{format, "FIX reading " + string(reading[:1])}
 	}
+	if bytes.Contains(b, []byte("(import) ")) {
+		return []string{format, "inferred mapping"}
+	}
 	return append([]string{format}, optionalMembers(kind, b)...)
 }
 
@@ -218,6 +227,8 @@ func markedFormat(name string, b []byte) string {
 		return "group " + version + " in " + folder
 	case bytes.HasPrefix(b, []byte("LCA")):
 		return "bucket catalogue " + version
+	case bytes.HasPrefix(b, []byte("LKY")):
+		return "key run " + version
 	case bytes.HasPrefix(b, []byte("LIX")):
 		return "index run " + version
 	case strings.HasPrefix(name, "bucket/") && bytes.Contains(b, []byte(`"keys": "`)):

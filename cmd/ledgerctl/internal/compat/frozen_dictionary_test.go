@@ -3,12 +3,14 @@
 package compat
 
 import (
+	"errors"
 	"fmt"
 	"path/filepath"
 	"testing"
 
 	"example.com/ledger/dictionary"
 	"example.com/ledger/internal/testkit/longtest"
+	"example.com/ledger/stream"
 )
 
 func TestFrozenIndexedDictionary(t *testing.T) {
@@ -38,7 +40,24 @@ func checkIndexedDictionary(t *testing.T, p program) {
 // The writer added ten strings, one at a time, and was killed.
 func TestFrozenSmallIndexedDictionary(t *testing.T) {
 	longtest.Sequential(t)
-	p := unpack(t, "6968b905-symbols")
+	for _, release := range []string{"6968b905", "1c7f03e6"} {
+		t.Run(release, func(t *testing.T) { checkSmallDictionary(unpack(t, release+"-symbols")) })
+	}
+}
+
+// Only the marker shows that a dictionary has lost its last commit.
+func TestFrozenDictionaryMarker(t *testing.T) {
+	longtest.Sequential(t)
+	p := unpack(t, "1c7f03e6-symbols")
+	const name = "data/quotes/dictionary.json"
+	whole := p.read(name)
+	p.write(name, whole[:len(whole)/2])
+	if _, err := dictionary.Open(filepath.Join(p.dir, "data", "quotes")); !errors.Is(err, stream.ErrCorrupt) {
+		t.Errorf("a cut dictionary opens with %v, want ErrCorrupt", err)
+	}
+}
+
+func checkSmallDictionary(p program) {
 	p.run("verify data/quotes")
 	p.pipe("ts,sym\n2026-10-13,SYM10\n2026-10-13,SYM9\n", "append data/quotes --learn sym", 0)
 	p.expect("dump data/quotes --to 11 --columns sym", lines("sym", 0, 11, func(i int) string {

@@ -18,11 +18,14 @@ import (
 )
 
 // Each queue of these stores took 350 orders within a window of an hour, and has dropped the first 200.
-const (
-	frozenKeys   = "6968b905-keys"
-	frozenQueues = "6968b905-queues"
-	queued       = 350
-)
+const queued = 350
+
+// eachWithKeys runs a test on a store of each release that has its own form of saved keys.
+func eachWithKeys(t *testing.T, content string, test func(t *testing.T, archive string)) {
+	for _, release := range []string{"6968b905", "1c7f03e6"} {
+		t.Run(release, func(t *testing.T) { test(t, release+"-"+content) })
+	}
+}
 
 func queuedOrder(i int) []order {
 	return []order{{int64(1700000000+i) * 1e9, fmt.Sprint("ORDER-", i), fmt.Sprint("A", i%3), int64(1 + i%3)}}
@@ -57,9 +60,13 @@ func (p program) continueQueue(root, name string, next int) {
 
 func TestFrozenSavedKeys(t *testing.T) {
 	longtest.Sequential(t)
+	eachWithKeys(t, "keys", checkSavedKeys)
+}
+
+func checkSavedKeys(t *testing.T, archive string) {
 	for _, root := range longtest.Short([]string{"data"}, []string{"data", "backup", "tiered", "restored"}) {
 		t.Run(root, func(t *testing.T) {
-			p := unpack(t, frozenKeys)
+			p := unpack(t, archive)
 			dir := root + "/orders"
 			if root == "restored" {
 				p.run("tier restore file://$PWD/bucket restored")
@@ -77,9 +84,13 @@ func TestFrozenSavedKeys(t *testing.T) {
 	}
 }
 
-func TestFrozenLevel13(t *testing.T) {
+func TestFrozenLevels13And14(t *testing.T) {
 	longtest.SlowSequential(t)
-	p := unpack(t, frozenQueues)
+	eachWithKeys(t, "queues", checkQueuesOfANode)
+}
+
+func checkQueuesOfANode(t *testing.T, archive string) {
+	p := unpack(t, archive)
 	p.remove("node/late") // the Raft log alone must restore it, with its keys
 	s := p.serve("node --node " + ports.Reserve(t))
 	url := "ledger://" + s.wire

@@ -104,3 +104,12 @@ func TestFrozenFeeMapping(t *testing.T) {
 	p.run("import executions second.fix --preset fix")
 	p.expectTable("dump executions", "exec,fee\nE1,1.75\nE2,0.9\n")
 }
+
+// Tuesday was saved with days that begin at 17:00 in New York. It has 7 ACME at 10 and 2 at 11. The sale of 8 at 13 is
+// Wednesday's only by that calendar.
+func TestFrozenPositionsWithAZone(t *testing.T) {
+	longtest.Sequential(t)
+	p := unpack(t, "1c7f03e6-zones")
+	p.expectTable("positions fills --day 2026-10-14 --opening tuesday.json",
+		"account,sym,quantity,cost,realised,trades\nalice,ACME,1,11,23,1\n")
+}

@@ -111,6 +111,15 @@ func (p program) observeFeatures(root, keys string, f facts) {
 	if atLeast("6968b905") {
 		f.addListings(p, root, []listing{{line: "positions ROOT/charged --fees fee --day 2026-10-13", detail: values}})
 	}
+	if atLeast("1c7f03e6") {
+		f.addListings(p, root, []listing{
+			{line: "orders ROOT/executions", detail: values},
+			{line: "lifecycle ROOT/executions C2 --state", detail: values},
+			{line: "candles ROOT/charged --every 1h --by sym --running", detail: values},
+			{line: "positions ROOT/charged --day 2026-10-13 --tz America/New_York --offset 17h", detail: values},
+			{line: "query ROOT/charged --select count() --where qty=100", detail: values},
+		})
+	}
 }
 
 // keygen returns the path of a new key pair without its extension.
@@ -190,6 +199,10 @@ func (p program) observeClients(s server, keys string) facts {
 	if atLeast("6968b905") {
 		printed += p.sibling("service").run(url + " 6968b905")
 		scripts = append(scripts, "dataframes.py")
+	}
+	if atLeast("1c7f03e6") {
+		printed += p.sibling("service").run(url + " 1c7f03e6")
+		scripts = append(scripts, "statements.py")
 	}
 	printed += p.python(s.wire, scripts...)
 	for line := range strings.Lines(printed) {

@@ -405,6 +405,21 @@ fees() { # second.fix is left for the test to import
 	ctl import executions first.fix --preset fix --map fee=12+137:4
 }
 symbols() { killed symbols; }
+zones() { # a day begins at 17:00 in New York, so the last fill belongs to Wednesday
+	ctl create fills --capacity 2 --field account:u16 --field sym:u16 --field side:u8 --field px:i64:2 --field qty:i32
+	printf '%s\n' ts,account,sym,side,px,qty 2026-10-13T15:00:00Z,alice,ACME,buy,10,7 \
+		2026-10-13T20:30:00Z,alice,ACME,buy,11,2 2026-10-13T21:30:00Z,alice,ACME,sell,13,8 |
+		ctl append fills --learn account,sym
+	ctl positions fills --day 2026-10-13 --tz America/New_York --offset 17h --save tuesday.json
+}
+states() {
+	cp "$here"/../fix/states/* .
+	ctl import executions first.fix
+}
+inferred() { # the flag is remembered with the mapping
+	printf '%s\n' time,ticker,side,price,quantity,lots 2026-10-13T15:00:00Z,ACME,buy,10.25,700,7 >first.csv
+	ctl import fills first.csv --map qty=lots
+}
 
 freeze() { # COMMIT FUNCTION ARGUMENT...
 	commit=$1 source=$work/$1 archive=$here/../stores/$1-$2.tar.gz
@@ -475,3 +490,10 @@ freeze 6968b905 queues
 freeze 6968b905 days
 freeze 6968b905 fees
 freeze 6968b905 symbols
+freeze 1c7f03e6 streams
+freeze 1c7f03e6 keys
+freeze 1c7f03e6 queues
+freeze 1c7f03e6 symbols
+freeze 1c7f03e6 zones
+freeze 1c7f03e6 states
+freeze 1c7f03e6 inferred

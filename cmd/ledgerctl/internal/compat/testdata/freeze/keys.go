@@ -31,7 +31,7 @@ func main() {
 		fill(os.Args[1], connect.Options{}, "orders")
 		return
 	}
-	o := cluster.Options{Listen: "127.0.0.1:25001"}
+	o := cluster.Options{Listen: "127.0.0.1:21001"}
 	n, err := cluster.Create("node", o)
 	check(err)
 	fillNode(n, "orders")
