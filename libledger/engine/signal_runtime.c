@@ -76,7 +76,7 @@ __attribute__((constructor(101))) static void clear_table(void) {
 bool knows_runtime(void) { return table != NULL && go_handler != NULL; }
 
 /* The linker sends Go's calls of sigaction here. Its handler of faults is only noted, and it finds none of the host. */
-int __wrap_sigaction(int number, const struct sigaction *action, struct sigaction *old) {
+WRAPS int __wrap_sigaction(int number, const struct sigaction *action, struct sigaction *old) {
     bool is_dying = action != NULL && !has_handler(action);
     if (!is_fault_signal(number) || is_dying) {
         return __sigaction(number, action, old);

@@ -55,7 +55,7 @@ static void *run_with_signal_stack(void *allocated) {
     return start.run(start.argument);
 }
 
-int __wrap_pthread_create(pthread_t *thread, const pthread_attr_t *given, void *(*run)(void *), void *argument) {
+WRAPS int __wrap_pthread_create(pthread_t *thread, const pthread_attr_t *given, void *(*run)(void *), void *argument) {
     struct start *start = malloc(sizeof *start);
     if (start == NULL) {
         return EAGAIN;

@@ -51,14 +51,18 @@ public:
     // Takes a string, an integer, an enum, an ID or a symbol for each ?. A price is a Scaled, or a string such as
     // "10.25": an integer counts whole units, with a warning.
     template <class... Values> Self &where(std::string_view condition, const Values &...values) {
-        (this->set(name_of<Values>(), text_of(values)), ...);
+        (add(values), ...);
         return this->set("where", condition);
     }
 
 private:
-    template <class T> static const char *name_of() {
+    template <class T> void add(const T &value) {
         bool is_integer = std::is_integral_v<T> && !std::is_same_v<T, char>;
-        return is_integer || std::is_enum_v<T> ? "int_param" : "param";
+        if (is_integer || std::is_enum_v<T>) {
+            this->set("int_param", text_of(value) + ":" + std::to_string(sizeof value));
+        } else {
+            this->set("param", text_of(value));
+        }
     }
 
     static std::string text_of(Scaled value) {

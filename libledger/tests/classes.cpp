@@ -178,6 +178,11 @@ static void members_as_parameters() {
     CHECK(db.notes().empty());
     stream.scan(ScanOptions().where("self == ?", rows[0].self));
     CHECK(db.notes().size() == 1);
+
+    stream.set(rows[0], "unix", "700");
+    stream.append(rows[0]);
+    THROWS(LEDGER_ARGUMENT, stream.scan(ScanOptions().where("unix == ?", rows[0].unix_)));
+    CHECK(stream.scan(ScanOptions().where("unix == ?", 700)).read(rows) == 1 && rows[0].seq == 3);
 }
 
 // The overloads for a string_view stand beside the released signatures.

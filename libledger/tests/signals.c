@@ -6,6 +6,7 @@
 #include <pthread.h>
 #include <signal.h>
 #include <stdatomic.h>
+#include <stdbool.h>
 #include <sys/mman.h>
 #include <sys/syscall.h>
 #include <sys/time.h>
@@ -97,6 +98,44 @@ static void children_end(void) {
     CHECK(count_orders(s) == 10);
 }
 
+static bool warns_of(const char *name) {
+    char note[1024];
+    ledger_handle db = open_store();
+    OK(ledger_note(db, note, sizeof note, &e));
+    OK(ledger_close(db, &e));
+    return strstr(note, name) != NULL;
+}
+
+static atomic_bool is_created;
+
+static void *open_with_sigchld_blocked(void *unused) {
+    sighold(SIGCHLD);
+    for (int i = 0; !is_created && i < 60000; i++) { /* pthread_create blocks all signals for a moment */
+        usleep(1000);
+    }
+    CHECK(!warns_of("SIGCHLD"));
+    return unused;
+}
+
+static void handler_that_cannot_run(void) {
+    sighold(SIGCHLD);
+    CHECK(!warns_of("SIGCHLD")); /* as with signalfd */
+    signal(SIGCHLD, SIG_IGN);
+    CHECK(!warns_of("SIGCHLD"));
+    signal(SIGCHLD, report);
+    CHECK(warns_of("handler of SIGCHLD"));
+    sigrelse(SIGCHLD);
+    CHECK(!warns_of("SIGCHLD"));
+
+    pthread_t thread;
+    CHECK(pthread_create(&thread, NULL, open_with_sigchld_blocked, NULL) == 0);
+    is_created = true;
+    CHECK(pthread_join(thread, NULL) == 0);
+    signal(SIGPROF, report);
+    sighold(SIGPROF);
+    CHECK(warns_of("handler of SIGPROF"));
+}
+
 static atomic_int follows;
 
 static void *follow(void *stream) {
@@ -179,7 +218,7 @@ static void small_thread(void) {
 int main(int argc, char **argv) {
     static const test_case cases[] = {
         CASE(each_way_to_install), CASE(during_appends), CASE(waiting_call_delays_no_handler),
-        CASE(stacks_of_the_host), CASE(children_end), CASE(small_thread),
+        CASE(stacks_of_the_host), CASE(children_end), CASE(small_thread), CASE(handler_that_cannot_run),
     };
     return run_cases(cases, COUNT(cases), argc > 1 ? argv[1] : NULL);
 }

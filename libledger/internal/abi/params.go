@@ -13,31 +13,43 @@ import (
 	"example.com/ledger/schema"
 )
 
-// An integer is the digits of a parameter that has such a type in the host, so it may be a member of a row.
-type integer string
+// An integer is a parameter that has such a type in the host, so it may be a member of a row.
+type integer struct {
+	digits string
+	size   int // of its type, or 0 if the host has not said
+}
 
 func (c *condition) addInteger(value string) error {
-	if !codetext.IsDigits(strings.TrimPrefix(value, "-")) {
+	digits, size, hasSize := strings.Cut(value, ":")
+	if !codetext.IsDigits(strings.TrimPrefix(digits, "-")) {
 		return errors.New("want a whole number")
 	}
-	c.params = append(c.params, integer(value))
+	bytes, err := strconv.ParseUint(size, 10, 8)
+	if hasSize && err != nil {
+		return errors.New("want the size of the number's type after the colon")
+	}
+	c.params = append(c.params, integer{digits, int(bytes)})
 	return nil
 }
 
 // fill puts parameters into a condition. An integer selects the rows that hold it, or else there is a warning.
 func (s *openStream) fill(where string, params []any) (_ string, err error) {
 	compared := query.Internal(access.Key{}).ParamFields(where, s.stream.Schema())
-	for i := range min(len(params), len(compared)) {
-		digits, isInteger := params[i].(integer)
-		if !isInteger || len(compared[i]) == 0 {
+	for i := range params {
+		n, isInteger := params[i].(integer)
+		if !isInteger {
+			continue
+		}
+		params[i] = n.digits
+		if i >= len(compared) || len(compared[i]) == 0 {
 			continue
 		}
 		f := s.symbolField(compared[i][0].Name)
 		if f == nil {
-			s.warnOfUnits(compared[i], string(digits))
+			s.warnOfUnits(compared[i], n.digits)
 			continue
 		}
-		params[i], err = s.symbolParam(f, string(digits))
+		params[i], err = s.symbolParam(f, n)
 		if err != nil {
 			return "", err
 		}
@@ -46,8 +58,9 @@ func (s *openStream) fill(where string, params []any) (_ string, err error) {
 }
 
 // symbolParam returns the string of a symbol. Programs also pass the number 700 for the string "700", so in a field
-// with such strings the digits keep that meaning.
-func (s *openStream) symbolParam(f *symbolField, digits string) (any, error) {
+// with such strings the digits keep that meaning. A symbol of the field's own size could then be either.
+func (s *openStream) symbolParam(f *symbolField, n integer) (any, error) {
+	digits := n.digits
 	symbol, notSymbol := strconv.ParseUint(digits, 10, 64)
 	text, unknown := f.text(symbol)
 	if notSymbol != nil || unknown != nil || text == digits {
@@ -60,10 +73,14 @@ func (s *openStream) symbolParam(f *symbolField, digits string) (any, error) {
 		return nil, err
 	}
 	_, isString := d.Number(f.Name, digits)
+	isAmbiguous := isString || codetext.IsDigits(text)
 	switch {
 	case d.Err() != nil:
 		return nil, d.Err()
-	case isString || codetext.IsDigits(text):
+	case isAmbiguous && n.size == f.size:
+		return nil, fmt.Errorf("%w: %s has strings of digits, so the parameter %s may be the symbol of %q or "+
+			"the string %[3]q: pass the string", ErrArgument, f.Name, digits, text)
+	case isAmbiguous:
 		s.warnOnce(f.Name + " has strings of digits, so an integer parameter stands for its digits, " +
 			"and not for a symbol: pass the string")
 		return digits, nil

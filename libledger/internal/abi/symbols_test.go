@@ -1,6 +1,7 @@
 package abi
 
 import (
+	"errors"
 	"fmt"
 	"math"
 	"slices"
@@ -140,6 +141,27 @@ func TestAMemberSelectsItsRowOrWarns(t *testing.T) {
 			if n > 1 || rows[0].Trade != c.trade || !isTold {
 				t.Errorf("%v: got %v and the warning %q", c, rows[:n], note)
 			}
+		}
+	}
+}
+
+// Among tickers of digits, a row's symbol must never select another instrument, and a literal still names its own.
+func TestASymbolIsNotTakenForATicker(t *testing.T) {
+	db, _, _ := openTrades(t, "notes=keep")
+	s := must(Ensure(db, "trades", tradeLayout, nil))
+	numeric, named := must(Symbol(s, "sym", "70001")), must(Symbol(s, "sym", "BOLT"))
+	twin := must(Symbol(s, "sym", fmt.Sprint(named)))
+	must(Append(s, rowsOf([]trade{{TS: 1, Trade: 1, Sym: uint16(numeric)}, {TS: 2, Trade: 2, Sym: uint16(twin)}}), nil))
+	scan := func(param string) (Handle, error) { return Scan(s, []string{"where=sym == ?", "int_param=" + param}) }
+	for _, param := range []string{fmt.Sprint(numeric, ":2"), fmt.Sprint(named, ":2"), "1:", "1:two"} {
+		if _, err := scan(param); !errors.Is(err, ErrArgument) {
+			t.Errorf("%s: %v, want ErrArgument", param, err)
+		}
+	}
+	for param, want := range map[string]uint64{"70001:4": 1, fmt.Sprint(named, ":4"): 2, fmt.Sprint(named): 2} {
+		rows := make([]trade, 2)
+		if n := must(Next(must(scan(param)), rowsOf(rows), nil, -1)); n != 1 || rows[0].Trade != want {
+			t.Errorf("%s selects %v, want trade %d", param, rows[:n], want)
 		}
 	}
 }

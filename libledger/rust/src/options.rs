@@ -46,17 +46,20 @@ macro_rules! filter {
         /// Selects records, with a value for each `?`: `filter("sym == ? && qty > ?", &[&"ACME", &100])`.
         /// A row's symbol stands for its string. A price is a [`Scaled`]: an integer counts whole units, and warns.
         pub fn filter(self, condition: &str, values: &[&dyn Display]) -> Self {
-            values.iter().fold(self.set("where", condition), |options, value| options.set(param_name(value), value))
+            values.iter().fold(self.set("where", condition), |options, &value| {
+                if is_integer(value) {
+                    options.set("int_param", format_args!("{value}:{}", std::mem::size_of_val(value)))
+                } else {
+                    options.set("param", value)
+                }
+            })
         }
     };
 }
 
 /// Only an integer both prints a sign on request and ignores a precision, which shows its type through `dyn Display`.
-fn param_name(value: &dyn Display) -> &'static str {
-    match value.to_string().parse::<i128>() {
-        Ok(number) if format!("{value:+.1}") == format!("{number:+}") => "int_param",
-        _ => "param",
-    }
+fn is_integer(value: &dyn Display) -> bool {
+    value.to_string().parse::<i128>().is_ok_and(|number| format!("{value:+.1}") == format!("{number:+}"))
 }
 
 /// A parameter that counts steps, as a row's member with that scale does: 10100 steps at the scale 2 are 101.00.

@@ -156,6 +156,11 @@ fn members_as_parameters() -> Result<()> {
     assert!(db.notes()?.iter().all(|note| note.contains("has no string")));
     assert_eq!(select("self == ?", &-10)?.len(), 1);
     assert_eq!(db.notes()?.len(), 1);
+
+    let unix = stream.symbol("unix", "700")?;
+    stream.append(&[AwkwardRow { unix, ..Default::default() }])?;
+    assert_eq!(select("unix == ?", &unix).unwrap_err().code, Code::ARGUMENT);
+    assert_eq!(select("unix == ?", &700)?[0].unix, unix);
     Ok(())
 }
 
