@@ -16,6 +16,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"example.com/ledger/bench/internal/measure"
+	"example.com/ledger/bench/internal/scratch"
 	"example.com/ledger/bench/internal/venue"
 )
 
@@ -27,7 +28,7 @@ func importsCommand() *cobra.Command {
 		Short: "Import trades as CSV and Parquet with ledgerctl, and as CSV with DuckDB's client, in turns",
 		Args:  cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {
-			dir, err := os.MkdirTemp(".", "bench-imports-")
+			dir, err := scratch.Dir(scratch.Parent, "bench-imports-")
 			if err != nil {
 				return err
 			}

@@ -18,6 +18,7 @@ import (
 	"syscall"
 	"time"
 
+	"example.com/ledger/bench/internal/scratch"
 	"example.com/ledger/server"
 	"example.com/ledger/store"
 	"example.com/ledger/store/connect"
@@ -61,7 +62,7 @@ func newSite(kind string) *site {
 	if !known {
 		log.Fatalf("unknown location %q", kind)
 	}
-	s := &site{kind: kind, dir: must(filepath.Abs(must(os.MkdirTemp(*parent, "day"))))}
+	s := &site{kind: kind, dir: must(filepath.Abs(must(scratch.Dir(*parent, "day"))))}
 	token := server.NewToken()
 	check(os.Setenv("LEDGER_TOKEN", token))
 	check(os.WriteFile(filepath.Join(s.dir, "token"), []byte(token), 0o600))

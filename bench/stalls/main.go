@@ -13,13 +13,15 @@ import (
 	"slices"
 	"syscall"
 	"time"
+
+	"example.com/ledger/bench/internal/scratch"
 )
 
 var (
 	lasts     = flag.Duration("time", 6*time.Second, "the length of a measurement")
 	rounds    = flag.Int("rounds", 3, "rounds, of which the medians are shown")
 	only      = flag.String("only", "", "a regular expression for the rows, such as 'batches: (baseline|Ledger)'")
-	parent    = flag.String("dir", ".", "for the journals; it must be on a disk")
+	parent    = flag.String("dir", scratch.Parent, "for the journals; it must be on a disk")
 	ledgerctl = flag.String("ledgerctl", "../bin/ledgerctl", "the program that serves")
 )
 
@@ -64,7 +66,7 @@ func compare(rows []row) {
 	figures := make([][3][]float64, len(rows))
 	for range *rounds {
 		for i, r := range rows {
-			dir := must(os.MkdirTemp(*parent, "stalls"))
+			dir := must(scratch.Dir(*parent, "stalls"))
 			delays := r.measure(dir)
 			check(os.RemoveAll(dir))
 			slices.Sort(delays)
