@@ -34,7 +34,7 @@ endif
 BUILD = GOGC=$${GOGC:-400} $(GO) build
 # What the targets put into bin.
 BUILT = ledgerctl ledgerctl.exe exchange exchange.exe desk querydriver ledger-iceberg ledger-dropcopy libledger \
-	installed kafka drills ledgerctl-$(RELEASE) .compat axe eslint mypy versitygw lint-[0-9]* go-licenses-*
+	installed packaged kafka drills ledgerctl-$(RELEASE) .compat axe eslint mypy versitygw lint-[0-9]* go-licenses-*
 
 # The last release, which `make compat` compares with. When it changes, the file VERSION must rise.
 RELEASE ?= 1c7f03e6
@@ -92,7 +92,7 @@ REMOVE_OTHER_JARS = for file in java/*/target/ledger-*; do \
 PLATFORMS = darwin/arm64 windows/amd64 linux/386
 
 ##@ Every day
-.PHONY: build install demo test test-all vet lint clean
+.PHONY: build install demo check test test-all vet lint clean
 
 build: ## bin/ledgerctl
 	$(BUILD) -o bin/ ./cmd/ledgerctl
@@ -133,6 +133,9 @@ demo: ## an exchange's day: journal, match, kill -9, recover, report, verify
 	bin/ledgerctl import $(DEMO)/executions examples/fix/broker.log --quiet > /dev/null
 	bin/ledgerctl lifecycle $(DEMO)/executions DESK-1 --history --format table
 	@echo "== The day in a browser: run bin/ledgerctl serve $(DEMO), and search for DESK-1."
+
+check: ## format, vet, lint and short tier for what differs from BASE=commit, and its importers; needs git and python3
+	GO='$(GO)' MAKE='$(MAKE_COMMAND)' .ci/check $(BASE)
 
 test: ## the short tier of tests; PKG=./stream RUN=TestName for a part
 	$(FAST) $(TIER) -short -timeout 20m $(ALL)
@@ -293,6 +296,7 @@ test-arm64-quick: ## the same for the short tier of the assembly and of the code
 ##@ Tests of clients and other parts
 .PHONY: test-python test-java test-java-maven test-kafka test-libledger test-web test-s3 test-spark test-iceberg
 .PHONY: test-monitoring test-drills test-dropcopy race-dropcopy test-generators test-bench interop
+.PHONY: test-libledger-packaged
 
 test-python: ## the Python package against real servers; docs/internals/testing.md lists what PYTHON needs
 	PYTHON=$(PYTHON) $(TEST) -v ./python ./examples/python
@@ -322,6 +326,17 @@ test-monitoring: build ## the dashboard and the alerts, on a server and a cluste
 test-libledger: ## libledger under sanitizers, and its conformance; uses g++, pkg-config, cmake and cargo
 	rm -rf bin/installed && $(MAKE) install PREFIX=bin/installed
 	LIBLEDGER=$(CURDIR)/bin/installed $(FAST) $(TIER) -timeout 30m ./libledger $(ARGS)
+
+# Debian and Ubuntu's dpkg-buildflags and Fedora's %build_cflags, without the latter's spec files.
+PACKAGED_CFLAGS = -O2 -g -flto=auto -ffat-lto-objects -fexceptions -fasynchronous-unwind-tables \
+	-fno-omit-frame-pointer -fstack-protector-strong -fstack-clash-protection -Wformat -Werror=format-security \
+	-Wp,-U_FORTIFY_SOURCE,-D_FORTIFY_SOURCE=3 $(if $(filter x86_64,$(shell uname -m)),-fcf-protection)
+PACKAGED_LDFLAGS = -flto=auto -ffat-lto-objects -Wl,-z,relro -Wl,-z,now -Wl,--as-needed -Wl,-Bsymbolic-functions
+test-libledger-packaged: ## libledger's tests in C, built with the flags of Linux distributions; needs gcc
+	rm -rf bin/packaged
+	CFLAGS='$(PACKAGED_CFLAGS)' CGO_CFLAGS='$(PACKAGED_CFLAGS)' LDFLAGS='$(PACKAGED_LDFLAGS)' \
+		CGO_LDFLAGS='$(PACKAGED_LDFLAGS)' $(MAKE) -C libledger OUT='$(CURDIR)/bin/packaged'
+	LIBLEDGER=$(CURDIR)/bin/packaged $(FAST) $(TEST) ./libledger -run 'TestCalls|TestGuest|TestSignals|TestHosts'
 
 AXE ?= $(CURDIR)/bin/axe/package/axe.min.js
 test-web: $(AXE) ## the web view in Chromium, checked by axe-core from npm unless AXE=; SHOTS=dir keeps screenshots
