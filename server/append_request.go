@@ -2,6 +2,7 @@ package server
 
 import (
 	"slices"
+	"sync"
 	"time"
 
 	"example.com/ledger/internal/host"
@@ -12,12 +13,13 @@ import (
 // A request is an Append or an AppendGroup that waits for its turn. Both become batches of the writer, and differ
 // again only in the form of their answer.
 type request struct {
-	id     uint64
-	body   *buffer            // of the frame: freed when the records are with the engine
-	m      wire.AppendRecords // of an AppendGroup, with all its records and its first number
-	counts []uint32           // of an AppendGroup's batches; nil for an Append
-	came   time.Time
-	err    error // it is refused in its turn, so that answers are in order
+	id      uint64
+	body    *buffer            // of the frame: freed when the records are with the engine
+	m       wire.AppendRecords // of an AppendGroup, with all its records and its first number
+	counts  []uint32           // of an AppendGroup's batches; nil for an Append
+	came    time.Time
+	arrival *sync.WaitGroup // counts it until it has an outcome
+	err     error           // it is refused in its turn, so that answers are in order
 
 	from, to int // its batches, among those that are processed together
 }

@@ -60,6 +60,7 @@ func (c *conn) append(h wire.Header, body *buffer) error {
 	if r.m.TimeoutMillis > 0 {
 		r.came = time.Now()
 	}
+	r.arrival = o.arrivals.add()
 	previous := c.previous
 	c.previous = o
 	if o.quick && o.waiting.Load() == 0 { // nobody else appends for this handle now
@@ -159,6 +160,7 @@ func (o *opened) process(group []*request) {
 	o.remembered = 0 // other producers may have begun since the last group
 	durable := o.appendGroup(group, batches)
 	for _, r := range group {
+		r.arrival.Done()
 		o.conn.answer(r.id, r.answer(batches[r.from:r.to], durable, o.remembered))
 	}
 	clear(batches)

@@ -43,6 +43,7 @@ type conn struct {
 	tags    dictionaryTags
 	epochs  sync.Map      // by *codesEpoch, its number when the client first got codes
 	told    sync.Map      // has a toldField for each field whose codes the client has got
+	settled sync.Map      // by *family that the client has read since it opened it, whether strictly: see settle
 	pages   chan struct{} // taken by scans that hold a large page
 
 	freed   atomic.Int64 // bytes of appends that are with the engine, not granted again yet

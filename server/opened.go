@@ -31,6 +31,7 @@ type opened struct {
 	producer stream.ProducerID // that numbers appends; without a seat, they are those of a guest
 	unseated error             // why the handle named a producer and got no seat
 
+	arrivals *arrivals // of the stream
 	consumer consumerLock
 	pace     pace
 	numbers  numberFields
@@ -108,7 +109,9 @@ func (o *opened) close() {
 	o.consumer.release()
 	o.running.Wait()
 	for len(o.queue) > 0 { // appends that were still queued when the connection ended
-		(<-o.queue).body.release()
+		r := <-o.queue
+		r.body.release()
+		r.arrival.Done()
 	}
 	if o.seat != nil {
 		o.seat.leave(o)
@@ -142,7 +145,7 @@ func (c *conn) open(ctx context.Context, m *wire.Open) (wire.Message, error) {
 	if err != nil {
 		return nil, err
 	}
-	o.id = h.entry.id
+	o.id, o.arrivals = h.entry.id, &c.server.registry.family(m.Name).arrivals
 	var tag *uint32
 	if m.Tagged {
 		tag = &m.Tag

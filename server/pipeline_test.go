@@ -260,7 +260,7 @@ func TestQueuedAppendsAreReleased(t *testing.T) {
 	body, err := acquireBuffer(context.Background(), budget, 100)
 	check(t, err)
 	o := &opened{queue: make(chan *request, 1)}
-	o.queue <- &request{body: body}
+	o.queue <- &request{arrival: new(arrivals).add(), body: body}
 	o.close()
 	if !budget.TryAcquire(100) {
 		t.Error("the frame budget is still in use")

@@ -163,6 +163,7 @@ type requestWriter struct {
 
 func (w requestWriter) Append(ctx context.Context, rows []byte, o stream.AppendOptions) (store.Appended, error) {
 	r := w.h.registry
+	defer r.family(w.h.Name()).arrivals.add().Done()
 	r.scans.idle.noteAppend()
 	if o.Number > 0 {
 		leave, err := r.producers.visit(producerKey{w.h.Name(), w.h.entry.id, o.Producer})

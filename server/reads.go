@@ -101,6 +101,9 @@ func (c *conn) sendRange(ctx context.Context, id uint64, r *reading, m *wire.Rea
 	if err := o.fresh(ctx); err != nil {
 		return nil, err
 	}
+	if err := c.settle(ctx, o.name, o.bounded && o.stale == 0); err != nil {
+		return nil, err
+	}
 	if !m.Follow || !o.bounded {
 		return c.sendFrames(ctx, o, id, r, m)
 	}

@@ -22,6 +22,7 @@ type family struct {
 	codes    host.Dictionaries
 	epoch    codesEpoch
 	first    firstStrings
+	arrivals arrivals
 
 	mu      sync.Mutex
 	writers int       // partitions that are open for writing

@@ -1,0 +1,122 @@
+package server
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"sync"
+	"time"
+
+	"example.com/ledger/cluster"
+	"example.com/ledger/internal/access"
+	"example.com/ledger/internal/remote/wirecall"
+	"example.com/ledger/wire"
+)
+
+// This file makes a handle's first read wait for the appends that the server has received. Their client may have been
+// killed, and its successor must read them before it appends.
+
+// arrivals counts the appends to a stream or set that have no outcome yet. The zero value is ready.
+type arrivals struct {
+	mu     sync.Mutex
+	newest *sync.WaitGroup // has those since the last wait, and ends after all earlier ones
+}
+
+// add counts an append until the caller calls Done on the result.
+func (a *arrivals) add() *sync.WaitGroup {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	if a.newest == nil {
+		a.newest = new(sync.WaitGroup)
+	}
+	a.newest.Add(1)
+	return a.newest
+}
+
+// wait returns when all appends so far have an outcome. Later ones do not delay it.
+func (a *arrivals) wait(ctx context.Context) error {
+	later := new(sync.WaitGroup)
+	later.Add(1)
+	a.mu.Lock()
+	earlier := cmp.Or(a.newest, new(sync.WaitGroup))
+	a.newest = later
+	a.mu.Unlock()
+	ended := make(chan struct{})
+	go func() {
+		earlier.Wait()
+		later.Done()
+		close(ended)
+	}()
+	select {
+	case <-ended:
+		return nil
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+}
+
+// settlePatience bounds the wait of a read that accepts stale records, so that a hung disk does not stop it.
+const settlePatience = 5 * time.Second
+
+// waitPatiently is wait that gives up without an error after settlePatience.
+func (a *arrivals) waitPatiently(ctx context.Context) error {
+	limited, cancel := context.WithTimeout(ctx, settlePatience)
+	defer cancel()
+	_ = a.wait(limited) // only the end of ctx is an error
+	return ctx.Err()
+}
+
+// settle precedes a read of records. It waits only in the connection's first read of a stream or set since that was
+// last opened. A strict read accepts no staleness, so it also waits for the appends of a cluster's other nodes.
+func (c *conn) settle(ctx context.Context, name string, strict bool) error {
+	registry := c.server.registry
+	family := registry.family(name)
+	wasStrict, settled := c.settled.Load(family)
+	if settled && (wasStrict.(bool) || !strict) {
+		return nil
+	}
+	wait := family.arrivals.waitPatiently
+	if strict {
+		wait = family.arrivals.wait
+	}
+	err := wait(ctx)
+	if err == nil && strict {
+		err = registry.mode.settle(ctx)
+	}
+	if err == nil {
+		c.settled.Store(family, strict)
+	}
+	return err
+}
+
+// settle is conn.settle for a call on a stream that exists.
+func (x *call) settle(ctx context.Context) error {
+	strict := x.MaxStaleness != nil && *x.MaxStaleness == 0
+	// Ensure looks at the records before it declares a field, and that is not the program's first read.
+	declares := x.Op == wirecall.OpIntern.Name && len(x.Entries) == 0
+	if x.Op == wirecall.OpOpen.Name || declares {
+		x.conn.settled.Delete(x.conn.server.registry.family(x.Name))
+	}
+	switch x.Op {
+	case wirecall.OpScan, wirecall.OpQuery:
+		return x.conn.settle(ctx, x.Name, strict)
+	case wirecall.OpDescribe.Name: // clients describe a stream to open it, so that does not count as the first read
+		if strict {
+			return x.conn.server.registry.family(x.Name).arrivals.waitPatiently(ctx)
+		}
+	}
+	return nil
+}
+
+func (standalone) settle(context.Context) error { return nil }
+
+func (n clustered) settle(ctx context.Context) error {
+	err := n.throughLeader(ctx, func(ctx context.Context) error {
+		return cluster.Internal(access.Key{}).Settle(ctx, n.node)
+	})
+	if errors.Is(err, context.DeadlineExceeded) && ctx.Err() == nil {
+		return fmt.Errorf("%w: earlier appends are not decided yet", wire.ErrStale)
+	}
+	return fromCluster(err)
+}
