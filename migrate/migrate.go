@@ -34,6 +34,7 @@ import (
 
 // What this package needs of the engine, on any disk.
 var (
+	unconfirmed = stream.Internal(access.Key{}).Unconfirmed
 	openReader  = stream.Internal(access.Key{}).OpenReader
 	openSegment = segment.Internal(access.Key{}).Open
 	setRemote   = stream.Internal(access.Key{}).SetRemote
@@ -74,6 +75,9 @@ type Report struct {
 	FirstSeq, EndSeq stream.Seq // the new stream has records within [FirstSeq, EndSeq)
 	Copied, Compared uint64     // records
 	Info             stream.Info
+	// Unconfirmed counts the last records of the old stream that were left out: see stream.BackupReport. Spread has
+	// the sum in its first report.
+	Unconfirmed uint64
 }
 
 // ErrOther: the destination holds something else than an unused migration of this stream
@@ -144,7 +148,9 @@ func runOn(ctx context.Context, fsys disk.FS, dir, dest string, o Options) (Repo
 		return m.report, err
 	}
 	defer lock.Close()
-	return m.report, m.run(r)
+	err = m.run(r)
+	m.report.Unconfirmed = unconfirmed(r)
+	return m.report, err
 }
 
 // needsBucket reports whether some records are only in a bucket. It returns ErrRemote if o cannot read them.

@@ -210,6 +210,9 @@ func (x *spreading) finish(consumers []*spreadConsumer) ([]Report, error) {
 		t.report.EndSeq = stream.Seq(t.end())
 		reports[i] = t.report
 	}
+	for _, r := range x.readers {
+		reports[0].Unconfirmed += unconfirmed(r)
+	}
 	return reports, nil
 }
 

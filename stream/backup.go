@@ -31,6 +31,9 @@ type BackupReport struct {
 	// Vanished is true if an earlier backup went to the same place and is no longer there. Unless it was removed on
 	// purpose, this copy went to the mount point of a share that is not mounted.
 	Vanished bool
+	// Unconfirmed counts the last records of the write-ahead log that are not in the copy, because they are not known
+	// to be durable: see Reader. If their writer has crashed, open the stream for writing and back it up again.
+	Unconfirmed uint64
 }
 
 // Backup makes or brings up to date a copy of the stream in dir in the directory
@@ -181,6 +184,7 @@ func (b *backup) run(dir string) error {
 	}
 	defer n.Close()
 	b.fixEnd(n)
+	b.report.Unconfirmed = internalAPI{}.Unconfirmed(r)
 	texts, err := b.readDictionary()
 	if err != nil {
 		return err

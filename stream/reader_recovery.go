@@ -214,3 +214,22 @@ func (r *Reader) writerMayHaveLeft() bool {
 func (r *Reader) outlived(state cursorState) bool {
 	return r.writer.presence == writerGone && state == r.state && r.info.Durability != Replicated
 }
+
+// Unconfirmed returns how many records the next recovery may keep that the reader's last snapshot has left out. It is
+// 0 if the reader has found a live writer.
+func (internalAPI) Unconfirmed(r *Reader) uint64 {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	mayBeGone := r.writer.presence == writerGone || r.writer.presence == writerUnknown
+	if !mayBeGone || r.info.Durability != Commit {
+		return 0
+	}
+	return max(r.reached, r.end) - r.end
+}
+
+// LastEnd returns where the reader's last snapshot has ended.
+func (internalAPI) LastEnd(r *Reader) Seq {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return Seq(r.end)
+}

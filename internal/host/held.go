@@ -55,11 +55,7 @@ func (d *held) open(ctx context.Context, o store.OpenOptions) error {
 	if err := d.Refresh(ctx); err != nil || !o.Write {
 		return err
 	}
-	if err := d.keepWriter(); err != nil {
-		return err
-	}
-	d.writing.RUnlock()
-	return nil
+	return d.becomeWriter()
 }
 
 func (d *held) members() []*member { return d.state.Load().members }
@@ -159,13 +155,14 @@ func (d *held) keepWriter() error {
 			return nil
 		}
 		d.writing.RUnlock()
-		if err := d.openWriter(); err != nil {
+		if err := d.openWriter(true); err != nil {
 			return err
 		}
 	}
 }
 
-func (d *held) openWriter() error {
+// openWriter opens every partition for writing. appends means that no read may come before the first append.
+func (d *held) openWriter(appends bool) error {
 	d.writing.Lock()
 	defer d.writing.Unlock()
 	if d.life.Err() != nil || d.writer != nil {
@@ -187,6 +184,9 @@ func (d *held) openWriter() error {
 		l.writer.Store(writerOf(i))
 		dictionaries.InferStrings(l.info.Dir)
 		d.backend.o.OnRecovery(writerOf(i).Report())
+		if appends {
+			l.warnOfUnread(writerOf(i).Report())
+		}
 	}
 	return nil
 }

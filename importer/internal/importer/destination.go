@@ -9,6 +9,7 @@ import (
 	"example.com/ledger/dictionary"
 	"example.com/ledger/importer/internal/source"
 	"example.com/ledger/internal/codeguard"
+	"example.com/ledger/internal/host"
 	"example.com/ledger/internal/text/importing"
 	"example.com/ledger/store"
 	"example.com/ledger/stream"
@@ -42,6 +43,9 @@ func (im *importer) inspect(ctx context.Context, inputs []input) (err error) {
 		return err
 	}
 	if err := im.o.noteDurability(ctx, im.dest); err != nil {
+		return err
+	}
+	if err := im.recoverDestination(); err != nil {
 		return err
 	}
 	k := newKeys(im.schema, im.o.Preset.Key)
@@ -78,6 +82,19 @@ func (im *importer) inspect(ctx context.Context, inputs []input) (err error) {
 	}
 	if im.dict, err = openDictionary(im.o.Dir, r.Info().ID); err == nil && k != nil && !im.o.Dedupe {
 		im.known, err = newKnown(k, r)
+	}
+	return err
+}
+
+// recoverDestination becomes the writer early if recovery may keep records that a read does not show. The import
+// would not compare with them, and append them again.
+func (im *importer) recoverDestination() error {
+	if !im.o.Dedupe || im.o.DryRun {
+		return nil
+	}
+	err := host.RecoverUnconfirmed(im.dest)
+	if errors.Is(err, stream.ErrLocked) { // the writer is alive, and the append will report that
+		return nil
 	}
 	return err
 }

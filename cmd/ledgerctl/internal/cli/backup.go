@@ -114,6 +114,7 @@ func (a *app) runBackup(ctx context.Context, dir, dest string, o stream.BackupOp
 	}
 	a.note("%s holds %s: %s copied, %d kept, %s written", dest, holds, plural(uint64(r.Copied), "segment"),
 		r.Kept, units.FormatSize(r.Bytes))
+	a.warnUnconfirmed(dir, r.Unconfirmed)
 	if isPartitions(dir) {
 		dir = partition.Dir(dir, 0)
 	}
@@ -128,6 +129,14 @@ func (a *app) runBackup(ctx context.Context, dir, dest string, o stream.BackupOp
 	}
 	a.notePolicyOfCopy(dest)
 	return nil
+}
+
+// warnUnconfirmed tells of records that a copy lacks, and that recovery may keep.
+func (a *app) warnUnconfirmed(dir string, records uint64) {
+	if records > 0 {
+		a.warnTier("the copy lacks %s of the write-ahead log, not known to be synced; if the writer has crashed, "+
+			"recover the stream with ledgerctl seal %s, and run this command again", plural(records, "record"), dir)
+	}
 }
 
 func (a *app) warnVanished(dest string) {
@@ -148,6 +157,7 @@ func copyLocation(ctx context.Context, dir, dest string,
 		sum.Kept += r.Kept
 		sum.Bytes += r.Bytes
 		sum.Tiered += r.Tiered
+		sum.Unconfirmed += r.Unconfirmed
 		sum.Vanished = sum.Vanished || r.Vanished
 	}
 	return sum, plural(uint64(len(reports)), "partition"), err

@@ -177,6 +177,7 @@ func (a *app) copyRecords(ctx context.Context, dir, dest string, o migrate.Optio
 		}
 		a.note("%s holds records %s: %s copied, %d compared; %s", to,
 			seqRange(uint64(r.FirstSeq), uint64(r.EndSeq)), plural(r.Copied, "record"), r.Compared, r.Info.Schema)
+		a.warnUnconfirmed(dir, r.Unconfirmed)
 	}
 	a.notePolicyOfCopy(dest)
 	return nil

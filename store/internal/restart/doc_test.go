@@ -1,0 +1,2 @@
+// Package restart tests that a restarted program reads exactly what precedes its first append.
+package restart

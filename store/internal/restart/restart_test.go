@@ -1,0 +1,156 @@
+package restart
+
+import (
+	"context"
+	"errors"
+	"io"
+	"os"
+	"path/filepath"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/testkit/poll"
+	"example.com/ledger/migrate"
+	"example.com/ledger/store"
+	"example.com/ledger/store/local"
+	"example.com/ledger/stream"
+)
+
+// A syncStall holds one sync, after the disk has its data and before the stream announces that.
+type syncStall struct {
+	armed   atomic.Bool
+	stalled chan struct{}
+	resumed chan struct{}
+	resume  func()
+}
+
+func newSyncStall() *syncStall {
+	s := &syncStall{stalled: make(chan struct{}), resumed: make(chan struct{})}
+	s.resume = sync.OnceFunc(func() { close(s.resumed) })
+	return s
+}
+
+func (s *syncStall) onSync(time.Duration) {
+	if s.armed.Swap(false) {
+		close(s.stalled)
+		<-s.resumed
+	}
+}
+
+// stallFourth appends three orders, and returns when a fourth is in its sync. The channel gets that one's outcome.
+func (s *syncStall) stallFourth(ctx context.Context, db *store.Store, c store.Config) <-chan error {
+	orders := must(store.Ensure[order](ctx, db, "orders", c))
+	for id := range uint64(3) {
+		must(orders.Append(ctx, []order{{TS: 1, ID: 1 + id, Sym: "A"}}))
+	}
+	s.armed.Store(true)
+	outcome := make(chan error, 1)
+	go func() {
+		_, err := orders.Append(ctx, []order{{TS: 1, ID: 4, Sym: "A"}})
+		outcome <- err
+	}()
+	<-s.stalled
+	return outcome
+}
+
+// crashed returns a directory as a crash in the sync of the fourth order leaves it.
+func crashed(t *testing.T, c store.Config) string {
+	t.Helper()
+	live, image, stall := t.TempDir(), t.TempDir(), newSyncStall()
+	noControl := func(*stream.Stream) (io.Closer, error) { return nil, errors.ErrUnsupported } // it leaves a socket
+	db := must(local.Open(live, local.Options{Stream: stream.OpenOptions{OnSync: stall.onSync, Control: noControl}}))
+	outcome := stall.stallFourth(t.Context(), db, c)
+	// The writer is still preparing files in the background, so one that was listed may be gone.
+	poll.Until(t, "the directory is copied", func() bool {
+		check(t, os.RemoveAll(image))
+		return os.CopyFS(image, os.DirFS(live)) == nil
+	})
+	stall.resume()
+	check(t, errors.Join(<-outcome, db.Close()))
+	return image
+}
+
+func countOrders(t *testing.T, location, name string) int {
+	t.Helper()
+	db := open(t.Context(), location, nil)
+	defer func() { check(t, db.Close()) }()
+	var n int
+	for batch, err := range must(store.Ensure[order](t.Context(), db, name, store.Config{})).Scan(t.Context(),
+		store.ScanRequest{}) {
+		n += len(must(batch, err))
+	}
+	return n
+}
+
+func TestCrashedDirectoryIsCopiedWhole(t *testing.T) {
+	needMarks(t)
+	if n := countOrders(t, crashed(t, store.Config{Capacity: 64, Partitions: 2, Key: "sym"}), "orders"); n != 4 {
+		t.Errorf("a set has %d orders, want 4", n)
+	}
+	root := crashed(t, store.Config{Capacity: 64})
+	dir := filepath.Join(root, "orders")
+	backup := must(stream.Backup(t.Context(), dir, filepath.Join(root, "backup")))
+	migration := must(migrate.Run(t.Context(), dir, filepath.Join(root, "migrated"), migrate.Options{}))
+	if backup.Unconfirmed != 0 || migration.Unconfirmed != 0 {
+		t.Errorf("%d and %d records are left out", backup.Unconfirmed, migration.Unconfirmed)
+	}
+	for _, name := range []string{"orders", "backup", "migrated"} {
+		if n := countOrders(t, root, name); n != 4 {
+			t.Errorf("%s has %d orders, want 4", name, n)
+		}
+	}
+}
+
+// The program reads while the fourth order is not in the log yet, which is all that a reader shows if it cannot tell.
+func TestFirstAppendWarnsOfUnreadRecords(t *testing.T) {
+	for _, writesFirst := range []bool{false, true} {
+		ctx, root := t.Context(), crashed(t, store.Config{Capacity: 64})
+		dir := filepath.Join(root, "orders")
+		check(t, os.Remove(filepath.Join(dir, "cursors")))
+		writer := must(disk.OS().Lock(dir)) // the reader takes it for a writer that has not synced yet
+		var warnings []string
+		db := open(ctx, root, func(text string) { warnings = append(warnings, text) })
+		orders := must(store.Ensure[order](ctx, db, "orders", store.Config{}))
+		if n := len(scan(t, orders, 0)); n != 3 {
+			t.Fatalf("beside a writer the scan has %d orders, want 3", n)
+		}
+		check(t, writer.Close())
+		if writesFirst {
+			must(db.Open(ctx, "orders", store.OpenOptions{Write: true}))
+		}
+		for range 2 {
+			must(orders.Append(ctx, []order{{TS: 1, Sym: "A"}}))
+		}
+		check(t, db.Close())
+		warned := len(warnings) == 1 && strings.Contains(warnings[0], "kept the records [3, 4)")
+		if writesFirst && len(warnings) > 0 {
+			t.Errorf("a program that became the writer is warned: %q", warnings)
+		}
+		if !writesFirst && !warned {
+			t.Errorf("the warnings are %q", warnings)
+		}
+	}
+}
+
+func TestFirstReadWaitsForReceivedAppends(t *testing.T) {
+	stall := newSyncStall()
+	location := serve(t, t.TempDir(), stream.OpenOptions{OnSync: stall.onSync})
+	t.Cleanup(stall.resume)
+	ctx := t.Context()
+	killed, successor := open(ctx, location, nil), open(ctx, location, nil)
+	defer func() { check(t, successor.Close()) }()
+	orders := must(store.Ensure[order](ctx, successor, "orders", store.Config{}))
+	life, kill := context.WithCancel(ctx)
+	outcome := stall.stallFourth(life, killed, store.Config{})
+	kill()
+	<-outcome
+	_ = killed.Close() // of a dead client
+	time.AfterFunc(50*time.Millisecond, stall.resume)
+	if n := len(scan(t, orders, 0)); n != 4 {
+		t.Errorf("the first read has %d orders, want 4", n)
+	}
+}
