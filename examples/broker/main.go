@@ -9,6 +9,7 @@ package main
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"log"
@@ -16,6 +17,7 @@ import (
 	"time"
 
 	"example.com/ledger/replay"
+	"example.com/ledger/schema"
 	"example.com/ledger/store"
 	"example.com/ledger/store/connect"
 )
@@ -27,6 +29,7 @@ type Order struct {
 	Sym     string      `ledger:"sym,dict=u16"`
 	Px      json.Number `ledger:"px,scale=4"`
 	Qty     int64       // negative for a sale
+	Line    uint64      `json:"-"` // of the input
 }
 
 type Fill struct {
@@ -57,19 +60,29 @@ func main() {
 	orders := must(store.Ensure[Order](ctx, db, "orders", store.Config{}))
 	fills := must(store.Ensure[Fill](ctx, db, "fills", store.Config{}))
 
-	// Each order is one batch, so the gateway knows how many it has stored in earlier runs.
+	// Each order has its line, so the last stored one says where an earlier run has ended.
 	gateway := must(orders.OpenProducer(ctx, "gateway", store.ProducerOptions{Takeover: true}))
+	var done uint64
+	if last := must(gateway.Last(ctx)); len(last) > 0 {
+		done = last[0].Line
+	}
 	input := json.NewDecoder(os.Stdin)
-	for n := uint64(1); ; n++ {
-		var o Order
+	for line := uint64(1); ; line++ {
+		o := Order{Line: line}
 		err := input.Decode(&o)
 		if err == io.EOF {
 			break
 		}
 		check(err)
-		if n > gateway.Newest() {
-			must(gateway.Send(ctx, []Order{o}))
+		if line <= done {
+			continue
 		}
+		_, err = gateway.Send(ctx, []Order{o})
+		if errors.Is(err, schema.ErrID) {
+			log.Printf("line %d is rejected: %v", line, err)
+			continue
+		}
+		check(err)
 	}
 	check(gateway.Flush(ctx))
 

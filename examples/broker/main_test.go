@@ -68,7 +68,8 @@ func day(n int) (input []byte, fills []Fill, positions map[string]int64) {
 	for i := range n {
 		o := Order{TS: time.Unix(1_790_000_000, int64(i)).UTC(), ClOrdID: fmt.Sprintf("DESK-%06d", i),
 			Account: fmt.Sprint("acct-", rng.IntN(5)), Sym: fmt.Sprint("SYM", rng.IntN(4)),
-			Px: json.Number(fmt.Sprintf("%d.%04d", rng.IntN(500), rng.IntN(10000))), Qty: rng.Int64N(200) - 100}
+			Px: json.Number(fmt.Sprintf("%d.%04d", rng.IntN(500), rng.IntN(10000))), Qty: rng.Int64N(200) - 100,
+			Line: uint64(i + 1)}
 		input = append(append(input, must(json.Marshal(o))...), '\n')
 		positions[o.Account+" "+o.Sym] += o.Qty
 		fills = append(fills, Fill{o, "X-" + o.ClOrdID, positions[o.Account+" "+o.Sym]})
@@ -114,6 +115,21 @@ func TestKilledBrokerFillsEachOrderOnce(t *testing.T) {
 			expectFills(t, location, want)
 		})
 	}
+}
+
+func TestRejectedOrderRepeatsNoOther(t *testing.T) {
+	input, want, _ := day(3)
+	input = bytes.Replace(input, []byte("DESK-000000"), bytes.Repeat([]byte("X"), 25), 1)
+	location := t.TempDir()
+	for range 2 {
+		cmd := exec.CommandContext(t.Context(), os.Args[0], location)
+		cmd.Env, cmd.Stdin = append(os.Environ(), "BE_THE_BROKER=1"), bytes.NewReader(input)
+		if out, err := cmd.CombinedOutput(); err != nil {
+			t.Fatalf("%v: %s", err, out)
+		}
+	}
+	positions := Positions{}
+	expectFills(t, location, positions.Apply(&want[2].Order, positions.Apply(&want[1].Order, nil)))
 }
 
 func expectFills(t *testing.T, location string, want []Fill) {
