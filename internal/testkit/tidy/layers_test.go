@@ -31,7 +31,7 @@ var layers = []struct{ name, packages string }{
 	{"front ends", `cmd/... server/httpapi server/web importer/... examples/... python libledger/...`},
 	{"test helpers", `internal/testkit/... internal/disk/readonlyfs internal/disk/sim internal/disk/volumetest
 		cluster/internal/sim cmd/ledgerctl/internal/compat cmd/ledgerctl/internal/conformance
-		store/internal/everywhere stream/internal/schemachange`},
+		store/internal/everywhere store/internal/restart stream/internal/schemachange`},
 }
 
 // singleUser says why a package stays in internal/ although only one other package uses it.
