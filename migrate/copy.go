@@ -260,6 +260,12 @@ func (m *migration) writeDrops(n *stream.Snapshot, held journal.Ranges) error {
 				d = d.Add(old.Part(from, to))
 			}
 		}
+		for _, lost := range n.Dropped() { // after a power loss, only the next writer puts them into drops.json
+			from, to := max(gap.From, uint64(lost.From)), min(gap.To, uint64(lost.To))
+			if lost.Reason == metafile.ReasonLoss && from < to {
+				d = d.Add(metafile.Drop{From: from, To: to, Reason: lost.Reason, At: now()})
+			}
+		}
 		// Retention may have taken more since the drops were read.
 		d = d.Add(metafile.Drop{From: gap.From, To: gap.To, Reason: metafile.ReasonRetention, At: now()})
 	}

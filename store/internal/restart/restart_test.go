@@ -6,6 +6,7 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -15,6 +16,7 @@ import (
 	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/testkit/poll"
 	"example.com/ledger/migrate"
+	"example.com/ledger/segment"
 	"example.com/ledger/store"
 	"example.com/ledger/store/local"
 	"example.com/ledger/stream"
@@ -57,18 +59,25 @@ func (s *syncStall) stallFourth(ctx context.Context, db *store.Store, c store.Co
 	return outcome
 }
 
-// crashed returns a directory as a crash in the sync of the fourth order leaves it.
-func crashed(t *testing.T, c store.Config) string {
+// noControl keeps a writer from making its socket, which cannot be copied.
+func noControl(*stream.Stream) (io.Closer, error) { return nil, errors.ErrUnsupported }
+
+func copyLive(t *testing.T, image, live string) {
 	t.Helper()
-	live, image, stall := t.TempDir(), t.TempDir(), newSyncStall()
-	noControl := func(*stream.Stream) (io.Closer, error) { return nil, errors.ErrUnsupported } // it leaves a socket
-	db := must(local.Open(live, local.Options{Stream: stream.OpenOptions{OnSync: stall.onSync, Control: noControl}}))
-	outcome := stall.stallFourth(t.Context(), db, c)
 	// The writer is still preparing files in the background, so one that was listed may be gone.
 	poll.Until(t, "the directory is copied", func() bool {
 		check(t, os.RemoveAll(image))
 		return os.CopyFS(image, os.DirFS(live)) == nil
 	})
+}
+
+// crashed returns a directory as a crash in the sync of the fourth order leaves it.
+func crashed(t *testing.T, c store.Config) string {
+	t.Helper()
+	live, image, stall := t.TempDir(), t.TempDir(), newSyncStall()
+	db := must(local.Open(live, local.Options{Stream: stream.OpenOptions{OnSync: stall.onSync, Control: noControl}}))
+	outcome := stall.stallFourth(t.Context(), db, c)
+	copyLive(t, image, live)
 	stall.resume()
 	check(t, errors.Join(<-outcome, db.Close()))
 	return image
@@ -105,7 +114,34 @@ func TestCrashedDirectoryIsCopiedWhole(t *testing.T) {
 	}
 }
 
-// The program reads while the fourth order is not in the log yet, which is all that a reader shows if it cannot tell.
+func TestLossIsAGapInEveryCopy(t *testing.T) {
+	ctx, live, root := t.Context(), t.TempDir(), t.TempDir()
+	db := must(local.Open(live, local.Options{Stream: stream.OpenOptions{Control: noControl}}))
+	orders := must(store.Ensure[order](ctx, db, "orders", store.Config{Capacity: 4, Durability: stream.Os}))
+	for range 60 {
+		must(orders.Append(ctx, []order{{TS: 1, Sym: "A"}}))
+	}
+	poll.Until(t, "all is sealed", func() bool {
+		return len(must(filepath.Glob(filepath.Join(live, "orders", "*.seg")))) == 15
+	})
+	copyLive(t, root, live)
+	check(t, db.Close())
+	dir := filepath.Join(root, "orders")
+	check(t, os.Truncate(filepath.Join(dir, segment.Name(8)), 0))
+
+	must(stream.Backup(ctx, dir, filepath.Join(root, "backup")))
+	must(migrate.Run(ctx, dir, filepath.Join(root, "migrated"), migrate.Options{}))
+	want := []stream.DroppedError{{From: 8, To: 12, Reason: "loss"}}
+	for _, name := range []string{"orders", "backup", "migrated"} {
+		r := must(stream.OpenReader(filepath.Join(root, name)))
+		snap := must(r.Snapshot())
+		if gaps := snap.Dropped(); snap.End() != 60 || !slices.Equal(gaps, want) {
+			t.Errorf("%s ends at %d without %v, want 60 without %v", name, snap.End(), gaps, want)
+		}
+		check(t, errors.Join(snap.Close(), r.Close()))
+	}
+}
+
 func TestFirstAppendWarnsOfUnreadRecords(t *testing.T) {
 	for _, writesFirst := range []bool{false, true} {
 		ctx, root := t.Context(), crashed(t, store.Config{Capacity: 64})
