@@ -54,6 +54,15 @@ var additions = []addition{
 	{covers: "positions --offset", commands: []string{"positions $URL/executions --day 2026-10-13 --offset 14h"}},
 	{covers: "orders, orders --*", commands: []string{"orders $URL/executions"}},
 	{covers: "lifecycle --state", commands: []string{"lifecycle $URL/executions O1 --state"}},
+	{covers: "create --values", commands: []string{"create $URL/sides --shape fill --values side:{1=buy,0=sell}",
+		"import $URL/sides sides.csv --quiet", "dump $URL/sides --columns side --raw-values"}},
+	{covers: "alter --values", commands: []string{"create $URL/resided --shape fill",
+		"alter $URL/resided --values side:{1=buy,0=sell}", "import $URL/resided sides.csv --quiet",
+		"dump $URL/resided --columns side --raw-values"}},
+	{covers: "create --null, alter --null", commands: []string{"create $URL/nulls --shape fill --null px=10",
+		"alter $URL/nulls --null qty=7", "import $URL/nulls sides.csv --quiet", "query $URL/nulls -s min(px),min(qty)"}},
+	{covers: "create --holds, alter --holds", commands: []string{"create $URL/held --shape fill --holds fills",
+		"alter $URL/held --holds auto"}},
 	{covers: "index, index --*", local: "it refuses a URL"},
 	{covers: "tier set --compress", local: "a server's URL is refused, and a cluster needs level 10"},
 	{covers: "snapshots, snapshots *", local: "it reads and appends the records of ordinary streams"},
@@ -92,6 +101,7 @@ func TestReleaseAdditionsAreListed(t *testing.T) {
 
 func (p program) prepareAdditions(url string) {
 	p.write("instruments.csv", "sym,multiplier\nACME,100\n")
+	p.write("sides.csv", "ts,sym,side,px,qty\n2026-10-13T15:00:00Z,ACME,buy,10,7\n")
 	p.write("marks.csv", "symbol,price\nACME,13\n")
 	p.write("opening.csv", "account,sym,quantity,cost\nA,ACME,5,45\n")
 	p.write("holdings.csv", "sym,quantity,cost\nACME,5,45\n")
