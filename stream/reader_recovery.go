@@ -151,15 +151,15 @@ func (r *Reader) hasUnconfirmed(d *dirState) bool {
 
 // confirm syncs the journals that have records beyond the reader's end, and compares them with the device.
 func (r *Reader) confirm(d *dirState) {
-	for _, l := range d.plan.Live {
-		if l.End <= d.end() {
+	for _, piece := range d.plan.Pieces {
+		if piece.To <= d.end() {
 			continue
 		}
-		f, err := r.fsys.Open(d.journalPath(l.Scan.N))
+		f, err := r.fsys.Open(d.journalPath(piece.Scan.N))
 		if err != nil {
 			return
 		}
-		err = f.Confirm(l.Scan.Data[:l.Scan.Stop])
+		err = f.Confirm(piece.Scan.Data[:piece.Scan.Stop])
 		_ = f.Close() // it was only read
 		if err != nil {
 			r.writer.hopeless = errors.Is(err, errors.ErrUnsupported)
