@@ -93,9 +93,6 @@ func (n *Node) producerInfo(ctx context.Context, name string, id stream.Producer
 	return p, err
 }
 
-// Settle is Node.settle.
-func (internalAPI) Settle(ctx context.Context, n *Node) error { return n.settle(ctx) }
-
 // settle returns when all that any node had in its log is applied here, or never will be: a Barrier
 // doesn't wait for what isn't committed yet.
 func (n *Node) settle(ctx context.Context) error {

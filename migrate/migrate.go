@@ -34,7 +34,6 @@ import (
 
 // What this package needs of the engine, on any disk.
 var (
-	unconfirmed = stream.Internal(access.Key{}).Unconfirmed
 	openReader  = stream.Internal(access.Key{}).OpenReader
 	openSegment = segment.Internal(access.Key{}).Open
 	setRemote   = stream.Internal(access.Key{}).SetRemote
@@ -149,7 +148,7 @@ func runOn(ctx context.Context, fsys disk.FS, dir, dest string, o Options) (Repo
 	}
 	defer lock.Close()
 	err = m.run(r)
-	m.report.Unconfirmed = unconfirmed(r)
+	_, m.report.Unconfirmed = r.Unconfirmed()
 	return m.report, err
 }
 

@@ -211,7 +211,8 @@ func (x *spreading) finish(consumers []*spreadConsumer) ([]Report, error) {
 		reports[i] = t.report
 	}
 	for _, r := range x.readers {
-		reports[0].Unconfirmed += unconfirmed(r)
+		_, records := r.Unconfirmed()
+		reports[0].Unconfirmed += records
 	}
 	return reports, nil
 }

@@ -8,9 +8,10 @@ import (
 	"sync"
 	"time"
 
-	"example.com/ledger/cluster"
-	"example.com/ledger/internal/access"
 	"example.com/ledger/internal/remote/wirecall"
+	"example.com/ledger/partition"
+	"example.com/ledger/store"
+	"example.com/ledger/stream"
 	"example.com/ledger/wire"
 )
 
@@ -69,6 +70,7 @@ func (a *arrivals) waitPatiently(ctx context.Context) error {
 
 // settle precedes a read of records. It waits only in the connection's first read of a stream or set since that was
 // last opened. A strict read accepts no staleness, so it also waits for the appends of a cluster's other nodes.
+// Any partition stands for its set.
 func (c *conn) settle(ctx context.Context, name string, strict bool) error {
 	registry := c.server.registry
 	family := registry.family(name)
@@ -82,7 +84,7 @@ func (c *conn) settle(ctx context.Context, name string, strict bool) error {
 	}
 	err := wait(ctx)
 	if err == nil && strict {
-		err = registry.mode.settle(ctx)
+		err = registry.mode.settle(ctx, name)
 	}
 	if err == nil {
 		c.settled.Store(family, strict)
@@ -91,7 +93,7 @@ func (c *conn) settle(ctx context.Context, name string, strict bool) error {
 }
 
 // settle is conn.settle for a call on a stream that exists.
-func (x *call) settle(ctx context.Context) error {
+func (x *call) settle(ctx context.Context, s *store.Stream) error {
 	strict := x.MaxStaleness != nil && *x.MaxStaleness == 0
 	// Ensure looks at the records before it declares a field, and that is not the program's first read.
 	declares := x.Op == wirecall.OpIntern.Name && len(x.Entries) == 0
@@ -100,6 +102,9 @@ func (x *call) settle(ctx context.Context) error {
 	}
 	switch x.Op {
 	case wirecall.OpScan, wirecall.OpQuery:
+		if s.Partitions() > 0 {
+			return x.conn.settle(ctx, partition.Name(x.Name, 0), strict)
+		}
 		return x.conn.settle(ctx, x.Name, strict)
 	case wirecall.OpDescribe.Name: // clients describe a stream to open it, so that does not count as the first read
 		if strict {
@@ -109,11 +114,13 @@ func (x *call) settle(ctx context.Context) error {
 	return nil
 }
 
-func (standalone) settle(context.Context) error { return nil }
+func (standalone) settle(context.Context, string) error { return nil }
 
-func (n clustered) settle(ctx context.Context) error {
+// settle asks for a batch number, as nodeWriter.Settle does.
+func (n clustered) settle(ctx context.Context, name string) error {
 	err := n.throughLeader(ctx, func(ctx context.Context) error {
-		return cluster.Internal(access.Key{}).Settle(ctx, n.node)
+		_, err := n.node.Producer(ctx, name, stream.ProducerID{})
+		return err
 	})
 	if errors.Is(err, context.DeadlineExceeded) && ctx.Err() == nil {
 		return fmt.Errorf("%w: earlier appends are not decided yet", wire.ErrStale)

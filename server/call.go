@@ -101,7 +101,7 @@ func (x *call) onStore(ctx context.Context) (any, error) {
 	if err := x.conn.checkCodes(x.Name); err != nil {
 		return nil, err
 	}
-	if err := x.settle(ctx); err != nil {
+	if err := x.settle(ctx, s); err != nil {
 		return nil, err
 	}
 	return x.onStream(ctx, s)

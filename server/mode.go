@@ -47,7 +47,7 @@ type mode interface {
 	// fresh waits until the server has all that was acknowledged longer ago than most.
 	fresh(ctx context.Context, most time.Duration) error
 	// settle waits until the server has, or will never have, every append that any node has taken.
-	settle(ctx context.Context) error
+	settle(ctx context.Context, name string) error
 	// whileFresh calls f, which follows a stream, and cancels it with wire.ErrStale when the server cannot
 	// keep the staleness bound. A nil bound is none.
 	whileFresh(ctx context.Context, bound *time.Duration, f func(context.Context) error) error

@@ -184,7 +184,7 @@ func (b *backup) run(dir string) error {
 	}
 	defer n.Close()
 	b.fixEnd(n)
-	b.report.Unconfirmed = internalAPI{}.Unconfirmed(r)
+	_, b.report.Unconfirmed = r.Unconfirmed()
 	texts, err := b.readDictionary()
 	if err != nil {
 		return err

@@ -215,21 +215,14 @@ func (r *Reader) outlived(state cursorState) bool {
 	return r.writer.presence == writerGone && state == r.state && r.info.Durability != Replicated
 }
 
-// Unconfirmed returns how many records the next recovery may keep that the reader's last snapshot has left out. It is
-// 0 if the reader has found a live writer.
-func (internalAPI) Unconfirmed(r *Reader) uint64 {
+// Unconfirmed returns where the reader's last snapshot has ended, and how many records the next recovery may keep
+// beyond that. There are some only if the reader has found no live writer, and cannot tell whether they are durable.
+func (r *Reader) Unconfirmed() (end Seq, records uint64) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	mayBeGone := r.writer.presence == writerGone || r.writer.presence == writerUnknown
-	if !mayBeGone || r.info.Durability != Commit {
-		return 0
+	if mayBeGone && r.info.Durability == Commit {
+		records = max(r.reached, r.end) - r.end
 	}
-	return max(r.reached, r.end) - r.end
-}
-
-// LastEnd returns where the reader's last snapshot has ended.
-func (internalAPI) LastEnd(r *Reader) Seq {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	return Seq(r.end)
+	return Seq(r.end), records
 }

@@ -19,7 +19,7 @@ func (l *member) warnOfUnread(recovery stream.OpenReport) {
 	if reader == nil || recovery.Clean {
 		return
 	}
-	read := streams.LastEnd(reader)
+	read, _ := reader.Unconfirmed()
 	if read >= recovery.NextSeq {
 		return
 	}
@@ -48,7 +48,11 @@ func RecoverUnconfirmed(s *store.Stream) error {
 		if err != nil {
 			return err
 		}
-		if reader, reads := view.(*stream.Reader); reads && streams.Unconfirmed(reader) > 0 {
+		reader, reads := view.(*stream.Reader)
+		if !reads {
+			return nil
+		}
+		if _, records := reader.Unconfirmed(); records > 0 {
 			return d.becomeWriter()
 		}
 	}

@@ -18,6 +18,7 @@ import (
 	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/internal/testkit/poll"
+	"example.com/ledger/retention"
 	"example.com/ledger/server"
 	"example.com/ledger/store"
 	"example.com/ledger/store/connect"
@@ -59,6 +60,9 @@ func open(ctx context.Context, location string, onNote func(string)) *store.Stor
 	return must(connect.Open(ctx, location, connect.Options{Client: client.Options{Token: "secret"}, OnNote: onNote}))
 }
 
+// batchesMax bounds what a goroutine appends, in case a loaded machine delays the kill.
+const batchesMax = 3000
+
 // beBusy appends in three goroutines until it is killed. It prints a line once the first batch is acknowledged.
 func beBusy(location string) error {
 	ctx, cancel := context.WithTimeout(context.Background(), poll.Patience)
@@ -79,11 +83,14 @@ func beBusy(location string) error {
 	failed := make(chan error)
 	for range 3 {
 		go func() {
-			var err error
-			for err == nil {
-				err = appendSome()
+			for range batchesMax {
+				if err := appendSome(); err != nil {
+					failed <- err
+					return
+				}
 			}
-			failed <- err
+			<-ctx.Done()
+			failed <- ctx.Err()
 		}()
 	}
 	return <-failed
@@ -153,8 +160,8 @@ func TestRandomKills(t *testing.T) {
 				check(t, db.Close())
 				var next stream.Seq
 				kills := longtest.Pick(2, 10, 200)
-				for range kills {
-					next = killAndRestart(t, location, next, kind == "embedded")
+				for i := range kills {
+					next = killAndRestart(t, location, next, kind == "embedded" && i%2 == 1)
 				}
 				t.Logf("%d kills, %d records, no difference", kills, next)
 			})
@@ -191,5 +198,6 @@ func killAndRestart(t *testing.T, location string, from stream.Seq, withStandby 
 	if len(read) == 0 || !slices.Equal(read, stored[:appended.First-from]) {
 		t.Fatalf("the successor has read %d records, and %d precede its append", len(read), appended.First-from)
 	}
+	must(orders.Stream().Retain(ctx, retention.Policy{BeforeSeq: uint64(from)}, false)) // keeps the directory small
 	return appended.End
 }
