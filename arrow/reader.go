@@ -3,12 +3,14 @@ package arrow
 import (
 	"context"
 	"fmt"
+	"maps"
 	"sync/atomic"
 
 	apache "github.com/apache/arrow-go/v18/arrow"
 	"github.com/apache/arrow-go/v18/arrow/array"
 	"github.com/apache/arrow-go/v18/arrow/memory"
 
+	"example.com/ledger/internal/roles"
 	"example.com/ledger/query"
 	"example.com/ledger/stream"
 )
@@ -37,7 +39,7 @@ type Options struct {
 	// a text of digits.
 	MarkCodes bool
 	// Nulls are the values that stand for none, by field, as they are stored. They are
-	// null in Arrow. ts and seq have none.
+	// null in Arrow. ts and seq have none. Unless Raw is set, a Reader adds those that the stream declares.
 	Nulls map[string]int64
 	// Dropped is called for each range in between that is gone. If it is nil such a
 	// range ends the reading with its *stream.DroppedError.
@@ -67,6 +69,10 @@ var _ array.RecordReader = (*Reader)(nil)
 // before the first Next. A column that isn't there, or is named twice, is
 // segment.ErrField, and a negative BatchRecords stream.ErrOption.
 func NewReader(v *stream.Snapshot, o Options) (*Reader, error) {
+	if declared := roles.Resolve(v.Versions(), v.Schema(), nil, nil).DeclaredNulls(); declared != nil && !o.Raw {
+		maps.Copy(declared, o.Nulls)
+		o.Nulls = declared
+	}
 	c, err := NewConverter(v.Schema(), o)
 	if err != nil {
 		return nil, err

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strconv"
 
+	"example.com/ledger/internal/roles"
 	"example.com/ledger/schema"
 	"example.com/ledger/segment"
 	"example.com/ledger/shapes"
@@ -30,7 +31,7 @@ const (
 
 // Applies reports whether busts and corrections take effect in a stream with schema s.
 func (m AmendmentMode) Applies(s *schema.Schema) bool {
-	if hasExecutionRoles(s) {
+	if roles.HasExecutionFields(s) {
 		return m != IgnoreAmendments
 	}
 	flags, ok := amendmentFlags(s)
@@ -113,7 +114,7 @@ type amender struct {
 	identity []int           // the columns that all records of a trade agree in
 	needed   []int           // the fields to read
 	values   []schema.Member // those of them that a correction may replace
-	side     schema.Member
+	sides    roles.Codes
 	own      int // the snapshots from this index on are other partitions, of which only the amendments count
 
 	asker uint64 // its number for findings; 0 until it asks
@@ -237,6 +238,7 @@ func (q *Query) recordPlan() (*plan, error) {
 	}
 	plain := From(q.snapshots()...)
 	plain.pred, plain.session, plain.nulls = q.pred, q.session, q.nulls
+	plain.names = q.names
 	return plain.plan(nil)
 }
 
@@ -261,7 +263,7 @@ func (a *amender) bind(fields []string, identity ...string) error {
 			a.needed = append(a.needed, id)
 		}
 	}
-	a.values, a.side = a.correctable(a.needed), a.q.role("side")
+	a.values, a.sides = a.correctable(a.needed), a.q.codes(roles.Side)
 	return nil
 }
 

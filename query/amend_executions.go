@@ -94,7 +94,7 @@ func (a *amender) amendExecutions(ctx context.Context, fields []string) error {
 		return err
 	}
 	r := a.q.executionRoles()
-	if err := a.q.refuseIDs(r.sym.Name); err != nil {
+	if err := cmp.Or(a.q.refuseIDs(r.sym.Name), checkCodes(r.kinds)); err != nil {
 		return err
 	}
 	a.roles, a.trade = r, r.exec
@@ -125,7 +125,7 @@ func (c *executionChains) link(at recordPlace, rec []byte) *chainLink {
 		flags: storedBits(c.q.s, rec, c.flags) & amendmentBits}
 	return &chainLink{tradeRecord: r, order: c.roles.orderOf(rec), day: numberOf(c.roles.day, rec),
 		sym: numberOf(c.roles.sym, rec), session: numberOf(c.roles.session, rec),
-		side: shapes.Side(numberOf(c.roles.side, rec)), capture: numberOf(c.roles.flags, rec)&fixrecord.Capture != 0,
+		side: shapes.Side(c.roles.sides.In(rec)), capture: numberOf(c.roles.flags, rec)&fixrecord.Capture != 0,
 		px: numberOf(c.roles.px, rec), qty: numberOf(c.roles.qty, rec),
 		vague: numberOf(c.roles.flags, rec)&fixrecord.Vague != 0}
 }

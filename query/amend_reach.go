@@ -224,7 +224,7 @@ func (c *executionChains) boundsRuleOut(where Pred, ids int) bool {
 // copies holds for the copies of the fills in the scope, through which an amendment can name them.
 func (c *executionChains) copies() Pred {
 	r := c.roles
-	return And(Eq(r.kind.Name, int(shapes.Memo)), Not(Between(r.flags.Name, 0, shapes.FlagReplay-1)), c.days)
+	return And(oneOf(r.kinds, uint8(shapes.Memo)), Not(Between(r.flags.Name, 0, shapes.FlagReplay-1)), c.days)
 }
 
 // listFlagged returns the wanted parts of each snapshot that may have amendments, and whether there are no others.

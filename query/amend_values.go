@@ -32,8 +32,8 @@ func (a *amender) correctable(columns []int) (fields []schema.Member) {
 
 // mayOmit reports whether a record has the value that stands for none in a field.
 func (a *amender) mayOmit(m schema.Member, rec []byte) bool {
-	if m == a.side {
-		return numberOf(m, rec) == uint64(shapes.NoSide)
+	if m == a.sides.Field {
+		return a.sides.In(rec) == int64(shapes.NoSide)
 	}
 	return isZeroBytes(m.Bytes(rec))
 }
@@ -44,7 +44,7 @@ func (a *amender) zeroIsAbsent(m schema.Member) bool {
 		return false
 	}
 	hasStrings := a.q.names != nil && a.q.names.Has(m.Name)
-	return m == a.roles.account || m == a.side || m.Kind.IsID() || hasStrings
+	return m == a.roles.account || m == a.sides.Field || m.Kind.IsID() || hasStrings
 }
 
 // complete gives a correction what it does not state, from the previous version of its trade.

@@ -41,8 +41,14 @@ func (n *node) bind(b *binder, opposite bool) (*tree, error) {
 		return b.comparison(n, opposite)
 	}
 	c, err := lookup(b.scope.Schema, n.field, n.pos)
+	if err == nil {
+		n, err = b.withStatedValues(n)
+	}
 	if err != nil {
 		return nil, err
+	}
+	if n.op == opNot {
+		n, opposite = n.kids[0], !opposite
 	}
 	x, err := n.set(c)
 	if err != nil {

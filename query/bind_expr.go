@@ -5,6 +5,8 @@ import (
 	"math/big"
 	"slices"
 	"time"
+
+	"example.com/ledger/internal/roles"
 )
 
 // A binder turns expressions into terms.
@@ -14,6 +16,8 @@ type binder struct {
 	parsing bool     // the nulls are not known yet
 	joined  []string // the fields of the joined stream that terms use
 	work    int      // the operations of all comparisons
+
+	meanings *roles.Resolver // nil unless the stream states some
 }
 
 // workMax limits binder.work.

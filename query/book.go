@@ -29,7 +29,7 @@ const (
 )
 
 // BookOptions configures Books and Quotes. The zero value takes px, qty, order,
-// kind and side, with the codes of package shapes.
+// kind and side, with the codes that the stream states, or else those of package shapes.
 type BookOptions struct {
 	Price      string // "" is "px"
 	Quantity   string // "" is "qty"
@@ -59,8 +59,8 @@ type BookOptions struct {
 	// Amendments selects whether flags marks busts and corrections. Those of an execution leave
 	// the book unchanged.
 	Amendments AmendmentMode
-	// Dictionary is needed if order ids are strings, to match the field prior with Order. Load it
-	// after taking the snapshots.
+	// Dictionary is needed if sides or kinds are strings, and if order ids are, to match the field prior with Order.
+	// Load it after taking the snapshots.
 	Dictionary Dictionary
 }
 
@@ -159,6 +159,7 @@ type bookReplay struct {
 	venue      int
 	prior      int
 	flags      int
+	kind, side codeColumn
 	rules      bookRules
 	px, qty    uint8                       // decimals
 	yield      func(BestQuote, error) bool // of Quotes
@@ -194,6 +195,7 @@ func compareInstruments(a, b *bookState) int {
 }
 
 func (q *Query) bookReplay(o *BookOptions, yield func(BestQuote, error) bool) (*bookReplay, error) {
+	q = q.withNames(o.Dictionary)
 	if _, err := q.recordPlan(); err != nil {
 		return nil, err
 	}
@@ -213,7 +215,8 @@ func (q *Query) bookReplay(o *BookOptions, yield func(BestQuote, error) bool) (*
 	}
 	r.fields = []string{
 		defaultTo(o.Price, q.field(roles.Price)), defaultTo(o.Quantity, q.field(roles.Quantity)),
-		defaultTo(o.Order, q.field(roles.Order)), defaultTo(o.Kind, "kind"), defaultTo(o.Side, q.field(roles.Side)), "ts",
+		defaultTo(o.Order, q.field(roles.Order)), defaultTo(o.Kind, q.field(roles.Kind)),
+		defaultTo(o.Side, q.field(roles.Side)), "ts",
 	}
 	px, err := lookup(q.s, r.fields[0], 0)
 	if err != nil {
@@ -245,7 +248,11 @@ func (q *Query) bookReplay(o *BookOptions, yield func(BestQuote, error) bool) (*
 	if r.venue = -1; !r.rules.match && !o.IgnoreVenue {
 		r.venue = q.optional(&r.fields, "", "venue")
 	}
-	if err := q.refuseIDs(r.fields...); err != nil {
+	if err := q.refuseIDsBeside(r.fields, 3, 4); err != nil {
+		return nil, err
+	}
+	r.kind, r.side = q.codeColumn(roles.Kind, &r.fields, 3), q.codeColumn(roles.Side, &r.fields, 4)
+	if err := cmp.Or(checkCodes(r.side.Codes), checkCodes(r.kind.Codes)); err != nil {
 		return nil, err
 	}
 	if err = r.index.reserve(r.q.budget); err == nil && o.From != nil {
@@ -261,7 +268,7 @@ func (r *bookReplay) run(ctx context.Context) error {
 			return err
 		}
 	}
-	for rows, err := range r.q.Rows(ctx, r.fields...) {
+	for rows, err := range r.q.storedRows(ctx, r.fields...) {
 		if err == nil {
 			err = r.add(rows)
 		}
@@ -296,7 +303,9 @@ func (r *bookReplay) optionalBits(rows *Rows, column int) []int64 {
 
 // add passes rows to their books.
 func (r *bookReplay) add(rows *Rows) error {
-	px, qty, id, kind, side, ts := rows.Bits(0), rows.Bits(1), rows.Bits(2), rows.Bits(3), rows.Bits(4), rows.Bits(5)
+	rows.zeroNullsBeside(r.kind.at, r.side.at)
+	px, qty, id, ts := rows.Bits(0), rows.Bits(1), rows.Bits(2), rows.Bits(5)
+	kind, side := r.kind.read(rows), r.side.read(rows)
 	prior, flags := r.optionalBits(rows, r.prior), r.optionalBits(rows, r.flags)
 	venues := r.optionalBits(rows, r.venue)
 	for i, instrument := range r.optionalBits(rows, r.instrument) {

@@ -110,8 +110,8 @@ func (q *Query) CandlesSeq(ctx context.Context, o CandleOptions) (iter.Seq[Candl
 func (q *Query) priced(prices ...string) *Query {
 	priced := *q
 	priced.nulls = maps.Clone(q.nulls)
-	if unpriced, ok := Unpriced(q.s); ok && slices.Contains(prices, usualRoles(q.s).Field(roles.Price)) {
-		priced.Where(Not(unpriced))
+	if lacksPrice, ok := unpriced(q.resolver()); ok && slices.Contains(prices, q.field(roles.Price)) {
+		priced.Where(Not(lacksPrice))
 	}
 	for _, f := range prices {
 		if _, ok := q.nulls[f]; ok {

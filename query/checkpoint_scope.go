@@ -2,6 +2,7 @@ package query
 
 import (
 	"fmt"
+	"maps"
 	"math"
 	"slices"
 	"strings"
@@ -22,7 +23,7 @@ type bookScope struct {
 // describe sets scope and end.
 func (r *bookReplay) describe() {
 	r.scope.Through, r.end = math.MaxInt64, math.MaxUint64
-	r.scope.Fields = FieldChanges(r.q.snapshots()[0])
+	r.scope.Fields = strings.TrimSpace(FieldChanges(r.q.snapshots()[0]) + " " + r.q.resolver().Rules())
 	r.scope.Options = fmt.Sprintf("fields=%s requests=%t left=%d amendments=%t", strings.Join(r.fields, ","),
 		r.rules.match, r.rules.left, r.q.applies(r.o.Amendments))
 	if r.o.IgnoreVenue {
@@ -67,8 +68,13 @@ func (r *bookReplay) terms(n *node) (terms []string) {
 	if text, ok := canonicalText(r.q.s, t); ok {
 		return []string{text}
 	}
-	if len(r.q.nulls) > 0 { // they change the value of an expression
-		return []string{fmt.Sprintf("(%v, nulls %v)", Pred{n}, r.q.nulls)}
+	nulls := maps.Clone(r.q.nulls)
+	maps.DeleteFunc(nulls, func(name string, null int64) bool { // every query has these, so older files lack them
+		m, _ := r.q.s.Member(name)
+		return null == 0 && m.IsTime()
+	})
+	if len(nulls) > 0 { // they change the value of an expression
+		return []string{fmt.Sprintf("(%v, nulls %v)", Pred{n}, nulls)}
 	}
 	return []string{"(" + Pred{n}.String() + ")"}
 }

@@ -1,10 +1,12 @@
 package query
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
 
+	"example.com/ledger/internal/roles"
 	"example.com/ledger/schema"
 	"example.com/ledger/shapes"
 )
@@ -14,29 +16,7 @@ import (
 //
 // Candles, bars, volume at price, positions and Reconcile then take only the fills, which have the kind
 // shapes.Execute, and Lifecycle follows an order through its replacements.
-func HoldsExecutions(h *schema.History, s *schema.Schema) bool {
-	if h.Len() == 1 {
-		return hasExecutionRoles(s)
-	}
-	_, own := h.Find(s)
-	for n := 1; n < own; n++ {
-		if hasExecutionRoles(h.Version(n).Schema) {
-			return true
-		}
-	}
-	return hasExecutionRoles(s)
-}
-
-func hasExecutionRoles(s *schema.Schema) bool {
-	for i, name := range []string{"exec", "ref", "kind", "flags", "session", "day"} {
-		m, ok := s.Member(name)
-		if !ok || m.Kind.IsID() != (i < 2) {
-			return false
-		}
-	}
-	_, ok := amendmentFlags(s)
-	return ok
-}
+func HoldsExecutions(h *schema.History, s *schema.Schema) bool { return roles.HoldsExecutions(h, s) }
 
 func (q *Query) holdsExecutions() bool {
 	return q.s != nil && HoldsExecutions(q.v.Versions(), q.s)
@@ -70,8 +50,9 @@ func (q *Query) trades() *Query {
 		return q
 	}
 	fills := *q
-	fills.err = q.checkRetired("kind")
-	return fills.Where(Eq(q.role("kind").Name, int(shapes.Execute)))
+	kinds := q.codes(roles.Kind)
+	fills.err = cmp.Or(q.checkRetired("kind"), checkCodes(kinds))
+	return fills.Where(oneOf(kinds, uint8(shapes.Execute)))
 }
 
 // executionRoles are the fields that relate executions to each other. The optional ones may have no Name.
@@ -79,6 +60,8 @@ type executionRoles struct {
 	exec, ref, kind, flags, session, day     schema.Member
 	order, client, prior, sym, account, side schema.Member // optional
 	px, qty                                  schema.Member // optional
+
+	kinds, sides roles.Codes
 }
 
 func (q *Query) executionRoles() *executionRoles {
@@ -86,7 +69,7 @@ func (q *Query) executionRoles() *executionRoles {
 		exec: q.role("exec"), ref: q.role("ref"), kind: q.role("kind"), flags: q.role("flags"),
 		session: q.role("session"), day: q.role("day"), order: q.role("order"), client: q.role("client"),
 		prior: q.role("prior"), sym: q.role("sym"), account: q.role("account"), side: q.role("side"),
-		px: q.role("px"), qty: q.role("qty"),
+		px: q.role("px"), qty: q.role("qty"), kinds: q.codes(roles.Kind), sides: q.codes(roles.Side),
 	}
 }
 
@@ -132,7 +115,7 @@ func (r *executionRoles) orderOf(rec []byte) string {
 }
 
 func (r *executionRoles) kindOf(rec []byte) shapes.Kind {
-	return shapes.Kind(min(numberOf(r.kind, rec), 255))
+	return shapes.Kind(min(uint64(r.kinds.In(rec)), 255))
 }
 
 func (r *executionRoles) amends(rec []byte) bool {

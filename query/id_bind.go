@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"example.com/ledger/internal/format/fixrecord"
+	"example.com/ledger/internal/roles"
 	"example.com/ledger/schema"
 )
 
@@ -64,7 +65,7 @@ func (b *binder) idCondition(n *node, f scopedField, opposite bool) (*tree, erro
 	}
 	var ids [][]uint64
 	for _, l := range n.vals {
-		if len(l.text) > f.kind.Size() && hasExecutionRoles(b.scope.Schema) { // a FIX import may have shortened it
+		if len(l.text) > f.kind.Size() && roles.HasExecutionFields(b.scope.Schema) { // a FIX import may have shortened it
 			l.text = string(fixrecord.FitID([]byte(l.text), f.kind.Size()))
 		}
 		id, err := l.idWords(f.column)

@@ -25,11 +25,19 @@ func (internalAPI) WatchUnselected(q *Query, f *Filter, visit func(Amendment)) {
 // IsInSecondCurrency reports whether the positions in a symbol have Position.SecondCurrency.
 func (internalAPI) IsInSecondCurrency(symbol string) bool { return isInSecondCurrency(symbol) }
 
-// UseNames lets q tell what a correction omits by the strings of its stream.
-func (internalAPI) UseNames(q *Query, d Dictionary) { q.names = d }
+// UseMeanings gives q the strings of its stream and the roles of a flag. Both may be nil.
+func (internalAPI) UseMeanings(q *Query, d Dictionary, stated roles.Stated) {
+	q.names, q.stated = d, stated
+}
 
-// UseRoles gives q the roles that were stated.
-func (internalAPI) UseRoles(q *Query, stated roles.Stated) { q.stated = stated }
+// NewFilter is the function NewFilter, with the nulls of a stream.
+func (internalAPI) NewFilter(r roles.Resolver, p Pred) (*Filter, error) {
+	t, err := p.node().bind(&binder{scope: Scope{Schema: r.Schema}, nulls: r.Nulls()}, false)
+	if err != nil {
+		return nil, err
+	}
+	return &Filter{s: r.Schema, t: t}, nil
+}
 
 // AmendAcross makes the query of one partition apply the amendments that are in the others. opened has the end of each
 // of those when the query's Opening was saved, or is shorter.

@@ -27,7 +27,7 @@ type LifecycleOptions struct {
 	OnMissing func(*stream.DroppedError)
 	// Amendments configures busts and corrections. nil selects the defaults.
 	Amendments *AmendmentOptions
-	// The dictionaries of the two streams are needed if order ids are strings, because each field
+	// The dictionaries of the two streams are needed if order ids, sides or kinds are strings. Each field
 	// numbers its strings separately. The argument order is a code of the first of OrderFields.
 	OrderDictionary, FillDictionary Dictionary
 	// Name, if not empty, is the order's id as a string. It replaces the argument order, and is
@@ -79,6 +79,10 @@ func Lifecycle(ctx context.Context, orders, fills *Query, order uint64, o Lifecy
 	if fills != nil && fills.err != nil {
 		return nil, fills.err
 	}
+	orders = orders.withNames(o.OrderDictionary)
+	if fills != nil {
+		fills = fills.withNames(o.FillDictionary)
+	}
 	if orders.holdsExecutions() {
 		if fills != nil {
 			return nil, fmt.Errorf("%w: a stream of executions has its own fills", ErrInvalid)
@@ -91,10 +95,10 @@ func Lifecycle(ctx context.Context, orders, fills *Query, order uint64, o Lifecy
 	if fills != nil && orders.s.Unit() != fills.s.Unit() {
 		return nil, fmt.Errorf("%w: orders in %v, fills in %v", ErrInvalid, orders.s.Unit(), fills.s.Unit())
 	}
-	if err := orders.checkRoles("kind", "venue_seq"); err != nil {
+	if err := orders.checkRoles(roles.Kind, "venue_seq"); err != nil {
 		return nil, fmt.Errorf("orders: %w", err)
 	}
-	if err := orders.refuseIDs("kind"); err != nil {
+	if err := orders.refuseIDsBeside([]string{orders.field(roles.Kind)}, 0); err != nil {
 		return nil, fmt.Errorf("orders: %w", err)
 	}
 	of, ff := o.OrderFields, o.FillFields
@@ -138,16 +142,12 @@ func Lifecycle(ctx context.Context, orders, fills *Query, order uint64, o Lifecy
 			return nil, fmt.Errorf("fills: %w", err)
 		}
 	}
-	return mergeEvents(orders.s, asked, done), nil
+	return mergeEvents(orders, asked, done), nil
 }
 
 // isExecution reports whether a record in a stream of orders is a trade.
-func isExecution(s *schema.Schema, rec []byte) bool {
-	field, ok := s.Index("kind")
-	if !ok {
-		return false
-	}
-	kind := storedBits(s, rec, field)
+func isExecution(s *schema.Schema, kinds *roles.Codes, rec []byte) bool {
+	kind := kinds.In(rec)
 	return kind == int64(shapes.Print) || executesResting(s, kind)
 }
 
@@ -160,10 +160,11 @@ func executesResting(s *schema.Schema, kind int64) bool {
 }
 
 // mergeEvents merges an order's records and its fills by time, and sets Filled.
-func mergeEvents(orders *schema.Schema, asked, done []Event) []Event {
+func mergeEvents(orders *Query, asked, done []Event) []Event {
+	kinds := orders.codes(roles.Kind)
 	out := slices.Grow([]Event(nil), len(asked)+len(done))
 	filled, hasFills := intValue(int192{}, 0), len(done) > 0
-	counts := func(e Event) bool { return e.Fill || !hasFills && isExecution(orders, e.Record) }
+	counts := func(e Event) bool { return e.Fill || !hasFills && isExecution(orders.s, &kinds, e.Record) }
 	for _, list := range [][]Event{asked, done} {
 		if i := slices.IndexFunc(list, counts); i >= 0 {
 			filled = intValue(int192{}, list[i].Quantity.scale)

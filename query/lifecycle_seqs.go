@@ -38,7 +38,7 @@ func namesBySeq(ctx context.Context, orders, fills *Query, idField string, fillF
 	}
 	references := map[int64]orderTraits{}
 	for _, name := range fillFields {
-		for value, t := range traitsBy(ctx, From(fills.v).Reverse().Limit(sampledFills), name, fillTraits) {
+		for value, t := range traitsBy(ctx, From(fills.v).withNames(fills.names).Reverse().Limit(sampledFills), name, fillTraits) {
 			if name == "maker" {
 				t.side ^= 1
 			}
@@ -47,11 +47,11 @@ func namesBySeq(ctx context.Context, orders, fills *Query, idField string, fillF
 			}
 		}
 	}
-	bySeq, contradicted := agreement(ctx, From(orders.v), "seq", traits, references)
+	bySeq, contradicted := agreement(ctx, From(orders.v).withNames(orders.names), "seq", traits, references)
 	if bySeq == 0 || contradicted > 0 {
 		return false
 	}
-	byID, contradicted := agreement(ctx, From(orders.snapshots()...), idField, traits, references)
+	byID, contradicted := agreement(ctx, From(orders.snapshots()...).withNames(orders.names), idField, traits, references)
 	return contradicted > 0 && byID < bySeq || bySeq >= referencesMin && byID < bySeq/2
 }
 
@@ -75,12 +75,15 @@ func agreement(ctx context.Context, orders *Query, field string, traits []string
 // traitsBy yields a field of each record with its traits. What cannot be read is no evidence for either reading.
 func traitsBy(ctx context.Context, q *Query, field string, traits []string) iter.Seq2[int64, orderTraits] {
 	return func(yield func(int64, orderTraits) bool) {
-		for rows, err := range q.Rows(ctx, append([]string{field}, traits...)...) {
+		fields := append([]string{field}, traits...)
+		side := q.codeColumn(roles.Side, &fields, 1)
+		for rows, err := range q.storedRows(ctx, fields...) {
 			if err != nil {
 				return
 			}
+			sides := side.read(rows)
 			for i, value := range rows.Bits(0) {
-				t := orderTraits{side: rows.Bits(1)[i]}
+				t := orderTraits{side: sides[i]}
 				if len(traits) > 1 {
 					t.sym = rows.Bits(2)[i]
 				}

@@ -1,9 +1,12 @@
 package query
 
+import "slices"
+
 // Null declares the value that stands for none in a field, as it is stored: of a price
 // that the venue left undefined, say. Aggregates of the field leave the records out
 // that have it, as SQL does with nulls; the others and Count take them. Candles are made
-// of records with a price. Rows return it as a null Value.
+// of records with a price. Rows return it as a null Value. A query begins with the nulls that its stream
+// declares, and with the 0 of each further time field.
 func (q *Query) Null(field string, stored int64) *Query {
 	if q.err == nil {
 		if m, _ := q.s.Member(field); m.Kind.IsID() {
@@ -26,4 +29,36 @@ func (q *Query) notNull(field string) Pred {
 		return Ne(field, uint64(q.nulls[field]))
 	}
 	return Ne(field, q.nulls[field])
+}
+
+// valued returns a copy of q without the records that have a null in one of the fields.
+func (q *Query) valued(fields ...string) *Query {
+	valued := *q
+	for _, field := range fields {
+		if _, ok := q.nulls[field]; ok {
+			valued.Where(q.notNull(field))
+		}
+	}
+	return &valued
+}
+
+// zeroNulls replaces the nulls in a column with 0, by which trading queries know an absent value.
+func (r *Rows) zeroNulls(column int) {
+	if null := r.nulls[column]; null != nil && *null != 0 {
+		values := r.Bits(column)
+		for i, v := range values {
+			if v == *null {
+				values[i] = 0
+			}
+		}
+	}
+}
+
+// zeroNullsBeside is zeroNulls for all columns but some.
+func (r *Rows) zeroNullsBeside(kept ...int) {
+	for column := range r.nulls {
+		if !slices.Contains(kept, column) {
+			r.zeroNulls(column)
+		}
+	}
 }

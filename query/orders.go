@@ -40,7 +40,8 @@ type Order struct {
 	ID, Client         Value
 	IDText, ClientText []byte
 
-	Account, Symbol, Side         Value
+	Account, Symbol               Value
+	Side                          Value // a shapes.Side, whatever the stream stores
 	Source                        Value // the session of executions, or else the venue
 	Price, Quantity, Filled, Open Value
 	Average                       Value  // the price of the fills
@@ -71,7 +72,10 @@ func Orders(ctx context.Context, orders, fills *Query, o OrderOptions) (*OrderLi
 	if err := checkOrderStreams(orders, fills, &o); err != nil {
 		return nil, err
 	}
-	r := &orderRun{q: orders.oneBudget(), o: &o}
+	if fills != nil {
+		fills = fills.withNames(o.FillDictionary)
+	}
+	r := &orderRun{q: orders.withNames(o.OrderDictionary).oneBudget(), o: &o}
 	r.mem, r.isReports, r.hasKinds = r.q.budget, orders.holdsExecutions(), orders.role("kind").Name != ""
 	if err := r.openSources(ctx, fills); err != nil {
 		return nil, err
@@ -295,7 +299,9 @@ func (r *orderRun) selects(s *orderState, rec []byte) bool {
 		return true
 	}
 	for i, value := range [...]int64{s.account, s.sym, int64(s.side), s.px, s.qty / r.own.qtyFactor} {
-		if m := &r.own.members[i]; m.Name != "" {
+		if i == ofSide && !r.own.side.IsStandard {
+			putValue(r.q.s, rec, &r.own.side.Codes, s.sidePlace)
+		} else if m := &r.own.members[i]; m.Name != "" {
 			_ = r.q.s.PutBits(rec, m.Index, value) // it has come from that field
 		}
 	}
@@ -400,7 +406,7 @@ func (r *orderRun) narrow(ctx context.Context) error {
 		}
 	}
 	if !r.isReports && r.hasKinds {
-		named = Or(named, Eq(r.q.role("kind").Name, int(shapes.Clear)))
+		named = Or(named, oneOf(r.own.kind.Codes, uint8(shapes.Clear)))
 	}
 	r.own.q.Where(named)
 	if r.fills != nil {

@@ -28,6 +28,7 @@ type orderEvent struct {
 	day, flags           uint32
 	kind                 shapes.Kind
 	side                 shapes.Side
+	sidePlace            uint16 // of the stored side, for the query's condition: see roles.Codes.Place
 	followsGap           bool
 }
 
@@ -58,18 +59,20 @@ const (
 
 // An orderSource turns the records of the stream of orders, or of that of fills, into events.
 type orderSource struct {
-	run       *orderRun
-	q         *Query
-	strings   Dictionary
-	fields    []string
-	members   [orderNumbers]schema.Member // without a Name if the stream lacks one
-	names     []nameColumn                // order, client and prior; or the fields in which a fill names orders
-	ref       nameColumn                  // of executions; without a table
-	qtyFactor int64                       // to the decimals of the result
-	amends    bool
-	amended   map[recordPlace]*netFill
-	byExec    map[dayExec]*netFill // the same, for the copies of a fill
-	hasGap    bool                 // since the last event
+	run        *orderRun
+	q          *Query
+	strings    Dictionary
+	fields     []string
+	members    [orderNumbers]schema.Member // without a Name if the stream lacks one
+	names      []nameColumn                // order, client and prior; or the fields in which a fill names orders
+	ref        nameColumn                  // of executions; without a table
+	places     [orderNumbers]int           // of the members among the fields
+	side, kind codeColumn
+	qtyFactor  int64 // to the decimals of the result
+	amends     bool
+	amended    map[recordPlace]*netFill
+	byExec     map[dayExec]*netFill // the same, for the copies of a fill
+	hasGap     bool                 // since the last event
 }
 
 // A nameColumn is a field with the IDs of orders.
@@ -102,7 +105,7 @@ func (r *orderRun) openSources(ctx context.Context, fills *Query) (err error) {
 		return err
 	}
 	if r.hasKinds && !r.isReports {
-		trades := In(r.q.role("kind").Name, int(shapes.Execute), shapes.KindFilled, shapes.KindLeft)
+		trades := oneOf(r.own.kind.Codes, uint8(shapes.Execute), shapes.KindFilled, shapes.KindLeft)
 		r.tradesInOrders, err = r.hasRecord(ctx, trades)
 	}
 	r.fillsApart, r.isFeed = fills != nil, r.q.hasRole(roles.Trade) && r.hasKinds
@@ -137,13 +140,18 @@ func (r *orderRun) newSource(q *Query, holds Pred, d Dictionary) (*orderSource, 
 	for i, role := range slices.Concat(rowRoles, more) {
 		s.members[i] = q.role(role)
 		if s.members[i].Name != "" {
-			s.fields = append(s.fields, s.members[i].Name)
+			s.places[i], s.fields = len(s.fields), append(s.fields, s.members[i].Name)
 		} else if i == ofPrice || i == ofQuantity {
 			return nil, noField(q.s, role, 0)
 		}
 	}
 	s.qtyFactor, _ = powersOfTen[r.qtyScale-s.members[ofQuantity].Scale].int64()
-	return s, q.refuseIDs(s.fields...)
+	if err := q.refuseIDsBeside(s.fields, s.places[ofSide], s.places[ofKind]); err != nil {
+		return nil, err
+	}
+	s.side = q.codeColumn(roles.Side, &s.fields, s.places[ofSide]) // a missing field has the place of ts
+	s.kind = q.codeColumn(roles.Kind, &s.fields, s.places[ofKind])
+	return s, nil
 }
 
 // findScope returns the numbers within whose values an ID is unique: the session, or as in a book the symbol and the
@@ -299,11 +307,18 @@ func (s *orderSource) batches(ctx context.Context) iter.Seq2[[]orderEvent, error
 }
 
 func (s *orderSource) read(events []orderEvent, rows *Rows) ([]orderEvent, error) {
+	rows.zeroNullsBeside(s.side.at, s.kind.at)
 	var v [orderNumbers][]int64
 	for i, m := range s.members {
-		v[i] = noValues[:]
-		if m.Name != "" {
-			v[i] = rows.Bits(slices.Index(s.fields, m.Name))
+		switch {
+		case m.Name == "":
+			v[i] = noValues[:]
+		case i == ofKind:
+			v[i] = s.kind.read(rows)
+		case i == ofSide:
+			v[i] = s.side.keys(rows)
+		default:
+			v[i] = rows.Bits(s.places[i])
 		}
 	}
 	if err := s.numberNames(rows); err != nil {
@@ -313,6 +328,9 @@ func (s *orderSource) read(events []orderEvent, rows *Rows) ([]orderEvent, error
 		e := orderEvent{ts: ts, px: v[ofPrice][i], qty: v[ofQuantity][i], account: v[ofAccount][i], sym: v[ofSymbol][i],
 			source: v[ofSource][i], day: uint32(v[ofDay][i]), flags: uint32(v[ofFlags][i]),
 			kind: shapes.Kind(min(uint64(v[ofKind][i]), math.MaxUint8)), side: shapes.Side(v[ofSide][i])}
+		if !s.side.IsStandard {
+			e.side, e.sidePlace = shapes.Side(s.side.Of(v[ofSide][i])), s.side.Place(v[ofSide][i])
+		}
 		e.stream, e.seq, e.isFill = rows.Stream(i), rows.Seq(i), s == s.run.fills
 		if e.isFill {
 			e.kind = shapes.Execute

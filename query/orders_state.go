@@ -73,6 +73,7 @@ type orderState struct {
 	notes                orderNotes
 	ending               shapes.Kind // Cancel, Reject, Expire or 0
 	side                 shapes.Side
+	sidePlace            uint16 // as in orderEvent
 	hasStart, isAccepted bool
 	isSelected           bool
 }
@@ -283,7 +284,7 @@ func (s *orderState) reduce(qty int64) {
 // accept takes the terms of an entry or a replacement, apart from the quantity.
 func (s *orderState) accept(e *orderEvent) {
 	if !s.isAccepted {
-		s.side = e.side
+		s.side, s.sidePlace = e.side, e.sidePlace
 	}
 	s.order, s.client = cmp.Or(e.order, s.order), cmp.Or(e.client, s.client)
 	s.account, s.px = cmp.Or(e.account, s.account), cmp.Or(e.px, s.px)

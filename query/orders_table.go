@@ -98,7 +98,8 @@ func (t *orderTable) all(yield func(*orderState) bool) {
 func (t *orderTable) add(e *orderEvent) *orderState {
 	t.count++
 	s := t.states.at(t.count)
-	*s = orderState{number: t.count, source: e.source, side: e.side, entry: e.ts, last: e.ts, lastEvent: e.ts,
+	*s = orderState{number: t.count, source: e.source, side: e.side, sidePlace: e.sidePlace,
+		entry: e.ts, last: e.ts, lastEvent: e.ts,
 		firstFill: math.MaxInt64, day: e.day}
 	return s
 }

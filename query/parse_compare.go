@@ -41,11 +41,15 @@ func (p *parser) comparison() (*node, error) {
 	if err != nil {
 		return nil, err
 	}
+	isOpposite, err := c.replaceWords()
+	if err != nil {
+		return nil, err
+	}
 	n, err := c.node()
 	if err == nil && !p.grouped {
 		_, err = n.bind(&binder{scope: p.scope, parsing: true}, false)
 	}
-	if negate {
+	if negate != isOpposite {
 		n = &node{op: opNot, kids: []*node{n}}
 	}
 	return n, err
@@ -114,7 +118,7 @@ func (c *comparand) value() error {
 	case f.unit != 0 && t.kind == tokWord && isDayWord(t.text) && !c.isName(t) && !more:
 		t.kind = tokValue
 		c.next()
-	case !more && (t.kind == tokValue || t.kind == tokString):
+	case !more && (t.kind == tokValue || t.kind == tokString || c.isBareWord(f, t)):
 		c.next()
 	default:
 		return c.computed(f)

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"iter"
 	"math"
+	"slices"
 	"time"
 
 	"example.com/ledger/internal/budget"
@@ -33,7 +34,7 @@ const (
 type PositionOptions struct {
 	Price      string // "" is "px"
 	Quantity   string // "" is "qty"; negative only in a sale
-	Side       string // of the taker, 0 for buy and 1 for sell; "" is "side", or without that field the quantity's sign
+	Side       string // of the taker; "" is "side", or without that field the quantity's sign
 	Instrument string // "" is "sym" if there is such a field, else all are one
 	Taker      string // the account that came in; "" is "taker_acct", or in executions or without that field "account"
 	Maker      string // the account that rested, which gets the other side; "" is "maker_acct" if there is one
@@ -55,7 +56,7 @@ type PositionOptions struct {
 	Lots bool
 	// Amendments configures busts and corrections. nil selects the defaults.
 	Amendments *AmendmentOptions
-	// Dictionary is needed if accounts are strings, because each field numbers its strings separately.
+	// Dictionary is needed if sides, kinds or accounts are strings. Each field numbers its strings separately.
 	// Position.Account is then a code of the taker's field, or above MakerAccounts. Load the
 	// dictionary after taking the snapshots.
 	Dictionary Dictionary
@@ -82,8 +83,8 @@ type Position struct {
 // Positions returns each account's position and realised P&L in each instrument,
 // by account and instrument. It goes through the records by number, or ByTime. Account 0
 // means one that isn't known, and has no position except in executions; records whose side is
-// neither 0 nor 1 are left out. A price or a quantity of 2^63 and more, a negative
-// quantity outside a sale, and a Dictionary with strings for sides, is ErrInvalid.
+// neither buy nor sell, or whose price or quantity is null, are left out. A price or a quantity of 2^63 and more, a
+// negative quantity outside a sale, and a string for a side that is neither stated nor a plain word, is ErrInvalid.
 //
 // Positions need all records from the first one on, or from Opening on: if any was
 // dropped that the condition on seq allows, the error is ErrIncomplete. With
@@ -106,11 +107,13 @@ func (q *Query) PositionsSeq(ctx context.Context, o PositionOptions) (iter.Seq[P
 	if q.err != nil {
 		return nil, q.err
 	}
+	q = q.withNames(o.Dictionary)
 	onlyAccount := q.role("taker_acct").Name == "" && q.checkRole("taker_acct", "") == nil && q.hasRole(roles.Account)
 	if o.Taker == "" && !q.resolver().IsOneAccount() && (q.holdsExecutions() || onlyAccount) {
 		o.Taker = cmp.Or(q.role("account").Name, "account")
 	}
-	p, err := q.trades().oneBudget().newPositionRun(o)
+	fills := q.trades().valued(defaultTo(o.Price, q.field(roles.Price)), defaultTo(o.Quantity, q.field(roles.Quantity)))
+	p, err := fills.oneBudget().newPositionRun(o)
 	if err != nil {
 		return nil, err
 	}
@@ -119,10 +122,7 @@ func (q *Query) PositionsSeq(ctx context.Context, o PositionOptions) (iter.Seq[P
 		return nil, err
 	}
 	history := p.q.withHistory()
-	if o.Dictionary != nil {
-		history.names = o.Dictionary
-	}
-	amended, err := history.amended(ctx, o.Amendments, p.fields, o.Opening.ends())
+	amended, err := history.amended(ctx, o.Amendments, append(slices.Clip(p.fields), a.side.Field.Name), o.Opening.ends())
 	if err != nil {
 		return nil, err
 	}
@@ -192,13 +192,8 @@ func (q *Query) newPositionRun(o PositionOptions) (*positionRun, error) {
 	if o.Side == "" && qty.kind.Signed() && q.signIsSide() {
 		p.empty.bySign, p.fields[2] = true, p.fields[1]
 	}
-	if err = cmp.Or(err, CheckStandardCodes(o.Dictionary, p.fields[2], "side")); err != nil {
+	if err = cmp.Or(err, q.err); err != nil {
 		return nil, err
-	}
-	if q.holdsExecutions() {
-		if err := CheckStandardCodes(o.Dictionary, q.role("kind").Name, "kind"); err != nil {
-			return nil, err
-		}
 	}
 	a := &p.empty
 	a.method, a.limit, a.px, a.qty, a.mem = o.Method, q.groups, px.scale, qty.scale, q.budget
@@ -212,10 +207,14 @@ func (q *Query) newPositionRun(o PositionOptions) (*positionRun, error) {
 	if o.ByTime {
 		a.time, p.fields = len(p.fields), append(p.fields, "ts")
 	}
-	if err := p.bindFee(); err != nil {
+	if err := q.refuseIDsBeside(p.fields, 2); err != nil {
 		return nil, err
 	}
-	if err := q.refuseIDs(p.fields...); err != nil {
+	a.side = q.codeColumn(roles.Side, &p.fields, 2)
+	if err := cmp.Or(checkCodes(a.side.Codes), p.bindFee()); err != nil {
+		return nil, err
+	}
+	if err := q.refuseIDs(p.fields[len(p.fields)-len(p.fee.fields):]...); err != nil {
 		return nil, err
 	}
 	if a.instrument >= 0 && q.holdsExecutions() {
@@ -230,10 +229,9 @@ func (q *Query) newPositionRun(o PositionOptions) (*positionRun, error) {
 	return p, err
 }
 
-// signIsSide reports whether a signed quantity stands for the side. Beside qty, a guess does not overrule the sign.
+// signIsSide reports whether a signed quantity stands for the side.
 func (q *Query) signIsSide() bool {
-	isOverruled := hasField(q.s, roles.Quantity) && q.resolver().IsGuessed(roles.Side)
-	return isOverruled || !q.hasRole(roles.Side)
+	return q.resolver().YieldsToSigns() || !q.hasRole(roles.Side)
 }
 
 func (p *positionRun) bindFee() (err error) {
@@ -280,6 +278,7 @@ type accounts struct {
 	instrument int // columns of the rows; -1 is none
 	maker      int
 	time       int
+	side       codeColumn
 	takerMask  int64 // 0 if the stream is one account, and another column stands in for the taker's
 	bySign     bool  // there is no field for the side
 	px, qty    uint8 // decimals
@@ -310,18 +309,19 @@ type legBatch struct {
 }
 
 func (a *accounts) add(r *Rows) error {
-	px, qty, side, b := r.Bits(0), r.Bits(1), r.Bits(2), &a.legs
+	px, qty, side, b := r.Bits(0), r.Bits(1), a.side.read(r), &a.legs
 	makers, err := a.makersOf(r)
 	if err != nil {
 		return err
 	}
+	a.fees.zeroNulls(r)
 	if err := a.fees.check(r); err != nil {
 		return err
 	}
 	for i := range px {
 		instrument, signed := int64(0), qty[i]*(1-2*side[i])
 		if qty[i] <= 0 || px[i] < 0 || uint64(side[i]) > 1 || a.bySign {
-			if signed, err = a.signedQuantity(r, i); err != nil {
+			if signed, err = a.signedQuantity(r, i, side[i]); err != nil {
 				return err
 			} else if signed == 0 {
 				continue
@@ -344,8 +344,8 @@ func (a *accounts) add(r *Rows) error {
 }
 
 // signedQuantity returns what the taker buys, which is negative for a sale and 0 without a side.
-func (a *accounts) signedQuantity(r *Rows, i int) (int64, error) {
-	px, qty, side := r.vals[0][i], r.vals[1][i], r.vals[2][i]
+func (a *accounts) signedQuantity(r *Rows, i int, side int64) (int64, error) {
+	px, qty := r.vals[0][i], r.vals[1][i]
 	switch columns := r.Columns; {
 	case px < 0 && !columns[0].Kind.Signed(), qty < 0 && !columns[1].Kind.Signed(), qty == math.MinInt64:
 		return 0, fmt.Errorf("%w: record %d: price %v, quantity %v", ErrInvalid, r.Seq(i),

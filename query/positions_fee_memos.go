@@ -70,7 +70,7 @@ func (p *positionRun) daysWithMemoFees(ctx context.Context, c *executionChains) 
 		wanted = Or(wanted, Ge("seq", slices.Min(c.opening)))
 	}
 	days := map[uint64]bool{}
-	memos := And(wanted, Eq(c.roles.kind.Name, int(shapes.Memo)), p.fee.stated())
+	memos := And(wanted, oneOf(c.roles.kinds, uint8(shapes.Memo)), p.fee.stated())
 	err = c.eachExecution(ctx, memos, func(l *chainLink) error {
 		if !c.inOpening(&l.tradeRecord) || (int64(l.day) >= first && int64(l.day) <= last) {
 			days[l.day] = true

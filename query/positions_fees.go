@@ -77,6 +77,13 @@ func (b *feeBook) total(r *Rows, i int) (int64, bool) {
 	})
 }
 
+// zeroNulls lets an absent fee count as none. b may be nil.
+func (b *feeBook) zeroNulls(r *Rows) {
+	for i := 0; b != nil && i < len(b.sum.fields); i++ {
+		r.zeroNulls(b.column + i)
+	}
+}
+
 // check refuses fees that of would misread. b may be nil.
 func (b *feeBook) check(r *Rows) error {
 	if b == nil || (b.isPlain() && r.Columns[b.column].Kind.Signed()) {

@@ -297,6 +297,8 @@ func (r *reordering) eachLeg(ctx context.Context, a *accounts, visit func(stream
 func (r *reordering) timedLegs(a *accounts, run *Rows, snapshotOf func(i int) int,
 	visit func(stream.Seq, timedLeg) error) error {
 	makers, err := a.makersOf(run)
+	sides := a.side.read(run)
+	a.fees.zeroNulls(run)
 	for i := 0; i < run.Len() && err == nil; i++ {
 		l := timedLeg{account: run.vals[3][i] & a.takerMask, px: run.vals[0][i], fee: a.fees.of(run, i)}
 		l.ts, l.snapshot = run.vals[a.time][i], int32(snapshotOf(i))
@@ -304,7 +306,7 @@ func (r *reordering) timedLegs(a *accounts, run *Rows, snapshotOf func(i int) in
 		if a.instrument >= 0 {
 			l.instrument = run.vals[a.instrument][i]
 		}
-		if l.qty, err = a.signedQuantity(run, i); l.qty == 0 {
+		if l.qty, err = a.signedQuantity(run, i, sides[i]); l.qty == 0 {
 			continue
 		}
 		if l.account != 0 || a.legs.own {

@@ -16,7 +16,7 @@ import (
 type LevelOptions struct {
 	Price    string // "" is "px"
 	Quantity string // "" is "qty"
-	// Side is the field with the taker's side, 0 for buy and 1 for sell, such as
+	// Side is the field with the taker's side, such as
 	// "side"; "" doesn't separate them. In order events (fields kind and order), the
 	// field side of an execution is the resting order's, and the taker has the other one.
 	// In executions it is the side of our own order.
@@ -77,12 +77,16 @@ func (q *Query) VolumeAtPriceSeq(ctx context.Context, o LevelOptions) (iter.Seq[
 	}
 	events := o.Side != "" && o.Side == q.field(roles.Side) && q.holdsOrderEvents() && !q.holdsExecutions()
 	if events {
-		by = append(by, "kind")
+		by = append(by, q.field(roles.Kind))
 	}
-	if err := q.refuseIDs(append([]string{qty}, by[len(q.by):]...)...); err != nil {
+	if err := q.refuseIDsBeside(append([]string{qty}, by[len(q.by):]...), 2, 3); err != nil {
 		return nil, err
 	}
-	sub, keys, tick := q.trades().oneBudget(), len(q.by), max(1, o.Tick)
+	sides, kinds := q.resolver().CodesIn(o.Side, roles.Side), q.codes(roles.Kind)
+	if err := checkCodes(sides); err != nil {
+		return nil, err
+	}
+	sub, keys, tick := q.trades().valued(px).oneBudget(), len(q.by), max(1, o.Tick)
 	sub.by = by
 	sub, err = sub.amended(ctx, o.Amendments, append([]string{qty}, by...), nil)
 	if err != nil {
@@ -92,12 +96,18 @@ func (q *Query) VolumeAtPriceSeq(ctx context.Context, o LevelOptions) (iter.Seq[
 	if err != nil {
 		return nil, err
 	}
-	levels := sumLevels(r, func(r *cellReader) (l Level) {
+	code := func(c *roles.Codes, cells *cellReader, row, column int) int64 {
+		if c.Field.Kind.IsID() {
+			return c.Of(c.KeyOfText(r.AppendID(nil, row, column)))
+		}
+		return c.Of(cells.word(column))
+	}
+	levels := sumLevels(r, func(r *cellReader, row int) (l Level) {
 		r.read(&l.Price, keys)
 		r.read(&l.Volume, r.Keys)
 		l.Keys, l.Count, l.Price = r.keys(0, keys), r.word(r.Keys+1), stepOf(l.Price, tick, c)
 		if o.Side != "" {
-			l.setSide(r.word(keys+1), events && executesResting(q.s, r.word(keys+2)))
+			l.setSide(code(&sides, r, row, keys+1), events && executesResting(q.s, code(&kinds, r, row, keys+2)))
 		}
 		return l
 	})
@@ -105,13 +115,13 @@ func (q *Query) VolumeAtPriceSeq(ctx context.Context, o LevelOptions) (iter.Seq[
 }
 
 // sumLevels converts the rows of a result, and adds up those of one level: its sides, and the prices of its step.
-func sumLevels(r *Result, convert func(*cellReader) Level) iter.Seq[Level] {
+func sumLevels(r *Result, convert func(_ *cellReader, row int) Level) iter.Seq[Level] {
 	return func(yield func(Level) bool) {
 		cells := newCellReader(r)
 		var sum Level
 		for i := range r.Len() {
 			cells.seek(i)
-			l := convert(cells)
+			l := convert(cells, i)
 			if i > 0 && compareLevelKeys(&sum, &l) == 0 {
 				sum.add(&l)
 				continue

@@ -92,6 +92,7 @@ func From(snapshots ...*stream.Snapshot) *Query {
 	}
 	q.v = snapshots[0]
 	q.s = q.v.Schema()
+	q.nulls = q.resolver().Nulls()
 	if len(snapshots) > 1 {
 		q.several = slices.Clone(snapshots)
 	}
@@ -195,6 +196,9 @@ func (q *Query) bind(aggs []Agg, spread bool) (*plan, error) {
 	}
 	p := &plan{s: q.s, limit: min(q.groups, math.MaxInt32), spread: spread}
 	p.binder = binder{scope: Scope{Schema: q.s, Join: q.join}, nulls: q.nulls}
+	if q.v.Versions().Meanings() != nil {
+		p.binder.meanings = new(q.resolver())
+	}
 	var err error
 	if p.where, err = q.pred.node().bind(&p.binder, false); err != nil {
 		return nil, err

@@ -212,7 +212,7 @@ func (c *reconciler) bind(pair FieldPair, o ReconcileOptions) error {
 	c.left.columns, c.right.columns = append(c.left.columns, left), append(c.right.columns, right)
 	others := right.words(c.right.q.s)
 	for i, word := range left.words(c.left.q.s) {
-		a, b := newComparedField(c.left.q.s, word, o.Left), newComparedField(c.right.q.s, others[i], o.Right)
+		a, b := newComparedField(c.left.q, word, o.Left), newComparedField(c.right.q, others[i], o.Right)
 		convert, err := newFieldConverter(a, b, c.mem)
 		if err != nil {
 			return err

@@ -6,6 +6,7 @@ import (
 	"math/bits"
 
 	"example.com/ledger/internal/budget"
+	"example.com/ledger/internal/roles"
 	"example.com/ledger/schema"
 	"example.com/ledger/shapes"
 )
@@ -25,11 +26,14 @@ type comparedField struct {
 	time       bool
 	unit       schema.Unit
 	vocabulary Vocabulary
-	codes      int // that the vocabulary has
+	codes      int         // that the vocabulary has
+	meanings   roles.Codes // without a Role unless the field has sides, kinds or statuses
 }
 
-func newComparedField(s *schema.Schema, c column, v Vocabulary) comparedField {
-	f := comparedField{Field: schema.Field{Name: c.name, Kind: c.kind, Scale: c.scale}, unit: s.Unit(), vocabulary: v}
+func newComparedField(q *Query, c column, v Vocabulary) comparedField {
+	f := comparedField{Field: schema.Field{Name: c.name, Kind: c.kind, Scale: c.scale}, unit: q.s.Unit(), vocabulary: v}
+	d, _ := v.(Dictionary)
+	f.meanings, _ = q.withNames(d).resolver().CodesOf(c.name)
 	if f.time = c.id == colTime || f.IsTime(); v != nil {
 		f.codes = v.Len(c.name)
 	}
@@ -78,6 +82,8 @@ func newFieldConverter(left, right comparedField, mem *Budget) (fieldConverter, 
 	switch {
 	case left.time != right.time:
 		return nil, fmt.Errorf("%w: cannot compare %s with %s: only one is a time", ErrInvalid, left.Name, right.Name)
+	case needsWords(&left.meanings, &right.meanings):
+		return wordConverter(&left.meanings, &right.meanings), nil
 	case left.codes > 0 || right.codes > 0:
 		return stringConverter(left, right, mem)
 	case left.perUnit() == right.perUnit() && (left.Kind == schema.U64) == (right.Kind == schema.U64):
@@ -102,6 +108,36 @@ func newFieldConverter(left, right comparedField, mem *Budget) (fieldConverter, 
 		}
 		return word, lost == 0 && word <= highest
 	}, nil
+}
+
+// needsWords reports whether two fields compare by what their values mean, because a stream states other codes.
+func needsWords(left, right *roles.Codes) bool {
+	isTranslated := func(c *roles.Codes) bool { return c.IsStated && !c.IsStandard }
+	areKnown := len(left.Values) > 0 && len(right.Values) > 0
+	return left.Role == right.Role && areKnown && (isTranslated(left) || isTranslated(right))
+}
+
+// wordConverter prefers the same value where the left stream has several for a word. A value without a word equals
+// only itself, and only if it has none on the left either.
+func wordConverter(left, right *roles.Codes) fieldConverter {
+	keys, isListed := map[uint64]uint64{}, map[uint64]bool{}
+	for _, v := range right.Values {
+		isListed[uint64(v.Key)] = true
+		for i, other := range left.With(v.Code) {
+			if i == 0 || other.Text == v.Text {
+				keys[uint64(v.Key)] = uint64(other.Key)
+			}
+		}
+	}
+	for _, v := range left.Values {
+		isListed[uint64(v.Key)] = true
+	}
+	return func(word uint64) (uint64, bool) {
+		if key, ok := keys[word]; ok {
+			return key, true
+		}
+		return word, !isListed[word] && !left.AreStrings && !right.AreStrings
+	}
 }
 
 func stringConverter(left, right comparedField, mem *Budget) (fieldConverter, error) {

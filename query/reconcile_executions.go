@@ -128,11 +128,11 @@ func (c *reconciler) commonID(left, right column) (schema.Kind, bool) {
 func (s *reconcileSide) addID(c column, kind schema.Kind, v Vocabulary) {
 	if c.kind != kind {
 		s.recodings = append(s.recodings,
-			recoding{len(s.fields), newComparedField(s.q.s, c, v), schema.Field{Name: c.name, Kind: kind}})
+			recoding{len(s.fields), newComparedField(s.q, c, v), schema.Field{Name: c.name, Kind: kind}})
 	}
 	words := c.words(s.q.s)
 	for i := range wordCount(kind) {
-		s.addField(newComparedField(s.q.s, words[min(i, len(words)-1)], nil), nil)
+		s.addField(newComparedField(s.q, words[min(i, len(words)-1)], nil), nil)
 	}
 	c.kind = kind
 	s.columns = append(s.columns, c)

@@ -11,7 +11,7 @@ import (
 // role in package roles, the same records would give another result, so the query is refused.
 
 func (q *Query) resolver() roles.Resolver {
-	return roles.Resolver{History: q.v.Versions(), Schema: q.s, Stated: q.stated}
+	return roles.Resolve(q.v.Versions(), q.s, q.names, q.stated)
 }
 
 // field returns the name of the field with a role. If there is none, the schema lacks that name.
@@ -74,7 +74,7 @@ func (q *Query) checkRoles(names ...string) error {
 
 // checkRole is checkRoles for one field. flag, unless empty, is the one that selects another field.
 func (q *Query) checkRole(name, flag string) error {
-	has := func(s *schema.Schema) bool { return hasField(s, name) }
+	has := func(s *schema.Schema) bool { return hasField(s, name) || hasField(s, q.field(name)) }
 	if q.hasRole(name) || q.field(name) == "" {
 		return nil
 	}
@@ -123,10 +123,10 @@ func (q *Query) checkEventRoles() error {
 	if q.holdsExecutions() || !hadOrderEvents {
 		return nil
 	}
-	return q.checkRoles("kind", roles.Order, "venue_seq")
+	return q.checkRoles(roles.Kind, roles.Order, "venue_seq")
 }
 
-func (q *Query) holdsOrderEvents() bool { return hasField(q.s, "kind") && q.hasRole(roles.Order) }
+func (q *Query) holdsOrderEvents() bool { return q.hasRole(roles.Kind) && q.hasRole(roles.Order) }
 
 func hasOrderEvents(s *schema.Schema) bool {
 	return hasField(s, "kind") && hasField(s, "order")

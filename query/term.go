@@ -136,7 +136,8 @@ func (f *Filter) compute(t *term, rec []byte) (int192, bool) {
 	case t.op == xNumber:
 		return t.k, true
 	case t.op == xField:
-		return int192Bits(f.bits(rec, t.col, t.kind), t.kind.Signed()), true
+		stored := f.bits(rec, t.col, t.kind)
+		return int192Bits(stored, t.kind.Signed()), t.null == nil || *t.null != int64(stored)
 	case t.op == xIf && f.match(t.cond, rec):
 		return f.compute(t.a, rec)
 	case t.op == xIf:

@@ -174,4 +174,5 @@ func (x *execution) noteAmendments(ctx context.Context) {
 	}
 	x.noteStored(ctx, "the stream", x.view.Snapshots[0], q, "aggregates count all records as stored")
 	x.noteOrderEvents("the stream", x.view.Snapshots[0], "where", x.args["where"]+" "+x.args["by"])
+	x.noteSummedOrders()
 }

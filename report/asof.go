@@ -115,7 +115,7 @@ func (x *execution) bindAsOf(ctx context.Context) error {
 		return inParam("asof-where", err)
 	}
 	if x.args["amendments"] == "apply" {
-		x.surround(ctx, source, view)
+		x.surround(source, view)
 	}
 	j.Join = query.Join{Name: strings.TrimSuffix(prefix, "="), Right: x.from(view).Where(holds),
 		On: x.args.list("on"), Texts: left, RightTexts: joinedTexts{right, codes},
@@ -170,6 +170,7 @@ func (x *execution) openOther(ctx context.Context, param, name string) (Source, 
 	v, err := source.View(ctx)
 	if err == nil {
 		x.cleanup = append(x.cleanup, v.Close)
+		x.useNames(source, v)
 	}
 	return source, v, err
 }

@@ -54,8 +54,8 @@ func TestJoinedTimesPrintAsTimes(t *testing.T) {
 			args Args
 			want string
 		}{
-			{Args{}, "2026-10-12T09:30:00" + c.ts + "Z,0"},
-			{Args{"raw": "true"}, fmt.Sprint(open.Unix(), c.raw, ",0")},
+			{Args{}, "2026-10-12T09:30:00" + c.ts + "Z,"},
+			{Args{"raw": "true"}, fmt.Sprint(open.Unix(), c.raw, ",")},
 			{Args{"asof_where": "seq == 0", "select": "min(q.venue_ts)"}, "2026-10-12T09:30:00." + zeros + "Z"},
 			{Args{"tolerance": "1ms"}, ","},
 		} {

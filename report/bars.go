@@ -71,7 +71,9 @@ func bars(ctx context.Context, x *execution) error {
 	if err != nil {
 		return err
 	}
-	x.noteMixedKinds()
+	if err := x.takeFills(ctx); err != nil {
+		return err
+	}
 	q, err := x.grouped(ctx, c.keys)
 	if err != nil {
 		return err

@@ -80,13 +80,10 @@ func book(ctx context.Context, x *execution) (err error) {
 	if o.Records != query.Requests && x.hasField("venue_seq") {
 		o.Left = shapes.KindLeft
 	}
-	if err := x.checkStandardCodes(ctx, "side", "kind"); err != nil {
-		return err
-	}
 	if _, err := x.selection(ctx); err != nil {
 		return err
 	}
-	if err := x.checkSideNumbers(ctx); err != nil {
+	if err := x.checkOrderCodes(ctx); err != nil {
 		return err
 	}
 	err = x.requireRoles(x.view.Snapshots[0], roles.Price, roles.Quantity, roles.Order, roles.Side)
@@ -175,7 +172,7 @@ func useCheckpoints(x *execution, o *query.BookOptions) {
 		return
 	}
 	rules := fmt.Sprint(x.holds, o.Records, o.Amendments, o.IgnoreVenue, snap.Dropped(), snap.Horizon(), x.schema,
-		x.stated)
+		x.stated, x.roles().Revision())
 	key := trackKey{x.view.ID, rules, x.args.flag("partial")}
 	_, to := x.bounds()
 	if saved := cache.before(key, snap, min(to, snap.End())); saved != nil {

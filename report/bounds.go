@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"example.com/ledger/internal/roles"
 	"example.com/ledger/internal/text/units"
 	"example.com/ledger/query"
 	"example.com/ledger/stream"
@@ -41,10 +42,24 @@ func (a Args) mayNameTimes() bool {
 func (p Param) isCondition() bool { return p.Type == Expression && p.Name != "select" }
 
 // Doubts returns warnings about a selection that is valid, but probably not what was meant. from and to may be nil.
-func (internalAPI) Doubts(ctx context.Context, c Condition, from, to *stream.Seq, v *View, load loader) []string {
+func (internalAPI) Doubts(ctx context.Context, c Condition, from, to *stream.Seq, source Source, v *View,
+	load loader) []string {
+	notes := rangeDoubts(ctx, c, from, to, v, load)
+	r := roles.Resolve(v.Snapshots[0].Versions(), v.Snapshots[0].Schema(), newLazyNames(ctx, load), nil)
+	if !comparesSides(r, c.Where) {
+		return notes
+	}
+	if warning := sideWarning(ctx, source, r); warning != "" {
+		notes = append(notes, warning)
+	}
+	return notes
+}
+
+func rangeDoubts(ctx context.Context, c Condition, from, to *stream.Seq, v *View, load loader) []string {
 	var where query.Pred
 	if len(c.Where) < longCondition && strings.Contains(c.Where, "ts") { // a longer one was not typed
-		codes := &lazyDictionary{ctx: ctx, load: load, allowUnknown: true}
+		codes := &lazyDictionary{ctx: ctx, load: load, allowUnknown: true,
+			meanings: roles.Resolve(v.Snapshots[0].Versions(), v.Snapshots[0].Schema(), nil, nil)}
 		where, _ = query.ParseWhereTexts(v.Snapshots[0].Schema(), c.Where, codes) // the query reports an error
 	}
 	notes := queries.Doubts(ctx, c.inTimes(where), v.Snapshots)
@@ -77,7 +92,7 @@ func (x *execution) noteDoubts(ctx context.Context) {
 	if !x.args.has("to") {
 		to = nil
 	}
-	for _, note := range (internalAPI{}).Doubts(ctx, c, &from, to, x.view, x.source.Dictionary) {
+	for _, note := range rangeDoubts(ctx, c, &from, to, x.view, x.source.Dictionary) {
 		x.note("%s", note)
 	}
 }

@@ -182,7 +182,9 @@ func candles(ctx context.Context, x *execution) error {
 	if err != nil {
 		return err
 	}
-	x.noteMixedKinds()
+	if err := x.takeFills(ctx); err != nil {
+		return err
+	}
 	if x.args.flag("follow") {
 		return c.follow(ctx)
 	}

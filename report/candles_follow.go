@@ -31,6 +31,7 @@ func (c *candleRun) follow(ctx context.Context) error {
 	if c.view.Partitioned {
 		pause = partition.DelayDefault
 	}
+	fields := c.roles().All()
 	for {
 		pending, err := f.round(ctx)
 		c.memory.Reset() // the next record may be hours away
@@ -45,6 +46,9 @@ func (c *candleRun) follow(ctx context.Context) error {
 		}
 		if err != nil {
 			return err
+		}
+		if !maps.Equal(fields, c.roles().All()) { // each round reads the other meanings again, but its columns are fixed
+			return invalid("the stream now states other roles for its fields: start the query again")
 		}
 	}
 }

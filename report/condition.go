@@ -1,12 +1,14 @@
 package report
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"math"
 	"strconv"
 
 	"example.com/ledger/dictionary"
+	"example.com/ledger/internal/roles"
 	"example.com/ledger/query"
 	"example.com/ledger/schema"
 )
@@ -15,7 +17,7 @@ import (
 const ConditionHelp = `A condition compares fields, seq and ts with values: == != < <= > >=, "in [1,
 2]", "between 1 and 5", joined by && || ! and brackets. A field with a scale
 compares with decimals, and ts with absolute or relative times: 'px >= 64000.00
-&& ts >= 10m'. The fields side and kind compare with names: 'side == "buy"'. A
+&& ts >= 10m'. Sides, kinds and statuses compare with words: 'side == "buy"'. A
 dictionary field compares with quoted strings, by == != and in: 'sym in
 ["BTC-USD", "ETH-USD"]'. A string that is not in the dictionary is an error.
 Both sides may use fields and + - * / % & |: 'taker_acct == maker_acct',
@@ -27,6 +29,8 @@ type Condition struct {
 	Since, Until *int64 // the half-open range of ts, in the stream's unit
 	// AllowUnknown accepts strings that are not in the dictionary yet. No record equals them.
 	AllowUnknown bool
+	// Versions, unless nil, gives the condition the sides, kinds, statuses and nulls that the stream states.
+	Versions *schema.History
 }
 
 // Bind parses the condition. It needs the dictionary only for a string. unknown reports
@@ -39,11 +43,14 @@ func (c Condition) Bind(ctx context.Context, s *schema.Schema,
 }
 
 func (c Condition) filter(s *schema.Schema, codes *lazyDictionary) (query.Pred, *query.Filter, error) {
+	if codes.meanings.Schema == nil {
+		codes.meanings = roles.Resolve(c.Versions, s, nil, nil)
+	}
 	holds, err := c.bind(query.Scope{Schema: s, Texts: codes}, codes)
 	if err != nil {
 		return holds, nil, err
 	}
-	f, err := query.NewFilter(s, holds)
+	f, err := queries.NewFilter(codes.meanings, holds)
 	return holds, f, codes.failure("where", err)
 }
 
@@ -141,6 +148,9 @@ type joinedTexts struct {
 // Composed returns text in NFC.
 func (t joinedTexts) Composed(text string) string { return t.codes.Composed(text) }
 
+// CodesOf is as for the stream's own strings.
+func (t joinedTexts) CodesOf(field string) (roles.Codes, bool) { return t.codes.CodesOf(field) }
+
 // Excuses is as for the stream's own strings.
 func (t joinedTexts) Excuses(field, text string) bool { return t.codes.Excuses(field, text) }
 
@@ -154,6 +164,7 @@ type lazyDictionary struct {
 	awaited      map[string]*awaitedField // nil unless allowUnknown applied
 	peeked       bool                     // Stored has tried to load d
 	onUnknown    func(Event)              // if not nil, a string that has not traded yet is a note
+	meanings     roles.Resolver           // without a dictionary; may be zero
 	noted        []string                 // the fields that it was called for
 }
 
@@ -169,6 +180,19 @@ func (l *lazyDictionary) failure(param string, err error) error {
 		return inParam(param, err)
 	}
 	return nil
+}
+
+// CodesOf lets package query replace the words of sides, kinds and statuses with their values.
+func (l *lazyDictionary) CodesOf(field string) (roles.Codes, bool) {
+	r := l.meanings
+	if r.Schema == nil {
+		return roles.Codes{}, false
+	}
+	r.Dictionary = lazyNames(func() *dictionary.Dictionary {
+		l.Has(field) // loads it
+		return cmp.Or(l.d, dictionary.New([16]byte{}))
+	})
+	return r.CodesOf(field)
 }
 
 // Len implements query.Dictionary. What is derived from it does not hold for later strings.

@@ -26,13 +26,15 @@ func (x *execution) parseWhere(ctx context.Context) (query.Pred, error) {
 	}
 	holds, err := Condition{Where: x.args["where"]}.bind(x.scope(ctx))
 	if err == nil {
+		holds = x.onlyFills(holds)
 		x.kept = keptCondition{holds, basis}
 	}
 	return holds, err
 }
 
-// conditionBasis describes what the meaning of the condition depends on: the schema, the writers, of which another may
-// have other codes, and the strings of the fields that it may name. It is "" if the condition is not to be kept.
+// conditionBasis describes what the meaning of the condition depends on: the schema, the meanings, the writers, of which
+// another may have other codes, and the strings of the fields that it may name. It is ""
+// if the condition is not to be kept.
 func (x *execution) conditionBasis(ctx context.Context) string {
 	where := x.args["where"]
 	if len(where) < longCondition || !x.args.flag("follow") || x.joined != nil {
@@ -43,6 +45,7 @@ func (x *execution) conditionBasis(ctx context.Context) string {
 		return ""
 	}
 	var basis strings.Builder
+	fmt.Fprintln(&basis, x.roles().Revision())
 	for _, snap := range x.view.Snapshots {
 		end := snap.Position(snap.End())
 		fmt.Fprintln(&basis, end.Lineage, end.Session)

@@ -43,8 +43,9 @@ type execution struct {
 	view     *View
 	schema   *schema.Schema
 
-	names  *dictionary.Dictionary    // if not nil, it replaces the stream's in conditions and results
-	around map[[16]byte]surroundings // by stream
+	names   *dictionary.Dictionary        // if not nil, it replaces the stream's in conditions and results
+	around  map[[16]byte]surroundings     // by stream
+	strings map[[16]byte]query.Dictionary // by stream: see useNames
 
 	fileEnds map[int][]stream.Seq // by partition, so that all runs of positions have the same
 
@@ -55,8 +56,10 @@ type execution struct {
 
 	unknown []string // the notes so far about strings that a field lacks
 
-	notedSymbols, notedSigns bool // see noteMixedTrades
-	hasWritten               bool // the writer may have been called
+	notedSymbols, notedSigns  bool // see noteMixedTrades
+	notedSides, notedUnlisted bool // see noteAssumedSides and checkCodes
+	takesFills                bool // see takeFills
+	hasWritten                bool // the writer may have been called
 }
 
 // admit takes a scan slot.
@@ -96,6 +99,7 @@ func (x *execution) acquire() (_ context.Context, err error) {
 	}
 	x.cleanup = append(x.cleanup, x.view.Close)
 	x.schema = x.view.Snapshots[0].Schema()
+	x.useNames(x.source, x.view)
 	return x.scan, nil
 }
 
@@ -255,6 +259,13 @@ func (x *execution) printer(columns []printing.ResultColumn, keys []printing.Col
 			return nil, fmt.Errorf("%w: %w", ErrDictionary, err)
 		}
 		texts = printing.NewTexts(cmp.Or(x.names, d))
+	}
+	nulls := x.roles().DeclaredNulls()
+	for i, c := range columns {
+		isKey := slices.ContainsFunc(keys, func(k printing.Column) bool { return k.Field.Name == c.Name })
+		if null, ok := nulls[c.Name]; ok && isKey {
+			columns[i].Null = &null
+		}
 	}
 	p := printing.NewResults(x.schema.Unit(), columns, texts)
 	p.Symbols(keys, x.holds)

@@ -5,14 +5,12 @@ import (
 	"context"
 	"math"
 	"slices"
-	"strconv"
 	"strings"
 
 	"example.com/ledger/internal/roles"
 	"example.com/ledger/internal/text/printing"
 	"example.com/ledger/query"
 	"example.com/ledger/schema"
-	"example.com/ledger/shapes"
 	"example.com/ledger/stream"
 )
 
@@ -39,17 +37,15 @@ func (x *execution) amends(m query.AmendmentMode, snap *stream.Snapshot) bool {
 	return m.Applies(snap.Schema()) || m != query.IgnoreAmendments && holdsExecutions(snap)
 }
 
-// noteOrderEvents warns that a query takes the order events of executions too, unless its condition names the kind.
+// noteOrderEvents warns that a query takes the order events beside the fills too, unless its condition names the kind.
 func (x *execution) noteOrderEvents(name string, snap *stream.Snapshot, flag, condition string) {
-	kind, execute := roleName(snap, "kind"), `"execute"`
-	if !holdsExecutions(snap) || kind != "" && strings.Contains(condition, kind) {
+	r := x.rolesOf(snap)
+	kind := r.Field(roles.Kind)
+	if strings.Contains(condition, kind) || r.Holds().FillKinds == nil {
 		return
 	}
-	if kind != "kind" { // only that field has names for its numbers
-		execute = strconv.Itoa(int(shapes.Execute))
-	}
-	x.note("%s holds order events as well as fills, and all of them count; --%s '%s == %s' takes the fills",
-		name, flag, cmp.Or(kind, "kind"), execute)
+	x.note(`%s holds order events as well as fills, and all of them count; --%s '%s == "execute"' takes the fills`,
+		name, flag, kind)
 }
 
 // executionLifecycle prints the usual columns of a lifecycle, and then the IDs of each record.
@@ -87,7 +83,7 @@ func executionLifecycle(ctx context.Context, x *execution, columns []printing.Re
 			columns = append(columns, textColumn(name))
 		}
 	}
-	kind, _ := snap.Versions().Index(x.schema, "kind")
+	kinds := x.roles().Codes(roles.Kind)
 	p, err := x.begin(columns, nil)
 	if err != nil {
 		return err
@@ -97,7 +93,7 @@ func executionLifecycle(ctx context.Context, x *execution, columns []printing.Re
 			p.Row.Int(int64(e.Stream))
 		}
 		p.Time(e.Time)
-		p.Row.Text(cmp.Or(printing.AmendmentName(e), shapes.Kind(x.schema.Uint(e.Record, kind)).String()))
+		p.Row.Text(cmp.Or(printing.AmendmentName(e), printing.KindName(&kinds, e.Record)))
 		p.Row.Uint(uint64(e.Seq))
 		p.Cells(e.Price, e.Quantity, e.Filled)
 		for _, id := range ids {

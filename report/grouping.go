@@ -3,6 +3,7 @@ package report
 import (
 	"context"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -83,6 +84,7 @@ func (x *execution) grouped(ctx context.Context, keys []printing.Column) (*query
 		q.By(k.Field.Name)
 	}
 	x.nulls = map[string]int64{}
+	maps.Copy(x.nulls, x.roles().DeclaredNulls())
 	declared := map[string][]string{} // by the prefix of the stream
 	for _, item := range x.args.list("null") {
 		s, inner := x.schemaOf(item)

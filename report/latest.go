@@ -128,7 +128,8 @@ func (x *execution) beginRows(columns []Column) error {
 
 func (x *execution) recordPrinter(ctx context.Context) (*printing.Records, error) {
 	p, err := printing.NewRecords(x.schema, printing.RecordOptions{Columns: x.args.fieldNames("columns"),
-		Nulls: x.args.list("null"), Raw: x.args.flag("raw"), Partitioned: x.view.Partitioned})
+		Nulls: x.args.list("null"), Raw: x.args.flag("raw"), Partitioned: x.view.Partitioned,
+		Versions: x.view.Snapshots[0].Versions()})
 	if err != nil {
 		return nil, asInvalid(err)
 	}

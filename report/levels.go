@@ -59,7 +59,9 @@ func levels(ctx context.Context, x *execution) error {
 			return err
 		}
 	}
-	x.noteMixedKinds()
+	if err := x.takeFills(ctx); err != nil {
+		return err
+	}
 	x.noteCodesAsNumbers(o.Price, o.Quantity)
 	q, err := x.available(ctx)
 	if err == nil {
@@ -101,14 +103,12 @@ func (x *execution) checkLevels(ctx context.Context, o query.LevelOptions) error
 	if err := x.checkVolume(ctx, o.Quantity); err != nil || o.Side == "" {
 		return err
 	}
-	coded := []string{"side"}
 	if x.hasField(x.roles().Field(roles.Order)) {
-		coded = append(coded, "kind")
+		if err := new(x.roles().Codes(roles.Kind)).Check(); err != nil {
+			return asInvalid(err)
+		}
 	}
-	if err := x.checkStandardCodes(ctx, coded...); err != nil {
-		return err
-	}
-	return x.checkSideNumbers(ctx)
+	return x.checkSides(ctx)
 }
 
 // positiveDecimal returns an argument as a field with that scale would store it.

@@ -9,7 +9,6 @@ import (
 	"example.com/ledger/internal/roles"
 	"example.com/ledger/internal/text/printing"
 	"example.com/ledger/query"
-	"example.com/ledger/schema"
 	"example.com/ledger/stream"
 )
 
@@ -101,7 +100,8 @@ func (x *execution) setIDFields(o *query.LifecycleOptions, fills *stream.Snapsho
 	if fills != nil && o.FillFields == nil && !slices.ContainsFunc(usualFillFields, inFills) {
 		ours, _ := x.schema.Member(o.OrderFields[0])
 		theirs, found := fills.Schema().Member(x.rolesOf(fills).Field(roles.Order))
-		if found && theirs.Kind == ours.Kind && !inFills("kind") { // with a kind, not all records are fills
+		// With a kind, not all records are fills.
+		if found && theirs.Kind == ours.Kind && !inFills(x.rolesOf(fills).Field(roles.Kind)) {
 			o.FillFields = []string{theirs.Name}
 			return nil
 		}
@@ -165,8 +165,8 @@ func lifecycle(ctx context.Context, x *execution) error {
 	if err != nil {
 		return asInvalid(err)
 	}
-	if err := x.checkStandardCodes(ctx, "kind"); err != nil {
-		x.note("executions are not recognized: %s", bare(err))
+	if err := new(x.roles().Codes(roles.Kind)).Check(); err != nil {
+		x.note("executions may not be recognized: %v", err)
 	}
 	amendments := x.newAmendmentLog()
 	o := query.LifecycleOptions{Amendments: &amendments.AmendmentOptions, Exec: x.args.flag("exec"),
@@ -191,7 +191,7 @@ func (x *execution) openFills(ctx context.Context, o *query.LifecycleOptions) (f
 		if err != nil {
 			return nil, err
 		}
-		x.surround(ctx, source, v)
+		x.surround(source, v)
 		fills, snap = v, v.Snapshots[0]
 		if err := cmp.Or(x.checkStated(snap.Schema()), x.requireRoles(snap, roles.Price, roles.Quantity)); err != nil {
 			return nil, invalid("fills: %v", err)
@@ -213,11 +213,10 @@ func orderLifecycle(ctx context.Context, x *execution, columns []printing.Result
 	}
 	var fills *query.Query
 	var fillSnapshot *stream.Snapshot
-	var fillSchema *schema.Schema
 	ordersSplit, fillsSplit := len(x.view.Snapshots) > 1, false
 	if v != nil {
 		fills, fillsSplit = x.from(v), len(v.Snapshots) > 1
-		fillSnapshot, fillSchema = v.Snapshots[0], v.Snapshots[0].Schema()
+		fillSnapshot = v.Snapshots[0]
 	}
 	if o.Name, err = x.orderName(o); err != nil {
 		return err
@@ -234,8 +233,8 @@ func orderLifecycle(ctx context.Context, x *execution, columns []printing.Result
 		return x.listOrders(ctx, v, o, amendments, append([]query.Event{}, events...))
 	}
 	x.noteVenues(events)
-	x.noteUnpricedEvents(events, x.schema, false)
-	x.noteUnpricedEvents(events, cmp.Or(fillSchema, x.schema), true)
+	x.noteUnpricedEvents(events, x.view.Snapshots[0], false)
+	x.noteUnpricedEvents(events, cmp.Or(fillSnapshot, x.view.Snapshots[0]), true)
 	warned := amendments.noteUnapplied(ctx, x.view.Snapshots[0], x.from(x.view))
 	if fills != nil && !warned {
 		amendments.noteUnapplied(ctx, fillSnapshot, fills)
@@ -244,6 +243,7 @@ func orderLifecycle(ctx context.Context, x *execution, columns []printing.Result
 	if ordersSplit || fillsSplit {
 		columns = slices.Insert(columns, 0, countColumn("partition"))
 	}
+	kinds := x.roles().Codes(roles.Kind)
 	p, err := x.begin(columns, nil)
 	if err != nil {
 		return err
@@ -254,7 +254,7 @@ func orderLifecycle(ctx context.Context, x *execution, columns []printing.Result
 		} else if ordersSplit || fillsSplit {
 			p.Row.Empty()
 		}
-		if err := p.Events(x.schema, events[i:i+1], x.w.Write); err != nil {
+		if err := p.Events(&kinds, events[i:i+1], x.w.Write); err != nil {
 			return err
 		}
 	}

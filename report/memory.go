@@ -51,7 +51,10 @@ func (x *execution) from(v *View) *query.Query {
 	if x.o.MaxGroups > 0 {
 		q.MaxGroups(x.o.MaxGroups)
 	}
-	x.around[streamOf(v)].apply(q, x.stated)
+	queries.UseMeanings(q, x.strings[streamOf(v)], x.stated)
+	if others := x.around[streamOf(v)].others; others != nil {
+		queries.AmendAcross(q, others.Snapshots, nil)
+	}
 	return q
 }
 

@@ -45,7 +45,7 @@ func orders(ctx context.Context, x *execution) error {
 	if _, err := x.selection(ctx); err != nil {
 		return err
 	}
-	if err := cmp.Or(x.checkStandardCodes(ctx, "side", "kind"), x.checkSideNumbers(ctx)); err != nil {
+	if err := x.checkOrderCodes(ctx); err != nil {
 		return err
 	}
 	amendments := x.newAmendmentLog()
@@ -129,7 +129,7 @@ func (x *execution) listOrders(ctx context.Context, fills *View, of query.Lifecy
 }
 
 func (x *execution) noteOrderList(list *query.OrderList) {
-	if roleName(x.view.Snapshots[0], "kind") == "" {
+	if !x.hasField(x.roles().Field(roles.Kind)) {
 		x.note("the stream has no field kind, so each record enters an order, and none cancels one")
 	}
 	var counts []string
@@ -160,6 +160,9 @@ func textColumn(name string) printing.ResultColumn {
 // orderColumns returns the columns of printOrder. traded is the stream with the fills.
 func (x *execution) orderColumns(traded *stream.Snapshot) (columns []printing.ResultColumn) {
 	field := func(name string) printing.ResultColumn {
+		if name == roles.Side && !x.roles().Codes(roles.Side).IsStandard { // the query has translated it
+			return printing.ResultColumn{Column: query.Column{Name: name, Kind: schema.U8}}
+		}
 		if own := roleName(x.view.Snapshots[0], x.roles().Field(name)); own != "" {
 			found, _ := x.columns([]string{name, own})
 			return found[0]

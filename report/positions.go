@@ -171,7 +171,9 @@ func positions(ctx context.Context, x *execution) error {
 	if err := x.checkSigns(ctx); err != nil {
 		return err
 	}
-	x.noteMixedKinds()
+	if err := x.takeFills(ctx); err != nil {
+		return err
+	}
 	names, err := x.accountNames(ctx)
 	if err != nil {
 		return err
@@ -378,8 +380,8 @@ func (r *positionsRun) computeEither(ctx context.Context,
 func (r *positionsRun) compute(ctx context.Context) (iter.Seq[query.Position], error) {
 	r.options.Dictionary = r.names.accountNames
 	q, err := r.history(ctx)
-	if err == nil && !r.names.Has(r.side) {
-		err = r.checkSideNumbers(ctx)
+	if err == nil {
+		err = r.checkSides(ctx)
 	}
 	if err != nil {
 		return nil, err
@@ -434,6 +436,7 @@ func (r *positionsRun) review(ctx context.Context, list iter.Seq[query.Position]
 	}
 	r.noteMissingFees(ctx, list)
 	r.noteSidelessFills(ctx)
+	r.noteUnvaluedFills(ctx)
 	r.noteUnnamedSymbol(ctx, names)
 	r.noteMixedPrices(names, list)
 	r.noteUnpriced(ctx, r.px, unpricedAsZero)

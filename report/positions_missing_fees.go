@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"example.com/ledger/internal/format/fixrecord"
+	"example.com/ledger/internal/roles"
 	"example.com/ledger/query"
 	"example.com/ledger/shapes"
 	"example.com/ledger/stream"
@@ -39,9 +40,7 @@ func (r *positionsRun) noteMissingFees(ctx context.Context, list iter.Seq[query.
 // noteOrderFees warns of an order whose event states a higher fee than its fills. Most senders only repeat the total of
 // the fills there, so it cannot simply be added.
 func (r *positionsRun) noteOrderFees(ctx context.Context, field string) {
-	kind := roleName(r.view.Snapshots[0], "kind")
-	isEvent := query.Or(query.Eq(kind, int(shapes.Memo)), query.Eq(kind, int(shapes.Cancel)),
-		query.Eq(kind, int(shapes.Expire)))
+	isEvent := hasCode(r.roles(), roles.Kind, shapes.Memo, shapes.Cancel, shapes.Expire)
 	lacking := map[string]int64{}
 	for f := range r.orderFees(ctx, field, query.And(r.holds, isEvent, query.Ne(field, 0))) {
 		if !f.ofTrade {
@@ -83,6 +82,7 @@ type orderFee struct {
 func (r *positionsRun) orderFees(ctx context.Context, field string, p query.Pred) iter.Seq[orderFee] {
 	const passedOn = shapes.FlagReplay | fixrecord.Charged
 	role := func(name string) string { return roleName(r.view.Snapshots[0], r.roles().Field(name)) }
+	kinds := r.roles().Codes(roles.Kind)
 	q := r.from(r.view).Where(p).OnMissing(func(*stream.DroppedError) {}).Reverse()
 	return func(yield func(orderFee) bool) {
 		for rows, err := range q.Rows(ctx, role("order"), field, role("kind"), role("flags")) {
@@ -90,7 +90,7 @@ func (r *positionsRun) orderFees(ctx context.Context, field string, p query.Pred
 				continue
 			}
 			for i, fee := range rows.Bits(1) {
-				ofTrade := rows.Bits(2)[i] == int64(shapes.Execute) || rows.Bits(3)[i]&passedOn != 0
+				ofTrade := kinds.Of(rows.Bits(2)[i]) == int64(shapes.Execute) || rows.Bits(3)[i]&passedOn != 0
 				if !yield(orderFee{string(rows.AppendID(nil, i, 0)), max(fee, -fee), ofTrade}) {
 					return
 				}

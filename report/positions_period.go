@@ -9,7 +9,6 @@ import (
 
 	"example.com/ledger/internal/access"
 	"example.com/ledger/query"
-	"example.com/ledger/shapes"
 	"example.com/ledger/stream"
 )
 
@@ -102,8 +101,8 @@ func (x *execution) split(holds query.Pred, names accountNames) (parts selection
 	if err != nil {
 		return parts, err
 	}
-	kind := roleName(x.view.Snapshots[0], "kind")
-	parts.positions, parts.period, parts.allFills = queries.Split(f, names.taker, names.maker, x.sym, x.side, kind)
+	fields := append(x.roles().Holds().Fields, names.taker, names.maker, x.sym, x.side)
+	parts.positions, parts.period, parts.allFills = queries.Split(f, fields...)
 	return parts, nil
 }
 
@@ -149,14 +148,6 @@ func (x *execution) whereOmitsEarlierFills(ctx context.Context, names accountNam
 	omitted := query.And(parts.positions, x.isFill(), query.Not(where), query.Le("ts", start.time))
 	_, _, found := x.findLast(ctx, omitted, "ts")
 	return found
-}
-
-// isFill excludes the order events of executions.
-func (x *execution) isFill() query.Pred {
-	if !x.holdsExecutions() {
-		return query.And()
-	}
-	return query.Eq(roleName(x.view.Snapshots[0], "kind"), int(shapes.Execute))
 }
 
 // passReplacedGaps lets q skip the dropped records that are older than its period, because a statement stands for

@@ -73,7 +73,7 @@ func (r *positionsRun) readLastPrices(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	r.surround(ctx, source, v)
+	r.surround(source, v)
 	snap, end := v.Snapshots[0], r.end
 	other := &execution{source: source, view: v, schema: snap.Schema()}
 	px, sym := r.rolesOf(snap).Field(roles.Price), r.rolesOf(snap).Field(roles.Symbol)
@@ -84,8 +84,12 @@ func (r *positionsRun) readLastPrices(ctx context.Context) error {
 		return invalid("--marks: that stream has other sequence numbers: use --until or --day, not --to")
 	}
 	d, err := r.idStrings(ctx, source)
-	if err = cmp.Or(err, other.checkStandardCodes(ctx, "kind")); err != nil {
+	if err != nil {
 		return err
+	}
+	kinds := r.rolesOf(snap).Codes(roles.Kind)
+	if err := kinds.Check(); err != nil {
+		return invalid("--marks: %v", err)
 	}
 	if end.Until, err = r.args.time("until", other.schema.Unit()); err != nil {
 		return err
@@ -96,10 +100,10 @@ func (r *positionsRun) readLastPrices(ctx context.Context) error {
 	if r.amends(r.amendments.Mode, snap) {
 		q.Amend(query.AmendmentOptions{Mode: r.amendments.Mode})
 	}
-	if kind := roleName(snap, "kind"); kind != "" {
-		q.Where(query.In(kind, int(shapes.Execute), int(shapes.Print), shapes.KindFilled))
+	if kinds.Field.Name != "" {
+		q.Where(withCode(kinds, uint8(shapes.Execute), uint8(shapes.Print), shapes.KindFilled))
 	}
-	if unpriced, ok := query.Unpriced(other.schema); ok {
+	if unpriced, ok := r.unpriced(snap); ok {
 		q.Where(query.Not(unpriced))
 	}
 	if other.hasField(sym) {
@@ -111,6 +115,9 @@ func (r *positionsRun) readLastPrices(ctx context.Context) error {
 	}
 	r.prices.scale = max(r.prices.scale, last.Columns[last.Keys].Scale)
 	for i := range last.Len() {
+		if last.At(i, last.Keys).IsNull() {
+			continue
+		}
 		var p query.Position
 		if last.Keys > 0 {
 			p.Instrument, _ = last.At(i, 0).Uint64()

@@ -110,7 +110,8 @@ func (s savedPositions) opening(state string) (*savedPositions, error) {
 	case got.Fees != s.Fees:
 		return nil, fmt.Errorf("%w was saved with another --fees: %.40q", ErrState, got.Fees)
 	case got.Fields != s.Fields:
-		return nil, fmt.Errorf("%w was saved with another version of the schema, in which fills count differently "+
+		return nil, fmt.Errorf("%w was saved with another version of the schema or other meanings, "+
+			"in which fills count differently "+
 			"(field changes %.200q, now %q); use that version and --role, or save the positions again without --opening",
 			ErrState, got.Fields, s.Fields)
 	case got.Where != s.Where:
@@ -192,7 +193,7 @@ func (s *savedPositions) checkRules(ctx context.Context, x *execution, o query.P
 		mem, missing := x.memory.Step(), false
 		q := query.From(snap).Workers(x.workers).Within(mem).Seqs(0, had[i]).Where(x.holds).
 			OnMissing(func(*stream.DroppedError) { missing = true })
-		queries.UseRoles(q, x.stated)
+		queries.UseMeanings(q, x.strings[streamOf(x.view)], x.stated)
 		differ, err := byCode, error(nil)
 		if !differ && s.Amended != x.amends(o.Amendments.Mode, x.view.Snapshots[0]) {
 			differ, err = q.HasAmendments(ctx)

@@ -92,8 +92,8 @@ func (x *execution) compared(ctx context.Context, side string, source Source, v 
 		return nil, fmt.Errorf("the %s stream's dictionary: %w", side, err)
 	}
 	c.Since, c.Until = times.Since, times.Until
-	x.surround(ctx, source, v)
-	if err := x.checkKindsOf(ctx, source, v.Snapshots[0]); err != nil {
+	x.surround(source, v)
+	if err := x.checkKindsOf(v.Snapshots[0]); err != nil {
 		return nil, err
 	}
 	codes := x.codes(ctx, v, source.Dictionary)
@@ -166,7 +166,7 @@ func reconcile(ctx context.Context, x *execution) error {
 		if !holdsExecutions(s.snapshot) {
 			x.noteStored(ctx, "the "+s.side+" stream", s.snapshot, s.query, "all records are compared as stored")
 		}
-		x.noteUnpricedIn(ctx, s.schema, *s.query, "the "+s.side+" stream has them at the price 0")
+		x.noteUnpricedIn(ctx, s.snapshot, *s.query, "the "+s.side+" stream has them at the price 0")
 	}
 	amendments.noteCounts()
 	x.noteExecutionScope(ctx, r, left, right)

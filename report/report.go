@@ -143,6 +143,9 @@ func (x *execution) run(d Definition, r Request) (lacked int64, err error) {
 		return 0, err
 	}
 	x.noteDoubts(ctx)
+	if comparesSides(x.roles(), x.args["where"]+" "+x.args["select"]+" "+x.args["having"]) {
+		x.noteAssumedSides(ctx)
+	}
 	if err := x.checkFillKinds(ctx, d); err != nil {
 		return 0, err
 	}

@@ -23,12 +23,6 @@ type roleFields struct {
 	isPriceFound       bool // by its role, under another name than px
 }
 
-func (x *execution) rolesOf(snap *stream.Snapshot) roles.Resolver {
-	return roles.Resolver{History: snap.Versions(), Schema: snap.Schema(), Stated: x.stated}
-}
-
-func (x *execution) roles() roles.Resolver { return x.rolesOf(x.view.Snapshots[0]) }
-
 // bindRoles finds the fields of the roles. given are the request's arguments, without defaults.
 func (x *execution) bindRoles(given Args) error {
 	x.stated = roles.Stated{}
@@ -119,8 +113,8 @@ func (x *execution) bindAccount() error {
 	return x.checkNamedFields("taker", "maker")
 }
 
-// roleChanges is query.FieldChanges, and lists the roles that other fields than the standard ones have. Saved positions
-// can be continued only while it stays the same.
+// roleChanges is query.FieldChanges, and lists the roles that other fields than the standard ones have, and the stated
+// values. Saved positions can be continued only while it stays the same.
 func (x *execution) roleChanges() string {
 	changes := query.FieldChanges(x.view.Snapshots[0])
 	r := x.roles()
@@ -130,6 +124,9 @@ func (x *execution) roleChanges() string {
 		if field != role && !isAbsent {
 			changes += " " + role + "=" + r.History.Original(field)
 		}
+	}
+	if rules := r.Rules(); rules != "" {
+		changes += " " + rules
 	}
 	return strings.TrimSpace(changes)
 }

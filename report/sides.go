@@ -11,25 +11,14 @@ import (
 	"example.com/ledger/stream"
 )
 
-// checkStandardCodes refuses a stream that stores sides or kinds as dictionary strings.
-func (x *execution) checkStandardCodes(ctx context.Context, fields ...string) error {
-	d, unreadable := x.source.Dictionary(ctx) // reported where the dictionary is required
-	for i := 0; i < len(fields) && unreadable == nil; i++ {
-		if err := query.CheckStandardCodes(d, x.roles().Field(fields[i]), fields[i]); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-// checkFillKinds refuses a query that would miss fills, because the stream has given their kind another code.
+// checkFillKinds refuses a query that would miss fills, because their kind is a string without a known meaning.
 func (x *execution) checkFillKinds(ctx context.Context, d Definition) error {
 	trading := slices.ContainsFunc(d.Params, func(p Param) bool { return p.Help == amendmentsParam.Help })
 	if !trading && x.args["amendments"] != "apply" {
 		return nil
 	}
-	x.surround(ctx, x.source, x.view)
-	if err := x.checkKindsOf(ctx, x.source, x.view.Snapshots[0]); err != nil {
+	x.surround(x.source, x.view)
+	if err := x.checkKindsOf(x.view.Snapshots[0]); err != nil {
 		return err
 	}
 	if trading && d.Name != "lifecycle" && d.Name != "book" && d.Name != "orders" {
@@ -49,7 +38,7 @@ func (x *execution) noteAbsentFills(ctx context.Context) {
 			return
 		}
 	}
-	if _, _, found := x.findAnywhere(ctx, query.Eq(kind, int(shapes.Execute)), kind); found {
+	if _, _, found := x.findAnywhere(ctx, x.isFill(), kind); found {
 		return
 	}
 	if seq, other, found := x.findAnywhere(ctx, query.Pred{}, kind); found {
@@ -58,19 +47,18 @@ func (x *execution) noteAbsentFills(ctx context.Context) {
 }
 
 // checkKindsOf is checkFillKinds for any stream of the query.
-func (x *execution) checkKindsOf(ctx context.Context, source Source, snap *stream.Snapshot) error {
+func (x *execution) checkKindsOf(snap *stream.Snapshot) error {
 	if !holdsExecutions(snap) {
 		return nil
 	}
-	d, unreadable := source.Dictionary(ctx) // reported where the dictionary is required
-	field := roleName(snap, "kind")
-	if unreadable == nil {
-		if err := query.CheckStandardCodes(d, field, "kind"); err != nil {
-			return err
-		}
-		if own, ok := d.Text(field, uint64(len(shapes.NamesOf("kind")))); ok {
-			x.note("%s has strings that are not built in, such as %.40q; those records are not fills", field, own)
-		}
+	r := x.rolesOf(snap)
+	kinds := r.Codes(roles.Kind)
+	if err := kinds.Check(); err != nil {
+		return asInvalid(err)
+	}
+	own, hasOwn := r.Dictionary.Text(kinds.Field.Name, uint64(len(shapes.NamesOf("kind"))))
+	if hasOwn && kinds.IsStandard {
+		x.note("%s has strings that are not built in, such as %.40q; those records are not fills", kinds.Field.Name, own)
 	}
 	return nil
 }
@@ -95,17 +83,37 @@ func (x *execution) findAnywhere(ctx context.Context, p query.Pred, field string
 	return 0, query.Value{}, false
 }
 
-// checkSideNumbers refuses records whose sides follow another convention, such as 1 and 2 in FIX, or 1 and -1. They
-// look like a stream that has sales and unknown sides, but no purchase. Records without a quantity say nothing:
-// a halt has no side, and a program may leave that of a cancel unset. Call it after selection.
-func (x *execution) checkSideNumbers(ctx context.Context) error {
-	if !x.hasField(x.side) || x.holdsExecutions() { // a sender may well report only sales and crosses
+// checkOrderCodes is checkSides for a query that also depends on the kinds.
+func (x *execution) checkOrderCodes(ctx context.Context) error {
+	if err := x.checkSides(ctx); err != nil {
+		return err
+	}
+	return x.checkCodes(ctx, query.Pred{}, roles.Kind)
+}
+
+// checkSides is for a query whose result depends on the sides. Call it after selection.
+func (x *execution) checkSides(ctx context.Context) error {
+	if !x.hasField(x.side) {
 		return nil
 	}
 	var sized query.Pred
 	if x.hasField(x.qty) {
 		sized = query.Ne(x.qty, 0)
 	}
+	if sides := x.roles().Codes(roles.Side); !sides.IsStandard || sides.AreStrings {
+		return x.checkCodes(ctx, query.And(sized, x.isFill()), roles.Side)
+	}
+	return x.checkSideNumbers(ctx, sized)
+}
+
+// checkSideNumbers refuses records whose sides follow another convention, such as 1 and 2 in FIX, or 1 and -1. They
+// look like a stream that has sales and unknown sides, but no purchase. Records without a quantity say nothing:
+// a halt has no side, and a program may leave that of a cancel unset.
+func (x *execution) checkSideNumbers(ctx context.Context, sized query.Pred) error {
+	if x.holdsExecutions() { // a sender may well report only sales and crosses
+		return nil
+	}
+	isAssumed := x.noteAssumedSides(ctx)
 	if _, _, buys := x.findAnywhere(ctx, query.And(sized, query.Eq(x.side, int(shapes.Buy))), x.side); buys {
 		return nil
 	}
@@ -113,11 +121,12 @@ func (x *execution) checkSideNumbers(ctx context.Context) error {
 	_, _, sells := x.findLast(ctx, query.Eq(x.side, int(shapes.Sell)), x.side)
 	switch {
 	case unknown && sells:
-		return invalid("record %d has side %v and none has 0, so 1 may not mean sell; import the file with a table, "+
-			"as in side=COLUMN:{1=buy,2=sell}, or confirm it with --where '%s in [0, 1]'", seq, side, x.side)
+		return invalid("record %d has side %v and none has 0, so 1 may not mean sell; state the sides, as in "+
+			"ledgerctl alter DIR --values '%s:{1=buy,%[2]v=sell}', or confirm them with --where '%[3]s in [0, 1]'",
+			seq, side, x.side)
 	case unknown:
 		x.note("no record has side 0 (buy) or 1 (sell); record %d has %v", seq, side)
-	case sells && !strings.Contains(x.args["where"], x.side):
+	case sells && !isAssumed && !strings.Contains(x.args["where"], x.side):
 		x.note("no record has side 0 (buy), so all with side 1 count as sales")
 	}
 	return nil
@@ -125,10 +134,13 @@ func (x *execution) checkSideNumbers(ctx context.Context) error {
 
 // noteSidelessFills warns of the selected fills that change no position.
 func (x *execution) noteSidelessFills(ctx context.Context) {
-	standard := query.Between(x.side, int(shapes.Buy), int(shapes.Sell))
+	if x.notedUnlisted || !x.hasField(x.side) {
+		return
+	}
+	standard := hasCode(x.roles(), roles.Side, shapes.Buy, shapes.Sell)
 	sideless := query.And(x.holds, query.Not(standard), query.Gt(x.qty, 0)) // a bust has no quantity
 	if x.holdsExecutions() {
-		sideless = query.And(sideless, query.Eq(roleName(x.view.Snapshots[0], "kind"), int(shapes.Execute)))
+		sideless = query.And(sideless, x.isFill())
 	} else if x.args.has("taker") {
 		sideless = query.And(sideless, query.Ne(x.args["taker"], 0))
 	}
@@ -166,7 +178,7 @@ func (x *execution) noteFees(ctx context.Context, names accountNames) {
 	}
 	fills := x.holds
 	if x.holdsExecutions() {
-		fills = query.And(fills, query.Eq(roleName(x.view.Snapshots[0], "kind"), int(shapes.Execute)))
+		fills = query.And(fills, x.isFill())
 	}
 	stated, _, _ := queries.FeeFields(x.schema, field) // the query has checked it
 	if seq, _, found := x.findLast(ctx, query.And(fills, stated, query.Eq(x.qty, 0)), x.qty); found {
@@ -187,12 +199,11 @@ func (x *execution) checkSigns(ctx context.Context) error {
 	if i, ok := x.schema.Index(x.qty); !ok || !x.schema.Field(i).Kind.Signed() {
 		return x.requireRoles(x.view.Snapshots[0], roles.Side)
 	}
-	// Beside qty, a guess does not overrule the signs: the field may have any convention.
-	mayYield := x.qty == roles.Quantity && x.roles().IsGuessed(roles.Side)
+	mayYield := x.roles().YieldsToSigns()
 	if x.hasField(x.side) && !mayYield {
 		return nil
 	}
-	_, _, signed := x.findLast(ctx, query.Lt(x.qty, 0), x.qty)
+	_, _, signed := x.findLast(ctx, x.isNegative(x.qty), x.qty)
 	if mayYield && !signed {
 		return nil
 	} else if mayYield {
@@ -214,13 +225,37 @@ func (x *execution) checkVolume(ctx context.Context, quantity string) error {
 	if !isStandard || !x.schema.Field(i).Kind.Signed() || strings.Contains(x.args["null"], quantity) {
 		return nil
 	}
-	signed := query.And(x.holds, query.Lt(quantity, 0))
-	if x.hasField(roles.Side) {
-		signed = query.And(signed, query.Eq(x.side, int(shapes.Sell)))
+	signed := query.And(x.holds, x.isNegative(quantity))
+	if x.hasField(x.side) && !x.roles().IsGuessed(roles.Side) {
+		signed = query.And(signed, hasCode(x.roles(), roles.Side, shapes.Sell))
 	}
 	if seq, qty, found := x.findLast(ctx, signed, quantity); found {
 		return invalid("record %d has the negative quantity %v, which would reduce the volume; let ledgerctl import or "+
 			"append the records with --signed-qty, or leave them out with --where 'qty >= 0'", seq, qty)
 	}
 	return nil
+}
+
+// isNegative is the condition that a field has a negative value, which is not its declared null.
+func (x *execution) isNegative(field string) query.Pred {
+	if null, ok := x.roles().DeclaredNulls()[field]; ok {
+		return query.And(query.Lt(field, 0), query.Ne(field, null))
+	}
+	return query.Lt(field, 0)
+}
+
+// noteUnvaluedFills warns of the selected fills that positions leave out for a null.
+func (x *execution) noteUnvaluedFills(ctx context.Context) {
+	nulls := x.roles().DeclaredNulls()
+	for _, field := range []string{x.px, x.qty} {
+		null, ok := nulls[field]
+		if !ok {
+			continue
+		}
+		m, _ := x.schema.Member(field)
+		isNull := query.Eq(field, string(m.AppendValue(nil, null)))
+		if seq, _, found := x.findLast(ctx, query.And(x.holds, x.isFill(), isNull, query.Ne(x.qty, 0)), "ts"); found {
+			x.note("fills without a value in %s are left out, such as record %d", field, seq)
+		}
+	}
 }

@@ -3,13 +3,12 @@ package report
 import (
 	"context"
 
-	"example.com/ledger/internal/roles"
 	"example.com/ledger/query"
 	"example.com/ledger/stream"
 )
 
-// A trading query depends on more than the snapshots of its view: on the busts in the other partitions of its set, on
-// the names of symbols, and on where imported files end. This file collects those for package query.
+// A trading query depends on more than the snapshots of its view: on the busts in the other partitions of its set, and
+// on where imported files end. This file collects those for package query.
 
 // A memberSource is a Source that may be one partition of a set.
 type memberSource interface {
@@ -22,28 +21,24 @@ type importedSource interface {
 	// FileEnds returns the sequence number after each file that was imported into a partition of the view.
 	// Those before known may be forgotten.
 	FileEnds(ctx context.Context, partition int) (ends []stream.Seq, known stream.Seq, _ error)
+	// HasImports reports whether any file was imported.
+	HasImports(ctx context.Context) bool
 }
 
-// surroundings belong to one stream of a query. Both may be nil.
+// surroundings belong to one stream of a query.
 type surroundings struct {
-	names  query.Dictionary
-	others *View
+	others *View // may be nil
 }
 
 func streamOf(v *View) [16]byte { return v.Snapshots[0].Position(0).Stream }
 
 // surround prepares the queries of a view for applying amendments. They get the result from execution.from.
-func (x *execution) surround(ctx context.Context, source Source, v *View) {
+func (x *execution) surround(source Source, v *View) {
 	_, done := x.around[streamOf(v)]
 	if done || !x.amends(amendmentModes[x.args["amendments"]], v.Snapshots[0]) {
 		return
 	}
 	var s surroundings
-	if holdsExecutions(v.Snapshots[0]) {
-		if d, err := source.Dictionary(ctx); err == nil { // it is reported where the dictionary is required
-			s.names = d
-		}
-	}
 	const unapplied = "this is one partition, and the busts and corrections in the others are not applied"
 	member, canWiden := source.(memberSource)
 	keyed, knowsKey := source.(KeyedSource)
@@ -63,14 +58,6 @@ func (x *execution) surround(ctx context.Context, source Source, v *View) {
 		x.around = map[[16]byte]surroundings{}
 	}
 	x.around[streamOf(v)] = s
-}
-
-func (s surroundings) apply(q *query.Query, stated roles.Stated) {
-	queries.UseNames(q, s.names)
-	queries.UseRoles(q, stated)
-	if s.others != nil {
-		queries.AmendAcross(q, s.others.Snapshots, nil)
-	}
 }
 
 // useFileEnds lets the positions of q tell two imported files from one that has the newest fills first.

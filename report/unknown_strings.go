@@ -20,7 +20,7 @@ func (d Definition) accepted() []Param {
 
 // codes returns the strings of a stream for the query's expressions.
 func (x *execution) codes(ctx context.Context, v *View, load loader) *lazyDictionary {
-	codes := &lazyDictionary{ctx: ctx, load: load}
+	codes := &lazyDictionary{ctx: ctx, load: load, meanings: x.rolesOf(v.Snapshots[0])}
 	if !x.args.flag(AllowUnknown) {
 		return codes
 	}

@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"example.com/ledger/query"
-	"example.com/ledger/schema"
+	"example.com/ledger/stream"
 )
 
 // What a query does with executions whose price is unknown.
@@ -15,6 +15,13 @@ const (
 	unpricedAtZero  = "they are listed at the price 0"
 	unpricedAsZero  = "they count with the price 0, unless the condition has px > 0"
 )
+
+// unpriced is query.Unpriced for a stream with any meanings.
+func (x *execution) unpriced(snap *stream.Snapshot) (_ query.Pred, ok bool) {
+	where := x.rolesOf(snap).Unpriced()
+	p, err := query.ParseWhere(snap.Schema(), where)
+	return p, where != "" && err == nil
+}
 
 // noteUnpriced warns of selected executions whose price is unknown. price is the field that the query takes as the
 // price. Call it after selection.
@@ -26,7 +33,7 @@ func (x *execution) noteUnpriced(ctx context.Context, price, effect string) {
 	if x.joined != nil {
 		q.AsOf(x.joined.Join) // the condition may name its fields
 	}
-	x.noteUnpricedIn(ctx, x.schema, *q, effect)
+	x.noteUnpricedIn(ctx, x.view.Snapshots[0], *q, effect)
 }
 
 // noteUnpricedAggregates is noteUnpriced for aggregates that use the price of either stream.
@@ -35,17 +42,17 @@ func (x *execution) noteUnpricedAggregates(ctx context.Context) {
 	if !slices.Contains(fieldName.FindAllString(used, -1), x.px) {
 		return
 	}
-	if !slices.Contains(x.args.fieldNames("null"), x.px+"=0") {
+	if null, hasNull := x.nulls[x.px]; !hasNull || null != 0 {
 		x.noteUnpriced(ctx, x.px, unpricedAsZero)
 	}
 	if j := x.joined; j != nil && strings.Contains(used, j.Name+"."+x.px) {
-		x.noteUnpricedIn(ctx, j.schema, *j.Right, "in the joined stream, "+unpricedAsZero)
+		x.noteUnpricedIn(ctx, j.snapshot, *j.Right, "in the joined stream, "+unpricedAsZero)
 	}
 }
 
-// noteUnpricedIn is noteUnpriced for the records of q, which have the schema s.
-func (x *execution) noteUnpricedIn(ctx context.Context, s *schema.Schema, q query.Query, effect string) {
-	unpriced, ok := query.Unpriced(s)
+// noteUnpricedIn is noteUnpriced for the records of q, which are those of snap.
+func (x *execution) noteUnpricedIn(ctx context.Context, snap *stream.Snapshot, q query.Query, effect string) {
+	unpriced, ok := x.unpriced(snap)
 	if !ok {
 		return
 	}
@@ -57,10 +64,10 @@ func (x *execution) noteUnpricedIn(ctx context.Context, s *schema.Schema, q quer
 	x.noteUnpricedCount(n, effect)
 }
 
-// noteUnpricedEvents is noteUnpriced for an order's records from one of its two streams, which has the schema s.
-func (x *execution) noteUnpricedEvents(events []query.Event, s *schema.Schema, fills bool) {
-	unpriced, ok := query.Unpriced(s)
-	filter, err := query.NewFilter(s, unpriced)
+// noteUnpricedEvents is noteUnpriced for an order's records from one of its two streams, that of snap.
+func (x *execution) noteUnpricedEvents(events []query.Event, snap *stream.Snapshot, fills bool) {
+	unpriced, ok := x.unpriced(snap)
+	filter, err := query.NewFilter(snap.Schema(), unpriced)
 	if !ok || err != nil {
 		return
 	}

@@ -217,7 +217,7 @@ func (s *Stream) internChecked(ctx context.Context, field string, entries []dict
 	}
 	s.watchGrowth(ctx, field, codes)
 	s.watchLookalikes(field, entries)
-	if text := builtin.Warning(s.Versions(), field, entries, codes); text != "" {
+	if text := builtin.Warning(s.Versions(), field, entries); text != "" {
 		s.warn(text)
 	}
 	return codes, nil

@@ -81,9 +81,6 @@ func (s *scanner) findAmendments(ctx context.Context, v *report.View) (err error
 	if len(s.request.AmendmentsTo) > len(v.Snapshots) {
 		return errLagging
 	}
-	if err := s.checkFillKinds(ctx, v.Snapshots[0]); err != nil {
-		return err
-	}
 	ends := make([]stream.Seq, len(v.Snapshots))
 	copy(ends, s.request.AmendmentsTo)
 	for i, span := range s.cursor {
@@ -100,7 +97,7 @@ func (s *scanner) findAmendments(ctx context.Context, v *report.View) (err error
 	q.Amend(query.AmendmentOptions{Mode: query.ApplyAmendments, OnAmendment: s.noteDoubtful()})
 	if query.HoldsExecutions(v.Snapshots[0].Versions(), v.Snapshots[0].Schema()) {
 		if d, err := s.loader()(ctx); err == nil { // a raw scan needs no dictionary
-			queries.UseNames(q, d)
+			queries.UseMeanings(q, d, nil)
 		}
 	}
 	if len(v.Snapshots) == 1 {
@@ -132,18 +129,6 @@ func (s *scanner) noteOtherPartitions(ctx context.Context, v *report.View) {
 	} else if others != nil {
 		others.Close()
 	}
-}
-
-// checkFillKinds refuses executions that have given the kind of fills another code: no bust would find those.
-func (s *scanner) checkFillKinds(ctx context.Context, snap *stream.Snapshot) error {
-	if !query.HoldsExecutions(snap.Versions(), snap.Schema()) {
-		return nil
-	}
-	d, unreadable := s.loader()(ctx) // a raw scan needs no dictionary
-	if unreadable == nil {
-		return query.CheckStandardCodes(d, "kind", "kind")
-	}
-	return nil
 }
 
 // checkPinned ends the scan if a restore or a power loss has taken back records, among which amendments may be.

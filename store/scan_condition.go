@@ -25,8 +25,10 @@ func (s *scanner) bind(ctx context.Context, v *report.View) error {
 	for _, snap := range v.Snapshots {
 		s.bound = append(s.bound, openingOf(snap.Position(snap.End())))
 	}
+	s.meanings = v.Snapshots[0].Versions().Meanings()
 	s.undecided = r.Follow && r.Where != "" && beforeFirstRecord(v)
-	c := report.Condition{Where: r.Where, Since: r.Since, Until: r.Until, AllowUnknown: r.Follow}
+	c := report.Condition{Where: r.Where, Since: r.Since, Until: r.Until, AllowUnknown: r.Follow,
+		Versions: v.Snapshots[0].Versions()}
 	var onUnknown func(report.Event)
 	if r.AllowUnknown && !r.Follow {
 		c.AllowUnknown = !slices.ContainsFunc(v.Snapshots, func(snap *stream.Snapshot) bool { return snap.End() > 0 })
@@ -39,6 +41,9 @@ func (s *scanner) bind(ctx context.Context, v *report.View) error {
 
 func (s *scanner) needsBinding(ctx context.Context, v *report.View) (bool, error) {
 	if s.filter == nil || s.reopened(v) || s.undecided && !beforeFirstRecord(v) {
+		return true, nil
+	}
+	if s.meanings.Newest(v.Snapshots[0].Versions().Meanings()) != s.meanings {
 		return true, nil
 	}
 	if s.outdated == nil {

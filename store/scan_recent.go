@@ -37,7 +37,8 @@ func (s *scanner) followRecent(ctx context.Context) (followed bool, err error) {
 			return true, err
 		}
 		next, records := batch.Next(), Records{Segment: batch.Segment()}
-		if !s.selectRecent(&records, &next) {
+		isRestated := s.meanings.Newest(batch.Versions().Meanings()) != s.meanings
+		if isRestated || !s.selectRecent(&records, &next) {
 			break
 		}
 		if err := s.emitRecent(&records, &next, batch.Lag()); err != nil {

@@ -15,6 +15,7 @@ import (
 	"example.com/ledger/partition"
 	"example.com/ledger/query"
 	"example.com/ledger/report"
+	"example.com/ledger/schema"
 	"example.com/ledger/stream"
 )
 
@@ -41,9 +42,10 @@ type scanner struct {
 	filter *query.Filter
 	// outdated reports whether new strings have changed the meaning of the condition. It is nil if none can.
 	outdated  func(context.Context) (bool, error)
-	undecided bool      // see beforeFirstRecord
-	bound     []opening // of each partition when the condition was bound; another may have other codes
-	plain     bool      // the last view had a single stream that is not compacted
+	undecided bool             // see beforeFirstRecord
+	bound     []opening        // of each partition when the condition was bound; another may have other codes
+	meanings  *schema.Meanings // with which it was bound
+	plain     bool             // the last view had a single stream that is not compacted
 	// due, when following a set, has the ends that were seen at least one delay ago. A page stops
 	// when it reaches them, so that newer records can still be overtaken.
 	due []stream.Seq

@@ -7,6 +7,7 @@ import (
 
 	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/lease"
+	"example.com/ledger/schema"
 	"example.com/ledger/segment"
 )
 
@@ -20,6 +21,9 @@ type Batch struct {
 	end     Seq // of the stream when the batch came; a tail's batch can be newer than n
 	horizon Seq // of the tail that yielded the batch: see Position.Horizon
 }
+
+// Versions returns the history of the stream's schema, with its meanings, when the batch was read.
+func (b Batch) Versions() *schema.History { return b.n.Versions() }
 
 // First is the number of the first record.
 func (b Batch) First() Seq { return Seq(b.g.First()) }

@@ -1,7 +1,8 @@
 // Package builtin keeps the strings of the fields side and kind from contradicting their built-in codes.
 //
-// Queries know a fill by the number 12 in kind, and never look at the dictionary. A first string would get the code
-// 1, so "execute" would be stored as a limit order. Every location asks this package before it learns a first string.
+// Stored records and older releases know a fill by the number 12 in kind. A first string would get the code 1, so
+// "execute" would look like a limit order to them. Every location asks this package before it learns a first
+// string.
 package builtin
 
 import (
@@ -9,6 +10,7 @@ import (
 	"slices"
 
 	"example.com/ledger/dictionary"
+	"example.com/ledger/internal/roles"
 	"example.com/ledger/query"
 	"example.com/ledger/schema"
 	"example.com/ledger/shapes"
@@ -66,15 +68,15 @@ func Before(h *schema.History, d *dictionary.Dictionary, field string, entries [
 	return first, nil
 }
 
-// Warning says that the kinds of executions have got other codes than the built-in ones, or is "".
-func Warning(h *schema.History, field string, entries []dictionary.Entry, codes []uint64) string {
-	if !Only(h, h.Original(field)) {
+// Warning says that the kinds of executions have got strings whose meaning is unknown, or is "".
+func Warning(h *schema.History, field string, entries []dictionary.Entry) string {
+	if !Only(h, h.Original(field)) || roles.Resolve(h, h.Newest().Schema, nil, nil).Codes(roles.Kind).IsStated {
 		return ""
 	}
-	for i, e := range entries {
-		if code, _ := shapes.ParseCode("kind", e.Text); uint64(code) != codes[i] {
+	for _, e := range entries {
+		if _, isPlain := shapes.ParseCode("kind", e.Text); !isPlain && e.Text != "" {
 			return field + " has strings of its own, by which queries cannot recognize fills, busts or corrections; " +
-				"use Ledger's names, such as new and execute, in a new stream"
+				"use Ledger's names, such as new and execute, or state what they mean with ledgerctl alter --values"
 		}
 	}
 	return ""

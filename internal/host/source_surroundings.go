@@ -79,6 +79,16 @@ func producerEnds(ctx context.Context, p Part) (ends []stream.Seq, _ error) {
 	return ends, nil
 }
 
+// HasImports reports whether a file was imported into a partition of the source's views.
+func (s Source) HasImports(ctx context.Context) bool {
+	for index := range max(1, s.d.Layout().Partitions) {
+		if content, err := s.log(index).Imports(ctx); err == nil && len(content) > 0 {
+			return true
+		}
+	}
+	return false
+}
+
 // FileEnds returns the sequence number after each file that was imported into a partition of the source's views.
 // Those before known may be forgotten.
 func (s Source) FileEnds(ctx context.Context, index int) (ends []stream.Seq, known stream.Seq, _ error) {

@@ -22,7 +22,7 @@ func Parse(list string) (Stated, error) {
 		switch {
 		case !isPair || role == "" || role == Exec:
 			return nil, fmt.Errorf("%.40q is not ROLE=FIELD with one of the roles price, quantity, symbol, account, "+
-				"side, order, trade, client and prior", item)
+				"side, order, trade, client, prior, kind and status", item)
 		case field == "" && slices.Contains([]string{Price, Order}, role):
 			return nil, fmt.Errorf("the %s needs a field", Word(role))
 		case isRepeated && earlier != field:
@@ -33,11 +33,21 @@ func Parse(list string) (Stated, error) {
 	return stated, nil
 }
 
-// A Resolver finds the roles in one version of a stream's schema.
+// A Resolver tells what the fields and values in one version of a stream's schema mean.
 type Resolver struct {
-	History *schema.History
-	Schema  *schema.Schema
-	Stated  Stated // fields that Schema lacks do not count: they may be those of a query's other stream
+	History    *schema.History
+	Schema     *schema.Schema
+	Stated     Stated     // fields that Schema lacks do not count: they may be those of a query's other stream
+	Dictionary Dictionary // may be nil; it is read only for the values of a side, a kind or a status
+}
+
+// Resolve returns the meanings of a stream: its roles, sides, kinds, statuses and nulls, and what it holds. A query's
+// flags override the stream's statement, which overrides names and plain words. h, d and flags may be nil.
+func Resolve(h *schema.History, s *schema.Schema, d Dictionary, flags Stated) Resolver {
+	if h == nil {
+		h = schema.NewHistory(s)
+	}
+	return Resolver{History: h, Schema: s, Stated: flags, Dictionary: d}
 }
 
 // Field returns the field with a role. If there is not exactly one, the result is a name that the schema lacks: the
@@ -45,6 +55,9 @@ type Resolver struct {
 func (r Resolver) Field(role string) string {
 	if found := r.candidates(role); len(found) == 1 {
 		return found[0]
+	}
+	if r.has(role) { // the stream has given that field another role
+		return ""
 	}
 	return role
 }
@@ -74,7 +87,29 @@ func (r Resolver) Check(roles ...string) error {
 // IsGuessed reports whether a role's field was found by a usual name alone.
 func (r Resolver) IsGuessed(role string) bool {
 	_, isStated := r.Stated[role]
-	return !isStated && r.Field(role) != role && r.History.Names(role) == nil
+	return !isStated && !r.IsStated(role) && r.Field(role) != role && r.History.Names(role) == nil
+}
+
+// YieldsToSigns reports whether the signs of quantities overrule the field of the side. Programs rely on that where the
+// field is only guessed, and an earlier release did not guess it.
+func (r Resolver) YieldsToSigns() bool {
+	side, _ := r.Schema.Member(r.Field(Side))
+	return r.IsGuessed(Side) && (r.Field(Quantity) == Quantity || side.Kind.IsID())
+}
+
+// IsStated reports whether a flag or the stream names a role's field, or states its values.
+func (r Resolver) IsStated(role string) bool {
+	field := r.Field(role)
+	_, isNamed := r.statedRoles()[role]
+	return r.has(field) && (isNamed || r.Stated[role] == field || r.statedValues(field) != nil)
+}
+
+// statedRoles returns the first names of the fields that the stream has given roles.
+func (r Resolver) statedRoles() map[string]string {
+	if m := r.History.Meanings(); m != nil {
+		return m.Roles
+	}
+	return nil
 }
 
 // IsOneAccount reports whether all fills belong to one account, because no field has ever named a party.
@@ -94,14 +129,22 @@ func (r Resolver) has(field string) bool {
 }
 
 func (r Resolver) candidates(role string) []string {
-	field, isStated := r.Stated[role]
+	field, isFlag := r.Stated[role]
+	original, isStated := r.statedRoles()[role]
 	switch {
-	case isStated && field == "", r.has(field):
+	case isFlag && field == "", r.has(field):
 		return []string{field}
-	case r.has(role), usualNames[role] == nil:
+	case isStated && original == "":
+		return []string{""}
+	case isStated:
+		if m, ok := r.History.Member(r.Schema, original); ok {
+			return []string{m.Name}
+		}
+		return []string{original} // it was retired, and no other field may silently take its place
+	case r.has(role) && !r.isTaken(role), usualNames[role] == nil:
 		return []string{role}
 	}
-	if renamed, ok := r.History.Member(r.Schema, role); ok {
+	if renamed, ok := r.History.Member(r.Schema, role); ok && !r.isTaken(role) {
 		return []string{renamed.Name}
 	}
 	if r.wasRetired(role) || r.lacksOnPurpose(role) {
@@ -109,14 +152,30 @@ func (r Resolver) candidates(role string) []string {
 	}
 	taken := slices.Collect(maps.Values(r.Stated))
 	needsNumber := slices.Contains([]string{Price, Quantity, Symbol, Side}, role)
-	var names []string
+	var names, chars []string
 	for _, m := range r.Schema.Members() {
-		isUnfit := needsNumber && m.Kind.IsID()
-		if !isUnfit && !slices.Contains(taken, m.Name) {
+		switch {
+		case slices.Contains(taken, m.Name), r.isTaken(m.Name):
+		case !needsNumber || !m.Kind.IsID():
 			names = append(names, m.Name)
+		case role == Side && m.Kind != schema.UUID:
+			chars = append(chars, m.Name)
 		}
 	}
-	return Among(role, names)
+	if found := Among(role, names); len(found) > 0 {
+		return found
+	}
+	return Among(role, chars)
+}
+
+// isTaken reports whether the stream states a role for a field.
+func (r Resolver) isTaken(field string) bool {
+	for _, original := range r.statedRoles() {
+		if original == r.History.Original(field) {
+			return true
+		}
+	}
+	return false
 }
 
 // wasRetired reports whether an earlier version had the standard field. Another one must not silently take its place.

@@ -55,7 +55,7 @@ func TestResolver(t *testing.T) {
 			t.Fatal(err)
 		}
 		stated, _ := Parse(c.stated)
-		r := Resolver{h, h.Newest().Schema, stated}
+		r := Resolve(h, h.Newest().Schema, nil, stated)
 		if got, err := r.Field(c.role), r.Check(c.role); got != c.want || (err != nil) != c.asks {
 			t.Errorf("%+v: %q, %v", c, got, err)
 		}

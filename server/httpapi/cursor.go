@@ -78,7 +78,7 @@ func parseCursor(text string) (cursor store.Cursor, hash *uint32, err error) {
 func (c *call) conditionHash(r store.ScanRequest) (*uint32, error) {
 	var terms []query.Pred
 	if r.Where != "" {
-		condition := report.Condition{Where: r.Where, AllowUnknown: r.Follow}
+		condition := report.Condition{Where: r.Where, AllowUnknown: r.Follow, Versions: c.stream.Versions()}
 		holds, _, err := condition.Bind(c.r.Context(), c.stream.Schema(), c.stream.DictionaryOnDemand)
 		if err != nil {
 			return nil, err

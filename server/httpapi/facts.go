@@ -11,12 +11,14 @@ import (
 	"slices"
 	"time"
 
+	"example.com/ledger/internal/access"
 	"example.com/ledger/internal/host"
 	"example.com/ledger/internal/listing"
 	"example.com/ledger/internal/roles"
 	"example.com/ledger/internal/text/status"
 	"example.com/ledger/internal/text/units"
 	"example.com/ledger/partition"
+	"example.com/ledger/report"
 	"example.com/ledger/retention"
 	"example.com/ledger/schema"
 	"example.com/ledger/server"
@@ -74,6 +76,7 @@ type settings struct {
 
 	Compaction stream.Compaction `json:"compaction,omitzero"`
 	Roles      map[string]string `json:"roles"` // the field of each role, by its standard name
+	Meanings   *roles.Summary    `json:"meanings"`
 }
 
 // writerFacts count what happened since the server opened the stream.
@@ -200,13 +203,15 @@ func (c *call) facts() error {
 			f.Writer.SyncTimes = syncCounts(h.SyncTimes())
 		}
 		i := h.Settings()
+		meanings := roles.Resolve(i.Versions(), i.Schema, nil, nil)
 		f.settings = &settings{
 			Layout: i.Layout.String(), Capacity: i.Capacity, Width: i.Schema.Width(),
 			SyncEvery: units.FormatDuration(i.SyncEvery),
 			Retention: i.Retention, AppendTime: i.AppendTime, CreatedAt: i.CreatedAt.UTC(), Schema: i.Schema,
 			Versions:   versionsOf(i.History),
 			Compaction: i.Compaction,
-			Roles:      roles.Resolver{History: i.Versions(), Schema: i.Schema}.All(),
+			Roles:      meanings.All(),
+			Meanings:   report.Internal(access.Key{}).Meanings(c.r.Context(), c.stream.Source(), meanings),
 		}
 		all = append(all, f)
 		return nil

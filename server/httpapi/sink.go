@@ -10,6 +10,7 @@ import (
 
 	"example.com/ledger/arrow"
 	"example.com/ledger/internal/listing"
+	"example.com/ledger/internal/roles"
 	"example.com/ledger/internal/text/codetext"
 	"example.com/ledger/internal/text/formula"
 	"example.com/ledger/internal/text/printing"
@@ -50,7 +51,8 @@ func (c *call) newTextSink() (t *textSink, err error) {
 	if err != nil {
 		return nil, err
 	}
-	o := printing.RecordOptions{Columns: c.list("columns"), Raw: raw, Partitioned: c.stream.Partitions() > 0}
+	o := printing.RecordOptions{Columns: c.list("columns"), Raw: raw, Partitioned: c.stream.Partitions() > 0,
+		Versions: c.stream.Versions()}
 	if t.p, err = printing.NewRecords(c.stream.Schema(), o); err != nil {
 		return nil, inParam("columns", err)
 	}
@@ -148,6 +150,7 @@ func (c *call) newArrowSink() (sink, error) {
 			return nil, err
 		}
 		o.Texts, o.MarkCodes = codetext.EscapeAll(d.Texts()), true
+		o.Nulls = roles.Resolve(c.stream.Versions(), c.stream.Schema(), nil, nil).Nulls()
 	}
 	convert, err := arrow.NewConverter(c.stream.Schema(), o)
 	if errors.Is(err, segment.ErrField) {

@@ -214,7 +214,8 @@ func (im *importer) remove(ctx context.Context) error {
 // useVersions makes the import use the newest stored schema of the open destination.
 func (im *importer) useVersions() (err error) {
 	h := im.dest.Versions()
-	if im.schema = im.dest.Schema(); h.Len() == 1 {
+	im.schema = im.dest.Schema()
+	if h.Len() == 1 && !h.Meanings().IsRequired() {
 		return nil
 	}
 	view, err := im.dest.WithSchema(h.Newest().Stored)

@@ -172,6 +172,12 @@ func (b *binder) rule(rule Rule, p Preset) error {
 			}
 		}
 	}
+	if null, ok := r.env.meanings().DeclaredNulls()[rule.To]; ok && !next.empty {
+		next.empty, next.emptyValue = true, null
+	}
+	if _, isColumnar := r.table.(*columnarTable); isColumnar && f.IsTime() { // an export has a null for the time 0
+		next.empty = true
+	}
 	if value, ok := r.versions.optional(rule.To); ok && !next.empty {
 		next.empty, next.emptyValue = true, value
 	}

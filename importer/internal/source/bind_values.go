@@ -98,6 +98,7 @@ func (b *binder) bindSign(always bool) {
 	}
 	b.r.env.origin = b.origin(qty.rule)
 	parser, column, plain := b.r.env.parser(b.r.schema.Field(qty.field), false), b.r.env.origin, qty.convert
+	codes, hasOwnCodes := b.r.env.ownCodes(b.side)
 	qty.other = side.from
 	qty.convert = func(text, sideText string) (int64, error) {
 		if text != "" && text[0]-'0' <= 9 && text[len(text)-1]-'0' <= 9 {
@@ -117,6 +118,9 @@ func (b *binder) bindSign(always bool) {
 			if code, err = side.convert(sideText, ""); err != nil {
 				return 0, err
 			}
+		}
+		if hasOwnCodes {
+			code = codes.Of(code)
 		}
 		return v, values.CheckNegative(code)
 	}
@@ -147,7 +151,8 @@ func (e *env) parser(f schema.Field, text bool) *values.Parser {
 	target := values.Target{Hint: "--map " + f.Name + "=COLUMN:text stores strings"}
 	if text || e.origin&values.Typed == 0 && e.dict.Has(f.Name) {
 		target.Dictionary, target.Learn = composing{e.dict, e}, true
-		target.Declared = e.dict.Has(f.Name)
+		codes, hasOwn := e.ownCodes(f.Name)
+		target.Declared = e.dict.Has(f.Name) || (hasOwn && codes.AreStrings)
 	}
 	return values.NewParser(f, e.rules(), target)
 }

@@ -76,6 +76,11 @@ func plainly(c convert) func(*env, schema.Field) (convert, error) {
 // kind. In a field that has strings it is Text.
 func Decimal() Conv {
 	return Conv{about: "decimal", listed: true, bind: func(e *env, f schema.Field) (convert, error) {
+		if codes, hasOwn := e.ownCodes(f.Name); hasOwn && codes.AreStrings {
+			return Text().bind(e, f)
+		} else if hasOwn {
+			return wordsOrStored(codes), nil
+		}
 		p := e.parser(f, false)
 		parse := e.parsing(p, e.origin)
 		if f.Name != values.SideField || p.HasStrings() || e.origin&values.Listing != 0 {
@@ -236,7 +241,7 @@ func numeric(c convert) func(*env, schema.Field) (convert, error) {
 		if shapes.NamesOf(f.Name) != nil && e.dict.Has(f.Name) {
 			return nil, fmt.Errorf("the stream stores %s as strings: use --map %[1]s=COLUMN:text", f.Name)
 		}
-		return c, nil
+		return e.inOwnCodes(f, c)
 	}
 }
 
@@ -246,10 +251,10 @@ const sideTableHint = "say what it means in a table, as in side=COLUMN:{1=buy,2=
 // at different venues: they need a table. In a field that has strings it is Text.
 func Side() Conv {
 	return Conv{about: "side", listed: true, bind: func(e *env, f schema.Field) (convert, error) {
-		if e.dict.Has(f.Name) {
+		if codes, hasOwn := e.ownCodes(f.Name); e.dict.Has(f.Name) || (hasOwn && codes.AreStrings) {
 			return Text().bind(e, f)
 		}
-		return func(text, _ string) (int64, error) {
+		return e.inOwnCodes(f, func(text, _ string) (int64, error) {
 			if code, ok := shapes.ParseCode(values.SideField, text); ok {
 				return int64(code), nil
 			}
@@ -257,7 +262,7 @@ func Side() Conv {
 				return 0, errEmpty
 			}
 			return 0, fmt.Errorf("%q is not a side: %s", shorten(text), sideTableHint)
-		}, nil
+		})
 	}}
 }
 
@@ -328,6 +333,11 @@ func Constant(text string, as Conv) Conv {
 // listing, 0 is none. The field side gets its standard codes instead, unless it has strings already.
 func Text() Conv {
 	return Conv{about: "text", listed: true, bind: func(e *env, f schema.Field) (convert, error) {
+		if codes, hasOwn := e.ownCodes(f.Name); hasOwn && codes.AreStrings {
+			return e.parsing(e.parser(f, true), e.origin&^values.Typed), nil
+		} else if hasOwn {
+			return wordsOrStored(codes), nil
+		}
 		if f.Name == values.SideField && !e.dict.Has(f.Name) {
 			return Side().bind(e, f)
 		}
@@ -369,7 +379,7 @@ func (d composing) Assign(field, text string) (uint64, error) {
 		return 0, err
 	}
 	code, err := d.Dictionary.Assign(field, text)
-	if warning := builtin.Warning(d.e.history, field, []dictionary.Entry{{Text: text}}, []uint64{code}); warning != "" {
+	if warning := builtin.Warning(d.e.history, field, []dictionary.Entry{{Text: text}}); warning != "" {
 		d.e.notes = append(d.e.notes, warning)
 	}
 	return code, err

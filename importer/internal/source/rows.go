@@ -130,6 +130,9 @@ func (r *Reader) begin(o Config) (err error) {
 		return err
 	}
 	if p.protocol != nil {
+		if err := r.env.checkStandardCodes(); err != nil {
+			return err
+		}
 		r.decoder, err = p.protocol.open(r, p)
 		r.cursor, r.protocol = r.decoder, p.protocol
 		return err

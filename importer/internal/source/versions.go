@@ -11,7 +11,8 @@ import (
 // An import into a stream whose schema has changed writes records of the newest stored schema, so that
 // a column of a retired field is kept. Options and columns may use any name that a field has had.
 
-// Versions is the destination's schema history. It is empty if the schema has never changed.
+// Versions is the destination's schema history. It is empty if the schema has never changed, and the stream
+// has no meanings of its own.
 type Versions struct{ History *schema.History }
 
 // names returns all names of a field, the current one last.

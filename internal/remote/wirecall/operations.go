@@ -4,8 +4,10 @@ import (
 	"context"
 
 	"example.com/ledger/internal/access"
+	"example.com/ledger/internal/roles"
 	"example.com/ledger/internal/unique"
 	"example.com/ledger/partition"
+	"example.com/ledger/report"
 	"example.com/ledger/retention"
 	"example.com/ledger/store"
 	"example.com/ledger/stream"
@@ -129,6 +131,7 @@ func open(ctx context.Context, s *store.Stream, _ Call) (Opened, error) {
 		o.History = h
 	}
 	o.Meanings = s.Versions().Meanings()
+	o.Resolved = report.Internal(access.Key{}).Meanings(ctx, s.Source(), roles.Resolve(s.Versions(), s.Schema(), nil, nil))
 	for _, part := range parts {
 		id := part.ID()
 		o.IDs, o.BatchMax = append(o.IDs, id[:]...), append(o.BatchMax, part.BatchMax())

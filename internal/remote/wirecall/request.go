@@ -7,6 +7,7 @@ import (
 
 	"example.com/ledger/dictionary"
 	"example.com/ledger/internal/remote/evidencecall"
+	"example.com/ledger/internal/roles"
 	"example.com/ledger/partition"
 	"example.com/ledger/report"
 	"example.com/ledger/retention"
@@ -77,6 +78,8 @@ type Opened struct {
 	History *schema.History `json:"history,omitzero"`
 	// Meanings is what the stream states, if anything.
 	Meanings *schema.Meanings `json:"stated,omitempty"`
+	// Resolved is all that queries know about the stream, for clients in other languages.
+	Resolved *roles.Summary `json:"meanings,omitempty"`
 	// MaxAge is the first partition's age limit, unless the stream sets the times itself.
 	MaxAge time.Duration `json:"max_age_ns,omitzero"`
 }

@@ -2,6 +2,7 @@ package printing
 
 import (
 	"example.com/ledger/internal/listing"
+	"example.com/ledger/internal/roles"
 	"example.com/ledger/query"
 	"example.com/ledger/schema"
 	"example.com/ledger/shapes"
@@ -128,10 +129,8 @@ func EventColumns(orders *schema.Schema, px, qty string) ([]ResultColumn, error)
 	return append([]ResultColumn{columns[0], event, seq}, columns[1:]...), nil
 }
 
-// Events calls write with a row for each event in the life of an order, whose journal
-// has the schema orders.
-func (r *Results) Events(orders *schema.Schema, events []query.Event, write func(*listing.Row) error) error {
-	kind, hasKind := orders.Index("kind")
+// Events calls write with a row for each event in the life of an order, whose journal has these kinds.
+func (r *Results) Events(kinds *roles.Codes, events []query.Event, write func(*listing.Row) error) error {
 	for _, e := range events {
 		r.Time(e.Time)
 		switch {
@@ -139,8 +138,8 @@ func (r *Results) Events(orders *schema.Schema, events []query.Event, write func
 			r.Row.Text(AmendmentName(e))
 		case e.Fill:
 			r.Row.Text("fill")
-		case hasKind:
-			r.Row.Text(shapes.Kind(orders.Uint(e.Record, kind)).String())
+		case kinds.Field.Name != "":
+			r.Row.Text(KindName(kinds, e.Record))
 		default:
 			r.Row.Text("order")
 		}
@@ -153,6 +152,15 @@ func (r *Results) Events(orders *schema.Schema, events []query.Event, write func
 		}
 	}
 	return nil
+}
+
+// KindName returns the word for a record's kind, or "unknown" for a value that the stream does not list.
+func KindName(kinds *roles.Codes, rec []byte) string {
+	kind := kinds.In(rec)
+	if kind == 0 && !kinds.IsStandard {
+		return "unknown"
+	}
+	return shapes.Kind(kind).String()
 }
 
 // AmendmentName returns "bust" or "correct", or "" for any other event.

@@ -2,6 +2,7 @@ package printing
 
 import (
 	"fmt"
+	"maps"
 	"strings"
 
 	"example.com/ledger/schema"
@@ -29,4 +30,12 @@ func ParseNulls(s *schema.Schema, items []string) (map[string]int64, error) {
 		nulls[name] = stored
 	}
 	return nulls, nil
+}
+
+// WithDeclaredNulls adds those that a stream declares to the nulls of a flag, which override them.
+func WithDeclaredNulls(nulls, declared map[string]int64) map[string]int64 {
+	all := map[string]int64{}
+	maps.Copy(all, declared)
+	maps.Copy(all, nulls)
+	return all
 }

@@ -18,6 +18,7 @@ import (
 	"example.com/ledger/internal/packed"
 	"example.com/ledger/internal/parallel"
 	"example.com/ledger/internal/reading/columns"
+	"example.com/ledger/internal/roles"
 	"example.com/ledger/internal/text/codetext"
 	"example.com/ledger/internal/text/units"
 	"example.com/ledger/schema"
@@ -102,11 +103,12 @@ type Records struct {
 
 // RecordOptions select what is printed of records.
 type RecordOptions struct {
-	Columns     []string // nil for all
-	Nulls       []string // for ParseNulls; such cells are empty
-	Raw         bool     // print values as they are stored
-	Partitioned bool     // the column "partition" exists, and comes first
-	Workers     int      // that may format at once; 0 is 1
+	Columns     []string        // nil for all
+	Nulls       []string        // for ParseNulls; such cells are empty
+	Versions    *schema.History // may be nil; the nulls that it declares are empty too, unless Raw is set
+	Raw         bool            // print values as they are stored
+	Partitioned bool            // the column "partition" exists, and comes first
+	Workers     int             // that may format at once; 0 is 1
 }
 
 // ErrNulls marks a mistake in RecordOptions.Nulls.
@@ -128,6 +130,9 @@ func NewRecords(s *schema.Schema, o RecordOptions) (_ *Records, err error) {
 	nulls, err := ParseNulls(s, o.Nulls)
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrNulls, err)
+	}
+	if !o.Raw {
+		nulls = WithDeclaredNulls(nulls, roles.Resolve(o.Versions, s, nil, nil).DeclaredNulls())
 	}
 	r := &Records{symbol: -1, raw: o.Raw, workers: o.Workers}
 	if field, ok := s.Index(dictionary.SymbolField); ok {

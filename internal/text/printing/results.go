@@ -22,6 +22,8 @@ type ResultColumn struct {
 	Text   bool // that the caller writes itself
 	// Optional marks times of a field, where 0 means no time and is printed as 0.
 	Optional bool
+	// Null, unless nil, is the stored value that is printed as null. A key of groups may have it.
+	Null *int64
 }
 
 // AverageDigits is how many more decimals package query gives an average than its values have.
@@ -118,6 +120,9 @@ func (r *Results) Symbols(keys []Column, holds query.Pred) {
 func (r *Results) NullCodes(nulls map[string]int64) { r.nulls = nulls }
 
 func (r *Results) nullCode(column int) (code int64, ok bool) {
+	if null := r.columns[column].Null; null != nil && r.texts != nil {
+		return *null, true
+	}
 	if r.names[column] == nil {
 		return 0, false
 	}
@@ -223,6 +228,8 @@ func (r *Results) appendValue(b []byte, column int, v *query.Value) []byte {
 	n, small := v.Int64()
 	scale := v.Scale()
 	switch {
+	case r.columns[column].Null != nil && r.texts != nil && isStored(v, *r.columns[column].Null):
+		return b
 	case !small || scale > schema.ScaleMax || scale != v.Digits():
 		if r.texts == nil || v.IsNull() {
 			return v.AppendRaw(b)
@@ -247,6 +254,15 @@ func (r *Results) appendValue(b []byte, column int, v *query.Value) []byte {
 		b = trim(b, scale, r.Decimals(column, scale))
 	}
 	return b
+}
+
+// isStored reports whether a value is that of a field with these bits.
+func isStored(v *query.Value, bits int64) bool {
+	if n, ok := v.Int64(); ok {
+		return n == bits
+	}
+	n, ok := v.Uint64()
+	return ok && n == uint64(bits)
 }
 
 // AppendTime appends a time in the stream's unit.

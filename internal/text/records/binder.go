@@ -107,13 +107,25 @@ func (b *binder) hasStrings(column int) bool {
 	return column >= 0 && b.convert.parsers[column] != nil && b.convert.parsers[column].HasStrings()
 }
 
-// set puts text into a column. Empty text counts as missing, except where it means no ID or no string.
+// hasNull reports whether the stream declares a null for a column.
+func (b *binder) hasNull(column int) bool {
+	if column < 0 {
+		return false
+	}
+	_, ok := b.convert.nulls[b.fields[column].Name]
+	return ok
+}
+
+// set puts text into a column. Empty text counts as missing, except where it means a null, no ID or no string.
 func (b *binder) set(rec []byte, column int, text string) error {
 	return b.setFrom(rec, column, text, 0)
 }
 
 func (b *binder) setFrom(rec []byte, column int, text string, from values.Origin) error {
 	switch {
+	case text == "" && b.hasNull(column):
+		b.seen |= 1 << column
+		return b.s.PutBits(rec, column, b.convert.nulls[b.fields[column].Name])
 	case text == "" && b.hasStrings(column):
 		b.seen |= 1 << column
 		return nil
@@ -150,6 +162,10 @@ func (b *binder) setID(rec []byte, column int, text string) error {
 	f, from := b.fields[column], b.origin
 	if b.o.RawValues {
 		from = values.Listing
+	}
+	text, err := b.convert.stored(column, text)
+	if err != nil {
+		return err
 	}
 	if err := values.ParseID(f, rec[b.s.Offset(column):][:f.Kind.Size()], text, from); err != nil {
 		return err

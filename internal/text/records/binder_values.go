@@ -1,10 +1,12 @@
 package records
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"strconv"
 
+	"example.com/ledger/internal/roles"
 	"example.com/ledger/internal/text/values"
 	"example.com/ledger/schema"
 	"example.com/ledger/shapes"
@@ -15,6 +17,8 @@ type converter struct {
 	raw     bool
 	parsers []*values.Parser // by field; nil for a time
 	clocks  []*values.Clock  // by field plus 1, so that ts is first
+	codes   []*roles.Codes   // by field; nil unless the stream states what its values mean
+	nulls   map[string]int64 // that the stream declares
 
 	// side and qty are fields, or -1 unless a quantity's sign can stand for the side.
 	side, qty int
@@ -27,6 +31,8 @@ type converter struct {
 
 func newConverter(s *schema.Schema, o Options) (*converter, error) {
 	c := &converter{raw: o.RawValues, side: -1, qty: -1}
+	meanings := roles.Resolve(o.Versions, s, nil, nil)
+	c.codes, c.nulls = statedCodes(meanings), meanings.DeclaredNulls()
 	for i, f := range append([]schema.Field{{Name: "ts"}}, s.Fields()...) {
 		var clock *values.Clock
 		var parser *values.Parser
@@ -40,6 +46,7 @@ func newConverter(s *schema.Schema, o Options) (*converter, error) {
 				return c, err
 			}
 		} else {
+			target.Declared = target.Declared || (c.codes[i-1] != nil && c.codes[i-1].AreStrings)
 			parser = values.NewParser(values.SpelledAs(f, o.Versions), o.Rules, target)
 		}
 		c.clocks, c.parsers = append(c.clocks, clock), append(c.parsers, parser)
@@ -54,6 +61,31 @@ func newConverter(s *schema.Schema, o Options) (*converter, error) {
 		return c, errors.New("--signed-qty needs the fields side and qty, without strings")
 	}
 	return c, nil
+}
+
+// statedCodes returns the meanings of each field whose values, or whose role as the side or the kind, are stated.
+func statedCodes(r roles.Resolver) []*roles.Codes {
+	all := make([]*roles.Codes, r.Schema.NumFields())
+	if r.History.Meanings() == nil {
+		return all
+	}
+	for _, m := range r.Schema.Members() {
+		codes, isCoded := r.CodesOf(m.Name)
+		needsRole := codes.IsStandard && m.Name != codes.Role && r.IsStated(codes.Role)
+		if isCoded && (needsRole || (codes.IsStated && !codes.IsStandard)) {
+			all[m.Index] = &codes
+		}
+	}
+	return all
+}
+
+// stored replaces a word with the value that the stream states for it.
+func (c *converter) stored(column int, text string) (string, error) {
+	codes := c.codes[column]
+	if codes == nil || c.raw || (codes.IsStandard && c.parsers[column].HasStrings()) {
+		return text, nil
+	}
+	return codes.Stored(text)
 }
 
 // time converts the value of ts or of another field that holds a time.
@@ -94,19 +126,36 @@ func (c *converter) value(column int, f *schema.Field, text string, from values.
 		}
 		return v, nil
 	}
-	return p.Parse(text, from)
+	if c.codes[column] == nil {
+		return p.Parse(text, from)
+	}
+	stored, err := c.stored(column, text)
+	switch {
+	case err != nil:
+		return 0, err
+	case stored != text && !p.HasStrings():
+		return f.ParseValue(stored)
+	}
+	return p.Parse(stored, from)
 }
+
+var standardSides = roles.Codes{Role: roles.Side, IsStandard: true}
 
 // applySign reconciles a record's side with the sign of its quantity. Next to a side that is given as
 // a number, a negative quantity is stored as it is, so that a dump can be copied.
 func (c *converter) applySign(s *schema.Schema, rec []byte, hasSide bool) error {
+	sides := cmp.Or(c.codes[c.side], &standardSides)
 	switch {
 	case c.signed && !hasSide:
-		return s.PutBits(rec, c.side, int64(c.sign))
+		side, err := sides.Integer(int64(c.sign))
+		if err != nil {
+			return err
+		}
+		return s.PutBits(rec, c.side, side)
 	case c.sign != shapes.Sell:
 		return nil
 	case c.signed || c.sideNamed:
-		return values.CheckNegative(s.Int(rec, c.side))
+		return values.CheckNegative(sides.Of(s.Int(rec, c.side)))
 	}
 	return s.PutInt(rec, c.qty, -s.Int(rec, c.qty))
 }

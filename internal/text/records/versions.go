@@ -1,6 +1,7 @@
 package records
 
 import (
+	"example.com/ledger/internal/roles"
 	"example.com/ledger/internal/text/values"
 	"example.com/ledger/schema"
 )
@@ -16,6 +17,14 @@ func DefaultRecord(s *schema.Schema, h *schema.History) (record []byte, optional
 	for i := 0; h != nil && i < s.NumFields(); i++ {
 		if value, ok := h.Default(s.Field(i).Name); ok && s.PutBits(record, i, value) == nil {
 			optional |= 1 << i
+		}
+	}
+	if h.Meanings() == nil {
+		return record, optional
+	}
+	for field, null := range roles.Resolve(h, s, nil, nil).DeclaredNulls() {
+		if i, ok := s.Index(field); ok && optional&(1<<i) == 0 {
+			_ = s.PutBits(record, i, null) // in a version from before the field was widened, it may not fit
 		}
 	}
 	return record, optional

@@ -42,9 +42,6 @@ func SignFields(h *schema.History, s *schema.Schema, signedQty bool) (side, quan
 	if !signedQty {
 		return SideField, QuantityField
 	}
-	if h == nil {
-		h = schema.NewHistory(s)
-	}
-	r := roles.Resolver{History: h, Schema: s}
+	r := roles.Resolve(h, s, nil, nil)
 	return r.Field(roles.Side), r.Field(roles.Quantity)
 }

@@ -13,6 +13,7 @@ import (
 // A Stream is the part of store.Stream that has the strings.
 type Stream interface {
 	Schema() *schema.Schema
+	Versions() *schema.History
 	Intern(ctx context.Context, field string, values ...string) ([]uint64, error)
 	DictionaryOnDemand(ctx context.Context) (*dictionary.Dictionary, error)
 }

@@ -69,7 +69,7 @@ func (s *Struct) Results(ctx context.Context, to Values, table *report.Table, fr
 func (r *results) sourceOf(column string) string {
 	if column == roles.Symbol && (r.request.Name == "positions" || r.request.Name == "book") {
 		stated, _ := roles.Parse(r.request.Args["role"]) // nil without the argument
-		return roles.Resolver{History: schema.NewHistory(r.schema), Schema: r.schema, Stated: stated}.Field(column)
+		return roles.Resolve(r.stream.Versions(), r.schema, nil, stated).Field(column)
 	}
 	if r.request.Name == "positions" && column == "account" { // of two fields, and never code 0
 		return ""

@@ -3,45 +3,74 @@ package cli
 import (
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 
+	"example.com/ledger/internal/roles"
 	"example.com/ledger/schema"
 	"example.com/ledger/shapes"
 )
 
-// Tables show sides and kinds by name. The columns are recognized here by their headings, so a server of any release
-// can send the same rows to people and to programs.
+// Tables show sides, kinds and statuses by name. The columns are recognized here by their headings,
+// so a server of any release can send the same rows to people and to programs.
 
-// codeNamesIn returns a function that gives the names of the codes in a field of s, or nil. Streams of payments or
-// events often have a kind of their own, so kinds are named only in a stream that also has sides.
-func codeNamesIn(s *schema.Schema) func(field string) []string {
-	holdsCodes := func(field string) bool {
-		i, ok := s.Index(field)
-		return ok && s.Field(i).Scale == 0
-	}
-	return func(field string) []string {
-		if !holdsCodes(field) || !holdsCodes("side") {
+// codeNamesIn returns a function that gives the text for some cells of a field of s, or nil. Streams of payments or
+// events often have a kind of their own, so unstated kinds are named only in a stream that also has sides.
+func codeNamesIn(h *schema.History, s *schema.Schema) func(field string) map[string]string {
+	r := roles.Resolve(h, s, nil, nil)
+	return func(field string) map[string]string {
+		m, _ := s.Member(field)
+		if m.IsTime() {
+			return map[string]string{"0": ""}
+		}
+		codes, isCoded := r.CodesOf(field)
+		if !isCoded || m.Scale > 0 || m.Kind.IsID() {
 			return nil
 		}
-		return shapes.NamesOf(field)
+		_, hasSide := s.Index(roles.Side)
+		isNamed := hasSide && field == codes.Role
+		switch {
+		case codes.IsStandard && (isNamed || r.IsStated(codes.Role)):
+			return standardNames(codes.Role)
+		case codes.IsStated && !codes.AreStrings:
+			return codes.Words()
+		}
+		return nil
 	}
+}
+
+func standardNames(role string) map[string]string {
+	names := map[string]string{}
+	for code, name := range shapes.NamesOf(role) {
+		if name != "" {
+			names[strconv.Itoa(code)] = name
+		}
+	}
+	return names
 }
 
 // oneValueOf matches an aggregate that picks one value of a field, which may be of a joined stream.
 var oneValueOf = regexp.MustCompile(`^(?:first|last|earliest|latest|min|max)\((\w+\.)?(\w+)\)$`)
 
 // codeNames returns the names of the codes in a column of the result, or nil.
-func (q *queryCommand) codeNames(column string) []string {
+func (q *queryCommand) codeNames(column string) map[string]string {
+	own := codeNamesIn(q.queried.Versions(), q.queried.Schema())
+	if q.Name == "orders" || q.Name == "lifecycle" { // they print the standard code for any side
+		if column == roles.Side {
+			return standardNames(roles.Side)
+		}
+		return nil
+	}
 	if match := oneValueOf.FindStringSubmatch(column); match != nil {
 		prefix, field := match[1], match[2]
 		if prefix != "" && q.joined != nil {
-			return codeNamesIn(q.joined.Schema())(field)
+			return codeNamesIn(q.joined.Versions(), q.joined.Schema())(field)
 		}
-		return codeNamesIn(q.queried.Schema())(field)
+		return own(field)
 	}
 	isKey := func(key string) bool { return strings.TrimSpace(key) == column }
 	if q.args["select"] != "" && !slices.ContainsFunc(strings.Split(q.args["by"], ","), isKey) {
 		return nil // the user's own heading, as in "count() as kind"
 	}
-	return codeNamesIn(q.queried.Schema())(column)
+	return own(column)
 }

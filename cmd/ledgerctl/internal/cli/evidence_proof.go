@@ -252,7 +252,7 @@ func (a *app) printProven(r *evidence.Record, l *listFlags) error {
 		}
 		p.SetDictionary(d)
 	}
-	l.names = codeNamesIn(r.Schema)
+	l.names = codeNamesIn(nil, r.Schema)
 	w, record := a.listing(l, p.Head()), store.FromRows(r.Schema, r.Row, nil)
 	return cmp.Or(p.Print(record.Segment, record.At, nil, w), w.Close())
 }

@@ -15,6 +15,7 @@ import (
 	"example.com/ledger/arrow"
 	"example.com/ledger/cmd/ledgerctl/internal/exporter"
 	"example.com/ledger/internal/listing"
+	"example.com/ledger/internal/roles"
 	"example.com/ledger/internal/text/codetext"
 	"example.com/ledger/internal/text/printing"
 	"example.com/ledger/report"
@@ -230,6 +231,7 @@ func (e *exportRun) sink(ctx context.Context, w io.Writer) (sink exporter.Sink, 
 			return nil, err
 		}
 		o.Texts, o.MarkCodes = codetext.EscapeAll(d.Texts()), true
+		o.Nulls = printing.WithDeclaredNulls(o.Nulls, roles.Resolve(e.source.Versions(), s, nil, nil).Nulls())
 	}
 	switch e.format {
 	case exporter.Arrow:

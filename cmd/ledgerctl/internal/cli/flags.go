@@ -69,7 +69,7 @@ type listFlags struct {
 	format    flagValue[listing.Format]
 	rawValues bool
 	noEscape  bool
-	names     func(column string) []string // of the codes in a table; may be nil
+	names     func(column string) map[string]string // of the codes in a table; may be nil
 }
 
 // addFormat adds --format.

@@ -19,6 +19,7 @@ func newHabits(t *testing.T) workspace {
 		rows = append(rows, fmt.Sprintf("%s,%d,%d,%c,%d,%d,%[1]s", ts, 10+i, 1+i, 'A'+i%3, i%2, 20201012+i/24))
 	}
 	w.load("s", "px:i64 qty:i64 sym:u16 side:u8 day:u32 venue_ts:i64", "--strings sym", rows...)
+	w.run("alter s --values side:{0=buy,1=sell}")
 	return w
 }
 

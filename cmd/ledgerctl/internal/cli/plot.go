@@ -67,7 +67,7 @@ func plotted(cell string) float64 {
 func (p *plotter) draw(rows [][]string, open int) error {
 	q := p.q
 	stated, _ := roles.Parse(q.args["role"]) // nil without the flag
-	fields := roles.Resolver{History: q.queried.Versions(), Schema: q.queried.Schema(), Stated: stated}
+	fields := roles.Resolve(q.queried.Versions(), q.queried.Schema(), nil, stated)
 	o := chart.Options{Width: cmp.Or(q.width, plotWidth), Height: plotHeight, Color: q.color(q.outTerminal),
 		Title: cmp.Or(q.args["price"], fields.Field(roles.Price)) + " every " + q.args["every"]}
 	for i := 1; i < open; i++ {

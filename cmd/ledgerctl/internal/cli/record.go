@@ -43,14 +43,14 @@ type recordPrinter struct {
 func (a *app) newPrinter(f *recordFlags, s *store.Stream) (*recordPrinter, error) {
 	p, err := printing.NewRecords(s.Schema(), printing.RecordOptions{
 		Columns: f.columns, Nulls: f.nulls, Raw: f.rawValues, Partitioned: s.Partitions() > 0,
-		Workers: runtime.GOMAXPROCS(0)})
+		Versions: s.Versions(), Workers: runtime.GOMAXPROCS(0)})
 	if err != nil && !errors.Is(err, printing.ErrNulls) {
 		return nil, usagef("--columns: %v", err)
 	}
 	if err != nil {
 		return nil, &usageError{err}
 	}
-	f.names = codeNamesIn(s.Schema())
+	f.names = codeNamesIn(s.Versions(), s.Schema())
 	return &recordPrinter{a.listing(&f.listFlags, p.Head()), p, s}, nil
 }
 

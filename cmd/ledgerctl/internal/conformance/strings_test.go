@@ -123,10 +123,9 @@ func TestLearnedKindHasAWayBack(t *testing.T) {
 	c.hasColumn("dump $S --raw-values", "kind", "12", "1")
 	c.hasColumn(`dump $S --where kind=="execute"`, "exec", "E1", "E2")
 	c.hasColumn(`dump $S --where kind!="execute"`, "exec")
-	for _, line := range []string{"positions $S", "candles $S --every 1d", "dump $S --amendments apply",
-		"query $S --amendments apply", "reconcile $S $S --key exec"} {
-		c.refused(c.command(line), "convert a copy")
-	}
+	c.hasColumn("positions $S", "quantity", "6")
+	c.hasColumn("candles $S --every 1d", "count", "2")
+	c.hasColumn("dump $S --amendments apply --where kind==execute", "exec", "E1", "E2")
 	c.must("create $TMP/copy --like $S")
 	dump := c.spawn(os.DevNull, "dump $S")
 	c.ok(c.finish(dump).err)

@@ -27,8 +27,8 @@ type tableWriter struct {
 	begun   bool       // something has been written
 	blocks  bool
 
-	names     [][]string // of each column's codes
-	fractions []int      // the widest that each column has had
+	names     []map[string]string // of each column's codes
+	fractions []int               // the widest that each column has had
 }
 
 func newTable(w io.Writer, columns []listing.Column, o Options) *tableWriter {
@@ -36,7 +36,7 @@ func newTable(w io.Writer, columns []listing.Column, o Options) *tableWriter {
 		text.EnableColors()
 	}
 	t := &tableWriter{w: w, columns: columns, o: o, widths: make([]int, len(columns)),
-		names: make([][]string, len(columns)), fractions: make([]int, len(columns))}
+		names: make([]map[string]string, len(columns)), fractions: make([]int, len(columns))}
 	if o.Names != nil && !o.Raw {
 		for i, c := range columns {
 			t.names[i] = o.Names(c.Name)

@@ -12,8 +12,8 @@ type Options struct {
 	Width int  // of the terminal, in cells; 0 if rows may be as long as they like
 	Color bool // escape sequences are welcome
 	Raw   bool // cells are printed as they are, without names or aligned decimals
-	// Names, unless nil, returns the names of the codes in a column, each at its number.
-	Names func(column string) []string
+	// Names, unless nil, returns what to show in place of some cells of a column, such as names for codes.
+	Names func(column string) map[string]string
 }
 
 // New is listing.New with support for listing.Table.

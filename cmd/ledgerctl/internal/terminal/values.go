@@ -1,7 +1,6 @@
 package terminal
 
 import (
-	"strconv"
 	"strings"
 
 	"example.com/ledger/internal/listing"
@@ -9,8 +8,8 @@ import (
 
 // codeNames returns the names of a column's numbers, or nil. It is asked for each row, because a column turns into
 // text when its field gains a dictionary.
-func (t *tableWriter) codeNames(column int) []string {
-	if kind := t.columns[column].Kind; kind != listing.Number && kind != listing.Exact {
+func (t *tableWriter) codeNames(column int) map[string]string {
+	if kind := t.columns[column].Kind; kind == listing.Text {
 		return nil
 	}
 	return t.names[column]
@@ -26,15 +25,11 @@ func (t *tableWriter) makeRoomForNames() {
 }
 
 // named replaces a code by its name. Any other cell stays as it is.
-func named(cell string, names []string) string {
-	if len(names) == 0 {
-		return cell
+func named(cell string, names map[string]string) string {
+	if name, ok := names[cell]; ok {
+		return name
 	}
-	code, err := strconv.Atoi(cell)
-	if err != nil || code < 0 || code >= len(names) || names[code] == "" {
-		return cell
-	}
-	return names[code]
+	return cell
 }
 
 // alignDecimals pads the numbers of the rows at hand, so that those of a column have their points one below the

@@ -1,6 +1,7 @@
 package terminal
 
 import (
+	"strconv"
 	"strings"
 	"testing"
 
@@ -11,7 +12,14 @@ import (
 func TestLaterNamesDoNotShiftColumns(t *testing.T) {
 	var out strings.Builder
 	columns := []listing.Column{{Name: "kind", Kind: listing.Number}, {Name: "qty", Kind: listing.Number}}
-	w := New(&out, listing.Table, columns, Options{Names: shapes.NamesOf})
+	names := func(column string) map[string]string {
+		byCode := map[string]string{}
+		for code, name := range shapes.NamesOf(column) {
+			byCode[strconv.Itoa(code)] = name
+		}
+		return byCode
+	}
+	w := New(&out, listing.Table, columns, Options{Names: names})
 	for _, kind := range []shapes.Kind{shapes.IOC, shapes.PostOnly} {
 		var row listing.Row
 		row.Int(int64(kind))

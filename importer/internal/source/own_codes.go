@@ -1,0 +1,64 @@
+package source
+
+import (
+	"fmt"
+
+	"example.com/ledger/internal/roles"
+	"example.com/ledger/schema"
+)
+
+// Conversions yield the codes of package shapes. A stream that states other integers gets its own in their place.
+
+func (e *env) meanings() roles.Resolver {
+	return roles.Resolve(e.history, e.history.Newest().Stored, nil, nil)
+}
+
+// ownCodes returns the meanings of a field for which the stream states other values than the standard codes.
+func (e *env) ownCodes(field string) (*roles.Codes, bool) {
+	if e.history.Meanings() == nil || e.dict.Has(field) {
+		return nil, false
+	}
+	m, _ := e.history.Member(e.history.Newest().Stored, field)
+	codes, isCoded := e.meanings().CodesOf(m.Name)
+	return &codes, isCoded && codes.IsStated && !codes.IsStandard
+}
+
+// inOwnCodes makes a conversion to standard codes yield those of the stream.
+func (e *env) inOwnCodes(f schema.Field, c convert) (convert, error) {
+	codes, hasOwn := e.ownCodes(f.Name)
+	switch {
+	case !hasOwn:
+		return c, nil
+	case codes.AreStrings:
+		return nil, fmt.Errorf("the stream stores %s as strings: use --map %[1]s=COLUMN:text", codes.Field.Name)
+	}
+	return func(text, other string) (int64, error) {
+		code, err := c(text, other)
+		if err != nil {
+			return 0, err
+		}
+		return codes.Integer(code)
+	}, nil
+}
+
+// wordsOrStored is the conversion of a column with words or with the stream's own integers.
+func wordsOrStored(codes *roles.Codes) convert {
+	return func(text, _ string) (int64, error) {
+		stored, err := codes.Stored(text)
+		if err != nil {
+			return 0, err
+		}
+		return codes.Field.ParseValue(stored)
+	}
+}
+
+// checkStandardCodes refuses a decoder of messages, which writes whole records, where the stream has codes of its own.
+func (e *env) checkStandardCodes() error {
+	for _, field := range []string{roles.Side, roles.Kind} {
+		if codes, hasOwn := e.ownCodes(field); hasOwn {
+			return fmt.Errorf("the stream states its own values for %s, and this format has Ledger's: "+
+				"import into another stream", codes.Field.Name)
+		}
+	}
+	return nil
+}

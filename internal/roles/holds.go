@@ -1,0 +1,178 @@
+package roles
+
+import (
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"example.com/ledger/schema"
+	"example.com/ledger/shapes"
+)
+
+// HoldsEvents is what a stream holds if its kinds tell the fills from other events.
+const HoldsEvents = "events"
+
+// Holding says what the records of a stream are.
+type Holding struct {
+	What     string // schema.HoldsFills, schema.HoldsOrders or HoldsEvents
+	IsStated bool   // or, for executions, given by the shape
+	// Fields are those by which a filter can select the fills.
+	Fields []string
+	// FillKinds are the kinds of the fills, if queries take only those.
+	FillKinds []uint8
+}
+
+// eventNames are usual for a field that tells an order's events apart, and too vague for a role.
+var eventNames = []string{"state", "event", "eventtype", "exectype", "executiontype"}
+
+// Holds returns what the stream holds.
+func (r Resolver) Holds() Holding {
+	h := Holding{What: schema.HoldsFills, Fields: r.stateFields()}
+	hasStates := len(h.Fields) > 0
+	kind := r.Field(Kind)
+	if r.has(kind) {
+		h.Fields = append(h.Fields, kind)
+	}
+	var stated string
+	if m := r.History.Meanings(); m != nil {
+		stated = m.Holds
+	}
+	switch {
+	case HoldsExecutions(r.History, r.Schema):
+		h.What, h.IsStated, h.FillKinds = HoldsEvents, true, []uint8{uint8(shapes.Execute)}
+	case stated != "":
+		h.What, h.IsStated = stated, true
+	case r.statesTrades():
+		h.What, h.IsStated, h.FillKinds = HoldsEvents, true, []uint8{uint8(shapes.Execute), uint8(shapes.Print)}
+	case hasStates:
+		isStated := slices.ContainsFunc([]string{Status, Filled, Leaves}, r.IsStated)
+		// Beside the order's quantity, the other one is that of a fill.
+		h.What, h.IsStated = schema.HoldsOrders, isStated && !r.has(r.Field(OrderQuantity))
+	case r.has(kind):
+		h.What = HoldsEvents
+	}
+	return h
+}
+
+// stateFields returns the fields that may have the state of an order, the status first.
+func (r Resolver) stateFields() (fields []string) {
+	for _, role := range []string{Status, Filled, Leaves} {
+		for _, field := range r.candidates(role) {
+			if r.has(field) && !r.isAlwaysFilled(field) {
+				fields = append(fields, field)
+			}
+		}
+	}
+	for _, m := range r.Schema.Members() {
+		isNew := !slices.Contains(fields, m.Name) && m.Name != r.Field(Kind)
+		if isNew && slices.Contains(eventNames, Fold(m.Name)) && !r.isAlwaysFilled(m.Name) {
+			fields = append(fields, m.Name)
+		}
+	}
+	return fields
+}
+
+// isAlwaysFilled reports whether the only string of a field says that a record is a fill, as in a broker's file.
+func (r Resolver) isAlwaysFilled(field string) bool {
+	if r.Dictionary == nil || r.Dictionary.Len(field) != 1 || r.IsStated(Status) {
+		return false
+	}
+	text, _ := r.Dictionary.Text(field, 1)
+	return slices.Contains([]string{"filled", "fill", "executed", "trade"}, Fold(text))
+}
+
+// statesTrades reports whether the kinds are stated, and can tell a trade.
+func (r Resolver) statesTrades() bool {
+	if !r.IsStated(Kind) {
+		return false
+	}
+	kinds := r.Codes(Kind)
+	for _, word := range r.statedValues(kinds.Field.Name) {
+		if word == shapes.Execute.String() || word == shapes.Print.String() {
+			return true
+		}
+	}
+	return !kinds.IsStated
+}
+
+// Warning says that a sum of all records is no sum of fills, or is "".
+func (h Holding) Warning() string {
+	const remedy = "ledgerctl alter DIR --holds fills"
+	switch {
+	case h.What != schema.HoldsOrders:
+		return ""
+	case h.IsStated:
+		return "the stream holds the states of orders, and every record counts as a fill; if each is one, state that: " +
+			remedy
+	}
+	return fmt.Sprintf("the field %s suggests order events, but every record counts as a fill; select the fills by "+
+		"it, or state what the records are: %s, or ledgerctl alter DIR --holds orders", h.Fields[0], remedy)
+}
+
+// HoldsExecutions is query.HoldsExecutions.
+func HoldsExecutions(h *schema.History, s *schema.Schema) bool {
+	if h.Len() == 1 {
+		return HasExecutionFields(s)
+	}
+	_, own := h.Find(s)
+	for n := 1; n < own; n++ {
+		if HasExecutionFields(h.Version(n).Schema) {
+			return true
+		}
+	}
+	return HasExecutionFields(s)
+}
+
+// HasExecutionFields is HoldsExecutions for one version.
+func HasExecutionFields(s *schema.Schema) bool {
+	for i, name := range []string{"exec", "ref", "kind", "flags", "session", "day"} {
+		m, ok := s.Member(name)
+		if !ok || m.Kind.IsID() != (i < 2) {
+			return false
+		}
+	}
+	flags, _ := s.Member("flags")
+	return flags.Kind.Size() > 1
+}
+
+// Unpriced returns the text of the condition of query.Unpriced, or "" if the stream can hold no such records.
+func (r Resolver) Unpriced() string {
+	flags, _ := r.Schema.Member("flags")
+	if flags.Kind.Size() < 2 || !r.has(r.Field(Kind)) || !r.has(r.Field(Order)) {
+		return ""
+	}
+	kinds := r.Codes(Kind)
+	executions := kinds.Literals(uint8(shapes.Execute))
+	for i, literal := range executions {
+		executions[i] = strconv.Quote(literal)
+	}
+	// The first comparison of flags adds nothing to the last, but the bounds of a segment can decide it.
+	return fmt.Sprintf("flags >= %d && %s == 0 && %s in [%s] && flags & %[1]d != 0", shapes.FlagGap, r.Field(Price),
+		kinds.Field.Name, strings.Join(executions, ", "))
+}
+
+// SideWarning says that the integers of the side are read as Ledger's codes without a statement, or is "". The caller
+// knows whether an import has written them.
+func (r Resolver) SideWarning() string {
+	c := r.Codes(Side)
+	if c.Field.Name == "" || c.IsStated || c.AreStrings || r.hasShape(c.Field.Name) {
+		return ""
+	}
+	return fmt.Sprintf("the meaning of %s is not stated, so 0 counts as buy and 1 as sell; confirm or correct that: "+
+		"ledgerctl alter DIR --values '%[1]s:{0=buy,1=sell}'", c.Field.Name)
+}
+
+// hasShape reports whether the stream began with all fields of one of Ledger's shapes, and side is the shape's.
+func (r Resolver) hasShape(side string) bool {
+	first := r.History.Version(1).Schema
+	isLacking := func(m schema.Member) bool {
+		_, ok := first.Member(m.Name)
+		return !ok
+	}
+	return r.History.Original(side) == Side && slices.ContainsFunc(shapes.Names(), func(name string) bool {
+		shape, _ := shapes.ByName(name)
+		_, hasSide := shape.Member(Side)
+		return hasSide && !slices.ContainsFunc(shape.Members(), isLacking)
+	})
+}

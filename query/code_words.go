@@ -1,0 +1,160 @@
+package query
+
+import (
+	"slices"
+
+	"example.com/ledger/internal/roles"
+)
+
+// A condition may name sides, kinds and statuses by their words, as in side == buy. This file replaces a word with
+// the values that mean it.
+
+// meaningful is implemented by the Texts of package report, which know the stream.
+type meaningful interface {
+	// CodesOf is roles.Resolver.CodesOf.
+	CodesOf(field string) (roles.Codes, bool)
+}
+
+func (f scopedField) codes() (roles.Codes, bool) {
+	if m, ok := f.texts.(meaningful); ok && f.id >= 0 && f.scale == 0 {
+		return m.CodesOf(f.name)
+	}
+	return roles.Codes{}, false
+}
+
+// isBareWord reports whether a token without quotes is a word for some values of f.
+func (c *comparand) isBareWord(f scopedField, t token) bool {
+	if t.kind != tokWord || c.isName(t) || c.peekSecond().is("(") {
+		return false
+	}
+	codes, isCoded := f.codes()
+	_, isWord := codes.Lookup(t.text)
+	return isCoded && isWord
+}
+
+// standsForValues reports whether a literal is a word. A quoted string that the field holds stands for itself, unless
+// the stream states what it means.
+func standsForValues(codes *roles.Codes, t token) bool {
+	code, isWord := codes.Lookup(t.text)
+	isExact := isWord && t.text == codes.Word(code)
+	isHeld := slices.ContainsFunc(codes.Values, func(v roles.Value) bool { return v.Text == t.text })
+	switch {
+	case !isWord || t.kind == tokValue:
+		return false
+	case t.kind == tokWord:
+		return true
+	case codes.IsStandard && !codes.AreStrings:
+		_, isNamed := standardCode(codes.Field.Name, t.text) // the literal finds its code by itself then
+		return !isNamed
+	case codes.IsStated:
+		return isExact || !codes.AreStrings
+	case codes.Field.Kind.IsID():
+		return isExact && codes.Role != roles.Status
+	}
+	return isExact && !isHeld && len(codes.With(code)) > 0
+}
+
+// replaceWords gives the right side stored values in place of words. It reports whether the comparison has become its
+// opposite.
+func (c *comparand) replaceWords() (negate bool, _ error) {
+	mayBeWord := func(e *expr) bool { return e.unresolved() && e.tok.kind != tokValue }
+	f, isField := c.sourceOf(c.left)
+	if !isField || !slices.ContainsFunc(c.right, mayBeWord) {
+		return false, nil
+	}
+	codes, isCoded := f.codes()
+	if !isCoded {
+		return false, nil
+	}
+	var right []*expr
+	for _, e := range c.right {
+		isWord := e.unresolved() && standsForValues(&codes, e.tok)
+		awaitWord(f, &codes, e.tok, isWord)
+		if !isWord {
+			right = append(right, e)
+			continue
+		}
+		values, err := valuesOfWord(&codes, e.tok, c.op)
+		if err != nil {
+			return false, err
+		}
+		for _, t := range values {
+			right = append(right, &expr{op: xNumber, tok: t})
+		}
+	}
+	if len(right) != len(c.right) {
+		negate, c.op = c.op == opNe, opIn
+	}
+	c.right = right
+	return negate, nil
+}
+
+// awaitWord tells a following scan that any new string of a field may be another value of a word. Len does that.
+func awaitWord(f scopedField, codes *roles.Codes, t token, isWord bool) {
+	d, isListed := f.texts.(Dictionary)
+	code, isKnown := codes.Lookup(t.text)
+	isUnused := isKnown && len(codes.With(code)) == 0
+	if isListed && codes.AreStrings && !f.kind.IsID() && (isWord || isUnused) {
+		d.Len(f.name)
+	}
+}
+
+// valuesOfWord returns the literals for a word in a comparison.
+func valuesOfWord(codes *roles.Codes, word token, o op) (values []token, _ error) {
+	code, _ := codes.Lookup(word.text)
+	isOrdered := o != opEq && o != opNe && o != opIn
+	switch {
+	case codes.IsStandard:
+		return []token{{kind: tokValue, text: WholeValue(uint64(code)).String(), pos: word.pos}}, nil
+	case isOrdered:
+		return nil, badAt(word.pos, "the words of %s have no order: compare them with ==, != or in", codes.Field.Name)
+	case !codes.IsStated && !codes.AreStrings:
+		return nil, badAt(word.pos, "the values of %s have no words; %s", codes.Field.Name, codes.Remedy("VALUE"))
+	}
+	if err := codes.Check(); err != nil && word.kind == tokWord {
+		return nil, badAt(word.pos, "%v", err)
+	}
+	for _, v := range codes.With(code) {
+		t := token{kind: tokValue, text: v.Text, pos: word.pos}
+		if codes.AreStrings {
+			t.kind = tokString
+		}
+		values = append(values, t)
+	}
+	return values, nil
+}
+
+// withStatedValues is replaceWords for a comparison that was parsed without the stream, or was built by Eq or In.
+func (b *binder) withStatedValues(n *node) (*node, error) {
+	isText := func(l literal) bool { return l.form == formText }
+	if b.meanings == nil || !slices.ContainsFunc(n.vals, isText) {
+		return n, nil
+	}
+	codes, isCoded := b.meanings.CodesOf(n.field)
+	if !isCoded || !codes.IsStated || codes.AreStrings {
+		return n, nil
+	}
+	stored := *n
+	stored.vals = nil
+	for _, l := range n.vals {
+		if _, isWord := codes.Lookup(l.text); !isWord || !isText(l) {
+			stored.vals = append(stored.vals, l)
+			continue
+		}
+		values, err := valuesOfWord(&codes, token{kind: tokString, text: l.text, pos: l.pos}, n.op)
+		if err != nil {
+			return nil, err
+		}
+		for _, t := range values {
+			stored.vals = append(stored.vals, literal{form: formText, text: t.text, pos: t.pos})
+		}
+	}
+	if len(stored.vals) == len(n.vals) {
+		return &stored, nil
+	}
+	stored.op = opIn
+	if n.op == opNe {
+		return &node{op: opNot, kids: []*node{&stored}}, nil
+	}
+	return &stored, nil
+}

@@ -1,0 +1,169 @@
+package report
+
+import (
+	"context"
+	"slices"
+	"sync"
+
+	"example.com/ledger/dictionary"
+	"example.com/ledger/internal/roles"
+	"example.com/ledger/query"
+	"example.com/ledger/stream"
+)
+
+// lazyNames is a stream's dictionary, which few queries need for its sides and kinds. If it cannot be read it is empty:
+// the failure is reported where the dictionary is required.
+type lazyNames func() *dictionary.Dictionary
+
+func newLazyNames(ctx context.Context, load loader) lazyNames {
+	return sync.OnceValue(func() *dictionary.Dictionary {
+		if d, err := load(ctx); err == nil {
+			return d
+		}
+		return dictionary.New([16]byte{})
+	})
+}
+
+func (l lazyNames) Has(field string) bool                         { return l().Has(field) }
+func (l lazyNames) Len(field string) int                          { return l().Len(field) }
+func (l lazyNames) Text(field string, code uint64) (string, bool) { return l().Text(field, code) }
+func (l lazyNames) Number(field, text string) (uint64, bool)      { return l().Number(field, text) }
+
+// useNames makes the dictionary of a new view known to rolesOf and from.
+func (x *execution) useNames(source Source, v *View) {
+	if x.strings == nil {
+		x.strings = map[[16]byte]query.Dictionary{}
+	}
+	names := newLazyNames(x.request, source.Dictionary)
+	for _, snap := range v.Snapshots {
+		x.strings[snap.Position(0).Stream] = names
+	}
+}
+
+func (x *execution) rolesOf(snap *stream.Snapshot) roles.Resolver {
+	return roles.Resolve(snap.Versions(), snap.Schema(), x.strings[snap.Position(0).Stream], x.stated)
+}
+
+func (x *execution) roles() roles.Resolver { return x.rolesOf(x.view.Snapshots[0]) }
+
+// hasCode returns the condition that the side or the kind has one of some standard codes.
+func hasCode[Code ~uint8](r roles.Resolver, role string, codes ...Code) query.Pred {
+	var standard []uint8
+	for _, code := range codes {
+		standard = append(standard, uint8(code))
+	}
+	return withCode(r.Codes(role), standard...)
+}
+
+func withCode(c roles.Codes, codes ...uint8) query.Pred {
+	return query.In(c.Field.Name, c.Literals(codes...)...)
+}
+
+// mentions reports whether a condition or a list names one of some fields.
+func mentions(text string, fields ...string) bool {
+	return slices.ContainsFunc(fieldName.FindAllString(text, -1), func(word string) bool {
+		return slices.Contains(fields, word)
+	})
+}
+
+// isImported reports whether an import has written to a source, and so has converted its sides. A source that
+// cannot tell gets no warning either: it is a copy from an old server, which could not store a statement.
+func isImported(ctx context.Context, source Source) bool {
+	imported, ok := source.(importedSource)
+	return !ok || imported.HasImports(ctx)
+}
+
+// Meanings returns all that queries know about a stream, for clients.
+func (internalAPI) Meanings(ctx context.Context, source Source, r roles.Resolver) *roles.Summary {
+	r.Dictionary = newLazyNames(ctx, source.Dictionary)
+	return r.Summary(func() bool { return isImported(ctx, source) })
+}
+
+func sideWarning(ctx context.Context, source Source, r roles.Resolver) string {
+	if warning := r.SideWarning(); warning != "" && !isImported(ctx, source) {
+		return warning
+	}
+	return ""
+}
+
+// comparesSides reports whether expressions name the side and one of its words.
+func comparesSides(r roles.Resolver, text string) bool {
+	if len(text) > longCondition || !mentions(text, r.Field(roles.Side)) {
+		return false
+	}
+	isWord := func(word string) bool { return roles.PlainWord(roles.Side, word) != "" }
+	return slices.ContainsFunc(fieldName.FindAllString(text, -1), isWord)
+}
+
+// noteAssumedSides warns once if the result depends on sides that nothing states, and reports whether they are such.
+func (x *execution) noteAssumedSides(ctx context.Context) bool {
+	if !x.notedSides {
+		if warning := sideWarning(ctx, x.source, x.roles()); warning != "" {
+			x.note("%s", warning)
+			x.notedSides = true
+		}
+	}
+	return x.notedSides
+}
+
+// checkCodes refuses sides or kinds in strings whose meaning is unknown, and warns of values that a statement omits.
+// Only the records for which concerned holds matter. Call it after selection.
+func (x *execution) checkCodes(ctx context.Context, concerned query.Pred, coded ...string) error {
+	for _, role := range coded {
+		c := x.roles().Codes(role)
+		if err := c.Check(); err != nil {
+			return asInvalid(err)
+		}
+		seq, value, found := x.findUnlisted(ctx, c, concerned)
+		switch {
+		case !found:
+		case c.IsStated:
+			x.note("record %d has the %s %.40q, which the stream does not list, so such records are left out; %s",
+				seq, roles.Word(role), value, c.Remedy(value))
+			x.notedUnlisted = x.notedUnlisted || role == roles.Side
+		default:
+			return invalid("record %d has %.40q in %s, which is no known %s; %s", seq, value, c.Field.Name,
+				roles.Word(role), c.Remedy(value))
+		}
+	}
+	return nil
+}
+
+// findUnlisted returns the last selected record whose value has no word.
+func (x *execution) findUnlisted(ctx context.Context, c roles.Codes, concerned query.Pred) (stream.Seq, string, bool) {
+	isChar := c.Field.Kind.IsID()
+	if c.IsStandard {
+		return 0, "", false
+	}
+	var listed []uint8
+	for _, v := range c.Values {
+		listed = append(listed, v.Code)
+	}
+	unlisted := query.And(x.holds, concerned, query.Not(withCode(c, listed...)))
+	if isChar { // an empty string is no value
+		unlisted = query.And(unlisted, query.Ne(c.Field.Name, ""))
+	} else if c.AreStrings {
+		unlisted = query.And(unlisted, query.Ne(c.Field.Name, 0))
+	}
+	for _, snap := range x.view.Snapshots {
+		q := query.From(snap).Seqs(x.bounds()).Where(unlisted).OnMissing(func(*stream.DroppedError) {})
+		for rows, err := range q.Reverse().Limit(1).Rows(ctx, c.Field.Name) {
+			switch {
+			case err != nil: // the query reports it
+			case isChar:
+				return rows.Seq(0), string(rows.AppendID(nil, 0, 0)), true
+			default:
+				return rows.Seq(0), x.valueText(c, rows.Bits(0)[0]), true
+			}
+		}
+	}
+	return 0, "", false
+}
+
+// valueText returns the string of a stored integer, or else its digits.
+func (x *execution) valueText(c roles.Codes, stored int64) string {
+	if text, ok := x.roles().Dictionary.Text(c.Field.Name, uint64(stored)); ok {
+		return text
+	}
+	return string(c.Field.AppendValue(nil, stored))
+}

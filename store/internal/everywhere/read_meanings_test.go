@@ -1,0 +1,62 @@
+package everywhere
+
+import (
+	"context"
+	"slices"
+	"strings"
+	"testing"
+
+	"example.com/ledger/internal/testkit/poll"
+	"example.com/ledger/report"
+	"example.com/ledger/store"
+	"example.com/ledger/stream"
+)
+
+type numberedFill struct {
+	TS    int64
+	Price int64 `ledger:"price,scale=2"`
+	Qty   int32
+	Side  uint8
+}
+
+func TestUnstatedSidesWarnOnce(t *testing.T) {
+	atEachLocation(t, func(t *testing.T, db *store.Store) {
+		s := createAndOpen(t, db, "s", store.Config{Schema: sidedSchema, Capacity: 16})
+		must(must(store.BindByName[numberedFill](s)).Append(t.Context(), []numberedFill{{1, 1000, 100, 1}, {2, 1200, 30, 0}}))
+		position := func(where string) (string, []string) {
+			table := must(s.Query(t.Context(), "positions", report.Args{"where": where}))
+			return table.Rows[0][1], table.Notes
+		}
+		got, notes := position(`side in ["buy", "sell"]`)
+		if got != "-70" || len(notes) != 1 || !strings.Contains(notes[0], "alter DIR --values 'side:{0=buy,1=sell}'") {
+			t.Errorf("unstated: the position is %s, with the notes %q", got, notes)
+		}
+		must(s.Alter(t.Context(), stream.Change{Meanings: sides("1", "0")}))
+		if got, notes := position(""); got != "70" || len(notes) != 0 {
+			t.Errorf("stated: the position is %s, with the notes %q", got, notes)
+		}
+	})
+}
+
+func TestFollowerNoticesNewMeanings(t *testing.T) {
+	atEachLocation(t, func(t *testing.T, db *store.Store) {
+		s := createAndOpen(t, db, "s", store.Config{Schema: sidedSchema, Capacity: 16, Meanings: sides("0", "1")})
+		fills := must(store.BindByName[numberedFill](s))
+		must(fills.Append(t.Context(), []numberedFill{{1, 1000, 1, 0}}))
+		ctx, cancel := context.WithTimeout(t.Context(), poll.Patience)
+		defer cancel()
+		var got []int32
+		for batch, err := range fills.Scan(ctx, store.ScanRequest{Where: "side == buy", Follow: true}) {
+			check(t, err)
+			got = append(got, batch[0].Qty)
+			if len(got) == 2 {
+				break
+			}
+			must(s.Alter(ctx, stream.Change{Meanings: sides("1", "0")}))
+			must(fills.Append(ctx, []numberedFill{{2, 1000, 2, 0}, {3, 1000, 3, 1}}))
+		}
+		if !slices.Equal(got, []int32{1, 3}) {
+			t.Errorf("the purchases have the quantities %v", got)
+		}
+	})
+}
