@@ -41,6 +41,17 @@ func (b *backend) note(format string, args ...any) {
 	}
 }
 
+// Location returns the argument by which ledgerctl finds a stream.
+func (b *backend) Location(name string) string {
+	switch e := b.client.endpoints[0]; {
+	case e.web != nil:
+		return e.web.Scheme + "://" + e.web.Host + "/" + name
+	case e.network == "unix":
+		return "ledger+unix://" + e.address + "/" + name
+	}
+	return "ledger://" + b.client.address + "/" + name
+}
+
 // Warn passes on a warning of package store.
 func (b *backend) Warn(text string) { b.note("%s", text) }
 

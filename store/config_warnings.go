@@ -5,7 +5,9 @@ import (
 	"fmt"
 	"time"
 
+	"example.com/ledger/internal/roles"
 	"example.com/ledger/schema"
+	"example.com/ledger/store/internal/structs"
 	"example.com/ledger/stream"
 )
 
@@ -32,6 +34,10 @@ func (c Config) differences(has Config) (warnings []string) {
 	differs("Journals", c.Journals != 0, c.Journals, has.Journals, "")
 	differs("Partitions", c.Partitions != 0, c.Partitions, has.Partitions, "call Stream.Grow, which can only add some")
 	differs("Compaction", c.Compaction.Key != "", c.Compaction, has.Compaction, migrate)
+	h := stream.Info{Schema: has.Schema, History: has.History, Meanings: has.Meanings}.Versions()
+	if lacking := structs.Lacking(h, c.Meanings); lacking != "" {
+		differs("Meanings", true, lacking, cmp.Or(roles.Spell(h), "none"), "")
+	}
 	differs("FirstSeq", c.FirstSeq != 0, c.FirstSeq, has.FirstSeq, migrate)
 	return warnings
 }
@@ -63,11 +69,12 @@ func (s *Stream) endOf1970() uint64 {
 	return 365 * 24 * 60 * 60 * uint64(s.Schema().Unit().PerSecond())
 }
 
-// watchTime warns if a batch begins with a time in the wrong unit, which retention would take for an old one.
+// watchTime warns if a batch begins with a time in the wrong unit. Retention would take an early one for old.
 func (s *Stream) watchTime(rows []byte) {
 	if uint64(schema.Time(rows)) < s.early && !s.sawEarly.Load() {
 		s.warnOf1970(schema.Time(rows))
 	}
+	s.watchNumberTimes(rows)
 }
 
 func (s *Stream) warnOf1970(ts int64) {
@@ -75,6 +82,9 @@ func (s *Stream) warnOf1970(ts int64) {
 		return
 	}
 	if limit := s.maxAge(); limit > 0 {
+		if len(s.times.fields) > 0 && s.times.fields[0].IsTS {
+			s.noted.Store(&s.times.fields[0], true) // one warning is enough
+		}
 		s.warn(fmt.Sprintf("the ts %d is in 1970, because the stream counts %v; with its max-age of %v, retention "+
 			"drops such records as soon as their segment is sealed", ts, s.Schema().Unit(), limit))
 	}

@@ -26,24 +26,33 @@ import (
 //		Sym     string `ledger:"sym,dict=u16"`
 //	}
 //
-// Each exported field is a field of the record, whose name is the tag's or the snake case of its own. TS is
-// required, and Seq is optional. The tag "-" leaves a field out, and an embedded struct adds its fields.
+// Each exported or tagged field is a field of the record, whose name is the tag's or the snake case of its own. One
+// must be named ts, and seq is optional. The tag "-" leaves a field out, and an embedded or nested struct adds its
+// fields. For a type that you cannot tag, see [Register].
 //
 //	Go type                 option         stored as
 //	integer, bool           none, or i32   the type's own kind, or the given one
 //	integer                 scale=8        the same; it counts steps of 0.00000001
+//	float                   scale=8        an i64, or the given kind; with round, the nearest step
 //	text                    scale=8        an i64, or the given kind; the text is a decimal number
 //	text                    char24, uuid   an ID; "" is no ID
 //	text                    dict=u16       a code in the dictionary, u32 by default; "" is code 0
 //	[16]byte, [24]byte      uuid, char24   the bytes, unchecked
 //	time.Time               none           ts, or a field whose name ends in _ts, where the zero Time is none
-//	time.Time, int64 as TS  unit=us        the unit of all times; ns by default
+//	time.Time as ts         unit=us        the unit of all times; ns by default
+//	number as a time        unit=ms        the same; the number counts s, ms, us or ns
+//	pointer, sql.NullInt64  null=min       the value within, or the null if it is absent; only numbers need the option
 //
-// Text is a string, or any type with MarshalText and UnmarshalText. A value is stored exactly or refused.
+// Text is a string, any type with MarshalText and UnmarshalText, or a struct with the JSON methods. A type that is
+// defined as time.Time, or embeds only that, is a time. A value is stored exactly or refused.
+//
+// Further options state the [schema.Meanings] of a new stream: role=price, null=0, and words as in
+// "side,buy=BOT,sell=SLD|SHORT". Without them, an integer or bool side is asked for its MarshalText or String.
+// Ensure never alters a stream: it fails if the stream contradicts a tag, and warns of any other difference.
 //
 // An existing stream must have a version of its schema with the same names, kinds and scales, in any order.
 // Otherwise the error is stream.ErrSchemaMismatch, and names each field and the change that would resolve it. An
-// invalid struct is schema.ErrSchema.
+// invalid struct is schema.ErrSchema, with all its problems and the tags that solve them.
 //
 // c.Schema is optional. If it is set, it is the version to use, and supplies the unit and scales that the tags leave
 // out. The rest of c configures a new stream. An existing one keeps its settings, which operators may have changed,
@@ -54,7 +63,7 @@ import (
 //
 // The handle reads all that was acknowledged, also in a cluster: it has an OpenOptions.MaxStaleness of 0.
 func Ensure[T any](ctx context.Context, db *Store, name string, c Config) (Typed[T], error) {
-	fields, err := structs.Of(reflect.TypeFor[T]())
+	fields, err := structs.OfRecord(reflect.TypeFor[T]())
 	if err != nil {
 		return Typed[T]{}, err
 	}
@@ -65,12 +74,18 @@ func Ensure[T any](ctx context.Context, db *Store, name string, c Config) (Typed
 	if c.Schema == nil {
 		c.Schema, err = fields.Schema()
 	} else {
-		err = fields.Check(name, c.Schema, true)
+		err = fields.Check(db.location(name), c.Schema, true)
 	}
 	if err != nil {
 		return Typed[T]{}, err
 	}
-	s, err := db.openOrCreate(ctx, name, o, c)
+	created := c
+	if shapeOf[T]() == nil { // queries know the shapes
+		if created.Meanings, err = fields.NewMeanings(c.Schema, c.Meanings); err != nil {
+			return Typed[T]{}, err
+		}
+	}
+	s, err := db.openOrCreate(ctx, name, o, created)
 	if err != nil {
 		return Typed[T]{}, err
 	}
@@ -82,7 +97,7 @@ func Ensure[T any](ctx context.Context, db *Store, name string, c Config) (Typed
 	if err != nil {
 		return Typed[T]{}, errors.Join(err, s.Close())
 	}
-	for _, warning := range fields.Warnings() {
+	for _, warning := range fields.Warnings(typed.s.Schema()) {
 		s.warn(warning)
 	}
 	typed.s.declareStrings(ctx, typed.codec.StringFields())
@@ -132,7 +147,7 @@ func (s *Stream) endsBy(ctx context.Context, seq stream.Seq) bool {
 // BindByName is Ensure for an open stream: one that a reader must not create, or that needs OpenOptions. It selects
 // the newest version of the schema that T matches, unless the handle names one. Each append must set the time.
 func BindByName[T any](s *Stream) (Typed[T], error) {
-	fields, err := structs.Of(reflect.TypeFor[T]())
+	fields, err := structs.OfRecord(reflect.TypeFor[T]())
 	if err != nil {
 		return Typed[T]{}, err
 	}
@@ -155,15 +170,23 @@ func bindByName[T any](s *Stream, fields *structs.Struct, trusted, stamped bool)
 	for n := s.Versions().Len(); !s.chosen && n > 0; n-- {
 		versions = append(versions, s.Versions().Version(n).Schema)
 	}
+	location := s.store.location(s.name)
 	for _, version := range versions {
-		if fields.Check(s.name, version, trusted) != nil {
+		if fields.Check(location, version, trusted) != nil {
 			continue
+		}
+		warnings, err := fields.CheckMeanings(location, s.Versions(), version)
+		if err != nil {
+			return Typed[T]{}, err
+		}
+		for _, warning := range warnings {
+			s.warn(warning)
 		}
 		view, err := s.WithSchema(version)
 		if err != nil {
 			return Typed[T]{}, err
 		}
-		view.fields = fields
+		view.fields, view.times = fields, newNumberTimes(view, fields.NumberTimes(version, stamped))
 		newCodec := func(s structs.Stream) *structs.Codec { return fields.Codec(version, s, stamped) }
 		typed := Typed[T]{s: view, codec: newCodec(view), direct: new(atomic.Pointer[direct])}
 		typed.integers = newIntegerFields(view, typed.codec.StringFields())
@@ -172,7 +195,15 @@ func bindByName[T any](s *Stream, fields *structs.Struct, trusted, stamped bool)
 		}
 		return typed, nil
 	}
-	return Typed[T]{}, fields.Check(s.name, s.Schema(), trusted)
+	return Typed[T]{}, fields.Check(location, s.Schema(), trusted)
+}
+
+// location returns the argument by which ledgerctl finds a stream, for the commands that messages suggest.
+func (s *Store) location(name string) string {
+	if b, ok := s.backend.(interface{ Location(name string) string }); ok {
+		return b.Location(name)
+	}
+	return name
 }
 
 // shapeOf returns the schema of a struct of package shapes, which has no tags, or nil.
@@ -203,6 +234,11 @@ func (s *Store) openOrCreate(ctx context.Context, name string, o OpenOptions, c 
 			return opened, err
 		}
 		err = s.Create(ctx, name, c)
+		if c.Meanings != nil && errors.Is(err, errors.ErrUnsupported) {
+			// The server or the cluster's level is older. Binding warns if that changes a result.
+			c.Meanings = nil
+			err = s.Create(ctx, name, c)
+		}
 		raced := errors.Is(err, stream.ErrExists) || errors.Is(err, stream.ErrLocked)
 		switch {
 		case err == nil:

@@ -47,7 +47,7 @@ func TestInvalidStructsCreateNothing(t *testing.T) {
 	for says, err := range map[string]error{
 		"not a struct":     ensureError[*timed](t, db),
 		"needs a field TS": ensureError[struct{ N int }](t, db),
-		"ts is always i64": ensureError[struct{ TS uint32 }](t, db),
+		"ts is always i64": ensureError[struct{ TS bool }](t, db),
 		"seq is always u64": ensureError[struct {
 			timed
 			Seq int32
@@ -58,7 +58,7 @@ func TestInvalidStructsCreateNothing(t *testing.T) {
 		}](t, db),
 		"Px: a float": ensureError[struct {
 			timed
-			Px float64 `ledger:",scale=2"`
+			Px float64
 		}](t, db),
 		"ID: [16]uint8 needs a kind": ensureError[struct {
 			timed
@@ -84,7 +84,7 @@ func TestInvalidStructsCreateNothing(t *testing.T) {
 			timed
 			Other int64 `ledger:"ts"`
 		}](t, db),
-		"cannot hold *int64": ensureError[struct {
+		"such as null=min": ensureError[struct {
 			timed
 			Fee *int64
 		}](t, db),

@@ -68,8 +68,10 @@ func ExampleEnsure() {
 // The error says how to bring the stream up to date.
 func ExampleEnsure_changed() {
 	ctx := context.Background()
-	db, remove := temporary()
-	defer remove()
+	dir := must(os.MkdirTemp("", "ledger-example"))
+	defer os.RemoveAll(dir)
+	db := must(local.Open(dir, local.Options{}))
+	defer db.Close()
 
 	{
 		type Fill struct{ TS time.Time }
@@ -80,10 +82,10 @@ func ExampleEnsure_changed() {
 		Fee int64 `ledger:"fee,scale=8"`
 	}
 	_, err := store.Ensure[Fill](ctx, db, "fills", store.Config{})
-	fmt.Println(strings.ReplaceAll(err.Error(), ": run", ":\nrun"))
+	fmt.Println(strings.NewReplacer(": run", ":\nrun", dir+string(os.PathSeparator), "data/").Replace(err.Error()))
 	// Output:
 	// ledger: the stream has a different schema: fills: the stream has no field for Fill.Fee:
-	// run ledgerctl alter fills --add fee:i64:8
+	// run ledgerctl alter data/fills --add fee:i64:8
 }
 
 func ExampleQuery() {

@@ -42,7 +42,7 @@ func (s *Stream) paramFor(ctx context.Context, fields []schema.Member, param any
 	}
 	convert := func(value any) any {
 		if len(fields) == 1 {
-			value = s.fields.Param(fields[0].Field, value, hasStrings)
+			value = s.fields.Param(fields[0].Field, s.Schema().Unit(), value, hasStrings)
 		}
 		s.warnOfBareInteger(fields, value)
 		return value

@@ -39,6 +39,7 @@ type Stream struct {
 	fields   *structs.Struct // to which the handle is bound by name, or nil
 	early    uint64          // see endOf1970
 	sawEarly *atomic.Bool
+	times    numberTimes // of the struct to which the handle is bound
 }
 
 // Name returns the stream's name in its store.

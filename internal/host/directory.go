@@ -247,6 +247,9 @@ func (b *Directory) Close() error {
 	return errors.Join(errs...)
 }
 
+// Location returns the argument by which ledgerctl finds a stream.
+func (b *Directory) Location(name string) string { return filepath.Join(b.root, name) }
+
 // HasOnNote reports whether Warn reaches the user.
 func (b *Directory) HasOnNote() bool { return b.o.OnNote != nil }
 

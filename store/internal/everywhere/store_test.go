@@ -162,7 +162,7 @@ func TestConsumerFollowsReset(t *testing.T) {
 func TestConfigIsComplete(t *testing.T) {
 	c := store.Config{Schema: tickSchema, Capacity: 1, Durability: stream.Os, Layout: segment.Rows, SyncEvery: 1,
 		Retention: retention.Policy{MaxAge: 1}, Backlog: stream.Backlog{Records: 1}, Journals: 4, AppendTime: true,
-		FirstSeq: 1, Tier: "{}", Compaction: stream.Compaction{Key: "sym"}}
+		FirstSeq: 1, Tier: "{}", Compaction: stream.Compaction{Key: "sym"}, Meanings: sides("0", "1")}
 	var info stream.Info
 	config, options := reflect.ValueOf(c), reflect.ValueOf(c.StreamOptions())
 	for _, field := range reflect.VisibleFields(reflect.TypeOf(info)) {

@@ -182,8 +182,8 @@ func TestEnsureFollowsTheSchemaHistory(t *testing.T) {
 		old := must(store.Ensure[first](ctx, db, "s", store.Config{}))
 		must(old.Append(ctx, []first{{now, 1, "A"}}))
 		_, err := store.Ensure[second](ctx, db, "s", store.Config{})
-		wantText(t, err, stream.ErrSchemaMismatch, "alter s --add fee:i64:8", "alter s --change px:i64:2",
-			"alter s --rename sym=ticker")
+		wantText(t, err, stream.ErrSchemaMismatch, "/s --add fee:i64:8", "/s --change px:i64:2",
+			"/s --rename sym=ticker")
 		must(old.Stream().Alter(ctx, stream.Change{Schema: &schema.Change{
 			Widen:  []schema.Field{{Name: "px", Kind: schema.I64, Scale: 2}},
 			Rename: []schema.Rename{{From: "sym", To: "ticker"}},

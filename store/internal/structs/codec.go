@@ -50,6 +50,12 @@ type column struct {
 	texts   texts       // for the forms of text; each conversion works on a copy
 	usual   usual
 	strings *stringCache // for dictText
+
+	decimals  uint8            // how far a number's point moves: the scale, or what a time's unit lacks of the stream's
+	factor    int64            // 10 to the power of decimals
+	optional  bool             // a value may be absent: see optional.go
+	nullBits  int64            // what is stored for an absent one
+	spellings map[int64]string // by code, for a side or kind whose type takes words: see spellingsOf
 }
 
 // A usual says that a column's type has a shorter way for its usual values.
@@ -63,6 +69,8 @@ const (
 
 func usualOf(c *column, unit schema.Unit) usual {
 	switch {
+	case c.optional:
+		return 0
 	case c.form == instant && unit == schema.Nanosecond:
 		return usualTime
 	case c.form == idText && c.Kind != schema.UUID && !c.texts.methods:
@@ -76,6 +84,7 @@ func usualOf(c *column, unit schema.Unit) usual {
 // Codec returns the codec for a schema that Check has accepted. It is nil if the struct's memory is the record.
 func (s *Struct) Codec(version *schema.Schema, stream Stream, stamped bool) *Codec {
 	columns, _ := s.columns() // Check has reported any error
+	s.used.Store(true)
 	same := !s.skipped && !s.partial && s.field("seq") != nil && int(s.typ.Size()) == version.Width()
 	codec := &Codec{stream: stream, schema: version, width: version.Width(), stamped: stamped, partial: s.partial}
 	for _, c := range columns {
@@ -84,10 +93,10 @@ func (s *Struct) Codec(version *schema.Schema, stream Stream, stamped bool) *Cod
 			m, _ = version.Member(c.Name)
 		}
 		c.Field, c.at, c.size = m.Field, m.Offset, m.Kind.Size()
-		c.own, c.texts = integerKind(c.typ), newTexts(c.typ)
-		c.usual = usualOf(&c, version.Unit())
-		same = same && c.form == verbatim && int(c.offset) == c.at
-		if c.form == verbatim {
+		c.prepare(version.Unit())
+		isMove := c.form == verbatim && !c.optional
+		same = same && isMove && int(c.offset) == c.at
+		if isMove {
 			codec.addMoves(&c)
 			continue
 		}
@@ -101,6 +110,23 @@ func (s *Struct) Codec(version *schema.Schema, stream Stream, stamped bool) *Cod
 	}
 	codec.planRecord()
 	return codec
+}
+
+// prepare decides all that a column needs to convert values for a stream with a unit.
+func (c *column) prepare(unit schema.Unit) {
+	c.own, c.texts = integerKind(c.typ), c.newTexts(c.form)
+	c.decimals = c.Scale
+	if c.unit != 0 {
+		c.decimals = uint8(digitsOf(unit) - digitsOf(c.unit))
+	}
+	c.factor = powerOfTen(c.decimals)
+	if c.form <= integer && c.unit != 0 && c.decimals > 0 {
+		c.form = counted
+	}
+	c.optional = c.isOptional(c.form)
+	c.nullBits, _ = c.nullValue() // stored has checked it
+	c.spellings = c.spellingsOf()
+	c.usual = usualOf(c, unit)
 }
 
 // addMoves plans the copy of a column. An ID takes several words.
@@ -182,7 +208,11 @@ func (c *Codec) Decode(to Values, b *Block) error {
 	for i := range c.columns {
 		column := &c.columns[i]
 		from := c.field(b, to.n, uintptr(column.at), uintptr(column.size))
-		failed, err := c.decode(column, to.shifted(column.offset), from)
+		decode := (*Codec).decode
+		if column.optional {
+			decode = (*Codec).decodeOptional
+		}
+		failed, err := decode(c, column, to.shifted(column.offset), from)
 		if err != nil {
 			return fmt.Errorf("record %d: %s: %w", schema.Seq(c.field(b, to.n, 0, 8).bytes(failed, 8)), column.label, err)
 		}
@@ -207,6 +237,9 @@ func (c *Codec) decode(column *column, to, from Values) (int, error) {
 	case column.form == idText && !column.texts.methods:
 		column.decodeIDs(to, from)
 		return 0, nil
+	case column.form == floating:
+		column.setFloats(to, from)
+		return 0, nil
 	}
 	texts := column.texts
 	var text []byte
@@ -216,11 +249,12 @@ func (c *Codec) decode(column *column, to, from Values) (int, error) {
 		switch column.form {
 		case integer:
 			err = setInteger(column.typ, column.own, to.at(i), column.Kind.Int(stored), column.Kind)
-		case idText:
-			text = column.AppendID(text[:0], stored)
-			err = texts.set(to.at(i), string(text))
+		case verbatim:
+			copy(to.bytes(i, column.size), stored)
+		case counted:
+			err = c.setCount(column, to.at(i), column.Kind.Int(stored))
 		default:
-			text = column.AppendValue(text[:0], column.Kind.Int(stored))
+			text = c.appendText(text[:0], column, stored)
 			err = texts.set(to.at(i), string(text))
 		}
 		if err != nil {
@@ -228,6 +262,26 @@ func (c *Codec) decode(column *column, to, from Values) (int, error) {
 		}
 	}
 	return 0, nil
+}
+
+// appendText appends the text that a stored ID, decimal or time gives to its field.
+func (c *Codec) appendText(text []byte, column *column, stored []byte) []byte {
+	if column.form == idText {
+		return column.AppendID(text, stored)
+	}
+	v := column.Kind.Int(stored)
+	switch {
+	case column.form == timeText && v == 0 && column.Name != "ts":
+		return text
+	case column.form == timeText:
+		return timeOf(v, c.schema.Unit(), false).AppendFormat(text, time.RFC3339Nano)
+	case column.unit != 0:
+		return append(text, trimDecimals(schema.FormatDecimal(v, column.decimals))...)
+	}
+	if word, ok := column.spellings[v]; ok {
+		return append(text, word...)
+	}
+	return column.AppendValue(text, v)
 }
 
 // tsAt is the offset of ts in a record.

@@ -1,7 +1,6 @@
 package structs
 
 import (
-	"encoding"
 	"encoding/binary"
 	"errors"
 	"fmt"
@@ -183,64 +182,4 @@ func errTime(t time.Time, unit schema.Unit) error {
 		return fmt.Errorf("%w: %s is finer than the stream's unit, %v; truncate it", schema.ErrRange, text, unit)
 	}
 	return fmt.Errorf("%w: %s is too far from 1970 for the unit %v", schema.ErrRange, text, unit)
-}
-
-// texts reads and sets values of one type as text: a string, or a type with methods for that, which have priority.
-type texts struct {
-	typ     reflect.Type
-	methods bool
-	mixed   bool    // some of the methods may be those of an embedded field
-	scratch *[]byte // for get, if there are methods
-}
-
-func newTexts(t reflect.Type) texts {
-	methods := hasText(t)
-	return texts{typ: t, methods: methods, mixed: methods && embedsAppender(t)}
-}
-
-// get returns the text of a value, which is valid until the next call.
-func (t *texts) get(value unsafe.Pointer) (string, error) {
-	if !t.methods {
-		return *(*string)(value), nil
-	}
-	return t.marshal(value)
-}
-
-func (t *texts) marshal(value unsafe.Pointer) (string, error) {
-	v := reflect.NewAt(t.typ, value)
-	if t.typ.Kind() == reflect.Pointer {
-		v = v.Elem()
-	}
-	if v.IsNil() {
-		return "", fmt.Errorf("%w: it is nil, and a record has no null", schema.ErrRange)
-	}
-	if t.mixed {
-		return readableText(v)
-	}
-	var text []byte
-	var err error
-	if appender, ok := v.Interface().(encoding.TextAppender); ok {
-		text, err = appender.AppendText((*t.scratch)[:0])
-		*t.scratch = text
-	} else {
-		text, err = v.Interface().(textual).MarshalText()
-	}
-	return unsafe.String(unsafe.SliceData(text), len(text)), err
-}
-
-// set gives a zero value its text. Empty text leaves it zero, because few types parse that.
-func (t *texts) set(value unsafe.Pointer, text string) error {
-	if !t.methods {
-		*(*string)(value) = text
-		return nil
-	}
-	if text == "" {
-		return nil
-	}
-	v := reflect.NewAt(t.typ, value)
-	if t.typ.Kind() == reflect.Pointer {
-		v = v.Elem()
-		v.Set(reflect.New(t.typ.Elem()))
-	}
-	return v.Interface().(textual).UnmarshalText([]byte(text))
 }

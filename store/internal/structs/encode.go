@@ -71,8 +71,13 @@ func (c *column) putUsual(to, from Values, i int) int {
 	case usualString:
 		return c.strings.codes.putCodes(to, from, i, c.size)
 	}
-	if c.form == integer {
+	switch {
+	case c.optional:
+		return i
+	case c.form == integer:
 		return c.putIntegers(to, from, i)
+	case c.form == floating:
+		return c.putFloats(to, from, i)
 	}
 	return i
 }
@@ -123,17 +128,26 @@ func copyValue(to, from unsafe.Pointer, size uintptr) {
 
 // encodeField converts any value of a column.
 func (c *Codec) encodeField(column *column, stored []byte, value unsafe.Pointer, unknown *unknownStrings) error {
+	if column.optional {
+		return c.encodeOptional(column, stored, value, unknown)
+	}
+	return c.encodeValue(column, stored, value, unknown)
+}
+
+// encodeValue converts a value that is not in a wrapper.
+func (c *Codec) encodeValue(column *column, stored []byte, value unsafe.Pointer, unknown *unknownStrings) error {
 	switch column.form {
 	case instant:
-		t := *(*time.Time)(value)
-		v, fits := countOf(t, c.schema.Unit())
-		putInteger(stored, v)
-		if v == 0 {
-			return c.checkTime(column, t, fits)
-		}
-		return nil
+		return c.putTime(column, stored, *(*time.Time)(value))
 	case integer:
 		return convertInteger(stored, column.Kind, unsafe.Slice((*byte)(value), column.own.Size()), column.own)
+	case verbatim:
+		copy(stored, unsafe.Slice((*byte)(value), len(stored)))
+		return nil
+	case floating:
+		return column.putFloat(stored, value)
+	case counted:
+		return column.putCount(stored, value)
 	}
 	texts := column.texts
 	if texts.methods {
@@ -142,35 +156,29 @@ func (c *Codec) encodeField(column *column, stored []byte, value unsafe.Pointer,
 		texts.scratch = scratch
 	}
 	text, err := texts.get(value)
-	if err != nil {
+	switch {
+	case err != nil:
+		return err
+	case text == "" && column.optional:
+		return errEmpty
+	case column.form == dictText:
+		return column.encodeString(stored, text, unknown)
+	case column.form == idText:
+		return values.PutID(column.Field, stored, unsafe.Slice(unsafe.StringData(text), len(text)))
+	case column.form == timeText:
+		return c.putTimeText(column, stored, text)
+	}
+	return column.putDecimal(stored, text)
+}
+
+func (c *column) putDecimal(stored []byte, text string) error {
+	v, err := ParseField(text, schema.Field{Name: c.Name, Kind: c.Kind, Scale: c.decimals})
+	putInteger(stored, v)
+	if err != nil || c.spellings == nil {
 		return err
 	}
-	switch column.form {
-	case dictText:
-		return column.encodeString(stored, text, unknown)
-	case idText:
-		return values.PutID(column.Field, stored, unsafe.Slice(unsafe.StringData(text), len(text)))
-	}
-	v, err := ParseField(text, column.Field)
-	putInteger(stored, v)
-	return err
+	return c.checkSpelling(v, text)
 }
 
 // textBuffers hold the text of a value that appends it.
 var textBuffers = sync.Pool{New: func() any { return new([]byte) }}
-
-// checkTime decides about a time that would be stored as 0.
-func (c *Codec) checkTime(column *column, t time.Time, fits bool) error {
-	switch {
-	case t.IsZero() && column.Name == "ts" && !c.stamped:
-		return fmt.Errorf("%w: the time is not set; set it, or use Config.AppendTime with the right to read",
-			schema.ErrRange)
-	case t.IsZero():
-		return nil
-	case !fits:
-		return errTime(t, c.schema.Unit())
-	case column.Name != "ts":
-		return fmt.Errorf("%w: %s would be stored as 0, which means no time", schema.ErrRange, t.UTC())
-	}
-	return nil
-}

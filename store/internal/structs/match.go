@@ -4,7 +4,9 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"path/filepath"
 	"reflect"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -22,24 +24,35 @@ const (
 	decimal              // text that is stored as a scaled integer
 	idText               // text that is stored in the record
 	dictText             // text that is stored as its code
+	floating             // a float that is stored as a scaled integer
+	counted              // an integer time whose unit is not the stream's
+	timeText             // a time as text, in the form of RFC 3339
 )
 
-// stored returns the field with its kind filled in, and its form.
+// stored returns the field with its kind filled in and without its wrapper, and its form.
 func (f field) stored() (field, form, error) {
-	isText := f.typ.Kind() == reflect.String || hasText(f.typ)
+	f, form, err := f.unwrapped().storedValue()
+	if err == nil {
+		err = f.checkOptions(form)
+	}
+	return f, form, err
+}
+
+func (f field) isText() bool {
+	return f.converter != nil || f.typ.Kind() == reflect.String || hasText(f.typ) || hasJSON(f.typ)
+}
+
+// tagsText reports whether the tag says how to store a text.
+func (f field) tagsText() bool { return f.dict || f.scaled || f.Kind.IsID() }
+
+func (f field) storedValue() (field, form, error) {
+	isText, isPlain := f.isText(), f.converter == nil
 	switch {
 	case f.hint != "" && strings.Contains(f.Name, "="):
 		return f, 0, f.invalid("%q is not a name", f.Name)
-	case f.unit != 0 && f.Name != "ts":
-		return f, 0, f.invalid("only ts has a unit, which all times of a record share")
-	case f.typ == timeType:
-		f.Kind = cmp.Or(f.Kind, schema.I64)
-		if f.Name != "ts" && !f.IsTime() || f.dict {
-			return f, 0, f.invalid("a time.Time is an i64 whose name is ts or ends in _ts, as in `ledger:\"%s_ts\"`",
-				strings.TrimSuffix(f.Name, "_ts"))
-		}
-		return f, instant, nil
-	case isByteArray(f.typ) && !f.dict && !f.scaled:
+	case f.isClock():
+		return f.storedTime()
+	case isByteArray(f.typ) && isPlain && !f.dict && !f.scaled:
 		return f.storedArray()
 	case f.dict && isText && !f.scaled && !f.Kind.IsID():
 		return f, dictText, nil
@@ -50,15 +63,19 @@ func (f field) stored() (field, form, error) {
 	case f.scaled && isText:
 		f.Kind = cmp.Or(f.Kind, schema.I64)
 		return f, decimal, nil
-	case integerKind(f.typ) != 0:
+	case integerKind(f.typ) != 0 && isPlain:
 		return f.storedInteger()
 	case isText:
 		return f, 0, f.invalid("the tag must say how to store %v: char24 or uuid for an ID, "+
 			"dict for values that repeat, or scale=N for a decimal", f.typ)
-	case f.typ.Kind() == reflect.Float32 || f.typ.Kind() == reflect.Float64:
-		return f, 0, f.invalid("a float is not exact; use an integer or a decimal type, with scale=N")
+	case isFloat(f.typ) && f.scaled:
+		f.Kind = cmp.Or(f.Kind, schema.I64)
+		return f, floating, nil
+	case isFloat(f.typ):
+		return f, 0, f.invalid("a float is not exact, so it needs scale=N: the number of decimals to store")
 	}
-	return f, 0, f.invalid("a record cannot hold %v; `ledger:\"-\"` leaves the field out", f.typ)
+	return f, 0, f.invalid("a record cannot hold %v; `ledger:\"-\"` leaves the field out, "+
+		"and store.Convert turns it into text", f.typ)
 }
 
 func (f field) storedArray() (field, form, error) {
@@ -97,21 +114,38 @@ var head = map[string]schema.Member{
 	"ts":  {Field: schema.Field{Name: "ts", Kind: schema.I64}, Offset: 8},
 }
 
+// storedColumn returns how a field is stored, without its place in a record.
+func storedColumn(declared field) (column, error) {
+	f, form, err := declared.stored()
+	fixed, inHead := head[f.Name]
+	isNumber := form <= integer && f.wrapper.kind == 0
+	isTime := f.Name == "ts" && f.isClock()
+	if err == nil && inHead && (f.Field != fixed.Field || (!isNumber && !isTime)) {
+		err = f.invalid("%s is always %v, without a scale", f.Name, fixed.Kind)
+	}
+	return column{field: f, form: form}, err
+}
+
 // columns returns how each field is stored, without its place in a record.
 func (s *Struct) columns() ([]column, error) {
-	var errs []error
+	errs := slices.Clone(s.problems)
 	columns := make([]column, len(s.fields))
 	for i, declared := range s.fields {
-		f, form, err := declared.stored()
-		fixed, inHead := head[f.Name]
-		if err == nil && inHead && (f.Field != fixed.Field || form > instant) {
-			err = f.invalid("%s is always %v, without a scale", f.Name, fixed.Kind)
+		var err error
+		columns[i], err = storedColumn(declared)
+		if !declared.broken {
+			errs = append(errs, err)
 		}
-		errs = append(errs, err)
-		columns[i] = column{field: f, form: form}
 	}
-	if s.field("ts") == nil && !s.partial {
-		errs = append(errs, fmt.Errorf("%w: %v needs a field TS of type time.Time or int64", schema.ErrSchema, s.typ))
+	ts := s.field("ts")
+	if ts == nil && !s.partial {
+		errs = append(errs, fmt.Errorf("%w: %v needs a field TS of type time.Time or int64, or a time with the tag ts",
+			schema.ErrSchema, s.typ))
+	}
+	for i := range columns {
+		if c := &columns[i]; ts != nil && c.unit == 0 && c.form <= integer && c.IsTime() {
+			c.unit = ts.unit
+		}
 	}
 	return columns, errors.Join(errs...)
 }
@@ -129,22 +163,26 @@ func (s *Struct) Schema() (*schema.Schema, error) {
 	if err != nil {
 		return nil, err
 	}
-	var fields []schema.Field
-	for _, c := range columns {
-		if _, inHead := head[c.Name]; !inHead {
-			fields = append(fields, c.Field)
-		}
-	}
-	derived, err := schema.New(s.field("ts").unit, fields...)
+	derived, err := schema.New(unitOf(columns), recordFields(columns)...)
 	if err != nil {
 		return nil, fmt.Errorf("%v: %w", s.typ, err)
 	}
 	return derived, nil
 }
 
+// recordFields returns the fields of the columns, without seq and ts.
+func recordFields(columns []column) (fields []schema.Field) {
+	for _, c := range columns {
+		if _, inHead := head[c.Name]; !inHead {
+			fields = append(fields, c.Field)
+		}
+	}
+	return fields
+}
+
 // Check returns stream.ErrSchemaMismatch with every difference between the struct and a schema, in which the order
 // of the fields does not count. If the caller has chosen the schema, it supplies the unit and the scales that tags
-// leave out. name is that of the stream, for the commands that the error suggests.
+// leave out. name is the stream's location, for the commands that the error suggests.
 func (s *Struct) Check(name string, version *schema.Schema, chosen bool) error {
 	columns, err := s.columns()
 	if err != nil {
@@ -162,9 +200,9 @@ func (s *Struct) Check(name string, version *schema.Schema, chosen bool) error {
 		}
 	}
 	if differences == nil {
-		return s.checkUnit(name, version, columns, chosen)
+		return s.checkUnit(filepath.Base(name), version, columns, chosen)
 	}
-	return fmt.Errorf("%w: %s: %s", stream.ErrSchemaMismatch, name, strings.Join(differences, "\n"))
+	return fmt.Errorf("%w: %s: %s", stream.ErrSchemaMismatch, filepath.Base(name), strings.Join(differences, "\n"))
 }
 
 func (c *column) difference(name string, version *schema.Schema, chosen bool) string {
@@ -202,20 +240,4 @@ func (s *Struct) lacks(name string, version *schema.Schema, columns []column, m 
 		}
 	}
 	return text
-}
-
-// checkUnit compares the time units. A time.Time converts to any, but an integer counts the unit of the tag.
-func (s *Struct) checkUnit(name string, version *schema.Schema, columns []column, chosen bool) error {
-	ts := cmp.Or(s.field("ts"), &field{label: "a field TS"})
-	want := ts.unit
-	for _, c := range columns {
-		if want == 0 && !chosen && c.form != instant && (c.Name == "ts" || c.IsTime()) {
-			want = schema.Nanosecond
-		}
-	}
-	if want == 0 || want == version.Unit() {
-		return nil
-	}
-	return fmt.Errorf("%w: %s: the times of %v are in %v, and the stream's in %v: tag %s with unit=%v",
-		stream.ErrSchemaMismatch, name, s.typ, want, version.Unit(), ts.label, version.Unit())
 }

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"math"
 	"reflect"
+	"slices"
 	"strconv"
 	"time"
 
@@ -14,10 +15,20 @@ import (
 )
 
 // Param returns the parameter of query.Fill that matches the records in which a struct has stored value in the field
-// f. s is the struct that the stream is bound to, or nil. hasStrings reports whether f holds dictionary codes.
-func (s *Struct) Param(f schema.Field, value any, hasStrings func() bool) any {
+// f. s is the struct that the stream is bound to, or nil. hasStrings reports whether f holds dictionary codes, and
+// unit is the stream's.
+func (s *Struct) Param(f schema.Field, unit schema.Unit, value any, hasStrings func() bool) any {
+	if value == nil {
+		return nil
+	}
+	if s != nil {
+		value = s.adaptParam(f, unit, value)
+	}
 	v := reflect.ValueOf(value)
-	if !v.IsValid() || f.Name == "ts" {
+	if isTime(v.Type()) && (f.Name == "ts" || f.IsTime()) {
+		value = *(*time.Time)(pointerTo(v).UnsafePointer())
+	}
+	if f.Name == "ts" {
 		return value
 	}
 	if t, ok := value.(time.Time); ok && t.IsZero() && f.IsTime() {
@@ -27,7 +38,7 @@ func (s *Struct) Param(f schema.Field, value any, hasStrings func() bool) any {
 	if s != nil {
 		if own := s.field(f.Name); own != nil && own.typ == v.Type() {
 			_, form, _ := own.stored() // binding has checked it
-			if form > integer {
+			if form > integer && form != floating {
 				return textParam(v)
 			}
 			if marshals && f.Scale > 0 {
@@ -44,6 +55,58 @@ func (s *Struct) Param(f schema.Field, value any, hasStrings func() bool) any {
 		return storedParam(f, v)
 	}
 	return value
+}
+
+// adaptParam takes a value of the struct's own type out of its wrapper, and converts what Fill could not read, or would
+// read in another unit. Any other value stays as it is.
+func (s *Struct) adaptParam(f schema.Field, unit schema.Unit, value any) any {
+	columns, _ := s.columns() // binding has checked them
+	at := slices.IndexFunc(columns, func(c column) bool { return c.Name == f.Name })
+	if at < 0 {
+		return value
+	}
+	c, v := columns[at], reflect.ValueOf(value)
+	c.prepare(unit)
+	inner := pointerTo(v).UnsafePointer()
+	switch {
+	case v.Type() == s.fields[at].typ:
+		inner = c.wrapper.present(inner)
+	case v.Type() != c.typ:
+		return value
+	}
+	isAdaptedText := c.converter != nil || c.texts.json || (c.optional && c.isText())
+	countsOtherwise := c.unit != 0 && c.form > instant
+	switch {
+	case inner == nil:
+		return c.absentParam(f)
+	case countsOtherwise:
+		var stored [wordSize]byte
+		if (&Codec{}).encodeValue(&c, stored[:], inner, nil) != nil {
+			return value
+		}
+		return timeOf(schema.I64.Int(stored[:]), unit, c.Name != "ts")
+	case isAdaptedText:
+		text, err := c.texts.textOf(reflect.NewAt(c.typ, inner))
+		if err != nil {
+			return value
+		}
+		if text == "" {
+			return c.absentParam(f)
+		}
+		return text
+	}
+	return reflect.NewAt(c.typ, inner).Elem().Interface()
+}
+
+// absentParam returns the parameter for what an absent value stores in the field f.
+func (c *column) absentParam(f schema.Field) any {
+	switch {
+	case c.form == dictText || c.Kind.IsID():
+		return ""
+	case c.holdsTime():
+		return time.Time{}
+	}
+	return string(f.AppendValue(nil, c.nullBits))
 }
 
 // priceParam converts a value that the struct stores as a count of steps, and that has a text. As a bare integer it

@@ -20,7 +20,7 @@ func (s *Struct) ResultWarnings(table *report.Table, version *schema.Schema, of 
 			t = t.Elem()
 		}
 		at := slices.IndexFunc(table.Columns, func(c report.Column) bool { return c.Name == f.Name })
-		if kind := table.Columns[at].Kind; f.scaled || integerKind(t) == 0 || kind == report.TimeColumn ||
+		if kind := table.Columns[at].Kind; f.scaled || f.unit != 0 || integerKind(t) == 0 || kind == report.TimeColumn ||
 			kind == report.TextColumn {
 			continue
 		}

@@ -32,6 +32,7 @@ type results struct {
 // Results sets zero values from as many rows of a query on a stream.
 func (s *Struct) Results(ctx context.Context, to Values, table *report.Table, from Stream, of report.Request) error {
 	r := results{stream: from, schema: from.Schema(), request: of}
+	s.used.Store(true)
 	var names []string
 	for _, c := range table.Columns {
 		names = append(names, c.Name)
@@ -43,7 +44,8 @@ func (s *Struct) Results(ctx context.Context, to Values, table *report.Table, fr
 			return fmt.Errorf("%w: the result has no column %s for %s; it has %s%s", stream.ErrSchemaMismatch,
 				f.Name, f.label, strings.Join(names, ", "), f.hint)
 		}
-		if err := r.check(&f, table.Columns[at]); err != nil {
+		isAdapted := f.needsAdapter()
+		if err := r.check(&f, table.Columns[at]); err != nil && !isAdapted {
 			return fmt.Errorf("%w: %s: %w", stream.ErrSchemaMismatch, f.label, err)
 		}
 		c, source := table.Columns[at], r.sourceOf(f.Name)
@@ -54,7 +56,9 @@ func (s *Struct) Results(ctx context.Context, to Values, table *report.Table, fr
 				other := strings.Contains(source, ".") || of.Name == "reconcile" && row[0] == "extra"
 				cell, err = r.stringOf(ctx, &f, source, other, cell)
 			}
-			if err == nil {
+			if err == nil && isAdapted {
+				err = r.setAdapted(&f, to.shifted(f.offset).at(i), c, cell)
+			} else if err == nil {
 				err = r.set(&f, reflect.NewAt(f.typ, to.shifted(f.offset).at(i)).Elem(), c, cell)
 			}
 			if err != nil {

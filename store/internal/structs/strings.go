@@ -87,6 +87,9 @@ func (c *column) encodeString(stored []byte, text string, unknown *unknownString
 	if err := dictionaries.CheckText(text); err != nil {
 		return dictionaries.Refusal(err)
 	}
+	if err := c.texts.checkReadable(text); err != nil {
+		return err
+	}
 	text = strings.Clone(text) // it may be a part of a large message
 	list.listed[text] = true
 	list.texts = append(list.texts, text)

@@ -6,14 +6,15 @@
 package structs
 
 import (
+	"cmp"
 	"encoding"
 	"errors"
 	"fmt"
 	"reflect"
 	"slices"
-	"strconv"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 	"unicode"
 
@@ -27,61 +28,118 @@ type Struct struct {
 	skipped bool     // the type has other fields, except padding
 	partial bool     // see Partial
 	opaque  []string // the labels of embedded types that have only unexported fields
+	hidden  bool     // it has unexported fields without a tag
+
+	problems   []error // of the tags
+	registered bool
+	used       *atomic.Bool // records or results have been converted by it
 }
 
 // A field is one field of a Struct. Its Kind is 0 unless the tag has one.
 type field struct {
 	schema.Field
 	label  string // as in Fill.Px
+	path   string // as in Paper.Ticker
+	tag    string
 	typ    reflect.Type
 	offset uintptr
 	scaled bool // the tag has a scale, which may be 0
 	dict   bool
 	unit   schema.Unit // 0 unless the tag has one
 	hint   string      // ends its errors if the tag seems to lack its name
+	round  bool
+	broken bool // its tag has a problem
+
+	null      string            // as in the tag
+	role      string            // the standard name of the role that the tag states
+	words     map[string]string // by value, as in the tag
+	converter *Converter
+
+	wrapper wrapper // set by stored, which makes typ the type within
 }
 
 var known sync.Map // reflect.Type to *Struct
 
 // Of returns the fields of a struct type. The error is schema.ErrSchema.
 func Of(t reflect.Type) (*Struct, error) {
+	s, err := lookup(t)
+	if err == nil {
+		err = errors.Join(s.problems...)
+	}
+	if err != nil {
+		return nil, err
+	}
+	return s, nil
+}
+
+// lookup is Of, except that it leaves the problems of tags in the result.
+func lookup(t reflect.Type) (*Struct, error) {
 	if s, ok := known.Load(t); ok {
 		return s.(*Struct), nil
 	}
 	if t.Kind() != reflect.Struct {
 		return nil, fmt.Errorf("%w: %v is not a struct", schema.ErrSchema, t)
 	}
-	s := &Struct{typ: t}
-	if err := s.collect(t, 0); err != nil {
-		return nil, err
-	}
-	known.Store(t, s)
-	return s, nil
+	s := &Struct{typ: t, used: new(atomic.Bool)}
+	s.collect(t, nesting{})
+	first, _ := known.LoadOrStore(t, s)
+	return first.(*Struct), nil
 }
 
-// collect adds the fields of t, which is the struct itself or one that it embeds at an offset.
-func (s *Struct) collect(t reflect.Type, offset uintptr) error {
-	var errs []error
+// A nesting locates a struct that another one embeds or has as a field.
+type nesting struct {
+	offset uintptr
+	path   string // ends with a point, unless it is ""
+	prefix string // of the names of its fields
+	named  bool   // the prefix is from a tag, and so also applies to names from tags
+}
+
+// newField returns the field with a path, before its tag is read.
+func (s *Struct) newField(path string, t reflect.Type, offset uintptr) field {
+	return field{label: strings.TrimPrefix(s.typ.Name()+"."+path, "."), path: path, typ: t, offset: offset}
+}
+
+// collect adds the fields of t, which is the struct itself or a part of it.
+func (s *Struct) collect(t reflect.Type, at nesting) {
 	for declared := range t.Fields() {
 		tag, tagged := declared.Tag.Lookup("ledger")
-		f := field{label: strings.TrimPrefix(s.typ.Name()+"."+declared.Name, "."), typ: declared.Type}
-		f.offset = offset + declared.Offset
+		f := s.newField(at.path+declared.Name, declared.Type, at.offset+declared.Offset)
+		inner := at
+		inner.offset = f.offset
 		switch {
 		case declared.Name == "_":
 		case declared.Anonymous && !tagged && f.typ.Kind() == reflect.Struct && !hasText(f.typ):
 			if isOpaque(f.typ) {
 				s.opaque = append(s.opaque, f.label)
 			}
-			errs = append(errs, s.collect(f.typ, f.offset))
-		case tag == "-", !declared.IsExported() && !tagged && !declared.Anonymous:
+			s.collect(f.typ, inner)
+		case tag == "-":
 			s.skipped = true
-		case !declared.IsExported():
-			errs = append(errs, f.invalid("it is not exported"))
+		case !declared.IsExported() && !tagged && !declared.Anonymous:
+			s.skipped, s.hidden = true, true
+		case !declared.IsExported() && !tagged:
+			s.problems = append(s.problems, f.invalid("it is not exported, so it needs a tag"))
+		case isNested(f.typ) && !strings.Contains(tag, ","):
+			inner.path, inner.named = f.path+".", at.named || tag != ""
+			inner.prefix += cmp.Or(tag, snakeCase(declared.Name)) + "_"
+			s.collect(f.typ, inner)
 		default:
-			errs = append(errs, s.add(f, declared.Name, tag))
+			s.add(f, tag, at, snakeCase(declared.Name))
 		}
 	}
-	return errors.Join(errs...)
+}
+
+// isNested reports whether a struct stands for its fields, and not for one value. None of them may be lost.
+func isNested(t reflect.Type) bool {
+	if t.Kind() != reflect.Struct || t.NumField() == 0 || isTime(t) || hasText(t) || hasJSON(t) {
+		return false
+	}
+	_, _, isOptional := validFields(t)
+	isLost := func(f reflect.StructField) bool {
+		_, tagged := f.Tag.Lookup("ledger")
+		return !f.IsExported() && !tagged && f.Name != "_"
+	}
+	return !isOptional && !slices.ContainsFunc(slices.Collect(t.Fields()), isLost)
 }
 
 // isOpaque reports whether a struct has data, but no field that collect would look at.
@@ -90,27 +148,35 @@ func isOpaque(t reflect.Type) bool {
 	return t.Size() > 0 && !slices.ContainsFunc(slices.Collect(t.Fields()), visible)
 }
 
-func (s *Struct) add(f field, goName, tag string) error {
+// add reads a field's tag. It keeps a field with a problem too, so that the advice for the struct is complete.
+func (s *Struct) add(f field, tag string, at nesting, ownName string) {
 	// A column's name may have commas, as in vwap(px,qty).
 	call := strings.LastIndexByte(tag, ')') + 1
 	name, options, _ := strings.Cut(tag[call:], ",")
-	f.Name = tag[:call] + name
-	if f.Name == "" {
-		f.Name = snakeCase(goName)
-	} else if onlyOptions(tag) {
+	f.tag, f.Name = tag, tag[:call]+name
+	switch {
+	case f.Name == "":
+		f.Name = at.prefix + ownName
+	case onlyOptions(tag):
 		f.hint = fmt.Sprintf("; a tag begins with the field's name, so write `ledger:\",%s\"` or `ledger:\"%s,%s\"`",
-			tag, snakeCase(goName), tag)
+			tag, ownName, tag)
+	case at.named:
+		f.Name = at.prefix + f.Name
 	}
+	var err error
 	if other := s.field(f.Name); other != nil {
-		return f.invalid("%s also has the name %s", other.label, f.Name)
+		err = f.invalid("%s also has the name %s", other.label, f.Name)
 	}
 	for option := range strings.SplitSeq(options, ",") {
-		if err := f.set(strings.TrimSpace(option)); err != nil {
-			return err
+		if err == nil {
+			err = f.set(strings.TrimSpace(option))
 		}
 	}
+	if err != nil {
+		f.broken = true
+		s.problems = append(s.problems, err)
+	}
 	s.fields = append(s.fields, f)
-	return nil
 }
 
 // onlyOptions reports whether a tag's name is an option too. That is no error, because a field can be named uuid.
@@ -121,54 +187,7 @@ func onlyOptions(tag string) bool {
 			return false
 		}
 	}
-	return true
-}
-
-// Warnings describes each field whose tag has named it after a kind. A field named uuid is too usual for that.
-// It also describes each embedded type of which nothing is stored.
-func (s *Struct) Warnings() []string {
-	var warnings []string
-	for _, f := range s.fields {
-		if f.hint != "" && f.Name != "uuid" {
-			warnings = append(warnings, fmt.Sprintf("%s is stored under the name %s%s", f.label, f.Name, f.hint))
-		}
-	}
-	for _, label := range s.opaque {
-		warnings = append(warnings, label+" is not stored, because it has no exported fields; "+
-			"if that is intended, tag it `ledger:\"-\"`")
-	}
-	return warnings
-}
-
-// set applies one option of a tag.
-func (f *field) set(option string) error {
-	key, value, hasValue := strings.Cut(option, "=")
-	var err error
-	switch {
-	case option == "":
-	case key == "scale" && !f.scaled:
-		scale, err := strconv.ParseUint(value, 10, 8)
-		if err != nil || scale > schema.ScaleMax {
-			return f.invalid("%q: a scale is 0 to %d", option, schema.ScaleMax)
-		}
-		f.Scale, f.scaled = uint8(scale), true
-	case key == "unit" && f.unit == 0:
-		f.unit, err = schema.ParseUnit(value)
-	case key == "dict" && f.Kind == 0:
-		f.Kind, f.dict = schema.U32, true
-		if hasValue {
-			f.Kind, err = schema.ParseKind(value)
-		}
-	case !hasValue && f.Kind == 0:
-		f.Kind, err = schema.ParseKind(option)
-	default:
-		return f.invalid("the option %q is unknown or contradicts another; "+
-			"there are a kind such as i32 or char24, scale=N, dict=KIND and unit=UNIT", option)
-	}
-	if err != nil {
-		return fmt.Errorf("%s: %w", f.label, err)
-	}
-	return nil
+	return tag != "round"
 }
 
 func (f *field) invalid(format string, args ...any) error {

@@ -1,0 +1,158 @@
+package structs
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+
+	"example.com/ledger/internal/roles"
+	"example.com/ledger/schema"
+	"example.com/ledger/stream"
+)
+
+// NewMeanings returns the meanings of a new stream with a schema, or nil if there are none: those of the side's
+// type, replaced by the given ones, and those by the tags.
+func (s *Struct) NewMeanings(version *schema.Schema, given *schema.Meanings) (*schema.Meanings, error) {
+	h := schema.NewHistory(version)
+	given, err := roles.State(h, given)
+	if err != nil {
+		return nil, fmt.Errorf("%w: Config: %w", stream.ErrOption, err)
+	}
+	tagged, found, err := s.meanings(h.WithMeanings(given), version)
+	if err != nil {
+		return nil, err
+	}
+	all := found.Clone()
+	for _, m := range []*schema.Meanings{given.Clone(), tagged.Clone()} {
+		maps.Copy(all.Roles, m.Roles)
+		maps.Copy(all.Values, m.Values)
+		maps.Copy(all.Null, m.Null)
+		all.Holds = cmp.Or(m.Holds, all.Holds)
+	}
+	if all.IsZero() {
+		return nil, nil
+	}
+	all.Required = false // the stream decides that for the whole
+	return all, nil
+}
+
+// Lacking returns the flags of alter for the part of m that the stream with the history h does not state, or "".
+func Lacking(h *schema.History, m *schema.Meanings) string {
+	m, _ = roles.State(h.WithMeanings(nil), m) // invalid meanings have been refused
+	differing, _ := difference(m, h.Meanings())
+	if holds := m.Clone().Holds; holds != h.Meanings().Clone().Holds {
+		differing.Holds = holds
+	}
+	return roles.Spell(h.WithMeanings(differing))
+}
+
+// meanings returns what the tags state about a version that Check has accepted, and what the type of the side says
+// of its own values. Either may be zero.
+func (s *Struct) meanings(h *schema.History, version *schema.Schema) (tagged, found *schema.Meanings, err error) {
+	columns, _ := s.columns()
+	tagged, found = (&schema.Meanings{}).Clone(), (&schema.Meanings{}).Clone()
+	for _, c := range columns {
+		m, _ := version.Member(c.Name)
+		c.Scale = m.Scale // it may be from Config.Schema
+		if other, isTaken := tagged.Roles[c.role]; isTaken {
+			return nil, nil, c.invalid("%s has the role %s too", other, roles.Word(c.role))
+		}
+		if c.role != "" {
+			tagged.Roles[c.role] = c.Name
+		}
+		if c.null != "" && !c.holdsTime() {
+			tagged.Null[c.Name], err = c.nullValue()
+		}
+		if err != nil {
+			return nil, nil, c.invalid("null=%s: %v", c.null, err)
+		}
+		if c.words != nil {
+			tagged.Values[c.Name], _ = c.statedWords(c.form) // Check has reported any error
+		}
+	}
+	bare := h.WithMeanings(nil)
+	if tagged, err = roles.State(bare, tagged); err != nil {
+		return nil, nil, fmt.Errorf("%w: %v: %w", schema.ErrSchema, s.typ, err)
+	}
+	side := roles.Resolver{History: bare, Schema: version}.Field(roles.Side)
+	for _, stated := range []*schema.Meanings{h.Meanings(), tagged} {
+		if field, ok := stated.Clone().Roles[roles.Side]; ok {
+			m, _ := h.Member(version, field)
+			side = m.Name
+		}
+	}
+	for _, c := range columns {
+		if c.Name == side && c.words == nil && c.form <= integer && c.Scale == 0 {
+			found.Values[side] = askSides(c.typ)
+		}
+	}
+	found, err = roles.State(bare, found)
+	if err != nil { // the field is no side after all
+		return tagged, nil, nil
+	}
+	return tagged, found, nil
+}
+
+// CheckMeanings compares the struct's meanings with those of an existing stream at a location. The error is
+// stream.ErrSchemaMismatch if the stream contradicts a tag. Any other difference that changes a result is a warning.
+func (s *Struct) CheckMeanings(location string, h *schema.History, version *schema.Schema) (warnings []string, _ error) {
+	tagged, found, err := s.meanings(h, version)
+	if err != nil {
+		return nil, err
+	}
+	var errs []error
+	for _, want := range []*schema.Meanings{tagged, found} {
+		differing, contradicts := difference(want, h.Meanings())
+		if !contradicts && !roles.ChangesReading(h, differing) {
+			continue
+		}
+		remedy := fmt.Sprintf("ledgerctl alter %s %s", location, roles.Spell(h.WithMeanings(differing)))
+		switch {
+		case contradicts && want == tagged:
+			errs = append(errs, fmt.Errorf("%w: the tags of %v contradict what the stream states, %s; "+
+				"if the tags are right for all its records, run %s", stream.ErrSchemaMismatch, s.typ, roles.Spell(h), remedy))
+		case want == tagged:
+			warnings = append(warnings, fmt.Sprintf("the stream does not state what the tags of %v do, so queries may "+
+				"misread it; if the tags are right for all its records, run %s", s.typ, remedy))
+		default:
+			warnings = append(warnings, fmt.Sprintf("the side of %v has other codes than the stream, so positions may "+
+				"be reversed; if the type is right for all its records, run %s", s.typ, remedy))
+		}
+	}
+	return warnings, errors.Join(errs...)
+}
+
+// difference returns the part of want that has lacks, and whether has states something else for any of it. The words
+// of a field are complete, because alter replaces them as a whole.
+func difference(want, has *schema.Meanings) (differing *schema.Meanings, contradicts bool) {
+	want, has = want.Clone(), has.Clone()
+	differing = (&schema.Meanings{}).Clone()
+	var inRoles, inNulls bool
+	differing.Roles, inRoles = differingEntries(want.Roles, has.Roles)
+	differing.Null, inNulls = differingEntries(want.Null, has.Null)
+	contradicts = inRoles || inNulls
+	for _, field := range slices.Sorted(maps.Keys(want.Values)) {
+		words, inWords := differingEntries(want.Values[field], has.Values[field])
+		if len(words) > 0 {
+			differing.Values[field] = map[string]string{}
+			maps.Copy(differing.Values[field], has.Values[field])
+			maps.Copy(differing.Values[field], words)
+		}
+		contradicts = contradicts || inWords
+	}
+	return differing, contradicts
+}
+
+func differingEntries[V comparable](want, has map[string]V) (differing map[string]V, contradicts bool) {
+	differing = map[string]V{}
+	for key, value := range want {
+		other, isStated := has[key]
+		if !isStated || other != value {
+			differing[key] = value
+			contradicts = contradicts || isStated
+		}
+	}
+	return differing, contradicts
+}

@@ -1,0 +1,141 @@
+package structs
+
+import (
+	"errors"
+	"fmt"
+	"reflect"
+	"slices"
+	"time"
+	"unsafe"
+
+	"example.com/ledger/schema"
+)
+
+// A record has no bit for an absent value. So one stored value stands for it: the tag's null for a number, and zeros
+// for a time or a text. A present value that would be stored like that is refused.
+
+// A wrapper is how a field says that its value is absent.
+type wrapper struct {
+	kind             wrapperKind
+	valueAt, validAt uintptr // in a struct like sql.NullString
+}
+
+type wrapperKind uint8
+
+const (
+	nilPointer wrapperKind = iota + 1
+	validFlag
+)
+
+// validFields returns the two fields of a struct like sql.NullString.
+func validFields(t reflect.Type) (value, valid reflect.StructField, ok bool) {
+	if t.Kind() != reflect.Struct || t.NumField() != 2 {
+		return value, valid, false
+	}
+	value, valid = t.Field(0), t.Field(1)
+	if value.Name == "Valid" {
+		value, valid = valid, value
+	}
+	return value, valid, valid.Name == "Valid" && valid.Type.Kind() == reflect.Bool && value.IsExported()
+}
+
+// unwrapped returns the field with the type within its wrapper, and with time.Time for a type that is one. A type
+// whose tag stores its own text stays as it is: an absent value has the empty text.
+func (f field) unwrapped() field {
+	if f.converter != nil || (hasText(f.typ) && f.tagsText()) {
+		return f
+	}
+	if value, valid, ok := validFields(f.typ); ok {
+		f.typ, f.wrapper = value.Type, wrapper{validFlag, value.Offset, valid.Offset}
+	} else if f.typ.Kind() == reflect.Pointer {
+		f.typ, f.wrapper = f.typ.Elem(), wrapper{kind: nilPointer}
+	}
+	if isTime(f.typ) && !f.tagsText() {
+		f.typ = timeType
+	}
+	return f
+}
+
+// isOptional reports whether a field of this form has values that are absent, and not simply stored as zeros.
+func (f field) isOptional(form form) bool {
+	if f.wrapper.kind != 0 {
+		return true
+	}
+	hasNull := f.null != "" || (f.holdsTime() && f.Name != "ts")
+	texts := f.newTexts(form)
+	return form == decimal && hasNull && texts.zeroText() == ""
+}
+
+// present returns the value in a wrapper, or nil.
+func (w wrapper) present(field unsafe.Pointer) unsafe.Pointer {
+	switch {
+	case w.kind == nilPointer:
+		return *(*unsafe.Pointer)(field)
+	case w.kind == validFlag && !*(*bool)(unsafe.Add(field, w.validAt)):
+		return nil
+	}
+	return unsafe.Add(field, w.valueAt)
+}
+
+// makePresent gives a zero wrapper a zero value of the type t, and returns that.
+func (w wrapper) makePresent(field unsafe.Pointer, t reflect.Type) unsafe.Pointer {
+	switch w.kind {
+	case nilPointer:
+		*(*unsafe.Pointer)(field) = reflect.New(t).UnsafePointer()
+	case validFlag:
+		*(*bool)(unsafe.Add(field, w.validAt)) = true
+	}
+	return w.present(field)
+}
+
+// errEmpty is how encodeValue reports the empty text of an optional column.
+var errEmpty = fmt.Errorf("%w: it is present but empty, and would read back as absent", schema.ErrRange)
+
+func (c *Codec) encodeOptional(column *column, stored []byte, field unsafe.Pointer, unknown *unknownStrings) error {
+	value := column.wrapper.present(field)
+	if value == nil {
+		return c.putAbsent(column, stored)
+	}
+	err := c.encodeValue(column, stored, value, unknown)
+	switch {
+	case err != nil && column.wrapper.kind == 0 && errors.Is(err, errEmpty):
+		return c.putAbsent(column, stored)
+	case err != nil || column.form == dictText || !column.isAbsent(stored):
+		return err
+	case column.Kind.IsID() || column.holdsTime():
+		return fmt.Errorf("%w: it is present but zero, and would read back as absent", schema.ErrRange)
+	}
+	return fmt.Errorf("%w: %s is the field's null, and would read back as absent; choose another, such as null=%s",
+		schema.ErrRange, column.AppendValue(nil, column.nullBits), suggestedNull(column.Kind))
+}
+
+func (c *Codec) putAbsent(column *column, stored []byte) error {
+	if column.Name == "ts" {
+		return c.putTime(column, stored, time.Time{})
+	}
+	if !column.Kind.IsID() {
+		putInteger(stored, column.nullBits)
+	}
+	return nil
+}
+
+func (c *column) isAbsent(stored []byte) bool {
+	if c.Kind.IsID() {
+		return !slices.ContainsFunc(stored, func(b byte) bool { return b != 0 })
+	}
+	return c.Name != "ts" && c.Kind.Int(stored) == c.nullBits
+}
+
+// decodeOptional is decode for a column whose values may be absent.
+func (c *Codec) decodeOptional(column *column, to, from Values) (int, error) {
+	for i := range from.n {
+		if column.isAbsent(from.bytes(i, column.size)) {
+			continue
+		}
+		value := column.wrapper.makePresent(to.at(i), column.typ)
+		if _, err := c.decode(column, Values{first: value, n: 1}, Values{first: from.at(i), n: 1}); err != nil {
+			return i, err
+		}
+	}
+	return 0, nil
+}

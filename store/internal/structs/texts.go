@@ -1,0 +1,196 @@
+package structs
+
+import (
+	"encoding"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"reflect"
+	"strings"
+	"unsafe"
+
+	"example.com/ledger/schema"
+)
+
+// texts reads and sets values of one type as text. In the order of priority, that is the work of a Converter, of the
+// type's text methods or of its JSON methods. Otherwise the type is a string.
+type texts struct {
+	typ       reflect.Type
+	methods   bool // it is not a plain string
+	converter *Converter
+	json      bool
+	number    bool    // the text is a decimal
+	needed    bool    // the field has no way to store a nil pointer
+	mixed     bool    // some of the methods may be those of an embedded field
+	scratch   *[]byte // for get, if there are methods
+}
+
+func (f field) newTexts(form form) texts {
+	t := texts{typ: f.typ, converter: f.converter, json: hasJSON(f.typ), number: form == decimal}
+	t.methods = t.converter != nil || t.json || hasText(f.typ)
+	t.mixed = hasText(f.typ) && embedsAppender(f.typ)
+	t.needed = t.number && f.null == "" && !f.holdsTime()
+	return t
+}
+
+type jsonValue interface {
+	json.Marshaler
+	json.Unmarshaler
+}
+
+// hasJSON reports whether t is a struct that has JSON methods in place of text methods. An integer's JSON is not used,
+// because it may pass through a float.
+func hasJSON(t reflect.Type) bool {
+	return t.Kind() == reflect.Struct && !hasText(t) && reflect.PointerTo(t).Implements(reflect.TypeFor[jsonValue]())
+}
+
+// get returns the text of a value, which is valid until the next call.
+func (t *texts) get(value unsafe.Pointer) (string, error) {
+	if !t.methods {
+		return *(*string)(value), nil
+	}
+	return t.marshal(value)
+}
+
+func (t *texts) marshal(value unsafe.Pointer) (string, error) {
+	if t.converter != nil {
+		return t.converter.format(value), nil
+	}
+	v := reflect.NewAt(t.typ, value)
+	if t.typ.Kind() == reflect.Pointer {
+		v = v.Elem()
+	}
+	switch {
+	case v.IsNil() && t.needed:
+		return "", fmt.Errorf("%w: it is nil, so the tag needs the value to store for that, such as null=min",
+			schema.ErrRange)
+	case v.IsNil():
+		return "", nil
+	case t.json:
+		return textOfJSON(v.Interface().(jsonValue))
+	case t.mixed:
+		return readableText(v)
+	}
+	var text []byte
+	var err error
+	if appender, ok := v.Interface().(encoding.TextAppender); ok {
+		text, err = appender.AppendText((*t.scratch)[:0])
+		*t.scratch = text
+	} else {
+		text, err = v.Interface().(textual).MarshalText()
+	}
+	return unsafe.String(unsafe.SliceData(text), len(text)), err
+}
+
+// textOfJSON returns the content of a string, the digits of a number, or "" for null.
+func textOfJSON(v jsonValue) (string, error) {
+	data, err := v.MarshalJSON()
+	text := strings.TrimSpace(string(data))
+	switch {
+	case err != nil || text == "null":
+		return "", err
+	case strings.HasPrefix(text, `"`):
+		err = json.Unmarshal(data, &text)
+		return text, err
+	case strings.HasPrefix(text, "{") || strings.HasPrefix(text, "["):
+		return "", fmt.Errorf("%w: its JSON, %.40s, is neither a string nor a number; store its fields, or use "+
+			"store.Convert", schema.ErrRange, text)
+	}
+	return text, nil
+}
+
+// set gives a zero value its text. Empty text leaves it zero, because few types parse that.
+func (t *texts) set(value unsafe.Pointer, text string) error {
+	if !t.methods {
+		*(*string)(value) = text
+		return nil
+	}
+	if text == "" {
+		return nil
+	}
+	v := reflect.NewAt(t.typ, value)
+	if t.typ.Kind() == reflect.Pointer && t.converter == nil {
+		v = v.Elem()
+		v.Set(reflect.New(t.typ.Elem()))
+	}
+	err := t.unmarshal(v, text)
+	if err != nil && t.isTextOfZero(v, text) { // such as the date 0000-00-00
+		return nil
+	}
+	return err
+}
+
+func (t *texts) unmarshal(pointer reflect.Value, text string) error {
+	switch {
+	case t.converter != nil:
+		return t.converter.parse(pointer.UnsafePointer(), text)
+	case !t.json:
+		return pointer.Interface().(textual).UnmarshalText([]byte(text))
+	}
+	// The record does not say whether the type has written quotes, so the likelier form comes first.
+	quoted, _ := json.Marshal(text) // a string has no error
+	forms := [2][]byte{quoted, []byte(text)}
+	if t.number {
+		forms = [2][]byte{[]byte(text), quoted}
+	}
+	err := pointer.Interface().(jsonValue).UnmarshalJSON(forms[0])
+	if err == nil || !json.Valid(forms[1]) {
+		return err
+	}
+	pointer.Elem().SetZero()
+	if pointer.Interface().(jsonValue).UnmarshalJSON(forms[1]) == nil {
+		return nil
+	}
+	return err
+}
+
+// isTextOfZero makes the value that a pointer has zero, and reports whether that has the text.
+func (t *texts) isTextOfZero(pointer reflect.Value, text string) bool {
+	pointer.Elem().SetZero()
+	inner := *t
+	inner.typ = pointer.Type().Elem()
+	return inner.zeroText() == text
+}
+
+// zeroText returns the text of the zero value, or "" if it has none.
+func (t *texts) zeroText() string {
+	text, _ := t.textOf(reflect.New(t.typ))
+	return text
+}
+
+// textOf is get for a value that the caller has made up, and on which the type's method may therefore panic.
+func (t *texts) textOf(pointer reflect.Value) (text string, err error) {
+	defer func() {
+		if p := recover(); p != nil {
+			text, err = "", fmt.Errorf("%w: %v", schema.ErrRange, p)
+		}
+	}()
+	own := *t
+	own.scratch = new([]byte)
+	return own.get(pointer.UnsafePointer())
+}
+
+// readBack returns the text of the value that a scan would get for a text.
+func (t *texts) readBack(text string) (again string, err error) {
+	defer func() {
+		if p := recover(); p != nil {
+			err = fmt.Errorf("%v", p)
+		}
+	}()
+	read := reflect.New(t.typ)
+	if err := t.set(read.UnsafePointer(), text); err != nil {
+		return "", err
+	}
+	return t.textOf(read)
+}
+
+// checkReadable refuses a new dictionary string on which every later scan would fail.
+func (t *texts) checkReadable(text string) error {
+	if !t.methods {
+		return nil
+	}
+	if _, err := t.readBack(text); err != nil && !errors.Is(err, errUnreadable) {
+		return fmt.Errorf("%w: %v cannot read its own text %.60q back: %w", schema.ErrRange, t.typ, text, err)
+	}
+	return nil
+}

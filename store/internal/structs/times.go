@@ -1,0 +1,231 @@
+package structs
+
+import (
+	"cmp"
+	"fmt"
+	"reflect"
+	"slices"
+	"strings"
+	"time"
+	"unsafe"
+
+	"example.com/ledger/schema"
+	"example.com/ledger/stream"
+)
+
+// second is a unit that a field may count, but no stream.
+const second = schema.Millisecond + 1
+
+func parseUnit(text string) (schema.Unit, error) {
+	if text == "s" {
+		return second, nil
+	}
+	return schema.ParseUnit(text)
+}
+
+func unitName(u schema.Unit) string {
+	if u == second {
+		return "s"
+	}
+	return u.String()
+}
+
+// digitsOf returns how many decimals of a second a unit has.
+func digitsOf(u schema.Unit) int { return 3 * int(second-u) }
+
+func powerOfTen(n uint8) int64 {
+	power := int64(1)
+	for range n {
+		power *= 10
+	}
+	return power
+}
+
+// isTime reports whether a type has the memory of a time.Time, because it is defined as one or embeds only that.
+func isTime(t reflect.Type) bool {
+	if t.Kind() != reflect.Struct {
+		return false
+	}
+	return t.ConvertibleTo(timeType) || (t.NumField() == 1 && t.Field(0).Anonymous && isTime(t.Field(0).Type))
+}
+
+func (f field) hasTimeName() bool { return f.Name == "ts" || strings.HasSuffix(f.Name, "_ts") }
+
+// holdsTime reports whether a field with its kind filled in is a time in the record.
+func (f field) holdsTime() bool { return f.Name == "ts" || f.IsTime() }
+
+// isClock reports whether a field without its wrapper is meant as a time. A further field that is an integer without a
+// unit is not: it is stored like any integer.
+func (f field) isClock() bool {
+	isPlain := f.converter == nil
+	switch {
+	case f.unit != 0, f.typ == timeType && isPlain:
+		return true
+	case integerKind(f.typ) != 0 && isPlain:
+		return f.Name == "ts" && f.typ.Kind() != reflect.Bool
+	case isFloat(f.typ) && !f.isText():
+		return f.Name == "ts"
+	}
+	return f.hasTimeName() && f.isText() && !f.tagsText() && f.tag != ""
+}
+
+func (f field) storedTime() (field, form, error) {
+	isPlain := f.converter == nil
+	isInstant := f.typ == timeType && isPlain
+	f.Kind = cmp.Or(f.Kind, schema.I64)
+	switch {
+	case !f.holdsTime() || f.dict:
+		return f, 0, f.invalid("a time is an i64 whose name is ts or ends in _ts, as in `ledger:\"%s_ts\"`",
+			strings.TrimSuffix(f.Name, "_ts"))
+	case isInstant && (f.unit == second || (f.unit != 0 && f.Name != "ts")):
+		return f, 0, f.invalid("a time.Time needs no unit; only ts has one, ns, us or ms, which all times share")
+	case isInstant:
+		return f, instant, nil
+	case integerKind(f.typ) != 0 && f.typ.Kind() != reflect.Bool && isPlain:
+		return f.storedInteger()
+	case isFloat(f.typ) && isPlain && f.unit != 0:
+		return f, floating, nil
+	case f.isText() && f.unit != 0:
+		return f, decimal, nil
+	case f.isText():
+		return f, timeText, nil
+	case isFloat(f.typ):
+		return f, 0, f.invalid("a float as a time needs its unit, as in unit=s")
+	}
+	return f, 0, f.invalid("%v is not a time or a number", f.typ)
+}
+
+// unitOf returns the unit of a new stream: that of ts, or a finer one if a field needs it.
+func unitOf(columns []column) schema.Unit {
+	finest := schema.Millisecond
+	for _, c := range columns {
+		isTS := c.Name == "ts"
+		hasFractions := c.form == floating && c.unit != 0
+		switch {
+		case isTS && c.unit == 0:
+			return schema.Nanosecond
+		case hasFractions, isTS && c.unit == second:
+			finest = min(finest, c.unit, schema.Microsecond)
+		case c.unit != 0:
+			finest = min(finest, c.unit)
+		}
+	}
+	return finest
+}
+
+// checkUnit compares the time units. A time.Time converts to any, and a number with a unit to a finer one. A ts with a
+// unit of streams states the stream's, and an integer without a unit counts nanoseconds.
+func (s *Struct) checkUnit(name string, version *schema.Schema, columns []column, chosen bool) error {
+	has := version.Unit()
+	ts := cmp.Or(s.field("ts"), &field{label: "a field TS"})
+	for _, c := range columns {
+		want := has
+		isBare := c.unit == 0 && c.holdsTime() && c.form != instant && c.form != timeText
+		switch {
+		case c.unit != 0 && c.unit < has:
+			want = c.unit
+		case c.Name == "ts" && c.unit != 0 && c.unit != second && c.form <= instant:
+			want = unitOf(columns)
+		case isBare && !chosen:
+			want = schema.Nanosecond
+		}
+		if want != has {
+			return fmt.Errorf("%w: %s: the times of %v are in %v, and the stream's in %v: tag %s with unit=%v, "+
+				"or convert the stream with ledgerctl migrate --unit", stream.ErrSchemaMismatch, name, s.typ, want, has,
+				ts.label, has)
+		}
+	}
+	return nil
+}
+
+func (c *Codec) putTime(column *column, stored []byte, t time.Time) error {
+	v, fits := countOf(t, c.schema.Unit())
+	putInteger(stored, v)
+	if v == 0 {
+		return c.checkTime(column, t, fits)
+	}
+	return nil
+}
+
+// checkTime decides about a time that would be stored as 0.
+func (c *Codec) checkTime(column *column, t time.Time, fits bool) error {
+	switch {
+	case t.IsZero() && column.Name == "ts" && !c.stamped:
+		return fmt.Errorf("%w: the time is not set; set it, or use Config.AppendTime with the right to read",
+			schema.ErrRange)
+	case t.IsZero():
+		return nil
+	case !fits:
+		return errTime(t, c.schema.Unit())
+	case column.Name != "ts":
+		return fmt.Errorf("%w: %s would be stored as 0, which means no time", schema.ErrRange, t.UTC())
+	}
+	return nil
+}
+
+func (c *Codec) putTimeText(column *column, stored []byte, text string) error {
+	if text == "" {
+		return c.putTime(column, stored, time.Time{})
+	}
+	t, err := time.Parse(time.RFC3339Nano, text)
+	if err != nil {
+		return fmt.Errorf("%w: %.60q is not a time such as 2026-10-12T14:30:00Z; a number needs a unit in the tag, "+
+			"and another form store.Convert", schema.ErrRange, text)
+	}
+	return c.putTime(column, stored, t)
+}
+
+// putCount stores an integer time in the stream's finer unit.
+func (c *column) putCount(stored []byte, value unsafe.Pointer) error {
+	v := c.own.Int(unsafe.Slice((*byte)(value), c.own.Size()))
+	scaled := v * c.factor
+	if !schema.I64.Fits(v, c.own) || scaled/c.factor != v {
+		return fmt.Errorf("%w: %s %s is too far from 1970; check the unit of the tag", schema.ErrRange,
+			schema.Field{Kind: c.own}.AppendValue(nil, v), unitName(c.unit))
+	}
+	putInteger(stored, scaled)
+	return nil
+}
+
+// setCount is the inverse of putCount. A time that the stream has set is cut, because no value of the field gave it.
+func (c *Codec) setCount(column *column, value unsafe.Pointer, v int64) error {
+	isStamped := c.stamped && column.Name == "ts"
+	if v%column.factor != 0 && !isStamped {
+		return fmt.Errorf("%w: %s is finer than the field's unit, %s", schema.ErrRange,
+			timeOf(v, c.schema.Unit(), false).Format(time.RFC3339Nano), unitName(column.unit))
+	}
+	return setInteger(column.typ, column.own, value, v/column.factor, schema.I64)
+}
+
+// trimDecimals removes the zeros at the end of a fraction, and a point that nothing follows.
+func trimDecimals(number string) string {
+	if !strings.Contains(number, ".") {
+		return number
+	}
+	return strings.TrimSuffix(strings.TrimRight(number, "0"), ".")
+}
+
+// A NumberTime is a time that the struct has as a number, which may count another unit than its tag says.
+type NumberTime struct {
+	Offset int    // in a record
+	Label  string // as in Fill.Time
+	Unit   string // that the number is taken to count
+	IsTS   bool   // it then comes first
+}
+
+// NumberTimes lists those of a schema that Check has accepted. stamped means that the stream sets ts.
+func (s *Struct) NumberTimes(version *schema.Schema, stamped bool) (times []NumberTime) {
+	columns, _ := s.columns()
+	for _, c := range columns {
+		m, inHead := head[c.Name]
+		if !inHead {
+			m, _ = version.Member(c.Name)
+		}
+		isNumber := !slices.Contains([]form{instant, timeText, dictText}, c.form)
+		if isNumber && (m.IsTime() || (c.Name == "ts" && !stamped)) {
+			times = append(times, NumberTime{m.Offset, c.label, unitName(cmp.Or(c.unit, version.Unit())), inHead})
+		}
+	}
+	slices.SortFunc(times, func(a, b NumberTime) int { return cmp.Compare(a.Offset, b.Offset) })
+	return times
+}

@@ -1,0 +1,70 @@
+package structs
+
+import (
+	"fmt"
+	"reflect"
+	"slices"
+	"strings"
+
+	"example.com/ledger/schema"
+	"example.com/ledger/shapes"
+)
+
+// Warnings describes what a version that Check has accepted stores otherwise than the struct's author may expect.
+func (s *Struct) Warnings(version *schema.Schema) (warnings []string) {
+	columns, _ := s.columns()
+	for _, c := range columns {
+		m, _ := version.Member(c.Name)
+		scale := ownScale(c.typ)
+		switch {
+		case c.hint != "" && c.Name != "uuid": // a field named uuid is too usual for a warning
+			warnings = append(warnings, fmt.Sprintf("%s is stored under the name %s%s", c.label, c.Name, c.hint))
+		case c.form <= integer && !c.scaled && m.Scale == 0 && scale > 0 && !c.holdsTime():
+			warnings = append(warnings, fmt.Sprintf("%s is stored as a whole number, but its type prints 1 as %s, so "+
+				"queries give it 10^%d times too large; tag it `ledger:\"%s,scale=%[3]d\"` in a new stream, or "+
+				"scale=0 if that is intended", c.label, nameOf(c.typ, 1), scale, c.Name))
+		case c.losesWords():
+			warnings = append(warnings, fmt.Sprintf("%s stores only a number for its words, so they may read back "+
+				"otherwise; tag it with dict in a new stream", c.label))
+		}
+	}
+	for _, label := range s.opaque {
+		warnings = append(warnings, label+" is not stored, because it has no exported fields; "+
+			"if that is intended, tag it `ledger:\"-\"`")
+	}
+	if s.hidden && s.opaque == nil && len(recordFields(columns)) == 0 {
+		warnings = append(warnings, fmt.Sprintf("only the time of %v is stored, because its other fields are not "+
+			"exported; give each a tag, such as `ledger:\"qty\"`", s.typ))
+	}
+	return warnings
+}
+
+// ownScale returns the number of decimals of a fixed-point integer, which prints 1 as 0.01 or the like, and otherwise 0.
+func ownScale(t reflect.Type) int {
+	number, _, _ := strings.Cut(strings.TrimLeft(nameOf(t, 1), "$€£"), " ")
+	fraction, isFraction := strings.CutPrefix(trimDecimals(number), "0.")
+	if !isFraction || strings.TrimLeft(fraction, "0") != "1" {
+		return 0
+	}
+	return len(fraction)
+}
+
+// losesWords reports whether a side or kind with scale=0 may have two texts for one code.
+func (c column) losesWords() bool {
+	if c.form != decimal || c.Scale != 0 || shapes.NamesOf(c.Name) == nil {
+		return false
+	}
+	if c.typ.Kind() == reflect.String && !hasText(c.typ) {
+		return true
+	}
+	byCode := map[uint64]string{}
+	return slices.ContainsFunc(smallValues, func(n int64) bool {
+		text := nameOf(c.typ, n)
+		code, isWord := shapes.ParseCode(c.Name, text)
+		earlier, isTaken := byCode[code]
+		if isWord {
+			byCode[code] = text
+		}
+		return isWord && isTaken && earlier != text
+	})
+}

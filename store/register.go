@@ -1,0 +1,43 @@
+package store
+
+import (
+	"reflect"
+
+	"example.com/ledger/store/internal/structs"
+)
+
+// Register gives the struct T its tags from outside, for a type that you cannot change, such as one of an SDK.
+//
+//	err := store.Register[sdk.Fill](map[string]string{
+//		"Millis":       "ts,unit=ms",
+//		"Paper.Ticker": "sym,dict",
+//		"Paid":         "px,scale=4",
+//		"Units":        "qty,scale=6",
+//		"WeBought":     "side,buy=true,sell=false",
+//	}, store.Convert("Units", sdk.Units.String, sdk.ParseUnits))
+//
+// Each key is the path of a field, and each value a tag as for [Ensure]. Only these fields are stored, in the order of
+// their paths; the others read back as zero, and T's own tags are ignored.
+//
+// Call it once for each type, before the type is used with any store. It is safe for concurrent use. The error is
+// schema.ErrSchema for a later call, an invalid tag, an unknown path, or a path through a pointer.
+func Register[T any](tags map[string]string, converters ...Converter) error {
+	var inner []structs.Converter
+	for _, c := range converters {
+		inner = append(inner, c.inner)
+	}
+	return structs.Register(reflect.TypeFor[T](), tags, inner)
+}
+
+// A Converter makes one field of a registered struct text. Create it with [Convert].
+type Converter struct{ inner structs.Converter }
+
+// Convert serves a field of the type F that has no usable methods. field is its path in the tags of [Register], which
+// say how the text is stored: as a decimal, an ID or a dictionary string. For ts, or a name that ends in _ts, the text
+// is a time in the form of RFC 3339, or a number if the tag has a unit.
+//
+// parse gets what format has returned, except that a decimal has all decimals of its scale and a time is in UTC. The
+// empty text reads back as the zero value. Both functions must be safe for concurrent use.
+func Convert[F any](field string, format func(F) string, parse func(string) (F, error)) Converter {
+	return Converter{structs.NewConverter(field, format, parse)}
+}

@@ -1,0 +1,56 @@
+package store
+
+import (
+	"encoding/binary"
+	"fmt"
+	"math"
+	"time"
+
+	"example.com/ledger/store/internal/structs"
+)
+
+// numberTimes watches the times that a struct has as numbers. Nothing but their size shows a wrong unit.
+type numberTimes struct {
+	fields []structs.NumberTime
+	// The times from early to early+span are from 1971 to the year 9999, as far as the unit reaches.
+	early, span uint64
+}
+
+func newNumberTimes(s *Stream, fields []structs.NumberTime) numberTimes {
+	if s.early == 0 { // see endOf1970
+		return numberTimes{}
+	}
+	late, perSecond := int64(math.MaxInt64), s.Schema().Unit().PerSecond()
+	if year10000 := time.Date(10000, 1, 1, 0, 0, 0, 0, time.UTC).Unix(); year10000 < late/perSecond {
+		late = year10000 * perSecond
+	}
+	return numberTimes{fields: fields, early: s.early, span: uint64(late) - s.early}
+}
+
+// watchNumberTimes looks at the first record of a batch.
+func (s *Stream) watchNumberTimes(rows []byte) {
+	for i := range s.times.fields {
+		f := &s.times.fields[i]
+		if v := binary.LittleEndian.Uint64(rows[f.Offset:]); v-s.times.early > s.times.span {
+			s.warnOfUnit(f, int64(v))
+		}
+	}
+}
+
+func (s *Stream) warnOfUnit(f *structs.NumberTime, stored int64) {
+	// No clock of today gives less, even in seconds. Such a number is a counter, or no time.
+	const clockMin = 100_000_000
+	if stored < clockMin {
+		return
+	}
+	if _, given := s.noted.Load(f); given {
+		return
+	}
+	s.noted.Store(f, true)
+	when := "after the year 9999"
+	if uint64(stored) < s.times.early {
+		when = "in 1970"
+	}
+	s.warn(fmt.Sprintf("%s gives a time %s, because it is taken to count %s; state its unit in the tag, "+
+		"as in unit=ms, and use a new stream", f.Label, when, f.Unit))
+}
