@@ -65,7 +65,8 @@ func (b *binder) idCondition(n *node, f scopedField, opposite bool) (*tree, erro
 	}
 	var ids [][]uint64
 	for _, l := range n.vals {
-		if len(l.text) > f.kind.Size() && roles.HasExecutionFields(b.scope.Schema) { // a FIX import may have shortened it
+		// A FIX import may have shortened it.
+		if len(l.text) > f.kind.Size() && roles.HasExecutionFields(b.scope.Schema) {
 			l.text = string(fixrecord.FitID([]byte(l.text), f.kind.Size()))
 		}
 		id, err := l.idWords(f.column)

@@ -38,7 +38,8 @@ func namesBySeq(ctx context.Context, orders, fills *Query, idField string, fillF
 	}
 	references := map[int64]orderTraits{}
 	for _, name := range fillFields {
-		for value, t := range traitsBy(ctx, From(fills.v).withNames(fills.names).Reverse().Limit(sampledFills), name, fillTraits) {
+		newest := From(fills.v).withNames(fills.names).Reverse().Limit(sampledFills)
+		for value, t := range traitsBy(ctx, newest, name, fillTraits) {
 			if name == "maker" {
 				t.side ^= 1
 			}
@@ -51,7 +52,8 @@ func namesBySeq(ctx context.Context, orders, fills *Query, idField string, fillF
 	if bySeq == 0 || contradicted > 0 {
 		return false
 	}
-	byID, contradicted := agreement(ctx, From(orders.snapshots()...).withNames(orders.names), idField, traits, references)
+	all := From(orders.snapshots()...).withNames(orders.names)
+	byID, contradicted := agreement(ctx, all, idField, traits, references)
 	return contradicted > 0 && byID < bySeq || bySeq >= referencesMin && byID < bySeq/2
 }
 

@@ -109,6 +109,8 @@ func (r *orderRun) openSources(ctx context.Context, fills *Query) (err error) {
 		r.tradesInOrders, err = r.hasRecord(ctx, trades)
 	}
 	r.fillsApart, r.isFeed = fills != nil, r.q.hasRole(roles.Trade) && r.hasKinds
+	traded := cmp.Or(fills, r.q)
+	_, r.hasNullPrices = traded.nulls[traded.field(roles.Price)]
 	r.hasImportKinds = hasField(r.q.s, "venue_seq")
 	if err == nil && r.o.Events != nil {
 		err = r.narrow(ctx)

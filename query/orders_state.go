@@ -261,7 +261,7 @@ func (t *orderTable) applyTrade(s *orderState, e *orderEvent) {
 	if e.kind == shapes.KindFilled {
 		t.rare(s).unreduced += e.qty
 	}
-	if e.px == 0 && !s.hasStart {
+	if e.px == 0 && (!s.hasStart || t.hasNullPrices) {
 		s.notes |= noteUnpriced
 	}
 }

@@ -58,6 +58,7 @@ type orderTable struct {
 	isFeed         bool // it is a venue's, which reports every fill
 	hasKinds       bool
 	hasImportKinds bool // shapes.KindLeft and shapes.KindFilled have their meaning
+	hasNullPrices  bool // the stream with the fills declares a null price, which an event has as 0
 	tradesInOrders bool // its own records take fills off the orders
 	fillsApart     bool // another stream has the fills
 	bySeq          bool // and names orders by sequence number

@@ -122,7 +122,8 @@ func (q *Query) PositionsSeq(ctx context.Context, o PositionOptions) (iter.Seq[P
 		return nil, err
 	}
 	history := p.q.withHistory()
-	amended, err := history.amended(ctx, o.Amendments, append(slices.Clip(p.fields), a.side.Field.Name), o.Opening.ends())
+	fields := append(slices.Clip(p.fields), a.side.Field.Name) // p has only the words of a char field
+	amended, err := history.amended(ctx, o.Amendments, fields, o.Opening.ends())
 	if err != nil {
 		return nil, err
 	}

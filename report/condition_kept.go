@@ -32,9 +32,9 @@ func (x *execution) parseWhere(ctx context.Context) (query.Pred, error) {
 	return holds, err
 }
 
-// conditionBasis describes what the meaning of the condition depends on: the schema, the meanings, the writers, of which
-// another may have other codes, and the strings of the fields that it may name. It is ""
-// if the condition is not to be kept.
+// conditionBasis describes what the meaning of the condition depends on: the schema, the meanings, the writers, of
+// which another may have other codes, and the strings of the fields that it may name. It is "" if the condition is not
+// to be kept.
 func (x *execution) conditionBasis(ctx context.Context) string {
 	where := x.args["where"]
 	if len(where) < longCondition || !x.args.flag("follow") || x.joined != nil {

@@ -40,7 +40,8 @@ func (x *execution) takeFills(ctx context.Context) error {
 		selection = "--where selects the fills by " + h.Fields[0] + " if they have records of their own; "
 	}
 	return invalid("the stream holds the states of orders, so one order would count as several fills; "+
-		"ledgerctl orders lists them; %sif each record is a fill, state that: ledgerctl alter DIR --holds fills", selection)
+		"ledgerctl orders lists them; %sif each record is a fill, state that: ledgerctl alter DIR --holds fills",
+		selection)
 }
 
 // hasUnfilledOrders reports whether a status shows that some records with a quantity are fills, and that others are

@@ -93,10 +93,7 @@ func (r Resolver) Revision() uint64 {
 // Rules describes the stated values and nulls that change a result. Saved positions and books can be continued only
 // while it stays the same. It is "" if the stream only confirms the standard sides.
 func (r Resolver) Rules() string {
-	m := r.History.Meanings()
-	if m == nil {
-		return ""
-	}
+	m := r.History.Meanings().Clone()
 	var rules []string
 	for _, field := range slices.Sorted(maps.Keys(m.Values)) {
 		if !areStandardSides(m.Values[field]) {

@@ -22,7 +22,8 @@ type numberedFill struct {
 func TestUnstatedSidesWarnOnce(t *testing.T) {
 	atEachLocation(t, func(t *testing.T, db *store.Store) {
 		s := createAndOpen(t, db, "s", store.Config{Schema: sidedSchema, Capacity: 16})
-		must(must(store.BindByName[numberedFill](s)).Append(t.Context(), []numberedFill{{1, 1000, 100, 1}, {2, 1200, 30, 0}}))
+		fills := must(store.BindByName[numberedFill](s))
+		must(fills.Append(t.Context(), []numberedFill{{1, 1000, 100, 1}, {2, 1200, 30, 0}}))
 		position := func(where string) (string, []string) {
 			table := must(s.Query(t.Context(), "positions", report.Args{"where": where}))
 			return table.Rows[0][1], table.Notes

@@ -117,7 +117,8 @@ func TestMixingIsNamed(t *testing.T) {
 	w := newWorkspace(t)
 	w.load("s", "price:i64 size:i64 ticker:u16 name:u16 desk:u8", "--strings ticker,name",
 		"1s,10,5,A,a,1", "2s,99,1,B,b,1", "3s,98,-1,B,b,2")
-	w.load("nameless", "px:i64 qty:i64 name:u16 side:u8", "--strings name --values side:{0=buy,1=sell}", "1s,10,5,a,0", "2s,99,5,b,1")
+	w.load("nameless", "px:i64 qty:i64 name:u16 side:u8", "--strings name --values side:{0=buy,1=sell}",
+		"1s,10,5,a,0", "2s,99,5,b,1")
 	w.load("ids", "px:i64 qty:i64 symbol:char8 side:u8", "", "1s,10,5,a,0", "2s,99,5,b,1")
 	w.wantNotes(map[string]string{
 		"candles s --every 1d":                         "--by ticker separates",

@@ -250,7 +250,10 @@ func (c *cell) compareMeanings(e *encoding) {
 		if c.set {
 			flags += e.fields(" --partitions 2 --key {sym}", isOwn)
 		}
-		c.must("create " + target + " --durability os --capacity 64" + flags)
+		if c.location != replicated {
+			flags += " --durability os"
+		}
+		c.must("create " + target + " --capacity 64" + flags)
 		c.ok(c.pipe(e.input(isOwn), "append --defaults --batch 32 "+target+" --learn "+e.fields(learned, isOwn)).err)
 	}
 	for i, query := range e.queries {
