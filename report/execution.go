@@ -56,10 +56,11 @@ type execution struct {
 
 	unknown []string // the notes so far about strings that a field lacks
 
-	notedSymbols, notedSigns  bool // see noteMixedTrades
-	notedSides, notedUnlisted bool // see noteAssumedSides and checkCodes
-	takesFills                bool // see takeFills
-	hasWritten                bool // the writer may have been called
+	notedSymbols, notedSigns bool            // see noteMixedTrades
+	notedSides               bool            // see noteAssumedSides
+	notedUnlisted            map[string]bool // by role: see checkCodes
+	takesFills               bool            // see takeFills
+	hasWritten               bool            // the writer may have been called
 }
 
 // admit takes a scan slot.

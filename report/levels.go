@@ -104,9 +104,7 @@ func (x *execution) checkLevels(ctx context.Context, o query.LevelOptions) error
 		return err
 	}
 	if x.hasField(x.roles().Field(roles.Order)) {
-		if err := new(x.roles().Codes(roles.Kind)).Check(); err != nil {
-			return asInvalid(err)
-		}
+		return x.checkOrderCodes(ctx)
 	}
 	return x.checkSides(ctx)
 }

@@ -232,6 +232,13 @@ func orderLifecycle(ctx context.Context, x *execution, columns []printing.Result
 	if x.args.flag("state") {
 		return x.listOrders(ctx, v, o, amendments, append([]query.Event{}, events...))
 	}
+	kinds := x.roles().Codes(roles.Kind)
+	isUnlisted := func(e query.Event) bool { return !e.Fill && !kinds.IsStandard && kinds.In(e.Record) == 0 }
+	if kinds.Check() == nil && slices.ContainsFunc(events, isUnlisted) { // lifecycle has warned of a dictionary
+		if err := x.checkCodes(ctx, query.Pred{}, roles.Kind); err != nil {
+			return err
+		}
+	}
 	x.noteVenues(events)
 	x.noteUnpricedEvents(events, x.view.Snapshots[0], false)
 	x.noteUnpricedEvents(events, cmp.Or(fillSnapshot, x.view.Snapshots[0]), true)
@@ -243,7 +250,6 @@ func orderLifecycle(ctx context.Context, x *execution, columns []printing.Result
 	if ordersSplit || fillsSplit {
 		columns = slices.Insert(columns, 0, countColumn("partition"))
 	}
-	kinds := x.roles().Codes(roles.Kind)
 	p, err := x.begin(columns, nil)
 	if err != nil {
 		return err

@@ -109,6 +109,9 @@ func (x *execution) noteAssumedSides(ctx context.Context) bool {
 // checkCodes refuses sides or kinds in strings whose meaning is unknown, and warns of values that a statement omits.
 // Only the records for which concerned holds matter. Call it after selection.
 func (x *execution) checkCodes(ctx context.Context, concerned query.Pred, coded ...string) error {
+	if x.notedUnlisted == nil {
+		x.notedUnlisted = map[string]bool{}
+	}
 	for _, role := range coded {
 		c := x.roles().Codes(role)
 		if err := c.Check(); err != nil {
@@ -116,14 +119,14 @@ func (x *execution) checkCodes(ctx context.Context, concerned query.Pred, coded 
 		}
 		seq, value, found := x.findUnlisted(ctx, c, concerned)
 		switch {
-		case !found:
+		case !found, x.notedUnlisted[role]:
 		case c.IsStated:
 			x.note("record %d has the %s %.40q, which the stream does not list, so such records are left out; %s",
 				seq, roles.Word(role), value, c.Remedy(value))
-			x.notedUnlisted = x.notedUnlisted || role == roles.Side
+			x.notedUnlisted[role] = true
 		default:
-			return invalid("record %d has %.40q in %s, which is no known %s; %s", seq, value, c.Field.Name,
-				roles.Word(role), c.Remedy(value))
+			return invalid("record %d has %.40q in %s (%v), which is no known %s; %s", seq, value, c.Field.Name,
+				c.Field.Kind, roles.Word(role), c.Remedy(value))
 		}
 	}
 	return nil

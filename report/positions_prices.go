@@ -75,7 +75,7 @@ func (r *positionsRun) readLastPrices(ctx context.Context) error {
 	}
 	r.surround(source, v)
 	snap, end := v.Snapshots[0], r.end
-	other := &execution{source: source, view: v, schema: snap.Schema()}
+	other := &execution{source: source, view: v, schema: snap.Schema(), strings: r.strings}
 	px, sym := r.rolesOf(snap).Field(roles.Price), r.rolesOf(snap).Field(roles.Symbol)
 	switch {
 	case !other.hasField(px) || other.hasField(sym) != r.hasField(r.sym):
@@ -88,9 +88,10 @@ func (r *positionsRun) readLastPrices(ctx context.Context) error {
 		return err
 	}
 	kinds := r.rolesOf(snap).Codes(roles.Kind)
-	if err := kinds.Check(); err != nil {
+	if err := other.checkCodes(ctx, query.Pred{}, roles.Kind); err != nil {
 		return invalid("--marks: %v", err)
 	}
+	r.events = append(r.events, other.events...)
 	if end.Until, err = r.args.time("until", other.schema.Unit()); err != nil {
 		return err
 	}

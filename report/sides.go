@@ -134,7 +134,7 @@ func (x *execution) checkSideNumbers(ctx context.Context, sized query.Pred) erro
 
 // noteSidelessFills warns of the selected fills that change no position.
 func (x *execution) noteSidelessFills(ctx context.Context) {
-	if x.notedUnlisted || !x.hasField(x.side) {
+	if x.notedUnlisted[roles.Side] || !x.hasField(x.side) {
 		return
 	}
 	standard := hasCode(x.roles(), roles.Side, shapes.Buy, shapes.Sell)
