@@ -61,6 +61,7 @@ func (c *conn) append(h wire.Header, body *buffer) error {
 		r.came = time.Now()
 	}
 	r.arrival = o.arrivals.add()
+	c.appends.Store(true)
 	previous := c.previous
 	c.previous = o
 	if o.quick && o.waiting.Load() == 0 { // nobody else appends for this handle now

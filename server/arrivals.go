@@ -60,11 +60,35 @@ func (a *arrivals) wait(ctx context.Context) error {
 // settlePatience bounds the wait of a read that accepts stale records, so that a hung disk does not stop it.
 const settlePatience = 5 * time.Second
 
-// waitPatiently is wait that gives up without an error after settlePatience.
-func (a *arrivals) waitPatiently(ctx context.Context) error {
+// awaitReceived returns when the appends that the server has received for a stream or set have an outcome. Those of a
+// killed client may still be in its socket, behind one that waits for the disk.
+func (s *Server) awaitReceived(ctx context.Context, f *family) error {
+	var appenders []*conn
+	s.mu.Lock()
+	for c := range s.conns {
+		if c.appends.Load() {
+			appenders = append(appenders, c)
+		}
+	}
+	s.mu.Unlock()
+	for _, c := range appenders {
+		if !hasHungUp(c.c) {
+			continue
+		}
+		select {
+		case <-c.ended:
+		case <-ctx.Done():
+			return ctx.Err()
+		}
+	}
+	return f.arrivals.wait(ctx)
+}
+
+// awaitPatiently is awaitReceived that gives up without an error after settlePatience.
+func (s *Server) awaitPatiently(ctx context.Context, f *family) error {
 	limited, cancel := context.WithTimeout(ctx, settlePatience)
 	defer cancel()
-	_ = a.wait(limited) // only the end of ctx is an error
+	_ = s.awaitReceived(limited, f) // only the end of ctx is an error
 	return ctx.Err()
 }
 
@@ -78,11 +102,11 @@ func (c *conn) settle(ctx context.Context, name string, strict bool) error {
 	if settled && (wasStrict.(bool) || !strict) {
 		return nil
 	}
-	wait := family.arrivals.waitPatiently
+	wait := c.server.awaitPatiently
 	if strict {
-		wait = family.arrivals.wait
+		wait = c.server.awaitReceived
 	}
-	err := wait(ctx)
+	err := wait(ctx, family)
 	if err == nil && strict {
 		err = registry.mode.settle(ctx, name)
 	}
@@ -101,6 +125,8 @@ func (x *call) settle(ctx context.Context, s *store.Stream) error {
 		x.conn.settled.Delete(x.conn.server.registry.family(x.Name))
 	}
 	switch x.Op {
+	case wirecall.OpAppend.Name:
+		x.conn.appends.Store(true)
 	case wirecall.OpScan, wirecall.OpQuery:
 		if s.Partitions() > 0 {
 			return x.conn.settle(ctx, partition.Name(x.Name, 0), strict)
@@ -108,7 +134,7 @@ func (x *call) settle(ctx context.Context, s *store.Stream) error {
 		return x.conn.settle(ctx, x.Name, strict)
 	case wirecall.OpDescribe.Name: // clients describe a stream to open it, so that does not count as the first read
 		if strict {
-			return x.conn.server.registry.family(x.Name).arrivals.waitPatiently(ctx)
+			return x.conn.server.awaitPatiently(ctx, x.conn.server.registry.family(x.Name))
 		}
 	}
 	return nil

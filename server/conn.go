@@ -37,6 +37,9 @@ type conn struct {
 	cancel context.CancelCauseFunc
 	work   sync.WaitGroup // goroutines of requests and handles
 
+	appends atomic.Bool   // the client has sent one
+	ended   chan struct{} // closed when no request is left
+
 	records chan struct{} // taken by the one read that copies records, or looks for times
 	queries atomic.Int32  // that are running and do not follow
 	names   atomic.Int32  // of consumers, locked by handles that do not count toward handlesMax
@@ -68,7 +71,7 @@ func newConn(s *Server, c net.Conn) *conn {
 	n := &conn{
 		server: s, c: c, in: framing.NewReader(c, 16<<10), log: s.log.With("peer", c.RemoteAddr().String()),
 		records: make(chan struct{}, 1), reads: make(map[uint64]*reading), handles: make(map[uint32]*opened),
-		pages: make(chan struct{}, pagesMax),
+		pages: make(chan struct{}, pagesMax), ended: make(chan struct{}),
 	}
 	n.ctx, n.cancel = context.WithCancelCause(context.Background())
 	n.out = framing.NewWriter(c, s.o.Limits.DeadTimeout, n.end)
@@ -86,6 +89,7 @@ func (c *conn) end(cause error) {
 // serve runs the connection to its end.
 func (c *conn) serve() {
 	defer c.server.forget(c)
+	defer close(c.ended)
 	err := c.welcome()
 	if err == nil {
 		c.who.outputs.Store(c.out, nil)
