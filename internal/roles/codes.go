@@ -263,6 +263,19 @@ func (c *Codes) Stored(text string) (string, error) {
 	return "", fmt.Errorf("%s: %s may be %s: write the value", c.Field.Name, c.Word(code), strings.Join(values, " or "))
 }
 
+// StoredInteger is Codes.Stored for a caller that writes one value into a field of integers. h may be nil.
+func StoredInteger(h *schema.History, s *schema.Schema, field, text string) (string, error) {
+	isNumber := text == "" || text[0] <= '9'
+	if isNumber || !h.Meanings().IsRequired() {
+		return text, nil
+	}
+	codes, isCoded := Resolve(h, s, nil, nil).CodesOf(field)
+	if !isCoded || !codes.IsStated || codes.IsStandard {
+		return text, nil
+	}
+	return codes.Stored(text)
+}
+
 // Integer is Stored for a standard code, in a field of integers.
 func (c *Codes) Integer(code int64) (int64, error) {
 	words := wordsOf(c.Role)

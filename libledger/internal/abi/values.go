@@ -3,6 +3,7 @@ package abi
 import (
 	"fmt"
 
+	"example.com/ledger/internal/roles"
 	"example.com/ledger/internal/text/values"
 	"example.com/ledger/schema"
 )
@@ -97,6 +98,9 @@ func Set(h Handle, row Rows, field, text string) error {
 		if err == nil {
 			put(row.Bytes[m.Offset:], f.size, symbol)
 		}
+		return err
+	}
+	if text, err = roles.StoredInteger(s.stream.Versions(), s.stream.Schema(), m.Name, text); err != nil {
 		return err
 	}
 	number, err := stores.ParseNumber(text, m.Field)

@@ -2,6 +2,7 @@ package everywhere
 
 import (
 	"context"
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -58,6 +59,43 @@ func TestFollowerNoticesNewMeanings(t *testing.T) {
 		}
 		if !slices.Equal(got, []int32{1, 3}) {
 			t.Errorf("the purchases have the quantities %v", got)
+		}
+	})
+}
+
+// A sideWord is a side that knows only its words.
+type sideWord struct{ word string }
+
+func (s sideWord) MarshalText() ([]byte, error) { return []byte(s.word), nil }
+
+func (s *sideWord) UnmarshalText(text []byte) error {
+	s.word = string(text)
+	if s.word != "buy" && s.word != "sell" {
+		return fmt.Errorf("%q is no side", text)
+	}
+	return nil
+}
+
+func TestWordOfAStructGetsTheStreamsCode(t *testing.T) {
+	type worded struct {
+		TS    int64
+		Price int64 `ledger:"price,scale=2"`
+		Qty   int32
+		Side  sideWord `ledger:"side,u8,scale=0"`
+	}
+	atEachLocation(t, func(t *testing.T, db *store.Store) {
+		s := createAndOpen(t, db, "s", store.Config{Schema: sidedSchema, Capacity: 16, Meanings: sides("1", "0")})
+		fills := must(store.BindByName[worded](s))
+		purchase := worded{1, 1000, 100, sideWord{"buy"}}
+		must(fills.Append(t.Context(), []worded{purchase}))
+		for batch, err := range fills.Scan(t.Context(), store.ScanRequest{}) {
+			check(t, err)
+			if batch[0] != purchase {
+				t.Errorf("the purchase reads back as %v", batch)
+			}
+		}
+		if got := must(s.Query(t.Context(), "positions", nil)).Rows[0][1]; got != "100" {
+			t.Errorf("the position is %s", got)
 		}
 	})
 }

@@ -7,6 +7,7 @@ import (
 	"unsafe"
 
 	"example.com/ledger/dictionary"
+	"example.com/ledger/internal/roles"
 	"example.com/ledger/schema"
 )
 
@@ -94,6 +95,9 @@ func (s *Struct) Codec(version *schema.Schema, stream Stream, stamped bool) *Cod
 		}
 		c.Field, c.at, c.size = m.Field, m.Offset, m.Kind.Size()
 		c.prepare(version.Unit())
+		if c.spellings != nil && stream != nil {
+			c.useOwnCodes(roles.Resolve(stream.Versions(), version, nil, nil))
+		}
 		isMove := c.form == verbatim && !c.optional
 		same = same && isMove && int(c.offset) == c.at
 		if isMove {

@@ -4,10 +4,12 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strconv"
 	"sync"
 	"time"
 	"unsafe"
 
+	"example.com/ledger/internal/roles"
 	"example.com/ledger/internal/text/values"
 	"example.com/ledger/schema"
 	"example.com/ledger/stream"
@@ -168,7 +170,24 @@ func (c *Codec) encodeValue(column *column, stored []byte, value unsafe.Pointer,
 	case column.form == timeText:
 		return c.putTimeText(column, stored, text)
 	}
+	if text != "" && text[0] > '9' { // asking for the versions would slow down each price
+		return c.putWord(column, stored, text)
+	}
 	return column.putDecimal(stored, text)
+}
+
+// putWord stores the value that the stream states for a side or a kind.
+func (c *Codec) putWord(column *column, stored []byte, word string) error {
+	value, err := roles.StoredInteger(c.stream.Versions(), c.schema, column.Name, word)
+	if err != nil {
+		return err
+	}
+	code, _ := strconv.ParseInt(value, 10, 64)
+	if value != word && column.spellings != nil && column.spellings[code] == "" {
+		return fmt.Errorf("%w: the stream has its own code for %q, which %v does not read back", schema.ErrRange, word,
+			column.typ)
+	}
+	return column.putDecimal(stored, value)
 }
 
 func (c *column) putDecimal(stored []byte, text string) error {

@@ -121,3 +121,19 @@ func (c *column) checkSpelling(code int64, text string) error {
 	return fmt.Errorf("%w: %q would be stored as the number %d, which %v does not read back; tag the field with dict "+
 		"in place of scale=0", schema.ErrRange, text, code, c.typ)
 }
+
+// useOwnCodes moves the spellings that are words to the values that the stream states for them.
+func (c *column) useOwnCodes(r roles.Resolver) {
+	codes, _ := r.CodesOf(c.Name)
+	if !codes.IsStated || codes.IsStandard {
+		return
+	}
+	standard := c.spellings
+	c.spellings = map[int64]string{}
+	for _, v := range codes.Values {
+		text := standard[int64(v.Code)]
+		if _, isWord := codes.Lookup(text); isWord {
+			c.spellings[v.Key] = text
+		}
+	}
+}

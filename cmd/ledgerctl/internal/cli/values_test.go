@@ -117,9 +117,8 @@ func TestSidesAreRightOrRefused(t *testing.T) {
 	_, err = d.Learn("old", "side", "BUY")
 	w.check(err)
 	w.wantPiped(words, "append old --learn side --defaults", "")
-	for _, line := range []string{"positions old", "levels old --sides", "book old"} {
-		w.wantPiped("", line, "!holds strings")
-	}
+	w.wantPiped("", "positions old", right)
+	w.wantPiped("", "levels old --sides", "price,volume,buy,sell,count\n10.00,100,100,0,1\n12.00,40,0,40,1\n")
 	w.wantPiped(fix, "import old"+importSame+"--map side=side:{1=buy,2=sell}", "!as strings")
 	w.run("create new --like old")
 	_, listing := w.pipeText("", "dump old")
