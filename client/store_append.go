@@ -24,6 +24,9 @@ func (p *part) BatchMax() int { return int(p.batchMax.Load()) }
 // MaxAge returns the age limit of wirecall.Opened.
 func (p *part) MaxAge() time.Duration { return time.Duration(p.maxAge.Load()) }
 
+// Durability returns that of wirecall.Opened.
+func (p *part) Durability() stream.Durability { return p.durability }
+
 // Append implements store.Log. It waits for durability even with Async, because a later Sync could
 // reach a restarted server that has lost the batch.
 func (p *part) Append(ctx context.Context, rows []byte, o stream.AppendOptions) (store.Appended, error) {

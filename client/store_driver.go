@@ -63,6 +63,7 @@ func (d *driver) addParts(o wirecall.Opened) {
 		p.To = p
 		p.setBatchMax(o.BatchMax[i])
 		p.maxAge.Store(int64(o.MaxAge))
+		p.durability = o.Durability
 		d.layout, d.parts, d.opened = o.Layout, append(d.parts, p), o
 	}
 }

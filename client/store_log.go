@@ -27,6 +27,8 @@ type part struct {
 	batchMax atomic.Int64
 	maxAge   atomic.Int64
 
+	durability stream.Durability // at Open
+
 	busy     *semaphore.Weighted // guards the handles, which are opened on first use
 	reader   *Stream
 	writer   *Stream

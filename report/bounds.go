@@ -63,6 +63,11 @@ func rangeDoubts(ctx context.Context, c Condition, from, to *stream.Seq, v *View
 		where, _ = query.ParseWhereTexts(v.Snapshots[0].Schema(), c.Where, codes) // the query reports an error
 	}
 	notes := queries.Doubts(ctx, c.inTimes(where), v.Snapshots)
+	if from == nil { // otherwise the dropped records are gaps of the result
+		if dropped := queries.DroppedInRange(c.inTimes(where), v.Snapshots); dropped != "" {
+			notes = append(notes, dropped)
+		}
+	}
 	switch {
 	case c.Since == nil || c.Until == nil:
 	case *c.Since == *c.Until:
@@ -88,11 +93,14 @@ func (x *execution) noteDoubts(ctx context.Context) {
 	if err != nil { // the query reports it
 		return
 	}
-	from, to := stream.Seq(x.args.number("from")), new(stream.Seq(x.args.number("to")))
+	from, to := new(stream.Seq(x.args.number("from"))), new(stream.Seq(x.args.number("to")))
+	if !x.args.has("from") {
+		from = nil
+	}
 	if !x.args.has("to") {
 		to = nil
 	}
-	for _, note := range rangeDoubts(ctx, c, &from, to, x.view, x.source.Dictionary) {
+	for _, note := range rangeDoubts(ctx, c, from, to, x.view, x.source.Dictionary) {
 		x.note("%s", note)
 	}
 }

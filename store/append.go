@@ -56,7 +56,7 @@ func (s *Stream) appendRows(ctx context.Context, rows []byte, o *stream.AppendOp
 	if err := s.usable(ctx); err != nil || len(rows) == 0 {
 		return nil, err
 	}
-	s.watchTime(rows)
+	s.watchAppend(rows)
 	if s.Partitions() > 0 {
 		return s.appendToSet(ctx, rows, *o)
 	}

@@ -25,6 +25,10 @@ type Config struct {
 	FirstSeq   stream.Seq        `json:"first_seq,omitempty"`
 	Tier       string            `json:"tier,omitempty"` // as in stream.Info; Create refuses it
 
+	// AnyDurability is for a program that leaves the durability to its operator: Ensure then does not compare it.
+	// Without it, a Durability of 0 asks for Commit. It is not stored.
+	AnyDurability bool `json:"-"`
+
 	// History lists the versions of the schema, of which Schema is the newest. It is nil if there is only one.
 	// A stream that Create makes has only Schema.
 	History *schema.History `json:"history,omitempty"`

@@ -27,7 +27,7 @@ func (c Config) differences(has Config) (warnings []string) {
 	const migrate = "copy it to a new stream"
 	differs("Retention", !c.Retention.IsZero(), c.Retention.String(), has.Retention.String(), "")
 	differs("Capacity", c.Capacity != 0, c.Capacity, has.Capacity, "")
-	differs("Durability", c.Durability != 0, c.Durability, has.Durability, "")
+	differs("Durability", c.Durability != 0 && !c.AnyDurability, c.Durability, has.Durability, "")
 	differs("Layout", c.Layout != 0, c.Layout, has.Layout, "")
 	differs("SyncEvery", c.SyncEvery != 0, c.SyncEvery, has.SyncEvery, "")
 	differs("Backlog", c.Backlog.Records != 0, c.Backlog, has.Backlog, "")
@@ -40,6 +40,28 @@ func (c Config) differences(has Config) (warnings []string) {
 	}
 	differs("FirstSeq", c.FirstSeq != 0, c.FirstSeq, has.FirstSeq, migrate)
 	return warnings
+}
+
+// durability returns the one that the stream had at Open. A Log knows it without a request or the right to read, except
+// at a server of release 8 or earlier, where it is taken for Commit.
+func (s *Stream) durability() stream.Durability {
+	if l, ok := s.log().(interface{ Durability() stream.Durability }); ok {
+		return l.Durability()
+	}
+	return stream.Commit
+}
+
+func (internalAPI) Durability(s *Stream) stream.Durability { return s.durability() }
+
+// expectCommit makes the first append warn if c asks for Commit and the stream has less. Commit is the zero value, so a
+// program that only reads may not have meant anything by it.
+func (s *Stream) expectCommit(c Config, has stream.Durability) {
+	isLess := has == stream.Sealed || has == stream.Os
+	if isLess && c.Durability == stream.Commit && !c.AnyDurability {
+		s.untilAppend.Store(new(fmt.Sprintf("Config.Durability is %v, but the stream exists and keeps %v, so a power "+
+			"loss can take acknowledged records; to change that, run ledgerctl alter %s --durability commit, or to "+
+			"accept it, set Config.AnyDurability", stream.Commit, has, s.store.location(s.name))))
+	}
 }
 
 // maxAge returns the age limit on the times that callers supply, or 0. A Log knows it without a request.
@@ -67,6 +89,16 @@ func (s *Stream) endOf1970() uint64 {
 		return 0
 	}
 	return 365 * 24 * 60 * 60 * uint64(s.Schema().Unit().PerSecond())
+}
+
+// watchAppend gives the warnings that concern only a program that appends. rows is not empty.
+func (s *Stream) watchAppend(rows []byte) {
+	if s.untilAppend.Load() != nil {
+		if warning := s.untilAppend.Swap(nil); warning != nil {
+			s.warn(*warning)
+		}
+	}
+	s.watchTime(rows)
 }
 
 // watchTime warns if a batch begins with a time in the wrong unit. Retention would take an early one for old.

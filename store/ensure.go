@@ -56,8 +56,9 @@ import (
 //
 // c.Schema is optional. If it is set, it is the version to use, and supplies the unit and scales that the tags leave
 // out. The rest of c configures a new stream. An existing one keeps its settings, which operators may have changed,
-// and a warning names each that c sets to something else. It must have c.Key and c.AppendTime if they are set. Without
-// the right to read, only c.Key and an age limit are compared, and a zero time.Time in TS is refused.
+// and a warning names each that c sets to something else. For Commit, the zero Durability, that comes with the first
+// append, unless c.AnyDurability is set. The stream must have c.Key and c.AppendTime if they are set. Without the
+// right to read, only c.Key, an age limit and Commit are compared, and a zero time.Time in TS is refused.
 //
 // The stream records which fields have the option dict, so a filter on them works before the first record.
 //
@@ -261,7 +262,8 @@ func (s *Stream) checkConfig(ctx context.Context, c Config) (stamped bool, _ err
 	if key := s.driver.Layout().Key; c.Key != "" && h.Original(key) != h.Original(c.Key) {
 		return false, fmt.Errorf("%w: %s exists, and is not partitioned by %s", stream.ErrOption, s.name, c.Key)
 	}
-	if c == (Config{Schema: c.Schema}) {
+	s.expectCommit(c, s.durability())
+	if c == (Config{Schema: c.Schema, AnyDurability: c.AnyDurability}) {
 		return false, nil
 	}
 	d, err := s.log().Describe(ctx)
@@ -277,6 +279,7 @@ func (s *Stream) checkConfig(ctx context.Context, c Config) (stamped bool, _ err
 	case c.AppendTime && !d.Config.AppendTime:
 		return false, fmt.Errorf("%w: %s exists, and was created without AppendTime", stream.ErrOption, s.name)
 	}
+	s.expectCommit(c, d.Config.Durability)
 	d.Config.Partitions = s.driver.Layout().Partitions
 	for _, warning := range c.differences(d.Config) {
 		s.warn(warning)

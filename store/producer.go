@@ -141,7 +141,7 @@ func (p *Producer[T]) Send(ctx context.Context, values []T) (*Pending, error) {
 		return nil, err
 	}
 	if len(rows) >= p.sender.width {
-		p.sender.s.watchTime(rows)
+		p.sender.s.watchAppend(rows)
 	}
 	return p.sender.send(ctx, rows, guard)
 }

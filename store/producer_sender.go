@@ -96,6 +96,9 @@ func (s *Stream) openSender(ctx context.Context, name string, o ProducerOptions)
 	if err == nil && keys != nil { // after an earlier producer is fenced
 		err = keys.open(ctx, p.pipelines[0])
 	}
+	if err == nil && keys != nil {
+		unique.WatchIdle(keys.rule.Window, s.Schema().Unit().PerSecond(), p.releaseKeys)
+	}
 	if err != nil {
 		_ = p.close() // it has no batches
 		return nil, p.named(err)
@@ -134,6 +137,17 @@ func (p *sender) openPipelines(ctx context.Context) error {
 
 func (p *sender) named(err error) error {
 	return fmt.Errorf("producer %q of %s: %w", p.name, p.s.Name(), err)
+}
+
+// releaseKeys frees the keys that have expired, unless a batch is being taken. It reports whether p is open.
+func (p *sender) releaseKeys() bool {
+	if p.turn.taken.CompareAndSwap(false, true) {
+		p.keys.table.Release(p.keys.key.Now())
+		p.endTurn()
+	}
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return !p.closed
 }
 
 // takeTurn waits until the next batch may be sent. Unless it fails, the caller calls endTurn.

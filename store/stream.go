@@ -40,6 +40,8 @@ type Stream struct {
 	early    uint64          // see endOf1970
 	sawEarly *atomic.Bool
 	times    numberTimes // of the struct to which the handle is bound
+
+	untilAppend *atomic.Pointer[string] // a warning that waits for the first append, or nil
 }
 
 // Name returns the stream's name in its store.

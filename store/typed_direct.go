@@ -75,7 +75,7 @@ func (t *Typed[T]) appendPlain(ctx context.Context, values []T, result []Appende
 		rows = directRows(d, values, &record)
 	}
 	if len(rows) > 0 {
-		t.s.watchTime(rows)
+		t.s.watchAppend(rows)
 		first, end, err := streams.Append(d.writer, rows)
 		if err == nil {
 			return append(result, Appended{Range: partition.Range{First: first, End: end}}), nil

@@ -215,8 +215,8 @@ func (s *Stream) compactInBackground() {
 		if errors.Is(err, ErrClosed) || errors.Is(err, ErrPoisoned) {
 			return
 		}
+		s.noteOutcome(jobCompact, failure(EventCompacted, "compaction failed and will be retried", err))
 		if err != nil {
-			s.emit(Event{Kind: EventCompacted, Err: fmt.Errorf("compaction failed and will be retried: %w", err)})
 			wait, sealed = retainRetry, nil
 		}
 	}

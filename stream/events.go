@@ -1,9 +1,9 @@
 package stream
 
 import (
-	"context"
 	"log/slog"
 	"sync"
+	"time"
 )
 
 // An EventKind is what an Event is about.
@@ -23,6 +23,8 @@ const (
 	EventNoControl  EventKind = "no_control"  // the stream is open, and nobody can ask for maintenance: see OpenOptions.Control
 	EventNoTier     EventKind = "no_tier"     // the stream is open, and nobody works on its bucket: see OpenOptions.Tier
 	EventRetained   EventKind = "retained"    // retention dropped segments within [From, To); with Err, it failed, or a file could not be removed
+	EventIndexed    EventKind = "indexed"     // the index could not be updated, so lookups scan more: Err
+	EventResumed    EventKind = "resumed"     // the background work Job has succeeded after a failure
 )
 
 // An Event is something that an operator wants to know of.
@@ -35,15 +37,21 @@ type Event struct {
 
 	Records uint64 // how many were dropped, for EventRetained
 	Rule    string // that dropped them, as in retention.Dropped; several are separated by commas
+
+	Job string // the background work that has failed or resumed, such as "sealing"
 }
 
 // level is how loud an event is in a log.
-func (k EventKind) level() slog.Level {
-	switch k {
+func (e Event) level() slog.Level {
+	switch e.Kind {
+	case EventRetained, EventCompacted:
+		if e.Err != nil {
+			return slog.LevelWarn
+		}
 	case EventPoisoned, EventLost, EventEvidence:
 		return slog.LevelError
 	case EventWriteStall, EventLowDisk, EventLeaked, EventRewound, EventUnread,
-		EventNoControl, EventNoTier, EventQuarantined:
+		EventNoControl, EventNoTier, EventQuarantined, EventIndexed, EventResumed:
 		return slog.LevelWarn
 	}
 	return slog.LevelInfo
@@ -59,6 +67,10 @@ type events struct {
 	mu        sync.Mutex
 	queue     []Event
 	delivered chan struct{} // closed when deliver ends; nil while it does not run
+	failing   map[job]bool
+
+	logged map[warning]time.Time // when each was last logged; only deliver uses these two
+	open   map[string]bool       // the jobs whose failure was logged, and its end not yet
 }
 
 // eventsMax bounds what waits for a slow hook: what comes beyond it is dropped.
@@ -90,7 +102,7 @@ func (e *events) deliver() {
 		v := e.queue[0]
 		e.queue = e.queue[1:]
 		e.mu.Unlock()
-		e.log.LogAttrs(context.Background(), v.Kind.level(), "ledger: "+string(v.Kind), v.attrs()...)
+		e.logEvent(v)
 		if e.hook != nil {
 			e.hook(v)
 		}
@@ -109,6 +121,9 @@ func (e *events) awaitDelivered() {
 
 func (e Event) attrs() []slog.Attr {
 	a := []slog.Attr{slog.String("dir", e.Dir)}
+	if e.Job != "" {
+		a = append(a, slog.String("job", e.Job))
+	}
 	if e.To > e.From {
 		a = append(a, slog.Uint64("from", uint64(e.From)), slog.Uint64("to", uint64(e.To)))
 	}

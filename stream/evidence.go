@@ -144,7 +144,7 @@ func (s *Stream) beginAction(a Action) (done func(error), err error) {
 			done, err = s.beginWith(*e, a)
 		}
 		if err != nil {
-			keepReserve(s.fsys, s.dir)
+			s.keepReserve()
 		}
 	}
 	return done, err

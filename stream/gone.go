@@ -5,6 +5,7 @@ import (
 	"errors"
 	"iter"
 	"math"
+	"slices"
 
 	"example.com/ledger/internal/metafile"
 	"example.com/ledger/schema"
@@ -16,6 +17,30 @@ func (internalAPI) GoneUntil(snap *Snapshot, from Seq) int64 {
 	latest := int64(math.MinInt64)
 	for gap := range snap.goneFrom(from) {
 		latest = max(latest, snap.latestIn(gap))
+	}
+	return latest
+}
+
+// DroppedSince is GoneUntil for the records before the oldest one, if that is not before a time. It asks the bucket only
+// if a read from that time on would.
+func (internalAPI) DroppedSince(snap *Snapshot, since int64) int64 {
+	latest := int64(math.MinInt64)
+	mayReach := func(d metafile.Drop) bool {
+		if d.Reason == metafile.ReasonBefore || d.From >= uint64(snap.First()) {
+			return false
+		}
+		return cmp.Or(d.MaxTime, timeIn(d.At, snap.s.Unit())) >= since
+	}
+	if !slices.ContainsFunc(snap.v.drops, mayReach) {
+		return latest
+	}
+	for gap := range snap.goneFrom(0) {
+		if gap.From >= snap.Oldest() {
+			break
+		}
+		if ts := snap.latestIn(gap); ts >= since {
+			latest = max(latest, ts)
+		}
 	}
 	return latest
 }

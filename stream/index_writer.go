@@ -59,7 +59,6 @@ func (x *indexer) wake() {
 
 // indexInBackground runs until the stream is closed. After a failure, the next seal makes it try again.
 func (s *Stream) indexInBackground() {
-	failing := false
 	for {
 		select {
 		case <-s.ticks.stop:
@@ -75,10 +74,9 @@ func (s *Stream) indexInBackground() {
 			return
 		case errors.Is(err, ErrLocked):
 			s.indexer.wake()
-		case err != nil && !failing:
-			s.events.log.Warn("the index is not up to date, so lookups scan more", "dir", s.dir, "error", err)
+		default:
+			s.noteOutcome(jobIndex, failure(EventIndexed, "the index is not up to date, so lookups scan more", err))
 		}
-		failing = err != nil
 	}
 }
 

@@ -1,8 +1,6 @@
 package stream
 
 import (
-	"errors"
-	"fmt"
 	"slices"
 	"strings"
 	"sync"
@@ -19,6 +17,7 @@ import (
 type keySaver struct {
 	changes atomic.Uint64 // counts the writes of keys.json, and the end of the writer
 	longest atomic.Int64  // of the declared windows
+	rules   atomic.Int64  // how many keys a record has, as far as keys.json has been read
 
 	mu       sync.Mutex         // held from reading keys.json to writing it
 	declared []savedkeys.Window // since the stream was opened; they outlive a loss of the file
@@ -66,6 +65,10 @@ func (internalAPI) DeclareKeys(s *Stream, w savedkeys.Window) error {
 	}
 	s.keys.longest.Store(max(s.keys.longest.Load(), w.Span))
 	s.keys.declared = append(slices.DeleteFunc(s.keys.declared, w.Covers), w)
+	defer func() { // after the file, which needs the room more
+		s.keys.rules.Store(int64(len(f.Rules)))
+		s.keepReserve()
+	}()
 	if r := f.Rule(w.Fields); r != nil && r.Covers(w) {
 		if f.IsOld() {
 			_ = s.writeKeys(f) // the old file still works, and the next drop tries again
@@ -92,17 +95,11 @@ func (internalAPI) SaveKeysAhead(s *Stream, chosen []retention.Dropped) {
 	}
 }
 
-// saveOrLoseKeys precedes a drop. Retention is the remedy for a full disk and for a damaged segment, so neither stops
-// it.
-func (s *Stream) saveOrLoseKeys(chosen []retention.Dropped, at time.Time) (lost bool, _ error) {
+// saveKeysInTurn precedes a drop.
+func (s *Stream) saveKeysInTurn(chosen []retention.Dropped, at time.Time) error {
 	s.keys.mu.Lock()
 	defer s.keys.mu.Unlock()
-	err := s.saveKeys(chosen, at)
-	if errors.Is(err, ErrNoSpace) || errors.Is(err, ErrCorrupt) || errors.Is(err, ErrFault) {
-		s.emit(Event{Kind: EventRetained, Err: fmt.Errorf("the unique keys of dropped records are lost: %w", err)})
-		return true, nil
-	}
-	return false, err
+	return s.saveKeys(chosen, at)
 }
 
 func (s *Stream) saveKeys(chosen []retention.Dropped, at time.Time) error {
@@ -122,6 +119,7 @@ func (s *Stream) saveKeys(chosen []retention.Dropped, at time.Time) error {
 	for _, w := range s.keys.declared {
 		f.Declare(w)
 	}
+	s.keys.rules.Store(int64(len(f.Rules)))
 	if len(f.Rules) == 0 {
 		return nil
 	}

@@ -17,9 +17,8 @@ func (s *Stream) startMergingKeys() {
 	go func() {
 		k.mu.Lock()
 		defer k.mu.Unlock()
-		if err := s.mergeKeys(); err != nil {
-			s.events.log.Warn("the saved keys could not be merged; the next drop retries", "dir", s.dir, "error", err)
-		}
+		err := s.mergeKeys()
+		s.noteOutcome(jobKeys, failure(EventRetained, "the saved keys could not be merged; the next drop retries", err))
 		close(k.merging)
 		k.merging = nil
 	}()

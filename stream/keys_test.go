@@ -51,7 +51,7 @@ func newKeyedQueue(t *testing.T) keyedQueue {
 
 // drop drops the records, and returns how many keys are saved and the latest ts of those that are lost.
 func (q keyedQueue) drop() (saved int, gone int64) {
-	_, err := q.s.Retain(retention.Policy{BeforeSeq: 1000}, false)
+	_, err := q.s.Retain(retention.Policy{BeforeSeq: 1 << 20}, false)
 	q.ok(err)
 	q.s.awaitIdle()
 	snap, err := q.s.Snapshot()

@@ -197,7 +197,7 @@ func open(fsys disk.FS, dir string, lock io.Closer, created bool, o OpenOptions)
 		return nil, fmt.Errorf("ledger: open %s: %w", dir, err)
 	}
 	s.lock = lock
-	keepReserve(fsys, dir)
+	s.keepReserve()
 	go s.sealSegments()
 	go s.makeJournals()
 	go s.syncer()

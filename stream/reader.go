@@ -54,6 +54,7 @@ type readerState struct {
 	done     bool
 	ahead    follow
 	writer   writerWatch
+	idle     idleWatch
 	scans    uint64  // so far
 	buffers  buffers // of segments in memory that no version shows any more
 	page     cursorPage
@@ -129,6 +130,7 @@ func (r *Reader) snapshotLocked() (*Snapshot, error) {
 	if err != nil {
 		return nil, fmt.Errorf("ledger: read %s: %w", r.dir, err)
 	}
+	r.watchIdleLocked()
 	n.remote.ctx = r.ctx
 	return n.withRemote(r.o.Remote), nil
 }
@@ -436,6 +438,9 @@ func (r *Reader) Close() error {
 		return ErrClosed
 	}
 	r.done = true
+	if r.idle.timer != nil {
+		r.idle.timer.Stop()
+	}
 	r.unfollow()
 	r.page.close()
 	r.versions.close()

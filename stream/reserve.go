@@ -14,19 +14,36 @@ import (
 // a reserve a disk that is full could not be emptied.
 const reserveSize = 64 << 10
 
-// keepReserve makes the reserve if it is not there. A disk on which it doesn't
-// fit does without.
-func keepReserve(fsys disk.FS, dir string) {
-	path := filepath.Join(dir, metafile.Reserve)
-	if _, err := fsys.Stat(path); !errors.Is(err, fs.ErrNotExist) {
-		return
+// reservePerKey is what the reserve has more for each unique key of a segment: its place in a run, and in the run's table.
+const reservePerKey = 32
+
+// keepReserve makes the reserve if it is not there, or too small for the keys that a drop must save. A disk on which
+// it doesn't fit does without.
+func (s *Stream) keepReserve() {
+	path := filepath.Join(s.dir, metafile.Reserve)
+	size := reserveSize + s.keys.rules.Load()*int64(s.Info().Capacity)*reservePerKey
+	e, err := s.fsys.Stat(path)
+	isMissing := errors.Is(err, fs.ErrNotExist)
+	if size > reserveSize && (isMissing || (err == nil && e.Size < size)) {
+		free, err := s.fsys.Free(s.dir)
+		if err != nil || free+e.Size > size {
+			_ = s.fsys.Remove(path)
+			isMissing = disk.Make(s.fsys, path, false, disk.Zeros(size)) != nil
+		}
 	}
-	_ = disk.Make(fsys, path, false, disk.Zeros(reserveSize))
+	if isMissing {
+		_ = disk.Make(s.fsys, path, false, disk.Zeros(reserveSize))
+	}
 }
 
 // saveDrops is writeDrops, using up the reserve on a full disk.
 func saveDrops(fsys disk.FS, dir string, d metafile.Drops) error {
-	err := writeDrops(fsys, dir, d)
+	return withReserve(fsys, dir, func() error { return writeDrops(fsys, dir, d) })
+}
+
+// withReserve calls write, and on a full disk once more without the reserve.
+func withReserve(fsys disk.FS, dir string, write func() error) error {
+	err := write()
 	if _, final := errors.AsType[*disk.SyncDirError](err); final || !errors.Is(err, ErrNoSpace) {
 		return err
 	}
@@ -37,5 +54,5 @@ func saveDrops(fsys disk.FS, dir string, d metafile.Drops) error {
 	if err := disk.SyncNames(fsys, dir); err != nil {
 		return err
 	}
-	return writeDrops(fsys, dir, d)
+	return write()
 }

@@ -248,9 +248,32 @@ func (s *Stream) facts() ([]retention.Segment, retention.Totals) {
 
 // drop names the segments in drops.json and removes them from the current version.
 func (s *Stream) drop(chosen []retention.Dropped, tiered bool, at time.Time) error {
-	keysLost, err := s.saveOrLoseKeys(chosen, at)
-	if err != nil {
-		return err
+	err := s.saveKeysInTurn(chosen, at)
+	if !errors.Is(err, ErrNoSpace) {
+		return s.recordDrop(chosen, tiered, at, err)
+	}
+	// The disk is full. The reserve has room for the keys of one segment, whose file then makes room for the next.
+	for i := range chosen {
+		one := chosen[i : i+1]
+		err := withReserve(s.fsys, s.dir, func() error { return s.saveKeysInTurn(one, at) })
+		if err := s.recordDrop(one, tiered, at, err); err != nil {
+			return err
+		}
+		if err := s.deleteObsolete(); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// recordDrop is the rest of drop, after saving the keys has ended with unsaved. Retention is the remedy for a full disk
+// and for a damaged segment, so as a last resort neither stops it.
+func (s *Stream) recordDrop(chosen []retention.Dropped, tiered bool, at time.Time, unsaved error) error {
+	keysLost := errors.Is(unsaved, ErrNoSpace) || errors.Is(unsaved, ErrCorrupt) || errors.Is(unsaved, ErrFault)
+	if keysLost {
+		s.emit(Event{Kind: EventRetained, Err: fmt.Errorf("the unique keys of dropped records are lost: %w", unsaved)})
+	} else if unsaved != nil {
+		return unsaved
 	}
 	s.mu.Lock()
 	drops, why := s.drops, dropReason(tiered)
@@ -367,7 +390,7 @@ func (s *Stream) deleteObsolete() error {
 		s.mu.Unlock()
 		errs = append(errs, err)
 	}
-	keepReserve(s.fsys, s.dir)
+	s.keepReserve()
 	return errors.Join(errs...)
 }
 

@@ -6,7 +6,6 @@ package stream
 
 import (
 	"errors"
-	"fmt"
 	"slices"
 	"time"
 
@@ -27,6 +26,7 @@ func (s *Stream) retainPeriodically() {
 	}
 	timer := time.NewTimer(retainInterval)
 	defer timer.Stop()
+	retried := time.Now()
 	for {
 		select {
 		case <-s.ticks.stop:
@@ -34,6 +34,10 @@ func (s *Stream) retainPeriodically() {
 		case <-timer.C:
 		}
 		timer.Reset(retainInterval)
+		if time.Since(retried) >= retainRetry {
+			retried = time.Now()
+			s.retrySeal()
+		}
 		info := s.Info()
 		if info.Tier != "" {
 			continue
@@ -45,10 +49,20 @@ func (s *Stream) retainPeriodically() {
 		if errors.Is(err, ErrClosed) || errors.Is(err, ErrPoisoned) {
 			return
 		}
+		s.noteOutcome(jobRetain, failure(EventRetained, "retention failed and will be retried", err))
 		if err != nil {
-			s.emit(Event{Kind: EventRetained, Err: fmt.Errorf("retention failed and will be retried: %w", err)})
 			timer.Reset(retainRetry)
 		}
+	}
+}
+
+// retrySeal tries a failed seal again. Otherwise only the next full segment would, however long that takes.
+func (s *Stream) retrySeal() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.sealer.err != nil && !s.altering && s.usable() == nil {
+		s.sealer.err = nil
+		s.kickSealer()
 	}
 }
 
@@ -86,9 +100,8 @@ func (s *Stream) applyPolicy() {
 	if s.ownPolicy().IsZero() { // the sealer must not wait for the turn without need
 		return
 	}
-	if err := s.retainByPolicy(); err != nil && !errors.Is(err, ErrClosed) {
-		s.emit(Event{Kind: EventRetained,
-			Err: fmt.Errorf("retention failed and will be retried after the next seal: %w", err)})
+	if err := s.retainByPolicy(); !errors.Is(err, ErrClosed) {
+		s.noteOutcome(jobRetain, failure(EventRetained, "retention failed and will be retried after the next seal", err))
 	}
 }
 

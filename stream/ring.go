@@ -254,12 +254,12 @@ func (s *Stream) makeJournals() {
 			m = s.newMemtable(j)
 		}
 		s.mu.Lock()
+		s.noteOutcome(jobJournal, failure(EventWriteStall, "make "+journal.Name(n), err))
 		if err != nil {
 			r.err = err
 			if _, final := errors.AsType[*disk.SyncDirError](err); final {
 				s.poison(err)
 			}
-			s.emit(Event{Kind: EventWriteStall, Err: fmt.Errorf("make %s: %w", journal.Name(n), err)})
 			continue
 		}
 		r.files[n] = j

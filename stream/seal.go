@@ -67,10 +67,10 @@ func (s *Stream) sealSegments() {
 		s.sealer.busy, s.sealer.trying = true, true
 		err := s.sealLocked(m)
 		s.sealer.trying = false
+		s.noteOutcome(jobSeal, Event{Kind: EventWriteStall, From: Seq(m.first), To: Seq(m.end()), Err: err})
 		if err != nil {
 			s.sealer.err = err
 			s.counts.sealErrors++
-			s.emit(Event{Kind: EventWriteStall, From: Seq(m.first), To: Seq(m.end()), Err: err})
 			continue
 		}
 		s.indexer.noteChange()

@@ -29,6 +29,9 @@ func (t *Tier) adopt(ctx context.Context, s *source, from *tierapi.Owner) error 
 		if err != nil {
 			return err
 		}
+		if original, _ := t.original(); base == nil && original != "" && from == nil {
+			return t.markLocation() // the first upload makes it the owner
+		}
 		if base == nil {
 			return fmt.Errorf("%w: the first upload makes this copy its owner", ErrNone)
 		}

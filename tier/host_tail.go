@@ -67,7 +67,7 @@ func (w *Worker) Ship(ctx context.Context) {
 	w.tail.shipping = true
 	w.mu.Unlock()
 	var end stream.Seq
-	err := w.run(ctx, func(t *Tier) (err error) {
+	err := w.run(ctx, "upload of the tail", func(t *Tier) (err error) {
 		stored, pieces := w.tail.files.Begin(w.stampFiles()), t.tail.pieces.Load()
 		end, err = t.ShipTail(ctx)
 		stored(t.tail.pieces.Load() > pieces)

@@ -48,6 +48,7 @@ type Worker struct {
 	every    time.Duration
 	floor    *floorCounter
 	writer   atomic.Pointer[stream.Stream] // nil unless this process has the stream open
+	failing  sync.Map                      // the names of the jobs whose last run has failed
 
 	observing sync.Mutex // keeps observations in order; taken before mu
 
@@ -153,8 +154,8 @@ func (w *Worker) sync() error {
 	return nil
 }
 
-// run runs a job on a bucket that has passed its probe, and logs and counts a failure.
-func (w *Worker) run(ctx context.Context, job func(*Tier) error) error {
+// run runs a job on a bucket that has passed its probe, and logs and counts a failure. It also logs the end of one.
+func (w *Worker) run(ctx context.Context, name string, job func(*Tier) error) error {
 	t, err := w.tier()
 	if err == nil {
 		err = t.failed("check the bucket", w.shared.probe(ctx, t))
@@ -164,12 +165,17 @@ func (w *Worker) run(ctx context.Context, job func(*Tier) error) error {
 		w.floor.observe(t)
 		w.shared.note(ctx, err)
 	}
+	if _, wasFailing := w.failing.Load(name); wasFailing && err == nil {
+		w.failing.Delete(name)
+		w.options.Logger.Warn("tier: resumed", "stream", w.dir, "job", name)
+	}
 	if err == nil || ctx.Err() != nil || errors.Is(err, stream.ErrClosed) ||
 		errors.Is(err, stream.ErrLocked) || // another process is doing the work
 		errors.Is(w.current(), errSuperseded) {
 		return err
 	}
-	w.options.Logger.Error("tier", "stream", w.dir, "err", err)
+	w.failing.Store(name, true)
+	w.options.Logger.Error("tier", "stream", w.dir, "job", name, "err", err)
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.stats.Failures++
@@ -210,7 +216,7 @@ func (w *Worker) Upload(ctx context.Context) error {
 	w.changed, w.uploads.running = false, true
 	w.mu.Unlock()
 	var report UploadReport
-	err := w.run(ctx, func(t *Tier) (err error) {
+	err := w.run(ctx, "upload", func(t *Tier) (err error) {
 		end := w.beginUpload()
 		report, err = t.uploadSealed(ctx)
 		end(err)
@@ -278,7 +284,7 @@ func (w *Worker) dropAllowed() bool { return w.DropDue(0) }
 // Drop waits longer before it is due again.
 func (w *Worker) Drop(ctx context.Context, retain func(*Tier) ([]retention.Dropped, error)) error {
 	var dropped []retention.Dropped
-	err := w.run(ctx, func(t *Tier) (err error) {
+	err := w.run(ctx, "retention", func(t *Tier) (err error) {
 		dropped, err = retain(t)
 		return err
 	})

@@ -3,9 +3,9 @@ package tier
 // This file decides for how many days the bucket keeps records.
 //
 // The setting is in the stream's stream.json, and each upload records that file in the bucket. A copy of the directory
-// that cp makes is the same owner as the original, and could not be told from a directory that has moved. So both
-// continue to upload and expire, but only the directory in its marked place may shorten the recorded value, and
-// only if that value was its own: see keep_own.go.
+// on another machine is the same owner as the original, and cannot be told from a directory that has moved: see
+// copies.go. So both continue to upload and expire, but only the directory in its marked place may shorten the
+// recorded value, and only if that value was its own: see keep_own.go.
 
 import (
 	"bytes"
@@ -26,8 +26,7 @@ import (
 	"example.com/ledger/internal/metafile"
 )
 
-// location identifies the stream's directory by its path and its inode. A file system's snapshot that is mounted
-// beside the original differs only in the first, and a copy on another machine often only in the second.
+// location identifies the stream's directory by its path. Every release compares the whole mark, with its leading 0.
 func (t *Tier) location() string {
 	path, err := filepath.Abs(t.dir)
 	if err == nil {
@@ -36,7 +35,7 @@ func (t *Tier) location() string {
 	if err != nil {
 		path = t.dir // at worst, the directory counts as moved
 	}
-	return fmt.Sprintf("%x %s\n", disk.Origin(t.fsys, path), path)
+	return "0 " + path + "\n"
 }
 
 func (t *Tier) locationPath() string {
@@ -57,21 +56,27 @@ func (t *Tier) markLocation() error {
 	if err := t.fsys.Mkdir(filepath.Dir(t.locationPath())); err != nil && !errors.Is(err, fs.ErrExist) {
 		return err
 	}
-	return disk.Replace(t.fsys, t.locationPath(), disk.Content([]byte(t.location())))
+	if err := disk.Replace(t.fsys, t.locationPath(), disk.Content([]byte(t.location()))); err != nil {
+		return err
+	}
+	return t.markOrigin()
 }
 
 // markFirstLocation marks a directory that has no mark. On a full disk, a later call does.
 func (t *Tier) markFirstLocation() {
 	if _, err := t.fsys.Stat(t.locationPath()); errors.Is(err, fs.ErrNotExist) && t.hasRoom() {
 		_ = t.markLocation()
+	} else if _, err := t.fsys.Stat(t.originPath()); errors.Is(err, fs.ErrNotExist) && !t.moved() && t.hasRoom() {
+		_ = t.markOrigin() // the mark is from release 8 or earlier
 	}
 }
 
 // keepDaysOf returns the KeepDays of settings in the form of stream.Info. Invalid ones keep everything.
-func keepDaysOf(settings string) int {
-	var s Settings
-	_ = json.Unmarshal([]byte(settings), &s) // a Tier from Open needs no valid settings
-	return max(0, s.KeepDays)
+func keepDaysOf(settings string) int { return max(0, settingsIn(settings).KeepDays) }
+
+func settingsIn(text string) (s Settings) {
+	_ = json.Unmarshal([]byte(text), &s) // a Tier from Open needs no valid settings
+	return s
 }
 
 // keepsLonger reports whether a KeepDays of a keeps records for longer than one of b.

@@ -84,7 +84,14 @@ func (k *keptStream) retain(dir string, segments int) error {
 	return errors.Join(errorOf(s.Retain(retention.Policy{KeepRecords: uint64(2 * segments)}, false)), s.Close())
 }
 
+// copyDir returns a copy as on another machine, where the original is not in its marked place.
 func (k *keptStream) copyDir() string {
+	dest := k.copyBeside()
+	hideOriginal(k.t, dest)
+	return dest
+}
+
+func (k *keptStream) copyBeside() string {
 	dest := filepath.Join(k.t.TempDir(), "fills")
 	noError(k.t, os.CopyFS(dest, os.DirFS(k.dir)))
 	return dest

@@ -21,10 +21,14 @@ func (t *Tier) owns(s State, root *Root) bool {
 	if t.replicated() {
 		return root.Owner == t.o.Owner
 	}
-	return s.Owner == root.Owner && s.Epoch == root.Epoch
+	original, _ := t.original()
+	return s.Owner == root.Owner && s.Epoch == root.Epoch && original == ""
 }
 
 func (t *Tier) checkOwner(s State, root *Root) error {
+	if err := t.checkOriginal(); err != nil {
+		return err
+	}
 	if t.owns(s, root) {
 		return nil
 	}
@@ -47,6 +51,9 @@ func (t *Tier) refreshOwned(ctx context.Context) error {
 // claim makes this copy of the stream the owner of a bucket that has none. It is ErrFenced
 // where another copy is it.
 func (t *Tier) claim(base *Root) error {
+	if err := t.checkOriginal(); err != nil {
+		return err
+	}
 	s := t.state
 	if t.replicated() {
 		s = State{}

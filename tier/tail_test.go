@@ -159,6 +159,7 @@ func TestTailForked(t *testing.T) {
 	if err := os.CopyFS(clone, os.DirFS(tr.dir)); err != nil {
 		t.Fatal(err)
 	}
+	hideOriginal(t, clone)
 	appendRecords(t, s, 4, 7)
 	if _, err := tr.ShipTail(t.Context()); err != nil {
 		t.Fatal(err)

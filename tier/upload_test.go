@@ -304,6 +304,7 @@ func TestForked(t *testing.T) {
 	if _, err := openTier(t, dir, m, Options{}).Upload(t.Context()); err != nil {
 		t.Fatal(err)
 	}
+	hideOriginal(t, clone)
 	_, err := openTier(t, clone, m, Options{}).Upload(t.Context())
 	if !errors.Is(err, ErrForked) {
 		t.Errorf("%v, want ErrForked", err)

@@ -62,11 +62,14 @@ func New(root string, t Tiering, o Options) *Directory {
 	if o.Stream.Control == nil {
 		o.Stream.Control = control.Serve
 	}
-	if o.Stream.Tier == nil {
-		o.Stream.Tier = t.Serve(o.Stream.Logger)
-	}
 	if o.Stream.Logger == nil && o.Stream.OnEvent == nil {
 		o.Stream.OnEvent = LoggingDrops(slog.Default(), nil)
+	}
+	if o.Stream.Logger == nil {
+		o.Stream.Logger = FailureLog(toDefaultLog)
+	}
+	if o.Stream.Tier == nil {
+		o.Stream.Tier = t.Serve(o.Stream.Logger)
 	}
 	if o.OnRecovery == nil {
 		o.OnRecovery = func(stream.OpenReport) {}

@@ -38,6 +38,7 @@ type guard struct {
 	table      *unique.Table // nil while a producer is alone
 	first, end stream.Seq    // the table has the keys of these records, and of all admitted batches
 	term       uint64
+	watched    bool // a timer calls releaseKeys
 	saved      savedKeys
 	refreshed  bool           // saved was, since the chain arrived and since the last look at the records
 	unsettled  bool           // a batch that the table lacks may be on its way, or not yet visible
@@ -91,7 +92,22 @@ func (gs *Guards) Join(info stream.Info, version *schema.Schema, r unique.Rule, 
 	if g.table != nil {
 		g.table.Keep = g.longestWindow()
 	}
+	if !g.watched && r.Window != 0 {
+		g.watched = true
+		unique.WatchIdle(r.Window, version.Unit().PerSecond(), func() bool { return g.releaseKeys(key.Now()) })
+	}
 	return p, nil
+}
+
+// releaseKeys frees the keys that have expired, and reports whether the guard still has a producer.
+func (g *guard) releaseKeys(now int64) bool {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	if g.table != nil {
+		g.table.Release(now)
+	}
+	g.watched = len(g.producers) > 0
+	return g.watched
 }
 
 func (gs *Guards) guardOf(key string) *guard {

@@ -89,6 +89,9 @@ func (l log) MaxAge() time.Duration {
 	return 0
 }
 
+// Durability returns that of the partition.
+func (l log) Durability() stream.Durability { return l.d.Settings(l.index).Durability }
+
 func (l log) Consumer(name string) store.Consumer { return l.d.Consumer(l.index, l.d.schema, name) }
 
 func (l log) Append(ctx context.Context, rows []byte, o stream.AppendOptions) (store.Appended, error) {

@@ -32,6 +32,8 @@ const (
 	Tier = "tier"
 	// TierLocation, in that folder, marks where the directory was when it became the bucket's owner.
 	TierLocation = "location"
+	// TierOrigin, in that folder, has the identity of the file TierLocation, which a copy of it lacks.
+	TierOrigin = "origin"
 	// TierKeepDays, in that folder, has the longest life of the archive that this directory may shorten.
 	TierKeepDays = "keep-days"
 	// TierUploaded, in that folder, has the end of the last root that was known to be committed.

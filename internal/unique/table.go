@@ -73,6 +73,8 @@ type Table struct {
 	unseen       int64 // records with a ts up to this were gone before the table could read them
 	bypassed     bool  // records in the bucket were not read, because the writer has their saved keys
 	excuse       excuse
+	admitted     bool // a batch has come since the last Release
+	released     bool // Release has forgotten keys, perhaps those of batches that are on their way
 
 	missing uint64 // the number of records that were gone at the last lookup,
 	gone    int64  // and their latest ts
@@ -173,7 +175,7 @@ func (t *Table) lastUse(k Key, record []byte) int64 {
 func (t *Table) Crowded() bool {
 	n := t.newer.hashes.Len()
 	spansWindow := t.Keep != 0 && t.newer.earliest <= Rule{Window: t.Keep}.ExpiredBy(t.newer.latest)
-	return n >= GenerationKeys || (n >= generationLeast && spansWindow)
+	return t.released || n >= GenerationKeys || (t.Len() >= generationLeast && spansWindow)
 }
 
 // Len returns the number of keys in the table.
@@ -182,11 +184,12 @@ func (t *Table) Len() int { return t.newer.hashes.Len() + t.older.hashes.Len() }
 // Rotate forgets the older generation. Lookups must be able to see its records.
 func (t *Table) Rotate() {
 	t.Skip(t.older.latest)
-	t.older, t.newer = t.newer, newGeneration()
+	t.older, t.newer, t.released = t.newer, newGeneration(), false
 }
 
 // Admit notes the keys of a batch that is about to be appended, or returns a *Refusal.
 func (t *Table) Admit(ctx context.Context, s Stored, r Rule, k Key, rows []byte) error {
+	t.admitted = true
 	if t.Crowded() {
 		if err := s.Settle(ctx); err != nil {
 			return err

@@ -18,8 +18,8 @@ import (
 
 // Options configure a Store.
 type Options struct {
-	// Stream configures the writers. By default they accept commands from ledgerctl. Without a Logger and
-	// OnEvent, they log to slog.Default what retention drops.
+	// Stream configures the writers. By default they accept commands from ledgerctl. Without a Logger, they log
+	// to slog.Default what fails in the background. Without OnEvent too, they log there what retention drops.
 	Stream stream.OpenOptions
 	// OnRecovery, if not nil, is called whenever a partition is opened for writing.
 	OnRecovery func(stream.OpenReport)

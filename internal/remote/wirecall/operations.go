@@ -131,6 +131,7 @@ func open(ctx context.Context, s *store.Stream, _ Call) (Opened, error) {
 		o.History = h
 	}
 	o.Meanings = s.Versions().Meanings()
+	o.Durability = store.Internal(access.Key{}).Durability(s)
 	o.Resolved = report.Internal(access.Key{}).Meanings(ctx, s.Source(), roles.Resolve(s.Versions(), s.Schema(), nil, nil))
 	for _, part := range parts {
 		id := part.ID()

@@ -82,6 +82,8 @@ type Opened struct {
 	Resolved *roles.Summary `json:"meanings,omitempty"`
 	// MaxAge is the first partition's age limit, unless the stream sets the times itself.
 	MaxAge time.Duration `json:"max_age_ns,omitzero"`
+	// Durability is the first partition's.
+	Durability stream.Durability `json:"durability,omitzero"`
 }
 
 // Description is the value of OpDescribe. The errors replace those in Stats.

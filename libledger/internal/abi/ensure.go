@@ -56,12 +56,17 @@ func Ensure(h Handle, name string, layout Layout, list []string) (Handle, error)
 	}
 	o, c := store.OpenOptions{Schema: version, MaxStaleness: new(time.Duration)}, store.Config{Schema: version}
 	create, private := true, false
+	c.AnyDurability = true // unless the option is given
+	durability := func(text string) (stream.Durability, error) {
+		c.AnyDurability = false
+		return stream.ParseDurability(text)
+	}
 	err = options{
 		"create":        into(&create, flag),
 		"write":         into(&o.Write, flag),
 		"max_staleness": into(o.MaxStaleness, duration),
 		"symbols":       into(&private, either("shared", "private")),
-		"durability":    into(&c.Durability, stream.ParseDurability),
+		"durability":    into(&c.Durability, durability),
 		"sync_every":    into(&c.SyncEvery, duration),
 		"capacity":      into(&c.Capacity, count[int]),
 		"append_time":   into(&c.AppendTime, flag),

@@ -3,10 +3,12 @@ package abi
 import (
 	"context"
 	"fmt"
+	"log/slog"
 	"path/filepath"
 	"strings"
 	"time"
 
+	"example.com/ledger/internal/host"
 	"example.com/ledger/internal/remote/address"
 	"example.com/ledger/store"
 	"example.com/ledger/store/connect"
@@ -29,7 +31,7 @@ func (s *openStore) close() error { return s.db.Close() }
 func Open(location string, list []string) (Handle, error) {
 	s := &openStore{node: node{timeout: timeoutDefault, notes: new(notes)}, remote: connect.IsRemote(location)}
 	o := connect.Options{OnNote: s.notes.add, OnRecovery: s.noteRecovery}
-	o.Stream.OnEvent = s.noteDrop
+	o.Stream.OnEvent, o.Stream.Logger = s.noteDrop, host.FailureLog(s.noteFailure)
 	var files address.TLSFiles
 	err := options{
 		"notes":      into(&s.notes.keep, either("print", "keep")),
@@ -75,6 +77,19 @@ func (s *openStore) noteDrop(e stream.Event) {
 	if e.Kind == stream.EventRetained && e.Err == nil {
 		s.notes.add(fmt.Sprintf("%s: retention (%s) dropped %d records of [%d, %d)", e.Dir, e.Rule, e.Records, e.From, e.To))
 	}
+}
+
+// noteFailure tells the program of work that has failed in the background, or works again.
+func (s *openStore) noteFailure(r slog.Record) {
+	if r.Message == "ledger: "+string(stream.EventLost) && !host.HasError(r) {
+		return // see noteRecovery
+	}
+	text := strings.TrimPrefix(r.Message, "ledger: ")
+	r.Attrs(func(a slog.Attr) bool {
+		text += ", " + a.Key + ": " + a.Value.String()
+		return true
+	})
+	s.notes.add(text)
 }
 
 // resolve makes a directory independent of the host's working directory.

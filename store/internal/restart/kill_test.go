@@ -67,7 +67,7 @@ const batchesMax = 3000
 func beBusy(location string) error {
 	ctx, cancel := context.WithTimeout(context.Background(), poll.Patience)
 	defer cancel()
-	orders := must(store.Ensure[order](ctx, open(ctx, location, nil), "orders", store.Config{}))
+	orders := must(store.Ensure[order](ctx, open(ctx, location, nil), "orders", store.Config{AnyDurability: true}))
 	appendSome := func() error {
 		batch := make([]order, 1+rand.IntN(4))
 		for i := range batch {
@@ -175,7 +175,7 @@ func killAndRestart(t *testing.T, location string, from stream.Seq, withStandby 
 	t.Helper()
 	ctx := t.Context()
 	ensure := func(db *store.Store) store.Typed[order] {
-		return must(store.Ensure[order](ctx, db, "orders", store.Config{}))
+		return must(store.Ensure[order](ctx, db, "orders", store.Config{AnyDurability: true}))
 	}
 	early := open(ctx, location, nil)
 	defer func() { check(t, early.Close()) }()

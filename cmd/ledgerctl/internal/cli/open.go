@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"log/slog"
 
 	"github.com/spf13/cobra"
 
@@ -31,9 +32,7 @@ func (a *app) connect(ctx context.Context, location string) (*store.Store, error
 		return db, nil
 	}
 	writer := a.writerOptions()
-	if writer.OnEvent == nil {
-		writer.OnEvent = func(stream.Event) {} // a command has its own output, and no log
-	}
+	writer.Logger = cmp.Or(writer.Logger, slog.New(slog.DiscardHandler)) // a command has its own output, and no log
 	db, err := connect.Open(ctx, location, connect.Options{
 		Stream:     writer,
 		Evidence:   a.evidenceOptions(),

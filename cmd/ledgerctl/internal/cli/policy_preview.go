@@ -29,6 +29,7 @@ func (a *app) confirmPolicy(ctx context.Context, s *store.Stream, location strin
 	if c.Retention == nil || c.Retention.IsZero() {
 		return nil
 	}
+	a.noteRemovedRules(ctx, s, *c.Retention)
 	plan, tiered, err := planChange(ctx, s, location, c)
 	if errors.Is(err, stream.ErrOption) {
 		return nil // the change itself is refused
@@ -53,6 +54,25 @@ func (a *app) confirmPolicy(ctx context.Context, s *store.Stream, location strin
 		return errDeclined
 	}
 	return nil
+}
+
+// noteRemovedRules names the rules that a stream has and its new policy lacks.
+func (a *app) noteRemovedRules(ctx context.Context, s *store.Stream, next retention.Policy) {
+	described, err := s.Describe(ctx)
+	if err != nil { // the change reports it
+		return
+	}
+	kept := strings.Split(policyText(next, s.Schema().Unit()), ", ")
+	isKept := func(rule string) bool {
+		name, _, _ := strings.Cut(rule, " ")
+		return slices.ContainsFunc(kept, func(other string) bool { return strings.HasPrefix(other+" ", name+" ") })
+	}
+	old := described[0].Config.Retention
+	removed := slices.DeleteFunc(strings.Split(policyText(old, s.Schema().Unit()), ", "), isKept)
+	if !old.IsZero() && len(removed) > 0 {
+		a.note("ledgerctl: retention flags replace the whole policy, so this removes --%s; to keep that, give it too",
+			strings.Join(removed, ", --"))
+	}
 }
 
 // planChange returns the segments of all partitions that a writer would drop right after the change.

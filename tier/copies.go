@@ -1,0 +1,92 @@
+package tier
+
+// This file tells a copy of a stream's directory from the directory itself. A copy that cp has made has the owner's
+// state, and would upload its own records into the original's archive.
+//
+// The owner's place is marked with its path, and with the origin of that mark, which a rename keeps and a copy does not:
+//
+//   - It is a copy if the marked path has another directory with the same stream and bucket: the original.
+//   - Otherwise, with the marked origin, it is the directory itself, perhaps moved or mounted elsewhere.
+//   - Anything else may be a move to another disk, a restored volume, or a copy on another machine. To refuse could
+//     stop the only owner's uploads, so it continues, with a warning.
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"sync"
+
+	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/format/streamdir"
+	"example.com/ledger/internal/metafile"
+)
+
+// original returns the directory of which this one is proven to be a copy, or "". doubtful is true if the directory
+// may be a copy.
+func (t *Tier) original() (dir string, doubtful bool) {
+	mark, err := streamdir.Read(t.fsys, t.locationPath(), streamdir.SmallMax)
+	if err != nil || t.replicated() {
+		return "", false
+	}
+	hasMoved := string(mark) != t.location()
+	_, path, _ := strings.Cut(strings.TrimSuffix(string(mark), "\n"), " ")
+	if hasMoved && !isSameDirectory(path, t.dir) && t.sharesBucket(path) {
+		// A second mount of a share differs only in its device, like a snapshot of the file system.
+		if id := disk.FileID(t.fsys, path); id != 0 && id == disk.FileID(t.fsys, t.dir) {
+			return "", true
+		}
+		return path, false
+	}
+	origin, err := streamdir.Read(t.fsys, t.originPath(), streamdir.SmallMax)
+	if err != nil {
+		return "", hasMoved
+	}
+	return "", string(origin) != t.origin()
+}
+
+func isSameDirectory(a, b string) bool {
+	x, errX := os.Stat(a)
+	y, errY := os.Stat(b)
+	return errX == nil && errY == nil && os.SameFile(x, y)
+}
+
+func (t *Tier) originPath() string { return filepath.Join(t.dir, metafile.Tier, metafile.TierOrigin) }
+
+func (t *Tier) origin() string { return fmt.Sprintf("%x\n", disk.Origin(t.fsys, t.locationPath())) }
+
+// markOrigin follows each new mark. A crash in between leaves a warning, which an adoption ends.
+func (t *Tier) markOrigin() error {
+	return disk.Replace(t.fsys, t.originPath(), disk.Content([]byte(t.origin())))
+}
+
+// sharesBucket reports whether dir has this stream, with the same bucket.
+func (t *Tier) sharesBucket(dir string) bool {
+	other, err := readStreamFile(dir)
+	own, ownErr := readStreamFile(t.dir)
+	if errors.Join(err, ownErr) != nil || other.ID != own.ID {
+		return false
+	}
+	return settingsIn(string(other.Tier)).SameBucket(settingsIn(string(own.Tier)))
+}
+
+// doubted has the directories that this process has warned of.
+var doubted sync.Map
+
+// checkOriginal returns ErrFenced for a proven copy.
+func (t *Tier) checkOriginal() error {
+	original, doubtful := t.original()
+	if original != "" {
+		return fmt.Errorf("%w: %s is a copy of %s, so it only reads the bucket; if the copy is the one that continues, "+
+			"run ledgerctl tier adopt", ErrFenced, t.dir, original)
+	}
+	if !doubtful {
+		return nil
+	}
+	if _, given := doubted.LoadOrStore(t.location(), true); !given {
+		t.store.warn.warn("the directory may be a copy", fmt.Errorf("%s is not where it became the bucket's owner, "+
+			"and continues to upload; stop it if it is a test system, and otherwise run ledgerctl tier adopt", t.dir))
+	}
+	return nil
+}
