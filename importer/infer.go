@@ -38,6 +38,12 @@ func (o Options) inferAndRun(ctx context.Context, db *store.Store, name string,
 	}
 	resolved.Inferred = &engine.Inferred{Field: infer.MemoryField, Remember: plan.Remember, AsBefore: plan.AsBefore}
 	r, err := engine.Into(ctx, db, name, resolved)
+	if wrong, ok := errors.AsType[*source.RowError](err); ok {
+		wrong.AmongTrades = plan.HasPositions
+	}
+	if plan.HasPositions && r.Rejected > 0 && o.Note != nil {
+		o.Note(importing.WarningNote + "positions will lack the trades among the rejected rows")
+	}
 	if plan.Unused != nil {
 		r.Unused = plan.Unused
 	}

@@ -151,7 +151,7 @@ func TestUndecidedTablesStoreNothing(t *testing.T) {
 		usualHeader + tradedAt + `,ACME,Buy,"1,000",10`:                                   "--decimal SIGN",
 		usualHeader + tradedAt + ",ZN,Buy,1,110'165":                                      "--thousands SIGN",
 		usualHeader + tradedAt + ",1INCHEUR,Buy,51INCH,2":                                 "--skip Symbol=SYMBOL",
-		usualHeader + tradedAt + ",ACME,Buy,3,0.30000000000000004":                        "--round",
+		usualHeader + tradedAt + ",ACME,Buy,3,0.33333333333333331":                        "--round",
 		"Time,Symbol,Side,Qty,Price A,Price B\n" + trade + ",10.4":                        "--map px=COLUMN",
 		"Time,Symbol,Side,Qty,Limit Price\n" + trade:                                      "--map px=COLUMN",
 		"Time,Symbol,Side,Filled,Price,Quantity\n" + trade + ",9":                         "--map px=COLUMN",

@@ -34,12 +34,15 @@ func (api internalAPI) IsBadRow(err error) bool { return api.RowAdvice(err) != "
 
 // RowAdvice returns what to do if an import has failed at a row that Options.Rejects would have taken, or "".
 func (internalAPI) RowAdvice(err error) string {
-	const advice = "correct the row, or skip bad rows with --rejects FILE"
 	wrong, ok := errors.AsType[*source.RowError](err)
-	switch {
-	case !ok:
+	if !ok {
 		return ""
-	case wrong.MayBeOtherKind:
+	}
+	advice := "correct the row, or skip bad rows with --rejects FILE"
+	if wrong.AmongTrades {
+		advice = "correct the row, since positions would be wrong without a trade"
+	}
+	if wrong.MayBeOtherKind {
 		return advice + "; if it is no trade, select rows with --only COLUMN=VALUE or --skip COLUMN=VALUE"
 	}
 	return advice

@@ -22,12 +22,18 @@ type crossCheck struct {
 	numbers map[*column][]float64
 }
 
-func (in *inference) newCrossCheck() crossCheck {
-	const rowsMax, columnsMax = 300, 32
+// likelyTrades stands in for in.records, which depends on the price and the quantity.
+func (in *inference) likelyTrades() []*row {
 	rows := where(in.rows, func(r *row) bool { return !r.misfit })
 	if sided := where(rows, func(r *row) bool { return in.sideOf(r).isSide() }); len(sided) > 0 {
-		rows = sided
+		return sided
 	}
+	return rows
+}
+
+func (in *inference) newCrossCheck() crossCheck {
+	const rowsMax, columnsMax = 300, 32
+	rows := in.likelyTrades()
 	step := len(rows)/rowsMax + 1
 	l := crossCheck{numbers: map[*column][]float64{}}
 	for _, c := range in.table.columns {
@@ -138,6 +144,9 @@ func (in *inference) choosePriceAndQuantity() {
 	if !in.isStated(roles.Price) {
 		prices = highest(l.columns, in.priceRank)
 	}
+	if in.chooseByProduct(prices) {
+		return
+	}
 	if !in.isStated(roles.Quantity) {
 		in.chooseQuantity(l, prices)
 	}
@@ -187,7 +196,7 @@ func hasLetterOrTime(text string) bool { return unitOf(text) != "" || strings.Co
 func (in *inference) chooseAmong(role string, candidates []*column, deviation func(*column) float64) *column {
 	if len(candidates) == 0 {
 		in.askColumn(role, fmt.Sprintf("no column is known to have the %s of a fill; there are %s", roles.Word(role),
-			listed(namesOf(in.table.columns))))
+			listed(namesOf(in.table.columns))), in.numericColumns(in.rows)...)
 		return nil
 	}
 	if len(candidates) == 1 {
@@ -198,7 +207,7 @@ func (in *inference) chooseAmong(role string, candidates []*column, deviation fu
 			return confirmed[0]
 		}
 	}
-	in.askColumn(role, fmt.Sprintf("the %s may be in any of %s", roles.Word(role), listed(namesOf(candidates))))
+	in.askColumn(role, fmt.Sprintf("the %s may be in any of %s", roles.Word(role), listed(namesOf(candidates))), candidates...)
 	return nil
 }
 
@@ -217,9 +226,10 @@ func (in *inference) chooseAmount(l crossCheck) {
 	case isClear && in.quantityRank(in.qty) > vague:
 		in.px, in.pxIsAmount = amounts[0], true
 	default:
-		in.ask(fmt.Sprintf("no column is known to have the price of a fill: name it, or the one of %s that is price "+
+		q := in.ask(fmt.Sprintf("no column is known to have the price of a fill: name it, or the one of %s that is price "+
 			"times quantity, without fees", listed(namesOf(amounts))),
 			"--map", in.field(roles.Price)+"=COLUMN:per="+in.qty.name)
+		in.offerColumns(q, amounts)
 	}
 }
 
@@ -227,11 +237,11 @@ func (in *inference) chooseAmount(l crossCheck) {
 func (in *inference) confirm(l crossCheck) {
 	amount, deviation := l.witness(in.px, in.qty)
 	if deviation < withFees {
-		in.note("%q times %q agrees with %q", in.px.name, in.qty.name, amount.name)
+		in.agreesWith(amount)
 		return
 	}
 	if plainMoney.names(amount) {
-		in.note("warning: %q times %q differs from %q: check for another currency, a multiplier or large fees",
+		in.warn("%q times %q differs from %q: check for another currency, a multiplier or large fees",
 			in.px.name, in.qty.name, amount.name)
 	}
 	if in.priceRank(in.px) == vague && !in.isStated(roles.Price) {
@@ -244,6 +254,11 @@ func (in *inference) confirm(l crossCheck) {
 	case money.names(in.qty) && !plainQuantity.names(in.qty) && in.mayBeMoney(in.qty):
 		in.askColumn(roles.Quantity, fmt.Sprintf("%q may be the quantity or money", in.qty.name))
 	}
+}
+
+func (in *inference) agreesWith(amount *column) {
+	in.amount = amount
+	in.note("%q times %q agrees with %q", in.px.name, in.qty.name, amount.name)
 }
 
 // mayBeMoney is false for the files of venues' APIs, in which "amount" is the quantity. They have Unix times, or
@@ -273,7 +288,12 @@ func (in *inference) mapPriceAndQuantity() {
 	}
 	field := in.field(roles.Price)
 	if !in.pxIsAmount {
-		in.mapColumn(field, in.px, in.scaleFor(field, in.px))
+		scale := in.scaleFor(field, in.px)
+		if !in.isStated(roles.Price) && in.priceHasSignOfCash() {
+			in.stated[field] = in.px.name + ":abs:" + scale
+			in.note("the sign in %q is that of the payment, and is dropped", in.px.name)
+		}
+		in.mapColumn(field, in.px, scale)
 		in.checkPrices()
 		return
 	}

@@ -5,6 +5,7 @@ import (
 	"math"
 	"slices"
 	"strconv"
+	"strings"
 	"unicode"
 
 	"example.com/ledger/internal/roles"
@@ -16,9 +17,17 @@ func (in *inference) anyRecord(test func(*row) bool) bool {
 	return slices.ContainsFunc(in.records, test)
 }
 
+// allRecords is false if there are none.
+func (in *inference) allRecords(test func(*row) bool) bool {
+	return len(in.records) > 0 && !in.anyRecord(func(r *row) bool { return !test(r) })
+}
+
 func (in *inference) checkPrices() {
-	if in.anyRecord(func(r *row) bool { return in.isNegative(r, in.px) }) {
-		in.doubt(roles.Price, fmt.Sprintf("%q has negative values, which may be prices or payments", in.px.name))
+	field := in.field(roles.Price)
+	dropsSign := slices.Contains(strings.Split(in.stated[field], ":"), "abs")
+	if !dropsSign && in.anyRecord(func(r *row) bool { return in.isNegative(r, in.px) }) {
+		text := fmt.Sprintf("%q has negative values, which may be prices or payments", in.px.name)
+		in.doubt(roles.Price, text).Offer("drop their signs", "--map", fmt.Sprint(field, "=", in.px.name, ":abs:", usualScale))
 	}
 	ends := in.columnsNamed(closing)
 	if slices.ContainsFunc(ends, anyPrice.names) && slices.ContainsFunc(ends, anyTime.names) {
@@ -64,7 +73,8 @@ func (in *inference) checkPayments() {
 		}
 		if has(1) && has(-1) {
 			in.ask(fmt.Sprintf("positive quantities have both signs in %q, so some may be sales: name a column of sides, or "+
-				"confirm that all are purchases", amount.name), "--signed-qty")
+				"confirm that all are purchases", amount.name), "--signed-qty").
+				Offer("all are purchases", "--signed-qty")
 		}
 	}
 }
@@ -155,7 +165,7 @@ func (in *inference) checkSymbols() {
 	}
 	for _, currencyOf := range currencies {
 		if name := variesWithin(in.records, in.sym, currencyOf); name != "" {
-			in.note("warning: %.40q is traded in several currencies, which its positions and averages will mix", name)
+			in.warn("%.40q is traded in several currencies, which its positions and averages will mix", name)
 			return
 		}
 	}

@@ -45,6 +45,13 @@ func (in *inference) isStated(role string) bool {
 	return isMapped || hasLeft(in.Settings.Sets, in.field(role))
 }
 
+// givesConversion reports whether a flag of this import says how a field's column is to be read.
+func (in *inference) givesConversion(field string) bool {
+	return slices.ContainsFunc(in.given.Maps, func(pair string) bool {
+		return leftOf(pair) == field && strings.Contains(pair, ":")
+	})
+}
+
 // isOpen reports whether inference may choose a column for an optional field.
 func (in *inference) isOpen(role string) bool {
 	return !in.isStated(role) && in.hasField(in.field(role))
@@ -60,8 +67,18 @@ func columnOf(spec string) string {
 	return name
 }
 
+// termsOf returns the further columns of a sum such as Fee:plus=Tax:minus=Rebate.
+func termsOf(spec string) (names []string) {
+	for part := range strings.SplitSeq(spec, ":") {
+		if operator, name, _ := strings.Cut(part, "="); name != "" && (operator == "plus" || operator == "minus") {
+			names = append(names, name)
+		}
+	}
+	return names
+}
+
 func hasColumn(specs map[string]string, c *column) bool {
-	names := func(spec string) bool { return columnOf(spec) == c.name }
+	names := func(spec string) bool { return columnOf(spec) == c.name || slices.Contains(termsOf(spec), c.name) }
 	return slices.ContainsFunc(slices.Collect(maps.Values(specs)), names)
 }
 

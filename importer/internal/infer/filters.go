@@ -92,28 +92,27 @@ func (in *inference) selectSection() {
 	}
 }
 
-// leaveOut adds a --skip for each unwanted row, with a value in one of the columns that no wanted row has.
-func (in *inference) leaveOut(unwanted, wanted []*row, columns []*column) {
-	type cell struct {
-		column *column
-		value  string
-	}
+// leaveOut adds a --skip for each unwanted row, with a value that no wanted row has. It takes that from the first of
+// the columns that are reasons to leave the row out, since any other value may be that of a trade in the next file.
+func (in *inference) leaveOut(unwanted, wanted []*row, reasons func(*row) []*column) {
 	if len(in.table.columns) == 0 { // as in JSON with only nulls
 		return
 	}
 	first := in.table.columns[0]
-	columns = where(columns, func(c *column) bool { return c != nil })
-	withFirst := append(slices.Clone(columns), first)
-	needed := map[cell]bool{}
-	for _, r := range wanted {
-		for _, c := range withFirst {
-			if c.index < len(r.cells) {
-				needed[cell{c, r.cell(c)}] = true
+	needed := map[*column]map[string]bool{}
+	isNeeded := func(c *column, value string) bool {
+		if needed[c] == nil {
+			needed[c] = map[string]bool{}
+			for _, r := range where(wanted, func(r *row) bool { return c.index < len(r.cells) }) {
+				needed[c][r.cell(c)] = true
 			}
 		}
+		return needed[c][value]
 	}
 	skipped := map[*column][]string{}
 	for _, r := range unwanted {
+		columns := where(reasons(r), func(c *column) bool { return c != nil })
+		withFirst := append(slices.Clone(columns), first)
 		i := slices.IndexFunc(withFirst, func(c *column) bool {
 			value := r.cell(c)
 			if c.index >= len(r.cells) && !source.IsFootnote(r.cells) {
@@ -123,8 +122,9 @@ func (in *inference) leaveOut(unwanted, wanted []*row, columns []*column) {
 			isNoAmount := isNothing(value) && slices.Contains(columns, c)
 			isDecoration := r.misfit || otherWord.hasWord(value)
 			isLabel := c == first && value != "" && !isFigure(value) && isDecoration
-			isProven := c.sorts || isNoAmount || isLabel
-			return isProven && fitsFilter(value) && !needed[cell{c, value}]
+			isReason := c.sorts && slices.Contains(columns, c)
+			isProven := isReason || isNoAmount || isLabel
+			return isProven && fitsFilter(value) && !isNeeded(c, value)
 		})
 		if i < 0 && !r.misfit { // the import reports a misfit itself
 			in.ask(fmt.Sprintf("line %d is no trade, but no single value tells it from the trades", r.line),
@@ -135,11 +135,10 @@ func (in *inference) leaveOut(unwanted, wanted []*row, columns []*column) {
 			skipped[withFirst[i]] = append(skipped[withFirst[i]], textio.Comparable(r.cell(withFirst[i])))
 		}
 	}
-	for _, c := range withFirst {
+	for _, c := range in.table.columns {
 		if values := skipped[c]; len(values) > 0 {
 			slices.Sort(values)
 			in.Settings.Skip = append(in.Settings.Skip, c.name+"="+strings.Join(slices.Compact(values), ","))
-			delete(skipped, c)
 		}
 	}
 }

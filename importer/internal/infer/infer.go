@@ -10,11 +10,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"strings"
 
 	"example.com/ledger/importer/internal/source"
 	"example.com/ledger/internal/roles"
+	"example.com/ledger/internal/text/importing"
 	"example.com/ledger/internal/text/values"
 	"example.com/ledger/schema"
 	"example.com/ledger/shapes"
@@ -38,7 +38,8 @@ type Plan struct {
 	Unused   []string // the columns that are not kept; nil unless a table's mapping was inferred
 	Remember []string // new strings for MemoryField
 	// AsBefore says that the stream has read files with this header before, and that no flag changes how.
-	AsBefore bool
+	AsBefore     bool
+	HasPositions bool // the records are trades with sides
 }
 
 // An inference makes the decisions about one table.
@@ -58,14 +59,13 @@ type inference struct {
 	side, px, qty, sym *column // each may be nil
 	pxIsAmount         bool    // the price is px divided by qty
 	sideWords          map[string]verdict
+	cash               *column // its sign gives the side; may be nil
+	amount             *column // it confirms price times quantity; may be nil
+	time               *column // nil until it is chosen
+	times              reading // of the records
+	hasNoise           bool    // a number needs rounding only because of floating point
 
-	questions []question
-}
-
-// A question is something that the files do not decide.
-type question struct {
-	text   string
-	answer []string // flags that settle it, with a placeholder in capitals; may be nil
+	questions []*importing.Question
 }
 
 // Infer completes settings that have no preset.
@@ -93,11 +93,16 @@ func Infer(ctx context.Context, given source.Settings, paths []string, dest Dest
 		return Plan{}, in.refusal(paths)
 	}
 	in.Settings.Preset = preset
-	in.note("the same with all flags: %s", command(&in.Settings, paths))
+	in.note("%s%s", importing.CommandNote, command(&in.Settings, paths))
 	return in.Plan, nil
 }
 
 func (in *inference) inferTable(ctx context.Context, t *table) error {
+	const columnsMax = 2000 // the time of some steps grows with the square of the columns
+	if len(t.columns) > columnsMax {
+		return undecided("%s has %d columns, and a mapping is inferred for at most %d: give --preset and --map",
+			t.files[0].Name, len(t.columns), columnsMax)
+	}
 	in.table = t
 	for {
 		in.recall()
@@ -114,12 +119,16 @@ func (in *inference) inferTable(ctx context.Context, t *table) error {
 	}
 	in.findSide()
 	if in.holdsTrades() {
-		in.mapTrades()
+		in.mapTrades(ctx)
 	} else {
-		in.mapOwnColumns()
+		in.mapOwnColumns(ctx)
+	}
+	if err := ctx.Err(); err != nil {
+		return err
 	}
 	in.mapStatedFields()
 	in.Settings.Values.Numbers = in.numbers
+	in.Settings.Values.Round = in.Settings.Values.Round || in.hasNoise
 	in.Unused = append([]string{}, t.lists...)
 	for _, c := range t.columns {
 		if !c.kept && c.name != "" {
@@ -130,17 +139,17 @@ func (in *inference) inferTable(ctx context.Context, t *table) error {
 	return nil
 }
 
-func (in *inference) mapTrades() {
-	in.chooseDecimal(in.columnsNamed(anyPrice, anyQuantity), in.columnsNamed(money, fee))
-	in.choosePriceAndQuantity()
-	in.selectTrades()
-	in.mapTime()
-	in.mapSymbol()
-	in.mapSide()
-	in.mapPriceAndQuantity()
-	in.mapFee()
-	in.mapLabels()
-	in.protectOtherFields()
+// mapTrades stops early if ctx ends.
+func (in *inference) mapTrades(ctx context.Context) {
+	steps := []func(){in.chooseDecimalOfTrades, in.choosePriceAndQuantity, in.selectTrades, in.mapTime, in.mapSymbol,
+		in.mapSide, in.mapPriceAndQuantity, in.mapFee, in.mapLabels, in.protectOtherFields, in.judgeUnusedColumns}
+	for _, step := range steps {
+		if ctx.Err() != nil {
+			return
+		}
+		step()
+	}
+	in.HasPositions = in.side != nil || in.cash != nil || in.Settings.Values.SignedQty
 }
 
 // holdsTrades errs towards trades. Their doubts become questions, whereas any other table is stored as it is.
@@ -164,47 +173,18 @@ func (in *inference) holdsTrades() bool {
 	if hasPrice && hasQuantity {
 		return true
 	}
-	return len(in.columnsNamed(exchangeOfAssets)) >= 2
+	return len(in.columnsNamed(exchangeOfAssets)) >= 2 || in.addsUpLikeTrades()
 }
 
 func (in *inference) note(format string, args ...any) {
 	in.Notes = append(in.Notes, fmt.Sprintf(format, args...))
 }
 
-// ask adds a question, unless it is there already.
-func (in *inference) ask(text string, answer ...string) {
-	if !slices.ContainsFunc(in.questions, func(q question) bool { return q.text == text }) {
-		in.questions = append(in.questions, question{text, answer})
-	}
-}
-
-// doubt asks about the column of a role. If a flag or an earlier import has chosen the column, it only warns.
-func (in *inference) doubt(role, text string) {
-	if in.isStated(role) {
-		in.note("warning: %s", text)
-		return
-	}
-	in.askColumn(role, text)
-}
-
-func (in *inference) askColumn(role, text string) { in.ask(text, "--map", in.field(role)+"=COLUMN") }
+// warn tells of something that may make a result wrong.
+func (in *inference) warn(format string, args ...any) { in.note(importing.WarningNote+format, args...) }
 
 func undecided(format string, args ...any) error {
 	return fmt.Errorf("%w: %s", ErrUndecided, fmt.Sprintf(format, args...))
-}
-
-// refusal names all questions, and the user's command with a flag for each.
-func (in *inference) refusal(paths []string) error {
-	var texts []string
-	line := command(&in.given, paths)
-	for i, q := range in.questions {
-		texts = append(texts, fmt.Sprintf("(%d) %s", i+1, q.text))
-		if answer := " " + shellWords(q.answer); q.answer != nil && !strings.Contains(line, answer) {
-			line += answer
-		}
-	}
-	return undecided("%s: %s. Nothing was stored. Complete this command: %s", in.table.files[0].Name,
-		strings.Join(texts, "; "), line)
 }
 
 // listed quotes some texts of a file for a message.

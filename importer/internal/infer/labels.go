@@ -1,9 +1,7 @@
 package infer
 
 import (
-	"cmp"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 	"unicode"
@@ -56,12 +54,16 @@ func (in *inference) chooseSymbol() {
 			return !c.sorts && !in.anyRecord(func(r *row) bool { return !currencyPair.matches(r.cell(c)) })
 		})
 	}
+	if c := in.symbolByPrices(best); c != nil {
+		in.note("the prices stay near one level for each value of %q", c.name)
+		best = []*column{c}
+	}
 	if len(best) == 0 {
 		_, isNeeded := in.member(in.field(roles.Symbol))
 		hasCandidates := in.dest.History == nil && len(in.unexplained()) > 0
 		if isNeeded || hasCandidates {
 			in.askColumn(roles.Symbol, "no column is known to have the symbol: name it, or give --symbol if all rows have "+
-				"the same one")
+				"the same one", in.unexplained()...)
 		}
 		return
 	}
@@ -73,94 +75,7 @@ func (in *inference) chooseSymbol() {
 			return
 		}
 	}
-	in.askColumn(roles.Symbol, "the symbol may be in any of "+listed(namesOf(best)))
-}
-
-// feeColumns returns the columns that have a fee in some of the rows.
-func (in *inference) feeColumns(rows []*row) []*column {
-	return where(in.columnsNamed(fee), func(c *column) bool {
-		return !notFee.names(c) && slices.ContainsFunc(rows, func(r *row) bool { return in.approximate(r, c) != 0 })
-	})
-}
-
-// mapFee keeps the fee only if it is one positive amount in the currency of the price, as positions --fees expects.
-func (in *inference) mapFee() {
-	c := in.statedColumn(feeField)
-	if in.isOpen(feeField) {
-		fees := in.feeColumns(in.records)
-		if len(fees) == 0 { // next month there may be one
-			fees = in.columnsNamed(plainFee)
-		}
-		if len(fees) > 1 {
-			in.note("no fee is kept, because there are several: %s; --map FIELD=COLUMN keeps each", listed(namesOf(fees)))
-		}
-		if len(fees) == 1 {
-			c = fees[0]
-		}
-	}
-	if c == nil {
-		return
-	}
-	flaw := in.flawOfFee(c)
-	if flaw != "" && !in.isStated(feeField) {
-		in.note("the fee in %q is not kept, because %s; --map fee=COLUMN keeps it as it is", c.name, flaw)
-		return
-	}
-	if flaw != "" {
-		in.note("warning: check the fee in %q: %s", c.name, flaw)
-	}
-	isOther := func(other *column) bool { return other != c && !hasColumn(in.stated, other) }
-	if others := where(in.feeColumns(in.records), isOther); len(others) > 0 && in.recalled {
-		in.note("warning: the fee lacks %s", listed(namesOf(others)))
-	}
-	in.mapColumn(feeField, c, in.scaleFor(feeField, c))
-	if c.hasGapsIn(in.records) && !hasLeft(in.Settings.Empty, feeField) {
-		in.Settings.Empty = append(in.Settings.Empty, feeField+"=0")
-	}
-}
-
-func (in *inference) flawOfFee(c *column) string {
-	charged := where(in.records, func(r *row) bool { return !isNothing(r.cell(c)) })
-	units, currencies := in.columnsNamed(feeCurrency), in.columnsNamed(currency)
-	hasRate := slices.ContainsFunc(in.columnsNamed(exchangeRate), func(rate *column) bool {
-		return in.anyRecord(func(r *row) bool { return !slices.Contains([]float64{0, 1}, in.approximate(r, rate)) })
-	})
-	isForeign := func(r *row) bool {
-		unit := cmp.Or(unitOf(r.cell(c)), unitInName(c))
-		if len(units) > 0 {
-			unit = r.cell(units[0])
-		}
-		isSign := utf8.RuneCountInString(unit) <= 1
-		isQuote := strings.HasSuffix(r.cell(in.sym), unit) && r.cell(in.sym) != unit
-		isListed := slices.ContainsFunc(currencies, func(c *column) bool { return r.cell(c) == unit })
-		return !isSign && !isQuote && !isListed && unit != cmp.Or(unitOf(r.cell(in.px)), unitInName(in.px))
-	}
-	isOdd := func(text string) bool {
-		plain, _, ok := in.plain(text)
-		_, fraction, _ := strings.Cut(plain, ".")
-		return !ok || len(fraction) > usualScale+2*spareDigits
-	}
-	switch {
-	case slices.ContainsFunc(c.valuesIn(in.records), isOdd):
-		return "some values are no numbers, or have too many decimals"
-	case strings.Contains(c.title, "%"):
-		return "it is a rate"
-	case hasRate, slices.ContainsFunc(charged, isForeign):
-		return "it may be in another currency than the price"
-	case 2*len(where(charged, func(r *row) bool { return in.isNegative(r, c) })) > len(charged):
-		return "it is negative, which Ledger takes for a rebate"
-	}
-	return ""
-}
-
-var codeAtEnd = regexp.MustCompile(`[a-z][ _(\[]+([A-Z]{3,4})[)\]]?$`)
-
-// unitInName returns the BTC of "Fee (BTC)". The column may be nil.
-func unitInName(c *column) string {
-	if c == nil || !codeAtEnd.MatchString(c.title) {
-		return ""
-	}
-	return codeAtEnd.FindStringSubmatch(c.title)[1]
+	in.askColumn(roles.Symbol, "the symbol may be in any of "+listed(namesOf(best)), best...)
 }
 
 // mapLabels keeps the account, the currency and the IDs, where one column has each.
@@ -174,11 +89,13 @@ func (in *inference) mapLabels() {
 		{roles.Trade, tradeName, true}, {roles.Order, orderName, true}, {roles.Client, clientName, true},
 	} {
 		candidates := highest(in.table.columns, func(c *column) int {
+			isUsual := roles.Of(c.title) == label.role && c.key != roles.Client // a customer, in a file
 			texts := c.valuesIn(in.records)
 			isUnique := len(where(in.table.columns, func(other *column) bool { return other.name == c.name })) == 1
-			isUsual := roles.Of(c.title) == label.role && c.key != roles.Client // a customer, in a file
+			// Without its accounts, a file gives wrong positions. So the import must rather name an odd value.
+			isOdd := label.role != roles.Account && !fitsString(texts)
 			switch {
-			case c.kept, len(texts) == 0, !isUnique, !fitsString(texts), label.isID && idKind(texts) == "":
+			case c.kept, len(texts) == 0, !isUnique, isOdd, label.isID && idKind(texts) == "":
 				return 0
 			case isUsual:
 				return 3
@@ -195,7 +112,7 @@ func (in *inference) mapLabels() {
 			c = highest(candidates, func(c *column) int { return len(c.valuesIn(in.records)) })[0]
 		}
 		if label.role == roles.Account && len(candidates) > 0 && !in.hasField(in.field(label.role)) {
-			in.note("warning: the stream has no field for %q, so positions will mix those accounts", candidates[0].name)
+			in.warn("the stream has no field for %q, so positions will mix those accounts", candidates[0].name)
 		}
 		if c == nil {
 			continue

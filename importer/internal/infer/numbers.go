@@ -69,17 +69,26 @@ func (in *inference) chooseDecimal(main, witnesses []*column) {
 	}
 	switch {
 	case p.point != "" && p.comma != "":
-		in.ask(fmt.Sprintf("%.40q has a decimal point, and %.40q a decimal comma", p.point, p.comma), "--decimal", "SIGN")
+		in.askDecimal(fmt.Sprintf("%.40q has a decimal point, and %.40q a decimal comma", p.point, p.comma))
 	case p.comma != "":
 		in.numbers.Decimal = ","
 		in.note("the decimal separator is a comma, as in %.40q", p.comma)
 	case p.point != "":
 		in.numbers.Decimal = "."
 	case strings.Contains(p.either, ","), p.either != "" && in.table.semicolons:
-		in.ask(fmt.Sprintf("the sign in %.40q may separate decimals or thousands: name the decimal separator", p.either),
-			"--decimal", "SIGN")
+		in.askDecimal(fmt.Sprintf("the sign in %.40q may separate decimals or thousands: name the decimal separator",
+			p.either))
 	}
 	in.decisions.Values.Decimal = in.numbers.Decimal
+}
+
+// chooseDecimalOfTrades looks at all columns if the names show no price or no quantity.
+func (in *inference) chooseDecimalOfTrades() {
+	witnesses := in.columnsNamed(money, fee)
+	if len(in.columnsNamed(anyPrice, anyQuantity)) == 0 {
+		witnesses = in.table.columns
+	}
+	in.chooseDecimal(in.columnsNamed(anyPrice, anyQuantity), witnesses)
 }
 
 func (in *inference) plain(text string) (string, values.Numbers, bool) {
@@ -118,11 +127,29 @@ func unitOf(text string) string {
 type extent struct {
 	whole, decimals int
 	exact           int // decimals, without the numbers that look like the noise of floating point
+	meant           int // decimals, if that noise is rounded away
+}
+
+// noisyDigits is how many digits a float64 always keeps.
+const noisyDigits = 15
+
+// withoutNoise returns 0.3 for 0.30000000000000004. A number that is not that near to a short one stays as it is.
+func withoutNoise(plain string) string {
+	const keptDigits, shortDigits = 14, 10
+	digitsOf := func(text string) int { return len(strings.Trim(strings.Replace(text, ".", "", 1), "-0")) }
+	if digitsOf(plain) < noisyDigits {
+		return plain
+	}
+	v, _ := strconv.ParseFloat(plain, 64)
+	v, _ = strconv.ParseFloat(strconv.FormatFloat(v, 'g', keptDigits, 64), 64)
+	if short := strconv.FormatFloat(v, 'f', -1, 64); digitsOf(short) <= shortDigits {
+		return short
+	}
+	return plain
 }
 
 // measure also turns on the options that the column's numbers need.
 func (in *inference) measure(c *column) (e extent) {
-	const noisyDigits = 15
 	for _, text := range c.valuesIn(in.records) {
 		plain, needs, ok := in.plain(text)
 		if !ok {
@@ -137,6 +164,8 @@ func (in *inference) measure(c *column) (e extent) {
 		in.numbers.Currency = in.numbers.Currency || needs.Currency
 		whole, fraction, _ := strings.Cut(strings.TrimLeft(plain, "-0"), ".")
 		e.whole, e.decimals = max(e.whole, len(whole)), max(e.decimals, len(fraction))
+		_, meant, _ := strings.Cut(withoutNoise(plain), ".")
+		e.meant = max(e.meant, len(meant))
 		if len(strings.TrimLeft(whole+fraction, "0")) < noisyDigits {
 			e.exact = max(e.exact, len(fraction))
 		}
@@ -152,8 +181,16 @@ const (
 )
 
 // scaleFor returns the decimals of a field: the stream's, or as many as a later file is likely to need.
-func (in *inference) scaleFor(field string, c *column) string {
-	e := in.measure(c)
+func (in *inference) scaleFor(field string, columns ...*column) string {
+	var e extent
+	c := columns[0] // the one with the most decimals
+	for _, term := range columns {
+		own := in.measure(term)
+		if own.decimals > e.decimals {
+			c = term
+		}
+		e = extent{max(e.whole, own.whole), max(e.decimals, own.decimals), max(e.exact, own.exact), max(e.meant, own.meant)}
+	}
 	scale := max(0, min(usualScale, fieldDigits-spareDigits-e.whole), min(e.exact, fieldDigits-e.whole))
 	if e.decimals > scale && e.decimals <= usualScale+spareDigits && e.decimals+e.whole <= fieldDigits {
 		scale = e.decimals
@@ -166,9 +203,14 @@ func (in *inference) scaleFor(field string, c *column) string {
 		scale = int(*given)
 	}
 	isStated := strings.Contains(in.stated[field], ":")
-	if e.decimals > scale && !in.Settings.Values.Round && !isStated {
+	switch {
+	case e.decimals <= scale, in.Settings.Values.Round:
+	case e.meant <= scale && !in.givesConversion(field):
+		in.hasNoise = true
+		in.note("%q has the noise of floating point in its last digits, which is rounded away", c.name)
+	case !isStated:
 		in.ask(fmt.Sprintf("%q has up to %d decimals, and the field %s holds %d: allow rounding", c.name, e.decimals,
-			field, scale), "--round")
+			field, scale), "--round").Offer("round them", "--round")
 	}
 	return strconv.Itoa(scale)
 }

@@ -1,6 +1,7 @@
 package infer
 
 import (
+	"context"
 	"fmt"
 	"regexp"
 	"slices"
@@ -39,18 +40,21 @@ func fieldName(c *column) string {
 }
 
 // mapOwnColumns gives each column of a table that holds no trades a field of its name.
-func (in *inference) mapOwnColumns() {
+func (in *inference) mapOwnColumns(ctx context.Context) {
 	in.note("the table is not read as a list of trades, so it keeps its own columns and all its rows")
 	in.records = where(in.rows, func(r *row) bool { return !r.misfit })
 	in.chooseDecimal(in.table.columns, nil)
-	time := in.mapTime()
+	in.mapTime()
 	footnotes := where(in.rows, func(r *row) bool { return r.misfit && in.fateOfMisfit(r) == leftOut })
-	in.leaveOut(footnotes, in.records, []*column{time})
+	in.leaveOut(footnotes, in.records, func(*row) []*column { return []*column{in.time} })
 	taken := map[*column]string{}
 	for field, spec := range in.stated {
 		taken[in.table.find(columnOf(spec))] = field
 	}
 	for _, c := range in.table.columns {
+		if ctx.Err() != nil {
+			return
+		}
 		field, isTaken := taken[c]
 		if !isTaken {
 			field = in.ownField(c)
@@ -130,7 +134,8 @@ func (in *inference) conversionOf(field string, c *column) string {
 		return "text"
 	}
 	if c.hasGapsIn(in.records) && !hasLeft(in.Settings.Empty, field) {
-		in.ask(fmt.Sprintf("%q has empty cells, and a field always has a value", c.name), "--empty", field+"=VALUE")
+		in.ask(fmt.Sprintf("%q has empty cells, and a field always has a value", c.name), "--empty", field+"=VALUE").
+			Offer("they are 0", "--empty", field+"=0")
 	}
 	if in.measure(c).decimals == 0 && !isAmount {
 		return ""

@@ -1,6 +1,7 @@
 package infer
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -31,33 +32,110 @@ func (in *inference) newJudge() judge {
 	j := judge{in: in, words: map[*column]map[string]fate{}}
 	j.symbols = where(in.table.columns, func(c *column) bool { return symbolRank(c) > 0 && len(c.valuesIn(in.rows)) > 0 })
 	for _, c := range in.table.columns {
-		isKind := kindName.names(c) || statusName.names(c) || voidFlag.names(c)
-		mayHideSides := in.side == nil && !orderType.names(c)
 		isSettled := c == in.side || c == in.statedColumn(roles.Side) || in.isSelectedBy(c)
-		if !c.sorts || isSettled {
+		if isSettled {
 			continue
 		}
-		if !isKind && !mayHideSides {
-			continue
-		}
-		texts := c.valuesIn(in.rows)
-		namesTrades := slices.ContainsFunc(texts, tradeWord.hasWord)
-		j.columns = append(j.columns, c)
-		j.words[c] = map[string]fate{}
-		for _, text := range texts {
-			switch {
-			case voidFlag.names(c) && falseWord.matches(fold(text)):
-			case voidFlag.names(c):
-				j.words[c][text] = doubtful
-			case statusName.names(c):
-				j.words[c][text] = in.fateOfStatus(text, namesTrades)
-			default:
-				j.words[c][text] = fateOfKind(text, namesTrades || mayHideSides)
-			}
+		if fates := in.judgeWords(c); fates != nil {
+			j.columns = append(j.columns, c)
+			j.words[c] = fates
 		}
 	}
 	return j
 }
+
+// judgeWords returns the fate that each word of a column gives its rows, or nil if the words say nothing about that.
+func (in *inference) judgeWords(c *column) map[string]fate {
+	texts := c.valuesIn(in.rows)
+	namesTrades := c.sorts && slices.ContainsFunc(texts, tradeWord.hasWord)
+	mayHideSides := in.side == nil && !orderType.names(c)
+	isKind := kindName.names(c) || (mayHideSides && !in.namesEvents(c))
+	var fateOf func(text string) fate
+	switch {
+	case voidFlag.names(c):
+		fateOf = fateOfFlag
+	case statusName.names(c) && in.hasOneHarmlessValue(c):
+		fateOf = func(text string) fate { return fateOfKind(text, false) }
+	case statusName.names(c):
+		fateOf = func(text string) fate { return in.fateOfStatus(text, namesTrades) }
+	case c.sorts && isKind:
+		tellsTrades := namesTrades || mayHideSides
+		fateOf = func(text string) fate { return fateOfKind(text, tellsTrades) }
+	case in.namesEvents(c):
+		isStatus := c.sorts && slices.ContainsFunc(texts, isDone)
+		fateOf = func(text string) fate { return in.fateOfEvent(text, isStatus) }
+	default:
+		return nil
+	}
+	hasDone := slices.ContainsFunc(texts, isDone)
+	fates := map[string]fate{}
+	for _, text := range texts {
+		fates[text] = fateOf(text)
+		isUnfilled := hasFailed(text) || (hasDone && unfilledWord.matches(fold(text)))
+		if isKind && isUnfilled && fates[text] == stored && !in.showsFills() {
+			fates[text] = doubtful
+		}
+	}
+	return fates
+}
+
+func isDone(text string) bool { return doneEvent.matches(fold(text)) }
+
+// hasFailed is true of "Cancelled by user", but not of "Good till cancelled".
+func hasFailed(text string) bool {
+	words := wordsOf(text)
+	if len(words) > 1 && words[0] == "order" {
+		words = words[1:]
+	}
+	return len(words) > 0 && failedEvent.matches(words[0])
+}
+
+// namesEvents reports whether the words of a column, whatever its name, tell trades from other rows.
+func (in *inference) namesEvents(c *column) bool {
+	const wordsMax = 64
+	if symbolRank(c) > 0 || accountName.names(c) || otherTime.names(c) {
+		return false
+	}
+	texts := where(c.valuesIn(in.rows), isWord)
+	if slices.ContainsFunc(texts, hasFailed) {
+		return true
+	}
+	return len(texts) <= wordsMax && slices.ContainsFunc(texts, isDone)
+}
+
+// hasOneHarmlessValue reports whether all rows with a quantity have the same status, which then sorts nothing.
+func (in *inference) hasOneHarmlessValue(c *column) bool {
+	texts := c.valuesIn(where(in.rows, func(r *row) bool { return !r.misfit && !isNothing(r.cell(in.qty)) }))
+	if len(texts) != 1 || hasFailed(texts[0]) || failedCode.matches(fold(texts[0])) {
+		return false
+	}
+	alarming := []*pattern{unfilledWord, partialWord, doubtfulWord, otherWord, orderEvent, negation}
+	isAlarming := slices.ContainsFunc(alarming, func(p *pattern) bool { return p.hasWord(texts[0]) })
+	return !isAlarming && !strings.HasSuffix(fold(texts[0]), "summary")
+}
+
+func fateOfFlag(text string) fate {
+	if falseWord.matches(fold(text)) {
+		return stored
+	}
+	return doubtful
+}
+
+// fateOfEvent judges a word under an unknown name. Only beside a word for a trade does it leave out a row unasked.
+func (in *inference) fateOfEvent(text string, isStatus bool) fate {
+	switch {
+	case isDone(text), verdictOf(text).isSide():
+		return stored
+	case isStatus:
+		return in.fateOfStatus(text, false)
+	case hasFailed(text) && !in.showsFills():
+		return doubtful
+	}
+	return stored
+}
+
+// showsFills reports whether the quantity is what has traded, whatever became of the rest of its order.
+func (in *inference) showsFills() bool { return isFilled.names(in.qty) || lastFill.names(in.qty) }
 
 // isOnlyOther is true of "Funding fee", but not of "Fixed income" or "Pending settlement", which may describe a trade.
 func isOnlyOther(text string) bool {
@@ -78,7 +156,7 @@ func fateOfKind(text string, tellsTrades bool) fate {
 		return stored
 	case doubtfulWord.hasWord(text), otherWord.hasWord(text), orderEvent.matches(fold(text)):
 		return doubtful
-	case tellsTrades && !tradeWord.hasWord(text) && !neutralWord.hasWord(text):
+	case tellsTrades && !tradeWord.hasWord(text) && !isDone(text) && !neutralWord.hasWord(text):
 		return doubtful
 	}
 	return stored
@@ -86,7 +164,7 @@ func fateOfKind(text string, tellsTrades bool) fate {
 
 func (in *inference) fateOfStatus(text string, namesTrades bool) fate {
 	isPartial, isUnfilled := partialWord.hasWord(text), unfilledWord.hasWord(text)
-	showsFills := isFilled.names(in.qty) || lastFill.names(in.qty)
+	showsFills := in.showsFills()
 	switch {
 	case isOnlyOther(text), strings.HasSuffix(fold(text), "summary"):
 		return leftOut
@@ -94,7 +172,7 @@ func (in *inference) fateOfStatus(text string, namesTrades bool) fate {
 		return doubtful
 	case namesTrades && fold(text) == "order": // it sums up the executions below it
 		return leftOut
-	case showsFills && isPartial, showsFills && isUnfilled: // that much has traded, whatever became of the rest
+	case showsFills && isPartial, showsFills && isUnfilled:
 		return stored
 	case isPartial, negation.hasWord(text):
 		return doubtful
@@ -104,7 +182,7 @@ func (in *inference) fateOfStatus(text string, namesTrades bool) fate {
 		return leftOut
 	case doubtfulWord.hasWord(text):
 		return doubtful
-	case tradeWord.hasWord(text), doneWord.hasWord(text):
+	case tradeWord.hasWord(text), doneWord.hasWord(text), isDone(text):
 		return stored
 	}
 	return doubtful
@@ -176,7 +254,7 @@ func (in *inference) selectTrades() {
 	in.records = byFate[stored]
 	for _, c := range in.table.columns {
 		if rows := doubts[c]; len(rows) > 0 {
-			in.askAboutWords(c, rows)
+			in.askAboutWords(c, rows, byFate[stored])
 		}
 	}
 	if len(in.questions) > 0 { // the other questions concern these rows too
@@ -187,22 +265,53 @@ func (in *inference) selectTrades() {
 		in.ask("no row looks like a trade: say which are", "--only", "COLUMN=VALUE")
 		return
 	}
-	in.warnOfMovements(byFate[leftOut], j)
-	in.leaveOut(byFate[leftOut], slices.Concat(in.records, byFate[broken]),
-		slices.Concat([]*column{in.side}, j.columns, []*column{in.qty, in.px}))
+	in.warnOfQuantities(byFate[leftOut], j)
+	in.leaveOut(byFate[leftOut], slices.Concat(in.records, byFate[broken]), j.reasons)
 }
 
-// warnOfMovements names the rows that are no trades, but still change what an account holds.
-func (in *inference) warnOfMovements(others []*row, j judge) {
-	others = where(others, func(r *row) bool { return !r.misfit && !isNothing(r.cell(in.qty)) })
-	for _, c := range append([]*column{in.side}, j.columns...) {
-		if words := where(c.valuesIn(others), movingWord.hasWord); len(words) > 0 && !statusName.names(c) {
-			in.note("warning: positions will lack the quantities of the rows with %s, which are no trades", listed(words))
+// reasons returns the columns that show a row to be no trade, the plainest first.
+func (j judge) reasons(r *row) (columns []*column) {
+	in := j.in
+	add := func(isReason bool, c *column) {
+		if isReason {
+			columns = append(columns, c)
+		}
+	}
+	add(in.sideOf(r) == noTrade, in.side)
+	for _, c := range j.columns {
+		add(j.words[c][r.cell(c)] == leftOut, c)
+	}
+	add(r.misfit && !in.sideOf(r).isSide(), in.side)
+	add(isNothing(r.cell(in.qty)), in.qty)
+	add(!in.sideOf(r).isSide(), in.side)
+	add(isNothing(r.cell(in.px)), in.px)
+	for _, c := range j.columns {
+		add(r.misfit || j.words[c][r.cell(c)] == doubtful, c)
+	}
+	return columns
+}
+
+// warnOfQuantities names the rows that are no trades, but may still change what an account holds.
+func (in *inference) warnOfQuantities(others []*row, j judge) {
+	byReason := map[*column][]*row{}
+	for _, r := range others {
+		if r.misfit || isNothing(r.cell(in.qty)) {
+			continue
+		}
+		reasons := where(j.reasons(r), func(c *column) bool { return c != nil })
+		if len(reasons) > 0 {
+			byReason[reasons[0]] = append(byReason[reasons[0]], r)
+		}
+	}
+	for _, c := range in.table.columns {
+		if rows := byReason[c]; len(rows) > 0 {
+			in.warn("positions will lack the quantities of the rows with %s in %q, which are left out, the first on "+
+				"line %d", cmp.Or(listed(c.valuesIn(rows)), "nothing"), c.name, rows[0].line)
 		}
 	}
 }
 
-func (in *inference) askAboutWords(c *column, rows []*row) {
+func (in *inference) askAboutWords(c *column, rows, trades []*row) {
 	words := c.valuesIn(rows)
 	for i, word := range words {
 		words[i] = textio.Comparable(word)
@@ -213,11 +322,27 @@ func (in *inference) askAboutWords(c *column, rows []*row) {
 	switch {
 	case len(words) == 0:
 		in.ask(fmt.Sprintf("line %d looks like a trade, but %q is empty: correct it, or leave such rows out",
-			rows[0].line, c.name), "--skip", c.name+"=")
+			rows[0].line, c.name), "--skip", c.name+"=").Offer("leave them out", "--skip", c.name+"=")
 	case c == in.side:
-		in.ask(text+": say for each whether it is buy or sell, or leave them out with "+skip,
-			"--map", in.field(roles.Side)+"="+c.name+":{"+strings.Join(words, "=SIDE,")+"=SIDE}")
+		field := in.field(roles.Side)
+		q := in.ask(text+": say for each whether it is buy or sell, or leave them out with "+skip,
+			"--map", field+"="+c.name+":{"+strings.Join(words, "=SIDE,")+"=SIDE}")
+		q.Placeholder = "" // one word after the other
+		for _, side := range []verdict{buy, sell} {
+			table := append(tableOf(in.stated[field]), words[0]+"="+string(side))
+			q.Offer(fmt.Sprintf("%q is a %s", words[0], side), "--map", field+"="+c.name+":{"+strings.Join(table, ",")+"}")
+		}
+		q.Offer(fmt.Sprintf("leave out the rows with %q", words[0]), "--skip", c.name+"="+words[0])
 	default:
-		in.ask(text+": list all values that are trades, or leave these out with "+skip, "--only", c.name+"=VALUES")
+		q := in.ask(text+": list all values that are trades, or leave these out with "+skip, "--only", c.name+"=VALUES")
+		all := slices.Concat(trades, rows)
+		values := c.valuesIn(all)
+		if c.hasGapsIn(all) {
+			values = append(values, "")
+		}
+		offerValue(q, "they are trades", strings.Join(values, ","))
+		for _, word := range words {
+			q.Offer(fmt.Sprintf("leave out the rows with %q", word), "--skip", c.name+"="+word)
+		}
 	}
 }

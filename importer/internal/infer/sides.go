@@ -2,9 +2,11 @@ package infer
 
 import (
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 
+	"example.com/ledger/importer/internal/source"
 	"example.com/ledger/internal/roles"
 	"example.com/ledger/internal/text/textio"
 	"example.com/ledger/shapes"
@@ -55,15 +57,54 @@ func verdictOf(text string) verdict {
 
 func (in *inference) sideOf(r *row) verdict { return in.sideWords[r.cell(in.side)] }
 
+// direction is 1 for a purchase, -1 for a sale, and 0 if the row shows neither.
+func (in *inference) direction(r *row) float64 {
+	isSale := in.isNegative(r, in.qty)
+	switch {
+	case in.side != nil:
+		return map[verdict]float64{buy: 1, sell: -1}[in.sideOf(r)]
+	case in.cash != nil:
+		isSale = !in.isNegative(r, in.cash)
+	case !in.Settings.Values.SignedQty:
+		return 0
+	}
+	if isSale {
+		return -1
+	}
+	return 1
+}
+
+// markSortingColumns sets column.sorts. Sentences, which fill the sample, count only if nothing shorter has the sides.
+func (in *inference) markSortingColumns() {
+	hasSide := func(text string) bool { return verdictOf(text).isSide() }
+	found := in.isStated(roles.Side)
+	for _, c := range in.table.columns {
+		c.sorts = in.maySort(c)
+		found = found || (c.sorts && slices.ContainsFunc(c.valuesIn(in.rows), hasSide))
+	}
+	if found || in.Settings.Values.SignedQty {
+		return
+	}
+	for _, c := range in.table.columns {
+		sentences := where(c.valuesIn(in.rows), func(text string) bool { return strings.Contains(text, " ") })
+		if symbolRank(c) == 0 && !otherSide.names(c) && 2*len(where(sentences, hasSide)) > len(in.rows) {
+			c.sorts = true
+		}
+	}
+}
+
 // maySort reports whether the words of a column may tell sides, or trades from other rows.
 func (in *inference) maySort(c *column) bool {
 	if c == in.statedColumn(roles.Side) {
-		return true
+		return !slices.Contains([]string{"sign", "cash"}, in.statedSideConversion())
 	}
 	if symbolRank(c) > 0 || otherSide.names(c) {
 		return false
 	}
 	if sideName.names(c) || bothSides.names(c) || kindName.names(c) || statusName.names(c) || voidFlag.names(c) {
+		return true
+	}
+	if in.namesEvents(c) && slices.ContainsFunc(c.valuesIn(in.rows), isDone) {
 		return true
 	}
 	// Under another name, single letters and free text prove nothing.
@@ -114,9 +155,17 @@ func (in *inference) findSide() {
 	}
 }
 
+func (in *inference) statedSideConversion() string {
+	_, conversion, _ := strings.Cut(in.stated[in.field(roles.Side)], ":")
+	return conversion
+}
+
 // useStatedSide adds the words of a stated table to the known ones. Any other stated conversion decides alone.
 func (in *inference) useStatedSide() {
-	_, conversion, _ := strings.Cut(in.stated[in.field(roles.Side)], ":")
+	conversion, isOfSentences := strings.CutPrefix(in.statedSideConversion(), "begins=")
+	if conversion == "cash" {
+		in.cash = in.statedColumn(roles.Side)
+	}
 	table := sideTable(conversion)
 	if table == nil && conversion != "" && conversion != "side" {
 		return
@@ -131,7 +180,8 @@ func (in *inference) useStatedSide() {
 		for text := range in.sideWords {
 			typed := textio.Comparable(text)
 			differsInCase := len(word) > 1 && strings.EqualFold(typed, word)
-			if typed == word || differsInCase {
+			begins := isOfSentences && source.BeginsWith(typed, word)
+			if typed == word || differsInCase || begins {
 				in.sideWords[text] = v
 			}
 		}
@@ -167,15 +217,20 @@ func (in *inference) mapSide() {
 		return in.isNegative(r, in.qty) != (in.sideOf(r) == sell)
 	})
 	isHandy := fitsTable && len(pairs) <= shortTable
+	beginnings := in.beginningsOfSides()
+	hasFigures := strings.ContainsAny(strings.Join(pairs, ""), "0123456789") // which the next file will not repeat
 	switch {
 	case allKnown:
 		in.addMap(field, in.side, "side")
 	case signsAgree && !isHandy:
 		in.useSigns()
+	case beginnings != nil && (!isHandy || hasFigures):
+		in.addMap(field, in.side, "begins={"+strings.Join(beginnings, ",")+"}")
 	case fitsTable:
 		in.addMap(field, in.side, "{"+strings.Join(pairs, ",")+"}")
 	default:
-		in.askColumn(roles.Side, fmt.Sprintf("the sides in %q have commas or braces, which no table can list", in.side.name))
+		in.ask(fmt.Sprintf("the sides in %q have commas or braces: list the words with which they begin", in.side.name),
+			"--map", field+"="+in.side.name+":begins={WORD=buy,OTHER=sell}")
 	}
 	// The next file has other words, so only the user's own are remembered.
 	decision, isStated := in.stated[field]
@@ -184,6 +239,41 @@ func (in *inference) mapSide() {
 	}
 	in.decide(field, decision)
 }
+
+// beginningsOfSides returns pairs such as Bought=buy for the sentences of the records, or nil if their first words do
+// not tell the sides apart.
+func (in *inference) beginningsOfSides() (pairs []string) {
+	texts := in.side.valuesIn(in.records)
+	sides := map[string]verdict{}
+	for _, text := range texts {
+		sentence := textio.Comparable(text)
+		start := firstWords.FindString(sentence)
+		for end := range len(start) + 1 {
+			isWhole := source.BeginsWith(sentence, start[:end]) && end > 0
+			if isWhole && verdictOf(start[:end]) == in.sideWords[text] {
+				start = start[:end]
+				break
+			}
+		}
+		if start == "" || (sides[start] != unknown && sides[start] != in.sideWords[text]) {
+			return nil
+		}
+		sides[start] = in.sideWords[text]
+	}
+	for start, side := range sides {
+		contradicts := func(text string) bool {
+			return source.BeginsWith(textio.Comparable(text), start) && in.sideWords[text] != side
+		}
+		if slices.ContainsFunc(texts, contradicts) {
+			return nil
+		}
+		pairs = append(pairs, start+"="+string(side))
+	}
+	slices.Sort(pairs)
+	return pairs
+}
+
+var firstWords = regexp.MustCompile(`^\pL+([ -]\pL+){0,2}`)
 
 func (in *inference) useSigns() {
 	in.Settings.Values.SignedQty = true
@@ -200,23 +290,55 @@ func (in *inference) mapSideWithoutWords() {
 	alwaysPays := func(c *column) bool {
 		return !fee.names(c) && !slices.ContainsFunc(in.records, func(r *row) bool { return !in.isNegative(r, c) })
 	}
+	payments := where(in.columnsNamed(plainMoney), alwaysPays)
+	cash := in.provenCash()
 	switch {
 	case !in.hasField(in.field(roles.Side)):
 	case hasSigns(in.qty), in.Settings.Values.SignedQty:
 		in.useSigns()
 		in.checkPayments()
 		in.decisions.Values.SignedQty = true
+	case cash != nil:
+		in.useCash(cash)
+		in.decide(in.field(roles.Side), cash.name+":cash")
 	// The other cases do not show how the source writes a sale, so they are not remembered.
-	case slices.ContainsFunc(in.columnsNamed(plainMoney), alwaysPays):
-		in.useSigns()
+	case len(payments) > 0:
+		in.useCash(payments[0])
 	case len(in.unexplained()) == 0:
 		in.Settings.Sets = append(in.Settings.Sets, in.field(roles.Side)+"=none")
 		in.note("the trades have no side")
 	default:
-		in.ask("no column has the usual words for a purchase and a sale, and no quantity is negative: name the column "+
-			"and its words, or give --signed-qty if all are purchases, or --set side=none",
-			"--map", in.field(roles.Side)+"=COLUMN:{WORD=buy,OTHER=sell}")
+		in.askAboutSide()
 	}
+}
+
+func (in *inference) useCash(c *column) {
+	in.cash = c
+	in.measure(c)
+	in.addMap(in.field(roles.Side), c, "cash")
+	in.note("a negative amount in %q is a purchase", c.name)
+}
+
+func (in *inference) askAboutSide() {
+	field := in.field(roles.Side)
+	q := in.ask("no column has the usual words for a purchase and a sale, and no quantity is negative: name the column "+
+		"and its words, or give --signed-qty if all are purchases, or --set side=none",
+		"--map", field+"=COLUMN:{WORD=buy,OTHER=sell}")
+	q.Placeholder = ""
+	for _, c := range in.unexplained() {
+		if words := c.valuesIn(in.records); len(words) == 2 && c != in.amount {
+			for i, word := range words {
+				q.Offer(fmt.Sprintf("in %q, %q is a buy and %q a sell", c.name, word, words[1-i]),
+					"--map", fmt.Sprintf("%s=%s:{%s=buy,%s=sell}", field, c.name, word, words[1-i]))
+			}
+		}
+	}
+	if c := in.amount; in.anyRecord(func(r *row) bool { return in.isNegative(r, c) }) {
+		q.Offer(fmt.Sprintf("a negative %q is a buy", c.name), "--map", field+"="+c.name+":cash")
+		q.Offer(fmt.Sprintf("a negative %q is a sell", c.name), "--map", field+"="+c.name+":sign")
+	}
+	q.Offer("all are purchases", "--signed-qty")
+	q.Offer("the trades have no side", "--set", field+"=none")
 }
 
 // unexplained returns the columns that may have a role under an unknown name.

@@ -19,6 +19,7 @@ const (
 	sampleRowsMax  = 100_000
 	sampleBytesMax = 128 << 20
 	spellingsMax   = 2000   // rows that are kept for one column, after which only a new length counts
+	wordRowsMax    = 500    // rows that are kept for one column, until which each new word counts
 	pairsMax       = 20_000 // rows that are kept for a symbol's currency
 )
 
@@ -28,6 +29,7 @@ const (
 type sampler struct {
 	in    *inference
 	bytes int
+	file  int // the index of the one that is being read
 
 	started           bool
 	sorting, amounts  []*column
@@ -48,7 +50,8 @@ func (in *inference) survey(ctx context.Context) error {
 		return err
 	}
 	s := &sampler{in: in, seed: maphash.MakeSeed(), seen: map[uint64]bool{}}
-	for _, f := range in.table.files {
+	for i, f := range in.table.files {
+		s.file = i
 		if err := s.read(ctx, f, filters); err != nil {
 			return fmt.Errorf("%s: %w", f.Name, err)
 		}
@@ -95,7 +98,7 @@ func (s *sampler) read(ctx context.Context, f *source.File, filters statedFilter
 
 func (s *sampler) keep(r row, line int) error {
 	const stringSize = 16
-	r.cells, r.line = slices.Clone(r.cells), line
+	r.cells, r.file, r.line = slices.Clone(r.cells), s.file, line
 	for i, cell := range r.cells {
 		r.cells[i] = strings.Clone(cell)
 		s.bytes += stringSize + len(cell)
@@ -118,8 +121,8 @@ func (s *sampler) start() {
 	}
 	s.started = true
 	in := s.in
+	in.markSortingColumns()
 	for _, c := range in.table.columns {
-		c.sorts = in.maySort(c)
 		isStated := c == in.statedColumn(roles.Price) || c == in.statedColumn(roles.Quantity)
 		if c.sorts {
 			s.sorting = append(s.sorting, c)
@@ -147,7 +150,9 @@ func (s *sampler) isNew(r *row) bool {
 	isNew := s.add(kind)
 	for i, cell := range r.cells[:min(len(r.cells), len(s.spellings))] {
 		form := uint64(len(cell))
-		if s.spellings[i] < spellingsMax {
+		if s.spellings[i] < wordRowsMax && isWord(cell) {
+			form = maphash.String(s.seed, cell)
+		} else if s.spellings[i] < spellingsMax {
 			form = spelling(cell)
 		}
 		if s.add(mix(mix(kind, uint64(i)), form)) {
@@ -160,6 +165,11 @@ func (s *sampler) isNew(r *row) bool {
 		isNew = true
 	}
 	return isNew
+}
+
+// isWord is quick, and errs towards numbers: it sees only the ends of a cell.
+func isWord(cell string) bool {
+	return len(cell) > 0 && !isDigit(cell[0]) && !isDigit(cell[len(cell)-1])
 }
 
 func (s *sampler) hashCells(hash uint64, r *row, columns []*column) uint64 {
@@ -201,8 +211,8 @@ var classes = func() (table [256]byte) {
 	return table
 }()
 
-// spelling hashes what decides how a cell is read: its pattern, its zeros at both ends, and whether a date's first or
-// second number can be a month.
+// spelling hashes what decides how a cell is read: its pattern, its zeros at both ends, whether it may be the noise of
+// floating point, and whether a date's first or second number can be a month.
 func spelling(cell string) (hash uint64) {
 	if cell == "" {
 		return 0
@@ -214,7 +224,10 @@ func spelling(cell string) (hash uint64) {
 	for zeros < len(cell) && cell[len(cell)-1-zeros] == '0' {
 		zeros++
 	}
-	traits := uint64(zeros) << 3
+	traits := uint64(zeros) << 4
+	if len(cell) > noisyDigits && (strings.Contains(cell, "0000") || strings.Contains(cell, "9999")) {
+		traits |= 8
+	}
 	if cell[0] == '0' {
 		traits |= 4
 	}

@@ -26,15 +26,16 @@ type column struct {
 	title string // the part of the name that has a meaning
 	key   string // the title for the patterns of vocabulary.go
 
-	sorts bool // its words tell kinds of rows apart, so the sample has each of them
-	kept  bool // a field is filled from it
+	sorts    bool // its words tell kinds of rows apart, so the sample has each of them
+	hasDates bool // by its values, although its name is unknown
+	kept     bool // a field is filled from it
 }
 
 // A row belongs to the sample.
 type row struct {
-	cells  []string
-	line   int
-	misfit bool // its cells do not match the header
+	cells      []string
+	file, line int
+	misfit     bool // its cells do not match the header
 }
 
 func newTable(f *source.File, names []string) *table {

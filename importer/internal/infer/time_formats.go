@@ -6,6 +6,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"time"
 
 	"example.com/ledger/internal/text/values"
 	"example.com/ledger/internal/text/walltime"
@@ -23,6 +24,9 @@ func timeFormats() []string {
 	}
 	return formats
 }
+
+// clockFormats are tried only in a column that is named like a time, because a code or a price may fit them too.
+var clockFormats = []string{"%H.%M.%S", "%H:%M:%S:%3f", "%Hh%M", "%H:%M Uhr", "%H:%M:%S Uhr"}
 
 // A reading is what a format makes of a column of times, and perhaps one of dates.
 type reading struct {
@@ -57,15 +61,25 @@ func (in *inference) read(time, date *column, format string, rows []*row) readin
 	return r
 }
 
-func (r reading) span() int64 {
-	good := where(r.values, func(ts int64) bool { return ts != 0 })
-	return slices.Max(good) - slices.Min(good)
+// isPast leaves a year for a wrong clock.
+func (r reading) isPast() bool { return slices.Max(r.values) < time.Now().AddDate(1, 0, 0).UnixNano() }
+
+// isInOrder reports whether so many times rise, or fall, that it is no chance.
+func (r reading) isInOrder() bool {
+	const least = 7
+	times := slices.Compact(where(r.values, func(ts int64) bool { return ts != 0 }))
+	rises := slices.IsSorted(times)
+	slices.Reverse(times)
+	return len(times) >= least && (rises || slices.IsSorted(times))
 }
 
 // readings returns the formats that read the most rows. Rows that are no trades count too: they may have a day above 12.
 func (in *inference) readings(time, date *column, stated string) []reading {
 	const probes = 8
 	formats := timeFormats()
+	if anyTime.names(time) {
+		formats = append(formats, clockFormats...)
+	}
 	if stated != "" {
 		formats = []string{stated}
 	}
@@ -79,8 +93,29 @@ func (in *inference) readings(time, date *column, stated string) []reading {
 		}
 	}
 	best := highest(all, func(r reading) int { return r.good })
-	// If days are read as years, a month becomes decades.
-	return where(best, func(r reading) bool { return !strings.HasPrefix(r.format, "%y") || r.span() <= best[0].span() })
+	if !slices.ContainsFunc(best, func(r reading) bool { return strings.HasPrefix(r.format, "%y") }) {
+		return best
+	}
+	// The year may be first or last. The span of the dates shows nothing: trades may be days or years apart.
+	if past := where(best, reading.isPast); len(past) > 0 && !otherTime.names(time) {
+		best = past
+	}
+	if ordered := where(best, reading.isInOrder); len(ordered) > 0 {
+		best = ordered
+	}
+	return best
+}
+
+// example shows what a format makes of the first date.
+func (in *inference) example(r reading, dates *column) string {
+	for _, record := range in.records {
+		if ts := in.read(r.time, r.date, r.format, []*row{record}).values[0]; ts != 0 {
+			zone, _ := values.LoadZone(in.Settings.Values.Zone) // the options were checked
+			day := time.Unix(0, ts).In(cmp.Or(zone, time.UTC)).Format("2 January 2006")
+			return fmt.Sprintf("%.40q is %s (%s)", record.cell(dates), day, r.format)
+		}
+	}
+	return r.format
 }
 
 // settleFormat chooses among the readings of one column, or asks with that answer.
@@ -92,8 +127,12 @@ func (in *inference) settleFormat(all []reading, answer ...string) reading {
 		differ = differ || !slices.Equal(r.values, all[0].values)
 	}
 	if differ {
-		in.ask(fmt.Sprintf("the dates in %q do not show which number is the day: the format is one of %s",
-			cmp.Or(all[0].date, all[0].time).name, listed(formats)), answer...)
+		dates := cmp.Or(all[0].date, all[0].time)
+		q := in.ask(fmt.Sprintf("the dates in %q do not show which number is the day: the format is one of %s",
+			dates.name, listed(formats)), answer...)
+		for _, r := range all {
+			offerValue(q, in.example(r, dates), r.format)
+		}
 	}
 	// Detection reads this file, but the next one may need the order of day and month.
 	dayFirst, monthFirst := slices.Index(formats, "dmy"), slices.Index(formats, "mdy")
@@ -135,12 +174,15 @@ func (in *inference) settleZone(r reading) string {
 	own := in.zoneOfFile(r)
 	zone := cmp.Or(in.decisions.Values.Zone, own)
 	if zone == "" {
-		in.ask(fmt.Sprintf("the times in %q have no zone: name one, such as UTC or America/New_York", r.time.name),
+		q := in.ask(fmt.Sprintf("the times in %q have no zone: name one, such as UTC or America/New_York", r.time.name),
 			"--tz", "ZONE")
+		for _, usual := range []string{"UTC", "America/New_York", "Europe/London", "Europe/Berlin"} {
+			offerValue(q, usual, usual)
+		}
 	}
 	if own != "" && zone != own {
 		in.ask(fmt.Sprintf("the file names its own zone, which is not %s: use that, or override it with --preset", zone),
-			"--tz", own)
+			"--tz", own).Offer("use "+own, "--tz", own)
 	}
 	in.Settings.Values.Zone = zone
 	return zone

@@ -16,7 +16,7 @@ func timeRank(c *column) int {
 		return filled
 	case plainTime.names(c):
 		return usual
-	case anyTime.names(c), c.index == 0 && !idName.names(c) && c.name != "":
+	case anyTime.names(c), c.hasDates, c.index == 0 && !idName.names(c) && c.name != "":
 		return vague
 	}
 	return 0
@@ -33,7 +33,10 @@ func (in *inference) hasClock(c *column) bool {
 	})
 }
 
-var midnight = regexp.MustCompile(`[ T]0?0:00`)
+var (
+	midnight    = regexp.MustCompile(`[ T]0?0:00`)
+	writtenDate = regexp.MustCompile(`^\d{1,4}[-/. ](\d\d?|[A-Za-z]{3})[-/. ]\d{2,4}`)
+)
 
 // timeCandidates returns the columns, and the pairs of a time of day and a date, that have the best names.
 func (in *inference) timeCandidates() []reading {
@@ -72,9 +75,6 @@ func (in *inference) timeCandidates() []reading {
 			}
 		}
 	}
-	if slices.Contains(dates, stated) && stated != nil && len(clocks) > 0 {
-		in.note("warning: ts is only the date in %q, without the time of day in %q", stated.name, clocks[0].name)
-	}
 	if stated != nil {
 		return where(candidates, func(r reading) bool { return r.time == stated })
 	}
@@ -98,13 +98,22 @@ func (in *inference) rankOf(r reading) int {
 func (in *inference) chooseTime() (time, date *column) {
 	stated, statedDate := in.table.find(in.Settings.TimeColumn), in.table.find(in.Settings.DateColumn)
 	candidates := in.timeCandidates()
+	hasDate := slices.ContainsFunc(candidates, func(r reading) bool { return !r.needsDate })
+	givesDate := in.given.Values.Date != "" || strings.Contains(in.Settings.FileName, "{date}")
+	if !hasDate && !givesDate && stated == nil {
+		for _, c := range in.table.columns {
+			c.hasDates = in.allRecords(func(r *row) bool { return writtenDate.MatchString(r.cell(c)) })
+		}
+		candidates = in.timeCandidates()
+	}
 	hasNoChoice := len(candidates) == 0 || statedDate != nil
 	if stated != nil && hasNoChoice {
 		return stated, statedDate
 	}
 	if len(candidates) == 0 {
-		in.ask("no column is known to have the time in a known format: name it, with --time-format if need be, or with "+
-			"--tz if it abbreviates its zone", "--time-column", "COLUMN")
+		q := in.ask("no column is known to have the time in a known format: name it, with --time-format if need be, or "+
+			"with --tz if it abbreviates its zone", "--time-column", "COLUMN")
+		in.offerColumns(q, in.table.columns)
 		return nil, nil
 	}
 	// Some files have the same instant twice. The one with a zone, and then the finer one, says more.
@@ -142,26 +151,27 @@ func (in *inference) chooseTime() (time, date *column) {
 func (in *inference) askAboutTime(columns []*column) {
 	names := slices.Compact(namesOf(columns))
 	if len(names) == 1 {
-		in.ask(fmt.Sprintf("several columns may have the date of %q", names[0]), "--date-column", "COLUMN")
+		q := in.ask(fmt.Sprintf("several columns may have the date of %q", names[0]), "--date-column", "COLUMN")
+		in.offerColumns(q, where(in.table.columns, in.holdsTimes))
 		return
 	}
-	in.ask("the time may be in any of "+listed(names), "--time-column", "COLUMN")
+	in.offerColumns(in.ask("the time may be in any of "+listed(names), "--time-column", "COLUMN"), slices.Compact(columns))
 }
 
-// mapTime returns the column of the time, or nil.
-func (in *inference) mapTime() *column {
+func (in *inference) mapTime() {
 	if _, isMapped := in.stated["ts"]; isMapped {
 		in.ask("without --preset, name the time with --time-column and --time-format instead of --map ts")
-		return nil
+		return
 	}
 	if name := in.Settings.TimeColumn; name != "" && in.table.find(name) == nil {
 		in.ask(fmt.Sprintf("--time-column %q is none of %s", name, listed(namesOf(in.table.columns))))
-		return nil
+		return
 	}
 	time, date := in.chooseTime()
 	if time == nil {
-		return nil
+		return
 	}
+	in.time = time
 	time.kept, in.Settings.TimeColumn = true, time.name
 	from := fmt.Sprintf("the column %q", time.name)
 	if date != nil {
@@ -171,9 +181,10 @@ func (in *inference) mapTime() *column {
 	in.decisions.TimeColumn, in.decisions.DateColumn = in.Settings.TimeColumn, in.Settings.DateColumn
 	all := in.readings(time, date, in.Settings.Values.TimeFormat)
 	if len(all) == 0 { // there is no trade, or the import will say what is wrong with its time
-		return time
+		return
 	}
 	r := in.settleFormat(all, "--time-format", "FORMAT")
+	in.times = in.read(time, date, r.format, in.records)
 	if r.format != "auto" {
 		in.Settings.Values.TimeFormat = r.format
 		from += ", with the format " + r.format
@@ -190,7 +201,7 @@ func (in *inference) mapTime() *column {
 		in.Settings.Values.Zone = in.given.Values.Zone // an import refuses a zone that it does not need
 	}
 	in.note("ts is %s", from)
-	return time
+	in.checkTimesOfDay()
 }
 
 // holdsTimes reports whether a column other than the record's time has points in time.

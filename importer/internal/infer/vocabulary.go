@@ -17,11 +17,14 @@ import (
 // package roles what only files have. No entry is about one broker.
 
 // A pattern is compiled on first use, so that other commands do not pay for it.
-type pattern struct{ compiled func() *regexp.Regexp }
+type pattern struct {
+	compiled func() *regexp.Regexp
+	excluded *pattern // may be nil
+}
 
 // containing matches a text that contains one of the alternatives, which blanks separate.
 func containing(alternatives string) *pattern {
-	return &pattern{sync.OnceValue(func() *regexp.Regexp {
+	return &pattern{compiled: sync.OnceValue(func() *regexp.Regexp {
 		return regexp.MustCompile(strings.Join(strings.Fields(alternatives), "|"))
 	})}
 }
@@ -33,7 +36,11 @@ func phrase(nouns, qualifiers string) *pattern {
 	return oneOf("(" + qualifiers + ")*(" + nouns + ")(" + qualifiers + ")*")
 }
 
-func (p *pattern) matches(text string) bool { return p.compiled().MatchString(text) }
+func (p *pattern) except(excluded *pattern) *pattern { return &pattern{p.compiled, excluded} }
+
+func (p *pattern) matches(text string) bool {
+	return p.compiled().MatchString(text) && (p.excluded == nil || !p.excluded.matches(text))
+}
 
 func (p *pattern) names(c *column) bool { return c != nil && p.matches(c.key) }
 
@@ -102,12 +109,14 @@ var (
 	exchangeRate = containing(`(exchange fx conversion)rate (wechsel devisen valuta vaxlings vekslings)kurs wisselkoers`)
 	notFee       = containing(`currency ccy asset coin unit rate type comment commodity feed incl excl less plus after
 		before with netof bps pct percent tier`)
-	currency = oneOf(`(price trade quote instrument local)?(currency ccy curr wae?hrung valuta devise divisa moeda)` +
+	cashBalance = containing(`cash balance saldo solde`)
+	notCharge   = containing(`accrued interest zins pnl profit gain`)
+	currency    = oneOf(`(price trade quote instrument local)?(currency ccy curr wae?hrung valuta devise divisa moeda)` +
 		`(primary code price priceshare)?`)
 	feeCurrency = containing(`(fee comm).*(currency ccy asset coin) currency.*(fee comm)`)
 
 	anyTime = containing(`time date ^ts ts$ epoch unix ^day$ ^td$ ^when$ (ed ion)(at on)$ datum zeit tag$ dag$
-		dato tijd ^tid heure fecha hora ^data ^ora`)
+		dato tijd ^tid heure fecha hora ^data ^ora`).except(containing(`(unit contract lot amount cost asset point)s$`))
 	plainTime = phrase(times, times+" "+fillers+" "+zones+" "+executed+` and activity event`)
 	zoneName  = oneOf(`(time)?zone tz`)
 	otherTime = containing(`settle expir matur value valuta valeur force zone likvid oppgjor liquid vencim record pay`)
@@ -140,7 +149,8 @@ var (
 	orderType   = containing(`^order`)
 	// In these columns, every word matters.
 	statusName = oneOf(`(order ord trade exec execution fill transaction)?(status state statut stato estado) levelofdetail
-		datadiscriminator header`)
+		datadiscriminator header exec(ution)?type`)
+	venueName = containing(`exchange venue market route broker borse platz currency ccy`)
 
 	level            = containing(`bid ask open high low close last mid balance`)
 	quoteOrBar       = containing(`^(best)?(bid ask high low)`)
@@ -168,6 +178,12 @@ var (
 	// Such a row changes another one, or only a part of it has traded.
 	doubtfulWord = oneOf(`cancel(l?ed|lation)? ca cxl bust(ed)? correct(ed|ion)? revers(ed|al) storno storniert void
 		reinvest(ed|ment)?`)
+	// Under any name, these words show that a column says what has become of an order.
+	doneEvent = oneOf(`(fully)?filled fill trade execut(ed ion ee? ad[ao]) ejecutad[ao] eseguit[ao] ausgefuhrt
+		uitgevoerd completed? done matched`)
+	failedEvent = oneOf(`cancell?ed rejected expired unfilled failed gestrichen abgelehnt abgelaufen storniert busted
+		annulee? rejetee? (cancel anul annull rechaz rejeit)a[dt][ao] geannuleerd`)
+	failedCode = oneOf(`[0458ac]`) // of FIX
 	orderEvent = oneOf(`(order)?(new add added created? placed? modify modified replaced? amend(ed)? changed? deleted?
 		reject(ed)? expired? quote)(order)?`)
 	movingWord = oneOf(`shares stock rewards? airdrop split transfers? journal(ed)? send receive

@@ -17,6 +17,8 @@ type RowError struct {
 
 	// MayBeOtherKind says that the row has an empty cell or no side, as a deposit among trades does.
 	MayBeOtherKind bool
+	// AmongTrades says that the file is known to list trades, so that positions may depend on the row.
+	AmongTrades bool
 
 	isTag bool // Column is a tag of FIX
 }

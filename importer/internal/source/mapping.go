@@ -29,11 +29,15 @@ type Mapping struct {
 //	text              a text, which the dictionary gives a number
 //	side              buy, sell, bid, ask and the like: 0 and 1
 //	sign              a side, from the sign of a quantity
+//	cash              a side, from the sign of a payment
+//	abs, neg          a number without its sign, or with the other one
+//	plus=COLUMN       a further column to add; minus=COLUMN subtracts it
 //	per=COLUMN        an amount, to be divided by the quantity in that column
 //	char8 … char64    an ID that is stored in the record
 //	uuid              a UUID, in two fields: FIELD_hi and FIELD_lo; or in FIELD, if the stream has that ID
 //	uuid:inline       a UUID, in one field of that kind
 //	{new=1,gone=3}    a table of texts; buy, sell and none are numbers, too
+//	begins={Sold=1}   a table of the words with which a text begins
 //	date=COLUMN       another column has the time's date
 //	auto s ms iso …   a time: see walltime.ParseFormat; a pattern with percent signs comes last
 //
@@ -67,11 +71,16 @@ type mappingParts struct {
 	time   *walltime.Format
 	uuid   bool
 	inline bool
+	terms  []Rule // further columns of a sum
 }
 
 func (p *mappingParts) add(part string) error {
 	if part == "inline" {
 		p.inline = true
+		return nil
+	}
+	if term, ok := parseTerm(p.rule.To, part); ok {
+		p.terms = append(p.terms, term)
 		return nil
 	}
 	k, err := schema.ParseKind(part)
@@ -99,7 +108,7 @@ func (p *mappingParts) add(part string) error {
 	if format, err := walltime.ParseFormat(part); err == nil {
 		p.time = &format
 		return nil
-	} else if strings.Contains(part, "%") {
+	} else if strings.Contains(part, "%") && !strings.HasSuffix(part, "}") {
 		return err
 	}
 	if p.uuid = part == "uuid"; p.uuid {
@@ -114,7 +123,11 @@ func (p *mappingParts) add(part string) error {
 
 // check refuses parts that contradict an ID field.
 func (p *mappingParts) check() error {
+	isPlain := p.rule.As.bind == nil || p.rule.As.about == negated().about
+	isOther := p.time != nil || p.date != "" || p.uuid || p.field.Kind.IsID() || p.rule.To == "ts"
 	switch {
+	case len(p.terms) > 0 && (isOther || !isPlain):
+		return errors.New("plus and minus belong to a column of numbers")
 	case p.inline && !p.uuid:
 		return errors.New("inline belongs to uuid; for other IDs write a kind such as char24")
 	case p.uuid && p.field.Kind.IsID(), p.inline && p.field.Kind != 0:
@@ -153,7 +166,7 @@ func (p *mappingParts) mapping() Mapping {
 	if p.field.Kind == 0 {
 		p.field.Kind = schema.I64
 	}
-	return Mapping{[]Rule{p.rule}, []schema.Field{p.field}}
+	return Mapping{append([]Rule{p.rule}, p.terms...), []schema.Field{p.field}}
 }
 
 // ParseConstant reads FIELD=VALUE, which is the same in all rows: a number, buy, sell or
@@ -211,6 +224,12 @@ func parseConv(part string) (Conv, schema.Kind, error) {
 		return Side(), schema.U8, nil
 	case "sign":
 		return Sign(), schema.U8, nil
+	case "cash":
+		return cashSide(), schema.U8, nil
+	case "abs":
+		return absolute(), 0, nil
+	case "neg":
+		return negated(), 0, nil
 	}
 	if column, ok := strings.CutPrefix(part, "per="); ok && column != "" {
 		return per(column), 0, nil
@@ -222,9 +241,10 @@ func parseConv(part string) (Conv, schema.Kind, error) {
 		}
 		return Scaled(uint8(n)), 0, nil
 	}
-	if strings.HasPrefix(part, "{") && strings.HasSuffix(part, "}") {
+	pairs, isOfWords := strings.CutPrefix(part, "begins=")
+	if strings.HasPrefix(pairs, "{") && strings.HasSuffix(pairs, "}") {
 		table := map[string]int64{}
-		for _, pair := range strings.Split(part[1:len(part)-1], ",") {
+		for _, pair := range strings.Split(pairs[1:len(pairs)-1], ",") {
 			text, number, ok := strings.Cut(pair, "=")
 			v, err := strconv.ParseInt(number, 10, 64)
 			if side, known := shapes.ParseCode(values.SideField, number); known {
@@ -234,6 +254,9 @@ func parseConv(part string) (Conv, schema.Kind, error) {
 				return Conv{}, 0, fmt.Errorf("%q in a table: write TEXT=NUMBER, each text once", pair)
 			}
 			table[text] = v
+		}
+		if isOfWords {
+			return firstWords(table), schema.U8, nil
 		}
 		return Table(table), schema.U8, nil
 	}

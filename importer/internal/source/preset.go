@@ -48,6 +48,8 @@ type Rule struct {
 	From string // the column's name, "" if As needs none
 	As   Conv
 	Must bool // a stream without that field is refused; else what it has no field for is not kept
+
+	adds bool // to the value of the rule before it
 }
 
 // A Preset says what the files of a venue hold and where it goes. All of it is
@@ -95,7 +97,7 @@ func (p Preset) Schema() (*schema.Schema, error) {
 func (p Preset) WithRules(rules []Rule) Preset {
 	p.Rules = slices.Clone(p.Rules)
 	for _, r := range rules {
-		p.Rules = slices.DeleteFunc(p.Rules, func(old Rule) bool { return old.To == r.To })
+		p.Rules = slices.DeleteFunc(p.Rules, func(old Rule) bool { return old.To == r.To && !r.adds })
 		if r.As.bind == nil {
 			p.Drop = append(slices.Clone(p.Drop), r.To)
 			continue

@@ -61,6 +61,9 @@ func (r *Reader) convert(rec []byte, cells []string) *RowError {
 		default:
 			v, err = b.convert(text, other)
 		}
+		if b.rule.adds && err == nil {
+			v, err = addTerm(r.values[i-1], v)
+		}
 		r.values[i] = v
 		switch {
 		case err != nil:

@@ -19,9 +19,9 @@ import (
 
 const inferenceHelp = `The format is recognized by its content, and a table's mapping is inferred from
 the whole file. Every guess is printed, and a flag overrides its part. If the
-file leaves a question open, nothing is stored, and the error has a command to
-complete. The stream remembers the mapping for the next file with that header.
---dry-run also shows the first records.
+file leaves a question open, a terminal asks it. Elsewhere nothing is stored,
+and the error has a command to complete. The stream remembers the mapping for
+the next file with that header. --dry-run also shows the first records.
 
 --preset names the format, and turns inference off. Standard input, "-", needs
 it. --list-presets lists the presets, or describes the one given with --preset.`
@@ -34,6 +34,9 @@ mapping. In JSON a column is a path: data.p, bids[0][1], or data[].p for each
 element of an array. A field whose name ends in _ts is read as a time. Folders
 such as sym=AAA are columns, and with parquet and arrow FILE may be a directory.
 px=Amount:per=Quantity:8 divides an amount by a quantity, and rounds the price.
+abs drops a number's sign, neg reverses it, and fee=Fee:plus=Tax:minus=Rebate:8
+is a sum. side=Amount:cash takes a negative amount for a purchase, and
+side=Text:begins={Bought=buy,Sold=sell} reads the first words of a sentence.
 
 text is for values that repeat, such as symbols. For IDs that are unique to an
 order, TYPE is char8 to char64, or uuid:inline. A plain uuid creates the two

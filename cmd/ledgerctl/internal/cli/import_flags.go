@@ -23,10 +23,11 @@ type importFlags struct {
 	durability flagValue[stream.Durability]
 	changed    func(flag string) bool
 	lookup     func(flag string) *pflag.Flag
+	parse      func(words []string) error
 }
 
 func (f *importFlags) add(cmd *cobra.Command) {
-	f.changed, f.lookup = cmd.Flags().Changed, cmd.Flags().Lookup
+	f.changed, f.lookup, f.parse = cmd.Flags().Changed, cmd.Flags().Lookup, cmd.Flags().Parse
 	f.unit = flagValue[schema.Unit]{name: "unit", parse: schema.ParseUnit}
 	f.durability = flagValue[stream.Durability]{name: "mode", parse: stream.ParseDurability}
 	flags := cmd.Flags()
@@ -97,12 +98,17 @@ func (f *importFlags) settle() error {
 	m.Unit, m.Durability = ifGiven(f, "unit", &f.unit.v), ifGiven(f, "durability", &f.durability.v)
 	m.PxScale, m.QtyScale = ifGiven(f, "px-scale", m.PxScale), ifGiven(f, "qty-scale", m.QtyScale)
 	m.Delimiter, m.SkipLines = ifGiven(f, "delimiter", m.Delimiter), ifGiven(f, "skip-lines", m.SkipLines)
+	f.takeValues()
+	_, err := importing.ParseFold(f.Fold) // also for --list-presets and oxls, which do not reach the importer
+	return err
+}
+
+// takeValues copies the flags that the import shares with append.
+func (f *importFlags) takeValues() {
 	v := f.values
 	f.Zone, f.TimeFormat, f.Date, f.Fold = v.Zone, v.TimeFormat, v.Date, v.Fold
 	f.Decimal, f.Thousands, f.Currency = v.Decimal, v.Thousands, v.Currency
 	f.Round, f.SignedQty = v.Round, v.SignedQty
-	_, err := importing.ParseFold(f.Fold) // also for --list-presets and oxls, which do not reach the importer
-	return err
 }
 
 // flagWords returns a flag as it was given.

@@ -74,10 +74,6 @@ func (a *app) importVenue(ctx context.Context, args []string, f *importFlags) (e
 	}
 	reportDrops := a.watchDrops(args[0])
 	defer reportDrops()
-	bar := a.importBar(f.Files)
-	defer bar.end()
-	f.more.Progress = bar.add
-	f.Note = func(text string) { a.note("%s", text) }
 	if f.rejects != "" {
 		file, rerr := newRejects(f.rejects, f.Files)
 		if rerr != nil {
@@ -90,8 +86,7 @@ func (a *app) importVenue(ctx context.Context, args []string, f *importFlags) (e
 		}()
 		f.Rejects = file
 	}
-	r, err := imports.Import(ctx, db, name, f.Options, f.more)
-	bar.end()
+	r, err := a.importAsking(ctx, db, name, f)
 	if err != nil {
 		return a.importFailed(err, r)
 	}

@@ -1,0 +1,272 @@
+package infer
+
+import (
+	"cmp"
+	"math"
+	"math/bits"
+	"regexp"
+	"slices"
+	"strings"
+	"unicode/utf8"
+)
+
+// feeColumns returns the columns that have a fee in some of the rows.
+func (in *inference) feeColumns(rows []*row) []*column {
+	return where(in.columnsNamed(fee), func(c *column) bool {
+		return !notFee.names(c) && slices.ContainsFunc(rows, func(r *row) bool { return in.approximate(r, c) != 0 })
+	})
+}
+
+// A charge is a column of fees, and the sign with which it counts.
+type charge struct {
+	*column
+	sign float64
+}
+
+// mapFee keeps what a trade has cost in the currency of its price, as positions --fees expects. The net amount shows
+// which columns that is. Without one, it is the only column of fees, if that is positive.
+func (in *inference) mapFee() {
+	proven := in.provenCharges()
+	switch {
+	case in.isStated(feeField):
+		in.mapStatedFee(proven)
+	case !in.isOpen(feeField):
+	case proven != nil:
+		in.mapCharges(in.withFreeCharges(proven))
+	default:
+		in.mapNamedFee()
+	}
+}
+
+// provenCharges returns the columns that close the gap between price times quantity and a net amount, or nil.
+func (in *inference) provenCharges() []charge {
+	const rowsMax, chargesMax = 300, 10
+	if in.px == nil || in.qty == nil || in.pxIsAmount {
+		return nil
+	}
+	rows := spaced(in.records, rowsMax)
+	isSmall := func(c *column) bool {
+		return 2*len(where(rows, func(r *row) bool { return math.Abs(in.approximate(r, c)) < in.worth(r)/2 })) > len(rows)
+	}
+	columns := where(in.numericColumns(rows), func(c *column) bool {
+		return c != in.px && c != in.qty && !strings.Contains(c.name, ":")
+	})
+	small := where(columns, func(c *column) bool {
+		hasOtherRole := !fee.names(c) && (anyPrice.names(c) || plainQuantity.names(c) || idName.names(c))
+		return isSmall(c) && !c.kept && !hasOtherRole
+	})
+	var charges []charge
+	var amounts [][]float64
+	for _, c := range small[:min(len(small), chargesMax)] {
+		own := make([]float64, len(rows))
+		sum := 0.0
+		for i, r := range rows {
+			own[i] = in.approximate(r, c)
+			sum += own[i]
+		}
+		charges, amounts = append(charges, charge{c, math.Copysign(1, sum)}), append(amounts, own)
+	}
+	for _, net := range where(columns, func(c *column) bool { return !isSmall(c) }) {
+		gaps := make([]float64, len(rows))
+		for i, r := range rows {
+			gaps[i] = (math.Abs(in.approximate(r, net)) - in.worth(r)) * in.direction(r)
+		}
+		closing := where(closeGaps(gaps, charges, amounts), func(c charge) bool { return !notCharge.names(c.column) })
+		if len(closing) > 0 {
+			return closing
+		}
+	}
+	return nil
+}
+
+// closeGaps returns the charges whose sum is nearest to the gap of each row, or nil if none is within its rounding.
+// amounts has the numbers of each charge.
+func closeGaps(gaps []float64, charges []charge, amounts [][]float64) (best []charge) {
+	const rounding, better = 0.0151, 0.001
+	if !slices.ContainsFunc(gaps, func(gap float64) bool { return math.Abs(gap) > 2*rounding }) {
+		return nil
+	}
+	least := math.Inf(1)
+	for set := 1; set < 1<<len(charges); set++ {
+		for _, sign := range []float64{1, -1} { // the second is for a file with mostly rebates
+			total := 0.0
+			for i, gap := range gaps {
+				for k, c := range charges {
+					gap -= float64(set>>k&1) * sign * c.sign * amounts[k][i]
+				}
+				total += math.Abs(gap)
+				if math.Abs(gap) > rounding {
+					total = math.Inf(1)
+					break
+				}
+			}
+			isShorter := total < least+better && bits.OnesCount(uint(set)) < len(best)
+			if total >= least-better && !isShorter {
+				continue
+			}
+			least, best = total, nil
+			for k, c := range charges {
+				if set>>k&1 == 1 {
+					best = append(best, charge{c.column, sign * c.sign})
+				}
+			}
+		}
+	}
+	return best
+}
+
+// freeFees returns the columns of fees that have only zeros. Next month they may have more.
+func (in *inference) freeFees() []*column {
+	return where(in.columnsNamed(fee), func(c *column) bool {
+		texts := c.valuesIn(in.records)
+		isUsed := slices.ContainsFunc(texts, func(text string) bool { return !isNothing(text) || !in.isNumber(text) })
+		isKnown := plainFee.names(c) || len(texts) > 0
+		return isKnown && !isUsed && !notFee.names(c) && !strings.Contains(c.name, ":") && in.flawOfFee(c) == ""
+	})
+}
+
+func (in *inference) withFreeCharges(charges []charge) []charge {
+	for _, c := range in.freeFees() {
+		charges = append(charges, charge{c, charges[0].sign})
+	}
+	return charges
+}
+
+// sumOf returns the charges as --map spells them, such as Commission:neg:minus=Tax.
+func sumOf(charges []charge) string {
+	spec := charges[0].name
+	if charges[0].sign < 0 {
+		spec += ":neg"
+	}
+	for _, c := range charges[1:] {
+		spec += map[float64]string{1: ":plus=", -1: ":minus="}[c.sign] + c.name
+	}
+	return spec
+}
+
+func (in *inference) mapCharges(charges []charge) {
+	var columns []*column
+	for _, c := range charges {
+		columns = append(columns, c.column)
+	}
+	scale := in.scaleFor(feeField, columns...)
+	if spec := sumOf(charges); spec != charges[0].name {
+		in.stated[feeField] = spec + ":" + scale
+	}
+	in.mapColumn(feeField, columns[0], scale)
+	in.keepFees(columns)
+	in.note("the fees in %s close the gap to the net amount", listed(namesOf(columns)))
+}
+
+// keepFees takes an empty cell of a fee for 0.
+func (in *inference) keepFees(columns []*column) {
+	for _, c := range columns {
+		c.kept = true
+		if c.hasGapsIn(in.records) && !hasLeft(in.Settings.Empty, feeField) {
+			in.Settings.Empty = append(in.Settings.Empty, feeField+"=0")
+		}
+	}
+}
+
+func (in *inference) mapNamedFee() {
+	tell := in.note
+	if _, exists := in.member(feeField); exists { // its zeros would pass for fees
+		tell = in.warn
+	}
+	fees, free := in.feeColumns(in.records), in.freeFees()
+	switch {
+	case len(fees) > 1:
+		tell("no fee is kept, because there are several: %s; --map fee=COLUMN:plus=COLUMN:8 adds them",
+			listed(namesOf(fees)))
+	case len(fees) == 1 && in.flawOfFee(fees[0]) != "":
+		tell("the fee in %q is not kept, because %s; --map fee=COLUMN keeps it as it is", fees[0].name,
+			in.flawOfFee(fees[0]))
+	case len(fees) == 1:
+		in.mapColumn(feeField, fees[0], in.scaleFor(feeField, fees[0]))
+		in.keepFees(fees)
+	case len(free) > 0: // zeros do not show the sign, so this is not remembered
+		in.addMap(feeField, free[0], in.scaleFor(feeField, free[0]))
+		in.keepFees(free[:1])
+	}
+}
+
+// mapStatedFee warns if the fee of a flag or of an earlier import does not fit this file.
+func (in *inference) mapStatedFee(proven []charge) {
+	spec, first := in.stated[feeField], in.statedColumn(feeField)
+	if first == nil {
+		return
+	}
+	columns := []*column{first}
+	for _, name := range termsOf(spec) {
+		if c := in.table.find(name); c != nil { // or else the import refuses it
+			columns = append(columns, c)
+		}
+	}
+	others := in.feeColumns(in.records)
+	flaw := in.flawOfFee(first)
+	isNegated := slices.Contains(strings.Split(spec, ":"), "neg")
+	if proven != nil {
+		others = nil
+	}
+	for _, c := range proven {
+		others = append(others, c.column)
+		if c.column == first && (c.sign < 0) == isNegated {
+			flaw = ""
+		} else if c.column == first {
+			flaw = "the net amount shows that its sign is the other one"
+		}
+	}
+	if flaw != "" && (proven != nil || !isNegated) {
+		in.warn("check the fee in %q: %s", first.name, flaw)
+	}
+	others = where(others, func(c *column) bool { return c != first && !hasColumn(in.stated, c) })
+	if len(others) > 0 && in.recalled {
+		in.warn("the fee lacks %s", listed(namesOf(others)))
+	}
+	in.mapColumn(feeField, first, in.scaleFor(feeField, columns...))
+	in.keepFees(columns)
+}
+
+func (in *inference) flawOfFee(c *column) string {
+	charged := where(in.records, func(r *row) bool { return !isNothing(r.cell(c)) })
+	units, currencies := in.columnsNamed(feeCurrency), in.columnsNamed(currency)
+	hasRate := slices.ContainsFunc(in.columnsNamed(exchangeRate), func(rate *column) bool {
+		return in.anyRecord(func(r *row) bool { return !slices.Contains([]float64{0, 1}, in.approximate(r, rate)) })
+	})
+	isForeign := func(r *row) bool {
+		unit := cmp.Or(unitOf(r.cell(c)), unitInName(c))
+		if len(units) > 0 {
+			unit = r.cell(units[0])
+		}
+		isSign := utf8.RuneCountInString(unit) <= 1
+		isQuote := strings.HasSuffix(r.cell(in.sym), unit) && r.cell(in.sym) != unit
+		isListed := slices.ContainsFunc(currencies, func(c *column) bool { return r.cell(c) == unit })
+		return !isSign && !isQuote && !isListed && unit != cmp.Or(unitOf(r.cell(in.px)), unitInName(in.px))
+	}
+	isOdd := func(text string) bool {
+		plain, _, ok := in.plain(text)
+		_, fraction, _ := strings.Cut(withoutNoise(plain), ".")
+		return !ok || len(fraction) > usualScale+2*spareDigits
+	}
+	switch {
+	case slices.ContainsFunc(c.valuesIn(in.records), isOdd):
+		return "some values are no numbers, or have too many decimals"
+	case strings.Contains(c.title, "%"):
+		return "it is a rate"
+	case hasRate, slices.ContainsFunc(charged, isForeign):
+		return "it may be in another currency than the price"
+	case 2*len(where(charged, func(r *row) bool { return in.isNegative(r, c) })) > len(charged):
+		return "it is negative, which Ledger takes for a rebate"
+	}
+	return ""
+}
+
+var codeAtEnd = regexp.MustCompile(`[a-z][ _(\[]+([A-Z]{3,4})[)\]]?$`)
+
+// unitInName returns the BTC of "Fee (BTC)". The column may be nil.
+func unitInName(c *column) string {
+	if c == nil || !codeAtEnd.MatchString(c.title) {
+		return ""
+	}
+	return codeAtEnd.FindStringSubmatch(c.title)[1]
+}
