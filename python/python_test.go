@@ -106,6 +106,7 @@ func TestPackage(t *testing.T) {
 		"test_arithmetic": {"pyarrow", "pandas", "polars", "duckdb"},
 		"test_find":       {"pyarrow", "pandas", "polars"},
 		"test_batches":    {"pyarrow", "pandas"},
+		"test_meanings":   {"pyarrow", "pandas", "polars", "duckdb"},
 		"test_warnings":   {"pyarrow"}, "test_value_table": {"pyarrow"}, "test_options": {"pyarrow", "pandas", "polars"},
 		"test_slippage": {"pyarrow", "duckdb", "matplotlib"}, "test_net_fills": {"pyarrow", "duckdb"},
 	}

@@ -18,6 +18,7 @@ from harness import PATIENCE, ServerTest
 from ledger_client import _sql
 
 LOG = Path(__file__).parents[2] / "examples" / "fix" / "broker.log"
+SIDES = "--values=side:{0=buy,1=sell}"
 
 
 class StatementTest(ServerTest):
@@ -48,7 +49,7 @@ class StatementTest(ServerTest):
             self.assertTrue(all(net == quantity != 0 for net, quantity in rows), rows)
 
     def test_orders_with_their_fills_elsewhere(self) -> None:
-        orders = self.create("order:u64 kind:u8 side:u8 sym:u16 px:i64:2 qty:u32")
+        orders = self.create("order:u64 kind:u8 side:u8 sym:u16 px:i64:2 qty:u32", SIDES)
         fills = self.create("order:u64 sym:u16 px:i64:2 qty:u32")
         orders.append([(1, 7, "limit", "buy", "A", 10, 5)])
         fills.append([(2, 7, "A", 11, 2)])
@@ -61,16 +62,17 @@ class StatementTest(ServerTest):
             s.append([(1, 7, 1, 5)])
             self.assertEqual(self.client.sql(f"select qty from net_fills.{s.name}").rows, [(5,)])
 
-    def test_net_fills_are_refused_after_renames(self) -> None:
+    def test_net_fills_after_renames(self) -> None:
         for field in "flags", "kind":
-            name = f"without_{field}"
-            self.ctl("import", self.url(name), str(LOG))
-            self.ctl("alter", self.url(name), f"--rename={field}=other")
-            with self.assertRaisesRegex(lc.LedgerError, f"field {field}"):
-                self.client.sql(f"from net_fills.{name}")
+            self.ctl("import", self.url(f"without_{field}"), str(LOG))
+            self.ctl("alter", self.url(f"without_{field}"), f"--rename={field}=other")
+        self.assertRaisesRegex(lc.LedgerError, "field flags", self.client.sql, "from net_fills.without_flags")
+        fills = "select seq, qty from net_fills.{} order by seq"
+        got, want = (self.client.sql(fills.format(name)).rows for name in ("without_kind", "reports"))
+        self.assertEqual(got, want)
 
     def test_a_missing_string_is_null_in_every_table(self) -> None:
-        s = self.create("sym:u16 account:u16 side:u8 px:i64:2 qty:u32")
+        s = self.create("sym:u16 account:u16 side:u8 px:i64:2 qty:u32", SIDES)
         s.append([(1, "A", 1, 0, 10, 3), (2, None, 1, 0, 10, 3)])
         for table in s.name, f"positions.{s.name}":
             self.assertEqual(self.client.sql(f"select sym from {table} order by sym").rows, [("A",), (None,)])
@@ -84,13 +86,13 @@ class StatementTest(ServerTest):
         for sell in 2, -1:
             s = self.create("side:i8")
             s.append([(1, 1), (2, sell)])
-            with self.assertWarnsRegex(lc.LedgerWarning, "1 may not mean sell"):
+            with self.assertWarnsRegex(lc.LedgerWarning, "meaning of side is not stated"):
                 self.client.sql(f"from {s.name} where side = 'sell'")
-            with self.assertWarnsRegex(lc.LedgerWarning, "1 may not mean sell"):
+            with self.assertWarnsRegex(lc.LedgerWarning, "meaning of side is not stated"):
                 s.read().to_pandas(names=True)
 
     def test_names_nulls_and_parameters(self) -> None:
-        s = self.create("sym:u16 side:u8 kind:u8 venue_ts:i64 px:i32:2")
+        s = self.create("sym:u16 side:u8 kind:u8 venue_ts:i64 px:i32:2", SIDES)
         s.append([(1, "A", 0, 12, 5, "1.5"), (2, None, 1, 200, None, 2), (3, "B", 2, 3, 7, 3)])
         for condition, params, want in (
             ("side = ?", ["sell"], [1]),
@@ -111,7 +113,7 @@ class StatementTest(ServerTest):
         self.assertEqual(twice.to_pandas(floats=True).to_dict("list"), {"px": [2, 3], "px_1": [1.5, 2]})
 
     def test_empty_and_altered_streams(self) -> None:
-        s = self.create("sym:u16 account:u16 side:u8 px:i64:2 qty:u32")
+        s = self.create("sym:u16 account:u16 side:u8 px:i64:2 qty:u32", SIDES)
         for table in s.name, f"net_fills.{s.name}":
             self.assertEqual(len(self.client.sql(f"from {table}")), 0)
         with self.assertWarnsRegex(lc.LedgerWarning, "no fill"):
@@ -121,7 +123,7 @@ class StatementTest(ServerTest):
         self.assertEqual(self.client.sql(f"select fee from {s.name}").rows, [(Decimal("0.5"),)])
 
     def test_tables_of_one_stream_are_pinned_together(self) -> None:
-        s = self.create("sym:u16 account:u16 side:u8 px:i64:2 qty:u32")
+        s = self.create("sym:u16 account:u16 side:u8 px:i64:2 qty:u32", SIDES)
         s.append([(1, "A", 1, 0, 10, 3)])
         add = _sql._Tables.add
 

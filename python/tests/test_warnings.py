@@ -21,7 +21,7 @@ def no_warning() -> Iterator[None]:
 
 class WarningsTest(ServerTest):
     def test_notes_of_queries(self) -> None:
-        s = self.create("sym:u16 px:i64 qty:i64 side:u8 taker_acct:u32")
+        s = self.create("sym:u16 px:i64 qty:i64 side:u8 taker_acct:u32", "--values=side:{0=buy,1=sell}")
         s.append([(NOW, "ESH7", 5, 1, "buy", 1)])
         with self.assertWarnsRegex(LedgerWarning, "symbols that instruments lacks.*ESH7") as caught:
             s.query("positions", instruments="symbol,multiplier\nESZ6,50\n")
@@ -48,9 +48,11 @@ class WarningsTest(ServerTest):
     def test_missing_time(self) -> None:
         s = self.create("venue_ts:i64 n:u8")
         s.append([(NOW, NOW, 1), (NOW, None, 1)])
-        for read in (lambda: s.read().to_arrow(), lambda: next(s.read().arrow_batches()), s.dataset().to_table):
+        for read in (lambda: s.read().to_arrow(portable=True), s.dataset().to_table):
             self.assertWarnsRegex(LedgerWarning, 'nulls={"venue_ts": 0}', read)
         with no_warning():
+            for table in s.read().to_arrow(), next(s.read().arrow_batches()):
+                self.assertEqual(table["venue_ts"].null_count, 1)
             self.assertEqual(s.dataset(nulls={"venue_ts": 0}).to_table()["venue_ts"].null_count, 1)
             self.assertEqual(s.read(nulls={"venue_ts": 0}).to_arrow()["venue_ts"].null_count, 1)
             self.assertEqual(s.query("latest", by="n").to_arrow()["venue_ts"].null_count, 1)

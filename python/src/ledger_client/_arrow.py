@@ -1,14 +1,14 @@
 """Arrow tables. pyarrow is imported on first use."""
 
 import importlib
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from decimal import Decimal
 from typing import Any, Literal
 
 from . import _notes
 from ._dictionary import Dictionary, listed
 from ._ids import from_id
-from ._named_codes import name_of
+from ._meanings import Codes
 from ._scan import Step
 from ._schema import Field, Schema
 from ._target import Target
@@ -97,10 +97,10 @@ def typed(stored: Any, field: Field, unit: str, texts: list[str] | None) -> Any:
     return stored.view(field_type(field, unit))
 
 
-def code_names(codes: Any, field: str) -> Any:
-    """Returns an array of the codes of sides or kinds as their names."""
-    distinct = codes.dictionary_encode()
-    names = [name_of(field, code) for code in distinct.dictionary.to_pylist()]
+def code_names(values: Any, codes: Codes) -> Any:
+    """Returns an array of the values of sides or kinds as their words."""
+    distinct = values.dictionary_encode()
+    names = [codes.name_of(value) for value in distinct.dictionary.to_pylist()]
     return load().array(names, load().string()).take(distinct.indices)
 
 
@@ -111,10 +111,15 @@ def warn_of_other_sides(place: str, names: Any) -> None:
         _notes.warn(place, f"the sides read as {found}, without a 0 (buy), so 1 may not mean sell")
 
 
-def with_names(table: Any, columns: list[str]) -> Any:
+def with_names(table: Any, columns: Mapping[str, Codes]) -> Any:
+    """Translates integers, and the strings that the stream states."""
     for at, field in enumerate(table.schema):
-        if field.name in columns and load().types.is_integer(field.type):
-            names = code_names(table.column(at).combine_chunks(), field.name)
+        codes = columns.get(field.name)
+        if not codes:
+            continue
+        has_stated_strings = codes.are_own and field.type == load().string()
+        if has_stated_strings or load().types.is_integer(field.type):
+            names = code_names(table.column(at).combine_chunks(), codes)
             table = table.set_column(at, field.with_type(names.type), names)
     return table
 

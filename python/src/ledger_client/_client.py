@@ -17,7 +17,7 @@ from ._schema import Field, Schema
 from ._session import Nodes
 from ._sql_result import SQLResult, load_duckdb
 from ._stream import Stream
-from ._target import describe
+from ._target import describe, with_meanings
 from ._wire import STALENESS_MAX_MS, Type
 
 
@@ -51,7 +51,10 @@ class Client:
         except ServerError as e:
             e.text += self._explain(name)
             raise
-        return Stream(nodes, target.with_schema(schema), learn, version_named=schema is not None)
+        target = target.with_schema(schema)
+        if target.version:
+            target = with_meanings(nodes, target, nodes.max_staleness)
+        return Stream(nodes, target, learn, version_named=schema is not None)
 
     def sql(self, statement: str, params: Sequence[object] | Mapping[str, object] | None = None) -> SQLResult:
         """Runs one select in DuckDB. params has a value for each ?, or for each name such as $symbol.

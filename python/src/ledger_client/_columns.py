@@ -8,7 +8,7 @@ import pyarrow
 from . import _arrow
 from ._dictionary import Dictionary, listed
 from ._errors import LedgerError
-from ._named_codes import named_fields
+from ._meanings import Codes
 from ._portable import nanos_name, portable_column, portable_table, time_in_microseconds
 from ._schema import Field
 from ._target import Target
@@ -52,11 +52,13 @@ class Columns:
     """The types never change, because an engine plans a query with the types before it scans."""
 
     def __init__(self, target: Target, dictionary: Dictionary, nulls: dict[str, int], decimals: str | None) -> None:
-        self.named: list[str] = []  # the fields whose codes are shown by their built-in names
+        self.named: dict[str, Codes] = {}  # the fields whose values are shown as words
         if decimals == FOR_SQL:
-            self.named = [name for name in named_fields(target.schema) if name not in dictionary.texts]
+            named = target.meanings.named()
+            self.named = {name: c for name, c in named.items() if c.are_own or name not in dictionary.texts}
             optional = [f for f in target.schema.fields if f.is_time or (f.name in dictionary.texts and not f.scale)]
-            nulls = {f.name: 0 for f in optional}
+            nulls = {f.name: 0 for f in optional} | target.meanings.nulls
+        nulls = target.meanings.declared_nulls() | nulls
         self.unit, self._stream, self._nulls = target.schema.unit, target.name, nulls
         empty = _arrow.records_table(target, [], dictionary, nulls, raw=False)
         portable = portable_table(_arrow.with_names(empty, self.named)).schema
@@ -89,15 +91,17 @@ class Columns:
         return pyarrow.Table.from_arrays(arrays, schema=pyarrow.schema(self.schema.field(c.name) for c in columns))
 
     def _convert(self, stored: Any, column: Column, dictionary: Dictionary) -> Any:
-        field = column.field
+        field, codes = column.field, self.named.get(column.name)
         if field.is_id:
-            return stored
+            return _arrow.code_names(stored, codes) if codes else stored
         stored = _arrow.with_nulls(stored, self._nulls.get(field.name))
         _arrow.warn_of_missing_times(self._stream, stored, field)
         if column.name != field.name:
             return stored
-        if column.name in self.named:
-            return _arrow.code_names(stored, column.name)
+        if codes:
+            if codes.are_own and field.name in dictionary.texts:
+                stored = self._decode(stored, field, dictionary.texts[field.name])
+            return _arrow.code_names(stored, codes)
         if column.type == pyarrow.string():
             return self._decode(stored, field, dictionary.texts.get(field.name, []))
         return portable_column(column.name, _arrow.typed(stored, field, self.unit, None)).cast(column.type)

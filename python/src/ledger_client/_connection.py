@@ -45,7 +45,7 @@ class Connection:
         self._release = weakref.finalize(self, self._socket.close)
 
     def hello(self, token: bytes) -> None:
-        self.send(Type.HELLO, 0, b"OXLW" + struct.pack("<HHH", 1, 1, len(token)) + token)
+        self.send(Type.HELLO, 0, b"OXLW" + struct.pack("<HHH", 1, 2, len(token)) + token)
         (self.flags,) = struct.unpack_from("<2xH", self.expect(0, Type.WELCOME))
         self._welcomed = True
         args = (weakref.ref(self), self._closed)

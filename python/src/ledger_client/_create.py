@@ -14,7 +14,7 @@ from ._errors import AccessError, ConnectionLostError, ServerError, UnsupportedE
 from ._schema import Field, Schema, schema_from_json
 from ._session import Nodes
 from ._stream import Stream
-from ._target import Target, describe
+from ._target import Target, describe, with_meanings
 from ._wire import Code
 
 _EXISTS, _INVALID_NAME, _INVALID_OPTION = 40, 41, 47  # error codes
@@ -127,6 +127,8 @@ def create(
         target = target.with_schema(str(schema))
     except ValueError as e:
         raise ExistsError(_EXISTS, f"the stream exists with another schema: {e}") from None
+    if target.version:
+        target = with_meanings(nodes, target, 0)
     if not created:
         _compare(nodes, target, given)
     else:

@@ -44,6 +44,7 @@ class Source:
         self.name, self._nodes, self._target, self._dictionary = target.name, nodes, target, Dictionary()
         self.options = options  # of each scan request
         self.columns = Columns(target, (first or self.now()).dictionary, nulls, engine)
+        self.fields_read: set[str] = set()  # by any scan so far
         self.failure: LedgerError | None = None  # the last one, of which an engine passes on only the text
 
     def now(self) -> Snapshot:
@@ -166,6 +167,7 @@ class Scanner:
         snapshot = self._pinned or self._source.now()
         columns.check(self._needed, snapshot.dictionary)
         fields = list(dict.fromkeys(c.field.name for c in self._needed if c.field is not PARTITION)) or ["seq"]
+        self._source.fields_read.update(fields)
         ranges = Ranges(columns, self._condition)
         with contextlib.closing(snapshot.read(fields, ranges, self._source.options)) as batches:
             for batch in batches:

@@ -47,7 +47,12 @@ class Encoder:
             if field.scale or field.is_time or name == "seq":
                 raise ValueError(f"{field} cannot hold strings")
         self._defaults = target.defaults()
-        self._integers = [f.name for f in self._schema.fields if not (f.is_id or f.scale or f.name in self.learn)]
+        self._nulls = target.meanings.nulls
+        self._own = {name: codes for name, codes in target.meanings.codes.items() if codes.are_own}
+        self._standard = {name: codes.role for name, codes in target.meanings.codes.items() if not codes.are_own}
+        self._with_strings = self.learn | {name for name, codes in self._own.items() if codes.strings}
+        numbers = [f.name for f in self._schema.fields if not (f.is_id or f.scale)]
+        self._integers = [name for name in numbers if name not in self._with_strings]
         self._day = target.name_of("day")
         self._doubted: set[str] = set()  # the fields whose distant date is in the log
         self._lock = threading.Lock()
@@ -92,7 +97,7 @@ class Encoder:
         self._nodes.check()
         with self._lock:
             self.refresh()
-            if field.is_id or field.scale or not self._learns(name):
+            if field.is_id or field.scale or not (self._learns(name) or name in self._with_strings):
                 raise ValueError(f"{field} takes no new strings; an integer field does with learn=[{name!r}]")
             new: dict[str, None] = {}
             for text in texts:
@@ -119,7 +124,7 @@ class Encoder:
         return field.limits.stop - 1 - len(self._codes.get(field.name, ()))
 
     def holds_strings(self, field: Field) -> bool:
-        return field.name in self._codes or field.name in self.learn
+        return field.name in self._codes or field.name in self._with_strings
 
     def number_fields(self) -> str:
         """Names the fields whose integers are known to be no codes, as the frame Numbers does."""
@@ -148,15 +153,19 @@ class Encoder:
         return any(
             isinstance(row[at], str) and row[at] not in self._known(f.name)
             for at, f in enumerate(self._schema.fields, 1)
-            if not (f.scale or f.is_id or f.is_time or self._learns(f.name))
+            if not (f.scale or f.is_id or f.is_time or self._learns(f.name) or f.name in self._own)
             for row in rows
         )
 
     def _known(self, name: str) -> dict[str, int]:
-        return self._codes.get(name, {} if name in self.learn else NAMED_CODES.get(name, {}))
+        return self._codes.get(name, {} if name in self.learn else NAMED_CODES.get(self._standard.get(name, ""), {}))
 
     def _learns(self, name: str) -> bool:
-        return name in self.learn or name == "sym" or name in self._codes and name not in NAMED_CODES
+        has_words = name in NAMED_CODES or name in self._own
+        return name in self.learn or name == "sym" or (name in self._codes and not has_words)
+
+    def _is_stated(self, name: str, text: str) -> bool:
+        return name in self._own and text in self._own[name].words
 
     def _check_spellings(self, i: int, record: Mapping[str, Any]) -> None:
         """Checks a record that was read and has been through a table, where "0" stands for no string."""
@@ -181,6 +190,10 @@ class Encoder:
         """Returns what the field stores for a value, or a string that still needs a code."""
         if isinstance(value, Default):
             return b"" if field.is_id else value.stored
+        if not raw and field.name in self._nulls and is_missing(value):
+            return self._nulls[field.name]
+        if not raw and field.name in self._own and isinstance(value, str):
+            value = self._own[field.name].stored(value)
         if field.is_id:
             return to_id(None if is_missing(value) else value, field)
         if raw:
@@ -199,7 +212,7 @@ class Encoder:
             value = to_day(value)
         if isinstance(value, str) and not field.scale and not field.is_time:
             code = self._known(name).get(value)
-            if code is None and not self._learns(name):
+            if code is None and not self._learns(name) and not self._is_stated(name, value):
                 return self._named_code(value, field)
             if code is None and not value:
                 raise ValueError("the empty string is code 0, and cannot have an entry")
@@ -208,12 +221,12 @@ class Encoder:
             if code is not None and int(code) not in field.limits:
                 raise ValueError(f"{value!r} has the code {code}, which does not fit {field}; use a newer version")
             return value if code is None else code
-        if strings and name not in NAMED_CODES:
+        if strings and (name not in NAMED_CODES or name in self._own):
             kind = NotTextError if isinstance(value, (int, float)) else TypeError
             raise kind(f"expected a string, got {type(value).__name__}; stored codes need raw=True")
         if is_missing(value):
             raise TypeError(f"expected a number, got {value}; fill it in, or name a value in append_table's nulls")
-        if isinstance(value, bool) and name == "side":
+        if isinstance(value, bool) and self._standard.get(name) == "side":
             _notes.warn(self._target.name, 'the side True is stored as sell, and False as buy; pass "buy" or "sell"')
         return to_integer(value, field, self._schema.unit)
 
@@ -228,8 +241,9 @@ class Encoder:
 
     def _named_code(self, text: str, field: Field) -> int:
         """Returns the code of a side or kind in any spelling, and explains why another string has none."""
-        names = {} if self.holds_strings(field) else NAMED_CODES.get(field.name, {})
-        if names and (code := parse_code(field.name, text)) is not None:
+        role = self._standard.get(field.name, "")
+        names = {} if self.holds_strings(field) else NAMED_CODES.get(role, {})
+        if names and (code := parse_code(role, text)) is not None:
             return code
         if names:
             raise ValueError(f"{text!r:.80} has no code; use one of {', '.join(names)}")
@@ -248,7 +262,7 @@ class Encoder:
         steps: dict[str, int] = {}  # by tick: the least stored price that is a multiple of it
         for i, (symbol, stored) in enumerate(zip(column(sym), column(px), strict=True), first):
             tick = self._dictionary.ticks.get(symbol)
-            if not tick:
+            if not tick or stored == self._nulls.get(prices):
                 continue
             if tick not in steps:
                 steps[tick] = (Fraction(Decimal(tick)) * 10**scale).numerator

@@ -2,8 +2,6 @@
 
 import re
 
-from ._schema import Schema
-
 # Begin of what TestConstants generates.
 _SIDES = [
     "buy b bid bot bought cover buytocover buytoopen buytoclose",
@@ -52,9 +50,3 @@ def name_of(field: str, code: int) -> str:
     """Returns the digits of a code that has no name."""
     names = _SPELLINGS[field][code].split() if 0 <= code < len(_SPELLINGS[field]) else []
     return names[0] if names else str(code)
-
-
-def named_fields(schema: Schema) -> list[str]:
-    """Streams of payments or events often have a kind of their own, so kinds count only beside sides."""
-    found = [f.name for f in schema.fields if f.name in _SPELLINGS and not f.scale and not f.is_id]
-    return found if "side" in found else []

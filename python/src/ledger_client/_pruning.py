@@ -13,7 +13,6 @@ import pyarrow
 import pyarrow.dataset
 
 from ._columns import PARTITION, Column, Columns
-from ._named_codes import name_of
 from ._schema import Field
 from ._values import to_decimal
 
@@ -36,7 +35,7 @@ class Ranges:
         for column in mentioned(columns, [] if expression is None else [expression]):
             if column.is_ordered:
                 self._fields[column.field] = self._narrow(column, self.of(column.field))
-            elif column.name in columns.named and column.field.size == 1:
+            elif column.name in columns.named and column.field.size == 1 and not column.nullable:
                 self._fields[column.field] = self._codes(column)
 
     def of(self, field: Field) -> range:
@@ -71,7 +70,8 @@ class Ranges:
     def _codes(self, column: Column) -> range:
         """Names are not in the order of their codes, so each is tried."""
         reference = pyarrow.dataset.field(column.name)
-        codes = [code for code in column.field.limits if not self._excludes(reference == name_of(column.name, code))]
+        name_of = self._columns.named[column.name].name_of
+        codes = [code for code in column.field.limits if not self._excludes(reference == name_of(code))]
         return range(codes[0], codes[-1] + 1) if codes else range(0)
 
     def _excludes(self, guarantee: Any) -> bool:

@@ -3,7 +3,7 @@
 import base64
 import contextlib
 import json
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from datetime import date, datetime, timedelta
 from decimal import Decimal
 from functools import cached_property
@@ -15,7 +15,7 @@ from . import _arrow, _call
 from ._call import Item
 from ._connection import Connection
 from ._errors import GapError, ProtocolError
-from ._named_codes import named_fields
+from ._meanings import Codes
 from ._notes import Note
 from ._portable import portable_table
 from ._schema import Field, Schema
@@ -41,6 +41,7 @@ class QueryResult(ToFrames):
         self._schema = schema
         self._notes: list[Note] = []
         self._raw = False
+        self._codes: Callable[[], dict[str, Codes]] = dict  # by column; it asks the server
         self._printed: list[tuple[dict[str, Any], Sequence[str]]] = []  # the head and the cells of each column
 
     @cached_property
@@ -52,6 +53,10 @@ class QueryResult(ToFrames):
     def _received(self) -> list[tuple[Any, ...]]:
         columns = [_parse_column(head, cells, self._schema, self._raw)[0] for head, cells in self._printed]
         return list(zip(*columns, strict=True))
+
+    def __getstate__(self) -> dict[str, Any]:
+        """A copy has no client to ask."""
+        return {**vars(self), "_codes": self._codes().copy}
 
     def __len__(self) -> int:
         return len(self.rows)
@@ -74,10 +79,10 @@ class QueryResult(ToFrames):
         values, kind, field = _parse_column(head, cells, self._schema, self._raw)
         return _arrow.result_column([row[at] for row in self.rows] if is_edited else values, kind, field, self._schema)
 
-    def _named_columns(self) -> list[str]:
+    def _named_columns(self) -> dict[str, Codes]:
         # A computed column has the user's own heading, as in "count() as kind".
         own = [head["Name"] for head, _ in self._printed if not head.get("Type", "").startswith("decimal")]
-        return [name for name in own if name == "side" or name in named_fields(self._schema)]
+        return {name: codes for name, codes in self._codes().items() if name in own}
 
 
 def _file_text(name: str, content: bytes) -> str:

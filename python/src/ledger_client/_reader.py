@@ -4,16 +4,18 @@ import itertools
 import threading
 import time
 from collections.abc import Callable, Iterator
+from functools import cached_property
 from typing import TYPE_CHECKING, Any
 
 from . import _arrow
 from ._cursor import format_cursor
 from ._errors import GapError, LedgerError, UnavailableError, UnsupportedError
 from ._ids import from_id
-from ._named_codes import named_fields
+from ._meanings import Codes
 from ._portable import portable_table
 from ._scan import Pause, Scan, Step, Steps
 from ._session import Nodes
+from ._target import Target, with_meanings
 from ._time import from_stored
 from ._to_frames import ToFrames
 from ._values import to_decimal
@@ -100,14 +102,15 @@ class Reader(ToFrames):
         if self._scan.follow and self._idle_timeout is None and "limit" not in self._scan.filters:
             raise UnsupportedError("a tail has no end: use arrow_batches(), or set idle_timeout")
         self._check_arrow(portable)
-        steps = list(self._remaining())
-        return self._table(steps, portable)
+        target = self._present_target  # before any record is consumed, since it may fail
+        return self._table(target, list(self._remaining()), portable)
 
     def arrow_batches(self, *, portable: bool = False) -> Iterator["pyarrow.RecordBatch"]:
         """Yields the remaining records in batches, as they arrive, with the types of to_arrow."""
         self._check_arrow(portable)
+        target = self._present_target
         for step in self._remaining():
-            yield from self._table([step], portable).to_batches()
+            yield from self._table(target, [step], portable).to_batches()
 
     def close(self) -> None:
         """Ends the iteration, also in another thread."""
@@ -124,18 +127,26 @@ class Reader(ToFrames):
     def __exit__(self, *_: object) -> None:
         self.close()
 
-    def _named_columns(self) -> list[str]:
+    @cached_property
+    def _present_target(self) -> Target:
+        """Tables obey what was stated after the stream was opened too."""
+        target = self._scan.target
+        return target if self._raw else with_meanings(self._nodes, target, self._nodes.max_staleness)
+
+    def _named_columns(self) -> dict[str, Codes]:
         if self._raw:
             raise ValueError("names and raw choose different values: leave out one")
-        return named_fields(self._schema)
+        return self._present_target.meanings.named()
 
     def _check_arrow(self, portable: bool) -> None:
         _arrow.load()
         if portable and self._raw:
             raise ValueError("portable and raw choose different types: leave out one")
 
-    def _table(self, steps: list[Step], portable: bool) -> "pyarrow.Table":
-        table = _arrow.records_table(self._scan.target, steps, self._scan.dictionary, self._nulls, self._raw)
+    def _table(self, target: Target, steps: list[Step], portable: bool) -> "pyarrow.Table":
+        stated = target.meanings.declared_nulls() if portable else target.meanings.nulls
+        nulls = self._nulls if self._raw else stated | self._nulls
+        table = _arrow.records_table(target, steps, self._scan.dictionary, nulls, self._raw)
         return portable_table(table) if portable else table
 
     def _remaining(self) -> Iterator[Step]:

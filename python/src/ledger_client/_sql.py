@@ -15,15 +15,18 @@ from ._columns import FOR_SQL, for_engine
 from ._dataset import Dataset, Source
 from ._dictionary import Dictionary
 from ._errors import LedgerError, NotFoundError, UnsupportedError
-from ._notes import Note
+from ._meanings import Codes
+from ._notes import Note, warn
 from ._portable import portable_table
 from ._snapshot import Snapshot
 from ._stream import Stream
+from ._target import with_meanings
 from ._wire import Code
 
 _NET_FILLS = "net_fills"
 _QUERIES = ("orders", "positions")  # like _NET_FILLS, schemas that have a table for each stream
 _SAMPLE_ROWS = 1000
+_SUMS = ("sum", "fsum", "sumkahan", "kahan_sum", "weighted_avg", "wavg")
 _SETTINGS = (
     # DuckDB takes a dataset for one row, and would join by comparing every pair of records.
     "asof_loop_join_threshold = 0",
@@ -60,8 +63,8 @@ def execute(
                 raise _not_found(e, streams) from None
             raise
         tables.warn()
-        if "side" in statement.lower():
-            tables.check_sides()
+        tables.check_fills(has_sums=any(str(node.get("function_name")).lower() in _SUMS for node in nodes))
+        tables.check_sides(statement)
 
 
 def _bindable(value: object) -> object:
@@ -133,6 +136,7 @@ class _Tables:
         self._db, self._open = db, open_stream
         self._pinned: dict[str, tuple[Stream, Snapshot]] = {}
         self._sources: list[Source] = []
+        self._net: list[Source] = []  # those of _NET_FILLS
         self._notes: dict[tuple[str, Note], None] = {}
 
     def add(self, schema: str, name: str) -> None:
@@ -140,10 +144,13 @@ class _Tables:
         stream, snapshot = self._pin(own)
         if schema in _QUERIES:
             result = stream.query(schema, fills=fills) if fills else stream.query(schema, to=snapshot.end)
-            table = _for_sql(result.to_arrow(), result._named_columns(), snapshot.dictionary)
+            symbol = stream._target.meanings.field_of("sym")
+            table = _for_sql(result.to_arrow(), result._named_columns(), snapshot.dictionary, symbol)
         else:
             source = Source(stream._nodes, stream._target, {}, _scan_options(schema, stream), FOR_SQL, snapshot)
             self._sources.append(source)
+            if schema == _NET_FILLS:
+                self._net.append(source)
             table = Dataset(source, snapshot, None)
         if schema == "main":
             self._db.register(name, table)
@@ -156,7 +163,10 @@ class _Tables:
     def _pin(self, name: str) -> tuple[Stream, Snapshot]:
         if name not in self._pinned:
             first = self._open(name)
-            stream = Stream(first._nodes, first._target.with_schema(str(first.versions[-1])), ())
+            target = first._target.with_schema(str(first.versions[-1]))
+            if target.version:
+                target = with_meanings(first._nodes, target, first._nodes.max_staleness)
+            stream = Stream(first._nodes, target, ())
 
             def keep(note: Note) -> None:  # DuckDB's threads have no caller to warn
                 self._notes[name, note] = None
@@ -167,13 +177,39 @@ class _Tables:
     def failure(self) -> LedgerError | None:
         return next((source.failure for source in self._sources if source.failure), None)
 
-    def check_sides(self) -> None:
-        """Looks at a stream's first records, because the statement's own condition may have hidden a side."""
+    def check_fills(self, has_sums: bool) -> None:
+        """Warns where order events count as fills, unless the statement has used a field that tells them apart."""
+        warned: dict[tuple[str, str], None] = {}
         for source in self._sources:
-            if "side" in source.columns.named:
-                records = Dataset(source, self._pinned[source.name][1], None)
+            meanings = self._pinned[source.name][0]._target.meanings
+            holds, is_net = meanings.holds, source in self._net
+            adds_quantities = has_sums and meanings.field_of("qty") in source.fields_read
+            if source.fields_read.intersection(holds.fields) or not (is_net or adds_quantities):
+                continue
+            if holds.warning:
+                warned[source.name, holds.warning] = None
+            elif holds.fills and not is_net:
+                text = "it holds order events as well as fills, and all of them count"
+                warned[source.name, f"{text}; {_NET_FILLS}.{source.name} has only the fills"] = None
+        for name, text in warned:
+            warn(name, text)
+
+    def check_sides(self, statement: str) -> None:
+        """Warns once for each stream whose sides the statement has used, although nothing states them."""
+        for name, source in {s.name: s for s in self._sources if "side" in s.fields_read}.items():
+            stream, snapshot = self._pinned[name]
+            codes = stream._target.meanings.codes.get("side")
+            if not codes or codes.stated:
+                continue
+            if codes.warning:
+                warn(name, codes.warning)
+            elif "side" in snapshot.dictionary.texts:
+                _warn_of_spellings(name, codes, statement)
+            elif "side" in source.columns.named and "side" in statement.lower():
+                # The first records tell, because the statement's own condition may have hidden a side.
                 with contextlib.suppress(LedgerError):  # the statement did not need these records
-                    warn_of_other_sides(source.name, records.head(_SAMPLE_ROWS, columns=["side"])["side"])
+                    first = Dataset(source, snapshot, None).head(_SAMPLE_ROWS, columns=["side"])
+                    warn_of_other_sides(name, first["side"])
 
     def warn(self) -> None:
         for name, note in self._notes:
@@ -183,13 +219,32 @@ class _Tables:
             note._replace(text=text).give(name)
 
 
+def _warn_of_spellings(stream: str, codes: Codes, statement: str) -> None:
+    """Unstated strings stay as they are, because statements compare with them. So 'buy' does not match BUY."""
+    for text, word in codes.words.items():
+        if text != word and f"'{word}'" in statement and f"'{text}'" not in statement:
+            values = ",".join(f"{value}={meaning}" for value, meaning in codes.words.items())
+            advice = f"compare with that, or state the words: ledgerctl alter DIR --values 'side:{{{values}}}'"
+            warn(stream, f"'{word}' does not match the side {text!r}; {advice}")
+            return
+
+
 def _scan_options(schema: str, stream: Stream) -> dict[str, Any]:
     if schema != _NET_FILLS:
         return {}
     fields = {f.name: f for version in stream.versions for f in version.fields}  # a renamed field keeps its meaning
-    if "kind" not in fields:
-        can_be_amended = "trade" in fields and "flags" in fields and fields["flags"].size > 1
-        return {"amendments": "apply"} if can_be_amended else {}
+    has_trade_flags = "trade" in fields and "flags" in fields and fields["flags"].size > 1
+    options = {"amendments": "apply"} if has_trade_flags or stream._target.holds_executions else {}
+    holds = stream._target.meanings.holds
+    if holds.fills:
+        return {**options, "where": holds.fills}
+    if holds.stated and holds.what == "orders":
+        raise UnsupportedError(
+            f"{stream.name} holds the states of orders, and no fills; if each record is one, state that: "
+            "ledgerctl alter DIR --holds fills"
+        )
+    if holds.stated or "kind" not in fields:
+        return options
     if "exec" not in fields:
         raise UnsupportedError(f"{stream.name} has kinds of record, but no executions: select its fills by kind")
     if "kind" not in stream.schema.names:
@@ -199,11 +254,11 @@ def _scan_options(schema: str, stream: Stream) -> dict[str, Any]:
     return {"amendments": "apply", "where": 'kind == "execute"'}
 
 
-def _for_sql(result: Any, named: list[str], dictionary: Dictionary) -> Any:
+def _for_sql(result: Any, named: dict[str, Codes], dictionary: Dictionary, symbol: str) -> Any:
     """Gives the result of a query the types and nulls that the tables of streams have."""
     table = portable_table(with_names(result, named))
     for at, field in enumerate(table.schema):
-        texts = dictionary.texts.get(field.name)
+        texts = dictionary.texts.get(symbol if field.name == "sym" else field.name)
         if field.type == pyarrow.string() and texts is not None and "0" not in texts:
             table = table.set_column(at, field, with_nulls(table.column(at), "0"))  # as a query prints no string
     fields = [field.with_type(for_engine(field.type, FOR_SQL)) for field in table.schema]

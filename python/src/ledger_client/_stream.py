@@ -1,6 +1,7 @@
 """The operations on an open stream."""
 
 import contextlib
+import functools
 import sys
 import uuid
 from collections.abc import Callable, Iterable, Mapping, Sequence
@@ -11,7 +12,16 @@ from . import _arrow, _call, _find, _notes, _query
 from ._consumer import Consumer
 from ._cursor import amendments_of, parse_cursor
 from ._encoder import Encoder, Record
-from ._errors import CompactedError, GapError, ServerError, StreamChangedError, UnsupportedError, describe_interrupt
+from ._errors import (
+    CompactedError,
+    GapError,
+    LedgerError,
+    ServerError,
+    StreamChangedError,
+    UnsupportedError,
+    describe_interrupt,
+)
+from ._meanings import Codes
 from ._params import fill
 from ._pipeline import Pipeline
 from ._producer import Producer, check_sequence, id_of
@@ -19,7 +29,7 @@ from ._query import QueryResult
 from ._reader import Reader
 from ._scan import Scan
 from ._session import Nodes, Session
-from ._target import Target, describe
+from ._target import Target, describe, with_meanings
 from ._time import is_day, parse_bound
 from ._values import stored_nulls, to_bound
 from ._wire import Code
@@ -292,7 +302,8 @@ class Stream:
         if where and where.strip():
             list(self.read(where=where, last=0))  # raises a mistake now, and not inside an engine
             options["where"] = where
-        return open_dataset(self._nodes, self._target, stored_nulls(self.schema, nulls, False), options, decimals)
+        target = with_meanings(self._nodes, self._target, self._nodes.max_staleness)
+        return open_dataset(self._nodes, target, stored_nulls(self.schema, nulls, False), options, decimals)
 
     def query(
         self, name: str = "query", /, *, on_gap: Callable[[GapError], object] | None = None, **arguments: object
@@ -315,6 +326,7 @@ class Stream:
             raise UnsupportedError("a query returns one complete result and cannot follow: use tail()")
         call = self._target.call("query", self._nodes.max_staleness, query={"name": name, "args": args})
         result = self._nodes.run(lambda c, _: _query.run(c, call, self.schema, raw))
+        result._codes = functools.partial(self._codes_in, name, args)
         for note in result._notes:
             note.give(self.name)
         if name in ("latest", "asof"):  # which return whole records
@@ -325,6 +337,18 @@ class Stream:
             elif not partial:
                 raise gap
         return result
+
+    def _codes_in(self, query: str, args: dict[str, str]) -> dict[str, Codes]:
+        """Returns what the sides and kinds in the result of a query mean."""
+        has_states = query == "orders" or args.get("state") in ("true", "1")
+        if has_states:  # the server has translated their sides
+            return {"side": Codes("side", stated=self._target.has_meanings)}
+        target = self._target
+        with contextlib.suppress(LedgerError):  # a result outlives its client
+            target = with_meanings(self._nodes, target, self._nodes.max_staleness)
+        side = target.meanings.codes.get(target.meanings.field_of("side"), Codes("side"))
+        alias = {} if "side" in self.schema.names else {"side": side}  # as in "last(way) as side"
+        return alias | target.meanings.named()
 
     def _require_key(self) -> None:
         if not self._target.key:

@@ -184,7 +184,8 @@ class TableEncoder:
             return
         if field.is_id or field.scale or field.is_time or field.name == "sym" or self._encoder.holds_strings(field):
             return
-        if field.name in NAMED_CODES and not self._frame.from_ledger:  # SQL may have put "buy" for its code
+        codes = self._target.meanings.codes.get(field.name)
+        if codes and (codes.are_own or not self._frame.from_ledger):  # SQL may have put "buy" for its code
             return
         if self._is_empty():
             self._encoder.learn |= {field.name}
@@ -206,8 +207,10 @@ class TableEncoder:
         return Stored(_stored_array(converted, field).take(positions), [])
 
     def _at_once(self, column: Any, field: Field) -> Any | None:
-        only_strings = self._encoder.holds_strings(field) and field.name not in NAMED_CODES and not self._raw
-        if isinstance(column, list) or only_strings:
+        codes = self._target.meanings.codes.get(field.name)
+        has_own_strings = bool(codes and codes.are_own and codes.strings)
+        only_strings = has_own_strings or (self._encoder.holds_strings(field) and field.name not in NAMED_CODES)
+        if isinstance(column, list) or (only_strings and not self._raw):
             return None
         stored = stored_column(column, field, self._target.schema.unit, self._raw)
         if stored is None or not stored.null_count:

@@ -5,12 +5,15 @@ import contextlib
 import json
 import struct
 from dataclasses import dataclass, replace
+from functools import cached_property
 from typing import Any, NamedTuple
 
 from . import _call
 from ._connection import Connection
 from ._errors import LedgerError, ProtocolError, StreamChangedError, UnsupportedError
+from ._meanings import Meanings
 from ._schema import Schema, schema_from_json
+from ._session import Nodes
 from ._versions import Default, Version, tag, versions_from_json
 from ._wire import (
     BOUNDED,
@@ -41,6 +44,16 @@ class Target:
     key: str = ""  # the field that routes the records of a set, by its original name
     versions: tuple[Version, ...] = ()  # if the schema has several
     version: Version | None = None  # None for version 1
+    summary: str = "{}"  # the JSON of the meanings. After a change of version, see with_meanings
+
+    @cached_property
+    def meanings(self) -> Meanings:
+        return Meanings(self.schema, json.loads(self.summary))
+
+    @property
+    def has_meanings(self) -> bool:
+        """Whether the server is new enough to resolve them."""
+        return self.summary != "{}"
 
     @property
     def batch_max(self) -> int:
@@ -176,10 +189,13 @@ def describe(c: Connection, name: str, of: Target | None, max_staleness: float |
     call = {"op": "open", "name": name, "id": list(of.id if of else bytes(16)), **_call.staleness(max_staleness)}
     if c.flags & HAS_ID_FIELDS:
         call["id_fields"] = True
+    if of and of.version and of.has_meanings:  # they have the names of one version
+        call["schema_tag"] = tag(of.schema, of.id)
     opened = _call.value(c, call, deadline)
     schema, layout = schema_from_json(opened["schema"]), opened["layout"]
     ids, limits = base64.b64decode(opened["ids"]), opened["batch_max"]
-    target = Target(name, ids, schema, limits[0], versions=versions_from_json(opened.get("history", [])))
+    versions, summary = versions_from_json(opened.get("history", [])), json.dumps(opened.get("meanings") or {})
+    target = Target(name, ids, schema, limits[0], versions=versions, summary=summary)
     if layout["Partitions"]:
         parts = tuple(
             replace(target, name=f"{name}@{i}", id=ids[16 * i : 16 * i + 16], records_max=limit)
@@ -187,3 +203,11 @@ def describe(c: Connection, name: str, of: Target | None, max_staleness: float |
         )
         target = replace(target, id=bytes(layout["ID"]), records_max=min(limits), parts=parts, key=layout["Key"])
     return target.in_version(of.version if of else None)
+
+
+def with_meanings(nodes: Nodes, target: Target, max_staleness: float | None) -> Target:
+    """Returns the target with the meanings that its version of the schema has now."""
+    if not target.has_meanings:
+        return target
+    summary = nodes.run(lambda c, deadline: describe(c, target.name, target, max_staleness, deadline)).summary
+    return replace(target, summary=summary, parts=tuple(replace(part, summary=summary) for part in target.parts))

@@ -4,7 +4,9 @@ import contextlib
 import importlib
 from typing import Any
 
+from . import _notes
 from ._arrow import load, narrowed, warn_of_other_sides, with_names
+from ._meanings import Codes
 
 _POLARS_DIGITS = 38
 _SUM_SCALE_MAX = 18  # leaves 20 digits for the whole part of a sum
@@ -17,9 +19,9 @@ class ToFrames:
     def to_arrow(self) -> Any:
         raise NotImplementedError
 
-    def _named_columns(self) -> list[str]:
-        """Returns the columns that have the codes of sides or kinds, unless they have strings."""
-        return []
+    def _named_columns(self) -> dict[str, Codes]:
+        """Returns the columns that have sides or kinds."""
+        return {}
 
     def to_pandas(self, *, floats: bool = False, names: bool = False) -> Any:
         """Returns to_arrow as a pandas DataFrame. Decimals stay exact, and so do integers beside nulls.
@@ -51,10 +53,13 @@ class ToFrames:
         return polars.from_arrow(_with_room_for_products(table))
 
     def _frame_table(self, floats: bool, names: bool) -> Any:
-        pa, named = load(), self._named_columns() if names else []
+        pa, named = load(), self._named_columns() if names else {}
         table = with_names(self.to_arrow(), named)
-        if "side" in named and table.column_names.count("side") == 1:
-            warn_of_other_sides("names=True", table["side"])
+        for name, codes in named.items():
+            if codes.warning:
+                _notes.warn("names=True", codes.warning)
+            elif codes.role == "side" and not codes.stated and table.column_names.count(name) == 1:
+                warn_of_other_sides("names=True", table[name])
         wide = pa.decimal128(_U64_DIGITS, 0)  # a u64 field in SQL
         for at, field in enumerate(table.schema):
             if field.type in (pa.uint64(), wide):  # both libraries lack many operations on the wider types

@@ -1,0 +1,105 @@
+"""What a stream's values mean, as the server has resolved it: see "Meanings" in docs/spec/wire.md."""
+
+from collections.abc import Mapping
+from dataclasses import dataclass, field
+from typing import Any
+
+from ._named_codes import NAMED_CODES, name_of, parse_code
+from ._schema import Schema
+
+
+@dataclass(frozen=True)
+class Codes:
+    """The words for the values of a side, a kind or a status. The defaults describe Ledger's own codes."""
+
+    role: str
+    stated: bool = False
+    standard: bool = True
+    strings: bool = False
+    words: Mapping[str, str] = field(default_factory=dict)  # by value: a decimal integer, or a string
+    warning: str = ""
+
+    @property
+    def are_own(self) -> bool:
+        """Whether the stream states other values than Ledger's codes."""
+        return self.stated and not self.standard
+
+    def name_of(self, value: int | str) -> str:
+        """Returns the word of a stored value, or else the value as text."""
+        if isinstance(value, int) and not self.are_own:
+            return name_of(self.role, value)
+        return self.words.get(str(value), str(value))
+
+    def stored(self, text: str) -> int | str:
+        """Returns the stream's own value for a word. A field of strings takes any other text as it is."""
+        word = text if self.strings else self._word(text)
+        values = sorted(value for value, meaning in self.words.items() if meaning == word)
+        if self.strings and (text in self.words or not values):
+            return text
+        if not values:
+            raise ValueError(f"{text!r:.80} has no code; use one of {', '.join(sorted(set(self.words.values())))}")
+        if len(values) > 1:
+            raise ValueError(f"{word} may be {' or '.join(values)}: write the value")
+        return values[0] if self.strings else int(values[0])
+
+    def _word(self, text: str) -> str:
+        code = parse_code(self.role, text) if self.role in NAMED_CODES else None
+        return text.lower().replace("canceled", "cancelled") if code is None else name_of(self.role, code)
+
+
+@dataclass(frozen=True)
+class Holds:
+    """What the records are. An older server does not say."""
+
+    what: str = ""
+    stated: bool = False
+    fields: tuple[str, ...] = ()  # by which a filter can select the fills
+    fills: str = ""  # a filter that does
+    warning: str = ""
+
+
+class Meanings:
+    """Is immutable, and belongs to one version of the schema. summary is empty if the server is older."""
+
+    def __init__(self, schema: Schema, summary: Mapping[str, Any]) -> None:
+        self._schema, self._roles = schema, summary.get("roles", {})
+        self.nulls = {name: int(text) for name, text in summary.get("nulls", {}).items()}
+        holds = summary.get("holds", {})
+        self.holds = Holds(
+            holds.get("what", ""),
+            holds.get("stated", False),
+            tuple(holds.get("fields", ())),
+            holds.get("fills", ""),
+            holds.get("warning", ""),
+        )
+        # A field that only has a usual name, such as direction, keeps its numbers: programs compute with them.
+        self.codes = {
+            name: Codes(c["role"], c["stated"], c["standard"], c["strings"], c["words"] or {}, c.get("warning", ""))
+            for name, c in summary.get("codes", {}).items()
+            if c["stated"] or (name in NAMED_CODES and name == c["role"])
+        }
+        for role in NAMED_CODES:
+            if role in schema.names and not self._roles.get(role, {}).get("stated"):
+                self.codes.setdefault(role, Codes(role))
+
+    def declared_nulls(self) -> dict[str, int]:
+        """Leaves out the 0 of a time. With a null in a column such as venue_ts_ns, pandas would round all of it."""
+        times = {f.name for f in self._schema.fields if f.is_time}
+        return {name: null for name, null in self.nulls.items() if null or name not in times}
+
+    def field_of(self, role: str) -> str:
+        return str(self._roles.get(role, {}).get("field", role))
+
+    def named(self) -> dict[str, Codes]:
+        """Returns the fields that SQL and names=True show as words.
+
+        Streams of payments or events often have a kind of their own, so unstated kinds count only beside sides.
+        """
+        found = {}
+        for f in self._schema.fields:
+            codes = self.codes.get(f.name)
+            is_integer = not f.scale and not f.is_id
+            if codes and codes.role in NAMED_CODES and (codes.stated or is_integer):
+                found[f.name] = codes
+        has_sides = any(codes.role == "side" for codes in found.values())
+        return {name: codes for name, codes in found.items() if codes.stated or has_sides}

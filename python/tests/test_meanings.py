@@ -1,0 +1,137 @@
+"""The same trades with random names, codes, words and nulls must give what they give in the standard shape."""
+
+import random
+import warnings
+from decimal import Decimal
+from typing import Any
+
+import pyarrow
+
+import ledger_client as lc
+from harness import ServerTest
+
+KINDS = ("new", "execute", "cancel")
+ENCODINGS = ("i8", "u16", "i64", "dictionary", "char8")
+ROLES = {"sym": "symbol", "px": "price", "qty": "quantity", "side": "side", "kind": "kind"}
+STATEMENTS = (
+    "select {side}, {kind}, count(*), count({fee}), sum({fee}), sum({qty}) from {t} group by all order by all",
+    "select seq from {t} where {side} = 'sell' and {kind} in ('execute', 'new') order by seq",
+    "select seq from {t} where {fee} is null order by seq",
+    "select {sym}, sum(if({side} = 'buy', {qty}, -{qty})) from net_fills.{t} group by all order by all",
+    "select sym, quantity, bought, sold from positions.{t} order by all",
+)
+
+
+def trades(r: random.Random) -> list[dict[str, Any]]:
+    return [
+        {
+            "ts": 10**18 + i,
+            "sym": r.choice("AB"),
+            "px": r.randint(1, 99),
+            "qty": r.randint(1, 99),
+            "side": r.choice(("buy", "sell")),
+            "kind": r.choice(KINDS),
+            "fee": r.choice((None, Decimal("0.25"), Decimal("3.00"))),
+        }
+        for i in range(40)
+    ]
+
+
+class MeaningsTest(ServerTest):
+    def setUp(self) -> None:
+        self.client = self.connect()
+        self.addCleanup(warnings.resetwarnings)
+        warnings.simplefilter("error", lc.LedgerWarning)
+
+    def encoded(self, r: random.Random, encoding: str) -> tuple[lc.Stream, dict[str, str]]:
+        """Creates a stream, and returns it with the name that it has for each standard one."""
+        names = {name: f"f{r.randrange(10**6)}" for name in (*ROLES, "fee")}
+        names |= {name: name for name in ("side", "kind") if r.random() < 0.4}
+        flags = [f"--role={role}={names[name]}" for name, role in ROLES.items()]
+        flags.append(f"--null={names['fee']}={r.choice(('0', '-1', 'min'))}")
+        for name, words in (("side", ("buy", "sell")), ("kind", KINDS)):
+            values: list[Any] = r.sample(range(-2 if encoding[0] == "i" else 0, 4), len(words))
+            if encoding in ("dictionary", "char8"):
+                values = r.sample(("X", "Yes", "z", "LONG"), len(words))
+            listed = ",".join(f"{value}={word}" for value, word in zip(values, words, strict=True))
+            flags.append(f"--values={names[name]}:{{{listed}}}")
+        coded = "u8" if encoding == "dictionary" else encoding
+        kinds = {"sym": "u16", "px": "i64:2", "qty": "i32", "side": coded, "kind": coded, "fee": "i32:2"}
+        stream = self.create(" ".join(f"{names[name]}:{kind}" for name, kind in kinds.items()), *flags)
+        return self.client.stream(stream.name, learn=[names["sym"]]), names
+
+    def results(self, stream: lc.Stream, names: dict[str, str]) -> list[Any]:
+        found: list[Any] = [self.client.sql(s.format(t=stream.name, **names)).rows for s in STATEMENTS]
+        found.append(stream.read().to_polars(names=True).rows())
+        found.append(stream.dataset().to_table()[names["fee"]].to_pylist())
+        counts = stream.query(select="count()", by=names["side"], where=f"{names['kind']} == execute")
+        found.append(sorted(counts.to_polars(names=True).rows()))
+        return found
+
+    def test_every_encoding_equals_the_standard(self) -> None:
+        for seed, encoding in enumerate(ENCODINGS * 2):
+            with self.subTest(seed=seed, encoding=encoding):
+                r = random.Random(seed)
+                records = trades(r)
+                fields = "sym:u16 px:i64:2 qty:i32 side:u8 kind:u8 fee:i32:2"
+                standard = self.create(fields, "--values=side:{0=buy,1=sell}", "--role=kind=kind", "--null=fee=0")
+                standard.append(records)
+                own, names = self.encoded(r, encoding)
+                renamed = [{names.get(name, name): value for name, value in record.items()} for record in records]
+                own.append(renamed[:20])
+                own.append_table(pyarrow.Table.from_pylist(renamed[20:]))
+                got = self.results(own, names)
+                self.assertEqual(got, self.results(standard, {name: name for name in names}))
+                fills = [t for t in records if t["kind"] == "execute"]
+                net = sum(t["qty"] if t["side"] == "buy" else -t["qty"] for t in fills)
+                self.assertEqual(sum(row[1] for row in got[3]), net)
+                self.assertEqual(got[6], [t["fee"] for t in records])
+
+    def test_words_become_the_streams_values(self) -> None:
+        s = self.create("side:i8 state:u8", "--values=side:{1=buy,-1=sell,-2=sell}", "--values=state:{7=cancelled}")
+        s.append([(1, "BUY", "Canceled"), (2, -2, 7)])
+        self.assertEqual([(r["side"], r["state"]) for r in s.read()], [(1, 7), (-2, 7)])
+        self.assertRaisesRegex(ValueError, "sell may be -1 or -2", s.append, [(3, "sell", 7)])
+        self.assertRaisesRegex(ValueError, "'none' has no code", s.append, [(3, "none", 7)])
+        s.append([(3, 0, 7)])
+        self.assertEqual(self.client.sql(f"select side from {s.name} order by seq").rows, [("buy",), ("sell",), ("0",)])
+
+    def test_unstated_side_warns_until_it_is_stated(self) -> None:
+        s = self.create("side:u8 px:i64")
+        s.append([(1, 1, 0)])
+        self.assertWarnsRegex(lc.LedgerWarning, "alter DIR --values", self.client.sql, f"from {s.name}")
+        self.assertWarnsRegex(lc.LedgerWarning, "alter DIR --values", s.read().to_pandas, names=True)
+        self.client.sql(f"select px from {s.name}")
+        self.ctl("alter", self.url(s.name), "--values=side:{1=buy,0=sell}", "--null=px=0")
+        self.assertEqual(s.read().to_polars(names=True).select("side", "px").rows(), [("buy", None)])
+        self.assertEqual(s.read(raw=True).to_arrow()["px"].to_pylist(), [0])
+
+    def test_unstated_strings_stay(self) -> None:
+        s = self.client.stream(self.create("side:u8").name, learn=["side"])
+        s.append([(1, "BUY")])
+        self.assertEqual(len(self.client.sql(f"from {s.name} where side = 'BUY'")), 1)
+        self.assertWarnsRegex(lc.LedgerWarning, "BUY=buy", self.client.sql, f"from {s.name} where side = 'buy'")
+
+    def test_meanings_follow_the_version(self) -> None:
+        name = self.create("side:i8", "--values=side:{1=buy,-1=sell}").name
+        self.ctl("alter", self.url(name), "--rename=side=way", "--add=fee:i32")
+        self.ctl("alter", self.url(name), "--null=fee=-1")
+        self.client.stream(name).append([(1, "sell")])
+        self.client.stream(name, schema="ns way:i8 fee:i32").append([(2, "buy", None)])
+        got = self.client.sql(f"select way, fee from {name} order by seq")
+        self.assertEqual(got.rows, [("sell", 0), ("buy", None)])
+
+    def test_order_events_do_not_silently_count_as_fills(self) -> None:
+        events = self.create("qty:u32 kind:u8", "--values=kind:{1=new,2=execute}")
+        events.append([(1, 100, "new"), (2, 40, "execute")])
+        self.assertWarnsRegex(lc.LedgerWarning, "order events", self.client.sql, f"select sum(qty) from {events.name}")
+        for table in f"net_fills.{events.name}", f"{events.name} where kind = 'execute'":
+            self.assertEqual(self.client.sql(f"select sum(qty) from {table}").rows, [(40,)])
+        states = self.create("qty:u32 status:u8")
+        states.append([(1, 100, 1)])
+        for statement in f"select sum(qty) from {states.name}", f"select qty from net_fills.{states.name}":
+            self.assertWarnsRegex(lc.LedgerWarning, "--holds", self.client.sql, statement)
+        self.ctl("alter", self.url(states.name), "--holds=orders")
+        self.assertRaisesRegex(lc.LedgerError, "states of orders", self.client.sql, f"from net_fills.{states.name}")
+        self.ctl("alter", self.url(states.name), "--holds=fills")
+        self.assertEqual(self.client.sql(f"select sum(qty) from net_fills.{states.name}").rows, [(100,)])
