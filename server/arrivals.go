@@ -3,16 +3,14 @@ package server
 import (
 	"cmp"
 	"context"
-	"errors"
-	"fmt"
 	"sync"
 	"time"
 
 	"example.com/ledger/internal/remote/wirecall"
 	"example.com/ledger/partition"
+	"example.com/ledger/report"
 	"example.com/ledger/store"
 	"example.com/ledger/stream"
-	"example.com/ledger/wire"
 )
 
 // This file makes a handle's first read wait for the appends that the server has received. Their client may have been
@@ -57,8 +55,10 @@ func (a *arrivals) wait(ctx context.Context) error {
 	}
 }
 
-// settlePatience bounds the wait of a read that accepts stale records, so that a hung disk does not stop it.
+// settlePatience bounds the wait, so that a disk that is hung or full stops no read.
 const settlePatience = 5 * time.Second
+
+const unsettledWarning = "earlier appends have no outcome yet, so records may follow this read that were sent before it"
 
 // awaitReceived returns when the appends that the server has received for a stream or set have an outcome. Those of a
 // killed client may still be in its socket, behind one that waits for the disk.
@@ -84,36 +84,32 @@ func (s *Server) awaitReceived(ctx context.Context, f *family) error {
 	return f.arrivals.wait(ctx)
 }
 
-// awaitPatiently is awaitReceived that gives up without an error after settlePatience.
-func (s *Server) awaitPatiently(ctx context.Context, f *family) error {
-	limited, cancel := context.WithTimeout(ctx, settlePatience)
-	defer cancel()
-	_ = s.awaitReceived(limited, f) // only the end of ctx is an error
-	return ctx.Err()
-}
-
 // settle precedes a read of records. It waits only in the connection's first read of a stream or set since that was
 // last opened. A strict read accepts no staleness, so it also waits for the appends of a cluster's other nodes.
 // Any partition stands for its set.
-func (c *conn) settle(ctx context.Context, name string, strict bool) error {
+//
+// If the wait fails, the read goes on, because it still has all that was acknowledged. complete is then false.
+func (c *conn) settle(ctx context.Context, name string, strict bool) (complete bool, _ error) {
 	registry := c.server.registry
 	family := registry.family(name)
 	wasStrict, settled := c.settled.Load(family)
 	if settled && (wasStrict.(bool) || !strict) {
-		return nil
+		return true, nil
 	}
-	wait := c.server.awaitPatiently
-	if strict {
-		wait = c.server.awaitReceived
-	}
-	err := wait(ctx, family)
+	limited, cancel := context.WithTimeout(ctx, registry.settlePatience)
+	defer cancel()
+	err := c.server.awaitReceived(limited, family)
 	if err == nil && strict {
-		err = registry.mode.settle(ctx, name)
+		err = registry.mode.settle(limited, name)
 	}
-	if err == nil {
-		c.settled.Store(family, strict)
+	if ctx.Err() != nil {
+		return false, ctx.Err()
 	}
-	return err
+	if err != nil {
+		c.log.Warn(unsettledWarning, "stream", name, "error", err)
+	}
+	c.settled.Store(family, strict)
+	return err == nil, nil
 }
 
 // settle is conn.settle for a call on a stream that exists.
@@ -128,13 +124,22 @@ func (x *call) settle(ctx context.Context, s *store.Stream) error {
 	case wirecall.OpAppend.Name:
 		x.conn.appends.Store(true)
 	case wirecall.OpScan, wirecall.OpQuery:
+		name := x.Name
 		if s.Partitions() > 0 {
-			return x.conn.settle(ctx, partition.Name(x.Name, 0), strict)
+			name = partition.Name(x.Name, 0)
 		}
-		return x.conn.settle(ctx, x.Name, strict)
+		complete, err := x.conn.settle(ctx, name, strict)
+		if err != nil || complete {
+			return err
+		}
+		return x.addEvent(report.Event{Kind: report.NoteResult, Note: unsettledWarning})
 	case wirecall.OpDescribe.Name: // clients describe a stream to open it, so that does not count as the first read
 		if strict {
-			return x.conn.server.awaitPatiently(ctx, x.conn.server.registry.family(x.Name))
+			server := x.conn.server
+			limited, cancel := context.WithTimeout(ctx, server.registry.settlePatience)
+			defer cancel()
+			_ = server.awaitReceived(limited, server.registry.family(x.Name)) // only the end of ctx is an error
+			return ctx.Err()
 		}
 	}
 	return nil
@@ -142,14 +147,20 @@ func (x *call) settle(ctx context.Context, s *store.Stream) error {
 
 func (standalone) settle(context.Context, string) error { return nil }
 
-// settle asks for a batch number, as nodeWriter.Settle does.
+// settle asks for a batch number, as nodeWriter.Settle does. That has its own goroutine, because a leader's caller
+// writes the log itself, and no context ends a write.
 func (n clustered) settle(ctx context.Context, name string) error {
-	err := n.throughLeader(ctx, func(ctx context.Context) error {
-		_, err := n.node.Producer(ctx, name, stream.ProducerID{})
+	outcome := make(chan error, 1)
+	go func() {
+		outcome <- n.throughLeader(ctx, func(ctx context.Context) error {
+			_, err := n.node.Producer(ctx, name, stream.ProducerID{})
+			return err
+		})
+	}()
+	select {
+	case err := <-outcome:
 		return err
-	})
-	if errors.Is(err, context.DeadlineExceeded) && ctx.Err() == nil {
-		return fmt.Errorf("%w: earlier appends are not decided yet", wire.ErrStale)
+	case <-ctx.Done():
+		return ctx.Err()
 	}
-	return fromCluster(err)
 }

@@ -101,7 +101,7 @@ func (c *conn) sendRange(ctx context.Context, id uint64, r *reading, m *wire.Rea
 	if err := o.fresh(ctx); err != nil {
 		return nil, err
 	}
-	if err := c.settle(ctx, o.name, o.bounded && o.stale == 0); err != nil {
+	if _, err := c.settle(ctx, o.name, o.bounded && o.stale == 0); err != nil {
 		return nil, err
 	}
 	if !m.Follow || !o.bounded {

@@ -97,7 +97,7 @@ type Registry struct {
 	// own opens a stream to write: stream.Open, but on another disk in tests.
 	own func(dir string, o stream.OpenOptions) (*stream.Stream, error)
 
-	leaderTimeout time.Duration // shorter in tests
+	leaderTimeout, settlePatience time.Duration // shorter in tests
 
 	lockedNames sync.Map // has a lockedName for each consumer that is locked at this node of a cluster
 
@@ -167,8 +167,9 @@ func OpenRegistry(root string, o RegistryOptions) (*Registry, error) {
 	r := &Registry{
 		root: root, o: o, log: o.Logger, began: time.Now(), memory: query.SharedBudget(o.TotalQueryMemory),
 		slots: make(chan struct{}, opensTogether), own: stream.Open, leaderTimeout: leaderTimeout,
-		requests: budget.NewShares(requestsMemory, principalMemory),
-		scans:    newJobs(max(1, runtime.GOMAXPROCS(0)-1)), gates: make(map[string]chan struct{}),
+		settlePatience: settlePatience,
+		requests:       budget.NewShares(requestsMemory, principalMemory),
+		scans:          newJobs(max(1, runtime.GOMAXPROCS(0)-1)), gates: make(map[string]chan struct{}),
 		entries: make(map[string]*entry), renewed: make(map[*entry]bool), reopened: make(map[string]time.Time),
 	}
 	r.mode, r.owns = standalone{r}, !o.ReadOnly
