@@ -121,7 +121,8 @@ func (x *suggestion) bare() field {
 	return field{Field: schema.Field{Name: x.Name}, typ: x.typ, converter: x.converter}.unwrapped()
 }
 
-// suggest chooses a tag by the field's type, and for text also by its name.
+// suggest chooses a tag by the field's type, and for text also by its name. It keeps what the field's own tag says of
+// the values: their unit, scale and meaning.
 func (x *suggestion) suggest() {
 	f := x.bare()
 	options, isNumber := "", false
@@ -130,14 +131,19 @@ func (x *suggestion) suggest() {
 	case f.typ == timeType:
 		x.tag = timeName(x.Name)
 		return
+	case x.unit != 0 && (integerKind(f.typ) != 0 || isFloat(f.typ) || f.isText()):
+		x.tag = timeName(x.Name) + ",unit=" + unitName(x.unit) + x.roundOption()
+		return
 	case f.hasTimeName() && isFloat(f.typ):
 		options = ",unit=s,round"
 	case isByteArray(f.typ) && f.typ.Len() == schema.UUID.Size():
 		options = ",uuid"
+	case x.scaled && (integerKind(f.typ) != 0 || isFloat(f.typ) || f.isText()):
+		options, isNumber = fmt.Sprintf(",scale=%d%s", x.Scale, x.roundOption()), true
 	case integerKind(f.typ) != 0 && f.converter == nil:
 		isNumber = true
 	case isFloat(f.typ), f.isText() && isAmount(x.Name, texts.zeroText()):
-		options, isNumber = ",scale=8", true
+		options, isNumber = ",scale=8"+x.roundOption(), true
 	case f.isText() && isID(x.Name):
 		options = ",char40"
 	case f.isText():
@@ -148,12 +154,35 @@ func (x *suggestion) suggest() {
 	}
 	if isNumber && f.wrapper.kind != 0 {
 		kind := schema.I64
-		if options == "" {
-			kind = integerKind(f.typ)
+		if f.converter == nil && (options == "" || !f.isText()) {
+			kind = cmp.Or(integerKind(f.typ), kind)
 		}
 		options += ",null=" + suggestedNull(kind)
 	}
-	x.tag = x.Name + options
+	x.tag = x.Name + options + x.meaningOptions()
+}
+
+// meaningOptions returns the role and the words of a tag that could be read. Without them, a side could be reversed.
+func (x *suggestion) meaningOptions() string {
+	if x.broken {
+		return ""
+	}
+	var kept strings.Builder
+	for option := range strings.SplitSeq(optionsOf(x.field.tag), ",") {
+		key, _, _ := strings.Cut(strings.TrimSpace(option), "=")
+		if key == "role" || roles.IsWord(key) {
+			kept.WriteString("," + option)
+		}
+	}
+	return kept.String()
+}
+
+// roundOption returns the option round if the tag has it, and the field can.
+func (x *suggestion) roundOption() string {
+	if x.round && isFloat(x.bare().typ) {
+		return ",round"
+	}
+	return ""
 }
 
 func timeName(name string) string {

@@ -105,8 +105,12 @@ func (c *Codec) encodeOptional(column *column, stored []byte, field unsafe.Point
 	case column.Kind.IsID() || column.holdsTime():
 		return fmt.Errorf("%w: it is present but zero, and would read back as absent", schema.ErrRange)
 	}
-	return fmt.Errorf("%w: %s is the field's null, and would read back as absent; choose another, such as null=%s",
-		schema.ErrRange, column.AppendValue(nil, column.nullBits), suggestedNull(column.Kind))
+	remedy := "choose another"
+	if usual := suggestedNull(column.Kind); usual != column.null {
+		remedy += ", such as null=" + usual
+	}
+	return fmt.Errorf("%w: %s is the field's null, and would read back as absent; %s",
+		schema.ErrRange, column.AppendValue(nil, column.nullBits), remedy)
 }
 
 func (c *Codec) putAbsent(column *column, stored []byte) error {
