@@ -64,9 +64,7 @@ func rangeDoubts(ctx context.Context, c Condition, from, to *stream.Seq, v *View
 	}
 	notes := queries.Doubts(ctx, c.inTimes(where), v.Snapshots)
 	if from == nil { // otherwise the dropped records are gaps of the result
-		if dropped := queries.DroppedInRange(c.inTimes(where), v.Snapshots); dropped != "" {
-			notes = append(notes, dropped)
-		}
+		notes = append(notes, droppedNotes(c.inTimes(where), v.Snapshots)...)
 	}
 	switch {
 	case c.Since == nil || c.Until == nil:
@@ -85,6 +83,26 @@ func rangeDoubts(ctx context.Context, c Condition, from, to *stream.Seq, v *View
 		notes = append(notes, "the range is empty, because --from is above --to; both are sequence numbers")
 	}
 	return notes
+}
+
+// droppedNotes warns if a condition has a time range that reaches back to the records before the oldest.
+func droppedNotes(where query.Pred, snapshots []*stream.Snapshot) []string {
+	s := snapshots[0].Schema()
+	since, isRange := where.FirstTime(s)
+	if !isRange {
+		return nil
+	}
+	var times []int64
+	for _, snap := range snapshots {
+		if latest, dropped := snap.DroppedSince(since); dropped {
+			times = append(times, latest)
+		}
+	}
+	if times == nil {
+		return nil
+	}
+	latest := units.AppendTime(nil, slices.Max(times), s.Unit())
+	return []string{fmt.Sprintf("the time range is incomplete: records up to %s were dropped", latest)}
 }
 
 // noteDoubts gives those warnings for a query. Call it before the query changes its arguments.

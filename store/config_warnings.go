@@ -51,8 +51,6 @@ func (s *Stream) durability() stream.Durability {
 	return stream.Commit
 }
 
-func (internalAPI) Durability(s *Stream) stream.Durability { return s.durability() }
-
 // expectCommit makes the first append warn if c asks for Commit and the stream has less. Commit is the zero value, so a
 // program that only reads may not have meant anything by it.
 func (s *Stream) expectCommit(c Config, has stream.Durability) {

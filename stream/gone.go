@@ -21,10 +21,11 @@ func (internalAPI) GoneUntil(snap *Snapshot, from Seq) int64 {
 	return latest
 }
 
-// DroppedSince is GoneUntil for the records before the oldest one, if that is not before a time. It asks the bucket only
-// if a read from that time on would.
-func (internalAPI) DroppedSince(snap *Snapshot, since int64) int64 {
-	latest := int64(math.MinInt64)
+// DroppedSince reports whether records with a ts from since on were dropped before the oldest one, and their latest ts.
+// A read of that time range is then incomplete, although it meets no gap. Where a drop has not recorded its time, the
+// result is an upper bound. It asks the bucket only if such a read would.
+func (snap *Snapshot) DroppedSince(since int64) (latest int64, dropped bool) {
+	latest = math.MinInt64
 	mayReach := func(d metafile.Drop) bool {
 		if d.Reason == metafile.ReasonBefore || d.From >= uint64(snap.First()) {
 			return false
@@ -32,17 +33,17 @@ func (internalAPI) DroppedSince(snap *Snapshot, since int64) int64 {
 		return cmp.Or(d.MaxTime, timeIn(d.At, snap.s.Unit())) >= since
 	}
 	if !slices.ContainsFunc(snap.v.drops, mayReach) {
-		return latest
+		return latest, false
 	}
 	for gap := range snap.goneFrom(0) {
 		if gap.From >= snap.Oldest() {
 			break
 		}
 		if ts := snap.latestIn(gap); ts >= since {
-			latest = max(latest, ts)
+			latest, dropped = max(latest, ts), true
 		}
 	}
-	return latest
+	return latest, dropped
 }
 
 // goneFrom yields the gaps that GoneUntil counts.

@@ -131,13 +131,24 @@ func open(ctx context.Context, s *store.Stream, _ Call) (Opened, error) {
 		o.History = h
 	}
 	o.Meanings = s.Versions().Meanings()
-	o.Durability = store.Internal(access.Key{}).Durability(s)
+	if err == nil {
+		o.Durability, err = durabilityOf(ctx, parts[0])
+	}
 	o.Resolved = report.Internal(access.Key{}).Meanings(ctx, s.Source(), roles.Resolve(s.Versions(), s.Schema(), nil, nil))
 	for _, part := range parts {
 		id := part.ID()
 		o.IDs, o.BatchMax = append(o.IDs, id[:]...), append(o.BatchMax, part.BatchMax())
 	}
 	return o, err
+}
+
+// durabilityOf needs no role, unlike Describe.
+func durabilityOf(ctx context.Context, part *store.Stream) (stream.Durability, error) {
+	log, err := part.Log(ctx, "the durability")
+	if known, ok := log.(interface{ Durability() stream.Durability }); ok {
+		return known.Durability(), err
+	}
+	return stream.Commit, err
 }
 
 func gone(ctx context.Context, s *store.Stream, _ Call) (int64, error) {

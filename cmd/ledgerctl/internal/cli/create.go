@@ -166,12 +166,16 @@ func (a *app) create(ctx context.Context, dir string, f *createFlags) error {
 		Retention: policy, Backlog: backlog, Journals: f.journals, FirstSeq: stream.Seq(f.firstSeq),
 		AppendTime: f.appendTime, Partitions: f.partitions, Key: f.key, Compaction: compaction,
 	}
+	assumed := f.assumesSides(s, meanings)
+	if assumed {
+		meanings.Values[roles.Side] = map[string]string{"0": "buy", "1": "sell"}
+	}
 	if !meanings.IsZero() {
 		c.Meanings = meanings
 	}
 	err = a.createSigned(ctx, db, name, c)
 	if errors.Is(err, errors.ErrUnsupported) && c.Meanings != nil && !f.meanings.given() {
-		a.note("ledgerctl: the meanings of %s are not copied: %v", f.like, err)
+		a.note("ledgerctl: %s is not stated: %v", roles.Spell(h.WithMeanings(meanings)), err)
 		c.Meanings = nil
 		err = a.createSigned(ctx, db, name, c)
 	}
@@ -193,21 +197,21 @@ func (a *app) create(ctx context.Context, dir string, f *createFlags) error {
 		each = fmt.Sprintf("%d partitions by %s, each ", c.Partitions, c.Key)
 	}
 	a.note("created %s: %s%s; %s", dir, each, s, settings(c))
-	a.noteMeanings(dir, versionsOf(c), f)
+	if assumed {
+		a.note("in side, 0 is taken for buy and 1 for sell; for other codes, run: "+
+			"ledgerctl alter %s --values 'side:{1=buy,2=sell}'", dir)
+	} else if stated := roles.Spell(versionsOf(c)); stated != "" {
+		a.note("meanings: %s", stated)
+	}
 	return nil
 }
 
-// noteMeanings says what a new stream states, and what queries assume of a side that it does not.
-func (a *app) noteMeanings(dir string, h *schema.History, f *createFlags) {
-	if text := roles.Spell(h); text != "" {
-		a.note("meanings: %s", text)
-	}
-	side, ok := h.Newest().Schema.Member(roles.Resolver{History: h, Schema: h.Newest().Schema}.Field(roles.Side))
-	isNumber := ok && !side.Kind.IsID() && !slices.Contains(f.strings, side.Name)
-	if isNumber && f.fields != nil && h.Meanings().Clone().Values[side.Name] == nil {
-		a.note("in %s, 0 is taken for buy and 1 for sell; to state that, or other codes, run: "+
-			"ledgerctl alter %s --values '%[1]s:{0=buy,1=sell}'", side.Name, dir)
-	}
+// assumesSides reports whether the flags define an integer field side without saying what its values mean.
+func (f *createFlags) assumesSides(s *schema.Schema, m *schema.Meanings) bool {
+	side, exists := s.Member(roles.Side)
+	_, hasOtherSide := m.Roles[roles.Side]
+	isNumber := exists && !side.Kind.IsID() && side.Scale == 0 && !slices.Contains(f.strings, side.Name)
+	return f.fields != nil && isNumber && !hasOtherSide && m.Values[side.Name] == nil
 }
 
 // withdraw removes a new stream whose string fields could not be declared, unless somebody has appended to it.

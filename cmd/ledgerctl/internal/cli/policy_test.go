@@ -128,7 +128,9 @@ func TestTierSetRecordsARaiseAtOnce(t *testing.T) {
 	w.run("alter old --max-age 1d")
 	w.run("tier set old --keep-days 7", url)
 	w.check(os.CopyFS("new", os.DirFS("old")))
+	w.check(os.Rename("old", "unseen")) // as for a copy on another machine
 	w.run("tier set new --keep-days 99999", url)
+	w.check(os.Rename("unseen", "old"))
 	w.run("tier upload old")
 	w.tierSays(0, "another copy of this directory", "tier expire old --yes")
 	w.tierSays(0, "keeps the records from 0 on", "tier expire old --yes")

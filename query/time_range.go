@@ -1,35 +1,15 @@
 package query
 
 import (
-	"fmt"
 	"math"
-	"time"
 
 	"example.com/ledger/schema"
-	"example.com/ledger/stream"
 )
 
-// DroppedInRange returns a warning if p limits ts to a range in which retention has dropped records, or "". It covers
-// the records before each snapshot's oldest, since readers report every later gap by its sequence numbers.
-func (internalAPI) DroppedInRange(p Pred, snapshots []*stream.Snapshot) string {
-	s := snapshots[0].Schema()
-	first, isRange := p.node().firstTime(s)
-	if !isRange {
-		return ""
-	}
-	latest := int64(math.MinInt64)
-	for _, snap := range snapshots {
-		latest = max(latest, streamAPI.DroppedSince(snap, first))
-	}
-	if latest == math.MinInt64 {
-		return ""
-	}
-	perSecond := s.Unit().PerSecond()
-	at := time.Unix(latest/perSecond, latest%perSecond*(int64(time.Second)/perSecond)).UTC()
-	return fmt.Sprintf("the time range is incomplete: records up to %s were dropped", at.Format(time.RFC3339Nano))
-}
+// FirstTime returns the earliest ts that p may accept in records of the schema s, or math.MinInt64. isRange reports
+// whether p limits ts at either end.
+func (p Pred) FirstTime(s *schema.Schema) (first int64, isRange bool) { return p.node().firstTime(s) }
 
-// firstTime returns the earliest ts that a condition may accept, and whether it limits ts at either end.
 func (n *node) firstTime(s *schema.Schema) (first int64, isRange bool) {
 	switch n.op {
 	case opAnd:
