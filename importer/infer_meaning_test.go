@@ -189,7 +189,11 @@ func TestInferenceJudgesEveryColumn(t *testing.T) {
 		{file: fmt.Sprintf(head+",Cash"+newestFirst, "4100", "2900", "4000"), question: "newest first"},
 		{file: "Date,Price" + strings.Repeat(",x", 16000) + "\n2026-03-16" + strings.Repeat(",1", 16001),
 			question: "at most 2000"},
+		{file: two("X", "Zrealizowane", "Anulowane"), question: "--only X=VALUES"},
+		{file: two("Category", "Spot", "Funding"), question: "--only Category=VALUES"},
 		{file: two("Status", "Booked", "Booked")},
+		{file: two("Exec Type,Account Type,Note", "Maker,Trade,done", "Taker,Savings,take profit")},
+		{file: two("Statement Date", "2026-03-31", "2026-04-30")},
 		{file: two("Due,Venue,Open/Close,TIF", "2026-03-18,NYSE,Open,Good till cancelled", "2026-03-19,ARCA,Close,Day")},
 		{file: two("Result", "Filled", "Rejected"), note: `warning: positions will lack the quantities of the rows with "Rej`},
 		{file: two("Type", "Trade", "Funding"), note: "--skip Type=Funding --dry-run"},
@@ -202,6 +206,13 @@ func TestInferenceJudgesEveryColumn(t *testing.T) {
 		if (c.question != "" && !isAsked) || (c.question == "" && err != nil) || !strings.Contains(notes, c.note) {
 			t.Errorf("%.300s\ngives %v\n%swant %s", c.file, err, notes, cmp.Or(c.question, c.note, "no question"))
 		}
+	}
+}
+
+func TestTotalIsNoLostQuantity(t *testing.T) {
+	notes := must(emptySite(t).infer(direct, importer.Options{}, usualHeader+tradedAt+",ACME,Buy,3,10.5\nTotal,,,3,"))
+	if strings.Contains(notes, "warning") {
+		t.Error(notes)
 	}
 }
 

@@ -72,6 +72,7 @@ func (in *inference) judgeWords(c *column) map[string]fate {
 	for _, text := range texts {
 		fates[text] = fateOf(text)
 		isUnfilled := hasFailed(text) || (hasDone && unfilledWord.matches(fold(text)))
+		isUnfilled = isUnfilled || (execType.names(c) && failedCode.matches(fold(text)))
 		if isKind && isUnfilled && fates[text] == stored && !in.showsFills() {
 			fates[text] = doubtful
 		}
@@ -80,6 +81,8 @@ func (in *inference) judgeWords(c *column) map[string]fate {
 }
 
 func isDone(text string) bool { return doneEvent.matches(fold(text)) }
+
+func isHoldingEvent(text string) bool { return holdingEvent.matches(fold(text)) }
 
 // hasFailed is true of "Cancelled by user", but not of "Good till cancelled".
 func hasFailed(text string) bool {
@@ -93,14 +96,15 @@ func hasFailed(text string) bool {
 // namesEvents reports whether the words of a column, whatever its name, tell trades from other rows.
 func (in *inference) namesEvents(c *column) bool {
 	const wordsMax = 64
-	if symbolRank(c) > 0 || accountName.names(c) || otherTime.names(c) {
+	if symbolRank(c) > 0 || accountName.names(c) || strings.HasPrefix(c.key, "account") || otherTime.names(c) {
 		return false
 	}
 	texts := where(c.valuesIn(in.rows), isWord)
 	if slices.ContainsFunc(texts, hasFailed) {
 		return true
 	}
-	return len(texts) <= wordsMax && slices.ContainsFunc(texts, isDone)
+	mixesEvents := len(texts) > 1 && slices.ContainsFunc(texts, isHoldingEvent)
+	return len(texts) <= wordsMax && (mixesEvents || slices.ContainsFunc(texts, isDone))
 }
 
 // hasOneHarmlessValue reports whether all rows with a quantity have the same status, which then sorts nothing.
@@ -128,7 +132,7 @@ func (in *inference) fateOfEvent(text string, isStatus bool) fate {
 		return stored
 	case isStatus:
 		return in.fateOfStatus(text, false)
-	case hasFailed(text) && !in.showsFills():
+	case hasFailed(text) && !in.showsFills(), isHoldingEvent(text):
 		return doubtful
 	}
 	return stored
@@ -296,6 +300,9 @@ func (in *inference) warnOfQuantities(others []*row, j judge) {
 	byReason := map[*column][]*row{}
 	for _, r := range others {
 		if r.misfit || isNothing(r.cell(in.qty)) {
+			continue
+		}
+		if slices.ContainsFunc(r.cells, func(cell string) bool { return totalWord.matches(fold(cell)) }) {
 			continue
 		}
 		reasons := where(j.reasons(r), func(c *column) bool { return c != nil })

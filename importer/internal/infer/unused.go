@@ -75,7 +75,8 @@ var (
 // checkContracts asks if a column's codes or dates split a symbol into contracts.
 func (in *inference) checkContracts(c *column) {
 	texts := c.valuesIn(in.records)
-	if in.sym == nil || len(texts) < 2 || contractTerm.names(c) || otherTime.names(c) { // see checkSymbols
+	isKnown := contractTerm.names(c) || otherTime.names(c) || ofStatement.names(c) // see checkSymbols for the first
+	if in.sym == nil || len(texts) < 2 || isKnown {
 		return
 	}
 	all := func(test func(string) bool) bool { return len(where(texts, test)) == len(texts) }
@@ -211,7 +212,8 @@ func (in *inference) checkLevels() {
 	if isVague && !in.holdsTickers(in.sym) {
 		rivals = append(rivals, where(in.unexplained(), func(c *column) bool {
 			splits := variesWithin(in.records, in.sym, c.in) != ""
-			return splits && !c.sorts && in.holdsTickers(c) && isWord(in.records[0].cell(c)) && !orderTerm.names(c)
+			hasDigits := strings.ContainsAny(in.records[0].cell(c), "0123456789") // as a reference has
+			return splits && !hasDigits && !c.sorts && in.holdsTickers(c) && !orderTerm.names(c)
 		})...)
 	}
 	if len(rivals) > 0 {

@@ -149,8 +149,10 @@ var (
 	orderType   = containing(`^order`)
 	// In these columns, every word matters.
 	statusName = oneOf(`(order ord trade exec execution fill transaction)?(status state statut stato estado) levelofdetail
-		datadiscriminator header exec(ution)?type`)
-	venueName = containing(`exchange venue market route broker borse platz currency ccy`)
+		datadiscriminator header etat situacao stan stav tila durum 状态 状態 статус`)
+	execType    = oneOf(`exec(ution)?type`)
+	ofStatement = containing(`statement report period updat modif`)
+	venueName   = containing(`exchange venue market route broker borse platz currency ccy`)
 
 	level            = containing(`bid ask open high low close last mid balance`)
 	quoteOrBar       = containing(`^(best)?(bid ask high low)`)
@@ -180,14 +182,16 @@ var (
 		reinvest(ed|ment)?`)
 	// Under any name, these words show that a column says what has become of an order.
 	doneEvent = oneOf(`(fully)?filled fill trade execut(ed ion ee? ad[ao]) ejecutad[ao] eseguit[ao] ausgefuhrt
-		uitgevoerd completed? done matched`)
+		uitgevoerd completed? matched`)
 	failedEvent = oneOf(`cancell?ed rejected expired unfilled failed gestrichen abgelehnt abgelaufen storniert busted
-		annulee? rejetee? (cancel anul annull rechaz rejeit)a[dt][ao] geannuleerd`)
-	failedCode = oneOf(`[0458ac]`) // of FIX
-	orderEvent = oneOf(`(order)?(new add added created? placed? modify modified replaced? amend(ed)? changed? deleted?
+		(ge)?ann?ul\pL+ rejetee? (cancel rechaz rejeit)a[dt][ao] отмен\pL+ 已?(撤单? 取消) 废单`)
+	holdingEvent = oneOf(`funding(fee)? split transfer deposit withdrawal dividend`)
+	failedCode   = oneOf(`[0458ac]`) // of FIX
+	orderEvent   = oneOf(`(order)?(new add added created? placed? modify modified replaced? amend(ed)? changed? deleted?
 		reject(ed)? expired? quote)(order)?`)
 	movingWord = oneOf(`shares stock rewards? airdrop split transfers? journal(ed)? send receive
 		merger spinoff assign(ed ment) exercised? expir(ed ation)`)
+	totalWord    = oneOf(`(sub grand)?totals? summary summe gesamt`)
 	falseWord    = oneOf(`(false f no n nein 0)?`)
 	currencyPair = oneOf(`[A-Z]{2,6}\s?[-/_]\s?(USD[TC]? EUR GBP JPY CHF BTC ETH) (USD[TC]? EUR BTC)-[A-Z]{2,6}`)
 	negation     = oneOf(`not non nicht`)
