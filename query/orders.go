@@ -77,6 +77,8 @@ func Orders(ctx context.Context, orders, fills *Query, o OrderOptions) (*OrderLi
 	}
 	r := &orderRun{q: orders.withNames(o.OrderDictionary).oneBudget(), o: &o}
 	r.mem, r.isReports, r.hasKinds = r.q.budget, orders.holdsExecutions(), orders.role("kind").Name != ""
+	r.holdsStates = r.q.resolver().HoldsStates()
+	r.hasKinds = r.hasKinds && !r.holdsStates
 	if err := r.openSources(ctx, fills); err != nil {
 		return nil, err
 	}
@@ -182,7 +184,7 @@ func (r *orderRun) bindSelection(ctx context.Context) error {
 
 func (r *orderRun) columnsOf(names []string) (ids []int) {
 	for _, name := range names {
-		ids = append(ids, r.q.columnsOf(r.q.role(name))...)
+		ids = append(ids, r.q.columnsOf(r.q.role(r.q.resolver().OfOrder(name)))...)
 	}
 	return ids
 }
@@ -312,7 +314,7 @@ func (r *orderRun) list() *OrderList {
 	l := &OrderList{Notes: map[string]int{}, Strays: len(r.strays)}
 	rec := make([]byte, r.q.s.Width())
 	for s := range r.all {
-		_, open := s.status()
+		_, open := r.statusOf(s)
 		isExcluded := r.o.Open && open == 0
 		s.isSelected = !isExcluded && r.selects(s, rec)
 		if !s.isSelected {
@@ -337,6 +339,13 @@ func (r *orderRun) list() *OrderList {
 	return l
 }
 
+func (r *orderRun) statusOf(s *orderState) (status string, open int64) {
+	if r.holdsStates {
+		return s.reportedStatus()
+	}
+	return s.status()
+}
+
 // describe fills o and returns it.
 func (r *orderRun) describe(o *Order, s *orderState) *Order {
 	// These set values in place, because copying them took a tenth of a listing.
@@ -356,13 +365,14 @@ func (r *orderRun) describe(o *Order, s *orderState) *Order {
 	field(&o.Source, ofSource, s.source, true)
 	field(&o.Price, ofPrice, s.px, s.px != 0)
 	number(&o.Quantity, s.qty, r.qtyScale, s.qty > 0)
-	status, open := s.status()
+	status, open := r.statusOf(s)
 	o.Status = status
 	number(&o.Open, open, r.qtyScale, open >= 0)
-	knowsFills := s.notes&(noteNoFills|noteLegs|noteShrunk) == 0
+	knowsFills := s.notes&(noteNoFills|noteLegs|noteShrunk) == 0 && s.filled != unreported
+	hasPrices := r.fillsApart || !r.holdsStates
 	number(&o.Filled, s.filled, r.qtyScale, knowsFills)
 	o.Average = Value{}
-	if knowsFills && s.notes&(noteUnpriced|noteUnstored) == 0 {
+	if knowsFills && hasPrices && s.notes&(noteUnpriced|noteUnstored) == 0 {
 		scale := cmp.Or(r.fills, r.own).members[ofPrice].Scale
 		o.Average = quotient(s.value, int192Of(s.filled), scale, scale+moreDigits)
 	}

@@ -21,9 +21,10 @@ type orderEvent struct {
 	eventPlace
 	ts, px, qty          int64
 	account, sym, source int64
-	cumQty               int64      // 0 unless the record keeps it
-	entrySeq             stream.Seq // of a fill that names its order by sequence number
-	net                  *netFill   // nil unless the fill was amended
+	cumQty               int64        // 0 unless the record keeps it
+	entrySeq             stream.Seq   // of a fill that names its order by sequence number
+	net                  *netFill     // nil unless the fill was amended
+	report               *stateReport // in a stream of states; valid until the next batch
 	order, client, prior nameID
 	day, flags           uint32
 	kind                 shapes.Kind
@@ -68,7 +69,8 @@ type orderSource struct {
 	ref        nameColumn                  // of executions; without a table
 	places     [orderNumbers]int           // of the members among the fields
 	side, kind codeColumn
-	qtyFactor  int64 // to the decimals of the result
+	states     *stateSource // nil unless each record has the whole state of its order
+	qtyFactor  int64        // to the decimals of the result
 	amends     bool
 	amended    map[recordPlace]*netFill
 	byExec     map[dayExec]*netFill // the same, for the copies of a fill
@@ -88,6 +90,9 @@ var noValues [rowsWindow]int64
 
 func (r *orderRun) openSources(ctx context.Context, fills *Query) (err error) {
 	r.qtyScale = max(r.q.role(roles.Quantity).Scale, cmp.Or(fills, r.q).role(roles.Quantity).Scale)
+	if r.holdsStates {
+		r.qtyScale = max(r.qtyScale, stateScale(r.q))
+	}
 	if r.own, err = r.newSource(r.q, Pred{}, r.o.OrderDictionary); err != nil {
 		return err
 	}
@@ -141,6 +146,9 @@ func (r *orderRun) newSource(q *Query, holds Pred, d Dictionary) (*orderSource, 
 	}
 	for i, role := range slices.Concat(rowRoles, more) {
 		s.members[i] = q.role(role)
+		if q == r.q {
+			s.members[i] = q.role(q.resolver().OfOrder(role))
+		}
 		if s.members[i].Name != "" {
 			s.places[i], s.fields = len(s.fields), append(s.fields, s.members[i].Name)
 		} else if i == ofPrice || i == ofQuantity {
@@ -153,6 +161,9 @@ func (r *orderRun) newSource(q *Query, holds Pred, d Dictionary) (*orderSource, 
 	}
 	s.side = q.codeColumn(roles.Side, &s.fields, s.places[ofSide]) // a missing field has the place of ts
 	s.kind = q.codeColumn(roles.Kind, &s.fields, s.places[ofKind])
+	if r.holdsStates && q == r.q {
+		return s, s.bindStates(q)
+	}
 	return s, nil
 }
 
@@ -162,7 +173,11 @@ func (r *orderRun) findScope(ctx context.Context, order schema.Member) (scope []
 	if r.isReports {
 		return []int{ofSource}, nil
 	}
-	for _, column := range []int{ofSource, ofSymbol} {
+	columns := []int{ofSource, ofSymbol}
+	if r.holdsStates {
+		columns = append(columns, ofAccount)
+	}
+	for _, column := range columns {
 		name := r.own.members[column].Name
 		isOmitted := name == "" || (!r.bySeq && cmp.Or(r.fills, r.own).members[column].Name == "")
 		if !isOmitted && (order.Kind.IsID() || hasStrings(r.o.OrderDictionary, order.Name)) {
@@ -182,6 +197,9 @@ func (r *orderRun) bindNames(ctx context.Context) error {
 	order, client, prior := r.q.role(roles.Order), r.q.role(roles.Client), r.q.role(roles.Prior)
 	scope, err := r.findScope(ctx, order)
 	r.ids, r.clients = &nameTable{field: order, scope: scope}, &nameTable{field: client, scope: scope}
+	if r.holdsStates && client.Name != "" { // as in FIX, the prior ID is then the client's, and the order keeps its own
+		prior = schema.Member{}
+	}
 	priors := r.ids
 	if r.isReports {
 		priors = r.clients
@@ -240,6 +258,9 @@ func (s *orderSource) findAmendments(ctx context.Context, o *AmendmentOptions) (
 			}
 		}
 	}
+	if s.states != nil { // a later state has any correction
+		return nil
+	}
 	s.amends = options.Mode != IgnoreAmendments && (s.q.holdsExecutions() || s.q.applies(options.Mode))
 	s.amended, s.byExec = map[recordPlace]*netFill{}, map[dayExec]*netFill{}
 	px, qty, exec := s.members[ofPrice], s.members[ofQuantity], s.q.role("exec")
@@ -254,7 +275,7 @@ func (s *orderSource) findAmendments(ctx context.Context, o *AmendmentOptions) (
 		net := &netFill{ts: m.Time, before: s.amended[trade.place()]}
 		if !m.Bust {
 			net.px, net.qty = storedBits(s.q.s, rec, px.Index), storedBits(s.q.s, rec, qty.Index)
-			tooLarge = cmp.Or(tooLarge, s.rescale(&net.qty, m.Seq))
+			tooLarge = cmp.Or(tooLarge, rescale(&net.qty, s.qtyFactor, m.Seq))
 		}
 		s.amended[trade.place()] = net
 		s.byExec[dayExec{uint32(numberOf(s.members[ofDay], trade.rec)), textOf(exec, trade.rec)}] = net
@@ -263,12 +284,12 @@ func (s *orderSource) findAmendments(ctx context.Context, o *AmendmentOptions) (
 	return cmp.Or(err, tooLarge)
 }
 
-func (s *orderSource) rescale(qty *int64, seq stream.Seq) error {
-	isTooLarge := s.qtyFactor > 1 && *qty > math.MaxInt64/s.qtyFactor
+func rescale(qty *int64, factor int64, seq stream.Seq) error {
+	isTooLarge := factor > 1 && *qty > math.MaxInt64/factor
 	if *qty < 0 || isTooLarge {
 		return fmt.Errorf("%w: record %d: the quantity is negative or too large", ErrInvalid, seq)
 	}
-	*qty *= s.qtyFactor
+	*qty *= factor
 	return nil
 }
 
@@ -309,7 +330,7 @@ func (s *orderSource) batches(ctx context.Context) iter.Seq2[[]orderEvent, error
 }
 
 func (s *orderSource) read(events []orderEvent, rows *Rows) ([]orderEvent, error) {
-	rows.zeroNullsBeside(s.side.at, s.kind.at)
+	rows.zeroNullsBeside(append(s.states.columns(), s.side.at, s.kind.at)...)
 	var v [orderNumbers][]int64
 	for i, m := range s.members {
 		switch {
@@ -342,7 +363,7 @@ func (s *orderSource) read(events []orderEvent, rows *Rows) ([]orderEvent, error
 		if s.amends && e.flags&amendmentBits != 0 && (e.isTrade() || e.isCopy()) {
 			continue
 		}
-		if err := s.rescale(&e.qty, e.seq); err != nil {
+		if err := rescale(&e.qty, s.qtyFactor, e.seq); err != nil {
 			return nil, err
 		}
 		if len(s.amended) > 0 && e.isTrade() {
@@ -355,6 +376,9 @@ func (s *orderSource) read(events []orderEvent, rows *Rows) ([]orderEvent, error
 		s.name(&e, rows, i)
 		e.cumQty = s.cumQty(rows, i)
 		events = append(events, e)
+	}
+	if s.states != nil {
+		return events, s.states.read(events, rows)
 	}
 	return events, nil
 }

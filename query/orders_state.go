@@ -85,6 +85,7 @@ type rareOrderState struct {
 	events           []int
 	cumQty, cumQtyAt int64 // the latest that a record keeps, and its time
 	amended          []amendedFill
+	report           stateReport // the last one, in a stream of states
 }
 
 func (t *orderTable) rare(s *orderState) *rareOrderState {
@@ -114,9 +115,12 @@ func (e *orderEvent) opens() bool {
 }
 
 func (t *orderTable) apply(s *orderState, e *orderEvent) error {
-	if t.isReports {
+	switch {
+	case t.isReports:
 		t.applyReport(s, e)
-	} else {
+	case t.holdsStates:
+		t.applyState(s, e)
+	default:
 		t.applyRequest(s, e)
 	}
 	if !e.isFill {
@@ -354,6 +358,10 @@ func (t *orderTable) merge(s, other *orderState) *orderState {
 
 // settle completes an order after the last record.
 func (t *orderTable) settle(s *orderState) {
+	if t.holdsStates {
+		t.settleState(s)
+		return
+	}
 	t.applyClears(s)
 	if s.more != nil && s.more.copied.filled > s.more.captured.filled {
 		s.add(s.more.copied)

@@ -56,6 +56,7 @@ func (t *nameTable) describe(id nameID, text []byte) (Value, []byte) {
 type orderTable struct {
 	isReports      bool // the stream holds executions
 	isFeed         bool // it is a venue's, which reports every fill
+	holdsStates    bool // each record has the whole state of its order
 	hasKinds       bool
 	hasImportKinds bool // shapes.KindLeft and shapes.KindFilled have their meaning
 	hasNullPrices  bool // the stream with the fills declares a null price, which an event has as 0
@@ -211,6 +212,9 @@ func (e *orderEvent) continues(s *orderState) bool {
 func differ[T nameID | int64](a, b T) bool { return a != 0 && b != 0 && a != b }
 
 func (t *orderTable) orderOfRequest(e *orderEvent) *orderState {
+	if t.holdsStates {
+		return t.orderOfState(e)
+	}
 	id := e.order
 	if e.kind == shapes.Replace {
 		id = cmp.Or(e.prior, id)

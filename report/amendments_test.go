@@ -57,6 +57,15 @@ func TestFollowedCandlesWithBusts(t *testing.T) {
 
 // fill returns a journal with the given fields, and a record for each row of values.
 func fill(t *testing.T, fields string, rows ...[]int64) *journal {
+	var timed [][]int64
+	for _, row := range rows {
+		timed = append(timed, append([]int64{0}, row...))
+	}
+	return fillTimed(t, fields, timed...)
+}
+
+// fillTimed is fill for rows that begin with a time.
+func fillTimed(t *testing.T, fields string, rows ...[]int64) *journal {
 	var list []schema.Field
 	for text := range strings.FieldsSeq(fields) {
 		f, err := schema.ParseField(text)
@@ -76,7 +85,8 @@ func fill(t *testing.T, fields string, rows ...[]int64) *journal {
 	t.Cleanup(func() { _ = s.Close() })
 	for _, row := range rows {
 		record := make([]byte, layout.Width())
-		for i, value := range row {
+		schema.PutTime(record, row[0])
+		for i, value := range row[1:] {
 			copy(record[layout.Offset(i):], binary.LittleEndian.AppendUint64(nil, uint64(value))[:list[i].Kind.Size()])
 		}
 		if _, _, err := s.Append(record); err != nil {

@@ -38,7 +38,8 @@ fields must match in one of the order's records.`,
 }
 
 func orders(ctx context.Context, x *execution) error {
-	err := x.requireRoles(x.view.Snapshots[0], roles.Order, roles.Price, roles.Quantity)
+	r := x.roles()
+	err := x.requireRoles(x.view.Snapshots[0], roles.Order, r.OfOrder(roles.Price), r.OfOrder(roles.Quantity))
 	if err = cmp.Or(err, x.askRoles(roles.Symbol, roles.Side, roles.Account, roles.Client, roles.Prior)); err != nil {
 		return err
 	}
@@ -101,7 +102,7 @@ func (x *execution) listOrders(ctx context.Context, fills *View, of query.Lifecy
 	if events == nil {
 		amendments.noteUnapplied(ctx, traded.Snapshots[0], x.from(traded))
 		amendments.noteCounts()
-		x.noteOrderList(list)
+		x.noteOrderList(ctx, list)
 	} else {
 		columns = append(columns, textColumn("events"))
 	}
@@ -128,8 +129,10 @@ func (x *execution) listOrders(ctx context.Context, fills *View, of query.Lifecy
 	return nil
 }
 
-func (x *execution) noteOrderList(list *query.OrderList) {
-	if !x.hasField(x.roles().Field(roles.Kind)) {
+func (x *execution) noteOrderList(ctx context.Context, list *query.OrderList) {
+	if x.roles().HoldsStates() {
+		x.noteStates(ctx)
+	} else if !x.hasField(x.roles().Field(roles.Kind)) {
 		x.note("the stream has no field kind, so each record enters an order, and none cancels one")
 	}
 	var counts []string
@@ -153,6 +156,25 @@ func (x *execution) noteOrderList(list *query.OrderList) {
 	}
 }
 
+// noteStates tells what a list from the states of orders has guessed, and which status it could not read.
+func (x *execution) noteStates(ctx context.Context) {
+	r := x.roles()
+	if h := r.Holds(); !h.IsStated {
+		x.note("because of the field %s, each record counts as the whole state of its order; confirm that: "+
+			"ledgerctl alter DIR --holds orders", h.Fields[0])
+	}
+	if err := r.Check(roles.Status, roles.Filled, roles.Leaves); err != nil {
+		x.note("the result uses neither field, because %v", err)
+	}
+	statuses := r.Codes(roles.Status)
+	if statuses.Field.Name == "" {
+		return
+	}
+	if seq, value, found := x.findUnlisted(ctx, statuses, query.Pred{}); found {
+		x.note("record %d has the status %.40q, which leaves its order unknown; %s", seq, value, statuses.Remedy(value))
+	}
+}
+
 func textColumn(name string) printing.ResultColumn {
 	return printing.ResultColumn{Column: query.Column{Name: name}, Text: true}
 }
@@ -163,7 +185,7 @@ func (x *execution) orderColumns(traded *stream.Snapshot) (columns []printing.Re
 		if name == roles.Side && !x.roles().Codes(roles.Side).IsStandard { // the query has translated it
 			return printing.ResultColumn{Column: query.Column{Name: name, Kind: schema.U8}}
 		}
-		if own := roleName(x.view.Snapshots[0], x.roles().Field(name)); own != "" {
+		if own := roleName(x.view.Snapshots[0], x.roles().Field(x.roles().OfOrder(name))); own != "" {
 			found, _ := x.columns([]string{name, own})
 			return found[0]
 		}
@@ -174,6 +196,12 @@ func (x *execution) orderColumns(traded *stream.Snapshot) (columns []printing.Re
 	}
 	px, _ := traded.Schema().Member(x.rolesOf(traded).Field(roles.Price))
 	qty, _ := traded.Schema().Member(x.rolesOf(traded).Field(roles.Quantity))
+	if r := x.roles(); r.HoldsStates() {
+		for _, role := range []string{roles.Quantity, roles.Filled, roles.Leaves} {
+			m, _ := r.Schema.Member(r.Field(role))
+			qty.Scale = max(qty.Scale, m.Scale)
+		}
+	}
 	for _, name := range []string{"qty", "filled", "open"} {
 		c := field("qty")
 		c.Column = query.Column{Name: name, Kind: schema.I64, Scale: max(c.Scale, qty.Scale)}

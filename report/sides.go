@@ -88,6 +88,9 @@ func (x *execution) checkOrderCodes(ctx context.Context) error {
 	if err := x.checkSides(ctx); err != nil {
 		return err
 	}
+	if x.roles().HoldsStates() {
+		return nil
+	}
 	return x.checkCodes(ctx, query.Pred{}, roles.Kind)
 }
 

@@ -55,6 +55,26 @@ func (r Resolver) Holds() Holding {
 	return h
 }
 
+// HoldsStates reports whether the last record of an order decides its state. Kinds do that in a stream that has them,
+// unless it states otherwise.
+func (r Resolver) HoldsStates() bool {
+	h := r.Holds()
+	hasRole := func(role string) bool { return r.has(r.Field(role)) }
+	if h.What != schema.HoldsOrders || !slices.ContainsFunc([]string{Status, Filled, Leaves}, hasRole) {
+		return false
+	}
+	return h.IsStated || !hasRole(Kind)
+}
+
+// OfOrder returns the role that has the Price or the Quantity of an order, and any other role as it is.
+func (r Resolver) OfOrder(role string) string {
+	own := map[string]string{Price: OrderPrice, Quantity: OrderQuantity}[role]
+	if own != "" && r.has(r.Field(own)) && r.HoldsStates() {
+		return own
+	}
+	return role
+}
+
 // stateFields returns the fields that may have the state of an order, the status first.
 func (r Resolver) stateFields() (fields []string) {
 	for _, role := range []string{Status, Filled, Leaves} {

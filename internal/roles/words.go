@@ -21,6 +21,9 @@ const (
 var statusWords = []string{StatusOpen: "open", StatusFilled: "filled", StatusCancelled: "cancelled",
 	StatusRejected: "rejected", StatusExpired: "expired"}
 
+// StatusWord returns the word for the code of a status.
+func StatusWord(code uint8) string { return statusWords[code] }
+
 // wordsOf returns the words of a role, each at its code.
 func wordsOf(role string) []string {
 	if role == Status {
