@@ -164,7 +164,7 @@ func mergeEvents(orders *Query, asked, done []Event) []Event {
 	kinds := orders.codes(roles.Kind)
 	out := slices.Grow([]Event(nil), len(asked)+len(done))
 	filled, hasFills := intValue(int192{}, 0), len(done) > 0
-	counts := func(e Event) bool { return e.Fill || !hasFills && isExecution(orders.s, &kinds, e.Record) }
+	counts := func(e Event) bool { return e.Fill || (!hasFills && isExecution(orders.s, &kinds, e.Record)) }
 	for _, list := range [][]Event{asked, done} {
 		if i := slices.IndexFunc(list, counts); i >= 0 {
 			filled = intValue(int192{}, list[i].Quantity.scale)

@@ -88,7 +88,7 @@ func (s *Server) awaitReceived(ctx context.Context, f *family) error {
 // last opened. A strict read accepts no staleness, so it also waits for the appends of a cluster's other nodes.
 // Any partition stands for its set.
 //
-// If the wait fails, the read goes on, because it still has all that was acknowledged. complete is then false.
+// If the wait fails, the read proceeds, because it still has all that was acknowledged. complete is then false.
 func (c *conn) settle(ctx context.Context, name string, strict bool) (complete bool, _ error) {
 	registry := c.server.registry
 	family := registry.family(name)

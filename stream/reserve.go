@@ -14,7 +14,7 @@ import (
 // a reserve a disk that is full could not be emptied.
 const reserveSize = 64 << 10
 
-// reservePerKey is what the reserve has more for each unique key of a segment: its place in a run, and in the run's table.
+// reservePerKey is the reserve for each unique key of a segment: its place in a run, and in the run's table.
 const reservePerKey = 32
 
 // keepReserve makes the reserve if it is not there, or too small for the keys that a drop must save. A disk on which

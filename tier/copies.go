@@ -3,7 +3,7 @@ package tier
 // This file tells a copy of a stream's directory from the directory itself. A copy that cp has made has the owner's
 // state, and would upload its own records into the original's archive.
 //
-// The owner's place is marked with its path, and with the origin of that mark, which a rename keeps and a copy does not:
+// The owner's place is marked with its path and the origin of that mark, which a rename keeps and a copy does not:
 //
 //   - It is a copy if the marked path has another directory with the same stream and bucket: the original.
 //   - Otherwise, with the marked origin, it is the directory itself, perhaps moved or mounted elsewhere.

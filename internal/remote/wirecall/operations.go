@@ -134,7 +134,8 @@ func open(ctx context.Context, s *store.Stream, _ Call) (Opened, error) {
 	if err == nil {
 		o.Durability, err = durabilityOf(ctx, parts[0])
 	}
-	o.Resolved = report.Internal(access.Key{}).Meanings(ctx, s.Source(), roles.Resolve(s.Versions(), s.Schema(), nil, nil))
+	resolver := roles.Resolve(s.Versions(), s.Schema(), nil, nil)
+	o.Resolved = report.Internal(access.Key{}).Meanings(ctx, s.Source(), resolver)
 	for _, part := range parts {
 		id := part.ID()
 		o.IDs, o.BatchMax = append(o.IDs, id[:]...), append(o.BatchMax, part.BatchMax())

@@ -96,7 +96,8 @@ func (s *Struct) suggestions() []suggestion {
 
 // suggestSide makes a bool such as IsBuyer the side, if there is no other.
 func suggestSide(all []suggestion) {
-	if slices.ContainsFunc(all, func(x suggestion) bool { return roles.Of(x.Name) == roles.Side || x.role == roles.Side }) {
+	isSide := func(x suggestion) bool { return roles.Of(x.Name) == roles.Side || x.role == roles.Side }
+	if slices.ContainsFunc(all, isSide) {
 		return
 	}
 	for i, x := range all {
@@ -204,7 +205,8 @@ func isAmount(name, zeroText string) bool {
 	}
 	last := name[strings.LastIndexByte(name, '_')+1:]
 	role := roles.Of(last)
-	return role == roles.Price || role == roles.Quantity || hasWord(last, "amount", "fee", "commission", "rate", "cost", "value")
+	isMoney := hasWord(last, "amount", "fee", "commission", "rate", "cost", "value")
+	return role == roles.Price || role == roles.Quantity || isMoney
 }
 
 func isID(name string) bool {

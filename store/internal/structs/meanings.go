@@ -97,7 +97,8 @@ func (s *Struct) meanings(h *schema.History, version *schema.Schema) (tagged, fo
 
 // CheckMeanings compares the struct's meanings with those of an existing stream at a location. The error is
 // stream.ErrSchemaMismatch if the stream contradicts a tag. Any other difference that changes a result is a warning.
-func (s *Struct) CheckMeanings(location string, h *schema.History, version *schema.Schema) (warnings []string, _ error) {
+func (s *Struct) CheckMeanings(location string, h *schema.History, version *schema.Schema) (
+	warnings []string, _ error) {
 	tagged, found, err := s.meanings(h, version)
 	if err != nil {
 		return nil, err

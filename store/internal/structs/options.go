@@ -36,7 +36,8 @@ func (f *field) set(option string) error {
 	case key == "null" && value != "" && f.null == "":
 		f.null = value
 	case key == "role" && f.role == "":
-		if f.role = roles.Of(value); f.role == "" {
+		f.role = roles.Of(value)
+		if f.role == "" {
 			return f.invalid("%q: roles are price, quantity, symbol, side, order, status and others", option)
 		}
 	case value != "" && roles.IsWord(key):

@@ -146,7 +146,9 @@ func timeSamples() []sample {
 		withWrappers(",unit=s", "", (*rand.Rand).Uint32),
 		withWrappers(",unit=s", "", seconds),
 		withWrappers(",unit=ms", "", func(rng *rand.Rand) string { return strconv.FormatInt(1+millis(rng), 10) }),
-		withWrappers("", "", func(rng *rand.Rand) string { return time.UnixMilli(millis(rng)).UTC().Format(time.RFC3339Nano) }),
+		withWrappers("", "", func(rng *rand.Rand) string {
+			return time.UnixMilli(millis(rng)).UTC().Format(time.RFC3339Nano)
+		}),
 	)
 }
 
@@ -266,7 +268,8 @@ func TestFloatsAreStoredAsTheyPrint(t *testing.T) {
 
 // TestAdviceIsValid pastes the suggested tags into random structs that have none.
 func TestAdviceIsValid(t *testing.T) {
-	all := slices.Concat(timeSamples(), valueSamples(), []sample{sampleOf("", oneOf([]int{})), sampleOf("", oneOf(struct{ n int }{}))})
+	others := []sample{sampleOf("", oneOf([]int{})), sampleOf("", oneOf(struct{ n int }{}))}
+	all := slices.Concat(timeSamples(), valueSamples(), others)
 	names := strings.Fields("Price Qty Symbol Side OrderID ClientID Time Fee Note Created A B C D E F G H I J K L")
 	for seed := range longtest.Pick(200, 1000, 10_000) {
 		rng := rand.New(rand.NewPCG(uint64(seed), 1))

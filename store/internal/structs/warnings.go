@@ -39,7 +39,7 @@ func (s *Struct) Warnings(version *schema.Schema) (warnings []string) {
 	return warnings
 }
 
-// ownScale returns the number of decimals of a fixed-point integer, which prints 1 as 0.01 or the like, and otherwise 0.
+// ownScale returns the number of decimals of a fixed-point integer, which prints 1 as 0.01 or the like, or else 0.
 func ownScale(t reflect.Type) int {
 	number, _, _ := strings.Cut(strings.TrimLeft(nameOf(t, 1), "$€£"), " ")
 	fraction, isFraction := strings.CutPrefix(trimDecimals(number), "0.")
