@@ -5,7 +5,8 @@ package tier
 //
 // The owner's place is marked with its path and the origin of that mark, which a rename keeps and a copy does not:
 //
-//   - It is a copy if the marked path has another directory with the same stream and bucket: the original.
+//   - It is a copy if the marked path, or the one to which the directory was last renamed, has another directory with
+//     the same stream and bucket: the original.
 //   - Otherwise, with the marked origin, it is the directory itself, perhaps moved or mounted elsewhere.
 //   - Anything else may be a move to another disk, a restored volume, or a copy on another machine. To refuse could
 //     stop the only owner's uploads, so it continues, with a warning.
@@ -30,20 +31,22 @@ func (t *Tier) original() (dir string, doubtful bool) {
 	if err != nil || t.replicated() {
 		return "", false
 	}
-	hasMoved := string(mark) != t.location()
-	_, path, _ := strings.Cut(strings.TrimSuffix(string(mark), "\n"), " ")
-	if hasMoved && !isSameDirectory(path, t.dir) && t.sharesBucket(path) {
+	origin, lastPlace := t.readOrigin()
+	for _, place := range []string{string(mark), lastPlace} {
+		_, path, _ := strings.Cut(strings.TrimSuffix(place, "\n"), " ")
+		if path == "" || place == t.location() || isSameDirectory(path, t.dir) || !t.sharesBucket(path) {
+			continue
+		}
 		// A second mount of a share differs only in its device, like a snapshot of the file system.
 		if id := disk.FileID(t.fsys, path); id != 0 && id == disk.FileID(t.fsys, t.dir) {
 			return "", true
 		}
 		return path, false
 	}
-	origin, err := streamdir.Read(t.fsys, t.originPath(), streamdir.SmallMax)
-	if err != nil {
-		return "", hasMoved
+	if origin == "" {
+		return "", string(mark) != t.location()
 	}
-	return "", string(origin) != t.origin()
+	return "", origin != t.origin()
 }
 
 func isSameDirectory(a, b string) bool {
@@ -54,11 +57,30 @@ func isSameDirectory(a, b string) bool {
 
 func (t *Tier) originPath() string { return filepath.Join(t.dir, metafile.Tier, metafile.TierOrigin) }
 
-func (t *Tier) origin() string { return fmt.Sprintf("%x\n", disk.Origin(t.fsys, t.locationPath())) }
+func (t *Tier) origin() string { return fmt.Sprintf("%x", disk.Origin(t.fsys, t.locationPath())) }
+
+// readOrigin returns the marked origin, and the last location at which the directory had it. They are "" if unknown.
+func (t *Tier) readOrigin() (origin, place string) {
+	text, _ := streamdir.Read(t.fsys, t.originPath(), streamdir.SmallMax)
+	origin, place, _ = strings.Cut(string(text), "\n")
+	return origin, place
+}
+
+// followMove records the new place of a directory that was renamed, so that its later copies find it. The mark itself
+// stays: see keep.go.
+func (t *Tier) followMove() {
+	origin, place := t.readOrigin()
+	if origin != t.origin() || place == t.location() {
+		return
+	}
+	if original, doubtful := t.original(); original == "" && !doubtful && t.hasRoom() {
+		_ = t.markOrigin() // a later call tries again
+	}
+}
 
 // markOrigin follows each new mark. A crash in between leaves a warning, which an adoption ends.
 func (t *Tier) markOrigin() error {
-	return disk.Replace(t.fsys, t.originPath(), disk.Content([]byte(t.origin())))
+	return disk.Replace(t.fsys, t.originPath(), disk.Content([]byte(t.origin()+"\n"+t.location())))
 }
 
 // sharesBucket reports whether dir has this stream, with the same bucket.

@@ -16,9 +16,11 @@ import (
 // hideOriginal makes a copy look like one on another machine.
 func hideOriginal(t *testing.T, copied string) {
 	t.Helper()
-	mark := filepath.Join(copied, metafile.Tier, metafile.TierLocation)
-	if b, err := os.ReadFile(mark); err == nil {
-		noError(t, os.WriteFile(mark, append(bytes.TrimSpace(b), "-elsewhere\n"...), 0o600))
+	for _, name := range []string{metafile.TierLocation, metafile.TierOrigin} {
+		mark := filepath.Join(copied, metafile.Tier, name)
+		if b, err := os.ReadFile(mark); err == nil {
+			noError(t, os.WriteFile(mark, append(bytes.TrimSpace(b), "-elsewhere\n"...), 0o600))
+		}
 	}
 }
 
@@ -34,6 +36,13 @@ func TestOnlyAProvenCopyLosesItsUploads(t *testing.T) {
 			dest := filepath.Join(filepath.Dir(k.dir), "renamed")
 			noError(k.t, os.Rename(k.dir, dest))
 			return dest
+		}},
+		"a copy beside an original that was renamed": {refused: true, relocate: func(k *keptStream) string {
+			dest := filepath.Join(filepath.Dir(k.dir), "renamed")
+			noError(k.t, os.Rename(k.dir, dest))
+			k.dir = dest
+			k.tier(dest).markFirstLocation() // as each upload does
+			return k.copyBeside()
 		}},
 		"a symbolic link": {relocate: func(k *keptStream) string {
 			dest := filepath.Join(k.t.TempDir(), "fills")
@@ -54,8 +63,9 @@ func TestOnlyAProvenCopyLosesItsUploads(t *testing.T) {
 				if uploaded {
 					noError(t, errorOf(k.serve(k.dir)))
 				}
+				relocated := c.relocate(k)
 				original := k.dir
-				k.dir = c.relocate(k)
+				k.dir = relocated
 				k.add(0)
 				var log strings.Builder
 				tier := openTier(t, k.dir, k.m, Options{Logger: slog.New(slog.NewTextHandler(&log, nil))})

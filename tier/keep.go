@@ -68,6 +68,8 @@ func (t *Tier) markFirstLocation() {
 		_ = t.markLocation()
 	} else if _, err := t.fsys.Stat(t.originPath()); errors.Is(err, fs.ErrNotExist) && !t.moved() && t.hasRoom() {
 		_ = t.markOrigin() // the mark is from release 8 or earlier
+	} else {
+		t.followMove()
 	}
 }
 
