@@ -209,6 +209,32 @@ func TestInferenceJudgesEveryColumn(t *testing.T) {
 	}
 }
 
+func TestNoiseRoundsNoOtherColumn(t *testing.T) {
+	o := importer.Options{Map: []string{"px=Price:2"}}
+	_, err := emptySite(t).infer(direct, o, usualHeader+tradedAt+",ACME,Buy,0.30000000000000004,10.125")
+	if !errors.Is(err, importer.ErrUndecided) {
+		t.Errorf("%v, want a question about the price", err)
+	}
+}
+
+func TestSumsAndSignsInFlags(t *testing.T) {
+	const file = "ts,a,b,text\n" + tradedAt + ",-1.5,0.25,\"Sold 1,000 at 5%\"\n"
+	for spec, want := range map[string]string{
+		"x=a:abs:2": "1.5", "x=a:neg:plus=b:2": "1.75", "x=a:minus=b:plus=a:2": "-3.25", "x=a:cash": "0", "x=b:cash": "1",
+		"x=text:begins={So=3,sold=4}": "4", "x=text:begins={Bought=0}": "begins with none",
+		"x=a:text:plus=b": "belong to a column of numbers", "x=a:neg:u32": "kind i64",
+	} {
+		s := emptySite(t)
+		_, err := s.infer(direct, importer.Options{Preset: "csv", TimeColumn: "ts", Map: []string{spec}}, file)
+		if err != nil && (len(want) < 6 || !strings.Contains(err.Error(), want)) {
+			t.Errorf("%s: %v, want %s", spec, err, want)
+		}
+		if err == nil && s.stored("x") != "2026-10-13T15:00 "+want {
+			t.Errorf("%s: stored %s, want %s", spec, s.stored("x"), want)
+		}
+	}
+}
+
 func TestTotalIsNoLostQuantity(t *testing.T) {
 	notes := must(emptySite(t).infer(direct, importer.Options{}, usualHeader+tradedAt+",ACME,Buy,3,10.5\nTotal,,,3,"))
 	if strings.Contains(notes, "warning") {

@@ -64,6 +64,7 @@ type inference struct {
 	time               *column // nil until it is chosen
 	times              reading // of the records
 	hasNoise           bool    // a number needs rounding only because of floating point
+	inexact            *column // it has more decimals than its stated field; may be nil
 
 	questions []*importing.Question
 }
@@ -128,7 +129,7 @@ func (in *inference) inferTable(ctx context.Context, t *table) error {
 	}
 	in.mapStatedFields()
 	in.Settings.Values.Numbers = in.numbers
-	in.Settings.Values.Round = in.Settings.Values.Round || in.hasNoise
+	in.roundNoise()
 	in.Unused = append([]string{}, t.lists...)
 	for _, c := range t.columns {
 		if !c.kept && c.name != "" {

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"unicode"
 
+	"example.com/ledger/importer/internal/source"
 	"example.com/ledger/internal/text/values"
 )
 
@@ -173,6 +174,15 @@ func (in *inference) measure(c *column) (e extent) {
 	return e
 }
 
+// roundNoise turns on --round, which applies to all columns, if that loses nothing but noise.
+func (in *inference) roundNoise() {
+	if in.hasNoise && in.inexact != nil {
+		in.ask(fmt.Sprintf("%q has more decimals than its field: allow rounding", in.inexact.name), "--round").
+			Offer("round them", "--round")
+	}
+	in.Settings.Values.Round = in.Settings.Values.Round || in.hasNoise
+}
+
 // The digits of a decimal field. Eight decimals are the finest that most venues use, and leave room for 92 billion.
 const (
 	fieldDigits = 18
@@ -195,6 +205,12 @@ func (in *inference) scaleFor(field string, columns ...*column) string {
 	if e.decimals > scale && e.decimals <= usualScale+spareDigits && e.decimals+e.whole <= fieldDigits {
 		scale = e.decimals
 	}
+	isStated := strings.Contains(in.stated[field], ":")
+	if isStated {
+		if m, err := source.ParseMapping(field + "=" + in.stated[field]); err == nil && len(m.Fields) > 0 {
+			scale = int(m.Fields[0].Scale)
+		}
+	}
 	given := map[string]*uint8{"px": in.given.PxScale, "qty": in.given.QtyScale}[field]
 	if m, exists := in.member(field); exists {
 		scale = int(m.Scale)
@@ -202,13 +218,14 @@ func (in *inference) scaleFor(field string, columns ...*column) string {
 	if given != nil {
 		scale = int(*given)
 	}
-	isStated := strings.Contains(in.stated[field], ":")
 	switch {
 	case e.decimals <= scale, in.Settings.Values.Round:
 	case e.meant <= scale && !in.givesConversion(field):
 		in.hasNoise = true
 		in.note("%q has the noise of floating point in its last digits, which is rounded away", c.name)
-	case !isStated:
+	case isStated: // the import names the row, unless it rounds
+		in.inexact = c
+	default:
 		in.ask(fmt.Sprintf("%q has up to %d decimals, and the field %s holds %d: allow rounding", c.name, e.decimals,
 			field, scale), "--round").Offer("round them", "--round")
 	}
