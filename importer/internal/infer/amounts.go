@@ -207,7 +207,8 @@ func (in *inference) chooseAmong(role string, candidates []*column, deviation fu
 			return confirmed[0]
 		}
 	}
-	in.askColumn(role, fmt.Sprintf("the %s may be in any of %s", roles.Word(role), listed(namesOf(candidates))), candidates...)
+	in.askColumn(role, fmt.Sprintf("the %s may be in any of %s", roles.Word(role), listed(namesOf(candidates))),
+		candidates...)
 	return nil
 }
 

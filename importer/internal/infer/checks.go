@@ -27,7 +27,8 @@ func (in *inference) checkPrices() {
 	dropsSign := slices.Contains(strings.Split(in.stated[field], ":"), "abs")
 	if !dropsSign && in.anyRecord(func(r *row) bool { return in.isNegative(r, in.px) }) {
 		text := fmt.Sprintf("%q has negative values, which may be prices or payments", in.px.name)
-		in.doubt(roles.Price, text).Offer("drop their signs", "--map", fmt.Sprint(field, "=", in.px.name, ":abs:", usualScale))
+		in.doubt(roles.Price, text).Offer("drop their signs",
+			"--map", fmt.Sprint(field, "=", in.px.name, ":abs:", usualScale))
 	}
 	ends := in.columnsNamed(closing)
 	if slices.ContainsFunc(ends, anyPrice.names) && slices.ContainsFunc(ends, anyTime.names) {

@@ -28,7 +28,8 @@ func (in *inference) judgeUnusedColumns() {
 }
 
 var (
-	timeOfDay    = regexp.MustCompile(`(?i)^([01]?\d|2[0-3])(:[0-5]\d|h[0-5]\d|\.[0-5]\d\.[0-5]\d)[\d:.,]*\s*[\pL. ]{0,5}$`)
+	timeOfDay = regexp.MustCompile(`(?i)^([01]?\d|2[0-3])(:[0-5]\d|h[0-5]\d|\.[0-5]\d\.[0-5]\d)` +
+		`[\d:.,]*\s*[\pL. ]{0,5}$`)
 	clockInDigit = regexp.MustCompile(`^([01]?\d|2[0-3])\.?[0-5]\d([0-5]\d\d*)?$`)
 )
 
@@ -183,7 +184,7 @@ func (in *inference) holdsTickers(c *column) bool {
 	return !venueName.names(c) && in.allRecords(func(r *row) bool { return ticker.MatchString(r.cell(c)) })
 }
 
-// symbolByPrices returns the only column of codes that sorts the prices, unless a better name than "Name" has the symbol.
+// symbolByPrices returns the only column of codes that sorts the prices, unless a good name has the symbol.
 func (in *inference) symbolByPrices(named []*column) *column {
 	var symbol *column
 	if len(named) > 0 {
