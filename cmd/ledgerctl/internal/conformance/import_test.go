@@ -30,7 +30,7 @@ var importCoverage = map[string]string{
 	"Schema": "import-exports", "History": "import-exports", "Partitions": "import-folders", "Key": "import-folders",
 	"Tier": "import-history", "Retention": "import-history", "Layout": "import-history", "Capacity": "import-history",
 	"Compaction": "import-compacted", "AppendTime": "import-append-time",
-	"Durability": "", "SyncEvery": "", "Backlog": "", "Journals": "", "FirstSeq": "",
+	"Durability": "", "SyncEvery": "", "Backlog": "", "Journals": "", "FirstSeq": "", "AnyDurability": "",
 }
 
 func TestImportCoversEverySetting(t *testing.T) {
