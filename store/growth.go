@@ -41,7 +41,14 @@ func (s *Stream) watchGrowth(ctx context.Context, field string, codes []uint64) 
 // watchLookalikes warns of the first string that may have become a second name by accident.
 func (s *Stream) watchLookalikes(field string, entries []dictionary.Entry) {
 	w, canWarn := s.store.backend.(warner)
+	var stated map[string]string // such as "0" for a new order in FIX
+	if h := s.Versions(); h.Meanings() != nil {
+		stated = h.Meanings().Values[h.Original(field)]
+	}
 	for _, e := range entries {
+		if stated[e.Text] != "" {
+			continue
+		}
 		if warning := dictfile.LookalikeWarning(field, e.Text); warning != "" && canWarn {
 			w.Warn(s.name + ": " + warning)
 			return

@@ -259,3 +259,16 @@ func TestRegisterRefusesMistakes(t *testing.T) {
 	must(store.Ensure[countedOrder](t.Context(), newFixture(t, false, 0, 16).db, "c", store.Config{}))
 	wantText(t, store.Register[countedOrder](map[string]string{"TS": "ts"}), schema.ErrSchema, "in use")
 }
+
+func TestStatedZeroIsNoLookalike(t *testing.T) {
+	type state struct {
+		TS     time.Time
+		Status string `ledger:"status,dict,open=0,filled=2"`
+		Desk   string `ledger:"desk,dict"`
+	}
+	withWarnings(t, func(t *testing.T, db *store.Store, warned func(...string)) {
+		states := must(store.Ensure[state](t.Context(), db, "s", store.Config{}))
+		must(states.Append(t.Context(), []state{{tradingDay, "0", "0"}}))
+		warned(`the desk "0" is stored as a name`)
+	})
+}
