@@ -2,6 +2,7 @@ package query
 
 import (
 	"slices"
+	"strconv"
 
 	"example.com/ledger/internal/roles"
 )
@@ -105,7 +106,7 @@ func valuesOfWord(codes *roles.Codes, word token, o op) (values []token, _ error
 	isOrdered := o != opEq && o != opNe && o != opIn
 	switch {
 	case codes.IsStandard:
-		return []token{{kind: tokValue, text: WholeValue(uint64(code)).String(), pos: word.pos}}, nil
+		return []token{{kind: tokValue, text: strconv.Itoa(int(code)), pos: word.pos}}, nil
 	case isOrdered:
 		return nil, badAt(word.pos, "the words of %s have no order: compare them with ==, != or in", codes.Field.Name)
 	case !codes.IsStated && !codes.AreStrings:

@@ -106,13 +106,9 @@ func Lifecycle(ctx context.Context, orders, fills *Query, order uint64, o Lifecy
 		of = []string{orders.field(roles.Order)}
 	}
 	if fills != nil && len(ff) == 0 {
-		for _, name := range []string{"taker", "maker", "taker_order", "maker_order"} {
-			if err := fills.checkRole(name, "--fill-field"); err != nil {
-				return nil, fmt.Errorf("fills: %w", err)
-			}
-			if hasField(fills.s, name) {
-				ff = append(ff, name)
-			}
+		var err error
+		if ff, err = fills.partyFields(); err != nil {
+			return nil, fmt.Errorf("fills: %w", err)
 		}
 	}
 	ofOrders := o
@@ -143,6 +139,19 @@ func Lifecycle(ctx context.Context, orders, fills *Query, order uint64, o Lifecy
 		}
 	}
 	return mergeEvents(orders, asked, done), nil
+}
+
+// partyFields returns the usual fields in which a fill names its orders.
+func (q *Query) partyFields() (fields []string, _ error) {
+	for _, name := range []string{"taker", "maker", "taker_order", "maker_order"} {
+		if err := q.checkRole(name, "--fill-field"); err != nil {
+			return nil, err
+		}
+		if hasField(q.s, name) {
+			fields = append(fields, name)
+		}
+	}
+	return fields, nil
 }
 
 // isExecution reports whether a record in a stream of orders is a trade.

@@ -7,9 +7,7 @@ import (
 	"iter"
 	"math"
 	"slices"
-	"strconv"
 
-	"example.com/ledger/internal/keytable"
 	"example.com/ledger/internal/roles"
 	"example.com/ledger/schema"
 	"example.com/ledger/shapes"
@@ -75,14 +73,6 @@ type orderSource struct {
 	amended    map[recordPlace]*netFill
 	byExec     map[dayExec]*netFill // the same, for the copies of a fill
 	hasGap     bool                 // since the last event
-}
-
-// A nameColumn is a field with the IDs of orders.
-type nameColumn struct {
-	schema.Member
-	table     *nameTable
-	at, words int      // in orderSource.fields
-	ids       []uint32 // of the current rows
 }
 
 // noValues stands for a field that the stream lacks.
@@ -165,86 +155,6 @@ func (r *orderRun) newSource(q *Query, holds Pred, d Dictionary) (*orderSource, 
 		return s, s.bindStates(q)
 	}
 	return s, nil
-}
-
-// findScope returns the numbers within whose values an ID is unique: the session, or as in a book the symbol and the
-// venue. Records may omit those beside a text ID, which then stands alone.
-func (r *orderRun) findScope(ctx context.Context, order schema.Member) (scope []int, err error) {
-	if r.isReports {
-		return []int{ofSource}, nil
-	}
-	columns := []int{ofSource, ofSymbol}
-	if r.holdsStates {
-		columns = append(columns, ofAccount)
-	}
-	for _, column := range columns {
-		name := r.own.members[column].Name
-		isOmitted := name == "" || (!r.bySeq && cmp.Or(r.fills, r.own).members[column].Name == "")
-		if !isOmitted && (order.Kind.IsID() || hasStrings(r.o.OrderDictionary, order.Name)) {
-			if isOmitted, err = r.hasRecord(ctx, Eq(name, 0)); err != nil {
-				return nil, err
-			}
-		}
-		if !isOmitted {
-			scope, r.scope = append(scope, column), append(r.scope, name)
-		}
-	}
-	return scope, nil
-}
-
-// bindNames prepares the tables of IDs.
-func (r *orderRun) bindNames(ctx context.Context) error {
-	order, client, prior := r.q.role(roles.Order), r.q.role(roles.Client), r.q.role(roles.Prior)
-	scope, err := r.findScope(ctx, order)
-	r.ids, r.clients = &nameTable{field: order, scope: scope}, &nameTable{field: client, scope: scope}
-	if r.holdsStates && client.Name != "" { // as in FIX, the prior ID is then the client's, and the order keeps its own
-		prior = schema.Member{}
-	}
-	priors := r.ids
-	if r.isReports {
-		priors = r.clients
-		r.own.ref = r.own.addWords(r.q.role("ref"))
-	}
-	err = cmp.Or(err, r.own.addName(order, r.ids), r.own.addName(client, r.clients), r.own.addName(prior, priors))
-	for i := 0; r.fills != nil && i < len(r.o.FillFields); i++ {
-		m, found := r.fills.q.s.Member(r.o.FillFields[i])
-		if !found {
-			return noField(r.fills.q.s, r.o.FillFields[i], 0)
-		}
-		err = cmp.Or(err, r.fills.addName(m, r.ids))
-	}
-	for _, t := range []*nameTable{r.ids, r.clients} {
-		t.Table = keytable.New(len(scope)+max(1, t.words), []uint64{0}, r.mem)
-	}
-	return err
-}
-
-func (s *orderSource) addName(m schema.Member, t *nameTable) error {
-	n := nameColumn{Member: m}
-	if m.Name != "" && t.field.Name != "" {
-		if m.Kind.IsID() != t.field.Kind.IsID() || isText(m.Kind) != isText(t.field.Kind) {
-			return fmt.Errorf("%w: %s (%v) cannot hold the IDs of %s (%v)", ErrInvalid, m.Name, m.Kind,
-				t.field.Name, t.field.Kind)
-		}
-		n = s.addWords(m)
-		t.words = max(t.words, n.words)
-	}
-	n.table, n.ids = t, make([]uint32, rowsWindow)
-	s.names = append(s.names, n)
-	return nil
-}
-
-// addWords makes the scan read the words of a field that are in use.
-func (s *orderSource) addWords(m schema.Member) nameColumn {
-	c, _ := lookupAny(s.q.s, m.Name, 0)
-	if s.run.o.Events == nil { // a survey would cost more than it saves
-		c.kind = s.q.survey(always).usedKind(c)
-	}
-	at := len(s.fields)
-	for _, word := range c.words(s.q.s) {
-		s.fields = append(s.fields, word.name)
-	}
-	return nameColumn{Member: m, at: at, words: len(s.fields) - at}
 }
 
 // findAmendments learns the net values of fills. The scan still reads the stored ones, which have changed the book.
@@ -399,110 +309,4 @@ func (s *orderSource) appendParties(events []orderEvent, e orderEvent, rows *Row
 		}
 	}
 	return events
-}
-
-// name sets the IDs of an event. For executions, it follows executionRoles.orderIDs.
-func (s *orderSource) name(e *orderEvent, rows *Rows, i int) {
-	order, client, prior := &s.names[0], &s.names[1], &s.names[2]
-	e.order, e.client, e.prior = order.id(rows, i), client.id(rows, i), prior.id(rows, i)
-	if !s.run.isReports {
-		if !order.Kind.IsID() { // in a book, 0 is an ID like any other
-			e.order = nameID(order.ids[i] + 1)
-		}
-		return
-	}
-	if e.isCopy() {
-		_, exec := prior.table.describe(e.prior, nil)
-		e.net, e.prior = s.byExec[dayExec{e.day, string(exec)}], 0
-	}
-	if isEmpty := e.kind != shapes.Replace && prior.placeholder(rows, i) != ""; isEmpty || e.prior == e.client {
-		e.prior = 0
-	}
-	isUndecided := e.kind == shapes.Reject || e.kind == shapes.Pending
-	if text := order.placeholder(rows, i); text != "" && (isUndecided || text == "NONE") {
-		e.order = 0
-	}
-	if text := client.placeholder(rows, i); text != "" && text != "0" {
-		e.client = 0
-	}
-}
-
-// numberNames sets the ids of each nameColumn.
-func (s *orderSource) numberNames(rows *Rows) error {
-	padding := (&Rows{vals: [][]int64{noValues[:]}, n: rows.n}).keyWords(0)
-	hasValue := func(word []int64) bool { return !slices.Equal(word[:rows.n], noValues[:rows.n]) }
-	var scope [][]uint64
-	for _, column := range s.run.ids.scope {
-		if s.run.bySeq && s == s.run.fills {
-			return nil
-		}
-		scope = append(scope, s.recoded(rows, slices.Index(s.fields, s.members[column].Name), s.run.own.members[column]))
-	}
-	for _, n := range s.names {
-		isEmpty := n.words == 0 || (n.Kind.IsID() && !slices.ContainsFunc(rows.vals[n.at:][:n.words], hasValue))
-		if isEmpty { // as prior mostly is
-			continue
-		}
-		keys := slices.Clone(scope)
-		for word := range n.words {
-			keys = append(keys, s.recoded(rows, n.at+word, n.table.field))
-		}
-		keys = append(keys, slices.Repeat([][]uint64{padding}, n.table.words-n.words)...)
-		if err := n.table.Insert(keys, n.ids[:rows.n]); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-func hasStrings(d Dictionary, field string) bool { return d != nil && d.Has(field) }
-
-// recoded returns a column with the codes that its strings have in a field of the stream of orders.
-func (s *orderSource) recoded(rows *Rows, column int, to schema.Member) []uint64 {
-	from, codes, theirs := s.fields[column], rows.keyWords(column), s.run.own.strings
-	isSame := s == s.run.own && from == to.Name
-	isNamed := hasStrings(s.strings, from)
-	if areNumbers := !isNamed && !hasStrings(theirs, to.Name); isSame || areNumbers {
-		return codes
-	}
-	codes = slices.Clone(codes)
-	for i, code := range codes {
-		text, hasText := "", false
-		if isNamed {
-			text, hasText = s.strings.Text(from, code)
-		}
-		if !hasText {
-			text = strconv.FormatUint(code, 10)
-		}
-		if other, found := codeOfID(theirs, to.Name, text); found {
-			codes[i] = other
-		} else if hasText && hasStrings(theirs, to.Name) {
-			codes[i] = ^code // which no string has
-		}
-	}
-	return codes
-}
-
-// id returns the name in a row, or 0 if the field is empty.
-func (n *nameColumn) id(rows *Rows, i int) nameID {
-	for _, word := range rows.vals[n.at : n.at+n.words] {
-		if word[i] != 0 {
-			return nameID(n.ids[i] + 1)
-		}
-	}
-	return 0
-}
-
-// placeholder returns the text in a row if isPlaceholder holds for it. The first letter rules out most.
-func (n *nameColumn) placeholder(rows *Rows, i int) string {
-	if n.words == 0 || uint64(rows.vals[n.at][i])>>56 != 0 {
-		return ""
-	}
-	switch byte(rows.vals[n.at][i]) {
-	case '0', 'N', 'n', 'U', 'u':
-		if _, text := n.table.describe(n.id(rows, i), nil); isPlaceholder(string(text)) {
-			return string(text)
-		}
-	}
-	return ""
 }

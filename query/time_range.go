@@ -26,10 +26,32 @@ func (n *node) firstTime(s *schema.Schema) (first int64, isRange bool) {
 			first, isRange = min(first, own), isRange && limits
 		}
 		return first, isRange
+	case opNot:
+		return n.kids[0].firstTimeOutside(s)
 	case opLt, opLe:
 		return math.MinInt64, n.field == "ts"
 	case opEq, opIn, opBetween, opGe, opGt:
 		return n.firstValue(s)
+	}
+	return math.MinInt64, false
+}
+
+// firstTimeOutside is firstTime for the records that n rejects.
+func (n *node) firstTimeOutside(s *schema.Schema) (first int64, isRange bool) {
+	opposites := map[op]op{opAnd: opOr, opOr: opAnd, opLt: opGe, opLe: opGt, opGe: opLt, opGt: opLe, opNe: opEq}
+	opposite, hasOpposite := opposites[n.op]
+	switch {
+	case n.bound != nil:
+	case n.op == opNot:
+		return n.kids[0].firstTime(s)
+	case n.op == opBetween:
+		return math.MinInt64, n.field == "ts"
+	case hasOpposite:
+		outside := node{op: opposite, field: n.field, vals: n.vals}
+		for _, kid := range n.kids {
+			outside.kids = append(outside.kids, &node{op: opNot, kids: []*node{kid}})
+		}
+		return outside.firstTime(s)
 	}
 	return math.MinInt64, false
 }

@@ -107,18 +107,7 @@ func schemas() object {
 	text, whole, yes := object{"type": "string"}, object{"type": "integer"}, object{"type": "boolean"}
 	exact := object{"type": "string", "pattern": "^[0-9]+$", "description": "a 64-bit integer"}
 	null := func(o object) object { return object{"oneOf": []any{o, object{"type": "null"}}} }
-	of := func(required string, properties object) object {
-		list := []any{}
-		for name := range strings.FieldsSeq(required) {
-			list = append(list, name)
-		}
-		return object{
-			"type":                 "object",
-			"required":             list,
-			"properties":           properties,
-			"additionalProperties": false,
-		}
-	}
+	of := closedObject
 	list := func(o object) object { return object{"type": "array", "items": o} }
 	gap := of("from to reason", object{"from": exact, "to": exact, "reason": text})
 	writer := object{"poisoned": yes}
@@ -173,6 +162,20 @@ func schemas() object {
 			"position": exact, "moves": null(exact), "published_seq": exact, "durable_seq": exact}),
 		"Report":  object{"type": "object", "required": []any{"ok", "problems"}},
 		"Problem": of("title status detail code", problem),
+	}
+}
+
+// closedObject describes an object that has no other properties. Spaces separate the names in required.
+func closedObject(required string, properties object) object {
+	list := []any{}
+	for name := range strings.FieldsSeq(required) {
+		list = append(list, name)
+	}
+	return object{
+		"type":                 "object",
+		"required":             list,
+		"properties":           properties,
+		"additionalProperties": false,
 	}
 }
 

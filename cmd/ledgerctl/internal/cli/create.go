@@ -192,18 +192,22 @@ func (a *app) create(ctx context.Context, dir string, f *createFlags) error {
 			c = d.Config // as the location applied it
 		}
 	}
+	a.noteCreated(dir, s, c, assumed)
+	return nil
+}
+
+func (a *app) noteCreated(dir string, s *schema.Schema, c store.Config, assumesSides bool) {
 	each := ""
 	if c.Partitions > 0 {
 		each = fmt.Sprintf("%d partitions by %s, each ", c.Partitions, c.Key)
 	}
 	a.note("created %s: %s%s; %s", dir, each, s, settings(c))
-	if assumed {
+	if assumesSides {
 		a.note("in side, 0 is taken for buy and 1 for sell; for other codes, run: "+
 			"ledgerctl alter %s --values 'side:{1=buy,2=sell}'", dir)
 	} else if stated := roles.Spell(versionsOf(c)); stated != "" {
 		a.note("meanings: %s", stated)
 	}
-	return nil
 }
 
 // assumesSides reports whether the flags define an integer field side without saying what its values mean.
