@@ -104,6 +104,9 @@ public final class Batch {
      */
     public Batch add(Batch from, int record) {
         if (!from.schema.equals(schema)) {
+            if (from.schema.owns(schema.time)) {
+                throw new IllegalArgumentException("the record's stream states other meanings: copy it by its fields");
+            }
             throw new IllegalArgumentException("the record has the schema " + from.schema + ", and not " + schema);
         }
         rows.add(from.rows, from.offsetOf(record, schema.seq), schema.width);
@@ -176,8 +179,8 @@ public final class Batch {
         CharSequence value = text == null ? "" : text;
         try {
             switch (field.form) {
-                case STRING -> putDictionaryString(field, value.toString());
-                case CHARS -> putChars(at, field, value);
+                case STRING -> putDictionaryString(field, Values.string(schema, field, value).toString());
+                case CHARS -> putChars(at, field, Values.string(schema, field, value));
                 case UUID -> putUuid(at, value.isEmpty() ? new UUID(0, 0) : Texts.parseUuid(value.toString()));
                 case NUMBER, TIME -> putName(field, value);
             }
@@ -199,7 +202,8 @@ public final class Batch {
     public Batch putString(Field field, byte[] text, int offset, int length) {
         Objects.checkFromIndexSize(offset, length, text.length);
         int at = recordFor(field) + field.offset;
-        if (field.form == Form.CHARS && rows.setAscii(at, field.size, text, offset, length)) {
+        boolean isPlain = field.form == Form.CHARS && !schema.meanings.words().containsKey(field.name());
+        if (isPlain && rows.setAscii(at, field.size, text, offset, length)) {
             return this;
         }
         try {
@@ -210,7 +214,9 @@ public final class Batch {
     }
 
     private void putName(Field field, CharSequence name) {
-        if (!Codes.applyTo(field.name()) || Codes.of(field.name(), name.toString()) == null) {
+        String role = schema.meanings.unstatedRole(field);
+        boolean isStandardName = role != null && Codes.of(role, name.toString()) != null;
+        if (!isStandardName && !schema.meanings.words().containsKey(field.name())) {
             throw new IllegalArgumentException(
                     "it takes numbers; for dictionary strings, open the stream with :dict or @Dict on the field");
         }
@@ -242,7 +248,8 @@ public final class Batch {
      * @param field the field
      * @param value the value. A numeric field takes an integer type, a BigDecimal, a number as text or a Boolean; at
      *     the scale 2, the integer 5 means 5.00. A time takes an Instant, or a Long in the stream's unit. An ID or
-     *     string field takes text, a UUID or an enum. The fields side and kind also take a name or an enum.
+     *     string field takes text, a UUID or an enum. A side or a kind also takes a name or an enum, and stores
+     *     the stream's own value for it. A field with a declared null stores that for null.
      */
     public Batch put(Field field, Object value) {
         int at = recordFor(field) + field.offset;
@@ -256,7 +263,7 @@ public final class Batch {
                 field.write(rows, filling, Values.stored(schema, field, value));
                 return this;
             }
-            text = Values.text(value);
+            text = value instanceof Enum<?> constant ? Values.string(schema, field, constant) : Values.text(value);
         } catch (IllegalArgumentException e) {
             throw refuse(field, e);
         }

@@ -62,6 +62,13 @@ final class Codes {
         return code != null ? code : codes.get(INNER_SEPARATOR.matcher(lower).replaceAll(""));
     }
 
+    /** Returns Ledger's own name for a code in the field side or kind, or null. */
+    static String word(String field, long code) {
+        List<String> all = field.equals("side") ? SIDES : KINDS;
+        String spellings = code >= 0 && code < all.size() ? all.get((int) code) : "";
+        return spellings.isEmpty() ? null : spellings.split(" ", 2)[0];
+    }
+
     /** Returns the constant that is read for each code: that with Ledger's own name, or else the first. */
     static Map<Long, Object> constants(String field, Class<?> type) {
         Map<Long, Object> constants = new HashMap<>();
@@ -71,8 +78,7 @@ final class Codes {
             if (code == null) {
                 continue; // an append refuses it
             }
-            String spellings = (field.equals("side") ? SIDES : KINDS).get(code.intValue());
-            if (!constants.containsKey(code) || spellings.split(" ", 2)[0].equalsIgnoreCase(name)) {
+            if (!constants.containsKey(code) || name.equalsIgnoreCase(word(field, code))) {
                 constants.put(code, constant);
             }
         }

@@ -71,7 +71,7 @@ final class Connection {
         } catch (IOException e) {
             throw fail(e);
         }
-        begin(Wire.HELLO, 0).add("OXLW").addShort(1).addShort(1).addShort(token.length).add(token);
+        begin(Wire.HELLO, 0).add("OXLW").addShort(1).addShort(2).addShort(token.length).add(token);
         finish();
         pinged = true; // Hello stands for a Ping, which may not precede Welcome
         pingedAt = System.nanoTime();

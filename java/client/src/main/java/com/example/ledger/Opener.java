@@ -29,12 +29,18 @@ final class Opener {
         Target newest = nodes.run(c -> Target.open(c, name));
         Target chosen = wanted == null ? newest : newest.in(choose(newest.versions));
         Set<String> stored = stringFields(chosen);
+        Meanings meanings = nodes.run(chosen::meanings);
+        meanings.words().forEach((field, words) -> {
+            if (words.strings() && !chosen.schema.field(field).isId()) { // also before its first string
+                stored.add(field);
+            }
+        });
         List<Field.Spec> specs = new ArrayList<>();
         for (Field field : chosen.schema.fields()) {
             boolean asked = wanted != null && wanted.field(field.name()).isString();
             specs.add(field.spec().withDict(asked || stored.contains(field.name())));
         }
-        return chosen.in(new Version(new Schema(chosen.schema.unit(), specs), chosen.version.names()));
+        return chosen.in(new Version(new Schema(chosen.schema.unit(), specs, meanings), chosen.version.names()));
     }
 
     Target ensure(StreamOptions options) {

@@ -62,6 +62,10 @@ final class Pipeline {
 
     static void checkSchema(Target target, Batch batch) {
         if (!batch.schema.equals(target.schema)) {
+            if (batch.schema.owns(target.schema.time)) {
+                throw new IllegalArgumentException(
+                        "the batch lacks the meanings that " + target.name + " states: create it from that stream");
+            }
             throw new IllegalArgumentException(
                     "the batch has the schema " + batch.schema + ", and " + target.name + " has " + target.schema);
         }

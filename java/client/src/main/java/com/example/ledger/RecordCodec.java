@@ -32,13 +32,17 @@ final class RecordCodec<T> implements Codec<T> {
         MethodHandle getter = MethodHandles.explicitCastArguments( // which turns a boolean into 0 or 1
                 c.getter(), methodType(primitive ? long.class : Object.class, Object.class));
         Field field = schema.field(c.spec().name());
-        return new Column(c.label(), c.type(), field, getter, primitive, constants(c.type(), field));
+        return new Column(c.label(), c.type(), field, getter, primitive, constants(c.type(), schema, field));
     }
 
     /** Returns the constants of an enum by what a field holds for them. */
-    private static Map<?, Object> constants(Class<?> type, Field field) {
+    private static Map<?, Object> constants(Class<?> type, Schema schema, Field field) {
         if (!type.isEnum()) {
             return Map.of();
+        }
+        Meanings.Words words = schema.meanings.words().get(field.name());
+        if (words != null && !words.standard()) {
+            return statedConstants(type, field, words);
         }
         if (field.numeric) {
             Map<Long, Object> byCode = Codes.constants(field.name(), type);
@@ -50,6 +54,25 @@ final class RecordCodec<T> implements Codec<T> {
             byName.put(((Enum<?>) constant).name(), constant);
         }
         return byName;
+    }
+
+    /** A value is read as the constant of its own name, or else of its word, or else the first that spells that. */
+    private static Map<?, Object> statedConstants(Class<?> type, Field field, Meanings.Words words) {
+        Map<Object, Object> constants = new HashMap<>();
+        Map<String, Object> byWord = new HashMap<>();
+        for (Object constant : type.getEnumConstants()) {
+            String name = ((Enum<?>) constant).name();
+            String word = words.spelled(name);
+            if (!byWord.containsKey(word) || word.equalsIgnoreCase(name)) {
+                byWord.put(word, constant);
+            }
+            constants.put(name, constant);
+        }
+        words.byValue().forEach((value, word) -> {
+            Object stored = field.numeric ? (Object) new BigInteger(value).longValue() : value;
+            constants.putIfAbsent(stored, byWord.get(word));
+        });
+        return constants;
     }
 
     @Override

@@ -6,6 +6,8 @@ import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -28,12 +30,20 @@ public final class Schema {
     final Field[] strings;
     final int width;
     final String text;
+    final Meanings meanings;
+    final String encoding;
 
     private final TimeUnit unit;
     private final List<Field> fields;
     private final Map<String, Field> byName = new HashMap<>();
 
     Schema(TimeUnit unit, List<Field.Spec> specs) {
+        this(unit, specs, Meanings.NONE);
+    }
+
+    Schema(TimeUnit unit, List<Field.Spec> specs, Meanings meanings) {
+        this.meanings = meanings;
+        encoding = meanings.encoding();
         this.unit = unit;
         text = (unitName(unit) + specs.stream().map(spec -> " " + spec).collect(Collectors.joining())).intern();
         seq = add(new Field(new Field.Spec("seq", "u64", 0, false), 0, 0, text));
@@ -126,6 +136,53 @@ public final class Schema {
         return byName.containsKey(name);
     }
 
+    /**
+     * {@return the name of the field that the stream states for a role, which is "" if it states that none has it}
+     *
+     * @param role a standard name, such as side, kind, px or qty
+     */
+    public Optional<String> statedField(String role) {
+        return Optional.ofNullable(meanings.roles().get(role));
+    }
+
+    /**
+     * {@return whether the stream states what the values of a field mean}
+     *
+     * @param field the field
+     */
+    public boolean statesWords(Field field) {
+        return meanings.words().containsKey(field.name());
+    }
+
+    /**
+     * {@return the word for a side, a kind or a status, such as buy, if the value has one}
+     *
+     * @param field the field
+     * @param value what {@link Batch#get} returns for it
+     */
+    public Optional<String> word(Field field, Object value) {
+        Meanings.Words words = meanings.words().get(field.name());
+        if (words != null && !words.standard()) {
+            return Optional.ofNullable(value).map(stored -> words.byValue().get(stored.toString()));
+        }
+        String role = words == null ? meanings.unstatedRole(field) : words.role();
+        if (role == null || value == null || field.scale() != 0) {
+            return Optional.empty();
+        }
+        Long code = value instanceof Number number ? (Long) number.longValue() : Codes.of(role, value.toString());
+        return Optional.ofNullable(code).map(known -> Codes.word(role, known));
+    }
+
+    /**
+     * {@return the unscaled value that the stream declares absent in a field, if any}
+     *
+     * @param field the field
+     */
+    public OptionalLong nullOf(Field field) {
+        Long stored = meanings.nulls().get(field.name());
+        return stored == null ? OptionalLong.empty() : OptionalLong.of(stored);
+    }
+
     /** Runs for each value. The texts are interned, because String.equals would make its callers too big to inline. */
     @SuppressWarnings("ReferenceEquality")
     boolean owns(Field field) {
@@ -200,9 +257,10 @@ public final class Schema {
         return Arrays.copyOf(bytes, SHORT_NAME);
     }
 
+    /** Schemas also differ if their streams state other values for words or nulls. */
     @Override
     public boolean equals(Object other) {
-        return other instanceof Schema schema && owns(schema.time);
+        return other instanceof Schema schema && owns(schema.time) && encoding.equals(schema.encoding);
     }
 
     @Override

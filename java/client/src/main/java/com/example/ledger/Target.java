@@ -105,6 +105,12 @@ final class Target {
         return new Version(new Schema(Schema.unitOf(entry.get("schema").get("unit").text()), specs), names);
     }
 
+    /** Asks what the stream states. The result of open has the names of version 1, unless the request has a tag. */
+    Meanings meanings(Connection c) {
+        boolean needsTag = versions.size() > 1 && opened.get("meanings").exists();
+        return Meanings.of(needsTag ? reopen(c).opened : opened, schema);
+    }
+
     SchemaChanges changes() {
         Map<String, Long> defaults = new HashMap<>();
         for (Field field : schema.fields()) {

@@ -15,7 +15,18 @@ final class Values {
     /** Returns the integer that a number or time field stores for a value. */
     static long stored(Schema schema, Field field, Object value) {
         boolean isName = value instanceof CharSequence || value instanceof Enum;
-        if (isName && field.scale() == 0 && Codes.applyTo(field.name())) {
+        Meanings.Words words = isName ? schema.meanings.words().get(field.name()) : null;
+        if (words != null) {
+            String own = words.valueFor(words.spelled(text(value)));
+            if (own == null && text(value).chars().noneMatch(Character::isDigit)) {
+                throw unfit(value, "a number, or one of " + words.listed());
+            }
+            return field.stored(decimal(own == null ? value : own));
+        }
+        if (value == null && schema.nullOf(field).isPresent()) {
+            return schema.nullOf(field).getAsLong();
+        }
+        if (isName && field.scale() == 0 && schema.meanings.unstatedRole(field) != null) {
             Long code = Codes.of(field.name(), text(value));
             if (code != null) {
                 return code;
@@ -40,6 +51,17 @@ final class Values {
             return count;
         }
         throw unfit(value, "an Instant, or a Long in " + schema.unit());
+    }
+
+    /** Returns the string that a field stores for a text, which may be one of the stream's words. */
+    static CharSequence string(Schema schema, Field field, CharSequence text) {
+        Meanings.Words words = schema.meanings.words().get(field.name());
+        return words == null ? text : words.stringFor(text.toString(), false);
+    }
+
+    static String string(Schema schema, Field field, Enum<?> constant) {
+        Meanings.Words words = schema.meanings.words().get(field.name());
+        return words == null ? constant.name() : words.stringFor(constant.name(), true);
     }
 
     static BigDecimal decimal(Object value) {

@@ -22,9 +22,11 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
+import java.util.Random;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutorService;
@@ -92,6 +94,59 @@ class ServerTest {
         if (server != null) {
             server.destroyForcibly().waitFor();
         }
+    }
+
+    enum Way { BUY, SELL }
+
+    record Trade(long ts, @Kind("i8") Way side, @Scale(2) BigDecimal fee) {}
+
+    private static void ctl(String command, String stream, String flags) throws IOException, InterruptedException {
+        List<String> args = new ArrayList<>(List.of(command, location + "/" + stream));
+        args.addAll(List.of(flags.split(" ", -1)));
+        assertEquals(0, ledgerctl(args.toArray(String[]::new)).start().waitFor(), flags);
+    }
+
+    @Test
+    void wordsAreTheStreamsOwnValues() throws IOException, InterruptedException {
+        Random random = new Random(1);
+        for (String kind : List.of("i8", "u16", "u64", "char8", "strings")) {
+            boolean isText = kind.equals("char8") || kind.equals("strings");
+            List<String> values = new ArrayList<>(isText ? List.of("X", "Yes", "z") : List.of("0", "1", "2"));
+            Collections.shuffle(values, random);
+            String name = "own-" + kind;
+            String side = "f" + random.nextInt(1000);
+            ctl("create", name, "--field old:" + (kind.equals("strings") ? "u8" : kind) + " --values old:{"
+                    + values.get(0) + "=buy," + values.get(1) + "=sell}");
+            ctl("alter", name, "--rename old=" + side + " --add fee:i32");
+            ctl("alter", name, "--null fee=-1");
+            LedgerStream<Map<String, Object>> stream = ledger.open(name);
+            Schema schema = stream.schema();
+            Field field = schema.field(side);
+            Batch batch = new Batch(schema);
+            batch.add(1).putString(field, "buy").put(schema.field("fee"), null);
+            batch.add(2).put(field, Way.SELL).put(schema.field("fee"), 4);
+            stream.append(batch);
+            assertEquals(values.get(0), batch.get(0, field).toString());
+            assertEquals("sell", schema.word(field, batch.get(1, field)).orElseThrow());
+            for (String word : List.of("buy", "sell")) {
+                Map<String, String> query = Map.of("select", "max(ts), avg(fee) as fee", "where", side + " == " + word);
+                Object fee = stream.query("query", query).rows().get(0).get("fee");
+                assertEquals(word.equals("buy"), fee == null, kind);
+            }
+            Batch foreign = new Batch(Schema.parse(schema.toString())).add(3);
+            assertThrows(IllegalArgumentException.class, () -> stream.append(foreign));
+        }
+    }
+
+    @Test
+    void enumsHaveTheStreamsOwnCodes() throws IOException, InterruptedException {
+        ctl("create", "ways", "--field side:i8 --field fee:i64:2 --values side:{1=buy,-1=sell,-2=sell} --null fee=0");
+        LedgerStream<Trade> trades = ledger.open("ways", Trade.class);
+        trades.append(List.of(new Trade(1, Way.BUY, null)));
+        assertThrows(IllegalArgumentException.class, () -> trades.append(List.of(new Trade(2, Way.SELL, null))));
+        ledger.open("ways").append(List.of(Map.of("ts", 2L, "side", -2, "fee", 1)));
+        assertEquals(List.of(Way.BUY), trades.find("side", List.of(1)).stream().map(Trade::side).toList());
+        assertEquals(List.of(Way.SELL), trades.find("side", List.of(-2)).stream().map(Trade::side).toList());
     }
 
     private static void signal(String name) throws IOException, InterruptedException {

@@ -23,7 +23,7 @@ final class EarlierVersions {
         changes.renamed().forEach((old, now) -> renamed.put(old, settings.nameInMessages(schema.field(now))));
         renamed.keySet().removeAll(settings.ignored);
         retired.addAll(changes.absent());
-        Field side = Sides.of(schema, changes).side();
+        Sides sides = Sides.of(schema, changes);
         for (Field field : settings.filledFields(schema)) {
             String name = settings.nameInMessages(field);
             renamed.remove(name);
@@ -33,8 +33,13 @@ final class EarlierVersions {
                 nullable.add(name);
             }
             long unscaled = changes.defaults().getOrDefault(field.name(), 0L);
-            if (field.equals(side) && nullable.contains(name) && unscaled == 0) {
-                defaults.put(name, Sides.NONE);
+            if (schema.nullOf(field).isPresent()) { // a null stays one, and only a missing member has a default
+                nullable.remove(name);
+                if (changes.defaults().containsKey(field.name())) {
+                    defaults.put(name, valueOf(field, unscaled));
+                }
+            } else if (field.equals(sides.side()) && nullable.contains(name) && unscaled == 0) {
+                defaults.put(name, sides.none(schema));
             } else if (wasOptional || changes.defaults().containsKey(field.name())) {
                 defaults.put(name, valueOf(field, unscaled));
             }

@@ -50,12 +50,17 @@ final class Messages {
         Times ts = new Times(schema.unit(), null);
         for (Field field : settings.filledFields(schema)) {
             boolean hasCodes = field.equals(sides.side()) || field.name().equals(changes.renamed().get("kind"));
-            boolean takesFlag = field.scale() == 0 && !hasCodes && !NO_FLAGS.contains(field.name());
+            boolean hasRole = NO_FLAGS.stream().anyMatch(role -> hasRole(schema, field, role));
+            boolean takesFlag = field.scale() == 0 && !hasCodes && !hasRole;
             Times times = field.name().equals("ts") ? ts : new Times(schema.unit(), ts);
             inputs.add(new Input(field, settings.nameInMessages(field), isOptional(field), takesFlag, times));
         }
         inputs.sort(Comparator.comparing(input -> input.field.equals(sides.quantity()))); // which needs the side
         names = inputs.stream().map(Input::name).collect(Collectors.toSet());
+    }
+
+    private static boolean hasRole(Schema schema, Field field, String role) {
+        return field.name().equals(role) || field.name().equals(schema.statedField(role).orElse(""));
     }
 
     /**
@@ -82,6 +87,8 @@ final class Messages {
             } else if (value != null) {
                 put(batch, input.field, value);
                 used++;
+            } else if (batch.schema().nullOf(input.field).isPresent()) {
+                batch.put(input.field, null);
             } else if (!input.optional) {
                 throw new IllegalArgumentException(
                         input.name + " is null or missing, and not in " + SinkSettings.OPTIONAL_FIELDS);

@@ -9,18 +9,21 @@ import java.math.BigDecimal;
 /** The rules of docs/reference/values.md for a side and its quantity. A field is null unless it holds numbers. */
 record Sides(Field side, Field quantity) {
     /** The side of a message that has none, because 0 is a purchase. */
-    static final long NONE = 2;
-
-    private static final long SELL = 1;
+    private static final long NONE = 2;
 
     static Sides of(Schema schema, SchemaChanges changes) {
         return new Sides(find("side", schema, changes), find("qty", schema, changes));
     }
 
     private static Field find(String original, Schema schema, SchemaChanges changes) {
-        String name = changes.renamed().getOrDefault(original, original);
+        String name = schema.statedField(original).orElse(changes.renamed().getOrDefault(original, original));
         return schema.fields().stream().filter(f -> f.name().equals(name) && !f.isString() && !f.isId())
                 .findAny().orElse(null);
+    }
+
+    /** Returns the side of a message that has none. A stream with its own codes refuses it unless it has one for it. */
+    Object none(Schema schema) {
+        return schema.statesWords(side) ? "none" : (Object) NONE;
     }
 
     /** Reports whether a side is given by name. Beside a number, a quantity keeps its sign. */
@@ -34,10 +37,14 @@ record Sides(Field side, Field quantity) {
         if (positive == null) {
             return value;
         }
-        if (batch.getUnscaled(0, side) != SELL) {
+        if (!wordOf(batch).equals("sell")) {
             throw new IllegalArgumentException(quantity + ": a negative quantity means a sale, but the side does not");
         }
         return positive;
+    }
+
+    private String wordOf(Batch batch) {
+        return batch.schema().word(side, batch.get(0, side)).orElse("");
     }
 
     /** Returns null unless a value is negative. A binary number keeps its type, which says how exact it is. */

@@ -5,6 +5,7 @@ import com.example.ledger.Field;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.OptionalLong;
 import org.apache.kafka.connect.data.Decimal;
 import org.apache.kafka.connect.data.Schema;
 import org.apache.kafka.connect.data.SchemaBuilder;
@@ -25,7 +26,9 @@ final class Structs {
         fields.addAll(stored.fields());
         String unit = unitOf(stored);
         SchemaBuilder struct = SchemaBuilder.struct().name("ledger.Record");
-        fields.forEach(field -> struct.field(field.name(), schemaOf(field, unit)));
+        for (Field field : fields) {
+            struct.field(field.name(), schemaOf(field, unit, stored.nullOf(field).isPresent()));
+        }
         schema = struct.build();
     }
 
@@ -33,13 +36,16 @@ final class Structs {
         return stored.unit().name().toLowerCase(Locale.ROOT);
     }
 
-    private static Schema schemaOf(Field field, String unit) {
+    private static Schema schemaOf(Field field, String unit, boolean hasNull) {
         if (field.isId() || field.isString()) {
             return Schema.OPTIONAL_STRING_SCHEMA;
         }
         if (field.isTime()) {
             SchemaBuilder time = SchemaBuilder.int64().parameter(UNIT, unit);
             return isOptionalTime(field) ? time.optional().build() : time.build();
+        }
+        if (hasNull) {
+            return isDecimal(field) ? Decimal.builder(field.scale()).optional().build() : Schema.OPTIONAL_INT64_SCHEMA;
         }
         return isDecimal(field) ? Decimal.schema(field.scale()) : Schema.INT64_SCHEMA;
     }
@@ -60,9 +66,21 @@ final class Structs {
         return struct;
     }
 
+    /** A u64 may exceed a long. */
+    private static long bitsOf(Batch batch, int record, Field field) {
+        if (isDecimal(field)) {
+            return batch.getDecimal(record, field).unscaledValue().longValue();
+        }
+        return batch.getLong(record, field);
+    }
+
     private static Object valueOf(Batch batch, int record, Field field) {
         if (field.isId() || field.isString()) {
             return batch.getString(record, field);
+        }
+        OptionalLong declared = batch.schema().nullOf(field);
+        if (declared.isPresent() && declared.getAsLong() == bitsOf(batch, record, field)) {
+            return null;
         }
         if (isDecimal(field)) {
             return batch.getDecimal(record, field);

@@ -1,7 +1,9 @@
 package com.example.ledger.kafka;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNull;
 
+import com.example.ledger.Batch;
 import com.example.ledger.Scan;
 import com.example.ledger.Schema;
 import com.example.ledger.StreamReader;
@@ -18,6 +20,22 @@ class SinkMessagesTest extends WithSink {
         produce(EAST, 3);
         kafka.log(EAST).add(Map.of("ts", 1L, "n", 0.5, "sym", "S1"));
         produce(EAST, 3);
+    }
+
+    @Test
+    void statedMeanings() throws Exception {
+        server.run("create", "fills", "--field way:i8 --field size:i32 --field fee:i32 --field kafka_offset:u64 "
+                + "--role quantity=size --values way:{2=buy,0=sell} --null fee=-1");
+        kafka.log(EAST).add(Map.of("ts", 1L, "way", "BUY", "size", 5, "fee", 0));
+        kafka.log(EAST).add(Map.of("ts", 2L, "way", "sell", "size", -3));
+        kafka.log(EAST).add(Map.of("ts", 3L, "size", 1)); // 2 would be a purchase
+        worker(SinkSettings.OPTIONAL_FIELDS + "=way").drain();
+        assertEquals(List.of(List.of(2L, 5L, 0L), List.of(0L, 3L, -1L)), server.records("fills").stream()
+                .map(r -> List.of(r.get("way"), r.get("size"), r.get("fee"))).toList());
+        assertEquals(1, deadLetters.size());
+        Schema schema = server.ledger().open("fills").schema();
+        Batch absent = new Batch(schema).add(1).put(schema.field("fee"), null);
+        assertNull(new Structs(schema).of(absent, 0).get("fee"));
     }
 
     @Test
