@@ -101,3 +101,41 @@ func TestOwnFieldNames(t *testing.T) {
 	b.do(chromedp.Click(".rows tr:last-child a"))
 	b.shows(".rows td:nth-child(2)", "99")
 }
+
+// TestOwnMeanings has sides, kinds and a null that Ledger's codes would misread.
+func TestOwnMeanings(t *testing.T) {
+	type event struct {
+		Seq                      uint64
+		TS, Paid, Qty, Way, What int64
+	}
+	var fields []schema.Field
+	for _, name := range []string{"paid", "qty", "way", "what"} {
+		fields = append(fields, schema.Field{Name: name, Kind: schema.I64})
+	}
+	own, err := schema.New(schema.Nanosecond, fields...)
+	must(t, err)
+	meanings := &schema.Meanings{Roles: map[string]string{"px": "paid"}, Null: map[string]int64{"paid": -1},
+		Values: map[string]map[string]string{"way": {"1": "buy", "0": "sell"}, "what": {"12": "new", "1": "execute"}}}
+	root := t.TempDir()
+	options := stream.Options{Schema: own, Capacity: capacity, Meanings: meanings}
+	s, err := stream.Create(filepath.Join(root, "own"), options)
+	must(t, err)
+	typed, err := stream.Bind[event](s)
+	must(t, err)
+	events := []event{{0, begin, -1, 100, 1, 12}, {0, begin + 1, 10, 100, 1, 1}, {0, begin + 2, 12, 30, 0, 1}}
+	_, _, err = typed.Append(events)
+	must(t, err)
+	must(t, s.Close())
+
+	b := open(t, browser(t), serve(t, root), 1280)
+	b.goTo("#/own", `document.querySelector('.market canvas')`)
+	b.shows(".tape td:nth-child(2)", "12|10|")
+	b.shows(".tape td:nth-child(4)", "sell|buy|buy")
+	b.shows(".tape td:nth-child(5)", "execute|execute|new")
+	b.mentions("#path", "Positions")
+	b.goTo("#/own/positions", `document.querySelector('.rows a')`)
+	b.do(chromedp.Click(".rows a"))
+	b.shows(".rows td:nth-child(4)", "buy|sell")
+	b.goTo("#/own/query?select=sum(qty)&by=way&where=what==execute", "true")
+	b.shows(".rows td", "sell|30|buy|100")
+}

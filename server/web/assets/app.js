@@ -1,9 +1,9 @@
 // The page: signing in, screens by the address's fragment, theme, zone and keys.
 
 import { ApiError, onState, signIn, streamPath, get } from './api.js';
-import { holdsExecutions, isID } from './codes.js';
+import { isID } from './codes.js';
 import { address, h, notice } from './dom.js';
-import { hasRole, roleOf } from './roles.js';
+import { codesOf, hasRole, holdsOf, roleOf } from './roles.js';
 import { zonePicker } from './time.js';
 
 const all = [
@@ -53,8 +53,10 @@ function place() {
 function hasPositions(facts) {
   const has = (role) => hasRole(facts, role);
   const isOneAccount = has('side') && !has('taker');
-  if (holdsExecutions(facts.schema.fields) || has('taker_acct')) return true;
-  return !has('kind') && (has('account') || isOneAccount);
+  const { what, stated, fills } = holdsOf(facts);
+  const tellsFills = Boolean(fills) || what === 'fills' || (what === 'orders' && !stated);
+  if (has('taker_acct')) return true;
+  return tellsFills && (has('account') || isOneAccount);
 }
 
 // reload shows an address, even if it is the present one.
@@ -96,7 +98,8 @@ async function show() {
       get(streamPath(name), {}, signal),
     ]);
     if (signal.aborted) return;
-    const fields = new Set((facts.schema.fields ?? []).filter((f) => !isID(f)).map((f) => roleOf(facts, f.name)));
+    const isUsable = (f) => !isID(f) || codesOf(facts, f.name);
+    const fields = new Set((facts.schema.fields ?? []).filter(isUsable).map((f) => roleOf(facts, f.name)));
     screens = all.filter((s) => (s.sets || !facts.partitions) && (s.needs ?? []).every((f) => fields.has(f)));
     screens = screens.filter((s) => !s.listed || s.listed(facts));
     $('path').replaceChildren(

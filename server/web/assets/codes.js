@@ -10,7 +10,7 @@ const names = new Map([
   ['kind', kinds.split(',')],
 ]);
 
-// named returns a value as text. Dictionary strings and unknown codes are unchanged.
+// named returns a standard code as text. Strings and unknown codes are unchanged. For stored values, see wordFor.
 export const named = (field, value) => (typeof value === 'number' && names.get(field)?.[value]) || String(value ?? '');
 
 const flags = 'synthetic,hidden,maker done,auction,block,implied,,,correction,bust,aggregate,replay,snapshot,more' +
@@ -36,17 +36,11 @@ const withoutAmounts = ['cancel', 'reduce', 'market', 'halt', 'resume', 'clear',
 // isUnstated reports whether the price or quantity of a kind of event is a zero that stands for none.
 export const isUnstated = (kind, value) => Number(value) === 0 && withoutAmounts.includes(kind.toLowerCase());
 
-// isTrade reports whether a record's price is that of a new trade.
-export function isTrade(record) {
-  if (amendment(record)) return false;
-  return !('kind' in record) || ['execute', 'print'].includes(named('kind', record.kind));
-}
+// isTrade reports whether a record's price is that of a new trade. kind is its word, if the stream has kinds.
+export const isTrade = (record, kind) => !amendment(record) && [undefined, 'execute', 'print'].includes(kind);
 
 // isID reports whether a field of a schema holds IDs, which are text.
 export const isID = (field) => field.kind === 'uuid' || field.kind.startsWith('char');
-
-// executions selects the trades among order events. A print is the execution of a hidden order.
-export const executions = 'kind in ["execute", "print"]';
 
 // amends reports whether a record corrects or voids an earlier trade: FlagCorrect or FlagBust.
 export const amends = (record) => (record.flags & 0x300) !== 0;

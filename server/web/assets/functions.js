@@ -1,8 +1,8 @@
 // The query screen's list of functions, and its example.
 
-import { executions, holdsExecutions, isID } from './codes.js';
+import { holdsExecutions, isID } from './codes.js';
 import { address, facts as list, h } from './dom.js';
-import { fieldFor } from './roles.js';
+import { fieldFor, holdsOf } from './roles.js';
 
 const functions = [
   ['count()', 'The number of records'],
@@ -29,8 +29,11 @@ function exampleFor(facts) {
   const hasNumber = (name) => fields.some((f) => f.name === name && !isID(f));
   const by = fields.some((f) => f.name === sym) && { by: sym };
   const select = `count(), sum(${qty}), vwap(${px},${qty})`;
-  const holdsFills = hasNumber(px) && hasNumber(qty) && !hasNumber('kind');
-  if (holdsExecutions(fields)) return { select, where: executions, ...by, amendments: 'apply' };
+  const { what, fills } = holdsOf(facts);
+  const hasAmounts = hasNumber(px) && hasNumber(qty);
+  const holdsFills = hasAmounts && what === 'fills';
+  if (holdsExecutions(fields)) return { select, where: fills, ...by, amendments: 'apply' };
+  if (hasAmounts && fills) return { select, where: fills, ...by };
   return { select: holdsFills ? select : 'count(), min(ts), max(ts)', ...by };
 }
 

@@ -9,7 +9,7 @@ import { pagedTable } from './paged.js';
 import { seenBy } from './parties.js';
 import { saveRecords } from './record-file.js';
 import { recordCell, recordColumns } from './records.js';
-import { fieldFor, hasRole } from './roles.js';
+import { fieldFor, hasRole, holdsOf } from './roles.js';
 import { offerSorting, sorted } from './sorting.js';
 import { equalsFor } from './symbols.js';
 
@@ -34,7 +34,6 @@ const deskWarnings = ({ gaps, notes }) => warnings({ gaps, notes: notes.map(forD
 
 // fillsFor returns a function that writes the condition for the fills of one of some positions.
 async function fillsFor(stream, rows) {
-  const { fields } = stream.facts.schema;
   const has = (role) => hasRole(stream.facts, role);
   const equalsOf = (name, key) => equalsFor(stream, name, rows.map((p) => p[key]));
   const parties = [takerOf(stream.facts), 'maker_acct'].filter(has);
@@ -44,7 +43,7 @@ async function fillsFor(stream, rows) {
     const owned = accounts.map((equals) => equals(position.account)).join(' || ');
     const conditions = owned ? [`(${owned})`] : [];
     if (symbol) conditions.push(symbol(position.sym));
-    if (holdsExecutions(fields)) conditions.push('kind == "execute"');
+    if (holdsOf(stream.facts).fills) conditions.push(holdsOf(stream.facts).fills);
     return conditions.join(' && ') || 'seq >= 0';
   };
 }

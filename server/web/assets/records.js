@@ -1,8 +1,8 @@
 // The columns and cells of a table of records.
 
-import { amendment, flagNames, hasStandardFlags, isID, isText, isUnstated, named } from './codes.js';
+import { amendment, flagNames, hasStandardFlags, isID, isText, isUnstated } from './codes.js';
 import { address, badge, exact, h, shownAs } from './dom.js';
-import { fieldFor, roleOf } from './roles.js';
+import { codesOf, fieldFor, roleOf, shownFor, wordFor } from './roles.js';
 import { full } from './time.js';
 
 const firstNames = ['ts', 'px', 'qty', 'bid_px', 'ask_px', 'bid_qty', 'ask_qty', 'sym', 'side', 'kind', 'order'];
@@ -39,11 +39,12 @@ export const recordColumns = (facts, market) =>
     return {
       key,
       role,
+      facts,
       namesFlags,
       heading: headingOf(key),
       field,
       name: titles.get(key) ?? key,
-      num: !['sym', 'side', 'kind'].includes(role) && (key === 'seq' || (field && !isID(field))),
+      num: role !== 'sym' && !codesOf(facts, key) && (key === 'seq' || (field && !isID(field))),
       mono: key === 'ts' || (field && isID(field)),
       kind: namesFlags ? 'words' : { sym: 'sym', ts: 'whole' }[role],
     };
@@ -59,15 +60,22 @@ function flagsCell(record) {
   return marked ? shownAs(marked, badge(marked, 'warn'), others && ` ${others}`) : shownAs(record.flags, others);
 }
 
+// kindOf returns the word for a record's kind, if its stream has kinds.
+export function kindOf(facts, record) {
+  const field = fieldFor(facts, 'kind');
+  return field in record ? wordFor(facts, field, record[field]) : undefined;
+}
+
 // recordCell shows a value of a record in a stream. An ID leads to its order. A column can have its own cell.
-export function recordCell(stream, record, { key, role, field, cell, namesFlags }) {
+export function recordCell(stream, record, { key, role, facts, field, cell, namesFlags }) {
   if (cell) return cell(record);
   const value = record[key];
   if (key === 'ts') return exact(value, full(value));
   if (namesFlags && typeof value === 'number') return flagsCell(record);
   const isAmount = role === 'px' || role === 'qty';
-  if (isAmount && isUnstated(amendment(record) || named('kind', record.kind), value)) return shownAs(value);
+  if (isAmount && isUnstated(amendment(record) || (kindOf(facts, record) ?? ''), value)) return shownAs(value);
   if (amendment(record) && key === ('kind' in record ? 'kind' : 'flags')) return badge(amendment(record), 'warn');
+  if (codesOf(facts, key)?.stated) return shownFor(facts, key, value);
   if (value && field && isID(field)) return h('a', { href: address(stream, 'order', { id: value }) }, value);
-  return isText(field, value) ? exact(value) : named(role, value);
+  return isText(field, value) ? exact(value) : shownFor(facts, key, value);
 }

@@ -1,15 +1,16 @@
 // A query's result as a table, a chart and a file. Values stay strings; only the chart's geometry is rounded.
 
-import { flagNames, hasStandardFlags, isText, named } from './codes.js';
+import { flagNames, hasStandardFlags, isText } from './codes.js';
 import { csvLines, download, isNumber } from './csv.js';
 import { trimmed } from './decimal.js';
 import { h, notice } from './dom.js';
 import { pagedTable } from './paged.js';
 import { drawBars, drawLines } from './plot.js';
+import { codesOf, shownFor } from './roles.js';
 import { full } from './time.js';
 
-// coded returns side or kind if a column holds one value of that field.
-const coded = (column) => column.match(/^(?:first|last|earliest|latest|min|max)\((side|kind)\)$/)?.[1];
+// pickedField returns the field of which a column holds one value, unless the column has an alias.
+const pickedField = (column) => column.match(/^(?:first|last|earliest|latest|min|max)\((\w+)\)$/)?.[1];
 
 // fieldOf returns the field of which a column holds single values, also under an alias.
 function fieldOf(column, select, facts) {
@@ -26,9 +27,10 @@ export async function showResult(output, rows, { name, facts, args, chart, onCha
   const names = Object.keys(rows[0]);
   const by = (args.by ?? '').split(',').map((key) => key.trim()).filter(Boolean);
   const keys = args.every ? ['ts', ...by] : by;
-  const numeric = names.filter((n) => !keys.includes(n) && !coded(n) && rows.every((r) => isNumber(r[n] ?? 0)));
+  const isCoded = (n) => codesOf(facts, pickedField(n));
+  const numeric = names.filter((n) => !keys.includes(n) && !isCoded(n) && rows.every((r) => isNumber(r[n] ?? 0)));
   const columns = names.map((n) => ({ name: n, mono: true, num: numeric.includes(n), time: args.every && n === 'ts' }));
-  const text = (r, n) => named(by.includes(n) ? n : coded(n), r[n]);
+  const text = (r, n) => shownFor(facts, by.includes(n) ? n : pickedField(n), r[n]);
   const fields = names.map((n) => fieldOf(n, args.select, facts));
   const writerOf = ({ name: n, num, time }, at) => {
     if (time) return (r) => full(r.ts);

@@ -4,7 +4,7 @@
 import { get, streamPath } from './api.js';
 import { holdsExecutions, literal } from './codes.js';
 import { orderFields } from './parties.js';
-import { byRole, fieldFor } from './roles.js';
+import { byRole, codesOf, fieldFor, holdsOf, statesThatItHolds } from './roles.js';
 
 const seqsMax = 500; // in one request
 const matchFields = Object.values(orderFields).flat();
@@ -13,8 +13,9 @@ const has = (stream, name) => stream.fields.some((f) => f.name === fieldFor(stre
 
 // holdsOrders tells a stream of orders from one of fills, which can have the same fields unless there is a kind.
 export function holdsOrders(stream) {
+  if (!has(stream, 'order') || statesThatItHolds(stream.facts, 'fills')) return false;
   const isNamedSo = /order/i.test(stream.name) && !/fill|trade|exec/i.test(stream.name);
-  return has(stream, 'order') && (has(stream, 'kind') || isNamedSo);
+  return statesThatItHolds(stream.facts, 'orders') || has(stream, 'kind') || isNamedSo;
 }
 
 // fillFieldsOf returns the fields in which a stream of fills names orders. Another stream has none.
@@ -103,7 +104,8 @@ async function withNamesakes(orders, others, story) {
   const uncounted = [];
   for (const fills of others.filter((s) => ids.length && s.name !== orders.name && fillFieldsOf(s).length)) {
     const named = fillFieldsOf(fills).map((field) => `${field} in [${ids}]`).join(' || ');
-    const where = holdsExecutions(fills.fields) ? `(${named}) && kind == "execute"` : named;
+    const onlyFills = holdsOf(fills.facts).fills;
+    const where = onlyFills ? `(${named}) && ${onlyFills}` : named;
     try {
       const { rows } = await get(streamPath(fills.name, 'records'), { where, limit: 1 }, orders.signal);
       if (rows.length) uncounted.push(fills.name);
@@ -126,8 +128,8 @@ function withoutEarlierGaps(story) {
 // successorOf returns the new ID that a venue has given an order in a replacement. Only executions are followed there.
 async function successorOf(orders, id) {
   if (holdsExecutions(orders.fields) || !has(orders, 'prior') || !has(orders, 'kind')) return undefined;
-  const [prior, order] = ['prior', 'order'].map((role) => fieldFor(orders.facts, role));
-  const where = `kind == "replace" && ${prior} == ${literal(id)} && ${order} != ${literal(id)}`;
+  const [prior, order, kind] = ['prior', 'order', 'kind'].map((role) => fieldFor(orders.facts, role));
+  const where = `${kind} == "replace" && ${prior} == ${literal(id)} && ${order} != ${literal(id)}`;
   const params = { where, limit: 1, amendments: 'ignore' };
   const { rows } = await get(streamPath(orders.name, 'records'), params, orders.signal);
   return rows[0]?.[order];
@@ -137,8 +139,9 @@ async function successorOf(orders, id) {
 // the fills. Of those, the result names the counted, the uncounted that have fills too, and the unreadable.
 export async function readStory(orders, allStreams, id) {
   const alone = await read(orders, null, id);
-  const hasOwnKinds = alone.events.some((e) => typeof e.record.kind === 'string');
-  if (!alone.events.length || hasOwnKinds) return null;
+  const kinds = codesOf(orders.facts, fieldFor(orders.facts, 'kind'));
+  const hasUnstatedStrings = kinds?.strings && !kinds.stated;
+  if (!alone.events.length || hasUnstatedStrings) return null;
   const isReports = holdsExecutions(orders.fields);
   let story = alone;
   if (isReports) story = await withNamesakes(orders, await allStreams(), withoutEarlierGaps(alone));

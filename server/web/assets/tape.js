@@ -1,15 +1,15 @@
 // A stream's records as they come, next to the prices that they make.
 
 import { get, staleNote, streamPath, tail } from './api.js';
-import { amends, executions, holdsExecutions, isID, isTrade } from './codes.js';
+import { amends, isID, isTrade } from './codes.js';
 import { appendCommand, button, empty, h, partNote, row, table } from './dom.js';
 import { clearError, explain, field, input, remember, timeOf, values, WarningList } from './form.js';
 import { saveRecords } from './record-file.js';
-import { recordCell, recordColumns } from './records.js';
+import { kindOf, recordCell, recordColumns } from './records.js';
 import { listSymbols } from './symbols.js';
 import { full, newestDay, timeCell } from './time.js';
 import { Chart, toSeconds } from './candles.js';
-import { fieldFor, hasRole } from './roles.js';
+import { fieldFor, hasRole, holdsOf } from './roles.js';
 
 const lines = 100; // of the tape
 const drawEvery = 250; // ms: nobody reads faster, and drawing takes processors from a writer
@@ -42,15 +42,19 @@ class Screen {
     const has = (role) => hasRole(facts, role);
     const ids = fields.filter(isID).map((f) => f.name);
     const hasNumber = (f) => has(f) && !ids.includes(f);
-    const isOfOrders = fields.some((f) => f.name === 'order') || (has('order') && has('kind'));
-    const market = hasNumber('px') && hasNumber('qty') && !isOfOrders; // prices of orders are wishes
-    const reports = holdsExecutions(fields);
-    const events = has('order') && ['px', 'qty', 'kind'].every(hasNumber) && (hasNumber('venue_seq') || reports);
+    const { what, stated, fills } = holdsOf(facts);
+    const seemsOfOrders = fields.some((f) => f.name === 'order') || (has('order') && has('kind'));
+    const isOfOrders = stated ? what !== 'fills' : seemsOfOrders;
+    const hasAmounts = hasNumber('px') && hasNumber('qty');
+    const market = hasAmounts && !isOfOrders; // prices of orders are wishes
+    const isOfVenue = isOfOrders && has('order') && hasNumber('kind') && hasNumber('venue_seq');
+    const events = hasAmounts && (Boolean(fills) || isOfVenue);
     this.tape = new Tape(name, recordColumns(facts, market), (download) => this.save(download));
     const numbered = ['order', 'trade', 'taker', 'maker', 'taker_order', 'maker_order'];
     this.ids = [...ids, ...numbered.map((role) => fieldFor(facts, role))];
     this.since = params.size ? undefined : newestDay(facts); // until the user asks for something
-    this.trades = events ? executions : '';
+    // A print is the execution of a hidden order.
+    this.trades = events ? (fills ?? `${fieldFor(facts, 'kind')} in ["execute", "print"]`) : '';
     this.warnings = new WarningList();
     this.chart = market || events ? new Chart(name, signal, this.warnings, facts.min_ts) : null;
     this.messages = h('div');
@@ -248,7 +252,7 @@ class Tape {
   line(r) {
     let kind = '';
     const [price, symbol] = ['px', 'sym'].map((role) => r[this.columns.find((c) => c.role === role)?.key]);
-    if (price !== undefined && isTrade(r)) {
+    if ((price ?? null) !== null && isTrade(r, kindOf(this.columns[0].facts, r))) {
       const before = this.last.get(symbol);
       const px = Number(price);
       if (before !== undefined && px !== before) kind = px > before ? 'up' : 'down';
