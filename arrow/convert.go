@@ -24,7 +24,7 @@ type Converter struct {
 }
 
 // NewConverter returns a Converter of records of schema s. Of the options Columns,
-// Raw, Texts, MarkCodes, Nulls and Allocator count. A column that isn't there, or is named twice, is
+// Raw, Texts, MarkCodes, Nulls, Meanings and Allocator count. A column that isn't there, or is named twice, is
 // segment.ErrField.
 func NewConverter(s *schema.Schema, o Options) (*Converter, error) {
 	columns, err := columnsOf(s, o.Columns, o.Raw)
@@ -35,7 +35,7 @@ func NewConverter(s *schema.Schema, o Options) (*Converter, error) {
 		withTexts(columns, o.Texts, o.MarkCodes)
 	}
 	withNulls(columns, o.Nulls)
-	c := &Converter{s: s, columns: columns, schema: schemaOf(s, columns), mem: o.Allocator}
+	c := &Converter{s: s, columns: columns, schema: schemaOf(s, columns, o.Meanings), mem: o.Allocator}
 	if c.mem == nil {
 		c.mem = memory.DefaultAllocator
 	}

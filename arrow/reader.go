@@ -12,6 +12,7 @@ import (
 
 	"example.com/ledger/internal/roles"
 	"example.com/ledger/query"
+	"example.com/ledger/schema"
 	"example.com/ledger/stream"
 )
 
@@ -41,6 +42,8 @@ type Options struct {
 	// Nulls are the values that stand for none, by field, as they are stored. They are
 	// null in Arrow. ts and seq have none. Unless Raw is set, a Reader adds those that the stream declares.
 	Nulls map[string]int64
+	// Meanings go into the schema's metadata as "ledger.meanings". With nil, a Reader takes those of the stream.
+	Meanings *schema.Meanings
 	// Dropped is called for each range in between that is gone. If it is nil such a
 	// range ends the reading with its *stream.DroppedError.
 	Dropped func(*stream.DroppedError)
@@ -72,6 +75,9 @@ func NewReader(v *stream.Snapshot, o Options) (*Reader, error) {
 	if declared := roles.Resolve(v.Versions(), v.Schema(), nil, nil).DeclaredNulls(); declared != nil && !o.Raw {
 		maps.Copy(declared, o.Nulls)
 		o.Nulls = declared
+	}
+	if o.Meanings == nil {
+		o.Meanings = roles.Exported(v.Versions(), v.Schema())
 	}
 	c, err := NewConverter(v.Schema(), o)
 	if err != nil {

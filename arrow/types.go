@@ -4,6 +4,7 @@ import (
 	apache "github.com/apache/arrow-go/v18/arrow"
 
 	"example.com/ledger/internal/reading/columns"
+	"example.com/ledger/internal/roles"
 	"example.com/ledger/schema"
 )
 
@@ -81,11 +82,15 @@ func typeOf(f schema.Field, raw bool) apache.DataType {
 }
 
 // schemaOf returns the Arrow schema of columns.
-func schemaOf(s *schema.Schema, columns []column) *apache.Schema {
+func schemaOf(s *schema.Schema, columns []column, m *schema.Meanings) *apache.Schema {
 	fields := make([]apache.Field, len(columns))
 	for i, c := range columns {
 		fields[i] = apache.Field{Name: c.field.Name, Type: c.typ, Nullable: c.null != nil || c.field.Kind.IsID()}
 	}
-	meta := apache.NewMetadata([]string{MetadataKey}, []string{s.String()})
+	keys, values := []string{MetadataKey}, []string{s.String()}
+	if m != nil {
+		keys, values = append(keys, roles.MetadataKey), append(values, roles.Metadata(m))
+	}
+	meta := apache.NewMetadata(keys, values)
 	return apache.NewSchema(fields, &meta)
 }

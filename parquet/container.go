@@ -11,6 +11,7 @@ import (
 	"github.com/parquet-go/parquet-go/format"
 
 	"example.com/ledger/internal/reading/columns"
+	"example.com/ledger/internal/roles"
 	"example.com/ledger/schema"
 )
 
@@ -27,9 +28,13 @@ type container struct {
 }
 
 // newContainer starts from the footer that the library writes for a file without rows.
-func newContainer(w io.Writer, s *schema.Schema, list []column) (*container, error) {
-	empty := parquet.NewWriter(io.Discard, parquet.NewSchema("records", newRoot(list)),
-		parquet.CreatedBy("ledger", "", ""), parquet.KeyValueMetadata(MetadataKey, s.String()))
+func newContainer(w io.Writer, s *schema.Schema, list []column, m *schema.Meanings) (*container, error) {
+	options := []parquet.WriterOption{parquet.NewSchema("records", newRoot(list)),
+		parquet.CreatedBy("ledger", "", ""), parquet.KeyValueMetadata(MetadataKey, s.String())}
+	if m != nil {
+		options = append(options, parquet.KeyValueMetadata(roles.MetadataKey, roles.Metadata(m)))
+	}
+	empty := parquet.NewWriter(io.Discard, options...)
 	if err := empty.Close(); err != nil {
 		return nil, err
 	}

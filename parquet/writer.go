@@ -46,6 +46,8 @@ type Options struct {
 	// Nulls are the values that stand for none, by field, as they are stored. They are
 	// null in the file. ts and seq have none.
 	Nulls map[string]int64
+	// Meanings, unless nil, go into the file's metadata as "ledger.meanings". They have the fields' names in the file.
+	Meanings *schema.Meanings
 	// Iceberg chooses types that tables of Apache Iceberg have: see the package's comment.
 	// It goes before Raw.
 	Iceberg bool
@@ -102,7 +104,7 @@ func NewWriter(w io.Writer, s *schema.Schema, o Options) (*Writer, error) {
 			c.node = parquet.FieldID(c.node, i+1)
 		}
 	}
-	if f.file, err = newContainer(w, s, f.columns); err != nil {
+	if f.file, err = newContainer(w, s, f.columns, o.Meanings); err != nil {
 		return nil, err
 	}
 	f.workers = make([]worker, max(1, min(o.Workers, len(f.columns))))

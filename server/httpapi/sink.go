@@ -143,7 +143,8 @@ func (c *call) newArrowSink() (sink, error) {
 	if err != nil {
 		return nil, err
 	}
-	o := arrow.Options{Columns: c.list("columns"), Raw: raw}
+	o := arrow.Options{Columns: c.list("columns"), Raw: raw,
+		Meanings: roles.Exported(c.stream.Versions(), c.stream.Schema())}
 	if !raw {
 		d, err := c.stream.Dictionary(c.r.Context())
 		if err != nil {

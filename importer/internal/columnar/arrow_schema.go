@@ -242,6 +242,7 @@ func (a *arrowSource) readSchema(r *Reader, schema flatTable, version int64) err
 		r.Columns = append(r.Columns, f.Column)
 	}
 	r.Schema = strings.Clone(schema.lookup(2, schemaKey))
+	r.Meanings = strings.Clone(schema.lookup(2, meaningsKey))
 	return schema.err
 }
 

@@ -118,13 +118,18 @@ type Reader struct {
 	Columns []Column
 	// Schema is the value of the metadata key "ledger.schema", or "".
 	Schema string
+	// Meanings is that of the key "ledger.meanings", or "".
+	Meanings string
 
 	source source
 	mem    budget
 	err    error
 }
 
-const schemaKey = "ledger.schema"
+const (
+	schemaKey   = "ledger.schema"
+	meaningsKey = "ledger.meanings"
+)
 
 // Select chooses distinct columns by their indexes, and returns the vectors that Next fills. Call it
 // once, before Next. A file whose size on disk is storedBytes may use memory in proportion; 0 means

@@ -43,7 +43,7 @@ func OpenParquet(file io.ReaderAt, size int64) (*Reader, error) {
 		case 4:
 			p.countGroups(t, size)
 		case 5:
-			r.Schema = readKeyValues(t)
+			r.Schema, r.Meanings = readKeyValues(t)
 		}
 	}
 	for _, leaf := range p.leaves {
@@ -81,7 +81,7 @@ func readFooter(file io.ReaderAt, size int64, magic string, mem *budget) (footer
 	return footer, readAt(file, footer, size-length)
 }
 
-func readKeyValues(t *thrift) (schema string) {
+func readKeyValues(t *thrift) (schema, meanings string) {
 	for range t.elements {
 		var pair [3][]byte
 		for id := range t.fields {
@@ -89,11 +89,14 @@ func readKeyValues(t *thrift) (schema string) {
 				pair[id] = t.binary()
 			}
 		}
-		if string(pair[1]) == schemaKey {
+		switch string(pair[1]) {
+		case schemaKey:
 			schema = string(pair[2])
+		case meaningsKey:
+			meanings = string(pair[2])
 		}
 	}
-	return schema
+	return schema, meanings
 }
 
 // countGroups checks the row counts. A row group's chunks are decoded only when it is read.

@@ -10,7 +10,9 @@ import (
 	"example.com/ledger/importer/internal/source"
 	"example.com/ledger/internal/codeguard"
 	"example.com/ledger/internal/host"
+	"example.com/ledger/internal/roles"
 	"example.com/ledger/internal/text/importing"
+	"example.com/ledger/schema"
 	"example.com/ledger/store"
 	"example.com/ledger/stream"
 	"example.com/ledger/wire"
@@ -28,8 +30,10 @@ func (im *importer) inspect(ctx context.Context, inputs []input) (err error) {
 	}
 	if missing {
 		im.dict = dictionary.New([16]byte{})
-		im.schema, err = im.newSchema(inputs)
-		return err
+		if im.schema, err = im.newSchema(inputs); err != nil {
+			return err
+		}
+		return im.newMeanings(inputs)
 	} else if err != nil {
 		return err
 	}
@@ -82,6 +86,19 @@ func (im *importer) inspect(ctx context.Context, inputs []input) (err error) {
 	}
 	if im.dict, err = openDictionary(im.o.Dir, r.Info().ID); err == nil && k != nil && !im.o.Dedupe {
 		im.known, err = newKnown(k, r)
+	}
+	return err
+}
+
+// newMeanings decides what a new stream states, and makes the conversions obey that.
+func (im *importer) newMeanings(inputs []input) (err error) {
+	if im.o.Stream.Meanings != nil {
+		im.meanings, err = roles.State(schema.NewHistory(im.schema), im.o.Stream.Meanings)
+	} else {
+		im.meanings, err = im.o.Preset.MeaningsFor(filesOf(inputs), im.schema)
+	}
+	if im.meanings.IsRequired() {
+		im.versions = source.Versions{History: schema.NewHistory(im.schema).WithMeanings(im.meanings)}
 	}
 	return err
 }
@@ -184,8 +201,14 @@ func (im *importer) ensure(ctx context.Context) (created bool, err error) {
 	if im.dest != nil {
 		return false, nil
 	}
-	c := store.Config{Schema: im.schema, Capacity: im.o.Stream.Capacity, Durability: im.o.Stream.Durability}
+	c := store.Config{Schema: im.schema, Capacity: im.o.Stream.Capacity, Durability: im.o.Stream.Durability,
+		Meanings: im.meanings}
 	refused := im.db.Create(ctx, im.name, c)
+	onlyConfirms := c.Meanings != nil && !c.Meanings.Required
+	if onlyConfirms && errors.Is(refused, errors.ErrUnsupported) { // the server or the cluster's level is older
+		c.Meanings = nil
+		refused = im.db.Create(ctx, im.name, c)
+	}
 	if refused != nil && !errors.Is(refused, stream.ErrExists) {
 		return false, fmt.Errorf("no stream %s, and it cannot be created: %w", im.name, refused)
 	}
@@ -193,6 +216,10 @@ func (im *importer) ensure(ctx context.Context) (created bool, err error) {
 		return false, errors.Join(refused, err)
 	}
 	if refused != nil { // someone else was faster
+		theirs := im.dest.Versions().Meanings()
+		if (theirs.IsRequired() || im.meanings.IsRequired()) && !theirs.Equal(im.meanings) {
+			return false, fmt.Errorf("%s was just created with other meanings: import again", im.name)
+		}
 		return false, im.o.noteDurability(ctx, im.dest)
 	}
 	im.o.Note("created %s: %s", im.name, im.schema)

@@ -45,7 +45,7 @@ func (im *importer) create(ctx context.Context, inputs []input) (err error) {
 		return err
 	}
 	o := im.o.Stream
-	o.Schema = im.schema
+	o.Schema, o.Meanings = im.schema, im.meanings
 	s, err := stream.Create(im.o.Dir, o)
 	if err != nil {
 		return err

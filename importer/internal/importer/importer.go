@@ -87,6 +87,7 @@ type importer struct {
 	o        Options
 	schema   *schema.Schema
 	versions source.Versions
+	meanings *schema.Meanings // of a stream that is made
 	width    int
 	dict     *dictionary.Dictionary
 	texts    map[string]int // how many the dictionary on disk had of each field

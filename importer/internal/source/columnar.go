@@ -14,6 +14,8 @@ import (
 
 // A columnarTable reads the rows of Parquet, of Arrow IPC and of segments.
 type columnarTable struct {
+	meanings *schema.Meanings // of an exported file, or nil
+
 	file   *columnar.Reader
 	copy   *columnar.TempFile // nil unless the format is read from its end
 	fields []fileColumn
@@ -70,6 +72,9 @@ func newColumnar(r io.Reader) (*columnarTable, error) {
 	}
 	t.stream, t.cells = t.file.Schema, make([]string, len(t.fields))
 	t.exported, _ = parseSchema(t.stream) // only a new stream needs it, and record reports the error
+	if t.meanings, err = parseMeanings(t.file.Meanings); err != nil {
+		return nil, errors.Join(err, t.Close())
+	}
 	t.useNanos()
 	return t, nil
 }

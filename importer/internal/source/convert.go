@@ -27,6 +27,7 @@ type Conv struct {
 	time   bool   // a point in time
 	vague  bool   // 0 where no symbol is known
 	whole  bool   // Integer
+	sides  bool   // yields only the standard codes of sides
 	listed bool   // reads listings differently; its second argument is not empty in a row of one
 	bind   func(*env, schema.Field) (convert, error)
 
@@ -175,7 +176,9 @@ func Table(table map[string]int64) Conv { return TableBy("", table) }
 // column, that counts first.
 func TableBy(other string, table map[string]int64) Conv {
 	var pairs []string
+	sides := true
 	for text, v := range table {
+		sides = sides && uint64(v) <= uint64(shapes.NoSide)
 		pairs = append(pairs, fmt.Sprintf("%s=%d", text, v))
 	}
 	slices.Sort(pairs)
@@ -184,7 +187,7 @@ func TableBy(other string, table map[string]int64) Conv {
 		about += " by " + other
 	}
 	find := finder(table)
-	return Conv{about: about, other: other, key: about, bind: numeric(func(text, by string) (int64, error) {
+	bind := numeric(func(text, by string) (int64, error) {
 		if other != "" {
 			if v, ok := table[text+":"+by]; ok {
 				return v, nil
@@ -200,7 +203,8 @@ func TableBy(other string, table map[string]int64) Conv {
 			return v, nil
 		}
 		return 0, fmt.Errorf("%q is none of %s", shorten(text), about)
-	})}
+	})
+	return Conv{about: about, other: other, key: about, sides: sides, bind: bind}
 }
 
 // finder returns a lookup in table. For the few texts of a side, it is faster than the map.
@@ -250,7 +254,7 @@ const sideTableHint = "say what it means in a table, as in side=COLUMN:{1=buy,2=
 // Side is the direction of an order as a word. Numbers and signs mean different things
 // at different venues: they need a table. In a field that has strings it is Text.
 func Side() Conv {
-	return Conv{about: "side", listed: true, bind: func(e *env, f schema.Field) (convert, error) {
+	return Conv{about: "side", sides: true, listed: true, bind: func(e *env, f schema.Field) (convert, error) {
 		if codes, hasOwn := e.ownCodes(f.Name); e.dict.Has(f.Name) || (hasOwn && codes.AreStrings) {
 			return Text().bind(e, f)
 		}
@@ -268,7 +272,7 @@ func Side() Conv {
 
 // Sign is the side that the sign of a quantity gives: buy above 0, sell below, and none for 0.
 func Sign() Conv {
-	return Conv{about: "side by sign", key: "sign", bind: func(e *env, f schema.Field) (convert, error) {
+	return Conv{about: "side by sign", key: "sign", sides: true, bind: func(e *env, f schema.Field) (convert, error) {
 		p, from := e.parser(f, false), e.origin
 		return numeric(func(text, _ string) (int64, error) {
 			if text == "" {

@@ -45,6 +45,9 @@ func (t *columnarTable) hasType(name string, typ columnar.Type) bool {
 // explained returns the column that a binding reads. A mapping such as px=px:e2 has said what the integers mean.
 func (r *Reader) explained(t *columnarTable, b *binding) (*fileColumn, error) {
 	c := &t.fields[b.from]
+	if err := r.checkExportedCodes(t, c, b); err != nil {
+		return nil, err
+	}
 	meant, ok := t.meaning(c)
 	if !ok || !b.rule.As.isDefault() {
 		return c, nil

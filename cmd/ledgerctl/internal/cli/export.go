@@ -221,7 +221,8 @@ func (e *exportRun) write(ctx context.Context, w io.Writer) error {
 
 func (e *exportRun) sink(ctx context.Context, w io.Writer) (sink exporter.Sink, err error) {
 	s := e.source.Schema()
-	o := arrow.Options{Columns: e.flags.columns, Raw: e.flags.rawValues}
+	o := arrow.Options{Columns: e.flags.columns, Raw: e.flags.rawValues,
+		Meanings: roles.Exported(e.source.Versions(), s)}
 	if o.Nulls, err = printing.ParseNulls(s, e.flags.nulls); err != nil {
 		return nil, usagef("--null: %w", err)
 	}

@@ -22,6 +22,7 @@ var imports = []operation{
 	onOwnStream(importing("import-compacted", compactGroup, importCompacted)),
 	onOwnStream(importing("import-signed", signGroup, importSigned)),
 	onOwnStream(importing("import-append-time", settingGroup, importAppendTime)),
+	onOwnStream(importing("import-meanings", settingGroup, importMeanings)),
 }
 
 // importCoverage names, for each setting of a stream, the row that imports into a stream with it. An empty
@@ -29,7 +30,7 @@ var imports = []operation{
 var importCoverage = map[string]string{
 	"Schema": "import-exports", "History": "import-exports", "Partitions": "import-folders", "Key": "import-folders",
 	"Tier": "import-history", "Retention": "import-history", "Layout": "import-history", "Capacity": "import-history",
-	"Compaction": "import-compacted", "AppendTime": "import-append-time",
+	"Compaction": "import-compacted", "AppendTime": "import-append-time", "Meanings": "import-meanings",
 	"Durability": "", "SyncEvery": "", "Backlog": "", "Journals": "", "FirstSeq": "", "AnyDurability": "",
 }
 
@@ -167,6 +168,26 @@ func importExports(c *cell, run importFunc) error {
 	raw := importer.Options{Files: []string{c.expand("$TMP/raw.arrow")}, Preset: "arrow", Again: true}
 	c.importRefused(run, "s", raw, "stand for strings")
 	c.holdsModel()
+	return nil
+}
+
+// importMeanings stores a stream's own codes and nulls, and takes them through an export to a new stream.
+func importMeanings(c *cell, run importFunc) error {
+	name := c.ownName()
+	create := "create $ROOT/" + name + " --field px:i64 --field side:i8 --values side:{1=buy,-1=sell} --null px=-1"
+	if err := c.command(create).err; err != nil {
+		return err
+	}
+	rows := fmt.Sprintf("ts,px,side\n%s,10,buy\n%s,,sell\n", timestamp(0), timestamp(1))
+	c.imported(run, name, c.csvImport("words.csv", rows))
+	c.must("export $ROOT/" + name + " $FRESH -o $TMP/own.parquet")
+	c.imported(run, name+"-copy", importer.Options{Files: []string{c.expand("$TMP/own.parquet")}, Preset: "parquet"})
+	for _, stream := range []string{name, name + "-copy"} {
+		got := c.must("query $ROOT/" + stream + " $FRESH --select sum(side),sum(px) --where side==buy||seq==1")
+		if len(got.rows) != 1 || got.rows[0]["sum(side)"] != "0" || got.rows[0]["sum(px)"] != "10" {
+			c.Errorf("%s has the sums %v, want 0 and 10", stream, got.rows)
+		}
+	}
 	return nil
 }
 

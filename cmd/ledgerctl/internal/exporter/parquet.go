@@ -9,7 +9,7 @@ import (
 	"example.com/ledger/schema"
 )
 
-// NewParquet returns a Sink of Parquet. Of the options Columns, Raw, Texts and Nulls count.
+// NewParquet returns a Sink of Parquet. Of the options Columns, Raw, Texts, Nulls and Meanings count.
 func NewParquet(w io.Writer, s *schema.Schema, o arrow.Options) (Sink, error) {
 	return parquet.NewWriter(w, s, parquetOptions(o))
 }
@@ -23,5 +23,5 @@ func NewPortableParquet(w io.Writer, s *schema.Schema, o arrow.Options) (Sink, e
 
 func parquetOptions(o arrow.Options) parquet.Options {
 	return parquet.Options{Columns: o.Columns, Raw: o.Raw, Texts: o.Texts, MarkCodes: o.MarkCodes, Nulls: o.Nulls,
-		Workers: runtime.GOMAXPROCS(0)}
+		Meanings: o.Meanings, Workers: runtime.GOMAXPROCS(0)}
 }
