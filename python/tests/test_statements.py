@@ -82,6 +82,18 @@ class StatementTest(ServerTest):
             self.client.sql("select sum(qty) from reports where kind = 'execute'")
         self.assertEqual(caught.filename, __file__)
 
+    def test_a_time_range_with_dropped_records_warns(self) -> None:
+        s = self.create("n:u32", "--capacity=1024")
+        for start in 0, 1024, 2048:
+            s.append([(n * 10**9, n) for n in range(start, start + 1024)], raw=True)
+        self.ctl("seal", self.url(s.name))
+        self.ctl("retain", self.url(s.name), "--before-seq=1024", "--yes")
+        count = f"select count(*) from {s.name} where ts >= '1970-01-01 {{}}:00Z'"
+        self.assertWarnsRegex(lc.LedgerWarning, "time range is incomplete", self.client.sql, count.format("00:10"))
+        self.assertIn("time range is incomplete", self.command(self.url(""), count.format("00:10")).stderr)
+        self.assertEqual(self.client.sql(count.format("00:20")).rows, [(3072 - 1200,)])
+        self.assertEqual(self.client.sql(f"select n from {s.name} order by ts limit 1").rows, [(next(s.read())["n"],)])
+
     def test_sides_with_other_codes_warn(self) -> None:
         for sell in 2, -1:
             s = self.create("side:i8")

@@ -24,6 +24,7 @@ from ._target import Target, describe
 from ._wire import ANY, Code
 
 _BATCH_RECORDS = 1 << 17  # pages are joined up to about this size, because each batch has a fixed cost in Python
+_DROPPED_TIMES = "the time range is incomplete"
 
 
 class Batch(NamedTuple):
@@ -52,6 +53,7 @@ class Snapshot:
         if target.parts and len(target.parts) < len(self._ends):
             opened = target
             target = nodes.run(lambda c, deadline: describe(c, opened.name, opened, 0, deadline))
+        self._target = target
         self._is_set, self._parts = bool(target.parts), target.parts or (target,)
         self._pins: list[_Pin] = []
 
@@ -73,6 +75,8 @@ class Snapshot:
         """Yields at least the records within the ranges. options are further members of each scan request."""
         if options.get("amendments") == "apply":  # the same ones, whatever the range and however late the request
             options = {**options, "amendments_to": [span.end for span in self._ends]}
+        if not ranges.is_empty:
+            self._note_dropped_times(ranges.filters())
         for index in range(len(self._ends)):
             if ranges.is_empty or (self._is_set and index not in ranges.of(PARTITION)):
                 continue
@@ -84,6 +88,22 @@ class Snapshot:
                 scan.filters["where"] = f"({options['where']}) && {bounds}"
             yield from self._batches(index, scan, fields)
             self._check_pin(index)
+
+    def _note_dropped_times(self, filters: dict[str, Any]) -> None:
+        """Asks whether a time range lacks dropped records. The server does not tell a scan that has a cursor."""
+        times = {name: filters[name] for name in ("since", "until") if filters.get(name) is not None}
+        if not times:
+            return
+        notes: list[Note] = []
+        options = {**times, "amendments": "ignore"}
+        self._resolve(Scan(self._target, follow=False, last=0, filters=options, on_note=notes.append))
+        for note in notes:
+            if not note.text.startswith(_DROPPED_TIMES):  # the others doubt a typed range, and an engine derives some
+                continue
+            if self._on_note:
+                self._on_note(note)
+            else:
+                note.give(self._target.name)
 
     def _scan(self, index: int, fields: list[str], ranges: Ranges) -> Scan:
         part, end = self._parts[index], self._ends[index]
