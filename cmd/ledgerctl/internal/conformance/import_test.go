@@ -22,7 +22,7 @@ var imports = []operation{
 	onOwnStream(importing("import-compacted", compactGroup, importCompacted)),
 	onOwnStream(importing("import-signed", signGroup, importSigned)),
 	onOwnStream(importing("import-append-time", settingGroup, importAppendTime)),
-	onOwnStream(importing("import-meanings", settingGroup, importMeanings)),
+	onOwnStream(importing("import-meanings", appendGroup, importMeanings)),
 }
 
 // importCoverage names, for each setting of a stream, the row that imports into a stream with it. An empty
