@@ -126,7 +126,7 @@ func (x *execution) checkCodes(ctx context.Context, concerned query.Pred, coded 
 			x.notedUnlisted[role] = true
 		default:
 			return invalid("record %d has %.40q in %s (%v), which is no known %s; %s", seq, value, c.Field.Name,
-				c.Field.Kind, roles.Word(role), c.Remedy(value))
+				c.Field.Kind, roles.Word(role), x.remedy(ctx, c, value))
 		}
 	}
 	return nil
@@ -148,19 +148,62 @@ func (x *execution) findUnlisted(ctx context.Context, c roles.Codes, concerned q
 	} else if c.AreStrings {
 		unlisted = query.And(unlisted, query.Ne(c.Field.Name, 0))
 	}
+	v, found := x.findValue(ctx, c, unlisted)
+	return v.seq, v.text, found
+}
+
+// A heldValue is what a record has in a field of codes.
+type heldValue struct {
+	seq    stream.Seq
+	text   string
+	others query.Pred // holds for the records with another value
+}
+
+// findValue returns the value of the last record in the bounds for which p holds.
+func (x *execution) findValue(ctx context.Context, c roles.Codes, p query.Pred) (heldValue, bool) {
 	for _, snap := range x.view.Snapshots {
-		q := query.From(snap).Seqs(x.bounds()).Where(unlisted).OnMissing(func(*stream.DroppedError) {})
+		q := query.From(snap).Seqs(x.bounds()).Where(p).OnMissing(func(*stream.DroppedError) {})
 		for rows, err := range q.Reverse().Limit(1).Rows(ctx, c.Field.Name) {
 			switch {
 			case err != nil: // the query reports it
-			case isChar:
-				return rows.Seq(0), string(rows.AppendID(nil, 0, 0)), true
+			case c.Field.Kind.IsID():
+				text := string(rows.AppendID(nil, 0, 0))
+				return heldValue{rows.Seq(0), text, query.Ne(c.Field.Name, text)}, true
 			default:
-				return rows.Seq(0), x.valueText(c, rows.Bits(0)[0]), true
+				stored := rows.Bits(0)[0]
+				return heldValue{rows.Seq(0), x.valueText(c, stored), query.Ne(c.Field.Name, stored)}, true
 			}
 		}
 	}
-	return 0, "", false
+	return heldValue{}, false
+}
+
+// heldValues returns the values in a field of codes, or as many as a message shows.
+func (x *execution) heldValues(ctx context.Context, c roles.Codes) (texts []string) {
+	var unseen query.Pred
+	if c.Field.Kind.IsID() {
+		unseen = query.Ne(c.Field.Name, "")
+	} else if c.AreStrings {
+		unseen = query.Ne(c.Field.Name, 0)
+	}
+	for range roles.RemedyValuesMax {
+		v, found := x.findValue(ctx, c, unseen)
+		if !found {
+			break
+		}
+		texts, unseen = append(texts, v.text), query.And(unseen, v.others)
+	}
+	slices.Sort(texts)
+	return texts
+}
+
+// remedy returns the advice for a value without a word. A first statement must list every value, because it ends the
+// reading of plain words.
+func (x *execution) remedy(ctx context.Context, c roles.Codes, value string) string {
+	if c.IsStated {
+		return c.Remedy(value)
+	}
+	return c.Remedy(x.heldValues(ctx, c)...)
 }
 
 // valueText returns the string of a stored integer, or else its digits.

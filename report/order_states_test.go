@@ -162,3 +162,25 @@ func TestStatesWithTheLastFill(t *testing.T) {
 		t.Errorf("the guess is not shown: %q", table.Notes)
 	}
 }
+
+// Programs rely on the result for a stream whose status Ledger cannot read.
+func TestOrdersBesideAnUnknownStatus(t *testing.T) {
+	j := fill(t, "order:u32 px:i32 qty:i32 status:u8", []int64{1, 10, 100, 0}, []int64{2, 10, 50, 3})
+	fills := fill(t, "order:u32 px:i32 qty:i32", []int64{1, 10, 40})
+	o := Options{Open: func(context.Context, string) (Source, error) { return fills, nil }}
+	table := j.run(t, "orders", Args{"fills": "fills", "open": "true"}, o)
+	if got := cells(table, "order", "open"); !slices.Equal(got, []string{"1,60", "2,50"}) {
+		t.Errorf("got %q", got)
+	}
+	if !strings.Contains(strings.Join(table.Notes, ""), "status:{0=WORD,3=WORD}") {
+		t.Errorf("no note asks for every word: %q", table.Notes)
+	}
+}
+
+func TestAdviceListsEverySide(t *testing.T) {
+	j := fill(t, "side:u8 px:i32 qty:i32", []int64{1, 10, 1}, []int64{2, 10, 1}, []int64{5, 10, 1})
+	_, err := j.withItself(t, "positions", Args{})
+	if err == nil || !strings.Contains(err.Error(), "side:{1=WORD,2=WORD,5=WORD}") {
+		t.Errorf("got %v", err)
+	}
+}

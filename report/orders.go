@@ -134,6 +134,9 @@ func (x *execution) noteOrderList(ctx context.Context, list *query.OrderList) {
 		x.noteStates(ctx)
 	} else if !x.hasField(x.roles().Field(roles.Kind)) {
 		x.note("the stream has no field kind, so each record enters an order, and none cancels one")
+		if r := x.roles(); r.HasUnknownStatuses() {
+			x.note("the list ignores the status; %s", x.remedy(ctx, r.Codes(roles.Status), ""))
+		}
 	}
 	var counts []string
 	for _, note := range slices.Sorted(maps.Keys(list.Notes)) {
@@ -171,7 +174,8 @@ func (x *execution) noteStates(ctx context.Context) {
 		return
 	}
 	if seq, value, found := x.findUnlisted(ctx, statuses, query.Pred{}); found {
-		x.note("record %d has the status %.40q, which leaves its order unknown; %s", seq, value, statuses.Remedy(value))
+		x.note("record %d has the status %.40q, which leaves its order unknown; %s", seq, value,
+			x.remedy(ctx, statuses, value))
 	}
 }
 

@@ -2,6 +2,7 @@ package report
 
 import (
 	"context"
+	"fmt"
 	"slices"
 	"strings"
 
@@ -124,9 +125,13 @@ func (x *execution) checkSideNumbers(ctx context.Context, sized query.Pred) erro
 	_, _, sells := x.findLast(ctx, query.Eq(x.side, int(shapes.Sell)), x.side)
 	switch {
 	case unknown && sells:
+		example := fmt.Sprintf("1=buy,%v=sell", side)
+		if held := x.heldValues(ctx, x.roles().Codes(roles.Side)); len(held) > 2 {
+			example = strings.Join(held, "=WORD,") + "=WORD"
+		}
 		return invalid("record %d has side %v and none has 0, so 1 may not mean sell; state the sides, as in "+
-			"ledgerctl alter DIR --values '%s:{1=buy,%[2]v=sell}', or confirm them with --where '%[3]s in [0, 1]'",
-			seq, side, x.side)
+			"ledgerctl alter DIR --values '%s:{%s}', or confirm them with --where '%[3]s in [0, 1]'",
+			seq, side, x.side, example)
 	case unknown:
 		x.note("no record has side 0 (buy) or 1 (sell); record %d has %v", seq, side)
 	case sells && !isAssumed && !strings.Contains(x.args["where"], x.side):

@@ -1,6 +1,7 @@
 package roles
 
 import (
+	"cmp"
 	"encoding/binary"
 	"fmt"
 	"maps"
@@ -374,9 +375,11 @@ func (c *Codes) Check() error {
 		Word(c.Role), c.Remedy(c.unlisted...))
 }
 
+// RemedyValuesMax is the most further values that Remedy shows.
+const RemedyValuesMax = 12
+
 // Remedy returns the advice to give words to some further values.
 func (c *Codes) Remedy(values ...string) string {
-	const shownMax = 12
 	var items []string
 	if c.IsStated || !c.Field.Kind.IsID() { // the spellings that a char field may have are not those that it has
 		words := c.Words()
@@ -384,8 +387,11 @@ func (c *Codes) Remedy(values ...string) string {
 			items = append(items, text+"="+words[text])
 		}
 	}
-	for _, text := range values[:min(len(values), shownMax)] {
-		items = append(items, fmt.Sprintf("%.40s=WORD", text))
+	for _, text := range values[:min(len(values), RemedyValuesMax)] {
+		item := fmt.Sprintf("%.40s=%s", text, cmp.Or(c.Words()[text], "WORD"))
+		if !slices.Contains(items, item) {
+			items = append(items, item)
+		}
 	}
 	example := map[string]string{Side: "buy or sell", Kind: "execute or cancel", Status: "open or filled"}[c.Role]
 	return fmt.Sprintf("give each value a word, such as %s: ledgerctl alter DIR --values '%s:{%s}'", example,

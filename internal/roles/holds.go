@@ -55,15 +55,21 @@ func (r Resolver) Holds() Holding {
 	return h
 }
 
-// HoldsStates reports whether the last record of an order decides its state. Kinds do that in a stream that has them,
-// unless it states otherwise.
+// HoldsStates reports whether the last record of an order decides its state. Unless the stream states that, it must have
+// no kinds, and only statuses that are understood.
 func (r Resolver) HoldsStates() bool {
 	h := r.Holds()
 	hasRole := func(role string) bool { return r.has(r.Field(role)) }
 	if h.What != schema.HoldsOrders || !slices.ContainsFunc([]string{Status, Filled, Leaves}, hasRole) {
 		return false
 	}
-	return h.IsStated || !hasRole(Kind)
+	return h.IsStated || (!hasRole(Kind) && !r.HasUnknownStatuses())
+}
+
+// HasUnknownStatuses reports whether the stream has a status that it does not state, and that is not in plain words.
+func (r Resolver) HasUnknownStatuses() bool {
+	c := r.Codes(Status)
+	return c.Field.Name != "" && !c.IsStated && (len(c.Values) == 0 || len(c.unlisted) > 0)
 }
 
 // OfOrder returns the role that has the Price or the Quantity of an order, and any other role as it is.

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -51,7 +52,7 @@ func (a *app) forInput(s *store.Stream, raw bool) (*store.Stream, error) {
 
 // alterSchema makes a change that includes the schema or the meanings, in all partitions.
 func (a *app) alterSchema(ctx context.Context, s *store.Stream, location string, c stream.Change) error {
-	before := s.Versions().Len()
+	before, statedBefore := s.Versions().Len(), s.Versions().Meanings().Clone()
 	now, err := s.Alter(ctx, c)
 	if errors.Is(err, schema.ErrNeedsMigration) {
 		if connect.IsRemote(location) {
@@ -69,6 +70,9 @@ func (a *app) alterSchema(ctx context.Context, s *store.Stream, location string,
 	}
 	if c.Meanings != nil {
 		a.note("altered %s: meanings: %s", location, cmp.Or(roles.Spell(versionsOf(now)), "none"))
+	}
+	if now.Meanings.IsRequired() && !maps.EqualFunc(statedBefore.Values, now.Meanings.Values, maps.Equal) {
+		a.note("restart any running writer that appends words such as buy: it still stores the earlier values")
 	}
 	if c != (stream.Change{Schema: c.Schema, Meanings: c.Meanings}) {
 		a.note("altered %s: %s", location, settings(now))
