@@ -170,6 +170,9 @@ func TestInferenceJudgesEveryColumn(t *testing.T) {
 		return head + "," + headers + "\n2026-03-16,ACME,Buy,100,10," + first + "\n2026-03-16,ACME,Sell,40,12," + second
 	}
 	const newestFirst = "\n2026-03-17,A,Sell,100,12,%s\n2026-03-17,A,Buy,100,11,%s\n2026-03-17,A,Buy,100,10,%s"
+	const fixedLots = "\n2026-03-13,BTC,Buy,0.01,91250000,912500\n2026-03-14,BTC,Sell,0.01,92100000,921000"
+	twoYears := strings.Repeat("\n2022-01-15,Bitcoin,Buy,1,20100,2022", 3) +
+		strings.Repeat("\n2024-01-15,Bitcoin,Sell,1,65100,2024", 3)
 	for _, c := range []struct{ file, question, note string }{
 		{file: two("Hour", "09:30", "14:45"), question: "--date-column Date --time-column Hour"},
 		{file: two("Series", "MAR26", "JUN26"), question: `differ in "Series"`},
@@ -191,6 +194,17 @@ func TestInferenceJudgesEveryColumn(t *testing.T) {
 			question: "at most 2000"},
 		{file: two("X", "Zrealizowane", "Anulowane"), question: "--only X=VALUES"},
 		{file: two("Category", "Spot", "Funding"), question: "--only Category=VALUES"},
+		{file: two("Clearing", "Completed", "Open"), question: "--only Clearing=VALUES"},
+		{file: two("Strategy", "Trade", "Dividend"), question: "--only Strategy=VALUES"},
+		{file: two("Remark", "", "Trade cancelled by exchange"), question: "--only Remark=VALUES"},
+		{file: "Date,Symbol,Side,Coins,Level,Total" + strings.Repeat(fixedLots, 3), question: "the quantity"},
+		{file: "Date,Name,Side,Qty,Price,FY" + twoYears, question: "--map sym=COLUMN"},
+		{file: head + ",FY" + twoYears},
+		{file: two("Quarter,Capacity,Holding", "Q1,P,0:15", "Q2,C,1:20")},
+		{file: two("Account,Trade ID", "north,7", "south,7")},
+		{file: two("Commission,Basis,Result", "1,1001,0", "1,400,79"), note: "--map fee=Commission:8"},
+		{file: two("Commission,Book Value,Result", "1,1001,0", "1,400,79"), note: "--map fee=Commission:8"},
+		{file: two("Commission,Slip,Expected", "1,2,998", "1,3,483"), note: "--map fee=Commission:8"},
 		{file: two("Status", "Booked", "Booked")},
 		{file: two("Exec Type,Account Type,Note", "Maker,Trade,done", "Taker,Savings,take profit")},
 		{file: two("Statement Date", "2026-03-31", "2026-04-30")},

@@ -66,17 +66,38 @@ func (in *inference) provenCharges() []charge {
 		}
 		charges, amounts = append(charges, charge{c, math.Copysign(1, sum)}), append(amounts, own)
 	}
-	for _, net := range where(columns, func(c *column) bool { return !isSmall(c) }) {
+	named := in.feeColumns(rows)
+	isNamed := func(c charge) bool { return slices.Contains(named, c.column) }
+	for _, net := range where(columns, func(c *column) bool { return !isSmall(c) && !notNet.names(c) }) {
 		gaps := make([]float64, len(rows))
 		for i, r := range rows {
 			gaps[i] = (math.Abs(in.approximate(r, net)) - in.worth(r)) * in.direction(r)
 		}
-		closing := where(closeGaps(gaps, charges, amounts), func(c charge) bool { return !notCharge.names(c.column) })
-		if len(closing) > 0 {
+		closing := where(closeGaps(gaps, charges, amounts), func(c charge) bool { return in.mayBeCharge(rows, c) })
+		if len(closing) > 0 && (len(named) == 0 || slices.ContainsFunc(closing, isNamed)) {
 			return closing
 		}
 	}
 	return nil
+}
+
+// mayBeCharge tells a fee from a realised profit, which closes the gap to a cost. Without a fee's name, a column must be
+// in nearly all trades of each side, or else be as small and one-sided as a tax.
+func (in *inference) mayBeCharge(rows []*row, c charge) bool {
+	const taxMax, cent = 0.01, 0.01
+	if notCharge.names(c.column) {
+		return false
+	}
+	isCharged := func(r *row) bool { return in.approximate(r, c.column) != 0 }
+	isUsualFor := func(direction float64) bool {
+		trades := where(rows, func(r *row) bool { return in.direction(r) == direction })
+		return 4*len(where(trades, isCharged)) >= 3*len(trades)
+	}
+	isNoTax := func(r *row) bool {
+		amount := c.sign * in.approximate(r, c.column)
+		return amount < 0 || amount > taxMax*in.worth(r)+cent
+	}
+	return fee.names(c.column) || (isUsualFor(1) && isUsualFor(-1)) || !slices.ContainsFunc(rows, isNoTax)
 }
 
 // closeGaps returns the charges whose sum is nearest to the gap of each row, or nil if none is within its rounding.

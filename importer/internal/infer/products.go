@@ -139,7 +139,11 @@ func (in *inference) looksLikePrice(p product, rows []*row) bool {
 	}
 	return slices.ContainsFunc(in.table.columns, func(c *column) bool {
 		repeats := 2*len(c.valuesIn(rows)) <= len(rows)
-		return c != p.px && repeats && steadier*in.spread(rows, p.px, c) < in.spread(rows, p.qty, c)
+		if c == p.px || !repeats {
+			return false
+		}
+		moves := in.spread(rows, p.px, c) // a number that never does is rather a fixed lot
+		return moves > 0 && steadier*moves < in.spread(rows, p.qty, c)
 	})
 }
 

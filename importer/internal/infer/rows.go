@@ -16,6 +16,7 @@ type fate uint8
 const (
 	stored   fate = iota
 	leftOut       // it is no trade
+	unlikely      // it is no trade, unless it has a side: its word is in a column with an unknown name
 	doubtful      // it looks like a trade, but one of its words is not understood
 	broken        // it may be a damaged trade, which the import must report
 )
@@ -61,7 +62,7 @@ func (in *inference) judgeWords(c *column) map[string]fate {
 	case c.sorts && isKind:
 		tellsTrades := namesTrades || mayHideSides
 		fateOf = func(text string) fate { return fateOfKind(text, tellsTrades) }
-	case in.namesEvents(c):
+	case in.namesEvents(c) && !in.isFullyMapped():
 		isStatus := c.sorts && slices.ContainsFunc(texts, isDone)
 		fateOf = func(text string) fate { return in.fateOfEvent(text, isStatus) }
 	default:
@@ -87,7 +88,7 @@ func isHoldingEvent(text string) bool { return holdingEvent.matches(fold(text)) 
 // hasFailed is true of "Cancelled by user", but not of "Good till cancelled".
 func hasFailed(text string) bool {
 	words := wordsOf(text)
-	if len(words) > 1 && words[0] == "order" {
+	if len(words) > 1 && (words[0] == "order" || words[0] == "trade") {
 		words = words[1:]
 	}
 	return len(words) > 0 && failedEvent.matches(words[0])
@@ -105,6 +106,13 @@ func (in *inference) namesEvents(c *column) bool {
 	}
 	mixesEvents := len(texts) > 1 && slices.ContainsFunc(texts, isHoldingEvent)
 	return len(texts) <= wordsMax && (mixesEvents || slices.ContainsFunc(texts, isDone))
+}
+
+// isFullyMapped reports whether flags name every column of a trade. Only columns with known names sort rows then.
+func (in *inference) isFullyMapped() bool {
+	isOpen := func(role string) bool { return !in.isStated(role) }
+	hasOpen := slices.ContainsFunc([]string{roles.Symbol, roles.Side, roles.Quantity, roles.Price}, isOpen)
+	return in.given.TimeColumn != "" && !in.recalled && !hasOpen
 }
 
 // hasOneHarmlessValue reports whether all rows with a quantity have the same status, which then sorts nothing.
@@ -130,12 +138,19 @@ func (in *inference) fateOfEvent(text string, isStatus bool) fate {
 	switch {
 	case isDone(text), verdictOf(text).isSide():
 		return stored
+	case isStatus && !isNeverOfTrade(text) && in.fateOfStatus(text, false) == leftOut:
+		return unlikely
 	case isStatus:
 		return in.fateOfStatus(text, false)
 	case hasFailed(text) && !in.showsFills(), isHoldingEvent(text):
 		return doubtful
 	}
 	return stored
+}
+
+// isNeverOfTrade is false of a word such as Open or Dividend, which may describe a trade's settlement or strategy.
+func isNeverOfTrade(text string) bool {
+	return hasFailed(text) || orderEvent.matches(fold(text)) || strings.HasPrefix(fold(text), "funding")
 }
 
 // showsFills reports whether the quantity is what has traded, whatever became of the rest of its order.
@@ -203,6 +218,11 @@ func (j judge) fateOf(r *row) (fate, *column) {
 		switch j.words[c][r.cell(c)] {
 		case leftOut:
 			return leftOut, nil
+		case unlikely:
+			if in.side == nil || !in.sideOf(r).isSide() {
+				return leftOut, nil
+			}
+			unclear = c
 		case doubtful:
 			unclear = c
 		}
@@ -283,7 +303,7 @@ func (j judge) reasons(r *row) (columns []*column) {
 	}
 	add(in.sideOf(r) == noTrade, in.side)
 	for _, c := range j.columns {
-		add(j.words[c][r.cell(c)] == leftOut, c)
+		add(slices.Contains([]fate{leftOut, unlikely}, j.words[c][r.cell(c)]), c)
 	}
 	add(r.misfit && !in.sideOf(r).isSide(), in.side)
 	add(isNothing(r.cell(in.qty)), in.qty)

@@ -43,7 +43,7 @@ func (in *inference) checkTimesOfDay() {
 			return timeOfDay.MatchString(text) || (anyTime.names(c) && clockInDigit.MatchString(text))
 		}
 		texts := c.valuesIn(in.records)
-		if c.kept || c == in.px || c == in.qty || otherTime.names(c) {
+		if c.kept || c == in.px || c == in.qty || otherTime.names(c) || ofJournal.names(c) {
 			continue
 		}
 		text := fmt.Sprintf("ts is only the date in %q, without the time of day in %q", in.time.name, c.name)
@@ -77,7 +77,7 @@ var (
 func (in *inference) checkContracts(c *column) {
 	texts := c.valuesIn(in.records)
 	isKnown := contractTerm.names(c) || otherTime.names(c) || ofStatement.names(c) // see checkSymbols for the first
-	if in.sym == nil || len(texts) < 2 || isKnown {
+	if in.sym == nil || len(texts) < 2 || isKnown || ofJournal.names(c) {
 		return
 	}
 	all := func(test func(string) bool) bool { return len(where(texts, test)) == len(texts) }
@@ -197,7 +197,22 @@ func (in *inference) symbolByPrices(named []*column) *column {
 	if len(sorters) != 1 || !in.repeats(sorters[0]) || !in.holdsTickers(sorters[0]) {
 		return nil
 	}
+	if symbol != nil && !in.alternates(sorters[0]) {
+		return nil
+	}
 	return sorters[0]
+}
+
+// alternates reports whether a value of a column returns after another. A year or a venue that follows another also
+// sorts the prices of one instrument, if those have a trend.
+func (in *inference) alternates(c *column) bool {
+	runs := 1
+	for i, r := range in.records[1:] {
+		if r.cell(c) != in.records[i].cell(c) {
+			runs++
+		}
+	}
+	return runs > len(c.valuesIn(in.records))
 }
 
 // checkLevels asks if another column tells instruments apart that have one symbol. A vague name needs less evidence.
@@ -209,7 +224,9 @@ func (in *inference) checkLevels() {
 	if !isVague && !isConstant {
 		return
 	}
-	rivals := where(in.priceSorters(in.sym), func(c *column) bool { return in.repeats(c) || (isVague && isConstant) })
+	rivals := where(in.priceSorters(in.sym), func(c *column) bool {
+		return (isVague && isConstant) || (in.repeats(c) && (isVague || in.alternates(c)))
+	})
 	if isVague && !in.holdsTickers(in.sym) {
 		rivals = append(rivals, where(in.unexplained(), func(c *column) bool {
 			splits := variesWithin(in.records, in.sym, c.in) != ""
@@ -234,17 +251,21 @@ func (in *inference) tradeIDs() []*column {
 // checkTradeIDs asks if a file lists a trade twice, as it does with a correction. One ID that is unique settles it.
 func (in *inference) checkTradeIDs() {
 	type key struct {
-		file        int
-		symbol, own string
+		file                 int
+		symbol, account, own string
 	}
 	if in.Settings.Dedupe {
 		return
+	}
+	var account *column // a cross has one ID in both accounts
+	if named := in.columnsNamed(accountName); len(named) > 0 {
+		account = named[0]
 	}
 	text, name := "", ""
 	for _, c := range in.tradeIDs() {
 		lines := map[key]int{}
 		i := slices.IndexFunc(in.records, func(r *row) bool {
-			k := key{r.file, r.cell(in.sym), r.cell(c)}
+			k := key{r.file, r.cell(in.sym), r.cell(account), r.cell(c)}
 			if lines[k] == 0 {
 				lines[k] = r.line
 			}

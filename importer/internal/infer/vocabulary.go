@@ -111,6 +111,7 @@ var (
 		before with netof bps pct percent tier`)
 	cashBalance = containing(`cash balance saldo solde`)
 	notCharge   = containing(`accrued interest zins pnl profit gain`)
+	notNet      = containing(`basis einstand`)
 	currency    = oneOf(`(price trade quote instrument local)?(currency ccy curr wae?hrung valuta devise divisa moeda)` +
 		`(primary code price priceshare)?`)
 	feeCurrency = containing(`(fee comm).*(currency ccy asset coin) currency.*(fee comm)`)
@@ -151,6 +152,7 @@ var (
 	statusName = oneOf(`(order ord trade exec execution fill transaction)?(status state statut stato estado) levelofdetail
 		datadiscriminator header etat situacao stan stav tila durum 状态 状態 статус`)
 	execType    = oneOf(`exec(ution)?type`)
+	ofJournal   = containing(`quarter timeframe capacity goodtil validuntil duration holding reward`)
 	ofStatement = containing(`statement report period updat modif`)
 	venueName   = containing(`exchange venue market route broker borse platz currency ccy`)
 
