@@ -25,10 +25,11 @@ func (internalAPI) WatchUnselected(q *Query, f *Filter, visit func(Amendment)) {
 // IsInSecondCurrency reports whether the positions in a symbol have Position.SecondCurrency.
 func (internalAPI) IsInSecondCurrency(symbol string) bool { return isInSecondCurrency(symbol) }
 
-// UseMeanings gives q the strings of its stream and the roles of a flag. Both may be nil.
-func (internalAPI) UseMeanings(q *Query, d Dictionary, stated roles.Stated) {
-	q.names, q.stated = d, stated
-}
+// UseNames gives q the strings of its stream, for its sides and kinds and for what a correction omits.
+func (internalAPI) UseNames(q *Query, d Dictionary) { q.names = d }
+
+// UseRoles gives q the roles that a flag has stated.
+func (internalAPI) UseRoles(q *Query, stated roles.Stated) { q.stated = stated }
 
 // NewFilter is the function NewFilter, with the nulls of a stream.
 func (internalAPI) NewFilter(r roles.Resolver, p Pred) (*Filter, error) {

@@ -42,9 +42,12 @@ func (a Args) mayNameTimes() bool {
 func (p Param) isCondition() bool { return p.Type == Expression && p.Name != "select" }
 
 // Doubts returns warnings about a selection that is valid, but probably not what was meant. from and to may be nil.
-func (internalAPI) Doubts(ctx context.Context, c Condition, from, to *stream.Seq, source Source, v *View,
-	load loader) []string {
-	notes := rangeDoubts(ctx, c, from, to, v, load)
+func (internalAPI) Doubts(ctx context.Context, c Condition, from, to *stream.Seq, v *View, load loader) []string {
+	return rangeDoubts(ctx, c, from, to, v, load)
+}
+
+// SideDoubts returns the warning about a condition on a side that the stream does not state, if there is one.
+func (internalAPI) SideDoubts(ctx context.Context, c Condition, source Source, v *View, load loader) (notes []string) {
 	r := roles.Resolve(v.Snapshots[0].Versions(), v.Snapshots[0].Schema(), newLazyNames(ctx, load), nil)
 	if !comparesSides(r, c.Where) {
 		return notes

@@ -17,7 +17,7 @@ import (
 const ConditionHelp = `A condition compares fields, seq and ts with values: == != < <= > >=, "in [1,
 2]", "between 1 and 5", joined by && || ! and brackets. A field with a scale
 compares with decimals, and ts with absolute or relative times: 'px >= 64000.00
-&& ts >= 10m'. Sides, kinds and statuses compare with words: 'side == "buy"'. A
+&& ts >= 10m'. The fields side and kind compare with names: 'side == "buy"'. A
 dictionary field compares with quoted strings, by == != and in: 'sym in
 ["BTC-USD", "ETH-USD"]'. A string that is not in the dictionary is an error.
 Both sides may use fields and + - * / % & |: 'taker_acct == maker_acct',

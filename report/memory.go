@@ -51,7 +51,8 @@ func (x *execution) from(v *View) *query.Query {
 	if x.o.MaxGroups > 0 {
 		q.MaxGroups(x.o.MaxGroups)
 	}
-	queries.UseMeanings(q, x.strings[streamOf(v)], x.stated)
+	queries.UseNames(q, x.strings[streamOf(v)])
+	queries.UseRoles(q, x.stated)
 	if others := x.around[streamOf(v)].others; others != nil {
 		queries.AmendAcross(q, others.Snapshots, nil)
 	}

@@ -97,7 +97,7 @@ func (s *scanner) findAmendments(ctx context.Context, v *report.View) (err error
 	q.Amend(query.AmendmentOptions{Mode: query.ApplyAmendments, OnAmendment: s.noteDoubtful()})
 	if query.HoldsExecutions(v.Snapshots[0].Versions(), v.Snapshots[0].Schema()) {
 		if d, err := s.loader()(ctx); err == nil { // a raw scan needs no dictionary
-			queries.UseMeanings(q, d, nil)
+			queries.UseNames(q, d)
 		}
 	}
 	if len(v.Snapshots) == 1 {

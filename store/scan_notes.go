@@ -75,7 +75,9 @@ func (s *scanner) noteRange(ctx context.Context, v *report.View) {
 	}
 	if len(r.Resume) == 0 {
 		c := report.Condition{Where: r.Where, Since: r.Since, Until: r.Until}
-		for _, doubt := range report.Internal(access.Key{}).Doubts(ctx, c, r.From, r.To, s.source, v, s.loader()) {
+		reports := report.Internal(access.Key{})
+		doubts := reports.Doubts(ctx, c, r.From, r.To, v, s.loader())
+		for _, doubt := range append(doubts, reports.SideDoubts(ctx, c, s.source, v, s.loader())...) {
 			s.note(report.NoteResult, doubt)
 		}
 	}

@@ -91,7 +91,8 @@ func TestReadOnly(t *testing.T) {
 	before := load(t, dir)
 	check(t, unix.Mount("", mount, "", unix.MS_REMOUNT|unix.MS_RDONLY, ""))
 	a := audit{dir: dir, mode: stream.Commit, told: told}
-	if err := errors.Join(a.reads(), a.verifies(true)); err != nil {
+	_, unread := a.reads()
+	if err := errors.Join(unread, a.verifies(true)); err != nil {
 		t.Error(err)
 	}
 	if s, err := stream.Open(dir, stream.OpenOptions{}); !errors.Is(err, unix.EROFS) {
