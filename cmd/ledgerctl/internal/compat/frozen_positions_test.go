@@ -57,8 +57,9 @@ func TestFrozenPositionsKnowTheirBasis(t *testing.T) {
 	longtest.SlowSequential(t)
 	p := unpack(t, frozenPositions)
 	const positions = "positions --fees fee --opening "
-	if text := p.warnings(positions + "fees.json fills"); text != "" {
-		t.Errorf("the same lineage and names give the warning %s", text)
+	text := p.warnings(positions + "fees.json fills")
+	if _, others, _ := strings.Cut(text, "\n"); others != "" || !strings.Contains(text, "side is not stated") {
+		t.Errorf("the same lineage and names give the warnings %s, want only the one about the side", text)
 	}
 
 	// The restored copy gets records with the same bytes, but the code of alice stands for bob.
