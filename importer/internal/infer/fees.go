@@ -81,7 +81,7 @@ func (in *inference) provenCharges() []charge {
 	return nil
 }
 
-// mayBeCharge tells a fee from a realised profit, which closes the gap to a cost. Without a fee's name, a column must be
+// mayBeCharge tells a fee from a realised profit, which closes the gap to a cost. Without such a name, a column must be
 // in nearly all trades of each side, or else be as small and one-sided as a tax.
 func (in *inference) mayBeCharge(rows []*row, c charge) bool {
 	const taxMax, cent = 0.01, 0.01
@@ -97,7 +97,8 @@ func (in *inference) mayBeCharge(rows []*row, c charge) bool {
 		amount := c.sign * in.approximate(r, c.column)
 		return amount < 0 || amount > taxMax*in.worth(r)+cent
 	}
-	return fee.names(c.column) || (isUsualFor(1) && isUsualFor(-1)) || !slices.ContainsFunc(rows, isNoTax)
+	isNamed := fee.names(c.column) || tax.names(c.column)
+	return isNamed || (isUsualFor(1) && isUsualFor(-1)) || !slices.ContainsFunc(rows, isNoTax)
 }
 
 // closeGaps returns the charges whose sum is nearest to the gap of each row, or nil if none is within its rounding.

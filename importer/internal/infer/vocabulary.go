@@ -111,6 +111,7 @@ var (
 		before with netof bps pct percent tier`)
 	cashBalance = containing(`cash balance saldo solde`)
 	notCharge   = containing(`accrued interest zins pnl profit gain`)
+	tax         = containing(`tax duty levy stamp steuer`)
 	notNet      = containing(`basis einstand`)
 	currency    = oneOf(`(price trade quote instrument local)?(currency ccy curr wae?hrung valuta devise divisa moeda)` +
 		`(primary code price priceshare)?`)
@@ -191,8 +192,6 @@ var (
 	failedCode   = oneOf(`[0458ac]`) // of FIX
 	orderEvent   = oneOf(`(order)?(new add added created? placed? modify modified replaced? amend(ed)? changed? deleted?
 		reject(ed)? expired? quote)(order)?`)
-	movingWord = oneOf(`shares stock rewards? airdrop split transfers? journal(ed)? send receive
-		merger spinoff assign(ed ment) exercised? expir(ed ation)`)
 	totalWord    = oneOf(`(sub grand)?totals? summary summe gesamt`)
 	falseWord    = oneOf(`(false f no n nein 0)?`)
 	currencyPair = oneOf(`[A-Z]{2,6}\s?[-/_]\s?(USD[TC]? EUR GBP JPY CHF BTC ETH) (USD[TC]? EUR BTC)-[A-Z]{2,6}`)
