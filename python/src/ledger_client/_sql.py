@@ -195,11 +195,11 @@ class _Tables:
             warn(name, text)
 
     def check_sides(self, statement: str) -> None:
-        """Warns once for each stream whose sides the statement has used, although nothing states them."""
+        """Warns once for each stream whose sides the statement has used, and that may be misread."""
         for name, source in {s.name: s for s in self._sources if "side" in s.fields_read}.items():
             stream, snapshot = self._pinned[name]
             codes = stream._target.meanings.codes.get("side")
-            if not codes or codes.stated:
+            if not codes or codes.are_own:
                 continue
             if codes.warning:
                 warn(name, codes.warning)

@@ -58,7 +58,7 @@ class ToFrames:
         for name, codes in named.items():
             if codes.warning:
                 _notes.warn("names=True", codes.warning)
-            elif codes.role == "side" and not codes.stated and table.column_names.count(name) == 1:
+            elif codes.role == "side" and not codes.are_own and table.column_names.count(name) == 1:
                 warn_of_other_sides("names=True", table[name])
         wide = pa.decimal128(_U64_DIGITS, 0)  # a u64 field in SQL
         for at, field in enumerate(table.schema):
