@@ -97,7 +97,9 @@ class MeaningsTest(ServerTest):
         self.assertEqual(self.client.sql(f"select side from {s.name} order by seq").rows, [("buy",), ("sell",), ("0",)])
 
     def test_unstated_side_warns_until_it_is_stated(self) -> None:
-        s = self.create("side:u8 px:i64")
+        name = self.create("side:u8 px:i64").name
+        self.ctl("alter", self.url(name), "--values=side:{}")  # create has stated the standard codes
+        s = self.connect().stream(name)
         s.append([(1, 1, 0)])
         self.assertWarnsRegex(lc.LedgerWarning, "alter DIR --values", self.client.sql, f"from {s.name}")
         self.assertWarnsRegex(lc.LedgerWarning, "alter DIR --values", s.read().to_pandas, names=True)

@@ -103,16 +103,6 @@ class StatementTest(ServerTest):
             with self.assertWarnsRegex(lc.LedgerWarning, "1 may not mean sell"):
                 s.read().to_pandas(names=True)
 
-    def test_unstated_sides_warn(self) -> None:
-        name = self.create("side:u8").name
-        self.ctl("alter", self.url(name), "--values=side:{}")
-        s = self.connect().stream(name)
-        s.append([(1, 0), (2, 1)])
-        with self.assertWarnsRegex(lc.LedgerWarning, "meaning of side is not stated"):
-            self.client.sql(f"from {name} where side = 'sell'")
-        with self.assertWarnsRegex(lc.LedgerWarning, "meaning of side is not stated"):
-            s.read().to_pandas(names=True)
-
     def test_names_nulls_and_parameters(self) -> None:
         s = self.create("sym:u16 side:u8 kind:u8 venue_ts:i64 px:i32:2", SIDES)
         s.append([(1, "A", 0, 12, 5, "1.5"), (2, None, 1, 200, None, 2), (3, "B", 2, 3, 7, 3)])
