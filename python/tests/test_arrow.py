@@ -23,6 +23,12 @@ class ArrowTest(ServerTest):
                 s.append([(5, 1, 0, 1, 1, 1, 1, 1, sym, 0, 7) for sym in ("0", "(code 7)", "(string 0)", "(x)")])
                 s.append([[f.limits[end] for f in s.schema.columns[1:]] for end in (0, -1)], raw=True)
 
+    def test_meanings_are_the_servers(self) -> None:
+        s = self.create("side:u8 paid:u64", "--values=side:{1=buy,0=sell}", "--role=price=paid", f"--null=paid={2**63}")
+        want = pyarrow.ipc.open_stream(self.servers[0].get(f"/api/v1/streams/{s.name}/records?format=arrow")).schema
+        self.assertIn(b"ledger.meanings", want.metadata)
+        self.assertEqual(s.read().to_arrow().schema.metadata, want.metadata)
+
     def test_nulls_and_batches(self) -> None:
         s = self.create("px:i32:2 sym:u8")
         s.append([(1, 1, "A"), (2, -1, "B"), (3, "2.5", None)])

@@ -59,7 +59,8 @@ def records_table(target: Target, steps: list[Step], dictionary: Dictionary, nul
             array = typed(array, field, schema.unit, dictionary.texts.get(field.name))
         fields.append(pa.field(field.name, array.type, nullable=field.name in nulls))
         arrays.append(array)
-    return pa.Table.from_arrays(arrays, schema=pa.schema(fields, {"ledger.schema": str(schema)}))
+    metadata = {"ledger.schema": str(schema)} | target.meanings.metadata()
+    return pa.Table.from_arrays(arrays, schema=pa.schema(fields, metadata))
 
 
 def _ids(rows: memoryview, field: Field, offset: int, width: int) -> Any:

@@ -1,5 +1,6 @@
 """What a stream's values mean, as the server has resolved it: see "Meanings" in docs/spec/wire.md."""
 
+import json
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 from typing import Any
@@ -86,6 +87,18 @@ class Meanings:
         """Leaves out the 0 of a time. With a null in a column such as venue_ts_ns, pandas would round all of it."""
         times = {f.name for f in self._schema.fields if f.is_time}
         return {name: null for name, null in self.nulls.items() if null or name not in times}
+
+    def metadata(self) -> dict[str, str]:
+        """Returns what the stream states, as an Arrow table carries it. Without it, an import would misread sides."""
+        stated_roles = {role: r["field"] for role, r in self._roles.items() if r.get("stated") and r["field"] != role}
+        parts = {
+            "roles": stated_roles,
+            "values": {name: dict(codes.words) for name, codes in self.codes.items() if codes.stated},
+            "null": {name: null - 2**64 if null >= 2**63 else null for name, null in self.declared_nulls().items()},
+            "holds": self.holds.what if self.holds.stated and self.holds.what != "events" else "",
+        }
+        stated = {key: part for key, part in parts.items() if part}
+        return {"ledger.meanings": json.dumps(stated, separators=(",", ":"))} if stated else {}
 
     def field_of(self, role: str) -> str:
         return str(self._roles.get(role, {}).get("field", role))

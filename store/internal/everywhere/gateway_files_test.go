@@ -108,12 +108,13 @@ func TestOwnKindsOfExecutions(t *testing.T) {
 	t.Parallel()
 	producerSites(t, func(s *producerSite) {
 		for i, c := range []struct {
-			kind string
-			code uint64
-		}{{"execute", 12}, {"NEW", 1}} {
+			kind  string
+			code  uint64
+			notes int64
+		}{{"execute", 12, 0}, {"NEW", 1, 0}, {"ACK", 1, 1}} {
 			check(s.T, s.db.Create(s.ctx, fmt.Sprint("s", i), store.Config{Schema: shapes.ExecutionSchema()}))
 			codes := must(must(s.db.Open(s.ctx, fmt.Sprint("s", i), store.OpenOptions{})).Intern(s.ctx, "kind", c.kind))
-			if notes := s.notes.Load(); codes[0] != c.code || notes != int64(i) {
+			if notes := s.notes.Load(); codes[0] != c.code || notes != c.notes {
 				s.Errorf("%s has the code %d, with %d warnings", c.kind, codes[0], notes)
 			}
 		}
