@@ -13,6 +13,7 @@ import (
 
 	"example.com/ledger/internal/disk/sim"
 	"example.com/ledger/internal/format/savedkeys"
+	"example.com/ledger/internal/lease"
 	"example.com/ledger/internal/metafile"
 	"example.com/ledger/retention"
 	"example.com/ledger/schema"
@@ -115,6 +116,9 @@ func TestFullDiskLosesNoKeys(t *testing.T) {
 }
 
 func TestIdleReaderUnmapsDeletedFiles(t *testing.T) {
+	if lease.Strict {
+		t.Skip("this build unmaps a file after each use")
+	}
 	dir := t.TempDir()
 	synctest.Test(t, func(t *testing.T) {
 		s := must[*Stream](t)(Create(dir, Options{Schema: shapes.FillSchema(), Capacity: 8}))
