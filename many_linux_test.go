@@ -23,8 +23,8 @@ var full = flag.Bool("ledger.full", false, "as many segments as the goals name")
 const kept = 200
 
 // perStream is how many descriptors, and how many mappings, an open stream may
-// take: its journals, its lock and its cursors page, whatever the segments are.
-const perStream = 6
+// take: its journals, its directory, its lock and its cursors page, whatever the segments are.
+const perStream = stream.JournalsMin + 3
 
 // process counts the process's descriptors, its mappings, and those of sealed files.
 func process(t *testing.T) (descriptors, mappings, sealed int) {
