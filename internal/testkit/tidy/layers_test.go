@@ -18,7 +18,7 @@ const modulePath = "example.com/ledger"
 var layers = []struct{ name, packages string }{
 	{"base", `internal/access internal/budget internal/descriptors/... internal/digits internal/disk internal/errno
 		internal/kernel internal/keytable internal/lease internal/packed internal/parallel internal/prefetch
-		internal/raftfiles internal/timemath internal/wait`},
+		internal/logqueue internal/raftfiles internal/timemath internal/wait`},
 	{"formats", `schema shapes segment retention verify internal/format/...
 		internal/compaction internal/dictfile internal/metafile internal/roles`},
 	{"engine", `. stream/... partition query migrate dictionary internal/reading/... internal/text/codetext

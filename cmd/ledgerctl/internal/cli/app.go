@@ -14,6 +14,7 @@ import (
 	"golang.org/x/term"
 
 	"example.com/ledger/cmd/ledgerctl/internal/terminal"
+	"example.com/ledger/internal/logqueue"
 	"example.com/ledger/store"
 	"example.com/ledger/tier"
 )
@@ -44,6 +45,9 @@ type app struct {
 	shared  bool // stores belongs to a Runner and outlives the command
 
 	notedBound bool // see parseBound
+
+	ownsProcess bool             // it may set the process's default loggers
+	queue       *logqueue.Writer // below errs in a server; otherwise nil
 }
 
 // Main runs the command with the process's arguments and returns its exit code.
@@ -60,6 +64,7 @@ func Main() int {
 		inTerminal:  term.IsTerminal(int(os.Stdin.Fd())),
 		outTerminal: term.IsTerminal(int(os.Stdout.Fd())),
 		errTerminal: term.IsTerminal(int(os.Stderr.Fd())),
+		ownsProcess: true,
 	}
 	a.width = terminalWidth(os.Stdout, a.outTerminal)
 	tier.SetDefaultLogger(a.bucketLog())
@@ -89,7 +94,11 @@ func (a *app) run(ctx context.Context, args []string) int {
 	if ferr := a.out.Flush(); err == nil {
 		err = ferr
 	}
-	return a.exit(cmd, err)
+	code := a.exit(cmd, err)
+	if a.queue != nil {
+		a.queue.Flush(logPatience)
+	}
+	return code
 }
 
 // color reports whether w's terminal may be sent escape sequences.

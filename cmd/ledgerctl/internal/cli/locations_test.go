@@ -66,7 +66,7 @@ var flagClasses = map[string]string{
 	"serve": "wire http advertise-http host read-only private spin access/ token-file/ no-auth cert/ key/ client-ca/ " +
 		"node-peers advertise " +
 		"election-timeout drain-delay drain-timeout query-memory total-query-memory log config/ check" + nodeFlagNames +
-		" evidence-interval" + signingFlagNames,
+		" log-level evidence-interval" + signingFlagNames,
 
 	"ls":   "tz max-staleness" + listingFlagNames,
 	"stat": "tz versions max-staleness" + listingFlagNames, "segments": "tz max-staleness" + listingFlagNames,

@@ -2,6 +2,7 @@ package cli
 
 import (
 	"bytes"
+	"cmp"
 	"crypto/tls"
 	"crypto/x509"
 	"encoding/pem"
@@ -14,9 +15,10 @@ import (
 
 // nodeTLS is what the files of --node-ca, --node-cert and --node-key held when they were read.
 type nodeTLS struct {
-	config  *tls.Config
-	problem error // why other nodes will probably reject the certificate
-	damage  error // not nil if some of the authorities could not be read
+	config   *tls.Config
+	problem  error // why other nodes will probably reject the certificate
+	damage   error // not nil if some of the authorities could not be read
+	outdated error // see checkDates
 }
 
 func (f *nodeFlags) readTLS() (nodeTLS, error) {
@@ -31,6 +33,7 @@ func (f *nodeFlags) readTLS() (nodeTLS, error) {
 	config := &tls.Config{MinVersion: tls.VersionTLS13, Certificates: []tls.Certificate{own},
 		RootCAs: nodes.pool, ClientCAs: nodes.pool, ClientAuth: tls.RequireAndVerifyClientCert}
 	read := nodeTLS{config: config, problem: cluster.CheckTLS(config, f.address())}
+	read.outdated = cmp.Or(checkChainDates(f.cert, own), nodes.checkDates(f.ca))
 	if !whole {
 		read.damage = fmt.Errorf("%s has a corrupt certificate", f.ca)
 	}
@@ -71,7 +74,7 @@ func (s *service) reloadNode() error {
 	}
 	next, err := f.readTLS()
 	if err == nil {
-		err = next.damage // a half-written bundle must not drop an authority
+		err = cmp.Or(next.damage, next.outdated) // a half-written bundle must not drop an authority
 	}
 	if err == nil && f.loaded.problem == nil {
 		err = next.problem

@@ -42,6 +42,7 @@ type serveFlags struct {
 	memory     *flagValue[int64] // of one query
 	allMemory  *flagValue[int64] // of all queries
 	logFormat  string
+	logLevel   string
 
 	signing   *signingFlags
 	signEvery *flagValue[time.Duration]
@@ -93,6 +94,7 @@ func newServe(a *app) *cobra.Command {
 			return a.oneStream(cmd, args)
 		},
 		ValidArgsFunction: directories(true),
+		PreRun:            func(*cobra.Command, []string) { a.queueErrors() },
 	}
 	a.verb(cmd, func(ctx context.Context, args []string) error {
 		if f.private {
@@ -128,12 +130,11 @@ func newServe(a *app) *cobra.Command {
 	flags.Var(f.drainTime, "drain-timeout", "time to finish requests in progress at shutdown (10s)")
 	f.addMemory(cmd)
 	a.addServeEvidence(cmd, f)
-	flags.StringVar(&f.logFormat, "log", "text", "`format` of the log on standard error: text or json")
+	f.addLog(cmd)
 	flags.StringVar(&f.config, "config", os.Getenv("LEDGER_CONFIG"), "configuration `file`")
 	flags.BoolVar(&f.check, "check", false, "validate the settings and exit")
 	cmd.MarkFlagsMutuallyExclusive("access", "token-file", "no-auth")
 	cmd.MarkFlagsRequiredTogether("cert", "key")
-	complete(cmd, "log", "text", "json")
 	return cmd
 }
 
@@ -142,6 +143,13 @@ func (f *serveFlags) addCluster(cmd *cobra.Command) {
 	f.node.addServe(cmd.Flags())
 	f.httpURL = &flagValue[*url.URL]{name: "URL", parse: parseHTTPURL}
 	cmd.Flags().Var(f.httpURL, "advertise-http", "base URL to advertise to HTTP clients (--http)")
+}
+
+func (f *serveFlags) addLog(cmd *cobra.Command) {
+	cmd.Flags().StringVar(&f.logFormat, "log", "text", "`format` of the log on standard error: text or json")
+	cmd.Flags().StringVar(&f.logLevel, "log-level", "info", "lowest `level` to log: debug, info, warn or error")
+	complete(cmd, "log", "text", "json")
+	complete(cmd, "log-level", "debug", "info", "warn", "error")
 }
 
 func (f *serveFlags) addMemory(cmd *cobra.Command) {
@@ -169,16 +177,8 @@ type service struct {
 // newService checks the settings and reads the files that they name.
 func (a *app) newService(root string, f *serveFlags) (s *service, err error) {
 	s = &service{f: f}
-	switch f.logFormat {
-	case "text":
-		s.log = slog.New(slog.NewTextHandler(a.errs, nil))
-	case "json":
-		s.log = slog.New(slog.NewJSONHandler(a.errs, nil))
-	default:
-		return nil, usagef("--log: %q is neither text nor json", f.logFormat)
-	}
-	if a.quiet {
-		s.log = slog.New(slog.DiscardHandler)
+	if s.log, err = a.newLog(f); err != nil {
+		return nil, err
 	}
 	if off(f.wire) && off(f.http) {
 		return nil, usagef("nothing to serve: both --wire and --http are none")

@@ -18,7 +18,7 @@ func (s *service) loadTLS() error {
 		}
 		return nil
 	}
-	if err := s.loadCertificate(); err != nil {
+	if err := s.loadCertificate(s.startDespite); err != nil {
 		return err
 	}
 	s.tls = &tls.Config{
@@ -33,16 +33,24 @@ func (s *service) loadTLS() error {
 		return fmt.Errorf("--client-ca: %w: want one or more in PEM", err)
 	}
 	s.clientCAs.Store(authorities)
-	return nil
+	return s.startDespite(authorities.checkDates(s.f.clientCA))
 }
 
-func (s *service) loadCertificate() error {
+// loadCertificate lets judge decide about the result of checkChainDates.
+func (s *service) loadCertificate(judge func(outdated error) error) error {
 	c, err := tls.LoadX509KeyPair(s.f.cert, s.f.key)
 	if err != nil {
 		return fmt.Errorf("certificate: %w; --cert and --key want a certificate and its key in PEM", err)
 	}
+	if err := judge(checkChainDates(s.f.cert, c)); err != nil {
+		return err
+	}
 	s.cert.Store(&c)
 	return nil
+}
+
+func (s *service) reloadCertificate() error {
+	return s.loadCertificate(func(outdated error) error { return outdated })
 }
 
 // certificates returns those in force, for the metrics of their expiry. A node reports its own.
@@ -85,6 +93,9 @@ func (s *service) reloadClientCA() error {
 	if !whole { // a half-written bundle must not drop an authority
 		return fmt.Errorf("%s has a corrupt certificate", s.f.clientCA)
 	}
+	if err := authorities.checkDates(s.f.clientCA); err != nil {
+		return err
+	}
 	s.wire.RestrictClientCAs(authorities.pool)
 	s.clientCAs.Store(authorities)
 	return nil
@@ -104,7 +115,7 @@ func (s *service) reload() {
 		reloaded = append(reloaded, files...)
 	}
 	f := s.f
-	load(s.loadCertificate, f.cert, f.key)
+	load(s.reloadCertificate, f.cert, f.key)
 	load(s.reloadClientCA, f.clientCA)
 	load(s.access.Reload, cmp.Or(f.access, f.tokenFile))
 	if s.node != nil {

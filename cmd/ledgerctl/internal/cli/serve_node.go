@@ -109,6 +109,9 @@ func (s *service) openNode(root string) (*cluster.Node, error) {
 	}
 	o.Logger, o.Tier = s.log, tier.ServeCluster(tier.Options{Logger: s.log})
 	o.Evidence = s.evidenceOptions()
+	if err := s.startDespite(f.loaded.outdated); err != nil {
+		return nil, err
+	}
 	if f.loaded.problem != nil {
 		s.log.Warn("other nodes will probably reject the node certificate", "file", f.cert, "err", f.loaded.problem)
 	}

@@ -19,7 +19,7 @@ const socketParentMax = 80
 func checkPrivateFlags(flags *pflag.FlagSet) (err error) {
 	flags.Visit(func(f *pflag.Flag) {
 		switch f.Name {
-		case "private", "read-only", "query-memory", "total-query-memory", "log", "quiet", "no-color":
+		case "private", "read-only", "query-memory", "total-query-memory", "log", "log-level", "quiet", "no-color":
 		default:
 			err = usagef("--%s cannot be combined with --private", f.Name)
 		}
