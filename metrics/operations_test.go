@@ -37,7 +37,7 @@ func checkNames(t *testing.T, where, expr string, names []string) (found int) {
 	t.Helper()
 	for _, name := range regexp.MustCompile(`\bledger_[a-z_]+`).FindAllString(expr, -1) {
 		found++
-		if regexp.MustCompile(`^ledger_(cluster|certificate)_`).MatchString(name) { // server/httpapi has these
+		if regexp.MustCompile(`^ledger_(cluster|certificate|server)_`).MatchString(name) { // of server/httpapi
 			continue
 		}
 		base := regexp.MustCompile(`_(bucket|sum|count)$`).ReplaceAllString(name, "")

@@ -45,6 +45,7 @@ func (c *conn) append(h wire.Header, body *buffer) error {
 	if err != nil {
 		body.release()
 		c.restore(size)
+		c.noteFailure(err)
 		c.answer(h.Request, wire.NewError(err))
 		c.out.Kick()
 		return nil
@@ -162,6 +163,7 @@ func (o *opened) process(group []*request) {
 	durable := o.appendGroup(group, batches)
 	for _, r := range group {
 		r.arrival.Done()
+		o.conn.noteFailure(firstFailure(batches[r.from:r.to]))
 		o.conn.answer(r.id, r.answer(batches[r.from:r.to], durable, o.remembered))
 	}
 	clear(batches)

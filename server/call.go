@@ -28,7 +28,7 @@ type call struct {
 
 // call returns the last frame of the response. release frees the memory of m.
 func (c *conn) call(ctx context.Context, id uint64, r *reading, m *wire.Call, release func()) (wire.Message, error) {
-	x := call{response: &response{conn: c, ctx: ctx, request: id, flow: r}, size: len(m.JSON)}
+	x := call{response: &response{conn: c, ctx: ctx, request: id, flow: r, pages: c.pages}, size: len(m.JSON)}
 	if !utf8.Valid(m.JSON) { // decoding would merge different strings into one
 		return nil, fmt.Errorf("%w: the request is not valid UTF-8", stream.ErrOption)
 	}
@@ -142,6 +142,10 @@ func (x *call) onStream(ctx context.Context, s *store.Stream) (any, error) {
 func (x *call) onScan(ctx context.Context, s *store.Stream) error {
 	x.Scan.Checkpoints = true
 	x.Scan.OnEvent = x.note
+	registry := x.conn.server.registry
+	if registry.laneOf(x.conn.who, x.Name, s.Schema(), x.Scan, x.MaxStaleness) == registry.lookups {
+		x.pages = x.conn.lookupPages // other scans keep their pages while they wait for a slot
+	}
 	steps := s.Scan(ctx, x.Scan)
 	if x.Arrow == nil && x.Scan.Follow {
 		return x.scan(s, x.conn.paced(ctx, x.Scan.Resume, steps))

@@ -37,7 +37,8 @@ type response struct {
 	flow    *reading
 	items   []byte
 	notes   []report.Event // of a scan, for its next step: an Arrow item may be open meanwhile
-	paging  bool           // holds one of conn.pages
+	pages   chan struct{}  // conn.pages or conn.lookupPages
+	paging  bool           // holds one of them
 
 	holdsText, holdsTables bool // memory of the budgets for requests and for queries
 }
@@ -107,6 +108,7 @@ func (r *response) finish(value any, err error) (wire.Message, error) {
 	case err != nil && r.ctx.Err() != nil: // an item may have been sent in part
 		return nil, context.Cause(r.ctx)
 	case err != nil:
+		r.conn.noteFailure(err)
 		err = r.add(wirecall.KindFailure, r.failure(err))
 	case value != nil:
 		err = r.add(wirecall.KindValue, value)
@@ -185,11 +187,11 @@ func (r *response) checkpoint(large bool) error {
 		r.items = nil // a follower may stay idle
 		return err
 	}
-	if len(r.conn.pages) == pagesMax {
+	if len(r.pages) == pagesMax {
 		r.items = nil
 	}
 	select {
-	case r.conn.pages <- struct{}{}:
+	case r.pages <- struct{}{}:
 		r.paging = true
 		return nil
 	case <-r.ctx.Done():
@@ -200,7 +202,7 @@ func (r *response) checkpoint(large bool) error {
 func (r *response) endPage() {
 	if r.paging {
 		r.paging = false
-		<-r.conn.pages
+		<-r.pages
 	}
 }
 

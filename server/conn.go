@@ -49,6 +49,8 @@ type conn struct {
 	settled sync.Map      // by *family that the client has read since it opened it, whether strictly: see settle
 	pages   chan struct{} // taken by scans that hold a large page
 
+	lookupPages chan struct{} // the same for a producer's lookups
+
 	freed   atomic.Int64 // bytes of appends that are with the engine, not granted again yet
 	granted atomic.Int64 // bytes granted in all
 	taken   int64        // bytes of appends received in all; of the goroutine that reads
@@ -71,7 +73,7 @@ func newConn(s *Server, c net.Conn) *conn {
 	n := &conn{
 		server: s, c: c, in: framing.NewReader(c, 16<<10), log: s.log.With("peer", c.RemoteAddr().String()),
 		records: make(chan struct{}, 1), reads: make(map[uint64]*reading), handles: make(map[uint32]*opened),
-		pages: make(chan struct{}, pagesMax), ended: make(chan struct{}),
+		pages: make(chan struct{}, pagesMax), lookupPages: make(chan struct{}, pagesMax), ended: make(chan struct{}),
 	}
 	n.ctx, n.cancel = context.WithCancelCause(context.Background())
 	n.out = framing.NewWriter(c, s.o.Limits.DeadTimeout, n.end)
@@ -169,6 +171,9 @@ func (c *conn) welcome() error {
 // for a moment: the system would reset the connection otherwise, and take the answer
 // with it.
 func (c *conn) refuse(err error) {
+	if wire.CodeOf(err) != wire.CodeOther && c.ctx.Err() == nil { // otherwise the connection has broken
+		c.server.registry.traffic.noteRefusedConnection(err)
+	}
 	c.out.Put(0, wire.NewError(err))
 	c.out.Finish()
 	c.closeWrite()
@@ -290,6 +295,7 @@ func (c *conn) begin(h wire.Header) error {
 		return fmt.Errorf("%w: more than %d requests at once", wire.ErrProtocol, c.pending)
 	}
 	c.pending++
+	c.server.registry.traffic.requests.Add(1)
 	return nil
 }
 

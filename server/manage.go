@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"math"
 
+	"example.com/ledger"
 	"example.com/ledger/retention"
 	"example.com/ledger/segment"
 	"example.com/ledger/store"
@@ -24,7 +25,7 @@ func (n clustered) status() *wire.Cluster {
 		LastTerm: s.LastTerm, Committed: s.Commit, Free: s.Free, Full: s.Full, Members: []wire.Member{},
 		Level: s.Level, Diverged: s.Diverged, Damaged: s.Damaged, Replaced: s.Replaced, Scrubbed: s.Scrubbed,
 		LeaderChanges: s.LeaderChanges, PeersLost: s.PeersLost, TLSFailures: s.TLSFailures, Rollbacks: s.Rollbacks,
-		Refused: errorText(s.Refused)}
+		Refused: errorText(s.Refused), Release: ledger.Version()}
 	if !s.CertExpiry.IsZero() {
 		c.CertExpiry = s.CertExpiry.Unix()
 	}

@@ -107,6 +107,8 @@ type Registry struct {
 	producers producers
 	families  sync.Map // a *family per stream or set
 	scans     *jobs
+	lookups   *jobs // see lookups.go
+	traffic   traffic
 	memory    *query.Budget
 	requests  *budget.Shares // see request_memory.go
 	books     report.BookCache
@@ -174,6 +176,7 @@ func OpenRegistry(root string, o RegistryOptions) (*Registry, error) {
 	}
 	r.mode, r.owns = standalone{r}, !o.ReadOnly
 	r.scans.idle.processors = runtime.GOMAXPROCS(0)
+	r.lookups = newLookups(r.scans)
 	if o.Node != nil {
 		r.mode, r.owns = clustered{r, o.Node}, false
 		r.scans.idle.watch(o.Node)

@@ -39,6 +39,7 @@ func (c *conn) request(h wire.Header, body *buffer) error {
 			if errors.Is(err, context.Canceled) {
 				err = cmp.Or(context.Cause(ctx), err) // why, rather than that
 			}
+			c.noteFailure(err)
 			answer = wire.NewError(err)
 		}
 		c.mu.Lock()

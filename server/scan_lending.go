@@ -55,7 +55,7 @@ func (l *lender) lend(ctx context.Context, granted func() int) (context.Context,
 // Background returns the context of work that has no scan slot, such as a verification. It gets one worker, and more
 // while the processors are idle.
 func (p *servedPart) Background(ctx context.Context) context.Context {
-	idle := &p.h.registry.scans.idle
+	idle := p.h.registry.scans.idle
 	return parallel.WithLimit(ctx, func() int {
 		if idle.scans.Load() > 0 {
 			return 1

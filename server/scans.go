@@ -16,8 +16,10 @@ const (
 
 // jobs share a number of workers among scans.
 type jobs struct {
-	limit int // workers of all scans
-	idle  lender
+	limit    int // scans that run at once
+	workers  int // of all scans
+	queueMax int // new requests of a principal that wait
+	idle     *lender
 
 	mu      sync.Mutex
 	busy    int            // scans
@@ -34,14 +36,15 @@ type waiter struct {
 }
 
 func newJobs(limit int) *jobs {
-	return &jobs{limit: limit, by: make(map[string]int), aside: make(map[string]int)}
+	return &jobs{limit: limit, workers: limit, queueMax: jobsWaiting, idle: new(lender),
+		by: make(map[string]int), aside: make(map[string]int)}
 }
 
 // enter waits until who may scan. Call end when the scan has ended.
 func (j *jobs) enter(ctx context.Context, who string, running bool) (*waiter, error) {
 	w := &waiter{who: who, running: running, ready: make(chan struct{})}
 	j.mu.Lock()
-	if !running && j.queued(who) >= jobsWaiting {
+	if !running && j.queued(who) >= j.queueMax {
 		j.mu.Unlock()
 		return nil, ErrScanQueue
 	}
@@ -72,6 +75,13 @@ func (j *jobs) queued(who string) (n int) {
 		}
 	}
 	return n
+}
+
+// count returns how many scans have a slot, and how many wait for one.
+func (j *jobs) count() (running, waiting int) {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	return j.busy, len(j.waiting)
 }
 
 func (j *jobs) end(w *waiter) {
@@ -145,4 +155,4 @@ func (j *jobs) grant() {
 
 // share returns how many workers each scan may run now. It leaves one share for the next scan, so that one need not
 // wait until the others pause.
-func (j *jobs) share() int { return max(1, (j.limit+1)/(int(max(1, j.idle.scans.Load()))+1)) }
+func (j *jobs) share() int { return max(1, (j.workers+1)/(int(max(1, j.idle.scans.Load()))+1)) }

@@ -174,9 +174,13 @@ func (s *Server) ServeConn(c net.Conn) {
 	s.all.Go(n.serve)
 }
 
-// noteRefusal logs that a connection was closed for a limit, at most once a minute. Under mu.
+// noteRefusal counts a connection that was closed for a limit, and logs that at most once a minute. Under mu.
 func (s *Server) noteRefusal() {
-	if s.draining || time.Since(s.refused) < time.Minute {
+	if s.draining {
+		return
+	}
+	s.registry.traffic.noteRefusedConnection(wire.ErrOverloaded)
+	if time.Since(s.refused) < time.Minute {
 		return
 	}
 	s.refused = time.Now()

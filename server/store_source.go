@@ -42,6 +42,7 @@ func (s source) Scan(ctx context.Context, r store.ScanRequest) iter.Seq2[store.R
 			yield(store.Records{}, err)
 			return
 		}
+		lane := s.d.r.laneOf(s.d.who, s.d.name, s.Schema(), r, wait.Staleness(ctx, s.d.stale))
 		if bound := wait.Staleness(ctx, nil); bound != nil { // of a caller in this process
 			if err := s.d.r.mode.fresh(ctx, *bound); err != nil {
 				yield(store.Records{}, err)
@@ -49,7 +50,7 @@ func (s source) Scan(ctx context.Context, r store.ScanRequest) iter.Seq2[store.R
 			}
 		}
 		err := s.d.r.mode.whileFresh(ctx, s.bound(r.Follow), func(ctx context.Context) error {
-			for records, err := range store.Scan(ctx, s, r, s.d.r.scans.admission(s.d.who.Name(), r.Follow)) {
+			for records, err := range store.Scan(ctx, s, r, lane.admission(s.d.who.Name(), r.Follow)) {
 				if records.Cursor == nil && err != nil {
 					return err
 				}

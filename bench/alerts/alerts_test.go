@@ -9,6 +9,7 @@ import (
 	"os"
 	"slices"
 	"strconv"
+	"strings"
 	"testing"
 	"time"
 
@@ -155,6 +156,12 @@ var scenarios = []struct {
 	{"a server is dead", "LedgerDown", func(*told, int) {}},
 	{"all targets have vanished", "LedgerAllDown", func(*told, int) {}},
 	{"the server's certificate expires", "LedgerCertificateExpires", func(*told, int) {}},
+	{"a limit is reached", "LedgerRefusesRequests", func(*told, int) {}},
+	{"a client has an old token", "LedgerRefusesCredentials", func(*told, int) {}},
+	{"scans wait", "LedgerScansWait", func(*told, int) {}},
+	{"nobody reads the log", "LedgerLogDropped", func(*told, int) {}},
+	{"the disk fills", "LedgerDiskFills", func(*told, int) {}},
+	{"backups have stopped", "LedgerBackupOld", func(*told, int) {}},
 	{"no leader", "LedgerNoLeader", func(*told, int) {}},
 	{"a node's disk stands still", "LedgerNodeLags", func(*told, int) {}},
 	{"a peer is down", "LedgerPeerDown", func(*told, int) {}},
@@ -200,13 +207,20 @@ func TestAlertsFire(t *testing.T) {
 			}
 			a.SyncObserver("fills")(took)
 			for _, of := range nodeAlerts {
-				g := prometheus.NewGauge(prometheus.GaugeOpts{Name: of.metric})
+				name, reason, _ := strings.Cut(of.metric, " ")
+				g := prometheus.NewGauge(prometheus.GaugeOpts{Name: name})
+				if reason != "" {
+					g = prometheus.NewGauge(prometheus.GaugeOpts{Name: name, ConstLabels: prometheus.Labels{"reason": reason}})
+				}
 				g.Set(of.healthy)
 				if sc.want == of.alert {
 					g.Set(of.ill)
 				}
 				if sc.want == of.alert && of.ill == growing {
 					g.Set(float64(n))
+				}
+				if sc.want == of.alert && of.ill == shrinking {
+					g.Set(of.healthy - float64(n))
 				}
 				db.scrape(t, g, "here", at)
 			}
@@ -237,11 +251,17 @@ func TestAlertsFire(t *testing.T) {
 
 // nodeAlerts are those of a server or node, whose metrics are package httpapi's or Prometheus' own.
 var nodeAlerts = []struct {
-	alert, metric string
+	alert, metric string // a reason may follow the metric
 	healthy, ill  float64
 }{
 	{"LedgerDown", "up", 1, 0},
 	{"LedgerCertificateExpires", "ledger_certificate_expiry_timestamp_seconds", 1e9 + 15*86400, 1e9 + 13*86400},
+	{"LedgerRefusesRequests", "ledger_server_refusals_total too_many_scans", 9, growing},
+	{"LedgerRefusesCredentials", "ledger_server_refusals_total unauthenticated", 9, growing},
+	{"LedgerScansWait", "ledger_server_waiting_scans", 0, 1},
+	{"LedgerLogDropped", "ledger_server_dropped_log_lines_total", 9, growing},
+	{"LedgerDiskFills", "ledger_server_free_bytes", 600, shrinking},
+	{"LedgerBackupOld", "ledger_server_backup_timestamp_seconds", 1e9 - 25*3600, 1e9 - 26*3600},
 	{"LedgerNoLeader", "ledger_cluster_leader_known", 1, 0},
 	{"LedgerNodeLags", "ledger_cluster_lag_entries", 1000, 1001},
 	{"LedgerDiverged", "ledger_cluster_diverged_streams", 0, 1},
@@ -258,6 +278,9 @@ var nodeAlerts = []struct {
 
 // growing stands for a counter that rises by one with each scrape.
 const growing = -1
+
+// shrinking stands for a gauge that falls by one with each scrape.
+const shrinking = -2
 
 // scraped has the samples of each series, by its labels.
 type scraped map[string]*scrapedSeries

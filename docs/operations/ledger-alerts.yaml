@@ -31,6 +31,61 @@ groups:
           summary: "The {{ $labels.use }} certificate {{ $labels.subject }} of {{ $labels.instance }} expires within 14 days"
           description: "Replace the file and send SIGHUP. After the expiry, clients cannot connect."
 
+      - alert: LedgerRefusesRequests
+        expr: rate(ledger_server_refusals_total{reason=~"overloaded|too_many_scans|scan_time|query_memory|busy|no_space|failed"}[2m]) > 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.instance }} keeps refusing {{ $labels.protocol }} requests: {{ $labels.reason }}"
+          description: "The server has reached a limit, or fails. Its clients have the full error."
+
+      - alert: LedgerRefusesCredentials
+        expr: rate(ledger_server_refusals_total{reason=~"unauthenticated|access"}[2m]) > 0
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.instance }} keeps refusing a client: {{ $labels.reason }}"
+          description: "A program has an old token, or lacks a role."
+
+      - alert: LedgerScansWait
+        expr: ledger_server_waiting_scans > 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $value }} {{ $labels.lane }} wait for a slot on {{ $labels.instance }}"
+          description: "Waiting scans delay readers. Waiting lookups delay producers."
+
+      - alert: LedgerLogDropped
+        expr: increase(ledger_server_dropped_log_lines_total[10m]) > 0
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.instance }} drops lines of its log"
+          description: "What reads its standard error has stalled or is too slow. The server continues."
+
+      # The trend needs ten minutes of samples, so that a start raises no alert.
+      - alert: LedgerDiskFills
+        expr: predict_linear(ledger_server_free_bytes[1h], 6 * 3600) < 0 and ledger_server_free_bytes offset 10m
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: "The disk of {{ $labels.instance }} will be full within six hours"
+          description: "That is the trend of the last hour. Appends fail on a full disk."
+
+      # In a cluster, the newest backup of any node counts.
+      - alert: LedgerBackupOld
+        expr: time() - (max by (job, stream) (ledger_server_backup_timestamp_seconds and on (job, instance) ledger_cluster_term) or (ledger_server_backup_timestamp_seconds unless on (job, instance) ledger_cluster_term)) > 26 * 3600
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "The last backup of stream {{ $labels.stream }} is {{ $value | humanizeDuration }} old"
+          description: "The job that makes it has stopped, or fails."
+
       - alert: LedgerPoisoned
         expr: ledger_poisoned == 1
         labels:

@@ -5,6 +5,7 @@ import (
 
 	"example.com/ledger/dictionary"
 	"example.com/ledger/report"
+	"example.com/ledger/schema"
 	"example.com/ledger/store"
 	"example.com/ledger/stream"
 )
@@ -29,6 +30,9 @@ func (s Source) log(index int) log {
 	}
 	return log{d: s.d, index: index}
 }
+
+// Schema returns the version in which the source reads.
+func (s Source) Schema() *schema.Schema { return s.d.schema }
 
 // View implements report.Source.
 func (s Source) View(ctx context.Context) (*report.View, error) {

@@ -27,6 +27,8 @@ type clusterFacts struct {
 	Damaged    int           `json:"damaged"`          // files that it is to fetch
 	Members    []memberFacts `json:"members"`
 	Refused    string        `json:"refused,omitempty"` // why a recent connection to its node address failed
+	Release    string        `json:"release"`           // of this node
+	Level      uint32        `json:"cluster_level"`
 }
 
 type memberFacts struct {
@@ -52,7 +54,7 @@ func (c *call) cluster() error {
 	f := clusterFacts{ID: now.ID, Node: now.Node, Leader: now.Leader, Term: now.Term, Healthy: now.Healthy,
 		TakingOver: now.TakingOver, Applied: now.Applied, Committed: now.Committed,
 		Last: now.Last, LastTerm: now.LastTerm, Diverged: append([]string{}, now.Diverged...),
-		Damaged: now.Damaged, Members: []memberFacts{}, Refused: now.Refused}
+		Damaged: now.Damaged, Members: []memberFacts{}, Refused: now.Refused, Release: now.Release, Level: now.Level}
 	if now.Staleness >= 0 {
 		f.Staleness = &now.Staleness
 	}

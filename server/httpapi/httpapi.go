@@ -52,7 +52,8 @@ type Options struct {
 	// Certificates, if not nil, returns the certificates in force, by their use, such as "server".
 	// Each scrape of /metrics calls it, and reports when they expire.
 	Certificates func() map[string][]*x509.Certificate
-	// Logger gets a line for each request, without its query string. nil discards.
+	// Logger gets a line for each request, without its query string. Probes and scrapes that succeed have the
+	// level Debug. nil discards.
 	Logger *slog.Logger
 	// Now is the clock; nil means time.Now.
 	Now func() time.Time
@@ -70,6 +71,7 @@ type Handler struct {
 	tails    atomic.Int32
 	sending  downloads
 	draining atomic.Bool
+	traffic  traffic
 
 	spooled   atomic.Int64 // bytes in the temporary files of HTTP/1.0 responses
 	spoolMax  int64
@@ -115,7 +117,14 @@ func (h *Handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	began := h.o.Now()
 	rec := &recorder{ResponseWriter: w, status: http.StatusOK}
 	defer func() {
-		h.log.Info("http", "method", r.Method, "path", shorten(r.URL.Path), "status", rec.status,
+		if !isProbe(r) { // a follower's 503 is no refusal
+			h.traffic.add(rec.refusal)
+		}
+		level := slog.LevelInfo
+		if monitors(r) && rec.status == http.StatusOK {
+			level = slog.LevelDebug
+		}
+		h.log.Log(r.Context(), level, "http", "method", r.Method, "path", shorten(r.URL.Path), "status", rec.status,
 			"bytes", rec.bytes, "took", h.o.Now().Sub(began), "principal", rec.principal)
 	}()
 	if err := CheckHost(r, h.o.Hosts); err != nil && !monitorsByAddress(r) {
@@ -188,6 +197,9 @@ func (h *Handler) serve(w http.ResponseWriter, r *http.Request, rt route) {
 		// The client has part of an answer: without its end it can't take it for all.
 		if r.Context().Err() == nil {
 			h.log.Warn("http: answer cut", "path", shorten(r.URL.Path), "err", shorten(err.Error()))
+			if rec, ok := w.(*recorder); ok {
+				rec.refusal = toProblem(err).Code
+			}
 		}
 		c.cut()
 	default:
@@ -224,6 +236,7 @@ type recorder struct {
 	status    int
 	bytes     int64
 	principal string
+	refusal   string // the code of its problem, if any
 }
 
 // Unwrap is for http.ResponseController.

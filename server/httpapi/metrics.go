@@ -27,7 +27,8 @@ func (c *call) metrics() error {
 		Help: proto.String("How long syncs of journals took, or on a node those of the Raft log."),
 		Type: dto.MetricType_HISTOGRAM.Enum()}
 	readOnly := c.h.registry.ReadOnly()
-	for name, figures := range c.readableFigures() {
+	streams := c.readableFigures()
+	for name, figures := range streams {
 		addSource(collector, name, servedFigures{figures, readOnly})
 		if !readOnly {
 			syncs.Metric = append(syncs.Metric, syncMetric(name, figures.SyncTimes()))
@@ -36,7 +37,8 @@ func (c *call) metrics() error {
 	registry := prometheus.NewRegistry()
 	now := c.h.registry.Cluster()
 	err := errors.Join(registry.Register(collector), registry.Register(clusterMetrics{now}),
-		registry.Register(peerMetrics{now}), registry.Register(certificateMetrics(c.h.o.Certificates)))
+		registry.Register(peerMetrics{now}), registry.Register(certificateMetrics(c.h.o.Certificates)),
+		registry.Register(c.h.serverMetrics(streams)))
 	if err != nil {
 		return err
 	}

@@ -185,5 +185,5 @@ func clusterSchema(of func(string, object) object, members, text, exact, yes obj
 		"diverged":     object{"type": "array", "items": text}, "damaged": object{"type": "integer"},
 		"id": text, "node": exact, "leader": exact, "term": exact, "healthy": yes, "taking_over": yes,
 		"applied": exact, "committed": exact, "last": exact, "last_term": exact, "members": members,
-		"refused": text})
+		"refused": text, "release": text, "cluster_level": object{"type": "integer"}})
 }

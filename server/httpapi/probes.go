@@ -60,10 +60,17 @@ var probeDetails = map[string]string{
 	"read_only":  "this server is read-only",
 }
 
+func isProbe(r *http.Request) bool {
+	return slices.Contains([]string{pathHealth, pathReady, pathLeader}, r.URL.Path)
+}
+
+// monitors reports whether a request is a probe or a scrape.
+func monitors(r *http.Request) bool { return isProbe(r) || r.URL.Path == pathMetrics }
+
 // monitorsByAddress reports whether a request is a probe or a scrape that names the server by an IP
 // address, or not at all. DNS rebinding cannot produce one: a browser sends the attacker's host name.
 func monitorsByAddress(r *http.Request) bool {
-	if !slices.Contains([]string{pathHealth, pathReady, pathLeader, pathMetrics}, r.URL.Path) {
+	if !monitors(r) {
 		return false
 	}
 	_, err := netip.ParseAddr(bareHost(r.Host))

@@ -1,7 +1,6 @@
 package httpapi
 
 import (
-	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -9,13 +8,8 @@ import (
 	"strconv"
 	"strings"
 
-	"example.com/ledger/evidence"
 	"example.com/ledger/internal/text/records"
-	"example.com/ledger/partition"
-	"example.com/ledger/query"
-	"example.com/ledger/report"
 	"example.com/ledger/server"
-	"example.com/ledger/store"
 	"example.com/ledger/stream"
 	"example.com/ledger/wire"
 )
@@ -42,66 +36,6 @@ func inParam(name string, err error) error {
 	return badRequest("%s: %s", name, text)
 }
 
-// classes are the engine's errors, the first that matches counts.
-var classes = []struct {
-	err    error
-	status int
-	code   string
-}{
-	{wire.ErrUnauthorized, http.StatusUnauthorized, "unauthenticated"},
-	{server.ErrAccess, http.StatusForbidden, "access"},
-	{server.ErrReadOnly, http.StatusForbidden, "read_only"},
-	{server.ErrScanTime, http.StatusServiceUnavailable, "scan_time"},
-	{server.ErrScanQueue, http.StatusTooManyRequests, "too_many_scans"},
-	{query.ErrMemoryBusy, http.StatusTooManyRequests, "query_memory"},
-	{server.ErrVerifying, http.StatusTooManyRequests, "verifying"},
-	{server.ErrExpression, http.StatusBadRequest, "invalid"},
-	{store.ErrPartial, http.StatusConflict, "partial"},
-	{partition.ErrKey, http.StatusUnprocessableEntity, "partition_key"},
-	{wire.ErrNotLeader, http.StatusMisdirectedRequest, "not_leader"},
-	{wire.ErrDiverged, http.StatusServiceUnavailable, "diverged"},
-	{wire.ErrStale, http.StatusServiceUnavailable, "stale"},
-	{wire.ErrShutdown, http.StatusServiceUnavailable, "closing"},
-	{wire.ErrFateUnknown, http.StatusServiceUnavailable, "unknown"},
-	{evidence.ErrDisabled, http.StatusNotFound, "no_evidence"},
-	{evidence.ErrNotSigned, http.StatusConflict, "not_signed"},
-	{evidence.ErrTampered, http.StatusConflict, "tampered"},
-	{stream.ErrName, http.StatusNotFound, "not_found"},
-	{stream.ErrPoisoned, http.StatusServiceUnavailable, "poisoned"},
-	{stream.ErrConsumerRemoved, http.StatusConflict, "consumer_removed"}, // before ErrNotFound, which it is, too
-	{stream.ErrConsumerMoved, http.StatusConflict, "consumer_moved"},
-	{stream.ErrNotFound, http.StatusNotFound, "not_found"},
-	{query.ErrIncomplete, http.StatusGone, "incomplete"},
-	{stream.ErrDropped, http.StatusGone, "dropped"},
-	{stream.ErrCompacted, http.StatusGone, "compacted"},
-	{stream.ErrRewound, http.StatusConflict, "rewound"},
-	{stream.ErrStreamChanged, http.StatusConflict, "stream_changed"},
-	{stream.ErrSeqMismatch, http.StatusPreconditionFailed, "seq_mismatch"},
-	{stream.ErrSchemaMismatch, http.StatusPreconditionFailed, "schema_mismatch"},
-	{stream.ErrSchemaChanged, http.StatusConflict, "schema_changed"},
-	{stream.ErrProducerWindow, http.StatusConflict, "producer_window"},
-	{stream.ErrProducerGap, http.StatusConflict, "producer_gap"},
-	{stream.ErrProducerUnknown, http.StatusConflict, "producer_unknown"},
-	{wire.ErrProducerBusy, http.StatusConflict, "producer_busy"},
-	{stream.ErrConsumerBusy, http.StatusConflict, "consumer_busy"},
-	{stream.ErrProducer, http.StatusConflict, "producer"},
-	{stream.ErrBatchTooLarge, http.StatusRequestEntityTooLarge, "batch_too_large"},
-	{stream.ErrNoSpace, http.StatusInsufficientStorage, "no_space"},
-	{stream.ErrBusy, http.StatusServiceUnavailable, "busy"},
-	{stream.ErrLocked, http.StatusServiceUnavailable, "locked"},
-	{stream.ErrClosed, http.StatusServiceUnavailable, "closed"},
-	{stream.ErrCorrupt, http.StatusServiceUnavailable, "corrupt"},
-	{stream.ErrFault, http.StatusServiceUnavailable, "fault"},
-	{stream.ErrVersion, http.StatusServiceUnavailable, "version"},
-	{stream.ErrRange, http.StatusUnprocessableEntity, "range"},
-	{stream.ErrOption, http.StatusUnprocessableEntity, "option"},
-	{query.ErrTooMany, http.StatusUnprocessableEntity, "too_many"},
-	{report.ErrState, http.StatusBadRequest, "invalid"},
-	{query.ErrInvalid, http.StatusBadRequest, "invalid"},
-	{context.Canceled, http.StatusServiceUnavailable, "canceled"},
-	{context.DeadlineExceeded, http.StatusServiceUnavailable, "timeout"},
-}
-
 // A problem is an error as application/problem+json (RFC 9457).
 type problem struct {
 	Title  string `json:"title"`
@@ -118,7 +52,7 @@ type problem struct {
 }
 
 func toProblem(err error) problem {
-	p := problem{Status: http.StatusServiceUnavailable, Code: "failed"}
+	var p problem
 	var own *statusError
 	var line *records.LineError
 	var dropped *stream.DroppedError
@@ -131,12 +65,7 @@ func toProblem(err error) problem {
 	case errors.As(err, &line):
 		p.Status, p.Code, p.Line = http.StatusUnprocessableEntity, "record", line.Line
 	default:
-		for _, c := range classes {
-			if errors.Is(err, c.err) {
-				p.Status, p.Code = c.status, c.code
-				break
-			}
-		}
+		p.Code, p.Status = server.Classify(err)
 	}
 	if number := (*stream.ProducerError)(nil); errors.As(err, &number) {
 		p.Newest = strconv.FormatUint(number.Newest, 10)
@@ -180,6 +109,9 @@ func (h *Handler) withoutRoot(err error) error {
 
 func writeProblem(w http.ResponseWriter, err error) {
 	p := toProblem(err)
+	if rec, ok := w.(*recorder); ok {
+		rec.refusal = p.Code
+	}
 	var unknown *fateError
 	if errors.As(err, &unknown) {
 		p.Fate = "unknown"

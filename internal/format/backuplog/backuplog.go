@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"time"
 
 	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/format/streamdir"
@@ -45,14 +46,25 @@ func empty(dir string) bool {
 	return len(entries) == 0
 }
 
+// Last returns when Add was last called for folder, or the zero time. Add writes the File even if it is unchanged.
+func Last(folder string) time.Time {
+	info, err := os.Stat(filepath.Join(folder, File))
+	if err != nil {
+		return time.Time{}
+	}
+	return info.ModTime()
+}
+
 // Add lists dest in the File in folder. A backup must work on read-only media, so a failure is no error.
 func Add(folder, dest string) {
 	dest, err := filepath.Abs(dest)
-	dests := read(folder)
-	if err != nil || slices.Contains(dests, dest) {
+	if err != nil {
 		return
 	}
-	dests = append(dests, dest)
+	dests := read(folder)
+	if !slices.Contains(dests, dest) {
+		dests = append(dests, dest)
+	}
 	b, err := json.Marshal(dests[max(0, len(dests)-kept):])
 	if err != nil {
 		return

@@ -207,5 +207,6 @@ func (s *site) fires(alerts ...string) {
 // awaitCalm waits until no alert fires, except the one that a busy machine can cause.
 func (s *site) awaitCalm() {
 	s.Helper()
-	s.await(`ALERTS{alertname!="LedgerSyncSlow"}`, "nothing", func(got []sample) bool { return len(got) == 0 })
+	s.await(`ALERTS{alertname!~"LedgerSyncSlow|LedgerDiskFills"}`, "nothing", // those depend on the machine
+		func(got []sample) bool { return len(got) == 0 })
 }

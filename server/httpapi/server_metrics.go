@@ -1,0 +1,127 @@
+package httpapi
+
+import (
+	"maps"
+	"path/filepath"
+	"sync"
+
+	"github.com/prometheus/client_golang/prometheus"
+
+	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/format/backuplog"
+	"example.com/ledger/internal/logqueue"
+	"example.com/ledger/internal/metafile"
+	"example.com/ledger/server"
+)
+
+// alertedReasons are reported from the start, because Prometheus sees no increase in the first sample of a series.
+var alertedReasons = []string{"unauthenticated", "access", "overloaded", "too_many_scans", "scan_time", "query_memory",
+	"busy", "no_space", "failed"}
+
+// traffic counts HTTP requests. The zero value is ready.
+type traffic struct {
+	mu       sync.Mutex
+	requests uint64
+	refusals map[string]uint64
+}
+
+// add counts a request that was refused for a reason, or served if that is "".
+func (t *traffic) add(reason string) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.requests++
+	if reason == "" || reason == "canceled" { // its client has given up
+		return
+	}
+	if t.refusals == nil {
+		t.refusals = make(map[string]uint64)
+	}
+	t.refusals[reason]++
+}
+
+func (t *traffic) read() (requests uint64, refusals map[string]uint64) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return t.requests, maps.Clone(t.refusals)
+}
+
+// A scrape has metrics that were read for one request.
+type scrape []prometheus.Metric
+
+// Describe is for the registry.
+func (s scrape) Describe(ch chan<- *prometheus.Desc) { prometheus.DescribeByCollect(s, ch) }
+
+// Collect is for the registry.
+func (s scrape) Collect(ch chan<- prometheus.Metric) {
+	for _, m := range s {
+		ch <- m
+	}
+}
+
+func (s *scrape) add(kind prometheus.ValueType, name string, labels prometheus.Labels, value float64, help string) {
+	m, err := prometheus.NewConstMetric(prometheus.NewDesc(name, help, nil, labels), kind, value)
+	if err == nil { // a directory's name need not be valid UTF-8
+		*s = append(*s, m)
+	}
+}
+
+// serverMetrics returns those that a standalone server and a node have alike.
+func (h *Handler) serverMetrics(streams map[string]server.Figures) scrape {
+	var s scrape
+	a := h.registry.Activity()
+	s.addTraffic("wire", a.Requests, a.Refusals)
+	requests, refusals := h.traffic.read()
+	s.addTraffic("http", requests, refusals)
+	s.addLane("scans", a.ScansRunning, a.ScansWaiting)
+	s.addLane("lookups", a.LookupsRunning, a.LookupsWaiting)
+	s.add(prometheus.CounterValue, "ledger_server_dropped_log_lines_total", nil, float64(logqueue.Dropped()),
+		"Lines of the log that were lost because standard error was not read in time, or failed.")
+	if free, err := disk.OS().Free(h.registry.Root()); err == nil {
+		s.add(prometheus.GaugeValue, "ledger_server_free_bytes", nil, float64(free),
+			"Free bytes on the disk of the served directory.")
+	}
+	s.addBackups(h.registry.Root(), streams)
+	return s
+}
+
+func (s *scrape) addTraffic(protocol string, requests uint64, refusals map[string]uint64) {
+	s.add(prometheus.CounterValue, "ledger_server_requests_total", prometheus.Labels{"protocol": protocol},
+		float64(requests), "Requests, other than probes.")
+	all := make(map[string]uint64)
+	for _, reason := range alertedReasons {
+		all[reason] = 0
+	}
+	maps.Copy(all, refusals)
+	for reason, count := range all {
+		s.add(prometheus.CounterValue, "ledger_server_refusals_total",
+			prometheus.Labels{"protocol": protocol, "reason": reason}, float64(count),
+			"Requests that were refused or failed.")
+	}
+}
+
+func (s *scrape) addLane(lane string, running, waiting int) {
+	labels := prometheus.Labels{"lane": lane}
+	s.add(prometheus.GaugeValue, "ledger_server_running_scans", labels, float64(running),
+		"Scans and queries that have a slot. The lane lookups is that of producers.")
+	s.add(prometheus.GaugeValue, "ledger_server_waiting_scans", labels, float64(waiting),
+		"Scans and queries that wait for a slot.")
+}
+
+// addBackups reads what backups, which are other processes, have noted in the served directory.
+func (s *scrape) addBackups(root string, streams map[string]server.Figures) {
+	ofNode := backuplog.Last(filepath.Join(root, metafile.NodeDir))
+	for name, figures := range streams {
+		info := figures.Info()
+		if info.Dir == "" { // it is unreadable, which has its own alert
+			continue
+		}
+		last := backuplog.Last(filepath.Join(info.Dir, metafile.Consumers))
+		if ofNode.After(last) && ofNode.After(info.CreatedAt) {
+			last = ofNode
+		}
+		if !last.IsZero() {
+			s.add(prometheus.GaugeValue, "ledger_server_backup_timestamp_seconds", prometheus.Labels{"stream": name},
+				float64(last.Unix()), "When the last successful backup of the stream from this directory ended.")
+		}
+	}
+}

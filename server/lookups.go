@@ -1,0 +1,101 @@
+package server
+
+import (
+	"regexp"
+	"strings"
+	"time"
+
+	"example.com/ledger/schema"
+	"example.com/ledger/store"
+)
+
+// A producer reads its stream to check a key, and to find its place after a restart. Its orders wait for those lookups,
+// so they have a lane of their own. The server knows them by their form. So the lane serves the clients of all
+// languages and releases, and a program that uses one token and one connection for its queries too.
+const (
+	lookupRecords  = 4096
+	lookupsWaiting = 1024 // of a principal, whose producers may all restart at once
+)
+
+// newLookups returns the lane for lookups. They get as many workers each as other scans. One principal cannot take all
+// of its slots.
+func newLookups(scans *jobs) *jobs {
+	j := newJobs(max(jobsByPrincipal+1, scans.limit))
+	j.workers, j.idle, j.queueMax = scans.workers, scans.idle, lookupsWaiting
+	return j
+}
+
+// isLookup reports whether a scan has the form of a producer's lookup. current means that it must see all that was
+// acknowledged, as producers demand.
+func isLookup(r store.ScanRequest, s *schema.Schema, current bool) bool {
+	switch {
+	case r.Follow, r.Amendments == store.AmendmentsApply:
+		return false
+	case hasShortRange(r):
+		return true
+	case r.Where != "":
+		return seeksKeys(r, s, current)
+	case r.Last != nil && *r.Last <= lookupRecords:
+		return true
+	}
+	loadsWindow := current && r.Reverse && r.Since != nil
+	return r.Limit > 0 && (r.Limit <= lookupRecords || loadsWindow)
+}
+
+func hasShortRange(r store.ScanRequest) bool {
+	if len(r.Resume) > 0 {
+		return r.Resume.Remaining() <= lookupRecords
+	}
+	return r.From != nil && r.To != nil && *r.To-min(*r.From, *r.To) <= lookupRecords
+}
+
+// keysHead matches a condition up to its first value.
+var keysHead = regexp.MustCompile(`^\s*([^\s=]+)(?:\s+in\s*\[|\s*==)`)
+
+// seeksKeys reports whether the condition only lists values of a field that can be a key.
+func seeksKeys(r store.ScanRequest, s *schema.Schema, current bool) bool {
+	head := keysHead.FindStringSubmatch(r.Where)
+	if head == nil {
+		return false
+	}
+	name, values := head[1], strings.TrimSpace(r.Where[len(head[0]):])
+	values, isList := strings.CutSuffix(values, "]")
+	if !onlyLiterals(values) {
+		return false
+	}
+	field, exists := s.Member(name)
+	if name == "seq" || (exists && field.Kind.IsID()) {
+		return true
+	}
+	// An integer may as well be a quantity or an account, so the rest must be as in a check of Unique.
+	checksUnique := current && isList && r.Since != nil
+	return exists && checksUnique && !strings.ContainsAny(values, `"'`)
+}
+
+// onlyLiterals reports whether a text has nothing but commas, numbers, and strings in quotes or as in x'4142'.
+func onlyLiterals(text string) bool {
+	var quote byte
+	for _, c := range []byte(text) {
+		switch {
+		case quote != 0:
+			if c == quote {
+				quote = 0
+			}
+		case c == '"', c == '\'':
+			quote = c
+		case strings.IndexByte("0123456789-., x", c) < 0:
+			return false
+		}
+	}
+	return true
+}
+
+// laneOf returns the slots in which a principal's scan of a stream runs.
+func (r *Registry) laneOf(who *Principal, name string, s *schema.Schema, scan store.ScanRequest,
+	staleness *time.Duration) *jobs {
+	current := staleness != nil && *staleness == 0
+	if who.May(RoleAppend, name) && isLookup(scan, s, current) {
+		return r.lookups
+	}
+	return r.scans
+}
