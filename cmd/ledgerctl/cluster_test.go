@@ -6,9 +6,12 @@ import (
 	"bytes"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 
+	"example.com/ledger"
+	"example.com/ledger/internal/testkit/poll"
 	"example.com/ledger/internal/testkit/ports"
 )
 
@@ -29,7 +32,7 @@ func TestCluster(t *testing.T) {
 			args = []string{"cluster", "join", dir, "--node", node, "--member", strings.Join(nodes, ",")}
 		}
 		run(t, args...)
-		s := startServe(t, dir, "--token-file", token)
+		s := startServe(t, dir, "--token-file", token, "--wire", ports.Reserve(t))
 		servers, nodes, dirs = append(servers, s), append(nodes, node), append(dirs, dir)
 		addresses = append(addresses, strings.TrimSuffix(strings.TrimPrefix(s.url, "ledger://"), "/"))
 	}
@@ -67,6 +70,13 @@ func TestCluster(t *testing.T) {
 	}
 	if got := s.run("", "cluster", "status", all); !strings.Contains(got, "\n3,leader,up,0,") {
 		t.Errorf("status printed %q", got)
+	}
+	ending := regexp.MustCompile("," + regexp.QuoteMeta(ledger.Version()) + `,[1-9]\d\n`)
+	for _, at := range addresses { // one is enough, also a follower's
+		poll.Until(t, "each node has its release, and the cluster's level", func() bool {
+			out, _ := ledgerctl(t, "cluster", "status", "ledger://"+at).Output() // it fails until the node knows the leader
+			return len(ending.FindAll(out, -1)) == len(addresses)
+		})
 	}
 	if got := s.run("ts,px\n3,4\n", "append", all+"/orders"); got != "first_seq,count\n2,1\n" {
 		t.Errorf("append printed %q", got)

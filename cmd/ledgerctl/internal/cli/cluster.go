@@ -191,6 +191,8 @@ them as the first node to respond sees them, and exit with 1.
 lag is the number of log entries that a node lacks, and free_bytes is its free
 disk space. applied is the last log entry that is in its streams: a node whose
 number stays below the leader's is stalled, for example by a full disk.
+release is what a node runs; it is empty if the node does not respond.
+cluster_level is the level that ledgerctl cluster upgrade raises.
 Connection and TLS failures between nodes are reported on standard error.
 
 ` + serversHelp,
@@ -207,13 +209,15 @@ func (a *app) clusterStatus(ctx context.Context, servers string, l *listFlags) e
 	if err != nil {
 		return err
 	}
-	best, err := clusterOfAll(ctx, at)
+	best, heard, err := clusterOfAll(ctx, at)
 	if best == nil {
 		return err
 	}
 	w := a.listing(l, []listing.Column{{Name: "node", Kind: listing.Exact}, {Name: "role"}, {Name: "state"},
 		{Name: "lag", Kind: listing.Number}, {Name: "node_address"}, {Name: "address"},
-		{Name: "free_bytes", Kind: listing.Exact}, {Name: "applied", Kind: listing.Exact}})
+		{Name: "free_bytes", Kind: listing.Exact}, {Name: "applied", Kind: listing.Exact},
+		{Name: "release"}, {Name: "cluster_level", Kind: listing.Number}})
+	releases := releasesOf(ctx, at, best, heard)
 	var row listing.Row
 	err = writeRows(w, &row, best.Members, func(m wire.Member) {
 		row.Uint(m.ID)
@@ -229,6 +233,8 @@ func (a *app) clusterStatus(ctx context.Context, servers string, l *listFlags) e
 		} else {
 			row.Empty()
 		}
+		row.Text(releases[m.ID])
+		row.UintIf(best.Level > 0, uint64(best.Level))
 	})
 	if err != nil {
 		return err
@@ -267,8 +273,8 @@ func printable(text string) string {
 }
 
 // clusterOfAll asks all servers at once, and returns what the one that leads says, or else the first
-// one. Servers that don't answer are waited for only as long as nobody says that he leads.
-func clusterOfAll(ctx context.Context, at address.Servers) (best *wire.Cluster, err error) {
+// one. Servers that don't answer are waited for only as long as nobody says that he leads. heard has all answers.
+func clusterOfAll(ctx context.Context, at address.Servers) (best *wire.Cluster, heard []*wire.Cluster, err error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	type answer struct {
@@ -293,6 +299,7 @@ func clusterOfAll(ctx context.Context, at address.Servers) (best *wire.Cluster, 
 			if a.now == nil {
 				continue
 			}
+			heard = append(heard, a.now)
 			leads := a.now.Leader == a.now.Node
 			if best == nil || leads && a.now.Term >= best.Term {
 				best = a.now
@@ -301,13 +308,13 @@ func clusterOfAll(ctx context.Context, at address.Servers) (best *wire.Cluster, 
 				late = time.After(clusterLate)
 			}
 		case <-late:
-			return best, nil
+			return best, heard, nil
 		}
 	}
 	if best != nil && len(servers) > 1 { // a single address asks for that node's own view
 		best = askUnlistedLeader(ctx, servers, best)
 	}
-	return best, errors.Join(err, ctx.Err())
+	return best, heard, errors.Join(err, ctx.Err())
 }
 
 // askUnlistedLeader returns the view of a leader that has moved or joined, and otherwise the one that is known.

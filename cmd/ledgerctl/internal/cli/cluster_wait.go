@@ -97,7 +97,7 @@ func (a *app) watchQuorum(ctx context.Context, at address.Servers, giveUp bool) 
 	said, lastQuorum := false, time.Now()
 	for follow.Sleep(ctx, noticeAfter) == nil {
 		asking, cancel := context.WithTimeout(ctx, noticeAfter)
-		now, err := clusterOfAll(asking, at)
+		now, _, err := clusterOfAll(asking, at)
 		cancel()
 		if _, standalone := errors.AsType[*usageError](err); standalone || ctx.Err() != nil {
 			return nil

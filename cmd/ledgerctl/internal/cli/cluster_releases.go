@@ -1,0 +1,47 @@
+package cli
+
+import (
+	"cmp"
+	"context"
+	"sync"
+	"time"
+
+	"example.com/ledger/internal/remote/address"
+	"example.com/ledger/wire"
+)
+
+const (
+	// unstatedRelease is that of a node from before nodes told theirs.
+	unstatedRelease = "before 1.9.0"
+	releaseTimeout  = 2 * time.Second
+)
+
+// releasesOf returns the release of each member that has responded, or now does at its advertised address. Only a node
+// itself can tell, because in a rolling upgrade the leader is the last to run a release that could pass it on.
+func releasesOf(ctx context.Context, at address.Servers, best *wire.Cluster, heard []*wire.Cluster) map[uint64]string {
+	ctx, cancel := context.WithTimeout(ctx, releaseTimeout)
+	defer cancel()
+	releases := make(map[uint64]string)
+	note := func(views ...*wire.Cluster) {
+		for _, own := range views {
+			if own != nil && own.ID == best.ID {
+				releases[own.Node] = cmp.Or(own.Release, unstatedRelease)
+			}
+		}
+	}
+	note(heard...)
+	note(best)
+	asked := make([]*wire.Cluster, len(best.Members))
+	var asking sync.WaitGroup
+	for i, m := range best.Members {
+		if state, _ := best.State(m); state == "down" || m.Service == "" || releases[m.ID] != "" {
+			continue
+		}
+		one := at
+		one.Nodes = []string{m.Service}
+		asking.Go(func() { asked[i], _ = clusterOfOne(ctx, one) }) // a failure leaves its release unknown
+	}
+	asking.Wait()
+	note(asked...)
+	return releases
+}
