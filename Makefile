@@ -78,7 +78,7 @@ CONCURRENT = . ./arrow ./client/... ./cluster/... ./control ./dictionary ./evide
 	./importer/internal/importer ./importer/internal/source ./internal/disk ./internal/format/journal ./internal/host/... \
 	./internal/keytable ./internal/parallel ./internal/reading/follow ./internal/remote/address ./internal/remote/framing \
 	./internal/text/ctxio ./internal/text/records ./internal/unique ./internal/wait ./partition ./query ./replay \
-	./report ./segment \
+	./internal/logqueue ./report ./segment \
 	./server/... ./store/... ./stream/... ./tier ./tier/bucket ./tier/tables ./verify ./parquet ./libledger/internal/abi
 # Under the race detector, all of them would take too long for .ci/run. It leaves these to .ci/full.
 RACED_LATER = ./arrow ./evidence ./importer/... ./parquet ./query ./replay ./report ./server/... \

@@ -34,7 +34,7 @@ func isLookup(r store.ScanRequest, s *schema.Schema, current bool) bool {
 	case hasShortRange(r):
 		return true
 	case r.Where != "":
-		return seeksKeys(r, s, current)
+		return seeksKeys(r, s, current) || seeksNumber(r, s)
 	case r.Last != nil && *r.Last <= lookupRecords:
 		return true
 	}
@@ -70,6 +70,14 @@ func seeksKeys(r store.ScanRequest, s *schema.Schema, current bool) bool {
 	// An integer may as well be a quantity or an account, so the rest must be as in a check of Unique.
 	checksUnique := current && isList && r.Since != nil
 	return exists && checksUnique && !strings.ContainsAny(values, `"'`)
+}
+
+// seeksNumber reports whether the scan is that by which libledger, as it opens a stream, checks that a field for
+// strings holds no numbers.
+func seeksNumber(r store.ScanRequest, s *schema.Schema) bool {
+	name, found := strings.CutSuffix(r.Where, " != 0")
+	_, exists := s.Member(name)
+	return found && exists && r.Limit == 1
 }
 
 // onlyLiterals reports whether a text has nothing but commas, numbers, and strings in quotes or as in x'4142'.

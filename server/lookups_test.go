@@ -123,6 +123,8 @@ func TestFormsOfLookups(t *testing.T) {
 		{scan{Where: "n > 1", From: from, To: new(stream.Seq(lookupRecords))}, true},
 		{scan{Last: new(uint64(1))}, true},
 		{scan{Reverse: true, Since: since, Limit: 1 << 20}, true},
+		{scan{Where: "n != 0", Limit: 1}, true},
+		{scan{Where: "n != 0"}, false},
 		{scan{}, false},
 		{scan{Limit: lookupRecords + 1}, false},
 		{scan{From: from, To: new(stream.Seq(lookupRecords + 1))}, false},

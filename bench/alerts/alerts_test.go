@@ -208,10 +208,11 @@ func TestAlertsFire(t *testing.T) {
 			a.SyncObserver("fills")(took)
 			for _, of := range nodeAlerts {
 				name, reason, _ := strings.Cut(of.metric, " ")
-				g := prometheus.NewGauge(prometheus.GaugeOpts{Name: name})
+				opts := prometheus.GaugeOpts{Name: name}
 				if reason != "" {
-					g = prometheus.NewGauge(prometheus.GaugeOpts{Name: name, ConstLabels: prometheus.Labels{"reason": reason}})
+					opts.ConstLabels = prometheus.Labels{"reason": reason}
 				}
+				g := prometheus.NewGauge(opts)
 				g.Set(of.healthy)
 				if sc.want == of.alert {
 					g.Set(of.ill)

@@ -74,7 +74,7 @@ func TestCluster(t *testing.T) {
 	ending := regexp.MustCompile("," + regexp.QuoteMeta(ledger.Version()) + `,[1-9]\d\n`)
 	for _, at := range addresses { // one is enough, also a follower's
 		poll.Until(t, "each node has its release, and the cluster's level", func() bool {
-			out, _ := ledgerctl(t, "cluster", "status", "ledger://"+at).Output() // it fails until the node knows the leader
+			out, _ := ledgerctl(t, "cluster", "status", "ledger://"+at).Output() // it fails without a leader
 			return len(ending.FindAll(out, -1)) == len(addresses)
 		})
 	}
