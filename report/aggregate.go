@@ -130,7 +130,7 @@ func aggregate(ctx context.Context, x *execution) error {
 		x.noteUnmatched(result.Stats.Unmatched)
 	}
 	amendments.noteCounts()
-	x.noteAmendments(ctx)
+	x.noteAmendments(ctx, func() bool { return x.isSameAmended(ctx, *q, aggs, result) })
 	x.noteUnpricedAggregates(ctx)
 	x.noteMixedAggregates(ctx, aggs, having)
 	columns, err := aggregateColumns(x, keys, aggs, result)
@@ -142,6 +142,30 @@ func aggregate(ctx context.Context, x *execution) error {
 		return err
 	}
 	return p.Query(result, len(keys), x.printers(), x.w)
+}
+
+// isSameAmended reports whether busts and corrections leave the result of q as it is, as they often leave a maximum.
+func (x *execution) isSameAmended(ctx context.Context, q query.Query, aggs []query.Agg, stored *query.Result) bool {
+	addsAll := func(call string) bool { return mentions(call, "count", "sum", "notional") && !mentions(call, "if") }
+	picksRows := x.args.has("top") || x.args.has("having")
+	if !picksRows && slices.ContainsFunc(aggregateCalls(x.args["select"]), addsAll) { // not worth a second run
+		return false
+	}
+	memory := x.memory.Step()
+	defer memory.Reset()
+	net, err := q.Within(memory).Amend(query.AmendmentOptions{Mode: query.ApplyAmendments}).Run(ctx, aggs...)
+	if err != nil || net.Len() != stored.Len() {
+		return false
+	}
+	for row := range net.Len() {
+		for column := range net.Columns {
+			hasSameID := slices.Equal(net.AppendID(nil, row, column), stored.AppendID(nil, row, column))
+			if !hasSameID || net.At(row, column).Cmp(stored.At(row, column)) != 0 {
+				return false
+			}
+		}
+	}
+	return true
 }
 
 func aggregateColumns(x *execution, keys []printing.Column, aggs []query.Agg,

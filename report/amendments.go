@@ -5,6 +5,8 @@ import (
 	"context"
 	"strconv"
 
+	"example.com/ledger/internal/reading/amended"
+	"example.com/ledger/internal/roles"
 	"example.com/ledger/query"
 	"example.com/ledger/stream"
 )
@@ -26,14 +28,15 @@ var (
 	amendmentModes = map[string]query.AmendmentMode{"apply": query.ApplyAmendments, "ignore": query.IgnoreAmendments}
 )
 
-// An amendmentLog turns the amendments that a query finds into notes.
+// An amendmentLog turns the amendments that a query finds into notes and statistics.
 type amendmentLog struct {
 	query.AmendmentOptions
-	x                                   *execution
-	executions                          bool
-	busted                              bool // a selected trade was
-	applied, unmatched, ambiguous, late amendmentCount
-	cleared, moved, beforeOpening       amendmentCount
+	x                             *execution
+	executions                    bool
+	busted                        bool // a selected trade was
+	applied                       int
+	unmatched, ambiguous, late    amendmentCount
+	cleared, moved, beforeOpening amendmentCount
 }
 
 type amendmentCount struct {
@@ -61,13 +64,14 @@ func (l *amendmentLog) add(a query.Amendment) {
 	if a.Selected && a.Moved {
 		l.moved.add(a)
 	}
+	if a.Selected && a.Matched {
+		l.applied++
+	}
 	switch {
 	case !a.Matched && (a.Selected || a.Ambiguous):
 		l.unmatched.add(a)
 	case a.Ambiguous:
 		l.ambiguous.add(a)
-	case a.Selected:
-		l.applied.add(a)
 	}
 }
 
@@ -80,17 +84,16 @@ func (l *amendmentLog) note(ctx context.Context, q *query.Query) {
 // noteCounts reports and resets the counts.
 func (l *amendmentLog) noteCounts() {
 	note := func(c *amendmentCount, what string) {
-		kind := NoteAmendments
-		if c == &l.applied {
-			kind = NoteSummary
-		}
 		if c.n > 0 {
-			l.x.noteAs(kind, "busts and corrections: %d %s (see record %d, trade %s)",
+			l.x.noteAs(NoteAmendments, "busts and corrections: %d %s (see record %d, trade %s)",
 				c.n, what, c.example.Seq, cmp.Or(c.example.ID, strconv.FormatUint(c.example.Trade, 10)))
 		}
 		c.n = 0
 	}
-	note(&l.applied, "applied")
+	if l.applied > 0 {
+		l.x.events = append(l.x.events, Event{Stats: &Stats{AmendmentsApplied: l.applied}})
+		l.applied = 0
+	}
 	ambiguous := "applied to the latest of several trades with the same id"
 	if l.executions {
 		ambiguous = "applied to the likeliest fill or in stored order, because IDs, symbols and times are ambiguous"
@@ -103,14 +106,62 @@ func (l *amendmentLog) noteCounts() {
 	note(&l.late, "too late for the open candles; earlier candles are not printed again")
 }
 
+// ofSelectedOrders returns the log for a list of orders. That query amends the fills of all orders, because it applies
+// its condition afterwards. So the amendments are counted again, for the part of it that an order shares with its fills.
+func (l *amendmentLog) ofSelectedOrders(ctx context.Context, where query.Pred) *amendmentLog {
+	x := l.x
+	f, err := query.NewFilter(x.schema, where)
+	if err != nil || !l.executions || l.applied+l.unmatched.n+l.ambiguous.n == 0 {
+		return l
+	}
+	var shared []string
+	var unstated []query.Pred // a fill may leave a value to the order's other records
+	for _, role := range []string{roles.Account, roles.Symbol, roles.Order} {
+		m, ok := x.schema.Member(x.roles().Field(role))
+		if !ok || !mentions(x.args["where"], m.Name) {
+			continue
+		}
+		none := query.Eq(m.Name, 0)
+		if m.Kind.IsID() {
+			none = query.Eq(m.Name, "")
+		}
+		shared, unstated = append(shared, m.Name), append(unstated, none)
+	}
+	if shared == nil {
+		return l
+	}
+	selected, _, _ := queries.Split(f, shared...)
+	memory := x.memory.Step()
+	defer memory.Reset()
+	_, to := x.bounds()
+	narrow := x.newAmendmentLog()
+	q := x.from(x.view).Within(memory).Seqs(0, to).Where(query.Or(append(unstated, selected)...))
+	for _, err := range q.Amend(narrow.AmendmentOptions).Limit(1).Rows(ctx, "ts") {
+		if err != nil {
+			return l
+		}
+	}
+	return narrow
+}
+
+// selectsAmended reports whether busts or corrections concern the records of q, which reads the stream of snap.
+func (x *execution) selectsAmended(ctx context.Context, snap *stream.Snapshot, q query.Query) bool {
+	// An error here concerns values that the result does not depend on.
+	if found, _ := q.HasAmendments(ctx); !found {
+		return false
+	}
+	memory := x.memory.Step()
+	defer memory.Reset()
+	return amended.Selects(ctx, snap.Schema(), *q.Within(memory))
+}
+
 // noteUnapplied warns of flags that look like amendments in a schema that does not define them. q reads
 // the stream of snap. The result reports whether there was a warning.
 func (l *amendmentLog) noteUnapplied(ctx context.Context, snap *stream.Snapshot, q *query.Query) bool {
 	if l.Mode != query.AmendmentsBySchema || l.x.amends(l.Mode, snap) {
 		return false
 	}
-	// An error here concerns values that the result does not depend on.
-	found, _ := q.HasAmendments(ctx)
+	found := l.x.selectsAmended(ctx, snap, *q)
 	if found {
 		l.x.noteAs(NoteAmendments,
 			"records with the flag of a bust (512) or a correction (256) count as stored, because the stream "+
@@ -146,9 +197,10 @@ func (l *amendmentLog) amendBoth(left *query.Query, ofLeft *stream.Snapshot, rig
 }
 
 // noteStored warns that a query takes the busts and corrections of a stream as ordinary records. q reads
-// that stream, of which snap is a snapshot. effect says what the query does with them.
+// that stream, of which snap is a snapshot. effect says what the query does with them. isUnaffected, which may be nil,
+// reports whether the result is the same if they are applied.
 func (x *execution) noteStored(ctx context.Context, name string, snap *stream.Snapshot, q *query.Query,
-	effect string) {
+	effect string, isUnaffected func() bool) {
 	if x.args.has("amendments") || !x.amends(query.ApplyAmendments, snap) {
 		return
 	}
@@ -157,22 +209,29 @@ func (x *execution) noteStored(ctx context.Context, name string, snap *stream.Sn
 		bySchema.noteUnapplied(ctx, snap, q)
 		return
 	}
-	// An error here concerns values that the result does not depend on.
-	if found, _ := q.HasAmendments(ctx); found {
+	if !x.selectsAmended(ctx, snap, *q) {
+		return
+	}
+	if isUnaffected == nil || !isUnaffected() {
 		x.noteAs(NoteAmendments,
 			"%s has busts or corrections, and %s; --amendments apply applies them", name, effect)
 	}
 }
 
 // noteAmendments is noteStored for the streams of an aggregate. Call it after selection and before begin.
-func (x *execution) noteAmendments(ctx context.Context) {
+func (x *execution) noteAmendments(ctx context.Context, isUnaffected func() bool) {
 	q := x.from(x.view).Seqs(x.bounds()).Where(x.holds)
 	if j := x.joined; j != nil {
-		q.AsOf(j.Join) // the condition may name its fields
-		x.noteStored(ctx, "the joined stream "+j.Name, j.snapshot, j.Right, "the join matches all records as stored")
+		if mentions(x.args["where"], j.Name) {
+			q.AsOf(j.Join)
+		}
+		x.noteStored(ctx, "the joined stream "+j.Name, j.snapshot, j.Right, "the join matches all records as stored", nil)
 		x.noteOrderEvents("the joined stream "+j.Name, j.snapshot, "asof-where", x.args["asof_where"])
 	}
-	x.noteStored(ctx, "the stream", x.view.Snapshots[0], q, "aggregates count all records as stored")
-	x.noteOrderEvents("the stream", x.view.Snapshots[0], "where", x.args["where"]+" "+x.args["by"])
+	x.noteStored(ctx, "the stream", x.view.Snapshots[0], q, "aggregates count all records as stored", isUnaffected)
+	condition := x.args["where"] + " " + x.args["by"]
+	if !mentions(condition, x.roles().Field(roles.Kind)) && x.countsOrderEvents(ctx) {
+		x.noteOrderEvents("the stream", x.view.Snapshots[0], "where", condition)
+	}
 	x.noteSummedOrders()
 }

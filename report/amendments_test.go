@@ -50,7 +50,8 @@ func TestFollowedCandlesWithBusts(t *testing.T) {
 	var got Table
 	err := Run(t.Context(), feed, Request{"candles", Args{"every": "1s", "follow": "1", "raw": "1"}}, &got, Options{})
 	if !errors.Is(err, io.EOF) || len(got.Rows) != 2 || got.Rows[0][5] != "3" || got.Rows[1][5] != "5" ||
-		len(got.Notes) != 2 || !strings.Contains(got.Notes[1], "1 too late") {
+		len(got.Notes) != 1 || !strings.Contains(got.Notes[0], "1 too late") ||
+		got.Stats.AmendmentsApplied != 1 {
 		t.Errorf("%v, %q, %v", got.Rows, got.Notes, err)
 	}
 }
@@ -152,7 +153,7 @@ func TestNoteAmendments(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		x.noteAmendments(ctx)
+		x.noteAmendments(ctx, nil)
 		if x.release(); len(x.events) != want {
 			t.Errorf("%v, want %d notes", x.events, want)
 		}

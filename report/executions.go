@@ -5,7 +5,6 @@ import (
 	"context"
 	"math"
 	"slices"
-	"strings"
 
 	"example.com/ledger/internal/roles"
 	"example.com/ledger/internal/text/printing"
@@ -35,17 +34,6 @@ func (x *execution) amends(m query.AmendmentMode, snap *stream.Snapshot) bool {
 		return true
 	}
 	return m.Applies(snap.Schema()) || m != query.IgnoreAmendments && holdsExecutions(snap)
-}
-
-// noteOrderEvents warns that a query takes the order events beside the fills too, unless its condition names the kind.
-func (x *execution) noteOrderEvents(name string, snap *stream.Snapshot, flag, condition string) {
-	r := x.rolesOf(snap)
-	kind := r.Field(roles.Kind)
-	if strings.Contains(condition, kind) || r.Holds().FillKinds == nil {
-		return
-	}
-	x.note(`%s holds order events as well as fills, and all of them count; --%s '%s == "execute"' takes the fills`,
-		name, flag, kind)
 }
 
 // executionLifecycle prints the usual columns of a lifecycle, and then the IDs of each record.

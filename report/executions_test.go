@@ -3,6 +3,7 @@ package report
 import (
 	"context"
 	"errors"
+	"fmt"
 	"io"
 	"strings"
 	"testing"
@@ -76,7 +77,8 @@ func TestFollowedCandlesOfExecutions(t *testing.T) {
 	var got Table
 	err := Run(t.Context(), feed, Request{"candles", Args{"every": "1s", "follow": "1", "raw": "1"}}, &got, Options{})
 	if !errors.Is(err, io.EOF) || len(got.Rows) != 2 || got.Rows[0][5] != "300000000" ||
-		got.Rows[1][5] != "500000000" || len(got.Notes) != 2 || !strings.Contains(got.Notes[1], "1 too late") {
+		got.Rows[1][5] != "500000000" || len(got.Notes) != 1 || !strings.Contains(got.Notes[0], "1 too late") ||
+		got.Stats.AmendmentsApplied != 1 {
 		t.Errorf("%v, %q, %v", got.Rows, got.Notes, err)
 	}
 }
@@ -137,8 +139,8 @@ func TestWarningsAndRefusalsOfExecutions(t *testing.T) {
 	}{
 		{"monday", "bars", Args{"ticks": "1"}, 1, "!kind"},
 		{"monday", "positions", nil, 1, "!account"},
-		{"monday", "query", nil, 1, "order events"},
-		{"monday", "query", Args{"where": `kind == "execute"`}, 1, "!order events"},
+		{"monday", "query", Args{"select": "sum(qty)"}, 1, "order events"},
+		{"monday", "query", Args{"select": "sum(qty)", "where": `kind == "execute"`}, 1, "!order events"},
 		{"monday", "book", nil, 0, "only our own orders"},
 		{"monday", "lifecycle", Args{"order": "A", "fills": "trades"}, 0, "its own fills"},
 		{"monday", "lifecycle", Args{"order": "NONE"}, 0, "no ID"},
@@ -160,12 +162,12 @@ func TestWarningsAndRefusalsOfExecutions(t *testing.T) {
 		{"monday", "reconcile", Args{"right": "trades"}, 0, "--key exec=FIELD"},
 		{"monday", "reconcile", Args{"right": "trades", "key": "exec=trade"}, 0, "1 equal"},
 		{"trades", "reconcile", Args{"right": "trades"}, 0, "--key is required"},
-		{"renamed", "bars", Args{"ticks": "1"}, 1, "1 applied"},
+		{"renamed", "bars", Args{"ticks": "1"}, 1, "{AmendmentsApplied:1}"},
 		{"renamed", "lifecycle", Args{"order": "A"}, 0, "prior, which was retired"},
 	} {
 		var got Table
 		err := Run(t.Context(), streams[c.stream], Request{c.query, c.args}, &got, o)
-		said := strings.Join(got.Notes, "\n")
+		said := fmt.Sprintf("%s %+v", strings.Join(got.Notes, "\n"), got.Stats)
 		if err != nil {
 			said = err.Error()
 		}

@@ -8,6 +8,7 @@ import (
 	"example.com/ledger/internal/roles"
 	"example.com/ledger/query"
 	"example.com/ledger/schema"
+	"example.com/ledger/shapes"
 )
 
 const tradesHelp = `In a stream of a venue's order events, select the trades with --where 'kind in
@@ -28,7 +29,7 @@ func (x *execution) takeFills(ctx context.Context) error {
 	case h.IsStated && h.What == schema.HoldsFills:
 		return nil
 	case h.What != schema.HoldsOrders || mentions(x.args["where"], h.Fields...):
-		x.noteMixedKinds()
+		x.noteMixedKinds(ctx)
 		return nil
 	}
 	if !h.IsStated && !x.hasUnfilledOrders(ctx) {
@@ -85,14 +86,25 @@ func (x *execution) onlyFills(where query.Pred) query.Pred {
 }
 
 // noteMixedKinds warns if orders count as trades, or if hidden executions are left out.
-func (x *execution) noteMixedKinds() {
+func (x *execution) noteMixedKinds(ctx context.Context) {
 	kind := x.roles().Field(roles.Kind)
 	advice := "--where '" + kind + ` in ["execute", "print"]' takes a venue's trades, hidden ones included`
-	switch where := x.args["where"]; {
+	where := x.args["where"]
+	onlyExecute := strings.Contains(where, "execute") && !strings.Contains(where, "print") && !strings.Contains(where, "!")
+	mayHave := func(p query.Pred) bool {
+		if x.args.flag("follow") || !x.roles().Codes(roles.Kind).IsStandard {
+			return true
+		}
+		_, _, found := x.findLast(ctx, p, "ts")
+		return found
+	}
+	switch {
 	case !x.hasField(kind):
 	case !mentions(where, x.roles().Holds().Fields...):
-		x.note("these are the prices of all kinds of records; %s", advice)
-	case strings.Contains(where, "execute") && !strings.Contains(where, "print") && !strings.Contains(where, "!"):
+		if mayHave(query.Not(hasCode(x.roles(), roles.Kind, shapes.Execute, shapes.Print))) {
+			x.note("these are the prices of all kinds of records; %s", advice)
+		}
+	case onlyExecute && mayHave(hasCode(x.roles(), roles.Kind, shapes.Print)):
 		x.note("the kind execute does not include hidden executions; %s", advice)
 	}
 }

@@ -103,7 +103,8 @@ func latest(ctx context.Context, x *execution) error {
 		return err
 	}
 	amendments.noteCounts()
-	x.noteStored(ctx, "the stream", x.view.Snapshots[0], q, "the latest records are printed as stored")
+	x.noteStored(ctx, "the stream", x.view.Snapshots[0], q, "the latest records are printed as stored",
+		func() bool { return x.areLatestAmended(ctx, *q, o, records) })
 	x.noteUnpriced(ctx, x.px, unpricedAtZero)
 	if !x.args.has("order") {
 		x.noteNewestFirst()
@@ -115,6 +116,23 @@ func latest(ctx context.Context, x *execution) error {
 		return err
 	}
 	return x.writeCursor(records.Positions)
+}
+
+// areLatestAmended reports whether the same records are the latest after busts and corrections.
+func (x *execution) areLatestAmended(ctx context.Context, q query.Query, o query.LatestOptions,
+	stored *query.LatestRecords) bool {
+	memory := x.memory.Step()
+	defer memory.Reset()
+	net, err := q.Within(memory).Amend(query.AmendmentOptions{Mode: query.ApplyAmendments}).LatestBy(ctx, o)
+	if err != nil || net.Len() != stored.Len() {
+		return false
+	}
+	for i := range net.Len() {
+		if !slices.Equal(net.Record(i), stored.Record(i)) {
+			return false
+		}
+	}
+	return true
 }
 
 // beginRows is begin for a query that has its own printer.

@@ -101,7 +101,7 @@ func (x *execution) listOrders(ctx context.Context, fills *View, of query.Lifecy
 	columns := x.orderColumns(traded.Snapshots[0])
 	if events == nil {
 		amendments.noteUnapplied(ctx, traded.Snapshots[0], x.from(traded))
-		amendments.noteCounts()
+		amendments.ofSelectedOrders(ctx, holds).noteCounts()
 		x.noteOrderList(ctx, list)
 	} else {
 		columns = append(columns, textColumn("events"))

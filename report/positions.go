@@ -432,7 +432,7 @@ func (r *positionsRun) review(ctx context.Context, list iter.Seq[query.Position]
 		break
 	}
 	if !r.rolled {
-		r.noteFlatStart(ctx, names)
+		r.noteFlatStart(ctx, names, list)
 	}
 	r.noteMissingFees(ctx, list)
 	r.noteSidelessFills(ctx)

@@ -70,7 +70,7 @@ func difference(a, b query.Value) query.Value {
 }
 
 // noteFlatStart warns if positions leave out earlier records, and nothing stands for those.
-func (x *execution) noteFlatStart(ctx context.Context, names accountNames) {
+func (x *execution) noteFlatStart(ctx context.Context, names accountNames, list iter.Seq[query.Position]) {
 	const advice = "positions start flat, so a sale of an earlier purchase looks like a short position; "
 	since, _ := x.args.time("since", x.schema.Unit()) // the selection has checked it
 	switch {
@@ -80,11 +80,11 @@ func (x *execution) noteFlatStart(ctx context.Context, names accountNames) {
 	case x.args.isStatement():
 	case x.args.has("opening") && since != nil:
 		x.note("fills between --opening and --since are left out; --carry includes them")
-	case x.args.number("from") > 0:
+	case x.args.number("from") > 0 && x.mayHaveFills(ctx, names, query.Lt("seq", x.args.number("from"))):
 		x.note("with --from, " + advice + "--opening gives the earlier positions")
-	case since != nil && x.mayHaveRecordsBefore(ctx, *since):
+	case since != nil && x.mayHaveFills(ctx, names, query.Lt("ts", *since)):
 		x.note("with --since, " + advice + "--carry carries the earlier positions in")
-	case x.whereOmitsEarlierFills(ctx, names):
+	case x.whereOmitsEarlierFills(ctx, names, list):
 		x.note("--where leaves out earlier fills, and " + advice + "give --day, or --since and --carry")
 	}
 }
@@ -132,7 +132,7 @@ func (x *execution) findStart(ctx context.Context, period query.Pred) (periodSta
 
 // whereOmitsEarlierFills reports whether the condition selects a period, by whatever field. Its errors are those that
 // the query has already passed or reported.
-func (x *execution) whereOmitsEarlierFills(ctx context.Context, names accountNames) bool {
+func (x *execution) whereOmitsEarlierFills(ctx context.Context, names accountNames, list iter.Seq[query.Position]) bool {
 	where, err := x.parseWhere(ctx)
 	if err != nil {
 		return false
@@ -146,6 +146,14 @@ func (x *execution) whereOmitsEarlierFills(ctx context.Context, names accountNam
 		return false
 	}
 	omitted := query.And(parts.positions, x.isFill(), query.Not(where), query.Le("ts", start.time))
+	// A period lacks whole positions too. A condition such as one on an order is about those in the result.
+	if x.hasField(x.sym) && !mentions(x.args["where"], "ts", "seq", x.dayField()) {
+		var symbols []uint64
+		for p := range list {
+			symbols = append(symbols, p.Instrument)
+		}
+		omitted = query.And(omitted, query.In(x.sym, symbols...))
+	}
 	_, _, found := x.findLast(ctx, omitted, "ts")
 	return found
 }
@@ -196,13 +204,18 @@ func (x *execution) passGaps(q *query.Query, isReplaced func(int, stream.Dropped
 	return func() error { return other }
 }
 
-// mayHaveRecordsBefore does not ask a bucket.
-func (x *execution) mayHaveRecordsBefore(ctx context.Context, ts int64) bool {
+// mayHaveFills reports whether the selected positions may have fills for which earlier holds. It does not ask a bucket.
+func (x *execution) mayHaveFills(ctx context.Context, names accountNames, earlier query.Pred) bool {
 	for i, snap := range x.view.Snapshots {
 		if x.view.Start(i) > 0 || len(snap.Tiered()) > 0 {
 			return true
 		}
 	}
-	_, _, found := x.findLast(ctx, query.Lt("ts", ts), "ts")
+	parts, err := x.split(x.holds, names)
+	if err != nil {
+		return true
+	}
+	_, to := x.bounds()
+	_, _, found := x.findAnywhere(ctx, query.And(parts.positions, x.isFill(), earlier, query.Lt("seq", to)), "ts")
 	return found
 }

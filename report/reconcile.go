@@ -164,7 +164,7 @@ func reconcile(ctx context.Context, x *execution) error {
 	}
 	for _, s := range []*comparedStream{left, right} {
 		if !holdsExecutions(s.snapshot) {
-			x.noteStored(ctx, "the "+s.side+" stream", s.snapshot, s.query, "all records are compared as stored")
+			x.noteStored(ctx, "the "+s.side+" stream", s.snapshot, s.query, "all records are compared as stored", nil)
 		}
 		x.noteUnpricedIn(ctx, s.snapshot, *s.query, "the "+s.side+" stream has them at the price 0")
 	}

@@ -41,8 +41,15 @@ type Event struct {
 	// Resume is set when a following query has caught up, and output should be flushed. It holds
 	// the arguments of a request that continues after the rows so far.
 	Resume Args `json:"resume,omitempty"`
+	// Stats is set unless all its counts are 0. A following query counts since its previous event.
+	Stats *Stats `json:"stats,omitempty"`
 
 	Kind NoteKind `json:"kind,omitempty"` // empty from a server before release 7
+}
+
+// Stats count what a query has done. Unlike notes, they ask nothing of the user.
+type Stats struct {
+	AmendmentsApplied int `json:"amendments_applied"` // busts and corrections of the selected trades
 }
 
 // A NoteKind says what a note is about, whatever its wording. A later release may add kinds.
@@ -81,6 +88,7 @@ type Table struct {
 	Notes     []string
 	State     []byte
 	NoteKinds []NoteKind // of each of Notes
+	Stats     Stats
 }
 
 // Begin implements Writer.
@@ -108,6 +116,8 @@ func (t *Table) Event(e Event) error {
 		t.Notes, t.NoteKinds = append(t.Notes, e.Note), append(t.NoteKinds, e.Kind)
 	case e.State != nil:
 		t.State = e.State
+	case e.Stats != nil:
+		t.Stats.AmendmentsApplied += e.Stats.AmendmentsApplied
 	}
 	return nil
 }

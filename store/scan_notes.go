@@ -7,6 +7,7 @@ import (
 
 	"example.com/ledger/internal/access"
 	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/reading/amended"
 	"example.com/ledger/query"
 	"example.com/ledger/report"
 	"example.com/ledger/shapes"
@@ -96,10 +97,69 @@ func (s *scanner) noteRange(ctx context.Context, v *report.View) {
 	}
 	for i, span := range s.cursor {
 		if queries.MayBeAmended(ctx, s.filter, v.Snapshots[i], span.Next.Seq, span.End) {
-			s.note(report.NoteAmendments, storedNote)
+			if s.selectsAmended(ctx, v) {
+				s.note(report.NoteAmendments, storedNote)
+			}
 			return
 		}
 	}
+}
+
+// selectsAmended reports whether the amendments in the scan's range may concern its records. Trades from before the
+// range count too, because this may be one of several requests of a read.
+func (s *scanner) selectsAmended(ctx context.Context, v *report.View) bool {
+	const memoryMax = 16 << 20
+	source, isLimited := s.source.(budgetedSource)
+	var shared *query.Budget
+	if isLimited {
+		shared, _ = source.QueryMemory()
+	}
+	memory := query.NewBudget(shared, memoryMax)
+	defer memory.Reset()
+	keyed, knowsKey := s.source.(report.KeyedSource)
+	isPartition := !v.Partitioned && knowsKey && keyed.PartitionKey() != "" // the trade may be in another one
+	if isPartition || slices.ContainsFunc(v.Snapshots, s.mayReachBucket) {
+		return true
+	}
+	_, selected, _ := queries.Split(s.filter)
+	q := query.From(v.Snapshots...).Workers(s.workers).Within(memory).Where(selected)
+	if d, err := s.loader()(ctx); err == nil { // a raw scan needs no dictionary
+		queries.UseNames(q, d)
+	}
+	if !v.Partitioned {
+		queries.Pin(q, []stream.Seq{s.cursor[0].End})
+		s.endAtLimit(ctx, q)
+	}
+	return amended.Selects(ctx, v.Snapshots[0].Schema(), *q)
+}
+
+// mayReachBucket reports whether the condition may select tiered records. A warning is not worth requests for those.
+func (s *scanner) mayReachBucket(snap *stream.Snapshot) bool {
+	if len(snap.Tiered()) == 0 {
+		return false
+	}
+	for p, err := range stream.Internal(access.Key{}).Outline(snap, 0, snap.End()) {
+		if err == nil && p.Remote() && s.filter.May(p) {
+			return true
+		}
+	}
+	return false
+}
+
+// endAtLimit narrows a query of the scan's records to the first few, if the request has such a limit.
+func (s *scanner) endAtLimit(ctx context.Context, q *query.Query) {
+	const few = 1000
+	if s.request.Limit == 0 || s.request.Limit > few || s.request.Reverse {
+		return
+	}
+	first, end := *q, s.cursor[0].Next.Seq
+	for rows, err := range first.Where(query.Ge("seq", end)).Limit(int(s.request.Limit)).Rows(ctx, "ts") {
+		if err != nil {
+			return
+		}
+		end = rows.Seq(rows.Len()-1) + 1
+	}
+	q.Where(query.Lt("seq", end))
 }
 
 func canBeAmended(snap *stream.Snapshot) bool {

@@ -165,6 +165,8 @@ func (w *resultWriter) Event(e report.Event) error {
 		return w.gap(*e.Gap)
 	case e.Note != "":
 		w.note(e.Note)
+	case e.Stats != nil:
+		w.w.Header().Set("Ledger-Amendments-Applied", strconv.Itoa(e.Stats.AmendmentsApplied))
 	case e.Resume != nil:
 		return w.flush()
 	}

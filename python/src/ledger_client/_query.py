@@ -38,6 +38,7 @@ class QueryResult(ToFrames):
         self.notes: list[str] = []  # the server's warnings
         self.gaps: list[GapError] = []  # dropped records within the requested range
         self.state: bytes | None = None  # the result of save=True
+        self.stats: dict[str, int] = {"amendments_applied": 0}  # a server before release 9 sends none
         self._schema = schema
         self._notes: list[Note] = []
         self._raw = False
@@ -147,6 +148,7 @@ def _add_event(result: QueryResult, event: dict[str, Any]) -> None:
         note = Note.of(event, "query")
         result._notes.append(note)
         result.notes.append(note.text)
+    result.stats |= event.get("stats", {})
     if "state" in event:
         result.state = base64.b64decode(event["state"])
 

@@ -188,11 +188,17 @@ class _Tables:
                 continue
             if holds.warning:
                 warned[source.name, holds.warning] = None
-            elif holds.fills and not is_net:
+            elif holds.fills and not is_net and self._has_order_events(source.name, holds.fills):
                 text = "it holds order events as well as fills, and all of them count"
                 warned[source.name, f"{text}; {_NET_FILLS}.{source.name} has only the fills"] = None
         for name, text in warned:
             warn(name, text)
+
+    def _has_order_events(self, name: str, fills: str) -> bool:
+        try:
+            return len(self._pinned[name][0].read(where=f"!({fills})", limit=1, amendments="ignore").to_arrow()) > 0
+        except LedgerError:  # the statement did not need these records
+            return True
 
     def check_sides(self, statement: str) -> None:
         """Warns once for each stream whose sides the statement has used, and that may be misread."""

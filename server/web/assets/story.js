@@ -9,8 +9,8 @@ import { full } from './time.js';
 
 const idTitles = { order: 'Order', client: 'Client order', exec: 'ExecID', partition: 'Partition', seq: 'Record' };
 const partyTitles = { sym: 'Symbol', side: 'Side', account: 'Account' };
-// The server's notes on what this screen shows by itself: several orders with one ID, and the busts that count.
-const settledNotes = /orders have this id|count as one order|venues have records with this id|: \d+ applied \(/;
+// The server's notes on what this screen shows by itself: several orders with one ID.
+const settledNotes = /orders have this id|count as one order|venues have records with this id/;
 
 const number = (text) => grouped(amount(text));
 

@@ -34,6 +34,7 @@ type queryCommand struct {
 	args   report.Args
 	output string
 	plot   bool
+	stats  bool
 
 	stateIn, stateOut string // the files of the Input and Output parameters
 	differs           bool   // reconcile has found a difference
@@ -54,6 +55,9 @@ func newQueries(a *app) (commands []*cobra.Command) {
 		q.addFormat(cmd)
 		if d.Name == "candles" {
 			cmd.Flags().BoolVar(&q.plot, "plot", false, "draw a chart")
+		}
+		if cmd.Flags().Lookup("amendments") != nil && d.Name != "book" { // which only passes over them
+			cmd.Flags().BoolVar(&q.stats, "stats", false, "report how many busts and corrections were applied")
 		}
 		commands = append(commands, cmd)
 	}
@@ -190,6 +194,9 @@ func (q *queryCommand) run(ctx context.Context, args []string) error {
 			if interrupted := r.Follows() && ctx.Err() != nil && w.Writer != nil; err != nil && !interrupted {
 				return err
 			}
+			if q.stats && !w.hasStats {
+				w.noteStats(report.Stats{})
+			}
 			return w.Close()
 		})
 	}))
@@ -224,6 +231,12 @@ type resultWriter struct {
 	q   *queryCommand
 	to  *app
 	bar *progress
+
+	hasStats bool // they have been printed
+}
+
+func (w *resultWriter) noteStats(s report.Stats) {
+	w.q.note("ledgerctl: busts and corrections: %d applied", s.AmendmentsApplied)
 }
 
 // Begin implements report.Writer.
@@ -259,7 +272,12 @@ func (w *resultWriter) Event(e report.Event) error {
 	case e.Gap != nil && !e.Gap.Prefix:
 		w.q.noteGone(&e.Gap.DroppedError)
 	case e.Note != "":
+		// A server of release 8 has the count in a note.
+		w.hasStats = w.hasStats || (e.Kind == report.NoteSummary && strings.HasPrefix(e.Note, "busts"))
 		w.q.note("ledgerctl: %s", e.Note)
+	case e.Stats != nil && w.q.stats:
+		w.hasStats = true
+		w.noteStats(*e.Stats)
 	case e.State != nil && w.q.stateOut != "":
 		return exporter.File(w.q.stateOut, func(file io.Writer) error {
 			_, err := file.Write(e.State)

@@ -27,6 +27,7 @@ var additions = []addition{
 	{commands: []string{"query $URL/executions --amendments apply -s sum(qty)"}},
 	{commands: []string{"latest $URL/executions --by sym --amendments apply"}},
 	{commands: []string{"reconcile $URL/executions $URL/executions --key exec --amendments ignore"}},
+	{covers: "* --stats", commands: []string{"levels $URL/executions --stats"}},
 	{covers: "positions --carry", commands: []string{"positions $URL/executions --since 2026-10-13 --carry"}},
 	{covers: "positions --instruments", commands: []string{"positions $URL/executions --instruments instruments.csv"}},
 	{commands: []string{"positions $URL/executions --opening opening.csv"}},

@@ -1,0 +1,97 @@
+package cli
+
+import (
+	"strings"
+	"testing"
+)
+
+// correctedStream has the orders of two accounts. Only a fill of north is corrected.
+func correctedStream(t *testing.T) {
+	t.Chdir(t.TempDir())
+	succeeds(t, "create s --shape execution --capacity 64 --durability os")
+	appendText(t, "s --learn account,sym", `ts,day,kind,exec,ref,flags,order,account,sym,side,px,qty
+		2026-10-12T14:30:00Z,20261012,new,E1,,0,O1,north,ACME,buy,10,100
+		2026-10-12T14:30:01Z,20261012,execute,E2,,0,O1,north,ACME,buy,10,100
+		2026-10-12T14:35:00Z,20261012,new,E3,,0,O2,south,BOLT,buy,20,200
+		2026-10-12T14:35:01Z,20261012,execute,E4,,0,O2,south,BOLT,buy,20,50
+		2026-10-12T14:36:00Z,20261012,cancel,E5,,0,O2,south,BOLT,buy,20,200
+		2026-10-12T15:00:00Z,20261012,execute,E6,E2,256,O1,north,ACME,buy,9.9,100
+		2026-10-13T14:35:00Z,20261013,new,E7,,0,O3,south,BOLT,sell,21,20
+		2026-10-13T14:35:01Z,20261013,execute,E8,,0,O3,south,BOLT,sell,21,20`)
+}
+
+func TestRightAnswersAreQuiet(t *testing.T) {
+	correctedStream(t)
+	for line := range strings.Lines(`dump s --where account=="south"
+		dump s --where kind=="new"
+		dump s --where order=="O2"
+		dump s --since 2026-10-13
+		dump s --limit 1
+		dump s --amendments apply
+		tail s --where sym=="BOLT"
+		query s --where kind=="cancel"
+		query s --where account=="south"
+		query s --since 2026-10-13
+		query s -s min(ts),max(ts),distinct(order)
+		query s -s sum(if(kind=="cancel",qty,0))
+		query s -s sum(px*if(kind=="execute",qty,0)) --amendments apply
+		query s -s sum(qty) --where exec=="E4"
+		query s -s max(px) --where kind=="execute" --by account --having max(px)>15
+		latest s --by account --where account=="south"
+		latest s --by session
+		candles s --every 1h --by sym
+		bars s --ticks 1 --by sym
+		levels s --by sym
+		positions s
+		positions s --day 2026-10-13
+		positions s --where order=="O2"
+		positions s --where sym=="BOLT" --since 2026-10-12T14:32:00Z
+		positions s --where account=="south" --from 2
+		orders s
+		orders s --open
+		orders s --where account=="south"
+		lifecycle s O1`) {
+		if _, notes := succeeds(t, line); notes != "" {
+			t.Errorf("%s: %s", strings.TrimSpace(line), notes)
+		}
+	}
+}
+
+func TestWrongAnswersKeepTheirNotes(t *testing.T) {
+	correctedStream(t)
+	const stored, events, flat = "busts or corrections", "order events", "start flat"
+	for line, want := range map[string]string{
+		`dump s`:                                              stored,
+		`dump s --limit 2`:                                    stored,
+		`dump s --where exec=="E2"`:                           stored,
+		`dump s --where exec=="E6"`:                           stored,
+		`dump s --until 2026-10-12T14:40:00Z`:                 stored,
+		`query s --where kind=="execute"`:                     stored,
+		`latest s --by order`:                                 stored,
+		`query s -s min(px) --where exec=="E2"`:               stored,
+		`query s -s sum(if(kind=="execute",qty,0))`:           stored,
+		`query s -s sum(qty) --where account=="south"`:        events,
+		`query s -s sum(if(kind=="execute",qty,0))/sum(qty)`:  events,
+		`query s -s count() --by sym --having vwap(px,qty)>1`: events,
+		`positions s --where order=="O3"`:                     flat,
+		`positions s --where day==20261013`:                   flat,
+		`positions s --where sym=="BOLT" --since 2026-10-13`:  flat,
+		`positions s --where account=="south" --from 4`:       flat,
+		`positions s --stats`:                                 ": 1 applied",
+		`positions s --stats --where account=="south"`:        ": 0 applied",
+		`orders s --stats --where account=="north"`:           ": 1 applied",
+		`orders s --stats --where account=="south"`:           ": 0 applied",
+	} {
+		notesThat(t, line, want)
+	}
+}
+
+func TestDoubtsConcernTheListedOrders(t *testing.T) {
+	correctedStream(t)
+	appendText(t, "s", `ts,day,kind,exec,ref,flags,order,account,sym,side,px,qty
+		2026-10-13T15:00:00Z,20261013,execute,E9,E0,512,O1,north,ACME,buy,10,5`)
+	notesThat(t, `orders s --where account=="north"`, "1 left out")
+	if _, notes := succeeds(t, `orders s --where account=="south"`); notes != "" {
+		t.Error(notes)
+	}
+}
