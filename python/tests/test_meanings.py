@@ -131,7 +131,9 @@ class MeaningsTest(ServerTest):
             self.assertEqual(self.client.sql(f"select sum(qty) from {table}").rows, [(40,)])
         fills = self.create("qty:u32 kind:u8", "--values=kind:{1=new,2=execute}")
         fills.append([(2, 40, "execute")])
-        self.assertEqual(self.client.sql(f"select sum(qty) from {fills.name}").rows, [(40,)])  # without a warning
+        with warnings.catch_warnings():
+            warnings.simplefilter("error", lc.LedgerWarning)
+            self.assertEqual(self.client.sql(f"select sum(qty) from {fills.name}").rows, [(40,)])
         states = self.create("qty:u32 status:u8")
         states.append([(1, 100, 1)])
         for statement in f"select sum(qty) from {states.name}", f"select qty from net_fills.{states.name}":

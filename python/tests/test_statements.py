@@ -77,6 +77,17 @@ class StatementTest(ServerTest):
         for table in s.name, f"positions.{s.name}":
             self.assertEqual(self.client.sql(f"select sym from {table} order by sym").rows, [("A",), (None,)])
 
+    def test_busts_of_other_records_are_not_noted(self) -> None:
+        s = self.create("qty:u32 trade:u64 flags:u32 desk:char8")
+        s.append([(1, 5, 1, 0, "north"), (2, 7, 2, 0, "south"), (3, 5, 1, 512, "")])
+        with warnings.catch_warnings():
+            warnings.simplefilter("error", lc.LedgerWarning)
+            self.assertEqual(self.client.sql(f"select qty from {s.name} where desk = 'south'").rows, [(7,)])
+        for condition in "desk = 'north'", "desk in ('north', 'south')", "desk = 'south' or desk is null":
+            self.assertWarnsRegex(lc.LedgerWarning, "busts", self.client.sql, f"from {s.name} where {condition}")
+        result = s.query("query", select="sum(qty)", amendments="apply")
+        self.assertEqual((result.notes, result.stats), ([], {"amendments_applied": 1}))
+
     def test_stored_busts_warn_the_caller(self) -> None:
         with self.assertWarnsRegex(lc.LedgerWarning, r"net_fills\.reports") as caught:
             self.client.sql("select sum(qty) from reports where kind = 'execute'")

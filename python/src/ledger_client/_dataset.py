@@ -8,7 +8,7 @@ import contextlib
 import operator
 import os
 import sys
-from collections.abc import Generator, Mapping, Sequence
+from collections.abc import Callable, Generator, Mapping, Sequence
 from typing import Any, NoReturn
 
 import pyarrow
@@ -45,6 +45,7 @@ class Source:
         self.options = options  # of each scan request
         self.columns = Columns(target, (first or self.now()).dictionary, nulls, engine)
         self.fields_read: set[str] = set()  # by any scan so far
+        self.on_scan: Callable[[Ranges], object] = lambda _: None
         self.failure: LedgerError | None = None  # the last one, of which an engine passes on only the text
 
     def now(self) -> Snapshot:
@@ -169,6 +170,7 @@ class Scanner:
         fields = list(dict.fromkeys(c.field.name for c in self._needed if c.field is not PARTITION)) or ["seq"]
         self._source.fields_read.update(fields)
         ranges = Ranges(columns, self._condition)
+        self._source.on_scan(ranges)
         with contextlib.closing(snapshot.read(fields, ranges, self._source.options)) as batches:
             for batch in batches:
                 table = self._evaluate(columns.convert(batch.stored, self._needed, batch.dictionary, batch.partition))

@@ -60,6 +60,21 @@ class Ranges:
             filters["where"] = " && ".join(conditions[:_CONDITIONS_MAX])
         return filters
 
+    def equalities(self) -> list[str]:
+        """Returns conditions such as sym == "ACME", for the strings that the filter demands."""
+        texts = set(re.findall(r'"([\w .:/-]+)"', str(self._expression)))
+        if not 0 < len(texts) <= _CONDITIONS_MAX:
+            return []
+        found = []
+        for column in mentioned(self._columns, [self._expression]):
+            if column.type != pyarrow.string() or column.field in self._fields:
+                continue
+            value = pyarrow.dataset.field(column.name)
+            for text in texts:
+                if all(map(self._excludes, (value < text, value > text, value.is_null()))):
+                    found.append(f'{column.field.name} == "{text}"')
+        return found
+
     def _narrow(self, column: Column, values: range) -> range:
         reference, unit = pyarrow.dataset.field(column.name), self._columns.unit
         below = _ruled_out(values, lambda v: self._excludes(reference <= column.value(v, unit)))

@@ -15,7 +15,7 @@ from . import _arrow, _call, _query
 from ._columns import PARTITION
 from ._cursor import Span
 from ._dictionary import Dictionary
-from ._errors import CompactedError, ProtocolError, UnsupportedError
+from ._errors import CompactedError, LedgerError, ProtocolError, UnsupportedError
 from ._notes import Note
 from ._pruning import Ranges
 from ._scan import Scan, Step
@@ -88,6 +88,20 @@ class Snapshot:
                 scan.filters["where"] = f"({options['where']}) && {bounds}"
             yield from self._batches(index, scan, fields)
             self._check_pin(index)
+
+    def may_be_amended(self, ranges: Ranges) -> bool:
+        """Asks whether amendments concern a filter's strings too. The server has judged a scan by its ranges alone."""
+        filters, equalities = ranges.filters(), ranges.equalities()
+        if not equalities:
+            return True
+        filters["where"] = " && ".join(filter(None, [filters.get("where"), *equalities]))
+        filters |= {"reverse": True, "limit": 1}
+        notes: list[Note] = []
+        try:
+            self._resolve(Scan(self._target, follow=False, filters=filters, on_note=notes.append))
+        except LedgerError:  # as for a string that the field lacks
+            return True
+        return bool(notes)
 
     def _note_dropped_times(self, filters: dict[str, Any]) -> None:
         """Asks whether a time range lacks dropped records. The server does not tell a scan that has a cursor."""

@@ -18,6 +18,7 @@ from ._errors import LedgerError, NotFoundError, UnsupportedError
 from ._meanings import Codes
 from ._notes import Note, warn
 from ._portable import portable_table
+from ._pruning import Ranges
 from ._snapshot import Snapshot
 from ._stream import Stream
 from ._target import with_meanings
@@ -137,6 +138,7 @@ class _Tables:
         self._pinned: dict[str, tuple[Stream, Snapshot]] = {}
         self._sources: list[Source] = []
         self._net: list[Source] = []  # those of _NET_FILLS
+        self._scanned: dict[str, list[Ranges]] = {}  # of the stored records, by stream
         self._notes: dict[tuple[str, Note], None] = {}
 
     def add(self, schema: str, name: str) -> None:
@@ -151,6 +153,8 @@ class _Tables:
             self._sources.append(source)
             if schema == _NET_FILLS:
                 self._net.append(source)
+            else:
+                source.on_scan = self._scanned.setdefault(name, []).append
             table = Dataset(source, snapshot, None)
         if schema == "main":
             self._db.register(name, table)
@@ -196,7 +200,7 @@ class _Tables:
 
     def _has_order_events(self, name: str, fills: str) -> bool:
         try:
-            return len(self._pinned[name][0].read(where=f"!({fills})", limit=1, amendments="ignore").to_arrow()) > 0
+            return bool(list(self._pinned[name][0].read(where=f"!({fills})", limit=1, amendments="ignore")))
         except LedgerError:  # the statement did not need these records
             return True
 
@@ -219,6 +223,9 @@ class _Tables:
 
     def warn(self) -> None:
         for name, note in self._notes:
+            is_of_stored = "read as stored" in note.text and name in self._scanned
+            if is_of_stored and not any(map(self._pinned[name][1].may_be_amended, self._scanned[name])):
+                continue
             text = note.text.replace(
                 'amendments="apply" gives the net records', f"{_NET_FILLS}.{name} has the net fills"
             )
