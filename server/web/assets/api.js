@@ -56,10 +56,10 @@ const query = (params) => {
 };
 
 // A server limits an answer only by its own memory, and a tab has far less.
-const answerMiB = 64;
+const usualMiB = 64;
 
 // readJSON parses an answer, or stops its download if it is too large.
-async function readJSON(res) {
+async function readJSON(res, answerMiB) {
   const reader = res.body.getReader();
   const decoder = new TextDecoder();
   let [text, bytes] = ['', 0];
@@ -75,9 +75,9 @@ async function readJSON(res) {
 }
 
 // get returns an answer in JSON: get('streams'), get('streams/fills/candles', {every: '1m'}).
-export async function get(path, params = {}, signal) {
+export async function get(path, params = {}, signal, answerMiB = usualMiB) {
   const res = await request(`api/v1/${path}${query(params)}`, { signal });
-  return { ...(await readJSON(res)), notes: [...notes(res), ...staleNotes(res)] };
+  return { ...(await readJSON(res, answerMiB)), notes: [...notes(res), ...staleNotes(res)] };
 }
 
 const staleSeconds = 3; // as for the events of a tail

@@ -31,8 +31,8 @@ const all = [
     name: 'Orders',
     load: () => import('./orders.js'),
     sets: true,
-    needs: ['px', 'qty', 'kind'],
-    listed: (facts) => hasRole(facts, 'order'),
+    needs: ['px', 'qty'],
+    listed: (facts) => hasRole(facts, 'order') && (hasRole(facts, 'kind') || holdsOf(facts).what === 'orders'),
   },
   { path: 'order', load: () => import('./order.js'), listed: () => false }, // the search box leads there
 ];

@@ -28,6 +28,16 @@ export function remember(params) {
   if (hash !== location.hash) history.pushState(null, '', hash);
 }
 
+// setParam changes one parameter of a screen, also in the URL, without an entry in the history.
+export function setParam(params, name, value) {
+  if (value) params.set(name, value);
+  else params.delete(name);
+  history.replaceState(null, '', `${location.hash.split('?')[0]}?${params}`);
+}
+
+// kept returns those of some parameters that the address has.
+export const kept = (params, ...names) => Object.fromEntries([...params].filter(([name]) => names.includes(name)));
+
 export function clearError(form) {
   for (const control of form.elements) control.removeAttribute('aria-invalid');
 }

@@ -1,33 +1,37 @@
-// The state of each order, with a link to its story.
+// The blotter: the state of each order while it changes, with a link to its story.
 
-import { get, streamPath } from './api.js';
+import { get, pause, poll, streamPath } from './api.js';
 import { holdsExecutions, named } from './codes.js';
 import { aligned, amount, written } from './decimal.js';
-import { address, exact, group, h, notice, partNote, saveRows } from './dom.js';
-import { field, forDesk, input, runPeriodForm, warnings } from './form.js';
+import { address, exact, group, h, notice, saveRows } from './dom.js';
+import { WarningList, field, forDesk, input, kept, runPeriodForm, setParam } from './form.js';
 import { describeAll } from './order.js';
 import { pagedTable } from './paged.js';
 import { hasRole } from './roles.js';
+import { offerSorting, sorted } from './sorting.js';
 import { fillFieldsOf } from './story-source.js';
-import { full } from './time.js';
+import { clock, full } from './time.js';
 
-const ordersMax = 10_000;
+// The screen holds all orders, because an order or a filter of only the first ones would mislead.
+const answerMiB = 400;
+const checkEvery = 1000; // ms
+const restPerWork = 4; // so that a long list does not keep the server and the tab busy
 const columnsOf = (titles, traits) => Object.entries(titles).map(([key, name]) => ({ key, name, ...traits }));
 const allColumns = [
   ...columnsOf({ order: 'Order', client: 'Client order' }, { mono: true }),
   ...columnsOf({ status: 'Status', account: 'Account', sym: 'Symbol', side: 'Side' }),
   ...columnsOf({ px: 'Price', qty: 'Ordered', filled: 'Filled', open: 'Open', avg_px: 'Average price' }, { num: true }),
-  ...columnsOf({ last_ts: 'Last event' }, { mono: true, kind: 'whole' }),
+  ...columnsOf({ last_ts: 'Last event' }, { mono: true, time: true, kind: 'whole' }),
   ...columnsOf({ note: 'Note' }),
 ];
 
 // writerOf returns a function that writes a column's cell. The first ID of an order leads to its story.
-function writerOf({ key, num }, rows, name) {
+function writerOf({ key, num, time }, rows, name) {
   if (num) {
     const write = aligned(rows.map((r) => (key === 'avg_px' ? written(amount(r[key]) ?? 0n) : r[key])));
     return (r) => write(r[key]);
   }
-  if (key === 'last_ts') return (r) => exact(r[key], full(r[key]));
+  if (time) return (r) => r[key] && exact(r[key], full(r[key]));
   return (r) => {
     const text = named(key, r[key]);
     const isLink = text && key === (named('order', r.order) ? 'order' : 'client');
@@ -35,20 +39,109 @@ function writerOf({ key, num }, rows, name) {
   };
 }
 
-async function orders({ name, signal }, { show: shown, ...args }, candidates) {
+// A Blotter shows a list of orders with the status and in the order that the address names.
+class Blotter {
+  warned = new WarningList();
+  #status = h('select', { id: 'status', onchange: () => this.#filter() });
+  #tools = h('div', { class: 'tools' }, field('Status ', this.#status));
+  #holder = h('div');
+  parts = [this.warned.box, this.#tools, this.#holder];
+  #all = [];
+  #shown = [];
+  #columns = [];
+  #writers = [];
+  #table;
+
+  constructor({ name, params }, noneText) {
+    Object.assign(this, { name, params, noneText });
+  }
+
+  set({ rows, gaps, notes }) {
+    this.warned.set('orders', { gaps, notes: notes.map(forDesk) });
+    this.#all = rows;
+    const isUsed = (column) => this.#columns.includes(column) || rows.some((r) => named(column.key, r[column.key]));
+    const columns = allColumns.filter((column) => column.num || isUsed(column));
+    if (columns.length !== this.#columns.length) this.#table = undefined;
+    this.#columns = columns;
+    this.#writers = columns.map((column) => writerOf(column, rows, this.name));
+    this.#listStatuses();
+    this.#draw(false);
+  }
+
+  // listStatuses offers the statuses that occur. It keeps the options that it has, because the list may be open.
+  #listStatuses() {
+    const chosen = this.params.get('status') ?? '';
+    const byStatus = Map.groupBy(this.#all, (r) => r.status);
+    const offered = new Map([...this.#status.options].map((option) => [option.value, option]));
+    for (const status of new Set(['', ...[...byStatus.keys()].sort(), chosen, ...offered.keys()])) {
+      const option = offered.get(status) ?? this.#status.appendChild(h('option', { value: status }));
+      const orders = status ? (byStatus.get(status) ?? []) : this.#all;
+      option.text = `${status || 'any'} (${group(orders.length)})`;
+    }
+    this.#status.value = chosen;
+  }
+
+  #filter() {
+    setParam(this.params, 'status', this.#status.value);
+    this.#draw(true);
+  }
+
+  #draw(restart) {
+    const status = this.params.get('status');
+    const matching = status ? this.#all.filter((r) => r.status === status) : this.#all;
+    this.#shown = sorted(matching, this.#columns, this.params.get('sort'));
+    if (!matching.length) {
+      this.#table = undefined;
+      this.#holder.replaceChildren(notice(this.#all.length ? 'None of these orders has that status.' : this.noneText));
+      return;
+    }
+    if (this.#table) return this.#table.setRows(this.#shown, restart);
+    const cells = (r) => this.#writers.map((write) => write(r));
+    this.#table = pagedTable('Orders', this.#columns, this.#shown, cells, () => this.#save(), 'cards');
+    offerSorting(this.#table, this.#columns, this.params, () => this.#draw(true));
+    this.#holder.replaceChildren(this.#table);
+  }
+
+  // save makes no elements, which would be slow for a long list.
+  #save() {
+    const cell = (r, { key, num }, at) => (num ? this.#writers[at](r) : named(key, r[key]));
+    saveRows('Orders', this.#columns, this.#shown.map((r) => this.#columns.map((column, at) => cell(r, column, at))));
+  }
+}
+
+// refresh reads the orders again whenever one of their streams has changed.
+function refresh(blotter, read, streams, { signal, failed }) {
+  const versionOf = (list) => JSON.stringify(list.map((facts) => [facts.id, facts.records, facts.next_seq]));
+  let version = versionOf(streams.map((s) => s.facts));
+  let checkedAt = new Date();
+  const check = async () => {
+    const began = new Date();
+    try {
+      const now = versionOf(await Promise.all(streams.map((s) => get(streamPath(s.name), {}, signal))));
+      if (now !== version) blotter.set(await read());
+      [version, checkedAt] = [now, began];
+      blotter.warned.set('refresh', {});
+    } catch (err) {
+      if (signal.aborted) return;
+      if (err.status === 401) return failed(err);
+      const note = `The list is that of ${clock(checkedAt.toISOString())}, and cannot be refreshed: ${err.message}`;
+      blotter.warned.set('refresh', { notes: [note] });
+    }
+    await pause((new Date() - began) * restPerWork, signal);
+  };
+  poll(checkEvery, check, signal);
+}
+
+async function orders(context, { show: shown, ...args }, candidates) {
+  const { name, signal } = context;
   const fills = candidates.find((s) => s.name === args.fills);
-  const options = { ...args, open: shown === 'open' ? 1 : '', partial: 1, limit: ordersMax + 1 };
+  const options = { ...args, open: shown === 'open' ? 1 : '', partial: 1 };
   if (fills) options.fill_field = fillFieldsOf(fills).join();
-  const response = await get(streamPath(name, 'orders'), options, signal);
-  const parts = warnings({ gaps: response.gaps, notes: response.notes.map(forDesk) });
-  const rows = response.rows.slice(0, ordersMax);
-  if (!rows.length) return [...parts, notice(shown === 'open' ? 'No order is known to be open.' : 'No order matches.')];
-  if (response.rows.length > ordersMax) parts.push(partNote(`the first ${group(ordersMax)} orders`));
-  const columns = allColumns.filter(({ key, num }) => num || rows.some((r) => named(key, r[key])));
-  const writers = columns.map((column) => writerOf(column, rows, name));
-  const cells = (r) => writers.map((write) => write(r));
-  const save = () => saveRows('Orders', columns, rows.map(cells));
-  return [...parts, pagedTable('Orders', columns, rows, cells, save, 'cards')];
+  const read = () => get(streamPath(name, 'orders'), options, signal, answerMiB);
+  const blotter = new Blotter(context, shown === 'open' ? 'No order is known to be open.' : 'No order matches.');
+  blotter.set(await read());
+  refresh(blotter, read, fills ? [context, fills] : [context], context);
+  return blotter.parts;
 }
 
 // fillStreams returns the streams that may have the fills, unless this one has its own.
@@ -61,6 +154,7 @@ async function fillStreams({ name, facts, signal }) {
 export async function show(main, context) {
   const { name, params, reload } = context;
   const candidates = await fillStreams(context);
+  if (params.has('status') && !params.has('show')) params.set('show', 'all');
   const choice = (id, names) =>
     h('select', { id, name: id }, names.map((text) => h('option', { selected: text === params.get(id) }, text)));
   const form = h(
@@ -76,7 +170,7 @@ export async function show(main, context) {
   const output = h('div', { id: 'result' }, h('p', { class: 'faint', role: 'status' }, 'Loading…'));
   main.replaceChildren(h('h1', {}, 'Orders'), form, output);
   await runPeriodForm(form, output, context, {
-    submit: (args) => reload(address(name, 'orders', args)),
+    submit: (args) => reload(address(name, 'orders', { ...args, ...kept(params, 'status', 'sort') })),
     result: (args) => orders(context, args, candidates),
   });
 }

@@ -3,8 +3,9 @@
 import { get, streamPath } from './api.js';
 import { holdsExecutions } from './codes.js';
 import { aligned, amount, sum, written } from './decimal.js';
-import { address, group, h, notice, partNote, saveRows, table } from './dom.js';
-import { field, forDesk, input, runPeriodForm, warnings } from './form.js';
+import { address, exact, group, h, notice, partNote, saveRows, table } from './dom.js';
+import { field, forDesk, input, kept, runPeriodForm, warnings } from './form.js';
+import { markStreams, noMarks, withMarks } from './marks.js';
 import { pagedTable } from './paged.js';
 import { seenBy } from './parties.js';
 import { saveRecords } from './record-file.js';
@@ -12,6 +13,7 @@ import { recordCell, recordColumns } from './records.js';
 import { fieldFor, hasRole, holdsOf } from './roles.js';
 import { offerSorting, sorted } from './sorting.js';
 import { equalsFor } from './symbols.js';
+import { full } from './time.js';
 
 const fillsMax = 10_000;
 const columnsOf = (titles, num) => Object.entries(titles).map(([key, name]) => ({ key, name, num }));
@@ -21,11 +23,17 @@ const positionColumns = [
   ...columnsOf({ account: 'Account', sym: 'Symbol' }),
   ...columnsOf({ quantity: 'Quantity', ...money, bought: 'Bought', sold: 'Sold', trades: 'Fills' }, true),
 ];
-const totalColumns = [{ ...currency, name: 'Total in' }, ...columnsOf(money, true)];
+const unrealised = { unrealised: 'Unrealised' };
+const optionalColumns = [
+  currency,
+  ...columnsOf({ mark: 'Mark', ...unrealised }, true),
+  { key: 'mark_ts', name: 'Time of the mark', mono: true, time: true, kind: 'whole' },
+];
 
 // writers returns a function for each column that writes its cell, with the decimals of all rows in line.
 const writers = (columns, rows) =>
-  columns.map(({ key, num }) => {
+  columns.map(({ key, num, time }) => {
+    if (time) return (r) => r[key] && exact(r[key], full(r[key]));
     const write = num ? aligned(rows.map((r) => r[key])) : (text) => text;
     return (r) => write(r[key]);
   });
@@ -52,6 +60,8 @@ const takerOf = (facts) => (hasRole(facts, 'taker_acct') ? 'taker_acct' : fieldF
 
 // totals adds up the amounts of each currency. A total is left empty if one of its positions lacks the amount.
 function totals(rows) {
+  const amounts = columnsOf('unrealised' in rows[0] ? { ...money, ...unrealised } : money, true);
+  const totalColumns = [{ ...currency, name: 'Total in' }, ...amounts];
   const byCurrency = Map.groupBy(rows, (p) => p.currency || 'Unknown currency');
   const lines = [...byCurrency.keys()].sort().map((name) => {
     const total = (key) => {
@@ -59,7 +69,7 @@ function totals(rows) {
       const decimals = cells[0].split('.')[1]?.length;
       return cells.includes('') ? null : written(sum(cells.map(amount)), decimals);
     };
-    return { currency: name, cost: total('cost'), realised: total('realised') };
+    return { currency: name, ...Object.fromEntries(amounts.map(({ key }) => [key, total(key)])) };
   });
   const write = writers(totalColumns, lines);
   const cells = lines.map((line) => write.map((cell) => cell(line) || 'unknown'));
@@ -68,30 +78,21 @@ function totals(rows) {
 
 // positionTable shows positions in the order that the address names. target returns the link to a position's fills.
 function positionTable(rows, params, target) {
-  const columns = 'currency' in rows[0] ? [...positionColumns, currency] : positionColumns;
+  const columns = [...positionColumns, ...optionalColumns.filter(({ key }) => key in rows[0])];
   const write = writers(columns, rows);
   const isLink = (column) => ['account', 'sym', 'trades'].includes(column.key);
   const link = (p, text) => h('a', { href: target(p), title: 'Show the fills' }, text ?? 'none');
   const cells = (p) => columns.map((column, at) => (isLink(column) ? link(p, write[at](p)) : write[at](p)));
-  const holder = h('div');
-  const draw = () => {
-    const ordered = sorted(rows, columns, params.get('sort'));
-    const save = () => saveRows('Positions', columns, ordered.map((p) => columns.map((c) => p[c.key])));
-    holder.replaceChildren(pagedTable('Positions', columns, ordered, cells, save, 'cards'));
-    offerSorting(holder, columns, params.get('sort'), (order) => {
-      params.set('sort', order);
-      history.replaceState(null, '', `${location.hash.split('?')[0]}?${params}`);
-      draw();
-      holder.querySelector('[aria-sort] button').focus();
-    });
-  };
-  draw();
-  return holder;
+  const ordered = () => sorted(rows, columns, params.get('sort'));
+  const save = () => saveRows('Positions', columns, ordered().map((p) => columns.map((c) => p[c.key])));
+  const list = pagedTable('Positions', columns, ordered(), cells, save, 'cards');
+  offerSorting(list, columns, params, () => list.setRows(ordered(), true));
+  return list;
 }
 
-async function positions({ name, facts, params, signal }, args) {
-  const options = { ...args, carry: args.since && 1 };
-  const response = await get(streamPath(name, 'positions'), options, signal);
+async function positions({ name, facts, params, signal }, args, streams) {
+  const read = (marks) => get(streamPath(name, 'positions'), { ...args, carry: args.since && 1, ...marks }, signal);
+  const response = await withMarks(read, args, streams);
   if (!response.rows.length) return [...deskWarnings(response), notice('There are no fills.')];
   const fillsOf = await fillsFor({ name, facts, signal }, response.rows);
   const target = (p) =>
@@ -100,12 +101,10 @@ async function positions({ name, facts, params, signal }, args) {
     ? 'Cost and realised profit are in the currency of each instrument.'
     : 'Cost and realised profit are price times quantity. Without instruments, the total takes all as one currency.';
   const period = args.since ? ' Earlier positions are carried in, and Realised to Fills cover the period.' : '';
-  const meaning = h('p', { class: 'faint' }, units + period);
+  const marks = response.marksFrom ? ` Marks are the last prices in ${response.marksFrom}.` : '';
+  const meaning = h('p', { class: 'faint' }, units + period + marks);
   return [...deskWarnings(response), totals(response.rows), positionTable(response.rows, params, target), meaning];
 }
-
-// kept returns those of some parameters that the address has.
-const kept = (params, ...names) => Object.fromEntries([...params].filter(([name]) => names.includes(name)));
 
 // fillColumns returns the columns of an account's fills. A match has the account's side, and not the taker's.
 function fillColumns(facts, rows, account) {
@@ -139,22 +138,23 @@ async function fills({ name, facts, params, signal }, args) {
   ];
 }
 
-// instrumentsInput takes the table of multipliers and currencies as text, so that a link can hold it.
-function instrumentsInput(params) {
-  const placeholder = 'symbol,multiplier,currency\nESZ6,50,USD';
-  const name = 'instruments';
+// tableInput takes a table as text, so that a link can hold it.
+function tableInput(params, name, title, placeholder) {
   const text = h('textarea', { id: name, name, rows: 3, placeholder }, params.get(name));
   const onchange = async ({ target }) => {
     text.value = (await target.files[0]?.text()) ?? text.value;
   };
   const file = h('input', { type: 'file', accept: '.csv,.txt', onchange });
-  return h('details', {}, h('summary', {}, 'Instruments'), field('As CSV ', text), field('From a file ', file));
+  return h('details', {}, h('summary', {}, title), field('As CSV ', text), field('From a file ', file));
 }
 
 export async function show(main, context) {
   const { name, params, reload } = context;
   const output = h('div', { id: 'result' }, h('p', { class: 'faint', role: 'status' }, 'Loading…'));
   const methods = ['fifo', 'average'].map((m) => h('option', { selected: m === params.get('method') }, m));
+  const streams = await markStreams(context);
+  const source = (value, text = value) => h('option', { value, selected: value === params.get('marks_stream') }, text);
+  const sources = [source('', 'automatic'), source(noMarks, 'none'), ...streams.map((s) => source(s.name))];
   const form = h(
     'form',
     { class: 'tools period', 'aria-label': 'Fills to count' },
@@ -162,14 +162,16 @@ export async function show(main, context) {
     field('Since ', input('since', params, 'e.g. 2026-10-12')),
     field('Until ', input('until', params, 'e.g. 16:00')),
     field('Method ', h('select', { id: 'method', name: 'method' }, methods)),
+    field('Marks ', h('select', { id: 'marks_stream', name: 'marks_stream' }, sources)),
     h('button', { id: 'apply' }, 'Apply'),
-    instrumentsInput(params),
+    tableInput(params, 'instruments', 'Instruments', 'symbol,multiplier,currency\nESZ6,50,USD'),
+    tableInput(params, 'marks', 'Own marks', 'symbol,price\nESZ6,5010'),
   );
   const chosen = params.has('fills');
   main.replaceChildren(h('h1', {}, chosen ? 'Net fills' : 'Positions'), form, output);
 
   await runPeriodForm(form, output, context, {
     submit: (args) => reload(address(name, 'positions', { ...args, ...kept(params, 'fills', 'account', 'sort') })),
-    result: (args) => (chosen ? fills : positions)(context, args),
+    result: (args) => (chosen ? fills : positions)(context, args, streams),
   });
 }
