@@ -37,6 +37,9 @@ last candle of any group.
 
 ` + intervalHelp + `
 
+--running begins again with each trading day if the records have a field day,
+and otherwise at midnight. --offset and --session override both.
+
 --follow prints each candle when a record of a later interval arrives, until
 Ctrl-C. Late records are ignored.
 

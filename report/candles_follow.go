@@ -98,7 +98,7 @@ func (f *candleFollower) round(ctx context.Context) (pending bool, err error) {
 	complete := func(yield func(query.Candle) bool) {
 		list(func(c query.Candle) bool { return c.Start < open && yield(c) })
 	}
-	var running *runningTotals
+	var running runningAdder
 	if oldest < open {
 		if running, err = f.beginRunning(ctx); err != nil {
 			return false, err

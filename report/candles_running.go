@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"iter"
-	"maps"
 	"math"
 	"math/big"
 
@@ -23,6 +22,17 @@ type runningTotals struct {
 
 type runningTotal struct{ volume, value big.Rat }
 
+func (t *runningTotal) add(c *query.Candle) {
+	volume := amountOf(c.Volume)
+	t.volume.Add(&t.volume, volume)
+	t.value.Add(&t.value, volume.Mul(volume, amountOf(c.VWAP))) // which is exact until it is printed
+}
+
+// A runningAdder takes the candles in their order, and returns the total at the end of each.
+type runningAdder interface {
+	add(*query.Candle) *runningTotal
+}
+
 func (c *candleRun) addRunningColumns() error {
 	switch i := c.args.interval(); {
 	case c.options.Quantity == "":
@@ -38,9 +48,12 @@ func (c *candleRun) addRunningColumns() error {
 }
 
 // beginRunning returns the totals of the day before the argument since, or nil without the argument running.
-func (c *candleRun) beginRunning(ctx context.Context) (*runningTotals, error) {
+func (c *candleRun) beginRunning(ctx context.Context) (runningAdder, error) {
 	if !c.args.flag("running") {
 		return nil, nil
+	}
+	if c.followsStoredDays(ctx) {
+		return c.beginStoredDays(ctx)
 	}
 	t := &runningTotals{days: c.args.interval(), unit: c.schema.Unit(), end: math.MinInt64}
 	t.days.Length = dayLength
@@ -49,17 +62,8 @@ func (c *candleRun) beginRunning(ctx context.Context) (*runningTotals, error) {
 		return t, err
 	}
 	start, _, _ := t.days.Bounds(*since, t.unit) // the query has checked the offset
-	args, holds := c.args, c.holds
-	defer func() { c.args, c.holds = args, holds }()
-	c.args = maps.Clone(args)
-	c.args["since"], c.args["until"], c.args["every"] = absolute(start, t.unit), absolute(*since, t.unit), "1d"
-	q, err := c.grouped(ctx, c.keys)
-	if err != nil {
-		return nil, err
-	}
-	o := c.options
-	o.Amendments = &query.AmendmentOptions{Mode: c.amendments.Mode}
-	earlier, err := q.Candles(ctx, o)
+	period := Args{"since": absolute(start, t.unit), "until": absolute(*since, t.unit), "every": "1d"}
+	earlier, err := c.otherCandles(ctx, period, query.And())
 	for i := range earlier {
 		t.add(&earlier[i])
 	}
@@ -75,14 +79,12 @@ func (t *runningTotals) add(c *query.Candle) *runningTotal {
 	if t.groups[key] == nil {
 		t.groups[key] = new(runningTotal)
 	}
-	total, volume := t.groups[key], amountOf(c.Volume)
-	total.volume.Add(&total.volume, volume)
-	total.value.Add(&total.value, volume.Mul(volume, amountOf(c.VWAP))) // which is exact until it is printed
-	return total
+	t.groups[key].add(c)
+	return t.groups[key]
 }
 
 // write prints candles. running may be nil.
-func (c *candleRun) write(p *printing.Results, list iter.Seq[query.Candle], running *runningTotals) error {
+func (c *candleRun) write(p *printing.Results, list iter.Seq[query.Candle], running runningAdder) error {
 	for candle := range list {
 		if p.Candle(&candle); running != nil {
 			total := running.add(&candle)

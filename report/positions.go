@@ -444,7 +444,7 @@ func (r *positionsRun) review(ctx context.Context, list iter.Seq[query.Position]
 	r.noteSecondCurrency(names, list)
 	r.noteFees(ctx, names)
 	if r.prices != nil {
-		r.noteMarks(list)
+		r.noteMarks(ctx, list)
 	}
 	switch {
 	case !empty:

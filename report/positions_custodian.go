@@ -64,7 +64,7 @@ func statementColumns(hasSymbol bool) []inputColumn {
 var (
 	printedColumns = []string{"realised", "bought", "sold", "trades"}
 	derivedColumns = []string{"currency", "fees", "openfees", "netrealised", "lot", "avgpx", "mark", "unrealised",
-		"revised", "skipped", "netrevised", "netskipped"}
+		"markts", "revised", "skipped", "netrevised", "netskipped"}
 )
 
 // readStatement reads the argument opening, and gives codes to its names.

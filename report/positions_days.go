@@ -10,6 +10,7 @@ import (
 
 	"example.com/ledger/internal/text/units"
 	"example.com/ledger/query"
+	"example.com/ledger/schema"
 	"example.com/ledger/stream"
 )
 
@@ -25,6 +26,19 @@ type cut struct {
 
 // beforeAll is the cut of positions that start flat.
 var beforeAll = cut{Day: -1}
+
+func isDay(n int64) bool { return n >= firstDay && n <= lastDay }
+
+func instant(ts int64, unit schema.Unit) time.Time {
+	perSecond := unit.PerSecond()
+	return time.Unix(ts/perSecond, ts%perSecond*(int64(time.Second)/perSecond)).UTC()
+}
+
+// stamp is the inverse of instant. It cuts off what the unit cannot hold.
+func stamp(t time.Time, unit schema.Unit) int64 {
+	perSecond := unit.PerSecond()
+	return t.Unix()*perSecond + int64(t.Nanosecond())/(int64(time.Second)/perSecond)
+}
 
 func dayOf(t time.Time) int64 { return int64(t.Year()*10000 + int(t.Month())*100 + t.Day()) }
 

@@ -8,6 +8,7 @@ import (
 
 	"example.com/ledger/internal/text/printing"
 	"example.com/ledger/query"
+	"example.com/ledger/schema"
 )
 
 // positionColumns returns the columns of the result, and the key that selects a row's decimals.
@@ -52,6 +53,9 @@ func (r *positionsRun) positionColumns() ([]printing.ResultColumn, []printing.Co
 	}
 	if r.args.flag("lots") {
 		columns = append(columns, countColumn("lot"), textColumn("day"), textColumn("end"))
+	}
+	if r.prices != nil && r.prices.showsTimes { // last, so that the released columns keep their places
+		columns = append(columns, printing.ResultColumn{Column: query.Column{Name: "mark_ts", Kind: schema.I64, Time: true}})
 	}
 	return columns, keys, nil
 }
@@ -147,6 +151,9 @@ func (r *positionsRun) writeEach(p *printing.Results, positions []query.Position
 				p.Row.Int(int64(i + 1))
 				p.Row.Text(r.markCells[0])
 				p.Row.Text(r.markCells[1])
+			}
+			if r.prices != nil && r.prices.showsTimes {
+				r.addPriceTime(p, rows[i])
 			}
 			if err := p.End(w.Write); err != nil {
 				return err

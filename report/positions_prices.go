@@ -20,12 +20,16 @@ import (
 type marketPrices struct {
 	bySymbol map[string]*big.Rat
 	scale    uint8 // covers all of them, and the prices of the fills
+
+	times      map[string]priceTime // of those that have one
+	showsTimes bool
 }
 
 var priceColumns = []inputColumn{
 	{names: []string{"symbol", "sym"}, fallbacks: []string{"ticker", "instrument"}, required: true},
 	{names: []string{"mark", "price", "px"}, fallbacks: []string{"settlement", "settle", "close", "last"}, required: true,
 		numeric: true},
+	{names: []string{"markts", "ts", "timestamp", "asof", "date", "day", "time"}, advisory: true},
 }
 
 // readPrices reads the argument marks or marks_stream, if there is one.
@@ -34,7 +38,7 @@ func (r *positionsRun) readPrices(ctx context.Context) error {
 		return nil
 	}
 	px, _ := r.schema.Member(r.px)
-	r.prices = &marketPrices{map[string]*big.Rat{}, px.Scale}
+	r.prices = &marketPrices{bySymbol: map[string]*big.Rat{}, scale: px.Scale, times: map[string]priceTime{}}
 	if r.args.has("marks_stream") {
 		return r.readLastPrices(ctx)
 	}
@@ -43,6 +47,7 @@ func (r *positionsRun) readPrices(ctx context.Context) error {
 		return err
 	}
 	defer t.noteRest()
+	hasNoted := false
 	return t.each(func(row inputRow) error {
 		symbol := row.text("symbol")
 		if !r.hasField(r.sym) {
@@ -63,6 +68,10 @@ func (r *positionsRun) readPrices(ctx context.Context) error {
 			return fmt.Errorf("an earlier line has another price for %.60q", symbol)
 		}
 		r.prices.bySymbol[symbol], r.prices.scale = price, max(r.prices.scale, uint8(decimals))
+		if cell := row.text("markts"); !r.readPriceTime(symbol, cell) && !hasNoted {
+			r.note("--marks: times such as %.40q are not used; write them as in 2026-10-13 or 2026-10-13T16:00:00Z", cell)
+			hasNoted = true
+		}
 		return nil
 	})
 }
@@ -74,7 +83,7 @@ func (r *positionsRun) readLastPrices(ctx context.Context) error {
 		return err
 	}
 	r.surround(source, v)
-	snap, end := v.Snapshots[0], r.end
+	snap, end := v.Snapshots[0], r.pricesEnd(ctx)
 	other := &execution{source: source, view: v, schema: snap.Schema(), strings: r.strings}
 	px, sym := r.rolesOf(snap).Field(roles.Price), r.rolesOf(snap).Field(roles.Symbol)
 	switch {
@@ -92,11 +101,17 @@ func (r *positionsRun) readLastPrices(ctx context.Context) error {
 		return invalid("--marks: %v", err)
 	}
 	r.events = append(r.events, other.events...)
-	if end.Until, err = r.args.time("until", other.schema.Unit()); err != nil {
+	until, err := r.args.time("until", other.schema.Unit())
+	if err != nil {
 		return err
 	}
 	_, to := r.bounds()
-	q := r.from(v).Seqs(0, to).Where(other.before(end))
+	q := r.from(v).Seqs(0, to).Where(other.before(end)).Where(other.before(cut{Until: until}))
+	if end.Day != 0 {
+		if next, found := r.eveningBefore(ctx, dayOf(dateOf(end.Day).AddDate(0, 0, 1))); found {
+			q.Where(query.Or(other.hasDay(), query.Lt("ts", stamp(next, other.schema.Unit()))))
+		}
+	}
 	q.OnMissing(func(gap *stream.DroppedError) { r.note("--marks may be out of date: %v", gap) })
 	if r.amends(r.amendments.Mode, snap) {
 		q.Amend(query.AmendmentOptions{Mode: r.amendments.Mode})
@@ -110,27 +125,64 @@ func (r *positionsRun) readLastPrices(ctx context.Context) error {
 	if other.hasField(sym) {
 		q.By(sym)
 	}
-	last, err := q.Run(ctx, query.Latest(px))
-	if err != nil {
+	return r.takeLastPrices(ctx, q, other, px, accountNames{Dictionary: d, sym: sym})
+}
+
+// takeLastPrices takes the last price of each group of q, which reads the stream of other. A late report of an earlier
+// trading day does not count as the last.
+func (r *positionsRun) takeLastPrices(ctx context.Context, q *query.Query, other *execution, px string,
+	names accountNames) error {
+	aggs, dayField := []query.Agg{query.Latest(px), query.Max("ts")}, other.dayField()
+	if dayField != "" {
+		aggs = append(aggs, query.Latest(dayField), query.Max(dayField))
+	}
+	newerDays := map[string]int64{} // of the symbols whose last record is such a report
+	take := func(q query.Query, ofDay int64) error {
+		last, err := q.Run(ctx, aggs...)
+		if err != nil {
+			return err
+		}
+		r.prices.scale = max(r.prices.scale, last.Columns[last.Keys].Scale)
+		for i := range last.Len() {
+			var p query.Position
+			if last.Keys > 0 {
+				p.Instrument, _ = last.At(i, 0).Uint64()
+			}
+			symbol := cmp.Or(string(last.AppendID(nil, i, 0)), names.symbol(p))
+			if last.At(i, last.Keys).IsNull() || newerDays[symbol] != ofDay {
+				continue
+			}
+			var numbers [3]int64 // ts, its day, and the newest day
+			for k := range len(aggs) - 1 {
+				numbers[k], _ = last.At(i, last.Keys+1+k).Int64()
+			}
+			t := priceTime{at: instant(numbers[0], other.schema.Unit())}
+			if isDay(numbers[1]) {
+				t.day = numbers[1]
+			}
+			if isDay(numbers[2]) && numbers[2] > r.dayOfPrice(t) {
+				newerDays[symbol] = numbers[2]
+			}
+			r.prices.bySymbol[symbol], r.prices.times[symbol] = last.At(i, last.Keys).Rat(), t
+		}
+		return nil
+	}
+	r.prices.showsTimes = true
+	if err := take(*q, 0); err != nil {
 		return err
 	}
-	r.prices.scale = max(r.prices.scale, last.Columns[last.Keys].Scale)
-	for i := range last.Len() {
-		if last.At(i, last.Keys).IsNull() {
-			continue
+	for _, day := range slices.Compact(slices.Sorted(maps.Values(newerDays))) {
+		ofDay := *q
+		ofDay.OnMissing(nil) // the first run has reported them
+		if err := take(*ofDay.Where(query.Eq(dayField, day)), day); err != nil {
+			return err
 		}
-		var p query.Position
-		if last.Keys > 0 {
-			p.Instrument, _ = last.At(i, 0).Uint64()
-		}
-		symbol := cmp.Or(string(last.AppendID(nil, i, 0)), accountNames{Dictionary: d, sym: sym}.symbol(p))
-		r.prices.bySymbol[symbol] = last.At(i, last.Keys).Rat()
 	}
 	return nil
 }
 
 // noteMarks names the open positions without a price, and those whose price may be in other units.
-func (r *positionsRun) noteMarks(list iter.Seq[query.Position]) {
+func (r *positionsRun) noteMarks(ctx context.Context, list iter.Seq[query.Position]) {
 	const examples = 20
 	lacking, divided := map[string]bool{}, ""
 	for p := range list {
@@ -146,6 +198,7 @@ func (r *positionsRun) noteMarks(list iter.Seq[query.Position]) {
 		r.note("symbols that --marks lacks have no unrealised profit: %d, such as %.60q", len(names),
 			names[:min(examples, len(names))])
 	}
+	r.noteOldMarks(ctx, list)
 	if divided != "" {
 		r.note("the prices of bonds such as %.60q are stored per unit, so --marks needs 0.985 for 98.5", divided)
 	}

@@ -251,8 +251,10 @@ func (w *resultWriter) Begin(columns []report.Column) error {
 		if zone := w.q.args["tz"]; zone != "" && (isTable || !keepsUTC) {
 			w.to.zone.v, _ = units.ParseZone(zone) // the request has been checked
 		}
-		if last := len(columns) - 1; isTable && w.q.Name == "positions" && columns[last].Name == "end" {
-			w.Writer = &shortenedListing{Writer: w.to.listing(&w.q.listFlags, columns[:last])} // only --opening reads it
+		end := slices.IndexFunc(columns, func(c report.Column) bool { return c.Name == "end" })
+		if isTable && w.q.Name == "positions" && end >= 0 { // only --opening reads it
+			shown := slices.Concat(columns[:end], columns[end+1:])
+			w.Writer = &shortenedListing{Writer: w.to.listing(&w.q.listFlags, shown), omitted: end}
 			return nil
 		}
 		w.Writer = w.to.listing(&w.q.listFlags, columns)
@@ -289,17 +291,20 @@ func (w *resultWriter) Event(e report.Event) error {
 	return nil
 }
 
-// A shortenedListing leaves out the last cell of each row.
+// A shortenedListing leaves out one cell of each row.
 type shortenedListing struct {
 	listing.Writer
-	row listing.Row
+	omitted int
+	row     listing.Row
 }
 
 // Write implements listing.Writer.
 func (l *shortenedListing) Write(row *listing.Row) error {
 	l.row.Reset()
-	for i := range row.Len() - 1 {
-		l.row.Text(string(row.Cell(i)))
+	for i := range row.Len() {
+		if i != l.omitted {
+			l.row.Text(string(row.Cell(i)))
+		}
 	}
 	return l.Writer.Write(&l.row)
 }
