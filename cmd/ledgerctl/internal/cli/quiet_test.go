@@ -1,6 +1,8 @@
 package cli
 
 import (
+	"fmt"
+	"math/rand/v2"
 	"strings"
 	"testing"
 )
@@ -93,5 +95,43 @@ func TestDoubtsConcernTheListedOrders(t *testing.T) {
 	notesThat(t, `orders s --where account=="north"`, "1 left out")
 	if _, notes := succeeds(t, `orders s --where account=="south"`); notes != "" {
 		t.Error(notes)
+	}
+}
+
+// The note must be there exactly if applying the amendments gives other records.
+func TestNotesOfRandomAmendments(t *testing.T) {
+	t.Chdir(t.TempDir())
+	random := rand.New(rand.NewPCG(1, 2))
+	rows := "ts,kind,exec,ref,flags,order,account,sym,px,qty"
+	for i := range 60 {
+		kind, ref, flags, order := []string{"new", "execute"}[i%2], "", 0, i/2
+		if i > 20 && i%8 == 1 {
+			order = random.IntN(10)
+			ref, flags = fmt.Sprint("E", 2*order+1), 256<<random.IntN(2)
+		}
+		rows += fmt.Sprintf(" %d,%s,E%d,%s,%d,O%d,%d,%d,%d,%d", i+1, kind, i, ref, flags, order, 1+random.IntN(9),
+			1+order%7, 1+random.IntN(20), 1+random.IntN(5))
+	}
+	for name, flags := range map[string]string{"plain": "", "set": " --partitions 3 --key account"} {
+		succeeds(t, "create "+name+" --shape execution --capacity 16 --durability os"+flags)
+		appendText(t, name, rows)
+		noted := 0
+		const rounds = 60
+		for range rounds {
+			n := 1 + random.IntN(20)
+			where := []string{"account==%d", "sym==%d", "px==%d", `order=="O%d"`, `exec=="E%d"`, "ts<%ds"}[random.IntN(6)]
+			line := "dump " + name + " --where " + fmt.Sprintf(where, n)
+			stored, notes := succeeds(t, line)
+			net, _ := succeeds(t, line+" --amendments apply")
+			_, ofQuery := succeeds(t, strings.Replace(line, "dump", "query", 1))
+			if differs := stored != net; differs != (notes != "") || differs != (ofQuery != "") {
+				t.Errorf("%s: notes %q and %q\nstored: %s\nnet: %s", line, notes, ofQuery, stored, net)
+			} else if differs {
+				noted++
+			}
+		}
+		if noted == 0 || noted == rounds {
+			t.Errorf("%s: %d of %d reads have a note", name, noted, rounds)
+		}
 	}
 }
