@@ -118,6 +118,9 @@ func (p program) prepareAdditions(url string) {
 // lotsEnd matches the last columns of --lots, which differ between streams, and which release 6 lacks.
 var lotsEnd = regexp.MustCompile(`(?m),(day,end|\d*,stream=.*)$`)
 
+// markTime matches the last column of --marks-stream, which release 8 lacks.
+var markTime = regexp.MustCompile(`(?m),[^,\n]*$`)
+
 // try returns the output of an addition's commands, or the message of the first that fails.
 func (p program) try(a addition, url string) (out string, refused bool) {
 	for _, line := range a.commands {
@@ -127,6 +130,9 @@ func (p program) try(a addition, url string) (out string, refused bool) {
 		text, err := cmd.Output()
 		if err != nil {
 			return stderr.String(), true
+		}
+		if strings.Contains(string(text), ",mark_ts\n") {
+			text = markTime.ReplaceAll(text, nil)
 		}
 		out += lotsEnd.ReplaceAllString(string(text), "")
 	}
