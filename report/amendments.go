@@ -106,8 +106,8 @@ func (l *amendmentLog) noteCounts() {
 	note(&l.late, "too late for the open candles; earlier candles are not printed again")
 }
 
-// ofSelectedOrders returns the log for a list of orders. That query amends the fills of all orders, because it applies
-// its condition afterwards. So the amendments are counted again, for the part of it that an order shares with its fills.
+// ofSelectedOrders returns the log for a list of orders. That query amends the fills of all orders, and applies its
+// condition afterwards. So the amendments are counted again, for the part of it that an order shares with its fills.
 func (l *amendmentLog) ofSelectedOrders(ctx context.Context, where query.Pred) *amendmentLog {
 	x := l.x
 	f, err := query.NewFilter(x.schema, where)

@@ -132,7 +132,8 @@ func (x *execution) findStart(ctx context.Context, period query.Pred) (periodSta
 
 // whereOmitsEarlierFills reports whether the condition selects a period, by whatever field. Its errors are those that
 // the query has already passed or reported.
-func (x *execution) whereOmitsEarlierFills(ctx context.Context, names accountNames, list iter.Seq[query.Position]) bool {
+func (x *execution) whereOmitsEarlierFills(ctx context.Context, names accountNames,
+	list iter.Seq[query.Position]) bool {
 	where, err := x.parseWhere(ctx)
 	if err != nil {
 		return false
