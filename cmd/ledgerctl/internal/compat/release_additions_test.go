@@ -70,7 +70,7 @@ var additions = []addition{
 	{covers: "import --rules", local: "the client maps the messages"},
 	{covers: "backup --order", local: "it copies directories"},
 	{covers: "tier restore --thin", local: "it writes a directory"},
-	{covers: "serve --private", local: "it is the server's own"},
+	{covers: "serve --private, serve --log-level", local: "it is the server's own"},
 	{covers: "alter --yes", local: "the client asks"},
 }
 
