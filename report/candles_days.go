@@ -63,7 +63,10 @@ func (c *candleRun) beginStoredDays(ctx context.Context) (_ *dayTotals, err erro
 	}
 	const longestBreak = 10 // days: the evening session before a holiday belongs to the day after it
 	period := Args{"since": "", "until": absolute(*since, t.unit), "every": "1d"}
-	isDated := query.And(query.Between(c.dayField(), first.Day, lastDay), query.Ge("ts", c.midnight(first, -longestBreak)))
+	earliest := first
+	earliest.Day = min(first.Day, t.dateOf(&t.parts[0]))
+	isRecent := query.Ge("ts", c.midnight(earliest, -longestBreak))
+	isDated := query.And(query.Between(c.dayField(), first.Day, lastDay), isRecent)
 	isUndated := query.And(query.Not(c.hasDay()), query.Ge("ts", c.midnight(first, 0)))
 	earlier, err := c.otherCandles(ctx, period, query.Or(isDated, isUndated), more...)
 	for i := range earlier {

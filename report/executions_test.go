@@ -83,6 +83,24 @@ func TestFollowedCandlesOfExecutions(t *testing.T) {
 	}
 }
 
+func TestFollowedRunningTotalsOfTradingDays(t *testing.T) {
+	feed := newExecutionFeed(t)
+	for i, day := range []uint32{20261012, 20261012, 20261013, 20261013, 20261013} {
+		fill := reported(int64(i)*1e9, shapes.Execute, fmt.Sprint(i), "A", 1)
+		fill.Day = day
+		feed.next = append(feed.next, fill)
+	}
+	var got Table
+	err := Run(t.Context(), feed, Request{"candles", Args{"every": "1s", "follow": "1", "running": "1"}}, &got, Options{})
+	volumes := ""
+	for _, row := range got.Rows {
+		volumes += row[len(row)-2][:1]
+	}
+	if !errors.Is(err, io.EOF) || volumes != "1212" {
+		t.Errorf("%v, %v", got.Rows, err)
+	}
+}
+
 func TestFollowedRunningTotals(t *testing.T) {
 	feed := newExecutionFeed(t, reported(0, shapes.Execute, "1", "A", 10))
 	dear := reported(1e9, shapes.Execute, "2", "A", 30)

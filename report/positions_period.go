@@ -70,22 +70,24 @@ func difference(a, b query.Value) query.Value {
 }
 
 // noteFlatStart warns if positions leave out earlier records, and nothing stands for those.
-func (x *execution) noteFlatStart(ctx context.Context, names accountNames, list iter.Seq[query.Position]) {
+func (r *positionsRun) noteFlatStart(ctx context.Context, names accountNames, list iter.Seq[query.Position]) {
 	const advice = "positions start flat, so a sale of an earlier purchase looks like a short position; "
-	since, _ := x.args.time("since", x.schema.Unit()) // the selection has checked it
+	since, _ := r.args.time("since", r.schema.Unit()) // the selection has checked it
 	switch {
-	case x.args.isStatement() && x.args.flag("carry"):
-		x.note("--carry adds the fills before --since to the positions of --opening; " +
+	case r.args.isStatement() && r.args.flag("carry"):
+		r.note("--carry adds the fills before --since to the positions of --opening; " +
 			"leave it out if the file includes them")
-	case x.args.isStatement():
-	case x.args.has("opening") && since != nil:
-		x.note("fills between --opening and --since are left out; --carry includes them")
-	case x.args.number("from") > 0 && x.mayHaveFills(ctx, names, query.Lt("seq", x.args.number("from"))):
-		x.note("with --from, " + advice + "--opening gives the earlier positions")
-	case since != nil && x.mayHaveFills(ctx, names, query.Lt("ts", *since)):
-		x.note("with --since, " + advice + "--carry carries the earlier positions in")
-	case x.whereOmitsEarlierFills(ctx, names, list):
-		x.note("--where leaves out earlier fills, and " + advice + "give --day, or --since and --carry")
+	case r.args.isStatement():
+	case r.args.has("opening") && since != nil:
+		if r.mayHaveFills(ctx, names, query.And(query.Ge("seq", r.saved.Seq), query.Lt("ts", *since))) {
+			r.note("fills between --opening and --since are left out; --carry includes them")
+		}
+	case r.args.number("from") > 0 && r.mayHaveFills(ctx, names, query.Lt("seq", r.args.number("from"))):
+		r.note("with --from, " + advice + "--opening gives the earlier positions")
+	case since != nil && r.mayHaveFills(ctx, names, query.Lt("ts", *since)):
+		r.note("with --since, " + advice + "--carry carries the earlier positions in")
+	case r.whereOmitsEarlierFills(ctx, names, list):
+		r.note("--where leaves out earlier fills, and " + advice + "give --day, or --since and --carry")
 	}
 }
 

@@ -11,7 +11,10 @@ import (
 
 	"github.com/chromedp/chromedp"
 
+	"example.com/ledger/dictionary"
+	"example.com/ledger/schema"
 	"example.com/ledger/shapes"
+	"example.com/ledger/stream"
 )
 
 const orderHeader = "ts,order,kind,px,qty,account,client,sym,side\n"
@@ -74,6 +77,27 @@ func TestBlotterSortsFiltersAndRefreshes(t *testing.T) {
 	b.shows(".notice", "No order matches.")
 	b.post("orders", orderHeader+"2026-10-12T16:02:00Z,5,limit,50,5,0,0,0,0\n")
 	b.shows(".notice", "None of these orders has that status.")
+}
+
+func TestBlotterOfOrderStates(t *testing.T) {
+	root := t.TempDir()
+	fields, err := schema.New(schema.Nanosecond, schema.Field{Name: "order", Kind: schema.U32},
+		schema.Field{Name: "px", Kind: schema.I32}, schema.Field{Name: "qty", Kind: schema.I32},
+		schema.Field{Name: "status", Kind: schema.U8})
+	must(t, err)
+	s, err := stream.Create(filepath.Join(root, "states"), stream.Options{Schema: fields, Durability: stream.Os})
+	must(t, err)
+	d, err := dictionary.Of(s)
+	must(t, err)
+	for _, status := range []string{"new", "filled"} {
+		_, err = d.Learn(filepath.Join(root, "states"), "status", status)
+		must(t, err)
+	}
+	must(t, s.Close())
+	b := open(t, browser(t), serve(t, root), 1280)
+	b.post("states", "ts,order,px,qty,status\n1,1,5,10,new\n2,2,5,10,new\n3,1,5,10,filled\n")
+	b.goTo("#/states/orders?show=all", `document.querySelector('#path [aria-current]')?.text === 'Orders'`)
+	b.shows("td[data-label=Status]", "filled|open")
 }
 
 func TestBlotterHasAllOrders(t *testing.T) {

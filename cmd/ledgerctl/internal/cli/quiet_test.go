@@ -88,6 +88,17 @@ func TestWrongAnswersKeepTheirNotes(t *testing.T) {
 	}
 }
 
+func TestOpeningIsQuietIfNoFillIsLeftOut(t *testing.T) {
+	correctedStream(t)
+	succeeds(t, `positions s --where sym=="BOLT" --to 2 --save early.json`)
+	succeeds(t, `positions s --where sym=="BOLT" --to 6 --save late.json`)
+	const period = `positions s --where sym=="BOLT" --since 2026-10-13 --opening `
+	notesThat(t, period+"early.json", "fills between")
+	if _, notes := succeeds(t, period+"late.json"); notes != "" {
+		t.Error(notes)
+	}
+}
+
 func TestDoubtsConcernTheListedOrders(t *testing.T) {
 	correctedStream(t)
 	appendText(t, "s", `ts,day,kind,exec,ref,flags,order,account,sym,side,px,qty
