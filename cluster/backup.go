@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"maps"
 	"os"
 	"path/filepath"
 	"time"
@@ -16,6 +17,7 @@ import (
 	"example.com/ledger/internal/access"
 	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/format/backuplog"
+	"example.com/ledger/internal/format/contents"
 	"example.com/ledger/internal/metafile"
 	"example.com/ledger/partition"
 	"example.com/ledger/schema"
@@ -43,6 +45,8 @@ type BackupReport struct {
 	// Vanished is true if an earlier backup of this node went to the same place and is no longer there: see
 	// stream.BackupReport.
 	Vanished bool
+	// Older has the directories to which this run has moved copies, because other streams now have their names.
+	Older []string
 }
 
 // BackupOptions configure BackupWith. Zero values are defaults.
@@ -65,7 +69,8 @@ const backupWaitDefault = 15 * time.Second
 // root. Of a stopped node Backup copies all that its log has: see BackupReport.Complete.
 //
 // The copies are ordinary streams, with their consumers, producers and dictionaries. Create makes a
-// new cluster of them. A stream that the cluster has removed stays in an older copy. Errors:
+// new cluster of them. A stream that the cluster has removed stays in an older copy, but ledgerctl restore
+// leaves it out. A stream that fails keeps no other from being copied, and the backup counts as interrupted. Errors:
 // ErrNoCluster, ErrDiverged, those of stream.Backup; where a stream was removed meanwhile, stream.ErrNotFound;
 // stream.ErrLocked while another backup to dest runs; stream.ErrExists if dest has newer records or a node.
 func Backup(ctx context.Context, root, dest string) (BackupReport, error) {
@@ -100,6 +105,7 @@ func backupOnce(ctx context.Context, root, dest string, o BackupOptions) (r Back
 	if err := checkNoNode(dest); err != nil {
 		return r, err
 	}
+	began := time.Now()
 	var stopped io.Closer // the lock of a node that is not running
 	if !o.Stale {
 		if stopped, err = awaitCheckpoint(ctx, fsys, root, cmp.Or(o.Wait, backupWaitDefault)); err != nil {
@@ -126,54 +132,84 @@ func backupOnce(ctx context.Context, root, dest string, o BackupOptions) (r Back
 		err = fmt.Errorf("%w: the node in %s has not received the cluster's data yet", ErrStale, root)
 	}
 	if err == nil {
-		r, err = from.copyTo(ctx, fsys, dest, id.Node)
+		from.began = began
+		r, err = from.copyTo(ctx, fsys, dest, id)
 		r.Skipped = unreplicated(fsys, root)
 	}
 	return r, errors.Join(err, os.RemoveAll(scratch))
 }
 
-func (from backupSource) copyTo(ctx context.Context, fsys disk.FS, dest string, node uint64) (BackupReport, error) {
-	s := from.state
-	pinned, release, err := from.pinCompacted(fsys)
+// copyTo continues after a stream that fails. The backup then stays marked as unfinished.
+func (from backupSource) copyTo(ctx context.Context, fsys disk.FS, dest string, id identity) (BackupReport, error) {
+	s, failed := from.state, failures{}
+	pinned, release, err := from.pinCompacted(fsys, failed)
 	defer release()
 	if err != nil {
 		return BackupReport{}, err
 	}
-	end, err := beginBackup(fsys, dest, s, node)
+	listing := from.listing(id.Cluster)
+	replaced := listing.Replaced(dest)
+	if err := from.checkCopies(fsys, dest, id, replaced, failed); err != nil {
+		return BackupReport{}, err
+	}
+	end, err := beginBackup(fsys, dest, s)
 	if err != nil {
 		return BackupReport{}, err
 	}
 	r := BackupReport{Index: s.Index, At: time.Unix(0, s.Clock).UTC(), Streams: make(map[string]stream.BackupReport),
 		Complete: from.complete, Unconfirmed: from.unconfirmed}
+	for _, old := range replaced {
+		kept, err := contents.Keep(dest, old)
+		failed.add(old.Name, err)
+		if err == nil {
+			r.Older = append(r.Older, kept)
+		}
+	}
+	refused := maps.Clone(failed) // a partition that fails from here on does not stop the others
 	for _, st := range s.Streams() {
-		if st.Removed {
+		if st.Removed || refused[setOf(st)] != nil {
 			continue
 		}
-		consumers := make([]metafile.Consumer, len(st.Consumers))
-		for i, c := range st.Consumers {
-			consumers[i] = replica.ConsumerFile(st.ID, c)
-		}
-		x, err := backupReplica(ctx, fsys, partition.Path(from.root, st.Name), partition.Path(dest, st.Name), st.Next,
-			st.ProducersFile(), consumers, pinned[st.Name])
-		if err == nil && uint64(x.EndSeq) != st.Next {
-			err = fmt.Errorf("%w: %s ends at %d, and the checkpoint has it up to %d",
-				stream.ErrCorrupt, st.Name, x.EndSeq, st.Next)
-		}
-		if copies := replica.New(fsys, dest, stream.OpenOptions{}); err == nil {
-			err = errors.Join(copies.WriteVersions(st.Name, backupVersions(fsys, dest, st)), copies.Sidecars(st))
-			if log := st.Evidence.Newest(); err == nil && log.Length > 0 {
-				err = copies.CheckEvidence(st.Name, log)
-			}
-		}
-		if err != nil {
+		x, err := from.copyStream(ctx, fsys, dest, st, pinned[st.Name])
+		if err == nil {
+			r.Streams[st.Name] = x
+		} else if ctx.Err() != nil {
 			return r, err
 		}
-		r.Streams[st.Name] = x
+		failed.add(setOf(st), err)
 	}
-	if err := replica.New(fsys, dest, stream.OpenOptions{}).WriteLayouts(s); err != nil {
+	for _, x := range s.Sets() {
+		if !x.Removed() && failed[x.Name] == nil {
+			failed.add(x.Name, replica.New(fsys, dest, stream.OpenOptions{}).WriteLayout(x))
+		}
+	}
+	if err := errors.Join(append(failed.list(), listing.Record(dest))...); err != nil {
 		return r, err
 	}
 	return r, end()
+}
+
+func (from backupSource) copyStream(ctx context.Context, fsys disk.FS, dest string, st *state.Stream,
+	pinned *stream.Snapshot) (stream.BackupReport, error) {
+	consumers := make([]metafile.Consumer, len(st.Consumers))
+	for i, c := range st.Consumers {
+		consumers[i] = replica.ConsumerFile(st.ID, c)
+	}
+	x, err := backupReplica(ctx, fsys, partition.Path(from.root, st.Name), partition.Path(dest, st.Name), st.Next,
+		st.ProducersFile(), consumers, pinned)
+	if err != nil {
+		return x, err
+	}
+	if uint64(x.EndSeq) != st.Next {
+		return x, fmt.Errorf("%w: %s ends at %d, and the checkpoint has it up to %d",
+			stream.ErrCorrupt, st.Name, x.EndSeq, st.Next)
+	}
+	copies := replica.New(fsys, dest, stream.OpenOptions{})
+	err = errors.Join(copies.WriteVersions(st.Name, backupVersions(fsys, dest, st)), copies.Sidecars(st))
+	if log := st.Evidence.Newest(); err == nil && log.Length > 0 {
+		err = copies.CheckEvidence(st.Name, log)
+	}
+	return x, err
 }
 
 // backupVersions returns the schema versions for the copy of a stream. The node may be changing the schema, so
@@ -195,23 +231,7 @@ func backupVersions(fsys disk.FS, dest string, st *state.Stream) *schema.History
 const unfinishedFile = metafile.UnfinishedBackup
 
 // beginBackup marks a directory until end is called: streams of different backups don't belong together.
-func beginBackup(fsys disk.FS, dest string, s *state.State, node uint64) (end func() error, err error) {
-	for _, st := range s.Streams() { // before anything is changed
-		if len(st.WrongOf(node)) > 0 {
-			return nil, fmt.Errorf("%w: %s; back up another node", ErrDiverged, st.Name)
-		}
-		info, err := readInfo(fsys, partition.Path(dest, st.Name))
-		if err == nil && !st.Removed && info.ID != st.StreamID() {
-			return nil, fmt.Errorf("%w: %s has another stream, which the cluster has removed: back up to another directory",
-				stream.ErrExists, partition.Path(dest, st.Name))
-		}
-		if err := checkNotNewer(fsys, dest, st); err != nil {
-			return nil, err
-		}
-	}
-	if err := checkSets(fsys, dest, s); err != nil {
-		return nil, err
-	}
+func beginBackup(fsys disk.FS, dest string, s *state.State) (end func() error, err error) {
 	path := filepath.Join(dest, unfinishedFile)
 	text := fmt.Sprintf("A backup of entry %d has begun and not ended. Run it again.\n", s.Index)
 	return func() error {
@@ -219,34 +239,11 @@ func beginBackup(fsys disk.FS, dest string, s *state.State, node uint64) (end fu
 	}, disk.Replace(fsys, path, disk.Content([]byte(text)))
 }
 
-// checkSets refuses a destination in which a set would be mixed with a stream, another set, or a
-// later state of itself.
-func checkSets(fsys disk.FS, dest string, s *state.State) error {
-	copies := replica.New(fsys, dest, stream.OpenOptions{})
-	for _, st := range s.Streams() {
-		name, index, _ := partition.SplitName(st.Name)
-		if st.Removed || index > 0 {
-			continue
-		}
-		found, err := copies.ReadSet(name)
-		conflict := err == nil
-		if x := st.Set(); x != nil {
-			occupied, unread := copies.Occupied(x)
-			if unread != nil {
-				return unread
-			}
-			conflict = occupied || err == nil && found.Partitions > x.Partitions
-		}
-		if conflict {
-			return fmt.Errorf("%w: %s holds different or newer data: back up to another directory",
-				stream.ErrExists, copies.Dir(name))
-		}
-	}
-	return nil
-}
-
 // checkFinished returns ErrExists for a directory with a backup that hasn't ended.
 func checkFinished(fsys disk.FS, root string) error {
+	if err := contents.CheckRestored(root); err != nil {
+		return fmt.Errorf("%w: %w", ErrExists, err)
+	}
 	for _, name := range []string{unfinishedFile, replayDir} {
 		path := filepath.Join(root, name)
 		if _, err := fsys.Stat(path); err == nil {

@@ -9,6 +9,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"time"
 
 	"example.com/ledger/cluster/internal/raftlog"
 	"example.com/ledger/cluster/internal/state"
@@ -27,6 +28,7 @@ type backupSource struct {
 	state       *state.State
 	complete    bool
 	unconfirmed uint64
+	began       time.Time // a complete source is no older
 }
 
 // stoppedSource returns all that a stopped node has; the caller holds its lock. Entries after the

@@ -119,10 +119,10 @@ func TestBackupInterrupted(t *testing.T) {
 	}
 	b.stop(0)
 	b.start(0)
-	if _, err := Backup(b.ctx, b.dirs[0], dest); !errors.Is(err, stream.ErrExists) {
-		t.Errorf("another stream has the name of one in the copy: %v", err)
+	if r, err := Backup(b.ctx, b.dirs[0], dest); err != nil || len(r.Older) != 1 || endOfCopy(b.nodes[0].fsys, r.Older[0]) != 3 {
+		t.Errorf("another stream has the name of one in the copy: %v, %v", r.Older, err)
 	}
-	n, err := Create(dest, Options{Listen: "127.0.0.1:0", logBytes: 1 << 20}) // what was there is as it was
+	n, err := Create(dest, Options{Listen: "127.0.0.1:0", logBytes: 1 << 20})
 	if err == nil {
 		err = n.Close()
 	}

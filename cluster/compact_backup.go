@@ -19,7 +19,8 @@ const backupTries = 5
 
 // pinCompacted takes a snapshot of each compacted stream, by name. Once it has succeeded, no pass can overtake
 // the backup. The caller calls release in any case.
-func (from backupSource) pinCompacted(fsys disk.FS) (_ map[string]*stream.Snapshot, release func(), _ error) {
+func (from backupSource) pinCompacted(fsys disk.FS,
+	failed failures) (_ map[string]*stream.Snapshot, release func(), _ error) {
 	pinned := map[string]*stream.Snapshot{}
 	var releases []func()
 	release = func() {
@@ -33,7 +34,8 @@ func (from backupSource) pinCompacted(fsys disk.FS) (_ map[string]*stream.Snapsh
 		}
 		snap, f, err := pinReplica(fsys, partition.Path(from.root, st.Name))
 		if err != nil {
-			return nil, release, fmt.Errorf("backup of %s: %w", st.Name, err)
+			failed.add(setOf(st), fmt.Errorf("backup of %s: %w", st.Name, err))
+			continue
 		}
 		pinned[st.Name], releases = snap, append(releases, f)
 		if horizon := uint64(snap.Horizon()); horizon > 0 && horizon >= st.Next {

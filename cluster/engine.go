@@ -103,6 +103,7 @@ func (n *Node) newEngine() (*engine, error) {
 	e.done.Go(func() { e.every(n.o.ElectionTimeout, e.reportFiles) })
 	e.done.Go(func() { e.every(showEvery, e.showConsumers) })
 	e.done.Go(func() { n.tiers.supervise(e) })
+	e.done.Go(func() { n.tiers.retryRemovals(e) })
 	e.done.Go(e.compactLoop)
 	e.done.Go(e.keepers.supervise)
 	return e, nil

@@ -227,5 +227,11 @@ func (n *Node) Remove(ctx context.Context, name string) error {
 	if st.name != name {
 		kind = command.RemoveSet
 	}
-	return e.simple(ctx, name, command.Command{Kind: kind, Stream: st.number})
+	if err := e.simple(ctx, name, command.Command{Kind: kind, Stream: st.number}); err != nil {
+		return err
+	}
+	if st.tier.Settings != "" {
+		n.tiers.recordRemovals(ctx, e, func(gone *state.Stream) bool { return gone.Group()[0].Number == st.number })
+	}
+	return nil
 }

@@ -43,6 +43,8 @@ type tiering struct {
 	done    *sync.WaitGroup // the goroutines that Close waits for
 	pacer   pacer
 
+	removals sync.Map // by the ID of a removed stream: whether its bucket has been told
+
 	mu      sync.Mutex
 	buckets map[[16]byte]*tiered // by stream ID
 }

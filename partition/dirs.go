@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 
 	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/format/contents"
 	"example.com/ledger/stream"
 )
 
@@ -38,6 +39,7 @@ func Remove(dir string) error {
 	if err := disk.CheckRemovable(disk.OS(), dir); err != nil {
 		return errors.Join(fmt.Errorf("ledger: remove %s: %w", dir, err), lock.Close())
 	}
+	record := contents.Removing(dir)
 	dirs, err := Dirs(dir)
 	for _, d := range dirs {
 		if rerr := stream.Remove(d); rerr != nil && !errors.Is(rerr, stream.ErrNotFound) {
@@ -51,6 +53,7 @@ func Remove(dir string) error {
 		err = os.Remove(filepath.Join(dir, SettingsFile))
 	}
 	if err == nil {
+		record()
 		err = disk.OS().SyncDir(dir)
 	}
 	if lerr := lock.Close(); err == nil {

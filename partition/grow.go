@@ -48,7 +48,11 @@ func grow(dir string, n int, o GrowOptions) error {
 			stream.ErrOption,
 			set.Partitions, n, Max)
 	}
-	t, err := readTemplate(dir, set.Partitions)
+	dirs, err := Dirs(dir)
+	if err != nil {
+		return err
+	}
+	t, err := readTemplate(dirs)
 	if err != nil {
 		return err
 	}

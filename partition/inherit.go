@@ -4,6 +4,7 @@ import (
 	"errors"
 	"path/filepath"
 
+	"example.com/ledger/internal/access"
 	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/format/index"
 	"example.com/ledger/internal/format/streamdir"
@@ -19,11 +20,21 @@ type template struct {
 	strings    metafile.Strings
 }
 
-// readTemplate reads the first of n partitions. If it has no tier, that of another one is used:
+// CreateLike creates an empty partition in dir, as Grow would beside the partition in like. It is for Ledger's own
+// packages, and not part of the supported API.
+func CreateLike(_ access.Key, dir, like string) error {
+	t, err := readTemplate([]string{like})
+	if err != nil {
+		return err
+	}
+	return t.create(dir)
+}
+
+// readTemplate reads the first of some partitions. If it has no tier, that of another one is used:
 // with retention and without a tier, the new partition would delete records instead of archiving them.
-func readTemplate(dir string, n int) (t template, err error) {
-	for p := 0; p < n && t.info.Tier == ""; p++ {
-		r, err := stream.OpenReader(Dir(dir, p))
+func readTemplate(dirs []string) (t template, err error) {
+	for p := 0; p < len(dirs) && t.info.Tier == ""; p++ {
+		r, err := stream.OpenReader(dirs[p])
 		if err != nil {
 			return t, err
 		}

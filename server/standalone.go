@@ -8,6 +8,7 @@ import (
 
 	"example.com/ledger/dictionary"
 	"example.com/ledger/internal/host"
+	"example.com/ledger/internal/host/tiering"
 	"example.com/ledger/partition"
 	"example.com/ledger/store"
 	"example.com/ledger/stream"
@@ -31,11 +32,22 @@ func (a standalone) create(_ context.Context, name string, c store.Config) error
 	return host.Create(a.r.dir(name), c)
 }
 
-func (a standalone) remove(_ context.Context, name string) error {
+func (a standalone) remove(ctx context.Context, name string) error {
 	if info, err := os.Lstat(a.r.dir(name)); err != nil || !info.IsDir() { // links are not served
 		return fmt.Errorf("%w: no stream %s", stream.ErrNotFound, name)
 	}
-	return a.r.exclusively(name, func() error { return host.Remove(a.r.dir(name)) })
+	var record func(context.Context) error
+	err := a.r.exclusively(name, func() error {
+		record = tiering.Buckets{}.Removing(a.r.dir(name))
+		return host.Remove(a.r.dir(name))
+	})
+	if err != nil {
+		return err
+	}
+	if err := record(context.WithoutCancel(ctx)); err != nil { // the stream is gone, even if the client is
+		a.r.log.Warn("tier", "stream", name, "err", err)
+	}
+	return nil
 }
 
 func (a standalone) intern(ctx context.Context, s *served, field string,

@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 	"time"
 
+	"example.com/ledger/internal/access"
 	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/format/backuplog"
 	"example.com/ledger/internal/format/journal"
@@ -83,6 +84,13 @@ func BackupWith(ctx context.Context, dir, dest string, o BackupOptions) (BackupR
 		backuplog.Add(folder, dest)
 	}
 	return report, err
+}
+
+// RestoreBackup is Backup from a backup, in which it does not note dest. It is for Ledger's own packages, and not part
+// of the supported API.
+func RestoreBackup(ctx context.Context, _ access.Key, backup, dest string) error {
+	_, err := backupOn(ctx, disk.OS(), backup, dest, BackupOptions{})
+	return err
 }
 
 // resolved is the whole path of a directory with all links resolved; of one that isn't

@@ -10,6 +10,7 @@ import (
 
 	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/format/catalogue"
+	"example.com/ledger/internal/format/contents"
 	"example.com/ledger/internal/format/index"
 	"example.com/ledger/internal/format/streamdir"
 	"example.com/ledger/internal/metafile"
@@ -22,7 +23,16 @@ import (
 // Errors: ErrNotFound, ErrLocked, and ErrReplicated for a replica inside a cluster node's
 // directory. A copy of a replica elsewhere can be removed. Windows cannot delete open files:
 // there a stream that is being read is refused, too, before anything is removed.
-func Remove(dir string) error { return removeOn(disk.OS(), dir, false) }
+//
+// If the stream has a backup, an empty file beside dir tells the next backup of the removal.
+func Remove(dir string) error {
+	record := contents.Removing(dir)
+	err := removeOn(disk.OS(), dir, false)
+	if err == nil {
+		record()
+	}
+	return err
+}
 
 // removeOn is Remove on any disk. byCluster is set when a node removes its own replica.
 func removeOn(fsys disk.FS, dir string, byCluster bool) error {

@@ -85,6 +85,8 @@ type Root struct {
 	extended   bool // see metafile.Extended; the version records it
 	compressed bool // the stream has used compression; likewise
 
+	ignoresRemovals bool // as read: see storedRoot.Removals
+
 	keys []byte // the stream's keys.json, or nil; those of its runs that the bucket has are among Files
 }
 
@@ -259,6 +261,7 @@ func decodeRoot(b []byte) (*Root, error) {
 	}
 	r := &stored.Root
 	r.keys, r.Files = stored.Keys, slices.Insert(r.Files, 0, stored.KeyRuns...) // their names sort first
+	r.ignoresRemovals = !stored.Removals
 	r.extended = r.Version == rootVersionExtended
 	r.compressed = r.Version == rootVersionCompressed
 	if _, err := metafile.ParseID(r.Stream); err != nil {

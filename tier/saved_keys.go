@@ -20,10 +20,12 @@ type storedRoot struct {
 	Root
 	Keys    []byte `json:"keys,omitempty"`
 	KeyRuns []Ref  `json:"key_runs,omitempty"`
+	// Removals says that the writer records the stream's removal. Releases that do not also omit this member.
+	Removals bool `json:"removals,omitzero"`
 }
 
 func (r *Root) stored() storedRoot {
-	s := storedRoot{Root: *r, Keys: r.keys}
+	s := storedRoot{Root: *r, Keys: r.keys, Removals: true}
 	s.Files = slices.DeleteFunc(slices.Clone(r.Files), isKeyRun)
 	s.KeyRuns = slices.DeleteFunc(slices.Clone(r.Files), func(f Ref) bool { return !isKeyRun(f) })
 	return s

@@ -203,18 +203,31 @@ func (b *Directory) release(d *held) error {
 }
 
 // Remove implements store.Backend. Handles that are still open fail with stream.ErrNotFound.
-func (b *Directory) Remove(_ context.Context, name string) error {
+func (b *Directory) Remove(ctx context.Context, name string) error {
+	record, err := b.remove(name)
+	if err != nil {
+		return err
+	}
+	if err := record(ctx); err != nil {
+		b.Warn(fmt.Sprintf("%s: %v", name, err))
+	}
+	return nil
+}
+
+// remove returns the function that tells the bucket, which must not run under mu.
+func (b *Directory) remove(name string) (record func(context.Context) error, _ error) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	dir, err := b.dir(name)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	if d := b.open[dir]; d != nil {
 		delete(b.open, dir)
 		_ = d.shut(fmt.Errorf("%w: %s was removed", stream.ErrNotFound, dir)) // its records go anyway
 	}
-	return Remove(dir)
+	record = b.tiering.Removing(dir)
+	return record, Remove(dir)
 }
 
 // Remove deletes the stream or set in dir. If dir is a symbolic link, the link goes with it.

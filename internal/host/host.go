@@ -96,6 +96,8 @@ type Tiering interface {
 	Remote(ctx context.Context, dir string) Remote
 	// Confirm returns the part of a retention plan that the stream's bucket has.
 	Confirm(ctx context.Context, dir string, plan []retention.Dropped) ([]retention.Dropped, error)
+	// Removing is called before a stream or set is removed. Afterwards, record tells its bucket.
+	Removing(dir string) (record func(context.Context) error)
 }
 
 // A Remote is a bucket that a reader has attached.

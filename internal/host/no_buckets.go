@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"log/slog"
 
+	"example.com/ledger/partition"
 	"example.com/ledger/retention"
 	"example.com/ledger/stream"
 )
@@ -40,4 +41,17 @@ func (NoBuckets) Remote(context.Context, string) Remote { return nil }
 // Confirm implements Tiering.
 func (NoBuckets) Confirm(context.Context, string, []retention.Dropped) ([]retention.Dropped, error) {
 	return nil, errNoBuckets
+}
+
+// Removing implements Tiering.
+func (NoBuckets) Removing(dir string) func(context.Context) error {
+	info, _ := stream.ReadInfo(dir) // a set has none
+	first, _ := stream.ReadInfo(partition.Dir(dir, 0))
+	return func(context.Context) error {
+		if info.Tier == "" && first.Tier == "" {
+			return nil
+		}
+		return fmt.Errorf("the removal is not recorded in the bucket, so a restore may bring the stream back: %w",
+			errNoBuckets)
+	}
 }

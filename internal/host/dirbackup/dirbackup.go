@@ -16,6 +16,7 @@ import (
 	"slices"
 	"strings"
 
+	"example.com/ledger/internal/format/contents"
 	"example.com/ledger/internal/host"
 	"example.com/ledger/internal/metafile"
 	"example.com/ledger/internal/reading/replays"
@@ -91,6 +92,8 @@ func (b Backup) Run(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
+		listing := contents.List(b.Dir, names)
+		b.keepReplaced(listing, failures)
 		for _, name := range order {
 			err := b.Copy(name, round > 0)
 			failures[name] = cmp.Or(failures[name], err)
@@ -102,7 +105,7 @@ func (b Backup) Run(ctx context.Context) error {
 		if err := copied.lowerHolds(live); err != nil {
 			return err
 		}
-		var failed error
+		failed := listing.Record(b.Dest)
 		for _, name := range names {
 			failed = errors.Join(failed, failures[name])
 		}
@@ -113,6 +116,22 @@ func (b Backup) Run(ctx context.Context) error {
 		}
 	}
 	return nil
+}
+
+// keepReplaced moves the copies aside whose names other streams now have.
+func (b Backup) keepReplaced(l contents.Listing, failures map[string]error) {
+	for _, old := range l.Replaced(b.Dest) {
+		kept, err := contents.Keep(b.Dest, old)
+		failures[old.Name] = cmp.Or(failures[old.Name], err)
+		if err == nil {
+			b.Note(ReplacedNote(kept))
+		}
+	}
+}
+
+// ReplacedNote tells where a backup has moved the copy of a stream whose name was used again.
+func ReplacedNote(kept string) string {
+	return fmt.Sprintf("%s is a new stream; the copy of the earlier one is kept in %s", filepath.Base(kept), kept)
 }
 
 // checkOrder fails if a replay has begun during a round, whose streams that round has copied in the wrong order.

@@ -5,6 +5,7 @@ import (
 	"context"
 	"log/slog"
 
+	"example.com/ledger/internal/access"
 	"example.com/ledger/internal/host"
 	"example.com/ledger/retention"
 	"example.com/ledger/stream"
@@ -34,4 +35,9 @@ func (Buckets) Confirm(ctx context.Context, dir string, plan []retention.Dropped
 		return nil, err
 	}
 	return t.Confirm(ctx, plan)
+}
+
+// Removing implements host.Tiering.
+func (Buckets) Removing(dir string) func(context.Context) error {
+	return tier.Removing(access.Key{}, dir)
 }

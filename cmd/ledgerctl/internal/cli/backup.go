@@ -34,7 +34,9 @@ there. --self-contained copies them too, and omits the tier and retention.
 
 If DIR is a directory of streams, all of them are copied, so that a replay can
 continue from the copy: snapshots first, then outputs, then inputs. --order
-gives that order for streams that other programs derive from each other.`,
+gives that order for streams that other programs derive from each other.
+The copy of a removed stream is kept; it moves to DEST/.older/ID when its name
+is used again. ledgerctl restore rebuilds the directory.`,
 		Example: `  ledgerctl backup data/fills /mnt/backup/fills
   ledgerctl verify /mnt/backup/fills
   ledgerctl backup data /mnt/backup/data`,

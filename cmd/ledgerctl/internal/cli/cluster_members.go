@@ -181,10 +181,14 @@ If the node is running, as leader or follower, the backup has everything that
 was acknowledged before the command began, or the command fails. If the node is
 stopped, the backup has everything in its log.
 
-The copies are ordinary streams. To restore, run ledgerctl cluster create on
-DEST, or on a copy of DEST if you want to keep the backup.`,
+A stream that fails keeps no other from being copied. The copy of a removed
+stream is kept; it moves to DEST/.older/ID when its name is used again.
+
+The copies are ordinary streams. To restore, run ledgerctl restore, and then
+ledgerctl cluster create.`,
 		Example: `  ledgerctl cluster backup data /backup/data
-  ledgerctl cluster create /backup/data --node 127.0.0.1:7482`,
+  ledgerctl restore /backup/data restored
+  ledgerctl cluster create restored --node 127.0.0.1:7482`,
 		Args: func(_ *cobra.Command, args []string) error {
 			if len(args) != 2 {
 				return usagef("want ROOT and DEST")
@@ -202,6 +206,12 @@ DEST, or on a copy of DEST if you want to keep the backup.`,
 		stop()
 		if r.Vanished {
 			a.warnVanished(args[1])
+		}
+		for _, kept := range r.Older {
+			a.warnTier("%s", dirbackup.ReplacedNote(kept))
+		}
+		if err != nil && len(r.Streams) > 0 {
+			a.note("%s copied to %s, but the backup is unfinished", plural(uint64(len(r.Streams)), "stream"), args[1])
 		}
 		if errors.Is(err, cluster.ErrStale) && !o.Stale {
 			return &hintedError{err, "--stale copies the node's last checkpoint, which may lack acknowledged records"}

@@ -48,7 +48,7 @@ var argKinds = map[string][]argKind{
 
 	"snapshots list": {streamArg}, "snapshots read": {streamArg, otherArg}, "snapshots discard": {streamArg, otherArg},
 
-	"tier set": {localArg, otherArg}, "tier restore": {otherArg, localArg},
+	"tier set": {localArg, otherArg}, "tier restore": {otherArg, localArg}, "restore": {otherArg},
 	"cluster status": {otherArg}, "cluster lead": {otherArg}, "cluster drain": {otherArg},
 	"cluster remove": {otherArg}, "cluster members set": {otherArg}, "cluster upgrade": {otherArg},
 	"completion": {otherArg}, "man": {otherArg},

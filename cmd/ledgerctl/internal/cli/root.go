@@ -63,8 +63,8 @@ func newRootFor(a *app, args []string) *cobra.Command {
 	add(groupRead, records...)
 	add(groupAnalyse, analyses...)
 	add(groupInspect, append(listings, newInspect(a), newStruct(a))...)
-	add(groupKeep, newVerify(a), newRepair(a), newBackup(a), newMigrate(a), a.signs(newRetain(a)), newIndex(a),
-		newCompact(a), a.signs(newAlter(a)), newTier(a), newEvidence(a), newSnapshots(a), newRm(a),
+	add(groupKeep, newVerify(a), newRepair(a), newBackup(a), newRestore(a), newMigrate(a), a.signs(newRetain(a)),
+		newIndex(a), newCompact(a), a.signs(newAlter(a)), newTier(a), newEvidence(a), newSnapshots(a), newRm(a),
 		newServe(a), newCluster(a), newBench(a))
 	add(groupHelp, newCompletion(a), newMan(a))
 	a.addZoneFlags(root)

@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 
+	"example.com/ledger/internal/format/contents"
 	"example.com/ledger/internal/format/streamdir"
 	"example.com/ledger/internal/metafile"
 	"example.com/ledger/partition"
@@ -171,6 +172,8 @@ func (s *streamSearch) visitEntries(ctx context.Context, dir string, entries []f
 		case e.Name() == metafile.UnfinishedBackup:
 			unfinished := fmt.Errorf("the backup to %s is unfinished, and its streams are inconsistent", dir)
 			s.add(dir, &hintedError{unfinished, "run ledgerctl cluster backup again"})
+		case e.Name() == contents.Restoring:
+			s.add(dir, contents.CheckRestored(dir))
 		case e.Type().IsRegular(), e.Type() == fs.ModeSocket: // a running writer may remove it meanwhile
 		case hidden:
 			s.note(path, "this directory is not checked")

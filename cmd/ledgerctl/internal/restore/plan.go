@@ -1,0 +1,304 @@
+package restore
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"example.com/ledger/internal/metafile"
+	"example.com/ledger/stream"
+	"example.com/ledger/tier"
+)
+
+// A Plan is what a restore will do.
+type Plan struct {
+	o        Options
+	dest     *destination
+	backups  []backup // newest first
+	archives []*archive
+	items    []*item
+	unread   []unread
+}
+
+// An unread is a copy or a source that cannot be read.
+type unread struct {
+	name string // of the stream, if that is known
+	err  error
+}
+
+// NewPlan reads the sources and the destination, and changes nothing.
+func NewPlan(ctx context.Context, o Options) (*Plan, error) {
+	dest, err := readDestination(o.Dest)
+	if err != nil {
+		return nil, err
+	}
+	p := &Plan{o: o, dest: dest}
+	if err := p.readSources(ctx); err != nil {
+		return nil, err
+	}
+	if err := ctx.Err(); err != nil {
+		return nil, err
+	}
+	slices.SortStableFunc(p.items, func(a, b *item) int {
+		return cmp.Or(strings.Compare(a.name, b.name), b.latest().Compare(a.latest()))
+	})
+	if len(p.items) == 0 && len(p.unread) == 0 {
+		return nil, fmt.Errorf("%w: the sources have no streams", stream.ErrNotFound)
+	}
+	p.decide()
+	if err := p.choose(); err != nil {
+		return nil, err
+	}
+	p.warnOfDoubts()
+	for _, it := range p.with(Restore) {
+		if err := p.prepare(it); err != nil {
+			return nil, err
+		}
+	}
+	return p, nil
+}
+
+func (p *Plan) warn(format string, args ...any) { p.o.Warn(fmt.Sprintf(format, args...)) }
+
+func (p *Plan) readSources(ctx context.Context) error {
+	for _, dir := range p.o.Backups {
+		if within(p.o.Dest, dir) {
+			return fmt.Errorf("%w: %s is the backup %s, or lies in it", stream.ErrOption, p.o.Dest, dir)
+		}
+		b, err := p.openBackup(dir)
+		if err != nil {
+			return err
+		}
+		p.backups = append(p.backups, b)
+	}
+	slices.SortStableFunc(p.backups, func(a, b backup) int { return b.At.Compare(a.At) })
+	for _, b := range p.backups {
+		if err := p.addBackup(b); err != nil {
+			return err
+		}
+	}
+	for _, place := range p.o.Buckets {
+		err := p.addArchive(ctx, place).err
+		if errors.Is(err, tier.ErrUnavailable) && len(p.o.Backups)+len(p.o.Buckets) > 1 { // the others may be all
+			p.unread = append(p.unread, unread{err: err})
+		} else if err != nil {
+			return err
+		}
+	}
+	if !p.o.OnlyListed {
+		p.addNamedArchives(ctx)
+	}
+	return nil
+}
+
+func within(path, dir string) bool {
+	path, _ = filepath.Abs(path) // without a working directory, reading them fails
+	dir, _ = filepath.Abs(dir)
+	rel, err := filepath.Rel(dir, path)
+	return err == nil && filepath.IsLocal(rel)
+}
+
+// itemFor returns the item with an ID, and adds it if it is new. One ID has several items only if one backup has it
+// under several names, because the store had a stream and its copy.
+func (p *Plan) itemFor(id, name, backup string) *item {
+	if metafile.CheckName(name) != nil {
+		name = id
+	}
+	var renamed *item
+	for _, it := range p.items {
+		if it.id == id && it.name == name {
+			return it
+		}
+		if it.id == id && (backup == "" || it.origin != backup) {
+			renamed = it
+		}
+	}
+	if renamed != nil {
+		return renamed
+	}
+	it := &item{id: id, name: name, origin: backup}
+	p.items = append(p.items, it)
+	return it
+}
+
+// isRemoved reports whether a source records the item's removal, and none has seen it since.
+func (p *Plan) isRemoved(it *item) bool {
+	var at time.Time
+	for _, b := range p.backups {
+		at = later(at, b.Removed[it.id])
+	}
+	for _, a := range p.archives {
+		for _, c := range it.copies() {
+			at = later(at, a.removals[c.settings.ID].At)
+		}
+	}
+	return !at.IsZero() && !it.seen.After(at)
+}
+
+// decide gives each name to the stream that had it last, unless that was removed.
+func (p *Plan) decide() {
+	for i, it := range p.items {
+		tookName := func(other *item) bool {
+			return other.name == it.name && (other.action == Restore || other.created.After(it.latest()))
+		}
+		switch {
+		case p.isRemoved(it):
+			it.action = Removed
+		case slices.ContainsFunc(p.items[:i], tookName):
+			it.action = Replaced
+		default:
+			it.action = Restore
+		}
+	}
+}
+
+// choose keeps only the items that Options.Streams asks for.
+func (p *Plan) choose() error {
+	if len(p.o.Streams) == 0 {
+		return nil
+	}
+	p.unread = slices.DeleteFunc(p.unread, func(u unread) bool {
+		return u.name != "" && !slices.Contains(p.o.Streams, u.name)
+	})
+	var chosen []*item
+	for _, wanted := range p.o.Streams {
+		matches := func(it *item) bool { return it.name == wanted || it.id == wanted }
+		i := slices.IndexFunc(p.items, func(it *item) bool { return matches(it) && it.action == Restore })
+		if i < 0 {
+			i = slices.IndexFunc(p.items, matches)
+		}
+		if i < 0 {
+			return errors.Join(fmt.Errorf("%w: no source has a stream %.70q that can be read", stream.ErrNotFound, wanted),
+				errors.Join(p.unreadErrors()...))
+		}
+		it := p.items[i]
+		if slices.ContainsFunc(chosen, func(other *item) bool { return other.name == it.name && other != it }) {
+			return fmt.Errorf("%w: two of the streams are named %s: restore them to different directories",
+				stream.ErrOption, it.name)
+		}
+		if !slices.Contains(chosen, it) {
+			chosen = append(chosen, it)
+		}
+	}
+	for _, it := range chosen {
+		it.action = Restore
+	}
+	p.items = chosen
+	return nil
+}
+
+// warnOfDoubts names the streams of which the sources cannot tell whether they were removed.
+func (p *Plan) warnOfDoubts() {
+	if len(p.o.Streams) > 0 {
+		return
+	}
+	var last backup
+	if len(p.backups) > 0 {
+		last = p.backups[0]
+	}
+	var unrecorded []string
+	for _, it := range p.items {
+		switch {
+		case it.action == Replaced:
+			p.warn("several streams were named %s, and no removal of %s is recorded; it is left out as the older one, "+
+				"and --stream with that ID restores it", it.name, it.id)
+		case it.action != Restore:
+		case it.latest().Before(last.At):
+			p.warn("%s was not in the store at the last backup, but no removal is recorded, so it is restored", it.name)
+		case it.unrecorded && it.seen.IsZero():
+			unrecorded = append(unrecorded, it.name)
+		}
+	}
+	if len(unrecorded) > 0 {
+		p.warn("earlier releases and backups of single streams record no removals, so these are restored even if they "+
+			"were removed: %s", strings.Join(unrecorded, ", "))
+	}
+}
+
+// prepare orders an item's copies, and notes what they lack.
+func (p *Plan) prepare(it *item) error {
+	if len(it.copies()) == 0 {
+		it.action = Missing
+		it.problem("%s is not restored: the store had it, but no source has a copy that can be read", it.name)
+		return nil
+	}
+	it.order()
+	var failed []*archive
+	for _, x := range it.parts {
+		if len(x.copies) == 0 {
+			continue
+		}
+		a := p.archiveAt(it.settingsOf(x).bucket)
+		if a != nil && a.err != nil && !slices.Contains(failed, a) {
+			failed = append(failed, a)
+			it.problem("%s may lack its newest records, because its bucket cannot be read: %w", it.name, a.err)
+		}
+		stranded := x.stranded()
+		switch {
+		case len(stranded) == 0:
+		case a == nil && p.o.OnlyListed:
+			p.warn("%s depends on its bucket for the records %s", x.name, rangesText(stranded))
+		default:
+			it.problem("the records %s of %s had moved to a bucket, and no source has them", rangesText(stranded), x.name)
+		}
+	}
+	done, err := p.dest.check(it)
+	if done {
+		it.action = Done
+	}
+	return err
+}
+
+func (p *Plan) with(action Action) []*item {
+	return slices.DeleteFunc(slices.Clone(p.items), func(it *item) bool { return it.action != action })
+}
+
+func (p *Plan) unreadErrors() (all []error) {
+	for _, u := range p.unread {
+		all = append(all, u.err)
+	}
+	return all
+}
+
+// Problems returns an error for each thing that is known not to be restorable.
+func (p *Plan) Problems() []error {
+	all := p.unreadErrors()
+	for _, it := range p.items {
+		if it.action != Removed && it.action != Replaced {
+			all = append(all, it.problems...)
+		}
+	}
+	return all
+}
+
+// A Step is one line of a plan: a stream, a partition, or a set that is left out.
+type Step struct {
+	Name   string
+	ID     string // of the stream, or of the whole set
+	Action Action
+	Source string // of the newest copy
+	End    uint64 // the sequence number after its last record
+}
+
+// Steps returns the plan by name.
+func (p *Plan) Steps() (steps []Step) {
+	for _, it := range p.items {
+		if it.action != Restore && it.action != Done {
+			steps = append(steps, Step{Name: it.name, ID: it.id, Action: it.action})
+			continue
+		}
+		for _, x := range it.parts {
+			s := Step{Name: x.name, ID: it.id, Action: Missing}
+			if len(x.copies) > 0 {
+				s.Action, s.Source, s.End = it.action, x.copies[0].source, x.copies[0].end
+			}
+			steps = append(steps, s)
+		}
+	}
+	return steps
+}

@@ -1,0 +1,235 @@
+package restore
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"example.com/ledger/internal/access"
+	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/format/backuplog"
+	"example.com/ledger/internal/format/journal"
+	"example.com/ledger/internal/format/streamdir"
+	"example.com/ledger/internal/metafile"
+	"example.com/ledger/partition"
+	"example.com/ledger/segment"
+	"example.com/ledger/stream"
+	"example.com/ledger/tier"
+	"example.com/ledger/verify"
+)
+
+// restorePart builds a stream or partition from all its copies, and returns its directory.
+func (j *job) restorePart(ctx context.Context, x *part, dictionary []byte) (string, error) {
+	wanted := j.item.settingsOf(x)
+	current := j.plan.archiveAt(wanted.bucket)
+	var reachable journal.Ranges // the records that may stay in the bucket
+	for _, c := range x.copies {
+		if j.plan.o.Thin && current != nil && c.archive == current {
+			reachable = c.held
+		}
+	}
+	base, dir, err := j.fetchNewest(ctx, x, current)
+	if err != nil {
+		return "", err
+	}
+	missing, err := j.fill(ctx, x, base, dir, reachable)
+	if err != nil {
+		return "", err
+	}
+	if len(missing) > 0 {
+		j.problem("%w: the records %s of %s are not restored: no source has an intact segment that fits",
+			stream.ErrCorrupt, rangesText(missing), x.name)
+	}
+	if err := j.writeState(x, base, dir, wanted, dictionary); err != nil {
+		return "", err
+	}
+	for _, b := range j.plan.backups { // so that a removal is recorded for the next backup
+		backuplog.Add(filepath.Join(dir, metafile.Consumers), partition.Path(b.dir, x.name))
+	}
+	report, err := verify.Stream(ctx, dir)
+	if err != nil {
+		return "", err
+	}
+	for _, problem := range report.Problems {
+		j.problem("%w: %s fails verification: %v", stream.ErrCorrupt, x.name, problem)
+	}
+	return dir, nil
+}
+
+// fetchNewest restores the newest copy that yields a stream.
+func (j *job) fetchNewest(ctx context.Context, x *part, current *archive) (c *saved, dir string, err error) {
+	for _, c = range x.copies {
+		dir = j.plan.dest.work(c.source + c.dir + c.settings.ID)
+		var report tier.RestoreReport
+		report, err = j.fetch(ctx, x, c, dir, j.plan.o.Thin && c.archive == current)
+		if err == nil && c.archive != nil {
+			j.reports[partition.Path(j.plan.o.Dest, x.name)] = report
+		}
+		if !errors.Is(err, stream.ErrCorrupt) {
+			break
+		}
+		j.problem("%s cannot be restored from %s: %w", x.name, c.source, err)
+	}
+	return c, dir, err
+}
+
+// fetch restores one copy into dir, and keeps the segments that an earlier run has left there. It passes over
+// corruption as long as the result is a stream.
+func (j *job) fetch(ctx context.Context, x *part, c *saved, dir string, thin bool) (r tier.RestoreReport, err error) {
+	settings := filepath.Join(dir, metafile.StreamFile)
+	if err := os.Remove(settings); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return r, err
+	}
+	var corruption error
+	if c.archive == nil {
+		err = stream.RestoreBackup(ctx, access.Key{}, c.dir, dir)
+		j.progress(c.bytes)
+		if _, unfinished := os.Stat(settings); errors.Is(err, stream.ErrCorrupt) && unfinished == nil {
+			corruption, err = err, nil
+		}
+	} else {
+		o := tier.Options{OnProgress: j.progress, Source: &c.archive.place, Thin: thin, Logger: j.plan.o.Logger}
+		r, err = tier.Restore(ctx, c.archive.bucket, c.settings.ID, dir, o)
+		if errors.Is(err, stream.ErrCorrupt) {
+			corruption, o.Thin = err, false
+			r, err = tier.Salvage(ctx, c.archive.bucket, c.settings.ID, dir, o)
+		}
+	}
+	switch {
+	case err != nil || corruption == nil:
+	case onlyRecords(corruption): // fill names those that no other copy has
+		j.plan.warn("%s in %s: %v", x.name, c.source, corruption)
+	default:
+		j.problem("%s is not restored in full from %s: %w", x.name, c.source, corruption)
+	}
+	return r, err
+}
+
+// onlyRecords reports whether all the corruption in an error is in segments.
+func onlyRecords(err error) bool {
+	switch e := err.(type) { //nolint:errorlint // errors.As would stop at the first of several
+	case *stream.CorruptError:
+		return e.From < e.To || filepath.Ext(e.Path) == filepath.Ext(segment.Name(0))
+	case interface{ Unwrap() []error }:
+		return !slices.ContainsFunc(e.Unwrap(), func(err error) bool { return !onlyRecords(err) })
+	case interface{ Unwrap() error }:
+		return onlyRecords(e.Unwrap())
+	}
+	return false
+}
+
+// fill adds the segments that dir lacks and other copies have: retention, an expiry or corruption may have taken them
+// from the newest copy only. It returns the records that are still missing.
+func (j *job) fill(ctx context.Context, x *part, base *saved, dir string,
+	reachable journal.Ranges) (journal.Ranges, error) {
+	path := filepath.Join(dir, metafile.DropsFile)
+	b, err := streamdir.Read(disk.OS(), path, metafile.SidecarMax)
+	if err != nil {
+		return nil, err
+	}
+	drops, err := metafile.DecodeDrops(path, b)
+	if err != nil {
+		return nil, err
+	}
+	lacking := func(held journal.Ranges) journal.Ranges {
+		tiered := dropped(drops, isTiered)
+		return without(held, union(present(drops, base.end), without(tiered, without(tiered, reachable))))
+	}
+	for _, c := range x.copies {
+		if c == base || len(lacking(c.held)) == 0 {
+			continue
+		}
+		other := j.plan.dest.work(c.source + c.dir + c.settings.ID)
+		_, err := j.fetch(ctx, x, c, other, false)
+		if errors.Is(err, stream.ErrCorrupt) { // the caller names the records
+			continue
+		}
+		if err != nil {
+			return nil, err
+		}
+		if drops, err = takeSegments(other, dir, drops, lacking(c.held)); err != nil {
+			return nil, err
+		}
+		if err := os.RemoveAll(other); err != nil {
+			return nil, err
+		}
+	}
+	if b, err = drops.Encode(); err != nil {
+		return nil, err
+	}
+	return lacking(x.held()), writeFile(dir, metafile.DropsFile, b)
+}
+
+// takeSegments moves the segments with wanted records from one copy to another, where they fit into its gaps. It
+// returns the drops that remain.
+func takeSegments(from, to string, drops metafile.Drops, wanted journal.Ranges) (metafile.Drops, error) {
+	entries, err := os.ReadDir(from)
+	if err != nil {
+		return drops, err
+	}
+	for _, e := range entries {
+		first, isSegment := segment.ParseName(e.Name())
+		if !isSegment {
+			continue
+		}
+		end, err := segmentEnd(filepath.Join(from, e.Name()))
+		if err != nil {
+			return drops, err
+		}
+		gap := first
+		if own, err := segmentEnd(filepath.Join(to, e.Name())); err == nil { // a backup may have only its start
+			gap = own
+		}
+		anyWanted := slices.ContainsFunc(wanted, func(r journal.Range) bool { return r.From < end && gap < r.To })
+		if gap >= end || !anyWanted || !streamdir.Dropped(drops).Covers(gap, end) {
+			continue
+		}
+		if err := os.Rename(filepath.Join(from, e.Name()), filepath.Join(to, e.Name())); err != nil {
+			return drops, err
+		}
+		drops.Ranges = cutOut(drops.Ranges, first, end)
+	}
+	return drops, nil
+}
+
+func segmentEnd(path string) (uint64, error) {
+	head := make([]byte, segment.HeaderSize)
+	n, _, err := disk.ReadHead(disk.OS(), path, head)
+	if err != nil {
+		return 0, err
+	}
+	h, err := segment.DecodeHeader(head[:n])
+	return h.End(), err
+}
+
+// cutOut returns the drops without the records [from, to).
+func cutOut(drops []metafile.Drop, from, to uint64) []metafile.Drop {
+	rest := []metafile.Drop{}
+	for _, d := range drops {
+		for _, r := range (journal.Ranges{{From: from, To: to}}).Gaps(d.From, d.To) {
+			rest = append(rest, d.Part(r.From, r.To))
+		}
+	}
+	return rest
+}
+
+// createEmpty stands in for a partition that no source has, so that the rest of the set can be used. It returns a copy
+// of the new partition, which unlike the original does not count as opened.
+func (j *job) createEmpty(ctx context.Context, index int, like string) (string, error) {
+	created, err := j.plan.dest.emptyWork("created")
+	if err != nil {
+		return "", err
+	}
+	dir, err := j.plan.dest.emptyWork(fmt.Sprint("partition ", index))
+	if err != nil {
+		return "", err
+	}
+	if err := partition.CreateLike(access.Key{}, created, like); err != nil {
+		return "", err
+	}
+	return dir, stream.RestoreBackup(ctx, access.Key{}, created, dir)
+}

@@ -1,0 +1,280 @@
+package restore
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"example.com/ledger/internal/access"
+	"example.com/ledger/internal/format/contents"
+	"example.com/ledger/internal/format/streamdir"
+	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/tierapi"
+	"example.com/ledger/partition"
+	"example.com/ledger/stream"
+	"example.com/ledger/tier"
+	"example.com/ledger/tier/bucket"
+)
+
+// A backup is a directory that ledgerctl backup or cluster backup has written.
+type backup struct {
+	dir string
+	contents.Contents
+}
+
+// openBackup refuses what is no backup of a directory.
+func (p *Plan) openBackup(dir string) (backup, error) {
+	has := func(name string) bool {
+		_, err := os.Stat(filepath.Join(dir, name))
+		return err == nil
+	}
+	switch {
+	case has(metafile.StreamFile), has(metafile.PartitionsFile):
+		return backup{}, fmt.Errorf("%w: %s is one stream: give the directory that contains it", stream.ErrOption, dir)
+	case has(metafile.NodeDir):
+		return backup{}, fmt.Errorf("%w: %s is a cluster's node: run ledgerctl cluster backup on it first",
+			stream.ErrOption, dir)
+	case has(metafile.UnfinishedBackup):
+		p.warn("the last backup to %s is unfinished, so its streams end at different moments", dir)
+	}
+	c, err := contents.Read(dir)
+	if errors.Is(err, stream.ErrCorrupt) {
+		p.warn("%v", err)
+	} else if err != nil {
+		return backup{}, err
+	}
+	return backup{dir, c}, nil
+}
+
+// addBackup takes the streams that a backup lists, and all copies in it. Newer backups come first.
+func (p *Plan) addBackup(b backup) error {
+	for _, name := range slices.Sorted(maps.Keys(b.Streams)) {
+		it := p.itemFor(b.Streams[name], name, b.dir)
+		it.seen = later(it.seen, b.At)
+	}
+	dirs, err := folders(b.dir)
+	if err != nil {
+		return err
+	}
+	if len(dirs) == 0 && b.At.IsZero() {
+		return fmt.Errorf("%w: %s has no streams; check that its share is mounted", stream.ErrNotFound, b.dir)
+	}
+	older, err := folders(filepath.Join(b.dir, contents.Older))
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	for _, folder := range older {
+		kept, err := folders(folder)
+		if err != nil {
+			return err
+		}
+		dirs = append(dirs, kept...)
+	}
+	for _, dir := range dirs {
+		if err := p.addCopy(b, dir); err != nil {
+			p.unread = append(p.unread, unread{filepath.Base(dir), fmt.Errorf("%s cannot be read: %w", dir, err)})
+		}
+	}
+	return nil
+}
+
+// folders returns the paths in dir that may be streams.
+func folders(dir string) (paths []string, _ error) {
+	entries, err := os.ReadDir(dir)
+	for _, e := range entries {
+		isFolder := e.IsDir() || e.Type() == fs.ModeSymlink
+		if isFolder && !strings.HasPrefix(e.Name(), ".") && e.Name() != "lost+found" {
+			paths = append(paths, filepath.Join(dir, e.Name()))
+		}
+	}
+	return paths, err
+}
+
+// addCopy takes the stream or set in dir.
+func (p *Plan) addCopy(b backup, dir string) error {
+	layout, err := partition.ReadLayout(dir)
+	if err == nil {
+		return p.addSet(b, dir, layout)
+	}
+	if !errors.Is(err, stream.ErrNotFound) {
+		return err
+	}
+	c, err := readCopy(b.dir, dir, b.At)
+	if errors.Is(err, stream.ErrNotFound) && holdsNoStream(dir) {
+		p.warn("%s is not a stream, so nothing of it is restored", dir)
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	if it := p.itemOfCopy(b, c.settings.ID, dir); it != nil {
+		it.add(0, c)
+	}
+	return nil
+}
+
+// holdsNoStream reports whether dir has neither the remains of a stream nor partitions.
+func holdsNoStream(dir string) bool {
+	entries, err := os.ReadDir(dir)
+	return err == nil && !slices.ContainsFunc(entries, func(e fs.DirEntry) bool {
+		return streamdir.Owns(e.Name()) || e.Name() == partition.Dir("", 0)
+	})
+}
+
+func (p *Plan) addSet(b backup, dir string, layout partition.Layout) error {
+	it := p.itemOfCopy(b, metafile.FormatID(layout.ID), dir)
+	if it == nil {
+		return nil
+	}
+	it.grow(layout)
+	for i := range partition.Max { // an interrupted backup may have more partitions than its layout
+		part := partition.Dir(dir, i)
+		c, err := readCopy(b.dir, part, b.At)
+		switch {
+		case err == nil:
+			it.add(i, c)
+		case i >= layout.Partitions:
+			return nil
+		default:
+			it.problem("%s cannot be read: %w", part, err)
+		}
+	}
+	return nil
+}
+
+// itemOfCopy returns the item of a copy in a backup. It is nil for the copy from before the stream was renamed.
+func (p *Plan) itemOfCopy(b backup, id, dir string) *item {
+	name := filepath.Base(dir)
+	for other, listed := range b.Streams {
+		if listed == id && b.Streams[name] != id {
+			p.warn("%s is left out, because the backup has that stream as %s", dir, other)
+			return nil
+		}
+	}
+	it := p.itemFor(id, name, b.dir)
+	it.unrecorded = it.unrecorded || b.At.IsZero()
+	return it
+}
+
+// An archive is a bucket with a prefix.
+type archive struct {
+	place    tier.Settings
+	bucket   bucket.Bucket
+	removals map[string]tierapi.Removal
+	former   []tier.Settings // where its streams say that it is; other than place if it has moved
+	err      error           // why it cannot be read
+}
+
+// listPatience bounds the first requests, because the bucket of an old copy may be gone for good.
+const listPatience = 20 * time.Second
+
+// addArchive takes the streams of a bucket.
+func (p *Plan) addArchive(ctx context.Context, place tier.Settings) *archive {
+	a := &archive{place: place}
+	p.archives = append(p.archives, a)
+	if a.bucket, a.err = bucket.Open(place.URL, place.Options); a.err != nil {
+		return a
+	}
+	hasty := tier.Options{Logger: p.o.Logger, Patience: listPatience}
+	a.removals, a.err = tier.Removals(ctx, access.Key{}, a.bucket, hasty)
+	if a.err != nil {
+		return a
+	}
+	streams, err := tier.Streams(ctx, a.bucket, tier.Options{Logger: p.o.Logger})
+	a.err = err
+	for _, s := range streams {
+		if err := p.addUploaded(ctx, a, s); err != nil {
+			p.unread = append(p.unread, unreadIn(a, s, err))
+		}
+	}
+	return a
+}
+
+func unreadIn(a *archive, s tier.StreamInfo, err error) unread {
+	name := s.Name
+	if s.Set != nil {
+		name = s.Set.Name
+	}
+	return unread{name, fmt.Errorf("stream %s %q in %s cannot be read: %w", s.ID, name, a.place.URL, err)}
+}
+
+func (p *Plan) addUploaded(ctx context.Context, a *archive, s tier.StreamInfo) error {
+	found, err := tier.Preview(ctx, access.Key{}, a.bucket, s.ID, tier.Options{})
+	if err != nil {
+		return err
+	}
+	c := &saved{source: a.place.URL, archive: a, at: found.At, held: found.Held, expired: found.Expired,
+		end: found.End, bytes: s.Bytes}
+	if err := c.decode(found.Files); err != nil {
+		return err
+	}
+	a.former = append(a.former, c.bucket())
+	it, index := p.holderOf(s)
+	if it == nil {
+		return errors.New("it appears to be a partition, but the bucket does not record its set; restore it with " +
+			"ledgerctl tier restore --stream, as docs/upgrading-older.md describes")
+	}
+	if s.Set != nil && s.Set.ID == it.id {
+		it.grow(tier.Sets([]tier.StreamInfo{s})[0].Layout)
+	}
+	it.add(index, c)
+	it.unrecorded = it.unrecorded || !found.RecordsRemovals
+	if removal, ok := a.removals[s.ID]; ok && removal.Owner != found.Owner { // it was restored and adopted since
+		it.seen = later(it.seen, found.At)
+		delete(a.removals, s.ID)
+	}
+	if found.Damaged {
+		it.problem("%w: %s has lost objects of %s, so its newest records or state may be missing", tier.ErrCorrupt,
+			a.place.URL, it.name)
+	}
+	return nil
+}
+
+// holderOf returns the item that a bucket's stream belongs to, and its partition. It is nil if the set is unknown.
+func (p *Plan) holderOf(s tier.StreamInfo) (*item, int) {
+	if s.Set != nil {
+		return p.itemFor(s.Set.ID, s.Set.Name, ""), s.Set.Index
+	}
+	if !s.UnknownSet() {
+		return p.itemFor(s.ID, s.Name, ""), 0
+	}
+	for _, it := range p.items {
+		if i := slices.IndexFunc(it.parts, func(x *part) bool { return x.has(s.ID) }); i >= 0 {
+			return it, i
+		}
+	}
+	return nil, 0
+}
+
+// archiveAt returns the archive that tier settings mean, even if it has moved, or nil.
+func (p *Plan) archiveAt(s tier.Settings) *archive {
+	if s.URL == "" {
+		return nil
+	}
+	i := slices.IndexFunc(p.archives, func(a *archive) bool { return a.place.SameBucket(s) })
+	if i < 0 {
+		i = slices.IndexFunc(p.archives, func(a *archive) bool { return slices.ContainsFunc(a.former, s.SameBucket) })
+	}
+	if i < 0 {
+		return nil
+	}
+	return p.archives[i]
+}
+
+// addNamedArchives takes the other buckets that the copies in backups name.
+func (p *Plan) addNamedArchives(ctx context.Context) {
+	for _, it := range p.items {
+		for _, c := range it.copies() {
+			if place := c.bucket(); place.URL != "" && c.archive == nil && p.archiveAt(place) == nil {
+				p.addArchive(ctx, place)
+			}
+		}
+	}
+}

@@ -1,0 +1,146 @@
+package tier
+
+import (
+	"bytes"
+	"context"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"path/filepath"
+	"strings"
+	"time"
+
+	"example.com/ledger/internal/access"
+	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/tierapi"
+	"example.com/ledger/partition"
+	"example.com/ledger/tier/bucket"
+)
+
+// removedPrefix and a stream's ID, beside the streams, is the key of a tierapi.Removal.
+const removedPrefix = "removed/"
+
+const (
+	removalMax      = 4 << 10         // bytes
+	removalPatience = 2 * time.Second // a bucket that is down must not hold up a removal
+	removalTimeout  = 10 * time.Second
+)
+
+// Removing prepares the removal of the stream or set in dir. Call record when it has succeeded. Only the bucket's
+// owner leaves a record, so that removing a copy has no effect. It is for Ledger's own packages, and not part of the
+// supported API.
+func Removing(_ access.Key, dir string) (record func(context.Context) error) {
+	dirs, err := partition.Dirs(dir)
+	if err != nil && !isSet(filepath.Dir(absolute(dir))) { // one partition does not stand for its set
+		dirs = []string{dir}
+	}
+	var owners []*Tier
+	for _, part := range dirs {
+		t, _, err := OpenStream(part, Options{Patience: removalPatience})
+		if err != nil || t.replicated() || t.checkOriginal() != nil {
+			continue
+		}
+		t.state, err = readState(t.fsys, part, t.id())
+		if err == nil && t.state.Owner != "" {
+			owners = append(owners, t)
+		}
+	}
+	return func(ctx context.Context) error {
+		for _, t := range owners {
+			if err := t.store.recordRemoval(ctx, tierapi.Owner{Owner: t.state.Owner, Epoch: t.state.Epoch}); err != nil {
+				return err
+			}
+		}
+		return nil
+	}
+}
+
+// RecordRemoval implements tierapi.Remover.
+func (a archiver) RecordRemoval(ctx context.Context, settings, cluster, stream string) error {
+	b, err := openBucket(settings)
+	if err != nil {
+		return err
+	}
+	return newStore(b, stream, Options{Patience: removalPatience}).recordRemoval(ctx, tierapi.Owner{Owner: cluster})
+}
+
+// recordRemoval stores a removal, unless the stream has another owner. An epoch of 0 stands for any, as for a cluster.
+func (s *store) recordRemoval(ctx context.Context, by tierapi.Owner) (err error) {
+	defer func() {
+		if err != nil {
+			err = fmt.Errorf("the removal is not recorded in %s, so a restore may bring the stream back: %w", s.b, err)
+		}
+	}()
+	ctx, cancel := context.WithTimeout(ctx, removalTimeout)
+	defer cancel()
+	if err := s.checkUsed(ctx); err != nil {
+		return err
+	}
+	owner := tierapi.Owner{Owner: by.Owner, Epoch: 1} // of a first upload that is still under way
+	root, err := s.newest(ctx, 0)
+	if err == nil {
+		owner = tierapi.Owner{Owner: root.Owner, Epoch: root.Epoch}
+	} else if !errors.Is(err, ErrNone) {
+		return err
+	}
+	if by.Epoch == 0 {
+		by.Epoch = owner.Epoch
+	}
+	key := removedPrefix + strings.TrimSuffix(s.prefix, "/")
+	old, _ := s.top().removal(ctx, key) // one that cannot be read is replaced
+	if owner != by || old.Owner == by {
+		return nil
+	}
+	b, err := metafile.EncodeSidecar(tierapi.Removal{Version: 1, Owner: by, At: time.Now().UTC()})
+	if err != nil {
+		return err
+	}
+	return s.top().replace(ctx, key, bytes.NewReader(b), sha256.Sum256(b))
+}
+
+// checkUsed returns ErrUnavailable for a bucket without any object of Ledger, such as a share that is not mounted.
+func (s *store) checkUsed(ctx context.Context) error {
+	key, err := s.trace(ctx)
+	if err == nil && key == "" {
+		return fmt.Errorf("%w: %s is empty; check the URL, and that its share is mounted", ErrUnavailable, s.b)
+	}
+	return err
+}
+
+func (s *store) removal(ctx context.Context, key string) (r tierapi.Removal, _ error) {
+	b, err := s.whole(ctx, key, removalMax)
+	if err == nil {
+		err = metafile.DecodeSidecar(s.name(key), b, &r)
+	}
+	return r, err
+}
+
+// Removals returns the removals that a bucket records, by stream ID. It warns of corrupt ones, and returns
+// ErrUnavailable for an empty bucket. It is for Ledger's own packages, and not part of the supported API.
+func Removals(ctx context.Context, _ access.Key, b bucket.Bucket, o Options) (map[string]tierapi.Removal, error) {
+	s := newStore(b, "", o).top()
+	if err := s.checkUsed(ctx); err != nil {
+		return nil, err
+	}
+	var keys []string
+	_, err := s.findKey(ctx, removedPrefix, func(key string) bool {
+		keys = append(keys, key)
+		return false
+	})
+	if err != nil {
+		return nil, err
+	}
+	all := make(map[string]tierapi.Removal)
+	for _, key := range keys {
+		r, err := s.removal(ctx, key)
+		switch {
+		case err == nil:
+			all[strings.TrimPrefix(key, removedPrefix)] = r
+		case damage(err):
+			s.warn.damaged(err)
+		default:
+			return nil, err
+		}
+	}
+	return all, nil
+}

@@ -1,0 +1,42 @@
+package tier
+
+import (
+	"context"
+
+	"example.com/ledger/internal/access"
+	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/tierapi"
+	"example.com/ledger/tier/bucket"
+)
+
+// Preview returns what Salvage would restore, without fetching a segment. It is for Ledger's own packages, and not
+// part of the supported API.
+func Preview(ctx context.Context, _ access.Key, b bucket.Bucket, id string, o Options) (tierapi.Saved, error) {
+	r := &restore{store: newStore(b, id, o), o: o, salvage: true}
+	if err := r.readNewest(ctx); err != nil {
+		return tierapi.Saved{}, err
+	}
+	files, err := r.smallFiles(ctx)
+	if err != nil {
+		return tierapi.Saved{}, err
+	}
+	var drops metafile.Drops
+	if content, ok := files[metafile.DropsFile]; ok {
+		if drops, err = metafile.DecodeDrops(metafile.DropsFile, content); err != nil {
+			return tierapi.Saved{}, err
+		}
+	}
+	s := tierapi.Saved{Owner: tierapi.Owner{Owner: r.root.Owner, Epoch: r.root.Epoch}, Files: files,
+		Held: r.survey.held().Add(r.root.End, r.end), End: r.end, Damaged: r.report.Damaged,
+		At: r.survey.objects[rootKey(r.root.Number)].Modified, RecordsRemovals: !r.root.ignoresRemovals}
+	s.Expired = s.Expired.Add(r.survey.start, r.root.Floor)
+	for _, hole := range r.holes(drops) {
+		s.Held, s.End = s.Held.Add(hole.From, hole.To), max(s.End, hole.To)
+	}
+	for _, key := range r.survey.keys(tailPrefix) {
+		if at := r.survey.objects[key].Modified; at.After(s.At) {
+			s.At = at
+		}
+	}
+	return s, nil
+}
