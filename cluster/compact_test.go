@@ -267,7 +267,7 @@ func TestBackupOfAnOvertakenCheckpoint(t *testing.T) {
 	c.append(9)
 	c.compact()
 	c.awaitIdentical()
-	_, err = backupSource{root: c.dirs[0], state: old}.copyTo(c.ctx, disk.OS(), dest, 1)
+	_, err = backupSource{root: c.dirs[0], state: old}.copyTo(c.ctx, disk.OS(), dest, identity{Node: 1})
 	c.is(err, errOvertaken)
 	c.ok(checkFinished(disk.OS(), dest))
 }

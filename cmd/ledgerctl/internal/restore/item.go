@@ -111,7 +111,7 @@ func (it *item) order() {
 			it.problem("no source has %s, so it is restored without records", x.name)
 			continue
 		}
-		// A partition has several IDs if an earlier restore has created it anew.
+		// A partition has several IDs if an earlier restore has created it again.
 		slices.SortStableFunc(x.copies, func(a, b *saved) int {
 			if a.settings.ID != b.settings.ID {
 				return b.settings.CreatedAt.Compare(a.settings.CreatedAt)
