@@ -9,12 +9,14 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"time"
 
 	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/format/journal"
 	"example.com/ledger/internal/format/streamdir"
 	"example.com/ledger/internal/metafile"
+	"example.com/ledger/segment"
 )
 
 // Names in the directory of a backup.
@@ -33,6 +35,8 @@ type Contents struct {
 	Cluster string               `json:"cluster,omitempty"`
 	Streams map[string]string    `json:"streams"`           // IDs by name
 	Removed map[string]time.Time `json:"removed,omitempty"` // by ID: the first backup after the removal
+	// Ends has where each copy ended, by its path in the backup. Nothing else shows that its last segment is lost.
+	Ends map[string]uint64 `json:"ends,omitempty"`
 }
 
 // Read returns the contents of a backup. They are zero if it has none.
@@ -176,6 +180,7 @@ func (l Listing) Record(backup string) error {
 		return err
 	}
 	c := Contents{Version: 1, At: l.At.UTC(), Cluster: l.Cluster, Streams: map[string]string{}, Removed: old.Removed}
+	c.Ends = map[string]uint64{}
 	if c.Removed == nil {
 		c.Removed = map[string]time.Time{}
 	}
@@ -186,6 +191,7 @@ func (l Listing) Record(backup string) error {
 	}
 	for _, e := range l.Streams {
 		c.Streams[e.Name] = e.ID
+		c.noteEnds(backup, e.Name)
 		if !c.Removed[e.ID].After(c.At) { // a node that is behind cannot undo a removal
 			delete(c.Removed, e.ID)
 		}
@@ -195,6 +201,34 @@ func (l Listing) Record(backup string) error {
 		return err
 	}
 	return disk.Replace(disk.OS(), filepath.Join(backup, File), disk.Content(b))
+}
+
+// noteEnds adds the end of the stream at a path in the backup, or those of its partitions.
+func (c Contents) noteEnds(backup, name string) {
+	dir := filepath.Join(backup, name)
+	entries, _ := os.ReadDir(dir) // copying has reported the error
+	last := ""
+	for _, e := range entries {
+		if _, isSegment := segment.ParseName(e.Name()); isSegment {
+			last = e.Name()
+		} else if _, err := strconv.Atoi(e.Name()); err == nil && e.IsDir() {
+			c.noteEnds(backup, name+"/"+e.Name())
+		}
+	}
+	if end, err := SegmentEnd(filepath.Join(dir, last)); last != "" && err == nil {
+		c.Ends[name] = end
+	}
+}
+
+// SegmentEnd returns the sequence number after the last record of a segment's file.
+func SegmentEnd(path string) (uint64, error) {
+	head := make([]byte, segment.HeaderSize)
+	n, _, err := disk.ReadHead(disk.OS(), path, head)
+	if err != nil {
+		return 0, err
+	}
+	h, err := segment.DecodeHeader(head[:n])
+	return h.End(), err
 }
 
 // CheckRestored returns an error if a restore to root is unfinished. A service must not start on a part of its streams.

@@ -12,6 +12,7 @@ import (
 	"example.com/ledger/internal/access"
 	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/format/backuplog"
+	"example.com/ledger/internal/format/contents"
 	"example.com/ledger/internal/format/journal"
 	"example.com/ledger/internal/format/streamdir"
 	"example.com/ledger/internal/metafile"
@@ -176,12 +177,12 @@ func takeSegments(from, to string, drops metafile.Drops, wanted journal.Ranges) 
 		if !isSegment {
 			continue
 		}
-		end, err := segmentEnd(filepath.Join(from, e.Name()))
+		end, err := contents.SegmentEnd(filepath.Join(from, e.Name()))
 		if err != nil {
 			return drops, err
 		}
 		gap := first
-		if own, err := segmentEnd(filepath.Join(to, e.Name())); err == nil { // a backup may have only its start
+		if own, err := contents.SegmentEnd(filepath.Join(to, e.Name())); err == nil { // a backup may have only its start
 			gap = own
 		}
 		anyWanted := slices.ContainsFunc(wanted, func(r journal.Range) bool { return r.From < end && gap < r.To })
@@ -194,16 +195,6 @@ func takeSegments(from, to string, drops metafile.Drops, wanted journal.Ranges) 
 		drops.Ranges = cutOut(drops.Ranges, first, end)
 	}
 	return drops, nil
-}
-
-func segmentEnd(path string) (uint64, error) {
-	head := make([]byte, segment.HeaderSize)
-	n, _, err := disk.ReadHead(disk.OS(), path, head)
-	if err != nil {
-		return 0, err
-	}
-	h, err := segment.DecodeHeader(head[:n])
-	return h.End(), err
 }
 
 // cutOut returns the drops without the records [from, to).

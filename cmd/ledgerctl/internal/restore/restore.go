@@ -10,6 +10,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"maps"
 	"os"
 	"path/filepath"
 
@@ -52,7 +53,7 @@ type Progress func(name string, n, of int, bytes int64) (add func(bytes int64), 
 
 // A Result is what Run has done.
 type Result struct {
-	Restored []string                      // the directories of the streams and sets that are new
+	Restored []string                      // the directories of the streams and sets, also from earlier runs
 	Reports  map[string]tier.RestoreReport // by the directory of each stream or partition that came from a bucket
 	Problems []error                       // each names something that is not restored
 }
@@ -66,6 +67,9 @@ func (p *Plan) Run(ctx context.Context, progress Progress) (Result, error) {
 		return r, err
 	}
 	defer func() { _ = lock.Close() }() // nothing was written through it
+	for _, it := range p.with(Done) {
+		r.Restored = append(r.Restored, filepath.Join(p.o.Dest, it.name))
+	}
 	todo := p.with(Restore)
 	var unfinished error
 	for i, it := range todo {
@@ -81,9 +85,7 @@ func (p *Plan) Run(ctx context.Context, progress Progress) (Result, error) {
 			j.problems = append(j.problems, fmt.Errorf("%s is not restored: %w", it.name, err))
 		} else {
 			r.Restored = append(r.Restored, filepath.Join(p.o.Dest, it.name))
-			for dir, report := range j.reports {
-				r.Reports[dir] = report
-			}
+			maps.Copy(r.Reports, j.reports)
 		}
 		if err != nil && !errors.Is(err, disk.ErrCorrupt) { // such as an outage or a full disk
 			unfinished = contents.CheckRestored(p.o.Dest)

@@ -115,9 +115,19 @@ func (p *Plan) addCopy(b backup, dir string) error {
 		return err
 	}
 	if it := p.itemOfCopy(b, c.settings.ID, dir); it != nil {
+		b.expect(it, c)
 		it.add(0, c)
 	}
 	return nil
+}
+
+// expect counts the records that the backup has recorded among those of a copy, so that their loss is named.
+func (b backup) expect(it *item, c *saved) {
+	path, _ := filepath.Rel(b.dir, c.dir) // it was joined to b.dir
+	path = filepath.ToSlash(path)
+	if name, _, _ := strings.Cut(path, "/"); b.Streams[name] == it.id {
+		c.held = c.held.Add(c.end, max(c.end, b.Ends[path]))
+	}
 }
 
 // holdsNoStream reports whether dir has neither the remains of a stream nor partitions.
@@ -139,6 +149,7 @@ func (p *Plan) addSet(b backup, dir string, layout partition.Layout) error {
 		c, err := readCopy(b.dir, part, b.At)
 		switch {
 		case err == nil:
+			b.expect(it, c)
 			it.add(i, c)
 		case i >= layout.Partitions:
 			return nil
