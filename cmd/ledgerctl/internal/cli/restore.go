@@ -29,7 +29,7 @@ func newRestore(a *app) *cobra.Command {
 		Short: "Restore all streams of a store from backups and buckets",
 		Long: `Rebuild the directory DEST, from which a server or a new cluster can start. A
 SOURCE is the backup of a directory or cluster, or the URL of a bucket. The
-buckets that a backup's streams name are read too, unless you pass --only-listed.
+buckets that a backup's streams name are read too, except with --only-listed.
 
 Each stream and partition gets its newest records and state, and the older
 records that any source has. Streams are matched by ID. A removed stream is left
