@@ -22,6 +22,7 @@ import (
 	"example.com/ledger/evidence"
 	"example.com/ledger/internal/access"
 	"example.com/ledger/internal/budget"
+	"example.com/ledger/internal/format/contents"
 	"example.com/ledger/internal/host"
 	"example.com/ledger/internal/metafile"
 	"example.com/ledger/partition"
@@ -134,6 +135,9 @@ func OpenRegistry(root string, o RegistryOptions) (*Registry, error) {
 	}
 	if !info.IsDir() {
 		return nil, fmt.Errorf("ledger: %s is not a directory", root)
+	}
+	if err := contents.CheckRestored(root); err != nil {
+		return nil, fmt.Errorf("ledger: %w", err)
 	}
 	// As streams of their own, partitions would get separate schemas and dictionaries, and records of any key.
 	if isSet, _ := partition.Is(root); isSet && !o.ReadOnly {

@@ -10,7 +10,7 @@ import (
 
 	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/format/catalogue"
-	"example.com/ledger/internal/format/contents"
+	backupcontents "example.com/ledger/internal/format/contents"
 	"example.com/ledger/internal/format/index"
 	"example.com/ledger/internal/format/streamdir"
 	"example.com/ledger/internal/metafile"
@@ -26,7 +26,7 @@ import (
 //
 // If the stream has a backup, an empty file beside dir tells the next backup of the removal.
 func Remove(dir string) error {
-	record := contents.Removing(dir)
+	record := backupcontents.Removing(dir)
 	err := removeOn(disk.OS(), dir, false)
 	if err == nil {
 		record()

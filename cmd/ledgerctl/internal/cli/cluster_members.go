@@ -204,15 +204,7 @@ ledgerctl cluster create.`,
 		stop := a.waiting("the node to confirm with a quorum that it is up to date, and for the copy")
 		r, err := cluster.BackupWith(ctx, args[0], args[1], o)
 		stop()
-		if r.Vanished {
-			a.warnVanished(args[1])
-		}
-		for _, kept := range r.Older {
-			a.warnTier("%s", dirbackup.ReplacedNote(kept))
-		}
-		if err != nil && len(r.Streams) > 0 {
-			a.note("%s copied to %s, but the backup is unfinished", plural(uint64(len(r.Streams)), "stream"), args[1])
-		}
+		a.noteDestination(args[1], r, err != nil)
 		if errors.Is(err, cluster.ErrStale) && !o.Stale {
 			return &hintedError{err, "--stale copies the node's last checkpoint, which may lack acknowledged records"}
 		}
@@ -240,6 +232,19 @@ ledgerctl cluster create.`,
 	cmd.Flags().BoolVar(&o.Stale, "stale", false, "copy the last checkpoint, without asking the node")
 	cmd.MarkFlagsMutuallyExclusive("wait", "stale")
 	return cmd
+}
+
+// noteDestination says what a backup has found and left in dest, even if it has failed.
+func (a *app) noteDestination(dest string, r cluster.BackupReport, failed bool) {
+	if r.Vanished {
+		a.warnVanished(dest)
+	}
+	for _, kept := range r.Older {
+		a.warnTier("%s", dirbackup.ReplacedNote(kept))
+	}
+	if failed && len(r.Streams) > 0 {
+		a.note("%s copied to %s, but the backup is unfinished", plural(uint64(len(r.Streams)), "stream"), dest)
+	}
 }
 
 // noteGaps says what a backup may lack.

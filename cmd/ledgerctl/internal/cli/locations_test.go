@@ -74,6 +74,7 @@ var flagClasses = map[string]string{
 	"inspect": "format no-escape", "verify": "format no-escape against/ pubkey/ skip-tiered",
 	"repair": "apply from/ format no-escape" + signingFlagNames, "rm": "yes",
 	"backup":       "quick self-contained order",
+	"restore":      "dry-run stream thin only-listed endpoint region path-style format no-escape",
 	"tier status":  "format no-escape",
 	"tier restore": "endpoint region path-style stream salvage thin", "tier verify": "deep orphans",
 	"tier expire": "keep-days dry-run yes" + signingFlagNames, "tier heal": "dry-run bucket", "tier adopt": "yes",
@@ -147,7 +148,7 @@ func TestLocalPathsRefuseURLs(t *testing.T) {
 		"LEDGER://x", "ledger:/x"} {
 		lines := []string{"backup s @", "backup @ copy", "migrate s @", "migrate @ new", "inspect @",
 			"repair @", "import s @ --preset csv", "export s --format csv -o @", "tier upload @",
-			"tier restore file:///missing @", "serve @ --check", "cluster create @", "cluster join @",
+			"tier restore file:///missing @", "restore backup @", "serve @ --check", "cluster create @", "cluster join @",
 			"cluster recover @", "cluster backup s @", "bench @"}
 		if !connect.IsRemote(url) {
 			lines = append(lines, "create @ --shape fill", "import @ in.csv --preset csv", "dump @", "ls @",

@@ -69,6 +69,7 @@ var additions = []addition{
 	{covers: "snapshots, snapshots *", local: "it reads and appends the records of ordinary streams"},
 	{covers: "import --rules", local: "the client maps the messages"},
 	{covers: "backup --order", local: "it copies directories"},
+	{covers: "restore, restore --*", local: "it writes a directory"},
 	{covers: "tier restore --thin", local: "it writes a directory"},
 	{covers: "serve --private, serve --log-level", local: "it is the server's own"},
 	{covers: "alter --yes", local: "the client asks"},
