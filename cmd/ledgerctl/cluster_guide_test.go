@@ -137,12 +137,23 @@ func (d *drill) fill() {
 	m.run("ledgerctl evidence checkpoint $NODES/fills > friday.checkpoint")
 }
 
+// backupDir returns the directory of the page's backup.
+func (d *drill) backupDir() string {
+	words := strings.Fields(d.block("Backup and restore", 0))
+	return words[len(words)-1]
+}
+
+// withoutBackup takes the backup from the sources of the page's restore.
+func (d *drill) withoutBackup(script string) string {
+	return strings.Replace(script, "restore "+d.backupDir(), "restore", 1)
+}
+
 // awaitBucket waits until a restore gets the newest checkpoints, the records that they cover, and passes a check.
 func (d *drill) awaitBucket(check string) {
 	d.t.Helper()
 	d.first.run("for s in fills legs; do ledgerctl evidence checkpoint $NODES/$s > $s.newest; done")
-	restore := d.line(d.block("Restore a cluster", 0), "tier restore")
-	d.first.await("rm -rf trial\n" + strings.Replace(restore, " uploaded ", " trial ", 1) + `for s in fills legs; do
+	restore := d.withoutBackup(d.line(d.block("Restore a cluster", 0), "ledgerctl restore"))
+	d.first.await("rm -rf trial\n" + strings.Replace(restore, " data ", " trial ", 1) + `for s in fills legs; do
 		ledgerctl verify trial/$s --against $s.newest --pubkey signers.pub; done
 		` + check)
 }
@@ -193,9 +204,7 @@ func (d *drill) restoreFromBucketWithNewKeys() {
 	d.awaitBucket("true")
 	d.lose()
 	d.newKeys()
-	recipe := d.block("Restore a cluster", 0)
-	withoutBackup := strings.Replace(recipe, d.line(recipe, "cp -R"), "rm -r uploaded; mkdir data\n", 1)
-	d.first.exits(1, withoutBackup, "data/fills", "data/legs/002", "new-generation")
+	d.first.exits(1, d.withoutBackup(d.block("Restore a cluster", 0)), "data/fills", "data/legs/002", "new-generation")
 	d.create(d.block("Restore a cluster", 1))
 	d.first.run(both(d.block("Finish the restore", 0)))
 	d.goesOn(17, "2")
@@ -204,7 +213,7 @@ func (d *drill) restoreFromBucketWithNewKeys() {
 func (d *drill) restoreFromBackup() {
 	d.lose()
 	d.first.exits(1, d.serve, "--replace")
-	d.first.run(d.line(d.block("Restore a cluster", 0), "cp -R"))
+	d.first.run("ledgerctl restore " + d.backupDir() + " data --only-listed")
 	d.first.run("ledgerctl migrate data/slow data/wide --change qty:u64")
 	d.newKeys()
 	d.create(d.block("Restore a cluster", 1))
