@@ -107,6 +107,9 @@ func TestBackupInterrupted(t *testing.T) {
 		if i != 1 {
 			continue
 		}
+		if end := endOfCopy(b.nodes[0].fsys, filepath.Join(dest, "orders")); end != 2 {
+			t.Errorf("the stream after the one that failed ends at %d, want 2", end)
+		}
 		if _, err := Create(dest, Options{Listen: "127.0.0.1:0"}); !errors.Is(err, ErrExists) {
 			t.Fatalf("a cluster of streams of different times: %v", err)
 		}

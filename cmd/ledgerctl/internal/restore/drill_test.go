@@ -258,9 +258,7 @@ func (d *drill) restore(o Options) {
 	if !errors.Is(err, context.Canceled) {
 		d.t.Fatalf("the interrupted restore: %v", err)
 	}
-	result := must(must(NewPlan(d.ctx, o)).Run(d.ctx, func(string, int, int, int64) (func(int64), func()) {
-		return func(int64) {}, func() {}
-	}))
+	result := must(must(NewPlan(d.ctx, o)).Run(d.ctx, noProgress))
 	if len(result.Problems) > 0 {
 		d.t.Fatal(errors.Join(result.Problems...))
 	}
