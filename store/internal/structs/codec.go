@@ -160,6 +160,9 @@ func (v Values) shifted(offset uintptr) Values {
 	return v
 }
 
+// after returns the values from number i on, of which there must be one.
+func (v Values) after(i int) Values { return Values{v.at(i), v.stride, v.n - i} }
+
 func (v Values) at(i int) unsafe.Pointer { return unsafe.Add(v.first, uintptr(i)*v.stride) }
 
 func (v Values) bytes(i, size int) []byte { return unsafe.Slice((*byte)(v.at(i)), size) }

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"math"
 	"math/big"
-	"math/bits"
 	"reflect"
 	"strings"
 	"time"
@@ -86,27 +85,6 @@ func putPrintable(field unsafe.Pointer, size int, text string) bool {
 	}
 	copyValue(unsafe.Add(field, last), unsafe.Add(src, last), wordSize)
 	return bad == 0
-}
-
-// printableLength returns the length of the ID in a field if it is printable ASCII, and otherwise 0.
-func printableLength(field unsafe.Pointer, size int) int {
-	for at := 0; at < size; at += wordSize {
-		word := wordAt(field, at)
-		bad := unprintable(word)
-		if bad == 0 {
-			continue
-		}
-		printable := bits.TrailingZeros64(bad) / 8
-		rest := word >> (8 * printable & 63)
-		for next := at + wordSize; next < size; next += wordSize {
-			rest |= wordAt(field, next)
-		}
-		if rest != 0 {
-			return 0
-		}
-		return at + printable
-	}
-	return size
 }
 
 // ParseField is ParseNumber, and also takes the name of a side or a kind.

@@ -38,18 +38,18 @@ func TestPutPrintableAgreesWithPutID(t *testing.T) {
 	}
 }
 
-func TestPrintableLengthAgreesWithAppendID(t *testing.T) {
+func TestSetPrintableAgreesWithAppendID(t *testing.T) {
 	rng, f, taken := rand.New(rand.NewPCG(5, 6)), schema.Field{Name: "id", Kind: schema.Char24}, 0
 	for range 50_000 {
-		stored := make([]byte, 24)
-		copy(stored, nearlyEqualText(rng))
-		n := printableLength(unsafe.Pointer(&stored[0]), len(stored))
-		if n == 0 {
+		stored, got := make([][24]byte, 1), make([]string, 1)
+		copy(stored[0][:], nearlyEqualText(rng))
+		set, used := setPrintable(ValuesOf(got), ValuesOf(stored), 24, make([]byte, 24))
+		if set == 0 {
 			continue
 		}
 		taken++
-		if want := f.AppendID(nil, stored); !bytes.Equal(stored[:n], want) {
-			t.Fatalf("%q is read as %q; AppendID gives %q", stored, stored[:n], want)
+		if want := f.AppendID(nil, stored[0][:]); got[0] != string(want) || used != len(want) {
+			t.Fatalf("%q is read as %q in %d bytes; AppendID gives %q", stored[0], got[0], used, want)
 		}
 	}
 	if taken < 10_000 {
@@ -81,7 +81,7 @@ func TestDecodedIDsAgreeWithAppendID(t *testing.T) {
 	c := column{size: 24, usual: usualID}
 	c.Kind = schema.Char24
 	for range 20_000 {
-		stored, usual := make([][24]byte, 1+rng.IntN(20)), nearlyEqualText(rng)
+		stored, usual := make([][24]byte, 1+rng.IntN(60)), nearlyEqualText(rng)
 		for i := range stored {
 			copy(stored[i][:], usual)
 		}
