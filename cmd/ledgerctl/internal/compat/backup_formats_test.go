@@ -55,8 +55,10 @@ func formatsBelow(t *testing.T, dir string) map[string][]string {
 }
 
 // anyRelease matches the formats that a copy may have although its source has not: it seals the newest records in the
-// stream's layout, and it writes files that have only ever had one version.
-var anyRelease = regexp.MustCompile(`^(segment [123]|(producers|drops.json|consumers) 1|drops.json with max_ts)$`)
+// stream's layout, and it writes files that have only ever had one version. Releases without .contents.json
+// ignore that file.
+var anyRelease = regexp.MustCompile(
+	`^(segment [123]|(producers|drops.json|consumers|\.contents.json) 1|drops.json with max_ts)$`)
 
 // A rollback runs the old release on a backup that the new one has made.
 func TestBackupRaisesNoFormat(t *testing.T) {
@@ -70,7 +72,7 @@ func TestBackupRaisesNoFormat(t *testing.T) {
 			for _, found := range before {
 				known = append(known, found...)
 			}
-			p.backUpAll()
+			copied := p.backUpAll()
 			for name, found := range formatsBelow(t, p.dir) {
 				allowed, existed := before[strings.TrimPrefix(name, "backups/")]
 				if !existed {
@@ -80,6 +82,11 @@ func TestBackupRaisesNoFormat(t *testing.T) {
 					if !slices.Contains(allowed, format) && !anyRelease.MatchString(format) {
 						t.Errorf("%s has %s, and the source %v", name, format, allowed)
 					}
+				}
+			}
+			for _, name := range copied {
+				if _, err := os.Stat(filepath.Join(p.dir, "backups", name, ".contents.json")); err == nil {
+					p.run("restore backups/" + name + " restored/" + name + " --only-listed")
 				}
 			}
 		})
