@@ -313,7 +313,8 @@ func randomOrders(r *rand.Rand) (orders [][]shapes.Execution) {
 				}
 				list = append(list, e)
 			}
-			orders = append(orders, list)
+			e.TS, e.Kind, e.Prior = e.TS+1, shapes.Cancel, [40]byte{} // no venue gives away the ID of a working order
+			orders = append(orders, append(list, e))
 		}
 	}
 	return orders

@@ -49,7 +49,7 @@ type Event struct {
 	Quantity Value
 	Filled   Value // quantity of the fills up to here
 	Record   []byte
-	Order    int // in executions, tells apart the orders that share the ID
+	Order    int // tells apart the orders that share the ID
 
 	// Amendment is set if the event is a bust or correction, with LifecycleOptions.History.
 	Amendment *Amendment
@@ -70,8 +70,11 @@ const eventsMax = 1 << 20
 // If fills has nothing about the order, Filled counts the executions in the stream of orders,
 // hidden ones included. Busts and corrections apply: see AmendmentOptions.
 //
+// Records are grouped as in Orders, unless OrderFields names other fields. So the result includes the replacements of
+// an order, and several orders with the ID follow one another.
+//
 // If orders holds executions (see HoldsExecutions), fills must be nil, and Name is any ID that the order has had in
-// order, client or prior. The result includes its replacements. Several orders with the ID follow one another.
+// order, client or prior.
 func Lifecycle(ctx context.Context, orders, fills *Query, order uint64, o LifecycleOptions) ([]Event, error) {
 	if orders.err != nil {
 		return nil, orders.err
@@ -111,34 +114,14 @@ func Lifecycle(ctx context.Context, orders, fills *Query, order uint64, o Lifecy
 			return nil, fmt.Errorf("fills: %w", err)
 		}
 	}
-	ofOrders := o
-	if !orders.hasRole(roles.Trade) && fills != nil { // ApplyAmendments refers to the fills then
-		ofOrders.Amendments = nil
-	}
 	inline, err := o.inlineOrder(orders, fills, of, ff)
 	if err != nil {
 		return nil, err
 	}
 	id := o.orderID(of[0], order)
 	id.inline = inline
-	asked, err := events(ctx, orders, id.in(o.OrderDictionary, of), ofOrders, false)
-	if err != nil {
-		return nil, fmt.Errorf("orders: %w", err)
-	}
-	var done []Event
-	if fills != nil {
-		named := id.in(o.FillDictionary, ff)
-		if !inline && namesBySeq(ctx, orders, fills, of[0], ff, o.FillDictionary) {
-			named, err = seqsOfOrder(ctx, orders, id.in(o.OrderDictionary, of), fills.s, ff)
-		}
-		if err == nil {
-			done, err = events(ctx, fills.trades(), named, o, true)
-		}
-		if err != nil {
-			return nil, fmt.Errorf("fills: %w", err)
-		}
-	}
-	return mergeEvents(orders, asked, done), nil
+	s := requestSearch{orders: orders, fills: fills, o: o, orderFields: of, fillFields: ff, ids: []orderID{id}}
+	return s.run(ctx)
 }
 
 // partyFields returns the usual fields in which a fill names its orders.

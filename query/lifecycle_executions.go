@@ -3,6 +3,7 @@ package query
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -26,34 +27,12 @@ type orderName struct {
 // An orderReport is a record that the search has read.
 type orderReport struct {
 	tradeRecord
+	event        orderEvent
 	session, day uint64
-	order        string       // the sender's ID, or empty
-	accepted     string       // in the record that stands for an order: the sender's ID in the order's record of New
-	names        []orderName  // from prior, order and client, as far as they are set
-	opens        bool         // it is the first record of an order, unless its day has an earlier one
-	amends       bool         // it may be days late, when its IDs belong to others
-	asked        bool         // it has the ID that the caller gave
-	parent       *orderReport // of the same order; nil in the record that stands for it
-}
-
-func (r *orderReport) root() *orderReport {
-	for r.parent != nil {
-		if r.parent.parent != nil {
-			r.parent = r.parent.parent
-		}
-		r = r.parent
-	}
-	return r
-}
-
-// join makes two orders one, unless the sender accepted them under different IDs. A drop copy can carry the orders
-// of several clients, who may choose the same ID.
-func (r *orderReport) join(other *orderReport) {
-	own, root := r.root(), other.root()
-	if own == root || own.accepted != "" && root.accepted != "" && own.accepted != root.accepted {
-		return
-	}
-	own.parent, root.accepted = root, cmp.Or(root.accepted, own.accepted)
+	names        []orderName // from prior, order and client, as far as they are set
+	amends       bool
+	asked        bool   // it has the ID that the caller gave
+	order        uint32 // its number in the orderTable
 }
 
 // isPlaceholder reports whether senders write id where they have none. "0" can also be a real ID.
@@ -80,6 +59,7 @@ func (r *executionRoles) orderIDs(rec []byte) (prior, order, client string) {
 type orderSearch struct {
 	q        *Query
 	roles    *executionRoles
+	table    *orderRun // groups the records
 	name     string
 	fields   []schema.Member // that may hold name
 	days     Pred            // to which the search is limited
@@ -92,6 +72,9 @@ type orderSearch struct {
 func (q *Query) executionLifecycle(ctx context.Context, o LifecycleOptions) ([]Event, error) {
 	s, err := q.oneBudget().newOrderSearch(o)
 	if err != nil {
+		return nil, err
+	}
+	if err := s.openTable(ctx, o); err != nil {
 		return nil, err
 	}
 	asked := s.holding(s.fields, []string{s.name})
@@ -107,13 +90,13 @@ func (q *Query) executionLifecycle(ctx context.Context, o LifecycleOptions) ([]E
 	if err != nil {
 		return nil, err
 	}
-	orders, numbers := map[recordPlace]int{}, map[*orderReport]int{}
+	orders, numbers := map[recordPlace]int{}, map[uint32]int{}
 	var sessions, days []uint64
 	for _, r := range wanted {
-		if _, ok := numbers[r.root()]; !ok {
-			numbers[r.root()] = len(numbers)
+		if _, ok := numbers[r.order]; !ok {
+			numbers[r.order] = len(numbers)
 		}
-		orders[r.place()] = numbers[r.root()]
+		orders[r.place()] = numbers[r.order]
 		sessions, days = append(sessions, r.session), append(days, r.day)
 	}
 	// The condition has no sequence numbers, because they would hide dropped records and later amendments.
@@ -161,6 +144,17 @@ func (q *Query) newOrderSearch(o LifecycleOptions) (*orderSearch, error) {
 	return s, nil
 }
 
+func (s *orderSearch) openTable(ctx context.Context, o LifecycleOptions) error {
+	r := newOrderRun(s.q, &OrderOptions{OrderDictionary: o.OrderDictionary,
+		Amendments: &AmendmentOptions{Mode: IgnoreAmendments}})
+	r.isSearch = true
+	err := r.openSources(ctx, nil)
+	if err == nil {
+		s.table = r.fork()
+	}
+	return err
+}
+
 // storedID returns the short form of an ID that is too long for a field, as a FIX import may have stored it.
 func storedID(m schema.Member, id string) string {
 	if m.Name == "" || len(id) <= m.Kind.Size() {
@@ -203,7 +197,10 @@ func (s *orderSearch) run(ctx context.Context, asked Pred) ([]*orderReport, erro
 	}
 	var ahead lookahead
 	for {
-		wanted := s.group()
+		wanted, err := s.group()
+		if err != nil {
+			return nil, err
+		}
 		var fresh []orderName
 		var last *orderReport // with a fresh name
 		for _, r := range wanted {
@@ -217,7 +214,7 @@ func (s *orderSearch) run(ctx context.Context, asked Pred) ([]*orderReport, erro
 		if len(fresh) == 0 {
 			return wanted, nil
 		}
-		fresh, err := ahead.extend(ctx, s, sessionDay{last.session, last.day}, fresh)
+		fresh, err = ahead.extend(ctx, s, sessionDay{last.session, last.day}, fresh)
 		if err != nil {
 			return nil, err
 		}
@@ -229,9 +226,13 @@ func (s *orderSearch) run(ctx context.Context, asked Pred) ([]*orderReport, erro
 
 // fetch adds the records for which p holds. The last scan, in events, reports what is missing.
 func (s *orderSearch) fetch(ctx context.Context, p Pred, asked bool) error {
-	for rows, err := range s.query(p).storedRows(ctx, "ts") {
+	var events []orderEvent
+	for rows, err := range s.query(p).storedRows(ctx, s.table.own.fields...) {
+		if err == nil {
+			events, err = s.table.own.read(events[:0], rows)
+		}
 		for i := 0; err == nil && i < rows.Len(); i++ {
-			err = s.add(rows, i, asked)
+			err = s.add(rows, i, &events[i], asked)
 		}
 		if err != nil {
 			return err
@@ -240,7 +241,7 @@ func (s *orderSearch) fetch(ctx context.Context, p Pred, asked bool) error {
 	return nil
 }
 
-func (s *orderSearch) add(rows *Rows, i int, asked bool) error {
+func (s *orderSearch) add(rows *Rows, i int, e *orderEvent, asked bool) error {
 	at := recordPlace{rows.Stream(i), rows.Seq(i)}
 	if s.read[at] {
 		return nil
@@ -253,63 +254,64 @@ func (s *orderSearch) add(rows *Rows, i int, asked bool) error {
 		return err
 	}
 	roles := s.roles
-	kind := roles.kindOf(rec)
-	prior, order, _ := roles.orderIDs(rec)
 	s.read[at] = true
 	s.records = append(s.records, &orderReport{
-		tradeRecord: tradeRecord{rec: rec, stream: at.stream, seq: at.seq},
-		session:     numberOf(roles.session, rec), day: numberOf(roles.day, rec), order: order,
-		names:  roles.orderNames(rec),
-		opens:  prior == "" && (kind == shapes.New || kind == shapes.Pending || kind == shapes.Reject),
-		amends: roles.amends(rec), asked: asked,
+		tradeRecord: tradeRecord{rec: rec, stream: at.stream, seq: at.seq}, event: *e,
+		session: numberOf(roles.session, rec), day: numberOf(roles.day, rec),
+		names: roles.orderNames(rec), amends: roles.amends(rec), asked: asked,
 	})
 	return s.q.budget.Reserve(3*amendedBytes + int64(len(rec)))
 }
 
-// group joins the records into orders, and returns those of the wanted orders by time. Within a session and day,
-// records that share an ID are of one order. Otherwise a record continues the last order that had its first known
-// ID, unless it opens one.
-func (s *orderSearch) group() []*orderReport {
-	type scopedName struct {
-		orderName
-		session uint64
-	}
+// group divides the records among orders, and returns those of the wanted orders by time.
+func (s *orderSearch) group() ([]*orderReport, error) {
 	slices.SortFunc(s.records, func(x, y *orderReport) int { return compareByTime(&x.tradeRecord, &y.tradeRecord) })
-	last := make(map[scopedName]*orderReport, len(s.records))
+	t := &s.table.orderTable
+	t.clear()
+	var asked []*orderReport
 	for _, r := range s.records {
-		r.parent, r.accepted = nil, ""
-		if r.opens && s.roles.kindOf(r.rec) == shapes.New {
-			r.accepted = r.order
+		isOwn, err := r.join(t)
+		if err != nil {
+			return nil, err
 		}
-		// The sender's ID goes first, because it is the one that other orders do not share.
-		other := last[scopedName{orderName{id: r.order}, r.session}]
-		if other != nil && other.day == r.day && !r.amends {
-			r.join(other)
-		}
-		var earlier *orderReport
-		for _, name := range r.names {
-			key := scopedName{name, r.session}
-			other := last[key]
-			earlier = cmp.Or(earlier, other)
-			if r.amends {
-				continue
-			}
-			if other != nil && other.day == r.day {
-				r.join(other)
-			}
-			last[key] = r
-		}
-		if r.parent == nil && earlier != nil && !r.opens {
-			r.join(earlier)
+		if r.asked && isOwn {
+			asked = append(asked, r)
 		}
 	}
-	wanted := map[*orderReport]bool{}
 	for _, r := range s.records {
-		if r.asked && (!r.amends || r.parent == nil) {
-			wanted[r.root()] = true
-		}
+		merged, _ := t.resolve(uint64(r.order))
+		r.order = merged.number
 	}
-	return slices.DeleteFunc(slices.Clone(s.records), func(r *orderReport) bool { return !wanted[r.root()] })
+	wanted := map[uint32]bool{}
+	for _, r := range asked {
+		wanted[r.order] = true
+	}
+	return slices.DeleteFunc(slices.Clone(s.records), func(r *orderReport) bool { return !wanted[r.order] }), nil
+}
+
+// join gives a record its order. It reports whether the IDs of the record are surely that order's.
+func (r *orderReport) join(t *orderTable) (bool, error) {
+	e := &r.event
+	if !r.amends {
+		s, err := t.orderOf(e)
+		if err != nil {
+			return false, err
+		}
+		r.order = s.number
+		if err := t.apply(s, e); !errors.Is(err, ErrInvalid) { // a list of records needs no valid sum
+			return true, err
+		}
+		return true, nil
+	}
+	if s := t.orderOfAmendment(e); s != nil {
+		r.order = s.number
+		return false, nil
+	}
+	if err := t.states.extend(t.mem, int(t.count)+2); err != nil {
+		return false, err
+	}
+	r.order = t.add(e).number
+	return true, nil
 }
 
 // arrange keeps the events of the numbered orders, sorts them by order and time, and sets Order and Filled.

@@ -3,7 +3,6 @@ package query
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"iter"
 	"math"
@@ -28,7 +27,7 @@ type OrderOptions struct {
 	Since, Until *int64
 	// To, if not nil, hides the records from that sequence number on. It is ErrInvalid with a stream of fills.
 	To *stream.Seq
-	// Open selects the orders that are known to be able to trade.
+	// Open selects the orders that are known to be able to trade. Closed orders then take no memory.
 	Open bool
 	// Events, if not nil, is a result of Lifecycle with History. It selects the orders that have those events.
 	Events []Event
@@ -40,9 +39,13 @@ type Order struct {
 	ID, Client         Value
 	IDText, ClientText []byte
 
-	Account, Symbol               Value
-	Side                          Value // a shapes.Side, whatever the stream stores
-	Source                        Value // the session of executions, or else the venue
+	Account, Symbol Value
+	Side            Value // a shapes.Side, whatever the stream stores
+	Source          Value // the session of executions, or else the venue
+
+	// If the field of the account, the symbol or the source is an ID, its text is set instead.
+	AccountText, SymbolText, SourceText []byte
+
 	Price, Quantity, Filled, Open Value
 	Average                       Value  // the price of the fills
 	Entry, FirstFill, Last        Value  // times, in the stream's unit
@@ -59,7 +62,8 @@ type OrderList struct {
 	// the orders of which OrderOptions.Open cannot tell.
 	Notes   map[string]int
 	Unknown int
-	// Strays counts the references of fills to orders that the stream lacks.
+	// Strays counts the references of fills to orders that the stream lacks. They concern no selection of orders,
+	// so with one it is 0, unless no fill has found its order.
 	Strays int
 }
 
@@ -72,22 +76,21 @@ func Orders(ctx context.Context, orders, fills *Query, o OrderOptions) (*OrderLi
 	if err := checkOrderStreams(orders, fills, &o); err != nil {
 		return nil, err
 	}
+	r := newOrderRun(orders.withNames(o.OrderDictionary).oneBudget(), &o)
 	if fills != nil {
 		fills = fills.withNames(o.FillDictionary)
 	}
-	r := &orderRun{q: orders.withNames(o.OrderDictionary).oneBudget(), o: &o}
-	r.mem, r.isReports, r.hasKinds = r.q.budget, orders.holdsExecutions(), orders.role("kind").Name != ""
-	r.holdsStates = r.q.resolver().HoldsStates()
-	r.hasKinds = r.hasKinds && !r.holdsStates
-	if err := r.openSources(ctx, fills); err != nil {
+	err := r.openSources(ctx, fills)
+	if err == nil {
+		err = r.bindSelection(ctx)
+	}
+	if err != nil {
 		return nil, err
 	}
-	if err := r.bindSelection(ctx); err != nil {
-		return nil, err
-	}
-	err := r.replay(ctx)
-	if errors.Is(err, errReportsUnordered) {
-		err = r.replaySorted(ctx)
+	if o.Open && o.Events == nil {
+		r, err = r.findOpen(ctx)
+	} else {
+		r, err = r.pass(ctx, func(*orderRun) error { return nil })
 	}
 	if err == nil {
 		err = r.finish()
@@ -96,6 +99,14 @@ func Orders(ctx context.Context, orders, fills *Query, o OrderOptions) (*OrderLi
 		return nil, err
 	}
 	return r.list(), nil
+}
+
+func newOrderRun(q *Query, o *OrderOptions) *orderRun {
+	r := &orderRun{q: q, o: o}
+	r.prepared, r.mem, r.days = r, q.budget, map[int64]sessionDays{}
+	r.isReports, r.holdsStates = q.holdsExecutions(), q.resolver().HoldsStates()
+	r.hasKinds = q.role("kind").Name != "" && !r.holdsStates
+	return r
 }
 
 func checkOrderStreams(orders, fills *Query, o *OrderOptions) error {
@@ -119,7 +130,7 @@ func checkOrderStreams(orders, fills *Query, o *OrderOptions) error {
 	return orders.checkRetired("kind", "session", "day", "venue", roles.Client, roles.Prior, roles.Symbol)
 }
 
-// An orderRun is one call of Orders.
+// An orderRun is one call of Orders. It is prepared once, and each pass over the records is a fork of it.
 type orderRun struct {
 	orderTable
 	q           *Query
@@ -130,6 +141,22 @@ type orderRun struct {
 	ofRow       *Filter    // tests the state of an order
 	matches     [][]uint64 // by snapshot, a bit for each record that selects its order; nil if all do
 	eventPlaces map[eventPlace][]int
+	isSearch    bool // it only groups the records of a lifecycle
+	isUnordered bool // a pass has failed with errReportsUnordered
+
+	prepared   *orderRun
+	waiting    []orderEvent // fills that are read, and later than the last event
+	forgetting *forgetting  // nil if the pass keeps all orders
+	fillCounts fillCounts
+	preview    struct {
+		state orderState
+		more  rareOrderState
+	}
+}
+
+// fillCounts count references of fills.
+type fillCounts struct {
+	matched, strays int // without orderTable.strays
 }
 
 type eventPlace struct {
@@ -194,72 +221,17 @@ func (r *orderRun) matchOf(at recordPlace) (word *uint64, mask uint64) {
 	return &r.matches[at.stream][n/64], 1 << (n % 64)
 }
 
-// replay applies the records as they are stored. At the same time, a request comes before a fill.
-func (r *orderRun) replay(ctx context.Context) error {
-	if r.fills == nil {
-		return r.own.each(ctx, r.take)
-	}
-	next, stop := iter.Pull2(r.fills.batches(ctx))
-	defer stop()
-	var waiting []orderEvent
-	takeFills := func(last int64) (err error) {
-		for more := true; more && err == nil; {
-			if len(waiting) == 0 {
-				waiting, err, more = next()
-				continue
-			}
-			if waiting[0].ts > last {
-				break
-			}
-			err = r.take(&waiting[0])
-			waiting = waiting[1:]
-		}
-		return err
-	}
-	err := r.own.each(ctx, func(e *orderEvent) error { return cmp.Or(takeFills(e.ts-1), r.take(e)) })
-	if err == nil {
-		err = takeFills(math.MaxInt64)
-	}
-	early := r.strays // the clock of the fills may be behind
-	r.strays = nil
-	for i := 0; i < len(early) && err == nil; i++ {
-		err = r.take(&early[i])
-	}
-	return err
-}
-
-// replaySorted starts again, for logs that were not imported in the order of their times.
-func (r *orderRun) replaySorted(ctx context.Context) error {
-	r.reset()
-	var events pagedList[orderEvent]
-	var sorted []uint32
-	err := r.own.each(ctx, func(e *orderEvent) error {
-		if err := events.extend(r.mem, len(sorted)+1); err != nil {
-			return err
-		}
-		*events.at(uint32(len(sorted))) = *e
-		return appendCharged(r.mem, &sorted, uint32(len(sorted)))
-	})
-	if err != nil {
-		return err
-	}
-	slices.SortFunc(sorted, func(a, b uint32) int {
-		return cmp.Or(cmp.Compare(events.at(a).ts, events.at(b).ts), cmp.Compare(a, b))
-	})
-	for i := 0; i < len(sorted) && err == nil; i++ {
-		err = r.take(events.at(sorted[i]))
-	}
-	return cmp.Or(err, ctx.Err())
-}
-
 // take applies an event to its order.
-func (r *orderRun) take(e *orderEvent) error {
+func (r *orderRun) take(ctx context.Context, e *orderEvent) error {
 	if e.followsGap {
 		r.beforeGap, e.followsGap = r.count, false
 	}
 	s, err := r.orderOf(e)
 	if s == nil {
 		return err
+	}
+	if e.isFill {
+		r.fillCounts.matched++
 	}
 	isMatch := r.matches == nil
 	if !isMatch && !e.isFill {
@@ -270,6 +242,17 @@ func (r *orderRun) take(e *orderEvent) error {
 		indexes := r.eventPlaces[e.eventPlace]
 		isMatch = isMatch && indexes != nil
 		r.rare(s).events = append(r.rare(s).events, indexes...)
+	}
+	if f := r.forgetting; f != nil && f.candidates != nil && !e.isFill {
+		if c, isFirst := f.candidates.firsts[e.recordPlace]; isFirst {
+			r.rare(s).events = append(r.rare(s).events, c.number)
+			s.notes |= c.notes
+		}
+	}
+	if r.isReports && e.flags&shapes.FlagDay != 0 {
+		if err := r.learnDays(ctx, e.source); err != nil {
+			return err
+		}
 	}
 	s.isSelected = s.isSelected || isMatch
 	return r.apply(s, e)
@@ -282,147 +265,27 @@ func (r *orderRun) finish() error {
 	}
 	isOneDay := true // of one session, where an ID has one order
 	for s := range r.all {
-		r.settle(s)
+		r.settle(s, math.MaxUint32)
 		isOneDay = isOneDay && s.day == r.states.at(1).day && s.source == r.states.at(1).source
 	}
-	if r.isReports && !isOneDay {
-		return r.markNamesakes()
+	if !r.isReports || isOneDay {
+		return nil
 	}
-	return nil
+	return r.markNamesakes()
 }
 
-// selects reports whether an order passes all but OrderOptions.Open. rec is scratch.
-func (r *orderRun) selects(s *orderState, rec []byte) bool {
-	isOld := r.o.Since != nil && s.lastEvent < *r.o.Since
-	if !s.isSelected || isOld {
-		return false
-	}
-	if r.ofRow.All() {
-		return true
-	}
-	for i, value := range [...]int64{s.account, s.sym, int64(s.side), s.px, s.qty / r.own.qtyFactor} {
-		if i == ofSide && !r.own.side.IsStandard {
-			putValue(r.q.s, rec, &r.own.side.Codes, s.sidePlace)
-		} else if m := &r.own.members[i]; m.Name != "" {
-			_ = r.q.s.PutBits(rec, m.Index, value) // it has come from that field
-		}
-	}
-	return r.ofRow.Match(rec)
-}
-
-func (r *orderRun) list() *OrderList {
-	l := &OrderList{Notes: map[string]int{}, Strays: len(r.strays)}
-	rec := make([]byte, r.q.s.Width())
-	for s := range r.all {
-		_, open := r.statusOf(s)
-		isExcluded := r.o.Open && open == 0
-		s.isSelected = !isExcluded && r.selects(s, rec)
-		if !s.isSelected {
-			continue
-		}
-		for note := range s.notes.all {
-			l.Notes[note]++
-		}
-		if open == openUnknown {
-			l.Unknown++
-			s.isSelected = !r.o.Open
-		}
-	}
-	l.All = func(yield func(*Order) bool) {
-		var o Order
-		for s := range r.all {
-			if s.isSelected && !yield(r.describe(&o, s)) {
-				return
-			}
-		}
-	}
-	return l
-}
-
-func (r *orderRun) statusOf(s *orderState) (status string, open int64) {
-	if r.holdsStates {
-		return s.reportedStatus()
-	}
-	return s.status()
-}
-
-// describe fills o and returns it.
-func (r *orderRun) describe(o *Order, s *orderState) *Order {
-	// These set values in place, because copying them took a tenth of a listing.
-	number := func(v *Value, n int64, scale uint8, isKnown bool) {
-		v.num, v.set, v.scale, v.digits = int192Of(n), isKnown, scale, scale
-	}
-	field := func(v *Value, column int, n int64, isKnown bool) {
-		m := &r.own.members[column]
-		v.num, v.scale, v.digits = int192Bits(uint64(n), m.Kind.Signed()), m.Scale, m.Scale
-		v.set = isKnown && m.Name != ""
-	}
-	o.ID, o.IDText = r.ids.describe(s.order, o.IDText[:0])
-	o.Client, o.ClientText = r.clients.describe(s.client, o.ClientText[:0])
-	field(&o.Account, ofAccount, s.account, true)
-	field(&o.Symbol, ofSymbol, s.sym, true)
-	field(&o.Side, ofSide, int64(s.side), true)
-	field(&o.Source, ofSource, s.source, true)
-	field(&o.Price, ofPrice, s.px, s.px != 0)
-	number(&o.Quantity, s.qty, r.qtyScale, s.qty > 0)
-	status, open := r.statusOf(s)
-	o.Status = status
-	number(&o.Open, open, r.qtyScale, open >= 0)
-	knowsFills := s.notes&(noteNoFills|noteLegs|noteShrunk) == 0 && s.filled != unreported
-	hasPrices := r.fillsApart || !r.holdsStates
-	number(&o.Filled, s.filled, r.qtyScale, knowsFills)
-	o.Average = Value{}
-	if knowsFills && hasPrices && s.notes&(noteUnpriced|noteUnstored) == 0 {
-		scale := cmp.Or(r.fills, r.own).members[ofPrice].Scale
-		o.Average = quotient(s.value, int192Of(s.filled), scale, scale+moreDigits)
-	}
-	number(&o.Entry, s.entry, 0, s.hasStart)
-	number(&o.Last, s.lastEvent, 0, true)
-	number(&o.FirstFill, s.firstFill, 0, s.firstFill != math.MaxInt64 && s.notes&noteUnstored == 0)
-	o.Notes = o.Notes[:0]
-	if s.notes != 0 {
-		o.Notes = slices.AppendSeq(o.Notes, s.notes.all)
-	}
-	if r.o.Events != nil {
-		o.Events = slices.Compact(slices.Sorted(slices.Values(r.rare(s).events)))
-	}
-	return o
-}
-
-// narrow limits the scans to what OrderOptions.Events needs.
-func (r *orderRun) narrow(ctx context.Context) error {
+// narrow limits the scans to the records of OrderOptions.Events.
+func (r *orderRun) narrow() {
 	r.eventPlaces = map[eventPlace][]int{}
 	seqs := map[bool][]stream.Seq{}
-	var ids, symbols []uint64
-	order, prior, sym := r.q.role(roles.Order), r.q.role(roles.Prior), r.q.role(roles.Symbol)
 	for i, e := range r.o.Events {
 		at := eventPlace{e.place(), e.Fill}
 		r.eventPlaces[at], seqs[e.Fill] = append(r.eventPlaces[at], i), append(seqs[e.Fill], at.seq)
-		if !e.Fill {
-			ids, symbols = append(ids, numberOf(order, e.Record)), append(symbols, numberOf(sym, e.Record))
-		}
 	}
-	named := In("seq", seqs[false]...)
-	if !r.isReports && prior.Name != "" { // Lifecycle does not follow such an order to its other IDs
-		isRenamed, err := true, error(nil)
-		if !prior.Kind.IsID() && !hasStrings(r.o.OrderDictionary, prior.Name) {
-			isRenamed, err = r.hasRecord(ctx, And(Ne(prior.Name, 0), Or(named, In(prior.Name, ids...))))
-		}
-		if isRenamed && slices.Contains(r.scope, sym.Name) {
-			r.own.q.Where(In(sym.Name, symbols...))
-		}
-		if isRenamed || err != nil {
-			return err
-		}
-	}
-	if !r.isReports && r.hasKinds {
-		named = Or(named, oneOf(r.own.kind.Codes, uint8(shapes.Clear)))
-	}
-	r.own.q.Where(named)
+	r.own.q.Where(r.withClears(In("seq", seqs[false]...)))
 	if r.fills != nil {
 		r.fills.q.Where(In("seq", seqs[true]...))
 	}
-	return nil
 }
 
 func (r *orderRun) hasRecord(ctx context.Context, p Pred) (bool, error) {

@@ -7,7 +7,6 @@ import (
 	"slices"
 	"strconv"
 
-	"example.com/ledger/internal/keytable"
 	"example.com/ledger/internal/roles"
 	"example.com/ledger/schema"
 	"example.com/ledger/shapes"
@@ -18,9 +17,11 @@ import (
 // A nameColumn is a field with the IDs of orders.
 type nameColumn struct {
 	schema.Member
-	table     *nameTable
+	table     int      // see orderTable.nameTables
 	at, words int      // in orderSource.fields
 	ids       []uint32 // of the current rows
+	isEmpty   bool     // in all of them
+	hasShort  bool     // one of them may have a placeholder
 }
 
 // findScope returns the numbers within whose values an ID is unique: the session, or as in a book the symbol and the
@@ -37,7 +38,7 @@ func (r *orderRun) findScope(ctx context.Context, order schema.Member) (scope []
 		name := r.own.members[column].Name
 		isOmitted := name == "" || (!r.bySeq && cmp.Or(r.fills, r.own).members[column].Name == "")
 		if !isOmitted && (order.Kind.IsID() || hasStrings(r.o.OrderDictionary, order.Name)) {
-			if isOmitted, err = r.hasRecord(ctx, Eq(name, 0)); err != nil {
+			if isOmitted, err = r.hasRecord(ctx, isEmpty(r.own.members[column])); err != nil {
 				return nil, err
 			}
 		}
@@ -56,27 +57,24 @@ func (r *orderRun) bindNames(ctx context.Context) error {
 	if r.holdsStates && client.Name != "" { // as in FIX, the prior ID is then the client's, and the order keeps its own
 		prior = schema.Member{}
 	}
-	priors := r.ids
+	priors := ofIDs
 	if r.isReports {
-		priors = r.clients
+		priors = ofClients
 		r.own.ref = r.own.addWords(r.q.role("ref"))
 	}
-	err = cmp.Or(err, r.own.addName(order, r.ids), r.own.addName(client, r.clients), r.own.addName(prior, priors))
+	err = cmp.Or(err, r.own.addName(order, ofIDs), r.own.addName(client, ofClients), r.own.addName(prior, priors))
 	for i := 0; r.fills != nil && i < len(r.o.FillFields); i++ {
 		m, found := r.fills.q.s.Member(r.o.FillFields[i])
 		if !found {
 			return noField(r.fills.q.s, r.o.FillFields[i], 0)
 		}
-		err = cmp.Or(err, r.fills.addName(m, r.ids))
-	}
-	for _, t := range []*nameTable{r.ids, r.clients} {
-		t.Table = keytable.New(len(scope)+max(1, t.words), []uint64{0}, r.mem)
+		err = cmp.Or(err, r.fills.addName(m, ofIDs))
 	}
 	return err
 }
 
-func (s *orderSource) addName(m schema.Member, t *nameTable) error {
-	n := nameColumn{Member: m}
+func (s *orderSource) addName(m schema.Member, table int) error {
+	n, t := nameColumn{Member: m}, s.run.nameTables()[table]
 	if m.Name != "" && t.field.Name != "" {
 		if m.Kind.IsID() != t.field.Kind.IsID() || isText(m.Kind) != isText(t.field.Kind) {
 			return fmt.Errorf("%w: %s (%v) cannot hold the IDs of %s (%v)", ErrInvalid, m.Name, m.Kind,
@@ -85,7 +83,7 @@ func (s *orderSource) addName(m schema.Member, t *nameTable) error {
 		n = s.addWords(m)
 		t.words = max(t.words, n.words)
 	}
-	n.table, n.ids = t, make([]uint32, rowsWindow)
+	n.table, n.ids = table, make([]uint32, rowsWindow)
 	s.names = append(s.names, n)
 	return nil
 }
@@ -93,7 +91,7 @@ func (s *orderSource) addName(m schema.Member, t *nameTable) error {
 // addWords makes the scan read the words of a field that are in use.
 func (s *orderSource) addWords(m schema.Member) nameColumn {
 	c, _ := lookupAny(s.q.s, m.Name, 0)
-	if s.run.o.Events == nil { // a survey would cost more than it saves
+	if s.run.o.Events == nil && !s.run.isSearch { // a survey would cost more than it saves
 		c.kind = s.q.survey(always).usedKind(c)
 	}
 	at := len(s.fields)
@@ -106,7 +104,10 @@ func (s *orderSource) addWords(m schema.Member) nameColumn {
 // name sets the IDs of an event. For executions, it follows executionRoles.orderIDs.
 func (s *orderSource) name(e *orderEvent, rows *Rows, i int) {
 	order, client, prior := &s.names[0], &s.names[1], &s.names[2]
-	e.order, e.client, e.prior = order.id(rows, i), client.id(rows, i), prior.id(rows, i)
+	e.order, e.client = order.id(rows, i), client.id(rows, i)
+	if !prior.isEmpty {
+		e.prior = prior.id(rows, i)
+	}
 	if !s.run.isReports {
 		if !order.Kind.IsID() { // in a book, 0 is an ID like any other
 			e.order = nameID(order.ids[i] + 1)
@@ -114,43 +115,56 @@ func (s *orderSource) name(e *orderEvent, rows *Rows, i int) {
 		return
 	}
 	if e.isCopy() {
-		_, exec := prior.table.describe(e.prior, nil)
+		_, exec := s.run.clients.describe(e.prior, nil)
 		e.net, e.prior = s.byExec[dayExec{e.day, string(exec)}], 0
 	}
-	if isEmpty := e.kind != shapes.Replace && prior.placeholder(rows, i) != ""; isEmpty || e.prior == e.client {
+	if e.prior == e.client {
+		e.prior = 0
+	}
+	if order.hasShort || client.hasShort || prior.hasShort {
+		s.dropPlaceholders(e, rows, i)
+	}
+}
+
+func (s *orderSource) dropPlaceholders(e *orderEvent, rows *Rows, i int) {
+	order, client, prior := &s.names[0], &s.names[1], &s.names[2]
+	if e.kind != shapes.Replace && s.placeholder(prior, rows, i) != "" {
 		e.prior = 0
 	}
 	isUndecided := e.kind == shapes.Reject || e.kind == shapes.Pending
-	if text := order.placeholder(rows, i); text != "" && (isUndecided || text == "NONE") {
+	if text := s.placeholder(order, rows, i); text != "" && (isUndecided || text == "NONE") {
 		e.order = 0
 	}
-	if text := client.placeholder(rows, i); text != "" && text != "0" {
+	if text := s.placeholder(client, rows, i); text != "" && text != "0" {
 		e.client = 0
 	}
 }
 
 // numberNames sets the ids of each nameColumn.
-func (s *orderSource) numberNames(rows *Rows) error {
-	padding := (&Rows{vals: [][]int64{noValues[:]}, n: rows.n}).keyWords(0)
+func (s *orderSource) numberNames(rows *Rows, numbers *[orderNumbers][]int64) error {
+	wordsOf := func(column []int64) []uint64 { return (&Rows{vals: [][]int64{column}, n: rows.n}).keyWords(0) }
+	padding := wordsOf(noValues[:])
 	hasValue := func(word []int64) bool { return !slices.Equal(word[:rows.n], noValues[:rows.n]) }
 	var scope [][]uint64
 	for _, column := range s.run.ids.scope {
 		if s.run.bySeq && s == s.run.fills {
 			return nil
 		}
-		scope = append(scope, s.recoded(rows, slices.Index(s.fields, s.members[column].Name), s.run.own.members[column]))
+		scope = append(scope, wordsOf(numbers[column]))
 	}
-	for _, n := range s.names {
-		isEmpty := n.words == 0 || (n.Kind.IsID() && !slices.ContainsFunc(rows.vals[n.at:][:n.words], hasValue))
-		if isEmpty { // as prior mostly is
+	for i := range s.names {
+		n := &s.names[i]
+		n.isEmpty = n.words == 0 || (n.Kind.IsID() && !slices.ContainsFunc(rows.vals[n.at:][:n.words], hasValue))
+		n.hasShort = !n.isEmpty && slices.ContainsFunc(rows.Bits(n.at), mayBePlaceholder)
+		if n.isEmpty { // as prior mostly is
 			continue
 		}
-		keys := slices.Clone(scope)
+		keys, table := slices.Clone(scope), s.run.nameTables()[n.table]
 		for word := range n.words {
-			keys = append(keys, s.recoded(rows, n.at+word, n.table.field))
+			keys = append(keys, s.recoded(rows, n.at+word, table.field))
 		}
-		keys = append(keys, slices.Repeat([][]uint64{padding}, n.table.words-n.words)...)
-		if err := n.table.Insert(keys, n.ids[:rows.n]); err != nil {
+		keys = append(keys, slices.Repeat([][]uint64{padding}, table.words-n.words)...)
+		if err := table.Insert(keys, n.ids[:rows.n]); err != nil {
 			return err
 		}
 	}
@@ -159,14 +173,33 @@ func (s *orderSource) numberNames(rows *Rows) error {
 
 func hasStrings(d Dictionary, field string) bool { return d != nil && d.Has(field) }
 
+// recodes reports whether a field has other codes than one of the stream of orders.
+func (s *orderSource) recodes(from, to string) bool {
+	isSame := s != s.run.fills && from == to
+	return !isSame && (hasStrings(s.strings, from) || hasStrings(s.run.own.strings, to))
+}
+
+// recodeKeys gives the accounts, symbols and venues of fills the codes that they have in the stream of orders.
+func (s *orderSource) recodeKeys(rows *Rows, numbers *[orderNumbers][]int64) {
+	for _, column := range []int{ofAccount, ofSymbol, ofSource} {
+		from, to := s.members[column], s.run.own.members[column]
+		if from.Name == "" || s.texts[column] != nil || !s.recodes(from.Name, to.Name) {
+			continue
+		}
+		numbers[column] = make([]int64, rows.n)
+		for i, code := range s.recoded(rows, s.places[column], to) {
+			numbers[column][i] = int64(code)
+		}
+	}
+}
+
 // recoded returns a column with the codes that its strings have in a field of the stream of orders.
 func (s *orderSource) recoded(rows *Rows, column int, to schema.Member) []uint64 {
 	from, codes, theirs := s.fields[column], rows.keyWords(column), s.run.own.strings
-	isSame := s == s.run.own && from == to.Name
-	isNamed := hasStrings(s.strings, from)
-	if areNumbers := !isNamed && !hasStrings(theirs, to.Name); isSame || areNumbers {
+	if !s.recodes(from, to.Name) {
 		return codes
 	}
+	isNamed := hasStrings(s.strings, from)
 	codes = slices.Clone(codes)
 	for i, code := range codes {
 		text, hasText := "", false
@@ -195,16 +228,19 @@ func (n *nameColumn) id(rows *Rows, i int) nameID {
 	return 0
 }
 
-// placeholder returns the text in a row if isPlaceholder holds for it. The first letter rules out most.
-func (n *nameColumn) placeholder(rows *Rows, i int) string {
-	if n.words == 0 || uint64(rows.vals[n.at][i])>>56 != 0 {
+// mayBePlaceholder reports whether an ID with that first word is short, and begins as a placeholder does.
+func mayBePlaceholder(word int64) bool {
+	first := byte(word)
+	return uint64(word)>>56 == 0 && (first == '0' || first|' ' == 'n' || first|' ' == 'u')
+}
+
+// placeholder returns the text in a row if isPlaceholder holds for it.
+func (s *orderSource) placeholder(n *nameColumn, rows *Rows, i int) string {
+	if !n.hasShort || !mayBePlaceholder(rows.vals[n.at][i]) {
 		return ""
 	}
-	switch byte(rows.vals[n.at][i]) {
-	case '0', 'N', 'n', 'U', 'u':
-		if _, text := n.table.describe(n.id(rows, i), nil); isPlaceholder(string(text)) {
-			return string(text)
-		}
+	if _, text := s.run.nameTables()[n.table].describe(n.id(rows, i), nil); isPlaceholder(string(text)) {
+		return string(text)
 	}
 	return ""
 }

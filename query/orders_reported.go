@@ -4,12 +4,15 @@ import (
 	"cmp"
 	"strings"
 
+	"example.com/ledger/internal/format/fixrecord"
 	"example.com/ledger/internal/roles"
 	"example.com/ledger/schema"
+	"example.com/ledger/shapes"
 	"example.com/ledger/stream"
 )
 
-// This file is for streams in which each record has the whole state of an order. The last report decides.
+// This file is for streams whose fields have the state of an order, alone or beside the kind of an event. The last
+// report decides.
 
 // unreported is a quantity that a record does not tell.
 const unreported = -1
@@ -40,7 +43,8 @@ type stateSource struct {
 	status         codeColumn // without a Field if the stream has none
 	filled, leaves amountColumn
 	reports        [rowsWindow]stateReport
-	hasFillSize    bool // the stream has the quantity of the last fill beside that of the order
+	keys           []int64 // of the status in the current rows
+	hasFillSize    bool    // the stream has the quantity of the last fill beside that of the order
 }
 
 type amountColumn struct {
@@ -57,7 +61,7 @@ func (s *orderSource) bindStates(q *Query) error {
 		return err
 	}
 	status := q.role(roles.Status)
-	if status.Name == "" {
+	if status.Name == "" || (s.run.hasKinds && !q.resolver().HasStatusBesideKind()) {
 		return nil
 	}
 	if status.Kind == schema.UUID {
@@ -69,7 +73,7 @@ func (s *orderSource) bindStates(q *Query) error {
 }
 
 func (s *orderSource) addAmount(m schema.Member) amountColumn {
-	if m.Name == "" {
+	if m.Name == "" || (m.Kind.IsID() && s.run.hasKinds) {
 		return amountColumn{}
 	}
 	s.fields = append(s.fields, m.Name)
@@ -97,33 +101,120 @@ func (c amountColumn) read(rows *Rows, i int, seq stream.Seq) (int64, error) {
 	return amount, err
 }
 
-// read gives each event its report. There is one event for each row.
-func (s *stateSource) read(events []orderEvent, rows *Rows) (err error) {
-	var keys []int64
-	if s.status.Field.Name != "" {
-		keys = s.status.keys(rows)
+// begin prepares for the next rows.
+func (s *stateSource) begin(rows *Rows) {
+	if s != nil && s.status.Field.Name != "" {
+		s.keys = s.status.keys(rows)
 	}
-	for i := range events {
-		e := &events[i]
-		r := stateReport{ts: e.ts, status: roles.StatusOpen}
-		if keys != nil {
-			r.status = uint8(s.status.Of(keys[i]))
-		}
-		if r.filled, err = s.filled.read(rows, i, e.seq); err != nil {
-			return err
-		}
-		if r.leaves, err = s.leaves.read(rows, i, e.seq); err != nil {
-			return err
-		}
-		isBare := s.filled.at == 0 && s.leaves.at == 0 && r.status == roles.StatusOpen
-		if isBare && !s.hasFillSize && !s.isPartial(keys[i]) { // such orders fill whole
-			r.filled = 0
-		}
-		r.complete(e.qty, keys != nil)
-		s.reports[i] = r
-		e.report = &s.reports[i]
+}
+
+// read gives an event the report of its row.
+func (s *stateSource) read(e *orderEvent, rows *Rows, i int, rules *orderRules) (err error) {
+	r := &s.reports[i]
+	*r = stateReport{ts: e.ts, status: roles.StatusOpen}
+	if s.keys != nil {
+		r.status = uint8(s.status.Of(s.keys[i]))
 	}
+	if r.filled, err = s.filled.read(rows, i, e.seq); err != nil {
+		return err
+	}
+	if r.leaves, err = s.leaves.read(rows, i, e.seq); err != nil {
+		return err
+	}
+	if !rules.holdsStates {
+		r.besideKind(e, rules.isReports)
+		return nil
+	}
+	isBare := s.filled.at == 0 && s.leaves.at == 0 && r.status == roles.StatusOpen
+	if isBare && !s.hasFillSize && !s.isPartial(s.keys[i]) { // such orders fill whole
+		r.filled = 0
+	}
+	r.complete(e.qty, s.keys != nil)
+	e.report = r
 	return nil
+}
+
+// endingFlags has the flags of a record of executions for each final status.
+var endingFlags = [...]uint32{roles.StatusFilled: fixrecord.Filled, roles.StatusCancelled: fixrecord.Cancelled,
+	roles.StatusRejected: fixrecord.Rejected, roles.StatusExpired: fixrecord.Expired}
+
+// besideKind gives an event of some kind its report. A program may leave such fields at 0 where the kind says enough.
+func (r *stateReport) besideKind(e *orderEvent, isExecution bool) {
+	isRequest := e.kind == shapes.Pending || e.kind == shapes.Reject
+	isCaptured := isExecution && e.flags&fixrecord.Capture != 0
+	if isRequest || isCaptured {
+		return
+	}
+	isUsedUp := e.isTrade() && (r.filled != 0 || r.status == roles.StatusFilled)
+	if r.leaves == 0 && !isUsedUp {
+		r.leaves = unreported
+	}
+	if !isExecution {
+		e.report = r
+		return
+	}
+	if r.filled > 0 {
+		e.CumQty = r.filled
+	}
+	if r.leaves != unreported {
+		e.Leaves, e.HasLeaves = r.leaves, true
+	}
+	if e.flags&fixrecord.Endings == 0 {
+		e.flags |= endingFlags[r.status]
+	}
+}
+
+// takeReport keeps the last report that an event of a book has beside its kind.
+func (t *orderTable) takeReport(s *orderState, e *orderEvent) {
+	if e.net != nil {
+		s.notes |= markAmended
+	}
+	if e.isFill && s.more != nil && e.ts > s.more.report.ts && !t.tradesInOrders {
+		s.more.sinceReport += e.qty
+	}
+	if e.report == nil {
+		return
+	}
+	more := t.rare(s)
+	if s.notes&markReported == 0 || e.report.supersedes(more.report) {
+		more.report, more.sinceReport = *e.report, 0
+		s.notes |= markReported
+	}
+}
+
+// settleReport lets that report overrule the arithmetic.
+func (t *orderTable) settleReport(s *orderState) {
+	if s.notes&markReported == 0 {
+		return
+	}
+	r, later := s.more.report, s.more.sinceReport
+	if r.filled != unreported {
+		s.notes &^= noteNoFills
+	}
+	switch {
+	case r.filled <= 0, s.notes&markAmended != 0:
+	case r.filled > s.filled:
+		s.left, s.filled = max(0, s.left-(r.filled-s.filled)), r.filled
+		s.notes |= noteUnstored
+	case r.filled < s.filled && !t.fillsApart:
+		s.more.surplus, s.filled = s.filled-r.filled, r.filled
+		s.notes |= noteSurplus
+	case t.fillsApart: // more exact than their times
+		later = s.filled - r.filled
+	}
+	if r.leaves != unreported && !r.hasEnded() {
+		s.left, s.ending = max(0, r.leaves-later), 0
+		s.notes |= markLeaves
+		if s.left == 0 {
+			s.ending = shapes.Execute
+		} else if s.notes&noteNoFills == 0 {
+			s.qty = s.filled + s.left
+		}
+	}
+	if r.hasEnded() {
+		s.ending = 0
+		s.applyEnding(endingFlags[r.status])
+	}
 }
 
 func (s *stateSource) isPartial(key int64) bool {
@@ -178,7 +269,7 @@ func (t *orderTable) orderOfState(e *orderEvent) *orderState {
 	if s == nil {
 		s = t.add(e)
 	}
-	t.ids.assign(e.order, s, 0)
+	t.give(t.ids, e.order, s, e)
 	return s
 }
 
@@ -252,7 +343,7 @@ func (s *orderState) reportedStatus() (status string, open int64) {
 	return status, open
 }
 
-// stateScale returns the most decimals among the quantities of a stream of states.
+// stateScale returns the most decimals among the quantities of a stream with states.
 func stateScale(q *Query) uint8 {
-	return max(q.role(roles.Filled).Scale, q.role(roles.Leaves).Scale, q.role(roles.OrderQuantity).Scale)
+	return max(q.role(roles.Filled).Scale, q.role(roles.Leaves).Scale, q.role(q.resolver().OfOrder(roles.Quantity)).Scale)
 }

@@ -3,11 +3,12 @@ package query
 import (
 	"cmp"
 	"context"
+	"encoding/binary"
 	"fmt"
-	"iter"
 	"math"
 	"slices"
 
+	"example.com/ledger/internal/format/fixrecord"
 	"example.com/ledger/internal/roles"
 	"example.com/ledger/schema"
 	"example.com/ledger/shapes"
@@ -19,7 +20,7 @@ type orderEvent struct {
 	eventPlace
 	ts, px, qty          int64
 	account, sym, source int64
-	cumQty               int64        // 0 unless the record keeps it
+	fixrecord.Totals                  // as far as a record of executions keeps them
 	entrySeq             stream.Seq   // of a fill that names its order by sequence number
 	net                  *netFill     // nil unless the fill was amended
 	report               *stateReport // in a stream of states; valid until the next batch
@@ -34,6 +35,7 @@ type orderEvent struct {
 // A netFill is what busts and corrections have left of a fill, and when.
 type netFill struct {
 	ts, px, qty int64
+	flags       uint32   // of the amendment
 	before      *netFill // of the amendment before, if any
 }
 
@@ -71,8 +73,19 @@ type orderSource struct {
 	qtyFactor  int64        // to the decimals of the result
 	amends     bool
 	amended    map[recordPlace]*netFill
-	byExec     map[dayExec]*netFill // the same, for the copies of a fill
-	hasGap     bool                 // since the last event
+	byExec     map[dayExec]*netFill      // the same, for the copies of a fill
+	texts      [orderNumbers]*textColumn // of the members that are IDs, and only tell orders apart
+
+	onMissing func(*stream.DroppedError)
+	hasGap    bool                 // since the last event
+	afterGaps map[recordPlace]bool // if not nil, replaces hasGap
+}
+
+// fork returns a source for another scan.
+func (s *orderSource) fork(r *orderRun) *orderSource {
+	f := *s
+	f.run, f.q, f.hasGap = r, new(*s.q), false
+	return &f
 }
 
 // noValues stands for a field that the stream lacks.
@@ -80,7 +93,7 @@ var noValues [rowsWindow]int64
 
 func (r *orderRun) openSources(ctx context.Context, fills *Query) (err error) {
 	r.qtyScale = max(r.q.role(roles.Quantity).Scale, cmp.Or(fills, r.q).role(roles.Quantity).Scale)
-	if r.holdsStates {
+	if r.q.resolver().ReportsStates() {
 		r.qtyScale = max(r.qtyScale, stateScale(r.q))
 	}
 	if r.own, err = r.newSource(r.q, Pred{}, r.o.OrderDictionary); err != nil {
@@ -107,8 +120,8 @@ func (r *orderRun) openSources(ctx context.Context, fills *Query) (err error) {
 	traded := cmp.Or(fills, r.q)
 	_, r.hasNullPrices = traded.nulls[traded.field(roles.Price)]
 	r.hasImportKinds = hasField(r.q.s, "venue_seq")
-	if err == nil && r.o.Events != nil {
-		err = r.narrow(ctx)
+	if r.o.Events != nil {
+		r.narrow()
 	}
 	if err == nil && fills != nil {
 		err = r.fills.findAmendments(ctx, amendments)
@@ -120,28 +133,37 @@ func (r *orderRun) openSources(ctx context.Context, fills *Query) (err error) {
 	return r.own.findAmendments(ctx, amendments)
 }
 
-func (r *orderRun) newSource(q *Query, holds Pred, d Dictionary) (*orderSource, error) {
-	s := &orderSource{run: r, strings: d, fields: []string{"ts"}}
-	s.q = From(q.snapshots()...).Workers(q.workers).Within(r.mem).Where(holds)
-	s.q.surroundings = q.surroundings
+// upToEnd returns a query for all records of a stream that the run may see.
+func (r *orderRun) upToEnd(q *Query) *Query {
+	all := From(q.snapshots()...).Workers(q.workers).Within(r.q.budget)
+	all.surroundings = q.surroundings
 	if r.o.Until != nil {
-		s.q.Where(Lt("ts", *r.o.Until))
+		all.Where(Lt("ts", *r.o.Until))
 	}
 	if r.o.To != nil {
-		s.q.Where(Lt("seq", *r.o.To))
+		all.Where(Lt("seq", *r.o.To))
 	}
+	return all
+}
+
+func (r *orderRun) newSource(q *Query, holds Pred, d Dictionary) (*orderSource, error) {
+	s := &orderSource{run: r, q: r.upToEnd(q).Where(holds), strings: d, fields: []string{"ts"}, onMissing: r.o.OnMissing}
 	more := []string{"kind", "flags", "", "venue"}
 	if r.isReports {
 		more = []string{"kind", "flags", "day", "session"}
 	}
+	var texts []int
 	for i, role := range slices.Concat(rowRoles, more) {
 		s.members[i] = q.role(role)
 		if q == r.q {
 			s.members[i] = q.role(q.resolver().OfOrder(role))
 		}
-		if s.members[i].Name != "" {
+		switch isKey := i == ofAccount || i == ofSymbol || i == ofSource; {
+		case isKey && s.isText(i):
+			texts = append(texts, i)
+		case s.members[i].Name != "":
 			s.places[i], s.fields = len(s.fields), append(s.fields, s.members[i].Name)
-		} else if i == ofPrice || i == ofQuantity {
+		case (i == ofPrice || i == ofQuantity) && !r.isSearch:
 			return nil, noField(q.s, role, 0)
 		}
 	}
@@ -151,7 +173,10 @@ func (r *orderRun) newSource(q *Query, holds Pred, d Dictionary) (*orderSource, 
 	}
 	s.side = q.codeColumn(roles.Side, &s.fields, s.places[ofSide]) // a missing field has the place of ts
 	s.kind = q.codeColumn(roles.Kind, &s.fields, s.places[ofKind])
-	if r.holdsStates && q == r.q {
+	for _, column := range texts {
+		s.addText(column)
+	}
+	if q == r.q && q.resolver().ReportsStates() {
 		return s, s.bindStates(q)
 	}
 	return s, nil
@@ -168,7 +193,7 @@ func (s *orderSource) findAmendments(ctx context.Context, o *AmendmentOptions) (
 			}
 		}
 	}
-	if s.states != nil { // a later state has any correction
+	if s.states != nil && s.run.holdsStates { // a later state has any correction
 		return nil
 	}
 	s.amends = options.Mode != IgnoreAmendments && (s.q.holdsExecutions() || s.q.applies(options.Mode))
@@ -182,7 +207,7 @@ func (s *orderSource) findAmendments(ctx context.Context, o *AmendmentOptions) (
 		if !counts(m) {
 			return
 		}
-		net := &netFill{ts: m.Time, before: s.amended[trade.place()]}
+		net := &netFill{ts: m.Time, flags: uint32(numberOf(s.members[ofFlags], rec)), before: s.amended[trade.place()]}
 		if !m.Bust {
 			net.px, net.qty = storedBits(s.q.s, rec, px.Index), storedBits(s.q.s, rec, qty.Index)
 			tooLarge = cmp.Or(tooLarge, rescale(&net.qty, s.qtyFactor, m.Seq))
@@ -203,49 +228,72 @@ func rescale(qty *int64, factor int64, seq stream.Seq) error {
 	return nil
 }
 
-func (s *orderSource) each(ctx context.Context, visit func(*orderEvent) error) error {
-	for events, err := range s.batches(ctx) {
-		for i := 0; i < len(events) && err == nil; i++ {
-			err = visit(&events[i])
-		}
-		if err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-// batches yields the events. Each batch is valid until the next.
-func (s *orderSource) batches(ctx context.Context) iter.Seq2[[]orderEvent, error] {
-	if report := s.run.o.OnMissing; report != nil {
-		s.q.OnMissing(func(d *stream.DroppedError) {
-			s.hasGap = true
-			report(d)
-		})
-	}
-	return func(yield func([]orderEvent, error) bool) {
-		var events []orderEvent
-		for rows, err := range s.q.withHistory().storedRows(ctx, s.fields...) {
-			if err == nil {
-				events, err = s.read(events[:0], rows)
-			}
-			if len(events) > 0 {
-				events[0].followsGap, s.hasGap = s.hasGap, false
-			}
-			if !yield(events, err) || err != nil {
-				return
-			}
-		}
-	}
-}
-
+// read appends the events of some rows.
 func (s *orderSource) read(events []orderEvent, rows *Rows) ([]orderEvent, error) {
+	v, err := s.readNumbers(rows)
+	if err != nil {
+		return nil, err
+	}
+	s.states.begin(rows)
+	isFill := s == s.run.fills
+	events = slices.Grow(events, rows.n)
+	for i, ts := range rows.Bits(0) {
+		events = append(events, orderEvent{})
+		e := &events[len(events)-1] // copying an event would take a tenth of a replay
+		e.ts, e.px, e.qty = ts, v[ofPrice][i], v[ofQuantity][i]
+		e.account, e.sym, e.source = v[ofAccount][i], v[ofSymbol][i], v[ofSource][i]
+		e.day, e.flags = uint32(v[ofDay][i]), uint32(v[ofFlags][i])
+		e.kind, e.side = shapes.Kind(min(uint64(v[ofKind][i]), math.MaxUint8)), shapes.Side(v[ofSide][i])
+		if !s.side.IsStandard {
+			e.side, e.sidePlace = shapes.Side(s.side.Of(v[ofSide][i])), s.side.Place(v[ofSide][i])
+		}
+		e.stream, e.seq, e.isFill = rows.Stream(i), rows.Seq(i), isFill
+		if isFill {
+			e.kind = shapes.Execute
+		} else if !s.run.hasKinds {
+			e.kind = shapes.Limit
+		}
+		if s.amends && e.flags&amendmentBits != 0 && (e.isTrade() || e.isCopy()) {
+			events = events[:len(events)-1]
+			continue
+		}
+		if e.qty < 0 || s.qtyFactor > 1 {
+			if err := rescale(&e.qty, s.qtyFactor, e.seq); err != nil && !s.run.isSearch {
+				return nil, err
+			}
+		}
+		if len(s.amended) > 0 && e.isTrade() {
+			e.net = s.amended[e.recordPlace]
+		}
+		if isFill {
+			events = s.appendParties(events[:len(events)-1], *e, rows, i)
+			continue
+		}
+		s.name(e, rows, i)
+		if s.ref.words > 0 && rows.vals[s.ref.at][i] != 0 {
+			e.Totals = s.keptTotals(rows, i)
+		}
+		if s.states == nil {
+			continue
+		}
+		if err := s.states.read(e, rows, i, &s.run.orderRules); err != nil {
+			return nil, err
+		}
+	}
+	return events, nil
+}
+
+// readNumbers returns the columns of the members, and numbers the IDs.
+func (s *orderSource) readNumbers(rows *Rows) (v [orderNumbers][]int64, err error) {
 	rows.zeroNullsBeside(append(s.states.columns(), s.side.at, s.kind.at)...)
-	var v [orderNumbers][]int64
 	for i, m := range s.members {
 		switch {
 		case m.Name == "":
 			v[i] = noValues[:]
+		case s.texts[i] != nil:
+			if v[i], err = s.texts[i].read(rows); err != nil {
+				return v, err
+			}
 		case i == ofKind:
 			v[i] = s.kind.read(rows)
 		case i == ofSide:
@@ -254,43 +302,20 @@ func (s *orderSource) read(events []orderEvent, rows *Rows) ([]orderEvent, error
 			v[i] = rows.Bits(s.places[i])
 		}
 	}
-	if err := s.numberNames(rows); err != nil {
-		return nil, err
+	if s == s.run.fills {
+		s.recodeKeys(rows, &v)
 	}
-	for i, ts := range rows.Bits(0) {
-		e := orderEvent{ts: ts, px: v[ofPrice][i], qty: v[ofQuantity][i], account: v[ofAccount][i], sym: v[ofSymbol][i],
-			source: v[ofSource][i], day: uint32(v[ofDay][i]), flags: uint32(v[ofFlags][i]),
-			kind: shapes.Kind(min(uint64(v[ofKind][i]), math.MaxUint8)), side: shapes.Side(v[ofSide][i])}
-		if !s.side.IsStandard {
-			e.side, e.sidePlace = shapes.Side(s.side.Of(v[ofSide][i])), s.side.Place(v[ofSide][i])
-		}
-		e.stream, e.seq, e.isFill = rows.Stream(i), rows.Seq(i), s == s.run.fills
-		if e.isFill {
-			e.kind = shapes.Execute
-		} else if !s.run.hasKinds {
-			e.kind = shapes.Limit
-		}
-		if s.amends && e.flags&amendmentBits != 0 && (e.isTrade() || e.isCopy()) {
-			continue
-		}
-		if err := rescale(&e.qty, s.qtyFactor, e.seq); err != nil {
-			return nil, err
-		}
-		if len(s.amended) > 0 && e.isTrade() {
-			e.net = s.amended[e.recordPlace]
-		}
-		if e.isFill {
-			events = s.appendParties(events, e, rows, i)
-			continue
-		}
-		s.name(&e, rows, i)
-		e.cumQty = s.cumQty(rows, i)
-		events = append(events, e)
+	err = s.numberNames(rows, &v)
+	return v, err
+}
+
+// keptTotals returns what a FIX import has kept in the field ref.
+func (s *orderSource) keptTotals(rows *Rows, i int) fixrecord.Totals {
+	var ref [idSizeMax]byte
+	for w := range s.ref.words {
+		binary.LittleEndian.PutUint64(ref[wordSize*w:], uint64(rows.vals[s.ref.at+w][i]))
 	}
-	if s.states != nil {
-		return events, s.states.read(events, rows)
-	}
-	return events, nil
+	return fixrecord.KeptTotals(ref[:], s.run.qtyScale)
 }
 
 // appendParties appends a fill once for each order that it names.

@@ -5,13 +5,12 @@ import (
 	"fmt"
 	"math"
 
-	"example.com/ledger/internal/format/fixrecord"
 	"example.com/ledger/shapes"
 )
 
 // This file has what an event does to its order. docs/reference/trading.md explains the statuses and the notes.
 
-type orderNotes uint16
+type orderNotes uint32
 
 const (
 	noteNoStart orderNotes = 1 << iota
@@ -30,7 +29,21 @@ const (
 	noteDoneForDay
 	noteUnstored
 	noteUnamended
+	noteSurplus
+	noteOtherLeaves
+	noteDayPassed
 
+	// Marks are not printed.
+	markBegun    // an event has been applied
+	markLeaves   // a report has told what is left
+	markDayOnly  // it is good only for its day
+	markMultileg // its records have several symbols
+	markReported // it has a rareOrderState.report beside its arithmetic
+	markUnsureID // its records may be those of two orders
+	markAmended
+	markIdle // no event has come since a pass has set this, to forget the order
+
+	notesPrinted = markBegun - 1
 	// With one of these, the open quantity of an order that has not ended is unknown.
 	notesUnknown = noteNoStart | noteNoFills | noteGap | noteLegs | noteUnclear
 )
@@ -38,9 +51,10 @@ const (
 var orderNoteTexts = [...]string{"start missing", "fills missing", "records dropped", "filled in legs",
 	"unclear event", "filled or reduced", "price missing", "overfilled", "reopened by amendment", "renewed",
 	"copied fills", "same ID as another order", "post-only", "done for the day", "some fills missing",
-	"CumQty not amended"}
+	"CumQty not amended", "more fills than reported", "LeavesQty differs", "day has passed"}
 
 func (n orderNotes) all(yield func(string) bool) {
+	n &= notesPrinted
 	for i := 0; n>>i != 0; i++ {
 		if n>>i&1 != 0 && !yield(orderNoteTexts[i]) {
 			return
@@ -71,7 +85,7 @@ type orderState struct {
 	order, client        nameID
 	accepted             nameID // the sender's ID in the record of New
 	notes                orderNotes
-	ending               shapes.Kind // Cancel, Reject, Expire or 0
+	ending               shapes.Kind // Cancel, Reject, Expire, Execute if it is reported as filled, or 0
 	side                 shapes.Side
 	sidePlace            uint16 // as in orderEvent
 	hasStart, isAccepted bool
@@ -80,20 +94,39 @@ type orderState struct {
 
 // rareOrderState is what most orders do without.
 type rareOrderState struct {
+	statedTotals
 	captured, copied fillTotal // which may be the same fills
 	unreduced        int64     // of shapes.KindFilled, until its Reduce arrives
-	events           []int
-	cumQty, cumQtyAt int64 // the latest that a record keeps, and its time
+	events           []int     // indexes in OrderOptions.Events, or the numbers of candidates
 	amended          []amendedFill
-	report           stateReport // the last one, in a stream of states
+	former           []tableName // its IDs that other orders have taken
+	report           stateReport // the last one, where fields have the state
+	sinceReport      int64       // filled in another stream
 }
 
 func (t *orderTable) rare(s *orderState) *rareOrderState {
-	if s.more == nil {
+	switch last := len(t.spare) - 1; {
+	case s.more != nil:
+	case last >= 0:
+		s.more, t.spare = t.spare[last], t.spare[:last]
+		*s.more = rareOrderState{}
+	default:
 		s.more = new(rareOrderState)
 		t.uncharged += footprint[rareOrderState]()
 	}
 	return s.more
+}
+
+// isOver reports whether an order of executions has ended or is filled, as far as the records so far tell.
+func (s *orderState) isOver() bool {
+	if s.ending != 0 {
+		return true
+	}
+	total, traded := s.qty, s.filled
+	if s.more != nil {
+		total, traded = total+s.more.beyond, max(traded, s.more.cumQty)
+	}
+	return s.qty > 0 && traded >= total && s.notes&(markAmended|noteLegs) == 0
 }
 
 func (e *orderEvent) isTrade() bool {
@@ -122,12 +155,15 @@ func (t *orderTable) apply(s *orderState, e *orderEvent) error {
 		t.applyState(s, e)
 	default:
 		t.applyRequest(s, e)
+		t.takeReport(s, e)
 	}
+	s.notes = s.notes&^markIdle | markBegun
 	if !e.isFill {
 		s.order, s.client = cmp.Or(s.order, e.order), cmp.Or(s.client, e.client)
 		s.account, s.sym = cmp.Or(s.account, e.account), cmp.Or(s.sym, e.sym)
 	}
 	s.last, s.lastEvent, s.day = e.ts, max(s.lastEvent, e.ts), e.day
+	t.today = e.day
 	if s.filled < 0 || s.qty < 0 {
 		return fmt.Errorf("%w: record %d: the order's quantity exceeds 63 bits", ErrInvalid, e.seq)
 	}
@@ -136,77 +172,6 @@ func (t *orderTable) apply(s *orderState, e *orderEvent) error {
 		return t.mem.Reserve(bytes)
 	}
 	return nil
-}
-
-// applyReport is for executions, whose order events have the whole quantity of the order.
-func (t *orderTable) applyReport(s *orderState, e *orderEvent) {
-	isLeg := e.flags&shapes.FlagImplied != 0
-	if s.ending == shapes.Expire && e.day > s.day && e.kind != shapes.Reject { // it was only done for the day
-		s.ending = 0
-		s.notes |= noteRenewed
-	}
-	if e.day > s.day {
-		s.notes &^= noteDoneForDay
-	}
-	if e.cumQty > 0 {
-		t.rare(s).takeCumQty(e)
-	}
-	if e.flags&fixrecord.Cancelled != 0 {
-		s.ending = shapes.Cancel
-	}
-	switch {
-	case e.flags&fixrecord.Working != 0:
-		if e.kind == shapes.Expire {
-			s.notes |= noteDoneForDay
-		}
-		s.px, s.qty = cmp.Or(s.px, e.px), cmp.Or(s.qty, e.qty)
-	case e.kind == shapes.Execute, e.isCopy():
-		t.applyReportedFill(s, e)
-	case e.kind == shapes.Memo:
-		if isLeg || e.flags&fixrecord.Charged != 0 {
-			return
-		}
-		if e.day > s.day && s.filled > 0 && differ(e.qty, s.qty) && differ(e.px, s.px) {
-			s.notes |= noteUnclear // a stock split restates the fills too
-		}
-		s.px, s.qty = cmp.Or(e.px, s.px), cmp.Or(e.qty, s.qty)
-	case isLeg && s.isAccepted && (e.enters() || e.kind == shapes.Replace):
-	case e.enters(), e.kind == shapes.Replace:
-		s.hasStart = s.hasStart || (e.enters() && e.prior == 0)
-		isResent := e.enters() && e.prior == 0 && s.isAccepted && s.qty > 0
-		if !isResent {
-			s.accept(e)
-			s.qty = cmp.Or(e.qty, s.qty)
-		}
-	default:
-		s.applyAnswer(e)
-		s.px, s.qty = cmp.Or(s.px, e.px), cmp.Or(s.qty, e.qty)
-	}
-}
-
-func (t *orderTable) applyReportedFill(s *orderState, e *orderEvent) {
-	isOpposite := e.side <= shapes.Sell && e.side == s.side.Opposite()
-	if differ(e.sym, s.sym) || isOpposite || e.flags&shapes.FlagImplied != 0 {
-		s.notes |= noteLegs
-	}
-	if e.net != nil && e.net.qty < e.qty {
-		s.notes |= noteReopened
-	}
-	if e.net != nil {
-		more := t.rare(s)
-		more.amended = append(more.amended, amendedFill{e.qty, e.net})
-		t.uncharged += footprint[amendedFill]()
-	}
-	s.notes &^= noteRenewed
-	switch {
-	case e.isCopy() && e.flags&(fixrecord.Capture|fixrecord.Confirms) != 0:
-	case e.isCopy():
-		s.fill(&t.rare(s).copied, e)
-	case e.flags&fixrecord.Capture != 0:
-		s.fill(&t.rare(s).captured, e)
-	default:
-		s.fill(&s.fillTotal, e)
-	}
 }
 
 // applyRequest is for the other streams, where a replacement has the quantity that remains, as in a book.
@@ -342,10 +307,13 @@ func (t *orderTable) merge(s, other *orderState) *orderState {
 		s.more.copied.add(more.copied)
 		s.more.events = append(s.more.events, more.events...)
 		s.more.amended = append(s.more.amended, more.amended...)
-		s.more.takeCumQty(&orderEvent{ts: more.cumQtyAt, cumQty: more.cumQty})
+		s.more.former = append(s.more.former, more.former...)
+		if more.cumQtyAt >= s.more.cumQtyAt {
+			s.more.statedTotals = more.statedTotals
+		}
 	}
-	if other.isAccepted || s.qty == 0 {
-		s.px, s.qty = other.px, other.qty
+	if other.isAccepted || s.qty == 0 || other.notes&markLeaves != 0 {
+		s.px, s.qty = cmp.Or(other.px, s.px), other.qty
 	}
 	s.accepted, s.ending = cmp.Or(s.accepted, other.accepted), cmp.Or(s.ending, other.ending)
 	s.account, s.sym = cmp.Or(s.account, other.account), cmp.Or(s.sym, other.sym)
@@ -356,8 +324,8 @@ func (t *orderTable) merge(s, other *orderState) *orderState {
 	return s
 }
 
-// settle completes an order after the last record.
-func (t *orderTable) settle(s *orderState) {
+// settle completes an order after the last record, which is of the day now.
+func (t *orderTable) settle(s *orderState, now uint32) {
 	if t.holdsStates {
 		t.settleState(s)
 		return
@@ -376,8 +344,10 @@ func (t *orderTable) settle(s *orderState) {
 		s.notes |= noteNoFills
 	}
 	if t.isReports {
-		s.addUnstoredFills()
-		s.left = max(0, s.qty-s.filled)
+		s.settleReports()
+		t.settleDay(s, now)
+	} else if s.more != nil {
+		t.settleReport(s)
 	}
 	if s.qty > 0 && s.filled > s.qty && s.notes&noteLegs == 0 {
 		s.notes |= noteOverfilled
@@ -387,6 +357,12 @@ func (t *orderTable) settle(s *orderState) {
 	}
 	if s.left == 0 || s.ending != 0 { // these doubt only that it is open
 		s.notes &^= noteReopened | noteRenewed | notePostOnly | noteDoneForDay
+		if s.notes&markUnsureID == 0 {
+			s.notes &^= noteNamesake
+		}
+	}
+	if s.ending != 0 && s.ending != shapes.Execute {
+		s.notes &^= noteOtherLeaves
 	}
 }
 
@@ -398,8 +374,14 @@ const (
 
 func (s *orderState) status() (status string, open int64) {
 	isUsedUp := s.qty > 0 && s.left == 0 && s.notes&(noteLegs|noteUnclear) == 0
+	doubts := s.notes & notesUnknown
+	if s.notes&markLeaves != 0 {
+		doubts &^= noteNoStart | noteNoFills
+	}
 	switch {
-	case isUsedUp && s.filled >= s.qty:
+	case isUsedUp && s.ending == 0 && s.notes&noteOtherLeaves != 0:
+		return "unknown", openUnknown
+	case isUsedUp && s.filled >= s.qty, s.ending == shapes.Execute:
 		return "filled", 0
 	case s.ending == shapes.Reject:
 		return "rejected", 0
@@ -409,11 +391,11 @@ func (s *orderState) status() (status string, open int64) {
 		return "unknown", 0 // it may have been filled first
 	case s.ending != 0, isUsedUp: // a bust does not return an order to a book
 		return "cancelled", 0
-	case s.notes&notesUnknown != 0, s.qty == 0 && s.filled > 0:
+	case doubts != 0, s.qty == 0 && s.filled > 0 && s.notes&markLeaves == 0:
 		return "unknown", openUnknown
 	case s.filled > 0:
 		return "partial", s.left
-	case s.isAccepted:
+	case s.isAccepted, s.notes&markLeaves != 0:
 		return "open", cmp.Or(s.left, openUnstated)
 	}
 	return "pending", cmp.Or(s.left, openUnstated)

@@ -3,12 +3,10 @@ package query
 import (
 	"cmp"
 	"encoding/binary"
-	"errors"
 	"fmt"
 	"math"
 	"slices"
 
-	"example.com/ledger/internal/format/fixrecord"
 	"example.com/ledger/internal/keytable"
 	"example.com/ledger/schema"
 	"example.com/ledger/shapes"
@@ -29,13 +27,16 @@ type nameTable struct {
 	words int
 }
 
-func (t *nameTable) wordsOf(id nameID) []uint64 { return t.Key(uint32(id - 1))[len(t.scope):] }
+func (t *nameTable) width() int { return len(t.scope) + max(1, t.words) }
 
-func (t *nameTable) assign(id nameID, s *orderState, day uint32) {
-	if id != 0 {
-		t.Value(uint32(id - 1))[0] = uint64(day)<<32 | uint64(s.number)
-	}
+// empty returns a table for the same field without IDs.
+func (t *nameTable) empty(mem *Budget) *nameTable {
+	other := *t
+	other.Table = keytable.New(t.width(), []uint64{0}, mem)
+	return &other
 }
+
+func (t *nameTable) wordsOf(id nameID) []uint64 { return t.Key(uint32(id - 1))[len(t.scope):] }
 
 // describe returns an ID as a number, or appends its text.
 func (t *nameTable) describe(id nameID, text []byte) (Value, []byte) {
@@ -52,8 +53,8 @@ func (t *nameTable) describe(id nameID, text []byte) (Value, []byte) {
 	return Value{}, t.field.AppendID(text, stored[:t.field.Kind.Size()])
 }
 
-// An orderTable has all orders so far.
-type orderTable struct {
+// orderRules say how the records of a stream are read.
+type orderRules struct {
 	isReports      bool // the stream holds executions
 	isFeed         bool // it is a venue's, which reports every fill
 	holdsStates    bool // each record has the whole state of its order
@@ -64,28 +65,56 @@ type orderTable struct {
 	fillsApart     bool // another stream has the fills
 	bySeq          bool // and names orders by sequence number
 
+	days map[int64]sessionDays // of the sessions with day orders
+}
+
+// An orderTable has the orders so far.
+type orderTable struct {
+	orderRules
 	mem          *Budget
 	ids, clients *nameTable
+	shared       map[sharedName]uint64 // the earlier owners of IDs, as in a nameTable
 	states       pagedList[orderState] // from 1
 	count        uint32
+	today        uint32                   // the day of the last event
 	beforeGap    uint32                   // orders up to this one may have dropped records
 	entries      []orderMark              // with bySeq: the records that fills can name
 	clears       map[[2]int64][]orderMark // by symbol and venue: the time of each, and the last order before it
 	strays       []orderEvent             // fills without an order
 	uncharged    int64                    // bytes
+
+	// These serve a table that forgets orders.
+	knowsRivals  bool          // an earlier pass, which saw all orders, has called markRivals
+	keepsHistory bool          // it sets firsts and rareOrderState.former
+	firsts       []recordPlace // of each order
+	horizon      int64         // the last time of a forgotten order
+	spare        []*rareOrderState
+	numbers      []uint32
+	movers       [2]nameMover
 }
+
+func newOrderTable(rules orderRules, mem *Budget, ids, clients *nameTable) orderTable {
+	return orderTable{orderRules: rules, mem: mem, ids: ids, clients: clients, firsts: make([]recordPlace, 1),
+		horizon: math.MinInt64}
+}
+
+// A tableName is an ID with the place of its table.
+type tableName struct {
+	table int
+	id    nameID
+}
+
+// A sharedName is an ID that orders of several accounts or symbols have. 0 stands for any account or symbol.
+type sharedName struct {
+	tableName
+	account, sym int64
+}
+
+const sharedNameBytes = 64
 
 type orderMark struct {
 	at    int64
 	order uint32
-}
-
-var errReportsUnordered = errors.New("query: the reports of an order are not stored by time")
-
-func (t *orderTable) reset() {
-	t.count, t.beforeGap = 0, 0
-	t.ids.Reset()
-	t.clients.Reset()
 }
 
 func (t *orderTable) all(yield func(*orderState) bool) {
@@ -103,6 +132,9 @@ func (t *orderTable) add(e *orderEvent) *orderState {
 	*s = orderState{number: t.count, source: e.source, side: e.side, sidePlace: e.sidePlace,
 		entry: e.ts, last: e.ts, lastEvent: e.ts,
 		firstFill: math.MaxInt64, day: e.day}
+	if t.keepsHistory {
+		t.firsts = append(t.firsts, e.recordPlace)
+	}
 	return s
 }
 
@@ -111,7 +143,11 @@ func (t *orderTable) owner(names *nameTable, id nameID) (*orderState, uint32) {
 	if id == 0 {
 		return nil, 0
 	}
-	value := names.Value(uint32(id - 1))[0]
+	return t.resolve(names.Value(uint32(id - 1))[0])
+}
+
+// resolve returns the order and the day in the value of an ID.
+func (t *orderTable) resolve(value uint64) (*orderState, uint32) {
 	for n := uint32(value); n != 0; {
 		s := t.states.at(n)
 		if s.number == n {
@@ -120,6 +156,97 @@ func (t *orderTable) owner(names *nameTable, id nameID) (*orderState, uint32) {
 		n = s.number
 	}
 	return nil, 0
+}
+
+// An orderClaim is the order that an ID of a record leads to.
+type orderClaim struct {
+	order   *orderState // may be nil
+	isToday bool        // it had the ID on the day of the record
+	agrees  bool        // it exists, and has no other account or symbol
+}
+
+// claim returns the last order with an ID that agrees with an event, or else the last one.
+func (t *orderTable) claim(names *nameTable, id nameID, e *orderEvent) orderClaim {
+	last, lastDay := t.owner(names, id)
+	if last == nil {
+		return orderClaim{}
+	}
+	if last.agreesWith(e) {
+		return orderClaim{last, lastDay == e.day, true}
+	}
+	name := t.nameOf(names, id)
+	for _, key := range [...]sharedName{{name, e.account, e.sym}, {name, 0, e.sym}, {name, e.account, 0}} {
+		if s, day := t.resolve(t.shared[key]); s != nil && s.agreesWith(e) {
+			return orderClaim{s, day == e.day, true}
+		}
+	}
+	return orderClaim{last, lastDay == e.day, false}
+}
+
+func (t *orderTable) nameOf(names *nameTable, id nameID) tableName {
+	if names == t.ids {
+		return tableName{ofIDs, id}
+	}
+	return tableName{ofClients, id}
+}
+
+// agreesWith reports whether the account and the symbol of an event allow it to be of an order.
+func (s *orderState) agreesWith(e *orderEvent) bool {
+	if differ(e.account, s.account) {
+		changesAccount := e.kind == shapes.Replace && e.prior != 0 && e.prior == s.client && e.order == s.order
+		if !changesAccount {
+			return false
+		}
+	}
+	return !differ(e.sym, s.sym) || e.flags&shapes.FlagImplied != 0 || s.notes&markMultileg != 0
+}
+
+// give makes s the last order with an ID of an event.
+func (t *orderTable) give(names *nameTable, id nameID, s *orderState, e *orderEvent) {
+	if id == 0 {
+		return
+	}
+	value := &names.Value(uint32(id - 1))[0]
+	if number := uint32(*value); number != 0 && number != s.number {
+		t.displace(t.nameOf(names, id), *value, s, e)
+	}
+	*value = ownerValue(s, e.day)
+}
+
+func ownerValue(s *orderState, day uint32) uint64 { return uint64(day)<<32 | uint64(s.number) }
+
+// displace lets the records of another account or symbol still find the order that is losing an ID to s.
+func (t *orderTable) displace(name tableName, value uint64, s *orderState, e *orderEvent) {
+	old, day := t.resolve(value)
+	if old == s {
+		return
+	}
+	if t.keepsHistory && !old.isOver() && name.id != old.order && name.id != old.client {
+		if more := t.rare(old); !slices.Contains(more.former, name) {
+			more.former = append(more.former, name)
+		}
+	}
+	otherAccount, otherSymbol := differ(old.account, e.account), differ(old.sym, e.sym)
+	isWorking, isNamesake := !old.isOver(), !otherAccount && !otherSymbol
+	isReachable := isWorking || day == e.day
+	if isNamesake { // see orderTable.choose
+		isReachable = isWorking && name.table == ofClients
+	}
+	if !isReachable {
+		return
+	}
+	if t.shared == nil {
+		t.shared = map[sharedName]uint64{}
+	}
+	before := len(t.shared)
+	t.shared[sharedName{name, old.account, old.sym}] = value
+	if otherSymbol {
+		t.shared[sharedName{name, 0, old.sym}] = value
+	}
+	if otherAccount {
+		t.shared[sharedName{name, old.account, 0}] = value
+	}
+	t.uncharged += int64(len(t.shared)-before) * sharedNameBytes
 }
 
 // orderOf returns the order of an event, or nil if it has none.
@@ -157,57 +284,6 @@ func (t *orderTable) orderOf(e *orderEvent) (*orderState, error) {
 	return s, nil
 }
 
-// orderOfReport applies the rules of orderSearch.group to one record at a time. It differs in one: on a later day,
-// a client's ID alone does not continue an order that has another ID of the sender.
-func (t *orderTable) orderOfReport(e *orderEvent) (s *orderState, _ error) {
-	var earlier *orderState
-	var accepted nameID
-	if e.opens() && e.kind == shapes.New {
-		accepted = e.order
-	}
-	tables, ids := [...]*nameTable{t.ids, t.clients, t.clients}, [...]nameID{e.order, e.prior, e.client}
-	for i, id := range ids {
-		other, day := t.owner(tables[i], id)
-		switch {
-		case other == nil, other == s:
-		case other.last > e.ts:
-			return nil, errReportsUnordered
-		case day != e.day:
-			if isPrior := i == 1; isPrior {
-				earlier = other
-			} else if e.prior != 0 || !differ(e.order, other.order) {
-				earlier = cmp.Or(earlier, other)
-			}
-		case differ(accepted, other.accepted):
-		default:
-			s = t.merge(s, other)
-			accepted = cmp.Or(accepted, s.accepted)
-		}
-	}
-	if s == nil && e.continues(earlier) {
-		s = earlier
-	}
-	if s == nil {
-		s = t.add(e)
-	}
-	s.accepted = cmp.Or(s.accepted, accepted)
-	for i, id := range ids {
-		tables[i].assign(id, s, e.day)
-	}
-	return s, nil
-}
-
-// continues reports whether a report belongs to the order that had one of its IDs on an earlier day. Some venues
-// accept an order again each morning.
-func (e *orderEvent) continues(s *orderState) bool {
-	if s == nil {
-		return false
-	}
-	isWaiting := s.notes&noteDoneForDay != 0 && s.ending == 0
-	isRenewal := isWaiting && e.order == s.order && e.client == s.client && e.sym == s.sym && e.qty == s.qty
-	return !e.opens() || isRenewal || e.flags&fixrecord.Working != 0
-}
-
 // differ reports whether two values are both stated, and not the same.
 func differ[T nameID | int64](a, b T) bool { return a != 0 && b != 0 && a != b }
 
@@ -219,8 +295,11 @@ func (t *orderTable) orderOfRequest(e *orderEvent) *orderState {
 	if e.kind == shapes.Replace {
 		id = cmp.Or(e.prior, id)
 	}
-	s, _ := t.owner(t.ids, id)
-	isLive := false
+	claim := t.claim(t.ids, id, e)
+	s, isLive := claim.order, false
+	if e.enters() && !claim.agrees { // but a book lets any account cancel an order
+		s = nil
+	}
 	if s != nil {
 		t.applyClears(s)
 		isLive = s.left > 0 && s.ending == 0
@@ -247,10 +326,21 @@ func (t *orderTable) orderOfRequest(e *orderEvent) *orderState {
 		s.accepted = e.order
 	}
 	if id != e.order && !t.fillsApart { // the old ID is free again, unless a fill may still name it
-		t.ids.assign(id, new(orderState), 0)
+		t.free(id, s)
 	}
-	t.ids.assign(e.order, s, 0)
+	t.give(t.ids, e.order, s, e)
 	return s
+}
+
+// free takes a former ID from an order.
+func (t *orderTable) free(id nameID, s *orderState) {
+	if last, _ := t.owner(t.ids, id); last == s {
+		t.ids.Value(uint32(id - 1))[0] = 0
+	}
+	if t.keepsHistory {
+		more := t.rare(s)
+		more.former = append(more.former, tableName{ofIDs, id})
+	}
 }
 
 func (t *orderTable) orderOfFill(e *orderEvent) (*orderState, error) {
@@ -262,7 +352,7 @@ func (t *orderTable) orderOfFill(e *orderEvent) (*orderState, error) {
 		} else if found {
 			return t.states.at(t.entries[i].order), nil
 		}
-	} else if s, _ := t.owner(t.ids, e.order); s != nil {
+	} else if s := t.claim(t.ids, e.order, e).order; s != nil {
 		return s, nil
 	}
 	return nil, appendCharged(t.mem, &t.strays, *e)
@@ -270,38 +360,12 @@ func (t *orderTable) orderOfFill(e *orderEvent) (*orderState, error) {
 
 // applyClears cancels an order if its book was emptied since its entry.
 func (t *orderTable) applyClears(s *orderState) {
+	if t.clears == nil {
+		return
+	}
 	clears := t.clears[[2]int64{s.sym, s.source}]
 	i, _ := slices.BinarySearchFunc(clears, s.number, func(m orderMark, n uint32) int { return cmp.Compare(m.order, n) })
 	if i < len(clears) && s.ending == 0 && (s.left > 0 || !s.hasStart) {
 		s.ending, s.lastEvent = shapes.Cancel, max(s.lastEvent, clears[i].at)
 	}
-}
-
-// markNamesakes notes the open orders that may continue as another row, in another session or on another day.
-func (t *orderTable) markNamesakes() error {
-	open := keytable.NewSingle(t.ids.words, []uint64{0}, t.mem)
-	for s := range t.all {
-		if _, left := s.status(); left > 0 && s.order != 0 {
-			value, _, err := open.Insert(t.ids.wordsOf(s.order))
-			if err != nil {
-				return err
-			}
-			value[0] = uint64(s.number)
-		}
-	}
-	for s := range t.all {
-		if s.order == 0 {
-			continue
-		}
-		if value, found := open.Find(t.ids.wordsOf(s.order)); found {
-			other := t.states.at(uint32(value[0]))
-			agrees := !differ(s.sym, other.sym) && !differ(s.account, other.account) && s.side == other.side
-			_, left := s.status()
-			if other != s && agrees && (left > 0 || s.last >= other.entry) {
-				s.notes |= noteNamesake
-				other.notes |= noteNamesake
-			}
-		}
-	}
-	return nil
 }

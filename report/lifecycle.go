@@ -139,21 +139,21 @@ func (x *execution) orderName(o query.LifecycleOptions) (string, error) {
 	return "", invalid("%.40q is no order's number, which is a whole number from 0", id)
 }
 
-// noteVenues warns if the records of the stream of orders may be those of several venues' orders.
-func (x *execution) noteVenues(events []query.Event) {
-	field, ok := x.schema.Member("venue")
-	if !ok {
-		return
-	}
-	venues := map[string]bool{}
+// noteNamesakes warns if the records of the stream of orders are those of several orders, or may be.
+func (x *execution) noteNamesakes(events []query.Event) {
+	field, hasVenue := x.schema.Member("venue")
+	venues, orders := map[string]bool{}, 0
 	for _, e := range events {
-		if !e.Fill {
+		orders = max(orders, e.Order+1)
+		if hasVenue && !e.Fill {
 			venues[string(field.Bytes(e.Record))] = true
 		}
 	}
 	if len(venues) > 1 {
 		x.note("%d venues have records with this id, which may be different orders; --where venue==N shows one",
 			len(venues))
+	} else if orders > 1 {
+		x.note("%d orders have this id, and are listed one after the other; --where selects one", orders)
 	}
 }
 
@@ -239,7 +239,7 @@ func orderLifecycle(ctx context.Context, x *execution, columns []printing.Result
 			return err
 		}
 	}
-	x.noteVenues(events)
+	x.noteNamesakes(events)
 	x.noteUnpricedEvents(events, x.view.Snapshots[0], false)
 	x.noteUnpricedEvents(events, cmp.Or(fillSnapshot, x.view.Snapshots[0]), true)
 	warned := amendments.noteUnapplied(ctx, x.view.Snapshots[0], x.from(x.view))

@@ -139,8 +139,9 @@ func TestNamedOrders(t *testing.T) {
 	wantCells(t, orders.run(t, "book", nil, Options{}), 2, 4, "[[30 3] [10 1]]")
 	fills := newNamedJournal(t, "taker maker qty px", "b '1 1", "a b 2", "z a 4")
 	o := Options{Open: func(context.Context, string) (Source, error) { return fills, nil }}
+	const replaced = "[[20 0] [30 0] [1 1] [2 3]]" // b has the code 2, and becomes "1"
 	for id, want := range map[string]string{
-		"a": "[[10 0] [2 2] [4 6]]", "1": "[[30 0] [1 1]]", "2": "[[20 0] [1 1] [2 3]]", "z": "[[4 4]]",
+		"a": "[[10 0] [2 2] [4 6]]", "1": replaced, "2": replaced, "z": "[[4 4]]",
 	} {
 		wantCells(t, orders.run(t, "lifecycle", Args{"fills": "f", "order": id}, o), 4, 6, want)
 	}

@@ -131,7 +131,7 @@ func (x *execution) listOrders(ctx context.Context, fills *View, of query.Lifecy
 
 func (x *execution) noteOrderList(ctx context.Context, list *query.OrderList) {
 	if x.roles().HoldsStates() {
-		x.noteStates(ctx)
+		x.noteStates(ctx, list)
 	} else if !x.hasField(x.roles().Field(roles.Kind)) {
 		x.note("the stream has no field kind, so each record enters an order, and none cancels one")
 		if r := x.roles(); r.HasUnknownStatuses() {
@@ -160,7 +160,7 @@ func (x *execution) noteOrderList(ctx context.Context, list *query.OrderList) {
 }
 
 // noteStates tells what a list from the states of orders has guessed, and which status it could not read.
-func (x *execution) noteStates(ctx context.Context) {
+func (x *execution) noteStates(ctx context.Context, list *query.OrderList) {
 	r := x.roles()
 	if h := r.Holds(); !h.IsStated {
 		x.note("because of the field %s, each record counts as the whole state of its order; confirm that: "+
@@ -170,7 +170,7 @@ func (x *execution) noteStates(ctx context.Context) {
 		x.note("the result uses neither field, because %v", err)
 	}
 	statuses := r.Codes(roles.Status)
-	if statuses.Field.Name == "" {
+	if statuses.Field.Name == "" || list.Notes["unclear event"] == 0 {
 		return
 	}
 	if seq, value, found := x.findUnlisted(ctx, statuses, query.Pred{}); found {
@@ -200,7 +200,7 @@ func (x *execution) orderColumns(traded *stream.Snapshot) (columns []printing.Re
 	}
 	px, _ := traded.Schema().Member(x.rolesOf(traded).Field(roles.Price))
 	qty, _ := traded.Schema().Member(x.rolesOf(traded).Field(roles.Quantity))
-	if r := x.roles(); r.HoldsStates() {
+	if r := x.roles(); r.ReportsStates() {
 		for _, role := range []string{roles.Quantity, roles.Filled, roles.Leaves} {
 			m, _ := r.Schema.Member(r.Field(role))
 			qty.Scale = max(qty.Scale, m.Scale)
@@ -227,8 +227,14 @@ func printOrder(p *printing.Results, o *query.Order) {
 	p.Row.Buf = append(p.Row.Buf, o.IDText...) // of the text and the value, one is empty
 	p.Cell(o.ID)
 	p.Row.Buf = append(p.Row.Buf, o.ClientText...)
-	p.Cells(o.Client, o.Account, o.Symbol, o.Side, o.Price, o.Quantity, o.Filled, o.Open, o.Average)
+	p.Cell(o.Client)
+	p.Row.Buf = append(p.Row.Buf, o.AccountText...)
+	p.Cell(o.Account)
+	p.Row.Buf = append(p.Row.Buf, o.SymbolText...)
+	p.Cells(o.Symbol, o.Side, o.Price, o.Quantity, o.Filled, o.Open, o.Average)
 	p.Row.Text(o.Status)
-	p.Cells(o.Entry, o.FirstFill, o.Last, o.Source)
+	p.Cells(o.Entry, o.FirstFill, o.Last)
+	p.Row.Buf = append(p.Row.Buf, o.SourceText...)
+	p.Cell(o.Source)
 	p.Row.Text(strings.Join(o.Notes, "; "))
 }

@@ -66,6 +66,24 @@ func (r Resolver) HoldsStates() bool {
 	return h.IsStated || (!hasRole(Kind) && !r.HasUnknownStatuses())
 }
 
+// ReportsStates reports whether a record says what is filled or left of its order, or has a status that is understood.
+func (r Resolver) ReportsStates() bool {
+	isAmount := func(role string) bool {
+		m, found := r.Schema.Member(r.Field(role))
+		return found && !m.Kind.IsID()
+	}
+	if r.HoldsStates() {
+		return true
+	}
+	return r.has(r.Field(Kind)) && (isAmount(Filled) || isAmount(Leaves) || r.HasStatusBesideKind())
+}
+
+// HasStatusBesideKind reports whether events have the status of their order too, in words that are understood.
+func (r Resolver) HasStatusBesideKind() bool {
+	status := r.Field(Status)
+	return r.has(status) && status != r.Field(Kind) && !r.HasUnknownStatuses()
+}
+
 // HasUnknownStatuses reports whether the stream has a status that it does not state, and that is not in plain words.
 func (r Resolver) HasUnknownStatuses() bool {
 	c := r.Codes(Status)

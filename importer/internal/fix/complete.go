@@ -7,7 +7,7 @@ import (
 )
 
 // rewriteStatus makes a fill of a status report that names one, and a memo of any other. A History decides whether
-// the fill counts, and stores no such memo.
+// the fill counts, and else whether the report changes the state of its order.
 func (p *Mapper) rewriteStatus(m *Message, r *Report) {
 	event, asked := m.char(execType), m.habits.reads["status"]
 	r.Status, r.ShowsFill = true, !isZero(m.value(lastQty))

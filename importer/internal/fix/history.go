@@ -64,6 +64,7 @@ type tradingDay struct {
 	executions executions
 	records    hashtable.Table[struct{}]    // hashes of the stored ones, which a live History may be given twice
 	stored     hashtable.Table[storedOrder] // by the hash of the order
+	views      hashtable.Table[orderView]   // see History.viewOf
 	samples    hashtable.Table[sampled]     // the first fills
 	hasOlder   bool                         // the stream has earlier days
 	hasUnsure  bool                         // one of the fills may belong to another day
@@ -101,9 +102,23 @@ func (h *History) Close() error {
 	return h.spill.close()
 }
 
-// Admit decides about a record that a Mapper has made with r, and may change it: see Report.Copy and Unproven. After
-// ErrOtherValues it can be called again.
+// Admit decides about a record that a Mapper has made with r, and may change it: see Report.Copy, Unproven and
+// StateOnly. After ErrOtherValues it can be called again.
 func (h *History) Admit(rec []byte, r *Report) (Verdict, error) {
+	verdict, err := h.admit(rec, r)
+	if err != nil || !r.Status || verdict == First {
+		return verdict, err
+	}
+	r.StateOnly = h.admitState(h.days[0], rec, r)
+	if !r.StateOnly {
+		return verdict, nil
+	}
+	r.Unclear = verdict == Uncounted // the memo lacks those fills
+	return First, nil
+}
+
+// admit is Admit for the execution in a report. It leaves the record's day in the first place.
+func (h *History) admit(rec []byte, r *Report) (Verdict, error) {
 	h.pairings = r.habits.pairings
 	hashed := h.hash(rec)
 	h.orders.totals.Prefetch(hashed.order)
@@ -156,10 +171,7 @@ func (h *History) add(today *tradingDay, rec []byte, r *Report, hashed *hashes, 
 	}
 	h.orders.add(rec, r, hashed.order, today)
 	h.relieve(today, rec, hashed.order)
-	r.Unproven = h.isUnproven(today, rec, r, hashed.order)
-	if r.Unproven {
-		h.KeepCumQty(rec, r)
-	}
+	h.checkTotals(today, rec, r, hashed.order)
 	if isFill && bytes.Equal(h.exec.Bytes(rec), h.order.Bytes(rec)) {
 		// The order's earlier fills have this ExecID too. A later import could take them for this one.
 		h.suspect(today, rec, r, hashed.order)
@@ -231,6 +243,8 @@ func (h *History) addStored(d *tradingDay, rec []byte) (order uint64) {
 	d.executions.add(&e)
 	stored, _ := d.stored.Put(hashed.order)
 	stored.add(h.Layout, rec)
+	view, _ := h.viewOf(d, rec, hashed.order)
+	view.add(h.Layout, rec)
 	if h.isFill(rec) {
 		t := h.tradeOf(rec, &hashed, &e)
 		d.sample(&t)

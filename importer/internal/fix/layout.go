@@ -74,9 +74,7 @@ func (l *Layout) DayFilter(day Day) string {
 	if !l.holdsCopies() {
 		return fmt.Sprintf("%s == %d", l.day.Name, day)
 	}
-	isLate := func(state int) string {
-		return fmt.Sprintf("(%[1]s >= %[2]d && %[1]s < %[3]d)", l.flags.Name, state|fixrecord.Late, state|fixrecord.Vague)
-	}
-	return fmt.Sprintf("%[1]s >= %[2]d && %[1]s <= %[3]d && (%[1]s == %[2]d || %[4]s || %[5]s)",
-		l.day.Name, day, day.Add(resendDays), isLate(0), isLate(fixrecord.Cancelled))
+	// The first comparison of flags adds nothing to the second, but the bounds of a segment can decide it.
+	return fmt.Sprintf("%[1]s >= %[2]d && %[1]s <= %[3]d && (%[1]s == %[2]d || (%[4]s >= %[5]d && %[4]s & %[5]d != 0))",
+		l.day.Name, day, day.Add(resendDays), l.flags.Name, fixrecord.Late)
 }

@@ -138,7 +138,15 @@ func (p *Mapper) Map(rec []byte, m *Message, r *Report) error {
 // Excuses reports whether a report with a bad tag only gets a note. A status report does unless a rule asks for it,
 // because most repeat what is known.
 func (p *Mapper) Excuses(m *Message, tag string, err error) bool {
-	if m.source != fixrecord.Status || m.habits.reads["status"] {
+	if m.source != fixrecord.Status {
+		return false
+	}
+	if !showsFills(m) {
+		p.Doubts.add("status reports that cannot be read",
+			fmt.Sprintf("orders lacks their states; tag %s of the first: %v", tag, err))
+		return true
+	}
+	if m.habits.reads["status"] {
 		return false
 	}
 	p.Doubts.add("status reports that show fills and cannot be read",
@@ -158,6 +166,7 @@ func (p *Mapper) rewrite(m *Message, r *Report) error {
 		p.rewriteStatus(m, r)
 	}
 	p.complete(m)
+	r.statedCumQty = m.slots[cumQty]
 	completeCumQty(m)
 	if len(m.habits.fallbacks) > 0 {
 		if err := m.habits.fallBack(m); err != nil {
@@ -254,11 +263,7 @@ func (p *Mapper) putAmounts(rec []byte, m *Message, r *Report) error {
 	if qty < 0 && r.Flags&shapes.FlagBust == 0 {
 		return m.wrong(qtyFrom, errors.New("a quantity cannot be negative"))
 	}
-	if m.has(cumQty) { // it has no field, so one that does not fit is only not compared
-		r.CumQty, err = p.cumulative.Parse(asString(m.value(cumQty)), 0)
-		r.HasCumQty = err == nil
-		r.precedesEntry = m.group != nil && len(m.group.entries) > 1 && m != m.group.entries[len(m.group.entries)-1]
-	}
+	p.readTotals(m, r)
 	if err := p.put(rec, &p.px, px, m, pxFrom); err != nil {
 		return err
 	}
@@ -299,7 +304,10 @@ func (p *Mapper) putCodes(rec []byte, m *Message, r *Report) error {
 		}
 	}
 	if p.holdsCopies() {
-		r.Flags |= r.stateFlags(m)
+		r.Flags |= r.stateFlags(m, r.Kind)
+	}
+	if r.Status {
+		r.memoFlags = r.stateFlags(m, shapes.Memo)
 	}
 	return p.put(rec, &p.flags, int64(r.Flags), m, execType)
 }

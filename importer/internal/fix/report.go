@@ -53,9 +53,15 @@ type Report struct {
 	CumQty    int64 // in the steps of the field qty
 	HasCumQty bool
 	Closed    bool // the order is no longer working
-	Unproven  bool // History.Admit has kept the CumQty in the record
+	Unproven  bool // History.Admit has kept the totals in the record
+	StateOnly bool // History.Admit has made a memo of the state in a status report
 
-	precedesEntry bool // the CumQty includes further fills of its message
+	totals        fixrecord.Totals
+	statedCumQty  extent // before completeCumQty, whose guess a query can make better
+	precedesEntry bool   // the totals include further fills of its message
+	otherUnits    bool   // a rule takes the quantities of fills from another tag
+	showsState    bool   // it has a status or a LeavesQty
+	memoFlags     uint32 // of a status report: its stateFlags as a memo
 
 	Resent    bool // PossDupFlag or PossResend is set
 	MayBeOld  bool // it may repeat a report of the day before under a new time
@@ -160,21 +166,6 @@ func (r *Report) describe(m *Message, countSummaries bool) error {
 		r.Closed = true
 	}
 	return nil
-}
-
-// stateFlags returns what OrdStatus and LeavesQty say against the kind of a report.
-func (r *Report) stateFlags(m *Message) uint32 {
-	status, hasRest := m.char(ordStatus), !isZero(m.value(leavesQty))
-	isFill := r.Kind == shapes.Execute && r.Flags&amendmentFlags == 0
-	switch {
-	case m.source != 0:
-	case r.Kind == shapes.Reject && !m.has(origClOrdID) && status != 0 && !r.Closed && hasRest, // of a duplicate
-		m.char(execType) == '3' && !r.Closed && hasRest:
-		return fixrecord.Working
-	case status == '4' && isFill, status == '4' && m.char(execType) == 'D':
-		return fixrecord.Cancelled
-	}
-	return 0
 }
 
 // sideOf returns the side of a report's order. Crosses, loans and undisclosed orders have none.

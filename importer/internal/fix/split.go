@@ -138,10 +138,12 @@ func (p *Mapper) splitExecution(m *Message) {
 		p.refuse(m, err)
 	case len(parts) > 0:
 		p.reports = append(p.reports, parts...)
-	case !isStatus || !isZero(m.value(lastQty)) || !isZero(m.value(cumQty)):
+	case !isStatus, showsFills(m), m.has(ordStatus) && m.first(orderID, clOrdID) != noSlot:
 		p.reports = append(p.reports, m)
 	}
 }
+
+func showsFills(m *Message) bool { return !isZero(m.value(lastQty)) || !isZero(m.value(cumQty)) }
 
 // splitLegs returns a report for each leg if a trade is only in its legs, and otherwise nothing.
 func (p *Mapper) splitLegs(m *Message, isTrade bool) ([]*Message, error) {

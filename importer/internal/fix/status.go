@@ -45,6 +45,9 @@ func (h *History) judgeStatus(d *tradingDay, rec []byte, r *Report, hashed *hash
 			return First
 		}
 	}
+	if !r.ShowsFill && r.CumQty == 0 {
+		return Skipped
+	}
 	shown := max(r.CumQty, 1)
 	if h.filled(d, hashed.order) >= shown || d.spilled.Find(hashed.orderID) != nil || !r.ShowsFill && d.hasOlder {
 		return Skipped

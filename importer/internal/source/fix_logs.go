@@ -36,6 +36,7 @@ type FIXLogs struct {
 type recordChanges struct {
 	copies   map[uint64]fix.Copy
 	unproven []uint64 // ascending
+	states   []uint64 // ascending
 }
 
 func (c *recordChanges) apply(d *fixDecoder, rec []byte) {
@@ -43,7 +44,10 @@ func (c *recordChanges) apply(d *fixDecoder, rec []byte) {
 		made.Apply(d.mapper.Layout, rec)
 	}
 	if _, isUnproven := slices.BinarySearch(c.unproven, d.records); isUnproven {
-		d.mapper.KeepCumQty(rec, &d.report)
+		d.mapper.KeepTotals(rec, &d.report)
+	}
+	if _, isState := slices.BinarySearch(c.states, d.records); isState {
+		d.mapper.KeepState(rec, &d.report)
 	}
 }
 
@@ -89,6 +93,10 @@ func (r *Reader) KeepChanges() {
 	if d.report.Unproven {
 		changes := r.logs.changes[r.in]
 		changes.unproven = append(changes.unproven, d.records)
+	}
+	if d.report.StateOnly {
+		changes := r.logs.changes[r.in]
+		changes.states = append(changes.states, d.records)
 	}
 }
 

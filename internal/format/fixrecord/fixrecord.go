@@ -25,8 +25,15 @@ const (
 
 // These bits keep the state of an order where the kind of its record suggests another.
 const (
-	Working   = 1 << 25 // after a rejection, or after being done for the day
-	Cancelled = 1 << 26 // with a fill or a restatement
+	Working     = 1 << 25 // after a rejection, a partial cancellation, or being done for the day; never with a fill
+	Cancelled   = 1 << 26
+	Expired     = 1 << 27
+	Filled      = 1 << 28 // where the quantities need not show that
+	DoneForDay  = 1 << 29 // with a rest that may trade on a later day
+	OtherLeaves = 1 << 30 // the LeavesQty contradicts the status or the other records, and is not kept
+
+	Rejected = Cancelled | Expired
+	Endings  = Cancelled | Expired | Filled
 )
 
 const (

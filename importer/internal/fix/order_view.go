@@ -1,0 +1,200 @@
+package fix
+
+import (
+	"hash/maphash"
+
+	"example.com/ledger/internal/format/fixrecord"
+	"example.com/ledger/schema"
+	"example.com/ledger/shapes"
+)
+
+// Only a query can tell whether an order lacks reports: they may be stored under another day or OrderID, or come with
+// a later import. So a record keeps its CumQty and LeavesQty unless the records at hand account for them, and a status
+// report is stored unless they account for its state.
+
+// An orderView is what the records of one order and day say about it. It depends on nothing but records, so a second
+// import of a log judges its status reports as the first did.
+type orderView struct {
+	filled    int64
+	stated    int64 // the largest CumQty that a record keeps
+	quantity  int64 // CumQty plus LeavesQty; 0 if it is unknown
+	last      int64 // the latest time
+	hasEnded  bool  // other than by its fills
+	isAmended bool  // so filled is unknown
+}
+
+// viewOf returns the view of a record's order, which is valid until the next call, and whether it has any record.
+func (h *History) viewOf(d *tradingDay, rec []byte, order uint64) (*orderView, bool) {
+	if !h.hasOrderID(rec) {
+		order += maphash.Bytes(h.seed, h.client.Bytes(rec))
+	}
+	order = order*spread + uint64(h.get(rec, &h.sym))
+	order = order*spread + uint64(h.get(rec, &h.account))
+	return d.views.Put(order * spread)
+}
+
+// isFinal reports whether a record of that kind and with those flags ends its order, whatever is filled.
+func isFinal(kind shapes.Kind, flags uint32) bool {
+	isEnding := kind == shapes.Cancel || kind == shapes.Expire
+	return flags&fixrecord.Endings != 0 || (isEnding && flags&fixrecord.Working == 0)
+}
+
+func (v *orderView) add(l *Layout, rec []byte) {
+	kind, flags, qty := l.kindOf(rec), uint32(l.get(rec, &l.flags)), l.get(rec, &l.qty)
+	if l.addsToOrder(rec) {
+		v.filled += qty
+	}
+	v.isAmended = v.isAmended || l.isAmendment(rec)
+	isRejected := kind == shapes.Reject && flags&fixrecord.Working == 0 && isEmpty(l.prior.Bytes(rec))
+	v.hasEnded = v.hasEnded || isRejected || isFinal(kind, flags)
+	hasTerms := kind == shapes.New || kind == shapes.Replace || (kind == shapes.Memo && !l.isCopy(rec))
+	if ts := schema.Time(rec); ts >= v.last {
+		v.last = ts
+		if hasTerms && qty > 0 && flags&shapes.FlagImplied == 0 {
+			v.quantity = qty
+		}
+	}
+	v.addTotals(l, rec)
+}
+
+// addTotals takes what a record keeps in its ref.
+func (v *orderView) addTotals(l *Layout, rec []byte) {
+	kept := fixrecord.KeptTotals(l.ref.Bytes(rec), l.qty.Scale)
+	v.stated = max(v.stated, kept.CumQty)
+	if !kept.HasLeaves || schema.Time(rec) < v.last {
+		return
+	}
+	v.quantity = kept.CumQty + kept.Leaves
+	if kept.CumQty == 0 {
+		v.quantity += v.filled
+	}
+	v.hasEnded = isFinal(l.kindOf(rec), uint32(l.get(rec, &l.flags)))
+}
+
+// checkTotals adds an admitted record to the view of its order, and lets it keep its totals if that lacks them.
+func (h *History) checkTotals(d *tradingDay, rec []byte, r *Report, order uint64) {
+	v, isKnown := h.viewOf(d, rec, order)
+	v.add(h.Layout, rec)
+	if !r.hasTotals() || h.isAmendment(rec) {
+		return
+	}
+	t := r.totals
+	hasLeaves := t.HasLeaves && !isFinal(r.Kind, r.Flags)
+	leavesDiffer := hasLeaves && v.quantity > 0 && !v.isAmended && v.quantity-v.filled != t.Leaves
+	// After a replacement with a new OrderID, the quantity may or may not include the fills so far.
+	isUnknown := v.quantity == 0 || v.isAmended || (!isKnown && r.Kind != shapes.New)
+	isReopened := v.hasEnded && t.Leaves > 0
+	cumQtyDiffers := t.CumQty > 0 && (v.isAmended || t.CumQty > v.filled || (t.CumQty < v.filled && !r.otherUnits))
+	isOfUnknown := isUnknown && (hasLeaves || (r.Kind == shapes.Execute && r.Flags&fixrecord.Endings != 0))
+	r.Unproven = leavesDiffer || cumQtyDiffers || isOfUnknown || (hasLeaves && isReopened)
+	if r.Unproven && !h.canKeep(rec, t) { // a mark in the flags is only for a known difference
+		r.Unproven = leavesDiffer && !v.hasEnded
+	}
+	if r.Unproven {
+		h.KeepTotals(rec, r)
+		v.addTotals(h.Layout, rec)
+	}
+}
+
+// hasTotals reports whether the CumQty and LeavesQty of a report are those of its order after it.
+func (r *Report) hasTotals() bool {
+	switch {
+	case r.precedesEntry:
+		return false
+	case r.Kind == shapes.Reject, r.Kind == shapes.Pending: // often placeholders
+		return false
+	}
+	return !r.Multileg && r.Flags&fixrecord.Capture == 0 // other units, or no order's total
+}
+
+func (l *Layout) canKeep(rec []byte, t fixrecord.Totals) bool {
+	t.Quantity = 0
+	return isEmpty(l.ref.Bytes(rec)) && l.fitsRef(t.Text(l.qty.Scale))
+}
+
+func (l *Layout) fitsRef(text string) bool {
+	return l.ref.Kind != schema.UUID && len(text) <= l.ref.Kind.Size()
+}
+
+// KeepTotals changes a record as History.Admit has done if it has set Report.Unproven.
+func (l *Layout) KeepTotals(rec []byte, r *Report) {
+	t := r.totals
+	t.HasLeaves = t.HasLeaves && !isFinal(r.Kind, r.Flags)
+	if r.Kind != shapes.Execute || !l.fitsRef(t.Text(l.qty.Scale)) { // other records have it in qty
+		t.Quantity = 0
+	}
+	if t.HasLeaves && !l.canKeep(rec, t) {
+		l.markLeaves(rec, t.Leaves)
+		t.HasLeaves = false
+	}
+	if (t.HasLeaves || t.CumQty > 0) && l.canKeep(rec, t) {
+		copy(l.ref.Bytes(rec), t.Text(l.qty.Scale))
+	}
+}
+
+// markLeaves keeps as much of a LeavesQty as a flag can.
+func (l *Layout) markLeaves(rec []byte, leaves int64) {
+	mark := int64(fixrecord.OtherLeaves)
+	if leaves == 0 {
+		mark = fixrecord.Filled
+	}
+	if l.holdsCopies() {
+		_ = l.schema.PutBits(rec, l.flags.Index, l.get(rec, &l.flags)|mark) // holdsCopies has checked the field
+	}
+}
+
+// isChangedBy reports whether a status report of that time says more than the view. One that is not later than all
+// records may show an earlier state, so it can only add fills or an ending.
+func (v *orderView) isChangedBy(r *Report, ts int64) bool {
+	t, filled := r.totals, max(v.filled, v.stated)
+	isFilled := v.quantity > 0 && filled >= v.quantity && !v.isAmended
+	switch {
+	case t.CumQty > filled:
+		return true
+	case isFinal(shapes.Memo, r.memoFlags):
+		return !v.hasEnded && !isFilled
+	case !t.HasLeaves:
+		return false
+	case t.Leaves == 0:
+		return !v.hasEnded && !isFilled
+	}
+	return ts > v.last && (v.hasEnded || v.quantity != t.CumQty+t.Leaves || t.CumQty < filled)
+}
+
+// admitState decides about a status report that is no new fill. It reports whether that is stored, as a memo.
+func (h *History) admitState(d *tradingDay, rec []byte, r *Report) bool {
+	isNamed := h.hasOrderID(rec) || !isEmpty(h.client.Bytes(rec))
+	if !r.showsState || !r.hasTotals() || !isNamed || !h.holdsCopies() {
+		return false
+	}
+	v, _ := h.viewOf(d, rec, h.hash(rec).order)
+	if !v.isChangedBy(r, schema.Time(rec)) {
+		return false
+	}
+	h.KeepState(rec, r)
+	hashed := h.hash(rec)
+	if d.executions.oldest(hashed.identity) != nil {
+		return false
+	}
+	d.executions.add(new(h.executionOf(rec, &hashed)))
+	d.changed = true
+	v.add(h.Layout, rec)
+	return true
+}
+
+// KeepState changes a record as History.Admit has done if it has set Report.StateOnly.
+func (l *Layout) KeepState(rec []byte, r *Report) {
+	put := func(f *schema.Member, v int64) { _ = l.schema.PutBits(rec, f.Index, v) } // the Mapper has checked them
+	if r.Kind == shapes.Execute {
+		put(&l.kind, int64(shapes.Memo))
+		put(&l.px, 0)
+		put(&l.qty, r.totals.Quantity)
+	}
+	for i := range l.feeFields {
+		put(&l.feeFields[i], 0)
+	}
+	put(&l.flags, int64(fixrecord.Status|r.memoFlags))
+	clear(l.exec.Bytes(rec))
+	clear(l.ref.Bytes(rec))
+	l.KeepTotals(rec, &Report{Kind: shapes.Memo, Flags: r.memoFlags, totals: r.totals})
+}

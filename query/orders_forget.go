@@ -1,0 +1,210 @@
+package query
+
+import (
+	"encoding/binary"
+	"slices"
+
+	"example.com/ledger/internal/keytable"
+)
+
+// This file removes orders from an orderTable.
+
+// The places of the nameTables of an orderTable.
+const (
+	ofIDs = iota
+	ofClients
+)
+
+func (t *orderTable) nameTables() [2]*nameTable { return [2]*nameTable{t.ids, t.clients} }
+
+// keyOf returns the words of an ID without its scope.
+func (t *nameTable) keyOf(id nameID) string {
+	var key []byte
+	for _, word := range t.wordsOf(id) {
+		key = binary.LittleEndian.AppendUint64(key, word)
+	}
+	return string(key)
+}
+
+// eachOwnedName visits each ID with the last order that had it.
+func (t *orderTable) eachOwnedName(visit func(table int, id nameID, s *orderState)) {
+	for table, names := range t.nameTables() {
+		for id := range nameID(names.Len()) {
+			if s, _ := t.owner(names, id+1); s != nil {
+				visit(table, id+1, s)
+			}
+		}
+	}
+}
+
+// eachName visits the IDs that an order refers to. They may be 0.
+func (s *orderState) eachName(visit func(table int, id *nameID)) {
+	visit(ofIDs, &s.order)
+	visit(ofIDs, &s.accepted)
+	visit(ofClients, &s.client)
+	for i := 0; s.more != nil && i < len(s.more.former); i++ {
+		visit(s.more.former[i].table, &s.more.former[i].id)
+	}
+}
+
+// clear removes all orders, and keeps the numbers of the IDs.
+func (t *orderTable) clear() {
+	for n := range t.count {
+		t.recycle(t.states.at(n + 1))
+	}
+	for _, names := range t.nameTables() {
+		for id := range uint32(names.Len()) {
+			names.Value(id)[0] = 0
+		}
+	}
+	t.count, t.shared = 0, nil
+}
+
+func (t *orderTable) recycle(s *orderState) {
+	if s.more != nil {
+		t.spare = append(t.spare, s.more)
+		s.more = nil
+	}
+}
+
+// keepOnly removes the other orders, and the IDs that neither the rest nor some fills need. Both get new numbers.
+func (t *orderTable) keepOnly(keep func(*orderState) bool, fills ...[]orderEvent) error {
+	numbers := t.moveOrders(keep)
+	renumber := func(owner uint64) uint64 {
+		number := numbers[uint32(owner)]
+		if number == 0 {
+			return 0
+		}
+		return owner>>32<<32 | uint64(number)
+	}
+	t.entries = slices.DeleteFunc(t.entries, func(m orderMark) bool { return numbers[m.order] == 0 })
+	for i := range t.entries {
+		t.entries[i].order = numbers[t.entries[i].order]
+	}
+	var shared []sharedName
+	var owners []uint64
+	for name, owner := range t.shared {
+		if renumber(owner) != 0 {
+			shared, owners = append(shared, name), append(owners, renumber(owner))
+		}
+	}
+	t.mem.Release(int64(len(t.shared)-len(shared)) * sharedNameBytes)
+	eachName := func(visit func(table int, id *nameID)) {
+		for s := range t.all {
+			s.eachName(visit)
+		}
+		for i := range shared {
+			visit(shared[i].table, &shared[i].id)
+		}
+		for _, list := range fills {
+			for i := range list {
+				visit(ofIDs, &list[i].order)
+			}
+		}
+	}
+	for table, names := range t.nameTables() {
+		t.movers[table].begin(names, renumber)
+	}
+	eachName(func(table int, id *nameID) { t.movers[table].ids[*id] = *id })
+	for table, names := range t.nameTables() {
+		if err := t.movers[table].move(names); err != nil {
+			return err
+		}
+	}
+	eachName(func(table int, id *nameID) { *id = t.movers[table].ids[*id] })
+	clear(t.shared)
+	for i, name := range shared {
+		t.shared[name] = owners[i]
+	}
+	return nil
+}
+
+// moveOrders closes the ranks of the orders that stay. It returns the new number for each old one, or 0.
+func (t *orderTable) moveOrders(keep func(*orderState) bool) []uint32 {
+	numbers := sized(&t.numbers, int(t.count)+1)
+	clear(numbers)
+	kept, beforeGap := uint32(0), uint32(0)
+	for n := uint32(1); n <= t.count; n++ {
+		s := t.states.at(n)
+		if s.number != n { // it was merged into an earlier one
+			numbers[n] = numbers[s.number]
+			t.recycle(s)
+			continue
+		}
+		t.applyClears(s)
+		if !keep(s) {
+			t.horizon = max(t.horizon, s.last)
+			t.recycle(s)
+			continue
+		}
+		kept++
+		if n <= t.beforeGap {
+			beforeGap = kept
+		}
+		numbers[n], s.number = kept, kept
+		*t.states.at(kept), t.firsts[kept] = *s, t.firsts[n]
+	}
+	t.count, t.beforeGap, t.firsts = kept, beforeGap, t.firsts[:kept+1]
+	for _, marks := range t.clears {
+		t.mem.Release(int64(len(marks)) * amendedBytes)
+	}
+	t.clears = nil
+	return numbers
+}
+
+// A nameMover rebuilds a nameTable with some of its IDs.
+type nameMover struct {
+	ids    []nameID // by old number: first not 0 if the ID stays, and then its new number
+	old    []nameID
+	keys   [][]uint64
+	owners []uint64
+}
+
+// begin gives the IDs the new numbers of their orders, and marks those that still have one.
+func (m *nameMover) begin(names *nameTable, renumber func(owner uint64) uint64) {
+	clear(sized(&m.ids, names.Len()+1))
+	m.ids = m.ids[:names.Len()+1]
+	for id := range uint32(names.Len()) {
+		owner := &names.Value(id)[0]
+		*owner = renumber(*owner)
+		if *owner != 0 {
+			m.ids[id+1] = nameID(id + 1)
+		}
+	}
+}
+
+func (m *nameMover) move(names *nameTable) error {
+	if m.keys == nil {
+		m.keys = make([][]uint64, names.width())
+	}
+	for word := range m.keys {
+		m.keys[word] = m.keys[word][:0]
+	}
+	m.old, m.owners = m.old[:0], m.owners[:0]
+	for _, id := range m.ids {
+		if id == 0 {
+			continue
+		}
+		for word, v := range names.Key(uint32(id - 1)) {
+			m.keys[word] = append(m.keys[word], v)
+		}
+		m.old, m.owners = append(m.old, id), append(m.owners, names.Value(uint32(id - 1))[0])
+	}
+	names.Reset()
+	var fresh [keytable.Batch]uint32
+	batch := make([][]uint64, len(m.keys))
+	for from := 0; from < len(m.old); from += len(fresh) {
+		n := min(len(fresh), len(m.old)-from)
+		for word := range batch {
+			batch[word] = m.keys[word][from:][:n]
+		}
+		if err := names.Insert(batch, fresh[:n]); err != nil {
+			return err
+		}
+		for i, id := range fresh[:n] {
+			m.ids[m.old[from+i]] = nameID(id + 1)
+			names.Value(id)[0] = m.owners[from+i]
+		}
+	}
+	return nil
+}

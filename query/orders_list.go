@@ -1,0 +1,118 @@
+package query
+
+import (
+	"cmp"
+	"math"
+	"slices"
+)
+
+// This file makes the result of Orders.
+
+// selects reports whether an order passes all but OrderOptions.Open. rec is scratch.
+func (r *orderRun) selects(s *orderState, rec []byte) bool {
+	isOld := r.o.Since != nil && s.lastEvent < *r.o.Since
+	if !s.isSelected || isOld {
+		return false
+	}
+	if r.ofRow.All() {
+		return true
+	}
+	for i, value := range [...]int64{s.account, s.sym, int64(s.side), s.px, s.qty / r.own.qtyFactor} {
+		if i == ofSide && !r.own.side.IsStandard {
+			putValue(r.q.s, rec, &r.own.side.Codes, s.sidePlace)
+		} else if texts := r.own.texts[i]; texts != nil {
+			texts.put(r.own.members[i].Bytes(rec), value)
+		} else if m := &r.own.members[i]; m.Name != "" {
+			_ = r.q.s.PutBits(rec, m.Index, value) // it has come from that field
+		}
+	}
+	return r.ofRow.Match(rec)
+}
+
+func (r *orderRun) list() *OrderList {
+	l := &OrderList{Notes: map[string]int{}}
+	selectsAll := !r.o.Open && r.o.Since == nil && r.ofRow.All() && r.matches == nil
+	if selectsAll || r.fillCounts.matched == 0 {
+		l.Strays = r.fillCounts.strays + len(r.strays)
+	}
+	rec := make([]byte, r.q.s.Width())
+	for s := range r.all {
+		_, open := r.statusOf(s)
+		isExcluded := r.o.Open && open == 0
+		s.isSelected = !isExcluded && r.selects(s, rec)
+		if !s.isSelected {
+			continue
+		}
+		for note := range s.notes.all {
+			l.Notes[note]++
+		}
+		if open == openUnknown {
+			l.Unknown++
+			s.isSelected = !r.o.Open
+		}
+	}
+	l.All = func(yield func(*Order) bool) {
+		var o Order
+		for s := range r.all {
+			if s.isSelected && !yield(r.describe(&o, s)) {
+				return
+			}
+		}
+	}
+	return l
+}
+
+func (r *orderRun) statusOf(s *orderState) (status string, open int64) {
+	if r.holdsStates {
+		return s.reportedStatus()
+	}
+	return s.status()
+}
+
+// describe fills o and returns it.
+func (r *orderRun) describe(o *Order, s *orderState) *Order {
+	// These set values in place, because copying them took a tenth of a listing.
+	number := func(v *Value, n int64, scale uint8, isKnown bool) {
+		v.num, v.set, v.scale, v.digits = int192Of(n), isKnown, scale, scale
+	}
+	field := func(v *Value, column int, n int64, isKnown bool) {
+		m := &r.own.members[column]
+		v.num, v.scale, v.digits = int192Bits(uint64(n), m.Kind.Signed()), m.Scale, m.Scale
+		v.set = isKnown && m.Name != "" && !m.Kind.IsID()
+	}
+	o.ID, o.IDText = r.ids.describe(s.order, o.IDText[:0])
+	o.Client, o.ClientText = r.clients.describe(s.client, o.ClientText[:0])
+	field(&o.Account, ofAccount, s.account, true)
+	field(&o.Symbol, ofSymbol, s.sym, true)
+	field(&o.Side, ofSide, int64(s.side), true)
+	o.Side.set = r.own.members[ofSide].Name != "" // also if it is stored as text
+	o.AccountText = r.own.texts[ofAccount].appendText(o.AccountText[:0], s.account)
+	o.SymbolText = r.own.texts[ofSymbol].appendText(o.SymbolText[:0], s.sym)
+	o.SourceText = r.own.texts[ofSource].appendText(o.SourceText[:0], s.source)
+	field(&o.Source, ofSource, s.source, true)
+	field(&o.Price, ofPrice, s.px, s.px != 0)
+	number(&o.Quantity, s.qty, r.qtyScale, s.qty > 0)
+	status, open := r.statusOf(s)
+	o.Status = status
+	number(&o.Open, open, r.qtyScale, open >= 0)
+	knowsFills := s.notes&(noteNoFills|noteLegs|noteShrunk) == 0 && s.filled != unreported
+	hasPrices := r.fillsApart || !r.holdsStates
+	hasSurplus := s.more != nil && s.more.surplus > 0
+	number(&o.Filled, s.filled, r.qtyScale, knowsFills)
+	o.Average = Value{}
+	if knowsFills && hasPrices && !hasSurplus && s.notes&(noteUnpriced|noteUnstored) == 0 {
+		scale := cmp.Or(r.fills, r.own).members[ofPrice].Scale
+		o.Average = quotient(s.value, int192Of(s.filled), scale, scale+moreDigits)
+	}
+	number(&o.Entry, s.entry, 0, s.hasStart)
+	number(&o.Last, s.lastEvent, 0, true)
+	number(&o.FirstFill, s.firstFill, 0, s.firstFill != math.MaxInt64 && s.notes&noteUnstored == 0)
+	o.Notes = o.Notes[:0]
+	if s.notes&notesPrinted != 0 {
+		o.Notes = slices.AppendSeq(o.Notes, s.notes.all)
+	}
+	if r.o.Events != nil {
+		o.Events = slices.Compact(slices.Sorted(slices.Values(r.rare(s).events)))
+	}
+	return o
+}

@@ -1,0 +1,247 @@
+package query
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"iter"
+	"math"
+	"slices"
+
+	"example.com/ledger/stream"
+)
+
+// This file passes the events of the streams to an orderRun, in the order in which they apply.
+
+// pass replays the records in a fork of r, which prepare may adjust.
+func (r *orderRun) pass(ctx context.Context, prepare func(*orderRun) error) (*orderRun, error) {
+	for {
+		f := r.fork()
+		err := prepare(f)
+		if err == nil && f.isUnordered {
+			err = f.replaySorted(ctx)
+		} else if err == nil {
+			err = f.replay(ctx)
+		}
+		if f.isUnordered || !errors.Is(err, errReportsUnordered) {
+			return f, err
+		}
+		f.mem.Reset()
+		r.isUnordered = true
+	}
+}
+
+// fork returns a run with the same streams and no orders. Resetting its budget frees it.
+func (r *orderRun) fork() *orderRun {
+	f := *r
+	mem := r.q.budget.Step()
+	f.orderTable = newOrderTable(r.orderRules, mem, r.ids.empty(mem), r.clients.empty(mem))
+	f.own = r.own.fork(&f)
+	if r.fills != nil {
+		f.fills = r.fills.fork(&f)
+	}
+	return &f
+}
+
+// replay applies the records as they are stored. At the same time, a request comes before a fill.
+func (r *orderRun) replay(ctx context.Context) error {
+	if r.fills == nil {
+		return r.takeAll(ctx, r.own, nil)
+	}
+	next, stop := iter.Pull2(r.fills.batches(ctx))
+	defer stop()
+	takeFills := func(last int64) (err error) {
+		for more := true; more && err == nil; {
+			if len(r.waiting) == 0 {
+				r.waiting, err, more = next()
+				continue
+			}
+			if r.waiting[0].ts > last {
+				break
+			}
+			err = r.take(ctx, &r.waiting[0])
+			r.waiting = r.waiting[1:]
+		}
+		return err
+	}
+	if err := r.takeAll(ctx, r.own, takeFills); err != nil {
+		return err
+	}
+	if err := takeFills(math.MaxInt64); err != nil {
+		return err
+	}
+	return r.retryStrays(ctx)
+}
+
+// takeAll applies the events of a source. takeFills, unless nil, applies the fills up to a time.
+func (r *orderRun) takeAll(ctx context.Context, source *orderSource, takeFills func(last int64) error) error {
+	for events, err := range source.batches(ctx) {
+		for i := 0; i < len(events) && err == nil; i++ {
+			if takeFills != nil {
+				err = takeFills(events[i].ts - 1)
+			}
+			if err == nil {
+				err = r.take(ctx, &events[i])
+			}
+		}
+		if err == nil {
+			err = r.makeRoom(ctx)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// retryStrays applies the fills that have come before their orders, because the clock of the fills may be behind.
+func (r *orderRun) retryStrays(ctx context.Context) error {
+	early := r.strays
+	r.strays = r.strays[:0] // one that stays a stray moves to a place that has been read
+	for _, e := range early {
+		if err := r.take(ctx, &e); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// replaySorted is replay for logs that were not imported in the order of their times. It sorts one period at a time.
+func (r *orderRun) replaySorted(ctx context.Context) error {
+	const mostEvents = 1 << 18
+	size := int(min(max(r.mem.Limit()/16/footprint[orderEvent](), 1), mostEvents))
+	starts, afterGaps, err := r.own.periods(ctx, size)
+	if err != nil {
+		return err
+	}
+	var sorter eventSorter
+	for i, from := range starts {
+		to := int64(math.MaxInt64)
+		if i+1 < len(starts) {
+			to = starts[i+1] - 1
+		}
+		period := r.own.fork(r)
+		period.q.Where(Between("ts", from, to))
+		period.onMissing, period.afterGaps = nil, afterGaps
+		if from == to { // there may be any number, but they are in order
+			err = r.takeAll(ctx, period, nil)
+		} else {
+			err = sorter.takeAll(ctx, r, period)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// periods returns the starts of periods with about size records each, and the records that follow dropped ones.
+func (s *orderSource) periods(ctx context.Context, size int) (starts []int64, afterGaps map[recordPlace]bool, _ error) {
+	const samplesPerPeriod = 64
+	var samples []int64
+	afterGaps = map[recordPlace]bool{}
+	stride, next := max(size/samplesPerPeriod, 1), 0
+	for rows, err := range s.rows(ctx, "ts") {
+		if err != nil {
+			return nil, nil, err
+		}
+		if s.hasGap {
+			afterGaps[recordPlace{rows.Stream(0), rows.Seq(0)}], s.hasGap = true, false
+		}
+		for ; next < rows.Len(); next += stride {
+			if err := appendCharged(s.run.mem, &samples, rows.Bits(0)[next]); err != nil {
+				return nil, nil, err
+			}
+		}
+		next -= rows.Len()
+	}
+	slices.Sort(samples)
+	starts = []int64{math.MinInt64}
+	for i := samplesPerPeriod; i < len(samples); i += samplesPerPeriod {
+		start, last := samples[i], starts[len(starts)-1]
+		if start == last && start < math.MaxInt64 {
+			start++
+		}
+		if start > last {
+			starts = append(starts, start)
+		}
+	}
+	return starts, afterGaps, nil
+}
+
+// An eventSorter has the events of one period.
+type eventSorter struct {
+	events pagedList[orderEvent]
+	times  []timedIndex
+}
+
+type timedIndex struct {
+	ts    int64
+	index uint32
+}
+
+func (x *eventSorter) takeAll(ctx context.Context, r *orderRun, period *orderSource) error {
+	x.times = x.times[:0]
+	for events, err := range period.batches(ctx) {
+		if err == nil {
+			err = x.events.extend(r.mem, len(x.times)+len(events))
+		}
+		for i := 0; i < len(events) && err == nil; i++ {
+			index := uint32(len(x.times))
+			*x.events.at(index) = events[i]
+			err = appendCharged(r.mem, &x.times, timedIndex{events[i].ts, index})
+		}
+		if err != nil {
+			return err
+		}
+	}
+	slices.SortFunc(x.times, func(a, b timedIndex) int {
+		if a.ts != b.ts {
+			return cmp.Compare(a.ts, b.ts)
+		}
+		return cmp.Compare(a.index, b.index)
+	})
+	for i, next := range x.times {
+		if i == len(x.times)*7/8 {
+			r.markIdle()
+		}
+		if err := r.take(ctx, x.events.at(next.index)); err != nil {
+			return err
+		}
+	}
+	return r.makeRoom(ctx)
+}
+
+// rows scans the records of a source, and takes note of the dropped ones.
+func (s *orderSource) rows(ctx context.Context, fields ...string) iter.Seq2[*Rows, error] {
+	if s.run.o.OnMissing != nil {
+		s.q.OnMissing(func(d *stream.DroppedError) {
+			s.hasGap = s.afterGaps == nil
+			if s.onMissing != nil {
+				s.onMissing(d)
+			}
+		})
+	}
+	return s.q.withHistory().storedRows(ctx, fields...)
+}
+
+// batches yields the events. Each batch is valid until the next.
+func (s *orderSource) batches(ctx context.Context) iter.Seq2[[]orderEvent, error] {
+	return func(yield func([]orderEvent, error) bool) {
+		var events []orderEvent
+		for rows, err := range s.rows(ctx, s.fields...) {
+			if err == nil {
+				events, err = s.read(events[:0], rows)
+			}
+			if len(events) > 0 {
+				events[0].followsGap, s.hasGap = s.hasGap, false
+			}
+			for i := 0; len(s.afterGaps) > 0 && i < len(events); i++ {
+				events[i].followsGap = s.afterGaps[events[i].recordPlace]
+			}
+			if !yield(events, err) || err != nil {
+				return
+			}
+		}
+	}
+}
