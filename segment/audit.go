@@ -5,6 +5,7 @@ import (
 	"errors"
 
 	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/parallel"
 	"example.com/ledger/schema"
 	"github.com/klauspost/crc32"
 )
@@ -90,7 +91,7 @@ func (a *audit) columns() error {
 		if err := a.ctx.Err(); err != nil {
 			return err
 		}
-		disk.PaceMemory(len(v.stored(c)))
+		parallel.GiveWay()
 		a.add(a.zeros(end, v.geo.Offset(c)))
 		a.add(a.column(c, foot.Columns[c]))
 		end = v.geo.Offset(c) + int64(len(v.stored(c)))
@@ -167,6 +168,7 @@ func (a *audit) rows(g Segment) error {
 		if err := a.ctx.Err(); err != nil {
 			return err
 		}
+		parallel.GiveWay()
 		n := min(auditRows, g.n-at)
 		b := g.rows[at*width : (at+n)*width]
 		sum = crc32.Update(sum, crc32.IEEETable, b)

@@ -409,12 +409,12 @@ func (b *backup) bring(p Part) (has bool, err error) {
 		return false, err
 	}
 	path := filepath.Join(b.dest, segment.Name(uint64(p.First)))
-	err = streamdir.Replace(b.fsys, b.dest, filepath.Base(path), func(f disk.File) error {
+	err = streamdir.Replace(b.fsys, b.dest, filepath.Base(path), disk.Awaited(func(f disk.File) error {
 		if err := disk.Content(image)(f); err != nil {
 			return err
 		}
 		return b.readBack(path+disk.TempSuffix, h)
-	})
+	}))
 	if errors.Is(err, ErrCorrupt) && p.file != nil { // as a rule it was so before it was copied
 		err = cmp.Or(checkWhole(p.file.Unchecked()), err)
 	}

@@ -44,7 +44,7 @@ func (b *backup) base(snap *Snapshot) error {
 		b.report.Kept++
 		return nil
 	}
-	err = streamdir.Replace(b.fsys, b.dest, image.Name(), func(f disk.File) error {
+	err = streamdir.Replace(b.fsys, b.dest, image.Name(), disk.Awaited(func(f disk.File) error {
 		if err := errors.Join(image.Verify(), b.ctx.Err()); err != nil {
 			return err
 		}
@@ -52,7 +52,7 @@ func (b *backup) base(snap *Snapshot) error {
 			return err
 		}
 		return verifyBase(b.fsys, path+disk.TempSuffix, image.Header)
-	})
+	}))
 	if err != nil {
 		return err
 	}

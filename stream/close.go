@@ -48,8 +48,11 @@ func (s *Stream) Close() error {
 	<-s.group.done
 	<-s.ring.done
 	<-s.sealer.done
+	s.deleteObsoleteOrReport() // sooner than the background would
 	<-s.obsoleteFiles.done
-	s.obsoleteFiles.using.Lock() // a Retain that was under way has ended
+	s.obsoleteFiles.asked.Lock() // a Retain that was under way has ended
+	defer s.obsoleteFiles.asked.Unlock()
+	s.obsoleteFiles.using.Lock()
 	defer s.obsoleteFiles.using.Unlock()
 	s.keys.await()
 	s.keys.changes.Add(1)

@@ -147,12 +147,12 @@ func (s *Stream) emit(v Event) {
 
 // checkRoom reports when the disk is nearly full, once until there is room again.
 // It is called between seals, not under mu.
-func (s *Stream) checkRoom(least int64) {
+func (s *Stream) checkRoom(least int64) (low bool) {
 	free, err := s.fsys.Free(s.dir)
 	if err != nil {
-		return // not all file systems say
+		return false // not all file systems say
 	}
-	low := free < least
+	low = free < least
 	s.mu.Lock()
 	was := s.lowDisk
 	s.lowDisk = low
@@ -160,4 +160,5 @@ func (s *Stream) checkRoom(least int64) {
 	if low && !was {
 		s.emit(Event{Kind: EventLowDisk, Bytes: free})
 	}
+	return low
 }

@@ -60,6 +60,7 @@ func (r *Reader) buildIndex(ctx context.Context, o IndexOptions) (none IndexStat
 	if err != nil {
 		return none, err
 	}
+	place.Awaited = true
 	b := &index.Builder{Place: place, Cache: &snap.v.owner.index, Source: indexSource{snap},
 		Fields: settings.Fields(snap.Versions()), Capacity: info.Capacity, KeepFree: lowDiskBelow(info), Pause: ctx.Err}
 	defer b.Cache.Expire()

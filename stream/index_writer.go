@@ -140,10 +140,11 @@ func (s *Stream) updateIndex(from, mergeMax uint64, pause func() error) error {
 
 func (s *Stream) extendIndex(from, mergeMax uint64, pause func() error) error {
 	s.mu.Lock()
-	info, lowDisk := s.info, s.lowDisk
+	info, lowDisk, closing := s.info, s.lowDisk, s.closed
 	s.mu.Unlock()
 	b := &index.Builder{Place: s.gone.indexPlace(), Cache: &s.versions.index, Capacity: info.Capacity,
 		MergeMax: mergeMax, Pause: pause}
+	b.Awaited = closing
 	if err := chooseFields(b, info); err != nil || b.Fields == 0 {
 		return err
 	}

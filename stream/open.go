@@ -130,7 +130,7 @@ func create(fsys disk.FS, dir string, o Options) error {
 			}
 		}
 	}
-	if err := journal.Make(fsys, dir, 0, o.Capacity, info.stored().Width()); err != nil {
+	if err := journal.MakeFirst(fsys, dir, o.Capacity, info.stored().Width()); err != nil {
 		return err
 	}
 	if err := makeCursors(fsys, dir); err != nil {
@@ -210,7 +210,7 @@ func open(fsys disk.FS, dir string, lock io.Closer, created bool, o OpenOptions)
 	s.startTicksLocked()
 	s.kickMaker()
 	s.kickSealer()
-	s.applyPolicyLocked()
+	s.applyPolicyLocked(true)
 	s.mu.Unlock()
 	s.tierStart, s.evidenceStart = o.Tier, o.Evidence
 	s.startEvidence() // first: the others may drop records

@@ -3,10 +3,8 @@ package stream
 import (
 	"errors"
 	"fmt"
-	"io/fs"
 	"slices"
 	"strings"
-	"sync"
 	"time"
 
 	"example.com/ledger/internal/disk"
@@ -14,71 +12,6 @@ import (
 	"example.com/ledger/retention"
 	"example.com/ledger/segment"
 )
-
-// A retiredFile is a segment or a base file that drops.json no longer needs.
-type retiredFile interface {
-	Path() string
-	Evict() bool
-}
-
-// obsoleteFiles unlinks files that retention took, when no snapshot shows them.
-type obsoleteFiles struct {
-	using sync.Mutex // one retention at a time
-
-	mu    sync.Mutex
-	files []retiredFile     // to be unlinked
-	late  func(retiredFile) // unlinks one after the stream was closed; nil before
-
-	work chan struct{} // holds one: there are files
-	stop chan struct{}
-	done chan struct{}
-}
-
-// add takes a file that no version shows any more. The last snapshot that did may
-// have been closed anywhere, so it waits for nothing.
-func (o *obsoleteFiles) add(f retiredFile) {
-	o.mu.Lock()
-	late := o.late
-	if late == nil {
-		o.files = append(o.files, f)
-	}
-	o.mu.Unlock()
-	if late != nil {
-		late(f)
-		return
-	}
-	select {
-	case o.work <- struct{}{}:
-	default:
-	}
-}
-
-// postpone takes back a file that a reader has open, for a later attempt.
-func (o *obsoleteFiles) postpone(f retiredFile) {
-	o.mu.Lock()
-	defer o.mu.Unlock()
-	o.files = append(o.files, f)
-}
-
-func (o *obsoleteFiles) take() []retiredFile {
-	o.mu.Lock()
-	defer o.mu.Unlock()
-	files := o.files
-	o.files = nil
-	return files
-}
-
-// end makes what snapshots release from now on be unlinked by late, and so what is left.
-func (o *obsoleteFiles) end(late func(retiredFile)) {
-	o.mu.Lock()
-	o.late = late
-	files := o.files
-	o.files = nil
-	o.mu.Unlock()
-	for _, f := range files {
-		late(f)
-	}
-}
 
 // Retain drops the sealed segments that the policy chooses, whole, and returns
 // them. The active segment stays. Their numbers are in drops.json, on disk,
@@ -133,12 +66,18 @@ func (s *Stream) awaitSealer() error {
 
 // retain is Retain of what is sealed now; on a tiered stream, of what sure has.
 func (s *Stream) retain(p retention.Policy, dryRun bool, sure []retention.Dropped) ([]retention.Dropped, error) {
+	s.obsoleteFiles.asked.Lock()
+	defer s.obsoleteFiles.asked.Unlock()
 	s.obsoleteFiles.using.Lock()
 	defer s.obsoleteFiles.using.Unlock()
-	return s.retainInTurn(p, dryRun, sure)
+	dropped, err := s.retainInTurn(p, dryRun, sure)
+	if err != nil || dryRun {
+		return dropped, err
+	}
+	return dropped, s.deleteObsoleteAside()
 }
 
-// retainInTurn is retain for a caller that holds obsoleteFiles.using.
+// retainInTurn is retain without the unlinking, for a caller that holds obsoleteFiles.using.
 func (s *Stream) retainInTurn(p retention.Policy, dryRun bool, sure []retention.Dropped) ([]retention.Dropped, error) {
 	chosen, at, err := s.choose(p)
 	if err != nil {
@@ -170,7 +109,7 @@ func (s *Stream) retainInTurn(p retention.Policy, dryRun bool, sure []retention.
 	if len(readers) > 0 {
 		s.noteUnread(chosen, readers)
 	}
-	return chosen, s.deleteObsolete()
+	return chosen, nil
 }
 
 // dropEvent reports segments that have been dropped.
@@ -319,95 +258,21 @@ func (s *Stream) replaceDrops(drops metafile.Drops, gone map[uint64]bool) error 
 	return nil
 }
 
-// deleteObsoleteFiles unlinks in the background what snapshots have given back.
-func (s *Stream) deleteObsoleteFiles() {
-	defer close(s.obsoleteFiles.done)
-	var retry <-chan time.Time
-	if disk.KeepsOpenFiles(s.fsys) { // nothing tells the writer when a reader closes a file
-		retry = time.Tick(retainInterval)
-	}
-	for {
-		select {
-		case <-s.obsoleteFiles.stop:
-			return
-		case <-s.obsoleteFiles.work:
-		case <-retry:
-		}
-		s.deleteObsoleteOrReport()
-	}
-}
-
-// deleteObsoleteOrReport is deleteObsolete for the background, where a failure is an event.
-func (s *Stream) deleteObsoleteOrReport() {
-	s.obsoleteFiles.using.Lock()
-	defer s.obsoleteFiles.using.Unlock()
-	if err := s.deleteObsolete(); err != nil {
-		s.emit(Event{Kind: EventRetained,
-			Err: fmt.Errorf("retired files stay until the next open: %w", err)})
-	}
-}
-
-// deleteLate unlinks a file that a snapshot held beyond Close. The lock may be another
-// writer's by then, and the directory another stream's: so drops.json is asked again.
-// What stays is unlinked at the next Open.
-func (s *Stream) deleteLate(f retiredFile) {
-	var dropped bool
-	if g, isSegment := f.(*segment.File); isSegment {
-		dropped = errors.Is(s.gone.of(g.Header()), ErrDropped)
-	} else {
-		dropped = s.gone.replacedBase(f.Path())
-	}
-	if dropped {
-		f.Evict()
-		_ = s.fsys.Remove(f.Path())
-	}
-}
-
-// deleteObsolete unlinks what no snapshot shows any more. What it can't unlink is
-// unlinked at the next Open, as drops.json names it.
-func (s *Stream) deleteObsolete() error {
-	files := s.obsoleteFiles.take()
-	if len(files) == 0 {
-		return nil
-	}
-	isPaced := s.Info().Durability != Replicated // a node's appends wait for its drops
-	var errs []error
-	for _, f := range files {
-		if isPaced {
-			disk.Pace(disk.PieceBytes)
-		}
-		f.Evict()
-		err := s.fsys.Remove(f.Path())
-		if errors.Is(err, disk.ErrInUse) {
-			s.obsoleteFiles.postpone(f)
-		} else if err != nil && !errors.Is(err, fs.ErrNotExist) {
-			errs = append(errs, err)
-		}
-	}
-	if err := s.fsys.SyncDir(s.dir); err != nil {
-		s.mu.Lock()
-		s.poison(err)
-		s.mu.Unlock()
-		errs = append(errs, err)
-	}
-	s.keepReserve()
-	return errors.Join(errs...)
-}
-
 // lowDiskBelow returns the free space below which a disk is low: room for a few segments.
 func lowDiskBelow(info Info) int64 {
 	return 4 * int64(info.Capacity) * int64(info.Versions().Newest().Stored.Width())
 }
 
-// applyPolicyLocked applies the standing policy. Under mu, which it releases meanwhile.
-func (s *Stream) applyPolicyLocked() {
+// applyPolicyLocked applies the standing policy. Under mu, which it releases meanwhile. Unless a caller
+// waits, or the next segment may need the space, it leaves the files to deleteObsoleteFiles.
+func (s *Stream) applyPolicyLocked(isAwaited bool) {
 	signed, least := s.info.Evidence, lowDiskBelow(s.info)
 	s.mu.Unlock()
 	defer s.mu.Lock()
-	s.checkRoom(least)
+	isLow := s.checkRoom(least)
 	s.compactor.noteSealed()
 	if !signed {
-		s.applyPolicyUnasked()
+		s.applyPolicyUnasked(isAwaited || isLow)
 	} else if e := s.evidence.Load(); e != nil {
 		(*e).Sealed() // it applies the policy after its checkpoint, so the sealer does not wait for that
 	}

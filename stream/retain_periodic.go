@@ -44,7 +44,7 @@ func (s *Stream) retainPeriodically() {
 		}
 		due, err := s.droppable(info.Retention)
 		if len(due) > 0 {
-			err = s.retainByPolicy()
+			err = s.retainByPolicy(false)
 		}
 		if errors.Is(err, ErrClosed) || errors.Is(err, ErrPoisoned) {
 			return
@@ -89,18 +89,18 @@ func (internalAPI) Droppable(s *Stream, p retention.Policy) ([]retention.Dropped
 }
 
 // applyPolicyUnasked is applyPolicy, unless the stream is open for maintenance.
-func (s *Stream) applyPolicyUnasked() {
+func (s *Stream) applyPolicyUnasked(unlinks bool) {
 	if !s.maintenance {
-		s.applyPolicy()
+		s.applyPolicy(unlinks)
 	}
 }
 
 // applyPolicy applies the standing policy. A failure is an event.
-func (s *Stream) applyPolicy() {
+func (s *Stream) applyPolicy(unlinks bool) {
 	if s.ownPolicy().IsZero() { // the sealer must not wait for the turn without need
 		return
 	}
-	if err := s.retainByPolicy(); !errors.Is(err, ErrClosed) {
+	if err := s.retainByPolicy(unlinks); !errors.Is(err, ErrClosed) {
 		s.noteOutcome(jobRetain, failure(EventRetained, "retention failed and will be retried after the next seal", err))
 	}
 }
@@ -118,11 +118,15 @@ func (s *Stream) ownPolicy() retention.Policy {
 }
 
 // retainByPolicy reads the policy only when it has the turn, so it never applies one that has been replaced.
-func (s *Stream) retainByPolicy() error {
+// Unless it unlinks the files, the background does.
+func (s *Stream) retainByPolicy(unlinks bool) error {
 	s.obsoleteFiles.using.Lock()
 	defer s.obsoleteFiles.using.Unlock()
 	_, err := s.retainInTurn(s.ownPolicy(), false, nil)
-	return err
+	if err != nil || !unlinks {
+		return err
+	}
+	return s.deleteObsolete()
 }
 
 // suspendPolicy waits for a drop that is under way, and prevents further ones. A change of the policy may come with
@@ -141,7 +145,7 @@ func (internalAPI) ForMaintenance(o OpenOptions) OpenOptions {
 }
 
 // ApplyPolicy applies the standing policy now.
-func (internalAPI) ApplyPolicy(s *Stream) { s.applyPolicy() }
+func (internalAPI) ApplyPolicy(s *Stream) { s.applyPolicy(true) }
 
 // Signed tells the engine that a checkpoint covers its sealed segments.
-func (internalAPI) Signed(s *Stream) { s.applyPolicyUnasked() }
+func (internalAPI) Signed(s *Stream) { s.applyPolicyUnasked(true) }

@@ -10,6 +10,7 @@ import (
 	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/format/journal"
 	"example.com/ledger/internal/format/producer"
+	"example.com/ledger/internal/parallel"
 )
 
 // A ring is the stream's journals. Each is backing a segment in memory, or
@@ -311,6 +312,7 @@ func newRows(n int) []byte {
 	b := make([]byte, n)
 	for i := 0; i < n; i += 4096 {
 		b[i] = 0
+		parallel.GiveWayAlways()
 	}
 	return b
 }

@@ -74,7 +74,7 @@ func (s *Stream) sealSegments() {
 			continue
 		}
 		s.indexer.noteChange()
-		s.applyPolicyLocked()
+		s.applyPolicyLocked(false)
 		if s.counts.seals%catalogueEvery == 0 {
 			s.cataloguer.wake()
 		}
@@ -203,6 +203,14 @@ func (s *Stream) replaceLocked(m *memtable, f *segment.File, synced bool) {
 // returns when all that was appended before is in sealed files. On a stream
 // with nothing in memory it does nothing.
 func (s *Stream) Seal() error {
+	err := s.sealActive()
+	if err == nil && !s.ownPolicy().IsZero() {
+		s.deleteObsoleteOrReport() // what the policy has dropped meanwhile
+	}
+	return err
+}
+
+func (s *Stream) sealActive() error {
 	s.mu.Lock()
 	if err := s.usable(); err != nil {
 		s.mu.Unlock()

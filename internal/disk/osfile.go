@@ -13,8 +13,9 @@ type osFile struct {
 	raw   syscall.RawConn
 	syncs *atomic.Uint64 // counts them; nil where nobody asks
 
-	isNew  bool         // Make is filling it
-	unsent atomic.Int64 // bytes written since the last piece
+	filling filling      // set by Make
+	unsent  atomic.Int64 // bytes written since the last piece or step
+	step    atomic.Int64 // bytes that a sync is worth; 0 before the first
 
 	markQuery markQuery
 }
@@ -32,7 +33,13 @@ func (f *osFile) ReadAt(p []byte, off int64) (int, error) {
 }
 
 func (f *osFile) WriteAt(p []byte, off int64) (int, error) {
-	if f.isNew && processPacer.until.Load() != 0 {
+	switch {
+	case f.filling == fillAtOnce:
+	case processPacer.until.Load() == 0:
+		giveWayAt(off)
+	case f.filling == fillInSteps:
+		return f.writeInSteps(p, off)
+	default:
 		return f.writeInPieces(p, off)
 	}
 	n, err := f.f.WriteAt(p, off)

@@ -5,17 +5,22 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"example.com/ledger/internal/parallel"
 )
 
 // A small sync takes as long as the disk needs for everything ahead of it, and a goroutine that waits for the
-// network is not noticed while all processors are busy. So while callers wait for synced appends, bulk work is done
-// in pieces, at a rate that follows that of the appends. The pace is the process's, as the processors are.
-// ADR 0084 has the reasons.
+// network is not noticed while all processors are busy. So while callers wait for synced appends, bulk work that
+// nobody awaits is done in pieces, at a rate that follows that of the appends. The pace is the process's, as the
+// processors are. ADR 0084 has the reasons.
 const (
 	// PieceBytes is how much paced work writes or sends at once, at the lowest rate.
 	PieceBytes = 64 << 10
 	// unpacedBytes is how much is written before looking again whether work is paced.
 	unpacedBytes = 1 << 20
+	// stepBytes is how much awaited work leaves to one sync. Where syncs are slow it leaves more, to keep stepRate.
+	stepBytes = 256 << 10
+	stepRate  = 128 << 20 // bytes per second
 	// memoryDiscount is how many bytes of work in memory count as one that is written.
 	memoryDiscount = 4
 	// networkDiscount is the same for bytes that are sent.
@@ -61,12 +66,16 @@ var (
 )
 
 // Appended says that callers have waited for appends of so many bytes.
-func Appended(bytes int64) { processPacer.appended(time.Since(processStart), bytes) }
+func Appended(bytes int64) {
+	processPacer.appended(time.Since(processStart), bytes)
+	parallel.NoteAppend()
+}
 
 // Synced is Appended for a sync that has just ended.
 func Synced(began time.Time, bytes int64) {
 	if took := time.Since(began); took > instantSync {
 		processPacer.synced(time.Since(processStart), took, bytes)
+		parallel.NoteAppend()
 	}
 }
 
@@ -80,7 +89,10 @@ func Light() bool {
 }
 
 // Pace waits until so many bytes of bulk work may be written.
-func Pace(bytes int) { time.Sleep(processPacer.reserve(time.Since(processStart), bytes)) }
+func Pace(bytes int) {
+	time.Sleep(processPacer.reserve(time.Since(processStart), bytes))
+	parallel.GiveWayAlways()
+}
 
 // PaceMemory is Pace for bytes that are only encoded or checked.
 func PaceMemory(bytes int) { Pace(bytes / memoryDiscount) }
@@ -163,14 +175,88 @@ func (f *osFile) writeInPieces(b []byte, off int64) (written int, _ error) {
 			Pace(size)
 			f.startWriteback(0, 0)
 		}
-		n, err := f.f.WriteAt(b[written:min(len(b), written+size)], off+int64(written))
+		n, err := f.writePiece(b[written:], size, off+int64(written))
 		written += n
-		f.unsent.Add(int64(n))
 		if err != nil {
-			return written, Classify(err)
+			return written, err
 		}
 	}
 	return written, nil
+}
+
+// A filling is how a new file is written beside synced appends.
+type filling int
+
+const (
+	fillAtOnce filling = iota
+	fillPaced
+	fillInSteps
+)
+
+// AtOnce returns a fill that is not paced, for a single file that a caller waits for.
+func AtOnce(fill func(File) error) func(File) error { return fillAs(fillAtOnce, fill) }
+
+// Awaited returns a fill for a long copy that a caller waits for. It never sleeps. Beside synced appends it syncs after
+// each small step, so the device sets its rate, and an append waits for one step at most.
+func Awaited(fill func(File) error) func(File) error { return fillAs(fillInSteps, fill) }
+
+func fillAs(how filling, fill func(File) error) func(File) error {
+	return func(f File) error {
+		if host, ok := f.(*osFile); ok {
+			host.filling = how
+		}
+		return fill(f)
+	}
+}
+
+// writeInSteps is WriteAt for an Awaited fill. The last step is left to the sync of Make.
+func (f *osFile) writeInSteps(b []byte, off int64) (written int, _ error) {
+	for written < len(b) {
+		size := unpacedBytes
+		if _, paces := processPacer.load(time.Since(processStart)); paces {
+			if err := f.endFullStep(); err != nil {
+				return written, err
+			}
+			size = stepBytes
+		}
+		n, err := f.writePiece(b[written:], size, off+int64(written))
+		written += n
+		if err != nil {
+			return written, err
+		}
+	}
+	return written, nil
+}
+
+// endFullStep syncs if a step has been written. The quickest sync of the file sizes its further steps.
+func (f *osFile) endFullStep() error {
+	step := f.step.Load()
+	if f.unsent.Load() < max(stepBytes, step) {
+		return nil
+	}
+	f.unsent.Store(0)
+	began := time.Now()
+	err := f.DataSync()
+	fits := 1 + int64(time.Since(began).Seconds()*stepRate)
+	if step == 0 || fits < step {
+		f.step.Store(fits)
+	}
+	return err
+}
+
+// writePiece writes at most size bytes of b.
+func (f *osFile) writePiece(b []byte, size int, off int64) (int, error) {
+	giveWayAt(off)
+	n, err := f.f.WriteAt(b[:min(len(b), size)], off)
+	f.unsent.Add(int64(n))
+	return n, Classify(err)
+}
+
+// giveWayAt precedes a write to a new file. A small file has only one, and appends may wait for it.
+func giveWayAt(off int64) {
+	if off > 0 {
+		parallel.GiveWayAlways()
+	}
 }
 
 // StartWriteback asks the system to write a range of f to the disk now. It is a hint and makes nothing durable.

@@ -5,6 +5,7 @@ import (
 	"math/rand/v2"
 	"os"
 	"path/filepath"
+	"sync/atomic"
 	"testing"
 	"time"
 )
@@ -80,8 +81,8 @@ func TestFilesWrittenInPiecesAreWhole(t *testing.T) {
 		for _, size := range []int{1, PieceBytes, PieceBytes + 1, unpacedBytes + zeroPiece + 1} {
 			content := make([]byte, size)
 			_, _ = rand.NewChaCha8([32]byte{}).Read(content)
-			fills := []func(File) error{Content(content), Zeros(int64(size))}
-			for i, want := range [][]byte{content, make([]byte, size)} {
+			fills := []func(File) error{Content(content), Zeros(int64(size)), Awaited(Content(content))}
+			for i, want := range [][]byte{content, make([]byte, size), content} {
 				if err := Make(OS(), path, true, fills[i]); err != nil {
 					t.Fatal(err)
 				}
@@ -90,6 +91,35 @@ func TestFilesWrittenInPiecesAreWhole(t *testing.T) {
 					t.Errorf("fill %d of %d bytes made other content, of %d bytes: %v", i, size, len(got), err)
 				}
 			}
+		}
+	}
+}
+
+func TestOnlyUnawaitedFilesTakeTurns(t *testing.T) {
+	t.Cleanup(func() { processPacer.until.Store(0) })
+	content := Content(make([]byte, 2*stepBytes))
+	const ended, lasts = 1, int64(24 * time.Hour)
+	for name, c := range map[string]struct {
+		fill       func(File) error
+		until      int64
+		takesTurns bool
+		syncs      uint64
+	}{
+		"in the background":       {content, lasts, true, 0},
+		"at once":                 {AtOnce(content), lasts, false, 0},
+		"awaited, beside appends": {Awaited(content), lasts, false, 1},
+		"awaited, alone":          {Awaited(content), ended, false, 0},
+	} {
+		processPacer = pacer{}
+		processPacer.until.Store(c.until)
+		var syncs atomic.Uint64
+		err := Make(OS(), filepath.Join(t.TempDir(), "file"), false, func(f File) error {
+			f.(*osFile).syncs = &syncs
+			return c.fill(f)
+		})
+		tookTurns := processPacer.next != 0
+		if err != nil || tookTurns != c.takesTurns || syncs.Load() != c.syncs {
+			t.Errorf("%s: took turns: %v; %d syncs; error %v", name, tookTurns, syncs.Load(), err)
 		}
 	}
 }

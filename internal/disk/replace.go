@@ -14,10 +14,7 @@ func Make(fsys FS, path string, sync bool, fill func(File) error) error {
 	if err != nil {
 		return err
 	}
-	if host, ok := f.(*osFile); ok {
-		host.isNew = true
-	}
-	err = fill(f)
+	err = fillAs(fillPaced, fill)(f)
 	if err == nil && sync {
 		err = f.Sync()
 	}

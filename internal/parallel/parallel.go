@@ -27,9 +27,10 @@ type Worker struct {
 	crew  *crew
 }
 
-// Yield pauses while more workers run than the limit allows. A long task calls it every few milliseconds, and must
-// not hold anything then that other tasks wait for.
+// Yield gives way to appends, and pauses while more workers run than the limit allows. A long task calls it every few
+// milliseconds, and must not hold anything then that other tasks wait for.
 func (w Worker) Yield() {
+	GiveWay()
 	c := w.crew
 	if c == nil || c.limit == nil {
 		return
@@ -66,6 +67,7 @@ func Each(ctx context.Context, workers, n int, task func(w Worker, i int) error)
 	workers = min(workers, n)
 	if workers <= 1 {
 		for i := range n {
+			GiveWay()
 			if err := task(Worker{}, i); err != nil {
 				return err
 			}

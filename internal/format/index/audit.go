@@ -76,12 +76,12 @@ func (a *audit) compare(position int, g segment.Segment) error {
 
 // sumsAgree reports whether the run has exactly the keys of the fields that h names.
 func (a *audit) sumsAgree(h head, position int, g segment.Segment) (bool, error) {
-	pairs, err := h.appendPairs(nil, g, position)
+	pairs, err := h.appendPairs(nil, g, position, awaitedPace)
 	if err != nil {
 		return false, err
 	}
 	sum := uint64(0)
-	for _, p := range new(sorter).distinct(pairs, 0) {
+	for _, p := range new(sorter).distinct(pairs, 0, awaitedPace) {
 		if !a.corrupt[a.slotOf(p)] {
 			sum += maphash.Comparable(a.seed, p)
 		}
@@ -103,7 +103,7 @@ func (a *audit) fieldsFound(position int, g segment.Segment) (Fields, error) {
 		}
 		only := a.head
 		only.Fields = 1 << m.Index
-		keys, err := only.appendPairs(nil, g, position)
+		keys, err := only.appendPairs(nil, g, position, awaitedPace)
 		if err != nil {
 			return 0, err
 		}

@@ -151,7 +151,7 @@ func (b *Builder) Add(s Segment, g segment.Segment) error {
 		return err
 	}
 	h := head{Fields: b.Fields, HashBits: hashBitsFor(b.Capacity)}
-	pairs, err := h.appendPairs(b.pairs, g, len(b.batch))
+	pairs, err := h.appendPairs(b.pairs, g, len(b.batch), b.pace())
 	if err != nil {
 		return err
 	}
@@ -199,7 +199,7 @@ func (b *Builder) flush() error {
 	if len(b.batch) == 0 {
 		return nil
 	}
-	pairs := b.sorter.distinct(b.pairs, 0)
+	pairs := b.sorter.distinct(b.pairs, 0, b.pace())
 	if free, err := b.FS.Free(b.Dir); err == nil && free-pairBytesMax*int64(len(pairs)) < b.KeepFree {
 		b.pairs = append(b.pairs[:0], pairs...) // for a later try
 		return fmt.Errorf("%w: the index stops at record %d, and leaves %d bytes to appends", disk.ErrNoSpace,

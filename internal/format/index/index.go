@@ -18,6 +18,8 @@ type Place struct {
 	FS     disk.FS
 	Dir    string
 	Stream [16]byte
+
+	Awaited bool // a caller waits for the runs that are built, so that is not paced
 }
 
 func (p Place) folder() string { return filepath.Join(p.Dir, Folder) }

@@ -8,6 +8,7 @@ import (
 
 	"example.com/ledger/internal/access"
 	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/parallel"
 	"example.com/ledger/schema"
 	"example.com/ledger/segment"
 )
@@ -32,14 +33,14 @@ func mix(x uint64) uint64 {
 const keyBlock = 1024
 
 // appendPairs appends a pair for each value of the run's fields in a segment, apart from empty IDs.
-func (h *head) appendPairs(dst []pair, g segment.Segment, position int) ([]pair, error) {
+func (h *head) appendPairs(dst []pair, g segment.Segment, position int, pace pace) ([]pair, error) {
 	g = g.Stored()
 	for _, m := range g.Schema().Members() {
 		if !h.Fields.Has(m.Index) {
 			continue
 		}
 		err := disk.Guard(func() (err error) {
-			dst, err = h.appendField(dst, g, m, position)
+			dst, err = h.appendField(dst, g, m, position, pace)
 			return err
 		})
 		if err != nil {
@@ -49,7 +50,7 @@ func (h *head) appendPairs(dst []pair, g segment.Segment, position int) ([]pair,
 	return dst, nil
 }
 
-func (h *head) appendField(dst []pair, g segment.Segment, m schema.Member, position int) ([]pair, error) {
+func (h *head) appendField(dst []pair, g segment.Segment, m schema.Member, position int, pace pace) ([]pair, error) {
 	n := min(keyBlock, g.Len())
 	scratch, present, hashes := make([]uint64, n), make([]uint64, n), make([]uint64, n)
 	seed, from, dense := sharedWords(g, m)
@@ -72,8 +73,19 @@ func (h *head) appendField(dst []pair, g segment.Segment, m schema.Member, posit
 	return dst, nil
 }
 
-// pace leaves the processor to synced appends during a pass over so many pairs.
-func pace(pairs int) {
+// A pace leaves the processor to appends during a pass over so many pairs.
+type pace func(pairs int)
+
+func awaitedPace(int) { parallel.GiveWay() }
+
+func (p Place) pace() pace {
+	if p.Awaited {
+		return awaitedPace
+	}
+	return backgroundPace
+}
+
+func backgroundPace(pairs int) {
 	const bytesEach = 32 // of a seal's work, which takes about as long
 	disk.PaceMemory(bytesEach * pairs)
 }
@@ -150,7 +162,7 @@ const (
 
 // distinct returns the distinct pairs in order, valid until the next call. They all have the same top shared bits.
 // It overwrites pairs.
-func (s *sorter) distinct(pairs []pair, shared uint8) []pair {
+func (s *sorter) distinct(pairs []pair, shared uint8, pace pace) []pair {
 	s.out = slices.Grow(s.out[:0], len(pairs))[:len(pairs)]
 	if len(pairs) <= cachedPairs {
 		pace(len(pairs))

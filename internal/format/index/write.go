@@ -34,7 +34,7 @@ func (p Place) writeRun(h head, list []Segment, fill func(*runWriter) error) (*r
 	h.SlotBits = slotBitsFor(h.Pairs)
 	start, digest := h.encode()
 	path := filepath.Join(p.folder(), h.name())
-	err := disk.Make(p.FS, path+disk.TempSuffix, len(list) >= syncedFrom, func(f disk.File) error {
+	write := func(f disk.File) error {
 		w := &runWriter{head: h, codec: newSlotCodec(&h, digest), at: h.offsetAt(h.slots() + 1)}
 		w.offsets = bufio.NewWriter(io.NewOffsetWriter(f, 0))
 		w.data = bufio.NewWriterSize(io.NewOffsetWriter(f, w.at), runfile.Sequential)
@@ -44,7 +44,11 @@ func (p Place) writeRun(h head, list []Segment, fill func(*runWriter) error) (*r
 			return err
 		}
 		return errors.Join(w.data.Flush(), w.offsets.Flush())
-	})
+	}
+	if p.Awaited {
+		write = disk.Awaited(write)
+	}
+	err := disk.Make(p.FS, path+disk.TempSuffix, len(list) >= syncedFrom, write)
 	if err != nil {
 		return nil, err
 	}
@@ -162,7 +166,8 @@ func (p Place) merge(runs []*run, end uint64, pause func() error) (*run, error) 
 					return err
 				}
 			}
-			if err := w.put(sorted.distinct(pairs, shared), (step+1)<<(w.SlotBits-shared)); err != nil {
+			distinct := sorted.distinct(pairs, shared, p.pace())
+			if err := w.put(distinct, (step+1)<<(w.SlotBits-shared)); err != nil {
 				return err
 			}
 		}

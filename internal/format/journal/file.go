@@ -11,6 +11,7 @@ import (
 
 	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/packed"
+	"example.com/ledger/internal/parallel"
 )
 
 // Name is the file name of journal n of the ring.
@@ -32,6 +33,11 @@ func ParseName(name string) (n int, ok bool) {
 // error Make can be tried again.
 func Make(fsys disk.FS, dir string, n, capacity, width int) error {
 	return disk.Replace(fsys, filepath.Join(dir, Name(n)), disk.Zeros(Size(capacity, width)))
+}
+
+// MakeFirst is Make for a new stream, whose creator waits for it.
+func MakeFirst(fsys disk.FS, dir string, capacity, width int) error {
+	return disk.Replace(fsys, filepath.Join(dir, Name(0)), disk.AtOnce(disk.Zeros(Size(capacity, width))))
 }
 
 // WriteMode is how a journal's bytes are written: one file is written one way.
@@ -128,6 +134,7 @@ func (j *Journal) Touch() {
 		for i := 0; i < len(j.bytes); i += 4096 {
 			p := (*atomic.Uint32)(unsafe.Pointer(&j.bytes[i]))
 			p.Or(0)
+			parallel.GiveWayAlways()
 		}
 		return nil
 	})
