@@ -91,7 +91,7 @@ func (e *execution) joinShuffled() ([]*groups, error) {
 	p, j := e.p, e.p.join
 	tables := p.mem.Step()
 	defer tables.Reset()
-	x := newShuffle(e.ctx, p.division, tables)
+	x := newShuffle(e.q.sparing(e.ctx), p.division, tables)
 	defer x.close()
 	x.byTime = true
 	right, err := j.addRight(x, e.q.share)

@@ -394,7 +394,7 @@ func (c *cursor) windows(pt *part, w *walk, take func(sel []uint32, n int),
 	lo, hi, selected := c.lo, c.hi, 0
 	w.pass(pt.Len() - (hi - lo))
 	for more = true; more && lo < hi; {
-		if err := c.ctx.Err(); err != nil {
+		if err := c.proceed(); err != nil {
 			return false, err
 		}
 		size := w.window

@@ -117,7 +117,7 @@ func (d *directAggregation) add(lo, hi int, t *tree, n int64) error {
 	d.first, d.end = d.bound(&how)
 	for i, end := lo, 0; i < hi; i = end {
 		end = d.c.b.windowEnd(i, hi)
-		if err := d.c.ctx.Err(); err != nil {
+		if err := d.c.proceed(); err != nil {
 			return err
 		}
 		sel, count := d.c.pick(i, end, t)

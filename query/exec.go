@@ -130,7 +130,7 @@ func (e *execution) runAll() error {
 	if e.workers == 1 {
 		e.run(e.crew[0])
 	} else {
-		_ = parallel.Each(e.ctx, e.workers, e.workers, func(turn parallel.Worker, i int) error {
+		_ = parallel.Each(e.q.sparing(e.ctx), e.workers, e.workers, func(turn parallel.Worker, i int) error {
 			e.crew[i].turn = turn
 			e.run(e.crew[i])
 			return nil // e has the error

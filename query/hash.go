@@ -49,7 +49,7 @@ func (h *hashAggregation) add(lo, hi int, t *tree, timed bool, n int64) error {
 			end = min(end, i+sampleRun)
 			next = i + min(h.p.stride, hi-i)
 		}
-		if err := h.c.ctx.Err(); err != nil {
+		if err := h.c.proceed(); err != nil {
 			return err
 		}
 		sel, count := h.c.pick(i, end, early)

@@ -14,7 +14,7 @@ func (c *cursor) plain(lo, hi int, t *tree, steps []step, slots []int192) error 
 	b := c.b
 	for i, end := lo, 0; i < hi; i = end {
 		end = b.windowEnd(i, hi)
-		if err := c.ctx.Err(); err != nil {
+		if err := c.proceed(); err != nil {
 			return err
 		}
 		b.load(i, end)

@@ -129,7 +129,7 @@ func (p *positionRun) openShards(x *shuffle) ([]bookedShard, error) {
 }
 
 func (p *positionRun) bookShards(ctx context.Context, d division) ([]bookedShard, error) {
-	x := newShuffle(ctx, d, p.q.budget)
+	x := newShuffle(p.q.sparing(ctx), d, p.q.budget)
 	defer x.close()
 	fields := slices.Clone(p.fields)
 	x.byTime = p.all.several != nil

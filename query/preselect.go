@@ -50,14 +50,14 @@ func newPreselector(workers, share int) *preselector {
 	return &preselector{workers: min(workers, preselectorsMax), share: share}
 }
 
-func (q *Query) preselector() *preselector { return newPreselector(q.workersMax(), q.share) }
+func (q *Query) preselector() *preselector { return newPreselector(q.workersNow(), q.share) }
 
 // following returns a preselector for a walk that wants only the rows of some leads, which may be nil.
 func (q *Query) following(leads []lead) *preselector {
 	if leads == nil {
 		return q.preselector()
 	}
-	return &preselector{workers: min(q.workersMax(), preselectorsMax), share: q.share, leads: leads}
+	return &preselector{workers: min(q.workersNow(), preselectorsMax), share: q.share, leads: leads}
 }
 
 // opening returns p, for a walk whose caller reads further columns of the selected rows. p may be nil.
@@ -183,7 +183,7 @@ func (c *cursor) listedWindows(pt *part, rows []uint32, w *walk, take func(sel [
 		return false, err
 	}
 	for more = true; more && len(rows) > 0; more = give() {
-		if err := c.ctx.Err(); err != nil {
+		if err := c.proceed(); err != nil {
 			return false, err
 		}
 		var sel []uint32

@@ -161,8 +161,8 @@ func (q *Query) Top(n, agg int) *Query {
 	return q
 }
 
-// Workers sets how many goroutines work; 0 is as many as there are processors.
-// The result doesn't depend on it.
+// Workers sets how many goroutines work; 0 is as many as there are processors, or one fewer while
+// the process takes synced appends. The result doesn't depend on it.
 func (q *Query) Workers(n int) *Query {
 	q.workers = n
 	return q

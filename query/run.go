@@ -17,6 +17,7 @@ func (q *Query) Having(f GroupFilter) *Query {
 // Every, else a row for each group that has records, by key. It returns early if
 // ctx ends.
 func (q *Query) Run(ctx context.Context, aggs ...Agg) (*Result, error) {
+	ctx = q.sparing(ctx)
 	q, err := q.amendedFor(ctx, aggs)
 	if err != nil {
 		return nil, err

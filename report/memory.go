@@ -3,10 +3,10 @@ package report
 import (
 	"cmp"
 	"context"
-	"runtime"
 
 	"example.com/ledger/internal/budget"
 	"example.com/ledger/internal/listing"
+	"example.com/ledger/internal/parallel"
 	"example.com/ledger/internal/text/units"
 	"example.com/ledger/internal/wait"
 	"example.com/ledger/query"
@@ -66,7 +66,7 @@ const printerBytes = 4 << 20
 // has given up its slot by then, so it takes only a few, and pays for what a slow client keeps alive.
 func (x *execution) printers() int {
 	const most, mostAdmitted = 16, 4 // one goroutine writes their text
-	wanted := cmp.Or(int(x.args.number("workers")), runtime.GOMAXPROCS(0))
+	wanted := cmp.Or(int(x.args.number("workers")), parallel.Processors())
 	room := (x.memory.Limit() - x.memory.Used()) / printerBytes
 	if x.o.Admit == nil {
 		return min(wanted, 1+int(min(room, most-1)))

@@ -5,11 +5,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"runtime"
 	"slices"
 	"time"
 
 	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/parallel"
 	"example.com/ledger/internal/reading/follow"
 	"example.com/ledger/internal/wait"
 	"example.com/ledger/partition"
@@ -128,7 +128,7 @@ func (s *scanner) withView(ctx context.Context, f func(context.Context, *report.
 	}
 	s.workers = 1
 	if s.admit == nil && !s.request.Follow {
-		s.workers = runtime.GOMAXPROCS(0)
+		s.workers = parallel.Processors()
 	}
 	empty := s.request.To != nil && *s.request.To == 0 // a consumer starts with such a scan, and must not wait
 	if s.admit != nil && !s.live() && !empty {
