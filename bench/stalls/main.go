@@ -1,6 +1,6 @@
 //go:build linux
 
-// Command stalls measures the slowest synced appends. Each delay counts from a fixed schedule, so a stall also counts
+// Command stalls measures the slowest appends. Each delay counts from a fixed schedule, so a stall also counts
 // for the appends behind it. The baseline only writes and syncs, which shows the machine's own pauses.
 package main
 
@@ -15,15 +15,19 @@ import (
 	"time"
 
 	"example.com/ledger/bench/internal/scratch"
+	"example.com/ledger/stream"
 )
 
 var (
 	lasts     = flag.Duration("time", 6*time.Second, "the length of a measurement")
-	rounds    = flag.Int("rounds", 3, "rounds, of which the medians are shown")
+	rounds    = flag.Int("rounds", 5, "rounds, of which the medians are shown")
 	only      = flag.String("only", "", "a regular expression for the rows, such as 'batches: (baseline|Ledger)'")
 	parent    = flag.String("dir", scratch.Parent, "for the journals; it must be on a disk")
 	ledgerctl = flag.String("ledgerctl", "../bin/ledgerctl", "the program that serves")
 )
+
+// workDir has all files of this run.
+var workDir string
 
 // A row measures delays in an empty directory.
 type row struct {
@@ -46,6 +50,16 @@ var tables = [][]row{{
 }, {
 	{"server: baseline", throughRelay},
 	{"server: to a consumer", toConsumer},
+}, {
+	{"embedded orders: alone", embeddedOrders(0)},
+	{"embedded orders: beside a query", embeddedOrders(1)},
+}, {
+	{"served orders: alone", servedOrders(0)},
+	{"served orders: beside queries", servedOrders(servedAnalysts)},
+}, {
+	{"unsynced: baseline", intoMapping},
+	{"unsynced: Sealed", unsynced(stream.Sealed)},
+	{"unsynced: Os", unsynced(stream.Os)},
 }}
 
 func main() {
@@ -54,8 +68,10 @@ func main() {
 		log.Fatal("see -help for the arguments")
 	}
 	wanted := must(regexp.Compile(*only))
-	fmt.Printf("%-30s %7s %7s %7s  %8s  %s\n", "microseconds", "median", "p99", "p99.9", "p99/med.",
-		"p99 and p99.9 against the first row; p99 by round")
+	workDir = must(scratch.Dir(*parent, "stalls"))
+	defer os.RemoveAll(workDir)
+	fmt.Printf("%-31s %8s %8s %8s  %8s  %s\n", "microseconds", "median", "p99", "p99.9", "p99/med.",
+		"the three against the first row; p99 by round")
 	for _, rows := range tables {
 		compare(slices.DeleteFunc(rows, func(r row) bool { return !wanted.MatchString(r.name) }))
 	}
@@ -66,7 +82,7 @@ func compare(rows []row) {
 	figures := make([][3][]float64, len(rows))
 	for range *rounds {
 		for i, r := range rows {
-			dir := must(scratch.Dir(*parent, "stalls"))
+			dir := must(scratch.Dir(workDir, "row"))
 			delays := r.measure(dir)
 			check(os.RemoveAll(dir))
 			slices.Sort(delays)
@@ -77,8 +93,9 @@ func compare(rows []row) {
 	}
 	median := func(i, k int) float64 { return slices.Sorted(slices.Values(figures[i][k]))[*rounds/2] }
 	for i, r := range rows {
-		fmt.Printf("%-30s %7.0f %7.0f %7.0f  %8.1f  %5.1f %5.1f  %.0f\n", r.name, median(i, 0), median(i, 1),
-			median(i, 2), median(i, 1)/median(i, 0), median(i, 1)/median(0, 1), median(i, 2)/median(0, 2), figures[i][1])
+		ratio := func(k int) float64 { return median(i, k) / median(0, k) }
+		fmt.Printf("%-31s %8.1f %8.1f %8.1f  %8.1f  %5.1f %5.1f %5.1f  %.0f\n", r.name, median(i, 0), median(i, 1),
+			median(i, 2), median(i, 1)/median(i, 0), ratio(0), ratio(1), ratio(2), figures[i][1])
 	}
 }
 
@@ -92,11 +109,13 @@ func settle() {
 func callCount() int { return int(*lasts / time.Millisecond) }
 
 // scheduled returns the delay of each such call. It spins, because a sleep would add a delay of its own.
-func scheduled(call func(i int)) []time.Duration {
-	delays := make([]time.Duration, callCount())
+func scheduled(call func(i int)) []time.Duration { return scheduledEvery(time.Millisecond, call) }
+
+func scheduledEvery(gap time.Duration, call func(i int)) []time.Duration {
+	delays := slices.Repeat([]time.Duration{1}, int(*lasts/gap)) // its pages are there before the first call
 	start := time.Now()
 	for i := range delays {
-		due := time.Duration(i) * time.Millisecond
+		due := time.Duration(i) * gap
 		for time.Since(start) < due {
 			continue
 		}
