@@ -3,6 +3,7 @@ package query
 import (
 	"math/big"
 	"math/bits"
+	"slices"
 	"strconv"
 
 	"example.com/ledger/schema"
@@ -94,16 +95,27 @@ func (n *int192) appendDecimal(b []byte, scale uint8) []byte {
 		return schema.AppendDecimal(b, int64(n[0]), scale)
 	}
 	whole, rest := n.absolute().divide(powersOfTen[scale])
-	if whole[1]|whole[2] != 0 {
-		return appendBig(b, n.big(), scale)
-	}
 	if n.sign() < 0 {
 		b = append(b, '-')
 	}
-	if b = strconv.AppendUint(b, whole[0], 10); scale > 0 {
+	b = whole.appendDigits(b)
+	if scale > 0 {
 		point := len(b)
 		b = schema.AppendDecimal(b, int64(rest[0]+powersOfTen[scale][0]), 0) // a leading 1 keeps the zeros
 		b[point] = '.'
 	}
 	return b
+}
+
+// appendDigits prints n ≥ 0. Sums of products often exceed 64 bits, and math/big would allocate for each.
+func (n int192) appendDigits(b []byte) []byte {
+	const step = 1e18
+	if n[1]|n[2] == 0 {
+		return strconv.AppendUint(b, n[0], 10)
+	}
+	high, low := n.divide(int192{step})
+	b = high.appendDigits(b)
+	at := len(b)
+	b = strconv.AppendUint(b, step+low[0], 10) // a leading 1 keeps the zeros
+	return slices.Delete(b, at, at+1)
 }

@@ -57,3 +57,18 @@ func TestWide(t *testing.T) {
 		}
 	})
 }
+
+func TestWideDecimalsAgreeWithBig(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		n := int192{edgy().Draw(t, "low"), edgy().Draw(t, "middle"), edgy().Draw(t, "high")}
+		if rapid.Bool().Draw(t, "has many zeros") {
+			n = rapid.SampledFrom(powersOfTen[:]).Draw(t, "power")
+			n.addInt(rapid.Int64Range(-1, 1).Draw(t, "beside"))
+		}
+		scale := rapid.Uint8Max(20).Draw(t, "scale")
+		want := new(big.Rat).SetFrac(n.big(), powersOfTen[scale].big()).FloatString(int(scale))
+		if got := string(n.appendDecimal([]byte("x"), scale)); got != "x"+want {
+			t.Fatalf("got %s, want x%s", got, want)
+		}
+	})
+}
