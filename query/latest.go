@@ -46,7 +46,7 @@ func (q *Query) LatestBy(ctx context.Context, o LatestOptions) (*LatestRecords, 
 	if err != nil {
 		return nil, err
 	}
-	words, _, err := storedNames(q.s, o.Keys)
+	_, keys, err := storedNames(q.s, o.Keys)
 	if err != nil {
 		return nil, err
 	}
@@ -57,7 +57,7 @@ func (q *Query) LatestBy(ctx context.Context, o LatestOptions) (*LatestRecords, 
 	if !fetch.having.All() { // most keys do not become records
 		search.groups = math.MaxInt32
 	}
-	mem, sources := q.memory(), search.split()
+	mem, sources, words := q.memory(), search.split(), search.usedWords(keys)
 	l := &latestSearch{fields: words, keys: make([][]uint64, len(words)),
 		byTime: o.ByTime || len(sources) > 1 && !slices.Contains(o.Keys, o.PartitionKey)}
 	initial := []uint64{0, noSnapshot}
@@ -83,6 +83,23 @@ func (q *Query) LatestBy(ctx context.Context, o LatestOptions) (*LatestRecords, 
 		return nil, fmt.Errorf("%w: more than %d keys", ErrTooMany, q.groups)
 	}
 	return r, nil
+}
+
+// usedWords returns the names of the words of keys, without those that are 0 in all records of the query.
+func (q *Query) usedWords(keys []column) (names []string) {
+	var read survey
+	if slices.ContainsFunc(keys, column.mayBePadded) {
+		if p, err := q.recordPlan(); err == nil { // the scan reports an error
+			read = q.survey(p.where)
+		}
+	}
+	for _, c := range keys {
+		c.kind = read.usedKind(c)
+		for _, word := range c.words(q.s) {
+			names = append(names, word.name)
+		}
+	}
+	return names
 }
 
 // split returns one query per snapshot, without Limit, Last and Reverse.

@@ -39,6 +39,25 @@ func (w *idWorld) storeWithBounds(t *testing.T, records []idRecord, seal bool) *
 	return v
 }
 
+// wantLatestIDs checks the latest record of each ID among those that q selects.
+func wantLatestIDs(t *testing.T, q *Query, records []idRecord, selects func(idRecord) bool) {
+	t.Helper()
+	last := map[string]uint64{}
+	for seq, rec := range records {
+		if selects(rec) {
+			last[rec.id] = uint64(seq)
+		}
+	}
+	var got []uint64
+	latest := orPanic(q.LatestBy(t.Context(), LatestOptions{Keys: []string{"id"}}))
+	for i := range latest.Len() {
+		got = append(got, schema.Seq(latest.Record(i)))
+	}
+	if want := slices.Sorted(maps.Values(last)); !slices.Equal(got, want) {
+		t.Errorf("the latest records are %v, want %v", got, want)
+	}
+}
+
 func TestShortIDsMatchModel(t *testing.T) {
 	for seed := range longtest.Short[uint64](8, 40) {
 		w := &idWorld{r: rand.New(rand.NewPCG(seed, 72)), s: idSchema(schema.Char40, false)}
@@ -63,6 +82,8 @@ func TestShortIDsMatchModel(t *testing.T) {
 			t.Errorf("the key is a %v, and takes %d words", r.Columns[0].Kind, r.p.width)
 		}
 		wantLines(t, "distinct", idResult(w.from().Run(t.Context(), Distinct("id"))), []string{idLine(len(totals))})
+		wantLatestIDs(t, w.from(), left, func(idRecord) bool { return true })
+		wantLatestIDs(t, w.from().Where(Eq("n", 7)), left, func(rec idRecord) bool { return rec.n == 7 })
 
 		if seed%2 == 0 {
 			slices.Reverse(right)
