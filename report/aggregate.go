@@ -144,12 +144,20 @@ func aggregate(ctx context.Context, x *execution) error {
 	return p.Query(result, len(keys), x.printers(), x.w)
 }
 
+// comparedGroupsMax is the number of groups or keys up to which a query runs again with amendments, to see whether its
+// warning of them is needless. With more, that would double the time of a slow query.
+const comparedGroupsMax = 1 << 15
+
 // isSameAmended reports whether busts and corrections leave the result of q as it is, as they often leave a maximum.
 func (x *execution) isSameAmended(ctx context.Context, q query.Query, aggs []query.Agg, stored *query.Result) bool {
 	addsAll := func(call string) bool { return mentions(call, "count", "sum", "notional") && !mentions(call, "if") }
 	picksRows := x.args.has("top") || x.args.has("having")
-	if !picksRows && slices.ContainsFunc(aggregateCalls(x.args["select"]), addsAll) { // not worth a second run
+	adds := slices.ContainsFunc(aggregateCalls(x.args["select"]), addsAll)
+	if !picksRows && adds { // not worth a second run
 		return false
+	}
+	if adds || !x.args.has("top") { // the largest values are found without all groups, but only if those have no limit
+		q.MaxGroups(comparedGroupsMax)
 	}
 	memory := x.memory.Step()
 	defer memory.Reset()

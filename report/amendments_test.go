@@ -7,6 +7,7 @@ import (
 	"errors"
 	"io"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -156,6 +157,36 @@ func TestNoteAmendments(t *testing.T) {
 		x.noteAmendments(ctx, nil)
 		if x.release(); len(x.events) != want {
 			t.Errorf("%v, want %d notes", x.events, want)
+		}
+	}
+}
+
+// The bust leaves each of these results as it is. Among many groups, only a search for the largest values checks that.
+func TestManyGroupsAreNotComparedWithAmendments(t *testing.T) {
+	for _, groups := range []int{10, comparedGroupsMax + 1} {
+		trades := []shapes.Trade{{Trade: 1, Qty: 1}, {Trade: 1, Qty: 1, Flags: shapes.FlagBust}}
+		for i := range groups {
+			trades = append(trades, shapes.Trade{Trade: uint64(2 + i), Qty: int64(10+i) * 1e8})
+		}
+		feed := newTradeFeed(t, trades)
+		if err := feed.Wait(t.Context(), 0, 0); err != nil {
+			t.Fatal(err)
+		}
+		isMany, last := groups > comparedGroupsMax, strconv.Itoa(1+groups)
+		for _, c := range []struct {
+			args  Args
+			warns bool
+		}{
+			{Args{"select": "sum(qty)", "having": "sum(qty) >= " + strconv.Itoa(9+groups)}, isMany},
+			{Args{"select": "sum(qty)", "top": "1"}, isMany},
+			{Args{"select": "max(qty)", "top": "1"}, false},
+		} {
+			c.args["by"] = "trade"
+			var got Table
+			err := Run(t.Context(), feed, Request{"query", c.args}, &got, Options{})
+			if err != nil || len(got.Rows) != 1 || got.Rows[0][0] != last || (len(got.Notes) > 0) != c.warns {
+				t.Errorf("%v of %d groups: %v, %q, %v", c.args, groups, got.Rows, got.Notes, err)
+			}
 		}
 	}
 }

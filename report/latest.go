@@ -121,6 +121,9 @@ func latest(ctx context.Context, x *execution) error {
 // areLatestAmended reports whether the same records are the latest after busts and corrections.
 func (x *execution) areLatestAmended(ctx context.Context, q query.Query, o query.LatestOptions,
 	stored *query.LatestRecords) bool {
+	if stored.Len() > comparedGroupsMax {
+		return false
+	}
 	memory := x.memory.Step()
 	defer memory.Reset()
 	net, err := q.Within(memory).Amend(query.AmendmentOptions{Mode: query.ApplyAmendments}).LatestBy(ctx, o)

@@ -30,8 +30,8 @@ func (x *execution) noteUnpriced(ctx context.Context, price, effect string) {
 		return
 	}
 	q := x.from(x.view).Seqs(x.bounds()).Where(x.holds)
-	if x.joined != nil {
-		q.AsOf(x.joined.Join) // the condition may name its fields
+	if x.joined != nil && mentions(x.args["where"], x.joined.Name) {
+		q.AsOf(x.joined.Join)
 	}
 	x.noteUnpricedIn(ctx, x.view.Snapshots[0], *q, effect)
 }
