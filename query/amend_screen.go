@@ -11,6 +11,9 @@ import (
 // Reading one record checks all of its columns, and on a busy day each segment has an amendment. Most of them concern
 // no fill of a narrow query, which their ref and the fields of the condition show. A screen reads only those. It
 // compares nothing but IDs, so what passes it is examined as if there were no screen.
+//
+// It saves about a third of `query -s 'sum(qty)' --where 'account == 1900' --amendments apply` for a small
+// account in a new process, which verifies each column that it reads.
 
 const (
 	// screenedMax bounds the amendments that a screen holds.

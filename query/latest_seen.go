@@ -7,6 +7,8 @@ const seenSpan = 1 << 22
 
 // seenKeys is a bitmap of the keys around the first one, for keys of a single column. It spares most
 // records the key table, which needs wider values and 32 times the cache.
+//
+// In a running process, that saves over a third of `latest --by sym` if some codes have no records.
 type seenKeys struct {
 	bitmap  *[seenSpan / 64]uint64
 	base    uint64

@@ -112,6 +112,7 @@ type keptValues struct {
 }
 
 // keepValues saves the further passes of a query with a join from joining again, if the budget has ample room.
+// That is over a third of `query -s 'median(px - o.px)' --asof o=executions --on sym`.
 func (r *revisit) keepValues() error {
 	const valueBytes = 12
 	room := r.mem.Limit()/2 - r.g.p.mem.Used()

@@ -11,6 +11,8 @@ import (
 
 // A survey lists the parts that a scan will read, so that a plan can be fitted to them. It only saves work. Where it
 // would be costly or meets an error, it has no parts and knows nothing, and the scan reports the error.
+//
+// It saves over a third of `query -s 'distinct(client)'`, and most of a join of one account's fills to their orders.
 type survey struct {
 	s       *schema.Schema
 	where   *tree

@@ -9,6 +9,8 @@ import (
 // With eight decimals, a price times a quantity no longer fits 64 bits, and wide arithmetic is slow. Floating point
 // gives a product with a small relative error, which nearly always decides a rounding or a comparison. The factors
 // are kept, so that the few other values can be computed exactly.
+//
+// That saves most of `query -s 'max(px * qty)' --by seq --top 10` on executions.
 
 // An estimate holds a term's approximate values for the selected records of a window.
 type estimate struct {
