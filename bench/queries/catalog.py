@@ -23,6 +23,7 @@ CORRECT, BUST = 256, 512
 EXEC_PREFIX, ORDER_PREFIX = "E20261012-", "O20261012-"
 LAST_HALF_HOUR = OPEN + 360 * MINUTE
 RECENT = f"sym == 40 && ts >= {LAST_HALF_HOUR}"
+BUSY_QUANTITY = 50_000 * 10**8
 WANTED_ORDER = f"{ORDER_PREFIX}000001234"
 WANTED_EXECS = [f"{EXEC_PREFIX}{i:09}" for i in DENSE_IDS]
 
@@ -153,6 +154,34 @@ def net_fills(name: str, where: str) -> Query:
     args = ("--amendments=apply", "--columns=seq,px,qty", f"--where=kind == {EXECUTE} && {where}")
     fills = amended(where.replace("&&", "AND"), "seq", "px", "qty")
     return report(name, "dump", *args, compared="seq,px,qty", sql=f"SELECT seq, px, qty FROM {fills} ORDER BY seq")
+
+
+def last_reports(name: str, account: int) -> Query:
+    args = ("--by=order", "--columns=seq,px,qty", f"--where=account == {account}")
+    sql = f"""
+SELECT max(seq), arg_max(px, seq), arg_max(qty, seq) FROM executions WHERE account = {account}
+GROUP BY "order" ORDER BY 1"""
+    return report(name, "latest", *args, compared="seq,px,qty", sql=sql)
+
+
+def busy_minutes(name: str) -> Query:
+    """Describe a search for the few minutes in which an account has traded much of a symbol."""
+    query = aggregate(name, "sum(qty)", "account,sym", f"kind == {EXECUTE}", every=MINUTE, table="executions")
+    having = f"sum(qty) > {BUSY_QUANTITY}"
+    sql = query.sql.replace(" ORDER BY", f" HAVING {having} ORDER BY")
+    return replace(extend(query, f"--having={having}", sql=sql), kind="broker")
+
+
+def net_slippage(name: str) -> Query:
+    """Describe the slippage of one symbol's fills after amendments, by account and weighted with the quantity."""
+    query = on_executions(name, "sum((px - o.px) * qty) / sum(qty)", "account", f"kind == {EXECUTE} && sym == 40")
+    fills = amended("sym = 40", "client", "account", "px", "qty")
+    orders = f"(FROM executions WHERE kind = {NEW} AND sym = 40)"
+    sql = f"""
+SELECT f.account, sum((f.px - o.px)::HUGEINT * f.qty) / sum(f.qty)
+FROM {fills} f JOIN {orders} o USING (client) GROUP BY 1 ORDER BY 1"""
+    join = ("--asof=o={data}/executions", "--on=client", f"--asof-where=kind == {NEW}")
+    return extend(query, "--amendments=apply", *join, sql=sql)
 
 
 def order_states(name: str, where: str, *args: str) -> Query:
@@ -349,16 +378,22 @@ QUERIES = [
         "--amendments=apply",
         sql=f"SELECT median(qty) FROM {amended('true', 'qty')}",
     ),
-    report(
-        "broker-last-reports",
-        "latest",
-        "--by=order",
-        "--columns=seq,px,qty",
-        "--where=account == 40",
-        compared="seq,px,qty",
-        sql="SELECT max(seq), arg_max(px, seq), arg_max(qty, seq) FROM executions WHERE account = 40"
-        ' GROUP BY "order" ORDER BY 1',
+    extend(
+        on_executions("broker-net-medians", "median(qty)", "sym", f"kind == {EXECUTE}"),
+        "--amendments=apply",
+        sql=f"SELECT sym, median(qty) FROM {amended('true', 'sym', 'qty')} GROUP BY sym ORDER BY sym",
     ),
+    on_executions(
+        "broker-notionals",
+        "sum(if(side == 0, px * qty, 0)), sum(px * qty)",
+        "account,sym",
+        f"kind == {EXECUTE}",
+        sql="sum(if(side = 0, px::HUGEINT * qty, 0)), sum(px::HUGEINT * qty)",
+    ),
+    busy_minutes("broker-busy-minutes"),
+    net_slippage("broker-net-slippage"),
+    last_reports("broker-last-reports", 40),
+    last_reports("broker-busy-reports", 2),
     replace(
         report(
             "broker-http-fills",

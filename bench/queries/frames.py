@@ -13,6 +13,7 @@ TOTALS = pl.len(), qty.sum()
 VWAP = (px * qty).sum() / qty.sum()
 HELD = ts.shift(-1) - ts
 LATENCY = ts - col.venue_ts
+NOTIONAL = px.cast(pl.Int128) * qty
 FILL = col.kind == catalog.EXECUTE
 RECENT = ts >= catalog.LAST_HALF_HOUR
 
@@ -112,8 +113,20 @@ def net_purchases(rows: pl.LazyFrame) -> pl.LazyFrame:
     return amended(rows.filter(col.side == 0), "px", "qty").select("seq", "exec", "px", "qty").sort("seq")
 
 
-def last_reports(rows: pl.LazyFrame) -> pl.LazyFrame:
-    return rows.filter(col.account == 40).unique("order", keep="last").select("seq", "px", "qty").sort("seq")
+def last_reports(where: pl.Expr) -> Plan:
+    return lambda rows: rows.filter(where).unique("order", keep="last").select("seq", "px", "qty").sort("seq")
+
+
+def busy_minutes(rows: pl.LazyFrame) -> pl.LazyFrame:
+    sums = rows.filter(FILL).group_by(ts // MINUTE * MINUTE, "account", "sym").agg(qty.sum())
+    return sums.filter(qty > catalog.BUSY_QUANTITY).sort("ts", "account", "sym")
+
+
+def net_slippage(rows: pl.LazyFrame) -> pl.LazyFrame:
+    rows = rows.filter(col.sym == 40)
+    orders = rows.filter(col.kind == catalog.NEW).select("client", limit=px)
+    pairs = amended(rows, "px", "qty").join(orders, on="client")
+    return aggregate(((px - col.limit).cast(pl.Int128) * qty).sum() / qty.sum(), by="account")(pairs)
 
 
 def with_last_order(rows: pl.LazyFrame) -> pl.LazyFrame:
@@ -214,7 +227,12 @@ PLANS: dict[str, Plan] = {
     "broker-last-fills": net_fills(RECENT & (col.sym == 40)),
     "broker-bought-sold": aggregate(quantity_of(0), quantity_of(1), by="account,sym", where=FILL),
     "broker-http-fills": net_purchases,
-    "broker-last-reports": last_reports,
+    "broker-last-reports": last_reports(col.account == 40),
+    "broker-busy-reports": last_reports(col.account == 2),
+    "broker-busy-minutes": busy_minutes,
+    "broker-notionals": aggregate((NOTIONAL * (col.side == 0)).sum(), NOTIONAL.sum(), by="account,sym", where=FILL),
+    "broker-net-slippage": net_slippage,
+    "broker-net-medians": lambda rows: aggregate(qty.median(), by="sym")(amended(rows, "qty")),
     "broker-join-symbol": with_last_order,
     "broker-net-median": lambda rows: amended(rows, "qty").select(qty.median()),
     "broker-lifecycle": listed("seq,px,qty", pl.any_horizontal(col("order", "client") == catalog.WANTED_ORDER)),
