@@ -144,6 +144,7 @@ type orderRun struct {
 	isSearch    bool // it only groups the records of a lifecycle
 	isUnordered bool // a pass has failed with errReportsUnordered
 
+	periods    int64 // how many first passes share the memory; 0 is one
 	prepared   *orderRun
 	waiting    []orderEvent // fills that are read, and later than the last event
 	forgetting *forgetting  // nil if the pass keeps all orders

@@ -2,12 +2,6 @@ package query
 
 import (
 	"context"
-	"encoding/binary"
-	"maps"
-	"slices"
-	"strconv"
-
-	"example.com/ledger/shapes"
 )
 
 // A list of open orders needs memory only for those. The first pass forgets orders that are closed. What it has left
@@ -48,58 +42,86 @@ type candidate struct {
 
 // findOpen returns a run that has at least the orders which are not closed.
 func (r *orderRun) findOpen(ctx context.Context) (*orderRun, error) {
-	first, err := r.pass(ctx, func(f *orderRun) error {
-		f.keepsHistory = true
-		f.forgetting = &forgetting{roomUntil: f.generation(), checkAt: f.candidatesLimit()}
-		return nil
-	})
+	starts, err := r.divideTime(ctx)
 	if err != nil {
 		return nil, err
 	}
-	if first.forgetting.forgotten == 0 && first.fillCounts.strays == 0 { // it has seen all
-		return first, nil
+	found, isComplete, err := r.findOpenIn(ctx, starts)
+	if err == nil && !isComplete && len(starts) > 1 { // an order has changed its IDs very often after its period
+		found.mem.Reset()
+		found, _, err = r.findOpenIn(ctx, starts[:1])
 	}
-	if err := first.forget(func(s *orderState) bool { return !first.isClosed(s) }); err != nil {
-		return nil, err
+	return found, err
+}
+
+// findOpenIn is findOpen with a first pass for each of some periods. It reports whether it has found all IDs.
+func (r *orderRun) findOpenIn(ctx context.Context, starts []int64) (*orderRun, bool, error) {
+	firsts, err := r.firstPasses(ctx, starts)
+	if err != nil {
+		return nil, false, err
 	}
-	if first.hasMostlyCandidates() {
-		first.mem.Reset()
-		return r.pass(ctx, func(f *orderRun) error { return f.silenceGaps() })
+	if f := firsts[0]; len(firsts) == 1 && f.forgetting.forgotten == 0 && f.fillCounts.strays == 0 {
+		return f, true, nil
 	}
-	c, counts := first.newCandidates(func(*orderState) bool { return true }), first.fillCounts
-	counts.strays += len(first.strays)
-	first.mem.Reset()
+	counts := firsts[0].fillCounts
+	counts.strays += len(firsts[0].strays)
+	c, err := candidatesOf(firsts)
+	if err != nil {
+		return nil, false, err
+	}
+	if c == nil {
+		all, err := r.pass(ctx, (*orderRun).silenceGaps)
+		return all, true, err
+	}
 	for search := 1; ; search++ {
 		second, err := r.replayCandidates(ctx, c)
 		if err != nil {
-			return nil, err
+			return nil, false, err
 		}
 		// One that has ended only in this pass may have got the records of another, whose own IDs would show that.
 		mayBeOpen := func(s *orderState) bool {
 			_, wasBegun := c.firsts[second.firsts[s.number]]
 			return s.isCandidate() && (s.ending == 0 || wasBegun)
 		}
-		if search == searchesMax || !c.addNames(&second.orderTable, mayBeOpen) {
+		if isComplete := !c.addNames(&second.orderTable, mayBeOpen); isComplete || search == searchesMax {
 			for s := range second.all {
 				s.isSelected = s.isSelected && s.isCandidate()
 			}
 			second.strays, second.fillCounts = nil, counts
-			return second, nil
+			return second, isComplete, nil
 		}
 		second.mem.Reset()
 	}
 }
 
+// candidatesOf frees the first passes, and returns their orders that are not closed. It returns nil if those are the most,
+// because a search for their IDs would cost more than keeping all.
+func candidatesOf(firsts []*orderRun) (c *candidates, _ error) {
+	excess := 0
+	for _, f := range firsts {
+		if err := f.forget(func(s *orderState) bool { return !f.isClosed(s) }); err != nil {
+			return nil, err
+		}
+		excess += int(f.count) - f.forgetting.forgotten
+	}
+	if excess <= 0 {
+		c = newCandidates()
+	}
+	for _, f := range firsts {
+		if c != nil {
+			c.add(&f.orderTable, func(*orderState) bool { return true })
+		}
+		f.mem.Reset()
+	}
+	return c, nil
+}
+
+// softLimit returns the memory that a pass plans with.
+func (r *orderRun) softLimit() int64 { return r.mem.Limit() / max(1, r.periods) }
+
 func (r *orderRun) generation() uint32 {
-	return uint32(min(max(r.mem.Limit()/(2*candidateBytes), 1), generationMost))
+	return uint32(min(max(r.softLimit()/(2*candidateBytes), 1), generationMost))
 }
-
-func (r *orderRun) candidatesLimit() uint32 {
-	return uint32(min(r.mem.Limit()/candidateBytes, candidatesMost))
-}
-
-// hasMostlyCandidates reports whether a search for the IDs of the orders would cost more than keeping all.
-func (r *orderRun) hasMostlyCandidates() bool { return int(r.count) > r.forgetting.forgotten }
 
 func (s *orderState) isCandidate() bool { return s.more != nil && len(s.more.events) > 0 }
 
@@ -150,7 +172,7 @@ func (r *orderRun) forgetClosed(ctx context.Context) error {
 		idle++
 		return true
 	})
-	if err != nil || idle < f.checkAt || r.hasMostlyCandidates() {
+	if err != nil || idle < f.checkAt || int(r.count) > f.forgotten {
 		return err
 	}
 	before := r.count
@@ -161,8 +183,9 @@ func (r *orderRun) forgetClosed(ctx context.Context) error {
 
 // forgetLateReports forgets the candidates that belong to closed orders, so that they do not accumulate.
 func (r *orderRun) forgetLateReports(ctx context.Context) error {
-	isIdle := func(s *orderState) bool { return s.notes&markIdle != 0 }
-	check, err := r.prepared.replayCandidates(ctx, r.newCandidates(isIdle))
+	c := newCandidates()
+	c.add(&r.orderTable, func(s *orderState) bool { return s.notes&markIdle != 0 })
+	check, err := r.prepared.replayCandidates(ctx, c)
 	defer check.mem.Reset()
 	if err != nil {
 		return err
@@ -216,15 +239,17 @@ func (r *orderRun) isClosed(s *orderState) bool {
 	return open == 0
 }
 
-func (r *orderRun) newCandidates(isWanted func(*orderState) bool) *candidates {
-	c := &candidates{firsts: map[recordPlace]candidate{}, names: [2]map[string]bool{{}, {}}}
-	for s := range r.all {
+func newCandidates() *candidates {
+	return &candidates{firsts: map[recordPlace]candidate{}, names: [2]map[string]bool{{}, {}}}
+}
+
+func (c *candidates) add(t *orderTable, isWanted func(*orderState) bool) {
+	for s := range t.all {
 		if isWanted(s) {
-			c.firsts[r.firsts[s.number]] = candidate{int(s.number), s.notes & noteNamesake}
+			c.firsts[t.firsts[s.number]] = candidate{int(s.number), s.notes & noteNamesake}
 		}
 	}
-	c.addNames(&r.orderTable, isWanted)
-	return c
+	c.addNames(t, isWanted)
 }
 
 // addNames adds all IDs of some orders, and reports whether one is new.
@@ -270,91 +295,4 @@ func (r *orderRun) silenceGaps() error {
 		r.fills.onMissing = nil
 	}
 	return nil
-}
-
-// withClears extends a condition to the records that cancel all orders of a book.
-func (r *orderRun) withClears(p Pred) Pred {
-	if r.isReports || !r.hasKinds {
-		return p
-	}
-	return Or(p, oneOf(r.own.kind.Codes, uint8(shapes.Clear)))
-}
-
-// fillsOf returns the condition for the fills of the candidates, given that for their own records.
-func (r *orderRun) fillsOf(ctx context.Context, c *candidates, named Pred) (Pred, error) {
-	if r.bySeq {
-		return seqsOfOrder(ctx, r.q, named, r.fills.q.s, r.o.FillFields)
-	}
-	return r.fills.naming(c), nil
-}
-
-// naming returns the condition that a record has the ID of a candidate.
-func (s *orderSource) naming(c *candidates) Pred {
-	var terms []Pred
-	for i := range s.names {
-		n := &s.names[i]
-		if n.words == 0 {
-			continue
-		}
-		keys := slices.Collect(maps.Keys(c.names[n.table]))
-		if n.Kind.IsID() {
-			terms = append(terms, In(n.Name, s.textsOf(n, keys)...))
-			continue
-		}
-		codes := s.codesOf(n, keys)
-		if isOrder := i == 0; !isOrder { // 0 is no ID there
-			codes = slices.DeleteFunc(codes, func(code uint64) bool { return code == 0 })
-		}
-		terms = append(terms, inStored(n.Name, n.Kind.Signed(), codes))
-	}
-	return Or(terms...)
-}
-
-// textsOf returns the IDs, of those with some keys, that a field can hold.
-func (s *orderSource) textsOf(n *nameColumn, keys []string) (texts []string) {
-	field := s.run.nameTables()[n.table].field
-	for _, key := range keys {
-		var stored [idSizeMax]byte
-		copy(stored[:], key)
-		if text := string(field.AppendID(nil, stored[:field.Kind.Size()])); fitsID(n.Member, text) {
-			texts = append(texts, text)
-		}
-	}
-	return texts
-}
-
-// codesOf is textsOf for a number. It reverses orderSource.recoded.
-func (s *orderSource) codesOf(n *nameColumn, keys []string) (codes []uint64) {
-	field, theirs := s.run.nameTables()[n.table].field.Name, s.run.own.strings
-	for _, key := range keys {
-		code := binary.LittleEndian.Uint64([]byte(key))
-		if !s.recodes(n.Name, field) {
-			codes = append(codes, code)
-			continue
-		}
-		text, hasText := "", false
-		if hasStrings(theirs, field) {
-			text, hasText = theirs.Text(field, code)
-		}
-		if !hasText {
-			text = strconv.FormatUint(code, 10)
-		}
-		if own, found := codeOfID(s.strings, n.Name, text); found {
-			code = own
-		}
-		codes = append(codes, code)
-	}
-	return codes
-}
-
-// inStored is In for the bits that a field stores.
-func inStored(field string, isSigned bool, values []uint64) Pred {
-	if !isSigned {
-		return In(field, values...)
-	}
-	signed := make([]int64, len(values))
-	for i, v := range values {
-		signed[i] = int64(v)
-	}
-	return In(field, signed...)
 }

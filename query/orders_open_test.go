@@ -161,7 +161,7 @@ func listOrders(list *OrderList) (rows []string) {
 func TestOpenOrdersAreThoseOfTheWholeList(t *testing.T) {
 	const orders, memory = 12_000, 2 << 20
 	generators := []func(*rand.Rand, int) (own, fills *tableOf){randomStates, randomBook, randomReports}
-	for seed := range longtest.Pick(3, 12, 300) {
+	for seed := range longtest.Pick(6, 9, 300) {
 		own, fills := generators[seed%3](rand.New(rand.NewPCG(uint64(seed), 7)), orders)
 		v, o := own.snapshot(t), OrderOptions{}
 		var ofFills *Query
@@ -173,7 +173,9 @@ func TestOpenOrdersAreThoseOfTheWholeList(t *testing.T) {
 		}
 		all := orPanic(Orders(t.Context(), From(v), ofFills, o))
 		o.Open = true
-		open, err := Orders(t.Context(), From(v).MaxMemory(memory), ofFills, o)
+		q := From(v).MaxMemory(memory).Workers(1 + seed/3%3)
+		q.share = 1024
+		open, err := Orders(t.Context(), q, ofFills, o)
 		if err != nil {
 			t.Fatalf("seed %d: %v", seed, err)
 		}

@@ -109,18 +109,14 @@ func (r *orderRun) retryStrays(ctx context.Context) error {
 // replaySorted is replay for logs that were not imported in the order of their times. It sorts one period at a time.
 func (r *orderRun) replaySorted(ctx context.Context) error {
 	const mostEvents = 1 << 18
-	size := int(min(max(r.mem.Limit()/16/footprint[orderEvent](), 1), mostEvents))
+	size := int(min(max(r.softLimit()/16/footprint[orderEvent](), 1), mostEvents))
 	starts, afterGaps, err := r.own.periods(ctx, size)
 	if err != nil {
 		return err
 	}
 	var sorter eventSorter
 	for i, from := range starts {
-		to := int64(math.MaxInt64)
-		if i+1 < len(starts) {
-			to = starts[i+1] - 1
-		}
-		period := r.own.fork(r)
+		to, period := endOfPeriod(starts, i), r.own.fork(r)
 		period.q.Where(Between("ts", from, to))
 		period.onMissing, period.afterGaps = nil, afterGaps
 		if from == to { // there may be any number, but they are in order

@@ -1,0 +1,95 @@
+package query
+
+import (
+	"context"
+	"maps"
+	"math"
+	"slices"
+
+	"example.com/ledger/internal/keytable"
+	"example.com/ledger/internal/parallel"
+	"example.com/ledger/stream"
+)
+
+// The first pass for open orders runs on several periods at once. An order that spans two of them is only one more
+// candidate.
+
+const orderPeriodsMax = 4
+
+// divideTime returns the starts of periods with about as many records each.
+func (r *orderRun) divideTime(ctx context.Context) ([]int64, error) {
+	starts := []int64{math.MinInt64}
+	if r.fills != nil || r.o.OnMissing != nil { // a second stream and gaps need the order of all records
+		return starts, nil
+	}
+	v := r.q.snapshots()[0]
+	records := uint64(v.End() - v.Oldest())
+	periods := min(uint64(r.q.workersNow()), orderPeriodsMax, records/uint64(r.q.share))
+	for i := uint64(1); i < periods; i++ {
+		from := v.Oldest() + stream.Seq(records/periods*i)
+		for rows, err := range From(v).Where(Ge("seq", from)).Limit(1).storedRows(ctx, "ts") {
+			if err != nil {
+				return nil, err
+			}
+			starts = append(starts, rows.Bits(0)[0])
+		}
+	}
+	slices.Sort(starts)
+	return slices.Compact(starts), nil
+}
+
+// firstPasses returns the first pass over each period.
+func (r *orderRun) firstPasses(ctx context.Context, starts []int64) ([]*orderRun, error) {
+	firsts := make([]*orderRun, len(starts))
+	runs := []*orderRun{r}
+	if len(starts) > 1 {
+		runs = nil
+		for range starts {
+			runs = append(runs, r.detach(len(starts)))
+		}
+	}
+	err := parallel.Each(ctx, len(starts), len(starts), func(_ parallel.Worker, i int) (err error) {
+		firsts[i], err = runs[i].pass(ctx, func(f *orderRun) error {
+			if len(starts) > 1 {
+				f.own.q.Where(Between("ts", starts[i], endOfPeriod(starts, i))).Workers(1)
+			}
+			checkAt := min(f.softLimit()/candidateBytes, candidatesMost)
+			f.keepsHistory, f.forgetting = true, &forgetting{roomUntil: f.generation(), checkAt: uint32(checkAt)}
+			return nil
+		})
+		return err
+	})
+	r.isUnordered = slices.ContainsFunc(runs, func(run *orderRun) bool { return run.isUnordered })
+	return firsts, err
+}
+
+func endOfPeriod(starts []int64, i int) int64 {
+	if i+1 == len(starts) {
+		return math.MaxInt64
+	}
+	return starts[i+1] - 1
+}
+
+// detach returns a copy of a prepared run, for one of several periods. It shares nothing that a pass changes.
+func (r *orderRun) detach(periods int) *orderRun {
+	d := *r
+	d.prepared, d.periods, d.days = &d, int64(periods), maps.Clone(r.days)
+	s := r.own.fork(&d)
+	d.own = s
+	s.side.scratch, s.kind.scratch = nil, nil
+	s.names = slices.Clone(s.names)
+	for i := range s.names {
+		s.names[i].ids = make([]uint32, rowsWindow)
+	}
+	if s.states != nil {
+		s.states = new(*s.states)
+		s.states.status.scratch = nil
+	}
+	for i, texts := range s.texts {
+		if texts != nil {
+			s.texts[i] = &textColumn{field: texts.field, at: texts.at}
+			s.texts[i].table = keytable.New(wordCount(texts.field.Kind), nil, r.mem)
+		}
+	}
+	return &d
+}

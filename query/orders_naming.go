@@ -1,0 +1,100 @@
+package query
+
+import (
+	"context"
+	"encoding/binary"
+	"maps"
+	"slices"
+	"strconv"
+
+	"example.com/ledger/shapes"
+)
+
+// This file has the conditions by which a scan finds the records of some orders.
+
+// withClears extends a condition to the records that cancel all orders of a book.
+func (r *orderRun) withClears(p Pred) Pred {
+	if r.isReports || !r.hasKinds {
+		return p
+	}
+	return Or(p, oneOf(r.own.kind.Codes, uint8(shapes.Clear)))
+}
+
+// fillsOf returns the condition for the fills of the candidates, given that for their own records.
+func (r *orderRun) fillsOf(ctx context.Context, c *candidates, named Pred) (Pred, error) {
+	if r.bySeq {
+		return seqsOfOrder(ctx, r.q, named, r.fills.q.s, r.o.FillFields)
+	}
+	return r.fills.naming(c), nil
+}
+
+// naming returns the condition that a record has the ID of a candidate.
+func (s *orderSource) naming(c *candidates) Pred {
+	var terms []Pred
+	for i := range s.names {
+		n := &s.names[i]
+		if n.words == 0 {
+			continue
+		}
+		keys := slices.Collect(maps.Keys(c.names[n.table]))
+		if n.Kind.IsID() {
+			terms = append(terms, In(n.Name, s.textsOf(n, keys)...))
+			continue
+		}
+		codes := s.codesOf(n, keys)
+		if isOrder := i == 0; !isOrder { // 0 is no ID there
+			codes = slices.DeleteFunc(codes, func(code uint64) bool { return code == 0 })
+		}
+		terms = append(terms, inStored(n.Name, n.Kind.Signed(), codes))
+	}
+	return Or(terms...)
+}
+
+// textsOf returns the IDs, of those with some keys, that a field can hold.
+func (s *orderSource) textsOf(n *nameColumn, keys []string) (texts []string) {
+	field := s.run.nameTables()[n.table].field
+	for _, key := range keys {
+		var stored [idSizeMax]byte
+		copy(stored[:], key)
+		if text := string(field.AppendID(nil, stored[:field.Kind.Size()])); fitsID(n.Member, text) {
+			texts = append(texts, text)
+		}
+	}
+	return texts
+}
+
+// codesOf is textsOf for a number. It reverses orderSource.recoded.
+func (s *orderSource) codesOf(n *nameColumn, keys []string) (codes []uint64) {
+	field, theirs := s.run.nameTables()[n.table].field.Name, s.run.own.strings
+	for _, key := range keys {
+		code := binary.LittleEndian.Uint64([]byte(key))
+		if !s.recodes(n.Name, field) {
+			codes = append(codes, code)
+			continue
+		}
+		text, hasText := "", false
+		if hasStrings(theirs, field) {
+			text, hasText = theirs.Text(field, code)
+		}
+		if !hasText {
+			text = strconv.FormatUint(code, 10)
+		}
+		if own, found := codeOfID(s.strings, n.Name, text); found {
+			code = own
+		}
+		codes = append(codes, code)
+	}
+	return codes
+}
+
+// inStored is In for the bits that a field stores.
+func inStored(field string, isSigned bool, values []uint64) Pred {
+	if !isSigned {
+		return In(field, values...)
+	}
+	signed := make([]int64, len(values))
+	for i, v := range values {
+		signed[i] = int64(v)
+	}
+	return In(field, signed...)
+}
