@@ -57,6 +57,7 @@ type buffer struct {
 	from    segment.Values // all of the segment; none of seq
 	stored  []byte         // the same, where they are stored as kernels need them; else nil
 	largest float64        // no magnitude in the segment exceeds it
+	bounds  span           // the same for the order numbers
 	have    state          // what holds for this window
 	values  []uint64       // scratch: the window's values, as stored
 	widened []uint64       // scratch: the same with 64 bits each
@@ -90,6 +91,7 @@ func (b *block) open(g segment.Segment, cols []int) error {
 	b.col(colSeq).stored = nil
 	for i := range b.cols {
 		b.cols[i].have, b.cols[i].largest = 0, math.Inf(1)
+		b.cols[i].bounds = span{0, math.MaxUint64}
 	}
 	for _, id := range cols {
 		if id == colSeq || id == midColumn(b.s) {

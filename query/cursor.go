@@ -179,7 +179,8 @@ func (c *cursor) open() error {
 	}
 	for _, id := range c.cols {
 		col := c.b.col(id)
-		col.largest = float64(magnitude(c.bound(id), col.kind.Signed()))
+		col.bounds = c.bound(id)
+		col.largest = float64(magnitude(col.bounds, col.kind.Signed()))
 	}
 	return nil
 }

@@ -191,6 +191,17 @@ func (b *block) compute(t *term, sel []uint32, depth int) vector {
 	return r.operate(t.op, x, y, b.register(depth+1))
 }
 
+// mayHaveNull reports whether the field t may have its null value in the window. Every further time has one, but most
+// segments' bounds rule it out.
+func (b *block) mayHaveNull(t *term) bool {
+	if t.null == nil || t.op == xJoined || b.copied {
+		return t.null != nil
+	}
+	c := b.col(t.col)
+	null := order(uint64(*t.null), c.kind.Signed())
+	return c.bounds.lo <= null && null <= c.bounds.hi
+}
+
 func (b *block) fieldVector(t *term, sel []uint32, r *register) vector {
 	var values []uint64
 	var null []bool
@@ -200,7 +211,7 @@ func (b *block) fieldVector(t *term, sel []uint32, r *register) vector {
 	} else {
 		values, limit = b.packed64(t.col, sel), min(limit, b.col(t.col).largest)
 	}
-	if t.null != nil {
+	if b.mayHaveNull(t) {
 		null = r.nulls(null, len(values))
 		for i, x := range values {
 			null[i] = null[i] || int64(x) == *t.null

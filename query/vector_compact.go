@@ -34,7 +34,7 @@ func (b *block) testCompact(t *test, m []uint64, depth int) bool {
 // comparison of two fields has that form.
 func (t *test) isDifference() bool {
 	x := t.term
-	if x.op != '-' || !x.a.stored() || !x.b.stored() {
+	if x.op != '-' || x.a.op != xField || x.b.op != xField {
 		return false
 	}
 	return x.a.kind.Size() >= 4 && x.a.kind.Size() == x.b.kind.Size()
@@ -49,6 +49,9 @@ func (b *block) testDifference(t *test, m, among []uint64, depth int) bool {
 		return false
 	}
 	x, y := t.term.a, t.term.b
+	if b.mayHaveNull(x) || b.mayHaveNull(y) {
+		return false
+	}
 	largest := min(x.max, b.col(x.col).largest) + min(y.max, b.col(y.col).largest)
 	equality := x.kind == y.kind && t.k == int192{} && t.holds[0] == t.holds[2] // any difference may wrap around
 	limit := math.Ldexp(0.99, 8*x.kind.Size()-1)
