@@ -9,6 +9,7 @@ import (
 	"example.com/ledger/internal/budget"
 	"example.com/ledger/internal/kernel"
 	"example.com/ledger/internal/keytable"
+	"example.com/ledger/internal/parallel"
 )
 
 // A valueSet holds one group's values as distances from the smallest: in a bitmap if they lie close
@@ -43,6 +44,7 @@ func (r *revisit) distinct() error {
 	}
 	counts := []*distinctCount{first}
 	for len(counts) < d.workers {
+		parallel.GiveWay() // not possible while large sets are cleared
 		next, err := r.newSets()
 		if err != nil {
 			return err
@@ -58,6 +60,7 @@ func (r *revisit) distinct() error {
 		return counts[worker].add(ids, values)
 	})
 	for id := range first.sets {
+		parallel.GiveWay()
 		s := &first.sets[id]
 		for _, other := range counts[1:] {
 			s.unite(&other.sets[id])

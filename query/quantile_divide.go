@@ -66,6 +66,7 @@ func (s *quantileSearch) advanceAll(others []*quantileSearch) error {
 	tasks := (len(s.groups) + groupsAtOnce - 1) / groupsAtOnce
 	err := parallel.Each(s.ctx, s.g.workers, tasks, func(_ parallel.Worker, task int) error {
 		for id := task * groupsAtOnce; id < min(len(s.groups), (task+1)*groupsAtOnce); id++ {
+			parallel.GiveWay()
 			for _, other := range others {
 				s.addCopy(id, other)
 			}

@@ -9,6 +9,7 @@ import (
 
 	"example.com/ledger/internal/budget"
 	"example.com/ledger/internal/kernel"
+	"example.com/ledger/internal/parallel"
 )
 
 // With several groups, each pass of a quantile's search must find the group of every record. A sample saves all
@@ -112,6 +113,9 @@ func (r *revisit) sample(mem *Budget) (s valueSample, err error) {
 		s.starts[id+1] += s.starts[id]
 	}
 	for i, id := range ids {
+		if i%windowComputed == 0 {
+			parallel.GiveWay()
+		}
 		s.starts[id]--
 		s.values[s.starts[id]] = values[i]
 	}
@@ -134,6 +138,7 @@ func (s *quantileSearch) guessFrom(sample valueSample) error {
 		if g.step == searchDone {
 			continue
 		}
+		parallel.GiveWay()
 		lo, hi, share := g.bracket(sample.values[sample.starts[id]:sample.starts[id+1]])
 		guesses[id] = guess{least: g.base, under: lo, width: hi - lo, start: uint32(total)}
 		g.base, g.spread, g.shift, g.at = g.base+lo, hi-lo, 0, uint32(total)
