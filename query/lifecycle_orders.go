@@ -13,8 +13,8 @@ import (
 	"example.com/ledger/stream"
 )
 
-// Outside executions, the records with an ID may be those of several orders, and a replacement may give an order another
-// ID. This file finds those IDs, and lets Orders decide which records are of one order.
+// Outside executions, the records with an ID may be those of several orders, and a replacement may give an order
+// another ID. This file finds those IDs, and lets Orders decide which records are of one order.
 
 // A requestSearch is one call of Lifecycle for such a stream.
 type requestSearch struct {
@@ -168,8 +168,9 @@ func (s *requestSearch) follow(ctx context.Context, o orderEvents) error {
 	return nil
 }
 
-// neighbour returns the nearest record of a symbol that has the ID of one field in the other, or nil. From prior to order,
-// that is the earlier record that has introduced the ID. From order to prior, it is the later one that replaces it.
+// neighbour returns the nearest record of a symbol that has the ID of one field in the other, or nil. From prior to
+// order, that is the earlier record that has introduced the ID. From order to prior, it is the later one that replaces
+// it.
 func (s *requestSearch) neighbour(ctx context.Context, rec []byte, from, to schema.Member) ([]byte, error) {
 	id, order, prior := s.idIn(from, rec), s.orders.role(roles.Order), s.orders.role(roles.Prior)
 	q := From(s.orders.snapshots()...).Workers(s.orders.workers).Where(id.in(s.o.OrderDictionary, []string{to.Name}))

@@ -282,8 +282,8 @@ func (s *orderState) settleReports() {
 	}
 }
 
-// settleFilled makes the filled quantity the sender's. Later fills count towards a larger CumQty, because they would have
-// kept their own if the gap had remained. It returns the quantity that the sender counts as traded.
+// settleFilled makes the filled quantity the sender's. Later fills count towards a larger CumQty, because they would
+// have kept their own if the gap had remained. It returns the quantity that the sender counts as traded.
 func (s *orderState) settleFilled() int64 {
 	more := s.more
 	if more.cumQty == 0 || s.notes&(noteLegs|noteUnclear) != 0 {

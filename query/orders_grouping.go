@@ -63,7 +63,7 @@ func (t *orderTable) orderOfReport(e *orderEvent) (*orderState, error) {
 	return s, nil
 }
 
-// plainOrderOf is orderOfReport for most records, and saves a third of its time: their IDs are both new, or both today's
+// plainOrderOf is orderOfReport for most records, in fewer steps: their IDs are both new, or both today's
 // of one order. It returns nil for the others.
 func (t *orderTable) plainOrderOf(e *orderEvent) *orderState {
 	if e.order == 0 || e.client == 0 || e.prior != 0 || e.ts < t.horizon {
@@ -153,7 +153,8 @@ func (e *orderEvent) hasPriorOf(c orderClaim, s *orderState) bool {
 	return c.isToday || e.continues(c.order)
 }
 
-// hasClientOf is hasPriorOf for the ClOrdID of the record. Several clients, or one on several days, may choose the same.
+// hasClientOf is hasPriorOf for the ClOrdID of the record. Several clients, or one on several days, may choose the
+// same.
 func (e *orderEvent) hasClientOf(c orderClaim, s *orderState) bool {
 	other := c.order
 	switch {
@@ -207,8 +208,8 @@ func (e *orderEvent) markRivals(byID, byClient orderClaim) {
 	}
 }
 
-// orderOfAmendment returns the order that a bust or correction names, or nil. That may be days late, when its IDs belong
-// to others, so it takes none of them.
+// orderOfAmendment returns the order that a bust or correction names, or nil. That may be days late, when its IDs
+// belong to others, so it takes none of them.
 func (t *orderTable) orderOfAmendment(e *orderEvent) *orderState {
 	s := cmp.Or(t.claim(t.ids, e.order, e).order, t.claim(t.clients, e.client, e).order)
 	if s != nil {

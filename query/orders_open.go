@@ -94,8 +94,8 @@ func (r *orderRun) findOpenIn(ctx context.Context, starts []int64) (*orderRun, b
 	}
 }
 
-// candidatesOf frees the first passes, and returns their orders that are not closed. It returns nil if those are the most,
-// because a search for their IDs would cost more than keeping all.
+// candidatesOf frees the first passes, and returns their orders that are not closed. It returns nil if those are the
+// most, because a search for their IDs would cost more than keeping all.
 func candidatesOf(firsts []*orderRun) (c *candidates, _ error) {
 	excess := 0
 	for _, f := range firsts {

@@ -79,7 +79,8 @@ func (v *reportingVenue) nextID(sym string) string {
 
 func (v *reportingVenue) report(o *venueOrder, status, tags string) *venueReport {
 	v.now = v.now.Add(time.Second)
-	words := map[string]string{"0": "open", "1": "partial", "2": "filled", "3": "expired", "4": "cancelled", "C": "expired"}
+	words := map[string]string{"0": "open", "1": "partial", "2": "filled", "3": "expired",
+		"4": "cancelled", "C": "expired"}
 	working := strconv.Itoa(min(o.filled, 1))
 	o.status = cmp.Or(status, working)
 	word, leaves := words[o.status], o.leaves
@@ -221,7 +222,8 @@ func checkVenueRows(t *testing.T, v *reportingVenue, rows []string) (unsure int)
 		}
 		hasState := slices.ContainsFunc(shown[r.order], func(row *venueReport) bool { return row.state == r.state })
 		isRight := hasState && (r.order.lacksReports() || len(shown[r.order]) == 1)
-		if !isRight && !(r.order.wasRenamed && ambiguous[r.order.account+r.order.sym]) {
+		mayBeMixed := r.order.wasRenamed && ambiguous[r.order.account+r.order.sym]
+		if !isRight && !mayBeMixed {
 			t.Errorf("%d rows for the order whose last report has %q:\n%s", len(shown[r.order]), r.state, r.order.history())
 		}
 	}
