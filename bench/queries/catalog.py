@@ -23,7 +23,8 @@ CORRECT, BUST = 256, 512
 EXEC_PREFIX, ORDER_PREFIX = "E20261012-", "O20261012-"
 LAST_HALF_HOUR = OPEN + 360 * MINUTE
 RECENT = f"sym == 40 && ts >= {LAST_HALF_HOUR}"
-BUSY_QUANTITY = 5000 * 10**8
+BUSY_SHARES = 5000
+BUSY_QUANTITY = BUSY_SHARES * 10**8  # as stored
 WANTED_ORDER = f"{ORDER_PREFIX}000001234"
 WANTED_EXECS = [f"{EXEC_PREFIX}{i:09}" for i in DENSE_IDS]
 
@@ -167,9 +168,8 @@ GROUP BY "order" ORDER BY 1"""
 def busy_minutes(name: str) -> Query:
     """Describe a search for the few minutes in which an account has traded much of a symbol."""
     query = aggregate(name, "sum(qty)", "account,sym", f"kind == {EXECUTE}", every=MINUTE, table="executions")
-    having = f"sum(qty) > {BUSY_QUANTITY}"
-    sql = query.sql.replace(" ORDER BY", f" HAVING {having} ORDER BY")
-    return replace(extend(query, f"--having={having}", sql=sql), kind="broker")
+    sql = query.sql.replace(" ORDER BY", f" HAVING sum(qty) > {BUSY_QUANTITY} ORDER BY")
+    return replace(extend(query, f"--having=sum(qty) > {BUSY_SHARES}", sql=sql), kind="broker")
 
 
 def net_slippage(name: str) -> Query:
