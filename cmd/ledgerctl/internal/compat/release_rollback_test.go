@@ -27,8 +27,15 @@ func TestReleaseRunsOnNewBackups(t *testing.T) {
 				check(t, err)
 				for _, settings := range copies {
 					copied := filepath.Dir(settings)
-					if !strings.Contains(current.read(strings.TrimPrefix(settings, current.dir)), `"tier"`) {
-						release.run("verify " + copied) // a frozen store's bucket is at another path
+					switch {
+					case strings.Contains(current.read(strings.TrimPrefix(settings, current.dir)), `"tier"`):
+						// A frozen store's bucket is at another path.
+					case store == frozenAudited && strings.HasSuffix(copied, "copies/overtaken"):
+						// That release cannot check its own copy either: see TestFrozenOvertakenBackup.
+						release.pipe("", "verify copies/overtaken", 1)
+						release.pipe("", "verify "+copied, 1)
+					default:
+						release.run("verify " + copied)
 					}
 				}
 			}
