@@ -11,6 +11,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"example.com/ledger/internal/logqueue"
 )
 
 // serveHealth serves /healthz and /metrics until the process ends.
@@ -125,6 +127,7 @@ func (r *receiver) metrics(w http.ResponseWriter, _ *http.Request) {
 	}
 	single("rejects_total", "Lines written to the file of --rejects.", r.queue.rejected.Load())
 	single("unread_total", "Messages written to unread.log.", r.queue.unread.Load())
+	single("dropped_log_lines_total", "Log lines that nobody read in time.", int64(logqueue.Dropped()))
 	single("queued_messages", "Messages that wait to be stored.", r.queue.length())
 	w.Header().Set("Content-Type", "text/plain; version=0.0.4")
 	_, _ = w.Write(text) // the client has gone

@@ -19,6 +19,7 @@ import (
 
 	"example.com/ledger/importer/internal/importer"
 	"example.com/ledger/importer/internal/source"
+	"example.com/ledger/internal/logqueue"
 	"example.com/ledger/store"
 	"example.com/ledger/store/connect"
 )
@@ -32,6 +33,9 @@ report cannot be stored, the program exits with 1, and the sender repeats it
 next time.
 
 `
+
+// logPatience is how long the program waits for the reader of its last lines.
+const logPatience = 2 * time.Second
 
 type arguments struct {
 	settingsFile, location string
@@ -50,13 +54,22 @@ func main() {
 		fmt.Fprintln(os.Stderr, "ledger-dropcopy:", err)
 		os.Exit(2)
 	}
+	signal.Ignore(syscall.SIGPIPE) // a log whose reader has ended must not end the sessions
+	stderr := logqueue.New(os.Stderr)
+	stderr.OnDropped(func(lines uint64) {
+		log.Printf("%d log lines were dropped, because standard error was not read in time", lines)
+	})
+	log.SetOutput(stderr)
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	err = run(ctx, args, options)
 	stop()
+	code := 0
 	if err != nil {
-		fmt.Fprintln(os.Stderr, "ledger-dropcopy:", err)
-		os.Exit(1)
+		_, _ = fmt.Fprintln(stderr, "ledger-dropcopy:", err) // the queue never fails
+		code = 1
 	}
+	stderr.Flush(logPatience)
+	os.Exit(code)
 }
 
 func parseArguments(words []string) (arguments, importer.Options, error) {
