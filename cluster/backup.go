@@ -165,6 +165,9 @@ func (from backupSource) copyTo(ctx context.Context, fsys disk.FS, dest string, 
 			r.Older = append(r.Older, kept)
 		}
 	}
+	if err := listing.Record(dest); err != nil { // so that a restore names the streams that an interruption leaves out
+		return r, err
+	}
 	refused := maps.Clone(failed) // a partition that fails from here on does not stop the others
 	for _, st := range s.Streams() {
 		if st.Removed || refused[setOf(st)] != nil {

@@ -1,12 +1,14 @@
 package cluster
 
 import (
+	"context"
 	"errors"
 	"os"
 	"path/filepath"
 	"testing"
 
 	"example.com/ledger/cluster/internal/state"
+	"example.com/ledger/internal/format/contents"
 	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/stream"
 )
@@ -131,6 +133,29 @@ func TestBackupInterrupted(t *testing.T) {
 	}
 	if err != nil {
 		t.Error(err)
+	}
+}
+
+// A restore can name the streams that an interrupted backup lacks only if they are listed.
+func TestBackupListsStreamsBeforeCopying(t *testing.T) {
+	longtest.Slow(t)
+	t.Parallel()
+	b := newBench(t, 1)
+	if err := b.leader().Create(b.ctx, "fills", StreamOptions{Schema: orders}); err != nil {
+		t.Fatal(err)
+	}
+	if _, _, err := b.leader().Append(b.ctx, "fills", records(0, 1)); err != nil {
+		t.Fatal(err)
+	}
+	b.stop(0) // with a checkpoint
+	interrupted, cancel := context.WithCancel(b.ctx)
+	cancel()
+	dest := t.TempDir()
+	if _, err := BackupWith(interrupted, b.dirs[0], dest, BackupOptions{Stale: true}); !errors.Is(err, context.Canceled) {
+		t.Fatalf("the backup: %v", err)
+	}
+	if c, err := contents.Read(dest); err != nil || c.Streams["fills"] == "" {
+		t.Errorf("the backup lists %v: %v", c.Streams, err)
 	}
 }
 

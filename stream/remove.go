@@ -24,7 +24,7 @@ import (
 // directory. A copy of a replica elsewhere can be removed. Windows cannot delete open files:
 // there a stream that is being read is refused, too, before anything is removed.
 //
-// If the stream has a backup, an empty file beside dir tells the next backup of the removal.
+// If a backup or a bucket has the stream, an empty file beside dir tells the next backup of the removal.
 func Remove(dir string) error {
 	record := backupcontents.Removing(dir)
 	err := removeOn(disk.OS(), dir, false)

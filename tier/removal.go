@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"example.com/ledger/internal/access"
+	"example.com/ledger/internal/format/contents"
 	"example.com/ledger/internal/metafile"
 	"example.com/ledger/internal/tierapi"
 	"example.com/ledger/partition"
@@ -35,8 +36,12 @@ func Removing(_ access.Key, dir string) (record func(context.Context) error) {
 		dirs = []string{dir}
 	}
 	var owners []*Tier
+	var unreachable error
 	for _, part := range dirs {
-		t, _, err := OpenStream(part, Options{Patience: removalPatience})
+		t, settings, err := OpenStream(part, Options{Patience: removalPatience})
+		if err != nil && settings.URL != "" && contents.Uploaded(part) {
+			unreachable = unrecorded(settings.URL, err)
+		}
 		if err != nil || t.replicated() || t.checkOriginal() != nil {
 			continue
 		}
@@ -51,8 +56,12 @@ func Removing(_ access.Key, dir string) (record func(context.Context) error) {
 				return err
 			}
 		}
-		return nil
+		return unreachable
 	}
+}
+
+func unrecorded(where string, err error) error {
+	return fmt.Errorf("the removal is not recorded in %s, so a restore may bring the stream back: %w", where, err)
 }
 
 // RecordRemoval implements tierapi.Remover.
@@ -68,7 +77,7 @@ func (a archiver) RecordRemoval(ctx context.Context, settings, cluster, stream s
 func (s *store) recordRemoval(ctx context.Context, by tierapi.Owner) (err error) {
 	defer func() {
 		if err != nil {
-			err = fmt.Errorf("the removal is not recorded in %s, so a restore may bring the stream back: %w", s.b, err)
+			err = unrecorded(s.b.String(), err)
 		}
 	}()
 	ctx, cancel := context.WithTimeout(ctx, removalTimeout)

@@ -30,6 +30,9 @@ func Preview(ctx context.Context, _ access.Key, b bucket.Bucket, id string, o Op
 		Held: r.survey.held().Add(r.root.End, r.end), End: r.end, Damaged: r.report.Damaged,
 		At: r.survey.objects[rootKey(r.root.Number)].Modified, RecordsRemovals: !r.root.ignoresRemovals}
 	s.Expired = s.Expired.Add(r.survey.start, r.root.Floor)
+	for _, l := range r.root.Evidence { // the newest is last
+		s.Evidence = tierapi.EvidenceEnd{Generation: l.Generation, Bytes: l.End}
+	}
 	for _, hole := range r.holes(drops) {
 		s.Held, s.End = s.Held.Add(hole.From, hole.To), max(s.End, hole.To)
 	}

@@ -34,6 +34,8 @@ const (
 	TierLocation = "location"
 	// TierOrigin, in that folder, has the identity of the file TierLocation, which a copy of it lacks.
 	TierOrigin = "origin"
+	// TierState, in that folder, says that the stream has become the owner of its bucket.
+	TierState = "state.json"
 	// TierKeepDays, in that folder, has the longest life of the archive that this directory may shorten.
 	TierKeepDays = "keep-days"
 	// TierUploaded, in that folder, has the end of the last root that was known to be committed.

@@ -18,6 +18,13 @@ type Saved struct {
 	Damaged bool      // a manifest, a small file or a piece of the tail is lost
 	// RecordsRemovals is false if the last upload is from a release that leaves no Removal.
 	RecordsRemovals bool
+	Evidence        EvidenceEnd
+}
+
+// An EvidenceEnd is where the newest generation of a stream's tamper evidence ends. It is zero if there is none.
+type EvidenceEnd struct {
+	Generation int
+	Bytes      int64
 }
 
 // A Removal says that the owner of a stream in a bucket has removed it. It is void once another copy adopts the bucket.

@@ -52,7 +52,7 @@ type Target struct {
 }
 
 // StateFile, in the folder metafile.Tier of a stream that is not replicated, has its Owner.
-const StateFile = "state.json"
+const StateFile = metafile.TierState
 
 // An Owner is a copy of a stream that may write to its bucket.
 type Owner struct {

@@ -1,8 +1,11 @@
 package contents
 
 import (
+	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -16,7 +19,7 @@ import (
 const removedPrefix = ".removed-"
 
 // Removing prepares the removal of the stream or set in dir. Call record when it has succeeded. A stream that has
-// never had a backup leaves no file.
+// never had a backup or an upload leaves no file.
 func Removing(dir string) (record func()) {
 	dir, err := filepath.Abs(dir)
 	if err != nil {
@@ -24,14 +27,29 @@ func Removing(dir string) (record func()) {
 	}
 	root := filepath.Dir(dir)
 	e, err := Identify(dir)
-	backedUp := exists(filepath.Join(dir, metafile.Consumers, backuplog.File)) ||
-		exists(filepath.Join(dir, firstPartition, metafile.Consumers, backuplog.File))
-	if err != nil || !backedUp || exists(filepath.Join(root, metafile.PartitionsFile)) {
+	if err != nil || !hasCopy(dir) || exists(filepath.Join(root, metafile.PartitionsFile)) {
 		return func() {}
 	}
 	return func() { // without the file, a restore brings the stream back and warns
 		_ = disk.Replace(disk.OS(), filepath.Join(root, removedPrefix+e.ID), disk.Content(nil))
 	}
+}
+
+// hasCopy reports whether a backup or a bucket has the stream in dir, or one of its partitions.
+func hasCopy(dir string) bool {
+	if Uploaded(dir) || exists(filepath.Join(dir, metafile.Consumers, backuplog.File)) {
+		return true
+	}
+	entries, _ := os.ReadDir(dir) // the removal reports the error
+	return slices.ContainsFunc(entries, func(e fs.DirEntry) bool {
+		_, err := strconv.Atoi(e.Name())
+		return err == nil && e.IsDir() && hasCopy(filepath.Join(dir, e.Name()))
+	})
+}
+
+// Uploaded reports whether the stream in dir has been the owner of a bucket. It is false for a replica.
+func Uploaded(dir string) bool {
+	return exists(filepath.Join(dir, metafile.Tier, metafile.TierState))
 }
 
 // List returns the named streams of a directory, and its removals. It leaves out what it cannot read, which copying

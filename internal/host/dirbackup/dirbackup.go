@@ -16,6 +16,8 @@ import (
 	"slices"
 	"strings"
 
+	"example.com/ledger/internal/access"
+	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/format/contents"
 	"example.com/ledger/internal/host"
 	"example.com/ledger/internal/metafile"
@@ -94,6 +96,11 @@ func (b Backup) Run(ctx context.Context) error {
 		}
 		listing := contents.List(b.Dir, names)
 		b.keepReplaced(listing, failures)
+		if round == 0 {
+			if err := b.announce(listing); err != nil {
+				return err
+			}
+		}
 		for _, name := range order {
 			err := b.Copy(name, round > 0)
 			failures[name] = cmp.Or(failures[name], err)
@@ -116,6 +123,14 @@ func (b Backup) Run(ctx context.Context) error {
 		}
 	}
 	return nil
+}
+
+// announce records the streams before any is copied, so that a restore names those that an interrupted run has missed.
+func (b Backup) announce(l contents.Listing) error {
+	if err := stream.Internal(access.Key{}).MakeDirs(disk.OS(), b.Dest); err != nil {
+		return err
+	}
+	return l.Record(b.Dest)
 }
 
 // keepReplaced moves the copies aside whose names other streams now have.

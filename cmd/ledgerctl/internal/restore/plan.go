@@ -92,6 +92,9 @@ func (p *Plan) readSources(ctx context.Context) error {
 	}
 	if !p.o.OnlyListed {
 		p.addNamedArchives(ctx)
+		for _, a := range p.archives[:len(p.o.Buckets)] {
+			p.warnOfPrefixes(ctx, a)
+		}
 	}
 	return nil
 }

@@ -13,6 +13,7 @@ import (
 	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/format/backuplog"
 	"example.com/ledger/internal/format/contents"
+	"example.com/ledger/internal/format/evidencelog"
 	"example.com/ledger/internal/format/journal"
 	"example.com/ledger/internal/format/streamdir"
 	"example.com/ledger/internal/metafile"
@@ -48,6 +49,7 @@ func (j *job) restorePart(ctx context.Context, x *part, dictionary []byte) (stri
 	if err := j.writeState(x, base, dir, wanted, dictionary); err != nil {
 		return "", err
 	}
+	j.checkEvidence(x, base, dir)
 	for _, b := range j.plan.backups { // so that a removal is recorded for the next backup
 		backuplog.Add(filepath.Join(dir, metafile.Consumers), partition.Path(b.dir, x.name))
 	}
@@ -59,6 +61,24 @@ func (j *job) restorePart(ctx context.Context, x *part, dictionary []byte) (stri
 		j.problem("%w: %s fails verification: %v", stream.ErrCorrupt, x.name, problem)
 	}
 	return dir, nil
+}
+
+// checkEvidence names the tamper evidence that only a bucket has. Without it, a key that was replaced signs again.
+func (j *job) checkEvidence(x *part, base *saved, dir string) {
+	has := func(generation int, offset int64) bool {
+		l := evidencelog.Log{FS: disk.OS(), Dir: dir, Generation: generation}
+		_, err := l.ReadAt(make([]byte, 1), offset)
+		return err == nil
+	}
+	for _, c := range x.copies {
+		e := c.evidence
+		if c == base || e.Generation == 0 || has(e.Generation, e.Bytes-1) || has(e.Generation+1, 0) {
+			continue
+		}
+		j.problem("%s has the records of %s, but lacks the later tamper evidence in %s: repeat any evidence init or "+
+			"rotate since then and run ledgerctl evidence new-generation, or restore that bucket alone",
+			x.name, base.source, c.source)
+	}
 }
 
 // fetchNewest restores the newest copy that yields a stream.

@@ -1,17 +1,21 @@
 package restore
 
 import (
+	"context"
 	"errors"
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
+	"example.com/ledger/internal/host/dirbackup"
 	"example.com/ledger/internal/testkit/poll"
 	"example.com/ledger/retention"
 	"example.com/ledger/store"
 	"example.com/ledger/store/local"
+	"example.com/ledger/stream"
 	"example.com/ledger/tier"
 )
 
@@ -34,6 +38,33 @@ func TestClusterRecordsRemovalAfterOutage(t *testing.T) {
 	poll.Until(t, "the bucket has the removal", func() bool {
 		return must(NewPlan(s.ctx, o)).Steps()[0].Action == Removed
 	})
+}
+
+func TestStreamsThatAnInterruptedBackupMissedAreNamed(t *testing.T) {
+	t.Parallel()
+	s := start(t, t.TempDir(), 0)
+	must(store.Ensure[order](s.ctx, s.db, "first", store.Config{}))
+	must(store.Ensure[order](s.ctx, s.db, "second", store.Config{}))
+	backup := filepath.Join(t.TempDir(), "backup")
+	ctx, interrupt := context.WithCancel(s.ctx)
+	defer interrupt()
+	copyOne := func(name string, _ bool) error {
+		defer interrupt()
+		if ctx.Err() != nil {
+			return ctx.Err()
+		}
+		_, err := stream.Backup(ctx, filepath.Join(s.root, name), filepath.Join(backup, name))
+		return err
+	}
+	warn := func(text string) { t.Error(text) }
+	err := dirbackup.Backup{Dir: s.root, Dest: backup, Copy: copyOne, Note: warn}.Run(ctx)
+	if !errors.Is(err, context.Canceled) {
+		t.Fatalf("the backup: %v", err)
+	}
+	problems := must(NewPlan(s.ctx, Options{Backups: []string{backup}, Dest: t.TempDir(), Warn: warn})).Problems()
+	if len(problems) != 1 || !strings.HasPrefix(problems[0].Error(), "second is not restored") {
+		t.Errorf("the problems: %v", problems)
+	}
 }
 
 func TestSavedKeysAreRestored(t *testing.T) {

@@ -16,6 +16,7 @@ import (
 	"example.com/ledger/internal/format/journal"
 	"example.com/ledger/internal/format/streamdir"
 	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/tierapi"
 	"example.com/ledger/stream"
 	"example.com/ledger/tier"
 )
@@ -36,6 +37,7 @@ type saved struct {
 	drops      metafile.Drops
 	consumers  map[string]metafile.Consumer
 	dictionary []byte
+	evidence   tierapi.EvidenceEnd // in a bucket
 }
 
 // readCopy reads the stream in dir, which belongs to a backup. listed is the time of the backup, if that is known.

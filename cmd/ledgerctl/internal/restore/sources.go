@@ -5,7 +5,9 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"log/slog"
 	"maps"
+	"net/url"
 	"os"
 	"path/filepath"
 	"slices"
@@ -42,11 +44,12 @@ func (p *Plan) openBackup(dir string) (backup, error) {
 		return backup{}, fmt.Errorf("%w: %s is a cluster's node: run ledgerctl cluster backup on it first",
 			stream.ErrOption, dir)
 	case has(metafile.UnfinishedBackup):
-		p.warn("the last backup to %s is unfinished, so its streams end at different moments", dir)
+		p.warn("the last backup to %s is unfinished, so its streams end at different moments, and some may be "+
+			"missing", dir)
 	}
 	c, err := contents.Read(dir)
 	if errors.Is(err, stream.ErrCorrupt) {
-		p.warn("%v", err)
+		p.unread = append(p.unread, unread{err: fmt.Errorf("%w; streams may be missing, and removed ones return", err)})
 	} else if err != nil {
 		return backup{}, err
 	}
@@ -222,7 +225,7 @@ func (p *Plan) addUploaded(ctx context.Context, a *archive, s tier.StreamInfo) e
 		return err
 	}
 	c := &saved{source: a.place.URL, archive: a, at: found.At, held: found.Held, expired: found.Expired,
-		end: found.End, bytes: s.Bytes}
+		end: found.End, bytes: s.Bytes, evidence: found.Evidence}
 	if err := c.decode(found.Files); err != nil {
 		return err
 	}
@@ -286,6 +289,30 @@ func (p *Plan) addNamedArchives(ctx context.Context) {
 			if place := c.bucket(); place.URL != "" && c.archive == nil && p.archiveAt(place) == nil {
 				p.addArchive(ctx, place)
 			}
+		}
+	}
+}
+
+// warnOfPrefixes names the archives directly below a bucket's prefix that are no source. They may be another store's.
+func (p *Plan) warnOfPrefixes(ctx context.Context, a *archive) {
+	lister, ok := a.bucket.(bucket.FolderLister)
+	if a.err != nil || !ok {
+		return
+	}
+	names, _ := lister.Folders(ctx) // the credentials may be for some streams only
+	for _, name := range names {
+		if _, err := metafile.ParseID(name); err == nil {
+			continue
+		}
+		place := a.place
+		place.URL = strings.TrimSuffix(place.URL, "/") + "/" + url.PathEscape(name)
+		b, err := bucket.Open(place.URL, place.Options)
+		if err != nil || p.archiveAt(place) != nil {
+			continue
+		}
+		quiet := tier.Options{Logger: slog.New(slog.DiscardHandler), Patience: -1}
+		if streams, _ := tier.Streams(ctx, b, quiet); len(streams) > 0 { // a folder that fails may be anything
+			p.warn("%s is an archive of its own, and is not read; if it belongs to this store, add its URL", place.URL)
 		}
 	}
 }
