@@ -156,6 +156,10 @@ func mergeEvents(orders *Query, asked, done []Event) []Event {
 	kinds := orders.codes(roles.Kind)
 	out := slices.Grow([]Event(nil), len(asked)+len(done))
 	filled, hasFills := intValue(int192{}, 0), len(done) > 0
+	var reported string // the field of a state that has it
+	if m := orders.role(roles.Filled); orders.resolver().HoldsStates() && m.Scale == orders.role(roles.Quantity).Scale {
+		reported = m.Name
+	}
 	counts := func(e Event) bool { return e.Fill || (!hasFills && isExecution(orders.s, &kinds, e.Record)) }
 	for _, list := range [][]Event{asked, done} {
 		if i := slices.IndexFunc(list, counts); i >= 0 {
@@ -173,6 +177,9 @@ func mergeEvents(orders *Query, asked, done []Event) []Event {
 			filled.num.add(e.fills())
 		}
 		e.Filled = filled
+		if reported != "" && !hasFills {
+			e.Filled = orders.recordField(e.Record, reported)
+		}
 		out = append(out, e)
 	}
 	return out

@@ -83,7 +83,7 @@ func (s *requestSearch) needsGrouping(list []Event) bool {
 			}
 		}
 	}
-	return entries > 1 || s.orders.hasRole(roles.Prior)
+	return entries > 1 || s.orders.resolver().HoldsStates() || s.orders.hasRole(roles.Prior)
 }
 
 // group divides events among their orders. One that is of none, as a hidden print is, joins the event before it.

@@ -24,13 +24,13 @@ func (t *orderTable) applyReport(s *orderState, e *orderEvent) {
 	if e.day > s.day {
 		s.beginDay(e)
 	}
-	isOld := s.precedesState(e)
+	isOld, ending := s.precedesState(e), s.ending
 	t.applyKind(s, e)
 	if e.flags&shapes.FlagImplied != 0 {
 		s.notes |= markMultileg
 	}
-	if e.flags&shapes.FlagDay != 0 && (e.prior == 0 || e.kind == shapes.Replace) {
-		s.notes |= markDayOnly
+	if isRequest := e.prior != 0 && e.kind != shapes.Replace; !isRequest {
+		s.takeDuration(e.flags)
 	}
 	if !isOld {
 		s.notes &^= noteOtherLeaves
@@ -41,12 +41,41 @@ func (t *orderTable) applyReport(s *orderState, e *orderEvent) {
 			t.applyTotals(s, e)
 		}
 	}
+	s.applyStatus(e, ending)
+}
+
+// applyStatus takes the state in the flags of a report. before is the ending that the order has had.
+func (s *orderState) applyStatus(e *orderEvent, before shapes.Kind) {
+	isUnknown := e.flags&(fixrecord.Status|fixrecord.Endings) == fixrecord.Status|fixrecord.Rejected
+	if isUnknown && (s.isAccepted || s.filled > 0) { // the answer to a question about an order that the venue cannot find
+		if !s.isOver() {
+			s.notes |= noteUnclear
+		}
+		return
+	}
 	s.applyEnding(e.flags)
+	if e.flags&fixrecord.Filled != 0 && e.kind != shapes.Execute && e.CumQty == 0 {
+		s.notes |= markUncounted
+	}
 	isPaused := e.flags&fixrecord.DoneForDay != 0 || (e.kind == shapes.Expire && e.flags&fixrecord.Working != 0)
-	if isPaused && s.notes&markDayOnly != 0 {
+	if !isPaused {
+		return
+	}
+	switch {
+	case s.notes&markDayOnly != 0:
 		s.ending = cmp.Or(s.ending, shapes.Expire)
-	} else if isPaused {
-		s.notes |= noteDoneForDay
+	case s.notes&markLasting != 0:
+		s.ending = before
+	}
+	s.notes |= noteDoneForDay
+}
+
+func (s *orderState) takeDuration(flags uint32) {
+	switch {
+	case flags&shapes.FlagDay != 0:
+		s.notes = s.notes&^markLasting | markDayOnly
+	case flags&shapes.FlagLasting != 0:
+		s.notes = s.notes&^markDayOnly | markLasting
 	}
 }
 
@@ -74,6 +103,8 @@ func (s *orderState) precedesState(e *orderEvent) bool {
 	switch {
 	case e.kind == shapes.New && e.CumQty == 0: // an acknowledgement is the first report, whatever its time
 		return s.filled > 0 || stated > 0 || (s.ending != 0 && s.ending != shapes.Reject && !s.isAccepted)
+	case e.kind == shapes.Pending, e.kind == shapes.Reject:
+		return e.CumQty < max(filled, stated)
 	case e.kind == shapes.Execute && e.CumQty <= stated && stated > 0:
 		isLast := e.HasLeaves && e.Leaves == 0
 		fillsGap := filled <= stated && s.notes&markAmended == 0 && !isLast
@@ -159,7 +190,7 @@ func (t *orderTable) applyTotals(s *orderState, e *orderEvent) {
 	if isUntraded {
 		s.notes |= noteSurplus
 	}
-	if wasReplaced := traded+e.Leaves != s.qty+more.beyond; wasReplaced {
+	if wasReplaced := traded+e.Leaves != s.qty+more.beyond; wasReplaced && e.prior == 0 {
 		s.client = cmp.Or(e.client, s.client)
 	}
 	if e.kind == shapes.Execute || s.qty == 0 {
@@ -203,7 +234,7 @@ func (s *orderState) applyEnding(flags uint32) {
 		s.ending = shapes.Expire
 	case fixrecord.Filled:
 		s.ending = cmp.Or(s.ending, shapes.Execute)
-	case fixrecord.Rejected: // also the answer to a question about an order that the venue has forgotten
+	case fixrecord.Rejected:
 		s.ending = cmp.Or(s.ending, shapes.Reject)
 	}
 }
@@ -276,6 +307,10 @@ func (s *orderState) settleReports() {
 		s.settleAmendment()
 	}
 	s.left = max(0, total-traded)
+	if s.ending == shapes.Execute && s.left > 0 && s.notes&(markUncounted|markAmended|noteLegs) == markUncounted {
+		s.filled, s.left = s.filled+s.left, 0
+		s.notes |= noteUnstored
+	}
 	hasDeclinedRest := s.left == 0 && s.notes&markLeaves != 0 && s.notes&noteLegs == 0
 	if hasDeclinedRest {
 		s.ending = cmp.Or(s.ending, shapes.Execute)
@@ -320,7 +355,9 @@ func (s *orderState) settleAmendment() {
 	}
 	hasLaterRest := s.notes&markLeaves != 0 && s.more.leavesAt > last.ts
 	switch {
-	case last.flags&fixrecord.Endings != 0 && !hasLaterRest:
+	case hasLaterRest:
+		s.notes &^= noteReopened
+	case last.flags&fixrecord.Endings != 0:
 		s.applyEnding(last.flags)
 	case s.ending == shapes.Execute && last.ts >= s.last:
 		s.ending = 0

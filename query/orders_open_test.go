@@ -230,3 +230,17 @@ func TestLifecycleGroupsAsOrdersDoes(t *testing.T) {
 		}
 	}
 }
+
+func TestStatesOfOrdersThatShareAnID(t *testing.T) {
+	own := newTableOf("order side:code px qty filled")
+	for ts, row := range [][]int{{1, 0, 10, 100, 0}, {1, 0, 10, 100, 100}, {1, 1, 10, 50, 0}, {1, 1, 10, 50, 20}} {
+		own.add(append([]int{ts}, row...)...)
+	}
+	got := ""
+	for _, e := range orPanic(Lifecycle(t.Context(), From(own.snapshot(t)), nil, 1, LifecycleOptions{})) {
+		got += fmt.Sprintf("%d:%v ", e.Order, e.Filled)
+	}
+	if want := "0:0 0:100 1:0 1:20 "; got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}

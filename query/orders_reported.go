@@ -259,9 +259,23 @@ func (r stateReport) statusWithoutLeaves(qty int64, hasStatus bool) uint8 {
 // statusEnded is the status of an order that may have been filled or cancelled.
 const statusEnded = roles.StatusExpired + 1
 
+// isFollowedBy reports whether a state is that of another order, which has got the ID after this one has ended.
+func (s *orderState) isFollowedBy(e *orderEvent) bool {
+	last := s.more.report
+	if !last.hasEnded() || e.ts <= last.ts {
+		return false
+	}
+	isOpposite := e.side <= shapes.Sell && e.side == s.side.Opposite()
+	hasLess := e.report.filled != unreported && e.report.filled < last.filled
+	return isOpposite || (hasLess && differ(e.qty, s.qty))
+}
+
 // orderOfState follows an order to a new ID where the record names the one before.
 func (t *orderTable) orderOfState(e *orderEvent) *orderState {
 	s, _ := t.owner(t.ids, e.order)
+	if s != nil && s.isFollowedBy(e) {
+		s = nil
+	}
 	before, _ := t.owner(t.ids, e.prior)
 	if s == nil && before != nil && !before.more.report.hasEnded() {
 		s = before

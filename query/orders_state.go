@@ -34,12 +34,14 @@ const (
 	noteDayPassed
 
 	// Marks are not printed.
-	markBegun    // an event has been applied
-	markLeaves   // a report has told what is left
-	markDayOnly  // it is good only for its day
-	markMultileg // its records have several symbols
-	markReported // it has a rareOrderState.report beside its arithmetic
-	markUnsureID // its records may be those of two orders
+	markBegun     // an event has been applied
+	markLeaves    // a report has told what is left
+	markDayOnly   // it is good only for its day
+	markLasting   // it is good for more than that
+	markUncounted // a report without a quantity says that it is filled
+	markMultileg  // its records have several symbols
+	markReported  // it has a rareOrderState.report beside its arithmetic
+	markUnsureID  // its records may be those of two orders
 	markAmended
 	markIdle // no event has come since a pass has set this, to forget the order
 

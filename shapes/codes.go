@@ -121,8 +121,8 @@ func CodeOf(field, name string) (n uint64, ok bool) {
 }
 
 // Flags are bits, written to disk: never renumber one, never reuse a bit. A Fill
-// has room for bits 0 to 7 and the wide shapes for all; bit 7 is free and
-// zero, bits 16 to 31 are the venue's own conditions.
+// has room for bits 0 to 7 and the wide shapes for all; bits 16 to 31 are the
+// venue's own conditions.
 const (
 	// FlagSynthetic: the venue reported only what the resting order lost; the order
 	// that took it was made up by the reader.
@@ -138,8 +138,10 @@ const (
 	FlagBlock = 1 << 4
 	// FlagImplied: matched against orders of other instruments, such as a spread.
 	FlagImplied = 1 << 5
-	// FlagDay: in an order event of executions, the order is good only for its trading day.
+	// FlagDay: in executions, the order is good only for its trading day.
 	FlagDay = 1 << 6
+	// FlagLasting: in executions, the order is good until it is cancelled, or until a later day.
+	FlagLasting = 1 << 7
 
 	// FlagCorrect: this is how the trade of the same id should have been.
 	FlagCorrect = 1 << 8

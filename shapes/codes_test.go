@@ -47,7 +47,8 @@ func TestOpposite(t *testing.T) {
 // TestFlags pins the bits: each flag has one of its own, and those of a Fill
 // fit its eight.
 func TestFlags(t *testing.T) {
-	small := []uint32{FlagSynthetic, FlagHidden, FlagMakerDone, FlagAuction, FlagBlock, FlagImplied, FlagDay}
+	small := []uint32{FlagSynthetic, FlagHidden, FlagMakerDone, FlagAuction, FlagBlock, FlagImplied, FlagDay,
+		FlagLasting}
 	wide := []uint32{FlagCorrect, FlagBust, FlagAggregate, FlagReplay, FlagSnapshot,
 		FlagMore, FlagGap, FlagOddLot}
 	for i, f := range small {

@@ -65,6 +65,7 @@ type tradingDay struct {
 	records    hashtable.Table[struct{}]    // hashes of the stored ones, which a live History may be given twice
 	stored     hashtable.Table[storedOrder] // by the hash of the order
 	views      hashtable.Table[orderView]   // see History.viewOf
+	ended      hashtable.Table[struct{}]    // see tradingDay.noteEnd
 	samples    hashtable.Table[sampled]     // the first fills
 	hasOlder   bool                         // the stream has earlier days
 	hasUnsure  bool                         // one of the fills may belong to another day
@@ -245,6 +246,7 @@ func (h *History) addStored(d *tradingDay, rec []byte) (order uint64) {
 	stored.add(h.Layout, rec)
 	view, _ := h.viewOf(d, rec, hashed.order)
 	view.add(h.Layout, rec)
+	d.noteEnd(view, hashed.order)
 	if h.isFill(rec) {
 		t := h.tradeOf(rec, &hashed, &e)
 		d.sample(&t)

@@ -303,11 +303,13 @@ func (p *Mapper) putCodes(rec []byte, m *Message, r *Report) error {
 			r.Flags |= fixrecord.Rebuilt
 		}
 	}
+	r.duration = durationOf(m, p.get(rec, &p.day))
 	if p.holdsCopies() {
 		r.Flags |= r.stateFlags(m, r.Kind)
 	}
 	if r.Status {
 		r.memoFlags = r.stateFlags(m, shapes.Memo)
+		p.readSendingTime(m, r)
 	}
 	return p.put(rec, &p.flags, int64(r.Flags), m, execType)
 }

@@ -74,6 +74,7 @@ func (v *orderView) addTotals(l *Layout, rec []byte) {
 // checkTotals adds an admitted record to the view of its order, and lets it keep its totals if that lacks them.
 func (h *History) checkTotals(d *tradingDay, rec []byte, r *Report, order uint64) {
 	v, isKnown := h.viewOf(d, rec, order)
+	defer d.noteEnd(v, order)
 	v.add(h.Layout, rec)
 	if !r.hasTotals() || h.isAmendment(rec) {
 		return
@@ -84,7 +85,8 @@ func (h *History) checkTotals(d *tradingDay, rec []byte, r *Report, order uint64
 	// After a replacement with a new OrderID, the quantity may or may not include the fills so far.
 	isUnknown := v.quantity == 0 || v.isAmended || (!isKnown && r.Kind != shapes.New)
 	isReopened := v.hasEnded && t.Leaves > 0
-	cumQtyDiffers := t.CumQty > 0 && (v.isAmended || t.CumQty > v.filled || (t.CumQty < v.filled && !r.otherUnits))
+	isExact := !r.otherUnits && r.Kind != shapes.Pending && r.Kind != shapes.Reject
+	cumQtyDiffers := t.CumQty > 0 && (v.isAmended || t.CumQty > v.filled || (t.CumQty < v.filled && isExact))
 	isOfUnknown := isUnknown && (hasLeaves || (r.Kind == shapes.Execute && r.Flags&fixrecord.Endings != 0))
 	r.Unproven = leavesDiffer || cumQtyDiffers || isOfUnknown || (hasLeaves && isReopened)
 	if r.Unproven && !h.canKeep(rec, t) { // a mark in the flags is only for a known difference
@@ -98,13 +100,7 @@ func (h *History) checkTotals(d *tradingDay, rec []byte, r *Report, order uint64
 
 // hasTotals reports whether the CumQty and LeavesQty of a report are those of its order after it.
 func (r *Report) hasTotals() bool {
-	switch {
-	case r.precedesEntry:
-		return false
-	case r.Kind == shapes.Reject, r.Kind == shapes.Pending: // often placeholders
-		return false
-	}
-	return !r.Multileg && r.Flags&fixrecord.Capture == 0 // other units, or no order's total
+	return !r.precedesEntry && !r.Multileg && r.Flags&fixrecord.Capture == 0
 }
 
 func (l *Layout) canKeep(rec []byte, t fixrecord.Totals) bool {
@@ -127,6 +123,9 @@ func (l *Layout) KeepTotals(rec []byte, r *Report) {
 		l.markLeaves(rec, t.Leaves)
 		t.HasLeaves = false
 	}
+	if t.HasLeaves && t.Leaves > 0 && l.holdsCopies() { // this may be the only record of a working order
+		l.addFlags(rec, r.duration)
+	}
 	if (t.HasLeaves || t.CumQty > 0) && l.canKeep(rec, t) {
 		copy(l.ref.Bytes(rec), t.Text(l.qty.Scale))
 	}
@@ -134,40 +133,59 @@ func (l *Layout) KeepTotals(rec []byte, r *Report) {
 
 // markLeaves keeps as much of a LeavesQty as a flag can.
 func (l *Layout) markLeaves(rec []byte, leaves int64) {
-	mark := int64(fixrecord.OtherLeaves)
+	mark := uint32(fixrecord.OtherLeaves)
 	if leaves == 0 {
 		mark = fixrecord.Filled
 	}
 	if l.holdsCopies() {
-		_ = l.schema.PutBits(rec, l.flags.Index, l.get(rec, &l.flags)|mark) // holdsCopies has checked the field
+		l.addFlags(rec, mark)
 	}
 }
 
-// isChangedBy reports whether a status report of that time says more than the view. One that is not later than all
+func (l *Layout) addFlags(rec []byte, flags uint32) {
+	_ = l.schema.PutBits(rec, l.flags.Index, l.get(rec, &l.flags)|int64(flags)) // holdsCopies has checked the field
+}
+
+func (v *orderView) isOver() bool {
+	return v.hasEnded || (v.quantity > 0 && max(v.filled, v.stated) >= v.quantity && !v.isAmended)
+}
+
+// noteEnd keeps the end of an order for the reports that lack its symbol, and so do not find its view.
+func (d *tradingDay) noteEnd(v *orderView, order uint64) {
+	if v.isOver() {
+		d.ended.Put(order)
+	}
+}
+
+// isChangedBy reports whether a status report with that time says more than the view. One that is not later than all
 // records may show an earlier state, so it can only add fills or an ending.
 func (v *orderView) isChangedBy(r *Report, ts int64) bool {
 	t, filled := r.totals, max(v.filled, v.stated)
-	isFilled := v.quantity > 0 && filled >= v.quantity && !v.isAmended
 	switch {
 	case t.CumQty > filled:
 		return true
-	case isFinal(shapes.Memo, r.memoFlags):
-		return !v.hasEnded && !isFilled
+	case r.memoFlags&(fixrecord.Endings|fixrecord.OtherLeaves) != 0, t.HasLeaves && t.Leaves == 0:
+		return !v.isOver()
 	case !t.HasLeaves:
 		return false
-	case t.Leaves == 0:
-		return !v.hasEnded && !isFilled
+	case t.CumQty < filled || v.hasEnded: // most likely it has crossed a later report
+		return r.Timed && ts > v.last
 	}
-	return ts > v.last && (v.hasEnded || v.quantity != t.CumQty+t.Leaves || t.CumQty < filled)
+	return max(ts, r.sentAt) > v.last && v.quantity != t.CumQty+t.Leaves
 }
 
 // admitState decides about a status report that is no new fill. It reports whether that is stored, as a memo.
 func (h *History) admitState(d *tradingDay, rec []byte, r *Report) bool {
 	isNamed := h.hasOrderID(rec) || !isEmpty(h.client.Bytes(rec))
-	if !r.showsState || !r.hasTotals() || !isNamed || !h.holdsCopies() {
+	isOfPart := r.precedesEntry || r.Flags&shapes.FlagImplied != 0
+	if !r.showsState || isOfPart || !isNamed || !h.holdsCopies() {
 		return false
 	}
-	v, _ := h.viewOf(d, rec, h.hash(rec).order)
+	order := h.hash(rec).order
+	if h.get(rec, &h.sym) == 0 && h.hasOrderID(rec) && d.ended.Find(order) != nil {
+		return false
+	}
+	v, _ := h.viewOf(d, rec, order)
 	if !v.isChangedBy(r, schema.Time(rec)) {
 		return false
 	}
@@ -179,6 +197,7 @@ func (h *History) admitState(d *tradingDay, rec []byte, r *Report) bool {
 	d.executions.add(new(h.executionOf(rec, &hashed)))
 	d.changed = true
 	v.add(h.Layout, rec)
+	d.noteEnd(v, order)
 	return true
 }
 
@@ -194,6 +213,7 @@ func (l *Layout) KeepState(rec []byte, r *Report) {
 		put(&l.feeFields[i], 0)
 	}
 	put(&l.flags, int64(fixrecord.Status|r.memoFlags))
+	schema.PutTime(rec, max(schema.Time(rec), r.sentAt))
 	clear(l.exec.Bytes(rec))
 	clear(l.ref.Bytes(rec))
 	l.KeepTotals(rec, &Report{Kind: shapes.Memo, Flags: r.memoFlags, totals: r.totals})

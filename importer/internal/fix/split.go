@@ -61,6 +61,9 @@ func (p *Mapper) split(m *Message) (unread bool) {
 	}
 	switch kind := string(m.Type()); {
 	case m.habits.skips(m):
+	case endsByCancelReject(m) && !m.habits.reads[kind]:
+		m.source = fixrecord.Status
+		p.reports = append(p.reports, m)
 	case kind == "AE" && p.reads(m):
 		p.splitCapture(m)
 	case kind != "n" && m.habits.reads[kind]:

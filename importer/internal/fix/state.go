@@ -34,6 +34,13 @@ func (p *Mapper) readTotals(m *Message, r *Report) {
 	}
 	t, status := &r.totals, m.char(ordStatus)
 	r.showsState = status != 'A' && (status != 0 || m.has(leavesQty))
+	if r.Multileg { // legs and summaries count in different units
+		t.CumQty = 0
+		return
+	}
+	if r.Kind == shapes.Pending || r.Kind == shapes.Reject { // the rest may be that of the request
+		return
+	}
 	if status == '2' {
 		t.HasLeaves = true
 	}
@@ -54,55 +61,66 @@ func (p *Mapper) readTotals(m *Message, r *Report) {
 }
 
 // stateFlags returns what a message says about its order, beyond a record of that kind.
-func (r *Report) stateFlags(m *Message, kind shapes.Kind) (flags uint32) {
-	if r.Flags&fixrecord.Capture != 0 {
+func (r *Report) stateFlags(m *Message, kind shapes.Kind) uint32 {
+	switch {
+	case r.Flags&fixrecord.Capture != 0:
 		return 0
+	case kind == shapes.Execute: // programs compare the flags of ordinary fills with 0
+		return r.statusFlags(m, kind)
 	}
-	if kind != shapes.Execute && isForOneDay(m) {
-		flags = shapes.FlagDay
-	}
+	return r.statusFlags(m, kind) | r.duration
+}
+
+func (r *Report) statusFlags(m *Message, kind shapes.Kind) uint32 {
 	status, hasRest := m.char(ordStatus), !isZero(m.value(leavesQty))
 	isDone := m.char(execType) == '3' || status == '3' || status == 'B' // for the day, or calculated
-	continues := hasRest || m.char(timeInForce) == '1'
+	continues := hasRest || r.duration == shapes.FlagLasting
 	isEnding := kind == shapes.Cancel || kind == shapes.Expire
+	isFill := kind == shapes.Execute && r.Flags&amendmentFlags == 0
 	switch {
 	case status == '4' && kind != shapes.Cancel:
-		return flags | fixrecord.Cancelled
+		return fixrecord.Cancelled
 	case status == 'C' && kind != shapes.Expire:
-		return flags | fixrecord.Expired
+		return fixrecord.Expired
 	case status == '8' && kind != shapes.Reject && !isEnding:
-		return flags | fixrecord.Rejected
+		return fixrecord.Rejected
 	case r.Closed:
-		return flags | r.filledFlags(m, kind)
-	case kind == shapes.Expire && isForOneDay(m):
+		return r.filledFlags(m, kind)
+	case kind == shapes.Expire && r.duration == shapes.FlagDay:
 	case kind == shapes.Reject && !m.has(origClOrdID) && status != 0 && hasRest, // of a duplicate
 		kind == shapes.Expire && isDone && continues,
 		isEnding && isWorking(status) && hasRest: // only a part of the order has ended
-		return flags | fixrecord.Working
+		return fixrecord.Working
+	case kind == shapes.Expire && isDone:
+		return fixrecord.DoneForDay
 	case isEnding:
-	case isDone && continues && !isForOneDay(m):
-		return flags | fixrecord.DoneForDay
+	case isDone && r.duration == shapes.FlagDay:
+		return fixrecord.Expired
+	case isDone && continues:
+		return fixrecord.DoneForDay
 	case isDone:
-		return flags | fixrecord.Expired
-	case kind == shapes.Execute && status == '1' && m.has(leavesQty) && !hasRest && r.Flags&amendmentFlags == 0:
-		return flags | fixrecord.OtherLeaves
+		return fixrecord.DoneForDay | fixrecord.Expired
+	case (isFill || kind == shapes.Memo) && status == '1' && m.has(leavesQty) && !hasRest && !r.Multileg:
+		return fixrecord.OtherLeaves
 	}
-	return flags
+	return 0
 }
 
-// filledFlags is stateFlags for a report with a final status. Most that say "filled" need no flag, because their totals
-// can show that.
+// filledFlags is statusFlags for a report with a final status. Most that say "filled" need no flag, because their
+// totals can show that.
 func (r *Report) filledFlags(m *Message, kind shapes.Kind) uint32 {
 	isWhole := r.totals.Quantity > 0 && r.totals.CumQty >= r.totals.Quantity
 	switch {
-	case m.char(ordStatus) != '2', r.Multileg:
+	case m.char(ordStatus) != '2', r.Flags&shapes.FlagImplied != 0:
 		return 0
 	case r.Flags&amendmentFlags != 0 && kind == shapes.Execute:
 		if isWhole {
 			return 0
 		}
 		return fixrecord.Filled
-	case kind == shapes.Reject, kind == shapes.Pending, kind == shapes.Cancel, kind == shapes.Expire:
+	case kind == shapes.Memo && r.totals.CumQty == 0:
+		return fixrecord.Filled
+	case r.Multileg, kind == shapes.Reject, kind == shapes.Pending, kind == shapes.Cancel, kind == shapes.Expire:
 		return fixrecord.Filled
 	case kind == shapes.Execute && !isZero(m.value(leavesQty)):
 		return fixrecord.OtherLeaves
@@ -110,12 +128,41 @@ func (r *Report) filledFlags(m *Message, kind shapes.Kind) uint32 {
 	return 0
 }
 
-// isForOneDay reports whether an order ends with its trading day at the latest. FIX makes that the default, but many
-// senders leave out TimeInForce whatever it is, so only a stated one counts.
-func isForOneDay(m *Message) bool {
+// durationOf returns shapes.FlagDay, shapes.FlagLasting or 0 for a report of some trading day. FIX makes a day order
+// the default, but many senders leave out TimeInForce whatever it is, so only a stated one counts.
+func durationOf(m *Message, day int64) uint32 {
+	const dateDigits = len("20261012")
 	switch m.char(timeInForce) {
 	case '0', '2', '3', '4', '7': // day, at the opening, immediate or cancel, fill or kill, at the close
-		return true
+		return shapes.FlagDay
+	case '1':
+		return shapes.FlagLasting
+	case '6': // good till date
+		end := m.value(m.first(expireDate, expireTime))
+		last, isDate := wholeNumber(end[:min(len(end), dateDigits)])
+		if isDate && len(end) >= dateDigits && last <= day {
+			return shapes.FlagDay
+		}
+		return shapes.FlagLasting
 	}
-	return false
+	return 0
+}
+
+// endsByCancelReject reports whether a message refuses a request because the order has ended. The status "rejected" is
+// left out, since that only means that the order is unknown.
+func endsByCancelReject(m *Message) bool {
+	status := m.char(ordStatus)
+	return m.char(msgType) == '9' && (status == '2' || status == '4' || status == 'C')
+}
+
+// readSendingTime sets when a status report has shown its state. Its TransactTime may be that of an earlier event.
+func (p *Mapper) readSendingTime(m *Message, r *Report) {
+	from := origSendingTime
+	if !r.Resent {
+		from = m.first(origSendingTime, sendingTime)
+	}
+	clock := p.clock // the record's own time decides about its day and about rounding
+	if sent, err := clock.parse(m.value(from)); err == nil {
+		r.sentAt = sent
+	}
 }

@@ -41,6 +41,8 @@ const (
 	onBehalfOfCompID
 	leavesQty
 	timeInForce
+	expireDate
+	expireTime
 
 	// Only rules fill these.
 	symbolName
@@ -135,7 +137,8 @@ var tags = [slotCount]int{
 	pool: 691, securitySubType: 762, ordStatusReqID: 790, qtyType: 854, tradeReportType: 856, trdMatchID: 880,
 	endDate: 917, trdRptStatus: 939, strikeCurrency: 947, unitOfMeasure: 996, tradeID: 1003, origTradeID: 1126,
 	settlMethod: 1193, exerciseStyle: 1194, noFills: 1362, restructuringType: 1449, seniority: 1450,
-	factor: 228, onBehalfOfCompID: 115, leavesQty: 151, timeInForce: 59, grossTradeAmt: 381,
+	factor: 228, onBehalfOfCompID: 115, leavesQty: 151, grossTradeAmt: 381, timeInForce: 59, expireDate: 432,
+	expireTime: 126,
 }
 
 // dataTags are the tags of FIX 5.0 SP2 whose values may contain any byte, by the tag of the length that precedes them.

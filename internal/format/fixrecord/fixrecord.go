@@ -29,7 +29,7 @@ const (
 	Cancelled   = 1 << 26
 	Expired     = 1 << 27
 	Filled      = 1 << 28 // where the quantities need not show that
-	DoneForDay  = 1 << 29 // with a rest that may trade on a later day
+	DoneForDay  = 1 << 29 // and may trade on a later day; beside an expiry, only if the order is lasting
 	OtherLeaves = 1 << 30 // the LeavesQty contradicts the status or the other records, and is not kept
 
 	Rejected = Cancelled | Expired

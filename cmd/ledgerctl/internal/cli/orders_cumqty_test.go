@@ -141,3 +141,33 @@ func TestLateResendOfAFinalFillCountsOnce(t *testing.T) {
 	}
 	hasRows(t, "orders s", "status filled", "cancelled 30")
 }
+
+// Each log begins with an order of 100 at 15:00. It must give the state, with that many records, also a second time.
+func TestStatesOutsideExecutionReports(t *testing.T) {
+	const later = "52=20261012-16:00:00|"
+	const fill = "35=8|52=20261012-15:01:00|17=E2|55=S|54=1|150=F|39=2|32=100|31=10|14=100|"
+	for _, c := range []struct {
+		messages       []string
+		state, records string
+	}{
+		{[]string{"35=9|" + later + "41=C1|39=4|"}, "cancelled 0 0", "2"},
+		{[]string{"35=9|" + later + "41=C1|39=2|"}, "filled 100 0", "2"},
+		{[]string{fill, "35=9|" + later + "41=C1|39=2|"}, "filled 100 0", "2"},
+		{[]string{"35=9|" + later + "41=C1|39=8|"}, "open 0 100", "1"},
+		{[]string{"35=8|" + later + "60=20261012-15:00:00|55=S|54=1|150=I|39=0|38=60|14=0|151=60|"}, "open 0 60", "2"},
+		{[]string{fill, "35=8|" + later + "55=S|54=1|150=I|39=0|38=100|14=0|151=100|"}, "filled 100 0", "2"},
+	} {
+		t.Chdir(t.TempDir())
+		log, entry := "", "35=8|52=20261012-15:00:00|17=E1|11=C1|55=S|54=1|150=0|39=0|38=100|14=0|151=100|"
+		for i, tags := range append([]string{entry}, c.messages...) {
+			log += fixlog.Message("FIX.4.4", fmt.Sprintf("%s49=V|56=D|34=%d|37=O1|", tags, i+1)) + "\n"
+		}
+		writeInput(t, "a.log", log)
+		succeeds(t, "create s --shape execution --capacity 16 --durability os")
+		for _, flags := range []string{"", " --again"} {
+			succeeds(t, "import s a.log -p fix"+flags)
+			hasRows(t, "orders s", "status filled open", c.state)
+			hasRows(t, "query s", "count", c.records)
+		}
+	}
+}
