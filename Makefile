@@ -2,7 +2,7 @@
 # descriptions, which follow ##, under the headings that follow ##@.
 
 GO ?= go
-# Python 3.10 or later, for test-python and bench-queries. The latter needs bench/queries/requirements.txt.
+# Python 3.10 or later, for site, test-python and bench-queries. The last needs bench/queries/requirements.txt.
 PYTHON ?= python3
 # A Python with pyspark 4.1, for demo-archive and test-spark. If it is empty, demo-archive leaves Spark out.
 SPARK_PYTHON ?= $(PYTHON)
@@ -34,7 +34,8 @@ endif
 BUILD = GOGC=$${GOGC:-400} $(GO) build
 # What the targets put into bin.
 BUILT = ledgerctl ledgerctl.exe exchange exchange.exe desk querydriver ledger-iceberg ledger-dropcopy libledger \
-	installed packaged kafka drills ledgerctl-$(RELEASE) .compat axe eslint mypy versitygw lint-[0-9]* go-licenses-*
+	installed packaged kafka drills ledgerctl-$(RELEASE) .compat axe eslint mypy versitygw lint-[0-9]* go-licenses-* \
+	site .site-tools
 
 # The last release, which `make compat` compares with. When it changes, the file VERSION must rise.
 RELEASE ?= 1c7f03e6
@@ -222,7 +223,7 @@ dropcopy: ## bin/ledger-dropcopy, which receives a live FIX drop copy
 	cd importer/dropcopy && CGO_ENABLED=0 $(GO) build -o ../../bin/ ./ledger-dropcopy
 
 ##@ The source and the manual
-.PHONY: help docs tidy lint-scripts cross cross-quick
+.PHONY: help docs site tidy lint-scripts cross cross-quick
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^##@ / { print gap substr($$0, 5) ":"; gap = "\n" } \
@@ -230,6 +231,16 @@ help: ## list the targets
 
 docs: ## regenerate docs/reference/cli.md from the help of ledgerctl
 	$(TEST) ./cmd/ledgerctl/internal/cli -run '^TestReference$$' -update-reference
+
+site: bin/.site-tools/installed ## the manual as a web site, in bin/site; needs PYTHON, and installs MkDocs with pip
+	bin/.site-tools/bin/python -B -m mkdocs build
+	@echo "To read it, run: $(PYTHON) -m http.server --bind 127.0.0.1 --directory bin/site"
+
+# The dot keeps the tests of the tree out of these packages.
+bin/.site-tools/installed: .ci/site-requirements.txt
+	$(PYTHON) -m venv --clear $(@D)
+	$(@D)/bin/python -m pip install --quiet --disable-pip-version-check --no-compile --requirement $<
+	touch $@
 
 tidy: ## the rules for the tree: layers, lengths, links and doc comments
 	$(TEST) ./internal/testkit/tidy
@@ -299,7 +310,7 @@ test-arm64-quick: ## the same for the short tier of the assembly and of the code
 .PHONY: test-monitoring test-drills test-dropcopy race-dropcopy test-generators test-bench interop
 .PHONY: test-libledger-packaged
 
-test-python: ## the Python package against real servers; docs/internals/testing.md lists what PYTHON needs
+test-python: ## the Python package against real servers; .ci/install lists what PYTHON needs
 	PYTHON=$(PYTHON) $(TEST) -v ./python ./examples/python
 
 test-java: test-java-maven ## test-java-maven, and the conformance suite with the Java client

@@ -5,6 +5,12 @@ on:
   push:
     branches: [main]
   pull_request:
+  workflow_dispatch:
+    inputs:
+      publish:
+        description: Publish the manual on GitHub Pages
+        type: boolean
+        default: false
 
 permissions:
   contents: read
@@ -48,3 +54,31 @@ jobs:
           go-version-file: go.mod
       - name: The core's short tier
         run: .ci/core-packages | xargs go test -count=1 -short -timeout 40m
+
+  # In the repository's settings, the source of Pages must be "GitHub Actions".
+  publish:
+    if: inputs.publish
+    needs: linux
+    runs-on: ubuntu-24.04
+    timeout-minutes: 15
+    concurrency: pages
+    permissions:
+      contents: read
+      pages: write
+      id-token: write
+    environment:
+      name: github-pages
+      url: ${{ steps.deployment.outputs.page_url }}
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - uses: actions/setup-go@v6 # the Makefile reads Go's flags
+        with:
+          go-version-file: go.mod
+      - run: make site
+      - uses: actions/upload-pages-artifact@v4
+        with:
+          path: bin/site
+      - id: deployment
+        uses: actions/deploy-pages@v4
