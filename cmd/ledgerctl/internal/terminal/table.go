@@ -29,6 +29,7 @@ type tableWriter struct {
 
 	names     []map[string]string // of each column's codes
 	fractions []int               // the widest that each column has had
+	decimals  []int               // the most that a number of each column has needed
 }
 
 func newTable(w io.Writer, columns []listing.Column, o Options) *tableWriter {
@@ -36,7 +37,8 @@ func newTable(w io.Writer, columns []listing.Column, o Options) *tableWriter {
 		text.EnableColors()
 	}
 	t := &tableWriter{w: w, columns: columns, o: o, widths: make([]int, len(columns)),
-		names: make([]map[string]string, len(columns)), fractions: make([]int, len(columns))}
+		names: make([]map[string]string, len(columns)), fractions: make([]int, len(columns)),
+		decimals: make([]int, len(columns))}
 	if o.Names != nil && !o.Raw {
 		for i, c := range columns {
 			t.names[i] = o.Names(c.Name)
@@ -62,6 +64,7 @@ func (t *tableWriter) Flush() error {
 		return nil
 	}
 	t.makeRoomForNames()
+	t.makeRoomForDecimals()
 	return t.page()
 }
 
@@ -76,6 +79,7 @@ func (t *tableWriter) Close() error {
 
 func (t *tableWriter) page() error {
 	if !t.o.Raw {
+		t.dropZeros()
 		t.alignDecimals()
 	}
 	limits, ok := t.fit()

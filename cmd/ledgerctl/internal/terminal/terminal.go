@@ -11,7 +11,7 @@ import (
 type Options struct {
 	Width int  // of the terminal, in cells; 0 if rows may be as long as they like
 	Color bool // escape sequences are welcome
-	Raw   bool // cells are printed as they are, without names or aligned decimals
+	Raw   bool // cells are printed as they are, without names, and with their decimals untouched
 	// Names, unless nil, returns what to show in place of some cells of a column, such as names for codes.
 	Names func(column string) map[string]string
 }

@@ -6,6 +6,9 @@ import (
 	"example.com/ledger/internal/listing"
 )
 
+// centDecimals is how many decimals a number keeps even if they are zeros, so that money reads 10.50.
+const centDecimals = 2
+
 // codeNames returns the names of a column's numbers, or nil. It is asked for each row, because a column turns into
 // text when its field gains a dictionary.
 func (t *tableWriter) codeNames(column int) map[string]string {
@@ -24,12 +27,61 @@ func (t *tableWriter) makeRoomForNames() {
 	}
 }
 
+// makeRoomForDecimals keeps the room of the zeros that dropZeros removes. Later rows may have other digits there,
+// and their points must stay below the earlier ones.
+func (t *tableWriter) makeRoomForDecimals() {
+	for i, c := range t.columns {
+		if c.Kind != listing.Exact {
+			continue
+		}
+		for _, row := range t.rows {
+			t.fractions[i] = max(t.fractions[i], fractionWidth(row[i]))
+		}
+	}
+}
+
 // named replaces a code by its name. Any other cell stays as it is.
 func named(cell string, names map[string]string) string {
 	if name, ok := names[cell]; ok {
 		return name
 	}
 	return cell
+}
+
+// dropZeros removes needless zeros from the ends of the numbers at hand. A computed number, such as an average, keeps
+// only its own digits. A stored one keeps as many as its column needs, so a rate of 1.08500 stays so beside 1.08513.
+func (t *tableWriter) dropZeros() {
+	for i, c := range t.columns {
+		if c.Kind != listing.Exact {
+			continue
+		}
+		computed := strings.HasPrefix(c.Type, "decimal:")
+		if !computed {
+			for _, row := range t.rows {
+				t.decimals[i] = max(t.decimals[i], neededDecimals(row[i]))
+			}
+		}
+		keep := max(centDecimals, t.decimals[i])
+		for _, row := range t.rows {
+			row[i] = withoutZeros(row[i], keep)
+		}
+	}
+}
+
+// neededDecimals counts the decimals of a number up to the last one that is not 0.
+func neededDecimals(number string) int {
+	_, fraction, _ := strings.Cut(number, ".")
+	return len(strings.TrimRight(fraction, "0"))
+}
+
+// withoutZeros removes the final zeros of a number, except among its first keep decimals.
+func withoutZeros(number string, keep int) string {
+	whole, fraction, _ := strings.Cut(number, ".")
+	keep = max(keep, neededDecimals(number))
+	if len(fraction) <= keep {
+		return number
+	}
+	return whole + "." + fraction[:keep]
 }
 
 // alignDecimals pads the numbers of the rows at hand, so that those of a column have their points one below the
