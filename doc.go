@@ -18,7 +18,7 @@
 //   - A Producer appends without waiting, and stores each batch exactly once.
 //   - A Stream is the same stream without a struct. It is used for queries and maintenance.
 //
-// This program appends two fills and reads them back:
+// This program journals two fills, and prints the position:
 //
 //	package main
 //
@@ -32,12 +32,26 @@
 //		"example.com/ledger/store/local"
 //	)
 //
+//	type Direction int8
+//
+//	const (
+//		Bought Direction = 1
+//		Sold   Direction = -1
+//	)
+//
 //	type Fill struct {
-//		TS      time.Time
-//		ClOrdID string `ledger:"client_order_id,char24"`
-//		Symbol  string `ledger:"symbol,dict=u16"`
-//		Price   int64  `ledger:"price,scale=2"`
-//		Size    int64
+//		Done    time.Time `ledger:"ts"`
+//		OrderID string    `ledger:"order_id,char24"`      // text that does not repeat
+//		Market  string    `ledger:"symbol,dict"`          // text that repeats
+//		Way     Direction `ledger:"side,buy=1,sell=-1"`   // your own codes
+//		Cents   int64     `ledger:"price,scale=2"`        // 1050 means 10.50
+//		Coins   float64   `ledger:"size,scale=8"`         // stored exactly, or refused
+//		Fee     *int64    `ledger:"fee,scale=2,null=min"` // may be absent
+//	}
+//
+//	type Position struct {
+//		Sym      string
+//		Quantity float64
 //	}
 //
 //	func main() {
@@ -52,20 +66,17 @@
 //			log.Fatal(err)
 //		}
 //		traded := []Fill{
-//			{TS: time.Now(), ClOrdID: "A-17", Symbol: "BTC-USD", Price: 64123_50, Size: 3},
-//			{TS: time.Now(), ClOrdID: "A-18", Symbol: "BTC-USD", Price: 64125_50, Size: 1},
+//			{Done: time.Now(), OrderID: "A-17", Market: "BTC-USD", Way: Bought, Cents: 64123_50, Coins: 1.5},
+//			{Done: time.Now(), OrderID: "A-18", Market: "BTC-USD", Way: Sold, Cents: 64125_50, Coins: 0.25},
 //		}
 //		if _, err := fills.Append(ctx, traded); err != nil { // returns when the fills are on disk
 //			log.Fatal(err)
 //		}
-//		for batch, err := range fills.Scan(ctx, store.ScanRequest{Where: `symbol == "BTC-USD"`}) {
-//			if err != nil {
-//				log.Fatal(err)
-//			}
-//			for _, f := range batch {
-//				fmt.Println(f.ClOrdID, f.Symbol, f.Price, f.Size)
-//			}
+//		positions, err := store.Query[Position](ctx, fills.Stream(), "positions", nil)
+//		if err != nil {
+//			log.Fatal(err)
 //		}
+//		fmt.Printf("%+v\n", positions)
 //	}
 //
 // # Caveats
@@ -73,9 +84,10 @@
 //   - Records are never updated. To change one, append a correction. Only retention and compaction remove records,
 //     and both are off by default.
 //   - A record has a sequence number, a time and up to 16 fields, in at most 512 bytes. A field is an integer, a
-//     decimal, an ID of up to 64 bytes, or the code of a dictionary string of up to 256 bytes. There are no floats
-//     and no free text, and a value that does not fit is an error.
-//   - A decimal is a scaled integer. With scale=2, 6412350 means 64123.50.
+//     decimal, an ID of up to 64 bytes, or the code of a dictionary string of up to 256 bytes. There is no free
+//     text, and a value that does not fit is an error.
+//   - A decimal is a scaled integer. With scale=2, 6412350 means 64123.50. A float is stored as such a decimal.
+//     Prefer integers for money, because sums of floats are not exact.
 //   - In a directory, one process at a time writes to a stream, and any number read it. A second writer fails at
 //     its first Append. Writers in several processes need a server.
 //   - Each Append waits for the disk by default. For throughput, append batches or use a Producer.

@@ -20,13 +20,28 @@ func Example_embed() {
 	defer os.RemoveAll(dir)
 	defer chdir(dir)()
 
+	type Direction int8
+
+	const (
+		Bought Direction = 1
+		Sold   Direction = -1
+	)
+
 	type Fill struct {
-		TS      time.Time
-		ClOrdID string `ledger:"client_order_id,char24"`
-		Symbol  string `ledger:"symbol,dict=u16"`
-		Price   int64  `ledger:"price,scale=2"`
-		Size    int64
+		Done    time.Time `ledger:"ts"`
+		OrderID string    `ledger:"order_id,char24"`      // text that does not repeat
+		Market  string    `ledger:"symbol,dict"`          // text that repeats
+		Way     Direction `ledger:"side,buy=1,sell=-1"`   // your own codes
+		Cents   int64     `ledger:"price,scale=2"`        // 1050 means 10.50
+		Coins   float64   `ledger:"size,scale=8"`         // stored exactly, or refused
+		Fee     *int64    `ledger:"fee,scale=2,null=min"` // may be absent
 	}
+
+	type Position struct {
+		Sym      string
+		Quantity float64
+	}
+
 	ctx := context.Background()
 	db, err := local.Open("data", local.Options{})
 	if err != nil {
@@ -38,23 +53,19 @@ func Example_embed() {
 		log.Fatal(err)
 	}
 	traded := []Fill{
-		{TS: time.Now(), ClOrdID: "A-17", Symbol: "BTC-USD", Price: 64123_50, Size: 3},
-		{TS: time.Now(), ClOrdID: "A-18", Symbol: "BTC-USD", Price: 64125_50, Size: 1},
+		{Done: time.Now(), OrderID: "A-17", Market: "BTC-USD", Way: Bought, Cents: 64123_50, Coins: 1.5},
+		{Done: time.Now(), OrderID: "A-18", Market: "BTC-USD", Way: Sold, Cents: 64125_50, Coins: 0.25},
 	}
 	if _, err := fills.Append(ctx, traded); err != nil { // returns when the fills are on disk
 		log.Fatal(err)
 	}
-	for batch, err := range fills.Scan(ctx, store.ScanRequest{Where: `symbol == "BTC-USD"`}) {
-		if err != nil {
-			log.Fatal(err)
-		}
-		for _, f := range batch {
-			fmt.Println(f.ClOrdID, f.Symbol, f.Price, f.Size)
-		}
+	positions, err := store.Query[Position](ctx, fills.Stream(), "positions", nil)
+	if err != nil {
+		log.Fatal(err)
 	}
+	fmt.Printf("%+v\n", positions)
 	// Output:
-	// A-17 BTC-USD 6412350 3
-	// A-18 BTC-USD 6412550 1
+	// [{Sym:BTC-USD Quantity:1.25}]
 }
 
 // chdir enters dir and returns what leaves it again.
