@@ -33,12 +33,17 @@ func (t *tiering) expire(ctx context.Context, name string, r TierRequest) (TierR
 }
 
 // expire erases the records that are older than so many days, or applies the settings.
+//
+// floor is the sequence number below which segments leave the bucket, or 0 if none does. The bucket's floor never
+// passes the one in the log. A crash between the two leaves records in the bucket that the log has expired, and the
+// next expiry by the settings removes them.
 func (j *tierJob) expire(ctx context.Context, days int) (none TierReport, _ error) {
 	unlock, err := j.bucket.floorTurn.lock(ctx)
 	if err != nil {
 		return none, err
 	}
 	defer unlock()
+	// First, what is too old now.
 	floor, err := j.bucket.Expirable(ctx, j.target(), days)
 	if err != nil {
 		return none, err
@@ -49,7 +54,9 @@ func (j *tierJob) expire(ctx context.Context, days int) (none TierReport, _ erro
 			return none, err
 		}
 	}
-	if back.From < back.To { // the oldest segment is one that the settings keep
+	// Records have come back, so the oldest segment is now one that the settings keep. An archive has no holes, so
+	// nothing after that segment can expire either.
+	if back.From < back.To {
 		floor = 0
 	}
 	var a audit
@@ -59,7 +66,9 @@ func (j *tierJob) expire(ctx context.Context, days int) (none TierReport, _ erro
 			return none, a.end(err)
 		}
 	}
-	if days == bySettings { // an erasure is final, so it takes only what it has chosen itself
+	// The log may have a higher floor, from an expiry that was interrupted. An expiry by the settings finishes that.
+	// A manual erasure cannot be undone, so it must not inherit a bound that its caller has not asked for.
+	if days == bySettings {
 		floor = max(floor, j.loggedFloor())
 	}
 	r, err := j.bucket.Expire(ctx, j.target(), days, floor)

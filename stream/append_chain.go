@@ -92,8 +92,12 @@ func (s *Stream) appendRunsLocked(recs []byte, entries []producer.Entry,
 	return end, nil
 }
 
-// nextRun returns how many of the first batches are appended as one, and their records. A run of several is new and
-// fits into the active segment, so it never waits. Whatever else may happen to a batch happens to it alone. Under mu.
+// nextRun returns how many of the first batches are appended as one, and their records. Under mu.
+//
+// A run of several batches must be new and must never wait. appendLocked checks only the first number of a run, and
+// releases mu while it waits, so a retry on another connection could store a part of the run meanwhile. Therefore a
+// batch that is a repeat, is refused or needs another segment is appended alone. A run's records are one frame of the
+// journal, so a crash keeps all of its batches or none.
 func (s *Stream) nextRun(entries []producer.Entry) (n, records int) {
 	records = int(entries[0].Count)
 	m := s.active
@@ -103,7 +107,10 @@ func (s *Stream) nextRun(entries []producer.Entry) (n, records int) {
 	if _, again, _, err := s.producers.Check(entries[0]); again || err != nil {
 		return 1, records
 	}
-	// This is extensionCost without a division for each batch.
+	// The active segment has m.limit-m.n free slots, each with journal space for a record in a frame of its own. The
+	// run needs a slot for each record, and space for one extension frame with an entry for each batch. Stream.left
+	// makes the same comparison in slots, through extensionCost; bytes save a division for each batch. If it holds,
+	// the run needs no new segment. Apart from an alteration, that is the only thing for which an append waits.
 	each := s.width + journal.FrameSize
 	free := int64(m.limit-m.n)*int64(each) - journal.FrameSize
 	for n = 1; n < len(entries); n++ {

@@ -84,7 +84,13 @@ func (r *Reader) switchBase(next *version, named *metafile.Base) []obsolete {
 	return []obsolete{{free: func() { old.file.Evict() }}}
 }
 
-// listBases prepares a writer's recovery: the named base must be intact, and the others are leftovers.
+// listBases prepares a writer's recovery: the base that drops.json names must be intact, and the others are deleted.
+//
+// A pass makes its base file durable, then names it in drops.json, and only then deletes the old base and the segments.
+// So a crash leaves one of two kinds of unnamed base: a new one whose sources all still exist, or an old one that the
+// named base replaces. Neither has a record that the stream needs. Recovery syncs the directory before it deletes, so
+// a power loss cannot bring back a drops.json that names a deleted base. If drops.json is lost, the compacted records
+// count as missing, and refusal ends the recovery before it deletes anything.
 func (d *dirState) listBases(fsys disk.FS, entries []disk.Entry) error {
 	if !d.alone || d.info.Compaction.IsZero() && d.drops.Base == nil {
 		return nil

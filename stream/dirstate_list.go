@@ -14,7 +14,11 @@ import (
 	"example.com/ledger/segment"
 )
 
-// list reads drops.json and opens the segments by their headers.
+// list reads drops.json and opens the segments by their headers. It changes nothing, but sorts the files for a writer's
+// recovery, which keeps d.files, deletes d.obsolete and quarantines d.bad.
+//
+// A segment is deleted only if drops.json says that its records were dropped on purpose. A drop writes drops.json
+// before it unlinks, so a crash in between leaves such files. Any other file may be the last copy of its records.
 func (d *dirState) list(fsys disk.FS, known openFiles) (err error) {
 	d.drops, d.dropsErr = readDrops(fsys, d.info.Dir, d.info.ID)
 	if d.dropsErr != nil && (d.isFatal(d.dropsErr) || errors.Is(d.dropsErr, errForeign)) {
@@ -53,25 +57,23 @@ func (d *dirState) list(fsys disk.FS, known openFiles) (err error) {
 		}
 		switch {
 		case err == nil && !gone.Covers(f.Header().First, f.Header().End()):
+			// It has records that the stream still holds.
 			d.files = append(d.files, f)
 		case err == nil && !lost.Has(first):
+			// Retention or compaction has dropped all of it, and only the unlink is missing.
 			d.obsolete = append(d.obsolete, e.Name)
-		case errors.Is(err, fs.ErrNotExist): // retention took it meanwhile
+		case errors.Is(err, fs.ErrNotExist):
+			// Retention has deleted it since the listing.
 		case errors.Is(err, ErrCorrupt) && gone.Has(first) && !lost.Has(first):
+			// It was dropped too, so its corruption does not matter. Only its name says where it begins.
 			d.obsolete = append(d.obsolete, e.Name)
 		case err != nil && !errors.Is(err, ErrCorrupt) && d.isFatal(err):
+			// The file may be intact, as after an I/O error or from a later release, so the scan cannot omit it.
 			return err
 		default:
-			// What damage took is not deleted, but set aside.
-			if now, serr := fsys.Stat(filepath.Join(d.info.Dir, e.Name)); serr == nil {
-				e.Size = now.Size // it may not have been asked for
-			}
-			b := badFile{name: e.Name, first: first, size: e.Size, err: err, harmless: lost.Has(first)}
-			if !b.harmless && errors.Is(err, ErrCorrupt) {
-				b.harmless, _ = streamdir.Blank(fsys, filepath.Join(d.info.Dir, e.Name)) // what can't be read isn't
-			}
-			b.layout, b.count = d.remains(fsys, e.Name)
-			d.bad = append(d.bad, b)
+			// It is corrupt, or its records count as lost and takeBack has rejected it, or a reader cannot read it. A
+			// repair may still save records from it, so it is never deleted. See refusal for when it stops a writer.
+			d.bad = append(d.bad, d.examineBad(fsys, e, lost.Has(first), err))
 		}
 	}
 	for i := 1; i < len(d.files); i++ {
@@ -82,6 +84,23 @@ func (d *dirState) list(fsys disk.FS, known openFiles) (err error) {
 		}
 	}
 	return d.listBases(fsys, entries)
+}
+
+// examineBad describes a file that list cannot use because of err. isLost says that drops.json names its records as
+// lost.
+func (d *dirState) examineBad(fsys disk.FS, e disk.Entry, isLost bool, err error) badFile {
+	path := filepath.Join(d.info.Dir, e.Name)
+	if now, serr := fsys.Stat(path); serr == nil {
+		e.Size = now.Size // the listing may not have asked for it
+	}
+	first, _ := segment.ParseName(e.Name)
+	b := badFile{name: e.Name, first: first, size: e.Size, err: err, harmless: isLost}
+	if !b.harmless && errors.Is(err, ErrCorrupt) {
+		// A power loss can leave a name with only zeros. A file that cannot be read does not count as blank.
+		b.harmless, _ = streamdir.Blank(fsys, path)
+	}
+	b.layout, b.count = d.remains(fsys, e.Name)
+	return b
 }
 
 // stillListed reports whether a second listing of a large directory would find the same segments: those of the first

@@ -11,6 +11,19 @@ import (
 	"example.com/ledger/segment"
 )
 
+// A reader saves most of the time of opening a stream by not reading journals, or not keeping them. That is safe only
+// where the journal cannot change the result:
+//
+//   - It skips an older journal if sealed files have all its records, and those files are durable, or were published
+//     since the system started (witnessed). Only a power loss can take an unsynced file, and that changes the boot ID.
+//   - It reads only the start of the newest journal, if the frames there end cleanly and reach what the writer has
+//     published (readWritten).
+//   - It keeps only the result of a journal's scan if sealed files have all its records (recycle).
+//
+// The first and the last trust the header of a sealed file. If that file then proves corrupt or disappears, the journal
+// may be the only copy, so needsSkipped and needsRecycled make scanDir start again with keepJournals. A writer always
+// sets keepJournals, because its recovery decides for good what a crash has left.
+
 // noteCurrent finds out whether a reader can rely on the valid cursors page b to know what was written.
 func (d *dirState) noteCurrent(fsys disk.FS, b []byte) {
 	if d.keepJournals || d.session.Boot == [16]byte{} || d.session.Boot != disk.BootID(fsys) || d.isCopy(fsys) {

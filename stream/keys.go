@@ -102,6 +102,14 @@ func (s *Stream) saveKeysInTurn(chosen []retention.Dropped, at time.Time) error 
 	return s.saveKeys(chosen, at)
 }
 
+// saveKeys saves the unique keys of the chosen segments. The caller holds keys.mu.
+//
+// Every key inside a window must be in a segment or in a run that keys.json lists. So the order is: write the runs,
+// replace keys.json, and only then record the drop in drops.json. A crash after the first step leaves unlisted runs,
+// which the next merge removes. A crash after the second leaves keys in both places, which is harmless: a duplicate is
+// refused wherever its key is found. The next drop saves them again, and Rule.Add lists an equal run only once.
+//
+// If the keys cannot be saved, recordDrop decides whether the drop goes ahead, and then records their loss.
 func (s *Stream) saveKeys(chosen []retention.Dropped, at time.Time) error {
 	isSaved := func(d retention.Dropped) bool { return s.keys.ahead.Covers(d.First, d.End) }
 	chosen = slices.DeleteFunc(slices.Clone(chosen), isSaved)

@@ -24,7 +24,8 @@ func (s *Stream) startMergingKeys() {
 	}()
 }
 
-// await returns when no merge is running. Close waits too, or a stream that only short commands write would get none.
+// await returns when no merge is running. Close calls it instead of cancelling the merge. Otherwise short-lived
+// writers, such as commands, would never finish one, and the runs would pile up.
 func (k *keySaver) await() {
 	k.mu.Lock()
 	merging := k.merging
@@ -74,7 +75,15 @@ func (s *Stream) dueKeys(f *savedkeys.File) (savedkeys.Window, []savedkeys.Run) 
 	return savedkeys.Window{}, nil
 }
 
-// mergeRuns replaces runs by one. It releases keys.mu while it writes that.
+// mergeRuns replaces runs by one. It releases keys.mu while it writes that, so that no drop waits for the merge.
+//
+// Meanwhile a drop can add runs and let expired ones go, and a producer can declare a longer window. The files of the
+// runs stay, because they never change and only this goroutine removes them. So mergeRuns reads keys.json again, and
+// uses the result only if the window is the same and all inputs are still listed. With a longer window, the result
+// could lack keys that are needed again.
+//
+// Replacing keys.json is the only step that takes effect. A crash before it leaves the merged run unlisted, and a crash
+// after it the inputs. The next sweep removes those, as it does a result that was not used.
 func (s *Stream) mergeRuns(w savedkeys.Window, runs []savedkeys.Run) error {
 	place, expired, gone := s.gone.keyPlace(), w.Expired(s.keys.now), int64(savedkeys.Never)
 	s.keys.mu.Unlock()

@@ -17,7 +17,9 @@ import (
 // as long, so no object is deleted before its records are really too old.
 const clockLeadMax = graceDefault
 
-// checkDirectory refuses a directory that does not speak for the bucket, and reads its consumers.
+// checkDirectory fails if the directory is behind the bucket, or if the expiry would shorten the bucket's retention and
+// the directory may not do that. So an outdated copy cannot delete what the stream's owner keeps. It also reads the
+// consumers. Like all of the plan it deletes nothing, so a crash here leaves the archive as it was.
 func (x *expiry) checkDirectory(ctx context.Context) error {
 	t := x.t
 	if x.o.Before > x.life.cutoff {
@@ -53,6 +55,9 @@ func (x *expiry) checkUpToDate(ctx context.Context, snap *stream.Snapshot) error
 		if t.state.End < x.base.End || t.mayShip() {
 			t.compared = false
 		}
+		// A corrupt, missing or archived file does not show that another copy has continued the stream. compare checks
+		// where the records end before it reads any file, so a directory that is behind still fails. And if such a
+		// file stopped the expiry, the bucket would keep all records beyond their time for as long as it is unrepaired.
 		if err := t.compare(ctx, x.base, snap); !damage(err) {
 			return err
 		}

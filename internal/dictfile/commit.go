@@ -45,6 +45,8 @@ func (t *Table) Whole() (*Commit, []byte, error) {
 // Append saves the changes at the end of f, durably. It reports false, and writes nothing, if the whole
 // file must be replaced instead: it is not the one that the table was read from, it ends with an
 // incomplete commit, or most of it has been replaced.
+//
+// Append overwrites no earlier commit, so a crash leaves the old table or the new one, and never a mixture.
 func (t *Table) Append(f disk.File) (bool, error) {
 	var mark [trailerSize]byte
 	if size, err := f.Size(); err != nil || size != t.end || t.torn || !t.compact() {
@@ -57,17 +59,24 @@ func (t *Table) Append(f disk.File) (bool, error) {
 	if err != nil || c.at+int64(len(c.bytes))+trailerSize > SizeMax {
 		return false, err
 	}
-	t.Detach() // until all of it is written
+	// After a failure below, the end of the file is unknown, so the next save must replace the file.
+	t.Detach()
+	// A crash before the sync leaves any part of the commit. Open takes it only if all of it is intact, and otherwise
+	// ends at the previous commit. That loses nothing, because the caller has not been told of success.
 	if _, err := f.WriteAt(c.bytes, c.at); err != nil {
 		return false, err
 	}
 	if err := f.DataSync(); err != nil {
 		return false, err
 	}
-	if _, err := f.WriteAt(c.mark[:], c.at+int64(len(c.bytes))); err != nil { // Open does without it
+	// The commit is durable now, and Open finds it even if a crash loses both marks below, so they need no sync. They
+	// are evidence that the sync has happened, and therefore must not precede it. With the trailer, Open reports a bad
+	// byte in the commit as corruption, instead of taking it for an interrupted write.
+	if _, err := f.WriteAt(c.mark[:], c.at+int64(len(c.bytes))); err != nil {
 		return false, err
 	}
-	if _, err := f.WriteAt(c.mark[:], int64(HeaderSize)); err != nil { // see synced.go
+	// With the copy at the start, Open also notices if the file loses its end. See synced.go.
+	if _, err := f.WriteAt(c.mark[:], int64(HeaderSize)); err != nil {
 		return false, err
 	}
 	c.Done()

@@ -9,7 +9,16 @@ import (
 	"example.com/ledger/wire"
 )
 
-// AppendChain implements Writer.
+// AppendChain implements Writer. The stored batches are always the first ones of the chain, and Err gives the outcome
+// of each:
+//
+//   - nil: it is stored, now or by an earlier attempt. It is as durable as the stream promises only after Acknowledge.
+//   - stream.ErrPoisoned: unknown. A write has failed midway, and recovery may or may not keep the batch.
+//   - wire.ErrAborted: it was not tried, because an earlier batch has failed.
+//   - any other error: it was refused, and this call has stored nothing of it.
+//
+// A client may give the number of an aborted or refused batch to other records. So a batch that may be stored must
+// never get one of those outcomes.
 func (w *DirWriter) AppendChain(ctx context.Context, s Session, chain []Batch) {
 	for len(chain) > 0 {
 		n := w.appendFirst(ctx, s, chain)
@@ -88,7 +97,8 @@ func (w *DirWriter) appendCombined(chain []Batch) int {
 		return len(chain)
 	}
 	failed := chain[stored : stored+1]
-	if errors.Is(err, stream.ErrPoisoned) { // none may be called untouched
+	if errors.Is(err, stream.ErrPoisoned) {
+		// The failed write may have held any of the remaining batches, so none of them is reported as aborted.
 		failed = chain[stored:]
 	}
 	for i := range failed {

@@ -73,7 +73,14 @@ func (p *pipeline) Guard(ctx context.Context, r unique.Rule, known stream.Seq, _
 	return err
 }
 
-// Send leaves a refusal to the receipt, as a server does, unless it is for a key: then the producer continues.
+// Send appends a batch under the next number. A producer's numbers have no holes, and a number that may be stored is
+// never given to other records. So a failure takes one of two paths:
+//
+//   - The batch is certainly not stored, and the producer can continue: see isHarmless. Send returns the error, and
+//     the next batch gets the number.
+//   - Any other failure is final. The receipt reports it, as with a server, and all later batches fail. The batch uses
+//     its number, because it may be stored: after ErrPoisoned, the caller compares that number with Newest of the
+//     reopened producer.
 func (p *pipeline) Send(ctx context.Context, rows []byte) (store.Receipt, error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -85,6 +92,7 @@ func (p *pipeline) Send(ctx context.Context, rows []byte) (store.Receipt, error)
 		r.writer = part.Writer()
 		return p.append(ctx, r.writer, rows)
 	})
+	// Only a directory's own writer proves that nothing was stored. A cluster may commit a batch after ctx has ended.
 	if _, local := r.writer.(*heldWriter); local && r.err != nil && isHarmless(ctx, r.err) {
 		return nil, r.err
 	}
