@@ -13,7 +13,8 @@ import (
 	"example.com/ledger/stream"
 )
 
-// This file decides which order an event belongs to.
+// This file decides which order an event belongs to. Senders reuse IDs, so an ID leads to the last order that had it,
+// and orderTable.shared keeps the earlier owners that a record can still mean.
 
 // A nameID is the number of an ID in its nameTable, from 1. 0 is no ID.
 type nameID uint32
@@ -53,17 +54,22 @@ func (t *nameTable) describe(id nameID, text []byte) (Value, []byte) {
 	return Value{}, t.field.AppendID(text, stored[:t.field.Kind.Size()])
 }
 
-// orderRules say how the records of a stream are read.
+// orderRules say how the records of a stream are read. They follow from the streams, before any event is applied.
 type orderRules struct {
-	isReports      bool // the stream holds executions
-	isFeed         bool // it is a venue's, which reports every fill
-	holdsStates    bool // each record has the whole state of its order
-	hasKinds       bool
-	hasImportKinds bool // shapes.KindLeft and shapes.KindFilled have their meaning
-	hasNullPrices  bool // the stream with the fills declares a null price, which an event has as 0
+	// What a record is. The first that is set decides, and with none each record is an order.
+	isReports   bool // an execution report: see orderOfReport
+	holdsStates bool // the whole state of its order: see orderOfState
+	hasKinds    bool // an event that its kind names, such as an entry or a cancellation: see orderOfRequest
+
+	// Where the fills are.
+	isFeed         bool // the stream is a venue's, which reports every fill
 	tradesInOrders bool // its own records take fills off the orders
 	fillsApart     bool // another stream has the fills
-	bySeq          bool // and names orders by sequence number
+	bySeq          bool // that stream names orders by sequence number, and not by ID
+
+	// What values mean.
+	hasImportKinds bool // shapes.KindLeft and shapes.KindFilled have their meaning
+	hasNullPrices  bool // the stream with the fills declares a null price, which an event has as 0
 
 	days map[int64]sessionDays // of the sessions with day orders
 }
@@ -146,7 +152,8 @@ func (t *orderTable) owner(names *nameTable, id nameID) (*orderState, uint32) {
 	return t.resolve(names.Value(uint32(id - 1))[0])
 }
 
-// resolve returns the order and the day in the value of an ID.
+// resolve returns the order and the day in the value of an ID. An order that was merged into another has that order's
+// number, which resolve follows.
 func (t *orderTable) resolve(value uint64) (*orderState, uint32) {
 	for n := uint32(value); n != 0; {
 		s := t.states.at(n)
@@ -268,7 +275,7 @@ func (t *orderTable) orderOf(e *orderEvent) (*orderState, error) {
 		}
 		t.clears[book] = append(t.clears[book], orderMark{e.ts, t.count})
 		return nil, t.mem.Reserve(amendedBytes)
-	case t.isFeed && e.order != 0 && t.ids.wordsOf(e.order)[0]-shapes.TopBid <= 1:
+	case t.isFeed && e.order != 0 && isTopOfBook(t.ids.wordsOf(e.order)[0]):
 		return nil, fmt.Errorf("%w: record %d is of a top-of-book feed, which has no orders", ErrInvalid, e.seq)
 	}
 	s := t.orderOfRequest(e)
@@ -284,9 +291,14 @@ func (t *orderTable) orderOf(e *orderEvent) (*orderState, error) {
 	return s, nil
 }
 
+// isTopOfBook reports whether an ID stands for a whole side of a book, and not for an order.
+func isTopOfBook(id uint64) bool { return id == shapes.TopBid || id == shapes.TopAsk }
+
 // differ reports whether two values are both stated, and not the same.
 func differ[T nameID | int64](a, b T) bool { return a != 0 && b != 0 && a != b }
 
+// orderOfRequest returns the order of a request or of a venue's event, which may be a new one. It returns nil for a
+// trade of no known order.
 func (t *orderTable) orderOfRequest(e *orderEvent) *orderState {
 	if t.holdsStates {
 		return t.orderOfState(e)
@@ -309,14 +321,16 @@ func (t *orderTable) orderOfRequest(e *orderEvent) *orderState {
 		return nil
 	case s == nil:
 		s = t.add(e)
-	case !t.hasKinds:
+	case !t.hasKinds: // the record may change the order, or reuse its ID
 		s.notes |= noteUnclear
-	case !e.enters(), isLive && (e.kind == shapes.New || !s.isAccepted):
-	case e.kind == shapes.New && s.accepted == 0 && s.hasStart: // the answer to a request that has ended at once
-	case isLive && e.isImmediate() && (t.bySeq || t.isFeed): // the resting order keeps its ID
+	case !e.enters(): // it changes the order that it names
+	case isLive && e.kind == shapes.New: // it accepts the order
+	case isLive && !s.isAccepted: // it is the entry of an order that other records have begun
+	case e.kind == shapes.New && s.accepted == 0 && s.hasStart: // it answers a request that has ended at once
+	case isLive && e.isImmediate() && (t.bySeq || t.isFeed): // it never rests, so the resting order keeps the ID
 		return t.add(e)
-	case isLive && t.isFeed: // the venue sends it again
-	default:
+	case isLive && t.isFeed: // the venue sends the entry again
+	default: // a new order reuses the ID
 		if isLive {
 			s.notes |= noteUnclear
 		}
@@ -343,13 +357,16 @@ func (t *orderTable) free(id nameID, s *orderState) {
 	}
 }
 
+// orderOfFill returns the order that a record of the stream of fills names. A fill whose order is unknown is kept in
+// strays.
 func (t *orderTable) orderOfFill(e *orderEvent) (*orderState, error) {
 	if t.bySeq {
 		compare := func(m orderMark, seq stream.Seq) int { return cmp.Compare(stream.Seq(m.at), seq) }
 		i, found := slices.BinarySearchFunc(t.entries, e.entrySeq, compare)
-		if found && t.entries[i].order == 0 {
+		if found && t.entries[i].order == 0 { // the fill of a print
 			return nil, nil
-		} else if found {
+		}
+		if found {
 			return t.states.at(t.entries[i].order), nil
 		}
 	} else if s := t.claim(t.ids, e.order, e).order; s != nil {
@@ -365,7 +382,8 @@ func (t *orderTable) applyClears(s *orderState) {
 	}
 	clears := t.clears[[2]int64{s.sym, s.source}]
 	i, _ := slices.BinarySearchFunc(clears, s.number, func(m orderMark, n uint32) int { return cmp.Compare(m.order, n) })
-	if i < len(clears) && s.ending == 0 && (s.left > 0 || !s.hasStart) {
+	mayRest := s.ending == 0 && (s.left > 0 || !s.hasStart)
+	if i < len(clears) && mayRest {
 		s.ending, s.lastEvent = shapes.Cancel, max(s.lastEvent, clears[i].at)
 	}
 }

@@ -10,26 +10,40 @@ import (
 
 // spareGroupedFiles drops the stretches in which time only steps back from one symbol to another, as in a statement
 // that is sorted by symbol. Their file shows that, or without one their day.
-func (t *timeline) spareGroupedFiles(ctx context.Context, snapshot int) (err error) {
+func (t *timeline) spareGroupedFiles(ctx context.Context, snapshot int) error {
 	c, q := &t.courses[snapshot], t.fills[snapshot]
-	var judged stream.Seq
-	var rises bool
-	c.falling = slices.DeleteFunc(c.falling, func(s stretch) bool {
-		if s.from < judged || err != nil {
-			return rises
-		}
-		day := c.days[sort.Search(len(c.days)-1, func(i int) bool { return c.days[i].to > s.from })]
-		from, to := day.from, day.to
-		if i, _ := slices.BinarySearch(c.fileEnds, s.from+1); i < len(c.fileEnds) {
-			if from, to = 0, c.fileEnds[i]; i > 0 {
-				from = c.fileEnds[i-1]
+	kept := c.falling[:0]
+	// The stretches ascend, so one reading of a file decides about all that begin before its end.
+	var judgedTo stream.Seq
+	var isGrouped bool
+	for _, s := range c.falling {
+		if s.from >= judgedTo {
+			from, to := c.fileOrDayOf(s.from)
+			rises, err := t.symbolsRise(ctx, *q, from, to)
+			if err != nil {
+				return err
 			}
+			judgedTo, isGrouped = to, rises
 		}
-		rises, err = t.symbolsRise(ctx, *q, from, to)
-		judged = to
-		return rises
-	})
-	return err
+		if !isGrouped {
+			kept = append(kept, s)
+		}
+	}
+	c.falling = kept
+	return nil
+}
+
+// fileOrDayOf returns the range of the imported file that has a record, or that of its day if it follows all files.
+func (c *course) fileOrDayOf(seq stream.Seq) (from, to stream.Seq) {
+	file, _ := slices.BinarySearch(c.fileEnds, seq+1)
+	if file == len(c.fileEnds) {
+		day := sort.Search(len(c.days)-1, func(i int) bool { return c.days[i].to > seq })
+		return c.days[day].from, c.days[day].to
+	}
+	if file > 0 {
+		from = c.fileEnds[file-1]
+	}
+	return from, c.fileEnds[file]
 }
 
 // symbolsRise reports whether the times of some symbol step forward in a range, and those of none step back.
@@ -47,9 +61,11 @@ func (t *timeline) symbolsRise(ctx context.Context, q Query, from, to stream.Seq
 				continue
 			}
 			ts := r.Bits(0)[i]
-			if previous, isKnown := last[symbol]; isKnown && ts < previous {
+			previous, isKnown := last[symbol]
+			if isKnown && ts < previous {
 				return false, nil
-			} else if isKnown && ts > previous {
+			}
+			if isKnown && ts > previous {
 				rises = true
 			}
 			last[symbol] = ts
