@@ -2,7 +2,7 @@
 # descriptions, which follow ##, under the headings that follow ##@.
 
 GO ?= go
-# Python 3.10 or later, for site, test-python and bench-queries. The last needs bench/queries/requirements.txt.
+# Python 3.10 or later for test-python and bench-queries, which needs bench/queries/requirements.txt; 3.11.5 for site.
 PYTHON ?= python3
 # A Python with pyspark 4.1, for demo-archive and test-spark. If it is empty, demo-archive leaves Spark out.
 SPARK_PYTHON ?= $(PYTHON)
