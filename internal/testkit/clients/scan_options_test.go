@@ -44,7 +44,7 @@ func scanDoors() []scanDoor {
 	}
 	return []scanDoor{
 		{"`dump`, `tail`", namesIn("docs/reference/cli.md", `## ledgerctl (dump|tail)\n.*?\n## `,
-			`(?m)^ +(?:-\w, )?--([a-z-]+)`),
+			"(?m)(?:^ +(?:-\\w, )?|`)--([a-z-]+)"), // its own flags, and the shared ones
 			map[string]string{"last": "lines"},
 			map[string]string{"allow_unknown": typos, "resume": "no: a consumer keeps the place"}},
 		{"HTTP", routed, map[string]string{"resume": "next"}, map[string]string{"allow_unknown": typos, "spin": remote}},
@@ -73,14 +73,19 @@ func TestScanOptions(t *testing.T) {
 		if !field.IsExported() || field.Type.Kind() == reflect.Func || slices.Contains(plumbing, field.Name) {
 			continue
 		}
-		fmt.Fprintf(&table, "\n| `%s` |", field.Name)
+		row := fmt.Sprintf("\n| `%s` |", field.Name)
+		differs := false
 		option := strings.ToLower(upperSnake(field.Name))
 		for _, door := range doors {
 			name, reason := cmp.Or(door.renamed[option], option), door.reasons[option]
 			if slices.Contains(door.offered, name) == (reason != "") {
 				t.Errorf("%s must either offer %s or have a reason", door.name, name)
 			}
-			fmt.Fprintf(&table, " %s |", cmp.Or(reason, "`"+name+"`"))
+			row += fmt.Sprintf(" %s |", cmp.Or(reason, "`"+name+"`"))
+			differs = differs || name != option || reason != ""
+		}
+		if differs {
+			table.WriteString(row)
 		}
 	}
 	generated(t, root+"/docs/locations.md", table.String()+"\n\n")

@@ -4,11 +4,14 @@ import (
 	"flag"
 	"fmt"
 	"io"
+	"maps"
 	"os"
+	"slices"
 	"strings"
 	"testing"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 )
 
 var updateReference = flag.Bool("update-reference", false, "rewrite docs/reference/cli.md from the command tree")
@@ -20,7 +23,7 @@ const referenceHeader = `# Command reference
 <!-- Generated from the help of ledgerctl. Do not edit: change the help and run "make docs". -->
 
 This page has the same text as ` + "`ledgerctl COMMAND --help`" + `. A value in parentheses at the end of a
-flag's description is its default.
+flag's description is its default. Flags that many commands share are described [once, at the end](#shared-flags).
 
 | Command | Purpose |
 | --- | --- |
@@ -47,29 +50,105 @@ func TestReference(t *testing.T) {
 	}
 }
 
-// reference renders an index and one section per command as Markdown.
+// sharedMin is the number of commands from which a flag is described only once.
+const sharedMin = 6
+
+// reference renders an index, one section per command, and the shared flags as Markdown.
 func reference(root *cobra.Command) string {
 	root.InitDefaultHelpCmd()
+	commands := visibleCommands(root)
+	shared := sharedFlags(commands)
 	var index, sections strings.Builder
-	var visit func(cmd *cobra.Command)
-	visit = func(cmd *cobra.Command) {
+	for _, cmd := range commands {
 		if cmd.HasParent() {
 			anchor := strings.ReplaceAll(cmd.CommandPath(), " ", "-")
 			fmt.Fprintf(&index, "| [%s](#%s) | %s |\n", commandName(cmd), anchor, cmd.Short)
 		}
-		sections.WriteString(referenceSection(cmd))
-		for _, sub := range cmd.Commands() {
-			if !sub.Hidden {
-				visit(sub)
-			}
-		}
+		sections.WriteString(referenceSection(cmd, shared))
 	}
-	visit(root)
+	sections.WriteString("\n## Shared flags\n\nA command has these flags only if its section names them.\n")
+	sections.WriteString(textBlock("", shared.FlagUsagesWrapped(100)))
 	return referenceHeader + index.String() + sections.String()
 }
 
-// referenceSection puts the help in code blocks, because it is laid out for a terminal and is not Markdown.
-func referenceSection(cmd *cobra.Command) string {
+func visibleCommands(cmd *cobra.Command) []*cobra.Command {
+	commands := []*cobra.Command{cmd}
+	for _, sub := range cmd.Commands() {
+		if !sub.Hidden {
+			commands = append(commands, visibleCommands(sub)...)
+		}
+	}
+	return commands
+}
+
+// helpOfFlag returns all that the help says of a flag. Commands share a flag only if this text is the same.
+func helpOfFlag(f *pflag.Flag) string {
+	alone := pflag.NewFlagSet("", pflag.ContinueOnError)
+	alone.AddFlag(f)
+	return alone.FlagUsages()
+}
+
+// sharedFlags returns the flags that at least sharedMin commands have. Of two with one name, it takes the commoner.
+func sharedFlags(commands []*cobra.Command) *pflag.FlagSet {
+	uses := map[string][]*pflag.Flag{}
+	for _, cmd := range commands {
+		cmd.LocalFlags().VisitAll(func(f *pflag.Flag) {
+			if !f.Hidden {
+				help := helpOfFlag(f)
+				uses[help] = append(uses[help], f)
+			}
+		})
+	}
+	helps := slices.Sorted(maps.Keys(uses))
+	slices.SortStableFunc(helps, func(a, b string) int { return len(uses[b]) - len(uses[a]) })
+
+	shared := pflag.NewFlagSet("", pflag.ContinueOnError)
+	for _, help := range helps {
+		f := uses[help][0]
+		if len(uses[help]) >= sharedMin && shared.Lookup(f.Name) == nil {
+			shared.AddFlag(f)
+		}
+	}
+	return shared
+}
+
+// splitFlags returns the help of a command's own flags, and the names of its shared ones.
+func splitFlags(cmd *cobra.Command, shared *pflag.FlagSet) (help string, names []string) {
+	own := pflag.NewFlagSet("", pflag.ContinueOnError)
+	own.SortFlags = cmd.LocalFlags().SortFlags
+	cmd.LocalFlags().VisitAll(func(f *pflag.Flag) {
+		common := shared.Lookup(f.Name)
+		if common != nil && helpOfFlag(common) == helpOfFlag(f) {
+			names = append(names, "`--"+f.Name+"`")
+		} else {
+			own.AddFlag(f)
+		}
+	})
+	return own.FlagUsagesWrapped(100), names
+}
+
+// sharedLine names a command's shared flags, six to a line.
+func sharedLine(names []string) string {
+	if len(names) == 0 {
+		return ""
+	}
+	var lines []string
+	for line := range slices.Chunk(names, 6) {
+		lines = append(lines, strings.Join(line, ", "))
+	}
+	return "\n[Shared flags](#shared-flags): " + strings.Join(lines, ",\n") + ".\n"
+}
+
+// textBlock puts help in a code block, because it is laid out for a terminal and is not Markdown.
+func textBlock(title, help string) string {
+	help = strings.TrimRight(help, " \n")
+	if help == "" {
+		return ""
+	}
+	return "\n" + title + "```text\n" + help + "\n```\n"
+}
+
+func referenceSection(cmd *cobra.Command, shared *pflag.FlagSet) string {
 	usage := cmd.UseLine()
 	if cmd.HasAvailableSubCommands() {
 		usage = cmd.CommandPath() + " COMMAND [flags]"
@@ -79,14 +158,10 @@ func referenceSection(cmd *cobra.Command) string {
 		description += "\nAliases: " + strings.Join(cmd.Aliases, ", ")
 	}
 	text := fmt.Sprintf("\n## %s\n\n%s.\n", cmd.CommandPath(), cmd.Short)
-	for _, block := range []struct{ title, body string }{
-		{"", description + "\n\n" + cmd.Long},
-		{"Flags:\n\n", cmd.LocalFlags().FlagUsagesWrapped(100)},
-		{"Examples:\n\n", cmd.Example},
-	} {
-		if body := strings.TrimRight(block.body, " \n"); body != "" {
-			text += "\n" + block.title + "```text\n" + body + "\n```\n"
-		}
-	}
+	ownHelp, sharedNames := splitFlags(cmd, shared)
+	text += textBlock("", description+"\n\n"+cmd.Long)
+	text += textBlock("Flags:\n\n", ownHelp)
+	text += sharedLine(sharedNames)
+	text += textBlock("Examples:\n\n", cmd.Example)
 	return text
 }

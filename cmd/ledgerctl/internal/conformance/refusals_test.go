@@ -66,24 +66,26 @@ func (s site) refusal(group string) string {
 	return refusal(group, s.location, anySingle)
 }
 
+// TestSupportTable: the manual lists each operation that is refused somewhere, with the places and the errors.
 func TestSupportTable(t *testing.T) {
-	want := "| operation | directory | server | read-only server | cluster | single stream | partitioned stream |\n" +
-		strings.Repeat("| --- ", 7) + "|\n"
+	places := slices.Concat(locations, []string{anySingle, anySet})
+	placeNames := []string{"directory", "server", "read-only server", "cluster", "single stream", "partitioned stream"}
+	want := "| Operation | Refused by |\n| --- | --- |\n"
 	seen := map[string]bool{}
 	for _, o := range operations() {
 		if seen[o.group] {
 			continue
 		}
 		seen[o.group] = true
-		want += "| " + o.group
-		for _, at := range slices.Concat(locations, []string{anySingle, anySet}) {
+		var refusers []string
+		for i, at := range places {
 			if reason := refusal(o.group, at); reason != "" {
-				want += fmt.Sprintf(" | no: %q", reason)
-			} else {
-				want += " | yes"
+				refusers = append(refusers, fmt.Sprintf("%s (%q)", placeNames[i], reason))
 			}
 		}
-		want += " |\n"
+		if len(refusers) > 0 {
+			want += fmt.Sprintf("| %s | %s |\n", o.group, strings.Join(refusers, ", "))
+		}
 	}
 	doc, err := os.ReadFile("../../../../docs/locations.md")
 	if err != nil {
