@@ -46,12 +46,12 @@ func TestDuckDBRecipe(t *testing.T) {
 	}
 	r := startRecipeServer(t)
 	defer r.stop()
-	blocks := r.blocks("DuckDB")
-	setup := blocks[0]
+	setup := strings.ReplaceAll(readPage(t, "examples/duckdb/deals.sql"), "127.0.0.1:7480", r.address)
+	example := r.blocks("DuckDB")[0]
 	duck := duckDB(t, r.env, r.token, setup)
 	r.checkRecords(t, duck)
-	if got, err := duck(blocks[1]); err != nil || !strings.HasSuffix(got, "\nACME|0.0000\n") {
-		t.Errorf("%s: %v: %.200s", blocks[1], err, got)
+	if got, err := duck(example); err != nil || !strings.HasSuffix(got, "\nACME|0.0000\n") {
+		t.Errorf("%s: %v: %.200s", example, err, got)
 	}
 
 	r.requests.Store(0)
