@@ -253,8 +253,9 @@ func newTierAdopt(a *app) *cobra.Command {
 after you restore a stream or promote a backup. The previous owner is fenced: it
 can no longer upload or drop segments.
 
-A directory that was copied with cp, or has moved, uploads without this command.
-It needs it before it can shorten --keep-days.`,
+A copy from cp needs this command while the original is still in its place. A
+directory that has moved uploads without it, but needs it before it can shorten
+--keep-days.`,
 		Example: "  ledgerctl tier adopt data/fills --yes",
 	}, func(ctx context.Context, args []string) error {
 		a.previewAdoption(ctx, args[0])
