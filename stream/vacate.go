@@ -59,7 +59,7 @@ func (s *Stream) createJournal(n int) error {
 	if err != nil {
 		return err
 	}
-	return journal.Make(s.fsys, s.dir, n, s.info.Capacity, s.width)
+	return journal.Make(s.fsys, s.dir, n, s.info.Capacity, s.width, s.ticks.stop) // Close waits for it
 }
 
 // foreignJournal reports whether a file has content that is not a journal of this stream.

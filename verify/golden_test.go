@@ -107,7 +107,7 @@ func goldenFiles(t *testing.T) map[string][]byte {
 
 	fsys := sim.New().FS()
 	check(fsys.Mkdir("s"))
-	check(journal.Make(fsys, "s", 0, 4, s.Width()))
+	check(journal.Make(fsys, "s", 0, 4, s.Width(), nil))
 	j := must(journal.Open(fsys, "s", 0, s.Width(), journal.Pwrite))
 	check(j.Start(journal.Header{Width: uint16(s.Width()), Generation: 3, First: 27,
 		Salt: 0x1122334455667788, ID: id, Tag: s.Tag(id)}))

@@ -13,9 +13,10 @@ type osFile struct {
 	raw   syscall.RawConn
 	syncs *atomic.Uint64 // counts them; nil where nobody asks
 
-	filling filling      // set by Make
-	unsent  atomic.Int64 // bytes written since the last piece or step
-	step    atomic.Int64 // bytes that a sync is worth; 0 before the first
+	filling filling         // set by Make
+	awaited <-chan struct{} // closed when a caller waits for a paced fill; may be nil
+	unsent  atomic.Int64    // bytes written since the last piece or step
+	step    atomic.Int64    // bytes that a sync is worth; 0 before the first
 
 	markQuery markQuery
 }
@@ -34,7 +35,7 @@ func (f *osFile) ReadAt(p []byte, off int64) (int, error) {
 
 func (f *osFile) WriteAt(p []byte, off int64) (int, error) {
 	switch {
-	case f.filling == fillAtOnce:
+	case f.isFilledAtOnce():
 	case processPacer.until.Load() == 0:
 		giveWayAt(off)
 	case f.filling == fillInSteps:

@@ -196,6 +196,26 @@ const (
 // AtOnce returns a fill that is not paced, for a single file that a caller waits for.
 func AtOnce(fill func(File) error) func(File) error { return fillAs(fillAtOnce, fill) }
 
+// PacedUntil returns a fill for background work that a caller may come to wait for. When awaited is closed, the rest is
+// written at once.
+func PacedUntil(awaited <-chan struct{}, fill func(File) error) func(File) error {
+	return func(f File) error {
+		if host, ok := f.(*osFile); ok {
+			host.awaited = awaited
+		}
+		return fill(f)
+	}
+}
+
+func (f *osFile) isFilledAtOnce() bool {
+	select {
+	case <-f.awaited:
+		return true
+	default:
+		return f.filling == fillAtOnce
+	}
+}
+
 // Awaited returns a fill for a long copy that a caller waits for. It never sleeps. Beside synced appends it syncs after
 // each small step, so the device sets its rate, and an append waits for one step at most.
 func Awaited(fill func(File) error) func(File) error { return fillAs(fillInSteps, fill) }

@@ -76,6 +76,8 @@ func TestFilesWrittenInPiecesAreWhole(t *testing.T) {
 	t.Cleanup(func() { processPacer.until.Store(0) })
 	path := filepath.Join(t.TempDir(), "file")
 	const ended, lasts = 1, int64(24 * time.Hour)
+	closed := make(chan struct{})
+	close(closed)
 	for _, until := range []int64{ended, lasts} {
 		processPacer.until.Store(until)
 		for _, size := range []int{1, PieceBytes, PieceBytes + 1, unpacedBytes + zeroPiece + 1} {
@@ -99,6 +101,8 @@ func TestOnlyUnawaitedFilesTakeTurns(t *testing.T) {
 	t.Cleanup(func() { processPacer.until.Store(0) })
 	content := Content(make([]byte, 2*stepBytes))
 	const ended, lasts = 1, int64(24 * time.Hour)
+	closed := make(chan struct{})
+	close(closed)
 	for name, c := range map[string]struct {
 		fill       func(File) error
 		until      int64
@@ -107,6 +111,8 @@ func TestOnlyUnawaitedFilesTakeTurns(t *testing.T) {
 	}{
 		"in the background":       {content, lasts, true, 0},
 		"at once":                 {AtOnce(content), lasts, false, 0},
+		"not yet awaited":         {PacedUntil(make(chan struct{}), content), lasts, true, 0},
+		"awaited meanwhile":       {PacedUntil(closed, content), lasts, false, 0},
 		"awaited, beside appends": {Awaited(content), lasts, false, 1},
 		"awaited, alone":          {Awaited(content), ended, false, 0},
 	} {

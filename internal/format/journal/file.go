@@ -30,9 +30,9 @@ func ParseName(name string) (n int, ok bool) {
 // Make creates journal n in dir, filled with zeros and on disk under its name.
 // A file of that name is replaced. Only when Make returned nil is it ready. A
 // failed sync of the directory is a *disk.SyncDirError, and final; after any other
-// error Make can be tried again.
-func Make(fsys disk.FS, dir string, n, capacity, width int) error {
-	return disk.Replace(fsys, filepath.Join(dir, Name(n)), disk.Zeros(Size(capacity, width)))
+// error Make can be tried again. The work is paced until awaited is closed.
+func Make(fsys disk.FS, dir string, n, capacity, width int, awaited <-chan struct{}) error {
+	return disk.Replace(fsys, filepath.Join(dir, Name(n)), disk.PacedUntil(awaited, disk.Zeros(Size(capacity, width))))
 }
 
 // MakeFirst is Make for a new stream, whose creator waits for it.

@@ -23,7 +23,7 @@ func bothWays(t *testing.T, capacity int, test func(t *testing.T, dir string, j 
 	for name, way := range ways {
 		t.Run(name, func(t *testing.T) {
 			dir := t.TempDir()
-			if err := Make(disk.OS(), dir, 2, capacity, testWidth); err != nil {
+			if err := Make(disk.OS(), dir, 2, capacity, testWidth, nil); err != nil {
 				t.Fatal(err)
 			}
 			test(t, dir, open(t, dir, way))
@@ -66,7 +66,7 @@ func TestMake(t *testing.T) {
 	dir := t.TempDir()
 	must(t, os.WriteFile(filepath.Join(dir, Name(2)), []byte("what was there"), 0o600),
 		os.WriteFile(filepath.Join(dir, Name(2)+".tmp"), bytes.Repeat([]byte{1}, 1<<20), 0o600),
-		Make(disk.OS(), dir, 2, 8, testWidth))
+		Make(disk.OS(), dir, 2, 8, testWidth, nil))
 	if b := fileBytes(t, dir); int64(len(b)) != Size(8, testWidth) || len(bytes.Trim(b, "\x00")) > 0 {
 		t.Errorf("%d bytes, not all of them zero, want %d zeros", len(b), Size(8, testWidth))
 	}
@@ -130,7 +130,7 @@ func TestMakeFails(t *testing.T) {
 	for _, op := range []string{"create", "write", "sync", "rename", "syncdir"} {
 		dir := t.TempDir()
 		must(t, os.WriteFile(filepath.Join(dir, Name(2)), []byte("old"), 0o600))
-		if err := Make(failing{disk.OS(), op}, dir, 2, 8, testWidth); !errors.Is(err, errDisk) {
+		if err := Make(failing{disk.OS(), op}, dir, 2, 8, testWidth, nil); !errors.Is(err, errDisk) {
 			t.Errorf("%s fails: %v", op, err)
 		}
 		names, _ := os.ReadDir(dir)
@@ -199,7 +199,7 @@ func TestResume(t *testing.T) {
 		for again, way2 := range ways {
 			t.Run(name+" then "+again, func(t *testing.T) {
 				dir := t.TempDir()
-				must(t, Make(disk.OS(), dir, 2, 8, testWidth))
+				must(t, Make(disk.OS(), dir, 2, 8, testWidth, nil))
 				j := open(t, dir, way)
 				must(t, j.Start(Header{Width: testWidth, First: 3, Salt: 1}),
 					j.Records(rowsOf(3, 3, testWidth), false, 0),
@@ -350,7 +350,7 @@ func (f *brittle) WriteAt(b []byte, off int64) (int, error) {
 // one writes itself.
 func TestGather(t *testing.T) {
 	dir := t.TempDir()
-	must(t, Make(disk.OS(), dir, 2, 8, testWidth))
+	must(t, Make(disk.OS(), dir, 2, 8, testWidth, nil))
 	j, err := Open(disk.OS(), dir, 2, testWidth, Pwrite)
 	must(t, err)
 	defer j.Close()
@@ -416,7 +416,7 @@ func (s *slow) DataSync() error {
 func TestGatherOverlap(t *testing.T) {
 	for _, fails := range []error{nil, errBrittle} {
 		dir := t.TempDir()
-		must(t, Make(disk.OS(), dir, 2, 8, testWidth))
+		must(t, Make(disk.OS(), dir, 2, 8, testWidth, nil))
 		j, err := Open(disk.OS(), dir, 2, testWidth, Pwrite)
 		must(t, err)
 		defer j.Close()
