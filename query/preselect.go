@@ -15,6 +15,8 @@ import (
 //
 // In a new process, most of the remaining time goes into the checksums of the columns that the walk reads for those few
 // rows. So the goroutines open them too.
+//
+// On two cores, that saves a third or more of `dump --where 'px * qty > 90000000'` in a running process.
 
 const (
 	// preselectedStride is the least mean distance between the rows that are listed for a part.

@@ -11,6 +11,8 @@ import (
 
 // In a pass of a quantile's search, each worker fills the cells of its own copy. Afterwards the workers divide the
 // groups: they add up each one's copies, and narrow its range.
+//
+// On two cores, that saves over a third of `query -s 'median(px)' --by account`.
 
 // groupsAtOnce is how many groups a worker advances in one task.
 const groupsAtOnce = 16

@@ -107,16 +107,13 @@ func (r *register) choose(mask []uint64, sel []uint32, x, y vector, other *regis
 
 func blend[T any](scratch *[]T, mask []uint64, sel []uint32, yes, no []T) []T {
 	out := sized(scratch, len(yes))
+	choices := [2][]T{no, yes} // a condition on the side defeats the prediction of a branch
 	for i := range out {
 		at := uint32(i)
 		if sel != nil {
 			at = sel[i]
 		}
-		x, y := yes[i], no[i]
-		if mask[at/64]>>(at%64)&1 == 0 {
-			x = y
-		}
-		out[i] = x
+		out[i] = choices[mask[at/64]>>(at%64)&1][i]
 	}
 	return out
 }
