@@ -143,10 +143,11 @@ func (x *call) onScan(ctx context.Context, s *store.Stream) error {
 	x.Scan.Checkpoints = true
 	x.Scan.OnEvent = x.note
 	registry := x.conn.server.registry
+	steps := s.Scan(ctx, x.Scan)
 	if registry.laneOf(x.conn.who, x.Name, s.Schema(), x.Scan, x.MaxStaleness) == registry.lookups {
 		x.pages = x.conn.lookupPages // other scans keep their pages while they wait for a slot
+		steps = watchLookup(x.Scan, steps, func() { x.pages = x.conn.pages })
 	}
-	steps := s.Scan(ctx, x.Scan)
 	if x.Arrow == nil && x.Scan.Follow {
 		return x.scan(s, x.conn.paced(ctx, x.Scan.Resume, steps))
 	}

@@ -38,7 +38,7 @@ type response struct {
 	items   []byte
 	notes   []report.Event // of a scan, for its next step: an Arrow item may be open meanwhile
 	pages   chan struct{}  // conn.pages or conn.lookupPages
-	paging  bool           // holds one of them
+	paging  chan struct{}  // of which it holds a page; nil if it holds none
 
 	holdsText, holdsTables bool // memory of the budgets for requests and for queries
 }
@@ -192,7 +192,7 @@ func (r *response) checkpoint(large bool) error {
 	}
 	select {
 	case r.pages <- struct{}{}:
-		r.paging = true
+		r.paging = r.pages
 		return nil
 	case <-r.ctx.Done():
 		return context.Cause(r.ctx)
@@ -200,9 +200,9 @@ func (r *response) checkpoint(large bool) error {
 }
 
 func (r *response) endPage() {
-	if r.paging {
-		r.paging = false
-		<-r.pages
+	if r.paging != nil {
+		<-r.paging
+		r.paging = nil
 	}
 }
 

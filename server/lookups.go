@@ -1,10 +1,12 @@
 package server
 
 import (
+	"iter"
 	"regexp"
 	"strings"
 	"time"
 
+	"example.com/ledger/internal/unique"
 	"example.com/ledger/schema"
 	"example.com/ledger/store"
 )
@@ -33,12 +35,14 @@ func isLookup(r store.ScanRequest, s *schema.Schema, current bool) bool {
 		return false
 	case hasShortRange(r):
 		return true
+	case r.Last != nil && *r.Last > lookupRecords:
+		return false
 	case r.Where != "":
 		return seeksKeys(r, s, current) || seeksNumber(r, s)
-	case r.Last != nil && *r.Last <= lookupRecords:
+	case r.Last != nil:
 		return true
 	}
-	loadsWindow := current && r.Reverse && r.Since != nil
+	loadsWindow := current && r.Reverse && r.Since != nil && r.Limit <= unique.GenerationKeys
 	return r.Limit > 0 && (r.Limit <= lookupRecords || loadsWindow)
 }
 
@@ -67,9 +71,31 @@ func seeksKeys(r store.ScanRequest, s *schema.Schema, current bool) bool {
 	if name == "seq" || (exists && field.Kind.IsID()) {
 		return true
 	}
-	// An integer may as well be a quantity or an account, so the rest must be as in a check of Unique.
-	checksUnique := current && isList && r.Since != nil
-	return exists && checksUnique && !strings.ContainsAny(values, `"'`)
+	// An integer may as well be a quantity or an account, so the rest must be as in Find and in a check of Unique.
+	onlyNumbers := strings.Trim(values, `0123456789-., "'`) == "" // Find quotes its digits
+	return exists && current && isList && onlyNumbers
+}
+
+// watchLookup passes on the steps of a lookup. A condition on a symbol has the same form as one on an order's ID, and
+// only the number of its matches shows that it is an analyst's. Then watchLookup calls leaveLane.
+func watchLookup(r store.ScanRequest, steps iter.Seq2[store.Records, error],
+	leaveLane func()) iter.Seq2[store.Records, error] {
+	if r.Where == "" {
+		return steps
+	}
+	return func(yield func(store.Records, error) bool) {
+		matches := 0
+		for records, err := range steps {
+			before := matches
+			matches += records.Len()
+			if before <= lookupRecords && matches > lookupRecords {
+				leaveLane()
+			}
+			if !yield(records, err) {
+				return
+			}
+		}
+	}
 }
 
 // seeksNumber reports whether the scan is that by which libledger, as it opens a stream, checks that a field for

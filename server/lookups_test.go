@@ -2,6 +2,7 @@ package server
 
 import (
 	"context"
+	"slices"
 	"sync"
 	"testing"
 	"time"
@@ -53,7 +54,7 @@ func TestLookupsPassWaitingScans(t *testing.T) {
 			}
 		}
 		s.server.mu.Unlock()
-		conditions := []string{"", `account in ["desk"]`, "number in [1]", `id in ["A"] || number in [1]`}
+		conditions := []string{"", `account in ["desk"]`, "number == 1", `id in ["A"] || number in [1]`}
 		analysis, stop := context.WithCancel(ctx)
 		var analysts sync.WaitGroup
 		defer analysts.Wait()
@@ -106,6 +107,46 @@ func produceAndRestart(t *testing.T, db *store.Store, o store.ProducerOptions, o
 	}
 }
 
+// A condition on a field for IDs can select a whole stream, as one on a symbol of fixed width does.
+func TestLargeScanLeavesTheLane(t *testing.T) {
+	atEachSite(t, func(t *testing.T, s *site) {
+		ctx, db, registry := bounded(t), s.dial("ops").Store(), s.server.registry
+		orders, err := store.Ensure[laneOrder](ctx, db, "orders", store.Config{})
+		check(t, err)
+		history := slices.Repeat(laneOrders("ACME", 0), lookupRecords)
+		const batches = 25 // several pages
+		for range batches {
+			_, err = orders.Append(ctx, history)
+			check(t, err)
+		}
+		_, err = orders.Append(ctx, laneOrders("A-1", 7))
+		check(t, err)
+
+		occupy(t, registry.scans)
+		analysis, stop := context.WithCancel(ctx)
+		var analysts sync.WaitGroup
+		defer analysts.Wait()
+		defer stop()
+		for n := 1; n <= pagesMax; n++ {
+			analysts.Go(func() {
+				for _, err := range orders.Scan(analysis, store.ScanRequest{Where: `id == "ACME"`}) {
+					if err != nil {
+						return
+					}
+				}
+			})
+			poll.Until(t, "the scan waits among the others", func() bool { return registry.Activity().ScansWaiting == n })
+		}
+		for field, id := range map[string]string{"id": "A-1", "number": "7"} {
+			found, err := orders.Find(ctx, field, id)
+			check(t, err)
+			if len(found) != 1 {
+				t.Errorf("Find by %s gives %v", field, found)
+			}
+		}
+	})
+}
+
 func TestFormsOfLookups(t *testing.T) {
 	s, err := schema.New(schema.Nanosecond, schema.Field{Name: "id", Kind: schema.UUID},
 		schema.Field{Name: "n", Kind: schema.U64})
@@ -129,7 +170,10 @@ func TestFormsOfLookups(t *testing.T) {
 		{scan{Limit: lookupRecords + 1}, false},
 		{scan{From: from, To: new(stream.Seq(lookupRecords + 1))}, false},
 		{scan{Where: "n > 1", Limit: 1}, false},
-		{scan{Where: "n in [1]"}, false},
+		{scan{Where: "n in [1]"}, true},
+		{scan{Where: "n == 1"}, false},
+		{scan{Reverse: true, Since: since, Limit: 1 << 30}, false},
+		{scan{Where: `id == "a"`, Last: new(uint64(lookupRecords + 1))}, false},
 		{scan{Where: "n in ['a']", Since: since}, false},
 		{scan{Where: `id == "a" || n == 1`}, false},
 		{scan{Where: `id == "a"`, Follow: true}, false},

@@ -50,7 +50,7 @@ func (s source) Scan(ctx context.Context, r store.ScanRequest) iter.Seq2[store.R
 			}
 		}
 		err := s.d.r.mode.whileFresh(ctx, s.bound(r.Follow), func(ctx context.Context) error {
-			for records, err := range store.Scan(ctx, s, r, lane.admission(s.d.who.Name(), r.Follow)) {
+			for records, err := range s.scanIn(ctx, lane, r) {
 				if records.Cursor == nil && err != nil {
 					return err
 				}
@@ -64,6 +64,16 @@ func (s source) Scan(ctx context.Context, r store.ScanRequest) iter.Seq2[store.R
 			yield(store.Records{}, err)
 		}
 	}
+}
+
+// scanIn begins a scan in a lane. One that is too large for a lookup continues among the other scans.
+func (s source) scanIn(ctx context.Context, lane *jobs, r store.ScanRequest) iter.Seq2[store.Records, error] {
+	admit := lane.admission(s.d.who.Name(), r.Follow)
+	steps := store.Scan(ctx, s, r, func(ctx context.Context) (context.Context, int, func(), error) { return admit(ctx) })
+	if lane != s.d.r.lookups {
+		return steps
+	}
+	return watchLookup(r, steps, func() { admit = s.d.r.scans.admission(s.d.who.Name(), true) })
 }
 
 // bound returns the staleness bound that applies while a scan or query runs.
