@@ -113,7 +113,7 @@ func (s *Stream) SetRetention(p retention.Policy) error {
 	if _, err := s.Alter(Change{Retention: &p}); err != nil {
 		return err
 	}
-	s.applyPolicy(true)
+	s.applyPolicy(unlinkAside)
 	return nil
 }
 

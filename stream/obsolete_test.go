@@ -48,6 +48,23 @@ func TestSealerLeavesUnlinkingToTheBackground(t *testing.T) {
 }
 
 func TestSealingGoesOnWhileRetainUnlinks(t *testing.T) {
+	appendDuringUnlink(t, func(s *Stream) {
+		if dropped, err := s.Retain(retention.Policy{KeepRecords: 4}, false); err != nil || len(dropped) != 1 {
+			t.Errorf("dropped %v: %v", dropped, err)
+		}
+	})
+}
+
+func TestSealingGoesOnWhileSetRetentionUnlinks(t *testing.T) {
+	appendDuringUnlink(t, func(s *Stream) {
+		if err := s.SetRetention(retention.Policy{KeepRecords: 4}); err != nil {
+			t.Error(err)
+		}
+	})
+}
+
+// appendDuringUnlink holds up the first unlink of drop, and needs appends to succeed meanwhile.
+func appendDuringUnlink(t *testing.T, drop func(*Stream)) {
 	d := sim.New()
 	s := must[*Stream](t)(CreateOn(d.FS(), "/s", Options{Schema: stampSchema, Capacity: 4, Durability: Sealed,
 		Retention: retention.Policy{KeepRecords: 1000}})) // the sealer looks at it after each segment
@@ -55,8 +72,9 @@ func TestSealingGoesOnWhileRetainUnlinks(t *testing.T) {
 	put(t, s, 8)
 	quiet(t, s)
 	begun, proceed, retained := make(chan struct{}), make(chan struct{}), make(chan struct{})
+	var hasBegun atomic.Bool
 	d.SetHook(func(op sim.Op) error {
-		if unlinksSegment(op) {
+		if unlinksSegment(op) && !hasBegun.Swap(true) {
 			close(begun)
 			<-proceed
 		}
@@ -64,9 +82,7 @@ func TestSealingGoesOnWhileRetainUnlinks(t *testing.T) {
 	})
 	go func() {
 		defer close(retained)
-		if dropped, err := s.Retain(retention.Policy{KeepRecords: 4}, false); err != nil || len(dropped) != 1 {
-			t.Errorf("dropped %v: %v", dropped, err)
-		}
+		drop(s)
 	}()
 	await(t, begun, "the unlink")
 	appended := make(chan struct{})
@@ -82,5 +98,5 @@ func TestSealingGoesOnWhileRetainUnlinks(t *testing.T) {
 		defer close(proceed)
 		await(t, appended, "appends beside the unlink")
 	}()
-	await(t, retained, "Retain")
+	await(t, retained, "the drop")
 }

@@ -270,9 +270,13 @@ func (s *Stream) applyPolicyLocked(isAwaited bool) {
 	s.mu.Unlock()
 	defer s.mu.Lock()
 	isLow := s.checkRoom(least)
+	how := unlinkLater
+	if isAwaited || isLow {
+		how = unlinkAtOnce
+	}
 	s.compactor.noteSealed()
 	if !signed {
-		s.applyPolicyUnasked(isAwaited || isLow)
+		s.applyPolicyUnasked(how)
 	} else if e := s.evidence.Load(); e != nil {
 		(*e).Sealed() // it applies the policy after its checkpoint, so the sealer does not wait for that
 	}

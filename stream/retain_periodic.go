@@ -44,7 +44,7 @@ func (s *Stream) retainPeriodically() {
 		}
 		due, err := s.droppable(info.Retention)
 		if len(due) > 0 {
-			err = s.retainByPolicy(false)
+			err = s.retainByPolicy(unlinkLater)
 		}
 		if errors.Is(err, ErrClosed) || errors.Is(err, ErrPoisoned) {
 			return
@@ -89,18 +89,27 @@ func (internalAPI) Droppable(s *Stream, p retention.Policy) ([]retention.Dropped
 }
 
 // applyPolicyUnasked is applyPolicy, unless the stream is open for maintenance.
-func (s *Stream) applyPolicyUnasked(unlinks bool) {
+func (s *Stream) applyPolicyUnasked(how unlinking) {
 	if !s.maintenance {
-		s.applyPolicy(unlinks)
+		s.applyPolicy(how)
 	}
 }
 
+// An unlinking says when the files of a policy's drop are unlinked.
+type unlinking int
+
+const (
+	unlinkLater  unlinking = iota // by the background
+	unlinkAtOnce                  // for the engine's own goroutines, which must not wait for a caller's Retain
+	unlinkAside                   // as by Retain: the caller waits, but the sealer does not
+)
+
 // applyPolicy applies the standing policy. A failure is an event.
-func (s *Stream) applyPolicy(unlinks bool) {
+func (s *Stream) applyPolicy(how unlinking) {
 	if s.ownPolicy().IsZero() { // the sealer must not wait for the turn without need
 		return
 	}
-	if err := s.retainByPolicy(unlinks); !errors.Is(err, ErrClosed) {
+	if err := s.retainByPolicy(how); !errors.Is(err, ErrClosed) {
 		s.noteOutcome(jobRetain, failure(EventRetained, "retention failed and will be retried after the next seal", err))
 	}
 }
@@ -118,13 +127,19 @@ func (s *Stream) ownPolicy() retention.Policy {
 }
 
 // retainByPolicy reads the policy only when it has the turn, so it never applies one that has been replaced.
-// Unless it unlinks the files, the background does.
-func (s *Stream) retainByPolicy(unlinks bool) error {
+func (s *Stream) retainByPolicy(how unlinking) error {
+	if how == unlinkAside {
+		s.obsoleteFiles.asked.Lock()
+		defer s.obsoleteFiles.asked.Unlock()
+	}
 	s.obsoleteFiles.using.Lock()
 	defer s.obsoleteFiles.using.Unlock()
 	_, err := s.retainInTurn(s.ownPolicy(), false, nil)
-	if err != nil || !unlinks {
+	if err != nil || how == unlinkLater {
 		return err
+	}
+	if how == unlinkAside {
+		return s.deleteObsoleteAside()
 	}
 	return s.deleteObsolete()
 }
@@ -145,7 +160,7 @@ func (internalAPI) ForMaintenance(o OpenOptions) OpenOptions {
 }
 
 // ApplyPolicy applies the standing policy now.
-func (internalAPI) ApplyPolicy(s *Stream) { s.applyPolicy(true) }
+func (internalAPI) ApplyPolicy(s *Stream) { s.applyPolicy(unlinkAside) }
 
 // Signed tells the engine that a checkpoint covers its sealed segments.
-func (internalAPI) Signed(s *Stream) { s.applyPolicyUnasked(true) }
+func (internalAPI) Signed(s *Stream) { s.applyPolicyUnasked(unlinkAtOnce) }

@@ -98,12 +98,13 @@ func (p Place) Save(keys []Key) (Run, error) {
 	return p.writeRun(len(keys), sorted(keys))
 }
 
+// writeRun writes in steps, without pacing, because a drop or Close waits for it, and the sealer for the drop.
 func (p Place) writeRun(atMost int, keys iter.Seq2[Key, error]) (run Run, _ error) {
 	temporary := p.path(metafile.KeyRunName(rand.Uint64()) + disk.TempSuffix) // the name is known only at the end
-	err := disk.Make(p.FS, temporary, true, func(f disk.File) (err error) {
+	err := disk.Make(p.FS, temporary, true, disk.Awaited(func(f disk.File) (err error) {
 		run, err = encodeRun(io.NewOffsetWriter(f, 0), atMost, keys)
 		return err
-	})
+	}))
 	if err != nil {
 		return run, err
 	}
@@ -229,9 +230,9 @@ func (p Place) Fetch(run Run, from Source) error {
 	if p.Has(run) {
 		return nil
 	}
-	return streamdir.Replace(p.FS, p.Dir, run.Name(), func(f disk.File) error {
+	return streamdir.Replace(p.FS, p.Dir, run.Name(), disk.Awaited(func(f disk.File) error {
 		return p.checked(run, io.NewOffsetWriter(f, 0), from)
-	})
+	}))
 }
 
 // FetchAll is Fetch for the runs of f. It takes the corrupt ones out of f as lost, and returns their errors as damage.
