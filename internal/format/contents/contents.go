@@ -173,8 +173,29 @@ func exists(path string) bool {
 	return err == nil
 }
 
+// isForeign reports whether a backup is another store's: some names have copies, and all of those are other streams.
+// That is also so if a program has lost its directory, and has created its streams again.
+func (l Listing) isForeign(backup string) bool {
+	foreign := false
+	for _, now := range l.Streams {
+		old, err := Identify(filepath.Join(backup, now.Name))
+		if err != nil {
+			continue // there is no copy, or copying reports it
+		}
+		if old.First == now.First {
+			return false
+		}
+		foreign = true
+	}
+	return foreign
+}
+
 // Record writes the listing to a backup's File. It keeps earlier removals, which a restored store no longer knows.
+// It leaves another store's File as it is, because a restore needs it. Copying reports that mistake.
 func (l Listing) Record(backup string) error {
+	if l.isForeign(backup) {
+		return nil
+	}
 	old, err := Read(backup)
 	if err != nil && !errors.Is(err, disk.ErrCorrupt) {
 		return err
