@@ -98,10 +98,12 @@ var fixMappings = []fixCase{
 	{name: "kinds", columns: "kind flags px qty", log: reports("150=0|44=9.5|38=300|31=|32=", "", "150=1|20=0", "150=2",
 		"150=5|38=400", "150=4", "150=8", "150=C", "150=3", "150=6", "150=D", "150=7", "150=2|32=0", "150=|39=1", "150=|39=4|32=0"),
 		want: "new,0,9.5,300;execute,0,10,100;execute,0,10,100;execute,0,10,100;replace,0,0,400;cancel,0,0,0;reject,0,0,0;" +
-			"expire,0,0,0;expire,0,0,0;pending,0,0,0;memo,0,0,0;memo,0,0,0;memo,0,0,0;execute,0,10,100;cancel,0,0,0"},
+			"expire,0,0,0;expire,536870912,0,0;" + // bit 29: done for the day
+			"pending,0,0,0;memo,0,0,0;memo,0,0,0;memo,0,0,0;execute,0,10,100;cancel,0,0,0"},
 	{name: "amendments", columns: "kind flags ref qty", log: reports("150=H|19=A", "150=G|19=B|32=50",
 		"150=1|20=1|19=C|31=|32=", "150=2|20=2|19=D|32=60", "150=G|19=F|32=0", "150=3|20=2|19=G|32=0"),
-		want: "execute,512,A,100;execute,256,B,50;execute,512,C,0;execute,256,D,60;execute,512,F,0;memo,0,G,0",
+		want: "execute,512,A,100;execute,256,B,50;execute,512,C,0;execute,256,D,60;execute,512,F,0;" +
+			"memo,671088640,G,0", // bits 27 and 29: done for the day, and so expired
 		note: "corrections with a LastQty of 0: 1"},
 	{name: "status reports and other messages", columns: "exec",
 		log: reports("", "150=I|17=0", "150=1|20=3|17=0", "35=D", "35=9"), want: "E1"},

@@ -309,6 +309,7 @@ func (p *Mapper) putCodes(rec []byte, m *Message, r *Report) error {
 	}
 	if r.Status {
 		r.memoFlags = r.stateFlags(m, shapes.Memo)
+		r.olderReading = p.memory.reading < thirdReading
 		p.readSendingTime(m, r)
 	}
 	return p.put(rec, &p.flags, int64(r.Flags), m, execType)

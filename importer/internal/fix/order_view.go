@@ -186,6 +186,11 @@ func (h *History) admitState(d *tradingDay, rec []byte, r *Report) bool {
 		return false
 	}
 	v, _ := h.viewOf(d, rec, order)
+	// An earlier reading gave a status no record, and a repeated import must add none unless an order is wrong without.
+	isAbsent := *v == orderView{} && !d.hasOlder
+	if isAbsent && r.olderReading {
+		return false
+	}
 	if !v.isChangedBy(r, schema.Time(rec)) {
 		return false
 	}

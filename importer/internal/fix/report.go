@@ -61,6 +61,7 @@ type Report struct {
 	precedesEntry bool   // the totals include further fills of its message
 	otherUnits    bool   // a rule takes the quantities of fills from another tag
 	showsState    bool   // it has a status or a LeavesQty
+	olderReading  bool   // of a status report: the stream has an earlier reading
 	duration      uint32 // see durationOf
 	sentAt        int64  // of a status report; 0 if it is unknown
 	memoFlags     uint32 // of a status report: its stateFlags as a memo
