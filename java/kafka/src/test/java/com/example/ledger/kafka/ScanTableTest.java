@@ -66,7 +66,9 @@ class ScanTableTest {
                 String[] cells = line.split("\t", -1);
                 assertEquals(cells[1], read(trades, cells[0]), cells[0]);
             }
-            Note note = trades.query("query", Map.of("amendments", "apply")).notesWithKinds().get(0);
+            assertEquals(List.of(), trades.query("query", Map.of("amendments", "apply")).notesWithKinds());
+            Map<String, String> withItself = Map.of("right", "trades", "key", "trade", "amendments", "apply");
+            Note note = trades.query("reconcile", withItself).notesWithKinds().get(0);
             assertEquals("summary info", note.kind() + " " + note.severity());
         } finally {
             server.kill();
