@@ -169,6 +169,9 @@ func createOne(dir string, o stream.Options) error {
 	s, err := stream.Create(dir, o)
 	if errors.Is(err, stream.ErrExists) {
 		old, oerr := stream.Open(dir, stream.Internal(access.Key{}).ForMaintenance(stream.OpenOptions{}))
+		if errors.Is(oerr, stream.ErrNotFound) {
+			return err // it says what is there; with ErrNotFound, a caller would try again for ever
+		}
 		if oerr != nil {
 			return errors.Join(err, oerr)
 		}

@@ -34,7 +34,7 @@ type dirState struct {
 	bad      []badFile       // that don't
 	obsolete []string        // names of files whose whole range retention took
 	returned []*segment.File // with records that drops.json names as lost
-	tmps     []string        // leftovers of interrupted replacements
+	tmps     []string        // leftovers of interrupted replacements and removals
 	names    []disk.Entry    // of the directory, without sizes and IDs, for a writer
 	journals [journal.Ring]journalFile
 	scans    []*journal.Scan

@@ -11,6 +11,7 @@ import (
 	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/format/catalogue"
 	"example.com/ledger/internal/format/streamdir"
+	"example.com/ledger/internal/metafile"
 	"example.com/ledger/segment"
 )
 
@@ -40,7 +41,8 @@ func (d *dirState) list(fsys disk.FS, known openFiles) (err error) {
 		if !e.Regular {
 			continue
 		}
-		if streamdir.OwnsTemp(e.Name) {
+		// A removal's mark must not stay in a stream that lives on. After a loss of stream.json, Create would obey it.
+		if streamdir.OwnsTemp(e.Name) || e.Name == metafile.Removed {
 			d.tmps = append(d.tmps, e.Name)
 		} else if _, ok := segment.ParseName(e.Name); ok {
 			names = append(names, e)

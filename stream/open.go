@@ -20,7 +20,8 @@ import (
 
 // Create makes a stream in the directory dir, which is made, with its parents,
 // if it is not there. When it returns, the empty stream is on disk. Other files
-// in dir are left alone. Errors: ErrOption, ErrExists, ErrLocked, ErrNoSpace.
+// in dir are left alone, and an interrupted Remove is finished.
+// Errors: ErrOption, ErrExists, ErrLocked, ErrNoSpace.
 func Create(dir string, o Options) (*Stream, error) { return createOn(disk.OS(), dir, o) }
 
 // createOn is Create on another disk, for the tests of this module.
@@ -74,6 +75,9 @@ func makeDirs(fsys disk.FS, dir string) error {
 
 // create puts the files of an empty stream in place; stream.json comes last.
 func create(fsys disk.FS, dir string, o Options) error {
+	if err := finishInterruptedRemoval(fsys, dir); err != nil {
+		return err
+	}
 	entries, err := fsys.ReadDir(dir)
 	if err != nil {
 		return err
@@ -116,13 +120,7 @@ func create(fsys disk.FS, dir string, o Options) error {
 	if info.Meanings, err = o.statedMeanings(); err != nil {
 		return err
 	}
-	// What an interrupted creation or removal left goes first: another stream's consumers
-	// would be damage in this one.
-	if _, err := fsys.Stat(filepath.Join(dir, metafile.Removed)); err == nil {
-		if _, err := removeFolders(fsys, dir); err != nil {
-			return err
-		}
-	}
+	// What an interrupted creation left goes first.
 	for _, e := range entries {
 		if e.Regular && e.Name != metafile.CursorFile && streamdir.Owns(e.Name) {
 			if err := fsys.Remove(filepath.Join(dir, e.Name)); err != nil {

@@ -19,7 +19,7 @@ import (
 // Remove deletes a stream: its files and sidecars, what is in quarantine, and the directory,
 // if nothing else is in it. It takes the writer's lock, follows no links, and
 // leaves files that are not the stream's alone. A mark comes first, then stream.json
-// goes, so that what an interrupted removal leaves is no stream, and Remove can finish it.
+// goes, so that what an interrupted removal leaves is no stream, and Remove or Create can finish it.
 // Errors: ErrNotFound, ErrLocked, and ErrReplicated for a replica inside a cluster node's
 // directory. A copy of a replica elsewhere can be removed. Windows cannot delete open files:
 // there a stream that is being read is refused, too, before anything is removed.
@@ -91,40 +91,11 @@ func ownedByNode(fsys disk.FS, dir string) bool {
 }
 
 func remove(fsys disk.FS, dir string) error {
-	removed := filepath.Join(dir, metafile.Removed)
-	err := disk.Make(fsys, removed, true, disk.Content(nil))
-	if err != nil && !errors.Is(err, ErrNoSpace) { // room is what removing makes
+	if err := markRemoved(fsys, dir); err != nil {
 		return err
 	}
-	if err := fsys.SyncDir(dir); err != nil { // before a power loss can take stream.json
-		return err
-	}
-	if err := fsys.Remove(filepath.Join(dir, metafile.StreamFile)); err != nil &&
-		!errors.Is(err, fs.ErrNotExist) {
-		return err
-	}
-	if err := fsys.SyncDir(dir); err != nil {
-		return err
-	}
-	others, err := removeFiles(fsys, dir, func(name string) bool {
-		return streamdir.Owns(name) &&
-			name != metafile.Removed
-	})
+	others, err := finishRemoval(fsys, dir)
 	if err != nil {
-		return err
-	}
-	gone, err := removeFolders(fsys, dir)
-	if err != nil {
-		return err
-	}
-	others -= gone
-	if err := fsys.SyncDir(dir); err != nil {
-		return err
-	}
-	switch err := fsys.Remove(removed); {
-	case err == nil:
-		others--
-	case !errors.Is(err, fs.ErrNotExist):
 		return err
 	}
 	if others > 0 {
@@ -134,6 +105,67 @@ func remove(fsys disk.FS, dir string) error {
 		return err
 	}
 	return fsys.SyncDir(filepath.Dir(filepath.Clean(dir)))
+}
+
+// markRemoved leaves the mark and then removes stream.json, which ends the stream.
+func markRemoved(fsys disk.FS, dir string) error {
+	err := disk.Make(fsys, filepath.Join(dir, metafile.Removed), true, disk.Content(nil))
+	if err != nil && !errors.Is(err, ErrNoSpace) { // room is what removing makes
+		return err
+	}
+	if err := fsys.SyncDir(dir); err != nil { // before a power loss can take stream.json
+		return err
+	}
+	err = fsys.Remove(filepath.Join(dir, metafile.StreamFile))
+	if errors.Is(err, fs.ErrNotExist) { // the removal is repeated
+		return nil
+	}
+	return err
+}
+
+// finishInterruptedRemoval deletes the rest of a stream that has the mark and no stream.json.
+func finishInterruptedRemoval(fsys disk.FS, dir string) error {
+	mark, err := fsys.Stat(filepath.Join(dir, metafile.Removed))
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	if err != nil || !mark.Regular {
+		return err
+	}
+	_, err = fsys.Stat(filepath.Join(dir, metafile.StreamFile))
+	if !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	_, err = finishRemoval(fsys, dir)
+	return err
+}
+
+// finishRemoval deletes a marked stream's files, and the mark last. It returns how many other names are left.
+func finishRemoval(fsys disk.FS, dir string) (others int, err error) {
+	if err := fsys.SyncDir(dir); err != nil { // or a power cut could bring back the stream without its records
+		return 0, err
+	}
+	others, err = removeFiles(fsys, dir, func(name string) bool {
+		return streamdir.Owns(name) && name != metafile.Removed
+	})
+	if err != nil {
+		return 0, err
+	}
+	gone, err := removeFolders(fsys, dir)
+	if err != nil {
+		return 0, err
+	}
+	others -= gone
+	if err := fsys.SyncDir(dir); err != nil {
+		return 0, err
+	}
+	switch err := fsys.Remove(filepath.Join(dir, metafile.Removed)); {
+	case err == nil:
+		others--
+	case !errors.Is(err, fs.ErrNotExist):
+		return 0, err
+	}
+	return others, nil
 }
 
 // removeFolders removes the stream's folders, and returns how many are gone.

@@ -3,6 +3,7 @@
 package main
 
 import (
+	"context"
 	"os"
 	"path/filepath"
 	"strings"
@@ -25,7 +26,9 @@ func TestMain(m *testing.M) {
 func TestSoak(t *testing.T) {
 	var out strings.Builder
 	duration := longtest.Short(500*time.Millisecond, 4*time.Second)
-	err := soak(t.Context(), &out, filepath.Join(t.TempDir(), "desk"), duration)
+	ctx, cancel := context.WithTimeout(t.Context(), 3*time.Minute) // programs wait for each other without a limit
+	defer cancel()
+	err := soak(ctx, &out, filepath.Join(t.TempDir(), "desk"), duration)
 	t.Log(out.String())
 	if err != nil {
 		t.Fatal(err)
