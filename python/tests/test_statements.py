@@ -214,3 +214,11 @@ class StatementTest(ServerTest):
         self.assertEqual(table.stdout, "sym        fee\n\u682a       -1.50\na\\u202e  -1.50\n")
         wrong = self.command(self.url(""), "select nonesuch from reports")
         self.assertEqual((wrong.returncode, wrong.stdout, "Traceback" in wrong.stderr), (2, "", False))
+
+    def test_only_a_table_drops_needless_zeros(self) -> None:
+        columns = "x::decimal(18, 8) a, (x * 4)::decimal(18, 8) b, (x * 400)::decimal(9, 0) c"
+        statement = f"select {columns} from (values (10.475), (1), (null)) t(x)"
+        table = self.command(self.url(""), statement, "--format=table")
+        self.assertEqual(table.stdout, "     a      b     c\n10.475  41.90  4190\n 1.000   4.00   400\n\n")
+        listed = self.command(self.url(""), statement)
+        self.assertEqual(listed.stdout.splitlines()[1], "10.47500000,41.90000000,4190")

@@ -12,6 +12,7 @@ from ._arrow import load
 
 FORMATS = ("table", "csv", "json", "jsonl")
 
+_CENT_DECIMALS = 2  # a table keeps them even if they are zeros, so that money reads 10.50
 _UNPRINTABLE = re.compile("[\x00-\x09\x0b-\x1f\x7f-\x9f\u061c\u200e\u200f\u202a-\u202e\u2066-\u2069]")
 _FORMULA = re.compile("'*\\s*[=+@\uff1d\uff0b\uff0d\uff20-]")
 _NUMBER = re.compile(r"'*[+-](\d+\.?\d*|\.\d+)([eE][+-]?\d+)?", re.ASCII)
@@ -110,6 +111,7 @@ def _table(names: list[str], kinds: list[Any], pages: Iterator[Sequence[Row]]) -
     types = load().types
     numeric = [types.is_integer(kind) or types.is_decimal(kind) or types.is_floating(kind) for kind in kinds]
     widths = [0] * len(names)
+    pages = _without_zeros(kinds, pages)
     first: Sequence[Row] = [names, *next(pages, [])]
     for page in itertools.chain([first], pages):
         rows = [[printable_lines(cell or "").replace("\n", "\\u000a") for cell in row] for row in page]
@@ -117,6 +119,21 @@ def _table(names: list[str], kinds: list[Any], pages: Iterator[Sequence[Row]]) -
             widths = [max(width, _width(cell)) for width, cell in zip(widths, row, strict=True)]
         for row in rows:
             yield "  ".join(map(_padded, row, widths, numeric)).rstrip()
+
+
+def _without_zeros(kinds: list[Any], pages: Iterator[Sequence[Row]]) -> Iterator[Sequence[Row]]:
+    """Gives the numbers of a column as many decimals as any of them has needed so far."""
+    kept = {i: min(kind.scale, _CENT_DECIMALS) for i, kind in enumerate(kinds) if load().types.is_decimal(kind)}
+    for page in pages:
+        rows = [list(row) for row in page]
+        for i in kept:
+            fractions = [(row[i] or "").partition(".")[2] for row in rows]
+            kept[i] = max([kept[i], *(len(fraction.rstrip("0")) for fraction in fractions)])
+            for row, fraction in zip(rows, fractions, strict=True):
+                cell = row[i]
+                if cell:
+                    row[i] = cell.removesuffix(fraction[kept[i] :])
+        yield rows
 
 
 def _width(text: str) -> int:
