@@ -11,5 +11,3 @@ type internalAPI struct{}
 func (internalAPI) CreateClosed(dir string, o Options) error {
 	return createClosed(dir, o)
 }
-
-func (internalAPI) FinishRemoval(dir string) error { return finishRemoval(dir) }

@@ -100,8 +100,7 @@ type Stream struct {
 }
 
 // Create makes the partitions in the directory dir. When it returns they are on disk.
-// What an interrupted creation left is used, and an interrupted Remove is finished.
-// Errors: ErrKey, and those of stream.Create.
+// What an interrupted creation left is used. Errors: ErrKey, and those of stream.Create.
 func Create(dir string, o Options) (*Stream, error) {
 	if err := createClosed(dir, o); err != nil {
 		return nil, err
@@ -131,9 +130,6 @@ func createClosed(dir string, o Options) error {
 	if err := CheckCompaction(o.Compaction, set.Key); err != nil {
 		return err
 	}
-	if err := finishRemoval(dir); err != nil {
-		return err
-	}
 	if err := makeDir(dir); err != nil {
 		return fmt.Errorf("ledger: create %s: %w", dir, err)
 	}
@@ -157,9 +153,6 @@ func create(dir string, set settings, o stream.Options) error {
 		return errors.Join(err, stream.ErrExists)
 	}
 	if err := vacant(dir); err != nil {
-		return err
-	}
-	if err := stream.Internal(access.Key{}).FinishRemoval(dir); err != nil { // a stream may have had the name
 		return err
 	}
 	for i := range set.Partitions {
@@ -227,7 +220,6 @@ func Open(dir string, o OpenOptions) (_ *Stream, err error) {
 	}); err != nil {
 		return nil, err
 	}
-	unmark(dir) // the set lives on, so Create must not take a later loss for its removal
 	if err := s.shareDictionary(); err != nil {
 		return nil, fmt.Errorf("ledger: open %s: %w", dir, err)
 	}

@@ -234,6 +234,7 @@ func (s *Store) openOrCreate(ctx context.Context, name string, o OpenOptions, c 
 		if _, _, member := s.backend.Split(name); member || !errors.Is(err, stream.ErrNotFound) {
 			return opened, err
 		}
+		missing := err
 		err = s.Create(ctx, name, c)
 		if c.Meanings != nil && errors.Is(err, errors.ErrUnsupported) {
 			// The server or the cluster's level is older. Binding warns if that changes a result.
@@ -244,6 +245,9 @@ func (s *Store) openOrCreate(ctx context.Context, name string, o OpenOptions, c 
 		switch {
 		case err == nil:
 			return s.Open(ctx, name, o)
+		case try == tries && errors.Is(err, stream.ErrExists):
+			return nil, fmt.Errorf("%w, and cannot be opened (%s); if its removal was interrupted, remove it again",
+				err, missing.Error())
 		case !raced || try == tries:
 			return nil, err
 		}

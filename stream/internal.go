@@ -45,9 +45,6 @@ func (internalAPI) RemoveReplica(fsys disk.FS, dir string) error {
 	return removeOn(fsys, dir, true)
 }
 
-// FinishRemoval deletes what an interrupted removal has left in dir, whose lock the caller holds.
-func (internalAPI) FinishRemoval(dir string) error { return finishInterruptedRemoval(disk.OS(), dir) }
-
 func (internalAPI) MakeDirs(fsys disk.FS, dir string) error {
 	return makeDirs(fsys, dir)
 }

@@ -129,13 +129,12 @@ func finishInterruptedRemoval(fsys disk.FS, dir string) error {
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
-	if err != nil || !mark.Regular {
+	if err != nil || !mark.Regular || mark.Size > 0 { // a mark is an empty file
 		return err
 	}
-	for _, name := range []string{metafile.StreamFile, metafile.PartitionsFile} { // a set has the same mark
-		if _, err := fsys.Stat(filepath.Join(dir, name)); !errors.Is(err, fs.ErrNotExist) {
-			return err
-		}
+	_, err = fsys.Stat(filepath.Join(dir, metafile.StreamFile))
+	if !errors.Is(err, fs.ErrNotExist) {
+		return err
 	}
 	_, err = finishRemoval(fsys, dir)
 	return err

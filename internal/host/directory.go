@@ -154,9 +154,6 @@ func Create(dir string, c store.Config) (err error) {
 	if err := checkSpelling(dir); err != nil {
 		return err
 	}
-	if err := partition.Internal(access.Key{}).FinishRemoval(dir); err != nil {
-		return err
-	}
 	switch set, _, _ := partition.SplitName(dir); {
 	case exists(set, partition.SettingsFile):
 		err = fmt.Errorf("%w: %s holds partitions", stream.ErrExists, set)
