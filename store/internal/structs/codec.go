@@ -203,6 +203,9 @@ func (c *Codec) field(b *Block, n int, at, size uintptr) Values {
 
 // Decode sets zero values from as many records. The error is report.ErrDictionary for a code that needs Load.
 func (c *Codec) Decode(to Values, b *Block) error {
+	if to.n == 0 { // the address of a field would be no valid pointer
+		return nil
+	}
 	moves := c.joined
 	if b.ByField {
 		moves = c.moves
