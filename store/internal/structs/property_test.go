@@ -296,6 +296,9 @@ func TestAdviceIsValid(t *testing.T) {
 func failure[T any](_ T, err error) error { return err }
 
 func TestFloatsAndWrappedTimesAllocateNothing(t *testing.T) {
+	if longtest.RaceDetector {
+		t.Skip("tier: the race detector's build allocates more")
+	}
 	type fill struct {
 		Done  moment          `ledger:"ts"`
 		Sent  float64         `ledger:"sent_ts,unit=s"`
