@@ -70,6 +70,15 @@ func embeddedOrders(analysts int) func(string) []time.Duration {
 	}
 }
 
+// besideLoop is the control for a query. Another process keeps one core busy, and shares nothing with Ledger.
+func besideLoop(dir string) []time.Duration {
+	g := rig.NewGroup(ctx, must(filepath.Abs(dir)))
+	defer func() { check(g.End()) }()
+	g.Start("/bin/sh", "-c", "while :; do :; done")
+	check(g.Err())
+	return embeddedOrders(0)(dir)
+}
+
 // servedOrders sends orders with unique IDs to a server. One in each second is a repeat, which needs a lookup.
 func servedOrders(analysts int) func(string) []time.Duration {
 	return func(dir string) []time.Duration {

@@ -53,6 +53,7 @@ var tables = [][]row{{
 }, {
 	{"embedded orders: alone", embeddedOrders(0)},
 	{"embedded orders: beside a query", embeddedOrders(1)},
+	{"embedded orders: beside a loop", besideLoop},
 }, {
 	{"served orders: alone", servedOrders(0)},
 	{"served orders: beside queries", servedOrders(servedAnalysts)},
