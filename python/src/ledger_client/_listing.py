@@ -126,9 +126,9 @@ def _without_zeros(kinds: list[Any], pages: Iterator[Sequence[Row]]) -> Iterator
     kept = {i: min(kind.scale, _CENT_DECIMALS) for i, kind in enumerate(kinds) if load().types.is_decimal(kind)}
     for page in pages:
         rows = [list(row) for row in page]
-        for i in kept:
+        for i, so_far in kept.items():
             fractions = [(row[i] or "").partition(".")[2] for row in rows]
-            kept[i] = max([kept[i], *(len(fraction.rstrip("0")) for fraction in fractions)])
+            kept[i] = max([so_far, *(len(fraction.rstrip("0")) for fraction in fractions)])
             for row, fraction in zip(rows, fractions, strict=True):
                 cell = row[i]
                 if cell:
