@@ -246,8 +246,8 @@ func (s *Store) openOrCreate(ctx context.Context, name string, o OpenOptions, c 
 		case err == nil:
 			return s.Open(ctx, name, o)
 		case try == tries && errors.Is(err, stream.ErrExists):
-			return nil, fmt.Errorf("%w, and cannot be opened (%s); if its removal was interrupted, remove it again",
-				err, missing.Error())
+			return nil, fmt.Errorf("%w, and cannot be opened (%s); run ledgerctl verify, "+
+				"or remove it again if you know that its removal was interrupted", err, missing.Error())
 		case !raced || try == tries:
 			return nil, err
 		}
