@@ -78,10 +78,18 @@ func (s *quantileSearch) needsPasses() bool {
 
 // sample reads short runs of records at even distances.
 func (r *revisit) sample(mem *Budget) (s valueSample, err error) {
-	var ids []uint32
-	var values []uint64
+	oneIn := min(max(r.total/sampleMax, 16), math.MaxInt32/sampleRun)
+	expected := int(min(r.total/oneIn+windowComputed, 2*sampleMax))
+	ids, err := budget.Grow[uint32](mem, nil, expected)
+	if err != nil {
+		return s, err
+	}
+	values, err := budget.Grow[uint64](mem, nil, expected)
+	if err != nil {
+		return s, err
+	}
 	sampling := *r
-	sampling.stride = sampleRun * int(min(max(r.total/sampleMax, 16), math.MaxInt32/sampleRun))
+	sampling.stride = sampleRun * int(oneIn)
 	var mu sync.Mutex
 	err = sampling.scanWords(division{workers: r.g.workers}, func(_ int, found []uint32, words, _ []uint64) (err error) {
 		mu.Lock()

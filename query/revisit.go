@@ -115,11 +115,13 @@ func (r *revisit) run(aggs []*boundAgg) error {
 }
 
 // copiesOf returns how many workers should each have a copy of a pass's state. Making and merging the copies must be
-// cheap beside the scan, and they may take an eighth of the budget.
+// cheap beside the scan, and they may take an eighth of the budget. A worker that would pause for appends gets none,
+// because large allocations start the collector and cannot give way.
 func (r *revisit) copiesOf(bytes int64) int {
 	const bytesPerValue, bytesAnyway = 4, 1 << 20
 	room := min(r.mem.Limit()/8, max(bytesPerValue*int64(r.total), bytesAnyway))
-	return int(min(int64(r.g.workers), 1+room/max(1, bytes)))
+	workers := min(r.g.workers, r.q.workersNow())
+	return int(min(int64(workers), 1+room/max(1, bytes)))
 }
 
 // byKeys returns a shuffle of a pass by some columns, or else a division for a single worker.

@@ -15,7 +15,7 @@ func (q *Query) sparing(ctx context.Context) context.Context {
 	return parallel.Sparing(ctx)
 }
 
-// workersNow is the number of workers for a walk, which keeps it to its end.
+// workersNow is the number of workers for a walk or a pass, which keeps it to its end.
 func (q *Query) workersNow() int {
 	if q.workers > 0 {
 		return q.workers

@@ -14,8 +14,10 @@ import (
 // one that another goroutine has taken into a system call. So long work leaves a processor to appends, and looks
 // several times in each millisecond whether a goroutine waits. ADR 0084 has the reasons.
 const (
-	// appendMemory is how long after an append the next one is expected.
+	// appendMemory is how long after an append a processor is left for the next one.
 	appendMemory = time.Second
+	// wayMemory is how long after an append work gives way. That costs little, so it also serves rare appends.
+	wayMemory = time.Minute
 	// turn is how long work runs before it looks again.
 	turn = 100 * time.Microsecond
 	// stepAside outlasts the scheduler's search for goroutines in the queues of other processors.
@@ -28,33 +30,33 @@ const (
 // Times are durations since the start of the process. Only a test's clock shows a negative one.
 var (
 	processStart = time.Now()
-	appendsEnd   atomic.Int64 // until when appends are expected; 0 if they are not
+	lastAppend   atomic.Int64 // 0 if there was none within wayMemory
 	turnEnd      atomic.Int64
 )
 
 // NoteAppend says that a caller has waited for a disk or a quorum to take an append.
 func NoteAppend() {
 	if now := time.Since(processStart); now >= 0 {
-		appendsEnd.Store(int64(now + appendMemory))
+		lastAppend.Store(int64(now))
 	}
 }
 
-func appending() bool {
-	end := appendsEnd.Load()
-	if end == 0 {
+func appendedWithin(memory time.Duration) bool {
+	last := lastAppend.Load()
+	if last == 0 {
 		return false
 	}
 	now := time.Since(processStart)
-	if int64(now) >= end {
-		appendsEnd.CompareAndSwap(end, 0) // an idle process does not read the clock
-		return false
+	ago := now - time.Duration(last)
+	if ago >= wayMemory {
+		lastAppend.CompareAndSwap(last, 0) // an idle process does not read the clock
 	}
-	return now >= 0
+	return now >= 0 && ago < memory
 }
 
 // Processors returns how many processors long work may take now: all, or one fewer beside appends.
 func Processors() int {
-	if appending() {
+	if appendedWithin(appendMemory) {
 		return max(1, runtime.GOMAXPROCS(0)-1)
 	}
 	return runtime.GOMAXPROCS(0)
@@ -66,7 +68,7 @@ func Sparing(ctx context.Context) context.Context {
 		return ctx
 	}
 	return WithLimit(ctx, func() int {
-		if appending() {
+		if appendedWithin(appendMemory) {
 			return Processors()
 		}
 		return math.MaxInt
@@ -76,14 +78,14 @@ func Sparing(ctx context.Context) context.Context {
 // GiveWay lets other goroutines run first, if the process takes appends. Work that a caller waits for calls it after
 // each small step.
 func GiveWay() {
-	if appendsEnd.Load() != 0 {
-		giveWay(appending())
+	if appendedWithin(wayMemory) {
+		giveWay(true)
 	}
 }
 
 // GiveWayAlways is GiveWay for the background work of a writer. It also serves appends that wait for no disk, which
 // are too quick to be noted.
-func GiveWayAlways() { giveWay(appending()) }
+func GiveWayAlways() { giveWay(appendedWithin(appendMemory)) }
 
 func giveWay(toAppends bool) {
 	began, end := time.Since(processStart), turnEnd.Load()
@@ -94,8 +96,11 @@ func giveWay(toAppends bool) {
 		return
 	}
 	runtime.Gosched() // runs timers and the common queue, but takes nothing from other processors
-	if toAppends && othersWait() {
-		time.Sleep(stepAside)
+	if toAppends {
+		yieldThread()
+		if othersWait() {
+			time.Sleep(stepAside)
+		}
 	}
 	now := time.Since(processStart)
 	turnEnd.Store(int64(now + max(turn, (now-began)/waitPerWork)))

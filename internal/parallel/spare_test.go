@@ -12,26 +12,35 @@ import (
 // withProcessors sets the processors, and whether appends are expected, until the test ends.
 func withProcessors(t *testing.T, processors int, appends bool) {
 	before := runtime.GOMAXPROCS(processors)
-	appendsEnd.Store(0)
+	lastAppend.Store(0)
 	if appends {
-		appendsEnd.Store(int64(24 * time.Hour))
+		lastAppend.Store(int64(24 * time.Hour))
 	}
 	t.Cleanup(func() {
 		runtime.GOMAXPROCS(before)
-		appendsEnd.Store(0)
+		lastAppend.Store(0)
 	})
 }
 
 func TestAppendsKeepAProcessorForAWhile(t *testing.T) {
 	withProcessors(t, 3, false)
 	NoteAppend()
-	if appendsEnd.Load() < int64(appendMemory) {
+	if lastAppend.Load() == 0 {
 		t.Fatal("the append was not noted")
 	}
-	for end, want := range map[time.Duration]int{0: 3, 1: 3, 24 * time.Hour: 2} {
-		appendsEnd.Store(int64(end))
-		if got := Processors(); got != want {
-			t.Errorf("appends until %v leave %d processors, want %d", end, got, want)
+	for _, c := range []struct {
+		ago        time.Duration
+		processors int
+		givesWay   bool
+	}{{-time.Hour, 2, true}, {appendMemory, 3, true}, {wayMemory, 3, false}} {
+		lastAppend.Store(int64(time.Since(processStart) - c.ago))
+		if got := Processors(); got != c.processors {
+			t.Errorf("an append %v ago leaves %d processors, want %d", c.ago, got, c.processors)
+		}
+		turnEnd.Store(0)
+		GiveWay()
+		if gave := turnEnd.Load() != 0; gave != c.givesWay {
+			t.Errorf("an append %v ago: work gives way: %v, want %v", c.ago, gave, c.givesWay)
 		}
 	}
 }
