@@ -108,8 +108,8 @@ func (d *decoder[T]) fill(ctx context.Context, values []T, r *Records) error {
 }
 
 // convertRecords are converted at a time. The codec passes over them once for each field, so they must stay in the
-// processor's first cache.
-const convertRecords = 256
+// processor's second cache. Fewer would fit the first, but each block must find and begin to read all its columns.
+const convertRecords = 1024
 
 // convert is fill with the strings that a codec knows.
 func (d *decoder[T]) convert(codec *structs.Codec, values []T, r *Records) (err error) {

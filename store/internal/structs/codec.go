@@ -298,14 +298,19 @@ func (c *Codec) appendText(text []byte, column *column, stored []byte) []byte {
 const tsAt = 8
 
 func setTimes(to, from Values) {
-	var second, began int64 // neighbours are mostly in the same second, and then need no division
-	for i := range from.n {
+	for i := 0; i < from.n; {
 		v := *(*int64)(from.at(i))
-		if v < began || uint64(v-began) >= uint64(time.Second) {
-			second = v / int64(time.Second)
-			began = second * int64(time.Second)
+		*(*time.Time)(to.at(i)) = time.Unix(0, v).UTC()
+		i++
+		second := v / int64(time.Second)
+		for began := second * int64(time.Second); i < from.n; i++ { // neighbours in that second need no division
+			v = *(*int64)(from.at(i))
+			nanoseconds := v - began
+			if v < began || nanoseconds < 0 || nanoseconds >= int64(time.Second) {
+				break
+			}
+			*(*time.Time)(to.at(i)) = time.Unix(second, nanoseconds).UTC()
 		}
-		*(*time.Time)(to.at(i)) = time.Unix(second, v-began).UTC()
 	}
 }
 

@@ -1,7 +1,7 @@
 package structs
 
 import (
-	"encoding/binary"
+	"bytes"
 	"math/bits"
 	"unsafe"
 
@@ -11,61 +11,100 @@ import (
 // sharedIDBytes is the size of the allocations that IDs share. An ID that the caller keeps holds on to no more.
 const sharedIDBytes = 512
 
-// decodeIDs sets strings. Bytes that a string has are never written again: later IDs are appended behind them.
+// decodeIDs sets strings. Bytes that a string has are never written again.
 func (c *column) decodeIDs(to, from Values) {
 	longest := c.size // an ID with escapes is longer, and makes AppendID allocate
 	if c.Kind == schema.UUID {
 		longest = len("01234567-89ab-cdef-0123-456789abcdef")
 	}
-	var free []byte
-	for i := 0; i < from.n; {
-		if cap(free) < longest {
-			free = make([]byte, 0, min(sharedIDBytes, (from.n-i)*longest))
+	together := sharedIDBytes / longest
+	for i := 0; i < from.n; i += together {
+		texts, stored := to.after(i), from.after(i)
+		stored.n = min(stored.n, together)
+		if c.usual != usualID {
+			c.setIDs(texts, stored, make([]byte, stored.n*longest))
+			continue
 		}
-		if c.usual == usualID {
-			set, used := setPrintable(to.after(i), from.after(i), c.size, free[:cap(free)])
-			if set > 0 {
-				i, free = i+set, free[used:used]
-				continue
-			}
+		fields := cloneFields(stored, c.size)
+		if !setPrintable(texts, fields, c.size) {
+			c.setIDs(texts, stored, fields)
 		}
+	}
+}
+
+// setIDs sets strings of any kind, and keeps their bytes in room as far as they fit.
+func (c *column) setIDs(to, from Values, room []byte) {
+	free := room[:0]
+	for i := range from.n {
 		text := c.AppendID(free, from.bytes(i, c.size))
 		if len(text) > 0 {
 			*(*string)(to.at(i)) = unsafe.String(&text[0], len(text))
 		}
-		i, free = i+1, text[len(text):]
+		free = text[len(text):]
 	}
 }
 
-// setPrintable sets strings for as long as the IDs are printable ASCII and free has room for a whole field. It returns
-// how many it has set, and the bytes of free that they have. Each word is checked and copied in one step, because a
-// call to copy so few bytes costs more than the rest.
-func setPrintable(to, from Values, size int, free []byte) (set, used int) {
-	for ; set < from.n && used+size <= len(free); set++ {
-		field, text := from.at(set), unsafe.Pointer(&free[used])
-		length := size
-		for at := 0; at < size; at += wordSize {
-			word := wordAt(field, at)
-			binary.LittleEndian.PutUint64((*[wordSize]byte)(unsafe.Add(text, at))[:], word)
-			bad := unprintable(word)
-			if bad == 0 {
-				continue
-			}
-			printable := bits.TrailingZeros64(bad) / 8
-			length = at + printable
-			padding := word >> (8 * printable & 63)
-			for next := at + wordSize; next < size; next += wordSize {
-				padding |= wordAt(field, next)
-			}
-			if padding != 0 {
-				return set, used
-			}
-			break
-		}
-		if length > 0 {
-			*(*string)(to.at(set)) = unsafe.String((*byte)(text), length)
-		}
-		used += length
+// cloneFields returns a copy of IDs, with their padding and nothing between them.
+func cloneFields(from Values, size int) []byte {
+	if from.stride == uintptr(size) {
+		stored := from.bytes(0, from.n*size)
+		fields := make([]byte, len(stored)) // the compiler leaves out the clearing, if the copy follows at once
+		copy(fields, stored)
+		return fields
 	}
-	return set, used
+	fields := make([]byte, from.n*size)
+	to := Values{unsafe.Pointer(&fields[0]), uintptr(size), from.n}
+	for at := uintptr(0); at < uintptr(size); at += wordSize {
+		copyAs[[wordSize]byte](to.shifted(at), from.shifted(at))
+	}
+	return fields
+}
+
+// setPrintable lets strings point into fields. If it reports false, an ID is not all printable ASCII, and each string
+// that is not empty must be set again. Checking all fields at once takes half as long as checking each.
+func setPrintable(to Values, fields []byte, size int) bool {
+	if !printableOrZero(fields) {
+		return false
+	}
+	padding := len(fields) - setTrimmed(to, fields, size)
+	return bytes.Count(fields, []byte{0}) == padding
+}
+
+// printableOrZero reports whether all bytes of some words are printable ASCII or 0.
+func printableOrZero(words []byte) bool {
+	// Only the top bit of each byte counts. No sum carries, unless a byte has that bit already.
+	unusual := func(word uint64) uint64 {
+		aboveZero, aboveControls := word+0x7f*ones, word+0x60*ones
+		return word | (word + ones) | (aboveZero ^ aboveControls)
+	}
+	first, at := unsafe.Pointer(&words[0]), 0
+	var found uint64
+	for ; at+4*wordSize <= len(words); at += 4 * wordSize {
+		p := unsafe.Add(first, at)
+		found |= unusual(wordAt(p, 0)) | unusual(wordAt(p, wordSize))
+		found |= unusual(wordAt(p, 2*wordSize)) | unusual(wordAt(p, 3*wordSize))
+	}
+	for ; at < len(words); at += wordSize {
+		found |= unusual(wordAt(first, at))
+	}
+	return found&(0x80*ones) == 0
+}
+
+// setTrimmed sets a string to each field without the zeros at its end, and returns the sum of their lengths.
+func setTrimmed(to Values, fields []byte, size int) (total int) {
+	first := unsafe.Pointer(&fields[0])
+	for i, at := 0, 0; at < len(fields); i, at = i+1, at+size {
+		field, last := unsafe.Add(first, at), size-wordSize
+		word := wordAt(field, last)
+		for word == 0 && last > 0 {
+			last -= wordSize
+			word = wordAt(field, last)
+		}
+		if word != 0 {
+			length := last + (bits.Len64(word)+7)>>3
+			*(*string)(to.at(i)) = unsafe.String((*byte)(field), length)
+			total += length
+		}
+	}
+	return total
 }

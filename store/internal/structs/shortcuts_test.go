@@ -43,13 +43,12 @@ func TestSetPrintableAgreesWithAppendID(t *testing.T) {
 	for range 50_000 {
 		stored, got := make([][24]byte, 1), make([]string, 1)
 		copy(stored[0][:], nearlyEqualText(rng))
-		set, used := setPrintable(ValuesOf(got), ValuesOf(stored), 24, make([]byte, 24))
-		if set == 0 {
+		if !setPrintable(ValuesOf(got), stored[0][:], 24) {
 			continue
 		}
 		taken++
-		if want := f.AppendID(nil, stored[0][:]); got[0] != string(want) || used != len(want) {
-			t.Fatalf("%q is read as %q in %d bytes; AppendID gives %q", stored[0], got[0], used, want)
+		if want := f.AppendID(nil, stored[0][:]); got[0] != string(want) {
+			t.Fatalf("%q is read as %q; AppendID gives %q", stored[0], got[0], want)
 		}
 	}
 	if taken < 10_000 {
@@ -78,20 +77,28 @@ func TestCodeTableAgreesWithAMap(t *testing.T) {
 
 func TestDecodedIDsAgreeWithAppendID(t *testing.T) {
 	rng := rand.New(rand.NewPCG(7, 8))
-	c := column{size: 24, usual: usualID}
-	c.Kind = schema.Char24
 	for range 20_000 {
-		stored, usual := make([][24]byte, 1+rng.IntN(60)), nearlyEqualText(rng)
-		for i := range stored {
-			copy(stored[i][:], usual)
+		c := column{usual: usualID}
+		c.Kind = schema.Char8 + schema.Kind(rng.IntN(8))
+		c.size = c.Kind.Size()
+		n, stride := 1+rng.IntN(80), c.size+wordSize*rng.IntN(2) // as columns, or within rows
+		memory := bytes.Repeat([]byte{0xff}, n*stride)
+		stored := Values{unsafe.Pointer(&memory[0]), uintptr(stride), n}
+		for i := range n {
+			clear(stored.bytes(i, c.size))
+			copy(stored.bytes(i, c.size), bytes.Repeat([]byte{' ' + byte(rng.IntN(95))}, rng.IntN(c.size+1)))
 		}
-		stored[rng.IntN(len(stored))][rng.IntN(24)] = []byte{0, 0x1f, 'B', 0x7f, 0xff}[rng.IntN(5)]
-		got := make([]string, len(stored))
-		c.decodeIDs(ValuesOf(got), ValuesOf(stored))
-		for i := range stored {
-			if want := string(c.AppendID(nil, stored[i][:])); got[i] != want {
-				t.Fatalf("ID %d of %q is read as %q, want %q", i, stored, got[i], want)
-			}
+		for range rng.IntN(3) {
+			stored.bytes(rng.IntN(n), c.size)[rng.IntN(c.size)] = byte(rng.IntN(256) * rng.IntN(2))
+		}
+		got, want := make([]string, n), make([]string, n)
+		for i := range want {
+			want[i] = string(c.AppendID(nil, stored.bytes(i, c.size)))
+		}
+		c.decodeIDs(ValuesOf(got), stored)
+		clear(memory) // the strings have memory of their own
+		if !slices.Equal(got, want) {
+			t.Fatalf("IDs of %v are read as %q, want %q", c.Kind, got, want)
 		}
 	}
 }
