@@ -75,8 +75,9 @@ type joinPlan struct {
 	offset          int64
 	tolerance       uint64
 	gaps            []stream.DroppedError
-	settled         bool // all records were read once, and a new gap would change the matches
-	strict          bool // gaps are errors
+	settled         bool  // all records were read once, and a new gap would change the matches
+	strict          bool  // gaps are errors
+	listed          int64 // an estimate of the right records if fitIDs has narrowed them, and otherwise 0
 
 	index *joinIndex // nil while the streams are merged
 }

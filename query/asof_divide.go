@@ -30,7 +30,12 @@ func (q *Query) divideJoin(ctx context.Context, p *plan) division {
 	if err != nil || selected.where == never {
 		return division{}
 	}
-	workers := max(q.shufflersFor(ctx, p.where.beforeJoin()), right.shufflersFor(ctx, selected.where))
+	workers := q.shufflersFor(ctx, p.where.beforeJoin())
+	if p.join.listed > 0 { // an index would count all records of the segments that have one of the IDs
+		workers = max(workers, q.shufflersOf(p.join.listed))
+	} else {
+		workers = max(workers, right.shufflersFor(ctx, selected.where))
+	}
 	d := shuffleAmong(workers, p.mem, cols)
 	if slices.ContainsFunc(cols, func(col int) bool { return columnAt(p.s, col).kind.Size() == wordSize }) {
 		d.shards = d.workers // IDs are many, which makes them even

@@ -64,7 +64,10 @@ func (j *joinPlan) fitIDs(ctx context.Context, q *Query, where *tree, mem *Budge
 	}
 	listed := idIn(id.right.id, ids, false)
 	listed.ids.loose = true
-	j.right.Where(listed.ids.tree().pred())
+	isListed := listed.ids.tree()
+	j.right.Where(isListed.pred())
+	right.where = combine(opAnd, []*tree{right.where, isListed})
+	j.listed = max(int64(len(ids)), right.estimate(ctx))
 }
 
 // listIDs returns the different IDs of the selected records. It is false if it cannot read them all, or if there

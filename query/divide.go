@@ -46,7 +46,11 @@ func (q *Query) shufflersFor(ctx context.Context, where *tree) int {
 	if q.workersMax() == 1 {
 		return 1
 	}
-	return int(min(int64(q.workersMax()), 1+q.expectedRecords(ctx, where)/int64(q.share)))
+	return q.shufflersOf(q.expectedRecords(ctx, where))
+}
+
+func (q *Query) shufflersOf(records int64) int {
+	return int(min(int64(q.workersMax()), 1+records/int64(q.share)))
 }
 
 // expectedRecords guesses how many records a condition selects. Where a survey knows nothing, as in a bucket, all

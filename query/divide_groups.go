@@ -30,18 +30,21 @@ const (
 	// A worker's table is always merged up to mergedGroupsMin groups, and never beyond mergedGroupsMax.
 	mergedGroupsMin = 1 << 13
 	mergedGroupsMax = 1 << 18
+	// The groups are watched in the first of so many portions of the parts. Later, starting again costs more than merging.
+	watchedPart = 2
 )
 
 // outgrows reports whether a worker's groups are too many for a division by parts. They are cheap if their keys lie
-// close together, or if intervals keep the workers' tables apart.
-func (e *execution) outgrows(g *groups) bool {
+// close together, or if intervals keep the workers' tables apart. The worker has found them in so many records.
+func (e *execution) outgrows(g *groups, records int) bool {
 	most := e.records / (shuffledPerMerged * e.workers)
 	if g.table.IsDirect() {
 		most *= directGain
 	}
 	most = min(max(most, mergedGroupsMin), mergedGroupsMax)
-	if g.p.cut != nil {
-		most = mergedGroupsMax
+	if g.p.cut != nil { // each interval brings new groups, so the rate tells early whether they will be too many
+		done := float64(records) * float64(e.workers) / float64(e.records)
+		most = min(max(mergedGroupsMin, int(watchedPart*done*mergedGroupsMax)), mergedGroupsMax)
 	}
 	return g.table.Len() > most/max(1, shareMin/e.q.share) // tests lower it with the share
 }
@@ -82,7 +85,6 @@ func (p *plan) revisitedColumns() (cols []int, revisits bool) {
 func (q *Query) divideGroups(ctx context.Context, p *plan) division {
 	read := q.survey(p.where)
 	d := shuffleAmong(max(2, q.shufflersFor(ctx, p.where)), p.mem, p.keyIDs())
-	d.shards = d.workers // many keys make them even
 	for _, c := range p.by {
 		if c.mayBePadded() {
 			varying := c.id + len(read.prefix(c))

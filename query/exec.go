@@ -272,7 +272,7 @@ func (e *execution) run(w *worker) {
 			break
 		}
 		w.hash.watcher = nil
-		if e.p.watchesKeys && e.workers > 1 && i < len(e.parts)/2 { // later, starting again costs more than merging
+		if e.p.watchesKeys && e.workers > 1 && i < len(e.parts)/watchedPart {
 			w.hash.watcher = e
 		}
 		err := w.turnTo(e.q, e.parts[i].snapshot)

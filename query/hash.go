@@ -21,6 +21,7 @@ type hashAggregation struct {
 	gids   []uint32   // of the same: their groups
 
 	watcher       *execution // if not nil, it limits the groups: see errManyKeys
+	scanned       int        // records, for the watcher
 	join          *joiner    // may be nil
 	kept, keptIDs []uint32   // scratch: the records that are not null
 	extremes      [2]uint64  // scratch
@@ -30,7 +31,7 @@ type hashAggregation struct {
 
 // reset gets it ready for a query.
 func (h *hashAggregation) reset(p *plan) {
-	h.p = p
+	h.p, h.scanned = p, 0
 	h.key = slices.Grow(h.key[:0], p.width)[:p.width]
 }
 
@@ -52,6 +53,7 @@ func (h *hashAggregation) add(lo, hi int, t *tree, timed bool, n int64) error {
 		if err := h.c.proceed(); err != nil {
 			return err
 		}
+		h.scanned += end - i
 		sel, count := h.c.pick(i, end, early)
 		if count > 0 && h.join != nil {
 			if err := h.join.match(h.c.b, sel); err != nil {
@@ -67,7 +69,7 @@ func (h *hashAggregation) add(lo, hi int, t *tree, timed bool, n int64) error {
 		if err := h.window(sel, count, timed, n); err != nil {
 			return err
 		}
-		if h.watcher != nil && h.watcher.outgrows(h.groups) {
+		if h.watcher != nil && h.watcher.outgrows(h.groups, h.scanned) {
 			return errManyKeys
 		}
 	}

@@ -4,7 +4,6 @@ import (
 	"math/big"
 	"math/bits"
 	"slices"
-	"strconv"
 
 	"example.com/ledger/schema"
 )
@@ -94,16 +93,17 @@ func (n *int192) appendDecimal(b []byte, scale uint8) []byte {
 	if n.length() < 64 {
 		return schema.AppendDecimal(b, int64(n[0]), scale)
 	}
-	whole, rest := n.absolute().divide(powersOfTen[scale])
 	if n.sign() < 0 {
 		b = append(b, '-')
 	}
-	b = whole.appendDigits(b)
-	if scale > 0 {
-		point := len(b)
-		b = schema.AppendDecimal(b, int64(rest[0]+powersOfTen[scale][0]), 0) // a leading 1 keeps the zeros
-		b[point] = '.'
+	if scale == 0 {
+		return n.absolute().appendDigits(b)
 	}
+	whole, rest := n.absolute().divide(powersOfTen[scale])
+	b = whole.appendDigits(b)
+	point := len(b)
+	b = schema.AppendDecimal(b, int64(rest[0]+powersOfTen[scale][0]), 0) // a leading 1 keeps the zeros
+	b[point] = '.'
 	return b
 }
 
@@ -111,11 +111,11 @@ func (n *int192) appendDecimal(b []byte, scale uint8) []byte {
 func (n int192) appendDigits(b []byte) []byte {
 	const step = 1e18
 	if n[1]|n[2] == 0 {
-		return strconv.AppendUint(b, n[0], 10)
+		return schema.AppendDecimalUint(b, n[0], 0)
 	}
 	high, low := n.divide(int192{step})
 	b = high.appendDigits(b)
 	at := len(b)
-	b = strconv.AppendUint(b, step+low[0], 10) // a leading 1 keeps the zeros
+	b = schema.AppendDecimalUint(b, step+low[0], 0) // a leading 1 keeps the zeros
 	return slices.Delete(b, at, at+1)
 }

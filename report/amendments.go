@@ -8,6 +8,7 @@ import (
 	"example.com/ledger/internal/reading/amended"
 	"example.com/ledger/internal/roles"
 	"example.com/ledger/query"
+	"example.com/ledger/shapes"
 	"example.com/ledger/stream"
 )
 
@@ -213,8 +214,33 @@ func (x *execution) noteStored(ctx context.Context, name string, snap *stream.Sn
 		return
 	}
 	if isUnaffected == nil || !isUnaffected() {
-		x.noteAs(NoteAmendments,
-			"%s has busts or corrections, and %s; --amendments apply applies them", name, effect)
+		x.warnOfStored(name, effect)
+	}
+}
+
+func (x *execution) warnOfStored(name, effect string) {
+	x.noteAs(NoteAmendments, "%s has busts or corrections, and %s; --amendments apply applies them", name, effect)
+}
+
+// amendmentTest returns the fields that tell a bust or a correction in the stream, and a function that reads them in a
+// record. It returns nil unless noteStored would warn of such a record in a result.
+func (x *execution) amendmentTest() (fields []string, isAmendment func(rec []byte) bool) {
+	if x.args.has("amendments") || !x.amends(query.AmendmentsBySchema, x.view.Snapshots[0]) {
+		return nil, nil
+	}
+	flags, ok := x.schema.Member("flags")
+	if !ok || flags.Kind.IsID() {
+		return nil, nil
+	}
+	isFlagged := func(rec []byte) bool {
+		return flags.Kind.Int(flags.Bytes(rec))&(shapes.FlagBust|shapes.FlagCorrect) != 0
+	}
+	if !x.holdsExecutions() {
+		return []string{flags.Name}, isFlagged
+	}
+	kinds := x.roles().Codes(roles.Kind)
+	return []string{flags.Name, kinds.Field.Name}, func(rec []byte) bool {
+		return isFlagged(rec) && kinds.In(rec) == int64(shapes.Execute)
 	}
 }
 

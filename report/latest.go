@@ -85,7 +85,8 @@ func latest(ctx context.Context, x *execution) error {
 	if err != nil {
 		return err
 	}
-	o.Fields = p.Fields()
+	telling, isAmendment := x.amendmentTest()
+	o.Fields = append(p.Fields(), telling...)
 	codes := x.codes(ctx, x.view, x.source.Dictionary)
 	if o.Having, _, err = (Condition{Where: x.args["having"]}).filter(x.schema, codes); err != nil {
 		return blame("having", err)
@@ -103,8 +104,13 @@ func latest(ctx context.Context, x *execution) error {
 		return err
 	}
 	amendments.noteCounts()
-	x.noteStored(ctx, "the stream", x.view.Snapshots[0], q, "the latest records are printed as stored",
-		func() bool { return x.areLatestAmended(ctx, *q, o, records) })
+	const effect = "the latest records are printed as stored"
+	if isAmendment != nil && anyRecord(records, isAmendment) { // this saves a second search, and over half of the time
+		x.warnOfStored("the stream", effect)
+	} else {
+		x.noteStored(ctx, "the stream", x.view.Snapshots[0], q, effect,
+			func() bool { return x.areLatestAmended(ctx, *q, o, records) })
+	}
 	x.noteUnpriced(ctx, x.px, unpricedAtZero)
 	if !x.args.has("order") {
 		x.noteNewestFirst()
@@ -116,6 +122,15 @@ func latest(ctx context.Context, x *execution) error {
 		return err
 	}
 	return x.writeCursor(records.Positions)
+}
+
+func anyRecord(records *query.LatestRecords, holds func(rec []byte) bool) bool {
+	for i := range records.Len() {
+		if holds(records.Record(i)) {
+			return true
+		}
+	}
+	return false
 }
 
 // areLatestAmended reports whether the same records are the latest after busts and corrections.

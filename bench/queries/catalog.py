@@ -176,7 +176,7 @@ def net_slippage(name: str) -> Query:
     """Describe the slippage of one symbol's fills after amendments, by account and weighted with the quantity."""
     query = on_executions(name, "sum((px - o.px) * qty) / sum(qty)", "account", f"kind == {EXECUTE} && sym == 40")
     fills = amended("sym = 40", "client", "account", "px", "qty")
-    orders = f"(FROM executions WHERE kind = {NEW} AND sym = 40)"
+    orders = f"(FROM executions WHERE kind = {NEW})"
     sql = f"""
 SELECT f.account, sum((f.px - o.px)::HUGEINT * f.qty) / sum(f.qty)
 FROM {fills} f JOIN {orders} o USING (client) GROUP BY 1 ORDER BY 1"""

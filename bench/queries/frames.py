@@ -123,9 +123,8 @@ def busy_minutes(rows: pl.LazyFrame) -> pl.LazyFrame:
 
 
 def net_slippage(rows: pl.LazyFrame) -> pl.LazyFrame:
-    rows = rows.filter(col.sym == 40)
     orders = rows.filter(col.kind == catalog.NEW).select("client", limit=px)
-    pairs = amended(rows, "px", "qty").join(orders, on="client")
+    pairs = amended(rows.filter(col.sym == 40), "px", "qty").join(orders, on="client")
     return aggregate(((px - col.limit).cast(pl.Int128) * qty).sum() / qty.sum(), by="account")(pairs)
 
 
