@@ -44,7 +44,7 @@ func (e *execution) outgrows(g *groups, records int) bool {
 	most = min(max(most, mergedGroupsMin), mergedGroupsMax)
 	if g.p.cut != nil { // each interval brings new groups, so the rate tells early whether they will be too many
 		done := float64(records) * float64(e.workers) / float64(e.records)
-		most = min(max(mergedGroupsMin, int(watchedPart*done*mergedGroupsMax)), mergedGroupsMax)
+		most = min(max(most, int(watchedPart*done*mergedGroupsMax)), mergedGroupsMax)
 	}
 	return g.table.Len() > most/max(1, shareMin/e.q.share) // tests lower it with the share
 }

@@ -274,6 +274,7 @@ func (e *execution) run(w *worker) {
 		w.hash.watcher = nil
 		if e.p.watchesKeys && e.workers > 1 && i < len(e.parts)/watchedPart {
 			w.hash.watcher = e
+			w.hash.scanned += e.parts[i].Len()
 		}
 		err := w.turnTo(e.q, e.parts[i].snapshot)
 		if err == nil {

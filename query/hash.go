@@ -21,7 +21,7 @@ type hashAggregation struct {
 	gids   []uint32   // of the same: their groups
 
 	watcher       *execution // if not nil, it limits the groups: see errManyKeys
-	scanned       int        // records, for the watcher
+	scanned       int        // for the watcher: the records of this worker's parts, with the open one
 	join          *joiner    // may be nil
 	kept, keptIDs []uint32   // scratch: the records that are not null
 	extremes      [2]uint64  // scratch
@@ -53,7 +53,6 @@ func (h *hashAggregation) add(lo, hi int, t *tree, timed bool, n int64) error {
 		if err := h.c.proceed(); err != nil {
 			return err
 		}
-		h.scanned += end - i
 		sel, count := h.c.pick(i, end, early)
 		if count > 0 && h.join != nil {
 			if err := h.join.match(h.c.b, sel); err != nil {

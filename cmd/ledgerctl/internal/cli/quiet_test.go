@@ -41,6 +41,7 @@ func TestRightAnswersAreQuiet(t *testing.T) {
 		query s -s max(px) --where kind=="execute" --by account --having max(px)>15
 		latest s --by account --where account=="south"
 		latest s --by session
+		latest s --by order --columns px --where account=="south"
 		candles s --every 1h --by sym
 		bars s --ticks 1 --by sym
 		levels s --by sym
@@ -70,6 +71,8 @@ func TestWrongAnswersKeepTheirNotes(t *testing.T) {
 		`dump s --until 2026-10-12T14:40:00Z`:                 stored,
 		`query s --where kind=="execute"`:                     stored,
 		`latest s --by order`:                                 stored,
+		`latest s --by order --columns px`:                    stored,
+		`latest s --by order --where exec=="E2"`:              stored,
 		`query s -s min(px) --where exec=="E2"`:               stored,
 		`query s -s sum(if(kind=="execute",qty,0))`:           stored,
 		`query s -s sum(qty) --where account=="south"`:        events,
@@ -85,6 +88,19 @@ func TestWrongAnswersKeepTheirNotes(t *testing.T) {
 		`orders s --stats --where account=="south"`:           ": 0 applied",
 	} {
 		notesThat(t, line, want)
+	}
+}
+
+func TestLatestWarnsOnlyOfAmendments(t *testing.T) {
+	correctedStream(t)
+	appendText(t, "s", `ts,day,kind,exec,ref,flags,order,account,sym,side,px,qty
+		2026-10-13T14:36:00Z,20261013,cancel,E9,,512,O4,south,BOLT,sell,21,20`)
+	for line := range strings.Lines(`latest s --by order --columns px --amendments ignore
+		latest s --by order --columns px --amendments apply
+		latest s --by order --columns px --where order=="O4"`) {
+		if _, notes := succeeds(t, line); notes != "" {
+			t.Errorf("%s: %s", strings.TrimSpace(line), notes)
+		}
 	}
 }
 
