@@ -8,6 +8,7 @@ import (
 	"example.com/ledger/internal/reading/amended"
 	"example.com/ledger/internal/roles"
 	"example.com/ledger/query"
+	"example.com/ledger/schema"
 	"example.com/ledger/shapes"
 	"example.com/ledger/stream"
 )
@@ -223,8 +224,8 @@ func (x *execution) warnOfStored(name, effect string) {
 }
 
 // amendmentTest returns the fields that tell a bust or a correction in the stream, and a function that reads them in a
-// record. It returns nil unless noteStored would warn of such a record in a result.
-func (x *execution) amendmentTest() (fields []string, isAmendment func(rec []byte) bool) {
+// record. It returns nil unless noteStored is sure to warn of such a record in a result.
+func (x *execution) amendmentTest() (fields []schema.Member, isAmendment func(rec []byte) bool) {
 	if x.args.has("amendments") || !x.amends(query.AmendmentsBySchema, x.view.Snapshots[0]) {
 		return nil, nil
 	}
@@ -236,10 +237,14 @@ func (x *execution) amendmentTest() (fields []string, isAmendment func(rec []byt
 		return flags.Kind.Int(flags.Bytes(rec))&(shapes.FlagBust|shapes.FlagCorrect) != 0
 	}
 	if !x.holdsExecutions() {
-		return []string{flags.Name}, isFlagged
+		return []schema.Member{flags}, isFlagged
 	}
 	kinds := x.roles().Codes(roles.Kind)
-	return []string{flags.Name, kinds.Field.Name}, func(rec []byte) bool {
+	kind, ok := x.schema.Member(kinds.Field.Name)
+	if !ok { // a later version has dropped it
+		return nil, nil
+	}
+	return []schema.Member{flags, kind}, func(rec []byte) bool {
 		return isFlagged(rec) && kinds.In(rec) == int64(shapes.Execute)
 	}
 }

@@ -11,6 +11,7 @@ import (
 
 	"example.com/ledger/internal/text/printing"
 	"example.com/ledger/query"
+	"example.com/ledger/schema"
 	"example.com/ledger/segment"
 	"example.com/ledger/stream"
 )
@@ -85,8 +86,12 @@ func latest(ctx context.Context, x *execution) error {
 	if err != nil {
 		return err
 	}
-	telling, isAmendment := x.amendmentTest()
-	o.Fields = append(p.Fields(), telling...)
+	o.Fields = p.Fields()
+	unprinted, isAmendment := x.amendmentTest()
+	unprinted = slices.DeleteFunc(unprinted, func(m schema.Member) bool { return slices.Contains(o.Fields, m.Name) })
+	for _, m := range unprinted {
+		o.Fields = append(o.Fields, m.Name)
+	}
 	codes := x.codes(ctx, x.view, x.source.Dictionary)
 	if o.Having, _, err = (Condition{Where: x.args["having"]}).filter(x.schema, codes); err != nil {
 		return blame("having", err)
@@ -109,7 +114,7 @@ func latest(ctx context.Context, x *execution) error {
 		x.warnOfStored("the stream", effect)
 	} else {
 		x.noteStored(ctx, "the stream", x.view.Snapshots[0], q, effect,
-			func() bool { return x.areLatestAmended(ctx, *q, o, records) })
+			func() bool { return x.areLatestAmended(ctx, *q, o, records, unprinted) })
 	}
 	x.noteUnpriced(ctx, x.px, unpricedAtZero)
 	if !x.args.has("order") {
@@ -133,9 +138,10 @@ func anyRecord(records *query.LatestRecords, holds func(rec []byte) bool) bool {
 	return false
 }
 
-// areLatestAmended reports whether the same records are the latest after busts and corrections.
+// areLatestAmended reports whether the same records are the latest after busts and corrections. They may differ in
+// the unprinted fields.
 func (x *execution) areLatestAmended(ctx context.Context, q query.Query, o query.LatestOptions,
-	stored *query.LatestRecords) bool {
+	stored *query.LatestRecords, unprinted []schema.Member) bool {
 	if stored.Len() > comparedGroupsMax {
 		return false
 	}
@@ -146,6 +152,9 @@ func (x *execution) areLatestAmended(ctx context.Context, q query.Query, o query
 		return false
 	}
 	for i := range net.Len() {
+		for _, m := range unprinted {
+			copy(m.Bytes(net.Record(i)), m.Bytes(stored.Record(i)))
+		}
 		if !slices.Equal(net.Record(i), stored.Record(i)) {
 			return false
 		}

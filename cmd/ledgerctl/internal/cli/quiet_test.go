@@ -104,6 +104,33 @@ func TestLatestWarnsOnlyOfAmendments(t *testing.T) {
 	}
 }
 
+func TestLatestComparesOnlyWhatItPrints(t *testing.T) {
+	t.Chdir(t.TempDir())
+	succeeds(t, "create s --shape trade --durability os")
+	appendText(t, "s --defaults", `ts,trade,flags,sym,px,qty
+		2026-10-12T14:30:00Z,2,1,2,10,5
+		2026-10-12T14:31:00Z,2,256,2,10,4`)
+	const before = "latest s --by sym --until 2026-10-12T14:30:30Z --columns "
+	if _, notes := succeeds(t, before+"px"); notes != "" {
+		t.Error(notes)
+	}
+	notesThat(t, before+"px,flags", "busts or corrections")
+	notesThat(t, before+"qty", "busts or corrections")
+	notesThat(t, "latest s --by sym --columns px", "busts or corrections")
+}
+
+func TestLatestNeedsNoDroppedField(t *testing.T) {
+	for _, field := range []string{"kind", "flags", "ref", "day"} {
+		correctedStream(t)
+		succeeds(t, "alter s --drop "+field)
+		const line = "latest s --by order --columns seq,px"
+		got, _ := succeeds(t, line)
+		if want, _ := succeeds(t, line+" --amendments ignore"); got != want {
+			t.Errorf("without %s, the records are\n%s, want\n%s", field, got, want)
+		}
+	}
+}
+
 func TestOpeningIsQuietIfNoFillIsLeftOut(t *testing.T) {
 	correctedStream(t)
 	succeeds(t, `positions s --where sym=="BOLT" --to 2 --save early.json`)
