@@ -85,6 +85,9 @@ func (p *plan) revisitedColumns() (cols []int, revisits bool) {
 func (q *Query) divideGroups(ctx context.Context, p *plan) division {
 	read := q.survey(p.where)
 	d := shuffleAmong(max(2, q.shufflersFor(ctx, p.where)), p.mem, p.keyIDs())
+	if !p.surelyFits(read.records) { // more shards are faster, but their tables can need a little more memory
+		d.shards = d.workers
+	}
 	for _, c := range p.by {
 		if c.mayBePadded() {
 			varying := c.id + len(read.prefix(c))
@@ -92,6 +95,12 @@ func (q *Query) divideGroups(ctx context.Context, p *plan) division {
 		}
 	}
 	return d
+}
+
+// surelyFits reports whether the budget has ample room even if each of so many records is a group. 0 means unknown.
+func (p *plan) surelyFits(records int64) bool {
+	const bytesPerWord = 8 * wordSize // with the index, growth and the result
+	return records > 0 && records <= budget.Room(p.mem)/int64(bytesPerWord*(p.width+len(p.initialRow)))
 }
 
 // shardResults returns the result of each shard, by key.

@@ -16,7 +16,7 @@ func TestGroupsOfIntervalsAreJudgedByTheirRate(t *testing.T) {
 		want            bool
 	}{
 		{"few groups at the start", 40_000, 50_000, false},
-		{"a rate that leads to too many", 60_000, 100_000, true},
+		{"a rate that gives too many", 60_000, 100_000, true},
 		{"a rate that does not", 60_000, 300_000, false},
 		{"too many", mergedGroupsMax + 1, records, true},
 	} {
@@ -27,6 +27,18 @@ func TestGroupsOfIntervalsAreJudgedByTheirRate(t *testing.T) {
 		g := &groups{p: &plan{cut: new(intervals)}, table: table}
 		if got := e.outgrows(g, c.scanned); got != c.want {
 			t.Errorf("%s: outgrows is %v, want %v", c.name, got, c.want)
+		}
+	}
+}
+
+func TestOnlyAnAmpleBudgetSurelyFits(t *testing.T) {
+	for _, c := range []struct {
+		bytes, records int64
+		want           bool
+	}{{4 << 30, 4_000_000, true}, {100 << 20, 4_000_000, false}, {4 << 30, 0, false}} {
+		p := &plan{mem: budget.New(nil, c.bytes), width: 3, initialRow: make([]uint64, 2)}
+		if got := p.surelyFits(c.records); got != c.want {
+			t.Errorf("%d records fit %d bytes: %v, want %v", c.records, c.bytes, got, c.want)
 		}
 	}
 }
