@@ -45,7 +45,8 @@ type BackupReport struct {
 	// Vanished is true if an earlier backup of this node went to the same place and is no longer there: see
 	// stream.BackupReport.
 	Vanished bool
-	// Older has the directories to which this run has moved copies, because other streams now have their names.
+	// Older has the directories in which this run has kept copies, because other streams now have their names, or
+	// other records their sequence numbers.
 	Older []string
 }
 
@@ -159,7 +160,7 @@ func (from backupSource) copyTo(ctx context.Context, fsys disk.FS, dest string, 
 	r := BackupReport{Index: s.Index, At: time.Unix(0, s.Clock).UTC(), Streams: make(map[string]stream.BackupReport),
 		Complete: from.complete, Unconfirmed: from.unconfirmed}
 	for _, old := range replaced {
-		kept, err := contents.Keep(dest, old)
+		kept, err := contents.Keep(fsys, dest, old)
 		failed.add(old.Name, err)
 		if err == nil {
 			r.Older = append(r.Older, kept)
@@ -174,6 +175,9 @@ func (from backupSource) copyTo(ctx context.Context, fsys disk.FS, dest string, 
 			continue
 		}
 		x, err := from.copyStream(ctx, fsys, dest, st, pinned[st.Name])
+		if x.Older != "" {
+			r.Older = append(r.Older, x.Older)
+		}
 		if err == nil {
 			r.Streams[st.Name] = x
 		} else if ctx.Err() != nil {

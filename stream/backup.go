@@ -35,13 +35,17 @@ type BackupReport struct {
 	// Unconfirmed counts the last records of the write-ahead log that are not in the copy, because they are not known
 	// to be durable: see Reader. If their writer has crashed, open the stream for writing and back it up again.
 	Unconfirmed uint64
+	// Older is "" unless the copy had records that the stream has lost. It is then the directory in which this run has
+	// kept that earlier history, below .older beside the copy.
+	Older string
 }
 
 // Backup makes or brings up to date a copy of the stream in dir in the directory
 // dest, alongside a live writer, without a lock on it. The copy is a stream: whole
 // batches, to one end, sealed. A later run brings only segments that are new,
 // and the last one, which has grown. What retention has taken from the stream
-// since stays in the copy.
+// since stays in the copy. If the stream has given numbers of the copy to other records, as after a restore or a
+// power loss, the earlier copy is kept too: see BackupReport.Older.
 //
 // When it returns nil the copy is on disk, and every segment of it was read back and
 // checked, those that were there already too. One that was damaged is copied again, as
@@ -82,14 +86,21 @@ func BackupWith(ctx context.Context, dir, dest string, o BackupOptions) (BackupR
 	report.Vanished = vanished
 	if err == nil {
 		backuplog.Add(folder, dest)
+	} else if report.Copied > 0 {
+		backuplog.Begin(disk.OS(), folder, nil)
 	}
 	return report, err
 }
 
 // RestoreBackup is Backup from a backup, in which it does not note dest. It is for Ledger's own packages, and not part
 // of the supported API.
-func RestoreBackup(ctx context.Context, _ access.Key, backup, dest string) error {
-	_, err := backupOn(ctx, disk.OS(), backup, dest, BackupOptions{})
+func RestoreBackup(ctx context.Context, key access.Key, backup, dest string) error {
+	return RestoreBackupOn(ctx, key, disk.OS(), backup, dest)
+}
+
+// RestoreBackupOn is RestoreBackup on any disk. It is not part of the supported API either.
+func RestoreBackupOn(ctx context.Context, _ access.Key, fsys disk.FS, backup, dest string) error {
+	_, err := backupOn(ctx, fsys, backup, dest, BackupOptions{})
 	return err
 }
 
@@ -197,7 +208,7 @@ func (b *backup) run(dir string) error {
 	if err != nil {
 		return err
 	}
-	if err := b.diverged(uint64(n.End())); err != nil {
+	if err := b.keepHistory(n); err != nil {
 		return err
 	}
 	if err := b.followSchema(n); err != nil {
@@ -255,7 +266,6 @@ func (b *backup) list() error {
 			return err
 		}
 	}
-	history := b.info.Versions()
 	entries, err := b.fsys.ReadDir(b.dest)
 	if err != nil {
 		return err
@@ -271,7 +281,7 @@ func (b *backup) list() error {
 		if !ok || !e.Regular {
 			continue
 		}
-		f, err := openSegmentIn(b.fsys, filepath.Join(b.dest, e.Name), history, b.info.ID)
+		f, err := b.openCopied(e.Name, info)
 		if err == nil && !b.o.Quick {
 			err = checkWhole(f)
 		}
@@ -290,20 +300,18 @@ func (b *backup) list() error {
 	return nil
 }
 
-// diverged refuses a copy that holds numbers that the stream doesn't have yet.
-func (b *backup) diverged(end uint64) error {
-	for _, f := range b.have {
-		if f.Header().End() > end {
-			return fmt.Errorf("%w: %s has records up to %d, the stream only up to %d", ErrExists,
-				b.dest, f.Header().End(), end)
-		}
+// openCopied opens a segment of the copy, whose settings are zero if it has none yet.
+func (b *backup) openCopied(name string, copied Info) (*segment.File, error) {
+	path := filepath.Join(b.dest, name)
+	f, err := openSegmentIn(b.fsys, path, b.info.Versions(), b.info.ID)
+	if errors.Is(err, ErrCorrupt) && copied.ID == b.info.ID { // it may be intact, and of another history
+		return openSegmentIn(b.fsys, path, copied.Versions(), copied.ID)
 	}
-	return nil
+	return f, err
 }
 
 // segments brings every segment that isn't there. It returns what the copy holds.
 func (b *backup) segments(n *Snapshot) (journal.Ranges, error) {
-	b.again = b.givenAgain(n)
 	b.report.EndSeq = n.End()
 	var now []journal.Range // what the copy has as the stream has it
 	for p, err := range n.Parts(max(n.First(), n.Horizon()), n.End()) {
@@ -330,7 +338,7 @@ func (b *backup) segments(n *Snapshot) (journal.Ranges, error) {
 			delete(b.have, uint64(p.First))
 		}
 	}
-	if err := b.removeOvertaken(journal.Union(now)); err != nil {
+	if err := b.removeCovered(journal.Union(now)); err != nil {
 		return nil, err
 	}
 	held := now

@@ -4,6 +4,7 @@ import (
 	"context"
 	"path/filepath"
 
+	"example.com/ledger/internal/format/contents"
 	"example.com/ledger/internal/host/dirbackup"
 	"example.com/ledger/partition"
 	"example.com/ledger/stream"
@@ -29,11 +30,17 @@ func Backup(ctx context.Context, dir, dest string, o BackupOptions) error {
 	copyOne := func(name string, again bool) error {
 		from, to := filepath.Join(dir, name), filepath.Join(dest, name)
 		options := stream.BackupOptions{Quick: o.Quick || again}
+		reports := make([]stream.BackupReport, 1)
 		isSet, err := partition.Is(from)
 		if isSet {
-			_, err = partition.BackupWith(ctx, from, to, options)
+			reports, err = partition.BackupWith(ctx, from, to, options)
 		} else if err == nil {
-			_, err = stream.BackupWith(ctx, from, to, options)
+			reports[0], err = stream.BackupWith(ctx, from, to, options)
+		}
+		for _, r := range reports {
+			if r.Older != "" {
+				o.OnNote(contents.OlderNote(r.Older))
+			}
 		}
 		return err
 	}

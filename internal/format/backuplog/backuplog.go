@@ -17,6 +17,9 @@ import (
 // File has the absolute paths of the newest destinations, as a JSON array.
 const File = ".backups"
 
+// pending ends the File of a stream that has a copy, but no successful backup from this directory yet.
+const pending = ""
+
 // kept bounds the destinations in File, for those who make a new one each day.
 const kept = 32
 
@@ -46,10 +49,24 @@ func empty(dir string) bool {
 	return len(entries) == 0
 }
 
+// Begin writes the File in folder unless there is one, and does not count as a backup. A failure is no error.
+func Begin(fsys disk.FS, folder string, dests []string) {
+	if _, err := fsys.Stat(filepath.Join(folder, File)); err == nil {
+		return
+	}
+	var whole []string
+	for _, dest := range dests {
+		if dest, err := filepath.Abs(dest); err == nil {
+			whole = append(whole, dest)
+		}
+	}
+	write(fsys, folder, append(whole, pending))
+}
+
 // Last returns when Add was last called for folder, or the zero time. Add writes the File even if it is unchanged.
 func Last(folder string) time.Time {
 	info, err := os.Stat(filepath.Join(folder, File))
-	if err != nil {
+	if err != nil || slices.Contains(read(folder), pending) {
 		return time.Time{}
 	}
 	return info.ModTime()
@@ -61,14 +78,18 @@ func Add(folder, dest string) {
 	if err != nil {
 		return
 	}
-	dests := read(folder)
+	dests := slices.DeleteFunc(read(folder), func(old string) bool { return old == pending })
 	if !slices.Contains(dests, dest) {
 		dests = append(dests, dest)
 	}
+	write(disk.OS(), folder, dests)
+}
+
+func write(fsys disk.FS, folder string, dests []string) {
 	b, err := json.Marshal(dests[max(0, len(dests)-kept):])
 	if err != nil {
 		return
 	}
-	_ = disk.OS().Mkdir(folder)
-	_ = disk.Replace(disk.OS(), filepath.Join(folder, File), disk.Content(b))
+	_ = fsys.Mkdir(folder)
+	_ = disk.Replace(fsys, filepath.Join(folder, File), disk.Content(b))
 }

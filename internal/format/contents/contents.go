@@ -22,7 +22,7 @@ import (
 // Names in the directory of a backup.
 const (
 	File  = ".contents.json"
-	Older = ".older" // has ID/NAME for each copy whose name another stream has taken
+	Older = ".older" // has a folder for each copy that a backup would have overwritten
 )
 
 // Restoring is the folder in which a restore builds the streams of a directory.
@@ -146,26 +146,6 @@ func (l Listing) Replaced(backup string) (replaced []Entry) {
 		return append(replaced, older...)
 	}
 	return nil
-}
-
-// Keep moves a copy below Older, and returns its new directory.
-func Keep(backup string, old Entry) (string, error) {
-	folder := filepath.Join(backup, Older, old.ID)
-	for n := 2; exists(filepath.Join(folder, old.Name)); n++ { // the stream was restored, and removed again
-		folder = filepath.Join(backup, Older, fmt.Sprintf("%s.%d", old.ID, n))
-	}
-	if err := os.MkdirAll(folder, 0o750); err != nil {
-		return "", err
-	}
-	fsys := disk.OS()
-	if err := errors.Join(fsys.SyncDir(filepath.Dir(folder)), fsys.SyncDir(backup)); err != nil {
-		return "", err
-	}
-	kept := filepath.Join(folder, old.Name)
-	if err := os.Rename(filepath.Join(backup, old.Name), kept); err != nil {
-		return "", err
-	}
-	return kept, errors.Join(fsys.SyncDir(folder), fsys.SyncDir(backup))
 }
 
 func exists(path string) bool {

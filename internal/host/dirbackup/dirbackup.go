@@ -136,17 +136,12 @@ func (b Backup) announce(l contents.Listing) error {
 // keepReplaced moves the copies aside whose names other streams now have.
 func (b Backup) keepReplaced(l contents.Listing, failures map[string]error) {
 	for _, old := range l.Replaced(b.Dest) {
-		kept, err := contents.Keep(b.Dest, old)
+		kept, err := contents.Keep(disk.OS(), b.Dest, old)
 		failures[old.Name] = cmp.Or(failures[old.Name], err)
 		if err == nil {
-			b.Note(ReplacedNote(kept))
+			b.Note(contents.OlderNote(kept))
 		}
 	}
-}
-
-// ReplacedNote tells where a backup has moved the copy of a stream whose name was used again.
-func ReplacedNote(kept string) string {
-	return fmt.Sprintf("%s is a new stream; the copy of the earlier one is kept in %s", filepath.Base(kept), kept)
 }
 
 // checkOrder fails if a replay has begun during a round, whose streams that round has copied in the wrong order.

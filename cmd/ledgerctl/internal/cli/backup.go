@@ -9,6 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"example.com/ledger/internal/format/contents"
 	"example.com/ledger/internal/host/dirbackup"
 	"example.com/ledger/internal/text/units"
 	"example.com/ledger/partition"
@@ -36,7 +37,11 @@ If DIR is a directory of streams, all of them are copied, so that a replay can
 continue from the copy: snapshots first, then outputs, then inputs. --order
 gives that order for streams that other programs derive from each other.
 The copy of a removed stream is kept; it moves to DEST/.older/ID when its name
-is used again. ledgerctl restore rebuilds the directory.`,
+is used again. Without a recorded removal, another stream of that name is
+refused. ledgerctl restore rebuilds the directory.
+
+If the stream has lost records that the backup has, as after a restore or a
+power loss, the earlier copy is kept in .older beside the backup.`,
 		Example: `  ledgerctl backup data/fills /mnt/backup/fills
   ledgerctl verify /mnt/backup/fills
   ledgerctl backup data /mnt/backup/data`,
@@ -87,7 +92,7 @@ func (a *app) backUpAll(ctx context.Context, dir, dest string, o stream.BackupOp
 			return a.runBackup(ctx, from, to, options)
 		}
 		options.Quick = true
-		_, _, err := copyWithBucket(ctx, from, to, options)
+		_, _, err := a.copyWithBucket(ctx, from, to, options)
 		return err
 	}
 	note := func(text string) { a.warnTier("%s", text) }
@@ -95,10 +100,11 @@ func (a *app) backUpAll(ctx context.Context, dir, dest string, o stream.BackupOp
 }
 
 // copyWithBucket is copyLocation with access to the stream's bucket.
-func copyWithBucket(ctx context.Context, dir, dest string, o stream.BackupOptions) (stream.BackupReport, string, error) {
+func (a *app) copyWithBucket(ctx context.Context, dir, dest string,
+	o stream.BackupOptions) (stream.BackupReport, string, error) {
 	remote := tier.NewRemote(ctx, dir, tier.Options{})
 	o.Remote = remote
-	r, holds, err := copyLocation(ctx, dir, dest, o)
+	r, holds, err := a.copyLocation(ctx, dir, dest, o)
 	return r, holds, cmp.Or(err, remote.Close())
 }
 
@@ -107,7 +113,7 @@ const replicaCopyNote = "the cluster's producer state is not copied, so repeated
 
 // runBackup copies a stream or a set, and reports whether the copy depends on a bucket.
 func (a *app) runBackup(ctx context.Context, dir, dest string, o stream.BackupOptions) error {
-	r, holds, err := copyWithBucket(ctx, dir, dest, o)
+	r, holds, err := a.copyWithBucket(ctx, dir, dest, o)
 	if r.Vanished {
 		a.warnVanished(dest)
 	}
@@ -146,15 +152,23 @@ func (a *app) warnVanished(dest string) {
 		"mounted: this backup may lie beneath the mount point", dest)
 }
 
+func (a *app) warnOlder(kept string) {
+	if kept != "" {
+		a.warnTier("%s", contents.OlderNote(kept))
+	}
+}
+
 // copyLocation returns the totals of a backup and a description of its content.
-func copyLocation(ctx context.Context, dir, dest string,
+func (a *app) copyLocation(ctx context.Context, dir, dest string,
 	o stream.BackupOptions) (sum stream.BackupReport, holds string, err error) {
 	if !isPartitions(dir) {
 		sum, err = stream.BackupWith(ctx, dir, dest, o)
+		a.warnOlder(sum.Older)
 		return sum, "records " + seqRange(uint64(sum.FirstSeq), uint64(sum.EndSeq)), err
 	}
 	reports, err := partition.BackupWith(ctx, dir, dest, o)
 	for _, r := range reports {
+		a.warnOlder(r.Older)
 		sum.Copied += r.Copied
 		sum.Kept += r.Kept
 		sum.Bytes += r.Bytes

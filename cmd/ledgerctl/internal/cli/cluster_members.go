@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"example.com/ledger/cluster"
+	"example.com/ledger/internal/format/contents"
 	"example.com/ledger/internal/host/dirbackup"
 	"example.com/ledger/stream"
 	"example.com/ledger/wire"
@@ -240,7 +241,7 @@ func (a *app) noteDestination(dest string, r cluster.BackupReport, failed bool) 
 		a.warnVanished(dest)
 	}
 	for _, kept := range r.Older {
-		a.warnTier("%s", dirbackup.ReplacedNote(kept))
+		a.warnTier("%s", contents.OlderNote(kept))
 	}
 	if failed && len(r.Streams) > 0 {
 		a.note("%s copied to %s, but the backup is unfinished", plural(uint64(len(r.Streams)), "stream"), dest)

@@ -23,6 +23,8 @@ type Plan struct {
 	archives []*archive
 	items    []*item
 	unread   []unread
+
+	histories []string // the directories in which backups have kept records that their streams had lost
 }
 
 // An unread is a copy or a source that cannot be read.
@@ -55,6 +57,7 @@ func NewPlan(ctx context.Context, o Options) (*Plan, error) {
 		return nil, err
 	}
 	p.warnOfDoubts()
+	p.warnOfHistories()
 	for _, it := range p.with(Restore) {
 		if err := p.prepare(it); err != nil {
 			return nil, err
@@ -220,6 +223,18 @@ func (p *Plan) warnOfDoubts() {
 	if len(unrecorded) > 0 {
 		p.warn("earlier releases and backups of single streams record no removals, so these are restored even if they "+
 			"were removed: %s", strings.Join(unrecorded, ", "))
+	}
+}
+
+// warnOfHistories names the records that were lost before the last backup. They fit into no restored stream.
+func (p *Plan) warnOfHistories() {
+	for _, dir := range p.histories {
+		name := filepath.Base(dir)
+		set := strings.TrimSuffix(name, filepath.Ext(name)) // if it is a partition's
+		if slices.ContainsFunc(p.items, func(it *item) bool { return it.name == name || it.name == set }) {
+			p.warn("an earlier history of %s is left out, because other records have taken its sequence numbers; "+
+				"ledgerctl restore %s NEWDIR restores it", name, filepath.Dir(dir))
+		}
 	}
 }
 

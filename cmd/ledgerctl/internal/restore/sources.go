@@ -78,7 +78,11 @@ func (p *Plan) addBackup(b backup) error {
 		if err != nil {
 			return err
 		}
-		dirs = append(dirs, kept...)
+		if contents.IsHistory(folder) {
+			p.histories = append(p.histories, kept...)
+		} else {
+			dirs = append(dirs, kept...)
+		}
 	}
 	for _, dir := range dirs {
 		if err := p.addCopy(b, dir); err != nil {

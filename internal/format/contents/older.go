@@ -1,0 +1,115 @@
+package contents
+
+// This file keeps the copies that a backup would otherwise overwrite.
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"math"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/metafile"
+	"example.com/ledger/segment"
+)
+
+// historyMark follows the ID in the name of a folder that KeepHistory has made.
+const historyMark = ".history"
+
+// Keep moves a copy whose name another stream has taken below Older, and returns its new directory.
+func Keep(fsys disk.FS, backup string, old Entry) (string, error) {
+	folder := vacantFolder(fsys, backup, old.ID, old.Name)
+	if err := errors.Join(makeDir(fsys, filepath.Dir(folder)), makeDir(fsys, folder)); err != nil {
+		return "", err
+	}
+	kept := filepath.Join(folder, old.Name)
+	if err := fsys.Rename(filepath.Join(backup, old.Name), kept); err != nil {
+		return "", err
+	}
+	return kept, errors.Join(fsys.SyncDir(folder), fsys.SyncDir(backup))
+}
+
+// KeepHistory copies the backup of a stream in dir below the Older beside it, and returns the new directory. That of a
+// partition lies beside its set, as a plain stream with a name such as fills.003.
+func KeepHistory(fsys disk.FS, dir, id string) (string, error) {
+	dir, err := filepath.Abs(dir)
+	if err != nil {
+		return "", err
+	}
+	backup, name := filepath.Dir(dir), filepath.Base(dir)
+	if has(fsys, filepath.Join(backup, metafile.PartitionsFile)) {
+		backup, name = filepath.Dir(backup), filepath.Base(backup)+"."+name
+	}
+	older := filepath.Join(backup, Older)
+	work := filepath.Join(older, "."+id) // a restore passes over it, and the next run replaces it
+	if err := errors.Join(makeDir(fsys, older), disk.RemoveAll(fsys, work), makeDir(fsys, work)); err != nil {
+		return "", err
+	}
+	isSegment := func(file string) bool {
+		_, ok := segment.ParseName(file)
+		return ok
+	}
+	if err := disk.CopyAll(fsys, dir, filepath.Join(work, name), isSegment); err != nil {
+		return "", err
+	}
+	if err := fsys.SyncDir(work); err != nil {
+		return "", err
+	}
+	folder := vacantFolder(fsys, backup, id+historyMark, "")
+	if err := fsys.Rename(work, folder); err != nil {
+		return "", err
+	}
+	return filepath.Join(folder, name), fsys.SyncDir(older)
+}
+
+// IsHistory reports whether KeepHistory has made a folder of Older.
+func IsHistory(folder string) bool { return strings.Contains(filepath.Base(folder), historyMark) }
+
+// OlderNote tells the user why a backup has kept a copy in a directory.
+func OlderNote(kept string) string {
+	if IsHistory(filepath.Dir(kept)) {
+		return fmt.Sprintf("the backup had records that the stream has lost, as after a restore or a power loss; its "+
+			"earlier history is kept in %s, and ledgerctl restore %s NEWDIR restores it", kept, filepath.Dir(kept))
+	}
+	return fmt.Sprintf("%s is a new stream; the copy of the earlier one is kept in %s", filepath.Base(kept), kept)
+}
+
+// vacantFolder returns the first folder of Older among base, base.2, base.3 and so on in which name is free.
+func vacantFolder(fsys disk.FS, backup, base, name string) string {
+	folder := filepath.Join(backup, Older, base)
+	for n := 2; has(fsys, filepath.Join(folder, name)); n++ {
+		folder = filepath.Join(backup, Older, fmt.Sprintf("%s.%d", base, n))
+	}
+	return folder
+}
+
+func makeDir(fsys disk.FS, dir string) error {
+	if err := fsys.Mkdir(dir); err != nil && !errors.Is(err, fs.ErrExist) {
+		return err
+	}
+	return fsys.SyncDir(filepath.Dir(dir))
+}
+
+func has(fsys disk.FS, path string) bool {
+	_, err := fsys.Stat(path)
+	return err == nil
+}
+
+// Fork returns the sequence number from which two copies of a stream with these lineages may have different records:
+// the lowest at which one of them has begun a lineage since the last that both know. Without one it is the largest.
+func Fork(own, others []metafile.Lineage) uint64 {
+	common := -1
+	for i, l := range own {
+		if k := slices.IndexFunc(others, func(x metafile.Lineage) bool { return x.ID == l.ID }); k >= 0 {
+			common, others = i, others[k+1:]
+		}
+	}
+	fork := uint64(math.MaxUint64)
+	for _, l := range slices.Concat(own[common+1:], others) {
+		fork = min(fork, l.From)
+	}
+	return fork
+}

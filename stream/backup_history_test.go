@@ -1,0 +1,116 @@
+package stream
+
+import (
+	"bytes"
+	"errors"
+	"math/rand/v2"
+	"path/filepath"
+	"testing"
+
+	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/disk/sim"
+	backupcontents "example.com/ledger/internal/format/contents"
+	"example.com/ledger/schema"
+)
+
+func recordsIn(t *testing.T, fsys disk.FS, dir string) []byte {
+	t.Helper()
+	r := must[*Reader](t)(OpenReaderOn(fsys, dir))
+	defer func() { noError(t, r.Close()) }()
+	snap := must[*Snapshot](t)(r.Snapshot())
+	defer func() { noError(t, snap.Close()) }()
+	return all(t, snap)
+}
+
+// keptIn reports whether an earlier history beside /copy has exactly these records.
+func keptIn(t *testing.T, fsys disk.FS, want []byte) bool {
+	t.Helper()
+	older := filepath.Join("/", backupcontents.Older)
+	folders, _ := fsys.ReadDir(older) // there may be none
+	for _, e := range folders {
+		if backupcontents.IsHistory(e.Name) && bytes.Equal(recordsIn(t, fsys, filepath.Join(older, e.Name, "copy")), want) {
+			return true
+		}
+	}
+	return false
+}
+
+// A stream loses its last records, and takes fewer, as many or more in their place. The power is cut at each operation
+// of the next backup.
+func TestBackupKeepsTheEarlierHistory(t *testing.T) {
+	t.Parallel()
+	for _, later := range []int{0, 2, 10, 15} {
+		d, s := onSim(t, Sealed, 8)
+		put(t, s, 4)
+		noError(t, s.Sync())
+		put(t, s, 3)
+		must[BackupReport](t)(backupOn(t.Context(), d.FS(), "/s", "/copy", BackupOptions{}))
+		earlier := recordsIn(t, d.FS(), "/copy")
+		lost := d.Cut(func(int) int { return 0 })
+		s = must[*Stream](t)(OpenOn(lost.FS(), "/s", OpenOptions{}))
+		for range later {
+			_, _, err := s.Append(make([]byte, stampSchema.Width()))
+			noError(t, err)
+		}
+		noError(t, s.Close())
+		want := recordsIn(t, lost.FS(), "/s")
+
+		random := rand.New(rand.NewPCG(uint64(later), 0))
+		for at, finished := 0, false; !finished; at++ {
+			run := lost.Kill()
+			run.SetHook(sim.FailFrom(at, errors.New("the power is cut")))
+			report, err := backupOn(t.Context(), run.FS(), "/s", "/copy", BackupOptions{})
+			finished = err == nil
+			if (finished && report.Older == "") || at > 1000 {
+				t.Fatalf("%d later records: the backup gives %+v, %v", later, report, err)
+			}
+			after := run.CutRandom(random, 0.5).FS()
+			must[BackupReport](t)(backupOn(t.Context(), after, "/s", "/copy", BackupOptions{}))
+			if !bytes.Equal(recordsIn(t, after, "/copy"), want) || !keptIn(t, after, earlier) {
+				t.Fatalf("%d later records, a cut at operation %d: a history is lost", later, at)
+			}
+		}
+	}
+}
+
+// A rollback begins no lineage. Only the records show it, or the schema that they have.
+func TestBackupKeepsTheHistoryOfARolledBackVolume(t *testing.T) {
+	t.Parallel()
+	for _, altered := range []bool{false, true} {
+		d, s := onSim(t, Commit, 8)
+		put(t, s, 2)
+		noError(t, s.Seal())
+		snapshot := d.Kill()
+		put(t, s, 3)
+		must[BackupReport](t)(backupOn(t.Context(), d.FS(), "/s", "/copy", BackupOptions{}))
+		fsys := snapshot.FS()
+		noError(t, sim.Copy(fsys, "/copy", d.FS(), "/copy"))
+		s = must[*Stream](t)(OpenOn(fsys, "/s", OpenOptions{}))
+		if altered {
+			field := schema.NewField{Field: schema.Field{Name: "fee", Kind: schema.I64}}
+			must[Info](t)(s.Alter(Change{Schema: &schema.Change{Add: []schema.NewField{field}}}))
+		}
+		_, _, err := s.Append(make([]byte, 4*s.Info().Schema.Width()))
+		noError(t, errors.Join(err, s.Close()))
+		must[BackupReport](t)(backupOn(t.Context(), fsys, "/s", "/copy", BackupOptions{}))
+		if !keptIn(t, fsys, recordsIn(t, d.FS(), "/copy")) {
+			t.Errorf("altered is %v: the earlier history is lost", altered)
+		}
+	}
+}
+
+// Rows in memory may have any padding, and a segment has none.
+func TestBackupOfAGrowingSegmentKeepsNoHistory(t *testing.T) {
+	t.Parallel()
+	fsys := sim.New().FS()
+	padded := must[*schema.Schema](t)(schema.New(schema.Nanosecond, schema.Field{Name: "side", Kind: schema.U8}))
+	s := must[*Stream](t)(CreateOn(fsys, "/s", Options{Schema: padded, Capacity: 4}))
+	defer func() { noError(t, s.Close()) }()
+	for range 6 {
+		_, _, err := s.Append(bytes.Repeat([]byte{1}, padded.Width()))
+		noError(t, err)
+		if r := must[BackupReport](t)(backupOn(t.Context(), fsys, "/s", "/copy", BackupOptions{})); r.Older != "" {
+			t.Fatalf("the backup of %d records has kept %s", r.EndSeq, r.Older)
+		}
+	}
+}
