@@ -220,15 +220,14 @@ var begin = [bugs]uint64{ackBeforeSync: 2, damageCut: 69, numberForgotten: 12, l
 // plantedMax is after how many histories a planted mistake must be found.
 const plantedMax = 200
 
-// TestPlanted: a mistake that is planted is found.
+// TestPlanted: a mistake that is planted is found. It checks the simulation and not the cluster, so it keeps its own
+// seeds whatever -sim.seed says: about one history in a hundred shows some of the mistakes, and a search from another
+// seed can miss them.
 func TestPlanted(t *testing.T) {
 	longtest.Sequential(t)
 	for b := noBug + 1; b < bugs; b++ {
 		t.Run(b.String(), func(t *testing.T) {
 			from := max(begin[b], 1)
-			if *runs > 0 {
-				from = *first
-			}
 			for seed := from; seed < from+plantedMax; seed++ {
 				if _, story := history(t, seed, b); story != "" {
 					line, _, _ := strings.Cut(story, "\n")
