@@ -167,6 +167,7 @@ int64_t ledger_note(ledger_handle handle, char *text, size_t size, ledger_error 
  *   write=true          takes a directory's lock and recovers now, and not at the first append
  *   max_staleness=0s    how old the reads from a cluster may be
  *   symbols=private     gives each field symbols of its own, which must not be used anywhere else: see ledger_symbol
+ *   sides=FIELD,...     fails with LEDGER_MISMATCH if the stream states other sides there than 0=buy and 1=sell
  *
  * These configure a new stream, as the flags of `ledgerctl create` do. An existing one keeps its settings, but must
  * have key and append_time if they are given.
@@ -194,11 +195,12 @@ int64_t ledger_text(ledger_handle stream, const char *field, uint64_t symbol, ch
                     ledger_error *error);
 
 /* Sets a field of a row from text: a number such as "10.25", an ID, a UUID, or the string of a symbol. A value is
- * stored exactly or refused. Here and below, row_size is the size of the struct. */
+ * stored exactly or refused. The empty text stores the field's declared null. Here and below, row_size is the size of
+ * the struct. */
 int64_t ledger_set(ledger_handle stream, void *row, size_t row_size, const char *field, const char *text,
                    ledger_error *error);
 
-/* Is the inverse of ledger_set. */
+/* Is the inverse of ledger_set, so a declared null is the empty text. */
 int64_t ledger_get(ledger_handle stream, const void *row, size_t row_size, const char *field, char *text, size_t size,
                    ledger_error *error);
 

@@ -86,6 +86,40 @@ class MeaningsTest(ServerTest):
                 net = sum(t["qty"] if t["side"] == "buy" else -t["qty"] for t in fills)
                 self.assertEqual(sum(row[1] for row in got[3]), net)
                 self.assertEqual(got[6], [t["fee"] for t in records])
+                for reader in own.read(), own.tail(last=40, limit=40):
+                    self.assertEqual([record[names["fee"]] for record in reader], got[6])
+
+    def test_a_callers_null_adds_to_the_declared_one(self) -> None:
+        s = self.create("fee:i64", "--null=fee=min")
+        s.append([(1, None), (2, 0), (3, 5)])
+        nulls = {"fee": 0}
+        self.assertEqual([record["fee"] for record in s.read(nulls=nulls)], [None, None, 5])
+        for table in s.read(nulls=nulls).to_arrow(), s.dataset(nulls=nulls).to_table():
+            self.assertEqual(table["fee"].to_pylist(), [None, None, 5])
+        self.assertEqual([record["fee"] for record in s.read(raw=True)], [-(2**63), 0, 5])
+
+    def test_a_copied_table_keeps_its_sides_or_is_refused(self) -> None:
+        stated = {"fix": "1=buy,2=sell", "wider": "1=buy,2=sell,5=sell", "standard": "0=buy,1=sell"}
+        for source_kind, values in stated.items():
+            source = self.create("side:u8", f"--values=side:{{{values}}}")
+            source.append([(1, "buy"), (2, 1 if source_kind == "standard" else 2)])
+            for target_kind, others in stated.items():
+                with self.subTest(source=source_kind, target=target_kind):
+                    target = self.create("side:u8", f"--values=side:{{{others}}}")
+                    table = source.read().to_arrow()
+                    if (source_kind == "standard") != (target_kind == "standard"):
+                        self.assertRaisesRegex(ValueError, "row 0, column side: . means buy", target.append_table, table)
+                        self.assertEqual(list(target.read()), [])
+                    else:
+                        target.append_table(table)
+                        self.assertEqual(target.read().to_polars(names=True)["side"].to_list(), ["buy", "sell"])
+
+    def test_a_table_of_a_shape_has_the_standard_sides(self) -> None:
+        source = self.client.stream(self.create("", "--shape=fill").name)
+        source.append_table(pyarrow.table({"ts": [10**18], "side": ["sell"]}), defaults=True)
+        target = self.create("side:u8", "--values=side:{1=buy,2=sell}")
+        table = source.read().to_arrow().select(["ts", "side"])
+        self.assertRaisesRegex(ValueError, "1 means sell", target.append_table, table)
 
     def test_words_become_the_streams_values(self) -> None:
         s = self.create("side:i8 state:u8", "--values=side:{1=buy,-1=sell,-2=sell}", "--values=state:{7=cancelled}")
@@ -106,6 +140,7 @@ class MeaningsTest(ServerTest):
         self.client.sql(f"select px from {s.name}")
         self.ctl("alter", self.url(s.name), "--values=side:{1=buy,0=sell}", "--null=px=0")
         self.assertEqual(s.read().to_polars(names=True).select("side", "px").rows(), [("buy", None)])
+        self.assertEqual([record["px"] for record in s.read()], [None])
         self.assertEqual(s.read(raw=True).to_arrow()["px"].to_pylist(), [0])
 
     def test_unstated_strings_stay(self) -> None:

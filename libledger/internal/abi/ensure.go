@@ -5,13 +5,16 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
 
 	"example.com/ledger/internal/access"
 	"example.com/ledger/internal/codeguard"
+	"example.com/ledger/internal/roles"
 	"example.com/ledger/schema"
+	"example.com/ledger/shapes"
 	"example.com/ledger/store"
 	"example.com/ledger/stream"
 )
@@ -56,6 +59,7 @@ func Ensure(h Handle, name string, layout Layout, list []string) (Handle, error)
 	}
 	o, c := store.OpenOptions{Schema: version, MaxStaleness: new(time.Duration)}, store.Config{Schema: version}
 	create, private := true, false
+	var sides string
 	c.AnyDurability = true // unless the option is given
 	durability := func(text string) (stream.Durability, error) {
 		c.AnyDurability = false
@@ -66,6 +70,7 @@ func Ensure(h Handle, name string, layout Layout, list []string) (Handle, error)
 		"write":         into(&o.Write, flag),
 		"max_staleness": into(o.MaxStaleness, duration),
 		"symbols":       into(&private, either("shared", "private")),
+		"sides":         into(&sides, verbatim),
 		"durability":    into(&c.Durability, durability),
 		"sync_every":    into(&c.SyncEvery, duration),
 		"capacity":      into(&c.Capacity, count[int]),
@@ -83,6 +88,9 @@ func Ensure(h Handle, name string, layout Layout, list []string) (Handle, error)
 		return 0, err
 	}
 	if err := checkSymbolic(ctx, opened, symbolic); err != nil {
+		return 0, errors.Join(err, opened.Close())
+	}
+	if err := checkSides(opened, sides); err != nil {
 		return 0, errors.Join(err, opened.Close())
 	}
 	s := newStream(parent, opened, symbolic, private)
@@ -123,6 +131,24 @@ func checkSymbolic(ctx context.Context, s *store.Stream, symbolic []string) erro
 		}
 		if err := refuseNumbers(ctx, s, m.Name); err != nil {
 			return err
+		}
+	}
+	return nil
+}
+
+// checkSides refuses a program that has Ledger's codes for sides in fields whose stated values contradict them.
+func checkSides(s *store.Stream, fields string) error {
+	for field := range strings.FieldsFuncSeq(fields, func(r rune) bool { return r == ',' }) {
+		if _, exists := s.Schema().Member(field); !exists {
+			return fmt.Errorf("%w: sides: %s has no field %.80q", ErrArgument, s.Name(), field)
+		}
+		codes := roles.Resolve(s.Versions(), s.Schema(), nil, nil).CodesIn(field, roles.Side)
+		for _, side := range []shapes.Side{shapes.Buy, shapes.Sell, shapes.NoSide} {
+			if codes.IsStated && codes.Of(int64(side)) != int64(side) {
+				return fmt.Errorf("%w: %s: the program's %s has %d for %s, and the stream states other values; "+
+					"use an integer with the stream's values", stream.ErrSchemaMismatch, s.Name(), field, side,
+					codes.Word(uint8(side)))
+			}
 		}
 	}
 	return nil

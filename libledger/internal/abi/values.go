@@ -100,6 +100,10 @@ func Set(h Handle, row Rows, field, text string) error {
 		}
 		return err
 	}
+	if null, isDeclared := s.declaredNull(m); isDeclared && text == "" {
+		put(row.Bytes[m.Offset:], m.Kind.Size(), uint64(null))
+		return nil
+	}
 	if text, err = roles.StoredInteger(s.stream.Versions(), s.stream.Schema(), m.Name, text); err != nil {
 		return err
 	}
@@ -123,5 +127,14 @@ func Get(h Handle, row Rows, field string) (string, error) {
 	if f := s.symbolField(field); f != nil {
 		return f.text(load(row.Bytes[m.Offset:], f.size))
 	}
-	return string(m.AppendValue(nil, m.Kind.Int(row.Bytes[m.Offset:]))), nil
+	value := m.Kind.Int(row.Bytes[m.Offset:])
+	if null, isDeclared := s.declaredNull(m); isDeclared && value == null {
+		return "", nil
+	}
+	return string(m.AppendValue(nil, value)), nil
+}
+
+func (s *openStream) declaredNull(m *schema.Member) (int64, bool) {
+	null, isDeclared := roles.Resolve(s.stream.Versions(), s.stream.Schema(), nil, nil).DeclaredNulls()[m.Name]
+	return null, isDeclared
 }

@@ -24,6 +24,7 @@ pub struct Field {
     /// The size without padding.
     pub(crate) used: u32,
     pub(crate) class: u32,
+    pub(crate) is_side: bool,
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -37,7 +38,7 @@ impl Field {
     #[doc(hidden)]
     pub const fn new<R, T: Value>(name: &'static str, kind: &'static str, offset: usize, _: fn(&R) -> &T) -> Field {
         let (size, used) = (std::mem::size_of::<T>() as u32, T::SIZE as u32);
-        Field { name, kind: Kind::Given(kind), offset: offset as u32, size, used, class: T::CLASS }
+        Field { name, kind: Kind::Given(kind), offset: offset as u32, size, used, class: T::CLASS, is_side: T::IS_SIDE }
     }
 
     #[doc(hidden)]
@@ -72,6 +73,8 @@ mod sealed {
         const CLASS: u32;
         /// The bytes that hold the value, without padding.
         const SIZE: usize;
+        /// Whether the type has Ledger's codes for sides.
+        const IS_SIDE: bool = false;
 
         fn kind() -> String;
     }
@@ -111,6 +114,7 @@ impl<const N: usize> sealed::Class for Id<N> {
 impl sealed::Class for Side {
     const CLASS: u32 = u8::CLASS;
     const SIZE: usize = u8::SIZE;
+    const IS_SIDE: bool = true;
 
     fn kind() -> String {
         u8::kind()
@@ -118,6 +122,8 @@ impl sealed::Class for Side {
 }
 
 /// The side of an order. It is no enum, because a record may hold any byte. The default is that of a zeroed row: buy.
+///
+/// It has Ledger's own codes, so `ensure` refuses a stream that states others. Use an integer there.
 #[repr(transparent)]
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 pub struct Side(pub u8);

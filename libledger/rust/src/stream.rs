@@ -51,7 +51,13 @@ impl Store {
 
     /// Opens a stream whose records are T, and first creates one that does not exist.
     pub fn ensure<T: Row>(&self, name: &str, options: &[&str]) -> Result<Stream<T>> {
-        let (name, options, unit) = (ffi::text(name)?, List::new(options)?, ffi::text(T::UNIT)?);
+        let sides: Vec<_> = T::FIELDS.iter().filter(|f| f.is_side).map(|f| f.name).collect();
+        let sides_option = format!("sides={}", sides.join(","));
+        let mut options = options.to_vec();
+        if !sides.is_empty() {
+            options.push(&sides_option);
+        }
+        let (name, options, unit) = (ffi::text(name)?, List::new(&options)?, ffi::text(T::UNIT)?);
         let mut texts = Vec::new();
         for f in T::FIELDS {
             texts.push((ffi::text(f.name)?, ffi::text(&f.kind())?));

@@ -42,6 +42,7 @@ def field_type(field: Field, unit: str) -> Any:
 def records_table(target: Target, steps: list[Step], dictionary: Dictionary, nulls: dict[str, int], raw: bool) -> Any:
     pa, schema = load(), target.schema
     rows = memoryview(b"".join(step.rows for step in steps))
+    declared = target.meanings.declared_nulls()
     fields, arrays = [], []
     if target.parts:
         fields.append(pa.field("partition", pa.uint16(), nullable=False))
@@ -55,6 +56,7 @@ def records_table(target: Target, steps: list[Step], dictionary: Dictionary, nul
         array = pa.Array.from_buffers(integer_type(field), len(data) // field.size, [None, pa.py_buffer(data)])
         array = with_nulls(array, nulls.get(field.name))
         if not raw:
+            array = with_nulls(array, declared.get(field.name))  # also if the caller has named another
             warn_of_missing_times(target.name, array, field)
             array = typed(array, field, schema.unit, dictionary.texts.get(field.name))
         fields.append(pa.field(field.name, array.type, nullable=field.name in nulls))

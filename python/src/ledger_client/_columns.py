@@ -58,7 +58,8 @@ class Columns:
             self.named = {name: c for name, c in named.items() if c.are_own or name not in dictionary.texts}
             optional = [f for f in target.schema.fields if f.is_time or (f.name in dictionary.texts and not f.scale)]
             nulls = {f.name: 0 for f in optional} | target.meanings.nulls
-        nulls = target.meanings.declared_nulls() | nulls
+        self._declared = target.meanings.declared_nulls()
+        nulls = self._declared | nulls
         self.unit, self._stream, self._nulls = target.schema.unit, target.name, nulls
         empty = _arrow.records_table(target, [], dictionary, nulls, raw=False)
         portable = portable_table(_arrow.with_names(empty, self.named)).schema
@@ -95,6 +96,8 @@ class Columns:
         if field.is_id:
             return _arrow.code_names(stored, codes) if codes else stored
         stored = _arrow.with_nulls(stored, self._nulls.get(field.name))
+        if self._declared.get(field.name) != self._nulls.get(field.name):  # the caller has named a further one
+            stored = _arrow.with_nulls(stored, self._declared.get(field.name))
         _arrow.warn_of_missing_times(self._stream, stored, field)
         if column.name != field.name:
             return stored

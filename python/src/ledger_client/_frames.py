@@ -1,11 +1,12 @@
 """The kinds of tables that can be appended, cut into slices of bounded size."""
 
-from collections.abc import Callable, Iterable, Iterator
+from collections.abc import Callable, Iterable, Iterator, Mapping
 from typing import Any, NamedTuple
 
 import pyarrow
 
 from ._column_types import Unsupported, plain
+from ._meanings import words_in
 
 SLICE_ROWS = 1 << 16
 _UNNAMED_INDEX = "__index_level_0__"  # as pyarrow names that of a pandas frame
@@ -19,6 +20,7 @@ class Frame(NamedTuple):
     from_ledger: bool = False  # it has the metadata of to_arrow() or of a dataset
     from_query: bool = False  # it has the metadata of a query's result, where "0" may be a string or none
     close: Callable[[], None] = lambda: None  # DuckDB refuses other queries until a result is closed
+    words: Mapping[str, Mapping[str, str]] = {}  # by column: what its values mean in the stream that it was read from
 
     def advice(self, remedy: str, name: str, places: int = 0) -> str:
         """Returns an expression of the frame's own library that repairs a column."""
@@ -108,7 +110,8 @@ def _from_arrow(schema: Any, batches: Iterable[Any], length: int | None = None) 
             del names[at]
     slices = ([plain(part.column(at), schema.field(at).metadata) for at in names] for part in _regrouped(batches))
     metadata = schema.metadata or {}
-    return Frame([*names.values()], slices, length, "Arrow", b"ledger.schema" in metadata, b"ledger.query" in metadata)
+    from_ledger, from_query = b"ledger.schema" in metadata, b"ledger.query" in metadata
+    return Frame([*names.values()], slices, length, "Arrow", from_ledger, from_query, words=words_in(metadata))
 
 
 def _regrouped(batches: Iterable[Any]) -> Iterator[Any]:

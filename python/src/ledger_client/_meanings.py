@@ -25,6 +25,11 @@ class Codes:
         """Whether the stream states other values than Ledger's codes."""
         return self.stated and not self.standard
 
+    @property
+    def are_known(self) -> bool:
+        """Whether the words are more than a guess. The server warns of unstated sides outside its own shapes."""
+        return self.stated or (self.role == "side" and bool(self.words) and self.standard and not self.warning)
+
     def name_of(self, value: int | str) -> str:
         """Returns the word of a stored value, or else the value as text."""
         if isinstance(value, int) and not self.are_own:
@@ -57,6 +62,12 @@ class Holds:
     fields: tuple[str, ...] = ()  # by which a filter can select the fills
     fills: str = ""  # a filter that does
     warning: str = ""
+
+
+def words_in(metadata: Mapping[bytes, bytes]) -> dict[str, dict[str, str]]:
+    """Returns the words of each column's values, by the metadata of an Arrow table."""
+    stated = json.loads(metadata.get(b"ledger.meanings", b"{}")).get("values", {})
+    return {**json.loads(metadata.get(b"ledger.words", b"{}")), **stated}
 
 
 class Meanings:
@@ -98,7 +109,11 @@ class Meanings:
             "holds": self.holds.what if self.holds.stated and self.holds.what != "events" else "",
         }
         stated = {key: part for key, part in parts.items() if part}
-        return {"ledger.meanings": json.dumps(stated, separators=(",", ":"))} if stated else {}
+        metadata = {"ledger.meanings": json.dumps(stated, separators=(",", ":"))} if stated else {}
+        standard = {name: dict(c.words) for name, c in self.codes.items() if c.are_known and not c.stated}
+        if standard:
+            metadata["ledger.words"] = json.dumps(standard, separators=(",", ":"))
+        return metadata
 
     def field_of(self, role: str) -> str:
         return str(self._roles.get(role, {}).get("field", role))

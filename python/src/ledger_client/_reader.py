@@ -129,9 +129,13 @@ class Reader(ToFrames):
 
     @cached_property
     def _present_target(self) -> Target:
-        """Tables obey what was stated after the stream was opened too."""
+        """Records and tables obey what was stated after the stream was opened too."""
         target = self._scan.target
         return target if self._raw else with_meanings(self._nodes, target, self._nodes.max_staleness)
+
+    @cached_property
+    def _declared_nulls(self) -> dict[str, int]:
+        return {} if self._raw else self._present_target.meanings.declared_nulls()
 
     def _named_columns(self) -> dict[str, Codes]:
         if self._raw:
@@ -199,11 +203,11 @@ class Reader(ToFrames):
                 raise
 
     def _decode(self, record: dict[str, Any]) -> None:
-        dictionary = self._scan.dictionary
+        dictionary, declared = self._scan.dictionary, self._declared_nulls
         for field in self._schema.columns[1:]:
             name = field.name
             stored = record[name]
-            if self._nulls.get(name) == stored:
+            if stored in (self._nulls.get(name), declared.get(name)):
                 record[name] = None
             elif field.is_id:
                 record[name] = from_id(stored, field)

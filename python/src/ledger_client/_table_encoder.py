@@ -124,7 +124,29 @@ class TableEncoder:
                 raise self._placed(RoundedError(f"the float32 {value} may already be rounded", value), row, field)
         if not self._raw and self._encoder.holds_times(field):
             self._check_units(column, field)
+        if not self._raw:
+            self._check_words(column, field)
         return self._convert(column, field)
+
+    def _check_words(self, column: Any, field: Field) -> None:
+        """Refuses a value that means something else here than in the stream from which the table was read."""
+        words, codes = self._frame.words.get(self._column_name(field)), self._target.meanings.codes.get(field.name)
+        if not words or not codes or not codes.are_known:
+            return
+        values, positions = _distinct(column)
+        for position, value in enumerate(values):
+            word = words.get(str(value))
+            # A word is stored as this stream's own value.
+            if word is None or word in (value, codes.name_of(value)):
+                continue
+            error = ValueError(
+                f"{value!r} means {word} in the table's stream, but not in {self._target.name}; "
+                "append its words, such as those of to_pandas(names=True), or replace the values and drop the metadata"
+            )
+            raise self._placed(error, positions.index(position).as_py(), field)
+
+    def _column_name(self, field: Field) -> str:
+        return dict(zip(self._names, self._frame.names, strict=True)).get(field.name, field.name)
 
     def _check_units(self, column: Any, field: Field) -> None:
         """Refuses counts of which some would be converted as Unix times, and others be left in the stream's unit."""
@@ -141,7 +163,7 @@ class TableEncoder:
 
     def _placed(self, error: Exception, row: int, field: Field) -> Exception:
         """Returns the error of a row in the current slice, with a remedy for the whole column if there is one."""
-        name = dict(zip(self._names, self._frame.names, strict=True)).get(field.name, field.name)
+        name = self._column_name(field)
         if isinstance(error, RoundedError):
             remedy = "round32" if field.name in self._float32 else "round"
             advice = self._frame.advice(remedy, name, min(field.scale, error.places))

@@ -319,7 +319,7 @@ public final class Batch {
     }
 
     /**
-     * {@return a whole number, or a time in the stream's unit}
+     * {@return a whole number, or a time in the stream's unit} A declared null is {@link Schema#nullOf}.
      *
      * @param record its index in the batch
      * @param field a field without a scale
@@ -331,7 +331,7 @@ public final class Batch {
     }
 
     /**
-     * {@return the digits of a decimal without the point}
+     * {@return the digits of a decimal without the point} A declared null is {@link Schema#nullOf}.
      *
      * @param record its index in the batch
      * @param field a field that holds numbers
@@ -347,14 +347,15 @@ public final class Batch {
     }
 
     /**
-     * {@return a number, with the field's scale}
+     * {@return a number with the field's scale, or null for the field's declared null}
      *
      * @param record its index in the batch
      * @param field a field that holds numbers
      */
     public BigDecimal getDecimal(int record, Field field) {
         expect(field, field.numeric, "numbers");
-        return field.decimal(bits(record, field));
+        long stored = bits(record, field);
+        return schema.isNull(field, stored) ? null : field.decimal(stored);
     }
 
     /**

@@ -74,7 +74,7 @@ final class Key {
     /** Returns a record's ID as a literal of a condition. */
     String literal(Batch batch, int record) {
         if (!id.isId()) {
-            return batch.getDecimal(record, id).toPlainString();
+            return id.decimal(batch.bits(record, id)).toPlainString();
         }
         String text = batch.getString(record, id);
         byte[] stored = batch.rows.copy(batch.offsetOf(record, id), id.size);

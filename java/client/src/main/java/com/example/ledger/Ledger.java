@@ -70,9 +70,12 @@ public final class Ledger implements AutoCloseable {
      * <tr><td>Instant<td>ts, or a time whose name ends in _ts, which may be null
      * <tr><td>UUID<td>uuid, which may be null
      * <tr><td>enum named side or kind<td>the code of its name, such as BUY, in a u8
+     * <tr><td>any enum whose field has stated values<td>the stream's value for its name, in a u8
      * <tr><td>String or enum with {@link Id}<td>char8 to char64, which may be null
      * <tr><td>String or enum with {@link Dict}<td>a dictionary code in a u32, which may be null
      * </table>
+     *
+     * <p>A field's declared null is read as null, except into a primitive.
      *
      * <p>An existing stream must have a version of its schema with the same names, kinds and scales, in any order. The
      * newest such version is used.
@@ -97,7 +100,7 @@ public final class Ledger implements AutoCloseable {
      */
     public <T extends Record> LedgerStream<T> ensure(String name, Class<T> type, StreamOptions options) {
         RecordType<T> declared = new RecordType<>(type);
-        return bind(opener(name, declared, options.unit).ensure(options), declared);
+        return bind(opener(name, declared, options.unit).ensure(options, declared::requireNoStatement), declared);
     }
 
     /**
@@ -112,7 +115,7 @@ public final class Ledger implements AutoCloseable {
         if (options.unit != null && options.unit != schema.unit()) {
             throw new IllegalArgumentException("the options and the schema have different units");
         }
-        return bind(new Opener(nodes, name, schema, false).ensure(options));
+        return bind(new Opener(nodes, name, schema, false).ensure(options, () -> {}));
     }
 
     /**

@@ -43,7 +43,8 @@ final class Opener {
         return chosen.in(new Version(new Schema(chosen.schema.unit(), specs, meanings), chosen.version.names()));
     }
 
-    Target ensure(StreamOptions options) {
+    /** beforeCreating may refuse a new stream. */
+    Target ensure(StreamOptions options, Runnable beforeCreating) {
         Target target;
         try {
             target = open();
@@ -51,6 +52,7 @@ final class Opener {
             if (e.reason() != Reason.NOT_FOUND || name.contains("@")) {
                 throw e;
             }
+            beforeCreating.run();
             create(options);
             target = open();
         }

@@ -45,8 +45,12 @@ final class RecordCodec<T> implements Codec<T> {
             return statedConstants(type, field, words);
         }
         if (field.numeric) {
-            Map<Long, Object> byCode = Codes.constants(field.name(), type);
-            Codes.warnOfSynonyms(field.name(), type, byCode);
+            String role = words == null ? field.name() : words.role();
+            if (!Codes.applyTo(role)) {
+                throw new IllegalArgumentException(RecordType.unstatedEnum(type, field.name()));
+            }
+            Map<Long, Object> byCode = Codes.constants(role, type);
+            Codes.warnOfSynonyms(role, type, byCode);
             return byCode;
         }
         Map<String, Object> byName = new HashMap<>();
@@ -131,7 +135,8 @@ final class RecordCodec<T> implements Codec<T> {
             return batch.getDecimal(record, c.field);
         }
         if (c.type == BigInteger.class) {
-            return batch.getDecimal(record, c.field).toBigIntegerExact();
+            BigDecimal whole = batch.getDecimal(record, c.field);
+            return whole == null ? null : whole.toBigIntegerExact();
         }
         Object value = batch.get(record, c.field);
         if (value == null || !c.type.isEnum()) {

@@ -92,8 +92,10 @@ final class RecordType<T> {
         Kind kind = annotations.get(Kind.class);
         Id id = annotations.get(Id.class);
         boolean dict = annotations.get(Dict.class) != null;
-        if (c.getType().isEnum() && id == null && !dict && Codes.applyTo(field)) {
-            Codes.constants(field, c.getType()); // refuses an unfit enum before a stream is created
+        if (c.getType().isEnum() && id == null && !dict) {
+            if (Codes.applyTo(field)) {
+                Codes.constants(field, c.getType()); // refuses an unfit enum before a stream is created
+            }
             return kind == null ? "u8" : kind.value();
         }
         boolean isText = c.getType() == String.class || c.getType().isEnum();
@@ -161,6 +163,20 @@ final class RecordType<T> {
         List<String> head = List.of("seq", "ts");
         List<Field.Spec> specs = components.stream().map(Component::spec).toList();
         return new Schema(unit, specs.stream().filter(spec -> !head.contains(spec.name())).toList());
+    }
+
+    /** Refuses to create a stream for an enum that only a statement of the stream can give its values. */
+    void requireNoStatement() {
+        for (Component c : components) {
+            boolean isCoded = c.type.isEnum() && !c.spec.isId() && !c.spec.dict();
+            if (isCoded && !Codes.applyTo(c.spec.name())) {
+                throw new IllegalArgumentException(c.label + ": " + unstatedEnum(c.type, c.spec.name()));
+            }
+        }
+    }
+
+    static String unstatedEnum(Class<?> type, String field) {
+        return "the enum " + type.getSimpleName() + " needs @Id or @Dict, unless the stream states the values of " + field;
     }
 
     /** Reports whether a component counts the stream's unit. An Instant converts to any. */

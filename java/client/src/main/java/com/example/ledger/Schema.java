@@ -183,6 +183,11 @@ public final class Schema {
         return stored == null ? OptionalLong.empty() : OptionalLong.of(stored);
     }
 
+    boolean isNull(Field field, long stored) {
+        Long declared = meanings.nulls().get(field.name());
+        return declared != null && declared == stored;
+    }
+
     /** Runs for each value. The texts are interned, because String.equals would make its callers too big to inline. */
     @SuppressWarnings("ReferenceEquality")
     boolean owns(Field field) {

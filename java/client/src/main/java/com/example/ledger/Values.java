@@ -107,6 +107,9 @@ final class Values {
 
     /** Is the inverse of {@link #stored}. */
     static Object object(Schema schema, Field field, long stored) {
+        if (schema.isNull(field, stored)) {
+            return null;
+        }
         if (field.isTime()) {
             boolean none = stored == 0 && field.offset != schema.time.offset;
             return none ? null : schema.instant(stored);

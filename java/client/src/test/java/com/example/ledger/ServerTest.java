@@ -149,6 +149,29 @@ class ServerTest {
         assertEquals(List.of(Way.SELL), trades.find("side", List.of(-2)).stream().map(Trade::side).toList());
     }
 
+    record Deal(long ts, Way way, @Scale(2) BigDecimal fee) {}
+
+    @Test
+    void nullsAndEnumsReadBackInAnyField() throws IOException, InterruptedException {
+        for (String sides : List.of("0=buy,1=sell", "1=buy,2=sell")) {
+            String name = "deals" + sides.charAt(0);
+            ctl("create", name, "--field way:u8 --field fee:i64:2 --values way:{" + sides + "} --null fee=min");
+            LedgerStream<Deal> deals = ledger.ensure(name, Deal.class);
+            List<Deal> stored = List.of(new Deal(1, Way.BUY, null), new Deal(2, Way.SELL, new BigDecimal("1.50")));
+            deals.append(stored);
+            List<Deal> read = new ArrayList<>();
+            deals.scan(Scan.all()).forEach(read::add);
+            assertEquals(stored, read);
+            List<Object> fees = new ArrayList<>();
+            ledger.open(name).scan(Scan.all()).forEach(row -> fees.add(row.get("fee")));
+            assertEquals(stored.stream().map(Deal::fee).toList(), fees);
+        }
+        ctl("create", "unstated-deals", "--field way:u8 --field fee:i64:2");
+        assertThrows(IllegalArgumentException.class, () -> ledger.ensure("unstated-deals", Deal.class));
+        assertThrows(IllegalArgumentException.class, () -> ledger.ensure("new-deals", Deal.class));
+        assertFalse(ledger.streams().contains("new-deals"));
+    }
+
     private static void signal(String name) throws IOException, InterruptedException {
         assertEquals(0, new ProcessBuilder("sh", "-c", "kill -" + name + " " + server.pid()).start().waitFor());
     }

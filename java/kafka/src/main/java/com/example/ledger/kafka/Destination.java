@@ -5,6 +5,7 @@ import com.example.ledger.Field;
 import com.example.ledger.Ledger;
 import com.example.ledger.LedgerException;
 import com.example.ledger.LedgerStream;
+import java.math.BigDecimal;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -109,7 +110,7 @@ final class Destination implements AutoCloseable {
             refuse(message, e.getMessage().replaceFirst("^record 0, ", ""));
             return;
         }
-        boolean hasFirstValue = unused.removeIf(field -> record.getDecimal(0, field).signum() != 0);
+        boolean hasFirstValue = unused.removeIf(field -> !storesZero(record, field));
         if (isPartial || hasFirstValue) {
             confirmSchema();
         }
@@ -165,5 +166,10 @@ final class Destination implements AutoCloseable {
     @Override
     public void close() {
         ledger.close();
+    }
+
+    private static boolean storesZero(Batch record, Field field) {
+        BigDecimal value = record.getDecimal(0, field);
+        return value == null ? record.schema().nullOf(field).getAsLong() == 0 : value.signum() == 0;
     }
 }

@@ -66,26 +66,17 @@ final class Structs {
         return struct;
     }
 
-    /** A u64 may exceed a long. */
-    private static long bitsOf(Batch batch, int record, Field field) {
-        if (isDecimal(field)) {
-            return batch.getDecimal(record, field).unscaledValue().longValue();
-        }
-        return batch.getLong(record, field);
-    }
-
     private static Object valueOf(Batch batch, int record, Field field) {
         if (field.isId() || field.isString()) {
             return batch.getString(record, field);
-        }
-        OptionalLong declared = batch.schema().nullOf(field);
-        if (declared.isPresent() && declared.getAsLong() == bitsOf(batch, record, field)) {
-            return null;
         }
         if (isDecimal(field)) {
             return batch.getDecimal(record, field);
         }
         long value = batch.getLong(record, field);
+        if (batch.schema().nullOf(field).equals(OptionalLong.of(value))) {
+            return null;
+        }
         return value == 0 && isOptionalTime(field) ? null : value;
     }
 }
