@@ -35,10 +35,10 @@ BUILD = GOGC=$${GOGC:-400} $(GO) build
 # What the targets put into bin.
 BUILT = ledgerctl ledgerctl.exe exchange exchange.exe desk querydriver ledger-iceberg ledger-dropcopy libledger \
 	installed packaged kafka drills ledgerctl-$(RELEASE) .compat axe eslint mypy versitygw lint-[0-9]* go-licenses-* \
-	site .site-tools
+	site .site-tools .site-pages .tools .passed
 
 # The last release, which `make compat` compares with. When it changes, the file VERSION must rise.
-RELEASE ?= 1c7f03e6
+RELEASE ?= 14d280ed
 # `make lint` checks the files added after this commit. It stays when RELEASE moves.
 LINT_BASE ?= a7945b9
 # `make mutants-changed` plants the faults of the files changed since this commit.
@@ -70,6 +70,8 @@ FLAGS   = --dir $(DEMO) --keep 0 --trades --quotes --names $(NAMES) $(if $(INPUT
 
 # A test declares its own tiers, with internal/testkit/longtest. These variables only name parts of the product.
 ALL = $(or $(PKG),./...)
+# All but bin, where the tools have sources of their own.
+SOURCES = $(filter-out bin/,$(wildcard *.go */))
 CORE = $(shell GO=$(GO) .ci/core-packages)
 # The code outside the core that decodes lengths, for which the word size also matters.
 ENCODINGS = ./wire ./replay ./internal/digits ./internal/text/units ./internal/remote/framing \
@@ -85,6 +87,9 @@ CONCURRENT = . ./arrow ./client/... ./cluster/... ./control ./dictionary ./evide
 RACED_LATER = ./arrow ./evidence ./importer/... ./parquet ./query ./replay ./report ./server/... \
 	./store/internal/... ./tier/... ./verify
 RACED_FIRST = $(filter-out $(shell $(GO) list $(RACED_LATER)),$(shell $(GO) list $(CONCURRENT)))
+# The programs and test helpers, which CONCURRENT does not cover. The tests of the tree only read files.
+RACED_PROGRAMS = $(filter-out %/testkit/tidy,$(shell $(GO) list ./cmd/... ./examples/... ./internal/testkit/...))
+RACED_SECOND = $(filter-out $(RACED_FIRST),$(shell $(GO) list $(CONCURRENT))) $(RACED_PROGRAMS)
 # A process under the race detector sleeps for a second at its end unless told not to.
 RACE = CGO_ENABLED=1 GORACE="atexit_sleep_ms=50 $$GORACE"
 RACE_QUICK = $(RACE) $(FAST) $(TIER) -race -short -timeout 30m
@@ -94,7 +99,7 @@ REMOVE_OTHER_JARS = for file in java/*/target/ledger-*; do \
 PLATFORMS = darwin/arm64 windows/amd64 linux/386
 
 ##@ Every day
-.PHONY: build install demo check test test-all vet lint clean
+.PHONY: build install demo check test test-all test-rest vet lint clean
 
 build: ## bin/ledgerctl
 	$(BUILD) -o bin/ ./cmd/ledgerctl
@@ -145,11 +150,14 @@ test: ## the short tier of tests; PKG=./stream RUN=TestName for a part
 test-all: ## the full tier, with temporary files in memory if there is room; TMPDIR=dir chooses the place
 	$(FAST) $(TIER) $(PQARROW) -timeout 20m $(ALL)
 
+test-rest: ## test-all for the packages in which it runs more than test does
+	$(FAST) $(TIER) $(PQARROW) -timeout 20m $(or $(PKG),$(shell GO=$(GO) .ci/tiered-packages))
+
 vet: ## vet and gofmt
 	$(GO) vet $(PQARROW) ./...
 	$(GO) vet -tags faultfs ./internal/testkit/faults/...
 	$(GO) vet -tags compat ./cmd/ledgerctl/internal/compat
-	@test -z "$$(gofmt -l .)" || { gofmt -l .; echo "gofmt would change these"; exit 1; }
+	@test -z "$$(gofmt -l $(SOURCES))" || { gofmt -l $(SOURCES); echo "gofmt would change these"; exit 1; }
 
 lint: $(GOLANGCI_LINT) ## golangci-lint on the files added after LINT_BASE, in every module; needs git and python3
 	.ci/lint $(LINT_BASE) $(GOLANGCI_LINT)
@@ -232,8 +240,10 @@ help: ## list the targets
 docs: ## regenerate docs/reference/cli.md from the help of ledgerctl
 	$(TEST) ./cmd/ledgerctl/internal/cli -run '^TestReference$$' -update-reference
 
-site: bin/.site-tools/installed ## the manual as a web site, in bin/site; needs PYTHON, and installs MkDocs with pip
-	bin/.site-tools/bin/python -B -m mkdocs build
+site: bin/.site-tools/installed ## the manual as a web site, in bin/site; needs PYTHON, and installs Zensical with pip
+	$(PYTHON) -B .ci/site_pages.py bin/.site-pages
+	cd bin/.site-pages && ../.site-tools/bin/zensical build --strict
+	rm -rf bin/site && mv bin/.site-pages/site bin/site
 	@echo "To read it, run: $(PYTHON) -m http.server --bind 127.0.0.1 --directory bin/site"
 
 # The dot keeps the tests of the tree out of these packages.
@@ -281,8 +291,8 @@ race-quick: ## the short tier and every concurrent test under the race detector
 race-concurrent: ## the part of race-quick that is in the engine, store, client and cluster
 	$(RACE_QUICK) $(or $(PKG),$(RACED_FIRST))
 
-race-others: ## the rest of race-quick: the server, queries, imports, buckets, commands and other libraries
-	$(RACE_QUICK) $(or $(PKG),$(filter-out $(RACED_FIRST),$(shell $(GO) list ./...)))
+race-others: ## the other packages that start goroutines: the server, queries, imports, buckets and programs
+	$(RACE_QUICK) $(or $(PKG),$(RACED_SECOND))
 
 ##@ Tests on other platforms
 .PHONY: test-portable test-windows test-32 test-32-quick test-arm64 test-arm64-quick

@@ -1,24 +1,14 @@
-# The manual as a web site. `make site` builds it in bin/site.
+# The settings of the web site, for Zensical. `make site` builds it in bin/site, from the copy of the manual to which
+# .ci/site_pages.py has added the navigation.
 site_name: Ledger
 site_description: The manual of Ledger, a journal engine for orders and fills
-site_dir: bin/site
 use_directory_urls: false # the site then works below any path, and on any file server
 
-# The hooks take the navigation from docs/README.md, and add the files outside docs that pages link to.
-hooks:
-  - .ci/site_hooks.py
-not_in_nav: |
-  /adr/0*.md
-
-strict: true
 validation:
-  omitted_files: warn
-  absolute_links: warn
-  unrecognized_links: warn
-  anchors: warn
+  invalid_links: true
+  invalid_link_anchors: true
 
 theme:
-  name: material
   font: false # the theme would load its fonts from Google
   features:
     - content.code.copy
