@@ -121,6 +121,8 @@ func TestFrozenCoverEveryFormat(t *testing.T) {
 		"6968b905": {"keys.json 1", "keys in a bucket", "level 13", "tuesday.json 3", "dictionary.json 2"},
 		"1c7f03e6": {"keys.json 2", "key run 1", "keys in a bucket", "level 14", "tuesday.json 4", "dictionary marker",
 			"inferred mapping"},
+		"14d280ed": {"schemas.json 3", "level 15", "tier origin", "removal mark", "removal in a bucket",
+			".contents.json 1"},
 	} {
 		for _, format := range want {
 			if !have[commit+" "+format] {
@@ -135,6 +137,9 @@ var magics = map[string]string{"OXLS": "segment", "OXLJ": "journal", "OXLC": "cu
 
 // formats names the formats of a file by docs/spec/format.md, without the engine's decoders.
 func formats(t *testing.T, name string, b []byte) []string {
+	if strings.HasPrefix(path.Base(name), ".removed-") { // an empty file
+		return []string{"removal mark"}
+	}
 	if len(b) < 8 {
 		return nil
 	}
@@ -237,6 +242,10 @@ func markedFormat(name string, b []byte) string {
 		return "erased object"
 	case strings.HasSuffix(name, "/tier/location"):
 		return "tier location"
+	case strings.HasSuffix(name, "/tier/origin"):
+		return "tier origin"
+	case strings.HasPrefix(name, "bucket/removed/"):
+		return "removal in a bucket"
 	case strings.HasSuffix(name, "/index/settings.json"):
 		return "index settings"
 	case strings.HasSuffix(name, "/evidence/summary"): // TestFrozenSummary checks the version, which is only signed

@@ -27,3 +27,17 @@ func TestFrozenInferredMapping(t *testing.T) {
 	p.run("import fills second.csv")
 	p.expectTable("dump fills", "sym,px,qty\nACME,10.25,7\nBOLT,11.5,3\n")
 }
+
+// O1 expired with a fill (bit 27 of flags), O3 is done for the day (29), and a correction filled O5 (28). The ref has the
+// LeavesQty of O2 and O4, but that of O6 was too long for it (30).
+func TestFrozenOrderTotals(t *testing.T) {
+	longtest.Sequential(t)
+	p := unpack(t, "14d280ed-totals")
+	p.run("import executions first.fix")
+	p.expectTable("dump executions --where flags>=134217728||ref!=\"\" --amendments ignore", "flags,ref\n134217728,\n"+
+		"0,CumQty: 60 151=0 38=100\n536870912,\n0,CumQty: 20 151=50 38=100\n268435712,E10\n"+
+		"1073741824,CumQty: 4000000000.12345678\n")
+	p.expectTable("orders executions", "client,filled,status\nO1,40,expired\nO2,60,filled\nO3,10,partial\n"+
+		"O4,20,partial\nO5,50,filled\nO6,4000000000.12345678,partial\n")
+	p.expectTable(`orders executions --where client=="O4"`, "open\n50\n")
+}

@@ -120,6 +120,26 @@ func (p program) observeFeatures(root, keys string, f facts) {
 			{line: "query ROOT/charged --select count() --where qty=100", detail: values},
 		})
 	}
+	if atLeast("14d280ed") {
+		p.observeMeanings(root, f)
+	}
+}
+
+// observeMeanings uses a stream with its own sides and a null, and one with the states of orders.
+func (p program) observeMeanings(root string, f facts) {
+	p.run("create " + root + "/coded --field sym:u16 --field paid:i64:2 --field qty:i32 --field way:i8" +
+		" --role price=paid --values way:{1=buy,-1=sell} --null paid=min --holds fills")
+	p.pipe("ts,sym,paid,qty,way\n1s,AAA,10,100,buy\n2s,AAA,12,30,-1\n3s,AAA,,0,1\n", "append --learn sym "+root+"/coded", 0)
+	p.run("create " + root + "/states --field order:u64 --field qty:i32 --field filled:i32 --field status:u8" +
+		" --values status:{1=open,2=filled}")
+	p.pipe("ts,order,qty,filled,status\n1s,1,10,0,1\n2s,2,20,5,1\n3s,1,10,10,2\n", "append "+root+"/states", 0)
+	f.addListings(p, root, []listing{
+		{line: "dump ROOT/coded", detail: values},
+		{line: "stat ROOT/coded"},
+		{line: "positions ROOT/coded", detail: values},
+		{line: "query ROOT/coded --select count(),avg(paid) --where way==buy", detail: values},
+		{line: "orders ROOT/states --open", detail: values},
+	})
 }
 
 // keygen returns the path of a new key pair without its extension.
@@ -203,6 +223,10 @@ func (p program) observeClients(s server, keys string) facts {
 	if atLeast("1c7f03e6") {
 		printed += p.sibling("service").run(url + " 1c7f03e6")
 		scripts = append(scripts, "statements.py")
+	}
+	if atLeast("14d280ed") {
+		printed += p.sibling("service").run(url + " 14d280ed")
+		scripts = append(scripts, "meanings.py")
 	}
 	printed += p.python(s.wire, scripts...)
 	for line := range strings.Lines(printed) {

@@ -420,6 +420,46 @@ inferred() { # the flag is remembered with the mapping
 	printf '%s\n' time,ticker,side,price,quantity,lots 2026-10-13T15:00:00Z,ACME,buy,10.25,700,7 >first.csv
 	ctl import fills first.csv --map qty=lots
 }
+coded() { # DIRECTORY; 1 is a purchase, and the last fill has no price
+	ctl create "$1" --capacity 2 --field ticker:u16 --field paid:i64:2 --field size:i32 --field way:i8 \
+		--role price=paid --values 'way:{1=buy,-1=sell}' --null paid=min --holds fills
+	printf '%s\n' ts,ticker,paid,size,way 1s,ACME,10,100,1 2s,ACME,12,30,-1 3s,ACME,,0,1 | ctl append "$1" --learn ticker
+}
+meanings() { # node/late follows the checkpoint in the Raft log
+	coded data/trades
+	ctl backup data/trades node/trades
+	mkdir bucket
+	ctl tier set data/trades "file://$PWD/bucket"
+	program tail data/trades
+
+	local -x LEDGER_TOKEN_FILE=$work/token
+	(umask 077 && echo a-token-that-protects-only-this-store >"$LEDGER_TOKEN_FILE")
+	ctl cluster create node --node 127.0.0.1:24001
+	"$source/ctl" serve node --node 127.0.0.1:24001 --wire 127.0.0.1:24002 --http none \
+		--token-file "$LEDGER_TOKEN_FILE" &
+	timeout 60 sh -c "until '$source/ctl' ls ledger://127.0.0.1:24002; do sleep 1; done" >/dev/null 2>&1
+	coded ledger://127.0.0.1:24002/late
+	kill -KILL $!
+	wait $! || true
+}
+removals() { # "removed" was removed, and "reused" was removed and created again with one record
+	mkdir bucket
+	for name in kept removed reused; do
+		fill data/$name
+		ctl tier set data/$name "file://$PWD/bucket"
+		program tail data/$name
+	done
+	ctl backup data backup
+	ctl rm data/removed --yes
+	ctl rm data/reused --yes
+	create data/reused
+	records | sed -n 1,2p | ctl append data/reused
+	ctl backup data backup
+}
+totals() {
+	cp "$here"/../fix/totals/* .
+	ctl import executions first.fix
+}
 
 freeze() { # COMMIT FUNCTION ARGUMENT...
 	commit=$1 source=$work/$1 archive=$here/../stores/$1-$2.tar.gz
@@ -497,3 +537,7 @@ freeze 1c7f03e6 symbols
 freeze 1c7f03e6 zones
 freeze 1c7f03e6 states
 freeze 1c7f03e6 inferred
+freeze 14d280ed streams
+freeze 14d280ed meanings
+freeze 14d280ed removals
+freeze 14d280ed totals

@@ -1,0 +1,41 @@
+//go:build unix
+
+package compat
+
+import (
+	"testing"
+
+	"example.com/ledger/internal/testkit/longtest"
+	"example.com/ledger/internal/testkit/ports"
+)
+
+// expectMeanings checks a stream in which 1 is a purchase, -1 is a sale, and the last fill has no price.
+func (p program) expectMeanings(location string) {
+	p.t.Helper()
+	p.expectTable("dump "+location, "paid,way\n10,1\n12,-1\n,1\n")
+	p.expectTable("positions "+location, "sym,quantity,realised\nACME,70,60\n")
+	p.pipe("ts,ticker,paid,size,way\n4s,ACME,13,20,sell\n", "append "+location, 0)
+	p.expectTable("positions "+location, "sym,quantity,realised\nACME,50,120\n")
+}
+
+func TestFrozenMeanings(t *testing.T) {
+	longtest.SlowSequential(t)
+	p := unpack(t, "14d280ed-meanings")
+	p.run("tier restore file://$PWD/bucket restored")
+	for _, dir := range []string{"data/trades", "restored/trades"} {
+		p.run("tier set " + dir + " file://$PWD/bucket") // the stored URL is an absolute path
+		p.expectMeanings(dir)
+		p.run("verify " + dir)
+	}
+}
+
+func TestFrozenLevel15(t *testing.T) {
+	longtest.SlowSequential(t)
+	p := unpack(t, "14d280ed-meanings")
+	p.remove("node/late") // the Raft log alone must restore it, with its meanings
+	s := p.serve("node --node " + ports.Reserve(t))
+	p.expectMeanings("ledger://" + s.wire + "/trades")
+	p.expectMeanings("ledger://" + s.wire + "/late")
+	s.stop()
+	p.run("verify node/trades node/late")
+}
