@@ -28,7 +28,7 @@ const (
 	writerUnknown  presence = iota // the system does not tell
 	writerMarked                   // it is alive, and its end will show
 	writerUnmarked                 // there is no mark, but a writer of release 8 or earlier sets none
-	writerLocking                  // it is alive, and has the directory's lock but no mark
+	writerActive                   // it has no mark, but has changed the stream during the scan
 	writerGone
 )
 
@@ -70,23 +70,6 @@ func (r *Reader) findMark(state cursorState) presence {
 	return writerUnmarked
 }
 
-// findLock looks for a writer that sets no mark, among the system's locks. That takes milliseconds, and shows
-// no writer outside this container.
-func (r *Reader) findLock(state cursorState) presence {
-	if now, _ := r.pollCursors(); now != state {
-		return writerLocking
-	}
-	locked, certain := disk.Locked(r.fsys, r.dir)
-	sinceBoot := state.boot != [16]byte{} && state.boot == disk.BootID(r.fsys)
-	switch {
-	case locked:
-		return writerLocking
-	case sinceBoot && !certain:
-		return writerUnknown
-	}
-	return writerGone
-}
-
 // scanAsRecovered is scanSteadily, after the page was found in state. Without a writer, the result describes the
 // stream as recovery will leave it.
 func (r *Reader) scanAsRecovered(state cursorState, valid bool) (d *dirState, damaged bool, err error) {
@@ -102,22 +85,22 @@ func (r *Reader) scanAsRecovered(state cursorState, valid bool) (d *dirState, da
 	}
 	mayBeGone := found == writerUnmarked || found == writerUnknown
 	if mayBeGone && (d.hasLosses() || r.hasUnconfirmed(d)) {
-		if found == writerUnmarked {
-			found = r.findLock(state)
+		stop := d.plan.Stop
+		d, damaged, err = r.scanSteadily()
+		if err != nil {
+			return nil, false, err
 		}
-		if found != writerLocking {
-			stop := d.plan.Stop
-			d, damaged, err = r.scanSteadily()
-			if err != nil {
-				return nil, false, err
-			}
-			if d.plan.Stop != stop { // what looked like a hole was a frame that was being written
-				found = writerLocking
-			}
+		now, _ := r.pollCursors()
+		switch {
+		case now != state, d.plan.Stop != stop: // what looked like a hole was a frame that was being written
+			found = writerActive
+		case found == writerUnmarked:
+			// Or it is waiting for its sync. That is harmless: every recovery keeps what confirm finds on the device.
+			found = writerGone
 		}
 	}
 	if now, _ := r.pollCursors(); !now.sameSession(state) {
-		found = writerLocking // the scan may mix the files of two sessions
+		found = writerActive // the scan may mix the files of two sessions
 	}
 	watch.presence = found
 	if found == writerGone && r.hasUnconfirmed(d) {

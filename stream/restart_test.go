@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"os"
 	"path/filepath"
 	"slices"
@@ -218,16 +219,19 @@ func endInNewReader(t *testing.T, fsys disk.FS, dir string) Seq {
 }
 
 func TestReaderLeavesALiveWriterItsBatch(t *testing.T) {
-	for name, change := range map[string]func(*stalledWriter){
-		"with a mark":    func(*stalledWriter) {},
-		"without a mark": (*stalledWriter).dropMark,
-	} {
-		t.Run(name, func(t *testing.T) {
-			w := newStalledWriter(t, change)
-			if end := endInNewReader(t, disk.OS(), w.dir); end != 3 {
-				t.Errorf("the reader ends at %d, want 3", end)
-			}
-		})
+	w := newStalledWriter(t, func(*stalledWriter) {})
+	if end := endInNewReader(t, disk.OS(), w.dir); end != 3 {
+		t.Errorf("the reader ends at %d, want 3", end)
+	}
+}
+
+// A reader cannot tell a writer without a mark from a dead one. It shows the batch once it has found it on the device.
+func TestReaderConfirmsBesideAWriterWithoutAMark(t *testing.T) {
+	w := newStalledWriter(t, (*stalledWriter).dropMark)
+	r := must[*Reader](t)(OpenReader(w.dir))
+	defer func() { noError(t, r.Close()) }()
+	if end := endOf(t, r); end != 5 {
+		t.Errorf("the reader ends at %d, want 5", end)
 	}
 }
 
@@ -272,12 +276,11 @@ func TestReaderAfterAWriterWithoutAMark(t *testing.T) {
 	w := newStalledWriter(t, (*stalledWriter).dropMark)
 	crashed := filepath.Join(t.TempDir(), "crashed")
 	noError(t, os.CopyFS(crashed, os.DirFS(w.dir)))
-	want := Seq(5)
-	if _, certain := disk.Locked(disk.OS(), crashed); !certain {
-		want = 3 // the writer may be in another container
-	}
-	if end := endInNewReader(t, disk.OS(), crashed); end != want {
-		t.Errorf("the reader ends at %d, want %d", end, want)
+	// No lock proves a writer: that of a directory on another volume can have the same inode number.
+	lock := must[io.Closer](t)(disk.OS().Lock(crashed))
+	defer func() { noError(t, lock.Close()) }()
+	if end := endInNewReader(t, disk.OS(), crashed); end != 5 {
+		t.Errorf("the reader ends at %d, want 5", end)
 	}
 }
 

@@ -49,31 +49,3 @@ func Holder(dir string) (pid int, program string) {
 	}
 	return 0, ""
 }
-
-// firstPIDNamespace is the namespace of a process that is in no container.
-const firstPIDNamespace = "pid:[4026531836]"
-
-// Locked reports whether a process holds the lock of a directory, without taking it. The answer is not certain in a
-// container, which sees only the locks of its own processes.
-func Locked(fsys FS, dir string) (locked, certain bool) {
-	if !IsOS(fsys) {
-		return false, false
-	}
-	info, err := os.Stat(dir)
-	if err != nil {
-		return false, false
-	}
-	locks, err := os.ReadFile("/proc/locks")
-	if err != nil {
-		return false, false
-	}
-	// The device is not compared: on btrfs and overlays, the list names another one than stat does.
-	place := fmt.Sprintf(":%d ", inode(info))
-	for line := range strings.Lines(string(locks)) {
-		if strings.Contains(line, " FLOCK ") && strings.Contains(line, place) {
-			return true, true
-		}
-	}
-	namespace, _ := os.Readlink("/proc/self/ns/pid") // without it the answer is not certain
-	return false, namespace == firstPIDNamespace
-}

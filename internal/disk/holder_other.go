@@ -5,6 +5,3 @@ package disk
 // Holder returns the process that holds the lock of a directory: this system doesn't
 // tell, so pid is 0.
 func Holder(string) (pid int, program string) { return 0, "" }
-
-// Locked reports whether a process holds the lock of a directory: this system doesn't tell.
-func Locked(FS, string) (locked, certain bool) { return false, false }

@@ -69,10 +69,31 @@ func (f *osFile) Confirm(want []byte) error {
 		if _, err := unix.FcntlInt(fd, unix.F_SETFL, flags|unix.O_DIRECT); err != nil {
 			return errors.Join(errors.ErrUnsupported, err)
 		}
-		err = compare(int(fd), want)
+		if readsCache(int(fd), system == unix.EXT4_SUPER_MAGIC) {
+			err = errors.ErrUnsupported
+		} else {
+			err = compare(int(fd), want)
+		}
 		_, restoreErr := unix.FcntlInt(fd, unix.F_SETFL, flags)
 		return cmp.Or(err, restoreErr)
 	})
+}
+
+// readsCache reports whether a description with O_DIRECT still reads the page cache, as on ext4 with encryption or
+// data=journal.
+func readsCache(fd int, ext4 bool) bool {
+	var stat unix.Statx_t
+	err := unix.Statx(fd, "", unix.AT_EMPTY_PATH, unix.STATX_DIOALIGN, &stat)
+	if err == nil && stat.Mask&unix.STATX_DIOALIGN != 0 {
+		return stat.Dio_offset_align == 0
+	}
+	if !ext4 { // others, such as btrfs and NFS, have direct I/O and accept the read below
+		return false
+	}
+	// Before Linux 6.1 only a trial tells: direct I/O refuses a read that is not aligned.
+	var probe [1]byte
+	_, err = unix.Pread(fd, probe[:], 1)
+	return err == nil
 }
 
 // compare returns ErrNotStored unless the file begins with want. Its reads are aligned as O_DIRECT requires.
