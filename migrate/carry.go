@@ -246,7 +246,11 @@ func readConsumers(fsys disk.FS, dir string) (out []metafile.Consumer, err error
 		if err != nil {
 			return nil, err
 		}
-		out = append(out, c)
+		drops, err := readDrops(fsys, dir) // after the consumer, so that it has its lineage
+		if err != nil {
+			return nil, err
+		}
+		out = append(out, c.After(drops.Lineages))
 	}
 	return out, err
 }
@@ -272,7 +276,8 @@ func (m *migration) writeConsumers(list []metafile.Consumer, end uint64) error {
 		return err
 	}
 	for _, c := range list {
-		c.ID, c.Position = m.meta.ID, min(c.Position, end)
+		c = c.UpTo(end)
+		c.ID = m.meta.ID
 		if err := disk.CheckSpelling(m.fsys, filepath.Join(folder, c.Name+consumerSuffix)); err != nil {
 			return fmt.Errorf("%w: %w", stream.ErrConsumerName, err)
 		}

@@ -197,6 +197,9 @@ func tiered(d metafile.Drop) bool { return strings.HasPrefix(d.Reason, metafile.
 
 // makeDir makes the destination; its parent must be there.
 func makeDir(fsys disk.FS, dir string) error {
+	if err := stream.Internal(access.Key{}).CheckRestored(fsys, dir); err != nil {
+		return err
+	}
 	if err := fsys.Mkdir(dir); err != nil && !errors.Is(err, fs.ErrExist) {
 		return err
 	}

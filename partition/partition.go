@@ -130,6 +130,10 @@ func createClosed(dir string, o Options) error {
 	if err := CheckCompaction(o.Compaction, set.Key); err != nil {
 		return err
 	}
+	// Each partition checks this too, but only once the set has its settings.
+	if err := stream.Internal(access.Key{}).CheckRestored(disk.OS(), dir); err != nil {
+		return fmt.Errorf("ledger: create %s: %w", dir, err)
+	}
 	if err := makeDir(dir); err != nil {
 		return fmt.Errorf("ledger: create %s: %w", dir, err)
 	}

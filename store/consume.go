@@ -9,6 +9,7 @@ import (
 	"slices"
 	"time"
 
+	"example.com/ledger/internal/metafile"
 	"example.com/ledger/internal/reading/follow"
 	"example.com/ledger/report"
 	"example.com/ledger/stream"
@@ -330,10 +331,12 @@ func (c *consumption) commit(ctx context.Context, cursor Cursor) (err error) {
 	ctx, cancel := follow.Grace(ctx, commitGrace)
 	defer cancel()
 	for i, span := range cursor {
-		switch old := c.committed[i].Next; {
+		old := c.committed[i].Next
+		toldOfLoss := metafile.Marked(old.Lineage) && !metafile.Marked(span.Next.Lineage)
+		switch {
 		case span.Next.Seq > old.Seq:
 			err = c.consumers[i].Commit(ctx, span.Next)
-		case span.Next.Seq < old.Seq: // rewound
+		case span.Next.Seq < old.Seq, toldOfLoss: // rewound
 			err = c.consumers[i].Reset(ctx, span.Next.Seq)
 			c.guards[i].reset()
 		}

@@ -105,7 +105,7 @@ func (s *Stream) awaitConsumersLocked() error {
 // slowest returns the position and the name of the consumer that has most to read; ok is
 // false where there is none. With readers, the holds of replays do not count.
 func (s *Stream) slowest(readers bool) (position uint64, name string, ok bool, err error) {
-	cs, err := consumers(s.fsys, s.dir, s.id, s.published.Load())
+	cs, err := s.listConsumers()
 	if readers {
 		cs = withoutReplayHolds(cs)
 	}

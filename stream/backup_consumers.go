@@ -69,8 +69,7 @@ func (b *backup) consumers(list []metafile.Consumer, end uint64) error {
 		}
 	}
 	for _, c := range list {
-		c.Position = min(c.Position, end) // one may be ahead of what is there
-		content, err := c.Encode()
+		content, err := c.UpTo(end).Encode()
 		if err != nil {
 			return err
 		}

@@ -38,6 +38,9 @@ func (s *Stream) Close() error {
 		s.ticks.done.Go(func() { indexTime -= s.finishIndex(indexTime) })
 	}
 	err := s.settleLocked()
+	if err == nil {
+		s.showClosed()
+	}
 	s.settled = true
 	s.stopWork()
 	s.mu.Unlock()
@@ -140,7 +143,7 @@ func (s *Stream) resetPage() {
 	s.hidePage(err)
 }
 
-// markPage lets readers tell this writer from one that has died. Without the mark they look for its lock.
+// markPage lets readers tell this writer from one that has died. Without the mark they confirm its last records.
 func (s *Stream) markPage() {
 	f, err := s.fsys.Open(filepath.Join(s.dir, metafile.CursorFile))
 	if err != nil {
@@ -181,6 +184,7 @@ func (s *Stream) usePage(page disk.Mapping) error {
 		// First, because a reader that sees the new generation does not read the list again.
 		copy(page.Bytes()[metafile.SessionsAt:], s.sessions.Encode())
 		s.sessionMark().Put(page.Bytes())
+		atomic.StoreUint64(pageWord(page, metafile.CloserAt), 0)
 		atomic.StoreUint64(pageWord(page, metafile.PublishedAt), s.published.Load())
 		if s.pageMark != nil {
 			atomic.StoreUint64(pageWord(page, metafile.MarkerAt), s.session)

@@ -97,7 +97,7 @@ func (s *Stream) compact(ctx context.Context, onlyIfDue bool) (report CompactRep
 
 // heldFrom returns the first sequence number that a consumer holds, and its name.
 func (s *Stream) heldFrom() (from uint64, name string, err error) {
-	list, err := consumers(s.fsys, s.dir, s.id, s.published.Load())
+	list, err := s.listConsumers()
 	from, name, ok := held(list)
 	if !ok {
 		from = seqEnd

@@ -216,11 +216,7 @@ func consume(ctx context.Context, from follower, name string, o ConsumeOptions, 
 // each yields batches from the consumer's position on, and commits them. The error is that
 // of a commit, which nobody has heard of.
 func (c *Consumer) each(ctx context.Context, from follower, shared bool, yield func(Batch, error) bool) error {
-	p, rewound := c.resume()
-	if rewound != nil && !yield(Batch{}, rewound) {
-		return nil
-	}
-	for b, err := range from.Resume(ctx, p) {
+	for b, err := range from.Resume(ctx, c.Position()) {
 		if err == nil {
 			if err := c.commitHorizon(b.horizon); err != nil {
 				return err
@@ -287,17 +283,6 @@ func (c *Consumer) begin(ctx context.Context, from follower, at Start) error {
 		return err
 	}
 	return c.reset(true, p)
-}
-
-// resume returns where the consumer goes on, and the rewinding that it hasn't heard of.
-func (c *Consumer) resume() (p Position, rewound error) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	p = positionOf(c.c)
-	if c.c.RewoundFrom > 0 {
-		return p, &RewoundError{From: Seq(c.c.RewoundFrom), To: p.Seq}
-	}
-	return p, nil
 }
 
 // lockSuffix is that of the directory, next to a consumer's file, whose lock is the name's.

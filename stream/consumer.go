@@ -22,9 +22,9 @@ import (
 // seconds is ErrLocked. Methods may be called from any number of goroutines.
 //
 // On a Sealed or Os stream readers see records that a power loss may take, and
-// others get their numbers then. The next Open takes a consumer that is ahead of
-// what survived back to the end, so that it reads those too. One that must not
-// act on what may be lost stays below Cursors().Durable.
+// others get their numbers then. From the next Open on, the position of a consumer that
+// has committed some is that of the first lost record, and Resume reports the loss, until
+// the next commit. One that must not act on what may be lost stays below Cursors().Durable.
 type Consumer struct {
 	fsys disk.FS
 	dir  string
@@ -88,6 +88,10 @@ func openConsumerOn(fsys disk.FS, dir, name string) (*Consumer, error) {
 	if err != nil {
 		return nil, err
 	}
+	if c.known {
+		drops, _ := readDrops(fsys, dir, info.ID) // reads and commits report a failure
+		c.c = c.c.After(drops.Lineages)
+	}
 	return c, nil
 }
 
@@ -126,7 +130,8 @@ func (c *Consumer) Position() Position {
 
 func positionOf(m metafile.Consumer) Position {
 	id, _ := metafile.ParseID(m.ID) // it was formatted from one
-	return Position{Stream: id, Lineage: m.Lineage, Seq: Seq(m.Position)}.withHorizon(Seq(m.Horizon))
+	lost := max(m.RewoundFrom, m.Position) - m.Position
+	return Position{Stream: id, Lineage: metafile.Mark(m.Lineage, lost), Seq: Seq(m.Position)}.withHorizon(Seq(m.Horizon))
 }
 
 // Held is the number of records that retention keeps for the consumer at most; 0
@@ -242,7 +247,7 @@ func (c *Consumer) change(again bool, f edit) error {
 	defer turn.Close()
 	m, now := c.c, c.c
 	if read, err := readConsumer(c.fsys, c.path(m.Name)); err == nil && read.ID == c.id {
-		now = read
+		now = read.After(lineages)
 	} else if _, changed := c.lineages(); changed != nil { // while it waited for the lock
 		return fmt.Errorf("ledger: consumer %s: %w", m.Name, changed)
 	} else if errors.Is(err, fs.ErrNotExist) {
@@ -360,7 +365,8 @@ func removeConsumer(fsys disk.FS, dir, name string) error {
 
 // consumers reads all consumers of a stream, by name. next is the stream's end.
 // Those that can't be read are left out, and the error is theirs.
-func consumers(fsys disk.FS, dir string, id [16]byte, next uint64) (out []ConsumerInfo, err error) {
+func consumers(fsys disk.FS, dir string, id [16]byte, next uint64,
+	lineages []metafile.Lineage) (out []ConsumerInfo, err error) {
 	folder := filepath.Join(dir, metafile.Consumers)
 	entries, err := fsys.ReadDir(folder)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -381,6 +387,7 @@ func consumers(fsys disk.FS, dir string, id [16]byte, next uint64) (out []Consum
 			err = checkConsumer(path, m, metafile.FormatID(id), name)
 		}
 		if err == nil {
+			m = m.After(lineages)
 			out = append(out, ConsumerInfo{Name: m.Name, Position: positionOf(m),
 				Lag: next - min(next, m.Position), Hold: m.Hold, At: m.At})
 		} else if !errors.Is(err, fs.ErrNotExist) {
@@ -398,35 +405,9 @@ func checkConsumer(path string, m metafile.Consumer, id, name string) error {
 	return nil
 }
 
-// rewindConsumers takes consumers that are beyond the stream's end back to it: a
-// power loss took records that they had committed, and others will get the same
-// numbers. Those that can't be read are an error for whoever opens them.
-func (s *Stream) rewindConsumers() error {
-	cs, _ := consumers(s.fsys, s.dir, s.id, s.appended)
-	for _, i := range cs {
-		if uint64(i.Position.Seq) <= s.appended {
-			continue
-		}
-		c, err := openConsumerOn(s.fsys, s.dir, i.Name)
-		if err == nil {
-			err = c.rewind(s.appended)
-		}
-		if err != nil {
-			return err
-		}
-		s.emit(Event{Kind: EventRewound, From: Seq(s.appended), To: i.Position.Seq,
-			Err: fmt.Errorf("consumer %s was ahead of the end of the stream", i.Name)})
-	}
-	return nil
-}
-
-// rewind takes the consumer back to the stream's end, and notes where it was.
-func (c *Consumer) rewind(end uint64) error {
-	return c.change(false, func(m *metafile.Consumer, _ metafile.Consumer, ls []metafile.Lineage) error {
-		m.RewoundFrom = max(m.RewoundFrom, m.Position)
-		m.Position, m.At, m.Lineage = end, time.Now().UTC(), metafile.Current(ls)
-		return nil
-	})
+// listConsumers is consumers for the writer, without a snapshot.
+func (s *Stream) listConsumers() ([]ConsumerInfo, error) {
+	return consumers(s.fsys, s.dir, s.id, s.published.Load(), s.versions.present.Load().lineages)
 }
 
 // Consumers returns where the stream's consumers are, by name. Of those that

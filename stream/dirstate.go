@@ -46,6 +46,8 @@ type dirState struct {
 	plan     *journal.Plan
 	lostUpTo uint64 // a reader has added losses to drops, and ends here
 
+	sessionClosed bool // the page says that its writer has closed the stream
+
 	// current: the page's last writer used it here, since the system started, so no power loss or copy lies between
 	// the page and the files. Only readers ask, and published is 0 unless it holds.
 	current   bool
@@ -235,6 +237,7 @@ func (d *dirState) readCursors(fsys disk.FS) error {
 	d.session = new(metafile.Session) // a power loss may leave a page of zeros
 	if ok && len(b) >= metafile.CursorSize {
 		*d.session = metafile.DecodeSession(b)
+		d.sessionClosed = metafile.Closer(b) == c.Generation
 		d.noteCurrent(fsys, b)
 	}
 	return nil

@@ -45,6 +45,10 @@ func (internalAPI) RemoveReplica(fsys disk.FS, dir string) error {
 	return removeOn(fsys, dir, true)
 }
 
+func (internalAPI) CheckRestored(fsys disk.FS, dir string) error {
+	return checkRestored(fsys, dir)
+}
+
 func (internalAPI) MakeDirs(fsys disk.FS, dir string) error {
 	return makeDirs(fsys, dir)
 }
@@ -54,7 +58,8 @@ func (internalAPI) ProducersUpTo(fsys disk.FS, info Info, end uint64) ([]byte, e
 }
 
 func (internalAPI) Consumers(fsys disk.FS, dir string, id [16]byte, next uint64) ([]ConsumerInfo, error) {
-	return consumers(fsys, dir, id, next)
+	drops, _ := readDrops(fsys, dir, id) // opening the stream reports a failure
+	return consumers(fsys, dir, id, next, drops.Lineages)
 }
 
 func (internalAPI) ConsumerHeard(dir, name string, moves uint64) (*Consumer, error) {

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"path/filepath"
+	"slices"
 
 	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/metafile"
@@ -87,16 +88,34 @@ func (snap *Snapshot) Check(p Position) error {
 	return p.rewound(snap.v.lineages, snap.v.sessions)
 }
 
-// numbersMayRepeat reports whether records may have been read whose numbers the next
-// ones get: after a power loss where appends aren't synced, and where the directory is
-// a copy of the one that was written last. A stream without a record is no exception: a
-// power loss may have taken them all.
+// numbersMayRepeat reports whether records may have been read that the stream no longer has: after a power loss
+// where appends aren't synced, and where the directory is a copy of the one that was written last. A stream without a
+// record is no exception: a power loss may have taken them all.
 func (d *dirState) numbersMayRepeat(fsys disk.FS) bool {
 	if d.isCopy(fsys) {
 		return true
 	}
+	// The log's closing mark may be that of an earlier writer, if none of the last one's records reached the disk.
+	// The page tells them apart, because a writer syncs it before its first append. So an orderly reboot begins no
+	// lineage, and years of them do not displace those that positions name.
+	unsynced := d.info.Durability != Commit
+	if d.plan.Closed && (d.sessionClosed || !unsynced) {
+		return false
+	}
 	boot := disk.BootID(fsys)
-	return d.info.Durability != Commit && !d.plan.Closed && (boot == [16]byte{} || boot != d.session.Boot)
+	mayHaveRebooted := boot == [16]byte{} || boot != d.session.Boot
+	if unsynced && mayHaveRebooted {
+		return true
+	}
+	// A volume can also lose its writes while the system keeps running.
+	return len(d.losses()) > 0 || len(d.consumersBeyond(fsys, d.plan.Next)) > 0
+}
+
+// consumersBeyond returns the consumers that have committed the record seq. One that cannot be read is an error for
+// whoever opens it.
+func (d *dirState) consumersBeyond(fsys disk.FS, seq uint64) []ConsumerInfo {
+	all, _ := consumers(fsys, d.info.Dir, d.info.ID, d.plan.Next, d.drops.Lineages)
+	return slices.DeleteFunc(all, func(c ConsumerInfo) bool { return uint64(c.Position.Seq) <= seq })
 }
 
 // isCopy reports whether the directory is known to be a copy of the one that was written last.
@@ -114,8 +133,20 @@ func (s *Stream) beginLineage(d *dirState) error {
 	var id [8]byte
 	_, _ = rand.Read(id[:]) // never fails
 	l := metafile.Lineage{ID: binary.LittleEndian.Uint64(id[:]) | 1, From: d.plan.Next, At: s.now().UTC()}
+	// Recovery turns some lost records into a gap. A reader that has passed them would never see it.
+	for _, lost := range d.losses() {
+		l.From = min(l.From, lost.From)
+	}
+	rewound := d.consumersBeyond(s.fsys, l.From)
 	d.drops = d.drops.Begin(l)
-	return saveDrops(s.fsys, s.dir, d.drops)
+	if err := saveDrops(s.fsys, s.dir, d.drops); err != nil {
+		return err
+	}
+	for _, c := range rewound {
+		s.emit(Event{Kind: EventRewound, From: Seq(l.From), To: c.Position.Seq,
+			Err: fmt.Errorf("consumer %s has committed records that the stream has lost", c.Name)})
+	}
+	return nil
 }
 
 // sessionMark is what the cursors page has of this session.

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/metafile"
 )
 
 // TestRewound: after a power loss the numbers of records that weren't on disk are given
@@ -164,4 +165,89 @@ func TestTailRestored(t *testing.T) {
 			}
 		})
 	}
+}
+
+// The log's closing mark is still that of the first run.
+func TestPowerCutAfterACleanStop(t *testing.T) {
+	for _, mode := range []Durability{Sealed, Os} {
+		d, s := onSim(t, mode, 16)
+		put(t, s, 4)
+		noError(t, s.Close())
+		s = must[*Stream](t)(OpenOn(d.FS(), "/s", OpenOptions{}))
+		put(t, s, 3)
+		noError(t, must[*Consumer](t)(OpenConsumerOn(d.FS(), "/s", "risk")).Commit(7))
+		cut := d.Cut(func(int) int { return 0 })
+		noError(t, s.Close())
+
+		s = must[*Stream](t)(OpenOn(cut.FS(), "/s", OpenOptions{}))
+		put(t, s, 5)
+		c := must[*Consumer](t)(OpenConsumerOn(cut.FS(), "/s", "risk"))
+		if from, told := resumes(t, s.Resume, c.Position()); from != 4 || told == nil || told.From != 7 {
+			t.Errorf("%v: the consumer continues at %d with %v", mode, from, told)
+		}
+		if listed := must[[]ConsumerInfo](t)(s.Consumers()); listed[0].Lag != 5 { // retention must not pass it
+			t.Errorf("%v: the lag is %d, want 5", mode, listed[0].Lag)
+		}
+		noError(t, c.Commit(5))
+		if from, told := resumes(t, s.Resume, c.Position()); from != 5 || told != nil {
+			t.Errorf("%v: after a commit the consumer continues at %d with %v", mode, from, told)
+		}
+		noError(t, s.Close())
+	}
+}
+
+// A stream remembers only so many lineages, so none may be spent on a reboot that has lost nothing.
+func TestOrderlyRebootsBeginNoLineage(t *testing.T) {
+	d, s := onSim(t, Sealed, 16)
+	for boot := range byte(6) {
+		if boot%2 == 0 {
+			put(t, s, 1)
+		}
+		noError(t, s.Close())
+		d = d.Cut(func(versions int) int { return versions - 1 })
+		d.SetBootID([16]byte{1, boot})
+		s = must[*Stream](t)(OpenOn(d.FS(), "/s", OpenOptions{}))
+	}
+	if s.Lineage() != 0 {
+		t.Error("an orderly reboot has begun a lineage")
+	}
+	noError(t, s.Close())
+}
+
+// A volume that is detached loses its writes, and the boot ID stays.
+func TestConsumerRevealsALossWithoutAReboot(t *testing.T) {
+	d, s := onSim(t, Sealed, 16)
+	noError(t, s.Close())
+	d.SetBootID([16]byte{1})
+	s = must[*Stream](t)(OpenOn(d.FS(), "/s", OpenOptions{}))
+	put(t, s, 3)
+	noError(t, must[*Consumer](t)(OpenConsumerOn(d.FS(), "/s", "risk")).Commit(3))
+	cut := d.Cut(func(int) int { return 0 })
+	cut.SetBootID([16]byte{1})
+	noError(t, s.Close())
+
+	s = must[*Stream](t)(OpenOn(cut.FS(), "/s", OpenOptions{}))
+	put(t, s, 5)
+	at := must[*Consumer](t)(OpenConsumerOn(cut.FS(), "/s", "risk")).Position()
+	if from, told := resumes(t, s.Resume, at); from != 0 || told == nil {
+		t.Errorf("the consumer continues at %d with %v", from, told)
+	}
+	noError(t, s.Close())
+}
+
+// Release 9 moved such a consumer during recovery, and noted where it had been.
+func TestConsumerThatWasMovedIsTold(t *testing.T) {
+	d, _ := onSim(t, Sealed, 16)
+	s := must[*Stream](t)(OpenOn(d.Cut(func(int) int { return 0 }).FS(), "/s", OpenOptions{}))
+	put(t, s, 8)
+	c := must[*Consumer](t)(OpenConsumerOn(s.fsys, "/s", "risk"))
+	noError(t, c.change(false, func(m *metafile.Consumer, _ metafile.Consumer, _ []metafile.Lineage) error {
+		m.Position, m.RewoundFrom, m.Lineage = 4, 10, s.Lineage()
+		return nil
+	}))
+	at := must[*Consumer](t)(OpenConsumerOn(s.fsys, "/s", "risk")).Position()
+	if _, told := resumes(t, s.Resume, at); told == nil || *told != (RewoundError{From: 10, To: 4}) {
+		t.Errorf("the consumer is told %v", told)
+	}
+	noError(t, s.Close())
 }

@@ -12,6 +12,7 @@ import (
 	"sync"
 
 	"example.com/ledger/internal/disk"
+	backupcontents "example.com/ledger/internal/format/contents"
 	"example.com/ledger/internal/format/journal"
 	"example.com/ledger/internal/format/streamdir"
 	"example.com/ledger/internal/metafile"
@@ -29,6 +30,9 @@ func createOn(fsys disk.FS, dir string, o Options) (*Stream, error) {
 	o = o.withDefaults()
 	if err := o.validate(); err != nil {
 		return nil, err
+	}
+	if err := checkRestored(fsys, dir); err != nil {
+		return nil, fmt.Errorf("ledger: create %s: %w", dir, err)
 	}
 	if err := makeDirs(fsys, filepath.Clean(dir)); err != nil {
 		return nil, fmt.Errorf("ledger: create %s: %w", dir, err)
@@ -50,6 +54,19 @@ func createOn(fsys disk.FS, dir string, o Options) (*Stream, error) {
 		RoomWait: o.RoomWait, Logger: o.Logger,
 		OnEvent: o.OnEvent, OnSync: o.OnSync, Now: o.Now, Control: o.Control, Tier: o.Tier,
 		Evidence: o.Evidence, replica: o.replica != nil})
+}
+
+// checkRestored refuses a writer in a store whose restore is unfinished. It would start on a part of the streams, and
+// keep the restore from replacing the one that it has opened. The restore's own streams lie deeper, and pass.
+func checkRestored(fsys disk.FS, dir string) error {
+	if !disk.IsOS(fsys) {
+		return nil
+	}
+	store := filepath.Join(dir, "..")
+	if _, err := fsys.Stat(filepath.Join(store, metafile.PartitionsFile)); err == nil {
+		store = filepath.Join(store, "..")
+	}
+	return backupcontents.CheckRestored(store)
 }
 
 // makeDirs makes dir and its parents, each on disk in its own parent.
@@ -169,6 +186,9 @@ func Open(dir string, o OpenOptions) (*Stream, error) { return openOn(disk.OS(),
 
 // openOn is Open on another disk, for the tests of this module.
 func openOn(fsys disk.FS, dir string, o OpenOptions) (*Stream, error) {
+	if err := checkRestored(fsys, dir); err != nil {
+		return nil, fmt.Errorf("ledger: open %s: %w", dir, err)
+	}
 	lock, err := disk.LockStream(fsys, dir)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, fmt.Errorf("ledger: open: %w: no directory %s", ErrNotFound, dir)
@@ -258,8 +278,7 @@ func recoverStream(fsys disk.FS, dir string, created bool, o OpenOptions) (*Stre
 	s := newStream(fsys, v.info, o)
 	s.view = handle
 	s.beginSession(v)
-	again := !created && !s.replica && v.numbersMayRepeat(fsys)
-	if again {
+	if !created && !s.replica && v.numbersMayRepeat(fsys) {
 		err = s.beginLineage(v)
 	}
 	if err == nil {
@@ -267,9 +286,6 @@ func recoverStream(fsys disk.FS, dir string, created bool, o OpenOptions) (*Stre
 	}
 	if err == nil {
 		err = s.lowerVersionStarts()
-	}
-	if err == nil && !s.replica && (again || !s.report.Clean) {
-		err = s.rewindConsumers()
 	}
 	if err != nil {
 		s.closeFiles()

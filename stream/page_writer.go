@@ -30,6 +30,15 @@ func (s *engine) showPublished(to uint64) {
 	}
 }
 
+// showClosed notes that the session has ended with all its records on disk. It needs no sync: without the note, the
+// next writer at worst begins a lineage that no reader notices.
+func (s *Stream) showClosed() {
+	_ = disk.Guard(func() error {
+		atomic.StoreUint64(pageWord(s.page, metafile.CloserAt), s.session)
+		return nil
+	})
+}
+
 // ringPage wakes the readers that sleep on a page, if there are any.
 func ringPage(page disk.Mapping) {
 	_ = disk.Guard(func() error { // readers of a page that cannot be written have a timeout

@@ -69,7 +69,7 @@ func (s *Stream) dropReplica(from, to uint64, reason string, tiered bool, at tim
 		return err
 	}
 	s.emit(dropEvent(chosen))
-	readers, _ := consumers(s.fsys, s.dir, s.id, s.published.Load()) // Stats reports those that cannot be read
+	readers, _ := s.listConsumers() // Stats reports those that cannot be read
 	if len(readers) > 0 {
 		s.noteUnread(chosen, readers)
 	}

@@ -150,7 +150,7 @@ func (s *Stream) unheld(chosen []retention.Dropped) ([]retention.Dropped, []Cons
 	if len(chosen) == 0 {
 		return nil, nil, nil
 	}
-	cs, err := consumers(s.fsys, s.dir, s.id, s.published.Load())
+	cs, err := s.listConsumers()
 	if err != nil {
 		return nil, nil, err
 	}

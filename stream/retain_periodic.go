@@ -76,7 +76,7 @@ func (s *Stream) droppable(p retention.Policy) ([]retention.Dropped, error) {
 	if len(chosen) == 0 {
 		return nil, err
 	}
-	readers, err := consumers(s.fsys, s.dir, s.id, s.published.Load())
+	readers, err := s.listConsumers()
 	if err != nil {
 		return nil, err
 	}

@@ -101,15 +101,16 @@ func readSessions(fsys disk.FS, dir string, id [16]byte) metafile.Sessions {
 // rewound returns a *RewoundError if sequence numbers below p were reused.
 func (p Position) rewound(lineages []metafile.Lineage, sessions metafile.Sessions) error {
 	next := uint64(p.Seq)
-	to, reused := metafile.Rewound(lineages, p.Lineage, next)
+	lineage, lost := metafile.Unmark(lineages, p.Lineage)
+	to, reused := metafile.Rewound(lineages, lineage, next)
 	if !reused {
 		to = next
 	}
 	if from, rolledBack := sessions.Rewound(p.Session, to); rolledBack {
 		to = from
 	}
-	if to == next {
+	if to == next && lost == 0 {
 		return nil
 	}
-	return &RewoundError{From: p.Seq, To: Seq(to)}
+	return &RewoundError{From: p.Seq + Seq(lost), To: Seq(to)}
 }

@@ -197,7 +197,7 @@ func (st *Stats) add(n *Snapshot) error {
 
 // consumersOf reads the consumers, for a snapshot whose times are added.
 func (st *Stats) consumersOf(n *Snapshot, fsys disk.FS, dir string, id [16]byte) ([]ConsumerInfo, error) {
-	list, err := consumers(fsys, dir, id, n.end)
+	list, err := consumers(fsys, dir, id, n.end, n.v.lineages)
 	for i := range list {
 		list[i].LagTimePartial = n.unreadableAt(list[i].Position.Seq)
 		if t, ok := n.timeFrom(list[i].Position.Seq); ok {

@@ -8,10 +8,13 @@ type identifier interface {
 }
 
 // BootID names the present run of the system. It is zero where that isn't known, as on
-// any FS but OS.
+// a model disk that was given none.
 func BootID(fsys FS) (id [16]byte) {
 	if i, ok := fsys.(identifier); ok {
 		return i.bootID()
+	}
+	if model, ok := fsys.(interface{ BootID() [16]byte }); ok {
+		return model.BootID()
 	}
 	return id
 }

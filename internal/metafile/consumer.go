@@ -2,6 +2,7 @@ package metafile
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
 	"example.com/ledger/internal/disk"
@@ -26,6 +27,25 @@ type Consumer struct {
 
 	// Horizon is that of stream.Position. It is 0 until the consumer gets records of a compacted stream.
 	Horizon uint64 `json:"horizon,string,omitzero"`
+}
+
+// After returns the consumer as the lineages leave it: if it has committed records that were lost, it is at the first
+// of them. A consumer of an unknown lineage stays, because that proves no loss.
+func (c Consumer) After(ls []Lineage) Consumer {
+	known := c.Lineage == 0 || slices.ContainsFunc(ls, func(l Lineage) bool { return l.ID == c.Lineage })
+	to, reused := Rewound(ls, c.Lineage, c.Position)
+	if known && reused {
+		return c.UpTo(to)
+	}
+	return c
+}
+
+// UpTo returns the consumer of a stream or copy that lacks the records from end on.
+func (c Consumer) UpTo(end uint64) Consumer {
+	if c.Position > end {
+		c.Position, c.RewoundFrom = end, max(c.RewoundFrom, c.Position)
+	}
+	return c
 }
 
 // LowerHorizon returns a consumer's horizon after a commit. A commit never raises it, because the consumer

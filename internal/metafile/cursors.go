@@ -21,7 +21,7 @@ import (
 //	    44    4 reserved    zero
 //	    48    8 marker      the generation of the last writer that marks this file
 //	                        for as long as it lives: see disk.File.Mark
-//	    56    8 reserved    zero
+//	    56    8 closer      the generation, once that writer has closed the stream
 //	    64    8 published   one aligned store, outside the checksum: a hint to
 //	                        other processes, which check frames anyway
 //	    72    8 changes     one aligned store, outside the checksum: how often the
@@ -33,6 +33,7 @@ import (
 const (
 	CursorSize  = 4096
 	MarkerAt    = 48
+	CloserAt    = 56
 	PublishedAt = 64
 	ChangesAt   = 72
 	RingerAt    = 112
@@ -102,3 +103,6 @@ func Ringer(b []byte) uint64 { return binary.LittleEndian.Uint64(b[RingerAt:]) }
 
 // Marker reads from the page b the generation of the last writer that marks the page's file.
 func Marker(b []byte) uint64 { return binary.LittleEndian.Uint64(b[MarkerAt:]) }
+
+// Closer reads from the page b the generation of the last writer that has noted there that it closed the stream.
+func Closer(b []byte) uint64 { return binary.LittleEndian.Uint64(b[CloserAt:]) }

@@ -67,6 +67,38 @@ func Rewound(ls []Lineage, id, next uint64) (to uint64, ok bool) {
 	return to, to < next
 }
 
+// A consumer that has committed lost records continues at the first of them, so a program that takes only its sequence
+// number skips nothing. Its position still has to fail the check of the lineage, whichever client carries it to the
+// scan. So it names a marked lineage. That is even, unlike every ID but 0: it has the upper half of the ID, and below
+// it twice the number of lost records.
+const (
+	markIDBits  = 0xffffffff << 32
+	markLostMax = 1<<31 - 1
+)
+
+// Mark returns the lineage for the position of a reader of the lineage id that has also read so many lost records.
+func Mark(id, lost uint64) uint64 {
+	if lost == 0 {
+		return id
+	}
+	return id&markIDBits | min(lost, markLostMax)<<1
+}
+
+// Marked reports whether a position's lineage says that its reader has read lost records.
+func Marked(lineage uint64) bool { return lineage&1 == 0 && lineage&^markIDBits != 0 }
+
+// Unmark reverses Mark. An ID that is not among the lineages stays unknown.
+func Unmark(ls []Lineage, lineage uint64) (id, lost uint64) {
+	if !Marked(lineage) {
+		return lineage, 0
+	}
+	id, lost = lineage&markIDBits, lineage&^markIDBits>>1
+	if i := slices.IndexFunc(ls, func(l Lineage) bool { return l.ID&markIDBits == id }); i >= 0 {
+		id = ls[i].ID
+	}
+	return id, lost
+}
+
 // A Session is what the cursors page has of the writer's session outside the checksum.
 type Session struct {
 	Boot    [16]byte // of the system's run; zero where it isn't known

@@ -24,6 +24,13 @@ func Of(f disk.FS) *Disk {
 }
 
 // parts returns the names on the way from the root to path.
+// BootID returns what SetBootID has set.
+func (s fsys) BootID() [16]byte {
+	s.d.mu.Lock()
+	defer s.d.mu.Unlock()
+	return s.d.boot
+}
+
 func parts(path string) []string {
 	path = strings.TrimPrefix(path, filepath.VolumeName(path))
 	path = strings.Trim(slashpath.Clean("/"+filepath.ToSlash(path)), "/")

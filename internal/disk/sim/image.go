@@ -17,7 +17,7 @@ func (d *Disk) Kill() *Disk {
 	defer d.mu.Unlock()
 	d.notice()
 	k := newDisk(d.sector, d.capacity)
-	k.nodes = d.nodes
+	k.nodes, k.boot = d.nodes, d.boot
 	k.root = d.root.twin(make(map[*node]*node))
 	k.count(k.root)
 	return k

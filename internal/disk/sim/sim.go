@@ -70,6 +70,7 @@ type Disk struct {
 	mapped   map[*node]bool // files with mappings
 	used     int64          // bytes of all files
 	capacity int64
+	boot     [16]byte
 	buf      []byte // one sector, for the holder of mu
 }
 
@@ -128,6 +129,13 @@ func (d *Disk) SetCapacity(bytes int64) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.capacity = bytes
+}
+
+// SetBootID names the run of the system, for disk.BootID. Kill keeps it. An image of a power cut has none.
+func (d *Disk) SetBootID(id [16]byte) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.boot = id
 }
 
 // Crash stops the machine: every operation from now on fails with ErrCrashed

@@ -176,13 +176,20 @@ final class Subscription extends Scanner {
     private void store(Connection c, Cursor at, boolean forward) {
         for (int i = 0; i < positions.size(); i++) {
             Position position = positions.get(i);
+            boolean toldOfLoss = at.next(i) == position.next && isMarked(position.lineage)
+                    && !isMarked(at.get(i, Cursor.LINEAGE));
             if (forward && at.next(i) > position.next) {
                 position.run(c, Position.COMMIT, at.next(i), 0);
-            } else if (at.next(i) < position.next) { // the stream was rewound
+            } else if (at.next(i) < position.next || toldOfLoss) { // the stream was rewound
                 position.run(c, Position.RESET, at.next(i), 0);
                 guards.get(i).reset();
             }
         }
+    }
+
+    /** Reports whether a position's lineage says that the consumer has committed records that were lost. */
+    private static boolean isMarked(long lineage) {
+        return lineage != 0 && (lineage & 1) == 0;
     }
 
     /** A former leader still serves the scan, so a reader that was replaced would get its successor's records. */
