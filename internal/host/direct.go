@@ -72,7 +72,7 @@ func Exclusively(s *store.Stream, f func(*stream.Stream) error) error {
 	if d == nil {
 		return fmt.Errorf("%w: %s is not a plain stream in a directory", stream.ErrOption, s.Name())
 	}
-	if err := d.becomeWriter(); err != nil {
+	if err := d.openWriter(); err != nil {
 		return err
 	}
 	d.writing.Lock()

@@ -36,6 +36,8 @@ type held struct {
 	writing sync.RWMutex  // held for reading while a writer is in use
 	writer  io.Closer     // nil until needed
 	closes  atomic.Uint64 // of writer
+
+	checkUnread atomic.Bool // a member may have unread records
 }
 
 // A state is immutable. Adding partitions replaces it.
@@ -55,7 +57,7 @@ func (d *held) open(ctx context.Context, o store.OpenOptions) error {
 	if err := d.Refresh(ctx); err != nil || !o.Write {
 		return err
 	}
-	return d.becomeWriter()
+	return d.openWriter()
 }
 
 func (d *held) members() []*member { return d.state.Load().members }
@@ -152,17 +154,20 @@ func (d *held) keepWriter() error {
 	for {
 		d.writing.RLock()
 		if d.writer != nil {
+			if d.checkUnread.Load() {
+				d.warnOfUnread()
+			}
 			return nil
 		}
 		d.writing.RUnlock()
-		if err := d.openWriter(true); err != nil {
+		if err := d.openWriter(); err != nil {
 			return err
 		}
 	}
 }
 
-// openWriter opens every partition for writing. appends means that no read may come before the first append.
-func (d *held) openWriter(appends bool) error {
+// openWriter opens every partition for writing.
+func (d *held) openWriter() error {
 	d.writing.Lock()
 	defer d.writing.Unlock()
 	if d.life.Err() != nil || d.writer != nil {
@@ -184,9 +189,7 @@ func (d *held) openWriter(appends bool) error {
 		l.writer.Store(writerOf(i))
 		dictionaries.InferStrings(l.info.Dir)
 		d.backend.o.OnRecovery(writerOf(i).Report())
-		if appends {
-			l.warnOfUnread(writerOf(i).Report())
-		}
+		l.findUnread(writerOf(i).Report().NextSeq)
 	}
 	return nil
 }
@@ -214,6 +217,7 @@ func (d *held) closeWriter() error {
 	d.closes.Add(1)
 	for _, l := range d.members() {
 		l.writer.Store(nil)
+		l.wasRead.Store(false) // its reader lacks the program's own appends
 	}
 	return err
 }

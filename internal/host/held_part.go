@@ -32,6 +32,9 @@ type member struct {
 	appending atomic.Pointer[heldPart]
 	reading   atomic.Pointer[versionedView]
 
+	wasRead atomic.Bool                  // by a scan or query
+	unread  atomic.Pointer[stream.Range] // see findUnread
+
 	mu     sync.Mutex
 	reader *stream.Reader // nil until needed
 }

@@ -8,28 +8,46 @@ import (
 	"example.com/ledger/stream"
 )
 
-// This file covers the cases in which a read before the first append lacks records that recovery keeps: the reader
-// could not confirm them, or their writer crashed after the read.
+// This file covers the cases in which a read before the first append lacks records that precede that append: the
+// reader could not confirm them, or an earlier writer appended them after the read.
 
-// warnOfUnread warns if a writer that has just been opened has recovered records beyond the member's last read.
-func (l *member) warnOfUnread(recovery stream.OpenReport) {
+// noteRead notes a scan or query of a partition.
+func (d *held) noteRead(index int) {
+	l := d.members()[index]
+	l.wasRead.Store(true)
+	l.unread.Store(nil)
+}
+
+// findUnread notes the records that a writer which has just been opened has beyond the member's last read.
+func (l *member) findUnread(end stream.Seq) {
 	l.mu.Lock()
 	reader := l.reader
 	l.mu.Unlock()
-	if reader == nil || recovery.Clean {
+	if reader == nil || !l.wasRead.Load() {
 		return
 	}
-	read, _ := reader.Unconfirmed()
-	if read >= recovery.NextSeq {
-		return
+	if read, _ := reader.Unconfirmed(); read < end {
+		l.unread.Store(&stream.Range{From: read, To: end})
+		l.d.checkUnread.Store(true)
 	}
-	text := fmt.Sprintf("recovery of %s has kept the records [%d, %d), which this program has not read; "+
-		"read them now, or open the stream with OpenOptions.Write before reading it", l.info.Dir, read, recovery.NextSeq)
-	if l.d.backend.HasOnNote() {
-		l.d.backend.Warn(text)
-		return
+}
+
+// warnOfUnread warns, before the first append, of the records that the program has still not read.
+func (d *held) warnOfUnread() {
+	d.checkUnread.Store(false)
+	for _, l := range d.members() {
+		unread := l.unread.Swap(nil)
+		if unread == nil {
+			continue
+		}
+		text := fmt.Sprintf("%s has kept the records [%d, %d) of an earlier writer, which this program has not read; "+
+			"read them now, or open the stream with OpenOptions.Write before reading it", l.info.Dir, unread.From, unread.To)
+		if d.backend.HasOnNote() {
+			d.backend.Warn(text)
+		} else {
+			slog.Warn("ledger: " + text)
+		}
 	}
-	slog.Warn("ledger: " + text)
 }
 
 // RecoverUnconfirmed opens a stream or set in a directory for writing, if recovery may keep records that a read does
@@ -53,11 +71,8 @@ func RecoverUnconfirmed(s *store.Stream) error {
 			return nil
 		}
 		if _, records := reader.Unconfirmed(); records > 0 {
-			return d.becomeWriter()
+			return d.openWriter()
 		}
 	}
 	return nil
 }
-
-// becomeWriter opens the writer for a caller that reads afterwards, and so needs no warning.
-func (d *held) becomeWriter() error { return d.openWriter(false) }

@@ -57,6 +57,9 @@ func (s Source) View(ctx context.Context) (*report.View, error) {
 			v.Close()
 			return nil, err
 		}
+		if embedded, ok := s.d.Holder.(*held); ok {
+			embedded.noteRead(s.log(i).index)
+		}
 	}
 	return v, nil
 }

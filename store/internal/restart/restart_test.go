@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/format/contents"
 	"example.com/ledger/internal/testkit/poll"
 	"example.com/ledger/migrate"
 	"example.com/ledger/segment"
@@ -143,11 +144,12 @@ func TestLossIsAGapInEveryCopy(t *testing.T) {
 }
 
 func TestFirstAppendWarnsOfUnreadRecords(t *testing.T) {
+	needMarks(t)
 	for _, writesFirst := range []bool{false, true} {
 		ctx, root := t.Context(), crashed(t, store.Config{Capacity: 64})
 		dir := filepath.Join(root, "orders")
-		check(t, os.Remove(filepath.Join(dir, "cursors")))
-		writer := must(disk.OS().Lock(dir)) // the reader takes it for a writer that has not synced yet
+		writer := must(disk.OS().Open(filepath.Join(dir, "cursors")))
+		check(t, writer.Mark()) // the reader takes it for a writer that has not synced yet
 		var warnings []string
 		db := open(ctx, root, func(text string) { warnings = append(warnings, text) })
 		orders := must(store.Ensure[order](ctx, db, "orders", store.Config{}))
@@ -157,6 +159,7 @@ func TestFirstAppendWarnsOfUnreadRecords(t *testing.T) {
 		check(t, writer.Close())
 		if writesFirst {
 			must(db.Open(ctx, "orders", store.OpenOptions{Write: true}))
+			scan(t, orders, 3)
 		}
 		for range 2 {
 			must(orders.Append(ctx, []order{{TS: 1, Sym: "A"}}))
@@ -171,6 +174,84 @@ func TestFirstAppendWarnsOfUnreadRecords(t *testing.T) {
 		}
 	}
 }
+
+// An old instance appends and stops cleanly, while its successor is already running.
+func TestSuccessorIsWarnedOfRecordsThatCameBetween(t *testing.T) {
+	for steps, warns := range map[string]bool{
+		"read old append":            true,
+		"read old write append":      true,
+		"read old write read append": false,
+		"read old read append":       false,
+		"old append":                 false,
+		"read append grow append":    false,
+	} {
+		ctx, root, config := t.Context(), t.TempDir(), store.Config{Capacity: 64, Partitions: 2, Key: "sym"}
+		var warnings []string
+		db := open(ctx, root, func(text string) { warnings = append(warnings, text) })
+		oldInstance := func() {
+			old := open(ctx, root, nil)
+			must(must(store.Ensure[order](ctx, old, "orders", config)).Append(ctx, []order{{TS: 1, Sym: "A"}}))
+			check(t, old.Close())
+		}
+		oldInstance()
+		orders := must(store.Ensure[order](ctx, db, "orders", config))
+		for step := range strings.FieldsSeq(steps) {
+			switch step {
+			case "read":
+				for _, err := range orders.Scan(ctx, store.ScanRequest{}) {
+					check(t, err)
+				}
+			case "old":
+				oldInstance()
+			case "write":
+				must(db.Open(ctx, "orders", store.OpenOptions{Write: true}))
+			case "grow":
+				check(t, orders.Stream().Grow(ctx, 3))
+			case "append":
+				must(orders.Append(ctx, []order{{TS: 1, Sym: "A"}}))
+			}
+		}
+		check(t, db.Close())
+		if warned := strings.Contains(strings.Join(warnings, "\n"), "has not read"); warned != warns {
+			t.Errorf("%s: the warnings are %q", steps, warnings)
+		}
+	}
+}
+
+func TestNoWriterStartsOnHalfARestore(t *testing.T) {
+	ctx, root := t.Context(), t.TempDir()
+	db := open(ctx, root, nil)
+	defer func() { check(t, db.Close()) }()
+	set := store.Config{Partitions: 2, Key: "sym"}
+	plain := must(store.Ensure[order](ctx, db, "plain", store.Config{}))
+	must(store.Ensure[order](ctx, db, "set", set))
+	work := filepath.Join(root, contents.Restoring)
+	check(t, os.Mkdir(work, 0o750))
+
+	options := stream.Options{Schema: plain.Stream().Schema()}
+	for door, err := range map[string]error{
+		"Ensure":          errorOf(store.Ensure[order](ctx, db, "new", store.Config{})),
+		"Ensure of a set": errorOf(store.Ensure[order](ctx, db, "new", set)),
+		"Append":          errorOf(plain.Append(ctx, []order{{TS: 1, Sym: "A"}})),
+		"Write on a set":  errorOf(db.Open(ctx, "set", store.OpenOptions{Write: true})),
+		"stream.Create":   errorOf(stream.Create(filepath.Join(root, "new"), options)),
+		"a partition":     errorOf(stream.Open(filepath.Join(root, "set", "001"), stream.OpenOptions{})),
+		"a migration": errorOf(migrate.Run(ctx, filepath.Join(root, "plain"), filepath.Join(root, "new"),
+			migrate.Options{})),
+	} {
+		if err == nil || !strings.Contains(err.Error(), "is unfinished") {
+			t.Errorf("%s: got %v", door, err)
+		}
+	}
+	if _, err := os.Stat(filepath.Join(root, "new")); err == nil {
+		t.Error("a refused stream is in the restore's way")
+	}
+	check(t, must(stream.Create(filepath.Join(work, "own"), options)).Close())
+	check(t, os.RemoveAll(work))
+	must(plain.Append(ctx, []order{{TS: 1, Sym: "A"}}))
+}
+
+func errorOf[T any](_ T, err error) error { return err }
 
 func TestFirstReadWaitsForReceivedAppends(t *testing.T) {
 	stall := newSyncStall()
