@@ -33,6 +33,8 @@ type appends struct {
 	handle uint32
 	frames int // that the server has not answered
 
+	acknowledgedOn *link // of the last acknowledgement
+
 	apart        bool      // the caller makes full batches, and keeps few of them in flight: none waits for a group
 	remembered   int       // of the producer's batches, as a server said last: see window
 	rememberedAt time.Time // when it said so

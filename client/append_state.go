@@ -32,6 +32,8 @@ type producerState struct {
 	// stored is a sole producer's newest number when it last opened a handle. Another instance may have sent those
 	// batches, and a cluster appends a batch even if the one before it is refused. So later ones wait for them.
 	stored uint64
+	// otherLineage is set if the stream has had a power loss or a restore since the producer was opened.
+	otherLineage bool
 
 	// What follows a refused batch is sent in vain, so refusals narrow the window, and outcomes widen it again.
 	narrowed int // the window when the chain began; 0 if none has broken
@@ -73,10 +75,11 @@ func (a *producerState) refuse(err error, k producerKind) error {
 	response, _ := errors.AsType[*wire.Error](err)
 	retryable := response != nil && response.Retry
 	wentBack := a.lostBatches(err)
+	lacksProducer := errors.Is(err, stream.ErrProducerUnknown)
 	if wentBack {
 		err = fmt.Errorf("%w: %w", errWentBack, err)
+		lacksProducer = !k.ordered // an ordered producer must not continue after the loss under another ID
 	}
-	lacksProducer := errors.Is(err, stream.ErrProducerUnknown) || (wentBack && !k.ordered)
 	switch repeats := p.keyRefusal(err); {
 	case repeats != nil: // the server has looked the number up, so no attempt is stored, and the next batch takes it
 		p.unknown = false

@@ -23,7 +23,9 @@ var errWentBack = disk.Sentinel("ledger: the stream went back, as after a restor
 // lostBatches reports whether a refusal shows that the stream lacks batches that it has acknowledged. mu must be held.
 func (a *producerState) lostBatches(err error) bool {
 	refusal, ok := errors.AsType[*stream.ProducerError](err)
-	return ok && errors.Is(err, stream.ErrProducerGap) && refusal.Newest+1 < a.base
+	// A stream that has lost all of them does not know the producer. In the same lineage, it has only forgotten it.
+	lostAll := errors.Is(err, stream.ErrProducerUnknown) && a.otherLineage
+	return ok && (lostAll || errors.Is(err, stream.ErrProducerGap)) && refusal.Newest+1 < a.base
 }
 
 // certain reports whether none of the queued batches may have been appended by an earlier attempt.

@@ -12,6 +12,7 @@ import (
 	"example.com/ledger/internal/metafile"
 	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/server"
+	"example.com/ledger/store"
 	"example.com/ledger/stream"
 )
 
@@ -90,5 +91,44 @@ func TestStopOnError(t *testing.T) {
 	}
 	if now, err := s.Cursors(t.Context()); err != nil || now.Published != 0 {
 		t.Errorf("%d records, %v; want none", now.Published, err)
+	}
+}
+
+// A program discards its input once Sync has returned, and may never send another batch.
+func TestProducersLearnOfLostBatches(t *testing.T) {
+	t.Parallel()
+	ctx, backup := t.Context(), filepath.Join(t.TempDir(), "a")
+	h := newHost(t, newRoot(t, stream.Sealed, "a"), server.Options{})
+	must(stream.Backup(ctx, filepath.Join(h.root, "a"), backup))
+	s := must(h.dial(Options{}).Store().Open(ctx, "a", store.OpenOptions{}))
+	var producers []*store.Producer[byte]
+	for _, name := range []string{"gateway", ""} {
+		p := must(s.OpenProducer(ctx, name, store.ProducerOptions{}))
+		must(p.Append(ctx, rows(s.Schema(), 0, 1)))
+		producers = append(producers, p)
+	}
+	h.stop(context.Background())
+	h.start()
+	if err := s.Sync(ctx); err != nil {
+		t.Fatalf("after a restart that has lost nothing: %v", err)
+	}
+
+	h.stop(context.Background())
+	dir := filepath.Join(h.root, "a")
+	if err := errors.Join(os.RemoveAll(dir), os.Rename(backup, dir)); err != nil {
+		t.Fatal(err)
+	}
+	h.start()
+	if err := s.Sync(ctx); !errors.Is(err, stream.ErrRewound) {
+		t.Errorf("Sync: got %v, want ErrRewound", err)
+	}
+	for i, p := range producers {
+		if _, err := p.Append(ctx, rows(s.Schema(), 1, 1)); !errors.Is(err, stream.ErrRewound) {
+			t.Errorf("producer %d: got %v, want ErrRewound", i, err)
+		}
+		_ = p.Close() // it repeats the failure
+	}
+	if err := s.Sync(ctx); err != nil {
+		t.Errorf("after the producers were closed: %v", err)
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"sync"
 	"time"
 
 	"golang.org/x/sync/semaphore"
@@ -33,6 +34,8 @@ type backend struct {
 	store.Extension
 	client *Client
 	slots  *semaphore.Weighted // for short requests: a server disconnects a client that has too many
+
+	unsynced sync.Map // the open producers of Sealed and Os streams, as *pipeline keys
 }
 
 func (b *backend) note(format string, args ...any) {

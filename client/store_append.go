@@ -117,7 +117,10 @@ func (p *part) Sync(ctx context.Context) error {
 			return err
 		}
 	}
-	return err
+	if err != nil {
+		return err
+	}
+	return p.checkProducers(ctx)
 }
 
 // Producer implements store.Log.

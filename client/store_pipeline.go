@@ -18,6 +18,7 @@ type pipeline struct {
 	want uint64 // the sequence number that the next batch must get, or wire.AnySeq
 
 	receipts []receipt // the newest, which share an allocation
+	backend  *backend
 }
 
 // OpenPipeline implements store.Log.
@@ -28,7 +29,45 @@ func (p *part) OpenPipeline(ctx context.Context, id stream.ProducerID,
 		return nil, err
 	}
 	w.sole = true
+	if p.durability == stream.Sealed || p.durability == stream.Os {
+		p.d.unsynced.Store(w, nil)
+	}
 	return w, nil
+}
+
+// checkProducers fails if the stream has lost batches that it has acknowledged to an open producer. That one would
+// notice with its next batch, but a program discards its input as soon as Sync has returned.
+func (p *part) checkProducers(ctx context.Context) error {
+	for key := range p.d.unsynced.Range {
+		w, _ := key.(*pipeline)
+		if w.ID() != p.id {
+			continue
+		}
+		id, acknowledged := w.acknowledgedEarlier()
+		if acknowledged == 0 {
+			continue
+		}
+		stored, err := p.Producer(ctx, id)
+		if err != nil {
+			return err
+		}
+		if stored < acknowledged {
+			return fmt.Errorf("%w: %s has %d of a producer's %d batches", errWentBack, p.name, stored, acknowledged)
+		}
+	}
+	return nil
+}
+
+// acknowledgedEarlier returns the number of the last acknowledged batch, if its connection has ended. It is 0 for a
+// producer that has failed already.
+func (p *pipeline) acknowledgedEarlier() (id stream.ProducerID, number uint64) {
+	a := &p.appends
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	if a.fail != nil || a.acknowledgedOn == nil || !a.acknowledgedOn.broken() {
+		return id, 0
+	}
+	return p.producer, a.base - 1
 }
 
 // AppendAhead returns a pipeline whose batches are appended as by calls of Append: the first with o, and the others
@@ -79,7 +118,7 @@ func (p *part) openPipeline(ctx context.Context, o StreamOptions) (*pipeline, er
 	}
 	s.pipelined = true
 	s.opened.BatchMax = rowsMax // the capacity can change while the handle is open
-	return &pipeline{Stream: s, want: wire.AnySeq}, nil
+	return &pipeline{Stream: s, want: wire.AnySeq, backend: p.d.backend}, nil
 }
 
 // Send implements store.Pipeline.
@@ -111,4 +150,7 @@ func (p *pipeline) SendGuarded(ctx context.Context, rows []byte, g *codeguard.Gu
 }
 
 // Close implements store.Pipeline.
-func (p *pipeline) Close() { p.release() }
+func (p *pipeline) Close() {
+	p.backend.unsynced.Delete(p)
+	p.release()
+}

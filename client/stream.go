@@ -263,11 +263,12 @@ func (s *Stream) handle(ctx context.Context, l *link) (uint32, error) {
 			s.appends.base--
 		}
 	}
+	s.appends.mu.Lock()
+	s.appends.otherLineage = opened.Lineage != s.opened.Lineage
 	if s.sole {
-		s.appends.mu.Lock()
 		s.appends.stored = opened.Newest
-		s.appends.mu.Unlock()
 	}
+	s.appends.mu.Unlock()
 	l.mu.Lock()
 	l.handles[s] = opened.Handle
 	l.mu.Unlock()

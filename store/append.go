@@ -156,7 +156,8 @@ func (s *Stream) appendRouted(ctx context.Context, rows []byte, o stream.AppendO
 // BatchMax returns how many records one append may send to a partition.
 func (s *Stream) BatchMax() int { return s.log().BatchMax() }
 
-// Sync makes all acknowledged records durable, whatever the stream's durability.
+// Sync makes all acknowledged records durable, whatever the stream's durability. The error is stream.ErrRewound if a
+// server's power loss has already taken batches of a producer that is open in this store.
 func (s *Stream) Sync(ctx context.Context) error {
 	_, err := each(ctx, s, func(l Log) (struct{}, error) { return struct{}{}, l.Sync(ctx) })
 	return err

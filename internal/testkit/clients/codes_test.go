@@ -5,6 +5,7 @@ package clients
 import (
 	"context"
 	"fmt"
+	"strings"
 
 	"example.com/ledger/store"
 )
@@ -47,6 +48,21 @@ func codesInDoubt(s *suite) {
 	} else {
 		st.holds(order(0, "alice"), order(2, "carol"))
 	}
+}
+
+// A stream that has lost all batches of a producer does not know it, but has not just forgotten it.
+func producerAfterLoss(s *suite) {
+	st := s.server()
+	st.add(order(0, "alice"))
+	a := s.client(st.location)
+	producer := a.producer(a.orders(), 0)
+	goBack := restore(st)
+	a.expect(a.deliver(producer, order(1, "alice")), "ok")
+	goBack()
+	if r := a.deliver(producer, order(2, "alice")); !strings.Contains(r.String(), "has lost acknowledged batches") {
+		s.Fatalf("the producer got %v", r)
+	}
+	st.holds(order(0, "alice"))
 }
 
 func (st *site) addStrings(n int) {

@@ -5,6 +5,8 @@ package clients
 import (
 	"context"
 	"fmt"
+	"os"
+	"path/filepath"
 
 	"example.com/ledger/store"
 	"example.com/ledger/stream"
@@ -40,6 +42,36 @@ func consumer(s *suite) {
 		b.reads(reader, 3, order(3, ""))
 		b.ok("close", reader)
 	}
+}
+
+// The stream loses records and keeps the consumer's position, as in a power cut. The writer is back first.
+func consumerAfterLoss(s *suite) {
+	st := s.server()
+	st.add(orders(0, 3)...)
+	backup := filepath.Join(st.TempDir(), "orders")
+	must(stream.Backup(st.Context(), st.ordersDir(), backup))
+	st.add(orders(3, 6)...)
+	st.withStream("orders", func(ctx context.Context, stored *store.Stream) error {
+		return must(stored.Consumer(ctx, "risk")).Reset(ctx, 6)
+	})
+	st.restart(func() {
+		st.check(os.CopyFS(filepath.Join(backup, "consumers"), os.DirFS(filepath.Join(st.ordersDir(), "consumers"))))
+		st.check(os.RemoveAll(st.ordersDir()))
+		st.check(os.Rename(backup, st.ordersDir()))
+	})
+	st.add(orders(13, 18)...)
+	if at := st.position("risk"); at != 3 {
+		s.Fatalf("the position is %d, want 3", at)
+	}
+
+	a := s.client(st.location)
+	reader := a.open("consume", a.orders(), "risk")
+	a.expect(a.ask("next", reader), "error rewound * 3")
+	a.reads(reader, 3, orders(13, 18)...)
+	st.add(order(18, ""))
+	a.reads(reader, 8, order(18, ""))
+	a.ok("close", reader)
+	a.reads(a.open("consume", a.orders(), "risk"), 8, order(18, ""))
 }
 
 func standby(s *suite) {

@@ -99,6 +99,7 @@ var scenarios = []scenario{
 
 	{"codes of writers", "", codesOfWriters},
 	{"codes in doubt", "", codesInDoubt},
+	{"producer after a loss", "", producerAfterLoss},
 	{"codes of readers", "", codesOfReaders},
 
 	{"long scan", "", longScan},
@@ -109,6 +110,7 @@ var scenarios = []scenario{
 	{"query", "queries", query},
 	{"net", "net", netRecords},
 	{"consumer", "consumers", consumer},
+	{"consumer after a loss", "consumers", consumerAfterLoss},
 	{"outage within a step", "consumers", outageWithinStep},
 	{"standby", "consumers locks", standby},
 	{"reset consumer", "consumers locks", resetConsumer},

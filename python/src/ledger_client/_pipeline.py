@@ -104,6 +104,7 @@ class Pipeline:
         # producer therefore waits until the server has refused its first batch.
         self._declare = not producer
         self._claimed = False
+        self._first_lineage = self._lineage = 0  # of the stream when the producer was claimed, and last opened
         self._connection: Connection | None = None  # on which _handle is valid
         self._codes = ConfirmedCodes(target)  # of that connection
         self._numbers = ""  # the fields that the handle has named
@@ -223,10 +224,11 @@ class Pipeline:
             flags |= NEW_PRODUCER
         opened = open_handle(c, target.name, deadline, of=target, producer=producer, flags=flags)
         if not self._claimed:
-            self.newest = opened.newest_batch
+            self.newest, self._first_lineage = opened.newest_batch, opened.lineage
         elif opened.newest_batch > self.newest + sum(b._doubts > 0 for b in self.queue):
             raise FencedError(Code.FENCED, f"another instance has appended to {target.name} with this producer ID")
         self._connection, self._handle, self._claimed = c, opened.handle, True
+        self._lineage = opened.lineage
         self._codes = ConfirmedCodes(target)
         self._numbers = ""
         return c
@@ -298,12 +300,17 @@ class Pipeline:
             self._pop(OutcomeUnknownError(self.target.name, error))
         elif error.code == Code.FORGOTTEN and self._new and not self._declare and self._untouched():
             self._declare, self._connection = True, None
-        elif error.code == Code.NUMBER_GAP and error.b < self.newest:
+        elif self._lost_batches(error):
             text = f"{self.target.name} went back, as after a restore, and has lost acknowledged batches: {error.text}"
             text += "; open the producer again, and send what the stream lacks"
             raise type(error)(error.code, text, a=error.a, b=error.b)
         else:
             raise error
+
+    def _lost_batches(self, error: ServerError) -> bool:
+        """A stream that has lost all batches does not know the producer. In the same lineage it has forgotten it."""
+        lost_all = error.code == Code.FORGOTTEN and self._lineage != self._first_lineage
+        return (lost_all or error.code == Code.NUMBER_GAP) and error.b < self.newest
 
     def _give_up(self, cause: LedgerError, final: bool) -> LedgerError:
         """Fails the queued batches, so that none takes the number of a refused one. Returns the error to raise."""

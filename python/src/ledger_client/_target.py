@@ -126,6 +126,7 @@ class Opened(NamedTuple):
     oldest: int
     published: int
     newest_batch: int
+    lineage: int
 
 
 def open_handle(
@@ -151,8 +152,8 @@ def open_handle(
     if max_staleness is not None:
         flags |= BOUNDED | int(max_staleness * 1000) << 8
     body = c.ask(Type.OPEN, producer + struct.pack("<I", flags) + expected + name.encode(), Type.OPENED, deadline)
-    handle, durability, found, oldest, published, newest, batch_max, width = struct.unpack_from(
-        "<IB3x16s8xQQ8xQII", body
+    handle, durability, found, lineage, oldest, published, newest, batch_max, width = struct.unpack_from(
+        "<IB3x16sQQQ8xQII", body
     )
     if stream_id not in (None, found):
         c.close()  # which releases the producer
@@ -163,7 +164,7 @@ def open_handle(
     if of and str(schema) != str(of.schema):
         c.close()
         raise StreamChangedError(Code.CHANGED, f"{name} no longer has the schema {str(of.schema)!r}")
-    return Opened(Target(name, found, schema, batch_max), handle, durability, oldest, published, newest)
+    return Opened(Target(name, found, schema, batch_max), handle, durability, oldest, published, newest, lineage)
 
 
 def release_handle(c: Connection, handle: int) -> None:

@@ -36,6 +36,11 @@ record Refusal(int code, boolean unknown, boolean retry, long a, long b, String 
         return refusal.exception(wording.text(failure, "message"));
     }
 
+    /** Returns the exception for a producer that the stream does not know because it has lost all its batches. */
+    LedgerException asLostBatches() {
+        return new LedgerException(Reason.BATCHES_LOST, Outcome.NOT_STORED, BATCHES_LOST + text, this, null);
+    }
+
     /** Reports whether the same request may succeed on another connection. */
     boolean isTransient() {
         return switch (code) {

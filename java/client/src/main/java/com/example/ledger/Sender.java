@@ -41,6 +41,8 @@ final class Sender {
     private long narrowed = Integer.MAX_VALUE;
     private long narrowedAt; // the ticket that was first then
     private long newestAtOpen; // the server's newest batch number
+    private long firstLineage; // of the stream when the producer was opened
+    private boolean otherLineage; // the stream has had a power loss or a restore since
     private boolean asleep; // with nothing left to send
     private long deadline;
 
@@ -188,10 +190,12 @@ final class Sender {
         newestAtOpen = opened.newestBatch();
         if (first) {
             queue.acknowledged = newestAtOpen;
+            firstLineage = opened.lineage();
             retry.progress();
         } else if (newestAtOpen > queue.acknowledged + queue.inDoubt()) {
             throw new LedgerException(Reason.FENCED, "another producer has appended under this name meanwhile");
         }
+        otherLineage = opened.lineage() != firstLineage;
         c.otherResponses = new Bytes();
         connection = c;
         handle = opened.number();
@@ -323,6 +327,8 @@ final class Sender {
             queue.storedSomewhere(e);
         } else if (code == Wire.FORGOTTEN && untouched && claim.declareNew()) {
             connection.close();
+        } else if (code == Wire.FORGOTTEN && queue.acknowledged > 0 && otherLineage) {
+            throw e.refusal().asLostBatches(); // a stream that has lost all of them does not know the producer
         } else {
             throw e;
         }
