@@ -1,0 +1,238 @@
+package restart
+
+import (
+	"encoding/binary"
+	"errors"
+	"io"
+	"io/fs"
+	"math/rand/v2"
+	"os"
+	"path/filepath"
+	"slices"
+	"testing"
+
+	"example.com/ledger/internal/access"
+	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/disk/sim"
+	"example.com/ledger/internal/metafile"
+	"example.com/ledger/partition"
+	"example.com/ledger/store"
+	"example.com/ledger/stream"
+)
+
+var (
+	engine    = stream.Internal(access.Key{})
+	byteOrder = binary.LittleEndian
+)
+
+// A tick has a value that no other record has had.
+type tick struct {
+	TS    int64
+	Value uint64
+}
+
+const tickBytes = 24 // with its sequence number
+
+// values are those of one partition, by sequence number.
+type values map[stream.Seq]uint64
+
+// A machine has the stream or set "ticks" on a simulated disk, which decides what a kill or a power cut leaves.
+//
+// Stores, servers and buckets work only on the real file system. They get a mirror of what the machine's processes
+// would read, and the files that they save there return to the simulated disk.
+type machine struct {
+	t       *testing.T
+	random  *rand.Rand
+	disk    *sim.Disk
+	mirror  string
+	dirs    []string         // of the partitions, below the root of the disk or the mirror
+	writers []*stream.Stream // nil unless the writer runs
+	last    uint64           // the newest value
+	started bool             // a writer has started since the last boot
+}
+
+func newMachine(t *testing.T, random *rand.Rand, config store.Config) *machine {
+	t.Helper()
+	m := &machine{t: t, random: random, disk: sim.New(), mirror: t.TempDir(), dirs: []string{"ticks"}}
+	db := open(t.Context(), m.mirror, nil)
+	must(store.Ensure[tick](t.Context(), db, "ticks", config))
+	check(t, db.Close())
+	if config.Partitions > 0 {
+		m.dirs = []string{partition.Dir("ticks", 0), partition.Dir("ticks", 1)}
+	}
+	m.save("ticks")
+	m.boot()
+	m.start()
+	t.Cleanup(m.kill)
+	return m
+}
+
+func (m *machine) boot() {
+	var id [16]byte
+	for i := range id {
+		id[i] = byte(1 + m.random.IntN(255))
+	}
+	m.disk.SetBootID(id)
+	m.started = false
+}
+
+func (m *machine) start() {
+	if m.writers != nil {
+		return
+	}
+	for _, dir := range m.dirs {
+		w := must(engine.Open(m.disk.FS(), dir, stream.OpenOptions{}))
+		engine.AwaitIdle(w)
+		m.writers = append(m.writers, w)
+	}
+	m.started = true
+}
+
+func (m *machine) append() {
+	m.start()
+	w := m.writers[m.random.IntN(len(m.writers))]
+	for range 1 + m.random.IntN(6) {
+		m.last++
+		row := make([]byte, tickBytes)
+		byteOrder.PutUint64(row[8:], m.last)
+		byteOrder.PutUint64(row[16:], m.last)
+		_, _, err := w.Append(row)
+		check(m.t, err)
+		engine.AwaitIdle(w) // so that a seed has one history
+	}
+}
+
+func (m *machine) sync() {
+	for _, w := range m.writers {
+		check(m.t, w.Sync())
+	}
+}
+
+func (m *machine) stop() {
+	for _, w := range m.writers {
+		check(m.t, w.Close())
+	}
+	m.writers = nil
+}
+
+// continueOn ends the writer without a trace on the image.
+func (m *machine) continueOn(image *sim.Disk) {
+	m.disk.Crash()
+	for _, w := range m.writers {
+		_ = w.Close() // its disk has crashed
+	}
+	m.disk, m.writers = image, nil
+}
+
+func (m *machine) kill() { m.continueOn(m.disk.Kill()) }
+
+// cut keeps each unsynced sector and name with a probability.
+func (m *machine) cut(keep float64) {
+	m.continueOn(m.disk.CutRandom(m.random, keep))
+	m.boot()
+}
+
+// show renews the mirror.
+func (m *machine) show() {
+	check(m.t, os.RemoveAll(filepath.Join(m.mirror, "ticks")))
+	m.showFolder(m.disk.Kill().FS(), "ticks")
+}
+
+func (m *machine) showFolder(fsys disk.FS, folder string) {
+	check(m.t, os.Mkdir(filepath.Join(m.mirror, folder), 0o750))
+	for _, e := range must(fsys.ReadDir(folder)) {
+		path := filepath.Join(folder, e.Name)
+		if e.Dir {
+			m.showFolder(fsys, path)
+			continue
+		}
+		f := must(fsys.Open(path))
+		content := must(io.ReadAll(io.NewSectionReader(f, 0, e.Size)))
+		check(m.t, f.Close())
+		if e.Name == metafile.CursorFile && len(content) == metafile.CursorSize {
+			session := metafile.DecodeSession(content)
+			if session.Boot == disk.BootID(fsys) { // the machine's present boot is the real one
+				session.Boot = disk.BootID(disk.OS())
+				session.Put(content)
+			}
+		}
+		check(m.t, os.WriteFile(filepath.Join(m.mirror, path), content, 0o600))
+	}
+}
+
+// save copies a folder of the mirror to the disk, durably.
+func (m *machine) save(folder string) {
+	fsys, mirror := m.disk.FS(), os.DirFS(m.mirror)
+	err := fs.WalkDir(mirror, filepath.ToSlash(folder), func(path string, e fs.DirEntry, err error) error {
+		if err != nil {
+			return err
+		}
+		if e.IsDir() {
+			return engine.MakeDirs(fsys, path)
+		}
+		f := must(fsys.Create(path))
+		must(f.WriteAt(must(fs.ReadFile(mirror, path)), 0))
+		return errors.Join(f.Sync(), f.Close(), fsys.SyncDir(filepath.Dir(path)))
+	})
+	if !errors.Is(err, fs.ErrNotExist) {
+		check(m.t, err)
+	}
+}
+
+// saveHolders takes over what consumers and the uploader keep in the stream's directory.
+func (m *machine) saveHolders() {
+	for _, dir := range m.dirs {
+		m.save(filepath.Join(dir, metafile.Consumers))
+		m.save(filepath.Join(dir, metafile.Tier))
+	}
+}
+
+// content is what a reader finds in one partition.
+type content struct {
+	values values
+	gaps   []stream.Range
+	end    stream.Seq
+}
+
+func (c content) hasGapIn(from, to stream.Seq) bool {
+	return slices.ContainsFunc(c.gaps, func(gap stream.Range) bool { return gap.From < to && from < gap.To })
+}
+
+// lacks reports whether the partition has lost any of these values.
+func (c content) lacks(held values) bool {
+	for seq, value := range held {
+		if c.values[seq] != value {
+			return true
+		}
+	}
+	return false
+}
+
+func readContent(t *testing.T, fsys disk.FS, dir string) content {
+	t.Helper()
+	r := must(engine.OpenReader(fsys, dir))
+	snap := must(r.Snapshot())
+	defer func() { check(t, errors.Join(snap.Close(), r.Close())) }()
+	c := content{values: values{}, end: snap.End()}
+	for batch, err := range snap.Range(0, snap.End()) {
+		if gap, ok := errors.AsType[*stream.DroppedError](err); ok {
+			c.gaps = append(c.gaps, stream.Range{From: gap.From, To: gap.To})
+			continue
+		}
+		check(t, err)
+		for row := range slices.Chunk(must(batch.Rows(nil)), tickBytes) {
+			c.values.add(t, row)
+		}
+	}
+	return c
+}
+
+// add refuses a record that was delivered before.
+func (v values) add(t *testing.T, row []byte) {
+	t.Helper()
+	seq := stream.Seq(byteOrder.Uint64(row))
+	if old, seen := v[seq]; seen {
+		t.Fatalf("record %d had the value %d, and comes again with %d", seq, old, byteOrder.Uint64(row[16:]))
+	}
+	v[seq] = byteOrder.Uint64(row[16:])
+}
