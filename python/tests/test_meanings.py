@@ -108,7 +108,8 @@ class MeaningsTest(ServerTest):
                     target = self.create("side:u8", f"--values=side:{{{others}}}")
                     table = source.read().to_arrow()
                     if (source_kind == "standard") != (target_kind == "standard"):
-                        self.assertRaisesRegex(ValueError, "row 0, column side: . means buy", target.append_table, table)
+                        with self.assertRaisesRegex(ValueError, "row 0, column side: . means buy"):
+                            target.append_table(table)
                         self.assertEqual(list(target.read()), [])
                     else:
                         target.append_table(table)

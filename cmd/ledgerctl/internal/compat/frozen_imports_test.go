@@ -28,8 +28,8 @@ func TestFrozenInferredMapping(t *testing.T) {
 	p.expectTable("dump fills", "sym,px,qty\nACME,10.25,7\nBOLT,11.5,3\n")
 }
 
-// O1 expired with a fill (bit 27 of flags), O3 is done for the day (29), and a correction filled O5 (28). The ref has the
-// LeavesQty of O2 and O4, but that of O6 was too long for it (30).
+// O1 expired with a fill (bit 27 of flags), O3 is done for the day (29), and a correction filled O5 (28). The ref has
+// the LeavesQty of O2 and O4, but that of O6 was too long for it (30).
 func TestFrozenOrderTotals(t *testing.T) {
 	longtest.Sequential(t)
 	p := unpack(t, "14d280ed-totals")

@@ -176,7 +176,8 @@ final class RecordType<T> {
     }
 
     static String unstatedEnum(Class<?> type, String field) {
-        return "the enum " + type.getSimpleName() + " needs @Id or @Dict, unless the stream states the values of " + field;
+        return "the enum " + type.getSimpleName() + " needs @Id or @Dict, unless the stream states the values of "
+                + field;
     }
 
     /** Reports whether a component counts the stream's unit. An Instant converts to any. */

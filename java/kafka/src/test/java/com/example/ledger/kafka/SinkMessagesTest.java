@@ -7,6 +7,7 @@ import com.example.ledger.Batch;
 import com.example.ledger.Scan;
 import com.example.ledger.Schema;
 import com.example.ledger.StreamReader;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -30,8 +31,8 @@ class SinkMessagesTest extends WithSink {
         kafka.log(EAST).add(Map.of("ts", 2L, "way", "sell", "size", -3));
         kafka.log(EAST).add(Map.of("ts", 3L, "size", 1)); // 2 would be a purchase
         worker(SinkSettings.OPTIONAL_FIELDS + "=way").drain();
-        assertEquals(List.of(List.of(2L, 5L, 0L), List.of(0L, 3L, -1L)), server.records("fills").stream()
-                .map(r -> List.of(r.get("way"), r.get("size"), r.get("fee"))).toList());
+        assertEquals(List.of(List.of(2L, 5L, 0L), Arrays.asList(0L, 3L, null)), server.records("fills").stream()
+                .map(r -> Arrays.asList(r.get("way"), r.get("size"), r.get("fee"))).toList());
         assertEquals(1, deadLetters.size());
         Schema schema = server.ledger().open("fills").schema();
         Batch absent = new Batch(schema).add(1).put(schema.field("fee"), null);
