@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"bytes"
 	"crypto/tls"
 	"crypto/x509"
 	"fmt"
@@ -23,18 +24,28 @@ func checkDates(file string, c *x509.Certificate) error {
 	return nil
 }
 
-// checkChainDates is checkDates for a certificate and its intermediates.
+// checkChainDates is checkDates for a certificate and the intermediates that name its issuer, of which one must be
+// valid. Any other certificate of the chain may be a spare: only the peer knows which authorities it trusts.
 func checkChainDates(file string, own tls.Certificate) error {
-	for _, der := range own.Certificate {
+	leaf, err := x509.ParseCertificate(own.Certificate[0])
+	if err != nil {
+		return fmt.Errorf("%s: %w", file, err)
+	}
+	if err := checkDates(file, leaf); err != nil {
+		return err
+	}
+	var issuers bundle
+	for _, der := range own.Certificate[1:] {
 		c, err := x509.ParseCertificate(der)
 		if err != nil {
 			continue // the peer decides whether it needs this one
 		}
-		if err := checkDates(file, c); err != nil {
-			return err
+		isRoot := bytes.Equal(c.RawSubject, c.RawIssuer) // the peer uses its own copy
+		if !isRoot && bytes.Equal(c.RawSubject, leaf.RawIssuer) {
+			issuers.certificates = append(issuers.certificates, c)
 		}
 	}
-	return nil
+	return issuers.checkDates(file)
 }
 
 // checkDates fails if none of the authorities is valid. A bundle may keep an expired one beside its successor.

@@ -3,11 +3,17 @@
 package cli
 
 import (
+	"crypto/ed25519"
+	"crypto/rand"
+	"crypto/tls"
+	"crypto/x509"
+	"crypto/x509/pkix"
 	"log/slog"
 	"os"
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"example.com/ledger/cluster"
 	"example.com/ledger/internal/testkit/ports"
@@ -58,6 +64,37 @@ func TestCheckRefusesExpiredCertificates(t *testing.T) {
 		named := strings.Contains(said, refused+": the certificate") && strings.Contains(said, "expired at")
 		if want := refused != ""; (code != 0) != want || named != want {
 			t.Errorf("%s: exit code %d: %s", flags, code, said)
+		}
+	}
+}
+
+func TestOnlyANeededCertificateOfAChainMustBeValid(t *testing.T) {
+	public, private, err := ed25519.GenerateKey(nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	issue := func(subject, issuer string, days int) []byte {
+		c := &x509.Certificate{Subject: pkix.Name{CommonName: subject}, NotAfter: time.Now().AddDate(0, 0, days),
+			IsCA: true, BasicConstraintsValid: true}
+		der, err := x509.CreateCertificate(rand.Reader, c, &x509.Certificate{Subject: pkix.Name{CommonName: issuer}}, public, private)
+		if err != nil {
+			t.Fatal(err)
+		}
+		return der
+	}
+	leaf, valid, expired := issue("server", "middle", 9), issue("middle", "root", 9), issue("middle", "root", -1)
+	for name, c := range map[string]struct {
+		rest    [][]byte
+		refused bool
+	}{
+		"an expired issuer":              {[][]byte{expired}, true},
+		"a renewed issuer beside it":     {[][]byte{expired, valid}, false},
+		"an expired cross-signed root":   {[][]byte{valid, issue("root", "old root", -1)}, false},
+		"an expired certificate of none": {[][]byte{issue("other", "root", -1)}, false},
+	} {
+		err := checkChainDates("chain.pem", tls.Certificate{Certificate: append([][]byte{leaf}, c.rest...)})
+		if (err != nil) != c.refused {
+			t.Errorf("%s: %v", name, err)
 		}
 	}
 }
