@@ -221,7 +221,7 @@ func TestAlertsFire(t *testing.T) {
 					g.Set(float64(n))
 				}
 				if sc.want == of.alert && of.ill == shrinking {
-					g.Set(of.healthy - float64(n))
+					g.Set(of.healthy - 1e9*float64(n))
 				}
 				db.scrape(t, g, "here", at)
 			}
@@ -250,6 +250,37 @@ func TestAlertsFire(t *testing.T) {
 	}
 }
 
+// TestAlertsThatMustHold has the states in which a rule could clear, although the trouble continues.
+func TestAlertsThatMustHold(t *testing.T) {
+	engine := promql.NewEngine(promql.EngineOpts{MaxSamples: 1e6, Timeout: time.Minute,
+		Parser: parser.NewParser(parser.Options{})})
+	start := time.Unix(1e9, 0)
+	for alert, series := range map[string]struct {
+		name, reason string
+		growth       float64
+	}{
+		"LedgerDiskFills":          {"ledger_server_free_bytes", "", 0},
+		"LedgerRefusesRequests":    {"ledger_server_refusals_total", "busy", 1},
+		"LedgerRefusesCredentials": {"ledger_server_refusals_total", "access", 1},
+	} {
+		db := scraped{}
+		for minute := range 90 {
+			if minute == 87 { // one scrape fails
+				continue
+			}
+			g := prometheus.NewGauge(prometheus.GaugeOpts{Name: series.name,
+				ConstLabels: prometheus.Labels{"reason": series.reason}})
+			g.Set(4096 + series.growth*float64(minute))
+			db.scrape(t, g, "here", start.Add(time.Duration(minute)*time.Minute))
+		}
+		rules := alerts(t)
+		r := rules[slices.IndexFunc(rules, func(r rule) bool { return r.Alert == alert })]
+		if !db.fires(t, engine, r, start.Add(89*time.Minute)) {
+			t.Errorf("%s does not fire", alert)
+		}
+	}
+}
+
 // nodeAlerts are those of a server or node, whose metrics are package httpapi's or Prometheus' own.
 var nodeAlerts = []struct {
 	alert, metric string // a reason may follow the metric
@@ -261,7 +292,7 @@ var nodeAlerts = []struct {
 	{"LedgerRefusesCredentials", "ledger_server_refusals_total unauthenticated", 9, growing},
 	{"LedgerScansWait", "ledger_server_waiting_scans", 0, 1},
 	{"LedgerLogDropped", "ledger_server_dropped_log_lines_total", 9, growing},
-	{"LedgerDiskFills", "ledger_server_free_bytes", 600, shrinking},
+	{"LedgerDiskFills", "ledger_server_free_bytes", 600e9, shrinking},
 	{"LedgerBackupOld", "ledger_server_backup_timestamp_seconds", 1e9 - 25*3600, 1e9 - 26*3600},
 	{"LedgerNoLeader", "ledger_cluster_leader_known", 1, 0},
 	{"LedgerNodeLags", "ledger_cluster_lag_entries", 1000, 1001},
@@ -280,7 +311,7 @@ var nodeAlerts = []struct {
 // growing stands for a counter that rises by one with each scrape.
 const growing = -1
 
-// shrinking stands for a gauge that falls by one with each scrape.
+// shrinking stands for a gauge that falls by a gigabyte with each scrape.
 const shrinking = -2
 
 // scraped has the samples of each series, by its labels.

@@ -31,8 +31,10 @@ groups:
           summary: "The {{ $labels.use }} certificate {{ $labels.subject }} of {{ $labels.instance }} expires within 14 days"
           description: "Replace the file and send SIGHUP. After the expiry, clients cannot connect."
 
+      # With a scrape each minute, a range needs three samples to survive a late one. "for" is longer than the range,
+      # so that a single refusal raises no alert.
       - alert: LedgerRefusesRequests
-        expr: rate(ledger_server_refusals_total{reason=~"overloaded|too_many_scans|scan_time|query_memory|busy|no_space|failed"}[2m]) > 0
+        expr: rate(ledger_server_refusals_total{reason=~"overloaded|too_many_scans|scan_time|query_memory|busy|no_space|failed"}[4m]) > 0
         for: 5m
         labels:
           severity: warning
@@ -41,7 +43,7 @@ groups:
           description: "The server has reached a limit, or fails. Its clients have the full error."
 
       - alert: LedgerRefusesCredentials
-        expr: rate(ledger_server_refusals_total{reason=~"unauthenticated|access"}[2m]) > 0
+        expr: rate(ledger_server_refusals_total{reason=~"unauthenticated|access"}[4m]) > 0
         for: 10m
         labels:
           severity: warning
@@ -66,15 +68,15 @@ groups:
           summary: "{{ $labels.instance }} drops lines of its log"
           description: "What reads its standard error has stalled or is too slow. The server continues."
 
-      # The trend needs ten minutes of samples, so that a start raises no alert.
+      # The trend needs ten minutes of samples, so that a start raises no alert. A full disk has no trend.
       - alert: LedgerDiskFills
-        expr: predict_linear(ledger_server_free_bytes[1h], 6 * 3600) < 0 and ledger_server_free_bytes offset 10m
+        expr: (predict_linear(ledger_server_free_bytes[1h], 6 * 3600) < 0 and ledger_server_free_bytes offset 10m) or ledger_server_free_bytes < 256 * 1024 * 1024
         for: 10m
         labels:
           severity: warning
         annotations:
-          summary: "The disk of {{ $labels.instance }} will be full within six hours"
-          description: "That is the trend of the last hour. Appends fail on a full disk."
+          summary: "The disk of {{ $labels.instance }} is almost full, or will be within six hours"
+          description: "Less than 256 MiB are free, or that is the trend of the last hour. Appends fail on a full disk."
 
       # In a cluster, the newest backup of any node counts.
       - alert: LedgerBackupOld
@@ -121,7 +123,7 @@ groups:
           description: "The disk doesn't keep up with what is appended."
 
       - alert: LedgerNotDurable
-        expr: ledger_durable_lag_records > 0 and on (instance, stream) ledger_stream_info{durability="commit"} and rate(ledger_syncs_total[2m]) == 0
+        expr: ledger_durable_lag_records > 0 and on (instance, stream) ledger_stream_info{durability="commit"} and rate(ledger_syncs_total[3m]) == 0
         for: 1m
         labels:
           severity: critical
@@ -183,8 +185,8 @@ groups:
           description: "Appends pause at each one. Look for overloaded machines, or raise --election-timeout."
 
       - alert: LedgerNodeTLSFailing
-        expr: increase(ledger_cluster_tls_failures_total[2m]) > 0
-        for: 3m
+        expr: increase(ledger_cluster_tls_failures_total[4m]) > 0
+        for: 5m
         labels:
           severity: warning
         annotations:
