@@ -133,7 +133,7 @@ func backupOnce(ctx context.Context, root, dest string, o BackupOptions) (r Back
 		err = fmt.Errorf("%w: the node in %s has not received the cluster's data yet", ErrStale, root)
 	}
 	if err == nil {
-		from.began = began
+		from.node, from.began = root, began
 		r, err = from.copyTo(ctx, fsys, dest, id)
 		r.Skipped = unreplicated(fsys, root)
 	}
@@ -149,8 +149,8 @@ func (from backupSource) copyTo(ctx context.Context, fsys disk.FS, dest string, 
 		return BackupReport{}, err
 	}
 	listing := from.listing(id.Cluster)
-	replaced := listing.Replaced(dest)
-	if err := from.checkCopies(fsys, dest, id, replaced, failed); err != nil {
+	replaced, err := from.checkCopies(fsys, dest, id, &listing, failed)
+	if err != nil {
 		return BackupReport{}, err
 	}
 	end, err := beginBackup(fsys, dest, s)

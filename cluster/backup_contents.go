@@ -17,7 +17,10 @@ import (
 
 // listing returns the streams and sets of the source, and those that the cluster has removed.
 func (from backupSource) listing(cluster string) contents.Listing {
-	l := contents.Listing{At: from.began, Cluster: cluster}
+	l := contents.Listing{Root: from.node, At: from.began, Cluster: cluster, Removed: map[string]time.Time{}}
+	for _, r := range contents.Removals(from.node) { // from before the cluster was created, or from the operator
+		l.Removed[r.ID] = r.At
+	}
 	if !from.complete {
 		l.At = time.Unix(0, from.state.Clock)
 	}
@@ -26,15 +29,18 @@ func (from backupSource) listing(cluster string) contents.Listing {
 		if index > 0 {
 			continue
 		}
-		e := contents.Entry{Name: name, ID: st.ID, First: st.ID, Created: st.CreatedAt}
+		e := contents.Entry{Name: name, ID: st.ID, First: st.ID}
 		if x := st.Set(); x != nil {
 			e.ID = x.ID
 		}
 		if st.Removed {
-			l.Removed = append(l.Removed, e.ID)
+			l.Removed[e.ID] = time.Time{}
 		} else {
 			l.Streams = append(l.Streams, e)
 		}
+	}
+	for _, e := range l.Streams {
+		delete(l.Removed, e.ID)
 	}
 	return l
 }
@@ -61,12 +67,15 @@ func (f failures) list() (errs []error) {
 	return errs
 }
 
-// checkCopies adds the streams that cannot be copied to failed, and changes nothing. A conflict may also mean a wrong
-// destination or a node that is behind. Unless both are ruled out, it refuses the whole backup.
-func (from backupSource) checkCopies(fsys disk.FS, dest string, id identity, replaced []contents.Entry,
-	failed failures) error {
+// checkCopies adds the streams that cannot be copied to failed, and changes nothing in dest. It returns the copies that
+// must make way. A conflict may also mean a wrong destination or a node that is behind. Unless both are ruled out, it
+// refuses the whole backup.
+func (from backupSource) checkCopies(fsys disk.FS, dest string, id identity, l *contents.Listing,
+	failed failures) ([]contents.Entry, error) {
 	last, _ := contents.Read(dest) // without them the destination is unknown
-	current := from.complete && last.Cluster == id.Cluster
+	listed := func(e contents.Entry) bool { return last.Streams[e.Name] == e.ID }
+	own := last.Cluster == id.Cluster || slices.ContainsFunc(l.Streams, listed) // a restored cluster has a new ID
+	replaced, refused := l.Claim(dest)
 	for _, st := range from.state.Streams() {
 		if st.Removed {
 			continue
@@ -79,12 +88,15 @@ func (from backupSource) checkCopies(fsys disk.FS, dest string, id identity, rep
 			continue
 		}
 		err := checkCopy(fsys, dest, st)
-		if err != nil && !current {
-			return err
+		if refused[name] != nil {
+			err = fmt.Errorf("%w: %w; otherwise back up to another directory", stream.ErrExists, refused[name])
+		}
+		if err != nil && (!from.complete || !own) {
+			return nil, err
 		}
 		failed.add(name, err)
 	}
-	return nil
+	return replaced, nil
 }
 
 // checkCopy refuses a destination in which a stream or its set would be mixed with another one, or with a later state

@@ -24,6 +24,7 @@ const replayDir = ".replay"
 
 // A backupSource is a directory whose streams reach at least as far as a state.
 type backupSource struct {
+	node        string // the node's directory
 	root        string
 	state       *state.State
 	complete    bool

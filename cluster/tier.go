@@ -104,8 +104,12 @@ func (t *tiering) set(ctx context.Context, name, settings string, afresh bool) e
 		}
 		x.Same = !afresh && locationOf(x.Settings) == locationOf(l.tier.Settings)
 	}
-	return e.keepers.alter(ctx, name, stream.Change{Tier: &x.Settings},
+	err = e.keepers.alter(ctx, name, stream.Change{Tier: &x.Settings},
 		command.Command{Kind: command.SetTier, Stream: l.number}, x)
+	if err == nil {
+		t.recordRemovals(ctx, e, func(gone *state.Stream) bool { return setOf(gone) == name })
+	}
+	return err
 }
 
 // compresses reports whether the settings of a bucket ask for compression.

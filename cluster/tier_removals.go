@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"cmp"
 	"context"
 	"errors"
 
@@ -9,7 +10,8 @@ import (
 )
 
 // recordRemovals tells the buckets of the removed streams that pick chooses, so that a restore leaves those out. The
-// state keeps every removed stream, so each leader makes up for what an earlier one could not do.
+// state keeps every removed stream, so each leader makes up for what an earlier one could not do. A stream
+// without a bucket is recorded in that of the next stream with its name, which a restore could not prefer otherwise.
 func (t *tiering) recordRemovals(ctx context.Context, e *engine, pick func(*state.Stream) bool) {
 	remover, ok := t.o.Tier.(tierapi.Remover)
 	if !ok || !t.node.Leader().Here {
@@ -18,9 +20,16 @@ func (t *tiering) recordRemovals(ctx context.Context, e *engine, pick func(*stat
 	var due []state.Definition
 	settings := make(map[string]string)          // by stream ID
 	_ = e.look(ctx, func(s *state.State) error { // after a failure, the next turn looks again
+		byName := make(map[string]string)
 		for _, st := range s.Streams() {
-			if st.Removed && st.Tier.Settings != "" && pick(st) {
-				due, settings[st.ID] = append(due, st.Definition), st.Tier.Settings
+			if !st.Removed {
+				byName[setOf(st)] = st.Tier.Settings
+			}
+		}
+		for _, st := range s.Streams() {
+			bucket := cmp.Or(st.Tier.Settings, byName[setOf(st)])
+			if st.Removed && bucket != "" && pick(st) {
+				due, settings[st.ID] = append(due, st.Definition), bucket
 			}
 		}
 		return nil

@@ -39,7 +39,8 @@ func Remove(dir string) error {
 	if err := disk.CheckRemovable(disk.OS(), dir); err != nil {
 		return errors.Join(fmt.Errorf("ledger: remove %s: %w", dir, err), lock.Close())
 	}
-	record := contents.Removing(dir)
+	finish := contents.Removing(dir)
+	defer finish()
 	dirs, err := Dirs(dir)
 	for _, d := range dirs {
 		if rerr := stream.Remove(d); rerr != nil && !errors.Is(rerr, stream.ErrNotFound) {
@@ -53,7 +54,6 @@ func Remove(dir string) error {
 		err = os.Remove(filepath.Join(dir, SettingsFile))
 	}
 	if err == nil {
-		record()
 		err = disk.OS().SyncDir(dir)
 	}
 	if lerr := lock.Close(); err == nil {

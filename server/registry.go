@@ -203,7 +203,8 @@ func (r *Registry) Staleness() (age time.Duration, ok bool) { return r.mode.stal
 func (r *Registry) Root() string { return r.root }
 
 // Names returns the names of the streams that are there now, open or not, sorted.
-// A set appears as its partitions, such as "fills@3". Other directories are left out.
+// A set appears as its partitions, such as "fills@3". Other directories are left out, unless
+// the server may not read them: they may be streams, and opening one reports the error.
 func (r *Registry) Names() ([]string, error) {
 	files, err := os.ReadDir(r.root) // sorted
 	if err != nil {
@@ -216,9 +217,9 @@ func (r *Registry) Names() ([]string, error) {
 		}
 		_, err := os.Lstat(filepath.Join(r.root, f.Name(), metafile.StreamFile))
 		switch {
-		case err == nil:
+		case err == nil, errors.Is(err, fs.ErrPermission):
 			names = append(names, f.Name())
-		case !errors.Is(err, fs.ErrNotExist) && !errors.Is(err, fs.ErrPermission):
+		case !errors.Is(err, fs.ErrNotExist):
 			return nil, fmt.Errorf("ledger: %w", err)
 		default:
 			names = append(names, r.memberNames(f.Name())...)

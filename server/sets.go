@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"maps"
 	"slices"
 	"sync"
@@ -97,7 +98,7 @@ func (r *Registry) openReader(e *entry) (View, error) {
 // memberNames returns the names of a set's partitions, or nil if name is not a set.
 func (r *Registry) memberNames(name string) (names []string) {
 	layout, err := partition.ReadLayout(r.dir(name))
-	unread := disk.Unanswered(err)
+	unread := disk.Unanswered(err) || errors.Is(err, fs.ErrPermission)
 	if errors.Is(err, stream.ErrCorrupt) || errors.Is(err, stream.ErrVersion) || unread {
 		layout.Partitions = 1 // the set stays listed, and opening it reports the error
 	}

@@ -36,18 +36,11 @@ func (a standalone) remove(ctx context.Context, name string) error {
 	if info, err := os.Lstat(a.r.dir(name)); err != nil || !info.IsDir() { // links are not served
 		return fmt.Errorf("%w: no stream %s", stream.ErrNotFound, name)
 	}
-	var record func(context.Context) error
-	err := a.r.exclusively(name, func() error {
-		record = tiering.Buckets{}.Removing(a.r.dir(name))
-		return host.Remove(a.r.dir(name))
+	dir := a.r.dir(name)
+	warn := func(err error) { a.r.log.Warn("tier", "stream", name, "err", err) }
+	return a.r.exclusively(name, func() error {
+		return host.RemoveRecorded(ctx, tiering.Buckets{}, dir, func() error { return host.Remove(dir) }, warn)
 	})
-	if err != nil {
-		return err
-	}
-	if err := record(context.WithoutCancel(ctx)); err != nil { // the stream is gone, even if the client is
-		a.r.log.Warn("tier", "stream", name, "err", err)
-	}
-	return nil
 }
 
 func (a standalone) intern(ctx context.Context, s *served, field string,

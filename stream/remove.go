@@ -24,14 +24,11 @@ import (
 // directory. A copy of a replica elsewhere can be removed. Windows cannot delete open files:
 // there a stream that is being read is refused, too, before anything is removed.
 //
-// If a backup or a bucket has the stream, an empty file beside dir tells the next backup of the removal.
+// If a backup or a bucket has the stream, a file beside dir tells the next backup of the removal.
 func Remove(dir string) error {
-	record := backupcontents.Removing(dir)
-	err := removeOn(disk.OS(), dir, false)
-	if err == nil {
-		record()
-	}
-	return err
+	finish := backupcontents.Removing(dir)
+	defer finish()
+	return removeOn(disk.OS(), dir, false)
 }
 
 // removeOn is Remove on any disk. byCluster is set when a node removes its own replica.

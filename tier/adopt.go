@@ -14,7 +14,8 @@ import (
 // this copy lacks records that the bucket has, or has others in their place: restore it first.
 //
 // The owner may call it too, to fence the copies of its directory. A directory that is such a copy, or that has moved,
-// must call it before it can shorten KeepDays.
+// must call it before it can shorten KeepDays. If a copy has uploaded other records without an adoption, the original
+// takes the archive back: the bucket no longer lists those records.
 func (t *Tier) Adopt(ctx context.Context) error {
 	err := t.withTurn(ctx, func() error {
 		return t.withSource(func(s *source) error { return t.adopt(ctx, s, nil) })
@@ -42,38 +43,38 @@ func (t *Tier) adopt(ctx context.Context, s *source, from *tierapi.Owner) error 
 		switch {
 		case from != nil && *from != (tierapi.Owner{Owner: base.Owner, Epoch: base.Epoch}):
 			return nil
-		case t.o.Owner == base.Owner && t.owns(t.state, base) && decides: // a new epoch would fence nobody
+		case t.o.Owner == base.Owner && t.owns(t.state, base) && decides && !base.Unadopted: // a new epoch would fence nobody
 			return nil
 		}
 		t.compared = false
 		t.state.End = 0 // that of the copy before is in the root
-		if err := t.compare(ctx, base, s.snap); err != nil {
-			return err
-		}
-		if err := t.compareEvidence(base, s); err != nil {
-			return err
-		}
-		shipped, err := t.tailEnd(ctx, base)
+		shipped, err := t.store.tailEnd(ctx, base)
 		if err != nil {
 			return err
 		}
-		if err := t.keepDictionary(ctx, base, s.files, shipped); err != nil {
+		next, takenBack, err := t.adoptable(ctx, base, s, shipped)
+		if err != nil {
 			return err
 		}
-		next := base.clone()
 		next.Number, next.Index = base.Number+1, s.index()
 		next.Owner, next.Epoch, next.Name = newOwner(), base.Epoch+1, t.name()
-		next.Shipped = 0 // the new epoch has no pieces
+		next.Shipped, next.Unadopted = 0, false // the new epoch has no pieces
 		if t.o.Owner != "" {
 			next.Owner = t.o.Owner
 		}
 		// Before the root: whoever dies here is fenced, and adopts again.
-		state := State{Stream: t.id(), Owner: next.Owner, Epoch: next.Epoch, End: base.End}
+		state := State{Stream: t.id(), Owner: next.Owner, Epoch: next.Epoch, End: next.End}
 		if err := t.setState(state); err != nil {
 			return err
 		}
 		if err := t.adoptKeepDays(ctx, next, s.files, from == nil); err != nil {
 			return err
+		}
+		if takenBack { // the bucket has the copy's consumers, strings and settings
+			next.noteSchema(s.files)
+			if err := s.files.store(ctx, t, next); err != nil {
+				return err
+			}
 		}
 		if err = t.commit(ctx, next); err == nil {
 			t.settleOwnDays(ctx)
@@ -83,6 +84,22 @@ func (t *Tier) adopt(ctx context.Context, s *source, from *tierapi.Owner) error 
 			return err
 		}
 	}
+}
+
+// adoptable returns a copy of base that the stream can continue. shipped is the end of its tail.
+func (t *Tier) adoptable(ctx context.Context, base *Root, s *source, shipped uint64) (_ *Root, takenBack bool, _ error) {
+	err := t.compare(ctx, base, s.snap)
+	if err == nil {
+		err = t.compareEvidence(base, s)
+	}
+	if errors.Is(err, ErrForked) && t.mayTakeBack(base) {
+		own, err := t.ownPart(ctx, base, s)
+		return own, true, err
+	}
+	if err != nil {
+		return nil, false, err
+	}
+	return base.clone(), false, t.keepDictionary(ctx, base, s.files, shipped)
 }
 
 // adoptKeepDays puts this directory's setting in force, and records it in next. A server may know the directory by
@@ -109,8 +126,8 @@ func (t *Tier) adoptKeepDays(ctx context.Context, next *Root, files *smallFiles,
 }
 
 // tailEnd returns the end of the pieces that continue a root.
-func (t *Tier) tailEnd(ctx context.Context, root *Root) (uint64, error) {
-	chain, err := t.store.pieces(ctx, root.Epoch, root.End)
+func (s *store) tailEnd(ctx context.Context, root *Root) (uint64, error) {
+	chain, err := s.pieces(ctx, root.Epoch, root.End)
 	if len(chain) == 0 {
 		return root.End, err
 	}

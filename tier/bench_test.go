@@ -16,6 +16,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/testkit/storetest"
 	"example.com/ledger/query"
 	"example.com/ledger/retention"
@@ -198,7 +199,7 @@ func BenchmarkCopy(b *testing.B) {
 	run("upload/floor", func(turn int) error {
 		last = turn
 		return together(b, uploadsTogether, names, func(name string) error {
-			sum, err := fileSum(name)
+			sum, err := fileSum(disk.OS(), name)
 			if err != nil {
 				return err
 			}

@@ -9,9 +9,10 @@ package tier
 //     the same stream and bucket: the original.
 //   - Otherwise, with the marked origin, it is the directory itself, perhaps moved or mounted elsewhere.
 //   - Anything else may be a move to another disk, a restored volume, or a copy on another machine. To refuse could
-//     stop the only owner's uploads, so it continues, with a warning.
+//     stop the only owner's uploads, so it continues, with a warning. It records no removal: see also take_back.go.
 
 import (
+	"crypto/sha256"
 	"errors"
 	"fmt"
 	"os"
@@ -37,9 +38,14 @@ func (t *Tier) original() (dir string, doubtful bool) {
 		if path == "" || place == t.location() || isSameDirectory(path, t.dir) || !t.sharesBucket(path) {
 			continue
 		}
-		// A second mount of a share differs only in its device, like a snapshot of the file system.
 		if id := disk.FileID(t.fsys, path); id != 0 && id == disk.FileID(t.fsys, t.dir) {
-			return "", true
+			same, err := t.isMountedAt(path)
+			if err != nil {
+				return "", true
+			}
+			if same {
+				continue
+			}
 		}
 		return path, false
 	}
@@ -47,6 +53,17 @@ func (t *Tier) original() (dir string, doubtful bool) {
 		return "", string(mark) != t.location()
 	}
 	return "", origin != t.origin()
+}
+
+// isMountedAt reports whether a new file of this directory appears in another one. A second mount of a share and a
+// snapshot of the volume both have the inode number and another device, so nothing else tells them apart.
+func (t *Tier) isMountedAt(other string) (bool, error) {
+	name := filepath.Join(metafile.Tier, newOwner()+disk.TempSuffix)
+	if err := disk.Make(t.fsys, filepath.Join(t.dir, name), false, disk.Content(nil)); err != nil {
+		return false, err
+	}
+	_, missing := t.fsys.Stat(filepath.Join(other, name))
+	return missing == nil, t.fsys.Remove(filepath.Join(t.dir, name))
 }
 
 func isSameDirectory(a, b string) bool {
@@ -57,12 +74,24 @@ func isSameDirectory(a, b string) bool {
 
 func (t *Tier) originPath() string { return filepath.Join(t.dir, metafile.Tier, metafile.TierOrigin) }
 
-func (t *Tier) origin() string { return fmt.Sprintf("%x", disk.Origin(t.fsys, t.locationPath())) }
+// origin identifies the mark. Where the system has no identity of files, as on Windows, the machine and the path stand
+// in for it, and a renamed directory needs an adoption.
+func (t *Tier) origin() string {
+	if origin := disk.Origin(t.fsys, t.locationPath()); origin != 0 {
+		return fmt.Sprintf("%x", origin)
+	}
+	machine, _ := os.Hostname() // the path remains
+	sum := sha256.Sum256([]byte(machine + "\n" + t.location()))
+	return fmt.Sprintf("%x", sum[:8])
+}
 
 // readOrigin returns the marked origin, and the last location at which the directory had it. They are "" if unknown.
 func (t *Tier) readOrigin() (origin, place string) {
 	text, _ := streamdir.Read(t.fsys, t.originPath(), streamdir.SmallMax)
 	origin, place, _ = strings.Cut(string(text), "\n")
+	if origin == "0" { // an earlier release could not identify the mark
+		return "", place
+	}
 	return origin, place
 }
 

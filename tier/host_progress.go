@@ -77,10 +77,14 @@ func uploadedAtMost(info stream.Info) uint64 {
 
 func (p progress) write(dir, name string, end stream.Seq, at time.Time) {
 	p.End, p.At = end, at
+	p.writeOn(disk.OS(), dir, name)
+}
+
+func (p progress) writeOn(fsys disk.FS, dir, name string) {
 	if b, err := metafile.EncodeSidecar(p); err == nil {
 		folder := filepath.Join(dir, metafile.Tier)
-		_ = disk.OS().Mkdir(folder)
-		_ = disk.Replace(disk.OS(), filepath.Join(folder, name), disk.Content(b))
+		_ = fsys.Mkdir(folder)
+		_ = disk.Replace(fsys, filepath.Join(folder, name), disk.Content(b))
 	}
 }
 

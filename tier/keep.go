@@ -66,8 +66,8 @@ func (t *Tier) markLocation() error {
 func (t *Tier) markFirstLocation() {
 	if _, err := t.fsys.Stat(t.locationPath()); errors.Is(err, fs.ErrNotExist) && t.hasRoom() {
 		_ = t.markLocation()
-	} else if _, err := t.fsys.Stat(t.originPath()); errors.Is(err, fs.ErrNotExist) && !t.moved() && t.hasRoom() {
-		_ = t.markOrigin() // the mark is from release 8 or earlier
+	} else if origin, _ := t.readOrigin(); origin == "" && !t.moved() && t.hasRoom() {
+		_ = t.markOrigin() // the mark is from an earlier release
 	} else {
 		t.followMove()
 	}

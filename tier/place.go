@@ -73,9 +73,9 @@ func (t *Tier) noteBucket() {
 }
 
 // noteRestored records in a restored stream that the bucket of its settings is not empty.
-func noteRestored(dir string) {
-	if info, err := stream.ReadInfo(dir); err == nil && info.Tier != "" {
-		newProgress(info).write(dir, bucketFile, 0, time.Time{})
+func noteRestored(fsys disk.FS, dir string) {
+	if info, err := stream.Internal(access.Key{}).ReadInfo(fsys, dir); err == nil && info.Tier != "" {
+		newProgress(info).writeOn(fsys, dir, bucketFile)
 	}
 }
 

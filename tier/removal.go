@@ -6,6 +6,7 @@ import (
 	"crypto/sha256"
 	"errors"
 	"fmt"
+	"math"
 	"path/filepath"
 	"strings"
 	"time"
@@ -27,37 +28,84 @@ const (
 	removalTimeout  = 10 * time.Second
 )
 
-// Removing prepares the removal of the stream or set in dir. Call record when it has succeeded. Only the bucket's
-// owner leaves a record, so that removing a copy has no effect. It is for Ledger's own packages, and not part of the
-// supported API.
+// Removing prepares the removal of the stream or set in dir. Call record before it begins, and again when it has
+// succeeded. Only the bucket's owner leaves a record, so that removing a copy has no effect. It is for Ledger's own
+// packages, and not part of the supported API.
 func Removing(_ access.Key, dir string) (record func(context.Context) error) {
-	dirs, err := partition.Dirs(dir)
-	if err != nil && !isSet(filepath.Dir(absolute(dir))) { // one partition does not stand for its set
-		dirs = []string{dir}
-	}
-	var owners []*Tier
-	var unreachable error
-	for _, part := range dirs {
-		t, settings, err := OpenStream(part, Options{Patience: removalPatience})
-		if err != nil && settings.URL != "" && contents.Uploaded(part) {
-			unreachable = unrecorded(settings.URL, err)
-		}
-		if err != nil || t.replicated() || t.checkOriginal() != nil {
-			continue
-		}
-		t.state, err = readState(t.fsys, part, t.id())
-		if err == nil && t.state.Owner != "" {
-			owners = append(owners, t)
-		}
-	}
+	owners, others := ownersIn(dir)
 	return func(ctx context.Context) error {
 		for _, t := range owners {
 			if err := t.store.recordRemoval(ctx, tierapi.Owner{Owner: t.state.Owner, Epoch: t.state.Epoch}); err != nil {
 				return err
 			}
 		}
-		return unreachable
+		return others
 	}
+}
+
+// Spared withdraws the recorded removal of what is left in dir. It is for Ledger's own packages, and not part of the
+// supported API.
+func Spared(ctx context.Context, _ access.Key, dir string) error {
+	ctx, cancel := context.WithTimeout(ctx, removalTimeout)
+	defer cancel()
+	owners, _ := ownersIn(dir) // the others have recorded nothing
+	for _, t := range owners {
+		old, err := t.store.top().removal(ctx, removedPrefix+t.id())
+		if err == nil && old.Owner == (tierapi.Owner{Owner: t.state.Owner, Epoch: t.state.Epoch}) {
+			err = t.store.putRemoval(ctx, t.id(), tierapi.Removal{}) // the credentials may allow no deletion
+		}
+		if err != nil && !errors.Is(err, bucket.ErrNotFound) {
+			return fmt.Errorf("%s may record the removal until the next upload: %w", t.store.b, err)
+		}
+	}
+	return nil
+}
+
+// ownersIn returns the stream or the partitions in dir that may record their removal. The error tells of one that
+// uploads, and cannot record it.
+func ownersIn(dir string) (owners []*Tier, others error) {
+	dirs, err := partition.Dirs(dir)
+	if err != nil && !isSet(filepath.Dir(absolute(dir))) { // one partition does not stand for its set
+		dirs = []string{dir}
+	}
+	for _, part := range dirs {
+		t, settings, err := OpenStream(part, Options{Patience: removalPatience})
+		if err != nil && settings.URL != "" && contents.Uploaded(part) {
+			others = unrecorded(settings.URL, err)
+		}
+		if err != nil || t.replicated() {
+			continue
+		}
+		t.state, err = readState(t.fsys, part, t.id())
+		original, doubtful := t.original()
+		switch {
+		case err != nil || t.state.Owner == "" || original != "":
+		case doubtful:
+			others = unrecorded(settings.URL, errors.New("the directory may be a copy, and was never adopted"))
+		default:
+			owners = append(owners, t)
+		}
+	}
+	return owners, others
+}
+
+// recordPredecessors stores the removals of the earlier streams of this name that had no bucket. A backup may still
+// have one, and a restore could not tell otherwise that this stream has taken its name.
+func (t *Tier) recordPredecessors(ctx context.Context) error {
+	dir := absolute(t.dir)
+	if isSet(filepath.Dir(dir)) {
+		dir = filepath.Dir(dir)
+	}
+	for _, r := range contents.Removals(filepath.Dir(dir)) {
+		if r.Name != filepath.Base(dir) {
+			continue
+		}
+		by := tierapi.Owner{Owner: t.state.Owner, Epoch: t.state.Epoch}
+		if err := t.store.putRemoval(ctx, r.ID, tierapi.Removal{Owner: by, At: r.At}); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 func unrecorded(where string, err error) error {
@@ -85,26 +133,35 @@ func (s *store) recordRemoval(ctx context.Context, by tierapi.Owner) (err error)
 	if err := s.checkUsed(ctx); err != nil {
 		return err
 	}
-	owner := tierapi.Owner{Owner: by.Owner, Epoch: 1} // of a first upload that is still under way
+	r := tierapi.Removal{Owner: tierapi.Owner{Owner: by.Owner, Epoch: 1}} // of a first upload that is still under way
 	root, err := s.newest(ctx, 0)
 	if err == nil {
-		owner = tierapi.Owner{Owner: root.Owner, Epoch: root.Epoch}
-	} else if !errors.Is(err, ErrNone) {
+		r.Owner, r.Root = tierapi.Owner{Owner: root.Owner, Epoch: root.Epoch}, root.Number
+		r.End, err = s.tailEnd(ctx, root)
+	}
+	if err != nil && !errors.Is(err, ErrNone) {
 		return err
 	}
-	if by.Epoch == 0 {
-		by.Epoch = owner.Epoch
+	if by.Epoch == 0 { // the cluster's log has the removal, so an upload that is still under way does not void it
+		by.Epoch, r.Root, r.End = r.Epoch, math.MaxUint64, math.MaxUint64
 	}
-	key := removedPrefix + strings.TrimSuffix(s.prefix, "/")
-	old, _ := s.top().removal(ctx, key) // one that cannot be read is replaced
-	if owner != by || old.Owner == by {
+	id := strings.TrimSuffix(s.prefix, "/")
+	old, _ := s.top().removal(ctx, removedPrefix+id) // one that cannot be read is replaced
+	recorded := old.Owner == r.Owner && old.Root == r.Root && old.End == r.End
+	if r.Owner != by || recorded {
 		return nil
 	}
-	b, err := metafile.EncodeSidecar(tierapi.Removal{Version: 1, Owner: by, At: time.Now().UTC()})
+	r.At = time.Now().UTC()
+	return s.putRemoval(ctx, id, r)
+}
+
+func (s *store) putRemoval(ctx context.Context, id string, r tierapi.Removal) error {
+	r.Version = 1
+	b, err := metafile.EncodeSidecar(r)
 	if err != nil {
 		return err
 	}
-	return s.top().replace(ctx, key, bytes.NewReader(b), sha256.Sum256(b))
+	return s.top().replace(ctx, removedPrefix+id, bytes.NewReader(b), sha256.Sum256(b))
 }
 
 // checkUsed returns ErrUnavailable for a bucket without any object of Ledger, such as a share that is not mounted.

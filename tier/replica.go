@@ -214,7 +214,7 @@ func (r *replica) Upload(ctx context.Context, c tierapi.Cut) (tierapi.Report, er
 			}
 		}
 		if root := t.seen(); root != nil && root.Index < c.Index && root.End < c.End {
-			shipped, err := t.tailEnd(ctx, root)
+			shipped, err := t.store.tailEnd(ctx, root)
 			if err != nil {
 				return err
 			}

@@ -9,14 +9,14 @@ import (
 	"io"
 	"io/fs"
 	"maps"
-	"os"
+	"math"
 	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
 	"time"
 
-	"example.com/ledger/internal/descriptors"
+	"example.com/ledger/internal/access"
 	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/metafile"
 
@@ -64,16 +64,28 @@ func Restore(ctx context.Context, b bucket.Bucket, id, dest string, o Options) (
 
 func restoreStream(ctx context.Context, b bucket.Bucket, id, dest string, o Options,
 	salvage bool) (RestoreReport, error) {
-	if salvage && o.Thin {
+	r := &restore{store: newStore(b, id, o), fsys: disk.OS(), dest: dest, o: o, salvage: salvage}
+	return r.whole(ctx, b)
+}
+
+// RestoreOn is Restore on any disk. With partly it is Salvage, and also passes over the segments that the bucket
+// refuses, which the caller takes from elsewhere. It is for Ledger's own packages, and not part of the supported API.
+func RestoreOn(ctx context.Context, _ access.Key, fsys disk.FS, b bucket.Bucket, id, dest string, o Options,
+	partly bool) (RestoreReport, error) {
+	r := &restore{store: newStore(b, id, o), fsys: fsys, dest: dest, o: o, salvage: partly, partly: partly}
+	return r.whole(ctx, b)
+}
+
+func (r *restore) whole(ctx context.Context, b bucket.Bucket) (RestoreReport, error) {
+	if r.salvage && r.o.Thin {
 		return RestoreReport{}, errThinSalvage
 	}
-	r := &restore{store: newStore(b, id, o), fsys: disk.OS(), dest: dest, o: o, salvage: salvage}
 	err := r.run(ctx)
 	if err == nil && r.report.Tiered > 0 {
 		err = r.describeLeft(ctx, b)
 	}
 	if err != nil {
-		err = fmt.Errorf("ledger: restore %s: %w", dest, err)
+		err = fmt.Errorf("ledger: restore %s: %w", r.dest, err)
 	}
 	return r.report, err
 }
@@ -84,6 +96,7 @@ type restore struct {
 	dest    string
 	o       Options
 	salvage bool
+	partly  bool // see RestoreOn
 	survey  *survey
 	root    *Root
 	stream  metafile.Stream // its stream.json, before relocate
@@ -151,13 +164,13 @@ func (r *restore) run(ctx context.Context) (err error) {
 	}
 	r.report.OpenBatch = r.openBatch(all[metafile.ProducersFile])
 	r.noteUncommitted()
-	noteRestored(r.dest)
+	noteRestored(r.fsys, r.dest)
 	return r.fsys.SyncDir(filepath.Dir(filepath.Clean(r.dest)))
 }
 
 // lockVacant creates and locks dest, which must hold neither a stream nor a set.
 func lockVacant(fsys disk.FS, dest string) (io.Closer, error) {
-	if err := os.MkdirAll(dest, 0o750); err != nil {
+	if err := stream.Internal(access.Key{}).MakeDirs(fsys, filepath.Clean(dest)); err != nil {
 		return nil, err
 	}
 	lock, err := fsys.Lock(dest)
@@ -193,6 +206,9 @@ func (r *restore) segments(ctx context.Context) (held []metafile.Drop, err error
 				r.leaveUnreadable(e, err)
 				return nil
 			}
+			if r.partly && errors.Is(err, bucket.ErrDenied) {
+				return nil
+			}
 			if err != nil {
 				return r.tolerate(err)
 			}
@@ -213,7 +229,7 @@ func (r *restore) segments(ctx context.Context) (held []metafile.Drop, err error
 
 // download writes a segment to path, unless it is there, and checks it against the root.
 func (s *store) download(ctx context.Context, fsys disk.FS, e Entry, path string) (there bool, err error) {
-	if sum, err := fileSum(path); err == nil && sum == e.SHA256 {
+	if sum, err := fileSum(fsys, path); err == nil && sum == e.SHA256 {
 		return true, nil
 	}
 	return false, disk.Replace(fsys, path, func(f disk.File) error {
@@ -354,13 +370,13 @@ func gaps(old metafile.Drops, held []metafile.Drop, start, floor, end uint64) me
 	return out
 }
 
-func fileSum(path string) (Sum, error) {
-	f, err := descriptors.OpenFile(path, os.O_RDONLY, 0)
+func fileSum(fsys disk.FS, path string) (Sum, error) {
+	f, err := fsys.Open(path)
 	if err != nil {
 		return Sum{}, err
 	}
 	defer f.Close()
 	h := sha256.New()
-	_, err = f.WriteTo(h)
+	_, err = io.Copy(h, io.NewSectionReader(f, 0, math.MaxInt64))
 	return Sum(h.Sum(nil)), err
 }

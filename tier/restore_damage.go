@@ -92,7 +92,7 @@ func (r *restore) fillHoles(ctx context.Context, drops metafile.Drops) ([]metafi
 		var filled journal.Ranges
 		for _, x := range r.survey.straysIn(hole) {
 			path := filepath.Join(r.dest, segment.Name(x.first))
-			e, err := r.store.fetchStray(ctx, x, r.stream.Versions(), r.id, path)
+			e, err := r.store.fetchStray(ctx, r.fsys, x, r.stream.Versions(), r.id, path)
 			if err == nil {
 				filled, held = filled.Add(x.first, x.end), append(held, metafile.Drop{From: x.first, To: x.end})
 				r.report.Segments++

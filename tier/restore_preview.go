@@ -2,8 +2,10 @@ package tier
 
 import (
 	"context"
+	"errors"
 
 	"example.com/ledger/internal/access"
+	"example.com/ledger/internal/format/journal"
 	"example.com/ledger/internal/metafile"
 	"example.com/ledger/internal/tierapi"
 	"example.com/ledger/tier/bucket"
@@ -29,6 +31,10 @@ func Preview(ctx context.Context, _ access.Key, b bucket.Bucket, id string, o Op
 	s := tierapi.Saved{Owner: tierapi.Owner{Owner: r.root.Owner, Epoch: r.root.Epoch}, Files: files,
 		Held: r.survey.held().Add(r.root.End, r.end), End: r.end, Damaged: r.report.Damaged,
 		At: r.survey.objects[rootKey(r.root.Number)].Modified, RecordsRemovals: !r.root.ignoresRemovals}
+	s.Root, s.Unadopted = r.root.Number, r.root.Unadopted
+	if s.Offline, err = r.offline(ctx); err != nil {
+		return tierapi.Saved{}, err
+	}
 	s.Expired = s.Expired.Add(r.survey.start, r.root.Floor)
 	for _, l := range r.root.Evidence { // the newest is last
 		s.Evidence = tierapi.EvidenceEnd{Generation: l.Generation, Bytes: l.End}
@@ -42,4 +48,22 @@ func Preview(ctx context.Context, _ access.Key, b bucket.Bucket, id string, o Op
 		}
 	}
 	return s, nil
+}
+
+// offline returns the records whose segments are in an archive storage class, and have no restored copy.
+func (r *restore) offline(ctx context.Context) (all journal.Ranges, _ error) {
+	var archived []wanted
+	for _, e := range r.survey.entries {
+		if r.survey.objects[e.key()].Archive != "" {
+			archived = append(archived, e.wanted())
+		}
+	}
+	c := &check{survey: r.survey, o: VerifyOptions{Quick: true}}
+	err := c.all(ctx, archived)
+	for _, p := range c.report.Problems {
+		if errors.Is(p, bucket.ErrArchived) {
+			all = all.Add(p.From, p.To)
+		}
+	}
+	return all, err
 }

@@ -66,6 +66,10 @@ type Root struct {
 	Erased uint64 `json:"erased,string,omitzero"`
 	Lapsed uint64 `json:"lapsed,string,omitzero"`
 
+	// Unadopted says that a directory has uploaded that may be a copy of the owner's: see take_back.go. An adoption
+	// ends it, and so does a segment from the original. A release without this member drops it.
+	Unadopted bool `json:"unadopted,omitzero"`
+
 	// Index is the log entry whose state the files have, if the owner is a cluster. It never decreases
 	// for one owner.
 	Index uint64 `json:"index,string,omitzero"`

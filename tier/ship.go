@@ -23,6 +23,8 @@ type shipper struct {
 	last  string // the key of the newest piece that was stored
 	swept uint64 // the root after which old pieces were last deleted
 
+	shared uint64 // the last root that has passed checkShared
+
 	evidence shippedEvidence
 	pieces   atomic.Uint64 // how many it has stored
 
@@ -35,6 +37,9 @@ type shipper struct {
 // where the bucket has the records. Where sealed segments wait to be uploaded it stores nothing: see
 // Upload, which must have run before. Errors: ErrNone, ErrFenced, ErrForked and those of requests.
 func (t *Tier) ShipTail(ctx context.Context) (stream.Seq, error) {
+	if err := t.declareUnadopted(ctx); err != nil {
+		return 0, err
+	}
 	t.tail.mu.Lock()
 	defer t.tail.mu.Unlock()
 	var end stream.Seq
@@ -67,7 +72,14 @@ func (t *Tier) shipTail(ctx context.Context, root *Root, src *source) (_ stream.
 			s.epoch, s.last, s.evidence = 0, "", shippedEvidence{}
 		}
 	}
-	if s.epoch != root.Epoch {
+	shared := root.Unadopted && !t.mayBeCopy() // a copy may have stored pieces in this epoch
+	if shared && s.shared != root.Number {
+		if err := t.checkShared(ctx, root, snap); err != nil {
+			return 0, err
+		}
+		s.shared = root.Number
+	}
+	if s.epoch != root.Epoch || shared {
 		if s.end, err = t.tailOf(ctx, root, snap); err != nil {
 			return 0, err
 		}

@@ -136,7 +136,7 @@ func (t *Tier) awaitSource(ctx context.Context, l *replays.Log, end uint64) {
 		if err != nil {
 			return
 		}
-		stored, err := other.tailEnd(ctx, root)
+		stored, err := other.store.tailEnd(ctx, root)
 		if err != nil || stored >= end || follow.Sleep(ctx, hostPoll/2) != nil {
 			return
 		}

@@ -64,7 +64,7 @@ func (t *Tier) withSourceAfterTail(ctx context.Context, f func(*source) error) e
 	if t.replicated() || t.noTail && !t.mayShip() {
 		return t.withSource(f)
 	}
-	shipped, err := t.tailEnd(ctx, &Root{Epoch: t.state.Epoch, End: t.state.End})
+	shipped, err := t.store.tailEnd(ctx, &Root{Epoch: t.state.Epoch, End: t.state.End})
 	if err != nil {
 		return err
 	}

@@ -60,7 +60,7 @@ func (t *Tier) status(ctx context.Context) (s Status, err error) {
 		Fenced: !t.owns(state, root),
 		First:  stream.Seq(root.first()), End: stream.Seq(root.End), Dying: len(root.Dying),
 		Behind: uint64(durable - min(durable, stream.Seq(root.End)))}
-	recovery, err := t.tailEnd(ctx, root)
+	recovery, err := t.store.tailEnd(ctx, root)
 	if err != nil {
 		return s, err
 	}

@@ -6,6 +6,7 @@ import (
 	"os"
 	"path/filepath"
 
+	"example.com/ledger/internal/access"
 	"example.com/ledger/internal/disk"
 	"example.com/ledger/schema"
 	"example.com/ledger/segment"
@@ -13,14 +14,15 @@ import (
 
 // fetchStray downloads an unlisted segment to path and returns its entry. No root vouches for it, so all
 // of it is checked: it must be a valid segment of the stream, with the records that its key names.
-func (s *store) fetchStray(ctx context.Context, x stray, h *schema.History, id [16]byte, path string) (Entry, error) {
+func (s *store) fetchStray(ctx context.Context, fsys disk.FS, x stray, h *schema.History, id [16]byte,
+	path string) (Entry, error) {
 	c, object, err := s.unlistedContent(ctx, x)
 	if err != nil {
 		return Entry{}, err
 	}
 	var head, tail []byte
 	var sum Sum
-	err = disk.Replace(disk.OS(), path, func(f disk.File) (err error) {
+	err = disk.Replace(fsys, path, func(f disk.File) (err error) {
 		sum, err = s.readFile(ctx, c, func(b []byte, off int64) error {
 			if off == 0 {
 				head = b
@@ -42,7 +44,7 @@ func (s *store) fetchStray(ctx context.Context, x stray, h *schema.History, id [
 	if err != nil {
 		return Entry{}, s.corrupt(x.key, err)
 	}
-	f, err := segment.OpenIn(path, h, id)
+	f, err := segment.Internal(access.Key{}).OpenIn(fsys, path, h, id)
 	if err == nil {
 		defer f.Evict()
 		err = f.Check(ctx)
@@ -64,5 +66,5 @@ func (t *Tier) describeStray(ctx context.Context, x stray) (Entry, error) {
 	if err != nil {
 		return Entry{}, err
 	}
-	return t.store.fetchStray(ctx, x, versions, t.info.ID, filepath.Join(scratch, segment.Name(x.first)))
+	return t.store.fetchStray(ctx, disk.OS(), x, versions, t.info.ID, filepath.Join(scratch, segment.Name(x.first)))
 }

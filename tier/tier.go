@@ -97,6 +97,7 @@ type Tier struct {
 
 	work     sync.Mutex // one upload, expiry or adoption at a time
 	compared bool       // under work: the local segments are those of the bucket
+	written  uint64     // under work: the last root that this Tier has committed
 	noTail   bool       // under work: no piece followed the root when that was last looked up
 	state    State      // under work: as it is on disk
 
@@ -187,7 +188,7 @@ func (t *Tier) failed(what string, err error) error {
 	if err == nil {
 		return nil
 	}
-	return fmt.Errorf("ledger: tier of %s: %s: %w", t.dir, what, err)
+	return fmt.Errorf("ledger: tier of %s: %s: %w", t.dir, what, t.withRemedy(err))
 }
 
 // refresh reads the newest root. It is nil if the bucket has none, and the stream's first may go there.

@@ -97,6 +97,14 @@ func (t *Tier) step(ctx context.Context, base *Root, s *source, report *UploadRe
 		t.warnIfBare()
 		base = &Root{Stream: t.id(), Floor: uint64(snap.First()), End: uint64(snap.First())}
 		base.Start = new(base.Floor)
+		if err := t.recordPredecessors(ctx); err != nil {
+			return false, err
+		}
+	}
+	undeclared := t.mayBeCopy() && !base.Unadopted
+	foreign := base.Number != t.written && (base.Unadopted || undeclared)
+	if foreign { // another directory with this state may have added its own records
+		t.compared = false
 	}
 	if err := t.compare(ctx, base, snap); err != nil {
 		return false, err
@@ -113,7 +121,8 @@ func (t *Tier) step(ctx context.Context, base *Root, s *source, report *UploadRe
 	}
 	report.End = stream.Seq(base.End)
 	todo, local := t.waiting(ctx, s, base.End)
-	if len(todo) == 0 && (local != nil || base.Number > 0 && !signed && !s.news(base)) {
+	unchanged := base.Number > 0 && !signed && !undeclared && !s.news(base)
+	if len(todo) == 0 && (local != nil || unchanged) {
 		return false, local
 	}
 	if err := t.stillThere(ctx); err != nil {
@@ -217,6 +226,7 @@ func (t *Tier) next(ctx context.Context, base *Root, more []Entry, files *smallF
 	}
 	next.Owner, next.Epoch = t.state.Owner, t.state.Epoch
 	next.Number, next.Name = base.Number+1, t.name()
+	next.Unadopted = t.mayBeCopy() || (base.Unadopted && len(more) == 0)
 	next.Set = cmp.Or(files.set, base.Set)
 	next.noteSchema(files)
 	for _, e := range more {
@@ -251,6 +261,7 @@ func (t *Tier) commit(ctx context.Context, next *Root) error {
 		return err
 	}
 	t.see(next)
+	t.written = next.Number
 	t.noteUploaded(next)
 	t.updateCatalogue(ctx)
 	return nil

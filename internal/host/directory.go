@@ -16,6 +16,7 @@ import (
 	"example.com/ledger/evidence"
 	"example.com/ledger/internal/access"
 	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/format/contents"
 	"example.com/ledger/internal/metafile"
 	"example.com/ledger/partition"
 	"example.com/ledger/store"
@@ -204,30 +205,24 @@ func (b *Directory) release(d *held) error {
 
 // Remove implements store.Backend. Handles that are still open fail with stream.ErrNotFound.
 func (b *Directory) Remove(ctx context.Context, name string) error {
-	record, err := b.remove(name)
+	b.mu.Lock()
+	dir, err := b.dir(name)
+	b.mu.Unlock() // it must not be held while the bucket is told
 	if err != nil {
 		return err
 	}
-	if err := record(ctx); err != nil {
-		b.Warn(fmt.Sprintf("%s: %v", name, err))
-	}
-	return nil
+	warn := func(err error) { b.Warn(fmt.Sprintf("%s: %v", name, err)) }
+	return RemoveRecorded(ctx, b.tiering, dir, func() error { return b.remove(dir) }, warn)
 }
 
-// remove returns the function that tells the bucket, which must not run under mu.
-func (b *Directory) remove(name string) (record func(context.Context) error, _ error) {
+func (b *Directory) remove(dir string) error {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	dir, err := b.dir(name)
-	if err != nil {
-		return nil, err
-	}
 	if d := b.open[dir]; d != nil {
 		delete(b.open, dir)
 		_ = d.shut(fmt.Errorf("%w: %s was removed", stream.ErrNotFound, dir)) // its records go anyway
 	}
-	record = b.tiering.Removing(dir)
-	return record, Remove(dir)
+	return Remove(dir)
 }
 
 // Remove deletes the stream or set in dir. If dir is a symbolic link, the link goes with it.
@@ -242,10 +237,16 @@ func Remove(dir string) error {
 	if err == nil {
 		target, err = filepath.Abs(target)
 	}
+	link, lerr := os.Lstat(dir)
+	isLink := lerr == nil && link.Mode()&fs.ModeSymlink != 0
+	if isLink { // a backup looks for the record beside the link
+		finish := contents.Removing(dir)
+		defer finish()
+	}
 	if err == nil {
 		err = remove(target)
 	}
-	if link, lerr := os.Lstat(dir); err == nil && lerr == nil && link.Mode()&fs.ModeSymlink != 0 && !exists(target) {
+	if err == nil && isLink && !exists(target) {
 		return os.Remove(dir)
 	}
 	return err

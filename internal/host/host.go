@@ -96,8 +96,10 @@ type Tiering interface {
 	Remote(ctx context.Context, dir string) Remote
 	// Confirm returns the part of a retention plan that the stream's bucket has.
 	Confirm(ctx context.Context, dir string, plan []retention.Dropped) ([]retention.Dropped, error)
-	// Removing is called before a stream or set is removed. Afterwards, record tells its bucket.
+	// Removing is called before a stream or set is removed. record tells its bucket, before and afterwards.
 	Removing(dir string) (record func(context.Context) error)
+	// Spared withdraws that record, after a removal that has failed.
+	Spared(ctx context.Context, dir string) error
 }
 
 // A Remote is a bucket that a reader has attached.

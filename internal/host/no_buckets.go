@@ -55,3 +55,6 @@ func (NoBuckets) Removing(dir string) func(context.Context) error {
 			errNoBuckets)
 	}
 }
+
+// Spared implements Tiering.
+func (NoBuckets) Spared(context.Context, string) error { return nil }

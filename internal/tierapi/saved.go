@@ -13,11 +13,14 @@ type Saved struct {
 	Files   map[string][]byte // the small files by name, as they were uploaded
 	Held    journal.Ranges    // the records that the bucket should have
 	Expired journal.Ranges
+	Offline journal.Ranges // those of Held that are in an archive storage class
+	Root    uint64         // the number of the newest manifest
 	End     uint64
 	At      time.Time // of the last upload
 	Damaged bool      // a manifest, a small file or a piece of the tail is lost
 	// RecordsRemovals is false if the last upload is from a release that leaves no Removal.
 	RecordsRemovals bool
+	Unadopted       bool // as in the manifest
 	Evidence        EvidenceEnd
 }
 
@@ -27,11 +30,23 @@ type EvidenceEnd struct {
 	Bytes      int64
 }
 
-// A Removal says that the owner of a stream in a bucket has removed it. It is void once another copy adopts the bucket.
+// A Removal says that the owner of a stream in a bucket has removed it. It is void once another copy adopts the bucket,
+// or anything more is uploaded. One without an Owner is withdrawn.
 type Removal struct {
 	Version int `json:"version"`
 	Owner
 	At time.Time `json:"at"`
+	// The newest manifest, and the end of its tail. They are 0 if there was none, or an earlier release wrote this.
+	Root uint64 `json:"root,string,omitzero"`
+	End  uint64 `json:"end,string,omitzero"`
+}
+
+// Overtaken reports whether the stream has uploaded since the removal, as one does that was moved with cp.
+func (r Removal) Overtaken(s Saved) bool {
+	if r.Root == 0 {
+		return s.At.After(r.At)
+	}
+	return s.Root > r.Root || s.End > r.End
 }
 
 // A Remover is an Archiver that records removals.

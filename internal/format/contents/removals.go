@@ -1,6 +1,7 @@
 package contents
 
 import (
+	"errors"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -11,62 +12,102 @@ import (
 
 	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/format/backuplog"
+	"example.com/ledger/internal/format/streamdir"
 	"example.com/ledger/internal/metafile"
 )
 
-// removedPrefix and an ID name an empty file beside the streams of a directory. It tells the next backup that the
-// stream was removed, and not lost. A cluster has that in its state.
+// removedPrefix and an ID name a file beside the streams of a directory. It tells the next backup that the stream was
+// removed, and not lost. A cluster has that in its state.
 const removedPrefix = ".removed-"
 
-// Removing prepares the removal of the stream or set in dir. Call record when it has succeeded. A stream that has
-// never had a backup or an upload leaves no file.
-func Removing(dir string) (record func()) {
+// RemovalPath returns the file that records the removal of a stream or set from root.
+func RemovalPath(root, id string) string { return filepath.Join(root, removedPrefix+id) }
+
+// A Removal is what such a file says.
+type Removal struct {
+	ID string
+	At time.Time
+	// Name is set unless the stream had a bucket. The next stream of that name then tells its own bucket.
+	Name string
+}
+
+// Removing records the removal of the stream or set in dir before it begins, so that a kill cannot lose the record.
+// Call finish afterwards, also after a failure. A stream that has never had a backup or an upload leaves no file.
+// Errors are ignored, because a removal must work on a full disk. Without the file, a restore warns.
+func Removing(dir string) (finish func()) {
+	fsys := disk.OS()
 	dir, err := filepath.Abs(dir)
 	if err != nil {
 		return func() {}
 	}
 	root := filepath.Dir(dir)
-	e, err := Identify(dir)
-	if err != nil || !hasCopy(dir) || exists(filepath.Join(root, metafile.PartitionsFile)) {
+	e, err := Identify(fsys, dir)
+	hasCopy := inAnyPart(dir, Uploaded) || inAnyPart(dir, backedUp)
+	if err != nil || !hasCopy || has(fsys, filepath.Join(root, metafile.PartitionsFile)) {
 		return func() {}
 	}
-	return func() { // without the file, a restore brings the stream back and warns
-		_ = disk.Replace(disk.OS(), filepath.Join(root, removedPrefix+e.ID), disk.Content(nil))
+	path, name := RemovalPath(root, e.ID), e.Name
+	if inAnyPart(dir, isTiered) {
+		name = ""
+	}
+	record := func() { _ = disk.Replace(fsys, path, disk.Content([]byte(name))) }
+	record()
+	return func() {
+		if still, err := Identify(fsys, dir); err == nil && still.ID == e.ID {
+			_ = Unremove(fsys, root, e.ID)
+			return
+		}
+		record() // the disk may have been full, or a backup may have seen the stream and voided the record
 	}
 }
 
-// hasCopy reports whether a backup or a bucket has the stream in dir, or one of its partitions.
-func hasCopy(dir string) bool {
-	if Uploaded(dir) || exists(filepath.Join(dir, metafile.Consumers, backuplog.File)) {
-		return true
+// Unremove voids the recorded removal of a stream or set that root has.
+func Unremove(fsys disk.FS, root, id string) error {
+	err := fsys.Remove(RemovalPath(root, id))
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
 	}
+	return err
+}
+
+// inAnyPart reports whether f holds for the stream in dir, or for one of its partitions.
+func inAnyPart(dir string, f func(dir string) bool) bool {
 	entries, _ := os.ReadDir(dir) // the removal reports the error
-	return slices.ContainsFunc(entries, func(e fs.DirEntry) bool {
+	return f(dir) || slices.ContainsFunc(entries, func(e fs.DirEntry) bool {
 		_, err := strconv.Atoi(e.Name())
-		return err == nil && e.IsDir() && hasCopy(filepath.Join(dir, e.Name()))
+		return err == nil && e.IsDir() && f(filepath.Join(dir, e.Name()))
 	})
+}
+
+func backedUp(dir string) bool {
+	return has(disk.OS(), filepath.Join(dir, metafile.Consumers, backuplog.File))
+}
+
+func isTiered(dir string) bool {
+	m, _ := ReadSettings(disk.OS(), dir) // a set has none
+	return len(m.Tier) > 0
 }
 
 // Uploaded reports whether the stream in dir has been the owner of a bucket. It is false for a replica.
 func Uploaded(dir string) bool {
-	return exists(filepath.Join(dir, metafile.Tier, metafile.TierState))
+	return has(disk.OS(), filepath.Join(dir, metafile.Tier, metafile.TierState))
 }
 
-// List returns the named streams of a directory, and its removals. It leaves out what it cannot read, which copying
-// reports.
-func List(root string, names []string) Listing {
-	l := Listing{At: time.Now()}
-	for _, name := range names {
-		if e, err := Identify(filepath.Join(root, name)); err == nil {
-			l.Streams = append(l.Streams, e)
-		}
-	}
-	files, _ := os.ReadDir(root)
+// Removals returns the removals that the files in root record.
+func Removals(root string) (all []Removal) {
+	files, _ := os.ReadDir(root) // the work on its streams reports the error
 	for _, f := range files {
 		id, isRemoval := strings.CutPrefix(f.Name(), removedPrefix)
-		if _, err := metafile.ParseID(id); isRemoval && err == nil {
-			l.Removed = append(l.Removed, id)
+		if _, err := metafile.ParseID(id); !isRemoval || err != nil {
+			continue
 		}
+		r := Removal{ID: id}
+		if info, err := f.Info(); err == nil {
+			r.At = info.ModTime().UTC()
+		}
+		name, _ := streamdir.Read(disk.OS(), RemovalPath(root, id), streamdir.SmallMax) // the record holds without it
+		r.Name = string(name)
+		all = append(all, r)
 	}
-	return l
+	return all
 }

@@ -47,7 +47,7 @@ func Names(ctx context.Context, dir string) ([]string, error) {
 	return names, errors.Join(err, db.Close())
 }
 
-// unlisted returns the streams that a store does not list, because they are damaged or have a name that it refuses.
+// unlisted returns the streams that a store does not list, because they are damaged, unreadable or badly named.
 // Copying them works or reports why not. It warns of other directories, so that none is left out silently.
 func (b Backup) unlisted(names []string) (streams []string, _ error) {
 	entries, err := os.ReadDir(b.Dir)
@@ -55,7 +55,7 @@ func (b Backup) unlisted(names []string) (streams []string, _ error) {
 		name, dir := e.Name(), filepath.Join(b.Dir, e.Name())
 		has := func(file string) bool {
 			_, err := os.Stat(filepath.Join(dir, file))
-			return err == nil
+			return err == nil || errors.Is(err, fs.ErrPermission)
 		}
 		switch {
 		case slices.Contains(names, name), e.Type().IsRegular(), strings.HasPrefix(name, "."), name == "lost+found":
@@ -74,7 +74,7 @@ func (b Backup) Run(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if len(names) == 0 {
+	if len(names) == 0 && len(contents.Removals(b.Dir)) == 0 { // the last removal must reach the backup too
 		return fmt.Errorf("%w: %s has no streams", stream.ErrNotFound, b.Dir)
 	}
 	unlisted, err := b.unlisted(names)
@@ -87,6 +87,9 @@ func (b Backup) Run(ctx context.Context) error {
 			return fmt.Errorf("%w: %s has no stream %.70q", stream.ErrNotFound, b.Dir, name)
 		}
 	}
+	if _, err := os.Stat(filepath.Join(b.Dir, contents.Older)); err == nil {
+		b.Note(filepath.Join(b.Dir, contents.Older) + " has earlier copies, which the backup leaves out")
+	}
 	failures := map[string]error{}
 	for round := range roundsMax {
 		live := survey(ctx, b.Dir, names)
@@ -94,15 +97,18 @@ func (b Backup) Run(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		listing := contents.List(b.Dir, names)
-		b.keepReplaced(listing, failures)
+		listing, unread := contents.List(b.Dir, names)
+		refused := b.claimNames(&listing)
 		if round == 0 {
 			if err := b.announce(listing); err != nil {
 				return err
 			}
 		}
 		for _, name := range order {
-			err := b.Copy(name, round > 0)
+			err := refused[name]
+			if err == nil {
+				err = b.Copy(name, round > 0)
+			}
 			failures[name] = cmp.Or(failures[name], err)
 		}
 		if err := ctx.Err(); err != nil {
@@ -112,7 +118,7 @@ func (b Backup) Run(ctx context.Context) error {
 		if err := copied.lowerHolds(live); err != nil {
 			return err
 		}
-		failed := listing.Record(b.Dest)
+		failed := errors.Join(unread, listing.Record(b.Dest))
 		for _, name := range names {
 			failed = errors.Join(failed, failures[name])
 		}
@@ -133,15 +139,21 @@ func (b Backup) announce(l contents.Listing) error {
 	return l.Record(b.Dest)
 }
 
-// keepReplaced moves the copies aside whose names other streams now have.
-func (b Backup) keepReplaced(l contents.Listing, failures map[string]error) {
-	for _, old := range l.Replaced(b.Dest) {
+// claimNames moves the copies aside whose names other streams now have. It returns the errors of the streams that must
+// not be copied, by name.
+func (b Backup) claimNames(l *contents.Listing) map[string]error {
+	replaced, refused := l.Claim(b.Dest)
+	for name, err := range refused {
+		refused[name] = fmt.Errorf("%w: %w", stream.ErrExists, err)
+	}
+	for _, old := range replaced {
 		kept, err := contents.Keep(disk.OS(), b.Dest, old)
-		failures[old.Name] = cmp.Or(failures[old.Name], err)
+		refused[old.Name] = err
 		if err == nil {
 			b.Note(contents.OlderNote(kept))
 		}
 	}
+	return refused
 }
 
 // checkOrder fails if a replay has begun during a round, whose streams that round has copied in the wrong order.

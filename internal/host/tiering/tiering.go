@@ -41,3 +41,8 @@ func (Buckets) Confirm(ctx context.Context, dir string, plan []retention.Dropped
 func (Buckets) Removing(dir string) func(context.Context) error {
 	return tier.Removing(access.Key{}, dir)
 }
+
+// Spared implements host.Tiering.
+func (Buckets) Spared(ctx context.Context, dir string) error {
+	return tier.Spared(ctx, access.Key{}, dir)
+}

@@ -74,14 +74,16 @@ power loss, the earlier copy is kept in .older beside the backup.`,
 	return cmd
 }
 
-// holdsStreams reports whether dir is no stream or set itself, and contains some.
+// holdsStreams reports whether dir is no stream or set itself, and contains some, or has had them.
 func holdsStreams(ctx context.Context, dir string) bool {
 	if _, err := stream.ReadInfo(dir); !errors.Is(err, stream.ErrNotFound) || isPartitions(dir) {
 		return false
 	}
-	names, _ := dirbackup.Names(ctx, dir) // the backup of one stream reports the error
-	// Partitions without their settings are a damaged set.
-	return len(names) > 0 && !slices.Contains(names, partition.Dir("", 0))
+	names, _ := dirbackup.Names(ctx, dir)             // the backup of one stream reports the error
+	if slices.Contains(names, partition.Dir("", 0)) { // partitions without their settings are a damaged set
+		return false
+	}
+	return len(names) > 0 || len(contents.Removals(dir)) > 0
 }
 
 // backUpAll reports on each stream once, in the round that does most of the work.

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"os"
 	"slices"
 	"strings"
 
@@ -33,8 +34,9 @@ buckets that a backup's streams name are read too, except with --only-listed.
 
 Each stream and partition gets its newest records and state, and the older
 records that any source has. Streams are matched by ID. A removed stream is left
-out, and a name that was used again gets the newer stream. --stream restores
-only the given streams, even removed ones.
+out, with a warning. If several streams had one name, and no source records
+which one counts, none is restored. --stream restores only the given streams,
+even removed ones.
 
 The command prints its plan, and verifies what it restores. Rerun it after an
 interruption. It names whatever it cannot restore, restores the rest, and exits
@@ -67,6 +69,9 @@ A tiered stream uploads nothing until you run ledgerctl tier adopt.`,
 		err = a.printRestorePlan(&l, plan.Steps())
 		if err != nil && !errors.Is(err, errPipe) { // a closed pipe must not pass for a finished restore
 			return err
+		}
+		for _, line := range plan.LeftOut() {
+			o.Warn(line)
 		}
 		if dryRun {
 			return a.reportUnrestored(plan.Problems())
@@ -124,6 +129,9 @@ func (a *app) printRestorePlan(l *listFlags, steps []restore.Step) error {
 }
 
 func (a *app) runRestore(ctx context.Context, plan *restore.Plan, o restore.Options) error {
+	if _, err := os.Stat(o.Dest); err != nil && os.Geteuid() == 0 {
+		a.note("%s gets the owner of its parent directory; for a service with another user, run chown -R on it", o.Dest)
+	}
 	result, err := plan.Run(ctx, func(name string, n, of int, bytes int64) (func(int64), func()) {
 		a.note("restoring %s, %d of %d, up to %s", name, n, of, units.FormatSize(bytes))
 		bar := a.progress("bytes", bytes, true)

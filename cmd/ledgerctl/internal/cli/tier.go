@@ -255,7 +255,10 @@ can no longer upload or drop segments.
 
 A copy from cp needs this command while the original is still in its place. A
 directory that has moved uploads without it, but needs it before it can shorten
---keep-days.`,
+--keep-days or record its removal.
+
+If such a directory was a test copy, run this on the original. The bucket then
+no longer lists the records in which the copy differs.`,
 		Example: "  ledgerctl tier adopt data/fills --yes",
 	}, func(ctx context.Context, args []string) error {
 		a.previewAdoption(ctx, args[0])

@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"example.com/ledger/evidence"
+	"example.com/ledger/internal/access"
 	"example.com/ledger/internal/metafile"
 	"example.com/ledger/internal/text/units"
 	"example.com/ledger/partition"
@@ -136,20 +137,42 @@ func (r bucketRestore) run(ctx context.Context, items []restoreItem, dest, name 
 		return r.restore(ctx, items[0], dest)
 	}
 	var errs []error
-	used := make(map[string]string) // IDs, by directory
 	for _, item := range items {
 		base := item.Name
-		if other := used[base]; other != "" {
-			r.a.warnTier("several streams were named %s, as after rm and create: %s has %s, and %s is restored "+
-				"under its ID; check which one is current", base, filepath.Join(dest, base), other, item.ID)
-		}
-		if metafile.CheckName(base) != nil || used[base] != "" {
+		rivals := slices.DeleteFunc(slices.Clone(items), func(x restoreItem) bool { return x.Name != item.Name })
+		if metafile.CheckName(base) != nil {
 			base = item.ID
+		} else if len(rivals) > 1 {
+			holder := r.onlyUnremoved(ctx, rivals)
+			if holder != item.ID {
+				base = item.ID
+				r.a.warnTier("several streams were named %s, as after rm and create: %s is restored under its ID",
+					item.Name, item.ID)
+			}
+			if holder == "" && item.ID == rivals[0].ID {
+				errs = append(errs, fmt.Errorf("the bucket does not record which stream has the name %s: choose one, and "+
+					"rename its directory to %s", item.Name, filepath.Join(dest, item.Name)))
+			}
 		}
-		used[base] = item.ID
 		errs = append(errs, r.restore(ctx, item, filepath.Join(dest, base)))
 	}
 	return errors.Join(errs...)
+}
+
+// onlyUnremoved returns the ID of one of the items if the bucket proves that all others are removed, and otherwise "".
+func (r bucketRestore) onlyUnremoved(ctx context.Context, items []restoreItem) string {
+	removals, _ := tier.Removals(ctx, access.Key{}, r.bucket, tier.Options{}) // without them nothing is proven
+	left := slices.DeleteFunc(slices.Clone(items), func(item restoreItem) bool {
+		members := []tier.StreamInfo{item.StreamInfo}
+		if item.set != nil {
+			members = item.set.Members
+		}
+		return !slices.ContainsFunc(members, func(s tier.StreamInfo) bool { return removals[s.ID].Root < max(1, s.Root) })
+	})
+	if len(left) != 1 {
+		return ""
+	}
+	return left[0].ID
 }
 
 // errSalvaged ends a salvage that passed over a loss.

@@ -17,6 +17,9 @@ func TestTierRestoreWarnsOfARepeatedName(t *testing.T) {
 	w.run("rm a --yes")
 	w.tieredAt("a", "")
 	w.tierSays(0, "several streams were named a", "tier restore -q", w.bucketURL("bucket"), "r")
+	w.run("verify r/a")
+	w.removeObjects("removed/*")
+	w.tierSays(1, "does not record which stream has the name a", "tier restore -q", w.bucketURL("bucket"), "other")
 }
 
 func TestTierRefusesAnInvalidBucketName(t *testing.T) {

@@ -6,10 +6,8 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
-	"os"
 	"path/filepath"
 
-	"example.com/ledger/internal/access"
 	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/format/contents"
 	"example.com/ledger/internal/format/streamdir"
@@ -22,6 +20,7 @@ const recordFile = ".restored.json"
 
 // A destination is the directory that a restore writes.
 type destination struct {
+	fsys   disk.FS
 	dir    string
 	record struct {
 		Version int               `json:"version"`
@@ -35,11 +34,11 @@ type placed struct {
 }
 
 // readDestination changes nothing. The directory need not exist.
-func readDestination(dir string) (*destination, error) {
-	d := &destination{dir: dir}
+func readDestination(fsys disk.FS, dir string) (*destination, error) {
+	d := &destination{fsys: fsys, dir: dir}
 	d.record.Version, d.record.Streams = 1, map[string]placed{}
 	for _, name := range []string{metafile.NodeDir, metafile.StreamFile, metafile.PartitionsFile} {
-		if _, err := os.Stat(filepath.Join(dir, name)); err == nil {
+		if _, err := fsys.Stat(filepath.Join(dir, name)); err == nil {
 			return nil, fmt.Errorf("%w: %s is a cluster's node or a stream", stream.ErrExists, dir)
 		}
 	}
@@ -47,7 +46,7 @@ func readDestination(dir string) (*destination, error) {
 		return nil, fmt.Errorf("%w: a server is running in %s", stream.ErrExists, dir)
 	}
 	path := filepath.Join(dir, recordFile)
-	b, err := streamdir.Read(disk.OS(), path, metafile.SidecarMax)
+	b, err := streamdir.Read(fsys, path, metafile.SidecarMax)
 	if errors.Is(err, fs.ErrNotExist) {
 		return d, nil
 	}
@@ -61,16 +60,16 @@ func readDestination(dir string) (*destination, error) {
 // that name, unless an earlier run has put it there and no writer has opened it since.
 func (d *destination) check(it *item) (done bool, _ error) {
 	dir := filepath.Join(d.dir, it.name)
-	entries, err := os.ReadDir(dir)
+	entries, err := d.fsys.ReadDir(dir)
 	if errors.Is(err, fs.ErrNotExist) || (err == nil && len(entries) == 0) {
 		return false, nil
 	}
-	found, err := contents.Identify(dir)
+	found, err := contents.Identify(d.fsys, dir)
 	earlier := d.record.Streams[it.name]
 	switch {
 	case err != nil || found.ID != it.id || earlier.ID != it.id:
 		return false, fmt.Errorf("%w: %s is in the way", stream.ErrExists, dir)
-	case contents.Opened(dir):
+	case contents.Opened(d.fsys, dir):
 		return false, fmt.Errorf("%w: %s has been in use since it was restored", stream.ErrExists, dir)
 	}
 	return earlier.Sources == it.sum(), nil
@@ -78,17 +77,22 @@ func (d *destination) check(it *item) (done bool, _ error) {
 
 // begin locks the directory, and marks it as unfinished.
 func (d *destination) begin() (io.Closer, error) {
-	if err := stream.Internal(access.Key{}).MakeDirs(disk.OS(), filepath.Join(d.dir, contents.Restoring)); err != nil {
+	if err := engine.MakeDirs(d.fsys, filepath.Join(d.dir, contents.Restoring)); err != nil {
 		return nil, err
 	}
-	return disk.OS().Lock(d.dir)
+	return d.fsys.Lock(d.dir)
+}
+
+func (d *destination) unfinished() error {
+	return fmt.Errorf("the restore to %s is unfinished: run ledgerctl restore again, or remove %s to do without the "+
+		"remaining streams", d.dir, filepath.Join(d.dir, contents.Restoring))
 }
 
 func (d *destination) end() error {
-	if err := os.RemoveAll(filepath.Join(d.dir, contents.Restoring)); err != nil {
+	if err := disk.RemoveAll(d.fsys, filepath.Join(d.dir, contents.Restoring)); err != nil {
 		return err
 	}
-	return disk.OS().SyncDir(d.dir)
+	return d.fsys.SyncDir(d.dir)
 }
 
 // work returns the path at which something is built, the same in every run.
@@ -99,7 +103,7 @@ func (d *destination) work(what string) string {
 
 // emptyWork is work without the remains of an earlier run.
 func (d *destination) emptyWork(what string) (string, error) {
-	return d.work(what), os.RemoveAll(d.work(what))
+	return d.work(what), disk.RemoveAll(d.fsys, d.work(what))
 }
 
 // place gives a stream or set its name. The record is written while that name is free, so that it never describes an
@@ -113,7 +117,10 @@ func (d *destination) place(it *item, built string, whole bool) error {
 	if err != nil {
 		return err
 	}
-	if err := os.Rename(dir, old); err != nil && !errors.Is(err, fs.ErrNotExist) {
+	if err := d.fsys.Rename(dir, old); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	if err := d.fsys.SyncDir(d.dir); err != nil {
 		return err
 	}
 	entry := placed{ID: it.id}
@@ -125,11 +132,14 @@ func (d *destination) place(it *item, built string, whole bool) error {
 	if err != nil {
 		return err
 	}
-	if err := writeFile(d.dir, recordFile, b); err != nil {
+	if err := contents.Unremove(d.fsys, d.dir, it.id); err != nil {
 		return err
 	}
-	if err := os.Rename(built, dir); err != nil {
+	if err := writeFile(d.fsys, d.dir, recordFile, b); err != nil {
 		return err
 	}
-	return disk.OS().SyncDir(d.dir)
+	if err := d.fsys.Rename(built, dir); err != nil {
+		return err
+	}
+	return d.fsys.SyncDir(d.dir)
 }

@@ -4,6 +4,7 @@ import (
 	"crypto/sha256"
 	"fmt"
 	"maps"
+	"math"
 	"slices"
 	"strings"
 	"time"
@@ -22,9 +23,13 @@ type item struct {
 
 	created    time.Time
 	seen       time.Time // when the store is last known to have had it
+	uploaded   time.Time // of its last upload, where the bucket has no later record of its removal
+	overtaken  bool      // it has uploaded since a bucket recorded its removal
+	currentIn  []string  // the backups in which it has its name
 	unrecorded bool      // a source is from a release that records no removals
 
 	action   Action
+	reason   string  // why it is left out, or is restored despite a recorded removal
 	problems []error // known before anything is copied
 }
 
@@ -32,6 +37,7 @@ type item struct {
 type part struct {
 	name   string   // such as fills or fills@3
 	copies []*saved // newest first, once the item is prepared
+	forked []*saved // copies of another history, cut to the records that both share
 }
 
 func (x *part) has(id string) bool {
@@ -74,6 +80,20 @@ func (it *item) copies() (all []*saved) {
 // latest returns the last time at which the item is known to have had its name.
 func (it *item) latest() time.Time { return later(it.created, it.seen) }
 
+// describe tells the item from others of its name.
+func (it *item) describe() string {
+	var sources []string
+	for _, c := range it.copies() {
+		sources = append(sources, c.source)
+	}
+	if len(sources) == 0 {
+		return it.id + " without a copy"
+	}
+	slices.Sort(sources)
+	return fmt.Sprintf("%s in %s, created at %s", it.id, strings.Join(slices.Compact(sources), " and "),
+		it.created.UTC().Format(time.RFC3339))
+}
+
 func (it *item) bytes() (sum int64) {
 	for _, x := range it.parts {
 		if len(x.copies) > 0 {
@@ -95,8 +115,8 @@ func (it *item) sum() string {
 	return fmt.Sprintf("%x", h.Sum(nil))
 }
 
-// order names the parts, and sorts their copies. It leaves out the copies that do not lead to the newest one.
-func (it *item) order() {
+// order names the parts, and sorts their copies. It fails if nothing says which history of a part counts.
+func (it *item) order() error {
 	if it.layout != nil && len(it.parts) > it.layout.Partitions {
 		it.problem("the partitions of %s from %d on are not restored: their first backup is unfinished, and no "+
 			"source has the set's new layout", it.name, it.layout.Partitions)
@@ -111,44 +131,73 @@ func (it *item) order() {
 			it.problem("no source has %s, so it is restored without records", x.name)
 			continue
 		}
-		// A partition has several IDs if an earlier restore has created it again.
-		slices.SortStableFunc(x.copies, func(a, b *saved) int {
-			if a.settings.ID != b.settings.ID {
-				return b.settings.CreatedAt.Compare(a.settings.CreatedAt)
-			}
-			return byRecords(b, a)
-		})
-		newest := x.copies[0]
-		x.copies = slices.DeleteFunc(x.copies, func(c *saved) bool { return !it.precedes(x, c, newest) })
+		if err := it.orderCopies(x); err != nil {
+			return err
+		}
 	}
+	return nil
 }
 
-// precedes reports whether c is an earlier state of the newest copy. Otherwise it names the records that are left out.
-func (it *item) precedes(x *part, c, newest *saved) bool {
-	from := c.forkFrom(newest)
-	if c.settings.ID != newest.settings.ID {
-		from = 0
+// orderCopies puts the newest copy first, sets the copies of other histories apart, and names their records.
+func (it *item) orderCopies(x *part) error {
+	slices.SortStableFunc(x.copies, func(a, b *saved) int { return byRecords(b, a) })
+	newest := x.copies[0]
+	// A test copy begins a lineage, as a restored stream does. Only an adoption lets it replace the original's records.
+	original := slices.IndexFunc(x.copies, func(c *saved) bool { return !c.unadopted && c.forkFrom(newest) < c.end })
+	if newest.unadopted && original >= 0 {
+		newest = x.copies[original]
 	}
-	if from == c.end {
-		return c.settings.ID == newest.settings.ID
+	all := x.copies
+	x.copies = []*saved{newest}
+	for _, c := range all {
+		from := c.forkFrom(newest)
+		switch {
+		case c == newest:
+		case from == c.end && c.settings.ID == newest.settings.ID:
+			x.copies = append(x.copies, c)
+		case from == c.end: // an empty partition that an earlier restore has created
+		case c.unadopted || newest.continues(c):
+			it.problem("%s has other records [%d, %d) of %s than %s, whose history counts; to get them, restore that "+
+				"source alone to another directory", c.source, from, c.end, x.name, newest.source)
+			shared := *c
+			shared.end, shared.held = from, without(c.held, journal.Ranges{{From: from, To: math.MaxUint64}})
+			x.forked = append(x.forked, &shared)
+		default:
+			return fmt.Errorf("%s and %s have different records of %s from %d on, and neither continues the other; to "+
+				"choose, name only one source, with --only-listed and --stream %s", newest.source, c.source, x.name, from,
+				it.name)
+		}
 	}
-	it.problem("%s has other records [%d, %d) of %s than %s, whose history began later; to get them, restore that "+
-		"source alone to another directory", c.source, from, c.end, x.name, newest.source)
-	return false
+	return nil
 }
+
+// suppliers returns the copies from which segments may come.
+func (x *part) suppliers() []*saved { return slices.Concat(x.copies, x.forked) }
 
 // held returns the records that any copy has.
 func (x *part) held() (all journal.Ranges) {
-	for _, c := range x.copies {
+	for _, c := range x.suppliers() {
 		all = union(all, c.held)
 	}
 	return all
 }
 
+// offline returns the records that are only in an archive storage class, and must be fetched. thin may be nil.
+func (x *part) offline(thin *archive) journal.Ranges {
+	var readable journal.Ranges
+	for _, c := range x.suppliers() {
+		readable = union(readable, without(c.held, c.offline))
+		if thin != nil && c.archive == thin {
+			readable = union(readable, c.held)
+		}
+	}
+	return without(x.held(), readable)
+}
+
 // stranded returns the records that had moved to a bucket, and that no copy has.
 func (x *part) stranded() journal.Ranges {
 	accounted := x.held()
-	for _, c := range x.copies {
+	for _, c := range x.suppliers() {
 		accounted = union(accounted, c.expired)
 	}
 	return without(dropped(x.copies[0].drops, isTiered), accounted)

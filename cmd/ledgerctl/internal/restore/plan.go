@@ -8,11 +8,12 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
-	"time"
 
+	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/metafile"
 	"example.com/ledger/stream"
 	"example.com/ledger/tier"
+	"example.com/ledger/tier/bucket"
 )
 
 // A Plan is what a restore will do.
@@ -22,6 +23,7 @@ type Plan struct {
 	backups  []backup // newest first
 	archives []*archive
 	items    []*item
+	removed  []*item // the destination records these, so that its backups free their names
 	unread   []unread
 
 	histories []string // the directories in which backups have kept records that their streams had lost
@@ -35,7 +37,13 @@ type unread struct {
 
 // NewPlan reads the sources and the destination, and changes nothing.
 func NewPlan(ctx context.Context, o Options) (*Plan, error) {
-	dest, err := readDestination(o.Dest)
+	if o.fsys == nil {
+		o.fsys = disk.OS()
+	}
+	if o.openBucket == nil {
+		o.openBucket = bucket.Open
+	}
+	dest, err := readDestination(o.fsys, o.Dest)
 	if err != nil {
 		return nil, err
 	}
@@ -56,7 +64,7 @@ func NewPlan(ctx context.Context, o Options) (*Plan, error) {
 	if err := p.choose(); err != nil {
 		return nil, err
 	}
-	p.warnOfDoubts()
+	p.noteDoubts()
 	p.warnOfHistories()
 	for _, it := range p.with(Restore) {
 		if err := p.prepare(it); err != nil {
@@ -132,100 +140,6 @@ func (p *Plan) itemFor(id, name, backup string) *item {
 	return it
 }
 
-// isRemoved reports whether a source records the item's removal, and none has seen it since.
-func (p *Plan) isRemoved(it *item) bool {
-	var at time.Time
-	for _, b := range p.backups {
-		at = later(at, b.Removed[it.id])
-	}
-	for _, a := range p.archives {
-		for _, c := range it.copies() {
-			at = later(at, a.removals[c.settings.ID].At)
-		}
-	}
-	return !at.IsZero() && !it.seen.After(at)
-}
-
-// decide gives each name to the stream that had it last, unless that was removed.
-func (p *Plan) decide() {
-	for i, it := range p.items {
-		tookName := func(other *item) bool {
-			return other.name == it.name && (other.action == Restore || other.created.After(it.latest()))
-		}
-		switch {
-		case p.isRemoved(it):
-			it.action = Removed
-		case slices.ContainsFunc(p.items[:i], tookName):
-			it.action = Replaced
-		default:
-			it.action = Restore
-		}
-	}
-}
-
-// choose keeps only the items that Options.Streams asks for.
-func (p *Plan) choose() error {
-	if len(p.o.Streams) == 0 {
-		return nil
-	}
-	p.unread = slices.DeleteFunc(p.unread, func(u unread) bool {
-		return u.name != "" && !slices.Contains(p.o.Streams, u.name)
-	})
-	var chosen []*item
-	for _, wanted := range p.o.Streams {
-		matches := func(it *item) bool { return it.name == wanted || it.id == wanted }
-		i := slices.IndexFunc(p.items, func(it *item) bool { return matches(it) && it.action == Restore })
-		if i < 0 {
-			i = slices.IndexFunc(p.items, matches)
-		}
-		if i < 0 {
-			return errors.Join(fmt.Errorf("%w: no source has a stream %.70q that can be read", stream.ErrNotFound, wanted),
-				errors.Join(p.unreadErrors()...))
-		}
-		it := p.items[i]
-		if slices.ContainsFunc(chosen, func(other *item) bool { return other.name == it.name && other != it }) {
-			return fmt.Errorf("%w: two of the streams are named %s: restore them to different directories",
-				stream.ErrOption, it.name)
-		}
-		if !slices.Contains(chosen, it) {
-			chosen = append(chosen, it)
-		}
-	}
-	for _, it := range chosen {
-		it.action = Restore
-	}
-	p.items = chosen
-	return nil
-}
-
-// warnOfDoubts names the streams of which the sources cannot tell whether they were removed.
-func (p *Plan) warnOfDoubts() {
-	if len(p.o.Streams) > 0 {
-		return
-	}
-	var last backup
-	if len(p.backups) > 0 {
-		last = p.backups[0]
-	}
-	var unrecorded []string
-	for _, it := range p.items {
-		switch {
-		case it.action == Replaced:
-			p.warn("several streams were named %s, and no removal of %s is recorded; it is left out as the older one, "+
-				"and --stream with that ID restores it", it.name, it.id)
-		case it.action != Restore:
-		case it.latest().Before(last.At):
-			p.warn("%s was not in the store at the last backup, but no removal is recorded, so it is restored", it.name)
-		case it.unrecorded && it.seen.IsZero():
-			unrecorded = append(unrecorded, it.name)
-		}
-	}
-	if len(unrecorded) > 0 {
-		p.warn("earlier releases and backups of single streams record no removals, so these are restored even if they "+
-			"were removed: %s", strings.Join(unrecorded, ", "))
-	}
-}
-
 // warnOfHistories names the records that were lost before the last backup. They fit into no restored stream.
 func (p *Plan) warnOfHistories() {
 	for _, dir := range p.histories {
@@ -245,7 +159,11 @@ func (p *Plan) prepare(it *item) error {
 		it.problem("%s is not restored: the store had it, but no source has a copy that can be read", it.name)
 		return nil
 	}
-	it.order()
+	if err := it.order(); err != nil {
+		it.action = Ambiguous
+		it.problem("%s is not restored: %w", it.name, err)
+		return nil
+	}
 	var failed []*archive
 	for _, x := range it.parts {
 		if len(x.copies) == 0 {
@@ -255,6 +173,14 @@ func (p *Plan) prepare(it *item) error {
 		if a != nil && a.err != nil && !slices.Contains(failed, a) {
 			failed = append(failed, a)
 			it.problem("%s may lack its newest records, because its bucket cannot be read: %w", it.name, a.err)
+		}
+		if c := x.copies[0]; c.unadopted {
+			p.warn("%s comes from %s, to which a directory has uploaded that had moved, or was a test copy; check its "+
+				"newest records", x.name, c.source)
+		}
+		if offline := x.offline(p.thinIn(it, x)); len(offline) > 0 {
+			it.problem("the records %s of %s are in an archive storage class, and no other source has them: restore "+
+				"their objects, or pass --thin to leave them in the bucket", rangesText(offline), x.name)
 		}
 		stranded := x.stranded()
 		switch {
@@ -270,6 +196,14 @@ func (p *Plan) prepare(it *item) error {
 		it.action = Done
 	}
 	return err
+}
+
+// thinIn returns the archive in which a part's records may stay, or nil.
+func (p *Plan) thinIn(it *item, x *part) *archive {
+	if !p.o.Thin {
+		return nil
+	}
+	return p.archiveAt(it.settingsOf(x).bucket)
 }
 
 func (p *Plan) with(action Action) []*item {

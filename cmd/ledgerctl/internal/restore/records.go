@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"os"
 	"path/filepath"
 	"slices"
 
@@ -21,26 +20,31 @@ import (
 	"example.com/ledger/segment"
 	"example.com/ledger/stream"
 	"example.com/ledger/tier"
+	"example.com/ledger/tier/bucket"
 	"example.com/ledger/verify"
 )
 
 // restorePart builds a stream or partition from all its copies, and returns its directory.
 func (j *job) restorePart(ctx context.Context, x *part, dictionary []byte) (string, error) {
 	wanted := j.item.settingsOf(x)
-	current := j.plan.archiveAt(wanted.bucket)
+	thin := j.plan.thinIn(j.item, x)
 	var reachable journal.Ranges // the records that may stay in the bucket
 	for _, c := range x.copies {
-		if j.plan.o.Thin && current != nil && c.archive == current {
+		if thin != nil && c.archive == thin {
 			reachable = c.held
 		}
 	}
-	base, dir, err := j.fetchNewest(ctx, x, current)
+	j.withheld = nil
+	base, dir, err := j.fetchNewest(ctx, x, thin)
 	if err != nil {
 		return "", err
 	}
 	missing, err := j.fill(ctx, x, base, dir, reachable)
 	if err != nil {
 		return "", err
+	}
+	if len(missing) > 0 && j.withheld != nil { // they still exist, so the stream must not begin with a gap
+		return "", fmt.Errorf("no other source has the records %s: %w", rangesText(missing), j.withheld)
 	}
 	if len(missing) > 0 {
 		j.problem("%w: the records %s of %s are not restored: no source has an intact segment that fits",
@@ -50,10 +54,12 @@ func (j *job) restorePart(ctx context.Context, x *part, dictionary []byte) (stri
 		return "", err
 	}
 	j.checkEvidence(x, base, dir)
-	for _, b := range j.plan.backups { // so that a removal is recorded for the next backup
-		backuplog.Add(filepath.Join(dir, metafile.Consumers), partition.Path(b.dir, x.name))
+	var backups []string
+	for _, b := range j.plan.backups {
+		backups = append(backups, partition.Path(b.dir, x.name))
 	}
-	report, err := verify.Stream(ctx, dir)
+	backuplog.Begin(j.fsys, filepath.Join(dir, metafile.Consumers), backups) // so that a removal is recorded
+	report, err := verify.Internal(access.Key{}).Stream(ctx, j.fsys, dir, nil)
 	if err != nil {
 		return "", err
 	}
@@ -66,7 +72,7 @@ func (j *job) restorePart(ctx context.Context, x *part, dictionary []byte) (stri
 // checkEvidence names the tamper evidence that only a bucket has. Without it, a key that was replaced signs again.
 func (j *job) checkEvidence(x *part, base *saved, dir string) {
 	has := func(generation int, offset int64) bool {
-		l := evidencelog.Log{FS: disk.OS(), Dir: dir, Generation: generation}
+		l := evidencelog.Log{FS: j.fsys, Dir: dir, Generation: generation}
 		_, err := l.ReadAt(make([]byte, 1), offset)
 		return err == nil
 	}
@@ -82,11 +88,11 @@ func (j *job) checkEvidence(x *part, base *saved, dir string) {
 }
 
 // fetchNewest restores the newest copy that yields a stream.
-func (j *job) fetchNewest(ctx context.Context, x *part, current *archive) (c *saved, dir string, err error) {
+func (j *job) fetchNewest(ctx context.Context, x *part, thin *archive) (c *saved, dir string, err error) {
 	for _, c = range x.copies {
 		dir = j.plan.dest.work(c.source + c.dir + c.settings.ID)
 		var report tier.RestoreReport
-		report, err = j.fetch(ctx, x, c, dir, j.plan.o.Thin && c.archive == current)
+		report, err = j.fetch(ctx, x, c, dir, thin != nil && c.archive == thin)
 		if err == nil && c.archive != nil {
 			j.reports[partition.Path(j.plan.o.Dest, x.name)] = report
 		}
@@ -99,35 +105,44 @@ func (j *job) fetchNewest(ctx context.Context, x *part, current *archive) (c *sa
 }
 
 // fetch restores one copy into dir, and keeps the segments that an earlier run has left there. It passes over
-// corruption as long as the result is a stream.
+// corruption, and over segments that the source withholds, as long as the result is a stream.
 func (j *job) fetch(ctx context.Context, x *part, c *saved, dir string, thin bool) (r tier.RestoreReport, err error) {
 	settings := filepath.Join(dir, metafile.StreamFile)
-	if err := os.Remove(settings); err != nil && !errors.Is(err, fs.ErrNotExist) {
+	if err := j.fsys.Remove(settings); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return r, err
 	}
-	var corruption error
+	var passed error
 	if c.archive == nil {
-		err = stream.RestoreBackup(ctx, access.Key{}, c.dir, dir)
+		err = stream.RestoreBackupOn(ctx, access.Key{}, j.fsys, c.dir, dir)
 		j.progress(c.bytes)
-		if _, unfinished := os.Stat(settings); errors.Is(err, stream.ErrCorrupt) && unfinished == nil {
-			corruption, err = err, nil
+		if _, unfinished := j.fsys.Stat(settings); passable(err) && unfinished == nil {
+			passed, err = err, nil
 		}
 	} else {
 		o := tier.Options{OnProgress: j.progress, Source: &c.archive.place, Thin: thin, Logger: j.plan.o.Logger}
-		r, err = tier.Restore(ctx, c.archive.bucket, c.settings.ID, dir, o)
-		if errors.Is(err, stream.ErrCorrupt) {
-			corruption, o.Thin = err, false
-			r, err = tier.Salvage(ctx, c.archive.bucket, c.settings.ID, dir, o)
+		r, err = tier.RestoreOn(ctx, access.Key{}, j.fsys, c.archive.bucket, c.settings.ID, dir, o, false)
+		if passable(err) {
+			passed, o.Thin = err, false
+			r, err = tier.RestoreOn(ctx, access.Key{}, j.fsys, c.archive.bucket, c.settings.ID, dir, o, true)
 		}
 	}
 	switch {
-	case err != nil || corruption == nil:
-	case onlyRecords(corruption): // fill names those that no other copy has
-		j.plan.warn("%s in %s: %v", x.name, c.source, corruption)
+	case err != nil || passed == nil:
+	case !errors.Is(passed, stream.ErrCorrupt):
+		j.withheld = passed
+		j.plan.warn("%s in %s: %v", x.name, c.source, passed)
+	case onlyRecords(passed): // fill names those that no other copy has
+		j.plan.warn("%s in %s: %v", x.name, c.source, passed)
 	default:
-		j.problem("%s is not restored in full from %s: %w", x.name, c.source, corruption)
+		j.problem("%s is not restored in full from %s: %w", x.name, c.source, passed)
 	}
 	return r, err
+}
+
+// passable reports whether an error may concern only some segments, which another source may have.
+func passable(err error) bool {
+	return errors.Is(err, stream.ErrCorrupt) || errors.Is(err, stream.ErrFault) || errors.Is(err, bucket.ErrArchived) ||
+		errors.Is(err, bucket.ErrDenied)
 }
 
 // onlyRecords reports whether all the corruption in an error is in segments.
@@ -147,12 +162,7 @@ func onlyRecords(err error) bool {
 // from the newest copy only. It returns the records that are still missing.
 func (j *job) fill(ctx context.Context, x *part, base *saved, dir string,
 	reachable journal.Ranges) (journal.Ranges, error) {
-	path := filepath.Join(dir, metafile.DropsFile)
-	b, err := streamdir.Read(disk.OS(), path, metafile.SidecarMax)
-	if err != nil {
-		return nil, err
-	}
-	drops, err := metafile.DecodeDrops(path, b)
+	drops, err := contents.ReadDrops(j.fsys, dir)
 	if err != nil {
 		return nil, err
 	}
@@ -160,7 +170,7 @@ func (j *job) fill(ctx context.Context, x *part, base *saved, dir string,
 		tiered := dropped(drops, isTiered)
 		return without(held, union(present(drops, base.end), without(tiered, without(tiered, reachable))))
 	}
-	for _, c := range x.copies {
+	for _, c := range x.suppliers() {
 		if c == base || len(lacking(c.held)) == 0 {
 			continue
 		}
@@ -169,47 +179,50 @@ func (j *job) fill(ctx context.Context, x *part, base *saved, dir string,
 		if errors.Is(err, stream.ErrCorrupt) { // the caller names the records
 			continue
 		}
-		if err != nil {
+		if err != nil { // a later copy may have them too
+			j.withheld = err
+			continue
+		}
+		if drops, err = j.takeSegments(other, dir, drops, lacking(c.held), c.end); err != nil {
 			return nil, err
 		}
-		if drops, err = takeSegments(other, dir, drops, lacking(c.held)); err != nil {
-			return nil, err
-		}
-		if err := os.RemoveAll(other); err != nil {
+		if err := disk.RemoveAll(j.fsys, other); err != nil {
 			return nil, err
 		}
 	}
-	if b, err = drops.Encode(); err != nil {
+	b, err := drops.Encode()
+	if err != nil {
 		return nil, err
 	}
-	return lacking(x.held()), writeFile(dir, metafile.DropsFile, b)
+	return lacking(x.held()), writeFile(j.fsys, dir, metafile.DropsFile, b)
 }
 
 // takeSegments moves the segments with wanted records from one copy to another, where they fit into its gaps. It
-// returns the drops that remain.
-func takeSegments(from, to string, drops metafile.Drops, wanted journal.Ranges) (metafile.Drops, error) {
-	entries, err := os.ReadDir(from)
+// takes none that reaches beyond limit, and returns the drops that remain.
+func (j *job) takeSegments(from, to string, drops metafile.Drops, wanted journal.Ranges,
+	limit uint64) (metafile.Drops, error) {
+	entries, err := j.fsys.ReadDir(from)
 	if err != nil {
 		return drops, err
 	}
 	for _, e := range entries {
-		first, isSegment := segment.ParseName(e.Name())
+		first, isSegment := segment.ParseName(e.Name)
 		if !isSegment {
 			continue
 		}
-		end, err := contents.SegmentEnd(filepath.Join(from, e.Name()))
+		end, err := contents.SegmentEnd(j.fsys, filepath.Join(from, e.Name))
 		if err != nil {
 			return drops, err
 		}
 		gap := first
-		if own, err := contents.SegmentEnd(filepath.Join(to, e.Name())); err == nil { // a backup may have only its start
-			gap = own
+		if own, err := contents.SegmentEnd(j.fsys, filepath.Join(to, e.Name)); err == nil {
+			gap = own // a backup may have only its start
 		}
 		anyWanted := slices.ContainsFunc(wanted, func(r journal.Range) bool { return r.From < end && gap < r.To })
-		if gap >= end || !anyWanted || !streamdir.Dropped(drops).Covers(gap, end) {
+		if gap >= end || end > limit || !anyWanted || !streamdir.Dropped(drops).Covers(gap, end) {
 			continue
 		}
-		if err := os.Rename(filepath.Join(from, e.Name()), filepath.Join(to, e.Name())); err != nil {
+		if err := j.fsys.Rename(filepath.Join(from, e.Name), filepath.Join(to, e.Name)); err != nil {
 			return drops, err
 		}
 		drops.Ranges = cutOut(drops.Ranges, first, end)
@@ -242,5 +255,5 @@ func (j *job) createEmpty(ctx context.Context, index int, like string) (string, 
 	if err := partition.CreateLike(access.Key{}, created, like); err != nil {
 		return "", err
 	}
-	return dir, stream.RestoreBackup(ctx, access.Key{}, created, dir)
+	return dir, stream.RestoreBackupOn(ctx, access.Key{}, j.fsys, created, dir)
 }

@@ -1,7 +1,7 @@
 // Package restore rebuilds a directory of streams from backups and buckets.
 //
 // NewPlan reads the sources, groups their copies by stream ID, and decides which stream gets each name. Plan.Run then
-// restores each stream or partition from its newest copy, with stream.RestoreBackup or tier.Restore. It adds the records
+// restores each stream or partition from its newest copy, from a backup or a bucket. It adds the records
 // and the state that only other copies have, verifies the result, and only then gives it its name.
 package restore
 
@@ -11,14 +11,18 @@ import (
 	"fmt"
 	"log/slog"
 	"maps"
-	"os"
 	"path/filepath"
 
+	"example.com/ledger/internal/access"
 	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/format/contents"
 	"example.com/ledger/partition"
+	"example.com/ledger/stream"
 	"example.com/ledger/tier"
+	"example.com/ledger/tier/bucket"
 )
+
+var engine = stream.Internal(access.Key{})
 
 // Options say what to restore.
 type Options struct {
@@ -33,6 +37,10 @@ type Options struct {
 
 	Warn   func(text string) // required
 	Logger *slog.Logger      // for the warnings of buckets
+
+	// Tests replace these.
+	fsys       disk.FS
+	openBucket func(url string, o bucket.Options) (bucket.Bucket, error)
 }
 
 // An Action is what a restore does with a stream.
@@ -40,11 +48,12 @@ type Action string
 
 // The actions.
 const (
-	Restore  Action = "restore"
-	Done     Action = "done"     // by an earlier run
-	Removed  Action = "removed"  // so it is left out
-	Replaced Action = "replaced" // a newer stream has its name, and no removal is recorded
-	Missing  Action = "missing"  // no source has a copy that can be read
+	Restore   Action = "restore"
+	Done      Action = "done"      // by an earlier run
+	Removed   Action = "removed"   // so it is left out
+	Replaced  Action = "replaced"  // another stream has taken its name, and no removal is recorded
+	Ambiguous Action = "ambiguous" // nothing records which of several streams or histories counts
+	Missing   Action = "missing"   // no source has a copy that can be read
 )
 
 // Progress is told of each stream or set before it is restored. It returns the function that counts the bytes, which
@@ -73,7 +82,7 @@ func (p *Plan) Run(ctx context.Context, progress Progress) (Result, error) {
 	todo := p.with(Restore)
 	var unfinished error
 	for i, it := range todo {
-		j := &job{plan: p, item: it, reports: map[string]tier.RestoreReport{}}
+		j := &job{fsys: p.o.fsys, plan: p, item: it, reports: map[string]tier.RestoreReport{}}
 		add, end := progress(it.name, i+1, len(todo), it.bytes())
 		j.progress = add
 		err := j.run(ctx)
@@ -88,9 +97,14 @@ func (p *Plan) Run(ctx context.Context, progress Progress) (Result, error) {
 			maps.Copy(r.Reports, j.reports)
 		}
 		if err != nil && !errors.Is(err, disk.ErrCorrupt) { // such as an outage or a full disk
-			unfinished = contents.CheckRestored(p.o.Dest)
+			unfinished = p.dest.unfinished()
 		}
 		r.Problems = append(r.Problems, j.problems...)
+	}
+	for _, it := range p.removed {
+		if err := disk.Replace(p.o.fsys, contents.RemovalPath(p.o.Dest, it.id), disk.Content(nil)); err != nil {
+			return r, err
+		}
 	}
 	if unfinished != nil {
 		return r, unfinished
@@ -100,11 +114,13 @@ func (p *Plan) Run(ctx context.Context, progress Progress) (Result, error) {
 
 // A job restores one stream or set.
 type job struct {
+	fsys     disk.FS
 	plan     *Plan
 	item     *item
 	progress func(bytes int64)
 	reports  map[string]tier.RestoreReport
 	problems []error
+	withheld error // why a source has not given segments of the present part, which it still has
 }
 
 func (j *job) problem(format string, args ...any) {
@@ -154,11 +170,11 @@ func (j *job) assemble(dirs []string) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	if err := os.Mkdir(set, 0o750); err != nil {
+	if err := j.fsys.Mkdir(set); err != nil {
 		return "", err
 	}
 	for i, dir := range dirs {
-		if err := os.Rename(dir, partition.Dir(set, i)); err != nil {
+		if err := j.fsys.Rename(dir, partition.Dir(set, i)); err != nil {
 			return "", err
 		}
 	}
@@ -166,9 +182,9 @@ func (j *job) assemble(dirs []string) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	return set, writeFile(set, partition.SettingsFile, layout)
+	return set, writeFile(j.fsys, set, partition.SettingsFile, layout)
 }
 
-func writeFile(dir, name string, content []byte) error {
-	return disk.Replace(disk.OS(), filepath.Join(dir, name), disk.Content(content))
+func writeFile(fsys disk.FS, dir, name string, content []byte) error {
+	return disk.Replace(fsys, filepath.Join(dir, name), disk.Content(content))
 }

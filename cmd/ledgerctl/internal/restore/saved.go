@@ -13,11 +13,11 @@ import (
 	"time"
 
 	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/format/contents"
 	"example.com/ledger/internal/format/journal"
 	"example.com/ledger/internal/format/streamdir"
 	"example.com/ledger/internal/metafile"
 	"example.com/ledger/internal/tierapi"
-	"example.com/ledger/stream"
 	"example.com/ledger/tier"
 )
 
@@ -27,9 +27,13 @@ type saved struct {
 	dir     string   // of the copy in a backup
 	archive *archive // nil for a backup
 
+	older     bool // its backup has given its name to another stream
+	unadopted bool // a directory has uploaded it that may be a test copy
+
 	at      time.Time // when the stream had this state
 	held    journal.Ranges
 	expired journal.Ranges // in a bucket
+	offline journal.Ranges // those of held that are in an archive storage class
 	end     uint64
 	bytes   int64
 
@@ -41,9 +45,9 @@ type saved struct {
 }
 
 // readCopy reads the stream in dir, which belongs to a backup. listed is the time of the backup, if that is known.
-func readCopy(backup, dir string, listed time.Time) (*saved, error) {
-	c := &saved{source: backup, dir: dir}
-	r, err := stream.OpenReader(dir)
+func readCopy(fsys disk.FS, backup, dir string, listed time.Time) (*saved, error) {
+	c := &saved{source: backup, dir: dir, older: within(dir, filepath.Join(backup, contents.Older))}
+	r, err := engine.OpenReader(fsys, dir)
 	if err != nil {
 		return nil, err
 	}
@@ -55,15 +59,15 @@ func readCopy(backup, dir string, listed time.Time) (*saved, error) {
 	c.end = uint64(snap.End())
 	_ = snap.Close() // likewise
 	names := []string{metafile.StreamFile, metafile.DropsFile, metafile.DictionaryFile}
-	consumers, _ := os.ReadDir(filepath.Join(dir, metafile.Consumers)) // copying reports the error
+	consumers, _ := fsys.ReadDir(filepath.Join(dir, metafile.Consumers)) // copying reports the error
 	for _, e := range consumers {
-		if e.Type().IsRegular() && strings.HasSuffix(e.Name(), ".json") {
-			names = append(names, path.Join(metafile.Consumers, e.Name()))
+		if e.Regular && strings.HasSuffix(e.Name, ".json") {
+			names = append(names, path.Join(metafile.Consumers, e.Name))
 		}
 	}
 	files := map[string][]byte{}
 	for _, name := range names {
-		files[name], err = streamdir.Read(disk.OS(), filepath.Join(dir, name), metafile.SidecarMax)
+		files[name], err = streamdir.Read(fsys, filepath.Join(dir, name), metafile.SidecarMax)
 		if err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return nil, err
 		}
@@ -79,7 +83,7 @@ func readCopy(backup, dir string, listed time.Time) (*saved, error) {
 // measure sets the size and the time of a copy in a backup. Its files are older than the backup if that has failed for
 // this stream, and newer if the backup itself was copied.
 func (c *saved) measure(listed time.Time) {
-	entries, _ := os.ReadDir(c.dir) // the reader has listed it
+	entries, _ := os.ReadDir(c.dir) // the reader has listed it, but disk.FS has no times
 	for _, e := range entries {
 		info, err := e.Info()
 		if err != nil || !e.Type().IsRegular() {
@@ -140,27 +144,37 @@ func (c *saved) lineage() (newest metafile.Lineage) {
 
 // forkFrom returns the sequence number from which the copy has another history than a newer one, or its end.
 func (c *saved) forkFrom(newer *saved) uint64 {
-	own, others := c.drops.Lineages, newer.drops.Lineages
-	common := -1 // the newest lineage that both know
-	for i, l := range own {
-		if k := slices.IndexFunc(others, func(x metafile.Lineage) bool { return x.ID == l.ID }); k >= 0 {
-			common, others = i, others[k+1:]
-		}
+	if c.settings.ID != newer.settings.ID { // an earlier restore has created the partition again
+		return 0
 	}
-	fork := c.end
-	for _, l := range own[common+1:] {
-		fork = min(fork, l.From)
-	}
-	for _, l := range others {
-		fork = min(fork, l.From)
-	}
-	return fork
+	return min(c.end, contents.Fork(c.drops.Lineages, newer.drops.Lineages))
 }
 
-// byRecords orders the copies of a partition, oldest first. A history that began later has replaced the others,
-// however long they are.
+// continues reports whether the copy's history began from an earlier one's, as after a restore or a power loss.
+func (c *saved) continues(earlier *saved) bool {
+	own, theirs := c.lineage().ID, earlier.lineage().ID
+	if c.settings.ID != earlier.settings.ID || own == theirs {
+		return false
+	}
+	if theirs == 0 {
+		return true
+	}
+	index := func(id uint64) int {
+		return slices.IndexFunc(c.drops.Lineages, func(l metafile.Lineage) bool { return l.ID == id })
+	}
+	return index(theirs) >= 0 && index(theirs) < index(own)
+}
+
+// byRecords orders the copies of a partition, oldest first. A history has replaced the one that it continues, however
+// long that is.
 func byRecords(a, b *saved) int {
-	return cmp.Or(a.lineage().At.Compare(b.lineage().At), cmp.Compare(a.end, b.end), byState(a, b))
+	switch {
+	case a.continues(b):
+		return 1
+	case b.continues(a):
+		return -1
+	}
+	return cmp.Or(cmp.Compare(a.end, b.end), byState(a, b))
 }
 
 // byState orders copies by the age of their settings and consumers. Clocks decide only where nothing is numbered.

@@ -8,13 +8,13 @@ import (
 	"log/slog"
 	"maps"
 	"net/url"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 	"time"
 
 	"example.com/ledger/internal/access"
+	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/format/contents"
 	"example.com/ledger/internal/format/streamdir"
 	"example.com/ledger/internal/metafile"
@@ -34,7 +34,7 @@ type backup struct {
 // openBackup refuses what is no backup of a directory.
 func (p *Plan) openBackup(dir string) (backup, error) {
 	has := func(name string) bool {
-		_, err := os.Stat(filepath.Join(dir, name))
+		_, err := p.o.fsys.Stat(filepath.Join(dir, name))
 		return err == nil
 	}
 	switch {
@@ -60,21 +60,21 @@ func (p *Plan) openBackup(dir string) (backup, error) {
 func (p *Plan) addBackup(b backup) error {
 	for _, name := range slices.Sorted(maps.Keys(b.Streams)) {
 		it := p.itemFor(b.Streams[name], name, b.dir)
-		it.seen = later(it.seen, b.At)
+		it.seen, it.currentIn = later(it.seen, b.At), append(it.currentIn, b.dir)
 	}
-	dirs, err := folders(b.dir)
+	dirs, err := p.folders(b.dir)
 	if err != nil {
 		return err
 	}
 	if len(dirs) == 0 && b.At.IsZero() {
 		return fmt.Errorf("%w: %s has no streams; check that its share is mounted", stream.ErrNotFound, b.dir)
 	}
-	older, err := folders(filepath.Join(b.dir, contents.Older))
+	older, err := p.folders(filepath.Join(b.dir, contents.Older))
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
 	for _, folder := range older {
-		kept, err := folders(folder)
+		kept, err := p.folders(folder)
 		if err != nil {
 			return err
 		}
@@ -93,12 +93,12 @@ func (p *Plan) addBackup(b backup) error {
 }
 
 // folders returns the paths in dir that may be streams.
-func folders(dir string) (paths []string, _ error) {
-	entries, err := os.ReadDir(dir)
+func (p *Plan) folders(dir string) (paths []string, _ error) {
+	entries, err := p.o.fsys.ReadDir(dir)
 	for _, e := range entries {
-		isFolder := e.IsDir() || e.Type() == fs.ModeSymlink
-		if isFolder && !strings.HasPrefix(e.Name(), ".") && e.Name() != "lost+found" {
-			paths = append(paths, filepath.Join(dir, e.Name()))
+		isFolder := e.Dir || e.Link
+		if isFolder && !strings.HasPrefix(e.Name, ".") && e.Name != "lost+found" {
+			paths = append(paths, filepath.Join(dir, e.Name))
 		}
 	}
 	return paths, err
@@ -113,8 +113,8 @@ func (p *Plan) addCopy(b backup, dir string) error {
 	if !errors.Is(err, stream.ErrNotFound) {
 		return err
 	}
-	c, err := readCopy(b.dir, dir, b.At)
-	if errors.Is(err, stream.ErrNotFound) && holdsNoStream(dir) {
+	c, err := readCopy(p.o.fsys, b.dir, dir, b.At)
+	if errors.Is(err, stream.ErrNotFound) && p.holdsNoStream(dir) {
 		p.warn("%s is not a stream, so nothing of it is restored", dir)
 		return nil
 	}
@@ -138,10 +138,10 @@ func (b backup) expect(it *item, c *saved) {
 }
 
 // holdsNoStream reports whether dir has neither the remains of a stream nor partitions.
-func holdsNoStream(dir string) bool {
-	entries, err := os.ReadDir(dir)
-	return err == nil && !slices.ContainsFunc(entries, func(e fs.DirEntry) bool {
-		return streamdir.Owns(e.Name()) || e.Name() == partition.Dir("", 0)
+func (p *Plan) holdsNoStream(dir string) bool {
+	entries, err := p.o.fsys.ReadDir(dir)
+	return err == nil && !slices.ContainsFunc(entries, func(e disk.Entry) bool {
+		return streamdir.Owns(e.Name) || e.Name == partition.Dir("", 0)
 	})
 }
 
@@ -153,7 +153,7 @@ func (p *Plan) addSet(b backup, dir string, layout partition.Layout) error {
 	it.grow(layout)
 	for i := range partition.Max { // an interrupted backup may have more partitions than its layout
 		part := partition.Dir(dir, i)
-		c, err := readCopy(b.dir, part, b.At)
+		c, err := readCopy(p.o.fsys, b.dir, part, b.At)
 		switch {
 		case err == nil:
 			b.expect(it, c)
@@ -178,6 +178,9 @@ func (p *Plan) itemOfCopy(b backup, id, dir string) *item {
 	}
 	it := p.itemFor(id, name, b.dir)
 	it.unrecorded = it.unrecorded || b.At.IsZero()
+	if !within(dir, filepath.Join(b.dir, contents.Older)) {
+		it.currentIn = append(it.currentIn, b.dir)
+	}
 	return it
 }
 
@@ -197,7 +200,7 @@ const listPatience = 20 * time.Second
 func (p *Plan) addArchive(ctx context.Context, place tier.Settings) *archive {
 	a := &archive{place: place}
 	p.archives = append(p.archives, a)
-	if a.bucket, a.err = bucket.Open(place.URL, place.Options); a.err != nil {
+	if a.bucket, a.err = p.o.openBucket(place.URL, place.Options); a.err != nil {
 		return a
 	}
 	hasty := tier.Options{Logger: p.o.Logger, Patience: listPatience}
@@ -229,7 +232,7 @@ func (p *Plan) addUploaded(ctx context.Context, a *archive, s tier.StreamInfo) e
 		return err
 	}
 	c := &saved{source: a.place.URL, archive: a, at: found.At, held: found.Held, expired: found.Expired,
-		end: found.End, bytes: s.Bytes, evidence: found.Evidence}
+		end: found.End, bytes: s.Bytes, evidence: found.Evidence, offline: found.Offline, unadopted: found.Unadopted}
 	if err := c.decode(found.Files); err != nil {
 		return err
 	}
@@ -244,9 +247,16 @@ func (p *Plan) addUploaded(ctx context.Context, a *archive, s tier.StreamInfo) e
 	}
 	it.add(index, c)
 	it.unrecorded = it.unrecorded || !found.RecordsRemovals
-	if removal, ok := a.removals[s.ID]; ok && removal.Owner != found.Owner { // it was restored and adopted since
+	removal, recorded := a.removals[s.ID]
+	switch {
+	case !recorded, removal.Owner == tierapi.Owner{}:
+		it.uploaded = later(it.uploaded, found.At)
+		delete(a.removals, s.ID)
+	case removal.Owner != found.Owner: // it was restored and adopted since
 		it.seen = later(it.seen, found.At)
 		delete(a.removals, s.ID)
+	case removal.Overtaken(found):
+		it.overtaken = true
 	}
 	if found.Damaged {
 		it.problem("%w: %s has lost objects of %s, so its newest records or state may be missing", tier.ErrCorrupt,
@@ -310,7 +320,7 @@ func (p *Plan) warnOfPrefixes(ctx context.Context, a *archive) {
 		}
 		place := a.place
 		place.URL = strings.TrimSuffix(place.URL, "/") + "/" + url.PathEscape(name)
-		b, err := bucket.Open(place.URL, place.Options)
+		b, err := p.o.openBucket(place.URL, place.Options)
 		if err != nil || p.archiveAt(place) != nil {
 			continue
 		}

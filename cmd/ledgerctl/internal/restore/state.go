@@ -5,12 +5,10 @@ import (
 	"errors"
 	"io/fs"
 	"maps"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 
-	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/format/contents"
 	"example.com/ledger/internal/format/streamdir"
 	"example.com/ledger/internal/metafile"
@@ -93,7 +91,7 @@ func (j *job) writeState(x *part, base *saved, dir string, wanted settings, dict
 		if merged, err = metafile.CopyDictionary(metafile.DictionaryFile, merged, base.settings.ID); err != nil {
 			return err
 		}
-		if err := writeFile(dir, metafile.DictionaryFile, merged); err != nil {
+		if err := writeFile(j.fsys, dir, metafile.DictionaryFile, merged); err != nil {
 			return err
 		}
 	}
@@ -104,7 +102,7 @@ func (j *job) writeState(x *part, base *saved, dir string, wanted settings, dict
 }
 
 func (j *job) writeSettings(x *part, base *saved, dir string, wanted settings) error {
-	m, err := contents.ReadSettings(dir)
+	m, err := contents.ReadSettings(j.fsys, dir)
 	if err != nil {
 		return err
 	}
@@ -145,14 +143,14 @@ func (j *job) writeSettings(x *part, base *saved, dir string, wanted settings) e
 	if err != nil {
 		return err
 	}
-	if err := streamdir.WriteSchemas(disk.OS(), dir, id, m.Versions()); err != nil {
+	if err := streamdir.WriteSchemas(j.fsys, dir, id, m.Versions()); err != nil {
 		return err
 	}
 	b, err := m.Encode()
 	if err != nil {
 		return err
 	}
-	return writeFile(dir, metafile.StreamFile, b)
+	return writeFile(j.fsys, dir, metafile.StreamFile, b)
 }
 
 // relocate returns tier settings with the place at which their bucket was found.
@@ -187,7 +185,7 @@ func (j *job) writeConsumers(x *part, base *saved, dir string) error {
 			continue
 		}
 		j.plan.warn("the consumer %s of %s is left out, because the newer copy in %s lacks it", name, x.name, newest.source)
-		if err := os.Remove(filepath.Join(folder, name+".json")); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		if err := j.fsys.Remove(filepath.Join(folder, name+".json")); err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return err
 		}
 	}
@@ -201,12 +199,12 @@ func (j *job) writeConsumers(x *part, base *saved, dir string) error {
 		if err != nil {
 			return err
 		}
-		if err := os.MkdirAll(folder, 0o750); err != nil {
+		if err := engine.MakeDirs(j.fsys, folder); err != nil {
 			return err
 		}
-		if err := writeFile(folder, name+".json", b); err != nil {
+		if err := writeFile(j.fsys, folder, name+".json", b); err != nil {
 			return err
 		}
 	}
-	return disk.OS().SyncDir(dir)
+	return j.fsys.SyncDir(dir)
 }

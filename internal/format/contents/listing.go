@@ -1,0 +1,160 @@
+package contents
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"time"
+
+	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/metafile"
+	"example.com/ledger/segment"
+)
+
+// A Listing is a store at the moment of a backup.
+type Listing struct {
+	Root    string // the store's directory
+	At      time.Time
+	Cluster string
+	Streams []Entry
+	Removed map[string]time.Time // by ID; the time is zero if it is unknown
+
+	refused bool // some streams are not listed, because their names belong to others
+}
+
+// List returns the named streams of a directory, and its removals. It leaves out what it cannot read, which copying
+// reports. A stream that is there voids the record of its removal.
+//
+// The directory may itself be a backup. Its removals and its time then hold, until a writer opens a stream.
+func List(root string, names []string) (Listing, error) {
+	fsys := disk.OS()
+	source, err := Read(root)
+	l := Listing{Root: root, At: time.Now(), Removed: map[string]time.Time{}}
+	maps.Copy(l.Removed, source.Removed)
+	for _, r := range Removals(root) {
+		l.Removed[r.ID] = r.At
+	}
+	isBackup := !source.At.IsZero()
+	for _, name := range names {
+		dir := filepath.Join(root, name)
+		e, err := Identify(fsys, dir)
+		if err != nil {
+			continue
+		}
+		opened := Opened(fsys, dir)
+		isBackup = isBackup && !opened
+		if _, removed := source.Removed[e.ID]; removed && !opened {
+			continue
+		}
+		l.Streams = append(l.Streams, e)
+		delete(l.Removed, e.ID)
+		_ = Unremove(fsys, root, e.ID) // a backup must work on read-only media
+	}
+	if isBackup {
+		l.At = source.At
+	}
+	return l, err
+}
+
+// Claim compares the names of the listing with those in a backup, and changes nothing there. It returns the copies
+// that must make way, and by name an error for each stream that is refused. Those leave the listing.
+//
+// Another stream gets a name only on record: the earlier one was removed, renamed, or migrated to it. Ages prove
+// nothing. A test system and a program that has started on an empty mount point have younger streams too.
+func (l *Listing) Claim(backup string) (replaced []Entry, refused map[string]error) {
+	fsys := disk.OS()
+	last, _ := Read(backup) // Record reports the error
+	refused = map[string]error{}
+	for _, now := range l.Streams {
+		dir := filepath.Join(backup, now.Name)
+		old, err := Identify(fsys, dir)
+		if err != nil || old.First == now.First || old.ID == now.ID { // copying reports any error
+			continue
+		}
+		_, removed := l.Removed[old.ID]
+		_, removedEarlier := last.Removed[old.ID]
+		renamed := slices.ContainsFunc(l.Streams, func(e Entry) bool { return e.ID == old.ID })
+		switch {
+		case Opened(fsys, dir):
+			refused[now.Name] = fmt.Errorf("%s is another stream, and in use", dir)
+		case removed, removedEarlier, renamed, isMigration(filepath.Join(l.Root, now.Name), old.First):
+			replaced = append(replaced, old)
+		default:
+			refused[now.Name] = fmt.Errorf("%s is another stream, and no removal of it is recorded; if the store has "+
+				"lost it, restore it; if it was removed, create the empty file %s", dir, RemovalPath(l.Root, old.ID))
+		}
+	}
+	l.Streams = slices.DeleteFunc(l.Streams, func(e Entry) bool { return refused[e.Name] != nil })
+	l.refused = len(refused) > 0
+	return replaced, refused
+}
+
+// isMigration reports whether the stream in dir, or its partition 0, descends from the stream with that ID.
+func isMigration(dir, origin string) bool {
+	if has(disk.OS(), filepath.Join(dir, metafile.PartitionsFile)) {
+		dir = filepath.Join(dir, firstPartition)
+	}
+	m, _ := ReadSettings(disk.OS(), dir) // what cannot be read proves nothing
+	drops, _ := ReadDrops(disk.OS(), dir)
+	_, migrated := MigratedAt(m, drops, origin)
+	return migrated
+}
+
+// Record writes the listing to a backup's File. It keeps earlier removals, which a restored store no longer knows.
+// If all streams are refused, the File is another store's, and stays as it is.
+func (l *Listing) Record(backup string) error {
+	if l.refused && len(l.Streams) == 0 {
+		return nil
+	}
+	old, err := Read(backup)
+	if err != nil && !errors.Is(err, disk.ErrCorrupt) {
+		return err
+	}
+	c := Contents{Version: 1, At: l.At.UTC(), Cluster: l.Cluster, Streams: map[string]string{}, Removed: old.Removed}
+	c.Ends = map[string]uint64{}
+	if c.Removed == nil {
+		c.Removed = map[string]time.Time{}
+	}
+	for id, at := range l.Removed {
+		known, isKnown := c.Removed[id]
+		if at.IsZero() && !isKnown {
+			at = c.At
+		}
+		if at.After(known) {
+			c.Removed[id] = at
+		}
+	}
+	for _, e := range l.Streams {
+		c.Streams[e.Name] = e.ID
+		c.noteEnds(backup, e.Name)
+		if !c.Removed[e.ID].After(c.At) { // a node that is behind cannot undo a removal
+			delete(c.Removed, e.ID)
+		}
+	}
+	b, err := metafile.EncodeSidecar(c)
+	if err != nil {
+		return err
+	}
+	return disk.Replace(disk.OS(), filepath.Join(backup, File), disk.Content(b))
+}
+
+// noteEnds adds the end of the stream at a path in the backup, or those of its partitions.
+func (c Contents) noteEnds(backup, name string) {
+	dir := filepath.Join(backup, name)
+	entries, _ := os.ReadDir(dir) // copying has reported the error
+	last := ""
+	for _, e := range entries {
+		if _, isSegment := segment.ParseName(e.Name()); isSegment {
+			last = e.Name()
+		} else if _, err := strconv.Atoi(e.Name()); err == nil && e.IsDir() {
+			c.noteEnds(backup, name+"/"+e.Name())
+		}
+	}
+	if end, err := SegmentEnd(disk.OS(), filepath.Join(dir, last)); last != "" && err == nil {
+		c.Ends[name] = end
+	}
+}
