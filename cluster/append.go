@@ -11,6 +11,7 @@ import (
 
 	"example.com/ledger/cluster/internal/command"
 	"example.com/ledger/cluster/internal/state"
+	"example.com/ledger/internal/compaction"
 	"example.com/ledger/internal/format/producer"
 	"example.com/ledger/internal/metafile"
 	"example.com/ledger/internal/packed"
@@ -256,10 +257,13 @@ func (n *Node) define(ctx context.Context, name string, o StreamOptions) (*engin
 	if err := d.Check(); err != nil {
 		return nil, d, fmt.Errorf("%w: %w", stream.ErrOption, err)
 	}
-	if err := o.Compaction.Validate(o.Schema, retention.Policy{}); err != nil {
+	var err error
+	if d.Compaction.Tombstone, err = compaction.Resolve(d.Versions(), o.Meanings, o.Compaction.Tombstone); err != nil {
+		return nil, d, fmt.Errorf("%w: %w", stream.ErrOption, err)
+	}
+	if err := d.Compaction.Validate(o.Schema, retention.Policy{}); err != nil {
 		return nil, d, err
 	}
-	var err error
 	if d.Meanings, err = fieldroles.State(d.Versions(), o.Meanings); err != nil {
 		return nil, d, fmt.Errorf("%w: %w", stream.ErrOption, err)
 	}

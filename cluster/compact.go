@@ -144,6 +144,10 @@ func (e *engine) startPass(ctx context.Context, l *listed, v passView,
 	if limited {
 		heldBy = v.holder
 	}
+	if ok && plan.Nulls != "" && e.n.level.Load() < state.LevelPassNulls {
+		// An older release would take the nulls for numbers. So all nodes do, and no tombstone expires.
+		plan.Nulls, plan.Expired, ok = "", 0, plan.Horizon > plan.After.Horizon
+	}
 	if !ok {
 		return false, heldBy, err
 	}

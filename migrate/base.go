@@ -39,6 +39,9 @@ func (m *migration) settleCompaction() error {
 			return fmt.Errorf("%w: the new schema lacks the values of %s, which compaction uses", stream.ErrOption,
 				m.convert.from.MemberOf(old).Name)
 		}
+		if null := m.convert.fields[moved[field]].null; null != nil {
+			rule.Respell(field, null.old, string(m.convert.to.Field(moved[field]).AppendValue(nil, null.new)))
+		}
 		if m.convert.fields[moved[field]].isTime && m.convert.to.Unit() != original.Unit() && c.Tombstone != "" {
 			return fmt.Errorf("%w: the unit cannot change, because compaction uses the time field %s", stream.ErrOption,
 				m.convert.from.Field(old).Name)
@@ -120,6 +123,9 @@ func (m *migration) writeBase(snap *stream.Snapshot, w *basefile.Writer) (basefi
 	rule, err := compaction.Parse(m.seg.Schema, m.meta.Compaction.Key, m.meta.Compaction.Tombstone)
 	if m.old.Compaction.Key == metafile.KeyLost {
 		rule, err = &compaction.Rule{}, nil
+	}
+	if err == nil {
+		err = rule.SetNulls(rule.Nulls(schema.NewHistory(m.seg.Schema).WithMeanings(m.meta.Meanings)))
 	}
 	if err != nil {
 		return basefile.Header{}, err

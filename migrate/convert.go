@@ -27,6 +27,7 @@ type source struct {
 	value  int64 // where there is none
 	decs   factor
 	isTime bool
+	null   *movedNull // may be nil
 }
 
 // A factor is what a value is multiplied with, and then divided by without a rest; one of
@@ -193,6 +194,21 @@ func (c *converter) put(rec, old []byte, i int) error {
 	if s.old < 0 {
 		return c.to.PutBits(rec, i, s.value)
 	}
+	if s.null != nil && c.from.Int(old, s.old) == s.null.old {
+		return c.to.PutBits(rec, i, s.null.new)
+	}
+	if err := c.putValue(rec, old, i); err != nil {
+		return err
+	}
+	if s.null != nil && c.to.Int(rec, i) == s.null.new {
+		return errNull
+	}
+	return nil
+}
+
+// putValue is put for a field that has a value.
+func (c *converter) putValue(rec, old []byte, i int) error {
+	s := &c.fields[i]
 	if c.from.Field(s.old).Kind == schema.U64 {
 		v, err := s.decs.of(c.from.Uint(old, s.old))
 		if err != nil {

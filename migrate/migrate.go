@@ -292,11 +292,11 @@ func (m *migration) settle() error {
 		}
 		m.meta.Retention.BeforeTime = &ts
 	}
-	if err := m.settleCompaction(); err != nil {
-		return err
-	}
 	if m.meta.Meanings, err = m.convert.meanings(m.old.Versions()); err != nil {
 		return fmt.Errorf("%w: %w", stream.ErrOption, err)
+	}
+	if err := m.settleCompaction(); err != nil {
+		return err
 	}
 	var id [16]byte
 	was, found, err := m.earlier()
@@ -320,6 +320,7 @@ func (m *migration) settle() error {
 func (m *migration) same(was metafile.Stream) bool {
 	o := was.Origin
 	return o != nil && o.ID == m.meta.Origin.ID && was.Schema.Equal(m.meta.Schema) &&
+		maps.Equal(was.Meanings.Clone().Null, m.meta.Meanings.Clone().Null) &&
 		was.Capacity == m.meta.Capacity && was.Layout == m.meta.Layout &&
 		maps.Equal(o.Renamed, m.o.Renamed) && maps.Equal(o.Values, m.o.Values)
 }

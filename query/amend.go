@@ -238,7 +238,7 @@ func (q *Query) recordPlan() (*plan, error) {
 	}
 	plain := From(q.snapshots()...)
 	plain.pred, plain.session, plain.nulls = q.pred, q.session, q.nulls
-	plain.names = q.names
+	plain.names, plain.stated = q.names, q.stated
 	return plain.plan(nil)
 }
 

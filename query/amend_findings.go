@@ -142,7 +142,7 @@ func (t *topic) bind() *tree {
 	if len(t.since) > 0 {
 		wanted, err = In(t.field, slices.Collect(maps.Keys(t.since))...), nil
 	}
-	where, errBind := bindPred(t.s, wanted)
+	where, errBind := bindStored(t.s, wanted)
 	if err != nil || errBind != nil {
 		return always
 	}

@@ -203,10 +203,11 @@ func (c *executionChains) startFromScope(ctx context.Context) error {
 // boundsRuleOut reports whether the bounds of all parts contradict a condition. It gives up if they are more than the
 // IDs that would otherwise be looked up.
 func (c *executionChains) boundsRuleOut(where Pred, ids int) bool {
-	f, err := NewFilter(c.q.s, where)
+	t, err := bindStored(c.q.s, where)
 	if err != nil {
 		return false // the scan reports it
 	}
+	f := &Filter{s: c.q.s, t: t}
 	for i, v := range c.q.snapshots() {
 		if len(v.Tiered()) > 0 {
 			return false
@@ -285,11 +286,11 @@ func (c *executionChains) measureScope(ctx context.Context) (records int64, reac
 	if records == 0 {
 		c.amenders = Or()
 	}
-	reachable, err := NewFilter(c.q.s, c.amenders)
+	reachable, err := bindStored(c.q.s, c.amenders)
 	if err != nil {
 		return 0, nil, err
 	}
-	return records, reachable.May, nil
+	return records, (&Filter{s: c.q.s, t: reachable}).May, nil
 }
 
 // nextRound finds the amendments that refer to the frontier.

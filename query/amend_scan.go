@@ -23,7 +23,7 @@ func (c *executionChains) eachExecution(ctx context.Context, where Pred, visit f
 // eachRow is eachExecution for all kinds of records, and for readers of only some fields.
 func (c *executionChains) eachRow(ctx context.Context, where Pred, fields []int, leads []lead,
 	readerOf func(snapshot int) rowReader) error {
-	t, err := bindPred(c.q.s, where)
+	t, err := bindStored(c.q.s, where)
 	if err != nil || t == never {
 		return err
 	}

@@ -281,7 +281,7 @@ func (c *executionChains) eachReferredBy(ctx context.Context, ways []reference, 
 		if way.within != nil {
 			within = way.within(list)
 		}
-		bound, err := bindPred(c.q.s, within)
+		bound, err := bindStored(c.q.s, within)
 		if err != nil {
 			return err
 		}

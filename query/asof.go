@@ -5,12 +5,14 @@ import (
 	"context"
 	"fmt"
 	"iter"
+	"maps"
 	"math"
 	"slices"
 	"strings"
 	"time"
 
 	"example.com/ledger/internal/keytable"
+	"example.com/ledger/internal/roles"
 	"example.com/ledger/internal/timemath"
 	"example.com/ledger/stream"
 )
@@ -25,7 +27,7 @@ type Join struct {
 	// effect as Null("q.bid", 0) on the left query.
 	Right *Query
 	// On lists the fields that must be equal: "sym", or "sym=instrument" if the names differ.
-	// A null matches nothing.
+	// A null matches nothing. Sides, kinds and statuses that a stream states match by their words.
 	On []string
 	// Texts and RightTexts let dictionary fields match by their strings. Without them codes are compared.
 	Texts, RightTexts Dictionary
@@ -63,6 +65,33 @@ type joinKey struct {
 	codes translation // from right to left
 	mixed bool        // one is signed and one is not, so equal bits can be different values
 	null  *int64      // the left value that matches nothing
+
+	// The standard code of each value, if the streams' sides, kinds or statuses are matched by what they mean.
+	leftWords, rightWords wordCodes
+}
+
+// wordCodes has 1 plus the standard code of each stored value that has a word.
+type wordCodes map[uint64]uint64
+
+func wordCodesOf(c *roles.Codes) wordCodes {
+	codes := wordCodes{}
+	for _, v := range c.Values {
+		codes[uint64(v.Key)] = 1 + uint64(v.Code)
+	}
+	return codes
+}
+
+// of sets dst to the code of each value, and to 0 for one without a word.
+func (c wordCodes) of(dst, values []uint64) []uint64 {
+	for i, v := range values {
+		dst[i] = c[v]
+	}
+	return dst
+}
+
+// hasKeyOfWords reports whether different stored values can be one key. A shuffle would separate them.
+func (p *plan) hasKeyOfWords() bool {
+	return p.sides != nil || slices.ContainsFunc(p.join.keys, func(k joinKey) bool { return k.leftWords != nil })
 }
 
 // A joinPlan is a Join bound to both schemas. Times are compared in the finer of their units.
@@ -127,13 +156,6 @@ func (q *Query) bindJoin(p *plan) (*joinPlan, error) {
 	return j, j.right.bindOnce()
 }
 
-// bindOnce fixes the relative times of the condition, so that every pass selects the same records.
-func (q *Query) bindOnce() error {
-	t, err := q.pred.node().bind(&binder{scope: Scope{Schema: q.s}, nulls: q.nulls}, false)
-	q.pred = Pred{&node{op: opTest, bound: t}}
-	return err
-}
-
 func convertible(ts, by, offset int64) bool { return timemath.MulAdd(ts, by, offset) == ts*by+offset }
 
 // bindKey adds a pair of fields. An empty stream has no strings yet, and matches any field.
@@ -160,7 +182,12 @@ func (j *joinPlan) bindKey(q *Query, pair string, empty bool) error {
 			return badAt(0, "%s is matched twice", left.name)
 		}
 	}
+	ours, _ := q.withNames(q.join.Texts).resolver().CodesOf(left.name)
+	theirs, _ := j.right.withNames(q.join.RightTexts).resolver().CodesOf(right.name)
 	if left.kind.IsID() {
+		if err := checkSameWords(&ours, &theirs, 0); err != nil {
+			return err
+		}
 		j.right.Where(Ne(right.name, ""))
 		j.idPairs = append(j.idPairs, joinedID{left: left, right: right, key: len(j.keys)})
 		for i, word := range words {
@@ -175,7 +202,9 @@ func (j *joinPlan) bindKey(q *Query, pair string, empty bool) error {
 	if _, ok := j.right.nulls[right.name]; ok {
 		j.right.Where(j.right.notNull(right.name))
 	}
-	if !empty {
+	if ours.NeedsWords(&theirs) && (ours.HasSynonyms() || !maps.Equal(ours.Words(), theirs.Words())) {
+		key = joinKey{left: left.id, leftWords: wordCodesOf(&ours), rightWords: wordCodesOf(&theirs), null: new(int64)}
+	} else if !empty {
 		key.codes, err = translate(scopedField{right, true, q.join.RightTexts},
 			scopedField{left, false, q.join.Texts}, 0)
 	}
@@ -245,7 +274,11 @@ func (j *joinPlan) convert(b *rightBatch, rows *Rows, table *keytable.Table) err
 	for c, key := range j.keys {
 		b.keys[c] = sized(&b.keys[c], n)
 		column := b.keys[c]
-		if copy(signed64(column), rows.Bits(1+c)); key.codes == nil && !key.mixed && key.null == nil {
+		copy(signed64(column), rows.Bits(1+c))
+		if key.rightWords != nil {
+			key.rightWords.of(column, column)
+		}
+		if key.codes == nil && !key.mixed && key.null == nil {
 			continue
 		}
 		for i, x := range column {

@@ -23,6 +23,7 @@ type joiner struct {
 	unmatched int64 // selected records
 
 	keys    [][]uint64
+	words   [][]uint64 // scratch: the keys that are matched by their words
 	ids     []uint32
 	missing []bool
 
@@ -94,6 +95,10 @@ func (m *joiner) match(b *block, sel []uint32) error {
 	}
 	for c, key := range m.joinPlan.keys {
 		m.keys[c] = b.packed64(key.left, sel)
+		if key.leftWords != nil {
+			words := &sized(&m.words, len(m.keys))[c]
+			m.keys[c] = key.leftWords.of(sized(words, len(m.keys[c])), m.keys[c])
+		}
 	}
 	times := signed64(b.packed64(colTime, sel))
 	for c := range m.matches.values {

@@ -51,7 +51,7 @@ func (j *joinPlan) narrowKeys(s *schema.Schema, where *tree) error {
 	for i, key := range j.keys {
 		left := columnAt(s, key.left)
 		wanted, ok := where.values(left.id)
-		if !ok || key.mixed || wanted.isMostOf(domain(left.kind)) {
+		if !ok || key.mixed || key.leftWords != nil || wanted.isMostOf(domain(left.kind)) {
 			continue
 		}
 		right, err := lookupStored(j.right.s, j.fields[1+i])

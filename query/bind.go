@@ -1,9 +1,51 @@
 package query
 
-import "example.com/ledger/schema"
+import (
+	"slices"
 
-// bindPred binds a condition to a schema.
-func bindPred(s *schema.Schema, p Pred) (*tree, error) {
+	"example.com/ledger/internal/roles"
+	"example.com/ledger/schema"
+)
+
+// Every condition is bound through this file, so that all commands give it the same words and nulls.
+// TestFiltersAreBoundInOnePlace keeps it so.
+
+// newBinder returns the binder of a stream. nulls are the stream's, and any that a query adds.
+func newBinder(r roles.Resolver, nulls map[string]int64, join *Join) binder {
+	b := binder{scope: Scope{Schema: r.Schema, Join: join}, nulls: nulls}
+	if r.History.Meanings() != nil {
+		b.meanings = new(r)
+	}
+	return b
+}
+
+// checker returns a binder that only finds the mistakes in a text while it is parsed.
+func (s Scope) checker() binder { return binder{scope: s, parsing: true} }
+
+// newFilter binds a condition on the records of a stream.
+func newFilter(r roles.Resolver, nulls map[string]int64, p Pred) (*Filter, error) {
+	t, err := p.node().bind(new(newBinder(r, nulls, nil)), false)
+	if err != nil {
+		return nil, err
+	}
+	return &Filter{s: r.Schema, t: t}, nil
+}
+
+// filter binds a condition as that of q would be.
+func (q *Query) filter(p Pred) (*Filter, error) { return newFilter(q.resolver(), q.nulls, p) }
+
+// bindOnce fixes the relative times and the nulls of the condition, so that every pass selects the same records.
+func (q *Query) bindOnce() error {
+	f, err := q.filter(q.pred)
+	if err == nil {
+		q.pred = f.t.pred()
+	}
+	return err
+}
+
+// bindStored binds a condition on stored values, which knows no nulls. It is for the searches that this package
+// composes itself, and never for the condition of a caller.
+func bindStored(s *schema.Schema, p Pred) (*tree, error) {
 	return p.node().bind(&binder{scope: Scope{Schema: s}}, false)
 }
 
@@ -57,7 +99,28 @@ func (n *node) bind(b *binder, opposite bool) (*tree, error) {
 	if opposite {
 		x = x.not(domain(c.kind))
 	}
+	if null, ok := b.nulls[c.name]; ok {
+		x = n.withoutNull(x, c, null)
+	}
 	return leaf(c.id, c.kind, x), nil
+}
+
+// withoutNull removes a column's null from the values x that n selects. As in SQL, neither a comparison nor its
+// opposite holds for it. Only a test for equality with the null's own number takes it for a number.
+func (n *node) withoutNull(x set, c column, null int64) set {
+	absent := place(false, uint64(null), c.kind)
+	if null < 0 && c.kind != schema.U64 {
+		absent = place(true, -uint64(null), c.kind)
+	}
+	isAbsent := func(l literal) bool {
+		v, _ := l.bind(c) // set has reported any error
+		return v == absent
+	}
+	isEquality := n.op == opEq || n.op == opNe || n.op == opIn
+	if isEquality && slices.ContainsFunc(n.vals, isAbsent) {
+		return x
+	}
+	return x.and(absent.equal().not(domain(c.kind)))
 }
 
 // set returns the values of column c for which a comparison holds.

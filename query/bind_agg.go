@@ -54,7 +54,11 @@ func (p *plan) operand(a *Agg, name string, e *expr, pos int) (operand, error) {
 		}
 		joinedTime = f.joined && f.unit != 0
 		if !p.binder.otherUnit(f) {
-			return operand{p.binder.fieldTerm(f, name), nil, f.column, joinedTime, exactly(f.scale)}, nil
+			t := p.binder.fieldTerm(f, name)
+			if slices.Contains(p.present, name) {
+				t.null, t.nullable = nil, false
+			}
+			return operand{t, nil, f.column, joinedTime, exactly(f.scale)}, nil
 		}
 		e = fieldExpr(name, pos)
 	}

@@ -34,6 +34,8 @@ type block struct {
 	mid  [2]int     // the fields of midColumn
 	over bool       // a sum of both was more than 64 bits hold
 
+	midNulls [2]*int64 // of the fields of midColumn; no record that has one is selected
+
 	ranksBefore uint64 // of the records of earlier snapshots
 	copied      bool   // it shows records that a shuffle has copied, and no segment
 
@@ -171,7 +173,9 @@ func (b *block) values(id int) vec {
 		x, y := b.values64(b.mid[0]), b.values64(b.mid[1])
 		for i := range w {
 			w[i] = x[i] + y[i]
-			b.over = b.over || int64((x[i]^w[i])&(y[i]^w[i])) < 0
+			if int64((x[i]^w[i])&(y[i]^w[i])) < 0 && !isNull(x[i], b.midNulls[0]) && !isNull(y[i], b.midNulls[1]) {
+				b.over = true
+			}
 		}
 		return v
 	}

@@ -152,6 +152,8 @@ var errQuotesEnded = errors.New("query: the loop over quotes has ended")
 
 // A bookReplay makes the books of a query's records.
 type bookReplay struct {
+	unpriced []bool // scratch: the rows whose price is null
+
 	q          *Query
 	o          *BookOptions
 	fields     []string
@@ -303,6 +305,7 @@ func (r *bookReplay) optionalBits(rows *Rows, column int) []int64 {
 
 // add passes rows to their books.
 func (r *bookReplay) add(rows *Rows) error {
+	r.unpriced = rows.appendNulls(r.unpriced[:0], 0)
 	rows.zeroNullsBeside(r.kind.at, r.side.at)
 	px, qty, id, ts := rows.Bits(0), rows.Bits(1), rows.Bits(2), rows.Bits(5)
 	kind, side := r.kind.read(rows), r.side.read(rows)
@@ -328,6 +331,9 @@ func (r *bookReplay) add(rows *Rows) error {
 		if uint64(kind[i]) > math.MaxUint8 || flags[i]&amendmentBits != 0 && rec.kind == shapes.Execute {
 			rec.kind = 0
 		}
+		if len(r.unpriced) > 0 && r.unpriced[i] {
+			rec.takeAnyPrice()
+		}
 		s.stream, s.seq, s.time, r.latest = rows.Stream(i), rows.Seq(i), ts[i], max(r.latest, ts[i])
 		if r.rules.quotes {
 			if err := r.quote(s); err != nil {
@@ -336,6 +342,23 @@ func (r *bookReplay) add(rows *Rows) error {
 		}
 	}
 	return nil
+}
+
+// takeAnyPrice adapts a record whose price is null. Its order rests at no level.
+func (o *orderRecord) takeAnyPrice() {
+	isTop := o.id == shapes.TopBid || o.id == shapes.TopAsk
+	switch {
+	case o.kind == shapes.Replace, o.kind == shapes.Limit && isTop:
+		o.kind, o.id = shapes.Cancel, cmp.Or(o.prior, o.id)
+	case o.kind == shapes.Limit, o.kind == shapes.IOC:
+		o.kind = shapes.Market
+	case o.kind == shapes.PostOnly:
+		o.qty = 0
+	case o.kind == shapes.FOK && o.side == shapes.Buy:
+		o.px = math.MaxInt64
+	case o.kind == shapes.FOK:
+		o.px = -math.MaxInt64
+	}
 }
 
 // quote applies a book's pending record, and yields the best levels if they changed.

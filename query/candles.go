@@ -5,7 +5,6 @@ import (
 	"context"
 	"fmt"
 	"iter"
-	"maps"
 	"slices"
 	"strings"
 
@@ -108,16 +107,11 @@ func (q *Query) CandlesSeq(ctx context.Context, o CandleOptions) (iter.Seq[Candl
 
 // priced returns a copy of q without the records that lack one of the prices.
 func (q *Query) priced(prices ...string) *Query {
-	priced := *q
-	priced.nulls = maps.Clone(q.nulls)
+	priced := q.valued(prices...)
 	if lacksPrice, ok := unpriced(q.resolver()); ok && slices.Contains(prices, q.field(roles.Price)) {
 		priced.Where(Not(lacksPrice))
 	}
 	for _, f := range prices {
-		if _, ok := q.nulls[f]; ok {
-			priced.Where(q.notNull(f))
-			delete(priced.nulls, f)
-		}
 		if side, ok := strings.CutSuffix(f, "_px"); ok {
 			if err := q.checkRoles(side + "_qty"); err != nil {
 				priced.err = err
@@ -127,7 +121,7 @@ func (q *Query) priced(prices ...string) *Query {
 			}
 		}
 	}
-	return &priced
+	return priced
 }
 
 // aggs returns the aggregates of a candle: the prices, the count and, with a quantity, volume and VWAP.

@@ -45,9 +45,12 @@ func (r *bookReplay) terms(n *node) (terms []string) {
 		}
 		return terms
 	}
-	t, err := bindPred(r.q.s, Pred{n})
+	f, err := r.q.filter(Pred{n})
+	if err != nil { // the scan reports it
+		return nil
+	}
+	t := f.t
 	switch {
-	case err != nil: // the scan reports it
 	case t == always:
 		return nil
 	case t == never:
@@ -84,7 +87,6 @@ func (r *bookReplay) terms(n *node) (terms []string) {
 func canonicalText(s *schema.Schema, t *tree) (text string, ok bool) {
 	var items []string
 	switch {
-	case t == nil:
 	case t.op == opIn && t.col >= 0 && t.col < s.NumFields() && s.MemberOf(t.col).Kind.IsID():
 	case t.op == opIn && t.col < s.NumFields():
 		value := func(n uint64) Value { return fieldValue(order(n, t.kind.Signed()), t.kind, 0) }

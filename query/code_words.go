@@ -23,14 +23,41 @@ func (f scopedField) codes() (roles.Codes, bool) {
 	return roles.Codes{}, false
 }
 
-// isBareWord reports whether a token without quotes is a word for some values of f.
+// isBareWord reports whether a token without quotes is a word for some values of f. The word wins over a field
+// of its name, as in status == filled, unless that field has such values too.
 func (c *comparand) isBareWord(f scopedField, t token) bool {
-	if t.kind != tokWord || c.isName(t) || c.peekSecond().is("(") {
+	if t.kind != tokWord || c.peekSecond().is("(") {
 		return false
 	}
 	codes, isCoded := f.codes()
 	_, isWord := codes.Lookup(t.text)
+	if isCoded && isWord && c.isName(t) {
+		other, _ := c.scope.field(t.text, t.pos)
+		theirs, _ := other.codes()
+		return theirs.Role != codes.Role
+	}
 	return isCoded && isWord
+}
+
+// checkSameWords refuses to compare the stored values of two fields in which they mean different things.
+func checkSameWords(left, right *roles.Codes, pos int) error {
+	if !left.Contradicts(right) {
+		return nil
+	}
+	return badAt(pos, "%s cannot be matched with %s, because their values mean different things: "+
+		"select each by a word", left.Field.Name, right.Field.Name)
+}
+
+// checkWordsOf is checkSameWords for one operand on the right side.
+func (c *comparand) checkWordsOf(e *expr) error {
+	theirs, isField := c.sourceOf(e)
+	if !isField {
+		return nil
+	}
+	ours, _ := c.sourceOf(c.left)
+	left, _ := ours.codes()
+	right, _ := theirs.codes()
+	return checkSameWords(&left, &right, e.tok.pos)
 }
 
 // standsForValues reports whether a literal is a word. A quoted string that the field holds stands for itself, unless

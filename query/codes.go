@@ -1,6 +1,7 @@
 package query
 
 import (
+	"encoding/binary"
 	"fmt"
 	"slices"
 
@@ -99,7 +100,7 @@ func foldKeys(keys, words []int64) {
 }
 
 // putValue stores in a record the value at a place that Codes.Place has returned, or for 0 a value without a word.
-func putValue(s *schema.Schema, rec []byte, c *roles.Codes, place uint16) {
+func putValue(rec []byte, c *roles.Codes, place uint16) {
 	var v roles.Value
 	if place > 0 {
 		v = c.Values[place-1]
@@ -107,10 +108,64 @@ func putValue(s *schema.Schema, rec []byte, c *roles.Codes, place uint16) {
 	for place == 0 && c.Place(v.Key) != 0 {
 		v.Key++
 	}
-	if c.Field.Kind.IsID() {
-		stored := c.Field.Bytes(rec)
-		clear(stored[copy(stored, v.Text):])
-		return
+	c.Put(rec, v)
+}
+
+// A sideKey makes one group of all values that a stream states for a side.
+type sideKey struct {
+	at, words int                // its place among the words of the keys, and their number
+	first     map[int64][]uint64 // by Value.Key: the words of the value that stands for its side
+}
+
+// sideKey returns nil unless the keys have a side whose values must be merged.
+func (q *Query) sideKey(by []column) *sideKey {
+	if !q.groupsWords {
+		return nil
 	}
-	_ = s.PutBits(rec, c.Field.Index, v.Key) // it fails only if all values of a byte have words
+	sides := q.codes(roles.Side)
+	k := &sideKey{first: map[int64][]uint64{}}
+	for _, c := range by {
+		if c.name != sides.Field.Name {
+			k.at += wordCount(c.kind)
+			continue
+		}
+		k.words = wordCount(c.kind)
+		for _, v := range sides.Values {
+			k.first[v.Key] = wordsOfValue(sides.First(v.Code), c.kind)
+		}
+		return k
+	}
+	return nil
+}
+
+// wordsOfValue returns a value as the keys of a group have it.
+func wordsOfValue(v roles.Value, kind schema.Kind) []uint64 {
+	if !kind.IsID() {
+		return []uint64{uint64(v.Key)}
+	}
+	var text [idSizeMax]byte
+	copy(text[:], v.Text)
+	words := make([]uint64, wordCount(kind))
+	for i := range words {
+		words[i] = binary.LittleEndian.Uint64(text[wordSize*i:])
+	}
+	return words
+}
+
+// merge replaces the columns of the side among keys by copies in scratch, which have one value for each side.
+func (k *sideKey) merge(keys [][]uint64, scratch *[][]uint64) {
+	side, copies := keys[k.at:][:k.words], sized(scratch, k.words)
+	for w := range side {
+		copies[w] = append(copies[w][:0], side[w]...)
+		side[w] = copies[w]
+	}
+	for i := range side[0] {
+		var key int64
+		for _, words := range slices.Backward(side) {
+			key = roles.FoldKey(key, int64(words[i]))
+		}
+		for w, word := range k.first[key] {
+			side[w][i] = word
+		}
+	}
 }

@@ -6,6 +6,7 @@ import (
 	"sync/atomic"
 
 	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/roles"
 	"example.com/ledger/schema"
 	"example.com/ledger/segment"
 	"example.com/ledger/stream"
@@ -20,16 +21,28 @@ type Filter struct {
 
 	lookup atomic.Pointer[filterLookup] // the last one
 
+	ofSchema *node // the condition, if it was bound without a stream
+
 	edits editList // see internalAPI.AmendedFilters
 }
 
-// NewFilter binds a condition to a schema. The error is ErrInvalid.
+// NewFilter binds a condition to a schema. The error is ErrInvalid. A schema declares no nulls, so Match and Select
+// take them for numbers. Scan uses those of its snapshot.
 func NewFilter(s *schema.Schema, p Pred) (*Filter, error) {
-	t, err := bindPred(s, p)
-	if err != nil {
-		return nil, err
+	r := roles.Resolve(nil, s, nil, nil)
+	f, err := newFilter(r, r.Nulls(), p)
+	if err == nil {
+		f.ofSchema = p.node()
 	}
-	return &Filter{s: s, t: t}, nil
+	return f, err
+}
+
+// in returns f with the meanings of a snapshot.
+func (f *Filter) in(v *stream.Snapshot) (*Filter, error) {
+	if f.ofSchema == nil || v.Versions().Meanings() == nil {
+		return f, nil
+	}
+	return From(v).filter(Pred{f.ofSchema})
 }
 
 // All reports whether the condition holds for every record there can be.

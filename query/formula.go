@@ -125,13 +125,23 @@ func (p *plan) bindGroupTest(n *node, opposite bool) (t *groupTest, err error) {
 	case err != nil || n.left == nil || n.left.op != xField:
 	case n.op == opNull && t.left.null == nil:
 		err = n.neverNull()
-	case n.op != opNull && n.right.op == xNumber: // tests the stored value, as a condition on records does
+	case (n.op == opEq || n.op == opNe) && p.isNullOf(t.left, t.right): // as in a condition on records
 		t.left.null = nil
 	}
 	for i := 0; i < len(n.kids) && err == nil; i++ {
 		t.kids[i], err = p.bindGroupTest(n.kids[i], opposite)
 	}
 	return t, err
+}
+
+// isNullOf reports whether a formula is the number that stands for null in a key.
+func (p *plan) isNullOf(key, number *formula) bool {
+	if key.null == nil || number.op != xNumber {
+		return false
+	}
+	c := p.keyColumns()[key.index]
+	null := rational{int192Bits(uint64(*key.null), c.Kind.Signed()), powersOfTen[c.Scale]}
+	return null.compare(&number.k) == 0
 }
 
 // A calculation evaluates formulas for one group.

@@ -31,13 +31,12 @@ func (internalAPI) UseNames(q *Query, d Dictionary) { q.names = d }
 // UseRoles gives q the roles that a flag has stated.
 func (internalAPI) UseRoles(q *Query, stated roles.Stated) { q.stated = stated }
 
-// NewFilter is the function NewFilter, with the nulls of a stream.
+// GroupByWords makes the values that a stream states for one side into one group.
+func (internalAPI) GroupByWords(q *Query) { q.groupsWords = true }
+
+// NewFilter is the function NewFilter, with the words and the nulls of a stream.
 func (internalAPI) NewFilter(r roles.Resolver, p Pred) (*Filter, error) {
-	t, err := p.node().bind(&binder{scope: Scope{Schema: r.Schema}, nulls: r.Nulls()}, false)
-	if err != nil {
-		return nil, err
-	}
-	return &Filter{s: r.Schema, t: t}, nil
+	return newFilter(r, r.Nulls(), p)
 }
 
 // AmendAcross makes the query of one partition apply the amendments that are in the others. opened has the end of each

@@ -42,7 +42,7 @@ func (q *Query) LatestBy(ctx context.Context, o LatestOptions) (*LatestRecords, 
 	if len(o.Keys) == 0 {
 		return nil, fmt.Errorf("%w: the latest records need a key", ErrInvalid)
 	}
-	fetch, err := newRecordFetch(q.s, o)
+	fetch, err := newRecordFetch(q, o)
 	if err != nil {
 		return nil, err
 	}

@@ -147,8 +147,9 @@ type recordFetch struct {
 	values [fetchBatch]int64
 }
 
-func newRecordFetch(s *schema.Schema, o LatestOptions) (*recordFetch, error) {
-	having, err := NewFilter(s, o.Having)
+func newRecordFetch(q *Query, o LatestOptions) (*recordFetch, error) {
+	s := q.s
+	having, err := q.filter(o.Having)
 	for i := 0; i < len(o.Fields) && err == nil; i++ {
 		_, err = lookupAny(s, o.Fields[i], 0)
 	}

@@ -94,5 +94,9 @@ func (q *Query) recordField(rec []byte, name string) Value {
 	if err != nil {
 		return Value{}
 	}
-	return fieldValue(uint64(storedBits(q.s, rec, c.id)), c.kind, c.scale)
+	stored := storedBits(q.s, rec, c.id)
+	if null, ok := q.nulls[name]; ok && null == stored {
+		return Value{scale: c.scale, digits: c.scale}
+	}
+	return fieldValue(uint64(stored), c.kind, c.scale)
 }

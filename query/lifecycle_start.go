@@ -1,6 +1,7 @@
 package query
 
 import (
+	"cmp"
 	"context"
 	"slices"
 
@@ -43,13 +44,16 @@ func (s *orderSearch) narrowDays(ctx context.Context, asked Pred) error {
 		return err
 	}
 	after, err := firstDays(ctx, s.query(And(asked, Gt(day, last))), day)
+	var days Pred
 	if len(before) > namesakeDays {
-		s.days = Ge(day, slices.Min(before))
+		days = Ge(day, slices.Min(before))
 	}
 	if len(after) > namesakeDays {
-		s.days = And(s.days, Le(day, slices.Max(after)))
+		days = And(days, Le(day, slices.Max(after)))
 	}
-	return err
+	stored, errBind := bindStored(s.q.s, days)
+	s.days = stored.pred()
+	return cmp.Or(err, errBind)
 }
 
 // firstDays returns the different days of the first records of q, until it has more than namesakeDays.

@@ -4,7 +4,8 @@ import "slices"
 
 // Null declares the value that stands for none in a field, as it is stored: of a price
 // that the venue left undefined, say. Aggregates of the field leave the records out
-// that have it, as SQL does with nulls; the others and Count take them. Candles are made
+// that have it, as SQL does with nulls; the others and Count take them. No comparison holds for it, except one
+// for equality with its own number. Candles are made
 // of records with a price. Rows return it as a null Value. A query begins with the nulls that its stream
 // declares, and with the 0 of each further time field.
 func (q *Query) Null(field string, stored int64) *Query {
@@ -37,9 +38,21 @@ func (q *Query) valued(fields ...string) *Query {
 	for _, field := range fields {
 		if _, ok := q.nulls[field]; ok {
 			valued.Where(q.notNull(field))
+			valued.present = append(slices.Clip(valued.present), field)
 		}
 	}
 	return &valued
+}
+
+// isNull reports whether a stored value is a null, which may be nil.
+func isNull(stored uint64, null *int64) bool { return null != nil && int64(stored) == *null }
+
+// appendNulls appends whether each value of a column is null. It appends nothing if the column has no null.
+func (r *Rows) appendNulls(dst []bool, column int) []bool {
+	for i := 0; r.nulls[column] != nil && i < r.n; i++ {
+		dst = append(dst, r.vals[column][i] == *r.nulls[column])
+	}
+	return dst
 }
 
 // zeroNulls replaces the nulls in a column with 0, by which trading queries know an absent value.
@@ -52,6 +65,17 @@ func (r *Rows) zeroNulls(column int) {
 			}
 		}
 	}
+}
+
+// exchanged swaps a null and 0. That serves a key such as an account, where 0 is a value of its own.
+func exchanged(v, null int64) int64 {
+	switch v {
+	case null:
+		return 0
+	case 0:
+		return null
+	}
+	return v
 }
 
 // zeroNullsBeside is zeroNulls for all columns but some.

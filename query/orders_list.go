@@ -19,10 +19,13 @@ func (r *orderRun) selects(s *orderState, rec []byte) bool {
 	}
 	for i, value := range [...]int64{s.account, s.sym, int64(s.side), s.px, s.qty / r.own.qtyFactor} {
 		if i == ofSide && !r.own.side.IsStandard {
-			putValue(r.q.s, rec, &r.own.side.Codes, s.sidePlace)
+			putValue(rec, &r.own.side.Codes, s.sidePlace)
 		} else if texts := r.own.texts[i]; texts != nil {
 			texts.put(r.own.members[i].Bytes(rec), value)
 		} else if m := &r.own.members[i]; m.Name != "" {
+			if i != ofSide {
+				value = exchanged(value, r.own.q.nulls[m.Name]) // the state has 0 for a null
+			}
 			_ = r.q.s.PutBits(rec, m.Index, value) // it has come from that field
 		}
 	}
@@ -77,6 +80,9 @@ func (r *orderRun) describe(o *Order, s *orderState) *Order {
 	}
 	field := func(v *Value, column int, n int64, isKnown bool) {
 		m := &r.own.members[column]
+		if null, ok := r.own.q.nulls[m.Name]; ok && column != ofSide {
+			isKnown, n = isKnown && n != 0, exchanged(n, null)
+		}
 		v.num, v.scale, v.digits = int192Bits(uint64(n), m.Kind.Signed()), m.Scale, m.Scale
 		v.set = isKnown && m.Name != "" && !m.Kind.IsID()
 	}

@@ -285,7 +285,17 @@ func (s *orderSource) read(events []orderEvent, rows *Rows) ([]orderEvent, error
 
 // readNumbers returns the columns of the members, and numbers the IDs.
 func (s *orderSource) readNumbers(rows *Rows) (v [orderNumbers][]int64, err error) {
-	rows.zeroNullsBeside(append(s.states.columns(), s.side.at, s.kind.at)...)
+	kept := append(s.states.columns(), s.side.at, s.kind.at)
+	for _, key := range []int{ofAccount, ofSymbol, ofSource} {
+		if null := s.q.nulls[s.members[key].Name]; null != 0 && s == s.run.own {
+			kept = append(kept, s.places[key])
+			values := rows.Bits(s.places[key])
+			for i, v := range values {
+				values[i] = exchanged(v, null)
+			}
+		}
+	}
+	rows.zeroNullsBeside(kept...)
 	for i, m := range s.members {
 		switch {
 		case m.Name == "":

@@ -47,7 +47,7 @@ func (p *parser) comparison() (*node, error) {
 	}
 	n, err := c.node()
 	if err == nil && !p.grouped {
-		_, err = n.bind(&binder{scope: p.scope, parsing: true}, false)
+		_, err = n.bind(new(p.scope.checker()), false)
 	}
 	if negate != isOpposite {
 		n = &node{op: opNot, kids: []*node{n}}
@@ -178,6 +178,11 @@ func (c *comparand) list() error {
 
 // node returns the comparison. That of a field with literals can use the segments' bounds.
 func (c *comparand) node() (*node, error) {
+	for _, e := range c.right {
+		if err := c.checkWordsOf(e); err != nil {
+			return nil, err
+		}
+	}
 	if n, err := c.idNode(); n != nil || err != nil {
 		return n, err
 	}

@@ -99,7 +99,7 @@ func (p *parser) aggregate(t token) (*expr, error) {
 	p.grouped = false
 	err := p.arguments(a, fnNames[at])
 	if p.grouped = true; err == nil { // report mistakes with their place in the text
-		_, err = (&plan{s: p.scope.Schema, binder: binder{scope: p.scope, parsing: true}}).bindAgg(*a)
+		_, err = (&plan{s: p.scope.Schema, binder: p.scope.checker()}).bindAgg(*a)
 	}
 	return &expr{op: xAggregate, agg: a, tok: t}, err
 }

@@ -48,6 +48,7 @@ type plan struct {
 	where        *tree
 	by           []column   // the fields to group by; an ID has the kind that its values need
 	keys         []column   // the same with the words of each ID
+	sides        *sideKey   // may be nil
 	cut          *intervals // nil: none
 	accumulators []accumulator
 	aggs         []boundAgg
@@ -56,9 +57,11 @@ type plan struct {
 	direct       directPlan
 	cols         []int  // that are read besides the condition's
 	mid          [2]int // the fields of midColumn
-	limit        int    // groups
+	midNulls     [2]*int64
+	limit        int // groups
 
 	binder     binder
+	present    []string // as in Query; aggregates of these need not look for nulls
 	inputs     []input
 	having     *groupTest // may be nil
 	formulas   int        // operations per group
@@ -115,7 +118,7 @@ func (p *plan) bindAggs(aggs []Agg, having Pred) (err error) {
 // complete chooses how the bound accumulators are filled.
 func (p *plan) complete() {
 	p.width = len(p.keys) + int(bit(p.cut != nil))
-	p.general = len(p.inputs) > 0 || p.join != nil
+	p.general = len(p.inputs) > 0 || p.join != nil || p.sides != nil
 	p.planInit()
 	if p.uncounted = p.width > 0 && !slices.ContainsFunc(p.aggs, boundAgg.needsCount); p.uncounted {
 		p.initialRow[0] = 1
@@ -158,6 +161,11 @@ func (p *plan) midOf(price column, other string) (column, error) {
 		return c, badAt(0, "the mean of %s and %s needs two fields with the same decimals", price.name, c.name)
 	}
 	p.mid = [2]int{price.id, c.id}
+	for i, name := range []string{price.name, c.name} {
+		if null, ok := p.binder.nulls[name]; ok {
+			p.midNulls[i] = &null
+		}
+	}
 	return column{id: midColumn(p.s), name: "mid", kind: schema.I64, scale: c.scale}, nil
 }
 

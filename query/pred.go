@@ -14,7 +14,8 @@ import (
 // Eq("px", 6412350) finds 64123.50 in a field with scale 2. A string is read as
 // in a where clause, in the field's own terms: Eq("px", "64123.50"). Unsigned
 // fields are never negative and reach 2^64-1; an integer that the field can't
-// hold is simply below or above all its values.
+// hold is simply below or above all its values. Neither a comparison nor its negation holds for a null: see
+// Query.Null.
 //
 // An ID field compares with strings by Eq, Ne and In, byte for byte. "" is no ID.
 type Pred struct{ n *node }
@@ -133,7 +134,7 @@ func And(ps ...Pred) Pred { return join(opAnd, ps) }
 // Or holds where any of ps does; with none it never does.
 func Or(ps ...Pred) Pred { return join(opOr, ps) }
 
-// Not holds where p doesn't.
+// Not holds where p is false. For a null, a comparison is neither true nor false.
 func Not(p Pred) Pred { return Pred{&node{op: opNot, kids: []*node{p.node()}}} }
 
 func join(o op, ps []Pred) Pred {

@@ -83,7 +83,7 @@ func TestPreselectorLeavesDensePartsToTheWalk(t *testing.T) {
 	v := w.storeWithBounds(t, records, true)
 	var c cursor
 	c.init()
-	c.reset(t.Context(), w.s, orPanic(bindPred(w.s, Eq("n", 7))))
+	c.reset(t.Context(), w.s, orPanic(bindStored(w.s, Eq("n", 7))))
 	p := &preselector{workers: 2, share: 300}
 	p.runRound(&c, &walk{parts: parts(nil, v, 0, 900)}, 0)
 	if got := fmt.Sprint(p.round[:3]); got != "[{[5 299] true} {[] false} {[0] true}]" {

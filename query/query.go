@@ -28,6 +28,7 @@ type Query struct {
 	interval Interval
 	session  *session // nil: all day
 	nulls    map[string]int64
+	present  []string // the fields whose nulls the condition excludes: see valued
 	workers  int
 	share    int   // records that a further goroutine is worth
 	atOnce   int64 // bytes that a shuffle may read in a single round
@@ -66,6 +67,7 @@ type surroundings struct {
 	pins         []stream.Seq
 	onLostFee    func(stream.Seq)
 	stated       roles.Stated
+	groupsWords  bool
 }
 
 const (
@@ -194,11 +196,8 @@ func (q *Query) bind(aggs []Agg, spread bool) (*plan, error) {
 	if q.err != nil {
 		return nil, q.err
 	}
-	p := &plan{s: q.s, limit: min(q.groups, math.MaxInt32), spread: spread}
-	p.binder = binder{scope: Scope{Schema: q.s, Join: q.join}, nulls: q.nulls}
-	if q.v.Versions().Meanings() != nil {
-		p.binder.meanings = new(q.resolver())
-	}
+	p := &plan{s: q.s, limit: min(q.groups, math.MaxInt32), spread: spread, present: q.present}
+	p.binder = newBinder(q.resolver(), q.nulls, q.join)
 	var err error
 	if p.where, err = q.pred.node().bind(&p.binder, false); err != nil {
 		return nil, err
@@ -220,6 +219,7 @@ func (q *Query) bind(aggs []Agg, spread bool) (*plan, error) {
 		}
 		p.by, p.keys = append(p.by, c), append(p.keys, c.words(q.s)...)
 	}
+	p.sides = q.sideKey(p.by)
 	if q.cuts() {
 		if p.cut, err = newIntervals(q.interval, q.s.Unit()); err != nil {
 			return nil, err

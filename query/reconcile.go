@@ -34,7 +34,7 @@ type ReconcileOptions struct {
 const pairsMax = 64
 
 // Reconcile compares the records of two queries by key, regardless of their order. Strings are
-// compared by name, and decimals and times by value.
+// compared by name, decimals and times by value, and stated sides, kinds and statuses by word. Two nulls are equal.
 //
 // If a key occurs several times, equal records are paired first and the others in their order.
 // If the key has IDs, a record that lacks all of them matches nothing: it is missing or extra.
@@ -201,6 +201,12 @@ func (c *reconciler) bind(pair FieldPair, o ReconcileOptions) error {
 	if err != nil {
 		return fmt.Errorf("right stream: %w", err)
 	}
+	if left.kind.IsID() || right.kind.IsID() {
+		a, b := newComparedField(c.left.q, left, o.Left), newComparedField(c.right.q, right, o.Right)
+		if err := checkSameWords(&a.meanings, &b.meanings, 0); err != nil {
+			return err
+		}
+	}
 	if kind, ok := c.commonID(left, right); ok {
 		c.left.addID(left, kind, o.Left)
 		c.right.addID(right, kind, o.Right)
@@ -217,8 +223,12 @@ func (c *reconciler) bind(pair FieldPair, o ReconcileOptions) error {
 		if err != nil {
 			return err
 		}
-		c.left.addField(a, nil)
-		c.right.addField(b, convert)
+		var own fieldConverter
+		if !left.kind.IsID() && a.meanings.NeedsWords(&b.meanings) {
+			own, convert = wordConverters(&a.meanings, &b.meanings)
+		}
+		c.left.addField(a, own)
+		c.right.addField(b, convert.withNulls(a.null, b.null))
 	}
 	return nil
 }

@@ -2,6 +2,7 @@ package query
 
 import (
 	"fmt"
+	"maps"
 	"math"
 	"math/bits"
 
@@ -28,10 +29,14 @@ type comparedField struct {
 	vocabulary Vocabulary
 	codes      int         // that the vocabulary has
 	meanings   roles.Codes // without a Role unless the field has sides, kinds or statuses
+	null       *int64
 }
 
 func newComparedField(q *Query, c column, v Vocabulary) comparedField {
 	f := comparedField{Field: schema.Field{Name: c.name, Kind: c.kind, Scale: c.scale}, unit: q.s.Unit(), vocabulary: v}
+	if null, ok := q.nulls[c.name]; ok {
+		f.null = &null
+	}
 	d, _ := v.(Dictionary)
 	f.meanings, _ = q.withNames(d).resolver().CodesOf(c.name)
 	if f.time = c.id == colTime || f.IsTime(); v != nil {
@@ -82,8 +87,6 @@ func newFieldConverter(left, right comparedField, mem *Budget) (fieldConverter, 
 	switch {
 	case left.time != right.time:
 		return nil, fmt.Errorf("%w: cannot compare %s with %s: only one is a time", ErrInvalid, left.Name, right.Name)
-	case needsWords(&left.meanings, &right.meanings):
-		return wordConverter(&left.meanings, &right.meanings), nil
 	case left.codes > 0 || right.codes > 0:
 		return stringConverter(left, right, mem)
 	case left.perUnit() == right.perUnit() && (left.Kind == schema.U64) == (right.Kind == schema.U64):
@@ -110,33 +113,52 @@ func newFieldConverter(left, right comparedField, mem *Budget) (fieldConverter, 
 	}, nil
 }
 
-// needsWords reports whether two fields compare by what their values mean, because a stream states other codes.
-func needsWords(left, right *roles.Codes) bool {
-	isTranslated := func(c *roles.Codes) bool { return c.IsStated && !c.IsStandard }
-	areKnown := len(left.Values) > 0 && len(right.Values) > 0
-	return left.Role == right.Role && areKnown && (isTranslated(left) || isTranslated(right))
+// withNulls makes the null of the right stream that of the left one, and no other value. Either may be nil.
+func (convert fieldConverter) withNulls(left, right *int64) fieldConverter {
+	if left == nil || right == nil || (convert == nil && *left == *right) {
+		return convert
+	}
+	return func(word uint64) (_ uint64, ok bool) {
+		if word == uint64(*right) {
+			return uint64(*left), true
+		}
+		ok = true
+		if convert != nil {
+			word, ok = convert(word)
+		}
+		return word, ok && word != uint64(*left)
+	}
 }
 
-// wordConverter prefers the same value where the left stream has several for a word. A value without a word equals
-// only itself, and only if it has none on the left either.
-func wordConverter(left, right *roles.Codes) fieldConverter {
-	keys, isListed := map[uint64]uint64{}, map[uint64]bool{}
-	for _, v := range right.Values {
-		isListed[uint64(v.Key)] = true
-		for i, other := range left.With(v.Code) {
-			if i == 0 || other.Text == v.Text {
-				keys[uint64(v.Key)] = uint64(other.Key)
+// wordConverters turns the values of both streams into one left value for each word. If the streams state the same,
+// each value stays apart, because a short sale and a sale are a difference there. A value without a word equals only
+// itself, and only if it has none on the left either.
+func wordConverters(left, right *roles.Codes) (ofLeft, ofRight fieldConverter) {
+	isSame := maps.Equal(left.Words(), right.Words())
+	keysOf := func(c *roles.Codes) map[uint64]uint64 {
+		keys := map[uint64]uint64{}
+		for _, v := range c.Values {
+			for i, other := range left.With(v.Code) {
+				if i == 0 || (isSame && other.Text == v.Text) {
+					keys[uint64(v.Key)] = uint64(other.Key)
+				}
 			}
 		}
+		return keys
 	}
-	for _, v := range left.Values {
-		isListed[uint64(v.Key)] = true
-	}
-	return func(word uint64) (uint64, bool) {
-		if key, ok := keys[word]; ok {
+	leftKeys, rightKeys, rightWords := keysOf(left), keysOf(right), wordCodesOf(right)
+	ofLeft = func(word uint64) (uint64, bool) {
+		if key, ok := leftKeys[word]; ok {
 			return key, true
 		}
-		return word, !isListed[word] && !left.AreStrings && !right.AreStrings
+		return word, true
+	}
+	return ofLeft, func(word uint64) (uint64, bool) {
+		if key, ok := rightKeys[word]; ok {
+			return key, true
+		}
+		_, isLeft := leftKeys[word]
+		return word, !isLeft && rightWords[word] == 0 && !left.AreStrings && !right.AreStrings
 	}
 }
 

@@ -79,7 +79,7 @@ func (q *attempt) run(ctx context.Context, mem *Budget, aggs []Agg) (*Result, er
 			return nil, err
 		}
 	}
-	if p.mergesJoin() && !q.plain {
+	if p.mergesJoin() && !q.plain && !p.hasKeyOfWords() {
 		p.division = q.divideJoin(ctx, p)
 	}
 	if q.canRank(p) {

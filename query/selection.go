@@ -78,6 +78,11 @@ func (s *Selection) Positions(dst []uint32) []uint32 {
 // faults there.
 func (f *Filter) Scan(ctx context.Context, v *stream.Snapshot, s Scan) iter.Seq2[*Selection, error] {
 	return func(yield func(*Selection, error) bool) {
+		f, err := f.in(v)
+		if err != nil {
+			yield(nil, err)
+			return
+		}
 		if s.To == 0 {
 			s.To = v.End()
 		}

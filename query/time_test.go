@@ -219,11 +219,11 @@ func TestTimesEdges(t *testing.T) {
 	edges := []int64{math.MinInt64, math.MinInt64 + 1, -1, 0, 1, math.MaxInt64 - 1, math.MaxInt64}
 	for _, from := range edges {
 		for _, to := range edges {
-			got, err := bindPred(s, new(Query).Times(from, to).pred)
+			got, err := bindStored(s, new(Query).Times(from, to).pred)
 			if err != nil {
 				t.Fatal(err)
 			}
-			want, err := bindPred(s, And(Ge("ts", from), Lt("ts", to)))
+			want, err := bindStored(s, And(Ge("ts", from), Lt("ts", to)))
 			if err != nil {
 				t.Fatal(err)
 			}

@@ -43,7 +43,7 @@ func (w *worker) reset(ctx context.Context, p *plan) {
 	if p.known != nil {
 		w.hash.known = p.known.table.Reader()
 	}
-	w.b.mid, w.b.over = p.mid, false
+	w.b.mid, w.b.midNulls, w.b.over = p.mid, p.midNulls, false
 	if p.mem != nil {
 		w.groups = newGroups(p)
 	}

@@ -132,6 +132,7 @@ func aggregate(ctx context.Context, x *execution) error {
 	amendments.noteCounts()
 	x.noteAmendments(ctx, func() bool { return x.isSameAmended(ctx, *q, aggs, result) })
 	x.noteUnpricedAggregates(ctx)
+	x.noteEmptyQuotes(ctx)
 	x.noteMixedAggregates(ctx, aggs, having)
 	columns, err := aggregateColumns(x, keys, aggs, result)
 	if err != nil {

@@ -112,7 +112,7 @@ func (l *amendmentLog) noteCounts() {
 // condition afterwards. So the amendments are counted again, for the part of it that an order shares with its fills.
 func (l *amendmentLog) ofSelectedOrders(ctx context.Context, where query.Pred) *amendmentLog {
 	x := l.x
-	f, err := query.NewFilter(x.schema, where)
+	f, err := x.filter(where)
 	if err != nil || !l.executions || l.applied+l.unmatched.n+l.ambiguous.n == 0 {
 		return l
 	}
@@ -260,9 +260,9 @@ func (x *execution) noteAmendments(ctx context.Context, isUnaffected func() bool
 		x.noteOrderEvents("the joined stream "+j.Name, j.snapshot, "asof-where", x.args["asof_where"])
 	}
 	x.noteStored(ctx, "the stream", x.view.Snapshots[0], q, "aggregates count all records as stored", isUnaffected)
-	condition := x.args["where"] + " " + x.args["by"]
-	if !mentions(condition, x.roles().Field(roles.Kind)) && x.countsOrderEvents(ctx) {
-		x.noteOrderEvents("the stream", x.view.Snapshots[0], "where", condition)
+	kind := x.roles().Field(roles.Kind)
+	if x.chosenBy(x.condition(ctx), kind) == nil && !mentions(x.args["by"], kind) && x.countsOrderEvents(ctx) {
+		x.noteOrderEvents("the stream", x.view.Snapshots[0], "where", "")
 	}
-	x.noteSummedOrders()
+	x.noteSummedOrders(ctx)
 }

@@ -126,6 +126,12 @@ func (x *execution) bindAsOf(ctx context.Context) error {
 	if x.args.flag("asof_partial") {
 		j.Right.OnMissing(x.missing)
 	}
+	var ourKeys, theirKeys []string
+	for _, pair := range x.args.fieldPairs("on") {
+		other := strings.TrimPrefix(cmp.Or(pair.Right, pair.Left), j.Name+".")
+		ourKeys, theirKeys = append(ourKeys, pair.Left), append(theirKeys, other)
+	}
+	x.noteAssumedPair(ctx, source, j.snapshot, ourKeys, theirKeys)
 	theirs := x.rolesOf(j.snapshot).Field(roles.Symbol)
 	if _, symbols := j.schema.Member(theirs); symbols && x.hasField(x.sym) && !x.args.has("on") {
 		pair := slices.Compact([]string{x.sym, theirs})

@@ -11,6 +11,7 @@ import (
 
 var barsQuery = Definition{
 	Name:    "bars",
+	takes:   fillRecords,
 	Usage:   "DIR (--ticks N | --volume QUANTITY) [flags]",
 	Summary: "Print candles of a fixed number of trades or a fixed volume",
 	Help: `Print a bar for every --ticks trades, or whenever the traded quantity reaches

@@ -18,6 +18,7 @@ import (
 
 var bookQuery = Definition{
 	Name:    "book",
+	takes:   orderEvents,
 	Usage:   "DIR [flags]",
 	Summary: "Print the order book, or its best bid and offer over time",
 	Help: `Rebuild the order book from a stream of orders and print it, best prices first.

@@ -46,14 +46,15 @@ func (internalAPI) Doubts(ctx context.Context, c Condition, from, to *stream.Seq
 	return rangeDoubts(ctx, c, from, to, v, load)
 }
 
-// SideDoubts returns the warning about a condition on a side that the stream does not state, if there is one.
+// SideDoubts returns the warnings about a condition on the words of a side, a kind or a status. A scan may want only a
+// few records, so only the latest are examined.
 func (internalAPI) SideDoubts(ctx context.Context, c Condition, source Source, v *View, load loader) (notes []string) {
-	r := roles.Resolve(v.Snapshots[0].Versions(), v.Snapshots[0].Schema(), newLazyNames(ctx, load), nil)
-	if !comparesSides(r, c.Where) {
-		return notes
-	}
-	if warning := sideWarning(ctx, source, r); warning != "" {
-		notes = append(notes, warning)
+	const examined = 1 << 22
+	x := &execution{source: source, args: Args{"where": c.Where}, request: ctx, view: v, schema: v.Snapshots[0].Schema(),
+		strings: map[[16]byte]query.Dictionary{streamOf(v): newLazyNames(ctx, load)}}
+	x.noteWords(ctx, examined)
+	for _, e := range x.events {
+		notes = append(notes, e.Note)
 	}
 	return notes
 }

@@ -17,6 +17,7 @@ var emptyNames = []string{query.SkipEmpty: "skip", query.NullEmpty: "null", quer
 
 var candlesQuery = Definition{
 	Name:    "candles",
+	takes:   fillRecords,
 	Usage:   "DIR --every INTERVAL [flags]",
 	Summary: "Print or plot OHLC candles per time interval",
 	Help: `Print one candle per time interval and --by group: open, high, low, close,

@@ -11,6 +11,7 @@ import (
 	"example.com/ledger/internal/roles"
 	"example.com/ledger/query"
 	"example.com/ledger/schema"
+	"example.com/ledger/stream"
 )
 
 // ConditionHelp describes the syntax of conditions, for the help of commands.
@@ -52,6 +53,16 @@ func (c Condition) filter(s *schema.Schema, codes *lazyDictionary) (query.Pred, 
 	}
 	f, err := queries.NewFilter(codes.meanings, holds)
 	return holds, f, codes.failure("where", err)
+}
+
+// filter binds a condition that the query has parsed or composed.
+func (x *execution) filter(p query.Pred) (*query.Filter, error) {
+	return x.filterOf(x.view.Snapshots[0], p)
+}
+
+// filterOf is filter for any stream of the query.
+func (x *execution) filterOf(snap *stream.Snapshot, p query.Pred) (*query.Filter, error) {
+	return queries.NewFilter(x.rolesOf(snap), p)
 }
 
 func (c Condition) bind(scope query.Scope, codes *lazyDictionary) (query.Pred, error) {

@@ -11,6 +11,7 @@ import (
 
 	"example.com/ledger/dictionary"
 	"example.com/ledger/internal/access"
+	"example.com/ledger/internal/roles"
 	"example.com/ledger/internal/text/printing"
 	"example.com/ledger/internal/wait"
 	"example.com/ledger/query"
@@ -59,6 +60,7 @@ type execution struct {
 	notedSymbols, notedSigns bool            // see noteMixedTrades
 	notedSides               bool            // see noteAssumedSides
 	notedUnlisted            map[string]bool // by role: see checkCodes
+	notedSynonyms            bool            // see groupByWords
 	takesFills               bool            // see takeFills
 	hasWritten               bool            // the writer may have been called
 }
@@ -263,8 +265,13 @@ func (x *execution) printer(columns []printing.ResultColumn, keys []printing.Col
 	}
 	nulls := x.roles().DeclaredNulls()
 	for i, c := range columns {
-		isKey := slices.ContainsFunc(keys, func(k printing.Column) bool { return k.Field.Name == c.Name })
-		if null, ok := nulls[c.Name]; ok && isKey {
+		if len(c.Fields) != 1 {
+			continue
+		}
+		field := c.Fields[0].Field.Name
+		isGrouped := field == c.Name && slices.Contains(keys, c.Fields[0])
+		isKey := isGrouped || (x.args["select"] == "" && (c.Name == roles.Symbol || c.Name == roles.Account))
+		if null, ok := nulls[field]; ok && isKey {
 			columns[i].Null = &null
 		}
 	}

@@ -83,6 +83,7 @@ func (x *execution) grouped(ctx context.Context, keys []printing.Column) (*query
 	for _, k := range keys {
 		q.By(k.Field.Name)
 	}
+	x.groupByWords(q)
 	x.nulls = map[string]int64{}
 	maps.Copy(x.nulls, x.roles().DeclaredNulls())
 	declared := map[string][]string{} // by the prefix of the stream

@@ -1,6 +1,7 @@
 package report
 
 import (
+	"bytes"
 	"context"
 	"slices"
 	"strings"
@@ -28,12 +29,28 @@ func (x *execution) takeFills(ctx context.Context) error {
 		return x.checkCodes(ctx, query.Pred{}, roles.Kind)
 	case h.IsStated && h.What == schema.HoldsFills:
 		return nil
-	case h.What != schema.HoldsOrders || mentions(x.args["where"], h.Fields...):
+	case h.What != schema.HoldsOrders:
 		x.noteMixedKinds(ctx)
 		return nil
 	}
-	if !h.IsStated && !x.hasUnfilledOrders(ctx) {
-		x.note("%s", h.Warning())
+	return x.checkStates(ctx, h)
+}
+
+// checkStates is takeFills for a stream that holds the states of orders, or may hold them.
+func (x *execution) checkStates(ctx context.Context, h roles.Holding) error {
+	where := x.condition(ctx)
+	statuses := x.roles().Codes(roles.Status)
+	if chosen := x.chosenBy(where, h.Fields...); chosen != nil {
+		x.noteMixedKinds(ctx)
+		byStatus := slices.Equal(chosen, []string{statuses.Field.Name})
+		if byStatus && x.countsOrdersTwice(ctx, where) {
+			x.note("the filter selects open orders too, and each of their records counts as a fill")
+		}
+		return nil
+	}
+	isCertain := h.IsStated && !mentions(x.args["where"], h.Fields...)
+	if !isCertain && !x.countsOrdersTwice(ctx, where) {
+		x.noteStatesAsFills(ctx, h)
 		return nil
 	}
 	selection := ""
@@ -45,10 +62,60 @@ func (x *execution) takeFills(ctx context.Context) error {
 		selection)
 }
 
-// hasUnfilledOrders reports whether a status shows that some records with a quantity are fills, and that others are
-// not. A sum of all is then wrong for certain.
-func (x *execution) hasUnfilledOrders(ctx context.Context) bool {
+// condition returns the argument where as a filter, before selection. It is nil if that names no field that tells
+// fills from other records, or cannot be tested alone.
+func (x *execution) condition(ctx context.Context) *query.Filter {
+	if !mentions(x.args["where"], x.roles().Holds().Fields...) {
+		return nil
+	}
+	scope, codes := x.scope(ctx)
+	codes.allowUnknown, codes.onUnknown = true, nil
+	_, f, _ := Condition{Where: x.args["where"]}.filter(scope.Schema, codes) // the query reports a mistake
+	return f
+}
+
+// chosenBy returns those of some fields for which a filter lists the values that it wants. status == filled chooses
+// the fills on purpose. status != cancelled lets all pass that its author has not thought of. where may be nil.
+func (x *execution) chosenBy(where *query.Filter, fields ...string) (chosen []string) {
+	unheardOf := bytes.Repeat([]byte{'~'}, x.schema.Width())
+	for _, field := range fields {
+		if !mentions(x.args["where"], field) {
+			continue
+		}
+		if where == nil || !queries.MayHold(where, unheardOf, x.wordsOf(field)...) {
+			chosen = append(chosen, field)
+		}
+	}
+	return chosen
+}
+
+// wordsOf returns the stored fields of a field, of which an ID has several.
+func (x *execution) wordsOf(field string) (names []string) {
+	m, _ := x.schema.Member(field)
+	for word := range m.Words {
+		names = append(names, x.schema.Field(m.Index+word).Name)
+	}
+	return names
+}
+
+// ofFields returns the part of a filter that is about some fields. where may be nil.
+func ofFields(where *query.Filter, fields ...string) (p query.Pred) {
+	if where != nil {
+		p, _, _ = queries.Split(where, fields...)
+	}
+	return p
+}
+
+// countsOrdersTwice reports whether a sum of the records that pass a filter is wrong for certain.
+func (x *execution) countsOrdersTwice(ctx context.Context, where *query.Filter) bool {
+	return x.hasUnfilledOrders(ctx, where) && x.repeatsOrders(ctx, where)
+}
+
+// hasUnfilledOrders reports whether the status shows that some records with a quantity are fills, and that others are
+// not. Only the statuses that pass the filter count.
+func (x *execution) hasUnfilledOrders(ctx context.Context, where *query.Filter) bool {
 	statuses := x.roles().Codes(roles.Status)
+	passes := ofFields(where, statuses.Field.Name)
 	entries := statuses
 	entries.Values = slices.DeleteFunc(statuses.With(roles.StatusOpen), func(v roles.Value) bool {
 		return strings.HasPrefix(roles.Fold(v.Text), "partial")
@@ -56,13 +123,54 @@ func (x *execution) hasUnfilledOrders(ctx context.Context) bool {
 	if len(entries.Values) == 0 || !x.hasField(x.qty) {
 		return false
 	}
-	_, _, hasEntry := x.findLast(ctx, query.And(withCode(entries, roles.StatusOpen), query.Ne(x.qty, 0)), "ts")
+	isEntry := query.And(withCode(entries, roles.StatusOpen), query.Ne(x.qty, 0))
+	if statuses.IsStated && x.countPassing(where, entries) < len(entries.Values) { // the word open is for partial fills too
+		return false
+	}
+	_, _, hasEntry := x.findLast(ctx, query.And(passes, isEntry), "ts")
 	trades := statuses
 	trades.Values = slices.DeleteFunc(statuses.With(roles.StatusOpen, roles.StatusFilled), func(v roles.Value) bool {
 		return slices.Contains(entries.Values, v)
 	})
-	_, _, hasTrade := x.findLast(ctx, withCode(trades, roles.StatusOpen, roles.StatusFilled), "ts")
-	return hasEntry && hasTrade
+	_, _, hasTrade := x.findLast(ctx, query.And(passes, withCode(trades, roles.StatusOpen, roles.StatusFilled)), "ts")
+	return hasEntry && (hasTrade || statuses.IsStated)
+}
+
+// countPassing returns how many of some values a filter lets pass. where may be nil.
+func (x *execution) countPassing(where *query.Filter, c roles.Codes) (n int) {
+	rec := make([]byte, x.schema.Width())
+	for _, v := range c.Values {
+		c.Put(rec, v)
+		if where == nil || queries.MayHold(where, rec, x.wordsOf(c.Field.Name)...) {
+			n++
+		}
+	}
+	return n
+}
+
+// repeatsOrders reports whether the ID of an order is in several records whose status passes the filter.
+func (x *execution) repeatsOrders(ctx context.Context, where *query.Filter) bool {
+	order, ok := x.schema.Member(x.roles().Field(roles.Order))
+	if !ok {
+		return false
+	}
+	named := query.Ne(order.Name, 0)
+	if order.Kind.IsID() {
+		named = query.Ne(order.Name, "")
+	}
+	passes := ofFields(where, x.roles().Field(roles.Status))
+	return x.hasGroup(ctx, query.And(named, passes), []string{order.Name}, "count() > 1")
+}
+
+// noteStatesAsFills gives the warning of h, unless the text of its char fields is not about orders.
+func (x *execution) noteStatesAsFills(ctx context.Context, h roles.Holding) {
+	showsEvents := func(field string) bool {
+		c := x.roles().CodesIn(field, roles.Status)
+		return !c.Field.Kind.IsID() || roles.ShowEvents(field, x.heldValues(ctx, c))
+	}
+	if h.IsStated || slices.ContainsFunc(h.Fields, showsEvents) {
+		x.note("%s", h.Warning())
+	}
 }
 
 // isFill excludes the other events of a stream whose kinds tell them from fills.
@@ -76,11 +184,16 @@ func (x *execution) isFill() query.Pred {
 // onlyFills adds isFill to the condition of a query that takes fills, unless that chooses the kinds itself. Package
 // query does so for executions.
 func (x *execution) onlyFills(where query.Pred) query.Pred {
-	if !x.takesFills || x.holdsExecutions() {
+	if !x.takesFills || x.holdsExecutions() || x.roles().Holds().FillKinds == nil {
 		return where
 	}
-	if x.roles().Holds().FillKinds == nil || mentions(x.args["where"], x.roles().Field(roles.Kind)) {
-		return where
+	fills := x.roles().Codes(roles.Kind)
+	fills.Values = fills.With(x.roles().Holds().FillKinds...)
+	if mentions(x.args["where"], fills.Field.Name) {
+		f, _ := x.filter(where) // the query reports a mistake
+		if x.chosenBy(f, fills.Field.Name) != nil || x.countPassing(f, fills) == 0 {
+			return where
+		}
 	}
 	return query.And(where, x.isFill())
 }
@@ -100,8 +213,9 @@ func (x *execution) noteMixedKinds(ctx context.Context) {
 	}
 	switch {
 	case !x.hasField(kind):
-	case !mentions(where, x.roles().Holds().Fields...):
-		if mayHave(query.Not(hasCode(x.roles(), roles.Kind, shapes.Execute, shapes.Print))) {
+	case x.chosenBy(x.condition(ctx), x.roles().Holds().Fields...) == nil:
+		isOther := query.Not(hasCode(x.roles(), roles.Kind, shapes.Execute, shapes.Print))
+		if mayHave(query.And(isOther, ofFields(x.condition(ctx), kind))) {
 			x.note("these are the prices of all kinds of records; %s", advice)
 		}
 	case onlyExecute && mayHave(hasCode(x.roles(), roles.Kind, shapes.Print)):
@@ -110,13 +224,16 @@ func (x *execution) noteMixedKinds(ctx context.Context) {
 }
 
 // noteSummedOrders warns if aggregates add up the quantities of a stream that seems to hold the states of orders.
-func (x *execution) noteSummedOrders() {
+func (x *execution) noteSummedOrders(ctx context.Context) {
 	selected := x.args["select"] + " " + x.args["having"]
 	if !mentions(selected, x.qty) || !mentions(selected, "sum", "vwap", "notional") {
 		return
 	}
 	h := x.roles().Holds()
-	if h.Warning() != "" && !mentions(selected+" "+x.args["where"]+" "+x.args["by"], h.Fields...) {
-		x.note("%s", h.Warning())
+	if h.Warning() == "" || mentions(selected+" "+x.args["by"], h.Fields...) {
+		return
+	}
+	if x.chosenBy(x.condition(ctx), h.Fields...) == nil {
+		x.noteStatesAsFills(ctx, h)
 	}
 }

@@ -14,6 +14,7 @@ import (
 
 var levelsQuery = Definition{
 	Name:    "levels",
+	takes:   fillRecords,
 	Usage:   "DIR [flags]",
 	Summary: "Print the volume traded at each price",
 	Help: `Print the volume traded at each price, in ascending order, for each --by group.

@@ -21,6 +21,7 @@ var (
 
 var lifecycleQuery = Definition{
 	Name:    "lifecycle",
+	takes:   orderEvents,
 	Usage:   "ORDERS [FILLS] ORDER [flags]",
 	Summary: "Print what happened to one order",
 	Help: `Print all records about one order, by time: those of the stream ORDERS whose

@@ -2,12 +2,14 @@ package report
 
 import (
 	"context"
+	"math"
 	"slices"
 	"sync"
 
 	"example.com/ledger/dictionary"
 	"example.com/ledger/internal/roles"
 	"example.com/ledger/query"
+	"example.com/ledger/schema"
 	"example.com/ledger/stream"
 )
 
@@ -86,13 +88,100 @@ func sideWarning(ctx context.Context, source Source, r roles.Resolver) string {
 	return ""
 }
 
-// comparesSides reports whether expressions name the side and one of its words.
-func comparesSides(r roles.Resolver, text string) bool {
-	if len(text) > longCondition || !mentions(text, r.Field(roles.Side)) {
+// known returns p for the records that have a value in a field. Its negation, unlike that of p, holds for a null.
+func (x *execution) known(field string, p query.Pred) query.Pred {
+	null, ok := x.roles().DeclaredNulls()[field]
+	if !ok {
+		return p
+	}
+	m, _ := x.schema.Member(field)
+	if m.Kind == schema.U64 {
+		return query.And(p, query.Ne(field, uint64(null)))
+	}
+	return query.And(p, query.Ne(field, null))
+}
+
+// comparesWords reports whether expressions name the field of a role and one of its words.
+func comparesWords(r roles.Resolver, role, text string) bool {
+	if len(text) > longCondition || !mentions(text, r.Field(role)) {
 		return false
 	}
-	isWord := func(word string) bool { return roles.PlainWord(roles.Side, word) != "" }
+	isWord := func(word string) bool { return roles.PlainWord(role, word) != "" }
 	return slices.ContainsFunc(fieldName.FindAllString(text, -1), isWord)
+}
+
+// noteWords warns if the arguments use words, or group by the side, and a record has a value without a word. It
+// examines up to some number of the last records, and for less than all of them asks no bucket.
+func (x *execution) noteWords(ctx context.Context, examined uint64) {
+	for _, role := range []string{roles.Side, roles.Kind, roles.Status} {
+		r := x.roles()
+		isCompared := comparesWords(r, role, x.args["where"]+" "+x.args["select"]+" "+x.args["having"])
+		isGrouped := role == roles.Side && slices.Contains(x.args.fieldNames("by"), r.Field(role))
+		if !isCompared && !isGrouped {
+			continue
+		}
+		if isCompared && role == roles.Side {
+			x.noteAssumedSides(ctx)
+		}
+		c := r.Codes(role)
+		isPlainChar := !c.IsStated && c.Field.Kind.IsID() && role != roles.Status && isCompared
+		// An import states buy and sell, and stores none too.
+		if isPlainChar || (c.IsStated && (!c.IsStandard || !isImported(ctx, x.source))) {
+			x.noteWordless(ctx, c, examined)
+		}
+	}
+}
+
+// noteWordless warns of a value without a word among the records that the rest of the condition selects.
+func (x *execution) noteWordless(ctx context.Context, c roles.Codes, examined uint64) {
+	var concerned query.Pred
+	condition, _ := x.args.Condition(x.schema.Unit())
+	codes := &lazyDictionary{ctx: ctx, load: x.source.Dictionary, allowUnknown: true, meanings: x.roles()}
+	if _, f, err := condition.filter(x.schema, codes); err == nil { // it may need a join; the query reports a mistake
+		_, concerned, _ = queries.Split(f, c.Field.Name)
+	}
+	if examined < math.MaxUint64 {
+		var first stream.Seq
+		for _, snap := range x.view.Snapshots {
+			first = max(first, snap.End()-min(snap.End(), stream.Seq(examined)))
+			for _, tiered := range snap.Tiered() {
+				first = max(first, tiered.To)
+			}
+		}
+		concerned = query.And(concerned, query.Ge("seq", first))
+	}
+	if v, found := x.findValue(ctx, c, query.And(concerned, lacksWord(c))); found {
+		x.note("record %d has the %s %.40q, which has no word, so no word selects it; %s", v.seq, roles.Word(c.Role),
+			v.text, x.remedy(ctx, c, v.text))
+	}
+}
+
+// noteAssumedPair warns if a side that one stream states is matched by its words with one that the other does not state.
+func (x *execution) noteAssumedPair(ctx context.Context, source Source, other *stream.Snapshot, ours, theirs []string) {
+	own, their := x.roles().Codes(roles.Side), x.rolesOf(other).Codes(roles.Side)
+	at := slices.Index(ours, own.Field.Name)
+	if at < 0 || theirs[at] != their.Field.Name || !own.NeedsWords(&their) {
+		return
+	}
+	x.noteAssumedSides(ctx)
+	if warning := sideWarning(ctx, source, x.rolesOf(other)); warning != "" {
+		x.note("in the other stream, %s", warning)
+	}
+}
+
+// groupByWords gives a query that groups by the side one group for each word.
+func (x *execution) groupByWords(q *query.Query) {
+	if x.args.flag("raw") || !slices.Contains(x.args.fieldNames("by"), x.side) {
+		return
+	}
+	if sides := x.roles().Codes(roles.Side); !sides.HasSynonyms() {
+		return
+	}
+	queries.GroupByWords(q)
+	if !x.notedSynonyms {
+		x.note("one row has all values of %s that mean the same; --raw-values separates them", x.side)
+		x.notedSynonyms = true
+	}
 }
 
 // noteAssumedSides warns once if the result depends on sides that nothing states, and reports whether they are such.
@@ -134,22 +223,31 @@ func (x *execution) checkCodes(ctx context.Context, concerned query.Pred, coded 
 
 // findUnlisted returns the last selected record whose value has no word.
 func (x *execution) findUnlisted(ctx context.Context, c roles.Codes, concerned query.Pred) (stream.Seq, string, bool) {
-	isChar := c.Field.Kind.IsID()
 	if c.IsStandard {
 		return 0, "", false
 	}
+	v, found := x.findValue(ctx, c, query.And(x.holds, concerned, lacksWord(c)))
+	return v.seq, v.text, found
+}
+
+// lacksWord is the condition that a field has a value, and that this has no word.
+func lacksWord(c roles.Codes) query.Pred {
 	var listed []uint8
 	for _, v := range c.Values {
 		listed = append(listed, v.Code)
 	}
-	unlisted := query.And(x.holds, concerned, query.Not(withCode(c, listed...)))
-	if isChar { // an empty string is no value
-		unlisted = query.And(unlisted, query.Ne(c.Field.Name, ""))
-	} else if c.AreStrings {
-		unlisted = query.And(unlisted, query.Ne(c.Field.Name, 0))
+	return query.And(hasValue(c), query.Not(withCode(c, slices.Compact(listed)...)))
+}
+
+// hasValue excludes the empty string.
+func hasValue(c roles.Codes) query.Pred {
+	switch {
+	case c.Field.Kind.IsID():
+		return query.Ne(c.Field.Name, "")
+	case c.AreStrings:
+		return query.Ne(c.Field.Name, 0)
 	}
-	v, found := x.findValue(ctx, c, unlisted)
-	return v.seq, v.text, found
+	return query.And()
 }
 
 // A heldValue is what a record has in a field of codes.
@@ -180,12 +278,7 @@ func (x *execution) findValue(ctx context.Context, c roles.Codes, p query.Pred) 
 
 // heldValues returns the values in a field of codes, or as many as a message shows.
 func (x *execution) heldValues(ctx context.Context, c roles.Codes) (texts []string) {
-	var unseen query.Pred
-	if c.Field.Kind.IsID() {
-		unseen = query.Ne(c.Field.Name, "")
-	} else if c.AreStrings {
-		unseen = query.Ne(c.Field.Name, 0)
-	}
+	unseen := hasValue(c)
 	for range roles.RemedyValuesMax {
 		v, found := x.findValue(ctx, c, unseen)
 		if !found {

@@ -85,7 +85,7 @@ func (x *execution) noteMixedSigns(ctx context.Context, quantity string) bool {
 	if null, ok := x.nulls[quantity]; ok {
 		selected = query.And(selected, query.Ne(quantity, null))
 	}
-	_, _, isMixed := x.findLast(ctx, query.And(selected, x.isNegative(quantity)), quantity)
+	_, _, isMixed := x.findLast(ctx, query.And(selected, query.Lt(quantity, 0)), quantity)
 	bothSigns := fmt.Sprintf("min(%s) < 0 && max(%[1]s) > 0", quantity)
 	isMixed = isMixed && x.hasGroup(ctx, selected, x.args.fieldNames("by"), bothSigns)
 	if isMixed {
@@ -142,7 +142,8 @@ func (x *execution) noteUnnamedSymbol(ctx context.Context, names accountNames) {
 		return
 	}
 	var varying []string
-	explained := append(x.roles().Holds().Fields, names.maker, names.taker, x.side)
+	h := x.roles().Holds()
+	explained := slices.Concat(h.Fields, h.Unrelated, []string{names.maker, names.taker, x.side})
 	for _, m := range x.schema.Members() {
 		role := roles.Of(m.Name)
 		isUnexplained := names.Has(m.Name) && !roles.IsOfFill(m.Name) && !slices.Contains(explained, m.Name)

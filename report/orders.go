@@ -18,6 +18,7 @@ import (
 
 var ordersQuery = Definition{
 	Name:    "orders",
+	takes:   orderEvents,
 	Usage:   "ORDERS [FILLS] [flags]",
 	Summary: "Print the state of each order",
 	Help: `Print one row for each order, after its replacements, busts and corrections.

@@ -20,6 +20,7 @@ import (
 
 var positionsQuery = Definition{
 	Name:    "positions",
+	takes:   fillRecords,
 	Usage:   "DIR [flags]",
 	Summary: "Print each account's position and realised profit",
 	Help: `Print each account's position and realised profit or loss per symbol, from a
@@ -285,7 +286,7 @@ func (r *positionsRun) readOpening() (err error) {
 
 // useStatement makes the statement stand for all records before the selection of q. See passReplacedGaps for failure.
 func (r *positionsRun) useStatement(ctx context.Context, q *query.Query) (failure func() error, _ error) {
-	selected, err := query.NewFilter(r.schema, r.holds)
+	selected, err := r.filter(r.holds)
 	if err != nil {
 		return nil, err
 	}
@@ -315,7 +316,7 @@ func (r *positionsRun) bindOpening(ctx context.Context) (err error) {
 		r.options.Opening = &r.saved.Opening
 		return err
 	}
-	selected, err := query.NewFilter(r.schema, r.holds)
+	selected, err := r.filter(r.holds)
 	if err == nil && r.statement != nil {
 		r.dateStatement(ctx)
 		r.options.Opening, err = r.statement.opening(selected)

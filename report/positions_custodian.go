@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"example.com/ledger/internal/roles"
 	"example.com/ledger/query"
 )
 
@@ -216,10 +217,10 @@ func (s *statement) readAmounts(l *statementLot) (err error) {
 
 // directionOf returns 1 for long, -1 for short, and 0 for a word that leaves the sign to the quantity.
 func directionOf(text string) (sign int, known bool) {
-	switch strings.ToLower(text) {
-	case "long", "l", "buy", "b", "bought", "bot":
+	switch cmp.Or(roles.PlainWord(roles.Side, text), strings.ToLower(text)) {
+	case "buy", "long", "l":
 		return 1, true
-	case "short", "s", "sell", "sold", "sld", "ss", "sell short", "short sale":
+	case "sell", "short sale":
 		return -1, true
 	case "", "flat", "cash", "margin":
 		return 0, true

@@ -82,7 +82,7 @@ func (x *execution) hasDay() query.Pred {
 	if x.dayField() == "" {
 		return query.Or()
 	}
-	return query.Between(x.dayField(), firstDay, lastDay)
+	return x.known(x.dayField(), query.Between(x.dayField(), firstDay, lastDay))
 }
 
 // before holds for the earlier fills of a cut.
@@ -99,7 +99,7 @@ func (x *execution) before(c cut) query.Pred {
 	if x.dayField() == "" {
 		return byDate
 	}
-	return query.Or(query.Between(x.dayField(), firstDay, c.Day), byDate)
+	return query.Or(x.known(x.dayField(), query.Between(x.dayField(), firstDay, c.Day)), byDate)
 }
 
 func (x *execution) after(c cut) query.Pred { return query.Not(x.before(c)) }

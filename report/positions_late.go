@@ -37,7 +37,7 @@ func (r *positionsRun) watchLateRecords(ctx context.Context, q *query.Query) err
 	if !r.state.Amended {
 		return nil
 	}
-	positions, err := query.NewFilter(r.schema, parts.positions)
+	positions, err := r.filter(parts.positions)
 	if err != nil {
 		return err
 	}

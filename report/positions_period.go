@@ -99,11 +99,12 @@ type selectionParts struct {
 }
 
 func (x *execution) split(holds query.Pred, names accountNames) (parts selectionParts, _ error) {
-	f, err := query.NewFilter(x.schema, holds)
+	f, err := x.filter(holds)
 	if err != nil {
 		return parts, err
 	}
-	fields := append(x.roles().Holds().Fields, names.taker, names.maker, x.sym, x.side)
+	h := x.roles().Holds()
+	fields := slices.Concat(h.Fields, h.Unrelated, []string{names.taker, names.maker, x.sym, x.side})
 	parts.positions, parts.period, parts.allFills = queries.Split(f, fields...)
 	return parts, nil
 }
@@ -164,7 +165,7 @@ func (x *execution) whereOmitsEarlierFills(ctx context.Context, names accountNam
 // passReplacedGaps lets q skip the dropped records that are older than its period, because a statement stands for
 // them. After the query, the result returns the error of any other gap.
 func (x *execution) passReplacedGaps(q *query.Query) (failure func() error, _ error) {
-	selected, err := query.NewFilter(x.schema, x.holds)
+	selected, err := x.filter(x.holds)
 	if err != nil {
 		return nil, err
 	}

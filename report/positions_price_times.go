@@ -43,12 +43,12 @@ func (r *positionsRun) pricesEnd(ctx context.Context) cut {
 	if err != nil { // the query reports it
 		return r.end
 	}
-	all, err := query.NewFilter(r.schema, where)
+	all, err := r.filter(where)
 	if err != nil {
 		return r.end
 	}
 	onDay, _, _ := queries.Split(all, field.Name)
-	days, err := query.NewFilter(r.schema, onDay)
+	days, err := r.filter(onDay)
 	rec := make([]byte, r.schema.Width())
 	selects := func(day int64) bool {
 		binary.LittleEndian.PutUint32(field.Bytes(rec), uint32(day))

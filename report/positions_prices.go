@@ -122,6 +122,7 @@ func (r *positionsRun) readLastPrices(ctx context.Context) error {
 	if unpriced, ok := r.unpriced(snap); ok {
 		q.Where(query.Not(unpriced))
 	}
+	q.Where(other.known(px, query.And())) // the time of a mark is that of its price
 	if other.hasField(sym) {
 		q.By(sym)
 	}

@@ -306,7 +306,7 @@ func (r *positionsRun) reviewStatement(ctx context.Context, o opening) error {
 	if seq, found := r.findLateFill(ctx, replaced, start); found {
 		r.note(lateFillsNote, seq)
 	}
-	f, err := query.NewFilter(r.schema, replaced)
+	f, err := r.filter(replaced)
 	if err != nil || !r.state.Amended {
 		return err
 	}

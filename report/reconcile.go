@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"example.com/ledger/dictionary"
+	"example.com/ledger/internal/roles"
 	"example.com/ledger/internal/text/printing"
 	"example.com/ledger/query"
 	"example.com/ledger/schema"
@@ -70,6 +71,7 @@ func (a Args) fieldPairs(name string) (pairs []query.FieldPair) {
 // A comparedStream is one side of a reconciliation.
 type comparedStream struct {
 	side        string // "left" or "right"
+	source      Source
 	partitioned bool
 	snapshot    *stream.Snapshot // the first
 	schema      *schema.Schema
@@ -82,7 +84,7 @@ type comparedStream struct {
 // compared prepares one side, whose condition is c with the argument's range of time.
 func (x *execution) compared(ctx context.Context, side string, source Source, v *View,
 	c Condition) (*comparedStream, error) {
-	s := &comparedStream{side: side, partitioned: v.Partitioned, snapshot: v.Snapshots[0],
+	s := &comparedStream{side: side, source: source, partitioned: v.Partitioned, snapshot: v.Snapshots[0],
 		schema: v.Snapshots[0].Schema()}
 	times, err := x.args.Condition(s.schema.Unit())
 	if err != nil {
@@ -158,6 +160,7 @@ func reconcile(ctx context.Context, x *execution) error {
 	for _, f := range r.Fields {
 		leftNames, rightNames = append(leftNames, f.Left), append(rightNames, f.Right)
 	}
+	x.noteAssumedPair(ctx, right.source, right.snapshot, leftNames, rightNames)
 	raw := x.args.flag("raw")
 	if err := cmp.Or(left.setPrinter(leftNames, raw), right.setPrinter(rightNames, raw)); err != nil {
 		return err
@@ -186,8 +189,12 @@ func (s *comparedStream) setPrinter(names []string, raw bool) error {
 		fields = append(fields, []string{name, name})
 	}
 	columns, err := printing.FieldColumns(s.schema, fields)
+	nulls := roles.Resolve(s.snapshot.Versions(), s.schema, nil, nil).DeclaredNulls()
 	for i, c := range columns {
 		columns[i].Time = c.Time || c.Fields[0].Field.IsTime()
+		if null, ok := nulls[c.Name]; ok {
+			columns[i].Null = &null
+		}
 	}
 	var texts *printing.Texts
 	if !raw {

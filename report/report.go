@@ -10,6 +10,7 @@ import (
 	"context"
 	"fmt"
 	"maps"
+	"math"
 	"slices"
 
 	"example.com/ledger/internal/budget"
@@ -25,9 +26,19 @@ type Definition struct {
 	Params  []Param
 	Path    string // below a stream's HTTP resource, if not "/" + Name
 
+	takes records
 	check func(Args) error // of combinations of arguments; may be nil
 	run   func(context.Context, *execution) error
 }
+
+// records says which records a query interprets.
+type records uint8
+
+const (
+	anyRecords  records = iota // it takes them as they are
+	orderEvents                // it replays orders, and so needs their kinds
+	fillRecords                // it takes only fills
+)
 
 // Definitions returns all queries, in the order of the help.
 func Definitions() []Definition {
@@ -143,9 +154,7 @@ func (x *execution) run(d Definition, r Request) (lacked int64, err error) {
 		return 0, err
 	}
 	x.noteDoubts(ctx)
-	if comparesSides(x.roles(), x.args["where"]+" "+x.args["select"]+" "+x.args["having"]) {
-		x.noteAssumedSides(ctx)
-	}
+	x.noteWords(ctx, math.MaxUint64)
 	if err := x.checkFillKinds(ctx, d); err != nil {
 		return 0, err
 	}

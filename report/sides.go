@@ -3,7 +3,6 @@ package report
 import (
 	"context"
 	"fmt"
-	"slices"
 	"strings"
 
 	"example.com/ledger/internal/roles"
@@ -14,15 +13,14 @@ import (
 
 // checkFillKinds refuses a query that would miss fills, because their kind is a string without a known meaning.
 func (x *execution) checkFillKinds(ctx context.Context, d Definition) error {
-	trading := slices.ContainsFunc(d.Params, func(p Param) bool { return p.Help == amendmentsParam.Help })
-	if !trading && x.args["amendments"] != "apply" {
+	if d.takes == anyRecords && x.args["amendments"] != "apply" {
 		return nil
 	}
 	x.surround(x.source, x.view)
 	if err := x.checkKindsOf(x.view.Snapshots[0]); err != nil {
 		return err
 	}
-	if trading && d.Name != "lifecycle" && d.Name != "book" && d.Name != "orders" {
+	if d.takes == fillRecords {
 		x.noteAbsentFills(ctx)
 	}
 	return nil
@@ -145,7 +143,7 @@ func (x *execution) noteSidelessFills(ctx context.Context) {
 	if x.notedUnlisted[roles.Side] || !x.hasField(x.side) {
 		return
 	}
-	standard := hasCode(x.roles(), roles.Side, shapes.Buy, shapes.Sell)
+	standard := x.known(x.side, hasCode(x.roles(), roles.Side, shapes.Buy, shapes.Sell))
 	sideless := query.And(x.holds, query.Not(standard), query.Gt(x.qty, 0)) // a bust has no quantity
 	if x.holdsExecutions() {
 		sideless = query.And(sideless, x.isFill())
@@ -211,7 +209,7 @@ func (x *execution) checkSigns(ctx context.Context) error {
 	if x.hasField(x.side) && !mayYield {
 		return nil
 	}
-	_, _, signed := x.findLast(ctx, x.isNegative(x.qty), x.qty)
+	_, _, signed := x.findLast(ctx, query.Lt(x.qty, 0), x.qty)
 	if mayYield && !signed {
 		return nil
 	} else if mayYield {
@@ -233,7 +231,7 @@ func (x *execution) checkVolume(ctx context.Context, quantity string) error {
 	if !isStandard || !x.schema.Field(i).Kind.Signed() || strings.Contains(x.args["null"], quantity) {
 		return nil
 	}
-	signed := query.And(x.holds, x.isNegative(quantity))
+	signed := query.And(x.holds, query.Lt(quantity, 0))
 	if x.hasField(x.side) && !x.roles().IsGuessed(roles.Side) {
 		signed = query.And(signed, hasCode(x.roles(), roles.Side, shapes.Sell))
 	}
@@ -244,25 +242,15 @@ func (x *execution) checkVolume(ctx context.Context, quantity string) error {
 	return nil
 }
 
-// isNegative is the condition that a field has a negative value, which is not its declared null.
-func (x *execution) isNegative(field string) query.Pred {
-	if null, ok := x.roles().DeclaredNulls()[field]; ok {
-		return query.And(query.Lt(field, 0), query.Ne(field, null))
-	}
-	return query.Lt(field, 0)
-}
-
 // noteUnvaluedFills warns of the selected fills that positions leave out for a null.
 func (x *execution) noteUnvaluedFills(ctx context.Context) {
-	nulls := x.roles().DeclaredNulls()
 	for _, field := range []string{x.px, x.qty} {
-		null, ok := nulls[field]
-		if !ok {
+		if _, hasNull := x.roles().DeclaredNulls()[field]; !hasNull {
 			continue
 		}
-		m, _ := x.schema.Member(field)
-		isNull := query.Eq(field, string(m.AppendValue(nil, null)))
-		if seq, _, found := x.findLast(ctx, query.And(x.holds, x.isFill(), isNull, query.Ne(x.qty, 0)), "ts"); found {
+		isNull := query.Not(x.known(field, query.And()))
+		sized := query.Not(x.known(x.qty, query.Eq(x.qty, 0)))
+		if seq, _, found := x.findLast(ctx, query.And(x.holds, x.isFill(), isNull, sized), "ts"); found {
 			x.note("fills without a value in %s are left out, such as record %d", field, seq)
 		}
 	}

@@ -2,6 +2,7 @@ package report
 
 import (
 	"context"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -29,11 +30,16 @@ func (x *execution) noteUnpriced(ctx context.Context, price, effect string) {
 	if price != x.px {
 		return
 	}
+	x.noteUnpricedIn(ctx, x.view.Snapshots[0], *x.selected(), effect)
+}
+
+// selected returns a further query of the selected records. Call it after selection.
+func (x *execution) selected() *query.Query {
 	q := x.from(x.view).Seqs(x.bounds()).Where(x.holds)
 	if x.joined != nil && mentions(x.args["where"], x.joined.Name) {
 		q.AsOf(x.joined.Join)
 	}
-	x.noteUnpricedIn(ctx, x.view.Snapshots[0], *q, effect)
+	return q
 }
 
 // noteUnpricedAggregates is noteUnpriced for aggregates that use the price of either stream.
@@ -67,7 +73,7 @@ func (x *execution) noteUnpricedIn(ctx context.Context, snap *stream.Snapshot, q
 // noteUnpricedEvents is noteUnpriced for an order's records from one of its two streams, that of snap.
 func (x *execution) noteUnpricedEvents(events []query.Event, snap *stream.Snapshot, fills bool) {
 	unpriced, ok := x.unpriced(snap)
-	filter, err := query.NewFilter(snap.Schema(), unpriced)
+	filter, err := x.filterOf(snap, unpriced)
 	if !ok || err != nil {
 		return
 	}
@@ -85,3 +91,32 @@ func (x *execution) noteUnpricedCount(n int64, effect string) {
 		x.note("executions without a price, because the feed lacks their orders: %d; %s", n, effect)
 	}
 }
+
+// noteEmptyQuotes warns if q takes the 0 of an empty side for a price. In a quote, such a side has the quantity 0.
+func (x *execution) noteEmptyQuotes(ctx context.Context) {
+	used := x.args["select"] + " " + x.args["having"] + " " + x.args["where"]
+	note := func(q query.Query, snap *stream.Snapshot, prefix string) {
+		for _, side := range []string{"bid", "ask"} {
+			px, qty := side+"_px", side+"_qty"
+			_, isDeclared := x.rolesOf(snap).DeclaredNulls()[px]
+			_, isFlagged := x.nulls[prefix+px]
+			isUsed := slices.Contains(qualifiedName.FindAllString(used, -1), prefix+px)
+			if isDeclared || isFlagged || !isUsed || mentions(used, qty) {
+				continue
+			}
+			empty := q
+			r, err := empty.Where(query.And(query.Eq(px, 0), query.Eq(qty, 0))).Run(ctx, query.Min("seq"))
+			if err == nil && r.Len() > 0 && !r.At(0, 0).IsNull() { // a stream without such a quantity has no quotes
+				x.note("record %v has no %s, and its %s counts as 0; --null %[3]s=0 skips such quotes, and so does "+
+					"ledgerctl alter DIR --null %s=0", r.At(0, 0), side, prefix+px, px)
+			}
+		}
+	}
+	note(*x.selected(), x.view.Snapshots[0], "")
+	if j := x.joined; j != nil {
+		right := *j.Right
+		note(*right.OnMissing(func(*stream.DroppedError) {}), j.snapshot, j.Name+".")
+	}
+}
+
+var qualifiedName = regexp.MustCompile(`[\w.]+`)

@@ -1,5 +1,11 @@
 package shapes
 
+import (
+	"strings"
+
+	"example.com/ledger/internal/format/sideword"
+)
+
 // ParseCode is CodeOf for names as files spell them. It ignores letter case, spaces, hyphens and
 // underscores, and knows the usual synonyms of sides, such as B, BOT, SLD, SHORT and COVER.
 func ParseCode(field, text string) (n uint64, ok bool) {
@@ -8,7 +14,7 @@ func ParseCode(field, text string) (n uint64, ok bool) {
 	switch {
 	case len(name) == 0:
 	case field == "side":
-		side, ok := parseSide(name)
+		side, ok := sides[string(name)]
 		return uint64(side), ok
 	case field == "kind":
 		for code, kind := range kindNames {
@@ -37,16 +43,13 @@ func foldName(b []byte, text string) []byte {
 	return b
 }
 
-// parseSide does not accept "long": it names a position, which a purchase opens and a sale closes.
-func parseSide(name []byte) (Side, bool) {
-	switch string(name) {
-	case "buy", "b", "bid", "bot", "bought", "cover", "buytocover", "buytoopen", "buytoclose":
-		return Buy, true
-	case "sell", "s", "ask", "offer", "sld", "sold", "short", "ss", "sellshort", "shortsell", "sellshortexempt",
-		"selltoopen", "selltoclose":
-		return Sell, true
-	case "none":
-		return NoSide, true
+// sides has the side of each plain word, as foldName spells it.
+var sides = func() map[string]Side {
+	all := map[string]Side{"none": NoSide}
+	for side, words := range [][]string{Buy: sideword.Buy, Sell: sideword.Sell} {
+		for _, word := range words {
+			all[strings.ReplaceAll(word, " ", "")] = Side(side)
+		}
 	}
-	return 0, false
-}
+	return all
+}()

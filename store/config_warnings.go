@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"time"
 
+	"example.com/ledger/internal/compaction"
 	"example.com/ledger/internal/roles"
 	"example.com/ledger/schema"
 	"example.com/ledger/store/internal/structs"
@@ -24,6 +25,8 @@ func (c Config) differences(has Config) (warnings []string) {
 		each.Backlog.Wait = cmp.Or(each.Backlog.Wait, stream.BacklogWaitDefault)
 	}
 	c.Compaction.TombstoneLifetime = cmp.Or(c.Compaction.TombstoneLifetime, has.Compaction.TombstoneLifetime)
+	h := stream.Info{Schema: has.Schema, History: has.History, Meanings: has.Meanings}.Versions()
+	c.Compaction.Tombstone, _ = compaction.Resolve(h, has.Meanings, c.Compaction.Tombstone) // else it differs
 	const migrate = "copy it to a new stream"
 	differs("Retention", !c.Retention.IsZero(), c.Retention.String(), has.Retention.String(), "")
 	differs("Capacity", c.Capacity != 0, c.Capacity, has.Capacity, "")
@@ -34,7 +37,6 @@ func (c Config) differences(has Config) (warnings []string) {
 	differs("Journals", c.Journals != 0, c.Journals, has.Journals, "")
 	differs("Partitions", c.Partitions != 0, c.Partitions, has.Partitions, "call Stream.Grow, which can only add some")
 	differs("Compaction", c.Compaction.Key != "", c.Compaction, has.Compaction, migrate)
-	h := stream.Info{Schema: has.Schema, History: has.History, Meanings: has.Meanings}.Versions()
 	if lacking := structs.Lacking(h, c.Meanings); lacking != "" {
 		differs("Meanings", true, lacking, cmp.Or(roles.Spell(h), "none"), "")
 	}

@@ -38,6 +38,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"example.com/ledger/internal/compaction"
 	"example.com/ledger/partition"
 	"example.com/ledger/schema"
 	"example.com/ledger/stream"
@@ -96,6 +97,11 @@ func (s *Store) Create(ctx context.Context, name string, c Config) error {
 		return fmt.Errorf("%w: create %s: set the tier afterwards", stream.ErrOption, name)
 	}
 	c.History = nil
+	var err error
+	c.Compaction.Tombstone, err = compaction.Resolve(schema.NewHistory(c.Schema), c.Meanings, c.Compaction.Tombstone)
+	if err != nil {
+		return s.reworded(fmt.Errorf("%w: create %s: %w", stream.ErrOption, name, err), configNames)
+	}
 	return s.reworded(s.backend.Create(ctx, name, c), configNames)
 }
 

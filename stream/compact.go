@@ -37,6 +37,7 @@ type compactor struct {
 
 // A passPlan is what one pass is to do.
 type passPlan struct {
+	nulls   string // see compaction.Plan
 	horizon uint64
 	expired uint64 // tombstones below are omitted
 	exact   bool   // the horizon must not be lowered to save memory
@@ -132,7 +133,11 @@ func (s *Stream) planPass(limit uint64, now time.Time) (next nextPass, err error
 		return next, err
 	}
 	defer func() { err = errors.Join(err, snap.Close()) }()
-	next.horizon = snap.compactsFrom()
+	rule, err := settings.rule(snap.Versions())
+	if err != nil {
+		return next, err
+	}
+	next.horizon, next.nulls = snap.compactsFrom(), rule.Nulls(snap.Versions())
 	expires := false
 	if snap.v.base != nil {
 		image, err := snap.baseImage()

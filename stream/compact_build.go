@@ -32,6 +32,9 @@ func (s *Stream) buildBase(ctx context.Context, plan passPlan) (h basefile.Heade
 	info := s.Info()
 	versions := info.Versions()
 	rule, err := info.Compaction.rule(versions)
+	if err == nil {
+		err = rule.SetNulls(plan.nulls)
+	}
 	if err != nil {
 		return h, err
 	}
@@ -59,6 +62,11 @@ func (s *Stream) buildBase(ctx context.Context, plan passPlan) (h basefile.Heade
 	h = basefile.Header{ID: s.id, Tag: snap.s.Tag(s.id), Width: snap.s.Width(), From: first, Horizon: horizon}
 	if old := snap.v.base; old != nil {
 		h.From, h.Purge = old.From, old.Purge
+		// A pass without new records is for the oldest tombstone. A null that was stated since may have made that a live
+		// record, and the new file needs another name all the same.
+		if image, err := snap.baseImage(); err == nil && horizon == old.Horizon && image.OldestTombstone < plan.expired {
+			h.Purge = min(max(h.Purge, image.OldestTombstone)+1, horizon)
+		}
 	}
 	temp := basefile.Name(horizon, 0) + disk.TempSuffix
 	if _, err := streamdir.Vacate(s.fsys, s.dir, temp, streamdir.Regular); err != nil {

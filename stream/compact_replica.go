@@ -41,7 +41,8 @@ func (internalAPI) PlanPass(s *Stream, limit uint64, now time.Time,
 	if err != nil || !next.useful || onlyIfDue && !next.due {
 		return plan, false, next.limited, errors.Join(err, next.blocked)
 	}
-	return compaction.Plan{After: after, Horizon: next.bounded, Expired: next.expired}, true, next.limited, nil
+	plan = compaction.Plan{After: after, Horizon: next.bounded, Expired: next.expired, Nulls: next.nulls}
+	return plan, true, next.limited, nil
 }
 
 // StageBase builds the base file of a plan, unless that is done.
@@ -68,7 +69,7 @@ func (s *Stream) stageBase(ctx context.Context, plan compaction.Plan) (id compac
 		c.staged = nil
 	}
 	if c.staged == nil {
-		h, err := s.buildBase(ctx, passPlan{horizon: plan.Horizon, expired: plan.Expired, exact: true})
+		h, err := s.buildBase(ctx, passPlan{horizon: plan.Horizon, expired: plan.Expired, nulls: plan.Nulls, exact: true})
 		if err != nil {
 			return id, err
 		}

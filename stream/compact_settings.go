@@ -24,7 +24,9 @@ type Compaction struct {
 	// uuid, char8 and char16 fit.
 	Key string `json:"key"`
 	// Tombstone, if not empty, selects the records that delete their key, such as "qty == 0". It compares
-	// fields with numbers (==, !=, <, <=, >, >=, in [1, 2]), joined by && and || without parentheses.
+	// fields with numbers (==, !=, <, <=, >, >=, in [1, 2]), joined by && and || without parentheses. No
+	// comparison holds for a null. A new stream replaces stated words, as in "status == filled", and "is null"
+	// with their numbers.
 	Tombstone string `json:"tombstone,omitempty"`
 	// TombstoneLifetime is how long a tombstone stays readable after the pass that first reaches it.
 	TombstoneLifetime time.Duration `json:"tombstone_lifetime_ns,omitempty"`
@@ -117,9 +119,20 @@ func (c Compaction) CheckVersions(h *schema.History) error {
 	return rule.Check(h.Newest().Stored)
 }
 
+// tombstone returns the tombstone filter as it is stored, or unchanged with an error.
+func (o Options) tombstone() (string, error) {
+	if o.Schema == nil || o.Compaction.Tombstone == "" {
+		return o.Compaction.Tombstone, nil
+	}
+	return compaction.Resolve(Info{Schema: o.Schema, History: o.History}.Versions(), o.Meanings, o.Compaction.Tombstone)
+}
+
 func (o Options) validateCompaction() error {
 	if o.Compaction == (Compaction{Key: metafile.KeyLost, Manual: true}) {
 		return o.Compaction.CheckSettings(o.Retention, "")
+	}
+	if _, err := o.tombstone(); err != nil {
+		return fmt.Errorf("%w: %w", ErrOption, err)
 	}
 	if o.History == nil {
 		return o.Compaction.Validate(o.Schema, o.Retention)

@@ -222,6 +222,7 @@ func (o Options) withDefaults() Options {
 		o.Capacity = CapacityDefault
 	}
 	o.Compaction = o.Compaction.withDefaults()
+	o.Compaction.Tombstone, _ = o.tombstone() // validate reports an error
 	return o
 }
 

@@ -27,4 +27,6 @@ type Plan struct {
 	After   BaseID `json:"after"`
 	Horizon uint64 `json:"horizon"`
 	Expired uint64 `json:"expired"` // tombstones below are omitted
+	// Nulls is a result of Rule.Nulls. The replicas must not use their own, which an alter changes at any time.
+	Nulls string `json:"nulls,omitempty"`
 }

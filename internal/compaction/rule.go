@@ -3,11 +3,14 @@
 package compaction
 
 import (
+	"cmp"
 	"encoding/binary"
+	"encoding/json"
 	"fmt"
 	"slices"
 	"strings"
 
+	"example.com/ledger/internal/roles"
 	"example.com/ledger/schema"
 )
 
@@ -81,10 +84,53 @@ func (r *Rule) Format(s *schema.Schema, index func(field int) int) (key, tombsto
 	return strings.Join(slices.Compact(names), ","), strings.Join(alternatives, " || ")
 }
 
+// Respell makes Format write another number for one value of a field, as for a null that a migration changes.
+func (r *Rule) Respell(field int, v int64, number string) {
+	for _, all := range r.tombstone {
+		for i := range all {
+			if all[i].field == field {
+				all[i].spelled = map[int64]string{v: number}
+			}
+		}
+	}
+}
+
+// Nulls returns Plan.Nulls: those nulls of a stream that the filter would take for numbers.
+func (r *Rule) Nulls(h *schema.History) string {
+	stored := h.Newest().Stored
+	nulls, misread := roles.Resolve(h, stored, nil, nil).Nulls(), map[int]int64{}
+	for _, c := range slices.Concat(r.tombstone...) {
+		if null, ok := nulls[stored.Field(c.field).Name]; ok && c.takesForNumber(stored, null) {
+			misread[c.field] = null
+		}
+	}
+	if len(misread) == 0 {
+		return ""
+	}
+	text, _ := json.Marshal(misread) // it has only integers
+	return string(text)
+}
+
+// SetNulls takes a result of Nulls. As in SQL, no comparison holds for a null then, unless it names its number.
+func (r *Rule) SetNulls(text string) error {
+	var nulls map[int]int64
+	if err := json.Unmarshal([]byte(cmp.Or(text, "{}")), &nulls); err != nil {
+		return fmt.Errorf("the nulls of a compaction pass: %w", err)
+	}
+	for _, all := range r.tombstone {
+		for i, c := range all {
+			if null, ok := nulls[c.field]; ok && c.op != "==" && c.op != "in" {
+				all[i].null = &null
+			}
+		}
+	}
+	return nil
+}
+
 // IsTombstone reports whether a row of schema s marks its key as deleted.
 func (r *Rule) IsTombstone(s *schema.Schema, row []byte) bool {
 	for _, all := range r.tombstone {
-		if !slices.ContainsFunc(all, func(c comparison) bool { return !c.holds(s, row) }) {
+		if !slices.ContainsFunc(all, func(c comparison) bool { return !c.holds(s, s.Int(row, c.field)) }) {
 			return true
 		}
 	}

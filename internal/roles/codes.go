@@ -185,7 +185,7 @@ func Contradiction(d Dictionary, field, role string) (string, bool) {
 func (c *Codes) listChars(stated map[string]string) {
 	c.AreStrings, c.IsStated, c.IsStandard = true, len(stated) > 0, false
 	if !c.IsStated {
-		stated = spellings(c.Role)
+		stated = spellings()[c.Role]
 	}
 	stored := make([]byte, c.Field.Kind.Size())
 	for _, text := range slices.Sorted(maps.Keys(stated)) {
@@ -298,6 +298,47 @@ func (c *Codes) With(codes ...uint8) []Value {
 	return slices.DeleteFunc(slices.Clone(c.Values), func(v Value) bool { return !slices.Contains(codes, v.Code) })
 }
 
+// First returns the value that stands for all with a code: the shortest, so that it fits wherever one of them does.
+func (c *Codes) First(code uint8) Value {
+	return slices.MinFunc(c.With(code), func(a, b Value) int {
+		return cmp.Or(cmp.Compare(len(a.Text), len(b.Text)), cmp.Compare(a.Text, b.Text))
+	})
+}
+
+// HasSynonyms reports whether the stream states several values for one word.
+func (c *Codes) HasSynonyms() bool {
+	return c.IsStated && slices.ContainsFunc(c.Values, func(v Value) bool { return len(c.With(v.Code)) > 1 })
+}
+
+// NeedsWords reports whether two fields compare by what their values mean, because a stream states other codes.
+func (c *Codes) NeedsWords(other *Codes) bool {
+	isTranslated := func(c *Codes) bool { return c.IsStated && !c.IsStandard }
+	areKnown := len(c.Values) > 0 && len(other.Values) > 0
+	return c.Role == other.Role && areKnown && (isTranslated(c) || isTranslated(other))
+}
+
+// Contradicts reports whether a comparison of two fields' values would be wrong: a value has two words, or the fields
+// share no value for a word that both have.
+func (c *Codes) Contradicts(other *Codes) bool {
+	if !c.NeedsWords(other) {
+		return false
+	}
+	// The values of an unstated char field are all that it may have, and not those that it has.
+	isListed := func(c *Codes) bool { return c.IsStated || !c.Field.Kind.IsID() }
+	theirs := other.Words()
+	for _, v := range c.Values {
+		word, isShared := theirs[v.Text]
+		if isShared && word != c.Word(v.Code) {
+			return true
+		}
+		hasShared := slices.ContainsFunc(c.With(v.Code), func(v Value) bool { return theirs[v.Text] != "" })
+		if !hasShared && len(other.With(v.Code)) > 0 && isListed(c) && isListed(other) {
+			return true
+		}
+	}
+	return false
+}
+
 // Literals returns what the field stores for some codes: decimal integers, or the strings of a char field.
 func (c *Codes) Literals(codes ...uint8) (literals []string) {
 	if c.IsStandard {
@@ -351,6 +392,16 @@ func (c *Codes) KeyIn(rec []byte) int64 {
 		return key << unused >> unused
 	}
 	return key
+}
+
+// Put stores a value in a record.
+func (c *Codes) Put(rec []byte, v Value) {
+	stored := c.Field.Bytes(rec)
+	if c.Field.Kind.IsID() {
+		clear(stored[copy(stored, v.Text):])
+		return
+	}
+	copy(stored, binary.LittleEndian.AppendUint64(nil, uint64(v.Key)))
 }
 
 // KeyOfText returns the key of a string in a char field.

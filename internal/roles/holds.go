@@ -19,6 +19,8 @@ type Holding struct {
 	IsStated bool   // or, for executions, given by the shape
 	// Fields are those by which a filter can select the fills.
 	Fields []string
+	// Unrelated have the name of such a field, but strings that show no events: see ShowEvents.
+	Unrelated []string
 	// FillKinds are the kinds of the fills, if queries take only those.
 	FillKinds []uint8
 }
@@ -28,7 +30,14 @@ var eventNames = []string{"state", "event", "eventtype", "exectype", "executiont
 
 // Holds returns what the stream holds.
 func (r Resolver) Holds() Holding {
-	h := Holding{What: schema.HoldsFills, Fields: r.stateFields()}
+	h := Holding{What: schema.HoldsFills}
+	for _, field := range r.stateFields() {
+		if r.mayShowEvents(field) {
+			h.Fields = append(h.Fields, field)
+		} else {
+			h.Unrelated = append(h.Unrelated, field)
+		}
+	}
 	hasStates := len(h.Fields) > 0
 	kind := r.Field(Kind)
 	if r.has(kind) {
@@ -103,28 +112,51 @@ func (r Resolver) OfOrder(role string) string {
 func (r Resolver) stateFields() (fields []string) {
 	for _, role := range []string{Status, Filled, Leaves} {
 		for _, field := range r.candidates(role) {
-			if r.has(field) && !r.isAlwaysFilled(field) {
+			if r.has(field) {
 				fields = append(fields, field)
 			}
 		}
 	}
 	for _, m := range r.Schema.Members() {
 		isNew := !slices.Contains(fields, m.Name) && m.Name != r.Field(Kind)
-		if isNew && slices.Contains(eventNames, Fold(m.Name)) && !r.isAlwaysFilled(m.Name) {
+		if isNew && slices.Contains(eventNames, Fold(m.Name)) {
 			fields = append(fields, m.Name)
 		}
 	}
 	return fields
 }
 
-// isAlwaysFilled reports whether the only string of a field says that a record is a fill, as in a broker's file.
-func (r Resolver) isAlwaysFilled(field string) bool {
-	if r.Dictionary == nil || r.Dictionary.Len(field) != 1 || r.IsStated(Status) {
+// mayShowEvents is ShowEvents for a field. Without a dictionary's strings, it may.
+func (r Resolver) mayShowEvents(field string) bool {
+	if r.Dictionary == nil || r.IsStated(Status) {
+		return true
+	}
+	const examined = 256
+	var texts []string
+	for code := range min(r.Dictionary.Len(field), examined) {
+		text, _ := r.Dictionary.Text(field, uint64(code)+1)
+		texts = append(texts, text)
+	}
+	return ShowEvents(field, texts)
+}
+
+// ShowEvents reports whether the strings of a field such as status may tell an order's events apart. They do not if the
+// only one says that a record is a fill, as in a broker's file. Under a name that does not speak of orders, one must be
+// a letter or a word of orders: a settlement has a status too, and an address a state.
+func ShowEvents(field string, texts []string) bool {
+	if len(texts) == 1 && slices.Contains([]string{"filled", "fill", "executed", "trade"}, Fold(texts[0])) {
 		return false
 	}
-	text, _ := r.Dictionary.Text(field, 1)
-	return slices.Contains([]string{"filled", "fill", "executed", "trade"}, Fold(text))
+	isOfOrders := func(text string) bool {
+		hasStem := func(stem string) bool { return strings.Contains(Fold(text), stem) }
+		return len(text) == 1 || PlainWord(Status, text) != "" || slices.ContainsFunc(orderStems, hasStem)
+	}
+	isVague := Fold(field) == Status || Fold(field) == "state"
+	return len(texts) == 0 || !isVague || slices.ContainsFunc(texts, isOfOrders)
 }
+
+// orderStems are parts of the words for an order's state that are not plain.
+var orderStems = []string{"fill", "cancel", "cxl", "exec", "replac", "pendingnew", "live", "done", "submit", "placed"}
 
 // statesTrades reports whether the kinds are stated, and can tell a trade.
 func (r Resolver) statesTrades() bool {
@@ -200,23 +232,24 @@ func (r Resolver) Unpriced() string {
 // knows whether an import has written them.
 func (r Resolver) SideWarning() string {
 	c := r.Codes(Side)
-	if c.Field.Name == "" || c.IsStated || c.AreStrings || r.hasShape(c.Field.Name) {
+	if c.Field.Name == "" || c.IsStated || c.AreStrings || r.HasShape(c.Field.Name) {
 		return ""
 	}
 	return fmt.Sprintf("the meaning of %s is not stated, so 0 counts as buy and 1 as sell; confirm or correct that: "+
 		"ledgerctl alter DIR --values '%[1]s:{0=buy,1=sell}'", c.Field.Name)
 }
 
-// hasShape reports whether the stream began with all fields of one of Ledger's shapes, and side is the shape's.
-func (r Resolver) hasShape(side string) bool {
-	first := r.History.Version(1).Schema
+// HasShape reports whether the stream began with all fields of one of Ledger's shapes, and a side or a kind is the
+// shape's.
+func (r Resolver) HasShape(field string) bool {
+	first, original := r.History.Version(1).Schema, r.History.Original(field)
 	isLacking := func(m schema.Member) bool {
 		_, ok := first.Member(m.Name)
 		return !ok
 	}
-	return r.History.Original(side) == Side && slices.ContainsFunc(shapes.Names(), func(name string) bool {
+	return slices.ContainsFunc(shapes.Names(), func(name string) bool {
 		shape, _ := shapes.ByName(name)
-		_, hasSide := shape.Member(Side)
-		return hasSide && !slices.ContainsFunc(shape.Members(), isLacking)
+		_, hasField := shape.Member(original)
+		return shapes.NamesOf(original) != nil && hasField && !slices.ContainsFunc(shape.Members(), isLacking)
 	})
 }

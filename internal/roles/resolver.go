@@ -150,10 +150,38 @@ func (r Resolver) candidates(role string) []string {
 	if r.wasRetired(role) || r.lacksOnPurpose(role) {
 		return nil
 	}
+	if renamed, ok := r.renamedFrom(role); ok {
+		return []string{renamed}
+	}
+	return r.usuallyNamed(role, r.Schema)
+}
+
+// renamedFrom returns the field that had a role by a usual name, and now has a name that says nothing.
+func (r Resolver) renamedFrom(role string) (string, bool) {
+	if r.History.Len() == 1 {
+		return "", false
+	}
+	_, own := r.History.Find(r.Schema)
+	for n := own - 1; n >= 1; n-- {
+		found := r.usuallyNamed(role, r.History.Version(n).Schema)
+		if len(found) != 1 {
+			continue
+		}
+		m, exists := r.History.Member(r.Schema, found[0])
+		isFlagged := slices.Contains(slices.Collect(maps.Values(r.Stated)), m.Name)
+		if exists && Of(m.Name) == "" && !isFlagged {
+			return m.Name, true
+		}
+	}
+	return "", false
+}
+
+// usuallyNamed returns the fields of a version that have a usual name of a role, and no other role.
+func (r Resolver) usuallyNamed(role string, s *schema.Schema) []string {
 	taken := slices.Collect(maps.Values(r.Stated))
 	needsNumber := slices.Contains([]string{Price, Quantity, Symbol, Side}, role)
 	var names, chars []string
-	for _, m := range r.Schema.Members() {
+	for _, m := range s.Members() {
 		switch {
 		case slices.Contains(taken, m.Name), r.isTaken(m.Name):
 		case !needsNumber || !m.Kind.IsID():

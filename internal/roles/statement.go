@@ -27,7 +27,7 @@ func StatedWords(role string) []string {
 	case Kind:
 		return shapes.NamesOf("kind")[1:]
 	case Status:
-		return []string{"open", "filled", "cancelled", "rejected", "expired"}
+		return statusWords[1:]
 	}
 	return nil
 }

@@ -10,17 +10,38 @@ import (
 )
 
 // ParseNull returns the stored form of a field's null: a decimal number, or min for the lowest that the field holds.
-func ParseNull(f schema.Field, text string) (int64, error) {
-	isSigned := f.Kind.Holds(schema.I8)
+// If the field of the history h was widened, min stays the null that its older records have. h may be nil.
+func ParseNull(h *schema.History, f schema.Field, text string) (int64, error) {
 	switch {
 	case f.Kind.IsID():
 		return 0, fmt.Errorf("%v is an ID, which needs no null: an empty one is absent", f)
 	case text != "min":
 		return schema.ParseDecimal(text, f.Kind, f.Scale)
-	case isSigned:
-		return -1 << (8*f.Kind.Size() - 1), nil
+	case h.Meanings() == nil:
+		return Lowest(f.Kind), nil
 	}
-	return 0, nil
+	if null, ok := h.Meanings().Null[h.Original(f.Name)]; ok && WasLowest(h, f.Name, null) {
+		return null, nil
+	}
+	return Lowest(f.Kind), nil
+}
+
+// Lowest returns the lowest value of a kind.
+func Lowest(k schema.Kind) int64 {
+	if k.Signed() {
+		return -1 << (8*k.Size() - 1)
+	}
+	return 0
+}
+
+// WasLowest reports whether a value is the lowest of a field in some version.
+func WasLowest(h *schema.History, field string, v int64) bool {
+	for n := 1; n <= h.Len(); n++ {
+		if m, ok := h.Member(h.Version(n).Stored, field); ok && Lowest(m.Kind) == v {
+			return true
+		}
+	}
+	return false
 }
 
 // spellValues returns the argument of --values for a field's words, in quotes for a shell.

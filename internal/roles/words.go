@@ -1,8 +1,12 @@
 package roles
 
 import (
+	"maps"
+	"slices"
 	"strings"
+	"sync"
 
+	"example.com/ledger/internal/format/sideword"
 	"example.com/ledger/shapes"
 )
 
@@ -32,14 +36,9 @@ func wordsOf(role string) []string {
 	return shapes.NamesOf(role)
 }
 
-// synonyms are the further plain spellings. A word such as done, which may mean filled or cancelled, is none.
-var synonyms = map[string]map[string]string{
-	Side: {"b": "buy", "bot": "buy", "bought": "buy", "bid": "buy",
-		"s": "sell", "sld": "sell", "sold": "sell", "ask": "sell", "offer": "sell"},
-	Kind: {"post_only": "post-only"},
-	Status: {"new": "open", "accepted": "open", "working": "open", "partial": "open", "partially_filled": "open",
-		"canceled": "cancelled"},
-}
+// statusSynonyms are the further plain spellings. A word such as done, which may mean filled or cancelled, is none.
+var statusSynonyms = map[string]string{"new": "open", "accepted": "open", "working": "open", "partial": "open",
+	"partially filled": "open", "canceled": "cancelled"}
 
 // PlainWord returns the word that a string means without a statement, or "".
 func PlainWord(role, text string) string {
@@ -57,25 +56,45 @@ func PlainWord(role, text string) string {
 	return ""
 }
 
+// lowerSpellings returns the word for each plain spelling, whose parts blanks separate.
 func lowerSpellings(role string) map[string]string {
 	words := map[string]string{}
 	for _, word := range wordsOf(role) {
 		if word != "" {
-			words[word] = word
+			words[strings.ReplaceAll(word, "-", " ")] = word
 		}
 	}
-	for synonym, word := range synonyms[role] {
-		words[synonym] = word
+	switch role {
+	case Status:
+		maps.Copy(words, statusSynonyms)
+	case Side:
+		for _, spelling := range slices.Concat(sideword.Buy, sideword.Sell) {
+			words[spelling] = PlainWord(Side, spelling)
+		}
 	}
 	return words
 }
 
-// spellings returns the plain words of a char field. No dictionary lists its strings, and a filter needs a list.
-func spellings(role string) map[string]string {
-	words := map[string]string{}
-	for lower, word := range lowerSpellings(role) {
-		upper := strings.ToUpper(lower)
-		words[lower], words[upper], words[upper[:1]+lower[1:]] = word, word, word
+// spellings has the plain words of a char field, by role. No dictionary lists its strings, and a filter needs a list.
+var spellings = sync.OnceValue(func() map[string]map[string]string {
+	title := func(s string) string { return strings.ToUpper(s[:1]) + s[1:] }
+	all := map[string]map[string]string{}
+	for _, role := range codedRoles {
+		words := map[string]string{}
+		for spelling, word := range lowerSpellings(role) {
+			parts := strings.Fields(spelling)
+			var titles []string
+			for _, part := range parts {
+				titles = append(titles, title(part))
+			}
+			for _, gap := range []string{"", " ", "_", "-"} {
+				lower := strings.Join(parts, gap)
+				for _, text := range []string{lower, strings.ToUpper(lower), title(lower), strings.Join(titles, gap)} {
+					words[text] = word
+				}
+			}
+		}
+		all[role] = words
 	}
-	return words
-}
+	return all
+})

@@ -65,21 +65,28 @@ func (d *draft) addSafeguards() {
 // moved reports whether the table was written at another URL.
 func (d *draft) moved() bool { return canonical(d.base.Location()) != d.c.o.URL(d.c.folder) }
 
+// lastAdded names, in an update, the schema or the partition spec of the one before.
+const lastAdded = -1
+
+// setSchema gives the table the schema s, unless it has that.
+func (d *draft) setSchema(s *iceberg.Schema) {
+	if !d.base.Schema().Equals(s) {
+		d.add(table.NewAddSchemaUpdate(iceberg.NewSchema(0, s.Fields()...)), table.NewSetCurrentSchemaUpdate(lastAdded),
+			table.NewRemovePropertiesUpdate([]string{table.DefaultNameMappingKey}))
+	}
+}
+
 // reset empties the table and gives it the schema s. Earlier snapshots stay, unless the table has moved or
 // their files cannot be read with s: a rollback or a branch would then give wrong values.
 func (d *draft) reset(s *iceberg.Schema) {
 	if d.base.CurrentSnapshot() != nil {
 		d.add(table.NewRemoveSnapshotRefUpdate(table.MainBranch))
 	}
-	const lastAdded = -1
 	if !d.base.Spec().IsUnpartitioned() {
 		d.add(table.NewAddPartitionSpecUpdate(iceberg.UnpartitionedSpec, false),
 			table.NewSetDefaultSpecUpdate(lastAdded))
 	}
-	if !d.base.Schema().Equals(s) {
-		d.add(table.NewAddSchemaUpdate(iceberg.NewSchema(0, s.Fields()...)), table.NewSetCurrentSchemaUpdate(lastAdded),
-			table.NewRemovePropertiesUpdate([]string{table.DefaultNameMappingKey}))
-	}
+	d.setSchema(s)
 	if d.moved() {
 		d.add(table.NewSetLocationUpdate(d.c.o.URL(d.c.folder)),
 			table.NewRemoveSnapshotsUpdate(snapshotIDs(d.base), false))

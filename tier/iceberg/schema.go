@@ -1,10 +1,14 @@
 package iceberg
 
 import (
+	"slices"
+
 	"github.com/apache/iceberg-go"
 
+	"example.com/ledger/internal/roles"
 	"example.com/ledger/parquet"
 	"example.com/ledger/schema"
+	"example.com/ledger/tier"
 )
 
 // schemaOf returns the columns of a stream's Parquet files, with their field ids: see the options
@@ -40,6 +44,33 @@ func schemaOf(s *schema.Schema, allNanos bool) *iceberg.Schema {
 	}
 	for _, name := range last {
 		add(name, iceberg.PrimitiveTypes.Int64)
+	}
+	return iceberg.NewSchema(0, fields...)
+}
+
+// nullableColumns returns the columns of files with the schema s in which the streams declare a null.
+func nullableColumns(s *schema.Schema, tiers []*tier.Tier) (names []string, _ error) {
+	for _, t := range tiers {
+		h, err := t.Versions()
+		if err != nil {
+			return nil, err
+		}
+		for name := range roles.Resolve(h, s, nil, nil).DeclaredNulls() {
+			names = append(names, name)
+			if m, _ := s.Member(name); m.IsTime() {
+				exact, _ := parquet.NanosName(s, name)
+				names = append(names, exact)
+			}
+		}
+	}
+	return names, nil
+}
+
+// withOptional returns s with some more optional columns. Iceberg lets a table with files make that change.
+func withOptional(s *iceberg.Schema, names []string) *iceberg.Schema {
+	fields := slices.Clone(s.Fields())
+	for i, f := range fields {
+		fields[i].Required = f.Required && !slices.Contains(names, f.Name)
 	}
 	return iceberg.NewSchema(0, fields...)
 }

@@ -73,8 +73,12 @@ func Update(ctx context.Context, t *tier.Tier, s *schema.Schema, name string) (R
 	if err != nil {
 		return Report{}, err
 	}
+	nullable, err := nullableColumns(s, []*tier.Tier{t})
+	if err != nil {
+		return Report{}, err
+	}
 	m := &mirror{c: &catalog{o: t.Objects(folder), folder: folder, owner: t.CheckOwner}, tiers: []*tier.Tier{t},
-		schema: schemaOf(s, allNanos), version: v.Number, keep: snapshotsKept}
+		schema: schemaOf(s, allNanos), nullable: nullable, version: v.Number, keep: snapshotsKept}
 	return m.update(ctx)
 }
 
@@ -92,13 +96,14 @@ func UpdateArchive(ctx context.Context, a *tables.Archive, o Options) (Result, e
 
 // A mirror keeps a table equal to the files of some streams.
 type mirror struct {
-	c       *catalog
-	tiers   []*tier.Tier
-	isSet   bool
-	schema  *iceberg.Schema
-	version int // of the stream's schema
-	rebuild bool
-	keep    time.Duration // how long old snapshots stay
+	c        *catalog
+	tiers    []*tier.Tier
+	isSet    bool
+	schema   *iceberg.Schema
+	nullable []string // the columns of schema in which the stream declares a null
+	version  int      // of the stream's schema
+	rebuild  bool
+	keep     time.Duration // how long old snapshots stay
 }
 
 func mirrorOf(ctx context.Context, a *tables.Archive, o Options) (*mirror, error) {
@@ -120,9 +125,13 @@ func mirrorOf(ctx context.Context, a *tables.Archive, o Options) (*mirror, error
 	if err != nil {
 		return nil, err
 	}
+	nullable, err := nullableColumns(v.Schema, tiers)
+	if err != nil {
+		return nil, err
+	}
 	allNanos, err := tables.AllNanos(ctx, v.Schema, tiers...)
 	return &mirror{c: c, tiers: tiers, isSet: a.IsSet(), schema: schemaOf(v.Schema, allNanos), version: v.Number,
-		rebuild: o.Rebuild, keep: snapshotsKept}, err
+		nullable: nullable, rebuild: o.Rebuild, keep: snapshotsKept}, err
 }
 
 // change calls f, again if another writer commits first, and then corrects the hint.
@@ -164,7 +173,7 @@ func (m *mirror) sources(ctx context.Context) ([]source, error) {
 
 // try updates the table in one commit.
 func (m *mirror) try(ctx context.Context) (report Report, err error) {
-	base, err := m.c.open(ctx, m.schema)
+	base, err := m.c.open(ctx, withOptional(m.schema, m.nullable))
 	if err != nil {
 		return report, err
 	}
@@ -180,9 +189,10 @@ func (m *mirror) try(ctx context.Context) (report Report, err error) {
 	d.addSafeguards()
 	var p plan
 	if m.rebuild || replace {
-		d.reset(m.schema)
+		d.reset(withOptional(m.schema, m.nullable))
 		p = compare(nil, sources, nil).plan
 	} else if err = d.checkShape(m.schema); err == nil {
+		d.setSchema(withOptional(base.Schema(), m.nullable))
 		p, err = m.c.planFor(ctx, base, sources)
 	}
 	if err == nil {

@@ -5,6 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
+	"slices"
 
 	parquetgo "github.com/parquet-go/parquet-go"
 
@@ -52,6 +54,27 @@ func displacedColumn(s *schema.Schema) string {
 		}
 	}
 	return ""
+}
+
+// nullsAsNumbers returns the fields with a null whose column has none in the oldest file.
+func nullsAsNumbers(ctx context.Context, t *tier.Tier, nulls map[string]int64) (fields []string) {
+	if len(nulls) == 0 {
+		return nil
+	}
+	list, _, _, err := t.Tables(ctx)
+	if err != nil || len(list) == 0 { // it is for a warning, and the run has just read the list
+		return nil
+	}
+	f, err := openTable(ctx, t, list[0])
+	if err != nil {
+		return nil
+	}
+	for _, name := range slices.Sorted(maps.Keys(nulls)) {
+		if column, ok := f.Schema().Lookup(name); ok && column.Node.Required() {
+			fields = append(fields, name)
+		}
+	}
+	return fields
 }
 
 // Rows returns the number of records in a table of t. It is less than the table's range if that has gaps.

@@ -9,7 +9,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 
+	"example.com/ledger/internal/roles"
 	"example.com/ledger/parquet"
 	"example.com/ledger/stream"
 	"example.com/ledger/tier"
@@ -21,7 +23,8 @@ const Records = 1 << 23
 // Options choose what the files have.
 type Options struct {
 	// Parquet must be the same for all files, or engines won't take them as one table. Types are
-	// always those of Iceberg, and AllNanos is what the function AllNanos returns.
+	// always those of Iceberg, and AllNanos is what the function AllNanos returns. The stream's declared nulls
+	// are added to Nulls.
 	Parquet parquet.Options
 	Records uint64 // 0 means Records
 	// Remainder also writes the records after the last whole file, up to the end of the bucket's
@@ -49,6 +52,8 @@ type Report struct {
 type StreamResult struct {
 	Report
 	Gaps []stream.DroppedError // the ranges of the Missing records
+	// NullsAsNumbers are the fields whose null the oldest file has as a number, because it was written without it.
+	NullsAsNumbers []string
 }
 
 // Update writes the files that are missing for the whole ranges that the bucket has, and the names.
@@ -93,6 +98,11 @@ func (a *Archive) Update(ctx context.Context, o Options) (Result, error) {
 	var namesErr error
 	result.Names, namesErr = a.publishNames(ctx, readable, o.version)
 	o.Parquet.Iceberg, o.Parquet.Portable = true, false
+	declared := roles.Resolve(o.version.history, o.version.Schema, nil, nil).DeclaredNulls()
+	if declared != nil {
+		maps.Copy(declared, o.Parquet.Nulls)
+		o.Parquet.Nulls = declared
+	}
 	if o.Parquet.AllNanos, err = AllNanos(ctx, o.version.Schema, tiersOf(a.opened())...); err != nil {
 		return result, errors.Join(append(errs, namesErr, err)...)
 	}
@@ -102,6 +112,7 @@ func (a *Archive) Update(ctx context.Context, o Options) (Result, error) {
 			o.Remainder = o.Remainder || o.lastEnd(report.End, due[i].end) < due[i].owed
 			errs[i] = errors.Join(m.restore(ctx, due[i].lost, o, report), m.prepend(ctx, due[i].early, o, report),
 				m.update(ctx, due[i].end, o, report))
+			report.NullsAsNumbers = nullsAsNumbers(ctx, m.tier, declared)
 		}
 	}
 	return result, errors.Join(append(errs, namesErr)...)

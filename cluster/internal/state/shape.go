@@ -15,7 +15,7 @@ import (
 
 // LevelMax is the newest format level that this release knows. A release that gives entries a new
 // kind, or files another content, raises it, and does neither before the log has that level.
-const LevelMax = LevelMeanings
+const LevelMax = LevelPassNulls
 
 // levelPacked is that of streams with layout packed.
 const levelPacked = 2
@@ -62,6 +62,9 @@ const LevelKeyRuns = 14
 
 // LevelMeanings adds the meanings of a Definition and of a NewSchema, which an older release would ignore.
 const LevelMeanings = 15
+
+// LevelPassNulls adds the nulls of a compaction pass. An older release would ignore them, and build another file.
+const LevelPassNulls = 16
 
 // levelOf returns the format level below which a command is refused.
 func levelOf(c command.Command) uint32 {

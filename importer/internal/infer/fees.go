@@ -180,11 +180,11 @@ func (in *inference) mapCharges(charges []charge) {
 	in.note("the fees in %s close the gap to the net amount", listed(namesOf(columns)))
 }
 
-// keepFees takes an empty cell of a fee for 0.
+// keepFees takes an empty cell of a fee for 0, unless the stream has a null for it.
 func (in *inference) keepFees(columns []*column) {
 	for _, c := range columns {
 		c.kept = true
-		if c.hasGapsIn(in.records) && !hasLeft(in.Settings.Empty, feeField) {
+		if in.needsEmpty(feeField, c) {
 			in.Settings.Empty = append(in.Settings.Empty, feeField+"=0")
 		}
 	}

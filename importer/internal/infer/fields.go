@@ -27,6 +27,21 @@ func (in *inference) member(field string) (schema.Member, bool) {
 	return in.dest.History.Member(in.dest.History.Newest().Schema, field)
 }
 
+// hasNull reports whether the stream declares a null for a field. An empty cell stores it.
+func (in *inference) hasNull(field string) bool {
+	h := in.dest.History
+	if h.Meanings() == nil {
+		return false
+	}
+	_, ok := h.Meanings().Null[h.Original(field)]
+	return ok
+}
+
+// needsEmpty reports whether a column has empty cells, and nothing says what its field stores for them.
+func (in *inference) needsEmpty(field string, c *column) bool {
+	return c.hasGapsIn(in.records) && !hasLeft(in.Settings.Empty, field) && !in.hasNull(field)
+}
+
 // hasField is true for a new stream, which gets every field that is mapped.
 func (in *inference) hasField(field string) bool {
 	_, exists := in.member(field)

@@ -133,7 +133,7 @@ func (in *inference) conversionOf(field string, c *column) string {
 	case !isNumeric, roles.Of(field) == roles.Symbol && !exists:
 		return "text"
 	}
-	if c.hasGapsIn(in.records) && !hasLeft(in.Settings.Empty, field) {
+	if in.needsEmpty(field, c) {
 		in.ask(fmt.Sprintf("%q has empty cells, and a field always has a value", c.name), "--empty", field+"=VALUE").
 			Offer("they are 0", "--empty", field+"=0")
 	}

@@ -215,7 +215,7 @@ func (in *inference) holdsTimes(c *column) bool {
 
 // timeConversion returns the format of a field such as venue_ts.
 func (in *inference) timeConversion(field string, c *column) string {
-	if c.hasGapsIn(in.records) && !hasLeft(in.Settings.Empty, field) {
+	if in.needsEmpty(field, c) {
 		in.Settings.Empty = append(in.Settings.Empty, field+"=") // 0 is no time
 	}
 	all := in.readings(c, nil, cmp.Or(in.Settings.Values.TimeFormat, "auto"))

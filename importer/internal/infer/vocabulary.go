@@ -9,6 +9,7 @@ import (
 
 	"golang.org/x/text/unicode/norm"
 
+	"example.com/ledger/internal/format/sideword"
 	"example.com/ledger/internal/roles"
 	"example.com/ledger/internal/text/textio"
 )
@@ -170,10 +171,10 @@ var (
 
 // The words of cells.
 var (
-	buyWord = oneOf(`buy bought bot purchase purchased bto kauf wertpapierkauf koop aankoop achat compra acquisto kop kopt
-		kjop kjopt kob kobt kupno osto`)
-	sellWord = oneOf(`sell sold sld sale sto stc verkauf wertpapierverkauf verkoop vente venta venda vendita salj salt salg
-		solgt sprzedaz myynti`)
+	buyWord = oneOf(inSentences(sideword.Buy) + ` purchase purchased bto kauf wertpapierkauf koop aankoop achat compra
+		acquisto kop kopt kjop kjopt kob kobt kupno osto`)
+	sellWord = oneOf(inSentences(sideword.Sell) + ` sale sto stc verkauf wertpapierverkauf verkoop vente venta venda
+		vendita salj salt salg solgt sprzedaz myynti`)
 	otherWord = oneOf(`dividend[esoi]* c?div deposits? withdraw(als?)? transfers? interests? fees? tax(es)? withholding
 		settlement funding split (sub)?total summary rewards? (un)?stak(e ing) income airdrop rebate distribution send
 		receive journal(ed)? closedlot einzahlung auszahlung zinsen ausschuttung steuern?
@@ -203,6 +204,14 @@ var (
 		abgerechnet execute eseguito`)
 	neutralWord = oneOf(`limit market stop margin cash spot exchange stocks? equity etf maker taker \d+`)
 )
+
+// inSentences returns the plain words that name a side within a sentence too. The others are a side only as a whole
+// cell, as "Short Term Gain" and "Tender Offer" show.
+func inSentences(plain []string) string {
+	onlyWhole := []string{"b", "s", "ss", "bid", "ask", "offer", "cover", "short"}
+	counts := func(word string) bool { return !strings.Contains(word, " ") && !slices.Contains(onlyWhole, word) }
+	return strings.Join(where(plain, counts), " ")
+}
 
 func symbolRank(c *column) int {
 	for i := len(symbols); i > 0; i-- {

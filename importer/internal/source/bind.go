@@ -98,7 +98,8 @@ func (r *Reader) bind(p Preset) error {
 // findUnfilled lists the fields that stay 0.
 func (r *Reader) findUnfilled(filled func(field string) bool) {
 	for _, f := range r.schema.Members() {
-		if value, _ := r.versions.optional(f.Name); !filled(f.Name) && value == 0 {
+		_, hasNull := r.env.meanings().DeclaredNulls()[f.Name]
+		if value, _ := r.versions.optional(f.Name); !filled(f.Name) && value == 0 && !hasNull {
 			r.unfilled = append(r.unfilled, f.Name)
 		}
 	}

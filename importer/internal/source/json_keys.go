@@ -69,9 +69,10 @@ func (r *Reader) requiredKeys(p Preset) (fields []string) {
 	side, _ := r.signFields(p)
 	for _, f := range r.schema.Members() {
 		_, empty := p.Empty[f.Name]
+		_, hasNull := r.env.meanings().DeclaredNulls()[f.Name]
 		_, optional := r.versions.optional(f.Name)
 		signed := p.SignedQty && f.Name == r.versions.Current(side)
-		if p.same(f.Name) && !f.Kind.IsID() && !empty && !optional && !signed && !r.in.hasFolder(f.Name) {
+		if p.same(f.Name) && !f.Kind.IsID() && !empty && !hasNull && !optional && !signed && !r.in.hasFolder(f.Name) {
 			fields = append(fields, f.Name)
 		}
 	}

@@ -11,6 +11,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"example.com/ledger/dictionary"
 	"example.com/ledger/internal/disk"
@@ -96,6 +97,11 @@ type Records struct {
 	reader columns.Reader
 	texts  *dictionary.Dictionary // may read its entries on demand
 
+	schema      *schema.Schema
+	ownNulls    map[string]int64 // of RecordOptions.Nulls
+	meanings    *schema.Meanings // that the other nulls are from
+	nextRefresh time.Time
+
 	workers int
 	helpers []*Records // for the workers after the first
 	checked uint64     // 1 + the first record of the last segment that checkColumns has seen
@@ -131,25 +137,53 @@ func NewRecords(s *schema.Schema, o RecordOptions) (_ *Records, err error) {
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrNulls, err)
 	}
-	if !o.Raw {
-		nulls = WithDeclaredNulls(nulls, roles.Resolve(o.Versions, s, nil, nil).DeclaredNulls())
-	}
-	r := &Records{symbol: -1, raw: o.Raw, workers: o.Workers}
+	r := &Records{schema: s, ownNulls: nulls, symbol: -1, raw: o.Raw, workers: o.Workers}
 	if field, ok := s.Index(dictionary.SymbolField); ok {
 		r.symbol = field
 	}
 	for _, column := range chosen {
 		c := cell{Column: column, unsigned: column.Number == ColumnSeq || column.Field.Kind == schema.U64}
 		head := c.head(o.Raw)
-		if null, ok := nulls[c.Field.Name]; ok && c.Number >= 0 {
-			c.null, head.Null = &null, true
-		}
 		if head.Kind == listing.Time {
 			c.clock = units.NewClock(s.Unit())
 		}
 		r.cells, r.heads = append(r.cells, c), append(r.heads, head)
 	}
+	r.setNulls(o.Versions)
 	return r, nil
+}
+
+// setNulls takes the nulls of a history, which may be nil. It changes the slice that Head returned.
+func (r *Records) setNulls(h *schema.History) {
+	nulls := r.ownNulls
+	if !r.raw {
+		nulls = WithDeclaredNulls(nulls, roles.Resolve(h, r.schema, nil, nil).DeclaredNulls())
+	}
+	r.meanings, r.helpers = h.Meanings(), nil
+	for i := range r.cells {
+		c := &r.cells[i]
+		c.null = nil
+		if null, ok := nulls[c.Field.Name]; ok && c.Number >= 0 {
+			c.null, r.heads[i].Null = &null, true
+		}
+	}
+}
+
+// Refresh lets a printer that follows a stream use the nulls that an alter has stated, and reports whether the
+// meanings are new. load may ask a server, so it gets at most a twentieth of the time.
+func (r *Records) Refresh(load func() *schema.History) bool {
+	const share = 20
+	began := time.Now()
+	if r.raw || began.Before(r.nextRefresh) {
+		return false
+	}
+	h := load()
+	r.nextRefresh = began.Add(share * time.Since(began))
+	isNew := !h.Meanings().Equal(r.meanings)
+	if isNew {
+		r.setNulls(h)
+	}
+	return isNew
 }
 
 // SetWorkers changes RecordOptions.Workers.

@@ -3,8 +3,10 @@ package records
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
+	"example.com/ledger/internal/roles"
 	"example.com/ledger/internal/text/values"
 	"example.com/ledger/schema"
 	"example.com/ledger/shapes"
@@ -28,6 +30,8 @@ type binder struct {
 	blank    []byte // a record with the default of each field
 	optional uint64 // a bit for each field that input may omit
 
+	stated []*roles.Codes // by column; nil unless noteUnlisted watches it
+
 	// Of the record at hand.
 	seen   uint64
 	origin values.Origin
@@ -48,6 +52,14 @@ func newBinder(s *schema.Schema, o Options) *binder {
 		b.o.Texts = nil
 	}
 	b.blank, b.optional = DefaultRecord(s, o.Versions)
+	b.stated = make([]*roles.Codes, len(b.fields))
+	if o.Note != nil && o.Versions.Meanings() != nil {
+		for _, m := range s.Members() {
+			if codes, _ := roles.Resolve(o.Versions, s, nil, nil).CodesOf(m.Name); codes.IsStated {
+				b.stated[m.Index] = &codes
+			}
+		}
+	}
 	b.convert, b.invalid = newConverter(s, b.o)
 	return b
 }
@@ -155,6 +167,7 @@ func (b *binder) setFrom(rec []byte, column int, text string, from values.Origin
 	if err := b.s.PutBits(rec, column, v); err != nil {
 		return err
 	}
+	b.noteUnlisted(rec, column, text)
 	return b.mark(1<<column, f.Name)
 }
 
@@ -170,7 +183,31 @@ func (b *binder) setID(rec []byte, column int, text string) error {
 	if err := values.ParseID(f, rec[b.s.Offset(column):][:f.Kind.Size()], text, from); err != nil {
 		return err
 	}
+	b.noteUnlisted(rec, column, text)
 	return b.mark(1<<column, f.Name)
+}
+
+// noteUnlisted warns of the first value of a field that the stream's statement lacks. rec has it.
+func (b *binder) noteUnlisted(rec []byte, column int, text string) {
+	c := b.stated[column]
+	if c == nil || text == "" {
+		return
+	}
+	if _, isListed := c.Words()[text]; isListed {
+		return
+	}
+	key := c.KeyIn(rec)
+	null, hasNull := b.convert.nulls[c.Field.Name]
+	code, isWord := c.Lookup(text)
+	switch {
+	case isWord && (!c.AreStrings || text == c.Word(code)), hasNull && key == null:
+	case c.IsStandard && b.hasStrings(column): // the codes were assumed before the field got its strings
+	case !b.hasStrings(column) && slices.ContainsFunc(c.Values, func(v roles.Value) bool { return v.Key == key }):
+	default:
+		b.stated[column] = nil
+		b.o.Note(fmt.Sprintf("the stream states no word for the %s %.40q, so queries leave its records out; %s",
+			roles.Word(c.Role), text, c.Remedy(text)))
+	}
 }
 
 func (b *binder) mark(bit uint64, name string) error {

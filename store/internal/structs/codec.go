@@ -56,6 +56,7 @@ type column struct {
 	factor    int64            // 10 to the power of decimals
 	optional  bool             // a value may be absent: see optional.go
 	nullBits  int64            // what is stored for an absent one
+	hidesNull bool             // it is not optional, but the stream may have nullBits: see decodeBesideNulls
 	spellings map[int64]string // by code, for a side or kind whose type takes words: see spellingsOf
 }
 
@@ -95,8 +96,8 @@ func (s *Struct) Codec(version *schema.Schema, stream Stream, stamped bool) *Cod
 		}
 		c.Field, c.at, c.size = m.Field, m.Offset, m.Kind.Size()
 		c.prepare(version.Unit())
-		if c.spellings != nil && stream != nil {
-			c.useOwnCodes(roles.Resolve(stream.Versions(), version, nil, nil))
+		if stream != nil {
+			c.useMeanings(roles.Resolve(stream.Versions(), version, nil, nil))
 		}
 		isMove := c.form == verbatim && !c.optional
 		same = same && isMove && int(c.offset) == c.at
@@ -128,9 +129,23 @@ func (c *column) prepare(unit schema.Unit) {
 		c.form = counted
 	}
 	c.optional = c.isOptional(c.form)
-	c.nullBits, _ = c.nullValue() // stored has checked it
+	c.nullBits, _ = c.nullValue(nil) // stored has checked it
 	c.spellings = c.spellingsOf()
 	c.usual = usualOf(c, unit)
+}
+
+// useMeanings adapts a prepared column to what the stream states.
+func (c *column) useMeanings(r roles.Resolver) {
+	if c.spellings != nil {
+		c.useOwnCodes(r)
+	}
+	c.nullBits, _ = c.nullValue(r.History)
+	declared, isDeclared := r.DeclaredNulls()[c.Name]
+	if c.null == "" && isDeclared && !c.optional {
+		c.nullBits = declared
+	}
+	isNumber := (c.form == floating || c.form == decimal) && !c.holdsTime()
+	c.hidesNull = isNumber && !c.optional && (isDeclared || c.null != "")
 }
 
 // addMoves plans the copy of a column. An ID takes several words.
@@ -221,6 +236,8 @@ func (c *Codec) Decode(to Values, b *Block) error {
 		decode := (*Codec).decode
 		if column.optional {
 			decode = (*Codec).decodeOptional
+		} else if column.hidesNull {
+			decode = (*Codec).decodeBesideNulls
 		}
 		failed, err := decode(c, column, to.shifted(column.offset), from)
 		if err != nil {

@@ -163,6 +163,9 @@ func (c *Codec) encodeValue(column *column, stored []byte, value unsafe.Pointer,
 		return err
 	case text == "" && column.optional:
 		return errEmpty
+	case text == "" && column.hidesNull && !texts.methods:
+		putInteger(stored, column.nullBits)
+		return nil
 	case column.form == dictText:
 		return column.encodeString(stored, text, unknown)
 	case column.form == idText:

@@ -56,6 +56,10 @@ func (c *column) putFloat(stored []byte, value unsafe.Pointer) error {
 
 // putPrinted stores any float of 32 or 64 bits through its digits.
 func (c *column) putPrinted(stored []byte, f float64, bits int) error {
+	if math.IsNaN(f) && c.hidesNull {
+		putInteger(stored, c.nullBits)
+		return nil
+	}
 	if math.IsNaN(f) || math.IsInf(f, 0) {
 		return fmt.Errorf("%w: %v is not a number that a record can hold", schema.ErrRange, f)
 	}

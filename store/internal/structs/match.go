@@ -215,8 +215,8 @@ func (c *column) difference(name string, version *schema.Schema, chosen bool) st
 		want.Scale = m.Scale
 	}
 	if !ok {
-		return fmt.Sprintf("the stream has no field for %s: run ledgerctl alter %s --add %v%s",
-			c.label, name, want, c.hint)
+		return fmt.Sprintf("the stream has no field for %s: run ledgerctl alter %s --add %v%s%s",
+			c.label, name, want, c.absentBefore(), c.hint)
 	}
 	if want == m.Field {
 		return ""
@@ -226,6 +226,15 @@ func (c *column) difference(name string, version *schema.Schema, chosen bool) st
 		remedy = fmt.Sprintf("run ledgerctl alter %s --change %v", name, want)
 	}
 	return fmt.Sprintf("%s is %v, and the stream has %v: %s", c.label, want, m.Field, remedy)
+}
+
+// absentBefore returns what makes an added field absent in the earlier records, if its tag has a null.
+func (c *column) absentBefore() string {
+	null, err := c.nullValue(nil)
+	if c.null == "" || c.holdsTime() || err != nil {
+		return ""
+	}
+	return fmt.Sprintf("=%s --null %s=%s", c.AppendValue(nil, null), c.Name, c.null)
 }
 
 // lacks describes a field of the stream that the struct does not have.

@@ -63,7 +63,7 @@ func (s *Struct) meanings(h *schema.History, version *schema.Schema) (tagged, fo
 			tagged.Roles[c.role] = c.Name
 		}
 		if c.null != "" && !c.holdsTime() {
-			tagged.Null[c.Name], err = c.nullValue()
+			tagged.Null[c.Name], err = c.nullValue(h)
 		}
 		if err != nil {
 			return nil, nil, c.invalid("null=%s: %v", c.null, err)
@@ -111,6 +111,9 @@ func (s *Struct) CheckMeanings(location string, h *schema.History, version *sche
 		}
 		remedy := fmt.Sprintf("ledgerctl alter %s %s", location, roles.Spell(h.WithMeanings(differing)))
 		switch {
+		case want == tagged && hasOtherNull(differing, h.Meanings()): // an alter would turn the absent values into numbers
+			errs = append(errs, fmt.Errorf("%w: the tags of %v contradict what the stream states, %s; "+
+				"give the tags the stream's nulls, which its records have", stream.ErrSchemaMismatch, s.typ, roles.Spell(h)))
 		case contradicts && want == tagged:
 			errs = append(errs, fmt.Errorf("%w: the tags of %v contradict what the stream states, %s; "+
 				"if the tags are right for all its records, run %s", stream.ErrSchemaMismatch, s.typ, roles.Spell(h), remedy))
@@ -144,6 +147,11 @@ func difference(want, has *schema.Meanings) (differing *schema.Meanings, contrad
 		contradicts = contradicts || inWords
 	}
 	return differing, contradicts
+}
+
+func hasOtherNull(want, has *schema.Meanings) bool {
+	_, contradicts := differingEntries(want.Null, has.Clone().Null)
+	return contradicts
 }
 
 func differingEntries[V comparable](want, has map[string]V) (differing map[string]V, contradicts bool) {

@@ -3,6 +3,7 @@ package structs
 import (
 	"errors"
 	"fmt"
+	"math"
 	"reflect"
 	"slices"
 	"time"
@@ -142,4 +143,31 @@ func (c *Codec) decodeOptional(column *column, to, from Values) (int, error) {
 		}
 	}
 	return 0, nil
+}
+
+// decodeBesideNulls is decode for a float or a decimal that has no wrapper. A null is NaN or the empty text. A null of
+// 0 is the zero of any other type, which cannot hold another one.
+func (c *Codec) decodeBesideNulls(column *column, to, from Values) (int, error) {
+	if failed, err := c.decode(column, to, from); err != nil {
+		return failed, err
+	}
+	for i := range from.n {
+		if !column.isAbsent(from.bytes(i, column.size)) {
+			continue
+		}
+		switch value := reflect.NewAt(column.typ, to.at(i)).Elem(); {
+		case column.form == decimal && !column.texts.methods:
+			value.SetZero()
+		case column.nullBits == 0:
+		case column.form == floating:
+			value.SetFloat(math.NaN())
+		default:
+			return i, errNull(string(column.AppendValue(nil, column.nullBits)))
+		}
+	}
+	return 0, nil
+}
+
+func errNull(null string) error {
+	return fmt.Errorf("%w: the value is null, so the field must be a pointer with the tag null=%s", schema.ErrRange, null)
 }

@@ -85,7 +85,7 @@ func (f field) checkOptions(form form) error {
 		return f.invalid("an optional number needs the value to store if it is absent, such as null=%s",
 			suggestedNull(f.Kind))
 	}
-	if _, err := f.nullValue(); err != nil {
+	if _, err := f.nullValue(nil); err != nil {
 		return f.invalid("null=%s: %v", f.null, err)
 	}
 	_, err := f.statedWords(form)
@@ -100,12 +100,12 @@ func suggestedNull(kind schema.Kind) string {
 	return strconv.FormatUint(^uint64(0)>>(64-8*kind.Size()), 10)
 }
 
-// nullValue returns what is stored for an absent value.
-func (f field) nullValue() (int64, error) {
+// nullValue returns what is stored for an absent value, in a stream with the history h, which may be nil.
+func (f field) nullValue(h *schema.History) (int64, error) {
 	if f.null == "" {
 		return 0, nil
 	}
-	return roles.ParseNull(f.Field, f.null)
+	return roles.ParseNull(h, f.Field, f.null)
 }
 
 // statedWords returns the words of the tag, by value in the form of schema.Meanings.

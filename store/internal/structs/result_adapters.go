@@ -35,8 +35,13 @@ func (r *results) setAdapted(f *field, at unsafe.Pointer, c report.Column, cell 
 		if f.null == "" || !isNumber || stored.isOptional(form) {
 			return nil
 		}
-		null, _ := stored.nullValue()
+		null, _ := stored.nullValue(nil)
 		cell = string(stored.AppendValue(nil, null))
+		if null != 0 && form == floating {
+			cell = "NaN"
+		} else if null != 0 && form == decimal {
+			return errNull(cell)
+		}
 	}
 	if f.unit != 0 && inner.typ != timeType {
 		t, err := r.parseTime(c, cell)

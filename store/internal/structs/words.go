@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"strings"
 
+	"example.com/ledger/internal/format/sideword"
 	"example.com/ledger/internal/roles"
 	"example.com/ledger/schema"
 	"example.com/ledger/shapes"
@@ -91,7 +92,7 @@ func (c *column) spellingsOf() map[int64]string {
 	for _, n := range slices.Concat(smallValues, letters) {
 		candidates = append(candidates, nameOf(c.typ, n))
 	}
-	for _, name := range slices.Concat(names, []string{"b", "s", "bid", "ask", "bot", "sld", "bought", "sold"}) {
+	for _, name := range slices.Concat(names, sideword.Buy, sideword.Sell) {
 		if name != "" {
 			candidates = append(candidates, name, strings.ToUpper(name), strings.ToUpper(name[:1])+name[1:])
 		}

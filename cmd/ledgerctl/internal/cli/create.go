@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -151,6 +152,12 @@ func (a *app) create(ctx context.Context, dir string, f *createFlags) error {
 	if err != nil {
 		return err
 	}
+	for _, field := range f.strings {
+		withWord := regexp.MustCompile(`\b` + regexp.QuoteMeta(field) + `\s*(==|!=|in\s*\[)\s*["']?[A-Za-z]`)
+		if withWord.MatchString(compaction.Tombstone) {
+			return usagef("--tombstone cannot use the strings of %s, whose codes depend on the stream's dictionary", field)
+		}
+	}
 	if f.capacity < 1 {
 		return usagef("--capacity must be at least 1")
 	}
@@ -291,10 +298,7 @@ func (a *app) newVersions(ctx context.Context, f *createFlags) (_ *schema.Histor
 		return schema.NewHistory(s), nil
 	}
 	err = a.withStream(ctx, f.like, func(like *store.Stream) error {
-		meanings = roles.Rename(like.Versions(), func(field string) string {
-			m, _ := like.Versions().Member(like.Schema(), field)
-			return m.Name
-		})
+		meanings = roles.Exported(like.Versions(), like.Schema())
 		if s = like.Schema(); !a.signing.given && hasEvidence(ctx, like) {
 			a.note("ledgerctl: the tamper evidence of %s is not copied; ledgerctl evidence init enables it", f.like)
 		}

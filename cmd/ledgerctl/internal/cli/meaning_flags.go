@@ -14,7 +14,8 @@ import (
 const meaningsHelp = `--role, --values, --null and --holds state how every query reads the fields.
 They change no record. The words of --values are buy, sell and none for a side;
 open, filled, cancelled, rejected and expired for a status; and kinds such as
-new, execute and cancel. Older releases refuse a stream that they would misread.
+new, execute and cancel. Release 8 and its clients permanently refuse a stream
+that they would misread.
 See docs/meanings.md.`
 
 // meaningFlags are the flags of create and alter that state meanings.
@@ -134,6 +135,6 @@ func setNull(h *schema.History, m *schema.Meanings, text string) (field string, 
 		delete(m.Null, field)
 		return field, nil
 	}
-	m.Null[field], err = roles.ParseNull(member.Field, strings.TrimSpace(value))
+	m.Null[field], err = roles.ParseNull(h, member.Field, strings.TrimSpace(value))
 	return field, err
 }

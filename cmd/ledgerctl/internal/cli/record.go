@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"runtime"
 	"slices"
 	"strconv"
@@ -13,6 +14,7 @@ import (
 	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/listing"
 	"example.com/ledger/internal/text/printing"
+	"example.com/ledger/schema"
 	"example.com/ledger/store"
 	"example.com/ledger/stream"
 )
@@ -37,6 +39,7 @@ type recordPrinter struct {
 	listing.Writer
 	printer *printing.Records
 	stream  *store.Stream
+	words   map[string]map[string]string // by column: see codeNamesIn
 }
 
 // newPrinter returns a listing of records. Call loadDictionary once the records are known to exist.
@@ -50,8 +53,36 @@ func (a *app) newPrinter(f *recordFlags, s *store.Stream) (*recordPrinter, error
 	if err != nil {
 		return nil, &usageError{err}
 	}
-	f.names = codeNamesIn(s.Versions(), s.Schema())
-	return &recordPrinter{a.listing(&f.listFlags, p.Head()), p, s}, nil
+	printer := &recordPrinter{printer: p, stream: s, words: map[string]map[string]string{}}
+	printer.setWords()
+	f.names = func(column string) map[string]string { return printer.words[column] }
+	printer.Writer = a.listing(&f.listFlags, p.Head())
+	return printer, nil
+}
+
+// setWords fills the maps that the listing has got.
+func (p *recordPrinter) setWords() {
+	names := codeNamesIn(p.stream.Versions(), p.stream.Schema())
+	for _, column := range p.printer.Head() {
+		words := names(column.Name)
+		if p.words[column.Name] == nil {
+			p.words[column.Name] = maps.Clone(words)
+			continue
+		}
+		clear(p.words[column.Name])
+		maps.Copy(p.words[column.Name], words)
+	}
+}
+
+// refresh takes up the meanings that an alter has stated while the printer follows the stream.
+func (p *recordPrinter) refresh(ctx context.Context) {
+	isNew := p.printer.Refresh(func() *schema.History {
+		_, _ = p.stream.Describe(ctx) // the scan reports a stream that has failed
+		return p.stream.Versions()
+	})
+	if isNew {
+		p.setWords()
+	}
 }
 
 func (p *recordPrinter) loadDictionary(ctx context.Context) error {
@@ -78,6 +109,9 @@ func (a *app) printRecords(ctx context.Context, s *store.Stream, r store.ScanReq
 			if loaded, err = true, p.loadDictionary(ctx); err != nil && ctx.Err() == nil {
 				return err
 			}
+		}
+		if err == nil && r.Follow && records.Len() > 0 {
+			p.refresh(ctx)
 		}
 		if err == nil && records.Len() > 0 {
 			err = p.print(records)

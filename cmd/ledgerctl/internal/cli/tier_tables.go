@@ -72,6 +72,10 @@ func (a *app) noteTables(label string, r tables.StreamResult) {
 	for _, gap := range r.Gaps {
 		a.warnTier("%sthe tables lack records %s: %s", label, seqRange(uint64(gap.From), uint64(gap.To)), gap.Reason)
 	}
+	for _, field := range r.NullsAsNumbers {
+		a.warnTier("%sthe older files have the null of %s as a number; use nullif on it, or pass --newest-schema after "+
+			"the next schema change", label, field)
+	}
 	a.note("%swrote %s, %s; they have the records below %d", label, plural(uint64(r.Files), "file"),
 		units.FormatSize(r.Bytes), r.End)
 	if r.Waiting > 0 {

@@ -71,6 +71,15 @@ func (a *app) alterSchema(ctx context.Context, s *store.Stream, location string,
 	if c.Meanings != nil {
 		a.note("altered %s: meanings: %s", location, cmp.Or(roles.Spell(versionsOf(now)), "none"))
 	}
+	if now.Meanings.IsRequired() && !statedBefore.Required {
+		a.note("this step is permanent: release 8 and its clients refuse the stream, even if you withdraw the statement")
+	}
+	for field, null := range statedBefore.Null {
+		if own, ok := now.Meanings.Clone().Null[field]; ok && own != null {
+			m, _ := s.Versions().Member(s.Versions().Newest().Stored, field)
+			a.note("records that have the earlier null of %s now count with the number %s", m.Name, m.AppendValue(nil, null))
+		}
+	}
 	if now.Meanings.IsRequired() && !maps.EqualFunc(statedBefore.Values, now.Meanings.Values, maps.Equal) {
 		a.note("restart any running writer that appends words such as buy: it still stores the earlier values")
 	}
