@@ -24,6 +24,7 @@ import (
 
 	"example.com/ledger/internal/access"
 	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/format/contents"
 	"example.com/ledger/internal/format/journal"
 	"example.com/ledger/internal/format/streamdir"
 	"example.com/ledger/internal/metafile"
@@ -197,7 +198,7 @@ func tiered(d metafile.Drop) bool { return strings.HasPrefix(d.Reason, metafile.
 
 // makeDir makes the destination; its parent must be there.
 func makeDir(fsys disk.FS, dir string) error {
-	if err := stream.Internal(access.Key{}).CheckRestored(fsys, dir); err != nil {
+	if err := contents.CheckWritable(fsys, dir); err != nil {
 		return err
 	}
 	if err := fsys.Mkdir(dir); err != nil && !errors.Is(err, fs.ErrExist) {

@@ -26,6 +26,7 @@ import (
 
 	"example.com/ledger/internal/access"
 	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/format/contents"
 	"example.com/ledger/internal/metafile"
 	"example.com/ledger/schema"
 	"example.com/ledger/stream"
@@ -131,7 +132,7 @@ func createClosed(dir string, o Options) error {
 		return err
 	}
 	// Each partition checks this too, but only once the set has its settings.
-	if err := stream.Internal(access.Key{}).CheckRestored(disk.OS(), dir); err != nil {
+	if err := contents.CheckWritable(disk.OS(), dir); err != nil {
 		return fmt.Errorf("ledger: create %s: %w", dir, err)
 	}
 	if err := makeDir(dir); err != nil {

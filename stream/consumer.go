@@ -131,7 +131,8 @@ func (c *Consumer) Position() Position {
 func positionOf(m metafile.Consumer) Position {
 	id, _ := metafile.ParseID(m.ID) // it was formatted from one
 	lost := max(m.RewoundFrom, m.Position) - m.Position
-	return Position{Stream: id, Lineage: metafile.Mark(m.Lineage, lost), Seq: Seq(m.Position)}.withHorizon(Seq(m.Horizon))
+	p := Position{Stream: id, Lineage: metafile.Mark(m.Lineage, lost), Seq: Seq(m.Position)}
+	return p.withHorizon(Seq(m.Horizon))
 }
 
 // Held is the number of records that retention keeps for the consumer at most; 0

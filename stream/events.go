@@ -16,7 +16,7 @@ const (
 	EventPoisoned   EventKind = "poisoned"    // a write or sync failed: no more appends until it is opened again
 	EventWriteStall EventKind = "write_stall" // a segment could not be sealed, or an append had to wait for one
 	EventLowDisk    EventKind = "low_disk"    // there is room for less than four more segments: Bytes
-	EventRewound    EventKind = "rewound"     // a consumer has committed the lost records [From, To), and continues at From
+	EventRewound    EventKind = "rewound"     // a consumer has committed the lost records [From, To)
 	EventHeld       EventKind = "held"        // retention kept what a consumer has not read: from From on
 	EventUnread     EventKind = "unread"      // retention dropped what a consumer had not read
 	EventLeaked     EventKind = "leaked"      // a snapshot was collected that nobody had closed; what it held is given back

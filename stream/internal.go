@@ -45,10 +45,6 @@ func (internalAPI) RemoveReplica(fsys disk.FS, dir string) error {
 	return removeOn(fsys, dir, true)
 }
 
-func (internalAPI) CheckRestored(fsys disk.FS, dir string) error {
-	return checkRestored(fsys, dir)
-}
-
 func (internalAPI) MakeDirs(fsys disk.FS, dir string) error {
 	return makeDirs(fsys, dir)
 }

@@ -31,7 +31,7 @@ func createOn(fsys disk.FS, dir string, o Options) (*Stream, error) {
 	if err := o.validate(); err != nil {
 		return nil, err
 	}
-	if err := checkRestored(fsys, dir); err != nil {
+	if err := backupcontents.CheckWritable(fsys, dir); err != nil {
 		return nil, fmt.Errorf("ledger: create %s: %w", dir, err)
 	}
 	if err := makeDirs(fsys, filepath.Clean(dir)); err != nil {
@@ -54,19 +54,6 @@ func createOn(fsys disk.FS, dir string, o Options) (*Stream, error) {
 		RoomWait: o.RoomWait, Logger: o.Logger,
 		OnEvent: o.OnEvent, OnSync: o.OnSync, Now: o.Now, Control: o.Control, Tier: o.Tier,
 		Evidence: o.Evidence, replica: o.replica != nil})
-}
-
-// checkRestored refuses a writer in a store whose restore is unfinished. It would start on a part of the streams, and
-// keep the restore from replacing the one that it has opened. The restore's own streams lie deeper, and pass.
-func checkRestored(fsys disk.FS, dir string) error {
-	if !disk.IsOS(fsys) {
-		return nil
-	}
-	store := filepath.Join(dir, "..")
-	if _, err := fsys.Stat(filepath.Join(store, metafile.PartitionsFile)); err == nil {
-		store = filepath.Join(store, "..")
-	}
-	return backupcontents.CheckRestored(store)
 }
 
 // makeDirs makes dir and its parents, each on disk in its own parent.
@@ -186,7 +173,7 @@ func Open(dir string, o OpenOptions) (*Stream, error) { return openOn(disk.OS(),
 
 // openOn is Open on another disk, for the tests of this module.
 func openOn(fsys disk.FS, dir string, o OpenOptions) (*Stream, error) {
-	if err := checkRestored(fsys, dir); err != nil {
+	if err := backupcontents.CheckWritable(fsys, dir); err != nil {
 		return nil, fmt.Errorf("ledger: open %s: %w", dir, err)
 	}
 	lock, err := disk.LockStream(fsys, dir)

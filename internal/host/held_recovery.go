@@ -41,7 +41,8 @@ func (d *held) warnOfUnread() {
 			continue
 		}
 		text := fmt.Sprintf("%s has kept the records [%d, %d) of an earlier writer, which this program has not read; "+
-			"read them now, or open the stream with OpenOptions.Write before reading it", l.info.Dir, unread.From, unread.To)
+			"read them now, or open the stream with OpenOptions.Write before reading it",
+			l.info.Dir, unread.From, unread.To)
 		if d.backend.HasOnNote() {
 			d.backend.Warn(text)
 		} else {

@@ -38,7 +38,7 @@ var powerSeeds = flag.Int("seeds", 0, "run TestHoldersAfterPowerCuts with so man
 // the stream's. It is told of no rewind unless values were lost.
 func TestHoldersAfterPowerCuts(t *testing.T) {
 	needMarks(t)
-	seeds := longtest.Pick(6, 30, 600)
+	seeds := longtest.Pick(8, 30, 600)
 	if *powerSeeds > 0 {
 		seeds = *powerSeeds
 	}
@@ -330,7 +330,8 @@ func (h *history) upload() {
 		uploaded := content{values: values{}}
 		if max(end, report.End) > 0 {
 			restored := filepath.Join(h.t.TempDir(), "restored")
-			_, err := tier.Restore(ctx, archive, metafile.FormatID(must(stream.ReadInfo(dir)).ID), restored, tier.Options{})
+			id := metafile.FormatID(must(stream.ReadInfo(dir)).ID)
+			_, err := tier.Restore(ctx, archive, id, restored, tier.Options{})
 			check(h.t, err)
 			uploaded = readContent(h.t, disk.OS(), restored)
 		}
