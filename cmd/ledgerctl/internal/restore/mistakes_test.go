@@ -29,7 +29,7 @@ import (
 // be restored, or come back by the advice of a message. Nothing that was removed may return in silence.
 func TestMistakes(t *testing.T) {
 	t.Parallel()
-	seeds := longtest.Pick(1, 2, 100)
+	seeds := longtest.Pick(1, 3, 100)
 	if *drillSeeds > 0 {
 		seeds = *drillSeeds
 	}
@@ -302,7 +302,7 @@ func (o *operator) compare(backup string) {
 	got := o.restore(sources)
 	o.compareRemovals(got, false)
 	for _, j := range o.all {
-		reached := got.times[j.id]
+		reached, said := got.times[j.id], got.said
 		// Only a stream that was lost without a record can leave the name in doubt.
 		inDoubt := slices.ContainsFunc(o.all, func(x *journalled) bool {
 			return x != j && x.name == j.name && len(x.saved) > 0 && !x.inBackup && !x.inBucket
@@ -313,16 +313,17 @@ func (o *operator) compare(backup string) {
 		}
 		if len(reached) == 0 && strings.Contains(got.said, j.id) {
 			sources.Streams = []string{j.id}
-			reached = o.restore(sources).times[j.id]
+			byID := o.restore(sources)
+			reached, said = byID.times[j.id], said+byID.said
 		}
-		for _, found := range historyAdvice.FindAllStringSubmatch(got.said, -1) {
+		for _, found := range historyAdvice.FindAllStringSubmatch(said, -1) {
 			if strings.Contains(found[1], j.id) {
 				reached = append(reached, o.restore(Options{Backups: found[1:], OnlyListed: true}).times[j.id]...)
 			}
 		}
 		for _, time := range j.saved {
 			if !slices.Contains(reached, time) {
-				o.t.Fatalf("the record %d of %s %s is neither restored nor named: %s", time, j.name, j.id, got.said)
+				o.t.Fatalf("the record %d of %s %s is neither restored nor named: %s", time, j.name, j.id, said)
 			}
 		}
 	}

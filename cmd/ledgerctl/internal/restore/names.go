@@ -65,6 +65,7 @@ func (p *Plan) applyRemoval(it *item) {
 	for _, b := range p.backups {
 		note(b.Removed[it.id], b.dir)
 	}
+	inBackup := at
 	for _, a := range p.archives {
 		note(a.removals[it.id].At, a.place.URL)
 		for _, c := range it.copies() {
@@ -75,7 +76,8 @@ func (p *Plan) applyRemoval(it *item) {
 		return
 	}
 	record := fmt.Sprintf("%s records its removal at %s", source, at.UTC().Format(time.RFC3339))
-	if it.overtaken || it.seen.After(at) || it.uploaded.After(at) {
+	overtaken := it.overtaken && at.After(inBackup) // a backup may know of a second removal
+	if overtaken || it.seen.After(at) || it.uploaded.After(at) {
 		it.reason = record + ", but it was backed up or uploaded later"
 		return
 	}

@@ -65,12 +65,12 @@ func NewPlan(ctx context.Context, o Options) (*Plan, error) {
 		return nil, err
 	}
 	p.noteDoubts()
-	p.warnOfHistories()
 	for _, it := range p.with(Restore) {
 		if err := p.prepare(it); err != nil {
 			return nil, err
 		}
 	}
+	p.warnOfHistories()
 	return p, nil
 }
 
@@ -140,6 +140,21 @@ func (p *Plan) itemFor(id, name, backup string) *item {
 	return it
 }
 
+// setHistoriesApart takes the copies out of a part that their own backup has superseded: the stream lost its name, came
+// back from an earlier state, and was backed up again.
+func (p *Plan) setHistoriesApart(x *part) {
+	all := slices.Clone(x.copies)
+	x.copies = slices.DeleteFunc(x.copies, func(c *saved) bool {
+		superseded := slices.ContainsFunc(all, func(next *saved) bool {
+			return next.source == c.source && next.writtenAfter(c) && c.forkFrom(next) < c.end
+		})
+		if superseded {
+			p.histories = append(p.histories, c.wholeDir())
+		}
+		return superseded
+	})
+}
+
 // warnOfHistories names the records that were lost before the last backup. They fit into no restored stream.
 func (p *Plan) warnOfHistories() {
 	for _, dir := range p.histories {
@@ -158,6 +173,9 @@ func (p *Plan) prepare(it *item) error {
 		it.action = Missing
 		it.problem("%s is not restored: the store had it, but no source has a copy that can be read", it.name)
 		return nil
+	}
+	for _, x := range it.parts {
+		p.setHistoriesApart(x)
 	}
 	if err := it.order(); err != nil {
 		it.action = Ambiguous

@@ -150,6 +150,23 @@ func (c *saved) forkFrom(newer *saved) uint64 {
 	return min(c.end, contents.Fork(c.drops.Lineages, newer.drops.Lineages))
 }
 
+// writtenAfter reports whether a backup has written the copy after another one, which it has moved to its older ones.
+// Those folders are ID, ID.2, ID.3 and so on.
+func (c *saved) writtenAfter(other *saved) bool {
+	if !c.older {
+		return other.older
+	}
+	return other.older && cmp.Or(cmp.Compare(len(c.dir), len(other.dir)), strings.Compare(c.dir, other.dir)) > 0
+}
+
+// wholeDir returns the directory of an older copy's stream or set.
+func (c *saved) wholeDir() string {
+	if parent := filepath.Dir(c.dir); filepath.Base(filepath.Dir(parent)) != contents.Older {
+		return parent
+	}
+	return c.dir
+}
+
 // continues reports whether the copy's history began from an earlier one's, as after a restore or a power loss.
 func (c *saved) continues(earlier *saved) bool {
 	own, theirs := c.lineage().ID, earlier.lineage().ID

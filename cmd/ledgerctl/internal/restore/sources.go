@@ -256,7 +256,7 @@ func (p *Plan) addUploaded(ctx context.Context, a *archive, s tier.StreamInfo) e
 		it.seen = later(it.seen, found.At)
 		delete(a.removals, s.ID)
 	case removal.Overtaken(found):
-		it.overtaken = true
+		it.overtaken, it.uploaded = true, later(it.uploaded, found.At)
 	}
 	if found.Damaged {
 		it.problem("%w: %s has lost objects of %s, so its newest records or state may be missing", tier.ErrCorrupt,
