@@ -331,7 +331,8 @@ func (r *bookReplay) add(rows *Rows) error {
 		if uint64(kind[i]) > math.MaxUint8 || flags[i]&amendmentBits != 0 && rec.kind == shapes.Execute {
 			rec.kind = 0
 		}
-		if len(r.unpriced) > 0 && r.unpriced[i] {
+		rec.unpriced = len(r.unpriced) > 0 && r.unpriced[i]
+		if rec.unpriced {
 			rec.takeAnyPrice()
 		}
 		s.stream, s.seq, s.time, r.latest = rows.Stream(i), rows.Seq(i), ts[i], max(r.latest, ts[i])
@@ -344,12 +345,12 @@ func (r *bookReplay) add(rows *Rows) error {
 	return nil
 }
 
-// takeAnyPrice adapts a record whose price is null. Its order rests at no level.
+// takeAnyPrice adapts a record whose price is null. A new order then rests at no level.
 func (o *orderRecord) takeAnyPrice() {
 	isTop := o.id == shapes.TopBid || o.id == shapes.TopAsk
 	switch {
-	case o.kind == shapes.Replace, o.kind == shapes.Limit && isTop:
-		o.kind, o.id = shapes.Cancel, cmp.Or(o.prior, o.id)
+	case o.kind == shapes.Limit && isTop:
+		o.kind = shapes.Cancel
 	case o.kind == shapes.Limit, o.kind == shapes.IOC:
 		o.kind = shapes.Market
 	case o.kind == shapes.PostOnly:

@@ -48,6 +48,7 @@ func (r restingOrder) side() shapes.Side { return shapes.Side(r.stamp & 1) }
 type orderRecord struct {
 	kind      shapes.Kind
 	side      shapes.Side
+	unpriced  bool // a Replace keeps the order's price
 	id, prior uint64
 	px, qty   int64
 }
@@ -159,6 +160,9 @@ func (b *orderBook) apply(o *orderRecord) {
 	case shapes.Replace:
 		id := cmp.Or(o.prior, o.id)
 		if i := b.find(id); i >= 0 {
+			if o.unpriced {
+				o.px = b.orders.slots[i].value.px
+			}
 			b.reduce(i, math.MaxInt64)
 			keepsID := id == o.id && o.qty > 0
 			if b.match && !keepsID {

@@ -254,7 +254,7 @@ func FuzzBookCheckpoint(f *testing.F) {
 				if err := s.reserve(); err != nil {
 					t.Fatal(err)
 				}
-				s.apply(&orderRecord{o.Kind, o.Side, o.Order, o.Prior, o.Px, o.Qty})
+				s.apply(&orderRecord{o.Kind, o.Side, false, o.Order, o.Prior, o.Px, o.Qty})
 				s.requote()
 			}
 			s.unknown = 0

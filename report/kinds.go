@@ -124,8 +124,8 @@ func (x *execution) hasUnfilledOrders(ctx context.Context, where *query.Filter) 
 		return false
 	}
 	isEntry := query.And(withCode(entries, roles.StatusOpen), query.Ne(x.qty, 0))
-	if statuses.IsStated && x.countPassing(where, entries) < len(entries.Values) { // the word open is for partial fills too
-		return false
+	if statuses.IsStated && x.countPassing(where, entries) < len(entries.Values) {
+		return false // the word open is for partial fills too, and the filter tells them apart
 	}
 	_, _, hasEntry := x.findLast(ctx, query.And(passes, isEntry), "ts")
 	trades := statuses

@@ -156,7 +156,7 @@ func (x *execution) noteWordless(ctx context.Context, c roles.Codes, examined ui
 	}
 }
 
-// noteAssumedPair warns if a side that one stream states is matched by its words with one that the other does not state.
+// noteAssumedPair warns if two sides are matched by their words, and one of the streams does not state those.
 func (x *execution) noteAssumedPair(ctx context.Context, source Source, other *stream.Snapshot, ours, theirs []string) {
 	own, their := x.roles().Codes(roles.Side), x.rolesOf(other).Codes(roles.Side)
 	at := slices.Index(ours, own.Field.Name)

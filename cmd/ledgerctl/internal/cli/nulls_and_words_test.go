@@ -129,6 +129,8 @@ func TestNullsAreNeverPrinted(t *testing.T) {
 			t.Errorf("orders where %s: %s", where, out)
 		}
 	}
+	fillStream(t, "a", "order,account,side,px,qty,kind", "1,0,buy,,5,replace")
+	prints(t, "book a", "1,1,5,10.00,,,")
 	if out, _ := succeeds(t, "positions b --marks-stream b"); !strings.Contains(out, "2026-10-12T10:02:00") {
 		t.Errorf("the mark has the time of a record without a price: %s", out)
 	}
@@ -172,7 +174,8 @@ func TestValueThatTheStatementLacks(t *testing.T) {
 	if notes := fillStream(t, "s", "px,qty,side", "1,1,1", "1,1,buy"); notes != "" {
 		t.Errorf("stated values get the note %s", notes)
 	}
-	if notes := fillStream(t, "s", "px,qty,side", "1,1,2", "1,1,2"); strings.Count(notes, `no word for the side "2"`) != 1 {
+	notes := fillStream(t, "s", "px,qty,side", "1,1,2", "1,1,2")
+	if strings.Count(notes, `no word for the side "2"`) != 1 {
 		t.Errorf("FIX's sale gets the notes %q", notes)
 	}
 	for _, flags := range []string{"--where side==buy", "--by side", "-s sum(if(side==sell,qty,0))"} {
