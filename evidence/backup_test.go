@@ -144,6 +144,34 @@ func TestBackupThatCouldNotAnnounceItsEnd(t *testing.T) {
 	is(t, failure(verifyDir(dest, c)), errPartlyKept, "1712 other signed records match")
 }
 
+// A stream is restored to an earlier state, and signs other records. Its backup then has two histories that verify.
+func TestBackupKeepsEachHistoryWithItsEvidence(t *testing.T) {
+	s, dest := newOnDisk(t, 100), filepath.Join(t.TempDir(), "fills")
+	restored := onDisk{dir: t.TempDir()}
+	s.add(100)
+	s.checkpoint()
+	must(stream.Backup(t.Context(), s.dir, restored.dir))
+	s.add(50)
+	earlier := s.checkpoint()
+	must(stream.Backup(t.Context(), s.dir, dest))
+
+	attach := func(opened *stream.Stream) (stream.Evidence, error) {
+		restored.log = must(open(opened, Options{Keys: []Key{venue}}, Host{Writer: true}))
+		return foreground{restored.log}, nil
+	}
+	restored.Stream = must(stream.Open(restored.dir, stream.OpenOptions{Evidence: attach}))
+	defer func() { check(restored.Close()) }()
+	restored.add(20)
+	later := restored.checkpoint()
+	kept := must(stream.Backup(t.Context(), restored.dir, dest)).Older
+	if report := must(verifyDir(dest, later)); report.Verified != 120 {
+		t.Errorf("the copy: %+v", report)
+	}
+	if report := must(verifyDir(kept, earlier)); report.Verified != 150 {
+		t.Errorf("the earlier history: %+v", report)
+	}
+}
+
 func TestBackupThatLostItsLastSegment(t *testing.T) {
 	s, dest := newOnDisk(t, 100), t.TempDir()
 	s.add(250)

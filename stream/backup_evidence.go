@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 
+	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/format/evidencelog"
 )
 
@@ -44,6 +45,18 @@ func (b *backup) evidence(end uint64) error {
 		}
 		b.info = b.info.withHistory(h.Prefix(next)) // its alteration may be newer than the log that was copied
 	}
+}
+
+// forgetEvidence removes the copy's evidence, which the kept history now has. It may sign the displaced records, and
+// the stream's own log could then never replace it.
+func (b *backup) forgetEvidence() error {
+	if !b.info.Evidence {
+		return nil
+	}
+	if err := disk.RemoveAll(b.fsys, evidencelog.Folder(b.dest)); err != nil {
+		return err
+	}
+	return b.fsys.SyncDir(b.dest)
 }
 
 func (b *backup) copyEvidence(end uint64) error {

@@ -45,6 +45,9 @@ func (b *backup) keepHistory(n *Snapshot) error {
 		return fmt.Errorf("%s has records that the stream has lost, and they cannot be kept beside it: %w", b.dest, err)
 	}
 	b.report.Older = kept
+	if err := b.forgetEvidence(); err != nil {
+		return err
+	}
 	for _, f := range slices.Backward(displaced) { // so that an interruption leaves no hole
 		first := f.Header().First
 		if err := b.fsys.Remove(filepath.Join(b.dest, segment.Name(first))); err != nil {
