@@ -22,7 +22,7 @@ func (from backupSource) listing(cluster string) contents.Listing {
 		l.Removed[r.ID] = r.At
 	}
 	if !from.complete {
-		l.At = time.Unix(0, from.state.Clock)
+		l.At, l.Stale = time.Unix(0, from.state.Clock), true
 	}
 	for _, st := range from.state.Streams() {
 		name, index, _ := partition.SplitName(st.Name)

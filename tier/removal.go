@@ -96,8 +96,9 @@ func (t *Tier) recordPredecessors(ctx context.Context) error {
 	if isSet(filepath.Dir(dir)) {
 		dir = filepath.Dir(dir)
 	}
+	own, _ := contents.Identify(t.fsys, dir) // the upload reports the error
 	for _, r := range contents.Removals(filepath.Dir(dir)) {
-		if r.Name != filepath.Base(dir) {
+		if r.Name != filepath.Base(dir) || r.ID == own.ID { // a stream that has returned is not its own predecessor
 			continue
 		}
 		by := tierapi.Owner{Owner: t.state.Owner, Epoch: t.state.Epoch}

@@ -22,8 +22,10 @@ type Listing struct {
 	Cluster string
 	Streams []Entry
 	Removed map[string]time.Time // by ID; the time is zero if it is unknown
+	Stale   bool                 // it may be older than the backup that it updates
 
-	refused bool // some streams are not listed, because their names belong to others
+	kept    []Entry // the copies of removed streams, if the store is itself a backup
+	refused bool    // some streams are not listed, because their names belong to others
 }
 
 // List returns the named streams of a directory, and its removals. It leaves out what it cannot read, which copying
@@ -48,6 +50,7 @@ func List(root string, names []string) (Listing, error) {
 		opened := Opened(fsys, dir)
 		isBackup = isBackup && !opened
 		if _, removed := source.Removed[e.ID]; removed && !opened {
+			l.kept = append(l.kept, e)
 			continue
 		}
 		l.Streams = append(l.Streams, e)
@@ -55,7 +58,7 @@ func List(root string, names []string) (Listing, error) {
 		_ = Unremove(fsys, root, e.ID) // a backup must work on read-only media
 	}
 	if isBackup {
-		l.At = source.At
+		l.At, l.Stale = source.At, true
 	}
 	return l, err
 }
@@ -69,7 +72,7 @@ func (l *Listing) Claim(backup string) (replaced []Entry, refused map[string]err
 	fsys := disk.OS()
 	last, _ := Read(backup) // Record reports the error
 	refused = map[string]error{}
-	for _, now := range l.Streams {
+	for _, now := range slices.Concat(l.Streams, l.kept) {
 		dir := filepath.Join(backup, now.Name)
 		old, err := Identify(fsys, dir)
 		if err != nil || old.First == now.First || old.ID == now.ID { // copying reports any error
@@ -131,7 +134,7 @@ func (l *Listing) Record(backup string) error {
 	for _, e := range l.Streams {
 		c.Streams[e.Name] = e.ID
 		c.noteEnds(backup, e.Name)
-		if !c.Removed[e.ID].After(c.At) { // a node that is behind cannot undo a removal
+		if !l.Stale || !c.Removed[e.ID].After(c.At) { // a node that is behind cannot undo a removal
 			delete(c.Removed, e.ID)
 		}
 	}

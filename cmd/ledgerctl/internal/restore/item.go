@@ -26,6 +26,7 @@ type item struct {
 	uploaded   time.Time // of its last upload, where the bucket has no later record of its removal
 	overtaken  bool      // it has uploaded since a bucket recorded its removal
 	currentIn  []string  // the backups in which it has its name
+	removedIn  []string  // the sources that record its removal, and have nothing newer of it
 	unrecorded bool      // a source is from a release that records no removals
 
 	action   Action

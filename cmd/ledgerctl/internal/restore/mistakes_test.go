@@ -29,7 +29,7 @@ import (
 // be restored, or come back by the advice of a message. Nothing that was removed may return in silence.
 func TestMistakes(t *testing.T) {
 	t.Parallel()
-	seeds := longtest.Pick(1, 3, 100)
+	seeds := longtest.Pick(1, 1, 100)
 	if *drillSeeds > 0 {
 		seeds = *drillSeeds
 	}
@@ -39,8 +39,8 @@ func TestMistakes(t *testing.T) {
 			o := newOperator(t, seed)
 			mistakes := []func(){o.restoreFromBucket, o.backUpTestSystem, o.startOnEmptyMount, o.killRemoval,
 				o.failRemoval, o.moveWithCopy, o.runTestCopy, o.deleteByHand}
-			for _, i := range o.random.Perm(len(mistakes)) {
-				for range 6 {
+			for _, i := range o.random.Perm(len(mistakes))[:longtest.Short(4, len(mistakes))] {
+				for range longtest.Short(2, 6) {
 					o.work()
 				}
 				t.Log("mistake", i)

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"example.com/ledger/internal/format/contents"
+	"example.com/ledger/internal/metafile"
 	"example.com/ledger/stream"
 )
 
@@ -19,6 +20,9 @@ func (p *Plan) decide() {
 	for _, it := range p.items {
 		it.action = Restore
 		p.applyRemoval(it)
+	}
+	for _, it := range p.with(Removed) {
+		p.spareIfMoved(it)
 	}
 	p.removed = p.with(Removed)
 	alive := p.with(Restore)
@@ -57,19 +61,23 @@ func errAmbiguous(rivals []*item) error {
 func (p *Plan) applyRemoval(it *item) {
 	var at time.Time
 	source := ""
-	note := func(when time.Time, where string) {
+	note := func(when time.Time, where string, contradicted bool) {
 		if when.After(at) {
 			at, source = when, where
 		}
+		if !when.IsZero() && !contradicted {
+			it.removedIn = append(it.removedIn, where)
+		}
 	}
 	for _, b := range p.backups {
-		note(b.Removed[it.id], b.dir)
+		listed := b.Cluster == "" && b.Streams[it.name] == it.id // a cluster's node may have been behind
+		note(b.Removed[it.id], b.dir, listed)
 	}
 	inBackup := at
 	for _, a := range p.archives {
-		note(a.removals[it.id].At, a.place.URL)
+		note(a.removals[it.id].At, a.place.URL, it.overtaken)
 		for _, c := range it.copies() {
-			note(a.removals[c.settings.ID].At, a.place.URL)
+			note(a.removals[c.settings.ID].At, a.place.URL, it.overtaken)
 		}
 	}
 	if at.IsZero() {
@@ -77,11 +85,42 @@ func (p *Plan) applyRemoval(it *item) {
 	}
 	record := fmt.Sprintf("%s records its removal at %s", source, at.UTC().Format(time.RFC3339))
 	overtaken := it.overtaken && at.After(inBackup) // a backup may know of a second removal
-	if overtaken || it.seen.After(at) || it.uploaded.After(at) {
+	newer := overtaken || it.seen.After(at) || it.uploaded.After(at)
+	if newer || len(it.removedIn) == 0 {
 		it.reason = record + ", but it was backed up or uploaded later"
 		return
 	}
 	it.action, it.reason = Removed, record
+}
+
+// spareIfMoved restores a removed item if only the clocks of two machines say that the removal came last. Another
+// stream that has its name confirms the removal.
+func (p *Plan) spareIfMoved(it *item) {
+	moved := it.movedSince(it.removedIn)
+	if moved == nil || len(named(p.with(Restore), it.name)) > 0 {
+		return
+	}
+	it.action = Restore
+	it.reason += ", but " + moved.source + " has it after a move, a restore or a power loss that may be later"
+}
+
+// movedSince returns a copy with a lineage that the given sources do not know, or nil. A stream begins one when it
+// continues in another directory. That may be on another machine, so its times cannot be compared with the sources'.
+func (it *item) movedSince(sources []string) *saved {
+	for _, x := range it.parts {
+		known := slices.DeleteFunc(slices.Clone(x.copies), func(c *saved) bool { return !slices.Contains(sources, c.source) })
+		for _, c := range x.copies {
+			if len(known) == 0 || len(c.drops.Lineages) == 0 {
+				continue
+			}
+			newest := c.drops.Lineages[len(c.drops.Lineages)-1]
+			isNewest := func(l metafile.Lineage) bool { return l.ID == newest.ID }
+			if allOf(known, func(k *saved) bool { return !slices.ContainsFunc(k.drops.Lineages, isNewest) }) {
+				return c
+			}
+		}
+	}
+	return nil
 }
 
 // succession returns the record by which another stream has taken an item's name, or "". Records of the item from
@@ -154,7 +193,8 @@ func (p *Plan) choose() error {
 
 // find returns the item that a name or an ID means.
 func (p *Plan) find(wanted string) (*item, error) {
-	matches := slices.DeleteFunc(slices.Clone(p.items), func(it *item) bool { return it.name != wanted && it.id != wanted })
+	isOther := func(it *item) bool { return it.name != wanted && it.id != wanted }
+	matches := slices.DeleteFunc(slices.Clone(p.items), isOther)
 	if i := slices.IndexFunc(matches, func(it *item) bool { return it.action == Restore }); i >= 0 {
 		return matches[i], nil
 	}

@@ -54,9 +54,11 @@ func (j *job) restorePart(ctx context.Context, x *part, dictionary []byte) (stri
 		return "", err
 	}
 	j.checkEvidence(x, base, dir)
-	var backups []string
-	for _, b := range j.plan.backups {
-		backups = append(backups, partition.Path(b.dir, x.name))
+	var backups []string // the next backup warns if one of these copies has vanished
+	for _, c := range x.copies {
+		if c.archive == nil && !c.older {
+			backups = append(backups, c.dir)
+		}
 	}
 	backuplog.Begin(j.fsys, filepath.Join(dir, metafile.Consumers), backups) // so that a removal is recorded
 	report, err := verify.Internal(access.Key{}).Stream(ctx, j.fsys, dir, nil)

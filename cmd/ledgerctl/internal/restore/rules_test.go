@@ -131,7 +131,8 @@ func TestArchivedSegmentComesFromElsewhereOrIsNamed(t *testing.T) {
 	}
 
 	o.Backups, o.Dest = nil, t.TempDir()
-	if err := planned(); err == nil || !strings.Contains(err.Error(), "[4, 8)") || !strings.Contains(err.Error(), "--thin") {
+	err := planned()
+	if err == nil || !strings.Contains(err.Error(), "[4, 8)") || !strings.Contains(err.Error(), "--thin") {
 		t.Errorf("without the backup, the plan has %v", err)
 	}
 	if got := s.restore(o); len(got.times) > 0 || !strings.Contains(got.said, "is unfinished") {
@@ -160,5 +161,23 @@ func TestRestoreIsNoBackup(t *testing.T) {
 	s.saveAll()
 	if backuplog.Last(folder).IsZero() {
 		t.Error("the backup does not count")
+	}
+}
+
+func TestRestoredStreamMissesOnlyABackupThatItHad(t *testing.T) {
+	t.Parallel()
+	s := newScene(t)
+	s.createIn(s.root, "orders")
+	s.saveAll()
+	s.createIn(s.root, "fills")
+	check(s.uploadFrom(filepath.Join(s.root, "fills")))
+	dest := t.TempDir()
+	s.restore(Options{Backups: []string{s.backup}, Buckets: []tier.Settings{s.bucket}, Dest: dest})
+	check(os.RemoveAll(filepath.Join(s.backup, "orders")))
+	for name, vanished := range map[string]bool{"orders": true, "fills": false} {
+		r := must(stream.Backup(t.Context(), filepath.Join(dest, name), filepath.Join(s.backup, name)))
+		if r.Vanished != vanished {
+			t.Errorf("%s: Vanished is %v", name, r.Vanished)
+		}
 	}
 }
