@@ -23,7 +23,6 @@ func Of(f disk.FS) *Disk {
 	return model.d
 }
 
-// parts returns the names on the way from the root to path.
 // BootID returns what SetBootID has set.
 func (s fsys) BootID() [16]byte {
 	s.d.mu.Lock()
@@ -31,6 +30,7 @@ func (s fsys) BootID() [16]byte {
 	return s.d.boot
 }
 
+// parts returns the names on the way from the root to path.
 func parts(path string) []string {
 	path = strings.TrimPrefix(path, filepath.VolumeName(path))
 	path = strings.Trim(slashpath.Clean("/"+filepath.ToSlash(path)), "/")
