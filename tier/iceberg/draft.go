@@ -71,7 +71,8 @@ const lastAdded = -1
 // setSchema gives the table the schema s, unless it has that.
 func (d *draft) setSchema(s *iceberg.Schema) {
 	if !d.base.Schema().Equals(s) {
-		d.add(table.NewAddSchemaUpdate(iceberg.NewSchema(0, s.Fields()...)), table.NewSetCurrentSchemaUpdate(lastAdded),
+		added := iceberg.NewSchemaWithIdentifiers(0, s.IdentifierFieldIDs, s.Fields()...) // the library sets its ID
+		d.add(table.NewAddSchemaUpdate(added), table.NewSetCurrentSchemaUpdate(lastAdded),
 			table.NewRemovePropertiesUpdate([]string{table.DefaultNameMappingKey}))
 	}
 }

@@ -3,6 +3,7 @@ package iceberg
 import (
 	"testing"
 
+	"github.com/apache/iceberg-go"
 	"github.com/apache/iceberg-go/table"
 
 	"example.com/ledger/schema"
@@ -30,5 +31,13 @@ func TestLaterNullMakesAColumnOptional(t *testing.T) {
 	}
 	if nulls != 128 {
 		t.Errorf("%d sides are null, want half of the 256 new ones", nulls)
+	}
+}
+
+// Otherwise each update would replace a schema in which another engine has set identifier fields.
+func TestOptionalColumnsKeepTheIdentifierFields(t *testing.T) {
+	s := iceberg.NewSchemaWithIdentifiers(0, []int{1}, schemaOf(fills, false).Fields()...)
+	if got := withOptional(s, nil); !got.Equals(s) {
+		t.Errorf("the identifier fields are %v, want %v", got.IdentifierFieldIDs, s.IdentifierFieldIDs)
 	}
 }

@@ -68,11 +68,11 @@ func nullableColumns(s *schema.Schema, tiers []*tier.Tier) (names []string, _ er
 
 // withOptional returns s with some more optional columns. Iceberg lets a table with files make that change.
 func withOptional(s *iceberg.Schema, names []string) *iceberg.Schema {
-	fields := slices.Clone(s.Fields())
+	fields := s.Fields() // a copy
 	for i, f := range fields {
 		fields[i].Required = f.Required && !slices.Contains(names, f.Name)
 	}
-	return iceberg.NewSchema(0, fields...)
+	return iceberg.NewSchemaWithIdentifiers(0, s.IdentifierFieldIDs, fields...)
 }
 
 // readsFilesOf reports whether Iceberg's rules let the schema s read files that were written with old. Each field
