@@ -65,7 +65,12 @@ func (x *execution) checkStates(ctx context.Context, h roles.Holding) error {
 // condition returns the argument where as a filter, before selection. It is nil if that names no field that tells
 // fills from other records, or cannot be tested alone.
 func (x *execution) condition(ctx context.Context) *query.Filter {
-	if !mentions(x.args["where"], x.roles().Holds().Fields...) {
+	return x.conditionOn(ctx, x.roles().Holds().Fields...)
+}
+
+// conditionOn is condition for a filter that names one of some fields.
+func (x *execution) conditionOn(ctx context.Context, fields ...string) *query.Filter {
+	if !mentions(x.args["where"], fields...) {
 		return nil
 	}
 	scope, codes := x.scope(ctx)

@@ -174,7 +174,7 @@ func (x *execution) groupByWords(q *query.Query) {
 	if x.args.flag("raw") || !slices.Contains(x.args.fieldNames("by"), x.side) {
 		return
 	}
-	if sides := x.roles().Codes(roles.Side); !sides.HasSynonyms() {
+	if sides := x.roles().Codes(roles.Side); !sides.HasSynonyms() || x.separatesSynonyms(sides) {
 		return
 	}
 	queries.GroupByWords(q)
@@ -182,6 +182,22 @@ func (x *execution) groupByWords(q *query.Query) {
 		x.note("one row has all values of %s that mean the same; --raw-values separates them", x.side)
 		x.notedSynonyms = true
 	}
+}
+
+// separatesSynonyms reports whether a filter selects by the stored values of the side. A row for a word would show
+// another value than the one that was asked for.
+func (x *execution) separatesSynonyms(sides roles.Codes) bool {
+	having := x.args["having"]
+	if mentions(having, x.side) && !comparesWords(x.roles(), roles.Side, having) {
+		return true
+	}
+	where := x.conditionOn(x.request, x.side)
+	return slices.ContainsFunc(sides.Values, func(v roles.Value) bool {
+		synonyms := sides
+		synonyms.Values = sides.With(v.Code)
+		passing := x.countPassing(where, synonyms)
+		return passing > 0 && passing < len(synonyms.Values)
+	})
 }
 
 // noteAssumedSides warns once if the result depends on sides that nothing states, and reports whether they are such.

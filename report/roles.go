@@ -109,6 +109,9 @@ func (x *execution) bindAccount() error {
 		return invalid("--role: fills with a taker and a maker cannot be one account")
 	case r.Check(roles.Account) != nil:
 		return asInvalid(r.Check(roles.Account))
+	case r.History.Names(account) != nil && !x.args.has("maker"):
+		return invalid("the account is the field %s, which was retired; use an earlier --schema-version, or name "+
+			"another field with --role account=FIELD; --role account= takes all fills as one account", account)
 	}
 	return x.checkNamedFields("taker", "maker")
 }

@@ -10,6 +10,7 @@ import (
 
 	"example.com/ledger/internal/metafile"
 	"example.com/ledger/report"
+	"example.com/ledger/schema"
 	"example.com/ledger/stream"
 )
 
@@ -66,6 +67,9 @@ type ScanRequest struct {
 	OnEvent func(report.Event) `json:"-"`
 	// AllowUnknown makes a string that a field does not have yet match no record, with a note. Stream.Scan sets it.
 	AllowUnknown bool `json:"allow_unknown,omitempty"`
+
+	// onMeanings, if not nil, receives the stream's meanings before the first record that was appended under them.
+	onMeanings func(*schema.Meanings)
 }
 
 // Scan yields records by sequence number. Partitions are merged by ts, each in its own order. While
@@ -112,6 +116,9 @@ func (s *Stream) scanSteps(ctx context.Context, r ScanRequest) iter.Seq2[Records
 		r.OnEvent = s.noteEvent
 	}
 	r.OnNote = func(text string) { r.OnEvent(report.Event{Note: text}) } // for an Executor that knows no kinds
+	if r.Follow {
+		r.onMeanings = func(m *schema.Meanings) { s.known.learn(nil, m) }
+	}
 	if r.applies() && s.member != whole {
 		return s.scanWithinSet(ctx, r)
 	}

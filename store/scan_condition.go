@@ -26,6 +26,9 @@ func (s *scanner) bind(ctx context.Context, v *report.View) error {
 		s.bound = append(s.bound, openingOf(snap.Position(snap.End())))
 	}
 	s.meanings = v.Snapshots[0].Versions().Meanings()
+	if r.onMeanings != nil {
+		r.onMeanings(s.meanings)
+	}
 	s.undecided = r.Follow && r.Where != "" && beforeFirstRecord(v)
 	c := report.Condition{Where: r.Where, Since: r.Since, Until: r.Until, AllowUnknown: r.Follow,
 		Versions: v.Snapshots[0].Versions()}

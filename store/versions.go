@@ -30,6 +30,7 @@ func (k *knownVersions) learn(h *schema.History, m *schema.Meanings) {
 
 // Versions returns the history of the schema as of Open, or of the last Alter or Describe. It is never
 // nil. A set has the versions that all its partitions have; for where they start, use Describe.
+// A scan that follows the stream in this process keeps the meanings current.
 func (s *Stream) Versions() *schema.History {
 	s.known.mu.Lock()
 	defer s.known.mu.Unlock()

@@ -153,10 +153,34 @@ func (r Resolver) candidates(role string) []string {
 	if renamed, ok := r.renamedFrom(role); ok {
 		return []string{renamed}
 	}
-	return r.usuallyNamed(role, r.Schema)
+	if found := r.usuallyNamed(role, r.Schema); len(found) > 0 {
+		return found
+	}
+	return r.retiredKey(role)
 }
 
-// renamedFrom returns the field that had a role by a usual name, and now has a name that says nothing.
+// retiredKey returns the retired field that was the account or the symbol by a usual name. Without it, the fills of
+// different accounts or symbols would close each other.
+func (r Resolver) retiredKey(role string) []string {
+	isKey := role == Account || role == Symbol
+	if !isKey || r.History.Len() == 1 {
+		return nil
+	}
+	_, own := r.History.Find(r.Schema)
+	for n := own - 1; n >= 1; n-- {
+		found := r.usuallyNamed(role, r.History.Version(n).Schema)
+		if len(found) != 1 {
+			continue
+		}
+		if _, exists := r.History.Member(r.Schema, found[0]); !exists {
+			return found
+		}
+	}
+	return nil
+}
+
+// renamedFrom returns the field that had a role by a usual name, and now has a name that says nothing. It loses
+// the role to a field that was renamed to a usual name.
 func (r Resolver) renamedFrom(role string) (string, bool) {
 	if r.History.Len() == 1 {
 		return "", false
@@ -169,7 +193,11 @@ func (r Resolver) renamedFrom(role string) (string, bool) {
 		}
 		m, exists := r.History.Member(r.Schema, found[0])
 		isFlagged := slices.Contains(slices.Collect(maps.Values(r.Stated)), m.Name)
-		if exists && Of(m.Name) == "" && !isFlagged {
+		isReplaced := slices.ContainsFunc(r.usuallyNamed(role, r.Schema), func(name string) bool {
+			_, existed := r.History.Member(r.History.Version(n).Schema, name)
+			return existed
+		})
+		if exists && Of(m.Name) == "" && !isFlagged && !isReplaced {
 			return m.Name, true
 		}
 	}

@@ -15,7 +15,6 @@ import (
 	"example.com/ledger/internal/text/formula"
 	"example.com/ledger/internal/text/printing"
 	"example.com/ledger/partition"
-	"example.com/ledger/schema"
 	"example.com/ledger/segment"
 	"example.com/ledger/store"
 	"example.com/ledger/stream"
@@ -69,10 +68,7 @@ func (t *textSink) write(r store.Records) error {
 		if err := t.loadDictionary(); err != nil {
 			return err
 		}
-		t.p.Refresh(func() *schema.History {
-			_, _ = t.c.stream.Describe(t.c.r.Context()) // the scan reports a stream that has failed
-			return t.c.stream.Versions()
-		})
+		t.p.Refresh(t.c.stream.Versions())
 	}
 	return t.p.Print(r.Segment, r.At, r.Partitions, t.w)
 }

@@ -11,7 +11,6 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"time"
 
 	"example.com/ledger/dictionary"
 	"example.com/ledger/internal/disk"
@@ -97,10 +96,9 @@ type Records struct {
 	reader columns.Reader
 	texts  *dictionary.Dictionary // may read its entries on demand
 
-	schema      *schema.Schema
-	ownNulls    map[string]int64 // of RecordOptions.Nulls
-	meanings    *schema.Meanings // that the other nulls are from
-	nextRefresh time.Time
+	schema   *schema.Schema
+	ownNulls map[string]int64 // of RecordOptions.Nulls
+	meanings *schema.Meanings // that the other nulls are from
 
 	workers int
 	helpers []*Records // for the workers after the first
@@ -170,16 +168,9 @@ func (r *Records) setNulls(h *schema.History) {
 }
 
 // Refresh lets a printer that follows a stream use the nulls that an alter has stated, and reports whether the
-// meanings are new. load may ask a server, so it gets at most a twentieth of the time.
-func (r *Records) Refresh(load func() *schema.History) bool {
-	const share = 20
-	began := time.Now()
-	if r.raw || began.Before(r.nextRefresh) {
-		return false
-	}
-	h := load()
-	r.nextRefresh = began.Add(share * time.Since(began))
-	isNew := !h.Meanings().Equal(r.meanings)
+// meanings are new.
+func (r *Records) Refresh(h *schema.History) bool {
+	isNew := !r.raw && !h.Meanings().Equal(r.meanings)
 	if isNew {
 		r.setNulls(h)
 	}

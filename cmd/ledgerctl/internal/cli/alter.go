@@ -47,7 +47,7 @@ On a cluster, the durability, layout and sync settings cannot change.
 --add, --change, --rename and --drop create a new schema version. No record is
 rewritten, and programs built for earlier versions can still append and read.
 --change only widens a field, and --drop hides a field but keeps its values.
-A field that is added with --null is absent in the earlier records.
+An added field is absent in the earlier records if its default is its null.
 An ID field has no default and cannot be widened. Field names cannot be reused.
 For any other change, use migrate.
 
@@ -94,9 +94,6 @@ func (a *app) alter(ctx context.Context, dir string, f *alterFlags) error {
 		c, err := f.change(a, s.Schema().Unit())
 		if err == nil && f.meanings.given() {
 			c.Meanings, err = f.meanings.apply(versionsAfter(s.Versions(), c.Schema))
-		}
-		if err == nil && c.Meanings != nil && c.Schema != nil {
-			f.fields.defaultToNulls(c.Schema, c.Meanings)
 		}
 		switch unchanged := c == (stream.Change{}); {
 		case err != nil:

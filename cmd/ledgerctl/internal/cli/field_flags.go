@@ -52,15 +52,6 @@ func (f *fieldFlags) parse() (schema.Change, error) {
 	return c, nil
 }
 
-// defaultToNulls gives each added field its null as the default, unless its flag has one.
-func (f *fieldFlags) defaultToNulls(c *schema.Change, m *schema.Meanings) {
-	for i, text := range f.add {
-		if !strings.Contains(text, "=") {
-			c.Add[i].Default = m.Null[c.Add[i].Field.Name]
-		}
-	}
-}
-
 func parseNewField(text string) (n schema.NewField, err error) {
 	text, value, given := strings.Cut(text, "=")
 	n.Field, err = schema.ParseField(text)

@@ -95,7 +95,7 @@ func TestAbsentValuesStayAbsent(t *testing.T) {
 	t.Chdir(t.TempDir())
 	succeeds(t, "create s"+tradeFields)
 	fillStream(t, "s", "px,qty", "1,1")
-	wantNote(t, "alter s --add fee:i32:2 --null fee=min", "permanent: release 8 and its clients")
+	wantNote(t, "alter s --add fee:i32:2=-21474836.48 --null fee=min", "permanent: release 8 and its clients")
 	writeInput(t, "a.csv", "ts,px,qty,fee\n2026-10-12T11:00:00Z,1,1,\n2026-10-12T11:00:01Z,1,1,0.5\n")
 	succeeds(t, "import s a.csv")
 	succeeds(t, "alter s --change fee:i64:2 --null fee=min")
@@ -109,6 +109,14 @@ func TestAbsentValuesStayAbsent(t *testing.T) {
 	succeeds(t, "create clash"+tradeFields+"--null px=min")
 	fillStream(t, "clash", "px,qty", "-1.28,1")
 	wantRefusal(t, "the new field's null", "migrate", "clash", "narrow", "--change", "px:i8:2")
+}
+
+func TestNullDoesNotChangeTheDefaultOfAnAddedField(t *testing.T) {
+	t.Chdir(t.TempDir())
+	succeeds(t, "create s"+tradeFields)
+	fillStream(t, "s", "px,qty", "1,1")
+	wantNote(t, "alter s --add fee:i32:2 --null fee=min", "the earlier records have 0 in fee")
+	prints(t, "dump s --columns seq,fee", "0,0.00")
 }
 
 func TestNullsAreNeverPrinted(t *testing.T) {
@@ -148,10 +156,11 @@ func TestTailFollowsAnAlter(t *testing.T) {
 	}()
 	poll.Until(t, "the first record", func() bool { return strings.Contains(out.String(), "1.00,1") })
 	succeeds(t, "alter s --null px=-1")
-	poll.Until(t, "an empty price", func() bool {
-		fillStream(t, "s", "px,qty", ",2")
-		return strings.Contains(out.String(), "\n,2\n")
-	})
+	fillStream(t, "s", "px,qty", ",2")
+	poll.Until(t, "the second record", func() bool { return strings.Contains(out.String(), ",2\n") })
+	if !strings.Contains(out.String(), "\n,2\n") {
+		t.Errorf("the first record after the alter shows its null:\n%s", out.String())
+	}
 	cancel()
 	<-ended
 }
@@ -166,6 +175,16 @@ func TestWordsOfACharSide(t *testing.T) {
 	wantNote(t, "query s --where side==sell", `"VERKAUF", which has no word`)
 	wantNote(t, "dump s --where side==sell", `"VERKAUF", which has no word`)
 	wantNote(t, "query s --where side==sell&&qty<32", "")
+}
+
+func TestFilterOnAStoredSideKeepsItsRow(t *testing.T) {
+	t.Chdir(t.TempDir())
+	succeeds(t, "create s"+tradeFields+"--field way:i8 --values way:{7=buy,8=sell,9=sell}")
+	fillStream(t, "s", "px,qty,way", "1,1,7", "1,2,8", "1,4,9")
+	for filter, want := range map[string]string{"--where way==9": "9,4", "--having way==9": "9,4",
+		"--where way!=8": "7,1 9,4", "--where way==sell": "8,6", "--having way==sell": "8,6"} {
+		prints(t, "query s -s sum(qty) --by way "+filter, want)
+	}
 }
 
 func TestValueThatTheStatementLacks(t *testing.T) {
@@ -251,6 +270,31 @@ func TestRoleFollowsARenamedField(t *testing.T) {
 	for _, dir := range []string{"s", "migrated", "like", "exported"} {
 		if got, _ := succeeds(t, "positions "+dir); got != want {
 			t.Errorf("%s has the positions\n%s\nwant\n%s", dir, got, want)
+		}
+	}
+}
+
+func TestRoleGoesToAFieldThatIsRenamedToAUsualName(t *testing.T) {
+	t.Chdir(t.TempDir())
+	succeeds(t, "create s --durability os --field px:i64 --field size:i32 --field amount:i32 --field side:u8")
+	fillStream(t, "s", "side,px,size,amount", "buy,1,5,7")
+	succeeds(t, "alter s --rename size=shown --rename amount=quantity")
+	if got, _ := succeeds(t, "positions s"); !strings.Contains(got, "\n0,7,7,") {
+		t.Errorf("the position is not that of the field quantity:\n%s", got)
+	}
+}
+
+func TestRetiredKeyDoesNotMergePositions(t *testing.T) {
+	for field, role := range map[string]string{"account_id": "account", "ticker": "symbol"} {
+		t.Chdir(t.TempDir())
+		succeeds(t, "create s"+tradeFields+"--field account_id:u8 --field ticker:u8 --field side:u8")
+		fillStream(t, "s", "account_id,ticker,side,px,qty", "1,1,buy,1,5", "2,2,sell,1,5")
+		want, _ := succeeds(t, "positions s")
+		succeeds(t, "alter s --drop "+field)
+		wantRefusal(t, "which was retired", "positions", "s")
+		succeeds(t, "positions s --role "+role+"=")
+		if got, _ := succeeds(t, "positions s --schema-version 1"); got != want {
+			t.Errorf("without %s, version 1 has the positions\n%s\nwant\n%s", field, got, want)
 		}
 	}
 }

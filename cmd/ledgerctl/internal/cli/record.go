@@ -14,8 +14,8 @@ import (
 	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/listing"
 	"example.com/ledger/internal/text/printing"
-	"example.com/ledger/schema"
 	"example.com/ledger/store"
+	"example.com/ledger/store/connect"
 	"example.com/ledger/stream"
 )
 
@@ -40,6 +40,8 @@ type recordPrinter struct {
 	printer *printing.Records
 	stream  *store.Stream
 	words   map[string]map[string]string // by column: see codeNamesIn
+
+	asksServer bool // for the meanings, which the steps of a remote scan lack
 }
 
 // newPrinter returns a listing of records. Call loadDictionary once the records are known to exist.
@@ -54,6 +56,7 @@ func (a *app) newPrinter(f *recordFlags, s *store.Stream) (*recordPrinter, error
 		return nil, &usageError{err}
 	}
 	printer := &recordPrinter{printer: p, stream: s, words: map[string]map[string]string{}}
+	printer.asksServer = connect.IsRemote(a.stream) && !f.rawValues
 	printer.setWords()
 	f.names = func(column string) map[string]string { return printer.words[column] }
 	printer.Writer = a.listing(&f.listFlags, p.Head())
@@ -76,11 +79,10 @@ func (p *recordPrinter) setWords() {
 
 // refresh takes up the meanings that an alter has stated while the printer follows the stream.
 func (p *recordPrinter) refresh(ctx context.Context) {
-	isNew := p.printer.Refresh(func() *schema.History {
+	if p.asksServer {
 		_, _ = p.stream.Describe(ctx) // the scan reports a stream that has failed
-		return p.stream.Versions()
-	})
-	if isNew {
+	}
+	if p.printer.Refresh(p.stream.Versions()) {
 		p.setWords()
 	}
 }

@@ -74,6 +74,13 @@ func (a *app) alterSchema(ctx context.Context, s *store.Stream, location string,
 	if now.Meanings.IsRequired() && !statedBefore.Required {
 		a.note("this step is permanent: release 8 and its clients refuse the stream, even if you withdraw the statement")
 	}
+	if c.Schema != nil {
+		for _, added := range c.Schema.Add {
+			if null, ok := now.Meanings.Clone().Null[added.Field.Name]; ok && null != 0 && added.Default == 0 {
+				a.note("the earlier records have 0 in %s: its default is not its null", added.Field.Name)
+			}
+		}
+	}
 	for field, null := range statedBefore.Null {
 		if own, ok := now.Meanings.Clone().Null[field]; ok && own != null {
 			m, _ := s.Versions().Member(s.Versions().Newest().Stored, field)
