@@ -14,7 +14,8 @@ import (
 // A spreadConsumer is a named consumer of the old streams.
 type spreadConsumer struct {
 	metafile.Consumer
-	at []stream.Seq // in each old stream
+	at   []stream.Seq // in each old stream
+	read []stream.Seq // the same, but after the lost records that it has committed
 }
 
 // consumers returns the consumers of the old streams. One that has no position in a stream has
@@ -29,9 +30,11 @@ func (x *spreading) consumers() (all []*spreadConsumer, err error) {
 			k := slices.IndexFunc(all, func(have *spreadConsumer) bool { return have.Name == c.Name })
 			if k < 0 {
 				k = len(all)
-				all = append(all, &spreadConsumer{c, make([]stream.Seq, len(x.readers))})
+				streams := len(x.readers)
+				all = append(all, &spreadConsumer{c, make([]stream.Seq, streams), make([]stream.Seq, streams)})
 			}
 			all[k].at[i] = stream.Seq(c.Position)
+			all[k].read[i] = stream.Seq(max(c.Position, c.RewoundFrom))
 			all[k].Hold = max(all[k].Hold, c.Hold)
 		}
 	}
@@ -47,8 +50,10 @@ func (x *spreading) carryConsumers(consumers []*spreadConsumer) error {
 		if err != nil {
 			return err
 		}
-		for i := range x.to {
-			lists[i] = append(lists[i], metafile.Consumer{Name: c.Name, Hold: c.Hold, At: c.At, Position: at[i]})
+		lost := x.lost(c)
+		for i := range x.to { // nobody knows which of them the lost records would have gone to
+			carried := metafile.Consumer{Name: c.Name, Hold: c.Hold, At: c.At, Position: at[i] + lost}
+			lists[i] = append(lists[i], carried.UpTo(at[i]))
 		}
 	}
 	for i, t := range x.to {
@@ -57,6 +62,14 @@ func (x *spreading) carryConsumers(consumers []*spreadConsumer) error {
 		}
 	}
 	return nil
+}
+
+// lost returns how many records a consumer has committed that the old streams no longer have.
+func (x *spreading) lost(c *spreadConsumer) (records uint64) {
+	for i, n := range x.from {
+		records += uint64(c.read[i] - min(c.at[i], n.End()))
+	}
+	return records
 }
 
 // unread returns where a consumer goes on in each new stream.

@@ -164,3 +164,45 @@ func TestSpreadAfterVolumeRollback(t *testing.T) {
 		t.Errorf("got %v, want ErrOther and ErrRewound", err)
 	}
 }
+
+func TestSpreadTellsAConsumerOfLostRecords(t *testing.T) {
+	noError := func(err error) {
+		t.Helper()
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	root := t.TempDir()
+	from := filepath.Join(root, "a")
+	to := []string{filepath.Join(root, "0"), filepath.Join(root, "1"), filepath.Join(root, "2")}
+	sc := fields(t, schema.Nanosecond, "px:i64:2", "qty:i32", "sym:u16")
+	s, err := stream.Create(from, stream.Options{Schema: sc, Capacity: 64})
+	noError(err)
+	noError(s.Close())
+	next := 0
+	appendTurn(t, disk.OS(), &next, from, 6)
+	commits := map[string]stream.Seq{"ahead": 9, "level": 6}
+	for name, seq := range commits {
+		c, err := stream.OpenConsumer(from, name)
+		noError(err)
+		noError(c.Commit(seq))
+	}
+	o, by := spreadRule(t)
+	_, err = Spread(t.Context(), []string{from}, to, by, o)
+	noError(err)
+	for _, dir := range to {
+		r, err := stream.OpenReader(dir)
+		noError(err)
+		snap, err := r.Snapshot()
+		noError(err)
+		for name, seq := range commits {
+			c, err := stream.OpenConsumer(dir, name)
+			noError(err)
+			err = snap.Check(c.Position())
+			if c.Position().Seq != 2 || errors.Is(err, stream.ErrRewound) != (seq > 6) {
+				t.Errorf("in %s, %s continues at %d with %v", dir, name, c.Position().Seq, err)
+			}
+		}
+		noError(errors.Join(snap.Close(), r.Close()))
+	}
+}

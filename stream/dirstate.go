@@ -237,7 +237,8 @@ func (d *dirState) readCursors(fsys disk.FS) error {
 	d.session = new(metafile.Session) // a power loss may leave a page of zeros
 	if ok && len(b) >= metafile.CursorSize {
 		*d.session = metafile.DecodeSession(b)
-		d.sessionClosed = metafile.Closer(b) == c.Generation
+		sessions, _ := metafile.DecodeSessions(b, d.info.ID) // a damaged list proves no close
+		d.sessionClosed = metafile.Closer(b) == closerOf(c.Generation, sessions)
 		d.noteCurrent(fsys, b)
 	}
 	return nil

@@ -111,6 +111,20 @@ func (d *dirState) numbersMayRepeat(fsys disk.FS) bool {
 	return len(d.losses()) > 0 || len(d.consumersBeyond(fsys, d.plan.Next)) > 0
 }
 
+// withdrawClosingMark replaces the log's closing mark on disk, if this writer could not save its session in the page.
+// Both would otherwise still show the last clean stop after a power loss.
+func (s *Stream) withdrawClosingMark() error {
+	saved := s.sessions != nil
+	if saved || s.commit || s.replica || len(s.live) == 0 {
+		return nil
+	}
+	j := s.live[len(s.live)-1].j
+	if err := j.Mark(false, s.durable); err != nil {
+		return err
+	}
+	return j.Sync()
+}
+
 // consumersBeyond returns the consumers that have committed the record seq. One that cannot be read is an error for
 // whoever opens it.
 func (d *dirState) consumersBeyond(fsys disk.FS, seq uint64) []ConsumerInfo {

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/disk/sim"
 	"example.com/ledger/internal/metafile"
 )
 
@@ -250,4 +251,71 @@ func TestConsumerThatWasMovedIsTold(t *testing.T) {
 		t.Errorf("the consumer is told %v", told)
 	}
 	noError(t, s.Close())
+}
+
+// cutAfterAppend appends, cuts the power before anything is synced, and reports whether a reader is told.
+func cutAfterAppend(t *testing.T, d *sim.Disk, s *Stream) (told bool) {
+	t.Helper()
+	put(t, s, 3)
+	snap := must[*Snapshot](t)(s.Snapshot())
+	at := snap.Position(snap.End())
+	at.Session = 0 // a consumer has none
+	cut := d.Cut(func(int) int { return 0 })
+	noError(t, errors.Join(snap.Close(), s.Close()))
+
+	s = must[*Stream](t)(OpenOn(cut.FS(), "/s", OpenOptions{}))
+	put(t, s, 5)
+	_, rewound := resumes(t, s.Resume, at)
+	noError(t, s.Close())
+	return rewound != nil
+}
+
+// The page and the log both keep what the clean stop has written.
+func TestPowerCutWithAnUnwritablePage(t *testing.T) {
+	for _, failing := range []sim.Kind{sim.OpOpenRW, sim.OpDataSync} {
+		d, s := onSim(t, Sealed, 16)
+		put(t, s, 4)
+		noError(t, s.Close())
+		d = d.Cut(func(versions int) int { return versions - 1 })
+		d.SetHook(func(op sim.Op) error {
+			if op.Kind == failing && filepath.Base(op.Path) == metafile.CursorFile {
+				return os.ErrPermission
+			}
+			return nil
+		})
+		if !cutAfterAppend(t, d, must[*Stream](t)(OpenOn(d.FS(), "/s", OpenOptions{}))) {
+			t.Errorf("%v fails: numbers are reused in silence", failing)
+		}
+	}
+}
+
+// Release 9 leaves the note of an earlier writer in the page, and repeats its generation if the page is damaged.
+func TestStaleNoteOfACloseHidesNoLoss(t *testing.T) {
+	d, s := onSim(t, Sealed, 16)
+	put(t, s, 4)
+	noError(t, s.Close())
+	editPage := func(content []byte, at int64) {
+		page := must[disk.File](t)(d.FS().OpenRW("/s/" + metafile.CursorFile))
+		must[int](t)(page.WriteAt(content, at))
+		noError(t, errors.Join(page.Sync(), page.Close()))
+	}
+	openDamaged := func() *Stream {
+		editPage([]byte("damaged!"), 32)
+		return must[*Stream](t)(OpenOn(d.FS(), "/s", OpenOptions{}))
+	}
+	first := openDamaged()
+	noError(t, first.Close())
+	note := make([]byte, 8)
+	page := must[disk.File](t)(d.FS().Open("/s/" + metafile.CursorFile))
+	must[int](t)(page.ReadAt(note, metafile.CloserAt))
+	noError(t, page.Close())
+
+	second := openDamaged()
+	if second.session != first.session {
+		t.Fatalf("the generations are %d and %d", first.session, second.session)
+	}
+	editPage(note, metafile.CloserAt)
+	if !cutAfterAppend(t, d, second) {
+		t.Error("numbers are reused in silence")
+	}
 }

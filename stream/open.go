@@ -272,6 +272,9 @@ func recoverStream(fsys disk.FS, dir string, created bool, o OpenOptions) (*Stre
 		err = disk.Guard(func() error { return s.recover(v) }) // as in scanDir
 	}
 	if err == nil {
+		err = s.withdrawClosingMark()
+	}
+	if err == nil {
 		err = s.lowerVersionStarts()
 	}
 	if err != nil {

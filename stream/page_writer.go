@@ -34,9 +34,15 @@ func (s *engine) showPublished(to uint64) {
 // next writer at worst begins a lineage that no reader notices.
 func (s *Stream) showClosed() {
 	_ = disk.Guard(func() error {
-		atomic.StoreUint64(pageWord(s.page, metafile.CloserAt), s.session)
+		atomic.StoreUint64(pageWord(s.page, metafile.CloserAt), closerOf(s.session, s.sessions))
 		return nil
 	})
+}
+
+// closerOf names a writer in the note that it has closed the stream. Release 9 leaves the note in place, and repeats a
+// generation after the page was damaged. So the name includes the random ID of the session.
+func closerOf(generation uint64, sessions metafile.Sessions) uint64 {
+	return generation ^ sessions.Last()
 }
 
 // ringPage wakes the readers that sleep on a page, if there are any.

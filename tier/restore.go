@@ -327,8 +327,7 @@ func (r *restore) consumer(path string, b []byte) error {
 		return err
 	}
 	if c.Position > r.end {
-		c.Position = r.end
-		if b, err = c.Encode(); err != nil {
+		if b, err = c.UpTo(r.end).Encode(); err != nil {
 			return err
 		}
 	}

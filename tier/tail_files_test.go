@@ -1,6 +1,7 @@
 package tier
 
 import (
+	"errors"
 	"testing"
 
 	"example.com/ledger/internal/testkit/storetest"
@@ -35,4 +36,29 @@ func TestUploadReplacesTheFilesOfTheTail(t *testing.T) {
 		t.Errorf("the restored policy is %+v", got)
 	}
 	upload(0)
+}
+
+func TestRestoreTellsAConsumerOfRecordsThatWereNotUploaded(t *testing.T) {
+	m := new(storetest.Memory)
+	tr, _ := newLive(t, m, 3)
+	commits := map[string]stream.Seq{"ahead": 19, "level": 16}
+	for name, next := range commits {
+		c, err := stream.OpenConsumer(tr.dir, name)
+		noError(t, err)
+		noError(t, c.Commit(next))
+	}
+	_, err := tr.Upload(t.Context())
+	noError(t, err)
+	restored := restoreAll(t, m, tr.id(), 16)
+	snap, err := restored.Snapshot()
+	noError(t, err)
+	defer func() { noError(t, snap.Close()) }()
+	for name, next := range commits {
+		c, err := stream.OpenConsumer(restored.Info().Dir, name)
+		noError(t, err)
+		err = snap.Check(c.Position())
+		if c.Position().Seq != 16 || errors.Is(err, stream.ErrRewound) != (next > 16) {
+			t.Errorf("%s continues at %d with %v", name, c.Position().Seq, err)
+		}
+	}
 }

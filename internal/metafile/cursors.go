@@ -21,7 +21,8 @@ import (
 //	    44    4 reserved    zero
 //	    48    8 marker      the generation of the last writer that marks this file
 //	                        for as long as it lives: see disk.File.Mark
-//	    56    8 closer      the generation, once that writer has closed the stream
+//	    56    8 closer      the generation XOR the newest session's ID, once that writer
+//	                        has closed the stream
 //	    64    8 published   one aligned store, outside the checksum: a hint to
 //	                        other processes, which check frames anyway
 //	    72    8 changes     one aligned store, outside the checksum: how often the
@@ -104,5 +105,5 @@ func Ringer(b []byte) uint64 { return binary.LittleEndian.Uint64(b[RingerAt:]) }
 // Marker reads from the page b the generation of the last writer that marks the page's file.
 func Marker(b []byte) uint64 { return binary.LittleEndian.Uint64(b[MarkerAt:]) }
 
-// Closer reads from the page b the generation of the last writer that has noted there that it closed the stream.
+// Closer reads from the page b the note that a writer has closed the stream.
 func Closer(b []byte) uint64 { return binary.LittleEndian.Uint64(b[CloserAt:]) }

@@ -181,3 +181,35 @@ func TestRestoredStreamMissesOnlyABackupThatItHad(t *testing.T) {
 		}
 	}
 }
+
+// The bucket has the newest commit, and the backup has the most records.
+func TestConsumerIsToldOfRecordsThatNoCopyHas(t *testing.T) {
+	t.Parallel()
+	for _, committed := range []stream.Seq{6, 7} {
+		s := newScene(t)
+		dir := filepath.Join(s.root, "fills")
+		s.createIn(s.root, "fills")
+		s.appendTo(dir, 4)
+		check(s.uploadFrom(dir))
+		appendUnsealed := func(records int) {
+			writer := must(stream.Open(dir, stream.OpenOptions{}))
+			_, _, err := writer.Append(make([]byte, 16*records))
+			check(errors.Join(err, writer.Close()))
+		}
+		appendUnsealed(2)
+		s.saveAll()
+		appendUnsealed(1)
+		check(must(stream.OpenConsumer(dir, "risk")).Commit(committed))
+		check(s.uploadFrom(dir))
+
+		dest := t.TempDir()
+		s.restore(Options{Backups: []string{s.backup}, Buckets: []tier.Settings{s.bucket}, Dest: dest})
+		restored := must(stream.Open(filepath.Join(dest, "fills"), stream.OpenOptions{}))
+		snap := must(restored.Snapshot())
+		at := must(stream.OpenConsumer(restored.Info().Dir, "risk")).Position()
+		if err := snap.Check(at); at.Seq != 6 || errors.Is(err, stream.ErrRewound) != (committed > 6) {
+			t.Errorf("after a commit of %d, the consumer continues at %d with %v", committed, at.Seq, err)
+		}
+		check(errors.Join(snap.Close(), restored.Close()))
+	}
+}

@@ -190,9 +190,10 @@ func (j *job) writeConsumers(x *part, base *saved, dir string) error {
 		}
 	}
 	for name, consumer := range all {
-		consumer.Position = min(consumer.Position, base.end)
-		isOwn := func(l metafile.Lineage) bool { return l.ID == consumer.Lineage }
-		if consumer.Lineage != 0 && !slices.ContainsFunc(base.drops.Lineages, isOwn) { // it began after base's records
+		consumer = consumer.UpTo(base.end)
+		lineage, _ := metafile.Unmark(base.drops.Lineages, consumer.Lineage) // a cluster stores the mark
+		isOwn := func(l metafile.Lineage) bool { return l.ID == lineage }
+		if lineage != 0 && !slices.ContainsFunc(base.drops.Lineages, isOwn) { // it began after base's records
 			consumer.Lineage = metafile.Current(base.drops.Lineages)
 		}
 		b, err := consumer.Encode()
