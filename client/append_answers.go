@@ -111,7 +111,7 @@ func (s *Stream) apply(o wire.Outcome) {
 			continue
 		}
 		a.acknowledge(p.size())
-		a.acknowledgedOn = a.link
+		a.acknowledgedOn, a.acknowledgedIn = a.link, a.lineage
 		p.repeated = o.Repeated
 		first, records := o.First, p.count*uint32(p.size())
 		s.guarding.noteStored(first, records)

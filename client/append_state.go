@@ -32,8 +32,9 @@ type producerState struct {
 	// stored is a sole producer's newest number when it last opened a handle. Another instance may have sent those
 	// batches, and a cluster appends a batch even if the one before it is refused. So later ones wait for them.
 	stored uint64
-	// otherLineage is set if the stream has had a power loss or a restore since the producer was opened.
-	otherLineage bool
+	// lineage is the stream's when a handle was last opened. It differs from acknowledgedIn if the stream has had a
+	// power loss or a restore since the last acknowledgement.
+	lineage, acknowledgedIn uint64
 
 	// What follows a refused batch is sent in vain, so refusals narrow the window, and outcomes widen it again.
 	narrowed int // the window when the chain began; 0 if none has broken

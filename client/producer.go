@@ -24,7 +24,7 @@ var errWentBack = disk.Sentinel("ledger: the stream went back, as after a restor
 func (a *producerState) lostBatches(err error) bool {
 	refusal, ok := errors.AsType[*stream.ProducerError](err)
 	// A stream that has lost all of them does not know the producer. In the same lineage, it has only forgotten it.
-	lostAll := errors.Is(err, stream.ErrProducerUnknown) && a.otherLineage
+	lostAll := errors.Is(err, stream.ErrProducerUnknown) && a.lineage != a.acknowledgedIn
 	return ok && (lostAll || errors.Is(err, stream.ErrProducerGap)) && refusal.Newest+1 < a.base
 }
 

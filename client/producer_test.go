@@ -132,3 +132,38 @@ func TestProducersLearnOfLostBatches(t *testing.T) {
 		t.Errorf("after the producers were closed: %v", err)
 	}
 }
+
+// The producer has outlived a lineage that lost nothing. Later the stream forgets it.
+func TestForgottenProducerHasLostNothing(t *testing.T) {
+	t.Parallel()
+	ctx, backup := t.Context(), filepath.Join(t.TempDir(), "a")
+	h := newHost(t, newRoot(t, stream.Sealed, "a"), server.Options{})
+	dir := filepath.Join(h.root, "a")
+	s := must(h.dial(Options{}).Store().Open(ctx, "a", store.OpenOptions{}))
+	p := must(s.OpenProducer(ctx, "gateway", store.ProducerOptions{}))
+	must(p.Append(ctx, rows(s.Schema(), 0, 1)))
+	h.stop(context.Background())
+	id := must(stream.ReadInfo(dir)).ID
+	must(stream.Backup(ctx, dir, backup))
+	if err := errors.Join(os.RemoveAll(dir), os.Rename(backup, dir)); err != nil {
+		t.Fatal(err)
+	}
+	h.start()
+	must(p.Append(ctx, rows(s.Schema(), 1, 1)))
+
+	h.stop(context.Background())
+	var table producer.Table
+	table.ForgetAll()
+	if err := os.WriteFile(filepath.Join(dir, metafile.ProducersFile), table.Encode(id, 2), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	h.start()
+	if err := s.Sync(ctx); err != nil {
+		t.Errorf("Sync: %v", err)
+	}
+	_, err := p.Append(ctx, rows(s.Schema(), 2, 1))
+	if !errors.Is(err, stream.ErrProducerUnknown) || errors.Is(err, stream.ErrRewound) {
+		t.Errorf("got %v, want only ErrProducerUnknown", err)
+	}
+	_ = p.Close() // it repeats the failure
+}

@@ -51,11 +51,26 @@ func (p *part) checkProducers(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		if stored < acknowledged {
+		if stored < acknowledged && !p.hasOnlyForgotten(ctx, w, id) {
 			return fmt.Errorf("%w: %s has %d of a producer's %d batches", errWentBack, p.name, stored, acknowledged)
 		}
 	}
 	return nil
+}
+
+// hasOnlyForgotten reports whether the stream has forgotten a producer, and has begun no lineage since its last batch.
+func (p *part) hasOnlyForgotten(ctx context.Context, w *pipeline, id stream.ProducerID) bool {
+	batch, err := p.NewestBatch(ctx, id)
+	if err != nil || !batch.Forgotten {
+		return false
+	}
+	err = w.client.retry(ctx, func(l *link) (bool, error) {
+		_, err := w.handle(ctx, l) // learns the present lineage
+		return false, err
+	})
+	w.appends.mu.Lock()
+	defer w.appends.mu.Unlock()
+	return err == nil && w.appends.lineage == w.appends.acknowledgedIn
 }
 
 // acknowledgedEarlier returns the number of the last acknowledged batch, if its connection has ended. It is 0 for a

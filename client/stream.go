@@ -264,7 +264,10 @@ func (s *Stream) handle(ctx context.Context, l *link) (uint32, error) {
 		}
 	}
 	s.appends.mu.Lock()
-	s.appends.otherLineage = opened.Lineage != s.opened.Lineage
+	s.appends.lineage = opened.Lineage
+	if first {
+		s.appends.acknowledgedIn = opened.Lineage
+	}
 	if s.sole {
 		s.appends.stored = opened.Newest
 	}

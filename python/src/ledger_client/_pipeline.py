@@ -104,7 +104,7 @@ class Pipeline:
         # producer therefore waits until the server has refused its first batch.
         self._declare = not producer
         self._claimed = False
-        self._first_lineage = self._lineage = 0  # of the stream when the producer was claimed, and last opened
+        self._acknowledged_in = self._lineage = 0  # of the stream at the last acknowledgement, and the last open
         self._connection: Connection | None = None  # on which _handle is valid
         self._codes = ConfirmedCodes(target)  # of that connection
         self._numbers = ""  # the fields that the handle has named
@@ -224,7 +224,7 @@ class Pipeline:
             flags |= NEW_PRODUCER
         opened = open_handle(c, target.name, deadline, of=target, producer=producer, flags=flags)
         if not self._claimed:
-            self.newest, self._first_lineage = opened.newest_batch, opened.lineage
+            self.newest, self._acknowledged_in = opened.newest_batch, opened.lineage
         elif opened.newest_batch > self.newest + sum(b._doubts > 0 for b in self.queue):
             raise FencedError(Code.FENCED, f"another instance has appended to {target.name} with this producer ID")
         self._connection, self._handle, self._claimed = c, opened.handle, True
@@ -264,7 +264,7 @@ class Pipeline:
         batch = self.queue[0]
         (first,) = struct.unpack_from("<Q", body)
         c.finish(batch._request)
-        self.newest = batch.number
+        self.newest, self._acknowledged_in = batch.number, self._lineage
         self._sent -= 1
         self._pop(range(first, first + batch._count))
 
@@ -309,7 +309,7 @@ class Pipeline:
 
     def _lost_batches(self, error: ServerError) -> bool:
         """A stream that has lost all batches does not know the producer. In the same lineage it has forgotten it."""
-        lost_all = error.code == Code.FORGOTTEN and self._lineage != self._first_lineage
+        lost_all = error.code == Code.FORGOTTEN and self._lineage != self._acknowledged_in
         return (lost_all or error.code == Code.NUMBER_GAP) and error.b < self.newest
 
     def _give_up(self, cause: LedgerError, final: bool) -> LedgerError:

@@ -41,8 +41,8 @@ final class Sender {
     private long narrowed = Integer.MAX_VALUE;
     private long narrowedAt; // the ticket that was first then
     private long newestAtOpen; // the server's newest batch number
-    private long firstLineage; // of the stream when the producer was opened
-    private boolean otherLineage; // the stream has had a power loss or a restore since
+    private long lineage; // of the stream when the handle was opened
+    private long acknowledgedIn; // the lineage of the last acknowledgement, which a power loss or a restore ends
     private boolean asleep; // with nothing left to send
     private long deadline;
 
@@ -190,12 +190,12 @@ final class Sender {
         newestAtOpen = opened.newestBatch();
         if (first) {
             queue.acknowledged = newestAtOpen;
-            firstLineage = opened.lineage();
+            acknowledgedIn = opened.lineage();
             retry.progress();
         } else if (newestAtOpen > queue.acknowledged + queue.inDoubt()) {
             throw new LedgerException(Reason.FENCED, "another producer has appended under this name meanwhile");
         }
-        otherLineage = opened.lineage() != firstLineage;
+        lineage = opened.lineage();
         c.otherResponses = new Bytes();
         connection = c;
         handle = opened.number();
@@ -267,6 +267,7 @@ final class Sender {
                 next = queue.stored(next);
             }
             claim.noteStored(value, next);
+            acknowledgedIn = lineage;
             left -= covered;
             progress();
         }
@@ -327,7 +328,7 @@ final class Sender {
             queue.storedSomewhere(e);
         } else if (code == Wire.FORGOTTEN && untouched && claim.declareNew()) {
             connection.close();
-        } else if (code == Wire.FORGOTTEN && queue.acknowledged > 0 && otherLineage) {
+        } else if (code == Wire.FORGOTTEN && queue.acknowledged > 0 && lineage != acknowledgedIn) {
             throw e.refusal().asLostBatches(); // a stream that has lost all of them does not know the producer
         } else {
             throw e;
