@@ -6,7 +6,7 @@ import (
 	"unsafe"
 
 	"example.com/ledger/internal/budget"
-	"example.com/ledger/internal/prefetch"
+	"example.com/ledger/internal/kernel/prefetch"
 )
 
 // Counts keeps a signed count for each key, and forgets a key as soon as its count returns to 0. If additions and

@@ -8,7 +8,7 @@ import (
 
 	"example.com/ledger/internal/budget"
 	"example.com/ledger/internal/kernel"
-	"example.com/ledger/internal/prefetch"
+	"example.com/ledger/internal/kernel/prefetch"
 )
 
 // tagMask selects the half of a slot that holds the hash.

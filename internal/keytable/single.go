@@ -6,7 +6,7 @@ import (
 	"unsafe"
 
 	"example.com/ledger/internal/budget"
-	"example.com/ledger/internal/prefetch"
+	"example.com/ledger/internal/kernel/prefetch"
 )
 
 // A Single is a table for a caller that has one key at a time, because what it does next depends on the

@@ -13,8 +13,8 @@ import (
 	"unsafe"
 
 	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/kernel/prefetch"
 	"example.com/ledger/internal/packed"
-	"example.com/ledger/internal/prefetch"
 )
 
 // A Follower reads a journal on from where a scan of it ended, while its writer

@@ -17,7 +17,7 @@ const modulePath = "example.com/ledger"
 // lower ones. "dir/..." is dir and all packages below it. The longest entry that matches a package decides.
 var layers = []struct{ name, packages string }{
 	{"base", `internal/access internal/budget internal/descriptors/... internal/digits internal/disk internal/errno
-		internal/kernel internal/keytable internal/lease internal/packed internal/parallel internal/prefetch
+		internal/kernel/... internal/keytable internal/lease internal/packed internal/parallel
 		internal/logqueue internal/raftfiles internal/timemath internal/wait`},
 	{"formats", `schema shapes segment retention verify internal/format/...
 		internal/compaction internal/dictfile internal/metafile internal/roles`},
