@@ -1,7 +1,9 @@
 package stream
 
 import (
+	"errors"
 	"testing"
+	"testing/synctest"
 
 	"example.com/ledger/internal/disk/sim"
 	"example.com/ledger/retention"
@@ -22,4 +24,33 @@ func TestAlterWhileJournalsAreInspected(t *testing.T) {
 	if err := s.Close(); err != nil {
 		t.Fatal(err)
 	}
+}
+
+// Close ends an Alter, and the append that has waited for it wakes only after both. Its records would go into a journal
+// of the old settings, which no later Open reads.
+func TestAppendThatWaitedForAlterSeesClose(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := must[*Stream](t)(createOn(sim.New().FS(), "/s", Options{Schema: stampSchema, Capacity: 8}))
+		setAltering := func(altering bool) {
+			synctest.Wait()
+			s.mu.Lock()
+			defer s.mu.Unlock()
+			s.altering = altering
+		}
+		setAltering(true)
+		woken := make(chan error)
+		go func() {
+			s.mu.Lock()
+			_, err := s.makeRoomLocked(1, nil)
+			s.mu.Unlock()
+			woken <- err
+		}()
+		setAltering(false)
+		if err := s.Close(); err != nil {
+			t.Fatal(err)
+		}
+		if err := <-woken; !errors.Is(err, ErrClosed) {
+			t.Errorf("the append continues with %v, want ErrClosed", err)
+		}
+	})
 }

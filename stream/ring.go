@@ -88,10 +88,13 @@ func (s *Stream) makeRoomLocked(n int, e []producer.Entry) (waited bool, err err
 		if waited = waited || more; err != nil || !s.altering {
 			return waited, err
 		}
-		for waited = true; s.altering; s.room.Wait() {
-			if err := s.usable(); err != nil {
-				return true, err
-			}
+		waited = true
+		for s.altering && s.usable() == nil {
+			s.room.Wait()
+		}
+		// A Close can end the Alter after it has stored its settings, which the present journals no longer fit.
+		if err := s.usable(); err != nil {
+			return true, err
 		}
 	}
 }
