@@ -153,6 +153,9 @@ func (x *execution) run(d Definition, r Request) (lacked int64, err error) {
 	if err := x.bindRoles(r.Args); err != nil {
 		return 0, err
 	}
+	if d.takes != anyRecords {
+		x.noteRetired(roles.Symbol)
+	}
 	x.noteDoubts(ctx)
 	x.noteWords(ctx, math.MaxUint64)
 	if err := x.checkFillKinds(ctx, d); err != nil {

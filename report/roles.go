@@ -104,16 +104,23 @@ func (x *execution) bindAccount() error {
 	case x.hasField(account):
 		x.args["taker"] = account
 	case r.IsOneAccount() && !x.args.has("maker"):
+		x.noteRetired(roles.Account)
 		x.args["taker"] = ""
 	case isStated:
 		return invalid("--role: fills with a taker and a maker cannot be one account")
 	case r.Check(roles.Account) != nil:
 		return asInvalid(r.Check(roles.Account))
-	case r.History.Names(account) != nil && !x.args.has("maker"):
-		return invalid("the account is the field %s, which was retired; use an earlier --schema-version, or name "+
-			"another field with --role account=FIELD; --role account= takes all fills as one account", account)
 	}
 	return x.checkNamedFields("taker", "maker")
+}
+
+// noteRetired warns that a query merges what a retired field told apart. It is no refusal, because a field is often
+// retired for having only one value, and the result is then right.
+func (x *execution) noteRetired(role string) {
+	if field := x.roles().Retired(role); field != "" {
+		x.note("the field %s was retired, so all records count as one %s; an earlier --schema-version tells them "+
+			"apart, and --role %[2]s= ends this warning", field, roles.Word(role))
+	}
 }
 
 // roleChanges is query.FieldChanges, and lists the roles that other fields than the standard ones have, and the stated

@@ -153,18 +153,13 @@ func (r Resolver) candidates(role string) []string {
 	if renamed, ok := r.renamedFrom(role); ok {
 		return []string{renamed}
 	}
-	if found := r.usuallyNamed(role, r.Schema); len(found) > 0 {
-		return found
-	}
-	return r.retiredKey(role)
+	return r.usuallyNamed(role, r.Schema)
 }
 
-// retiredKey returns the retired field that was the account or the symbol by a usual name. Without it, the fills of
-// different accounts or symbols would close each other.
-func (r Resolver) retiredKey(role string) []string {
-	isKey := role == Account || role == Symbol
-	if !isKey || r.History.Len() == 1 {
-		return nil
+// Retired returns the retired field that had a role by a usual name, or "" if there is none or the role is settled.
+func (r Resolver) Retired(role string) string {
+	if r.History.Len() == 1 || len(r.candidates(role)) > 0 {
+		return ""
 	}
 	_, own := r.History.Find(r.Schema)
 	for n := own - 1; n >= 1; n-- {
@@ -173,10 +168,10 @@ func (r Resolver) retiredKey(role string) []string {
 			continue
 		}
 		if _, exists := r.History.Member(r.Schema, found[0]); !exists {
-			return found
+			return found[0]
 		}
 	}
-	return nil
+	return ""
 }
 
 // renamedFrom returns the field that had a role by a usual name, and now has a name that says nothing. It loses

@@ -284,15 +284,18 @@ func TestRoleGoesToAFieldThatIsRenamedToAUsualName(t *testing.T) {
 	}
 }
 
-func TestRetiredKeyDoesNotMergePositions(t *testing.T) {
+func TestRetiredKeyDoesNotMergeInSilence(t *testing.T) {
 	for field, role := range map[string]string{"account_id": "account", "ticker": "symbol"} {
 		t.Chdir(t.TempDir())
 		succeeds(t, "create s"+tradeFields+"--field account_id:u8 --field ticker:u8 --field side:u8")
 		fillStream(t, "s", "account_id,ticker,side,px,qty", "1,1,buy,1,5", "2,2,sell,1,5")
 		want, _ := succeeds(t, "positions s")
 		succeeds(t, "alter s --drop "+field)
-		wantRefusal(t, "which was retired", "positions", "s")
-		succeeds(t, "positions s --role "+role+"=")
+		wantNote(t, "positions s", field+" was retired, so all records count as one "+role)
+		wantNote(t, "positions s --role "+role+"=", "")
+		if role == "symbol" {
+			wantNote(t, "candles s --every 1h", "ticker was retired")
+		}
 		if got, _ := succeeds(t, "positions s --schema-version 1"); got != want {
 			t.Errorf("without %s, version 1 has the positions\n%s\nwant\n%s", field, got, want)
 		}
