@@ -204,11 +204,20 @@ func removeFolder(fsys disk.FS, dir string) (gone bool, err error) {
 	if e, err := fsys.Stat(dir); err != nil || !e.Dir {
 		return false, nil
 	}
-	left, err := removeFiles(fsys, dir, func(string) bool { return true })
-	if err != nil || left > 0 {
-		return false, err
+	// A reader holds no lock, and may be saving a catalogue here.
+	const attempts = 5
+	for range attempts {
+		var left int
+		left, err = removeFiles(fsys, dir, func(string) bool { return true })
+		if err != nil || left > 0 {
+			return false, err
+		}
+		err = fsys.Remove(dir)
+		if !errors.Is(err, fs.ErrExist) { // which includes "not empty"
+			break
+		}
 	}
-	return true, fsys.Remove(dir)
+	return err == nil, err
 }
 
 // removeFiles unlinks the regular files of a directory that pick chooses, and the socket
@@ -224,7 +233,8 @@ func removeFiles(fsys disk.FS, dir string, pick func(name string) bool) (left in
 			left++
 			continue
 		}
-		if err := fsys.Remove(filepath.Join(dir, e.Name)); err != nil {
+		err := fsys.Remove(filepath.Join(dir, e.Name))
+		if err != nil && !errors.Is(err, fs.ErrNotExist) { // a reader has renamed its temporary file
 			return left, err
 		}
 	}
