@@ -14,6 +14,7 @@ import (
 	"slices"
 
 	"example.com/ledger/internal/budget"
+	"example.com/ledger/internal/roles"
 )
 
 // A Definition declares one query.
