@@ -152,17 +152,11 @@ func (a *app) create(ctx context.Context, dir string, f *createFlags) error {
 	if err != nil {
 		return err
 	}
-	for _, field := range f.strings {
-		withWord := regexp.MustCompile(`\b` + regexp.QuoteMeta(field) + `\s*(==|!=|in\s*\[)\s*["']?[A-Za-z]`)
-		if withWord.MatchString(compaction.Tombstone) {
-			return usagef("--tombstone cannot use the strings of %s, whose codes depend on the stream's dictionary", field)
-		}
+	if err := f.refuseStringsIn(compaction.Tombstone); err != nil {
+		return err
 	}
-	if f.capacity < 1 {
-		return usagef("--capacity must be at least 1")
-	}
-	if (f.partitions != 0 || f.key != "") && (f.partitions < 1 || f.key == "") {
-		return usagef("--partitions and --key must be given together, as in --partitions 4 --key sym")
+	if err := f.checkSizes(); err != nil {
+		return err
 	}
 	db, name, err := a.locate(ctx, dir)
 	if err != nil {
@@ -200,6 +194,27 @@ func (a *app) create(ctx context.Context, dir string, f *createFlags) error {
 		}
 	}
 	a.noteCreated(dir, s, c, assumed)
+	return nil
+}
+
+func (f *createFlags) checkSizes() error {
+	if f.capacity < 1 {
+		return usagef("--capacity must be at least 1")
+	}
+	if (f.partitions != 0 || f.key != "") && (f.partitions < 1 || f.key == "") {
+		return usagef("--partitions and --key must be given together, as in --partitions 4 --key sym")
+	}
+	return nil
+}
+
+// refuseStringsIn fails if a tombstone compares a field of --strings with a word.
+func (f *createFlags) refuseStringsIn(tombstone string) error {
+	for _, field := range f.strings {
+		withWord := regexp.MustCompile(`\b` + regexp.QuoteMeta(field) + `\s*(==|!=|in\s*\[)\s*["']?[A-Za-z]`)
+		if withWord.MatchString(tombstone) {
+			return usagef("--tombstone cannot use the strings of %s, whose codes depend on the stream's dictionary", field)
+		}
+	}
 	return nil
 }
 
