@@ -95,11 +95,12 @@ func welcomeFlags() (c constants) {
 
 // spellings returns the quoted spellings of each code of a field. Its own name is the first.
 func spellings(field string) (c constants) {
-	words := regexp.MustCompile(`"([a-z-]+)"`).FindAllStringSubmatch(sourceOf("shapes/*.go"), -1)
+	source := sourceOf("shapes/*.go") + sourceOf("internal/format/sideword/*.go")
+	words := regexp.MustCompile(`"([a-z][a-z -]*)"`).FindAllStringSubmatch(source, -1)
 	for code, name := range shapes.NamesOf(field) {
 		names := []string{name}
 		for _, m := range words {
-			word := strings.ReplaceAll(m[1], "-", "")
+			word := strings.NewReplacer("-", "", " ", "").Replace(m[1])
 			if n, ok := shapes.ParseCode(field, word); ok && n == uint64(code) && !slices.Contains(names, word) {
 				names = append(names, word)
 			}

@@ -77,7 +77,8 @@ func TestSyncAlongsideRetention(t *testing.T) {
 
 // TestReaderAfterSealedHalf: after a power loss a sealed file may be all that
 // proves a batch of a Commit stream to be durable whose end is in a journal. A
-// reader beside a writer sees the whole batch, and none that was not proved.
+// reader sees the whole batch. It sees a later one only if it has confirmed that
+// on the device, and the next writer then keeps it.
 func TestReaderAfterSealedHalf(t *testing.T) {
 	for _, sizes := range [][]int{{5, 6}, {5, 16}, {8}, {5, 6, 1}, {5, 3, 1}} {
 		dir := filepath.Join(scratch(t), "s")
@@ -104,12 +105,23 @@ func TestReaderAfterSealedHalf(t *testing.T) {
 		check(t, err)
 		n, err := r.Snapshot()
 		check(t, err)
-		if err := Read(n, false, nil); err != nil || int(n.End()) != want {
-			t.Errorf("%v: the reader's end is %d, want %d: %v", sizes, n.End(), want, err)
+		end := int(n.End())
+		isWhole := end == want || end == sealed
+		if err := Read(n, false, nil); err != nil || !isWhole {
+			t.Errorf("%v: the reader's end is %d, want %d or %d: %v", sizes, end, want, sealed, err)
 		}
 		check(t, n.Close())
 		check(t, r.Close())
 		check(t, writer.Close())
+
+		s, err = stream.Open(after, stream.OpenOptions{})
+		check(t, err)
+		n, err = s.Snapshot()
+		check(t, err)
+		if int(n.End()) < end {
+			t.Errorf("%v: recovery ends at %d, and the reader has shown %d records", sizes, n.End(), end)
+		}
+		check(t, errors.Join(n.Close(), s.Close()))
 	}
 }
 

@@ -215,8 +215,7 @@ func (c *column) difference(name string, version *schema.Schema, chosen bool) st
 		want.Scale = m.Scale
 	}
 	if !ok {
-		return fmt.Sprintf("the stream has no field for %s: run ledgerctl alter %s --add %v%s%s",
-			c.label, name, want, c.absentBefore(), c.hint)
+		return fmt.Sprintf("the stream has no field for %s: run %s%s", c.label, c.addCommand(name, want), c.hint)
 	}
 	if want == m.Field {
 		return ""
@@ -228,13 +227,14 @@ func (c *column) difference(name string, version *schema.Schema, chosen bool) st
 	return fmt.Sprintf("%s is %v, and the stream has %v: %s", c.label, want, m.Field, remedy)
 }
 
-// absentBefore returns what makes an added field absent in the earlier records, if its tag has a null.
-func (c *column) absentBefore() string {
+// addCommand returns the command that adds a field. If its tag has a null, it is absent in the earlier records.
+func (c *column) addCommand(name string, field schema.Field) string {
 	null, err := c.nullValue(nil)
 	if c.null == "" || c.holdsTime() || err != nil {
-		return ""
+		return fmt.Sprintf("ledgerctl alter %s --add %v", name, field)
 	}
-	return fmt.Sprintf("=%s --null %s=%s", c.AppendValue(nil, null), c.Name, c.null)
+	return fmt.Sprintf("ledgerctl alter %s --add %v=%s --null %s=%s",
+		name, field, c.AppendValue(nil, null), c.Name, c.null)
 }
 
 // lacks describes a field of the stream that the struct does not have.
