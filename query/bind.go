@@ -99,7 +99,11 @@ func (n *node) bind(b *binder, opposite bool) (*tree, error) {
 	if opposite {
 		x = x.not(domain(c.kind))
 	}
-	if null, ok := b.nulls[c.name]; ok {
+	// The 0 of a time stays a number. The datasets of released Python clients show it as 1970, and ask for the ranges
+	// of their filters.
+	null, hasNull := b.nulls[c.name]
+	isZeroTime := c.unit != 0 && null == 0
+	if hasNull && !isZeroTime {
 		x = n.withoutNull(x, c, null)
 	}
 	return leaf(c.id, c.kind, x), nil

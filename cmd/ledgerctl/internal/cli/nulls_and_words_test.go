@@ -314,3 +314,13 @@ func TestEmptySideOfAQuote(t *testing.T) {
 		wantNote(t, line, "")
 	}
 }
+
+// A dataset of a released Python client sends such a range, and shows the records without a time as 1970.
+func TestRangeOfTimesIncludesZero(t *testing.T) {
+	t.Chdir(t.TempDir())
+	succeeds(t, "create s"+tradeFields+"--field venue_ts:i64")
+	fillStream(t, "s", "px,qty,venue_ts", "1,1,0", "1,2,1700000000000000000")
+	if got, _ := succeeds(t, "dump s --columns qty --where venue_ts>=-5&&venue_ts<=998"); got != "qty\n1\n" {
+		t.Errorf("the range selects\n%s", got)
+	}
+}
