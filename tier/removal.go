@@ -26,6 +26,7 @@ const (
 	removalMax      = 4 << 10         // bytes
 	removalPatience = 2 * time.Second // a bucket that is down must not hold up a removal
 	removalTimeout  = 10 * time.Second
+	clockSkewMax    = 15 * time.Minute // between a writer and its bucket; S3 refuses requests beyond it
 )
 
 // Removing prepares the removal of the stream or set in dir. Call record before it begins, and again when it has
@@ -200,6 +201,9 @@ func Removals(ctx context.Context, _ access.Key, b bucket.Bucket, o Options) (ma
 	all := make(map[string]tierapi.Removal)
 	for _, key := range keys {
 		r, err := s.removal(ctx, key)
+		if err == nil && r.Root == 0 { // only times tell whether an upload has followed
+			r.Copied, err = s.storedAfter(ctx, key, r.At.Add(clockSkewMax))
+		}
 		switch {
 		case err == nil:
 			all[strings.TrimPrefix(key, removedPrefix)] = r
@@ -210,4 +214,14 @@ func Removals(ctx context.Context, _ access.Key, b bucket.Bucket, o Options) (ma
 		}
 	}
 	return all, nil
+}
+
+// storedAfter reports whether the bucket's own time of an object is later than t.
+func (s *store) storedAfter(ctx context.Context, key string, t time.Time) (later bool, _ error) {
+	err := s.retry.do(ctx, func() error {
+		o, err := s.b.Head(ctx, s.prefix+key)
+		later = o.Modified.After(t)
+		return err
+	})
+	return later, err
 }

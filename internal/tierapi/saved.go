@@ -39,12 +39,14 @@ type Removal struct {
 	// The newest manifest, and the end of its tail. They are 0 if there was none, or an earlier release wrote this.
 	Root uint64 `json:"root,string,omitzero"`
 	End  uint64 `json:"end,string,omitzero"`
+	// Copied says that the object is much younger than At. The bucket is then a copy, whose times are not its uploads'.
+	Copied bool `json:"-"`
 }
 
 // Overtaken reports whether the stream has uploaded since the removal, as one does that was moved with cp.
 func (r Removal) Overtaken(s Saved) bool {
 	if r.Root == 0 {
-		return s.At.After(r.At)
+		return !r.Copied && s.At.After(r.At)
 	}
 	return s.Root > r.Root || s.End > r.End
 }
