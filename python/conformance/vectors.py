@@ -83,7 +83,7 @@ class FramesTest(unittest.TestCase):
         opened = open_handle(connection, "fills", float("inf"), producer=producer, flags=TAKEOVER)
         self.assert_sent(server, "open")
         self.assert_sent(server, "pong")
-        self.assertEqual(opened[1:], (1, 2, 3, 4, 6))
+        self.assertEqual(opened[1:], (1, 2, 3, 4, 6, 2))
         self.assertEqual((opened.target.id, opened.target.batch_max), (b"0123456789abcdef", 7))
 
     def test_result(self) -> None:
