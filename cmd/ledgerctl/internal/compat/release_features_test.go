@@ -132,8 +132,9 @@ func (p program) observeMeanings(root string, f facts) {
 	p.pipe("ts,sym,paid,qty,way\n1s,AAA,10,100,buy\n2s,AAA,12,30,-1\n3s,AAA,,0,1\n",
 		"append --learn sym "+root+"/coded", 0)
 	p.run("create " + root + "/states --field order:u64 --field qty:i32 --field filled:i32 --field status:u8" +
-		" --values status:{1=open,2=filled}")
-	p.pipe("ts,order,qty,filled,status\n1s,1,10,0,1\n2s,2,20,5,1\n3s,1,10,10,2\n", "append "+root+"/states", 0)
+		" --field px:i64:2 --field side:u8 --values status:{1=open,2=filled}")
+	p.pipe("ts,order,qty,filled,status,px,side\n1s,1,10,0,1,5,buy\n2s,2,20,5,1,6,sell\n3s,1,10,10,2,5,buy\n",
+		"append "+root+"/states", 0)
 	f.addListings(p, root, []listing{
 		{line: "dump ROOT/coded", detail: values},
 		{line: "stat ROOT/coded"},
