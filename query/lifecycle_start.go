@@ -1,7 +1,6 @@
 package query
 
 import (
-	"cmp"
 	"context"
 	"slices"
 
@@ -51,9 +50,15 @@ func (s *orderSearch) narrowDays(ctx context.Context, asked Pred) error {
 	if len(after) > namesakeDays {
 		days = And(days, Le(day, slices.Max(after)))
 	}
-	stored, errBind := bindStored(s.q.s, days)
+	if err != nil {
+		return err
+	}
+	stored, err := bindStored(s.q.s, days)
+	if err != nil {
+		return err
+	}
 	s.days = stored.pred()
-	return cmp.Or(err, errBind)
+	return nil
 }
 
 // firstDays returns the different days of the first records of q, until it has more than namesakeDays.
