@@ -11,23 +11,35 @@ import (
 )
 
 // A query of one day must not pay for the amendments of all years. It needs those that it selects itself, and the
-// chains that end at a fill in its scope. An amendment is never both earlier than its target and of an earlier day
-// (see chainLink.fit), so older segments are ruled out by their bounds. Later amendments are examined in batches, and
-// forgotten unless they belong to such a chain. A chain can leave the scope in either direction, so each record that
-// is kept is a reason to look for its own amendments.
+// chains that end at a fill in its scope. The scope is the part of the query's condition that no correction can change,
+// such as its period or its order. An amendment is never both earlier than its target and of an earlier day (see
+// chainLink.fit), so older segments are ruled out by their bounds.
+//
+// The first round is one of two searches:
+//
+//   - From the amendments (examineFlagged), as for the candles of last Monday. It reads the amendments of the segments
+//     from Monday on, in batches, and forgets those whose target is outside the scope.
+//   - From the fills (startFromScope), as for one order of last year. It reads the fills of the scope, and leaves it to
+//     the next round to find their amendments by ID. It runs if the fills are few and the segments with amendments many.
+//
+// A chain can leave the scope in either direction, so each record that is kept is a reason to look for its own
+// amendments. Each further round (nextRound) does that for the frontier: the records that the last round has kept. With
+// the fill F, a correction C of F and a bust B of C, the first round may find F, the second C and the third B.
+//
+// The last resort reads all amendments at once. It runs if a chain is very long, or if a correction has changed a
+// symbol and the scope depends on symbols.
 
+// The limits that choose among the searches.
 const (
-	// examinedAtOnce bounds the amendments in memory that may not concern the query.
-	examinedAtOnce = 2048
-	// comparedPerAmendment is how many records the scans for one amendment read if IDs are unique.
-	comparedPerAmendment = 4
-	// A scope of up to lookedUpMax fills is cheaper to look up by ID than more than scannedMax segments are to scan.
+	// lookedUpMax is the most fills of a scope that the search may start from.
 	lookedUpMax = 4096
-	scannedMax  = 8
-	listedMax   = 64 // to rule out by their bounds, if the index serves the scope
-	// recountedMax bounds the records of a period that are scanned to learn how few of them are in the scope.
+	// recountedMax is the most records of a period that are scanned to learn whether the scope has so few of them.
 	recountedMax = 1 << 19
-	// roundsMax bounds the searches for further links. After them, all amendments are read at once.
+	// scannedMax is the most segments with amendments that are cheaper to scan than those fills are to look up.
+	scannedMax = 8
+	// listedMax is the most such segments that are cheaper to rule out by their bounds than the index is to ask.
+	listedMax = 64
+	// roundsMax is the number of rounds after which the last resort runs.
 	roundsMax = 8
 )
 
@@ -102,56 +114,50 @@ func (c *executionChains) inScope(l *chainLink) bool { return c.filter.match(c.s
 // firstRound finds the amendments in the scope, and those that refer to it. complete means that it kept all
 // amendments of the stream.
 func (c *executionChains) firstRound(ctx context.Context) (complete bool, _ error) {
-	anyPart := func(int, part) bool { return true }
-	if _, none := c.listFlagged(anyPart, 0); none {
+	if !c.hasFlaggedParts(1) {
 		return true, nil
 	}
 	records, reaches, err := c.measureScope(ctx)
 	if err != nil {
 		return false, err
 	}
-	small, err := c.scopeIsSmall(ctx, records)
+	hasFewFills, err := c.scopeIsSmall(ctx, records)
 	if err != nil {
 		return false, err
 	}
-	limit := math.MaxInt
-	if small {
-		limit = scannedMax
-		if c.scopeIsIndexed() { // then even ruling out the older parts would cost more
-			if few, _ := c.listFlagged(anyPart, listedMax); few == nil {
-				return false, c.startFromScope(ctx)
-			}
-		}
+	if hasFewFills && c.scopeIsIndexed() && c.hasFlaggedParts(listedMax+1) {
+		return false, c.startFromScope(ctx)
 	}
-	lists, complete := c.listFlagged(func(i int, p part) bool {
-		return p.err != nil || c.isWatched(i, p.End-1) || records > 0 && reaches(p.Part)
-	}, limit)
+	limit := math.MaxInt
+	if hasFewFills {
+		limit = scannedMax
+	}
+	lists, listedAll := c.listFlagged(limit, func(snapshot int, p part) bool {
+		if p.err != nil {
+			return true
+		}
+		mayConcernScope := records > 0 && reaches(p.Part)
+		return mayConcernScope || c.isWatched(snapshot, p.End-1)
+	})
 	if lists == nil {
 		return false, c.startFromScope(ctx)
 	}
 	keptAll, err := c.examineFlagged(ctx, lists)
-	return complete && keptAll, err
+	return listedAll && keptAll, err
 }
 
-// examineFlagged is firstRound for the amendments in some parts of each snapshot.
+// examineFlagged is the search from the amendments, in some parts of each snapshot.
 func (c *executionChains) examineFlagged(ctx context.Context, lists [][]part) (keptAll bool, _ error) {
-	batch, inside := &amendmentBatch{executionChains: c}, c.newScopeBatch()
-	passed, err := inside.screenAmendments(ctx, lists)
-	if err != nil {
-		return false, err
-	}
-	keptAll = passed == nil
+	inside, outside := c.newScopeBatch(), &amendmentBatch{executionChains: c}
+	keptAll = true
 	for i, list := range lists {
 		read := c.linkReader(i, func(l *chainLink) error {
 			if c.inScope(l) || c.isWatched(i, l.seq) {
 				return inside.add(ctx, l)
 			}
 			keptAll = false
-			return batch.add(ctx, l)
+			return outside.add(ctx, l)
 		})
-		if passed != nil {
-			list, read = amongPassed(passed, i, list, read)
-		}
 		threads := c.q.following(c.amongAmendments()).opening(c.recordReader().fields)
 		if err := eachFlaggedIn(ctx, c.q.s, list, threads, read); err != nil {
 			return false, err
@@ -160,7 +166,7 @@ func (c *executionChains) examineFlagged(ctx context.Context, lists [][]part) (k
 	if err := inside.examine(ctx); err != nil {
 		return false, err
 	}
-	return keptAll && !c.passedOver, batch.examine(ctx)
+	return keptAll && !c.passedOver, outside.examine(ctx)
 }
 
 // scopeIsSmall reports whether the fills of the scope can be looked up by ID, given a bound on their number. That
@@ -180,7 +186,7 @@ func (c *executionChains) scopeIsSmall(ctx context.Context, atMost int64) (bool,
 	return records <= lookedUpMax, nil
 }
 
-// startFromScope makes all fills of the scope the frontier, with their copies.
+// startFromScope is the search from the fills. It makes those of the scope the frontier, with their copies.
 func (c *executionChains) startFromScope(ctx context.Context) error {
 	err := c.eachExecution(ctx, c.scope.pred(), func(l *chainLink) error {
 		c.frontier = append(c.frontier, l)
@@ -228,9 +234,15 @@ func (c *executionChains) copies() Pred {
 	return And(oneOf(r.kinds, uint8(shapes.Memo)), Not(Between(r.flags.Name, 0, shapes.FlagReplay-1)), c.days)
 }
 
+// hasFlaggedParts reports whether at least so many parts may have amendments.
+func (c *executionChains) hasFlaggedParts(atLeast int) bool {
+	fewer, _ := c.listFlagged(atLeast-1, func(int, part) bool { return true })
+	return fewer == nil
+}
+
 // listFlagged returns the wanted parts of each snapshot that may have amendments, and whether there are no others.
 // It returns nil if they are more than limit.
-func (c *executionChains) listFlagged(wanted func(snapshot int, p part) bool, limit int) (lists [][]part, all bool) {
+func (c *executionChains) listFlagged(limit int, wanted func(snapshot int, p part) bool) (lists [][]part, all bool) {
 	lists, all = make([][]part, len(c.q.snapshots())), true
 	for i, v := range c.q.snapshots() {
 		for p := range c.q.flaggedParts(v, always, 0, c.end(i)) {
@@ -312,123 +324,4 @@ func (c *executionChains) nextRound(ctx context.Context) error {
 		return err
 	}
 	return batch.examine(ctx)
-}
-
-// An amendmentBatch holds amendments until it is known whether they concern the query.
-type amendmentBatch struct {
-	*executionChains
-	named     bool  // they were found by the ID of a record that is kept, or by findMoves
-	anySymbol *tree // the scope without its condition on sym; nil except in findMoves
-	list      []*chainLink
-	cost      int // see batchSize
-}
-
-// movesIntoScope reports whether a correction's symbol may be all that its fill lacks to be in the scope.
-func (b *amendmentBatch) movesIntoScope(l *chainLink) bool {
-	target := l.target.link
-	if b.anySymbol == nil || target == nil || !b.movesTo(l.rec, target.rec) {
-		return false
-	}
-	return target.flags != 0 || b.filter.match(b.anySymbol, target.rec)
-}
-
-// batchSize returns how many amendments to examine at once, if the last batch read cost records too many. Where
-// they share an ID or an order, each batch reads the same records, so it must be large enough to pay for that.
-func batchSize(cost int) int { return max(examinedAtOnce, cost) }
-
-func (b *amendmentBatch) add(ctx context.Context, l *chainLink) error {
-	if b.roles.amends(l.rec) && !l.kept {
-		b.list = append(b.list, l)
-	}
-	if len(b.list) < batchSize(b.cost) {
-		return nil
-	}
-	return b.examine(ctx)
-}
-
-// examine keeps the amendments whose target is in the scope or is kept, and empties the batch.
-func (b *amendmentBatch) examine(ctx context.Context) error {
-	list, size, before := b.list, len(b.list), b.compared
-	b.list = nil
-	defer func() { b.cost = b.compared - before - comparedPerAmendment*size }()
-	if !b.named { // the scope is far smaller than the days that findTargets would search
-		var err error
-		if list, err = b.mayReferTo(ctx, list, b.scope); err != nil {
-			return err
-		}
-	}
-	if err := b.findTargets(ctx, list); err != nil {
-		return err
-	}
-	concerns := func(c *choice) bool { return c.link != nil && (c.link.kept || b.inScope(c.link)) }
-	for _, l := range list {
-		if l.rivalInScope || b.movesIntoScope(l) || slices.ContainsFunc(l.choices(), concerns) {
-			l.resolved = true
-			if err := b.keepAmendment(l); err != nil {
-				return err
-			}
-		}
-	}
-	return nil
-}
-
-// mayReferTo returns the amendments that name a record for which where holds, or a copy. It takes a single scan.
-func (c *executionChains) mayReferTo(ctx context.Context, list []*chainLink, where *tree) ([]*chainLink, error) {
-	possible := map[*chainLink]bool{}
-	ways := append(c.roles.references(), c.roles.rivalReference())
-	err := c.eachReferredBy(ctx, ways, list, Or(where.pred(), c.copies()), func(l, t *chainLink) {
-		possible[l] = possible[l] || l.fit(t) != fitsNot
-	})
-	return slices.DeleteFunc(list, func(l *chainLink) bool { return !possible[l] }), err
-}
-
-// keep returns the one link that stands for a record from now on. l may be nil.
-func (c *executionChains) keep(l *chainLink) (*chainLink, error) {
-	if l == nil {
-		return nil, nil
-	}
-	if known := c.byPlace[l.place()]; known != nil {
-		return known, nil
-	}
-	l.kept = true
-	c.byPlace[l.place()] = l
-	if l.flags != 0 {
-		c.amendments = append(c.amendments, l)
-		c.unlinked = append(c.unlinked, l)
-	}
-	if l.flags != 0 || c.passedOver && c.inScope(l) {
-		c.frontier = append(c.frontier, l)
-	}
-	return l, c.q.budget.Reserve(2*amendedBytes + int64(len(l.rec)))
-}
-
-// keepAmendment is keep for a record that may be an ordinary fill, which it ignores.
-func (c *executionChains) keepAmendment(l *chainLink) error {
-	if !c.roles.amends(l.rec) {
-		return nil
-	}
-	_, err := c.keep(l)
-	return err
-}
-
-// linkKept keeps the targets of the amendments that were kept since its last call. Those may be amendments again.
-func (c *executionChains) linkKept(ctx context.Context) error {
-	list := c.unlinked
-	c.unlinked = nil
-	err := c.findTargets(ctx, slices.DeleteFunc(slices.Clone(list), func(l *chainLink) bool { return l.resolved }))
-	if err != nil {
-		return err
-	}
-	for _, l := range list {
-		for _, chosen := range l.choices() {
-			if chosen.link, err = c.keep(chosen.link); err != nil {
-				return err
-			}
-		}
-		c.splitCancel(l)
-		if target := l.target.link; target != nil && !l.isBust() && c.movesTo(l.rec, target.rec) {
-			c.moved = true
-		}
-	}
-	return nil
 }

@@ -26,11 +26,7 @@ func amendmentFlags(s *schema.Schema) (field int, ok bool) {
 // flags may concern the query's records. Without Amend, Run and Rows take such records as they are stored.
 // It reads only that field, and only in segments whose bounds allow these bits.
 func (q *Query) HasAmendments(ctx context.Context) (bool, error) {
-	p, err := q.recordPlan()
-	if err != nil && q.err == nil && q.join != nil {
-		// The condition names joined fields. It only narrows the search, so the search can do without it.
-		p, err = From(q.snapshots()...).recordPlan()
-	}
+	p, err := q.searchPlan()
 	if err != nil {
 		return false, err
 	}
@@ -45,6 +41,15 @@ func (q *Query) HasAmendments(ctx context.Context) (bool, error) {
 		}
 	}
 	return false, nil
+}
+
+// searchPlan is recordPlan for a search that a condition only narrows. It leaves out one that names joined fields.
+func (q *Query) searchPlan() (*plan, error) {
+	p, err := q.recordPlan()
+	if err != nil && q.err == nil && q.join != nil {
+		return From(q.snapshots()...).recordPlan()
+	}
+	return p, err
 }
 
 // ignoreGap is for the walks that precede a query, which reports the gaps itself.

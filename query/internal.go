@@ -92,6 +92,13 @@ func (internalAPI) MayBeAmended(ctx context.Context, f *Filter, v *stream.Snapsh
 	return found
 }
 
+// JudgeAmendments reports whether a read of the stored records of q, which has no groups, needs a warning of busts and
+// corrections. Ask HasAmendments first. A warning is not certain if the decision would cost too much, or has failed.
+// isUnaffected, which may be nil, reports whether the result is the same if they are applied.
+func (internalAPI) JudgeAmendments(ctx context.Context, q *Query, isUnaffected func() bool) (warns, isCertain bool) {
+	return q.judgeAmendments(ctx, isUnaffected)
+}
+
 // MayHold reports whether f can select a record that has the same values as rec in the named fields.
 func (internalAPI) MayHold(f *Filter, rec []byte, fields ...string) bool {
 	var cols []int

@@ -9,7 +9,7 @@ import (
 
 func TestChosenWorkersAreObeyedBesideAppends(t *testing.T) {
 	ctx, chosen := t.Context(), runtime.GOMAXPROCS(0)+1
-	parallel.NoteAppend()
+	parallel.Synced.Note(parallel.Now())
 	if q := new(Query).Workers(chosen); q.sparing(ctx) != ctx || q.workersNow() != chosen {
 		t.Error("a chosen number of workers is limited")
 	}

@@ -5,7 +5,6 @@ import (
 	"context"
 	"strconv"
 
-	"example.com/ledger/internal/reading/amended"
 	"example.com/ledger/internal/roles"
 	"example.com/ledger/query"
 	"example.com/ledger/schema"
@@ -146,15 +145,16 @@ func (l *amendmentLog) ofSelectedOrders(ctx context.Context, where query.Pred) *
 	return narrow
 }
 
-// selectsAmended reports whether busts or corrections concern the records of q, which reads the stream of snap.
-func (x *execution) selectsAmended(ctx context.Context, snap *stream.Snapshot, q query.Query) bool {
+// judgeAmendments reports whether the records of q need a warning of busts or corrections, and whether that is certain.
+func (x *execution) judgeAmendments(ctx context.Context, q query.Query,
+	isUnaffected func() bool) (warns, isCertain bool) {
 	// An error here concerns values that the result does not depend on.
 	if found, _ := q.HasAmendments(ctx); !found {
-		return false
+		return false, true
 	}
 	memory := x.memory.Step()
 	defer memory.Reset()
-	return amended.Selects(ctx, snap.Schema(), *q.Within(memory))
+	return queries.JudgeAmendments(ctx, q.Within(memory), isUnaffected)
 }
 
 // noteUnapplied warns of flags that look like amendments in a schema that does not define them. q reads
@@ -163,7 +163,7 @@ func (l *amendmentLog) noteUnapplied(ctx context.Context, snap *stream.Snapshot,
 	if l.Mode != query.AmendmentsBySchema || l.x.amends(l.Mode, snap) {
 		return false
 	}
-	found := l.x.selectsAmended(ctx, snap, *q)
+	found, _ := l.x.judgeAmendments(ctx, *q, nil)
 	if found {
 		l.x.noteAs(NoteAmendments,
 			"records with the flag of a bust (512) or a correction (256) count as stored, because the stream "+
@@ -211,10 +211,11 @@ func (x *execution) noteStored(ctx context.Context, name string, snap *stream.Sn
 		bySchema.noteUnapplied(ctx, snap, q)
 		return
 	}
-	if !x.selectsAmended(ctx, snap, *q) {
-		return
+	warns, isCertain := x.judgeAmendments(ctx, *q, isUnaffected)
+	if !isCertain {
+		effect += ", so busts may concern the result"
 	}
-	if isUnaffected == nil || !isUnaffected() {
+	if warns {
 		x.warnOfStored(name, effect)
 	}
 }

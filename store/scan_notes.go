@@ -7,7 +7,6 @@ import (
 
 	"example.com/ledger/internal/access"
 	"example.com/ledger/internal/disk"
-	"example.com/ledger/internal/reading/amended"
 	"example.com/ledger/query"
 	"example.com/ledger/report"
 	"example.com/ledger/shapes"
@@ -18,6 +17,8 @@ import (
 const (
 	storedNote = "there are busts or corrections, and all records are read as stored; " +
 		"--amendments apply gives the net records"
+	perhapsStoredNote = "there are busts or corrections, and all records are read as stored, so busts may concern the " +
+		"result; --amendments apply gives the net records"
 	followedNote = "a bust or correction is passed on as stored; " +
 		"a read that does not follow gives the net records with --amendments apply"
 	tombstonesNote = "compaction has removed expired tombstones, which may be later than --since; " +
@@ -97,7 +98,10 @@ func (s *scanner) noteRange(ctx context.Context, v *report.View) {
 	}
 	for i, span := range s.cursor {
 		if queries.MayBeAmended(ctx, s.filter, v.Snapshots[i], span.Next.Seq, span.End) {
-			if s.selectsAmended(ctx, v) {
+			warns, isCertain := s.judgeAmendments(ctx, v)
+			if !isCertain {
+				s.note(report.NoteAmendments, perhapsStoredNote)
+			} else if warns {
 				s.note(report.NoteAmendments, storedNote)
 			}
 			return
@@ -105,9 +109,9 @@ func (s *scanner) noteRange(ctx context.Context, v *report.View) {
 	}
 }
 
-// selectsAmended reports whether the amendments in the scan's range may concern its records. Trades from before the
-// range count too, because this may be one of several requests of a read.
-func (s *scanner) selectsAmended(ctx context.Context, v *report.View) bool {
+// judgeAmendments reports whether the amendments in the scan's range concern its records, and whether that is certain.
+// Trades from before the range count too, because this may be one of several requests of a read.
+func (s *scanner) judgeAmendments(ctx context.Context, v *report.View) (warns, isCertain bool) {
 	const memoryMax = 16 << 20
 	source, isLimited := s.source.(budgetedSource)
 	var shared *query.Budget
@@ -119,7 +123,7 @@ func (s *scanner) selectsAmended(ctx context.Context, v *report.View) bool {
 	keyed, knowsKey := s.source.(report.KeyedSource)
 	isPartition := !v.Partitioned && knowsKey && keyed.PartitionKey() != "" // the trade may be in another one
 	if isPartition || slices.ContainsFunc(v.Snapshots, s.mayReachBucket) {
-		return true
+		return true, false
 	}
 	_, selected, _ := queries.Split(s.filter)
 	q := query.From(v.Snapshots...).Workers(s.workers).Within(memory).Where(selected)
@@ -130,7 +134,7 @@ func (s *scanner) selectsAmended(ctx context.Context, v *report.View) bool {
 		queries.Pin(q, []stream.Seq{s.cursor[0].End})
 		s.endAtLimit(ctx, q)
 	}
-	return amended.Selects(ctx, v.Snapshots[0].Schema(), *q)
+	return queries.JudgeAmendments(ctx, q, nil)
 }
 
 // mayReachBucket reports whether the condition may select tiered records. A warning is not worth requests for those.
