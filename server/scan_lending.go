@@ -3,7 +3,6 @@ package server
 import (
 	"context"
 	"sync/atomic"
-	"time"
 
 	"example.com/ledger/cluster"
 	"example.com/ledger/internal/access"
@@ -13,34 +12,21 @@ import (
 // A scan is granted a few workers, which leaves processors to appends and to the next scan. While there are neither, it
 // borrows all processors. Its further workers pause at their next segment when an append or another scan arrives.
 
-// appendsQuiet is how long after an append the processors stay reserved for the next one.
-const appendsQuiet = 2 * time.Second
-
 // A lender knows whether processors are idle. The zero value lends none.
 type lender struct {
 	processors int
-	scans      atomic.Int64 // that have workers
-	quietFrom  atomic.Int64 // as the time since clockStart
+	scans      atomic.Int64   // that have workers
+	appends    parallel.Clock // also the unsynced ones, whose callers wait for the network
 }
 
-// clockStart makes times that follow the monotonic clock fit a word.
-var clockStart = time.Now()
-
-// noteAppend is on the path of every append. It seldom writes, so that processors do not contend for the word.
-func (l *lender) noteAppend() {
-	quiet := time.Since(clockStart) + appendsQuiet
-	if quiet-time.Duration(l.quietFrom.Load()) > appendsQuiet/8 {
-		l.quietFrom.Store(int64(quiet))
-	}
-}
+func (l *lender) noteAppend() { l.appends.Note(parallel.Now()) }
 
 // watch makes l give way to the appends that other nodes replicate, which pass no handler of this server.
 func (l *lender) watch(n *cluster.Node) { cluster.Internal(access.Key{}).OnAppend(n, l.noteAppend) }
 
 // workers returns how many workers of a scan may run now.
 func (l *lender) workers(granted int) int {
-	appending := time.Since(clockStart) < time.Duration(l.quietFrom.Load())
-	if appending || l.scans.Load() > 1 {
+	if l.appends.IsRecent() || l.scans.Load() > 1 {
 		return granted
 	}
 	return max(granted, l.processors)

@@ -32,11 +32,12 @@ func TestLoneScanBorrowsIdleProcessors(t *testing.T) {
 		t.Errorf("%d workers after the second scan", n)
 	}
 
+	before := parallel.Now()
 	j.idle.noteAppend()
-	if j.idle.quietFrom.Load() < int64(appendsQuiet) {
+	if !j.idle.appends.IsWithin(before, time.Second) {
 		t.Error("the append was not noted")
 	}
-	j.idle.quietFrom.Store(1 << 62) // however slow this test is
+	j.idle.appends.Note(1 << 62) // however slow this test is
 	var running, most atomic.Int64
 	_ = parallel.Each(ctx, workers, 10_000, func(parallel.Worker, int) error {
 		if n := running.Add(1); n > 8 {
@@ -48,7 +49,7 @@ func TestLoneScanBorrowsIdleProcessors(t *testing.T) {
 	if most.Load() != 0 || j.idle.workers(8) != 8 {
 		t.Errorf("%d workers ran beside appends, and %d may", most.Load(), j.idle.workers(8))
 	}
-	j.idle.quietFrom.Store(0)
+	j.idle.appends = parallel.Clock{}
 	if n := j.idle.workers(8); n != 16 {
 		t.Errorf("%d workers after the appends", n)
 	}
@@ -89,7 +90,8 @@ func TestEveryNodeGivesWayToReplicatedAppends(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, m := range members {
-		poll.Until(t, "a node notes the append", func() bool { return m.registry.scans.idle.quietFrom.Load() > 0 })
+		appends := &m.registry.scans.idle.appends
+		poll.Until(t, "a node notes the append", func() bool { return appends.IsWithin(0, time.Second) })
 	}
 }
 

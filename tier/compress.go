@@ -72,7 +72,7 @@ func (t *Tier) compress(ctx context.Context, e *Entry, file bucket.Content, to s
 		return nil, err
 	}
 	_, size := blocks.InObject()
-	object := resting{io.NewSectionReader(to, 0, size), &t.read}
+	object := paced{io.NewSectionReader(to, 0, size)}
 	objectSum, fileSum := sha256.New(), sha256.New()
 	if _, err := io.Copy(objectSum, io.NewSectionReader(object, 0, size)); err != nil {
 		return nil, err

@@ -46,7 +46,7 @@ func (t *Tier) storeSegmentAs(ctx context.Context, l localSegment, how storing) 
 		return Entry{}, err
 	}
 	defer d.Close()
-	body := resting{io.NewSectionReader(d, 0, f.Size()), &t.read}
+	body := paced{io.NewSectionReader(d, 0, f.Size())}
 	e, err := t.prove(ctx, f, body)
 	if err != nil {
 		return Entry{}, err

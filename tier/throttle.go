@@ -4,33 +4,18 @@ import (
 	"cmp"
 	"context"
 	"math"
-	"sync/atomic"
-	"time"
 
 	"example.com/ledger/internal/disk"
 	"example.com/ledger/tier/bucket"
 	"golang.org/x/time/rate"
 )
 
-// Uploads rest for a moment after so many bytes. Reading and hashing would keep a processor busy for
-// milliseconds otherwise, and appends whose syncs have ended wait for it: see docs/adr/0050.
-const (
-	restEvery = 256 << 10 // bytes
-	restFor   = 50 * time.Microsecond
-)
+// paced is content whose readers give way to appends. Reading and hashing would keep a processor busy for
+// milliseconds otherwise, and appends whose syncs have ended wait for it.
+type paced struct{ bucket.Content }
 
-// resting is content whose readers rest.
-type resting struct {
-	bucket.Content
-	read *atomic.Int64 // since the last rest, by all uploads of a Tier
-}
-
-func (c resting) ReadAt(b []byte, off int64) (int, error) {
+func (c paced) ReadAt(b []byte, off int64) (int, error) {
 	disk.PaceMemory(len(b))
-	if c.read.Add(int64(len(b))) >= restEvery {
-		c.read.Store(0)
-		time.Sleep(restFor)
-	}
 	return c.Content.ReadAt(b, off)
 }
 

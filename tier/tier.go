@@ -89,7 +89,6 @@ type Tier struct {
 	versions atomic.Pointer[schema.History] // as last read
 
 	limiter *rate.Limiter
-	read    atomic.Int64 // bytes of segments, since uploads last rested
 	tail    shipper
 	proving sync.Mutex // one file at a time is read to be stored
 

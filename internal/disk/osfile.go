@@ -36,7 +36,7 @@ func (f *osFile) ReadAt(p []byte, off int64) (int, error) {
 func (f *osFile) WriteAt(p []byte, off int64) (int, error) {
 	switch {
 	case f.isFilledAtOnce():
-	case processPacer.until.Load() == 0:
+	case !processPacer.appends.IsRecent():
 		giveWayAt(off)
 	case f.filling == fillInSteps:
 		return f.writeInSteps(p, off)

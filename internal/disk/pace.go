@@ -3,7 +3,6 @@ package disk
 import (
 	"math"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"example.com/ledger/internal/parallel"
@@ -49,9 +48,9 @@ const (
 	instantSync = 20 * time.Microsecond
 )
 
-// A pacer hands out the times of pieces. Its times are durations since the start of the process.
+// A pacer hands out the times of pieces. Its times are those of parallel.Now.
 type pacer struct {
-	until atomic.Int64 // the end of pacing
+	appends *parallel.Clock
 
 	mu   sync.Mutex
 	rate float64       // of appends, in bytes per second
@@ -60,37 +59,30 @@ type pacer struct {
 	next time.Duration // the earliest time of another piece
 }
 
-var (
-	processStart = time.Now()
-	processPacer pacer
-)
+var processPacer = pacer{appends: &parallel.Synced}
 
 // Appended says that callers have waited for appends of so many bytes.
-func Appended(bytes int64) {
-	processPacer.appended(time.Since(processStart), bytes)
-	parallel.NoteAppend()
-}
+func Appended(bytes int64) { processPacer.appended(parallel.Now(), bytes) }
 
 // Synced is Appended for a sync that has just ended.
 func Synced(began time.Time, bytes int64) {
 	if took := time.Since(began); took > instantSync {
-		processPacer.synced(time.Since(processStart), took, bytes)
-		parallel.NoteAppend()
+		processPacer.synced(parallel.Now(), took, bytes)
 	}
 }
 
 // Behind says that so many appended bytes have had to wait for paced work. The pace rises to match them.
-func Behind(bytes int64) { processPacer.count(time.Since(processStart), bytes) }
+func Behind(bytes int64) { processPacer.count(parallel.Now(), bytes) }
 
 // Light reports whether callers wait for appends, and those are so few that any node can catch up at the pace.
 func Light() bool {
-	rate, paces := processPacer.load(time.Since(processStart))
+	rate, paces := processPacer.load(parallel.Now())
 	return paces && rate <= lightRate
 }
 
 // Pace waits until so many bytes of bulk work may be written.
 func Pace(bytes int) {
-	time.Sleep(processPacer.reserve(time.Since(processStart), bytes))
+	time.Sleep(processPacer.reserve(parallel.Now(), bytes))
 	parallel.GiveWayAlways()
 }
 
@@ -106,7 +98,7 @@ func PaceNetwork(bytes int) {
 
 func (p *pacer) appended(now time.Duration, bytes int64) {
 	p.count(now, bytes)
-	p.until.Store(int64(now + rateMemory))
+	p.appends.Note(now)
 }
 
 func (p *pacer) synced(now, took time.Duration, bytes int64) {
@@ -127,9 +119,9 @@ func (p *pacer) count(now time.Duration, bytes int64) {
 	p.rate += float64(bytes) / rateMemory.Seconds()
 }
 
-// load returns the rate of appends if work is paced. Only a test's clock shows a time before the start of the process.
+// load returns the rate of appends if work is paced.
 func (p *pacer) load(now time.Duration) (rate float64, paces bool) {
-	if now < 0 || int64(now) >= p.until.Load() {
+	if !p.appends.IsWithin(now, rateMemory) {
 		return 0, false
 	}
 	p.mu.Lock()
@@ -169,7 +161,7 @@ func (p *pacer) piece(now time.Duration) (bytes int, paces bool) {
 // the next is written, so that the file's sync has little left to do. A file of one piece never waits.
 func (f *osFile) writeInPieces(b []byte, off int64) (written int, _ error) {
 	for written < len(b) {
-		size, paces := processPacer.piece(time.Since(processStart))
+		size, paces := processPacer.piece(parallel.Now())
 		if paces && f.unsent.Load() >= int64(size) {
 			f.unsent.Store(0)
 			Pace(size)
@@ -233,7 +225,7 @@ func fillAs(how filling, fill func(File) error) func(File) error {
 func (f *osFile) writeInSteps(b []byte, off int64) (written int, _ error) {
 	for written < len(b) {
 		size := unpacedBytes
-		if _, paces := processPacer.load(time.Since(processStart)); paces {
+		if _, paces := processPacer.load(parallel.Now()); paces {
 			if err := f.endFullStep(); err != nil {
 				return written, err
 			}

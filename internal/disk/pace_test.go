@@ -8,10 +8,21 @@ import (
 	"sync/atomic"
 	"testing"
 	"time"
+
+	"example.com/ledger/internal/parallel"
 )
 
+const ended, lasts = 0, 24 * time.Hour
+
+// paceUntil gives the process a new pacer, whose last append is at a time, until the test ends.
+func paceUntil(t *testing.T, last time.Duration) {
+	t.Cleanup(func() { processPacer = pacer{appends: &parallel.Synced} })
+	processPacer = pacer{appends: new(parallel.Clock)}
+	processPacer.appends.Note(last)
+}
+
 func TestOnlySyncedAppendsStartThePace(t *testing.T) {
-	var p pacer
+	p := pacer{appends: new(parallel.Clock)}
 	const now = time.Second
 	expect := func(at, want time.Duration) {
 		t.Helper()
@@ -33,7 +44,7 @@ func TestOnlySyncedAppendsStartThePace(t *testing.T) {
 // A worker whose sleeps end at whole milliseconds gets the promised rate.
 func TestPaceFollowsAppends(t *testing.T) {
 	for _, perSecond := range []float64{1e6, 50e6, 125e6} {
-		var p pacer
+		p := pacer{appends: new(parallel.Clock)}
 		var written float64
 		var wakes time.Duration
 		for now := time.Millisecond; now <= 2*time.Second; now += time.Millisecond {
@@ -62,7 +73,7 @@ func TestCallerAtFullSpeedEndsThePace(t *testing.T) {
 		"single orders at full speed": {took, 64, true},
 		"batches at full speed":       {took, 8 << 10, false},
 	} {
-		var p pacer
+		p := pacer{appends: new(parallel.Clock)}
 		for now := c.gap; now <= time.Second; now += c.gap {
 			p.synced(now, took, c.bytes)
 		}
@@ -73,13 +84,11 @@ func TestCallerAtFullSpeedEndsThePace(t *testing.T) {
 }
 
 func TestFilesWrittenInPiecesAreWhole(t *testing.T) {
-	t.Cleanup(func() { processPacer.until.Store(0) })
 	path := filepath.Join(t.TempDir(), "file")
-	const ended, lasts = 1, int64(24 * time.Hour)
 	closed := make(chan struct{})
 	close(closed)
-	for _, until := range []int64{ended, lasts} {
-		processPacer.until.Store(until)
+	for _, until := range []time.Duration{ended, lasts} {
+		paceUntil(t, until)
 		for _, size := range []int{1, PieceBytes, PieceBytes + 1, unpacedBytes + zeroPiece + 1} {
 			content := make([]byte, size)
 			_, _ = rand.NewChaCha8([32]byte{}).Read(content)
@@ -98,14 +107,12 @@ func TestFilesWrittenInPiecesAreWhole(t *testing.T) {
 }
 
 func TestOnlyUnawaitedFilesTakeTurns(t *testing.T) {
-	t.Cleanup(func() { processPacer.until.Store(0) })
 	content := Content(make([]byte, 2*stepBytes))
-	const ended, lasts = 1, int64(24 * time.Hour)
 	closed := make(chan struct{})
 	close(closed)
 	for name, c := range map[string]struct {
 		fill       func(File) error
-		until      int64
+		until      time.Duration
 		takesTurns bool
 		syncs      uint64
 	}{
@@ -116,8 +123,7 @@ func TestOnlyUnawaitedFilesTakeTurns(t *testing.T) {
 		"awaited, beside appends": {Awaited(content), lasts, false, 1},
 		"awaited, alone":          {Awaited(content), ended, false, 0},
 	} {
-		processPacer = pacer{}
-		processPacer.until.Store(c.until)
+		paceUntil(t, c.until)
 		var syncs atomic.Uint64
 		err := Make(OS(), filepath.Join(t.TempDir(), "file"), false, func(f File) error {
 			f.(*osFile).syncs = &syncs

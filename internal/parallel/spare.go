@@ -14,10 +14,6 @@ import (
 // one that another goroutine has taken into a system call. So long work leaves a processor to appends, and looks
 // several times in each millisecond whether a goroutine waits. ADR 0084 has the reasons.
 const (
-	// appendMemory is how long after an append a processor is left for the next one.
-	appendMemory = time.Second
-	// wayMemory is how long after an append work gives way. That costs little, so it also serves rare appends.
-	wayMemory = time.Minute
 	// turn is how long work runs before it looks again.
 	turn = 100 * time.Microsecond
 	// stepAside outlasts the scheduler's search for goroutines in the queues of other processors.
@@ -27,36 +23,12 @@ const (
 	waitPerWork = 4
 )
 
-// Times are durations since the start of the process. Only a test's clock shows a negative one.
-var (
-	processStart = time.Now()
-	lastAppend   atomic.Int64 // 0 if there was none within wayMemory
-	turnEnd      atomic.Int64
-)
-
-// NoteAppend says that a caller has waited for a disk or a quorum to take an append.
-func NoteAppend() {
-	if now := time.Since(processStart); now >= 0 {
-		lastAppend.Store(int64(now))
-	}
-}
-
-func appendedWithin(memory time.Duration) bool {
-	last := lastAppend.Load()
-	if last == 0 {
-		return false
-	}
-	now := time.Since(processStart)
-	ago := now - time.Duration(last)
-	if ago >= wayMemory {
-		lastAppend.CompareAndSwap(last, 0) // an idle process does not read the clock
-	}
-	return now >= 0 && ago < memory
-}
+// turnEnd is the time until which work runs without looking.
+var turnEnd atomic.Int64
 
 // Processors returns how many processors long work may take now: all, or one fewer beside appends.
 func Processors() int {
-	if appendedWithin(appendMemory) {
+	if Synced.IsRecent() {
 		return max(1, runtime.GOMAXPROCS(0)-1)
 	}
 	return runtime.GOMAXPROCS(0)
@@ -68,27 +40,27 @@ func Sparing(ctx context.Context) context.Context {
 		return ctx
 	}
 	return WithLimit(ctx, func() int {
-		if appendedWithin(appendMemory) {
+		if Synced.IsRecent() {
 			return Processors()
 		}
 		return math.MaxInt
 	})
 }
 
-// GiveWay lets other goroutines run first, if the process takes appends. Work that a caller waits for calls it after
+// GiveWay lets other goroutines run first, while synced appends arrive. Work that a caller waits for calls it after
 // each small step.
 func GiveWay() {
-	if appendedWithin(wayMemory) {
+	if Synced.IsRecent() {
 		giveWay(true)
 	}
 }
 
 // GiveWayAlways is GiveWay for the background work of a writer. It also serves appends that wait for no disk, which
 // are too quick to be noted.
-func GiveWayAlways() { giveWay(appendedWithin(appendMemory)) }
+func GiveWayAlways() { giveWay(Synced.IsRecent()) }
 
 func giveWay(toAppends bool) {
-	began, end := time.Since(processStart), turnEnd.Load()
+	began, end := Now(), turnEnd.Load()
 	if int64(began) < end || !turnEnd.CompareAndSwap(end, int64(began+turn)) {
 		return
 	}
@@ -102,7 +74,7 @@ func giveWay(toAppends bool) {
 			time.Sleep(stepAside)
 		}
 	}
-	now := time.Since(processStart)
+	now := Now()
 	turnEnd.Store(int64(now + max(turn, (now-began)/waitPerWork)))
 }
 

@@ -12,28 +12,28 @@ import (
 // withProcessors sets the processors, and whether appends are expected, until the test ends.
 func withProcessors(t *testing.T, processors int, appends bool) {
 	before := runtime.GOMAXPROCS(processors)
-	lastAppend.Store(0)
+	Synced.last.Store(0)
 	if appends {
-		lastAppend.Store(int64(24 * time.Hour))
+		Synced.last.Store(int64(24 * time.Hour))
 	}
 	t.Cleanup(func() {
 		runtime.GOMAXPROCS(before)
-		lastAppend.Store(0)
+		Synced.last.Store(0)
 	})
 }
 
 func TestAppendsKeepAProcessorForAWhile(t *testing.T) {
 	withProcessors(t, 3, false)
-	NoteAppend()
-	if lastAppend.Load() == 0 {
+	Synced.Note(Now())
+	if Synced.last.Load() == 0 {
 		t.Fatal("the append was not noted")
 	}
 	for _, c := range []struct {
 		ago        time.Duration
 		processors int
 		givesWay   bool
-	}{{-time.Hour, 2, true}, {appendMemory, 3, true}, {wayMemory, 3, false}} {
-		lastAppend.Store(int64(time.Since(processStart) - c.ago))
+	}{{-time.Hour, 2, true}, {appendMemory, 3, false}} {
+		Synced.last.Store(int64(Now() - c.ago))
 		if got := Processors(); got != c.processors {
 			t.Errorf("an append %v ago leaves %d processors, want %d", c.ago, got, c.processors)
 		}
