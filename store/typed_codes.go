@@ -111,6 +111,12 @@ func (r *readCache) DictionaryOnDemand(ctx context.Context) (*dictionary.Diction
 	return r.Stream.DictionaryOnDemand(ctx)
 }
 
+// IsLocal lets the codec load strings before records need them.
+func (r *readCache) IsLocal() bool {
+	_, remote := r.Source().(Executor)
+	return !remote
+}
+
 // Intern implements structs.Stream. A reader adds no string.
 func (r *readCache) Intern(ctx context.Context, field string, values ...string) ([]uint64, error) {
 	d, err := r.DictionaryOnDemand(ctx)

@@ -26,9 +26,15 @@ type stringCache struct {
 	mu    sync.RWMutex // taken once for many records
 	texts map[uint64]string
 	low   []string // repeats texts for the codes below lowCodes; "" for those that are not known
+	ahead uint64   // the codes up to this one were loaded before a record needed them
 }
 
-const lowCodes = 1 << 16
+const (
+	lowCodes = 1 << 16
+	// aheadCodes is how many further strings a local reader loads with those that it lacks. Getting the dictionary
+	// takes as long as a thousand lookups, and a follower meets its strings one by one.
+	aheadCodes = 4096
+)
 
 // addText notes a code's string. The caller holds mu.
 func (s *stringCache) addText(code uint64, text string) {
@@ -145,6 +151,9 @@ func (c *column) intern(ctx context.Context, s Stream, texts []string) error {
 	return nil
 }
 
+// A localStream can tell that no lookup in its dictionary is a request.
+type localStream interface{ IsLocal() bool }
+
 // loadStrings adds the strings of the stored codes to the cache. A code without one is left for decodeStrings.
 func (c *column) loadStrings(ctx context.Context, s Stream, from Values) error {
 	missing := map[uint64]string{}
@@ -155,6 +164,7 @@ func (c *column) loadStrings(ctx context.Context, s Stream, from Values) error {
 			missing[code] = ""
 		}
 	}
+	ahead := c.strings.ahead
 	c.strings.mu.RUnlock()
 	if len(missing) == 0 {
 		return nil
@@ -169,8 +179,16 @@ func (c *column) loadStrings(ctx context.Context, s Stream, from Values) error {
 	if err := d.Err(); err != nil {
 		return fmt.Errorf("%w: %w", report.ErrDictionary, err)
 	}
+	if local, ok := s.(localStream); ok && local.IsLocal() {
+		end := min(ahead+aheadCodes, uint64(d.Len(c.Name)))
+		for ahead < end && d.Err() == nil { // an error is left to the record that needs the string
+			ahead++
+			missing[ahead], _ = d.Text(c.Name, ahead)
+		}
+	}
 	c.strings.mu.Lock()
 	defer c.strings.mu.Unlock()
+	c.strings.ahead = max(c.strings.ahead, ahead)
 	for code, text := range missing {
 		if text != "" {
 			text = strings.Clone(text)
