@@ -35,7 +35,7 @@ BUILD = GOGC=$${GOGC:-400} $(GO) build
 # What the targets put into bin.
 BUILT = ledgerctl ledgerctl.exe exchange exchange.exe desk querydriver ledger-iceberg ledger-dropcopy libledger \
 	installed packaged kafka drills ledgerctl-$(RELEASE) .compat axe eslint mypy versitygw lint-[0-9]* go-licenses-* \
-	site .site-tools .site-pages .tools .passed
+	site .site-tools .site-pages .tools .passed .releases
 
 # The last release, which `make compat` compares with. When it changes, the file VERSION must rise.
 RELEASE ?= 14d280ed
@@ -439,6 +439,7 @@ mutants-java: ## plant faults in the Java client, and see each found by the conf
 
 ##@ Benchmarks
 .PHONY: bench bench-full bench-record bench-queries bench-sql bench-day bench-stalls bench-clients bench-libledger bench-kafka
+.PHONY: bench-release
 
 bench: ## Ledger, its peers and the machine's limits, a few minutes
 	cd bench && CGO_ENABLED=0 $(GO) run .
@@ -453,6 +454,13 @@ bench-queries: ## the same queries on Ledger, DuckDB and Polars; needs Linux and
 	CGO_ENABLED=0 $(GO) build -o bin/ ./cmd/ledgerctl ./cmd/ledgerctl/internal/querydriver
 	$(PYTHON) -B -m unittest discover -q -s bench/queries
 	$(PYTHON) -B bench/queries/run.py $(ARGS)
+
+bench-release: ## the queries and appends against RELEASE, with a mark on each that is a tenth slower; needs git and PYTHON
+	CGO_ENABLED=0 $(GO) build -o bin/ ./cmd/ledgerctl ./cmd/ledgerctl/internal/querydriver
+	mkdir -p bin/.releases/$(RELEASE) && git archive $(RELEASE) | tar -x -C bin/.releases/$(RELEASE)
+	CGO_ENABLED=0 $(GO) -C bin/.releases/$(RELEASE) build -o bin/ ./cmd/ledgerctl ./cmd/ledgerctl/internal/querydriver
+	$(PYTHON) -B bench/queries/release.py bin/.releases/$(RELEASE)/bin $(ARGS)
+	cd bench && CGO_ENABLED=0 $(GO) run ./awaited -against $(RELEASE) -only appends
 
 bench-sql: ## SQL on a dataset against an export; needs Linux, and duckdb, numpy and pyarrow in PYTHON
 	CGO_ENABLED=0 $(GO) build -o bin/ ./cmd/ledgerctl

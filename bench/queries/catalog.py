@@ -23,6 +23,7 @@ CORRECT, BUST = 256, 512
 EXEC_PREFIX, ORDER_PREFIX = "E20261012-", "O20261012-"
 LAST_HALF_HOUR = OPEN + 360 * MINUTE
 RECENT = f"sym == 40 && ts >= {LAST_HALF_HOUR}"
+CHEAP_PRICE = 1_000_000
 BUSY_SHARES = 5000
 BUSY_QUANTITY = BUSY_SHARES * 10**8  # as stored
 WANTED_ORDER = f"{ORDER_PREFIX}000001234"
@@ -203,11 +204,24 @@ WHERE {where} ORDER BY seq"""
     return replace(report(name, "orders", *args, compared=compared, sql=sql), kind="orders")
 
 
+def typed(name: str, table: str, select: str, by: str, where: str, *, sql: str, sql_where: str) -> Query:
+    """Describe an aggregate with the default flags, so that its time includes the search for warnings."""
+    text = aggregate(name, sql, by, sql_where, table=table).sql
+    args = ("query", "{data}/" + table, "-s", select, "--by", by, "--where", where)
+    return Query(name, "typed", args, text, (table,))
+
+
+def typed_on_fills(name: str, select: str, by: str, where: str, *, sql: str) -> Query:
+    in_words, in_codes = f'kind == "execute" && {where}', f"kind == {EXECUTE} && {where}"
+    return typed(name, "executions", select, by, in_words, sql=sql, sql_where=in_codes)
+
+
 TOTALS = "count(), sum(qty)"
 LATENCIES = "quantile(ts - venue_ts, 0.5), quantile(ts - venue_ts, 0.99), quantile(ts - venue_ts, 0.999)"
 LATENCIES_SQL = """
 SELECT venue, q[1], q[2], q[3]
 FROM (SELECT venue, quantile_cont(ts - venue_ts, [0.5, 0.99, 0.999]) AS q FROM day GROUP BY venue) ORDER BY venue"""
+CHEAP = f"paid < {CHEAP_PRICE}"
 VWAP = "sum(px*qty)/sum(qty)"
 
 TWAP_SQL = """
@@ -448,4 +462,11 @@ QUERIES = [
     ),
     on_executions("broker-distinct", "distinct(exec)", sql="count(DISTINCT exec)"),
     on_executions("broker-account-orders", "distinct(client)", "account", sql="count(DISTINCT client)"),
+    typed_on_fills("typed-volume", "sum(qty)", "sym", "flags == 0", sql="sum(qty) / 1e8"),
+    typed_on_fills("typed-account", "count(), sum(qty)", "sym", "account == 40", sql="count(), sum(qty) / 1e8"),
+    typed_on_fills("typed-highs", "max(px)", "sym", "flags == 0", sql="max(px) / 1e8"),
+    typed_on_fills("typed-average", "avg(px)", "account", "sym == 40", sql="avg(px) / 1e8"),
+    typed("typed-words", "stated", "sum(size)", "ticker", "way == buy", sql="sum(size)", sql_where="way == 1"),
+    typed("typed-nulls", "stated", "avg(paid)", "ticker", CHEAP, sql="avg(paid)", sql_where=f"paid != 0 && {CHEAP}"),
+    typed("typed-absent", "stated", "count()", "ticker", "paid is null", sql="count()", sql_where="paid == 0"),
 ]

@@ -57,6 +57,14 @@ def trades(n: int) -> Table:
     }
 
 
+def stated(n: int) -> Table:
+    """Return the trades with a firm's own names and sides. One price in a hundred is absent."""
+    own = trades(n)
+    paid = np.where(own["trade"] % 100 == 0, 0, own["px"])
+    way = (1 - 2 * own["side"].astype("i8")).astype("i1")
+    return {"ts": own["ts"], "paid": paid, "size": own["qty"], "ticker": own["sym"], "way": way}
+
+
 def quotes(n: int) -> Table:
     rng = np.random.default_rng(8)
     ts, sym = bursts(rng, n), skewed(rng, n, SYMBOLS)

@@ -241,4 +241,11 @@ PLANS: dict[str, Plan] = {
     "broker-top-orders": lambda rows: top(rows, "client"),
     "broker-distinct": aggregate(col.exec.n_unique()),
     "broker-account-orders": aggregate(col.client.n_unique(), by="account"),
+    "typed-volume": aggregate(qty.sum() / 1e8, by="sym", where=FILL & (col.flags == 0)),
+    "typed-account": aggregate(pl.len(), qty.sum() / 1e8, by="sym", where=FILL & (col.account == 40)),
+    "typed-highs": aggregate(px.max() / 1e8, by="sym", where=FILL & (col.flags == 0)),
+    "typed-average": aggregate(px.mean() / 1e8, by="account", where=FILL & (col.sym == 40)),
+    "typed-words": aggregate(col.size.sum(), by="ticker", where=col.way == 1),
+    "typed-nulls": aggregate(col.paid.mean(), by="ticker", where=(col.paid != 0) & (col.paid < catalog.CHEAP_PRICE)),
+    "typed-absent": aggregate(pl.len(), by="ticker", where=col.paid == 0),
 }

@@ -27,6 +27,7 @@ SCHEMAS = {
     "executions_set": ["--shape=execution", "--partitions=8", "--key=account"],
     "statement": ["--field=qty:i64:8", "--field=exec:char24"],
 }
+MEANINGS = {"stated": ["--role=price=paid", "--values=way:{1=buy,-1=sell}", "--null=paid=0"]}
 
 
 def times(rng: np.random.Generator, n: int) -> NDArray[np.int64]:
@@ -143,7 +144,7 @@ def series(values: NDArray[Any]) -> pl.Series:
 
 def store_ledger(ledgerctl: str, layout: str, name: str, table: Table, path: Path) -> None:
     fields = [f"--field={f}:{kind(v)}" for f, v in table.items() if f != "ts"]
-    schema = SCHEMAS.get(name, fields)
+    schema = SCHEMAS.get(name, fields) + MEANINGS.get(name, [])
     rows = np.zeros(len(table["ts"]), np.dtype([("seq", "u8"), *((f, v.dtype) for f, v in table.items())], align=True))
     for field, values in table.items():
         rows[field] = values
@@ -199,6 +200,7 @@ def generate(data: Path, records: int, names: list[str], stores: list[str], ledg
         "executions_set": broker.executions,
         "statement": broker.statement,
         "day": day.trades,
+        "stated": day.stated,
         "day_quotes": day.quotes,
         "same_copy": partial(day.copy, delay=0),
         "late_copy": partial(day.copy, delay=1000),
