@@ -18,7 +18,8 @@ import (
 // The first round is one of two searches:
 //
 //   - From the amendments (examineFlagged), as for the candles of last Monday. It reads the amendments of the segments
-//     from Monday on, in batches, and forgets those whose target is outside the scope.
+//     from Monday on, in batches, and forgets those whose target is outside the scope. For a narrow query, a screen
+//     first rules most of them out by a few of their columns: see amend_screen.go.
 //   - From the fills (startFromScope), as for one order of last year. It reads the fills of the scope, and leaves it to
 //     the next round to find their amendments by ID. It runs if the fills are few and the segments with amendments many.
 //
@@ -149,7 +150,12 @@ func (c *executionChains) firstRound(ctx context.Context) (complete bool, _ erro
 // examineFlagged is the search from the amendments, in some parts of each snapshot.
 func (c *executionChains) examineFlagged(ctx context.Context, lists [][]part) (keptAll bool, _ error) {
 	inside, outside := c.newScopeBatch(), &amendmentBatch{executionChains: c}
-	keptAll = true
+	passed, err := inside.screenAmendments(ctx, lists)
+	if err != nil {
+		return false, err
+	}
+	isScreened := passed != nil
+	keptAll = !isScreened
 	for i, list := range lists {
 		read := c.linkReader(i, func(l *chainLink) error {
 			if c.inScope(l) || c.isWatched(i, l.seq) {
@@ -158,6 +164,9 @@ func (c *executionChains) examineFlagged(ctx context.Context, lists [][]part) (k
 			keptAll = false
 			return outside.add(ctx, l)
 		})
+		if isScreened {
+			list, read = amongPassed(passed, i, list, read)
+		}
 		threads := c.q.following(c.amongAmendments()).opening(c.recordReader().fields)
 		if err := eachFlaggedIn(ctx, c.q.s, list, threads, read); err != nil {
 			return false, err

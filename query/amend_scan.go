@@ -15,6 +15,14 @@ type rowReader = func(b *block, row int) error
 // reports. With leads, it may pass over the records that none of them has.
 func (c *executionChains) eachExecution(ctx context.Context, where Pred, visit func(*chainLink) error,
 	leads ...lead) error {
+	return c.eachRow(ctx, where, c.recordReader().fields, leads, func(snapshot int) rowReader {
+		return c.linkReader(snapshot, visit)
+	})
+}
+
+// eachRow is eachExecution for all kinds of records, and for readers of only some fields.
+func (c *executionChains) eachRow(ctx context.Context, where Pred, fields []int, leads []lead,
+	readerOf func(snapshot int) rowReader) error {
 	t, err := bindStored(c.q.s, where)
 	if err != nil || t == never {
 		return err
@@ -23,7 +31,7 @@ func (c *executionChains) eachExecution(ctx context.Context, where Pred, visit f
 	defer w.finish()
 	for i, v := range c.q.snapshots() {
 		w.cursor.reset(ctx, c.q.s, t)
-		read := c.linkReader(i, visit)
+		read := readerOf(i)
 		var failed error
 		take := func(sel []uint32, n int) {
 			for k := 0; k < n && failed == nil; k++ {
@@ -31,7 +39,7 @@ func (c *executionChains) eachExecution(ctx context.Context, where Pred, visit f
 			}
 		}
 		way := &walk{window: rowsWindow, stretch: true, missing: ignoreGap, spreadIDs: true}
-		way.threads, way.unindexed = c.q.following(leads).opening(c.recordReader().fields), beatIndex(leads, v)
+		way.threads, way.unindexed = c.q.following(leads).opening(fields), beatIndex(leads, v)
 		err := w.eachIn(v, uint64(v.Oldest()), c.end(i), way, take, func() bool { return failed == nil })
 		if err != nil || failed != nil {
 			return cmp.Or(err, failed)

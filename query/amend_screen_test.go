@@ -6,11 +6,13 @@ import (
 	"slices"
 	"testing"
 
+	"example.com/ledger/internal/access"
 	"example.com/ledger/internal/testkit/longtest"
+	"example.com/ledger/segment"
 	"example.com/ledger/shapes"
 )
 
-// strangersBusts returns amendments that concern no query of these tests, and so are passed over.
+// strangersBusts returns amendments that concern no query of these tests, and so make a screen pay.
 func strangersBusts(n int) []shapes.Execution {
 	list := make([]shapes.Execution, n)
 	for i := range list {
@@ -20,7 +22,7 @@ func strangersBusts(n int) []shapes.Execution {
 	return list
 }
 
-func TestNarrowQueriesMatchNaiveFills(t *testing.T) {
+func TestScreenedQueriesMatchNaiveFills(t *testing.T) {
 	longtest.Sequential(t)
 	fillsOf := func(q *Query) (fills []string) {
 		q = q.Where(Eq("kind", int(shapes.Execute))).By("ts", "account")
@@ -48,5 +50,18 @@ func TestNarrowQueriesMatchNaiveFills(t *testing.T) {
 				}
 			}
 		}
+	}
+}
+
+func TestScreenLeavesOtherColumnsUnread(t *testing.T) {
+	q := executionsOf(t, strangersBusts(128))()
+	sealed := parts(nil, q.v, 0, 128)[0]
+	g := orPanic(sealed.Acquire())
+	defer sealed.Release()
+	file := segment.Internal(access.Key{}).WholeFile(g)
+	orPanic(q.Where(Eq("account", 1)).Amend(AmendmentOptions{}).Run(t.Context(), Count()))
+	read := file.Touched()
+	if !slices.Contains(read, q.role("ref").Index+1) || slices.Contains(read, q.role("qty").Index) {
+		t.Errorf("the columns %v were read, which should include ref but not qty", read)
 	}
 }
