@@ -79,6 +79,9 @@ func (n *node) bind(b *binder, opposite bool) (*tree, error) {
 	if f, isID := b.scope.id(name); isID {
 		return b.idCondition(n, f, opposite)
 	}
+	if t := b.nullOfField(n, opposite); t != nil {
+		return t, nil
+	}
 	if n.left != nil {
 		return b.comparison(n, opposite)
 	}
@@ -109,13 +112,36 @@ func (n *node) bind(b *binder, opposite bool) (*tree, error) {
 	return leaf(c.id, c.kind, x), nil
 }
 
+// nullOfField binds "field is null" as a comparison with the stored value, which can use the segments' bounds.
+// It returns nil for any other node.
+func (b *binder) nullOfField(n *node, opposite bool) *tree {
+	if n.op != opNull || n.left.op != xField {
+		return nil
+	}
+	null, hasNull := b.nulls[n.left.source()]
+	c, err := lookup(b.scope.Schema, n.left.source(), n.pos)
+	if !hasNull || err != nil {
+		return nil
+	}
+	x := c.placeStored(null).equal()
+	if opposite {
+		x = x.not(domain(c.kind))
+	}
+	return leaf(c.id, c.kind, x)
+}
+
+// placeStored returns the place of a value as it is stored, where the largest unsigned ones are negative.
+func (c column) placeStored(v int64) number {
+	if v < 0 && c.kind != schema.U64 {
+		return place(true, -uint64(v), c.kind)
+	}
+	return place(false, uint64(v), c.kind)
+}
+
 // withoutNull removes a column's null from the values x that n selects. As in SQL, neither a comparison nor its
 // opposite holds for it. Only a test for equality with the null's own number takes it for a number.
 func (n *node) withoutNull(x set, c column, null int64) set {
-	absent := place(false, uint64(null), c.kind)
-	if null < 0 && c.kind != schema.U64 {
-		absent = place(true, -uint64(null), c.kind)
-	}
+	absent := c.placeStored(null)
 	isAbsent := func(l literal) bool {
 		v, _ := l.bind(c) // set has reported any error
 		return v == absent

@@ -1,6 +1,8 @@
 package query
 
 import (
+	"math"
+	"slices"
 	"testing"
 
 	"example.com/ledger/schema"
@@ -27,5 +29,30 @@ func TestFilterOfASchemaScansWithTheNullsOfTheSnapshot(t *testing.T) {
 	}
 	if selected != 1 {
 		t.Errorf("%d prices are below 10, want 1", selected)
+	}
+}
+
+func TestIsNullOfAFieldIsBoundAsItsStoredValue(t *testing.T) {
+	for _, c := range []struct {
+		kind   schema.Kind
+		stored int64
+		text   string
+	}{
+		{schema.I32, math.MinInt32, "-2147483648"},
+		{schema.I64, 0, "0"},
+		{schema.U8, 255, "255"},
+		{schema.U64, -1, "18446744073709551615"},
+	} {
+		s := orPanic(schema.New(schema.Millisecond, schema.Field{Name: "px", Kind: c.kind}))
+		bind := func(condition string) *tree {
+			b := binder{scope: Scope{Schema: s}, nulls: map[string]int64{"px": c.stored}}
+			return orPanic(orPanic(b.scope.ParseWhere(condition)).node().bind(&b, false))
+		}
+		for condition, same := range map[string]string{"px is null": "px == ", "px is not null": "px != "} {
+			got, want := bind(condition), bind(same+c.text)
+			if got.op != opIn || !slices.Equal(got.set, want.set) {
+				t.Errorf("%v: %s selects %v, want %v", c.kind, condition, got.set, want.set)
+			}
+		}
 	}
 }

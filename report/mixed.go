@@ -27,20 +27,20 @@ func (x *execution) mixes(ctx context.Context, field string, keys []string) bool
 	if x.holdsExecutions() && !m.Kind.IsID() {
 		selected = query.And(selected, query.Ne(field, 0)) // a bust may omit it
 	}
-	if m.Kind.IsID() {
-		return x.hasGroup(ctx, selected, keys, "distinct("+field+") > 1")
-	}
 	// Two records usually decide, and the groups near them most other cases.
 	const nearby = 4096
-	_, one, found := x.findLast(ctx, selected, field)
+	seq, one, found := x.findLast(ctx, selected, field)
 	if !found {
 		return false
 	}
-	seq, _, found := x.findLast(ctx, query.And(selected, query.Ne(field, one.String())), field)
-	if !found || len(keys) == 0 {
-		return found
+	varies := fmt.Sprintf("distinct(%s) > 1", field)
+	if !m.Kind.IsID() {
+		seq, _, found = x.findLast(ctx, query.And(selected, query.Ne(field, one.String())), field)
+		if !found || len(keys) == 0 {
+			return found
+		}
+		varies = fmt.Sprintf("min(%s) != max(%[1]s)", field)
 	}
-	varies := fmt.Sprintf("min(%s) != max(%[1]s)", field)
 	near := query.And(selected, query.Between("seq", seq-min(seq, nearby), seq+nearby))
 	return x.hasGroup(ctx, near, keys, varies) || x.hasGroup(ctx, selected, keys, varies)
 }
