@@ -225,6 +225,9 @@ func (s *Stream) appendLocked(want uint64, recs []byte, b *numberedBatch) (first
 			return first, first, err
 		}
 	}
+	if m != nil && m.small {
+		s.fitSmall(m, n)
+	}
 	if m != nil && n <= m.limit-m.n && e == nil {
 		rows := m.rows[m.n*g.width:][:len(recs)]
 		copy(rows, recs)
@@ -389,6 +392,9 @@ func (s *Stream) end(m *memtable) {
 	m.ended = true
 	if s.active == m {
 		s.active = nil
+	}
+	if m.small && !s.altering { // sealed early: the next append must not wait for the sealer
+		s.wantJournal()
 	}
 	s.sealer.err = nil // another try, if the last one failed
 	s.kickSealer()

@@ -8,23 +8,27 @@ import (
 )
 
 // clearMax bounds how much of a journal is zeroed for going on in it, bytes. Where there is more,
-// it takes less time to start another one.
+// it takes less time to start another one, if that exists.
 const clearMax = 8 << 20
 
 // settled reports whether it is quick to go on in the last journal, and no journal has the half of a
 // header: what is written over it might complete it.
 func (d *dirState) settled() bool {
+	journals := 0
 	for n, f := range d.journals {
 		if d.sizes[n] < 0 {
 			continue
 		}
+		journals++
 		if len(f.data) < journal.FramesAt || !bytes.Equal(f.data[:journal.HeaderSize],
 			f.data[journal.HeaderCopy:journal.HeaderCopy+journal.HeaderSize]) {
 			return false
 		}
 	}
 	last := d.lastLive()
-	return d.sizes[last.N] == int64(len(last.Data)) && int64(len(last.Data))-last.Stop <= clearMax
+	// A quiet stream has one journal. Making another would take longer, and fail on a full disk.
+	isQuick := journals == 1 || int64(len(last.Data))-last.Stop <= clearMax
+	return d.sizes[last.N] == int64(len(last.Data)) && isQuick
 }
 
 // resumeCrashed puts what was found on disk where it is, and goes on there, as after a sync (step 7). The

@@ -26,5 +26,5 @@ func (s *Stream) preparingJournalsLocked() bool {
 		return r.making
 	}
 	wanted := s.missingJournal() >= 0 && len(r.ready) < r.want && r.err == nil
-	return r.making || wanted || len(r.cold) > 0
+	return r.making || wanted || len(r.cold) > 0 || s.mustGrow()
 }

@@ -61,7 +61,7 @@ func (d *dirState) scanNewest(fsys disk.FS) error {
 	}
 	f.scan = s
 	width := d.info.stored().Width()
-	d.rows = make([]byte, d.info.Capacity*width)
+	d.rows = make([]byte, recoveredSize(d.info.Capacity, width, s.End-f.header.First))
 	disk.Populate(d.rows[:min(int(s.End-f.header.First), d.info.Capacity)*width])
 	return nil
 }

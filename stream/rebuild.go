@@ -234,7 +234,7 @@ func (s *Stream) rejournal(v *dirState, rest journal.Live) (n int, err error) {
 		return n, err
 	}
 	s.ring.files[n] = j
-	m := s.recovered(j)
+	m := s.recovered(j, rest.End-rest.First)
 	rows, ok := v.plan.Rows(m.rows[:0], rest.First, rest.End)
 	if !ok || len(rows) > len(m.rows) {
 		return n, &CorruptError{Path: journal.Name(n), Offset: -1, From: rest.First, To: rest.End,

@@ -137,7 +137,7 @@ func (s *Stream) resume(v *dirState) error {
 		return err
 	}
 	for i, l := range p.Live {
-		m := s.recovered(s.ring.files[l.Scan.N])
+		m := s.recovered(s.ring.files[l.Scan.N], l.End-l.First)
 		rows, ok := p.Rows(m.rows[:0], l.First, l.End)
 		if !ok || len(rows) > len(m.rows) {
 			return &CorruptError{Path: journal.Name(l.Scan.N), Offset: -1, From: l.First, To: l.End,
@@ -212,6 +212,5 @@ func (s *Stream) openRing(v *dirState, rebuilt bool) error {
 		}
 		s.ring.files[n] = j
 	}
-	s.ring.want = 1
 	return nil
 }

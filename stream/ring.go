@@ -208,7 +208,8 @@ func (s *Stream) wakeStalled() {
 
 // kickMaker lets the maker work if a journal is wanted and may be made.
 func (s *Stream) kickMaker() {
-	if s.ring.err == nil && len(s.ring.ready) < s.ring.want && s.missingJournal() >= 0 && !s.ring.stop {
+	mustMake := s.ring.err == nil && len(s.ring.ready) < s.ring.want && s.missingJournal() >= 0
+	if (mustMake || s.mustGrow()) && !s.ring.stop {
 		s.ring.making = true
 		s.ring.maker.Signal()
 	}
@@ -231,6 +232,11 @@ func (s *Stream) makeJournals() {
 	defer s.mu.Unlock()
 	r := &s.ring
 	for {
+		if !r.stop && s.mustGrow() {
+			r.making = true
+			s.growActive()
+			continue
+		}
 		if !r.stop && len(r.cold) > 0 {
 			j := r.cold[0]
 			r.cold, r.making = r.cold[1:], true
@@ -300,14 +306,14 @@ func (s *Stream) newMemtable(j *journal.Journal) *memtable {
 
 // recovered is newMemtable for a journal that recovery goes on in. Open doesn't
 // wait for pages that may never be used: the maker gets them ready.
-func (s *Stream) recovered(j *journal.Journal) *memtable {
+func (s *Stream) recovered(j *journal.Journal, records uint64) *memtable {
 	j.Ready()
 	s.ring.cold = append(s.ring.cold, j)
-	rows := s.ring.buffers.get()
-	if len(rows) != s.info.Capacity*s.width {
-		rows = make([]byte, s.info.Capacity*s.width)
+	rows, size := s.ring.buffers.get(), recoveredSize(s.info.Capacity, s.width, records)
+	if len(rows) != size {
+		rows = make([]byte, size)
 	}
-	return &memtable{rows: rows, j: j, limit: s.info.Capacity}
+	return &memtable{rows: rows, j: j, limit: s.info.Capacity, small: size < s.info.Capacity*s.width}
 }
 
 // newRows allocates a buffer whose pages are there.
@@ -367,8 +373,7 @@ func (s *Stream) roll(seq uint64) (*memtable, error) {
 	}
 	s.begin(m, seq)
 	s.counts.rolls++
-	r.want = max(1, r.want)
-	s.kickMaker()
+	s.wantJournal()
 	return m, nil
 }
 
@@ -388,7 +393,10 @@ func (s *Stream) header(gen, first, base uint64) journal.Header {
 
 // show installs a version of these files and the live segments. Under mu.
 func (s *Stream) show(files []sealed, gone ...obsolete) {
-	mems := append(make([]*memtable, 0, len(s.live)), s.live...)
+	mems := make([]*memtable, len(s.live))
+	for i, m := range s.live { // readers get their own, because grow replaces the writer's rows
+		mems[i] = &memtable{first: m.first, rows: m.rows}
+	}
 	gone = append(gone, s.switchBaseLocked()...)
 	s.versions.install(&version{files: files, mems: mems, drops: s.drops.Ranges, sessions: s.sessions,
 		lineages: s.drops.Lineages, stored: s.schema, history: s.info.History, base: s.compactor.base,

@@ -34,8 +34,7 @@ func (s *Stream) unshareJournals(v *dirState) error {
 func (s *Stream) abandonLocked(j *journal.Journal) {
 	s.ring.files[j.N] = nil
 	s.ring.abandoned = append(s.ring.abandoned, j)
-	s.ring.want = max(1, s.ring.want)
-	s.kickMaker()
+	s.wantJournal()
 	old := s.page
 	s.resetPage()
 	showChangeIn(old) // its readers find the new page

@@ -17,13 +17,14 @@ import (
 // rows above the published number; readers see what is below it.
 type memtable struct {
 	first uint64
-	rows  []byte // capacity × width
+	rows  []byte // capacity × width, unless small
 	j     *journal.Journal
 
 	// Under Stream.mu:
 	n      int    // records in rows
 	limit  int    // records that fit: fewer than rows has room for where the journal holds extensions
 	born   int64  // number of the first version that shows it
+	small  bool   // rows has room for only a part of the segment: see quiet.go
 	ended  bool   // full, or sealed early: nothing more goes in
 	synced uint64 // records below are on disk in the journal
 	whole  uint64 // it is sealed when the records below are on disk: the end of a batch that is in several
