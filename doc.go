@@ -1,19 +1,22 @@
 // Package ledger is the overview of Ledger, a journal engine for orders, fills and other fixed-width records.
 // Ledger appends records durably, keeps them in columnar files, and queries them in place.
 //
-// A program imports two packages, and this is not one of them:
+// A program starts with two packages, and this is not one of them:
 //
 //   - example.com/ledger/store has the API.
 //   - example.com/ledger/store/local opens a directory. For a server, a cluster or a stream with a bucket, import
 //     example.com/ledger/store/connect instead, and run go mod tidy again. Only the call to Open changes.
+//
+// It also imports example.com/ledger/stream to test for errors, and example.com/ledger/report to give a query
+// arguments.
 //
 // # Basics
 //
 // There are only a few types to learn, all in package store:
 //
 //   - A Store is an open location. It holds streams by name.
-//   - A Typed is a stream of your own struct. Ensure creates or checks it, Append writes, Scan reads a range, and
-//     Consume follows the stream from a stored position.
+//   - A Typed is a stream of your own struct. Ensure creates or checks it, Rebuild restores a program's state at
+//     its start, Append writes, Scan reads a range, and Consume follows the stream from a stored position.
 //   - A Config has the settings of a new stream, such as its durability. The zero value syncs every append.
 //   - A Producer appends without waiting, and stores each batch exactly once.
 //   - A Stream is the same stream without a struct. It is used for queries and maintenance.
