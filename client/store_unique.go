@@ -121,7 +121,9 @@ func (p *batch) keyRefusal(err error) error {
 	if !ok || r.Record < 0 || r.Record >= int(p.count) {
 		return nil
 	}
-	return &unique.Refusal{Err: r.Err, Record: r.Record, Rows: slices.Clone(p.rows)}
+	isOutside := func(record int) bool { return record <= r.Record || record >= int(p.count) }
+	later := slices.DeleteFunc(r.Later, isOutside)
+	return &unique.Refusal{Err: r.Err, Record: r.Record, Later: later, Rows: slices.Clone(p.rows)}
 }
 
 // HasOnNote reports whether Warn reaches the user.

@@ -75,7 +75,10 @@ func (s *Stream) openSender(ctx context.Context, name string, o ProducerOptions)
 	switch {
 	case s.assumed:
 		return nil, s.errVersionUnnamed()
-	case producerID(name) == stream.ProducerID{} && (name != "" || o != ProducerOptions{}):
+	case name == "" && o != ProducerOptions{}:
+		return nil, fmt.Errorf("%w: a producer of %s needs a name to use Unique or any other option; "+
+			"pass one to OpenProducer, and the same after each restart", stream.ErrOption, s.Name())
+	case name != "" && producerID(name) == stream.ProducerID{}:
 		return nil, fmt.Errorf("%w: %q cannot be the name of a producer of %s", stream.ErrOption, name, s.Name())
 	case name != "":
 		if _, err := s.Log(ctx, "a producer with a name"); err != nil {

@@ -30,13 +30,27 @@ var (
 	ErrKeysGone = unique.ErrGone
 )
 
-// A DuplicateError names the first record of a batch that repeats a key.
+// A DuplicateError names the first record of a batch that repeats a key. Records lists the others too.
 type DuplicateError struct {
 	Record int    // its index in the batch
 	ID     string // its ID: the bytes of a Char field without the padding, a UUID as text, or the digits of a number
 	Scope  string // the same for the first of two fields, or its dictionary string
 
 	fields string
+	later  *[]int // a pointer keeps the struct comparable
+}
+
+// Records returns the indexes of all records of the batch that are known to repeat a key, in ascending order. Of equal
+// keys within the batch, the first is not listed unless it is stored. So append the batch again without these records.
+//
+// That append can be refused too: another writer may have stored a key meanwhile, the keys of dropped records are
+// checked last, and a server names a limited number of records, or only one if its release is older.
+func (e *DuplicateError) Records() []int {
+	records := []int{e.Record}
+	if e.later != nil {
+		records = append(records, *e.later...)
+	}
+	return records
 }
 
 // Error names the record and the key.
@@ -400,6 +414,9 @@ func (u *uniqueKeys) explain(ctx context.Context, err error, rows []byte) error 
 	}
 	record := rows[r.Record*u.key.Schema.Width():]
 	e := &DuplicateError{Record: r.Record, ID: u.text(u.key.ID(), record), fields: strings.Join(u.rule.Fields, ",")}
+	if len(r.Later) > 0 {
+		e.later = &r.Later
+	}
 	if len(u.key.Fields) == 1 {
 		return e
 	}

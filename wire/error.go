@@ -167,6 +167,7 @@ func NewError(err error) *Error {
 	}
 	if refusal, ok := errors.AsType[*unique.Refusal](err); ok {
 		e.A = uint64(refusal.Record)
+		e.Text = unique.AppendLater(e.Text, refusal.Later, textMax)
 	}
 	for len(e.Text) > textMax {
 		_, n := utf8.DecodeLastRuneInString(e.Text[:textMax+1])
@@ -213,7 +214,7 @@ func (m *Error) Unwrap() (errs []error) {
 		case stream.ErrProducer, stream.ErrProducerWindow, stream.ErrProducerGap, stream.ErrProducerUnknown:
 			errs = append(errs, &stream.ProducerError{Number: m.A, Newest: m.B, Err: c.err})
 		case unique.ErrDuplicate, unique.ErrGone:
-			errs = append(errs, &unique.Refusal{Err: c.err, Record: int(m.A)})
+			errs = append(errs, &unique.Refusal{Err: c.err, Record: int(m.A), Later: unique.ParseLater(m.Text)})
 		case schema.ErrNeedsMigration:
 			errs = append(errs, c.err, stream.ErrOption)
 		default:

@@ -189,6 +189,7 @@ func (p *Guarded) checkSaved(w Writer, rows []byte) error {
 		return nil
 	}
 	width := p.key.Schema.Width()
+	var repeats []int
 	for i := range len(rows) / width {
 		record := rows[i*width:][:width]
 		hash, present := savedkeys.Hash(p.key.Schema, p.key.Fields, record)
@@ -199,17 +200,18 @@ func (p *Guarded) checkSaved(w Writer, rows []byte) error {
 		for _, source := range g.saved {
 			used, err := source.UsedAfter(hash, expired)
 			if used {
-				return &unique.Refusal{Err: unique.ErrDuplicate, Record: i}
+				repeats = append(repeats, i)
+				break
 			}
 			if err != nil && !errors.Is(err, stream.ErrCorrupt) && !errors.Is(err, stream.ErrFault) {
 				return err
 			}
 			p.logDamage(err)
 			lost := err != nil || source.lost > expired
-			if lost && !p.Rule.AllowGaps {
+			if lost && !p.Rule.AllowGaps && repeats == nil {
 				return &unique.Refusal{Err: unique.ErrGone, Record: i}
 			}
 		}
 	}
-	return nil
+	return unique.Repeats(repeats)
 }

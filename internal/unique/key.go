@@ -30,7 +30,16 @@ var (
 type Refusal struct {
 	Err    error  // ErrDuplicate or ErrGone
 	Record int    // of the batch
+	Later  []int  // further records that repeat a key, ascending
 	Rows   []byte // the batch; set only for a producer that has already taken it
+}
+
+// Repeats returns the Refusal for some records that repeat keys, or nil if there are none.
+func Repeats(records []int) error {
+	if len(records) == 0 {
+		return nil
+	}
+	return &Refusal{Err: ErrDuplicate, Record: records[0], Later: records[1:]}
 }
 
 // Error names the record.

@@ -104,37 +104,43 @@ func (t *Table) Screen(ctx context.Context, s Stored, r Rule, k Key, batches [][
 	stored := uses{}
 	_, _ = stored.find(ctx, s, k, suspects, after) // Admit decides about what this has not found
 	for n, rows := range batches {
-		earlier := uses{}
-		for i := 0; i < len(rows)/width && refusals[n] == nil; i++ {
-			record := rows[i*width:][:width]
-			expired := r.ExpiredBy(schema.Time(record))
-			if k.present(record) && (stored.after(k, record, expired) || earlier.after(k, record, expired)) {
-				refusals[n] = &Refusal{Err: ErrDuplicate, Record: i}
-			}
+		refusals[n] = r.findRepeats(k, rows, stored.after)
+	}
+}
+
+// findRepeats returns a *Refusal for the records whose keys are stored, or occur earlier in the batch. Otherwise it
+// returns nil.
+func (r Rule) findRepeats(k Key, rows []byte, isStored func(k Key, record []byte, after int64) bool) error {
+	width, earlier := k.Schema.Width(), uses{}
+	var repeats []int
+	for i := range len(rows) / width {
+		record := rows[i*width:][:width]
+		expired := r.ExpiredBy(schema.Time(record))
+		switch {
+		case !k.present(record):
+		case isStored(k, record, expired), earlier.after(k, record, expired):
+			repeats = append(repeats, i)
+		default:
 			earlier.add(k, record)
 		}
 	}
+	return Repeats(repeats)
 }
 
 // lookUp compares the keys of a batch with each other, and with the stored records after a time.
 func (t *Table) lookUp(ctx context.Context, s Stored, r Rule, k Key, rows []byte, after int64) error {
-	width, latest := k.Schema.Width(), uses{}
-	missing, err := latest.find(ctx, s, k, rows, after)
+	stored := uses{}
+	missing, err := stored.find(ctx, s, k, rows, after)
 	if err != nil {
 		return err
 	}
-	for i := range len(rows) / width {
-		record := rows[i*width:][:width]
-		if !k.present(record) {
-			continue
-		}
-		expired := r.ExpiredBy(schema.Time(record))
+	isStored := func(k Key, record []byte, expired int64) bool {
 		// Only a hash remains of a record that is gone. Fewer than one in 10^12 new keys has one of a full table.
 		remembered := missing > 0 && r.Window != 0 && t.lastUse(k, record) > expired
-		if remembered || latest.after(k, record, expired) {
-			return &Refusal{Err: ErrDuplicate, Record: i}
-		}
-		latest.add(k, record)
+		return remembered || stored.after(k, record, expired)
+	}
+	if err := r.findRepeats(k, rows, isStored); err != nil {
+		return err
 	}
 	if missing == t.missing || r.Window == 0 {
 		return nil
