@@ -42,9 +42,12 @@ import (
 //	time.Time as ts         unit=us        the unit of all times; ns by default
 //	number as a time        unit=ms        the same; the number counts s, ms, us or ns
 //	pointer, sql.NullInt64  null=min       the value within, or the null if it is absent; only numbers need the option
+//	text, time.Time         role=time      as without the option, and it also gives ts
+//	*string, time.Time      omitempty      a pointer to "", or the time 0 of Unix, is absent; with a warning
 //
 // Text is a string, any type with MarshalText and UnmarshalText, or a struct with the JSON methods. A type that is
-// defined as time.Time, or embeds only that, is a time. A value is stored exactly or refused.
+// defined as time.Time, or embeds only that, is a time. A value is stored exactly or refused, unless it has
+// round or omitempty. A price that round would make 0 is refused.
 //
 // Further options state the [schema.Meanings] of a new stream: role=price, null=0, and words as in
 // "side,buy=BOT,sell=SLD|SHORT". Without them, an integer or bool side is asked for its MarshalText or String.
@@ -52,7 +55,7 @@ import (
 //
 // An existing stream must have a version of its schema with the same names, kinds and scales, in any order.
 // Otherwise the error is stream.ErrSchemaMismatch, and names each field and the change that would resolve it. An
-// invalid struct is schema.ErrSchema, with all its problems and the tags that solve them.
+// invalid struct is schema.ErrSchema, with its problems and the tags that solve them.
 //
 // c.Schema is optional. If it is set, it is the version to use, and supplies the unit and scales that the tags leave
 // out. The rest of c configures a new stream. An existing one keeps its settings, which operators may have changed,
@@ -188,7 +191,11 @@ func bindByName[T any](s *Stream, fields *structs.Struct, trusted, stamped bool)
 			return Typed[T]{}, err
 		}
 		view.fields, view.times = fields, newNumberTimes(view, fields.NumberTimes(version, stamped))
-		newCodec := func(s structs.Stream) *structs.Codec { return fields.Codec(version, s, stamped) }
+		newCodec := func(s structs.Stream) *structs.Codec {
+			codec := fields.Codec(version, s, stamped)
+			codec.OnWarning(view.warn)
+			return codec
+		}
 		typed := Typed[T]{s: view, codec: newCodec(view), direct: new(atomic.Pointer[direct])}
 		typed.integers = newIntegerFields(view, typed.codec.StringFields())
 		if typed.codec.StringFields() != nil {

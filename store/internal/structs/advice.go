@@ -12,101 +12,158 @@ import (
 	"example.com/ledger/schema"
 )
 
-// OfRecord is Of for a struct that stands for whole records. Its error has every problem, and tags that solve them.
+// OfRecord is Of for a struct that stands for whole records. Its error has the problems, and tags that solve them.
 func OfRecord(t reflect.Type) (*Struct, error) {
 	s, err := lookup(t)
 	if err != nil {
 		return nil, err
 	}
-	columns, err := s.columns()
-	fields := recordFields(columns)
-	switch {
-	case len(fields) > schema.MaxFields:
-		err = errors.Join(err, fmt.Errorf("%w: %v has %d fields besides its time, and a record holds at most %d; "+
-			"leave the others out with the tag \"-\", or with store.Register", schema.ErrSchema, t, len(fields),
-			schema.MaxFields))
-	case err == nil:
-		_, err = s.Schema()
+	if _, err = s.Schema(); err == nil {
+		return s, nil
 	}
-	if err != nil {
-		return nil, fmt.Errorf("%w\n\n%s", err, s.advice())
+	return nil, fmt.Errorf("%w\n\n%s", s.summarized(err), s.advice())
+}
+
+// summarized shortens the error of Schema. Several fields without a tag get one line, because the advice lists them.
+func (s *Struct) summarized(err error) error {
+	columns, _ := s.columns()
+	rest, untagged := *s, 0
+	rest.fields = slices.Clone(s.fields)
+	for i, f := range s.fields {
+		if _, invalid := storedColumn(f); invalid != nil && f.tag == "" {
+			rest.fields[i].broken = true // so that columns does not report it
+			untagged++
+		}
 	}
-	return s, nil
+	if untagged > 1 {
+		_, err = rest.columns()
+		err = errors.Join(fmt.Errorf("%w: %v has %d fields that need a tag", schema.ErrSchema, s.typ, untagged), err)
+	}
+	if n := len(recordFields(columns)); n > schema.MaxFields {
+		err = errors.Join(err, fmt.Errorf("%w: %v has %d fields besides its time, and a record holds at most %d",
+			schema.ErrSchema, s.typ, n, schema.MaxFields))
+	}
+	return err
 }
 
 // A suggestion is a tag for a field, with what the user must check.
 type suggestion struct {
 	field
 	tag, remark string
+	isAverage   bool // it may be the price of all fills of an order
 }
 
-// advice returns tags that make the struct valid, to paste into its declaration or into a call of Register.
+// advice returns a call of Register that makes the struct valid.
 func (s *Struct) advice() string {
+	var b strings.Builder
+	b.WriteString("Call this before Ensure. If the type is yours, you may put the same tags on its fields instead.\n\n")
+	fmt.Fprintf(&b, "\terr := store.Register[%s](map[string]string{\n", strings.TrimPrefix(s.typ.String(), "main."))
 	all := s.suggestions()
-	var tags, entries strings.Builder
 	for _, x := range all {
-		remark := ""
-		if x.remark != "" {
-			remark = " // " + x.remark
-		}
-		if x.tag != x.field.tag {
-			fmt.Fprintf(&tags, "\t%s %v `ledger:%q`%s\n", x.path, x.typ, x.tag, remark)
-		}
-		fmt.Fprintf(&entries, "\t\t%q: %q,%s\n", x.path, x.tag, remark)
+		line := fmt.Sprintf("\t\t%q: %q, // %s", x.path, x.tag, x.remark)
+		b.WriteString(strings.TrimSuffix(line, " // ") + "\n")
 	}
-	name := strings.TrimPrefix(s.typ.String(), "main.")
-	call := fmt.Sprintf("\terr := store.Register[%s](map[string]string{\n%s\t})\n", name, entries.String())
-	closing := "Check each scale and length. Trading queries need to find a price, a quantity, a symbol and a side: " +
-		"name them px, qty, sym and side."
-	isTS := func(x suggestion) bool { return x.Name == "ts" || strings.HasPrefix(x.tag+",", "ts,") }
-	if !slices.ContainsFunc(all, isTS) {
-		closing += " Also tag a time as ts, or add the field TS of type time.Time."
+	b.WriteString("\t})\n\nCheck each scale: scale=9 holds up to 9 billion, and each further decimal a tenth of that. " +
+		"With round, a float loses its further decimals. Trading queries need the roles price, quantity, symbol and " +
+		"side; state a missing one as in role=price.")
+	if !slices.ContainsFunc(all, suggestion.givesTS) {
+		b.WriteString(" The type also needs a time: tag one as ts. If it has none, embed it in a struct with a field " +
+			"TS of type time.Time, and register that with these tags and the tag ts for TS.")
 	}
-	switch {
-	case s.registered:
-		return "Register it like this:\n\n" + call + "\n" + closing
-	case tags.Len() == 0:
-		return closing
-	}
-	return "Tag the fields like this:\n\n" + tags.String() + "\nIf the type is not yours, call this before Ensure:\n\n" +
-		call + "\n" + closing
+	return b.String()
 }
 
-func (s *Struct) suggestions() []suggestion {
-	all := make([]suggestion, len(s.fields))
+// suggestions has one entry for each field. The tags are chosen to store what venues send, and not to save space.
+func (s *Struct) suggestions() (all []suggestion) {
 	for i, f := range s.fields {
-		all[i] = suggestion{field: f, tag: f.tag}
-		if s.field(f.Name) != &s.fields[i] || f.hint != "" { // the name is taken, or is an option
-			all[i].Name = snakeCase(strings.ReplaceAll(f.path, ".", "_"))
+		if f.copiesTime {
+			continue
 		}
-		if s.registered || strings.Contains(f.path, ".") { // Register would derive another name
-			all[i].tag = all[i].Name + f.tag[len(f.tag)-len(optionsOf(f.tag)):]
+		_, invalid := storedColumn(f)
+		_, inHead := head[f.Name]
+		isUnstated := f.tag == "" && f.typ != timeType
+		switch {
+		case s.field(f.Name) != &s.fields[i] || f.hint != "": // the name is taken, or is an option
+			f.Name = snakeCase(strings.ReplaceAll(f.path, ".", "_"))
+		case inHead && (invalid != nil || isUnstated): // a venue's seq must not be overwritten, and its ts has a unit
+			f.Name = "own_" + f.Name
 		}
-		if _, err := storedColumn(f); err != nil || f.broken {
-			all[i].suggest()
-		}
+		all = append(all, suggestion{field: f})
 	}
-	if s.field("ts") == nil {
+	suggestRoles(all)
+	for i := range all {
+		all[i].suggest()
+	}
+	if !slices.ContainsFunc(all, suggestion.givesTS) {
 		suggestTS(all)
 	}
-	suggestSide(all)
 	leaveOutExcess(all)
+	narrowTexts(all)
 	return all
 }
 
-// suggestSide makes a bool such as IsBuyer the side, if there is no other.
-func suggestSide(all []suggestion) {
-	isSide := func(x suggestion) bool { return roles.Of(x.Name) == roles.Side || x.role == roles.Side }
-	if slices.ContainsFunc(all, isSide) {
-		return
+// column returns how the field is stored with the suggested tag.
+func (x suggestion) column() (column, error) {
+	probe := &Struct{}
+	probe.add(field{typ: x.typ, converter: x.converter}, x.tag, nesting{}, x.Name)
+	c, err := storedColumn(probe.fields[0])
+	if _, inHead := head[c.Name]; err == nil && !inHead {
+		_, err = schema.New(schema.Nanosecond, c.Field) // checks the name
 	}
-	for i, x := range all {
-		isClear := slices.Contains([]string{"buy", "is_buy", "is_buyer"}, x.Name)
-		if isClear && x.typ.Kind() == reflect.Bool && x.field.tag == "" {
-			all[i].tag = "side,buy=true,sell=false"
+	return c, errors.Join(err, errors.Join(probe.problems...))
+}
+
+func (x suggestion) givesTS() bool {
+	c, _ := x.column()
+	return c.Name == "ts" || c.hasTimeRole
+}
+
+// usedRole returns the role that queries will give to the field, or "".
+func (x suggestion) usedRole() string { return cmp.Or(x.role, roles.Of(x.Name)) }
+
+// suggest takes the first valid tag of a list. The list keeps the field's own options for as long as possible, because
+// without them a side could be reversed.
+func (x *suggestion) suggest() {
+	f := x.bare()
+	name, usual := x.Name, x.usualOptions()
+	if f.typ == timeType && name != "ts" {
+		name = timeName(name)
+	}
+	null := ",null=" + suggestedNull(cmp.Or(integerKind(f.typ), schema.I64))
+	var tags []string
+	if own := optionsOf(x.field.tag); x.field.tag != "" {
+		tags = []string{name + own, name + own + null, timeName(name) + own, name + usual + own, name + usual + own + null}
+	} else if x.role != "" {
+		usual += ",role=" + roles.Word(x.role)
+		x.remark = "check the role"
+	}
+	if x.role == roles.Side && f.typ.Kind() == reflect.Bool && x.field.tag == "" {
+		tags = []string{"side,buy=true,sell=false"}
+	}
+	for _, x.tag = range append(tags, name+usual+",omitempty", name+usual, name+usual+null) {
+		if c, err := x.column(); err == nil {
+			x.remark = cmp.Or(askForWords(c), x.remark)
 			return
 		}
 	}
+	x.tag, x.remark = "-", "omitted: it needs store.Convert, or a name of a-z, 0-9 and _"
+}
+
+// askForWords returns a remark for a side or a status whose values queries may not understand, or "".
+func askForWords(c column) string {
+	role, isText := cmp.Or(c.role, roles.Of(c.Name)), c.form > integer
+	switch {
+	case c.words != nil:
+	case role == roles.Side && isText:
+		return "queries know words such as Buy and SELL; state others, as in buy=B,sell=A"
+	case role == roles.Side && askSides(c.typ) == nil:
+		return "queries need words for its values, as in buy=1,sell=2"
+	case role == roles.Status && isText:
+		return "queries know words such as New and FILLED; state others, as in open=live|wait,filled=done"
+	case role == roles.Status:
+		return "queries need words for its values, as in open=0|1,filled=2,cancelled=3"
+	}
+	return ""
 }
 
 // optionsOf returns a tag from its first comma on.
@@ -118,175 +175,92 @@ func optionsOf(tag string) string {
 }
 
 // bare returns the field without its tag and its wrapper.
-func (x *suggestion) bare() field {
+func (x suggestion) bare() field {
 	return field{Field: schema.Field{Name: x.Name}, typ: x.typ, converter: x.converter}.unwrapped()
 }
 
-// suggest chooses a tag by the field's type, and for text also by its name. It keeps what the field's own tag says of
-// the values: their unit, scale and meaning.
-func (x *suggestion) suggest() {
-	f := x.bare()
-	options, isNumber := "", false
-	texts := f.newTexts(dictText)
-	switch {
-	case f.typ == timeType:
-		x.tag = timeName(x.Name)
-		return
-	case x.unit != 0 && (integerKind(f.typ) != 0 || isFloat(f.typ) || f.isText()):
-		x.tag = timeName(x.Name) + ",unit=" + unitName(x.unit) + x.roundOption()
-		return
-	case f.hasTimeName() && isFloat(f.typ):
-		options = ",unit=s,round"
-	case isByteArray(f.typ) && f.typ.Len() == schema.UUID.Size():
-		options = ",uuid"
-	case x.scaled && (integerKind(f.typ) != 0 || isFloat(f.typ) || f.isText()):
-		options, isNumber = fmt.Sprintf(",scale=%d%s", x.Scale, x.roundOption()), true
-	case integerKind(f.typ) != 0 && f.converter == nil:
-		isNumber = true
-	case isFloat(f.typ), f.isText() && isAmount(x.Name, texts.zeroText()):
-		options, isNumber = ",scale=8"+x.roundOption(), true
-	case f.isText() && isID(x.Name):
-		options = ",char40"
-	case f.isText():
-		options = ",dict"
-	default:
-		x.tag, x.remark = "-", "or store it through store.Convert"
-		return
-	}
-	if isNumber && f.wrapper.kind != 0 {
-		kind := schema.I64
-		if f.converter == nil && (options == "" || !f.isText()) {
-			kind = cmp.Or(integerKind(f.typ), kind)
-		}
-		options += ",null=" + suggestedNull(kind)
-	}
-	x.tag = x.Name + options + x.meaningOptions()
-}
+func timeName(name string) string { return strings.TrimSuffix(name, "_ts") + "_ts" }
 
-// meaningOptions returns the role and the words of a tag that could be read. Without them, a side could be reversed.
-func (x *suggestion) meaningOptions() string {
-	if x.broken {
-		return ""
-	}
-	var kept strings.Builder
-	for option := range strings.SplitSeq(optionsOf(x.field.tag), ",") {
-		key, _, _ := strings.Cut(strings.TrimSpace(option), "=")
-		if key == "role" || roles.IsWord(key) {
-			kept.WriteString("," + option)
-		}
-	}
-	return kept.String()
-}
-
-// roundOption returns the option round if the tag has it, and the field can.
-func (x *suggestion) roundOption() string {
-	if x.round && isFloat(x.bare().typ) {
-		return ",round"
-	}
-	return ""
-}
-
-func timeName(name string) string {
-	if name == "ts" {
-		return name
-	}
-	return strings.TrimSuffix(name, "_ts") + "_ts"
-}
-
-func hasWord(name string, words ...string) bool {
-	return slices.ContainsFunc(strings.Split(name, "_"), func(word string) bool { return slices.Contains(words, word) })
-}
-
-// isAmount reports whether a text is a decimal, by the field's name and the text of its zero value.
-func isAmount(name, zeroText string) bool {
-	if zeroText != "" {
-		_, err := ParseNumber(zeroText, schema.I64, 8)
-		return err == nil
-	}
-	last := name[strings.LastIndexByte(name, '_')+1:]
-	role := roles.Of(last)
-	isMoney := hasWord(last, "amount", "fee", "commission", "rate", "cost", "value")
-	return role == roles.Price || role == roles.Quantity || isMoney
-}
-
-func isID(name string) bool {
-	role := roles.Of(name)
-	if role == roles.Symbol || role == roles.Account {
-		return false
-	}
-	return hasWord(name, "id", "uuid") || slices.Contains([]string{roles.Order, roles.Trade, roles.Client}, role)
-}
-
-// suggestTS makes one field ts: a time before a number whose name suggests one. Of several, it prefers the time of the
-// last change, which orders the states of an order.
+// suggestTS lets one field give ts: a time before a number or a text whose name suggests one. Of several, it prefers
+// the time of the last change, which orders the states of an order, and then that of creation.
 func suggestTS(all []suggestion) {
-	var times, numbers []*suggestion
+	var times, others []*suggestion
 	for i := range all {
 		f := all[i].bare()
-		isNumber := isFloat(f.typ) || (integerKind(f.typ) != 0 && f.typ.Size() >= 4) || f.isText()
-		isClockName := hasWord(f.Name, "time", "timestamp", "ts", "at", "millis", "clock") && !hasWord(f.Name, "force")
-		if f.typ == timeType {
+		isWide := integerKind(f.typ) != 0 && f.typ.Size() >= 4
+		switch {
+		case all[i].tag == "-", hasWord(f.Name, "expire", "expires", "expiry", "expiration"):
+		case f.typ == timeType:
 			times = append(times, &all[i])
-		} else if isNumber && isClockName {
-			numbers = append(numbers, &all[i])
+		case isTimeName(f.Name) && (isWide || isFloat(f.typ) || f.isText()):
+			others = append(others, &all[i])
 		}
 	}
-	candidates := slices.Concat(times, numbers)
-	if len(candidates) == 0 {
+	if len(times) == 0 {
+		times = others
+	}
+	if len(times) == 0 {
 		return
 	}
 	isOfEvent := func(x *suggestion) bool {
-		return hasWord(x.Name, "update", "updated", "modified", "changed", "transact", "transaction", "exec")
+		return hasWord(x.Name, "own", "u", "update", "updated", "modified", "changed", "transact", "transaction", "exec")
 	}
-	x := candidates[max(0, slices.IndexFunc(candidates, isOfEvent))]
+	at := slices.IndexFunc(times, isOfEvent)
+	if at < 0 {
+		at = slices.IndexFunc(times, func(x *suggestion) bool { return hasWord(x.Name, "create", "created") })
+	}
+	x := times[max(0, at)]
 	switch f := x.bare(); {
-	case f.typ == timeType:
+	case f.typ == timeType && len(times) == 1 && len(all) == schema.MaxFields+1: // a copy would displace a field
 		x.tag = "ts"
-	case isFloat(f.typ):
+	case isFloat(f.typ) && f.converter == nil:
 		x.tag, x.remark = "ts,unit=s,round", "check the unit"
-	case integerKind(f.typ) != 0:
+	case integerKind(f.typ) != 0 && f.converter == nil:
 		x.tag, x.remark = "ts,unit=ms", "check the unit"
-	default:
-		x.tag, x.remark = "ts", "for RFC 3339; digits need a unit, and another form store.Convert"
-	}
-	if len(candidates) > 1 {
-		x.remark = cmp.Or(x.remark, "or another time: ts should be that of the event")
+	default: // a time may be unset, and only the values show the form of a text
+		x.tag, x.remark = x.tag+",role=time", "gives ts, which should be the time of the event"
 	}
 }
 
-// leaveOutExcess tags the fields that a record has no room for. Those whose names have a role come first, and then
-// decimals.
+// leaveOutExcess omits the fields that a record has no room for: first those that JSON omits, then the last ones
+// without a role, and then the last ones.
 func leaveOutExcess(all []suggestion) {
-	var kept []schema.Field
-	for rank := range 3 {
-		for i := range all {
-			x := &all[i]
-			probe := &Struct{}
-			probe.add(field{typ: x.typ, converter: x.converter}, x.tag, nesting{}, x.Name)
-			c, err := storedColumn(probe.fields[0])
-			_, inHead := head[c.Name]
-			if x.tag == "-" || inHead || rankOf(c) != rank {
-				continue
+	excess := -schema.MaxFields
+	for _, x := range all {
+		if c, _ := x.column(); x.tag != "-" && recordFields([]column{c}) != nil {
+			excess++
+		}
+	}
+	for _, goes := range []func(suggestion) bool{
+		func(x suggestion) bool { return x.notInJSON },
+		func(x suggestion) bool { return x.usedRole() == "" && x.Name != "seq" },
+		func(x suggestion) bool { return x.Name != "seq" },
+	} {
+		for i, x := range slices.Backward(all) {
+			if excess > 0 && x.tag != "-" && !x.givesTS() && goes(x) {
+				all[i].tag, all[i].remark = "-", "omitted: a record has no room for it"
+				excess--
 			}
-			if _, invalid := schema.New(schema.Nanosecond, c.Field); err != nil || invalid != nil {
-				x.tag, x.remark = "-", "or give it a name of a-z, 0-9 and _"
-				continue
-			}
-			if _, err := schema.New(schema.Nanosecond, append(slices.Clip(kept), c.Field)...); err != nil {
-				x.tag, x.remark = "-", "a record has no room for it"
-				continue
-			}
-			kept = append(kept, c.Field)
 		}
 	}
 }
 
-func rankOf(c column) int {
-	switch {
-	case roles.Of(c.Name) != "" || c.role != "":
-		return 0
-	case c.scaled:
-		return 1
+// narrowTexts moves the last texts to the dictionary, while the record is too wide.
+func narrowTexts(all []suggestion) {
+	const fieldBytesMax = 512 - 2*wordSize // seq and ts are the rest
+	excess := -fieldBytesMax
+	for _, x := range all {
+		if c, _ := x.column(); x.tag != "-" && c.Name != "ts" {
+			excess += max(wordSize, c.Kind.Size()) // with the most padding, because Register changes the order
+		}
 	}
-	return 2
+	for _, hasRole := range []bool{false, true} {
+		for i, x := range slices.Backward(all) {
+			c, _ := x.column()
+			if excess > 0 && c.form == idText && x.field.tag == "" && (x.usedRole() != "") == hasRole {
+				all[i].tag = strings.Replace(x.tag, ","+c.Kind.String(), ",dict", 1)
+				excess -= c.Kind.Size() - wordSize
+			}
+		}
+	}
 }

@@ -16,8 +16,8 @@ func TestAdviceKeepsWhatATagSaysOfValues(t *testing.T) {
 		Taken  float64  `ledger:"taken,unit=s,round"`
 		Bought *uint8   `ledger:"side,buy=2,sell=1"`
 	}
-	want := []string{"limit,scale=2,round,null=min,role=price", "cents,scale=2,null=min", "sent_ts,unit=ms",
-		"taken_ts,unit=s,round", "side,null=255,buy=2,sell=1"}
+	want := []string{"limit,scale=2,round,role=price,null=min", "cents,scale=2,null=min", "sent_ts,unit=ms",
+		"taken_ts,unit=s,round", "side,buy=2,sell=1,null=255"}
 	_, err := OfRecord(reflect.TypeFor[fill]())
 	if err == nil {
 		t.Fatal("the type is accepted")
@@ -26,7 +26,7 @@ func TestAdviceKeepsWhatATagSaysOfValues(t *testing.T) {
 	for i, tag := range want {
 		f := reflect.TypeFor[fill]().Field(i + 1)
 		f.Tag = reflect.StructTag(`ledger:"` + tag + `"`)
-		if !strings.Contains(err.Error(), string(f.Tag)) {
+		if !strings.Contains(err.Error(), `"`+tag+`"`) {
 			t.Errorf("the advice lacks %s:\n%v", f.Tag, err)
 		}
 		fields = append(fields, f)

@@ -58,6 +58,25 @@ type column struct {
 	nullBits  int64            // what is stored for an absent one
 	hidesNull bool             // it is not optional, but the stream may have nullBits: see decodeBesideNulls
 	spellings map[int64]string // by code, for a side or kind whose type takes words: see spellingsOf
+
+	pointsToWord bool         // it is an *int64 or a *float64 that is stored as an i64
+	isPrice      bool         // round must not make it 0
+	isNearPrice  bool         // it is a price, or perhaps a difference of prices: round must not change it much
+	onWarning    func(string) // may be nil
+}
+
+// warn tells the program of a value that is not stored as it was given. The text has no value, so that it is shown once.
+func (c *column) warn(text string) {
+	if c.onWarning != nil {
+		c.onWarning(c.label + text)
+	}
+}
+
+// OnWarning sets the function that gets warnings about values, perhaps many times each. c may be nil.
+func (c *Codec) OnWarning(warn func(text string)) {
+	for i := 0; c != nil && i < len(c.columns); i++ {
+		c.columns[i].onWarning = warn
+	}
 }
 
 // A usual says that a column's type has a shorter way for its usual values.
@@ -132,6 +151,8 @@ func (c *column) prepare(unit schema.Unit) {
 	c.nullBits, _ = c.nullValue(nil) // stored has checked it
 	c.spellings = c.spellingsOf()
 	c.usual = usualOf(c, unit)
+	isWord := c.Kind == schema.I64 && c.typ.Size() == wordSize && (c.form == verbatim || c.form == floating)
+	c.pointsToWord = isWord && c.wrapper.kind == nilPointer && c.Name != "ts"
 }
 
 // useMeanings adapts a prepared column to what the stream states.
@@ -145,6 +166,9 @@ func (c *column) useMeanings(r roles.Resolver) {
 		c.nullBits = declared
 	}
 	isNumber := (c.form == floating || c.form == decimal) && !c.holdsTime()
+	c.isPrice = c.role == roles.Price || c.role == roles.OrderPrice || r.Field(roles.Price) == c.Name ||
+		hasWord(lastWord(c.Name), "price", "px", "prc", "bid", "ask")
+	c.isNearPrice = c.isPrice || hasWord(c.Name, "price", "px", "prc")
 	c.hidesNull = isNumber && !c.optional && (isDeclared || c.null != "")
 }
 
@@ -232,6 +256,9 @@ func (c *Codec) Decode(to Values, b *Block) error {
 	}
 	for i := range c.columns {
 		column := &c.columns[i]
+		if column.copiesTime {
+			continue
+		}
 		from := c.field(b, to.n, uintptr(column.at), uintptr(column.size))
 		decode := (*Codec).decode
 		if column.optional {

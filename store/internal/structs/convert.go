@@ -89,8 +89,10 @@ func putPrintable(field unsafe.Pointer, size int, text string) bool {
 
 // ParseField is ParseNumber, and also takes the name of a side or a kind.
 func ParseField(text string, f schema.Field) (int64, error) {
-	if code, ok := shapes.ParseCode(f.Name, text); ok && f.Scale == 0 {
-		return int64(code), nil
+	if f.Scale == 0 {
+		if code, ok := shapes.ParseCode(f.Name, text); ok {
+			return int64(code), nil
+		}
 	}
 	return ParseNumber(text, f.Kind, f.Scale)
 }
@@ -124,8 +126,13 @@ func ParseNumber(text string, kind schema.Kind, scale uint8) (int64, error) {
 // countOf returns a time in a unit since 1970, if that is exact and fits. Otherwise, and for the zero Time, it
 // returns 0 and false.
 func countOf(t time.Time, unit schema.Unit) (int64, bool) {
-	if v, ok := nanosecondsOf(&t); ok && unit == schema.Nanosecond {
+	switch v, ok := nanosecondsOf(&t); { // a division by a constant is a multiplication
+	case ok && unit == schema.Nanosecond:
 		return v, true
+	case ok && unit == schema.Microsecond && v%1e3 == 0:
+		return v / 1e3, true
+	case ok && unit == schema.Millisecond && v%1e6 == 0:
+		return v / 1e6, true
 	}
 	v := t.Unix()*unit.PerSecond() + int64(t.Nanosecond())/(int64(time.Second)/unit.PerSecond())
 	if t.IsZero() || !timeOf(v, unit, false).Equal(t) {

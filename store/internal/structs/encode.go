@@ -74,6 +74,8 @@ func (c *column) putUsual(to, from Values, i int) int {
 		return c.strings.codes.putCodes(to, from, i, c.size)
 	}
 	switch {
+	case c.pointsToWord:
+		return c.putPointed(to, from, i)
 	case c.optional:
 		return i
 	case c.form == integer:
@@ -161,6 +163,8 @@ func (c *Codec) encodeValue(column *column, stored []byte, value unsafe.Pointer,
 	switch {
 	case err != nil:
 		return err
+	case column.copiesTime:
+		return c.putTime(column, stored, column.timeOfCopy(text))
 	case text == "" && column.optional:
 		return errEmpty
 	case text == "" && column.hidesNull && !texts.methods:
@@ -169,7 +173,7 @@ func (c *Codec) encodeValue(column *column, stored []byte, value unsafe.Pointer,
 	case column.form == dictText:
 		return column.encodeString(stored, text, unknown)
 	case column.form == idText:
-		return values.PutID(column.Field, stored, unsafe.Slice(unsafe.StringData(text), len(text)))
+		return column.putID(stored, text)
 	case column.form == timeText:
 		return c.putTimeText(column, stored, text)
 	}
@@ -177,6 +181,15 @@ func (c *Codec) encodeValue(column *column, stored []byte, value unsafe.Pointer,
 		return c.putWord(column, stored, text)
 	}
 	return column.putDecimal(stored, text)
+}
+
+func (c *column) putID(stored []byte, text string) error {
+	err := values.PutID(c.Field, stored, unsafe.Slice(unsafe.StringData(text), len(text)))
+	if err != nil && text == c.texts.zeroText() { // an absent uuid.NullUUID has the text "null"
+		clear(stored)
+		return nil
+	}
+	return err
 }
 
 // putWord stores the value that the stream states for a side or a kind.

@@ -19,12 +19,21 @@ const exactSteps = 1 << 51
 
 func isFloat(t reflect.Type) bool { return t.Kind() == reflect.Float32 || t.Kind() == reflect.Float64 }
 
-// stepsOf returns a float64 as a count of steps, if that is quick, exact, and fits the field.
+// priceTolerance is the part of a price that round may change without a warning.
+const priceTolerance = 0.001
+
+// stepsOf returns a float64 as a count of steps, if that is quick, fits the field, and is what putPrinted would store
+// without a warning.
 func (c *column) stepsOf(f float64) (int64, bool) {
 	factor := float64(c.factor)
-	steps := math.RoundToEven(f * factor)
-	isExact := math.Abs(steps) < exactSteps && steps/factor == f
-	return int64(steps), isExact && (c.Kind == schema.I64 || c.Kind.Fits(int64(steps), schema.I64))
+	product := float64(f * factor) // the conversion forbids a fused multiplication
+	steps := math.RoundToEven(product)
+	// Every half step is a float here. So the exact product has the same nearest step, unless this one is a half step.
+	change := math.Abs(product - steps)
+	isSmall := !c.isNearPrice || change < math.Abs(product)*priceTolerance/2
+	isRounded := c.round && change < 0.5 && steps != 0 && isSmall
+	isKnown := math.Abs(steps) < exactSteps && (isRounded || steps/factor == f)
+	return int64(steps), isKnown && (c.Kind == schema.I64 || c.Kind.Fits(int64(steps), schema.I64))
 }
 
 // putFloats is putUsual for floats.
@@ -73,6 +82,9 @@ func (c *column) putPrinted(stored []byte, f float64, bits int) error {
 				schema.ErrRange, strconv.FormatFloat(f, 'g', -1, bits), c.decimals)
 		}
 		*scratch = strconv.AppendFloat((*scratch)[:0], f, 'f', int(c.decimals), bits)
+		if err := c.checkRoundedPrice(f, *scratch, len(fraction)); err != nil {
+			return err
+		}
 	}
 	steps, err := schema.ParseDecimal(unsafe.String(unsafe.SliceData(*scratch), len(*scratch)), c.Kind, c.decimals)
 	if err != nil {
@@ -83,11 +95,40 @@ func (c *column) putPrinted(stored []byte, f float64, bits int) error {
 	return nil
 }
 
+// checkRoundedPrice refuses a price that has become 0, and warns of one that has changed much. Other fields may become
+// 0, as the rest of 5.5e-17 of a filled quantity must. decimals are those that f prints.
+func (c *column) checkRoundedPrice(f float64, digits []byte, decimals int) error {
+	if !c.isNearPrice {
+		return nil
+	}
+	rounded, _ := strconv.ParseFloat(string(digits), 64) // strconv has printed them
+	if rounded == 0 && c.isPrice {
+		const significant = 4 // these keep any number within the tolerance
+		fitting := min(decimals, significant-1-int(math.Floor(math.Log10(math.Abs(f)))))
+		remedy := fmt.Sprintf("it needs scale=%d", fitting)
+		if fitting > schema.ScaleMax {
+			remedy = "no scale can hold it"
+		}
+		return fmt.Errorf("%w: the price %v would be rounded to 0 at scale=%d; %s", schema.ErrRange, f, c.decimals, remedy)
+	}
+	if math.Abs(rounded-f) > math.Abs(f)*priceTolerance {
+		c.warn(" has a price that round changes by more than 0.1%; give it a larger scale")
+	}
+	return nil
+}
+
 // setFloats sets each float to the one that is nearest to its stored decimal.
 func (c *column) setFloats(to, from Values) {
 	const exactFloats = 1 << 53 // the integers that a float64 holds
-	factor, bits := float64(c.factor), c.typ.Bits()
-	for i := range from.n {
+	factor, bits, i := float64(c.factor), c.typ.Bits(), 0
+	for isUsual := c.Kind == schema.I64 && bits == 64; isUsual && i < from.n; i++ {
+		steps := *(*int64)(from.at(i))
+		if steps > exactFloats || steps < -exactFloats {
+			break
+		}
+		*(*float64)(to.at(i)) = float64(steps) / factor
+	}
+	for ; i < from.n; i++ {
 		steps := c.Kind.Int(from.bytes(i, c.size))
 		f := float64(steps) / factor
 		isWrapped := steps < 0 && c.Kind == schema.U64

@@ -92,6 +92,52 @@ func (w wrapper) makePresent(field unsafe.Pointer, t reflect.Type) unsafe.Pointe
 // errEmpty is how encodeValue reports the empty text of an optional column.
 var errEmpty = fmt.Errorf("%w: it is present but empty, and would read back as absent", schema.ErrRange)
 
+// emptyWarning follows the label of a field with the option omitempty.
+const emptyWarning = " has a value that is present but empty, and reads back as absent"
+
+// putPointed is putUsual for pointers to an int64 or a float64.
+func (c *column) putPointed(to, from Values, i int) int {
+	for ; i < from.n; i++ {
+		pointer := *(*unsafe.Pointer)(from.at(i))
+		if pointer == nil {
+			*(*int64)(to.at(i)) = c.nullBits
+			continue
+		}
+		v, isKnown := *(*int64)(pointer), true
+		if c.form == floating {
+			v, isKnown = c.stepsOf(*(*float64)(pointer))
+		}
+		if !isKnown || v == c.nullBits {
+			break
+		}
+		*(*int64)(to.at(i)) = v
+	}
+	return i
+}
+
+// setPointed is the inverse of putPointed. Like IDs, the values share small allocations.
+func (c *column) setPointed(to, from Values) {
+	const together = sharedIDBytes / wordSize
+	null := c.nullBits
+	for i := 0; i < from.n; {
+		if *(*int64)(from.at(i)) == null {
+			i++
+			continue
+		}
+		words := make([]int64, min(together, from.n-i))
+		for k := range words {
+			if v := *(*int64)(from.at(i + k)); v != null {
+				words[k] = v
+				*(**int64)(to.at(i + k)) = &words[k]
+			}
+		}
+		if c.form == floating {
+			c.setFloats(ValuesOf(words), ValuesOf(words))
+		}
+		i += len(words)
+	}
+}
+
 func (c *Codec) encodeOptional(column *column, stored []byte, field unsafe.Pointer, unknown *unknownStrings) error {
 	value := column.wrapper.present(field)
 	if value == nil {
@@ -101,8 +147,14 @@ func (c *Codec) encodeOptional(column *column, stored []byte, field unsafe.Point
 	switch {
 	case err != nil && column.wrapper.kind == 0 && errors.Is(err, errEmpty):
 		return c.putAbsent(column, stored)
+	case err != nil && column.omitEmpty && errors.Is(err, errEmpty):
+		column.warn(emptyWarning)
+		return c.putAbsent(column, stored)
 	case err != nil || column.form == dictText || !column.isAbsent(stored):
 		return err
+	case column.omitEmpty && column.form != decimal:
+		column.warn(emptyWarning)
+		return nil
 	case column.Kind.IsID() || column.holdsTime():
 		return fmt.Errorf("%w: it is present but zero, and would read back as absent", schema.ErrRange)
 	}
@@ -133,6 +185,10 @@ func (c *column) isAbsent(stored []byte) bool {
 
 // decodeOptional is decode for a column whose values may be absent.
 func (c *Codec) decodeOptional(column *column, to, from Values) (int, error) {
+	if column.pointsToWord {
+		column.setPointed(to, from)
+		return 0, nil
+	}
 	for i := range from.n {
 		if column.isAbsent(from.bytes(i, column.size)) {
 			continue

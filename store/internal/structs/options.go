@@ -33,6 +33,10 @@ func (f *field) set(option string) error {
 		}
 	case option == "round":
 		f.round = true
+	case option == "omitempty":
+		f.omitEmpty = true
+	case option == "role=time":
+		f.hasTimeRole = true
 	case key == "null" && value != "" && f.null == "":
 		f.null = value
 	case key == "role" && f.role == "":
@@ -46,7 +50,8 @@ func (f *field) set(option string) error {
 		f.Kind, err = schema.ParseKind(option)
 	default:
 		return f.invalid("the option %q is unknown or contradicts another; there are a kind such as i32 or char24, "+
-			"scale=N, dict=KIND, unit=UNIT, round, null=VALUE, role=ROLE, and words such as buy=VALUE", option)
+			"scale=N, dict=KIND, unit=UNIT, round, null=VALUE, omitempty, role=ROLE, and words such as buy=VALUE",
+			option)
 	}
 	if err != nil {
 		return fmt.Errorf("%s: %w", f.label, err)
@@ -72,7 +77,13 @@ func (f *field) setWord(word, values string) error {
 func (f field) checkOptions(form form) error {
 	isNumber := !f.Kind.IsID() && form != dictText && !f.holdsTime()
 	_, inHead := head[f.Name]
+	isWrappedText := f.wrapper.kind != 0 && (form == decimal || form == dictText || f.Kind.IsID())
+	isFurtherTime := !inHead && (form == instant || form == timeText)
 	switch {
+	case f.omitEmpty && !isWrappedText && !isFurtherTime:
+		return f.invalid("only an optional text, and a time other than ts, have the option omitempty")
+	case f.copiesTime && form != instant && form != timeText:
+		return f.invalid("only a time or a text has role=time; tag a number as ts, with its unit")
 	case f.round && form != floating:
 		return f.invalid("only a float has the option round")
 	case inHead && (f.role != "" || f.words != nil || f.null != ""):

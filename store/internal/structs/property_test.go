@@ -234,7 +234,7 @@ func TestWhatEncodeAcceptsDecodeReturns(t *testing.T) {
 }
 
 // codecsOf returns two codecs of a type for one new stream, so that the reader has none of the writer's caches.
-func codecsOf(t *testing.T, typ reflect.Type) (writer, reader *Codec) {
+func codecsOf(t testing.TB, typ reflect.Type) (writer, reader *Codec) {
 	t.Helper()
 	s, err := OfRecord(typ)
 	if err != nil {

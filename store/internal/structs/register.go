@@ -110,5 +110,8 @@ func (s *Struct) addConverter(c Converter) error {
 		return f.invalid("it has two converters")
 	}
 	s.fields[i].converter = &c
+	if s.fields[i].hasTimeRole && !s.fields[i].broken {
+		s.fields[i+1].converter = &c
+	}
 	return nil
 }

@@ -39,6 +39,9 @@ func (s *Struct) Results(ctx context.Context, to Values, table *report.Table, fr
 	}
 	r.listing = of.Name == "latest" && len(names) > 0 && codetext.IsListing(names[0])
 	for _, f := range s.fields {
+		if f.copiesTime {
+			continue
+		}
 		at := slices.Index(names, f.Name)
 		if at < 0 {
 			return fmt.Errorf("%w: the result has no column %s for %s; it has %s%s", stream.ErrSchemaMismatch,
@@ -145,7 +148,11 @@ func (r *results) set(f *field, v reflect.Value, c report.Column, cell string) e
 	case isByteArray(v.Type()) && f.Kind.IsID() && f.Kind.Size() == v.Len():
 		return f.PutID(v.Bytes(), []byte(cell))
 	case f.parsesText(v.Type(), c):
-		return v.Addr().Interface().(encoding.TextUnmarshaler).UnmarshalText([]byte(cell))
+		var plain texts
+		if err := plain.unmarshal(v.Addr(), cell); err != nil && !plain.setPaddedTime(v.Addr(), cell) {
+			return err
+		}
+		return nil
 	case v.Kind() == reflect.String:
 		v.SetString(cell)
 		return nil

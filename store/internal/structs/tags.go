@@ -50,6 +50,11 @@ type field struct {
 	round  bool
 	broken bool // its tag has a problem
 
+	omitEmpty   bool // a value that is present but empty is stored as absent
+	hasTimeRole bool // a second field with the same memory follows, which has copiesTime
+	copiesTime  bool // it is a ts that is only written
+	notInJSON   bool // it has the tag json:"-", or is a part of such a field
+
 	null      string            // as in the tag
 	role      string            // the standard name of the role that the tag states
 	words     map[string]string // by value, as in the tag
@@ -92,6 +97,8 @@ type nesting struct {
 	path   string // ends with a point, unless it is ""
 	prefix string // of the names of its fields
 	named  bool   // the prefix is from a tag, and so also applies to names from tags
+
+	notInJSON bool
 }
 
 // newField returns the field with a path, before its tag is read.
@@ -104,8 +111,9 @@ func (s *Struct) collect(t reflect.Type, at nesting) {
 	for declared := range t.Fields() {
 		tag, tagged := declared.Tag.Lookup("ledger")
 		f := s.newField(at.path+declared.Name, declared.Type, at.offset+declared.Offset)
+		f.notInJSON = at.notInJSON || declared.Tag.Get("json") == "-"
 		inner := at
-		inner.offset = f.offset
+		inner.offset, inner.notInJSON = f.offset, f.notInJSON
 		switch {
 		case declared.Name == "_":
 		case declared.Anonymous && !tagged && f.typ.Kind() == reflect.Struct && !hasText(f.typ):
@@ -177,6 +185,10 @@ func (s *Struct) add(f field, tag string, at nesting, ownName string) {
 		s.problems = append(s.problems, err)
 	}
 	s.fields = append(s.fields, f)
+	if f.hasTimeRole && !f.broken {
+		ts := field{label: f.label, path: f.path, typ: f.typ, offset: f.offset, copiesTime: true}
+		s.add(ts, "ts", nesting{}, "ts")
+	}
 }
 
 // onlyOptions reports whether a tag's name is an option too. That is no error, because a field can be named uuid.
@@ -187,7 +199,7 @@ func onlyOptions(tag string) bool {
 			return false
 		}
 	}
-	return tag != "round"
+	return tag != "round" && tag != "omitempty"
 }
 
 func (f *field) invalid(format string, args ...any) error {

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"reflect"
 	"strings"
+	"time"
 	"unsafe"
 
 	"example.com/ledger/schema"
@@ -114,10 +115,24 @@ func (t *texts) set(value unsafe.Pointer, text string) error {
 		v.Set(reflect.New(t.typ.Elem()))
 	}
 	err := t.unmarshal(v, text)
-	if err != nil && t.isTextOfZero(v, text) { // such as the date 0000-00-00
+	if err == nil || t.setPaddedTime(v, text) || t.isTextOfZero(v, text) { // such as the date 0000-00-00
 		return nil
 	}
 	return err
+}
+
+// setPaddedTime serves a type with a layout such as 15:04:05.000, which needs the zeros that end a time's fraction.
+func (t *texts) setPaddedTime(pointer reflect.Value, text string) bool {
+	read, err := time.Parse(time.RFC3339, text)
+	for digits := 1; err == nil && digits <= 9; digits++ {
+		layout := "2006-01-02T15:04:05." + strings.Repeat("0", digits) + "Z07:00"
+		isExact := int64(read.Nanosecond())%powerOfTen(uint8(9-digits)) == 0
+		pointer.Elem().SetZero()
+		if isExact && t.unmarshal(pointer, read.Format(layout)) == nil {
+			return true
+		}
+	}
+	return false
 }
 
 func (t *texts) unmarshal(pointer reflect.Value, text string) error {
@@ -125,7 +140,7 @@ func (t *texts) unmarshal(pointer reflect.Value, text string) error {
 	case t.converter != nil:
 		return t.converter.parse(pointer.UnsafePointer(), text)
 	case !t.json:
-		return pointer.Interface().(textual).UnmarshalText([]byte(text))
+		return pointer.Interface().(encoding.TextUnmarshaler).UnmarshalText([]byte(text))
 	}
 	// The record does not say whether the type has written quotes, so the likelier form comes first.
 	quoted, _ := json.Marshal(text) // a string has no error

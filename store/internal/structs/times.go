@@ -139,6 +139,10 @@ func (s *Struct) checkUnit(name string, version *schema.Schema, columns []column
 }
 
 func (c *Codec) putTime(column *column, stored []byte, t time.Time) error {
+	if column.copiesTime && !c.stamped && (t.IsZero() || t.Equal(time.Unix(0, 0))) {
+		column.warn(" is not set in a record, or is no time in a known form; ts is then the time of the append")
+		t = time.Now().Truncate(time.Millisecond) // which every unit holds
+	}
 	v, fits := countOf(t, c.schema.Unit())
 	putInteger(stored, v)
 	if v == 0 {
@@ -157,6 +161,8 @@ func (c *Codec) checkTime(column *column, t time.Time, fits bool) error {
 		return nil
 	case !fits:
 		return errTime(t, c.schema.Unit())
+	case column.omitEmpty:
+		column.warn(emptyWarning)
 	case column.Name != "ts":
 		return fmt.Errorf("%w: %s would be stored as 0, which means no time", schema.ErrRange, t.UTC())
 	}
@@ -173,6 +179,26 @@ func (c *Codec) putTimeText(column *column, stored []byte, text string) error {
 			"and another form store.Convert", schema.ErrRange, text)
 	}
 	return c.putTime(column, stored, t)
+}
+
+// timeOfCopy returns the time of a text with role=time, or the zero Time. The text is stored too, so no form is refused.
+func (c *column) timeOfCopy(text string) time.Time {
+	// From 2001 to 2262, a count of seconds has 10 digits, and each finer unit has 3 more.
+	whole, _, _ := strings.Cut(text, ".")
+	if slices.Contains([]int{10, 13, 16, 19}, len(whole)) {
+		if nanoseconds, err := ParseNumber(text, schema.I64, uint8(19-len(whole))); err == nil {
+			return time.Unix(0, nanoseconds)
+		}
+	}
+	text = strings.Replace(text, " ", "T", 1)
+	t, err := time.Parse(time.RFC3339, text)
+	if err == nil {
+		return t
+	}
+	if t, err = time.Parse("2006-01-02T15:04:05", text); err == nil {
+		c.warn(" has a time without a zone, which gives ts as if it were in UTC")
+	}
+	return t
 }
 
 // putCount stores an integer time in the stream's finer unit.
