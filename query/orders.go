@@ -6,11 +6,8 @@ import (
 	"fmt"
 	"iter"
 	"math"
-	"slices"
 
-	"example.com/ledger/internal/budget"
 	"example.com/ledger/internal/roles"
-	"example.com/ledger/shapes"
 	"example.com/ledger/stream"
 )
 
@@ -31,6 +28,10 @@ type OrderOptions struct {
 	Open bool
 	// Events, if not nil, is a result of Lifecycle with History. It selects the orders that have those events.
 	Events []Event
+
+	// The terms of a parsed filter that test the status, or the filled or open quantity.
+	stateTerms []*node
+	stateNames *stateNames
 }
 
 // An Order is the state of an order. A value that the records do not give is null.
@@ -59,7 +60,7 @@ type OrderList struct {
 	// All yields the orders by their first record. Each is valid until the next. It needs no snapshot.
 	All iter.Seq[*Order]
 	// Notes counts the selected orders by their notes, and Unknown those that may or may not be open. Both include
-	// the orders of which OrderOptions.Open cannot tell.
+	// the orders of which OrderOptions.Open cannot tell, and Notes those that are closed against a later report.
 	Notes   map[string]int
 	Unknown int
 	// Strays counts the references of fills to orders that the stream lacks. They concern no selection of orders,
@@ -133,22 +134,25 @@ func checkOrderStreams(orders, fills *Query, o *OrderOptions) error {
 // An orderRun is one call of Orders. It is prepared once, and each pass over the records is a fork of it.
 type orderRun struct {
 	orderTable
-	q           *Query
-	o           *OrderOptions
-	own, fills  *orderSource // fills may be nil
-	scope       []string     // the fields within whose values an ID is unique
-	qtyScale    uint8
-	ofRow       *Filter    // tests the state of an order
-	matches     [][]uint64 // by snapshot, a bit for each record that selects its order; nil if all do
-	eventPlaces map[eventPlace][]int
-	isSearch    bool // it only groups the records of a lifecycle
-	isUnordered bool // a pass has failed with errReportsUnordered
+	q            *Query
+	o            *OrderOptions
+	own, fills   *orderSource // fills may be nil
+	scope        []string     // the fields within whose values an ID is unique
+	qtyScale     uint8
+	tests        []orderTest // that an order must pass
+	matches      recordSet   // the records that select their order; nil if all do
+	alternatives []recordSet // see otherTest
+	eventPlaces  map[eventPlace][]int
+	isSearch     bool // it only groups the records of a lifecycle
+	isUnordered  bool // a pass has failed with errReportsUnordered
 
 	periods    int64 // how many first passes share the memory; 0 is one
 	prepared   *orderRun
 	waiting    []orderEvent // fills that are read, and later than the last event
 	forgetting *forgetting  // nil if the pass keeps all orders
 	fillCounts fillCounts
+	overruled  int      // see countOverruled
+	row        orderRow // scratch
 	preview    struct {
 		state orderState
 		more  rareOrderState
@@ -165,63 +169,6 @@ type eventPlace struct {
 	isFill bool
 }
 
-// rowRoles are the fields that an Order has too, in the order of orderRun.selects.
-var rowRoles = []string{roles.Account, roles.Symbol, roles.Side, roles.Price, roles.Quantity}
-
-// bindSelection divides the query's condition between orders and records, and finds the records.
-func (r *orderRun) bindSelection(ctx context.Context) error {
-	p, err := r.q.recordPlan()
-	if err != nil {
-		return err
-	}
-	if !r.isReports && r.fills == nil { // all records of an order agree in these fields
-		r.own.q.Where(p.where.on(r.columnsOf(r.scope)).pred())
-	}
-	terms, inRow := []*tree{p.where}, r.columnsOf(rowRoles)
-	if p.where.op == opAnd {
-		terms = p.where.kids
-	}
-	var ofRow, ofRecords []*tree
-	for _, t := range terms {
-		if slices.ContainsFunc(t.columns(nil), func(id int) bool { return !slices.Contains(inRow, id) }) {
-			ofRecords = append(ofRecords, t)
-		} else {
-			ofRow = append(ofRow, t)
-		}
-	}
-	r.ofRow = &Filter{s: r.q.s, t: combine(opAnd, ofRow)}
-	if len(ofRecords) == 0 {
-		return nil
-	}
-	for _, v := range r.q.snapshots() {
-		set, err := budget.Make[uint64](r.mem, int((v.End()-v.Oldest())/64+1))
-		if err != nil {
-			return err
-		}
-		r.matches = append(r.matches, set)
-	}
-	matching := From(r.q.snapshots()...).Workers(r.q.workers).Within(r.mem).Where(combine(opAnd, ofRecords).pred())
-	return matching.eachRows(ctx, []string{"seq"}, func(rows *Rows) error {
-		for i := range rows.Len() {
-			word, mask := r.matchOf(recordPlace{rows.Stream(i), rows.Seq(i)})
-			*word |= mask
-		}
-		return nil
-	})
-}
-
-func (r *orderRun) columnsOf(names []string) (ids []int) {
-	for _, name := range names {
-		ids = append(ids, r.q.columnsOf(r.q.role(r.q.resolver().OfOrder(name)))...)
-	}
-	return ids
-}
-
-func (r *orderRun) matchOf(at recordPlace) (word *uint64, mask uint64) {
-	n := at.seq - r.q.snapshots()[at.stream].Oldest()
-	return &r.matches[at.stream][n/64], 1 << (n % 64)
-}
-
 // take applies an event to its order.
 func (r *orderRun) take(ctx context.Context, e *orderEvent) error {
 	if e.followsGap {
@@ -234,10 +181,11 @@ func (r *orderRun) take(ctx context.Context, e *orderEvent) error {
 	if e.isFill {
 		r.fillCounts.matched++
 	}
-	isMatch := r.matches == nil
-	if !isMatch && !e.isFill {
-		word, mask := r.matchOf(e.recordPlace)
-		isMatch = *word&mask != 0
+	isMatch := r.matches == nil || r.isAmong(r.matches, e)
+	for i, records := range r.alternatives {
+		if r.isAmong(records, e) {
+			r.rare(s).matched |= 1 << i
+		}
 	}
 	if r.o.Events != nil {
 		indexes := r.eventPlaces[e.eventPlace]
@@ -250,7 +198,7 @@ func (r *orderRun) take(ctx context.Context, e *orderEvent) error {
 			s.notes |= c.notes
 		}
 	}
-	if r.isReports && e.flags&shapes.FlagDay != 0 {
+	if r.isReports && s.notes&markBegun == 0 {
 		if err := r.learnDays(ctx, e.source); err != nil {
 			return err
 		}

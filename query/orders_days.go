@@ -14,6 +14,7 @@ import (
 type sessionDays struct {
 	last         uint32 // with any record
 	secondTraded uint32 // the one before the last with fills
+	hasOnlyFills bool   // on all days, so it would not report a cancellation
 }
 
 // learnDays looks up the days of a session.
@@ -42,20 +43,38 @@ func (r *orderRun) learnDays(ctx context.Context, session int64) error {
 		return err
 	}
 	secondTraded, err := lastDay(And(fills, Lt(day, lastTraded)))
-	r.days[session] = sessionDays{max(last, lastTraded), secondTraded}
+	if err != nil {
+		return err
+	}
+	events := Not(oneOf(r.q.codes(roles.Kind), uint8(shapes.Execute), uint8(shapes.Memo)))
+	hasEvents, err := r.hasRecord(ctx, And(Eq(r.own.members[ofSource].Name, session), events))
+	r.days[session] = sessionDays{max(last, lastTraded), secondTraded, !hasEvents}
 	return err
 }
 
-// settleDay ends a working day order, or doubts it, if its day has passed by the day now.
+// settleDay applies rule 5 to a working order on the day now: only a report or a stated duration ends it.
 func (t *orderTable) settleDay(s *orderState, now uint32) {
-	if s.notes&markDayOnly == 0 || s.isOver() || now <= s.day {
+	if s.isOver() {
 		return
 	}
-	days := t.days[s.source]
-	if days.last > s.day {
-		s.notes |= noteDayPassed
+	lastDay := s.day
+	if s.notes&markLasting != 0 {
+		if s.more == nil || s.more.expiry == 0 { // new 59=1: good till cancelled
+			return
+		}
+		lastDay = max(lastDay, s.more.expiry)
 	}
-	if days.secondTraded > s.day {
+	if now <= lastDay {
+		return
+	}
+	days, isStated := t.days[s.source], s.notes&(markDayOnly|markLasting) != 0
+	switch {
+	case isStated && days.secondTraded > lastDay: // new 59=0 on Monday, fills on Tuesday and Wednesday
 		s.ending = shapes.Expire
+		s.notes |= noteDayPassed
+	case isStated && days.last > lastDay: // new 59=0 on Monday, any report on Tuesday
+		s.notes |= noteDayPassed
+	case days.secondTraded > lastDay: // new without 59 on Monday, fills on Tuesday and Wednesday
+		s.notes |= noteLapsed
 	}
 }

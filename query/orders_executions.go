@@ -7,15 +7,20 @@ import (
 	"example.com/ledger/shapes"
 )
 
-// This file has what a record of executions does to its order. The records come in the order of their times. One that
-// keeps the sender's totals corrects the arithmetic, which then serves until the next such record.
+// This file has what a record of executions does to its order, by the rules of orders_rules.go. The records come in the
+// order of their times. One that keeps the sender's totals corrects the arithmetic, which then serves until the next
+// such record: releases 8 and 9 kept them only in some records.
 
 // statedTotals are what the reports of an order say beside its fills.
 type statedTotals struct {
-	cumQty, cumQtyAt int64 // the latest that a record keeps, and its time
-	surplus          int64 // of the stored fills over that
-	beyond           int64 // CumQty plus LeavesQty, less the quantity: the venue may decline a rest
-	leavesAt         int64 // the time of the last report with a rest, if the order has markLeaves
+	cumQty, cumQtyAt int64  // of the report that has gone furthest, and its time
+	surplus          int64  // of the stored fills over that
+	beyond           int64  // CumQty plus LeavesQty, less the quantity: the venue may decline a rest
+	leavesAt         int64  // the time of the last report with a rest, if the order has markLeaves
+	sizedAfter       int64  // the CumQty of the furthest report that has told the quantity
+	replacedAfter    int64  // the CumQty of the furthest replacement
+	skipped          nameID // the ClOrdID that this has replaced, if the order did not have it yet
+	expiry           uint32 // the last day, if the order has markLasting; or 0
 	amendment        *netFill
 }
 
@@ -24,24 +29,26 @@ func (t *orderTable) applyReport(s *orderState, e *orderEvent) {
 	if e.day > s.day {
 		s.beginDay(e)
 	}
-	isOld, ending := s.precedesState(e), s.ending
-	t.applyKind(s, e)
+	before, known := s.ending, s.knownFilled()
+	if e.kind == shapes.Execute || e.isCopy() {
+		t.applyReportedFill(s, e)
+	}
+	rank := s.rankOf(e, known)
+	t.applyKind(s, e, rank)
 	if e.flags&shapes.FlagImplied != 0 {
 		s.notes |= markMultileg
 	}
-	if isRequest := e.prior != 0 && e.kind != shapes.Replace; !isRequest {
-		s.takeDuration(e.flags)
-	}
-	if !isOld {
+	if rank.isBehind {
+		s.applyLateTotals(e, known)
+	} else {
 		s.notes &^= noteOtherLeaves
 		if e.flags&fixrecord.OtherLeaves != 0 {
 			s.notes |= noteOtherLeaves
 		}
-		if e.CumQty > 0 || e.HasLeaves {
-			t.applyTotals(s, e)
-		}
+		t.applyTotals(s, e, rank)
 	}
-	s.applyStatus(e, ending)
+	s.applyStatus(e, before)
+	s.recordOutcome(e, rank, before)
 }
 
 // applyStatus takes the state in the flags of a report. before is the ending that the order has had.
@@ -70,12 +77,20 @@ func (s *orderState) applyStatus(e *orderEvent, before shapes.Kind) {
 	s.notes |= noteDoneForDay
 }
 
-func (s *orderState) takeDuration(flags uint32) {
+// takeDuration takes the TimeInForce and the expiry date of a report, if it has them.
+func (t *orderTable) takeDuration(s *orderState, e *orderEvent) {
 	switch {
-	case flags&shapes.FlagDay != 0:
+	case e.prior != 0 && e.kind != shapes.Replace: // they are those of a request
+		return
+	case e.flags&shapes.FlagDay != 0, e.Duration == fixrecord.ForTheDay:
 		s.notes = s.notes&^markLasting | markDayOnly
-	case flags&shapes.FlagLasting != 0:
+	case e.flags&shapes.FlagLasting != 0, e.Duration == fixrecord.Lasting:
 		s.notes = s.notes&^markDayOnly | markLasting
+	default:
+		return
+	}
+	if e.Expiry != 0 || (e.kind == shapes.Replace && s.more != nil) {
+		t.rare(s).expiry = e.Expiry
 	}
 }
 
@@ -89,75 +104,91 @@ func (s *orderState) beginDay(e *orderEvent) {
 	s.notes &^= noteDoneForDay
 }
 
-// precedesState reports whether a report shows an earlier state than one that the order has had, despite its time.
-func (s *orderState) precedesState(e *orderEvent) bool {
-	var stated int64
-	if s.more != nil {
-		stated = s.more.cumQty
-	}
-	filled := s.filled
-	if e.kind == shapes.Execute {
-		filled += e.qty
-	}
-	hasFalseTime := e.flags&(fixrecord.Late|fixrecord.Rebuilt) != 0 || (e.ts == s.last && s.notes&markBegun != 0)
-	switch {
-	case e.kind == shapes.New && e.CumQty == 0: // an acknowledgement is the first report, whatever its time
-		return s.filled > 0 || stated > 0 || (s.ending != 0 && s.ending != shapes.Reject && !s.isAccepted)
-	case e.kind == shapes.Pending, e.kind == shapes.Reject:
-		return e.CumQty < max(filled, stated)
-	case e.kind == shapes.Execute && e.CumQty <= stated && stated > 0:
-		isLast := e.HasLeaves && e.Leaves == 0
-		fillsGap := filled <= stated && s.notes&markAmended == 0 && !isLast
-		return hasFalseTime || fillsGap
-	}
-	return hasFalseTime && e.CumQty > 0 && e.CumQty < max(filled, stated)
-}
-
-// applyKind is the arithmetic of a record.
-func (t *orderTable) applyKind(s *orderState, e *orderEvent) {
+// applyKind takes the terms of an order from a record.
+func (t *orderTable) applyKind(s *orderState, e *orderEvent, rank reportRank) {
 	isLeg := e.flags&shapes.FlagImplied != 0
 	switch {
 	case e.kind == shapes.Execute, e.isCopy():
-		t.applyReportedFill(s, e)
-	case e.flags&fixrecord.Working != 0:
+	case e.flags&fixrecord.Working != 0: // new 100, cancel with 60 left
 		s.px, s.qty = cmp.Or(s.px, e.px), cmp.Or(s.qty, e.qty)
 	case e.kind == shapes.Memo:
-		if isLeg || e.flags&fixrecord.Charged != 0 {
-			return
+		if !isLeg && e.flags&fixrecord.Charged == 0 {
+			s.applyRestatement(e, rank)
 		}
-		if e.day > s.day && s.filled > 0 && differ(e.qty, s.qty) && differ(e.px, s.px) {
-			s.notes |= noteUnclear // a stock split restates the fills too
-		}
-		s.px = cmp.Or(e.px, s.px)
-		s.restate(e.qty)
-	case isLeg && s.isAccepted && (e.enters() || e.kind == shapes.Replace):
+	case isLeg && s.isAccepted && (e.enters() || e.kind == shapes.Replace): // new of a spread, new of its leg
+	case e.enters() && e.prior == 0:
+		s.applyEntry(e)
 	case e.enters(), e.kind == shapes.Replace:
-		s.applyAcceptance(e)
+		t.applyReplacement(s, e, rank)
+		return
 	default:
 		s.applyAnswer(e)
 		s.px, s.qty = cmp.Or(s.px, e.px), cmp.Or(s.qty, e.qty)
 	}
+	if !rank.isBehind || s.notes&(markDayOnly|markLasting) == 0 {
+		t.takeDuration(s, e)
+	}
 }
 
-// applyAcceptance is for an entry or a replacement.
-func (s *orderState) applyAcceptance(e *orderEvent) {
-	isEntry := e.enters() && e.prior == 0
-	s.hasStart = s.hasStart || isEntry
-	if isResent := isEntry && s.isAccepted && s.qty > 0; isResent {
+// applyRestatement is for a memo, which may be a status report.
+func (s *orderState) applyRestatement(e *orderEvent, rank reportRank) {
+	if rank.isBehind && s.qty > 0 { // fill 30 of 80, status 0 of 100
 		return
 	}
-	ending, hasLaterState := s.ending, isEntry && s.notes&markLeaves != 0
-	endingIsLater := (isEntry || e.ts == s.last) && ending != shapes.Reject
+	if e.day > s.day && s.filled > 0 && differ(e.qty, s.qty) && differ(e.px, s.px) {
+		s.notes |= noteUnclear // a stock split restates the fills too
+	}
+	s.px = cmp.Or(e.px, s.px)
+	s.restate(e.qty)
+}
+
+// applyEntry is for an acknowledgement, which is the first report of its order whatever its time.
+func (s *orderState) applyEntry(e *orderEvent) {
+	s.hasStart = true
+	if s.isAccepted && s.qty > 0 { // replace 120, new 100; or new 100, new 100
+		return
+	}
+	ending := s.ending
 	s.accept(e)
-	if endingIsLater {
+	if ending != shapes.Reject { // cancel, new: cancelled. But reject, new: the sender has tried again
 		s.ending = ending
 	}
-	if e.kind == shapes.Replace {
-		s.notes &^= markDayOnly
-	}
-	if !hasLaterState {
+	if s.notes&markLeaves == 0 { // else fill 30 of 120, new 100
 		s.restate(e.qty)
 	}
+}
+
+// applyReplacement gives an order the terms of a replacement, unless a further one has been applied.
+func (t *orderTable) applyReplacement(s *orderState, e *orderEvent, rank reportRank) {
+	if rank.isReplaced { // replace C3 41=C2, replace C2 41=C1
+		return
+	}
+	if isSkipping := e.prior != s.client; isSkipping || rank.cumQty > 0 || s.more != nil {
+		more := t.rare(s)
+		more.replacedAfter, more.skipped = rank.cumQty, 0
+		if isSkipping {
+			more.skipped = e.prior
+		}
+	}
+	ending := s.ending
+	s.accept(e)
+	switch {
+	case ending == 0, ending == shapes.Reject:
+	case rank.isBehind, e.ts == s.last: // cancel after 30, replace after 0
+		s.ending = ending
+	case ending == shapes.Execute: // filled 100, replace to 120
+	case rank.isLater: // cancel at 2, replace at 3
+		s.notes |= noteRenewed
+	default: // replace at 3, cancel at 2
+		s.ending = ending
+	}
+	if !rank.isBehind || s.more == nil || rank.cumQty >= s.more.sizedAfter { // else fill 30 of 80, replace 120 after 0
+		s.restate(e.qty)
+	}
+	if !rank.isBehind {
+		s.notes &^= markDayOnly
+	}
+	t.takeDuration(s, e)
 }
 
 // restate gives an order another quantity, unless that is 0.
@@ -171,51 +202,69 @@ func (s *orderState) restate(qty int64) {
 	}
 }
 
-// applyTotals takes the CumQty and LeavesQty of the latest report, after its arithmetic.
-func (t *orderTable) applyTotals(s *orderState, e *orderEvent) {
-	more, ordered := t.rare(s), s.qty
-	if e.kind == shapes.Execute {
-		ordered = cmp.Or(e.Quantity, e.CumQty+e.Leaves)
+// applyTotals takes the CumQty and LeavesQty of the report that has gone furthest, after its arithmetic.
+func (t *orderTable) applyTotals(s *orderState, e *orderEvent, rank reportRank) {
+	if !e.hasTotals() || s.accountsFor(e) {
+		return
 	}
-	cumQty := s.cumQtyOf(e, ordered)
-	if cumQty > 0 {
-		more.cumQty, more.cumQtyAt = cumQty, e.ts
-		more.surplus = max(0, s.filledAt(e.ts)-cumQty)
+	more, wasUsedUp := t.rare(s), rank.wasOver && s.ending == 0
+	if rank.cumQty > 0 {
+		more.cumQty, more.cumQtyAt = rank.cumQty, e.ts
+		more.surplus = max(0, s.filledAt(e.ts)-rank.cumQty)
 	}
-	traded := cmp.Or(cumQty, s.filled)
 	if !e.HasLeaves || s.notes&noteLegs != 0 {
 		return
 	}
-	isUntraded := e.CumQty == 0 && e.kind != shapes.Execute && s.filled > 0 && traded+e.Leaves > ordered
-	if isUntraded {
+	if s.isUntradedIn(e, s.filled) { // fill 30, replace with 0 of 70
 		s.notes |= noteSurplus
 	}
+	traded := cmp.Or(rank.cumQty, s.filled)
 	if wasReplaced := traded+e.Leaves != s.qty+more.beyond; wasReplaced && e.prior == 0 {
 		s.client = cmp.Or(e.client, s.client)
 	}
 	if e.kind == shapes.Execute || s.qty == 0 {
 		s.qty = cmp.Or(e.Quantity, traded+e.Leaves)
 	}
-	more.beyond = traded + e.Leaves - s.qty
-	s.notes |= markLeaves
+	more.beyond, more.sizedAfter = traded+e.Leaves-s.qty, rank.cumQty
+	s.notes = s.notes&^noteOnlyFills | markLeaves
 	if e.Leaves == 0 {
 		return
 	}
 	more.leavesAt = e.ts
-	if s.ending != 0 && e.ts > s.last {
+	if !s.hasStart && e.flags&fixrecord.Status == 0 && t.days[s.source].hasOnlyFills {
+		s.notes |= noteOnlyFills
+	}
+	if s.isRenewedBy(e, rank) || (wasUsedUp && e.kind == shapes.Memo) {
 		s.ending = 0
 		s.notes |= noteRenewed
 	}
 }
 
+// accountsFor reports whether the totals of a report are the sums of its order's records. That is usual, and then the
+// order needs no rareOrderState.
+func (s *orderState) accountsFor(e *orderEvent) bool {
+	if s.more != nil || !s.hasStart || e.CumQty != s.filled {
+		return false
+	}
+	return !e.HasLeaves || (s.ending == 0 && e.Quantity == 0 && e.Leaves == s.qty-s.filled)
+}
+
+// applyLateTotals is for a report that is behind. Its fill is a part of the quantity that was known to be filled.
+func (s *orderState) applyLateTotals(e *orderEvent, known int64) {
+	if e.kind == shapes.Execute && s.more != nil && s.more.cumQty > 0 && s.notes&markAmended == 0 {
+		s.more.surplus = max(0, s.filled-known)
+	}
+}
+
 // cumQtyOf returns the CumQty of a report, or 0. Some senders count it for each fill, day or replacement, which their
-// LeavesQty then shows.
-func (s *orderState) cumQtyOf(e *orderEvent, ordered int64) int64 {
+// LeavesQty then shows. The order must have the report's fill.
+func (s *orderState) cumQtyOf(e *orderEvent) int64 {
 	if !e.HasLeaves || e.CumQty == 0 {
 		return e.CumQty
 	}
+	ordered := s.orderedIn(e)
 	implied := ordered - e.Leaves
-	if ordered == s.qty {
+	if ordered == s.qty && s.more != nil && e.kind != shapes.Replace {
 		implied += s.more.beyond
 	}
 	repeatsFill := e.kind == shapes.Execute && e.CumQty == e.qty && e.Quantity != 0 && implied%e.qty == 0
@@ -223,6 +272,22 @@ func (s *orderState) cumQtyOf(e *orderEvent, ordered int64) int64 {
 		return implied
 	}
 	return e.CumQty
+}
+
+// orderedIn returns the quantity of the order as a report with a LeavesQty has it.
+func (s *orderState) orderedIn(e *orderEvent) int64 {
+	if e.kind == shapes.Execute {
+		return cmp.Or(e.Quantity, e.CumQty+e.Leaves)
+	}
+	if e.isCopy() {
+		return s.qty
+	}
+	return cmp.Or(e.qty, s.qty)
+}
+
+// isUntradedIn reports whether a report has left no room for some filled quantity. Its CumQty is then 0, and not missing.
+func (s *orderState) isUntradedIn(e *orderEvent, filled int64) bool {
+	return e.HasLeaves && e.CumQty == 0 && e.kind != shapes.Execute && filled > 0 && filled+e.Leaves > s.orderedIn(e)
 }
 
 // applyEnding takes a final status from the flags of a report.
@@ -241,7 +306,9 @@ func (s *orderState) applyEnding(flags uint32) {
 
 func (t *orderTable) applyReportedFill(s *orderState, e *orderEvent) {
 	isOpposite := e.side <= shapes.Sell && e.side == s.side.Opposite()
-	if differ(e.sym, s.sym) || isOpposite || e.flags&shapes.FlagImplied != 0 {
+	// Only the order itself has a rest or an end, so such a fill has merely named its symbol otherwise.
+	isOtherSymbol := differ(e.sym, s.sym) && !e.HasLeaves && e.flags&fixrecord.Endings == 0
+	if isOtherSymbol || isOpposite || e.flags&shapes.FlagImplied != 0 {
 		s.notes |= noteLegs
 	}
 	if e.net != nil && e.net.qty < e.qty {
@@ -256,7 +323,6 @@ func (t *orderTable) applyReportedFill(s *orderState, e *orderEvent) {
 		}
 		t.uncharged += footprint[amendedFill]()
 	}
-	s.notes &^= noteRenewed
 	switch {
 	case e.isCopy() && e.flags&(fixrecord.Capture|fixrecord.Confirms) != 0:
 	case e.isCopy():

@@ -42,7 +42,11 @@ func (s *orderState) eachName(visit func(table int, id *nameID)) {
 	visit(ofIDs, &s.order)
 	visit(ofIDs, &s.accepted)
 	visit(ofClients, &s.client)
-	for i := 0; s.more != nil && i < len(s.more.former); i++ {
+	if s.more == nil {
+		return
+	}
+	visit(ofClients, &s.more.skipped)
+	for i := range s.more.former {
 		visit(s.more.former[i].table, &s.more.former[i].id)
 	}
 }

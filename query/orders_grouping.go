@@ -11,6 +11,9 @@ import (
 
 // This file decides which order a record of executions belongs to, for Orders and Lifecycle alike.
 // docs/spec/executions.md states the rule.
+//
+// The examples list the reports of one session. O1 is an OrderID, C1 a ClOrdID, and 41=C1 the ClOrdID that a report
+// replaces or cancels. A bar separates two days. The last report is the one that is being placed.
 
 var errReportsUnordered = errors.New("query: the reports of an order are not stored by time")
 
@@ -23,23 +26,27 @@ func (t *orderTable) orderOfReport(e *orderEvent) (*orderState, error) {
 	if e.ts < t.horizon || byID.isAfter(e) || byPrior.isAfter(e) || byClient.isAfter(e) {
 		return nil, errReportsUnordered
 	}
+	if !byID.agrees {
+		byID = e.claimByBothIDs(byID, byPrior, byClient)
+	}
 	var s *orderState
 	if e.hasOrderIDOf(byID, byPrior, byClient) {
 		s = byID.order
-		if !byID.isToday && e.hasOtherClient(s) { // a replacement is missing, or the end of one order and the next start
+		// new O1 C1 | fill O1 C2: a replacement is missing, or else the end of one order and the start of the next.
+		if !byID.isToday && e.hasOtherClient(s) {
 			s.notes |= noteNamesake | markUnsureID
 		}
 	}
-	if s == nil && len(t.shared) > 0 && !e.opens() {
+	if s == nil && len(t.shared) > 0 && !e.opens() { // new O1 C1, new O2 C1, replace O3 C2 41=C1
 		byPrior = t.choose(byPrior, e.prior, e)
 		if e.order == 0 {
 			byClient = t.choose(byClient, e.client, e)
 		}
 	}
-	if e.hasPriorOf(byPrior, s) {
+	if e.hasPriorOf(byPrior, s) { // new O1 C1, replace O2 C2 41=C1
 		s = t.merge(s, byPrior.order)
 	}
-	if e.hasClientOf(byClient, s) {
+	if e.hasClientOf(byClient, s) { // pending C1, new O1 C1
 		s = t.merge(s, byClient.order)
 	}
 	if s == nil {
@@ -48,7 +55,7 @@ func (t *orderTable) orderOfReport(e *orderEvent) (*orderState, error) {
 			e.markRivals(byID, byClient)
 		}
 	}
-	// An order that loses its OrderID may lack its end, or continue as the other.
+	// new O1 C1 | new O1 C2: the first order may lack its end, or continue as the second.
 	if old := byID.order; byID.agrees && old != s && old.order == e.order && old.side == e.side && !old.isOver() {
 		old.notes |= noteNamesake
 	}
@@ -88,6 +95,32 @@ func (t *orderTable) plainOrderOf(e *orderEvent) *orderState {
 	return s
 }
 
+// claimByBothIDs is for a report whose OrderID leads to no order of its account and symbol. The OrderID and the ClOrdID
+// of an entered order together outrank those. It returns byID if no order has both.
+func (e *orderEvent) claimByBothIDs(byID, byPrior, byClient orderClaim) orderClaim {
+	switch {
+	case e.order == 0, e.opens(): // new O1 C1 ACME, new O1 C1 BOLT: two entries are two orders
+		return byID
+	case e.kind == shapes.Replace && byPrior.agrees: // new O2 C1 ACME, new O1 C1 BOLT, replace O2 C2 41=C1 BOLT
+		return byID
+	}
+	for _, c := range [...]orderClaim{byID, byPrior, byClient} {
+		s := c.order
+		switch {
+		case s == nil, s.order != e.order, s.client == 0:
+		case !c.isToday && s.isOver(): // cancel O1 C1 ACME | fill O1 C1 BOLT
+		case e.kind == shapes.Replace: // new O1 C1 north, replace O1 C2 41=C1 south
+			if e.prior == s.client {
+				return orderClaim{s, c.isToday, true}
+			}
+		case !s.hasStart: // fill O1 C1 ACME, fill O1 C1 BOLT: a copy of fills may have the IDs of several clients
+		case e.client == s.client, e.prior == s.client: // new O1 C1 "ES 202612", cancel O1 41=C1 ES
+			return orderClaim{s, c.isToday, true}
+		}
+	}
+	return byID
+}
+
 // choose decides between the last order with a ClOrdID and an earlier one that still has it, if the record has no
 // OrderID of either. It notes both if their CumQty does not tell.
 func (t *orderTable) choose(last orderClaim, id nameID, e *orderEvent) orderClaim {
@@ -96,10 +129,12 @@ func (t *orderTable) choose(last orderClaim, id nameID, e *orderEvent) orderClai
 		return last
 	}
 	fits := func(s *orderState) bool { return e.HasLeaves && e.CumQty == s.filled }
-	if last.order.isOver() || last.order.client != id || (fits(other) && !fits(last.order)) {
+	switch {
+	case last.order.isOver(), last.order.client != id: // new O1 C1, new O2 C1, cancel O2, cancel 41=C1: O1
 		return orderClaim{other, day == e.day, true}
-	}
-	if fits(other) || !fits(last.order) {
+	case fits(other) && !fits(last.order): // fill 30 of O1 C1, new O2 C1, replace 41=C1 after 30: O1
+		return orderClaim{other, day == e.day, true}
+	case fits(other) || !fits(last.order): // new O1 C1, new O2 C1, cancel 41=C1: either
 		other.notes |= noteNamesake | markUnsureID
 		last.order.notes |= noteNamesake | markUnsureID
 	}
@@ -120,37 +155,53 @@ func (e *orderEvent) hasOrderIDOf(byID, byPrior, byClient orderClaim) bool {
 		return false
 	}
 	isOtherClient := e.hasOtherClient(s)
-	if !byID.agrees { // the fill of a leg need not say what it is, but keeps no totals
+	if !byID.agrees {
+		// new O1 C1 SPREAD, fill O1 C1 ESZ6: a leg need not say what it is, but has no LeavesQty.
+		// new O1 C1 ACME, fill O1 C2 BOLT: the venue numbers the orders of each symbol.
 		isLeg := e.isTrade() && !e.HasLeaves && s.hasStart && !isOtherClient && !differ(e.account, s.account)
 		return isLeg && (byID.isToday || !s.isOver())
 	}
 	if byID.isToday {
-		return e.kind != shapes.New || !isOtherClient || !s.isOver()
+		// new O1 C1, fill O1 C2: one order, whose replacement is missing.
+		// cancel O1 C1, new O1 C2: two.
+		isReused := e.kind == shapes.New && isOtherClient && s.isOver()
+		return !isReused
 	}
 	replacesOther := e.kind == shapes.Replace && byPrior.agrees && byPrior.order != s
-	if replacesOther && (s.client != e.prior || s.isOver()) {
-		return false
-	}
 	isOfPending := byClient.agrees && byClient.isToday && byClient.order.order == 0
-	if isOtherClient && (s.isOver() || s.notes&markDayOnly != 0 || isOfPending) {
+	switch {
+	case replacesOther && (s.client != e.prior || s.isOver()): // new O1 C1 | new O2 C2, replace O1 C3 41=C2
+		return false
+	case isOtherClient && s.isOver(): // cancel O1 C1 | fill O1 C2
+		return false
+	case isOtherClient && s.notes&markDayOnly != 0: // new O1 C1 for the day | fill O1 C2
+		return false
+	case isOtherClient && isOfPending: // new O1 C1 | pending C2, fill O1 C2
 		return false
 	}
-	return e.continues(s)
+	return e.continues(s) // new O1 C1 | fill O1 C1
 }
 
 // hasPriorOf reports whether a record belongs to the last order with the ClOrdID that it replaces or cancels. s is the
 // order of its OrderID, or nil.
 func (e *orderEvent) hasPriorOf(c orderClaim, s *orderState) bool {
+	other := c.order
 	switch {
-	case !c.agrees, c.order == s:
+	case !c.agrees, other == s:
 		return false
-	case s != nil && (s.hasStart || s.client == e.prior): // it has had that ID itself
-		return c.isToday && c.order.order == 0 && s.client == 0
-	case !differ(e.order, c.order.order):
-	case !c.isToday && (c.order.client != e.prior || c.order.isOver()), e.contradicts(c.order):
+	case s != nil && (s.hasStart || s.client == e.prior):
+		// new O1 C1, new O2 C1, cancel O1 41=C1: O1 has had that ID itself.
+		// pending C1, new O1, cancel O1 41=C1: only this report links the two.
+		return c.isToday && other.order == 0 && s.client == 0
+	case !differ(e.order, other.order): // new O1 C1, cancel 41=C1
+	case !c.isToday && other.client != e.prior: // new O1 C1, replace O1 C2 41=C1 | replace O2 C3 41=C1
+		return false
+	case !c.isToday && other.isOver(): // cancel O1 C1 | replace O2 C2 41=C1
+		return false
+	case e.contradicts(other): // cancel O1 C1, replace O2 C2 41=C1 with a rest
 		return false
 	}
-	return c.isToday || e.continues(c.order)
+	return c.isToday || e.continues(other)
 }
 
 // hasClientOf is hasPriorOf for the ClOrdID of the record. Several clients, or one on several days, may choose the
@@ -161,38 +212,57 @@ func (e *orderEvent) hasClientOf(c orderClaim, s *orderState) bool {
 	case !c.agrees, other == s:
 		return false
 	case s == nil:
+		// pending C1, new O1 C1: one order.
+		// new O1 C1, new O2 C1: two.
 		return !differ(e.order, other.order) && (c.isToday || e.continues(other))
-	case !c.isToday, s.client == e.client, s.hasStart && other.hasStart && s.client != 0:
+	case !c.isToday: // pending C2 | new O1 C1, fill O1 C2
+		return false
+	case s.client == e.client: // new O1 C1, pending C1, fill O1 C1
+		return false
+	case s.hasStart && other.hasStart && s.client != 0: // new O1 C1, pending C2, cancel O1 C2
 		return false
 	}
+	// new O1 C1, fill O2 C2, replace C2 41=C1: a request links the OrderIDs before and after it.
 	isRequest := e.order == 0 && e.prior != 0 && !other.hasStart
+	// pending C1, fill O1, fill O1 C1: the last report links the two before it.
 	return isRequest || !differ(cmp.Or(e.order, s.order), other.order)
 }
 
-// continues reports whether a report belongs to the order that had one of its IDs on an earlier day. Some venues
-// accept an order again each morning.
+// continues reports whether a report belongs to the order that had one of its IDs on an earlier day.
 func (e *orderEvent) continues(s *orderState) bool {
-	if e.contradicts(s) {
+	switch {
+	case e.contradicts(s):
 		return false
+	case !e.opens(): // new O1 C1 | fill O1 C1
+		return true
+	case e.flags&fixrecord.Working != 0: // new O1 C1 | reject O1 C1 as a duplicate
+		return true
 	}
+	// new O1 C1, done for the day | new O1 C1: some venues accept an order again each morning.
+	// new O1 C1 | new O1 C1: the IDs have begun again.
 	isWaiting := s.notes&noteDoneForDay != 0 && s.ending == 0
-	isRenewal := isWaiting && e.order == s.order && e.client == s.client && e.sym == s.sym && e.qty == s.qty
-	return !e.opens() || isRenewal || e.flags&fixrecord.Working != 0
+	return isWaiting && e.order == s.order && e.client == s.client && e.sym == s.sym && e.qty == s.qty
 }
 
 // contradicts reports whether the totals of a report rule out an order of another day or OrderID. The report is then of
 // another order, whose earlier reports are missing.
 func (e *orderEvent) contradicts(s *orderState) bool {
-	if (!e.HasLeaves && e.CumQty == 0) || e.flags&(fixrecord.Late|fixrecord.Rebuilt) != 0 {
+	isResent := e.flags&(fixrecord.Late|fixrecord.Rebuilt) != 0
+	isWorking := e.Leaves > 0 || e.kind == shapes.Execute
+	if !e.hasTotals() || isResent || !isWorking {
 		return false
 	}
-	traded := e.CumQty
-	if e.kind == shapes.Execute {
-		traded -= e.qty
+	switch s.ending {
+	case 0: // filled 100 of O1 | fill 30 of O1 with CumQty 30
+		traded := e.CumQty
+		if e.kind == shapes.Execute {
+			traded -= e.qty
+		}
+		return s.isOver() && traded < s.filled
+	case shapes.Expire: // done for the day O1 | fill O1: only a day order cannot resume
+		return s.notes&markDayOnly != 0
 	}
-	isWorking := e.Leaves > 0 || e.kind == shapes.Execute
-	isGone := s.ending != 0 && (s.ending != shapes.Expire || s.notes&markDayOnly != 0)
-	return isWorking && (isGone || (s.isOver() && s.ending == 0 && traded < s.filled))
+	return true // cancel O1 | fill O1
 }
 
 // markRivals notes the orders that a report may be of after all, although it has begun another.
@@ -200,10 +270,10 @@ func (e *orderEvent) markRivals(byID, byClient orderClaim) {
 	if e.opens() {
 		return
 	}
-	if byID.order != nil && !byID.agrees && !differ(e.client, byID.order.client) {
+	if byID.order != nil && !byID.agrees && !differ(e.client, byID.order.client) { // new O1 C1 ACME, cancel O1 BOLT
 		byID.order.notes |= noteNamesake
 	}
-	if byClient.agrees && byClient.isToday {
+	if byClient.agrees && byClient.isToday { // new O1 C1, fill O2 C1
 		byClient.order.notes |= noteNamesake
 	}
 }

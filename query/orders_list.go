@@ -8,41 +8,19 @@ import (
 
 // This file makes the result of Orders.
 
-// selects reports whether an order passes all but OrderOptions.Open. rec is scratch.
-func (r *orderRun) selects(s *orderState, rec []byte) bool {
-	isOld := r.o.Since != nil && s.lastEvent < *r.o.Since
-	if !s.isSelected || isOld {
-		return false
-	}
-	if r.ofRow.All() {
-		return true
-	}
-	for i, value := range [...]int64{s.account, s.sym, int64(s.side), s.px, s.qty / r.own.qtyFactor} {
-		if i == ofSide && !r.own.side.IsStandard {
-			putValue(rec, &r.own.side.Codes, s.sidePlace)
-		} else if texts := r.own.texts[i]; texts != nil {
-			texts.put(r.own.members[i].Bytes(rec), value)
-		} else if m := &r.own.members[i]; m.Name != "" {
-			if i != ofSide {
-				value = exchanged(value, r.own.q.nulls[m.Name]) // the state has 0 for a null
-			}
-			_ = r.q.s.PutBits(rec, m.Index, value) // it has come from that field
-		}
-	}
-	return r.ofRow.Match(rec)
-}
-
 func (r *orderRun) list() *OrderList {
 	l := &OrderList{Notes: map[string]int{}}
-	selectsAll := !r.o.Open && r.o.Since == nil && r.ofRow.All() && r.matches == nil
+	selectsAll := !r.o.Open && r.o.Since == nil && len(r.tests) == 0 && r.matches == nil
 	if selectsAll || r.fillCounts.matched == 0 {
 		l.Strays = r.fillCounts.strays + len(r.strays)
 	}
-	rec := make([]byte, r.q.s.Width())
 	for s := range r.all {
 		_, open := r.statusOf(s)
 		isExcluded := r.o.Open && open == 0
-		s.isSelected = !isExcluded && r.selects(s, rec)
+		if isExcluded {
+			r.countOverruled(s)
+		}
+		s.isSelected = !isExcluded && r.selects(s)
 		if !s.isSelected {
 			continue
 		}
@@ -52,6 +30,11 @@ func (r *orderRun) list() *OrderList {
 		if open == openUnknown {
 			l.Unknown++
 			s.isSelected = !r.o.Open
+		}
+	}
+	if r.overruled > 0 {
+		for note := range noteOverruled.all {
+			l.Notes[note] += r.overruled
 		}
 	}
 	l.All = func(yield func(*Order) bool) {
@@ -65,11 +48,22 @@ func (r *orderRun) list() *OrderList {
 	return l
 }
 
+// countOverruled is for a settled order that a list of open ones omits. With that note, it may be open after all.
+func (r *orderRun) countOverruled(s *orderState) {
+	if s.notes&noteOverruled != 0 && r.selects(s) {
+		r.overruled++
+	}
+}
+
 func (r *orderRun) statusOf(s *orderState) (status string, open int64) {
 	if r.holdsStates {
 		return s.reportedStatus()
 	}
 	return s.status()
+}
+
+func (s *orderState) knowsFills() bool {
+	return s.notes&(noteNoFills|noteLegs|noteShrunk) == 0 && s.filled != unreported
 }
 
 // describe fills o and returns it.
@@ -101,7 +95,7 @@ func (r *orderRun) describe(o *Order, s *orderState) *Order {
 	status, open := r.statusOf(s)
 	o.Status = status
 	number(&o.Open, open, r.qtyScale, open >= 0)
-	knowsFills := s.notes&(noteNoFills|noteLegs|noteShrunk) == 0 && s.filled != unreported
+	knowsFills := s.knowsFills()
 	hasPrices := r.fillsApart || !r.holdsStates
 	hasSurplus := s.more != nil && s.more.surplus > 0
 	number(&o.Filled, s.filled, r.qtyScale, knowsFills)

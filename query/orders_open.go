@@ -69,6 +69,10 @@ func (r *orderRun) findOpenIn(ctx context.Context, starts []int64) (*orderRun, b
 	if err != nil {
 		return nil, false, err
 	}
+	overruled := 0
+	for _, f := range firsts {
+		overruled += f.overruled
+	}
 	if c == nil {
 		all, err := r.pass(ctx, (*orderRun).silenceGaps)
 		return all, true, err
@@ -87,7 +91,7 @@ func (r *orderRun) findOpenIn(ctx context.Context, starts []int64) (*orderRun, b
 			for s := range second.all {
 				s.isSelected = s.isSelected && s.isCandidate()
 			}
-			second.strays, second.fillCounts = nil, counts
+			second.strays, second.fillCounts, second.overruled = nil, counts, overruled
 			return second, isComplete, nil
 		}
 		second.mem.Reset()
@@ -198,6 +202,9 @@ func (r *orderRun) forgetLateReports(ctx context.Context) error {
 		for _, number := range s.more.events {
 			// One that began the order stays, or its further reports would become candidates.
 			isLate[number] = r.firsts[number] != check.firsts[s.number]
+			if isLate[number] {
+				r.states.at(uint32(number)).notes |= s.notes & noteOverruled
+			}
 		}
 	}
 	return r.forget(func(s *orderState) bool { return !isLate[s.number] })
@@ -219,24 +226,36 @@ func (r *orderRun) forgetNamesakes(c *candidates) error {
 // forget keeps only some orders, and numbers them again.
 func (r *orderRun) forget(keep func(*orderState) bool) error {
 	before := r.count
-	err := r.keepOnly(keep, r.waiting, r.strays)
+	keepOrCount := func(s *orderState) bool {
+		isKept := keep(s)
+		if !isKept && s.notes&noteOverruled != 0 {
+			r.countOverruled(r.settled(s))
+		}
+		return isKept
+	}
+	err := r.keepOnly(keepOrCount, r.waiting, r.strays)
 	r.forgetting.forgotten += int(before - r.count)
 	return err
 }
 
 // isClosed reports whether an order would be closed if the records ended here.
 func (r *orderRun) isClosed(s *orderState) bool {
-	if r.isReports && s.more == nil && s.isOver() && s.notes&(noteUnclear|noteOtherLeaves) == 0 {
+	if r.isReports && s.more == nil && s.isOver() && s.notes&noteUnclear == 0 {
 		return true
 	}
+	_, open := r.statusOf(r.settled(s))
+	return open == 0
+}
+
+// settled returns an order as it would be if the records ended here. The result is valid until the next call.
+func (r *orderRun) settled(s *orderState) *orderState {
 	r.preview.state = *s
 	if s.more != nil {
 		r.preview.more = *s.more
 		r.preview.state.more = &r.preview.more
 	}
 	r.settle(&r.preview.state, r.today)
-	_, open := r.statusOf(&r.preview.state)
-	return open == 0
+	return &r.preview.state
 }
 
 func newCandidates() *candidates {

@@ -11,8 +11,8 @@ import (
 	"example.com/ledger/stream"
 )
 
-// This file is for streams whose fields have the state of an order, alone or beside the kind of an event. The last
-// report decides.
+// This file is for streams whose fields have the state of an order, alone or beside the kind of an event. The rules
+// are in orders_rules.go.
 
 // unreported is a quantity that a record does not tell.
 const unreported = -1
@@ -21,22 +21,11 @@ const unreported = -1
 type stateReport struct {
 	ts             int64
 	filled, leaves int64 // or unreported
+	key            int64 // of the stored status: see roles.Value
 	status         uint8 // of package roles; 0 if the value has no word
 }
 
 func (r stateReport) hasEnded() bool { return r.status > roles.StatusOpen }
-
-// supersedes reports whether r, which is stored later, is also the later state. Clocks are often too coarse to tell.
-func (r stateReport) supersedes(old stateReport) bool {
-	if r.ts != old.ts {
-		return r.ts > old.ts
-	}
-	isComparable := r.filled != unreported && old.filled != unreported
-	if isComparable && r.filled != old.filled {
-		return r.filled > old.filled
-	}
-	return r.hasEnded() || !old.hasEnded()
-}
 
 // A stateSource reads the columns of an orderSource that only states have.
 type stateSource struct {
@@ -113,7 +102,7 @@ func (s *stateSource) read(e *orderEvent, rows *Rows, i int, rules *orderRules) 
 	r := &s.reports[i]
 	*r = stateReport{ts: e.ts, status: roles.StatusOpen}
 	if s.keys != nil {
-		r.status = uint8(s.status.Of(s.keys[i]))
+		r.key, r.status = s.keys[i], uint8(s.status.Of(s.keys[i]))
 	}
 	if r.filled, err = s.filled.read(rows, i, e.seq); err != nil {
 		return err
@@ -150,6 +139,9 @@ func (r *stateReport) besideKind(e *orderEvent, isExecution bool) {
 		r.leaves = unreported
 	}
 	if !isExecution {
+		if e.kind == shapes.Cancel && r.status == roles.StatusOpen && r.leaves == unreported {
+			r.status = roles.StatusCancelled
+		}
 		e.report = r
 		return
 	}
@@ -164,7 +156,7 @@ func (r *stateReport) besideKind(e *orderEvent, isExecution bool) {
 	}
 }
 
-// takeReport keeps the last report that an event of a book has beside its kind.
+// takeReport joins the report that an event of a book has beside its kind.
 func (t *orderTable) takeReport(s *orderState, e *orderEvent) {
 	if e.net != nil {
 		s.notes |= markAmended
@@ -176,10 +168,15 @@ func (t *orderTable) takeReport(s *orderState, e *orderEvent) {
 		return
 	}
 	more := t.rare(s)
-	if s.notes&markReported == 0 || e.report.supersedes(more.report) {
+	// After a bust or a replacement, filled may fall. A program may also leave it at 0 in an event that is no fill.
+	countsAnew := s.notes&markAmended != 0 || e.kind == shapes.Replace || (e.report.filled == 0 && !e.enters())
+	switch {
+	case s.notes&markReported == 0, countsAnew && e.ts >= more.report.ts:
 		more.report, more.sinceReport = *e.report, 0
-		s.notes |= markReported
+	case s.joinReport(*e.report):
+		more.sinceReport = 0
 	}
+	s.notes |= markReported
 }
 
 // settleReport lets that report overrule the arithmetic.
@@ -218,8 +215,11 @@ func (t *orderTable) settleReport(s *orderState) {
 }
 
 func (s *stateSource) isPartial(key int64) bool {
+	return isPartialWord(s.status.Values[s.status.Place(key)-1].Text)
+}
+
+func isPartialWord(text string) bool {
 	const word = "partial"
-	text := s.status.Values[s.status.Place(key)-1].Text
 	return len(text) >= len(word) && strings.EqualFold(text[:len(word)], word)
 }
 
@@ -230,6 +230,9 @@ func (r *stateReport) complete(qty int64, hasStatus bool) {
 	}
 	if r.status == roles.StatusOpen && r.leaves == 0 {
 		r.status = r.statusWithoutLeaves(qty, hasStatus)
+	}
+	if r.status == 0 && qty > 0 && r.filled >= qty { // 100 of 100, "settled": quantities outrank words
+		r.status = roles.StatusFilled
 	}
 	switch {
 	case r.filled != unreported:
@@ -273,7 +276,9 @@ func (s *orderState) isFollowedBy(e *orderEvent) bool {
 // orderOfState follows an order to a new ID where the record names the one before.
 func (t *orderTable) orderOfState(e *orderEvent) *orderState {
 	s, _ := t.owner(t.ids, e.order)
-	if s != nil && s.isFollowedBy(e) {
+	isReused := s != nil && s.isFollowedBy(e)
+	mayBeLate := isReused && e.side == s.side // filled 120 of 120, new 0 of 100
+	if isReused {
 		s = nil
 	}
 	before, _ := t.owner(t.ids, e.prior)
@@ -282,6 +287,9 @@ func (t *orderTable) orderOfState(e *orderEvent) *orderState {
 	}
 	if s == nil {
 		s = t.add(e)
+	}
+	if mayBeLate {
+		s.notes |= noteNamesake
 	}
 	t.give(t.ids, e.order, s, e)
 	return s
@@ -298,14 +306,22 @@ func (t *orderTable) applyState(s *orderState, e *orderEvent) {
 	if e.report.hasEnded() { // settle keeps this note only if the order is open again
 		s.notes |= noteRenewed
 	}
-	if s.isAccepted && !e.report.supersedes(more.report) {
+	isOtherID := e.order != s.order
+	switch {
+	case !s.isAccepted:
+		more.report = *e.report
+	case isOtherID && (e.prior == s.order || e.ts > more.report.ts): // O1 with 30, O2 for O1 with 0: it counts anew
+		more.report = *e.report
+	case isOtherID && e.ts < more.report.ts: // O2 for O1 at 3, O1 at 2
+		return
+	case !s.joinReport(*e.report):
 		return
 	}
 	s.accept(e)
-	s.qty, more.report = cmp.Or(e.qty, s.qty), *e.report
+	s.qty = cmp.Or(e.qty, s.qty)
 }
 
-// settleState compares the last report with the stored fills. Those beyond its total have come after it.
+// settleState compares the joined report with the stored fills. Those beyond its total have come after it.
 func (t *orderTable) settleState(s *orderState) {
 	r := &s.more.report
 	s.left = r.leaves
@@ -330,7 +346,7 @@ func (t *orderTable) settleState(s *orderState) {
 		s.notes |= noteUnclear
 	}
 	if r.hasEnded() {
-		s.notes &^= noteRenewed
+		s.notes &^= noteRenewed | noteNamesake
 	} else if s.number <= t.beforeGap {
 		s.notes |= noteGap
 	}
@@ -355,9 +371,4 @@ func (s *orderState) reportedStatus() (status string, open int64) {
 		open = openUnstated
 	}
 	return status, open
-}
-
-// stateScale returns the most decimals among the quantities of a stream with states.
-func stateScale(q *Query) uint8 {
-	return max(q.role(roles.Filled).Scale, q.role(roles.Leaves).Scale, q.role(q.resolver().OfOrder(roles.Quantity)).Scale)
 }

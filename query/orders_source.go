@@ -92,10 +92,7 @@ func (s *orderSource) fork(r *orderRun) *orderSource {
 var noValues [rowsWindow]int64
 
 func (r *orderRun) openSources(ctx context.Context, fills *Query) (err error) {
-	r.qtyScale = max(r.q.role(roles.Quantity).Scale, cmp.Or(fills, r.q).role(roles.Quantity).Scale)
-	if r.q.resolver().ReportsStates() {
-		r.qtyScale = max(r.qtyScale, stateScale(r.q))
-	}
+	r.qtyScale = quantityScale(r.q, fills)
 	if r.own, err = r.newSource(r.q, Pred{}, r.o.OrderDictionary); err != nil {
 		return err
 	}
@@ -133,6 +130,17 @@ func (r *orderRun) openSources(ctx context.Context, fills *Query) (err error) {
 	return r.own.findAmendments(ctx, amendments)
 }
 
+// quantityScale returns the most decimals among the quantities of a list of orders. fills may be nil.
+func quantityScale(orders, fills *Query) uint8 {
+	scale := max(orders.role(roles.Quantity).Scale, cmp.Or(fills, orders).role(roles.Quantity).Scale)
+	if r := orders.resolver(); r.ReportsStates() {
+		for _, role := range []string{roles.Filled, roles.Leaves, r.OfOrder(roles.Quantity)} {
+			scale = max(scale, orders.role(role).Scale)
+		}
+	}
+	return scale
+}
+
 // upToEnd returns a query for all records of a stream that the run may see.
 func (r *orderRun) upToEnd(q *Query) *Query {
 	all := From(q.snapshots()...).Workers(q.workers).Within(r.q.budget)
@@ -163,6 +171,7 @@ func (r *orderRun) newSource(q *Query, holds Pred, d Dictionary) (*orderSource, 
 			texts = append(texts, i)
 		case s.members[i].Name != "":
 			s.places[i], s.fields = len(s.fields), append(s.fields, s.members[i].Name)
+		case q == r.q && r.holdsStates: // a state may have only the rest of its order
 		case (i == ofPrice || i == ofQuantity) && !r.isSearch:
 			return nil, noField(q.s, role, 0)
 		}

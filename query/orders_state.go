@@ -32,6 +32,9 @@ const (
 	noteSurplus
 	noteOtherLeaves
 	noteDayPassed
+	noteOverruled
+	noteLapsed
+	noteOnlyFills
 
 	// Marks are not printed.
 	markBegun     // an event has been applied
@@ -47,13 +50,14 @@ const (
 
 	notesPrinted = markBegun - 1
 	// With one of these, the open quantity of an order that has not ended is unknown.
-	notesUnknown = noteNoStart | noteNoFills | noteGap | noteLegs | noteUnclear
+	notesUnknown = noteNoStart | noteNoFills | noteGap | noteLegs | noteUnclear | noteOnlyFills
 )
 
 var orderNoteTexts = [...]string{"start missing", "fills missing", "records dropped", "filled in legs",
 	"unclear event", "filled or reduced", "price missing", "overfilled", "reopened by amendment", "renewed",
 	"copied fills", "same ID as another order", "post-only", "done for the day", "some fills missing",
-	"CumQty not amended", "more fills than reported", "LeavesQty differs", "day has passed"}
+	"CumQty not amended", "more fills than reported", "LeavesQty differs", "day has passed", "later report overruled",
+	"may have lapsed", "only fills"}
 
 func (n orderNotes) all(yield func(string) bool) {
 	n &= notesPrinted
@@ -82,8 +86,9 @@ type orderState struct {
 	entry, firstFill     int64
 	last, lastEvent      int64 // without and with busts and corrections
 	more                 *rareOrderState
-	number               uint32 // in the orderTable; that of another order after a merge
-	day                  uint32 // of the last record
+	decided              recordPlace // of executions: the report that has gone furthest
+	number               uint32      // in the orderTable; that of another order after a merge
+	day                  uint32      // of the last record
 	order, client        nameID
 	accepted             nameID // the sender's ID in the record of New
 	notes                orderNotes
@@ -102,8 +107,9 @@ type rareOrderState struct {
 	events           []int     // indexes in OrderOptions.Events, or the numbers of candidates
 	amended          []amendedFill
 	former           []tableName // its IDs that other orders have taken
-	report           stateReport // the last one, where fields have the state
+	report           stateReport // the joined ones, where fields have the state
 	sinceReport      int64       // filled in another stream
+	matched          uint64      // a bit for each of orderRun.alternatives that has one of its records
 }
 
 func (t *orderTable) rare(s *orderState) *rareOrderState {
@@ -303,19 +309,26 @@ func (t *orderTable) merge(s, other *orderState) *orderState {
 	if other.number < s.number {
 		s, other = other, s
 	}
+	isFurther := s.notes&markLeaves != 0 && s.knownFilled() > other.knownFilled() // filled 30 of 30, new 100
 	s.add(other.fillTotal)
 	if more := other.more; more != nil {
 		t.rare(s).captured.add(more.captured)
 		s.more.copied.add(more.copied)
+		s.more.matched |= more.matched
 		s.more.events = append(s.more.events, more.events...)
 		s.more.amended = append(s.more.amended, more.amended...)
 		s.more.former = append(s.more.former, more.former...)
-		if more.cumQtyAt >= s.more.cumQtyAt {
+		if more.cumQty >= s.more.cumQty {
 			s.more.statedTotals = more.statedTotals
 		}
 	}
-	if other.isAccepted || s.qty == 0 || other.notes&markLeaves != 0 {
+	if isFurther {
+		s.px = cmp.Or(s.px, other.px)
+	} else if other.isAccepted || s.qty == 0 || other.notes&markLeaves != 0 {
 		s.px, s.qty = cmp.Or(other.px, s.px), other.qty
+	}
+	if other.decided.seq > s.decided.seq {
+		s.decided = other.decided
 	}
 	s.accepted, s.ending = cmp.Or(s.accepted, other.accepted), cmp.Or(s.ending, other.ending)
 	s.account, s.sym = cmp.Or(s.account, other.account), cmp.Or(s.sym, other.sym)
@@ -358,7 +371,7 @@ func (t *orderTable) settle(s *orderState, now uint32) {
 		s.notes |= noteGap
 	}
 	if s.left == 0 || s.ending != 0 { // these doubt only that it is open
-		s.notes &^= noteReopened | noteRenewed | notePostOnly | noteDoneForDay
+		s.notes &^= noteReopened | noteRenewed | notePostOnly | noteDoneForDay | noteOnlyFills
 		if s.notes&markUnsureID == 0 {
 			s.notes &^= noteNamesake
 		}
@@ -381,8 +394,6 @@ func (s *orderState) status() (status string, open int64) {
 		doubts &^= noteNoStart | noteNoFills
 	}
 	switch {
-	case isUsedUp && s.ending == 0 && s.notes&noteOtherLeaves != 0:
-		return "unknown", openUnknown
 	case isUsedUp && s.filled >= s.qty, s.ending == shapes.Execute:
 		return "filled", 0
 	case s.ending == shapes.Reject:

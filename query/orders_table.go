@@ -71,7 +71,7 @@ type orderRules struct {
 	hasImportKinds bool // shapes.KindLeft and shapes.KindFilled have their meaning
 	hasNullPrices  bool // the stream with the fills declares a null price, which an event has as 0
 
-	days map[int64]sessionDays // of the sessions with day orders
+	days map[int64]sessionDays // of executions, by session
 }
 
 // An orderTable has the orders so far.
@@ -200,10 +200,7 @@ func (t *orderTable) nameOf(names *nameTable, id nameID) tableName {
 // agreesWith reports whether the account and the symbol of an event allow it to be of an order.
 func (s *orderState) agreesWith(e *orderEvent) bool {
 	if differ(e.account, s.account) {
-		changesAccount := e.kind == shapes.Replace && e.prior != 0 && e.prior == s.client && e.order == s.order
-		if !changesAccount {
-			return false
-		}
+		return false
 	}
 	return !differ(e.sym, s.sym) || e.flags&shapes.FlagImplied != 0 || s.notes&markMultileg != 0
 }

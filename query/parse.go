@@ -71,6 +71,7 @@ type parser struct {
 	selected     []Agg    // whose names are operands
 	keys         []string // that a list of aggregates may repeat
 	translations map[[2]string]translation
+	stateNames   *stateNames // nil unless the text is a filter of orders
 }
 
 func (p *parser) peek() token { return p.toks[p.at] }
@@ -148,6 +149,8 @@ func (p *parser) not() (*node, error) {
 			return nil, err
 		}
 		return n, p.want(")", "to close the bracket")
+	case p.stateNames != nil:
+		return p.orderComparison()
 	}
 	return p.comparison()
 }

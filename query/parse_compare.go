@@ -62,6 +62,8 @@ type comparand struct {
 	name  string
 	op    op
 	right []*expr // literals by themselves have no value yet: their meaning depends on left
+
+	takesAnyWord bool // as a literal
 }
 
 func (e *expr) unresolved() bool { return e.op == xNumber && !e.value.set }
@@ -117,6 +119,8 @@ func (c *comparand) value() error {
 		}
 	case f.unit != 0 && t.kind == tokWord && isDayWord(t.text) && !c.isName(t) && !more:
 		t.kind = tokValue
+		c.next()
+	case c.takesAnyWord && t.kind == tokWord:
 		c.next()
 	case !more && (t.kind == tokValue || t.kind == tokString || c.isBareWord(f, t)):
 		c.next()

@@ -58,8 +58,9 @@ type node struct {
 
 	from, to int // of its text, with its brackets and the spaces after it
 
-	left, right *expr // of a comparison, instead of field and vals
-	bound       *tree // instead of everything else; such a node is never negated or printed
+	left, right *expr            // of a comparison, instead of field and vals
+	ofState     *stateComparison // instead of everything else, and only for Orders
+	bound       *tree            // instead of everything else; such a node is never negated or printed
 }
 
 // A literal is a value not yet bound to a field.

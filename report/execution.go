@@ -62,6 +62,7 @@ type execution struct {
 	notedUnlisted            map[string]bool // by role: see checkCodes
 	notedSynonyms            bool            // see groupByWords
 	takesFills               bool            // see takeFills
+	takesLastFills           bool            // and they are the states with a quantity: see roles.Holding.HasLastFill
 	hasWritten               bool            // the writer may have been called
 }
 

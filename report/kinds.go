@@ -3,6 +3,7 @@ package report
 import (
 	"bytes"
 	"context"
+	"fmt"
 	"slices"
 	"strings"
 
@@ -32,8 +33,20 @@ func (x *execution) takeFills(ctx context.Context) error {
 	case h.What != schema.HoldsOrders:
 		x.noteMixedKinds(ctx)
 		return nil
+	case h.HasLastFill && !x.repeatsFills(ctx):
+		x.takesLastFills = true
+		return nil
 	}
 	return x.checkStates(ctx, h)
+}
+
+// repeatsFills reports whether the last fills in the states of an order add up to more than it has filled. The state
+// after a cancellation then still has the fill before it, or a state is stored twice.
+func (x *execution) repeatsFills(ctx context.Context) bool {
+	r := x.roles()
+	keys := []string{r.Field(roles.Order), r.Field(roles.Symbol), r.Field(roles.Account), r.Field(roles.Side)}
+	keys = slices.DeleteFunc(keys, func(field string) bool { return !x.hasField(field) })
+	return x.hasGroup(ctx, query.Ne(x.qty, 0), keys, "sum("+x.qty+") > max("+r.Field(roles.Filled)+")")
 }
 
 // checkStates is takeFills for a stream that holds the states of orders, or may hold them.
@@ -45,6 +58,8 @@ func (x *execution) checkStates(ctx context.Context, h roles.Holding) error {
 		byStatus := slices.Equal(chosen, []string{statuses.Field.Name})
 		if byStatus && x.countsOrdersTwice(ctx, where) {
 			x.note("the filter selects open orders too, and each of their records counts as a fill")
+		} else if byStatus && x.omitsPartialFills(ctx, where) {
+			x.note("the filter omits the states of partly filled orders; %s", seeFilled)
 		}
 		return nil
 	}
@@ -53,13 +68,23 @@ func (x *execution) checkStates(ctx context.Context, h roles.Holding) error {
 		x.noteStatesAsFills(ctx, h)
 		return nil
 	}
-	selection := ""
-	if len(h.Fields) > 0 {
-		selection = "--where selects the fills by " + h.Fields[0] + " if they have records of their own; "
-	}
-	return invalid("the stream holds the states of orders, so one order would count as several fills; "+
-		"ledgerctl orders lists them; %sif each record is a fill, state that: ledgerctl alter DIR --holds fills",
-		selection)
+	return invalid("the stream holds the states of orders, so one order would count as several fills; %s; "+
+		"if each record is a fill, state that: ledgerctl alter DIR --holds fills", seeFilled)
+}
+
+const seeFilled = "ledgerctl orders lists what each has traded in the column filled"
+
+// omitsPartialFills reports whether a filter of the status leaves out an open state that has a filled quantity.
+func (x *execution) omitsPartialFills(ctx context.Context, where *query.Filter) bool {
+	statuses, filled := x.roles().Codes(roles.Status), x.roles().Field(roles.Filled)
+	omitted := statuses
+	omitted.Values = slices.DeleteFunc(statuses.With(roles.StatusOpen), func(v roles.Value) bool {
+		one := statuses
+		one.Values = []roles.Value{v}
+		return x.countPassing(where, one) > 0
+	})
+	_, _, found := x.findLast(ctx, query.And(withCode(omitted, roles.StatusOpen), query.Gt(filled, 0)), "ts")
+	return found
 }
 
 // condition returns the argument where as a filter, before selection. It is nil if that names no field that tells
@@ -113,7 +138,20 @@ func ofFields(where *query.Filter, fields ...string) (p query.Pred) {
 
 // countsOrdersTwice reports whether a sum of the records that pass a filter is wrong for certain.
 func (x *execution) countsOrdersTwice(ctx context.Context, where *query.Filter) bool {
-	return x.hasUnfilledOrders(ctx, where) && x.repeatsOrders(ctx, where)
+	return (x.hasUnfilledOrders(ctx, where) && x.repeatsOrders(ctx, where)) || x.repeatsQuantities(ctx, where)
+}
+
+// repeatsQuantities reports whether an order has several records, and one of them has more than was filled by then. The
+// quantity is then that of the order, and not of a fill.
+func (x *execution) repeatsQuantities(ctx context.Context, where *query.Filter) bool {
+	r := x.roles()
+	order, filled := r.Field(roles.Order), r.Field(roles.Filled)
+	if !x.hasField(order) || !x.hasField(filled) {
+		return false
+	}
+	passes := query.And(query.Ne(x.qty, 0), ofFields(where, r.Field(roles.Status), filled))
+	return x.hasGroup(ctx, passes, []string{order},
+		fmt.Sprintf("count() > 1 && max(%s) > 0 && min(%[1]s) < min(%s)", filled, x.qty))
 }
 
 // hasUnfilledOrders reports whether the status shows that some records with a quantity are fills, and that others are
@@ -180,6 +218,9 @@ func (x *execution) noteStatesAsFills(ctx context.Context, h roles.Holding) {
 
 // isFill excludes the other events of a stream whose kinds tell them from fills.
 func (x *execution) isFill() query.Pred {
+	if x.takesLastFills {
+		return query.Ne(x.qty, 0)
+	}
 	if kinds := x.roles().Holds().FillKinds; kinds != nil {
 		return hasCode(x.roles(), roles.Kind, kinds...)
 	}
@@ -189,6 +230,9 @@ func (x *execution) isFill() query.Pred {
 // onlyFills adds isFill to the condition of a query that takes fills, unless that chooses the kinds itself. Package
 // query does so for executions.
 func (x *execution) onlyFills(where query.Pred) query.Pred {
+	if x.takesLastFills {
+		return query.And(where, x.isFill())
+	}
 	if !x.takesFills || x.holdsExecutions() || x.roles().Holds().FillKinds == nil {
 		return where
 	}

@@ -152,7 +152,7 @@ func (x *execution) noteWordless(ctx context.Context, c roles.Codes, examined ui
 	}
 	if v, found := x.findValue(ctx, c, query.And(concerned, lacksWord(c))); found {
 		x.note("record %d has the %s %.40q, which has no word, so no word selects it; %s", v.seq, roles.Word(c.Role),
-			v.text, x.remedy(ctx, c, v.text))
+			v.text, x.remedy(ctx, c))
 	}
 }
 
@@ -227,11 +227,11 @@ func (x *execution) checkCodes(ctx context.Context, concerned query.Pred, coded 
 		case !found, x.notedUnlisted[role]:
 		case c.IsStated:
 			x.note("record %d has the %s %.40q, which the stream does not list, so such records are left out; %s",
-				seq, roles.Word(role), value, c.Remedy(value))
+				seq, roles.Word(role), value, x.remedy(ctx, c))
 			x.notedUnlisted[role] = true
 		default:
 			return invalid("record %d has %.40q in %s (%v), which is no known %s; %s", seq, value, c.Field.Name,
-				c.Field.Kind, roles.Word(role), x.remedy(ctx, c, value))
+				c.Field.Kind, roles.Word(role), x.remedy(ctx, c))
 		}
 	}
 	return nil
@@ -293,8 +293,12 @@ func (x *execution) findValue(ctx context.Context, c roles.Codes, p query.Pred) 
 }
 
 // heldValues returns the values in a field of codes, or as many as a message shows.
-func (x *execution) heldValues(ctx context.Context, c roles.Codes) (texts []string) {
-	unseen := hasValue(c)
+func (x *execution) heldValues(ctx context.Context, c roles.Codes) []string {
+	return x.valuesWhere(ctx, c, hasValue(c))
+}
+
+// valuesWhere is heldValues for some records.
+func (x *execution) valuesWhere(ctx context.Context, c roles.Codes, unseen query.Pred) (texts []string) {
 	for range roles.RemedyValuesMax {
 		v, found := x.findValue(ctx, c, unseen)
 		if !found {
@@ -306,11 +310,11 @@ func (x *execution) heldValues(ctx context.Context, c roles.Codes) (texts []stri
 	return texts
 }
 
-// remedy returns the advice for a value without a word. A first statement must list every value, because it ends the
-// reading of plain words.
-func (x *execution) remedy(ctx context.Context, c roles.Codes, value string) string {
+// remedy returns the advice for all values without a word. A first statement must list the others too, because it ends
+// the reading of plain words.
+func (x *execution) remedy(ctx context.Context, c roles.Codes) string {
 	if c.IsStated {
-		return c.Remedy(value)
+		return c.Remedy(x.valuesWhere(ctx, c, lacksWord(c))...)
 	}
 	return c.Remedy(x.heldValues(ctx, c)...)
 }

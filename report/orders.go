@@ -26,10 +26,12 @@ status is pending, open, partial, filled, cancelled, rejected, expired or
 unknown. What the records do not tell is empty, and note says why.
 
 --until and --to give the state at that point. The other filters select whole
-orders. In --where, account, sym, side, px and qty are those of the row. Other
-fields must match in one of the order's records.`,
+orders. In --where, account, sym, side, px, qty, status, filled and open are
+those of the row, and status == open is --open. Other fields must match in one
+of the order's records.`,
 	Example: `  ledgerctl orders data/executions --open
-  ledgerctl orders data/orders data/fills --where account==7`,
+  ledgerctl orders data/orders data/fills --where account==7
+  ledgerctl orders data/executions --where 'status == cancelled && filled > 0'`,
 	Params: append([]Param{
 		fillsParam, fillFieldParam,
 		{Name: "open", Type: Bool, Help: "print only the orders that can still trade"},
@@ -40,15 +42,18 @@ fields must match in one of the order's records.`,
 
 func orders(ctx context.Context, x *execution) error {
 	r := x.roles()
-	err := x.requireRoles(x.view.Snapshots[0], roles.Order, r.OfOrder(roles.Price), r.OfOrder(roles.Quantity))
+	needed := []string{roles.Order, r.OfOrder(roles.Price), r.OfOrder(roles.Quantity)}
+	if r.HoldsStates() && r.Check(needed...) == nil { // a state may have only the rest of its order
+		needed = needed[:1]
+	}
+	err := x.requireRoles(x.view.Snapshots[0], needed...)
 	if err = cmp.Or(err, x.askRoles(roles.Symbol, roles.Side, roles.Account, roles.Client, roles.Prior)); err != nil {
 		return err
 	}
-	if _, err := x.selection(ctx); err != nil {
-		return err
-	}
-	if err := x.checkOrderCodes(ctx); err != nil {
-		return err
+	if x.args.has("from") || x.args.has("to") {
+		if err := x.view.CheckSequenceRange(); err != nil {
+			return err
+		}
 	}
 	amendments := x.newAmendmentLog()
 	o := query.LifecycleOptions{Amendments: &amendments.AmendmentOptions}
@@ -78,6 +83,20 @@ func (x *execution) orderOptions(fills *View, of query.LifecycleOptions) (query.
 	return o, err
 }
 
+// orderCondition returns the condition of the argument where, and adds its terms on the state of an order to o.
+func (x *execution) orderCondition(ctx context.Context, fills *query.Query, o *query.OrderOptions) (query.Pred, error) {
+	if o.Events != nil { // the filter has selected the records of a lifecycle
+		return x.parseWhere(ctx)
+	}
+	scope, codes := x.scope(ctx)
+	holds, err := queries.ParseOrderCondition(scope, x.args["where"], x.from(x.view), fills, o)
+	if err = codes.failure("where", err); err != nil {
+		return holds, err
+	}
+	x.holds = Condition{Since: o.Since, Until: o.Until}.inTimes(holds)
+	return holds, x.checkOrderCodes(ctx)
+}
+
 // listOrders prints all selected orders, or those of a lifecycle if events is not nil. fills may be nil.
 func (x *execution) listOrders(ctx context.Context, fills *View, of query.LifecycleOptions, amendments *amendmentLog,
 	events []query.Event) error {
@@ -85,14 +104,14 @@ func (x *execution) listOrders(ctx context.Context, fills *View, of query.Lifecy
 	if err != nil {
 		return err
 	}
-	holds, err := x.parseWhere(ctx)
-	if err != nil {
-		return err
-	}
 	var ofFills *query.Query
-	o.Events = events
 	if fills != nil {
 		ofFills = x.from(fills)
+	}
+	o.Events = events
+	holds, err := x.orderCondition(ctx, ofFills, &o)
+	if err != nil {
+		return err
 	}
 	list, err := query.Orders(ctx, x.from(x.view).Where(holds).Where(query.Ge("seq", x.args.number("from"))), ofFills, o)
 	if err != nil {
@@ -103,7 +122,7 @@ func (x *execution) listOrders(ctx context.Context, fills *View, of query.Lifecy
 	if events == nil {
 		amendments.noteUnapplied(ctx, traded.Snapshots[0], x.from(traded))
 		amendments.ofSelectedOrders(ctx, holds).noteCounts()
-		x.noteOrderList(ctx, list)
+		x.noteOrderList(ctx, list, o.Open)
 	} else {
 		columns = append(columns, textColumn("events"))
 	}
@@ -130,13 +149,13 @@ func (x *execution) listOrders(ctx context.Context, fills *View, of query.Lifecy
 	return nil
 }
 
-func (x *execution) noteOrderList(ctx context.Context, list *query.OrderList) {
+func (x *execution) noteOrderList(ctx context.Context, list *query.OrderList, onlyOpen bool) {
 	if x.roles().HoldsStates() {
 		x.noteStates(ctx, list)
 	} else if !x.hasField(x.roles().Field(roles.Kind)) {
 		x.note("the stream has no field kind, so each record enters an order, and none cancels one")
 		if r := x.roles(); r.HasUnknownStatuses() {
-			x.note("the list ignores the status; %s", x.remedy(ctx, r.Codes(roles.Status), ""))
+			x.note("the list ignores the status; %s", x.remedy(ctx, r.Codes(roles.Status)))
 		}
 	}
 	var counts []string
@@ -152,7 +171,7 @@ func (x *execution) noteOrderList(ctx context.Context, list *query.OrderList) {
 	if list.Notes["some fills missing"] > 0 {
 		x.note("where some fills are missing, filled is the sender's CumQty; positions lack those fills")
 	}
-	if list.Unknown > 0 && x.args.flag("open") {
+	if list.Unknown > 0 && onlyOpen {
 		x.note("the list of open orders leaves out %s with the status unknown", units.Plural(uint64(list.Unknown), "order"))
 	}
 	if list.Strays > 0 {
@@ -163,7 +182,7 @@ func (x *execution) noteOrderList(ctx context.Context, list *query.OrderList) {
 // noteStates tells what a list from the states of orders has guessed, and which status it could not read.
 func (x *execution) noteStates(ctx context.Context, list *query.OrderList) {
 	r := x.roles()
-	if h := r.Holds(); !h.IsStated {
+	if h := r.Holds(); !h.IsStated && !h.HasLastFill {
 		x.note("because of the field %s, each record counts as the whole state of its order; confirm that: "+
 			"ledgerctl alter DIR --holds orders", h.Fields[0])
 	}
@@ -176,7 +195,7 @@ func (x *execution) noteStates(ctx context.Context, list *query.OrderList) {
 	}
 	if seq, value, found := x.findUnlisted(ctx, statuses, query.Pred{}); found {
 		x.note("record %d has the status %.40q, which leaves its order unknown; %s", seq, value,
-			x.remedy(ctx, statuses, value))
+			x.remedy(ctx, statuses))
 	}
 }
 

@@ -66,11 +66,14 @@ func Query[T any](ctx context.Context, s *Stream, name string, args report.Args)
 		return nil, err
 	}
 	rows := make([]T, len(table.Rows))
-	err = fields.Results(ctx, structs.ValuesOf(rows), table, s, report.Request{Name: name, Args: args})
+	request := report.Request{Name: name, Args: args}
+	if err = fields.UseOwnSides(ctx, table, s, request); err == nil {
+		err = fields.Results(ctx, structs.ValuesOf(rows), table, s, request)
+	}
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", s.Name(), err)
 	}
-	for _, warning := range fields.ResultWarnings(table, s.Schema(), report.Request{Name: name, Args: args}) {
+	for _, warning := range fields.ResultWarnings(table, s.Schema(), request) {
 		s.warn(warning)
 	}
 	if w, canWarn := s.store.backend.(warner); canWarn {

@@ -427,7 +427,7 @@ func (c *Codes) Check() error {
 }
 
 // RemedyValuesMax is the most further values that Remedy shows.
-const RemedyValuesMax = 12
+const RemedyValuesMax = 32
 
 // Remedy returns the advice to give words to some further values.
 func (c *Codes) Remedy(values ...string) string {

@@ -23,6 +23,8 @@ type Holding struct {
 	Unrelated []string
 	// FillKinds are the kinds of the fills, if queries take only those.
 	FillKinds []uint8
+	// HasLastFill means that each state has the fill that caused it, as an execution report has: last_qty and cum_qty.
+	HasLastFill bool
 }
 
 // eventNames are usual for a field that tells an order's events apart, and too vague for a role.
@@ -61,18 +63,22 @@ func (r Resolver) Holds() Holding {
 	case r.has(kind):
 		h.What = HoldsEvents
 	}
+	isOfLastFill := strings.HasPrefix(Fold(r.Field(Quantity)), "last")
+	h.HasLastFill = h.What == schema.HoldsOrders && isOfLastFill && r.has(r.Field(Filled)) && r.has(r.Field(Order))
 	return h
 }
 
-// HoldsStates reports whether the last record of an order decides its state. Unless the stream states that, it must have
-// no kinds, and only statuses that are understood.
+// HoldsStates reports whether each record has the whole state of its order. Unless the stream states that, it must have
+// no kinds. If it has statuses that are not understood, another must mean open.
 func (r Resolver) HoldsStates() bool {
 	h := r.Holds()
 	hasRole := func(role string) bool { return r.has(r.Field(role)) }
 	if h.What != schema.HoldsOrders || !slices.ContainsFunc([]string{Status, Filled, Leaves}, hasRole) {
 		return false
 	}
-	return h.IsStated || (!hasRole(Kind) && !r.HasUnknownStatuses())
+	statuses := r.Codes(Status)
+	areReadable := !r.HasUnknownStatuses() || len(statuses.With(StatusOpen)) > 0
+	return h.IsStated || (!hasRole(Kind) && areReadable)
 }
 
 // ReportsStates reports whether a record says what is filled or left of its order, or has a status that is understood.
@@ -182,8 +188,8 @@ func (h Holding) Warning() string {
 		return "the stream holds the states of orders, and every record counts as a fill; if each is one, state that: " +
 			remedy
 	}
-	return fmt.Sprintf("the field %s suggests order events, but every record counts as a fill; select the fills by "+
-		"it, or state what the records are: %s, or ledgerctl alter DIR --holds orders", h.Fields[0], remedy)
+	return fmt.Sprintf("the field %s suggests order events, but every record counts as a fill; "+
+		"state what the records are: %s, or ledgerctl alter DIR --holds orders", h.Fields[0], remedy)
 }
 
 // HoldsExecutions is query.HoldsExecutions.

@@ -153,7 +153,30 @@ func (r Resolver) candidates(role string) []string {
 	if renamed, ok := r.renamedFrom(role); ok {
 		return []string{renamed}
 	}
-	return r.usuallyNamed(role, r.Schema)
+	found := r.usuallyNamed(role, r.Schema)
+	if role == Filled && len(found) == 0 {
+		return r.totalsBesideQuantity()
+	}
+	return found
+}
+
+// totalNames mean the size of a fill, or beside another quantity what is filled of an order.
+var totalNames = []string{"filledqty", "filledquantity", "executedqty", "executedquantity"}
+
+// totalsBesideQuantity returns the fields with such a name that are not the quantity. Beside a kind, they may be the
+// size of the event.
+func (r Resolver) totalsBesideQuantity() []string {
+	quantity := r.Field(Quantity)
+	if !r.has(quantity) || !r.has(r.Field(Order)) || r.has(r.Field(Kind)) {
+		return nil
+	}
+	var totals []string
+	for _, m := range r.Schema.Members() {
+		if m.Name != quantity && !m.Kind.IsID() && !r.isTaken(m.Name) && slices.Contains(totalNames, Fold(m.Name)) {
+			totals = append(totals, m.Name)
+		}
+	}
+	return totals
 }
 
 // Retired returns the retired field that had a role by a usual name, or "" if there is none or the role is settled.

@@ -65,7 +65,7 @@ type tradingDay struct {
 	records    hashtable.Table[struct{}]    // hashes of the stored ones, which a live History may be given twice
 	stored     hashtable.Table[storedOrder] // by the hash of the order
 	views      hashtable.Table[orderView]   // see History.viewOf
-	ended      hashtable.Table[struct{}]    // see tradingDay.noteEnd
+	ended      hashtable.Table[struct{}]    // see History.addToView
 	samples    hashtable.Table[sampled]     // the first fills
 	hasOlder   bool                         // the stream has earlier days
 	hasUnsure  bool                         // one of the fills may belong to another day
@@ -103,8 +103,8 @@ func (h *History) Close() error {
 	return h.spill.close()
 }
 
-// Admit decides about a record that a Mapper has made with r, and may change it: see Report.Copy, Unproven and
-// StateOnly. After ErrOtherValues it can be called again.
+// Admit decides about a record that a Mapper has made with r, and may change it: see Report.Copy and StateOnly.
+// After ErrOtherValues it can be called again.
 func (h *History) Admit(rec []byte, r *Report) (Verdict, error) {
 	verdict, err := h.admit(rec, r)
 	if err != nil || !r.Status || verdict == First {
@@ -172,7 +172,7 @@ func (h *History) add(today *tradingDay, rec []byte, r *Report, hashed *hashes, 
 	}
 	h.orders.add(rec, r, hashed.order, today)
 	h.relieve(today, rec, hashed.order)
-	h.checkTotals(today, rec, r, hashed.order)
+	h.addToView(today, rec, hashed.order)
 	if isFill && bytes.Equal(h.exec.Bytes(rec), h.order.Bytes(rec)) {
 		// The order's earlier fills have this ExecID too. A later import could take them for this one.
 		h.suspect(today, rec, r, hashed.order)
@@ -244,9 +244,7 @@ func (h *History) addStored(d *tradingDay, rec []byte) (order uint64) {
 	d.executions.add(&e)
 	stored, _ := d.stored.Put(hashed.order)
 	stored.add(h.Layout, rec)
-	view, _ := h.viewOf(d, rec, hashed.order)
-	view.add(h.Layout, rec)
-	d.noteEnd(view, hashed.order)
+	h.addToView(d, rec, hashed.order)
 	if h.isFill(rec) {
 		t := h.tradeOf(rec, &hashed, &e)
 		d.sample(&t)

@@ -78,7 +78,9 @@ func (h *hasher) hashAs(rec []byte, kind shapes.Kind, flags uint64) hashes {
 	case kind == shapes.Memo && flags&fixrecord.Status != 0: // each state of an order is a record of its own
 		key = le.AppendUint64(key, flags)
 		key = le.AppendUint64(key, uint64(schema.Time(rec)))
-		key = append(key, ref...)
+		kept := fixrecord.KeptTotals(ref, h.qty.Scale) // without the expiry, which release 9 did not keep
+		key = le.AppendUint64(key, uint64(kept.CumQty))
+		key = le.AppendUint64(key, uint64(kept.Leaves))
 	case kind != shapes.Execute: // order events often have the ExecID 0, and nothing is counted twice if one repeats
 		key = le.AppendUint64(key, values)
 	case replacesCaptured && bytes.Equal(h.exec.Bytes(rec), h.ref.Bytes(rec)):

@@ -207,7 +207,13 @@ func (p *Mapper) putAll(rec []byte, m *Message, r *Report) error {
 	if err := p.markVague(rec, m, r); err != nil {
 		return err
 	}
-	return p.checkTrade(rec, m, r)
+	if err := p.checkTrade(rec, m, r); err != nil {
+		return err
+	}
+	if r.hasTotals() {
+		p.keepTotals(rec, r)
+	}
+	return nil
 }
 
 // putTime fills ts and day, in such a way that a resent copy gets the same values.
@@ -303,7 +309,7 @@ func (p *Mapper) putCodes(rec []byte, m *Message, r *Report) error {
 			r.Flags |= fixrecord.Rebuilt
 		}
 	}
-	r.duration = durationOf(m, p.get(rec, &p.day))
+	r.duration, r.totals.Expiry = durationOf(m, p.get(rec, &p.day))
 	if p.holdsCopies() {
 		r.Flags |= r.stateFlags(m, r.Kind)
 	}

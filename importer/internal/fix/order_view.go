@@ -8,9 +8,7 @@ import (
 	"example.com/ledger/shapes"
 )
 
-// Only a query can tell whether an order lacks reports: they may be stored under another day or OrderID, or come with
-// a later import. So a record keeps its CumQty and LeavesQty unless the records at hand account for them, and a status
-// report is stored unless they account for its state.
+// Most status reports repeat what is known. This file stores one only if the records at hand do not show its state.
 
 // An orderView is what the records of one order and day say about it. It depends on nothing but records, so a second
 // import of a log judges its status reports as the first did.
@@ -23,14 +21,15 @@ type orderView struct {
 	isAmended bool  // so filled is unknown
 }
 
-// viewOf returns the view of a record's order, which is valid until the next call, and whether it has any record.
-func (h *History) viewOf(d *tradingDay, rec []byte, order uint64) (*orderView, bool) {
+// viewOf returns the view of a record's order, which is valid until the next call.
+func (h *History) viewOf(d *tradingDay, rec []byte, order uint64) *orderView {
 	if !h.hasOrderID(rec) {
 		order += maphash.Bytes(h.seed, h.client.Bytes(rec))
 	}
 	order = order*spread + uint64(h.get(rec, &h.sym))
 	order = order*spread + uint64(h.get(rec, &h.account))
-	return d.views.Put(order * spread)
+	v, _ := d.views.Put(order * spread)
+	return v
 }
 
 // isFinal reports whether a record of that kind and with those flags ends its order, whatever is filled.
@@ -54,11 +53,6 @@ func (v *orderView) add(l *Layout, rec []byte) {
 			v.quantity = qty
 		}
 	}
-	v.addTotals(l, rec)
-}
-
-// addTotals takes what a record keeps in its ref.
-func (v *orderView) addTotals(l *Layout, rec []byte) {
 	kept := fixrecord.KeptTotals(l.ref.Bytes(rec), l.qty.Scale)
 	v.stated = max(v.stated, kept.CumQty)
 	if !kept.HasLeaves || schema.Time(rec) < v.last {
@@ -71,90 +65,17 @@ func (v *orderView) addTotals(l *Layout, rec []byte) {
 	v.hasEnded = isFinal(l.kindOf(rec), uint32(l.get(rec, &l.flags)))
 }
 
-// checkTotals adds an admitted record to the view of its order, and lets it keep its totals if that lacks them.
-func (h *History) checkTotals(d *tradingDay, rec []byte, r *Report, order uint64) {
-	v, isKnown := h.viewOf(d, rec, order)
-	defer d.noteEnd(v, order)
+// addToView adds a record to the view of its order.
+func (h *History) addToView(d *tradingDay, rec []byte, order uint64) {
+	v := h.viewOf(d, rec, order)
 	v.add(h.Layout, rec)
-	if !r.hasTotals() || h.isAmendment(rec) {
-		return
+	if v.isOver() { // for the reports that lack its symbol, and so do not find its view
+		d.ended.Put(order)
 	}
-	t := r.totals
-	hasLeaves := t.HasLeaves && !isFinal(r.Kind, r.Flags)
-	leavesDiffer := hasLeaves && v.quantity > 0 && !v.isAmended && v.quantity-v.filled != t.Leaves
-	// After a replacement with a new OrderID, the quantity may or may not include the fills so far.
-	isUnknown := v.quantity == 0 || v.isAmended || (!isKnown && r.Kind != shapes.New)
-	isReopened := v.hasEnded && t.Leaves > 0
-	isExact := !r.otherUnits && r.Kind != shapes.Pending && r.Kind != shapes.Reject
-	cumQtyDiffers := t.CumQty > 0 && (v.isAmended || t.CumQty > v.filled || (t.CumQty < v.filled && isExact))
-	isOfUnknown := isUnknown && (hasLeaves || (r.Kind == shapes.Execute && r.Flags&fixrecord.Endings != 0))
-	r.Unproven = leavesDiffer || cumQtyDiffers || isOfUnknown || (hasLeaves && isReopened)
-	if r.Unproven && !h.canKeep(rec, t) { // a mark in the flags is only for a known difference
-		r.Unproven = leavesDiffer && !v.hasEnded
-	}
-	if r.Unproven {
-		h.KeepTotals(rec, r)
-		v.addTotals(h.Layout, rec)
-	}
-}
-
-// hasTotals reports whether the CumQty and LeavesQty of a report are those of its order after it.
-func (r *Report) hasTotals() bool {
-	return !r.precedesEntry && !r.Multileg && r.Flags&fixrecord.Capture == 0
-}
-
-func (l *Layout) canKeep(rec []byte, t fixrecord.Totals) bool {
-	t.Quantity = 0
-	return isEmpty(l.ref.Bytes(rec)) && l.fitsRef(t.Text(l.qty.Scale))
-}
-
-func (l *Layout) fitsRef(text string) bool {
-	return l.ref.Kind != schema.UUID && len(text) <= l.ref.Kind.Size()
-}
-
-// KeepTotals changes a record as History.Admit has done if it has set Report.Unproven.
-func (l *Layout) KeepTotals(rec []byte, r *Report) {
-	t := r.totals
-	t.HasLeaves = t.HasLeaves && !isFinal(r.Kind, r.Flags)
-	if r.Kind != shapes.Execute || !l.fitsRef(t.Text(l.qty.Scale)) { // other records have it in qty
-		t.Quantity = 0
-	}
-	if t.HasLeaves && !l.canKeep(rec, t) {
-		l.markLeaves(rec, t.Leaves)
-		t.HasLeaves = false
-	}
-	if t.HasLeaves && t.Leaves > 0 && l.holdsCopies() { // this may be the only record of a working order
-		l.addFlags(rec, r.duration)
-	}
-	if (t.HasLeaves || t.CumQty > 0) && l.canKeep(rec, t) {
-		copy(l.ref.Bytes(rec), t.Text(l.qty.Scale))
-	}
-}
-
-// markLeaves keeps as much of a LeavesQty as a flag can.
-func (l *Layout) markLeaves(rec []byte, leaves int64) {
-	mark := uint32(fixrecord.OtherLeaves)
-	if leaves == 0 {
-		mark = fixrecord.Filled
-	}
-	if l.holdsCopies() {
-		l.addFlags(rec, mark)
-	}
-}
-
-func (l *Layout) addFlags(rec []byte, flags uint32) {
-	_ = l.schema.PutBits(rec, l.flags.Index, l.get(rec, &l.flags)|int64(flags)) // holdsCopies has checked the field
 }
 
 func (v *orderView) isOver() bool {
 	return v.hasEnded || (v.quantity > 0 && max(v.filled, v.stated) >= v.quantity && !v.isAmended)
-}
-
-// noteEnd keeps the end of an order for the reports that lack its symbol, and so do not find its view.
-func (d *tradingDay) noteEnd(v *orderView, order uint64) {
-	if v.isOver() {
-		d.ended.Put(order)
-	}
 }
 
 // isChangedBy reports whether a status report with that time says more than the view. One that is not later than all
@@ -185,7 +106,7 @@ func (h *History) admitState(d *tradingDay, rec []byte, r *Report) bool {
 	if h.get(rec, &h.sym) == 0 && h.hasOrderID(rec) && d.ended.Find(order) != nil {
 		return false
 	}
-	v, _ := h.viewOf(d, rec, order)
+	v := h.viewOf(d, rec, order)
 	// An earlier reading gave a status no record, and a repeated import must add none unless an order is wrong without.
 	isAbsent := *v == orderView{} && !d.hasOlder
 	if isAbsent && r.olderReading {
@@ -201,8 +122,7 @@ func (h *History) admitState(d *tradingDay, rec []byte, r *Report) bool {
 	}
 	d.executions.add(new(h.executionOf(rec, &hashed)))
 	d.changed = true
-	v.add(h.Layout, rec)
-	d.noteEnd(v, order)
+	h.addToView(d, rec, order)
 	return true
 }
 
@@ -221,5 +141,5 @@ func (l *Layout) KeepState(rec []byte, r *Report) {
 	schema.PutTime(rec, max(schema.Time(rec), r.sentAt))
 	clear(l.exec.Bytes(rec))
 	clear(l.ref.Bytes(rec))
-	l.KeepTotals(rec, &Report{Kind: shapes.Memo, Flags: r.memoFlags, totals: r.totals})
+	l.keepTotals(rec, &Report{Kind: shapes.Memo, Flags: r.memoFlags, StateOnly: true, totals: r.totals})
 }

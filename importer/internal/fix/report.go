@@ -53,13 +53,11 @@ type Report struct {
 	CumQty    int64 // in the steps of the field qty
 	HasCumQty bool
 	Closed    bool // the order is no longer working
-	Unproven  bool // History.Admit has kept the totals in the record
 	StateOnly bool // History.Admit has made a memo of the state in a status report
 
 	totals        fixrecord.Totals
 	statedCumQty  extent // before completeCumQty, whose guess a query can make better
 	precedesEntry bool   // the totals include further fills of its message
-	otherUnits    bool   // a rule takes the quantities of fills from another tag
 	showsState    bool   // it has a status or a LeavesQty
 	olderReading  bool   // of a status report: the stream has an earlier reading
 	duration      uint32 // see durationOf

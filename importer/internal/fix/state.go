@@ -2,6 +2,7 @@ package fix
 
 import (
 	"example.com/ledger/internal/format/fixrecord"
+	"example.com/ledger/schema"
 	"example.com/ledger/shapes"
 )
 
@@ -29,8 +30,9 @@ func (p *Mapper) readTotals(m *Message, r *Report) {
 	if r.statedCumQty != m.slots[cumQty] && r.statedCumQty != (extent{}) {
 		r.totals.CumQty, _ = parse(m.text(r.statedCumQty))
 	}
-	if len(m.habits.replacements) > 0 {
-		_, r.otherUnits = m.habits.replacements[lastQty]
+	_, otherUnits := m.habits.replacements[lastQty] // a rule takes the quantities of fills from another tag
+	if otherUnits {
+		r.totals.CumQty = 0
 	}
 	t, status := &r.totals, m.char(ordStatus)
 	r.showsState = status != 'A' && (status != 0 || m.has(leavesQty))
@@ -44,7 +46,7 @@ func (p *Mapper) readTotals(m *Message, r *Report) {
 	if status == '2' {
 		t.HasLeaves = true
 	}
-	if r.otherUnits {
+	if otherUnits {
 		return
 	}
 	t.Quantity, _ = amount(orderQty)
@@ -58,6 +60,70 @@ func (p *Mapper) readTotals(m *Message, r *Report) {
 	case isWorking(status) && r.HasCumQty && t.Quantity > t.CumQty: // FIX 4.0 has no LeavesQty
 		t.Leaves, t.HasLeaves = t.Quantity-t.CumQty, true
 	}
+}
+
+// hasTotals reports whether the CumQty and LeavesQty of a report are those of its order after it. Those of a bust or
+// correction are, but its ref has the target.
+func (r *Report) hasTotals() bool {
+	return !r.precedesEntry && !r.Multileg && r.Flags&(fixrecord.Capture|amendmentFlags) == 0
+}
+
+// keepTotals stores the totals of a report in an empty ref, as far as they fit. The result depends only on the report.
+func (l *Layout) keepTotals(rec []byte, r *Report) {
+	t := r.totals
+	t.HasLeaves = t.HasLeaves && !isFinal(r.Kind, r.Flags)
+	switch {
+	case r.Kind != shapes.Execute: // the record has the quantity in qty, and the duration in its flags
+		t.Quantity = 0
+	case t.Leaves == 0: // no duration concerns the order any more
+		t.Expiry = 0
+	case r.duration == shapes.FlagDay:
+		t.Duration = fixrecord.ForTheDay
+	case r.duration == shapes.FlagLasting:
+		t.Duration = fixrecord.Lasting
+	}
+	if l.putTotals(rec, t) {
+		return
+	}
+	t.Expiry, t.Duration = 0, 0
+	if l.putTotals(rec, t) {
+		return
+	}
+	t.Quantity = 0
+	if l.putTotals(rec, t) {
+		return
+	}
+	l.putTotals(rec, fixrecord.Totals{CumQty: t.CumQty})
+	if t.HasLeaves && l.holdsCopies() {
+		_ = l.schema.PutBits(rec, l.flags.Index, l.get(rec, &l.flags)|r.leavesFlag()) // the field has room for it
+	}
+}
+
+// putTotals stores totals, if there are any, and reports whether ref had room.
+func (l *Layout) putTotals(rec []byte, t fixrecord.Totals) bool {
+	if t.CumQty == 0 && !t.HasLeaves && t.Expiry == 0 {
+		return true
+	}
+	var scratch [128]byte
+	text, ref := t.Append(scratch[:0], l.qty.Scale), l.ref.Bytes(rec)
+	if l.ref.Kind == schema.UUID || len(text) > len(ref) || !isEmpty(ref) {
+		return false
+	}
+	copy(ref, text)
+	return true
+}
+
+// leavesFlag returns as much of a LeavesQty as a flag can keep.
+func (r *Report) leavesFlag() int64 {
+	t := r.totals
+	isOther := r.HasCumQty && t.Quantity > 0 && r.CumQty+t.Leaves != t.Quantity
+	switch {
+	case t.Leaves == 0:
+		return fixrecord.Filled
+	case isOther, r.StateOnly:
+		return fixrecord.OtherLeaves
+	}
+	return 0
 }
 
 // stateFlags returns what a message says about its order, beyond a record of that kind.
@@ -128,24 +194,28 @@ func (r *Report) filledFlags(m *Message, kind shapes.Kind) uint32 {
 	return 0
 }
 
-// durationOf returns shapes.FlagDay, shapes.FlagLasting or 0 for a report of some trading day. FIX makes a day order
-// the default, but many senders leave out TimeInForce whatever it is, so only a stated one counts.
-func durationOf(m *Message, day int64) uint32 {
+// durationOf returns shapes.FlagDay, shapes.FlagLasting or 0 for a report of some trading day, and the last day of an
+// order that lasts until a later date. FIX makes a day order the default, but many senders leave out TimeInForce
+// whatever it is, so only a stated one counts.
+func durationOf(m *Message, day int64) (duration, expiry uint32) {
 	const dateDigits = len("20261012")
 	switch m.char(timeInForce) {
 	case '0', '2', '3', '4', '7': // day, at the opening, immediate or cancel, fill or kill, at the close
-		return shapes.FlagDay
+		return shapes.FlagDay, 0
 	case '1':
-		return shapes.FlagLasting
+		return shapes.FlagLasting, 0
 	case '6': // good till date
 		end := m.value(m.first(expireDate, expireTime))
 		last, isDate := wholeNumber(end[:min(len(end), dateDigits)])
-		if isDate && len(end) >= dateDigits && last <= day {
-			return shapes.FlagDay
+		switch {
+		case !isDate || len(end) < dateDigits:
+			return shapes.FlagLasting, 0
+		case last <= day:
+			return shapes.FlagDay, 0
 		}
-		return shapes.FlagLasting
+		return shapes.FlagLasting, uint32(last)
 	}
-	return 0
+	return 0, 0
 }
 
 // endsByCancelReject reports whether a message refuses a request because the order has ended. The status "rejected" is

@@ -34,17 +34,13 @@ type FIXLogs struct {
 
 // recordChanges has what a fix.History has made of a file's records, by their number. A second reading repeats it.
 type recordChanges struct {
-	copies   map[uint64]fix.Copy
-	unproven []uint64 // ascending
-	states   []uint64 // ascending
+	copies map[uint64]fix.Copy
+	states []uint64 // ascending
 }
 
 func (c *recordChanges) apply(d *fixDecoder, rec []byte) {
 	if made, isCopy := c.copies[d.records]; isCopy {
 		made.Apply(d.mapper.Layout, rec)
-	}
-	if _, isUnproven := slices.BinarySearch(c.unproven, d.records); isUnproven {
-		d.mapper.KeepTotals(rec, &d.report)
 	}
 	if _, isState := slices.BinarySearch(c.states, d.records); isState {
 		d.mapper.KeepState(rec, &d.report)
@@ -89,10 +85,6 @@ func (r *Reader) KeepChanges() {
 	d := r.fixDecoder()
 	if d.report.Copy != nil {
 		r.logs.changes[r.in].copies[d.records] = *d.report.Copy
-	}
-	if d.report.Unproven {
-		changes := r.logs.changes[r.in]
-		changes.unproven = append(changes.unproven, d.records)
 	}
 	if d.report.StateOnly {
 		changes := r.logs.changes[r.in]

@@ -1,0 +1,197 @@
+package query
+
+import (
+	"cmp"
+
+	"example.com/ledger/internal/format/fixrecord"
+	"example.com/ledger/internal/roles"
+	"example.com/ledger/shapes"
+)
+
+// Reports come late, twice, and with two clocks. So each fact of an order comes from the report that has gone furthest:
+//
+//  1. Two equal IDs are one order: see orderEvent.claimByBothIDs.
+//  2. The filled quantity never falls, except by a bust, a correction or a replacement with a new ID.
+//  3. An end stays. Only a bust, a replacement or a renewal undoes it.
+//  4. Quantities outrank words, and time only breaks ties.
+//  5. Only a report or a stated duration ends an order: see orderTable.settleDay.
+//  6. If rules 2 and 3 overrule a report that is later both by time and by sequence, the row has a note.
+//
+// This file has the other four, for states and for executions. A new fault should change a rule or get a note, and not
+// get a case of its own. The examples list reports as they are stored.
+
+// progress is how far a report has taken its order.
+type progress struct {
+	filled   int64 // or unreported
+	hasEnded bool
+}
+
+// A ruling is what a report does to the state of its order.
+type ruling uint8
+
+const (
+	advances ruling = iota // the report has the new state
+	ties                   // it has gone as far as the state, so time decides
+	lags                   // it is from before the state
+	renews                 // it opens the order again
+)
+
+// judge compares a report with the state of its order. isLater means that it is later by time and by sequence.
+func judge(state, report progress, isLater bool) ruling {
+	growth := 0
+	if state.filled != unreported && report.filled != unreported {
+		growth = cmp.Compare(report.filled, state.filled)
+	}
+	switch {
+	case report.hasEnded && !state.hasEnded: // partial 40, cancelled 0
+		return advances
+	case state.hasEnded && !report.hasEnded && growth == 0 && isLater: // cancelled at 2, new at 3
+		return renews
+	case state.hasEnded && !report.hasEnded: // filled 100, new 0; or cancelled 0, partial 30
+		return lags
+	case growth > 0: // 30, 70
+		return advances
+	case growth < 0: // 70, 30
+		return lags
+	}
+	return ties
+}
+
+// joinReport adds a state to that of an order, and reports whether it decides the other values, such as the price.
+// States come in the order of their sequence numbers.
+func (s *orderState) joinReport(r stateReport) (decides bool) {
+	old := s.more.report
+	if old.hasEnded() && r.status == 0 && r.filled <= old.filled { // cancelled, "archived"
+		return false
+	}
+	isLater := r.ts > old.ts
+	state, report := old.progressBeside(r), r.progressBeside(old)
+	switch judge(state, report, isLater) {
+	case advances, renews:
+		decides = true
+	case ties:
+		decides = r.ts >= old.ts
+		if wasFilled := old.status == roles.StatusFilled; wasFilled != (r.status == roles.StatusFilled) {
+			decides = !wasFilled // filled 100, cancelled 100
+		}
+	}
+	hasLess := r.filled > 0 && r.filled < old.filled // an end often has 0 for a quantity that it does not know
+	if isLater {
+		s.noteDoubt(!decides || hasLess, decides && r.filled >= old.filled)
+	}
+	joined := old
+	if decides {
+		joined = r
+	}
+	if r.filled != unreported && old.filled != unreported {
+		joined.filled = max(r.filled, old.filled)
+	}
+	s.more.report = joined
+	return decides
+}
+
+// progressBeside returns the progress of a state, for a comparison with another.
+func (r stateReport) progressBeside(other stateReport) progress {
+	p := progress{r.filled, r.hasEnded()}
+	isOpen := r.status == roles.StatusOpen && other.status == roles.StatusOpen
+	switch {
+	case r.status == roles.StatusFilled && r.filled > 0 && r.filled < other.filled: // 100 of 100, 110 of 120
+		p.hasEnded = false
+	case isOpen && r.filled == unreported && other.filled == 0: // "partial" without a quantity, new
+		p.filled = 1
+	}
+	return p
+}
+
+// noteDoubt applies rule 6 for a report that is later by time and by sequence. One that confirms the state ends the
+// doubt, as in 70, 30, 100.
+func (s *orderState) noteDoubt(isOverruled, confirms bool) {
+	if isOverruled {
+		s.notes |= noteOverruled
+	} else if confirms {
+		s.notes &^= noteOverruled
+	}
+}
+
+// A reportRank is the place of a record of executions among those of its order. These come in the order of their times.
+type reportRank struct {
+	cumQty     int64 // for the whole order; 0 if the report has none
+	known      int64 // what was filled before it
+	isLater    bool  // than the report that has gone furthest, by time and by sequence
+	isBehind   bool  // it shows an earlier state than the order has had
+	isReplaced bool  // it is a replacement, and the order has had a further one
+	wasOver    bool  // the order had ended or was filled
+}
+
+func (e *orderEvent) hasTotals() bool { return e.CumQty > 0 || e.HasLeaves }
+
+// knownFilled returns how much the records so far show to be filled.
+func (s *orderState) knownFilled() int64 {
+	if s.more == nil {
+		return s.filled
+	}
+	return max(s.more.cumQty, s.filled-s.more.surplus)
+}
+
+// rankOf places a report. The order has its fill already, and known is what it had before that.
+func (s *orderState) rankOf(e *orderEvent, known int64) reportRank {
+	isStoredLater := e.stream != s.decided.stream || e.seq > s.decided.seq
+	r := reportRank{cumQty: s.cumQtyOf(e), known: known, isLater: e.ts > s.last && isStoredLater, wasOver: s.isOver()}
+	isStated := r.cumQty > 0 || s.isUntradedIn(e, known)
+	hasLess := isStated && judge(progress{filled: known}, progress{filled: r.cumQty}, r.isLater) == lags
+	switch {
+	case e.kind == shapes.New && e.CumQty == 0: // fill 30, new; or cancel, new; or replace, new
+		isUnanswered := s.ending != 0 && s.ending != shapes.Reject && !s.isAccepted
+		wasReplaced := s.isAccepted && (differ(e.qty, s.qty) || differ(e.client, s.client))
+		r.isBehind = known > 0 || isUnanswered || wasReplaced
+	case e.kind == shapes.Pending, e.kind == shapes.Reject: // fill 30, pending after 0
+		r.isBehind = hasLess
+	case s.notes&markAmended != 0: // fill 70, its bust, fill 30: CumQty falls, so only a doubtful time counts against it
+		hasFalseTime := e.flags&(fixrecord.Late|fixrecord.Rebuilt) != 0 || e.ts == s.last
+		r.isBehind = hasLess && hasFalseTime
+	case e.kind == shapes.Replace && r.cumQty == 0 && r.isLater: // fill 30, replace after 0: it counts anew
+	case e.kind == shapes.Execute && r.cumQty == known && known > 0: // replace after 30, fill 30
+		r.isBehind = s.notes&markLeaves != 0
+	default:
+		r.isBehind = hasLess
+	}
+	if e.kind == shapes.Replace && s.more != nil {
+		isSkipped := e.client != 0 && e.client == s.more.skipped && e.prior != s.client
+		r.isReplaced = isSkipped || (r.isBehind && r.cumQty < s.more.replacedAfter)
+		r.isBehind = r.isBehind || r.isReplaced
+	}
+	return r
+}
+
+// isRenewedBy reports whether a report with a rest undoes the end of its order.
+func (s *orderState) isRenewedBy(e *orderEvent, r reportRank) bool {
+	switch s.ending {
+	case 0:
+		return false
+	case shapes.Reject: // reject, fill 30: the venue has only rejected a duplicate
+		return e.ts > s.last
+	}
+	state, report := progress{r.known, true}, progress{cmp.Or(r.cumQty, s.filled), false}
+	return e.kind != shapes.Execute && judge(state, report, r.isLater) == renews
+}
+
+// recordOutcome notes a report that the rules have overruled, or makes it the one that has gone furthest. before is the
+// ending that the order has had.
+func (s *orderState) recordOutcome(e *orderEvent, r reportRank, before shapes.Kind) {
+	isRequest := e.kind == shapes.Pending || e.kind == shapes.Reject // its totals are often placeholders
+	isResent := e.flags&(fixrecord.Late|fixrecord.Rebuilt) != 0      // its time is not that of its state
+	staysEnded := before != 0 && s.ending != 0
+	hasLess := r.isBehind && r.cumQty < r.known
+	claimsRest := e.Leaves > 0 || (e.kind == shapes.New && r.isBehind)
+	isOverruled := hasLess || (staysEnded && claimsRest && e.flags&fixrecord.DoneForDay == 0)
+	if r.isLater && !isRequest && !isResent {
+		s.noteDoubt(isOverruled, e.hasTotals() && !r.isBehind)
+	}
+	isFurther := !r.isBehind && !staysEnded && (e.hasTotals() || e.kind == shapes.Execute)
+	if isFurther || (before == 0 && s.ending != 0) {
+		s.decided = e.recordPlace
+	}
+	if e.kind == shapes.Execute && !r.isBehind && before == 0 { // cancel, new, fill 30: it is surely working
+		s.notes &^= noteRenewed
+	}
+}

@@ -1,0 +1,85 @@
+package structs
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"reflect"
+	"slices"
+	"strconv"
+
+	"example.com/ledger/internal/roles"
+	"example.com/ledger/report"
+	"example.com/ledger/schema"
+	"example.com/ledger/shapes"
+)
+
+// UseOwnSides rewrites the sides in a list of orders for the struct. The list has Ledger's codes, whatever the stream
+// stores. A field gets the value that its tag or its type has for the side, or else the one that the stream stores.
+func (s *Struct) UseOwnSides(ctx context.Context, table *report.Table, from Stream, of report.Request) error {
+	listsStates, _ := strconv.ParseBool(of.Args["state"])
+	at := slices.IndexFunc(table.Columns, func(c report.Column) bool { return c.Name == roles.Side })
+	own := slices.IndexFunc(s.fields, func(f field) bool { return f.Name == roles.Side })
+	isList := of.Name == "orders" || (of.Name == "lifecycle" && listsStates)
+	if !isList || at < 0 || own < 0 {
+		return nil
+	}
+	d, err := from.DictionaryOnDemand(ctx)
+	if err != nil {
+		return err
+	}
+	stated, _ := roles.Parse(of.Args["role"]) // nil without the argument
+	stored := roles.Resolve(from.Versions(), from.Schema(), d, stated).Codes(roles.Side)
+	f := &s.fields[own]
+	words := f.sideWords(&stored)
+	if len(words) == 0 {
+		return d.Err()
+	}
+	values := map[string]string{}
+	for _, value := range slices.Backward(slices.Sorted(maps.Keys(words))) { // so that the first synonym stays
+		values[words[value]] = value
+	}
+	for i, row := range table.Rows {
+		word := roles.PlainWord(roles.Side, row[at])
+		if code, err := strconv.ParseUint(row[at], 10, 8); err == nil {
+			word = shapes.Side(min(code, uint64(shapes.NoSide))).String()
+		}
+		value, found := values[word]
+		if _, isTaken := words[row[at]]; !found && isTaken {
+			return fmt.Errorf("row %d: %s: %w: it has no value for the side %s", i, f.label, schema.ErrRange, word)
+		}
+		if found {
+			row[at] = value
+		}
+	}
+	return d.Err()
+}
+
+// sideWords returns the word for each value of a field, as a cell would have that value. It is empty if the cells suit.
+func (f *field) sideWords(stored *roles.Codes) map[string]string {
+	t := f.typ
+	if t.Kind() == reflect.Pointer {
+		t = t.Elem()
+	}
+	isNumber := integerKind(t) != 0 && !f.dict
+	switch {
+	case f.words != nil && isNumber:
+		words := map[string]string{}
+		for value, word := range f.words {
+			if truth, err := strconv.ParseBool(value); err == nil && t.Kind() == reflect.Bool {
+				value = map[bool]string{false: "0", true: "1"}[truth]
+			}
+			words[value] = word
+		}
+		return words
+	case f.words != nil:
+		return f.words
+	case isNumber && askSides(t) != nil:
+		return askSides(t)
+	case stored.IsStandard, isNumber && stored.AreStrings:
+		return nil
+	case stored.Field.Kind.IsID() && !stored.IsStated: // any plain spelling may be stored
+		return map[string]string{"buy": "buy", "sell": "sell"}
+	}
+	return stored.Words()
+}

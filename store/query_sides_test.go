@@ -1,0 +1,71 @@
+package store_test
+
+import (
+	"testing"
+	"time"
+
+	"example.com/ledger/report"
+	"example.com/ledger/shapes"
+	"example.com/ledger/store"
+	"example.com/ledger/store/local"
+)
+
+type sidedState[Side any] struct {
+	TS             time.Time
+	Order, Px, Qty int64
+	Side           Side
+	Status         string `ledger:"status,dict"`
+}
+
+// venueSide has FIX's codes.
+type venueSide uint8
+
+func (s venueSide) String() string { return map[venueSide]string{1: "Buy", 2: "Sell"}[s] }
+
+// checkSides stores a purchase and a sale, and requires them back from the list of orders.
+func checkSides[Stored any, Row comparable](t *testing.T, stored []Stored, want ...Row) {
+	t.Helper()
+	db := must(local.Open(t.TempDir(), local.Options{}))
+	defer db.Close()
+	orders := must(store.Ensure[Stored](t.Context(), db, "orders", store.Config{Capacity: 1024}))
+	must(orders.Append(t.Context(), stored))
+	got, err := store.Query[Row](t.Context(), orders.Stream(), "orders", report.Args{"open": "true"})
+	if err != nil || len(got) != 2 || got[0] != want[0] || got[1] != want[1] {
+		t.Errorf("%T: got %v and %v, want %v", stored, got, err, want)
+	}
+}
+
+func TestOrdersHaveTheSidesOfTheStruct(t *testing.T) {
+	type state = sidedState[venueSide]
+	type flagged struct {
+		Side bool `ledger:"side,buy=true,sell=false"`
+	}
+	type signed struct {
+		Side int8 `ledger:"side,buy=1,sell=-1"`
+	}
+	type lettered struct {
+		Side string `ledger:"side,dict,buy=B,sell=A"`
+	}
+	type named struct{ Side venueSide }
+	type standard struct{ Side shapes.Side }
+	now := time.Now()
+	stored := []state{{now, 1, 10, 5, 1, "NEW"}, {now, 2, 11, 5, 2, "NEW"}}
+	checkSides(t, stored, flagged{true}, flagged{false})
+	checkSides(t, stored, signed{1}, signed{-1})
+	checkSides(t, stored, lettered{"B"}, lettered{"A"})
+	checkSides(t, stored, named{1}, named{2})
+	checkSides(t, stored, standard{shapes.Buy}, standard{shapes.Sell})
+
+	type worded struct {
+		TS             time.Time
+		Order, Px, Qty int64
+		Side           string `ledger:"side,dict"`
+		Status         string `ledger:"status,dict"`
+	}
+	type word struct {
+		Side string `ledger:"side,dict"`
+	}
+	words := []worded{{now, 1, 10, 5, "BUY", "NEW"}, {now, 2, 11, 5, "SELL", "NEW"}}
+	checkSides(t, words, word{"BUY"}, word{"SELL"})
+	checkSides(t, words, flagged{true}, flagged{false})
+}
