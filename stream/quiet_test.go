@@ -143,3 +143,25 @@ func TestQuietStreamSurvivesPowerCuts(t *testing.T) {
 		t.Error("no image was made")
 	}
 }
+
+// Snapshots are taken and read while the maker, or an append that outruns it, replaces the buffer.
+func TestQuietStreamGrowsBesideReaders(t *testing.T) {
+	for _, batch := range []int{1, 100, 3 * quietRecords} {
+		_, s := onSim(t, Os, quietCapacityMin)
+		var readers sync.WaitGroup
+		readers.Go(func() {
+			for end := Seq(0); end < 3*quietRecords; {
+				snap := must[*Snapshot](t)(s.Snapshot())
+				end = snap.End()
+				if err := errors.Join(checkSnapshot(snap), snap.Close()); err != nil {
+					t.Errorf("batches of %d, up to %d: %v", batch, end, err)
+				}
+			}
+		})
+		for s.Cursors().Appended < 3*quietRecords {
+			put(t, s, batch)
+		}
+		readers.Wait()
+		closeStream(t, s)
+	}
+}
