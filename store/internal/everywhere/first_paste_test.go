@@ -1,4 +1,4 @@
-package store_test
+package everywhere
 
 import (
 	"math/big"
@@ -177,7 +177,7 @@ func TestRoundKeepsPrices(t *testing.T) {
 	} {
 		f.TS = now
 		_, err := fills.Append(t.Context(), []fill{f})
-		wantRefusal(t, err, schema.ErrRange, want)
+		wantText(t, err, schema.ErrRange, want)
 	}
 	for _, step := range []struct {
 		sent     fill
