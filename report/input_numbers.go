@@ -1,25 +1,22 @@
 package report
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"math/big"
+	"slices"
 	"strings"
 
 	"example.com/ledger/internal/text/values"
 	"example.com/ledger/query"
 )
 
-// A notation finds out how a table writes its numbers. It tries the grammar of imports with each pair of separators
-// that the arguments leave open. Most numbers have one reading. 1,500 has two, and the table's other numbers decide.
+// A notation reads the numbers of a table by the grammar of imports.
 type notation struct {
-	candidates []values.Numbers
-	doubtPoint bool            // the point of 1.000 may separate thousands
-	shown      map[string]bool // the decimal separators that some number must have
+	values.Notation
+	doubtPoint bool // the point of 1.000 may separate thousands
 }
-
-// A numberReading is a number with some separators.
-type numberReading struct{ decimal, plain string }
 
 var notationParams = []Param{
 	{Name: "decimal", Help: "the decimal `separator` of the CSV files, if their numbers do not show it"},
@@ -27,65 +24,47 @@ var notationParams = []Param{
 }
 
 func newNotation(a Args, doubtPoint bool) notation {
-	n := notation{doubtPoint: doubtPoint, shown: map[string]bool{}}
-	decimals, groups := []string{".", ","}, []string{",", ".", " ", "'", "\u2019"}
-	if a.has("decimal") {
-		decimals = []string{a["decimal"]}
-	}
-	if a.has("thousands") {
-		groups = []string{a["thousands"]}
-	}
-	for _, decimal := range decimals {
-		for _, thousands := range groups {
-			pair := values.Numbers{Decimal: decimal, Thousands: thousands, Currency: true}
-			if _, err := pair.Validated(); err == nil {
-				n.candidates = append(n.candidates, pair)
-			}
-		}
-	}
-	return n
+	given := values.Numbers{Decimal: a["decimal"], Thousands: a["thousands"]}
+	return notation{values.Notation{Given: given}, doubtPoint}
 }
 
-// readings returns at most one reading for each decimal separator.
-func (n notation) readings(text string) (all []numberReading) {
+func hasValidSeparators(a Args) bool {
+	return slices.ContainsFunc([]string{".", ","}, func(decimal string) bool {
+		_, err := values.Numbers{Decimal: cmp.Or(a["decimal"], decimal), Thousands: a["thousands"]}.Validated()
+		return err == nil
+	})
+}
+
+// mayBeNumber is false of some texts that the grammar would accept: 50¢ is not 50.
+func mayBeNumber(text string) bool {
 	const longest = 100
-	if len(text) > longest || strings.ContainsAny(text, "¢￠") { // 50¢ is not 50
-		return nil
-	}
-	for _, c := range n.candidates {
-		if len(all) > 0 && all[len(all)-1].decimal == c.Decimal {
-			continue
-		}
-		if plain, ok := c.Plain(text); ok {
-			all = append(all, numberReading{c.Decimal, plain})
-		}
-	}
-	return all
+	return len(text) <= longest && !strings.ContainsAny(text, "¢￠")
 }
 
-func (n notation) observe(text string) {
-	if all := n.readings(text); len(all) == 1 {
-		n.shown[all[0].decimal] = true
+func (n *notation) isNumber(text string) bool {
+	if !mayBeNumber(text) {
+		return false
 	}
+	byPoint, byComma := n.Readings(text)
+	return byPoint != "" || byComma != ""
 }
 
 // parse returns a number without groups, and with a decimal point.
-func (n notation) parse(text string) (string, error) {
-	all := n.readings(text)
-	switch {
-	case values.IsAbbreviated(text):
+func (n *notation) parse(text string) (string, error) {
+	if values.IsAbbreviated(text) {
 		return "", values.ErrAbbreviated
-	case len(all) == 0:
-		return "", errors.New("is not a number")
-	case len(all) == 1 || all[0].plain == all[1].plain:
-		return all[0].plain, nil
 	}
-	byPoint, byComma := all[0].plain, all[1].plain
-	isUsual := len(n.shown) == 0 && !n.doubtPoint && strings.Contains(text, ".")
+	if !n.isNumber(text) {
+		return "", errors.New("is not a number")
+	}
+	byPoint, byComma := n.Readings(text)
+	isUsual := n.Point == "" && n.Comma == "" && !n.doubtPoint && strings.Contains(text, ".")
 	switch {
-	case isUsual, n.shown["."] && !n.shown[","]:
+	case byPoint == "", byComma == "", byPoint == byComma:
+		return cmp.Or(byPoint, byComma), nil
+	case isUsual, n.Decimal() == ".":
 		return byPoint, nil
-	case n.shown[","] && !n.shown["."]:
+	case n.Decimal() == ",":
 		return byComma, nil
 	}
 	return "", errors.New("may have decimals or thousands: name the separator with --decimal or --thousands")

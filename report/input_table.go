@@ -100,8 +100,8 @@ func (t *inputTable) readRow(in *textio.CSV) error {
 		return fmt.Errorf("the header on line %d begins another table; remove it with its rows", in.ForeignHeader())
 	}
 	for _, c := range t.columns {
-		if place, ok := t.places[c.names[0]]; ok && c.numeric {
-			t.numbers.observe(row.cells[place])
+		if place, ok := t.places[c.names[0]]; ok && c.numeric && mayBeNumber(row.cells[place]) {
+			t.numbers.Observe(row.cells[place])
 		}
 	}
 	t.rows = append(t.rows, row)
@@ -111,7 +111,7 @@ func (t *inputTable) readRow(in *textio.CSV) error {
 // isComment reports whether a row is text beside the table. misfits means that it has another number of cells.
 func (r inputRow) isComment(misfits bool) bool {
 	filled := slices.DeleteFunc(slices.Clone(r.cells), func(cell string) bool { return cell == "" })
-	hasNumber := slices.ContainsFunc(filled, func(cell string) bool { return len(r.numbers.readings(cell)) > 0 })
+	hasNumber := slices.ContainsFunc(filled, r.numbers.isNumber)
 	switch {
 	case len(filled) == 0, misfits && totalLabel.MatchString(filled[0]):
 		return true

@@ -115,7 +115,7 @@ func checkPositionArgs(a Args) error {
 		return invalid("--opening-account needs a CSV as --opening")
 	case namesSeparator && !a.isStatement() && !a.has("instruments") && !a.has("marks"):
 		return invalid("--decimal and --thousands need a CSV as --opening or --instruments")
-	case len(newNotation(a, false).candidates) == 0:
+	case !hasValidSeparators(a):
 		return invalid("--decimal and --thousands must be different single characters, and no part of a number")
 	case a.flag("save") && a.has("until"):
 		return invalid("--save keeps the positions before a record: choose it by --to, not by time")
