@@ -91,7 +91,7 @@ func Presets() (names []string) {
 func Import(ctx context.Context, db *store.Store, name string, o Options) (Report, error) {
 	r, err := o.run(ctx, db, name, importing.Flags{Location: name})
 	if err == nil && o.Note != nil && len(r.Unused) > 0 {
-		o.Note("columns that are not kept: " + strings.Join(r.Unused, ", "))
+		o.Note(importing.UnusedNote + strings.Join(r.Unused, ", "))
 	}
 	return Report{r.Records, r.Appended, r.There, r.Duplicates, r.Rejected, r.Rounded}, err
 }

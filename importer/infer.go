@@ -27,14 +27,21 @@ func (o Options) inferAndRun(ctx context.Context, db *store.Store, name string,
 	if err != nil {
 		return importing.Report{}, err
 	}
-	if o.Note != nil {
-		for _, text := range plan.Notes {
-			o.Note(text)
-		}
-	}
 	resolved, err := o.resolve(plan.Settings)
 	if err != nil {
 		return importing.Report{}, optionError(name, err)
+	}
+	notes := append(plan.Notes, plan.Unused)
+	if plan.Table != nil && given.Confirm != nil {
+		if err := given.Confirm(newReview(ctx, db, name, plan, resolved)); err != nil {
+			return importing.Report{}, err
+		}
+		notes = nil
+	}
+	for _, text := range append(notes, importing.CommandNote+plan.Command) {
+		if o.Note != nil && text != "" {
+			o.Note(text)
+		}
 	}
 	resolved.Inferred = &engine.Inferred{Field: infer.MemoryField, Remember: plan.Remember, AsBefore: plan.AsBefore}
 	r, err := engine.Into(ctx, db, name, resolved)
@@ -44,8 +51,8 @@ func (o Options) inferAndRun(ctx context.Context, db *store.Store, name string,
 	if plan.HasPositions && r.Rejected > 0 && o.Note != nil {
 		o.Note(importing.WarningNote + "positions will lack the trades among the rejected rows")
 	}
-	if plan.Unused != nil {
-		r.Unused = plan.Unused
+	if plan.Table != nil { // a note has named them
+		r.Unused = nil
 	}
 	return r, err
 }

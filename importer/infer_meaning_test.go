@@ -169,27 +169,22 @@ func TestInferenceJudgesEveryColumn(t *testing.T) {
 	two := func(headers, first, second string) string {
 		return head + "," + headers + "\n2026-03-16,ACME,Buy,100,10," + first + "\n2026-03-16,ACME,Sell,40,12," + second
 	}
-	const newestFirst = "\n2026-03-17,A,Sell,100,12,%s\n2026-03-17,A,Buy,100,11,%s\n2026-03-17,A,Buy,100,10,%s"
 	const fixedLots = "\n2026-03-13,BTC,Buy,0.01,91250000,912500\n2026-03-14,BTC,Sell,0.01,92100000,921000"
 	twoYears := strings.Repeat("\n2022-01-15,Bitcoin,Buy,1,20100,2022", 3) +
 		strings.Repeat("\n2024-01-15,Bitcoin,Sell,1,65100,2024", 3)
 	for _, c := range []struct{ file, question, note string }{
 		{file: two("Hour", "09:30", "14:45"), question: "--date-column Date --time-column Hour"},
-		{file: two("Series", "MAR26", "JUN26"), question: `differ in "Series"`},
-		{file: two("Until", "2026-03-20", "2026-06-19"), question: `differ in "Until"`},
-		{file: two("X", "Call", "Put"), question: `differ in "X"`},
-		{file: two("Trade ID", "7", "7"), question: `repeats the trade "7"`},
+		{file: two("Series", "MAR26", "JUN26"), note: `differ in "Series"`},
+		{file: two("Until", "2026-03-20", "2026-06-19"), note: `differ in "Until"`},
+		{file: two("X", "Call", "Put"), note: `differ in "X"`},
+		{file: two("Trade ID", "7", "7"), question: `repeats the ID "7"`},
 		{file: two("ExecType", "F", "4"), question: "--only ExecType=VALUES"},
 		{file: two("Note", "", "Cancelled by user"), question: "--only Note=VALUES"},
-		{file: two("Total,X", "1000,wykonane", ",anulowane") + "\n2026-03-16,ACME,Buy,1,10,10,wykonane",
-			question: "--only X=VALUES"},
+		{file: two("Total,X", "1000,ja", ",nej"), note: `warning: "Total" is less than price times quantity`},
 		{file: two("Status", "Pending", "Pending"), question: "no row looks like a trade"},
 		{file: "Date,Name,Side,Qty,Price,Munt\n2026-03-16,Ada,Buy,2,3000,ACME\n2026-03-17,Ada,Sell,2,40,BOLT",
 			question: "--map sym=COLUMN"},
 		{file: head + "\n24-01-15,A,Buy,1,1\n25-07-15,A,Buy,1,1", question: "--time-format FORMAT"},
-		{file: fmt.Sprintf(head+",Trade ID"+newestFirst, "93", "71", "64"), question: "newest first"},
-		{file: fmt.Sprintf(head+",Position"+newestFirst, "100", "200", "100"), question: "newest first"},
-		{file: fmt.Sprintf(head+",Cash"+newestFirst, "4100", "2900", "4000"), question: "newest first"},
 		{file: "Date,Price" + strings.Repeat(",x", 16000) + "\n2026-03-16" + strings.Repeat(",1", 16001),
 			question: "at most 2000"},
 		{file: two("X", "Zrealizowane", "Anulowane"), question: "--only X=VALUES"},
@@ -209,7 +204,7 @@ func TestInferenceJudgesEveryColumn(t *testing.T) {
 		{file: two("Exec Type,Account Type,Note", "Maker,Trade,done", "Taker,Savings,take profit")},
 		{file: two("Statement Date", "2026-03-31", "2026-04-30")},
 		{file: two("Due,Venue,Open/Close,TIF", "2026-03-18,NYSE,Open,Good till cancelled", "2026-03-19,ARCA,Close,Day")},
-		{file: two("Result", "Filled", "Rejected"), note: `warning: positions will lack the quantities of the rows with "Rej`},
+		{file: two("Result", "Filled", "Rejected"), note: `1 with Result "Rejected"`},
 		{file: two("Type", "Trade", "Funding"), note: "--skip Type=Funding --dry-run"},
 		{file: "Date,Symbol,Side,Filled Qty,Avg Price,Status\n2026-03-16,A,Buy,1,1,Filled\n2026-03-16,A,Sell,0,,Cancelled",
 			note: "--skip 'Filled Qty=0' --dry-run"},
@@ -236,7 +231,8 @@ func TestSumsAndSignsInFlags(t *testing.T) {
 	for spec, want := range map[string]string{
 		"x=a:abs:2": "1.5", "x=a:neg:plus=b:2": "1.75", "x=a:minus=b:plus=a:2": "-3.25", "x=a:cash": "0", "x=b:cash": "1",
 		"x=text:begins={So=3,sold=4}": "4", "x=text:begins={Bought=0}": "begins with none",
-		"x=a:text:plus=b": "belong to a column of numbers", "x=a:neg:u32": "kind i64",
+		"x=a:text:plus=b": "-1.5 0.25", "x=a:text:minus=b": "belong to a column of numbers",
+		"x=a:neg:u32": "kind i64",
 	} {
 		s := emptySite(t)
 		_, err := s.infer(direct, importer.Options{Preset: "csv", TimeColumn: "ts", Map: []string{spec}}, file)

@@ -1,9 +1,11 @@
 package importer
 
 import (
+	"slices"
 	"strings"
 
 	"example.com/ledger/dictionary"
+	"example.com/ledger/internal/text/importing"
 	"example.com/ledger/internal/text/units"
 	"example.com/ledger/schema"
 	"example.com/ledger/shapes"
@@ -16,6 +18,11 @@ type Inferred struct {
 	// AsBefore says that a file gives the same records as when it was last imported. Its options may still differ,
 	// because they list the words of all the files that are imported together.
 	AsBefore bool
+
+	// Show, if not nil, gets the first record of a dry run, and the first one with another value in the field Side.
+	Show  func([]importing.Cell)
+	Side  string
+	sides []int64 // that Show has got
 }
 
 // addEntries puts into a dictionary what the options add to it. That is stored before the first record.
@@ -33,16 +40,38 @@ func (im *importer) addEntries(d *dictionary.Dictionary) error {
 // preview shows the first records of a dry run, so that the user can check the guesses.
 func (im *importer) preview(rec []byte) {
 	const shownMax = 5
-	if im.o.Inferred == nil || !im.o.DryRun || im.stats.r.Records > shownMax {
+	inferred := im.o.Inferred
+	if inferred == nil || !im.o.DryRun {
 		return
 	}
-	cells := []string{"ts=" + string(units.AppendTime(nil, schema.Time(rec), im.schema.Unit()))}
+	if inferred.Show != nil {
+		var side int64
+		if i, ok := im.schema.Index(inferred.Side); ok {
+			side = im.schema.Int(rec, i)
+		}
+		if len(inferred.sides) < 2 && !slices.Contains(inferred.sides, side) {
+			inferred.sides = append(inferred.sides, side)
+			inferred.Show(im.cellsOf(rec))
+		}
+		return
+	}
+	if im.stats.r.Records <= shownMax {
+		var pairs []string
+		for _, cell := range im.cellsOf(rec) {
+			pairs = append(pairs, cell.Field+"="+cell.Text)
+		}
+		im.o.Note("record: %s", strings.Join(pairs, " "))
+	}
+}
+
+func (im *importer) cellsOf(rec []byte) []importing.Cell {
+	cells := []importing.Cell{{Field: "ts", Text: string(units.AppendTime(nil, schema.Time(rec), im.schema.Unit()))}}
 	for _, m := range im.schema.Members() {
 		if m.Name != im.o.Inferred.Field {
-			cells = append(cells, m.Name+"="+im.textOf(m, rec))
+			cells = append(cells, importing.Cell{Field: m.Name, Text: im.textOf(m, rec)})
 		}
 	}
-	im.o.Note("record: %s", strings.Join(cells, " "))
+	return cells
 }
 
 func (im *importer) textOf(m schema.Member, rec []byte) string {

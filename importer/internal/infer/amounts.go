@@ -34,20 +34,12 @@ func (in *inference) likelyTrades() []*row {
 func (in *inference) newCrossCheck() crossCheck {
 	const rowsMax, columnsMax = 300, 32
 	rows := in.likelyTrades()
-	step := len(rows)/rowsMax + 1
-	l := crossCheck{numbers: map[*column][]float64{}}
-	for _, c := range in.table.columns {
+	columns := where(in.table.columns, func(c *column) bool {
 		isAmount := anyPrice.names(c) || anyQuantity.names(c) || money.names(c) || c == in.px || c == in.qty
-		hasNumbers := isAmount && slices.ContainsFunc(rows, func(r *row) bool { return in.approximate(r, c) != 0 })
-		if !hasNumbers || len(l.columns) == columnsMax {
-			continue
-		}
-		l.columns = append(l.columns, c)
-		for i := 0; i < len(rows); i += step {
-			l.numbers[c] = append(l.numbers[c], math.Abs(in.approximate(rows[i], c)))
-		}
-	}
-	return l
+		return isAmount && slices.ContainsFunc(rows, func(r *row) bool { return in.approximate(r, c) != 0 })
+	})
+	columns = columns[:min(len(columns), columnsMax)]
+	return crossCheck{columns, in.numbersIn(spaced(rows, rowsMax), columns)}
 }
 
 // deviation returns the median relative difference between px times qty and an amount.
@@ -195,8 +187,8 @@ func hasLetterOrTime(text string) bool { return unitOf(text) != "" || strings.Co
 // chooseAmong returns the only candidate, or the only one that an amount confirms. Otherwise it asks.
 func (in *inference) chooseAmong(role string, candidates []*column, deviation func(*column) float64) *column {
 	if len(candidates) == 0 {
-		in.askColumn(role, fmt.Sprintf("no column is known to have the %s of a fill; there are %s", roles.Word(role),
-			listed(namesOf(in.table.columns))), in.numericColumns(in.rows)...)
+		in.askColumn(role, fmt.Sprintf("no column is known to have the %s of a fill: name one of %s, or give --preset "+
+			"for a table without trades", roles.Word(role), listed(namesOf(in.table.columns))))
 		return nil
 	}
 	if len(candidates) == 1 {
@@ -207,8 +199,7 @@ func (in *inference) chooseAmong(role string, candidates []*column, deviation fu
 			return confirmed[0]
 		}
 	}
-	in.askColumn(role, fmt.Sprintf("the %s may be in any of %s", roles.Word(role), listed(namesOf(candidates))),
-		candidates...)
+	in.askColumn(role, fmt.Sprintf("the %s may be in any of %s", roles.Word(role), listed(namesOf(candidates))))
 	return nil
 }
 
@@ -227,10 +218,9 @@ func (in *inference) chooseAmount(l crossCheck) {
 	case isClear && in.quantityRank(in.qty) > vague:
 		in.px, in.pxIsAmount = amounts[0], true
 	default:
-		q := in.ask(fmt.Sprintf("no column is known to have the price of a fill: name it, or the one of %s that is price "+
+		in.ask(fmt.Sprintf("no column is known to have the price of a fill: name it, or the one of %s that is price "+
 			"times quantity, without fees", listed(namesOf(amounts))),
-			"--map", in.field(roles.Price)+"=COLUMN:per="+in.qty.name)
-		in.offerColumns(q, amounts)
+			"--map", in.field(roles.Price)+"=COLUMN:per="+in.qty.name).Choose(roles.Price)
 	}
 }
 
@@ -238,12 +228,12 @@ func (in *inference) chooseAmount(l crossCheck) {
 func (in *inference) confirm(l crossCheck) {
 	amount, deviation := l.witness(in.px, in.qty)
 	if deviation < withFees {
-		in.agreesWith(amount)
+		in.amount = amount
 		return
 	}
 	if plainMoney.names(amount) {
-		in.warn("%q times %q differs from %q: check for another currency, a multiplier or large fees",
-			in.px.name, in.qty.name, amount.name)
+		in.warn("%q times %q differs from %q: check for another currency, a multiplier or large fees", in.px.name,
+			in.qty.name, amount.name)
 	}
 	if in.priceRank(in.px) == vague && !in.isStated(roles.Price) {
 		in.askColumn(roles.Price, fmt.Sprintf("no amount confirms that %q is the price of a fill", in.px.name))
@@ -255,11 +245,6 @@ func (in *inference) confirm(l crossCheck) {
 	case money.names(in.qty) && !plainQuantity.names(in.qty) && in.mayBeMoney(in.qty):
 		in.askColumn(roles.Quantity, fmt.Sprintf("%q may be the quantity or money", in.qty.name))
 	}
-}
-
-func (in *inference) agreesWith(amount *column) {
-	in.amount = amount
-	in.note("%q times %q agrees with %q", in.px.name, in.qty.name, amount.name)
 }
 
 // mayBeMoney is false for the files of venues' APIs, in which "amount" is the quantity. They have Unix times, or

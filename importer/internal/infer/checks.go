@@ -1,13 +1,14 @@
 package infer
 
 import (
+	"cmp"
 	"fmt"
-	"math"
 	"slices"
 	"strconv"
 	"strings"
 	"unicode"
 
+	"example.com/ledger/importer/internal/source"
 	"example.com/ledger/internal/roles"
 )
 
@@ -25,36 +26,14 @@ func (in *inference) allRecords(test func(*row) bool) bool {
 func (in *inference) checkPrices() {
 	field := in.field(roles.Price)
 	dropsSign := slices.Contains(strings.Split(in.stated[field], ":"), "abs")
-	if !dropsSign && in.anyRecord(func(r *row) bool { return in.isNegative(r, in.px) }) {
-		text := fmt.Sprintf("%q has negative values, which may be prices or payments", in.px.name)
-		in.doubt(roles.Price, text).Offer("drop their signs",
-			"--map", fmt.Sprint(field, "=", in.px.name, ":abs:", usualScale))
+	if !dropsSign && in.hasNegatives(in.records, in.px) {
+		in.doubt(roles.Price, fmt.Sprintf("%q has negative values, which may be prices or payments: --map %s drops "+
+			"their signs", in.px.name, source.ShellWords(fmt.Sprint(field, "=", in.px.name, ":abs:", usualScale))))
 	}
-	ends := in.columnsNamed(closing)
-	if slices.ContainsFunc(ends, anyPrice.names) && slices.ContainsFunc(ends, anyTime.names) {
-		in.doubt(roles.Price, "each row seems to have an opening and a closing trade, of which an import stores only one")
-	}
-	if in.isBetterThanLimit() {
-		in.doubt(roles.Price, fmt.Sprintf("a limit order has cost less than %q gives, so that may be its limit", in.px.name))
-	}
-	hasOwnLimit := len(in.columnsNamed(limitPrice)) > 0
-	if !in.hasFillPrice() && !hasOwnLimit && in.hasPricesWithoutFills() {
+	if in.mayBeLimit() {
 		in.doubt(roles.Price, fmt.Sprintf("the rows are orders, so %q may be their limit and not the price of their fills",
 			in.px.name))
 	}
-}
-
-func (in *inference) isBetterThanLimit() bool {
-	const cent = 0.01
-	amounts, types := in.columnsNamed(plainMoney), where(in.columnsNamed(sideName), orderType.names)
-	if len(amounts) != 1 || len(types) == 0 || in.hasFillPrice() {
-		return false
-	}
-	return in.anyRecord(func(r *row) bool {
-		limit := in.approximate(r, in.px) * in.approximate(r, in.qty)
-		saved := (limit - cent - math.Abs(in.approximate(r, amounts[0]))) / limit
-		return in.sideOf(r) == buy && saved > 10*exactly && saved < withFees && limitPrice.hasWord(r.cell(types[0]))
-	})
 }
 
 // checkSales finds a negative sale among positive ones, or the reverse, which may take another sale back.
@@ -66,23 +45,31 @@ func (in *inference) checkSales() {
 	}
 }
 
-// checkPayments compares the signs of the quantities with those of an amount.
-func (in *inference) checkPayments() {
-	for _, amount := range in.columnsNamed(plainMoney) {
-		has := func(sign float64) bool {
-			return in.anyRecord(func(r *row) bool { return !in.isNegative(r, in.qty) && sign*in.approximate(r, amount) > 0 })
-		}
-		if has(1) && has(-1) {
+// checkHiddenSales finds sales that a mapping without a column of sides would miss. Either sign of an amount may be that
+// of a purchase, but not both.
+func (in *inference) checkHiddenSales() {
+	field := in.field(roles.Side)
+	isConstant := hasLeft(in.decisions.Sets, field) && !hasLeft(in.given.Sets, field)
+	isSigned := in.Settings.Values.SignedQty && !in.given.Values.SignedQty && !in.isStated(roles.Side)
+	positive := where(in.records, func(r *row) bool { return !in.isNegative(r, in.qty) })
+	for _, c := range in.table.columns {
+		paysBothWays := plainMoney.names(c) && in.hasBothSigns(positive, c)
+		showsSale := func(r *row) bool { return (c == in.qty && in.isNegative(r, c)) || in.sideWords[r.cell(c)] == sell }
+		if isSigned && paysBothWays {
 			in.ask(fmt.Sprintf("positive quantities have both signs in %q, so some may be sales: name a column of sides, or "+
-				"confirm that all are purchases", amount.name), "--signed-qty").
-				Offer("all are purchases", "--signed-qty")
+				"confirm that all are purchases", c.name), "--signed-qty").Offer("all are purchases", "--signed-qty")
+		} else if isConstant && (paysBothWays || in.anyRecord(showsSale)) {
+			in.suspect("%q shows sales, but the remembered mapping takes no side from the rows: name it with --map "+
+				"%s=COLUMN", c.name, field)
+			return
 		}
 	}
 }
 
-// hasPricesWithoutFills reports whether the price may have been known before the trade.
-func (in *inference) hasPricesWithoutFills() bool {
-	if !in.listsOrders() {
+// mayBeLimit reports whether the price may have been known before the trade.
+func (in *inference) mayBeLimit() bool {
+	hasOwnLimit := len(in.columnsNamed(limitPrice)) > 0
+	if in.hasFillPrice() || hasOwnLimit || !in.listsOrders() {
 		return false
 	}
 	if isFilled.names(in.qty) || len(in.columnsNamed(orderTerm)) > 0 {
@@ -98,9 +85,8 @@ func (in *inference) hasPricesWithoutFills() bool {
 }
 
 func (in *inference) checkQuantities() {
-	hasNegative := in.anyRecord(func(r *row) bool { return in.isNegative(r, in.qty) })
 	hasOwnNames := in.field(roles.Quantity) != roles.Quantity || in.field(roles.Side) != roles.Side
-	if hasNegative && hasOwnNames && in.hasField(in.field(roles.Side)) {
+	if hasOwnNames && in.hasNegatives(in.records, in.qty) && in.hasField(in.field(roles.Side)) {
 		in.Settings.Values.SignedQty = true // without it, only qty beside side loses its sign
 	}
 	// 51INCH is 5 of the coin 1INCH.
@@ -122,43 +108,34 @@ func (in *inference) checkQuantities() {
 			in.doubt(roles.Quantity, fmt.Sprintf("%q is not 0, so %q may be the ordered quantity", rest.name, in.qty.name))
 		}
 	}
-	line := func(r *row) string { return strconv.Itoa(r.line) }
-	mayBeCumulative := in.listsOrders() && !lastFill.names(in.qty) && len(in.columnsNamed(tradeName)) == 0
-	for _, order := range in.columnsNamed(orderName) {
-		if id := variesWithin(in.records, order, line); id != "" && mayBeCumulative {
-			in.doubt(roles.Quantity, fmt.Sprintf("the order %.40q has several rows, so %q may be its total and not the "+
-				"quantity of each fill", id, in.qty.name))
+	if id := in.cumulativeOrder(in.records); id != "" {
+		in.doubt(roles.Quantity, fmt.Sprintf("the order %.40q has several rows, so %q may be its total and not the "+
+			"quantity of each fill", id, in.qty.name))
+	}
+}
+
+// cumulativeOrder returns an order with several rows that may each have its total quantity, or "".
+func (in *inference) cumulativeOrder(rows []*row) (id string) {
+	if in.listsOrders() && !lastFill.names(in.qty) && len(in.columnsNamed(tradeName)) == 0 {
+		for _, order := range in.columnsNamed(orderName) {
+			id = cmp.Or(id, variesWithin(rows, order, func(r *row) string { return strconv.Itoa(r.line) }))
 		}
 	}
+	return id
 }
 
 // checkSymbols looks for different instruments with one name, such as a share and its options.
 func (in *inference) checkSymbols() {
-	terms := where(in.table.columns, func(c *column) bool {
-		mayBeClass := slices.Contains([]string{"product", "asset", "code", "market"}, in.sym.key)
-		mayBeFiner := mayBeClass && symbolRank(c) == 1 && c.key != "market" && !c.hasGapsIn(in.records)
-		return contractTerm.names(c) || mayBeFiner
-	})
-	for _, term := range terms {
-		if name := variesWithin(in.records, in.sym, func(r *row) string { return "=" + r.cell(term) }); name != "" {
-			in.doubt(roles.Symbol, fmt.Sprintf("%.40q in %q stands for several instruments, which differ in %q", name,
-				in.sym.name, term.name))
-		}
+	if in.sym == nil || len(in.records) == 0 {
+		return
 	}
-	for _, amount := range in.columnsNamed(plainMoney) {
-		multiplier := func(r *row) string {
-			ratio := math.Abs(in.approximate(r, amount) / in.approximate(r, in.px) / in.approximate(r, in.qty))
-			for _, usual := range []float64{1, 100} {
-				if math.Abs(ratio/usual-1) < withFees && amount != in.qty && amount != in.px {
-					return fmt.Sprint(usual)
-				}
-			}
-			return ""
-		}
-		if name := variesWithin(in.records, in.sym, multiplier); name != "" {
-			in.doubt(roles.Symbol, fmt.Sprintf("%.40q in %q may stand for a share and its options: in some rows, %q is "+
-				"100 times price times quantity", name, in.sym.name, amount.name))
-		}
+	mayBeClass := slices.Contains([]string{"product", "asset", "code", "market"}, in.sym.key)
+	terms := where(in.table.columns, func(c *column) bool {
+		mayBeFiner := mayBeClass && symbolRank(c) == 1 && c.key != "market" && !c.hasGapsIn(in.records)
+		return contractTerm.names(c) || mayBeFiner || (in.isUnexplained(c) && in.hidesSymbols(c))
+	})
+	if text := in.describeContracts(terms); text != "" {
+		in.doubt(roles.Symbol, text)
 	}
 	currencies := []func(*row) string{func(r *row) string { return unitOf(r.cell(in.px)) }}
 	for _, c := range in.columnsNamed(currency) {

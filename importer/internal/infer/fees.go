@@ -32,9 +32,25 @@ func (in *inference) mapFee() {
 		in.mapStatedFee(proven)
 	case !in.isOpen(feeField):
 	case proven != nil:
-		in.mapCharges(in.withFreeCharges(proven))
+		in.mapCharges(proven)
 	default:
 		in.mapNamedFee()
+	}
+	if proven == nil && in.given.Values.Thousands == "" {
+		in.checkSeparatorOfFees()
+	}
+}
+
+// checkSeparatorOfFees warns of a fee such as 2.125 unless other numbers show that its sign separates decimals. They
+// do not prove the opposite: a file may have its prices from one program and its fees from another.
+func (in *inference) checkSeparatorOfFees() {
+	for _, c := range in.fees {
+		text := in.notationOf([]*column{c}).Either
+		plain, needs, _ := in.plain(text)
+		if needs.Thousands != "" || (text != "" && in.numbers.Decimal == "") {
+			in.suspect("the fee %.40q in %q is read as %s, but its sign may separate decimals or thousands", text,
+				c.name, plain)
+		}
 	}
 }
 
@@ -46,7 +62,7 @@ func (in *inference) provenCharges() []charge {
 	}
 	rows := spaced(in.records, rowsMax)
 	isSmall := func(c *column) bool {
-		return 2*len(where(rows, func(r *row) bool { return math.Abs(in.approximate(r, c)) < in.worth(r)/2 })) > len(rows)
+		return most(rows, func(r *row) bool { return math.Abs(in.approximate(r, c)) < in.worth(r)/2 })
 	}
 	columns := where(in.numericColumns(rows), func(c *column) bool {
 		return c != in.px && c != in.qty && !strings.Contains(c.name, ":")
@@ -147,13 +163,6 @@ func (in *inference) freeFees() []*column {
 	})
 }
 
-func (in *inference) withFreeCharges(charges []charge) []charge {
-	for _, c := range in.freeFees() {
-		charges = append(charges, charge{c, charges[0].sign})
-	}
-	return charges
-}
-
 // sumOf returns the charges as --map spells them, such as Commission:neg:minus=Tax.
 func sumOf(charges []charge) string {
 	spec := charges[0].name
@@ -177,11 +186,11 @@ func (in *inference) mapCharges(charges []charge) {
 	}
 	in.mapColumn(feeField, columns[0], scale)
 	in.keepFees(columns)
-	in.note("the fees in %s close the gap to the net amount", listed(namesOf(columns)))
 }
 
 // keepFees takes an empty cell of a fee for 0, unless the stream has a null for it.
 func (in *inference) keepFees(columns []*column) {
+	in.fees = columns
 	for _, c := range columns {
 		c.kept = true
 		if in.needsEmpty(feeField, c) {
@@ -204,8 +213,7 @@ func (in *inference) mapNamedFee() {
 		tell("the fee in %q is not kept, because %s; --map fee=COLUMN keeps it as it is", fees[0].name,
 			in.flawOfFee(fees[0]))
 	case len(fees) == 1:
-		in.mapColumn(feeField, fees[0], in.scaleFor(feeField, fees[0]))
-		in.keepFees(fees)
+		in.mapCharges([]charge{{fees[0], 1}})
 	case len(free) > 0: // zeros do not show the sign, so this is not remembered
 		in.addMap(feeField, free[0], in.scaleFor(feeField, free[0]))
 		in.keepFees(free[:1])
@@ -218,12 +226,7 @@ func (in *inference) mapStatedFee(proven []charge) {
 	if first == nil {
 		return
 	}
-	columns := []*column{first}
-	for _, name := range termsOf(spec) {
-		if c := in.table.find(name); c != nil { // or else the import refuses it
-			columns = append(columns, c)
-		}
-	}
+	columns := append([]*column{first}, in.keepTerms(spec)...)
 	others := in.feeColumns(in.records)
 	flaw := in.flawOfFee(first)
 	isNegated := slices.Contains(strings.Split(spec, ":"), "neg")
@@ -241,7 +244,7 @@ func (in *inference) mapStatedFee(proven []charge) {
 	if flaw != "" && (proven != nil || !isNegated) {
 		in.warn("check the fee in %q: %s", first.name, flaw)
 	}
-	others = where(others, func(c *column) bool { return c != first && !hasColumn(in.stated, c) })
+	others = where(others, func(c *column) bool { return !slices.Contains(columns, c) && !in.isMapped(c) })
 	if len(others) > 0 && in.recalled {
 		in.warn("the fee lacks %s", listed(namesOf(others)))
 	}
@@ -277,7 +280,7 @@ func (in *inference) flawOfFee(c *column) string {
 		return "it is a rate"
 	case hasRate, slices.ContainsFunc(charged, isForeign):
 		return "it may be in another currency than the price"
-	case 2*len(where(charged, func(r *row) bool { return in.isNegative(r, c) })) > len(charged):
+	case most(charged, func(r *row) bool { return in.isNegative(r, c) }):
 		return "it is negative, which Ledger takes for a rebate"
 	}
 	return ""

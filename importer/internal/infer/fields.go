@@ -82,19 +82,23 @@ func columnOf(spec string) string {
 	return name
 }
 
-// termsOf returns the further columns of a sum such as Fee:plus=Tax:minus=Rebate.
-func termsOf(spec string) (names []string) {
+// keepTerms returns the further columns of a sum such as Fee:plus=Tax:minus=Rebate.
+func (in *inference) keepTerms(spec string) (terms []*column) {
 	for part := range strings.SplitSeq(spec, ":") {
-		if operator, name, _ := strings.Cut(part, "="); name != "" && (operator == "plus" || operator == "minus") {
-			names = append(names, name)
+		operator, name, _ := strings.Cut(part, "=")
+		isTerm := operator == "plus" || operator == "minus"
+		if c := in.table.find(name); isTerm && c != nil { // the import refuses an unknown column
+			c.kept = true
+			terms = append(terms, c)
 		}
 	}
-	return names
+	return terms
 }
 
-func hasColumn(specs map[string]string, c *column) bool {
-	names := func(spec string) bool { return columnOf(spec) == c.name || slices.Contains(termsOf(spec), c.name) }
-	return slices.ContainsFunc(slices.Collect(maps.Values(specs)), names)
+// isMapped reports whether a flag, of this import or an earlier one, fills a field from a column.
+func (in *inference) isMapped(c *column) bool {
+	names := func(spec string) bool { return columnOf(spec) == c.name }
+	return slices.ContainsFunc(slices.Collect(maps.Values(in.stated)), names)
 }
 
 // leftOf returns the NAME of NAME=VALUE.
@@ -112,6 +116,7 @@ func (in *inference) mapColumn(field string, c *column, conversion string) {
 	decision := c.name
 	if _, stated, ok := strings.Cut(in.stated[field], ":"); ok {
 		conversion, decision = stated, in.stated[field]
+		in.keepTerms(stated)
 	}
 	in.addMap(field, c, conversion)
 	in.decide(field, decision)
@@ -127,7 +132,6 @@ func (in *inference) addMap(field string, c *column, conversion string) {
 	}
 	c.kept = true
 	in.Settings.Maps = append(in.Settings.Maps, strings.TrimSuffix(field+"="+c.name+":"+conversion, ":"))
-	in.note("%s is the column %q", field, c.name)
 }
 
 func (in *inference) decide(field, spec string) {

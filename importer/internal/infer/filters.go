@@ -86,7 +86,7 @@ func (in *inference) selectSection() {
 	}
 	first := in.table.columns[0]
 	belongs := func(r *row) bool { return r.cell(first) == first.name }
-	if first.name != "" && belongs(in.rows[0]) && !in.isSelectedBy(first) {
+	if first.title != "" && belongs(in.rows[0]) && !in.isSelectedBy(first) {
 		in.Settings.Only = append(in.Settings.Only, first.name+"="+first.name)
 		in.rows = where(in.rows, belongs)
 	}

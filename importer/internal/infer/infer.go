@@ -34,9 +34,14 @@ type Destination struct {
 // A Plan is the result of inference.
 type Plan struct {
 	Settings source.Settings
-	Notes    []string // every guess, and last the command that states them
-	Unused   []string // the columns that are not kept; nil unless a table's mapping was inferred
-	Remember []string // new strings for MemoryField
+	Notes    []string // the warnings, and the guesses that Command does not explain
+	Command  string   // it states every guess as a flag
+	// Table is nil unless a table's mapping was inferred. Unused then names the columns that are not kept.
+	Table     *importing.Table
+	Unused    string
+	IsNew     bool     // the user has not seen this mapping
+	HasDoubts bool     // see suspect
+	Remember  []string // new strings for MemoryField
 	// AsBefore says that the stream has read files with this header before, and that no flag changes how.
 	AsBefore     bool
 	HasPositions bool // the records are trades with sides
@@ -61,10 +66,12 @@ type inference struct {
 	sideWords          map[string]verdict
 	cash               *column // its sign gives the side; may be nil
 	amount             *column // it confirms price times quantity; may be nil
-	time               *column // nil until it is chosen
-	times              reading // of the records
-	hasNoise           bool    // a number needs rounding only because of floating point
-	inexact            *column // it has more decimals than its stated field; may be nil
+	fees               []*column
+	lackingRoles       []string // without which the table is not read as trades
+	time               *column  // nil until it is chosen
+	times              reading  // of the records
+	hasNoise           bool     // a number needs rounding only because of floating point
+	inexact            *column  // it has more decimals than its stated field; may be nil
 
 	questions []*importing.Question
 }
@@ -84,7 +91,6 @@ func Infer(ctx context.Context, given source.Settings, paths []string, dest Dest
 	if err != nil {
 		return Plan{}, err
 	}
-	in.note("the format is %s", preset)
 	if t != nil {
 		if err := in.inferTable(ctx, t); err != nil {
 			return Plan{}, err
@@ -94,7 +100,7 @@ func Infer(ctx context.Context, given source.Settings, paths []string, dest Dest
 		return Plan{}, in.refusal(paths)
 	}
 	in.Settings.Preset = preset
-	in.note("%s%s", importing.CommandNote, command(&in.Settings, paths))
+	in.Command = in.Settings.Command(paths)
 	return in.Plan, nil
 }
 
@@ -130,20 +136,22 @@ func (in *inference) inferTable(ctx context.Context, t *table) error {
 	in.mapStatedFields()
 	in.Settings.Values.Numbers = in.numbers
 	in.roundNoise()
-	in.Unused = append([]string{}, t.lists...)
-	for _, c := range t.columns {
-		if !c.kept && c.name != "" {
-			in.Unused = append(in.Unused, c.name)
-		}
-	}
 	in.remember()
+	in.Table, in.Unused = new(in.choices()), in.describeUnused()
+	in.IsNew = in.dest.History == nil || len(in.Remember) > 0 || (!in.recalled && !in.matchesStream())
 	return nil
 }
 
 // mapTrades stops early if ctx ends.
 func (in *inference) mapTrades(ctx context.Context) {
-	steps := []func(){in.chooseDecimalOfTrades, in.choosePriceAndQuantity, in.selectTrades, in.mapTime, in.mapSymbol,
-		in.mapSide, in.mapPriceAndQuantity, in.mapFee, in.mapLabels, in.protectOtherFields, in.judgeUnusedColumns}
+	in.chooseDecimalOfTrades()
+	in.choosePriceAndQuantity()
+	if in.listsStates() {
+		in.mapStates(ctx)
+		return
+	}
+	steps := []func(){in.selectTrades, in.mapTime, in.mapSymbol, in.mapSide, in.mapPriceAndQuantity, in.mapFee,
+		in.mapLabels, in.protectOtherFields, in.checkSymbols, in.judgeUnusedColumns}
 	for _, step := range steps {
 		if ctx.Err() != nil {
 			return
@@ -158,23 +166,23 @@ func (in *inference) holdsTrades() bool {
 	if in.table.isListing() || in.matchesStream() {
 		return false
 	}
-	hasPrice := in.isStated(roles.Price) || len(in.columnsNamed(anyPrice)) > 0
-	hasQuantity := in.isStated(roles.Quantity) || len(in.columnsNamed(anyQuantity)) > 0
-	isMarketData := len(in.columnsNamed(quoteOrBar)) >= 2
-	if in.side != nil {
-		return true
-	}
-	if isMarketData {
+	has := func(p *pattern) bool { return len(in.columnsNamed(p)) > 0 }
+	names := map[string]*pattern{roles.Quantity: anyQuantity, roles.Price: anyPrice}
+	lacking := where([]string{roles.Quantity, roles.Price}, func(role string) bool {
+		return !in.isStated(role) && !has(names[role])
+	})
+	if in.side == nil && len(in.columnsNamed(quoteOrBar)) >= 2 { // market data
 		return false
 	}
-	has := func(p *pattern) bool { return len(in.columnsNamed(p)) > 0 }
-	if has(plainQuantity) && has(plainMoney) && has(kindName) { // a statement without prices
+	lacksOnlyPrices := has(plainQuantity) && has(plainMoney) && has(kindName)
+	exchangesAssets := len(in.columnsNamed(exchangeOfAssets)) >= 2
+	if in.side != nil || lacking == nil || lacksOnlyPrices || exchangesAssets || in.addsUpLikeTrades() {
 		return true
 	}
-	if hasPrice && hasQuantity {
-		return true
+	if !in.recalled && in.hasField(in.field(roles.Price)) {
+		in.lackingRoles = lacking
 	}
-	return len(in.columnsNamed(exchangeOfAssets)) >= 2 || in.addsUpLikeTrades()
+	return false
 }
 
 func (in *inference) note(format string, args ...any) {
@@ -210,6 +218,9 @@ func where[T any](items []T, test func(T) bool) (passed []T) {
 	}
 	return passed
 }
+
+// most reports whether more than half of the items pass a test.
+func most[T any](items []T, test func(T) bool) bool { return 2*len(where(items, test)) > len(items) }
 
 // highest returns the items with the highest rank above 0.
 func highest[T any](items []T, rank func(T) int) (best []T) {

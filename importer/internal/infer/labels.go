@@ -21,6 +21,9 @@ const (
 func (in *inference) mapSymbol() {
 	isOfFile := in.given.Symbol != "" || strings.Contains(in.Settings.FileName, "{symbol}")
 	if isOfFile {
+		if field := in.field(roles.Symbol); in.stated[field] == "" { // --map sym= has removed an earlier column
+			delete(in.stated, field)
+		}
 		return
 	}
 	in.sym = in.statedColumn(roles.Symbol)
@@ -31,10 +34,17 @@ func (in *inference) mapSymbol() {
 		return
 	}
 	in.mapColumn(in.field(roles.Symbol), in.sym, in.labelConversion(in.field(roles.Symbol), "text"))
+	if terms := in.keepTerms(in.stated[in.field(roles.Symbol)]); terms != nil {
+		joined := *in.sym
+		joined.terms = terms
+		in.sym = &joined
+	}
+	if in.recalled && !in.isStated(roles.Symbol) {
+		in.suspect("earlier files with these columns had no column of symbols, and this one takes %q", in.sym.name)
+	}
 	if in.sym.hasGapsIn(in.records) {
 		in.doubt(roles.Symbol, fmt.Sprintf("some trades have no symbol in %q", in.sym.name))
 	}
-	in.checkSymbols()
 }
 
 func (in *inference) chooseSymbol() {
@@ -55,7 +65,6 @@ func (in *inference) chooseSymbol() {
 		})
 	}
 	if c := in.symbolByPrices(best); c != nil {
-		in.note("the prices stay near one level for each value of %q", c.name)
 		best = []*column{c}
 	}
 	if len(best) == 0 {
@@ -63,7 +72,7 @@ func (in *inference) chooseSymbol() {
 		hasCandidates := in.dest.History == nil && len(in.unexplained()) > 0
 		if isNeeded || hasCandidates {
 			in.askColumn(roles.Symbol, "no column is known to have the symbol: name it, or give --symbol if all rows have "+
-				"the same one", in.unexplained()...)
+				"the same one")
 		}
 		return
 	}
@@ -75,7 +84,7 @@ func (in *inference) chooseSymbol() {
 			return
 		}
 	}
-	in.askColumn(roles.Symbol, "the symbol may be in any of "+listed(namesOf(best)), best...)
+	in.askColumn(roles.Symbol, "the symbol may be in any of "+listed(namesOf(best)))
 }
 
 // mapLabels keeps the account, the currency and the IDs, where one column has each.

@@ -63,7 +63,7 @@ func digest(text string) string { return fmt.Sprintf("%.8x", sha256.Sum256([]byt
 func (t *table) headerID() string {
 	var names []string
 	for _, c := range t.columns {
-		if c.name != "" {
+		if c.title != "" {
 			names = append(names, textio.FoldName(c.name))
 		}
 	}
@@ -224,7 +224,7 @@ func (in *inference) remember() {
 		return
 	case in.dest.History != nil:
 		in.note("the stream cannot remember this mapping for the next file until it has a field for that: %s",
-			shellWords([]string{"ledgerctl", "alter", in.given.Location, "--add", MemoryField + ":u32"}))
+			source.ShellWords("ledgerctl", "alter", in.given.Location, "--add", MemoryField+":u32"))
 		return
 	case fields >= schema.MaxFields:
 		in.note("the stream cannot remember this mapping for the next file, because it has no field to spare")
@@ -235,7 +235,6 @@ func (in *inference) remember() {
 	}
 	text := encode(in.decisions)
 	if in.recalled && text == in.lastMapping() {
-		in.note("the stream has remembered this mapping")
 		return
 	}
 	if in.recalled {

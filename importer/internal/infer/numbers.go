@@ -12,43 +12,15 @@ import (
 	"example.com/ledger/internal/text/values"
 )
 
-// spelledWith returns the digits of a number that has this decimal separator, and the options that it needs.
-func spelledWith(decimal, text string) (plain string, needs values.Numbers, ok bool) {
-	for _, currency := range []bool{false, true} {
-		for _, thousands := range []string{"", ",", ".", " ", "'", "\u2019"} {
-			if thousands == decimal {
-				continue
-			}
-			needs = values.Numbers{Decimal: decimal, Thousands: thousands, Currency: currency}
-			if plain, ok := needs.Plain(text); ok {
-				return plain, needs, true
-			}
-		}
-	}
-	return "", values.Numbers{}, false
-}
-
-// separatorProofs has an example of each kind of number.
-type separatorProofs struct{ point, comma, either string }
-
-func (in *inference) proofsIn(columns []*column) (p separatorProofs) {
+// notationOf observes the numbers of some columns.
+func (in *inference) notationOf(columns []*column) (n values.Notation) {
 	rows := where(in.rows, func(r *row) bool { return !r.misfit })
 	for _, c := range where(columns, func(c *column) bool { return !anyTime.names(c) }) {
 		for _, text := range c.valuesIn(rows) {
-			withPoint, _, isPoint := spelledWith(".", text)
-			withComma, _, isComma := spelledWith(",", text)
-			switch {
-			case withPoint == withComma:
-			case !isComma:
-				p.point = text
-			case !isPoint:
-				p.comma = text
-			case !strings.Contains(p.either, ","):
-				p.either = text
-			}
+			n.Observe(text)
 		}
 	}
-	return p
+	return n
 }
 
 // chooseDecimal decides between a point and a comma. The witnesses count if the main columns do not show it.
@@ -64,21 +36,18 @@ func (in *inference) chooseDecimal(main, witnesses []*column) {
 			main = append(main, c)
 		}
 	}
-	p := in.proofsIn(main)
-	if p.point == "" && p.comma == "" {
-		p = in.proofsIn(slices.Concat(main, witnesses))
+	n := in.notationOf(main)
+	if n.Point == "" && n.Comma == "" {
+		n = in.notationOf(slices.Concat(main, witnesses))
 	}
+	in.numbers.Decimal = n.Decimal()
 	switch {
-	case p.point != "" && p.comma != "":
-		in.askDecimal(fmt.Sprintf("%.40q has a decimal point, and %.40q a decimal comma", p.point, p.comma))
-	case p.comma != "":
-		in.numbers.Decimal = ","
-		in.note("the decimal separator is a comma, as in %.40q", p.comma)
-	case p.point != "":
-		in.numbers.Decimal = "."
-	case strings.Contains(p.either, ","), p.either != "" && in.table.semicolons:
+	case n.Decimal() != "":
+	case n.Point != "":
+		in.askDecimal(fmt.Sprintf("%.40q has a decimal point, and %.40q a decimal comma", n.Point, n.Comma))
+	case strings.Contains(n.Either, ","), n.Either != "" && in.table.semicolons:
 		in.askDecimal(fmt.Sprintf("the sign in %.40q may separate decimals or thousands: name the decimal separator",
-			p.either))
+			n.Either))
 	}
 	in.decisions.Values.Decimal = in.numbers.Decimal
 }
@@ -93,7 +62,8 @@ func (in *inference) chooseDecimalOfTrades() {
 }
 
 func (in *inference) plain(text string) (string, values.Numbers, bool) {
-	return spelledWith(cmp.Or(in.numbers.Decimal, "."), text)
+	plain, needs := values.Numbers{Decimal: cmp.Or(in.numbers.Decimal, ".")}.Complete(text)
+	return plain, needs, plain != ""
 }
 
 func (in *inference) isNumber(text string) bool {
@@ -109,6 +79,14 @@ func (in *inference) approximate(r *row, c *column) float64 {
 }
 
 func (in *inference) isNegative(r *row, c *column) bool { return in.approximate(r, c) < 0 }
+
+func (in *inference) hasNegatives(rows []*row, c *column) bool {
+	return slices.ContainsFunc(rows, func(r *row) bool { return in.isNegative(r, c) })
+}
+
+func (in *inference) hasBothSigns(rows []*row, c *column) bool {
+	return in.hasNegatives(rows, c) && slices.ContainsFunc(rows, func(r *row) bool { return in.approximate(r, c) > 0 })
+}
 
 // unitOf returns the currency sign or code beside a number.
 func unitOf(text string) string {

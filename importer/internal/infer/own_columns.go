@@ -41,9 +41,12 @@ func fieldName(c *column) string {
 
 // mapOwnColumns gives each column of a table that holds no trades a field of its name.
 func (in *inference) mapOwnColumns(ctx context.Context) {
-	in.note("the table is not read as a list of trades, so it keeps its own columns and all its rows")
 	in.records = where(in.rows, func(r *row) bool { return !r.misfit })
 	in.chooseDecimal(in.table.columns, nil)
+	in.note("the table is not read as a list of trades, so it keeps its own columns and all its rows")
+	if in.lackingRoles != nil && in.products(in.records, fee) != nil {
+		in.suspect("two columns multiply to a third: if the rows are trades, give --map qty=COLUMN --map px=COLUMN")
+	}
 	in.mapTime()
 	footnotes := where(in.rows, func(r *row) bool { return r.misfit && in.fateOfMisfit(r) == leftOut })
 	in.leaveOut(footnotes, in.records, func(*row) []*column { return []*column{in.time} })
@@ -69,6 +72,38 @@ func (in *inference) mapOwnColumns(ctx context.Context) {
 	}
 }
 
+// listsStates reports whether each row is a state of an order, such as new and later filled. A stream that has taken
+// such a file remembers its status, but no price. A table whose fills are plain to see is one of trades.
+func (in *inference) listsStates() bool {
+	withRole := func(role string) []*column {
+		return where(in.table.columns, func(c *column) bool { return roles.Of(c.title) == role })
+	}
+	orders, statuses := withRole(roles.Order), withRole(roles.Status)
+	if len(orders) == 0 || len(statuses) == 0 || in.isStated(roles.Price) || !in.hasField(in.field(roles.Status)) {
+		return false
+	}
+	if wasKept := in.recalled && in.isStated(roles.Status); wasKept || in.isStated(roles.Quantity) {
+		return wasKept
+	}
+	j := in.newJudge()
+	fills := where(in.rows, func(r *row) bool {
+		f, _ := j.fateOf(r)
+		return f == stored || f == doubtful
+	})
+	hidesFills := in.px == nil || in.qty == nil || in.mayBeLimit() || in.cumulativeOrder(fills) != ""
+	changes := variesWithin(in.rows, orders[0], statuses[0].in) != ""
+	isKnown := func(text string) bool { return roles.PlainWord(roles.Status, text) != "" }
+	return hidesFills && (in.isStated(roles.Status) || (changes && most(statuses[0].valuesIn(in.rows), isKnown)))
+}
+
+// mapStates remembers no price, by which listsStates knows the next file. That is mapped by its name.
+func (in *inference) mapStates(ctx context.Context) {
+	in.px, in.qty, in.pxIsAmount, in.questions, in.Notes = nil, nil, false, nil, nil
+	in.mapOwnColumns(ctx)
+	isKept := func(pair string) bool { return roles.Of(leftOf(pair)) != roles.Price }
+	in.decisions.Maps = where(in.decisions.Maps, isKept)
+}
+
 // ownField returns the field for a column, or "" if it is not kept.
 func (in *inference) ownField(c *column) string {
 	field, texts := fieldName(c), c.valuesIn(in.records)
@@ -77,7 +112,7 @@ func (in *inference) ownField(c *column) string {
 		field += "_ts"
 	}
 	isNumbering := in.table.isListing() && codetext.IsListing(c.name)
-	isIndex := c.name == "" || strings.HasPrefix(c.name, "__index_level_")
+	isIndex := c.title == "" || strings.HasPrefix(c.name, "__index_level_")
 	_, isStated := in.stated[field]
 	switch {
 	case c.kept, isNumbering, isIndex, isStated, hasLeft(in.Settings.Sets, field), !in.hasField(field):
@@ -103,6 +138,7 @@ func (in *inference) conversionOf(field string, c *column) string {
 	// The name Mid ends like that of an ID.
 	isOnlyID := isID && !isAmount
 	isLabel := isOnlyID || roles.Of(field) == roles.Symbol || accountName.names(c)
+	isNewID := isID && !exists && idKind(texts) != ""
 	isName := hasUnits && !isAmount // such as ESZ6
 	isNumeric := len(figures) > 0 && !slices.ContainsFunc(figures, isText) && !isName
 	switch {
@@ -122,14 +158,11 @@ func (in *inference) conversionOf(field string, c *column) string {
 	case in.holdsNumbers(field):
 	case field == roles.Side, field == "kind" && isNumeric, field == "kind" && exists:
 		return "u8"
-	case !isNumeric && !isLabel && in.hasMistypedDecimal(figures):
+	case !isNumeric && !isLabel && in.hasMistypedDecimal(figures), !isNumeric && isAmount && !isNewID:
 		in.askAboutTypo(field, c, figures)
 		return "text"
-	case !isNumeric && isID && !exists && idKind(texts) != "":
+	case !isNumeric && isNewID:
 		return idKind(texts)
-	case !isNumeric && isAmount:
-		in.askAboutTypo(field, c, figures)
-		return "text"
 	case !isNumeric, roles.Of(field) == roles.Symbol && !exists:
 		return "text"
 	}

@@ -28,22 +28,29 @@ func (in *inference) numericColumns(rows []*row) []*column {
 	columns := where(in.table.columns, func(c *column) bool {
 		figures := where(c.valuesIn(rows), func(text string) bool { return !isNothing(text) })
 		isText := func(text string) bool { return !in.isNumber(text) }
-		return c.name != "" && len(figures) > 0 && !slices.ContainsFunc(figures, isText)
+		return c.title != "" && len(figures) > 0 && !slices.ContainsFunc(figures, isText)
 	})
 	return columns[:min(len(columns), columnsMax)]
 }
 
-// products returns each product that holds in nearly all rows, in both orders of its factors.
-func (in *inference) products(rows []*row) (found []product) {
-	const rowsMax = 60
-	rows = spaced(rows, rowsMax)
-	columns := where(in.numericColumns(rows), func(c *column) bool { return !idName.names(c) && !fee.names(c) })
+// numbersIn returns a number for each row, without its sign.
+func (in *inference) numbersIn(rows []*row, columns []*column) map[*column][]float64 {
 	numbers := map[*column][]float64{}
 	for _, c := range columns {
 		for _, r := range rows {
 			numbers[c] = append(numbers[c], math.Abs(in.approximate(r, c)))
 		}
 	}
+	return numbers
+}
+
+// products returns each product that holds in nearly all rows, in both orders of its factors. It ignores IDs, and the
+// columns with some names.
+func (in *inference) products(rows []*row, ignored *pattern) (found []product) {
+	const rowsMax = 60
+	rows = spaced(rows, rowsMax)
+	columns := where(in.numericColumns(rows), func(c *column) bool { return !idName.names(c) && !ignored.names(c) })
+	numbers := in.numbersIn(rows, columns)
 	for i, a := range columns {
 		for _, b := range columns[:i] {
 			for _, amount := range columns {
@@ -73,6 +80,12 @@ func multiply(a, b, amounts []float64) bool {
 	return proofs >= least && proofs > 4*failures && 3*proofs > len(amounts)
 }
 
+// isUnknown reports whether a name says nothing about the numbers of its column.
+func (c *column) isUnknown() bool {
+	isKnown := anyPrice.names(c) || anyQuantity.names(c) || money.names(c) || exchangeRate.names(c)
+	return !isKnown && !otherQuantity.names(c) && !otherPrice.names(c) && roles.Of(c.title) == ""
+}
+
 // chooseByProduct chooses the price and the quantity if one of them, or the amount, has an unknown name. Known names
 // break ties. It reports false if the names must decide alone.
 func (in *inference) chooseByProduct(prices []*column) bool {
@@ -81,13 +94,9 @@ func (in *inference) chooseByProduct(prices []*column) bool {
 	}
 	rows := in.likelyTrades()
 	named := where(in.numericColumns(rows), func(c *column) bool { return in.quantityRank(c) >= usual })
-	isUnknown := func(c *column) bool {
-		isKnown := anyPrice.names(c) || anyQuantity.names(c) || money.names(c) || exchangeRate.names(c)
-		return !isKnown && !otherQuantity.names(c) && !otherPrice.names(c) && roles.Of(c.title) == ""
-	}
 	fits := func(p product) bool {
-		fitsPrice := slices.Contains(prices, p.px) || (len(prices) == 0 && isUnknown(p.px))
-		fitsQuantity := in.quantityRank(p.qty) > 0 || isUnknown(p.qty)
+		fitsPrice := slices.Contains(prices, p.px) || (len(prices) == 0 && p.px.isUnknown())
+		fitsQuantity := in.quantityRank(p.qty) > 0 || p.qty.isUnknown()
 		if in.isStated(roles.Quantity) {
 			fitsQuantity = p.qty == in.qty
 		} else if len(named) > 0 {
@@ -95,14 +104,9 @@ func (in *inference) chooseByProduct(prices []*column) bool {
 		}
 		return fitsPrice && fitsQuantity && !anyPrice.names(p.amount)
 	}
-	all := in.products(rows)
-	found := where(all, fits)
-	if len(found) == 0 {
-		in.doubtQuantity(all, prices, named, isUnknown)
-		return false
-	}
-	isNamed := func(p product) bool { return !isUnknown(p.px) && !isUnknown(p.qty) && !isUnknown(p.amount) }
-	if slices.ContainsFunc(found, isNamed) {
+	found := where(in.products(rows, fee), fits)
+	isNamed := func(p product) bool { return !p.px.isUnknown() && !p.qty.isUnknown() && !p.amount.isUnknown() }
+	if len(found) == 0 || slices.ContainsFunc(found, isNamed) {
 		return false
 	}
 	if steady := where(found, func(p product) bool { return in.looksLikePrice(p, rows) }); len(steady) > 0 {
@@ -112,19 +116,8 @@ func (in *inference) chooseByProduct(prices []*column) bool {
 	if slices.ContainsFunc(found, func(p product) bool { return p.px != first.px || p.qty != first.qty }) {
 		return false
 	}
-	in.px, in.qty = first.px, first.qty
-	in.agreesWith(first.amount)
+	in.px, in.qty, in.amount = first.px, first.qty, first.amount
 	return true
-}
-
-// doubtQuantity asks if the column with the name of a quantity is the price times a column with an unknown name.
-func (in *inference) doubtQuantity(all []product, prices, named []*column, isUnknown func(*column) bool) {
-	for _, p := range all {
-		if slices.Contains(prices, p.px) && slices.Contains(named, p.amount) && isUnknown(p.qty) {
-			in.doubt(roles.Quantity, fmt.Sprintf("%q is %q times %q, so it may be money and not the quantity",
-				p.amount.name, p.px.name, p.qty.name))
-		}
-	}
 }
 
 // looksLikePrice tells the factors apart: the quantity is whole, and the price has decimals and stays near one level
@@ -180,15 +173,12 @@ func (in *inference) addsUpLikeTrades() bool {
 		return len(texts) == 2 && isWord(texts[0]) && isWord(texts[1])
 	})
 	defer func() { in.numbers.Decimal = "" }() // chooseDecimal decides
-	if in.proofsIn(in.table.columns).comma != "" {
+	if in.notationOf(in.table.columns).Comma != "" {
 		in.numbers.Decimal = ","
 	}
-	return slices.ContainsFunc(in.products(rows), func(p product) bool {
+	return slices.ContainsFunc(in.products(rows, fee), func(p product) bool {
 		isForeign := notInName.MatchString(p.amount.key[:min(1, len(p.amount.key))])
-		hasSigns := func(c *column) bool {
-			return slices.ContainsFunc(rows, func(r *row) bool { return in.isNegative(r, c) })
-		}
-		isCash := hasSigns(p.amount) && !hasSigns(p.px) && !hasSigns(p.qty)
+		isCash := in.hasNegatives(rows, p.amount) && !in.hasNegatives(rows, p.px) && !in.hasNegatives(rows, p.qty)
 		return isCash || slices.ContainsFunc(pairs, func(c *column) bool {
 			return isForeign || in.followsSign(rows, c, p.qty) || in.followsSign(rows, c, p.amount)
 		})
@@ -197,8 +187,7 @@ func (in *inference) addsUpLikeTrades() bool {
 
 func (in *inference) followsSign(rows []*row, words, numbers *column) bool {
 	sign := func(r *row) string { return fmt.Sprint(in.isNegative(r, numbers)) }
-	hasBoth := slices.ContainsFunc(rows, func(r *row) bool { return sign(r) != sign(rows[0]) })
-	return hasBoth && variesWithin(rows, words, sign) == ""
+	return in.hasBothSigns(rows, numbers) && variesWithin(rows, words, sign) == ""
 }
 
 // worth returns price times quantity, without a sign.
@@ -224,15 +213,26 @@ func (in *inference) provenCash() *column {
 		if !isAmount || sales == 0 || sales == len(in.records) || c == in.px {
 			continue
 		}
-		moves := func(balance *column) bool {
-			return in.runningOrder(balance, nil, func(r *row) float64 { return in.approximate(r, c) }) != 0
-		}
+		moves := func(balance *column) bool { return in.movesBy(balance, c) }
 		charged := len(where(in.records, func(r *row) bool { return excess(r) > cent }))
 		if 2*charged > len(in.records) || slices.ContainsFunc(where(columns, cashBalance.names), moves) {
 			return c
 		}
 	}
 	return nil
+}
+
+// movesBy reports whether a balance is the running sum of an amount, either from the top or from the bottom.
+func (in *inference) movesBy(balance, amount *column) bool {
+	const rowsMax = 300 // of the first rows, between which the sample has no gaps
+	isNear := func(moved, expected float64) bool { return math.Abs(moved-expected) < withFees*math.Abs(expected) }
+	forward, backward := true, true
+	for i, r := range in.records[1:min(len(in.records), rowsMax)] {
+		moved := in.approximate(r, balance) - in.approximate(in.records[i], balance)
+		forward = forward && isNear(moved, in.approximate(r, amount))
+		backward = backward && isNear(-moved, in.approximate(in.records[i], amount))
+	}
+	return forward != backward
 }
 
 // priceHasSignOfCash reports whether the price is negative in every purchase and in no sale, as the amount is. A price

@@ -5,12 +5,15 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"unicode/utf8"
 
+	"example.com/ledger/importer/internal/source"
 	"example.com/ledger/internal/roles"
 	"example.com/ledger/internal/text/importing"
 )
 
-var placeholderInFlag = regexp.MustCompile(`(?:^|[=:])(COLUMN|VALUES?|ZONE|FORMAT|SIGN|SYMBOL|TYPE|YYYY-MM-DD)(?::|$)`)
+var placeholderInFlag = regexp.MustCompile(
+	`(?:^|[=:])(COLUMN(?:=VALUE)?|VALUES?|ZONE|FORMAT|SIGN|SYMBOL|TYPE|YYYY-MM-DD)(?::|$)`)
 
 // ask adds a question, and returns it for its answers. template is a flag that settles it, with a placeholder in
 // capitals. A question that is there already is not added again.
@@ -21,73 +24,93 @@ func (in *inference) ask(text string, template ...string) *importing.Question {
 			q.Placeholder = m[1]
 		}
 	}
-	if strings.HasPrefix(strings.Join(template, " "), "--skip COLUMN=") {
-		q.Placeholder = template[1]
-	}
 	if !slices.ContainsFunc(in.questions, func(other *importing.Question) bool { return other.Text == text }) {
 		in.questions = append(in.questions, q)
 	}
 	return q
 }
 
-// offerValue adds the answer that has a value in place of the question's placeholder.
-func offerValue(q *importing.Question, label, value string) {
-	at := strings.LastIndex(q.Template[1], q.Placeholder)
-	q.Offer(label, q.Template[0], q.Template[1][:at]+value+q.Template[1][at+len(q.Placeholder):])
-}
-
-// offerColumns adds an answer for each column, with some of its values.
-func (in *inference) offerColumns(q *importing.Question, columns []*column) {
-	const columnsMax, samples = 30, 3
-	rows := in.likelyTrades()
-	for _, c := range columns[:min(len(columns), columnsMax)] {
-		if texts := c.valuesIn(rows); len(texts) > 0 && c.name != "" {
-			offerValue(q, c.name+": "+listed(texts[:min(len(texts), samples)]), c.name)
-		}
-	}
-}
-
-// doubt asks about the column of a role. If a flag or an earlier import has chosen the column, it only warns, and
-// nobody sees the answers.
-func (in *inference) doubt(role, text string) *importing.Question {
+// doubt asks about the column of a role. If a flag or an earlier import has chosen the column, it only warns.
+func (in *inference) doubt(role, text string) {
 	if in.isStated(role) {
 		in.warn("%s", text)
-		return &importing.Question{}
+		return
 	}
-	return in.askColumn(role, text)
+	in.askColumn(role, text)
 }
 
-// askColumn offers the candidates, or else all columns that the role may have.
-func (in *inference) askColumn(role, text string, candidates ...*column) *importing.Question {
-	q := in.ask(text, "--map", in.field(role)+"=COLUMN")
-	switch {
-	case len(candidates) > 0:
-	case role == roles.Price, role == roles.Quantity:
-		candidates = in.numericColumns(in.likelyTrades())
-	default:
-		candidates = in.table.columns
-	}
-	in.offerColumns(q, candidates)
-	return q
+func (in *inference) askColumn(role, text string) {
+	in.ask(text, "--map", in.field(role)+"=COLUMN").Choose(role)
 }
 
 func (in *inference) askDecimal(text string) {
 	q := in.ask(text, "--decimal", "SIGN")
-	offerValue(q, "a point separates decimals", ".")
-	offerValue(q, "a comma separates decimals", ",")
+	q.OfferValue("a point separates decimals", ".")
+	q.OfferValue("a comma separates decimals", ",")
 }
 
-// refusal names all questions, and the user's command with a flag for each.
+// refusal names all questions, and the user's command with a flag for each. Two questions come before all others,
+// which may be in vain: that of the encoding, and whether the rows are trades.
 func (in *inference) refusal(paths []string) error {
-	var texts []string
-	line := command(&in.given, paths)
-	for i, q := range in.questions {
-		texts = append(texts, fmt.Sprintf("(%d) %s", i+1, q.Text))
-		if answer := " " + shellWords(q.Template); q.Template != nil && !strings.Contains(line, answer) {
+	given := in.given.Command(paths)
+	line, others := given, in.questions
+	for _, q := range others {
+		if answer := " " + source.ShellWords(q.Template...); q.Template != nil && !strings.Contains(line, answer) {
 			line += answer
 		}
 	}
-	err := undecided("%s: %s. Nothing was stored. Complete this command: %s", in.table.files[0].Name,
-		strings.Join(texts, "; "), line)
-	return &importing.QuestionsError{Questions: in.questions, Err: err}
+	in.questions = nil
+	isInvalid := func(r *row) bool { return !utf8.ValidString(strings.Join(r.cells, ",")) }
+	if in.table.hasOtherEncoding || slices.ContainsFunc(in.rows, isInvalid) {
+		in.ask("the text is not valid UTF-8, so its encoding is taken for Windows-1252: convert any other first, as " +
+			"with iconv -f GBK -t UTF-8").Offer("it is Windows-1252")
+	}
+	advice := "Complete this command: "
+	if lacking := in.lackingRoles; len(lacking) > 0 && len(in.numericColumns(in.records)) > 1 {
+		q := in.ask("are the rows trades? No column is known to have the " + roles.Word(lacking[0]) + " of a fill")
+		q.Choose(lacking...)
+		q.Offer("yes, they are trades")
+		q.Offer("no, keep all columns as they are")
+		for _, role := range lacking {
+			given += " --map " + in.field(role) + "=COLUMN"
+		}
+		advice = "For trades, complete this command: " + given + "; for another table, this one: "
+	}
+	in.questions = append(in.questions, others...)
+	var texts []string
+	for i, q := range in.questions {
+		texts = append(texts, fmt.Sprintf("(%d) %s", i+1, q.Text))
+	}
+	err := undecided("%s: %s. Nothing was stored. %s%s", in.table.files[0].Name, strings.Join(texts, "; "), advice, line)
+	return &importing.QuestionsError{Questions: in.questions, Table: in.choices(), Err: err}
+}
+
+// describeUnused also says whether an amount has confirmed the choice among the columns.
+func (in *inference) describeUnused() string {
+	var parts []string
+	if in.amount != nil {
+		parts = append(parts, fmt.Sprintf("%q confirms price times quantity", in.amount.name))
+	} else if in.px != nil {
+		parts = append(parts, "no amount confirms price times quantity")
+	}
+	isUnused := func(c *column) bool { return !c.kept && (c.title != "" || len(c.valuesIn(in.rows)) > 0) }
+	if names := slices.Concat(in.table.lists, namesOf(where(in.table.columns, isUnused))); len(names) > 0 {
+		parts = append(parts, importing.UnusedNote+strings.Join(names, ", "))
+	}
+	return strings.Join(parts, "; ")
+}
+
+// choices describes the columns that have values.
+func (in *inference) choices() importing.Table {
+	const valuesMax = 30
+	t := importing.Table{Field: in.field}
+	rows := slices.Concat(in.records, where(in.rows, func(r *row) bool { return !r.misfit }))
+	for _, c := range in.table.columns {
+		if texts := c.valuesIn(rows); len(texts) > 0 {
+			texts = texts[:min(len(texts), valuesMax)]
+			t.Columns = append(t.Columns, importing.Column{Name: c.name, Values: texts, IsKept: c.kept,
+				HasNumbers: slices.ContainsFunc(texts, in.isNumber)})
+		}
+	}
+	return t
 }

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"example.com/ledger/importer/internal/source"
 	"example.com/ledger/internal/roles"
 	"example.com/ledger/internal/text/textio"
 )
@@ -319,14 +320,11 @@ func (j judge) reasons(r *row) (columns []*column) {
 func (in *inference) warnOfQuantities(others []*row, j judge) {
 	byReason := map[*column][]*row{}
 	for _, r := range others {
-		if r.misfit || isNothing(r.cell(in.qty)) {
-			continue
-		}
-		if slices.ContainsFunc(r.cells, func(cell string) bool { return totalWord.matches(fold(cell)) }) {
+		if r.misfit || slices.ContainsFunc(r.cells, func(cell string) bool { return totalWord.matches(fold(cell)) }) {
 			continue
 		}
 		reasons := where(j.reasons(r), func(c *column) bool { return c != nil })
-		if len(reasons) > 0 {
+		if len(reasons) > 0 && in.mayChangeHolding(r, reasons[0]) {
 			byReason[reasons[0]] = append(byReason[reasons[0]], r)
 		}
 	}
@@ -338,6 +336,22 @@ func (in *inference) warnOfQuantities(others []*row, j judge) {
 	}
 }
 
+// mayChangeHolding judges a row that is left out because of a column. An unfilled order changes nothing, and the
+// quantity of a dividend is what was held, unless the row pays no money and says more, as "Stock Dividend" does.
+func (in *inference) mayChangeHolding(r *row, reason *column) bool {
+	quantity, word := r.cell(in.qty), r.cell(reason)
+	if isNothing(quantity) { // but a spreadsheet's #DIV/0! hides one
+		return reason == in.qty && strings.HasPrefix(quantity, "#")
+	}
+	pays := slices.ContainsFunc(in.columnsNamed(plainMoney, anyPrice), func(c *column) bool {
+		return c != in.qty && !isNothing(r.cell(c))
+	})
+	isCash := dividendWord.matches(fold(word)) || (dividendWord.hasWord(word) && pays)
+	isOrder := in.side == nil || in.sideOf(r).isSide() // "Expired" without a side may end an option
+	isUnfilled := hasFailed(word) || unfilledWord.hasWord(word)
+	return !isCash && (!isOrder || !isUnfilled)
+}
+
 func (in *inference) askAboutWords(c *column, rows, trades []*row) {
 	words := c.valuesIn(rows)
 	for i, word := range words {
@@ -345,7 +359,7 @@ func (in *inference) askAboutWords(c *column, rows, trades []*row) {
 	}
 	text := fmt.Sprintf("rows with %s in %q look like trades, the first on line %d", listed(words), c.name, rows[0].line)
 	words = words[:min(len(words), 12)]
-	skip := shellWords([]string{"--skip", c.name + "=" + strings.Join(words, ",")})
+	skip := source.ShellWords("--skip", c.name+"="+strings.Join(words, ","))
 	switch {
 	case len(words) == 0:
 		in.ask(fmt.Sprintf("line %d looks like a trade, but %q is empty: correct it, or leave such rows out",
@@ -367,7 +381,7 @@ func (in *inference) askAboutWords(c *column, rows, trades []*row) {
 		if c.hasGapsIn(all) {
 			values = append(values, "")
 		}
-		offerValue(q, "they are trades", strings.Join(values, ","))
+		q.OfferValue("they are trades", strings.Join(values, ","))
 		for _, word := range words {
 			q.Offer(fmt.Sprintf("leave out the rows with %q", word), "--skip", c.name+"="+word)
 		}

@@ -200,6 +200,7 @@ func (in *inference) mapSide() {
 	field := in.field(roles.Side)
 	if in.side == nil {
 		in.mapSideWithoutWords()
+		in.checkHiddenSales()
 		return
 	}
 	in.checkSales()
@@ -213,9 +214,7 @@ func (in *inference) mapSide() {
 	}
 	slices.Sort(pairs)
 	const shortTable = 12
-	signsAgree := !slices.ContainsFunc(in.records, func(r *row) bool {
-		return in.isNegative(r, in.qty) != (in.sideOf(r) == sell)
-	})
+	signsAgree := !in.anyRecord(func(r *row) bool { return in.isNegative(r, in.qty) != (in.sideOf(r) == sell) })
 	isHandy := fitsTable && len(pairs) <= shortTable
 	beginnings := in.beginningsOfSides()
 	hasFigures := strings.ContainsAny(strings.Join(pairs, ""), "0123456789") // which the next file will not repeat
@@ -223,7 +222,7 @@ func (in *inference) mapSide() {
 	case allKnown:
 		in.addMap(field, in.side, "side")
 	case signsAgree && !isHandy:
-		in.useSigns()
+		in.Settings.Values.SignedQty = true
 	case beginnings != nil && (!isHandy || hasFigures):
 		in.addMap(field, in.side, "begins={"+strings.Join(beginnings, ",")+"}")
 	case fitsTable:
@@ -244,30 +243,23 @@ func (in *inference) mapSide() {
 // not tell the sides apart.
 func (in *inference) beginningsOfSides() (pairs []string) {
 	texts := in.side.valuesIn(in.records)
-	sides := map[string]verdict{}
 	for _, text := range texts {
-		sentence := textio.Comparable(text)
+		sentence, side := textio.Comparable(text), in.sideWords[text]
 		start := firstWords.FindString(sentence)
-		for end := range len(start) + 1 {
-			isWhole := source.BeginsWith(sentence, start[:end]) && end > 0
-			if isWhole && verdictOf(start[:end]) == in.sideWords[text] {
+		for end := 1; end < len(start); end++ {
+			if source.BeginsWith(sentence, start[:end]) && verdictOf(start[:end]) == side {
 				start = start[:end]
-				break
 			}
 		}
-		if start == "" || (sides[start] != unknown && sides[start] != in.sideWords[text]) {
-			return nil
+		contradicts := func(other string) bool {
+			return in.sideWords[other] != side && source.BeginsWith(textio.Comparable(other), start)
 		}
-		sides[start] = in.sideWords[text]
-	}
-	for start, side := range sides {
-		contradicts := func(text string) bool {
-			return source.BeginsWith(textio.Comparable(text), start) && in.sideWords[text] != side
+		if pair := start + "=" + string(side); !slices.Contains(pairs, pair) {
+			if start == "" || slices.ContainsFunc(texts, contradicts) {
+				return nil
+			}
+			pairs = append(pairs, pair)
 		}
-		if slices.ContainsFunc(texts, contradicts) {
-			return nil
-		}
-		pairs = append(pairs, start+"="+string(side))
 	}
 	slices.Sort(pairs)
 	return pairs
@@ -275,29 +267,22 @@ func (in *inference) beginningsOfSides() (pairs []string) {
 
 var firstWords = regexp.MustCompile(`^\pL+([ -]\pL+){0,2}`)
 
-func (in *inference) useSigns() {
-	in.Settings.Values.SignedQty = true
-	in.note("side is the sign of the quantity: a negative one is a sale")
-}
-
 func (in *inference) mapSideWithoutWords() {
 	if in.isStated(roles.Side) || in.given.Values.SignedQty || in.qty == nil {
 		return
 	}
-	hasSigns := func(c *column) bool {
-		return slices.ContainsFunc(in.records, func(r *row) bool { return in.isNegative(r, c) })
-	}
-	alwaysPays := func(c *column) bool {
-		return !fee.names(c) && !slices.ContainsFunc(in.records, func(r *row) bool { return !in.isNegative(r, c) })
-	}
-	payments := where(in.columnsNamed(plainMoney), alwaysPays)
+	payments := where(in.columnsNamed(plainMoney), func(c *column) bool {
+		return !fee.names(c) && !in.anyRecord(func(r *row) bool { return !in.isNegative(r, c) })
+	})
 	cash := in.provenCash()
 	switch {
 	case !in.hasField(in.field(roles.Side)):
-	case hasSigns(in.qty), in.Settings.Values.SignedQty:
-		in.useSigns()
-		in.checkPayments()
-		in.decisions.Values.SignedQty = true
+	case in.hasNegatives(in.records, in.qty), in.Settings.Values.SignedQty:
+		if in.recalled && !in.decisions.Values.SignedQty && len(in.unexplained()) == 0 { // as in the case for none below
+			in.suspect("this file has sales, but earlier ones were stored without sides, so positions lack their " +
+				"purchases: import all files into a new stream with --signed-qty")
+		}
+		in.Settings.Values.SignedQty, in.decisions.Values.SignedQty = true, true
 	case cash != nil:
 		in.useCash(cash)
 		in.decide(in.field(roles.Side), cash.name+":cash")
@@ -308,7 +293,9 @@ func (in *inference) mapSideWithoutWords() {
 		in.Settings.Sets = append(in.Settings.Sets, in.field(roles.Side)+"=none")
 		in.note("the trades have no side")
 	default:
-		in.askAboutSide()
+		in.ask("no column has the usual words for a purchase and a sale, and no quantity is negative: name the column "+
+			"and its words, or give --signed-qty if all are purchases, or --set side=none",
+			"--map", in.field(roles.Side)+"=COLUMN:{WORD=buy,OTHER=sell}").Choose(roles.Side)
 	}
 }
 
@@ -316,35 +303,12 @@ func (in *inference) useCash(c *column) {
 	in.cash = c
 	in.measure(c)
 	in.addMap(in.field(roles.Side), c, "cash")
-	in.note("a negative amount in %q is a purchase", c.name)
 }
 
-func (in *inference) askAboutSide() {
-	field := in.field(roles.Side)
-	q := in.ask("no column has the usual words for a purchase and a sale, and no quantity is negative: name the column "+
-		"and its words, or give --signed-qty if all are purchases, or --set side=none",
-		"--map", field+"=COLUMN:{WORD=buy,OTHER=sell}")
-	q.Placeholder = ""
-	for _, c := range in.unexplained() {
-		if words := c.valuesIn(in.records); len(words) == 2 && c != in.amount {
-			for i, word := range words {
-				q.Offer(fmt.Sprintf("in %q, %q is a buy and %q a sell", c.name, word, words[1-i]),
-					"--map", fmt.Sprintf("%s=%s:{%s=buy,%s=sell}", field, c.name, word, words[1-i]))
-			}
-		}
-	}
-	if c := in.amount; in.anyRecord(func(r *row) bool { return in.isNegative(r, c) }) {
-		q.Offer(fmt.Sprintf("a negative %q is a buy", c.name), "--map", field+"="+c.name+":cash")
-		q.Offer(fmt.Sprintf("a negative %q is a sell", c.name), "--map", field+"="+c.name+":sign")
-	}
-	q.Offer("all are purchases", "--signed-qty")
-	q.Offer("the trades have no side", "--set", field+"=none")
+// isUnexplained reports whether a column may have a role under an unknown name.
+func (in *inference) isUnexplained(c *column) bool {
+	hasRole := c.kept || c == in.px || c == in.qty || c == in.side
+	return !hasRole && !idName.names(c) && !fee.names(c) && c.title != ""
 }
 
-// unexplained returns the columns that may have a role under an unknown name.
-func (in *inference) unexplained() []*column {
-	return where(in.table.columns, func(c *column) bool {
-		hasRole := c.kept || c == in.px || c == in.qty || c == in.side
-		return !hasRole && !idName.names(c) && !fee.names(c) && c.name != ""
-	})
-}
+func (in *inference) unexplained() []*column { return where(in.table.columns, in.isUnexplained) }

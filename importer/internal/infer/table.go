@@ -1,8 +1,11 @@
 package infer
 
 import (
+	"cmp"
+	"fmt"
 	"slices"
 	"strings"
+	"unicode/utf8"
 
 	"example.com/ledger/importer/internal/source"
 	"example.com/ledger/internal/text/codetext"
@@ -18,17 +21,21 @@ type table struct {
 	keys       *jsonKeys // nil unless it is JSON
 	lists      []string  // the paths of JSON that cannot be columns
 	semicolons bool      // its delimiter suggests a country in which points group digits
+
+	hasOtherEncoding bool // its header is not valid UTF-8
 }
 
 type column struct {
 	index int
 	name  string // as a flag spells it
-	title string // the part of the name that has a meaning
+	title string // the part of the name that has a meaning; "" if the header is empty
 	key   string // the title for the patterns of vocabulary.go
 
 	sorts    bool // its words tell kinds of rows apart, so the sample has each of them
 	hasDates bool // by its values, although its name is unknown
 	kept     bool // a field is filled from it
+
+	terms []*column // whose cells follow its own, as the expiry follows the root of a symbol
 }
 
 // A row belongs to the sample.
@@ -40,9 +47,10 @@ type row struct {
 
 func newTable(f *source.File, names []string) *table {
 	t := &table{files: []*source.File{f}}
-	for _, name := range names {
-		name = strings.Join(strings.Fields(textio.Comparable(name)), " ")
-		t.addColumn(name, name)
+	for i, name := range names {
+		t.hasOtherEncoding = t.hasOtherEncoding || !utf8.ValidString(name)
+		title := strings.Join(strings.Fields(textio.Comparable(name)), " ")
+		t.addColumn(cmp.Or(title, fmt.Sprint("#", i+1)), title)
 	}
 	return t
 }
@@ -93,7 +101,11 @@ func (r *row) cell(c *column) string {
 	if c == nil || c.index >= len(r.cells) {
 		return ""
 	}
-	return r.cells[c.index]
+	text := r.cells[c.index]
+	for _, term := range c.terms {
+		text = strings.TrimSpace(text + " " + r.cell(term))
+	}
+	return text
 }
 
 // valuesIn returns the different values of a column that are not empty, in the order of the rows.

@@ -131,7 +131,7 @@ func (in *inference) settleFormat(all []reading, answer ...string) reading {
 		q := in.ask(fmt.Sprintf("the dates in %q do not show which number is the day: the format is one of %s",
 			dates.name, listed(formats)), answer...)
 		for _, r := range all {
-			offerValue(q, in.example(r, dates), r.format)
+			q.OfferValue(in.example(r, dates), r.format)
 		}
 	}
 	// Detection reads this file, but the next one may need the order of day and month.
@@ -169,15 +169,15 @@ func (in *inference) zoneOfFile(r reading) string {
 	return "Etc/GMT" + map[string]string{"+": "-", "-": "+"}[m[1]] + m[2] // these zones have their signs reversed
 }
 
-// settleZone returns the zone of times that have none.
-func (in *inference) settleZone(r reading) string {
+// settleZone sets the zone of times that have none.
+func (in *inference) settleZone(r reading) {
 	own := in.zoneOfFile(r)
 	zone := cmp.Or(in.decisions.Values.Zone, own)
 	if zone == "" {
 		q := in.ask(fmt.Sprintf("the times in %q have no zone: name one, such as UTC or America/New_York", r.time.name),
 			"--tz", "ZONE")
 		for _, usual := range []string{"UTC", "America/New_York", "Europe/London", "Europe/Berlin"} {
-			offerValue(q, usual, usual)
+			q.OfferValue(usual, usual)
 		}
 	}
 	if own != "" && zone != own {
@@ -185,5 +185,4 @@ func (in *inference) settleZone(r reading) string {
 			"--tz", own).Offer("use "+own, "--tz", own)
 	}
 	in.Settings.Values.Zone = zone
-	return zone
 }

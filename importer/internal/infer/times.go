@@ -8,6 +8,15 @@ import (
 	"strings"
 )
 
+// A row often has several times. Each column of times is a candidate, and so is each time of day beside a date:
+//
+//	Order Date  Trade Date  Time      Settle Date
+//	2026-03-13  2026-03-16  14:30:05  2026-03-17
+//
+// The candidates are "Order Date", "Trade Date", and "Time" on the day of "Trade Date", which has the better name. The
+// list of preferences below takes the last. If several are left, they must agree, or the import asks.
+
+// timeRank says how surely a name is that of a trade's time.
 func timeRank(c *column) int {
 	switch {
 	case otherTime.names(c):
@@ -16,7 +25,7 @@ func timeRank(c *column) int {
 		return filled
 	case plainTime.names(c):
 		return usual
-	case anyTime.names(c), c.hasDates, c.index == 0 && !idName.names(c) && c.name != "":
+	case anyTime.names(c), c.hasDates, c.index == 0 && !idName.names(c) && c.title != "":
 		return vague
 	}
 	return 0
@@ -38,35 +47,28 @@ var (
 	writtenDate = regexp.MustCompile(`^\d{1,4}[-/. ](\d\d?|[A-Za-z]{3})[-/. ]\d{2,4}`)
 )
 
-// timeCandidates returns the columns, and the pairs of a time of day and a date, that have the best names.
-func (in *inference) timeCandidates() []reading {
-	var candidates []reading
+// timeCandidates returns the candidates that are preferred most. A stated column has no rival.
+func (in *inference) timeCandidates(stated, statedDate *column) (candidates []reading) {
 	var dates, clocks []*column
-	stated, statedDate := in.table.find(in.Settings.TimeColumn), in.table.find(in.Settings.DateColumn)
 	for _, c := range in.table.columns {
-		isStated := c == stated || c == statedDate
 		mayBeTime := timeRank(c) > 0 && c != in.qty && c != in.px
-		if !mayBeTime && !isStated {
+		if !mayBeTime && c != stated && c != statedDate {
 			continue
 		}
-		all := in.readings(c, nil, in.Settings.Values.TimeFormat)
-		if len(all) == 0 {
-			all = in.readings(c, nil, "")
-		}
-		switch {
-		case len(all) == 0:
-		case all[0].needsDate:
+		switch all := in.readingsOfAny(c, in.Settings.Values.TimeFormat); {
+		case len(all) == 0: // "Time In Force" with GTC
+		case all[0].needsDate: // 14:30:05
 			clocks = append(clocks, c)
-		case in.hasClock(c):
+		case in.hasClock(c): // 2026-03-16 14:30:05
 			candidates = append(candidates, reading{time: c})
-		default:
+		default: // 2026-03-16
 			candidates = append(candidates, reading{time: c})
 			dates = append(dates, c)
 		}
 	}
 	dates = highest(dates, timeRank)
 	if statedDate != nil || len(dates) == 0 {
-		dates = []*column{statedDate}
+		dates = []*column{statedDate} // nil stands for the date of --date or of the file's name
 	}
 	for _, clock := range clocks {
 		for _, date := range dates {
@@ -78,53 +80,83 @@ func (in *inference) timeCandidates() []reading {
 	if stated != nil {
 		return where(candidates, func(r reading) bool { return r.time == stated })
 	}
-	return highest(candidates, in.rankOf)
+	return highest(candidates, in.preferenceOf)
 }
 
-// rankOf prefers a time to a date, but a trade's date to a time that may be its order's.
-func (in *inference) rankOf(r reading) int {
+// readingsOfAny tries all formats if the preferred one does not fit, as a time's does not fit the date beside it.
+func (in *inference) readingsOfAny(c *column, preferred string) []reading {
+	if all := in.readings(c, nil, preferred); len(all) > 0 {
+		return all
+	}
+	return in.readings(c, nil, "")
+}
+
+// hasDateOfFile reports whether times of day get their date from a flag or from the file's name.
+func (in *inference) hasDateOfFile() bool {
+	return in.given.Values.Date != "" || strings.Contains(in.Settings.FileName, "{date}")
+}
+
+// The preferences among the times of a row, the weakest first. A time of day is better than a date alone, but the
+// date of a trade is better than a time that may be that of its order.
+const (
+	notOfTrade   = iota // "Settlement Date"
+	clockAlone          // "Time" with 14:30:05, and no date
+	vagueDate           // "Order Date" with 2026-03-16
+	vagueInstant        // "Created At" with 2026-03-16 14:30:05
+	plainDate           // "Date" with 2026-03-16
+	dateOfFill          // "Trade Date" with 2026-03-16
+	plainInstant        // "Timestamp" with 2026-03-16 14:30:05, or "Date" and "Time" together
+	timeOfFill          // "Execution Time" with 2026-03-16 14:30:05
+	ownTime             // ts, as Ledger exports it
+)
+
+func (in *inference) preferenceOf(r reading) int {
 	switch {
 	case r.time.name == "ts":
-		return 10
+		return ownTime
 	case r.needsDate:
-		return 1
+		return clockAlone
 	case r.date == nil && !in.hasClock(r.time):
-		return map[int]int{vague: 2, usual: 4, filled: 5}[timeRank(r.time)]
+		return [...]int{notOfTrade, vague: vagueDate, usual: plainDate, filled: dateOfFill}[timeRank(r.time)]
 	}
-	return map[int]int{vague: 3, usual: 6, filled: 7}[timeRank(r.time)]
+	return [...]int{notOfTrade, vague: vagueInstant, usual: plainInstant, filled: timeOfFill}[timeRank(r.time)]
 }
 
 // chooseTime returns the columns of the time, or asks.
 func (in *inference) chooseTime() (time, date *column) {
 	stated, statedDate := in.table.find(in.Settings.TimeColumn), in.table.find(in.Settings.DateColumn)
-	candidates := in.timeCandidates()
+	candidates := in.timeCandidates(stated, statedDate)
 	hasDate := slices.ContainsFunc(candidates, func(r reading) bool { return !r.needsDate })
-	givesDate := in.given.Values.Date != "" || strings.Contains(in.Settings.FileName, "{date}")
-	if !hasDate && !givesDate && stated == nil {
+	if !hasDate && !in.hasDateOfFile() && stated == nil { // no name helps, so look for values such as 16.03.2026
 		for _, c := range in.table.columns {
 			c.hasDates = in.allRecords(func(r *row) bool { return writtenDate.MatchString(r.cell(c)) })
 		}
-		candidates = in.timeCandidates()
+		candidates = in.timeCandidates(nil, statedDate)
 	}
 	hasNoChoice := len(candidates) == 0 || statedDate != nil
 	if stated != nil && hasNoChoice {
 		return stated, statedDate
 	}
 	if len(candidates) == 0 {
-		q := in.ask("no column is known to have the time in a known format: name it, with --time-format if need be, or "+
-			"with --tz if it abbreviates its zone", "--time-column", "COLUMN")
-		in.offerColumns(q, in.table.columns)
+		in.ask("no column is known to have the time in a known format: name it, with --time-format if need be, or "+
+			"with --tz if it abbreviates its zone", "--time-column", "COLUMN").Choose("ts")
 		return nil, nil
 	}
-	// Some files have the same instant twice. The one with a zone, and then the finer one, says more.
-	var columns []*column
+	best := in.chooseAmongTimes(candidates)
+	return best.time, best.date
+}
+
+// chooseAmongTimes asks unless equally good candidates have the same instants, such as 14:30:05 in Berlin and
+// 13:30:05.250Z. The one with a zone, and then the finer one, says more.
+func (in *inference) chooseAmongTimes(candidates []reading) reading {
+	var names []string
 	for i, c := range candidates {
 		format := "auto"
 		if all := in.readings(c.time, c.date, in.Settings.Values.TimeFormat); len(all) > 0 {
 			format = all[0].format
 		}
 		candidates[i] = in.read(c.time, c.date, format, in.records)
-		columns = append(columns, c.time)
+		names = append(names, c.time.name)
 	}
 	best := highest(candidates, func(r reading) int {
 		rank := 1 + len(where(r.values, func(ts int64) bool { return ts%1e9 != 0 }))
@@ -133,29 +165,23 @@ func (in *inference) chooseTime() (time, date *column) {
 		}
 		return rank
 	})[0]
-	for _, other := range candidates {
-		isSame := func(a, b int64) bool {
-			const quarterHour, offsetMax = 15 * 60, 14 * 60 * 60
+	differs := func(other reading) bool {
+		const quarterHour, offsetMax = 15 * 60, 14 * 60 * 60 // of the zones
+		return !slices.EqualFunc(best.values, other.values, func(a, b int64) bool {
 			seconds := max(a, b)/1e9 - min(a, b)/1e9
 			isLocal := other.needsZone && !best.needsZone && seconds%quarterHour == 0 && seconds <= offsetMax
 			return seconds == 0 || isLocal
-		}
-		if !slices.EqualFunc(best.values, other.values, isSame) {
-			in.askAboutTime(columns)
-		}
+		})
 	}
-	return best.time, best.date
-}
-
-// askAboutTime takes the column of the time of each candidate. They are all equal if only the date is open.
-func (in *inference) askAboutTime(columns []*column) {
-	names := slices.Compact(namesOf(columns))
-	if len(names) == 1 {
-		q := in.ask(fmt.Sprintf("several columns may have the date of %q", names[0]), "--date-column", "COLUMN")
-		in.offerColumns(q, where(in.table.columns, in.holdsTimes))
-		return
+	names = slices.Compact(names)
+	switch {
+	case !slices.ContainsFunc(candidates, differs):
+	case len(names) == 1: // "Time" beside "Date" and "Day"
+		in.ask(fmt.Sprintf("several columns may have the date of %q", names[0]), "--date-column", "COLUMN").Choose("ts")
+	default: // "Created At" and "Updated At"
+		in.ask("the time may be in any of "+listed(names), "--time-column", "COLUMN").Choose("ts")
 	}
-	in.offerColumns(in.ask("the time may be in any of "+listed(names), "--time-column", "COLUMN"), slices.Compact(columns))
+	return best
 }
 
 func (in *inference) mapTime() {
@@ -173,10 +199,8 @@ func (in *inference) mapTime() {
 	}
 	in.time = time
 	time.kept, in.Settings.TimeColumn = true, time.name
-	from := fmt.Sprintf("the column %q", time.name)
 	if date != nil {
 		date.kept, in.Settings.DateColumn = true, date.name
-		from = fmt.Sprintf("the columns %q and %q", date.name, time.name)
 	}
 	in.decisions.TimeColumn, in.decisions.DateColumn = in.Settings.TimeColumn, in.Settings.DateColumn
 	all := in.readings(time, date, in.Settings.Values.TimeFormat)
@@ -187,20 +211,18 @@ func (in *inference) mapTime() {
 	in.times = in.read(time, date, r.format, in.records)
 	if r.format != "auto" {
 		in.Settings.Values.TimeFormat = r.format
-		from += ", with the format " + r.format
 	}
-	if r.format != "date" {
+	if r.format != "date" { // the next file may have times of day too
 		in.decisions.Values.TimeFormat = in.Settings.Values.TimeFormat
 	}
-	if r.needsDate && date == nil && in.given.Values.Date == "" && !strings.Contains(in.Settings.FileName, "{date}") {
+	if r.needsDate && date == nil && !in.hasDateOfFile() {
 		in.ask(fmt.Sprintf("the times in %q have no date", time.name), "--date", "YYYY-MM-DD")
 	}
 	if r.needsZone {
-		from += ", in " + in.settleZone(r)
+		in.settleZone(r)
 	} else {
 		in.Settings.Values.Zone = in.given.Values.Zone // an import refuses a zone that it does not need
 	}
-	in.note("ts is %s", from)
 	in.checkTimesOfDay()
 }
 
@@ -218,10 +240,7 @@ func (in *inference) timeConversion(field string, c *column) string {
 	if in.needsEmpty(field, c) {
 		in.Settings.Empty = append(in.Settings.Empty, field+"=") // 0 is no time
 	}
-	all := in.readings(c, nil, cmp.Or(in.Settings.Values.TimeFormat, "auto"))
-	if len(all) == 0 {
-		all = in.readings(c, nil, "")
-	}
+	all := in.readingsOfAny(c, cmp.Or(in.Settings.Values.TimeFormat, "auto"))
 	if len(all) == 0 {
 		return ""
 	}

@@ -79,6 +79,8 @@ const (
 		heure fecha hora data ora`
 	zones = `utc\d* gmt\d* [ecmp][sd]?t ces?t ist jst ms us ns milli micro nano`
 	ids   = `id no nr num number nummer ref reference`
+
+	dividends = `dividend[esoi]* c?div ausschuttung utdelning utbytte`
 )
 
 var (
@@ -175,10 +177,10 @@ var (
 		acquisto kop kopt kjop kjopt kob kobt kupno osto`)
 	sellWord = oneOf(inSentences(sideword.Sell) + ` sale sto stc verkauf wertpapierverkauf verkoop vente venta venda
 		vendita salj salt salg solgt sprzedaz myynti`)
-	otherWord = oneOf(`dividend[esoi]* c?div deposits? withdraw(als?)? transfers? interests? fees? tax(es)? withholding
+	dividendWord = oneOf(dividends)
+	otherWord    = oneOf(dividends + ` deposits? withdraw(als?)? transfers? interests? fees? tax(es)? withholding
 		settlement funding split (sub)?total summary rewards? (un)?stak(e ing) income airdrop rebate distribution send
-		receive journal(ed)? closedlot einzahlung auszahlung zinsen ausschuttung steuern?
-		utdelning insattning uttag ranta utbytte`)
+		receive journal(ed)? closedlot einzahlung auszahlung zinsen steuern? insattning uttag ranta`)
 	unfilledWord = oneOf(`cancell?ed rejected expired pending open working new failed submitted unfilled gestrichen
 		abgelaufen offen`)
 	// Such a row changes another one, or only a part of it has traded.

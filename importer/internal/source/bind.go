@@ -185,6 +185,9 @@ func (b *binder) rule(rule Rule, p Preset) error {
 	if rule.From == "" && b.filled[rule.To] {
 		next.empty = false // a constant has no cell that could be empty
 	}
+	if rule.As.isPart {
+		next.empty = false // the other parts may have a text
+	}
 	if rule.As.time && f.Kind == schema.I64 && f.Scale == 0 && !next.empty {
 		next.same = slices.IndexFunc(r.bindings, func(o binding) bool {
 			return o.rule.As.time && o.rule.As.key == rule.As.key && o.from == next.from &&

@@ -29,6 +29,7 @@ type Conv struct {
 	whole  bool   // Integer
 	sides  bool   // yields only the standard codes of sides
 	listed bool   // reads listings differently; its second argument is not empty in a row of one
+	isPart bool   // see textPart
 	bind   func(*env, schema.Field) (convert, error)
 
 	// literal, if not nil, returns the text of all rows, for an ID field.
@@ -58,6 +59,7 @@ type env struct {
 	symbol   string         // of the input, "" if none
 	rounded  uint64         // values that were rounded
 	composed bool           // a text was in decomposed Unicode
+	joined   string         // see textPart
 	ends     []func() error // called after the last row
 	clocks   []*walltime.Reader
 	notes    []string // for the user, after the last row

@@ -3,6 +3,7 @@ package source
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -31,7 +32,7 @@ type Mapping struct {
 //	sign              a side, from the sign of a quantity
 //	cash              a side, from the sign of a payment
 //	abs, neg          a number without its sign, or with the other one
-//	plus=COLUMN       a further column to add; minus=COLUMN subtracts it
+//	plus=COLUMN       a further column to add; minus=COLUMN subtracts it. After text, plus joins the cells
 //	per=COLUMN        an amount, to be divided by the quantity in that column
 //	char8 … char64    an ID that is stored in the record
 //	uuid              a UUID, in two fields: FIELD_hi and FIELD_lo; or in FIELD, if the stream has that ID
@@ -125,9 +126,12 @@ func (p *mappingParts) add(part string) error {
 func (p *mappingParts) check() error {
 	isPlain := p.rule.As.bind == nil || p.rule.As.about == negated().about
 	isOther := p.time != nil || p.date != "" || p.uuid || p.field.Kind.IsID() || p.rule.To == "ts"
+	subtracts := slices.ContainsFunc(p.terms, func(term Rule) bool { return term.As.about == "minus" })
+	isJoined := p.rule.As.about == Text().about && !subtracts
+	hasTerms := len(p.terms) > 0
 	switch {
-	case len(p.terms) > 0 && (isOther || !isPlain):
-		return errors.New("plus and minus belong to a column of numbers")
+	case hasTerms && isOther, hasTerms && !isPlain && !isJoined:
+		return errors.New("plus and minus belong to a column of numbers, and plus also to text")
 	case p.inline && !p.uuid:
 		return errors.New("inline belongs to uuid; for other IDs write a kind such as char24")
 	case p.uuid && p.field.Kind.IsID(), p.inline && p.field.Kind != 0:
@@ -166,7 +170,13 @@ func (p *mappingParts) mapping() Mapping {
 	if p.field.Kind == 0 {
 		p.field.Kind = schema.I64
 	}
-	return Mapping{append([]Rule{p.rule}, p.terms...), []schema.Field{p.field}}
+	rules := append([]Rule{p.rule}, p.terms...)
+	if len(rules) > 1 && p.rule.As.about == Text().about {
+		for i := range rules {
+			rules[i].As = textPart(i == 0, i == len(rules)-1)
+		}
+	}
+	return Mapping{rules, []schema.Field{p.field}}
 }
 
 // ParseConstant reads FIELD=VALUE, which is the same in all rows: a number, buy, sell or

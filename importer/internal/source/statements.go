@@ -52,6 +52,25 @@ func parseTerm(field, part string) (Rule, bool) {
 	return rule, column != ""
 }
 
+// textPart is one of the cells that blanks join to a text, such as OIL JUN26. All but the last give 0, so the sum of
+// their rules is the code of the whole text.
+func textPart(isFirst, isLast bool) Conv {
+	const about = "part of a text"
+	return Conv{about: about, key: about, isPart: true, bind: func(e *env, f schema.Field) (convert, error) {
+		whole, err := Text().bind(e, f)
+		return func(text, _ string) (int64, error) {
+			if isFirst {
+				e.joined = ""
+			}
+			e.joined = strings.TrimSpace(e.joined + " " + text)
+			if !isLast {
+				return 0, nil
+			}
+			return whole(e.joined, "")
+		}, err
+	}}
+}
+
 // addTerm returns the sum of a field's value so far and that of a further column.
 func addTerm(sum, term int64) (int64, error) {
 	total := sum + term

@@ -19,6 +19,8 @@ type Flags struct {
 	Delimiter            *string // unlike that of importer.Options, it can be given and empty
 	SkipLines            *int
 	Progress             func(bytes int64) // told of bytes read; may be nil
+	// Confirm, if not nil, gets the mapping of a table in place of its notes. An error ends the import.
+	Confirm func(*Review) error
 
 	// For the command that an inferred import prints.
 	Location   string

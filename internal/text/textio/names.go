@@ -3,6 +3,7 @@ package textio
 import (
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 	"unicode"
 	"unicode/utf8"
@@ -13,12 +14,18 @@ import (
 
 // FindColumn returns the index of a name in a header, or -1. An exact match wins; otherwise letter case
 // and blanks are ignored. Two equally good matches are an error, which comes with the index of the first.
+// A column without a header has its number as its name, such as #1.
 func FindColumn(header []string, name string) (int, error) {
 	if i := slices.Index(header, name); i >= 0 {
 		if slices.Contains(header[i+1:], name) {
 			return i, fmt.Errorf("the column %q appears twice", name)
 		}
 		return i, nil
+	}
+	if digits, isNumber := strings.CutPrefix(name, "#"); isNumber {
+		if n, _ := strconv.Atoi(digits); n > 0 && n <= len(header) && strings.TrimSpace(header[n-1]) == "" {
+			return n - 1, nil
+		}
 	}
 	found, folded := -1, FoldName(name)
 	for i, cell := range header {

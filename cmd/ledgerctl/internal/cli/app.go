@@ -44,7 +44,8 @@ type app struct {
 	signers map[*cobra.Command]*signingFlags
 	shared  bool // stores belongs to a Runner and outlives the command
 
-	notedBound bool // see parseBound
+	notedBound bool          // see parseBound
+	patience   time.Duration // for tests; 0 is importPatience
 
 	ownsProcess bool             // it may set the process's default loggers
 	queue       *logqueue.Writer // below errs in a server; otherwise nil

@@ -18,10 +18,12 @@ import (
 )
 
 const inferenceHelp = `The format is recognized by its content, and a table's mapping is inferred from
-the whole file. Every guess is printed, and a flag overrides its part. If the
-file leaves a question open, a terminal asks it. Elsewhere nothing is stored,
-and the error has a command to complete. The stream remembers the mapping for
-the next file with that header. --dry-run also shows the first records.
+the whole file. A terminal shows a new mapping. If a column is unused or in
+doubt, it waits for you to accept or change that, but not with -q or --map, and
+at most 30 seconds for the first key. Elsewhere nothing waits: a doubt is a
+warning, and an open question an error with a command to complete. A flag
+overrides its part of the mapping, which the stream remembers for the next file
+with that header. --dry-run also shows the first records.
 
 --preset names the format, and turns inference off. Standard input, "-", needs
 it. --list-presets lists the presets, or describes the one given with --preset.`
@@ -37,6 +39,7 @@ px=Amount:per=Quantity:8 divides an amount by a quantity, and rounds the price.
 abs drops a number's sign, neg reverses it, and fee=Fee:plus=Tax:minus=Rebate:8
 is a sum. side=Amount:cash takes a negative amount for a purchase, and
 side=Text:begins={Bought=buy,Sold=sell} reads the first words of a sentence.
+sym=Root:text:plus=Expiry joins cells. A column without a header is #1, #2, ….
 
 text is for values that repeat, such as symbols. For IDs that are unique to an
 order, TYPE is char8 to char64, or uuid:inline. A plain uuid creates the two
@@ -75,7 +78,8 @@ it ends. A file is recognized whether it was imported through the directory or
 through a server.
 
 The summary counts records read, appended and already present, out-of-order
-times, duplicates and zero quantities, and shows the time range.
+times, duplicates and zero quantities, and shows the time range. On a terminal
+it is one sentence, unless you pass --format.
 
 --preset fix reads FIX logs, and counts each fill once. Where messages are
 ambiguous, a note or an error prints a line for the file of --rules.

@@ -1,119 +1,218 @@
 package cli
 
 import (
-	"bufio"
 	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
+	"time"
+
+	"github.com/jedib0t/go-pretty/v6/text"
 
 	"example.com/ledger/cmd/ledgerctl/internal/terminal"
 	"example.com/ledger/internal/text/importing"
 	"example.com/ledger/store"
 )
 
-// importAsking runs an import. On a terminal, it turns the answer to each question into flags, and tries again.
-// An attempt with a question stores nothing.
+// importPatience is how long an import waits for the first key, since a script may have started it.
+const importPatience = 30 * time.Second
+
+// errChanged ends an attempt to import whose flags the user has changed.
+var errChanged = errors.New("the flags have changed")
+
+// A dialogue turns the user's answers into flags. An attempt with an open question or a change stores nothing, and the
+// import begins again.
+type dialogue struct {
+	*app
+	flags    *importFlags
+	keyboard *terminal.Keyboard // nil if nobody can answer
+	columns  int                // the width of the terminal
+
+	hasAnswers  bool     // they have changed the flags
+	hasChanges  bool     // the user has not accepted a mapping as it was, and so confirms each later one
+	hasReviewed bool     // the user has seen the mapping, which makes some notes needless
+	dismissed   []string // the questions whose answers were no flags
+}
+
+// importAsking runs an import, and on a terminal asks what its files leave open.
 func (a *app) importAsking(ctx context.Context, db *store.Store, name string,
 	f *importFlags) (importing.Report, error) {
-	keys := bufio.NewReader(a.in)
-	for hasAsked := false; ; hasAsked = true {
+	d := &dialogue{app: a, flags: f, columns: terminalWidth(a.in, a.inTerminal)}
+	if a.inTerminal && a.errTerminal && !terminal.InBackground(a.in) {
+		d.keyboard = terminal.NewKeyboard(a.in, a.errs, cmp.Or(a.patience, importPatience))
+	}
+	if d.keyboard != nil && !a.quiet {
+		hasMap := len(f.Map) > 0
+		f.more.Confirm = func(r *importing.Review) error { return d.confirm(ctx, r, hasMap) }
+	}
+	f.Note = d.importNote
+	for {
 		bar := a.importBar(f.Files)
 		f.more.Progress = bar.add
-		f.Note = func(text string) { a.importNote(text, hasAsked) }
 		r, err := imports.Import(ctx, db, name, f.Options, f.more)
 		bar.end()
-		open, hasQuestions := errors.AsType[*importing.QuestionsError](err)
-		if !hasQuestions || !a.inTerminal || !a.errTerminal {
+		if open, ok := errors.AsType[*importing.QuestionsError](err); ok && d.keyboard != nil {
+			err = d.settle(ctx, open)
+		}
+		if !errors.Is(err, errChanged) {
 			return r, err
 		}
-		for _, q := range open.Questions {
-			if len(q.Answers) == 0 && q.Placeholder == "" { // the file must change, so other answers are in vain
-				return r, err
-			}
-		}
-		if !a.settleQuestion(ctx, keys, open.Questions[0], f) {
-			return r, cmp.Or(ctx.Err(), err)
-		}
+		d.hasAnswers = true
 	}
 }
 
 // importNote shows warnings also with --quiet, and the command that a user's answers have led to.
-func (a *app) importNote(text string, hasAsked bool) {
-	isWarning := strings.HasPrefix(text, importing.WarningNote) || strings.Contains(text, ": "+importing.WarningNote)
-	isResult := hasAsked && strings.HasPrefix(text, importing.CommandNote)
-	if a.quiet && (isWarning || isResult) {
-		fmt.Fprintln(a.errs, terminal.OneLine(text))
+func (d *dialogue) importNote(note string) {
+	isWarning := strings.HasPrefix(note, importing.WarningNote) || strings.Contains(note, ": "+importing.WarningNote)
+	isCommand := strings.HasPrefix(note, importing.CommandNote)
+	isNeedless := d.hasReviewed && (isCommand || strings.HasPrefix(note, "created "))
+	if isWarning || (isCommand && d.hasAnswers) {
+		fmt.Fprintln(d.errs, terminal.OneLine(note))
+	} else if !isNeedless {
+		d.note("%s", note)
 	}
-	a.note("%s", text)
 }
 
-// settleQuestion asks until an answer gives valid flags. It reports false if the user gives none.
-func (a *app) settleQuestion(ctx context.Context, keys *bufio.Reader, q *importing.Question, f *importFlags) bool {
-	fmt.Fprintf(a.errs, "\n%s\n", terminal.OneLine(q.Text))
-	for i, answer := range q.Answers {
-		fmt.Fprintf(a.errs, "  %d) %s\n", i+1, terminal.OneLine(answer.Label))
-	}
-	var ways []string
-	if len(q.Answers) > 0 {
-		ways = append(ways, "a number")
-	}
-	if q.Placeholder != "" {
-		ways = append(ways, "the "+q.Placeholder+" of "+terminal.OneLine(strings.Join(q.Template, " ")))
-	}
-	for {
-		fmt.Fprintf(a.errs, "Type %s, or nothing to stop: ", strings.Join(ways, " or "))
-		line := readAnswer(ctx, keys)
-		if line == "" {
-			return false
+// settle asks the first open question. It returns errChanged, or the refusal if the user gives no answer.
+func (d *dialogue) settle(ctx context.Context, open *importing.QuestionsError) error {
+	for _, q := range open.Questions {
+		if len(q.Answers) == 0 && len(q.Roles) == 0 && q.Placeholder == "" { // the file must change first
+			return open
 		}
-		flags := flagsOfAnswer(q, line)
-		if flags == nil {
+	}
+	for i := 0; i < len(open.Questions); {
+		q := open.Questions[i]
+		if slices.Contains(d.dismissed, q.Text) {
+			i++
 			continue
 		}
-		err := f.addAnswer(flags)
-		if err == nil {
-			return true
+		d.say("\n", q.Text)
+		flags, err := d.answer(ctx, q, open.Table)
+		switch {
+		case errors.Is(err, context.Canceled):
+			return err
+		case err != nil:
+			return open
+		case flags == nil:
+			d.dismissed = append(d.dismissed, q.Text)
+		case d.apply(flags):
+			return errChanged
 		}
-		fmt.Fprintln(a.errs, oneLine(err))
+	}
+	return open
+}
+
+// answer returns the flags that settle a question, which may be none.
+func (d *dialogue) answer(ctx context.Context, q *importing.Question, t importing.Table) (flags []string, _ error) {
+	if len(q.Answers) > 0 || len(q.Roles) == 0 {
+		m := menu{hint: "a number"}
+		for _, answer := range q.Answers {
+			m.labels = append(m.labels, answer.Label)
+		}
+		if q.Placeholder != "" {
+			m.free = "the " + q.Placeholder + " of " + strings.Join(q.Template, " ")
+		}
+		picks, typed, err := d.choose(ctx, m)
+		switch {
+		case err != nil:
+			return nil, err
+		case typed != "":
+			return q.With(typed), nil
+		case len(q.Roles) == 0 || picks[0].index > 0: // with roles, the first answer is yes
+			return q.Answers[picks[0].index].Flags, nil
+		}
+	}
+	for _, role := range q.Roles {
+		more, err := d.chooseField(ctx, role, t)
+		if err != nil {
+			return nil, err
+		}
+		flags = append(flags, more...)
+	}
+	return flags, nil
+}
+
+// A menu is a numbered list, and the answers that it takes.
+type menu struct {
+	labels []string // an empty one cannot be chosen
+	hint   string   // what the numbers mean
+	free   string   // what any other text means; "" if there may be none
+	more   int      // how many numbers may follow the first
+	signed bool     // a number may have a minus
+}
+
+// A pick is a line of a menu.
+type pick struct {
+	index     int
+	isNegated bool
+}
+
+// choose asks until it has lines of the menu or another text. An empty answer gives errDeclined.
+func (d *dialogue) choose(ctx context.Context, m menu) ([]pick, string, error) {
+	for i, label := range m.labels {
+		if label != "" {
+			fmt.Fprintln(d.errs, text.Snip(fmt.Sprintf("%4d) %s", i+1, terminal.Printable(label)), d.columns-1, "…"))
+		}
+	}
+	ways := slices.DeleteFunc([]string{m.hint, m.free}, func(way string) bool { return way == "" })
+	if len(m.labels) == 0 {
+		ways = []string{m.free}
+	}
+	for {
+		d.say("", "Type "+strings.Join(ways, ", or ")+". Enter alone gives no answer.")
+		line, err := d.keyboard.Line(ctx, "> ")
+		if err != nil || line == "" {
+			return nil, "", cmp.Or(err, errDeclined)
+		}
+		picks, isList := m.parse(line)
+		if picks != nil {
+			return picks, "", nil
+		}
+		if !isList && m.free != "" {
+			return nil, line, nil
+		}
 	}
 }
 
-// readAnswer returns "" at the end of the input, and after an interrupt.
-func readAnswer(ctx context.Context, keys *bufio.Reader) string {
-	lines := make(chan string, 1)
-	go func() {
-		line, _ := keys.ReadString('\n')
-		lines <- strings.TrimSpace(line)
-	}()
-	select {
-	case line := <-lines:
-		return line
-	case <-ctx.Done():
-		return ""
+// parse returns nil unless a line is a valid list of numbers. A long number, such as the symbol 7203, is no list.
+func (m menu) parse(line string) (picks []pick, isList bool) {
+	words := strings.Fields(strings.ReplaceAll(line, ",", " "))
+	isValid := len(words) <= 1+m.more
+	for _, word := range words {
+		digits, isNegated := strings.CutPrefix(word, "-")
+		n, err := strconv.Atoi(digits)
+		if err != nil || len(m.labels) == 0 || n > max(len(m.labels), 99) {
+			return nil, false
+		}
+		isValid = isValid && n >= 1 && n <= len(m.labels) && m.labels[n-1] != "" && (m.signed || !isNegated)
+		picks = append(picks, pick{n - 1, isNegated})
 	}
+	if !isValid {
+		return nil, true
+	}
+	return picks, len(picks) > 0
 }
 
-// flagsOfAnswer returns nil for a line that is no answer.
-func flagsOfAnswer(q *importing.Question, line string) []string {
-	n, err := strconv.Atoi(line)
-	isChoice := err == nil && len(q.Answers) > 0
-	switch {
-	case isChoice && n >= 1 && n <= len(q.Answers):
-		return q.Answers[n-1].Flags
-	case isChoice, q.Placeholder == "":
-		return nil
-	}
-	value := q.Template[1]
-	at := strings.LastIndex(value, q.Placeholder)
-	return []string{q.Template[0], value[:at] + line + value[at+len(q.Placeholder):]}
+// say prints a paragraph that may have text of the file.
+func (d *dialogue) say(before, paragraph string) {
+	fmt.Fprintln(d.errs, before+terminal.Wrap(terminal.Printable(paragraph), d.columns-1))
 }
 
-// addAnswer sets flags as if they had ended the command. If they are invalid, it changes nothing.
-func (f *importFlags) addAnswer(words []string) error {
-	before := *f
+// apply sets flags as if they had ended the command, in place of those for the same field. If they are invalid, it says
+// why and changes nothing.
+func (d *dialogue) apply(words []string) bool {
+	f, before := d.flags, *d.flags
+	for i, word := range words {
+		if word != "--map" && word != "--set" {
+			continue
+		}
+		field, _, _ := strings.Cut(words[i+1], "=")
+		fills := func(pair string) bool { return strings.HasPrefix(pair, field+"=") }
+		f.Map, f.Set = slices.DeleteFunc(slices.Clone(f.Map), fills), slices.DeleteFunc(slices.Clone(f.Set), fills)
+	}
 	err := f.parse(words)
 	if err == nil {
 		f.takeValues()
@@ -121,6 +220,7 @@ func (f *importFlags) addAnswer(words []string) error {
 	}
 	if err != nil {
 		*f = before
+		d.say("", oneLine(err))
 	}
-	return err
+	return err == nil
 }

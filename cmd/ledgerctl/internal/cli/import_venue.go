@@ -91,7 +91,7 @@ func (a *app) importVenue(ctx context.Context, args []string, f *importFlags) (e
 		return a.importFailed(err, r)
 	}
 	if len(r.Unused) > 0 {
-		a.note("columns that are not kept: %s", strings.Join(named(r.Unused), ", "))
+		a.note("%s%s", importing.UnusedNote, strings.Join(named(r.Unused), ", "))
 	}
 	if len(r.Unfilled) > 0 {
 		a.note("fields that are 0: %s", strings.Join(r.Unfilled, ", "))
@@ -134,8 +134,8 @@ func named(columns []string) []string {
 
 // importFailed adds to an error how far the import came.
 func (a *app) importFailed(err error, r importing.Report) error {
-	if errors.Is(err, importer.ErrUndecided) {
-		return err // it may end with a command to copy
+	if errors.Is(err, importer.ErrUndecided) || errors.Is(err, errDeclined) {
+		return err // the first may end with a command to copy
 	}
 	text := "nothing was appended"
 	if r.Appended > 0 {
@@ -165,6 +165,10 @@ func (a *app) importFailed(err error, r importing.Report) error {
 
 // importReport prints what was done.
 func (a *app) importReport(f *importFlags, r importing.Report) error {
+	if a.outTerminal && !f.changed("format") && !f.rawValues {
+		fmt.Fprintln(a.shown(), importSentence(f, r))
+		return nil
+	}
 	row := status.Row{Raw: f.rawValues}
 	kinds := []listing.Column{
 		{Name: "inputs", Kind: listing.Number}, {Name: "records", Kind: listing.Exact},
@@ -193,6 +197,25 @@ func (a *app) importReport(f *importFlags, r importing.Report) error {
 		return err
 	}
 	return w.Close()
+}
+
+// importSentence is the report for a person. It has only the counts that are not 0.
+func importSentence(f *importFlags, r importing.Report) string {
+	sentence := fmt.Sprintf("Appended %s to %s", plural(r.Appended, "record"), f.more.Location)
+	if f.DryRun {
+		sentence = fmt.Sprintf("Checked %s, and stored nothing", plural(r.Records, "record"))
+	}
+	var parts []string
+	words := []string{"there already", "skipped", "rejected", "repeated", "with a quantity of 0", "rounded"}
+	for i, n := range []uint64{r.There, r.Skipped, r.Rejected, r.Duplicates, r.ZeroQty, r.Rounded} {
+		if n > 0 {
+			parts = append(parts, fmt.Sprint(n, " ", words[i]))
+		}
+	}
+	if parts != nil {
+		sentence += " (" + strings.Join(parts, ", ") + ")"
+	}
+	return sentence + "."
 }
 
 // importBar shows how much has been read.

@@ -18,8 +18,8 @@ const (
 	timeFull = len("2026-10-12T09:30:00") // its fraction does
 )
 
-// wrapText wraps between words, and within one that is wider than the column.
-func wrapText(s string, width int) string {
+// Wrap wraps between words, and within one that is wider than the column.
+func Wrap(s string, width int) string {
 	var lines []string
 	line := ""
 	for i, word := range strings.Split(s, " ") {

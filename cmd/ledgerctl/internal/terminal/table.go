@@ -106,7 +106,7 @@ func (t *tableWriter) writePage(limits []int) error {
 	header := make(table.Row, len(t.columns))
 	for i, c := range t.columns {
 		header[i] = c.Name
-		align, wrap := text.AlignLeft, wrapText
+		align, wrap := text.AlignLeft, Wrap
 		if c.Kind == listing.Time {
 			wrap = wrapTime
 		}

@@ -1,12 +1,10 @@
-package infer
+package source
 
 import (
 	"fmt"
 	"regexp"
 	"slices"
 	"strings"
-
-	"example.com/ledger/importer/internal/source"
 )
 
 // A commandLine collects the words of a command, and leaves out the flags that are not set.
@@ -33,8 +31,8 @@ func textOf[T any](value *T) string {
 	return fmt.Sprint(*value)
 }
 
-// command returns the line for a POSIX shell that imports the paths with these settings.
-func command(s *source.Settings, paths []string) string {
+// Command returns the line for a POSIX shell that imports the paths with these settings.
+func (s *Settings) Command(paths []string) string {
 	c := commandLine(slices.Concat([]string{"ledgerctl", "import", s.Location}, paths))
 	c.texts("preset", s.Preset)
 	c.texts("sheet", s.Sheet)
@@ -73,12 +71,13 @@ func command(s *source.Settings, paths []string) string {
 	c.toggle("dedupe", s.Dedupe)
 	c.toggle("again", s.Again)
 	c.toggle("dry-run", s.DryRun)
-	return shellWords(append(c, s.OtherFlags...))
+	return ShellWords(append(c, s.OtherFlags...)...)
 }
 
 var plainWord = regexp.MustCompile(`^[\w./,-][\w./,:=@+-]*$`)
 
-func shellWords(words []string) string {
+// ShellWords joins the words of a command, with quotes where a POSIX shell needs them.
+func ShellWords(words ...string) string {
 	quoted := slices.Clone(words)
 	for i, word := range words {
 		if !plainWord.MatchString(word) {

@@ -1,0 +1,85 @@
+package terminal
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"golang.org/x/term"
+)
+
+// ErrAbsent means that nobody has pressed a key. The Keyboard must not be used again.
+var ErrAbsent = errors.New("nobody has answered")
+
+// A Keyboard reads lines from a person who may not be there. It sees single keys, so that its patience does not end in
+// the middle of an answer. After the first key it waits without a limit.
+type Keyboard struct {
+	keys     *keys
+	lines    *term.Terminal
+	patience time.Duration
+}
+
+// NewKeyboard returns a Keyboard that echoes to out.
+func NewKeyboard(in *os.File, out io.Writer, patience time.Duration) *Keyboard {
+	k := &keys{in: in, Writer: Direct(out)}
+	return &Keyboard{keys: k, lines: term.NewTerminal(k, ""), patience: patience}
+}
+
+type keys struct {
+	io.Writer
+	in      *os.File
+	pressed atomic.Bool
+}
+
+func (k *keys) Read(p []byte) (int, error) {
+	const interrupt = 3
+	n, err := k.in.Read(p)
+	if len(bytes.Trim(p[:n], "\x00")) > 0 { // an end of input from before raw mode arrives as 0
+		k.pressed.Store(true)
+	}
+	if bytes.IndexByte(p[:n], interrupt) >= 0 {
+		interruptJob(k.in)
+	}
+	return n, err
+}
+
+// Line returns an answer without blanks around it. Ctrl-C and Ctrl-D give context.Canceled.
+func (k *Keyboard) Line(ctx context.Context, prompt string) (string, error) {
+	fd := int(k.keys.in.Fd())
+	if before, err := term.MakeRaw(fd); err == nil {
+		defer func() { _ = term.Restore(fd, before) }() // it fails only if the terminal is gone
+	}
+	k.lines.SetPrompt(prompt)
+	var line string
+	done := make(chan error, 1)
+	go func() {
+		var err error
+		line, err = k.lines.ReadLine()
+		done <- err
+	}()
+	timeout := time.After(k.patience)
+	for {
+		select {
+		case err := <-done:
+			if err == nil {
+				return strings.TrimSpace(line), nil
+			}
+		case <-ctx.Done():
+		case <-timeout:
+			if k.keys.pressed.Load() {
+				continue
+			}
+		}
+		_, _ = fmt.Fprint(k.keys, "\r\n")
+		if ctx.Err() != nil || k.keys.pressed.Load() {
+			return "", context.Canceled
+		}
+		return "", ErrAbsent
+	}
+}

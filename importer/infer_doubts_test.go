@@ -1,0 +1,101 @@
+package importer_test
+
+import (
+	"strings"
+	"testing"
+
+	"example.com/ledger/importer"
+)
+
+// warningsOf returns the lines of some notes that are warnings.
+func warningsOf(notes string) (warnings string) {
+	for line := range strings.Lines(notes) {
+		if strings.Contains(line, "warning: ") {
+			warnings += line
+		}
+	}
+	return warnings
+}
+
+func TestDoubtsAreWarnings(t *testing.T) {
+	const head, at = "Date,Symbol,Side,Qty,Price", "\n2026-03-16,ACME,"
+	two := func(headers, first, second string) string {
+		return head + "," + headers + at + "Buy,100,10," + first + at + "Sell,40,12," + second
+	}
+	for _, c := range []struct{ file, warning string }{
+		{two("Each", "0.1", "0.3"), `"Price" is "Qty" times "Each"`},
+		{two("Coins vor Gebühr", "10", "3.333"), `"Qty" is "Price" times "Coins vor Gebühr"`},
+		{two("Amount", "1000", "48000"), `"Amount" is 100 times`},
+		{two("X", "50000", "24000"), `"X" is 50 times`},
+		{two("Exit Price,Exit Date", "11,2026-03-18", "11,2026-03-19"), "--again --time-column 'Exit Date'"},
+		{two("Exercise Price", "65", "60"), "--map 'sym=Symbol:text:plus=Exercise Price'"},
+		{two("Exec ID,Orig Exec ID", "E71,", "E72,E71"), `line 3 repeats the ID "E71" of line 2`},
+		{two("Total,Order Type", "990,Limit", "480,Limit"), "the limit of its order"},
+		{head + at + "Sell,1,12" + at + "Buy,1,11", "line 2 before line 3"},
+		{head + ",Trade ID" + at + "Buy,1,12,93" + at + "Buy,1,11,71", "line 2 before line 3"},
+		{head + at + "Buy,1,12" + at + "Buy,#DIV/0!,11" + at + "Buy,0,1", "#DIV/0!"},
+		{head + ",Type" + at + "Buy,1,12,Trade" + at + ",1,,Expired", "will lack the quantities"},
+		{two("Fee", "2.125", "1"), `the fee "2.125"`},
+
+		{two("Amount", "1000", "480"), ""},
+		{two("Local,FX Rate", "8,1.25", "10,1.2"), ""},
+		{two("Settle Date,Limit Price", "2026-03-18,10.5", "2026-03-18,11.5"), ""},
+		{two("Result", "Filled", "Cancelled"), ""},
+		{head + at + "Buy,1,12" + at + "Dividend,1,0.2", ""},
+		{head + at + "Buy,1,12" + at + "Sell,1,13" + at + "Buy,1,11", ""},
+		{head + ",ISIN" + at + "Buy,1,12,US0001" + at + "Buy,1,11,US0001\n2026-03-17,BOLT,Buy,1,1,US0002", ""},
+	} {
+		notes, err := emptySite(t).infer(direct, importer.Options{Zone: "UTC", DryRun: true}, c.file)
+		got := warningsOf(notes)
+		if err != nil || !strings.Contains(got, c.warning) || (c.warning == "" && got != "") {
+			t.Errorf("%s\ngives %v\n%swant the warning %q", c.file, err, got, c.warning)
+		}
+	}
+}
+
+func TestLaterFilesWithOneHeader(t *testing.T) {
+	const at = "\n" + tradedAt
+	const signed, states = "Time,Symbol,Qty,Price", "ts,order_id,symbol,side,price,quantity,filled,status"
+	for _, c := range []struct {
+		set                         []string
+		header, first, second       string
+		fields, stored, withWarning string
+	}{
+		{header: signed, first: at + ",A,3,10", second: at + ",B,-2,10", fields: "sym side",
+			stored: "A none,B sell", withWarning: "stored without sides"},
+		{set: []string{"side=buy"}, header: signed + ",Way", first: at + ",A,3,10,Buy", second: at + ",B,2,10,Sell",
+			fields: "sym side", stored: "A buy,B buy", withWarning: `"Way" shows sales`},
+		{header: signed + ",Side,Fee,Net Amount,Fee Balance", first: at + ",A,10,50,Buy,1.50,-501.50,0",
+			second: at + ",B,4,50,Buy,0.60,-200.60,12.50", fields: "sym fee", stored: "A 1.5,B 0.6"},
+		{header: states, first: at + ",1,A,buy,10,100,0,new" + at + ",1,A,buy,10,100,40,partially_filled",
+			second: at + ",2,A,buy,9,50,0,new", fields: "order_id price filled status",
+			stored: "1 10 0 new,1 10 40 partially_filled,2 9 0 new"},
+		{header: "Time,Order ID,Symbol,Side,Quantity,Avg Price,Status", fields: "order qty px", stored: "1 5 10,2 7 11",
+			first: at + ",1,A,Buy,5,,New" + at + ",1,A,Buy,5,10,Filled", second: at + ",2,A,Buy,7,11,Filled"},
+	} {
+		s := emptySite(t)
+		must(s.infer(direct, importer.Options{Set: c.set}, c.header+c.first))
+		warnings := warningsOf(must(s.infer(direct, importer.Options{}, c.header+c.second)))
+		got := strings.NewReplacer("2026-10-13T15:00 ", "", "\n", ",").Replace(s.stored(c.fields))
+		if got != c.stored || !strings.Contains(warnings, c.withWarning) || (c.withWarning == "" && warnings != "") {
+			t.Errorf("%s: stored %s, want %s, with the warnings\n%s", c.header, got, c.stored, warnings)
+		}
+	}
+}
+
+func TestRefusalsLeadSomewhere(t *testing.T) {
+	for file, advice := range map[string]string{
+		"Time,Product,Number,Price,Fee\n" + tradedAt + ",A,4,2.5,\n" + tradedAt + ",A,-1,3.5,1": "(1) are the rows trades?",
+		"\xc8\xd5\xc6\xda,\xbc\xdb\n2026-03-16,x\n1,y":                                          "Windows-1252",
+	} {
+		_, err := emptySite(t).infer(direct, importer.Options{}, file)
+		if err == nil || !strings.Contains(err.Error(), advice) {
+			t.Errorf("%s\ngives %v, want %s", file, err, advice)
+		}
+	}
+	s := emptySite(t)
+	must(s.infer(direct, importer.Options{TimeColumn: "#1"}, ",Symbol,Side,Qty,Price\n"+tradedAt+",ACME,Buy,3,10.5"))
+	if got := s.stored(ofTrade); got != bought {
+		t.Errorf("with a column that has no header: %s", got)
+	}
+}

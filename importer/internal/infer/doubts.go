@@ -1,0 +1,221 @@
+package infer
+
+import (
+	"cmp"
+	"fmt"
+	"math"
+	"slices"
+	"strings"
+
+	"example.com/ledger/importer/internal/source"
+	"example.com/ledger/internal/roles"
+)
+
+// These doubts come from the values of a table, and prove nothing. A terminal asks, and any other import warns.
+
+func (in *inference) suspect(format string, args ...any) {
+	in.HasDoubts = true
+	in.warn(format, args...)
+}
+
+// suspectProducts finds money under the name of a price or a quantity: Quantity 400, Limit 2.5, Price 1000.
+func (in *inference) suspectProducts() {
+	for _, p := range in.products(in.records, exchangeRate) {
+		if p.amount == in.qty || (p.amount == in.px && !in.pxIsAmount) {
+			in.suspect("%q is %q times %q, so it may be money, and not a price or a quantity", p.amount.name,
+				p.qty.name, p.px.name)
+			return
+		}
+	}
+}
+
+// suspectAmounts finds a row that does not fit the amount which confirms the others. Without one, it may be an order
+// that was not filled. If a purchase has cost less than it is worth, its price may be the limit of its order.
+func (in *inference) suspectAmounts() {
+	const cent, share = 0.01, 0.999
+	mayHaveLimits := len(in.columnsNamed(orderType)) > 0 && !in.hasFillPrice()
+	for _, r := range where(in.records, func(r *row) bool { return in.amount != nil && in.worth(r) >= 1 }) {
+		paid := math.Abs(in.approximate(r, in.amount))
+		if paid == 0 || (mayHaveLimits && in.direction(r) > 0 && paid+cent < share*in.worth(r)) {
+			in.suspect("%q is less than price times quantity on line %d, so that row may be no trade, or have the limit "+
+				"of its order in %q", in.amount.name, r.line, in.px.name)
+			return
+		}
+	}
+}
+
+// suspectMultiples finds contracts by their amounts: Quantity 2, Price 1.20, Amount 240.06. One row is enough under
+// the name of an amount, since a statement mixes shares and options.
+func (in *inference) suspectMultiples(unused []*column) {
+	for _, c := range where(unused, func(c *column) bool { return !in.pxIsAmount && !idName.names(c) }) {
+		rows := where(in.records, func(r *row) bool { return in.multiple(r, c) > 1 && in.multiple(r, in.amount) != 1 })
+		isSteady := len(rows) > 1 && most(in.records, func(r *row) bool {
+			return in.multiple(r, c) == in.multiple(rows[0], c)
+		})
+		if len(rows) == 0 || (!plainMoney.names(c) && !isSteady) {
+			continue
+		}
+		text := fmt.Sprintf("%q is %v times %q times %q on line %d, so such rows may be contracts, whose profit lacks "+
+			"that factor", c.name, in.multiple(rows[0], c), in.px.name, in.qty.name, rows[0].line)
+		if in.sym != nil && in.sym.terms == nil {
+			text += fmt.Sprintf("; if a symbol in %q stands for several, add their terms with --map %s", in.sym.name,
+				in.symbolWith("COLUMN"))
+		}
+		in.suspect("%s", text)
+		return
+	}
+}
+
+// multiple returns how many times an amount has price times quantity, or 0. Only a power of ten is plain enough to
+// show through fees.
+func (in *inference) multiple(r *row, amount *column) float64 {
+	const cent = 0.011
+	value, worth := math.Abs(in.approximate(r, amount)), in.worth(r)
+	if value == 0 || worth == 0 {
+		return 0
+	}
+	if power := math.Pow(10, math.Round(math.Log10(value/worth))); math.Abs(value/worth/power-1) < withFees {
+		return power
+	}
+	if whole := math.Round(value / worth); worth > 1 && math.Abs(value-whole*worth) < cent {
+		return whole
+	}
+	return 0
+}
+
+// suspectRoundTrips finds rows with a second price and a second time. Those of an order, such as its limit and when it
+// was placed, do not count, and neither does the closing price of the day.
+func (in *inference) suspectRoundTrips(unused []*column) {
+	times := where(unused, in.holdsSecondTimes)
+	closes := slices.ContainsFunc(in.columnsNamed(closing), anyTime.names) || closing.names(in.px)
+	prices := where(unused, func(c *column) bool {
+		if closes && (closing.names(c) || closing.names(in.px)) {
+			return anyPrice.names(c)
+		}
+		isNear := most(in.records, func(r *row) bool {
+			ratio := in.approximate(r, c) / in.approximate(r, in.px)
+			return ratio != 1 && ratio > 0.5 && ratio < 2
+		})
+		isOfOrder := otherPrice.names(c) || (in.listsOrders() && in.hasFillPrice())
+		isPrice := anyPrice.names(c) || (c.isUnknown() && !fee.names(c))
+		return isNear && isPrice && !isOfOrder
+	})
+	if len(times) == 0 || len(prices) == 0 {
+		return
+	}
+	side := "--set " + in.field(roles.Side) + "=sell or =buy"
+	if in.side != nil {
+		var pairs []string
+		for _, word := range in.side.valuesIn(in.records) {
+			pairs = append(pairs, word+"="+string(map[verdict]verdict{buy: sell, sell: buy}[in.sideWords[word]]))
+		}
+		side = source.ShellWords("--map", in.field(roles.Side)+"="+in.side.name+":{"+strings.Join(pairs, ",")+"}")
+	}
+	in.suspect("each row may be a round trip, whose other leg in %q and %q is not stored. For both legs, import the "+
+		"file a second time with %s and the other side: %s", prices[0].name, times[0].name, source.ShellWords(
+		"--again", "--time-column", times[0].name, "--map", in.field(roles.Price)+"="+prices[0].name), side)
+}
+
+// holdsSecondTimes reports whether a column has times that are neither a part of ts nor those of a settlement.
+func (in *inference) holdsSecondTimes(c *column) bool {
+	isTime := in.holdsTimes(c)
+	return !otherTime.names(c) && !ofJournal.names(c) && most(in.records, func(r *row) bool {
+		text, own := r.cell(c), r.cell(in.times.date)+" "+r.cell(in.time)
+		looksLikeTime := isTime || writtenDate.MatchString(text) || timeOfDay.MatchString(text)
+		return looksLikeTime && !strings.Contains(own, text)
+	})
+}
+
+// holdsTradeIDs goes by the name of a column.
+func (in *inference) holdsTradeIDs(c *column) bool {
+	isNamed := tradeName.names(c) || slices.Contains([]string{roles.Trade, roles.Exec}, roles.Of(c.title))
+	texts := c.valuesIn(in.records)
+	return isNamed && len(texts) > 0 && idKind(texts) != ""
+}
+
+// mayHoldIDs is false of orders and accounts, which rows share by their nature. A short number may be anything.
+func (in *inference) mayHoldIDs(c *column) bool {
+	const lengthMin = 3
+	isShared := orderName.names(c) || clientName.names(c) || accountName.names(c) || symbolRank(c) > 0
+	isAmount := money.names(c) || anyPrice.names(c) || anyQuantity.names(c) || anyTime.names(c)
+	return !c.kept && !isShared && !isAmount && most(c.valuesIn(in.records), func(text string) bool {
+		return len(text) >= lengthMin && !isNothing(text) && !strings.ContainsAny(text, ".,:/ ")
+	})
+}
+
+// checkIDs finds a row that may revise another one. It has the IDs of that row as its own, or it names one in a further
+// column, as E72 with the original E71 does.
+func (in *inference) checkIDs() {
+	named := where(in.table.columns, in.holdsTradeIDs)
+	columns := slices.Concat(named, where(in.table.columns, in.mayHoldIDs))
+	account := append(in.columnsNamed(accountName), nil)[0]
+	idOf := func(r *row, c *column) string { // files may overlap, and a cross has one ID in both accounts
+		return fmt.Sprintln(r.file, r.cell(in.sym), r.cell(account), r.cell(c))
+	}
+	owners := map[string]*row{}
+	for i, c := range columns {
+		if i < len(named) || (2*len(c.valuesIn(in.records)) > len(in.records) && !c.hasGapsIn(in.records)) {
+			for _, r := range in.records {
+				owners[idOf(r, c)] = cmp.Or(owners[idOf(r, c)], r)
+			}
+		}
+	}
+	for i, c := range columns {
+		for _, r := range in.records {
+			owner := owners[idOf(r, c)]
+			if owner == nil || owner == r || isNothing(r.cell(c)) {
+				continue
+			}
+			differs := func(c *column) bool { return owner.cell(c) != r.cell(c) }
+			// The fills of one order share its ID under any name, but seldom their quantity too.
+			isCopy := len(named) == 0 && !differs(in.qty) && in.direction(owner) == in.direction(r)
+			isSameTrade := i < len(named) && !slices.ContainsFunc(named, differs) && !in.Settings.Dedupe
+			if isSameTrade || isCopy || (differs(c) && i >= len(named)) {
+				in.doubtRevision(c, isSameTrade, fmt.Sprintf("line %d repeats the ID %.40q of line %d in %q, so it may "+
+					"revise that trade, which then counts twice", r.line, r.cell(c), owner.line, c.name))
+				return
+			}
+		}
+	}
+}
+
+// doubtRevision asks where the name of the column leaves no other meaning.
+func (in *inference) doubtRevision(c *column, isOfTrades bool, text string) {
+	field := in.field(roles.Trade)
+	if !isOfTrades || !in.isOpen(roles.Trade) {
+		in.suspect("%s", text)
+		return
+	}
+	q := in.ask(text+": correct the file, or confirm that each row is a trade", "--map", field+"="+c.name)
+	q.Offer("each row is a trade", q.Template...)
+	q.Offer("leave out exact copies", "--dedupe", "--key", field)
+}
+
+// suspectOrder is for dates without times. Positions take the rows of a day in the order of the dates, or from the top
+// if there is only one. That may be wrong if a sale then precedes the purchase that covers it, or if the IDs fall.
+func (in *inference) suspectOrder() {
+	const noise = 1e-9
+	times, rows := in.times.values, slices.Clone(in.records)
+	if len(times) < 2 || in.times.date != nil || in.hasClock(in.time) || rows[len(rows)-1].file > 0 {
+		return
+	}
+	if times[0] > times[len(times)-1] {
+		slices.Reverse(rows)
+	}
+	ids := where(in.table.columns, func(c *column) bool { return in.holdsTradeIDs(c) || c.key == "id" })
+	held, last := map[string]float64{}, map[string]*row{}
+	for _, r := range rows {
+		symbol := r.cell(in.sym)
+		if above := last[symbol]; above != nil && above.cell(in.time) == r.cell(in.time) {
+			falls := func(c *column) bool { return in.approximate(r, c) < in.approximate(above, c) }
+			covers := held[symbol] < -noise && in.direction(above) < 0 && in.direction(r) > 0
+			if covers || slices.ContainsFunc(ids, falls) {
+				in.suspect("positions will take line %d before line %d, which has the same date: if the rows of a day "+
+					"are in the other order, sort the file oldest first", above.line, r.line)
+				return
+			}
+		}
+		held[symbol] += in.direction(r) * math.Abs(in.approximate(r, in.qty))
+		last[symbol] = r
+	}
+}
