@@ -130,15 +130,15 @@ func ExampleTyped_Consume() {
 	defer stop()
 	db, remove := temporary()
 	defer remove()
-	fills := must(store.Ensure[Fill](ctx, db, "fills", store.Config{}))
-	must(fills.Append(ctx, someFills()))
+	reports := must(store.Ensure[Fill](ctx, db, "fills", store.Config{}))
+	must(reports.Append(ctx, someFills()))
 
 	handle := func(batch []Fill) {
 		fmt.Println(len(batch), "fills")
 		stop()
 	}
 	risk := func() error {
-		for batch, err := range fills.Consume(ctx, "risk", store.ConsumeOptions{}) {
+		for batch, err := range reports.Consume(ctx, "risk", store.ConsumeOptions{}) {
 			switch {
 			case errors.Is(err, stream.ErrDropped), errors.Is(err, stream.ErrRewound):
 				log.Print(err) // names the records that were dropped or replaced
