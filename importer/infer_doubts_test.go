@@ -28,6 +28,7 @@ func TestDoubtsAreWarnings(t *testing.T) {
 		{two("Amount", "1000", "48000"), `"Amount" is 100 times`},
 		{two("X", "50000", "24000"), `"X" is 50 times`},
 		{two("Exit Price,Exit Date", "11,2026-03-18", "11,2026-03-19"), "--again --time-column 'Exit Date'"},
+		{two("Sale Price,Sale Date", "35,2026-03-16", "12,2026-03-16"), "each row may be a round trip"},
 		{two("Exercise Price", "65", "60"), "--map 'sym=Symbol:text:plus=Exercise Price'"},
 		{two("Exec ID,Orig Exec ID", "E71,", "E72,E71"), `line 3 repeats the ID "E71" of line 2`},
 		{two("Total,Order Type", "990,Limit", "480,Limit"), "the limit of its order"},

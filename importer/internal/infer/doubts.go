@@ -94,11 +94,12 @@ func (in *inference) suspectRoundTrips(unused []*column) {
 		}
 		isNear := most(in.records, func(r *row) bool {
 			ratio := in.approximate(r, c) / in.approximate(r, in.px)
-			return ratio != 1 && ratio > 0.5 && ratio < 2
+			return ratio > 0.5 && ratio < 2
 		})
+		differs := in.anyRecord(func(r *row) bool { return !isNothing(r.cell(c)) && r.cell(c) != r.cell(in.px) })
 		isOfOrder := otherPrice.names(c) || (in.listsOrders() && in.hasFillPrice())
-		isPrice := anyPrice.names(c) || (c.isUnknown() && !fee.names(c))
-		return isNear && isPrice && !isOfOrder
+		isPrice := (anyPrice.names(c) && c != in.amount) || (isNear && c.isUnknown() && !fee.names(c))
+		return differs && isPrice && !isOfOrder
 	})
 	if len(times) == 0 || len(prices) == 0 {
 		return
@@ -117,12 +118,13 @@ func (in *inference) suspectRoundTrips(unused []*column) {
 }
 
 // holdsSecondTimes reports whether a column has times that are neither a part of ts nor those of a settlement.
+// They may equal ts, as the two dates of a day trade do.
 func (in *inference) holdsSecondTimes(c *column) bool {
 	isTime := in.holdsTimes(c)
 	return !otherTime.names(c) && !ofJournal.names(c) && most(in.records, func(r *row) bool {
 		text, own := r.cell(c), r.cell(in.times.date)+" "+r.cell(in.time)
 		looksLikeTime := isTime || writtenDate.MatchString(text) || timeOfDay.MatchString(text)
-		return looksLikeTime && !strings.Contains(own, text)
+		return looksLikeTime && (text == r.cell(in.time) || !strings.Contains(own, text))
 	})
 }
 

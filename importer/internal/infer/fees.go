@@ -210,8 +210,8 @@ func (in *inference) mapNamedFee() {
 		tell("no fee is kept, because there are several: %s; --map fee=COLUMN:plus=COLUMN:8 adds them",
 			listed(namesOf(fees)))
 	case len(fees) == 1 && in.flawOfFee(fees[0]) != "":
-		tell("the fee in %q is not kept, because %s; --map fee=COLUMN keeps it as it is", fees[0].name,
-			in.flawOfFee(fees[0]))
+		tell("the fee in %q is not kept, because %s; --map fee=COLUMN keeps it, and COLUMN:neg:8 with the other sign",
+			fees[0].name, in.flawOfFee(fees[0]))
 	case len(fees) == 1:
 		in.mapCharges([]charge{{fees[0], 1}})
 	case len(free) > 0: // zeros do not show the sign, so this is not remembered
@@ -227,25 +227,17 @@ func (in *inference) mapStatedFee(proven []charge) {
 		return
 	}
 	columns := append([]*column{first}, in.keepTerms(spec)...)
-	others := in.feeColumns(in.records)
-	flaw := in.flawOfFee(first)
 	isNegated := slices.Contains(strings.Split(spec, ":"), "neg")
-	if proven != nil {
-		others = nil
-	}
-	for _, c := range proven {
-		others = append(others, c.column)
-		if c.column == first && (c.sign < 0) == isNegated {
-			flaw = ""
-		} else if c.column == first {
-			flaw = "the net amount shows that its sign is the other one"
-		}
-	}
-	if flaw != "" && (proven != nil || !isNegated) {
+	isLacking := func(c *column) bool { return !slices.Contains(columns, c) && !in.isMapped(c) }
+	contradicts := func(c charge) bool { return isLacking(c.column) || (c.column == first && (c.sign < 0) != isNegated) }
+	flaw, others := in.flawOfFee(first), where(in.feeColumns(in.records), isLacking)
+	switch {
+	case slices.ContainsFunc(proven, contradicts):
+		in.warn("check the fee in %q: the net amount shows that it is %s", first.name, sumOf(proven))
+	case proven != nil:
+	case flaw != "" && !isNegated:
 		in.warn("check the fee in %q: %s", first.name, flaw)
-	}
-	others = where(others, func(c *column) bool { return !slices.Contains(columns, c) && !in.isMapped(c) })
-	if len(others) > 0 && in.recalled {
+	case len(others) > 0 && in.recalled:
 		in.warn("the fee lacks %s", listed(namesOf(others)))
 	}
 	in.mapColumn(feeField, first, in.scaleFor(feeField, columns...))

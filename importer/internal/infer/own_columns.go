@@ -159,7 +159,12 @@ func (in *inference) conversionOf(field string, c *column) string {
 	case field == roles.Side, field == "kind" && isNumeric, field == "kind" && exists:
 		return "u8"
 	case !isNumeric && !isLabel && in.hasMistypedDecimal(figures), !isNumeric && isAmount && !isNewID:
-		in.askAboutTypo(field, c, figures)
+		// One bad cell must not turn all numbers of a column into text.
+		others := where(figures, func(text string) bool { return !in.isNumber(text) })
+		if len(others) > 0 && len(others) < len(figures) {
+			in.ask(fmt.Sprintf("%q has numbers, but also %s: correct the file, or give its decimals or text as the type",
+				c.name, listed(others)), "--map", field+"="+c.name+":TYPE")
+		}
 		return "text"
 	case !isNumeric && isNewID:
 		return idKind(texts)
@@ -186,14 +191,4 @@ func (in *inference) hasMistypedDecimal(texts []string) bool {
 	}
 	hasTypo := slices.ContainsFunc(texts, func(text string) bool { return !in.isNumber(text) })
 	return hasTypo && 2*len(numbers) >= len(texts) && slices.ContainsFunc(numbers, hasDecimals)
-}
-
-// askAboutTypo keeps one bad cell from turning all numbers of a column into text.
-func (in *inference) askAboutTypo(field string, c *column, texts []string) {
-	others := where(texts, func(text string) bool { return !in.isNumber(text) })
-	if len(others) == 0 || len(others) == len(texts) {
-		return
-	}
-	in.ask(fmt.Sprintf("%q has numbers, but also %s: correct the file, or give its decimals or text as the type",
-		c.name, listed(others)), "--map", field+"="+c.name+":TYPE")
 }

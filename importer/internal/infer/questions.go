@@ -85,7 +85,7 @@ func (in *inference) refusal(paths []string) error {
 	return &importing.QuestionsError{Questions: in.questions, Table: in.choices(), Err: err}
 }
 
-// describeUnused also says whether an amount has confirmed the choice among the columns.
+// describeUnused begins with the amount that has confirmed the choice among the columns, if any has.
 func (in *inference) describeUnused() string {
 	var parts []string
 	if in.amount != nil {
