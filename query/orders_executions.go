@@ -259,6 +259,11 @@ func (s *orderState) applyLateTotals(e *orderEvent, known int64) {
 // cumQtyOf returns the CumQty of a report, or 0. Some senders count it for each fill, day or replacement, which their
 // LeavesQty then shows. The order must have the report's fill.
 func (s *orderState) cumQtyOf(e *orderEvent) int64 {
+	// fill 100 at XNYS, fill 100 at XNAS, both at one time with CumQty 100: a hub passes on each venue's count
+	isOfRoute := e.kind == shapes.Execute && e.CumQty == e.qty && e.ts == s.last && s.filled > e.qty
+	if isOfRoute && !e.HasLeaves {
+		return 0
+	}
 	if !e.HasLeaves || e.CumQty == 0 {
 		return e.CumQty
 	}

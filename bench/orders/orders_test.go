@@ -1,7 +1,11 @@
 // Package orders measures the list of open orders on a long history, against DuckDB's query for the last status of each
 // order. It needs the program duckdb.
 //
-//	go test ./orders -run - -bench . -benchtime 5x
+//	go test ./orders -run - -bench OpenOrders -benchtime 5x
+//
+// It also compares two builds of ledgerctl:
+//
+//	go test ./orders -run - -bench Release -benchtime 3x -release OLD -current NEW [-totals]
 package orders
 
 import (
@@ -19,7 +23,12 @@ import (
 	"example.com/ledger/stream"
 )
 
-var orders = flag.Int("orders", 20_000_000, "in the history; each has two records, unless it is one of the 1,000 open")
+var (
+	orders  = flag.Int("orders", 20_000_000, "in the history; each has two records, unless it is one of the 1,000 open")
+	release = flag.String("release", "", "the ledgerctl of the last release")
+	current = flag.String("current", "", "the ledgerctl of the working tree")
+	totals  = flag.Bool("totals", false, "give the working tree a history with the totals that a FIX import keeps")
+)
 
 const (
 	open    = 1000
@@ -59,9 +68,11 @@ const table = `CREATE TABLE executions AS
 
 const lastStatus = `SELECT count(*) FROM (SELECT "order" FROM executions GROUP BY "order" HAVING arg_max(kind, ts) = 0)`
 
-func history(b *testing.B) *stream.Snapshot {
-	w, err := stream.Create(filepath.Join(b.TempDir(), "s"),
-		stream.Options{Schema: shapes.ExecutionSchema(), Durability: stream.Os})
+// keptTotals has the ref of each kind of record.
+var keptTotals = map[shapes.Kind]string{shapes.New: "CumQty: 0 151=100", shapes.Execute: "CumQty: 100 151=0"}
+
+func history(b *testing.B, dir string, hasTotals bool) *stream.Snapshot {
+	w, err := stream.Create(dir, stream.Options{Schema: shapes.ExecutionSchema(), Durability: stream.Os})
 	check(b, err)
 	b.Cleanup(func() { check(b, w.Close()) })
 	typed, err := stream.Bind[shapes.Execution](w)
@@ -69,6 +80,10 @@ func history(b *testing.B) *stream.Snapshot {
 	var batch []shapes.Execution
 	for step, steps := 0, 2*(*orders+working); step < steps; step++ {
 		if e, exists := report(step); exists {
+			if hasTotals {
+				e.Qty *= 1e8 // whole shares
+				copy(e.Ref[:], keptTotals[e.Kind])
+			}
 			batch = append(batch, e)
 		}
 		if len(batch) == 4096 || step == steps-1 {
@@ -94,7 +109,7 @@ func duckDB(b *testing.B, file, sql string) string {
 
 // BenchmarkOpenOrders runs both in turns. The target is a ratio below 1. Only Ledger's memory is limited.
 func BenchmarkOpenOrders(b *testing.B) {
-	v, file := history(b), filepath.Join(b.TempDir(), "orders.duckdb")
+	v, file := history(b, filepath.Join(b.TempDir(), "s"), false), filepath.Join(b.TempDir(), "orders.duckdb")
 	duckDB(b, file, fmt.Sprintf(table, *orders, working, open))
 	var ours, theirs measure.Series
 	for b.Loop() {
@@ -116,4 +131,37 @@ func BenchmarkOpenOrders(b *testing.B) {
 	b.ReportMetric(ours.Median(), "ledger-s")
 	b.ReportMetric(theirs.Median(), "duckdb-s")
 	b.ReportMetric(measure.Ratios(ours, theirs).Median(), "ledger/duckdb")
+}
+
+// listOpen returns the CPU seconds that a ledgerctl takes for the open orders, within the limit on memory.
+func listOpen(b *testing.B, program, dir string) float64 {
+	cmd := exec.CommandContext(b.Context(), program, "orders", dir, "--open", "--memory", fmt.Sprint(memory>>20, "MiB"))
+	out, err := cmd.Output()
+	check(b, err)
+	if rows := strings.Count(string(out), "\n") - 1; rows != open {
+		b.Fatalf("%s lists %d open orders, want %d", program, rows, open)
+	}
+	return (cmd.ProcessState.UserTime() + cmd.ProcessState.SystemTime()).Seconds()
+}
+
+// BenchmarkRelease runs two builds in turns. The target is a ratio of at most 1.2.
+func BenchmarkRelease(b *testing.B) {
+	if *release == "" || *current == "" {
+		b.Skip("give -release and -current")
+	}
+	oldDir := filepath.Join(b.TempDir(), "s")
+	history(b, oldDir, false)
+	newDir := oldDir
+	if *totals {
+		newDir = filepath.Join(b.TempDir(), "s")
+		history(b, newDir, true)
+	}
+	var before, after measure.Series
+	for b.Loop() {
+		before, after = append(before, listOpen(b, *release, oldDir)), append(after, listOpen(b, *current, newDir))
+	}
+	b.ReportMetric(0, "ns/op")
+	b.ReportMetric(before.Median(), "release-cpu-s")
+	b.ReportMetric(after.Median(), "current-cpu-s")
+	b.ReportMetric(measure.Ratios(after, before).Median(), "current/release")
 }

@@ -98,7 +98,7 @@ func TestPositionsScreen(t *testing.T) {
 	for _, width := range []int{1280, 375} {
 		b := open(t, browser(t), desk(t), width)
 		b.goTo("#/executions/positions", "true")
-		b.shows(".rows td", "A1|ACME|250|2,612.00|0.00|250|0|2|A2|BOLT|-200|-10,420.00|0.00|0|200|1")
+		b.shows(".rows td", "A1|ACME|250|2,612.00|0.00|250|0|2|10.448|A2|BOLT|-200|-10,420.00|0.00|0|200|1|52.1\u2007\u2007")
 		b.shows(".totals td", "Unknown currency|-7,808.00|0.00")
 		b.cutsNothing()
 		b.check(fmt.Sprint("positions-", width))

@@ -97,7 +97,7 @@ func TestOwnFieldNames(t *testing.T) {
 	b.shows(".tape th", "Time|Price|Size|Ticker|Direction")
 	b.mentions("#path", "Positions")
 	b.goTo("#/own/positions", "true")
-	b.shows(".rows td", "0|1|5|50|0|5|0|1|0|2|-2|-198|0|0|2|1")
+	b.shows(".rows td", "0|1|5|50|0|5|0|1|10|0|2|-2|-198|0|0|2|1|99")
 	b.do(chromedp.Click(".rows tr:last-child a"))
 	b.shows(".rows td:nth-child(2)", "99")
 }

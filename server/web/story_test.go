@@ -40,8 +40,8 @@ func TestStoryWithFillsInAnotherStream(t *testing.T) {
 	b.answers("", "9",
 		"Partly filled, then cancelled · ordered 2,000 · filled 1,560 · open 0 · average price 9.9615")
 	b.answers("orders", "10", "Open · ordered 5 · filled 0 · open 5")
-	b.goTo("#/orders/orders", "true")
-	b.shows("td:is([data-label=Order], [data-label=Status], [data-label=Open])", "8|partial|30|10|open|5")
+	b.goTo("#/orders/orders?fills=fills", "true")
+	b.shows("td:is([data-label=Order], [data-label=Status], [data-label=Open])", "10|open|5|8|partial|30")
 	b.shows("td a[href='#/orders/order?id=8']", "8")
 	b.check("orders-375")
 	b.goTo("#/fills/order?id=7", "true")
@@ -97,8 +97,8 @@ func TestStoriesOfExecutions(t *testing.T) {
 	create(t, filepath.Join(root, "dropcopy"), "execution", reports[last:], "ACME")
 	b := open(t, browser(t), serve(t, root), 1280)
 
-	b.goTo("#/reports/orders?show=all", "true")
-	b.shows("td[data-label=Status]", "unknown|open|unknown|rejected|unknown|open|unknown|open")
+	b.goTo("#/reports/orders?show=all&sort=none", "true")
+	b.shows("td[data-label=Status]", "open|unknown|open|unknown|rejected|unknown|open|unknown")
 	b.check("orders")
 	b.answers("reports", "reused", "Status unknown · ordered unknown · filled 10 · open unknown · average price 5|"+
 		"Status unknown · ordered unknown · filled 7 · open unknown · average price 9")

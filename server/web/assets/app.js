@@ -1,7 +1,7 @@
 // The page: signing in, screens by the address's fragment, theme, zone and keys.
 
 import { ApiError, onState, signIn, streamPath, get } from './api.js';
-import { isID } from './codes.js';
+import { holdsExecutions, isID } from './codes.js';
 import { address, h, notice } from './dom.js';
 import { codesOf, hasRole, holdsOf, roleOf } from './roles.js';
 import { zonePicker } from './time.js';
@@ -31,8 +31,7 @@ const all = [
     name: 'Orders',
     load: () => import('./orders.js'),
     sets: true,
-    needs: ['px', 'qty'],
-    listed: (facts) => hasRole(facts, 'order') && (hasRole(facts, 'kind') || holdsOf(facts).what === 'orders'),
+    listed: listsOrders,
   },
   { path: 'order', load: () => import('./order.js'), listed: () => false }, // the search box leads there
 ];
@@ -57,6 +56,19 @@ function hasPositions(facts) {
   const tellsFills = Boolean(fills) || what === 'fills' || (what === 'orders' && !stated);
   if (has('taker_acct')) return true;
   return tellsFills && (has('account') || isOneAccount);
+}
+
+// listsOrders reports whether a stream has the states of orders, or their events.
+function listsOrders(facts) {
+  const hasEvents = ['kind', 'px', 'qty'].every((role) => hasRole(facts, role));
+  return hasRole(facts, 'order') && (hasEvents || holdsOf(facts).what === 'orders');
+}
+
+// opensOnOrders reports whether a stream is one of orders alone. With trades too, it opens on its tape.
+function opensOnOrders(facts) {
+  const hasTrades = holdsExecutions(facts.schema.fields ?? []) || hasRole(facts, 'trade');
+  const { what, fills } = holdsOf(facts);
+  return listsOrders(facts) && (what === 'orders' || !(hasTrades || fills || what === 'fills'));
 }
 
 // reload shows an address, even if it is the present one.
@@ -98,6 +110,7 @@ async function show() {
       get(streamPath(name), {}, signal),
     ]);
     if (signal.aborted) return;
+    if (screen === 'open') return location.replace(address(name, opensOnOrders(facts) ? 'orders' : ''));
     const isUsable = (f) => !isID(f) || codesOf(facts, f.name);
     const fields = new Set((facts.schema.fields ?? []).filter(isUsable).map((f) => roleOf(facts, f.name)));
     screens = all.filter((s) => (s.sets || !facts.partitions) && (s.needs ?? []).every((f) => fields.has(f)));

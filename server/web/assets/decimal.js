@@ -49,6 +49,21 @@ export function aligned(column) {
   return (text) => grouped(amount(text), decimals);
 }
 
+// averages returns a function that writes a column's average prices without final zeros. It rounds to six places, or
+// to six digits if a price is smaller than 1. Spaces as wide as a digit keep the points in line.
+export function averages(column) {
+  const short = (text) => {
+    const zeros = String(text).match(/^-?0\.(0*)[1-9]/)?.[1].length ?? 0;
+    return amount(text) === null ? '' : grouped(rounded(amount(text), 6 + zeros));
+  };
+  const tail = (text) => text.match(/\.\d+$/)?.[0] ?? '';
+  const widest = column.reduce((most, text) => Math.max(most, tail(short(text)).length), 0);
+  return (text) => short(text) && short(text) + '\u2007'.repeat(widest - tail(short(text)).length);
+}
+
+// quotient divides two decimals. It returns null if the second is 0.
+export const quotient = (a, b) => (amount(b) ? written((amount(a) * one) / amount(b)) : null);
+
 // averagePrice weights the prices of fills by their quantities, and rounds to six places, or to those
 // of the prices if they have more.
 export function averagePrice(fills) {

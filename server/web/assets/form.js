@@ -38,6 +38,24 @@ export function setParam(params, name, value) {
 // kept returns those of some parameters that the address has.
 export const kept = (params, ...names) => Object.fromEntries([...params].filter(([name]) => names.includes(name)));
 
+const none = '-'; // in place of a stream's name
+
+// streamChoice offers other streams for a parameter. It selects the one that the address names, or else the one that
+// the user has last chosen for this stream. A choice applies at once.
+export function streamChoice({ name, params }, id, names) {
+  const key = `ledger.${id}.${name}`;
+  const wanted = params.get(id) ?? localStorage.getItem(key);
+  const option = (value, text = value) => h('option', { value, selected: value === wanted }, text);
+  const onchange = ({ target }) => {
+    localStorage.setItem(key, target.value);
+    target.form.requestSubmit();
+  };
+  return h('select', { id, name: id, onchange }, option(none, 'none'), names.map((text) => option(text)));
+}
+
+// chosenStream returns the stream in a value of streamChoice, or ''.
+export const chosenStream = (value = none) => (value === none ? '' : value);
+
 export function clearError(form) {
   for (const control of form.elements) control.removeAttribute('aria-invalid');
 }

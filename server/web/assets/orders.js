@@ -2,15 +2,15 @@
 
 import { get, pause, poll, streamPath } from './api.js';
 import { holdsExecutions, named } from './codes.js';
-import { aligned, amount, written } from './decimal.js';
-import { address, exact, group, h, notice, saveRows } from './dom.js';
-import { WarningList, field, forDesk, input, kept, runPeriodForm, setParam } from './form.js';
+import { aligned, amount, averages, written } from './decimal.js';
+import { address, badge, group, h, notice, saveRows } from './dom.js';
+import { WarningList, chosenStream, field, forDesk, input, kept, runPeriodForm, setParam, streamChoice } from './form.js';
 import { describeAll } from './order.js';
 import { pagedTable } from './paged.js';
 import { hasRole } from './roles.js';
 import { offerSorting, sorted } from './sorting.js';
 import { fillFieldsOf } from './story-source.js';
-import { clock, full } from './time.js';
+import { clock, stamp } from './time.js';
 
 // The screen holds all orders, because an order or a filter of only the first ones would mislead.
 const answerMiB = 400;
@@ -22,16 +22,24 @@ const allColumns = [
   ...columnsOf({ status: 'Status', account: 'Account', sym: 'Symbol', side: 'Side' }),
   ...columnsOf({ px: 'Price', qty: 'Ordered', filled: 'Filled', open: 'Open', avg_px: 'Average price' }, { num: true }),
   ...columnsOf({ last_ts: 'Last event' }, { mono: true, time: true, kind: 'whole' }),
-  ...columnsOf({ note: 'Note' }),
+  ...columnsOf({ note: 'Note' }, { kind: 'note' }),
 ];
+const newestFirst = '-last_ts';
+const sideColours = { buy: 'up', sell: 'down' };
+const statusColours = { open: 'live', partial: 'live', filled: 'up', rejected: 'down', unknown: 'warn' };
+
+// forBlotter is forDesk with this screen's way to name a stream of fills.
+const forBlotter = (note) => forDesk(note).replace(/name that too$/, 'choose it under “Fills in”');
 
 // writerOf returns a function that writes a column's cell. The first ID of an order leads to its story.
 function writerOf({ key, num, time }, rows, name) {
   if (num) {
-    const write = aligned(rows.map((r) => (key === 'avg_px' ? written(amount(r[key]) ?? 0n) : r[key])));
+    const write = (key === 'avg_px' ? averages : aligned)(rows.map((r) => r[key]));
     return (r) => write(r[key]);
   }
-  if (time) return (r) => r[key] && exact(r[key], full(r[key]));
+  if (time) return (r) => stamp(r[key]);
+  if (key === 'status') return (r) => badge(r.status, statusColours[r.status] ?? 'faint');
+  if (key === 'side') return (r) => h('span', { class: sideColours[named(key, r.side)] }, named(key, r.side));
   return (r) => {
     const text = named(key, r[key]);
     const isLink = text && key === (named('order', r.order) ? 'order' : 'client');
@@ -43,9 +51,9 @@ function writerOf({ key, num, time }, rows, name) {
 class Blotter {
   warned = new WarningList();
   #status = h('select', { id: 'status', onchange: () => this.#filter() });
-  #tools = h('div', { class: 'tools' }, field('Status ', this.#status));
+  statusField = field('Status ', this.#status);
   #holder = h('div');
-  parts = [this.warned.box, this.#tools, this.#holder];
+  parts = [this.warned.box, this.#holder];
   #all = [];
   #shown = [];
   #columns = [];
@@ -57,8 +65,8 @@ class Blotter {
   }
 
   set({ rows, gaps, notes }) {
-    this.warned.set('orders', { gaps, notes: notes.map(forDesk) });
-    this.#all = rows;
+    this.warned.set('orders', { gaps, notes: notes.map(forBlotter) });
+    this.#all = rows.toReversed(); // so that the later order comes first at equal times
     const isUsed = (column) => this.#columns.includes(column) || rows.some((r) => named(column.key, r[column.key]));
     const columns = allColumns.filter((column) => column.num || isUsed(column));
     if (columns.length !== this.#columns.length) this.#table = undefined;
@@ -104,7 +112,10 @@ class Blotter {
 
   // save makes no elements, which would be slow for a long list.
   #save() {
-    const cell = (r, { key, num }, at) => (num ? this.#writers[at](r) : named(key, r[key]));
+    const cell = (r, { key, num }, at) => {
+      if (key === 'avg_px') return amount(r[key]) === null ? '' : written(amount(r[key]));
+      return num ? this.#writers[at](r) : named(key, r[key]);
+    };
     saveRows('Orders', this.#columns, this.#shown.map((r) => this.#columns.map((column, at) => cell(r, column, at))));
   }
 }
@@ -132,15 +143,16 @@ function refresh(blotter, read, streams, { signal, failed }) {
   poll(checkEvery, check, signal);
 }
 
-async function orders(context, { show: shown, ...args }, candidates) {
+async function orders(context, { show: shown, ...args }, candidates, form) {
   const { name, signal } = context;
   const fills = candidates.find((s) => s.name === args.fills);
-  const options = { ...args, open: shown === 'open' ? 1 : '', partial: 1 };
+  const options = { ...args, fills: chosenStream(args.fills), open: shown === 'open' ? 1 : '', partial: 1 };
   if (fills) options.fill_field = fillFieldsOf(fills).join();
   const read = () => get(streamPath(name, 'orders'), options, signal, answerMiB);
   const blotter = new Blotter(context, shown === 'open' ? 'No order is known to be open.' : 'No order matches.');
   blotter.set(await read());
   refresh(blotter, read, fills ? [context, fills] : [context], context);
+  form.elements.apply.before(blotter.statusField);
   return blotter.parts;
 }
 
@@ -155,22 +167,22 @@ export async function show(main, context) {
   const { name, params, reload } = context;
   const candidates = await fillStreams(context);
   if (params.has('status') && !params.has('show')) params.set('show', 'all');
-  const choice = (id, names) =>
-    h('select', { id, name: id }, names.map((text) => h('option', { selected: text === params.get(id) }, text)));
+  if (!params.has('sort')) params.set('sort', newestFirst);
+  const shown = ['open', 'all'].map((text) => h('option', { selected: text === params.get('show') }, text));
   const form = h(
     'form',
     { class: 'tools period', 'aria-label': 'Orders to show' },
     field('Filter ', input('where', params, 'e.g. sym == "ACME"'), 'grow'),
     field('Since ', input('since', params, 'e.g. 2026-10-12')),
     field('Until ', input('until', params, 'e.g. 16:00')),
-    field('Show ', choice('show', ['open', 'all'])),
-    candidates.length > 0 && field('Fills in ', choice('fills', candidates.map((s) => s.name))),
+    field('Show ', h('select', { id: 'show', name: 'show', onchange: () => form.requestSubmit() }, shown)),
+    candidates.length > 0 && field('Fills in ', streamChoice(context, 'fills', candidates.map((s) => s.name))),
     h('button', { id: 'apply' }, 'Apply'),
   );
-  const output = h('div', { id: 'result' }, h('p', { class: 'faint', role: 'status' }, 'Loading…'));
+  const output = h('div', { id: 'result', class: 'tall' }, h('p', { class: 'faint', role: 'status' }, 'Loading…'));
   main.replaceChildren(h('h1', {}, 'Orders'), form, output);
   await runPeriodForm(form, output, context, {
     submit: (args) => reload(address(name, 'orders', { ...args, ...kept(params, 'status', 'sort') })),
-    result: (args) => orders(context, args, candidates),
+    result: (args) => orders(context, args, candidates, form),
   });
 }

@@ -2,10 +2,10 @@
 
 import { get, streamPath } from './api.js';
 import { holdsExecutions } from './codes.js';
-import { aligned, amount, sum, written } from './decimal.js';
-import { address, exact, group, h, notice, partNote, saveRows, table } from './dom.js';
-import { field, forDesk, input, kept, runPeriodForm, warnings } from './form.js';
-import { markStreams, noMarks, withMarks } from './marks.js';
+import { aligned, amount, averages, quotient, sum, written } from './decimal.js';
+import { address, group, h, notice, partNote, saveRows, table } from './dom.js';
+import { chosenStream, field, forDesk, input, kept, runPeriodForm, streamChoice, warnings } from './form.js';
+import { describeAll } from './order.js';
 import { pagedTable } from './paged.js';
 import { seenBy } from './parties.js';
 import { saveRecords } from './record-file.js';
@@ -13,7 +13,7 @@ import { recordCell, recordColumns } from './records.js';
 import { fieldFor, hasRole, holdsOf } from './roles.js';
 import { offerSorting, sorted } from './sorting.js';
 import { equalsFor } from './symbols.js';
-import { full } from './time.js';
+import { stamp } from './time.js';
 
 const fillsMax = 10_000;
 const columnsOf = (titles, num) => Object.entries(titles).map(([key, name]) => ({ key, name, num }));
@@ -26,16 +26,18 @@ const positionColumns = [
 const unrealised = { unrealised: 'Unrealised' };
 const optionalColumns = [
   currency,
-  ...columnsOf({ mark: 'Mark', ...unrealised }, true),
+  ...columnsOf({ avg_px: 'Average price', mark: 'Mark', ...unrealised }, true),
   { key: 'mark_ts', name: 'Time of the mark', mono: true, time: true, kind: 'whole' },
 ];
 
 // writers returns a function for each column that writes its cell, with the decimals of all rows in line.
 const writers = (columns, rows) =>
   columns.map(({ key, num, time }) => {
-    if (time) return (r) => r[key] && exact(r[key], full(r[key]));
-    const write = num ? aligned(rows.map((r) => r[key])) : (text) => text;
-    return (r) => write(r[key]);
+    if (time) return (r) => stamp(r[key]);
+    if (!num) return (r) => r[key];
+    const write = (key === 'avg_px' ? averages : aligned)(rows.map((r) => r[key]));
+    const isLoss = (r) => key.endsWith('realised') && amount(r[key]) < 0n;
+    return (r) => (isLoss(r) ? h('span', { class: 'down' }, write(r[key])) : write(r[key]));
   });
 
 const deskWarnings = ({ gaps, notes }) => warnings({ gaps, notes: notes.map(forDesk) });
@@ -90,9 +92,22 @@ function positionTable(rows, params, target) {
   return list;
 }
 
-async function positions({ name, facts, params, signal }, args, streams) {
-  const read = (marks) => get(streamPath(name, 'positions'), { ...args, carry: args.since && 1, ...marks }, signal);
-  const response = await withMarks(read, args, streams);
+// markStreams returns the names of the streams that can give marks.
+async function markStreams({ facts, signal }) {
+  const fits = (s) =>
+    !s.error &&
+    hasRole(s.facts, 'px') &&
+    hasRole(s.facts, 'sym') === hasRole(facts, 'sym') &&
+    holdsOf(s.facts).what !== 'orders';
+  return (await describeAll(signal)).filter(fits).map((s) => s.name);
+}
+
+async function positions({ name, facts, params, signal }, args) {
+  const marksFrom = args.marks ? '' : chosenStream(args.marks_stream);
+  const options = { ...args, carry: args.since && 1, marks_stream: marksFrom };
+  const response = await get(streamPath(name, 'positions'), options, signal);
+  // The server gives the average price only beside marks. With instruments, the cost is in other units.
+  if (!args.instruments) for (const p of response.rows) p.avg_px ??= quotient(p.cost, p.quantity);
   if (!response.rows.length) return [...deskWarnings(response), notice('There are no fills.')];
   const fillsOf = await fillsFor({ name, facts, signal }, response.rows);
   const target = (p) =>
@@ -101,7 +116,7 @@ async function positions({ name, facts, params, signal }, args, streams) {
     ? 'Cost and realised profit are in the currency of each instrument.'
     : 'Cost and realised profit are price times quantity. Without instruments, the total takes all as one currency.';
   const period = args.since ? ' Earlier positions are carried in, and Realised to Fills cover the period.' : '';
-  const marks = response.marksFrom ? ` Marks are the last prices in ${response.marksFrom}.` : '';
+  const marks = marksFrom ? ` Marks are the last prices in ${marksFrom}.` : '';
   const meaning = h('p', { class: 'faint' }, units + period + marks);
   return [...deskWarnings(response), totals(response.rows), positionTable(response.rows, params, target), meaning];
 }
@@ -153,8 +168,6 @@ export async function show(main, context) {
   const output = h('div', { id: 'result' }, h('p', { class: 'faint', role: 'status' }, 'Loading…'));
   const methods = ['fifo', 'average'].map((m) => h('option', { selected: m === params.get('method') }, m));
   const streams = await markStreams(context);
-  const source = (value, text = value) => h('option', { value, selected: value === params.get('marks_stream') }, text);
-  const sources = [source('', 'automatic'), source(noMarks, 'none'), ...streams.map((s) => source(s.name))];
   const form = h(
     'form',
     { class: 'tools period', 'aria-label': 'Fills to count' },
@@ -162,7 +175,7 @@ export async function show(main, context) {
     field('Since ', input('since', params, 'e.g. 2026-10-12')),
     field('Until ', input('until', params, 'e.g. 16:00')),
     field('Method ', h('select', { id: 'method', name: 'method' }, methods)),
-    field('Marks ', h('select', { id: 'marks_stream', name: 'marks_stream' }, sources)),
+    field('Marks ', streamChoice(context, 'marks_stream', streams)),
     h('button', { id: 'apply' }, 'Apply'),
     tableInput(params, 'instruments', 'Instruments', 'symbol,multiplier,currency\nESZ6,50,USD'),
     tableInput(params, 'marks', 'Own marks', 'symbol,price\nESZ6,5010'),
@@ -172,6 +185,6 @@ export async function show(main, context) {
 
   await runPeriodForm(form, output, context, {
     submit: (args) => reload(address(name, 'positions', { ...args, ...kept(params, 'fills', 'account', 'sort') })),
-    result: (args) => (chosen ? fills : positions)(context, args, streams),
+    result: (args) => (chosen ? fills : positions)(context, args),
   });
 }

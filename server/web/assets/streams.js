@@ -39,7 +39,7 @@ export async function show(main, { signal, address }) {
     s.error && !s.id
       ? [h('a', { href: address(s.stream) }, s.stream), state(s), h('span', { class: 'down' }, s.error)]
       : [
-          h('a', { href: address(s.stream) }, s.stream),
+          h('a', { href: address(s.stream, 'open') }, s.stream),
           state(s),
           group(s.records),
           rate(s),
@@ -111,7 +111,7 @@ export async function show(main, { signal, address }) {
       }
       const focus = document.activeElement?.getAttribute('href');
       list.body.replaceChildren(...streams.map((s) => row(columns, line(s))));
-      const links = (answer.sets ?? []).map((name) => h('a', { href: address(name) }, name));
+      const links = (answer.sets ?? []).map((name) => h('a', { href: address(name, 'open') }, name));
       sets.replaceChildren('Partitioned streams:', ...links);
       sets.hidden = !links.length;
       if (focus) main.querySelector(`a[href="${CSS.escape(focus)}"]`)?.focus();

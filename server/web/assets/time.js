@@ -69,6 +69,13 @@ export function full(text) {
   return `${day(ms)} ${clock(text)}`;
 }
 
+// stamp is full for a column: every time has its milliseconds and no more. A download has all digits.
+export function stamp(text) {
+  if (!text) return '';
+  const shown = full(text).replace(/(:\d\d)(?:\.(\d{3})\d*)?$/, (_, second, ms = '000') => `${second}.${ms}`);
+  return h('data', { title: full(text), value: text }, shown);
+}
+
 function day(ms) {
   const p = parts(ms, 'date');
   return `${p.year}-${p.month}-${p.day}`;

@@ -288,3 +288,16 @@ func TestOnlyAStatedDurationEndsAnOrder(t *testing.T) {
 	hasRows(t, `dump s --where order=="4"||order=="7"`, "flags ref", "128 CumQty: 0 151=100 432=20261013",
 		"0 CumQty: 30 151=70 59=0")
 }
+
+func TestFillsOfTwoVenuesAddUp(t *testing.T) {
+	t.Chdir(t.TempDir())
+	var log strings.Builder
+	for i, venue := range []string{"XNYS", "XNAS"} {
+		body := fmt.Sprintf("35=8|49=HUB|56=D|34=%d|52=20261013-14:30:05|60=20261013-14:30:05|115=%s|17=E%[1]d|"+
+			"55=S|54=1|37=O1|150=F|32=100|31=20|14=100|", i+1, venue)
+		log.WriteString(fixlog.Message("FIX.4.4", body) + "\n")
+	}
+	writeInput(t, "a.log", log.String())
+	succeeds(t, "import s a.log -p fix")
+	hasRows(t, "orders s", "filled avg_px note", "200 20 start missing")
+}
