@@ -84,6 +84,17 @@ func TestLaterFilesWithOneHeader(t *testing.T) {
 	}
 }
 
+func TestRememberedFeeWithASurplusColumn(t *testing.T) {
+	const start = "Time,Symbol,Side,Qty,Price,Fee,Net Amount,Fee Balance\n" + tradedAt
+	s := emptySite(t)
+	o := importer.Options{Map: []string{"fee=Fee:plus=Fee Balance:8"}}
+	first := warningsOf(must(s.infer(direct, o, start+",A,Buy,10,50,1.50,-501.50,0")))
+	second := warningsOf(must(s.infer(direct, importer.Options{}, start+",A,Buy,4,50,0.60,-200.60,12.50")))
+	if first != "" || !strings.Contains(second, `"Fee Balance": the net amount shows that it is Fee`) {
+		t.Errorf("the warnings are %q and %q", first, second)
+	}
+}
+
 func TestRefusalsLeadSomewhere(t *testing.T) {
 	for file, advice := range map[string]string{
 		"Time,Product,Number,Price,Fee\n" + tradedAt + ",A,4,2.5,\n" + tradedAt + ",A,-1,3.5,1": "(1) are the rows trades?",

@@ -230,10 +230,14 @@ func (in *inference) mapStatedFee(proven []charge) {
 	isNegated := slices.Contains(strings.Split(spec, ":"), "neg")
 	isLacking := func(c *column) bool { return !slices.Contains(columns, c) && !in.isMapped(c) }
 	contradicts := func(c charge) bool { return isLacking(c.column) || (c.column == first && (c.sign < 0) != isNegated) }
+	isSurplus := func(c *column) bool { // such as a balance of prepaid fees
+		isProven := slices.ContainsFunc(proven, func(p charge) bool { return p.column == c })
+		return proven != nil && !isProven && in.anyRecord(func(r *row) bool { return in.approximate(r, c) != 0 })
+	}
 	flaw, others := in.flawOfFee(first), where(in.feeColumns(in.records), isLacking)
 	switch {
-	case slices.ContainsFunc(proven, contradicts):
-		in.warn("check the fee in %q: the net amount shows that it is %s", first.name, sumOf(proven))
+	case slices.ContainsFunc(proven, contradicts), slices.ContainsFunc(columns, isSurplus):
+		in.suspect("check the fee in %s: the net amount shows that it is %s", listed(namesOf(columns)), sumOf(proven))
 	case proven != nil:
 	case flaw != "" && !isNegated:
 		in.warn("check the fee in %q: %s", first.name, flaw)
