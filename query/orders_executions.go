@@ -33,7 +33,8 @@ func (t *orderTable) applyReport(s *orderState, e *orderEvent) {
 	if e.kind == shapes.Execute || e.isCopy() {
 		t.applyReportedFill(s, e)
 	}
-	rank := s.rankOf(e, known)
+	rank := new(reportRank)
+	rank.place(s, e, known)
 	t.applyKind(s, e, rank)
 	if e.flags&shapes.FlagImplied != 0 {
 		s.notes |= markMultileg
@@ -105,7 +106,7 @@ func (s *orderState) beginDay(e *orderEvent) {
 }
 
 // applyKind takes the terms of an order from a record.
-func (t *orderTable) applyKind(s *orderState, e *orderEvent, rank reportRank) {
+func (t *orderTable) applyKind(s *orderState, e *orderEvent, rank *reportRank) {
 	isLeg := e.flags&shapes.FlagImplied != 0
 	switch {
 	case e.kind == shapes.Execute, e.isCopy():
@@ -131,7 +132,7 @@ func (t *orderTable) applyKind(s *orderState, e *orderEvent, rank reportRank) {
 }
 
 // applyRestatement is for a memo, which may be a status report.
-func (s *orderState) applyRestatement(e *orderEvent, rank reportRank) {
+func (s *orderState) applyRestatement(e *orderEvent, rank *reportRank) {
 	if rank.isBehind && s.qty > 0 { // fill 30 of 80, status 0 of 100
 		return
 	}
@@ -159,7 +160,7 @@ func (s *orderState) applyEntry(e *orderEvent) {
 }
 
 // applyReplacement gives an order the terms of a replacement, unless a further one has been applied.
-func (t *orderTable) applyReplacement(s *orderState, e *orderEvent, rank reportRank) {
+func (t *orderTable) applyReplacement(s *orderState, e *orderEvent, rank *reportRank) {
 	if rank.isReplaced { // replace C3 41=C2, replace C2 41=C1
 		return
 	}
@@ -203,7 +204,7 @@ func (s *orderState) restate(qty int64) {
 }
 
 // applyTotals takes the CumQty and LeavesQty of the report that has gone furthest, after its arithmetic.
-func (t *orderTable) applyTotals(s *orderState, e *orderEvent, rank reportRank) {
+func (t *orderTable) applyTotals(s *orderState, e *orderEvent, rank *reportRank) {
 	if !e.hasTotals() || s.accountsFor(e) {
 		return
 	}

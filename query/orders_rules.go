@@ -133,10 +133,10 @@ func (s *orderState) knownFilled() int64 {
 	return max(s.more.cumQty, s.filled-s.more.surplus)
 }
 
-// rankOf places a report. The order has its fill already, and known is what it had before that.
-func (s *orderState) rankOf(e *orderEvent, known int64) reportRank {
+// place sets the rank of a report. The order has its fill already, and known is what it had before that.
+func (r *reportRank) place(s *orderState, e *orderEvent, known int64) {
 	isStoredLater := e.stream != s.decided.stream || e.seq > s.decided.seq
-	r := reportRank{cumQty: s.cumQtyOf(e), known: known, isLater: e.ts > s.last && isStoredLater, wasOver: s.isOver()}
+	r.cumQty, r.known, r.isLater, r.wasOver = s.cumQtyOf(e), known, e.ts > s.last && isStoredLater, s.isOver()
 	isStated := r.cumQty > 0 || s.isUntradedIn(e, known)
 	hasLess := isStated && judge(progress{filled: known}, progress{filled: r.cumQty}, r.isLater) == lags
 	switch {
@@ -160,11 +160,10 @@ func (s *orderState) rankOf(e *orderEvent, known int64) reportRank {
 		r.isReplaced = isSkipped || (r.isBehind && r.cumQty < s.more.replacedAfter)
 		r.isBehind = r.isBehind || r.isReplaced
 	}
-	return r
 }
 
 // isRenewedBy reports whether a report with a rest undoes the end of its order.
-func (s *orderState) isRenewedBy(e *orderEvent, r reportRank) bool {
+func (s *orderState) isRenewedBy(e *orderEvent, r *reportRank) bool {
 	switch s.ending {
 	case 0:
 		return false
@@ -177,7 +176,7 @@ func (s *orderState) isRenewedBy(e *orderEvent, r reportRank) bool {
 
 // recordOutcome notes a report that the rules have overruled, or makes it the one that has gone furthest. before is the
 // ending that the order has had.
-func (s *orderState) recordOutcome(e *orderEvent, r reportRank, before shapes.Kind) {
+func (s *orderState) recordOutcome(e *orderEvent, r *reportRank, before shapes.Kind) {
 	isRequest := e.kind == shapes.Pending || e.kind == shapes.Reject // its totals are often placeholders
 	isResent := e.flags&(fixrecord.Late|fixrecord.Rebuilt) != 0      // its time is not that of its state
 	staysEnded := before != 0 && s.ending != 0

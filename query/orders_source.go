@@ -76,6 +76,8 @@ type orderSource struct {
 	byExec     map[dayExec]*netFill      // the same, for the copies of a fill
 	texts      [orderNumbers]*textColumn // of the members that are IDs, and only tell orders apart
 
+	parsed [256]parsedTotals // by a hash of the words
+
 	onMissing func(*stream.DroppedError)
 	hasGap    bool                 // since the last event
 	afterGaps map[recordPlace]bool // if not nil, replaces hasGap
@@ -280,7 +282,7 @@ func (s *orderSource) read(events []orderEvent, rows *Rows) ([]orderEvent, error
 		}
 		s.name(e, rows, i)
 		if s.ref.words > 0 && rows.vals[s.ref.at][i] != 0 {
-			e.Totals = s.keptTotals(rows, i)
+			e.Totals = *s.keptTotals(rows, i)
 		}
 		if s.states == nil {
 			continue
@@ -328,13 +330,32 @@ func (s *orderSource) readNumbers(rows *Rows) (v [orderNumbers][]int64, err erro
 	return v, err
 }
 
-// keptTotals returns what a FIX import has kept in the field ref.
-func (s *orderSource) keptTotals(rows *Rows, i int) fixrecord.Totals {
-	var ref [idSizeMax]byte
-	for w := range s.ref.words {
-		binary.LittleEndian.PutUint64(ref[wordSize*w:], uint64(rows.vals[s.ref.at+w][i]))
+// parsedTotals are the words of a ref, and what they say. Orders have few sizes, so most texts recur.
+type parsedTotals struct {
+	words  [idSizeMax / wordSize]int64
+	totals fixrecord.Totals
+}
+
+// keptTotals returns what a FIX import has kept in the field ref. The result is valid until the next call.
+func (s *orderSource) keptTotals(rows *Rows, i int) *fixrecord.Totals {
+	columns := rows.vals[s.ref.at:][:s.ref.words]
+	var key int64
+	for _, column := range columns {
+		key = roles.FoldKey(key, column[i])
 	}
-	return fixrecord.KeptTotals(ref[:], s.run.qtyScale)
+	parsed, isKnown := &s.parsed[uint8(roles.FoldKey(key, 0)>>56)], true
+	for w, column := range columns {
+		isKnown = isKnown && parsed.words[w] == column[i]
+		parsed.words[w] = column[i]
+	}
+	if !isKnown {
+		var ref [idSizeMax]byte
+		for w, column := range columns {
+			binary.LittleEndian.PutUint64(ref[wordSize*w:], uint64(column[i]))
+		}
+		parsed.totals = fixrecord.KeptTotals(ref[:], s.run.qtyScale)
+	}
+	return &parsed.totals
 }
 
 // appendParties appends a fill once for each order that it names.
