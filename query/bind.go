@@ -1,6 +1,7 @@
 package query
 
 import (
+	"math"
 	"slices"
 
 	"example.com/ledger/internal/roles"
@@ -33,6 +34,15 @@ func newFilter(r roles.Resolver, nulls map[string]int64, p Pred) (*Filter, error
 
 // filter binds a condition as that of q would be.
 func (q *Query) filter(p Pred) (*Filter, error) { return newFilter(q.resolver(), q.nulls, p) }
+
+// filter binds a condition on the amounts of an order. They are of no stream, and the smallest value is their null.
+func (n *stateNames) filter(p Pred) (*Filter, error) {
+	nulls := map[string]int64{}
+	for name := range n.roleOf {
+		nulls[name] = math.MinInt64
+	}
+	return newFilter(roles.Resolve(nil, n.amounts, nil, nil), nulls, p)
+}
 
 // bindOnce fixes the relative times and the nulls of the condition, so that every pass selects the same records.
 func (q *Query) bindOnce() error {

@@ -151,8 +151,8 @@ type orderRun struct {
 	waiting    []orderEvent // fills that are read, and later than the last event
 	forgetting *forgetting  // nil if the pass keeps all orders
 	fillCounts fillCounts
-	overruled  int      // see countOverruled
-	row        orderRow // scratch
+	overruled  int         // see countOverruled
+	row        testedOrder // scratch
 	preview    struct {
 		state orderState
 		more  rareOrderState

@@ -169,9 +169,9 @@ func (t *orderTable) takeReport(s *orderState, e *orderEvent) {
 	}
 	more := t.rare(s)
 	// After a bust or a replacement, filled may fall. A program may also leave it at 0 in an event that is no fill.
-	countsAnew := s.notes&markAmended != 0 || e.kind == shapes.Replace || (e.report.filled == 0 && !e.enters())
+	startsAgain := s.notes&markAmended != 0 || e.kind == shapes.Replace || (e.report.filled == 0 && !e.enters())
 	switch {
-	case s.notes&markReported == 0, countsAnew && e.ts >= more.report.ts:
+	case s.notes&markReported == 0, startsAgain && e.ts >= more.report.ts:
 		more.report, more.sinceReport = *e.report, 0
 	case s.joinReport(*e.report):
 		more.sinceReport = 0
@@ -310,7 +310,7 @@ func (t *orderTable) applyState(s *orderState, e *orderEvent) {
 	switch {
 	case !s.isAccepted:
 		more.report = *e.report
-	case isOtherID && (e.prior == s.order || e.ts > more.report.ts): // O1 with 30, O2 for O1 with 0: it counts anew
+	case isOtherID && (e.prior == s.order || e.ts > more.report.ts): // O1 with 30, O2 for O1 with 0: it counts from 0 again
 		more.report = *e.report
 	case isOtherID && e.ts < more.report.ts: // O2 for O1 at 3, O1 at 2
 		return

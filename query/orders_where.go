@@ -227,15 +227,15 @@ func statusesOf(word string) []string {
 	return []string{word}
 }
 
-// An orderRow is an order as a filter sees it.
-type orderRow struct {
+// A testedOrder is an order as a filter sees it.
+type testedOrder struct {
 	*orderState
 	status         string
 	terms, amounts []byte // records of the stream's schema, and of stateNames.amounts
 }
 
 // An orderTest is a part of a filter, bound to a run.
-type orderTest func(*orderRow) bool
+type orderTest func(*testedOrder) bool
 
 // A recordSet has, by snapshot, a bit for each record that passes some condition.
 type recordSet [][]uint64
@@ -282,7 +282,7 @@ func (r *orderRun) isOfTerms(t *tree) bool {
 
 func (r *orderRun) termsTest(t *tree) orderTest {
 	f := &Filter{s: r.q.s, t: t}
-	return func(row *orderRow) bool { return f.Match(row.terms) }
+	return func(row *testedOrder) bool { return f.Match(row.terms) }
 }
 
 // bindTest binds a part of a term that tests the state, or the negation of that part.
@@ -304,7 +304,7 @@ func (r *orderRun) bindTest(ctx context.Context, n *node, negate bool) (orderTes
 		tests = append(tests, test)
 	}
 	decisive := (n.op == opOr) != negate // one part with this result gives it to the whole
-	return func(row *orderRow) bool {
+	return func(row *testedOrder) bool {
 		isDecided := slices.ContainsFunc(tests, func(test orderTest) bool { return test(row) == decisive })
 		return isDecided == decisive
 	}, nil
@@ -312,16 +312,12 @@ func (r *orderRun) bindTest(ctx context.Context, n *node, negate bool) (orderTes
 
 func (r *orderRun) stateTest(c *stateComparison, negate bool) (orderTest, error) {
 	if c.amounts == nil {
-		return func(row *orderRow) bool {
+		return func(row *testedOrder) bool {
 			return slices.ContainsFunc(c.statuses, func(v statusValue) bool { return r.hasStatus(row, v) }) != negate
 		}, nil
 	}
-	names, nulls := r.o.stateNames, map[string]int64{}
-	for name := range names.roleOf {
-		nulls[name] = math.MinInt64
-	}
-	f, err := newFilter(roles.Resolve(nil, names.amounts, nil, nil), nulls, negatedIf(negate, c.amounts))
-	return func(row *orderRow) bool { return f.Match(row.amounts) }, err
+	f, err := r.o.stateNames.filter(negatedIf(negate, c.amounts))
+	return func(row *testedOrder) bool { return f.Match(row.amounts) }, err
 }
 
 func negatedIf(negate bool, n *node) Pred {
@@ -331,7 +327,7 @@ func negatedIf(negate bool, n *node) Pred {
 	return Pred{n}
 }
 
-func (r *orderRun) hasStatus(row *orderRow, v statusValue) bool {
+func (r *orderRun) hasStatus(row *testedOrder, v statusValue) bool {
 	switch {
 	case !slices.Contains(v.statuses, row.status):
 		return false
@@ -360,7 +356,7 @@ func (r *orderRun) otherTest(ctx context.Context, n *node, negate bool) (orderTe
 	records, err := r.findRecords(ctx, f.t)
 	bit := uint64(1) << len(r.alternatives)
 	r.alternatives = append(r.alternatives, records)
-	return func(row *orderRow) bool { return (row.more != nil && row.more.matched&bit != 0) != negate }, err
+	return func(row *testedOrder) bool { return (row.more != nil && row.more.matched&bit != 0) != negate }, err
 }
 
 func (r *orderRun) findRecords(ctx context.Context, where *tree) (records recordSet, _ error) {
@@ -418,7 +414,7 @@ func (r *orderRun) selects(s *orderState) bool {
 	return !slices.ContainsFunc(r.tests, func(test orderTest) bool { return !test(&r.row) })
 }
 
-func (r *orderRun) putTerms(row *orderRow) {
+func (r *orderRun) putTerms(row *testedOrder) {
 	rec := sized(&row.terms, r.q.s.Width())
 	for i, value := range [...]int64{row.account, row.sym, int64(row.side), row.px, row.qty / r.own.qtyFactor} {
 		if i == ofSide && !r.own.side.IsStandard {
@@ -435,7 +431,7 @@ func (r *orderRun) putTerms(row *orderRow) {
 }
 
 // putState gives a row the values that Orders returns, so that an empty cell passes no comparison.
-func (r *orderRun) putState(row *orderRow) {
+func (r *orderRun) putState(row *testedOrder) {
 	names := r.o.stateNames
 	rec := sized(&row.amounts, names.amounts.Width())
 	status, open := r.statusOf(row.orderState)
