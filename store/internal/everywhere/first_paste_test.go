@@ -168,6 +168,7 @@ func TestRoundKeepsPrices(t *testing.T) {
 		Stop      *float32 `ledger:"stop_px,scale=2,round,null=min"`
 		PriceDiff float64  `ledger:"price_diff,scale=2,round"`
 		Rest      float64  `ledger:"rest,scale=8,round"`
+		Limit     float64  `ledger:"limit,scale=8,round"`
 	}
 	db, notes := notingStore(t)
 	fills, now := must(store.Ensure[fill](t.Context(), db, "s", store.Config{Capacity: 16})), time.Now()
@@ -184,7 +185,7 @@ func TestRoundKeepsPrices(t *testing.T) {
 		warnings int
 	}{
 		{fill{Paid: 1.23456789e-5, Rest: 5.5e-17}, 0}, {fill{}, 0}, {fill{Paid: 9.12e-7}, 1}, {fill{Paid: 9.13e-7}, 1},
-		{fill{PriceDiff: 5.5e-17}, 2},
+		{fill{PriceDiff: 5.5e-17}, 2}, {fill{Limit: 1.2e-9}, 3},
 	} {
 		step.sent.TS = now
 		must(fills.Append(t.Context(), []fill{step.sent, step.sent}))

@@ -229,8 +229,8 @@ func TestOneErrorHasEveryProblem(t *testing.T) {
 	db := newFixture(t, false, 0, 16).db
 	err := failure(store.Ensure[untagged](t.Context(), db, "u", store.Config{}))
 	wantText(t, err, schema.ErrSchema, "6 fields that need a tag", "untagged.Lots", "sacle", `"Symbol": "symbol,dict"`,
-		`"Price": "price,scale=10,round"`, `"Created": "ts"`, `"Stop": "stop,scale=8,round,null=min"`,
-		`"OrderID": "order_id,char64"`, `"Legs": "-"`, "store.Register[")
+		`"Price": "price,scale=10,round"`, `"Created": "created_ts,omitempty,role=time"`,
+		`"Stop": "stop,scale=10,round,null=min"`, `"OrderID": "order_id,char64"`, `"Legs": "-"`, "store.Register[")
 	wantError(t, failure(db.Open(t.Context(), "u", store.OpenOptions{})), stream.ErrNotFound)
 }
 

@@ -73,11 +73,12 @@ func (x *suggestion) usualScale() (scale int, isLimited bool) {
 	switch {
 	case isTimeName(x.Name): // it may count milliseconds
 		return 6, false
-	case last == "amount": // without a role, it is often a cost
+	case last == "amount", last == "cost": // without a role, an amount is often a cost
 		return 10, x.role != ""
 	case x.usedRole() == roles.Price, x.usedRole() == roles.OrderPrice, x.Name == "rate":
 		return 10, !x.isAverage
-	case hasWord(x.Name, "price", "px"): // an average, a mark or an index is not a multiple of the tick
+	case hasWord(x.Name, "price", "px"), isFloat(x.bare().typ) && hasWord(last, "stop", "limit"):
+		// An average, a mark or an index is not a multiple of the tick.
 		return 10, isAny(roles.Price) && hasWord(x.Name, "limit", "stop", "trigger")
 	case hasWord(last, "fee", "fees", "commission", "rebate", "rate"): // they are small products of other decimals
 		return 12, false
@@ -94,7 +95,7 @@ func (x *suggestion) textOptions() string {
 	_, notNumber := ParseNumber(texts.zeroText(), schema.I64, 0)
 	last, role := lastWord(x.Name), x.usedRole()
 	scale, isLimited := x.usualScale()
-	isAmount := scale > otherScale || hasWord(last, "value", "cost", "funds", "total", "notional", "pnl", "profit")
+	isAmount := scale > otherScale || hasWord(last, "value", "funds", "total", "notional", "pnl", "profit")
 	repeats := role == roles.Symbol || role == roles.Account || hasWord(x.Name, "asset", "market", "token", "user")
 	isID := hasWord(last, "id", "uuid", "oid", "tid") || slices.Contains([]string{roles.Order, roles.Client}, role)
 	switch {

@@ -61,7 +61,7 @@ type column struct {
 
 	pointsToWord bool         // it is an *int64 or a *float64 that is stored as an i64
 	isPrice      bool         // round must not make it 0
-	isNearPrice  bool         // it is a price, or perhaps a difference of prices: round must not change it much
+	isNearPrice  bool         // it may be a price, or a difference of prices: round must not change it much
 	onWarning    func(string) // may be nil
 }
 
@@ -168,7 +168,7 @@ func (c *column) useMeanings(r roles.Resolver) {
 	isNumber := (c.form == floating || c.form == decimal) && !c.holdsTime()
 	c.isPrice = c.role == roles.Price || c.role == roles.OrderPrice || r.Field(roles.Price) == c.Name ||
 		hasWord(lastWord(c.Name), "price", "px", "prc", "bid", "ask")
-	c.isNearPrice = c.isPrice || hasWord(c.Name, "price", "px", "prc")
+	c.isNearPrice = c.isPrice || hasWord(c.Name, "price", "px", "prc", "stop", "limit", "rate")
 	c.hidesNull = isNumber && !c.optional && (isDeclared || c.null != "")
 }
 
