@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"io"
+	"strings"
 
 	"example.com/ledger/importer/internal/source"
 	"example.com/ledger/internal/access"
@@ -37,6 +38,9 @@ func (internalAPI) RowAdvice(err error) string {
 	wrong, ok := errors.AsType[*source.RowError](err)
 	if !ok {
 		return ""
+	}
+	if strings.HasSuffix(wrong.Err.Error(), "is not valid UTF-8") {
+		return "convert the file from its own encoding, as with iconv -f WINDOWS-1252 -t UTF-8"
 	}
 	advice := "correct the row, or skip bad rows with --rejects FILE"
 	if wrong.AmongTrades {

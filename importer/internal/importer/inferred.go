@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"example.com/ledger/dictionary"
+	"example.com/ledger/internal/roles"
 	"example.com/ledger/internal/text/importing"
 	"example.com/ledger/internal/text/units"
 	"example.com/ledger/schema"
@@ -76,6 +77,11 @@ func (im *importer) cellsOf(rec []byte) []importing.Cell {
 
 func (im *importer) textOf(m schema.Member, rec []byte) string {
 	v := im.schema.Int(rec, m.Index)
+	var history *schema.History // it may state other codes for the sides
+	if im.dest != nil {
+		history = im.dest.Versions()
+	}
+	sides, _ := roles.Resolve(history, im.schema, nil, nil).CodesOf(m.Name)
 	switch {
 	case m.Kind.IsID():
 		return string(m.AppendID(nil, m.Bytes(rec)))
@@ -84,8 +90,8 @@ func (im *importer) textOf(m schema.Member, rec []byte) string {
 		return text
 	case m.IsTime():
 		return string(units.AppendTime(nil, v, im.schema.Unit()))
-	case m.Name == "side":
-		return shapes.Side(v).String()
+	case sides.Role == roles.Side:
+		return shapes.Side(sides.In(rec)).String()
 	}
 	return schema.TrimZeros(string(m.AppendValue(nil, v)))
 }

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os"
 	"slices"
 	"strconv"
 	"strings"
@@ -40,7 +41,7 @@ type dialogue struct {
 // importAsking runs an import, and on a terminal asks what its files leave open.
 func (a *app) importAsking(ctx context.Context, db *store.Store, name string,
 	f *importFlags) (importing.Report, error) {
-	d := &dialogue{app: a, flags: f, columns: terminalWidth(a.in, a.inTerminal)}
+	d := &dialogue{app: a, flags: f, columns: terminalWidth(os.Stderr, a.errTerminal)}
 	if a.inTerminal && a.errTerminal && !terminal.InBackground(a.in) {
 		d.keyboard = terminal.NewKeyboard(a.in, a.errs, cmp.Or(a.patience, importPatience))
 	}
@@ -68,12 +69,17 @@ func (a *app) importAsking(ctx context.Context, db *store.Store, name string,
 func (d *dialogue) importNote(note string) {
 	isWarning := strings.HasPrefix(note, importing.WarningNote) || strings.Contains(note, ": "+importing.WarningNote)
 	isCommand := strings.HasPrefix(note, importing.CommandNote)
-	isNeedless := d.hasReviewed && (isCommand || strings.HasPrefix(note, "created "))
-	if isWarning || (isCommand && d.hasAnswers) {
-		fmt.Fprintln(d.errs, terminal.OneLine(note))
-	} else if !isNeedless {
-		d.note("%s", note)
+	isNeedless := d.quiet || (d.hasReviewed && (isCommand || strings.HasPrefix(note, "created ")))
+	if isNeedless && !isWarning && (!isCommand || !d.hasAnswers) {
+		return
 	}
+	note = terminal.OneLine(note)
+	if d.errTerminal && !isCommand { // a command stays one line, so that it can be copied
+		note = terminal.Wrap(note, d.columns-1)
+	}
+	noting.Lock()
+	defer noting.Unlock()
+	fmt.Fprintln(d.errs, note)
 }
 
 // settle asks the first open question. It returns errChanged, or the refusal if the user gives no answer.

@@ -6,7 +6,6 @@ import (
 	"strings"
 	"testing"
 	"time"
-
 )
 
 // importTyping imports a.csv into s for a user who types some lines, and then nothing more.
@@ -40,7 +39,7 @@ func TestImportAsksOnATerminal(t *testing.T) {
 		"no answer":       {file: unclear, lines: "6\n\n", shown: "px=Price B"},
 		"nobody answers":  {file: unclear, shown: "Nothing was stored"},
 		"accepted":        {file: futures, lines: "\n", shown: "JUN27 | SEP27", columns: "sym", stored: "OIL OIL"},
-		"nobody confirms": {file: futures, shown: "not kept: Month, Commission", columns: "sym", stored: "OIL OIL"},
+		"nobody confirms": {file: futures, shown: "not kept: Month,", columns: "sym", stored: "OIL OIL"},
 		"stopped":         {file: futures, lines: "q\n", shown: asked},
 		"contract":        {file: futures, lines: "2\n2 3\n\n", shown: "OIL SEP27", columns: "sym", stored: "OIL JUN27 OIL SEP27"},
 		"constant":        {file: futures, lines: "2\nCL\n\n", shown: "--symbol CL", columns: "sym", stored: "CL CL"},
@@ -84,4 +83,34 @@ func TestImportConfirmsAHeaderOnce(t *testing.T) {
 		t.Errorf("exit code %d:\n%s", code, screen)
 	}
 	prints(t, "dump s --columns fee", "1.50000000 2.50000000")
+}
+
+func TestImportShowsStatedSides(t *testing.T) {
+	t.Chdir(t.TempDir())
+	const header = "Time,Symbol,Side,Qty,Price"
+	succeeds(t, "create s --field sym:u32 --field side:u8 --field qty:i64 --field px:i64 --values side:{1=buy,2=sell}")
+	writeInput(t, "a.csv", header+",Note\n1791903600,OIL,Buy,10,70,x\n")
+	if _, screen := importTyping(t, "q\n", "", time.Hour); !strings.Contains(screen, "first purchase") {
+		t.Errorf("no purchase in\n%s", screen)
+	}
+}
+
+func TestImportFitsItsNotesToATerminal(t *testing.T) {
+	t.Chdir(t.TempDir())
+	t.Setenv("COLUMNS", "80")
+	writeInput(t, "a.csv", "Time,Symbol,Side,Qty,Price,Amount\n1791903600,OIL,Buy,10,70,70000\n")
+	_, screen := importTyping(t, "", "-q", time.Hour)
+	for line := range strings.Lines(screen) {
+		if len(line) > 80 || !strings.HasPrefix(screen, "warning: ") {
+			t.Errorf("the line %q in\n%s", line, screen)
+		}
+	}
+}
+
+func TestImportNamesTheEncoding(t *testing.T) {
+	t.Chdir(t.TempDir())
+	writeInput(t, "a.csv", "Time,Symbol,Side,Qty,Price\n1791903600,Soci\xe9t\xe9,Buy,10,70\n")
+	if code, screen := importTyping(t, "", "-q", time.Millisecond); code == 0 || !strings.Contains(screen, "iconv") {
+		t.Errorf("exit code %d:\n%s", code, screen)
+	}
 }

@@ -55,7 +55,7 @@ func (d *dialogue) confirm(ctx context.Context, r *importing.Review, hasMap bool
 		n, _ := strconv.Atoi(line)
 		switch word := strings.ToLower(line); {
 		case errors.Is(err, terminal.ErrAbsent):
-			d.note("%s", cmp.Or(r.Unused, err.Error()))
+			d.importNote(cmp.Or(r.Unused, err.Error()))
 			return nil
 		case err != nil, word == "", word == "y", word == "yes":
 			return err
@@ -78,6 +78,8 @@ func (d *dialogue) confirm(ctx context.Context, r *importing.Review, hasMap bool
 // storedTime matches the date and the clock of a time, without the zeros at its end.
 var storedTime = regexp.MustCompile(`^(\d{4}-\d\d-\d\d)T([\d:]{8}(?:\.\d*[1-9])?)\.?0*Z$`)
 
+var sideTitles = map[string]string{"buy": "first purchase", "sell": "first sale"}
+
 // show prints a row for each field, then one for each unused column, and the notes.
 func (d *dialogue) show(r *importing.Review) {
 	records := r.Records()
@@ -89,7 +91,7 @@ func (d *dialogue) show(r *importing.Review) {
 				fields = append(fields, []string{cell.Field, r.Sources[cell.Field]})
 			}
 			if cell.Field == r.Field(roles.Side) {
-				title = cmp.Or(map[string]string{"buy": "first purchase", "sell": "first sale"}[cell.Text], title)
+				title = cmp.Or(sideTitles[strings.ToLower(cell.Text)], title)
 			}
 			fields[k+1] = append(fields[k+1], storedTime.ReplaceAllString(cell.Text, "$1 $2 UTC"))
 		}

@@ -91,10 +91,10 @@ func (a *app) importVenue(ctx context.Context, args []string, f *importFlags) (e
 		return a.importFailed(err, r)
 	}
 	if len(r.Unused) > 0 {
-		a.note("%s%s", importing.UnusedNote, strings.Join(named(r.Unused), ", "))
+		f.Note(importing.UnusedNote + strings.Join(named(r.Unused), ", "))
 	}
 	if len(r.Unfilled) > 0 {
-		a.note("fields that are 0: %s", strings.Join(r.Unfilled, ", "))
+		f.Note("fields that are 0: " + strings.Join(r.Unfilled, ", "))
 	}
 	if slices.Contains(r.Unfilled, "sym") {
 		a.note("the records have no symbol: --symbol gives one to all rows of a file")
@@ -103,8 +103,8 @@ func (a *app) importVenue(ctx context.Context, args []string, f *importFlags) (e
 		a.note("%s", composedNote)
 	}
 	if r.Backward > r.Records/2 {
-		a.note("times go back in %d of %d records: the newest are first; "+
-			"candles and latest need --order time", r.Backward, r.Records)
+		f.Note(fmt.Sprintf("times go back in %d of %d records: the newest are first; "+
+			"candles and latest need --order time", r.Backward, r.Records))
 	}
 	if r.Rejected > 0 {
 		a.note("%s written to %s", plural(r.Rejected, "bad row"), f.rejects)
