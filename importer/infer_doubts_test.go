@@ -1,6 +1,8 @@
 package importer_test
 
 import (
+	"crypto/sha256"
+	"fmt"
 	"strings"
 	"testing"
 
@@ -34,6 +36,8 @@ func TestDoubtsAreWarnings(t *testing.T) {
 		{two("Total,Order Type", "990,Limit", "480,Limit"), "the limit of its order"},
 		{head + at + "Sell,1,12" + at + "Buy,1,11", "line 2 before line 3"},
 		{head + ",Trade ID" + at + "Buy,1,12,93" + at + "Buy,1,11,71", "line 2 before line 3"},
+		{head + ",Balance" + at + "Buy,10,20,700" + at + "Buy,10,10,900", `"Balance" shows that the rows of a day are newest`},
+		{head + ",Trade ID" + at + "Buy,1,12,T93" + at + "Buy,1,11,T71" + at + "Buy,1,9,T64", "newest first"},
 		{head + at + "Buy,1,12" + at + "Buy,#DIV/0!,11" + at + "Buy,0,1", "#DIV/0!"},
 		{head + ",Type" + at + "Buy,1,12,Trade" + at + ",1,,Expired", "will lack the quantities"},
 		{two("Fee", "2.125", "1"), `the fee "2.125"`},
@@ -84,14 +88,56 @@ func TestLaterFilesWithOneHeader(t *testing.T) {
 	}
 }
 
-func TestRememberedFeeWithASurplusColumn(t *testing.T) {
+func TestRememberedSumOfFees(t *testing.T) {
 	const start = "Time,Symbol,Side,Qty,Price,Fee,Net Amount,Fee Balance\n" + tradedAt
+	const proves, provesNothing = ",B,Buy,4,50,0.60,-200.60,12.50", ",B,Buy,4,50,0,-200,12.50"
+	for _, c := range []struct {
+		isOfRelease9         bool
+		row, stored, warning string
+	}{
+		{true, proves, "B 0.6", "the fee is now Fee,"},
+		{true, provesNothing, "B 12.5", "confirm or correct it"},
+		{false, proves, "B 13.1", "the net amount shows that it is Fee"},
+		{false, provesNothing, "B 12.5", ""},
+	} {
+		s := emptySite(t)
+		o := importer.Options{Map: []string{"fee=Fee:plus=Fee Balance:8"}}
+		must(s.infer(direct, o, start+",A,Buy,10,50,1.50,-501.50,0"))
+		if c.isOfRelease9 { // which stored the same mapping without the mark
+			header := sha256.Sum256([]byte("fee\nfeebalance\nnetamount\nprice\nqty\nside\nsymbol\ntime"))
+			entry := fmt.Sprintf("(import) %.8x 9 1 1 map=fee%%3DFee:plus%%3DFee+Balance:8&map=sym%%3DSymbol", header)
+			o := importer.Options{Preset: "csv", TimeColumn: "ts", Map: []string{"import_map=m:text"},
+				Set: []string{"side=none"}}
+			must(s.infer(direct, o, "ts,m\n"+tradedAt+","+entry))
+		}
+		warnings := warningsOf(must(s.infer(direct, importer.Options{}, start+c.row)))
+		got := s.stored("sym fee")
+		if !strings.HasSuffix(got, c.stored) || !strings.Contains(warnings, c.warning) || (c.warning == "" && warnings != "") {
+			t.Errorf("%+v: stored %s, with the warnings\n%s", c, got, warnings)
+		}
+	}
+}
+
+func TestBothLegsOfRoundTrips(t *testing.T) {
+	const file = "Time,Symbol,Side,Qty,Price,Close Time,Close Price\n" + tradedAt + ",A,buy,1,10,2026-10-14T15:00:00Z,12"
 	s := emptySite(t)
-	o := importer.Options{Map: []string{"fee=Fee:plus=Fee Balance:8"}}
-	first := warningsOf(must(s.infer(direct, o, start+",A,Buy,10,50,1.50,-501.50,0")))
-	second := warningsOf(must(s.infer(direct, importer.Options{}, start+",A,Buy,4,50,0.60,-200.60,12.50")))
-	if first != "" || !strings.Contains(second, `"Fee Balance": the net amount shows that it is Fee`) {
-		t.Errorf("the warnings are %q and %q", first, second)
+	first := warningsOf(must(s.infer(direct, importer.Options{}, file)))
+	o := importer.Options{Again: true, TimeColumn: "Close Time", Map: []string{"px=Close Price", "side=Side:{buy=sell}"}}
+	second := warningsOf(must(s.infer(direct, o, file)))
+	if got := s.stored("side px"); first == "" || second != "" || got != "2026-10-13T15:00 buy 10\n2026-10-14T15:00 sell 12" {
+		t.Errorf("stored %s, with the warnings %q and %q", got, first, second)
+	}
+}
+
+func TestColumnsWithEqualHeaders(t *testing.T) {
+	const file = "Time,Cur.,Side,Qty,Price,Cur.,Time,Price\n" + tradedAt + ",ACME,Buy,3,10.5,EUR,2026-10-14T15:00:00Z,12"
+	s := emptySite(t)
+	if _, err := s.infer(direct, importer.Options{}, file); err == nil || !strings.Contains(err.Error(), `"Price#8"`) {
+		t.Errorf("without flags: %v", err)
+	}
+	must(s.infer(direct, importer.Options{TimeColumn: "Time#1", Map: []string{"sym=Cur.#2", "px=Price#5"}}, file))
+	if got := s.stored(ofTrade); got != bought {
+		t.Errorf("stored %s", got)
 	}
 }
 

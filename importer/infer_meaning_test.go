@@ -169,6 +169,7 @@ func TestInferenceJudgesEveryColumn(t *testing.T) {
 	two := func(headers, first, second string) string {
 		return head + "," + headers + "\n2026-03-16,ACME,Buy,100,10," + first + "\n2026-03-16,ACME,Sell,40,12," + second
 	}
+	const newestFirst = "\n2026-03-17,A,Sell,100,12,%s\n2026-03-17,A,Buy,100,11,%s\n2026-03-17,A,Buy,100,10,%s"
 	const fixedLots = "\n2026-03-13,BTC,Buy,0.01,91250000,912500\n2026-03-14,BTC,Sell,0.01,92100000,921000"
 	twoYears := strings.Repeat("\n2022-01-15,Bitcoin,Buy,1,20100,2022", 3) +
 		strings.Repeat("\n2024-01-15,Bitcoin,Sell,1,65100,2024", 3)
@@ -185,6 +186,9 @@ func TestInferenceJudgesEveryColumn(t *testing.T) {
 		{file: "Date,Name,Side,Qty,Price,Munt\n2026-03-16,Ada,Buy,2,3000,ACME\n2026-03-17,Ada,Sell,2,40,BOLT",
 			question: "--map sym=COLUMN"},
 		{file: head + "\n24-01-15,A,Buy,1,1\n25-07-15,A,Buy,1,1", question: "--time-format FORMAT"},
+		{file: fmt.Sprintf(head+",Trade ID"+newestFirst, "93", "71", "64"), question: "newest first"},
+		{file: fmt.Sprintf(head+",Position"+newestFirst, "100", "200", "100"), question: "newest first"},
+		{file: fmt.Sprintf(head+",Cash"+newestFirst, "4100", "2900", "4000"), question: "newest first"},
 		{file: "Date,Price" + strings.Repeat(",x", 16000) + "\n2026-03-16" + strings.Repeat(",1", 16001),
 			question: "at most 2000"},
 		{file: two("X", "Zrealizowane", "Anulowane"), question: "--only X=VALUES"},

@@ -101,7 +101,8 @@ func (in *inference) suspectRoundTrips(unused []*column) {
 		isPrice := (anyPrice.names(c) && c != in.amount) || (isNear && c.isUnknown() && !fee.names(c))
 		return differs && isPrice && !isOfOrder
 	})
-	if len(times) == 0 || len(prices) == 0 {
+	isOtherLeg := in.given.Again && in.recalled && !in.AsBefore // the user follows the advice below
+	if len(times) == 0 || len(prices) == 0 || isOtherLeg {
 		return
 	}
 	side := "--set " + in.field(roles.Side) + "=sell or =buy"
@@ -191,33 +192,4 @@ func (in *inference) doubtRevision(c *column, isOfTrades bool, text string) {
 	q := in.ask(text+": correct the file, or confirm that each row is a trade", "--map", field+"="+c.name)
 	q.Offer("each row is a trade", q.Template...)
 	q.Offer("leave out exact copies", "--dedupe", "--key", field)
-}
-
-// suspectOrder is for dates without times. Positions take the rows of a day in the order of the dates, or from the top
-// if there is only one. That may be wrong if a sale then precedes the purchase that covers it, or if the IDs fall.
-func (in *inference) suspectOrder() {
-	const noise = 1e-9
-	times, rows := in.times.values, slices.Clone(in.records)
-	if len(times) < 2 || in.times.date != nil || in.hasClock(in.time) || rows[len(rows)-1].file > 0 {
-		return
-	}
-	if times[0] > times[len(times)-1] {
-		slices.Reverse(rows)
-	}
-	ids := where(in.table.columns, func(c *column) bool { return in.holdsTradeIDs(c) || c.key == "id" })
-	held, last := map[string]float64{}, map[string]*row{}
-	for _, r := range rows {
-		symbol := r.cell(in.sym)
-		if above := last[symbol]; above != nil && above.cell(in.time) == r.cell(in.time) {
-			falls := func(c *column) bool { return in.approximate(r, c) < in.approximate(above, c) }
-			covers := held[symbol] < -noise && in.direction(above) < 0 && in.direction(r) > 0
-			if covers || slices.ContainsFunc(ids, falls) {
-				in.suspect("positions will take line %d before line %d, which has the same date: if the rows of a day "+
-					"are in the other order, sort the file oldest first", above.line, r.line)
-				return
-			}
-		}
-		held[symbol] += in.direction(r) * math.Abs(in.approximate(r, in.qty))
-		last[symbol] = r
-	}
 }

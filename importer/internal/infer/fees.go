@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strings"
 	"unicode/utf8"
+
+	"example.com/ledger/importer/internal/source"
 )
 
 // feeColumns returns the columns that have a fee in some of the rows.
@@ -220,23 +222,35 @@ func (in *inference) mapNamedFee() {
 	}
 }
 
-// mapStatedFee warns if the fee of a flag or of an earlier import does not fit this file.
+// mapStatedFee warns if the fee of a flag or of an earlier import does not fit this file. Release 9 added each column of
+// zeros with the name of a fee to a sum that a net amount had proven. Such a term counts only if that proves it too.
 func (in *inference) mapStatedFee(proven []charge) {
 	spec, first := in.stated[feeField], in.statedColumn(feeField)
 	if first == nil {
 		return
 	}
-	columns := append([]*column{first}, in.keepTerms(spec)...)
+	columns := append([]*column{first}, in.termsOf(spec)...)
 	isNegated := slices.Contains(strings.Split(spec, ":"), "neg")
 	isLacking := func(c *column) bool { return !slices.Contains(columns, c) && !in.isMapped(c) }
 	contradicts := func(c charge) bool { return isLacking(c.column) || (c.column == first && (c.sign < 0) != isNegated) }
 	isSurplus := func(c *column) bool { // such as a balance of prepaid fees
 		isProven := slices.ContainsFunc(proven, func(p charge) bool { return p.column == c })
-		return proven != nil && !isProven && in.anyRecord(func(r *row) bool { return in.approximate(r, c) != 0 })
+		return !isProven && in.anyRecord(func(r *row) bool { return in.approximate(r, c) != 0 })
 	}
 	flaw, others := in.flawOfFee(first), where(in.feeColumns(in.records), isLacking)
+	mayBeGuessed := in.hasOldFee && slices.ContainsFunc(where(columns[1:], fee.names), isSurplus)
 	switch {
-	case slices.ContainsFunc(proven, contradicts), slices.ContainsFunc(columns, isSurplus):
+	case mayBeGuessed && proven != nil:
+		in.suspect("the fee is now %s, as the net amount shows, and not the remembered sum of %s: check the fees of "+
+			"earlier files", sumOf(proven), listed(namesOf(columns)))
+		delete(in.stated, feeField)
+		in.hasOldFee = false
+		in.mapCharges(proven)
+		return
+	case mayBeGuessed && (in.amount != nil || len(in.columnsNamed(plainMoney)) > 0):
+		in.suspect("no net amount shows that the fee is the remembered sum of %s: confirm or correct it with --map %s",
+			listed(namesOf(columns)), source.ShellWords(feeField+"="+spec))
+	case slices.ContainsFunc(proven, contradicts), proven != nil && slices.ContainsFunc(columns, isSurplus):
 		in.suspect("check the fee in %s: the net amount shows that it is %s", listed(namesOf(columns)), sumOf(proven))
 	case proven != nil:
 	case flaw != "" && !isNegated:

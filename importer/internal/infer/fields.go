@@ -82,13 +82,12 @@ func columnOf(spec string) string {
 	return name
 }
 
-// keepTerms returns the further columns of a sum such as Fee:plus=Tax:minus=Rebate.
-func (in *inference) keepTerms(spec string) (terms []*column) {
+// termsOf returns the further columns of a sum such as Fee:plus=Tax:minus=Rebate.
+func (in *inference) termsOf(spec string) (terms []*column) {
 	for part := range strings.SplitSeq(spec, ":") {
 		operator, name, _ := strings.Cut(part, "=")
 		isTerm := operator == "plus" || operator == "minus"
 		if c := in.table.find(name); isTerm && c != nil { // the import refuses an unknown column
-			c.kept = true
 			terms = append(terms, c)
 		}
 	}
@@ -116,7 +115,9 @@ func (in *inference) mapColumn(field string, c *column, conversion string) {
 	decision := c.name
 	if _, stated, ok := strings.Cut(in.stated[field], ":"); ok {
 		conversion, decision = stated, in.stated[field]
-		in.keepTerms(stated)
+		for _, term := range in.termsOf(stated) {
+			term.kept = true
+		}
 	}
 	in.addMap(field, c, conversion)
 	in.decide(field, decision)

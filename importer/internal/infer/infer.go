@@ -55,6 +55,7 @@ type inference struct {
 	stated    map[string]string // by field, what follows "FIELD=" in a given or remembered --map
 	decisions source.Settings   // for the next file
 	recalled  bool              // the stream knows the header
+	hasOldFee bool              // see mapStatedFee
 
 	table   *table
 	rows    []*row // the sample, without the rows that stated filters exclude

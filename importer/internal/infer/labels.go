@@ -34,7 +34,7 @@ func (in *inference) mapSymbol() {
 		return
 	}
 	in.mapColumn(in.field(roles.Symbol), in.sym, in.labelConversion(in.field(roles.Symbol), "text"))
-	if terms := in.keepTerms(in.stated[in.field(roles.Symbol)]); terms != nil {
+	if terms := in.termsOf(in.stated[in.field(roles.Symbol)]); terms != nil {
 		joined := *in.sym
 		joined.terms = terms
 		in.sym = &joined
@@ -100,11 +100,10 @@ func (in *inference) mapLabels() {
 		candidates := highest(in.table.columns, func(c *column) int {
 			isUsual := roles.Of(c.title) == label.role && c.key != roles.Client // a customer, in a file
 			texts := c.valuesIn(in.records)
-			isUnique := len(where(in.table.columns, func(other *column) bool { return other.name == c.name })) == 1
 			// Without its accounts, a file gives wrong positions. So the import must rather name an odd value.
 			isOdd := label.role != roles.Account && !fitsString(texts)
 			switch {
-			case c.kept, len(texts) == 0, !isUnique, isOdd, label.isID && idKind(texts) == "":
+			case c.kept, len(texts) == 0, c.name != c.plain, isOdd, label.isID && idKind(texts) == "":
 				return 0
 			case isUsual:
 				return 3

@@ -22,6 +22,7 @@ const MemoryField = "import_map"
 const (
 	entryFormat = "(import) %s %s %d %d %s" // header, version, part, parts, text
 	partSize    = 192
+	soundSum    = "sound-sum" // follows a mapping whose sum of fees has no column that was only guessed
 )
 
 // remembered names the settings that hold for every file with a header. The others, such as --symbol, --date and
@@ -64,7 +65,7 @@ func (t *table) headerID() string {
 	var names []string
 	for _, c := range t.columns {
 		if c.title != "" {
-			names = append(names, textio.FoldName(c.name))
+			names = append(names, textio.FoldName(c.plain))
 		}
 	}
 	slices.Sort(names)
@@ -99,6 +100,7 @@ func (in *inference) recall() {
 		earlier[name] = in.withCurrentNames(earlier[name], false)
 	}
 	in.AsBefore = in.recalled
+	in.hasOldFee = hasLeft(earlier["map"], feeField) && !earlier.Has(soundSum) && !hasLeft(s.Maps, feeField)
 	in.forgetOverridden(earlier, &s)
 	texts, lists, switches := remembered(&s)
 	for name, text := range texts {
@@ -234,6 +236,9 @@ func (in *inference) remember() {
 		in.Settings.Sets = append(in.Settings.Sets, MemoryField+"=auto")
 	}
 	text := encode(in.decisions)
+	if len(in.fees) > 1 && !in.hasOldFee {
+		text += "&" + soundSum + "=1"
+	}
 	if in.recalled && text == in.lastMapping() {
 		return
 	}

@@ -213,26 +213,14 @@ func (in *inference) provenCash() *column {
 		if !isAmount || sales == 0 || sales == len(in.records) || c == in.px {
 			continue
 		}
-		moves := func(balance *column) bool { return in.movesBy(balance, c) }
+		paid := func(r *row) float64 { return in.approximate(r, c) }
+		moves := func(balance *column) bool { return in.runningOrder(balance, nil, paid) != 0 }
 		charged := len(where(in.records, func(r *row) bool { return excess(r) > cent }))
 		if 2*charged > len(in.records) || slices.ContainsFunc(where(columns, cashBalance.names), moves) {
 			return c
 		}
 	}
 	return nil
-}
-
-// movesBy reports whether a balance is the running sum of an amount, either from the top or from the bottom.
-func (in *inference) movesBy(balance, amount *column) bool {
-	const rowsMax = 300 // of the first rows, between which the sample has no gaps
-	isNear := func(moved, expected float64) bool { return math.Abs(moved-expected) < withFees*math.Abs(expected) }
-	forward, backward := true, true
-	for i, r := range in.records[1:min(len(in.records), rowsMax)] {
-		moved := in.approximate(r, balance) - in.approximate(in.records[i], balance)
-		forward = forward && isNear(moved, in.approximate(r, amount))
-		backward = backward && isNear(-moved, in.approximate(in.records[i], amount))
-	}
-	return forward != backward
 }
 
 // priceHasSignOfCash reports whether the price is negative in every purchase and in no sale, as the amount is. A price

@@ -1,7 +1,6 @@
 package infer
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -28,6 +27,7 @@ type table struct {
 type column struct {
 	index int
 	name  string // as a flag spells it
+	plain string // name, without the number that tells equal headers apart
 	title string // the part of the name that has a meaning; "" if the header is empty
 	key   string // the title for the patterns of vocabulary.go
 
@@ -47,16 +47,23 @@ type row struct {
 
 func newTable(f *source.File, names []string) *table {
 	t := &table{files: []*source.File{f}}
-	for i, name := range names {
+	for _, name := range names {
 		t.hasOtherEncoding = t.hasOtherEncoding || !utf8.ValidString(name)
 		title := strings.Join(strings.Fields(textio.Comparable(name)), " ")
-		t.addColumn(cmp.Or(title, fmt.Sprint("#", i+1)), title)
+		t.addColumn(title, title)
+	}
+	counts := map[string]int{}
+	for _, c := range t.columns {
+		counts[c.plain]++
+	}
+	for _, c := range where(t.columns, func(c *column) bool { return c.plain == "" || counts[c.plain] > 1 }) {
+		c.name += fmt.Sprint("#", c.index+1)
 	}
 	return t
 }
 
 func (t *table) addColumn(name, title string) {
-	t.columns = append(t.columns, &column{index: len(t.columns), name: name, title: title, key: fold(title)})
+	t.columns = append(t.columns, &column{index: len(t.columns), name: name, plain: name, title: title, key: fold(title)})
 }
 
 // join adds the file of another table, if that has the same columns. Both may be nil.

@@ -21,7 +21,7 @@ func (in *inference) judgeUnusedColumns() {
 	in.suspectRoundTrips(unused)
 	in.suspectContracts(unused)
 	in.checkIDs()
-	in.suspectOrder()
+	in.checkOrder()
 }
 
 var (

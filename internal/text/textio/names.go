@@ -14,7 +14,7 @@ import (
 
 // FindColumn returns the index of a name in a header, or -1. An exact match wins; otherwise letter case
 // and blanks are ignored. Two equally good matches are an error, which comes with the index of the first.
-// A column without a header has its number as its name, such as #1.
+// A name may end with the number of its column, as in Price#7, or in #1 if the header is empty.
 func FindColumn(header []string, name string) (int, error) {
 	if i := slices.Index(header, name); i >= 0 {
 		if slices.Contains(header[i+1:], name) {
@@ -22,8 +22,8 @@ func FindColumn(header []string, name string) (int, error) {
 		}
 		return i, nil
 	}
-	if digits, isNumber := strings.CutPrefix(name, "#"); isNumber {
-		if n, _ := strconv.Atoi(digits); n > 0 && n <= len(header) && strings.TrimSpace(header[n-1]) == "" {
+	if at := strings.LastIndexByte(name, '#'); at >= 0 {
+		if n, _ := strconv.Atoi(name[at+1:]); n > 0 && n <= len(header) && FoldName(header[n-1]) == FoldName(name[:at]) {
 			return n - 1, nil
 		}
 	}
