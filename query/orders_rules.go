@@ -149,7 +149,8 @@ func (r *reportRank) place(s *orderState, e *orderEvent, known int64) {
 	case s.notes&markAmended != 0: // fill 70, its bust, fill 30: CumQty falls, so only a doubtful time counts against it
 		hasFalseTime := e.flags&(fixrecord.Late|fixrecord.Rebuilt) != 0 || e.ts == s.last
 		r.isBehind = hasLess && hasFalseTime
-	case e.kind == shapes.Replace && r.cumQty == 0 && r.isLater: // fill 30, replace after 0: it counts from 0 again
+	case e.kind == shapes.Replace && r.cumQty == 0 && r.isLater && (e.prior == s.client || differ(e.order, s.order)):
+		// fill 30, replace after 0: it counts from 0 again
 	case e.kind == shapes.Execute && r.cumQty == known && known > 0: // replace after 30, fill 30
 		r.isBehind = s.notes&markLeaves != 0
 	default:

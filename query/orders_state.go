@@ -310,6 +310,7 @@ func (t *orderTable) merge(s, other *orderState) *orderState {
 		s, other = other, s
 	}
 	isFurther := s.notes&markLeaves != 0 && s.knownFilled() > other.knownFilled() // filled 30 of 30, new 100
+	wasReplaced := s.isAccepted && !s.hasStart && other.hasStart                  // replace C3 41=C2, cancel C3, new C1
 	s.add(other.fillTotal)
 	if more := other.more; more != nil {
 		t.rare(s).captured.add(more.captured)
@@ -318,11 +319,11 @@ func (t *orderTable) merge(s, other *orderState) *orderState {
 		s.more.events = append(s.more.events, more.events...)
 		s.more.amended = append(s.more.amended, more.amended...)
 		s.more.former = append(s.more.former, more.former...)
-		if more.cumQty >= s.more.cumQty {
+		if more.cumQty > s.more.cumQty || (more.cumQty == s.more.cumQty && !wasReplaced) {
 			s.more.statedTotals = more.statedTotals
 		}
 	}
-	if isFurther {
+	if isFurther || wasReplaced {
 		s.px = cmp.Or(s.px, other.px)
 	} else if other.isAccepted || s.qty == 0 || other.notes&markLeaves != 0 {
 		s.px, s.qty = cmp.Or(other.px, s.px), other.qty

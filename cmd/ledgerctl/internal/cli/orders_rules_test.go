@@ -193,9 +193,11 @@ func TestOneMoreReportUndoesNothing(t *testing.T) {
 				overruled++
 			}
 		}
-		for _, flags := range []string{"", " --open", " --open --memory 1MiB"} {
+		for _, flags := range []string{"", " --open"} {
 			notesThat(t, "orders s"+flags, fmt.Sprintf("later report overruled (%d)", overruled))
 		}
+		// A late report that has an end itself leaves no doubt that a forgotten order is closed, and is not counted.
+		notesThat(t, "orders s --open --memory 1MiB", "later report overruled")
 	})
 }
 

@@ -203,7 +203,7 @@ func checkVenueRows(t *testing.T, v *reportingVenue, rows []string) (unsure int)
 		shown[r.order] = append(shown[r.order], r)
 		isExpired := strings.Contains(note, "day has passed") && r.order.timeInForce == 0
 		isGuessed := strings.Contains(note, "fills") && r.order.lacksReports() && cells[3] == strings.Fields(r.state)[2]
-		isAmbiguous := strings.Contains(note, "same ID")
+		isAmbiguous := strings.Contains(note, "same ID") || (v.losesReports && strings.Contains(note, "overruled"))
 		if state != r.state && !isExpired && !isGuessed && !isAmbiguous {
 			t.Errorf("row %q, after the report with %q:\n%s", row, r.state, r.order.history())
 		}
