@@ -224,3 +224,75 @@ func TestTimeWithFixedDecimalsReadsBack(t *testing.T) {
 		t.Errorf("the scan gives %v, and the query %v; want %v", scanned, queried, sent)
 	}
 }
+
+func TestPastedTagsOfAnOrderWithItsFillAnswerQueries(t *testing.T) {
+	type order struct {
+		ID                                              int64
+		Product, TradingSymbol, TransactionType, Status string
+		Price, Quantity, FilledQuantity                 float64
+	}
+	type execution struct {
+		order
+		Time            time.Time
+		LastPx, LastQty float64
+	}
+	db, notes := notingStore(t)
+	executions, advice := paste[execution](t, db)
+	placed := execution{order: order{1, "CASH", "ACME", "SELL", "OPEN", 10, 5, 0}, Time: time.Now()}
+	traded := placed
+	traded.FilledQuantity, traded.LastPx, traded.LastQty = 2, 10.5, 2
+	roundTrip(t, executions, placed, traded)
+	type state struct {
+		Sym                  string
+		Px, Qty, Open, AvgPx float64
+	}
+	type position struct {
+		Sym      string
+		Quantity float64
+	}
+	states := must(store.Query[state](t.Context(), executions.Stream(), "orders", nil))
+	positions := must(store.Query[position](t.Context(), executions.Stream(), "positions", nil))
+	if !slices.Equal(states, []state{{"ACME", 10, 5, 3, 10.5}}) || !slices.Equal(positions, []position{{"ACME", -2}}) {
+		t.Errorf("the orders are %v and the positions %v, with the advice\n%s", states, positions, advice)
+	}
+	if len(*notes) > 0 || !strings.Contains(advice, "rounds to 10 decimals, up to 9.2e8") {
+		t.Errorf("the warnings are %q, with the advice\n%s", *notes, advice)
+	}
+}
+
+func TestRefusalNamesTheTagThatFits(t *testing.T) {
+	type fill struct {
+		Time, Cost           float64
+		Price, Size, OrderID string
+	}
+	db, notes := notingStore(t)
+	fills, _ := paste[fill](t, db)
+	for want, f := range map[string]fill{
+		"needs scale=9,": {Price: "1650000000"}, "needs scale=13,": {Price: "0.0000000012345"},
+		"needs scale=8,": {Size: "12000000000"}, "needs scale=7,": {Cost: 123456789012.34567},
+		"the tag dict does": {Size: "12000000000.0123456789"}, "the tag dict holds": {OrderID: strings.Repeat("i", 90)},
+	} {
+		f.Time = 1791817200
+		_, err := fills.Append(t.Context(), []fill{f})
+		wantText(t, err, schema.ErrRange, want)
+	}
+	for warnings, at := range []float64{1791817200.880234, 1791817200.8802345} {
+		must(fills.Append(t.Context(), []fill{{Time: at}, {Time: at}}))
+		if len(*notes) != warnings {
+			t.Errorf("after the time %f the warnings are %q", at, *notes)
+		}
+	}
+}
+
+func TestPastedTagsStoreHashesAsIDs(t *testing.T) {
+	type fill struct {
+		Time                  int64
+		OrderID, MakerAddress string
+	}
+	db, _ := notingStore(t)
+	fills, _ := paste[fill](t, db)
+	sent := fill{1791817200123, "0x" + strings.Repeat("ab", 32), "0x" + strings.Repeat("cd", 20)}
+	if got := roundTrip(t, fills, sent); got[0] != sent {
+		t.Errorf("got %+v, want %+v", got[0], sent)
+	}
+}

@@ -39,8 +39,9 @@ func (s *Struct) summarized(err error) error {
 		_, err = rest.columns()
 		err = errors.Join(fmt.Errorf("%w: %v has %d fields that need a tag", schema.ErrSchema, s.typ, untagged), err)
 	}
-	if n := len(recordFields(columns)); n > schema.MaxFields {
-		err = errors.Join(err, fmt.Errorf("%w: %v has %d fields besides its time, and a record holds at most %d",
+	// Without a ts, one of the fields may still become it. The advice then names any that it omits.
+	if n := len(recordFields(columns)); n > schema.MaxFields && (s.field("ts") != nil || n > schema.MaxFields+1) {
+		err = errors.Join(err, fmt.Errorf("%w: %v has %d fields, and a record holds at most %d besides its time",
 			schema.ErrSchema, s.typ, n, schema.MaxFields))
 	}
 	return err
@@ -51,6 +52,7 @@ type suggestion struct {
 	field
 	tag, remark string
 	isAverage   bool // it may be the price of all fills of an order
+	mayBeHash   bool // if it is an ID, because the type is of a venue on a blockchain
 }
 
 // advice returns a call of Register that makes the struct valid.
@@ -63,9 +65,8 @@ func (s *Struct) advice() string {
 		line := fmt.Sprintf("\t\t%q: %q, // %s", x.path, x.tag, x.remark)
 		b.WriteString(strings.TrimSuffix(line, " // ") + "\n")
 	}
-	b.WriteString("\t})\n\nCheck each scale: scale=9 holds up to 9 billion, and each further decimal a tenth of that. " +
-		"With round, a float loses its further decimals. Trading queries need the roles price, quantity, symbol and " +
-		"side; state a missing one as in role=price.")
+	b.WriteString("\t})\n\nCheck each scale: one decimal less gives ten times the range. Trading queries need the " +
+		"roles price, quantity, symbol and side; state a missing one as in role=price.")
 	if !slices.ContainsFunc(all, suggestion.givesTS) {
 		b.WriteString(" The type also needs a time: tag one as ts. If it has none, embed it in a struct with a field " +
 			"TS of type time.Time, and register that with these tags and the tag ts for TS.")
@@ -142,11 +143,24 @@ func (x *suggestion) suggest() {
 	}
 	for _, x.tag = range append(tags, name+usual+",omitempty", name+usual, name+usual+null) {
 		if c, err := x.column(); err == nil {
-			x.remark = cmp.Or(askForWords(c), x.remark)
+			remarks := []string{cmp.Or(askForWords(c), x.remark), describeScale(c)}
+			x.remark = strings.Trim(strings.Join(remarks, "; "), "; ")
 			return
 		}
 	}
 	x.tag, x.remark = "-", "omitted: it needs store.Convert, or a name of a-z, 0-9 and _"
+}
+
+// describeScale returns a remark on what a decimal of 64 bits rounds or refuses, or "".
+func describeScale(c column) string {
+	if c.Scale == 0 || c.Kind != schema.I64 || (c.form != floating && c.form != decimal) {
+		return ""
+	}
+	verb := "holds"
+	if c.round {
+		verb = "rounds to"
+	}
+	return fmt.Sprintf("%s %d decimals, up to 9.2e%d", verb, c.Scale, schema.ScaleMax-int(c.Scale))
 }
 
 // askForWords returns a remark for a side or a status whose values queries may not understand, or "".
@@ -212,9 +226,9 @@ func suggestTS(all []suggestion) {
 	x := times[max(0, at)]
 	switch f := x.bare(); {
 	case f.typ == timeType && len(times) == 1 && len(all) == schema.MaxFields+1: // a copy would displace a field
-		x.tag = "ts"
+		x.tag, x.remark = "ts", "a record is refused if this is not set"
 	case isFloat(f.typ) && f.converter == nil:
-		x.tag, x.remark = "ts,unit=s,round", "check the unit"
+		x.tag, x.remark = "ts,unit=s,round", "check the unit; rounds to microseconds"
 	case integerKind(f.typ) != 0 && f.converter == nil:
 		x.tag, x.remark = "ts,unit=ms", "check the unit"
 	default: // a time may be unset, and only the values show the form of a text

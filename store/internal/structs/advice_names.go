@@ -23,23 +23,79 @@ func isTimeName(name string) bool {
 		"updated") && !hasWord(name, "force", "by", "price")
 }
 
-// suggestRoles gives roles to the names that are too vague for queries to assume, unless another field has the role.
+// vagueNames suggest a role, but too weakly for queries to assume it. Of several for one role, the first wins.
+var vagueNames = []struct {
+	role, beside string // beside is a role that the type must have too, if any
+	names        []string
+}{
+	{roles.Symbol, "", []string{"trading_symbol", "tradingsymbol", "asset_pair", "coin", "market"}},
+	{roles.Side, "", []string{"transaction_type", "buy", "is_buy", "is_buyer"}},
+	{roles.Price, "", []string{"limit_price", "average_price", "avg_price"}},
+	{roles.Quantity, "", []string{"amount", "exec_amount", "fill_sz"}},
+	{roles.Order, roles.Status, []string{"id"}},
+	{roles.OrderQuantity, roles.Status, []string{"qty_initial", "initial_qty", "original_qty", "original_quantity"}},
+	{roles.Leaves, roles.Status, []string{"qty_remaining"}},
+}
+
+// hasRole reports whether a field has the role. A field named product is often a kind of margin, and so yields.
+func hasRole(all []suggestion, role string) bool {
+	return slices.ContainsFunc(all, func(x suggestion) bool { return x.usedRole() == role && x.Name != "product" })
+}
+
+// suggestRoles gives roles to vague names, unless another field has the role.
 func suggestRoles(all []suggestion) {
-	has := func(role string) bool {
-		return slices.ContainsFunc(all, func(x suggestion) bool { return x.usedRole() == role })
+	isState := hasRole(all, roles.Status)
+	if isState || hasRole(all, roles.Filled) {
+		separateRivals(all, roles.Price, roles.OrderPrice)
+		separateRivals(all, roles.Quantity, roles.OrderQuantity)
 	}
-	vague := map[string]string{"coin": roles.Symbol, "market": roles.Symbol, "asset_pair": roles.Symbol,
-		"amount": roles.Quantity, "exec_amount": roles.Quantity, "fill_sz": roles.Quantity, "limit_price": roles.Price,
-		"buy": roles.Side, "is_buy": roles.Side, "is_buyer": roles.Side}
-	if has(roles.Status) {
-		vague["id"] = roles.Order
-	}
-	for i, x := range all {
-		role, isBool := vague[x.Name], x.typ.Kind() == reflect.Bool
-		if role != "" && !has(role) && x.field.tag == "" && isBool == (role == roles.Side) {
-			all[i].role = role
+	for _, vague := range vagueNames {
+		for _, name := range vague.names {
+			i := slices.IndexFunc(all, func(x suggestion) bool { return x.Name == name && x.field.tag == "" })
+			if i < 0 || hasRole(all, vague.role) || (vague.beside != "" && !hasRole(all, vague.beside)) {
+				continue
+			}
+			if isBool := all[i].typ.Kind() == reflect.Bool; isBool == hasWord(name, "buy", "buyer") {
+				all[i].role = vague.role
+			}
 		}
-		all[i].isAverage = has(roles.Status) && hasWord(x.Name, "fill", "filled", "executed")
+	}
+	isOnChain := slices.ContainsFunc(all, func(x suggestion) bool { return hasWord(x.Name, "hash", "address", "wallet") })
+	for i, x := range all {
+		all[i].isAverage = hasWord(x.Name, "average", "avg") || (isState && hasWord(x.Name, "fill", "filled", "executed"))
+		all[i].mayBeHash = isOnChain
+	}
+}
+
+// separateRivals is for the state of an order that has several prices or quantities, of which queries would refuse to
+// choose one. ofOrder is the role of the order's own beside that of the last fill.
+func separateRivals(all []suggestion, role, ofOrder string) {
+	var rivals []*suggestion
+	for i, x := range all {
+		if x.usedRole() == role {
+			rivals = append(rivals, &all[i])
+		}
+	}
+	isStated := slices.ContainsFunc(rivals, func(x *suggestion) bool { return x.role != "" })
+	if len(rivals) < 2 || isStated {
+		return
+	}
+	plain := role
+	if slices.ContainsFunc(rivals, func(x *suggestion) bool { return hasWord(x.Name, "last") }) {
+		plain = ofOrder
+	}
+	for _, x := range rivals {
+		wanted := plain
+		switch {
+		case role == roles.Quantity && hasWord(x.Name, "filled", "executed"):
+			wanted = roles.Filled
+		case strings.Contains(x.Name, "_"):
+			continue
+		}
+		isTaken := slices.ContainsFunc(all, func(other suggestion) bool { return other.role == wanted })
+		if x.field.tag == "" && !isTaken && (wanted == role || !hasRole(all, wanted)) {
+			x.role = wanted
+		}
 	}
 }
 
@@ -82,7 +138,7 @@ func (x *suggestion) usualScale() (scale int, isLimited bool) {
 		return 10, isAny(roles.Price) && hasWord(x.Name, "limit", "stop", "trigger")
 	case hasWord(last, "fee", "fees", "commission", "rebate", "rate"): // they are small products of other decimals
 		return 12, false
-	case isAny(roles.Quantity, roles.Filled, roles.Leaves):
+	case isAny(roles.Quantity, roles.OrderQuantity, roles.Filled, roles.Leaves):
 		return 9, !hasWord(x.Name, "quote")
 	}
 	return otherScale, false
@@ -103,6 +159,8 @@ func (x *suggestion) textOptions() string {
 		return fmt.Sprintf(",scale=%d,null=min", scale)
 	case isTimeName(x.Name):
 		return ",char40"
+	case isID && x.mayBeHash: // 0x and 64 digits exceed char64
+		return ",dict"
 	case isID && !repeats:
 		return ",char64"
 	case isAmount, notNumber == nil:

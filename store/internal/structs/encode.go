@@ -2,9 +2,11 @@ package structs
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strconv"
+	"strings"
 	"sync"
 	"time"
 	"unsafe"
@@ -189,6 +191,9 @@ func (c *column) putID(stored []byte, text string) error {
 		clear(stored)
 		return nil
 	}
+	if err != nil && c.Kind != schema.UUID && len(text) > len(stored) {
+		return fmt.Errorf("%w; the tag dict holds up to 256 bytes%s", err, inNewStream)
+	}
 	return err
 }
 
@@ -209,10 +214,41 @@ func (c *Codec) putWord(column *column, stored []byte, word string) error {
 func (c *column) putDecimal(stored []byte, text string) error {
 	v, err := ParseField(text, schema.Field{Name: c.Name, Kind: c.Kind, Scale: c.decimals})
 	putInteger(stored, v)
-	if err != nil || c.spellings == nil {
+	switch {
+	case errors.Is(err, schema.ErrRange):
+		return fmt.Errorf("%w%s", err, c.fittingScale(text))
+	case err != nil || c.spellings == nil:
 		return err
 	}
 	return c.checkSpelling(v, text)
+}
+
+// inNewStream follows a tag that a refusal advises, because Ensure fails if only the tag is changed.
+const inNewStream = ", in a new stream or after ledgerctl migrate"
+
+// fittingScale ends the refusal of a number. It names the scale that holds it and is nearest to the column's.
+func (c *column) fittingScale(number string) string {
+	if c.holdsTime() || c.Scale == 0 {
+		return ""
+	}
+	for distance := 1; distance <= schema.ScaleMax; distance++ {
+		for _, scale := range []int{int(c.Scale) - distance, int(c.Scale) + distance} {
+			if scale < 0 || scale > schema.ScaleMax {
+				continue
+			}
+			kept := number
+			if whole, fraction, _ := strings.Cut(number, "."); c.round && len(fraction) > scale {
+				kept = strings.TrimSuffix(whole+"."+fraction[:scale], ".")
+			}
+			if _, err := ParseNumber(kept, c.Kind, uint8(scale)); err == nil {
+				return fmt.Sprintf("; it needs scale=%d%s", scale, inNewStream)
+			}
+		}
+	}
+	if c.form == floating {
+		return ""
+	}
+	return "; no scale of this kind holds it, but the tag dict does as text" + inNewStream
 }
 
 // textBuffers hold the text of a value that appends it.

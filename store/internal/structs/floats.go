@@ -31,7 +31,7 @@ func (c *column) stepsOf(f float64) (int64, bool) {
 	// Every half step is a float here. So the exact product has the same nearest step, unless this one is a half step.
 	change := math.Abs(product - steps)
 	isSmall := !c.isNearPrice || change < math.Abs(product)*priceTolerance/2
-	isRounded := c.round && change < 0.5 && steps != 0 && isSmall
+	isRounded := c.round && change < 0.5 && steps != 0 && isSmall && c.unit == 0
 	isKnown := math.Abs(steps) < exactSteps && (isRounded || steps/factor == f)
 	return int64(steps), isKnown && (c.Kind == schema.I64 || c.Kind.Fits(int64(steps), schema.I64))
 }
@@ -81,6 +81,9 @@ func (c *column) putPrinted(stored []byte, f float64, bits int) error {
 			return fmt.Errorf("%w: %s has more than %d decimals; round it, or add the option round to the tag",
 				schema.ErrRange, strconv.FormatFloat(f, 'g', -1, bits), c.decimals)
 		}
+		if c.unit != 0 {
+			c.warn(" has a time that is finer than the stream's unit, to which round changes it")
+		}
 		*scratch = strconv.AppendFloat((*scratch)[:0], f, 'f', int(c.decimals), bits)
 		if err := c.checkRoundedPrice(f, *scratch, len(fraction)); err != nil {
 			return err
@@ -88,8 +91,8 @@ func (c *column) putPrinted(stored []byte, f float64, bits int) error {
 	}
 	steps, err := schema.ParseDecimal(unsafe.String(unsafe.SliceData(*scratch), len(*scratch)), c.Kind, c.decimals)
 	if err != nil {
-		return fmt.Errorf("%w: %s does not fit %v with %d decimals", schema.ErrRange,
-			strconv.FormatFloat(f, 'g', -1, bits), c.Kind, c.decimals)
+		return fmt.Errorf("%w: %s does not fit %v with %d decimals%s", schema.ErrRange,
+			strconv.FormatFloat(f, 'g', -1, bits), c.Kind, c.decimals, c.fittingScale(string(*scratch)))
 	}
 	putInteger(stored, steps)
 	return nil
@@ -105,7 +108,7 @@ func (c *column) checkRoundedPrice(f float64, digits []byte, decimals int) error
 	if rounded == 0 && c.isPrice {
 		const significant = 4 // these keep any number within the tolerance
 		fitting := min(decimals, significant-1-int(math.Floor(math.Log10(math.Abs(f)))))
-		remedy := fmt.Sprintf("it needs scale=%d", fitting)
+		remedy := fmt.Sprintf("it needs scale=%d%s", fitting, inNewStream)
 		if fitting > schema.ScaleMax {
 			remedy = "no scale can hold it"
 		}
