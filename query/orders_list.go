@@ -96,17 +96,19 @@ func (r *orderRun) describe(o *Order, s *orderState) *Order {
 	o.Status = status
 	number(&o.Open, open, r.qtyScale, open >= 0)
 	knowsFills := s.knowsFills()
-	hasPrices := r.fillsApart || !r.holdsStates
+	priced, hasPrices := &cmp.Or(r.fills, r.own).members[ofPrice], true
+	if r.holdsStates && !r.fillsApart {
+		priced, hasPrices = &r.own.states.lastPx, s.hasAllLastFills()
+	}
 	hasSurplus := s.more != nil && s.more.surplus > 0
 	number(&o.Filled, s.filled, r.qtyScale, knowsFills)
 	o.Average = Value{}
 	if knowsFills && hasPrices && !hasSurplus && s.notes&(noteUnpriced|noteUnstored) == 0 {
-		scale := cmp.Or(r.fills, r.own).members[ofPrice].Scale
-		o.Average = quotient(s.value, int192Of(s.filled), scale, scale+moreDigits)
+		o.Average = quotient(s.value, int192Of(s.filled), priced.Scale, priced.Scale+moreDigits)
 	}
 	number(&o.Entry, s.entry, 0, s.hasStart)
 	number(&o.Last, s.lastEvent, 0, true)
-	number(&o.FirstFill, s.firstFill, 0, s.firstFill != math.MaxInt64 && s.notes&noteUnstored == 0)
+	number(&o.FirstFill, s.firstFill, 0, hasPrices && s.firstFill != math.MaxInt64 && s.notes&noteUnstored == 0)
 	o.Notes = o.Notes[:0]
 	if s.notes&notesPrinted != 0 {
 		o.Notes = slices.AppendSeq(o.Notes, s.notes.all)

@@ -20,10 +20,14 @@ const unreported = -1
 // A stateReport is what a record says about its order.
 type stateReport struct {
 	ts             int64
+	lastFill       lastFill
 	filled, leaves int64 // or unreported
 	key            int64 // of the stored status: see roles.Value
 	status         uint8 // of package roles; 0 if the value has no word
 }
+
+// A lastFill is the fill that has caused a state. Its quantity is 0 if there is none.
+type lastFill struct{ px, qty int64 }
 
 func (r stateReport) hasEnded() bool { return r.status > roles.StatusOpen }
 
@@ -31,6 +35,9 @@ func (r stateReport) hasEnded() bool { return r.status > roles.StatusOpen }
 type stateSource struct {
 	status         codeColumn // without a Field if the stream has none
 	filled, leaves amountColumn
+	lastQty        amountColumn
+	lastPx         schema.Member // without a Name, unless each state has its fill
+	lastPxAt       int           // in orderSource.fields
 	reports        [rowsWindow]stateReport
 	keys           []int64 // of the status in the current rows
 	hasFillSize    bool    // the stream has the quantity of the last fill beside that of the order
@@ -48,6 +55,13 @@ func (s *orderSource) bindStates(q *Query) error {
 	s.states.leaves = s.addAmount(q.role(roles.Leaves))
 	if err := q.refuseIDs(s.fields[from:]...); err != nil {
 		return err
+	}
+	px, qty := q.role(roles.Price), q.role(roles.Quantity)
+	hasPrice := strings.HasPrefix(roles.Fold(px.Name), "last") && !px.Kind.IsID() && !qty.Kind.IsID()
+	if hasPrice && s.run.holdsStates && q.resolver().Holds().HasLastFill {
+		s.states.lastQty = s.addAmount(qty)
+		s.states.lastPx, s.states.lastPxAt = px, len(s.fields)
+		s.fields = append(s.fields, px.Name)
 	}
 	status := q.role(roles.Status)
 	if status.Name == "" || (s.run.hasKinds && !q.resolver().HasStatusBesideKind()) {
@@ -113,6 +127,12 @@ func (s *stateSource) read(e *orderEvent, rows *Rows, i int, rules *orderRules) 
 	if !rules.holdsStates {
 		r.besideKind(e, rules.isReports)
 		return nil
+	}
+	if s.lastPxAt != 0 {
+		// The states do not need the fill, so a negative or too large one only leaves the average unknown.
+		if qty, err := s.lastQty.read(rows, i, e.seq); err == nil {
+			r.lastFill = lastFill{rows.Bits(s.lastPxAt)[i], qty}
+		}
 	}
 	isBare := s.filled.at == 0 && s.leaves.at == 0 && r.status == roles.StatusOpen
 	if isBare && !s.hasFillSize && !s.isPartial(s.keys[i]) { // such orders fill whole
@@ -301,6 +321,9 @@ func (t *orderTable) applyState(s *orderState, e *orderEvent) {
 		return
 	}
 	more := t.rare(s)
+	if !t.fillsApart {
+		s.takeLastFill(e)
+	}
 	s.entry = min(s.entry, e.ts)
 	s.hasStart = s.hasStart || e.report.filled == 0
 	if e.report.hasEnded() { // settle keeps this note only if the order is open again
@@ -321,13 +344,28 @@ func (t *orderTable) applyState(s *orderState, e *orderEvent) {
 	s.qty = cmp.Or(e.qty, s.qty)
 }
 
+// takeLastFill adds up the fills in the states, as long as each continues the total of those before it. A state may
+// repeat the last fill. Any other, such as a correction, leaves the average unknown.
+func (s *orderState) takeLastFill(e *orderEvent) {
+	fill, more := e.report.lastFill, s.more
+	switch {
+	case fill.qty <= 0:
+	case e.report.filled == more.captured.filled && fill == more.lastFill:
+	case e.report.filled-fill.qty == more.captured.filled && fill.px != 0:
+		more.lastFill = fill
+		s.fill(&more.captured, &orderEvent{ts: e.ts, px: fill.px, qty: fill.qty})
+	default:
+		s.notes |= markAmended
+	}
+}
+
 // settleState compares the joined report with the stored fills. Those beyond its total have come after it.
 func (t *orderTable) settleState(s *orderState) {
 	r := &s.more.report
 	s.left = r.leaves
 	switch {
 	case !t.fillsApart:
-		s.filled = r.filled
+		s.filled, s.value = r.filled, s.more.captured.value
 	case r.filled > s.filled:
 		s.filled = r.filled
 		s.notes |= noteUnstored
@@ -350,6 +388,11 @@ func (t *orderTable) settleState(s *orderState) {
 	} else if s.number <= t.beforeGap {
 		s.notes |= noteGap
 	}
+}
+
+// hasAllLastFills reports whether the states of a settled order have had each of its fills.
+func (s *orderState) hasAllLastFills() bool {
+	return s.filled > 0 && s.filled == s.more.captured.filled && s.notes&markAmended == 0
 }
 
 // reportedStatus is orderState.status for a stream of states.

@@ -231,9 +231,12 @@ func (s *orderSource) findAmendments(ctx context.Context, o *AmendmentOptions) (
 }
 
 func rescale(qty *int64, factor int64, seq stream.Seq) error {
-	isTooLarge := factor > 1 && *qty > math.MaxInt64/factor
-	if *qty < 0 || isTooLarge {
-		return fmt.Errorf("%w: record %d: the quantity is negative or too large", ErrInvalid, seq)
+	switch {
+	case *qty < 0:
+		return fmt.Errorf("%w: record %d: a quantity is negative; if its sign means a sale, store quantities without "+
+			"their signs, and the side in a field of its own", ErrInvalid, seq)
+	case factor > 1 && *qty > math.MaxInt64/factor:
+		return fmt.Errorf("%w: record %d: a quantity is too large for the decimals of another one", ErrInvalid, seq)
 	}
 	*qty *= factor
 	return nil

@@ -108,6 +108,7 @@ type rareOrderState struct {
 	amended          []amendedFill
 	former           []tableName // its IDs that other orders have taken
 	report           stateReport // the joined ones, where fields have the state
+	lastFill         lastFill    // the last of captured, where states have their fills
 	sinceReport      int64       // filled in another stream
 	matched          uint64      // a bit for each of orderRun.alternatives that has one of its records
 }

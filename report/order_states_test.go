@@ -163,6 +163,31 @@ func TestStatesWithTheLastFill(t *testing.T) {
 	}
 }
 
+func TestAverageOfTheFillsInStates(t *testing.T) {
+	const fields = "order:u32 order_px:i32 order_qty:i32 cum_qty:i32:1 last_px:i32:1 last_qty:i32"
+	entry, first := []int64{1, 1, 12, 100, 0, 0, 0}, []int64{2, 1, 12, 100, 400, 110, 40}
+	second := []int64{3, 1, 12, 100, 500, 120, 10}
+	for name, c := range map[string]struct {
+		states [][]int64
+		want   string
+	}{
+		"no fill":    {[][]int64{entry}, ""},
+		"two fills":  {[][]int64{entry, first, second}, "11.2"},
+		"repeated":   {[][]int64{entry, first, first, second, second}, "11.2"},
+		"late entry": {[][]int64{first, second, entry}, "11.2"},
+		"gap":        {[][]int64{entry, second}, ""},
+		"last lost":  {[][]int64{entry, first, {3, 1, 12, 100, 500, 0, 0}}, ""},
+		"corrected":  {[][]int64{entry, first, {3, 1, 12, 100, 400, 115, 40}}, ""},
+		"no price":   {[][]int64{entry, {2, 1, 12, 100, 400, 0, 40}}, ""},
+	} {
+		table := fillTimed(t, fields, c.states...).run(t, "orders", Args{}, Options{})
+		average, firstFill := cells(table, "avg_px")[0], cells(table, "first_fill_ts")[0]
+		if strings.TrimRight(average, "0") != c.want || (firstFill == "") != (c.want == "") {
+			t.Errorf("%s: the average is %q and the first fill %q, want %q", name, average, firstFill, c.want)
+		}
+	}
+}
+
 // Programs rely on the result for a stream whose status Ledger cannot read.
 func TestOrdersBesideAnUnknownStatus(t *testing.T) {
 	j := fill(t, "order:u32 px:i32 qty:i32 status:u8", []int64{1, 10, 100, 0}, []int64{2, 10, 50, 3})
