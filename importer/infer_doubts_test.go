@@ -31,6 +31,7 @@ func TestDoubtsAreWarnings(t *testing.T) {
 		{two("X", "50000", "24000"), `"X" is 50 times`},
 		{two("Exit Price,Exit Date", "11,2026-03-18", "11,2026-03-19"), "--again --time-column 'Exit Date'"},
 		{two("Sale Price,Sale Date", "35,2026-03-16", "12,2026-03-16"), "each row may be a round trip"},
+		{two("Ticket,Out Price,Out Date", "11,13,2026-03-18", "12,14,2026-03-19"), "--map 'px=Out Price'"},
 		{two("Exercise Price", "65", "60"), "--map 'sym=Symbol:text:plus=Exercise Price'"},
 		{two("Exec ID,Orig Exec ID", "E71,", "E72,E71"), `line 3 repeats the ID "E71" of line 2`},
 		{two("Total,Order Type", "990,Limit", "480,Limit"), "the limit of its order"},
@@ -55,6 +56,15 @@ func TestDoubtsAreWarnings(t *testing.T) {
 		if err != nil || !strings.Contains(got, c.warning) || (c.warning == "" && got != "") {
 			t.Errorf("%s\ngives %v\n%swant the warning %q", c.file, err, got, c.warning)
 		}
+	}
+}
+
+func TestOrderOfADayInSeveralFiles(t *testing.T) {
+	const head = "Date,Symbol,Side,Qty,Price,Balance\n"
+	notes := must(emptySite(t).infer(direct, importer.Options{Zone: "UTC"}, head+"2026-03-13,A,Buy,1,10,1000",
+		head+"2026-03-16,A,Sell,10,30,1000\n2026-03-16,A,Buy,10,20,700\n2026-03-16,A,Buy,10,10,900"))
+	if !strings.Contains(warningsOf(notes), "newest first") {
+		t.Errorf("the notes are\n%s", notes)
 	}
 }
 

@@ -105,6 +105,7 @@ func (in *inference) suspectRoundTrips(unused []*column) {
 	if len(times) == 0 || len(prices) == 0 || isOtherLeg {
 		return
 	}
+	prices = append(where(prices, anyPrice.names), prices...) // a name says more than a number's size
 	side := "--set " + in.field(roles.Side) + "=sell or =buy"
 	if in.side != nil {
 		var pairs []string

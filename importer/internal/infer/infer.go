@@ -10,6 +10,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"example.com/ledger/importer/internal/source"
@@ -187,7 +188,9 @@ func (in *inference) holdsTrades() bool {
 }
 
 func (in *inference) note(format string, args ...any) {
-	in.Notes = append(in.Notes, fmt.Sprintf(format, args...))
+	if text := fmt.Sprintf(format, args...); !slices.Contains(in.Notes, text) {
+		in.Notes = append(in.Notes, text)
+	}
 }
 
 // warn tells of something that may make a result wrong.

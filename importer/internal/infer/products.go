@@ -214,7 +214,7 @@ func (in *inference) provenCash() *column {
 			continue
 		}
 		paid := func(r *row) float64 { return in.approximate(r, c) }
-		moves := func(balance *column) bool { return in.runningOrder(balance, nil, paid) != 0 }
+		moves := func(balance *column) bool { return in.runningOrder(in.records, balance, nil, paid) != 0 }
 		charged := len(where(in.records, func(r *row) bool { return excess(r) > cent }))
 		if 2*charged > len(in.records) || slices.ContainsFunc(where(columns, cashBalance.names), moves) {
 			return c
