@@ -40,7 +40,7 @@ func (t *orderTable) applyReport(s *orderState, e *orderEvent) {
 		s.notes |= markMultileg
 	}
 	if rank.isBehind {
-		s.applyLateTotals(e, known)
+		t.applyLateTotals(s, e, known)
 	} else {
 		s.notes &^= noteOtherLeaves
 		if e.flags&fixrecord.OtherLeaves != 0 {
@@ -251,9 +251,14 @@ func (s *orderState) accountsFor(e *orderEvent) bool {
 }
 
 // applyLateTotals is for a report that is behind. Its fill is a part of the quantity that was known to be filled.
-func (s *orderState) applyLateTotals(e *orderEvent, known int64) {
-	if e.kind == shapes.Execute && s.more != nil && s.more.cumQty > 0 && s.notes&markAmended == 0 {
-		s.more.surplus = max(0, s.filled-known)
+func (t *orderTable) applyLateTotals(s *orderState, e *orderEvent, known int64) {
+	if e.kind != shapes.Execute || s.notes&markAmended != 0 {
+		return
+	}
+	more := t.rare(s)
+	more.cumQty, more.surplus = max(more.cumQty, known), max(0, s.filled-known)
+	if e.HasLeaves && e.Leaves == 0 && s.orderedIn(e) == s.qty { // 20 of 30, then 15 of 30 without a rest
+		s.ending = cmp.Or(s.ending, shapes.Execute)
 	}
 }
 

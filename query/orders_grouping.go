@@ -109,8 +109,8 @@ func (e *orderEvent) claimByBothIDs(byID, byPrior, byClient orderClaim) orderCla
 		switch {
 		case s == nil, s.order != e.order, s.client == 0:
 		case !c.isToday && s.isOver(): // cancel O1 C1 ACME | fill O1 C1 BOLT
-		case !c.isToday && e.hasTotals() && e.filledBefore() != s.knownFilled() && e.showsWork():
-			// fill 50 of O1 C1 ACME | fill 30 of O1 C1 BOLT with CumQty 30: the IDs have begun again
+		case e.kind == shapes.Execute && e.CumQty > 0 && e.CumQty <= s.filled && s.filled == s.knownFilled():
+			// fill 50 of O1 C1 ACME, fill 30 of O1 C1 BOLT with CumQty 30: the first lacks no fill
 		case differ(e.account, s.account) && differ(e.sym, s.sym) && e.contradicts(s):
 			// cancel O1 C1 north ACME, fill O1 C1 south BOLT: only the IDs agree, and the entry of the second is lost
 		case e.kind == shapes.Replace: // new O1 C1 north, replace O1 C2 41=C1 south
@@ -252,27 +252,21 @@ func (e *orderEvent) continues(s *orderState) bool {
 // another order, whose earlier reports are missing.
 func (e *orderEvent) contradicts(s *orderState) bool {
 	isResent := e.flags&(fixrecord.Late|fixrecord.Rebuilt) != 0
-	if !e.hasTotals() || isResent || !e.showsWork() {
+	isWorking := e.Leaves > 0 || e.kind == shapes.Execute
+	if !e.hasTotals() || isResent || !isWorking {
 		return false
 	}
 	switch s.ending {
 	case 0: // filled 100 of O1 | fill 30 of O1 with CumQty 30
-		return s.isOver() && e.filledBefore() < s.filled
+		traded := e.CumQty
+		if e.kind == shapes.Execute {
+			traded -= e.qty
+		}
+		return s.isOver() && traded < s.filled
 	case shapes.Expire: // done for the day O1 | fill O1: only a day order cannot resume
 		return s.notes&markDayOnly != 0
 	}
 	return true // cancel O1 | fill O1
-}
-
-// showsWork reports whether a report is a fill, or has a rest.
-func (e *orderEvent) showsWork() bool { return e.Leaves > 0 || e.kind == shapes.Execute }
-
-// filledBefore returns the CumQty without the report's own fill.
-func (e *orderEvent) filledBefore() int64 {
-	if e.kind == shapes.Execute {
-		return e.CumQty - e.qty
-	}
-	return e.CumQty
 }
 
 // markRivals notes the orders that a report may be of after all, although it has begun another.
