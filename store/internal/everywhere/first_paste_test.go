@@ -284,14 +284,14 @@ func TestRefusalNamesTheTagThatFits(t *testing.T) {
 	}
 }
 
-func TestPastedTagsStoreHashesAsIDs(t *testing.T) {
+func TestPastedTagsStoreHashesAndAverages(t *testing.T) {
 	type fill struct {
-		Time                  int64
-		OrderID, MakerAddress string
+		Time                            int64
+		OrderID, MakerAddress, AvgPrice string
 	}
 	db, _ := notingStore(t)
 	fills, _ := paste[fill](t, db)
-	sent := fill{1791817200123, "0x" + strings.Repeat("ab", 32), "0x" + strings.Repeat("cd", 20)}
+	sent := fill{1791817200123, "0x" + strings.Repeat("ab", 32), "0x" + strings.Repeat("cd", 20), "1.333333333333333"}
 	if got := roundTrip(t, fills, sent); got[0] != sent {
 		t.Errorf("got %+v, want %+v", got[0], sent)
 	}

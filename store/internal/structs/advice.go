@@ -143,8 +143,8 @@ func (x *suggestion) suggest() {
 	}
 	for _, x.tag = range append(tags, name+usual+",omitempty", name+usual, name+usual+null) {
 		if c, err := x.column(); err == nil {
-			remarks := []string{cmp.Or(askForWords(c), x.remark), describeScale(c)}
-			x.remark = strings.Trim(strings.Join(remarks, "; "), "; ")
+			remarks := []string{x.remark, askForWords(c), describeScale(c)}
+			x.remark = strings.Join(slices.DeleteFunc(remarks, func(r string) bool { return r == "" }), "; ")
 			return
 		}
 	}

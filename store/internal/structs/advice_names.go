@@ -55,14 +55,16 @@ func suggestRoles(all []suggestion) {
 			if i < 0 || hasRole(all, vague.role) || (vague.beside != "" && !hasRole(all, vague.beside)) {
 				continue
 			}
-			if isBool := all[i].typ.Kind() == reflect.Bool; isBool == hasWord(name, "buy", "buyer") {
+			isBool := all[i].typ.Kind() == reflect.Bool
+			staysText := hasWord(name, "average", "avg") && all[i].bare().isText() // it may have any number of decimals
+			if isBool == hasWord(name, "buy", "buyer") && !staysText {
 				all[i].role = vague.role
 			}
 		}
 	}
 	isOnChain := slices.ContainsFunc(all, func(x suggestion) bool { return hasWord(x.Name, "hash", "address", "wallet") })
 	for i, x := range all {
-		all[i].isAverage = hasWord(x.Name, "average", "avg") || (isState && hasWord(x.Name, "fill", "filled", "executed"))
+		all[i].isAverage = isState && hasWord(x.Name, "fill", "filled", "executed")
 		all[i].mayBeHash = isOnChain
 	}
 }
