@@ -188,6 +188,13 @@ func TestAverageOfTheFillsInStates(t *testing.T) {
 	}
 }
 
+func TestSignedOrdersAreRefusedWithTheRemedy(t *testing.T) {
+	j := fillTimed(t, "order:u32 px:i32 qty:i32 leaves:i32", []int64{1, 1, 12, -100, -60})
+	if _, err := j.withItself(t, "orders", Args{}); err == nil || !strings.Contains(err.Error(), "without their signs") {
+		t.Errorf("got %v", err)
+	}
+}
+
 // Programs rely on the result for a stream whose status Ledger cannot read.
 func TestOrdersBesideAnUnknownStatus(t *testing.T) {
 	j := fill(t, "order:u32 px:i32 qty:i32 status:u8", []int64{1, 10, 100, 0}, []int64{2, 10, 50, 3})

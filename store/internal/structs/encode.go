@@ -240,9 +240,13 @@ func (c *column) fittingScale(number string) string {
 			if whole, fraction, _ := strings.Cut(number, "."); c.round && len(fraction) > scale {
 				kept = strings.TrimSuffix(whole+"."+fraction[:scale], ".")
 			}
-			if _, err := ParseNumber(kept, c.Kind, uint8(scale)); err == nil {
-				return fmt.Sprintf("; it needs scale=%d%s", scale, inNewStream)
+			if _, err := ParseNumber(kept, c.Kind, uint8(scale)); err != nil {
+				continue
 			}
+			if scale > int(c.Scale) { // a quotient has so many decimals that its scale would hold little else
+				return fmt.Sprintf("; unless you round it, it needs scale=%d%s", scale, inNewStream)
+			}
+			return fmt.Sprintf("; it needs scale=%d%s", scale, inNewStream)
 		}
 	}
 	if c.form == floating {
