@@ -3,6 +3,7 @@ package query
 import (
 	"context"
 	"fmt"
+	"math"
 	"slices"
 	"strconv"
 	"strings"
@@ -62,6 +63,17 @@ func (n *node) doubts(ctx context.Context, snapshots []*stream.Snapshot) (notes 
 
 // areAllAfter reports whether there are records, and none is before a time.
 func areAllAfter(ctx context.Context, snapshots []*stream.Snapshot, ts int64) bool {
+	for _, v := range snapshots {
+		// Headers decide for sealed segments, because a warning must not wait for a bucket.
+		for p, err := range streamAPI.PartsWhere(v, v.Oldest(), v.End(), math.MinInt64, ts-1, nil, nil, nil) {
+			if err != nil {
+				return false
+			}
+			if h, isSealed := p.Header(); isSealed && h.MinTime < ts {
+				return false
+			}
+		}
+	}
 	for range From(snapshots...).Where(Lt("ts", ts)).Limit(1).Rows(ctx, "ts") {
 		return false
 	}

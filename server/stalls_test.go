@@ -10,6 +10,7 @@ import (
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
+	"time"
 
 	"example.com/ledger/internal/format/catalogue"
 	"example.com/ledger/internal/metafile"
@@ -119,9 +120,12 @@ func TestLocalWorkDoesNotWaitForABucket(t *testing.T) {
 	if d := all[0]; d.TierError != "" || d.TieredRecords != 3 || d.TieredBytes == 0 {
 		t.Errorf("%+v", d)
 	}
-	for _, err := range old.Scan(bounded(t), store.ScanRequest{Since: &all[0].Stats.MaxTime}) {
+	ctx, cancel := context.WithTimeout(t.Context(), 25*time.Second) // a request to the bucket gives up after 30
+	defer cancel()
+	for _, err := range old.Scan(ctx, store.ScanRequest{Since: &all[0].Stats.MaxTime}) {
 		check(t, err)
 	}
+	check(t, ctx.Err()) // a warning that had waited for the bucket would have used up the time
 }
 
 func TestScansThatWaitForABucketHoldNoSlot(t *testing.T) {
