@@ -217,8 +217,9 @@ func (r *orderRun) forgetNamesakes(c *candidates) error {
 		isReached[s.number] = isReached[s.number] || c.names[table][r.nameTables()[table].keyOf(id)]
 	})
 	for _, owner := range r.shared {
-		s, day := r.resolve(owner)
-		isReached[s.number] = isReached[s.number] || day == r.today
+		if s, day := r.resolve(owner); s != nil && day == r.today {
+			isReached[s.number] = true
+		}
 	}
 	return r.forget(func(s *orderState) bool { return isReached[s.number] || s.isCandidate() })
 }
@@ -240,6 +241,9 @@ func (r *orderRun) forget(keep func(*orderState) bool) error {
 
 // isClosed reports whether an order would be closed if the records ended here.
 func (r *orderRun) isClosed(s *orderState) bool {
+	if s.notes&markUnsureID != 0 && r.forgetting.candidates == nil { // its end may be that of a forgotten order
+		return false
+	}
 	if r.isReports && s.more == nil && s.isOver() && s.notes&noteUnclear == 0 {
 		return true
 	}

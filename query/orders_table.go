@@ -79,7 +79,7 @@ type orderTable struct {
 	orderRules
 	mem          *Budget
 	ids, clients *nameTable
-	shared       map[sharedName]uint64 // the earlier owners of IDs, as in a nameTable
+	shared       map[sharedName]uint64 // the earlier owners of IDs, as in a nameTable; 0 is none
 	states       pagedList[orderState] // from 1
 	count        uint32
 	today        uint32                   // the day of the last event
@@ -181,8 +181,7 @@ func (t *orderTable) claim(names *nameTable, id nameID, e *orderEvent) orderClai
 	if last.agreesWith(e) {
 		return orderClaim{last, lastDay == e.day, true}
 	}
-	name := t.nameOf(names, id)
-	for _, key := range [...]sharedName{{name, e.account, e.sym}, {name, 0, e.sym}, {name, e.account, 0}} {
+	for _, key := range e.sharedNames(t.nameOf(names, id)) {
 		if s, day := t.resolve(t.shared[key]); s != nil && s.agreesWith(e) {
 			return orderClaim{s, day == e.day, true}
 		}
@@ -211,10 +210,39 @@ func (t *orderTable) give(names *nameTable, id nameID, s *orderState, e *orderEv
 		return
 	}
 	value := &names.Value(uint32(id - 1))[0]
-	if number := uint32(*value); number != 0 && number != s.number {
-		t.displace(t.nameOf(names, id), *value, s, e)
+	if number := uint32(*value); number != s.number {
+		if names == t.ids {
+			t.supersede(s, e)
+		}
+		if number != 0 {
+			t.displace(t.nameOf(names, id), *value, s, e)
+		}
 	}
 	*value = ownerValue(s, e.day)
+}
+
+// supersede takes the order ID of an event from an earlier order of the same account and symbol, which still shares it
+// with others. Else the ID would lead to that order again once s is forgotten, as in
+// new O1 C1 ACME, new O1 C2 BOLT | new O1 C3 ACME, cancel O1 C3 ACME | fill O1 C4 ACME.
+func (t *orderTable) supersede(s *orderState, e *orderEvent) {
+	if len(t.shared) == 0 {
+		return
+	}
+	keys := e.sharedNames(tableName{ofIDs, e.order})
+	old, _ := t.resolve(t.shared[keys[0]])
+	if old == nil || old == s {
+		return
+	}
+	for _, key := range keys {
+		if owner, _ := t.resolve(t.shared[key]); owner == old {
+			t.shared[key] = 0
+		}
+	}
+}
+
+// sharedNames returns the keys under which an event finds the earlier owners of an ID, the most exact first.
+func (e *orderEvent) sharedNames(name tableName) [3]sharedName {
+	return [...]sharedName{{name, e.account, e.sym}, {name, 0, e.sym}, {name, e.account, 0}}
 }
 
 func ownerValue(s *orderState, day uint32) uint64 { return uint64(day)<<32 | uint64(s.number) }

@@ -261,6 +261,8 @@ func TestRulesOfOrdersByExample(t *testing.T) {
 		"open 0 100 -, open 0 100 -":     {entry, "12 55=T|37=O1|11=C1|150=0|39=0|14=0|151=100"},
 		"filled 100 0 -":                 {"12 1=a|" + entry[3:], fill + "1=b|39=2|32=100|14=100|151=0"},
 		"filled 100 0 LeavesQty differs": {entry, fill + "39=1|32=100|14=100|151=0"},
+		"cancelled 0 0 same ID as another order": {"12 1=a|" + entry[3:],
+			"12 1=b|55=T|37=O1|11=C1|150=4|39=4|14=0|151=0"},
 		"open 0 100 renewed": {entry, "12 " + order + "150=4|39=4|14=0|151=0",
 			"12 " + order + "150=I|39=0|14=0|151=100"},
 		"cancelled 30 0 later report overruled": {entry, "12 " + order + "150=4|39=4|14=0|151=0",

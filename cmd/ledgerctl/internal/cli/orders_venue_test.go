@@ -232,7 +232,13 @@ func checkVenueRows(t *testing.T, v *reportingVenue, rows []string) (unsure int)
 
 func TestOrdersAgreeWithTheVenue(t *testing.T) {
 	const steps = 200
+	// In these, daily IDs and lost reports make the outcome depend on an order that --open has forgotten.
+	seeds := []uint64{37, 173}
 	for seed := range uint64(longtest.Pick(4, 16, 48)) {
+		seeds = append(seeds, seed)
+	}
+	slices.Sort(seeds)
+	for _, seed := range slices.Compact(seeds) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			t.Chdir(t.TempDir())
 			v := &reportingVenue{Rand: rand.New(rand.NewPCG(seed, 1)), counters: map[string]int{}, dailyIDs: seed&4 != 0}
