@@ -76,8 +76,6 @@ type orderSource struct {
 	byExec     map[dayExec]*netFill      // the same, for the copies of a fill
 	texts      [orderNumbers]*textColumn // of the members that are IDs, and only tell orders apart
 
-	parsed [256]parsedTotals // by a hash of the words
-
 	onMissing func(*stream.DroppedError)
 	hasGap    bool                 // since the last event
 	afterGaps map[recordPlace]bool // if not nil, replaces hasGap
@@ -285,7 +283,7 @@ func (s *orderSource) read(events []orderEvent, rows *Rows) ([]orderEvent, error
 		}
 		s.name(e, rows, i)
 		if s.ref.words > 0 && rows.vals[s.ref.at][i] != 0 {
-			e.Totals = *s.keptTotals(rows, i)
+			s.readTotals(e, rows, i)
 		}
 		if s.states == nil {
 			continue
@@ -333,32 +331,13 @@ func (s *orderSource) readNumbers(rows *Rows) (v [orderNumbers][]int64, err erro
 	return v, err
 }
 
-// parsedTotals are the words of a ref, and what they say. Orders have few sizes, so most texts recur.
-type parsedTotals struct {
-	words  [idSizeMax / wordSize]int64
-	totals fixrecord.Totals
-}
-
-// keptTotals returns what a FIX import has kept in the field ref. The result is valid until the next call.
-func (s *orderSource) keptTotals(rows *Rows, i int) *fixrecord.Totals {
-	columns := rows.vals[s.ref.at:][:s.ref.words]
-	var key int64
-	for _, column := range columns {
-		key = roles.FoldKey(key, column[i])
+// readTotals gives an event what a FIX import has kept in the field ref.
+func (s *orderSource) readTotals(e *orderEvent, rows *Rows, i int) {
+	var ref [idSizeMax]byte
+	for w, column := range rows.vals[s.ref.at:][:s.ref.words] {
+		binary.LittleEndian.PutUint64(ref[wordSize*w:], uint64(column[i]))
 	}
-	parsed, isKnown := &s.parsed[uint8(roles.FoldKey(key, 0)>>56)], true
-	for w, column := range columns {
-		isKnown = isKnown && parsed.words[w] == column[i]
-		parsed.words[w] = column[i]
-	}
-	if !isKnown {
-		var ref [idSizeMax]byte
-		for w, column := range columns {
-			binary.LittleEndian.PutUint64(ref[wordSize*w:], uint64(column[i]))
-		}
-		parsed.totals = fixrecord.KeptTotals(ref[:], s.run.qtyScale)
-	}
-	return &parsed.totals
+	e.Read(ref[:], s.run.qtyScale)
 }
 
 // appendParties appends a fill once for each order that it names.

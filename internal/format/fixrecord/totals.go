@@ -2,7 +2,9 @@ package fixrecord
 
 import (
 	"bytes"
+	"encoding/binary"
 	"math"
+	"math/bits"
 
 	"example.com/ledger/schema"
 )
@@ -67,19 +69,31 @@ func appendAmount(b []byte, tag string, amount int64, scale uint8) []byte {
 
 // KeptTotals returns the totals in a stored ref. An ID that only begins like them gives none.
 func KeptTotals(ref []byte, scale uint8) (t Totals) {
-	if !hasTag(ref, Unproven) {
-		t.CumQty, _, _ = cutAmount(ref, SharedID, scale)
-		return t
+	t.Read(ref, scale)
+	return t
+}
+
+// Read is KeptTotals for empty totals. It saves a replay of orders the copy of the result.
+func (t *Totals) Read(ref []byte, scale uint8) {
+	if hasTag(ref, SharedID) {
+		t.CumQty, _, _ = cutAmount(ref[len(SharedID):], scale)
 	}
-	t.CumQty, ref, _ = cutAmount(ref, Unproven, scale)
-	t.Leaves, ref, t.HasLeaves = cutAmount(ref, leavesTag, scale)
-	t.Quantity, ref, _ = cutAmount(ref, quantityTag, scale)
+	if !hasTag(ref, Unproven) {
+		return
+	}
+	t.CumQty, ref, _ = cutAmount(ref[len(Unproven):], scale)
+	if hasTag(ref, leavesTag) {
+		t.Leaves, ref, t.HasLeaves = cutAmount(ref[len(leavesTag):], scale)
+	}
+	if hasTag(ref, quantityTag) {
+		t.Quantity, ref, _ = cutAmount(ref[len(quantityTag):], scale)
+	}
 	if hasTag(ref, durationTag) {
 		t.Duration = ref[len(durationTag)]
-	} else if expiry, _, found := cutAmount(ref, expiryTag, 0); found {
+	} else if hasTag(ref, expiryTag) {
+		expiry, _, _ := cutAmount(ref[len(expiryTag):], 0)
 		t.Expiry, t.Duration = uint32(expiry), Lasting
 	}
-	return t
 }
 
 // hasTag reports whether a text begins with a tag, and goes on after it.
@@ -87,28 +101,34 @@ func hasTag(text []byte, tag string) bool {
 	return len(text) > len(tag) && string(text[:len(tag)]) == tag
 }
 
-// cutAmount reads a tag and its amount. If the text has another tag, it is returned as the rest.
-func cutAmount(text []byte, tag string, scale uint8) (amount int64, rest []byte, found bool) {
-	if !hasTag(text, tag) {
-		return 0, text, false
+// cutAmount reads the amount at the start of a text.
+func cutAmount(text []byte, scale uint8) (amount int64, rest []byte, ok bool) {
+	const wordSize, safeDigits = 8, 18 // of an int64
+	if len(text) > wordSize {          // a list of orders reads two whole amounts in most records
+		whole, n := leadingDigits(binary.LittleEndian.Uint64(text))
+		if n > 0 && (text[n] == ' ' || text[n] == 0) && n+int(scale) <= safeDigits {
+			return whole * int64(math.Pow10(int(scale))), text[n:], true
+		}
 	}
-	return parseAmount(text[len(tag):], scale)
-}
-
-// parseAmount reads the amount at the start of a text.
-func parseAmount(text []byte, scale uint8) (amount int64, rest []byte, ok bool) {
-	const safeDigits = 18 // of an int64
-	end, isWhole := 0, true
-	for ; end < len(text) && text[end] != ' ' && text[end] != 0; end++ {
-		digit := text[end] - '0'
-		amount, isWhole = amount*10+int64(digit), isWhole && digit <= 9
-	}
-	if isWhole && end > 0 && end+int(scale) <= safeDigits { // a list of orders reads two such amounts in each record
-		return amount * int64(math.Pow10(int(scale))), text[end:], true
+	end := 0
+	for end < len(text) && text[end] != ' ' && text[end] != 0 {
+		end++
 	}
 	amount, err := schema.ParseDecimal(string(text[:end]), schema.I64, scale)
 	if err != nil || amount < 0 {
 		return 0, nil, false
 	}
 	return amount, text[end:], true
+}
+
+// leadingDigits returns the value and the count of the digits that begin eight bytes. A loop would mispredict their end.
+func leadingDigits(word uint64) (value int64, n int) {
+	const eachByte = 0x0101010101010101
+	word ^= '0' * eachByte
+	aboveNine := ((word + (0x80-10)*eachByte) | word) & (0x80 * eachByte)
+	n = bits.TrailingZeros64(aboveNine) / 8
+	word <<= uint(64 - 8*n)
+	pairs := (word*10 + word>>8) & 0x00ff00ff00ff00ff
+	fours := (pairs*100 + pairs>>16) & 0x0000ffff0000ffff
+	return int64(uint32(fours*10000 + fours>>32)), n
 }
