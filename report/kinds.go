@@ -141,17 +141,29 @@ func (x *execution) countsOrdersTwice(ctx context.Context, where *query.Filter) 
 	return (x.hasUnfilledOrders(ctx, where) && x.repeatsOrders(ctx, where)) || x.repeatsQuantities(ctx, where)
 }
 
-// repeatsQuantities reports whether an order has several records, and one of them has more than was filled by then. The
-// quantity is then that of the order, and not of a fill.
+// repeatsQuantities reports whether the quantity is that of the order, and not of a fill: an order repeats it while its
+// filled quantity grows from less, and none has filled more than its quantity.
 func (x *execution) repeatsQuantities(ctx context.Context, where *query.Filter) bool {
 	r := x.roles()
-	order, filled := r.Field(roles.Order), r.Field(roles.Filled)
-	if !x.hasField(order) || !x.hasField(filled) {
+	order, hasOrder := x.schema.Member(r.Field(roles.Order))
+	filled, hasFilled := x.schema.Member(r.Field(roles.Filled))
+	if !hasOrder || !hasFilled || filled.Kind.Size() == 1 { // a byte only says whether the order is complete
 		return false
 	}
-	passes := query.And(query.Ne(x.qty, 0), ofFields(where, r.Field(roles.Status), filled))
-	return x.hasGroup(ctx, passes, []string{order},
-		fmt.Sprintf("count() > 1 && max(%s) > 0 && min(%[1]s) < min(%s)", filled, x.qty))
+	passes := query.And(hasID(order), query.Ne(x.qty, 0), ofFields(where, r.Field(roles.Status), filled.Name))
+	hasOrderWith := func(condition string) bool {
+		return x.hasGroup(ctx, passes, []string{order.Name}, fmt.Sprintf(condition, x.qty, filled.Name))
+	}
+	return hasOrderWith("min(%[1]s) == max(%[1]s) && min(%[2]s) < max(%[2]s) && min(%[2]s) < min(%[1]s)") &&
+		!hasOrderWith("max(%[2]s) > max(%[1]s)")
+}
+
+// hasID returns the condition that a field names an order.
+func hasID(order schema.Member) query.Pred {
+	if order.Kind.IsID() {
+		return query.Ne(order.Name, "")
+	}
+	return query.Ne(order.Name, 0)
 }
 
 // hasUnfilledOrders reports whether the status shows that some records with a quantity are fills, and that others are
@@ -197,12 +209,8 @@ func (x *execution) repeatsOrders(ctx context.Context, where *query.Filter) bool
 	if !ok {
 		return false
 	}
-	named := query.Ne(order.Name, 0)
-	if order.Kind.IsID() {
-		named = query.Ne(order.Name, "")
-	}
 	passes := ofFields(where, x.roles().Field(roles.Status))
-	return x.hasGroup(ctx, query.And(named, passes), []string{order.Name}, "count() > 1")
+	return x.hasGroup(ctx, query.And(hasID(order), passes), []string{order.Name}, "count() > 1")
 }
 
 // noteStatesAsFills gives the warning of h, unless the text of its char fields is not about orders.

@@ -93,7 +93,10 @@ func (in *inference) listsStates() bool {
 	hidesFills := in.px == nil || in.qty == nil || in.mayBeLimit() || in.cumulativeOrder(fills) != ""
 	changes := variesWithin(in.rows, orders[0], statuses[0].in) != ""
 	isKnown := func(text string) bool { return roles.PlainWord(roles.Status, text) != "" }
-	return hidesFills && (in.isStated(roles.Status) || (changes && most(statuses[0].valuesIn(in.rows), isKnown)))
+	isOpen := func(text string) bool { return roles.PlainWord(roles.Status, text) == "open" }
+	words := statuses[0].valuesIn(in.rows)
+	areReadable := most(words, isKnown) || (in.px != nil && in.mayBeLimit() && slices.ContainsFunc(words, isOpen))
+	return hidesFills && (in.isStated(roles.Status) || (changes && areReadable))
 }
 
 // mapStates remembers no price, by which listsStates knows the next file. That is mapped by its name.

@@ -90,6 +90,38 @@ func TestPositionsRefuseStatesWithAFilledQuantity(t *testing.T) {
 	}
 }
 
+func TestPositionsTakeFillsBesideAFilledQuantity(t *testing.T) {
+	for _, c := range []struct{ name, field, records string }{
+		{"the total after each fill", "filled_qty:i64", "7,10,50,50 7,10,50,100"},
+		{"the total before each fill", "filled_qty:i64", "7,10,20,0 7,10,20,20 8,10,20,0 8,10,20,20 8,10,20,40"},
+		{"a missing total", "cum_qty:i64", "7,10,40,0 7,10,60,60"},
+		{"each fill in lots", "executed_qty:i64", "7,10,20,2 7,10,20,2 8,10,20,2 8,10,40,4"},
+		{"a mark on the last fill", "filled:u8", "7,10,50,0 7,10,50,1"},
+		{"fills without an order", "filled_qty:i64", "0,10,50,0 0,10,50,50"},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			t.Chdir(t.TempDir())
+			succeeds(t, stateFields+"--field qty:i64 --field "+c.field)
+			name, _, _ := strings.Cut(c.field, ":")
+			appendInTurn(t, "s", "order_id,price,qty,"+name+" "+c.records)
+			hasRows(t, "positions s", "quantity", "100")
+			notesThat(t, "positions s", "every record counts as a fill")
+		})
+	}
+}
+
+func TestAFileOfStatesMayHaveNewWords(t *testing.T) {
+	t.Chdir(t.TempDir())
+	file := "ts,order_id,symbol,side,price,qty,filled_qty,status\n"
+	for i, state := range []string{"1,A,buy,10,9,0,new", "1,A,buy,10,9,4,partially_filled", "2,A,buy,10,9,0,held",
+		"3,A,buy,10,9,0,archived"} {
+		file += fmt.Sprintf("2026-10-12T14:30:0%dZ,%s\n", i, state)
+	}
+	writeInput(t, "states.csv", file)
+	succeeds(t, "import s states.csv")
+	hasRows(t, "orders s", "status filled", "partial 4", "unknown 0", "unknown 0")
+}
+
 func TestNewWordsForAStatus(t *testing.T) {
 	t.Chdir(t.TempDir())
 	succeeds(t, stateFields+"--field qty:i64 --field cum_qty:i64 --field status:u8")
