@@ -67,7 +67,7 @@ func Query[T any](ctx context.Context, s *Stream, name string, args report.Args)
 	}
 	rows := make([]T, len(table.Rows))
 	request := report.Request{Name: name, Args: args}
-	if err = fields.UseOwnSides(ctx, table, s, request); err == nil {
+	if err = fields.UseOwnSides(ctx, table, s, request, s.warn); err == nil {
 		err = fields.Results(ctx, structs.ValuesOf(rows), table, s, request)
 	}
 	if err != nil {

@@ -55,6 +55,15 @@ func TestOrdersHaveTheSidesOfTheStruct(t *testing.T) {
 	checkSides(t, stored, lettered{"B"}, lettered{"A"})
 	checkSides(t, stored, named{1}, named{2})
 	checkSides(t, stored, standard{shapes.Buy}, standard{shapes.Sell})
+	type plain struct{ Side uint8 }
+	checkSides(t, stored, plain{0}, plain{1})
+	type signedState struct {
+		TS             time.Time
+		Order, Px, Qty int64
+		Side           int8   `ledger:"side,buy=1,sell=-1"`
+		Status         string `ledger:"status,dict"`
+	}
+	checkSides(t, []signedState{{now, 1, 10, 5, 1, "NEW"}, {now, 2, 11, 5, -1, "NEW"}}, plain{0}, plain{1})
 
 	type worded struct {
 		TS             time.Time

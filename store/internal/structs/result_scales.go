@@ -2,7 +2,6 @@ package structs
 
 import (
 	"fmt"
-	"reflect"
 	"slices"
 	"strings"
 
@@ -15,10 +14,7 @@ import (
 func (s *Struct) ResultWarnings(table *report.Table, version *schema.Schema, of report.Request) (warnings []string) {
 	r := results{request: of}
 	for _, f := range s.fields {
-		t := f.typ
-		if t.Kind() == reflect.Pointer {
-			t = t.Elem()
-		}
+		t := f.valueType()
 		at := slices.IndexFunc(table.Columns, func(c report.Column) bool { return c.Name == f.Name })
 		if kind := table.Columns[at].Kind; f.scaled || f.unit != 0 || integerKind(t) == 0 || kind == report.TimeColumn ||
 			kind == report.TextColumn {

@@ -16,7 +16,9 @@ import (
 
 // UseOwnSides rewrites the sides in a list of orders for the struct. The list has Ledger's codes, whatever the stream
 // stores. A field gets the value that its tag or its type has for the side, or else the one that the stream stores.
-func (s *Struct) UseOwnSides(ctx context.Context, table *report.Table, from Stream, of report.Request) error {
+// A plain integer keeps Ledger's codes, on which programs may rely, and gets a warning if the stream has other numbers.
+func (s *Struct) UseOwnSides(ctx context.Context, table *report.Table, from Stream, of report.Request,
+	warn func(string)) error {
 	listsStates, _ := strconv.ParseBool(of.Args["state"])
 	at := slices.IndexFunc(table.Columns, func(c report.Column) bool { return c.Name == roles.Side })
 	own := slices.IndexFunc(s.fields, func(f field) bool { return f.Name == roles.Side })
@@ -33,6 +35,11 @@ func (s *Struct) UseOwnSides(ctx context.Context, table *report.Table, from Stre
 	f := &s.fields[own]
 	words := f.sideWords(&stored)
 	if len(words) == 0 {
+		return d.Err()
+	}
+	if f.isPlainInteger() {
+		warn(f.label + " gets Ledger's codes in a list of orders, 0 for buy and 1 for sell, and not the values of " +
+			"the stream; to choose, add buy=VALUE,sell=VALUE to its tag")
 		return d.Err()
 	}
 	values := map[string]string{}
@@ -55,12 +62,23 @@ func (s *Struct) UseOwnSides(ctx context.Context, table *report.Table, from Stre
 	return d.Err()
 }
 
+// isPlainInteger reports whether a field has a predeclared integer type, and no tag that gives its values a meaning.
+func (f *field) isPlainInteger() bool {
+	t := f.valueType()
+	return f.words == nil && !f.dict && integerKind(t) != 0 && t.Kind() != reflect.Bool && t.PkgPath() == ""
+}
+
+// valueType returns the type of a field, or the one that it points to.
+func (f *field) valueType() reflect.Type {
+	if f.typ.Kind() == reflect.Pointer {
+		return f.typ.Elem()
+	}
+	return f.typ
+}
+
 // sideWords returns the word for each value of a field, as a cell would have that value. It is empty if the cells suit.
 func (f *field) sideWords(stored *roles.Codes) map[string]string {
-	t := f.typ
-	if t.Kind() == reflect.Pointer {
-		t = t.Elem()
-	}
+	t := f.valueType()
 	isNumber := integerKind(t) != 0 && !f.dict
 	switch {
 	case f.words != nil && isNumber:

@@ -111,10 +111,7 @@ func unmarshals(t reflect.Type) bool {
 
 // check refuses a type that cannot hold a column, or would misread some of its values.
 func (r *results) check(f *field, c report.Column) error {
-	t := f.typ
-	if t.Kind() == reflect.Pointer {
-		t = t.Elem()
-	}
+	t := f.valueType()
 	m, isField := r.schema.Member(c.Name)
 	source, hasSource := r.schema.Member(r.sourceOf(c.Name))
 	isFloat := t.Kind() == reflect.Float64
