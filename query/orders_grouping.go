@@ -121,7 +121,7 @@ func (e *orderEvent) claimByBothIDs(byID, byPrior, byClient orderClaim) orderCla
 		case !s.hasStart: // fill O1 C1 ACME, fill O1 C1 BOLT: a copy of fills may have the IDs of several clients
 		case e.client == s.client, e.prior == s.client: // new O1 C1 "ES 202612", cancel O1 41=C1 ES
 			if differ(e.account, s.account) && differ(e.sym, s.sym) { // new O1 C1 north ACME, cancel O1 C1 south BOLT
-				s.notes |= noteNamesake
+				s.notes |= noteNamesake | markUnsureID
 			}
 			return orderClaim{s, c.isToday, true}
 		}

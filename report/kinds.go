@@ -147,7 +147,7 @@ func (x *execution) repeatsQuantities(ctx context.Context, where *query.Filter) 
 	r := x.roles()
 	order, hasOrder := x.schema.Member(r.Field(roles.Order))
 	filled, hasFilled := x.schema.Member(r.Field(roles.Filled))
-	if !hasOrder || !hasFilled || filled.Kind.Size() == 1 { // a byte only says whether the order is complete
+	if !hasOrder || !hasFilled || filled.Kind.Size() == 1 { // a byte only marks the order as complete
 		return false
 	}
 	passes := query.And(hasID(order), query.Ne(x.qty, 0), ofFields(where, r.Field(roles.Status), filled.Name))
