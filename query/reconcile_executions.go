@@ -10,6 +10,7 @@ import (
 
 	"example.com/ledger/internal/format/fixrecord"
 	"example.com/ledger/schema"
+	"example.com/ledger/shapes"
 )
 
 // Both passes of a reconciliation read through rows, which gives IDs the same form on both sides.
@@ -52,6 +53,7 @@ func (s *reconcileSide) rows(ctx context.Context, q *Query) iter.Seq2[*Rows, err
 				rows = edited
 			}
 			if hasUnproven {
+				s.clearDurations(rows, rows.vals[ref])
 				clearUnproven(rows.vals[ref:refEnd])
 			}
 			for i := range s.recodings {
@@ -67,7 +69,7 @@ func (s *reconcileSide) rows(ctx context.Context, q *Query) iter.Seq2[*Rows, err
 	}
 }
 
-// unprovenWord begins a ref that a fill has only because its stream lacks another. That is no further difference.
+// unprovenWord begins a ref with a report's totals. Releases keep those in different records, so they are no difference.
 var unprovenWord = int64(binary.LittleEndian.Uint64([]byte(fixrecord.Unproven)))
 
 func clearUnproven(ref [][]int64) {
@@ -77,6 +79,19 @@ func clearUnproven(ref [][]int64) {
 		}
 		for _, word := range ref {
 			word[i] = 0
+		}
+	}
+}
+
+// clearDurations removes the duration that release 9 has put into the flags of a fill with totals.
+func (s *reconcileSide) clearDurations(rows *Rows, refs []int64) {
+	flags, kind := slices.Index(s.names, s.q.role("flags").Name), slices.Index(s.names, s.q.role("kind").Name)
+	if flags < 0 || kind < 0 {
+		return
+	}
+	for i, first := range refs {
+		if first == unprovenWord && rows.vals[kind][i] == int64(shapes.Execute) {
+			rows.vals[flags][i] &^= int64(shapes.FlagDay | shapes.FlagLasting)
 		}
 	}
 }

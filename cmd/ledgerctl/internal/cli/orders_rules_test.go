@@ -305,3 +305,16 @@ func TestFillsOfTwoVenuesAddUp(t *testing.T) {
 	succeeds(t, "import s a.log -p fix")
 	hasRows(t, "orders s", "filled avg_px note", "200 20 start missing")
 }
+
+func TestKeptTotalsAreNoDifferenceBetweenReleases(t *testing.T) {
+	t.Chdir(t.TempDir())
+	for name, records := range map[string]string{
+		"old": "1,execute,E1,,0,30\n2,execute,E2,CumQty: 45 151=55,128,5\n",
+		"new": "1,execute,E1,CumQty: 30 151=70 59=1,0,30\n2,execute,E2,CumQty: 45 151=55 59=1,0,5\n",
+	} {
+		succeeds(t, "create "+name+" --shape execution --capacity 64 --durability os")
+		writeInput(t, name+".csv", "ts,kind,exec,ref,flags,qty\n"+records)
+		succeeds(t, "append "+name+" "+name+".csv --defaults")
+	}
+	notesThat(t, "reconcile old new --key exec", "2 equal, 0 differing")
+}
