@@ -231,9 +231,12 @@ func (s *Stream) makeJournals() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	r := &s.ring
+	endBurst := func() {}
 	for {
 		if !r.stop && s.mustGrow() {
 			r.making = true
+			endBurst()
+			endBurst = parallel.BesideBurst() // until the next journal is ready too
 			s.growActive()
 			continue
 		}
@@ -247,6 +250,7 @@ func (s *Stream) makeJournals() {
 		}
 		n := s.missingJournal()
 		if r.stop || r.err != nil || n < 0 || len(r.ready) >= r.want {
+			endBurst()
 			r.making = false
 			s.room.Broadcast()
 			if r.stop {

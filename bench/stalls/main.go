@@ -100,10 +100,11 @@ func compare(rows []row) {
 	}
 }
 
-// settle keeps the writes of a preparation out of the measurement.
+// settle keeps the writes of a preparation out of the measurement. It also waits while a virtual machine gives the
+// memory of the last round's files back to its host, which stalls the disk about two seconds after they are deleted.
 func settle() {
 	syscall.Sync()
-	time.Sleep(min(*lasts, time.Second))
+	time.Sleep(min(*lasts, 3*time.Second))
 }
 
 // callCount is the length of a schedule with a call each millisecond.

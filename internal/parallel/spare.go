@@ -57,7 +57,17 @@ func GiveWay() {
 
 // GiveWayAlways is GiveWay for the background work of a writer. It also serves appends that wait for no disk, which
 // are too quick to be noted.
-func GiveWayAlways() { giveWay(Synced.IsRecent()) }
+func GiveWayAlways() { giveWay(Synced.IsRecent() || bursts.Load() > 0) }
+
+// bursts counts the calls of BesideBurst that are not done.
+var bursts atomic.Int64
+
+// BesideBurst makes background work yield its thread, as beside synced appends, until done is called. It is for short
+// work at the start of a burst. Linux then takes the caller for a light thread, and may put the work on its core.
+func BesideBurst() (done func()) {
+	bursts.Add(1)
+	return sync.OnceFunc(func() { bursts.Add(-1) })
+}
 
 func giveWay(toAppends bool) {
 	began, end := Now(), turnEnd.Load()

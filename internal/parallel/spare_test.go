@@ -104,3 +104,16 @@ func TestRuntimeCountsReadyGoroutines(t *testing.T) {
 		t.Errorf("%s is of kind %v", ready.count[0].Name, kind)
 	}
 }
+
+func TestBurstEndsOnce(t *testing.T) {
+	first, second := BesideBurst(), BesideBurst()
+	first()
+	first()
+	if n := bursts.Load(); n != 1 {
+		t.Errorf("%d bursts beside the second, want 1", n)
+	}
+	second()
+	if n := bursts.Load(); n != 0 {
+		t.Errorf("%d bursts at the end", n)
+	}
+}
