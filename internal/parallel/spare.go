@@ -57,13 +57,13 @@ func GiveWay() {
 
 // GiveWayAlways is GiveWay for the background work of a writer. It also serves appends that wait for no disk, which
 // are too quick to be noted.
-func GiveWayAlways() { giveWay(Synced.IsRecent() || bursts.Load() > 0) }
+func GiveWayAlways() { giveWay(Synced.IsRecent()) }
 
 // bursts counts the calls of BesideBurst that are not done.
 var bursts atomic.Int64
 
-// BesideBurst makes background work yield its thread, as beside synced appends, until done is called. It is for short
-// work at the start of a burst. Linux then takes the caller for a light thread, and may put the work on its core.
+// BesideBurst makes background work leave its core for a moment after each turn, until done is called. It is for short
+// work at the start of a burst, which Linux often puts on the caller's core.
 func BesideBurst() (done func()) {
 	bursts.Add(1)
 	return sync.OnceFunc(func() { bursts.Add(-1) })
@@ -73,6 +73,10 @@ func giveWay(toAppends bool) {
 	began, end := Now(), turnEnd.Load()
 	if int64(began) < end || !turnEnd.CompareAndSwap(end, int64(began+turn)) {
 		return
+	}
+	if !toAppends && bursts.Load() > 0 {
+		restThread(stepAside)
+		turnEnd.Store(int64(Now() + turn))
 	}
 	if !toAppends && !othersWait() {
 		return

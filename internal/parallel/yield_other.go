@@ -2,4 +2,8 @@
 
 package parallel
 
+import "time"
+
 func yieldThread() {}
+
+func restThread(time.Duration) {}
