@@ -14,10 +14,10 @@ func TestWarningsOfBustsAreExactWithinTheAllowance(t *testing.T) {
 		trades, busts int
 		isCertain     bool
 	}{
-		"a small stream":              {5000, 4, true},
-		"many busts":                  {5000, 2500, false},
-		"busts all over a large day":  {smallWork + 20_000, 200, false},
-		"one bust in a large day": {smallWork + 20_000, 1, true},
+		"a small stream":             {5000, 4, true},
+		"many busts":                 {5000, 2500, false},
+		"busts all over a large day": {smallWork + 20_000, 200, false},
+		"one bust in a large day":    {smallWork + 20_000, 1, true},
 	} {
 		r := rand.New(rand.NewPCG(1, 2))
 		var log []shapes.Trade

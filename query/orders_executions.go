@@ -103,6 +103,9 @@ func (s *orderState) beginDay(e *orderEvent) {
 		s.notes |= noteRenewed
 	}
 	s.notes &^= noteDoneForDay
+	if e.deniesFillsOf(s) { // fill 40 of O1 C1 | cancel O1 C1 with CumQty 0
+		s.notes |= noteNamesake | markUnsureID
+	}
 }
 
 // applyKind takes the terms of an order from a record.

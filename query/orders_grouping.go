@@ -120,7 +120,8 @@ func (e *orderEvent) claimByBothIDs(byID, byPrior, byClient orderClaim) orderCla
 			}
 		case !s.hasStart: // fill O1 C1 ACME, fill O1 C1 BOLT: a copy of fills may have the IDs of several clients
 		case e.client == s.client, e.prior == s.client: // new O1 C1 "ES 202612", cancel O1 41=C1 ES
-			if differ(e.account, s.account) && differ(e.sym, s.sym) { // new O1 C1 north ACME, cancel O1 C1 south BOLT
+			differsInBoth := differ(e.account, s.account) && differ(e.sym, s.sym) // new north ACME, cancel south BOLT
+			if differsInBoth || e.deniesFillsOf(s) {
 				s.notes |= noteNamesake | markUnsureID
 			}
 			return orderClaim{s, c.isToday, true}
@@ -148,6 +149,10 @@ func (t *orderTable) choose(last orderClaim, id nameID, e *orderEvent) orderClai
 	}
 	return last
 }
+
+// deniesFillsOf reports whether a report is an end with a CumQty of 0, although the order has traded. Some venues always
+// write that. But beside another day or symbol, it may be of an order with the same IDs whose entry is lost.
+func (e *orderEvent) deniesFillsOf(s *orderState) bool { return e.IsUntraded && s.knownFilled() > 0 }
 
 func (c orderClaim) isAfter(e *orderEvent) bool { return c.order != nil && c.order.last > e.ts }
 

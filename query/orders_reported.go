@@ -238,11 +238,6 @@ func (s *stateSource) isPartial(key int64) bool {
 	return isPartialWord(s.status.Values[s.status.Place(key)-1].Text)
 }
 
-func isPartialWord(text string) bool {
-	const word = "partial"
-	return len(text) >= len(word) && strings.EqualFold(text[:len(word)], word)
-}
-
 // complete derives what the record leaves out from the quantity of the order, which is 0 if that is unknown.
 func (r *stateReport) complete(qty int64, hasStatus bool) {
 	if r.status == roles.StatusOpen && r.leaves == unreported && r.filled != unreported && qty > 0 {

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"math"
 	"slices"
-	"strings"
 
 	"example.com/ledger/internal/budget"
 	"example.com/ledger/internal/roles"
@@ -15,31 +14,8 @@ import (
 // A filter of orders means the row. This file divides it into the comparisons that test the state of an order, such as
 // status == open or filled > 0, those that test its terms, such as px > 10, and those that any of its records may pass.
 
-// orderStatuses are the values of Order.Status. The first three can trade.
-var orderStatuses = []string{"pending", "open", "partial", "filled", "cancelled", "rejected", "expired", "unknown"}
-
 // rowRoles are the fields that an Order has too, in the order of orderRun.putTerms.
 var rowRoles = []string{roles.Account, roles.Symbol, roles.Side, roles.Price, roles.Quantity}
-
-// A stateComparison is a comparison of an order's status, or else of its quantities.
-type stateComparison struct {
-	statuses []statusValue
-	amounts  *node // on stateNames.amounts
-}
-
-// A statusValue is what a status is compared with.
-type statusValue struct {
-	statuses []string // of the row
-	key      *int64   // if not nil, the report that has decided must have this stored value
-}
-
-// stateNames are the names by which a filter means the state of an order.
-type stateNames struct {
-	statuses []string
-	own      roles.Codes       // without a Field unless the stream has a status that the query reads
-	amounts  *schema.Schema    // has a field for each name in roleOf
-	roleOf   map[string]string // roles.Filled, roles.Leaves, roles.Quantity or roles.Price
-}
 
 // stateNamesOf returns the names for a stream. A field that is called open, say, and is not read as that keeps its name.
 func stateNamesOf(q *Query, qtyScale uint8) (_ *stateNames, err error) {
@@ -69,8 +45,6 @@ func stateNamesOf(q *Query, qtyScale uint8) (_ *stateNames, err error) {
 	n.amounts, err = schema.New(q.s.Unit(), fields...)
 	return n, err
 }
-
-func isStateRole(role string) bool { return role == roles.Filled || role == roles.Leaves }
 
 // ParseOrderCondition reads the filter of a list of orders. It returns the terms that do not test an order's state, as
 // the condition for orders, and adds the others to o. fills may be nil.
@@ -114,117 +88,6 @@ func (n *node) asksForOpen() bool {
 	}
 	v := n.ofState.statuses[0]
 	return v.key == nil && slices.Equal(v.statuses, statusesOf("open"))
-}
-
-// orderComparison is comparison in the filter of a list of orders.
-func (p *parser) orderComparison() (*node, error) {
-	from, first := p.at, p.peek()
-	read := p.amountComparison
-	if first.kind == tokWord && slices.Contains(p.stateNames.statuses, first.text) {
-		read = p.statusComparison
-	}
-	n, err := read()
-	isOnlyOfRow := !p.isName(first) && slices.ContainsFunc([]string{"status", "filled", "open"}, first.word)
-	if err == nil && n != nil {
-		return n, nil
-	} else if err != nil && isOnlyOfRow {
-		return nil, err
-	}
-	p.at = from
-	return p.comparison()
-}
-
-// amountComparison returns nil unless a comparison has the filled or the open quantity, and only amounts of the row.
-func (p *parser) amountComparison() (*node, error) {
-	ofRow := *p
-	ofRow.scope = Scope{Schema: p.stateNames.amounts}
-	n, err := ofRow.comparison()
-	if err != nil {
-		return nil, err
-	}
-	tokens := p.toks[p.at:ofRow.at]
-	isOfState := func(t token) bool { return t.kind == tokWord && isStateRole(p.stateNames.roleOf[t.text]) }
-	isOfRecord := func(t token) bool { return t.word("ts") || t.word("seq") }
-	if !slices.ContainsFunc(tokens, isOfState) || slices.ContainsFunc(tokens, isOfRecord) {
-		return nil, nil
-	}
-	p.at = ofRow.at
-	return &node{op: opTest, ofState: &stateComparison{amounts: n}}, nil
-}
-
-func (p *parser) statusComparison() (*node, error) {
-	name := p.next()
-	c := &comparand{parser: p, left: &expr{op: xNumber, tok: name}, name: name.text, takesAnyWord: true}
-	negate, err := c.read()
-	if err != nil {
-		return nil, err
-	}
-	if c.op != opEq && c.op != opNe && c.op != opIn {
-		return nil, badAt(name.pos, "compare %s with ==, != or in", name.text)
-	}
-	n := &node{op: opTest, ofState: &stateComparison{}}
-	for _, e := range c.right {
-		v, err := c.statusValue(e.tok)
-		if err != nil {
-			return nil, err
-		}
-		n.ofState.statuses = append(n.ofState.statuses, v)
-	}
-	if negate || c.op == opNe {
-		n = &node{op: opNot, kids: []*node{n}}
-	}
-	return n, nil
-}
-
-// statusValue reads a status of the row, a plain word such as canceled, or a value that the stream stores.
-func (c *comparand) statusValue(t token) (statusValue, error) {
-	own := &c.stateNames.own
-	isHeld := t.kind != tokWord && slices.ContainsFunc(own.Values, func(v roles.Value) bool { return v.Text == t.text })
-	switch word := roles.PlainWord(roles.Status, t.text); {
-	case slices.Contains(orderStatuses, t.text):
-		return statusValue{statuses: statusesOf(t.text)}, nil
-	case word != "" && !isHeld && isPartialWord(t.text):
-		return statusValue{statuses: statusesOf("partial")}, nil
-	case word != "" && !isHeld:
-		return statusValue{statuses: statusesOf(word)}, nil
-	case own.Field.Name == "", t.kind == tokWord:
-		return statusValue{}, badAt(t.pos, "%v is no status; an order is %s", t, strings.Join(orderStatuses, ", "))
-	}
-	key, err := c.storedStatus(t)
-	switch code := uint8(own.Of(key)); code {
-	case 0:
-		return statusValue{orderStatuses, &key}, err
-	case roles.StatusOpen: // "NEW" and "PARTIALLY_FILLED" are both open, and differ
-		return statusValue{statusesOf("open"), &key}, err
-	default:
-		return statusValue{statuses: statusesOf(own.Word(code))}, err
-	}
-}
-
-// storedStatus returns the key of a literal: see roles.Value.
-func (c *comparand) storedStatus(t token) (int64, error) {
-	own := &c.stateNames.own
-	if own.Field.Kind.IsID() {
-		return own.KeyOfText([]byte(t.text)), nil
-	}
-	f, _ := c.scope.field(own.Field.Name, t.pos) // the stream has it
-	l, err := c.literal(f, t)
-	if err != nil || l.form == formInt {
-		return int64(l.mag), err
-	}
-	key, err := own.Field.ParseValue(t.text)
-	if err != nil {
-		return 0, badAt(t.pos, "%v", err)
-	}
-	return key, nil
-}
-
-// statusesOf returns the statuses that a word selects.
-func statusesOf(word string) []string {
-	if word == "open" {
-		return orderStatuses[:3]
-	}
-	return []string{word}
 }
 
 // A testedOrder is an order as a filter sees it.

@@ -212,10 +212,7 @@ func (s *Stream) appendLocked(want uint64, recs []byte, b *numberedBatch) (first
 	if n == 0 {
 		return first, first, nil
 	}
-	for i, next := 0, first; i < len(e); i++ {
-		e[i].First = next
-		next += e[i].Count
-	}
+	placeEntries(e, first)
 	s.stamp(recs, first)
 	if s.view.stampsMore {
 		s.stampMore(recs)
@@ -254,6 +251,14 @@ func (s *Stream) appendLocked(want uint64, recs []byte, b *numberedBatch) (first
 		s.end(m)
 	}
 	return first, end, nil
+}
+
+// placeEntries gives the producers' batches of an append their sequence numbers.
+func placeEntries(e []producer.Entry, first uint64) {
+	for i := range e {
+		e[i].First = first
+		first += e[i].Count
+	}
 }
 
 // roomOrAnswerLocked sees to it that n records can be appended, or finds that they

@@ -50,6 +50,7 @@ func (p *Mapper) readTotals(m *Message, r *Report) {
 		return
 	}
 	t.Quantity, _ = amount(orderQty)
+	t.IsUntraded = r.HasCumQty && t.CumQty == 0 && r.Kind != shapes.Execute
 	switch {
 	case status == '2':
 	case m.has(leavesQty):
@@ -71,7 +72,8 @@ func (r *Report) hasTotals() bool {
 // keepTotals stores the totals of a report in an empty ref, as far as they fit. The result depends only on the report.
 func (l *Layout) keepTotals(rec []byte, r *Report) {
 	t := r.totals
-	t.HasLeaves = t.HasLeaves && !isFinal(r.Kind, r.Flags)
+	hasEnded := isFinal(r.Kind, r.Flags)
+	t.HasLeaves, t.IsUntraded = t.HasLeaves && !hasEnded, t.IsUntraded && hasEnded
 	switch {
 	case r.Kind != shapes.Execute: // the record has the quantity in qty, and the duration in its flags
 		t.Quantity = 0
@@ -101,7 +103,7 @@ func (l *Layout) keepTotals(rec []byte, r *Report) {
 
 // putTotals stores totals, if there are any, and reports whether ref had room.
 func (l *Layout) putTotals(rec []byte, t fixrecord.Totals) bool {
-	if t.CumQty == 0 && !t.HasLeaves && t.Expiry == 0 {
+	if t.CumQty == 0 && !t.HasLeaves && t.Expiry == 0 && !t.IsUntraded {
 		return true
 	}
 	var scratch [128]byte

@@ -32,6 +32,8 @@ type Totals struct {
 	Expiry    uint32 // the last day of an order that is good till a date, as in 20261013; or 0
 	Duration  byte   // of a fill, whose flags lack it: ForTheDay, Lasting or 0
 	HasLeaves bool
+	// IsUntraded means that an end without a rest states a CumQty of 0. Releases 8 and 9 did not keep that.
+	IsUntraded bool
 }
 
 // The durations, as in TimeInForce.
@@ -81,10 +83,12 @@ func (t *Totals) Read(ref []byte, scale uint8) {
 	if !hasTag(ref, Unproven) {
 		return
 	}
-	t.CumQty, ref, _ = cutAmount(ref[len(Unproven):], scale)
+	var hasCumQty bool
+	t.CumQty, ref, hasCumQty = cutAmount(ref[len(Unproven):], scale)
 	if hasTag(ref, leavesTag) {
 		t.Leaves, ref, t.HasLeaves = cutAmount(ref[len(leavesTag):], scale)
 	}
+	t.IsUntraded = hasCumQty && t.CumQty == 0 && !t.HasLeaves
 	if hasTag(ref, quantityTag) {
 		t.Quantity, ref, _ = cutAmount(ref[len(quantityTag):], scale)
 	}

@@ -234,6 +234,7 @@ func TestOrdersAgreeWithTheVenue(t *testing.T) {
 	const steps = 200
 	// In these, daily IDs and lost reports make the outcome depend on an order that --open has forgotten.
 	seeds := []uint64{37, 173}
+	seeds = append(seeds, 77, 165) // an end has both IDs of an earlier day's order
 	for seed := range uint64(longtest.Pick(4, 16, 48)) {
 		seeds = append(seeds, seed)
 	}
