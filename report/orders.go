@@ -31,7 +31,7 @@ those of the row, and status == open is --open. Other fields must match in one
 of the order's records.`,
 	Example: `  ledgerctl orders data/executions --open
   ledgerctl orders data/orders data/fills --where account==7
-  ledgerctl orders data/executions --where 'status == cancelled && filled > 0'`,
+  ledgerctl orders data/executions --where status==cancelled`,
 	Params: append([]Param{
 		fillsParam, fillFieldParam,
 		{Name: "open", Type: Bool, Help: "print only the orders that can still trade"},
