@@ -70,8 +70,15 @@ func TestRebuildOfACompactedStream(t *testing.T) {
 			state[v.Key] = v.N
 			applied++
 		}))
-		if want := map[uint32]uint32{0: 0, 1: 1, 2: 27, 3: 28, 4: 29}; !maps.Equal(state, want) || applied != 20 {
-			t.Errorf("%d records give %v, want %v", applied, state, want)
+		kept := 0 // a client's numbered batch makes the first segment shorter, so the count depends on the location
+		for batch, err := range ticks.Scan(t.Context(), store.ScanRequest{}) {
+			kept += len(must(batch, err))
+		}
+		if applied != kept || kept > 22 {
+			t.Errorf("%d records are applied, and compaction has kept %d of 32", applied, kept)
+		}
+		if want := map[uint32]uint32{0: 0, 1: 1, 2: 27, 3: 28, 4: 29}; !maps.Equal(state, want) {
+			t.Errorf("the records give %v, want %v", state, want)
 		}
 		warned()
 	})
