@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 )
@@ -232,10 +233,13 @@ func (p program) observeClients(s server, keys string) facts {
 	}
 	printed += p.python(s.wire, scripts...)
 	for line := range strings.Lines(printed) {
-		f.add("a library printed %s", line)
+		f.add("a library printed %s", pythonTotals.ReplaceAllString(line, "None"))
 	}
 	return f
 }
+
+// pythonTotals matches the totals of a report in a printed ref. Releases keep them in different records.
+var pythonTotals = regexp.MustCompile(`'CumQty: [^']*'`)
 
 func TestReleaseFeatureClients(t *testing.T) {
 	since(t, "d54550d")
