@@ -62,6 +62,8 @@ func judge(state, report progress, isLater bool) ruling {
 func (s *orderState) joinReport(r stateReport) (decides bool) {
 	old := s.more.report
 	if old.hasEnded() && r.status == 0 && r.filled <= old.filled { // cancelled, "archived"
+		mayRenew := old.status != roles.StatusFilled && r.ts > old.ts // cancelled at 2, "Submitted" at 3
+		s.noteDoubt(mayRenew, false)
 		return false
 	}
 	isLater := r.ts > old.ts

@@ -190,7 +190,7 @@ func (x *execution) noteStates(ctx context.Context, list *query.OrderList) {
 		x.note("the result uses neither field, because %v", err)
 	}
 	statuses := r.Codes(roles.Status)
-	if statuses.Field.Name == "" || list.Notes["unclear event"] == 0 {
+	if statuses.Field.Name == "" || list.Notes["unclear event"]+list.Notes["later report overruled"] == 0 {
 		return
 	}
 	if seq, value, found := x.findUnlisted(ctx, statuses, query.Pred{}); found {

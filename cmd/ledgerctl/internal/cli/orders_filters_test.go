@@ -134,6 +134,14 @@ func TestNewWordsForAStatus(t *testing.T) {
 	notesThat(t, "orders s --open", "ARCHIVED=WORD,HELD=WORD,SETTLED=WORD}")
 }
 
+func TestAStatusWithoutAWordAfterAnEndIsADoubt(t *testing.T) {
+	t.Chdir(t.TempDir())
+	succeeds(t, stateFields+"--field qty:i64 --field cum_qty:i64 --field status:u8")
+	appendInTurn(t, "s --learn status", "order_id,qty,cum_qty,status 1,9,0,NEW 1,9,0,CANCELED 1,9,0,LIVING")
+	hasRows(t, "orders s", "status note", "cancelled later report overruled")
+	notesThat(t, "orders s --open", "LIVING=WORD}")
+}
+
 func TestStatesWithOnlyTheRest(t *testing.T) {
 	t.Chdir(t.TempDir())
 	succeeds(t, stateFields+"--field leaves:i64:1")
