@@ -194,7 +194,7 @@ func (x *execution) noteStates(ctx context.Context, list *query.OrderList) {
 		return
 	}
 	if seq, value, found := x.findUnlisted(ctx, statuses, query.Pred{}); found {
-		x.note("record %d has the status %.40q, which leaves its order unknown; %s", seq, value,
+		x.note("record %d has the status %.40q, which leaves its order in doubt; %s", seq, value,
 			x.remedy(ctx, statuses))
 	}
 }
