@@ -455,7 +455,7 @@ bench-queries: ## the same queries on Ledger, DuckDB and Polars; needs Linux and
 	$(PYTHON) -B -m unittest discover -q -s bench/queries
 	$(PYTHON) -B bench/queries/run.py $(ARGS)
 
-bench-release: ## the queries and appends against RELEASE, with a mark on each that is a tenth slower; needs git and PYTHON
+bench-release: ## the queries and appends against RELEASE, marked if a tenth slower; needs git and PYTHON
 	CGO_ENABLED=0 $(GO) build -o bin/ ./cmd/ledgerctl ./cmd/ledgerctl/internal/querydriver
 	mkdir -p bin/.releases/$(RELEASE) && git archive $(RELEASE) | tar -x -C bin/.releases/$(RELEASE)
 	CGO_ENABLED=0 $(GO) -C bin/.releases/$(RELEASE) build -o bin/ ./cmd/ledgerctl ./cmd/ledgerctl/internal/querydriver

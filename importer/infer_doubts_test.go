@@ -37,7 +37,8 @@ func TestDoubtsAreWarnings(t *testing.T) {
 		{two("Total,Order Type", "990,Limit", "480,Limit"), "the limit of its order"},
 		{head + at + "Sell,1,12" + at + "Buy,1,11", "line 2 before line 3"},
 		{head + ",Trade ID" + at + "Buy,1,12,93" + at + "Buy,1,11,71", "line 2 before line 3"},
-		{head + ",Balance" + at + "Buy,10,20,700" + at + "Buy,10,10,900", `"Balance" shows that the rows of a day are newest`},
+		{head + ",Balance" + at + "Buy,10,20,700" + at + "Buy,10,10,900",
+			`"Balance" shows that the rows of a day are newest`},
 		{head + ",Trade ID" + at + "Buy,1,12,T93" + at + "Buy,1,11,T71" + at + "Buy,1,9,T64", "newest first"},
 		{head + at + "Buy,1,12" + at + "Buy,#DIV/0!,11" + at + "Buy,0,1", "#DIV/0!"},
 		{head + ",Type" + at + "Buy,1,12,Trade" + at + ",1,,Expired", "will lack the quantities"},
@@ -122,7 +123,8 @@ func TestRememberedSumOfFees(t *testing.T) {
 		}
 		warnings := warningsOf(must(s.infer(direct, importer.Options{}, start+c.row)))
 		got := s.stored("sym fee")
-		if !strings.HasSuffix(got, c.stored) || !strings.Contains(warnings, c.warning) || (c.warning == "" && warnings != "") {
+		warnsInVain := c.warning == "" && warnings != ""
+		if !strings.HasSuffix(got, c.stored) || !strings.Contains(warnings, c.warning) || warnsInVain {
 			t.Errorf("%+v: stored %s, with the warnings\n%s", c, got, warnings)
 		}
 	}
@@ -134,7 +136,8 @@ func TestBothLegsOfRoundTrips(t *testing.T) {
 	first := warningsOf(must(s.infer(direct, importer.Options{}, file)))
 	o := importer.Options{Again: true, TimeColumn: "Close Time", Map: []string{"px=Close Price", "side=Side:{buy=sell}"}}
 	second := warningsOf(must(s.infer(direct, o, file)))
-	if got := s.stored("side px"); first == "" || second != "" || got != "2026-10-13T15:00 buy 10\n2026-10-14T15:00 sell 12" {
+	got := s.stored("side px")
+	if first == "" || second != "" || got != "2026-10-13T15:00 buy 10\n2026-10-14T15:00 sell 12" {
 		t.Errorf("stored %s, with the warnings %q and %q", got, first, second)
 	}
 }

@@ -94,7 +94,7 @@ func (c *executionChains) keep(l *chainLink) (*chainLink, error) {
 		c.amendments = append(c.amendments, l)
 		c.unlinked = append(c.unlinked, l)
 	}
-	if l.flags != 0 || c.passedOver && c.inScope(l) {
+	if l.flags != 0 || (c.passedOver && c.inScope(l)) {
 		c.frontier = append(c.frontier, l)
 	}
 	return l, c.q.budget.Reserve(2*amendedBytes + int64(len(l.rec)))

@@ -21,7 +21,8 @@ import (
 //     from Monday on, in batches, and forgets those whose target is outside the scope. For a narrow query, a screen
 //     first rules most of them out by a few of their columns: see amend_screen.go.
 //   - From the fills (startFromScope), as for one order of last year. It reads the fills of the scope, and leaves it to
-//     the next round to find their amendments by ID. It runs if the fills are few and the segments with amendments many.
+//     the next round to find their amendments by ID. It runs if the fills are few and the segments with amendments
+//     many.
 //
 // A chain can leave the scope in either direction, so each record that is kept is a reason to look for its own
 // amendments. Each further round (nextRound) does that for the frontier: the records that the last round has kept. With

@@ -299,7 +299,8 @@ func (s *orderState) orderedIn(e *orderEvent) int64 {
 	return cmp.Or(e.qty, s.qty)
 }
 
-// isUntradedIn reports whether a report has left no room for some filled quantity. Its CumQty is then 0, and not missing.
+// isUntradedIn reports whether a report has left no room for some filled quantity. Its CumQty is then 0, and not
+// missing.
 func (s *orderState) isUntradedIn(e *orderEvent, filled int64) bool {
 	return e.HasLeaves && e.CumQty == 0 && e.kind != shapes.Execute && filled > 0 && filled+e.Leaves > s.orderedIn(e)
 }

@@ -150,8 +150,8 @@ func (t *orderTable) choose(last orderClaim, id nameID, e *orderEvent) orderClai
 	return last
 }
 
-// deniesFillsOf reports whether a report is an end with a CumQty of 0, although the order has traded. Some venues always
-// write that. But beside another day or symbol, it may be of an order with the same IDs whose entry is lost.
+// deniesFillsOf reports whether a report is an end with a CumQty of 0, although the order has traded. Some venues
+// always write that. But beside another day or symbol, it may be of an order with the same IDs whose entry is lost.
 func (e *orderEvent) deniesFillsOf(s *orderState) bool { return e.IsUntraded && s.knownFilled() > 0 }
 
 func (c orderClaim) isAfter(e *orderEvent) bool { return c.order != nil && c.order.last > e.ts }

@@ -328,7 +328,7 @@ func (t *orderTable) applyState(s *orderState, e *orderEvent) {
 	switch {
 	case !s.isAccepted:
 		more.report = *e.report
-	case isOtherID && (e.prior == s.order || e.ts > more.report.ts): // O1 with 30, O2 for O1 with 0: it counts from 0 again
+	case isOtherID && (e.prior == s.order || e.ts > more.report.ts): // O1 with 30, O2 for O1 with 0: the count restarts
 		more.report = *e.report
 	case isOtherID && e.ts < more.report.ts: // O2 for O1 at 3, O1 at 2
 		return

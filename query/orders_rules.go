@@ -79,7 +79,9 @@ func (s *orderState) joinReport(r stateReport) (decides bool) {
 	}
 	hasLess := r.filled > 0 && r.filled < old.filled // an end often has 0 for a quantity that it does not know
 	if isLater {
-		s.noteDoubt(!decides || hasLess, decides && r.filled >= old.filled)
+		isOverruled := !decides || hasLess
+		confirms := decides && r.filled >= old.filled
+		s.noteDoubt(isOverruled, confirms)
 	}
 	joined := old
 	if decides {

@@ -17,7 +17,8 @@ import (
 // rowRoles are the fields that an Order has too, in the order of orderRun.putTerms.
 var rowRoles = []string{roles.Account, roles.Symbol, roles.Side, roles.Price, roles.Quantity}
 
-// stateNamesOf returns the names for a stream. A field that is called open, say, and is not read as that keeps its name.
+// stateNamesOf returns the names for a stream. A field that is called open, say, and is not read as that keeps its
+// name.
 func stateNamesOf(q *Query, qtyScale uint8) (_ *stateNames, err error) {
 	r := q.resolver()
 	n := &stateNames{roleOf: map[string]string{}}

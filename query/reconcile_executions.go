@@ -69,7 +69,8 @@ func (s *reconcileSide) rows(ctx context.Context, q *Query) iter.Seq2[*Rows, err
 	}
 }
 
-// unprovenWord begins a ref with a report's totals. Releases keep those in different records, so they are no difference.
+// unprovenWord begins a ref with a report's totals. Releases keep those in different records, so they are no
+// difference.
 var unprovenWord = int64(binary.LittleEndian.Uint64([]byte(fixrecord.Unproven)))
 
 func clearUnproven(ref [][]int64) {

@@ -87,7 +87,8 @@ func (t *Tier) adopt(ctx context.Context, s *source, from *tierapi.Owner) error 
 }
 
 // adoptable returns a copy of base that the stream can continue. shipped is the end of its tail.
-func (t *Tier) adoptable(ctx context.Context, base *Root, s *source, shipped uint64) (_ *Root, takenBack bool, _ error) {
+func (t *Tier) adoptable(ctx context.Context, base *Root, s *source,
+	shipped uint64) (_ *Root, takenBack bool, _ error) {
 	err := t.compare(ctx, base, s.snap)
 	if err == nil {
 		err = t.compareEvidence(base, s)

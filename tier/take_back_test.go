@@ -25,8 +25,8 @@ func appendMarked(t *testing.T, dir string, records int, mark byte) {
 	noError(t, s.Close())
 }
 
-// A test copy uploads a tail, one segment, or so many that a part lists them. The original has dropped its first records,
-// and keeps its Tier, as a server does.
+// A test copy uploads a tail, one segment, or so many that a part lists them. The original has dropped its first
+// records, and keeps its Tier, as a server does.
 func TestOriginalTakesTheArchiveBack(t *testing.T) {
 	for _, foreign := range []int{3, 8, 200} {
 		dir := newStream(t, 40)

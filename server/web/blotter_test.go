@@ -54,7 +54,8 @@ func TestBlotterSortsFiltersAndRefreshes(t *testing.T) {
 	b.shows(listed, "3|2|1")
 	b.shows("td[data-label=Side] .up", "buy|buy|buy")
 	b.wait(`/:\d\d\.000$/.test(document.querySelector('td[data-label="Last event"]').textContent)`)
-	b.wait(`document.querySelector('footer').offsetTop - document.querySelector('.rows').getBoundingClientRect().bottom < 20`)
+	b.wait(`document.querySelector('footer').offsetTop -
+		document.querySelector('.rows').getBoundingClientRect().bottom < 20`)
 	b.do(chromedp.Click("#sort-px"))
 	b.shows(listed, "1|3|2")
 	b.do(chromedp.Click("#sort-px"))

@@ -45,8 +45,8 @@ func (in *inference) checkSales() {
 	}
 }
 
-// checkHiddenSales finds sales that a mapping without a column of sides would miss. Either sign of an amount may be that
-// of a purchase, but not both.
+// checkHiddenSales finds sales that a mapping without a column of sides would miss. Either sign of an amount may be
+// that of a purchase, but not both.
 func (in *inference) checkHiddenSales() {
 	field := in.field(roles.Side)
 	isConstant := hasLeft(in.decisions.Sets, field) && !hasLeft(in.given.Sets, field)

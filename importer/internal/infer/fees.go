@@ -222,8 +222,8 @@ func (in *inference) mapNamedFee() {
 	}
 }
 
-// mapStatedFee warns if the fee of a flag or of an earlier import does not fit this file. Release 9 added each column of
-// zeros with the name of a fee to a sum that a net amount had proven. Such a term counts only if that proves it too.
+// mapStatedFee warns if the fee of a flag or of an earlier import does not fit this file. Release 9 added each column
+// of zeros with the name of a fee to a sum that a net amount had proven. Such a term counts only if that proves it too.
 func (in *inference) mapStatedFee(proven []charge) {
 	spec, first := in.stated[feeField], in.statedColumn(feeField)
 	if first == nil {

@@ -100,7 +100,7 @@ func (t *Totals) Read(ref []byte, scale uint8) {
 	}
 }
 
-// hasTag reports whether a text begins with a tag, and goes on after it.
+// hasTag reports whether a text begins with a tag, and continues after it.
 func hasTag(text []byte, tag string) bool {
 	return len(text) > len(tag) && string(text[:len(tag)]) == tag
 }
@@ -125,7 +125,8 @@ func cutAmount(text []byte, scale uint8) (amount int64, rest []byte, ok bool) {
 	return amount, text[end:], true
 }
 
-// leadingDigits returns the value and the count of the digits that begin eight bytes. A loop would mispredict their end.
+// leadingDigits returns the value and the count of the digits that begin eight bytes. A loop would mispredict their
+// end.
 func leadingDigits(word uint64) (value int64, n int) {
 	const eachByte = 0x0101010101010101
 	word ^= '0' * eachByte

@@ -4,7 +4,9 @@ import { get, pause, poll, streamPath } from './api.js';
 import { holdsExecutions, named } from './codes.js';
 import { aligned, amount, averages, written } from './decimal.js';
 import { address, badge, group, h, notice, saveRows } from './dom.js';
-import { WarningList, chosenStream, field, forDesk, input, kept, runPeriodForm, setParam, streamChoice } from './form.js';
+import {
+  WarningList, chosenStream, field, forDesk, input, kept, runPeriodForm, setParam, streamChoice,
+} from './form.js';
 import { describeAll } from './order.js';
 import { pagedTable } from './paged.js';
 import { hasRole } from './roles.js';

@@ -113,7 +113,7 @@ func TestRebuildExcludesAnotherInstance(t *testing.T) {
 	}
 }
 
-// A page with known trades takes two appends, whoever knows their keys.
+// A page with known trades takes two appends, whichever process knows their keys.
 func TestDuplicateErrorListsAllRepeats(t *testing.T) {
 	t.Parallel()
 	producerSites(t, func(s *producerSite) {
@@ -129,7 +129,8 @@ func TestDuplicateErrorListsAllRepeats(t *testing.T) {
 				s.dropAll(orders.Stream())
 				east = s.gateway(known, "north", hourly)
 			}
-			e, _ := errors.AsType[*store.DuplicateError](failure(east.Append(s.ctx, rawOrders(1000, 0, 1, 2, 3, 4, 5, 6, 7, 8, 9))))
+			page := rawOrders(1000, 0, 1, 2, 3, 4, 5, 6, 7, 8, 9)
+			e, _ := errors.AsType[*store.DuplicateError](failure(east.Append(s.ctx, page)))
 			if e == nil || !slices.Equal(e.Records(), []int{1, 2, 3, 4, 6, 9}) {
 				s.Fatalf("%s: the error is %#v", known, e)
 			}

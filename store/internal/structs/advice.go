@@ -156,11 +156,11 @@ func describeScale(c column) string {
 	if c.Scale == 0 || c.Kind != schema.I64 || (c.form != floating && c.form != decimal) {
 		return ""
 	}
-	verb := "holds"
+	effect := "holds"
 	if c.round {
-		verb = "rounds to"
+		effect = "rounds to"
 	}
-	return fmt.Sprintf("%s %d decimals, up to 9.2e%d", verb, c.Scale, schema.ScaleMax-int(c.Scale))
+	return fmt.Sprintf("%s %d decimals, up to 9.2e%d", effect, c.Scale, schema.ScaleMax-int(c.Scale))
 }
 
 // askForWords returns a remark for a side or a status whose values queries may not understand, or "".

@@ -65,7 +65,8 @@ type column struct {
 	onWarning    func(string) // may be nil
 }
 
-// warn tells the program of a value that is not stored as it was given. The text has no value, so that it is shown once.
+// warn tells the program of a value that is not stored as it was given. The text has no value, so that it is shown
+// once.
 func (c *column) warn(text string) {
 	if c.onWarning != nil {
 		c.onWarning(c.label + text)

@@ -63,7 +63,8 @@ func TestPointersAgreeWithTheGeneralWay(t *testing.T) {
 			t.Fatalf("the records differ: %v, %v", err, wantErr)
 		}
 		read := make([]quote, len(rows)/quick.width)
-		if err := quick.Decode(ValuesOf(read), &Block{Bytes: rows}); err != nil || !reflect.DeepEqual(read, sent[:len(read)]) {
+		err = quick.Decode(ValuesOf(read), &Block{Bytes: rows})
+		if err != nil || !reflect.DeepEqual(read, sent[:len(read)]) {
 			t.Fatalf("%v is read as %v, %v", sent, read, err)
 		}
 	}

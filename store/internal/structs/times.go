@@ -181,7 +181,8 @@ func (c *Codec) putTimeText(column *column, stored []byte, text string) error {
 	return c.putTime(column, stored, t)
 }
 
-// timeOfCopy returns the time of a text with role=time, or the zero Time. The text is stored too, so no form is refused.
+// timeOfCopy returns the time of a text with role=time, or the zero Time. The text is stored too, so no form is
+// refused.
 func (c *column) timeOfCopy(text string) time.Time {
 	// From 2001 to 2262, a count of seconds has 10 digits, and each finer unit has 3 more.
 	whole, _, _ := strings.Cut(text, ".")

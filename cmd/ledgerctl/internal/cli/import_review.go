@@ -42,7 +42,8 @@ func (d *dialogue) confirm(ctx context.Context, r *importing.Review, hasMap bool
 	}
 	d.show(r)
 	hasUnused := slices.ContainsFunc(r.Columns, func(c importing.Column) bool { return !c.IsKept })
-	if isPlain := !hasUnused && !r.HasDoubts && !d.hasChanges; hasMap || isPlain {
+	isPlain := !hasUnused && !r.HasDoubts && !d.hasChanges
+	if hasMap || isPlain {
 		return nil
 	}
 	for {

@@ -152,11 +152,12 @@ func TestStatesWithOnlyTheRest(t *testing.T) {
 
 func TestStatesWithTheirFillsAnswerBothQueries(t *testing.T) {
 	t.Chdir(t.TempDir())
-	succeeds(t, "create s --capacity 64 --durability os --field order:u64 --field sym:u8 --field side:u8 --field status:u8 "+
-		"--field order_qty:i64 --field cum_qty:i64 --field last_px:i64 --field last_qty:i64 --values side:{0=buy,1=sell}")
+	succeeds(t, "create s --capacity 64 --durability os --field order:u64 --field sym:u8 --field side:u8 "+
+		"--field status:u8 --field order_qty:i64 --field cum_qty:i64 --field last_px:i64 --field last_qty:i64 "+
+		"--values side:{0=buy,1=sell}")
 	const header = "order,sym,side,status,order_qty,cum_qty,last_px,last_qty "
-	appendInTurn(t, "s --learn sym,status", header+`1,A,0,new,100,0,0,0 1,A,0,partial,100,30,10,30 1,A,0,partial,100,40,12,10
-		2,A,1,new,5,0,0,0 2,A,1,filled,5,5,11,5 3,A,1,new,7,0,0,0 3,A,1,cancelled,7,0,0,0`)
+	appendInTurn(t, "s --learn sym,status", header+`1,A,0,new,100,0,0,0 1,A,0,partial,100,30,10,30
+		1,A,0,partial,100,40,12,10 2,A,1,new,5,0,0,0 2,A,1,filled,5,5,11,5 3,A,1,new,7,0,0,0 3,A,1,cancelled,7,0,0,0`)
 	hasRows(t, "orders s", "status filled open", "partial 40 60", "filled 5 0", "cancelled 0 0")
 	hasRows(t, "positions s", "quantity trades", "35 3")
 	hasRows(t, "candles s --every 24h", "low volume", "10 45")

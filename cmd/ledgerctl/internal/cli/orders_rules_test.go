@@ -279,7 +279,8 @@ func TestRulesOfOrdersByExample(t *testing.T) {
 
 func TestOnlyAStatedDurationEndsAnOrder(t *testing.T) {
 	var reports []string
-	for i, duration := range []string{"", "|59=0", "|59=1", "|59=6|432=20261013", "|59=6|432=20261015", "|59=6|432=20261019"} {
+	durations := []string{"", "|59=0", "|59=1", "|59=6|432=20261013", "|59=6|432=20261015", "|59=6|432=20261019"}
+	for i, duration := range durations {
 		reports = append(reports, fmt.Sprintf("12 55=S|37=%d|150=0|39=0|14=0|151=100%s", i+1, duration))
 	}
 	reports = append(reports, "12 55=S|37=7|150=F|31=10|39=1|32=30|14=30|151=70|59=0")

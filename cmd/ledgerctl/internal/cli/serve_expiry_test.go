@@ -76,7 +76,8 @@ func TestOnlyANeededCertificateOfAChainMustBeValid(t *testing.T) {
 	issue := func(subject, issuer string, days int) []byte {
 		c := &x509.Certificate{Subject: pkix.Name{CommonName: subject}, NotAfter: time.Now().AddDate(0, 0, days),
 			IsCA: true, BasicConstraintsValid: true}
-		der, err := x509.CreateCertificate(rand.Reader, c, &x509.Certificate{Subject: pkix.Name{CommonName: issuer}}, public, private)
+		parent := &x509.Certificate{Subject: pkix.Name{CommonName: issuer}}
+		der, err := x509.CreateCertificate(rand.Reader, c, parent, public, private)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -47,8 +47,8 @@ func (m mount) SyncDir(path string) error                 { return m.at(path).Sy
 func (m mount) Lock(path string) (io.Closer, error)       { return m.at(path).Lock(path) }
 func (m mount) Free(path string) (int64, error)           { return m.at(path).Free(path) }
 
-// TestPowerCutInARestore cuts the power before each operation that changes the destination. A stream that has its name is whole,
-// a destination that lacks one is marked as unfinished, and a further run finishes it.
+// TestPowerCutInARestore cuts the power before each operation that changes the destination. A stream that has its
+// name is whole, a destination that lacks one is marked as unfinished, and a further run finishes it.
 func TestPowerCutInARestore(t *testing.T) {
 	t.Parallel()
 	s := newScene(t)
