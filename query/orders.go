@@ -60,7 +60,8 @@ type OrderList struct {
 	// All yields the orders by their first record. Each is valid until the next. It needs no snapshot.
 	All iter.Seq[*Order]
 	// Notes counts the selected orders by their notes, and Unknown those that may or may not be open. Both include
-	// the orders of which OrderOptions.Open cannot tell, and Notes those that are closed against a later report.
+	// the orders of which OrderOptions.Open cannot tell, and Notes those that are closed against a later report, or
+	// perhaps by the end of another order.
 	Notes   map[string]int
 	Unknown int
 	// Strays counts the references of fills to orders that the stream lacks. They concern no selection of orders,
@@ -231,10 +232,20 @@ func (r *orderRun) narrow() {
 		at := eventPlace{e.place(), e.Fill}
 		r.eventPlaces[at], seqs[e.Fill] = append(r.eventPlaces[at], i), append(seqs[e.Fill], at.seq)
 	}
+	r.areApart = r.areOfTwoLifecycles
 	r.own.q.Where(r.withClears(In("seq", seqs[false]...)))
 	if r.fills != nil {
 		r.fills.q.Where(In("seq", seqs[true]...))
 	}
+}
+
+// areOfTwoLifecycles reports whether a record has another Event.Order than the first record of an order.
+func (r *orderRun) areOfTwoLifecycles(s *orderState, e *orderEvent) bool {
+	indexes := r.eventPlaces[e.eventPlace]
+	if len(indexes) == 0 || s.more == nil || len(s.more.events) == 0 {
+		return false
+	}
+	return r.o.Events[indexes[0]].Order != r.o.Events[s.more.events[0]].Order
 }
 
 func (r *orderRun) hasRecord(ctx context.Context, p Pred) (bool, error) {

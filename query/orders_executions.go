@@ -106,6 +106,9 @@ func (s *orderState) beginDay(e *orderEvent) {
 	if e.deniesFillsOf(s) { // fill 40 of O1 C1 | cancel O1 C1 with CumQty 0
 		s.notes |= noteNamesake | markUnsureID
 	}
+	if e.hasLessThan(s) { // fill 40 of O1 C1 | fill 30 of O1 C1 with CumQty 30: or the sender counts each day
+		s.notes |= markUnsureID
+	}
 }
 
 // applyKind takes the terms of an order from a record.

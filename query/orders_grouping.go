@@ -26,11 +26,12 @@ func (t *orderTable) orderOfReport(e *orderEvent) (*orderState, error) {
 	if e.ts < t.horizon || byID.isAfter(e) || byPrior.isAfter(e) || byClient.isAfter(e) {
 		return nil, errReportsUnordered
 	}
+	byPrior, byClient = e.unlessOutlived(byPrior, byID), e.unlessOutlived(byClient, byID)
 	if !byID.agrees {
 		byID = e.claimByBothIDs(byID, byPrior, byClient)
 	}
 	var s *orderState
-	if e.hasOrderIDOf(byID, byPrior, byClient) {
+	if e.hasOrderIDOf(byID, byPrior, byClient) && t.mayJoin(byID.order, e) {
 		s = byID.order
 		// new O1 C1 | fill O1 C2: a replacement is missing, or else the end of one order and the start of the next.
 		if !byID.isToday && e.hasOtherClient(s) {
@@ -43,10 +44,10 @@ func (t *orderTable) orderOfReport(e *orderEvent) (*orderState, error) {
 			byClient = t.choose(byClient, e.client, e)
 		}
 	}
-	if e.hasPriorOf(byPrior, s) { // new O1 C1, replace O2 C2 41=C1
+	if e.hasPriorOf(byPrior, s) && t.mayJoin(byPrior.order, e) { // new O1 C1, replace O2 C2 41=C1
 		s = t.merge(s, byPrior.order)
 	}
-	if e.hasClientOf(byClient, s) { // pending C1, new O1 C1
+	if e.hasClientOf(byClient, s) && t.mayJoin(byClient.order, e) { // pending C1, new O1 C1
 		s = t.merge(s, byClient.order)
 	}
 	if s == nil {
@@ -94,6 +95,32 @@ func (t *orderTable) plainOrderOf(e *orderEvent) *orderState {
 		return nil
 	}
 	return s
+}
+
+// mayJoin keeps the orders of a lifecycle apart. Its search has also seen the other orders that had their IDs.
+func (t *orderTable) mayJoin(s *orderState, e *orderEvent) bool {
+	return t.areApart == nil || !t.areApart(s, e)
+}
+
+// unlessOutlived drops the claim of a ClOrdID if its order cannot work today, and its OrderID has passed to another.
+// new O1 C1 for the day | new O1 C2, cancel O1 C2 | fill O1 C1: three orders, of which the last lacks its entry.
+func (e *orderEvent) unlessOutlived(c, byID orderClaim) orderClaim {
+	s := c.order
+	if s == nil || c.isToday || s == byID.order || e.order == 0 || s.order != e.order || !e.isWorking() {
+		return c
+	}
+	hasExpired := s.ending == shapes.Expire && s.notes&noteDoneForDay == 0
+	if hasExpired || s.notes&markDayOnly != 0 {
+		return orderClaim{}
+	}
+	s.notes |= markUnsureID // a pass that forgets orders may lack the one that has had the ClOrdID since
+	return c
+}
+
+// isWorking reports whether a report shows that its order works, or has just traded.
+func (e *orderEvent) isWorking() bool {
+	isResent := e.flags&(fixrecord.Late|fixrecord.Rebuilt) != 0
+	return e.hasTotals() && !isResent && (e.Leaves > 0 || e.kind == shapes.Execute)
 }
 
 // claimByBothIDs is for a report whose OrderID leads to no order of its account and symbol. The OrderID and the ClOrdID
@@ -185,6 +212,9 @@ func (e *orderEvent) hasOrderIDOf(byID, byPrior, byClient orderClaim) bool {
 	switch {
 	case replacesOther && (s.client != e.prior || s.isOver()): // new O1 C1 | new O2 C2, replace O1 C3 41=C2
 		return false
+	case replacesOther && byPrior.isToday && s.notes&markDayOnly != 0:
+		// new O1 C1 for the day | new O2 C1, replace O1 C2 41=C1
+		return false
 	case isOtherClient && s.isOver(): // cancel O1 C1 | fill O1 C2
 		return false
 	case isOtherClient && s.notes&markDayOnly != 0: // new O1 C1 for the day | fill O1 C2
@@ -210,6 +240,9 @@ func (e *orderEvent) hasPriorOf(c orderClaim, s *orderState) bool {
 	case !c.isToday && other.client != e.prior: // new O1 C1, replace O1 C2 41=C1 | replace O2 C3 41=C1
 		return false
 	case !c.isToday && other.isOver(): // cancel O1 C1 | replace O2 C2 41=C1
+		return false
+	case other.client != e.prior && e.hasLessThan(other):
+		// new O1 C1, fill 30, replace O1 C2 41=C1, replace O2 C3 41=C1 with CumQty 0
 		return false
 	case e.contradicts(other): // cancel O1 C1, replace O2 C2 41=C1 with a rest
 		return false
@@ -246,6 +279,8 @@ func (e *orderEvent) continues(s *orderState) bool {
 	switch {
 	case e.contradicts(s):
 		return false
+	case e.skipsClientOf(s) && e.hasLessThan(s): // fill 30 of O1 C1 | replace O1 C3 41=C2 with CumQty 0
+		return false
 	case !e.opens(): // new O1 C1 | fill O1 C1
 		return true
 	case e.flags&fixrecord.Working != 0: // new O1 C1 | reject O1 C1 as a duplicate
@@ -257,21 +292,36 @@ func (e *orderEvent) continues(s *orderState) bool {
 	return isWaiting && e.order == s.order && e.client == s.client && e.sym == s.sym && e.qty == s.qty
 }
 
+// skipsClientOf reports whether a record can be of an order only if a replacement is missing.
+func (e *orderEvent) skipsClientOf(s *orderState) bool {
+	if e.kind == shapes.Replace {
+		return differ(e.prior, s.client)
+	}
+	return e.hasOtherClient(s)
+}
+
+// hasLessThan reports whether a report of a working order counts fewer earlier fills than an order has.
+func (e *orderEvent) hasLessThan(s *orderState) bool {
+	return e.isWorking() && s.notes&markAmended == 0 && e.tradedBefore() < s.knownFilled()
+}
+
+// tradedBefore returns the CumQty of a report without its own fill.
+func (e *orderEvent) tradedBefore() int64 {
+	if e.kind == shapes.Execute {
+		return e.CumQty - e.qty
+	}
+	return e.CumQty
+}
+
 // contradicts reports whether the totals of a report rule out an order of another day or OrderID. The report is then of
 // another order, whose earlier reports are missing.
 func (e *orderEvent) contradicts(s *orderState) bool {
-	isResent := e.flags&(fixrecord.Late|fixrecord.Rebuilt) != 0
-	isWorking := e.Leaves > 0 || e.kind == shapes.Execute
-	if !e.hasTotals() || isResent || !isWorking {
+	if !e.isWorking() {
 		return false
 	}
 	switch s.ending {
 	case 0: // filled 100 of O1 | fill 30 of O1 with CumQty 30
-		traded := e.CumQty
-		if e.kind == shapes.Execute {
-			traded -= e.qty
-		}
-		return s.isOver() && traded < s.filled
+		return s.isOver() && e.tradedBefore() < s.filled
 	case shapes.Expire: // done for the day O1 | fill O1: only a day order cannot resume
 		return s.notes&markDayOnly != 0
 	}

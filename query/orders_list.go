@@ -19,6 +19,7 @@ func (r *orderRun) list() *OrderList {
 		isExcluded := r.o.Open && open == 0
 		if isExcluded {
 			r.countOverruled(s)
+			r.countMixed(l, s)
 		}
 		s.isSelected = !isExcluded && r.selects(s)
 		if !s.isSelected {
@@ -52,6 +53,17 @@ func (r *orderRun) list() *OrderList {
 func (r *orderRun) countOverruled(s *orderState) {
 	if s.notes&noteOverruled != 0 && r.selects(s) {
 		r.overruled++
+	}
+}
+
+// countMixed is for the same orders. If its records may be those of two orders, only one of them may have ended.
+func (r *orderRun) countMixed(l *OrderList, s *orderState) {
+	const mixed = noteNamesake | markUnsureID
+	if s.notes&mixed != mixed || !r.selects(s) {
+		return
+	}
+	for note := range noteNamesake.all {
+		l.Notes[note]++
 	}
 }
 

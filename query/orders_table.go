@@ -71,7 +71,8 @@ type orderRules struct {
 	hasImportKinds bool // shapes.KindLeft and shapes.KindFilled have their meaning
 	hasNullPrices  bool // the stream with the fills declares a null price, which an event has as 0
 
-	days map[int64]sessionDays // of executions, by session
+	days     map[int64]sessionDays               // of executions, by session
+	areApart func(*orderState, *orderEvent) bool // nil without OrderOptions.Events: see orderRun.areOfTwoLifecycles
 }
 
 // An orderTable has the orders so far.
@@ -253,7 +254,8 @@ func (t *orderTable) displace(name tableName, value uint64, s *orderState, e *or
 	if old == s {
 		return
 	}
-	if t.keepsHistory && !old.isOver() && name.id != old.order && name.id != old.client {
+	mayBeOpen := !old.isOver() || old.notes&markUnsureID != 0
+	if t.keepsHistory && mayBeOpen && name.id != old.order && name.id != old.client {
 		if more := t.rare(old); !slices.Contains(more.former, name) {
 			more.former = append(more.former, name)
 		}

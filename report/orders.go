@@ -174,6 +174,9 @@ func (x *execution) noteOrderList(ctx context.Context, list *query.OrderList, on
 	if list.Unknown > 0 && onlyOpen {
 		x.note("the list of open orders leaves out %s with the status unknown", units.Plural(uint64(list.Unknown), "order"))
 	}
+	if list.Notes["same ID as another order"] > 0 && onlyOpen {
+		x.note("where orders have the same ID, the list of open ones may lack one; compare the list of all orders")
+	}
 	if list.Strays > 0 {
 		x.note("fills of orders that the stream lacks are left out: %d", list.Strays)
 	}

@@ -277,6 +277,47 @@ func TestRulesOfOrdersByExample(t *testing.T) {
 	}
 }
 
+func TestReusedIDsWithLostEntries(t *testing.T) {
+	const (
+		entry = "37=O1|11=C1|150=0|39=0|14=0|151=100"
+		fill  = "37=O1|11=C1|150=F|31=10|39=1|32=30|14=30|151=70"
+	)
+	for name, c := range map[string]struct{ reports, want []string }{
+		"a day order has lost its OrderID": {
+			[]string{"12 59=0|" + entry, "13 37=O1|11=C2|150=0|39=0|14=0|151=100",
+				"13 37=O1|11=C2|150=4|39=4|14=0|151=0", "14 " + fill},
+			[]string{"C1 0", "C2 0", "C1 30"}},
+		"another ClOrdID has less on a later day": {
+			[]string{"12 " + entry, "12 " + fill, "13 37=O1|11=C3|41=C2|150=5|39=0|14=0|151=100"},
+			[]string{"C1 30", "C3 0"}},
+		"another ClOrdID has as much": {
+			[]string{"12 " + entry, "12 " + fill, "13 37=O1|11=C3|41=C2|150=5|39=1|14=30|151=70"},
+			[]string{"C3 30"}},
+		"a former ClOrdID is replaced with less": {
+			[]string{"12 " + entry, "12 " + fill, "12 37=O1|11=C2|41=C1|150=5|39=1|14=30|151=70",
+				"12 37=O2|11=C3|41=C1|150=5|39=0|14=0|151=100"},
+			[]string{"C2 30", "C3 0"}},
+		"today's order is replaced": {
+			[]string{"12 59=0|" + entry, "12 " + fill, "13 37=O2|11=C1|150=0|39=0|14=0|151=100",
+				"13 37=O1|11=C2|41=C1|150=5|39=0|14=0|151=100"},
+			[]string{"C1 30", "C2 0"}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			for i := range c.reports {
+				c.reports[i] += "|55=S"
+			}
+			importOrderLog(t, c.reports...)
+			hasRows(t, "orders s", "client filled", c.want...)
+		})
+	}
+}
+
+func TestOpenOrdersWarnOfAnEndThatMayBeAnothers(t *testing.T) {
+	importOrderLog(t, "12 1=a|55=S|37=O1|11=C1|150=0|39=0|14=0|151=100", "12 1=b|55=T|37=O1|11=C1|150=4|39=4|14=0|151=0")
+	hasRows(t, "orders s --open", "order")
+	notesThat(t, "orders s --open", "the list of open ones may lack one")
+}
+
 func TestOnlyAStatedDurationEndsAnOrder(t *testing.T) {
 	var reports []string
 	durations := []string{"", "|59=0", "|59=1", "|59=6|432=20261013", "|59=6|432=20261015", "|59=6|432=20261019"}

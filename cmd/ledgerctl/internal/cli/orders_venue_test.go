@@ -235,6 +235,10 @@ func TestOrdersAgreeWithTheVenue(t *testing.T) {
 	// In these, daily IDs and lost reports make the outcome depend on an order that --open has forgotten.
 	seeds := []uint64{37, 173}
 	seeds = append(seeds, 77, 165) // an end has both IDs of an earlier day's order
+	if longtest.Short(false, true) {
+		seeds = append(seeds, 71, 391, 397, 447, 789, 855) // an ID leads to an order of an earlier day
+		seeds = append(seeds, 133, 157)                    // only an order with other IDs separates two of a lifecycle
+	}
 	for seed := range uint64(longtest.Pick(4, 16, 48)) {
 		seeds = append(seeds, seed)
 	}
