@@ -139,11 +139,11 @@ func (t *orderTable) applyKind(s *orderState, e *orderEvent, rank *reportRank) {
 
 // applyRestatement is for a memo, which may be a status report.
 func (s *orderState) applyRestatement(e *orderEvent, rank *reportRank) {
-	if rank.isBehind && s.qty > 0 { // fill 30 of 80, status 0 of 100
+	isSplit := e.day > s.day && s.filled > 0 && differ(e.qty, s.qty) && differ(e.px, s.px)
+	if isSplit { // that restates the fills too, so a reverse split has less and is not behind
+		s.notes |= noteUnclear
+	} else if rank.isBehind && s.qty > 0 { // fill 30 of 80, status 0 of 100
 		return
-	}
-	if e.day > s.day && s.filled > 0 && differ(e.qty, s.qty) && differ(e.px, s.px) {
-		s.notes |= noteUnclear // a stock split restates the fills too
 	}
 	s.px = cmp.Or(e.px, s.px)
 	s.restate(e.qty)
@@ -250,10 +250,21 @@ func (t *orderTable) applyTotals(s *orderState, e *orderEvent, rank *reportRank)
 // accountsFor reports whether the totals of a report are the sums of its order's records. That is usual, and then the
 // order needs no rareOrderState.
 func (s *orderState) accountsFor(e *orderEvent) bool {
-	if s.more != nil || !s.hasStart || e.CumQty != s.filled {
+	if s.hasRareTotals() || !s.hasStart || e.CumQty != s.filled {
 		return false
 	}
 	return !e.HasLeaves || (s.ending == 0 && e.Quantity == 0 && e.Leaves == s.qty-s.filled)
+}
+
+// hasRareTotals reports whether the rareOrderState has a part of the order's sums. A search also keeps its own data
+// there, which must not change the order.
+func (s *orderState) hasRareTotals() bool {
+	more := s.more
+	if more == nil {
+		return false
+	}
+	hasOtherFills := len(more.amended) > 0 || more.captured.filled > 0 || more.copied.filled > 0
+	return hasOtherFills || s.notes&markLeaves != 0 || more.statedTotals != statedTotals{}
 }
 
 // applyLateTotals is for a report that is behind. Its fill is a part of the quantity that was known to be filled.

@@ -53,7 +53,7 @@ func (t *orderTable) orderOfReport(e *orderEvent) (*orderState, error) {
 	if s == nil {
 		s = t.add(e)
 		if !t.knowsRivals {
-			e.markRivals(byID, byClient)
+			e.markRivals(byID, byPrior, byClient)
 		}
 	}
 	// new O1 C1 | new O1 C2: the first order may lack its end, or continue as the second.
@@ -160,8 +160,13 @@ func (e *orderEvent) claimByBothIDs(byID, byPrior, byClient orderClaim) orderCla
 // choose decides between the last order with a ClOrdID and an earlier one that still has it, if the record has no
 // OrderID of either. It notes both if their CumQty does not tell.
 func (t *orderTable) choose(last orderClaim, id nameID, e *orderEvent) orderClaim {
-	other, day := t.resolve(t.shared[sharedName{tableName{ofClients, id}, e.account, e.sym}])
-	if !last.agrees || other == nil || other == last.order || other.isOver() || other.client != id {
+	isRival := func(s *orderState) bool { return s != nil && s != last.order && !s.isOver() && s.client == id }
+	key := tableName{ofClients, id}.of(e.account, e.sym)
+	other, day := t.resolve(t.shared[key])
+	if !isRival(other) {
+		other, day = t.resolve(t.shared[key.behind()])
+	}
+	if !last.agrees || !isRival(other) {
 		return last
 	}
 	fits := func(s *orderState) bool { return e.HasLeaves && e.CumQty == s.filled }
@@ -241,8 +246,8 @@ func (e *orderEvent) hasPriorOf(c orderClaim, s *orderState) bool {
 		return false
 	case !c.isToday && other.isOver(): // cancel O1 C1 | replace O2 C2 41=C1
 		return false
-	case other.client != e.prior && e.hasLessThan(other):
-		// new O1 C1, fill 30, replace O1 C2 41=C1, replace O2 C3 41=C1 with CumQty 0
+	case other.client != e.prior && e.hasLessThan(other) && !e.hasRestOf(other):
+		// new O1 C1, fill 30, replace O1 C2 41=C1, replace O2 C3 41=C1 with 0 of 100
 		return false
 	case e.contradicts(other): // cancel O1 C1, replace O2 C2 41=C1 with a rest
 		return false
@@ -279,7 +284,8 @@ func (e *orderEvent) continues(s *orderState) bool {
 	switch {
 	case e.contradicts(s):
 		return false
-	case e.skipsClientOf(s) && e.hasLessThan(s): // fill 30 of O1 C1 | replace O1 C3 41=C2 with CumQty 0
+	case e.skipsClientOf(s) && e.hasLessThan(s) && !e.hasRestOf(s):
+		// fill 30 of O1 C1 | replace O1 C3 41=C2 with 0 of 100
 		return false
 	case !e.opens(): // new O1 C1 | fill O1 C1
 		return true
@@ -303,6 +309,25 @@ func (e *orderEvent) skipsClientOf(s *orderState) bool {
 // hasLessThan reports whether a report of a working order counts fewer earlier fills than an order has.
 func (e *orderEvent) hasLessThan(s *orderState) bool {
 	return e.isWorking() && s.notes&markAmended == 0 && e.tradedBefore() < s.knownFilled()
+}
+
+// hasRestOf reports whether the rest in a report may be that of an order, although its CumQty is lower. Some senders
+// count that for each day or replacement, and some omit it.
+func (e *orderEvent) hasRestOf(s *orderState) bool {
+	if !e.HasLeaves {
+		return true
+	}
+	rest := e.Leaves
+	if e.kind == shapes.Execute {
+		rest += e.qty
+	}
+	ordered := s.qty
+	if s.more != nil {
+		ordered += s.more.beyond
+	}
+	isUnchanged := rest == ordered-s.knownFilled()       // fill 30 of 100, replace with 0 of 70
+	leavesRoom := s.orderedIn(e)-rest >= s.knownFilled() // fill 30 of 100, replace to 120 with 0 filled and 90 left
+	return isUnchanged || leavesRoom
 }
 
 // tradedBefore returns the CumQty of a report without its own fill.
@@ -329,12 +354,15 @@ func (e *orderEvent) contradicts(s *orderState) bool {
 }
 
 // markRivals notes the orders that a report may be of after all, although it has begun another.
-func (e *orderEvent) markRivals(byID, byClient orderClaim) {
+func (e *orderEvent) markRivals(byID, byPrior, byClient orderClaim) {
 	if e.opens() {
 		return
 	}
 	if byID.order != nil && !byID.agrees && !differ(e.client, byID.order.client) { // new O1 C1 ACME, cancel O1 BOLT
 		byID.order.notes |= noteNamesake
+	}
+	if byPrior.agrees && byPrior.isToday && !byPrior.order.isOver() { // see hasPriorOf
+		byPrior.order.notes |= noteNamesake
 	}
 	if byClient.agrees && byClient.isToday { // new O1 C1, fill O2 C1
 		byClient.order.notes |= noteNamesake

@@ -213,11 +213,17 @@ func (r *orderRun) forgetLateReports(ctx context.Context) error {
 // forgetNamesakes forgets the orders that had the ID of a candidate on other days, once no record can reach them by it.
 func (r *orderRun) forgetNamesakes(c *candidates) error {
 	isReached := make([]bool, r.count+1)
+	isSought := func(table int, id nameID) bool { return c.names[table][r.nameTables()[table].keyOf(id)] }
 	r.eachOwnedName(func(table int, id nameID, s *orderState) {
-		isReached[s.number] = isReached[s.number] || c.names[table][r.nameTables()[table].keyOf(id)]
+		isReached[s.number] = isReached[s.number] || isSought(table, id)
 	})
-	for _, owner := range r.shared {
-		if s, day := r.resolve(owner); s != nil && day == r.today {
+	for name, owner := range r.shared {
+		s, day := r.resolve(owner)
+		if s == nil {
+			continue
+		}
+		mayReturn := !s.isOver() && isSought(name.table, name.id) // its next report would else join a candidate
+		if day == r.today || mayReturn {
 			isReached[s.number] = true
 		}
 	}

@@ -115,6 +115,16 @@ type tableName struct {
 type sharedName struct {
 	tableName
 	account, sym int64
+	isBehind     bool // the second place: see orderTable.share
+}
+
+func (n tableName) of(account, sym int64) sharedName {
+	return sharedName{tableName: n, account: account, sym: sym}
+}
+
+func (n sharedName) behind() sharedName {
+	n.isBehind = true
+	return n
 }
 
 const sharedNameBytes = 64
@@ -243,7 +253,7 @@ func (t *orderTable) supersede(s *orderState, e *orderEvent) {
 
 // sharedNames returns the keys under which an event finds the earlier owners of an ID, the most exact first.
 func (e *orderEvent) sharedNames(name tableName) [3]sharedName {
-	return [...]sharedName{{name, e.account, e.sym}, {name, 0, e.sym}, {name, e.account, 0}}
+	return [...]sharedName{name.of(e.account, e.sym), name.of(0, e.sym), name.of(e.account, 0)}
 }
 
 func ownerValue(s *orderState, day uint32) uint64 { return uint64(day)<<32 | uint64(s.number) }
@@ -273,14 +283,26 @@ func (t *orderTable) displace(name tableName, value uint64, s *orderState, e *or
 		t.shared = map[sharedName]uint64{}
 	}
 	before := len(t.shared)
-	t.shared[sharedName{name, old.account, old.sym}] = value
+	t.share(name.of(old.account, old.sym), value)
 	if otherSymbol {
-		t.shared[sharedName{name, 0, old.sym}] = value
+		t.shared[name.of(0, old.sym)] = value
 	}
 	if otherAccount {
-		t.shared[sharedName{name, old.account, 0}] = value
+		t.shared[name.of(old.account, 0)] = value
 	}
 	t.uncharged += int64(len(t.shared)-before) * sharedNameBytes
+}
+
+// share gives a place in shared to the order in value. One that lasts, and still has that ClOrdID, moves behind it.
+// new O1 C1 till cancelled | new O2 C1, new O3 C1 of another account, cancel O2, replace O4 C2 41=C1: O1.
+func (t *orderTable) share(key sharedName, value uint64) {
+	s, _ := t.resolve(value)
+	earlier, _ := t.resolve(t.shared[key])
+	hasOtherOwner := key.table == ofClients && earlier != nil && earlier != s && earlier.client == key.id
+	if hasOtherOwner && earlier.notes&markLasting != 0 && !earlier.isOver() {
+		t.shared[key.behind()] = t.shared[key]
+	}
+	t.shared[key] = value
 }
 
 // orderOf returns the order of an event, or nil if it has none.

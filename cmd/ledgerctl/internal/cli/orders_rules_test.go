@@ -297,6 +297,14 @@ func TestReusedIDsWithLostEntries(t *testing.T) {
 			[]string{"12 " + entry, "12 " + fill, "12 37=O1|11=C2|41=C1|150=5|39=1|14=30|151=70",
 				"12 37=O2|11=C3|41=C1|150=5|39=0|14=0|151=100"},
 			[]string{"C2 30", "C3 0"}},
+		"the first ClOrdID is replaced, and CumQty counts a day": {
+			[]string{"12 " + entry, "12 " + fill, "12 37=O1|11=C2|41=C1|150=5|39=1|14=30|151=70",
+				"13 37=O1|11=C3|41=C1|150=5|39=0|14=0|151=70", "13 37=O1|11=C3|150=F|31=10|39=2|32=70|14=70|151=0"},
+			[]string{"C3 100"}},
+		"a former ClOrdID is replaced without a CumQty": {
+			[]string{"12 " + entry, "12 " + fill, "12 37=O2|11=C2|41=C1|150=5|39=1|14=30|151=70",
+				"12 37=O3|11=C3|41=C1|150=5|39=1|151=70"},
+			[]string{"C3 30"}},
 		"today's order is replaced": {
 			[]string{"12 59=0|" + entry, "12 " + fill, "13 37=O2|11=C1|150=0|39=0|14=0|151=100",
 				"13 37=O1|11=C2|41=C1|150=5|39=0|14=0|151=100"},
@@ -310,6 +318,23 @@ func TestReusedIDsWithLostEntries(t *testing.T) {
 			hasRows(t, "orders s", "client filled", c.want...)
 		})
 	}
+}
+
+func TestAReverseSplitIsNoLateReport(t *testing.T) {
+	t.Chdir(t.TempDir())
+	var log strings.Builder
+	for i, tags := range []string{
+		"12-15:00:00|150=0|39=0|38=100|44=10|14=0|151=100",
+		"12-15:00:01|150=F|39=1|38=100|44=10|14=30|151=70|32=30|31=10",
+		"13-15:00:00|150=D|39=1|38=10|44=100|14=3|151=7",
+	} {
+		body := fmt.Sprintf("35=8|49=V|56=D|34=%d|17=E%[1]d|55=S|54=1|59=1|37=O1|11=C1|60=202610%s|", i+1, tags)
+		log.WriteString(fixlog.Message("FIX.4.4", body) + "\n")
+	}
+	writeInput(t, "a.log", log.String())
+	succeeds(t, "import s a.log -p fix")
+	hasRows(t, "orders s", "qty px status open", "10 100 unknown -")
+	hasRows(t, "lifecycle s O1 --state", "qty px status open", "10 100 unknown -")
 }
 
 func TestOpenOrdersWarnOfAnEndThatMayBeAnothers(t *testing.T) {
