@@ -293,16 +293,22 @@ func (t *orderTable) displace(name tableName, value uint64, s *orderState, e *or
 	t.uncharged += int64(len(t.shared)-before) * sharedNameBytes
 }
 
-// share gives a place in shared to the order in value. One that lasts, and still has that ClOrdID, moves behind it.
+// share gives a place in shared to the order in value. One that works, and still has that ClOrdID, moves behind it.
 // new O1 C1 till cancelled | new O2 C1, new O3 C1 of another account, cancel O2, replace O4 C2 41=C1: O1.
 func (t *orderTable) share(key sharedName, value uint64) {
 	s, _ := t.resolve(value)
 	earlier, _ := t.resolve(t.shared[key])
 	hasOtherOwner := key.table == ofClients && earlier != nil && earlier != s && earlier.client == key.id
-	if hasOtherOwner && earlier.notes&markLasting != 0 && !earlier.isOver() {
+	if hasOtherOwner && earlier.mayWorkOn(t.today) {
 		t.shared[key.behind()] = t.shared[key]
 	}
 	t.shared[key] = value
+}
+
+// mayWorkOn is false for an order that has outlived its day, whose end many venues do not report.
+func (s *orderState) mayWorkOn(day uint32) bool {
+	isCurrent := s.day == day || s.notes&markLasting != 0
+	return isCurrent && !s.isOver()
 }
 
 // orderOf returns the order of an event, or nil if it has none.

@@ -237,7 +237,7 @@ func TestOrdersAgreeWithTheVenue(t *testing.T) {
 	seeds = append(seeds, 77, 165) // an end has both IDs of an earlier day's order
 	if longtest.Short(false, true) {
 		seeds = append(seeds, 71, 391, 397, 447, 789, 855) // an ID leads to an order of an earlier day
-		seeds = append(seeds, 104, 108)                    // an order of an earlier day still works while others have its IDs
+		seeds = append(seeds, 104, 108, 2538)              // an order still works while others have its IDs
 		seeds = append(seeds, 133, 157)                    // only an order with other IDs separates two of a lifecycle
 	}
 	for seed := range uint64(longtest.Pick(4, 16, 48)) {
