@@ -32,58 +32,103 @@ func (x *execution) takeFills(ctx context.Context) error {
 		return nil
 	case h.What != schema.HoldsOrders:
 		x.noteMixedKinds(ctx)
+		x.noteRepeatedOrders(ctx, h.Unrelated)
 		return nil
-	case h.HasLastFill && !x.repeatsFills(ctx):
+	case h.HasLastFill && !x.exceedsTotals(ctx, query.And()):
 		x.takesLastFills = true
 		return nil
 	}
 	return x.checkStates(ctx, h)
 }
 
-// repeatsFills reports whether the last fills in the states of an order add up to more than it has filled. The state
-// after a cancellation then still has the fill before it, or a state is stored twice.
-func (x *execution) repeatsFills(ctx context.Context) bool {
+// A guardedSelection has the records that a guard tests.
+type guardedSelection struct {
+	records query.Pred
+	filter  *query.Filter // nil if the filter cannot be tested alone
+}
+
+// guarded returns the records that the query takes, before selection has bound them.
+func (x *execution) guarded(ctx context.Context) guardedSelection {
+	c, err := x.args.Condition(x.schema.Unit())
+	if err != nil { // the query reports a mistake
+		return guardedSelection{}
+	}
+	scope, codes := x.scope(ctx)
+	codes.allowUnknown, codes.onUnknown = true, nil
+	records, filter, err := c.filter(scope.Schema, codes)
+	if err != nil {
+		return guardedSelection{}
+	}
+	if x.args.flag("carry") { // the records before the period count too
+		var fields []string
+		for _, m := range x.schema.Members() {
+			fields = append(fields, m.Name)
+		}
+		records = ofFields(filter, fields...)
+	}
+	return guardedSelection{records, filter}
+}
+
+// exceedsTotals reports whether the quantities in some records of an order add up to more than the order has filled.
+func (x *execution) exceedsTotals(ctx context.Context, records query.Pred) bool {
 	r := x.roles()
 	keys := []string{r.Field(roles.Order), r.Field(roles.Symbol), r.Field(roles.Account), r.Field(roles.Side)}
 	keys = slices.DeleteFunc(keys, func(field string) bool { return !x.hasField(field) })
-	return x.hasGroup(ctx, query.Ne(x.qty, 0), keys, "sum("+x.qty+") > max("+r.Field(roles.Filled)+")")
+	isTooMuch := fmt.Sprintf("sum(%s) > max(%s)", x.qty, r.Field(roles.Filled))
+	return x.hasGroup(ctx, query.And(records, query.Ne(x.qty, 0)), keys, isTooMuch)
+}
+
+// selectsFills reports whether the orders' totals prove that a filter has selected only fills.
+func (x *execution) selectsFills(ctx context.Context, s guardedSelection) bool {
+	r := x.roles()
+	filled, hasFilled := x.schema.Member(r.Field(roles.Filled))
+	hasTotals := hasFilled && !filled.Kind.IsID() && x.hasField(r.Field(roles.Order)) && x.hasField(x.qty)
+	if !hasTotals || !x.args.has("where") || x.args.flag("follow") {
+		return false
+	}
+	isCounted := query.And(query.Gt(x.qty, 0), x.known(filled.Name, query.Gt(filled.Name, 0)))
+	_, _, hasOther := x.findLast(ctx, query.And(s.records, query.Ne(x.qty, 0), query.Not(isCounted)), "ts")
+	return !hasOther && !x.exceedsTotals(ctx, s.records)
 }
 
 // checkStates is takeFills for a stream that holds the states of orders, or may hold them.
 func (x *execution) checkStates(ctx context.Context, h roles.Holding) error {
-	where := x.condition(ctx)
-	statuses := x.roles().Codes(roles.Status)
-	if chosen := x.chosenBy(where, h.Fields...); chosen != nil {
+	s := x.guarded(ctx)
+	isChosen := x.chosenBy(s.filter, h.Fields...) != nil
+	areFills := x.selectsFills(ctx, s)
+	countsTwice := !areFills && x.countsOrdersTwice(ctx, s)
+	isCertain := h.IsStated && !mentions(x.args["where"], h.Fields...)
+	switch {
+	case isChosen && countsTwice:
 		x.noteMixedKinds(ctx)
-		byStatus := slices.Equal(chosen, []string{statuses.Field.Name})
-		if byStatus && x.countsOrdersTwice(ctx, where) {
-			x.note("the filter selects open orders too, and each of their records counts as a fill")
-		} else if byStatus && x.omitsPartialFills(ctx, where) {
+		x.note("the filter selects open orders too, and each of their records counts as a fill")
+	case isChosen, areFills:
+		x.noteMixedKinds(ctx)
+		if x.omitsPartialFills(ctx, s) {
 			x.note("the filter omits the states of partly filled orders; %s", seeFilled)
 		}
-		return nil
+	case isCertain, countsTwice:
+		return invalid("the stream holds the states of orders, so one order would count as several fills; %s; "+
+			"if each record is a fill, state that: ledgerctl alter DIR --holds fills", seeFilled)
+	case x.showsStates(ctx, h):
+		x.note("%s", h.Warning())
+	default:
+		x.noteRepeatedOrders(ctx, h.Fields)
 	}
-	isCertain := h.IsStated && !mentions(x.args["where"], h.Fields...)
-	if !isCertain && !x.countsOrdersTwice(ctx, where) {
-		x.noteStatesAsFills(ctx, h)
-		return nil
-	}
-	return invalid("the stream holds the states of orders, so one order would count as several fills; %s; "+
-		"if each record is a fill, state that: ledgerctl alter DIR --holds fills", seeFilled)
+	return nil
 }
 
 const seeFilled = "ledgerctl orders lists what each has traded in the column filled"
 
-// omitsPartialFills reports whether a filter of the status leaves out an open state that has a filled quantity.
-func (x *execution) omitsPartialFills(ctx context.Context, where *query.Filter) bool {
-	statuses, filled := x.roles().Codes(roles.Status), x.roles().Field(roles.Filled)
-	omitted := statuses
-	omitted.Values = slices.DeleteFunc(statuses.With(roles.StatusOpen), func(v roles.Value) bool {
-		one := statuses
-		one.Values = []roles.Value{v}
-		return x.countPassing(where, one) > 0
-	})
-	_, _, found := x.findLast(ctx, query.And(withCode(omitted, roles.StatusOpen), query.Gt(filled, 0)), "ts")
+// omitsPartialFills reports whether a filter leaves out the open states that have a filled quantity, by their state.
+func (x *execution) omitsPartialFills(ctx context.Context, s guardedSelection) bool {
+	r := x.roles()
+	if s.filter == nil || !x.hasField(r.Field(roles.Filled)) {
+		return false
+	}
+	_, others, _ := queries.Split(s.filter, r.Field(roles.Status), r.Field(roles.Filled), r.Field(roles.Leaves))
+	partial := query.And(withCode(r.Codes(roles.Status), roles.StatusOpen), query.Gt(r.Field(roles.Filled), 0), others)
+	_, _, found := x.findLast(ctx, query.And(partial, query.Not(s.records)), "ts")
 	return found
 }
 
@@ -136,26 +181,26 @@ func ofFields(where *query.Filter, fields ...string) (p query.Pred) {
 	return p
 }
 
-// countsOrdersTwice reports whether a sum of the records that pass a filter is wrong for certain.
-func (x *execution) countsOrdersTwice(ctx context.Context, where *query.Filter) bool {
-	return (x.hasUnfilledOrders(ctx, where) && x.repeatsOrders(ctx, where)) || x.repeatsQuantities(ctx, where)
+// countsOrdersTwice reports whether a sum of the selected records is wrong for certain.
+func (x *execution) countsOrdersTwice(ctx context.Context, s guardedSelection) bool {
+	return (x.hasUnfilledOrders(ctx, s) && x.repeatsOrders(ctx, s.records)) || x.repeatsQuantities(ctx, s.records)
 }
 
-// repeatsQuantities reports whether the quantity is that of the order, and not of a fill: an order repeats it while its
-// filled quantity grows from less, and none has filled more than its quantity.
-func (x *execution) repeatsQuantities(ctx context.Context, where *query.Filter) bool {
+// repeatsQuantities reports whether the quantity is that of the order, and not of a fill: an order repeats it in some
+// records while its filled quantity grows from less, and no order has filled more than its quantity.
+func (x *execution) repeatsQuantities(ctx context.Context, records query.Pred) bool {
 	r := x.roles()
 	order, hasOrder := x.schema.Member(r.Field(roles.Order))
 	filled, hasFilled := x.schema.Member(r.Field(roles.Filled))
 	if !hasOrder || !hasFilled || filled.Kind.Size() == 1 { // a byte only marks the order as complete
 		return false
 	}
-	passes := query.And(hasID(order), query.Ne(x.qty, 0), ofFields(where, r.Field(roles.Status), filled.Name))
-	hasOrderWith := func(condition string) bool {
-		return x.hasGroup(ctx, passes, []string{order.Name}, fmt.Sprintf(condition, x.qty, filled.Name))
+	hasOrderWith := func(among query.Pred, condition string) bool {
+		sized := query.And(hasID(order), query.Ne(x.qty, 0), among)
+		return x.hasGroup(ctx, sized, []string{order.Name}, fmt.Sprintf(condition, x.qty, filled.Name))
 	}
-	return hasOrderWith("min(%[1]s) == max(%[1]s) && min(%[2]s) < max(%[2]s) && min(%[2]s) < min(%[1]s)") &&
-		!hasOrderWith("max(%[2]s) > max(%[1]s)")
+	return hasOrderWith(records, "min(%[1]s) == max(%[1]s) && min(%[2]s) < max(%[2]s) && min(%[2]s) < min(%[1]s)") &&
+		!hasOrderWith(query.And(), "max(%[2]s) > max(%[1]s)")
 }
 
 // hasID returns the condition that a field names an order.
@@ -167,10 +212,10 @@ func hasID(order schema.Member) query.Pred {
 }
 
 // hasUnfilledOrders reports whether the status shows that some records with a quantity are fills, and that others are
-// not. Only the statuses that pass the filter count.
-func (x *execution) hasUnfilledOrders(ctx context.Context, where *query.Filter) bool {
+// not. Only a selected record counts as unfilled.
+func (x *execution) hasUnfilledOrders(ctx context.Context, s guardedSelection) bool {
 	statuses := x.roles().Codes(roles.Status)
-	passes := ofFields(where, statuses.Field.Name)
+	passes := ofFields(s.filter, statuses.Field.Name)
 	entries := statuses
 	entries.Values = slices.DeleteFunc(statuses.With(roles.StatusOpen), func(v roles.Value) bool {
 		return strings.HasPrefix(roles.Fold(v.Text), "partial")
@@ -179,10 +224,10 @@ func (x *execution) hasUnfilledOrders(ctx context.Context, where *query.Filter) 
 		return false
 	}
 	isEntry := query.And(withCode(entries, roles.StatusOpen), query.Ne(x.qty, 0))
-	if statuses.IsStated && x.countPassing(where, entries) < len(entries.Values) {
+	if statuses.IsStated && x.countPassing(s.filter, entries) < len(entries.Values) {
 		return false // the word open is for partial fills too, and the filter tells them apart
 	}
-	_, _, hasEntry := x.findLast(ctx, query.And(passes, isEntry), "ts")
+	_, _, hasEntry := x.findLast(ctx, query.And(s.records, isEntry), "ts")
 	trades := statuses
 	trades.Values = slices.DeleteFunc(statuses.With(roles.StatusOpen, roles.StatusFilled), func(v roles.Value) bool {
 		return slices.Contains(entries.Values, v)
@@ -203,25 +248,34 @@ func (x *execution) countPassing(where *query.Filter, c roles.Codes) (n int) {
 	return n
 }
 
-// repeatsOrders reports whether the ID of an order is in several records whose status passes the filter.
-func (x *execution) repeatsOrders(ctx context.Context, where *query.Filter) bool {
+// repeatsOrders reports whether the ID of an order is in several of some records.
+func (x *execution) repeatsOrders(ctx context.Context, records query.Pred) bool {
 	order, ok := x.schema.Member(x.roles().Field(roles.Order))
-	if !ok {
-		return false
-	}
-	passes := ofFields(where, x.roles().Field(roles.Status))
-	return x.hasGroup(ctx, query.And(hasID(order), passes), []string{order.Name}, "count() > 1")
+	return ok && x.hasGroup(ctx, query.And(hasID(order), records), []string{order.Name}, "count() > 1")
 }
 
-// noteStatesAsFills gives the warning of h, unless the text of its char fields is not about orders.
-func (x *execution) noteStatesAsFills(ctx context.Context, h roles.Holding) {
+// noteRepeatedOrders warns if an order's ID repeats beside a status whose strings tell nothing about orders. A trade's
+// ID says that the records are fills, and so does a status that is always "filled".
+func (x *execution) noteRepeatedOrders(ctx context.Context, statuses []string) {
+	r := x.roles()
+	if len(statuses) == 0 || !x.hasField(r.Field(roles.Order)) || x.hasField(r.Field(roles.Trade)) {
+		return
+	}
+	saysFills := func(field string) bool { return roles.SayFill(x.heldValues(ctx, r.CodesIn(field, roles.Status))) }
+	if slices.ContainsFunc(statuses, saysFills) || !x.repeatsOrders(ctx, x.guarded(ctx).records) {
+		return
+	}
+	x.note("an order's ID repeats beside the field %s, and every record counts as a fill; state what the records are: "+
+		"ledgerctl alter DIR --holds fills, or ledgerctl alter DIR --holds orders", statuses[0])
+}
+
+// showsStates reports whether the warning of h applies. It does not if the text of the char fields is not about orders.
+func (x *execution) showsStates(ctx context.Context, h roles.Holding) bool {
 	showsEvents := func(field string) bool {
 		c := x.roles().CodesIn(field, roles.Status)
 		return !c.Field.Kind.IsID() || roles.ShowEvents(field, x.heldValues(ctx, c))
 	}
-	if h.IsStated || slices.ContainsFunc(h.Fields, showsEvents) {
-		x.note("%s", h.Warning())
-	}
+	return h.IsStated || slices.ContainsFunc(h.Fields, showsEvents)
 }
 
 // isFill excludes the other events of a stream whose kinds tell them from fills.
@@ -258,9 +312,16 @@ func (x *execution) onlyFills(where query.Pred) query.Pred {
 // noteMixedKinds warns if orders count as trades, or if hidden executions are left out.
 func (x *execution) noteMixedKinds(ctx context.Context) {
 	kind := x.roles().Field(roles.Kind)
+	if !x.hasField(kind) {
+		return
+	}
 	advice := "--where '" + kind + ` in ["execute", "print"]' takes a venue's trades, hidden ones included`
-	where := x.args["where"]
-	onlyExecute := strings.Contains(where, "execute") && !strings.Contains(where, "print") && !strings.Contains(where, "!")
+	s := x.guarded(ctx)
+	passes := func(word shapes.Kind) bool {
+		kinds := x.roles().Codes(roles.Kind)
+		kinds.Values = kinds.With(uint8(word))
+		return x.countPassing(s.filter, kinds) > 0
+	}
 	mayHave := func(p query.Pred) bool {
 		if x.args.flag("follow") || !x.roles().Codes(roles.Kind).IsStandard {
 			return true
@@ -269,14 +330,16 @@ func (x *execution) noteMixedKinds(ctx context.Context) {
 		return found
 	}
 	switch {
-	case !x.hasField(kind):
-	case x.chosenBy(x.condition(ctx), x.roles().Holds().Fields...) == nil:
+	case x.chosenBy(s.filter, x.roles().Holds().Fields...) == nil:
 		isOther := query.Not(hasCode(x.roles(), roles.Kind, shapes.Execute, shapes.Print))
-		if mayHave(query.And(isOther, ofFields(x.condition(ctx), kind))) {
+		if mayHave(query.And(isOther, s.records)) {
 			x.note("these are the prices of all kinds of records; %s", advice)
 		}
-	case onlyExecute && mayHave(hasCode(x.roles(), roles.Kind, shapes.Print)):
-		x.note("the kind execute does not include hidden executions; %s", advice)
+	case s.filter != nil && passes(shapes.Execute) && !passes(shapes.Print):
+		_, others, _ := queries.Split(s.filter, kind)
+		if mayHave(query.And(hasCode(x.roles(), roles.Kind, shapes.Print), others)) {
+			x.note("the kind execute does not include hidden executions; %s", advice)
+		}
 	}
 }
 
@@ -290,7 +353,8 @@ func (x *execution) noteSummedOrders(ctx context.Context) {
 	if h.Warning() == "" || mentions(selected+" "+x.args["by"], h.Fields...) {
 		return
 	}
-	if x.chosenBy(x.condition(ctx), h.Fields...) == nil {
-		x.noteStatesAsFills(ctx, h)
+	s := x.guarded(ctx)
+	if x.chosenBy(s.filter, h.Fields...) == nil && !x.selectsFills(ctx, s) && x.showsStates(ctx, h) {
+		x.note("%s", h.Warning())
 	}
 }

@@ -8,7 +8,9 @@ import (
 	"slices"
 
 	"example.com/ledger/internal/access"
+	"example.com/ledger/internal/roles"
 	"example.com/ledger/query"
+	"example.com/ledger/schema"
 	"example.com/ledger/stream"
 )
 
@@ -150,6 +152,10 @@ func (x *execution) whereOmitsEarlierFills(ctx context.Context, names accountNam
 		return false
 	}
 	omitted := query.And(parts.positions, x.isFill(), query.Not(where), query.Le("ts", start.time))
+	filled, hasFilled := x.schema.Member(x.roles().Field(roles.Filled))
+	if hasFilled && !filled.Kind.IsID() && x.roles().Holds().What == schema.HoldsOrders { // an entry is no fill
+		omitted = query.And(omitted, query.Ne(filled.Name, 0))
+	}
 	// A period lacks whole positions too. A condition such as one on an order is about those in the result.
 	if x.hasField(x.sym) && !mentions(x.args["where"], "ts", "seq", x.dayField()) {
 		var symbols []uint64

@@ -150,7 +150,7 @@ func (r Resolver) mayShowEvents(field string) bool {
 // only one says that a record is a fill, as in a broker's file. Under a name that does not speak of orders, one must be
 // a letter or a word of orders: a settlement has a status too, and an address a state.
 func ShowEvents(field string, texts []string) bool {
-	if len(texts) == 1 && slices.Contains([]string{"filled", "fill", "executed", "trade"}, Fold(texts[0])) {
+	if SayFill(texts) {
 		return false
 	}
 	isOfOrders := func(text string) bool {
@@ -159,6 +159,11 @@ func ShowEvents(field string, texts []string) bool {
 	}
 	isVague := Fold(field) == Status || Fold(field) == "state"
 	return len(texts) == 0 || !isVague || slices.ContainsFunc(texts, isOfOrders)
+}
+
+// SayFill reports whether the only string of a field such as status says that a record is a fill.
+func SayFill(texts []string) bool {
+	return len(texts) == 1 && slices.Contains([]string{"filled", "fill", "executed", "trade"}, Fold(texts[0]))
 }
 
 // orderStems are parts of the words for an order's state that are not plain.
