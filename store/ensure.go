@@ -34,7 +34,7 @@ import (
 //	integer, bool           none, or i32   the type's own kind, or the given one
 //	integer                 scale=8        the same; it counts steps of 0.00000001
 //	float                   scale=8        an i64, or the given kind; with round, the nearest step
-//	text                    scale=8        an i64, or the given kind; the text is a decimal number
+//	text                    scale=8        as a float; the text is a decimal number
 //	text                    char24, uuid   an ID; "" is no ID
 //	text                    dict=u16       a code in the dictionary, u32 by default; "" is code 0
 //	[16]byte, [24]byte      uuid, char24   the bytes, unchecked
@@ -182,6 +182,9 @@ func bindByName[T any](s *Stream, fields *structs.Struct, trusted, stamped bool)
 		warnings, err := fields.CheckMeanings(location, s.Versions(), version)
 		if err != nil {
 			return Typed[T]{}, err
+		}
+		if unlisted := fields.UnlistedWarning(); unlisted != "" {
+			warnings = append(warnings, unlisted)
 		}
 		for _, warning := range warnings {
 			s.warn(warning)

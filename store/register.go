@@ -17,10 +17,12 @@ import (
 //	}, store.Convert("Units", sdk.Units.String, sdk.ParseUnits))
 //
 // Each key is the path of a field, and each value a tag as for [Ensure]. Only these fields are stored, in the order of
-// their paths; the others read back as zero, and T's own tags are ignored.
+// their paths; the others read back as zero, and T's own tags are ignored. Give those others the tag "-": Ensure warns
+// of a field that is not listed.
 //
-// Call it once for each type, before the type is used with any store. It is safe for concurrent use. The error is
-// schema.ErrSchema for a later call, an invalid tag, an unknown path, or a path through a pointer.
+// Call it before the type is used with any store. A later call with the same tags and converted fields has no effect.
+// It is safe for concurrent use. The error is schema.ErrSchema for any other later call, an invalid tag, an unknown
+// path, or a path through a pointer.
 func Register[T any](tags map[string]string, converters ...Converter) error {
 	var inner []structs.Converter
 	for _, c := range converters {

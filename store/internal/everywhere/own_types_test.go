@@ -60,7 +60,7 @@ type sdkFill struct {
 
 var errRegistered = store.Register[sdkFill](map[string]string{
 	"Millis": "ts,unit=ms", "Paper.Ticker": "sym,dict", "Paid": "px,scale=4", "Units": "qty,scale=6",
-	"WeBought": "side,buy=true,sell=false",
+	"WeBought": "side,buy=true,sell=false", "Paper.Currency": "-", "Raw": "-",
 }, store.Convert("Units", lots.String, parseLots))
 
 var tradingDay = time.Date(2026, 10, 12, 15, 0, 0, 0, time.UTC)
@@ -250,7 +250,7 @@ func TestRegisterRefusesMistakes(t *testing.T) {
 		"which has no tag":  store.Register[fill](map[string]string{"At": "ts"}, convert),
 		"two converters":    store.Register[fill](map[string]string{"Units": "qty,scale=1"}, convert, convert),
 		"is not a struct":   store.Register[int](nil),
-		"already":           store.Register[sdkFill](map[string]string{"Millis": "ts"}),
+		"other tags":        store.Register[sdkFill](map[string]string{"Millis": "ts"}),
 		"are for int": store.Register[fill](map[string]string{"Units": "qty,scale=1"},
 			store.Convert("Units", strconv.Itoa, strconv.Atoi)),
 	} {

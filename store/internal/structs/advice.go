@@ -65,6 +65,9 @@ func (s *Struct) advice() string {
 		line := fmt.Sprintf("\t\t%q: %q, // %s", x.path, x.tag, x.remark)
 		b.WriteString(strings.TrimSuffix(line, " // ") + "\n")
 	}
+	for _, request := range askForAmounts(all) {
+		fmt.Fprintf(&b, "\t\t// %s\n", request)
+	}
 	b.WriteString("\t})\n\nCheck each scale: one decimal less gives ten times the range. Trading queries need the " +
 		"roles price, quantity, symbol and side; state a missing one as in role=price.")
 	if !slices.ContainsFunc(all, suggestion.givesTS) {
@@ -80,27 +83,69 @@ func (s *Struct) suggestions() (all []suggestion) {
 		if f.copiesTime {
 			continue
 		}
-		_, invalid := storedColumn(f)
-		_, inHead := head[f.Name]
-		isUnstated := f.tag == "" && f.typ != timeType
-		switch {
-		case s.field(f.Name) != &s.fields[i] || f.hint != "": // the name is taken, or is an option
-			f.Name = snakeCase(strings.ReplaceAll(f.path, ".", "_"))
-		case inHead && (invalid != nil || isUnstated): // a venue's seq must not be overwritten, and its ts has a unit
-			f.Name = "own_" + f.Name
+		isRival := func(other field) bool { return other.Name == f.Name && !s.isShadowed(other) }
+		isTaken := slices.ContainsFunc(s.fields[:i], isRival) || (s.isShadowed(f) && slices.ContainsFunc(s.fields, isRival))
+		f.path = s.uniquePath(f)
+		if isTaken || f.hint != "" { // with a hint, the name is an option
+			f.Name = nameOfPath(f.path)
 		}
-		all = append(all, suggestion{field: f})
+		all = append(all, newSuggestion(f, all))
 	}
 	suggestRoles(all)
+	var omitted []suggestion
+	for _, f := range s.omitted {
+		f.path = s.uniquePath(f)
+		role := roles.Of(f.Name)
+		isRival := func(x suggestion) bool { return x.Name == f.Name || (role != "" && x.usedRole() == role) }
+		switch {
+		case !f.unexported:
+			omitted = append(omitted, suggestion{field: f, tag: "-", remark: "omitted"})
+		case slices.ContainsFunc(all, isRival):
+			omitted = append(omitted, suggestion{field: f, tag: "-", remark: "omitted: another field has its meaning"})
+		default:
+			all = append(all, newSuggestion(f, all))
+		}
+	}
+	suggestRoles(all) // unexported fields get only the roles that are left
 	for i := range all {
 		all[i].suggest()
 	}
-	if !slices.ContainsFunc(all, suggestion.givesTS) {
-		suggestTS(all)
+	for _, unexported := range []bool{false, true} {
+		if !slices.ContainsFunc(all, suggestion.givesTS) {
+			suggestTS(all, unexported)
+		}
 	}
 	leaveOutExcess(all)
 	narrowTexts(all)
-	return all
+	return append(all, omitted...)
+}
+
+// newSuggestion gives a field a name that neither the earlier fields nor the head of a record have.
+func newSuggestion(f field, earlier []suggestion) suggestion {
+	_, invalid := storedColumn(f)
+	_, inHead := head[f.Name]
+	isUnstated := f.tag == "" && (f.typ != timeType || f.unexported)
+	if inHead && (invalid != nil || isUnstated) { // a venue's seq must not be overwritten, and its ts has a unit
+		f.Name = "own_" + f.Name
+	}
+	name := f.Name
+	for n := 2; slices.ContainsFunc(earlier, func(x suggestion) bool { return x.Name == f.Name }); n++ {
+		f.Name = fmt.Sprint(name, "_", n)
+	}
+	return suggestion{field: f}
+}
+
+// isShadowed reports whether the path of an embedded struct's field leads to another field, or to several.
+func (s *Struct) isShadowed(f field) bool {
+	found, err := s.fieldAt(f.path)
+	return err != nil || found.offset != f.offset || found.typ != f.typ
+}
+
+func (s *Struct) uniquePath(f field) string {
+	if s.isShadowed(f) {
+		return f.fullPath
+	}
+	return f.path
 }
 
 // column returns how the field is stored with the suggested tag.
@@ -137,6 +182,8 @@ func (x *suggestion) suggest() {
 	} else if x.role != "" {
 		usual += ",role=" + roles.Word(x.role)
 		x.remark = "check the role"
+	} else if x.isStatus() && x.usedRole() == "" {
+		x.remark = "add role=status if this is the status of an order"
 	}
 	if x.role == roles.Side && f.typ.Kind() == reflect.Bool && x.field.tag == "" {
 		tags = []string{"side,buy=true,sell=false"}
@@ -196,14 +243,16 @@ func (x suggestion) bare() field {
 func timeName(name string) string { return strings.TrimSuffix(name, "_ts") + "_ts" }
 
 // suggestTS lets one field give ts: a time before a number or a text whose name suggests one. Of several, it prefers
-// the time of the last change, which orders the states of an order, and then that of creation.
-func suggestTS(all []suggestion) {
+// the time of the last change, which orders the states of an order, and then that of creation. It looks only at the
+// unexported fields, or only at the others.
+func suggestTS(all []suggestion, unexported bool) {
 	var times, others []*suggestion
 	for i := range all {
 		f := all[i].bare()
 		isWide := integerKind(f.typ) != 0 && f.typ.Size() >= 4
 		switch {
 		case all[i].tag == "-", hasWord(f.Name, "expire", "expires", "expiry", "expiration"):
+		case all[i].unexported != unexported:
 		case f.typ == timeType:
 			times = append(times, &all[i])
 		case isTimeName(f.Name) && (isWide || isFloat(f.typ) || f.isText()):
@@ -224,8 +273,9 @@ func suggestTS(all []suggestion) {
 		at = slices.IndexFunc(times, func(x *suggestion) bool { return hasWord(x.Name, "create", "created") })
 	}
 	x := times[max(0, at)]
+	fields := slices.DeleteFunc(slices.Clone(all), func(other suggestion) bool { return other.unexported && !unexported })
 	switch f := x.bare(); {
-	case f.typ == timeType && len(times) == 1 && len(all) == schema.MaxFields+1: // a copy would displace a field
+	case f.typ == timeType && len(times) == 1 && len(fields) == schema.MaxFields+1: // a copy would displace a field
 		x.tag, x.remark = "ts", "a record is refused if this is not set"
 	case isFloat(f.typ) && f.converter == nil:
 		x.tag, x.remark = "ts,unit=s,round", "check the unit; rounds to microseconds"
@@ -236,8 +286,9 @@ func suggestTS(all []suggestion) {
 	}
 }
 
-// leaveOutExcess omits the fields that a record has no room for: first those that JSON omits, then the last ones
-// without a role, and then the last ones.
+// leaveOutExcess omits the fields that a record has no room for: first the unexported ones without a role, then
+// those that JSON omits, then the last ones without a role, and then the last ones. The ID and the status of an order
+// always stay: without them, its states would pass for fills.
 func leaveOutExcess(all []suggestion) {
 	excess := -schema.MaxFields
 	for _, x := range all {
@@ -245,13 +296,16 @@ func leaveOutExcess(all []suggestion) {
 			excess++
 		}
 	}
+	isOrder := describesOrder(all)
 	for _, goes := range []func(suggestion) bool{
+		func(x suggestion) bool { return x.unexported && x.usedRole() == "" },
 		func(x suggestion) bool { return x.notInJSON },
 		func(x suggestion) bool { return x.usedRole() == "" && x.Name != "seq" },
 		func(x suggestion) bool { return x.Name != "seq" },
 	} {
 		for i, x := range slices.Backward(all) {
-			if excess > 0 && x.tag != "-" && !x.givesTS() && goes(x) {
+			isNeeded := isOrder && (x.isStatus() || x.isOrderID())
+			if excess > 0 && x.tag != "-" && !x.givesTS() && !isNeeded && goes(x) {
 				all[i].tag, all[i].remark = "-", "omitted: a record has no room for it"
 				excess--
 			}

@@ -37,6 +37,9 @@ var vagueNames = []struct {
 	{roles.Leaves, roles.Status, []string{"qty_remaining"}},
 }
 
+// isOpen reports whether the advice may give the field a role.
+func (x suggestion) isOpen() bool { return x.field.tag == "" && x.role == "" }
+
 // hasRole reports whether a field has the role. A field named product is often a kind of margin, and so yields.
 func hasRole(all []suggestion, role string) bool {
 	return slices.ContainsFunc(all, func(x suggestion) bool { return x.usedRole() == role && x.Name != "product" })
@@ -49,9 +52,12 @@ func suggestRoles(all []suggestion) {
 		separateRivals(all, roles.Price, roles.OrderPrice)
 		separateRivals(all, roles.Quantity, roles.OrderQuantity)
 	}
+	if describesOrder(all) {
+		suggestOrderRoles(all)
+	}
 	for _, vague := range vagueNames {
 		for _, name := range vague.names {
-			i := slices.IndexFunc(all, func(x suggestion) bool { return x.Name == name && x.field.tag == "" })
+			i := slices.IndexFunc(all, func(x suggestion) bool { return x.Name == name && x.isOpen() })
 			if i < 0 || hasRole(all, vague.role) || (vague.beside != "" && !hasRole(all, vague.beside)) {
 				continue
 			}
@@ -135,6 +141,8 @@ func (x *suggestion) usualScale() (scale int, isLimited bool) {
 		return 10, x.role != ""
 	case x.usedRole() == roles.Price, x.usedRole() == roles.OrderPrice, x.Name == "rate":
 		return 10, !x.isAverage
+	case hasWord(last, "average", "avg"):
+		return 10, false
 	case hasWord(x.Name, "price", "px"), isFloat(x.bare().typ) && hasWord(last, "stop", "limit"):
 		// An average, a mark or an index is not a multiple of the tick.
 		return 10, isAny(roles.Price) && hasWord(x.Name, "limit", "stop", "trigger")
@@ -157,6 +165,8 @@ func (x *suggestion) textOptions() string {
 	repeats := role == roles.Symbol || role == roles.Account || hasWord(x.Name, "asset", "market", "token", "user")
 	isID := hasWord(last, "id", "uuid", "oid", "tid") || slices.Contains([]string{roles.Order, roles.Client}, role)
 	switch {
+	case isLimited && texts.methods: // a decimal type computes, and a quotient has any number of decimals
+		return fmt.Sprintf(",scale=%d,round,null=min", scale)
 	case isLimited:
 		return fmt.Sprintf(",scale=%d,null=min", scale)
 	case isTimeName(x.Name):

@@ -169,7 +169,7 @@ func (c *column) useMeanings(r roles.Resolver) {
 	isNumber := (c.form == floating || c.form == decimal) && !c.holdsTime()
 	c.isPrice = c.role == roles.Price || c.role == roles.OrderPrice || r.Field(roles.Price) == c.Name ||
 		hasWord(lastWord(c.Name), "price", "px", "prc", "bid", "ask")
-	c.isNearPrice = c.isPrice || hasWord(c.Name, "price", "px", "prc", "stop", "limit", "rate")
+	c.isNearPrice = c.isPrice || hasWord(c.Name, "price", "px", "prc", "stop", "limit", "rate", "average", "avg")
 	c.hidesNull = isNumber && !c.optional && (isDeclared || c.null != "")
 }
 

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math/big"
 	"slices"
 	"strconv"
 	"strings"
@@ -214,7 +215,10 @@ func (c *Codec) putWord(column *column, stored []byte, word string) error {
 func (c *column) putDecimal(stored []byte, text string) error {
 	v, err := ParseField(text, schema.Field{Name: c.Name, Kind: c.Kind, Scale: c.decimals})
 	putInteger(stored, v)
+	outside, isOutside := errors.AsType[*schema.RangeError](err)
 	switch {
+	case isOutside && outside.TooFine && c.round:
+		return c.putRounded(stored, text)
 	case errors.Is(err, schema.ErrRange):
 		return fmt.Errorf("%w%s", err, c.fittingScale(text))
 	case err != nil || c.spellings == nil:
@@ -223,8 +227,36 @@ func (c *column) putDecimal(stored []byte, text string) error {
 	return c.checkSpelling(v, text)
 }
 
-// inNewStream follows a tag that a refusal advises, because Ensure fails if only the tag is changed.
-const inNewStream = ", in a new stream or after ledgerctl migrate"
+// putRounded stores a decimal that is too fine as the nearest step, or of two such steps the even one.
+func (c *column) putRounded(stored []byte, text string) error {
+	exact, ok := new(big.Rat).SetString(text)
+	if !ok {
+		return fmt.Errorf("%w: %.40q", schema.ErrDecimal, text)
+	}
+	factor := new(big.Rat).SetInt64(c.factor)
+	steps := new(big.Rat).Mul(exact, factor)
+	if isHalf := steps.Denom().Cmp(big.NewInt(2)) == 0; isHalf { // FloatString would round it away from 0
+		even := new(big.Int).Rsh(steps.Num(), 1)
+		steps.SetInt(even.Add(even, big.NewInt(int64(even.Bit(0)))))
+	}
+	digits := steps.Quo(steps, factor).FloatString(int(c.decimals))
+	f, _ := exact.Float64()
+	decimals, isFinite := exact.FloatPrec()
+	if !isFinite {
+		decimals = schema.ScaleMax
+	}
+	if err := c.checkRounded(f, []byte(digits), decimals); err != nil {
+		return err
+	}
+	return c.putDecimal(stored, digits)
+}
+
+// One of these follows a tag that a refusal advises, because Ensure fails if only the tag is changed. A migration can
+// change a scale, but cannot move values to the dictionary.
+const (
+	inNewStream    = ", in a new stream"
+	afterMigration = inNewStream + " or after ledgerctl migrate"
+)
 
 // fittingScale ends the refusal of a number. It names the scale that holds it and is nearest to the column's.
 func (c *column) fittingScale(number string) string {
@@ -244,15 +276,19 @@ func (c *column) fittingScale(number string) string {
 				continue
 			}
 			if scale > int(c.Scale) { // a quotient has so many decimals that its scale would hold little else
-				return fmt.Sprintf("; unless you round it, it needs scale=%d%s", scale, inNewStream)
+				return fmt.Sprintf("; without the option round, it needs scale=%d%s", scale, afterMigration)
 			}
-			return fmt.Sprintf("; it needs scale=%d%s", scale, inNewStream)
+			return fmt.Sprintf("; it needs scale=%d%s", scale, afterMigration)
 		}
 	}
 	if c.form == floating {
 		return ""
 	}
-	return "; no scale of this kind holds it, but the tag dict does as text" + inNewStream
+	remedy := "; no scale of this kind holds it, but the tag dict does as text" + inNewStream
+	if _, fraction, _ := strings.Cut(number, "."); len(fraction) > int(c.Scale) {
+		remedy += "; the option round drops the excess decimals"
+	}
+	return remedy
 }
 
 // textBuffers hold the text of a value that appends it.

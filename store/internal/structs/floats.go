@@ -81,11 +81,8 @@ func (c *column) putPrinted(stored []byte, f float64, bits int) error {
 			return fmt.Errorf("%w: %s has more than %d decimals; round it, or add the option round to the tag",
 				schema.ErrRange, strconv.FormatFloat(f, 'g', -1, bits), c.decimals)
 		}
-		if c.unit != 0 {
-			c.warn(" has a time that is finer than the stream's unit, to which round changes it")
-		}
 		*scratch = strconv.AppendFloat((*scratch)[:0], f, 'f', int(c.decimals), bits)
-		if err := c.checkRoundedPrice(f, *scratch, len(fraction)); err != nil {
+		if err := c.checkRounded(f, *scratch, len(fraction)); err != nil {
 			return err
 		}
 	}
@@ -98,17 +95,30 @@ func (c *column) putPrinted(stored []byte, f float64, bits int) error {
 	return nil
 }
 
-// checkRoundedPrice refuses a price that has become 0, and warns of one that has changed much. Other fields may become
-// 0, as the rest of 5.5e-17 of a filled quantity must. decimals are those that f prints.
-func (c *column) checkRoundedPrice(f float64, digits []byte, decimals int) error {
+// isResidue reports whether a number is what a subtraction has left in place of 0, such as the rest of 5.5e-17 of a
+// filled quantity. A larger residue is a small multiple of a power of two, which a price hardly is.
+func isResidue(f float64) bool {
+	const tiny, lowBits = 1e-15, 1<<40 - 1
+	return math.Abs(f) < tiny || (math.Abs(f) < 1e-6 && math.Float64bits(f)&lowBits == 0)
+}
+
+// checkRounded refuses a price that has become 0, and warns of one that has changed much. Any other field may be a
+// price under an unknown name, so it warns if more than a residue has become 0. decimals are those that f prints.
+func (c *column) checkRounded(f float64, digits []byte, decimals int) error {
+	if c.unit != 0 {
+		c.warn(" has a time that is finer than the stream's unit, to which round changes it")
+	}
 	if !c.isNearPrice {
+		if len(bytes.Trim(digits, "-0.")) == 0 && !isResidue(f) {
+			c.warn(" has a value that round changes to 0; give it a larger scale")
+		}
 		return nil
 	}
-	rounded, _ := strconv.ParseFloat(string(digits), 64) // strconv has printed them
+	rounded, _ := strconv.ParseFloat(string(digits), 64) // they are a decimal number
 	if rounded == 0 && c.isPrice {
 		const significant = 4 // these keep any number within the tolerance
 		fitting := min(decimals, significant-1-int(math.Floor(math.Log10(math.Abs(f)))))
-		remedy := fmt.Sprintf("it needs scale=%d%s", fitting, inNewStream)
+		remedy := fmt.Sprintf("it needs scale=%d%s", fitting, afterMigration)
 		if fitting > schema.ScaleMax {
 			remedy = "no scale can hold it"
 		}

@@ -221,7 +221,11 @@ func (c *column) difference(name string, version *schema.Schema, chosen bool) st
 		return ""
 	}
 	remedy := "change the struct, or convert the stream with ledgerctl migrate"
-	if _, err := schema.NewHistory(version).With(schema.Change{Widen: []schema.Field{want}}, 0); err == nil {
+	leavesID := m.Kind.IsID() && !want.Kind.IsID()
+	replacesDecimal := m.Scale > 0 && (c.form == dictText || want.Kind.IsID())
+	if leavesID || replacesDecimal { // no migration does that
+		remedy = "change the struct, or use a new stream"
+	} else if _, err := schema.NewHistory(version).With(schema.Change{Widen: []schema.Field{want}}, 0); err == nil {
 		remedy = fmt.Sprintf("run ledgerctl alter %s --change %v", name, want)
 	}
 	return fmt.Sprintf("%s is %v, and the stream has %v: %s", c.label, want, m.Field, remedy)

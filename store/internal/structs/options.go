@@ -84,8 +84,8 @@ func (f field) checkOptions(form form) error {
 		return f.invalid("only an optional text, and a time other than ts, have the option omitempty")
 	case f.copiesTime && form != instant && form != timeText:
 		return f.invalid("only a time or a text has role=time; tag a number as ts, with its unit")
-	case f.round && form != floating:
-		return f.invalid("only a float has the option round")
+	case f.round && form != floating && form != decimal:
+		return f.invalid("only a float or a decimal has the option round")
 	case inHead && (f.role != "" || f.words != nil || f.null != ""):
 		return f.invalid("%s has no role, words or null", f.Name)
 	case f.null != "" && f.holdsTime() && f.null != "0":

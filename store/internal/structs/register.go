@@ -37,34 +37,93 @@ func NewConverter[F any](path string, format func(F) string, parse func(string) 
 	}
 }
 
-// Register makes Of return the listed fields of t, with these tags, in the order of their paths. The error is
-// schema.ErrSchema.
+// A registration has the arguments of Register. Functions cannot be compared, so a converter is only its path.
+type registration struct {
+	tags      map[string]string
+	converted map[string]bool
+}
+
+func (r *registration) equals(other *registration) bool {
+	return other != nil && maps.Equal(r.tags, other.tags) && maps.Equal(r.converted, other.converted)
+}
+
+// Register makes Of return the listed fields of t, with these tags, in the order of their paths. A repeated call has
+// no effect. The error is schema.ErrSchema.
 func Register(t reflect.Type, tags map[string]string, converters []Converter) error {
 	old, err := lookup(t)
 	if err != nil {
 		return err
 	}
-	s := &Struct{typ: t, skipped: true, registered: true, used: new(atomic.Bool)}
+	call := &registration{maps.Clone(tags), map[string]bool{}}
+	s := &Struct{typ: t, skipped: true, registered: call, used: new(atomic.Bool)}
 	for _, path := range slices.Sorted(maps.Keys(tags)) {
 		f, err := s.fieldAt(path)
-		if err != nil {
+		other := slices.IndexFunc(s.fields, f.overlaps)
+		switch {
+		case err != nil:
 			s.problems = append(s.problems, err)
-		} else if tags[path] != "-" {
-			s.add(f, tags[path], nesting{}, snakeCase(strings.ReplaceAll(path, ".", "_")))
+		case tags[path] == "-":
+			s.omit(f, "-")
+		case other >= 0:
+			s.problems = append(s.problems, f.invalid("it overlaps %s", s.fields[other].label))
+		default:
+			s.add(f, tags[path], nesting{}, nameOfPath(path))
 		}
 	}
+	s.omitUnlisted(t, nesting{}, slices.Concat(s.fields, s.omitted))
 	for _, c := range converters {
+		call.converted[c.path] = true
 		s.problems = append(s.problems, s.addConverter(c))
 	}
 	if err := errors.Join(s.problems...); err != nil {
 		return err
 	}
 	s.problems = nil
-	if old.registered || old.used.Load() || !known.CompareAndSwap(t, old, s) {
-		return fmt.Errorf("%w: %v is already registered or in use; call Register once, before Ensure",
+	if old.registered == nil && !old.used.Load() {
+		known.CompareAndSwap(t, old, s) // a concurrent call may win
+	}
+	if current, _ := lookup(t); !call.equals(current.registered) {
+		return fmt.Errorf("%w: %v is already registered with other tags, or in use; call Register before Ensure",
 			schema.ErrSchema, t)
 	}
 	return nil
+}
+
+// omitUnlisted adds the fields of t, which is the struct or a part of it, that no listed field includes.
+func (s *Struct) omitUnlisted(t reflect.Type, at nesting, listed []field) {
+	for declared := range t.Fields() {
+		f := s.newField(at.path+declared.Name, declared.Type, at.offset+declared.Offset)
+		includes := func(other field) bool { return other.offset <= f.offset && f.end() <= other.end() }
+		isEmbedded := declared.Anonymous && f.typ.Kind() == reflect.Struct && !isOpaque(f.typ) && !hasText(f.typ)
+		switch {
+		case declared.Name == "_", f.typ.Size() == 0, slices.ContainsFunc(listed, includes):
+		case declared.Tag.Get("ledger") == "-":
+			s.omit(f, "-")
+		case isEmbedded, slices.ContainsFunc(listed, f.overlaps):
+			s.omitUnlisted(f.typ, nesting{offset: f.offset, path: f.path + "."}, listed)
+		default:
+			s.omit(f, "")
+		}
+	}
+}
+
+func (f field) end() uintptr { return f.offset + f.typ.Size() }
+
+func (f field) overlaps(other field) bool { return f.offset < other.end() && other.offset < f.end() }
+
+// UnlistedWarning names the fields that the call of Register has neither stored nor marked "-", or is "".
+func (s *Struct) UnlistedWarning() string {
+	var paths []string
+	for _, f := range s.omitted {
+		if f.tag == "" {
+			paths = append(paths, f.path)
+		}
+	}
+	if s.registered == nil || s.partial || paths == nil {
+		return ""
+	}
+	return fmt.Sprintf("fields of %v that are not stored, because the call of Register does not list them: %s; "+
+		`give each a tag there, or "-" if that is intended`, s.typ, strings.Join(paths, ", "))
 }
 
 // fieldAt finds a field by a path such as Paper.Ticker.
@@ -86,11 +145,6 @@ func (s *Struct) fieldAt(path string) (field, error) {
 				return f, f.invalid("the path leads through an embedded pointer")
 			}
 			f.offset, f.typ = f.offset+f.typ.Field(i).Offset, f.typ.Field(i).Type
-		}
-	}
-	for _, other := range s.fields {
-		if f.offset < other.offset+other.typ.Size() && other.offset < f.offset+f.typ.Size() {
-			return f, f.invalid("it overlaps %s", other.label)
 		}
 	}
 	return f, nil

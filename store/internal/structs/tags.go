@@ -29,10 +29,11 @@ type Struct struct {
 	partial bool     // see Partial
 	opaque  []string // the labels of embedded types that have only unexported fields
 	hidden  bool     // it has unexported fields without a tag
+	omitted []field  // they are not stored, and have the tag "-" or none
 
-	problems   []error // of the tags
-	registered bool
-	used       *atomic.Bool // records or results have been converted by it
+	problems   []error       // of the tags
+	registered *registration // nil unless Register has given the tags
+	used       *atomic.Bool  // records or results have been converted by it
 }
 
 // A field is one field of a Struct. Its Kind is 0 unless the tag has one.
@@ -54,6 +55,9 @@ type field struct {
 	hasTimeRole bool // a second field with the same memory follows, which has copiesTime
 	copiesTime  bool // it is a ts that is only written
 	notInJSON   bool // it has the tag json:"-", or is a part of such a field
+	unexported  bool // and without a tag, so that only the advice knows it
+
+	fullPath string // path, with the names of embedded structs; "" in a registered struct
 
 	null      string            // as in the tag
 	role      string            // the standard name of the role that the tag states
@@ -98,6 +102,7 @@ type nesting struct {
 	prefix string // of the names of its fields
 	named  bool   // the prefix is from a tag, and so also applies to names from tags
 
+	fullPath  string
 	notInJSON bool
 }
 
@@ -112,20 +117,29 @@ func (s *Struct) collect(t reflect.Type, at nesting) {
 		tag, tagged := declared.Tag.Lookup("ledger")
 		f := s.newField(at.path+declared.Name, declared.Type, at.offset+declared.Offset)
 		f.notInJSON = at.notInJSON || declared.Tag.Get("json") == "-"
+		f.fullPath = at.fullPath + declared.Name
 		inner := at
-		inner.offset, inner.notInJSON = f.offset, f.notInJSON
+		inner.offset, inner.notInJSON, inner.fullPath = f.offset, f.notInJSON, f.fullPath+"."
 		switch {
 		case declared.Name == "_":
 		case declared.Anonymous && !tagged && f.typ.Kind() == reflect.Struct && !hasText(f.typ):
 			if isOpaque(f.typ) {
 				s.opaque = append(s.opaque, f.label)
 			}
-			s.collect(f.typ, inner)
+			if isLock(f.typ) {
+				s.hidden = true
+				s.omit(f, "-")
+			} else {
+				s.collect(f.typ, inner)
+			}
 		case tag == "-":
-			s.skipped = true
+			s.omit(f, tag)
 		case !declared.IsExported() && !tagged && !declared.Anonymous:
-			s.skipped, s.hidden = true, true
+			s.hidden, f.unexported = true, true
+			s.omit(f, "")
 		case !declared.IsExported() && !tagged:
+			f.unexported = true
+			s.omit(f, "")
 			s.problems = append(s.problems, f.invalid("it is not exported, so it needs a tag"))
 		case isNested(f.typ) && !strings.Contains(tag, ","):
 			inner.path, inner.named = f.path+".", at.named || tag != ""
@@ -135,6 +149,19 @@ func (s *Struct) collect(t reflect.Type, at nesting) {
 			s.add(f, tag, at, snakeCase(declared.Name))
 		}
 	}
+}
+
+// omit notes a field that is not stored.
+func (s *Struct) omit(f field, tag string) {
+	f.tag, f.Name = tag, nameOfPath(f.path)
+	s.skipped, s.omitted = true, append(s.omitted, f)
+}
+
+func nameOfPath(path string) string { return snakeCase(strings.ReplaceAll(path, ".", "_")) }
+
+// isLock reports whether a struct is a mutex or the like, whose numbers are no data.
+func isLock(t reflect.Type) bool {
+	return isOpaque(t) && (t.PkgPath() == "sync" || t.PkgPath() == "sync/atomic")
 }
 
 // isNested reports whether a struct stands for its fields, and not for one value. None of them may be lost.
