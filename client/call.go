@@ -53,7 +53,7 @@ func (l *link) invoke(ctx context.Context, request wirecall.Request, f itemFunc)
 	if err == nil || !reads {
 		return err
 	}
-	if plain, ok := withoutIgnore(request, err); ok {
+	if plain, ok := withoutRefusedOption(request, err); ok {
 		return l.invokeOnce(ctx, plain, f)
 	}
 	return adviseUpgrade(request, err)

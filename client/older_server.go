@@ -8,14 +8,15 @@ import (
 	"strings"
 
 	"example.com/ledger/internal/remote/wirecall"
+	"example.com/ledger/internal/roles"
 	"example.com/ledger/report"
 )
 
 // A server refuses every option that it does not know. Before release 7, only its message tells so.
 
-// withoutIgnore returns a request without --amendments ignore, if that is what the server has refused. Such a server
-// reads the records of these requests as they are stored.
-func withoutIgnore(r wirecall.Request, refusal error) (_ wirecall.Request, ok bool) {
+// withoutRefusedOption returns a request without the option that the server has refused, if the request can do without
+// that option. A server that lacks --amendments ignore reads the records of these requests as they are stored.
+func withoutRefusedOption(r wirecall.Request, refusal error) (_ wirecall.Request, ok bool) {
 	text := refusal.Error()
 	switch {
 	case r.Scan.Amendments == "ignore" && strings.Contains(text, `unknown field "amendments"`):
@@ -24,6 +25,9 @@ func withoutIgnore(r wirecall.Request, refusal error) (_ wirecall.Request, ok bo
 		strings.Contains(text, `has no parameter "amendments"`):
 		r.Query.Args = maps.Clone(r.Query.Args)
 		delete(r.Query.Args, "amendments")
+	case r.Query.Args[roles.ShowsWords] != "" && strings.Contains(text, `has no parameter "`+roles.ShowsWords):
+		r.Query.Args = maps.Clone(r.Query.Args)
+		delete(r.Query.Args, roles.ShowsWords)
 	default:
 		return r, false
 	}

@@ -20,6 +20,8 @@ const (
 	scannedPerWork = 40
 	// workPerAmendment is the cost of reading an amendment and comparing it with the records that it may name.
 	workPerAmendment = 64
+	// fewAmendments are always examined. A day with a few busts is the usual case, and deserves a certain answer.
+	fewAmendments = 32
 )
 
 // judgeAmendments is internalAPI.JudgeAmendments.
@@ -59,8 +61,8 @@ func (q *Query) judgeAmendments(ctx context.Context, isUnaffected func() bool) (
 var errTooMuchWork = errors.New("the amendments are too many to examine")
 
 // amendingWork estimates the cost of applying the amendments that may concern a plan, in a stream with so many stored
-// records. It opens each segment that has an amendment, and for each amendment one further segment for its trade. The
-// error is errTooMuchWork as soon as that exceeds most.
+// records. It opens each segment that has an amendment, and for each amendment one further segment for its trade. Up to
+// fewAmendments count as no work. The error is errTooMuchWork as soon as the work exceeds most.
 func (q *Query) amendingWork(ctx context.Context, p *plan, stored, most int64) (int64, error) {
 	from, to := p.seqs()
 	var work, opened, amendments int64
@@ -71,6 +73,9 @@ func (q *Query) amendingWork(ctx context.Context, p *plan, stored, most int64) (
 				opened += segments * int64(pt.Len())
 				segments = 1
 				amendments++
+				if amendments <= fewAmendments {
+					return nil
+				}
 				work = min(stored, opened) + amendments*workPerAmendment
 				if work > most {
 					return errTooMuchWork

@@ -18,6 +18,7 @@ func TestWarningsOfBustsAreExactWithinTheAllowance(t *testing.T) {
 		"many busts":                 {5000, 2500, false},
 		"busts all over a large day": {smallWork + 20_000, 200, false},
 		"one bust in a large day":    {smallWork + 20_000, 1, true},
+		"few busts in a large day":   {smallWork + 32*1000, fewAmendments, true},
 	} {
 		r := rand.New(rand.NewPCG(1, 2))
 		var log []shapes.Trade

@@ -92,8 +92,8 @@ const (
 )
 
 type barBuilder struct {
-	sides  *sideKey   // may be nil
-	merged [][]uint64 // its scratch
+	sides  *sideKey // may be nil
+	merged []uint64 // its scratch
 
 	q        *Query
 	o        BarOptions

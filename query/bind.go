@@ -152,15 +152,19 @@ func (c column) placeStored(v int64) number {
 // opposite holds for it. Only a test for equality with the null's own number takes it for a number.
 func (n *node) withoutNull(x set, c column, null int64) set {
 	absent := c.placeStored(null)
-	isAbsent := func(l literal) bool {
-		v, _ := l.bind(c) // set has reported any error
-		return v == absent
-	}
 	isEquality := n.op == opEq || n.op == opNe || n.op == opIn
-	if isEquality && slices.ContainsFunc(n.vals, isAbsent) {
+	if isEquality && n.names(absent, c) {
 		return x
 	}
 	return x.and(absent.equal().not(domain(c.kind)))
+}
+
+// names reports whether a value is among the literals of a comparison.
+func (n *node) names(value number, c column) bool {
+	return slices.ContainsFunc(n.vals, func(l literal) bool {
+		v, _ := l.bind(c) // set has reported any error
+		return v == value
+	})
 }
 
 // set returns the values of column c for which a comparison holds.

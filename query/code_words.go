@@ -60,8 +60,8 @@ func (c *comparand) checkWordsOf(e *expr) error {
 	return checkSameWords(&left, &right, e.tok.pos)
 }
 
-// standsForValues reports whether a literal is a word. A quoted string that the field holds stands for itself, unless
-// the stream states what it means.
+// standsForValues reports whether a literal is a word. A quoted string that the field holds stands for itself, and
+// roles.Codes.Quoted decides what any other quoted word selects.
 func standsForValues(codes *roles.Codes, t token) bool {
 	code, isWord := codes.Lookup(t.text)
 	isExact := isWord && t.text == codes.Word(code)
@@ -142,7 +142,11 @@ func valuesOfWord(codes *roles.Codes, word token, o op) (values []token, _ error
 	if err := codes.Check(); err != nil && word.kind == tokWord {
 		return nil, badAt(word.pos, "%v", err)
 	}
-	for _, v := range codes.With(code) {
+	selected := codes.With(code)
+	if word.kind != tokWord {
+		selected = codes.Quoted(code)
+	}
+	for _, v := range selected {
 		t := token{kind: tokValue, text: v.Text, pos: word.pos}
 		if codes.AreStrings {
 			t.kind = tokString

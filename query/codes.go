@@ -1,12 +1,10 @@
 package query
 
 import (
-	"encoding/binary"
 	"fmt"
 	"slices"
 
 	"example.com/ledger/internal/roles"
-	"example.com/ledger/schema"
 )
 
 // Trading queries compute with the codes of package shapes. This file translates a stream's own sides and kinds.
@@ -111,10 +109,10 @@ func putValue(rec []byte, c *roles.Codes, place uint16) {
 	c.Put(rec, v)
 }
 
-// A sideKey makes one group of all values that a stream states for a side.
+// A sideKey makes one group of all integers that a stream states for a side.
 type sideKey struct {
-	at, words int                // its place among the words of the keys, and their number
-	first     map[int64][]uint64 // by Value.Key: the words of the value that stands for its side
+	at    int               // its place among the words of the keys
+	first map[uint64]uint64 // for each value, the value that stands for its side
 }
 
 // sideKey returns nil unless the keys have a side whose values must be merged.
@@ -123,49 +121,27 @@ func (q *Query) sideKey(by []column) *sideKey {
 		return nil
 	}
 	sides := q.codes(roles.Side)
-	k := &sideKey{first: map[int64][]uint64{}}
+	k := &sideKey{first: map[uint64]uint64{}}
 	for _, c := range by {
 		if c.name != sides.Field.Name {
 			k.at += wordCount(c.kind)
 			continue
 		}
-		k.words = wordCount(c.kind)
 		for _, v := range sides.Values {
-			k.first[v.Key] = wordsOfValue(sides.First(v.Code), c.kind)
+			k.first[uint64(v.Key)] = uint64(sides.First(v.Code).Key)
 		}
 		return k
 	}
 	return nil
 }
 
-// wordsOfValue returns a value as the keys of a group have it.
-func wordsOfValue(v roles.Value, kind schema.Kind) []uint64 {
-	if !kind.IsID() {
-		return []uint64{uint64(v.Key)}
-	}
-	var text [idSizeMax]byte
-	copy(text[:], v.Text)
-	words := make([]uint64, wordCount(kind))
-	for i := range words {
-		words[i] = binary.LittleEndian.Uint64(text[wordSize*i:])
-	}
-	return words
-}
-
-// merge replaces the columns of the side among keys by copies in scratch, which have one value for each side.
-func (k *sideKey) merge(keys [][]uint64, scratch *[][]uint64) {
-	side, copies := keys[k.at:][:k.words], sized(scratch, k.words)
-	for w := range side {
-		copies[w] = append(copies[w][:0], side[w]...)
-		side[w] = copies[w]
-	}
-	for i := range side[0] {
-		var key int64
-		for _, words := range slices.Backward(side) {
-			key = roles.FoldKey(key, int64(words[i]))
-		}
-		for w, word := range k.first[key] {
-			side[w][i] = word
+// merge replaces the column of the side among keys by a copy in scratch, which has one value for each side.
+func (k *sideKey) merge(keys [][]uint64, scratch *[]uint64) {
+	merged := append((*scratch)[:0], keys[k.at]...)
+	for i, value := range merged {
+		if first, hasWord := k.first[value]; hasWord {
+			merged[i] = first
 		}
 	}
+	keys[k.at], *scratch = merged, merged
 }

@@ -10,7 +10,7 @@ import (
 // A hashAggregation adds records to groups whatever the keys are, through a hash
 // table of the groups.
 type hashAggregation struct {
-	sides [][]uint64 // scratch of sideKey.merge
+	sides []uint64 // scratch of sideKey.merge
 
 	c      *cursor
 	p      *plan

@@ -31,7 +31,7 @@ func (internalAPI) UseNames(q *Query, d Dictionary) { q.names = d }
 // UseRoles gives q the roles that a flag has stated.
 func (internalAPI) UseRoles(q *Query, stated roles.Stated) { q.stated = stated }
 
-// GroupByWords makes the values that a stream states for one side into one group.
+// GroupByWords makes the integers that a stream states for one side into one group.
 func (internalAPI) GroupByWords(q *Query) { q.groupsWords = true }
 
 // NewFilter is the function NewFilter, with the words and the nulls of a stream.

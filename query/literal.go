@@ -94,6 +94,9 @@ func readDecimal(s string, scale uint8) (neg bool, mag uint64, over bool, msg st
 	if !digits(whole) || point && !digits(frac) {
 		return false, 0, false, "needs a number"
 	}
+	for scale > 0 && len(frac) > int(scale) && strings.HasSuffix(frac, "0") { // 10.050 is 10.05
+		frac = frac[:len(frac)-1]
+	}
 	if len(frac) > int(scale) {
 		if scale == 0 {
 			return false, 0, false, "has no decimals"

@@ -2,9 +2,9 @@ package query
 
 import (
 	"fmt"
-	"maps"
 	"math"
 	"math/bits"
+	"slices"
 
 	"example.com/ledger/internal/budget"
 	"example.com/ledger/internal/roles"
@@ -130,35 +130,26 @@ func (convert fieldConverter) withNulls(left, right *int64) fieldConverter {
 	}
 }
 
-// wordConverters turns the values of both streams into one left value for each word. If the streams state the same,
-// each value stays apart, because a short sale and a sale are a difference there. A value without a word equals only
-// itself, and only if it has none on the left either.
+// wordConverters turns the values of both streams into one left value for each of their roles.Codes.Classes. A value
+// without a word equals only itself, and only if it has none on the left either.
 func wordConverters(left, right *roles.Codes) (ofLeft, ofRight fieldConverter) {
-	isSame := maps.Equal(left.Words(), right.Words())
-	keysOf := func(c *roles.Codes) map[uint64]uint64 {
-		keys := map[uint64]uint64{}
-		for _, v := range c.Values {
-			for i, other := range left.With(v.Code) {
-				if i == 0 || (isSame && other.Text == v.Text) {
-					keys[uint64(v.Key)] = uint64(other.Key)
-				}
-			}
-		}
-		return keys
+	leftClasses, rightClasses := left.Classes(right)
+	first := map[uint64]uint64{} // by class
+	for _, v := range slices.Backward(left.Values) {
+		first[leftClasses[uint64(v.Key)]] = uint64(v.Key)
 	}
-	leftKeys, rightKeys, rightWords := keysOf(left), keysOf(right), wordCodesOf(right)
 	ofLeft = func(word uint64) (uint64, bool) {
-		if key, ok := leftKeys[word]; ok {
+		if key, ok := first[leftClasses[word]]; ok {
 			return key, true
 		}
 		return word, true
 	}
 	return ofLeft, func(word uint64) (uint64, bool) {
-		if key, ok := rightKeys[word]; ok {
+		if key, ok := first[rightClasses[word]]; ok {
 			return key, true
 		}
-		_, isLeft := leftKeys[word]
-		return word, !isLeft && rightWords[word] == 0 && !left.AreStrings && !right.AreStrings
+		hasNoWord := leftClasses[word] == 0 && rightClasses[word] == 0
+		return word, hasNoWord && !left.AreStrings && !right.AreStrings
 	}
 }
 

@@ -3,19 +3,66 @@ package query
 import (
 	"context"
 	"fmt"
+	"maps"
 	"math"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
 
+	"example.com/ledger/internal/roles"
 	"example.com/ledger/schema"
 	"example.com/ledger/stream"
 )
 
-// Doubts returns a warning for each comparison of a time in p that is valid, but probably not what was meant.
-func (internalAPI) Doubts(ctx context.Context, p Pred, snapshots []*stream.Snapshot) []string {
-	return slices.Compact(p.node().doubts(ctx, snapshots))
+// Doubts returns a warning for each comparison of a time in p that is valid, but probably not what was meant. selects
+// reports whether the caller's result has a record for which a further condition holds.
+func (internalAPI) Doubts(ctx context.Context, p Pred, snapshots []*stream.Snapshot, selects func(Pred) bool) []string {
+	notes := slices.Compact(p.node().doubts(ctx, snapshots))
+	r := roles.Resolve(snapshots[0].Versions(), snapshots[0].Schema(), nil, nil)
+	nulls := r.Nulls()
+	for _, field := range slices.Sorted(maps.Keys(nulls)) {
+		c, err := lookup(r.Schema, field, 0)
+		if err != nil || c.unit == 0 || nulls[field] != 0 {
+			continue
+		}
+		var uses absentTimeUses
+		uses.collect(p.node(), c, false)
+		if uses.isCompared && !uses.isWanted && selects(Eq(field, 0)) {
+			notes = append(notes, fmt.Sprintf("some selected records have no %s, which the filter takes for 1970; "+
+				"to leave them out, add && %[1]s is not null", field))
+		}
+	}
+	return notes
+}
+
+// absentTimeUses says how a condition selects the 0 of a further time field, which means that the time is absent.
+type absentTimeUses struct {
+	isCompared bool // by a comparison with another time
+	isWanted   bool // by "is null", or by naming the 0
+}
+
+func (u *absentTimeUses) collect(n *node, c column, opposite bool) {
+	for _, kid := range n.kids {
+		u.collect(kid, c, opposite != (n.op == opNot))
+	}
+	if n.op == opNull && n.left.source() == c.name && !opposite {
+		u.isWanted = true
+	}
+	if n.field != c.name || len(n.vals) == 0 {
+		return
+	}
+	selected, err := n.set(c)
+	absent := c.placeStored(0)
+	holdsForAbsent := len(selected.and(absent.equal())) > 0
+	if err != nil || holdsForAbsent == opposite {
+		return
+	}
+	if n.names(absent, c) {
+		u.isWanted = true
+	} else {
+		u.isCompared = true
+	}
 }
 
 func (n *node) doubts(ctx context.Context, snapshots []*stream.Snapshot) (notes []string) {

@@ -132,7 +132,8 @@ func aggregate(ctx context.Context, x *execution) error {
 	amendments.noteCounts()
 	x.noteAmendments(ctx, func() bool { return x.isSameAmended(ctx, *q, aggs, result) })
 	x.noteUnpricedAggregates(ctx)
-	x.noteEmptyQuotes(ctx)
+	x.noteJoinedDoubts(ctx)
+	x.noteEmptyQuotes(ctx, q, aggs, result)
 	x.noteMixedAggregates(ctx, aggs, having)
 	columns, err := aggregateColumns(x, keys, aggs, result)
 	if err != nil {
@@ -160,9 +161,15 @@ func (x *execution) isSameAmended(ctx context.Context, q query.Query, aggs []que
 	if adds || !x.args.has("top") { // the largest values are found without all groups, but only if those have no limit
 		q.MaxGroups(comparedGroupsMax)
 	}
+	q.Amend(query.AmendmentOptions{Mode: query.ApplyAmendments})
+	return x.givesResult(ctx, q, aggs, stored)
+}
+
+// givesResult runs a variant of the query, and reports whether its result equals the query's own.
+func (x *execution) givesResult(ctx context.Context, variant query.Query, aggs []query.Agg, stored *query.Result) bool {
 	memory := x.memory.Step()
 	defer memory.Reset()
-	net, err := q.Within(memory).Amend(query.AmendmentOptions{Mode: query.ApplyAmendments}).Run(ctx, aggs...)
+	net, err := variant.Within(memory).Run(ctx, aggs...)
 	if err != nil || net.Len() != stored.Len() {
 		return false
 	}

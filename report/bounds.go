@@ -3,6 +3,7 @@ package report
 import (
 	"context"
 	"fmt"
+	"math"
 	"slices"
 	"strings"
 
@@ -43,30 +44,39 @@ func (p Param) isCondition() bool { return p.Type == Expression && p.Name != "se
 
 // Doubts returns warnings about a selection that is valid, but probably not what was meant. from and to may be nil.
 func (internalAPI) Doubts(ctx context.Context, c Condition, from, to *stream.Seq, v *View, load loader) []string {
-	return rangeDoubts(ctx, c, from, to, v, load)
+	return rangeDoubts(ctx, c, from, to, v, load, scanExamined)
 }
 
-// SideDoubts returns the warnings about a condition on the words of a side, a kind or a status. A scan may want only a
-// few records, so only the latest are examined.
+// scanExamined is how many of the last records are searched for the warnings of a scan, which may want only a few.
+const scanExamined = 1 << 22
+
+// SideDoubts returns the warnings about a condition on the words of a side, a kind or a status.
 func (internalAPI) SideDoubts(ctx context.Context, c Condition, source Source, v *View, load loader) (notes []string) {
-	const examined = 1 << 22
 	x := &execution{source: source, args: Args{"where": c.Where}, request: ctx, view: v, schema: v.Snapshots[0].Schema(),
 		strings: map[[16]byte]query.Dictionary{streamOf(v): newLazyNames(ctx, load)}}
-	x.noteWords(ctx, examined)
+	x.noteWords(ctx, scanExamined)
 	for _, e := range x.events {
 		notes = append(notes, e.Note)
 	}
 	return notes
 }
 
-func rangeDoubts(ctx context.Context, c Condition, from, to *stream.Seq, v *View, load loader) []string {
+func rangeDoubts(ctx context.Context, c Condition, from, to *stream.Seq, v *View, load loader,
+	examined uint64) []string {
 	var where query.Pred
 	if len(c.Where) < longCondition && strings.Contains(c.Where, "ts") { // a longer one was not typed
 		codes := &lazyDictionary{ctx: ctx, load: load, allowUnknown: true,
 			meanings: roles.Resolve(v.Snapshots[0].Versions(), v.Snapshots[0].Schema(), nil, nil)}
 		where, _ = query.ParseWhereTexts(v.Snapshots[0].Schema(), c.Where, codes) // the query reports an error
 	}
-	notes := queries.Doubts(ctx, c.inTimes(where), v.Snapshots)
+	selected := query.From(v.Snapshots...).Where(query.And(c.inTimes(where), lastRecords(v, examined)))
+	if from != nil {
+		selected.Where(query.Ge("seq", *from))
+	}
+	if to != nil {
+		selected.Where(query.Lt("seq", *to))
+	}
+	notes := queries.Doubts(ctx, c.inTimes(where), v.Snapshots, hasRecord(ctx, selected))
 	if from == nil { // otherwise the dropped records are gaps of the result
 		notes = append(notes, droppedNotes(c.inTimes(where), v.Snapshots)...)
 	}
@@ -87,6 +97,17 @@ func rangeDoubts(ctx context.Context, c Condition, from, to *stream.Seq, v *View
 		notes = append(notes, "the range is empty, because --from is above --to; both are sequence numbers")
 	}
 	return notes
+}
+
+// hasRecord returns a function that reports whether q selects a record for which a further condition holds.
+func hasRecord(ctx context.Context, q *query.Query) func(query.Pred) bool {
+	return func(further query.Pred) bool {
+		search := *q
+		for _, err := range search.OnMissing(func(*stream.DroppedError) {}).Where(further).Limit(1).Rows(ctx, "ts") {
+			return err == nil // the query itself reports an error
+		}
+		return false
+	}
 }
 
 // droppedNotes warns if a condition has a time range that reaches back to the records before the oldest.
@@ -122,7 +143,22 @@ func (x *execution) noteDoubts(ctx context.Context) {
 	if !x.args.has("to") {
 		to = nil
 	}
-	for _, note := range rangeDoubts(ctx, c, from, to, x.view, x.source.Dictionary) {
+	for _, note := range rangeDoubts(ctx, c, from, to, x.view, x.source.Dictionary, math.MaxUint64) {
+		x.note("%s", note)
+	}
+}
+
+// noteJoinedDoubts gives the warnings about times for a condition that names the joined stream, which noteDoubts cannot
+// parse. Call it after selection.
+func (x *execution) noteJoinedDoubts(ctx context.Context) {
+	if x.joined == nil || !mentions(x.args["where"], x.joined.Name) {
+		return
+	}
+	selects := func(further query.Pred) bool { // only aggregates can use a join
+		r, err := x.selected().OnMissing(func(*stream.DroppedError) {}).Where(further).Run(ctx, query.Min("seq"))
+		return err == nil && r.Len() > 0 && !r.At(0, 0).IsNull()
+	}
+	for _, note := range queries.Doubts(ctx, x.holds, x.view.Snapshots, selects) {
 		x.note("%s", note)
 	}
 }

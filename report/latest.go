@@ -117,6 +117,7 @@ func latest(ctx context.Context, x *execution) error {
 			func() bool { return x.areLatestAmended(ctx, *q, o, records, unprinted) })
 	}
 	x.noteUnpriced(ctx, x.px, unpricedAtZero)
+	x.noteHavingDoubts(ctx, *q, o)
 	if !x.args.has("order") {
 		x.noteNewestFirst()
 	}
@@ -127,6 +128,21 @@ func latest(ctx context.Context, x *execution) error {
 		return err
 	}
 	return x.writeCursor(records.Positions)
+}
+
+// noteHavingDoubts gives the warnings about times for the condition on the latest records.
+func (x *execution) noteHavingDoubts(ctx context.Context, q query.Query, o query.LatestOptions) {
+	having := o.Having
+	isInResult := func(further query.Pred) bool {
+		memory := x.memory.Step()
+		defer memory.Reset()
+		o.Having = query.And(having, further)
+		records, err := q.Within(memory).Limit(1).LatestBy(ctx, o)
+		return err == nil && records.Len() > 0
+	}
+	for _, note := range queries.Doubts(ctx, having, x.view.Snapshots, isInResult) {
+		x.note("%s", note)
+	}
 }
 
 func anyRecord(records *query.LatestRecords, holds func(rec []byte) bool) bool {

@@ -2,7 +2,6 @@ package report
 
 import (
 	"context"
-	"math"
 	"slices"
 	"sync"
 
@@ -99,105 +98,6 @@ func (x *execution) known(field string, p query.Pred) query.Pred {
 		return query.And(p, query.Ne(field, uint64(null)))
 	}
 	return query.And(p, query.Ne(field, null))
-}
-
-// comparesWords reports whether expressions name the field of a role and one of its words.
-func comparesWords(r roles.Resolver, role, text string) bool {
-	if len(text) > longCondition || !mentions(text, r.Field(role)) {
-		return false
-	}
-	isWord := func(word string) bool { return roles.PlainWord(role, word) != "" }
-	return slices.ContainsFunc(fieldName.FindAllString(text, -1), isWord)
-}
-
-// noteWords warns if the arguments use words, or group by the side, and a record has a value without a word. It
-// examines up to some number of the last records, and for less than all of them asks no bucket.
-func (x *execution) noteWords(ctx context.Context, examined uint64) {
-	for _, role := range []string{roles.Side, roles.Kind, roles.Status} {
-		r := x.roles()
-		isCompared := comparesWords(r, role, x.args["where"]+" "+x.args["select"]+" "+x.args["having"])
-		isGrouped := role == roles.Side && slices.Contains(x.args.fieldNames("by"), r.Field(role))
-		if !isCompared && !isGrouped {
-			continue
-		}
-		if isCompared && role == roles.Side {
-			x.noteAssumedSides(ctx)
-		}
-		c := r.Codes(role)
-		isPlainChar := !c.IsStated && c.Field.Kind.IsID() && role != roles.Status && isCompared
-		// An import states buy and sell, and stores none too.
-		if isPlainChar || (c.IsStated && (!c.IsStandard || !isImported(ctx, x.source))) {
-			x.noteWordless(ctx, c, examined)
-		}
-	}
-}
-
-// noteWordless warns of a value without a word among the records that the rest of the condition selects.
-func (x *execution) noteWordless(ctx context.Context, c roles.Codes, examined uint64) {
-	var concerned query.Pred
-	condition, _ := x.args.Condition(x.schema.Unit())
-	codes := &lazyDictionary{ctx: ctx, load: x.source.Dictionary, allowUnknown: true, meanings: x.roles()}
-	if _, f, err := condition.filter(x.schema, codes); err == nil { // it may need a join; the query reports a mistake
-		_, concerned, _ = queries.Split(f, c.Field.Name)
-	}
-	if examined < math.MaxUint64 {
-		var first stream.Seq
-		for _, snap := range x.view.Snapshots {
-			first = max(first, snap.End()-min(snap.End(), stream.Seq(examined)))
-			for _, tiered := range snap.Tiered() {
-				first = max(first, tiered.To)
-			}
-		}
-		concerned = query.And(concerned, query.Ge("seq", first))
-	}
-	if v, found := x.findValue(ctx, c, query.And(concerned, lacksWord(c))); found {
-		x.note("record %d has the %s %.40q, which has no word, so no word selects it; %s", v.seq, roles.Word(c.Role),
-			v.text, x.remedy(ctx, c))
-	}
-}
-
-// noteAssumedPair warns if two sides are matched by their words, and one of the streams does not state those.
-func (x *execution) noteAssumedPair(ctx context.Context, source Source, other *stream.Snapshot, ours, theirs []string) {
-	own, their := x.roles().Codes(roles.Side), x.rolesOf(other).Codes(roles.Side)
-	at := slices.Index(ours, own.Field.Name)
-	if at < 0 || theirs[at] != their.Field.Name || !own.NeedsWords(&their) {
-		return
-	}
-	x.noteAssumedSides(ctx)
-	if warning := sideWarning(ctx, source, x.rolesOf(other)); warning != "" {
-		x.note("in the other stream, %s", warning)
-	}
-}
-
-// groupByWords gives a query that groups by the side one group for each word.
-func (x *execution) groupByWords(q *query.Query) {
-	if x.args.flag("raw") || !slices.Contains(x.args.fieldNames("by"), x.side) {
-		return
-	}
-	if sides := x.roles().Codes(roles.Side); !sides.HasSynonyms() || x.separatesSynonyms(sides) {
-		return
-	}
-	queries.GroupByWords(q)
-	if !x.notedSynonyms {
-		x.note("one row has all values of %s that mean the same; --raw-values separates them", x.side)
-		x.notedSynonyms = true
-	}
-}
-
-// separatesSynonyms reports whether a filter selects by the stored values of the side. A row for a word would show
-// another value than the one that was asked for.
-func (x *execution) separatesSynonyms(sides roles.Codes) bool {
-	having := x.args["having"]
-	if mentions(having, x.side) && !comparesWords(x.roles(), roles.Side, having) {
-		return true
-	}
-	where := x.conditionOn(x.request, x.side)
-	return slices.ContainsFunc(sides.Values, func(v roles.Value) bool {
-		synonyms := sides
-		synonyms.Values = sides.With(v.Code)
-		passing := x.countPassing(where, synonyms)
-		return passing > 0 && passing < len(synonyms.Values)
-	})
 }
 
 // noteAssumedSides warns once if the result depends on sides that nothing states, and reports whether they are such.

@@ -141,8 +141,10 @@ func (x *execution) run(d Definition, r Request) (lacked int64, err error) {
 			}
 		}
 	}
-	if r.Args.flag(AllowUnknown) {
-		x.args[AllowUnknown] = "true"
+	for _, name := range []string{AllowUnknown, roles.ShowsWords} {
+		if r.Args.flag(name) {
+			x.args[name] = "true"
+		}
 	}
 	x.memory = newBudget(x.args, x.o)
 	defer x.memory.Reset()
@@ -156,6 +158,7 @@ func (x *execution) run(d Definition, r Request) (lacked int64, err error) {
 	}
 	if d.takes != anyRecords {
 		x.noteRetired(roles.Symbol)
+		x.noteRivals()
 	}
 	x.noteDoubts(ctx)
 	x.noteWords(ctx, math.MaxUint64)

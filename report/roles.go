@@ -123,6 +123,20 @@ func (x *execution) noteRetired(role string) {
 	}
 }
 
+// noteRivals warns of each role for which a renamed field and an added field compete.
+func (x *execution) noteRivals() {
+	r := x.roles()
+	if r.History.Len() == 1 {
+		return
+	}
+	for _, role := range slices.Sorted(maps.Keys(r.All())) {
+		if rival := r.Rival(role); rival != "" {
+			x.note("the %[1]s is read from %[2]s, and not from %[3]s; to choose, run ledgerctl alter DIR --role %[1]s=FIELD",
+				roles.Word(role), r.Field(role), rival)
+		}
+	}
+}
+
 // roleChanges is query.FieldChanges, and lists the roles that other fields than the standard ones have, and the stated
 // values. Saved positions can be continued only while it stays the same.
 func (x *execution) roleChanges() string {

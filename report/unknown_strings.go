@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"example.com/ledger/internal/metafile"
+	"example.com/ledger/internal/roles"
 	"example.com/ledger/stream"
 )
 
@@ -15,7 +16,8 @@ const AllowUnknown = "allow_unknown"
 
 // accepted returns the parameters that a request may have.
 func (d Definition) accepted() []Param {
-	return append(slices.Clip(d.Params), Param{Name: AllowUnknown, Type: Bool})
+	return append(slices.Clip(d.Params), Param{Name: AllowUnknown, Type: Bool},
+		Param{Name: roles.ShowsWords, Type: Bool})
 }
 
 // codes returns the strings of a stream for the query's expressions.

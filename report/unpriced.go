@@ -92,21 +92,26 @@ func (x *execution) noteUnpricedCount(n int64, effect string) {
 	}
 }
 
-// noteEmptyQuotes warns if q takes the 0 of an empty side for a price. In a quote, such a side has the quantity 0.
-func (x *execution) noteEmptyQuotes(ctx context.Context) {
+// noteEmptyQuotes warns if the result of q takes the 0 of an empty side for a price. In a quote, such a side has the
+// quantity 0.
+func (x *execution) noteEmptyQuotes(ctx context.Context, q *query.Query, aggs []query.Agg, result *query.Result) {
 	used := x.args["select"] + " " + x.args["having"] + " " + x.args["where"]
-	note := func(q query.Query, snap *stream.Snapshot, prefix string) {
+	note := func(quotes query.Query, snap *stream.Snapshot, prefix string) {
 		for _, side := range []string{"bid", "ask"} {
 			px, qty := side+"_px", side+"_qty"
 			_, isDeclared := x.rolesOf(snap).DeclaredNulls()[px]
 			_, isFlagged := x.nulls[prefix+px]
-			isUsed := slices.Contains(qualifiedName.FindAllString(used, -1), prefix+px)
-			if isDeclared || isFlagged || !isUsed || mentions(used, qty) {
+			if isDeclared || isFlagged || !mentionsQualified(used, prefix+px) {
 				continue
 			}
-			empty := q
+			empty := quotes
 			r, err := empty.Where(query.And(query.Eq(px, 0), query.Eq(qty, 0))).Run(ctx, query.Min("seq"))
-			if err == nil && r.Len() > 0 && !r.At(0, 0).IsNull() { // a stream without such a quantity has no quotes
+			if err != nil || r.Len() == 0 || r.At(0, 0).IsNull() { // a stream without such a quantity has no quotes
+				continue
+			}
+			skipping := *q
+			skipping.Null(prefix+px, 0)
+			if averagesAll(x.args["select"], prefix+px, qty) || !x.givesResult(ctx, skipping, aggs, result) {
 				x.note("record %v has no %s, and its %s counts as 0; --null %[3]s=0 skips such quotes, and so does "+
 					"ledgerctl alter DIR --null %s=0", r.At(0, 0), side, prefix+px, px)
 			}
@@ -117,6 +122,19 @@ func (x *execution) noteEmptyQuotes(ctx context.Context) {
 		right := *j.Right
 		note(*right.OnMissing(func(*stream.DroppedError) {}), j.snapshot, j.Name+".")
 	}
+}
+
+// averagesAll reports whether an aggregate averages a price without regard to its quantity. An empty side nearly always
+// changes such a result, so a second run would only cost time.
+func averagesAll(aggregates, px, qty string) bool {
+	return slices.ContainsFunc(aggregateCalls(aggregates), func(call string) bool {
+		return mentionsQualified(call, px) && mentions(call, "avg", "vwap", "twap") && !mentions(call, "if", qty)
+	})
+}
+
+// mentionsQualified is mentions for a field that may have the prefix of a joined stream.
+func mentionsQualified(text, field string) bool {
+	return slices.Contains(qualifiedName.FindAllString(text, -1), field)
 }
 
 var qualifiedName = regexp.MustCompile(`[\w.]+`)

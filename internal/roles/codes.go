@@ -298,7 +298,21 @@ func (c *Codes) With(codes ...uint8) []Value {
 	return slices.DeleteFunc(slices.Clone(c.Values), func(v Value) bool { return !slices.Contains(codes, v.Code) })
 }
 
-// First returns the value that stands for all with a code: the shortest, so that it fits wherever one of them does.
+// Quoted returns the values that the word of a code selects in quotes. A string that the stream states or that its
+// dictionary holds selects only itself. The strings of a char field are unknown, so the word selects its other
+// spellings there, but no word that says more, such as "sell short".
+func (c *Codes) Quoted(code uint8) []Value {
+	values := c.With(code)
+	if c.Field.Kind.IsID() && !c.IsStated {
+		return slices.DeleteFunc(values, func(v Value) bool { return IsQualified(v.Text) })
+	}
+	if _, isValue := c.Words()[c.Word(code)]; isValue {
+		return slices.DeleteFunc(values, func(v Value) bool { return v.Text != c.Word(code) })
+	}
+	return values
+}
+
+// First returns the value that stands for all with a code: the one with the shortest text.
 func (c *Codes) First(code uint8) Value {
 	return slices.MinFunc(c.With(code), func(a, b Value) int {
 		return cmp.Or(cmp.Compare(len(a.Text), len(b.Text)), cmp.Compare(a.Text, b.Text))
@@ -445,6 +459,7 @@ func (c *Codes) Remedy(values ...string) string {
 		}
 	}
 	example := map[string]string{Side: "buy or sell", Kind: "execute or cancel", Status: "open or filled"}[c.Role]
+	forShell := strings.ReplaceAll(strings.Join(items, ","), "'", `'\''`)
 	return fmt.Sprintf("give each value a word, such as %s: ledgerctl alter DIR --values '%s:{%s}'", example,
-		c.Field.Name, strings.Join(items, ","))
+		c.Field.Name, forShell)
 }

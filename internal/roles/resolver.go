@@ -150,10 +150,11 @@ func (r Resolver) candidates(role string) []string {
 	if r.wasRetired(role) || r.lacksOnPurpose(role) {
 		return nil
 	}
-	if renamed, ok := r.renamedFrom(role); ok {
+	found := r.usuallyNamed(role, r.Schema)
+	// Of several fields with a usual name, none is the successor, so the renamed field keeps the role.
+	if renamed, version := r.renamedFrom(role); version > 0 && len(found) != 1 && !r.anyExisted(found, version) {
 		return []string{renamed}
 	}
-	found := r.usuallyNamed(role, r.Schema)
 	if role == Filled && len(found) == 0 {
 		return r.totalsBesideQuantity()
 	}
@@ -197,11 +198,11 @@ func (r Resolver) Retired(role string) string {
 	return ""
 }
 
-// renamedFrom returns the field that had a role by a usual name, and now has a name that says nothing. It loses
-// the role to a field that was renamed to a usual name.
-func (r Resolver) renamedFrom(role string) (string, bool) {
+// renamedFrom returns the field that had a role by a usual name, and now has a name that says nothing. The number is
+// that of the last version in which the field had the usual name, or 0 if there is no such field.
+func (r Resolver) renamedFrom(role string) (field string, version int) {
 	if r.History.Len() == 1 {
-		return "", false
+		return "", 0
 	}
 	_, own := r.History.Find(r.Schema)
 	for n := own - 1; n >= 1; n-- {
@@ -211,15 +212,39 @@ func (r Resolver) renamedFrom(role string) (string, bool) {
 		}
 		m, exists := r.History.Member(r.Schema, found[0])
 		isFlagged := slices.Contains(slices.Collect(maps.Values(r.Stated)), m.Name)
-		isReplaced := slices.ContainsFunc(r.usuallyNamed(role, r.Schema), func(name string) bool {
-			_, existed := r.History.Member(r.History.Version(n).Schema, name)
-			return existed
-		})
-		if exists && Of(m.Name) == "" && !isFlagged && !isReplaced {
-			return m.Name, true
+		if exists && Of(m.Name) == "" && !isFlagged {
+			return m.Name, n
 		}
 	}
-	return "", false
+	return "", 0
+}
+
+// anyExisted reports whether a version of the schema had one of some present fields, under any name.
+func (r Resolver) anyExisted(fields []string, version int) bool {
+	return slices.ContainsFunc(fields, func(name string) bool {
+		_, existed := r.History.Member(r.History.Version(version).Schema, name)
+		return existed
+	})
+}
+
+// Rival returns a field that may be meant for a role in place of the role's field, or "". That is in doubt if a field
+// was renamed away from a name of the role, a field with such a name was added, and the user has not chosen.
+func (r Resolver) Rival(role string) string {
+	renamed, version := r.renamedFrom(role)
+	if version == 0 || r.IsStated(role) {
+		return ""
+	}
+	field := r.Field(role)
+	for _, name := range r.usuallyNamed(role, r.Schema) {
+		isAdded := !r.anyExisted([]string{name}, version)
+		if isAdded && field == name {
+			return renamed
+		}
+		if isAdded && field == renamed {
+			return name
+		}
+	}
+	return ""
 }
 
 // usuallyNamed returns the fields of a version that have a usual name of a role, and no other role.

@@ -10,6 +10,10 @@ import (
 	"example.com/ledger/shapes"
 )
 
+// ShowsWords is an argument of every query. It is "true" if the caller prints the words of integer sides in place of
+// the stored values. The values of one word then form one group, because their rows would look alike.
+const ShowsWords = "shows_words"
+
 // codedRoles are those whose values have words.
 var codedRoles = []string{Side, Kind, Status}
 
@@ -98,3 +102,10 @@ var spellings = sync.OnceValue(func() map[string]map[string]string {
 	}
 	return all
 })
+
+// IsQualified reports whether a plain word says more than the side, as "sell short" does.
+func IsQualified(text string) bool {
+	folded := Fold(text)
+	isSame := func(word string) bool { return Fold(word) == folded }
+	return slices.ContainsFunc(sideword.QualifiedBuy, isSame) || slices.ContainsFunc(sideword.QualifiedSell, isSame)
+}

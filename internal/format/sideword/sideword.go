@@ -4,7 +4,13 @@ package sideword
 
 // The words, in lower case. "long" is none: it names a position, which a purchase opens and a sale closes.
 var (
-	Buy  = []string{"buy", "b", "bid", "bot", "bought", "cover", "buy to cover", "buy to open", "buy to close"}
-	Sell = []string{"sell", "s", "ask", "offer", "sld", "sold", "short", "ss", "sell short", "short sell",
-		"sell short exempt", "sell to open", "sell to close"}
+	Buy  = append([]string{"buy", "b", "bid", "bot", "bought"}, QualifiedBuy...)
+	Sell = append([]string{"sell", "s", "ask", "offer", "sld", "sold"}, QualifiedSell...)
+)
+
+// The words that also say whether the trade opens or closes a position.
+var (
+	QualifiedBuy  = []string{"cover", "buy to cover", "buy to open", "buy to close"}
+	QualifiedSell = []string{"short", "ss", "sell short", "short sell", "sell short exempt", "sell to open",
+		"sell to close"}
 )

@@ -17,6 +17,7 @@ import (
 // UseOwnSides rewrites the sides in a list of orders for the struct. The list has Ledger's codes, whatever the stream
 // stores. A field gets the value that its tag or its type has for the side, or else the one that the stream stores.
 // A plain integer keeps Ledger's codes, on which programs may rely, and gets a warning if the stream has other numbers.
+// Any other number without a tag gets a warning if its values are not Ledger's codes, which the program may expect.
 func (s *Struct) UseOwnSides(ctx context.Context, table *report.Table, from Stream, of report.Request,
 	warn func(string)) error {
 	listsStates, _ := strconv.ParseBool(of.Args["state"])
@@ -46,6 +47,7 @@ func (s *Struct) UseOwnSides(ctx context.Context, table *report.Table, from Stre
 	for _, value := range slices.Backward(slices.Sorted(maps.Keys(words))) { // so that the first synonym stays
 		values[words[value]] = value
 	}
+	isChanged := false
 	for i, row := range table.Rows {
 		word := roles.PlainWord(roles.Side, row[at])
 		if code, err := strconv.ParseUint(row[at], 10, 8); err == nil {
@@ -56,8 +58,13 @@ func (s *Struct) UseOwnSides(ctx context.Context, table *report.Table, from Stre
 			return fmt.Errorf("row %d: %s: %w: it has no value for the side %s", i, f.label, schema.ErrRange, word)
 		}
 		if found {
+			isChanged = isChanged || row[at] != value
 			row[at] = value
 		}
+	}
+	if isChanged && f.words == nil && integerKind(f.valueType()) != 0 {
+		warn(fmt.Sprintf("%s gets %s for buy and %s for sell in a list of orders, and not Ledger's codes 0 and 1; "+
+			"to confirm that, add buy=%[2]s,sell=%[3]s to its tag", f.label, values["buy"], values["sell"]))
 	}
 	return d.Err()
 }

@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"strings"
 
+	"example.com/ledger/internal/listing"
 	"example.com/ledger/internal/roles"
 	"example.com/ledger/schema"
 	"example.com/ledger/shapes"
@@ -73,4 +74,14 @@ func (q *queryCommand) codeNames(column string) map[string]string {
 		return nil // the user's own heading, as in "count() as kind"
 	}
 	return own(column)
+}
+
+// showsSynonyms reports whether the result is a table with groups, in which two stored sides would have the same word.
+func (q *queryCommand) showsSynonyms(to *app) bool {
+	if q.args["by"] == "" || q.plot || q.format.v.Choose(to.outTerminal) != listing.Table {
+		return false
+	}
+	stated, _ := roles.Parse(q.args["role"]) // nil without the flag
+	sides := roles.Resolve(q.queried.Versions(), q.queried.Schema(), nil, stated).Codes(roles.Side)
+	return sides.HasSynonyms() && !sides.AreStrings
 }

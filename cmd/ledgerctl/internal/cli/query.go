@@ -18,6 +18,7 @@ import (
 	"example.com/ledger/importer"
 	"example.com/ledger/internal/access"
 	"example.com/ledger/internal/listing"
+	"example.com/ledger/internal/roles"
 	"example.com/ledger/internal/text/textio"
 	"example.com/ledger/internal/text/units"
 	"example.com/ledger/query"
@@ -189,6 +190,9 @@ func (q *queryCommand) run(ctx context.Context, args []string) error {
 			defer w.bar.end()
 			if w.bar != nil {
 				o.Progress = w.bar.set
+			}
+			if q.showsSynonyms(to) {
+				r.Args[roles.ShowsWords] = "true"
 			}
 			err := s.QueryWith(ctx, r, w, o)
 			if interrupted := r.Follows() && ctx.Err() != nil && w.Writer != nil; err != nil && !interrupted {
