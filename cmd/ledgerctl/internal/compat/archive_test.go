@@ -53,6 +53,10 @@ func unpack(t *testing.T, name string) program {
 			check(t, os.Mkdir(filepath.Join(p.dir, h.Name), 0o700))
 			return
 		}
+		if h.Typeflag == tar.TypeLink { // the histories of a backup share their segments
+			check(t, os.Link(filepath.Join(p.dir, h.Linkname), filepath.Join(p.dir, h.Name)))
+			return
+		}
 		p.write(h.Name, string(content))
 		check(t, os.Truncate(filepath.Join(p.dir, h.Name), h.Size))
 	})
@@ -85,7 +89,7 @@ func TestFrozenCoverEveryFormat(t *testing.T) {
 	for _, archive := range archives(t) {
 		commit, _, _ := strings.Cut(filepath.Base(archive), "-")
 		walk(t, archive, func(h *tar.Header, content []byte) {
-			for _, format := range formats(t, h.Name, content) {
+			for _, format := range append(formats(t, h.Name, content), optionalPart(h.Name, content)) {
 				have[commit+" "+format] = true
 			}
 		})
@@ -123,6 +127,8 @@ func TestFrozenCoverEveryFormat(t *testing.T) {
 			"inferred mapping"},
 		"14d280ed": {"schemas.json 3", "level 15", "tier origin", "removal mark", "removal in a bucket",
 			".contents.json 1"},
+		"9d6d0e16": {"cursors with closer", "root with unadopted", "removal with root and end", "removal mark with a name",
+			"backup history", "level 16", "pass with nulls"},
 	} {
 		for _, format := range want {
 			if !have[commit+" "+format] {
@@ -214,12 +220,30 @@ func formats(t *testing.T, name string, b []byte) []string {
 
 // optionalMembers names the members that a kind of JSON file has gained without a new version.
 func optionalMembers(kind string, b []byte) (found []string) {
-	for _, member := range []string{"max_ts", "erased", "lapsed", "sources", "names", "fees", "basis", "others"} {
+	for _, member := range []string{"max_ts", "erased", "lapsed", "sources", "names", "fees", "basis", "others",
+		"unadopted"} {
 		if bytes.Contains(b, []byte(`"`+member+`":`)) {
 			found = append(found, kind+" with "+member)
 		}
 	}
 	return found
+}
+
+// optionalPart names an addition without a version that optionalMembers does not find, or returns "".
+func optionalPart(name string, b []byte) string {
+	switch {
+	case bytes.HasPrefix(b, []byte("OXLC")) && binary.LittleEndian.Uint64(b[56:]) != 0:
+		return "cursors with closer"
+	case bytes.HasPrefix(b, []byte("OXLR")) && bytes.Contains(b, []byte(`"nulls":`)):
+		return "pass with nulls"
+	case strings.HasPrefix(path.Base(name), ".removed-") && len(b) > 0:
+		return "removal mark with a name"
+	case strings.HasPrefix(name, "bucket/removed/") && bytes.Contains(b, []byte(`"end":`)):
+		return "removal with root and end"
+	case strings.Contains(name, ".history/"):
+		return "backup history"
+	}
+	return ""
 }
 
 // markedFormat names a compressed segment or a derived file, and returns "" for other files.

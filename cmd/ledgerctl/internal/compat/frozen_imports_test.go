@@ -41,3 +41,14 @@ func TestFrozenOrderTotals(t *testing.T) {
 		"O4,20,partial\nO5,50,filled\nO6,4000000000.12345678,partial\n")
 	p.expectTable(`orders executions --where client=="O4"`, "open\n50\n")
 }
+
+// Only the ref knows that O1 has expired, that O2 is a day order, and that O3 lasts.
+func TestFrozenOrderExpiry(t *testing.T) {
+	longtest.Sequential(t)
+	p := unpack(t, "9d6d0e16-expiry")
+	p.run("import executions first.fix")
+	p.expectTable("dump executions", "ref\nCumQty: 0 151=100 432=20261013\nCumQty: 40 151=60 59=0\n"+
+		"CumQty: 30 151=70 59=1\nCumQty: 0 151=100 432=20261020\n")
+	p.expectTable("orders executions", "client,note\nO1,day has passed\nO2,start missing; day has passed\n"+
+		"O3,start missing\nO4,\n")
+}

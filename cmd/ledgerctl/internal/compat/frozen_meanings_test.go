@@ -39,3 +39,15 @@ func TestFrozenLevel15(t *testing.T) {
 	s.stop()
 	p.run("verify node/trades node/late")
 }
+
+// Order 1 has a null, whose number satisfies the tombstone filter. Only the nulls of the logged passes keep that order.
+func TestFrozenLevel16(t *testing.T) {
+	longtest.SlowSequential(t)
+	p := unpack(t, "9d6d0e16-passes")
+	p.remove("node/orders") // the Raft log alone must restore the stream, and repeat the passes
+	s := p.serve("node --node " + ports.Reserve(t))
+	p.run("compact ledger://" + s.wire + "/orders")
+	p.expectTable("dump ledger://"+s.wire+"/orders", "order,leaves\n1,\n3,7\n4,8\n5,9\n6,1\n")
+	s.stop()
+	p.run("verify node/orders")
+}

@@ -124,6 +124,14 @@ func (p program) observeFeatures(root, keys string, f facts) {
 	if atLeast("14d280ed") {
 		p.observeMeanings(root, f)
 	}
+	if atLeast("9d6d0e16") {
+		f.addListings(p, root, []listing{
+			{line: "orders ROOT/states --where status==filled", detail: values},
+			{line: "query ROOT/coded --select count() --where paid<11", detail: values},
+			{line: "query ROOT/coded --select sum(qty) --by way", detail: values},
+			{line: "reconcile ROOT/coded ROOT/coded --key ts", detail: values},
+		})
+	}
 }
 
 // observeMeanings uses a stream with its own sides and a null, and one with the states of orders.

@@ -460,6 +460,57 @@ totals() {
 	cp "$here"/../fix/totals/* .
 	ctl import executions first.fix
 }
+expiry() {
+	cp "$here"/../fix/expiry/* .
+	ctl import executions first.fix
+}
+histories() { # the stream was restored to 300 records, and then got one with the time of record 0
+	create data/fills
+	records | sed -n 1,301p | ctl append data/fills
+	ctl backup data early
+	records | sed 2,301d | ctl append data/fills
+	ctl backup data backup
+	rm -r data
+	ctl restore early data
+	records | sed -n 1,2p | ctl append data/fills
+	ctl backup data backup
+	rm -r early
+	create data/removed # without a bucket, so that its mark has its name
+	ctl backup data backup
+	ctl rm data/removed --yes
+}
+unadopted() { # a copy has uploaded the records from 300 on; the backup has the original's records
+	mkdir bucket
+	create data/fills
+	records | sed -n 1,301p | ctl append data/fills
+	ctl tier set data/fills "file://$PWD/bucket"
+	program tail data/fills
+	cp -r data copy
+	records | sed 2,301d | ctl append data/fills
+	ctl backup data backup
+	rm -r data
+	records | ctl append copy/fills
+	program tail copy/fills
+	rm -r copy
+}
+passes() { # the Raft log has two passes of compaction: order 1 has a null, and order 2 is a tombstone
+	local -x LEDGER_TOKEN_FILE=$work/token
+	local orders=ledger://127.0.0.1:24002/orders
+	(umask 077 && echo a-token-that-protects-only-this-store >"$LEDGER_TOKEN_FILE")
+	ctl cluster create node --node 127.0.0.1:24001
+	"$source/ctl" serve node --node 127.0.0.1:24001 --wire 127.0.0.1:24002 --http none \
+		--token-file "$LEDGER_TOKEN_FILE" &
+	timeout 60 sh -c "until '$source/ctl' ls ledger://127.0.0.1:24002; do sleep 1; done" >/dev/null 2>&1
+	ctl create $orders --capacity 2 --field order:u32 --field leaves:i32 --null leaves=min \
+		--compact-by order --tombstone 'leaves <= 0' --tombstone-lifetime 1ns
+	printf '%s\n' ts,order,leaves 1s,1, 2s,2,5 3s,2,0 4s,3,7 | ctl append $orders
+	printf '%s\n' ts,order,leaves 5s,4,8 6s,5,9 7s,6,1 | ctl append $orders
+	sleep 1 # for the seals
+	ctl compact $orders
+	ctl compact $orders
+	kill -KILL $!
+	wait $! || true
+}
 
 freeze() { # COMMIT FUNCTION ARGUMENT...
 	commit=$1 source=$work/$1 archive=$here/../stores/$1-$2.tar.gz
@@ -541,3 +592,9 @@ freeze 14d280ed streams
 freeze 14d280ed meanings
 freeze 14d280ed removals
 freeze 14d280ed totals
+freeze 9d6d0e16 streams
+freeze 9d6d0e16 removals
+freeze 9d6d0e16 expiry
+freeze 9d6d0e16 histories
+freeze 9d6d0e16 unadopted
+freeze 9d6d0e16 passes
