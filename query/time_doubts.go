@@ -3,7 +3,6 @@ package query
 import (
 	"context"
 	"fmt"
-	"maps"
 	"math"
 	"slices"
 	"strconv"
@@ -15,25 +14,27 @@ import (
 	"example.com/ledger/stream"
 )
 
-// Doubts returns a warning for each comparison of a time in p that is valid, but probably not what was meant. selects
-// reports whether the caller's result has a record for which a further condition holds.
-func (internalAPI) Doubts(ctx context.Context, p Pred, snapshots []*stream.Snapshot, selects func(Pred) bool) []string {
-	notes := slices.Compact(p.node().doubts(ctx, snapshots))
-	r := roles.Resolve(snapshots[0].Versions(), snapshots[0].Schema(), nil, nil)
-	nulls := r.Nulls()
-	for _, field := range slices.Sorted(maps.Keys(nulls)) {
+// Doubts returns a warning for each comparison of a time in p that is valid, but probably not what was meant.
+func (internalAPI) Doubts(ctx context.Context, p Pred, snapshots []*stream.Snapshot) []string {
+	return slices.Compact(p.node().doubts(ctx, snapshots))
+}
+
+// ComparedAbsentTimes returns the further time fields whose absent value, 0, passes a comparison of p with a time.
+// A field is left out if p also asks for its absent values.
+func (internalAPI) ComparedAbsentTimes(p Pred, r roles.Resolver) (fields []string) {
+	for field, null := range r.Nulls() {
 		c, err := lookup(r.Schema, field, 0)
-		if err != nil || c.unit == 0 || nulls[field] != 0 {
+		if err != nil || c.unit == 0 || null != 0 {
 			continue
 		}
 		var uses absentTimeUses
 		uses.collect(p.node(), c, false)
-		if uses.isCompared && !uses.isWanted && selects(Eq(field, 0)) {
-			notes = append(notes, fmt.Sprintf("some selected records have no %s, which the filter takes for 1970; "+
-				"to leave them out, add && %[1]s is not null", field))
+		if uses.isCompared && !uses.isWanted {
+			fields = append(fields, field)
 		}
 	}
-	return notes
+	slices.Sort(fields)
+	return fields
 }
 
 // absentTimeUses says how a condition selects the 0 of a further time field, which means that the time is absent.

@@ -120,7 +120,7 @@ func (x *execution) bindAsOf(ctx context.Context) error {
 	j.Join = query.Join{Name: strings.TrimSuffix(prefix, "="), Right: x.from(view).Where(holds),
 		On: x.args.list("on"), Texts: left, RightTexts: joinedTexts{right, codes},
 		Offset: parsed(x.args["asof_offset"], parseShift)}
-	for _, note := range queries.Doubts(ctx, holds, view.Snapshots, hasRecord(ctx, j.Right)) {
+	for _, note := range timeDoubts(ctx, holds, view.Snapshots, hasRecord(ctx, j.Right)) {
 		x.note("in the joined stream, %s", note)
 	}
 	if x.args.has("tolerance") {

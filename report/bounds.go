@@ -76,7 +76,7 @@ func rangeDoubts(ctx context.Context, c Condition, from, to *stream.Seq, v *View
 	if to != nil {
 		selected.Where(query.Lt("seq", *to))
 	}
-	notes := queries.Doubts(ctx, c.inTimes(where), v.Snapshots, hasRecord(ctx, selected))
+	notes := timeDoubts(ctx, c.inTimes(where), v.Snapshots, hasRecord(ctx, selected))
 	if from == nil { // otherwise the dropped records are gaps of the result
 		notes = append(notes, droppedNotes(c.inTimes(where), v.Snapshots)...)
 	}
@@ -95,6 +95,21 @@ func rangeDoubts(ctx context.Context, c Condition, from, to *stream.Seq, v *View
 			end))
 	case to != nil && *from > *to:
 		notes = append(notes, "the range is empty, because --from is above --to; both are sequence numbers")
+	}
+	return notes
+}
+
+// timeDoubts returns the warnings about the times in a condition. selects reports whether the caller's result has
+// a record for which a further condition holds.
+func timeDoubts(ctx context.Context, where query.Pred, snapshots []*stream.Snapshot,
+	selects func(query.Pred) bool) []string {
+	notes := queries.Doubts(ctx, where, snapshots)
+	r := roles.Resolve(snapshots[0].Versions(), snapshots[0].Schema(), nil, nil)
+	for _, field := range queries.ComparedAbsentTimes(where, r) {
+		if selects(query.Eq(field, 0)) {
+			notes = append(notes, fmt.Sprintf("some selected records have no %s, which the filter takes for 1970; "+
+				"to leave them out, add && %[1]s is not null", field))
+		}
 	}
 	return notes
 }
@@ -158,7 +173,7 @@ func (x *execution) noteJoinedDoubts(ctx context.Context) {
 		r, err := x.selected().OnMissing(func(*stream.DroppedError) {}).Where(further).Run(ctx, query.Min("seq"))
 		return err == nil && r.Len() > 0 && !r.At(0, 0).IsNull()
 	}
-	for _, note := range queries.Doubts(ctx, x.holds, x.view.Snapshots, selects) {
+	for _, note := range timeDoubts(ctx, x.holds, x.view.Snapshots, selects) {
 		x.note("%s", note)
 	}
 }

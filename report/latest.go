@@ -140,7 +140,7 @@ func (x *execution) noteHavingDoubts(ctx context.Context, q query.Query, o query
 		records, err := q.Within(memory).Limit(1).LatestBy(ctx, o)
 		return err == nil && records.Len() > 0
 	}
-	for _, note := range queries.Doubts(ctx, having, x.view.Snapshots, isInResult) {
+	for _, note := range timeDoubts(ctx, having, x.view.Snapshots, isInResult) {
 		x.note("%s", note)
 	}
 }
