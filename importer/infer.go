@@ -32,29 +32,37 @@ func (o Options) inferAndRun(ctx context.Context, db *store.Store, name string,
 		return importing.Report{}, optionError(name, err)
 	}
 	notes := append(plan.Notes, plan.Unused)
+	consent := importing.Unasked
 	if plan.Table != nil && given.Confirm != nil {
-		if err := given.Confirm(newReview(ctx, db, name, plan, resolved)); err != nil {
-			return importing.Report{}, err
+		review := newReview(ctx, db, name, plan, resolved)
+		if err := given.Confirm(review); err != nil {
+			return importing.Report{}, markTrades(err, plan)
 		}
-		notes = nil
+		notes, consent = nil, review.Consent
 	}
 	for _, text := range append(notes, importing.CommandNote+plan.Command) {
 		if o.Note != nil && text != "" {
 			o.Note(text)
 		}
 	}
-	resolved.Inferred = &engine.Inferred{Field: infer.MemoryField, Remember: plan.Remember, AsBefore: plan.AsBefore}
+	resolved.Inferred = &engine.Inferred{Field: infer.MemoryField, Remember: plan.Remember[consent], AsBefore: plan.AsBefore,
+		IsAccepted: consent == importing.Accepted}
 	r, err := engine.Into(ctx, db, name, resolved)
-	if wrong, ok := errors.AsType[*source.RowError](err); ok {
-		wrong.AmongTrades = plan.HasPositions
-	}
 	if plan.HasPositions && r.Rejected > 0 && o.Note != nil {
 		o.Note(importing.WarningNote + "positions will lack the trades among the rejected rows")
 	}
 	if plan.Table != nil { // a note has named them
 		r.Unused = nil
 	}
-	return r, err
+	return r, markTrades(err, plan)
+}
+
+// markTrades tells the error of a row whether positions depend on that row.
+func markTrades(err error, plan infer.Plan) error {
+	if wrong, ok := errors.AsType[*source.RowError](err); ok {
+		wrong.AmongTrades = plan.HasPositions
+	}
+	return err
 }
 
 // check refuses invalid options. Without a preset, it checks those that every preset takes.

@@ -18,12 +18,15 @@ type Inferred struct {
 	Remember []string // strings to add to Field
 	// AsBefore says that a file gives the same records as when it was last imported. Its options may still differ,
 	// because they list the words of all the files that are imported together.
-	AsBefore bool
+	AsBefore   bool
+	IsAccepted bool // the user has confirmed the mapping
 
 	// Show, if not nil, gets the first record of a dry run, and the first one with another value in the field Side.
 	Show  func([]importing.Cell)
 	Side  string
 	sides []int64 // that Show has got
+	// ShowSkipped, if not nil, gets the rows that the filters have excluded from each file.
+	ShowSkipped func([]importing.SkippedRows)
 }
 
 // addEntries puts into a dictionary what the options add to it. That is stored before the first record.
@@ -36,6 +39,12 @@ func (im *importer) addEntries(d *dictionary.Dictionary) error {
 		}
 	}
 	return im.ticks(d)
+}
+
+// mustStoreEntries reports whether the entries are stored even if no record is appended.
+func (im *importer) mustStoreEntries() bool {
+	inferred := im.o.Inferred
+	return len(im.o.Ticks) > 0 || (inferred != nil && inferred.IsAccepted && len(inferred.Remember) > 0)
 }
 
 // preview shows the first records of a dry run, so that the user can check the guesses.

@@ -100,6 +100,9 @@ func (im *importer) finish(r *inputReader) {
 	im.report.Unused, im.report.Unfilled = s.Unused, s.Unfilled
 	im.usedDate = im.usedDate || s.UsedDate
 	im.usedZone = im.usedZone || s.UsedZone
+	if im.o.Inferred != nil && im.o.Inferred.ShowSkipped != nil {
+		im.o.Inferred.ShowSkipped(s.Groups)
+	}
 	if im.o.Inferred != nil && s.LeftOut != "" {
 		im.o.Note("%s: rows left out: %s", r.in.Name, s.LeftOut)
 	}

@@ -22,9 +22,12 @@ const (
 	dedupedFile = "import --dedupe "
 )
 
+const correctionAdvice = "to correct a mapping, import into a new stream: --again keeps the earlier records, so their " +
+	"trades would count twice"
+
 var (
 	errOtherWay = errors.New("it was imported before in another way, or with another capacity or number of " +
-		"partitions; --dedupe appends the missing rows, --again appends it once more")
+		"partitions; with the same mapping, --dedupe appends the missing rows; " + correctionAdvice)
 	errDeduped = errors.New("it was imported before in another way, with --dedupe: use that again")
 )
 

@@ -57,7 +57,7 @@ func (im *importer) sendStaged(ctx context.Context, inputs []input) error {
 			return err
 		}
 	}
-	if len(im.o.Ticks) > 0 {
+	if im.mustStoreEntries() {
 		if err := s.encode(nil); err != nil {
 			return err
 		}
@@ -138,8 +138,7 @@ func (im *importer) sameWay(in *input, old *position) error {
 		return fmt.Errorf("%s was imported before in another way: %s; --again appends the executions that the stream "+
 			"lacks; a stream without remembered rules needs the same mappings as before", in.Name, old.Mapping)
 	}
-	return fmt.Errorf("%s was imported before in another way: %s; with --again, once that import is complete, "+
-		"it is appended once more", in.Name, old.Mapping)
+	return fmt.Errorf("%s was imported before in another way: %s; %s", in.Name, old.Mapping, correctionAdvice)
 }
 
 // alreadyThere reports an input that an earlier import has appended completely.

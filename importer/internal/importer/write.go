@@ -59,7 +59,7 @@ func (im *importer) write(ctx context.Context, s *stream.Stream, inputs []input)
 			return err
 		}
 	}
-	if len(im.o.Ticks) > 0 { // even if nothing was appended
+	if im.mustStoreEntries() {
 		return im.dict.Save(im.o.Dir)
 	}
 	return nil

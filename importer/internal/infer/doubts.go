@@ -83,8 +83,8 @@ func (in *inference) multiple(r *row, amount *column) float64 {
 	return 0
 }
 
-// suspectRoundTrips finds rows with a second price and a second time. Those of an order, such as its limit and when it
-// was placed, do not count, and neither does the closing price of the day.
+// suspectRoundTrips finds rows with a second price, and perhaps a second time. Those of an order, such as its limit
+// and when it was placed, do not count, and neither does the closing price of the day.
 func (in *inference) suspectRoundTrips(unused []*column) {
 	times := where(unused, in.holdsSecondTimes)
 	closes := slices.ContainsFunc(in.columnsNamed(closing), anyTime.names) || closing.names(in.px)
@@ -102,7 +102,10 @@ func (in *inference) suspectRoundTrips(unused []*column) {
 		return differs && isPrice && !isOfOrder
 	})
 	isOtherLeg := in.given.Again && in.recalled && !in.AsBefore // the user follows the advice below
-	if len(times) == 0 || len(prices) == 0 || isOtherLeg {
+	if len(times) == 0 || len(prices) == 0 {
+		times, prices = nil, where(unused, in.holdsSecondPrices)
+	}
+	if len(prices) == 0 || isOtherLeg {
 		return
 	}
 	prices = append(where(prices, anyPrice.names), prices...) // a name says more than a number's size
@@ -114,9 +117,31 @@ func (in *inference) suspectRoundTrips(unused []*column) {
 		}
 		side = source.ShellWords("--map", in.field(roles.Side)+"="+in.side.name+":{"+strings.Join(pairs, ",")+"}")
 	}
+	if times == nil {
+		in.HasDoubts = in.HasDoubts || !in.recalled
+		in.warn("the prices in %q are not stored. If each row is a round trip, import the file a second time for the "+
+			"other leg, with %s and the other side: %s", prices[0].name,
+			source.ShellWords("--again", "--map", in.field(roles.Price)+"="+prices[0].name), side)
+		return
+	}
 	in.suspect("each row may be a round trip, whose other leg in %q and %q is not stored. For both legs, import the "+
 		"file a second time with %s and the other side: %s", prices[0].name, times[0].name, source.ShellWords(
 		"--again", "--time-column", times[0].name, "--map", in.field(roles.Price)+"="+prices[0].name), side)
+}
+
+// holdsSecondPrices reports whether a column is named as the price of a trade, and differs from the stored price. A
+// limit or a mark is none. A closing price is that of the day, unless the stored price is an opening one.
+func (in *inference) holdsSecondPrices(c *column) bool {
+	isExit := closing.names(c) && (otherPrice.names(in.px) || strings.HasPrefix(c.key, "exit"))
+	isOfOrder := otherPrice.names(c) || (in.listsOrders() && in.hasFillPrice())
+	isOfTrade := !isOfOrder || isExit || closing.names(in.px)
+	if !anyPrice.names(c) || !isOfTrade || money.names(c) || fee.names(c) || c == in.amount {
+		return false
+	}
+	return in.anyRecord(func(r *row) bool {
+		price := math.Abs(in.approximate(r, c))
+		return price != 0 && price != in.unitPrice(r)
+	})
 }
 
 // holdsSecondTimes reports whether a column has times that are neither a part of ts nor those of a settlement.

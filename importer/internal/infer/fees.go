@@ -41,6 +41,31 @@ func (in *inference) mapFee() {
 	if proven == nil && in.given.Values.Thousands == "" {
 		in.checkSeparatorOfFees()
 	}
+	if proven == nil {
+		in.checkUnitsOfFees()
+	}
+}
+
+// checkUnitsOfFees finds a fee whose unit varies in a neighbouring column of any name, as with TINY for a purchase of
+// TINY-USD and USD for a sale. Makers and venues vary there too, so one value must be a currency or a part of its symbol.
+func (in *inference) checkUnitsOfFees() {
+	for _, c := range in.fees {
+		charged := where(in.records, func(r *row) bool { return !isNothing(r.cell(c)) })
+		for _, unit := range in.table.columns[max(0, c.index-1):min(len(in.table.columns), c.index+2)] {
+			isQuote := func(r *row) bool { return strings.HasSuffix(fold(r.cell(in.sym)), fold(r.cell(unit))) }
+			isUnit := func(r *row) bool {
+				text := fold(r.cell(unit))
+				return len(text) > 1 && (currencyCode.matches(text) || strings.Contains(fold(r.cell(in.sym)), text))
+			}
+			texts := unit.valuesIn(charged)
+			isKnown := unit.kept || currency.names(unit) || symbolRank(unit) > 2 || feeCurrency.names(unit) || slices.ContainsFunc(texts, isFigure)
+			isForeign := func(r *row) bool { return !isQuote(r) }
+			if !isKnown && len(texts) > 1 && slices.ContainsFunc(charged, isUnit) && slices.ContainsFunc(charged, isForeign) {
+				in.suspect("the fee in %q counts as money in the currency of the price, but %q gives it the units %s; "+
+					"--map fee= leaves it out", c.name, unit.name, listed(texts))
+			}
+		}
+	}
 }
 
 // checkSeparatorOfFees warns of a fee such as 2.125 unless other numbers show that its sign separates decimals. They

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"example.com/ledger/importer/internal/source"
+	"example.com/ledger/internal/text/importing"
 	"example.com/ledger/internal/text/textio"
 )
 
@@ -31,7 +32,11 @@ func (in *inference) statedFilters() (filters statedFilters, _ error) {
 			return nil, undecided("%s has no column %q for --only or --skip; it has %s", in.table.files[0].Name,
 				f.Column, listed(namesOf(in.table.columns)))
 		}
-		filters = append(filters, &statedFilter{Filter: f, column: c, isGiven: slices.Contains(in.given.Only, text)})
+		given := in.given.Only
+		if f.Not {
+			given = in.given.Skip
+		}
+		filters = append(filters, &statedFilter{Filter: f, column: c, isGiven: slices.Contains(given, text)})
 	}
 	return filters, nil
 }
@@ -70,6 +75,39 @@ func (in *inference) reviewExcluded(filters statedFilters) {
 			in.decisions.Skip = append(in.decisions.Skip, f.Column+"="+strings.Join(others, ","))
 		}
 	}
+}
+
+// keepRows returns the ways to store a group of skipped rows. The caller removes the value from a given --skip.
+func (in *inference) keepRows(rows importing.SkippedRows) *importing.Question {
+	q := &importing.Question{}
+	c, value := in.table.find(rows.Column), textio.Comparable(rows.Value)
+	if c == nil || !fitsFilter(value) {
+		return q
+	}
+	excluding := where(in.filters, func(f *statedFilter) bool {
+		return f.column == c && slices.Contains(f.Values, value) == f.Not
+	})
+	wanted := append(c.valuesIn(in.records), value)
+	if c.hasGapsIn(in.records) {
+		wanted = append(wanted, "")
+	}
+	for _, f := range where(in.filters, func(f *statedFilter) bool { return f.column == c && !f.Not }) {
+		wanted = append(wanted, f.Values...)
+	}
+	slices.Sort(wanted)
+	var flags []string
+	isGivenSkip := len(excluding) == 1 && excluding[0].Not && excluding[0].isGiven
+	if !isGivenSkip && (len(excluding) > 0 || c != in.side) {
+		flags = []string{"--only", c.name + "=" + strings.Join(slices.Compact(wanted), ",")}
+	}
+	lacksSide := c == in.side && !in.sideWords[rows.Value].isSide() && !verdictOf(value).isSide()
+	switch {
+	case lacksSide && !isGivenSkip && value != "":
+		in.offerSides(q, value, flags...)
+	case isGivenSkip, len(excluding) > 0, c.sorts && !lacksSide:
+		q.Offer("store them", flags...)
+	}
+	return q
 }
 
 func fitsFilter(value string) bool { return !strings.ContainsAny(value, ",\n\t") }

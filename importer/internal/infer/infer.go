@@ -10,6 +10,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net/url"
 	"slices"
 	"strings"
 
@@ -38,11 +39,14 @@ type Plan struct {
 	Notes    []string // the warnings, and the guesses that Command does not explain
 	Command  string   // it states every guess as a flag
 	// Table is nil unless a table's mapping was inferred. Unused then names the columns that are not kept.
-	Table     *importing.Table
-	Unused    string
-	IsNew     bool     // the user has not seen this mapping
-	HasDoubts bool     // see suspect
-	Remember  []string // new strings for MemoryField
+	Table         *importing.Table
+	Unused        string
+	Lists         []importing.Column // of JSON, which are not read
+	Keep          func(importing.SkippedRows) *importing.Question
+	IsNew         bool                           // the user has not seen this mapping
+	IsUnconfirmed bool                           // an earlier import has shown it, and nobody has answered
+	HasDoubts     bool                           // see suspect
+	Remember      map[importing.Consent][]string // new strings for MemoryField
 	// AsBefore says that the stream has read files with this header before, and that no flag changes how.
 	AsBefore     bool
 	HasPositions bool // the records are trades with sides
@@ -57,6 +61,8 @@ type inference struct {
 	decisions source.Settings   // for the next file
 	recalled  bool              // the stream knows the header
 	hasOldFee bool              // see mapStatedFee
+	unused    url.Values        // see watchUnused; nil if the stream has no such record
+	filters   statedFilters
 
 	table   *table
 	rows    []*row // the sample, without the rows that stated filters exclude
@@ -113,6 +119,10 @@ func (in *inference) inferTable(ctx context.Context, t *table) error {
 			t.files[0].Name, len(t.columns), columnsMax)
 	}
 	in.table = t
+	if t.keys != nil {
+		t.keys.timePath = in.given.TimeColumn
+		t.useKeys()
+	}
 	for {
 		in.recall()
 		err := in.survey(ctx)
@@ -138,9 +148,10 @@ func (in *inference) inferTable(ctx context.Context, t *table) error {
 	in.mapStatedFields()
 	in.Settings.Values.Numbers = in.numbers
 	in.roundNoise()
+	in.checkLists()
+	in.IsNew = in.dest.History == nil || (!in.recalled && !in.matchesStream())
 	in.remember()
-	in.Table, in.Unused = new(in.choices()), in.describeUnused()
-	in.IsNew = in.dest.History == nil || len(in.Remember) > 0 || (!in.recalled && !in.matchesStream())
+	in.Table, in.Unused, in.Keep = new(in.choices()), in.describeUnused(), in.keepRows
 	return nil
 }
 

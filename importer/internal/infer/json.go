@@ -3,6 +3,7 @@ package infer
 import (
 	"bytes"
 	"errors"
+	"maps"
 	"regexp"
 	"slices"
 	"strconv"
@@ -11,6 +12,7 @@ import (
 	"github.com/go-json-experiment/json/jsontext"
 
 	"example.com/ledger/importer/internal/source"
+	"example.com/ledger/internal/text/importing"
 )
 
 const (
@@ -26,6 +28,7 @@ type jsonKeys struct {
 	paths    []string        // of plain values, in the order of their appearance
 	outer    map[string]bool // the names of the objects' own members
 	restarts int
+	timePath string // from --time-column, which chooses among several lists
 }
 
 func recognizeJSON(f *source.File) (string, *table, error) {
@@ -103,18 +106,61 @@ func (k *jsonKeys) member(d *jsontext.Decoder, path string) (string, error) {
 // envelope matches the part of a path that only wraps the record.
 var envelope = regexp.MustCompile(`^(.*\[\]|data|result|payload|message|msg)\.`)
 
-// useKeys makes columns of the paths. The elements of a list are the rows if they have more keys than the object around
-// them, as the trades of a message do, and the fees of a trade do not.
-func (t *table) useKeys() {
-	listOf := func(path string) string { return path[:max(0, strings.LastIndex(path, "[]"))] }
-	sizes, rows := map[string]int{}, ""
-	for _, path := range t.keys.paths {
+func listOf(path string) string { return path[:max(0, strings.LastIndex(path, "[]"))] }
+
+// listsTrades reports whether the elements of a list, or for "" the objects themselves, have the keys of a trade.
+func (k *jsonKeys) listsTrades(list string) bool {
+	has := func(p *pattern) bool {
+		return slices.ContainsFunc(k.paths, func(path string) bool {
+			return listOf(path) == list && p.matches(fold(envelope.ReplaceAllString(path, "")))
+		})
+	}
+	return has(anyPrice) && has(anyQuantity) && has(anyTime) && !strings.Contains(list, "[]")
+}
+
+// rowList returns the list whose elements are the rows, or "". They have more keys than the object around them, as the
+// trades of a message do, and the fees of a trade do not. A list of trades goes before a larger list of something else.
+func (k *jsonKeys) rowList() (rows string) {
+	if named := listOf(k.timePath); named != "" && !strings.Contains(named, "[]") && slices.Contains(k.paths, k.timePath) {
+		return named
+	}
+	sizes := map[string]int{}
+	for _, path := range k.paths {
 		list := listOf(path)
 		sizes[list]++
 		if sizes[list] > sizes[rows] && !strings.Contains(list, "[]") {
 			rows = list
 		}
 	}
+	if trades := where(slices.Sorted(maps.Keys(sizes)), k.listsTrades); rows != "" && !k.listsTrades(rows) && trades != nil {
+		return trades[0]
+	}
+	return rows
+}
+
+// checkLists describes the lists that are not read, and warns of one that may have the trades. In a trade or an order,
+// such a list has only its parts.
+func (in *inference) checkLists() {
+	k := in.table.keys
+	for _, path := range in.table.lists {
+		list := listOf(path)
+		i := slices.IndexFunc(in.Lists, func(c importing.Column) bool { return c.Name == list+"[]" })
+		if i < 0 {
+			i = len(in.Lists)
+			in.Lists = append(in.Lists, importing.Column{Name: list + "[]"})
+			isPart := in.px != nil && k.rowList() == ""
+			if k.listsTrades(list) && !isPart && k.timePath == "" {
+				in.suspect("the list %q is not read, but may have trades; to read it instead, name its time with "+
+					"--time-column %s", list, source.ShellWords(list+"[].KEY"))
+			}
+		}
+		in.Lists[i].Values = append(in.Lists[i].Values, strings.TrimPrefix(path[len(list+"[]"):], "."))
+	}
+}
+
+// useKeys makes columns of the paths.
+func (t *table) useKeys() {
+	rows := t.keys.rowList()
 	t.columns, t.lists = nil, nil
 	for _, path := range t.keys.paths {
 		hasInner := slices.ContainsFunc(t.keys.paths, func(other string) bool {

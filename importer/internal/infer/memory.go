@@ -10,6 +10,7 @@ import (
 
 	"example.com/ledger/importer/internal/source"
 	"example.com/ledger/internal/roles"
+	"example.com/ledger/internal/text/importing"
 	"example.com/ledger/internal/text/textio"
 	"example.com/ledger/schema"
 )
@@ -23,6 +24,10 @@ const (
 	entryFormat = "(import) %s %s %d %d %s" // header, version, part, parts, text
 	partSize    = 192
 	soundSum    = "sound-sum" // follows a mapping whose sum of fees has no column that was only guessed
+
+	// These follow the mapping, in this order, and are no part of it.
+	unusedKey      = "unused"      // see watchUnused
+	unconfirmedKey = "unconfirmed" // only the timeout has accepted the mapping
 )
 
 // remembered names the settings that hold for every file with a header. The others, such as --symbol, --date and
@@ -93,7 +98,8 @@ func (in *inference) lastMapping() (text string) {
 // recall makes the settings those of the last import with this header, as far as no flag overrides them.
 func (in *inference) recall() {
 	earlier, _ := url.ParseQuery(in.lastMapping()) // encode wrote it
-	in.recalled = len(earlier) > 0
+	in.recalled, in.IsUnconfirmed = len(earlier) > 0, earlier.Has(unconfirmedKey)
+	in.recallUnused(earlier)
 	s := in.given
 	s.Maps, s.Sets = in.withCurrentNames(s.Maps, true), in.withCurrentNames(s.Sets, true)
 	for _, name := range []string{"map", "set", "empty"} {
@@ -220,9 +226,11 @@ func (in *inference) remember() {
 	fields := len(in.Settings.Maps) + len(in.Settings.Sets)
 	isSelfEvident := in.px == nil && encode(in.given) == "" && in.decisions.Values.TimeFormat == "" &&
 		in.numbers.Decimal != ","
+	lacksField := func(c *column) bool { return !c.kept && c.title != "" && len(c.valuesIn(in.records)) == 0 }
+	mustWatch := in.dest.History == nil && fields < schema.MaxFields && slices.ContainsFunc(in.table.columns, lacksField)
 	switch {
 	case exists, isMapped:
-	case isSelfEvident: // the schema has all that the next file needs
+	case isSelfEvident && !mustWatch: // the schema has all that the next file needs
 		return
 	case in.dest.History != nil:
 		in.note("the stream cannot remember this mapping for the next file until it has a field for that: %s",
@@ -239,16 +247,38 @@ func (in *inference) remember() {
 	if len(in.fees) > 1 && !in.hasOldFee {
 		text += "&" + soundSum + "=1"
 	}
-	if in.recalled && text == in.lastMapping() {
-		return
+	last := in.lastMapping()
+	lastFlags, _, _ := strings.Cut(last, "&"+unusedKey+"=")
+	lastFlags = strings.TrimSuffix(lastFlags, "&"+unconfirmedKey+"=1")
+	if text != lastFlags {
+		in.IsNew = true
+		if in.recalled {
+			in.note("this changes the mapping that the stream remembers for files with these columns")
+		}
 	}
-	if in.recalled {
-		in.note("this changes the mapping that the stream remembers for files with these columns")
+	in.watchUnused()
+	in.Remember = map[importing.Consent][]string{}
+	for _, consent := range []importing.Consent{importing.Unasked, importing.Accepted, importing.TimedOut} {
+		whole := text
+		if unused := in.nextUnused(consent); unused != nil {
+			whole += "&" + unusedKey + "=" + url.QueryEscape(unused.Encode())
+		}
+		if consent == importing.TimedOut || (consent == importing.Unasked && in.IsUnconfirmed) {
+			whole += "&" + unconfirmedKey + "=1"
+		}
+		if whole != last {
+			in.Remember[consent] = in.entriesOf(whole)
+		}
 	}
+}
+
+// entriesOf returns the strings that hold a new version of the mapping.
+func (in *inference) entriesOf(text string) (entries []string) {
 	// The number of entries makes a version new, also when a flag is changed back.
 	version := digest(fmt.Sprint(len(in.dest.Memory), " ", text))
 	pieces := slices.Collect(slices.Chunk([]byte(text), partSize))
 	for i, piece := range pieces {
-		in.Remember = append(in.Remember, fmt.Sprintf(entryFormat, in.table.headerID(), version, i+1, len(pieces), piece))
+		entries = append(entries, fmt.Sprintf(entryFormat, in.table.headerID(), version, i+1, len(pieces), piece))
 	}
+	return entries
 }

@@ -85,13 +85,13 @@ func (in *inference) refusal(paths []string) error {
 	return &importing.QuestionsError{Questions: in.questions, Table: in.choices(), Err: err}
 }
 
-// describeUnused begins with the amount that has confirmed the choice among the columns, if any has.
+// describeUnused begins with the amount that has confirmed the price and the quantity, or else with their columns.
 func (in *inference) describeUnused() string {
 	var parts []string
 	if in.amount != nil {
 		parts = append(parts, fmt.Sprintf("%q confirms price times quantity", in.amount.name))
-	} else if in.px != nil {
-		parts = append(parts, "no amount confirms price times quantity")
+	} else if in.px != nil && in.qty != nil && !in.pxIsAmount {
+		parts = append(parts, fmt.Sprintf("the price is in %q, and the quantity in %q", in.px.name, in.qty.name))
 	}
 	isUnused := func(c *column) bool { return !c.kept && (c.title != "" || len(c.valuesIn(in.rows)) > 0) }
 	if names := slices.Concat(in.table.lists, namesOf(where(in.table.columns, isUnused))); len(names) > 0 {
@@ -100,17 +100,29 @@ func (in *inference) describeUnused() string {
 	return strings.Join(parts, "; ")
 }
 
-// choices describes the columns that have values.
+// choices describes the columns, the empty ones last.
 func (in *inference) choices() importing.Table {
 	const valuesMax = 30
 	t := importing.Table{Field: in.field}
 	rows := slices.Concat(in.records, where(in.rows, func(r *row) bool { return !r.misfit }))
+	var empty []importing.Column
 	for _, c := range in.table.columns {
-		if texts := c.valuesIn(rows); len(texts) > 0 {
-			texts = texts[:min(len(texts), valuesMax)]
-			t.Columns = append(t.Columns, importing.Column{Name: c.name, Values: texts, IsKept: c.kept,
-				HasNumbers: slices.ContainsFunc(texts, in.isNumber)})
+		texts := c.valuesIn(rows)
+		shown := importing.Column{Name: c.name, Values: texts[:min(len(texts), valuesMax)], IsKept: c.kept,
+			Scale: usualScale}
+		shown.HasNumbers = len(texts) == 0 || slices.ContainsFunc(shown.Values, in.isNumber)
+		for _, text := range texts {
+			plain, _, _ := in.plain(text)
+			if _, fraction, _ := strings.Cut(plain, "."); len(fraction) <= usualScale+spareDigits {
+				shown.Scale = max(shown.Scale, len(fraction))
+			}
+		}
+		if len(texts) > 0 {
+			t.Columns = append(t.Columns, shown)
+		} else if c.title != "" {
+			empty = append(empty, shown)
 		}
 	}
+	t.Columns = append(t.Columns, empty...)
 	return t
 }

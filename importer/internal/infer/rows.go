@@ -1,13 +1,13 @@
 package infer
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"strings"
 
 	"example.com/ledger/importer/internal/source"
 	"example.com/ledger/internal/roles"
+	"example.com/ledger/internal/text/importing"
 	"example.com/ledger/internal/text/textio"
 )
 
@@ -316,40 +316,14 @@ func (j judge) reasons(r *row) (columns []*column) {
 	return columns
 }
 
-// warnOfQuantities names the rows that are no trades, but may still change what an account holds.
-func (in *inference) warnOfQuantities(others []*row, j judge) {
-	byReason := map[*column][]*row{}
-	for _, r := range others {
-		if r.misfit || slices.ContainsFunc(r.cells, func(cell string) bool { return totalWord.matches(fold(cell)) }) {
-			continue
-		}
-		reasons := where(j.reasons(r), func(c *column) bool { return c != nil })
-		if len(reasons) > 0 && in.mayChangeHolding(r, reasons[0]) {
-			byReason[reasons[0]] = append(byReason[reasons[0]], r)
-		}
+// offerSides adds the answers that make a word of the column of sides a purchase, and a sale.
+func (in *inference) offerSides(q *importing.Question, word string, otherFlags ...string) {
+	field := in.field(roles.Side)
+	for _, side := range []verdict{buy, sell} {
+		table := append(tableOf(in.stated[field]), word+"="+string(side))
+		flags := []string{"--map", field + "=" + in.side.name + ":{" + strings.Join(table, ",") + "}"}
+		q.Offer(fmt.Sprintf("%q is a %s", word, side), append(flags, otherFlags...)...)
 	}
-	for _, c := range in.table.columns {
-		if rows := byReason[c]; len(rows) > 0 {
-			in.warn("positions will lack the quantities of the rows with %s in %q, which are left out, the first on "+
-				"line %d", cmp.Or(listed(c.valuesIn(rows)), "nothing"), c.name, rows[0].line)
-		}
-	}
-}
-
-// mayChangeHolding judges a row that is left out because of a column. An unfilled order changes nothing, and the
-// quantity of a dividend is what was held, unless the row pays no money and says more, as "Stock Dividend" does.
-func (in *inference) mayChangeHolding(r *row, reason *column) bool {
-	quantity, word := r.cell(in.qty), r.cell(reason)
-	if isNothing(quantity) { // but a spreadsheet's #DIV/0! hides one
-		return reason == in.qty && strings.HasPrefix(quantity, "#")
-	}
-	pays := slices.ContainsFunc(in.columnsNamed(plainMoney, anyPrice), func(c *column) bool {
-		return c != in.qty && !isNothing(r.cell(c))
-	})
-	isCash := dividendWord.matches(fold(word)) || (dividendWord.hasWord(word) && pays)
-	isOrder := in.side == nil || in.sideOf(r).isSide() // "Expired" without a side may end an option
-	isUnfilled := hasFailed(word) || unfilledWord.hasWord(word)
-	return !isCash && (!isOrder || !isUnfilled)
 }
 
 func (in *inference) askAboutWords(c *column, rows, trades []*row) {
@@ -369,10 +343,7 @@ func (in *inference) askAboutWords(c *column, rows, trades []*row) {
 		q := in.ask(text+": say for each whether it is buy or sell, or leave them out with "+skip,
 			"--map", field+"="+c.name+":{"+strings.Join(words, "=SIDE,")+"=SIDE}")
 		q.Placeholder = "" // one word after the other
-		for _, side := range []verdict{buy, sell} {
-			table := append(tableOf(in.stated[field]), words[0]+"="+string(side))
-			q.Offer(fmt.Sprintf("%q is a %s", words[0], side), "--map", field+"="+c.name+":{"+strings.Join(table, ",")+"}")
-		}
+		in.offerSides(q, words[0])
 		q.Offer(fmt.Sprintf("leave out the rows with %q", words[0]), "--skip", c.name+"="+words[0])
 	default:
 		q := in.ask(text+": list all values that are trades, or leave these out with "+skip, "--only", c.name+"=VALUES")

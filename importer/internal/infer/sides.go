@@ -293,9 +293,14 @@ func (in *inference) mapSideWithoutWords() {
 		in.Settings.Sets = append(in.Settings.Sets, in.field(roles.Side)+"=none")
 		in.note("the trades have no side")
 	default:
-		in.ask("no column has the usual words for a purchase and a sale, and no quantity is negative: name the column "+
+		q := in.ask("no column has the usual words for a purchase and a sale, and no quantity is negative: name the column "+
 			"and its words, or give --signed-qty if all are purchases, or --set side=none",
-			"--map", in.field(roles.Side)+"=COLUMN:{WORD=buy,OTHER=sell}").Choose(roles.Side)
+			"--map", in.field(roles.Side)+"=COLUMN:{WORD=buy,OTHER=sell}")
+		q.Placeholder = ""
+		q.Choose(roles.Side)
+		q.Offer("a column shows the side")
+		q.Offer("all are purchases unless the quantity is negative", "--signed-qty")
+		q.Offer("the trades have no side", "--set", in.field(roles.Side)+"=none")
 	}
 }
 

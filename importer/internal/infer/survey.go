@@ -49,6 +49,7 @@ func (in *inference) survey(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	in.filters = filters
 	s := &sampler{in: in, seed: maphash.MakeSeed(), seen: map[uint64]bool{}}
 	for i, f := range in.table.files {
 		s.file = i
@@ -150,7 +151,7 @@ func (s *sampler) isNew(r *row) bool {
 	isNew := s.add(kind)
 	for i, cell := range r.cells[:min(len(r.cells), len(s.spellings))] {
 		form := uint64(len(cell))
-		if s.spellings[i] < wordRowsMax && isWord(cell) {
+		if s.spellings[i] < wordRowsMax && (isWord(cell) || s.in.table.columns[i].wasConstant) {
 			form = maphash.String(s.seed, cell)
 		} else if s.spellings[i] < spellingsMax {
 			form = spelling(cell)

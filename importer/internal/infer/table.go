@@ -35,6 +35,8 @@ type column struct {
 	hasDates bool // by its values, although its name is unknown
 	kept     bool // a field is filled from it
 
+	wasConstant bool // and unused in earlier files, so the sample has each of its values
+
 	terms []*column // whose cells follow its own, as the expiry follows the root of a symbol
 }
 

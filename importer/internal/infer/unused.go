@@ -6,6 +6,8 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"example.com/ledger/importer/internal/source"
 )
 
 // These rules judge the columns that an import would drop, by their values. rows.go does so for words of events.
@@ -20,8 +22,42 @@ func (in *inference) judgeUnusedColumns() {
 	in.suspectMultiples(unused)
 	in.suspectRoundTrips(unused)
 	in.suspectContracts(unused)
+	in.suspectFailures(unused)
 	in.checkIDs()
 	in.checkOrder()
+}
+
+// suspectFailures finds a stored row with a word such as Rejected in a column that has not sorted the rows. The filled
+// part of a larger order is a trade, whatever became of the rest.
+func (in *inference) suspectFailures(unused []*column) {
+	quantities := in.columnsNamed(anyQuantity)
+	isPartOfOrder := func(r *row) bool {
+		return in.showsFills() && slices.ContainsFunc(quantities, func(c *column) bool {
+			isOther := c != in.qty && c != in.amount && (remainder.names(c) || in.quantityRank(c) > 0 || orderQuantity.names(c))
+			return isOther && in.approximate(r, c) != 0 && r.cell(c) != r.cell(in.qty)
+		})
+	}
+	for _, c := range unused {
+		if symbolRank(c) > 0 || accountName.names(c) || orderTerm.names(c) || in.isSelectedBy(c) {
+			continue
+		}
+		words := where(c.valuesIn(in.records), namesFailure)
+		rows := where(in.records, func(r *row) bool { return slices.Contains(words, r.cell(c)) && !isPartOfOrder(r) })
+		if len(rows) > 0 {
+			in.suspect("rows with %s in %q are stored as trades, the first on line %d; if they are none, give %s",
+				listed(c.valuesIn(rows)), c.name, rows[0].line, source.ShellWords("--skip", c.name+"="+rows[0].cell(c)))
+		}
+	}
+}
+
+// namesFailure is hasFailed for a warning, which can afford more: "User cancelled", and VOID.
+func namesFailure(text string) bool {
+	if !isWord(text) {
+		return false
+	}
+	words := wordsOf(text)
+	isCode := len(text) > 2 && doubtfulWord.matches(fold(text)) && !strings.HasPrefix(fold(text), "reinvest")
+	return isCode || hasFailed(text) || (len(words) == 2 && failedEvent.matches(words[1]))
 }
 
 var (

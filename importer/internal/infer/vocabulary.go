@@ -198,6 +198,7 @@ var (
 	totalWord    = oneOf(`(sub grand)?totals? summary summe gesamt`)
 	falseWord    = oneOf(`(false f no n nein 0)?`)
 	currencyPair = oneOf(`[A-Z]{2,6}\s?[-/_]\s?(USD[TC]? EUR GBP JPY CHF BTC ETH) (USD[TC]? EUR BTC)-[A-Z]{2,6}`)
+	currencyCode = oneOf(currencies)
 	negation     = oneOf(`not non nicht`)
 	placeholder  = oneOf(`(nan na null none)?`)
 	partialWord  = oneOf(`partial(ly)?(filled)? partly part teilausgefuhrt`)

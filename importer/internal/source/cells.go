@@ -152,7 +152,9 @@ func (c *Cells) Next() (cells []string, misfit bool, err error) {
 	if err == nil {
 		return c.r.withFolders(cells), isCSV && t.ForeignHeader() > 0, nil
 	}
-	if _, isBad := errors.AsType[*badRow](err); !isBad {
+	_, isBad := errors.AsType[*badRow](err)
+	mayBeSkipped := isCSV && t.IsSkippable() // the import judges the row, once it has the filters
+	if !isBad && !mayBeSkipped {
 		return nil, false, err
 	}
 	if isCSV {

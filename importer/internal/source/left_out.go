@@ -1,40 +1,54 @@
 package source
 
 import (
-	"fmt"
+	"slices"
 	"strings"
+
+	"example.com/ledger/internal/text/importing"
 )
 
 // leftOut counts the rows that the filters exclude, by the value that has excluded them.
-type leftOut struct{ kinds []leftKind }
-
-type leftKind struct {
-	column, value string
-	rows          uint64
+type leftOut struct {
+	kinds []importing.SkippedRows
+	other string // a row for which kinds has no room
 }
 
-func (l *leftOut) add(column, value string) {
+func (l *leftOut) add(column, value string, cells []string) {
 	const kindsMax = 20
 	for i := range l.kinds {
-		if k := &l.kinds[i]; k.value == value && k.column == column {
-			k.rows++
+		if k := &l.kinds[i]; k.Value == value && k.Column == column {
+			k.Count++
 			return
 		}
 	}
 	if len(l.kinds) < kindsMax {
-		l.kinds = append(l.kinds, leftKind{column, strings.Clone(value), 1})
+		l.kinds = append(l.kinds, importing.SkippedRows{Column: column, Value: strings.Clone(value), Count: 1,
+			Sample: sampleOf(cells)})
+	} else if l.other == "" {
+		l.other = sampleOf(cells)
 	}
 }
 
-// describe accounts for all skipped rows.
+func sampleOf(cells []string) string {
+	filled := slices.DeleteFunc(slices.Clone(cells), func(cell string) bool { return cell == "" })
+	return strings.Clone(strings.Join(filled, " | "))
+}
+
+// groups accounts for all skipped rows.
+func (l *leftOut) groups(skipped uint64) []importing.SkippedRows {
+	for _, k := range l.kinds {
+		skipped -= k.Count
+	}
+	if skipped == 0 {
+		return l.kinds
+	}
+	return append(slices.Clip(l.kinds), importing.SkippedRows{Count: skipped, Sample: l.other})
+}
+
 func (l *leftOut) describe(skipped uint64) string {
 	var parts []string
-	for _, k := range l.kinds {
-		parts = append(parts, fmt.Sprintf("%d with %s %.60q", k.rows, k.column, k.value))
-		skipped -= k.rows
-	}
-	if skipped > 0 {
-		parts = append(parts, fmt.Sprintf("%d of other kinds", skipped))
+	for _, group := range l.groups(skipped) {
+		parts = append(parts, group.String())
 	}
 	return strings.Join(parts, ", ")
 }

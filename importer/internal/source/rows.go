@@ -219,7 +219,7 @@ func (r *Reader) Step(rec []byte) (good bool, err error) {
 	}
 	if !wanted {
 		r.skipped++
-		r.left.add(excluding.name, cells[excluding.column])
+		r.left.add(excluding.name, cells[excluding.column], cells)
 		return false, nil
 	}
 	r.wantedAny = true
@@ -253,6 +253,7 @@ func (r *Reader) failed(err error) error {
 	}
 	if t, ok := r.table.(*csvTable); ok {
 		r.skipped += t.Unwanted()
+		r.left.other = cmp.Or(r.left.other, t.FirstUnwanted())
 	}
 	if err := r.end(); err != nil {
 		return fmt.Errorf("%s: %w", r.in.Name, err)

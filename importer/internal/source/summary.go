@@ -1,6 +1,10 @@
 package source
 
-import "fmt"
+import (
+	"fmt"
+
+	"example.com/ledger/internal/text/importing"
+)
 
 // A Summary is what a reader has counted and noticed in its file.
 type Summary struct {
@@ -9,14 +13,15 @@ type Summary struct {
 	Unused, Unfilled           []string // columns and fields
 	UsedDate, UsedZone         bool     // a time had none of its own
 	Notes                      []string
-	LeftOut                    string // the skipped rows, by their kind
+	LeftOut                    string                  // the skipped rows, by their kind
+	Groups                     []importing.SkippedRows // the same, with samples
 }
 
 // Finish is called once, when the reading has ended. It may change the reader's fingerprint.
 func (r *Reader) Finish() Summary {
 	r.reviseFingerprint()
 	s := Summary{Skipped: r.skipped, Rejected: r.rejected, Rounded: r.env.rounded, Composed: r.env.composed,
-		Unused: r.unused, Unfilled: r.unfilled, Notes: r.env.notes}
+		Unused: r.unused, Unfilled: r.unfilled, Notes: r.env.notes, Groups: r.left.groups(r.skipped)}
 	if t, ok := r.table.(*csvTable); ok {
 		s.Notes = append(s.Notes, t.notes()...)
 	}

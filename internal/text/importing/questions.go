@@ -1,6 +1,9 @@
 package importing
 
-import "strings"
+import (
+	"fmt"
+	"strings"
+)
 
 // A Question is something that the files of an import do not decide.
 type Question struct {
@@ -45,11 +48,13 @@ type Table struct {
 	Field   func(role string) string // the name of a role's field in the stream
 }
 
-// A Column has some of its different values, first those of the rows that would be stored.
+// A Column has some of its different values, first those of the rows that would be stored. An empty column
+// has none.
 type Column struct {
 	Name               string
 	Values             []string
 	HasNumbers, IsKept bool
+	Scale              int // the decimals that a new field needs for its numbers
 }
 
 // A QuestionsError is the refusal of an import that has stored nothing, because it has open questions.
@@ -69,12 +74,51 @@ type Review struct {
 	Table
 	Sources map[string]string // by field, the columns or the constant that fill it
 	Notes   []string
-	Unused  string // the note that stands for the whole review if nobody sees it
-	// Records returns the first record of each side, and adds to Notes what else converting the files shows.
-	Records func() [][]Cell
+	Unused  string   // the note that stands for the whole review if nobody sees it
+	Command string   // it repeats the import without questions
+	Lists   []Column // the lists of JSON that are not read, with their keys as values
+	// Try converts the files, and stores nothing. Unless whole is set, it ends once it has the first records.
+	Try func(whole bool) Trial
+	// Keep returns the ways to store a group of skipped rows. There may be none.
+	Keep func(SkippedRows) *Question
 
-	IsNew     bool // the user has not seen this mapping
-	HasDoubts bool // a note needs an answer
+	IsNew         bool // the user has not seen this mapping
+	IsUnconfirmed bool // an earlier import has shown it, and nobody has answered
+	HasDoubts     bool // a note needs an answer
+	HasFilters    bool // rows may be skipped
+
+	Consent Consent // Flags.Confirm sets it
+}
+
+// Consent says what has become of a Review.
+type Consent int
+
+// The values of Consent.
+const (
+	Unasked Consent = iota
+	Accepted
+	TimedOut
+)
+
+// A Trial is the result of a dry run.
+type Trial struct {
+	Records [][]Cell // the first of each side
+	Skipped []SkippedRows
+	Err     error // with which the import would fail
+}
+
+// SkippedRows are the rows that a filter excludes because of one value. Without a Column, they are all the others.
+type SkippedRows struct {
+	Column, Value string
+	Count         uint64
+	Sample        string
+}
+
+func (s SkippedRows) String() string {
+	if s.Column == "" {
+		return fmt.Sprintf("%d of other kinds", s.Count)
+	}
+	return fmt.Sprintf("%d with %s %.60q", s.Count, s.Column, s.Value)
 }
 
 // A Cell is a field of a record as it would be stored.

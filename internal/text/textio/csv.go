@@ -30,6 +30,7 @@ type row struct {
 	line  int  // the first
 	plain bool // it has no quote
 	spans bool // a quoted cell has a line break
+	alone bool // it has an error, but cannot have swallowed other rows
 }
 
 // A CSV reads rows of cells as in RFC 4180. It finds the delimiter and the header, and skips empty rows and
@@ -69,6 +70,7 @@ type CSV struct {
 
 	spanning, firstSpanning int
 	unwanted                uint64
+	firstUnwanted           string
 }
 
 // NewCSV returns a reader of in. Call ReadHeader first.
@@ -83,6 +85,10 @@ func (c *CSV) Text() string { return c.row.text }
 // Misfit returns the cells of the row for which Next has returned a *RowError, as far as they could be told apart.
 func (c *CSV) Misfit() []string { return c.cells }
 
+// IsSkippable reports whether Next has failed at a row that CSVOptions.Unwanted could have excluded. Misfit has its
+// cells, and a caller that stores nothing may read on.
+func (c *CSV) IsSkippable() bool { return c.row.alone }
+
 // ReadFailed reports whether an error is that of the underlying reader, and so has no line.
 func (c *CSV) ReadFailed(err error) bool {
 	return c.in.text.err != nil && errors.Is(err, c.in.text.err)
@@ -93,6 +99,9 @@ func (c *CSV) Spanning() (rows, first int) { return c.spanning, c.firstSpanning 
 
 // Unwanted returns how many rows CSVOptions.Unwanted has excluded.
 func (c *CSV) Unwanted() uint64 { return c.unwanted }
+
+// FirstUnwanted returns the text of the first of those rows.
+func (c *CSV) FirstUnwanted() string { return c.firstUnwanted }
 
 // Ready reports whether Next can return without waiting for input. It invalidates the last row.
 func (c *CSV) Ready() bool {
@@ -133,8 +142,18 @@ func (c *CSV) reorder() []string {
 	return c.moved
 }
 
-// advance reads the next row that has data into c.cells.
+// advance reads the next row that has data into c.cells. An unwanted row is no error, whatever its form.
 func (c *CSV) advance(wait bool) error {
+	for {
+		c.row.alone = false
+		err := c.nextRow(wait)
+		if !c.row.alone || !c.skipUnwanted() {
+			return err
+		}
+	}
+}
+
+func (c *CSV) nextRow(wait bool) error {
 	for {
 		err := c.readCells(wait)
 		if err != nil {
@@ -150,11 +169,22 @@ func (c *CSV) advance(wait bool) error {
 		} else if skip {
 			continue
 		}
-		if c.o.Grid || len(c.cells) == c.width || c.o.Unwanted == nil || !c.o.Unwanted(c.header, c.reorder()) {
+		if c.o.Grid || len(c.cells) == c.width || !c.skipUnwanted() {
 			return c.fit()
 		}
-		c.unwanted++
 	}
+}
+
+// skipUnwanted reports whether CSVOptions.Unwanted excludes the current row, and counts it if so.
+func (c *CSV) skipUnwanted() bool {
+	if c.o.Unwanted == nil || !c.o.Unwanted(c.header, c.reorder()) {
+		return false
+	}
+	if c.unwanted == 0 {
+		c.firstUnwanted = strings.Clone(c.row.text)
+	}
+	c.unwanted++
+	return true
 }
 
 // hasTime is a quick test that the row is neither empty nor a header.
@@ -181,6 +211,7 @@ func (c *CSV) readCells(wait bool) (err error) {
 			c.firstSpanning = c.row.line
 		}
 	}
+	c.row.alone = err != nil && !open && !c.row.spans
 	switch {
 	case err == nil && !open:
 		return nil
@@ -297,6 +328,7 @@ func (c *CSV) checkExtra() error {
 	case extra > c.extra:
 		return c.wrongWidth(fmt.Errorf("%d cells, where line %d has %d", len(c.cells), c.first, c.width+c.extra))
 	default:
+		c.row.alone = !c.row.spans
 		return fmt.Errorf("%d cells, where line %d has %d: does a cell there have a delimiter without quotes?",
 			len(c.cells), c.first, c.width+c.extra)
 	}
@@ -306,6 +338,7 @@ func (c *CSV) checkExtra() error {
 // wrongWidth returns the error of a row with too few or too many cells.
 func (c *CSV) wrongWidth(err error) error {
 	if c.row.spans { // it may have swallowed rows
+		c.row.alone = strings.Count(c.row.text, c.delimiters[0]) < c.least-1
 		return fmt.Errorf("%w where it should be: up to line %d there are %w", ErrQuote, c.in.n, err)
 	}
 	return &RowError{err}

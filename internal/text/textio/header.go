@@ -34,8 +34,8 @@ type CSVOptions struct {
 	// Width, if not 0, makes the header optional. Rows without one have Least to Width cells, and their
 	// time in the cell Time.
 	Least, Width, Time int
-	// Unwanted, if not nil, reports whether a row of another width belongs to another section of a
-	// statement. It also allows a later header to change the order of the columns.
+	// Unwanted, if not nil, reports whether a row of another width, or with a misplaced quote, belongs to another
+	// section of a statement. It also allows a later header to change the order of the columns.
 	Unwanted func(header, cells []string) bool
 }
 

@@ -44,8 +44,9 @@ type app struct {
 	signers map[*cobra.Command]*signingFlags
 	shared  bool // stores belongs to a Runner and outlives the command
 
-	notedBound bool          // see parseBound
-	patience   time.Duration // for tests; 0 is importPatience
+	diesOfInterrupt bool          // Ctrl-C has ended a dialogue
+	notedBound      bool          // see parseBound
+	patience        time.Duration // for tests; 0 is importPatience
 
 	ownsProcess bool             // it may set the process's default loggers
 	queue       *logqueue.Writer // below errs in a server; otherwise nil
@@ -69,7 +70,20 @@ func Main() int {
 	}
 	a.width = terminalWidth(os.Stdout, a.outTerminal)
 	tier.SetDefaultLogger(a.bucketLog())
-	return a.run(ctx, os.Args[1:])
+	code := a.run(ctx, os.Args[1:])
+	if a.diesOfInterrupt {
+		stop()
+		dieOfInterrupt()
+	}
+	return code
+}
+
+// dieOfInterrupt ends the process by SIGINT. A shell continues its loop after a command that has only exited.
+func dieOfInterrupt() {
+	self, err := os.FindProcess(os.Getpid())
+	if err == nil && self.Signal(os.Interrupt) == nil {
+		time.Sleep(time.Second) // another thread may get the signal
+	}
 }
 
 // endings are the signals that end a verb in order. One that was ignored when

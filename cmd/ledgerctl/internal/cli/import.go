@@ -18,7 +18,7 @@ import (
 )
 
 const inferenceHelp = `The format is recognized by its content, and a table's mapping is inferred from
-the whole file. A terminal shows a new mapping. If a column is unused or in
+the whole file. A terminal shows a new mapping. If anything is left out or in
 doubt, it waits for you to accept or change that, but not with -q or --map, and
 at most 30 seconds for the first key. Elsewhere nothing waits: a doubt is a
 warning, and an open question an error with a command to complete. A flag

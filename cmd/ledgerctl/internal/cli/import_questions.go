@@ -36,6 +36,8 @@ type dialogue struct {
 	hasChanges  bool     // the user has not accepted a mapping as it was, and so confirms each later one
 	hasReviewed bool     // the user has seen the mapping, which makes some notes needless
 	dismissed   []string // the questions whose answers were no flags
+
+	kept []importing.SkippedRows // the groups that the user has chosen to store
 }
 
 // importAsking runs an import, and on a terminal asks what its files leave open.
@@ -57,6 +59,11 @@ func (a *app) importAsking(ctx context.Context, db *store.Store, name string,
 		bar.end()
 		if open, ok := errors.AsType[*importing.QuestionsError](err); ok && d.keyboard != nil {
 			err = d.settle(ctx, open)
+		}
+		if errors.Is(err, context.Canceled) && d.keyboard != nil {
+			// Between two prompts, Ctrl-C arrives as the signal, which only the text of the cause names.
+			isSignal := strings.HasPrefix(fmt.Sprint(context.Cause(ctx)), os.Interrupt.String())
+			a.diesOfInterrupt = isSignal || d.keyboard.IsInterrupted()
 		}
 		if !errors.Is(err, errChanged) {
 			return r, err
@@ -207,17 +214,17 @@ func (d *dialogue) say(before, paragraph string) {
 	fmt.Fprintln(d.errs, before+terminal.Wrap(terminal.Printable(paragraph), d.columns-1))
 }
 
-// apply sets flags as if they had ended the command, in place of those for the same field. If they are invalid, it says
-// why and changes nothing.
+// apply sets flags as if they had ended the command, in place of those for the same field or column. If they are
+// invalid, it says why and changes nothing.
 func (d *dialogue) apply(words []string) bool {
 	f, before := d.flags, *d.flags
 	for i, word := range words {
-		if word != "--map" && word != "--set" {
-			continue
+		switch word {
+		case "--map", "--set":
+			f.Map, f.Set = withoutName(f.Map, words[i+1]), withoutName(f.Set, words[i+1])
+		case "--only":
+			f.Only = withoutName(f.Only, words[i+1])
 		}
-		field, _, _ := strings.Cut(words[i+1], "=")
-		fills := func(pair string) bool { return strings.HasPrefix(pair, field+"=") }
-		f.Map, f.Set = slices.DeleteFunc(slices.Clone(f.Map), fills), slices.DeleteFunc(slices.Clone(f.Set), fills)
 	}
 	err := f.parse(words)
 	if err == nil {
@@ -229,4 +236,10 @@ func (d *dialogue) apply(words []string) bool {
 		d.say("", oneLine(err))
 	}
 	return err == nil
+}
+
+// withoutName returns the pairs that do not begin with the NAME of another pair NAME=VALUE.
+func withoutName(pairs []string, other string) []string {
+	name, _, _ := strings.Cut(other, "=")
+	return slices.DeleteFunc(slices.Clone(pairs), func(pair string) bool { return strings.HasPrefix(pair, name+"=") })
 }

@@ -39,7 +39,7 @@ func TestImportAsksOnATerminal(t *testing.T) {
 		"no answer":       {file: unclear, lines: "6\n\n", shown: "px=Price B"},
 		"nobody answers":  {file: unclear, shown: "Nothing was stored"},
 		"accepted":        {file: futures, lines: "\n", shown: "JUN27 | SEP27", columns: "sym", stored: "OIL OIL"},
-		"nobody confirms": {file: futures, shown: "not kept: Month,", columns: "sym", stored: "OIL OIL"},
+		"nobody confirms": {file: futures, shown: "columns that are not kept:", columns: "sym", stored: "OIL OIL"},
 		"stopped":         {file: futures, lines: "q\n", shown: asked},
 		"contract": {file: futures, lines: "2\n2 3\n\n", shown: "OIL SEP27", columns: "sym",
 			stored: "OIL JUN27 OIL SEP27"},

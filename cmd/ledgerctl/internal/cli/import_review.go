@@ -5,18 +5,16 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 
-	"github.com/jedib0t/go-pretty/v6/text"
-
 	"example.com/ledger/cmd/ledgerctl/internal/terminal"
-	"example.com/ledger/internal/listing"
 	"example.com/ledger/internal/roles"
 	"example.com/ledger/internal/text/importing"
+	"example.com/ledger/internal/text/textio"
 	"example.com/ledger/internal/text/walltime"
+	"example.com/ledger/schema"
 )
 
 // The parts of a mapping that have no role.
@@ -34,107 +32,123 @@ const changeMenu = "  1) time  2) symbol  3) side  4) quantity  5) price  6) fee
 // confirm shows what an import has understood. It returns nil to store that, or errChanged.
 func (d *dialogue) confirm(ctx context.Context, r *importing.Review, hasMap bool) error {
 	d.hasReviewed = true
-	if !r.IsNew && !r.HasDoubts && !d.hasAnswers {
+	if !r.IsNew && !r.IsUnconfirmed && !r.HasDoubts && !d.hasAnswers {
 		for _, note := range r.Notes {
 			d.importNote(note)
 		}
 		return nil
 	}
-	d.show(r)
-	hasUnused := slices.ContainsFunc(r.Columns, func(c importing.Column) bool { return !c.IsKept })
-	isPlain := !hasUnused && !r.HasDoubts && !d.hasChanges
-	if hasMap || isPlain {
+	hasUnused := slices.ContainsFunc(r.Columns, func(c importing.Column) bool { return !c.IsKept && len(c.Values) > 0 })
+	asks := hasUnused || len(r.Lists) > 0 || r.HasDoubts || r.IsUnconfirmed || d.hasChanges
+	trial := r.Try(!hasMap && (asks || r.HasFilters || d.hasAnswers))
+	if err := ctx.Err(); err != nil {
+		return err
+	}
+	d.show(r, trial)
+	asks = asks || len(trial.Skipped) > 0 || trial.Err != nil
+	if hasMap || !asks {
 		return nil
 	}
+	if outside, ok := errors.AsType[*schema.RangeError](trial.Err); ok && outside.TooFine && !d.flags.Round {
+		var q importing.Question
+		q.Offer("round them", "--round")
+		d.say("\n", "Some numbers have more decimals than their field.")
+		flags, err := d.answer(ctx, &q, r.Table)
+		if errors.Is(err, terminal.ErrAbsent) {
+			return trial.Err
+		}
+		if err := d.change(flags, err); err != nil {
+			return err
+		}
+	}
+	err := d.awaitConsent(ctx, r, trial)
+	if err != nil && errors.Is(err, trial.Err) && d.hasAnswers {
+		d.importNote(importing.CommandNote + r.Command) // so that the answers are not lost
+	}
+	return err
+}
+
+// awaitConsent offers changes until the user makes one, accepts or stops. An import that would fail is never accepted.
+func (d *dialogue) awaitConsent(ctx context.Context, r *importing.Review, trial importing.Trial) error {
+	groups := slices.Concat(trial.Skipped, d.kept)
 	for {
-		fmt.Fprintf(d.errs, "\nPress Enter to accept, q to stop, or a number to change that part:\n%s\n", changeMenu)
-		prompt := "> "
-		if !d.hasAnswers && !d.hasChanges {
+		ways, prompt := "Press Enter to accept, q to stop,", "> "
+		if trial.Err != nil {
+			ways = "Press Enter to stop,"
+		} else if !d.hasAnswers && !d.hasChanges {
 			prompt = fmt.Sprintf("(accepted after %.0f seconds without a key) > ", importPatience.Seconds())
+		}
+		fmt.Fprintf(d.errs, "\n%s or a number to change that part:\n%s\n", ways, changeMenu)
+		if len(groups) > 0 {
+			fmt.Fprintln(d.errs, "The number of a group of rows switches between skipping and storing them.")
 		}
 		line, err := d.keyboard.Line(ctx, prompt)
 		n, _ := strconv.Atoi(line)
+		var flags []string
 		switch word := strings.ToLower(line); {
 		case errors.Is(err, terminal.ErrAbsent):
 			d.importNote(cmp.Or(r.Unused, err.Error()))
-			return nil
+			r.Consent = importing.TimedOut
+			return trial.Err
 		case err != nil, word == "", word == "y", word == "yes":
-			return err
+			r.Consent = importing.Accepted
+			return cmp.Or(err, trial.Err)
 		case word == "q", word == "n", word == "no":
-			return errDeclined
-		case n < 1 || n > len(changeable):
+			return cmp.Or(trial.Err, errDeclined)
+		case n < 1 || n > len(changeable)+len(groups):
 			continue
+		case n > len(changeable):
+			flags, err = d.toggle(ctx, r, groups[n-len(changeable)-1])
+		default:
+			flags, err = d.chooseField(ctx, changeable[n-1], r.Table)
 		}
 		d.hasChanges = true
-		flags, err := d.chooseField(ctx, changeable[n-1], r.Table)
-		if err == nil && d.apply(flags) {
-			return errChanged
-		}
-		if errors.Is(err, context.Canceled) {
+		if err := d.change(flags, err); err != nil {
 			return err
 		}
 	}
 }
 
-// storedTime matches the date and the clock of a time, without the zeros at its end.
-var storedTime = regexp.MustCompile(`^(\d{4}-\d\d-\d\d)T([\d:]{8}(?:\.\d*[1-9])?)\.?0*Z$`)
-
-var sideTitles = map[string]string{"buy": "first purchase", "sell": "first sale"}
-
-// show prints a row for each field, then one for each unused column, and the notes.
-func (d *dialogue) show(r *importing.Review) {
-	records := r.Records()
-	fields := [][]string{{"field", "from"}}
-	for i, record := range records {
-		title := "first record"
-		for k, cell := range record {
-			if i == 0 {
-				fields = append(fields, []string{cell.Field, r.Sources[cell.Field]})
-			}
-			if cell.Field == r.Field(roles.Side) {
-				title = cmp.Or(sideTitles[strings.ToLower(cell.Text)], title)
-			}
-			fields[k+1] = append(fields[k+1], storedTime.ReplaceAllString(cell.Text, "$1 $2 UTC"))
-		}
-		fields[0] = append(fields[0], title)
+// change applies an answer, and returns errChanged. Without a valid answer it returns nil, unless the user has left.
+func (d *dialogue) change(flags []string, err error) error {
+	switch {
+	case errors.Is(err, context.Canceled):
+		return err
+	case err == nil && d.apply(flags):
+		return errChanged
 	}
-	d.printTable(fields)
-	unused := [][]string{{"unused column", "values"}}
-	for _, c := range r.Columns {
-		if !c.IsKept {
-			unused = append(unused, []string{c.Name, text.Snip(samples(c), d.columns/2, "…")})
-		}
-	}
-	d.printTable(unused)
-	before := "\n"
-	for _, note := range r.Notes {
-		d.say(before, note)
-		before = ""
-	}
+	return nil
 }
 
-// printTable prints nothing if there is only the header.
-func (d *dialogue) printTable(rows [][]string) {
-	if len(rows) == 1 {
-		return
+// toggle returns the flags that store a group of skipped rows, or skip it again.
+func (d *dialogue) toggle(ctx context.Context, r *importing.Review, rows importing.SkippedRows) ([]string, error) {
+	if slices.Contains(d.kept, rows) {
+		return []string{"--skip", rows.Column + "=" + textio.Comparable(rows.Value)}, nil
 	}
-	var columns []listing.Column
-	for _, name := range rows[0] {
-		columns = append(columns, listing.Column{Name: name})
+	q := r.Keep(rows)
+	if len(q.Answers) == 0 {
+		d.say("", "These rows lack a part of a trade, so they cannot be stored.")
+		return nil, errDeclined
 	}
-	fmt.Fprintln(d.errs)
-	w := terminal.New(d.errs, listing.Table, columns, terminal.Options{Width: d.columns})
-	var row listing.Row
-	_ = writeRows(w, &row, rows[1:], func(cells []string) { // like a note, it cannot fail the import
-		for _, cell := range cells {
-			row.Text(cell)
+	flags := q.Answers[0].Flags
+	if len(q.Answers) > 1 {
+		var err error
+		if flags, err = d.answer(ctx, q, r.Table); err != nil {
+			return nil, err
 		}
-	})
-}
-
-func samples(c importing.Column) string {
-	const shown = 3
-	return strings.Join(c.Values[:min(len(c.Values), shown)], " | ")
+	}
+	var skip []string
+	for _, filter := range d.flags.Skip {
+		column, list, _ := strings.Cut(filter, "=")
+		values := slices.DeleteFunc(strings.Split(list, ","), func(value string) bool {
+			return textio.FoldName(column) == textio.FoldName(rows.Column) && value == textio.Comparable(rows.Value)
+		})
+		if len(values) > 0 {
+			skip = append(skip, column+"="+strings.Join(values, ","))
+		}
+	}
+	d.flags.Skip, d.kept = skip, append(d.kept, rows)
+	return flags, nil
 }
 
 // columnMenus has what the user can type for each part.
@@ -191,14 +205,16 @@ func (d *dialogue) chooseField(ctx context.Context, part string, t importing.Tab
 	if picks[0].isNegated {
 		spec += ":neg"
 	}
+	scale := first.Scale
 	for _, p := range picks[1:] {
+		scale = max(scale, columns[p.index].Scale)
 		spec += map[bool]string{false: ":plus=", true: ":minus="}[p.isNegated] + columns[p.index].Name
 	}
 	switch {
 	case part == roles.Symbol:
 		return []string{"--symbol", "", "--map", spec + ":text"}, nil
 	case spec != field+first.Name: // a conversion has no decimals unless it states them
-		spec += ":8"
+		spec += ":" + strconv.Itoa(scale)
 	}
 	return []string{"--map", spec}, nil
 }

@@ -33,27 +33,34 @@ func NewKeyboard(in *os.File, out io.Writer, patience time.Duration) *Keyboard {
 
 type keys struct {
 	io.Writer
-	in      *os.File
-	pressed atomic.Bool
+	in                   *os.File
+	pressed, interrupted atomic.Bool
 }
 
+// Read takes one byte, so that keys after the end of an answer stay in the terminal, where Line discards them.
 func (k *keys) Read(p []byte) (int, error) {
 	const interrupt = 3
-	n, err := k.in.Read(p)
+	n, err := k.in.Read(p[:min(len(p), 1)])
 	if len(bytes.Trim(p[:n], "\x00")) > 0 { // an end of input from before raw mode arrives as 0
 		k.pressed.Store(true)
 	}
 	if bytes.IndexByte(p[:n], interrupt) >= 0 {
+		k.interrupted.Store(true)
 		interruptJob(k.in)
 	}
 	return n, err
 }
 
-// Line returns an answer without blanks around it. Ctrl-C and Ctrl-D give context.Canceled.
+// IsInterrupted reports whether the user has pressed Ctrl-C at a prompt.
+func (k *Keyboard) IsInterrupted() bool { return k.keys.interrupted.Load() }
+
+// Line returns an answer without blanks around it. Keys that were typed before the prompt do not count. Ctrl-C, Ctrl-D
+// and a terminal that is closed give context.Canceled.
 func (k *Keyboard) Line(ctx context.Context, prompt string) (string, error) {
 	fd := int(k.keys.in.Fd())
 	if before, err := term.MakeRaw(fd); err == nil {
 		defer func() { _ = term.Restore(fd, before) }() // it fails only if the terminal is gone
+		discardInput(k.keys.in)
 	}
 	k.lines.SetPrompt(prompt)
 	var line string
@@ -65,6 +72,7 @@ func (k *Keyboard) Line(ctx context.Context, prompt string) (string, error) {
 	}()
 	timeout := time.After(k.patience)
 	for {
+		isSilent := false
 		select {
 		case err := <-done:
 			if err == nil {
@@ -75,9 +83,10 @@ func (k *Keyboard) Line(ctx context.Context, prompt string) (string, error) {
 			if k.keys.pressed.Load() {
 				continue
 			}
+			isSilent = true
 		}
 		_, _ = fmt.Fprint(k.keys, "\r\n")
-		if ctx.Err() != nil || k.keys.pressed.Load() {
+		if ctx.Err() != nil || !isSilent {
 			return "", context.Canceled
 		}
 		return "", ErrAbsent

@@ -1,0 +1,138 @@
+package importer_test
+
+import (
+	"strings"
+	"testing"
+
+	"example.com/ledger/importer"
+)
+
+// wantWarning requires a warning with a text, or none for "".
+func wantWarning(t *testing.T, file, notes, want string) {
+	t.Helper()
+	if got := warningsOf(notes); !strings.Contains(got, want) || (want == "" && got != "") {
+		t.Errorf("%s\ngives the warnings\n%swant %q", file, got, want)
+	}
+}
+
+func TestScriptsWarnOfWhatIsLeftOut(t *testing.T) {
+	const head, at = "Date,Symbol,Side,Qty,Price", "\n2026-03-16,ACME,"
+	const coins = "Time,Symbol,Side,Qty,Price,Fee,X\n" + tradedAt + ",TINY-USD,buy,1000,1,0.5,"
+	const sale = "\n" + tradedAt + ",TINY-USD,sell,1000,1,0.6,"
+	for _, c := range []struct{ file, mapped, warning string }{
+		{head + at + "Buy,10,40" + at + "Dividend,0.1,41", "", `"Dividend"`},
+		{head + at + "Buy,10,40\n2026-03-17,BOLT,Dividend,0.1,7", "", `"Dividend"`},
+		{head + ",Note" + at + "Buy,10,40," + at + `Dividend,0.1,41,class "A" units`, "", `"Dividend"`},
+		{head + at + "Buy,10,40" + at + "Dividend,10,0.4", "", ""},
+		{head + at + "Buy,10,40\n2026-03-17,BOLT,Dividend,10.5,0.4", "", ""},
+		{head + ",Amount" + at + "Buy,10,40,400" + at + "Dividend,10,41,4", "", ""},
+		{head + ",Result" + at + "Buy,10,40,Filled" + at + "Buy,10,39,Cancelled", "", ""},
+
+		{head + ",Sell Price" + at + "Buy,10,40,41", "", `"Sell Price"`},
+		{head + ",Exit Price" + at + "Buy,10,40,41", "", `"Exit Price"`},
+		{"Date,Symbol,Side,Qty,Open Price,Close Price" + at + "Buy,10,40,41", "px=Open Price", `"Close Price"`},
+		{head + ",Close Price,Limit Price" + at + "Buy,10,40,41,42", "", ""},
+		{head + ",Sell Price" + at + "Buy,10,40,40.00", "", ""},
+
+		{coins + "TINY" + sale + "USD", "", `the units "TINY", "USD"`},
+		{coins + "BNB" + sale + "USD", "", `the units "BNB", "USD"`},
+		{coins + "USD" + sale + "USD", "", ""},
+		{coins + "MAKER" + sale + "TAKER", "", ""},
+
+		{head + ",Outcome" + at + "Buy,10,40,ok" + at + "Buy,1,40,Broker rejected", "", `"Broker rejected"`},
+		{head + ",Settlement" + at + "Buy,10,40,T+1" + at + "Buy,1,40,Failed", "", `"Failed"`},
+		{"Date,Symbol,Side,Exec Qty,Exec Price,Status" + at + "Buy,10,40,Filled" + at + "Buy,1,40,Rejected", "", "Rejected"},
+		{"Date,Symbol,Side,Qty,Filled Qty,Avg Price,Status" + at + "Buy,10,4,40,Cancelled", "", ""},
+		{head + ",Validity" + at + "Buy,10,40,Good till cancelled", "", ""},
+	} {
+		o := importer.Options{Zone: "UTC", DryRun: true}
+		if c.mapped != "" {
+			o.Map = []string{c.mapped}
+		}
+		notes, err := emptySite(t).infer(direct, o, c.file)
+		if err != nil {
+			t.Errorf("%s\ngives %v", c.file, err)
+		}
+		wantWarning(t, c.file, notes, c.warning)
+	}
+}
+
+func TestUnusedColumnsAreWatched(t *testing.T) {
+	const head = "Time,Symbol,Side,Qty,Price,Fees & Comm,Desk,Settle Date,Remark"
+	s := emptySite(t)
+	for i, step := range []struct{ first, second, warning string }{
+		{",7,2026-10-14,a", ",7,2026-10-14,b", ""},
+		{"0.00,7,2026-10-15,c", ",7,2026-10-15,d", ""},
+		{",7,2026-10-16,", ",8,2026-10-16,", `"Desk" is not kept, and had one other value in earlier files, but now has "8"`},
+		{",9,2026-10-17,", ",8,2026-10-17,", ""},
+		{",7,2026-10-18,", "6.95,7,2026-10-18,", "ledgerctl alter s --add fee:i64:8"},
+		{",7,2026-10-19,", "6.95,7,2026-10-19,", `"Fees & Comm" is not kept`},
+	} {
+		trade := "\n2026-10-0" + string(rune('1'+i)) + "T15:00:00Z,ACME,Buy,3,10.5,"
+		file := head + trade + step.first + trade + step.second
+		notes := must(s.infer(direct, importer.Options{}, file))
+		wantWarning(t, file, notes, step.warning)
+		if strings.Contains(notes, "changes the mapping") {
+			t.Errorf("%s\ngives the notes\n%s", file, notes)
+		}
+	}
+}
+
+func TestEmptyColumnOfATableWithoutTradesIsWatched(t *testing.T) {
+	s := emptySite(t)
+	must(s.infer(direct, importer.Options{}, "Time,Bid,Ask,Halt\n"+tradedAt+",1,2,"))
+	const later = "Time,Bid,Ask,Halt\n2026-10-14T15:00:00Z,1,2,yes"
+	wantWarning(t, later, must(s.infer(direct, importer.Options{}, later)), `"Halt" is not kept`)
+}
+
+func TestSkippedLinesCannotFail(t *testing.T) {
+	const statement = "Trades,Header,Symbol,Time,Side,Qty,Price\nTrades,Data,ACME," + tradedAt + ",Buy,3,10.5\n"
+	const plain = usualHeader + tradedAt + ",ACME,Buy,3,10.5\n"
+	for _, file := range []string{
+		statement + `Notes,Data,A lot marked "ST" is short`,
+		statement + `Notes,Data,"A 5" disk"`,
+		plain + tradedAt + `,The "A" account,Deposit,,`,
+		plain + "\"This statement is for information.\nIt is no advice.\"",
+	} {
+		s := emptySite(t)
+		if _, err := s.infer(direct, importer.Options{}, file); err != nil || s.stored(ofTrade) != bought {
+			t.Errorf("%s\ngives %v", file, err)
+		}
+	}
+	for _, file := range []string{
+		statement + `Trades,Data,A"B,` + tradedAt + ",Buy,3,10.5",
+		statement + "Notes,Data,\"open\n" + "Trades,Data,BOLT," + tradedAt + ",Buy,3,10.5",
+		plain + tradedAt + `,"A"B",Buy,3,10.5`,
+	} {
+		if _, err := emptySite(t).infer(direct, importer.Options{}, file); err == nil {
+			t.Errorf("%s\nwas imported", file)
+		}
+	}
+}
+
+func TestListOfTradesInJSON(t *testing.T) {
+	const trade = `{"time": "` + tradedAt + `", "symbol": "ACME", "side": "buy", "qty": 3, "price": 10.5}`
+	const assets = `{"assets": [{"a": 1, "b": 1, "c": 1, "d": 1, "e": 1, "f": 1}], "trades": [` + trade + `]}`
+	const plans = `{"plans": [{"time": "` + tradedAt + `", "symbol": "B", "side": "buy", "qty": 1, "price": 1, "x": 1}],
+		"trades": [` + trade + `]}`
+	for file, timeColumn := range map[string]string{assets: "", plans: "trades[].time"} {
+		s := emptySite(t)
+		wantWarning(t, file, must(s.infer(direct, importer.Options{TimeColumn: timeColumn}, file)), "")
+		if got := s.stored(ofTrade); got != bought {
+			t.Errorf("%s\nstores %s", file, got)
+		}
+	}
+	wantWarning(t, plans, must(emptySite(t).infer(direct, importer.Options{}, plans)), `the list "trades" is not read`)
+}
+
+func TestCorrectedMappingNeedsANewStream(t *testing.T) {
+	const file = usualHeader + tradedAt + ",ACME,Buy,3,10.5"
+	for _, routes := range routePairs(0) {
+		s := emptySite(t)
+		must(s.infer(routes[0], importer.Options{}, file))
+		_, err := s.infer(routes[1], importer.Options{Map: []string{"px=Qty", "qty=Price"}}, file)
+		if err == nil || !strings.Contains(err.Error(), "import into a new stream") {
+			t.Errorf("%v: %v", routes, err)
+		}
+	}
+}

@@ -1,0 +1,103 @@
+package infer
+
+import (
+	"fmt"
+	"net/url"
+	"slices"
+
+	"example.com/ledger/importer/internal/source"
+	"example.com/ledger/internal/text/importing"
+	"example.com/ledger/internal/text/textio"
+)
+
+// Whoever accepts that an empty or constant column is unused has not seen what it may hold next month. So the stream
+// remembers these columns of the first file: for each name the digest of the only value, or "" if it had none.
+
+func (c *column) memoryName() string { return textio.FoldName(c.name) }
+
+func (in *inference) recallUnused(earlier url.Values) {
+	if !earlier.Has(unusedKey) {
+		return
+	}
+	in.unused, _ = url.ParseQuery(earlier.Get(unusedKey)) // remember wrote it
+	for _, c := range in.table.columns {
+		c.wasConstant = in.unused.Get(c.memoryName()) != ""
+	}
+}
+
+// contents returns the values of a column in the records, without zeros and placeholders.
+func (in *inference) contents(c *column) []string {
+	return where(c.valuesIn(in.records), func(text string) bool {
+		isZero := isNothing(text) && in.isNumber(text)
+		return !isZero && !placeholder.matches(fold(text))
+	})
+}
+
+// newValues returns the values of an unused column that it lacked when it was empty or constant.
+func (in *inference) newValues(c *column) []string {
+	if c.kept || !in.unused.Has(c.memoryName()) {
+		return nil
+	}
+	return where(in.contents(c), func(text string) bool { return digest(text) != in.unused.Get(c.memoryName()) })
+}
+
+// watchUnused finds the unused columns that have more than in earlier files.
+func (in *inference) watchUnused() {
+	for _, c := range in.table.columns {
+		texts := in.newValues(c)
+		if len(texts) == 0 {
+			continue
+		}
+		before := "was empty or 0"
+		if c.wasConstant {
+			before = "had one other value"
+		}
+		text := fmt.Sprintf("%q is not kept, and %s in earlier files, but now has %s", c.name, before, listed(texts[:1]))
+		if in.losesFee(c) && !in.hasField(feeField) {
+			text += "; to keep fees, first run " +
+				source.ShellWords("ledgerctl", "alter", in.given.Location, "--add", fmt.Sprint(feeField, ":i64:", usualScale))
+		}
+		in.suspect("%s", text)
+	}
+}
+
+// losesFee reports whether an unused column was empty, and has fees that no flag has ruled out.
+func (in *inference) losesFee(c *column) bool {
+	return !c.wasConstant && !in.isStated(feeField) && slices.Contains(in.feeColumns(in.records), c)
+}
+
+// nextUnused returns the columns to watch in the next file, or nil if no file has had records. One warning about a
+// column is enough, unless fees are lost and nobody has accepted that.
+func (in *inference) nextUnused(consent importing.Consent) url.Values {
+	if len(in.records) == 0 {
+		return in.unused
+	}
+	next := url.Values{}
+	for _, c := range where(in.table.columns, func(c *column) bool { return !c.kept }) {
+		name := c.memoryName()
+		if in.unused != nil {
+			warnsAgain := consent != importing.Accepted && in.losesFee(c)
+			if in.unused.Has(name) && (len(in.newValues(c)) == 0 || warnsAgain) {
+				next[name] = in.unused[name]
+			}
+			continue
+		}
+		// Beside the fee of a single trade, a zero shows nothing about its column.
+		isChance := len(in.records) == 1 && len(in.fees) > 0 && in.isNumber(in.records[0].cell(c))
+		if texts := in.contents(c); len(texts) == 0 && !isChance {
+			next.Set(name, "")
+		} else if in.isConstant(c) {
+			next.Set(name, digest(texts[0]))
+		}
+	}
+	return next
+}
+
+// isConstant is false of a column that changes by its nature, as a date of settlement or the name of a security does.
+func (in *inference) isConstant(c *column) bool {
+	isTime := (anyTime.names(c) || in.holdsTimes(c)) && !contractTerm.names(c) && !orderTerm.names(c)
+	if isTime || c == in.amount || symbolRank(c) > 0 || len(in.records) < 2 {
+		return false
+	}
+	return in.allRecords(func(r *row) bool { return r.cell(c) == in.records[0].cell(c) })
+}
