@@ -45,8 +45,8 @@ func (o Options) inferAndRun(ctx context.Context, db *store.Store, name string,
 			o.Note(text)
 		}
 	}
-	resolved.Inferred = &engine.Inferred{Field: infer.MemoryField, Remember: plan.Remember[consent], AsBefore: plan.AsBefore,
-		IsAccepted: consent == importing.Accepted}
+	resolved.Inferred = &engine.Inferred{Field: infer.MemoryField, Remember: plan.Remember[consent],
+		AsBefore: plan.AsBefore, IsAccepted: consent == importing.Accepted}
 	r, err := engine.Into(ctx, db, name, resolved)
 	if plan.HasPositions && r.Rejected > 0 && o.Note != nil {
 		o.Note(importing.WarningNote + "positions will lack the trades among the rejected rows")

@@ -78,6 +78,13 @@ func TestUnusedColumnsAreWatched(t *testing.T) {
 	}
 }
 
+func TestFirstFeesUnderANewHeader(t *testing.T) {
+	s := emptySite(t)
+	must(s.infer(direct, importer.Options{}, usualHeader+tradedAt+",ACME,Buy,3,10.5"))
+	const later = "Time,Symbol,Side,Qty,Price,Fee\n2026-10-14T15:00:00Z,ACME,Sell,3,11,0.5"
+	wantWarning(t, later, must(s.infer(direct, importer.Options{}, later)), `no field for the fees in "Fee"`)
+}
+
 func TestEmptyColumnOfATableWithoutTradesIsWatched(t *testing.T) {
 	s := emptySite(t)
 	must(s.infer(direct, importer.Options{}, "Time,Bid,Ask,Halt\n"+tradedAt+",1,2,"))

@@ -23,6 +23,10 @@ without any flag.`
 func (x *execution) takeFills(ctx context.Context) error {
 	h := x.roles().Holds()
 	x.takesFills = true
+	if !h.IsStated && x.roles().OmitsStatus() {
+		x.note("the program's type has a status that is not stored, so the records may be states of orders, but each " +
+			"counts as a fill; if each is one, state that: ledgerctl alter DIR --holds fills")
+	}
 	switch {
 	case x.holdsExecutions():
 		return nil

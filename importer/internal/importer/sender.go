@@ -22,8 +22,8 @@ const (
 	dedupedFile = "import --dedupe "
 )
 
-const correctionAdvice = "to correct a mapping, import into a new stream: --again keeps the earlier records, so their " +
-	"trades would count twice"
+const correctionAdvice = "to correct a mapping, import into a new stream: --again keeps the earlier records, so " +
+	"their trades would count twice"
 
 var (
 	errOtherWay = errors.New("it was imported before in another way, or with another capacity or number of " +

@@ -33,6 +33,7 @@ func (in *inference) mapFee() {
 	case in.isStated(feeField):
 		in.mapStatedFee(proven)
 	case !in.isOpen(feeField):
+		in.checkFirstFees(proven)
 	case proven != nil:
 		in.mapCharges(proven)
 	default:
@@ -47,7 +48,8 @@ func (in *inference) mapFee() {
 }
 
 // checkUnitsOfFees finds a fee whose unit varies in a neighbouring column of any name, as with TINY for a purchase of
-// TINY-USD and USD for a sale. Makers and venues vary there too, so one value must be a currency or a part of its symbol.
+// TINY-USD and USD for a sale. Makers and venues vary there too, so one value must be a currency or a part of its
+// symbol.
 func (in *inference) checkUnitsOfFees() {
 	for _, c := range in.fees {
 		charged := where(in.records, func(r *row) bool { return !isNothing(r.cell(c)) })
@@ -58,7 +60,8 @@ func (in *inference) checkUnitsOfFees() {
 				return len(text) > 1 && (currencyCode.matches(text) || strings.Contains(fold(r.cell(in.sym)), text))
 			}
 			texts := unit.valuesIn(charged)
-			isKnown := unit.kept || currency.names(unit) || symbolRank(unit) > 2 || feeCurrency.names(unit) || slices.ContainsFunc(texts, isFigure)
+			isNamed := currency.names(unit) || feeCurrency.names(unit) || symbolRank(unit) > 2
+			isKnown := unit.kept || isNamed || slices.ContainsFunc(texts, isFigure)
 			isForeign := func(r *row) bool { return !isQuote(r) }
 			if !isKnown && len(texts) > 1 && slices.ContainsFunc(charged, isUnit) && slices.ContainsFunc(charged, isForeign) {
 				in.suspect("the fee in %q counts as money in the currency of the price, but %q gives it the units %s; "+

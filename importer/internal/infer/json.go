@@ -132,7 +132,8 @@ func (k *jsonKeys) rowList() (rows string) {
 			rows = list
 		}
 	}
-	if trades := where(slices.Sorted(maps.Keys(sizes)), k.listsTrades); rows != "" && !k.listsTrades(rows) && trades != nil {
+	trades := where(slices.Sorted(maps.Keys(sizes)), k.listsTrades)
+	if rows != "" && !k.listsTrades(rows) && trades != nil {
 		return trades[0]
 	}
 	return rows

@@ -111,7 +111,7 @@ func (in *inference) choices() importing.Table {
 		shown := importing.Column{Name: c.name, Values: texts[:min(len(texts), valuesMax)], IsKept: c.kept,
 			Scale: usualScale}
 		shown.HasNumbers = len(texts) == 0 || slices.ContainsFunc(shown.Values, in.isNumber)
-		for _, text := range texts {
+		for _, text := range where(texts, func(text string) bool { return len(text) > usualScale }) {
 			plain, _, _ := in.plain(text)
 			if _, fraction, _ := strings.Cut(plain, "."); len(fraction) <= usualScale+spareDigits {
 				shown.Scale = max(shown.Scale, len(fraction))

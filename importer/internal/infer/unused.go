@@ -42,6 +42,9 @@ func (in *inference) suspectFailures(unused []*column) {
 			continue
 		}
 		words := where(c.valuesIn(in.records), namesFailure)
+		if len(words) == 0 {
+			continue
+		}
 		rows := where(in.records, func(r *row) bool { return slices.Contains(words, r.cell(c)) && !isPartOfOrder(r) })
 		if len(rows) > 0 {
 			in.suspect("rows with %s in %q are stored as trades, the first on line %d; if they are none, give %s",

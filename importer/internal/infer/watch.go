@@ -28,8 +28,7 @@ func (in *inference) recallUnused(earlier url.Values) {
 // contents returns the values of a column in the records, without zeros and placeholders.
 func (in *inference) contents(c *column) []string {
 	return where(c.valuesIn(in.records), func(text string) bool {
-		isZero := isNothing(text) && in.isNumber(text)
-		return !isZero && !placeholder.matches(fold(text))
+		return !isNothing(text) || (!in.isNumber(text) && !placeholder.matches(fold(text)))
 	})
 }
 
@@ -54,16 +53,32 @@ func (in *inference) watchUnused() {
 		}
 		text := fmt.Sprintf("%q is not kept, and %s in earlier files, but now has %s", c.name, before, listed(texts[:1]))
 		if in.losesFee(c) && !in.hasField(feeField) {
-			text += "; to keep fees, first run " +
-				source.ShellWords("ledgerctl", "alter", in.given.Location, "--add", fmt.Sprint(feeField, ":i64:", usualScale))
+			text += "; " + in.adviseFeeField()
 		}
 		in.suspect("%s", text)
 	}
 }
 
+// checkFirstFees stands in for watchUnused where the stream has no record of the columns, because the header is new or
+// an earlier release has imported it. Earlier files had no fees like these, or the stream would have a field for them.
+func (in *inference) checkFirstFees(proven []charge) {
+	if in.unused != nil || len(in.dest.Memory) == 0 {
+		return
+	}
+	fees := in.feeColumns(in.records)
+	if len(fees) > 0 && (proven != nil || (len(fees) == 1 && in.flawOfFee(fees[0]) == "")) {
+		in.suspect("the stream has no field for the fees in %s; %s", listed(namesOf(fees)), in.adviseFeeField())
+	}
+}
+
+func (in *inference) adviseFeeField() string {
+	field := fmt.Sprint(feeField, ":i64:", usualScale)
+	return "to keep fees, first run " + source.ShellWords("ledgerctl", "alter", in.given.Location, "--add", field)
+}
+
 // losesFee reports whether an unused column was empty, and has fees that no flag has ruled out.
 func (in *inference) losesFee(c *column) bool {
-	return !c.wasConstant && !in.isStated(feeField) && slices.Contains(in.feeColumns(in.records), c)
+	return fee.names(c) && !c.wasConstant && !in.isStated(feeField) && slices.Contains(in.feeColumns(in.records), c)
 }
 
 // nextUnused returns the columns to watch in the next file, or nil if no file has had records. One warning about a
@@ -95,9 +110,9 @@ func (in *inference) nextUnused(consent importing.Consent) url.Values {
 
 // isConstant is false of a column that changes by its nature, as a date of settlement or the name of a security does.
 func (in *inference) isConstant(c *column) bool {
-	isTime := (anyTime.names(c) || in.holdsTimes(c)) && !contractTerm.names(c) && !orderTerm.names(c)
-	if isTime || c == in.amount || symbolRank(c) > 0 || len(in.records) < 2 {
+	if len(in.records) < 2 || in.anyRecord(func(r *row) bool { return r.cell(c) != in.records[0].cell(c) }) {
 		return false
 	}
-	return in.allRecords(func(r *row) bool { return r.cell(c) == in.records[0].cell(c) })
+	isTime := (anyTime.names(c) || in.holdsTimes(c)) && !contractTerm.names(c) && !orderTerm.names(c)
+	return !isTime && c != in.amount && symbolRank(c) == 0
 }

@@ -11,6 +11,7 @@ import (
 
 	"example.com/ledger/schema"
 	"example.com/ledger/store"
+	"example.com/ledger/stream"
 )
 
 // wantNotes requires one warning for each text, and no other.
@@ -153,6 +154,48 @@ func TestAdviceKeepsTheStateAndAsksForAmounts(t *testing.T) {
 	if got.ID != "A" || got.State != "open" || !asks {
 		t.Errorf("got %+v, with the advice\n%s", got, advice)
 	}
+}
+
+func TestPositionsWarnOfAnOmittedStatus(t *testing.T) {
+	type Trade struct {
+		TS          time.Time
+		OrderID     int
+		Sym         string `ledger:"sym,dict"`
+		Side        string `ledger:"side,dict"`
+		Price, Size int
+	}
+	type order struct {
+		Trade
+		Status string `ledger:"-"`
+	}
+	type message struct {
+		Trade
+		state struct{ n int }
+	}
+	type later struct {
+		Trade
+		Status string `ledger:"status,dict"`
+	}
+	trade := Trade{time.Now(), 1, "ACME", "BUY", 10, 5}
+	db, notes := notingStore(t)
+	messages := must(store.Ensure[message](t.Context(), db, "messages", store.Config{Capacity: 16}))
+	roundTrip(t, messages, message{trade, struct{ n int }{1}})
+	wantPosition(t, messages.Stream(), 5)
+	fills := must(store.Ensure[order](t.Context(), db, "fills",
+		store.Config{Capacity: 16, Meanings: &schema.Meanings{Holds: schema.HoldsFills}}))
+	roundTrip(t, fills, order{trade, "FILLED"})
+	wantPosition(t, fills.Stream(), 5)
+	wantNotes(t, *notes)
+
+	orders := must(store.Ensure[order](t.Context(), db, "orders", store.Config{Capacity: 16}))
+	roundTrip(t, orders, order{trade, "NEW"}, order{trade, "FILLED"})
+	wantPosition(t, must(db.Open(t.Context(), "orders", store.OpenOptions{})), 10)
+	wantNotes(t, *notes, "a status that is not stored")
+
+	added := &schema.Change{Add: []schema.NewField{{Field: schema.Field{Name: "status", Kind: schema.U32}}}}
+	must(orders.Stream().Alter(t.Context(), stream.Change{Schema: added}))
+	must(store.Ensure[later](t.Context(), db, "orders", store.Config{}))
+	wantNotes(t, *notes, "a status that is not stored", "--role status=status")
 }
 
 // quotient is a decimal type, which keeps its text.

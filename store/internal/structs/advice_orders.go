@@ -25,6 +25,25 @@ func describesOrder(all []suggestion) bool {
 	return hasState && slices.ContainsFunc(all, suggestion.isOrderID)
 }
 
+// omitsStatus reports whether the struct has an order's ID and a status, but stores no status.
+func (s *Struct) omitsStatus() bool {
+	var hasID, omits bool
+	for i, f := range slices.Concat(s.fields, s.omitted) {
+		if f.role == "" && roles.Of(f.Name) == "" && f.Name != "state" && f.Name != "id" { // a name may begin with that of an embedded struct
+			f.Name = snakeCase(f.path[strings.LastIndexByte(f.path, '.')+1:])
+		}
+		// Each message of protobuf has a struct named state.
+		isMachinery := f.Name == "state" && f.typ.Kind() == reflect.Struct && !f.isText()
+		hasID = hasID || suggestion{field: f}.isOrderID()
+		isStatus := suggestion{field: f}.isStatus() && !isMachinery
+		if isStatus && i < len(s.fields) {
+			return false
+		}
+		omits = omits || isStatus
+	}
+	return hasID && omits
+}
+
 // qualifiers make a quantity one of an order, in any position: RemainingSize, or QtyFilled.
 var qualifiers = map[string]string{
 	"filled": roles.Filled, "executed": roles.Filled, "cum": roles.Filled, "cumulative": roles.Filled,

@@ -31,6 +31,9 @@ func (s *Struct) NewMeanings(version *schema.Schema, given *schema.Meanings) (*s
 		maps.Copy(all.Null, m.Null)
 		all.Holds = cmp.Or(m.Holds, all.Holds)
 	}
+	if _, isStated := all.Roles[roles.Status]; !isStated && all.Holds == "" && s.omitsStatus() {
+		all.Roles[roles.Status] = "" // see roles.Resolver.OmitsStatus
+	}
 	if all.IsZero() {
 		return nil, nil
 	}
@@ -102,6 +105,11 @@ func (s *Struct) CheckMeanings(location string, h *schema.History, version *sche
 	tagged, found, err := s.meanings(h, version)
 	if err != nil {
 		return nil, err
+	}
+	status := slices.IndexFunc(s.fields, func(f field) bool { return roles.Of(f.Name) == roles.Status && f.role == "" })
+	if status >= 0 && roles.Resolve(h, version, nil, nil).OmitsStatus() {
+		warnings = append(warnings, fmt.Sprintf("the stream began without a status, so queries ignore %s; "+
+			"run ledgerctl alter %s --role status=%s", s.fields[status].label, location, s.fields[status].Name))
 	}
 	var errs []error
 	for _, want := range []*schema.Meanings{tagged, found} {
