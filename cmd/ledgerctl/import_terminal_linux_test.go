@@ -7,6 +7,7 @@ import (
 	"os/exec"
 	"os/signal"
 	"path/filepath"
+	"strings"
 	"syscall"
 	"testing"
 
@@ -38,20 +39,46 @@ func promptedImport(t *testing.T, typedAhead string) (cmd *exec.Cmd, window *os.
 
 	dir := t.TempDir()
 	file, stream := filepath.Join(dir, "a.csv"), filepath.Join(dir, "s")
-	check(os.WriteFile(file, []byte("Time,Symbol,Side,Qty,Price,Note\n1791903600,OIL,Buy,10,70,x\n"), 0o600))
+	check(os.WriteFile(file, []byte("Time,Symbol,Month,Side,Qty,Price,Commission\n"+
+		"1791903600,OIL,JUN27,Buy,10,70,-1.5\n1791903601,OIL,SEP27,Sell,10,72,-1.6\n"), 0o600))
 	cmd = ledgerctl(t, "import", stream, file)
 	cmd.Stdin, cmd.Stdout, cmd.Stderr = tty, tty, tty
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true, Setctty: true}
 	check(cmd.Start())
 	check(tty.Close()) // so that a read fails once the import has ended
-	var screen []byte
-	for !bytes.Contains(screen, []byte("without a key) > ")) {
-		var more [256]byte
-		n, err := window.Read(more[:])
-		check(err)
-		screen = append(screen, more[:n]...)
-	}
+	readUntil(t, window, "without a key) > ")
 	return cmd, window, stream
+}
+
+// readUntil reads what a terminal shows, up to a text.
+func readUntil(t *testing.T, window *os.File, text string) {
+	t.Helper()
+	var screen []byte
+	for !bytes.HasSuffix(screen, []byte(text)) {
+		var next [1]byte
+		if _, err := window.Read(next[:]); err != nil {
+			t.Fatalf("%v, and no %q in\n%s", err, text, screen)
+		}
+		screen = append(screen, next[0])
+	}
+}
+
+// The user adds the month to the symbol, and takes the negative commissions. A second Enter accepts nothing unseen.
+func TestImportIsChangedOnARealTerminal(t *testing.T) {
+	cmd, window, stream := promptedImport(t, "")
+	for _, step := range [][2]string{{"2\r", "\n> "}, {"2 3\r\r", "\n> "}, {"6\r", "\n> "}, {"-7\r", "Commission:neg"},
+		{"", "\n> "}, {"\r", "Appended 2 records"}} {
+		if _, err := window.WriteString(step[0]); err != nil {
+			t.Fatal(err)
+		}
+		readUntil(t, window, step[1])
+	}
+	if err := cmd.Wait(); err != nil {
+		t.Fatal(err)
+	}
+	if got := run(t, "dump", stream, "--columns", "sym,fee"); !strings.Contains(got, "OIL SEP27,1.60") {
+		t.Errorf("the stream has\n%s", got)
+	}
 }
 
 func TestImportOnARealTerminal(t *testing.T) {

@@ -113,6 +113,7 @@ func (in *inference) isConstant(c *column) bool {
 	if len(in.records) < 2 || in.anyRecord(func(r *row) bool { return r.cell(c) != in.records[0].cell(c) }) {
 		return false
 	}
-	isTime := (anyTime.names(c) || in.holdsTimes(c)) && !contractTerm.names(c) && !orderTerm.names(c)
-	return !isTime && c != in.amount && symbolRank(c) == 0
+	isTime := anyTime.names(c) || (!isWord(in.records[0].cell(c)) && in.holdsTimes(c))
+	isTerm := contractTerm.names(c) || orderTerm.names(c)
+	return (!isTime || isTerm) && c != in.amount && symbolRank(c) == 0
 }
