@@ -97,7 +97,7 @@ func (in *inference) suspectRoundTrips(unused []*column) {
 			return ratio > 0.5 && ratio < 2
 		})
 		differs := in.anyRecord(func(r *row) bool { return !isNothing(r.cell(c)) && r.cell(c) != r.cell(in.px) })
-		isOfOrder := otherPrice.names(c) || (in.listsOrders() && in.hasFillPrice())
+		isOfOrder := otherPrice.names(c) || (in.hasFillPrice() && in.listsOrders())
 		isPrice := (anyPrice.names(c) && c != in.amount) || (isNear && c.isUnknown() && !fee.names(c))
 		return differs && isPrice && !isOfOrder
 	})
@@ -132,13 +132,13 @@ func (in *inference) suspectRoundTrips(unused []*column) {
 // holdsSecondPrices reports whether a column is named as the price of a trade, and differs from the stored price. A
 // limit or a mark is none. A closing price is that of the day, unless the stored price is an opening one.
 func (in *inference) holdsSecondPrices(c *column) bool {
-	isExit := closing.names(c) && (otherPrice.names(in.px) || strings.HasPrefix(c.key, "exit"))
-	isOfOrder := otherPrice.names(c) || (in.listsOrders() && in.hasFillPrice())
-	isOfTrade := !isOfOrder || isExit || closing.names(in.px)
-	if !anyPrice.names(c) || !isOfTrade || money.names(c) || fee.names(c) || c == in.amount {
+	if !anyPrice.names(c) || money.names(c) || fee.names(c) || c == in.amount {
 		return false
 	}
-	return in.anyRecord(func(r *row) bool {
+	isExit := closing.names(c) && (otherPrice.names(in.px) || strings.HasPrefix(c.key, "exit"))
+	isOfOrder := otherPrice.names(c) || (in.hasFillPrice() && in.listsOrders())
+	isOfTrade := !isOfOrder || isExit || closing.names(in.px)
+	return isOfTrade && in.anyRecord(func(r *row) bool {
 		price := math.Abs(in.approximate(r, c))
 		return price != 0 && price != in.unitPrice(r)
 	})
