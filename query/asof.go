@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"example.com/ledger/internal/keytable"
+	"example.com/ledger/internal/roles"
 	"example.com/ledger/internal/timemath"
 	"example.com/ledger/stream"
 )
@@ -65,12 +66,20 @@ type joinKey struct {
 	mixed bool        // one is signed and one is not, so equal bits can be different values
 	null  *int64      // the left value that matches nothing
 
-	// The class of each value, if the streams' sides, kinds or statuses are matched by what they mean.
+	// The standard code of each value, if the streams' sides, kinds or statuses are matched by what they mean.
 	leftWords, rightWords wordCodes
 }
 
-// wordCodes has the class of each stored value that has a word: see roles.Codes.Classes.
+// wordCodes has 1 plus the standard code of each stored value that has a word.
 type wordCodes map[uint64]uint64
+
+func wordCodesOf(c *roles.Codes) wordCodes {
+	codes := wordCodes{}
+	for _, v := range c.Values {
+		codes[uint64(v.Key)] = 1 + uint64(v.Code)
+	}
+	return codes
+}
 
 // of sets dst to the code of each value, and to 0 for one without a word.
 func (c wordCodes) of(dst, values []uint64) []uint64 {
@@ -193,9 +202,8 @@ func (j *joinPlan) bindKey(q *Query, pair string, empty bool) error {
 	if _, ok := j.right.nulls[right.name]; ok {
 		j.right.Where(j.right.notNull(right.name))
 	}
-	if ours.NeedsWords(&theirs) && !maps.Equal(ours.Words(), theirs.Words()) {
-		key = joinKey{left: left.id, null: new(int64)}
-		key.leftWords, key.rightWords = ours.Classes(&theirs)
+	if ours.NeedsWords(&theirs) && (ours.HasSynonyms() || !maps.Equal(ours.Words(), theirs.Words())) {
+		key = joinKey{left: left.id, leftWords: wordCodesOf(&ours), rightWords: wordCodesOf(&theirs), null: new(int64)}
 	} else if !empty {
 		key.codes, err = translate(scopedField{right, true, q.join.RightTexts},
 			scopedField{left, false, q.join.Texts}, 0)

@@ -134,7 +134,7 @@ func (x *execution) bindAsOf(ctx context.Context) error {
 		other := strings.TrimPrefix(cmp.Or(pair.Right, pair.Left), j.Name+".")
 		ourKeys, theirKeys = append(ourKeys, pair.Left), append(theirKeys, other)
 	}
-	x.noteAssumedPair(ctx, source, j.snapshot, ourKeys, theirKeys)
+	x.noteJoinedSides(x.noteAssumedPair(ctx, source, j.snapshot, ourKeys, theirKeys))
 	theirs := x.rolesOf(j.snapshot).Field(roles.Symbol)
 	if _, symbols := j.schema.Member(theirs); symbols && x.hasField(x.sym) && !x.args.has("on") {
 		pair := slices.Compact([]string{x.sym, theirs})

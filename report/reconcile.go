@@ -160,7 +160,7 @@ func reconcile(ctx context.Context, x *execution) error {
 	for _, f := range r.Fields {
 		leftNames, rightNames = append(leftNames, f.Left), append(rightNames, f.Right)
 	}
-	x.noteAssumedPair(ctx, right.source, right.snapshot, leftNames, rightNames)
+	x.noteReconciledSides(x.noteAssumedPair(ctx, right.source, right.snapshot, leftNames, rightNames))
 	raw := x.args.flag("raw")
 	if err := cmp.Or(left.setPrinter(leftNames, raw), right.setPrinter(rightNames, raw)); err != nil {
 		return err

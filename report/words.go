@@ -115,25 +115,53 @@ func (x *execution) noteWordless(ctx context.Context, c roles.Codes, examined ui
 	}
 }
 
-// noteAssumedPair warns if two sides are matched by their words, and one of the streams does not state those words, or
-// has values that the other stream cannot tell apart.
-func (x *execution) noteAssumedPair(ctx context.Context, source Source, other *stream.Snapshot, ours, theirs []string) {
-	own, their := x.roles().Codes(roles.Side), x.rolesOf(other).Codes(roles.Side)
+// noteAssumedPair warns if two sides are matched by their words, and one of the streams does not state those words.
+// It returns the sides of both streams, or nil if they are matched by their stored values.
+func (x *execution) noteAssumedPair(ctx context.Context, source Source, other *stream.Snapshot,
+	ours, theirs []string) (own, their *roles.Codes) {
+	own, their = new(x.roles().Codes(roles.Side)), new(x.rolesOf(other).Codes(roles.Side))
 	at := slices.Index(ours, own.Field.Name)
-	if at < 0 || theirs[at] != their.Field.Name || !own.NeedsWords(&their) {
-		return
+	if at < 0 || theirs[at] != their.Field.Name || !own.NeedsWords(their) {
+		return nil, nil
 	}
 	x.noteAssumedSides(ctx)
 	if warning := sideWarning(ctx, source, x.rolesOf(other)); warning != "" {
 		x.note("in the other stream, %s", warning)
 	}
-	merged := own.MergedWith(&their)
-	if merged == nil {
-		merged = their.MergedWith(&own)
+	if own.Field.Kind.IsID() {
+		return nil, nil
 	}
-	if merged != nil && !own.Field.Kind.IsID() { // char fields are matched by their text
+	return own, their
+}
+
+// noteReconciledSides warns if a stream has several values for a side, and the other stream cannot tell them apart.
+func (x *execution) noteReconciledSides(own, their *roles.Codes) {
+	if own == nil {
+		return
+	}
+	merged := own.MergedWith(their)
+	if merged == nil {
+		merged = their.MergedWith(own)
+	}
+	if merged != nil {
 		x.note("the sides %.40q and %.40q count as equal: both mean %s, and only one of the streams has both values",
 			merged[0].Text, merged[1].Text, own.Word(merged[0].Code))
+	}
+}
+
+// noteJoinedSides warns if a join matches several stored values with each other, because they mean the same side.
+func (x *execution) noteJoinedSides(own, their *roles.Codes) {
+	if own == nil {
+		return
+	}
+	for _, v := range own.Values {
+		for _, values := range [][]roles.Value{own.With(v.Code), their.With(v.Code)} {
+			if len(values) > 1 {
+				x.note("the join takes the sides %.40q and %.40q as equal, because both mean %s; to join only one of "+
+					"them, select it with --where and --asof-where", values[0].Text, values[1].Text, own.Word(v.Code))
+				return
+			}
+		}
 	}
 }
 

@@ -5,7 +5,7 @@ import (
 	"slices"
 )
 
-// Two streams that store sides differently are matched by words. This file decides which of their values are equal.
+// Two streams that store sides differently are reconciled by words. This file decides which values are equal.
 
 // Classes numbers the values of two fields from 1, by Value.Key. Two values are equal if they have the same number.
 //
