@@ -253,7 +253,11 @@ func (p *positionRun) newAccounts() (*accounts, error) {
 		a.fees = newFeeBook(a.mem, a.method, len(p.fields)-len(p.fee.fields), p.fee)
 		a.fees.memos = p.memoFees
 	}
-	if a.keys = keytable.New(2, nil, a.mem); p.o.Opening == nil {
+	a.keys = keytable.New(2, nil, a.mem)
+	if a.helpers > 0 { // a sparse index for each shard would cost as much to build as it saves
+		a.keys = keytable.NewShard(2, nil, a.mem)
+	}
+	if p.o.Opening == nil {
 		return &a, nil
 	}
 	return &a, a.open(p.o.Opening)

@@ -12,6 +12,14 @@ const (
 	directPerBatchKey = 256
 )
 
+// Keys that repeat pay for a sparser index: sparsePerArrival positions for each key that has arrived, up to sparseMax.
+// That serves two small keys of which few pairs are in use, such as an account and a symbol.
+const (
+	sparsePerArrival = 16
+	sparseMax        = 1 << 21
+	sparseRoomShare  = 256 // bytes of the budget's room for each position
+)
+
 // An axis is one column of the keys, read as signed numbers.
 type axis struct {
 	least, most int64  // of all keys so far
@@ -31,6 +39,9 @@ func (a *axis) include(column []uint64) bool {
 // An axis that was outgrown gets spare room, so that rising keys cause few rebuilds.
 func (t *Table) planDirect(more int) (int, bool) {
 	limit := uint64(min(max(int64(t.n)*directPerKey, int64(more)*directPerBatchKey), t.mem.Limit()/16, keysMax))
+	if !t.isShard && t.arrived > 2*int64(t.n) {
+		limit = max(limit, uint64(min(t.arrived*sparsePerArrival, sparseMax, t.freeBytes()/sparseRoomShare)))
+	}
 	total := uint64(1)
 	for c := range t.axes {
 		a := &t.axes[c]
@@ -54,6 +65,8 @@ func (t *Table) planDirect(more int) (int, bool) {
 	}
 	return int(total), true
 }
+
+func (t *Table) freeBytes() int64 { return max(0, budget.Room(t.mem)-t.mem.Used()) }
 
 func (t *Table) buildDirect(size int) (err error) {
 	t.FreeIndex()

@@ -8,6 +8,7 @@ package keytable
 import (
 	"fmt"
 	"math"
+	"math/bits"
 	"slices"
 
 	"example.com/ledger/internal/budget"
@@ -29,7 +30,8 @@ type Table struct {
 	rows     []uint64 // for each id: the key, then the value
 	n        int
 	isShard  bool
-	expected int // keys: see Expect
+	expected int   // keys: see Expect
+	arrived  int64 // keys, with repetitions
 
 	axes   []axis
 	direct []uint32 // id+1 by position, then a 0; nil while keys are hashed
@@ -199,11 +201,18 @@ func (t *Table) prepare(more int) error {
 			inside = t.axes[c].include(t.keys[c]) && inside
 		}
 	}
-	if inside || t.n+more <= t.capacity(len(t.slots)) {
+	// A hashed table that needs no growth reconsiders a direct index whenever the arrivals have doubled.
+	hasDoubled := bits.Len64(uint64(t.arrived+int64(more))) > bits.Len64(uint64(t.arrived))
+	t.arrived += int64(more)
+	fits := t.n+more <= t.capacity(len(t.slots))
+	if inside || (fits && !hasDoubled) {
 		return nil
 	}
 	if size, ok := t.planDirect(more); ok {
 		return t.buildDirect(size)
+	}
+	if fits {
+		return nil
 	}
 	if t.expected > t.n+more && t.buildHashed(t.expected) == nil {
 		return nil
