@@ -192,6 +192,9 @@ func (h *hashAggregation) sum(acc int, of batch, v vector) error {
 }
 
 func (h *hashAggregation) dot(acc int, of batch, a, b vector) error {
+	if a.max == 0 || b.max == 0 { // as where the bounds of a part decide an if
+		return nil
+	}
 	narrow := a.narrow != nil && b.narrow != nil
 	if a.max*b.max > addendMax || narrow && a.max*b.max > wordAddendMax {
 		a.measure()

@@ -106,6 +106,7 @@ type joinPlan struct {
 	gaps            []stream.DroppedError
 	settled         bool  // all records were read once, and a new gap would change the matches
 	strict          bool  // gaps are errors
+	leftIDs         int   // that fitIDs has listed, with repetitions
 	listed          int64 // an estimate of the right records if fitIDs has narrowed them, and otherwise 0
 
 	index *joinIndex // nil while the streams are merged

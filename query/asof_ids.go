@@ -3,8 +3,6 @@ package query
 import (
 	"context"
 	"slices"
-
-	"example.com/ledger/internal/keytable"
 )
 
 // A join by an ID keeps a row for nearly every right record. If the left side selects few records, it is cheaper to
@@ -12,12 +10,16 @@ import (
 
 const (
 	// rightPerListed is how many right records there must be for each left one whose ID is listed.
-	rightPerListed = 8
+	rightPerListed = 4
 	// scannedPerRight is how many left records can be scanned again in the time that one right record saves.
 	scannedPerRight = 32
 	// listedIDsMax limits the left records, and listedBytes is the memory that each may take.
-	listedIDsMax = 1 << 17
-	listedBytes  = 512
+	listedIDsMax = 1 << 20
+	listedBytes  = 128
+	// exactIDsMax is the longest list whose words are kept as sets, so that the bounds of a part can rule out more.
+	exactIDsMax = 1 << 12
+	// scannedPerLookup is how many right records can be scanned in the time that the index takes for one ID.
+	scannedPerLookup = 128
 )
 
 // A joinedID is a pair of IDs that must be equal.
@@ -50,46 +52,66 @@ func (j *joinPlan) fitIDs(ctx context.Context, q *Query, where *tree, mem *Budge
 	}
 	selected := right.estimate(ctx)
 	most := min(selected/rightPerListed, listedIDsMax, mem.Limit()/16/listedBytes)
-	if left.records > selected*scannedPerRight || left.estimate(ctx) > most {
+	if left.records > selected*scannedPerRight {
+		return
+	}
+	expected := left.estimate(ctx)
+	if expected > most {
 		return
 	}
 	id := j.idPairs[0]
-	ids, ok := left.listIDs(ctx, id.left, int(most), mem)
-	if !ok || mem.Reserve(int64(len(ids))*listedBytes) != nil {
+	size := wordCount(id.left.kind)
+	ids, ok := left.listIDs(ctx, id.left, int(expected), int(most))
+	if !ok || mem.Reserve(int64(len(ids)/size)*listedBytes) != nil {
 		return
 	}
 	if len(ids) == 0 {
 		// Any ID will do. An empty list would replace the condition on seq, which decides what gaps are reported.
-		ids = append(ids, slices.Repeat([]uint64{1}, wordCount(id.right.kind)))
+		ids = slices.Repeat([]uint64{1}, size)
 	}
-	listed := idIn(id.right.id, ids, false)
-	listed.ids.loose = true
-	isListed := listed.ids.tree()
+	isListed := looseIDs(id.right.id, size, ids, right.records)
 	j.right.Where(isListed.pred())
 	right.where = combine(opAnd, []*tree{right.where, isListed})
-	j.listed = max(int64(len(ids)), right.estimate(ctx))
+	j.leftIDs = len(ids) / size
+	j.listed = max(int64(j.leftIDs), right.estimate(ctx))
 }
 
-// listIDs returns the different IDs of the selected records. It is false if it cannot read them all, or if there
-// are more than most records.
-func (x survey) listIDs(ctx context.Context, id column, most int, mem *Budget) ([][]uint64, bool) {
-	cols, keys := make([]int, wordCount(id.kind)), make([][]uint64, wordCount(id.kind))
+// looseIDs returns a condition that holds for some IDs of size words, and for a few others. It is for a scan of so many
+// records.
+func looseIDs(first, size int, ids []uint64, records int64) *tree {
+	count := len(ids) / size
+	if count <= exactIDsMax {
+		list := idIn(first, slices.Collect(slices.Chunk(ids, size)), false).ids
+		list.loose = true
+		return list.tree()
+	}
+	list := hashedIDs(first, size, ids)
+	if records > int64(count)*scannedPerLookup {
+		list.keys = ids
+	}
+	return list.tree()
+}
+
+// listIDs returns the words of the selected records' IDs, one ID after another. It is false if it cannot read them all,
+// or if there are more than most records.
+func (x survey) listIDs(ctx context.Context, id column, expected, most int) ([]uint64, bool) {
+	cols := make([]int, wordCount(id.kind))
 	for i := range cols {
 		cols[i] = id.id + i
 	}
-	table := keytable.New(len(keys), nil, mem)
-	defer table.Free()
-	var numbers []uint32
+	size := len(cols)
+	ids := make([]uint64, 0, (expected+expected/4)*size)
+	var words []int64
 	complete := x.each(ctx, cols, func(b *block, sel []uint32, n int) bool {
+		end := len(ids)
+		ids = slices.Grow(ids, n*size)[:end+n*size]
 		for i, col := range cols {
-			keys[i] = sized(&keys[i], n)
-			b.copyColumn(signed64(keys[i]), col, 0, sel)
+			b.copyColumn(sized(&words, n), col, 0, sel)
+			for k, word := range words[:n] {
+				ids[end+k*size+i] = uint64(word)
+			}
 		}
-		most -= n
-		return most >= 0 && table.Insert(keys, sized(&numbers, n)) == nil
+		return len(ids) <= most*size
 	})
-	if !complete {
-		return nil, false
-	}
-	return slices.Collect(slices.Chunk(slices.Clone(table.Rows()), len(keys))), true
+	return ids, complete
 }

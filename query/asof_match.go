@@ -57,6 +57,9 @@ func (j *joinPlan) newJoiner(mem *Budget) *joiner {
 // start returns a joiner that reads the right records itself, and must be closed.
 func (j *joinPlan) start(ctx context.Context, mem *Budget) *joiner {
 	m := j.newJoiner(mem)
+	if j.leftIDs > 0 {
+		m.latest.Expect(j.leftIDs)
+	}
 	m.pull, m.stop = iter.Pull2(j.read(ctx, m.latest))
 	return m
 }

@@ -146,7 +146,11 @@ func (p *plan) bindAgg(a Agg) (b boundAgg, err error) {
 func (p *plan) bindFunction(b *boundAgg, x, y operand) (err error) {
 	b.argument = product(x.term, y.term)
 	total := accSum
-	if (b.fn == fnSum || b.fn == fnAvg) && x.term.op == '*' {
+	adds := b.fn == fnSum || b.fn == fnAvg
+	if adds {
+		x.term = x.term.factored()
+	}
+	if adds && x.term.op == '*' {
 		total, x.term, y.term = accDot, x.term.a, x.term.b
 	}
 	s := p.source(x.term, y.term)

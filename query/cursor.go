@@ -296,6 +296,7 @@ type walk struct {
 	// one, and it is cheaper to test the narrow columns first than to sift.
 	spreadIDs bool
 	unindexed bool // eachIn begins no lookup
+	selects   bool // take reads no value, so a window may be longer than a block
 }
 
 // each goes through the windows that have records for which the condition
@@ -305,6 +306,7 @@ type walk struct {
 func (c *cursor) each(w *walk, take func(sel []uint32, n int), give func() bool) error {
 	asked := 0 // the last part that was
 	slow := 0  // as in an execution
+	defer w.threads.stop()
 	for k := range w.parts {
 		i := w.place(k)
 		if k == 0 && w.ahead || k > 0 && (slow >= slowParts || w.parts[i].Remote()) {

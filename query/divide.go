@@ -7,7 +7,7 @@ import (
 	"example.com/ledger/internal/budget"
 )
 
-// Workers divide a scan in one of two ways.
+// Workers divide a scan in one of two ways. A few queries with intervals have a third: see divide_time.go.
 //
 // By parts: each takes the next part, and has its own copy of the state. The copies are merged at the end. This suits
 // a small state that does not depend on the order of records.

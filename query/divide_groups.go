@@ -165,13 +165,18 @@ func (p *plan) withOwnValues() *plan {
 
 // finishShard returns a copy of the rows that a shard adds to the result, in the order of their keys.
 func (h *hand) finishShard(g *groups, shard, selected int) (*Result, error) {
-	defer g.mem.Reset()
-	ctx, q := h.in.ctx, h.in.q
-	g.workers = 1
 	g.p.replay = func(pass *plan) error {
-		h.reset(ctx, pass)
+		h.reset(h.in.ctx, pass)
 		return h.aggregateEach(h.groups, shard)
 	}
+	return h.in.q.keptRows(h.in.ctx, h.in.p, g, selected)
+}
+
+// keptRows finishes groups whose plan can replay their records, and returns a copy of the rows that pass Having and
+// Top. The copy is charged to p.
+func (q *Query) keptRows(ctx context.Context, p *plan, g *groups, selected int) (*Result, error) {
+	defer g.mem.Reset()
+	g.workers = 1
 	if err := q.revisit(ctx, g); err != nil {
 		return nil, err
 	}
@@ -182,7 +187,7 @@ func (h *hand) finishShard(g *groups, shard, selected int) (*Result, error) {
 	if err != nil {
 		return nil, err
 	}
-	kept, err := newUnion(h.in.p.withOwnValues(), []*Result{r})
+	kept, err := newUnion(p.withOwnValues(), []*Result{r})
 	for i := 0; err == nil && i < len(r.rows); i++ {
 		kept.rows[i] = uint32(i)
 		kept.copyGroup(uint32(i), r, r.rows[i])
@@ -199,6 +204,11 @@ func (q *Query) runShards(ctx context.Context, p *plan, selected int) (*Result, 
 	if err != nil {
 		return nil, err
 	}
+	return q.unite(ctx, p, results, d.workers)
+}
+
+// unite returns the rows of results that are sorted by key, and share no key.
+func (q *Query) unite(ctx context.Context, p *plan, results []*Result, workers int) (*Result, error) {
 	all, err := newUnion(p, results)
 	if err != nil {
 		return nil, err
@@ -208,7 +218,7 @@ func (q *Query) runShards(ctx context.Context, p *plan, selected int) (*Result, 
 		lists[i] = sortedIDs{r.g.table, r.rows}
 	}
 	union := sortedIDs{all.g.table, all.rows}
-	err = union.fill(ctx, d.workers, lists, all.signed, func(to uint32, shard int, group uint32) {
+	err = union.fill(ctx, workers, lists, all.signed, func(to uint32, shard int, group uint32) {
 		all.copyGroup(to, results[shard], group)
 	})
 	if err != nil {

@@ -157,6 +157,8 @@ type execution struct {
 	read      atomic.Int64
 	unmatched atomic.Int64
 
+	isOfPeriod bool // other periods may scan the same parts, so the parts are counted at the end
+
 	slow atomic.Int32 // how many parts in a row took so long that their columns may come from disk
 
 	mu      sync.Mutex
@@ -318,7 +320,9 @@ func (e *execution) part(w *worker, i int) error {
 		return e.miss(err, int(e.parts[i].snapshot))
 	}
 	if !read {
-		e.parts[i].Skip()
+		if !e.isOfPeriod {
+			e.parts[i].Skip()
+		}
 		return nil
 	}
 	if timed && e.parts[i].wasSlow(began) {
@@ -329,7 +333,9 @@ func (e *execution) part(w *worker, i int) error {
 	if counted := e.parts[i].counted; counted == nil || !counted.Swap(true) {
 		e.read.Add(1)
 	}
-	e.parts[i].Count()
+	if !e.isOfPeriod {
+		e.parts[i].Count()
+	}
 	return nil
 }
 

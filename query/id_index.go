@@ -1,7 +1,6 @@
 package query
 
 import (
-	"encoding/binary"
 	"slices"
 
 	"example.com/ledger/internal/format/index"
@@ -122,16 +121,10 @@ func (x indexMatcher) matchLeaf(t, parent *tree) *index.Match {
 
 func (x indexMatcher) matchList(list *idList) *index.Match {
 	slot, ok := x.slot(list.first)
-	if !ok || list.opposite {
+	if !ok || list.opposite || list.keys == nil {
 		return nil
 	}
-	keys := make([]uint64, 0, len(list.stored)*list.size)
-	for id := range list.stored {
-		for word := range slices.Chunk([]byte(id), wordSize) {
-			keys = append(keys, binary.LittleEndian.Uint64(word))
-		}
-	}
-	return x.matchKeys(x.s.MemberOf(list.first), slot, keys)
+	return x.matchKeys(x.s.MemberOf(list.first), slot, list.keys)
 }
 
 // matchKeys takes the words of all values. The index has neither empty IDs nor the defaults that older segments show.

@@ -7,14 +7,16 @@ import (
 	"slices"
 
 	"example.com/ledger/internal/kernel"
+	"example.com/ledger/schema"
 )
 
 // An idList tests an ID against a list. Testing each word by itself would also accept mixtures of the
 // listed IDs, so that only finds candidates. Unlike a key table, it may be shared by goroutines.
 type idList struct {
-	first    int     // the column of the ID's first word
-	words    []*tree // each word that must be read has one of the listed values; the most selective comes first
-	stored   map[string]bool
+	first    int             // the column of the ID's first word
+	words    []*tree         // each word that must be read has one of the listed values; the most selective comes first
+	stored   map[string]bool // nil in a list of hashedIDs
+	keys     []uint64        // the words of each ID in turn, for the index; nil if a scan is cheaper than a lookup
 	opposite bool
 
 	size   int                          // the words of an ID
@@ -44,7 +46,10 @@ func idIn(first int, ids [][]uint64, opposite bool) *tree {
 			}
 			stored = binary.LittleEndian.AppendUint64(stored, word)
 		}
-		s.stored[string(stored)] = true
+		if !s.stored[string(stored)] {
+			s.stored[string(stored)] = true
+			s.keys = append(s.keys, id...)
+		}
 	}
 	s.hashes = foldedBitmap(len(ids), func(i int) []uint64 { return ids[i][:s.used] })
 	for i, x := range slices.Backward(values) {
@@ -55,6 +60,24 @@ func idIn(first int, ids [][]uint64, opposite bool) *tree {
 		return cmp.Or(padding(a)-padding(b), len(b.set)-len(a.set))
 	})
 	return s.tree()
+}
+
+// hashedIDs returns a loose list that has only the hashes of some IDs, and the bounds of each of their size words. Such
+// a list is small, and quick to build.
+func hashedIDs(first, size int, ids []uint64) *idList {
+	s := &idList{first: first, size: size, loose: true}
+	for word := size - 1; word >= 0; word-- {
+		bounds := span{ids[word], ids[word]}
+		for i := word; i < len(ids); i += size {
+			bounds = span{min(bounds.lo, ids[i]), max(bounds.hi, ids[i])}
+		}
+		if bounds.hi != 0 {
+			s.used = max(s.used, word+1)
+		}
+		s.words = append(s.words, &tree{op: opIn, col: first + word, kind: schema.U64, set: set{bounds}})
+	}
+	s.hashes = foldedBitmap(len(ids)/size, func(i int) []uint64 { return ids[i*size:][:s.used] })
+	return s
 }
 
 func (s *idList) tree() *tree {
@@ -92,7 +115,7 @@ func (s *idList) reads(word int) bool {
 
 // match reports whether the condition holds for a record in row form.
 func (s *idList) match(f *Filter, rec []byte) bool {
-	return s.stored[string(f.s.MemberOf(s.first).Bytes(rec))] != s.opposite
+	return s.stored == nil || s.stored[string(f.s.MemberOf(s.first).Bytes(rec))] != s.opposite
 }
 
 // idCandidates fills m with the records that are worth hashing.
@@ -113,11 +136,8 @@ func (b *block) idCandidates(s *idList, m, among []uint64, depth int) {
 	}
 }
 
-// keepHashes clears the bits of the records whose ID has none of the list's hashes. One word of a counter in decimal
-// digits has few values, so it may leave many candidates. It goes word by word, so that cache misses overlap.
-func (b *block) keepHashes(s *idList, m []uint64, depth int) {
-	b.among = kernel.Select(b.among[:0], m, b.n)
-	folded := sized(&b.amongValues[1], len(b.among))
+// hash sets folded to the hashes of some records' IDs. values returns a word of those records.
+func (s *idList) hash(folded []uint64, values func(col int) []uint64) {
 	first, prefix := 0, uint64(0)
 	for ; first < s.used && !s.reads(first); first++ {
 		prefix = fold(prefix, s.shared[first])
@@ -130,10 +150,18 @@ func (b *block) keepHashes(s *idList, m []uint64, depth int) {
 			}
 			continue
 		}
-		for i, word := range words[uint64](b.takeFew(s.first+w, 0)) {
+		for i, word := range values(s.first + w)[:len(folded)] {
 			folded[i] = fold(folded[i], word)
 		}
 	}
+}
+
+// keepHashes clears the bits of the records whose ID has none of the list's hashes. One word of a counter in decimal
+// digits has few values, so it may leave many candidates. It goes word by word, so that cache misses overlap.
+func (b *block) keepHashes(s *idList, m []uint64, depth int) {
+	b.among = kernel.Select(b.among[:0], m, b.n)
+	folded := sized(&b.amongValues[1], len(b.among))
+	s.hash(folded, func(col int) []uint64 { return words[uint64](b.takeFew(col, 0)) })
 	found := b.maskAt(depth)[:kernel.Words(len(folded))]
 	s.hashes.Test(found, folded)
 	clear(m)
@@ -147,6 +175,17 @@ func (b *block) keepHashes(s *idList, m []uint64, depth int) {
 
 // idsInto is evalInto for a list of IDs.
 func (b *block) idsInto(s *idList, m, among []uint64, depth int) {
+	const denseShare = 4 // from this part of a window on, hashing all records is cheaper than picking the wanted ones
+	isDense := among == nil || denseShare*kernel.Count(among, b.n) > b.n
+	if s.loose && isDense && b.n > 0 {
+		folded := sized(&b.amongValues[1], b.n)
+		s.hash(folded, b.values64)
+		s.hashes.Test(m, folded)
+		for i, wanted := range among {
+			m[i] &= wanted
+		}
+		return
+	}
 	b.idCandidates(s, m, among, depth)
 	if !isZero(m) {
 		b.keepHashes(s, m, depth)

@@ -2,6 +2,7 @@ package query
 
 import (
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"example.com/ledger/internal/disk"
@@ -9,8 +10,8 @@ import (
 )
 
 // A walk passes its records on in order, so it has one goroutine. But if its condition selects few records, most of its
-// time goes into testing the others, and that needs no order. A preselector tests the next parts on several goroutines,
-// and the walk then visits only the rows that they have found. Whatever is unusual is left to the walk itself: an
+// time goes into testing the others, and that needs no order. A preselector tests the next parts on further goroutines,
+// while the walk visits the rows that were found in earlier parts. Whatever is unusual is left to the walk itself: an
 // error, a part in a bucket, or one with many selected records.
 //
 // In a new process, most of the remaining time goes into the checksums of the columns that the walk reads for those few
@@ -21,8 +22,11 @@ import (
 const (
 	// preselectedStride is the least mean distance between the rows that are listed for a part.
 	preselectedStride = 16
-	// roundShares is the work of each goroutine in a round. It is wasted if the walk's caller stops early.
-	roundShares = 8
+	// partsAhead is how many parts each goroutine may test before the walk needs them. That work is wasted if the walk's
+	// caller stops early.
+	partsAhead = 4
+	// roundPartsMax limits the search for the end of a round.
+	roundPartsMax = 1 << 10
 	// preselectorsMax bounds the goroutines, and with them the memory for rows.
 	preselectorsMax = 16
 )
@@ -32,10 +36,12 @@ type preselector struct {
 	workers, share int
 	opens          []int  // columns that are read for the selected rows
 	leads          []lead // if not nil, the walk wants only their rows
-	fromDisk       bool   // the parts may not be in memory, so their columns are asked for together
 
-	first int            // the walk's part for round[0]
-	round []preselection // of consecutive parts
+	// A round is the walk's parts [first, end), which are all local.
+	first, end int
+	ahead      *parallel.Ahead // nil if the round is too short to divide
+	found      []preselection  // a ring of the results
+	slow       atomic.Int32    // as in an execution
 }
 
 // A preselection has the rows of a part for which the walk's condition holds.
@@ -76,48 +82,75 @@ func (p *preselector) of(c *cursor, w *walk, k int, fromDisk bool) preselection 
 	if p == nil {
 		return preselection{}
 	}
-	if k == 0 || k >= p.first+len(p.round) {
-		p.first, p.round = k, nil
-		p.fromDisk = p.fromDisk || fromDisk
-		if c.selectedFew || p.leads != nil {
-			p.runRound(c, w, k)
-		}
+	if fromDisk {
+		p.slow.Store(slowParts)
 	}
-	if p.round == nil {
+	isWorthIt := c.selectedFew || p.leads != nil
+	if k >= p.end || !isWorthIt {
+		p.stop()
+	}
+	if k >= p.end && isWorthIt {
+		p.beginRound(c, w, k)
+	}
+	if p.ahead == nil {
 		return preselection{}
 	}
-	return p.round[k-p.first]
+	p.ahead.Await(k - p.first)
+	return p.found[(k-p.first)%len(p.found)]
 }
 
-// runRound tests the parts of a walk from k on, if they are enough work to divide.
-func (p *preselector) runRound(c *cursor, way *walk, k int) {
+// stop ends the round, and waits for its goroutines. p may be nil.
+func (p *preselector) stop() {
+	if p == nil {
+		return
+	}
+	if p.ahead != nil {
+		p.ahead.Stop()
+	}
+	p.ahead, p.end = nil, 0
+}
+
+// beginRound begins to test the parts of a walk from k on, if they are enough work to divide.
+func (p *preselector) beginRound(c *cursor, way *walk, k int) {
 	partAt := func(i int) *part { return &way.parts[way.place(k+i)] }
 	n, records := 0, 0
-	for k+n < len(way.parts) && partAt(n).err == nil && !partAt(n).Remote() {
-		if n >= p.workers && records >= p.workers*roundShares*p.share {
-			break
-		}
+	for n < min(len(way.parts)-k, roundPartsMax) && partAt(n).err == nil && !partAt(n).Remote() {
 		records += partAt(n).Len()
 		n++
 	}
-	p.round = make([]preselection, max(1, n))
+	p.first, p.end = k, k+n
 	workers := min(p.workers, n, records/p.share)
-	if workers < 2 && p.leads == nil {
+	if n == 0 || (workers < 2 && p.leads == nil) {
 		return
 	}
-	began, opens := time.Now(), slices.Concat(way.cols, p.opens)
-	_ = parallel.Each(c.ctx, workers, n, func(_ parallel.Worker, i int) error { // the walk sees the context too
+	ctx, s, where, listsUnsifted := c.ctx, c.b.s, c.where, c.listsUnsifted // the walk changes its cursor
+	opens := slices.Concat(way.cols, p.opens)
+	p.found = make([]preselection, partsAhead*max(1, workers))
+	p.ahead = parallel.StartAhead(ctx, workers, n, len(p.found), func(_, i int) {
 		w := workerPool.Get().(*worker)
 		defer w.finish()
-		w.cursor.reset(c.ctx, c.b.s, c.where)
-		w.listsUnsifted = c.listsUnsifted
-		if p.fromDisk {
-			w.willNeed(partAt(i), nil)
-		}
-		p.round[i] = w.preselect(partAt(i), opens, p.leads)
-		return c.ctx.Err()
+		w.cursor.reset(ctx, s, where)
+		w.listsUnsifted = listsUnsifted
+		p.found[i%len(p.found)] = p.test(&w.cursor, partAt(i), opens)
 	})
-	p.fromDisk = time.Since(began) > time.Duration(n)*slowPart+time.Duration(records)*slowRecord
+}
+
+// test preselects one part. While parts are so slow that they may come from disk, it asks for their columns together.
+func (p *preselector) test(c *cursor, pt *part, opens []int) preselection {
+	if c.ctx.Err() != nil { // the walk sees the context too
+		return preselection{}
+	}
+	began := time.Now()
+	if p.slow.Load() >= slowParts {
+		c.willNeed(pt, nil)
+	}
+	found := c.preselect(pt, opens, p.leads)
+	if pt.wasSlow(began) {
+		p.slow.Add(1)
+	} else {
+		p.slow.Store(0)
+	}
+	return found
 }
 
 // preselect finds the rows of a part for which the condition holds.
@@ -214,7 +247,11 @@ func (c *cursor) nextListed(rows []uint32, w *walk) (window, rest []uint32) {
 		n = max(n, len(rows)-w.window)
 		return rows[n:], rows[:n]
 	}
-	n, _ := slices.BinarySearch(rows, uint32(c.b.windowEnd(int(rows[0]), c.hi)))
+	end := c.b.windowEnd(int(rows[0]), c.hi)
+	if w.selects { // the cache misses of the Selection's reader overlap if it has many rows
+		end = int(rows[0]) + min(w.window, c.hi-int(rows[0]))
+	}
+	n, _ := slices.BinarySearch(rows, uint32(end))
 	n = min(n, w.window)
 	return rows[:n], rows[n:]
 }

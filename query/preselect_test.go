@@ -85,8 +85,11 @@ func TestPreselectorLeavesDensePartsToTheWalk(t *testing.T) {
 	c.init()
 	c.reset(t.Context(), w.s, orPanic(bindStored(w.s, Eq("n", 7))))
 	p := &preselector{workers: 2, share: 300}
-	p.runRound(&c, &walk{parts: parts(nil, v, 0, 900)}, 0)
-	if got := fmt.Sprint(p.round[:3]); got != "[{[5 299] true} {[] false} {[0] true}]" {
+	defer p.stop()
+	way := &walk{parts: parts(nil, v, 0, 900)}
+	c.selectedFew = true
+	round := []preselection{p.of(&c, way, 0, false), p.of(&c, way, 1, false), p.of(&c, way, 2, false)}
+	if got := fmt.Sprint(round); got != "[{[5 299] true} {[] false} {[0] true}]" {
 		t.Errorf("the round has %s", got)
 	}
 }

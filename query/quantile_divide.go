@@ -87,6 +87,8 @@ func (s *quantileSearch) addCopy(id int, other *quantileSearch) {
 	g, theirs := &s.groups[id], &other.groups[id]
 	if s.guesses != nil {
 		s.guesses[id].below += other.guesses[id].below
+		s.guesses[id].lows += other.guesses[id].lows
+		s.guesses[id].highs += other.guesses[id].highs
 	}
 	switch g.step {
 	case searchCount:

@@ -34,6 +34,10 @@ type guess struct {
 	under, width uint64 // the range: its distance from least, and its spread
 	below        uint64 // the number of values below the range
 	start        uint32 // in cells
+
+	// A search that collects only counts the values at the two ends of its range. With many ties, such as round lots,
+	// those values can be most of the group.
+	lows, highs uint64
 }
 
 // A valueSample has values of each group, less the group's smallest.
@@ -193,6 +197,10 @@ func (s *quantileSearch) addGuessed(ids []uint32, values []uint64) {
 		switch {
 		case g.step == searchCount:
 			s.cells[uint64(g.at)+x-g.base]++
+		case x == g.base:
+			s.guesses[ids[i]].lows++
+		case x-g.base == g.spread:
+			s.guesses[ids[i]].highs++
 		case g.step == searchCollect && g.count > 0:
 			s.cells[g.at] = x - g.base
 			g.at++
@@ -231,7 +239,7 @@ func (s *quantileSearch) settleGuess(id uint32) {
 		g.count = uint64(kernel.Sum(cells, true))
 	case searchCollect:
 		cells = s.cells[s.guesses[id].start:g.at]
-		g.count = uint64(len(cells))
+		g.count = s.guesses[id].lows + uint64(len(cells)) + s.guesses[id].highs
 	}
 	below := s.guesses[id].below
 	if g.step == searchMissed || g.rank < below || g.rank+bit(g.both) >= below+g.count {
@@ -240,9 +248,21 @@ func (s *quantileSearch) settleGuess(id uint32) {
 	}
 	g.rank -= below
 	if g.step == searchCollect {
-		s.finishAmong(id, cells)
+		s.finish(id, s.offsetAt(id, cells, g.rank), s.offsetAt(id, cells, g.rank+bit(g.both)))
 		return
 	}
 	g.narrow(cells)
 	s.finish(id, 0, g.spread)
+}
+
+// offsetAt returns the offset of the value with a rank in a guessed range. inner has the offsets between its ends.
+func (s *quantileSearch) offsetAt(id uint32, inner []uint64, rank uint64) uint64 {
+	lows := s.guesses[id].lows
+	switch {
+	case rank < lows:
+		return 0
+	case rank-lows >= uint64(len(inner)):
+		return s.groups[id].spread
+	}
+	return nth(inner, int(rank-lows))
 }

@@ -147,6 +147,9 @@ func (c *calculation) filter(t *groupTest, ids []uint32) []uint32 {
 		}
 		return ids
 	}
+	if t.left == nil {
+		return c.filterAny(t.kids, ids)
+	}
 	var values [keytable.Batch]int64
 	n := uint64(0)
 	if limit, ok := t.limit(); ok && c.r.p.aggs[t.left.index].rounded(c.r.g, ids, values[:]) {
@@ -166,6 +169,29 @@ func (c *calculation) filter(t *groupTest, ids []uint32) []uint32 {
 		n += bit(c.holds(t))
 	}
 	return ids[:n]
+}
+
+// filterAny is filter for alternatives. Each alternative tests only the groups that the earlier ones have refused.
+func (c *calculation) filterAny(alternatives []*groupTest, ids []uint32) []uint32 {
+	refused, tested := slices.Clone(ids), make([]uint32, 0, len(ids))
+	for _, t := range alternatives {
+		passed := c.filter(t, append(tested[:0], refused...))
+		refused = subtract(refused, passed)
+	}
+	return subtract(ids, refused)
+}
+
+// subtract removes some of the ids, which are given in the same order.
+func subtract(ids, removed []uint32) []uint32 {
+	kept := ids[:0]
+	for _, id := range ids {
+		if len(removed) > 0 && removed[0] == id {
+			removed = removed[1:]
+		} else {
+			kept = append(kept, id)
+		}
+	}
+	return kept
 }
 
 // limit returns the rounded value that t compares an aggregate with, if that is what it does.

@@ -90,6 +90,11 @@ func (q *attempt) run(ctx context.Context, mem *Budget, aggs []Agg) (*Result, er
 
 // runPlan aggregates all groups. The plan's first selected aggregates are the result's columns.
 func (q *Query) runPlan(ctx context.Context, p *plan, selected int) (*Result, error) {
+	if q.mayDividePeriods(p) {
+		if r, err := q.runPeriods(ctx, p, selected); !errors.Is(err, errNoPeriods) {
+			return r, err
+		}
+	}
 	if !p.mayDivideGroups() || q.workersMax() == 1 {
 		return q.runWhole(ctx, p, selected)
 	}

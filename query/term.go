@@ -79,6 +79,30 @@ func product(a, b *term) *term {
 	return newTerm('*', a, b)
 }
 
+// factored turns if(c, a*b, 0) into a*if(c, b, 0), and returns any other term as it is. The sum of a product of two
+// narrow terms needs no wide value for each record.
+func (t *term) factored() *term {
+	if t.op != xIf || t.nullable || t.narrow() {
+		return t
+	}
+	choice := func(yes, no *term) *term {
+		c := newTerm(xIf, yes, no)
+		c.cond = t.cond
+		return c
+	}
+	switch {
+	case t.a.hasNarrowFactors() && t.b.isZero():
+		return product(t.a.a, choice(t.a.b, t.b))
+	case t.a.isZero() && t.b.hasNarrowFactors():
+		return product(t.b.a, choice(t.a, t.b.b))
+	}
+	return t
+}
+
+func (t *term) isZero() bool { return t.op == xNumber && t.k == int192{} }
+
+func (t *term) hasNarrowFactors() bool { return t.op == '*' && t.a.narrow() && t.b.narrow() }
+
 // scaledBy multiplies t, which may be nil, by k > 0.
 func (t *term) scaledBy(k *big.Int) *term {
 	switch {

@@ -169,6 +169,9 @@ func (b *block) compute(t *term, sel []uint32, depth int) vector {
 	if t.op == xRound {
 		return b.quotient(t, sel, depth)
 	}
+	if branch := b.onlyBranch(t); branch != nil {
+		return b.compute(branch, sel, depth)
+	}
 	x := b.compute(t.a, sel, depth)
 	if t.op == '%' && x.narrow != nil && t.b.op == xNumber && t.b.narrow() && t.b.k.sign() > 0 {
 		return r.remainder(x, t.b.k[0])
@@ -189,6 +192,20 @@ func (b *block) compute(t *term, sel []uint32, depth int) vector {
 		return out
 	}
 	return r.operate(t.op, x, y, b.register(depth+1))
+}
+
+// onlyBranch returns the branch that an if takes for the whole part, or nil. Bounds often decide a condition on times.
+func (b *block) onlyBranch(t *term) *term {
+	if t.op != xIf || b.copied {
+		return nil
+	}
+	switch t.cond.under(func(id int) (span, bool) { return b.col(id).bounds, true }) {
+	case always:
+		return t.a
+	case never:
+		return t.b
+	}
+	return nil
 }
 
 // mayHaveNull reports whether the field t may have its null value in the window. Every further time has one, but most

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"iter"
+	"slices"
 	"time"
 
 	"example.com/ledger/query"
@@ -142,13 +143,15 @@ func (w *walker) scan(from, to stream.Seq) error {
 		return w.scanBase(from, to)
 	}
 	o := query.Scan{From: from, To: to, Records: blockRecords, Reverse: w.request.Reverse, Missing: w.missing}
-	if w.view.Partitioned || w.admit != nil {
-		o.Records = mergeRecords
+	stepRecords := blockRecords
+	switch {
+	case w.view.Partitioned:
+		o.Records, stepRecords = mergeRecords, mergeRecords
+	case w.admit != nil: // a server's page may end after any step
+		stepRecords = max(mergeRecords, w.wanted)
 	}
-	if !w.view.Partitioned {
-		o.Records = max(o.Records, w.wanted)
-	}
-	if w.admit == nil { // a server's page may end at any record, and what was tested ahead would be lost
+	// Each partition has its own scan, so together their workers would exceed the share of a server's slot.
+	if w.admit == nil || !w.view.Partitioned {
 		o.Workers = w.workers
 	}
 	o.Damaged = func(err error) error { return w.send(piece{problem: err, reached: w.bound(to, from)}) }
@@ -162,12 +165,14 @@ func (w *walker) scan(from, to stream.Seq) error {
 		if err != nil {
 			return err
 		}
-		r := Records{Segment: found.Segment, At: found.At}
-		if r.At == nil {
-			r.At = w.all.first(found.Len())
+		all := found.At
+		if all == nil {
+			all = w.all.first(found.Len())
 		}
-		if err := w.send(piece{records: r}); err != nil {
-			return err
+		for at := range slices.Chunk(all, stepRecords) {
+			if err := w.send(piece{records: Records{Segment: found.Segment, At: at}}); err != nil {
+				return err
+			}
 		}
 	}
 	return nil
