@@ -201,8 +201,11 @@ func (x *execution) recordPrinter(ctx context.Context) (*printing.Records, error
 }
 
 func (x *execution) writeRecords(p *printing.Records, records *query.LatestRecords) error {
-	const batch = 512
-	var rows []byte
+	const batchPerWorker = 1024
+	workers := x.printers()
+	p.SetWorkers(workers)
+	batch := max(1, min(workers*batchPerWorker, records.Len()))
+	rows := make([]byte, 0, batch*x.schema.Width())
 	at, partitions := make([]uint32, batch), make([]int, batch)
 	for from := 0; from < records.Len() && x.request.Err() == nil; from += batch {
 		n := min(batch, records.Len()-from)

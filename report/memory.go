@@ -73,7 +73,7 @@ func (x *execution) printers() int {
 	}
 	sender, sends := x.w.(listing.Sender)
 	divides := sends && sender.Listing() != nil
-	isLarge, isScarce := x.memory.Used() > printerBytes, budget.Room(x.memory) < x.memory.Limit()
+	isLarge, isScarce := x.memory.Used() > printerBytes/16, budget.Room(x.memory) < x.memory.Limit()
 	n := max(1, min(wanted, x.workers, mostAdmitted))
 	if !divides || !isLarge || isScarce || x.memory.Reserve(int64(n-1)*printerBytes) != nil {
 		return 1

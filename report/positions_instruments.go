@@ -159,9 +159,21 @@ func (n accountNames) hasPrices(symbol, form string) bool {
 	return found
 }
 
+// mayHaveDividedPrices is false if a short list of entries shows that no symbol has such prices.
+func (n accountNames) mayHaveDividedPrices() bool {
+	const searchedMax = 1 << 10
+	entries := n.Len("session")
+	for code := range uint64(min(entries, searchedMax)) {
+		if entry, _ := n.Text("session", code+1); strings.HasSuffix(entry, "|"+dividedPrice) {
+			return true
+		}
+	}
+	return entries > searchedMax
+}
+
 // noteMixedPrices warns of a symbol whose prices may be in two units. The import has said so too, perhaps long ago.
 func (x *execution) noteMixedPrices(names accountNames, list iter.Seq[query.Position]) {
-	if !x.holdsExecutions() || !names.Has("session") {
+	if !x.holdsExecutions() || !names.Has("session") || !names.mayHaveDividedPrices() {
 		return
 	}
 	seen := map[uint64]bool{}

@@ -131,7 +131,12 @@ func (x *execution) noteSimilarAccounts(names accountNames, list iter.Seq[query.
 	}
 	seen := map[string]string{}
 	var previous uint64 // 0 has no name
+	positions, accounts := 0, names.Len(names.taker)
 	for p := range list {
+		positions++
+		if positions == accounts && !names.hasSimilarAccounts() { // from here on, the dictionary is the shorter list
+			return
+		}
 		if p.Account == previous {
 			continue
 		}
@@ -147,4 +152,18 @@ func (x *execution) noteSimilarAccounts(names accountNames, list iter.Seq[query.
 		}
 		seen[folded] = name
 	}
+}
+
+// hasSimilarAccounts reports whether any two accounts of the dictionary differ only in letter case.
+func (n accountNames) hasSimilarAccounts() bool {
+	seen := map[string]bool{}
+	for code := range uint64(n.Len(n.taker)) {
+		name, _ := n.Text(n.taker, code+1)
+		folded := strings.ToLower(name)
+		if seen[folded] {
+			return true
+		}
+		seen[folded] = true
+	}
+	return false
 }

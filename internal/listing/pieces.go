@@ -33,6 +33,32 @@ type Sender interface {
 	AfterPiece() error
 }
 
+// WithLines returns a RowWriter that is also a CSVWriter, if w wraps one. Whole lines then bypass the wrapper.
+func WithLines(w RowWriter) RowWriter {
+	if wrapper, ok := w.(Wrapper); ok {
+		if csv, ok := wrapper.Listing().(CSVWriter); ok {
+			return lineWriter{RowWriter: w, csv: csv}
+		}
+	}
+	return w
+}
+
+type lineWriter struct {
+	RowWriter
+	csv CSVWriter
+}
+
+// WriteLines implements CSVWriter.
+func (l lineWriter) WriteLines(lines []byte) error {
+	if err := l.csv.WriteLines(lines); err != nil {
+		return err
+	}
+	if sender, ok := l.RowWriter.(Sender); ok {
+		return sender.AfterPiece()
+	}
+	return nil
+}
+
 var pieceBuffers = sync.Pool{New: func() any { return new(bytes.Buffer) }}
 
 // InPieces writes the rows of n pieces in order. For CSV and JSON, several workers call write at once, each with its
@@ -44,6 +70,7 @@ func InPieces(w RowWriter, workers, n int, write func(worker, piece int, w RowWr
 	}
 	whole, ok := target.(divisible)
 	if !ok || min(workers, n) <= 1 {
+		w = WithLines(w)
 		for i := range n {
 			if err := write(0, i, w); err != nil {
 				return err

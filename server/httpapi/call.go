@@ -232,14 +232,22 @@ func (c *call) send() error {
 	if c.buf.Len() == 0 {
 		return nil
 	}
-	// A read or verification ends with its role. The response to a change that was made is always sent.
+	if err := c.checkReader(); err != nil {
+		return err
+	}
+	return c.transmit()
+}
+
+// checkReader discards the unsent answer if the caller has lost its role. That ends a read or a verification. The
+// response to a change that was made is always sent.
+func (c *call) checkReader() error {
 	if c.name != "" && c.route.method == http.MethodGet || c.route.role == server.RoleAdmin {
 		if err := c.who.check(c.route.role, c.name); err != nil {
 			c.buf.Reset()
 			return err
 		}
 	}
-	return c.transmit()
+	return nil
 }
 
 // transmit is send without the access check.
@@ -249,12 +257,18 @@ func (c *call) transmit() error {
 			return err
 		}
 	}
+	c.begun = true
+	err := c.writeOut(c.buf.Bytes())
+	c.buf.Reset()
+	return err
+}
+
+// writeOut passes a part of the answer to the connection.
+func (c *call) writeOut(part []byte) error {
 	_ = c.rc.SetWriteDeadline(time.Now().Add(writeTimeout)) // a test's recorder has none
 	// The connection may have more requests, whose answers others write.
 	defer func() { _ = c.rc.SetWriteDeadline(time.Time{}) }()
-	c.begun = true
-	_, err := c.w.Write(c.buf.Bytes())
-	c.buf.Reset()
+	_, err := c.w.Write(part)
 	if err == nil && c.live {
 		err = c.rc.Flush()
 	}

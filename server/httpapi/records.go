@@ -45,6 +45,7 @@ func (c *call) records() error {
 	defer func() { out.done() }()
 	out.trailers = out.format != typeJSON
 	p := &page{output: out}
+	defer func() { _ = p.sender.wait() }() // only after an error, which counts instead
 	if err := p.parse(); err != nil {
 		return err
 	}
@@ -52,6 +53,9 @@ func (c *call) records() error {
 		if err := p.take(step, err); err != nil {
 			return err
 		}
+	}
+	if err := p.sender.wait(); err != nil {
+		return err
 	}
 	if err := p.sink.close(); err != nil {
 		return err
@@ -66,6 +70,7 @@ type page struct {
 	hash    *uint32 // of the condition
 	sink    sink    // nil until the scan has its range
 	next    string  // the cursor, if records remain
+	sender  pageSender
 }
 
 // useWorkers lets the workers of the scan's slot format text, and returns how many records fill about two chunks.
@@ -90,7 +95,7 @@ func (p *page) parse() (err error) {
 	if *r, err = stores.ParseScan(p.args(recordParams()), p.stream.Schema().Unit()); err != nil {
 		return err
 	}
-	r.OnNote, r.Checkpoints = p.note, true
+	r.OnNote, r.Checkpoints = p.noteEarly, true
 	last, _, err := p.uint("last", lastMax)
 	if last == 0 {
 		r.Last = nil
@@ -165,8 +170,27 @@ func (p *page) take(step store.Records, err error) error {
 	if err != nil || !p.follow && !started {
 		return err
 	}
-	if err := p.flush(); err != nil || !p.follow || p.next != "" {
+	if err := p.sendPage(); err != nil || !p.follow || p.next != "" {
 		return err
 	}
 	return follow.Sleep(p.ctx, followPeriod)
+}
+
+// noteEarly adds a warning to the headers, unless those have been sent.
+func (p *page) noteEarly(text string) {
+	if !p.begun {
+		p.note(text)
+	}
+}
+
+// sendPage sends the response so far. Between the first page and the last, it does not wait for the client.
+func (p *page) sendPage() error {
+	mayOverlap := p.begun && !p.follow && p.held == nil && p.next != ""
+	if mayOverlap {
+		return p.sender.start(p.call)
+	}
+	if err := p.sender.wait(); err != nil {
+		return err
+	}
+	return p.flush()
 }

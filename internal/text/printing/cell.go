@@ -16,6 +16,7 @@ const cellSpace = digits.Space + 2
 type cell struct {
 	Column
 	unsigned bool
+	isText   bool     // in a result: the printed values may need quotes
 	factors  []Column // if set, values are trimmed to the symbol's decimals of these fields
 	null     *int64
 	clock    *units.Clock // nil unless the values are printed as times

@@ -77,8 +77,8 @@ func (r *Results) writeBatch(res *query.Result, keys, from int, w RowWriter) err
 	}
 	s.scratch = scratch
 	for first := 0; first < n; first += sheetLines {
-		s.format(first, min(first+sheetLines, n))
-		if err := s.writeRows(min(sheetLines, n-first), w.Write); err != nil {
+		quoted := s.format(first, min(first+sheetLines, n))
+		if err := s.write(min(sheetLines, n-first), quoted, w); err != nil {
 			return err
 		}
 	}
@@ -100,6 +100,7 @@ func (r *Results) newSheet(res *query.Result) *sheet {
 	s := &sheet{cells: make([]cell, len(r.columns)), codes: make([]int64, rows)}
 	for i, column := range r.columns {
 		c := &s.cells[i]
+		c.isText = r.kind(column) == listing.Text
 		if c.values = make([]int64, rows); r.texts == nil {
 			continue
 		}

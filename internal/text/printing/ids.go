@@ -20,7 +20,7 @@ func (c *cell) loadIDs(r *columns.Reader) error {
 
 // quotesID reports whether CSV must quote or escape an ID in the rows [from, to).
 func (c *cell) quotesID(from, to int) bool {
-	if c.ids.Len() == 0 {
+	if c.ids.Len() == 0 && !c.isText {
 		return false
 	}
 	for _, id := range c.printed[from:to] {

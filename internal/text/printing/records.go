@@ -11,6 +11,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"example.com/ledger/dictionary"
 	"example.com/ledger/internal/disk"
@@ -100,9 +101,10 @@ type Records struct {
 	ownNulls map[string]int64 // of RecordOptions.Nulls
 	meanings *schema.Meanings // that the other nulls are from
 
-	workers int
-	helpers []*Records // for the workers after the first
-	checked uint64     // 1 + the first record of the last segment that checkColumns has seen
+	workers       int
+	helpers       []*Records // for the workers after the first
+	checked       uint64     // 1 + the first record of the last segment that checkColumns has seen
+	skippedChecks int        // see checkColumnsIfSlow
 }
 
 // RecordOptions select what is printed of records.
@@ -239,10 +241,10 @@ func (r *Records) Print(g segment.Segment, at []uint32, partitions []int, w RowW
 	workers := min(r.workers, pieces)
 	if r.workers > 1 && len(at) > 0 && g.Len() >= checkedTogether && r.checked != g.First()+1 {
 		r.checked = g.First() + 1
-		r.checkColumns(g, at[:1], partitions)
+		r.checkColumnsIfSlow(g, at[:1], partitions)
 	}
 	if workers <= 1 {
-		return r.print(g, at, partitions, w)
+		return r.print(g, at, partitions, listing.WithLines(w))
 	}
 	printers := r.printers(workers)
 	return listing.InPieces(w, workers, pieces, func(worker, piece int, w RowWriter) error {
@@ -255,6 +257,21 @@ func (r *Records) Print(g segment.Segment, at []uint32, partitions []int, w RowW
 
 // checkedTogether is the number of records in a segment from which its checksums are worth several workers.
 const checkedTogether = 1 << 14
+
+// checkColumnsIfSlow is checkColumns, except soon after a segment whose columns were checked already. A running process
+// has usually checked them all, and waking the workers for each segment would cost more than printing a few rows.
+func (r *Records) checkColumnsIfSlow(g segment.Segment, first []uint32, partitions []int) {
+	const checksumTime, skippedSegments = 50 * time.Microsecond, 7
+	if r.skippedChecks > 0 {
+		r.skippedChecks--
+		return
+	}
+	began := time.Now()
+	r.checkColumns(g, first, partitions)
+	if time.Since(began) < checksumTime {
+		r.skippedChecks = skippedSegments
+	}
+}
 
 // checkColumns divides the columns of a segment among the workers, which would otherwise all check the same ones. Print
 // meets any error again.
@@ -307,11 +324,7 @@ func (r *Records) print(g segment.Segment, at []uint32, partitions []int, w RowW
 			if r.texts != nil && r.texts.Err() != nil {
 				return fmt.Errorf("cannot read the dictionary: %w", r.texts.Err())
 			}
-			if csv, ok := w.(listing.CSVWriter); ok && !quoted {
-				err = csv.WriteLines(r.join(n))
-			} else {
-				err = r.writeRows(n, w.Write)
-			}
+			err = r.write(n, quoted, w)
 		}
 	}
 	return err

@@ -35,6 +35,8 @@ func (s *sheet) format(from, to int) (quoted bool) {
 		} else if c.names != nil {
 			longest, quotes := c.lookUp(c.values[from:to])
 			width, quoted = width+longest, quoted || quotes
+		} else if c.isText { // a negative number there may need an escape
+			quoted = true
 		}
 	}
 	if len(s.text) < width*sheetLines {
@@ -54,6 +56,14 @@ func (s *sheet) format(from, to int) (quoted bool) {
 		starts = &c.ends
 	}
 	return quoted
+}
+
+// write writes the sheet's first n lines, all at once if they are valid CSV and w takes that.
+func (s *sheet) write(n int, quoted bool, w RowWriter) error {
+	if csv, ok := w.(listing.CSVWriter); ok && !quoted {
+		return csv.WriteLines(s.join(n))
+	}
+	return s.writeRows(n, w.Write)
 }
 
 // join returns the sheet's first n lines as CSV.

@@ -3,6 +3,7 @@ package printing
 import (
 	"strconv"
 	"strings"
+	"sync/atomic"
 
 	"example.com/ledger/dictionary"
 	"example.com/ledger/internal/access"
@@ -29,7 +30,18 @@ type names = *nameList
 type nameList struct {
 	list   *dictfile.List
 	memory []dictfile.Entry // all of them, if the list is small
+
+	// A long listing decodes each entry of a large list only once. Its workers share the entries.
+	decodings atomic.Int64
+	decoded   atomic.Pointer[[]atomic.Pointer[dictionary.Entry]] // by code, from 1
 }
+
+const (
+	// unkeptDecodings is how many entries are decoded before any is kept, so that a short listing allocates no table.
+	unkeptDecodings = 64
+	// keptEntriesMax bounds the memory of a listing. The lowest codes are usually the most frequent ones.
+	keptEntriesMax = 1 << 14
+)
 
 func (t *Texts) names(field string) names {
 	if !t.Has(field) {
@@ -39,7 +51,7 @@ func (t *Texts) names(field string) names {
 	if list == nil { // the field is only declared
 		list = new(dictfile.List)
 	}
-	return &nameList{list, list.InMemory()}
+	return &nameList{list: list, memory: list.InMemory()}
 }
 
 // entry returns nil for a code that has no string.
@@ -50,12 +62,27 @@ func (n *nameList) entry(code uint64) (e *dictionary.Entry) {
 	case n.memory != nil:
 		e = (*dictionary.Entry)(&n.memory[code-1])
 	default:
-		e = new(dictionary.Entry(n.list.Entry(code)))
+		e = n.decode(code)
 	}
 	if metafile.IsPlaceholder(code, e.Text) {
 		return nil
 	}
 	return e
+}
+
+func (n *nameList) decode(code uint64) *dictionary.Entry {
+	kept := n.decoded.Load()
+	if kept == nil && n.decodings.Add(1) == unkeptDecodings {
+		n.decoded.Store(new(make([]atomic.Pointer[dictionary.Entry], min(n.list.Len(), keptEntriesMax))))
+	}
+	if kept == nil || code > uint64(len(*kept)) {
+		return new(dictionary.Entry(n.list.Entry(code)))
+	}
+	place := &(*kept)[code-1]
+	if place.Load() == nil {
+		place.Store(new(dictionary.Entry(n.list.Entry(code))))
+	}
+	return place.Load()
 }
 
 // A spelling keeps the strings and the codes of a field apart: see package codetext.
