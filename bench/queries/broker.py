@@ -9,6 +9,7 @@ from day import Table
 from numpy.typing import NDArray
 
 ACCOUNTS = 2000
+DESKS, CONTRACTS = 300, 5000
 FILLS_PER_AMENDMENT = 5000
 
 
@@ -59,3 +60,17 @@ def statement(n: int) -> Table:
     kept = np.flatnonzero((own["kind"] == EXECUTE) & (own["flags"] == 0) & (rng.integers(0, 10_000, n) > 0))
     kept = kept[np.argsort(own["account"][kept], kind="stable")]
     return {"ts": own["ts"][: len(kept)], "qty": own["qty"][kept], "exec": own["exec"][kept].astype("S24")}
+
+
+def tickets(n: int) -> Table:
+    """Return fills of mostly round lots, with the names of traders. Each desk deals in a few of the contracts."""
+    rng = np.random.default_rng(12)
+    desk = day.skewed(rng, n, DESKS)
+    lots = rng.choice([100, 200, 500, 1000], n, p=[0.5, 0.2, 0.2, 0.1])
+    return {
+        "ts": day.bursts(rng, n),
+        "qty": np.where(rng.random(n) < 0.85, lots, day.sizes(rng, n)) * 10**6,
+        "desk": desk,
+        "contract": ((desk * 7919 + rng.integers(0, 40, n) * 131) % CONTRACTS).astype("u4"),
+        "trader": ids("TRADER-", day.skewed(rng, n, ACCOUNTS)),
+    }

@@ -26,6 +26,9 @@ RECENT = f"sym == 40 && ts >= {LAST_HALF_HOUR}"
 CHEAP_PRICE = 1_000_000
 BUSY_SHARES = 5000
 BUSY_QUANTITY = BUSY_SHARES * 10**8  # as stored
+BLOCK_SHARES = 3000
+BLOCK_QUANTITY = BLOCK_SHARES * 10**8
+MANY_FILLS = 10
 WANTED_ORDER = f"{ORDER_PREFIX}000001234"
 WANTED_EXECS = [f"{EXEC_PREFIX}{i:09}" for i in DENSE_IDS]
 
@@ -166,11 +169,22 @@ GROUP BY "order" ORDER BY 1"""
     return report(name, "latest", *args, compared="seq,px,qty", sql=sql)
 
 
-def busy_minutes(name: str) -> Query:
-    """Describe a search for the few minutes in which an account has traded much of a symbol."""
-    query = aggregate(name, "sum(qty)", "account,sym", f"kind == {EXECUTE}", every=MINUTE, table="executions")
+def busy_intervals(name: str, by: str, every: int) -> Query:
+    """Describe a search for the few intervals in which an account has traded much."""
+    query = aggregate(name, "sum(qty)", by, f"kind == {EXECUTE}", every=every, table="executions")
     sql = query.sql.replace(" ORDER BY", f" HAVING sum(qty) > {BUSY_QUANTITY} ORDER BY")
     return replace(extend(query, f"--having=sum(qty) > {BUSY_SHARES}", sql=sql), kind="broker")
+
+
+def odd_orders(name: str) -> Query:
+    """Describe a search for the few orders that have many fills, or a large quantity."""
+    query = on_executions(name, TOTALS, "client", f"kind == {EXECUTE}")
+    sql = query.sql.replace(" ORDER BY", f" HAVING count() > {MANY_FILLS} OR sum(qty) > {BUSY_QUANTITY} ORDER BY")
+    return extend(query, f"--having=count() > {MANY_FILLS} || sum(qty) > {BUSY_SHARES}", sql=sql)
+
+
+def on_tickets(query: Query) -> Query:
+    return replace(query, kind="broker", tables=("tickets",))
 
 
 def net_slippage(name: str) -> Query:
@@ -221,6 +235,7 @@ LATENCIES = "quantile(ts - venue_ts, 0.5), quantile(ts - venue_ts, 0.99), quanti
 LATENCIES_SQL = """
 SELECT venue, q[1], q[2], q[3]
 FROM (SELECT venue, quantile_cont(ts - venue_ts, [0.5, 0.99, 0.999]) AS q FROM day GROUP BY venue) ORDER BY venue"""
+LOT_QUANTILE = "quantile_cont(qty, 0.75)"
 CHEAP = f"paid < {CHEAP_PRICE}"
 VWAP = "sum(px*qty)/sum(qty)"
 
@@ -404,7 +419,36 @@ QUERIES = [
         f"kind == {EXECUTE}",
         sql="sum(if(side = 0, px::HUGEINT * qty, 0)), sum(px::HUGEINT * qty)",
     ),
-    busy_minutes("broker-busy-minutes"),
+    busy_intervals("broker-busy-minutes", "account,sym", MINUTE),
+    busy_intervals("broker-busy-seconds", "account,side", 5 * SECOND),
+    odd_orders("broker-odd-orders"),
+    with_orders("broker-join-desk", f"kind == {EXECUTE} && account in [5, 6, 7]"),
+    on_executions(
+        "broker-morning-value",
+        f"sum(if(ts < {UNTIL}, px * qty, 0))",
+        "sym",
+        f"kind == {EXECUTE}",
+        sql=f"sum(if(ts < {UNTIL}, px::HUGEINT * qty, 0))",
+    ),
+    report(
+        "broker-blocks",
+        "dump",
+        "--amendments=ignore",
+        "--columns=seq,exec,account,px,qty",
+        f"--where=qty > {BLOCK_SHARES}",
+        compared="seq,exec,account,px,qty",
+        sql=f"SELECT seq, exec, account, px, qty FROM executions WHERE qty > {BLOCK_QUANTITY}",
+    ),
+    on_tickets(aggregate("broker-lot-quantiles", "quantile(qty, 0.75)", "desk", sql=LOT_QUANTILE, table="tickets")),
+    on_tickets(aggregate("broker-desk-pairs", TOTALS, "desk,contract", table="tickets")),
+    on_tickets(
+        Query(
+            "broker-named-list",
+            "broker",
+            ("dump", "{data}/tickets", "--columns=seq,trader,qty", "--where=contract < 100"),
+            "SELECT seq, trader, qty FROM tickets WHERE contract < 100",
+        )
+    ),
     net_slippage("broker-net-slippage"),
     last_reports("broker-last-reports", 40),
     last_reports("broker-busy-reports", 2),

@@ -117,9 +117,17 @@ def last_reports(where: pl.Expr) -> Plan:
     return lambda rows: rows.filter(where).unique("order", keep="last").select("seq", "px", "qty").sort("seq")
 
 
-def busy_minutes(rows: pl.LazyFrame) -> pl.LazyFrame:
-    sums = rows.filter(FILL).group_by(ts // MINUTE * MINUTE, "account", "sym").agg(qty.sum())
-    return sums.filter(qty > catalog.BUSY_QUANTITY).sort("ts", "account", "sym")
+def busy_intervals(every: int, *keys: str) -> Plan:
+    def plan(rows: pl.LazyFrame) -> pl.LazyFrame:
+        sums = rows.filter(FILL).group_by(ts // every * every, *keys).agg(qty.sum())
+        return sums.filter(qty > catalog.BUSY_QUANTITY).sort("ts", *keys)
+
+    return plan
+
+
+def odd_orders(rows: pl.LazyFrame) -> pl.LazyFrame:
+    totals = rows.filter(FILL).group_by("client").agg(*TOTALS)
+    return totals.filter((col("len") > catalog.MANY_FILLS) | (qty > catalog.BUSY_QUANTITY)).sort("client")
 
 
 def net_slippage(rows: pl.LazyFrame) -> pl.LazyFrame:
@@ -228,7 +236,15 @@ PLANS: dict[str, Plan] = {
     "broker-http-fills": net_purchases,
     "broker-last-reports": last_reports(col.account == 40),
     "broker-busy-reports": last_reports(col.account == 2),
-    "broker-busy-minutes": busy_minutes,
+    "broker-busy-minutes": busy_intervals(MINUTE, "account", "sym"),
+    "broker-busy-seconds": busy_intervals(5 * SECOND, "account", "side"),
+    "broker-odd-orders": odd_orders,
+    "broker-join-desk": with_orders(FILL & col.account.is_in([5, 6, 7])),
+    "broker-morning-value": aggregate((NOTIONAL * (ts < UNTIL)).sum(), by="sym", where=FILL),
+    "broker-blocks": listed("seq,exec,account,px,qty", qty > catalog.BLOCK_QUANTITY),
+    "broker-lot-quantiles": aggregate(qty.quantile(0.75, "linear"), by="desk"),
+    "broker-desk-pairs": aggregate(*TOTALS, by="desk,contract"),
+    "broker-named-list": listed("seq,trader,qty", col.contract < 100),
     "broker-notionals": aggregate((NOTIONAL * (col.side == 0)).sum(), NOTIONAL.sum(), by="account,sym", where=FILL),
     "broker-net-slippage": net_slippage,
     "broker-net-medians": lambda rows: aggregate(qty.median(), by="sym")(amended(rows, "qty")),

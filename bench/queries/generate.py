@@ -26,7 +26,9 @@ SCHEMAS = {
     "executions": ["--shape=execution"],
     "executions_set": ["--shape=execution", "--partitions=8", "--key=account"],
     "statement": ["--field=qty:i64:8", "--field=exec:char24"],
+    "tickets": ["--field=qty:i64", "--field=desk:u32", "--field=contract:u32", "--field=trader:u32"],
 }
+STRINGS = {"tickets": "trader"}  # the field with a dictionary
 MEANINGS = {"stated": ["--role=price=paid", "--values=way:{1=buy,-1=sell}", "--null=paid=0"]}
 
 
@@ -142,15 +144,23 @@ def series(values: NDArray[Any]) -> pl.Series:
     return pl.Series(values).cast(pl.String) if values.dtype.kind == "S" else pl.Series(values)
 
 
-def store_ledger(ledgerctl: str, layout: str, name: str, table: Table, path: Path) -> None:
-    fields = [f"--field={f}:{kind(v)}" for f, v in table.items() if f != "ts"]
-    schema = SCHEMAS.get(name, fields) + MEANINGS.get(name, [])
+def record_bytes(table: Table) -> memoryview:
     rows = np.zeros(len(table["ts"]), np.dtype([("seq", "u8"), *((f, v.dtype) for f, v in table.items())], align=True))
     for field, values in table.items():
         rows[field] = values
+    return rows.view("u1").data
+
+
+def store_ledger(ledgerctl: str, layout: str, name: str, table: Table, path: Path) -> None:
+    fields = [f"--field={f}:{kind(v)}" for f, v in table.items() if f != "ts"]
+    schema = SCHEMAS.get(name, fields) + MEANINGS.get(name, [])
     run = partial(subprocess.run, check=True, stdout=subprocess.DEVNULL)
     run([ledgerctl, "create", path, "-q", "--durability=os", f"--layout={layout}", *schema])
-    run([ledgerctl, "append", path, "-q", "--raw", "--batch=65536"], input=rows.view("u1").data)
+    append = [ledgerctl, "append", str(path), "-q", "--batch=65536"]
+    if name in STRINGS:
+        run([*append, f"--learn={STRINGS[name]}"], input=frame(name, table).drop("seq").write_csv().encode())
+    else:
+        run([*append, "--raw"], input=record_bytes(table))
     run([ledgerctl, "seal", path, "-q"])
 
 
@@ -199,6 +209,7 @@ def generate(data: Path, records: int, names: list[str], stores: list[str], ledg
         "executions": broker.executions,
         "executions_set": broker.executions,
         "statement": broker.statement,
+        "tickets": broker.tickets,
         "day": day.trades,
         "stated": day.stated,
         "day_quotes": day.quotes,
