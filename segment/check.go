@@ -34,12 +34,27 @@ func (f *File) checkAll(ctx context.Context, v *view) error {
 	if err := v.fetched(ctx, 0, len(v.data), func() error { return nil }); err != nil { // at once
 		return err
 	}
-	for c := range v.n {
-		if err := f.checkColumn(ctx, v, c-1); err != nil {
-			return err
+	// Readers that arrive together divide the columns: each first passes over those that another is checking.
+	for _, mayPassOver := range []bool{true, false} {
+		for c := range v.n {
+			if mayPassOver && v.isBeingChecked(c) {
+				continue
+			}
+			if err := f.checkColumn(ctx, v, c-1); err != nil {
+				return err
+			}
 		}
 	}
 	return nil
+}
+
+func (v *view) isBeingChecked(c int) bool {
+	turn := &v.checking[c%len(v.checking)]
+	if !turn.TryLock() {
+		return true
+	}
+	turn.Unlock()
+	return false
 }
 
 // checkColumn checks a field, or TimeField, unless that was done before. Two

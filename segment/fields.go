@@ -1,12 +1,52 @@
 package segment
 
 import (
+	"unsafe"
+
 	"example.com/ledger/internal/disk"
 	"example.com/ledger/schema"
 )
 
 // HasColumns reports whether the records are in a file that stores them by column.
 func (internalAPI) HasColumns(seg *Segment) bool { return seg.v != nil && seg.v.geo.Layout != Rows }
+
+// UseColumns is CopyFields without the copy. It sets the address of each column's first value, at the column's offset in
+// a record, and calls use. A fault of the mapping in use is an error. An ID has a column for each word, and seqs gets
+// the sequence numbers. UseColumns reports false, and does nothing, unless the records are stored in plain columns of
+// their own version.
+func (internalAPI) UseColumns(seg Segment, byOffset []unsafe.Pointer, seqs []byte, use func()) (bool, error) {
+	if seg.v == nil || seg.m != nil || seg.v.geo.Layout != Columns {
+		return false, nil
+	}
+	if err := seg.lease.Err(); err != nil {
+		return true, err
+	}
+	f := seg.v.f
+	if err := f.checkAll(seg.context(), seg.v); err != nil {
+		return true, err
+	}
+	seg.putSeqs(seqs)
+	byOffset[0] = unsafe.Pointer(&seqs[0])
+	for _, c := range seg.v.cols {
+		values := seg.v.data[c.off+seg.lo*c.size:][:seg.n*c.size]
+		byOffset[c.target] = unsafe.Pointer(&values[0])
+	}
+	err := disk.Guard(func() error {
+		use()
+		return nil
+	})
+	if err != nil {
+		return true, in(f.path, f.h.First, f.h.End(), err)
+	}
+	return true, nil
+}
+
+func (seg *Segment) putSeqs(dst []byte) {
+	seqs, first := valuesIn[uint64](dst, seg.n), seg.first
+	for i := range seqs {
+		seqs[i] = first + uint64(i)
+	}
+}
 
 // CopyFields is Rows for a segment that HasColumns, but keeps each field's values together. Of n records, the values
 // of the field at an offset in the record begin at n times that offset. dst is aligned, and has room for the records
@@ -29,10 +69,7 @@ func (internalAPI) CopyFields(seg Segment, dst []byte) error {
 
 func (seg *Segment) copyFields(dst []byte) error {
 	s, n := seg.Schema(), seg.n
-	seqs, first := valuesIn[uint64](dst, n), seg.first
-	for i := range seqs {
-		seqs[i] = first + uint64(i)
-	}
+	seg.putSeqs(dst)
 	for field := TimeField; field < s.NumFields(); field++ {
 		values, err := seg.Values(field)
 		if err != nil {

@@ -9,6 +9,7 @@ import (
 	"math"
 	"slices"
 	"time"
+	"unsafe"
 
 	"example.com/ledger/internal/access"
 	"example.com/ledger/internal/reading/follow"
@@ -55,7 +56,12 @@ type decoder[T any] struct {
 	reuses  bool // values
 	values  []T
 	buffer  *[]byte
-	checked *schema.Schema // of the last step
+	checked *schema.Schema   // of the last step
+	columns []unsafe.Pointer // scratch of convertInPlace
+
+	// For long steps: see typed_ahead.go.
+	helper *decoder[T]
+	ring   []decodedPart[T]
 }
 
 func (d *decoder[T]) decode(ctx context.Context, r *Records) ([]T, error) {
@@ -63,22 +69,41 @@ func (d *decoder[T]) decode(ctx context.Context, r *Records) ([]T, error) {
 	if n == 0 {
 		return []T{}, nil
 	}
-	version := r.Segment.Schema()
-	if version != d.checked && !version.Equal(d.s.Schema()) {
-		return nil, fmt.Errorf("%w: the records are not from %s in the version that is bound",
-			stream.ErrSchemaMismatch, d.s.Name())
+	if err := d.checkVersion(r); err != nil {
+		return nil, err
 	}
-	d.checked = version
-	if !d.reuses || n > len(d.values) {
-		d.values = make([]T, n)
-	} else if d.codec != nil {
-		clear(d.values[:n])
+	if d.codec == nil && d.reuses && n <= cap(d.values) { // the records overwrite every byte
+		d.values = d.values[:n]
+	} else {
+		d.values = zeroValues(d.values, n, d.reuses)
 	}
 	values := d.values[:n:n]
+	if d.convertTogether(ctx, values, r) {
+		return values, nil
+	}
 	if err := d.fill(ctx, values, r); err != nil {
 		return nil, err
 	}
 	return values, nil
+}
+
+func (d *decoder[T]) checkVersion(r *Records) error {
+	version := r.Segment.Schema()
+	if version != d.checked && !version.Equal(d.s.Schema()) {
+		return fmt.Errorf("%w: the records are not from %s in the version that is bound",
+			stream.ErrSchemaMismatch, d.s.Name())
+	}
+	d.checked = version
+	return nil
+}
+
+// zeroValues returns n zero values, in the memory of used if that may be reused and is large enough.
+func zeroValues[T any](used []T, n int, mayReuse bool) []T {
+	if !mayReuse || n > cap(used) {
+		return make([]T, n)
+	}
+	clear(used[:n])
+	return used[:n]
 }
 
 // fill sets zero values from as many records.
@@ -121,6 +146,15 @@ func (d *decoder[T]) convert(codec *structs.Codec, values []T, r *Records) (err 
 		at := r.At[done:end]
 		block := structs.Block{Bytes: free}
 		block.ByField = segments.HasColumns(&r.Segment) && len(at) > 1 && consecutive(at) == len(at)
+		if block.ByField && codec.ReadsInPlace() {
+			isDone, err := d.convertInPlace(codec, values[done:end], r.Segment.Slice(int(at[0]), int(at[0])+len(at)))
+			if err != nil {
+				return err
+			}
+			if isDone {
+				continue
+			}
+		}
 		if block.ByField {
 			err = segments.CopyFields(r.Segment.Slice(int(at[0]), int(at[0])+len(at)), free)
 		} else {
@@ -134,6 +168,20 @@ func (d *decoder[T]) convert(codec *structs.Codec, values []T, r *Records) (err 
 		}
 	}
 	return nil
+}
+
+// convertInPlace converts records straight from the mapped columns. It reports false if those are packed, or are of
+// another version of the schema.
+func (d *decoder[T]) convertInPlace(codec *structs.Codec, values []T, g segment.Segment) (isDone bool, _ error) {
+	d.columns = slices.Grow(d.columns[:0], d.checked.Width())[:d.checked.Width()]
+	var invalid error
+	isDone, err := segments.UseColumns(g, d.columns, (*d.buffer)[:cap(*d.buffer)], func() {
+		invalid = codec.Decode(structs.ValuesOf(values), &structs.Block{ByField: true, Columns: d.columns})
+	})
+	if invalid != nil {
+		return true, fmt.Errorf("%s: %w", d.s.Name(), invalid)
+	}
+	return isDone, err
 }
 
 // scanValues are yielded at a time by Scan. Those of a whole step would leave the processor's caches before they are
@@ -175,6 +223,15 @@ func (t Typed[T]) decoded(ctx context.Context, steps iter.Seq2[Records, error], 
 	return func(yield func([]T, error) bool) {
 		d := decoder[T]{Typed: t, loads: true, reuses: reuse, buffer: new([]byte)}
 		for records, err := range steps {
+			if err == nil && len(records.At) > most {
+				isDone, more := d.yieldAhead(ctx, records, most, yield)
+				if !more {
+					return
+				}
+				if isDone {
+					continue
+				}
+			}
 			for rest, more := records.At, true; more; more = len(rest) > 0 {
 				n := min(most, len(rest))
 				records.At, rest = rest[:n], rest[n:]

@@ -54,15 +54,15 @@ func newOrders(db *store.Store, dir string) store.Typed[fill] {
 	return must(store.Ensure[fill](ctx, db, filepath.Base(dir), store.Config{Durability: stream.Commit}))
 }
 
-// embeddedOrders appends each order on a goroutine of its own, beside so many callers of queries.
-func embeddedOrders(analysts int) func(string) []time.Duration {
+// embeddedOrders appends each order on a goroutine of its own, beside each of some kinds of work.
+func embeddedOrders(beside ...func(*store.Store) (stop func())) func(string) []time.Duration {
 	return func(dir string) []time.Duration {
 		db := must(local.Open(analysedStore(), local.Options{}))
 		defer db.Close()
 		orders := newOrders(db, dir)
 		must(orders.Append(ctx, newOrder(-1)))
-		for range analysts {
-			defer analyse(db)()
+		for _, start := range beside {
+			defer start(db)()
 		}
 		return arriving(func(i int) func() {
 			return func() { must(orders.Append(ctx, newOrder(i))) }
@@ -76,7 +76,7 @@ func besideLoop(dir string) []time.Duration {
 	defer func() { check(g.End()) }()
 	g.Start("/bin/sh", "-c", "while :; do :; done")
 	check(g.Err())
-	return embeddedOrders(0)(dir)
+	return embeddedOrders()(dir)
 }
 
 // servedOrders sends orders with unique IDs to a server. One in each second is a repeat, which needs a lookup.
@@ -127,12 +127,32 @@ func serveAnalysedStore(g *rig.Group) (dial func() *store.Store) {
 // analyse repeats the heavy query until its result is called.
 func analyse(db *store.Store) (stop func()) {
 	history := must(db.Open(ctx, "history", store.OpenOptions{}))
-	querying, cancel := context.WithCancel(ctx)
+	return repeat(func(ctx context.Context) error {
+		_, err := history.Query(ctx, "query", heavyQuery)
+		return err
+	})
+}
+
+// rescan reads the history into structs, again and again, until its result is called.
+func rescan(db *store.Store) (stop func()) {
+	history := must(store.BindByName[fill](must(db.Open(ctx, "history", store.OpenOptions{}))))
+	return repeat(func(ctx context.Context) error {
+		for _, err := range history.ScanReusing(ctx, store.ScanRequest{}) {
+			if err != nil {
+				return err
+			}
+		}
+		return nil
+	})
+}
+
+func repeat(read func(context.Context) error) (stop func()) {
+	reading, cancel := context.WithCancel(ctx)
 	var work sync.WaitGroup
 	work.Go(func() {
 		for {
-			_, err := history.Query(querying, "query", heavyQuery)
-			if querying.Err() != nil {
+			err := read(reading)
+			if reading.Err() != nil {
 				return
 			}
 			check(err)

@@ -51,8 +51,9 @@ var tables = [][]row{{
 	{"server: baseline", throughRelay},
 	{"server: to a consumer", toConsumer},
 }, {
-	{"embedded orders: alone", embeddedOrders(0)},
-	{"embedded orders: beside a query", embeddedOrders(1)},
+	{"embedded orders: alone", embeddedOrders()},
+	{"embedded orders: beside a query", embeddedOrders(analyse)},
+	{"embedded orders: beside a scan", embeddedOrders(rescan)},
 	{"embedded orders: beside a loop", besideLoop},
 }, {
 	{"served orders: alone", servedOrders(0)},

@@ -33,6 +33,9 @@ type Codec struct {
 	joined  []move   // the same in fewer moves, for records that are rows
 	columns []column // the other fields
 	plan    recordPlan
+
+	selfContained bool // see IsSelfContained
+	inPlace       bool // see ReadsInPlace
 }
 
 // A move copies 1, 2, 4, 8 or 16 bytes between a struct and a record.
@@ -134,6 +137,7 @@ func (s *Struct) Codec(version *schema.Schema, stream Stream, stamped bool) *Cod
 		return nil
 	}
 	codec.planRecord()
+	codec.planDecoding()
 	return codec
 }
 
@@ -229,16 +233,30 @@ func (c *Codec) Load(ctx context.Context, rows []byte) error {
 type Block struct {
 	Bytes   []byte
 	ByField bool // they are from segment's CopyFields, and not rows
+
+	// Columns takes the place of Bytes for a codec that ReadsInPlace. It is from segment's UseColumns.
+	Columns []unsafe.Pointer
 }
 
 // field returns the values of n records that have an offset and a size in a row.
 func (c *Codec) field(b *Block, n int, at, size uintptr) Values {
+	if b.Columns != nil {
+		return Values{b.Columns[at], size, n}
+	}
 	records := c.records(b.Bytes, n)
 	if !b.ByField {
 		return records.shifted(at)
 	}
 	records.stride = size
 	return records.shifted(at * uintptr(n))
+}
+
+// moved returns the values that a move copies. In place, each word of an ID has its own column.
+func (c *Codec) moved(b *Block, n int, m *move) Values {
+	if b.Columns != nil {
+		return c.field(b, n, m.at, m.size)
+	}
+	return c.field(b, n, m.at-m.within, m.whole).shifted(m.within)
 }
 
 // Decode sets zero values from as many records. The error is report.ErrDictionary for a code that needs Load.
@@ -252,12 +270,15 @@ func (c *Codec) Decode(to Values, b *Block) error {
 	}
 	for i := range moves {
 		m := &moves[i]
-		from := c.field(b, to.n, m.at-m.within, m.whole)
-		copyEach(to.shifted(m.offset), from.shifted(m.within), m.size)
+		copyEach(to.shifted(m.offset), c.moved(b, to.n, m), m.size)
 	}
 	for i := range c.columns {
 		column := &c.columns[i]
 		if column.copiesTime {
+			continue
+		}
+		if b.Columns != nil && column.usual == usualID {
+			column.decodeIDColumns(to.shifted(column.offset), b.Columns[column.at:][:column.size])
 			continue
 		}
 		from := c.field(b, to.n, uintptr(column.at), uintptr(column.size))
