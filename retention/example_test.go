@@ -27,3 +27,13 @@ func ExamplePolicy_Select() {
 	// max-bytes 250, max-age 168h0m0s
 	// [0, 4096) max-bytes
 }
+
+// A policy that keeps the newest 5,000 records drops only the segments that are wholly older.
+func Example() {
+	segments := []retention.Segment{{First: 0, End: 4096}, {First: 4096, End: 8192}, {First: 8192, End: 12288}}
+	policy := retention.Policy{KeepRecords: 5000}
+	for _, d := range policy.Select(segments, retention.Totals{Records: 12288}, time.Time{}, schema.Nanosecond) {
+		fmt.Printf("drop [%d, %d)\n", d.First, d.End)
+	}
+	// Output: drop [0, 4096)
+}

@@ -1,9 +1,3 @@
-// Package retention says which sealed segments of a stream go: policies as pure
-// functions, facts about segments in, segments to drop out. It opens no file
-// and reads no clock.
-//
-// A segment goes whole or not at all, and the active segment never goes. All
-// types are plain values; any number of goroutines may use them at once.
 package retention
 
 import (

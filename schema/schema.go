@@ -1,17 +1,3 @@
-// Package schema says what a record is: its fields, at which offset each of them is,
-// and how one is read and written.
-//
-// A record is a sequence number (u64 at byte 0), a time (i64 at byte 8) and up
-// to 16 integer fields, little-endian, each at the next offset that is a
-// multiple of its own width, in the order declared, as a Go or C struct lays
-// them out. Zeros pad the record to a multiple of 8 bytes. A field with a scale
-// holds a decimal: 6412350 with scale 2 is 64123.50.
-//
-// A field may also be an ID: a UUID, or text of up to 64 bytes. It is stored as
-// adjacent U64 words, so that the engine sees only integers. See Member.
-//
-// A Schema never changes once it is made, and any number of goroutines may use
-// it at once. Nothing here opens a file.
 package schema
 
 import (

@@ -1,16 +1,3 @@
-// Package segment writes and reads the sealed files of a stream, and shows rows
-// in memory the same way: as strided columns.
-//
-// A file is written once, whole, and never changed (Writer). It is opened from
-// its first 64 bytes, mapped at first use (File.Acquire), and seen as a Segment:
-// a run of records, of which ColumnOf gives one field and Rows copies. Nothing
-// that was read unchecked leaves the package: a column's CRC is checked when the
-// column is first touched, and that of the footer, which has it, before.
-// A column's check holds for at most a minute.
-//
-// Bytes of a mapped file live until its File is released. Once the memory is gone, reading
-// a Segment returns ErrStale, and Slice of a Column or Values panics with it. At is checked
-// only in builds with -race or -tags invariants. A slice that was kept cannot be checked.
 package segment
 
 import (

@@ -1,23 +1,3 @@
-// Package shapes has ready-made records of markets: their schemas, the Go
-// structs with the same memory, and the meaning of their codes.
-//
-//	name       struct      bytes  what one record is
-//	fill       Fill           40  two orders matched, in 32-bit numbers
-//	order      Order          40  a request to a matching engine, in 32-bit numbers
-//	trade      Trade          96  a trade of a real venue
-//	mbo        OrderEvent     96  a market-by-order message of a real venue
-//	quote      Quote          88  best bid and offer, or one level of a book
-//	execution  Execution     256  an event or a fill of our own order, with text IDs
-//
-// The structs have their padding written out, so that they have the same size on
-// 32-bit machines. On a little-endian machine their memory is the record.
-//
-// A schema has one scale for each field. Prices and quantities in steps of
-// another size, a venue's or a symbol's, need another schema: see Scaled. Where
-// symbols with different steps share a stream, the finest of them is its scale.
-//
-// All functions may be called by any number of goroutines at once, and the
-// schemas that they return are shared: they never change.
 package shapes
 
 import (

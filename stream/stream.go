@@ -1,24 +1,3 @@
-// Package stream is the engine: a stream is a directory of records of one
-// schema, appended by one writer and read by many.
-//
-// Create or Open gives a Stream, whose methods may be called from any number
-// of goroutines. An append stamps dense sequence numbers into the caller's
-// records, copies them to the active segment and writes them to a journal; a
-// full segment is sealed, transposed, into an immutable file in the
-// background. A Snapshot is a frozen view that holds no lock of the writer.
-// OpenReader reads a stream alongside its writer, from another process too, and
-// needs no write access.
-//
-// Bind appends and reads records as Go structs. A Consumer is a reader's place
-// in the stream, kept on disk; Backup copies a stream alongside its writer, and
-// Alter changes its settings.
-//
-// What is on disk when Append returns is the stream's Durability: Commit,
-// Sealed or Os. docs/spec/format.md has every byte, docs/reference/guarantees.md what is promised.
-//
-// Most programs should use package store, which adds structs with strings and times, producers and queries, and
-// moves to a server unchanged. Use this package directly for the lowest latency of single records, or to read
-// columns in place. To back up all streams of a directory, use Backup of package store/local.
 package stream
 
 import (

@@ -1,12 +1,3 @@
-// Package verify proves a stream right, or says exactly what is wrong with it,
-// and repairs what can be repaired.
-//
-// Stream and Inspect are an offline doctor: they read the bytes of the files
-// without opening the stream, alongside a live writer too, and change nothing. A file that can't
-// be read is one of the problems, and all others are checked. Repair plans the repair of a
-// damaged stream, and carries the plan out if told to; it deletes nothing. docs/spec/format.md describes every byte that they check.
-//
-// All functions may be called at the same time from any number of goroutines.
 package verify
 
 import (

@@ -1,0 +1,88 @@
+// Package stream is Ledger's storage engine. A stream is a directory of fixed-width records with one schema. It has one
+// writer and any number of readers, which may be in other processes.
+//
+//	s, err := stream.Create("data/fills", stream.Options{Schema: shapes.FillSchema()})
+//	fills, err := stream.Bind[shapes.Fill](s)
+//	first, end, err := fills.Append(batch) // returns when the batch is on disk
+//
+// The program in examples/engine continues with a restart, a scan, retention and verification. Package
+// [example.com/ledger/store] adds strings, times, producers and queries, and moves to a server unchanged. Use stream
+// directly for the lowest latency, or to read columns in place.
+//
+// # The names that matter
+//
+//   - [Create] and [Open] return a [Stream], the writer. Its methods are safe for concurrent use.
+//   - [Options] choose the schema, the capacity of a segment and the [Durability].
+//   - [Bind] appends and reads records as Go structs. [Stream.Append] takes encoded records.
+//   - [Stream.Snapshot] returns a [Snapshot], a frozen view. [Snapshot.Range] and [Snapshot.TimeRange] scan it.
+//   - A [Batch] is one step of a scan. [Batch.Segment] gives access to its columns.
+//   - [Stream.Tail] follows new records. [Consume] also keeps the reader's position on disk.
+//   - [OpenReader] reads beside the writer, without a lock or write access.
+//   - [Stream.Retain] drops old segments.
+//   - [Backup] copies a live stream. [example.com/ledger/store/local.Backup] copies all streams of a directory.
+//   - [Alter] changes the settings.
+//
+// # Append
+//
+// Records that are not yet sealed exist twice: as rows in memory, in the active segment, and as checksummed frames in
+// a write-ahead log (WAL). File names and the API call a WAL file a "journal". Each unsealed segment has one, from a
+// ring of preallocated files.
+//
+// Under the stream's mutex, an append assigns the next sequence numbers, copies the batch to the active segment, and
+// writes a frame to the WAL. The stream's [Durability] decides what happens before the append returns:
+//
+//	Mode    Append returns when               A power cut can take
+//	Commit  an fdatasync covers the frame     no acknowledged record
+//	Sealed  the frame is in the page cache    the records that are not sealed yet
+//	Os      the frame is in the page cache    whatever the system has not written, sealed files included
+//
+// Killing the process loses no acknowledged record in any mode. [Stream.Sync] and [Stream.Close] make all records
+// durable in every mode.
+//
+// Invariants: sequence numbers are dense, and a batch is appended whole or not at all. Readers see whole batches, and
+// on a Commit stream only durable ones. [Cursors] reports how far records are appended, visible and durable.
+//
+// # Group commit
+//
+// A sync takes far longer than the rest of an append, so concurrent Commit appends share syncs. An append that finds
+// no sync running becomes the leader. The leader notes the end of the stream, releases the mutex, syncs the WAL, and
+// then wakes every append below the noted end. Appends that arrive meanwhile write their frames and wait, and the first
+// of them leads the next sync.
+//
+// Invariants: at most one group sync runs at a time, and it acknowledges only frames that were written before it
+// began. A failed write or sync is never retried, because the kernel may have discarded the dirty pages. The stream is
+// then poisoned: appends return [ErrPoisoned] until the stream is opened again.
+//
+// # Sealing
+//
+// When the active segment is full, the stream rolls: appends continue in a new segment with the next WAL file. A
+// background goroutine transposes the full segment into columns, and writes them to a temporary file. It then syncs the
+// file, renames it, and syncs the directory. An Os stream normally omits both syncs. From then on, readers mmap the
+// file; package [example.com/ledger/segment] describes it. If sealing falls so far behind that no WAL file is free,
+// appends block.
+//
+// Invariants: segments are sealed in order, and a file never changes after it has its name. A WAL file is reused only
+// after its segment is sealed. So a roll has no crash window: each durable record is always in a WAL file, in a sealed
+// file, or in both.
+//
+// # Recovery
+//
+// [Open] reads the headers of the sealed files, and replays each WAL file up to its last valid frame. It skips records
+// that are sealed already, and discards a batch whose last frame is missing. On a Sealed or Os stream, the start of
+// such a batch remains if it is in a sealed file.
+//
+// Each frame also says how far the stream had been synced when the frame was written. That distinguishes a torn write
+// from corruption. If the valid frames end below the synced position, Open returns [ErrCorrupt] with the missing range,
+// and changes nothing; [example.com/ledger/verify.Repair] handles that case.
+//
+// Invariants: a synced record is never dropped in silence, and a crash during recovery leads to the same recovery
+// again. If a power cut has taken records that a consumer had read, the consumer receives [ErrRewound].
+//
+// docs/spec/format.md specifies every byte, and docs/reference/guarantees.md lists each promise with its test.
+//
+// # Plumbing
+//
+// Programs need not use these names, which are exported for Ledger's other packages: [Internal], [RestoreBackup],
+// [RestoreBackupOn], [DropAction], [Action], [Evidence], [Tier], [Remote], [RemoteView], [ArchiveView],
+// [TierRequestTimes] and [Part].
+package stream
