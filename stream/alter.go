@@ -168,6 +168,11 @@ func (s *Stream) alterDeeply(info Info) error {
 	if err := s.usable(); err != nil {
 		return err
 	}
+	if info.Capacity >= s.info.Capacity { // a smaller capacity may fit a disk that has no space for another journal
+		if err := s.awaitNextJournalLocked(); err != nil {
+			return err
+		}
+	}
 	s.altering = true
 	defer func() {
 		s.altering = false

@@ -398,9 +398,6 @@ func (s *Stream) end(m *memtable) {
 	if s.active == m {
 		s.active = nil
 	}
-	if m.small && !s.altering { // sealed early: the next append must not wait for the sealer
-		s.wantJournal()
-	}
 	s.sealer.err = nil // another try, if the last one failed
 	s.kickSealer()
 }

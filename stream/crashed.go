@@ -26,7 +26,7 @@ func (d *dirState) settled() bool {
 		}
 	}
 	last := d.lastLive()
-	// A quiet stream has one journal. Making another would take longer, and fail on a full disk.
+	// Release 10 left quiet streams with one journal. Making another would fail on a full disk.
 	isQuick := journals == 1 || int64(len(last.Data))-last.Stop <= clearMax
 	return d.sizes[last.N] == int64(len(last.Data)) && isQuick
 }

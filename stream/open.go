@@ -203,6 +203,7 @@ func open(fsys disk.FS, dir string, lock io.Closer, created bool, o OpenOptions)
 	}
 	s.lock = lock
 	s.keepReserve()
+	s.keepSecondJournal()
 	go s.sealSegments()
 	go s.makeJournals()
 	go s.syncer()

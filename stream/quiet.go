@@ -3,10 +3,11 @@ package stream
 import "time"
 
 // Many streams get few records. So a writer whose active segment is nearly empty starts quiet: that segment has a small
-// buffer, and no further journal is prepared. When half of the buffer is used, the maker replaces it and prepares the
+// buffer, and the next journal is not opened. When half of the buffer is used, the maker replaces it and opens the
 // next journal, while 31/32 of the segment are still free. The stream then stays like any other until it is closed.
 //
-// Nothing on disk differs from a stream whose maker has not finished yet, so recovery and readers need no rule for it.
+// A quiet stream saves only memory. Its second journal is on disk, because a seal and a recovery need that file even
+// when the disk is full.
 
 const (
 	quietShare       = 16   // the small buffer has this part of a segment
@@ -22,10 +23,10 @@ func recoveredSize(capacity, width int, records uint64) int {
 }
 
 // startRingLocked asks the maker for the next journal, unless the stream is quiet. A writer that would rather fail than
-// wait is never quiet: a sudden burst can fill a segment faster than a journal is made.
+// wait is never quiet: a sudden burst can fill a segment faster than a journal is opened.
 func (s *Stream) startRingLocked() {
 	isImpatient := s.writeStallTimeout != 0 && s.writeStallTimeout < time.Second
-	if isImpatient || s.active == nil || !s.active.small {
+	if isImpatient || s.ring.want > 0 || s.active == nil || !s.active.small {
 		s.wantJournal()
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"sync"
 	"testing"
 
+	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/disk/sim"
 	"example.com/ledger/internal/format/journal"
 	"example.com/ledger/internal/testkit/longtest"
@@ -46,11 +47,11 @@ func TestQuietStreamGrowsAheadOfAppends(t *testing.T) {
 	for _, mode := range modes {
 		d, s := onSim(t, mode, quietCapacityMin)
 		put(t, s, 1, quietRecords-1)
-		wantFootprint(t, s, 1, 2*quietRecords)
+		wantFootprint(t, s, 2, 2*quietRecords)
 		closeStream(t, s)
 
 		s = must[*Stream](t)(OpenOn(d.FS(), "/s", OpenOptions{}))
-		wantFootprint(t, s, 1, 2*quietRecords)
+		wantFootprint(t, s, 2, 2*quietRecords)
 		reader := must[*Reader](t)(OpenReaderOn(d.FS(), "/s"))
 		early := must[*Snapshot](t)(s.Snapshot())
 		put(t, s, 1)
@@ -82,15 +83,59 @@ func TestImpatientWriterIsNeverQuiet(t *testing.T) {
 	closeStream(t, s)
 }
 
+// killedWithOneJournal returns a disk with a stream of three records, as release 10 left it.
+func killedWithOneJournal(t *testing.T, mode Durability) *sim.Disk {
+	t.Helper()
+	d, s := onSim(t, mode, quietCapacityMin)
+	put(t, s, 3)
+	died := d.Kill()
+	closeStream(t, s)
+	if err := errors.Join(died.FS().Remove("/s/"+journal.Name(1)), died.FS().SyncDir("/s")); err != nil {
+		t.Fatal(err)
+	}
+	return died
+}
+
+func TestOpenAddsTheSecondJournal(t *testing.T) {
+	s := must[*Stream](t)(OpenOn(killedWithOneJournal(t, Commit).FS(), "/s", OpenOptions{}))
+	wantFootprint(t, s, 2, 2*quietRecords)
+	closeStream(t, s)
+}
+
+// Appends continue however often a seal or a change fails on a full disk.
+func TestFailedSealEndsNoLastJournal(t *testing.T) {
+	for _, mode := range modes {
+		two, first := onSim(t, mode, quietCapacityMin)
+		put(t, first, 3)
+		for _, d := range []*sim.Disk{two.Kill(), killedWithOneJournal(t, mode)} {
+			room(t, d, 0)
+			s := must[*Stream](t)(OpenOn(d.FS(), "/s", OpenOptions{}))
+			s.awaitIdle()
+			room(t, d, 0)
+			for range 3 {
+				_, unchanged := s.Alter(Change{Capacity: new(2 * quietCapacityMin)})
+				if err := s.Seal(); !errors.Is(err, ErrNoSpace) || !errors.Is(unchanged, ErrNoSpace) {
+					t.Fatalf("%v: got %v and %v, want ErrNoSpace", mode, err, unchanged)
+				}
+				put(t, s, 1)
+			}
+			d.SetCapacity(math.MaxInt64)
+			if err := s.Seal(); err != nil {
+				t.Errorf("%v: with space: %v", mode, err)
+			}
+			holds(t, s, 6, "after the seals")
+			closeStream(t, s)
+		}
+		closeStream(t, first)
+	}
+}
+
 // A full disk refuses only the batch that needs the second journal. A killed writer starts again without space.
 func TestQuietStreamOnAFullDisk(t *testing.T) {
 	for _, mode := range modes {
-		d, s := onSim(t, mode, quietCapacityMin)
-		put(t, s, 3)
-		died := d.Kill()
-		closeStream(t, s)
+		died := killedWithOneJournal(t, mode)
 		room(t, died, 0)
-		s = must[*Stream](t)(OpenOn(died.FS(), "/s", OpenOptions{}))
+		s := must[*Stream](t)(OpenOn(died.FS(), "/s", OpenOptions{}))
 		put(t, s, quietCapacityMin-4)
 		if _, _, err := s.Append(stamped(quietCapacityMin-1, 2)); !errors.Is(err, ErrNoSpace) {
 			t.Errorf("%v: the batch beyond the journal: %v, want ErrNoSpace", mode, err)
@@ -100,6 +145,45 @@ func TestQuietStreamOnAFullDisk(t *testing.T) {
 		put(t, s, 2)
 		holds(t, s, quietCapacityMin+1, "with space")
 		closeStream(t, s)
+	}
+}
+
+// Both journals have been in use, and the newer one has a gap. The recovery has no space for a third, and the power
+// fails again at each of its operations.
+func TestRecoveryNeedsNoThirdJournal(t *testing.T) {
+	d, s := onSim(t, Sealed, quietCapacityMin)
+	put(t, s, 3)
+	noError(t, s.Seal())
+	put(t, s, 2)
+	noError(t, s.Sync())
+	put(t, s, 40, 40, 40)
+	s.awaitIdle()
+	died := d.Kill()
+	closeStream(t, s)
+	died.SetBootID([16]byte{7})
+	f := must[disk.File](t)(died.FS().OpenRW("/s/" + journal.Name(1)))
+	_, err := f.WriteAt(make([]byte, 512), journal.FramesAt+512)
+	noError(t, errors.Join(err, f.Sync(), f.Close()))
+	random := rand.New(rand.NewPCG(1, 2))
+	for at, finished := 0, false; !finished; at++ {
+		run := died.Kill()
+		room(t, run, 100<<10)
+		run.SetHook(sim.FailFrom(at, errors.New("the power is cut")))
+		s, err := OpenOn(run.FS(), "/s", OpenOptions{})
+		if errors.Is(err, ErrNoSpace) || at > 1000 {
+			t.Fatalf("operation %d: %v", at, err)
+		}
+		after := run.CutRandom(random, 0.5)
+		finished = err == nil
+		if finished {
+			_ = s.Close() // its disk may fail
+		}
+		s = must[*Stream](t)(OpenOn(after.FS(), "/s", OpenOptions{}))
+		snap := must[*Snapshot](t)(s.Snapshot())
+		if gaps := snap.Dropped(); len(gaps) != 1 || gaps[0].From != 5 || snap.End() != 125 {
+			t.Errorf("a cut at operation %d leaves %d records without %v", at, snap.End(), gaps)
+		}
+		noError(t, errors.Join(snap.Close(), s.Close()))
 	}
 }
 

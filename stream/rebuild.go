@@ -2,6 +2,7 @@ package stream
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"path/filepath"
 	"slices"
@@ -222,12 +223,8 @@ const rejournalFrame = 64 << 10
 // rejournal writes the remaining records to a free journal: frames first, on
 // disk, and only then the header that makes them count (7c).
 func (s *Stream) rejournal(v *dirState, rest journal.Live) (n int, err error) {
-	n = v.freeJournal(rest.Scan)
-	if v.sizes[n] != journal.Size(s.info.Capacity, s.width) {
-		if err := s.createJournal(n); err != nil {
-			return n, err
-		}
-		v.sizes[n] = journal.Size(s.info.Capacity, s.width)
+	if n, err = s.prepareFreeJournal(v, rest.Scan); err != nil {
+		return n, err
 	}
 	j, err := s.openJournal(n)
 	if err != nil {
@@ -265,6 +262,35 @@ func (s *Stream) rejournal(v *dirState, rest journal.Live) (n int, err error) {
 		m.ended, s.active = true, nil
 	}
 	return n, nil
+}
+
+// prepareFreeJournal returns the number of a free journal whose file exists. If the disk has no space for a new file,
+// it takes an older journal, as in a ring whose files have all been created.
+func (s *Stream) prepareFreeJournal(v *dirState, keep *journal.Scan) (int, error) {
+	n, size := v.freeJournal(keep), journal.Size(s.info.Capacity, s.width)
+	if v.sizes[n] == size {
+		return n, nil
+	}
+	err := s.createJournal(n, s.ticks.stop)
+	if err == nil {
+		v.sizes[n] = size
+		return n, nil
+	}
+	if _, final := errors.AsType[*disk.SyncDirError](err); final || !errors.Is(err, ErrNoSpace) {
+		return n, err
+	}
+	oldest, generation := -1, v.newestGeneration()
+	for _, x := range v.scans {
+		isKept := keep != nil && keep.N == x.N
+		fits := x.N < v.info.Journals && v.sizes[x.N] == size
+		if !isKept && fits && x.Header.Generation < generation {
+			oldest, generation = x.N, x.Header.Generation
+		}
+	}
+	if oldest < 0 {
+		return n, err
+	}
+	return oldest, nil
 }
 
 // rejournalStep is how many bytes of records one frame of a re-journaled segment has.

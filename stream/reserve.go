@@ -36,6 +36,31 @@ func (s *Stream) keepReserve() {
 	}
 }
 
+// keepSecondJournal creates a second journal if the stream has only one. Without space for it the stream still opens,
+// and the maker tries again and reports the failure. It runs before the background work starts.
+func (s *Stream) keepSecondJournal() {
+	journals := 0
+	for n := range s.info.Journals {
+		if s.ring.files[n] != nil || s.ring.spare[n] {
+			journals++
+		}
+	}
+	if journals > 1 {
+		return
+	}
+	n, atOnce := s.missingJournal(), make(chan struct{})
+	close(atOnce)
+	err := s.createJournal(n, atOnce)
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if _, final := errors.AsType[*disk.SyncDirError](err); final {
+		s.poison(err)
+	} else if err != nil {
+		s.ring.want = 1
+	}
+	s.ring.spare[n] = err == nil
+}
+
 // saveDrops is writeDrops, using up the reserve on a full disk.
 func saveDrops(fsys disk.FS, dir string, d metafile.Drops) error {
 	return withReserve(fsys, dir, func() error { return writeDrops(fsys, dir, d) })

@@ -128,15 +128,15 @@ func (s *Stream) roomLocked(n int, e []producer.Entry) (waited bool, err error) 
 	if len(s.live) > 1 {
 		s.emit(Event{Kind: EventWriteStall, From: Seq(s.live[0].first), To: Seq(s.appended)})
 	}
-	return true, s.awaitRoomLocked(n, e)
+	return true, s.awaitRoomLocked(func() int { return s.rollsFor(n, e) }, s.writeStallTimeout)
 }
 
-// awaitRoomLocked waits until the journals for n records are ready, the background has
+// awaitRoomLocked waits until the needed number of journals is ready, the background has
 // given up on them, or the time for it is over. Under mu, which it releases meanwhile.
-func (s *Stream) awaitRoomLocked(n int, e []producer.Entry) error {
-	late := s.writeStallTimeout < 0
-	if s.writeStallTimeout > 0 {
-		t := time.AfterFunc(s.writeStallTimeout, func() {
+func (s *Stream) awaitRoomLocked(needed func() int, timeout time.Duration) error {
+	late := timeout < 0
+	if timeout > 0 {
+		t := time.AfterFunc(timeout, func() {
 			s.mu.Lock()
 			late = true
 			s.room.Broadcast()
@@ -146,7 +146,7 @@ func (s *Stream) awaitRoomLocked(n int, e []producer.Entry) error {
 	}
 	// What is under way may have begun on a disk that was full, and say so when there is room.
 	stale := s.sealer.trying || s.ring.making
-	s.kick(s.rollsFor(n, e))
+	s.kick(needed())
 	for {
 		if err := s.usable(); err != nil { // closed during an earlier wait: nothing would end this one
 			return err
@@ -158,7 +158,7 @@ func (s *Stream) awaitRoomLocked(n int, e []producer.Entry) error {
 		if err := s.usable(); err != nil {
 			return err
 		}
-		need := s.rollsFor(n, e)
+		need := needed()
 		switch {
 		case need <= len(s.ring.ready):
 			return nil
@@ -287,7 +287,7 @@ func (s *Stream) newJournal(n int) (*journal.Journal, error) {
 	if s.ring.spare[n] {
 		return s.openJournal(n)
 	}
-	if err := s.createJournal(n); err != nil {
+	if err := s.createJournal(n, s.ticks.stop); err != nil { // Close waits for it
 		return nil, err
 	}
 	return s.openJournal(n)

@@ -118,6 +118,7 @@ func TestRoomMeanwhile(t *testing.T) {
 		{"append", func(s *Stream) error { _, _, err := s.Append(stamped(16, 4)); return err },
 			func(s *Stream) bool { return s.counts.waits > 0 && s.missingJournal() < 0 && !s.ring.making }},
 		{"seal", (*Stream).Seal, func(s *Stream) bool { return s.active == nil }},
+		{"seal without a free journal", (*Stream).Seal, func(s *Stream) bool { return s.ring.want > 0 }},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			d, s := onSim(t, Os, 4)
@@ -133,7 +134,15 @@ func TestRoomMeanwhile(t *testing.T) {
 			})
 			put(t, s, 4)
 			<-began
-			if put(t, s, 4, 4, 3); c.name == "append" {
+			if c.name == "seal" {
+				put(t, s, 4, 3)
+			} else {
+				put(t, s, 4, 4, 3)
+				s.mu.Lock()
+				s.ring.want = 0
+				s.mu.Unlock()
+			}
+			if c.name == "append" {
 				put(t, s, 1)
 				s.mu.Lock()
 				s.counts.waits = 0

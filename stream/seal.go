@@ -201,7 +201,8 @@ func (s *Stream) replaceLocked(m *memtable, f *segment.File, synced bool) {
 
 // Seal ends the active segment early, at the end of a trading day say, and
 // returns when all that was appended before is in sealed files. On a stream
-// with nothing in memory it does nothing.
+// with nothing in memory it does nothing. If no further write-ahead log can be
+// created, it fails with ErrNoSpace, and appends continue in the active segment.
 func (s *Stream) Seal() error {
 	err := s.sealActive()
 	if err == nil && !s.ownPolicy().IsZero() {
@@ -224,11 +225,29 @@ func (s *Stream) sealActive() error {
 		s.mu.Lock()
 	}
 	defer s.mu.Unlock()
+	if err := s.awaitNextJournalLocked(); err != nil {
+		return err
+	}
 	if m := s.active; m != nil && m.n > 0 {
 		s.end(m)
 	}
 	defer s.notifyReaders()
 	return s.drainLocked(end)
+}
+
+// awaitNextJournalLocked waits until appends can continue without the active segment. If that segment ended first, a
+// full disk would refuse appends although its journal has room. Under mu, which it releases to wait.
+func (s *Stream) awaitNextJournalLocked() error {
+	needed := func() int {
+		if s.active == nil || s.active.n == 0 {
+			return 0
+		}
+		return 1
+	}
+	if needed() <= len(s.ring.ready) {
+		return nil
+	}
+	return s.awaitRoomLocked(needed, 0)
 }
 
 // drainLocked waits until all below end is sealed. Under mu, which it releases to wait.

@@ -44,7 +44,8 @@ func (s *Stream) nameSegment(tmp, path string) error {
 }
 
 // createJournal creates journal n. It replaces only a journal of this stream.
-func (s *Stream) createJournal(n int) error {
+// The work is paced until awaited is closed.
+func (s *Stream) createJournal(n int, awaited <-chan struct{}) error {
 	name := journal.Name(n)
 	if err := s.vacate(name+disk.TempSuffix, streamdir.Regular); err != nil {
 		return err
@@ -59,7 +60,7 @@ func (s *Stream) createJournal(n int) error {
 	if err != nil {
 		return err
 	}
-	return journal.Make(s.fsys, s.dir, n, s.info.Capacity, s.width, s.ticks.stop) // Close waits for it
+	return journal.Make(s.fsys, s.dir, n, s.info.Capacity, s.width, awaited)
 }
 
 // foreignJournal reports whether a file has content that is not a journal of this stream.

@@ -47,7 +47,7 @@ func TestOccupiedNamesAreQuarantined(t *testing.T) {
 			put(t, s, 3)
 			succeed(t, errorOf(s.Retain(retention.Policy{BeforeSeq: 4}, false)))
 			succeed(t, c.Commit(4))
-			succeed(t, s.createJournal(journal.Ring-1))
+			succeed(t, s.createJournal(journal.Ring-1, nil))
 			succeed(t, s.Close())
 			s = must[*Stream](t)(Open(dir, OpenOptions{}))
 			if next := s.Report().NextSeq; next != 7 {
