@@ -137,7 +137,7 @@ func (s *Stream) read(ctx context.Context, m wire.Read) iter.Seq2[Batch, error] 
 // skipsDeletions adds stream.ErrCompacted to the gap of a tail that has read a part of the compacted range. The
 // rest may delete its records, and Tail cannot send it.
 func skipsDeletions(gap, whole *stream.DroppedError, follow bool) error {
-	if !follow || whole.Reason != metafile.ReasonCompacted || gap.From == whole.From {
+	if !follow || metafile.KindOf(whole.Reason) != metafile.DropCompacted || gap.From == whole.From {
 		return gap
 	}
 	return fmt.Errorf("%w: %w", stream.ErrCompacted, gap)

@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"strings"
 	"time"
 
 	"example.com/ledger/internal/metafile"
@@ -188,7 +187,11 @@ func (o *output) compare(ctx context.Context, rows []byte) error {
 // removedOnPurpose reports whether err is a gap from retention or compaction. Any other gap lacks outputs for good.
 func removedOnPurpose(err error) bool {
 	gap, ok := errors.AsType[*stream.DroppedError](err)
-	return ok && (strings.HasPrefix(gap.Reason, metafile.ReasonRetention) || gap.Reason == metafile.ReasonCompacted)
+	if !ok {
+		return false
+	}
+	kind := metafile.KindOf(gap.Reason)
+	return kind == metafile.DropRetained || kind == metafile.DropExpired || kind == metafile.DropCompacted
 }
 
 func (o *output) warnOnce(gone error) {

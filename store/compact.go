@@ -68,7 +68,7 @@ func (c Cursor) withSpanHorizons() Cursor {
 
 // errOvertaken converts the gap that a snapshot finds where another process has compacted its files.
 func errOvertaken(d *stream.DroppedError) error {
-	if d.Reason != metafile.ReasonCompacted {
+	if metafile.KindOf(d.Reason) != metafile.DropCompacted {
 		return nil
 	}
 	return fmt.Errorf("%w: a pass overtook the scan at %d; run it again", stream.ErrCompacted, d.From)

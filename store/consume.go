@@ -134,12 +134,12 @@ type ConsumeOptions struct {
 func (s *Stream) Consume(ctx context.Context, name string, o ConsumeOptions) iter.Seq2[Records, error] {
 	o.Where = report.ResolveWhere(o.Where, s.Schema().Unit())
 	ctx = follow.Patient(ctx)
-	return func(yield func(Records, error) bool) {
+	return withFinalError(func(yield func(Records, error) bool) {
 		c := &consumption{stream: s, name: name, options: o, yield: yield}
 		if err := c.loop(ctx); err != nil && !errors.Is(err, errStopped) {
 			yield(Records{}, err)
 		}
-	}
+	})
 }
 
 type consumption struct {
@@ -175,9 +175,14 @@ func (c *consumption) loop(ctx context.Context) error {
 			err = c.run(ctx)
 		}
 		c.rewinding = mayFollowRestore(err) && c.stream.rewound(ctx, c.handled)
-		if c.rewinding {
+		switch {
+		case c.rewinding:
 			c.unlock()
-		} else if !errors.Is(err, stream.ErrConsumerMoved) && !errors.Is(err, stream.ErrConsumerBusy) {
+		case errors.Is(err, stream.ErrRewound): // of a commit: scans see the new lineage when its recovery has ended
+			if err := follow.Sleep(ctx, standbyPollMax); err != nil {
+				return err
+			}
+		case !errors.Is(err, stream.ErrConsumerMoved) && !errors.Is(err, stream.ErrConsumerBusy):
 			return err
 		}
 	}
@@ -279,7 +284,7 @@ func (c *consumption) run(ctx context.Context) error {
 	r := ScanRequest{Resume: slices.Clone(c.committed), Where: c.options.Where, Follow: true, Checkpoints: true,
 		Spin: c.options.Spin, Amendments: c.options.Amendments}
 	for records, err := range c.stream.Scan(ctx, r) {
-		if err != nil && !errors.Is(err, stream.ErrDropped) && !errors.Is(err, stream.ErrRewound) {
+		if err != nil && (!isSkippable(err) || records.Cursor == nil) {
 			return err // never commit past corruption
 		}
 		if len(records.Cursor) > len(c.committed) {
@@ -290,7 +295,7 @@ func (c *consumption) run(ctx context.Context) error {
 		if err := c.holding(ctx, c.committed, prepare); err != nil {
 			return err
 		}
-		if deliver && !c.yield(records, err) {
+		if deliver && !c.yield(records, c.withRemedy(err, records.Cursor)) {
 			return nil
 		}
 		c.handled = append(c.handled[:0], records.Cursor...)
@@ -298,7 +303,10 @@ func (c *consumption) run(ctx context.Context) error {
 			c.options.Start = FromCursor(records.Cursor)
 		}
 		commit := func() error { return c.commit(ctx, records.Cursor) }
-		if err := c.holding(ctx, records.Cursor, commit); err != nil {
+		err := c.holding(ctx, records.Cursor, commit)
+		// A writer that is still recovering has begun a lineage. The scan will report it, so no step has to be repeated.
+		recovering := errors.Is(err, stream.ErrRewound) && !c.stream.rewound(ctx, c.handled)
+		if err != nil && !recovering {
 			return err
 		}
 		if ctx.Err() != nil {
@@ -306,6 +314,32 @@ func (c *consumption) run(ctx context.Context) error {
 		}
 	}
 	return nil
+}
+
+// withRemedy adds the command to a rewind, without which a program that exits on errors meets it at every start.
+func (c *consumption) withRemedy(err error, cursor Cursor) error {
+	rewound, ok := errors.AsType[*stream.RewoundError](err)
+	if !ok {
+		return err
+	}
+	for i, span := range cursor {
+		if span.Next.Seq != rewound.To || !wentBack(c.committed[i].Next, span.Next) {
+			continue
+		}
+		name := c.stream.Name()
+		if c.stream.Partitions() > 0 {
+			name = fmt.Sprintf("%s@%d", name, i)
+		}
+		return fmt.Errorf("%w; if the program stops at this error, run: ledgerctl consumers DIR/%s --name %s --position %d",
+			err, name, c.name, rewound.To)
+	}
+	return err
+}
+
+// wentBack reports whether the step from one position to the next has reported a rewind.
+func wentBack(old, next stream.Position) bool {
+	toldOfLoss := metafile.Marked(old.Lineage) && !metafile.Marked(next.Lineage)
+	return next.Seq < old.Seq || toldOfLoss
 }
 
 // beforeStep prepares the step that leads to cursor. If the body will get it, it confirms the name first: a scan
@@ -332,11 +366,10 @@ func (c *consumption) commit(ctx context.Context, cursor Cursor) (err error) {
 	defer cancel()
 	for i, span := range cursor {
 		old := c.committed[i].Next
-		toldOfLoss := metafile.Marked(old.Lineage) && !metafile.Marked(span.Next.Lineage)
 		switch {
 		case span.Next.Seq > old.Seq:
 			err = c.consumers[i].Commit(ctx, span.Next)
-		case span.Next.Seq < old.Seq, toldOfLoss: // rewound
+		case wentBack(old, span.Next):
 			err = c.consumers[i].Reset(ctx, span.Next.Seq)
 			c.guards[i].reset()
 		}

@@ -37,8 +37,8 @@ func (t Typed[T]) Rebuild(ctx context.Context, apply func(T)) error {
 	for batch, err := range t.ScanReusing(ctx, ScanRequest{Resume: all}) {
 		gap, isGap := errors.AsType[*stream.DroppedError](err)
 		switch {
-		case isGap && gap.Reason == metafile.ReasonBefore: // Config.FirstSeq
-		case isGap && gap.Reason == metafile.ReasonLoss:
+		case isGap && metafile.KindOf(gap.Reason) == metafile.DropBefore: // Config.FirstSeq
+		case isGap && metafile.KindOf(gap.Reason) == metafile.DropUnsynced:
 			t.s.warn(fmt.Sprintf("the state is rebuilt without records that a power loss took: %v", err))
 		case err != nil:
 			return fmt.Errorf("rebuild from %s: %w", t.s.Name(), err)

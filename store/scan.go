@@ -81,6 +81,8 @@ type ScanRequest struct {
 //   - *stream.RewoundError, if sequence numbers that were passed now belong to other records.
 //   - stream.ErrCorrupt or stream.ErrFault, for a segment that cannot be read.
 //
+// If the scan cannot continue after a gap or a rewind, Cursor is nil, and an error of neither kind follows.
+//
 // On a compacted stream, a forward scan without To ends with stream.ErrCompacted if it may have missed a deletion.
 // From and Resume continue an earlier read. Since and Last do not, so they skip older tombstones without an error.
 // Since gives a warning if one of those may be of its period.
@@ -92,7 +94,7 @@ func (s *Stream) Scan(ctx context.Context, r ScanRequest) iter.Seq2[Records, err
 			receive(e)
 		}
 	}
-	return s.store.rewordedSteps(s.scanSteps(ctx, r))
+	return withFinalError(s.store.rewordedSteps(s.scanSteps(ctx, r)))
 }
 
 // scanSteps is Scan with flags in its messages.
@@ -182,4 +184,24 @@ func Scan(ctx context.Context, source report.Source, r ScanRequest, admit report
 			yield(Records{}, err)
 		}
 	}
+}
+
+// withFinalError keeps a loop from ending in silence. A step without a cursor is the last one, but its error may be of
+// a kind that callers skip. Such a caller then gets a further error, which matches neither kind.
+func withFinalError(steps iter.Seq2[Records, error]) iter.Seq2[Records, error] {
+	return func(yield func(Records, error) bool) {
+		for step, err := range steps {
+			if !yield(step, err) {
+				return
+			}
+			if err != nil && step.Cursor == nil && isSkippable(err) {
+				yield(Records{}, errors.New("the loop cannot continue: "+err.Error()))
+				return
+			}
+		}
+	}
+}
+
+func isSkippable(err error) bool {
+	return errors.Is(err, stream.ErrDropped) || errors.Is(err, stream.ErrRewound)
 }

@@ -257,7 +257,7 @@ func (s *scanner) update(_ context.Context, v *report.View) error {
 
 // origin returns the first sequence number that a stream ever had.
 func origin(snap *stream.Snapshot) stream.Seq {
-	if gaps := snap.Dropped(); len(gaps) > 0 && gaps[0].Reason == metafile.ReasonBefore {
+	if gaps := snap.Dropped(); len(gaps) > 0 && metafile.KindOf(gaps[0].Reason) == metafile.DropBefore {
 		return gaps[0].To
 	}
 	return 0

@@ -209,7 +209,7 @@ func (p Part) baseTime() (ts int64, ok bool) {
 // snapshot. The surviving records are in a newer snapshot.
 func overtaken(err error) bool {
 	gap, ok := errors.AsType[*DroppedError](err)
-	return ok && gap.Reason == metafile.ReasonCompacted
+	return ok && metafile.KindOf(gap.Reason) == metafile.DropCompacted
 }
 
 // addBase counts the base file. Its error goes to FilesErr.

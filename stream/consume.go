@@ -222,10 +222,13 @@ func (c *Consumer) each(ctx context.Context, from follower, shared bool, yield f
 				return err
 			}
 		}
-		if !yield(b, err) {
+		if !yield(b, c.withRemedy(err)) {
 			return nil
 		}
 		err = c.dealtWith(b, err)
+		if errors.Is(err, ErrRewound) {
+			err = nil // a writer has begun a lineage, which the tail reports when the recovery has ended
+		}
 		if shared && errors.Is(err, ErrRange) {
 			err = nil // another loop is ahead
 		}
@@ -234,6 +237,16 @@ func (c *Consumer) each(ctx context.Context, from follower, shared bool, yield f
 		}
 	}
 	return nil
+}
+
+// withRemedy adds the command to a rewind, without which a program that exits on errors meets it at every start.
+func (c *Consumer) withRemedy(err error) error {
+	rewound, ok := errors.AsType[*RewoundError](err)
+	if !ok {
+		return err
+	}
+	return fmt.Errorf("%w; if the program stops at this error, run: ledgerctl consumers %s --name %s --position %d",
+		err, c.dir, c.Name(), rewound.To)
 }
 
 // commitHorizon stores the horizon of a batch before the caller gets it. The caller may keep the records

@@ -3,7 +3,6 @@ package stream
 import (
 	"errors"
 	"fmt"
-	"strings"
 
 	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/format/streamdir"
@@ -119,7 +118,7 @@ func (e *DroppedError) Error() string {
 
 // Is lets errors.Is find ErrTiered.
 func (e *DroppedError) Is(target error) bool {
-	return target == ErrTiered && strings.HasPrefix(e.Reason, metafile.ReasonTiered)
+	return target == ErrTiered && metafile.KindOf(e.Reason) == metafile.DropTiered
 }
 
 // Unwrap lets errors.Is find ErrDropped.

@@ -51,7 +51,8 @@ func (snap *Snapshot) goneFrom(from Seq) iter.Seq[*DroppedError] {
 	return func(yield func(*DroppedError) bool) {
 		for err := range snap.gaps(max(from, snap.Horizon()), snap.End()) {
 			gap, dropped := errors.AsType[*DroppedError](err)
-			if dropped && !errors.Is(err, ErrTiered) && gap.Reason != metafile.ReasonBefore && !yield(gap) {
+			isGone := dropped && !errors.Is(err, ErrTiered) && metafile.KindOf(gap.Reason) != metafile.DropBefore
+			if isGone && !yield(gap) {
 				return
 			}
 		}

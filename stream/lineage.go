@@ -85,7 +85,26 @@ func (snap *Snapshot) Check(p Position) error {
 	if p.Stream != snap.gone.id {
 		return fmt.Errorf("%w: the position belongs to stream %s", ErrStreamChanged, metafile.FormatID(p.Stream))
 	}
-	return p.rewound(snap.v.lineages, snap.v.sessions)
+	err := p.rewound(snap.v.lineages, snap.v.sessions)
+	if err != nil && snap.precedes(p) {
+		return nil
+	}
+	return err
+}
+
+// precedes reports whether p is of a lineage that began after the snapshot, and has the same records before it. A
+// consumer stores such a position while the writer is still recovering, which readers do not see yet.
+func (snap *Snapshot) precedes(p Position) bool {
+	isOwn := func(l metafile.Lineage) bool { return l.ID == p.Lineage }
+	if slices.ContainsFunc(snap.v.lineages, isOwn) || snap.gone.fsys == nil {
+		return false
+	}
+	drops, err := readDrops(snap.gone.fsys, snap.gone.dir, snap.gone.id)
+	if err != nil || !slices.ContainsFunc(drops.Lineages, isOwn) {
+		return false
+	}
+	_, differs := metafile.Rewound(drops.Lineages, metafile.Current(snap.v.lineages), uint64(p.Seq))
+	return !differs && p.rewound(drops.Lineages, snap.v.sessions) == nil
 }
 
 // numbersMayRepeat reports whether records may have been read that the stream no longer has: after a power loss
@@ -132,6 +151,17 @@ func (d *dirState) consumersBeyond(fsys disk.FS, seq uint64) []ConsumerInfo {
 	return slices.DeleteFunc(all, func(c ConsumerInfo) bool { return uint64(c.Position.Seq) <= seq })
 }
 
+// consumersLineages returns the lineages of the consumers' positions. A consumer whose lineage is forgotten would
+// start again at 0, although it was only idle.
+func (d *dirState) consumersLineages(fsys disk.FS) (ids []uint64) {
+	all, _ := consumers(fsys, d.info.Dir, d.info.ID, d.plan.Next, d.drops.Lineages) // as in consumersBeyond
+	for _, c := range all {
+		id, _ := metafile.Unmark(d.drops.Lineages, c.Position.Lineage)
+		ids = append(ids, id)
+	}
+	return ids
+}
+
 // isCopy reports whether the directory is known to be a copy of the one that was written last.
 func (d *dirState) isCopy(fsys disk.FS) bool {
 	if d.session == nil { // backups have no cursors page
@@ -152,7 +182,7 @@ func (s *Stream) beginLineage(d *dirState) error {
 		l.From = min(l.From, lost.From)
 	}
 	rewound := d.consumersBeyond(s.fsys, l.From)
-	d.drops = d.drops.Begin(l)
+	d.drops = d.drops.Begin(l, d.consumersLineages(s.fsys)...)
 	if err := saveDrops(s.fsys, s.dir, d.drops); err != nil {
 		return err
 	}

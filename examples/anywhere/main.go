@@ -17,6 +17,7 @@ import (
 	"example.com/ledger/shapes"
 	"example.com/ledger/store"
 	"example.com/ledger/store/connect"
+	"example.com/ledger/stream"
 )
 
 func main() {
@@ -82,6 +83,10 @@ func trade(ctx context.Context, s *store.Stream, out *log.Logger) error {
 	}
 	left := len(batch)
 	for received, err := range fills.Consume(ctx, "risk", store.ConsumeOptions{}) {
+		if errors.Is(err, stream.ErrRewound) { // after a restore or a power loss, the loop continues with the new fills
+			log.Print(err)
+			continue
+		}
 		if err != nil {
 			return err
 		}

@@ -72,6 +72,9 @@ func (a *audit) end() {
 func (a *audit) readOrders(ctx context.Context, r *stream.Reader) error {
 	var list []shapes.Order
 	for b, err := range r.Consume(ctx, "audit", stream.ConsumeOptions{}) {
+		if isRewind(err) {
+			continue
+		}
 		if err == nil {
 			list, err = stream.Records(list[:0], b)
 		}
@@ -95,6 +98,9 @@ func (a *audit) readOrders(ctx context.Context, r *stream.Reader) error {
 
 func (a *audit) readFills(ctx context.Context, r *partition.Reader) error {
 	for e, err := range r.Consume(ctx, "audit", partition.ConsumeOptions{}) {
+		if isRewind(err) {
+			continue
+		}
 		var f shapes.Fill
 		if err == nil {
 			f, err = stream.RecordOf[shapes.Fill](r.Schema(), e.Record)

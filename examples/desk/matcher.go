@@ -3,6 +3,7 @@ package main
 import (
 	"context"
 	"errors"
+	"log"
 
 	"example.com/ledger/partition"
 	"example.com/ledger/retention"
@@ -45,6 +46,9 @@ func matcher(ctx context.Context, dir string) (err error) {
 	defer r.Close()
 	var orders []shapes.Order
 	for batch, err := range r.Consume(ctx, "matcher", stream.ConsumeOptions{}) {
+		if isRewind(err) {
+			continue
+		}
 		if err != nil {
 			return err
 		}
@@ -113,4 +117,14 @@ func (l *lane) send() (end stream.Seq, err error) {
 		Number: l.number, Async: true})
 	l.batch = l.batch[:0]
 	return end, err
+}
+
+// isRewind logs the error with which a consumer learns of a restore. Its loop then continues with the records that
+// have the lost sequence numbers now. A program that exits instead gets the same error at its next start.
+func isRewind(err error) bool {
+	rewound := errors.Is(err, stream.ErrRewound)
+	if rewound {
+		log.Print(err)
+	}
+	return rewound
 }

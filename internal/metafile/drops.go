@@ -43,6 +43,43 @@ const (
 	ReasonBefore    = "before the stream's first record"
 )
 
+// A DropKind is the reason of a gap as a value. Decide by the kind, because a reason may have further words.
+type DropKind int
+
+// The kinds of gaps.
+const (
+	DropUnknown   DropKind = iota
+	DropBefore             // the stream begins above these numbers
+	DropRetained           // by a rule of retention
+	DropExpired            // in the bucket
+	DropTiered             // the records are in a bucket
+	DropCompacted          // later records have replaced them
+	DropUnsynced           // a power loss took them before they were durable
+	DropDamaged            // a repair or a copy has given them up
+)
+
+// KindOf returns the kind of a reason, as drops.json, a server or a read of several streams gives it.
+func KindOf(reason string) DropKind {
+	reason, _, _ = strings.Cut(reason, ", ") // the place may follow, as in "loss, in stream 1"
+	switch {
+	case reason == ReasonBefore:
+		return DropBefore
+	case strings.HasPrefix(reason, ReasonExpired):
+		return DropExpired
+	case strings.HasPrefix(reason, ReasonRetention):
+		return DropRetained
+	case strings.HasPrefix(reason, ReasonTiered):
+		return DropTiered
+	case reason == ReasonCompacted:
+		return DropCompacted
+	case reason == ReasonLoss:
+		return DropUnsynced
+	case strings.HasPrefix(reason, ReasonLoss), strings.HasPrefix(reason, ReasonRepair):
+		return DropDamaged
+	}
+	return DropUnknown
+}
+
 // Drops is the content of drops.json: sorted, merged where a range continues
 // another for the same reason.
 type Drops struct {
@@ -56,8 +93,18 @@ type Drops struct {
 	// Base names the base file of a compacted stream. It is nil before the first pass.
 	Base *Base `json:"base,omitempty"`
 
+	// Source is set only in a backup. Every change of the drops removes it.
+	Source *Source `json:"source,omitempty"`
+
 	// Keys is the content of KeysFile. Only a bucket's copy from release 7 has it.
 	Keys []byte `json:"keys,omitempty"`
+}
+
+// A Source describes a stream at the moment of its last backup.
+type Source struct {
+	First   uint64 `json:"first,string"` // the stream had dropped the records below
+	End     uint64 `json:"end,string"`
+	Session uint64 `json:"session,string,omitzero"` // the writer of the last record, if that is known
 }
 
 // Add returns the drops with one more range. Numbers that were given up before

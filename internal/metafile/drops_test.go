@@ -147,3 +147,17 @@ func TestDropsMergeTheirTimes(t *testing.T) {
 		}
 	}
 }
+
+func TestKindOf(t *testing.T) {
+	for reason, want := range map[string]DropKind{
+		ReasonBefore: DropBefore, "retention: max-age": DropRetained, ReasonExpired: DropExpired,
+		"tiered: max-age": DropTiered, ReasonCompacted: DropCompacted, ReasonLoss: DropUnsynced,
+		"loss: damaged when it was copied": DropDamaged, ReasonRepair: DropDamaged, "other": DropUnknown,
+	} {
+		for _, place := range []string{"", ", in stream 1", ", in stream 0, in the joined stream"} {
+			if got := KindOf(reason + place); got != want {
+				t.Errorf("%q has the kind %d, want %d", reason+place, got, want)
+			}
+		}
+	}
+}

@@ -15,20 +15,20 @@ type Lineage struct {
 	At   time.Time `json:"at"`
 }
 
-// lineagesMax bounds how many are remembered.
-const lineagesMax = 256
+// LineagesMax bounds how many are remembered.
+const LineagesMax = 256
 
 // Begin returns the drops with one more lineage. Of the oldest beyond the bound only
 // the number is kept, so that a reader of what came before still hears of it.
-func (d Drops) Begin(l Lineage) Drops {
+// The lineages with the IDs in held are spared, as long as another one can go.
+func (d Drops) Begin(l Lineage, held ...uint64) Drops {
 	d.Lineages = append(slices.Clone(d.Lineages), l)
-	if over := len(d.Lineages) - lineagesMax; over > 0 {
-		from := d.Lineages[over].From
-		for _, old := range d.Lineages[:over] {
-			from = min(from, old.From)
-		}
-		d.Lineages = d.Lineages[over:]
-		d.Lineages[0].From = from
+	d.Source = nil
+	isFree := func(old Lineage) bool { return !slices.Contains(held, old.ID) }
+	for len(d.Lineages) > LineagesMax {
+		i := max(0, slices.IndexFunc(d.Lineages[:LineagesMax], isFree))
+		d.Lineages[i+1].From = min(d.Lineages[i+1].From, d.Lineages[i].From)
+		d.Lineages = slices.Delete(d.Lineages, i, i+1)
 	}
 	return d
 }

@@ -65,11 +65,11 @@ func TestRewoundAgainstHistories(t *testing.T) {
 // began.
 func TestLineagesAreBounded(t *testing.T) {
 	d := Drops{ID: FormatID([16]byte{1})}
-	for i := range uint64(lineagesMax + 10) {
+	for i := range uint64(LineagesMax + 10) {
 		d = d.Begin(Lineage{ID: i + 1, From: 100 + i, At: time.Unix(int64(i), 0).UTC()})
 	}
-	if n := len(d.Lineages); n != lineagesMax {
-		t.Errorf("%d lineages are kept, want %d", n, lineagesMax)
+	if n := len(d.Lineages); n != LineagesMax {
+		t.Errorf("%d lineages are kept, want %d", n, LineagesMax)
 	}
 	if to, ok := Rewound(d.Lineages, 0, 1000); !ok || to != 100 {
 		t.Errorf("a reader of the first lineage: %d, %v; want 100", to, ok)

@@ -22,7 +22,7 @@ func (s *Survey) Extent(l *Log) (x Extent, err error) {
 		for _, gap := range snap.Dropped() {
 			if !gap.Is(stream.ErrTiered) {
 				x.First = max(x.First, uint64(gap.To))
-				x.Whole = x.Whole && gap.Reason == metafile.ReasonBefore
+				x.Whole = x.Whole && metafile.KindOf(gap.Reason) == metafile.DropBefore
 			}
 		}
 		return nil

@@ -83,7 +83,7 @@ class Consumer:
                 self._do(_Action.RESET, after[0].next)
             guard.before_step(before, after)
 
-        scan.before_step = before_step
+        scan.before_step, scan.consumer = before_step, self.name
         self._scan = scan
         return Reader(self._nodes, scan, stored_nulls(self._target.schema, nulls, raw), on_gap, idle_timeout)
 

@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING, Any
 
 from . import _arrow
 from ._cursor import format_cursor
-from ._errors import GapError, LedgerError, UnavailableError, UnsupportedError
+from ._errors import GapError, LedgerError, RewoundError, UnavailableError, UnsupportedError
 from ._ids import from_id
 from ._meanings import Codes
 from ._portable import portable_table
@@ -197,6 +197,9 @@ class Reader(ToFrames):
                 return next(self._steps, None)
             except UnavailableError:
                 self._steps = _steps(self._nodes, self._scan)  # which continues at the scan's cursor
+                raise
+            except (GapError, RewoundError) as e:  # a caller that skips these would meet them for ever
+                self._failure = LedgerError(f"the read cannot continue: {e}")
                 raise
             except BaseException as e:
                 self._failure = e if isinstance(e, Exception) else LedgerError("the read was interrupted")

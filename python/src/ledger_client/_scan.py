@@ -67,6 +67,7 @@ class Scan:
     dictionary: Dictionary = field(default_factory=Dictionary)  # covers all steps so far
     before_step: Callable[[Cursor, Cursor], None] | None = None  # gets the cursors before and after each step
     on_note: Callable[[_notes.Note], None] | None = None  # in place of a warning
+    consumer: str = ""  # whose position the scan began at
     linearizable: bool = False  # whatever the client's max_staleness
 
     def steps(self, session: Session) -> Steps:
@@ -111,6 +112,11 @@ class Scan:
                     self.dictionary = _dictionary.fetch(c, self.target, self.dictionary, None, deadline)
                 if self.before_step and self.cursor:
                     self.before_step(self.cursor, step.cursor)
+                if self.consumer and isinstance(step.problem, RewoundError):
+                    step.problem.text += (
+                        f"; if the program stops at this error, run: ledgerctl consumers URL/{self.target.name}"
+                        f" --name {self.consumer} --position {step.problem.to}"
+                    )
                 advanced, self.cursor, first = step.cursor != self.cursor, step.cursor, False
                 if advanced:
                     retry.progress()

@@ -5,11 +5,14 @@ import (
 	"errors"
 	"io"
 	"io/fs"
+	"math"
 	"math/rand/v2"
 	"os"
 	"path/filepath"
 	"slices"
+	"sync/atomic"
 	"testing"
+	"time"
 
 	"example.com/ledger/internal/access"
 	"example.com/ledger/internal/disk"
@@ -60,9 +63,7 @@ func newMachine(t *testing.T, random *rand.Rand, config store.Config) *machine {
 	if config.Partitions > 0 {
 		m.dirs = []string{partition.Dir("ticks", 0), partition.Dir("ticks", 1)}
 	}
-	m.save("ticks")
-	m.boot()
-	m.start()
+	m.adoptMirror()
 	t.Cleanup(m.kill)
 	return m
 }
@@ -88,18 +89,85 @@ func (m *machine) start() {
 	m.started = true
 }
 
+// quietCapacity makes a stream quiet. A write-ahead log then needs more than littleSpace.
+const (
+	quietCapacity = 8192
+	littleSpace   = 200 << 10
+)
+
+// withSpace calls f while the disk has only so many bytes left.
+func (m *machine) withSpace(bytes int64, f func()) {
+	m.disk.SetCapacity(math.MaxInt64)
+	m.disk.SetCapacity(math.MaxInt64 - must(m.disk.FS().Free(".")) + bytes)
+	f()
+	m.disk.SetCapacity(math.MaxInt64)
+}
+
+func (m *machine) startWithLittleSpace() { m.withSpace(littleSpace, m.start) }
+
+// sealOnFullDisk checks that appends continue after seals that fail.
+func (m *machine) sealOnFullDisk() {
+	m.start()
+	w := m.writers[m.random.IntN(len(m.writers))]
+	m.withSpace(0, func() {
+		for range 3 {
+			if err := w.Seal(); !errors.Is(err, stream.ErrNoSpace) {
+				check(m.t, err)
+			}
+			m.appendOne(w)
+		}
+	})
+	check(m.t, w.Seal())
+	engine.AwaitIdle(w)
+}
+
+// recoverMirror opens and closes the writers of the mirror. It calls begun when a recovery has stored a lineage, and
+// is about to record a loss, or at the end. Such a recovery is slow, so that a consumer can commit meanwhile.
+func (m *machine) recoverMirror(begun func()) {
+	defer begun()
+	for _, dir := range m.dirs {
+		var calls atomic.Int32
+		now := func() time.Time {
+			if calls.Add(1) == 2 {
+				begun()
+				time.Sleep(10 * time.Millisecond)
+			}
+			return time.Now()
+		}
+		w, err := stream.Open(filepath.Join(m.mirror, dir), stream.OpenOptions{Now: now})
+		if err == nil {
+			err = w.Close()
+		}
+		if err != nil {
+			m.t.Error(err)
+		}
+	}
+}
+
+// adoptMirror starts the writer on a new disk, which has the files of the mirror.
+func (m *machine) adoptMirror() {
+	m.continueOn(sim.New())
+	m.save("ticks")
+	m.boot()
+	m.start()
+}
+
 func (m *machine) append() {
 	m.start()
 	w := m.writers[m.random.IntN(len(m.writers))]
 	for range 1 + m.random.IntN(6) {
-		m.last++
-		row := make([]byte, tickBytes)
-		byteOrder.PutUint64(row[8:], m.last)
-		byteOrder.PutUint64(row[16:], m.last)
-		_, _, err := w.Append(row)
-		check(m.t, err)
-		engine.AwaitIdle(w) // so that a seed has one history
+		m.appendOne(w)
 	}
+}
+
+func (m *machine) appendOne(w *stream.Stream) {
+	m.last++
+	row := make([]byte, tickBytes)
+	byteOrder.PutUint64(row[8:], m.last)
+	byteOrder.PutUint64(row[16:], m.last)
+	_, _, err := w.Append(row)
+	check(m.t, err)
+	engine.AwaitIdle(w) // so that a seed has one history
 }
 
 func (m *machine) sync() {

@@ -50,6 +50,9 @@ func TestHoldersAfterPowerCuts(t *testing.T) {
 			if seed%2 == 1 {
 				config.Partitions, config.Key = 2, "value"
 			}
+			if seed%5 == 4 {
+				config.Capacity = quietCapacity
+			}
 			newHistory(t, newMachine(t, rand.New(rand.NewPCG(uint64(seed), 0)), config)).run()
 		})
 	}
@@ -81,7 +84,8 @@ func newHistory(t *testing.T, m *machine) *history {
 		}
 	}
 	h.holders = []holder{{"a local consumer", h.consumeLocally}, {"a server's consumer", h.consumeServed},
-		{"a cursor", h.scan}, {"a replay", h.replay}, {"a backup", h.backUp}, {"the uploader", h.upload}}
+		{"a cursor", h.scan}, {"a replay", h.replay}, {"a backup", h.backUp}, {"the uploader", h.upload},
+		{"Rebuild", h.rebuild}}
 	return h
 }
 
@@ -92,6 +96,9 @@ func (h *history) run() {
 			h.step("append", h.append)
 			if h.random.IntN(6) == 0 {
 				h.step("sync", h.sync)
+			}
+			if h.random.IntN(8) == 0 {
+				h.step("seal on a full disk", h.sealOnFullDisk)
 			}
 			h.runHolders(0.3)
 		}
@@ -107,9 +114,12 @@ func (h *history) run() {
 			keep := []float64{0, 0, 0.5, 0.9}[h.random.IntN(4)]
 			h.step(fmt.Sprint("cut, keeping ", keep), func() { h.cut(keep) })
 		}
+		if !h.started && h.random.IntN(3) == 0 {
+			h.step("joint start", h.startJointly)
+		}
 		h.runHolders(0.2)
 		if h.random.IntN(2) == 0 {
-			h.step("start", h.start)
+			h.step("start with little space", h.startWithLittleSpace)
 			h.runHolders(0.2)
 		}
 		if h.random.IntN(3) == 0 { // the next cut then follows the first appends after a clean stop
@@ -148,6 +158,9 @@ func (h *history) look() {
 // take handles one step of a scan.
 func (h *history) take(held []values, step store.Records, err error) {
 	if rewound, ok := errors.AsType[*stream.RewoundError](err); ok {
+		if step.Cursor == nil {
+			h.t.Fatalf("the loop ends with an error that its caller skips: %v", err)
+		}
 		h.rewind(held, step.Cursor, rewound)
 		return
 	}
@@ -189,7 +202,43 @@ func (h *history) compare(held []values) {
 	}
 }
 
-func (h *history) consumeLocally() { h.consume(h.mirror, "local", h.local) }
+func (h *history) consumeLocally() { h.consume(h.mirror, "local", h.local, func() {}) }
+
+// startJointly lets the writer begin its recovery during the consumer's first step. That writer works on the mirror,
+// which then becomes the machine's disk.
+func (h *history) startJointly() {
+	h.look()
+	var writer sync.WaitGroup
+	startWriter := sync.OnceFunc(func() {
+		recovering := make(chan struct{})
+		writer.Go(func() { h.recoverMirror(sync.OnceFunc(func() { close(recovering) })) })
+		<-recovering
+	})
+	func() {
+		defer writer.Wait()
+		h.consume(h.mirror, "local", h.local, startWriter)
+		startWriter()
+	}()
+	h.adoptMirror()
+}
+
+// rebuild starts the writer, as consumeServed does.
+func (h *history) rebuild() {
+	h.start()
+	h.look()
+	db := open(h.t.Context(), h.mirror, func(text string) { h.t.Log(text) })
+	defer func() { check(h.t, db.Close()) }()
+	ticks := must(store.Ensure[tick](h.t.Context(), db, "ticks", store.Config{AnyDurability: true}))
+	var got, want []uint64
+	check(h.t, ticks.Rebuild(h.t.Context(), func(x tick) { got = append(got, x.Value) }))
+	for _, now := range h.now {
+		want = slices.AppendSeq(want, maps.Values(now.values))
+	}
+	slices.Sort(want)
+	if !slices.Equal(got, want) { // a value is also the record's time
+		h.t.Fatalf("the stream has\n%v, but Rebuild applies\n%v", want, got)
+	}
+}
 
 // consumeServed starts the writer, as a server does. On the mirror the server then stands in for it.
 func (h *history) consumeServed() {
@@ -200,10 +249,10 @@ func (h *history) consumeServed() {
 	l := must(net.Listen("tcp", "127.0.0.1:0"))
 	go func() { _ = s.Serve(l) }() // a failure shows in the requests
 	defer func() { check(h.t, errors.Join(s.Shutdown(context.Background()), registry.Close())) }()
-	h.consume("ledger://"+l.Addr().String(), "served", h.served)
+	h.consume("ledger://"+l.Addr().String(), "served", h.served, func() {})
 }
 
-func (h *history) consume(location, name string, held []values) {
+func (h *history) consume(location, name string, held []values, onStep func()) {
 	db := open(h.t.Context(), location, nil)
 	defer func() { check(h.t, db.Close()) }()
 	ticks := must(db.Open(h.t.Context(), "ticks", store.OpenOptions{}))
@@ -224,6 +273,7 @@ func (h *history) consume(location, name string, held []values) {
 			break
 		}
 		h.take(held, step, err)
+		onStep()
 	}
 	h.compare(held)
 }

@@ -125,6 +125,11 @@ sealed class Scanner permits Subscription {
     /** Runs before the cursor moves to another. The failure is that of a problem, or null. */
     void beforeStep(Connection c, Cursor to, LedgerException failure) {}
 
+    /** Returns a problem that the cursor has just passed, as the caller gets it. */
+    LedgerException withRemedy(LedgerException failure) {
+        return failure;
+    }
+
     /** Prepares another attempt, or throws the failure. */
     void recover(LedgerException e) {
         if (e.reason() == LedgerException.Reason.INTERRUPTED) {
@@ -168,7 +173,7 @@ sealed class Scanner permits Subscription {
                 incoming = Cursor.of(found.get("cursor"));
                 dictionary.forget();
                 advance(c, failure);
-                problem = failure;
+                problem = withRemedy(failure);
             }
             default -> {} // an item of a later release
         }

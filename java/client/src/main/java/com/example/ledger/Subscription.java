@@ -176,15 +176,34 @@ final class Subscription extends Scanner {
     private void store(Connection c, Cursor at, boolean forward) {
         for (int i = 0; i < positions.size(); i++) {
             Position position = positions.get(i);
-            boolean toldOfLoss = at.next(i) == position.next && isMarked(position.lineage)
-                    && !isMarked(at.get(i, Cursor.LINEAGE));
             if (forward && at.next(i) > position.next) {
                 position.run(c, Position.COMMIT, at.next(i), 0);
-            } else if (at.next(i) < position.next || toldOfLoss) { // the stream was rewound
+            } else if (wentBack(at, i)) {
                 position.run(c, Position.RESET, at.next(i), 0);
                 guards.get(i).reset();
             }
         }
+    }
+
+    /** Reports whether a cursor has passed a rewind of a partition that the stored position has not. */
+    private boolean wentBack(Cursor at, int partition) {
+        Position position = positions.get(partition);
+        boolean toldOfLoss = at.next(partition) == position.next && isMarked(position.lineage)
+                && !isMarked(at.get(partition, Cursor.LINEAGE));
+        return at.next(partition) < position.next || toldOfLoss;
+    }
+
+    /** Adds the command to a rewind, without which a program that exits on errors meets it at every start. */
+    @Override
+    LedgerException withRemedy(LedgerException failure) {
+        for (int i = 0; i < positions.size(); i++) {
+            if (failure instanceof RewoundException rewind && cursor.next(i) == rewind.to() && wentBack(cursor, i)) {
+                return new RewoundException(rewind.to(), rewind.getMessage()
+                        + "; if the program stops at this error, run: ledgerctl consumers URL/"
+                        + positions.get(i).part.name + " --name " + name + " --position " + rewind.to());
+            }
+        }
+        return failure;
     }
 
     /** Reports whether a position's lineage says that the consumer has committed records that were lost. */
