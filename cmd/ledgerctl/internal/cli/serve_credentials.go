@@ -5,6 +5,8 @@ import (
 	"crypto/tls"
 	"crypto/x509"
 	"fmt"
+	"slices"
+	"time"
 )
 
 // loadTLS reads the certificate and who signs those of clients.
@@ -62,11 +64,22 @@ func (s *service) certificates() map[string][]*x509.Certificate {
 				byUse["server"] = append(byUse["server"], c)
 			}
 		}
+		if checkChainDates(s.f.cert, *own) == nil {
+			byUse["server"] = withoutExpired(byUse["server"])
+		}
 	}
 	if authorities := s.clientCAs.Load(); authorities != nil {
 		byUse["client-ca"] = authorities.certificates
+		if authorities.checkDates(s.f.clientCA) == nil {
+			byUse["client-ca"] = withoutExpired(authorities.certificates)
+		}
 	}
 	return byUse
+}
+
+// withoutExpired is for a file that is valid. Its expired certificates are spares, whose alert would never end.
+func withoutExpired(all []*x509.Certificate) []*x509.Certificate {
+	return slices.DeleteFunc(slices.Clone(all), func(c *x509.Certificate) bool { return time.Now().After(c.NotAfter) })
 }
 
 // tlsFor returns the configuration of a port, or nil without a certificate. Each handshake uses the newest files.

@@ -128,3 +128,18 @@ func TestReloadKeepsCertificates(t *testing.T) {
 		}
 	}
 }
+
+func TestExpiredSpareCertificateHasNoMetric(t *testing.T) {
+	datedFiles(t)
+	for file, want := range map[string]string{"both-ca.pem": "valid", "old-ca.pem": "expired"} {
+		authorities, _, err := readAuthorities(file)
+		if err != nil {
+			t.Fatal(err)
+		}
+		s := &service{f: &serveFlags{}}
+		s.clientCAs.Store(authorities)
+		if got := s.certificates()["client-ca"]; len(got) != 1 || got[0].Subject.CommonName != want {
+			t.Errorf("%s: %d certificates have a metric, want only %q", file, len(got), want)
+		}
+	}
+}
