@@ -142,6 +142,11 @@ func backupOnce(ctx context.Context, root, dest string, o BackupOptions) (r Back
 
 // copyTo continues after a stream that fails. The backup then stays marked as unfinished.
 func (from backupSource) copyTo(ctx context.Context, fsys disk.FS, dest string, id identity) (BackupReport, error) {
+	endTurn, err := contents.BeginWriting(ctx, dest, func(string) {}) // only a restore can have it
+	if err != nil {
+		return BackupReport{}, err
+	}
+	defer endTurn()
 	s, failed := from.state, failures{}
 	pinned, release, err := from.pinCompacted(fsys, failed)
 	defer release()
@@ -190,6 +195,7 @@ func (from backupSource) copyTo(ctx context.Context, fsys disk.FS, dest string, 
 			failed.add(x.Name, replica.New(fsys, dest, stream.OpenOptions{}).WriteLayout(x))
 		}
 	}
+	listing.Failed = failed
 	if err := errors.Join(append(failed.list(), listing.Record(dest))...); err != nil {
 		return r, err
 	}

@@ -6,7 +6,10 @@ import (
 	"fmt"
 	"path/filepath"
 
+	"example.com/ledger/internal/access"
+	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/format/backuplog"
+	"example.com/ledger/internal/format/contents"
 	"example.com/ledger/internal/metafile"
 	"example.com/ledger/stream"
 )
@@ -42,6 +45,15 @@ func BackupWith(ctx context.Context, dir, dest string, o stream.BackupOptions) (
 		return nil, fmt.Errorf("ledger: backup to %s: %w", dest, err)
 	}
 	vanished := backuplog.Vanished(filepath.Join(Dir(dir, 0), metafile.Consumers), dest)
+	// With only the partitions' locks, each of two jobs could fail at another partition.
+	if err := stream.Internal(access.Key{}).MakeDirs(disk.OS(), filepath.Clean(dest)); err != nil {
+		return nil, fmt.Errorf("ledger: backup to %s: %w", dest, err)
+	}
+	lock, err := contents.Lock(disk.OS(), dest)
+	if err != nil {
+		return nil, fmt.Errorf("ledger: backup to %s: %w", dest, err)
+	}
+	defer func() { _ = lock.Close() }() // nothing was written through it
 	var errs []error
 	reports := make([]stream.BackupReport, set.Partitions)
 	for i := range reports {

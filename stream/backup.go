@@ -13,6 +13,7 @@ import (
 	"example.com/ledger/internal/access"
 	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/format/backuplog"
+	backupcontents "example.com/ledger/internal/format/contents"
 	"example.com/ledger/internal/format/journal"
 	"example.com/ledger/internal/format/streamdir"
 	"example.com/ledger/internal/metafile"
@@ -35,8 +36,8 @@ type BackupReport struct {
 	// Unconfirmed counts the last records of the write-ahead log that are not in the copy, because they are not known
 	// to be durable: see Reader. If their writer has crashed, open the stream for writing and back it up again.
 	Unconfirmed uint64
-	// Older is "" unless the copy had records that the stream has lost. It is then the directory in which this run has
-	// kept that earlier history, below .older beside the copy.
+	// Older is "" unless the copy had records that the stream lacks. It is then the directory in which this run has
+	// kept that history, below .older beside the copy.
 	Older string
 }
 
@@ -45,7 +46,8 @@ type BackupReport struct {
 // batches, to one end, sealed. A later run brings only segments that are new,
 // and the last one, which has grown. What retention has taken from the stream
 // since stays in the copy. If the stream has given numbers of the copy to other records, as after a restore or a
-// power loss, the earlier copy is kept too: see BackupReport.Older.
+// power loss, both histories are kept: see BackupReport.Older. A stream whose history the copy has continued from
+// another directory is refused with ErrExists.
 //
 // When it returns nil the copy is on disk, and every segment of it was read back and
 // checked, those that were there already too. One that was damaged is copied again, as
@@ -86,8 +88,6 @@ func BackupWith(ctx context.Context, dir, dest string, o BackupOptions) (BackupR
 	report.Vanished = vanished
 	if err == nil {
 		backuplog.Add(folder, dest)
-	} else if report.Copied > 0 {
-		backuplog.Begin(disk.OS(), folder, nil)
 	}
 	return report, err
 }
@@ -99,8 +99,8 @@ func RestoreBackup(ctx context.Context, key access.Key, backup, dest string) err
 }
 
 // RestoreBackupOn is RestoreBackup on any disk. It is not part of the supported API either.
-func RestoreBackupOn(ctx context.Context, _ access.Key, fsys disk.FS, backup, dest string) error {
-	_, err := backupOn(ctx, fsys, backup, dest, BackupOptions{})
+func RestoreBackupOn(ctx context.Context, _ access.Key, fsys disk.FS, from, dest string) error {
+	_, err := (&backup{ctx: ctx, fsys: fsys, dir: from, dest: dest, isRestore: true}).complete()
 	return err
 }
 
@@ -120,10 +120,14 @@ func resolved(dir string) string {
 }
 
 func backupOn(ctx context.Context, fsys disk.FS, dir, dest string, o BackupOptions) (BackupReport, error) {
-	b := &backup{ctx: ctx, fsys: fsys, dir: dir, dest: dest, o: o}
-	err := b.run(dir)
+	return (&backup{ctx: ctx, fsys: fsys, dir: dir, dest: dest, o: o}).complete()
+}
+
+// complete runs the backup, and returns its report also after an error.
+func (b *backup) complete() (BackupReport, error) {
+	err := b.run(b.dir)
 	if err != nil {
-		err = fmt.Errorf("ledger: backup of %s: %w", dir, err)
+		err = fmt.Errorf("ledger: backup of %s: %w", b.dir, err)
 	}
 	return b.report, err
 }
@@ -141,6 +145,7 @@ type backup struct {
 	writer segment.Writer
 	gaps   []metafile.Drop // found while copying
 
+	isRestore       bool // the copy will be a stream in service
 	evidenceFailed  bool // damaged says so
 	consumersUnread bool // the copy may have the only good file of one, so it forgets none
 
@@ -164,11 +169,7 @@ type replicaEnd struct {
 func backupReplica(ctx context.Context, fsys disk.FS, dir, dest string, end uint64, producers []byte,
 	consumers []metafile.Consumer, pinned *Snapshot) (BackupReport, error) {
 	b := &backup{ctx: ctx, fsys: fsys, dir: dir, dest: dest, replica: &replicaEnd{end, producers, consumers, pinned}}
-	err := b.run(dir)
-	if err != nil {
-		err = fmt.Errorf("ledger: backup of %s: %w", dir, err)
-	}
-	return b.report, err
+	return b.complete()
 }
 
 func (b *backup) run(dir string) error {
@@ -184,7 +185,7 @@ func (b *backup) run(dir string) error {
 	if err := makeDirs(b.fsys, filepath.Clean(b.dest)); err != nil {
 		return err
 	}
-	lock, err := disk.LockStream(b.fsys, b.dest)
+	lock, err := backupcontents.Lock(b.fsys, b.dest)
 	if err != nil {
 		return err
 	}
@@ -424,7 +425,7 @@ func (b *backup) bring(p Part) (has bool, err error) {
 		return b.readBack(path+disk.TempSuffix, h)
 	}))
 	if errors.Is(err, ErrCorrupt) && p.file != nil { // as a rule it was so before it was copied
-		err = cmp.Or(checkWhole(p.file.Unchecked()), err)
+		err = cmp.Or(b.checkUnchanged(p.file), checkWhole(p.file.Unchecked()), err)
 	}
 	if err != nil {
 		return false, err

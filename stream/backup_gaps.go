@@ -10,6 +10,7 @@ import (
 	"example.com/ledger/internal/format/journal"
 	"example.com/ledger/internal/metafile"
 	"example.com/ledger/retention"
+	"example.com/ledger/segment"
 )
 
 // drops returns the ranges that the copy lacks, each with its own reason.
@@ -31,7 +32,20 @@ func (b *backup) drops(n *Snapshot, held journal.Ranges) metafile.Drops {
 			}
 		}
 	}
+	if !b.isRestore {
+		drops.Source = &metafile.Source{First: n.first, End: n.end, Session: n.v.sessions.Newest(n.end)}
+	}
 	return drops
+}
+
+// checkUnchanged tells a segment that was replaced while it was copied from a corrupt one. A backup replaces the last
+// segment of its copy, which may be the source here.
+func (b *backup) checkUnchanged(f *segment.File) error {
+	now, err := openSegmentIn(b.fsys, f.Path(), b.info.Versions(), b.info.ID)
+	if err != nil || now.Header().End() == f.Header().End() {
+		return nil
+	}
+	return fmt.Errorf("%s has changed while it was copied, so a backup to it is running; try again", f.Path())
 }
 
 // writeDrops replaces the copy's drops.json. If the stream's own is corrupt, drops are only guesses, and the copy may

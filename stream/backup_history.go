@@ -19,30 +19,26 @@ import (
 	"example.com/ledger/segment"
 )
 
+// A fork says where the histories of the copy and the stream may part. Without a fork, both numbers are the largest.
+type fork struct {
+	certain uint64 // from here on, only a segment that the stream has too is known to be of its history
+	// possible is the start of a gap, or of unknown sessions. The histories part somewhere after it, if at all.
+	possible uint64
+}
+
 // keepHistory leaves the copy with only such segments as belong to the snapshot's history.
 func (b *backup) keepHistory(n *Snapshot) error {
-	fork, err := b.forkByLineage(n)
+	at, err := b.findFork(n)
 	if err != nil {
 		return err
 	}
-	var unproven []*segment.File // the stream is not known to have all their records
-	for _, first := range slices.Sorted(maps.Keys(b.have)) {
-		same, differs := compareCopy(b.have[first], n)
-		if differs && !n.lostIn(b.have[first].Header()) { // a volume that was rolled back begins no lineage
-			fork = min(fork, first)
-		}
-		if !same {
-			unproven = append(unproven, b.have[first])
-		}
-	}
-	b.again = fork
-	displaced := slices.DeleteFunc(unproven, func(f *segment.File) bool { return f.Header().End() <= fork })
+	displaced := b.displacedBy(n, at)
 	if len(displaced) == 0 {
-		return b.checkNotAhead(n.end)
+		return b.checkNotAhead(n)
 	}
 	kept, err := backupcontents.KeepHistory(b.fsys, b.dest, metafile.FormatID(b.info.ID))
 	if err != nil {
-		return fmt.Errorf("%s has records that the stream has lost, and they cannot be kept beside it: %w", b.dest, err)
+		return fmt.Errorf("%s has records that the stream lacks, and they cannot be kept beside it: %w", b.dest, err)
 	}
 	b.report.Older = kept
 	if err := b.forgetEvidence(); err != nil {
@@ -61,66 +57,147 @@ func (b *backup) keepHistory(n *Snapshot) error {
 	return nil
 }
 
-// forkByLineage returns the sequence number from which the lineages say that the copy and the stream may differ.
-func (b *backup) forkByLineage(n *Snapshot) (uint64, error) {
+// displacedBy returns the segments of the copy that are not known to be of the snapshot's history, in order.
+func (b *backup) displacedBy(n *Snapshot, at fork) []*segment.File {
+	var unproven []*segment.File // the stream is not known to have all their records
+	inGap := map[*segment.File]bool{}
+	b.again = min(at.certain, at.possible)
+	for _, first := range slices.Sorted(maps.Keys(b.have)) {
+		f := b.have[first]
+		h := f.Header()
+		matched, differs := compareCopy(f, n)
+		if differs && !n.lostIn(h) { // a volume that was rolled back begins no lineage
+			at.certain = min(at.certain, first)
+		}
+		if matched > 0 && h.End() <= at.certain { // histories that have parted do not meet again
+			at.possible = max(at.possible, first)
+		}
+		if matched < h.Count {
+			unproven = append(unproven, f)
+			inGap[f] = !differs && matched+n.lostOf(h) == h.Count // the numbers of a gap are never reused
+		}
+	}
+	b.again = min(b.again, at.certain)
+	return slices.DeleteFunc(unproven, func(f *segment.File) bool {
+		end := f.Header().End()
+		return end <= at.certain && (end <= at.possible || inGap[f])
+	})
+}
+
+// findFork compares the lineages and sessions of the copy and the stream.
+func (b *backup) findFork(n *Snapshot) (fork, error) {
+	at := fork{math.MaxUint64, math.MaxUint64}
 	copied, errCopy := readDrops(b.fsys, b.dest, b.info.ID)
 	_, errOwn := readDrops(b.fsys, b.dir, b.info.ID)
 	err := errors.Join(errCopy, errOwn)
 	if errors.Is(err, ErrCorrupt) || errors.Is(err, errForeign) { // only the records can tell
-		return math.MaxUint64, nil
+		return at, nil
 	}
 	if err != nil {
-		return 0, err
+		return at, err
 	}
-	// If the copy has merely continued from the stream's end, the stream is an older state, and displaces nothing.
-	continued := func(l metafile.Lineage) bool {
-		known := slices.ContainsFunc(n.v.lineages, func(own metafile.Lineage) bool { return own.ID == l.ID })
-		return !known && l.From >= n.end
+	theirs, own := backupcontents.SinceCommon(copied.Lineages, n.v.lineages)
+	if err := b.checkNotContinued(n, theirs, own); err != nil {
+		return at, err
 	}
-	return backupcontents.Fork(slices.DeleteFunc(copied.Lineages, continued), n.v.lineages), nil
+	for _, l := range theirs {
+		// If the copy has merely continued from the stream's end, the stream is an older state, and displaces nothing.
+		if l.From < n.end {
+			at.certain = min(at.certain, l.From)
+		}
+	}
+	for _, l := range own {
+		if n.lostIn(segment.Header{First: l.From, Count: 1}) {
+			at.possible = min(at.possible, l.From)
+		} else {
+			at.certain = min(at.certain, l.From)
+		}
+	}
+	// After a rollback of the volume, retention or compaction may have removed all the records that would show it.
+	source := copied.Source
+	if source != nil && source.End <= min(n.end, at.certain, at.possible) && b.info.Durability != Replicated {
+		from, rolledBack := n.v.sessions.Rewound(source.Session, source.End)
+		if rolledBack {
+			at.possible = from
+		}
+	}
+	return at, nil
+}
+
+// checkNotContinued refuses the directory of a machine that another one has replaced. theirs are the lineages that only
+// the copy has, and own those that only the stream has. A directory that was restored since may take the copy over.
+func (b *backup) checkNotContinued(n *Snapshot, theirs, own []metafile.Lineage) error {
+	from := backupcontents.Earliest(theirs)
+	if from >= b.copyEnd() { // a directory that was merely opened has continued nothing
+		return nil
+	}
+	if len(own) > 0 {
+		// The first writer of a restored directory begins its first session and a lineage together.
+		inServiceBefore := len(n.v.sessions) > 0 && n.v.sessions[0].From < backupcontents.Earliest(own)
+		mayHaveForgotten := len(n.v.lineages) >= metafile.LineagesMax
+		if !inServiceBefore || mayHaveForgotten {
+			return nil
+		}
+	}
+	text := fmt.Sprintf("backup %s has continued this stream from %d on, after a restore or a power loss that this "+
+		"directory does not know, and ends at %d; %s", b.dest, from, b.copyEnd(), b.remedy())
+	return backupcontents.Refuse(text, ErrExists, backupcontents.ErrContinued)
 }
 
 // checkNotAhead refuses a copy that has numbers that the stream has not reached.
-func (b *backup) checkNotAhead(end uint64) error {
-	for _, f := range b.have {
-		if f.Header().End() > end {
-			return fmt.Errorf("%w: %s has records up to %d, the stream only up to %d; if the stream was restored, "+
-				"start its writer first", ErrExists, b.dest, f.Header().End(), end)
-		}
+func (b *backup) checkNotAhead(n *Snapshot) error {
+	if b.copyEnd() <= n.end {
+		return nil
 	}
-	return nil
+	text := fmt.Sprintf("backup %s is ahead of the stream (%d > %d); %s", b.dest, b.copyEnd(), n.end, b.remedy())
+	return backupcontents.Refuse(text, ErrExists)
 }
 
-// compareCopy reports whether the stream has all records of a segment of the copy, and whether it has another record
+// remedy says how a stream can be backed up whose copy has later records.
+func (b *backup) remedy() string {
+	if !backupcontents.Opened(b.fsys, b.dir) {
+		return "if you restored the stream, start its writer and back up again"
+	}
+	return "if this directory is the one in service, move that backup away and back up again"
+}
+
+// copyEnd returns the end of the copy's intact segments.
+func (b *backup) copyEnd() (end uint64) {
+	for _, f := range b.have {
+		end = max(end, f.Header().End())
+	}
+	return end
+}
+
+// compareCopy returns how many records of a segment of the copy the stream has, and whether it has another record
 // in the place of one. Records that cannot be read prove neither.
-func compareCopy(f *segment.File, n *Snapshot) (same, differs bool) {
+func compareCopy(f *segment.File, n *Snapshot) (matched uint64, differs bool) {
 	h := f.Header()
 	versions := n.Versions()
 	if h.Tag != versions.Version(versions.At(h.First)).Stored.Tag(n.gone.id) { // the stream has another schema there
-		return false, true
+		return 0, true
 	}
 	from, to := max(Seq(h.First), n.First(), n.Horizon()), min(Seq(h.End()), n.End())
 	if from >= to {
-		return false, false
+		return 0, false
 	}
-	matched := uint64(0)
 	for p, err := range n.Parts(from, to) {
 		if err != nil {
 			continue
 		}
 		own, _ := p.Header()
 		if p.complete() && own.First == h.First && own.End() == h.End() && own.CRC == h.CRC {
-			return true, false
+			return h.Count, false
 		}
 		equal, err := sameRecords(f, p)
 		if err == nil && !equal {
-			return false, true
+			return 0, true
 		}
 		if err == nil {
 			matched += uint64(p.Len())
 		}
 	}
-	return matched == h.Count, false
+	return matched, false
 }
 
 // sameRecords reports whether a segment of the copy has the records of a part, which lies within it.
@@ -158,7 +235,8 @@ func (b *backup) better(p Part) *segment.File {
 		h := f.Header()
 		overlaps := h.First < uint64(p.End) && uint64(p.First) < h.End()
 		exceeds := h.First < uint64(p.First) || uint64(p.End) < h.End()
-		if overlaps && exceeds && h.End() <= b.again { // from there on, the stream has all that keepHistory has left
+		mayHaveMore := h.End() <= b.again || p.n.lostIn(h) // otherwise keepHistory has found all records in the stream
+		if overlaps && exceeds && mayHaveMore {
 			return f
 		}
 	}
@@ -167,10 +245,17 @@ func (b *backup) better(p Part) *segment.File {
 
 // lostIn reports whether damage took records of the stream that a segment with this header has. That segment is then
 // the better one, whatever a repair has left of it.
-func (snap *Snapshot) lostIn(h segment.Header) bool {
-	return slices.ContainsFunc(snap.v.drops, func(d metafile.Drop) bool {
-		return d.ByDamage() && d.From < h.End() && h.First < d.To
-	})
+func (snap *Snapshot) lostIn(h segment.Header) bool { return snap.lostOf(h) > 0 }
+
+// lostOf returns how many of those records damage took.
+func (snap *Snapshot) lostOf(h segment.Header) (lost uint64) {
+	for _, d := range snap.v.drops {
+		from, to := max(d.From, h.First), min(d.To, h.End())
+		if d.ByDamage() && from < to {
+			lost += to - from
+		}
+	}
+	return lost
 }
 
 // removeCovered removes segments of the copy whose records it now has in other segments: a stream with both

@@ -7,10 +7,13 @@ import (
 	"path/filepath"
 	"testing"
 
+	"example.com/ledger/internal/access"
 	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/disk/sim"
 	backupcontents "example.com/ledger/internal/format/contents"
+	"example.com/ledger/retention"
 	"example.com/ledger/schema"
+	"example.com/ledger/segment"
 )
 
 func recordsIn(t *testing.T, fsys disk.FS, dir string) []byte {
@@ -112,5 +115,103 @@ func TestBackupOfAGrowingSegmentKeepsNoHistory(t *testing.T) {
 		if r := must[BackupReport](t)(backupOn(t.Context(), fsys, "/s", "/copy", BackupOptions{})); r.Older != "" {
 			t.Fatalf("the backup of %d records has kept %s", r.EndSeq, r.Older)
 		}
+	}
+}
+
+// A power loss takes a segment from the middle of an Os stream. Retention may then drop what lies around the gap.
+func TestBackupKeepsWhatAGapHasTaken(t *testing.T) {
+	t.Parallel()
+	for _, dropBefore := range []uint64{0, 32} {
+		d, s := onSim(t, Os, 8)
+		put(t, s, 8, 8, 8, 8, 8, 3)
+		s.awaitIdle()
+		must[BackupReport](t)(backupOn(t.Context(), d.FS(), "/s", "/copy", BackupOptions{}))
+		want := recordsIn(t, d.FS(), "/copy")
+		lost := d.Kill()
+		lost.SetBootID([16]byte{7})
+		fsys := lost.FS()
+		noError(t, disk.Replace(fsys, "/s/"+segment.Name(8), disk.Content(nil)))
+		s = must[*Stream](t)(OpenOn(fsys, "/s", OpenOptions{}))
+		if len(s.Report().Lost) != 1 {
+			t.Fatalf("the recovery has lost %v", s.Report().Lost)
+		}
+		if dropBefore > 0 {
+			must[[]retention.Dropped](t)(s.Retain(retention.Policy{BeforeSeq: dropBefore}, false))
+		}
+		noError(t, s.Close())
+		r := must[BackupReport](t)(backupOn(t.Context(), fsys, "/s", "/copy", BackupOptions{}))
+		if r.Older != "" || !bytes.Equal(recordsIn(t, fsys, "/copy"), want) {
+			t.Errorf("retention up to %d: the copy has changed, and %q is kept", dropBefore, r.Older)
+		}
+	}
+}
+
+// No record is left that shows the rollback, as after a compaction. One or two writers are lost with it.
+func TestBackupNoticesARollbackBySessions(t *testing.T) {
+	t.Parallel()
+	for lostWriters := range 3 {
+		d, s := onSim(t, Commit, 8)
+		put(t, s, 8)
+		noError(t, s.Close())
+		fsys := d.Kill().FS()
+		for range lostWriters {
+			s = must[*Stream](t)(OpenOn(d.FS(), "/s", OpenOptions{}))
+			put(t, s, 4)
+			noError(t, s.Close())
+		}
+		must[BackupReport](t)(backupOn(t.Context(), d.FS(), "/s", "/copy", BackupOptions{}))
+		noError(t, sim.Copy(fsys, "/copy", d.FS(), "/copy"))
+		s = must[*Stream](t)(OpenOn(fsys, "/s", OpenOptions{}))
+		put(t, s, 8, 8, 8)
+		must[[]retention.Dropped](t)(s.Retain(retention.Policy{BeforeSeq: 24}, false))
+		noError(t, s.Close())
+		must[BackupReport](t)(backupOn(t.Context(), fsys, "/s", "/copy", BackupOptions{}))
+		if kept := keptIn(t, fsys, recordsIn(t, d.FS(), "/copy")); kept != (lostWriters > 0) {
+			t.Errorf("%d lost writers: the history is kept: %v", lostWriters, kept)
+		}
+	}
+}
+
+// The replaced machine has two more records, and may have started again after a power loss.
+func TestReplacedMachineIsRefused(t *testing.T) {
+	t.Parallel()
+	for _, restarts := range []bool{false, true} {
+		d, s := onSim(t, Sealed, 8)
+		put(t, s, 6)
+		must[BackupReport](t)(backupOn(t.Context(), d.FS(), "/s", "/copy", BackupOptions{}))
+		put(t, s, 2)
+		noError(t, s.Sync())
+		failed := d.Kill()
+		failed.SetBootID([16]byte{7})
+		fsys := failed.FS()
+		noError(t, RestoreBackupOn(t.Context(), access.Key{}, fsys, "/copy", "/second"))
+		second := must[*Stream](t)(OpenOn(fsys, "/second", OpenOptions{}))
+		put(t, second, 1)
+		noError(t, second.Close())
+		must[BackupReport](t)(backupOn(t.Context(), fsys, "/second", "/copy", BackupOptions{}))
+		if restarts {
+			noError(t, must[*Stream](t)(OpenOn(fsys, "/s", OpenOptions{})).Close())
+		}
+		_, err := backupOn(t.Context(), fsys, "/s", "/copy", BackupOptions{})
+		if !errors.Is(err, ErrExists) || !bytes.Equal(recordsIn(t, fsys, "/copy"), recordsIn(t, fsys, "/second")) {
+			t.Errorf("restarts is %v: the backup gives %v", restarts, err)
+		}
+	}
+}
+
+func TestPruneOnAFullDisk(t *testing.T) {
+	t.Parallel()
+	d, s := onSim(t, Commit, 64)
+	put(t, s, 64, 64, 64)
+	noError(t, s.Close())
+	must[BackupReport](t)(backupOn(t.Context(), d.FS(), "/s", "/copy", BackupOptions{}))
+	room(t, d, 0)
+	_, err := backupcontents.Prune(d.FS(), "/copy", false, func() ([]retention.Dropped, error) {
+		return []retention.Dropped{{Segment: retention.Segment{End: 64}, Reason: "before"}}, nil
+	})
+	noError(t, err)
+	want := recordsIn(t, d.FS(), "/s")[64*stampSchema.Width():]
+	if got := recordsIn(t, d.FS(), "/copy"); !bytes.Equal(got, want) {
+		t.Errorf("the copy has %d bytes of records, want %d", len(got), len(want))
 	}
 }

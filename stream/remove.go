@@ -24,7 +24,7 @@ import (
 // directory. A copy of a replica elsewhere can be removed. Windows cannot delete open files:
 // there a stream that is being read is refused, too, before anything is removed.
 //
-// If a backup or a bucket has the stream, a file beside dir tells the next backup of the removal.
+// A file beside dir tells the next backup of the removal.
 func Remove(dir string) error {
 	finish := backupcontents.Removing(dir)
 	defer finish()

@@ -5,6 +5,8 @@ import (
 	"errors"
 	"time"
 
+	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/format/contents"
 	"example.com/ledger/internal/remote/evidencecall"
 	"example.com/ledger/report"
 	"example.com/ledger/retention"
@@ -173,6 +175,19 @@ func (l log) Seal(ctx context.Context) (from, to stream.Seq, err error) {
 
 // Retain makes a dry run without the writer if that would take a lock or a role.
 func (l log) Retain(ctx context.Context, p retention.Policy, dryRun bool) ([]retention.Dropped, error) {
+	if !l.d.Maintains() {
+		need := NeedRetain
+		if dryRun {
+			need = NeedRead
+		}
+		dir, err := with(ctx, l, need, Part.Dir)
+		if err != nil {
+			return nil, err
+		}
+		if contents.IsCopy(disk.OS(), dir) {
+			return l.pruneBackup(ctx, dir, p, dryRun)
+		}
+	}
 	if !dryRun || l.d.Maintains() {
 		retain := func(m Maintainer) ([]retention.Dropped, error) { return m.Retain(p, dryRun) }
 		return maintain(ctx, l, NeedRetain, retain)
@@ -183,6 +198,18 @@ func (l log) Retain(ctx context.Context, p retention.Policy, dryRun bool) ([]ret
 			return plan, err
 		}
 		return l.d.tiering.Confirm(ctx, v.Info().Dir, plan) // as the writer's dry run does
+	})
+}
+
+// pruneBackup drops segments without a writer, after which the copy would no longer be a backup.
+func (l log) pruneBackup(ctx context.Context, dir string, p retention.Policy, dryRun bool) ([]retention.Dropped, error) {
+	return contents.Prune(disk.OS(), dir, dryRun, func() ([]retention.Dropped, error) {
+		return read(ctx, l, func(v View) ([]retention.Dropped, error) {
+			if err := errors.Join(p.Validate(), v.Info().Compaction.CheckSettings(p, "")); err != nil {
+				return nil, err
+			}
+			return PlanRetention(v, p, time.Now())
+		})
 	})
 }
 

@@ -36,6 +36,8 @@ type Contents struct {
 	Removed map[string]time.Time `json:"removed,omitempty"` // by ID: the removal, or the first backup after it
 	// Ends has where each copy ended, by its path in the backup. Nothing else shows that its last segment is lost.
 	Ends map[string]uint64 `json:"ends,omitempty"`
+	// Refused has, by name, why the last backup has not copied a stream.
+	Refused map[string]string `json:"refused,omitempty"`
 }
 
 // Read returns the contents of a backup. They are zero if it has none.
@@ -137,13 +139,26 @@ func Opened(fsys disk.FS, dir string) bool {
 
 // SegmentEnd returns the sequence number after the last record of a segment's file.
 func SegmentEnd(fsys disk.FS, path string) (uint64, error) {
-	head := make([]byte, segment.HeaderSize)
-	n, _, err := disk.ReadHead(fsys, path, head)
-	if err != nil {
-		return 0, err
-	}
-	h, err := segment.DecodeHeader(head[:n])
+	h, err := segmentHeader(fsys, path)
 	return h.End(), err
+}
+
+func segmentHeader(fsys disk.FS, path string) (segment.Header, error) {
+	head, _, err := streamdir.ReadHead(fsys, path, segment.HeaderSize)
+	if err != nil {
+		return segment.Header{}, err
+	}
+	return segment.DecodeHeader(head)
+}
+
+// DependsOnBucket reports whether a copy in dir, or below it, has records that are only in a bucket.
+func DependsOnBucket(dir string) bool {
+	drops, _ := ReadDrops(disk.OS(), dir) // a set and a directory of streams have none
+	isTiered := func(d metafile.Drop) bool { return metafile.KindOf(d.Reason) == metafile.DropTiered }
+	entries, _ := disk.OS().ReadDir(dir) // a new backup has none
+	return slices.ContainsFunc(drops.Ranges, isTiered) || slices.ContainsFunc(entries, func(e disk.Entry) bool {
+		return e.Dir && e.Name != Older && DependsOnBucket(filepath.Join(dir, e.Name))
+	})
 }
 
 // CheckRestored returns an error if a restore to root is unfinished. A service must not start on a part of its streams.

@@ -23,9 +23,12 @@ type Listing struct {
 	Streams []Entry
 	Removed map[string]time.Time // by ID; the time is zero if it is unknown
 	Stale   bool                 // it may be older than the backup that it updates
+	// Failed has, by name, the errors of copying. It is nil until the streams have been copied.
+	Failed map[string]error
 
-	kept    []Entry // the copies of removed streams, if the store is itself a backup
-	refused bool    // some streams are not listed, because their names belong to others
+	kept    []Entry  // the copies of removed streams, if the store is itself a backup
+	refused bool     // some streams are not listed, because their names belong to others
+	last    Contents // as Claim has found them
 }
 
 // List returns the named streams of a directory, and its removals. It leaves out what it cannot read, which copying
@@ -87,12 +90,12 @@ func (l *Listing) Claim(backup string) (replaced []Entry, refused map[string]err
 		case removed, removedEarlier, renamed, isMigration(filepath.Join(l.Root, now.Name), old.First):
 			replaced = append(replaced, old)
 		default:
-			refused[now.Name] = fmt.Errorf("%s is another stream, and no removal of it is recorded; if the store has "+
-				"lost it, restore it; if it was removed, create the empty file %s", dir, RemovalPath(l.Root, old.ID))
+			refused[now.Name] = Refuse(fmt.Sprintf("%s is another stream, and no removal of it is recorded; if the store "+
+				"has lost it, restore it; if it was removed, create the empty file %s", dir, RemovalPath(l.Root, old.ID)))
 		}
 	}
 	l.Streams = slices.DeleteFunc(l.Streams, func(e Entry) bool { return refused[e.Name] != nil })
-	l.refused = len(refused) > 0
+	l.refused, l.last = len(refused) > 0, last
 	return replaced, refused
 }
 
@@ -108,17 +111,21 @@ func isMigration(dir, origin string) bool {
 }
 
 // Record writes the listing to a backup's File. It keeps earlier removals, which a restored store no longer knows.
-// If all streams are refused, the File is another store's, and stays as it is.
+// If the backup is another store's, the File only gets the refusals.
 func (l *Listing) Record(backup string) error {
-	if l.refused && len(l.Streams) == 0 {
-		return nil
-	}
 	old, err := Read(backup)
 	if err != nil && !errors.Is(err, disk.ErrCorrupt) {
 		return err
 	}
+	if l.isForeign() {
+		if err != nil || l.Failed == nil {
+			return nil
+		}
+		l.last.Version, l.last.Refused = 1, l.refusals(old)
+		return l.last.write(backup)
+	}
 	c := Contents{Version: 1, At: l.At.UTC(), Cluster: l.Cluster, Streams: map[string]string{}, Removed: old.Removed}
-	c.Ends = map[string]uint64{}
+	c.Ends, c.Refused = map[string]uint64{}, l.refusals(old)
 	if c.Removed == nil {
 		c.Removed = map[string]time.Time{}
 	}
@@ -138,6 +145,35 @@ func (l *Listing) Record(backup string) error {
 			delete(c.Removed, e.ID)
 		}
 	}
+	return c.write(backup)
+}
+
+// isForeign reports whether the backup belongs to another store: it has other streams under all the names, or has
+// continued a stream elsewhere.
+func (l *Listing) isForeign() bool {
+	for _, err := range l.Failed {
+		if errors.Is(err, ErrContinued) {
+			return true
+		}
+	}
+	return l.refused && len(l.Streams) == 0
+}
+
+// refusals returns Contents.Refused. Corruption is no refusal: the rest of such a stream is copied.
+func (l *Listing) refusals(old Contents) map[string]string {
+	if l.Failed == nil {
+		return old.Refused
+	}
+	reasons := map[string]string{}
+	for name, err := range l.Failed {
+		if err != nil && !errors.Is(err, disk.ErrCorrupt) {
+			reasons[name] = err.Error()
+		}
+	}
+	return reasons
+}
+
+func (c Contents) write(backup string) error {
 	b, err := metafile.EncodeSidecar(c)
 	if err != nil {
 		return err

@@ -10,8 +10,11 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"time"
 
 	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/format/basefile"
+	"example.com/ledger/internal/format/streamdir"
 	"example.com/ledger/internal/metafile"
 	"example.com/ledger/segment"
 )
@@ -71,10 +74,74 @@ func IsHistory(folder string) bool { return strings.Contains(filepath.Base(folde
 // OlderNote tells the user why a backup has kept a copy in a directory.
 func OlderNote(kept string) string {
 	if IsHistory(filepath.Dir(kept)) {
-		return fmt.Sprintf("the backup had records that the stream has lost, as after a restore or a power loss; its "+
-			"earlier history is kept in %s, and ledgerctl restore %s NEWDIR restores it", kept, filepath.Dir(kept))
+		return fmt.Sprintf("the backup had records that the stream does not have, as after a restore or a power loss; "+
+			"both histories are kept: %s; ledgerctl restore %s NEWDIR restores the second", Histories(kept),
+			filepath.Dir(kept))
 	}
 	return fmt.Sprintf("%s is a new stream; the copy of the earlier one is kept in %s", filepath.Base(kept), kept)
+}
+
+// Histories describes the copy of a stream in a backup, and then the one in kept, which is below Older. Nothing proves
+// which of them counts: a drill's copy looks like a restored stream.
+func Histories(kept string) string {
+	backup, name := filepath.Join(kept, "..", "..", ".."), filepath.Base(kept)
+	current := filepath.Join(backup, name)
+	if index := filepath.Ext(name); index != "" && !has(disk.OS(), current) { // a partition
+		current = filepath.Join(backup, strings.TrimSuffix(name, index), index[1:])
+	}
+	return describe(current) + ", and " + describe(kept)
+}
+
+// describe gives the number of records of a copy, and their last time.
+func describe(dir string) string {
+	records, last := measure(dir)
+	switch records {
+	case 0:
+		return dir + " has no records"
+	case 1:
+		return fmt.Sprintf("%s has 1 record, of %s", dir, last.Format(time.RFC3339))
+	}
+	return fmt.Sprintf("%s has %d records up to %s", dir, records, last.Format(time.RFC3339))
+}
+
+// measure reads the headers of a copy's files, or of its partitions' files. It passes over those that are unreadable.
+func measure(dir string) (records uint64, last time.Time) {
+	fsys := disk.OS()
+	add := func(count uint64, at time.Time) {
+		records += count
+		if at.After(last) {
+			last = at
+		}
+	}
+	settings, err := ReadSettings(fsys, dir)
+	entries, _ := fsys.ReadDir(dir)
+	for _, e := range entries {
+		path := filepath.Join(dir, e.Name)
+		if err != nil { // a set
+			add(measure(path))
+			continue
+		}
+		count, ts := recordsIn(fsys, path)
+		perSecond := settings.Versions().Newest().Stored.Unit().PerSecond()
+		if count > 0 {
+			add(count, time.Unix(ts/perSecond, 0).UTC())
+		}
+	}
+	return records, last
+}
+
+// recordsIn returns the number of records and their largest ts, if a file is a segment or a base file.
+func recordsIn(fsys disk.FS, path string) (count uint64, maxTime int64) {
+	if _, isSegment := segment.ParseName(filepath.Base(path)); isSegment {
+		h, _ := segmentHeader(fsys, path)
+		return h.Count, h.MaxTime
+	}
+	if !basefile.IsName(filepath.Base(path)) {
+		return 0, 0
+	}
+	head, _, _ := streamdir.ReadHead(fsys, path, basefile.HeaderSize)
+	h, _ := basefile.DecodeHeader(head)
+	return h.Count, h.MaxTime
 }
 
 // vacantFolder returns the first folder of Older among base, base.2, base.3 and so on in which name is free.
@@ -101,14 +168,24 @@ func has(fsys disk.FS, path string) bool {
 // Fork returns the sequence number from which two copies of a stream with these lineages may have different records:
 // the lowest at which one of them has begun a lineage since the last that both know. Without one it is the largest.
 func Fork(own, others []metafile.Lineage) uint64 {
+	return Earliest(slices.Concat(SinceCommon(own, others)))
+}
+
+// SinceCommon returns the lineages that each of two copies has begun since the last one that both know.
+func SinceCommon(own, others []metafile.Lineage) (_, _ []metafile.Lineage) {
 	common := -1
 	for i, l := range own {
 		if k := slices.IndexFunc(others, func(x metafile.Lineage) bool { return x.ID == l.ID }); k >= 0 {
 			common, others = i, others[k+1:]
 		}
 	}
+	return own[common+1:], others
+}
+
+// Earliest returns the lowest sequence number at which one of the lineages begins, or else the largest number.
+func Earliest(lineages []metafile.Lineage) uint64 {
 	fork := uint64(math.MaxUint64)
-	for _, l := range slices.Concat(own[common+1:], others) {
+	for _, l := range lineages {
 		fork = min(fork, l.From)
 	}
 	return fork

@@ -11,7 +11,6 @@ import (
 	"time"
 
 	"example.com/ledger/internal/disk"
-	"example.com/ledger/internal/format/backuplog"
 	"example.com/ledger/internal/format/streamdir"
 	"example.com/ledger/internal/metafile"
 )
@@ -32,8 +31,8 @@ type Removal struct {
 }
 
 // Removing records the removal of the stream or set in dir before it begins, so that a kill cannot lose the record.
-// Call finish afterwards, also after a failure. A stream that has never had a backup or an upload leaves no file.
-// Errors are ignored, because a removal must work on a full disk. Without the file, a restore warns.
+// Call finish afterwards, also after a failure. Every stream leaves a file, because a backup with only read access
+// leaves no trace. Errors are ignored, because a removal must work on a full disk. Without the file, a restore warns.
 func Removing(dir string) (finish func()) {
 	fsys := disk.OS()
 	dir, err := filepath.Abs(dir)
@@ -42,8 +41,8 @@ func Removing(dir string) (finish func()) {
 	}
 	root := filepath.Dir(dir)
 	e, err := Identify(fsys, dir)
-	hasCopy := inAnyPart(dir, Uploaded) || inAnyPart(dir, backedUp)
-	if err != nil || !hasCopy || has(fsys, filepath.Join(root, metafile.PartitionsFile)) {
+	isTemporary := strings.HasPrefix(e.Name, ".") // no backup copies such a directory
+	if err != nil || isTemporary || has(fsys, filepath.Join(root, metafile.PartitionsFile)) {
 		return func() {}
 	}
 	path, name := RemovalPath(root, e.ID), e.Name
@@ -77,10 +76,6 @@ func inAnyPart(dir string, f func(dir string) bool) bool {
 		_, err := strconv.Atoi(e.Name())
 		return err == nil && e.IsDir() && f(filepath.Join(dir, e.Name()))
 	})
-}
-
-func backedUp(dir string) bool {
-	return has(disk.OS(), filepath.Join(dir, metafile.Consumers, backuplog.File))
 }
 
 func isTiered(dir string) bool {

@@ -14,9 +14,14 @@ func CheckWritable(fsys disk.FS, dir string) error {
 	if !disk.IsOS(fsys) {
 		return nil
 	}
+	return CheckRestored(storeOf(fsys, dir))
+}
+
+// storeOf returns the directory of streams that has the stream, set or partition in dir.
+func storeOf(fsys disk.FS, dir string) string {
 	store := filepath.Join(dir, "..")
-	if _, err := fsys.Stat(filepath.Join(store, metafile.PartitionsFile)); err == nil {
+	if has(fsys, filepath.Join(store, metafile.PartitionsFile)) {
 		store = filepath.Join(store, "..")
 	}
-	return CheckRestored(store)
+	return store
 }

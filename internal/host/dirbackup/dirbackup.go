@@ -88,8 +88,23 @@ func (b Backup) Run(ctx context.Context) error {
 		}
 	}
 	if _, err := os.Stat(filepath.Join(b.Dir, contents.Older)); err == nil {
-		b.Note(filepath.Join(b.Dir, contents.Older) + " has earlier copies, which the backup leaves out")
+		b.Note(filepath.Join(b.Dir, contents.Older) + " has other copies, which the backup leaves out")
 	}
+	if _, err := survey(ctx, b.Dir, names).order(names, b.First, nil); err != nil { // before Dest is created
+		return err
+	}
+	if err := stream.Internal(access.Key{}).MakeDirs(disk.OS(), b.Dest); err != nil {
+		return err
+	}
+	end, err := contents.BeginWriting(ctx, b.Dest, b.Note)
+	if err != nil {
+		return err
+	}
+	defer end()
+	return b.copyInRounds(ctx, names)
+}
+
+func (b Backup) copyInRounds(ctx context.Context, names []string) error {
 	failures := map[string]error{}
 	for round := range roundsMax {
 		live := survey(ctx, b.Dir, names)
@@ -99,8 +114,8 @@ func (b Backup) Run(ctx context.Context) error {
 		}
 		listing, unread := contents.List(b.Dir, names)
 		refused := b.claimNames(&listing)
-		if round == 0 {
-			if err := b.announce(listing); err != nil {
+		if round == 0 { // so that a restore names the streams that an interrupted run has missed
+			if err := listing.Record(b.Dest); err != nil {
 				return err
 			}
 		}
@@ -118,6 +133,7 @@ func (b Backup) Run(ctx context.Context) error {
 		if err := copied.lowerHolds(live); err != nil {
 			return err
 		}
+		listing.Failed = failures
 		failed := errors.Join(unread, listing.Record(b.Dest))
 		for _, name := range names {
 			failed = errors.Join(failed, failures[name])
@@ -129,14 +145,6 @@ func (b Backup) Run(ctx context.Context) error {
 		}
 	}
 	return nil
-}
-
-// announce records the streams before any is copied, so that a restore names those that an interrupted run has missed.
-func (b Backup) announce(l contents.Listing) error {
-	if err := stream.Internal(access.Key{}).MakeDirs(disk.OS(), b.Dest); err != nil {
-		return err
-	}
-	return l.Record(b.Dest)
 }
 
 // claimNames moves the copies aside whose names other streams now have. It returns the errors of the streams that must

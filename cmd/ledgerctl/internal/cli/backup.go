@@ -27,8 +27,9 @@ func newBackup(a *app) *cobra.Command {
 copy. The writer can keep running. The backup is an ordinary stream.
 
 Later runs are incremental. Records that retention has since dropped from the
-stream stay in the backup. Each run verifies the whole backup unless you pass
---quick. Corrupt segments in it are copied again, and the exit code is then 3.
+stream stay in the backup, until you run ledgerctl retain on DEST. Each run
+verifies the whole backup unless you pass --quick. Corrupt segments in it are
+copied again, and the exit code is then 3. Reading DIR is all the access needed.
 
 The backup of a tiered stream depends on the bucket for records that are only
 there. --self-contained copies them too, and omits the tier and retention.
@@ -38,10 +39,13 @@ continue from the copy: snapshots first, then outputs, then inputs. --order
 gives that order for streams that other programs derive from each other.
 The copy of a removed stream is kept; it moves to DEST/.older/ID when its name
 is used again. Without a recorded removal, another stream of that name is
-refused. ledgerctl restore rebuilds the directory.
+refused. ledgerctl restore rebuilds the directory. Without a terminal, a healthy
+run prints nothing. A second run to DEST waits for the first.
 
-If the stream has lost records that the backup has, as after a restore or a
-power loss, the earlier copy is kept in .older beside the backup.`,
+If other records have taken sequence numbers of the backup, as after a restore
+or a power loss, the backup's history is kept in .older beside it. A restored
+stream that is shorter than its backup is refused until a writer has opened it.
+So is, for good, a stream that the backup has continued from another directory.`,
 		Example: `  ledgerctl backup data/fills /mnt/backup/fills
   ledgerctl verify /mnt/backup/fills
   ledgerctl backup data /mnt/backup/data`,
@@ -66,7 +70,7 @@ power loss, the earlier copy is kept in .older beside the backup.`,
 		if order != nil {
 			return usagef("--order needs a directory of streams")
 		}
-		return a.runBackup(ctx, args[0], args[1], o)
+		return a.runBackup(ctx, args[0], args[1], o, a.note)
 	})
 	cmd.Flags().BoolVar(&o.Quick, "quick", false, "do not verify segments that are already in the backup")
 	cmd.Flags().BoolVar(&o.SelfContained, "self-contained", false, "also copy the records that are only in the bucket")
@@ -88,10 +92,15 @@ func holdsStreams(ctx context.Context, dir string) bool {
 
 // backUpAll reports on each stream once, in the round that does most of the work.
 func (a *app) backUpAll(ctx context.Context, dir, dest string, o stream.BackupOptions, order []string) error {
+	summary := func(format string, args ...any) {
+		if a.errTerminal { // a timer's output is mailed or logged, and should mean that something needs attention
+			a.note(format, args...)
+		}
+	}
 	copyOne := func(name string, again bool) error {
 		from, to, options := filepath.Join(dir, name), filepath.Join(dest, name), o
 		if !again {
-			return a.runBackup(ctx, from, to, options)
+			return a.runBackup(ctx, from, to, options, summary)
 		}
 		options.Quick = true
 		_, _, err := a.copyWithBucket(ctx, from, to, options)
@@ -114,7 +123,10 @@ const replicaCopyNote = "the cluster's producer state is not copied, so repeated
 	"recognized; ledgerctl cluster backup keeps it"
 
 // runBackup copies a stream or a set, and reports whether the copy depends on a bucket.
-func (a *app) runBackup(ctx context.Context, dir, dest string, o stream.BackupOptions) error {
+// note receives what a healthy run has to say.
+func (a *app) runBackup(ctx context.Context, dir, dest string, o stream.BackupOptions,
+	note func(format string, args ...any)) error {
+	wasTiered := contents.DependsOnBucket(dest)
 	r, holds, err := a.copyWithBucket(ctx, dir, dest, o)
 	if r.Vanished {
 		a.warnVanished(dest)
@@ -122,7 +134,7 @@ func (a *app) runBackup(ctx context.Context, dir, dest string, o stream.BackupOp
 	if err != nil {
 		return err
 	}
-	a.note("%s holds %s: %s copied, %d kept, %s written", dest, holds, plural(uint64(r.Copied), "segment"),
+	note("%s holds %s: %s copied, %d kept, %s written", dest, holds, plural(uint64(r.Copied), "segment"),
 		r.Kept, units.FormatSize(r.Bytes))
 	a.warnUnconfirmed(dir, r.Unconfirmed)
 	if isPartitions(dir) {
@@ -131,13 +143,12 @@ func (a *app) runBackup(ctx context.Context, dir, dest string, o stream.BackupOp
 	if isReplica(dir) {
 		a.note(replicaCopyNote)
 	}
-	if r.Tiered > 0 {
+	if r.Tiered > 0 && !wasTiered {
 		a.warnTier("%s depends on the bucket for %s; --self-contained copies them too", dest,
 			plural(r.Tiered, "record"))
 	} else if o.SelfContained {
-		a.note("%s is self-contained; a tier and its retention policy are not copied", dest)
+		note("%s is self-contained; a tier and its retention policy are not copied", dest)
 	}
-	a.notePolicyOfCopy(dest)
 	return nil
 }
 

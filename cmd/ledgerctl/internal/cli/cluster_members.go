@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"maps"
-	"path/filepath"
 	"slices"
 	"time"
 
@@ -12,7 +11,6 @@ import (
 
 	"example.com/ledger/cluster"
 	"example.com/ledger/internal/format/contents"
-	"example.com/ledger/internal/host/dirbackup"
 	"example.com/ledger/stream"
 	"example.com/ledger/wire"
 )
@@ -202,6 +200,7 @@ ledgerctl cluster create.`,
 		if o.Wait = wait.v; wait.set() && o.Wait <= 0 {
 			return usagef("--wait must be longer than 0")
 		}
+		wasTiered := contents.DependsOnBucket(args[1])
 		stop := a.waiting("the node to confirm with a quorum that it is up to date, and for the copy")
 		r, err := cluster.BackupWith(ctx, args[0], args[1], o)
 		stop()
@@ -219,13 +218,9 @@ ledgerctl cluster create.`,
 			r.At.Format(time.RFC3339), r.Index)
 		a.noteGaps(r, o)
 		for _, name := range slices.Sorted(maps.Keys(r.Streams)) {
-			if n := r.Streams[name].Tiered; n > 0 {
+			if n := r.Streams[name].Tiered; n > 0 && !wasTiered {
 				a.warnTier("the copy of %s depends on the bucket for %s", name, plural(n, "record"))
 			}
-		}
-		names, _ := dirbackup.Names(ctx, args[1]) // they only add warnings
-		for _, name := range names {
-			a.notePolicyOfCopy(filepath.Join(args[1], name))
 		}
 		return nil
 	})

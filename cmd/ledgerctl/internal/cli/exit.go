@@ -16,6 +16,7 @@ import (
 
 	"example.com/ledger/cmd/ledgerctl/internal/terminal"
 	"example.com/ledger/internal/errno"
+	"example.com/ledger/internal/format/contents"
 	"example.com/ledger/report"
 	"example.com/ledger/store/connect"
 	"example.com/ledger/stream"
@@ -171,6 +172,8 @@ func (a *app) hint(err error) string {
 		return ""
 	case errors.Is(err, stream.ErrCorrupt), errors.Is(err, stream.ErrFault):
 		return "ledgerctl verify " + dir + " lists all problems"
+	case errors.Is(err, contents.ErrRefused): // it has its own remedy
+		return ""
 	case errors.Is(err, stream.ErrLocked):
 		return lockedHint(err)
 	case errors.Is(err, tier.ErrNone):

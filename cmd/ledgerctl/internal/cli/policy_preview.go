@@ -182,7 +182,7 @@ func writerRuns(location string) bool {
 	return errors.Is(err, stream.ErrLocked)
 }
 
-// notePolicyOfCopy names the records of a backup, or of a restored or migrated stream, that its policy will drop.
+// notePolicyOfCopy names the records of a restored or migrated stream that its policy will drop.
 func (a *app) notePolicyOfCopy(dir string) {
 	plan, info, err := planOnDisk(dir, nil)
 	if err != nil {

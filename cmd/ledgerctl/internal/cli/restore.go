@@ -59,6 +59,11 @@ A tiered stream uploads nothing until you run ledgerctl tier adopt.`,
 		}
 		o.Logger = a.bucketLog()
 		o.Warn = func(text string) { a.warnTier("%s", oneLine(errors.New(text))) }
+		end, err := restore.AwaitBackups(ctx, o)
+		if err != nil {
+			return err
+		}
+		defer end()
 		plan, err := restore.NewPlan(ctx, o)
 		if errors.Is(err, stream.ErrNotFound) {
 			return &hintedError{err, "--dry-run without --stream lists what the sources have"}

@@ -40,6 +40,9 @@ The command prints the dropped segments. On a terminal it asks for confirmation
 unless you pass --yes. It applies only these rules, and not the stream's
 permanent policy, which alter sets.
 
+In a backup, the last segment stays, and later backups continue. They copy the
+dropped records again if the stream still has them.
+
 ` + controlHelp,
 		Example: `  ledgerctl retain data/fills --max-age 30d --dry-run
   ledgerctl retain data/fills --before 2026-10-01T00:00:00Z

@@ -4,7 +4,6 @@ import (
 	"crypto/sha256"
 	"fmt"
 	"maps"
-	"math"
 	"slices"
 	"strings"
 	"time"
@@ -38,7 +37,9 @@ type item struct {
 type part struct {
 	name   string   // such as fills or fills@3
 	copies []*saved // newest first, once the item is prepared
-	forked []*saved // copies of another history, cut to the records that both share
+	forked []*saved // copies that only supply segments, cut to the records that they share with the newest
+
+	renamed []*saved // copies under a name that the stream has had before
 }
 
 func (x *part) has(id string) bool {
@@ -65,7 +66,12 @@ func (it *item) extend(parts int) {
 
 func (it *item) add(index int, c *saved) {
 	it.extend(index + 1)
-	it.parts[index].copies = append(it.parts[index].copies, c)
+	x := it.parts[index]
+	if c.renamed {
+		x.renamed = append(x.renamed, c)
+	} else {
+		x.copies = append(x.copies, c)
+	}
 	if it.created.IsZero() || c.settings.CreatedAt.Before(it.created) {
 		it.created = c.settings.CreatedAt
 	}
@@ -160,9 +166,7 @@ func (it *item) orderCopies(x *part) error {
 		case c.unadopted || newest.continues(c):
 			it.problem("%s has other records [%d, %d) of %s than %s, whose history counts; to get them, restore that "+
 				"source alone to another directory", c.source, from, c.end, x.name, newest.source)
-			shared := *c
-			shared.end, shared.held = from, without(c.held, journal.Ranges{{From: from, To: math.MaxUint64}})
-			x.forked = append(x.forked, &shared)
+			x.forked = append(x.forked, c.before(from))
 		default:
 			return fmt.Errorf("%s and %s have different records of %s from %d on, and neither continues the other; to "+
 				"choose, name only one source, with --only-listed and --stream %s", newest.source, c.source, x.name, from,

@@ -5,11 +5,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"path/filepath"
 	"slices"
 	"strings"
 
 	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/format/contents"
 	"example.com/ledger/internal/metafile"
 	"example.com/ledger/stream"
 	"example.com/ledger/tier"
@@ -71,6 +73,7 @@ func NewPlan(ctx context.Context, o Options) (*Plan, error) {
 		}
 	}
 	p.warnOfHistories()
+	p.warnOfRefusals()
 	return p, nil
 }
 
@@ -155,20 +158,57 @@ func (p *Plan) setHistoriesApart(x *part) {
 	})
 }
 
-// warnOfHistories names the records that were lost before the last backup. They fit into no restored stream.
-func (p *Plan) warnOfHistories() {
-	for _, dir := range p.histories {
-		name := filepath.Base(dir)
-		set := strings.TrimSuffix(name, filepath.Ext(name)) // if it is a partition's
-		if slices.ContainsFunc(p.items, func(it *item) bool { return it.name == name || it.name == set }) {
-			p.warn("an earlier history of %s is left out, because other records have taken its sequence numbers; "+
-				"ledgerctl restore %s NEWDIR restores it", name, filepath.Dir(dir))
+// addRenamed lets the copies under a part's former names supply the records that it has dropped since.
+func (p *Plan) addRenamed(x *part) {
+	for _, c := range x.renamed {
+		from := min(c.forkFrom(x.copies[0]), x.copies[0].end)
+		x.forked = append(x.forked, c.before(from))
+		if from < c.end {
+			p.warn("the records [%d, %d) in %s are left out, because they are of another history than %s; to get them, "+
+				"copy that directory", from, c.end, c.dir, x.name)
 		}
 	}
 }
 
+// warnOfRefusals names the streams that the last run of a backup has not copied.
+func (p *Plan) warnOfRefusals() {
+	for _, b := range p.backups {
+		for _, name := range slices.Sorted(maps.Keys(b.Refused)) {
+			isWanted := slices.ContainsFunc(p.items, func(it *item) bool { return it.name == name })
+			if isWanted || len(p.o.Streams) == 0 {
+				p.warn("the last backup to %s has not copied %s, so its copy may be outdated, or of another stream: %s",
+					b.dir, name, b.Refused[name])
+			}
+		}
+	}
+}
+
+// warnOfHistories names the histories that backups have set aside. They fit into no restored stream.
+func (p *Plan) warnOfHistories() {
+	for _, dir := range p.histories {
+		name := filepath.Base(dir)
+		set := strings.TrimSuffix(name, filepath.Ext(name)) // if it is a partition's
+		kept, _ := contents.Identify(p.o.fsys, dir)         // the stream may have another name by now
+		isOwner := func(it *item) bool {
+			hasID := slices.ContainsFunc(it.parts, func(x *part) bool { return x.has(kept.First) })
+			return hasID || it.name == name || it.name == set
+		}
+		if slices.ContainsFunc(p.items, isOwner) {
+			p.warn("%s has two histories: %s; the second is left out, and ledgerctl restore %s NEWDIR restores it", name,
+				contents.Histories(dir), filepath.Dir(dir))
+		}
+	}
+}
+
+const archiveRemedy = "restore their objects, or pass --thin to leave them in the bucket"
+
 // prepare orders an item's copies, and notes what they lack.
 func (p *Plan) prepare(it *item) error {
+	for _, x := range it.parts {
+		if len(x.copies) == 0 { // no backup has succeeded since the rename
+			x.copies, x.renamed = x.renamed, nil
+		}
+	}
 	if len(it.copies()) == 0 {
 		it.action = Missing
 		it.problem("%s is not restored: the store had it, but no source has a copy that can be read", it.name)
@@ -187,6 +227,7 @@ func (p *Plan) prepare(it *item) error {
 		if len(x.copies) == 0 {
 			continue
 		}
+		p.addRenamed(x)
 		a := p.archiveAt(it.settingsOf(x).bucket)
 		if a != nil && a.err != nil && !slices.Contains(failed, a) {
 			failed = append(failed, a)
@@ -197,8 +238,8 @@ func (p *Plan) prepare(it *item) error {
 				"newest records", x.name, c.source)
 		}
 		if offline := x.offline(p.thinIn(it, x)); len(offline) > 0 {
-			it.problem("the records %s of %s are in an archive storage class, and no other source has them: restore "+
-				"their objects, or pass --thin to leave them in the bucket", rangesText(offline), x.name)
+			it.problem("the records %s of %s are in an archive storage class, and no other source has them: %s",
+				rangesText(offline), x.name, archiveRemedy)
 		}
 		stranded := x.stranded()
 		switch {

@@ -43,6 +43,9 @@ func (j *job) restorePart(ctx context.Context, x *part, dictionary []byte) (stri
 	if err != nil {
 		return "", err
 	}
+	if len(missing) > 0 && errors.Is(j.withheld, bucket.ErrArchived) { // no listing shows Intelligent-Tiering's archive
+		return "", fmt.Errorf("no other source has the records %s: %w; %s", rangesText(missing), j.withheld, archiveRemedy)
+	}
 	if len(missing) > 0 && j.withheld != nil { // they still exist, so the stream must not begin with a gap
 		return "", fmt.Errorf("no other source has the records %s: %w", rangesText(missing), j.withheld)
 	}
@@ -60,7 +63,7 @@ func (j *job) restorePart(ctx context.Context, x *part, dictionary []byte) (stri
 			backups = append(backups, c.dir)
 		}
 	}
-	backuplog.Begin(j.fsys, filepath.Join(dir, metafile.Consumers), backups) // so that a removal is recorded
+	backuplog.Begin(j.fsys, filepath.Join(dir, metafile.Consumers), backups)
 	report, err := verify.Internal(access.Key{}).Stream(ctx, j.fsys, dir, nil)
 	if err != nil {
 		return "", err

@@ -113,6 +113,32 @@ func (c coldBucket) List(ctx context.Context, prefix string) iter.Seq2[bucket.Ob
 	}
 }
 
+// An unlistedBucket is a coldBucket whose listing shows no archive, as with Intelligent-Tiering.
+type unlistedBucket struct{ coldBucket }
+
+func (u unlistedBucket) List(ctx context.Context, prefix string) iter.Seq2[bucket.Object, error] {
+	return u.Bucket.List(ctx, prefix)
+}
+
+func TestUnlistedArchiveNamesThin(t *testing.T) {
+	t.Parallel()
+	s := newScene(t)
+	id, dir := s.createIn(s.root, "fills"), filepath.Join(s.root, "fills")
+	times := append(s.appendTo(dir, 8), s.appendTo(dir, 4)...)
+	check(s.uploadFrom(dir))
+	o := Options{Buckets: []tier.Settings{s.bucket}, Dest: t.TempDir(),
+		openBucket: func(url string, o bucket.Options) (bucket.Bucket, error) {
+			return unlistedBucket{coldBucket{must(bucket.Open(url, o))}}, nil
+		}}
+	if got := s.restore(o); len(got.times) > 0 || !strings.Contains(got.said, "pass --thin") {
+		t.Errorf("restored %v: %s", got.times, got.said)
+	}
+	o.Thin = true
+	if got := s.restore(o); !slices.Equal(got.times[id], slices.Concat(times[:4], times[8:])) {
+		t.Errorf("thinly, restored %v: %s", got.times, got.said)
+	}
+}
+
 func TestArchivedSegmentComesFromElsewhereOrIsNamed(t *testing.T) {
 	t.Parallel()
 	s := newScene(t)

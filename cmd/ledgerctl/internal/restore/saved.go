@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"io/fs"
+	"math"
 	"os"
 	"path"
 	"path/filepath"
@@ -28,6 +29,7 @@ type saved struct {
 	archive *archive // nil for a backup
 
 	older     bool // its backup has given its name to another stream
+	renamed   bool // its backup has the stream under another name now
 	unadopted bool // a directory has uploaded it that may be a test copy
 
 	at      time.Time // when the stream had this state
@@ -148,6 +150,13 @@ func (c *saved) forkFrom(newer *saved) uint64 {
 		return 0
 	}
 	return min(c.end, contents.Fork(c.drops.Lineages, newer.drops.Lineages))
+}
+
+// before returns the copy without the records from end on.
+func (c *saved) before(end uint64) *saved {
+	cut := *c
+	cut.end, cut.held = end, without(c.held, journal.Ranges{{From: end, To: math.MaxUint64}})
+	return &cut
 }
 
 // writtenAfter reports whether a backup has written the copy after another one, which it has moved to its older ones.

@@ -31,6 +31,35 @@ type backup struct {
 	contents.Contents
 }
 
+// AwaitBackups waits for the jobs that are writing the sources, and keeps later ones waiting until end is called. A
+// restore would otherwise mix the files of two runs.
+func AwaitBackups(ctx context.Context, o Options) (end func(), _ error) {
+	var dirs []string
+	for _, dir := range o.Backups {
+		dir, _ = filepath.Abs(dir)          // NewPlan reports a source that cannot be read
+		dir, _ = filepath.EvalSymlinks(dir) // likewise
+		if dir != "" {
+			dirs = append(dirs, dir)
+		}
+	}
+	slices.Sort(dirs) // so that two restores cannot wait for each other
+	var ends []func()
+	end = func() {
+		for _, f := range ends {
+			f()
+		}
+	}
+	for _, dir := range slices.Compact(dirs) {
+		f, err := contents.AwaitTurn(ctx, dir, o.Warn)
+		if err != nil {
+			end()
+			return nil, err
+		}
+		ends = append(ends, f)
+	}
+	return end, nil
+}
+
 // openBackup refuses what is no backup of a directory.
 func (p *Plan) openBackup(dir string) (backup, error) {
 	has := func(name string) bool {
@@ -121,10 +150,10 @@ func (p *Plan) addCopy(b backup, dir string) error {
 	if err != nil {
 		return err
 	}
-	if it := p.itemOfCopy(b, c.settings.ID, dir); it != nil {
-		b.expect(it, c)
-		it.add(0, c)
-	}
+	it, renamed := p.itemOfCopy(b, c.settings.ID, dir)
+	c.renamed = renamed
+	b.expect(it, c)
+	it.add(0, c)
 	return nil
 }
 
@@ -146,16 +175,14 @@ func (p *Plan) holdsNoStream(dir string) bool {
 }
 
 func (p *Plan) addSet(b backup, dir string, layout partition.Layout) error {
-	it := p.itemOfCopy(b, metafile.FormatID(layout.ID), dir)
-	if it == nil {
-		return nil
-	}
+	it, renamed := p.itemOfCopy(b, metafile.FormatID(layout.ID), dir)
 	it.grow(layout)
 	for i := range partition.Max { // an interrupted backup may have more partitions than its layout
 		part := partition.Dir(dir, i)
 		c, err := readCopy(p.o.fsys, b.dir, part, b.At)
 		switch {
 		case err == nil:
+			c.renamed = renamed
 			b.expect(it, c)
 			it.add(i, c)
 		case i >= layout.Partitions:
@@ -167,21 +194,20 @@ func (p *Plan) addSet(b backup, dir string, layout partition.Layout) error {
 	return nil
 }
 
-// itemOfCopy returns the item of a copy in a backup. It is nil for the copy from before the stream was renamed.
-func (p *Plan) itemOfCopy(b backup, id, dir string) *item {
+// itemOfCopy returns the item of a copy in a backup, and whether the stream was renamed after that copy.
+func (p *Plan) itemOfCopy(b backup, id, dir string) (it *item, renamed bool) {
 	name := filepath.Base(dir)
-	for other, listed := range b.Streams {
-		if listed == id && b.Streams[name] != id {
-			p.warn("%s is left out, because the backup has that stream as %s", dir, other)
-			return nil
+	for _, other := range slices.Sorted(maps.Keys(b.Streams)) {
+		if b.Streams[other] == id && b.Streams[name] != id {
+			return p.itemFor(id, other, b.dir), true
 		}
 	}
-	it := p.itemFor(id, name, b.dir)
+	it = p.itemFor(id, name, b.dir)
 	it.unrecorded = it.unrecorded || b.At.IsZero()
 	if !within(dir, filepath.Join(b.dir, contents.Older)) {
 		it.currentIn = append(it.currentIn, b.dir)
 	}
-	return it
+	return it, false
 }
 
 // An archive is a bucket with a prefix.

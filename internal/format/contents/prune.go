@@ -1,0 +1,117 @@
+package contents
+
+// This file applies retention to the copy of a stream. A writer would leave a write-ahead log there, after which no
+// backup continues, and would need disk space for that log.
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/format/streamdir"
+	"example.com/ledger/internal/metafile"
+	"example.com/ledger/retention"
+	"example.com/ledger/segment"
+)
+
+// IsCopy reports whether the stream in dir may be a backup's copy, which Prune must handle.
+func IsCopy(fsys disk.FS, dir string) bool {
+	settings, errSettings := ReadSettings(fsys, dir)
+	drops, errDrops := ReadDrops(fsys, dir) // every copy has that file
+	if errSettings != nil || errDrops != nil || settings.Durability == "replicated" || Opened(fsys, dir) {
+		return false
+	}
+	// The copies of earlier releases look like restored streams. The difference matters only if a writer would do more.
+	isListed := has(fsys, filepath.Join(storeOf(fsys, dir), File))
+	return drops.Source != nil || isListed || !dropsNeedWriter(fsys, dir, settings)
+}
+
+// dropsNeedWriter reports whether a drop has to be signed, be confirmed by a bucket, or save unique keys.
+func dropsNeedWriter(fsys disk.FS, dir string, settings metafile.Stream) bool {
+	return settings.Evidence || len(settings.Tier) > 0 || has(fsys, filepath.Join(dir, metafile.KeysFile))
+}
+
+// Prune drops the segments of the copy in dir that choose returns, except those that must stay, and returns them.
+func Prune(fsys disk.FS, dir string, dryRun bool,
+	choose func() ([]retention.Dropped, error)) ([]retention.Dropped, error) {
+	if !dryRun {
+		lock, err := Lock(fsys, dir)
+		if err != nil {
+			return nil, err
+		}
+		defer func() { _ = lock.Close() }() // nothing was written through it
+	}
+	settings, errSettings := ReadSettings(fsys, dir)
+	drops, errDrops := ReadDrops(fsys, dir)
+	if err := errors.Join(errSettings, errDrops); err != nil {
+		return nil, err
+	}
+	limit, err := pruneLimit(fsys, dir, settings, drops.Source)
+	if err != nil {
+		return nil, err
+	}
+	chosen, err := choose()
+	if err != nil {
+		return nil, err
+	}
+	chosen = slices.DeleteFunc(chosen, func(d retention.Dropped) bool { return d.End > limit })
+	if dryRun || len(chosen) == 0 {
+		return chosen, nil
+	}
+	why := metafile.ReasonRetention
+	if len(settings.Tier) > 0 {
+		why = metafile.ReasonTiered
+	}
+	source, now := drops.Source, time.Now().UTC()
+	for _, d := range chosen {
+		drops = drops.Add(metafile.Drop{From: d.First, To: d.End, Reason: why + ": " + d.Reason, At: now, MaxTime: d.MaxTime})
+	}
+	drops.Source = source
+	return chosen, removeSegments(fsys, dir, drops, chosen)
+}
+
+// pruneLimit returns the sequence number from which a copy keeps its records. The last segment always stays, because
+// the next backup may replace it with a longer one.
+func pruneLimit(fsys disk.FS, dir string, settings metafile.Stream, source *metafile.Source) (limit uint64, _ error) {
+	entries, err := fsys.ReadDir(dir)
+	for _, e := range entries {
+		first, _ := segment.ParseName(e.Name)
+		limit = max(limit, first)
+	}
+	if err != nil || !dropsNeedWriter(fsys, dir, settings) {
+		return limit, err
+	}
+	if source == nil {
+		return 0, fmt.Errorf("%s is a backup of an earlier release, and has a tier, tamper evidence or unique keys: "+
+			"run ledgerctl backup before you prune it", dir)
+	}
+	return min(limit, source.First), nil // for those records, the stream's writer has done that work
+}
+
+// removeSegments records the drops, and then removes the files. A backup has no reserve, so on a full disk the files go
+// first. After a crash in between, the next backup records them.
+func removeSegments(fsys disk.FS, dir string, drops metafile.Drops, chosen []retention.Dropped) error {
+	content, err := drops.Encode()
+	if err != nil {
+		return err
+	}
+	record := func() error { return streamdir.Replace(fsys, dir, metafile.DropsFile, disk.Content(content)) }
+	unrecorded := record()
+	if unrecorded != nil && !errors.Is(unrecorded, disk.ErrNoSpace) {
+		return unrecorded
+	}
+	for _, d := range chosen {
+		err := fsys.Remove(filepath.Join(dir, segment.Name(d.First)))
+		if err != nil && !errors.Is(err, fs.ErrNotExist) {
+			return err
+		}
+	}
+	if err := fsys.SyncDir(dir); err != nil || unrecorded == nil {
+		return err
+	}
+	return record()
+}
