@@ -64,11 +64,11 @@ function listsOrders(facts) {
   return hasRole(facts, 'order') && (hasEvents || holdsOf(facts).what === 'orders');
 }
 
-// opensOnOrders reports whether a stream is one of orders alone. With trades too, it opens on its tape.
+// opensOnOrders reports whether a stream has the user's own orders. A venue's events open on their tape.
 function opensOnOrders(facts) {
-  const hasTrades = holdsExecutions(facts.schema.fields ?? []) || hasRole(facts, 'trade');
   const { what, fills } = holdsOf(facts);
-  return listsOrders(facts) && (what === 'orders' || !(hasTrades || fills || what === 'fills'));
+  const isOwn = what === 'orders' || holdsExecutions(facts.schema.fields ?? []);
+  return listsOrders(facts) && (isOwn || !(hasRole(facts, 'trade') || fills || what === 'fills'));
 }
 
 // reload shows an address, even if it is the present one.

@@ -54,6 +54,23 @@ export function amendment(record) {
 // holdsExecutions reports whether fields are those of the shape execution.
 export const holdsExecutions = (fields) => ['exec', 'ref'].every((n) => fields.some((f) => f.name === n && isID(f)));
 
+const keptTotals =
+  /^(?:CumQty: |14=)([\d.]+)(?: 151=([\d.]+))?(?: 38=([\d.]+))?(?: 432=(\d{8})| 59=([01]))?(?: 115=(.+))?$/;
+
+// totalsInWords returns the words for the totals that a FIX import keeps in ref, as ledgerctl has them; or '' for an ID.
+export function totalsInWords(ref) {
+  const [, filled, open, ordered, date, duration, route] = keptTotals.exec(ref) ?? [];
+  const parts = [
+    filled && `${filled} filled`,
+    open && `${open} open`,
+    ordered && `${ordered} ordered`,
+    date && `until ${date.slice(0, 4)}-${date.slice(4, 6)}-${date.slice(6)}`,
+    duration && (duration === '0' ? 'for the day' : 'beyond the day'),
+    route && `via ${route}`,
+  ];
+  return parts.filter(Boolean).join(', ');
+}
+
 // isText reports whether a field's value is a name and not an amount. JSON has 64-bit numbers as strings too.
 export function isText(field, value) {
   if (!field || field.scale || typeof value !== 'string') return false;

@@ -20,7 +20,7 @@ const checkEvery = 1000; // ms
 const restPerWork = 4; // so that a long list does not keep the server and the tab busy
 const columnsOf = (titles, traits) => Object.entries(titles).map(([key, name]) => ({ key, name, ...traits }));
 const allColumns = [
-  ...columnsOf({ order: 'Order', client: 'Client order' }, { mono: true }),
+  ...columnsOf({ order: 'Order', client: 'Client order' }, { mono: true, kind: 'id' }),
   ...columnsOf({ status: 'Status', account: 'Account', sym: 'Symbol', side: 'Side' }),
   ...columnsOf({ px: 'Price', qty: 'Ordered', filled: 'Filled', open: 'Open', avg_px: 'Average price' }, { num: true }),
   ...columnsOf({ last_ts: 'Last event' }, { mono: true, time: true, kind: 'whole' }),

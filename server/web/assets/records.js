@@ -1,6 +1,6 @@
 // The columns and cells of a table of records.
 
-import { amendment, flagNames, hasStandardFlags, isID, isText, isUnstated } from './codes.js';
+import { amendment, flagNames, hasStandardFlags, isID, isText, isUnstated, totalsInWords } from './codes.js';
 import { address, badge, exact, h, shownAs } from './dom.js';
 import { codesOf, fieldFor, roleOf, shownFor, wordFor } from './roles.js';
 import { full } from './time.js';
@@ -76,6 +76,7 @@ export function recordCell(stream, record, { key, role, facts, field, cell, name
   if (isAmount && isUnstated(amendment(record) || (kindOf(facts, record) ?? ''), value)) return shownAs(value);
   if (amendment(record) && key === ('kind' in record ? 'kind' : 'flags')) return badge(amendment(record), 'warn');
   if (codesOf(facts, key)?.stated) return shownFor(facts, key, value);
+  if (key === 'ref' && totalsInWords(value)) return shownAs(value, exact(value, totalsInWords(value)));
   if (value && field && isID(field)) return h('a', { href: address(stream, 'order', { id: value }) }, value);
   return isText(field, value) ? exact(value) : shownFor(facts, key, value);
 }

@@ -51,6 +51,9 @@ func (t *tableWriter) Write(r *listing.Row) error {
 	row := make([]string, len(t.columns))
 	for i := range row {
 		row[i] = named(Printable(string(r.Cell(i))), t.codeNames(i))
+		if t.columns[i].Name == "ref" && !t.o.Raw {
+			row[i] = totalsInWords(row[i])
+		}
 	}
 	t.rows = append(t.rows, row)
 	if len(t.rows) < pageRows {
