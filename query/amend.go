@@ -165,6 +165,8 @@ func (a *amender) run(ctx context.Context, o *AmendmentOptions, fields []string)
 	find := a.amendTrades
 	if q.holdsExecutions() && a.o.Mode != IgnoreAmendments {
 		find = a.amendExecutions
+	} else if q.reports != nil {
+		find = a.amendReports
 	} else if !q.applies(a.o.Mode) {
 		return &out, nil
 	}

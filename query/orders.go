@@ -60,8 +60,8 @@ type OrderList struct {
 	// All yields the orders by their first record. Each is valid until the next. It needs no snapshot.
 	All iter.Seq[*Order]
 	// Notes counts the selected orders by their notes, and Unknown those that may or may not be open. Both include
-	// the orders of which OrderOptions.Open cannot tell, and Notes those that are closed against a later report, or
-	// perhaps by the end of another order.
+	// the orders of which OrderOptions.Open cannot tell, and Notes those that were closed on the last trading day
+	// against a later report, or perhaps by the end of another order.
 	Notes   map[string]int
 	Unknown int
 	// Strays counts the references of fills to orders that the stream lacks. They concern no selection of orders,
@@ -86,6 +86,9 @@ func Orders(ctx context.Context, orders, fills *Query, o OrderOptions) (*OrderLi
 	if err == nil {
 		err = r.bindSelection(ctx)
 	}
+	if err == nil && o.Open {
+		err = r.learnLastTime(ctx)
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -108,6 +111,7 @@ func newOrderRun(q *Query, o *OrderOptions) *orderRun {
 	r.prepared, r.mem, r.days = r, q.budget, map[int64]sessionDays{}
 	r.isReports, r.holdsStates = q.holdsExecutions(), q.resolver().HoldsStates()
 	r.hasKinds = q.role("kind").Name != "" && !r.holdsStates
+	r.hasSides, r.perSecond = q.hasRole(roles.Side), q.s.Unit().PerSecond()
 	return r
 }
 
@@ -144,8 +148,9 @@ type orderRun struct {
 	matches      recordSet   // the records that select their order; nil if all do
 	alternatives []recordSet // see otherTest
 	eventPlaces  map[eventPlace][]int
-	isSearch     bool // it only groups the records of a lifecycle
-	isUnordered  bool // a pass has failed with errReportsUnordered
+	isSearch     bool  // it only groups the records of a lifecycle
+	lastTime     int64 // of the last record, with OrderOptions.Open
+	isUnordered  bool  // a pass has failed with errReportsUnordered
 
 	periods    int64 // how many first passes share the memory; 0 is one
 	prepared   *orderRun

@@ -5,6 +5,7 @@ import (
 
 	"example.com/ledger/internal/roles"
 	"example.com/ledger/shapes"
+	"example.com/ledger/stream"
 )
 
 // Many venues do not report the end of an order that is good only for the day. But the field day may be a date in UTC,
@@ -52,6 +53,31 @@ func (r *orderRun) learnDays(ctx context.Context, session int64) error {
 	return err
 }
 
+// learnLastTime looks up the time of the last record.
+func (r *orderRun) learnLastTime(ctx context.Context) error {
+	for _, v := range r.q.snapshots() {
+		one := *r.q
+		one.v, one.several = v, nil
+		q := r.upToEnd(&one).OnMissing(func(*stream.DroppedError) {}).Reverse().Limit(1)
+		for rows, err := range q.storedRows(ctx, "ts") {
+			if err != nil {
+				return err
+			}
+			r.lastTime = max(r.lastTime, rows.Bits(0)[0])
+		}
+	}
+	return nil
+}
+
+// isOfLastDay reports whether an order has a record on the last trading day. Without a field day, that is a date in UTC.
+func (r *orderRun) isOfLastDay(s *orderState) bool {
+	if r.isReports {
+		return s.day >= r.days[s.source].last
+	}
+	perDay := secondsPerDay * r.perSecond
+	return s.lastEvent/perDay >= r.lastTime/perDay
+}
+
 // settleDay applies rule 5 to a working order on the day now: only a report or a stated duration ends it.
 func (t *orderTable) settleDay(s *orderState, now uint32) {
 	if s.isOver() {
@@ -69,6 +95,10 @@ func (t *orderTable) settleDay(s *orderState, now uint32) {
 	}
 	days, isStated := t.days[s.source], s.notes&(markDayOnly|markLasting) != 0
 	switch {
+	case s.more != nil && s.more.isExpiryUnsure: // new 432=Monday, a replacement without a date, any report on Tuesday
+		if days.last > s.more.expiry {
+			s.notes |= noteLapsed
+		}
 	case isStated && days.secondTraded > lastDay: // new 59=0 on Monday, fills on Tuesday and Wednesday
 		s.ending = shapes.Expire
 		s.notes |= noteDayPassed

@@ -13,21 +13,34 @@ import (
 
 // statedTotals are what the reports of an order say beside its fills.
 type statedTotals struct {
-	cumQty, cumQtyAt int64  // of the report that has gone furthest, and its time
-	surplus          int64  // of the stored fills over that
-	beyond           int64  // CumQty plus LeavesQty, less the quantity: the venue may decline a rest
-	leavesAt         int64  // the time of the last report with a rest, if the order has markLeaves
-	sizedAfter       int64  // the CumQty of the furthest report that has told the quantity
-	replacedAfter    int64  // the CumQty of the furthest replacement
-	skipped          nameID // the ClOrdID that this has replaced, if the order did not have it yet
-	expiry           uint32 // the last day, if the order has markLasting; or 0
-	amendment        *netFill
+	cumQty         int64  // of the report that has gone furthest
+	cumQtyAt       moment // of that report
+	surplus        int64  // of the stored fills over that
+	beyond         int64  // CumQty plus LeavesQty, less the quantity: the venue may decline a rest
+	leavesAt       moment // of the last report with a rest, if the order has markLeaves
+	sizedAfter     int64  // the CumQty of the furthest report that has told the quantity
+	replacedAfter  int64  // the CumQty of the furthest replacement
+	skipped        nameID // the ClOrdID that this has replaced, if the order did not have it yet
+	base           int64  // the filled quantity that the totals no longer count, since a replacement has restarted them
+	expiry         uint32 // the last day, if the order has markLasting; or 0
+	isExpiryUnsure bool   // a later report may have extended the order, and lacks the date
+	amendment      *netFill
 }
 
 // applyReport is for executions, whose order events have the whole quantity of the order.
 func (t *orderTable) applyReport(s *orderState, e *orderEvent) {
+	if s.restartsTotals(e) {
+		t.rare(s).base = s.netFilled()
+	}
+	if s.more != nil && s.more.base > 0 {
+		t.rebased = s.rebase(*e)
+		e = &t.rebased
+	}
 	if e.day > s.day {
 		s.beginDay(e)
+	}
+	if s.ending == shapes.Execute && e.Leaves > 0 && s.wasReducedBefore(e) { // filled 100, a bust, fill 30 with a rest
+		s.ending = 0
 	}
 	before, known := s.ending, s.knownFilled()
 	if e.kind == shapes.Execute || e.isCopy() {
@@ -88,10 +101,20 @@ func (t *orderTable) takeDuration(s *orderState, e *orderEvent) {
 	case e.flags&shapes.FlagLasting != 0, e.Duration == fixrecord.Lasting:
 		s.notes = s.notes&^markDayOnly | markLasting
 	default:
+		if e.kind == shapes.Replace && s.more != nil && s.more.expiry != 0 {
+			s.more.isExpiryUnsure = true
+		}
 		return
 	}
-	if e.Expiry != 0 || (e.kind == shapes.Replace && s.more != nil) {
-		t.rare(s).expiry = e.Expiry
+	isRestated := e.kind == shapes.Memo && s.more != nil && s.more.expiry != 0 && !e.isCopy()
+	switch {
+	case e.Expiry != 0:
+		t.rare(s).expiry, s.more.isExpiryUnsure = e.Expiry, false
+	case s.more == nil:
+	case e.kind == shapes.Replace, s.notes&markDayOnly != 0, isRestated && e.Duration == fixrecord.Lasting:
+		s.more.expiry, s.more.isExpiryUnsure = 0, false
+	case isRestated: // the date is absent, or did not fit into the record
+		s.more.isExpiryUnsure = true
 	}
 }
 
@@ -104,7 +127,11 @@ func (s *orderState) beginDay(e *orderEvent) {
 	}
 	s.notes &^= noteDoneForDay
 	if e.deniesFillsOf(s) { // fill 40 of O1 C1 | cancel O1 C1 with CumQty 0
-		s.notes |= noteNamesake | markUnsureID
+		s.notes |= markUnsureID
+		// Some venues always write 0, so the note needs a sign of another order.
+		if e.terms().differFrom(s.terms()) || e.isOppositeTo(s) || s.isOver() || s.notes&markDayOnly != 0 {
+			s.notes |= noteNamesake
+		}
 	}
 	if e.hasLessThan(s) { // fill 40 of O1 C1 | fill 30 of O1 C1 with CumQty 30: or the sender counts each day
 		s.notes |= markUnsureID
@@ -216,8 +243,8 @@ func (t *orderTable) applyTotals(s *orderState, e *orderEvent, rank *reportRank)
 	}
 	more, wasUsedUp := t.rare(s), rank.wasOver && s.ending == 0
 	if rank.cumQty > 0 {
-		more.cumQty, more.cumQtyAt = rank.cumQty, e.ts
-		more.surplus = max(0, s.filledAt(e.ts)-rank.cumQty)
+		more.cumQty, more.cumQtyAt = rank.cumQty, e.moment()
+		more.surplus = max(0, s.filledAt(e.moment())-rank.cumQty)
 	}
 	if !e.HasLeaves || s.notes&noteLegs != 0 {
 		return
@@ -237,7 +264,7 @@ func (t *orderTable) applyTotals(s *orderState, e *orderEvent, rank *reportRank)
 	if e.Leaves == 0 {
 		return
 	}
-	more.leavesAt = e.ts
+	more.leavesAt = e.moment()
 	if !s.hasStart && e.flags&fixrecord.Status == 0 && t.days[s.source].hasOnlyFills {
 		s.notes |= noteOnlyFills
 	}
@@ -340,6 +367,7 @@ func (t *orderTable) applyReportedFill(s *orderState, e *orderEvent) {
 	if isOtherSymbol || isOpposite || e.flags&shapes.FlagImplied != 0 {
 		s.notes |= noteLegs
 	}
+	s.fillClient = e.client
 	if e.net != nil && e.net.qty < e.qty {
 		s.notes |= noteReopened
 	}
@@ -347,7 +375,7 @@ func (t *orderTable) applyReportedFill(s *orderState, e *orderEvent) {
 		s.notes |= markAmended
 		more := t.rare(s)
 		more.amended = append(more.amended, amendedFill{e.qty, e.net})
-		if more.amendment == nil || e.net.ts >= more.amendment.ts {
+		if more.amendment == nil || !e.net.precedes(more.amendment.moment) {
 			more.amendment = e.net
 		}
 		t.uncharged += footprint[amendedFill]()
@@ -361,37 +389,6 @@ func (t *orderTable) applyReportedFill(s *orderState, e *orderEvent) {
 	default:
 		s.fill(&s.fillTotal, e)
 	}
-}
-
-// An amendedFill has the quantity that a fill was reported with, and its amendments.
-type amendedFill struct {
-	qty int64
-	net *netFill
-}
-
-// at returns the least and the most that the fill can have had at a time. An amendment at that very time may have come
-// before or after a report, so it is not allowed to suggest a disagreement.
-func (f amendedFill) at(ts int64) (least, most int64) {
-	least = f.qty
-	for net := f.net; net != nil; net = net.before {
-		if net.ts <= ts {
-			least, most = min(least, net.qty), max(most, net.qty)
-		}
-		if net.ts < ts {
-			return least, most
-		}
-	}
-	return least, max(most, f.qty)
-}
-
-// filledAt returns the least that the fills so far have had at a time.
-func (s *orderState) filledAt(ts int64) int64 {
-	filled := s.filled
-	for _, fill := range s.more.amended {
-		least, _ := fill.at(ts)
-		filled += least - fill.net.qty
-	}
-	return filled
 }
 
 // settleReports completes an order of executions after its last record.
@@ -440,21 +437,4 @@ func (s *orderState) settleFilled() int64 {
 		s.notes |= noteUnstored
 	}
 	return s.filled
-}
-
-// settleAmendment takes the status that has come with the last bust or correction.
-func (s *orderState) settleAmendment() {
-	last := s.more.amendment
-	if last == nil {
-		return
-	}
-	hasLaterRest := s.notes&markLeaves != 0 && s.more.leavesAt > last.ts
-	switch {
-	case hasLaterRest:
-		s.notes &^= noteReopened
-	case last.flags&fixrecord.Endings != 0:
-		s.applyEnding(last.flags)
-	case s.ending == shapes.Execute && last.ts >= s.last:
-		s.ending = 0
-	}
 }

@@ -42,6 +42,7 @@ func (s *orderState) eachName(visit func(table int, id *nameID)) {
 	visit(ofIDs, &s.order)
 	visit(ofIDs, &s.accepted)
 	visit(ofClients, &s.client)
+	visit(ofClients, &s.fillClient)
 	if s.more == nil {
 		return
 	}
@@ -65,10 +66,14 @@ func (t *orderTable) clear() {
 }
 
 func (t *orderTable) recycle(s *orderState) {
-	if s.more != nil {
-		t.spare = append(t.spare, s.more)
-		s.more = nil
+	if s.more == nil {
+		return
 	}
+	if s.more.stateHistory != nil {
+		t.uncharged -= s.more.charged
+	}
+	t.spare = append(t.spare, s.more)
+	s.more = nil
 }
 
 // keepOnly removes the other orders, and the IDs that neither the rest nor some fills need. Both get new numbers.

@@ -50,6 +50,10 @@ func (t *orderTable) orderOfReport(e *orderEvent) (*orderState, error) {
 	if e.hasClientOf(byClient, s) && t.mayJoin(byClient.order, e) { // pending C1, new O1 C1
 		s = t.merge(s, byClient.order)
 	}
+	if s == nil && e.restates(byClient) && t.mayJoin(byClient.order, e) { // new O1 C1 | restate O7 C1
+		s = byClient.order
+		s.order = e.order
+	}
 	if s == nil {
 		s = t.add(e)
 		if !t.knowsRivals {
@@ -210,7 +214,7 @@ func (e *orderEvent) hasOrderIDOf(byID, byPrior, byClient orderClaim) bool {
 		// new O1 C1, fill O1 C2: one order, whose replacement is missing.
 		// cancel O1 C1, new O1 C2: two.
 		isReused := e.kind == shapes.New && isOtherClient && s.isOver()
-		return !isReused
+		return !isReused && !e.sharesPlaceholderWith(s)
 	}
 	replacesOther := e.kind == shapes.Replace && byPrior.agrees && byPrior.order != s
 	isOfPending := byClient.agrees && byClient.isToday && byClient.order.order == 0
@@ -228,6 +232,31 @@ func (e *orderEvent) hasOrderIDOf(byID, byPrior, byClient orderClaim) bool {
 		return false
 	}
 	return e.continues(s) // new O1 C1 | fill O1 C1
+}
+
+// sharesPlaceholderWith reports whether a pending or rejected entry has the OrderID of s only because the venue has
+// assigned none yet. No report has accepted s under that OrderID, and the entry has another ClOrdID.
+func (e *orderEvent) sharesPlaceholderWith(s *orderState) bool {
+	switch {
+	case !e.opens(), e.kind == shapes.New, !e.hasOtherClient(s):
+		return false
+	case s.isAccepted: // pending -1 C1, new O1 C1, pending -1 C2
+		return s.accepted != 0 && e.order != s.accepted && e.order != s.order
+	}
+	// reject -1 C1, reject -1 C2; or pending -1 C1 for 100, pending -1 C2 for 200
+	return s.hasStart && s.filled == 0 && (s.ending == shapes.Reject || e.terms().differFrom(s.terms()))
+}
+
+// restates reports whether a record is a restatement with the ClOrdID and the terms of a working order. Some venues give
+// such an order a new OrderID each morning.
+func (e *orderEvent) restates(byClient orderClaim) bool {
+	s := byClient.order
+	if e.kind != shapes.Memo || e.isCopy() || e.order == 0 || !byClient.agrees {
+		return false
+	}
+	hasLapsed := !byClient.isToday && s.notes&markDayOnly != 0
+	hasSameTerms := e.client == s.client && e.side == s.side && e.qty != 0 && !e.terms().differFrom(s.terms())
+	return hasSameTerms && !s.isOver() && !hasLapsed
 }
 
 // hasPriorOf reports whether a record belongs to the last order with the ClOrdID that it replaces or cancels. s is the
@@ -265,7 +294,10 @@ func (e *orderEvent) hasClientOf(c orderClaim, s *orderState) bool {
 	case s == nil:
 		// pending C1, new O1 C1: one order.
 		// new O1 C1, new O2 C1: two.
-		return !differ(e.order, other.order) && (c.isToday || e.continues(other))
+		// pending -1 C1, new O1 C1: one order, whose first OrderID was a placeholder.
+		isPending := c.isToday && other.hasStart && !other.isAccepted && other.filled == 0 && other.ending == 0
+		isAnswer := isPending && e.kind == shapes.New && !e.terms().differFrom(other.terms())
+		return isAnswer || (!differ(e.order, other.order) && (c.isToday || e.continues(other)))
 	case !c.isToday: // pending C2 | new O1 C1, fill O1 C2
 		return false
 	case s.client == e.client: // new O1 C1, pending C1, fill O1 C1

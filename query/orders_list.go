@@ -51,7 +51,7 @@ func (r *orderRun) list() *OrderList {
 
 // countOverruled is for a settled order that a list of open ones omits. With that note, it may be open after all.
 func (r *orderRun) countOverruled(s *orderState) {
-	if s.notes&noteOverruled != 0 && r.selects(s) {
+	if s.notes&noteOverruled != 0 && r.isOfLastDay(s) && r.selects(s) {
 		r.overruled++
 	}
 }
@@ -59,7 +59,7 @@ func (r *orderRun) countOverruled(s *orderState) {
 // countMixed is for the same orders. If its records may be those of two orders, only one of them may have ended.
 func (r *orderRun) countMixed(l *OrderList, s *orderState) {
 	const mixed = noteNamesake | markUnsureID
-	if s.notes&mixed != mixed || !r.selects(s) {
+	if s.notes&mixed != mixed || !r.isOfLastDay(s) || !r.selects(s) {
 		return
 	}
 	for note := range noteNamesake.all {

@@ -2,6 +2,7 @@ package query
 
 import (
 	"cmp"
+	"math"
 	"strings"
 
 	"example.com/ledger/internal/format/fixrecord"
@@ -24,22 +25,38 @@ type stateReport struct {
 	filled, leaves int64 // or unreported
 	key            int64 // of the stored status: see roles.Value
 	status         uint8 // of package roles; 0 if the value has no word
+	isPartial      bool  // the status says that the order is partly filled
+	isRequest      bool  // the status says that a cancellation or a replacement is pending
 }
 
-// A lastFill is the fill that has caused a state. Its quantity is 0 if there is none.
-type lastFill struct{ px, qty int64 }
-
 func (r stateReport) hasEnded() bool { return r.status > roles.StatusOpen }
+
+// A stateHistory is what an order keeps of its earlier states.
+type stateHistory struct {
+	fills        heldFills    // where states have their fills
+	fall         *fallenState // nil unless a state has had a lower total, whose reading is in doubt
+	entryTerms   orderTerms   // of the first state
+	hasFallen    bool         // the order has adopted a lower total, so further lower totals are real too
+	endsWithZero bool         // a state has had an end with a total of 0
+	charged      int64        // bytes of the budget, which the next orders use once this order is forgotten
+}
+
+// charge adds memory to the history of an order.
+func (t *orderTable) charge(s *orderState, bytes int64) {
+	s.more.charged += bytes
+	t.uncharged += bytes
+}
 
 // A stateSource reads the columns of an orderSource that only states have.
 type stateSource struct {
 	status         codeColumn // without a Field if the stream has none
 	filled, leaves amountColumn
 	lastQty        amountColumn
-	lastPx         schema.Member // without a Name, unless each state has its fill
+	lastPx         schema.Member // without a Name, unless each state has the price of its fill
 	lastPxAt       int           // in orderSource.fields
 	reports        [rowsWindow]stateReport
 	keys           []int64 // of the status in the current rows
+	isRequest      []bool  // by place among the values of the status
 	hasFillSize    bool    // the stream has the quantity of the last fill beside that of the order
 }
 
@@ -57,11 +74,12 @@ func (s *orderSource) bindStates(q *Query) error {
 		return err
 	}
 	px, qty := q.role(roles.Price), q.role(roles.Quantity)
-	hasPrice := strings.HasPrefix(roles.Fold(px.Name), "last") && !px.Kind.IsID() && !qty.Kind.IsID()
-	if hasPrice && s.run.holdsStates && q.resolver().Holds().HasLastFill {
-		s.states.lastQty = s.addAmount(qty)
-		s.states.lastPx, s.states.lastPxAt = px, len(s.fields)
-		s.fields = append(s.fields, px.Name)
+	if s.run.holdsStates && q.resolver().Holds().HasLastFill && !qty.Kind.IsID() {
+		s.states.lastQty, s.run.hasLastFills = s.addAmount(qty), true
+		if strings.HasPrefix(roles.Fold(px.Name), "last") && !px.Kind.IsID() {
+			s.states.lastPx, s.states.lastPxAt = px, len(s.fields)
+			s.fields = append(s.fields, px.Name)
+		}
 	}
 	status := q.role(roles.Status)
 	if status.Name == "" || (s.run.hasKinds && !q.resolver().HasStatusBesideKind()) {
@@ -72,6 +90,10 @@ func (s *orderSource) bindStates(q *Query) error {
 	}
 	s.fields = append(s.fields, status.Name)
 	s.states.status = q.codeColumn(roles.Status, &s.fields, len(s.fields)-1)
+	for _, v := range s.states.status.Values {
+		word := roles.Fold(v.Text)
+		s.states.isRequest = append(s.states.isRequest, word == "pendingcancel" || word == "pendingreplace")
+	}
 	return nil
 }
 
@@ -128,19 +150,32 @@ func (s *stateSource) read(e *orderEvent, rows *Rows, i int, rules *orderRules) 
 		r.besideKind(e, rules.isReports)
 		return nil
 	}
-	if s.lastPxAt != 0 {
-		// The states do not need the fill, so a negative or too large one only leaves the average unknown.
-		if qty, err := s.lastQty.read(rows, i, e.seq); err == nil {
-			r.lastFill = lastFill{rows.Bits(s.lastPxAt)[i], qty}
-		}
+	if s.lastQty.at != 0 {
+		r.lastFill = s.readLastFill(rows, i)
+	}
+	if s.keys != nil && r.status == roles.StatusOpen {
+		place := s.status.Place(r.key) - 1
+		r.isPartial, r.isRequest = isPartialWord(s.status.Values[place].Text), s.isRequest[place]
 	}
 	isBare := s.filled.at == 0 && s.leaves.at == 0 && r.status == roles.StatusOpen
-	if isBare && !s.hasFillSize && !s.isPartial(s.keys[i]) { // such orders fill whole
+	if isBare && !s.hasFillSize && !r.isPartial { // such orders fill whole
 		r.filled = 0
 	}
 	r.complete(e.qty, s.keys != nil)
 	e.report = r
 	return nil
+}
+
+// readLastFill returns the fill of a row. The state does not need the fill, so a quantity that is too large is left out.
+func (s *stateSource) readLastFill(rows *Rows, i int) (fill lastFill) {
+	qty, most := rows.Bits(s.lastQty.at)[i], math.MaxInt64/s.lastQty.factor
+	if -most <= qty && qty <= most {
+		fill.qty = qty * s.lastQty.factor
+	}
+	if s.lastPxAt != 0 {
+		fill.px = rows.Bits(s.lastPxAt)[i]
+	}
+	return fill
 }
 
 // endingFlags has the flags of a record of executions for each final status.
@@ -234,10 +269,6 @@ func (t *orderTable) settleReport(s *orderState) {
 	}
 }
 
-func (s *stateSource) isPartial(key int64) bool {
-	return isPartialWord(s.status.Values[s.status.Place(key)-1].Text)
-}
-
 // complete derives what the record leaves out from the quantity of the order, which is 0 if that is unknown.
 func (r *stateReport) complete(qty int64, hasStatus bool) {
 	if r.status == roles.StatusOpen && r.leaves == unreported && r.filled != unreported && qty > 0 {
@@ -277,90 +308,83 @@ func (r stateReport) statusWithoutLeaves(qty int64, hasStatus bool) uint8 {
 // statusEnded is the status of an order that may have been filled or cancelled.
 const statusEnded = roles.StatusExpired + 1
 
-// isFollowedBy reports whether a state is that of another order, which has got the ID after this one has ended.
-func (s *orderState) isFollowedBy(e *orderEvent) bool {
-	last := s.more.report
-	if !last.hasEnded() || e.ts <= last.ts {
-		return false
-	}
-	isOpposite := e.side <= shapes.Sell && e.side == s.side.Opposite()
-	hasLess := e.report.filled != unreported && e.report.filled < last.filled
-	return isOpposite || (hasLess && differ(e.qty, s.qty))
-}
-
-// orderOfState follows an order to a new ID where the record names the one before.
-func (t *orderTable) orderOfState(e *orderEvent) *orderState {
-	s, _ := t.owner(t.ids, e.order)
-	isReused := s != nil && s.isFollowedBy(e)
-	mayBeLate := isReused && e.side == s.side // filled 120 of 120, new 0 of 100
-	if isReused {
-		s = nil
-	}
-	before, _ := t.owner(t.ids, e.prior)
-	if s == nil && before != nil && !before.more.report.hasEnded() {
-		s = before
-	}
-	if s == nil {
-		s = t.add(e)
-	}
-	if mayBeLate {
-		s.notes |= noteNamesake
-	}
-	t.give(t.ids, e.order, s, e)
-	return s
-}
-
 func (t *orderTable) applyState(s *orderState, e *orderEvent) {
 	if e.isFill {
 		t.applyTrade(s, e)
 		return
 	}
-	more := t.rare(s)
+	more, r := s.more, e.report
+	isOtherID := e.order != s.order
+	isReplaced := s.isAccepted && isOtherID && (e.prior == s.order || e.ts > more.report.ts)
+	meaning := meansNothing
 	if !t.fillsApart {
-		s.takeLastFill(e)
+		meaning = t.takeLastFill(s, e)
 	}
-	s.entry = min(s.entry, e.ts)
-	s.hasStart = s.hasStart || e.report.filled == 0
-	if e.report.hasEnded() { // settle keeps this note only if the order is open again
+	if r.hasEnded() { // settle keeps this note only if the order is open again
 		s.notes |= noteRenewed
 	}
-	isOtherID := e.order != s.order
+	decides := true
 	switch {
 	case !s.isAccepted:
-		more.report = *e.report
-	case isOtherID && (e.prior == s.order || e.ts > more.report.ts): // O1 with 30, O2 for O1 with 0: the count restarts
-		more.report = *e.report
+		more.report, more.entryTerms = *r, e.terms()
+	case isReplaced: // O1 with 30, O2 for O1 with 0: the count restarts
+		more.report, more.fall = *r, nil
 	case isOtherID && e.ts < more.report.ts: // O2 for O1 at 3, O1 at 2
-		return
-	case !s.joinReport(*e.report):
-		return
+		decides = false
+	case meaning == meansBust:
+		s.applyBust(e)
+		decides = false
+	case t.isOutdated(s, e, meaning):
+		decides = false
+	default:
+		t.followFall(s, e)
+		decides = !s.adoptFall() && s.joinReport(*r)
 	}
-	s.accept(e)
-	s.qty = cmp.Or(e.qty, s.qty)
+	s.entry = min(s.entry, e.ts)
+	s.hasStart = s.hasStart || r.filled == 0
+	more.endsWithZero = more.endsWithZero || (r.hasEnded() && r.filled == 0)
+	if decides {
+		s.accept(e)
+		s.qty = cmp.Or(e.qty, s.qty)
+	}
 }
 
-// takeLastFill adds up the fills in the states, as long as each continues the total of those before it. A state may
-// repeat the last fill. Any other, such as a correction, leaves the average unknown.
-func (s *orderState) takeLastFill(e *orderEvent) {
-	fill, more := e.report.lastFill, s.more
-	switch {
-	case fill.qty <= 0:
-	case e.report.filled == more.captured.filled && fill == more.lastFill:
-	case e.report.filled-fill.qty == more.captured.filled && fill.px != 0:
-		more.lastFill = fill
-		s.fill(&more.captured, &orderEvent{ts: e.ts, px: fill.px, qty: fill.qty})
-	default:
-		s.notes |= markAmended
+// isOutdated reports whether a report is known to add nothing: it is from before a bust, or it is a repeat.
+func (t *orderTable) isOutdated(s *orderState, e *orderEvent, meaning fillMeaning) bool {
+	state, r := s.more.report, e.report
+	if s.more.fills.hasBust && e.ts < s.more.fills.bustedAt {
+		return true
 	}
+	if r.hasEnded() { // partial 30, cancelled 0, cancelled 0
+		return r.filled == 0 && s.more.endsWithZero && r.status == state.status && state.filled > 0
+	}
+	if meaning != meansRepeat {
+		return false
+	}
+	wouldRenew := state.hasEnded() && !t.isOnLaterDay(s, e)
+	return r.filled != state.filled || wouldRenew
 }
 
 // settleState compares the joined report with the stored fills. Those beyond its total have come after it.
 func (t *orderTable) settleState(s *orderState) {
 	r := &s.more.report
 	s.left = r.leaves
+	hasItsFills := t.hasLastFills && s.more.captured.filled == s.more.base+r.filled
+	if s.mayHaveRestarted() && !hasItsFills {
+		s.notes |= noteOverruled
+	}
+	if base := s.more.base; base > 0 && r.filled != unreported {
+		r.filled += base
+		if s.qty > 0 {
+			s.qty += base
+		}
+	}
 	switch {
 	case !t.fillsApart:
 		s.filled, s.value = r.filled, s.more.captured.value
+		if t.hasLastFills {
+			s.compareLastFills()
+		}
 	case r.filled > s.filled:
 		s.filled = r.filled
 		s.notes |= noteUnstored
@@ -383,11 +407,6 @@ func (t *orderTable) settleState(s *orderState) {
 	} else if s.number <= t.beforeGap {
 		s.notes |= noteGap
 	}
-}
-
-// hasAllLastFills reports whether the states of a settled order have had each of its fills.
-func (s *orderState) hasAllLastFills() bool {
-	return s.filled > 0 && s.filled == s.more.captured.filled && s.notes&markAmended == 0
 }
 
 // reportedStatus is orderState.status for a stream of states.

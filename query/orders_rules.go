@@ -11,7 +11,8 @@ import (
 // Reports come late, twice, and with two clocks. So each fact of an order comes from the report that has gone furthest:
 //
 //  1. Two equal IDs are one order: see orderEvent.claimByBothIDs.
-//  2. The filled quantity never falls, except by a bust, a correction or a replacement with a new ID.
+//  2. The total never falls. But a bust, a correction or a replacement may move its base: see orders_falls.go,
+//     orders_last_fills.go and orders_bases.go.
 //  3. An end stays. Only a bust, a replacement or a renewal undoes it.
 //  4. Quantities outrank words, and time only breaks ties.
 //  5. Only a report or a stated duration ends an order: see orderTable.settleDay.
@@ -61,37 +62,52 @@ func judge(state, report progress, isLater bool) ruling {
 // States come in the order of their sequence numbers.
 func (s *orderState) joinReport(r stateReport) (decides bool) {
 	old := s.more.report
-	if old.hasEnded() && r.status == 0 && r.filled <= old.filled { // cancelled, "archived"
-		mayRenew := old.status != roles.StatusFilled && r.ts > old.ts // cancelled at 2, "Submitted" at 3
-		s.noteDoubt(mayRenew, false)
-		return false
-	}
-	isLater := r.ts > old.ts
-	state, report := old.progressBeside(r), r.progressBeside(old)
-	switch judge(state, report, isLater) {
-	case advances, renews:
-		decides = true
-	case ties:
-		decides = r.ts >= old.ts
-		if wasFilled := old.status == roles.StatusFilled; wasFilled != (r.status == roles.StatusFilled) {
-			decides = !wasFilled // filled 100, cancelled 100
-		}
-	}
+	s.more.report, decides = old.join(r)
 	hasLess := r.filled > 0 && r.filled < old.filled // an end often has 0 for a quantity that it does not know
-	if isLater {
+	switch {
+	case r.ts <= old.ts:
+	case old.ignores(r):
+		mayRenew := r.status == 0 && old.status != roles.StatusFilled // cancelled at 2, "Submitted" at 3
+		s.noteDoubt(mayRenew, false)
+	default:
 		isOverruled := !decides || hasLess
 		confirms := decides && r.filled >= old.filled
 		s.noteDoubt(isOverruled, confirms)
 	}
-	joined := old
-	if decides {
-		joined = r
-	}
-	if r.filled != unreported && old.filled != unreported {
-		joined.filled = max(r.filled, old.filled)
-	}
-	s.more.report = joined
 	return decides
+}
+
+// ignores reports whether a further state says nothing about the order: a status without a word after the end, or a
+// pending request that the order has overtaken.
+func (r stateReport) ignores(next stateReport) bool {
+	if r.hasEnded() { // cancelled, "archived"; or cancelled, pending cancel
+		return (next.status == 0 || next.isRequest) && next.filled <= r.filled
+	}
+	return next.isRequest && next.filled != unreported && next.filled < r.filled
+}
+
+// join returns a state with the facts of a further one, and reports whether the further state decides.
+func (r stateReport) join(next stateReport) (joined stateReport, decides bool) {
+	if r.ignores(next) {
+		return r, false
+	}
+	switch judge(r.progressBeside(next), next.progressBeside(r), next.ts > r.ts) {
+	case advances, renews:
+		decides = true
+	case ties:
+		decides = next.ts >= r.ts
+		if wasFilled := r.status == roles.StatusFilled; wasFilled != (next.status == roles.StatusFilled) {
+			decides = !wasFilled // filled 100, cancelled 100
+		}
+	}
+	joined = r
+	if decides {
+		joined = next
+	}
+	if next.filled != unreported && r.filled != unreported {
+		joined.filled = max(next.filled, r.filled)
+	}
+	return joined, decides
 }
 
 // progressBeside returns the progress of a state, for a comparison with another.
@@ -152,7 +168,10 @@ func (r *reportRank) place(s *orderState, e *orderEvent, known int64) {
 		r.isBehind = hasLess
 	case s.notes&markAmended != 0: // fill 70, its bust, fill 30: CumQty falls, so only a doubtful time counts against it
 		hasFalseTime := e.flags&(fixrecord.Late|fixrecord.Rebuilt) != 0 || e.ts == s.last
-		r.isBehind = hasLess && hasFalseTime
+		lacksFills := s.more == nil || r.cumQty < s.filledAt(e.moment()) // no amendment explains the lower total
+		isOvertaken := e.kind == shapes.Execute && r.cumQty == known && !isStoredLater && s.notes&markLeaves != 0 &&
+			s.more.surplus == 0
+		r.isBehind = (hasLess && hasFalseTime && lacksFills) || isOvertaken
 	case e.kind == shapes.Replace && r.cumQty == 0 && r.isLater && (e.prior == s.client || differ(e.order, s.order)):
 		// fill 30, replace after 0: it counts from 0 again
 	case e.kind == shapes.Execute && r.cumQty == known && known > 0: // replace after 30, fill 30

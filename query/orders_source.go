@@ -34,9 +34,11 @@ type orderEvent struct {
 
 // A netFill is what busts and corrections have left of a fill, and when.
 type netFill struct {
-	ts, px, qty int64
-	flags       uint32   // of the amendment
-	before      *netFill // of the amendment before, if any
+	moment
+	px, qty   int64
+	lacksTime bool     // the amendment is not later than its fill
+	flags     uint32   // of the amendment
+	before    *netFill // of the amendment before, if any
 }
 
 type dayExec struct {
@@ -216,7 +218,8 @@ func (s *orderSource) findAmendments(ctx context.Context, o *AmendmentOptions) (
 		if !counts(m) {
 			return
 		}
-		net := &netFill{ts: m.Time, flags: uint32(numberOf(s.members[ofFlags], rec)), before: s.amended[trade.place()]}
+		net := &netFill{moment: moment{recordPlace{m.Stream, m.Seq}, m.Time}, lacksTime: m.Time <= m.TradeTime,
+			flags: uint32(numberOf(s.members[ofFlags], rec)), before: s.amended[trade.place()]}
 		if !m.Bust {
 			net.px, net.qty = storedBits(s.q.s, rec, px.Index), storedBits(s.q.s, rec, qty.Index)
 			tooLarge = cmp.Or(tooLarge, rescale(&net.qty, s.qtyFactor, m.Seq))

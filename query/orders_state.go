@@ -91,6 +91,7 @@ type orderState struct {
 	day                  uint32      // of the last record
 	order, client        nameID
 	accepted             nameID // the sender's ID in the record of New
+	fillClient           nameID // the ClOrdID in the last fill of executions
 	notes                orderNotes
 	ending               shapes.Kind // Cancel, Reject, Expire, Execute if it is reported as filled, or 0
 	side                 shapes.Side
@@ -102,13 +103,13 @@ type orderState struct {
 // rareOrderState is what most orders do without.
 type rareOrderState struct {
 	statedTotals
+	*stateHistory              // nil, except in a stream of states
 	captured, copied fillTotal // which may be the same fills
 	unreduced        int64     // of shapes.KindFilled, until its Reduce arrives
 	events           []int     // indexes in OrderOptions.Events, or the numbers of candidates
 	amended          []amendedFill
 	former           []tableName // its IDs that other orders have taken
 	report           stateReport // the joined ones, where fields have the state
-	lastFill         lastFill    // the last of captured, where states have their fills
 	sinceReport      int64       // filled in another stream
 	matched          uint64      // a bit for each of orderRun.alternatives that has one of its records
 }
@@ -290,7 +291,7 @@ func (s *orderState) applyAnswer(e *orderEvent) {
 }
 
 func (s *orderState) fill(total *fillTotal, e *orderEvent) {
-	net := netFill{ts: e.ts, px: e.px, qty: e.qty}
+	net := netFill{moment: e.moment(), px: e.px, qty: e.qty}
 	if e.net != nil {
 		net = *e.net
 	}

@@ -66,11 +66,15 @@ type orderRules struct {
 	tradesInOrders bool // its own records take fills off the orders
 	fillsApart     bool // another stream has the fills
 	bySeq          bool // that stream names orders by sequence number, and not by ID
+	hasLastFills   bool // each state has the fill that caused it
 
 	// What values mean.
-	hasImportKinds bool // shapes.KindLeft and shapes.KindFilled have their meaning
-	hasNullPrices  bool // the stream with the fills declares a null price, which an event has as 0
+	hasSides       bool  // the stream has a field for the side
+	perSecond      int64 // the steps of ts in a second
+	hasImportKinds bool  // shapes.KindLeft and shapes.KindFilled have their meaning
+	hasNullPrices  bool  // the stream with the fills declares a null price, which an event has as 0
 
+	edits    *reportEdits                        // nil, except in CheckReports
 	days     map[int64]sessionDays               // of executions, by session
 	areApart func(*orderState, *orderEvent) bool // nil without OrderOptions.Events: see orderRun.areOfTwoLifecycles
 }
@@ -88,6 +92,7 @@ type orderTable struct {
 	entries      []orderMark              // with bySeq: the records that fills can name
 	clears       map[[2]int64][]orderMark // by symbol and venue: the time of each, and the last order before it
 	strays       []orderEvent             // fills without an order
+	rebased      orderEvent               // scratch: see orderState.rebase
 	uncharged    int64                    // bytes
 
 	// These serve a table that forgets orders.
@@ -190,7 +195,8 @@ func (t *orderTable) claim(names *nameTable, id nameID, e *orderEvent) orderClai
 		return orderClaim{}
 	}
 	if last.agreesWith(e) {
-		return orderClaim{last, lastDay == e.day, true}
+		// Some venues state the trading day only in a fill, so two records with one time may differ in their days.
+		return orderClaim{last, lastDay == e.day || (t.isReports && last.last == e.ts), true}
 	}
 	for _, key := range e.sharedNames(t.nameOf(names, id)) {
 		if s, day := t.resolve(t.shared[key]); s != nil && s.agreesWith(e) {

@@ -68,6 +68,7 @@ type surroundings struct {
 	onLostFee    func(stream.Seq)
 	stated       roles.Stated
 	groupsWords  bool
+	reports      *reportEdits
 }
 
 const (

@@ -50,6 +50,8 @@ type execution struct {
 
 	fileEnds map[int][]stream.Seq // by partition, so that all runs of positions have the same
 
+	editReports func(*query.Query) // nil, unless checkLastFills has run on the view
+
 	joined *joined    // may be nil
 	holds  query.Pred // the condition, set by selection
 	gaps   []Gap      // all so far

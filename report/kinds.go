@@ -38,8 +38,9 @@ func (x *execution) takeFills(ctx context.Context) error {
 		x.noteMixedKinds(ctx)
 		x.noteRepeatedOrders(ctx, h.Unrelated)
 		return nil
-	case h.HasLastFill && !x.exceedsTotals(ctx, query.And()):
+	case h.HasLastFill:
 		x.takesLastFills = true
+		x.checkLastFills(ctx)
 		return nil
 	}
 	return x.checkStates(ctx, h)

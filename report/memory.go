@@ -53,6 +53,9 @@ func (x *execution) from(v *View) *query.Query {
 	}
 	queries.UseNames(q, x.strings[streamOf(v)])
 	queries.UseRoles(q, x.stated)
+	if x.editReports != nil && v == x.view {
+		x.editReports(q)
+	}
 	if others := x.around[streamOf(v)].others; others != nil {
 		queries.AmendAcross(q, others.Snapshots, nil)
 	}

@@ -54,6 +54,9 @@ func (x *execution) hasGroup(ctx context.Context, selected query.Pred, keys []st
 	memory := x.memory.Step()
 	defer memory.Reset()
 	q := x.from(x.view).Within(memory).MaxGroups(math.MaxInt32).Seqs(x.bounds()).Where(selected).By(keys...)
+	if x.editReports != nil { // the negative quantity of a bust is no sale
+		q.Amend(query.AmendmentOptions{})
+	}
 	result, err := q.Having(having).Run(ctx, query.Count())
 	return err == nil && result.Len() > 0
 }

@@ -192,6 +192,7 @@ func (x *execution) noteStates(ctx context.Context, list *query.OrderList) {
 	if err := r.Check(roles.Status, roles.Filled, roles.Leaves); err != nil {
 		x.note("the result uses neither field, because %v", err)
 	}
+	x.noteMissingAmounts()
 	statuses := r.Codes(roles.Status)
 	if statuses.Field.Name == "" || list.Notes["unclear event"]+list.Notes["later report overruled"] == 0 {
 		return
@@ -199,6 +200,23 @@ func (x *execution) noteStates(ctx context.Context, list *query.OrderList) {
 	if seq, value, found := x.findUnlisted(ctx, statuses, query.Pred{}); found {
 		x.note("record %d has the status %.40q, which leaves its order in doubt; %s", seq, value,
 			x.remedy(ctx, statuses))
+	}
+}
+
+// noteMissingAmounts warns if the states of orders lack a quantity that the list needs. A role that is stated to have no
+// field ends the warning.
+func (x *execution) noteMissingAmounts() {
+	r := x.roles()
+	has := func(role string) bool { return x.hasField(r.Field(role)) }
+	lacks := func(role string) bool { return !has(role) && r.Field(role) != "" }
+	if lacks(r.OfOrder(roles.Quantity)) && !has(roles.Leaves) {
+		x.note("no field is known to have the order's quantity, so qty and open are empty; state it: " +
+			"ledgerctl alter DIR --role order_quantity=FIELD")
+	}
+	if lacks(roles.Filled) && lacks(roles.Leaves) && !x.args.has("fills") {
+		x.note("no field is known to have the filled or the remaining quantity, so a partly filled order may count as " +
+			"untouched; state it: ledgerctl alter DIR --role filled=FIELD or --role leaves=FIELD, " +
+			"or --role filled= if there is none")
 	}
 }
 

@@ -105,10 +105,17 @@ func (r Resolver) HasUnknownStatuses() bool {
 	return c.Field.Name != "" && !c.IsStated && (len(c.Values) == 0 || len(c.unlisted) > 0)
 }
 
-// OfOrder returns the role that has the Price or the Quantity of an order, and any other role as it is.
+// OfOrder returns the role that has the Price or the Quantity of an order, and any other role as it is. The quantity of
+// the last fill never stands for that of the order, even if no field has the role OrderQuantity.
 func (r Resolver) OfOrder(role string) string {
 	own := map[string]string{Price: OrderPrice, Quantity: OrderQuantity}[role]
-	if own != "" && r.has(r.Field(own)) && r.HoldsStates() {
+	if own == "" {
+		return role
+	}
+	name := Fold(r.Field(role))
+	isOfFill := role == Quantity && slices.Contains([]string{"fillqty", "fillquantity", "fillsize"}, name)
+	isOfFill = isOfFill || (role == Quantity && strings.HasPrefix(name, "last"))
+	if (r.has(r.Field(own)) || isOfFill) && r.HoldsStates() {
 		return own
 	}
 	return role

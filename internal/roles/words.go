@@ -42,7 +42,8 @@ func wordsOf(role string) []string {
 
 // statusSynonyms are the further plain spellings. A word such as done, which may mean filled or cancelled, is none.
 var statusSynonyms = map[string]string{"new": "open", "accepted": "open", "working": "open", "partial": "open",
-	"partially filled": "open", "canceled": "cancelled"}
+	"partially filled": "open", "canceled": "cancelled",
+	"pending new": "open", "pending cancel": "open", "pending replace": "open"}
 
 // PlainWord returns the word that a string means without a statement, or "".
 func PlainWord(role, text string) string {

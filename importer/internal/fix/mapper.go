@@ -310,6 +310,7 @@ func (p *Mapper) putCodes(rec []byte, m *Message, r *Report) error {
 		}
 	}
 	r.duration, r.totals.Expiry = durationOf(m, p.get(rec, &p.day))
+	r.isRestatedAsEndless = m.char(execType) == 'D' && m.char(timeInForce) == '1'
 	if p.holdsCopies() {
 		r.Flags |= r.stateFlags(m, r.Kind)
 	}

@@ -61,8 +61,10 @@ type Report struct {
 	showsState    bool   // it has a status or a LeavesQty
 	olderReading  bool   // of a status report: the stream has an earlier reading
 	duration      uint32 // see durationOf
-	sentAt        int64  // of a status report; 0 if it is unknown
-	memoFlags     uint32 // of a status report: its stateFlags as a memo
+
+	isRestatedAsEndless bool   // a restatement says that the order is good till cancelled
+	sentAt              int64  // of a status report; 0 if it is unknown
+	memoFlags           uint32 // of a status report: its stateFlags as a memo
 
 	Resent    bool // PossDupFlag or PossResend is set
 	MayBeOld  bool // it may repeat a report of the day before under a new time

@@ -77,6 +77,9 @@ func (l *Layout) keepTotals(rec []byte, r *Report) {
 	switch {
 	case r.Kind != shapes.Execute: // the record has the quantity in qty, and the duration in its flags
 		t.Quantity = 0
+		if r.isRestatedAsEndless { // the flags would not tell that from a date that did not fit
+			t.Duration = fixrecord.Lasting
+		}
 	case t.Leaves == 0: // no duration concerns the order any more
 		t.Expiry = 0
 	case r.duration == shapes.FlagDay:
@@ -199,9 +202,15 @@ func (r *Report) filledFlags(m *Message, kind shapes.Kind) uint32 {
 // durationOf returns shapes.FlagDay, shapes.FlagLasting or 0 for a report of some trading day, and the last day of an
 // order that lasts until a later date. FIX makes a day order the default, but many senders leave out TimeInForce
 // whatever it is, so only a stated one counts.
+// A replacement or a restatement may extend an order by its date alone.
 func durationOf(m *Message, day int64) (duration, expiry uint32) {
 	const dateDigits = len("20261012")
-	switch m.char(timeInForce) {
+	stated := m.char(timeInForce)
+	isChange := m.char(execType) == '5' || m.char(execType) == 'D'
+	if stated == 0 && isChange && (m.has(expireDate) || m.has(expireTime)) {
+		stated = '6'
+	}
+	switch stated {
 	case '0', '2', '3', '4', '7': // day, at the opening, immediate or cancel, fill or kill, at the close
 		return shapes.FlagDay, 0
 	case '1':
@@ -212,6 +221,8 @@ func durationOf(m *Message, day int64) (duration, expiry uint32) {
 		switch {
 		case !isDate || len(end) < dateDigits:
 			return shapes.FlagLasting, 0
+		case last <= day && !m.has(timeInForce): // some senders write the date of the report into each
+			return 0, 0
 		case last <= day:
 			return shapes.FlagDay, 0
 		}

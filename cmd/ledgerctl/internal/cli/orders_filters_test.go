@@ -167,5 +167,5 @@ func TestStatesWithTheirFillsAnswerBothQueries(t *testing.T) {
 		}
 	}
 	appendInTurn(t, "s", header+"1,A,0,cancelled,100,40,12,10") // it repeats the last fill
-	notesThat(t, "positions s", "every record counts as a fill")
+	hasRows(t, "positions s", "quantity trades", "35 3")
 }

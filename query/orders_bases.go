@@ -1,0 +1,137 @@
+package query
+
+import (
+	"slices"
+
+	"example.com/ledger/internal/format/fixrecord"
+	"example.com/ledger/shapes"
+)
+
+// This file has the two events that move the base of the totals in a stream of executions: a replacement after which
+// the totals restart, and a bust or correction.
+
+// netFilled is knownFilled without the total of an amended order, which may be from before the amendment.
+func (s *orderState) netFilled() int64 {
+	if s.notes&markAmended != 0 {
+		return s.filled
+	}
+	return s.knownFilled()
+}
+
+// restartsTotals reports whether a report is a replacement that counts from 0 again, as in
+// fill 70 of 100, replace with 0 of 30. A late replacement has the same totals, but precedes the fills.
+func (s *orderState) restartsTotals(e *orderEvent) bool {
+	isUntraded := e.kind == shapes.Replace && e.CumQty == 0 && e.HasLeaves && e.Leaves == e.qty
+	if !isUntraded || s.netFilled() == 0 || s.isOver() || e.flags&shapes.FlagImplied != 0 {
+		return false
+	}
+	isStoredLater := e.stream != s.decided.stream || e.seq > s.decided.seq
+	if e.prior != 0 && e.prior == s.fillClient { // the last fill has the ClOrdID that the report replaces
+		return isStoredLater || e.ts > s.last
+	}
+	hasTraded := e.client != 0 && e.client == s.fillClient
+	isNext := (e.prior == s.client && !hasTraded) || differ(e.order, s.order)
+	return isNext && isStoredLater && e.ts > s.last && e.flags&fixrecord.Late == 0
+}
+
+// rebase returns a report with totals that include the fills before the restart.
+func (s *orderState) rebase(e orderEvent) orderEvent {
+	base, filled, ordered := s.more.base, s.netFilled(), e.qty
+	isFill := e.kind == shapes.Execute || e.isCopy()
+	if isFill {
+		filled, ordered = filled+e.qty, e.Quantity
+	}
+	// Some venues restart OrderQty, and still count all fills in the CumQty of a fill.
+	restartsOnlyQuantity := e.HasLeaves && ordered != 0 && ordered+base == e.CumQty+e.Leaves
+	countsAllFills := e.CumQty == filled || restartsOnlyQuantity
+	hasWholeQuantity := countsAllFills && !restartsOnlyQuantity && (e.HasLeaves || ordered+base != s.qty)
+	if hasWholeQuantity {
+		return e
+	}
+	if !countsAllFills && (e.hasTotals() || e.IsUntraded) {
+		e.CumQty, e.IsUntraded = e.CumQty+base, false
+	}
+	if e.Quantity != 0 {
+		e.Quantity += base
+	}
+	if !isFill && e.qty != 0 {
+		e.qty += base
+	}
+	return e
+}
+
+// An amendedFill has the quantity that a fill was reported with, and its amendments.
+type amendedFill struct {
+	qty int64
+	net *netFill
+}
+
+// A moment is the time of a record, and its place in the stream.
+type moment struct {
+	recordPlace
+	ts int64
+}
+
+func (e *orderEvent) moment() moment { return moment{e.recordPlace, e.ts} }
+
+func (m moment) isStoredAfter(other moment) bool {
+	return m.stream == other.stream && m.seq > other.seq
+}
+
+// precedes reports whether an amendment has taken effect before another record. An amendment that has only the time of
+// its fill takes effect where it is stored.
+func (n *netFill) precedes(other moment) bool {
+	if n.lacksTime && n.stream == other.stream {
+		return n.seq < other.seq
+	}
+	return n.ts < other.ts
+}
+
+// at returns the least and the most that the fill can have had at a report. If the times are equal, or disagree with the
+// stored order, an amendment may have come before or after the report. It is then not allowed to suggest a disagreement.
+func (f amendedFill) at(report moment) (least, most int64) {
+	least = f.qty
+	for net := f.net; net != nil; net = net.before {
+		if net.ts <= report.ts || report.isStoredAfter(net.moment) {
+			least, most = min(least, net.qty), max(most, net.qty)
+		}
+		if net.ts < report.ts && !net.isStoredAfter(report) {
+			return least, most
+		}
+	}
+	return least, max(most, f.qty)
+}
+
+// filledAt returns the least that the fills so far have had at a report.
+func (s *orderState) filledAt(report moment) int64 {
+	filled := s.filled
+	for _, fill := range s.more.amended {
+		least, _ := fill.at(report)
+		filled += least - fill.net.qty
+	}
+	return filled
+}
+
+// wasReducedBefore reports whether an amendment has reduced a fill between the order's last report and another report.
+func (s *orderState) wasReducedBefore(e *orderEvent) bool {
+	return s.more != nil && slices.ContainsFunc(s.more.amended, func(f amendedFill) bool {
+		return f.net.qty < f.qty && !f.net.precedes(moment{s.decided, s.last}) && f.net.precedes(e.moment())
+	})
+}
+
+// settleAmendment takes the status that has come with the last bust or correction.
+func (s *orderState) settleAmendment() {
+	last := s.more.amendment
+	if last == nil {
+		return
+	}
+	hasLaterRest := s.notes&markLeaves != 0 && last.precedes(s.more.leavesAt)
+	switch {
+	case hasLaterRest:
+		s.notes &^= noteReopened
+	case last.flags&fixrecord.Endings != 0:
+		s.applyEnding(last.flags)
+	case s.ending == shapes.Execute && !last.precedes(moment{s.decided, s.last}):
+		s.ending = 0
+	}
+}

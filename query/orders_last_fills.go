@@ -1,0 +1,244 @@
+package query
+
+import (
+	"math"
+	"slices"
+
+	"example.com/ledger/shapes"
+)
+
+// This file is for states that have the fill that caused them. The order's total identifies each fill, so a repeated
+// report counts once, and a bust finds its fill. Orders and positions both use the result.
+
+// searchedFillsMax is how many of an order's last fills a repeat or a bust is compared with.
+const searchedFillsMax = 4096
+
+// A lastFill is the fill that has caused a state. Its quantity is 0 if there is none, and has the stored sign.
+type lastFill struct{ px, qty int64 }
+
+func (f lastFill) size() int64 { return max(f.qty, -f.qty) }
+
+// A heldFill is a fill or a bust of an order, with the values of its report.
+type heldFill struct {
+	recordPlace
+	lastFill
+	terms       orderTerms
+	ts          int64
+	total, base int64 // base is as in fallenState, or -1 in a fill of an earlier order with the same ID
+	left        int64 // the quantity that counts for the order
+	side        shapes.Side
+	isVoid      bool // a bust, or a fill that a bust has changed
+}
+
+// heldFills are the fills and busts of an order.
+type heldFills struct {
+	list         []heldFill
+	greatest     int64 // of their totals
+	bustedAt     int64 // the time of the order's state at the last bust, if hasBust
+	hasBust      bool
+	hasStrayBust bool // a bust has found no fill
+	isSigned     bool // the order is a sale whose fills have negative quantities
+}
+
+func (h *heldFills) searched() []heldFill { return h.list[max(0, len(h.list)-searchedFillsMax):] }
+
+// A fillMeaning is what the last fill of a report means for its order.
+type fillMeaning uint8
+
+const (
+	meansNothing fillMeaning = iota
+	meansFill
+	meansRepeat
+	meansBust
+)
+
+// meaningOf classifies the last fill of a report.
+func (t *orderTable) meaningOf(s *orderState, e *orderEvent) fillMeaning {
+	fill, fills := e.report.lastFill, &s.more.fills
+	isLower := e.report.filled < s.more.report.filled
+	switch {
+	case fill.qty == 0:
+		return meansNothing
+	case s.repeatsFill(e):
+		return meansRepeat
+	case e.isOppositeTo(s): // a program may book a bust as a trade on the other side
+		if isLower && !e.terms().differFrom(s.terms()) && fills.hasLive(fill) {
+			return meansBust
+		}
+	case fills.isSigned:
+		if fill.qty > 0 && isLower {
+			return meansBust
+		}
+	case fill.qty < 0:
+		maySell := e.side == shapes.Sell || !t.hasSides
+		if isLower || !maySell || s.more.captured.filled > 0 {
+			return meansBust
+		}
+	}
+	return meansFill
+}
+
+func (e *orderEvent) isOppositeTo(s *orderState) bool {
+	return e.side <= shapes.Sell && e.side == s.side.Opposite()
+}
+
+// hasLive reports whether a fill with that price and size still counts.
+func (h *heldFills) hasLive(fill lastFill) bool {
+	return slices.ContainsFunc(h.searched(), func(held heldFill) bool {
+		return held.left == fill.size() && held.px == fill.px
+	})
+}
+
+// currentBase returns the base of the totals if each possible restart is real.
+func (more *rareOrderState) currentBase() int64 {
+	if more.fall != nil {
+		return more.fall.base
+	}
+	return more.base
+}
+
+// repeatsFill reports whether an order already has the fill or the bust of a report.
+func (s *orderState) repeatsFill(e *orderEvent) bool {
+	more, r := s.more, e.report
+	if r.filled > more.fills.greatest {
+		return false
+	}
+	total, size := more.report.filled, r.lastFill.size()
+	omitsTotal := r.hasEnded() && r.filled == 0 // and keeps the fill of the state before
+	for _, held := range slices.Backward(more.fills.searched()) {
+		hasSameTotal := held.total == r.filled || (omitsTotal && held.total == total)
+		if held.lastFill != r.lastFill || held.side != e.side || !hasSameTotal {
+			continue
+		}
+		// After a bust, an equal fill or bust may happen again. It then continues the total.
+		isNextFill := total+size == r.filled
+		if held.isVoid || (more.fills.hasBust && isNextFill) {
+			isNextBust := total-size == r.filled && more.fills.hasLive(r.lastFill)
+			return e.ts <= held.ts || (!isNextFill && !isNextBust)
+		}
+		isCounted := held.total >= size // else the program keeps no totals
+		if isCounted && (held.base == more.currentBase() || held.terms == e.terms()) {
+			return true
+		}
+	}
+	return false
+}
+
+// takeLastFill adds the fill of a report to its order, or applies its bust.
+func (t *orderTable) takeLastFill(s *orderState, e *orderEvent) fillMeaning {
+	meaning, more, fill := t.meaningOf(s, e), s.more, e.report.lastFill
+	held := heldFill{recordPlace: e.recordPlace, lastFill: fill, terms: e.terms(), ts: e.ts, total: e.report.filled,
+		base: more.currentBase(), side: e.side}
+	switch meaning {
+	case meansNothing:
+		return meaning
+	case meansRepeat:
+		t.omit(e)
+		return meaning
+	case meansBust:
+		held.isVoid = true
+		t.voidFills(s, e)
+	case meansFill:
+		held.left = fill.size()
+		more.fills.isSigned = more.fills.isSigned || (fill.qty < 0 && more.captured.filled == 0)
+		s.fill(&more.captured, &orderEvent{ts: e.ts, px: fill.px, qty: held.left})
+		if fill.px == 0 {
+			s.notes |= markAmended
+		}
+	}
+	t.hold(s, held)
+	return meaning
+}
+
+func (t *orderTable) hold(s *orderState, held heldFill) {
+	fills := &s.more.fills
+	before := cap(fills.list)
+	fills.list, fills.greatest = append(fills.list, held), max(fills.greatest, held.total)
+	t.charge(s, int64(cap(fills.list)-before)*footprint[heldFill]())
+}
+
+// inheritFills lets a new order recognize the repeated fills of an earlier order, whose late report may have begun it.
+func (t *orderTable) inheritFills(s, earlier *orderState) {
+	for _, held := range earlier.more.fills.searched() {
+		if held.left > 0 {
+			held.base, held.left = -1, 0
+			t.hold(s, held)
+		}
+	}
+}
+
+// omit tells the caller of CheckReports that a record is no trade.
+func (t *orderTable) omit(e *orderEvent) {
+	if t.edits != nil {
+		t.edits.omitted = append(t.edits.omitted, e.recordPlace)
+		t.uncharged += 2 * footprint[recordPlace]()
+	}
+}
+
+// voidFills takes the quantity of a bust from the latest fills. It prefers a fill with the bust's price and quantity,
+// then one with its price, and then one with its quantity.
+func (t *orderTable) voidFills(s *orderState, e *orderEvent) {
+	more, bust := s.more, e.report.lastFill
+	isBookedBack := e.isOppositeTo(s) // positions keep both trades, as the program has booked them
+	if !isBookedBack {
+		t.omit(e)
+	}
+	rest, searched := bust.size(), more.fills.searched()
+	lacksFills := more.captured.filled < more.base+e.report.filled+rest
+	for _, needs := range [...]struct{ px, qty bool }{{true, true}, {true, false}, {false, true}, {false, false}} {
+		if lacksFills && !needs.px { // the busted fill may be among the missing ones
+			break
+		}
+		for i := len(searched) - 1; i >= 0 && rest > 0; i-- {
+			held := &searched[i]
+			if held.left == 0 || (needs.px && held.px != bust.px) || (needs.qty && held.left != rest) {
+				continue
+			}
+			taken := min(rest, held.left)
+			rest, held.left, held.isVoid = rest-taken, held.left-taken, true
+			more.captured.filled -= taken
+			more.captured.value.addMul(uint64(held.px), uint64(-taken), true, true)
+			if t.edits != nil && !isBookedBack {
+				t.edits.busts = append(t.edits.busts, reportedBust{bust: e.recordPlace, fill: held.recordPlace,
+					left: held.left * (held.qty / held.size())})
+			}
+		}
+	}
+	more.fills.hasStrayBust = more.fills.hasStrayBust || rest > 0
+	s.firstFill = math.MaxInt64
+	for _, held := range more.fills.list {
+		if held.left > 0 {
+			s.firstFill = min(s.firstFill, held.ts)
+		}
+	}
+}
+
+// applyBust gives an order the state in the report of a bust. That takes effect after all reports that were stored
+// before it, whatever its time, unless a report with a later time has already shown its result.
+func (s *orderState) applyBust(e *orderEvent) {
+	more := s.more
+	at := max(e.ts, more.report.ts)
+	isShown := e.ts < at && more.base+more.report.filled == more.captured.filled
+	more.fills.hasBust, more.fills.bustedAt, more.fall = true, at, nil
+	if !isShown {
+		more.report = *e.report
+		more.report.ts = at
+		s.notes &^= noteOverruled | noteRenewed
+	}
+}
+
+// compareLastFills notes a settled order whose stored fills do not add up to its filled quantity.
+func (s *orderState) compareLastFills() {
+	switch stored := s.more.captured.filled; {
+	case s.filled == unreported:
+	case stored < s.filled:
+		s.notes |= noteUnstored
+	case stored > s.filled:
+		s.notes |= noteSurplus
+	}
+}
+
+// hasAllLastFills reports whether the states of a settled order have had each of its fills, with their prices.
+func (s *orderState) hasAllLastFills() bool {
+	return s.filled > 0 && s.filled == s.more.captured.filled && s.notes&markAmended == 0
+}
