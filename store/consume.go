@@ -330,8 +330,8 @@ func (c *consumption) withRemedy(err error, cursor Cursor) error {
 		if c.stream.Partitions() > 0 {
 			name = fmt.Sprintf("%s@%d", name, i)
 		}
-		return fmt.Errorf("%w; if the program stops at this error, run: ledgerctl consumers DIR/%s --name %s --position %d",
-			err, name, c.name, rewound.To)
+		return fmt.Errorf("%w; if the program stops at this error, run: "+
+			"ledgerctl consumers DIR/%s --name %s --position %d", err, name, c.name, rewound.To)
 	}
 	return err
 }

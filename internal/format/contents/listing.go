@@ -90,8 +90,9 @@ func (l *Listing) Claim(backup string) (replaced []Entry, refused map[string]err
 		case removed, removedEarlier, renamed, isMigration(filepath.Join(l.Root, now.Name), old.First):
 			replaced = append(replaced, old)
 		default:
-			refused[now.Name] = Refuse(fmt.Sprintf("%s is another stream, and no removal of it is recorded; if the store "+
-				"has lost it, restore it; if it was removed, create the empty file %s", dir, RemovalPath(l.Root, old.ID)))
+			refused[now.Name] = Refuse(fmt.Sprintf("%s is another stream, and no removal of it is recorded; "+
+				"if the store has lost it, restore it; if it was removed, create the empty file %s",
+				dir, RemovalPath(l.Root, old.ID)))
 		}
 	}
 	l.Streams = slices.DeleteFunc(l.Streams, func(e Entry) bool { return refused[e.Name] != nil })

@@ -68,7 +68,8 @@ func Prune(fsys disk.FS, dir string, dryRun bool,
 	}
 	source, now := drops.Source, time.Now().UTC()
 	for _, d := range chosen {
-		drops = drops.Add(metafile.Drop{From: d.First, To: d.End, Reason: why + ": " + d.Reason, At: now, MaxTime: d.MaxTime})
+		drops = drops.Add(metafile.Drop{From: d.First, To: d.End, Reason: why + ": " + d.Reason, At: now,
+			MaxTime: d.MaxTime})
 	}
 	drops.Source = source
 	return chosen, removeSegments(fsys, dir, drops, chosen)

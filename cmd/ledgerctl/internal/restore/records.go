@@ -44,7 +44,8 @@ func (j *job) restorePart(ctx context.Context, x *part, dictionary []byte) (stri
 		return "", err
 	}
 	if len(missing) > 0 && errors.Is(j.withheld, bucket.ErrArchived) { // no listing shows Intelligent-Tiering's archive
-		return "", fmt.Errorf("no other source has the records %s: %w; %s", rangesText(missing), j.withheld, archiveRemedy)
+		return "", fmt.Errorf("no other source has the records %s: %w; %s", rangesText(missing), j.withheld,
+			archiveRemedy)
 	}
 	if len(missing) > 0 && j.withheld != nil { // they still exist, so the stream must not begin with a gap
 		return "", fmt.Errorf("no other source has the records %s: %w", rangesText(missing), j.withheld)
