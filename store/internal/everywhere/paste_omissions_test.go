@@ -156,6 +156,21 @@ func TestAdviceKeepsTheStateAndAsksForAmounts(t *testing.T) {
 	}
 }
 
+func TestAdviceTakesNoMachineryForAStatus(t *testing.T) {
+	type message struct {
+		state                 struct{ info *int }
+		Time                  time.Time
+		OrderID, Symbol, Side string
+		Price, Qty            float64
+	}
+	db, _ := notingStore(t)
+	messages, advice := paste[message](t, db)
+	got := roundTrip(t, messages, message{Time: time.Now(), OrderID: "A"})[0]
+	if got.OrderID != "A" || got.state.info != nil || strings.Contains(advice, "If this is an order") {
+		t.Errorf("got %+v, with the advice\n%s", got, advice)
+	}
+}
+
 func TestPositionsWarnOfAnOmittedStatus(t *testing.T) {
 	type Trade struct {
 		TS          time.Time

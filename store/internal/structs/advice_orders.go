@@ -13,8 +13,11 @@ import (
 // order, and how much of it is filled or left.
 
 // isStatus reports whether a field may have the status of an order. An address has a state too, so that name is no
-// role.
-func (x suggestion) isStatus() bool { return x.usedRole() == roles.Status || x.Name == "state" }
+// role. Each message of protobuf has a struct of that name, which is no data.
+func (x suggestion) isStatus() bool {
+	isMachinery := x.bare().typ.Kind() == reflect.Struct && !x.bare().isText()
+	return x.usedRole() == roles.Status || (x.Name == "state" && !isMachinery)
+}
 
 func (x suggestion) isOrderID() bool {
 	return x.Name == "id" || x.usedRole() == roles.Order || x.usedRole() == roles.Client
@@ -29,17 +32,15 @@ func describesOrder(all []suggestion) bool {
 func (s *Struct) omitsStatus() bool {
 	var hasID, omits bool
 	for i, f := range slices.Concat(s.fields, s.omitted) {
-		if f.role == "" && roles.Of(f.Name) == "" && f.Name != "state" && f.Name != "id" { // a name may begin with that of an embedded struct
-			f.Name = snakeCase(f.path[strings.LastIndexByte(f.path, '.')+1:])
+		x := suggestion{field: f}
+		if x.usedRole() == "" && !x.isStatus() && !x.isOrderID() { // a name may begin with that of an embedded struct
+			x.Name = snakeCase(f.path[strings.LastIndexByte(f.path, '.')+1:])
 		}
-		// Each message of protobuf has a struct named state.
-		isMachinery := f.Name == "state" && f.typ.Kind() == reflect.Struct && !f.isText()
-		hasID = hasID || suggestion{field: f}.isOrderID()
-		isStatus := suggestion{field: f}.isStatus() && !isMachinery
-		if isStatus && i < len(s.fields) {
+		hasID = hasID || x.isOrderID()
+		if x.isStatus() && i < len(s.fields) {
 			return false
 		}
-		omits = omits || isStatus
+		omits = omits || x.isStatus()
 	}
 	return hasID && omits
 }
