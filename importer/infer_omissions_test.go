@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"example.com/ledger/importer"
+	"example.com/ledger/store"
 )
 
 // wantWarning requires a warning with a text, or none for "".
@@ -19,14 +20,23 @@ func TestScriptsWarnOfWhatIsLeftOut(t *testing.T) {
 	const head, at = "Date,Symbol,Side,Qty,Price", "\n2026-03-16,ACME,"
 	const coins = "Time,Symbol,Side,Qty,Price,Fee,X\n" + tradedAt + ",TINY-USD,buy,1000,1,0.5,"
 	const sale = "\n" + tradedAt + ",TINY-USD,sell,1000,1,0.6,"
+	const reinvests = "side=Side:{Dividend=buy}"
 	for _, c := range []struct{ file, mapped, warning string }{
 		{head + at + "Buy,10,40" + at + "Dividend,0.1,41", "", `"Dividend"`},
 		{head + at + "Buy,10,40\n2026-03-17,BOLT,Dividend,0.1,7", "", `"Dividend"`},
 		{head + ",Note" + at + "Buy,10,40," + at + `Dividend,0.1,41,class "A" units`, "", `"Dividend"`},
+		{head + "\n2026-03-13,BOLT,Buy,10,30" + at + "Dividend,2,41", "", `"Dividend"`},
+		{head + ",Amount" + at + "Buy,10,40,400" + at + "Dividend,0.1,,4.1", "", `"Dividend"`},
+		{head + ",Amount" + at + "Buy,10,40,400" + at + "Dividend,10,,4.1", "", ""},
+		{head + "\n2026-03-13,BOLT,Buy,10,30" + at + "Dividend,2,3", "", ""},
 		{head + at + "Buy,10,40" + at + "Dividend,10,0.4", "", ""},
 		{head + at + "Buy,10,40\n2026-03-17,BOLT,Dividend,10.5,0.4", "", ""},
 		{head + ",Amount" + at + "Buy,10,40,400" + at + "Dividend,10,41,4", "", ""},
 		{head + ",Result" + at + "Buy,10,40,Filled" + at + "Buy,10,39,Cancelled", "", ""},
+
+		{head + at + "Buy,10,40" + at + "Dividend,0.1,41" + at + "Dividend,10,0.4", reinvests, "line 4 with"},
+		{head + at + "Buy,10,40\n2026-03-17,BOLT,Dividend,10,0.4", reinvests, "line 3 with"},
+		{head + at + "Buy,10,40" + at + "Dividend,0.1,41\n2026-03-17,CASH,Dividend,12.34,1", reinvests, ""},
 
 		{head + ",Sell Price" + at + "Buy,10,40,41", "", `"Sell Price"`},
 		{head + ",Exit Price" + at + "Buy,10,40,41", "", `"Exit Price"`},
@@ -36,6 +46,9 @@ func TestScriptsWarnOfWhatIsLeftOut(t *testing.T) {
 
 		{coins + "TINY" + sale + "USD", "", `the units "TINY", "USD"`},
 		{coins + "BNB" + sale + "USD", "", `the units "BNB", "USD"`},
+		{coins + "TINY", "", `the units "TINY"`},
+		{"Time,Symbol,Side,Qty,Price,X,Fee\n" + tradedAt + ",BTC-USD,buy,1,80000,BTC,80\n" +
+			tradedAt + ",ETH-USD,buy,2,2000,ETH,4", "", ""},
 		{coins + "USD" + sale + "USD", "", ""},
 		{coins + "MAKER" + sale + "TAKER", "", ""},
 
@@ -130,6 +143,43 @@ func TestListOfTradesInJSON(t *testing.T) {
 		}
 	}
 	wantWarning(t, plans, must(emptySite(t).infer(direct, importer.Options{}, plans)), `the list "trades" is not read`)
+}
+
+func TestLaterJSONIsReadFromTheSameList(t *testing.T) {
+	const keys = `"time": "` + tradedAt + `", "side": "buy", "qty": 3, "price": 10.5`
+	const assets = `"assets": [{"time": "` + tradedAt + `", "a": 1, "b": 1, "c": 1, "d": 1, "e": 1}]`
+	const trades = `"trades": [{"symbol": "ACME", ` + keys + `}]`
+	const plans = `"plans": [{"symbol": "PLAN", "x": 1, ` + keys + `}]`
+	for _, c := range []struct{ lists, timeColumn, field, stored string }{
+		{plans + "," + trades, "trades[].time", "sym", "ACME, ACME"},
+		{assets + "," + trades, "assets[].time", "e", "1, 1"},
+	} {
+		s, file := emptySite(t), "{"+c.lists+"}"
+		must(s.infer(direct, importer.Options{TimeColumn: c.timeColumn}, file))
+		must(s.infer(direct, importer.Options{}, strings.ReplaceAll(file, tradedAt, "2026-11-02T15:00:00Z")))
+		if got := strings.Join(s.columns(c.field), ", "); got != c.stored {
+			t.Errorf("%s\nstores %s", file, got)
+		}
+	}
+}
+
+// Release 10 compares the whole text of a mapping with its own, and would report a change.
+func TestWatchIsNoPartOfTheMapping(t *testing.T) {
+	s := emptySite(t)
+	must(s.infer(direct, importer.Options{}, "Time,Symbol,Side,Qty,Price,Remark\n"+tradedAt+",ACME,Buy,3,10.5,"))
+	var watches []string
+	s.stream(func(st *store.Stream) {
+		d := must(st.Dictionary(t.Context()))
+		for code := range d.Len("import_map") {
+			entry, _ := d.Text("import_map", uint64(code)+1)
+			if strings.Contains(entry, "unused=") || strings.Contains(entry, "unconfirmed=") {
+				watches = append(watches, entry)
+			}
+		}
+	})
+	if len(watches) != 1 || !strings.Contains(watches[0], "-watch ") || strings.Contains(watches[0], "map=") {
+		t.Errorf("the entries are %q", watches)
+	}
 }
 
 func TestCorrectedMappingNeedsANewStream(t *testing.T) {

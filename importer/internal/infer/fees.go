@@ -47,28 +47,44 @@ func (in *inference) mapFee() {
 	}
 }
 
-// checkUnitsOfFees finds a fee whose unit varies in a neighbouring column of any name, as with TINY for a purchase of
-// TINY-USD and USD for a sale. Makers and venues vary there too, so one value must be a currency or a part of its
-// symbol.
+// checkUnitsOfFees finds a fee whose unit is in a neighbouring column of any name, as with TINY for a purchase of
+// TINY-USD and USD for a sale.
 func (in *inference) checkUnitsOfFees() {
 	for _, c := range in.fees {
 		charged := where(in.records, func(r *row) bool { return !isNothing(r.cell(c)) })
 		for _, unit := range in.table.columns[max(0, c.index-1):min(len(in.table.columns), c.index+2)] {
-			isQuote := func(r *row) bool { return strings.HasSuffix(fold(r.cell(in.sym)), fold(r.cell(unit))) }
-			isUnit := func(r *row) bool {
-				text := fold(r.cell(unit))
-				return len(text) > 1 && (currencyCode.matches(text) || strings.Contains(fold(r.cell(in.sym)), text))
-			}
-			texts := unit.valuesIn(charged)
-			isNamed := currency.names(unit) || feeCurrency.names(unit) || symbolRank(unit) > 2
-			isKnown := unit.kept || isNamed || slices.ContainsFunc(texts, isFigure)
-			isForeign := func(r *row) bool { return !isQuote(r) }
-			if !isKnown && len(texts) > 1 && slices.ContainsFunc(charged, isUnit) && slices.ContainsFunc(charged, isForeign) {
+			if in.showsOtherUnits(unit, c, charged) {
 				in.suspect("the fee in %q counts as money in the currency of the price, but %q gives it the units %s; "+
-					"--map fee= leaves it out", c.name, unit.name, listed(texts))
+					"--map fee= leaves it out", c.name, unit.name, listed(unit.valuesIn(charged)))
 			}
 		}
 	}
+}
+
+// showsOtherUnits reports whether a column gives some fees another unit than that of the price. Makers and venues vary
+// beside a fee too, so one value must be a currency, or the traded coin with a fee that is a usual share of the
+// quantity. A single value counts only if it is that coin, and follows the fee.
+func (in *inference) showsOtherUnits(unit, fees *column, charged []*row) bool {
+	const shareMin, shareMax = 1e-5, 0.05
+	texts := unit.valuesIn(charged)
+	isNamed := currency.names(unit) || feeCurrency.names(unit) || symbolRank(unit) > 2
+	if unit.kept || isNamed || slices.ContainsFunc(texts, isFigure) {
+		return false
+	}
+	var hasCurrency, hasForeign, hasCoin bool
+	for _, r := range charged {
+		symbol, text := fold(r.cell(in.sym)), fold(r.cell(unit))
+		share := math.Abs(in.approximate(r, fees) / in.approximate(r, in.qty))
+		isForeign := !strings.HasSuffix(symbol, text)
+		isCoin := isForeign && len(text) > 1 && strings.Contains(symbol, text)
+		hasCurrency = hasCurrency || currencyCode.matches(text) || (len(text) > 1 && !isForeign)
+		hasForeign = hasForeign || isForeign
+		hasCoin = hasCoin || (isCoin && share > shareMin && share < shareMax)
+	}
+	if len(texts) == 1 {
+		return hasCoin && unit.index > fees.index
+	}
+	return hasCoin || (hasCurrency && hasForeign)
 }
 
 // checkSeparatorOfFees warns of a fee such as 2.125 unless other numbers show that its sign separates decimals. They

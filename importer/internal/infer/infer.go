@@ -120,8 +120,7 @@ func (in *inference) inferTable(ctx context.Context, t *table) error {
 	}
 	in.table = t
 	if t.keys != nil {
-		t.keys.timePath = in.given.TimeColumn
-		t.useKeys()
+		in.chooseList()
 	}
 	for {
 		in.recall()

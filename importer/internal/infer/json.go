@@ -12,6 +12,7 @@ import (
 	"github.com/go-json-experiment/json/jsontext"
 
 	"example.com/ledger/importer/internal/source"
+	"example.com/ledger/internal/roles"
 	"example.com/ledger/internal/text/importing"
 )
 
@@ -28,7 +29,9 @@ type jsonKeys struct {
 	paths    []string        // of plain values, in the order of their appearance
 	outer    map[string]bool // the names of the objects' own members
 	restarts int
-	timePath string // from --time-column, which chooses among several lists
+
+	chosen        string // the list that has the rows; "" leaves that to rowList
+	prefersTrades bool
 }
 
 func recognizeJSON(f *source.File) (string, *table, error) {
@@ -121,8 +124,8 @@ func (k *jsonKeys) listsTrades(list string) bool {
 // rowList returns the list whose elements are the rows, or "". They have more keys than the object around them, as the
 // trades of a message do, and the fees of a trade do not. A list of trades goes before a larger list of something else.
 func (k *jsonKeys) rowList() (rows string) {
-	if named := listOf(k.timePath); named != "" && !strings.Contains(named, "[]") && slices.Contains(k.paths, k.timePath) {
-		return named
+	if k.chosen != "" {
+		return k.chosen
 	}
 	sizes := map[string]int{}
 	for _, path := range k.paths {
@@ -132,11 +135,42 @@ func (k *jsonKeys) rowList() (rows string) {
 			rows = list
 		}
 	}
-	trades := where(slices.Sorted(maps.Keys(sizes)), k.listsTrades)
-	if rows != "" && !k.listsTrades(rows) && trades != nil {
+	trades := k.tradeLists()
+	if k.prefersTrades && rows != "" && !k.listsTrades(rows) && len(trades) > 0 {
 		return trades[0]
 	}
 	return rows
+}
+
+func (k *jsonKeys) tradeLists() []string {
+	lists := map[string]bool{}
+	for _, path := range k.paths {
+		lists[listOf(path)] = true
+	}
+	return where(slices.Sorted(maps.Keys(lists)), k.listsTrades)
+}
+
+// chooseList takes the rows from the list that --time-column names, or else from a list whose mapping the stream
+// remembers. A stream without prices has been filled from the largest list, and goes on with that list.
+func (in *inference) chooseList() {
+	t, k := in.table, in.table.keys
+	k.prefersTrades = in.hasField(in.field(roles.Price))
+	use := func(list string) {
+		k.chosen = list
+		t.useKeys()
+	}
+	named := listOf(in.given.TimeColumn)
+	if slices.Contains(k.paths, in.given.TimeColumn) && !strings.Contains(named, "[]") {
+		use(named)
+		return
+	}
+	for _, list := range append([]string{""}, k.tradeLists()...) {
+		use(list)
+		if in.lastText(t.headerID()) != "" {
+			return
+		}
+	}
+	use("")
 }
 
 // checkLists describes the lists that are not read, and warns of one that may have the trades. In a trade or an order,
@@ -150,7 +184,7 @@ func (in *inference) checkLists() {
 			i = len(in.Lists)
 			in.Lists = append(in.Lists, importing.Column{Name: list + "[]"})
 			isPart := in.px != nil && k.rowList() == ""
-			if k.listsTrades(list) && !isPart && k.timePath == "" {
+			if k.listsTrades(list) && !isPart && in.given.TimeColumn == "" {
 				in.suspect("the list %q is not read, but may have trades; to read it instead, name its time with "+
 					"--time-column %s", list, source.ShellWords(list+"[].KEY"))
 			}

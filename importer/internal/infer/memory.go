@@ -25,9 +25,10 @@ const (
 	partSize    = 192
 	soundSum    = "sound-sum" // follows a mapping whose sum of fees has no column that was only guessed
 
-	// These follow the mapping, in this order, and are no part of it.
+	// What an import has left out is a text of its own, so that release 10 finds the mapping as it would write it.
+	watchSuffix    = "-watch"      // follows the header's ID in the entries of that text
 	unusedKey      = "unused"      // see watchUnused
-	unconfirmedKey = "unconfirmed" // only the timeout has accepted the mapping
+	unconfirmedKey = "unconfirmed" // 1 if only the timeout has accepted the mapping
 )
 
 // remembered names the settings that hold for every file with a header. The others, such as --symbol, --date and
@@ -77,9 +78,9 @@ func (t *table) headerID() string {
 	return digest(strings.Join(names, "\n"))
 }
 
-// lastMapping returns the text of the last complete version for the table's header, or "".
-func (in *inference) lastMapping() (text string) {
-	id, versions := in.table.headerID(), map[string][]string{}
+// lastText returns the last complete version of the entries with an ID, or "".
+func (in *inference) lastText(id string) (text string) {
+	versions := map[string][]string{}
 	for _, entry := range in.dest.Memory {
 		var header, version, piece string
 		var part, parts int
@@ -97,9 +98,9 @@ func (in *inference) lastMapping() (text string) {
 
 // recall makes the settings those of the last import with this header, as far as no flag overrides them.
 func (in *inference) recall() {
-	earlier, _ := url.ParseQuery(in.lastMapping()) // encode wrote it
-	in.recalled, in.IsUnconfirmed = len(earlier) > 0, earlier.Has(unconfirmedKey)
-	in.recallUnused(earlier)
+	earlier, _ := url.ParseQuery(in.lastText(in.table.headerID())) // encode wrote it
+	in.recalled = len(earlier) > 0
+	in.recallWatch()
 	s := in.given
 	s.Maps, s.Sets = in.withCurrentNames(s.Maps, true), in.withCurrentNames(s.Sets, true)
 	for _, name := range []string{"map", "set", "empty"} {
@@ -247,10 +248,9 @@ func (in *inference) remember() {
 	if len(in.fees) > 1 && !in.hasOldFee {
 		text += "&" + soundSum + "=1"
 	}
-	last := in.lastMapping()
-	lastFlags, _, _ := strings.Cut(last, "&"+unusedKey+"=")
-	lastFlags = strings.TrimSuffix(lastFlags, "&"+unconfirmedKey+"=1")
-	if text != lastFlags {
+	id := in.table.headerID()
+	mapping := in.entriesOf(id, text)
+	if mapping != nil {
 		in.IsNew = true
 		if in.recalled {
 			in.note("this changes the mapping that the stream remembers for files with these columns")
@@ -259,26 +259,21 @@ func (in *inference) remember() {
 	in.watchUnused()
 	in.Remember = map[importing.Consent][]string{}
 	for _, consent := range []importing.Consent{importing.Unasked, importing.Accepted, importing.TimedOut} {
-		whole := text
-		if unused := in.nextUnused(consent); unused != nil {
-			whole += "&" + unusedKey + "=" + url.QueryEscape(unused.Encode())
-		}
-		if consent == importing.TimedOut || (consent == importing.Unasked && in.IsUnconfirmed) {
-			whole += "&" + unconfirmedKey + "=1"
-		}
-		if whole != last {
-			in.Remember[consent] = in.entriesOf(whole)
-		}
+		// The mapping comes last, so that no crash leaves it without its mark as unconfirmed.
+		in.Remember[consent] = append(in.entriesOf(id+watchSuffix, in.nextWatch(consent)), mapping...)
 	}
 }
 
-// entriesOf returns the strings that hold a new version of the mapping.
-func (in *inference) entriesOf(text string) (entries []string) {
+// entriesOf returns the strings that hold a new version of a text, or nil if the stream has that text.
+func (in *inference) entriesOf(id, text string) (entries []string) {
+	if text == in.lastText(id) {
+		return nil
+	}
 	// The number of entries makes a version new, also when a flag is changed back.
 	version := digest(fmt.Sprint(len(in.dest.Memory), " ", text))
 	pieces := slices.Collect(slices.Chunk([]byte(text), partSize))
 	for i, piece := range pieces {
-		entries = append(entries, fmt.Sprintf(entryFormat, in.table.headerID(), version, i+1, len(pieces), piece))
+		entries = append(entries, fmt.Sprintf(entryFormat, id, version, i+1, len(pieces), piece))
 	}
 	return entries
 }

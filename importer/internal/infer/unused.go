@@ -23,6 +23,7 @@ func (in *inference) judgeUnusedColumns() {
 	in.suspectRoundTrips(unused)
 	in.suspectContracts(unused)
 	in.suspectFailures(unused)
+	in.suspectCashDividends()
 	in.checkIDs()
 	in.checkOrder()
 }

@@ -15,11 +15,13 @@ import (
 
 func (c *column) memoryName() string { return textio.FoldName(c.name) }
 
-func (in *inference) recallUnused(earlier url.Values) {
+func (in *inference) recallWatch() {
+	earlier, _ := url.ParseQuery(in.lastText(in.table.headerID() + watchSuffix)) // nextWatch wrote it
+	in.IsUnconfirmed = earlier.Get(unconfirmedKey) == "1"
 	if !earlier.Has(unusedKey) {
 		return
 	}
-	in.unused, _ = url.ParseQuery(earlier.Get(unusedKey)) // remember wrote it
+	in.unused, _ = url.ParseQuery(earlier.Get(unusedKey))
 	for _, c := range in.table.columns {
 		c.wasConstant = in.unused.Get(c.memoryName()) != ""
 	}
@@ -79,6 +81,19 @@ func (in *inference) adviseFeeField() string {
 // losesFee reports whether an unused column was empty, and has fees that no flag has ruled out.
 func (in *inference) losesFee(c *column) bool {
 	return fee.names(c) && !c.wasConstant && !in.isStated(feeField) && slices.Contains(in.feeColumns(in.records), c)
+}
+
+// nextWatch returns the text that the stream remembers beside the mapping.
+func (in *inference) nextWatch(consent importing.Consent) string {
+	watch := url.Values{unconfirmedKey: {"0"}}
+	staysUnconfirmed := consent == importing.Unasked && in.IsUnconfirmed
+	if consent == importing.TimedOut || staysUnconfirmed {
+		watch.Set(unconfirmedKey, "1")
+	}
+	if unused := in.nextUnused(consent); unused != nil {
+		watch.Set(unusedKey, unused.Encode())
+	}
+	return watch.Encode()
 }
 
 // nextUnused returns the columns to watch in the next file, or nil if no file has had records. One warning about a

@@ -73,7 +73,7 @@ func (d *dialogue) showGroups(skipped []importing.SkippedRows) {
 			fate = "store"
 		}
 		groups = append(groups, []string{fmt.Sprintf("%d) %s %v", len(changeable)+1+i, fate, rows),
-			text.Snip(rows.Sample, d.columns/2, "…")})
+			text.Snip(rows.Sample, d.columns, "…")})
 	}
 	d.printTable(groups)
 }
