@@ -87,8 +87,8 @@ func (n *netFill) precedes(other moment) bool {
 	return n.ts < other.ts
 }
 
-// at returns the least and the most that the fill can have had at a report. If the times are equal, or disagree with the
-// stored order, an amendment may have come before or after the report. It is then not allowed to suggest a disagreement.
+// at returns the least and the most that the fill can have had at a report. If the times are equal, or disagree with
+// the stored order, an amendment may have come before or after the report, and must not suggest a disagreement.
 func (f amendedFill) at(report moment) (least, most int64) {
 	least = f.qty
 	for net := f.net; net != nil; net = net.before {

@@ -69,7 +69,7 @@ func (r *orderRun) learnLastTime(ctx context.Context) error {
 	return nil
 }
 
-// isOfLastDay reports whether an order has a record on the last trading day. Without a field day, that is a date in UTC.
+// isOfLastDay reports whether an order has a record on the last trading day. In states, that is a date in UTC.
 func (r *orderRun) isOfLastDay(s *orderState) bool {
 	if r.isReports {
 		return s.day >= r.days[s.source].last

@@ -247,8 +247,8 @@ func (e *orderEvent) sharesPlaceholderWith(s *orderState) bool {
 	return s.hasStart && s.filled == 0 && (s.ending == shapes.Reject || e.terms().differFrom(s.terms()))
 }
 
-// restates reports whether a record is a restatement with the ClOrdID and the terms of a working order. Some venues give
-// such an order a new OrderID each morning.
+// restates reports whether a record is a restatement with the ClOrdID and the terms of a working order. Some venues
+// give such an order a new OrderID each morning.
 func (e *orderEvent) restates(byClient orderClaim) bool {
 	s := byClient.order
 	if e.kind != shapes.Memo || e.isCopy() || e.order == 0 || !byClient.agrees {

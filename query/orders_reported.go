@@ -166,7 +166,7 @@ func (s *stateSource) read(e *orderEvent, rows *Rows, i int, rules *orderRules) 
 	return nil
 }
 
-// readLastFill returns the fill of a row. The state does not need the fill, so a quantity that is too large is left out.
+// readLastFill returns the fill of a row. The state does not need the fill, so an oversized quantity is left out.
 func (s *stateSource) readLastFill(rows *Rows, i int) (fill lastFill) {
 	qty, most := rows.Bits(s.lastQty.at)[i], math.MaxInt64/s.lastQty.factor
 	if -most <= qty && qty <= most {

@@ -203,8 +203,8 @@ func (x *execution) noteStates(ctx context.Context, list *query.OrderList) {
 	}
 }
 
-// noteMissingAmounts warns if the states of orders lack a quantity that the list needs. A role that is stated to have no
-// field ends the warning.
+// noteMissingAmounts warns if the states of orders lack a quantity that the list needs. A role that is stated to have
+// no field ends the warning.
 func (x *execution) noteMissingAmounts() {
 	r := x.roles()
 	has := func(role string) bool { return x.hasField(r.Field(role)) }

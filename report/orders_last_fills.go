@@ -30,7 +30,7 @@ func (x *execution) checkLastFills(ctx context.Context) {
 		return
 	}
 	x.editReports = check.Apply
-	x.noteWithOrders("some fills missing: the result lacks them, because the total has grown by more than the stored fills",
+	x.noteWithOrders("some fills missing: the result lacks them; the total has grown by more than the stored fills",
 		check.Lacking)
 	x.noteWithOrders("more fills than reported: all count, although they add up to more than the total", check.Exceeding)
 	x.noteWithOrders("a bust is left out, because its fill is not stored", check.Unmatched)

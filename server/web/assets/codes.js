@@ -57,7 +57,7 @@ export const holdsExecutions = (fields) => ['exec', 'ref'].every((n) => fields.s
 const keptTotals =
   /^(?:CumQty: |14=)([\d.]+)(?: 151=([\d.]+))?(?: 38=([\d.]+))?(?: 432=(\d{8})| 59=([01]))?(?: 115=(.+))?$/;
 
-// totalsInWords returns the words for the totals that a FIX import keeps in ref, as ledgerctl has them; or '' for an ID.
+// totalsInWords writes the totals that a FIX import keeps in ref, as ledgerctl does. It returns '' for an ID.
 export function totalsInWords(ref) {
   const [, filled, open, ordered, date, duration, route] = keptTotals.exec(ref) ?? [];
   const parts = [
