@@ -59,7 +59,8 @@ func (c *candleRun) barOptions() (o query.BarOptions, err error) {
 
 func bars(ctx context.Context, x *execution) error {
 	if x.args.has("ticks") && !x.args.has("quantity") && x.qty != roles.Quantity && x.stated[roles.Quantity] == "" {
-		if _, _, isSigned := x.findLast(ctx, query.Lt(x.qty, 0), x.qty); isSigned { // which bars would refuse
+		_, _, isSigned := x.findLast(ctx, query.Lt(x.qty, 0), x.qty)
+		if isSigned && !x.roles().Holds().HasLastFill { // bars would refuse a negative quantity that is no bust
 			x.note("there is no volume, because %s has negative values", x.qty)
 			x.qty = ""
 		}

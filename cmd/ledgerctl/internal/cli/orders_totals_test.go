@@ -132,6 +132,7 @@ func TestBustInReportsVoidsItsFill(t *testing.T) {
 	}
 	hasRows(t, "positions s --to 2", "quantity", "100")
 	hasRows(t, "candles s --every 24h", "high volume", "10 25")
+	hasRows(t, "bars s --ticks 5", "high volume", "10 25")
 	hasRows(t, "orders s --open", "filled open note", "25 75 -")
 	wantNote(t, "positions s", "")
 	wantNote(t, "candles s --every 24h", "")
