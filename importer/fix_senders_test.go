@@ -265,8 +265,8 @@ func TestFIXSenders(t *testing.T) {
 
 // Equal fills of several days come in up to three ways each, shuffled and cut into imports.
 func TestFIXCopiesCountOnce(t *testing.T) {
-	for seed := range longtest.Pick[uint64](1, 4, 40) {
-		random := rand.New(rand.NewPCG(seed, 68))
+	for seed := range longtest.Pick[uint64](1, 4, 80) {
+		random := rand.New(rand.NewPCG(seed+34, 68)) // with 34, an equal fill of the order takes a fill's capture
 		var lines []string
 		for n := range 40 {
 			fill := fmt.Sprintf("60=2026101%d-12:00:%02d|37=O%d|", n%4, n, random.IntN(3))

@@ -335,6 +335,12 @@ func (s *copySearch) inForm(other form) *trade {
 		if found == nil && t.order != 0 {
 			found = find(byOrder, s.isCapturedAgain)
 		}
+		if found == nil && t.order != 0 {
+			// An equal fill of the order may have taken the fill's twin, and left its own counterpart unpaired.
+			if spare := find(byOrder, s.mayBeOfSameOrder); spare != nil && s.hasTwin(like) {
+				found = spare
+			}
+		}
 		return found
 	}
 	mayConfirm := other != t.form || s.report.habits.confirms && s.report.HasCumQty
@@ -342,6 +348,12 @@ func (s *copySearch) inForm(other form) *trade {
 		return nil
 	}
 	return find(byOrder, s.isConfirmation)
+}
+
+// hasTwin reports whether a report in another form has the fill's time and OrderID, even if that report is paired.
+func (s *copySearch) hasTwin(like trade) bool {
+	isTwin := func(o *trade) bool { return s.isOfSameOrder(o) && s.linkTo(o).sign != separateSign }
+	return s.find(s.day, byTimeWithPaired, like, 0, isTwin) != nil
 }
 
 // inSession searches a session that a router or a rule links with the fill's.

@@ -77,6 +77,7 @@ const (
 	byMoment // the same seconds, in any time zone
 	byTimeInAnySymbol
 	byExecInAnySymbol
+	byTimeWithPaired // and form
 	searchKinds
 )
 
@@ -103,7 +104,7 @@ func (s search) key(t *trade, perSecond int64) uint64 {
 		part = t.order
 	case byClient:
 		part = uint64(t.client)
-	case byTime:
+	case byTime, byTimeWithPaired:
 		part = uint64(t.ts)
 	case bySession:
 		part = uint64(t.session)
@@ -111,6 +112,10 @@ func (s search) key(t *trade, perSecond int64) uint64 {
 		part = uint64(t.session)<<32 + uint64(t.ts/perSecond/60)
 	}
 	return t.lot + bits.RotateLeft64(part*spread, 32) + uint64(t.form)*spread
+}
+
+func (s search) skipsPaired() bool {
+	return s != byExec && s != byExecAndTime && s != byExecInAnySymbol && s != byTimeWithPaired
 }
 
 func (all *trades) at(i int32) *trade { return &all.chunks[i/chunkTrades][i%chunkTrades] }
@@ -147,7 +152,7 @@ func (all *trades) uniform(t *trade) bool {
 }
 
 // find returns the oldest trade with the key of like that accept takes, or nil. A fill has one copy in each form, so
-// all searches but those by ExecID pass over those that have theirs in the form as.
+// most searches pass over the fills that have theirs in the form as.
 func (all *trades) find(s search, like trade, as form, perSecond int64, accept func(*trade) bool) *trade {
 	index := &all.indexes[s][as]
 	for i := int32(len(index.next)); i < all.count; i++ {
@@ -171,7 +176,7 @@ func (all *trades) find(s search, like trade, as form, perSecond int64, accept f
 			break
 		}
 		t := all.at(link - 1)
-		taken := s != byExec && s != byExecAndTime && s != byExecInAnySymbol && (t.isCopy || t.copies&(1<<as) != 0)
+		taken := s.skipsPaired() && (t.isCopy || t.copies&(1<<as) != 0)
 		switch {
 		case taken && link == list.first:
 			list.first = index.next[link-1]
