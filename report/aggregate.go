@@ -50,7 +50,7 @@ Aggregates skip the values given with --null.
 For a dictionary field, first, last, min and max return strings; min and max
 compare dictionary codes. --raw-values prints the stored integers.
 
-` + ConditionHelp + values.IDHelp + `
+` + values.FilterHelp + `
 
 ` + gapHelp,
 	Example: `  ledgerctl query data/fills --select 'count(), sum(qty), vwap(px,qty)' --by sym

@@ -9,6 +9,7 @@ import (
 	"example.com/ledger/internal/roles"
 	"example.com/ledger/internal/text/printing"
 	"example.com/ledger/internal/text/units"
+	"example.com/ledger/internal/text/values"
 	"example.com/ledger/query"
 	"example.com/ledger/stream"
 )
@@ -53,7 +54,7 @@ from open to close, the wick from low to high, the volume below.
 
 ` + amendmentsHelp + `
 
-` + ConditionHelp + `
+` + values.FilterHelp + `
 
 ` + gapHelp,
 	Example: `  ledgerctl candles data/fills --every 1m --where sym==3

@@ -14,7 +14,7 @@ import (
 	"example.com/ledger/stream"
 )
 
-// ConditionHelp describes the syntax of conditions, for the help of commands.
+// ConditionHelp describes the syntax of conditions as a paragraph. The help of commands has a table instead.
 const ConditionHelp = `A condition compares fields, seq and ts with values: == != < <= > >=, "in [1,
 2]", "between 1 and 5", joined by && || ! and brackets. A field with a scale
 compares with decimals, and ts with absolute or relative times: 'px >= 64000.00

@@ -42,8 +42,3 @@ func isASCII(text []byte) bool {
 	}
 	return all&0x8080808080808080 == 0
 }
-
-// IDHelp follows report.ConditionHelp in the help of commands. That constant is released, so its text stays.
-const IDHelp = `
-An ID (uuid, charN) compares by == != and in with quoted strings, where "" is no
-ID, or with an ID of the same kind.`

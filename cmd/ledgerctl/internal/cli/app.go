@@ -101,6 +101,7 @@ func endings() []os.Signal {
 func (a *app) run(ctx context.Context, args []string) int {
 	a.ctx, a.errs, a.args = ctx, terminal.Escaping(a.errs), args
 	root := newRootFor(a, args)
+	defer releaseFlags(root)
 	root.SetArgs(args)
 	root.SetIn(a.in)
 	root.SetOut(a.out)

@@ -4,6 +4,7 @@ import (
 	"strings"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	"example.com/ledger/stream"
 )
@@ -50,5 +51,14 @@ func completeNames(args []string, before string, more []string) ([]string, cobra
 func completeWith(cmd *cobra.Command, flag string, f cobra.CompletionFunc) {
 	if err := cmd.RegisterFlagCompletionFunc(flag, f); err != nil {
 		panic(err) // no such flag: our own mistake
+	}
+}
+
+// releaseFlags frees the commands after a run. Cobra keeps each flag that has a completion in a global map, and the
+// flag's value refers to its command. Without this, a process that calls Run repeatedly would keep every command tree.
+func releaseFlags(cmd *cobra.Command) {
+	cmd.Flags().VisitAll(func(f *pflag.Flag) { f.Value = nil })
+	for _, sub := range cmd.Commands() {
+		releaseFlags(sub)
 	}
 }

@@ -36,7 +36,7 @@ Ranges are half-open: [from, to) and [since, until). A record must match all
 ranges and --where. Segments that cannot match are skipped. Times are printed as
 RFC 3339 and scaled fields as decimals; append accepts this output.
 
-` + report.ConditionHelp + values.IDHelp + `
+` + values.FilterHelp + `
 
 ` + amendmentsHelp + `
 

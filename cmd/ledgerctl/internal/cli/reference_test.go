@@ -67,7 +67,7 @@ func reference(root *cobra.Command) string {
 		sections.WriteString(referenceSection(cmd, shared))
 	}
 	sections.WriteString("\n## Shared flags\n\nA command has these flags only if its section names them.\n")
-	sections.WriteString(textBlock("", shared.FlagUsagesWrapped(100)))
+	sections.WriteString(textBlock("", labelDefaults(shared).FlagUsagesWrapped(100)))
 	return referenceHeader + index.String() + sections.String()
 }
 
@@ -124,7 +124,7 @@ func splitFlags(cmd *cobra.Command, shared *pflag.FlagSet) (help string, names [
 			own.AddFlag(f)
 		}
 	})
-	return own.FlagUsagesWrapped(100), names
+	return labelDefaults(own).FlagUsagesWrapped(100), names
 }
 
 // sharedLine names a command's shared flags, six to a line.

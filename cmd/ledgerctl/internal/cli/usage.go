@@ -54,5 +54,25 @@ func listCommands(cmd *cobra.Command, group string) string {
 }
 
 func flagUsages(flags *pflag.FlagSet) string {
-	return strings.TrimRight(flags.FlagUsagesWrapped(80), " \n")
+	return strings.TrimRight(labelDefaults(flags).FlagUsagesWrapped(80), " \n")
+}
+
+// labelDefaults returns a copy of flags for printing. A flag's usage ends with its default in brackets, such as "(ns)",
+// which becomes "(default: ns)".
+func labelDefaults(flags *pflag.FlagSet) *pflag.FlagSet {
+	labelled := pflag.NewFlagSet("", pflag.ContinueOnError)
+	labelled.SortFlags = flags.SortFlags
+	flags.VisitAll(func(f *pflag.Flag) {
+		shown := *f
+		at := strings.LastIndex(f.Usage, " (")
+		if at >= 0 && strings.HasSuffix(f.Usage, ")") && !strings.HasPrefix(f.Usage[at:], " (default") {
+			label := " (default: "
+			if strings.HasPrefix(f.Usage[at:], " (0: ") {
+				label = " (default "
+			}
+			shown.Usage = f.Usage[:at] + label + f.Usage[at+len(" ("):]
+		}
+		labelled.AddFlag(&shown)
+	})
+	return labelled
 }
