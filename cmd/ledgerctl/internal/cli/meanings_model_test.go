@@ -79,6 +79,15 @@ func randomEncoding(random *rand.Rand, form int) ownEncoding {
 	return e
 }
 
+// withOneValuePerSide returns an encoding with the same statements, which stores only the first value of each side.
+func (e ownEncoding) withOneValuePerSide() ownEncoding {
+	e.values = maps.Clone(e.values)
+	e.values["buy"], e.values["sell"] = e.values["buy"][:1], e.values["sell"][:1]
+	return e
+}
+
+var groupsBySide = regexp.MustCompile(`--by \S*\$side`)
+
 var logicalName = regexp.MustCompile(`\$\w+`)
 
 // spell replaces each name with a dollar sign.
@@ -178,6 +187,7 @@ func TestEveryQueryObeysTheMeanings(t *testing.T) {
 			t.Chdir(t.TempDir())
 			selected := slices.DeleteFunc(slices.Clone(events), func(e logicalEvent) bool { return !holds(e) })
 			own.store(t, random, "own", events)
+			own.withOneValuePerSide().store(t, random, "single", events)
 			standard.store(t, random, "standard", events)
 			standard.store(t, random, "selected", selected)
 			for _, d := range report.Definitions() {
@@ -186,12 +196,16 @@ func TestEveryQueryObeysTheMeanings(t *testing.T) {
 				}
 				for _, question := range questions[d.Name] {
 					question = strings.Replace(question, "ORDER", fmt.Sprint(selected[0].order), 1)
-					args := strings.Fields(own.spell(d.Name + " own " + question))
+					line := d.Name + " own " + question
+					if groupsBySide.MatchString(question) { // CSV has a row for each stored value
+						line = d.Name + " single " + question
+					}
+					args := strings.Fields(own.spell(line))
 					if form == 2 && (d.Name == "reconcile" || slices.Contains(args, "--asof")) {
 						wantRefusal(t, "cannot be matched", args...) // text with integers
 						continue
 					}
-					got := own.ask(t, d.Name+" own "+question, "--where", own.spell(filter))
+					got := own.ask(t, line, "--where", own.spell(filter))
 					if want := standard.ask(t, d.Name+" selected "+question); !slices.Equal(got, want) {
 						t.Errorf("%s %s where %s, with %s:\n got %q\nwant %q", d.Name, question, filter, own.flags, got, want)
 					}

@@ -182,7 +182,7 @@ func TestFilterOnAStoredSideKeepsItsRow(t *testing.T) {
 	succeeds(t, "create s"+tradeFields+"--field way:i8 --values way:{7=buy,8=sell,9=sell}")
 	fillStream(t, "s", "px,qty,way", "1,1,7", "1,2,8", "1,4,9")
 	for filter, want := range map[string]string{"--where way==9": "9,4", "--having way==9": "9,4",
-		"--where way!=8": "7,1 9,4", "--where way==sell": "8,6", "--having way==sell": "8,6"} {
+		"--where way!=8": "7,1 9,4", "--where way==sell": "8,2 9,4", "--having way==sell": "8,2 9,4"} {
 		prints(t, "query s -s sum(qty) --by way "+filter, want)
 	}
 }
