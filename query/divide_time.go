@@ -31,8 +31,8 @@ const (
 	scansPerRecord = 2
 	// searchedRecords is what a visit to a sorted part costs, in records. A search finds the period's records there.
 	searchedRecords = 64
-	// periodsBudgetShare is the part of the budget for the periods. A query that needs more starts again in another way,
-	// so the share is small enough that a query which is too large still fails soon.
+	// periodsBudgetShare is the part of the budget for the periods. A query that needs more starts again in another
+	// way, so the share is small enough that a query which is too large still fails soon.
 	periodsBudgetShare = 8
 )
 
@@ -94,7 +94,8 @@ func (q *Query) periodsOf(parts []part, cut *intervals) []period {
 		return nil
 	}
 	extents := extentsOf(parts)
-	byTime := slices.SortedFunc(slices.Values(extents), func(a, b timeExtent) int { return cmp.Compare(a.first, b.first) })
+	byTime := slices.Clone(extents)
+	slices.SortFunc(byTime, func(a, b timeExtent) int { return cmp.Compare(a.first, b.first) })
 	for ; ; size *= 2 {
 		periods := cutPeriods(byTime, cut, size)
 		if len(periods) < least {
@@ -167,7 +168,8 @@ type periodRun struct {
 	groups     atomic.Int64      // of all finished periods
 }
 
-// runPeriods is runPlan for a division by time. It returns errNoPeriods if that does not suit the records or the budget.
+// runPeriods is runPlan for a division by time. It returns errNoPeriods if that does not suit the records or the
+// budget.
 func (q *Query) runPeriods(ctx context.Context, p *plan, selected int) (*Result, error) {
 	surveyed := q.survey(p.where).parts
 	if q.periodsOf(surveyed, p.cut) == nil {

@@ -52,7 +52,8 @@ func naivePeriodRows(records [][4]int64, least int64, top int) string {
 		cells string
 	}
 	var rows []row
-	for _, key := range slices.SortedFunc(maps.Keys(groups), func(a, b [2]int64) int { return slices.Compare(a[:], b[:]) }) {
+	byKey := func(a, b [2]int64) int { return slices.Compare(a[:], b[:]) }
+	for _, key := range slices.SortedFunc(maps.Keys(groups), byKey) {
 		qty, px, different := int64(0), new(big.Int), map[int64]bool{}
 		for _, rec := range groups[key] {
 			qty += rec[3]

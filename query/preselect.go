@@ -22,8 +22,8 @@ import (
 const (
 	// preselectedStride is the least mean distance between the rows that are listed for a part.
 	preselectedStride = 16
-	// partsAhead is how many parts each goroutine may test before the walk needs them. That work is wasted if the walk's
-	// caller stops early.
+	// partsAhead is how many parts each goroutine may test before the walk needs them. That work is wasted if the
+	// walk's caller stops early.
 	partsAhead = 4
 	// roundPartsMax limits the search for the end of a round.
 	roundPartsMax = 1 << 10

@@ -131,8 +131,8 @@ func (x *execution) noteRivals() {
 	}
 	for _, role := range slices.Sorted(maps.Keys(r.All())) {
 		if rival := r.Rival(role); rival != "" {
-			x.note("the %[1]s is read from %[2]s, and not from %[3]s; to choose, run ledgerctl alter DIR --role %[1]s=FIELD",
-				roles.Word(role), r.Field(role), rival)
+			x.note("the %[1]s is read from %[2]s, and not from %[3]s; to choose, run "+
+				"ledgerctl alter DIR --role %[1]s=FIELD", roles.Word(role), r.Field(role), rival)
 		}
 	}
 }

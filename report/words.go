@@ -67,8 +67,8 @@ func (x *execution) noteQuotedSides(ctx context.Context, sides roles.Codes, comp
 		})
 		isGuess := len(held) > 1 || slices.ContainsFunc(held, roles.IsQualified)
 		if isGuess && !slices.Equal(selected, []string{word}) {
-			x.note("%s has the strings %.40q for %s, of which %[3]q selects %.40q; quote another string to select only "+
-				"that one, or write %[3]s without quotes to select all", sides.Field.Name, held, word, selected)
+			x.note("%s has the strings %.40q for %s, of which %[3]q selects %.40q; quote another string to select "+
+				"only that one, or write %[3]s without quotes to select all", sides.Field.Name, held, word, selected)
 		}
 	}
 }

@@ -10,10 +10,10 @@ import (
 // HasColumns reports whether the records are in a file that stores them by column.
 func (internalAPI) HasColumns(seg *Segment) bool { return seg.v != nil && seg.v.geo.Layout != Rows }
 
-// UseColumns is CopyFields without the copy. It sets the address of each column's first value, at the column's offset in
-// a record, and calls use. A fault of the mapping in use is an error. An ID has a column for each word, and seqs gets
-// the sequence numbers. UseColumns reports false, and does nothing, unless the records are stored in plain columns of
-// their own version.
+// UseColumns is CopyFields without the copy. It sets the address of each column's first value, at the column's offset
+// in a record, and calls use. A fault of the mapping in use is an error. An ID has a column for each word, and seqs
+// gets the sequence numbers. UseColumns reports false, and does nothing, unless the records are stored in plain columns
+// of their own version.
 func (internalAPI) UseColumns(seg Segment, byOffset []unsafe.Pointer, seqs []byte, use func()) (bool, error) {
 	if seg.v == nil || seg.m != nil || seg.v.geo.Layout != Columns {
 		return false, nil

@@ -45,7 +45,8 @@ func (d *decoder[T]) sharedCodec(r *Records, size int) *structs.Codec {
 }
 
 // startParts starts to decode the parts of a step. run gets the decoder of the goroutine that it runs on.
-func (d *decoder[T]) startParts(ctx context.Context, parts, window int, run func(own *decoder[T], i int)) *parallel.Ahead {
+func (d *decoder[T]) startParts(ctx context.Context, parts, window int,
+	run func(own *decoder[T], i int)) *parallel.Ahead {
 	workers := [2]*decoder[T]{d, d.helper}
 	return parallel.StartAhead(parallel.Sparing(ctx), len(workers), parts, window,
 		func(worker, i int) { run(workers[worker], i) })

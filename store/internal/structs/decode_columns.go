@@ -52,8 +52,8 @@ func (c *column) setUnusualIDs(to Values, words []unsafe.Pointer, i int) int {
 	return i + stored.n
 }
 
-// setFromWords copies, checks and trims IDs in one pass, from index i on, for as long as room lasts. It returns the next
-// index, and false if the ID there is not all printable ASCII.
+// setFromWords copies, checks and trims IDs in one pass, from index i on, for as long as room lasts. It returns the
+// next index, and false if the ID there is not all printable ASCII.
 func setFromWords(to Values, words []unsafe.Pointer, i int, room []byte) (next int, isPrintable bool) {
 	size, first := len(words), unsafe.Pointer(&room[0])
 	for used := 0; i < to.n && used+size <= len(room); i++ {

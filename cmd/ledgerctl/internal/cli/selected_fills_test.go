@@ -17,7 +17,8 @@ func appendStates(t *testing.T, dir string, rows ...string) {
 func TestGuardsTestTheSelectedRecords(t *testing.T) {
 	t.Chdir(t.TempDir())
 	succeeds(t, "create reports"+guardedFields+"--values side:{0=buy,1=sell}")
-	appendStates(t, "reports", "1,buy,1,100,0,new", "1,buy,1,30,30,partial", "1,buy,1,70,100,filled", "2,sell,1,50,0,new")
+	appendStates(t, "reports", "1,buy,1,100,0,new", "1,buy,1,30,30,partial", "1,buy,1,70,100,filled",
+		"2,sell,1,50,0,new")
 	for _, where := range []string{"filled>0", "qty<100&&order==1"} {
 		prints(t, "positions reports --where "+where, "0,100,100.00,0.00,100,0,2")
 		wantNote(t, "positions reports --where "+where, "")
@@ -37,9 +38,11 @@ func TestGuardsTestTheSelectedRecords(t *testing.T) {
 func TestRepeatedOrderBesideAnUnknownStatus(t *testing.T) {
 	for _, field := range []string{"status:u8 --strings status", "status:char8"} {
 		t.Chdir(t.TempDir())
-		succeeds(t, "create s"+tradeFields+"--field order:u8 --field side:u8 --values side:{0=buy,1=sell} --field "+field)
+		succeeds(t, "create s"+tradeFields+"--field order:u8 --field side:u8 --values side:{0=buy,1=sell}"+
+			" --field "+field)
 		learn := map[bool]string{true: " --learn status"}[field != "status:char8"]
-		writeInput(t, "a.csv", "ts,order,side,px,qty,status\n2026-10-12,1,buy,1,5,ACTIVE\n2026-10-12,1,buy,1,5,CLOSED\n")
+		writeInput(t, "a.csv",
+			"ts,order,side,px,qty,status\n2026-10-12,1,buy,1,5,ACTIVE\n2026-10-12,1,buy,1,5,CLOSED\n")
 		succeeds(t, "append s a.csv"+learn)
 		wantNote(t, "positions s", "an order's ID repeats beside the field status")
 		succeeds(t, "alter s --holds fills")
