@@ -74,10 +74,6 @@ type moment struct {
 
 func (e *orderEvent) moment() moment { return moment{e.recordPlace, e.ts} }
 
-func (m moment) isStoredAfter(other moment) bool {
-	return m.stream == other.stream && m.seq > other.seq
-}
-
 // precedes reports whether an amendment has taken effect before another record. An amendment that has only the time of
 // its fill takes effect where it is stored.
 func (n *netFill) precedes(other moment) bool {
@@ -87,15 +83,16 @@ func (n *netFill) precedes(other moment) bool {
 	return n.ts < other.ts
 }
 
-// at returns the least and the most that the fill can have had at a report. If the times are equal, or disagree with
-// the stored order, an amendment may have come before or after the report, and must not suggest a disagreement.
+// at returns the least and the most that the fill can have had at a report. An amendment with the report's time may
+// have come before or after the report, and so may one that lacks its own time and is stored later. Neither is allowed
+// to suggest a disagreement.
 func (f amendedFill) at(report moment) (least, most int64) {
 	least = f.qty
 	for net := f.net; net != nil; net = net.before {
-		if net.ts <= report.ts || report.isStoredAfter(net.moment) {
+		if net.ts <= report.ts {
 			least, most = min(least, net.qty), max(most, net.qty)
 		}
-		if net.ts < report.ts && !net.isStoredAfter(report) {
+		if net.ts < report.ts && net.precedes(report) {
 			return least, most
 		}
 	}
