@@ -9,6 +9,7 @@ import (
 	"slices"
 	"time"
 
+	"example.com/ledger/internal/access"
 	"example.com/ledger/internal/metafile"
 	"example.com/ledger/internal/reading/follow"
 	"example.com/ledger/report"
@@ -316,7 +317,7 @@ func (c *consumption) run(ctx context.Context) error {
 	return nil
 }
 
-// withRemedy adds the command to a rewind, without which a program that exits on errors meets it at every start.
+// withRemedy adds the command that lets the consumer continue to a rewind, and names the partition in a set.
 func (c *consumption) withRemedy(err error, cursor Cursor) error {
 	rewound, ok := errors.AsType[*stream.RewoundError](err)
 	if !ok {
@@ -330,8 +331,7 @@ func (c *consumption) withRemedy(err error, cursor Cursor) error {
 		if c.stream.Partitions() > 0 {
 			name = fmt.Sprintf("%s@%d", name, i)
 		}
-		return fmt.Errorf("%w; if the program stops at this error, run: "+
-			"ledgerctl consumers DIR/%s --name %s --position %d", err, name, c.name, rewound.To)
+		return stream.Internal(access.Key{}).WithRemedy(err, "DIR/"+name, c.name)
 	}
 	return err
 }

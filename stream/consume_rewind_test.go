@@ -83,6 +83,10 @@ func TestRewindNamesItsRemedy(t *testing.T) {
 		if !errors.Is(err, ErrRewound) || !strings.HasSuffix(err.Error(), "consumers /s --name risk --position 3") {
 			t.Errorf("got %v", err)
 		}
+		rewound, isBare := err.(*RewoundError) //nolint:errorlint // as programs may do
+		if !isBare || rewound.From != 6 || rewound.To != 3 {
+			t.Errorf("got %#v, want a *RewoundError from 6 to 3", err)
+		}
 		break
 	}
 }

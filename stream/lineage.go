@@ -46,12 +46,14 @@ var ErrRewound = errors.New("ledger: sequence numbers were reused")
 type RewoundError struct {
 	From Seq // where the reader was
 	To   Seq // from here on all is to be read again; 0 where nobody knows
+
+	remedy string // the end of the message, if the reader is a consumer
 }
 
 // Error names the numbers.
 func (e *RewoundError) Error() string {
-	return fmt.Sprintf("%v: the records read in [%d, %d) no longer exist; resume from %d",
-		ErrRewound, e.To, e.From, e.To)
+	return fmt.Sprintf("%v: the records read in [%d, %d) no longer exist; resume from %d%s",
+		ErrRewound, e.To, e.From, e.To, e.remedy)
 }
 
 // Unwrap lets errors.Is find ErrRewound.
