@@ -37,3 +37,12 @@ func LockStream(fsys FS, dir string) (io.Closer, error) {
 	pid, program := Holder(dir)
 	return nil, &LockedError{Dir: dir, PID: pid, Program: program}
 }
+
+// LockShared is the Lock of OS for callers that may hold the lock together.
+func LockShared(dir string) (io.Closer, error) {
+	lock, err := shareDir(dir)
+	if err != nil {
+		return nil, Classify(err)
+	}
+	return lock, nil
+}

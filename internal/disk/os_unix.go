@@ -93,10 +93,21 @@ func lockIn(root *os.Root, name, dir string) (*dirLock, error) {
 }
 
 // lockOpenDir locks d, and closes it if it can't.
-func lockOpenDir(d *os.File, dir string) (*dirLock, error) {
+func lockOpenDir(d *os.File, dir string) (*dirLock, error) { return flockDir(d, dir, unix.LOCK_EX) }
+
+// shareDir is lockDir for a lock that excludes only those of lockDir.
+func shareDir(dir string) (*dirLock, error) {
+	d, err := openDir(dir)
+	if err != nil {
+		return nil, err
+	}
+	return flockDir(d, dir, unix.LOCK_SH)
+}
+
+func flockDir(d *os.File, dir string, how int) (*dirLock, error) {
 	// Fd is safe here: nobody else has d, so that it can't be closed meanwhile.
 	err := uninterrupted(func() error {
-		return unix.Flock(int(d.Fd()), unix.LOCK_EX|unix.LOCK_NB)
+		return unix.Flock(int(d.Fd()), how|unix.LOCK_NB)
 	})
 	switch {
 	case err == unix.EWOULDBLOCK:

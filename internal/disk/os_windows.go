@@ -67,13 +67,18 @@ func linksOf(fs.FileInfo) uint64 { return 1 }
 // While it is open, it can't be deleted.
 type dirLock struct{ f *os.File }
 
-func lockDir(dir string) (*dirLock, error) {
+func lockDir(dir string) (*dirLock, error) { return lockFileIn(dir, windows.LOCKFILE_EXCLUSIVE_LOCK) }
+
+// shareDir is lockDir for a lock that excludes only those of lockDir.
+func shareDir(dir string) (*dirLock, error) { return lockFileIn(dir, 0) }
+
+func lockFileIn(dir string, how uint32) (*dirLock, error) {
 	path := filepath.Join(dir, lockFile)
 	f, err := os.OpenFile(path, os.O_RDWR|os.O_CREATE, 0o640)
 	if err != nil {
 		return nil, err
 	}
-	const how = windows.LOCKFILE_EXCLUSIVE_LOCK | windows.LOCKFILE_FAIL_IMMEDIATELY
+	how |= windows.LOCKFILE_FAIL_IMMEDIATELY
 	err = windows.LockFileEx(windows.Handle(f.Fd()), how, 0, 1, 0, new(windows.Overlapped))
 	switch {
 	case err == windows.ERROR_LOCK_VIOLATION || err == windows.ERROR_IO_PENDING:

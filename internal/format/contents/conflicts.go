@@ -34,26 +34,31 @@ func Lock(fsys disk.FS, dir string) (io.Closer, error) {
 	return lock, err
 }
 
-// turnFolder is locked by the job that writes or reads the backup of a directory. The backup's own lock is not used,
-// because a server would hold that for ever.
-const (
-	turnFolder = ".turn"
-	turnPoll   = 100 * time.Millisecond
-)
+// Turn is the folder that the jobs lock which write or read the backup of a directory. The backup's own lock is not
+// used, because a server would hold that for ever.
+const Turn = ".turn"
 
-// BeginWriting is AwaitTurn for a job that writes the backup, whose directory exists.
+const turnPoll = 100 * time.Millisecond
+
+// BeginWriting waits until no other backup or restore uses a backup, and keeps those waiting until end is called. It
+// calls note if it has to wait. The backup's directory must exist.
 func BeginWriting(ctx context.Context, backup string, note func(string)) (end func(), _ error) {
-	if err := makeDir(disk.OS(), filepath.Join(backup, turnFolder)); err != nil {
+	if err := makeDir(disk.OS(), filepath.Join(backup, Turn)); err != nil {
 		return nil, err
 	}
-	return AwaitTurn(ctx, backup, note)
+	return awaitTurn(ctx, backup, disk.OS().Lock, note)
 }
 
-// AwaitTurn waits until no other backup or restore uses a backup, and keeps those waiting until end is called. It
-// calls note if it has to wait. A backup that cannot be locked, as on some read-only media, is used without the lock.
-func AwaitTurn(ctx context.Context, backup string, note func(string)) (end func(), _ error) {
+// BeginReading is BeginWriting for a restore. Restores do not wait for each other, so a drill delays no real restore.
+func BeginReading(ctx context.Context, backup string, note func(string)) (end func(), _ error) {
+	return awaitTurn(ctx, backup, disk.LockShared, note)
+}
+
+// awaitTurn continues without the lock if the backup cannot be locked, as on some read-only media.
+func awaitTurn(ctx context.Context, backup string, tryLock func(dir string) (io.Closer, error),
+	note func(string)) (end func(), _ error) {
 	for told := false; ; told = true {
-		lock, err := disk.OS().Lock(filepath.Join(backup, turnFolder))
+		lock, err := tryLock(filepath.Join(backup, Turn))
 		if err == nil {
 			return func() { _ = lock.Close() }, nil // nothing was written through it
 		}

@@ -175,6 +175,7 @@ func (s *streamSearch) visitEntries(ctx context.Context, dir string, entries []f
 		case e.Name() == contents.Restoring:
 			s.add(dir, contents.CheckRestored(dir))
 		case e.Type().IsRegular(), e.Type() == fs.ModeSocket: // a running writer may remove it meanwhile
+		case e.Name() == contents.Turn: // only a lock
 		case hidden:
 			s.note(path, "this directory is not checked")
 		default:

@@ -34,23 +34,14 @@ type backup struct {
 // AwaitBackups waits for the jobs that are writing the sources, and keeps later ones waiting until end is called. A
 // restore would otherwise mix the files of two runs.
 func AwaitBackups(ctx context.Context, o Options) (end func(), _ error) {
-	var dirs []string
-	for _, dir := range o.Backups {
-		dir, _ = filepath.Abs(dir)          // NewPlan reports a source that cannot be read
-		dir, _ = filepath.EvalSymlinks(dir) // likewise
-		if dir != "" {
-			dirs = append(dirs, dir)
-		}
-	}
-	slices.Sort(dirs) // so that two restores cannot wait for each other
 	var ends []func()
 	end = func() {
 		for _, f := range ends {
 			f()
 		}
 	}
-	for _, dir := range slices.Compact(dirs) {
-		f, err := contents.AwaitTurn(ctx, dir, o.Warn)
+	for _, dir := range o.Backups {
+		f, err := contents.BeginReading(ctx, dir, o.Warn)
 		if err != nil {
 			end()
 			return nil, err

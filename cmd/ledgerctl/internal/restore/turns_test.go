@@ -17,6 +17,13 @@ func TestJobsOnOneBackupTakeTurns(t *testing.T) {
 	s.createIn(s.root, "fills")
 	s.saveAll()
 	endRestore := must(AwaitBackups(t.Context(), Options{Backups: []string{s.backup, s.backup + "/."}}))
+	second, stop := context.WithCancel(t.Context())
+	defer stop()
+	endSecond, err := AwaitBackups(second, Options{Backups: []string{s.backup}, Warn: func(string) { stop() }})
+	if err != nil {
+		t.Fatalf("a restore waits for another one: %v", err)
+	}
+	endSecond()
 	waited := false
 	check(local.Backup(t.Context(), s.root, s.backup, local.BackupOptions{OnNote: func(text string) {
 		waited = strings.Contains(text, "is running")
@@ -30,7 +37,7 @@ func TestJobsOnOneBackupTakeTurns(t *testing.T) {
 	defer endBackup()
 	ctx, giveUp := context.WithCancel(t.Context())
 	defer giveUp()
-	_, err := AwaitBackups(ctx, Options{Backups: []string{s.backup}, Warn: func(string) { giveUp() }})
+	_, err = AwaitBackups(ctx, Options{Backups: []string{s.backup}, Warn: func(string) { giveUp() }})
 	if !errors.Is(err, context.Canceled) {
 		t.Errorf("beside a backup, the restore gives %v", err)
 	}
