@@ -63,10 +63,13 @@ func Begin(fsys disk.FS, folder string, dests []string) {
 	write(fsys, folder, append(whole, pending))
 }
 
+// Pending reports whether the File in folder is as Begin has written it.
+func Pending(folder string) bool { return slices.Contains(read(folder), pending) }
+
 // Last returns when Add was last called for folder, or the zero time. Add writes the File even if it is unchanged.
 func Last(folder string) time.Time {
 	info, err := os.Stat(filepath.Join(folder, File))
-	if err != nil || slices.Contains(read(folder), pending) {
+	if err != nil || Pending(folder) {
 		return time.Time{}
 	}
 	return info.ModTime()

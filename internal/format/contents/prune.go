@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/format/backuplog"
 	"example.com/ledger/internal/format/streamdir"
 	"example.com/ledger/internal/metafile"
 	"example.com/ledger/retention"
@@ -25,9 +26,13 @@ func IsCopy(fsys disk.FS, dir string) bool {
 	if errSettings != nil || errDrops != nil || settings.Durability == "replicated" || Opened(fsys, dir) {
 		return false
 	}
-	// The copies of earlier releases look like restored streams. The difference matters only if a writer would do more.
 	isListed := has(fsys, filepath.Join(storeOf(fsys, dir), File))
-	return drops.Source != nil || isListed || !dropsNeedWriter(fsys, dir, settings)
+	if drops.Source != nil || isListed {
+		return true
+	}
+	// An earlier release's copy of a single stream has no mark. A stream that ledgerctl has restored has one.
+	isRestored := backuplog.Pending(filepath.Join(dir, metafile.Consumers))
+	return !isRestored && !dropsNeedWriter(fsys, dir, settings)
 }
 
 // dropsNeedWriter reports whether a drop has to be signed, be confirmed by a bucket, or save unique keys.
