@@ -187,6 +187,10 @@ func createOne(dir string, o stream.Options) error {
 		if err := stream.Remove(dir); err != nil {
 			return err
 		}
+		// No backup has had the partition, and the record of its removal would keep the set's folder for ever.
+		if err := contents.Unremove(disk.OS(), filepath.Dir(dir), metafile.FormatID(old.Info().ID)); err != nil {
+			return err
+		}
 		s, err = stream.Create(dir, o)
 	}
 	if err != nil {

@@ -130,6 +130,9 @@ func TestCreate(t *testing.T) {
 	if c := s.Partition(1).Info().Capacity; c != 8 {
 		t.Errorf("partition 1 has a capacity of %d", c)
 	}
+	if marks, _ := filepath.Glob(filepath.Join(dir, ".removed-*")); len(marks) > 0 {
+		t.Errorf("the set has the files %q", marks)
+	}
 	if _, err := Create(dir, o); !errors.Is(err, stream.ErrLocked) {
 		t.Errorf("create over a live one: %v", err)
 	}
