@@ -16,6 +16,7 @@ import (
 	"example.com/ledger/internal/disk"
 	"example.com/ledger/internal/disk/sim"
 	"example.com/ledger/internal/format/journal"
+	"example.com/ledger/internal/format/streamdir"
 	"example.com/ledger/internal/metafile"
 	"example.com/ledger/internal/testkit/poll"
 	"example.com/ledger/segment"
@@ -339,5 +340,17 @@ func TestBackupAgain(t *testing.T) {
 	defer want.Close()
 	if string(all(t, got)) != string(all(t, want)) {
 		t.Error("the copy's records are not the stream's")
+	}
+
+	// A quick run cannot compare records that are damaged, so only the header's checksum shows that they are others.
+	for i := segment.HeaderSize; i < segment.HeaderSize+16; i++ {
+		image[i] ^= 0xff
+	}
+	if err := streamdir.Replace(disk.OS(), copied, segment.Name(4), disk.Content(image)); err != nil {
+		t.Fatal(err)
+	}
+	r = must[BackupReport](t)(BackupWith(context.Background(), dir, copied, BackupOptions{Quick: true}))
+	if r.Copied != 1 || r.Older != "" {
+		t.Errorf("the third run: %+v, want one segment copied, and one history", r)
 	}
 }
