@@ -489,6 +489,32 @@ class ServerTest {
     }
 
     @Test
+    void rewindNamesItsRemedy() throws IOException, InterruptedException {
+        LedgerStream<Tick> s = stream("rewound", 1);
+        assertEquals(0, ledgerctl("seal", location + "/rewound").start().waitFor());
+        assertEquals(0, ledgerctl("backup", "data/rewound", "saved").start().waitFor());
+        s.append(ticks(1, 3));
+        s.position("risk").reset(3);
+        Path live = home.resolve("data/rewound");
+        Path consumers = Files.createDirectories(home.resolve("saved/consumers"));
+        Files.copy(live.resolve("consumers/risk.json"), consumers.resolve("risk.json"));
+        Files.move(live, home.resolve("lost"));
+        Files.move(home.resolve("saved"), live);
+        try (Ledger restarted = Ledger.connect(location, CREDENTIAL)) {
+            LedgerStream<Tick> restored = restarted.open("rewound", Tick.class);
+            restored.append(ticks(7, 8));
+            try (StreamConsumer<Tick> risk = restored.consume("risk", Scan.all())) {
+                String message = assertThrows(RewoundException.class, risk::next).getMessage();
+                assertTrue(message.endsWith("ledgerctl consumers URL/rewound --name risk --position 1"), message);
+            }
+            ctl("consumers", "rewound", "--name risk --position 1");
+            try (StreamConsumer<Tick> risk = restored.consume("risk", Scan.all())) {
+                assertEquals(7, risk.iterator().next().n());
+            }
+        }
+    }
+
+    @Test
     void concurrentAppendsGetTheirOwnNumbers() throws Exception {
         LedgerStream<Tick> s = stream("concurrent", 0);
         List<Callable<Long>> appends = new ArrayList<>();
