@@ -132,7 +132,12 @@ func backupOnce(ctx context.Context, root, dest string, o BackupOptions) (r Back
 	if err == nil && from.state.Index == 0 {
 		err = fmt.Errorf("%w: the node in %s has not received the cluster's data yet", ErrStale, root)
 	}
+	var endTurn func()
 	if err == nil {
+		endTurn, err = contents.BeginWriting(ctx, dest, func(string) {}) // only a restore can have the turn
+	}
+	if err == nil {
+		defer endTurn()
 		from.node, from.began = root, began
 		r, err = from.copyTo(ctx, fsys, dest, id)
 		r.Skipped = unreplicated(fsys, root)
@@ -142,11 +147,6 @@ func backupOnce(ctx context.Context, root, dest string, o BackupOptions) (r Back
 
 // copyTo continues after a stream that fails. The backup then stays marked as unfinished.
 func (from backupSource) copyTo(ctx context.Context, fsys disk.FS, dest string, id identity) (BackupReport, error) {
-	endTurn, err := contents.BeginWriting(ctx, dest, func(string) {}) // only a restore can have it
-	if err != nil {
-		return BackupReport{}, err
-	}
-	defer endTurn()
 	s, failed := from.state, failures{}
 	pinned, release, err := from.pinCompacted(fsys, failed)
 	defer release()
