@@ -83,13 +83,14 @@ func (n *netFill) precedes(other moment) bool {
 	return n.ts < other.ts
 }
 
-// at returns the least and the most that the fill can have had at a report. An amendment with the report's time may
-// have come before or after the report, and so may one that lacks its own time and is stored later. Neither is allowed
-// to suggest a disagreement.
+// at returns the least and the most that the fill can have had at a report. The order of an amendment and the report is
+// in doubt if their times are equal, if the amendment lacks its own time and is stored later, or if it is stored
+// earlier with a slightly later time. Such an amendment is not allowed to suggest a disagreement.
 func (f amendedFill) at(report moment) (least, most int64) {
 	least = f.qty
 	for net := f.net; net != nil; net = net.before {
-		if net.ts <= report.ts {
+		isStoredBefore := net.stream == report.stream && net.seq < report.seq
+		if net.ts <= report.ts || (isStoredBefore && net.earliest <= report.ts) {
 			least, most = min(least, net.qty), max(most, net.qty)
 		}
 		if net.ts < report.ts && net.precedes(report) {

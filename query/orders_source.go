@@ -36,6 +36,7 @@ type orderEvent struct {
 type netFill struct {
 	moment
 	px, qty   int64
+	earliest  int64    // its time by a clock that is a minute behind: a venue may have two clocks
 	lacksTime bool     // the amendment is not later than its fill
 	flags     uint32   // of the amendment
 	before    *netFill // of the amendment before, if any
@@ -220,6 +221,7 @@ func (s *orderSource) findAmendments(ctx context.Context, o *AmendmentOptions) (
 		}
 		net := &netFill{moment: moment{recordPlace{m.Stream, m.Seq}, m.Time}, lacksTime: m.Time <= m.TradeTime,
 			flags: uint32(numberOf(s.members[ofFlags], rec)), before: s.amended[trade.place()]}
+		net.earliest = m.Time - 60*s.run.perSecond
 		if !m.Bust {
 			net.px, net.qty = storedBits(s.q.s, rec, px.Index), storedBits(s.q.s, rec, qty.Index)
 			tooLarge = cmp.Or(tooLarge, rescale(&net.qty, s.qtyFactor, m.Seq))
