@@ -34,6 +34,11 @@ func (b *backup) drops(n *Snapshot, held journal.Ranges) metafile.Drops {
 	}
 	if !b.isRestore {
 		drops.Source = &metafile.Source{First: n.first, End: n.end, Session: n.v.sessions.Newest(n.end)}
+		for _, d := range n.drops() {
+			if metafile.KindOf(d.Reason) == metafile.DropTiered {
+				drops.Source.Tiered = append(drops.Source.Tiered, d)
+			}
+		}
 	}
 	return drops
 }

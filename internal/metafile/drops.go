@@ -105,6 +105,7 @@ type Source struct {
 	First   uint64 `json:"first,string"` // the stream had dropped the records below
 	End     uint64 `json:"end,string"`
 	Session uint64 `json:"session,string,omitzero"` // the writer of the last record, if that is known
+	Tiered  []Drop `json:"tiered,omitempty"`        // the ranges that the stream had moved to its bucket
 }
 
 // Add returns the drops with one more range. Numbers that were given up before

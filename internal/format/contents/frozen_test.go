@@ -2,6 +2,7 @@ package contents
 
 import (
 	"bytes"
+	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
@@ -12,7 +13,7 @@ import (
 )
 
 // The folder testdata has two files of a backup that has copied the ten records of "fills", and has refused "today".
-// Never write them again: backups in the field have that form.
+// The folder tiered is of another backup. Never write those files again: backups in the field have that form.
 
 func TestFrozenRefusals(t *testing.T) {
 	c, err := Read("testdata")
@@ -27,16 +28,27 @@ func TestFrozenRefusals(t *testing.T) {
 }
 
 func TestFrozenSource(t *testing.T) {
-	drops, err := ReadDrops(disk.OS(), filepath.Join("testdata", "fills"))
-	want := metafile.Source{First: 0, End: 10, Session: 4787496735723297593}
-	if err != nil || drops.Source == nil || *drops.Source != want {
-		t.Fatalf("the source is %+v, %v", drops.Source, err)
+	for name, want := range map[string]string{
+		"fills":  "0 10 4787496735723297593",
+		"tiered": "16 24 15426321064230766741, tiered [8, 16)",
+	} {
+		drops, err := ReadDrops(disk.OS(), filepath.Join("testdata", name))
+		if err != nil || drops.Source == nil {
+			t.Fatalf("%s has %+v, %v", name, drops, err)
+		}
+		got := fmt.Sprint(drops.Source.First, drops.Source.End, drops.Source.Session)
+		for _, d := range drops.Source.Tiered {
+			got += fmt.Sprintf(", tiered [%d, %d)", d.From, d.To)
+		}
+		if got != want {
+			t.Errorf("the source of %s is %s, want %s", name, got, want)
+		}
+		again, err := drops.Encode()
+		if err != nil {
+			t.Fatal(err)
+		}
+		expectFile(t, filepath.Join(name, metafile.DropsFile), again)
 	}
-	again, err := drops.Encode()
-	if err != nil {
-		t.Fatal(err)
-	}
-	expectFile(t, filepath.Join("fills", metafile.DropsFile), again)
 }
 
 func expectFile(t *testing.T, name string, got []byte) {

@@ -67,17 +67,27 @@ func Prune(fsys disk.FS, dir string, dryRun bool,
 	if dryRun || len(chosen) == 0 {
 		return chosen, nil
 	}
-	why := metafile.ReasonRetention
-	if len(settings.Tier) > 0 {
-		why = metafile.ReasonTiered
-	}
+	return chosen, removeSegments(fsys, dir, withPruned(drops, chosen, len(settings.Tier) > 0), chosen)
+}
+
+// withPruned adds the segments to the drops of a copy. Their records count as tiered only if the stream has said so,
+// because the copy also has records that the stream dropped before it had a bucket.
+func withPruned(drops metafile.Drops, chosen []retention.Dropped, hasTier bool) metafile.Drops {
 	source, now := drops.Source, time.Now().UTC()
-	for _, d := range chosen {
-		drops = drops.Add(metafile.Drop{From: d.First, To: d.End, Reason: why + ": " + d.Reason, At: now,
-			MaxTime: d.MaxTime})
+	var tiered []metafile.Drop
+	if hasTier && source != nil {
+		tiered = source.Tiered
+	}
+	for _, d := range chosen { // the first reason for a record wins
+		for _, t := range tiered {
+			from, to := max(t.From, d.First), min(t.To, d.End)
+			drops = drops.Add(metafile.Drop{From: from, To: to, Reason: t.Reason, At: now, MaxTime: d.MaxTime})
+		}
+		reason := metafile.ReasonRetention + ": " + d.Reason
+		drops = drops.Add(metafile.Drop{From: d.First, To: d.End, Reason: reason, At: now, MaxTime: d.MaxTime})
 	}
 	drops.Source = source
-	return chosen, removeSegments(fsys, dir, drops, chosen)
+	return drops
 }
 
 // pruneLimit returns the sequence number from which a copy keeps its records. The last segment always stays, because
