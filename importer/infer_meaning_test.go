@@ -173,8 +173,10 @@ func TestInferenceJudgesEveryColumn(t *testing.T) {
 	const fixedLots = "\n2026-03-13,BTC,Buy,0.01,91250000,912500\n2026-03-14,BTC,Sell,0.01,92100000,921000"
 	twoYears := strings.Repeat("\n2022-01-15,Bitcoin,Buy,1,20100,2022", 3) +
 		strings.Repeat("\n2024-01-15,Bitcoin,Sell,1,65100,2024", 3)
+	amountsFirst, _ := newStatement(584).export(14) // one of the amounts reads as a time of day
 	for _, c := range []struct{ file, question, note string }{
 		{file: two("Hour", "09:30", "14:45"), question: "--date-column Date --time-column Hour"},
+		{file: amountsFirst, question: "only the date"},
 		{file: two("Series", "MAR26", "JUN26"), note: `differ in "Series"`},
 		{file: two("Until", "2026-03-20", "2026-06-19"), note: `differ in "Until"`},
 		{file: two("X", "Call", "Put"), note: `differ in "X"`},

@@ -55,8 +55,10 @@ func (in *inference) timeCandidates(stated, statedDate *column) (candidates []re
 		if !mayBeTime && c != stated && c != statedDate {
 			continue
 		}
+		isGuess := timeRank(c) == vague && !anyTime.names(c) && c != stated && c != statedDate
 		switch all := in.readingsOfAny(c, in.Settings.Values.TimeFormat); {
 		case len(all) == 0: // "Time In Force" with GTC
+		case isGuess && 2*all[0].good < len(c.valuesIn(in.records)): // a first column in which only 13520.33 fits %H%M%S
 		case all[0].needsDate: // 14:30:05
 			clocks = append(clocks, c)
 		case in.hasClock(c): // 2026-03-16 14:30:05
