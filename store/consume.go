@@ -9,7 +9,6 @@ import (
 	"slices"
 	"time"
 
-	"example.com/ledger/internal/access"
 	"example.com/ledger/internal/metafile"
 	"example.com/ledger/internal/reading/follow"
 	"example.com/ledger/report"
@@ -331,7 +330,11 @@ func (c *consumption) withRemedy(err error, cursor Cursor) error {
 		if c.stream.Partitions() > 0 {
 			name = fmt.Sprintf("%s@%d", name, i)
 		}
-		return stream.Internal(access.Key{}).WithRemedy(err, "DIR/"+name, c.name)
+		remedy := metafile.RewindRemedy("DIR/"+name, c.name, uint64(rewound.To))
+		if _, isBare := err.(*stream.RewoundError); isBare { //nolint:errorlint // programs may assert that type
+			return &stream.RewoundError{From: rewound.From, To: rewound.To, Remedy: remedy}
+		}
+		return fmt.Errorf("%w%s", err, remedy)
 	}
 	return err
 }

@@ -216,14 +216,13 @@ func consume(ctx context.Context, from follower, name string, o ConsumeOptions, 
 // each yields batches from the consumer's position on, and commits them. The error is that
 // of a commit, which nobody has heard of.
 func (c *Consumer) each(ctx context.Context, from follower, shared bool, yield func(Batch, error) bool) error {
-	name := c.Name()
 	for b, err := range from.Resume(ctx, c.Position()) {
 		if err == nil {
 			if err := c.commitHorizon(b.horizon); err != nil {
 				return err
 			}
 		}
-		if !yield(b, withRemedy(err, c.dir, name)) {
+		if !yield(b, c.withRemedy(err)) {
 			return nil
 		}
 		err = c.dealtWith(b, err)
@@ -242,17 +241,13 @@ func (c *Consumer) each(ctx context.Context, from follower, shared bool, yield f
 
 // withRemedy adds the command to a rewind, without which a program that exits on errors meets it at every start.
 // A *RewoundError keeps its type, because programs may use a type assertion.
-func withRemedy(err error, location, consumer string) error {
+func (c *Consumer) withRemedy(err error) error {
 	rewound, ok := errors.AsType[*RewoundError](err)
 	if !ok {
 		return err
 	}
-	remedy := fmt.Sprintf("; if the program stops at this error, run: ledgerctl consumers %s --name %s --position %d",
-		location, consumer, rewound.To)
-	if _, isBare := err.(*RewoundError); isBare { //nolint:errorlint // a wrapped error keeps its wrapping
-		return &RewoundError{From: rewound.From, To: rewound.To, remedy: remedy}
-	}
-	return fmt.Errorf("%w%s", err, remedy)
+	remedy := metafile.RewindRemedy(c.dir, c.Name(), uint64(rewound.To))
+	return &RewoundError{From: rewound.From, To: rewound.To, Remedy: remedy}
 }
 
 // commitHorizon stores the horizon of a batch before the caller gets it. The caller may keep the records

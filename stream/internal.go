@@ -45,10 +45,6 @@ func (internalAPI) RemoveReplica(fsys disk.FS, dir string) error {
 	return removeOn(fsys, dir, true)
 }
 
-func (internalAPI) WithRemedy(err error, location, consumer string) error {
-	return withRemedy(err, location, consumer)
-}
-
 func (internalAPI) MakeDirs(fsys disk.FS, dir string) error {
 	return makeDirs(fsys, dir)
 }

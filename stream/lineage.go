@@ -47,13 +47,14 @@ type RewoundError struct {
 	From Seq // where the reader was
 	To   Seq // from here on all is to be read again; 0 where nobody knows
 
-	remedy string // the end of the message, if the reader is a consumer
+	// Remedy is the end of a consumer's message, with the command that lets the consumer continue. It may be empty.
+	Remedy string
 }
 
 // Error names the numbers.
 func (e *RewoundError) Error() string {
 	return fmt.Sprintf("%v: the records read in [%d, %d) no longer exist; resume from %d%s",
-		ErrRewound, e.To, e.From, e.To, e.remedy)
+		ErrRewound, e.To, e.From, e.To, e.Remedy)
 }
 
 // Unwrap lets errors.Is find ErrRewound.

@@ -2,6 +2,7 @@ package metafile
 
 import (
 	"encoding/binary"
+	"fmt"
 	"slices"
 	"time"
 )
@@ -130,4 +131,10 @@ func DecodeSession(b []byte) Session {
 		Origin:  binary.LittleEndian.Uint64(b[OriginAt:]),
 		Lineage: binary.LittleEndian.Uint64(b[SessionAt+24:]),
 	}
+}
+
+// RewindRemedy returns the end of the message that tells a consumer of a rewind.
+func RewindRemedy(location, consumer string, to uint64) string {
+	return fmt.Sprintf("; if the program stops at this error, run: ledgerctl consumers %s --name %s --position %d",
+		location, consumer, to)
 }
