@@ -14,9 +14,9 @@ import (
 // It also matches ErrSchema.
 var ErrNeedsMigration = fmt.Errorf("%w change", ErrSchema)
 
-// A Change is one step from a version of a schema to the next. Its parts apply in the order of the
-// members, so Widen, Retire and Rename use the names from before the change. It names an ID as
-// declared, and applies to all its words.
+// A Change is one step from a version of a schema to the next. Its parts apply in the order listed below, so Widen,
+// Retire and Rename use the names from before the change. An ID field is named as it was declared, and the change
+// applies to all the 8-byte words that store the ID.
 type Change struct {
 	// Widen lists fields with their new kinds. A new kind must hold every value of the old one.
 	Widen []Field `json:"widen,omitempty"`
@@ -34,7 +34,7 @@ type Rename struct {
 	To   string `json:"to"`
 }
 
-// A NewField is a field with the value that it has in records that were written without it.
+// A NewField is a field to add, with the default value that it has in records written before the change.
 type NewField struct {
 	Field   Field `json:"field"`
 	Default int64 `json:"default,string"` // as Schema.Int returns it; 0 for an ID
@@ -43,7 +43,7 @@ type NewField struct {
 // IsZero reports whether the change lists nothing.
 func (c Change) IsZero() bool { return len(c.Widen)+len(c.Retire)+len(c.Rename)+len(c.Add) == 0 }
 
-// A draft is the next version while a Change is applied to it.
+// A draft is the next schema version, under construction while a Change is applied.
 type draft struct {
 	before *History
 	slots  []slotState
@@ -53,7 +53,7 @@ type draft struct {
 type slotState struct {
 	Field
 	retired bool
-	initial int64 // the default
+	initial int64 // the field's default value
 }
 
 func needsMigration(format string, a ...any) error {
@@ -159,7 +159,7 @@ func (d *draft) add(n NewField) error {
 	return nil
 }
 
-// checkUnused refuses a name that any version has, because a name identifies one field for good.
+// checkUnused refuses a name that any version has used, because a name identifies one field permanently.
 func (d *draft) checkUnused(name string) error {
 	if what := checkName(name); what != "" {
 		return fmt.Errorf("%w: field %q: %s", ErrSchema, shorten(name), what)
@@ -173,7 +173,7 @@ func (d *draft) checkUnused(name string) error {
 	return d.checkShortForm(name)
 }
 
-// checkShortForm refuses a name that files would store like one that the stream has or had.
+// checkShortForm refuses a name whose short form, which files store, collides with that of a current or former name.
 func (d *draft) checkShortForm(name string) error {
 	others := slices.Sorted(maps.Keys(d.before.declared))
 	for _, s := range d.slots {
@@ -197,7 +197,7 @@ func fieldsOf(slots []slotState) []Field {
 	return fields
 }
 
-// Holds reports whether every value of the kind other is a value of k. An ID kind holds only itself.
+// Holds reports whether k can represent every value of the kind other. An ID kind holds only itself.
 func (k Kind) Holds(other Kind) bool {
 	if k.IsID() || other.IsID() {
 		return k == other
@@ -205,7 +205,7 @@ func (k Kind) Holds(other Kind) bool {
 	return k.min() <= other.min() && k.max() >= other.max()
 }
 
-// Fits reports whether v, a value of the kind of as Int returns it, is a value of k.
+// Fits reports whether v is in the range of k. The parameter of is v's own kind, and v is as Schema.Int returns it.
 func (k Kind) Fits(v int64, of Kind) bool {
 	if v < 0 && of != U64 {
 		return v >= k.min()

@@ -16,13 +16,13 @@ const VersionsMax = 256
 // A History is immutable and safe for concurrent use. Create it with NewHistory.
 type History struct {
 	versions []version
-	declared map[string]int // the index in a version's slots, by every name that a declared field has had
+	declared map[string]int // maps each current or former name of a declared field to its index in version.slots
 	slots    map[string]place
-	mappings *sync.Map // [2]*Schema to *Mapping
+	mappings *sync.Map // a cache from [2]*Schema{from, to} to *Mapping
 	meanings *Meanings
 }
 
-// A place locates a stored field, under any name that it has had. For the words of an ID the two differ.
+// A place locates a stored field. Its two indexes can differ because one declared ID is stored as several fields.
 type place struct {
 	stored   int // the index in Version.Stored
 	declared int // the index in version.slots
@@ -96,7 +96,7 @@ func (h *History) Prefix(n int) *History {
 // Stored equals s. It returns nil and 0 if there is none.
 func (h *History) Find(s *Schema) (*Schema, int) { return h.find(s.Equal) }
 
-// FindTag is Find for the schema with that Tag in the stream id.
+// FindTag is like Find, but looks for the schema whose Tag, for the given stream ID, equals tag.
 func (h *History) FindTag(id [16]byte, tag uint32) (*Schema, int) {
 	return h.find(func(s *Schema) bool { return s.Tag(id) == tag })
 }
@@ -113,7 +113,7 @@ func (h *History) find(match func(*Schema) bool) (*Schema, int) {
 	return nil, 0
 }
 
-// StoredByTag returns the stored schema with that Tag in the stream id, or nil if there is none.
+// StoredByTag returns the stored schema whose Tag, for the given stream ID, equals tag, or nil if there is none.
 func (h *History) StoredByTag(id [16]byte, tag uint32) *Schema {
 	for _, v := range slices.Backward(h.versions) {
 		if v.Stored.Tag(id) == tag {
@@ -123,7 +123,7 @@ func (h *History) StoredByTag(id [16]byte, tag uint32) *Schema {
 	return nil
 }
 
-// CheckTags returns ErrSchema if two different schemas of the history have the same Tag in the stream id.
+// CheckTags returns ErrSchema if two different schemas of the history have the same Tag for the given stream ID.
 func (h *History) CheckTags(id [16]byte) error {
 	seen := map[uint32]*Schema{}
 	for _, v := range h.versions {
@@ -139,8 +139,8 @@ func (h *History) CheckTags(id [16]byte) error {
 	return nil
 }
 
-// Slot returns the index in the stored records of the field that has or had this name. Like
-// Schema.Index, it knows an ID only by the names of its words.
+// Slot returns the index in the stored records of the field that has or had this name. Like Schema.Index, it finds an
+// ID field only by the names of its stored words, such as "id.1of3".
 func (h *History) Slot(name string) (int, bool) {
 	p, ok := h.slots[name]
 	return p.stored, ok
@@ -163,8 +163,8 @@ func (h *History) Names(name string) []string {
 	return slices.Compact(names)
 }
 
-// Original returns the first name of a field, under which dictionaries and partition keys know it.
-// An unknown name is returned unchanged.
+// Original returns the name that a field was created with. Dictionaries and partition keys refer to the field by that
+// name. An unknown name is returned unchanged.
 func (h *History) Original(name string) string {
 	if names := h.Names(name); names != nil {
 		return names[0]
@@ -172,7 +172,7 @@ func (h *History) Original(name string) string {
 	return name
 }
 
-// Index is s.Index for any current or former name of a field. s is a schema of the history.
+// Index is like s.Index, but accepts any current or former name of a field. s must be a schema of the history.
 func (h *History) Index(s *Schema, name string) (int, bool) {
 	slot, known := h.slots[name]
 	i := slices.IndexFunc(s.fields, func(f Field) bool {
@@ -182,7 +182,7 @@ func (h *History) Index(s *Schema, name string) (int, bool) {
 	return max(i, 0), i >= 0
 }
 
-// Member is s.Member for any current or former name of a field. s is a schema of the history.
+// Member is like s.Member, but accepts any current or former name of a field. s must be a schema of the history.
 func (h *History) Member(s *Schema, name string) (Member, bool) {
 	for _, known := range h.Names(name) {
 		if m, ok := s.Member(known); ok {
@@ -290,7 +290,7 @@ func changeBetween(before, after []slotState) Change {
 	return c
 }
 
-// Extends reports whether h has all versions of earlier, regardless of where they start.
+// Extends reports whether h begins with all the versions of earlier. It ignores their starting sequence numbers.
 func (h *History) Extends(earlier *History) bool {
 	return earlier.Len() <= h.Len() && h.Newest().Stored.unit == earlier.Newest().Stored.unit &&
 		slices.EqualFunc(earlier.versions, h.versions[:earlier.Len()], func(a, b version) bool {
@@ -298,7 +298,8 @@ func (h *History) Extends(earlier *History) bool {
 		})
 }
 
-// EndingAt returns the history of a copy that has no records from end on: no version starts after end.
+// EndingAt returns the history for a copy of the stream whose records stop before the sequence number end. Versions
+// that start after end are moved back to start at end.
 func (h *History) EndingAt(end uint64) *History {
 	if h.Newest().From <= end {
 		return h

@@ -32,8 +32,8 @@ func (h *History) MarshalJSON() ([]byte, error) {
 	return json.Marshal(list)
 }
 
-// UnmarshalJSON sets an unused History to what MarshalJSON wrote. It returns ErrSchema unless each
-// version follows from the previous one by a valid Change.
+// UnmarshalJSON decodes the output of MarshalJSON into a History that is not yet in use. It returns ErrSchema unless
+// each version follows from the previous version by a valid Change.
 func (h *History) UnmarshalJSON(b []byte) error {
 	var list []versionJSON
 	if err := json.Unmarshal(b, &list); err != nil {
@@ -55,7 +55,7 @@ func (h *History) UnmarshalJSON(b []byte) error {
 
 var errNoChange = fmt.Errorf("%w: it is not a valid change of the previous version", ErrSchema)
 
-// after returns h with the version j. h is nil for the first version.
+// after returns h extended by the version j. h is nil for the first version.
 func (j versionJSON) after(h *History) (*History, error) {
 	slots, err := j.slots()
 	if err != nil {

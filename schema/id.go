@@ -9,8 +9,8 @@ import (
 	"unicode/utf8"
 )
 
-// ErrID is returned for text that is not a value of an ID field. Text that is only too long also
-// matches ErrRange.
+// ErrID is returned for text that is not a valid value of an ID field. If the text is too long for a Char field, the
+// error also matches ErrRange.
 var ErrID = errors.New("ledger: bad ID")
 
 const (
@@ -21,9 +21,9 @@ const (
 // PutID stores text in dst, which must have the size of the ID field f, as Member.Bytes returns it.
 // Empty text means no ID, and stores zeros.
 //
-// A Char field takes UTF-8 without control characters, and pads it with zeros. A UUID is 32 hex
-// digits in either case, with all four hyphens or none, and optionally in braces or after "urn:uuid:".
-// Nothing is cut: other text is ErrID, and leaves dst unchanged.
+// A Char field takes UTF-8 without control characters, and pads it with zeros. A UUID is 32 hex digits in either case,
+// with all four hyphens or none, and optionally in braces or after "urn:uuid:". Text is never truncated: for any other
+// text, PutID returns ErrID and leaves dst unchanged.
 func (f Field) PutID(dst, text []byte) error {
 	switch {
 	case !f.Kind.IsID() || len(dst) != f.Kind.Size():
@@ -44,11 +44,11 @@ func (f Field) PutID(dst, text []byte) error {
 	return nil
 }
 
-// AppendID appends the text of a stored value of the ID field f to b. No ID, which is all zeros,
-// appends nothing. A UUID is in lower case, with hyphens.
+// AppendID appends the text of a stored value of the ID field f to b. It appends nothing for an absent ID, which is all
+// zeros. A UUID is written in lower case, with hyphens.
 //
-// A program that fills records itself can store any bytes. Those that PutID would refuse appear as
-// \xNN, so that the result is always valid UTF-8 without control characters.
+// A program that fills records itself can store any bytes. Bytes that PutID would refuse are escaped as \xNN, so that
+// the result is always valid UTF-8 without control characters.
 func (f Field) AppendID(b, stored []byte) []byte {
 	text := trimZeros(stored)
 	if len(text) > 0 && f.Kind == UUID && len(stored) == uuidSize {
@@ -83,7 +83,7 @@ func firstInvalid(text []byte) int {
 		at += wordSize
 	}
 	if last := len(text) - wordSize; 0 <= last && last < at && printableASCII(le.Uint64(text[last:])) {
-		return -1 // the last word overlaps those that have passed
+		return -1 // the last 8 bytes cover the tail that the loop did not reach
 	}
 	for at < len(text) {
 		r, size := utf8.DecodeRune(text[at:])
@@ -95,8 +95,9 @@ func firstInvalid(text []byte) int {
 	return -1
 }
 
-// printableASCII reports whether all 8 bytes are from 0x20 to 0x7e. Subtracting 0x20 sets the top bit of a
-// lower byte, and adding 1 that of 0x7f. A carry between bytes only follows a byte that has failed.
+// printableASCII reports whether all 8 bytes are from 0x20 to 0x7e. Subtracting 0x20 sets the top bit of a byte below
+// 0x20, and adding 1 sets the top bit of 0x7f. Only an invalid byte can carry into its neighbour, so carries do not
+// change the result.
 func printableASCII(word uint64) bool {
 	const ones = 0x0101010101010101
 	return (word|(word-0x20*ones)|(word+ones))&(0x80*ones) == 0
@@ -144,13 +145,13 @@ func unwrapUUID(text []byte) []byte {
 	return text
 }
 
-// Where the two digits of each byte of a UUID begin, with hyphens and without.
+// These tables give the offset of each byte's two hex digits in the text of a UUID, with and without hyphens.
 var (
 	hyphenated = [uuidSize]uint8{0, 2, 4, 6, 9, 11, 14, 16, 19, 21, 24, 26, 28, 30, 32, 34}
 	compact    = [uuidSize]uint8{0, 2, 4, 6, 8, 10, 12, 14, 16, 18, 20, 22, 24, 26, 28, 30}
 )
 
-// notHex is the value in hexValues of a byte that is no digit.
+// notHex is the entry in hexValues for a byte that is not a hex digit.
 const notHex = 0xff
 
 var hexValues = func() (values [256]uint8) {
@@ -164,7 +165,8 @@ var hexValues = func() (values [256]uint8) {
 	return values
 }()
 
-// parseUUID checks the digits once, after the loop. Five calls of hex.Decode take nearly twice as long.
+// parseUUID decodes 32 hex digits, with or without hyphens. For speed it validates the digits once, after the loop:
+// five calls of hex.Decode take nearly twice as long.
 func parseUUID(text []byte) (id [uuidSize]byte, ok bool) {
 	starts := &compact
 	switch {
@@ -186,7 +188,7 @@ func (f Field) badID(text []byte, what string) error {
 	return fmt.Errorf("%w: %s: %q %s", ErrID, f.Name, shorten(string(text)), what)
 }
 
-// A tooLongError is text that does not fit its Char field.
+// A tooLongError reports text that does not fit its Char field.
 type tooLongError struct {
 	field Field
 	text  string

@@ -13,14 +13,14 @@ var ErrChanged = errors.New("ledger: the stream's schema has changed")
 // A Mapping converts records between two schemas of one History. It is immutable.
 type Mapping struct {
 	from, to *Schema
-	sources  []Source // of each field of to
+	sources  []Source // one for each field of the target schema
 }
 
 // A Source says where a Mapping takes the values of one field from.
 type Source struct {
 	Field   int   // the index in the source schema; -1 if every record has Default
 	Default int64 // as Schema.Int returns it
-	Narrows bool  // the source can hold values that the field cannot
+	Narrows bool  // the source field can hold values that the target field cannot
 }
 
 // Mapping returns the conversion between two schemas of the history, or nil if they are equal.
@@ -71,7 +71,8 @@ func (m *Mapping) To() *Schema { return m.to }
 // Source returns the source of a field of To. It panics if there is no such field.
 func (m *Mapping) Source(field int) Source { return m.sources[field] }
 
-// Check returns ErrChanged unless v, the source value of a field of To in the record seq, fits that field.
+// Check returns ErrChanged if the source value v does not fit the given field of the target schema. seq is the sequence
+// number of v's record, for the error message.
 func (m *Mapping) Check(field int, v int64, seq uint64) error {
 	from, to := m.from.fields[m.sources[field].Field], m.to.fields[field]
 	if to.Kind.Fits(v, from.Kind) {
@@ -81,8 +82,8 @@ func (m *Mapping) Check(field int, v int64, seq uint64) error {
 		ErrChanged, seq, from.Name, from.AppendValue(nil, v), to)
 }
 
-// Append converts whole records and appends them to dst, with zeroed padding. A value that does
-// not fit is ErrChanged, and dst is returned unchanged.
+// Append converts whole records and appends them to dst, with zeroed padding. If a value does not fit, Append returns
+// dst unchanged and ErrChanged.
 func (m *Mapping) Append(dst, recs []byte) ([]byte, error) {
 	from, to := m.from, m.to
 	size := len(recs) / from.width * to.width

@@ -12,22 +12,23 @@ import (
 //		Null:   map[string]int64{"price": 0},
 //	}
 //
-// A caller may use any name of a role or field. A stream's own copy has the standard name of each role, and the
-// first name of each field: see History.Original. That copy is shared, so Clone it before a change.
+// A caller may use any alias of a role, and any current or former name of a field. The copy that a stream keeps uses
+// each role's standard name and each field's original name (see History.Original). That copy is shared, so Clone it
+// before changing it.
 type Meanings struct {
 	// Revision rises with each change. The stream sets it.
 	Revision uint64 `json:"revision,omitempty"`
-	// Roles has the field of each role, such as px, sym or status. "" means that no field has the role.
+	// Roles maps a role, such as px, sym or status, to the field that plays it. "" means that no field has the role.
 	Roles map[string]string `json:"roles,omitempty"`
-	// Values has, by field, the word for each stored value. A value is a decimal integer, or the string of a
-	// dictionary or char field. The words are sides, kinds or statuses, and several values may have one word.
+	// Values maps a field name and a stored value to the word that the value stands for: a side, kind or status. A
+	// value is a decimal integer, or the string of a dictionary or char field. Several values may share a word.
 	Values map[string]map[string]string `json:"values,omitempty"`
-	// Null has, by field, the stored integer that means absent, as Schema.Int returns it.
+	// Null maps a field name to the stored integer that means "no value", as Schema.Int returns it.
 	Null map[string]int64 `json:"null,omitempty"`
 	// Holds is HoldsFills, HoldsOrders, or "" if it is not stated.
 	Holds string `json:"holds,omitempty"`
-	// Required means that a release without meanings would misread the stream, and so refuses it. The stream sets
-	// it, and never clears it.
+	// Required means that a release of Ledger that does not support meanings would misread the stream, and must refuse
+	// to open it. The stream sets Required and never clears it.
 	Required bool `json:"required,omitempty"`
 }
 
@@ -40,7 +41,7 @@ const (
 // IsZero reports whether nothing is stated. m may be nil.
 func (m *Meanings) IsZero() bool { return m.Equal(nil) }
 
-// Equal reports whether both state the same, whatever their revisions. Either may be nil.
+// Equal reports whether m and other state the same meanings, ignoring Revision and Required. Either may be nil.
 func (m *Meanings) Equal(other *Meanings) bool {
 	if m == nil {
 		m = &Meanings{}
@@ -67,7 +68,7 @@ func (m *Meanings) Clone() *Meanings {
 	return c
 }
 
-// Newest returns other if it has a higher revision, and otherwise m. Either may be nil, which is the oldest.
+// Newest returns other if it has a higher revision, and otherwise m. Either may be nil, which counts as oldest.
 func (m *Meanings) Newest(other *Meanings) *Meanings {
 	if m == nil || (other != nil && other.Revision > m.Revision) {
 		return other
@@ -75,10 +76,10 @@ func (m *Meanings) Newest(other *Meanings) *Meanings {
 	return m
 }
 
-// IsRequired is Required for an m that may be nil.
+// IsRequired returns m.Required, or false if m is nil.
 func (m *Meanings) IsRequired() bool { return m != nil && m.Required }
 
-// Meanings returns what the stream states, or nil if it has never stated anything. h may be nil.
+// Meanings returns the stream's meanings, or nil if none have ever been set. h may be nil.
 func (h *History) Meanings() *Meanings {
 	if h == nil {
 		return nil
@@ -86,8 +87,8 @@ func (h *History) Meanings() *Meanings {
 	return h.meanings
 }
 
-// WithMeanings returns the same versions with other meanings, which may be nil. Histories that are derived from the
-// result keep them. The JSON of a history omits them.
+// WithMeanings returns a history with the same versions and the meanings m, which may be nil. Histories derived from
+// the result inherit m. MarshalJSON omits the meanings.
 func (h *History) WithMeanings(m *Meanings) *History {
 	if m == h.meanings {
 		return h

@@ -6,16 +6,15 @@ import (
 	"example.com/ledger/internal/format/fieldname"
 )
 
-// A Member is a field as it was declared: an integer, or an ID with all its words.
+// A Member is a field as it was declared: an integer, or a whole ID, which is stored as one or more 8-byte words.
 //
-// NumFields, Field, Offset and Index describe what is stored, which is only integers. They show an
-// ID as several U64 fields with names such as "id.1of3", and do not know "id". Code that presents
-// records to people or reads their text uses members instead.
+// NumFields, Field, Offset and Index describe the stored fields, which are all integers. They show an ID as several U64
+// fields with names such as "id.1of3", and do not accept "id". Code that prints or parses records uses members instead.
 type Member struct {
 	Field      // with the declared name and kind
-	Index  int // of its first stored field, for Schema.Field, Schema.Int and a segment's columns
+	Index  int // the index of the first stored field, for Schema.Field, Schema.Int and a segment's columns
 	Words  int // the number of its stored fields: 1 for an integer
-	Offset int // in a record, bytes
+	Offset int // the byte offset in a record
 }
 
 // Bytes returns the member's part of a record. It panics if the record is too short.
@@ -45,7 +44,7 @@ func (s *Schema) HasIDs() bool {
 	return slices.ContainsFunc(s.members, func(m Member) bool { return m.Kind.IsID() })
 }
 
-// words returns the stored fields of a declared field: an ID's words, or an integer itself.
+// words returns the stored fields of a declared field: the 8-byte words of an ID, or else the field itself.
 func (f Field) words() []Field {
 	if !f.Kind.IsID() {
 		return []Field{f}
@@ -58,7 +57,7 @@ func (f Field) words() []Field {
 	return words
 }
 
-// idOf returns the ID field of which f is a word, if it is one.
+// idOf returns the ID field that the stored field f is a word of. It reports false if f is not part of an ID.
 func idOf(f Field) (Field, bool) {
 	w, isWord := fieldname.ParseWord(f.Name)
 	switch {
@@ -70,8 +69,8 @@ func idOf(f Field) (Field, bool) {
 	return Field{Name: w.ID, Kind: Char8 + Kind(w.Words-1)}, true
 }
 
-// declare replaces each complete run of words by its ID field. Any other word stays, and check
-// refuses its name.
+// declare converts stored fields to declared fields: it replaces each complete run of an ID's words by the ID field.
+// The words of an incomplete run are kept, and the function check later refuses their names.
 func declare(fields []Field) []Field {
 	declared := make([]Field, 0, len(fields))
 	for len(fields) > 0 {
@@ -82,7 +81,7 @@ func declare(fields []Field) []Field {
 	return declared
 }
 
-// firstDeclared returns the declared field that fields begins with, and how many of them it takes.
+// firstDeclared returns the first declared field in fields, and the number of stored fields that it spans.
 func firstDeclared(fields []Field) (Field, int) {
 	id, isWord := idOf(fields[0])
 	if !isWord {
