@@ -8,11 +8,11 @@ import (
 	"example.com/ledger/schema"
 )
 
-// Converted reports whether the values are a constant or are stored in another kind, because the
-// schema changed. Copy reads them about as fast as it reads stored values.
+// Converted reports whether a schema change makes the values differ from the stored column: they are an added field's
+// constant default, or are stored in another kind. Copy reads them about as fast as it reads stored values.
 func (v *Values) Converted() bool { return v.converted }
 
-// asStored returns converted values that are not a constant in their stored kind.
+// asStored returns a view of converted values in the kind in which they are stored. v must not be a constant.
 func (v *Values) asStored() Values {
 	stored := *v
 	stored.kind, stored.converted = v.source, false
@@ -32,7 +32,7 @@ func (v *Values) convertedAt(i int) int64 {
 	return v.source.Int(v.base[i*v.stride:])
 }
 
-// copyConverted is Copy for converted values. dst is not empty.
+// copyConverted implements Copy for converted values. dst must not be empty.
 func (v *Values) copyConverted(dst []byte, lo int) {
 	size := v.kind.Size()
 	if lo < 0 || lo+len(dst)/size > v.n {
@@ -61,7 +61,7 @@ func (v *Values) copyConverted(dst []byte, lo int) {
 	}
 }
 
-// convert fills dst with values of the given size from those in src, which have the kind from and all fit.
+// convert reads values of the kind from in src, and writes them to dst with size bytes each. All values must fit.
 func convert(dst, src []byte, size int, from schema.Kind) {
 	switch from {
 	case schema.I8:
@@ -81,7 +81,7 @@ func convert(dst, src []byte, size int, from schema.Kind) {
 	}
 }
 
-// convertFrom is convert from values of type T. Bits is the unsigned type of the same size.
+// convertFrom implements convert for source values of type T. Bits is the unsigned type of the same size as T.
 func convertFrom[T Int, Bits uint8 | uint16 | uint32](dst, src []byte, size int) {
 	n := len(dst) / size
 	if size == 8 {
@@ -110,7 +110,7 @@ func assign[To, From Int](dst []To, src []From) {
 	}
 }
 
-// valuesIn returns the first n values in b, which is aligned for them. n is not 0.
+// valuesIn reinterprets b as a slice of n values, without copying. b must be aligned for T, and n must not be 0.
 func valuesIn[T Int](b []byte, n int) []T {
 	var v T
 	_ = b[n*int(unsafe.Sizeof(v))-1]

@@ -11,35 +11,37 @@ import (
 	"example.com/ledger/internal/disk"
 )
 
-// A file can change under its mapping, so a check expires. It does so in two steps, each after half of
-// disk.CheckLifetime. After the first, a read still trusts the column, and has it checked in the background: lookups
-// in a busy file never wait. After the second, a read checks it as if it were the first. A step reads nothing, and
-// a read never asks for the time.
+// A file can change on disk while it is mmapped, so a successful checksum check expires. A timer expires it in two
+// steps, each after half of disk.CheckLifetime. After the first step the check is "aging": a read still trusts the
+// column, but starts a new check in the background, so lookups in a busy file never wait. After the second step, a read
+// verifies the column itself, as on first use. A step does no I/O, and a read never consults the clock.
 
-// An expiry has the state of a File's checks, other than the fresh ones. Its sets have the bits of File.checked.
+// An expiry tracks the aging checksum checks of a File. Its bit sets use the same bit for a column as File.checked,
+// which holds the fresh checks.
 type expiry struct {
-	aging    atomic.Uint64 // checks that the next step ends
-	wanted   atomic.Uint64 // those of them that wait for renewal
+	aging    atomic.Uint64 // columns whose check expires at the next step
+	wanted   atomic.Uint64 // aging columns that are queued for a background check
 	timed    atomic.Bool   // a step is scheduled
-	findings uint64        // disk.Findings at the last mapping; guarded by File.mu
+	findings uint64        // the value of disk.Findings when the file was last mmapped; guarded by File.mu
 }
 
-// trust notes that column c has just matched its checksum.
+// trust records that column c has just matched its checksum.
 func (f *File) trust(c int) {
 	f.checked.Or(checkedColumn(c))
 	f.scheduleStep()
 }
 
-// trusted returns the columns that may be read without a check.
+// trusted returns the bit set of the columns that may be read without verifying their checksums.
 func (f *File) trusted() uint64 { return (f.checked.Load() | f.expiry.aging.Load()) &^ checkedFooter }
 
-// dropChecks makes the next read of each column check it.
+// dropChecks makes the next read of each column verify its checksum again.
 func (f *File) dropChecks() {
 	f.checked.And(checkedFooter)
 	f.expiry.aging.Store(0)
 }
 
-// scheduleStep gives each file its own timer, so that files do not expire together.
+// scheduleStep starts the timer for the next expiry step, unless it is running. Each file has its own timer, so that
+// the checks of different files do not expire together.
 func (f *File) scheduleStep() {
 	if f.expiry.timed.Swap(true) {
 		return
@@ -55,17 +57,19 @@ func (f *File) scheduleStep() {
 func (f *File) step() {
 	fresh := f.checked.Load() &^ checkedFooter
 	f.expiry.aging.Store(fresh)
-	f.expiry.aging.And(f.checked.And(^fresh)) // in this order, no read finds a gap, and no dropped check returns
+	// aging is set before checked is cleared, so that reads always find a trusted column in one of the two sets. The
+	// outer And keeps a check that was dropped meanwhile from coming back.
+	f.expiry.aging.And(f.checked.And(^fresh))
 	f.expiry.timed.Store(false)
 	if f.trusted() != 0 {
 		f.scheduleStep()
 	}
 }
 
-// renewing keeps the checks in the background to one processor.
+// renewing serializes the background checks, so that they use at most one CPU.
 var renewing sync.Mutex
 
-// useAging reports whether column c has an aging check, and has that renewed.
+// useAging reports whether column c has an aging check. If so, it queues the column for a background check.
 func (f *File) useAging(c int) bool {
 	if f.expiry.aging.Load()&checkedColumn(c) == 0 {
 		return false
@@ -86,8 +90,8 @@ func (f *File) renewWanted() {
 	}
 }
 
-// renew checks again those of some columns that are trusted. It leaves the error to the next read, which may
-// also fetch a better copy.
+// renew verifies the checksums of those given columns that are still trusted. On a mismatch it only drops the file's
+// checks: the next read then reports the error, or fetches an intact copy.
 func (f *File) renew(v *view, columns uint64) {
 	for c := range v.n {
 		if columns&f.trusted()&checkedColumn(c) == 0 {
@@ -101,7 +105,7 @@ func (f *File) renew(v *view, columns uint64) {
 	}
 }
 
-// compare compares column c with its checksum, in any layout.
+// compare verifies the checksum of column c. In the row layout it verifies the whole records.
 func (v *view) compare(c int) error {
 	if v.geo.Layout == Rows {
 		return v.checkRecords()
@@ -113,23 +117,24 @@ func (v *view) compare(c int) error {
 	return v.checkValues(c, foot.Columns[c].CRC)
 }
 
-// Recheck makes the next reads of seg rely on no earlier check. Call it before records get a new checksum,
-// a signature or an entry in an index.
+// Recheck verifies the trusted columns of seg's file again, so that the next reads do not rely on an earlier check.
+// Call it before computing a new checksum, a signature or an index entry from the records.
 func (internalAPI) Recheck(seg Segment) {
 	if seg.v != nil && seg.lease.Err() == nil {
 		seg.v.f.renew(seg.v, seg.v.allChecked())
 	}
 }
 
-// CheckAgain ends the checks of all mapped files, and so of those below a root.
+// CheckAgain makes all mmapped files verify their checksums again on the next read. It ignores its argument, a root
+// directory, since all files include those below the root.
 //
 // Deprecated: Use Recheck.
 func (internalAPI) CheckAgain(_ string) {
 	dropChecksOf(func(*File) bool { return true })
 }
 
-// distrust ends the checks of a file that was found corrupt, for all its readers in this process. They may know it
-// under any path, so its name alone decides.
+// distrust makes every reader in this process verify the checksums of a corrupt file again. Readers may have opened the
+// file under different paths, so files are matched by base name.
 func distrust(path string) {
 	name := filepath.Base(path)
 	dropChecksOf(func(f *File) bool { return filepath.Base(f.path) == name })

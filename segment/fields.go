@@ -10,10 +10,10 @@ import (
 // HasColumns reports whether the records are in a file that stores them by column.
 func (internalAPI) HasColumns(seg *Segment) bool { return seg.v != nil && seg.v.geo.Layout != Rows }
 
-// UseColumns is CopyFields without the copy. It sets the address of each column's first value, at the column's offset
-// in a record, and calls use. A fault of the mapping in use is an error. An ID has a column for each word, and seqs
-// gets the sequence numbers. UseColumns reports false, and does nothing, unless the records are stored in plain columns
-// of their own version.
+// UseColumns is a zero-copy alternative to CopyFields. For each column it sets byOffset[o] to the address of the first
+// value, where o is the column's byte offset in a record, and then calls use. An ID has a column for each word, and the
+// sequence numbers are written to seqs. An mmap fault during use is returned as an error. UseColumns does nothing and
+// reports false unless the records are in unpacked columns and need no schema conversion.
 func (internalAPI) UseColumns(seg Segment, byOffset []unsafe.Pointer, seqs []byte, use func()) (bool, error) {
 	if seg.v == nil || seg.m != nil || seg.v.geo.Layout != Columns {
 		return false, nil
@@ -48,15 +48,15 @@ func (seg *Segment) putSeqs(dst []byte) {
 	}
 }
 
-// CopyFields is Rows for a segment that HasColumns, but keeps each field's values together. Of n records, the values
-// of the field at an offset in the record begin at n times that offset. dst is aligned, and has room for the records
-// and one more word for each.
+// CopyFields copies the records to dst like Rows, but column by column. HasColumns must be true for seg. With n
+// records, the values of the field at record offset o begin at dst[n*o]. dst must be aligned, and have room for the
+// records plus 8 bytes of scratch space for each.
 func (internalAPI) CopyFields(seg Segment, dst []byte) error {
 	if err := seg.lease.Err(); err != nil {
 		return err
 	}
 	f := seg.v.f
-	if seg.m == nil { // with one request if the file is in a bucket; another version may not need all columns
+	if seg.m == nil { // check all columns in one bucket request, unless a projection may need only some
 		if err := f.checkAll(seg.context(), seg.v); err != nil {
 			return err
 		}

@@ -9,7 +9,8 @@ import (
 // Internal returns operations for Ledger's own packages. It is not part of the supported API.
 func Internal(access.Key) internalAPI { return internalAPI{} }
 
-// internalAPI's methods are documented at the functions that they call.
+// internalAPI holds the operations that Internal returns. A method without a comment is documented at the function that
+// it calls.
 type internalAPI struct{}
 
 func (internalAPI) Open(fsys disk.FS, path string, s *schema.Schema, tag uint32) (*File, error) {
@@ -20,10 +21,10 @@ func (internalAPI) OpenSelf(fsys disk.FS, path string) (*File, Meta, error) {
 	return openSelfOn(fsys, path)
 }
 
-// InMemory reports whether the records are rows in memory, and not those of a file.
+// InMemory reports whether seg is backed by rows in memory rather than by a file.
 func (internalAPI) InMemory(seg Segment) bool { return seg.v == nil }
 
-// WholeFile returns the file of which seg has all records, or nil.
+// WholeFile returns seg's file if seg covers all the records of that file, and otherwise nil.
 func (internalAPI) WholeFile(seg Segment) *File {
 	if seg.v == nil || seg.n != seg.v.all.n {
 		return nil
@@ -31,7 +32,7 @@ func (internalAPI) WholeFile(seg Segment) *File {
 	return seg.v.f
 }
 
-// OnlyValue returns the value of a field if the bounds of the segment's file show that it has no other.
+// OnlyValue returns a field's value if the minimum and maximum in seg's file show that all records have that value.
 func (internalAPI) OnlyValue(seg Segment, field int) (value int64, ok bool) {
 	if seg.v == nil {
 		return 0, false

@@ -5,15 +5,16 @@ import (
 	"example.com/ledger/schema"
 )
 
-// A listing describes files that have not been opened. A group of a stream's catalogue is one.
+// A listing gives the headers, sizes and column bounds of segment files without opening them. The groups of a stream's
+// catalogue implement it.
 type listing interface {
 	Header(i int) [HeaderSize]byte
 	Size(i int) int64
 	Bounds(i, field int) (lo, hi int64, ok bool)
 }
 
-// OpenListed is OpenIn for file i of a listing, and reads nothing. schemas are the stream's stored ones, by tag.
-// Mapping the file fails unless it has the listed header and size.
+// OpenListed is like OpenIn, but describes file i from a listing and does no I/O. schemas holds the stream's stored
+// schemas by tag. A later mmap of the file fails unless the file has the listed header and size.
 func (internalAPI) OpenListed(fsys disk.FS, path string, schemas map[uint32]*schema.Schema, l listing,
 	i int) (*File, error) {
 	f := &File{fsys: fsys, path: path, raw: l.Header(i), size: l.Size(i), listing: l, listedAt: i}
@@ -31,7 +32,7 @@ func (internalAPI) OpenListed(fsys disk.FS, path string, schemas map[uint32]*sch
 // Listed reports whether f came from OpenListed.
 func (internalAPI) Listed(f *File) bool { return f.listing != nil }
 
-// AsListed reports whether the file actual has the header and the bounds that the listing of f gives.
+// AsListed reports whether the file actual has the header and column bounds that f's listing records.
 func (internalAPI) AsListed(f, actual *File) bool {
 	if f.h != actual.h {
 		return false

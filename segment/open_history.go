@@ -5,8 +5,8 @@ import (
 	"example.com/ledger/schema"
 )
 
-// OpenIn is Open for a file of the stream id in any version of its schema. The file's tag selects the
-// version, which File.Schema returns.
+// OpenIn is like Open, but accepts a file written in any schema version in h. id is the stream's ID. The tag in the
+// file's header selects the version, which File.Schema returns.
 func OpenIn(path string, h *schema.History, id [16]byte) (*File, error) {
 	return openIn(disk.OS(), path, h, id)
 }
@@ -23,7 +23,7 @@ func openIn(fsys disk.FS, path string, h *schema.History, id [16]byte) (*File, e
 	return f.withSchema(s, s.Tag(id))
 }
 
-// OpenIn is the function OpenIn on another file system.
+// OpenIn is like the function OpenIn, but uses the file system fsys.
 func (internalAPI) OpenIn(fsys disk.FS, path string, h *schema.History, id [16]byte) (*File, error) {
 	return openIn(fsys, path, h, id)
 }

@@ -9,9 +9,9 @@ import (
 	"example.com/ledger/schema"
 )
 
-// Project returns the same records in the schema m.To. m.From must equal the schema of Stored; a nil
-// m gives Stored. Nothing is converted until it is read: an added field reads as a constant, and
-// reading a value that does not fit a narrower field is schema.ErrChanged.
+// Project returns a view of the same records in the schema m.To. m.From must equal the schema of seg.Stored(); a nil m
+// gives seg.Stored(). Values are converted only when read: an added field reads as a constant, and reading a value that
+// does not fit a narrower field fails with schema.ErrChanged.
 func (seg Segment) Project(m *schema.Mapping) Segment {
 	seg.m = m
 	return seg
@@ -20,7 +20,8 @@ func (seg Segment) Project(m *schema.Mapping) Segment {
 // Stored returns the records in the schema in which they were written.
 func (seg Segment) Stored() Segment { return seg.Project(nil) }
 
-// storedField returns the stored field behind a field or TimeField. It is false for a constant.
+// storedField returns the index of the stored field that supplies a projected field or TimeField. It reports false if
+// the field is not stored and reads as a constant default.
 func (seg *Segment) storedField(field int) (int, bool) {
 	if seg.m == nil || field == TimeField {
 		return field, true
@@ -29,7 +30,7 @@ func (seg *Segment) storedField(field int) (int, bool) {
 	return source, source >= 0
 }
 
-// ProjectedBounds is Bounds for a field of m.To. m.From must equal the file's schema.
+// ProjectedBounds is like Bounds, but takes a field of the schema m.To. m.From must equal the file's schema.
 func (f *File) ProjectedBounds(m *schema.Mapping, field int) (lo, hi int64, ok bool) {
 	if m == nil || field == TimeField {
 		return f.Bounds(field)
@@ -46,7 +47,7 @@ func (f *File) ProjectedBounds(m *schema.Mapping, field int) (lo, hi int64, ok b
 	return lo, hi, true
 }
 
-// projectedValues is Values for a segment with a mapping.
+// projectedValues implements Values for a segment that is projected to another schema version.
 func (seg Segment) projectedValues(field int) (Values, error) {
 	kind := kindOf(seg.m.To(), field)
 	source, stored := seg.storedField(field)
@@ -83,7 +84,7 @@ func (seg Segment) checkFits(field int, stored *Values) error {
 	})
 }
 
-// projectedRows appends all records of a segment with a mapping to dst.
+// projectedRows converts all records of a projected segment and appends them to dst.
 func (seg Segment) projectedRows(dst []byte) ([]byte, error) {
 	if seg.v == nil {
 		width := seg.s.Width()
@@ -120,8 +121,8 @@ func (seg Segment) projectedRows(dst []byte) ([]byte, error) {
 	return out, nil
 }
 
-// interleave fills out with records of s from their columns: ts, then the fields. The first record has
-// the sequence number first, and the index lo in its file.
+// interleave assembles row-format records of s in out from their columns: ts, then the fields. first is the sequence
+// number of the first record, and lo is that record's index in its file.
 func interleave(out []byte, s *schema.Schema, first uint64, lo int, columns []Values) {
 	var scratch [packed.Block]uint64
 	buffer := unsafe.Slice((*byte)(unsafe.Pointer(&scratch)), len(scratch)*8)
@@ -130,7 +131,7 @@ func interleave(out []byte, s *schema.Schema, first uint64, lo int, columns []Va
 	for at, n := 0, 0; at < count; at += n {
 		n = min(blockRows, count-at)
 		if blocks {
-			n = min(packed.Block-(lo+at)%packed.Block, count-at) // a block is unpacked once
+			n = min(packed.Block-(lo+at)%packed.Block, count-at) // so that each block is unpacked only once
 		}
 		rows := out[at*width:][:n*width]
 		if s.Padded() {
