@@ -2,12 +2,12 @@ package shapes
 
 import "example.com/ledger/schema"
 
-// An Execution is one execution report of a broker or venue, such as a FIX drop copy has: an event in the life of one
-// of our own orders, or a fill of it. It has 256 bytes as a row. Its IDs are text, padded with zeros; write them with
+// An Execution is one execution report from a broker or venue, as in a FIX drop copy: an event in the life of one of
+// our own orders, or a fill of that order. A row takes 256 bytes. The IDs are text, padded with zeros; write them with
 // schema.Field.PutID.
 //
-// Only a record of the Kind Execute is a trade. With FlagBust or FlagCorrect it amends the record whose Exec is its
-// Ref, which is a fill or an earlier amendment of one. Exec is unique only within a Session and Day.
+// Only a record of the Kind Execute is a trade. With FlagBust or FlagCorrect, a record amends the fill or earlier
+// amendment whose Exec equals this record's Ref. Exec is unique only within a Session and Day.
 //
 // The shape has 14 fields, which leaves a stream room for two of its own.
 type Execution struct {
@@ -20,13 +20,13 @@ type Execution struct {
 	Order   [40]byte // the sender's ID of the order
 	Client  [40]byte // our ID of the order, or of the request to replace or cancel it
 	Prior   [40]byte // the Client that the order had before that request
-	Account uint32   // on whose behalf; 0 if unknown
+	Account uint32   // the account that the order is for; 0 if unknown
 	Sym     uint32   // instrument
-	Session uint32   // who reported it to whom
+	Session uint32   // identifies the sender and receiver of the report
 	Day     uint32   // the trading day, as in 20261012
 	Flags   uint32   // any of the Flag bits
 	Kind    Kind     // New, Execute, Replace, Cancel, Reject, Expire, Pending or Memo
-	Side    Side     // of our order
+	Side    Side     // the side of our order
 	_       [2]byte
 }
 

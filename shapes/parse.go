@@ -6,8 +6,8 @@ import (
 	"example.com/ledger/internal/format/sideword"
 )
 
-// ParseCode is CodeOf for names as files spell them. It ignores letter case, spaces, hyphens and
-// underscores, and knows the usual synonyms of sides, such as B, BOT, SLD, SHORT and COVER.
+// ParseCode is like CodeOf, but accepts the spellings found in imported files. It ignores letter case, spaces, hyphens
+// and underscores, and knows the usual synonyms of sides, such as B, BOT, SLD, SHORT and COVER.
 func ParseCode(field, text string) (n uint64, ok bool) {
 	var buf [24]byte
 	name := foldName(buf[:0], text)
@@ -43,7 +43,7 @@ func foldName(b []byte, text string) []byte {
 	return b
 }
 
-// sides has the side of each plain word, as foldName spells it.
+// sides maps each word for a side, as foldName normalizes it, to its Side.
 var sides = func() map[string]Side {
 	all := map[string]Side{"none": NoSide}
 	for side, words := range [][]string{Buy: sideword.Buy, Sell: sideword.Sell} {
