@@ -19,7 +19,7 @@ import (
 // FileBase is the kind of a compacted stream's base file, for Inspect.
 const FileBase = "base"
 
-// A baseFile is what reading one base file found.
+// A baseFile is the result of reading and checking one base file of a compacted stream.
 type baseFile struct {
 	path   string
 	header basefile.Header
@@ -54,13 +54,13 @@ func (d *dirState) readNamedBase(ctx context.Context, fsys disk.FS) error {
 	return ctx.Err()
 }
 
-// ownsBase reports whether a base file is of this stream and of one of its schemas.
+// ownsBase reports whether a base file belongs to this stream and uses one of its schema versions.
 func (d *dirState) ownsBase(h basefile.Header) bool {
 	stored := d.stream.Versions().StoredByTag(d.id, h.Tag)
 	return h.ID == d.id && stored != nil && stored.Width() == h.Width
 }
 
-// auditBase checks the named base file, and notes the others.
+// auditBase checks the base file that drops.json names, and adds a note for every other base file.
 func (a *audit) auditBase() {
 	name := ""
 	if a.base != nil {
@@ -95,8 +95,9 @@ func (a *audit) auditBase() {
 	}
 }
 
-// planBase decides which base file the repaired stream has. If the named one is bad or drops.json is lost, it
-// takes the newest intact one of the stream or the backup. The records after its horizon count as missing.
+// planBase chooses the base file for the repaired stream. If the file that drops.json names is bad, or drops.json is
+// lost, it takes the newest intact base file from the stream or the backup. Records after that file's horizon count as
+// missing.
 func (r *planner) planBase() error {
 	if r.base != nil {
 		name := filepath.Base(r.base.path)
@@ -150,12 +151,13 @@ func (r *planner) newestBase() (best *baseFile, _ error) {
 	return best, r.ctx.Err()
 }
 
-// needs reports whether the segments lack the start of a base's range.
+// needs reports whether the stream needs the base file with header h: drops.json names a base, or no segment starts at
+// h.From.
 func (r *planner) needs(h basefile.Header) bool {
 	return r.base != nil || !slices.ContainsFunc(r.segments, func(f *segmentFile) bool { return f.first == h.From })
 }
 
-// takeBase plans to name a base file in drops.json, and to copy it if it is the backup's.
+// takeBase plans to name a base file in drops.json, and to copy the file if it comes from the backup.
 func (r *planner) takeBase(b *baseFile) error {
 	h := b.header
 	r.drops = r.drops.Without(h.From, h.Horizon).WithBase(metafile.Base{From: h.From, Horizon: h.Horizon,
@@ -181,7 +183,7 @@ func (r *planner) withBase(d metafile.Drops) metafile.Drops {
 	return d.WithBase(*r.drops.Base, r.do.now, 0)
 }
 
-// recoverCompaction sets the compaction of rebuilt settings, and returns what to tell the user about it.
+// recoverCompaction restores the compaction settings in a rebuilt stream.json, and returns text for the repair report.
 func (r *planner) recoverCompaction(m *metafile.Stream) string {
 	if named := r.drops.Base; named != nil {
 		c := named.Settings
@@ -198,7 +200,7 @@ func (r *planner) recoverCompaction(m *metafile.Stream) string {
 	return "; the compaction settings are lost, so the records stay readable but are no longer compacted"
 }
 
-// describeBase returns the ranges of a base file.
+// describeBase returns the byte ranges of a base file and their meanings, for Inspect.
 func describeBase(b []byte) []Range {
 	image, err := basefile.Decode("", b)
 	if err != nil {

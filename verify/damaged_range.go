@@ -10,9 +10,9 @@ import (
 	"example.com/ledger/segment"
 )
 
-// rangeOf returns the sequence numbers of a corrupt segment. Repair declares them lost and continues
-// after them, so too many would invent a loss, and too few would reuse numbers. If nothing gives the
-// end, known is false and the range is the largest possible one.
+// rangeOf returns the range of sequence numbers of a corrupt segment. Repair declares the range lost and continues
+// after it, so too large a range would invent a loss, and too small a range would reuse numbers. If the end cannot be
+// determined, known is false and the range is the largest possible.
 func (a *audit) rangeOf(f *segmentFile) (had journal.Range, known bool) {
 	h, err := segment.DecodeHeader(f.raw)
 	if err == nil && !h.Legacy && a.ownTag(h.Tag) {
@@ -22,8 +22,8 @@ func (a *audit) rangeOf(f *segmentFile) (had journal.Range, known bool) {
 	return journal.Range{From: f.first, To: f.first + n}, known
 }
 
-// countOf is rangeOf for a segment without a valid header. Its size gives only an upper bound:
-// columns are padded, and a packed segment can have any count.
+// countOf returns the number of records for rangeOf when a segment has no valid header. The file's size gives only an
+// upper bound: columns are padded, and a packed segment can have any count.
 func (a *audit) countOf(f *segmentFile) (n uint64, known bool) {
 	if f.count > 0 {
 		return f.count, true
@@ -43,7 +43,7 @@ func (a *audit) countOf(f *segmentFile) (n uint64, known bool) {
 	fits := func(n uint64) bool {
 		return n > 0 && n <= most && (layout == segment.Packed || segment.Size(f.schema, layout, n) == f.size)
 	}
-	// The cursors page can lag on other streams, so there it must agree with the size.
+	// In the Sealed and Os modes the cursors page can lag, so its count must agree with the file's size.
 	if fits(written) || written > 0 && (a.commit() || a.held(f.first, f.first+1)) {
 		return min(most, written), true
 	}
@@ -70,7 +70,7 @@ func (a *audit) layoutOf(f *segmentFile) segment.Layout {
 	return layout
 }
 
-// nextStart returns the first sequence number of the segment, journal or dropped range that follows f.
+// nextStart returns the first sequence number of the segment, write-ahead log or dropped range that follows f.
 func (a *audit) nextStart(f *segmentFile) (uint64, bool) {
 	next := uint64(math.MaxUint64)
 	i, _ := slices.BinarySearchFunc(a.segments, f.first,
@@ -89,7 +89,7 @@ func (a *audit) nextStart(f *segmentFile) (uint64, bool) {
 	return next, next < math.MaxUint64
 }
 
-// writtenEnd returns the end of the stream according to the journals and the cursors page.
+// writtenEnd returns the end of the stream according to the write-ahead logs and the cursors page.
 func (a *audit) writtenEnd() uint64 {
 	end := a.cursor.Durable
 	for _, j := range a.journals {

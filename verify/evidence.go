@@ -15,13 +15,13 @@ import (
 	"example.com/ledger/internal/metafile"
 )
 
-// KindEvidence is the kind of a problem with the frames of the tamper evidence. Only their checksums are
-// checked here; package evidence checks what they say.
+// KindEvidence is the kind of a problem with the frames of the tamper evidence log. This package verifies only their
+// checksums; package evidence verifies their content.
 const KindEvidence = "evidence"
 
 const evidenceRemedy = "restore it with repair --from BACKUP, or run ledgerctl evidence new-generation"
 
-// An evidenceState is what the folder of the tamper evidence holds.
+// An evidenceState is the result of scanning the tamper evidence folder.
 type evidenceState struct {
 	logs  []scannedLog // oldest first
 	bytes int64
@@ -30,7 +30,7 @@ type evidenceState struct {
 
 type scannedLog struct {
 	evidencelog.Log
-	end int64 // of the intact frames
+	end int64 // the offset at which the intact frames end
 	err error
 }
 
@@ -56,7 +56,7 @@ func scanEvidence(ctx context.Context, fsys disk.FS, dir string) (s evidenceStat
 	return s
 }
 
-// log returns a generation, or the zero value.
+// log returns the scanned log of a generation, or the zero value if there is none.
 func (s evidenceState) log(generation int) scannedLog {
 	if i := slices.IndexFunc(s.logs, func(l scannedLog) bool { return l.Generation == generation }); i >= 0 {
 		return s.logs[i]
@@ -104,7 +104,7 @@ func (a *audit) auditEvidence() {
 // keepEvidence enables tamper evidence in rebuilt settings if the stream had it.
 func (r *planner) keepEvidence(m *metafile.Stream) (detail string) {
 	var old struct{ Features []string }
-	_ = json.Unmarshal(r.streamBytes, &old) // it may not be legible
+	_ = json.Unmarshal(r.streamBytes, &old) // the file may be corrupt
 	if m.Evidence || m.Compaction != (metafile.Compaction{}) ||
 		len(r.evidence.logs) == 0 && !slices.Contains(old.Features, metafile.FeatureEvidence) {
 		return ""
@@ -116,7 +116,7 @@ func (r *planner) keepEvidence(m *metafile.Stream) (detail string) {
 	return "; tamper evidence stays enabled"
 }
 
-// restoreEvidence plans to take from the backup the frames that are corrupt or missing here.
+// restoreEvidence plans to copy from the backup the evidence frames that are corrupt or missing in the stream.
 func (r *planner) restoreEvidence() error {
 	restored := false
 	if from := r.do.backup; from != nil && r.stream.Evidence && r.evidence.err == nil {
@@ -143,8 +143,8 @@ func (r *planner) restoreEvidence() error {
 	return nil
 }
 
-// patchLog returns the files of a log with the backup's frames in place of its own. Later frames stay. It
-// returns none unless the backup extends what is intact here.
+// patchLog returns the file rewrites that replace the frames of the stream's evidence log with the backup's. Frames
+// beyond the backup's end are kept. It returns nothing unless the backup extends the log's intact prefix.
 func (r *planner) patchLog(from scannedLog) (files []rewrite, err error) {
 	intact := r.evidence.log(from.Generation).end
 	if from.end <= intact {
@@ -157,7 +157,7 @@ func (r *planner) patchLog(from scannedLog) (files []rewrite, err error) {
 		if err != nil {
 			return nil, err
 		}
-		old, _ := streamdir.Read(r.do.fsys, r.do.path(name), evidencelog.ChunkSize) // unreadable: it is replaced
+		old, _ := streamdir.Read(r.do.fsys, r.do.path(name), evidencelog.ChunkSize) // an unreadable file is replaced
 		if !bytes.HasPrefix(content, old[:max(0, min(int64(len(old)), intact-first))]) {
 			return nil, nil
 		}
@@ -169,7 +169,7 @@ func (r *planner) patchLog(from scannedLog) (files []rewrite, err error) {
 	return files, nil
 }
 
-// writeSmallFiles is writeMetadata with the lock of the evidence, if the plan changes that.
+// writeSmallFiles calls writeMetadata, holding the evidence lock if the plan changes the evidence.
 func (p *plan) writeSmallFiles() error {
 	if !p.evidence {
 		return p.writeMetadata()

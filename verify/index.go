@@ -15,7 +15,8 @@ import (
 	"example.com/ledger/segment"
 )
 
-// auditIndex recomputes the index from the local segments. It is derived, so what is wrong with it is only a note.
+// auditIndex recomputes the index from the local segments and compares it. The index is derived data, so a fault in it
+// is reported as a note rather than a problem.
 func (a *audit) auditIndex(ctx context.Context, fsys disk.FS) error {
 	isIndex := func(e disk.Entry) bool { return e.Dir && e.Name == index.Folder }
 	if !a.known || !slices.ContainsFunc(a.entries, isIndex) {

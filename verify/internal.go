@@ -10,7 +10,7 @@ import (
 // Internal returns operations for Ledger's own packages. It is not part of the supported API.
 func Internal(access.Key) internalAPI { return internalAPI{} }
 
-// internalAPI's methods are documented at the functions that they call.
+// internalAPI holds the operations that Internal returns. Each method is documented at the function that it calls.
 type internalAPI struct{}
 
 func (internalAPI) Stream(ctx context.Context, fsys disk.FS, dir string,

@@ -13,13 +13,14 @@ import (
 	"example.com/ledger/internal/metafile"
 )
 
-// keysState is what a scan found of the saved keys.
+// keysState is the result of scanning the saved keys: the unique keys of records that retention has dropped.
 type keysState struct {
 	file *savedkeys.File  // nil unless keys.json is intact
-	bad  map[string]error // the runs that are not, by name
+	bad  map[string]error // the error of each damaged or missing run, by file name
 }
 
-// readKeys reads the runs that keys.json lists. One that a merge removes meanwhile is no problem in the second scan.
+// readKeys checks the runs (files of saved keys) that keys.json lists. A run that a concurrent merge removes appears to
+// be missing, but the second scan no longer lists it.
 func (d *dirState) readKeys(ctx context.Context, fsys disk.FS) error {
 	f, err := savedkeys.Decode(d.sidecars[metafile.KeysFile], metafile.FormatID(d.id))
 	if err != nil || f.Unreadable {
@@ -53,8 +54,8 @@ func (a *audit) auditKeys() {
 	}
 }
 
-// repairKeys plans to restore damaged keys from the backup, and to record the others as lost. Without that record they
-// could be stored again.
+// repairKeys plans to restore damaged keys from the backup, and to mark the keys that it cannot restore as lost.
+// Without that mark, duplicates of those keys would be accepted.
 func (r *planner) repairKeys() error {
 	unreadable := slices.ContainsFunc(r.report.Problems, func(p Problem) bool { return p.File == metafile.KeysFile })
 	intact := !unreadable && len(r.keys.bad) == 0
@@ -92,7 +93,8 @@ func (r *planner) repairKeys() error {
 	return err
 }
 
-// hasAllKeys reports whether a backup has the keys of all dropped records. It gives its file the stream's windows.
+// hasAllKeys reports whether a backup has the keys of all dropped records. As a side effect, it declares the stream's
+// windows in copied, the backup's keys.json.
 func (r *planner) hasAllKeys(from savedkeys.Place, copied *savedkeys.File) bool {
 	for _, rule := range r.keys.file.Rules {
 		copied.Declare(rule.Window)
@@ -101,7 +103,7 @@ func (r *planner) hasAllKeys(from savedkeys.Place, copied *savedkeys.File) bool 
 	return !copied.Damaged && !r.hasDropsBeyond(copied) && !slices.ContainsFunc(copied.Runs(), isBad)
 }
 
-// hasDropsBeyond reports whether retention has dropped records of which an older file knows nothing.
+// hasDropsBeyond reports whether retention has dropped records that f, an older keys.json, does not cover.
 func (r *planner) hasDropsBeyond(f *savedkeys.File) bool {
 	return slices.ContainsFunc(r.drops.Ranges, func(d metafile.Drop) bool {
 		lacks := func(rule *savedkeys.Rule) bool { return !rule.Counted.Covers(d.From, d.To) }
@@ -132,7 +134,8 @@ func (r *planner) replaceBadRuns(f *savedkeys.File, from savedkeys.Place, copied
 	}
 }
 
-// restoreRuns plans to copy those runs of f from the backup that the stream lacks.
+// restoreRuns plans to copy from the backup each given run that the stream lacks. A run that cannot be read is marked
+// lost in f.
 func (r *planner) restoreRuns(f *savedkeys.File, from savedkeys.Place, runs []savedkeys.Run) {
 	for _, run := range runs {
 		if r.made[run.Name()] || (savedkeys.Place{FS: r.do.fsys, Dir: r.dir}).Has(run) {

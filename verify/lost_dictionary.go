@@ -13,7 +13,8 @@ import (
 	"example.com/ledger/internal/metafile"
 )
 
-// findLostDictionary does not rely on the listing, which may be older than stream.json.
+// findLostDictionary detects that stream.json lists dictionary fields but the dictionary file is missing. It calls Stat
+// because the directory listing may be older than stream.json.
 func (d *dirState) findLostDictionary(fsys disk.FS) {
 	fields := d.stream.Strings.InUse()
 	if len(fields) == 0 {
@@ -31,8 +32,9 @@ func (a *audit) auditLostDictionary() {
 	}
 }
 
-// replaceLostDictionary plans a dictionary for a stream that has lost it. Without any copy, that one reserves code 1 of
-// each field. The other old codes are reserved when a string is added, which searches the records, also in a bucket.
+// replaceLostDictionary plans a new dictionary for a stream that has lost the file. If no copy exists, the new
+// dictionary reserves code 1 of each field. The other old codes are reserved when a string is next added, which
+// searches the records, including those in a bucket.
 func (r *planner) replaceLostDictionary() error {
 	const name = metafile.DictionaryFile
 	if r.lostStrings == nil {
@@ -61,8 +63,8 @@ func (r *planner) replaceLostDictionary() error {
 	return nil
 }
 
-// salvageDictionary keeps the strings that are left in a dictionary that has lost its end. They may be newer than
-// those of any copy.
+// salvageDictionary keeps the strings that remain in a truncated dictionary. They may be newer than the strings in any
+// copy.
 func (r *planner) salvageDictionary() {
 	const name = metafile.DictionaryFile
 	if err := metafile.CheckSidecar(name, r.dirState.sidecars[name], ""); !errors.Is(err, dictfile.ErrCut) {

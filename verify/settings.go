@@ -10,8 +10,8 @@ import (
 	"example.com/ledger/segment"
 )
 
-// settingsFrom returns the settings to take from a backup, and a description of them. If the stream
-// got its tier after the backup, the backup's retention would delete records without an upload.
+// settingsFrom returns the settings to take from a backup, and a description of them. If the stream got its tier after
+// the backup was made, retention is turned off, because it would delete records without uploading them.
 func (r *planner) settingsFrom(from *backup) (metafile.Stream, string) {
 	m := from.stream
 	if r.known && r.history.Len() > m.Versions().Len() {
@@ -26,8 +26,8 @@ func (r *planner) settingsFrom(from *backup) (metafile.Stream, string) {
 	return m, "from the backup"
 }
 
-// minVersion returns the lowest version for a rebuilt stream.json: the one that packed segments
-// require, or else that of the corrupt file if it is still legible.
+// minVersion returns the lowest format version for a rebuilt stream.json: the version that packed segments require, or
+// else the version in the corrupt file if it can still be parsed.
 func (r *planner) minVersion() int {
 	for _, f := range r.segments {
 		if f.err == nil && f.walk.headOK && f.walk.header.Layout() == segment.Packed {

@@ -18,9 +18,9 @@ func (d *dirState) readQuarantined(fsys disk.FS) {
 	if !slices.ContainsFunc(d.entries, func(e disk.Entry) bool { return e.Dir && e.Name == metafile.Quarantine }) {
 		return
 	}
-	entries, _ := fsys.ReadDir(filepath.Join(d.dir, metafile.Quarantine)) // the stream does not depend on it
+	entries, _ := fsys.ReadDir(filepath.Join(d.dir, metafile.Quarantine)) // the stream works without its quarantine
 	for _, e := range entries {
-		// An older list of saved keys must never return: the runs that it lacks would be removed.
+		// Never restore an older keys.json: the runs that it does not list would be removed.
 		if original := originalName(e.Name); e.Regular && metafile.Sidecar(original) && original != metafile.KeysFile {
 			name := filepath.Join(metafile.Quarantine, e.Name)
 			b, err := streamdir.Read(fsys, filepath.Join(d.dir, name), metafile.SidecarMax)
@@ -38,7 +38,7 @@ func (d *dirState) intact(sidecar []byte) bool {
 	return d.known && metafile.CheckSidecar("", sidecar, metafile.FormatID(d.id)) == nil
 }
 
-// auditQuarantined notes the quarantined sidecars that hold what the stream lacks.
+// auditQuarantined adds a note for each quarantined sidecar file that has entries which the stream lacks.
 func (a *audit) auditQuarantined() {
 	for _, path := range slices.Sorted(maps.Keys(a.quarantined)) {
 		if a.recoverSidecar(path, a.quarantined[path]) {
@@ -47,7 +47,8 @@ func (a *audit) auditQuarantined() {
 	}
 }
 
-// recoverSidecar adds what an intact copy of a sidecar contributes to a.recovered, and notes conflicts.
+// recoverSidecar merges an intact copy of a sidecar file into a.recovered, and notes any conflicts. It reports whether
+// the copy added anything.
 func (a *audit) recoverSidecar(path string, other []byte) (added bool) {
 	name := originalName(path)
 	if a.unread[name] != nil ||
@@ -83,7 +84,7 @@ func (r *planner) restoreSidecars() error {
 	if err := r.recoverFromBackup(metafile.DictionaryFile); err != nil {
 		return err
 	}
-	if b, ok := r.dirState.sidecars[metafile.ImportsFile]; ok && !r.intact(b) { // a missing one may be deleted on purpose
+	if b, ok := r.dirState.sidecars[metafile.ImportsFile]; ok && !r.intact(b) { // users may delete it on purpose
 		if err := r.recoverFromBackup(metafile.ImportsFile); err != nil {
 			return err
 		}

@@ -23,8 +23,9 @@ func (d *dirState) ownTag(tag uint32) bool {
 	return tag == d.tag || d.known && d.history.StoredByTag(d.id, tag) != nil
 }
 
-// schemaOf returns the schema of the sealed file that starts with the bytes head and whose name says first:
-// the version of its tag, or that of its first record if the tag is corrupt. It is nil for an unknown stream.
+// schemaOf returns the schema of a sealed file, given the file's first bytes and the first sequence number in its name.
+// It uses the version that the header's tag names or, if the tag is corrupt, the version of the first record. It
+// returns nil if the stream's schema is unknown.
 func (d *dirState) schemaOf(head []byte, first uint64) *schema.Schema {
 	if !d.known {
 		return nil
@@ -37,8 +38,8 @@ func (d *dirState) schemaOf(head []byte, first uint64) *schema.Schema {
 	return d.history.Version(d.history.At(first)).Stored
 }
 
-// earlierJournal reports whether a journal is of an earlier version. Its records were sealed before
-// the schema changed, so recovery ignores it.
+// earlierJournal reports whether a write-ahead log uses an earlier schema version. Its records were sealed before the
+// schema changed, so recovery ignores the log.
 func (d *dirState) earlierJournal(h journal.Header) bool {
 	if !d.known || h.ID != d.id || h.Tag == d.tag {
 		return false
@@ -47,7 +48,7 @@ func (d *dirState) earlierJournal(h journal.Header) bool {
 	return s != nil && s.Width() == int(h.Width)
 }
 
-// journalSize reports whether an unused journal of some version has this size.
+// journalSize reports whether size is valid for an unused write-ahead log in any schema version.
 func (d *dirState) journalSize(size int64) bool {
 	for n := 1; n <= d.history.Len(); n++ {
 		if _, whole := journal.Capacity(size, d.history.Version(n).Stored.Width()); whole {
@@ -57,9 +58,9 @@ func (d *dirState) journalSize(size int64) bool {
 	return false
 }
 
-// inferVersions completes what infer found out without stream.json. It takes the history from its second
-// copy. If the schema has evidently changed and that copy is missing or too old, the stream stays unknown:
-// a guess would give old records wrong defaults, and old clients a wrong version.
+// inferVersions adds the schema history to the settings that infer reconstructed without stream.json. It takes the
+// history from the second copy, schemas.json. If the schema has evidently changed and that copy is missing or too old,
+// the stream stays unknown: a guess would give old records wrong defaults, and old clients a wrong version.
 func (d *dirState) inferVersions(fsys disk.FS, footers []segment.Meta) {
 	path := filepath.Join(d.dir, metafile.SchemasFile)
 	b, err := streamdir.Read(fsys, path, streamdir.SmallMax)
@@ -68,7 +69,7 @@ func (d *dirState) inferVersions(fsys disk.FS, footers []segment.Meta) {
 	usable := err == nil && (d.known && copied.ID == d.stream.ID || !d.known && d.provenBy(copied))
 	if usable {
 		m := d.stream
-		if !d.known { // the files are in rows, or there are none
+		if !d.known { // the segments use the row layout, or there are none
 			m = d.fromJournals(copied.ID)
 		}
 		d.setStream(m.WithVersions(copied.Schemas))
@@ -113,13 +114,13 @@ func (d *dirState) detectOutdated(fsys disk.FS) {
 	}
 }
 
-// provenBy reports whether the tag of every sealed file is one of the copied history.
+// provenBy reports whether every sealed file has the tag of a schema in the copied history.
 func (d *dirState) provenBy(copied metafile.Schemas) bool {
-	id, _ := metafile.ParseID(copied.ID) // it was decoded
+	id, _ := metafile.ParseID(copied.ID) // DecodeSchemas has validated the ID
 	return !slices.ContainsFunc(d.tags, func(tag uint32) bool { return copied.Schemas.StoredByTag(id, tag) == nil })
 }
 
-// fromJournals returns the settings of the stream id as far as its journals tell.
+// fromJournals returns the settings of the stream with this ID, as far as its write-ahead logs reveal them.
 func (d *dirState) fromJournals(id string) metafile.Stream {
 	m := metafile.Stream{ID: id, Capacity: 1 << 16, Durability: streamdir.Durabilities[modeCommit],
 		Layout: segment.Columns.String()}
@@ -138,7 +139,7 @@ func (d *dirState) fromJournals(id string) metafile.Stream {
 	return m
 }
 
-// hasUnknownJournal reports whether the stream id has a journal in a version that h lacks.
+// hasUnknownJournal reports whether the stream with this ID has a write-ahead log in a schema version that h lacks.
 func (d *dirState) hasUnknownJournal(h *schema.History, id [16]byte) bool {
 	return slices.ContainsFunc(d.journals, func(j *journalFile) bool {
 		header, ok, err := journal.DecodeHeaders(j.data)
@@ -170,7 +171,8 @@ func (b *backup) hasVersionsOf(r *planner) bool {
 		(!r.versionsLost || metafile.NeedsSchemasFile(h))
 }
 
-// readSchemas reads the second copy of the history. A writer creates it when it is missing or outdated.
+// readSchemas checks schemas.json, the second copy of the schema history. A missing or outdated copy is not a problem,
+// because a writer recreates it.
 func (d *dirState) readSchemas(fsys disk.FS) error {
 	b, err := d.readFile(fsys, metafile.SchemasFile, streamdir.SmallMax)
 	if notExist(err) || errors.Is(err, errUnread) {
@@ -189,7 +191,7 @@ func (a *audit) auditSchemas() {
 	}
 }
 
-// schemasFile plans to replace a corrupt second copy of the history.
+// schemasFile plans to replace a corrupt schemas.json, the second copy of the schema history.
 func (r *planner) schemasFile() error {
 	if r.schemasErr == nil {
 		return nil
