@@ -12,7 +12,8 @@ import (
 	"example.com/ledger/schema"
 )
 
-// OfRecord is Of for a struct that stands for whole records. Its error has the problems, and tags that solve them.
+// OfRecord is like Of, but the struct must describe a whole record. The error lists the struct's problems and suggests
+// tags that solve them.
 func OfRecord(t reflect.Type) (*Struct, error) {
 	s, err := lookup(t)
 	if err != nil {
@@ -24,7 +25,7 @@ func OfRecord(t reflect.Type) (*Struct, error) {
 	return nil, fmt.Errorf("%w\n\n%s", s.summarized(err), s.advice())
 }
 
-// summarized shortens the error of Schema. Several fields without a tag get one line, because the advice lists them.
+// summarized shortens an error from Schema. Several untagged fields share one line, because the advice lists them.
 func (s *Struct) summarized(err error) error {
 	columns, _ := s.columns()
 	rest, untagged := *s, 0
@@ -39,7 +40,8 @@ func (s *Struct) summarized(err error) error {
 		_, err = rest.columns()
 		err = errors.Join(fmt.Errorf("%w: %v has %d fields that need a tag", schema.ErrSchema, s.typ, untagged), err)
 	}
-	// Without a ts, one of the fields may still become it. The advice then names any that it omits.
+	// If the struct has no ts, one of its fields may still become ts, so allow one extra field. The advice names any
+	// field that it then omits.
 	if n := len(recordFields(columns)); n > schema.MaxFields && (s.field("ts") != nil || n > schema.MaxFields+1) {
 		err = errors.Join(err, fmt.Errorf("%w: %v has %d fields, and a record holds at most %d besides its time",
 			schema.ErrSchema, s.typ, n, schema.MaxFields))
@@ -47,15 +49,15 @@ func (s *Struct) summarized(err error) error {
 	return err
 }
 
-// A suggestion is a tag for a field, with what the user must check.
+// A suggestion is a proposed tag for a field, with a remark on what the user must check.
 type suggestion struct {
 	field
 	tag, remark string
-	isAverage   bool // it may be the price of all fills of an order
-	mayBeHash   bool // if it is an ID, because the type is of a venue on a blockchain
+	isAverage   bool // the field may be the average price of an order's fills
+	mayBeHash   bool // an ID here may be a hash, because the struct seems to come from a blockchain venue
 }
 
-// advice returns a call of Register that makes the struct valid.
+// advice returns the text of a suggested call of Register that makes the struct valid, for an error message.
 func (s *Struct) advice() string {
 	var b strings.Builder
 	b.WriteString("Call this before Ensure. If the type is yours, you may put the same tags on its fields instead.\n\n")
@@ -77,7 +79,7 @@ func (s *Struct) advice() string {
 	return b.String()
 }
 
-// suggestions has one entry for each field. The tags are chosen to store what venues send, and not to save space.
+// suggestions returns a suggestion for each field. The tags aim to store whatever venues send, not to save space.
 func (s *Struct) suggestions() (all []suggestion) {
 	for i, f := range s.fields {
 		if f.copiesTime {
@@ -86,7 +88,7 @@ func (s *Struct) suggestions() (all []suggestion) {
 		isRival := func(other field) bool { return other.Name == f.Name && !s.isShadowed(other) }
 		isTaken := slices.ContainsFunc(s.fields[:i], isRival) || (s.isShadowed(f) && slices.ContainsFunc(s.fields, isRival))
 		f.path = s.uniquePath(f)
-		if isTaken || f.hint != "" { // with a hint, the name is an option
+		if isTaken || f.hint != "" { // a hint means that the tag's name is really an option
 			f.Name = nameOfPath(f.path)
 		}
 		all = append(all, newSuggestion(f, all))
@@ -120,12 +122,12 @@ func (s *Struct) suggestions() (all []suggestion) {
 	return append(all, omitted...)
 }
 
-// newSuggestion gives a field a name that neither the earlier fields nor the head of a record have.
+// newSuggestion returns a suggestion for f, renamed if necessary to avoid seq, ts and the names of earlier fields.
 func newSuggestion(f field, earlier []suggestion) suggestion {
 	_, invalid := storedColumn(f)
 	_, inHead := head[f.Name]
 	isUnstated := f.tag == "" && (f.typ != timeType || f.unexported)
-	if inHead && (invalid != nil || isUnstated) { // a venue's seq must not be overwritten, and its ts has a unit
+	if inHead && (invalid != nil || isUnstated) { // keep a venue's own seq or ts apart from the record's
 		f.Name = "own_" + f.Name
 	}
 	name := f.Name
@@ -135,7 +137,7 @@ func newSuggestion(f field, earlier []suggestion) suggestion {
 	return suggestion{field: f}
 }
 
-// isShadowed reports whether the path of an embedded struct's field leads to another field, or to several.
+// isShadowed reports whether f's short path is ambiguous or selects another field, as can happen with embedded structs.
 func (s *Struct) isShadowed(f field) bool {
 	found, err := s.fieldAt(f.path)
 	return err != nil || found.offset != f.offset || found.typ != f.typ
@@ -167,8 +169,8 @@ func (x suggestion) givesTS() bool {
 // usedRole returns the role that queries will give to the field, or "".
 func (x suggestion) usedRole() string { return cmp.Or(x.role, roles.Of(x.Name)) }
 
-// suggest takes the first valid tag of a list. The list keeps the field's own options for as long as possible, because
-// without them a side could be reversed.
+// suggest tries candidate tags in order and keeps the first valid tag. Candidates that keep the field's existing
+// options come first, because dropping those options could swap buy and sell.
 func (x *suggestion) suggest() {
 	f := x.bare()
 	name, usual := x.Name, x.usualOptions()
@@ -198,7 +200,7 @@ func (x *suggestion) suggest() {
 	x.tag, x.remark = "-", "omitted: it needs store.Convert, or a name of a-z, 0-9 and _"
 }
 
-// describeScale returns a remark on what a decimal of 64 bits rounds or refuses, or "".
+// describeScale returns a remark on the precision and range of a decimal stored as an i64, or "" for other columns.
 func describeScale(c column) string {
 	if c.Scale == 0 || c.Kind != schema.I64 || (c.form != floating && c.form != decimal) {
 		return ""
@@ -235,16 +237,16 @@ func optionsOf(tag string) string {
 	return ""
 }
 
-// bare returns the field without its tag and its wrapper.
+// bare returns the field without its tag, and with any pointer or sql.Null wrapper removed from its type.
 func (x suggestion) bare() field {
 	return field{Field: schema.Field{Name: x.Name}, typ: x.typ, converter: x.converter}.unwrapped()
 }
 
 func timeName(name string) string { return strings.TrimSuffix(name, "_ts") + "_ts" }
 
-// suggestTS lets one field give ts: a time before a number or a text whose name suggests one. Of several, it prefers
-// the time of the last change, which orders the states of an order, and then that of creation. It looks only at the
-// unexported fields, or only at the others.
+// suggestTS picks the field that supplies ts. It prefers a time.Time to a number or text whose name suggests a time.
+// Among several candidates it prefers the time of the last update, which orders an order's states, and then the time of
+// creation. It considers only unexported fields if unexported is set, and otherwise only exported fields.
 func suggestTS(all []suggestion, unexported bool) {
 	var times, others []*suggestion
 	for i := range all {
@@ -275,20 +277,20 @@ func suggestTS(all []suggestion, unexported bool) {
 	x := times[max(0, at)]
 	fields := slices.DeleteFunc(slices.Clone(all), func(other suggestion) bool { return other.unexported && !unexported })
 	switch f := x.bare(); {
-	case f.typ == timeType && len(times) == 1 && len(fields) == schema.MaxFields+1: // a copy would displace a field
+	case f.typ == timeType && len(times) == 1 && len(fields) == schema.MaxFields+1: // no room for role=time's copy
 		x.tag, x.remark = "ts", "a record is refused if this is not set"
 	case isFloat(f.typ) && f.converter == nil:
 		x.tag, x.remark = "ts,unit=s,round", "check the unit; rounds to microseconds"
 	case integerKind(f.typ) != 0 && f.converter == nil:
 		x.tag, x.remark = "ts,unit=ms", "check the unit"
-	default: // a time may be unset, and only the values show the form of a text
+	default: // a time may be unset, and the format of a text is unknown until values arrive
 		x.tag, x.remark = x.tag+",role=time", "gives ts, which should be the time of the event"
 	}
 }
 
-// leaveOutExcess omits the fields that a record has no room for: first the unexported ones without a role, then
-// those that JSON omits, then the last ones without a role, and then the last ones. The ID and the status of an order
-// always stay: without them, its states would pass for fills.
+// leaveOutExcess omits fields until the record has room for the rest. It drops, in this order and from the end:
+// unexported fields without a role, fields that JSON omits, other fields without a role, and any others. An order's ID
+// and status always stay, because without them queries would mistake the order's states for fills.
 func leaveOutExcess(all []suggestion) {
 	excess := -schema.MaxFields
 	for _, x := range all {
@@ -313,13 +315,13 @@ func leaveOutExcess(all []suggestion) {
 	}
 }
 
-// narrowTexts moves the last texts to the dictionary, while the record is too wide.
+// narrowTexts changes inline text fields to dictionary fields, last field first, until the record is narrow enough.
 func narrowTexts(all []suggestion) {
-	const fieldBytesMax = 512 - 2*wordSize // seq and ts are the rest
+	const fieldBytesMax = 512 - 2*wordSize // a record's 512 bytes, less seq and ts
 	excess := -fieldBytesMax
 	for _, x := range all {
 		if c, _ := x.column(); x.tag != "-" && c.Name != "ts" {
-			excess += max(wordSize, c.Kind.Size()) // with the most padding, because Register changes the order
+			excess += max(wordSize, c.Kind.Size()) // assume the worst padding, because Register reorders the fields
 		}
 	}
 	for _, hasRole := range []bool{false, true} {

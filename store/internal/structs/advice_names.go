@@ -10,7 +10,7 @@ import (
 	"example.com/ledger/schema"
 )
 
-// This file has all that the advice concludes from a field's name. Each guess is printed, and the user pastes it.
+// This file holds the heuristics that guess a tag from a field's name. A guess is only printed, for the user to paste.
 
 func hasWord(name string, words ...string) bool {
 	return slices.ContainsFunc(strings.Split(name, "_"), func(word string) bool { return slices.Contains(words, word) })
@@ -23,9 +23,10 @@ func isTimeName(name string) bool {
 		"updated") && !hasWord(name, "force", "by", "price")
 }
 
-// vagueNames suggest a role, but too weakly for queries to assume it. Of several for one role, the first wins.
+// vagueNames lists names that suggest a role, but too weakly for queries to assume it. If a struct has several names
+// for one role, the first in the list wins.
 var vagueNames = []struct {
-	role, beside string // beside is a role that the type must have too, if any
+	role, beside string // beside, if set, is another role that the struct must have
 	names        []string
 }{
 	{roles.Symbol, "", []string{"trading_symbol", "tradingsymbol", "asset_pair", "coin", "market"}},
@@ -40,12 +41,13 @@ var vagueNames = []struct {
 // isOpen reports whether the advice may give the field a role.
 func (x suggestion) isOpen() bool { return x.field.tag == "" && x.role == "" }
 
-// hasRole reports whether a field has the role. A field named product is often a kind of margin, and so yields.
+// hasRole reports whether any field has the role. A field named product does not count, because it often holds a margin
+// type rather than a symbol.
 func hasRole(all []suggestion, role string) bool {
 	return slices.ContainsFunc(all, func(x suggestion) bool { return x.usedRole() == role && x.Name != "product" })
 }
 
-// suggestRoles gives roles to vague names, unless another field has the role.
+// suggestRoles assigns roles to fields with vague names, unless another field already has the role.
 func suggestRoles(all []suggestion) {
 	isState := hasRole(all, roles.Status)
 	if isState || hasRole(all, roles.Filled) {
@@ -75,8 +77,8 @@ func suggestRoles(all []suggestion) {
 	}
 }
 
-// separateRivals is for the state of an order that has several prices or quantities, of which queries would refuse to
-// choose one. ofOrder is the role of the order's own beside that of the last fill.
+// separateRivals assigns distinct roles when an order's state has several price or quantity fields, between which
+// queries would refuse to choose. role is for the last fill's value, and ofOrder for the order's own value.
 func separateRivals(all []suggestion, role, ofOrder string) {
 	var rivals []*suggestion
 	for i, x := range all {
@@ -107,7 +109,7 @@ func separateRivals(all []suggestion, role, ofOrder string) {
 	}
 }
 
-// usualOptions returns how a field of this type and name is stored, without the null of a wrapper.
+// usualOptions returns the default tag options for a field of this type and name, without any null option.
 func (x *suggestion) usualOptions() string {
 	f := x.bare()
 	isPlain := f.converter == nil
@@ -125,17 +127,18 @@ func (x *suggestion) usualOptions() string {
 	return ""
 }
 
-// otherScale is for a decimal whose name says nothing of its size.
+// otherScale is the default scale, for a decimal whose name does not hint at its magnitude.
 const otherScale = 8
 
-// usualScale divides the 19 digits of an i64. It reports whether the decimals of such a field have a usual limit.
+// usualScale guesses how many of the 19 digits of an i64 should be decimals. isLimited reports whether fields with such
+// a name normally have a bounded number of decimals.
 func (x *suggestion) usualScale() (scale int, isLimited bool) {
 	last := lastWord(x.Name)
 	isAny := func(wanted ...string) bool {
 		return slices.Contains(wanted, x.usedRole()) || slices.Contains(wanted, roles.Of(last))
 	}
 	switch {
-	case isTimeName(x.Name): // it may count milliseconds
+	case isTimeName(x.Name): // the time may be in milliseconds
 		return 6, false
 	case last == "amount", last == "cost": // without a role, an amount is often a cost
 		return 10, x.role != ""
@@ -146,7 +149,7 @@ func (x *suggestion) usualScale() (scale int, isLimited bool) {
 	case hasWord(x.Name, "price", "px"), isFloat(x.bare().typ) && hasWord(last, "stop", "limit"):
 		// An average, a mark or an index is not a multiple of the tick.
 		return 10, isAny(roles.Price) && hasWord(x.Name, "limit", "stop", "trigger")
-	case hasWord(last, "fee", "fees", "commission", "rebate", "rate"): // they are small products of other decimals
+	case hasWord(last, "fee", "fees", "commission", "rebate", "rate"): // these are small products of other decimals
 		return 12, false
 	case isAny(roles.Quantity, roles.OrderQuantity, roles.Filled, roles.Leaves):
 		return 9, !hasWord(x.Name, "quote")
@@ -154,8 +157,9 @@ func (x *suggestion) usualScale() (scale int, isLimited bool) {
 	return otherScale, false
 }
 
-// textOptions gives a scale only to decimals that one can hold. A product such as a fee or a cost may have 20
-// decimals or be in the billions, so it stays text. The dictionary takes any other text.
+// textOptions returns the tag options for a text field. It suggests a scale only for decimals that a scaled i64 can
+// hold. A product such as a fee or a cost may have 20 decimals or be in the billions, so it stays text, like IDs and
+// times. Any other text goes to the dictionary.
 func (x *suggestion) textOptions() string {
 	texts := x.bare().newTexts(dictText)
 	_, notNumber := ParseNumber(texts.zeroText(), schema.I64, 0)
@@ -165,13 +169,13 @@ func (x *suggestion) textOptions() string {
 	repeats := role == roles.Symbol || role == roles.Account || hasWord(x.Name, "asset", "market", "token", "user")
 	isID := hasWord(last, "id", "uuid", "oid", "tid") || slices.Contains([]string{roles.Order, roles.Client}, role)
 	switch {
-	case isLimited && texts.methods: // a decimal type computes, and a quotient has any number of decimals
+	case isLimited && texts.methods: // a decimal type may hold a quotient, with any number of decimals
 		return fmt.Sprintf(",scale=%d,round,null=min", scale)
 	case isLimited:
 		return fmt.Sprintf(",scale=%d,null=min", scale)
 	case isTimeName(x.Name):
 		return ",char40"
-	case isID && x.mayBeHash: // 0x and 64 digits exceed char64
+	case isID && x.mayBeHash: // a hash of 0x and 64 digits does not fit char64
 		return ",dict"
 	case isID && !repeats:
 		return ",char64"

@@ -11,7 +11,7 @@ import (
 	"example.com/ledger/schema"
 )
 
-// A Stream is the part of store.Stream that has the strings.
+// A Stream is the subset of store.Stream that a Codec needs: the schema and the string dictionary.
 type Stream interface {
 	Schema() *schema.Schema
 	Versions() *schema.History
@@ -21,17 +21,17 @@ type Stream interface {
 
 // A Codec converts between values of a struct and the records of one stream. It is safe for concurrent use.
 //
-// All that depends only on the types is decided here, once, so that a batch of one record costs little more than its
-// share of a large one.
+// Everything that depends only on the types is computed once, when the Codec is built, so that a batch of one record
+// costs little more per record than a large batch.
 type Codec struct {
 	stream  Stream
 	schema  *schema.Schema
 	width   int
-	partial bool     // it only decodes
+	partial bool     // the struct may lack fields, so the codec only decodes
 	stamped bool     // the stream sets ts
-	moves   []move   // of the fields whose bytes are the same in both
-	joined  []move   // the same in fewer moves, for records that are rows
-	columns []column // the other fields
+	moves   []move   // copies for the fields whose bytes are the same in struct and record
+	joined  []move   // moves with adjacent copies merged, for records in row format
+	columns []column // the fields that need conversion
 	plan    recordPlan
 
 	selfContained bool // see IsSelfContained
@@ -41,7 +41,7 @@ type Codec struct {
 // A move copies 1, 2, 4, 8 or 16 bytes between a struct and a record.
 type move struct {
 	offset, at, size uintptr
-	within, whole    uintptr // its offset in the field, and the size of that
+	within, whole    uintptr // the move's offset within its field, and the field's size
 }
 
 // A column is a field of the struct with its place in the record.
@@ -49,41 +49,42 @@ type column struct {
 	field
 	form    form
 	at      int
-	size    int         // of the stored value
-	own     schema.Kind // of the struct's field, for integer
-	texts   texts       // for the forms of text; each conversion works on a copy
+	size    int         // the size of the stored value
+	own     schema.Kind // the kind of the Go field, for the form integer
+	texts   texts       // for the text forms; each conversion works on a copy
 	usual   usual
 	strings *stringCache // for dictText
 
-	decimals  uint8            // how far a number's point moves: the scale, or what a time's unit lacks of the stream's
+	decimals  uint8            // digits to shift by: the scale, or the gap between a time's unit and the stream's
 	factor    int64            // 10 to the power of decimals
 	optional  bool             // a value may be absent: see optional.go
-	nullBits  int64            // what is stored for an absent one
-	hidesNull bool             // it is not optional, but the stream may have nullBits: see decodeBesideNulls
-	spellings map[int64]string // by code, for a side or kind whose type takes words: see spellingsOf
+	nullBits  int64            // the stored value that means absent
+	hidesNull bool             // the Go field is not optional, but records may hold nullBits: see decodeBesideNulls
+	spellings map[int64]string // the word for each code of a side or kind that is text in Go: see spellingsOf
 
-	pointsToWord bool         // it is an *int64 or a *float64 that is stored as an i64
-	isPrice      bool         // round must not make it 0
-	isNearPrice  bool         // it may be a price, or a difference of prices: round must not change it much
+	pointsToWord bool         // the Go field is an *int64 or a *float64 that is stored as an i64
+	isPrice      bool         // rounding to 0 is an error
+	isNearPrice  bool         // the field may be a price or a price difference, so a large rounding change warns
 	onWarning    func(string) // may be nil
 }
 
-// warn tells the program of a value that is not stored as it was given. The text has no value, so that it is shown
-// once.
+// warn tells the program that a value was not stored exactly as given. text must not include the value, so that
+// repeated warnings are identical and are shown only once.
 func (c *column) warn(text string) {
 	if c.onWarning != nil {
 		c.onWarning(c.label + text)
 	}
 }
 
-// OnWarning sets the function that gets warnings about values, perhaps many times each. c may be nil.
+// OnWarning sets the function that receives warnings about values. The same warning may arrive many times. c may be
+// nil.
 func (c *Codec) OnWarning(warn func(text string)) {
 	for i := 0; c != nil && i < len(c.columns); i++ {
 		c.columns[i].onWarning = warn
 	}
 }
 
-// A usual says that a column's type has a shorter way for its usual values.
+// A usual identifies the fast path for a column's common values. Zero means that the column has none.
 type usual uint8
 
 const (
@@ -106,7 +107,8 @@ func usualOf(c *column, unit schema.Unit) usual {
 	return 0
 }
 
-// Codec returns the codec for a schema that Check has accepted. It is nil if the struct's memory is the record.
+// Codec returns the codec for a schema that Check has accepted. It returns nil if the struct's memory layout equals the
+// record's, so that no conversion is needed.
 func (s *Struct) Codec(version *schema.Schema, stream Stream, stamped bool) *Codec {
 	columns, _ := s.columns() // Check has reported any error
 	s.used.Store(true)
@@ -141,7 +143,7 @@ func (s *Struct) Codec(version *schema.Schema, stream Stream, stamped bool) *Cod
 	return codec
 }
 
-// prepare decides all that a column needs to convert values for a stream with a unit.
+// prepare precomputes what the column needs to convert values, given the stream's time unit.
 func (c *column) prepare(unit schema.Unit) {
 	c.own, c.texts = integerKind(c.typ), c.newTexts(c.form)
 	c.decimals = c.Scale
@@ -153,14 +155,14 @@ func (c *column) prepare(unit schema.Unit) {
 		c.form = counted
 	}
 	c.optional = c.isOptional(c.form)
-	c.nullBits, _ = c.nullValue(nil) // stored has checked it
+	c.nullBits, _ = c.nullValue(nil) // field.stored has already validated the null
 	c.spellings = c.spellingsOf()
 	c.usual = usualOf(c, unit)
 	isWord := c.Kind == schema.I64 && c.typ.Size() == wordSize && (c.form == verbatim || c.form == floating)
 	c.pointsToWord = isWord && c.wrapper.kind == nilPointer && c.Name != "ts"
 }
 
-// useMeanings adapts a prepared column to what the stream states.
+// useMeanings adapts a prepared column to the stream's meanings: its codes, nulls and price role.
 func (c *column) useMeanings(r roles.Resolver) {
 	if c.spellings != nil {
 		c.useOwnCodes(r)
@@ -177,7 +179,7 @@ func (c *column) useMeanings(r roles.Resolver) {
 	c.hidesNull = isNumber && !c.optional && (isDeclared || c.null != "")
 }
 
-// addMoves plans the copy of a column. An ID takes several words.
+// addMoves adds the moves that copy a column. An ID needs one move for each 8-byte word.
 func (c *Codec) addMoves(column *column) {
 	size := uintptr(min(column.size, 8))
 	for done := uintptr(0); done < uintptr(column.size); done += size {
@@ -186,25 +188,25 @@ func (c *Codec) addMoves(column *column) {
 	}
 }
 
-// Values is the memory of a slice of structs, or of records.
+// Values is a view of n structs, records or fields in memory, which are stride bytes apart.
 type Values struct {
 	first  unsafe.Pointer
 	stride uintptr
 	n      int
 }
 
-// ValuesOf returns the memory of a slice.
+// ValuesOf returns a view of a slice's elements.
 func ValuesOf[T any](slice []T) Values {
 	return Values{unsafe.Pointer(unsafe.SliceData(slice)), unsafe.Sizeof(*new(T)), len(slice)}
 }
 
-// shifted returns the same field of each value.
+// shifted returns a view of the field at the given byte offset in each element.
 func (v Values) shifted(offset uintptr) Values {
 	v.first = unsafe.Add(v.first, offset)
 	return v
 }
 
-// after returns the values from number i on, of which there must be one.
+// after returns a view of the elements from index i on. i must be less than v.n.
 func (v Values) after(i int) Values { return Values{v.at(i), v.stride, v.n - i} }
 
 func (v Values) at(i int) unsafe.Pointer { return unsafe.Add(v.first, uintptr(i)*v.stride) }
@@ -216,7 +218,7 @@ func (c *Codec) records(rows []byte, n int) Values {
 	return Values{unsafe.Pointer(unsafe.SliceData(rows[:n*c.width])), uintptr(c.width), n}
 }
 
-// Load reads the strings of the records' codes that the codec does not know yet.
+// Load fetches the strings for the dictionary codes in rows that the codec has not cached yet.
 func (c *Codec) Load(ctx context.Context, rows []byte) error {
 	records := c.records(rows, len(rows)/c.width)
 	for i := range c.columns {
@@ -229,16 +231,16 @@ func (c *Codec) Load(ctx context.Context, rows []byte) error {
 	return nil
 }
 
-// A Block has records for Decode.
+// A Block holds the stored records that Decode reads.
 type Block struct {
 	Bytes   []byte
-	ByField bool // they are from segment's CopyFields, and not rows
+	ByField bool // Bytes is laid out by column, as segment's CopyFields writes it, rather than by row
 
-	// Columns takes the place of Bytes for a codec that ReadsInPlace. It is from segment's UseColumns.
+	// Columns replaces Bytes if the codec ReadsInPlace. It holds the column addresses from segment's UseColumns.
 	Columns []unsafe.Pointer
 }
 
-// field returns the values of n records that have an offset and a size in a row.
+// field returns a view of one field in the n records of b. at and size are the field's offset and size in a row.
 func (c *Codec) field(b *Block, n int, at, size uintptr) Values {
 	if b.Columns != nil {
 		return Values{b.Columns[at], size, n}
@@ -251,7 +253,7 @@ func (c *Codec) field(b *Block, n int, at, size uintptr) Values {
 	return records.shifted(at * uintptr(n))
 }
 
-// moved returns the values that a move copies. In place, each word of an ID has its own column.
+// moved returns a view of the values in b that m copies. In b.Columns, each word of an ID has its own column.
 func (c *Codec) moved(b *Block, n int, m *move) Values {
 	if b.Columns != nil {
 		return c.field(b, n, m.at, m.size)
@@ -259,9 +261,10 @@ func (c *Codec) moved(b *Block, n int, m *move) Values {
 	return c.field(b, n, m.at-m.within, m.whole).shifted(m.within)
 }
 
-// Decode sets zero values from as many records. The error is report.ErrDictionary for a code that needs Load.
+// Decode fills the structs in to, which must be zeroed, from the same number of records in b. The error is
+// report.ErrDictionary if a dictionary code is not cached; call Load first.
 func (c *Codec) Decode(to Values, b *Block) error {
-	if to.n == 0 { // the address of a field would be no valid pointer
+	if to.n == 0 { // with no elements, a field's address would be an invalid pointer
 		return nil
 	}
 	moves := c.joined
@@ -296,7 +299,7 @@ func (c *Codec) Decode(to Values, b *Block) error {
 	return nil
 }
 
-// decode converts one column. With an error it returns the index of the record.
+// decode converts one column. On error it also returns the index of the record that failed.
 func (c *Codec) decode(column *column, to, from Values) (int, error) {
 	switch {
 	case column.form == dictText:
@@ -340,7 +343,7 @@ func (c *Codec) decode(column *column, to, from Values) (int, error) {
 	return 0, nil
 }
 
-// appendText appends the text that a stored ID, decimal or time gives to its field.
+// appendText appends the text form of a stored ID, decimal or time, from which the Go field is then set.
 func (c *Codec) appendText(text []byte, column *column, stored []byte) []byte {
 	if column.form == idText {
 		return column.AppendID(text, stored)
@@ -369,7 +372,7 @@ func setTimes(to, from Values) {
 		*(*time.Time)(to.at(i)) = time.Unix(0, v).UTC()
 		i++
 		second := v / int64(time.Second)
-		for began := second * int64(time.Second); i < from.n; i++ { // neighbours in that second need no division
+		for began := second * int64(time.Second); i < from.n; i++ { // times in the same second need no division
 			v = *(*int64)(from.at(i))
 			nanoseconds := v - began
 			if v < began || nanoseconds < 0 || nanoseconds >= int64(time.Second) {
@@ -380,7 +383,7 @@ func setTimes(to, from Values) {
 	}
 }
 
-// copyEach is copyValue for each value.
+// copyEach copies size bytes from each element of from to the matching element of to.
 func copyEach(to, from Values, size uintptr) {
 	switch size {
 	case pairSize:
@@ -396,7 +399,7 @@ func copyEach(to, from Values, size uintptr) {
 	}
 }
 
-// copyAs takes four values in each step, because a step costs more than a copy.
+// copyAs copies elements of type T. The loop is unrolled four times, because an iteration costs more than a copy.
 func copyAs[T any](to, from Values) {
 	i := 0
 	for ; i+4 <= from.n; i += 4 {

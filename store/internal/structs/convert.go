@@ -15,7 +15,7 @@ import (
 	"example.com/ledger/shapes"
 )
 
-// putInteger stores the low bytes of v in dst, which has 1, 2, 4 or 8.
+// putInteger stores the low bytes of v in dst, which must be 1, 2, 4 or 8 bytes long.
 func putInteger(dst []byte, v int64) {
 	switch len(dst) {
 	case 1:
@@ -38,7 +38,7 @@ func convertInteger(dst []byte, to schema.Kind, src []byte, from schema.Kind) er
 	return nil
 }
 
-// setInteger sets a Go integer or bool, which has the memory of own, to a value of the kind from.
+// setInteger stores v, whose kind is from, in the Go integer or bool at value, whose type is t and whose kind is own.
 func setInteger(t reflect.Type, own schema.Kind, value unsafe.Pointer, v int64, from schema.Kind) error {
 	noBool := v > 1 && t.Kind() == reflect.Bool
 	if !own.Fits(v, from) || noBool {
@@ -65,14 +65,14 @@ func halfWordAt(p unsafe.Pointer, at int) uint64 {
 	return uint64(binary.LittleEndian.Uint32((*[wordSize / 2]byte)(unsafe.Add(p, at))[:]))
 }
 
-// unprintable returns 0 if no byte of a word is below 0x20 or above 0x7e. Otherwise the first such byte is the lowest
-// that is not 0 in the result.
+// unprintable returns 0 if all bytes of word are from 0x20 to 0x7e. Otherwise the lowest non-zero byte of the result
+// marks the first byte outside that range.
 func unprintable(word uint64) uint64 {
 	return (word | (word - 0x20*ones) | (word + ones)) & (0x80 * ones)
 }
 
-// putPrintable stores the usual ID, which is 8 or more bytes of printable ASCII, in a zeroed field of size bytes. It
-// takes a quarter of the time of values.PutID. If it reports false, that function must decide.
+// putPrintable is the fast path for an ID of 8 or more bytes of printable ASCII, which it stores in a zeroed field of
+// size bytes. It takes a quarter of the time of values.PutID. If it reports false, fall back to values.PutID.
 func putPrintable(field unsafe.Pointer, size int, text string) bool {
 	if len(text) < wordSize || len(text) > size {
 		return false
@@ -87,7 +87,7 @@ func putPrintable(field unsafe.Pointer, size int, text string) bool {
 	return bad == 0
 }
 
-// ParseField is ParseNumber, and also takes the name of a side or a kind.
+// ParseField is like ParseNumber, but also accepts the name of a side or a kind.
 func ParseField(text string, f schema.Field) (int64, error) {
 	if f.Scale == 0 {
 		if code, ok := shapes.ParseCode(f.Name, text); ok {
@@ -97,14 +97,14 @@ func ParseField(text string, f schema.Field) (int64, error) {
 	return ParseNumber(text, f.Kind, f.Scale)
 }
 
-// ParseNumber is schema.ParseDecimal for what decimal libraries print: it also takes zeros beyond the scale,
-// exponents and fractions. It never rounds.
+// ParseNumber is like schema.ParseDecimal, but also accepts forms that decimal libraries print: trailing zeros beyond
+// the scale, exponents and fractions. It never rounds.
 func ParseNumber(text string, kind schema.Kind, scale uint8) (int64, error) {
 	v, err := schema.ParseDecimal(schema.TrimZeros(text), kind, scale)
 	if !errors.Is(err, schema.ErrDecimal) {
 		return v, err
 	}
-	const exponentMax = len("+999") // a longer one could take a second to expand
+	const exponentMax = len("+999") // a longer exponent could take a second to expand
 	_, exponent, _ := strings.Cut(strings.ToLower(text), "e")
 	// In a fraction, SetString would read a leading zero as octal.
 	numerator, denominator, isFraction := strings.Cut(strings.TrimLeft(text, "+-"), "/")
@@ -123,10 +123,10 @@ func ParseNumber(text string, kind schema.Kind, scale uint8) (int64, error) {
 	return schema.ParseDecimal(exact.FloatString(digits), kind, scale)
 }
 
-// countOf returns a time in a unit since 1970, if that is exact and fits. Otherwise, and for the zero Time, it
-// returns 0 and false.
+// countOf returns t as a count of units since 1970. It returns 0 and false if the count is inexact or overflows, or if
+// t is the zero Time.
 func countOf(t time.Time, unit schema.Unit) (int64, bool) {
-	switch v, ok := nanosecondsOf(&t); { // a division by a constant is a multiplication
+	switch v, ok := nanosecondsOf(&t); { // constant divisors compile to multiplications
 	case ok && unit == schema.Nanosecond:
 		return v, true
 	case ok && unit == schema.Microsecond && v%1e3 == 0:
@@ -141,7 +141,8 @@ func countOf(t time.Time, unit schema.Unit) (int64, bool) {
 	return v, true
 }
 
-// nanosecondsOf is countOf for nanoseconds, except that it reports false for the first and last second that fit.
+// nanosecondsOf is the fast path of countOf for nanoseconds. It also reports false for times in the first and last
+// second of the int64 range.
 func nanosecondsOf(t *time.Time) (int64, bool) {
 	const secondsMax = math.MaxInt64/int64(time.Second) - 1
 	seconds := t.Unix()

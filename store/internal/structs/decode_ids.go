@@ -8,10 +8,11 @@ import (
 	"example.com/ledger/schema"
 )
 
-// sharedIDBytes is the size of the allocations that IDs share. An ID that the caller keeps holds on to no more.
+// sharedIDBytes is the size of the allocations that decoded ID strings share. It bounds the memory that one retained ID
+// keeps alive.
 const sharedIDBytes = 512
 
-// decodeIDs sets strings. Bytes that a string has are never written again.
+// decodeIDs decodes stored IDs into strings. The strings share buffers, whose bytes are never modified afterwards.
 func (c *column) decodeIDs(to, from Values) {
 	longest := c.size // an ID with escapes is longer, and makes AppendID allocate
 	if c.Kind == schema.UUID {
@@ -32,7 +33,7 @@ func (c *column) decodeIDs(to, from Values) {
 	}
 }
 
-// setIDs sets strings of any kind, and keeps their bytes in room as far as they fit.
+// setIDs decodes IDs of any kind into strings. The strings use room as their memory for as long as it has space.
 func (c *column) setIDs(to, from Values, room []byte) {
 	free := room[:0]
 	for i := range from.n {
@@ -44,11 +45,11 @@ func (c *column) setIDs(to, from Values, room []byte) {
 	}
 }
 
-// cloneFields returns a copy of IDs, with their padding and nothing between them.
+// cloneFields copies the stored IDs, with their padding, into one contiguous buffer.
 func cloneFields(from Values, size int) []byte {
 	if from.stride == uintptr(size) {
 		stored := from.bytes(0, from.n*size)
-		fields := make([]byte, len(stored)) // the compiler leaves out the clearing, if the copy follows at once
+		fields := make([]byte, len(stored)) // the compiler skips zeroing when the copy follows immediately
 		copy(fields, stored)
 		return fields
 	}
@@ -60,8 +61,8 @@ func cloneFields(from Values, size int) []byte {
 	return fields
 }
 
-// setPrintable lets strings point into fields. If it reports false, an ID is not all printable ASCII, and each string
-// that is not empty must be set again. Checking all fields at once takes half as long as checking each.
+// setPrintable points each string at its ID in fields, without copying. If it reports false, some ID is not printable
+// ASCII, and every non-empty string must be set again. Checking all IDs at once takes half as long as checking each.
 func setPrintable(to Values, fields []byte, size int) bool {
 	if !printableOrZero(fields) {
 		return false
@@ -70,9 +71,9 @@ func setPrintable(to Values, fields []byte, size int) bool {
 	return bytes.Count(fields, []byte{0}) == padding
 }
 
-// printableOrZero reports whether all bytes of some words are printable ASCII or 0.
+// printableOrZero reports whether every byte is printable ASCII or 0. len(words) must be a positive multiple of 8.
 func printableOrZero(words []byte) bool {
-	// Only the top bit of each byte counts. No sum carries, unless a byte has that bit already.
+	// Only the top bit of each byte matters. A sum carries into the next byte only if that bit was already set.
 	unusual := func(word uint64) uint64 {
 		aboveZero, aboveControls := word+0x7f*ones, word+0x60*ones
 		return word | (word + ones) | (aboveZero ^ aboveControls)
@@ -90,7 +91,7 @@ func printableOrZero(words []byte) bool {
 	return found&(0x80*ones) == 0
 }
 
-// setTrimmed sets a string to each field without the zeros at its end, and returns the sum of their lengths.
+// setTrimmed points each string at its field without the trailing zeros, and returns the total length of the strings.
 func setTrimmed(to Values, fields []byte, size int) (total int) {
 	first := unsafe.Pointer(&fields[0])
 	for i, at := 0, 0; at < len(fields); i, at = i+1, at+size {

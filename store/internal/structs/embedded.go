@@ -9,8 +9,9 @@ import (
 	"example.com/ledger/schema"
 )
 
-// A date type embeds time.Time and replaces some of its three text methods. The others are still promoted, and
-// write another form. Reflection cannot tell a promoted method from the type's own, so the text is read back.
+// A date type often embeds time.Time and overrides only some of its three text methods. The other methods are still
+// promoted, and write a different format. Reflection cannot tell a promoted method from the type's own, so the text is
+// checked by parsing it back.
 
 // embedsAppender reports whether a type has an embedded field with AppendText.
 func embedsAppender(t reflect.Type) bool {
@@ -30,7 +31,8 @@ func embedsAppender(t reflect.Type) bool {
 	return false
 }
 
-// readableText returns the text of the first method whose result UnmarshalText reads back. pointer is not nil.
+// readableText returns the text from MarshalText or else AppendText, whichever UnmarshalText can parse back. pointer
+// must not be nil.
 func readableText(pointer reflect.Value) (string, error) {
 	text, err := roundTrip(pointer, func(v any) ([]byte, error) { return v.(textual).MarshalText() })
 	if _, appends := pointer.Interface().(encoding.TextAppender); !appends || !errors.Is(err, errUnreadable) {
@@ -52,7 +54,7 @@ func roundTrip(pointer reflect.Value, write func(v any) ([]byte, error)) (_ stri
 		return "", err
 	}
 	defer func() {
-		if p := recover(); p != nil { // a promoted method of an embedded nil pointer
+		if p := recover(); p != nil { // a method promoted from an embedded nil pointer panics
 			err = fmt.Errorf("%w, %.60q: %v", errUnreadable, text, p)
 		}
 	}()

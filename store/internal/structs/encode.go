@@ -20,10 +20,10 @@ import (
 
 var errPartial = fmt.Errorf("%w: a handle from BindPartial only reads", stream.ErrSchemaMismatch)
 
-// Encode appends the values to dst as records. With an error, the result is dst.
+// Encode appends the values to dst as records. On error it returns dst unchanged.
 //
-// Strings that have no code yet are collected, and get theirs only once every value has passed. So a batch with a bad
-// value adds no string.
+// Strings that have no dictionary code yet are collected, and interned only after every value has been validated. A
+// batch with a bad value therefore adds no string to the dictionary.
 func (c *Codec) Encode(ctx context.Context, dst []byte, from Values) ([]byte, error) {
 	if c.partial {
 		return dst, errPartial
@@ -66,7 +66,8 @@ func (c *Codec) encodeColumns(to, from Values, unknown *unknownStrings) error {
 	return nil
 }
 
-// putUsual stores the values from index i on, and returns the index of the first that it leaves to encodeField.
+// putUsual stores values from index i on by the column's fast path. It returns the index of the first value that needs
+// encodeField, or from.n.
 func (c *column) putUsual(to, from Values, i int) int {
 	switch c.usual {
 	case usualTime:
@@ -133,7 +134,7 @@ func copyValue(to, from unsafe.Pointer, size uintptr) {
 	}
 }
 
-// encodeField converts any value of a column.
+// encodeField is the general path that converts one value of a column, optional or not.
 func (c *Codec) encodeField(column *column, stored []byte, value unsafe.Pointer, unknown *unknownStrings) error {
 	if column.optional {
 		return c.encodeOptional(column, stored, value, unknown)
@@ -141,7 +142,7 @@ func (c *Codec) encodeField(column *column, stored []byte, value unsafe.Pointer,
 	return c.encodeValue(column, stored, value, unknown)
 }
 
-// encodeValue converts a value that is not in a wrapper.
+// encodeValue converts a value whose pointer or sql.Null wrapper, if any, has been removed.
 func (c *Codec) encodeValue(column *column, stored []byte, value unsafe.Pointer, unknown *unknownStrings) error {
 	switch column.form {
 	case instant:
@@ -180,7 +181,7 @@ func (c *Codec) encodeValue(column *column, stored []byte, value unsafe.Pointer,
 	case column.form == timeText:
 		return c.putTimeText(column, stored, text)
 	}
-	if text != "" && text[0] > '9' { // asking for the versions would slow down each price
+	if text != "" && text[0] > '9' { // only a word needs the stream's meanings; a lookup would slow every price
 		return c.putWord(column, stored, text)
 	}
 	return column.putDecimal(stored, text)
@@ -198,7 +199,7 @@ func (c *column) putID(stored []byte, text string) error {
 	return err
 }
 
-// putWord stores the value that the stream states for a side or a kind.
+// putWord stores the code that the stream's meanings give to a word for a side or a kind.
 func (c *Codec) putWord(column *column, stored []byte, word string) error {
 	value, err := roles.StoredInteger(c.stream.Versions(), c.schema, column.Name, word)
 	if err != nil {
@@ -227,7 +228,7 @@ func (c *column) putDecimal(stored []byte, text string) error {
 	return c.checkSpelling(v, text)
 }
 
-// putRounded stores a decimal that is too fine as the nearest step, or of two such steps the even one.
+// putRounded stores a decimal that has more decimals than the column's scale, rounding half to even.
 func (c *column) putRounded(stored []byte, text string) error {
 	exact, ok := new(big.Rat).SetString(text)
 	if !ok {
@@ -251,14 +252,15 @@ func (c *column) putRounded(stored []byte, text string) error {
 	return c.putDecimal(stored, digits)
 }
 
-// One of these follows a tag that a refusal advises, because Ensure fails if only the tag is changed. A migration can
-// change a scale, but cannot move values to the dictionary.
+// These suffixes follow a tag that an error message suggests, because Ensure fails if only the tag is changed. A
+// migration can change a scale, but cannot move values to the dictionary.
 const (
 	inNewStream    = ", in a new stream"
 	afterMigration = inNewStream + " or after ledgerctl migrate"
 )
 
-// fittingScale ends the refusal of a number. It names the scale that holds it and is nearest to the column's.
+// fittingScale returns advice to append to the error for a number that does not fit. The advice names the scale nearest
+// to the column's that can hold the number.
 func (c *column) fittingScale(number string) string {
 	if c.holdsTime() || c.Scale == 0 {
 		return ""
@@ -275,7 +277,7 @@ func (c *column) fittingScale(number string) string {
 			if _, err := ParseNumber(kept, c.Kind, uint8(scale)); err != nil {
 				continue
 			}
-			if scale > int(c.Scale) { // a quotient has so many decimals that its scale would hold little else
+			if scale > int(c.Scale) { // rounding is often better: a scale that fits a quotient leaves little range
 				return fmt.Sprintf("; without the option round, it needs scale=%d%s", scale, afterMigration)
 			}
 			return fmt.Sprintf("; it needs scale=%d%s", scale, afterMigration)
@@ -291,5 +293,5 @@ func (c *column) fittingScale(number string) string {
 	return remedy
 }
 
-// textBuffers hold the text of a value that appends it.
+// textBuffers pools the scratch buffers into which values are formatted as text.
 var textBuffers = sync.Pool{New: func() any { return new([]byte) }}

@@ -5,14 +5,14 @@ import (
 	"unsafe"
 )
 
-// A recordPlan lists the work for one record by its kind, so that no step has to ask what its field is. Setting up
-// the loops of encodeColumns would take longer than the work.
+// A recordPlan lists the steps that encode a single record, grouped by kind so that no step branches on its field's
+// type. For one record, setting up the loops of encodeColumns would take longer than the encoding.
 type recordPlan struct {
-	pairs, words, smaller       []step // are copied
+	pairs, words, smaller       []step // plain copies of 16 bytes, 8 bytes, and fewer
 	times, ids, strings, others []step
 }
 
-// A step converts a field, or copies a part of one.
+// A step converts one field, or copies one run of bytes.
 type step struct {
 	offset, at, size uint32
 	column           *column // nil for a copy
@@ -43,10 +43,10 @@ func (c *Codec) planRecord() {
 	}
 }
 
-// pairSize is the most that one move copies.
+// pairSize is the largest number of bytes that one move copies.
 const pairSize = 2 * wordSize
 
-// joinMoves makes one move out of two equal ones that are neighbours in both the struct and the record.
+// joinMoves merges pairs of moves that have the same size and are adjacent in both the struct and the record.
 func joinMoves(moves []move) (joined []move) {
 	for _, m := range moves {
 		for len(joined) > 0 && m.size < pairSize {
@@ -62,10 +62,11 @@ func joinMoves(moves []move) (joined []move) {
 	return joined
 }
 
-// EncodeKnown fills one zeroed record. It reports false for a new string or a bad value, which need Encode.
+// EncodeKnown is the fast path that encodes one value into a zeroed record. It reports false if a string has no cached
+// code or a value is invalid; the caller must then use Encode.
 func (c *Codec) EncodeKnown(record, value unsafe.Pointer) bool {
 	p := &c.plan
-	for _, s := range p.strings { // first, so that the other steps run during their cache misses
+	for _, s := range p.strings { // strings go first, so that the other steps overlap their cache misses
 		to, from := s.places(record, value)
 		slot, found, _, _ := probe(*s.column.strings.codes.slots.Load(), *(*string)(from))
 		if !found {

@@ -11,24 +11,26 @@ import (
 	"example.com/ledger/schema"
 )
 
-// A float is stored as the shortest decimal that reads back as the same float, which is the number that it prints.
+// A float is stored as the shortest decimal that parses back to the same float, which is the number that Go prints. A
+// "step" is one unit of the stored integer, such as 0.01 at scale 2.
 
-// exactSteps bounds the counts of steps for which one multiplication finds that decimal: below it, the errors of the
-// float and of the product together stay under half a step.
+// exactSteps is the limit below which one multiplication finds that decimal's number of steps: the rounding errors of
+// the float and of the product then add up to less than half a step.
 const exactSteps = 1 << 51
 
 func isFloat(t reflect.Type) bool { return t.Kind() == reflect.Float32 || t.Kind() == reflect.Float64 }
 
-// priceTolerance is the part of a price that round may change without a warning.
+// priceTolerance is the fraction by which the option round may change a price without a warning.
 const priceTolerance = 0.001
 
-// stepsOf returns a float64 as a count of steps, if that is quick, fits the field, and is what putPrinted would store
-// without a warning.
+// stepsOf is the fast path that converts a float64 to the stored integer. It reports true only if the result fits the
+// field and equals what putPrinted would store without a warning.
 func (c *column) stepsOf(f float64) (int64, bool) {
 	factor := float64(c.factor)
-	product := float64(f * factor) // the conversion forbids a fused multiplication
+	product := float64(f * factor) // the explicit conversion prevents a fused multiply-add
 	steps := math.RoundToEven(product)
-	// Every half step is a float here. So the exact product has the same nearest step, unless this one is a half step.
+	// In this range a float64 represents every half step exactly. So the exact product rounds to the same step as the
+	// computed product, unless the computed product is exactly a half step.
 	change := math.Abs(product - steps)
 	isSmall := !c.isNearPrice || change < math.Abs(product)*priceTolerance/2
 	isRounded := c.round && change < 0.5 && steps != 0 && isSmall && c.unit == 0
@@ -36,7 +38,7 @@ func (c *column) stepsOf(f float64) (int64, bool) {
 	return int64(steps), isKnown && (c.Kind == schema.I64 || c.Kind.Fits(int64(steps), schema.I64))
 }
 
-// putFloats is putUsual for floats.
+// putFloats implements putUsual for floats.
 func (c *column) putFloats(to, from Values, i int) int {
 	if c.typ.Kind() != reflect.Float64 {
 		return i
@@ -63,7 +65,7 @@ func (c *column) putFloat(stored []byte, value unsafe.Pointer) error {
 	return c.putPrinted(stored, f, 64)
 }
 
-// putPrinted stores any float of 32 or 64 bits through its digits.
+// putPrinted is the slow path that stores a float of 32 or 64 bits by formatting it and parsing the digits.
 func (c *column) putPrinted(stored []byte, f float64, bits int) error {
 	if math.IsNaN(f) && c.hidesNull {
 		putInteger(stored, c.nullBits)
@@ -95,15 +97,16 @@ func (c *column) putPrinted(stored []byte, f float64, bits int) error {
 	return nil
 }
 
-// isResidue reports whether a number is what a subtraction has left in place of 0, such as the rest of 5.5e-17 of a
-// filled quantity. A larger residue is a small multiple of a power of two, which a price hardly is.
+// isResidue reports whether f looks like the rounding error of a subtraction that should have given 0, such as a
+// remaining quantity of 5.5e-17. A larger residue is a small multiple of a power of two, which a price rarely is.
 func isResidue(f float64) bool {
 	const tiny, lowBits = 1e-15, 1<<40 - 1
 	return math.Abs(f) < tiny || (math.Abs(f) < 1e-6 && math.Float64bits(f)&lowBits == 0)
 }
 
-// checkRounded refuses a price that has become 0, and warns of one that has changed much. Any other field may be a
-// price under an unknown name, so it warns if more than a residue has become 0. decimals are those that f prints.
+// checkRounded refuses a price that rounding turned into 0, and warns if rounding changed a price by more than
+// priceTolerance. Any other field may be a price under an unknown name, so it warns if a value other than a residue
+// became 0. digits is the rounded value, and decimals is the number of decimals of f.
 func (c *column) checkRounded(f float64, digits []byte, decimals int) error {
 	if c.unit != 0 {
 		c.warn(" has a time that is finer than the stream's unit, to which round changes it")
@@ -114,9 +117,9 @@ func (c *column) checkRounded(f float64, digits []byte, decimals int) error {
 		}
 		return nil
 	}
-	rounded, _ := strconv.ParseFloat(string(digits), 64) // they are a decimal number
+	rounded, _ := strconv.ParseFloat(string(digits), 64) // digits is always a valid number
 	if rounded == 0 && c.isPrice {
-		const significant = 4 // these keep any number within the tolerance
+		const significant = 4 // this many digits keep any number within priceTolerance
 		fitting := min(decimals, significant-1-int(math.Floor(math.Log10(math.Abs(f)))))
 		remedy := fmt.Sprintf("it needs scale=%d%s", fitting, afterMigration)
 		if fitting > schema.ScaleMax {
@@ -130,9 +133,9 @@ func (c *column) checkRounded(f float64, digits []byte, decimals int) error {
 	return nil
 }
 
-// setFloats sets each float to the one that is nearest to its stored decimal.
+// setFloats sets each float to the value nearest to its stored decimal.
 func (c *column) setFloats(to, from Values) {
-	const exactFloats = 1 << 53 // the integers that a float64 holds
+	const exactFloats = 1 << 53 // a float64 holds every integer up to this exactly
 	factor, bits, i := float64(c.factor), c.typ.Bits(), 0
 	for isUsual := c.Kind == schema.I64 && bits == 64; isUsual && i < from.n; i++ {
 		steps := *(*int64)(from.at(i))

@@ -18,18 +18,18 @@ import (
 type form uint8
 
 const (
-	verbatim form = iota // the value has the memory of the field
-	integer              // of another size or sign, or a bool
+	verbatim form = iota // the Go value has the same bytes as the stored field
+	integer              // an integer of another size or sign, or a bool
 	instant              // a time.Time
 	decimal              // text that is stored as a scaled integer
 	idText               // text that is stored in the record
-	dictText             // text that is stored as its code
+	dictText             // text that is stored as its dictionary code
 	floating             // a float that is stored as a scaled integer
 	counted              // an integer time whose unit is not the stream's
 	timeText             // a time as text, in the form of RFC 3339
 )
 
-// stored returns the field with its kind filled in and without its wrapper, and its form.
+// stored resolves how f is stored. It returns f with its kind filled in and its wrapper removed, and its form.
 func (f field) stored() (field, form, error) {
 	f, form, err := f.unwrapped().storedValue()
 	if err == nil {
@@ -108,13 +108,13 @@ func (f field) storedInteger() (field, form, error) {
 	return f, verbatim, nil
 }
 
-// head has the members that every record begins with.
+// head holds the two fields that every record begins with.
 var head = map[string]schema.Member{
 	"seq": {Field: schema.Field{Name: "seq", Kind: schema.U64}, Offset: 0},
 	"ts":  {Field: schema.Field{Name: "ts", Kind: schema.I64}, Offset: 8},
 }
 
-// storedColumn returns how a field is stored, without its place in a record.
+// storedColumn returns the column that stores a field. The column's record offset is not set yet.
 func storedColumn(declared field) (column, error) {
 	f, form, err := declared.stored()
 	fixed, inHead := head[f.Name]
@@ -126,7 +126,7 @@ func storedColumn(declared field) (column, error) {
 	return column{field: f, form: form}, err
 }
 
-// columns returns how each field is stored, without its place in a record.
+// columns returns the column of each field, and any tag errors. The columns' record offsets are not set yet.
 func (s *Struct) columns() ([]column, error) {
 	errs := slices.Clone(s.problems)
 	columns := make([]column, len(s.fields))
@@ -150,7 +150,7 @@ func (s *Struct) columns() ([]column, error) {
 	return columns, errors.Join(errs...)
 }
 
-// Partial returns s as the struct of a reader, which need not have all fields.
+// Partial returns a copy of s for read-only use, which need not have all the stream's fields.
 func (s *Struct) Partial() *Struct {
 	partial := *s
 	partial.partial = true
@@ -180,9 +180,9 @@ func recordFields(columns []column) (fields []schema.Field) {
 	return fields
 }
 
-// Check returns stream.ErrSchemaMismatch with every difference between the struct and a schema, in which the order
-// of the fields does not count. If the caller has chosen the schema, it supplies the unit and the scales that tags
-// leave out. name is the stream's location, for the commands that the error suggests.
+// Check returns stream.ErrSchemaMismatch, listing every difference between the struct and a schema. Field order is
+// ignored. If chosen is set, the caller picked the schema, which then supplies the unit and the scales that tags leave
+// out. name is the stream's location, for the commands that the error suggests.
 func (s *Struct) Check(name string, version *schema.Schema, chosen bool) error {
 	columns, err := s.columns()
 	if err != nil {
@@ -223,7 +223,7 @@ func (c *column) difference(name string, version *schema.Schema, chosen bool) st
 	remedy := "change the struct, or convert the stream with ledgerctl migrate"
 	leavesID := m.Kind.IsID() && !want.Kind.IsID()
 	replacesDecimal := m.Scale > 0 && (c.form == dictText || want.Kind.IsID())
-	if leavesID || replacesDecimal { // no migration does that
+	if leavesID || replacesDecimal { // ledgerctl migrate cannot make these conversions
 		remedy = "change the struct, or use a new stream"
 	} else if _, err := schema.NewHistory(version).With(schema.Change{Widen: []schema.Field{want}}, 0); err == nil {
 		remedy = fmt.Sprintf("run ledgerctl alter %s --change %v", name, want)
@@ -231,7 +231,8 @@ func (c *column) difference(name string, version *schema.Schema, chosen bool) st
 	return fmt.Sprintf("%s is %v, and the stream has %v: %s", c.label, want, m.Field, remedy)
 }
 
-// addCommand returns the command that adds a field. If its tag has a null, it is absent in the earlier records.
+// addCommand returns the ledgerctl command that adds the field. If the field's tag has a null, the command makes the
+// field null in existing records.
 func (c *column) addCommand(name string, field schema.Field) string {
 	null, err := c.nullValue(nil)
 	if c.null == "" || c.holdsTime() || err != nil {

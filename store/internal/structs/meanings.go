@@ -12,8 +12,8 @@ import (
 	"example.com/ledger/stream"
 )
 
-// NewMeanings returns the meanings of a new stream with a schema, or nil if there are none: those of the side's
-// type, replaced by the given ones, and those by the tags.
+// NewMeanings returns the meanings for a new stream with the given schema, or nil if there are none. It merges three
+// sources, each overriding the one before: the names of the side type's values, the given meanings, and the tags.
 func (s *Struct) NewMeanings(version *schema.Schema, given *schema.Meanings) (*schema.Meanings, error) {
 	h := schema.NewHistory(version)
 	given, err := roles.State(h, given)
@@ -37,11 +37,11 @@ func (s *Struct) NewMeanings(version *schema.Schema, given *schema.Meanings) (*s
 	if all.IsZero() {
 		return nil, nil
 	}
-	all.Required = false // the stream decides that for the whole
+	all.Required = false // the stream computes Required from the merged meanings
 	return all, nil
 }
 
-// Lacking returns the flags of alter for the part of m that the stream with the history h does not state, or "".
+// Lacking returns the flags of ledgerctl alter that would add the parts of m that the history h lacks, or "".
 func Lacking(h *schema.History, m *schema.Meanings) string {
 	m, _ = roles.State(h.WithMeanings(nil), m) // invalid meanings have been refused
 	differing, _ := difference(m, h.Meanings())
@@ -51,14 +51,14 @@ func Lacking(h *schema.History, m *schema.Meanings) string {
 	return roles.Spell(h.WithMeanings(differing))
 }
 
-// meanings returns what the tags state about a version that Check has accepted, and what the type of the side says
-// of its own values. Either may be zero.
+// meanings returns the meanings that the tags state (tagged), and those found by asking the side's Go type for the
+// names of its values (found). Either may be empty. Check must have accepted version.
 func (s *Struct) meanings(h *schema.History, version *schema.Schema) (tagged, found *schema.Meanings, err error) {
 	columns, _ := s.columns()
 	tagged, found = (&schema.Meanings{}).Clone(), (&schema.Meanings{}).Clone()
 	for _, c := range columns {
 		m, _ := version.Member(c.Name)
-		c.Scale = m.Scale // it may be from Config.Schema
+		c.Scale = m.Scale // the scale may come from Config.Schema rather than from the tag
 		if other, isTaken := tagged.Roles[c.role]; isTaken {
 			return nil, nil, c.invalid("%s has the role %s too", other, roles.Word(c.role))
 		}
@@ -92,7 +92,7 @@ func (s *Struct) meanings(h *schema.History, version *schema.Schema) (tagged, fo
 		}
 	}
 	found, err = roles.State(bare, found)
-	if err != nil { // the field is no side after all
+	if err != nil { // the field is not a side after all
 		return tagged, nil, nil
 	}
 	return tagged, found, nil
@@ -119,7 +119,7 @@ func (s *Struct) CheckMeanings(location string, h *schema.History, version *sche
 		}
 		remedy := fmt.Sprintf("ledgerctl alter %s %s", location, roles.Spell(h.WithMeanings(differing)))
 		switch {
-		case want == tagged && hasOtherNull(differing, h.Meanings()): // an alter would turn the absent values into numbers
+		case want == tagged && hasOtherNull(differing, h.Meanings()): // a new null turns absent values into numbers
 			errs = append(errs, fmt.Errorf("%w: the tags of %v contradict what the stream states, %s; "+
 				"give the tags the stream's nulls, which its records have", stream.ErrSchemaMismatch, s.typ, roles.Spell(h)))
 		case contradicts && want == tagged:
@@ -136,8 +136,9 @@ func (s *Struct) CheckMeanings(location string, h *schema.History, version *sche
 	return warnings, errors.Join(errs...)
 }
 
-// difference returns the part of want that has lacks, and whether has states something else for any of it. The words
-// of a field are complete, because alter replaces them as a whole.
+// difference returns the entries of want that are missing or different in has, and reports whether any is different.
+// For a field whose words differ, the result has the field's merged words, because ledgerctl alter replaces all of them
+// at once.
 func difference(want, has *schema.Meanings) (differing *schema.Meanings, contradicts bool) {
 	want, has = want.Clone(), has.Clone()
 	differing = (&schema.Meanings{}).Clone()

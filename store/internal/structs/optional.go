@@ -12,13 +12,13 @@ import (
 	"example.com/ledger/schema"
 )
 
-// A record has no bit for an absent value. So one stored value stands for it: the tag's null for a number, and zeros
-// for a time or a text. A present value that would be stored like that is refused.
+// A record has no null bitmap, so one stored value stands for "absent": the tag's null for a number, and zeros for a
+// time or a text. A present value that would be stored as that value is refused.
 
-// A wrapper is how a field says that its value is absent.
+// A wrapper describes how a Go field represents an absent value: as a nil pointer, or with a Valid flag.
 type wrapper struct {
 	kind             wrapperKind
-	valueAt, validAt uintptr // in a struct like sql.NullString
+	valueAt, validAt uintptr // the offsets of the value and of Valid in a struct like sql.NullString
 }
 
 type wrapperKind uint8
@@ -40,8 +40,8 @@ func validFields(t reflect.Type) (value, valid reflect.StructField, ok bool) {
 	return value, valid, valid.Name == "Valid" && valid.Type.Kind() == reflect.Bool && value.IsExported()
 }
 
-// unwrapped returns the field with the type within its wrapper, and with time.Time for a type that is one. A type
-// whose tag stores its own text stays as it is: an absent value has the empty text.
+// unwrapped returns f with its pointer or sql.Null wrapper removed from the type, and with any time type replaced by
+// time.Time. A type that is stored through its own text methods is left as it is; empty text then means absent.
 func (f field) unwrapped() field {
 	if f.converter != nil || (hasText(f.typ) && f.tagsText()) {
 		return f
@@ -57,7 +57,7 @@ func (f field) unwrapped() field {
 	return f
 }
 
-// isOptional reports whether a field of this form has values that are absent, and not simply stored as zeros.
+// isOptional reports whether the Go field can represent an absent value, as distinct from a zero value.
 func (f field) isOptional(form form) bool {
 	if f.wrapper.kind != 0 {
 		return true
@@ -67,7 +67,7 @@ func (f field) isOptional(form form) bool {
 	return form == decimal && hasNull && texts.zeroText() == ""
 }
 
-// present returns the value in a wrapper, or nil.
+// present returns a pointer to the value inside the wrapper, or nil if the value is absent.
 func (w wrapper) present(field unsafe.Pointer) unsafe.Pointer {
 	switch {
 	case w.kind == nilPointer:
@@ -78,7 +78,7 @@ func (w wrapper) present(field unsafe.Pointer) unsafe.Pointer {
 	return unsafe.Add(field, w.valueAt)
 }
 
-// makePresent gives a zero wrapper a zero value of the type t, and returns that.
+// makePresent marks a zeroed wrapper as present, with a zero value of type t, and returns a pointer to that value.
 func (w wrapper) makePresent(field unsafe.Pointer, t reflect.Type) unsafe.Pointer {
 	switch w.kind {
 	case nilPointer:
@@ -89,13 +89,13 @@ func (w wrapper) makePresent(field unsafe.Pointer, t reflect.Type) unsafe.Pointe
 	return w.present(field)
 }
 
-// errEmpty is how encodeValue reports the empty text of an optional column.
+// errEmpty is returned by encodeValue for empty text in an optional column.
 var errEmpty = fmt.Errorf("%w: it is present but empty, and would read back as absent", schema.ErrRange)
 
-// emptyWarning follows the label of a field with the option omitempty.
+// emptyWarning is the warning for an empty value under the option omitempty. The field's label precedes it.
 const emptyWarning = " has a value that is present but empty, and reads back as absent"
 
-// putPointed is putUsual for pointers to an int64 or a float64.
+// putPointed implements putUsual for *int64 and *float64 fields.
 func (c *column) putPointed(to, from Values, i int) int {
 	for ; i < from.n; i++ {
 		pointer := *(*unsafe.Pointer)(from.at(i))
@@ -115,7 +115,7 @@ func (c *column) putPointed(to, from Values, i int) int {
 	return i
 }
 
-// setPointed is the inverse of putPointed. Like IDs, the values share small allocations.
+// setPointed is the inverse of putPointed. The pointed-to values share small allocations, as decoded IDs do.
 func (c *column) setPointed(to, from Values) {
 	const together = sharedIDBytes / wordSize
 	null := c.nullBits
@@ -183,7 +183,7 @@ func (c *column) isAbsent(stored []byte) bool {
 	return c.Name != "ts" && c.Kind.Int(stored) == c.nullBits
 }
 
-// decodeOptional is decode for a column whose values may be absent.
+// decodeOptional is like decode, for a column whose values may be absent.
 func (c *Codec) decodeOptional(column *column, to, from Values) (int, error) {
 	if column.pointsToWord {
 		column.setPointed(to, from)
@@ -201,8 +201,9 @@ func (c *Codec) decodeOptional(column *column, to, from Values) (int, error) {
 	return 0, nil
 }
 
-// decodeBesideNulls is decode for a float or a decimal that has no wrapper. A null is NaN or the empty text. A null of
-// 0 is the zero of any other type, which cannot hold another one.
+// decodeBesideNulls is like decode, for a float or decimal field that has no wrapper although records may hold nulls. A
+// null becomes "" in a string. In other types a null of 0 becomes zero; any other null becomes NaN in a float, and is
+// an error in a decimal type.
 func (c *Codec) decodeBesideNulls(column *column, to, from Values) (int, error) {
 	if failed, err := c.decode(column, to, from); err != nil {
 		return failed, err

@@ -73,7 +73,7 @@ func (f *field) setWord(word, values string) error {
 	return nil
 }
 
-// checkOptions refuses the options that would have no effect on a field of this form, and asks for one that it lacks.
+// checkOptions refuses tag options that would have no effect on a field of this form, and reports a missing null.
 func (f field) checkOptions(form form) error {
 	isNumber := !f.Kind.IsID() && form != dictText && !f.holdsTime()
 	_, inHead := head[f.Name]
@@ -103,7 +103,7 @@ func (f field) checkOptions(form form) error {
 	return err
 }
 
-// suggestedNull returns a null that real values hardly have.
+// suggestedNull returns a null that is unlikely to be a real value: the minimum of a signed kind, or else the maximum.
 func suggestedNull(kind schema.Kind) string {
 	if kind.Holds(schema.I8) {
 		return "min"
@@ -119,7 +119,7 @@ func (f field) nullValue(h *schema.History) (int64, error) {
 	return roles.ParseNull(h, f.Field, f.null)
 }
 
-// statedWords returns the words of the tag, by value in the form of schema.Meanings.
+// statedWords returns the tag's words keyed by stored value, as in schema.Meanings.Values.
 func (f field) statedWords(form form) (map[string]string, error) {
 	if f.words == nil || form == dictText || f.Kind.IsID() {
 		return f.words, nil

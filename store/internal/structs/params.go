@@ -14,9 +14,9 @@ import (
 	"example.com/ledger/shapes"
 )
 
-// Param returns the parameter of query.Fill that matches the records in which a struct has stored value in the field
-// f. s is the struct that the stream is bound to, or nil. hasStrings reports whether f holds dictionary codes, and
-// unit is the stream's.
+// Param converts a Go value to a parameter for query.Fill, such that it matches the records whose field f was stored
+// from that value. s is the struct that the stream is bound to, or nil. hasStrings reports whether f holds dictionary
+// codes, and unit is the stream's time unit.
 func (s *Struct) Param(f schema.Field, unit schema.Unit, value any, hasStrings func() bool) any {
 	if value == nil {
 		return nil
@@ -37,7 +37,7 @@ func (s *Struct) Param(f schema.Field, unit schema.Unit, value any, hasStrings f
 	marshaler, marshals := value.(encoding.TextMarshaler)
 	if s != nil {
 		if own := s.field(f.Name); own != nil && own.typ == v.Type() {
-			_, form, _ := own.stored() // binding has checked it
+			_, form, _ := own.stored() // binding the struct has validated the field
 			if form > integer && form != floating {
 				return textParam(v)
 			}
@@ -57,10 +57,10 @@ func (s *Struct) Param(f schema.Field, unit schema.Unit, value any, hasStrings f
 	return value
 }
 
-// adaptParam takes a value of the struct's own type out of its wrapper, and converts what Fill could not read, or would
-// read in another unit. Any other value stays as it is.
+// adaptParam unwraps a value that has the type of the struct's field, and converts it if query.Fill could not read it,
+// or would read it in another unit. Any other value is returned unchanged.
 func (s *Struct) adaptParam(f schema.Field, unit schema.Unit, value any) any {
-	columns, _ := s.columns() // binding has checked them
+	columns, _ := s.columns() // binding the struct has validated the columns
 	at := slices.IndexFunc(columns, func(c column) bool { return c.Name == f.Name })
 	if at < 0 {
 		return value
@@ -98,7 +98,7 @@ func (s *Struct) adaptParam(f schema.Field, unit schema.Unit, value any) any {
 	return reflect.NewAt(c.typ, inner).Elem().Interface()
 }
 
-// absentParam returns the parameter for what an absent value stores in the field f.
+// absentParam returns the parameter that matches an absent value in the field f.
 func (c *column) absentParam(f schema.Field) any {
 	switch {
 	case c.form == dictText || c.Kind.IsID():
@@ -109,19 +109,19 @@ func (c *column) absentParam(f schema.Field) any {
 	return string(f.AppendValue(nil, c.nullBits))
 }
 
-// priceParam converts a value that the struct stores as a count of steps, and that has a text. As a bare integer it
-// would count whole units.
+// priceParam converts a value that is stored as a scaled integer and whose type has MarshalText. Passed as a bare
+// integer, the value would be read as whole units rather than as steps of the scale.
 func priceParam(f schema.Field, v reflect.Value, price encoding.TextMarshaler) any {
 	count := storedParam(f, v)
 	text, err := price.MarshalText()
 	if string(text) == fmt.Sprint(count) {
-		return count // it means the same as the text, and the store warns of it
+		return count // the integer means the same as the text, and lets the store warn about it
 	}
 	_, notNumber := strconv.ParseFloat(string(text), 64)
 	if err != nil || notNumber == nil {
 		return price
 	}
-	// No condition understands a text such as $101.25.
+	// A filter cannot parse text such as $101.25, so format the stored integer instead.
 	switch steps := count.(type) {
 	case int64:
 		return string(schema.AppendDecimal(nil, steps, f.Scale))
@@ -133,7 +133,7 @@ func priceParam(f schema.Field, v reflect.Value, price encoding.TextMarshaler) a
 	return price
 }
 
-// namesNumber reports whether a condition understands a value's text without a dictionary.
+// namesNumber reports whether a filter can turn the value's text into a number without a dictionary.
 func namesNumber(f schema.Field, value encoding.TextMarshaler) bool {
 	text, _ := value.MarshalText() // an enum need not have a name for each number
 	_, isCode := shapes.ParseCode(f.Name, string(text))
@@ -141,10 +141,10 @@ func namesNumber(f schema.Field, value encoding.TextMarshaler) bool {
 	return isCode || err == nil || f.IsTime() || bytes.HasPrefix(text, []byte("0x"))
 }
 
-// storedParam strips an integer or an array of its methods.
+// storedParam converts a named integer, bool or byte array to a plain value, so that its text methods are not used.
 func storedParam(f schema.Field, v reflect.Value) any {
 	switch {
-	case f.IsTime(): // a duration stays one
+	case f.IsTime(): // a time.Duration must keep its type
 		return v.Interface()
 	case v.CanInt():
 		return v.Int()
@@ -162,7 +162,8 @@ func storedParam(f schema.Field, v reflect.Value) any {
 	return v.Interface()
 }
 
-// textParam returns the text that a struct stores. That uses the text methods only if the type or its pointer has both.
+// textParam returns a parameter with the text that a struct would store for v. Like the encoder, it uses MarshalText
+// only if the type or its pointer also has UnmarshalText.
 func textParam(v reflect.Value) any {
 	if v.Kind() == reflect.String && !hasText(v.Type()) {
 		return v.String()

@@ -13,7 +13,7 @@ import (
 	"example.com/ledger/schema"
 )
 
-// A Converter makes one field text.
+// A Converter holds the functions that convert one struct field to and from text.
 type Converter struct {
 	path   string
 	typ    reflect.Type // nil if a function is missing
@@ -21,7 +21,7 @@ type Converter struct {
 	parse  func(value unsafe.Pointer, text string) error
 }
 
-// NewConverter returns the converter for the field with a path and the type F.
+// NewConverter returns a converter for the field of type F at the given path.
 func NewConverter[F any](path string, format func(F) string, parse func(string) (F, error)) Converter {
 	if format == nil || parse == nil {
 		return Converter{path: path}
@@ -37,7 +37,8 @@ func NewConverter[F any](path string, format func(F) string, parse func(string) 
 	}
 }
 
-// A registration has the arguments of Register. Functions cannot be compared, so a converter is only its path.
+// A registration records the arguments of Register, to recognize a repeated call. Functions cannot be compared, so only
+// the path of each converter is kept.
 type registration struct {
 	tags      map[string]string
 	converted map[string]bool
@@ -47,8 +48,8 @@ func (r *registration) equals(other *registration) bool {
 	return other != nil && maps.Equal(r.tags, other.tags) && maps.Equal(r.converted, other.converted)
 }
 
-// Register makes Of return the listed fields of t, with these tags, in the order of their paths. A repeated call has
-// no effect. The error is schema.ErrSchema.
+// Register sets the tags of t's fields, keyed by path. Of then returns only the listed fields, sorted by path.
+// Repeating a call has no effect. The error is schema.ErrSchema.
 func Register(t reflect.Type, tags map[string]string, converters []Converter) error {
 	old, err := lookup(t)
 	if err != nil {
@@ -89,7 +90,7 @@ func Register(t reflect.Type, tags map[string]string, converters []Converter) er
 	return nil
 }
 
-// omitUnlisted adds the fields of t, which is the struct or a part of it, that no listed field includes.
+// omitUnlisted records as omitted each field of t that no listed field contains. t is the struct or a nested struct.
 func (s *Struct) omitUnlisted(t reflect.Type, at nesting, listed []field) {
 	for declared := range t.Fields() {
 		f := s.newField(at.path+declared.Name, declared.Type, at.offset+declared.Offset)
@@ -111,7 +112,7 @@ func (f field) end() uintptr { return f.offset + f.typ.Size() }
 
 func (f field) overlaps(other field) bool { return f.offset < other.end() && other.offset < f.end() }
 
-// UnlistedWarning names the fields that the call of Register has neither stored nor marked "-", or is "".
+// UnlistedWarning returns a warning that names the fields that Register neither stored nor marked "-", or "".
 func (s *Struct) UnlistedWarning() string {
 	var paths []string
 	for _, f := range s.omitted {
@@ -140,7 +141,7 @@ func (s *Struct) fieldAt(path string) (field, error) {
 		if declared.Index == nil {
 			return f, f.invalid("%v has no field %q", f.typ, name)
 		}
-		for _, i := range declared.Index { // more than one for the field of an embedded struct
+		for _, i := range declared.Index { // a promoted field has one index for each level of embedding
 			if f.typ.Kind() != reflect.Struct {
 				return f, f.invalid("the path leads through an embedded pointer")
 			}

@@ -9,9 +9,10 @@ import (
 	"example.com/ledger/schema"
 )
 
-// A result's struct may have the types and tags of a record's, so that a query such as latest can fill the same struct.
+// A struct for query results may use the same types and tags as a struct for records, so that a query such as latest
+// can fill the record's own struct.
 
-// needsAdapter reports whether results.set cannot take a field as it is.
+// needsAdapter reports whether the field needs setAdapted, because results.set cannot handle its type or tag.
 func (f field) needsAdapter() bool {
 	inner := f.unwrapped()
 	countsOtherwise := f.unit == second || (f.unit != 0 && integerKind(inner.typ) == 0 && inner.typ != timeType)
@@ -26,7 +27,7 @@ func (f field) needsAdapter() bool {
 	return !unmarshals(declared) && (isWrapped || hasJSON(declared) || declared.Kind() == reflect.Float32)
 }
 
-// setAdapted is results.set for a field that needsAdapter.
+// setAdapted is like results.set, for a field whose needsAdapter is true.
 func (r *results) setAdapted(f *field, at unsafe.Pointer, c report.Column, cell string) error {
 	inner := f.unwrapped()
 	if cell == "" {

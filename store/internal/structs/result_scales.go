@@ -9,8 +9,8 @@ import (
 	"example.com/ledger/schema"
 )
 
-// ResultWarnings describes each integer without a scale that Results has set from a decimal. It counts whole units,
-// unlike the same integer in a record.
+// ResultWarnings returns a warning for each integer field without a scale that Results set from a decimal column. Such
+// a field gets whole units, whereas the same field in a record holds the scaled integer.
 func (s *Struct) ResultWarnings(table *report.Table, version *schema.Schema, of report.Request) (warnings []string) {
 	r := results{request: of}
 	for _, f := range s.fields {
@@ -29,14 +29,14 @@ func (s *Struct) ResultWarnings(table *report.Table, version *schema.Schema, of 
 	return warnings
 }
 
-// tradingSources has the fields behind the columns of trading queries.
+// tradingSources maps each result column of the trading queries to the field that it is computed from.
 var tradingSources = map[string]string{
 	"open": "px", "high": "px", "low": "px", "close": "px",
 	"volume": "qty", "position": "qty", "bought": "qty", "sold": "qty",
 }
 
-// keepsScale reports whether a column has values of a decimal field. Its cells need not show that, because they are
-// printed with the decimals of their symbol.
+// keepsScale reports whether a result column holds values of a decimal field. Its cells may have no decimal point,
+// because they are printed with the decimals of their symbol.
 func (r *results) keepsScale(version *schema.Schema, column string) bool {
 	function, source := r.callOf(column)
 	if field, ok := tradingSources[column]; ok && function == "" && r.request.Name != "query" {

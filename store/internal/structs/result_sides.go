@@ -14,10 +14,11 @@ import (
 	"example.com/ledger/shapes"
 )
 
-// UseOwnSides rewrites the sides in a list of orders for the struct. The list has Ledger's codes, whatever the stream
-// stores. A field gets the value that its tag or its type has for the side, or else the one that the stream stores.
-// A plain integer keeps Ledger's codes, on which programs may rely, and gets a warning if the stream has other numbers.
-// Any other number without a tag gets a warning if its values are not Ledger's codes, which the program may expect.
+// UseOwnSides rewrites the side column of a list of orders into the values that the struct expects. Such a list uses
+// Ledger's side codes, whatever the stream stores. The field gets the value that its tag or type gives to the side, or
+// else the value that the stream stores. A plain integer keeps Ledger's codes, on which programs may rely, with a
+// warning if the stream uses other numbers. Any other untagged number causes a warning if its values differ from
+// Ledger's codes, which the program may expect.
 func (s *Struct) UseOwnSides(ctx context.Context, table *report.Table, from Stream, of report.Request,
 	warn func(string)) error {
 	listsStates, _ := strconv.ParseBool(of.Args["state"])
@@ -44,7 +45,7 @@ func (s *Struct) UseOwnSides(ctx context.Context, table *report.Table, from Stre
 		return d.Err()
 	}
 	values := map[string]string{}
-	for _, value := range slices.Backward(slices.Sorted(maps.Keys(words))) { // so that the first synonym stays
+	for _, value := range slices.Backward(slices.Sorted(maps.Keys(words))) { // so that the first synonym wins
 		values[words[value]] = value
 	}
 	isChanged := false
@@ -75,7 +76,7 @@ func (f *field) isPlainInteger() bool {
 	return f.words == nil && !f.dict && integerKind(t) != 0 && t.Kind() != reflect.Bool && t.PkgPath() == ""
 }
 
-// valueType returns the type of a field, or the one that it points to.
+// valueType returns the field's type, or its element type if the field is a pointer.
 func (f *field) valueType() reflect.Type {
 	if f.typ.Kind() == reflect.Pointer {
 		return f.typ.Elem()
@@ -83,7 +84,8 @@ func (f *field) valueType() reflect.Type {
 	return f.typ
 }
 
-// sideWords returns the word for each value of a field, as a cell would have that value. It is empty if the cells suit.
+// sideWords maps each value of a side field, written as a result cell, to its word. It is empty if the cells need no
+// rewriting.
 func (f *field) sideWords(stored *roles.Codes) map[string]string {
 	t := f.valueType()
 	isNumber := integerKind(t) != 0 && !f.dict

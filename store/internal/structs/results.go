@@ -20,16 +20,17 @@ import (
 	"example.com/ledger/stream"
 )
 
-// results converts the cells of a query. They are exact text at every location, so no location needs more.
+// results converts the cells of a query's result to Go values. Cells are exact text at every location, so one
+// conversion serves all locations.
 type results struct {
 	stream     Stream
 	schema     *schema.Schema
 	request    report.Request
-	listing    bool                   // see package codetext
+	listing    bool                   // the result lists records, whose strings are escaped: see package codetext
 	dictionary *dictionary.Dictionary // nil until a cell needs it
 }
 
-// Results sets zero values from as many rows of a query on a stream.
+// Results fills the structs in to, which must be zeroed, from the same number of rows of a query's result.
 func (s *Struct) Results(ctx context.Context, to Values, table *report.Table, from Stream, of report.Request) error {
 	r := results{stream: from, schema: from.Schema(), request: of}
 	s.used.Store(true)
@@ -72,20 +73,22 @@ func (s *Struct) Results(ctx context.Context, to Values, table *report.Table, fr
 	return nil
 }
 
-// sourceOf returns the field whose strings a column of text has, as in last(sym) or last(q.sym) as name.
+// sourceOf returns the stream field from which a text column takes its strings, such as sym for last(sym), or q.sym for
+// "last(q.sym) as name".
 func (r *results) sourceOf(column string) string {
 	if column == roles.Symbol && (r.request.Name == "positions" || r.request.Name == "book") {
 		stated, _ := roles.Parse(r.request.Args["role"]) // nil without the argument
 		return roles.Resolve(r.stream.Versions(), r.schema, nil, stated).Field(column)
 	}
-	if r.request.Name == "positions" && column == "account" { // of two fields, and never code 0
+	if r.request.Name == "positions" && column == "account" { // the column merges two fields, and never shows code 0
 		return ""
 	}
 	_, source := r.callOf(column)
 	return source
 }
 
-// callOf returns the function and the field of a column such as last(sym). Any other column is its own field.
+// callOf returns the function and the field of a column such as last(sym). For any other column it returns "" and the
+// column's name.
 func (r *results) callOf(column string) (function, source string) {
 	const argument = `(\w*)\s*\(\s*([\pL\w.]+)[\s)]+`
 	named := regexp.MustCompile(argument + `(?i:as)\s*["']?` + regexp.QuoteMeta(column) + `["']?\s*(,|$)`)
@@ -99,8 +102,8 @@ func (r *results) callOf(column string) (function, source string) {
 	return strings.ToLower(match[1]), match[2]
 }
 
-// parsesText reports whether a field of type t gets a cell through UnmarshalText. A named integer does so only
-// for text or a decimal: for a plain number its method would expect a name.
+// parsesText reports whether a field of type t is set from a cell by UnmarshalText. For a named integer type that
+// applies only to text or a decimal, because its UnmarshalText would expect a name rather than a plain number.
 func (f *field) parsesText(t reflect.Type, c report.Column) bool {
 	return unmarshals(t) && (integerKind(t) == 0 || f.scaled || f.dict || c.Kind == report.TextColumn)
 }
@@ -189,7 +192,8 @@ func (r *results) setNumber(f *field, v reflect.Value, c report.Column, cell str
 	return fmt.Errorf("%w: %v does not have the size of %v", stream.ErrSchemaMismatch, v.Type(), f.Kind)
 }
 
-// parseTime also takes a number, which is how no time and an aggregate of a field such as venue_ts are printed.
+// parseTime parses a time cell. It also accepts an integer, which is how an unset time and an aggregate of a field such
+// as venue_ts are printed.
 func (r *results) parseTime(c report.Column, cell string) (time.Time, error) {
 	if c.Kind == report.TimeColumn && cell != "0" {
 		t, err := time.Parse(time.RFC3339Nano, cell)
@@ -199,8 +203,9 @@ func (r *results) parseTime(c report.Column, cell string) (time.Time, error) {
 	return timeOf(n, r.schema.Unit(), true), err
 }
 
-// stringOf undoes the spellings of package codetext, in which a code without a string looks like a string. The cell
-// is a value of the field source, which with other is that of the query's second stream.
+// stringOf returns the string that a cell stands for. It undoes the formatting of package codetext, in which a code
+// that has no string looks like a string. The cell is a value of the field source; if other is set, that field belongs
+// to the query's second stream.
 func (r *results) stringOf(ctx context.Context, f *field, source string, other bool, cell string) (string, error) {
 	m, isField := r.schema.Member(source)
 	if m.Kind.IsID() || !isField && !strings.Contains(source, ".") {
@@ -228,7 +233,7 @@ func (r *results) stringOf(ctx context.Context, f *field, source string, other b
 	}
 	_, isString := r.dictionary.Number(source, cell)
 	_, digitsTaken := r.dictionary.Number(source, digits)
-	if r.listing && (isCode || cell == "0") { // such a string would be escaped
+	if r.listing && (isCode || cell == "0") { // a listing would have escaped a real string of this form
 		isString = false
 	}
 	switch {

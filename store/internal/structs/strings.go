@@ -18,25 +18,25 @@ import (
 
 var dictionaries = dictionary.Internal(access.Key{})
 
-// A stringCache has the strings of one field that a codec has met. It drops no entry: package store replaces
-// the codec when codes may have changed. The empty string is code 0.
+// A stringCache caches the dictionary entries of one field that a codec has used. It never evicts an entry: package
+// store replaces the whole codec when codes may have changed. The empty string is code 0.
 type stringCache struct {
-	codes codeTable // needs mu only for changes
+	codes codeTable // reads are lock-free; writes hold mu
 
-	mu    sync.RWMutex // taken once for many records
+	mu    sync.RWMutex // locked once for a batch of records
 	texts map[uint64]string
-	low   []string // repeats texts for the codes below lowCodes; "" for those that are not known
-	ahead uint64   // the codes up to this one were loaded before a record needed them
+	low   []string // texts as a slice, for codes below lowCodes; "" for an unknown code
+	ahead uint64   // the highest code that has been prefetched
 }
 
 const (
 	lowCodes = 1 << 16
-	// aheadCodes is how many further strings a local reader loads with those that it lacks. Getting the dictionary
-	// takes as long as a thousand lookups, and a follower meets its strings one by one.
+	// aheadCodes is how many extra strings a local reader prefetches on a cache miss. Getting the dictionary costs as
+	// much as a thousand lookups, and a reader that follows a stream meets new strings one at a time.
 	aheadCodes = 4096
 )
 
-// addText notes a code's string. The caller holds mu.
+// addText caches the string of a code. The caller holds mu.
 func (s *stringCache) addText(code uint64, text string) {
 	s.texts[code] = text
 	if code >= lowCodes {
@@ -64,16 +64,16 @@ func newStringCache() *stringCache {
 	return s
 }
 
-// unknownStrings are those of a batch that have no code in the cache, by column.
+// unknownStrings collects, by column, the strings of a batch that have no cached code.
 type unknownStrings map[*column]*stringList
 
-// A stringList has each string once, in the order in which they were met.
+// A stringList is a set of strings in insertion order.
 type stringList struct {
 	texts  []string
 	listed map[string]bool
 }
 
-// encodeString stores a string's code, or notes that it has none.
+// encodeString stores a string's code. If no code is cached, it adds the string to unknown instead.
 func (c *column) encodeString(stored []byte, text string, unknown *unknownStrings) error {
 	if code, found := c.strings.codes.find(text); found {
 		putInteger(stored, int64(code))
@@ -96,13 +96,13 @@ func (c *column) encodeString(stored []byte, text string, unknown *unknownString
 	if err := c.texts.checkReadable(text); err != nil {
 		return err
 	}
-	text = strings.Clone(text) // it may be a part of a large message
+	text = strings.Clone(text) // do not keep alive a large message that text may be a substring of
 	list.listed[text] = true
 	list.texts = append(list.texts, text)
 	return nil
 }
 
-// Declare is Encode for the strings of one field alone.
+// Declare interns strings of one field and caches their codes, as Encode would, without encoding any record.
 func (c *Codec) Declare(ctx context.Context, field string, texts []string) error {
 	if c.partial {
 		return errPartial
@@ -118,7 +118,7 @@ func (c *Codec) Declare(ctx context.Context, field string, texts []string) error
 	return c.intern(ctx, unknown)
 }
 
-// intern puts the codes of strings into the caches, with one request for each column.
+// intern gets codes for the unknown strings from the stream and caches them, with one request for each column.
 func (c *Codec) intern(ctx context.Context, unknown unknownStrings) error {
 	for i := range c.columns {
 		column := &c.columns[i]
@@ -137,24 +137,24 @@ func (c *column) intern(ctx context.Context, s Stream, texts []string) error {
 		errors.Is(err, codeguard.ErrUnknown) {
 		return fmt.Errorf("%s: %w", c.label, err)
 	}
-	if err != nil { // such as a locked stream, which has nothing to do with the field
+	if err != nil { // an error such as a locked stream is not about the field, so add no label
 		return err
 	}
 	c.strings.mu.Lock()
 	defer c.strings.mu.Unlock()
 	for i, text := range texts {
 		c.strings.codes.add(text, codes[i])
-		if _, changed := dictionary.Composed(text); !changed { // otherwise only the stream knows its form
+		if _, changed := dictionary.Composed(text); !changed { // non-NFC text may be stored in another form
 			c.strings.addText(codes[i], text)
 		}
 	}
 	return nil
 }
 
-// A localStream can tell that no lookup in its dictionary is a request.
+// A localStream reports whether its dictionary is local, so that lookups need no network request.
 type localStream interface{ IsLocal() bool }
 
-// loadStrings adds the strings of the stored codes to the cache. A code without one is left for decodeStrings.
+// loadStrings caches the strings of the codes in from. A code that has no string is left for decodeStrings to report.
 func (c *column) loadStrings(ctx context.Context, s Stream, from Values) error {
 	missing := map[uint64]string{}
 	c.strings.mu.RLock()
@@ -173,7 +173,7 @@ func (c *column) loadStrings(ctx context.Context, s Stream, from Values) error {
 	if err != nil {
 		return err
 	}
-	for code := range missing { // a lookup can be a request, so it is made without the lock
+	for code := range missing { // a lookup may be a network request, so do not hold the lock
 		missing[code], _ = d.Text(c.Name, code)
 	}
 	if err := d.Err(); err != nil {
@@ -181,7 +181,7 @@ func (c *column) loadStrings(ctx context.Context, s Stream, from Values) error {
 	}
 	if local, ok := s.(localStream); ok && local.IsLocal() {
 		end := min(ahead+aheadCodes, uint64(d.Len(c.Name)))
-		for ahead < end && d.Err() == nil { // an error is left to the record that needs the string
+		for ahead < end && d.Err() == nil { // a prefetch error is reported when a record needs that string
 			ahead++
 			missing[ahead], _ = d.Text(c.Name, ahead)
 		}
@@ -216,7 +216,8 @@ func (c *column) decodeStrings(to, from Values) (int, error) {
 	return 0, nil
 }
 
-// decodeLow sets plain strings for as long as their codes are low and known, and returns how many it has set.
+// decodeLow is the fast path for plain strings. It stops at the first code that is not in stringCache.low, and returns
+// how many strings it has set.
 func (c *column) decodeLow(to, from Values) int {
 	switch {
 	case c.usual != usualString:

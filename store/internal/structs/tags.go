@@ -21,53 +21,53 @@ import (
 	"example.com/ledger/schema"
 )
 
-// A Struct is the fields of a Go type that stand for fields of a record, or columns of a result.
+// A Struct describes how the fields of a Go struct type map to the fields of a record, or to the columns of a result.
 type Struct struct {
 	typ     reflect.Type
 	fields  []field
-	skipped bool     // the type has other fields, except padding
+	skipped bool     // the type has fields, other than padding, that are not stored
 	partial bool     // see Partial
 	opaque  []string // the labels of embedded types that have only unexported fields
-	hidden  bool     // it has unexported fields without a tag
-	omitted []field  // they are not stored, and have the tag "-" or none
+	hidden  bool     // the type has unexported fields without a tag
+	omitted []field  // the fields that are not stored; their tag is "-" or ""
 
-	problems   []error       // of the tags
+	problems   []error       // the errors found in the tags
 	registered *registration // nil unless Register has given the tags
-	used       *atomic.Bool  // records or results have been converted by it
+	used       *atomic.Bool  // set once the Struct has been used to convert records or results
 }
 
-// A field is one field of a Struct. Its Kind is 0 unless the tag has one.
+// A field is one field of a Struct. Its Kind is 0 unless the tag names a kind.
 type field struct {
 	schema.Field
-	label  string // as in Fill.Px
-	path   string // as in Paper.Ticker
+	label  string // the name for messages, such as Fill.Px
+	path   string // the path from the outer struct, such as Paper.Ticker
 	tag    string
 	typ    reflect.Type
 	offset uintptr
 	scaled bool // the tag has a scale, which may be 0
 	dict   bool
 	unit   schema.Unit // 0 unless the tag has one
-	hint   string      // ends its errors if the tag seems to lack its name
+	hint   string      // advice appended to the field's errors if the tag seems to lack its name
 	round  bool
-	broken bool // its tag has a problem
+	broken bool // the tag has an error
 
 	omitEmpty   bool // a value that is present but empty is stored as absent
-	hasTimeRole bool // a second field with the same memory follows, which has copiesTime
-	copiesTime  bool // it is a ts that is only written
-	notInJSON   bool // it has the tag json:"-", or is a part of such a field
-	unexported  bool // and without a tag, so that only the advice knows it
+	hasTimeRole bool // the tag has role=time; the next field shares this one's memory and has copiesTime
+	copiesTime  bool // the field is the ts derived from a role=time field; it is never decoded
+	notInJSON   bool // the field, or a struct that contains it, has the tag json:"-"
+	unexported  bool // the field is unexported and untagged, so only the advice considers it
 
 	fullPath string // path, with the names of embedded structs; "" in a registered struct
 
-	null      string            // as in the tag
+	null      string            // the value of the tag's null option, or ""
 	role      string            // the standard name of the role that the tag states
-	words     map[string]string // by value, as in the tag
+	words     map[string]string // maps each value to its word, from options such as buy=BOT
 	converter *Converter
 
-	wrapper wrapper // set by stored, which makes typ the type within
+	wrapper wrapper // set by stored, which also replaces typ with the wrapped type
 }
 
-var known sync.Map // reflect.Type to *Struct
+var known sync.Map // a cache from reflect.Type to *Struct
 
 // Of returns the fields of a struct type. The error is schema.ErrSchema.
 func Of(t reflect.Type) (*Struct, error) {
@@ -81,7 +81,7 @@ func Of(t reflect.Type) (*Struct, error) {
 	return s, nil
 }
 
-// lookup is Of, except that it leaves the problems of tags in the result.
+// lookup is like Of, but leaves tag errors in the result's problems instead of returning them. Results are cached.
 func lookup(t reflect.Type) (*Struct, error) {
 	if s, ok := known.Load(t); ok {
 		return s.(*Struct), nil
@@ -95,23 +95,23 @@ func lookup(t reflect.Type) (*Struct, error) {
 	return first.(*Struct), nil
 }
 
-// A nesting locates a struct that another one embeds or has as a field.
+// A nesting is the position and naming context of an embedded or nested struct within the outer struct.
 type nesting struct {
 	offset uintptr
-	path   string // ends with a point, unless it is ""
-	prefix string // of the names of its fields
+	path   string // ends with a dot, unless it is ""
+	prefix string // prepended to the names of the struct's fields
 	named  bool   // the prefix is from a tag, and so also applies to names from tags
 
 	fullPath  string
 	notInJSON bool
 }
 
-// newField returns the field with a path, before its tag is read.
+// newField returns a field for the given path, with its tag not yet parsed.
 func (s *Struct) newField(path string, t reflect.Type, offset uintptr) field {
 	return field{label: strings.TrimPrefix(s.typ.Name()+"."+path, "."), path: path, typ: t, offset: offset}
 }
 
-// collect adds the fields of t, which is the struct itself or a part of it.
+// collect adds the fields of t, which is the struct itself or a struct nested in it.
 func (s *Struct) collect(t reflect.Type, at nesting) {
 	for declared := range t.Fields() {
 		tag, tagged := declared.Tag.Lookup("ledger")
@@ -159,12 +159,13 @@ func (s *Struct) omit(f field, tag string) {
 
 func nameOfPath(path string) string { return snakeCase(strings.ReplaceAll(path, ".", "_")) }
 
-// isLock reports whether a struct is a mutex or the like, whose numbers are no data.
+// isLock reports whether t is a struct from package sync or sync/atomic, whose fields are not record data.
 func isLock(t reflect.Type) bool {
 	return isOpaque(t) && (t.PkgPath() == "sync" || t.PkgPath() == "sync/atomic")
 }
 
-// isNested reports whether a struct stands for its fields, and not for one value. None of them may be lost.
+// isNested reports whether a struct is stored as its separate fields rather than as one value. A struct with an
+// untagged unexported field is not, because that field would be lost.
 func isNested(t reflect.Type) bool {
 	if t.Kind() != reflect.Struct || t.NumField() == 0 || isTime(t) || hasText(t) || hasJSON(t) {
 		return false
@@ -183,7 +184,7 @@ func isOpaque(t reflect.Type) bool {
 	return t.Size() > 0 && !slices.ContainsFunc(slices.Collect(t.Fields()), visible)
 }
 
-// add reads a field's tag. It keeps a field with a problem too, so that the advice for the struct is complete.
+// add parses a field's tag and adds the field. An invalid field is added too, so that the advice covers every field.
 func (s *Struct) add(f field, tag string, at nesting, ownName string) {
 	// A column's name may have commas, as in vwap(px,qty).
 	call := strings.LastIndexByte(tag, ')') + 1
@@ -218,7 +219,8 @@ func (s *Struct) add(f field, tag string, at nesting, ownName string) {
 	}
 }
 
-// onlyOptions reports whether a tag's name is an option too. That is no error, because a field can be named uuid.
+// onlyOptions reports whether the whole tag, including its name, parses as options, which suggests that the name was
+// forgotten. That is not an error, because a field can be named uuid.
 func onlyOptions(tag string) bool {
 	var probe field
 	for option := range strings.SplitSeq(tag, ",") {
@@ -277,7 +279,7 @@ func hasText(t reflect.Type) bool {
 	return t.Implements(reflect.TypeFor[textual]())
 }
 
-// integerKind returns the kind that has the memory of an integer or bool type, or 0.
+// integerKind returns the kind with the same size and sign as an integer or bool type, or 0 for any other type.
 func integerKind(t reflect.Type) schema.Kind {
 	var bySize [9]schema.Kind
 	switch t.Kind() {

@@ -13,17 +13,17 @@ import (
 	"example.com/ledger/schema"
 )
 
-// texts reads and sets values of one type as text. In the order of priority, that is the work of a Converter, of the
-// type's text methods or of its JSON methods. Otherwise the type is a string.
+// texts converts values of one type to and from text. It uses the first that exists of a Converter, the type's text
+// methods and its JSON methods. A type with none of these must be a string.
 type texts struct {
 	typ       reflect.Type
-	methods   bool // it is not a plain string
+	methods   bool // conversion calls a Converter or methods; false for a plain string
 	converter *Converter
 	json      bool
 	number    bool    // the text is a decimal
-	needed    bool    // the field has no way to store a nil pointer
+	needed    bool    // a nil pointer is an error, because the field has no null
 	mixed     bool    // some of the methods may be those of an embedded field
-	scratch   *[]byte // for get, if there are methods
+	scratch   *[]byte // the buffer into which get formats text, if methods is set
 }
 
 func (f field) newTexts(form form) texts {
@@ -100,7 +100,7 @@ func textOfJSON(v jsonValue) (string, error) {
 	return text, nil
 }
 
-// set gives a zero value its text. Empty text leaves it zero, because few types parse that.
+// set parses text into the zeroed value. Empty text leaves the value zero, because few types can parse empty text.
 func (t *texts) set(value unsafe.Pointer, text string) error {
 	if !t.methods {
 		*(*string)(value) = text
@@ -121,7 +121,8 @@ func (t *texts) set(value unsafe.Pointer, text string) error {
 	return err
 }
 
-// setPaddedTime serves a type with a layout such as 15:04:05.000, which needs the zeros that end a time's fraction.
+// setPaddedTime retries parsing a time with trailing zeros added to its fraction, for types whose layout, such as
+// 15:04:05.000, requires them. It reports whether parsing succeeded.
 func (t *texts) setPaddedTime(pointer reflect.Value, text string) bool {
 	read, err := time.Parse(time.RFC3339, text)
 	for digits := 1; err == nil && digits <= 9; digits++ {
@@ -142,8 +143,8 @@ func (t *texts) unmarshal(pointer reflect.Value, text string) error {
 	case !t.json:
 		return pointer.Interface().(encoding.TextUnmarshaler).UnmarshalText([]byte(text))
 	}
-	// The record does not say whether the type has written quotes, so the likelier form comes first.
-	quoted, _ := json.Marshal(text) // a string has no error
+	// The record does not say whether the type's JSON was quoted, so try the likelier form first.
+	quoted, _ := json.Marshal(text) // marshalling a string cannot fail
 	forms := [2][]byte{quoted, []byte(text)}
 	if t.number {
 		forms = [2][]byte{[]byte(text), quoted}
@@ -159,7 +160,7 @@ func (t *texts) unmarshal(pointer reflect.Value, text string) error {
 	return err
 }
 
-// isTextOfZero makes the value that a pointer has zero, and reports whether that has the text.
+// isTextOfZero zeroes the value at pointer, and reports whether text is the text of that zero value.
 func (t *texts) isTextOfZero(pointer reflect.Value, text string) bool {
 	pointer.Elem().SetZero()
 	inner := *t
@@ -173,7 +174,8 @@ func (t *texts) zeroText() string {
 	return text
 }
 
-// textOf is get for a value that the caller has made up, and on which the type's method may therefore panic.
+// textOf is like get, but turns a panic into an error. It is for synthetic values, such as the zero value, that the
+// type's methods may not expect.
 func (t *texts) textOf(pointer reflect.Value) (text string, err error) {
 	defer func() {
 		if p := recover(); p != nil {
@@ -185,7 +187,7 @@ func (t *texts) textOf(pointer reflect.Value) (text string, err error) {
 	return own.get(pointer.UnsafePointer())
 }
 
-// readBack returns the text of the value that a scan would get for a text.
+// readBack parses text as a scan would, and returns the text of the resulting value.
 func (t *texts) readBack(text string) (again string, err error) {
 	defer func() {
 		if p := recover(); p != nil {
@@ -199,7 +201,7 @@ func (t *texts) readBack(text string) (again string, err error) {
 	return t.textOf(read)
 }
 
-// checkReadable refuses a new dictionary string on which every later scan would fail.
+// checkReadable refuses a new dictionary string that the type cannot parse, because every later scan would fail on it.
 func (t *texts) checkReadable(text string) error {
 	if !t.methods {
 		return nil

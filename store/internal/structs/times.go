@@ -13,7 +13,7 @@ import (
 	"example.com/ledger/stream"
 )
 
-// second is a unit that a field may count, but no stream.
+// second is a time unit that a struct field may use, although a stream cannot.
 const second = schema.Millisecond + 1
 
 func parseUnit(text string) (schema.Unit, error) {
@@ -41,7 +41,7 @@ func powerOfTen(n uint8) int64 {
 	return power
 }
 
-// isTime reports whether a type has the memory of a time.Time, because it is defined as one or embeds only that.
+// isTime reports whether t has the memory layout of time.Time, because it is defined as time.Time or embeds only that.
 func isTime(t reflect.Type) bool {
 	if t.Kind() != reflect.Struct {
 		return false
@@ -51,11 +51,11 @@ func isTime(t reflect.Type) bool {
 
 func (f field) hasTimeName() bool { return f.Name == "ts" || strings.HasSuffix(f.Name, "_ts") }
 
-// holdsTime reports whether a field with its kind filled in is a time in the record.
+// holdsTime reports whether the record stores the field as a time. The field's kind must have been filled in.
 func (f field) holdsTime() bool { return f.Name == "ts" || f.IsTime() }
 
-// isClock reports whether a field without its wrapper is meant as a time. A further field that is an integer without a
-// unit is not: it is stored like any integer.
+// isClock reports whether an unwrapped field is meant as a time. An integer without a unit is not, unless it is ts: it
+// is stored like any other integer.
 func (f field) isClock() bool {
 	isPlain := f.converter == nil
 	switch {
@@ -95,7 +95,7 @@ func (f field) storedTime() (field, form, error) {
 	return f, 0, f.invalid("%v is not a time or a number", f.typ)
 }
 
-// unitOf returns the unit of a new stream: that of ts, or a finer one if a field needs it.
+// unitOf returns the time unit for a new stream: the unit of ts, or a finer unit if another field needs it.
 func unitOf(columns []column) schema.Unit {
 	finest := schema.Millisecond
 	for _, c := range columns {
@@ -113,8 +113,9 @@ func unitOf(columns []column) schema.Unit {
 	return finest
 }
 
-// checkUnit compares the time units. A time.Time converts to any, and a number with a unit to a finer one. A ts with a
-// unit of streams states the stream's, and an integer without a unit counts nanoseconds.
+// checkUnit checks that the struct's times suit the stream's unit. A time.Time converts to any unit, and a number with
+// a unit converts to a finer unit. If ts is tagged ns, us or ms, that states the stream's unit. An integer without a
+// unit counts nanoseconds, unless the caller chose the schema.
 func (s *Struct) checkUnit(name string, version *schema.Schema, columns []column, chosen bool) error {
 	has := version.Unit()
 	ts := cmp.Or(s.field("ts"), &field{label: "a field TS"})
@@ -141,7 +142,7 @@ func (s *Struct) checkUnit(name string, version *schema.Schema, columns []column
 func (c *Codec) putTime(column *column, stored []byte, t time.Time) error {
 	if column.copiesTime && !c.stamped && (t.IsZero() || t.Equal(time.Unix(0, 0))) {
 		column.warn(" is not set in a record, or is no time in a known form; ts is then the time of the append")
-		t = time.Now().Truncate(time.Millisecond) // which every unit holds
+		t = time.Now().Truncate(time.Millisecond) // every unit can hold whole milliseconds
 	}
 	v, fits := countOf(t, c.schema.Unit())
 	putInteger(stored, v)
@@ -151,7 +152,7 @@ func (c *Codec) putTime(column *column, stored []byte, t time.Time) error {
 	return nil
 }
 
-// checkTime decides about a time that would be stored as 0.
+// checkTime returns an error, warns or accepts a time that would be stored as 0, depending on the column.
 func (c *Codec) checkTime(column *column, t time.Time, fits bool) error {
 	switch {
 	case t.IsZero() && column.Name == "ts" && !c.stamped:
@@ -181,8 +182,8 @@ func (c *Codec) putTimeText(column *column, stored []byte, text string) error {
 	return c.putTime(column, stored, t)
 }
 
-// timeOfCopy returns the time of a text with role=time, or the zero Time. The text is stored too, so no form is
-// refused.
+// timeOfCopy parses the text of a role=time field to get ts. For an unknown format it returns the zero Time rather than
+// an error, because the text itself is stored too.
 func (c *column) timeOfCopy(text string) time.Time {
 	// From 2001 to 2262, a count of seconds has 10 digits, and each finer unit has 3 more.
 	whole, _, _ := strings.Cut(text, ".")
@@ -214,7 +215,8 @@ func (c *column) putCount(stored []byte, value unsafe.Pointer) error {
 	return nil
 }
 
-// setCount is the inverse of putCount. A time that the stream has set is cut, because no value of the field gave it.
+// setCount is the inverse of putCount. A ts that the stream set itself is truncated to the field's unit rather than
+// refused, because it did not come from the field.
 func (c *Codec) setCount(column *column, value unsafe.Pointer, v int64) error {
 	isStamped := c.stamped && column.Name == "ts"
 	if v%column.factor != 0 && !isStamped {
@@ -232,15 +234,16 @@ func trimDecimals(number string) string {
 	return strings.TrimSuffix(strings.TrimRight(number, "0"), ".")
 }
 
-// A NumberTime is a time that the struct has as a number, which may count another unit than its tag says.
+// A NumberTime describes a time that the struct holds as a number, whose values may be in the wrong unit.
 type NumberTime struct {
-	Offset int    // in a record
-	Label  string // as in Fill.Time
-	Unit   string // that the number is taken to count
-	IsTS   bool   // it then comes first
+	Offset int    // the byte offset in a record
+	Label  string // the name for messages, such as Fill.Time
+	Unit   string // the unit that the number is assumed to be in
+	IsTS   bool   // the field is ts, which comes first in the list
 }
 
-// NumberTimes lists those of a schema that Check has accepted. stamped means that the stream sets ts.
+// NumberTimes lists the struct's numeric times, for a schema that Check has accepted. stamped means that the stream
+// sets ts itself.
 func (s *Struct) NumberTimes(version *schema.Schema, stamped bool) (times []NumberTime) {
 	columns, _ := s.columns()
 	for _, c := range columns {

@@ -10,14 +10,15 @@ import (
 	"example.com/ledger/shapes"
 )
 
-// Warnings describes what a version that Check has accepted stores otherwise than the struct's author may expect.
+// Warnings returns a warning for each field that is stored in a way that the struct's author may not expect. Check must
+// have accepted version.
 func (s *Struct) Warnings(version *schema.Schema) (warnings []string) {
 	columns, _ := s.columns()
 	for _, c := range columns {
 		m, _ := version.Member(c.Name)
 		scale := ownScale(c.typ)
 		switch {
-		case c.hint != "" && c.Name != "uuid": // a field named uuid is too usual for a warning
+		case c.hint != "" && c.Name != "uuid": // a field named uuid is too common to warn about
 			warnings = append(warnings, fmt.Sprintf("%s is stored under the name %s%s", c.label, c.Name, c.hint))
 		case c.form <= integer && !c.scaled && m.Scale == 0 && scale > 0 && !c.holdsTime():
 			warnings = append(warnings, fmt.Sprintf("%s is stored as a whole number, but its type prints 1 as %s, so "+
@@ -39,7 +40,8 @@ func (s *Struct) Warnings(version *schema.Schema) (warnings []string) {
 	return warnings
 }
 
-// ownScale returns the number of decimals of a fixed-point integer, which prints 1 as 0.01 or the like, or else 0.
+// ownScale returns the number of decimals of a fixed-point integer type, judged by how the type prints the value 1,
+// such as 0.01. It returns 0 for any other type.
 func ownScale(t reflect.Type) int {
 	number, _, _ := strings.Cut(strings.TrimLeft(nameOf(t, 1), "$€£"), " ")
 	fraction, isFraction := strings.CutPrefix(trimDecimals(number), "0.")

@@ -13,19 +13,20 @@ import (
 	"example.com/ledger/shapes"
 )
 
-// The values that a type of sides is asked about: small numbers, and then the characters of FIX and of feeds.
+// These values are probed to learn the names that a side type gives them: small numbers, and then the characters that
+// FIX and market data feeds use.
 var (
 	smallValues = []int64{0, 1, 2, 3, 4, 5, 6, 7, 8, -1}
 	letters     = []int64{'1', '2', 'B', 'S', 'b', 's'}
 )
 
-// nameOf returns what MarshalText or String says of an integer or bool, or "".
+// nameOf returns the result of MarshalText or String for the value n of the integer or bool type t, or "".
 func nameOf(t reflect.Type, n int64) (name string) {
 	v := reflect.New(t)
 	if kind := integerKind(t); kind == 0 || setInteger(t, kind, v.UnsafePointer(), n, schema.I64) != nil {
 		return ""
 	}
-	defer func() { _ = recover() }() // a table of names may be too short for n
+	defer func() { _ = recover() }() // the method may index a table of names that is too short for n
 	if marshaler, ok := v.Interface().(interface{ MarshalText() ([]byte, error) }); ok {
 		if text, err := marshaler.MarshalText(); err == nil {
 			return string(text)
@@ -38,7 +39,8 @@ func nameOf(t reflect.Type, n int64) (name string) {
 	return ""
 }
 
-// sideOf returns the word for a value of a type of sides, or "". Generated names such as ORDER_SIDE_BUY count too.
+// sideOf returns the standard word, such as "buy", for the value n of the side type t, or "". It also recognizes
+// generated names such as ORDER_SIDE_BUY.
 func sideOf(t reflect.Type, n int64) string {
 	name := roles.Fold(nameOf(t, n))
 	if at := strings.LastIndex(name, "side"); at >= 0 {
@@ -51,10 +53,12 @@ func sideOf(t reflect.Type, n int64) string {
 	return shapes.Side(code).String()
 }
 
-// askSides returns the words of a type's values, or nil unless it has both a purchase and a sale.
+// askSides probes the side type t and returns the word for each of its values. It returns nil unless it finds both buy
+// and sell.
 func askSides(t reflect.Type) map[string]string {
-	// A method such as "if s == Buy … else" has a word for every number. With Ledger's own codes, stating that would
-	// only keep older releases from a stream that they read right.
+	// A method such as "if s == Buy … else" returns a word for every number. If the type uses Ledger's own codes,
+	// ignore that fallback word: storing it in the meanings would only make older releases refuse a stream that they
+	// read correctly.
 	const unusedValue = 100
 	var otherwise string
 	if sideOf(t, 0) == "buy" && sideOf(t, 1) == "sell" {
@@ -77,9 +81,9 @@ func askSides(t reflect.Type) map[string]string {
 	return nil
 }
 
-// spellingsOf serves a side or kind with scale=0 whose type has text methods. Such a field stores Ledger's code for a
-// word, and the type may take that code's digits for something else. The result has a text for each code that
-// reads back as that code. It is nil for any other column.
+// spellingsOf returns, for each code of a side or kind, a text that the field's type parses and that maps back to that
+// code. It applies to a field with scale=0 whose type has text methods, and returns nil for any other column. Such a
+// field stores Ledger's code for a word, and the type might misread the code's digits.
 func (c *column) spellingsOf() map[int64]string {
 	names := shapes.NamesOf(c.Name)
 	if c.form != decimal || c.Scale != 0 || names == nil || !c.texts.methods {
@@ -98,7 +102,7 @@ func (c *column) spellingsOf() map[int64]string {
 		}
 	}
 	spellings := map[int64]string{}
-	for _, text := range slices.Backward(candidates) { // so that the first one stays
+	for _, text := range slices.Backward(candidates) { // backwards, so that the first candidate wins
 		code, err := ParseField(text, c.Field)
 		if again, unread := c.texts.readBack(text); err == nil && unread == nil && again == text {
 			spellings[code] = text
@@ -107,7 +111,7 @@ func (c *column) spellingsOf() map[int64]string {
 	return spellings
 }
 
-// checkSpelling refuses a word that no scan could give back to the type. Numbers are stored as they are.
+// checkSpelling refuses a word whose stored code the field's type could not read back. Numbers are stored as they are.
 func (c *column) checkSpelling(code int64, text string) error {
 	if _, known := c.spellings[code]; known {
 		return nil
@@ -123,7 +127,7 @@ func (c *column) checkSpelling(code int64, text string) error {
 		"in place of scale=0", schema.ErrRange, text, code, c.typ)
 }
 
-// useOwnCodes moves the spellings that are words to the values that the stream states for them.
+// useOwnCodes rekeys the column's spellings from Ledger's codes to the codes that the stream's meanings state.
 func (c *column) useOwnCodes(r roles.Resolver) {
 	codes, _ := r.CodesOf(c.Name)
 	if !codes.IsStated || codes.IsStandard {
