@@ -37,7 +37,7 @@ func (s *Stream) Segments(ctx context.Context) ([][]stream.SegmentInfo, error) {
 	return each(ctx, s, func(l Log) ([]stream.SegmentInfo, error) { return l.Segments(ctx) })
 }
 
-// Seal ends the active segment of each partition, and returns the records that it sealed.
+// Seal ends the active segment of each partition, and returns the ranges of records that it sealed.
 func (s *Stream) Seal(ctx context.Context) ([]partition.Range, error) {
 	sealed, err := each(ctx, s, func(l Log) (r partition.Range, err error) {
 		r.First, r.End, err = l.Seal(ctx)
@@ -59,12 +59,13 @@ func (s *Stream) Retain(ctx context.Context, p retention.Policy, dryRun bool) ([
 	return dropped, s.store.reworded(err, configNames)
 }
 
-// Alter changes the settings of one partition after the other, and returns the first one's. If it
+// Alter changes the settings of each partition in turn, and returns the new settings of the first partition. If Alter
 // is interrupted, call it again.
 //
-// After a change of the schema, open handles keep their version: pass the result's Schema to WithSchema
-// for the new one. The schema and the meanings of a set change only as a whole. A refused change is stream.ErrOption,
-// and also schema.ErrNeedsMigration if it could lose a value. The settings that come with it then stay as they are.
+// After a schema change, open handles keep their version: pass the result's Schema to WithSchema to use the new
+// version. The schema and meanings of a set cannot be changed for a single partition. A refused change returns
+// stream.ErrOption, which also matches schema.ErrNeedsMigration if a value could be lost. The other settings in c are
+// then not applied either.
 func (s *Stream) Alter(ctx context.Context, c stream.Change) (Config, error) {
 	config, err := s.alter(ctx, c)
 	return config, s.store.reworded(err, configNames)
@@ -101,8 +102,8 @@ func (s *Stream) Grow(ctx context.Context, partitions int) error {
 	return s.driver.Refresh(ctx)
 }
 
-// Verify checks each partition's files where they are: in a cluster, on the node that the client
-// is connected to. progress may be nil, and counts the bytes of the current partition.
+// Verify checks each partition's files where they are stored: in a cluster, on the node that the client is connected
+// to. progress, which may be nil, receives the byte counts of the current partition.
 func (s *Stream) Verify(ctx context.Context, progress func(done, total int64)) ([]*verify.Report, error) {
 	if progress == nil {
 		progress = func(_, _ int64) {}

@@ -16,7 +16,7 @@ import (
 // Appended describes the records that one partition accepted.
 type Appended struct {
 	partition.Range
-	Repeated bool // the producer's batch was already there
+	Repeated bool // the batch is a producer's retry of a batch that was already stored
 }
 
 // ErrPartial means that an append failed in some partitions and succeeded in others.
@@ -25,18 +25,18 @@ var ErrPartial = errors.New("some partitions accepted their records of the batch
 // Append adds records in the row format of docs/spec/format.md, each to the partition of its key. It
 // returns when they are as durable as the stream promises. It may overwrite seq and ts in rows.
 //
-// Each partition accepts all or none of its records. If only some partitions do, the error wraps
-// ErrPartial and the result lists them. If the stream had several schema versions at Open and the handle
-// names none, the error is stream.ErrSchemaChanged.
+// Each partition accepts all or none of its records. If only some partitions accept theirs, the error wraps ErrPartial
+// and the result lists those partitions. If the stream had several schema versions at Open and the caller has not
+// chosen a version for this handle, the error is stream.ErrSchemaChanged.
 func (s *Stream) Append(ctx context.Context, rows []byte) ([]Appended, error) {
 	return s.AppendWith(ctx, rows, stream.AppendOptions{})
 }
 
-// AppendWith is Append with conditions. Number and At need a plain stream or one partition. A
-// partition refuses records of another partition with partition.ErrKey. With Async, call Sync later.
+// AppendWith is like Append, but takes options. Number and At need a plain stream or one partition. A partition refuses
+// records of another partition with partition.ErrKey. With Async, call Sync later.
 //
-// Batch numbers start at 1. With Number 0 the batch has none, even if Producer is set, so a retry appends it twice;
-// connect.Options.OnNote is told once. OpenProducer numbers batches itself.
+// Batch numbers start at 1. A batch with Number 0 is unnumbered, even if Producer is set, so a retry appends it twice;
+// connect.Options.OnNote receives one warning about this. OpenProducer numbers batches itself.
 func (s *Stream) AppendWith(ctx context.Context, rows []byte, o stream.AppendOptions) ([]Appended, error) {
 	if err := s.checkWidth(rows); err != nil && !s.assumed {
 		return nil, err
@@ -44,7 +44,8 @@ func (s *Stream) AppendWith(ctx context.Context, rows []byte, o stream.AppendOpt
 	return s.appendRows(ctx, rows, &o, nil)
 }
 
-// appendRows is AppendWith for whole records. It appends the result of a plain stream or one partition to result.
+// appendRows implements AppendWith; rows must hold whole records. For a plain stream or one partition, the outcome is
+// appended to the slice result.
 func (s *Stream) appendRows(ctx context.Context, rows []byte, o *stream.AppendOptions,
 	result []Appended) ([]Appended, error) {
 	if s.assumed {
@@ -93,7 +94,7 @@ func (s *Stream) warnUnnumbered(id stream.ProducerID) {
 	}
 }
 
-// Router returns a function that gives a record's index in Parts.
+// Router returns a function that gives the partition of a record, as an index into Parts.
 func (s *Stream) Router() (func(record []byte) int, error) {
 	if s.Partitions() == 0 {
 		return func([]byte) int { return 0 }, nil
@@ -105,7 +106,7 @@ func (s *Stream) Router() (func(record []byte) int, error) {
 	return s.Layout().Router(s.Schema(), s.keyFunc)
 }
 
-// split returns the records of each partition.
+// split groups the records in rows by partition.
 func (s *Stream) split(rows []byte) ([][]byte, error) {
 	layout, width := s.driver.Layout(), s.Schema().Width()
 	route, err := s.Router()
@@ -156,15 +157,15 @@ func (s *Stream) appendRouted(ctx context.Context, rows []byte, o stream.AppendO
 // BatchMax returns how many records one append may send to a partition.
 func (s *Stream) BatchMax() int { return s.log().BatchMax() }
 
-// Sync makes all acknowledged records durable, whatever the stream's durability. The error is stream.ErrRewound if a
-// server's power loss has already taken batches of a producer that is open in this store.
+// Sync makes all acknowledged records durable, whatever the stream's durability mode. It returns stream.ErrRewound if a
+// server has already lost, in a power failure, batches from a producer that is open in this store.
 func (s *Stream) Sync(ctx context.Context) error {
 	_, err := each(ctx, s, func(l Log) (struct{}, error) { return struct{}{}, l.Sync(ctx) })
 	return err
 }
 
-// Producer returns the number of a producer's newest batch, or 0 if none is known. That batch is
-// as durable as an acknowledged one. It needs a plain stream or one partition.
+// Producer returns the number of a producer's newest batch, or 0 if none is known. That batch is as durable as an
+// acknowledged batch. s must be a plain stream or one partition.
 func (s *Stream) Producer(ctx context.Context, id stream.ProducerID) (uint64, error) {
 	log, err := s.Log(ctx, "a producer's batch number")
 	if err != nil {
@@ -179,11 +180,13 @@ func (s *Stream) Producer(ctx context.Context, id stream.ProducerID) (uint64, er
 //
 // The empty string is code 0. Without values, Intern declares that the field holds strings.
 //
-// A restore takes the dictionary back, and its lost codes then go to other strings. Typed notices that, but rows are
-// stored as they are. So call Intern again for each batch if the stream may be restored while the program runs.
+// Restoring a backup rolls the dictionary back, and the lost codes are then assigned to other strings. Typed detects
+// that, but raw rows are stored unchecked. So call Intern again for each batch if the stream may be restored while the
+// program runs.
 //
 // A dictionary never shrinks otherwise, so it suits values that repeat. For IDs, use the kinds schema.UUID and
-// schema.Char8 to schema.Char64. If a field's strings grow with its records, connect.Options.OnNote is told.
+// schema.Char8 to schema.Char64. If a field's dictionary keeps growing with the number of records,
+// connect.Options.OnNote receives a warning.
 func (s *Stream) Intern(ctx context.Context, field string, values ...string) ([]uint64, error) {
 	return s.InternEntries(ctx, field, entriesOf(values))
 }
@@ -196,7 +199,8 @@ func entriesOf(values []string) []dictionary.Entry {
 	return entries
 }
 
-// InternEntries is Intern that also raises each symbol's printed decimals, and sets its tick if given.
+// InternEntries is like Intern, but also raises the number of decimals printed for each symbol, and sets the symbol's
+// tick size if the entry gives one.
 func (s *Stream) InternEntries(ctx context.Context, field string, entries []dictionary.Entry) ([]uint64, error) {
 	codes, err := s.internChecked(ctx, field, entries)
 	if len(codes) > 0 {
@@ -224,7 +228,7 @@ func (s *Stream) internChecked(ctx context.Context, field string, entries []dict
 	return codes, nil
 }
 
-// intern is Driver.Intern that gives the empty string the code 0.
+// intern calls Driver.Intern for the non-empty entries, and gives the empty string the code 0.
 func (s *Stream) intern(ctx context.Context, field string, entries []dictionary.Entry) ([]uint64, error) {
 	if !slices.Contains(entries, dictionary.Entry{}) {
 		return s.driver.Intern(ctx, field, entries)

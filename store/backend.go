@@ -25,12 +25,12 @@ type extension interface{ extensible() }
 
 var _ extension = Extension{}
 
-// A Backend is one kind of location. Store and Stream build everything else on it.
+// A Backend implements one kind of location, such as a directory or a server. Store and Stream are built on it.
 //
 // Plumbing: for the locations and front ends of this module.
 type Backend interface {
 	extension
-	// Split is partition.SplitName, unless a plain stream has exactly that name.
+	// Split is like partition.SplitName, but does not split a name that belongs to an existing plain stream.
 	Split(name string) (set string, index int, member bool)
 	List(ctx context.Context) ([]string, error)
 	Create(ctx context.Context, name string, c Config) error
@@ -44,14 +44,15 @@ type Backend interface {
 // Plumbing: for the locations and front ends of this module.
 type Driver interface {
 	extension
-	// Schema returns the version in which the driver appends and reads: after Open, the newest of Versions.
+	// Schema returns the schema version in which the driver appends and reads. After Open it is the newest version.
 	Schema() *schema.Schema
-	// Versions returns the history at Open, or the one given to WithSchema.
+	// Versions returns the schema history as of Open, or the history given to WithSchema.
 	Versions() *schema.History
-	// WithSchema returns the same open stream in the version s of h. Close on either closes both.
+	// WithSchema returns a driver for the same open stream that uses the version s of h. Closing either driver closes
+	// both.
 	WithSchema(h *schema.History, s *schema.Schema) Driver
-	// AlterSchema makes a change that has a Schema to all partitions of a set, and returns the first one's
-	// settings. If any part of the change is refused, none is made.
+	// AlterSchema applies a change that includes a schema change to all partitions of a set, and returns the first
+	// partition's settings. If any part of the change is refused, nothing is changed.
 	AlterSchema(ctx context.Context, c stream.Change) (Config, error)
 	// Layout returns the last known layout. For a plain stream only the ID is set.
 	Layout() partition.Layout
@@ -59,7 +60,7 @@ type Driver interface {
 	Refresh(ctx context.Context) error
 	// Log returns a partition of the layout, or the plain stream for index 0.
 	Log(index int) Log
-	// Source reads all partitions. It may also be an Executor.
+	// Source returns a reader of all partitions. The result may also implement Executor.
 	Source() report.Source
 	Intern(ctx context.Context, field string, entries []dictionary.Entry) ([]uint64, error)
 	Grow(ctx context.Context, partitions int) error
@@ -71,28 +72,29 @@ type Driver interface {
 //
 // Plumbing: for the locations and front ends of this module.
 type Executor interface {
-	// Scan behaves like the function Scan.
+	// Scan behaves like the package-level function Scan.
 	Scan(ctx context.Context, r ScanRequest) iter.Seq2[Records, error]
 	Query(ctx context.Context, r report.Request, w report.Writer) error
 }
 
-// A Pipeline appends a Producer's batches to one Log, in order. It appends none after one that was refused.
+// A Pipeline appends a Producer's batches to one Log, in order. Once a batch is refused, no later batch is appended.
 //
 // Plumbing: for the locations and front ends of this module.
 type Pipeline interface {
 	extension
 	Newest() uint64
-	// Send takes a batch of 1 to BatchMax records, unless it returns an error. Calls must not overlap.
+	// Send queues a batch of 1 to BatchMax records. After an error the batch is not queued. Calls must not overlap.
 	Send(ctx context.Context, rows []byte) (Receipt, error)
-	// Close frees the name and ends all waits. It may be called at any time, once.
+	// Close releases the producer's name and unblocks all waiting calls. It may be called at any time, but only once.
 	Close()
 }
 
-// A Receipt stands for a batch that a Pipeline has taken. It is safe for concurrent use.
+// A Receipt is a handle to the outcome of a batch that a Pipeline has queued. It is safe for concurrent use.
 //
 // Plumbing: for the locations and front ends of this module.
 type Receipt interface {
-	// Wait returns the outcome, without a Partition, or ErrFateUnknown with the context's error.
+	// Wait returns the batch's outcome, with Partition unset. If ctx ends first, the error wraps ErrFateUnknown and the
+	// context's error.
 	Wait(ctx context.Context) (Appended, error)
 }
 
@@ -105,13 +107,13 @@ type Log interface {
 	Source() report.Source
 	Describe(ctx context.Context) (Description, error)
 	Segments(ctx context.Context) ([]stream.SegmentInfo, error)
-	// Append may overwrite seq and ts in rows. It sets no Partition.
+	// Append may overwrite seq and ts in rows. It leaves Partition unset in the result.
 	Append(ctx context.Context, rows []byte, o stream.AppendOptions) (Appended, error)
 	// BatchMax returns the most records that Append accepts.
 	BatchMax() int
 	Sync(ctx context.Context) error
 	Producer(ctx context.Context, id stream.ProducerID) (newest uint64, err error)
-	// NewestBatch is Producer with the place of that batch.
+	// NewestBatch is like Producer, but also returns where in the stream the newest batch is.
 	NewestBatch(ctx context.Context, id stream.ProducerID) (stream.ProducerInfo, error)
 	// OpenPipeline opens a producer, which is anonymous if id is zero.
 	OpenPipeline(ctx context.Context, id stream.ProducerID, o ProducerOptions) (Pipeline, error)
@@ -127,21 +129,22 @@ type Log interface {
 // A Consumer is a named, durable position in one partition. stream.Consumer has the rules.
 type Consumer interface {
 	extension
-	// Position returns the stored position, and accepts any move or removal by someone else.
+	// Position returns the stored position. It also acknowledges any move or removal by another client, so that the
+	// next Commit does not fail because of it.
 	Position(ctx context.Context) (p stream.Position, exists bool, err error)
 	// Commit moves the position forward. If someone else has moved or removed the consumer since
 	// the previous call, it fails with stream.ErrConsumerMoved or stream.ErrConsumerRemoved.
 	Commit(ctx context.Context, next stream.Position) error
 	// Reset sets the position, and creates the consumer if necessary.
 	Reset(ctx context.Context, next stream.Seq) error
-	// Hold makes retention keep up to that many uncommitted records. 0 ends the hold.
+	// Hold makes retention keep up to the given number of records that the consumer has not committed. 0 ends the hold.
 	Hold(ctx context.Context, records uint64) error
 	// Remove deletes the consumer. The error is stream.ErrNotFound if it does not exist.
 	Remove(ctx context.Context) error
-	// Lock takes the name as Stream.Consume does, or confirms that this Consumer still holds it. The error is
-	// stream.ErrConsumerBusy if another holds it. Once a lock is lost, every call fails with that error until
-	// Unlock. Lock and Unlock must not run concurrently with other methods.
+	// Lock locks the consumer's name as Stream.Consume does, or confirms that this Consumer still holds the lock. The
+	// error is stream.ErrConsumerBusy if another Consumer holds it. Once the lock is lost, every call fails with that
+	// error until Unlock. Lock and Unlock must not run concurrently with other methods.
 	Lock(ctx context.Context) error
-	// Unlock frees the name. Call it after Lock, even if that failed.
+	// Unlock releases the lock on the name. Call it after Lock, even if Lock failed.
 	Unlock()
 }

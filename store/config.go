@@ -25,17 +25,17 @@ type Config struct {
 	FirstSeq   stream.Seq        `json:"first_seq,omitempty"`
 	Tier       string            `json:"tier,omitempty"` // as in stream.Info; Create refuses it
 
-	// AnyDurability is for a program that leaves the durability to its operator: Ensure then does not compare it.
-	// Without it, a Durability of 0 asks for Commit. It is not stored.
+	// AnyDurability tells Ensure to accept whatever durability an existing stream has, for programs that leave that
+	// choice to the operator. Without it, a Durability of 0 asks for Commit. AnyDurability is not stored.
 	AnyDurability bool `json:"-"`
 
-	// History lists the versions of the schema, of which Schema is the newest. It is nil if there is only one.
-	// A stream that Create makes has only Schema.
+	// History lists the versions of the schema, of which Schema is the newest. It is nil if there is only one version.
+	// Create ignores History: a new stream has only Schema.
 	History *schema.History `json:"history,omitempty"`
 
 	Compaction stream.Compaction `json:"compaction,omitzero"`
 
-	// Meanings states how queries read the fields, such as which code of a side is a purchase. Ensure takes them
+	// Meanings states how queries read the fields, such as which side code means a buy. Ensure derives the meanings
 	// from the struct's tags.
 	Meanings *schema.Meanings `json:"meanings,omitempty"`
 
@@ -77,20 +77,20 @@ func (c Config) TierURL() string {
 // A Description is the state of one partition or plain stream.
 type Description struct {
 	ID     [16]byte `json:"id"`
-	Config Config   `json:"config"` // in force
+	Config Config   `json:"config"` // the settings now in effect
 	// Stats covers the whole stream, including its bucket, except that Bytes counts local records only.
 	Stats stream.Stats `json:"stats"`
 	// DirectoryBytes is the total length of all files in the directory, including the write-ahead log, the
 	// dictionary and quarantine. It is nil if an older server omits it, or if the directory cannot be listed.
 	DirectoryBytes *int64 `json:"directory_bytes,omitempty"`
 
-	TieredRecords uint64 `json:"tiered_records"` // only in the bucket
+	TieredRecords uint64 `json:"tiered_records"` // records that are only in the bucket
 	TieredBytes   int64  `json:"tiered_bytes"`
-	// TierError says why the bucket could not be listed. Record counts then assume that it has
-	// expired nothing, and times and segments cover the disk only.
+	// TierError says why the bucket could not be listed. Record counts then assume that nothing in the bucket has
+	// expired, and times and segments cover only the local disk.
 	TierError string `json:"tier_error,omitempty"`
 
-	// Index is nil if the copy that was asked indexes no field.
+	// Index is the state of the index. It is nil if the replica that answered indexes no field.
 	Index *stream.IndexStatus `json:"index,omitempty"`
 
 	Evidence bool `json:"evidence,omitempty"` // tamper evidence is enabled: see package store/audit

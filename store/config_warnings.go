@@ -12,7 +12,7 @@ import (
 	"example.com/ledger/stream"
 )
 
-// differences describes each setting that c states and that an existing stream does not have.
+// differences returns a warning for each setting in c that differs from has, the settings of an existing stream.
 func (c Config) differences(has Config) (warnings []string) {
 	differs := func(name string, stated bool, want, got any, remedy string) {
 		if stated && want != got {
@@ -26,7 +26,7 @@ func (c Config) differences(has Config) (warnings []string) {
 	}
 	c.Compaction.TombstoneLifetime = cmp.Or(c.Compaction.TombstoneLifetime, has.Compaction.TombstoneLifetime)
 	h := stream.Info{Schema: has.Schema, History: has.History, Meanings: has.Meanings}.Versions()
-	c.Compaction.Tombstone, _ = compaction.Resolve(h, has.Meanings, c.Compaction.Tombstone) // else it differs
+	c.Compaction.Tombstone, _ = compaction.Resolve(h, has.Meanings, c.Compaction.Tombstone) // on error it differs below
 	const migrate = "copy it to a new stream"
 	differs("Retention", !c.Retention.IsZero(), c.Retention.String(), has.Retention.String(), "")
 	differs("Capacity", c.Capacity != 0, c.Capacity, has.Capacity, "")
@@ -44,8 +44,8 @@ func (c Config) differences(has Config) (warnings []string) {
 	return warnings
 }
 
-// durability returns the one that the stream had at Open. A Log knows it without a request or the right to read, except
-// at a server of release 8 or earlier, where it is taken for Commit.
+// durability returns the stream's durability mode as of Open. A Log knows the mode without a request or read access. A
+// server of release 8 or earlier does not report the mode, so Commit is assumed.
 func (s *Stream) durability() stream.Durability {
 	if l, ok := s.log().(interface{ Durability() stream.Durability }); ok {
 		return l.Durability()
@@ -53,8 +53,8 @@ func (s *Stream) durability() stream.Durability {
 	return stream.Commit
 }
 
-// expectCommit makes the first append warn if c asks for Commit and the stream has less. Commit is the zero value, so a
-// program that only reads may not have meant anything by it.
+// expectCommit makes the first append warn if c asks for Commit and the stream has a weaker durability. The warning
+// waits for an append because Commit is the zero value, which a read-only program may not have chosen on purpose.
 func (s *Stream) expectCommit(c Config, has stream.Durability) {
 	isLess := has == stream.Sealed || has == stream.Os
 	if isLess && c.Durability == stream.Commit && !c.AnyDurability {
@@ -64,7 +64,8 @@ func (s *Stream) expectCommit(c Config, has stream.Durability) {
 	}
 }
 
-// maxAge returns the age limit on the times that callers supply, or 0. A Log knows it without a request.
+// maxAge returns the retention age limit if it applies to timestamps that callers supply, or else 0. A Log knows the
+// limit without a request.
 func (s *Stream) maxAge() time.Duration {
 	if l, ok := s.log().(interface{ MaxAge() time.Duration }); ok {
 		return l.MaxAge()
@@ -74,7 +75,7 @@ func (s *Stream) maxAge() time.Duration {
 
 func (internalAPI) MaxAge(s *Stream) time.Duration { return s.maxAge() }
 
-// warnOfAgeLimit compares the one setting that a caller knows without the right to read.
+// warnOfAgeLimit warns if the stream's age limit differs from c's. A caller can see this limit without read access.
 func (s *Stream) warnOfAgeLimit(c Config) {
 	if limit := s.maxAge(); limit > 0 && !c.Retention.IsZero() && limit != c.Retention.MaxAge {
 		s.warn(fmt.Sprintf("Config.Retention is %v, but the stream exists and keeps max-age %v; "+
@@ -82,8 +83,8 @@ func (s *Stream) warnOfAgeLimit(c Config) {
 	}
 }
 
-// endOf1970 returns the times that watchTime looks for: those below the result. A server's own store looks for none,
-// because its warnings would not reach the program.
+// endOf1970 returns the end of 1970 in the stream's unit; watchTime treats earlier timestamps as suspect. It returns 0,
+// which disables the check, for a server's own store, whose warnings would not reach the client program.
 func (s *Stream) endOf1970() uint64 {
 	if _, ofProgram := s.store.backend.(interface{ HasOnNote() bool }); !ofProgram {
 		return 0
@@ -91,7 +92,7 @@ func (s *Stream) endOf1970() uint64 {
 	return 365 * 24 * 60 * 60 * uint64(s.Schema().Unit().PerSecond())
 }
 
-// watchAppend gives the warnings that concern only a program that appends. rows is not empty.
+// watchAppend issues the warnings that matter only to a program that appends. rows must not be empty.
 func (s *Stream) watchAppend(rows []byte) {
 	if s.untilAppend.Load() != nil {
 		if warning := s.untilAppend.Swap(nil); warning != nil {
@@ -101,7 +102,8 @@ func (s *Stream) watchAppend(rows []byte) {
 	s.watchTime(rows)
 }
 
-// watchTime warns if a batch begins with a time in the wrong unit. Retention would take an early one for old.
+// watchTime warns if a batch's first timestamp seems to be in the wrong unit. A timestamp that is too small looks old,
+// so retention would drop the record.
 func (s *Stream) watchTime(rows []byte) {
 	if uint64(schema.Time(rows)) < s.early && !s.sawEarly.Load() {
 		s.warnOf1970(schema.Time(rows))

@@ -6,22 +6,23 @@ import (
 	"example.com/ledger/stream"
 )
 
-// A tombstoneGuard makes a consumer of one compacted partition notice the deletions that it has missed.
+// A tombstoneGuard detects when a consumer of one compacted partition has missed deletions, because compaction removed
+// their tombstones before the consumer read them.
 //
-// A position alone does not say which records a consumer has. At the start of the stream, it may have none or
-// a step that it has not committed. Within a base file, it may need the tombstones that the file omits or not.
-// The guard therefore stores a stream.Position.Horizon before the consumer gets records.
+// A position alone does not say which records a consumer has seen. At the start of the stream, the consumer may have
+// seen nothing, or a step that it has not committed. Within a base file, it may or may not need the tombstones that the
+// file omits. The guard therefore stores a stream.Position.Horizon before the consumer gets records.
 //
 // A nil guard, for a stream that is not compacted, does nothing.
 type tombstoneGuard struct {
 	part     *Stream
 	consumer Consumer
 	first    stream.Seq // where the partition starts
-	horizon  stream.Seq // as stored, or 0
+	horizon  stream.Seq // the consumer's stored horizon, or 0
 }
 
 func newTombstoneGuard(ctx context.Context, part *Stream, c Consumer, horizon stream.Seq) (*tombstoneGuard, error) {
-	// An empty range shows whether the stream is compacted. Describe would also list the bucket.
+	// Scanning an empty range shows whether the stream is compacted. Describe would also list the bucket.
 	span, err := part.firstSpan(ctx, ScanRequest{To: new(stream.Seq)})
 	if err != nil || span.Horizon != fixedRange {
 		return nil, err
@@ -38,7 +39,7 @@ func (s *Stream) firstSpan(ctx context.Context, r ScanRequest) (Span, error) {
 	return cursor[0], nil
 }
 
-// firstCursor is firstSpan for any number of partitions.
+// firstCursor is like firstSpan, but returns the range of each partition.
 func (s *Stream) firstCursor(ctx context.Context, r ScanRequest) (Cursor, error) {
 	r.Checkpoints, r.OnNote = true, noNotes
 	for step, err := range s.Scan(ctx, r) {
@@ -50,24 +51,26 @@ func (s *Stream) firstCursor(ctx context.Context, r ScanRequest) (Cursor, error)
 	return nil, nil
 }
 
-// beforeStep is called before the consumer gets the step that leads from its committed position to span.
+// beforeStep checks for missed tombstones and stores the consumer's horizon. Call it before delivering the step that
+// leads from the committed position to span.
 func (g *tombstoneGuard) beforeStep(ctx context.Context, committed stream.Position, span Span) error {
 	if g == nil || span.Next.Seq <= committed.Seq {
 		return nil
 	}
-	// A scan from the start assumes a reader without records, and takes the horizon of the newest base. If the
-	// consumer has records from before that, a scan from the first tombstone that it needs makes the check.
+	// A scan from the start assumes that the reader has seen no records, and takes the horizon of the newest base file.
+	// If the consumer has seen older records, start a scan at the first tombstone that it needs: that scan fails if the
+	// tombstone is gone.
 	needed := max(committed.Seq, g.horizon)
 	if g.horizon != 0 && needed < span.Horizon {
 		if _, err := g.part.firstSpan(ctx, ScanRequest{From: &needed, Follow: true}); err != nil {
 			return err
 		}
 	}
-	// Without a base file, the record after the first one may already be a tombstone for it.
+	// Without a base file, the second record may already be a tombstone for the first.
 	horizon := max(span.Horizon, g.first+1)
 	switch {
 	case g.horizon == 0 && horizon > committed.Seq:
-	case g.horizon > max(horizon, committed.Seq): // this node has an older base
+	case g.horizon > max(horizon, committed.Seq): // this node has an older base file
 	default:
 		return nil
 	}

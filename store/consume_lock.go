@@ -16,14 +16,14 @@ import (
 	"example.com/ledger/wire"
 )
 
-// A standby asks for the name at growing intervals, because nothing signals that a file lock is free.
+// A standby consumer polls for the lock with exponential backoff, because nothing signals that a file lock is free.
 const (
 	standbyPollMin = 2 * time.Millisecond
 	standbyPollMax = 200 * time.Millisecond
 )
 
-// lock waits until the loop holds the name in every partition, and returns the partitions. A standby
-// holds none of them, so it cannot deadlock, or block a loop on a single partition.
+// lock waits until the Consume loop has locked the consumer's name in every partition, and returns the partitions.
+// While waiting it holds no lock, so it cannot deadlock, or block a loop that reads a single partition.
 func (c *consumption) lock(ctx context.Context) ([]*Stream, error) {
 	for pause := standbyPollMin; ; pause = min(2*pause, standbyPollMax) {
 		parts, err := c.tryLock(ctx)
@@ -32,7 +32,7 @@ func (c *consumption) lock(ctx context.Context) ([]*Stream, error) {
 		}
 		c.unlock()
 		wait.NoteStandby(ctx)
-		if pause == standbyPollMax { // by then a server has freed the name of a loop that has ended
+		if pause == standbyPollMax { // by now a server has released the lock of any loop that has ended
 			c.warnOnce(&c.warnedStandby, "is held by another loop: waiting as a standby")
 		}
 		if err := follow.Sleep(ctx, pause); err != nil {
@@ -41,7 +41,7 @@ func (c *consumption) lock(ctx context.Context) ([]*Stream, error) {
 	}
 }
 
-// tryLock locks in ascending order, so that of two loops on a set the one with partition 0 wins.
+// tryLock locks the partitions in ascending order, so that when two loops compete, the holder of partition 0 wins.
 func (c *consumption) tryLock(ctx context.Context) ([]*Stream, error) {
 	parts, err := c.stream.Parts(ctx)
 	if err != nil {
@@ -58,11 +58,12 @@ func (c *consumption) tryLock(ctx context.Context) ([]*Stream, error) {
 	return parts, nil
 }
 
-// lockRefusals are the reasons for which a location gives the name to no loop. It may still have records to read.
+// lockRefusals are the errors with which a location refuses the lock to every consumer. The location may still serve
+// reads.
 var lockRefusals = []error{wire.ErrReadOnly, wire.ErrNotLeader, wire.ErrOverloaded, fs.ErrPermission}
 
-// lockPartition takes or confirms the name in one partition. After a refusal the loop continues without it, until
-// a commit is refused too.
+// lockPartition takes or confirms the lock on the consumer's name in partition i. After an error in lockRefusals, the
+// loop continues without the lock, until a commit is refused too.
 func (c *consumption) lockPartition(ctx context.Context, i int) error {
 	err := c.consumers[i].Lock(ctx)
 	refused := slices.ContainsFunc(lockRefusals, func(refusal error) bool { return errors.Is(err, refusal) })
@@ -87,9 +88,9 @@ func (c *consumption) unlock() {
 	}
 }
 
-// holding calls f, and repeats it if the name was lost and has been locked again. reached is how far the
-// loop's body has got. If no other loop has passed that, the scan continues: a failover then repeats no
-// record.
+// holding calls f. If f fails because the lock on the consumer's name was lost, holding takes the lock again and
+// retries. reached is how far the loop's body has read. If no other loop has committed beyond reached, the scan
+// continues from there, so a failover repeats no record.
 func (c *consumption) holding(ctx context.Context, reached Cursor, f func() error) error {
 	for {
 		err := f()
@@ -101,7 +102,7 @@ func (c *consumption) holding(ctx context.Context, reached Cursor, f func() erro
 		if err != nil {
 			return err
 		}
-		if c.stream.rewound(ctx, reached) { // a commit would pass over the records that have these numbers now
+		if c.stream.rewound(ctx, reached) { // a commit would skip the new records that reuse these sequence numbers
 			return stream.ErrConsumerMoved
 		}
 		for i, span := range reached {
@@ -112,8 +113,8 @@ func (c *consumption) holding(ctx context.Context, reached Cursor, f func() erro
 	}
 }
 
-// checkUnmoved returns stream.ErrConsumerMoved if the stored position is outside the loop's uncommitted step.
-// It asks through a new Consumer, because Position would make the loop's own accept a reset or removal.
+// checkUnmoved returns stream.ErrConsumerMoved if the stored position is outside the loop's uncommitted step. It uses a
+// new Consumer, because calling Position on the loop's own Consumer would acknowledge a reset or removal.
 func (c *consumption) checkUnmoved(ctx context.Context, part *Stream, from stream.Position, to stream.Seq) error {
 	p, exists, err := part.log().Consumer(c.name).Position(ctx)
 	if err != nil || !exists {

@@ -26,9 +26,9 @@ import (
 //		Sym     string `ledger:"sym,dict=u16"`
 //	}
 //
-// Each exported or tagged field is a field of the record, whose name is the tag's or the snake case of its own. One
-// must be named ts, and seq is optional. The tag "-" leaves a field out, and an embedded or nested struct adds its
-// fields. For a type that you cannot tag, see [Register].
+// Each exported or tagged field of T becomes a field of the record, named by its tag or else by its Go name in snake
+// case. One field must be named ts, and seq is optional. The tag "-" leaves a field out, and an embedded or nested
+// struct adds its fields. For a type that you cannot tag, see [Register].
 //
 //	Go type                 option         stored as
 //	integer, bool           none, or i32   the type's own kind, or the given one
@@ -46,26 +46,27 @@ import (
 //	*string, time.Time      omitempty      a pointer to "", or the time 0 of Unix, is absent; with a warning
 //
 // Text is a string, any type with MarshalText and UnmarshalText, or a struct with the JSON methods. A type that is
-// defined as time.Time, or embeds only that, is a time. A value is stored exactly or refused, unless it has
-// round or omitempty. A price that round would make 0 is refused.
+// defined as time.Time, or embeds only time.Time, is a time. A value is stored exactly or refused, unless its tag has
+// round or omitempty. A price that would round to 0 is refused.
 //
 // Further options state the [schema.Meanings] of a new stream: role=price, null=0, and words as in
-// "side,buy=BOT,sell=SLD|SHORT". Without them, an integer or bool side is asked for its MarshalText or String.
-// Ensure never alters a stream: it fails if the stream contradicts a tag, and warns of any other difference.
+// "side,buy=BOT,sell=SLD|SHORT". Without such words, the values of an integer or bool side are named by its type's
+// MarshalText or String method. Ensure never alters a stream: it fails if the stream contradicts a tag, and warns of
+// any other difference.
 //
-// An existing stream must have a version of its schema with the same names, kinds and scales, in any order.
-// Otherwise the error is stream.ErrSchemaMismatch, and names each field and the change that would resolve it. An
-// invalid struct is schema.ErrSchema, with its problems and the tags that solve them.
+// An existing stream must have a schema version with the same names, kinds and scales, in any order. Otherwise the
+// error is stream.ErrSchemaMismatch, and names each field and the change that would resolve it. For an invalid struct
+// the error is schema.ErrSchema, and lists the problems and the tags that solve them.
 //
 // c.Schema is optional. If it is set, it is the version to use, and supplies the unit and scales that the tags leave
-// out. The rest of c configures a new stream. An existing one keeps its settings, which operators may have changed,
-// and a warning names each that c sets to something else. For Commit, the zero Durability, that comes with the first
-// append, unless c.AnyDurability is set. The stream must have c.Key and c.AppendTime if they are set. Without the
-// right to read, only c.Key, an age limit and Commit are compared, and a zero time.Time in TS is refused.
+// out. The rest of c configures a new stream. An existing stream keeps its settings, which operators may have changed,
+// and a warning names each setting that differs from c. If c.Durability is Commit, the zero value, that warning comes
+// with the first append, unless c.AnyDurability is set. The stream must have c.Key and c.AppendTime if they are set.
+// Without read access, only c.Key, an age limit and Commit are compared, and a zero time.Time in TS is refused.
 //
 // The stream records which fields have the option dict, so a filter on them works before the first record.
 //
-// The handle reads all that was acknowledged, also in a cluster: it has an OpenOptions.MaxStaleness of 0.
+// Reads through the handle see every acknowledged record, even in a cluster: its OpenOptions.MaxStaleness is 0.
 func Ensure[T any](ctx context.Context, db *Store, name string, c Config) (Typed[T], error) {
 	fields, err := structs.OfRecord(reflect.TypeFor[T]())
 	if err != nil {
@@ -84,7 +85,7 @@ func Ensure[T any](ctx context.Context, db *Store, name string, c Config) (Typed
 		return Typed[T]{}, err
 	}
 	created := c
-	if shapeOf[T]() == nil { // queries know the shapes
+	if shapeOf[T]() == nil { // the structs of package shapes need no meanings
 		if created.Meanings, err = fields.NewMeanings(c.Schema, c.Meanings); err != nil {
 			return Typed[T]{}, err
 		}
@@ -108,9 +109,9 @@ func Ensure[T any](ctx context.Context, db *Store, name string, c Config) (Typed
 	return typed, nil
 }
 
-// declareStrings declares the fields that no record has yet. It leaves the others alone, so that a wrong tag cannot
-// change what stored numbers mean. It reports no error: a reader may lack the right or the lock, and a field's first
-// string declares it too.
+// declareStrings marks the given fields as dictionary fields if no record has a value for them yet. It skips the other
+// fields, so that a wrong tag cannot change what stored numbers mean. Errors are ignored: a reader may lack write
+// access or the lock, and interning a field's first string declares the field too.
 func (s *Stream) declareStrings(ctx context.Context, fields []string) {
 	if len(fields) == 0 {
 		return
@@ -148,8 +149,9 @@ func (s *Stream) endsBy(ctx context.Context, seq stream.Seq) bool {
 	return false
 }
 
-// BindByName is Ensure for an open stream: one that a reader must not create, or that needs OpenOptions. It selects
-// the newest version of the schema that T matches, unless the handle names one. Each append must set the time.
+// BindByName is like Ensure for a stream that is already open, for readers that must not create the stream or that need
+// OpenOptions. It selects the newest schema version that T matches, unless the handle has chosen a version. Each
+// appended record must have its time set.
 func BindByName[T any](s *Stream) (Typed[T], error) {
 	fields, err := structs.OfRecord(reflect.TypeFor[T]())
 	if err != nil {
@@ -158,8 +160,8 @@ func BindByName[T any](s *Stream) (Typed[T], error) {
 	return bindByName[T](s, fields, shapeOf[T]() != nil, false)
 }
 
-// BindPartial is BindByName for a reader whose struct has only some of the fields, perhaps not even TS. An append
-// through the handle is stream.ErrSchemaMismatch, because it would leave the other fields 0.
+// BindPartial is like BindByName, but T may have only some of the fields, and need not have TS. The handle is
+// read-only: an append fails with stream.ErrSchemaMismatch, because it would leave the other fields 0.
 func BindPartial[T any](s *Stream) (Typed[T], error) {
 	fields, err := structs.Of(reflect.TypeFor[T]())
 	if err != nil {
@@ -168,7 +170,8 @@ func BindPartial[T any](s *Stream) (Typed[T], error) {
 	return bindByName[T](s, fields.Partial(), shapeOf[T]() != nil, false)
 }
 
-// bindByName takes the scales that the tags leave out from the handle's schema, if that is trusted.
+// bindByName binds the struct to the first schema version that it matches. If trusted is set, the schema supplies the
+// scales that the tags leave out. stamped says that the stream sets ts itself.
 func bindByName[T any](s *Stream, fields *structs.Struct, trusted, stamped bool) (Typed[T], error) {
 	versions := []*schema.Schema{s.Schema()}
 	for n := s.Versions().Len(); !s.chosen && n > 0; n-- {
@@ -217,7 +220,7 @@ func (s *Store) location(name string) string {
 	return name
 }
 
-// shapeOf returns the schema of a struct of package shapes, which has no tags, or nil.
+// shapeOf returns the schema of T if T is a struct from package shapes, which has no tags. Otherwise it returns nil.
 func shapeOf[T any]() *schema.Schema {
 	switch any((*T)(nil)).(type) {
 	case *shapes.Fill:
@@ -236,7 +239,8 @@ func shapeOf[T any]() *schema.Schema {
 	return nil
 }
 
-// openOrCreate waits for a while if another program is creating the same stream.
+// openOrCreate opens a stream, creating it if necessary. It retries for about two seconds if another program is
+// creating the same stream.
 func (s *Store) openOrCreate(ctx context.Context, name string, o OpenOptions, c Config) (*Stream, error) {
 	const tries, pause = 100, 20 * time.Millisecond
 	for try := 1; ; try++ {
@@ -247,7 +251,7 @@ func (s *Store) openOrCreate(ctx context.Context, name string, o OpenOptions, c 
 		missing := err
 		err = s.Create(ctx, name, c)
 		if c.Meanings != nil && errors.Is(err, errors.ErrUnsupported) {
-			// The server or the cluster's level is older. Binding warns if that changes a result.
+			// The server or cluster is too old to store meanings. Binding warns if their absence changes a result.
 			c.Meanings = nil
 			err = s.Create(ctx, name, c)
 		}
@@ -269,8 +273,9 @@ func (s *Store) openOrCreate(ctx context.Context, name string, o OpenOptions, c 
 	}
 }
 
-// checkConfig refuses another value of a setting that a program relies on and that no alter can change, and warns of
-// the other differences. It reports whether the stream is known to set the time.
+// checkConfig compares c with the stream's settings. A different Key or AppendTime is an error, because programs rely
+// on them and Alter cannot change them. Other differences are warnings. stamped reports whether the stream is known to
+// set ts itself.
 func (s *Stream) checkConfig(ctx context.Context, c Config) (stamped bool, _ error) {
 	h := s.Versions()
 	if key := s.driver.Layout().Key; c.Key != "" && h.Original(key) != h.Original(c.Key) {

@@ -21,11 +21,11 @@ func (r ScanRequest) withParams() (_ ScanRequest, err error) {
 	return r, err
 }
 
-// Find returns the records in which a field has one of the IDs, as they are stored and in the order of Scan. It sees
-// all that was acknowledged before the call, whatever the handle's MaxStaleness. Give an integer as its digits.
+// Find returns the records in which a field has one of the IDs, as stored and in the order of Scan. It sees every
+// record acknowledged before the call, whatever the handle's MaxStaleness. Pass an integer ID as decimal text.
 //
-// An ID that is empty or does not fit the field is an error. If records in the middle of the stream are gone, it
-// returns what it has found in the others, and a *stream.DroppedError.
+// An ID that is empty or does not fit the field is an error. If records in the middle of the stream have been dropped,
+// Find returns the matches among the remaining records, and a *stream.DroppedError.
 func (t Typed[T]) Find(ctx context.Context, field string, ids ...string) ([]T, error) {
 	r, err := t.s.findRequest(field, ids)
 	if err != nil {
@@ -52,7 +52,7 @@ func (s *Stream) findRequest(field string, ids []string) (r ScanRequest, _ error
 	}
 	r = ScanRequest{Where: field + " in ?", Params: []any{ids}, OnEvent: s.noteOnly(report.NoteUnknownString)}
 	if _, remote := s.Source().(Executor); !remote {
-		r.Amendments = AmendmentsIgnore // saves the search for a warning; older servers would refuse it
+		r.Amendments = AmendmentsIgnore // skips a search that only serves a warning; older servers refuse this option
 	}
 	return r, nil
 }

@@ -12,17 +12,18 @@ import (
 	"example.com/ledger/report"
 )
 
-// Messages name a setting by its flag in ledgerctl. That is also their form on the wire, where clients of every release
-// expect it. A Go program has set a field instead, so a Store replaces the flags just before its caller sees them.
+// Errors and warnings name a setting by its ledgerctl flag. They also travel on the wire in that form, which clients of
+// every release expect. A Go program sets a struct field instead, so a Store replaces flag names with Go names just
+// before it returns a message.
 
-// KeepFlags makes the messages of a Store that is not yet shared name flags, for ledgerctl and for a server's clients.
-// Such a store also leaves it to each request to allow unknown strings.
+// KeepFlags makes s keep flag names in its messages, for ledgerctl and for a server's clients. Call it before s is
+// shared. Such a store also lets each request decide whether to allow strings that the dictionary lacks.
 func (internalAPI) KeepFlags(s *Store) *Store {
 	s.keepsFlags = true
 	return s
 }
 
-// goNames returns the name in Go of a parameter of one kind of call, or "".
+// goNames maps a parameter in a message to its Go name, or to "" if it has none. Each kind of call has its own mapping.
 type goNames func(wording.Part) string
 
 func scanNames(p wording.Part) string {
@@ -47,7 +48,8 @@ func queryNames(p wording.Part) string {
 	return scanNames(p)
 }
 
-// fieldOf returns the field of T for a parameter, or the constant for its value, as in AmendmentsApply.
+// fieldOf returns the name of the field of T that matches a parameter. If the parameter has a value, it returns the
+// name of the constant for that value instead, such as AmendmentsApply.
 func fieldOf[T any](p wording.Part) string {
 	letters := strings.ReplaceAll(p.Param, "_", "")
 	field, ok := reflect.TypeFor[T]().FieldByNameFunc(func(name string) bool { return strings.EqualFold(name, letters) })
@@ -57,7 +59,7 @@ func fieldOf[T any](p wording.Part) string {
 	return field.Name + strings.ToUpper(p.Value[:1]) + p.Value[1:]
 }
 
-// reword returns a message as the store's caller should read it.
+// reword replaces the flag names in a message with Go names, unless the store keeps flags.
 func (s *Store) reword(message string, names goNames) string {
 	if s.keepsFlags {
 		return message
@@ -65,7 +67,7 @@ func (s *Store) reword(message string, names goNames) string {
 	return wording.Rename(message, names)
 }
 
-// reworded is reword for an error, which may be nil. The result wraps it.
+// reworded applies reword to the message of err, which may be nil. The result wraps err.
 func (s *Store) reworded(err error, names goNames) error {
 	if err == nil {
 		return nil
@@ -77,7 +79,7 @@ func (s *Store) reworded(err error, names goNames) error {
 	return err
 }
 
-// rewordedSteps is reworded for the errors of a scan.
+// rewordedSteps applies reworded to each error of a scan.
 func (s *Store) rewordedSteps(steps iter.Seq2[Records, error]) iter.Seq2[Records, error] {
 	if s.keepsFlags {
 		return steps

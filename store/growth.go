@@ -12,8 +12,8 @@ import (
 // A warner is a Backend that can pass a warning to its user or operator.
 type warner interface{ Warn(text string) }
 
-// isMilestone reports whether a code is dictfile.GrowthFirst times a power of two. Codes are assigned in
-// order, so each writer can tell from its own results when to look, without any state or request.
+// isMilestone reports whether a code is dictfile.GrowthFirst times a power of two. Codes are assigned in order, so a
+// writer can tell from the codes it receives when to check the dictionary's growth, without any state or request.
 func isMilestone(code uint64) bool {
 	return code%dictfile.GrowthFirst == 0 && bits.OnesCount64(code/dictfile.GrowthFirst) == 1
 }
@@ -30,7 +30,7 @@ func (s *Stream) watchGrowth(ctx context.Context, field string, codes []uint64) 
 	if err != nil && highest < dictfile.GrowthLarge {
 		return
 	}
-	if err != nil { // a writer may lack the right to read, and then the size alone decides
+	if err != nil { // a writer may lack read access; then the dictionary's size alone decides
 		records = before
 	}
 	if dictfile.GrowsWithRecords(field, before, records) {
@@ -38,10 +38,11 @@ func (s *Stream) watchGrowth(ctx context.Context, field string, codes []uint64) 
 	}
 }
 
-// watchLookalikes warns of the first string that may have become a second name by accident.
+// watchLookalikes warns of the first string that is easily mistaken for another, such as a name with an invisible
+// character.
 func (s *Stream) watchLookalikes(field string, entries []dictionary.Entry) {
 	w, canWarn := s.store.backend.(warner)
-	var stated map[string]string // such as "0" for a new order in FIX
+	var stated map[string]string // values with a stated meaning, such as "0" for a new order in FIX
 	if h := s.Versions(); h.Meanings() != nil {
 		stated = h.Meanings().Values[h.Original(field)]
 	}

@@ -12,7 +12,7 @@ import (
 	"example.com/ledger/stream"
 )
 
-// A head is a partition's next records in a merge.
+// A head holds one partition's next records during a merge.
 type head struct {
 	index  int
 	next   func() (piece, error, bool)
@@ -24,13 +24,13 @@ type head struct {
 type merger struct {
 	*scanner
 	schema     *schema.Schema
-	heads      []*head // that have records, the next to be taken first
+	heads      []*head // the heads that have records, in merge order
 	rows       []byte
 	partitions []int
 	full       func() bool
 }
 
-// merge yields one page of a set.
+// merge yields one page of a scan of a set, with the partitions' records interleaved by ts.
 func (s *scanner) merge(ctx context.Context, v *report.View) error {
 	m := &merger{scanner: s, schema: v.Snapshots[0].Schema()}
 	m.full = s.pageLimit(m.schema.Width())

@@ -11,12 +11,12 @@ import (
 	"example.com/ledger/schema"
 )
 
-// Fill is query.Fill for a condition on this stream, such as the argument "where" of a query. Scans use it for their
-// Params. A value that is compared with one field means what it would if a struct stored it there, so it may also be
-// an enum, a time.Duration or the bytes of an ID.
+// Fill is like query.Fill, for a condition on this stream such as a query's "where" argument. Scans use it for their
+// Params. A parameter that is compared with a single field is converted as if a struct stored it in that field, so it
+// may also be an enum, a time.Duration or the bytes of an ID.
 //
-// The exception is an integer and a field with decimals: 101 is 101.00, and the store warns of that once. Pass a
-// struct's own price as a query.Scaled, unless its type has a MarshalText that gives 101.00.
+// The exception is an integer compared with a decimal field: 101 means 101.00, and the store warns of that once. Pass a
+// struct's scaled price as a query.Scaled, unless its type has a MarshalText that gives 101.00.
 func (s *Stream) Fill(ctx context.Context, condition string, params ...any) (string, error) {
 	params = slices.Clone(params)
 	compared := queries.ParamFields(condition, s.Schema())
@@ -30,9 +30,9 @@ func (s *Stream) Fill(ctx context.Context, condition string, params ...any) (str
 	return query.Fill(condition, params...)
 }
 
-// paramFor converts a value or a list for the fields of its comparison.
+// paramFor converts a parameter, which is a value or a list, to suit the fields that it is compared with.
 func (s *Stream) paramFor(ctx context.Context, fields []schema.Member, param any) (_ any, err error) {
-	var known *bool // so that a list asks once
+	var known *bool // caches the answer, so that a list loads the dictionary once
 	hasStrings := func() bool {
 		if known == nil {
 			d, failure := s.DictionaryOnDemand(ctx)

@@ -19,43 +19,44 @@ var (
 	ErrProducerBusy = producer.ErrBusy
 	// ErrFenced means that another producer has taken the name over.
 	ErrFenced = producer.ErrFenced
-	// ErrFateUnknown means that a batch may or may not be stored. The next producer of the name can tell.
+	// ErrFateUnknown means that a batch may or may not be stored. The next producer with the same name can find out.
 	ErrFateUnknown = producer.ErrFateUnknown
 )
 
 // ProducerOptions configure a producer that has a name.
 type ProducerOptions struct {
-	// Takeover fences all earlier producers of the name, connected or not: they fail with ErrFenced from
-	// then on, also after a restart or failover of the server.
+	// Takeover fences all earlier producers with the same name, connected or not: they fail with ErrFenced from then
+	// on, even after a restart or failover of the server.
 	Takeover bool
-	// New declares that the name has never stored a batch. It is the answer to stream.ErrProducerUnknown for
-	// a name that the stream mistakes for a forgotten one. For a name that was forgotten, it causes duplicates.
+	// New declares that no producer with this name has ever stored a batch. Set it after stream.ErrProducerUnknown if
+	// the stream mistakes a new name for a forgotten name. If the name really was forgotten, New causes duplicates.
 	New bool
-	// Unique names an ID or integer field, such as "client_order_id". It may follow the field within which it is unique,
-	// as in "account,client_order_id". A record whose last field is empty or 0 has no key.
+	// Unique names an ID or integer field whose values must not repeat, such as "client_order_id". A field that limits
+	// the scope may come first, as in "account,client_order_id". A record whose last field is empty or 0 has no key.
 	//
-	// A batch that repeats a key of its stream or partition is refused with a *DuplicateError. Send returns it, except
-	// that a server reports the keys that other writers have stored since the producer opened, and those of
-	// records that retention has dropped: see Pending.Wait.
+	// A batch that repeats a key of its stream or partition is refused with a *DuplicateError. Send usually returns
+	// that error. On a server, it comes from Pending.Wait instead if another writer stored the key after this producer
+	// opened, or if retention has dropped the key's record.
 	Unique string
-	// Window limits Unique to the records whose ts is less than this before the new record's, or later. 0 means all
-	// that retention has left, which costs a lookup for each batch, and gives a warning once records are gone.
-	// The stream remembers its longest Window, and saves the keys inside it before retention drops their records.
+	// Window limits Unique to stored records whose ts is later than the new record's ts minus Window. 0 means all
+	// records that retention has kept, which costs a lookup for each batch, and warns once records are gone. The stream
+	// remembers its longest Window, and saves the keys inside it before retention drops their records.
 	Window time.Duration
-	// AllowGaps accepts a batch although keys inside its Window were lost. Those can then be stored again. Without it,
-	// the batch is refused with ErrKeysGone. It also turns off the warnings of dropped records.
+	// AllowGaps accepts a batch even if keys inside its Window were lost, so those keys can be stored again. Without
+	// it, the batch is refused with ErrKeysGone. It also turns off the warnings about dropped records.
 	AllowGaps bool
 }
 
-// A Producer appends batches in order and each once, without waiting for one before it sends the next. It
-// numbers them itself, and sends them again after a reconnect or failover. It is safe for concurrent use.
+// A Producer appends batches in order and exactly once, without waiting for a batch before it sends the next. It
+// numbers the batches itself, and resends them after a reconnect or failover. It is safe for concurrent use.
 //
-// The first batch that fails is final: Send and Flush return its error from then on. Only a batch that is refused for a
-// key lets the others continue. A program resumes by opening the name again, and continuing after the record that Last
-// returns. A crash can take acknowledged batches from a Sealed or Os stream; Last and Newest then go back with them.
+// The first batch that fails stops the producer: Send and Flush return its error from then on. The exception is a batch
+// refused by the Unique check. To resume, open a producer with the same name, and continue after the record that Last
+// returns. A Sealed or Os stream can lose acknowledged batches in a crash; Last and Newest then reflect the batches
+// that survived.
 type Producer[T any] struct {
 	sender *sender
-	// encode returns values as rows, and the guard of their codes. It may use and replace the buffer.
+	// encode returns values as rows, and the guard for their dictionary codes. It may use and replace the buffer.
 	encode func(ctx context.Context, buffer *[]byte, values []T) ([]byte, *codeguard.Guard, error)
 	decode func(context.Context, Records) ([]T, error)
 }
@@ -63,13 +64,13 @@ type Producer[T any] struct {
 // OpenProducer returns a producer of records in row format.
 //
 // A name of 32 hexadecimal digits, with or without dashes, is the producer's ID. For any other name, the ID is the
-// version 5 UUID of "ledger:producer:" and the name, in the URL namespace. One producer at a time has a name: the
-// error is ErrProducerBusy, for which a server gets about two seconds to free the name, or stream.ErrLocked if another
-// process writes the directory. A name belongs to a plain stream or one partition. If the stream has forgotten it (see
-// stream.ProducersMax), Newest is 0 and the first batch fails with stream.ErrProducerUnknown.
+// version 5 UUID of "ledger:producer:" and the name, in the URL namespace. Only one producer at a time can use a name.
+// A second gets ErrProducerBusy, after a server has had about two seconds to release the name, or stream.ErrLocked if
+// another process writes the directory. A name belongs to a plain stream or one partition. If the stream has forgotten
+// the name (see stream.ProducersMax), Newest is 0 and the first batch fails with stream.ErrProducerUnknown.
 //
-// With the name "", the producer is anonymous and cannot be resumed. It also routes records to the partitions of a
-// set. If the set grows while batches are on their way, or without this handle's knowledge, it may fail with
+// With the name "", the producer is anonymous and cannot be resumed, but it can route records to the partitions of a
+// set. If the set grows while batches are in flight, or without this handle's knowledge, the producer may fail with
 // partition.ErrKey.
 func (s *Stream) OpenProducer(ctx context.Context, name string, o ProducerOptions) (*Producer[byte], error) {
 	sender, err := s.openSender(ctx, name, o)
@@ -83,7 +84,7 @@ func (s *Stream) OpenProducer(ctx context.Context, name string, o ProducerOption
 	return &Producer[byte]{sender, asRows, toRows}, nil
 }
 
-// OpenProducer is Stream.OpenProducer for values of T.
+// OpenProducer is like Stream.OpenProducer, but the producer takes values of T.
 func (t Typed[T]) OpenProducer(ctx context.Context, name string, o ProducerOptions) (*Producer[T], error) {
 	t.integers.watch()
 	sender, err := t.Stream().openSender(ctx, name, o)
@@ -121,16 +122,16 @@ func producerID(name string) (id stream.ProducerID) {
 	return id
 }
 
-// Newest returns how many batches the name had stored when the producer was opened. Refused batches do not count, so
-// skipping as many resumes an input only if none was refused.
+// Newest returns how many batches had been stored under the producer's name when it was opened. Refused batches do not
+// count, so resuming by skipping that many input batches is correct only if none was refused.
 func (p *Producer[T]) Newest() uint64 { return p.sender.newest }
 
-// Send takes the next batch, and waits only while 2,048 batches or, on a server, 8 MiB of large ones are
-// unacknowledged. A server may raise the former to 16,384. It may overwrite seq and ts in values, which the
-// caller can use again when it returns.
+// Send queues the next batch. It blocks only while 2,048 batches or, on a server, 8 MiB of large batches are
+// unacknowledged. A server may raise the first limit to 16,384. Send may overwrite seq and ts in values, which the
+// caller can reuse once Send returns.
 //
-// After an error the batch was not taken and has no number. That is final only if an earlier batch has failed. A
-// producer with a name refuses an empty batch with stream.ErrBatchSize, because Newest could not count it.
+// After an error the batch is not queued and has no number. The producer stays usable unless an earlier batch has
+// failed. A named producer refuses an empty batch with stream.ErrBatchSize, because Newest could not count it.
 func (p *Producer[T]) Send(ctx context.Context, values []T) (*Pending, error) {
 	if err := p.sender.takeTurn(ctx); err != nil {
 		return nil, err
@@ -146,7 +147,7 @@ func (p *Producer[T]) Send(ctx context.Context, values []T) (*Pending, error) {
 	return p.sender.send(ctx, rows, guard)
 }
 
-// Append is Send and Wait.
+// Append sends a batch and waits for its outcome, like Send followed by Pending.Wait.
 func (p *Producer[T]) Append(ctx context.Context, values []T) ([]Appended, error) {
 	pending, err := p.Send(ctx, values)
 	if err != nil {
@@ -155,32 +156,33 @@ func (p *Producer[T]) Append(ctx context.Context, values []T) ([]Appended, error
 	return pending.Wait(ctx)
 }
 
-// Flush returns when all batches that were sent before are as durable as the stream promises, or with the error of
-// the first that failed. If ctx ends first, the error also wraps ErrFateUnknown, and the producer continues.
+// Flush waits until all batches sent before the call are as durable as the stream promises, or returns the error of the
+// first batch that failed. If ctx ends first, the error also wraps ErrFateUnknown, and the producer continues.
 //
-// It also returns each ErrDuplicate and ErrKeysGone of those batches that no Wait or Flush had returned when it began.
-// So if goroutines share the producer, only a batch's own Wait confirms it.
+// Flush also returns each ErrDuplicate and ErrKeysGone of those batches, unless a Wait or Flush had returned it before
+// this call began. So if goroutines share the producer, only a batch's own Wait confirms that batch.
 func (p *Producer[T]) Flush(ctx context.Context) error { return p.sender.flush(ctx) }
 
-// Close is Flush with a limit of 10 seconds for a server's answers, and then frees the name. If it returns nil, every
-// batch is stored, except those whose refusal a Wait or Flush has already returned. Closing the Stream or the Store
-// closes its producers in the same way.
+// Close flushes the producer, waiting at most 10 seconds for a server, and then releases the name. If it returns nil,
+// every batch is stored, except those whose refusal a Wait or Flush has already returned. Closing the Stream or the
+// Store closes its producers in the same way.
 func (p *Producer[T]) Close() error { return p.sender.close() }
 
-// A Pending is a batch that a Producer has taken.
+// A Pending is a batch that Producer.Send has queued. Wait returns its outcome.
 type Pending struct {
 	sender  *sender
-	index   uint64  // how many batches the producer took before
-	receipt Receipt // nil for an empty batch, and routed for a set
-	refused bool    // for a key, and the sender knows; guarded by its mu
+	index   uint64  // how many batches the producer queued before this one
+	receipt Receipt // nil for an empty batch; of type routed for a set
+	refused bool    // the sender has noted a refusal by the Unique check; guarded by the sender's mu
 
 	done chan struct{} // nil until Done is called; guarded by the sender's mu
 }
 
-// Number returns the batch's number among those of the name, from 1. It is 0 for a batch that is known not to be
-// stored, and for an anonymous producer. Until the batch is done, each refusal of an earlier one lowers it.
+// Number returns the batch's number under the producer's name, counting from 1. It is 0 for a batch that is known not
+// to be stored, and for an anonymous producer. Until the batch is done, each refusal of an earlier batch lowers the
+// number.
 //
-// To settle ErrFateUnknown, close the producer and open the name with Takeover. The batch is stored if its Number is
+// To resolve ErrFateUnknown, close the producer and reopen the name with Takeover. The batch is stored if its Number is
 // from 1 to the new producer's Newest.
 func (p *Pending) Number() uint64 {
 	if r, ok := p.receipt.(interface{ Number() uint64 }); ok && p.sender.name != "" {
@@ -189,18 +191,20 @@ func (p *Pending) Number() uint64 {
 	return 0
 }
 
-// routed has the receipt of each partition of a set, or nil for one that got no records. It takes the place of a single
-// Receipt, so that a Pending is small, but only its elements are waited for.
+// routed holds a batch's receipt from each partition of a set, or nil for a partition that got no records. It embeds
+// Receipt only to fit in Pending.receipt, which keeps Pending small; callers wait on the elements of receipts.
 type routed struct {
 	Receipt
 	receipts []Receipt
 }
 
-// Wait returns what Stream.Append would. If ctx ends first, the error also wraps ErrFateUnknown: the batch stays on its
-// way, and must not be sent again. Wait may be called any number of times, or never.
+// Wait waits for the batch's outcome, and returns it as Stream.Append would. If ctx ends first, the error also wraps
+// ErrFateUnknown: the batch is still in flight, and must not be sent again. Wait may be called any number of times, or
+// never.
 //
-// After ErrDuplicate or ErrKeysGone the batch has no number, and the producer continues with the next one.
-// stream.ErrProducerWindow is no failure: the batch was stored before a reconnect, and the stream has forgotten where.
+// After ErrDuplicate or ErrKeysGone the batch has no number, and the producer continues with the next batch.
+// stream.ErrProducerWindow is not a failure: the batch was stored before a reconnect, but the stream no longer knows
+// its sequence numbers.
 func (p *Pending) Wait(ctx context.Context) ([]Appended, error) {
 	var done []Appended
 	_, err := p.wait(ctx, func(a Appended) { done = append(done, a) })
@@ -210,7 +214,8 @@ func (p *Pending) Wait(ctx context.Context) ([]Appended, error) {
 	return done, err
 }
 
-// wait reports whether the outcome is known in all partitions, and calls stored for those that accepted records.
+// wait waits for the batch in every partition, and calls stored for each partition that accepted records. known is
+// false if ctx ended before the outcome was known.
 func (p *Pending) wait(ctx context.Context, stored func(Appended)) (known bool, failure error) {
 	var unplaced error
 	partial := false

@@ -9,9 +9,9 @@ import (
 	"example.com/ledger/stream"
 )
 
-// Last returns the last record that the name has stored: one value, or the bytes of one row. The result is empty only
-// if the name has stored nothing. Call it before the first Send, and resume after the place in the input that a field
-// of the record names. On a server it needs the role read too.
+// Last returns the last record stored under the producer's name: one value, or the bytes of one row. The result is
+// empty only if nothing has been stored under the name. Call Last before the first Send, and use a field of the record
+// to find where to resume in the input. On a server, Last also needs the read role.
 //
 // The error is stream.ErrDropped if the record is gone, and stream.ErrProducerUnknown if the stream may have forgotten
 // the name.
@@ -23,7 +23,7 @@ func (p *Producer[T]) Last(ctx context.Context) (record []T, err error) {
 	return record, err
 }
 
-// Last is Producer.Last for a caller that decodes the record itself.
+// Last is like Producer.Last, for a caller that decodes the record itself.
 func (internalAPI) Last(ctx context.Context, p *Producer[byte], visit func(Records) error) error {
 	return p.sender.last(ctx, visit)
 }

@@ -17,50 +17,50 @@ import (
 )
 
 const (
-	// sendWindow is how many batches a Producer takes before it waits for the oldest: one group
-	// that is with a server, and one that is being gathered. It grows with the server's window.
+	// sendWindow is how many batches a Producer queues before it waits for the oldest: room for one group in flight to
+	// a server, and one group being gathered. The window grows with the server's window.
 	sendWindow = 2048
 	// closeWait is how long Producer.Close waits for a server.
 	closeWait = 10 * time.Second
 )
 
-// A sender is the part of a Producer that is the same for all types. Each partition's Pipeline numbers and
-// repeats the batches; the sender routes them and keeps the first failure.
+// A sender is the non-generic part of a Producer. Each partition's Pipeline numbers and resends the batches; the sender
+// routes them and remembers the first failure. A batch is "settled" once its outcome is known.
 type sender struct {
 	s       *Stream
 	name    string
 	options ProducerOptions
 	newest  uint64
 	width   int
-	remote  remotePipeline // the only pipeline, if it is one of these
+	remote  remotePipeline // pipelines[0], if it leads to a server and the stream is not a set
 	close   func() error
 
-	turn   turn        // held during a Send
+	turn   turn        // the lock that serializes calls of Send
 	buffer []byte      // guarded by turn
-	spare  []Pending   // guarded by turn; several share an allocation
+	spare  []Pending   // preallocated, to save allocations; guarded by turn
 	keys   *uniqueKeys // guarded by turn; nil without ProducerOptions.Unique
 
-	// room is how many batches can be taken without a look at the window, and stopped whether none may be. They spare
-	// a Send the mutex.
+	// room is how many more batches can be queued without checking the window, and stopped is set once no batch may be
+	// queued. Together they let Send avoid locking mu.
 	room    uint64 // guarded by turn
 	stopped atomic.Bool
 
 	mu        sync.Mutex
-	pipelines []Pipeline // by partition; changed only with the turn
-	window    []*Pending // a ring of the batches from settled up to taken; changed only with the turn
+	pipelines []Pipeline // by partition; changed only while holding turn
+	window    []*Pending // a ring buffer of the batches from settled up to taken; changed only while holding turn
 	settled   uint64
-	taken     atomic.Uint64 // changed only with the turn, and without mu
+	taken     atomic.Uint64 // the number of batches queued; changed while holding turn, without mu
 	closed    bool
-	failure   error // of the earliest batch that is known to have failed
+	failure   error // the error of the earliest batch that is known to have failed
 	failedAt  uint64
 
 	watched  atomic.Bool // a caller has asked for outcomes without waiting: see watchLocked
 	watching bool
 
-	// Batches that a server has refused for a key.
-	unreported  refusals               // to the caller
-	flushes     map[*refusals]struct{} // what was unreported at some time during each running flush
-	unwithdrawn [][]byte               // from keys
+	// These fields track the batches that a server has refused in the Unique check.
+	unreported  refusals               // refusals not yet returned to the caller
+	flushes     map[*refusals]struct{} // for each running flush, the refusals that it must report
+	unwithdrawn [][]byte               // refused rows whose keys are yet to be removed from keys
 }
 
 // A remotePipeline is the Pipeline of package client.
@@ -96,14 +96,14 @@ func (s *Stream) openSender(ctx context.Context, name string, o ProducerOptions)
 	p.close = sync.OnceValue(p.shut)
 	s.store.senders.Store(p, nil)
 	err = p.openPipelines(ctx)
-	if err == nil && keys != nil { // after an earlier producer is fenced
+	if err == nil && keys != nil { // load the keys only after any earlier producer is fenced
 		err = keys.open(ctx, p.pipelines[0])
 	}
 	if err == nil && keys != nil {
 		unique.WatchIdle(keys.rule.Window, s.Schema().Unit().PerSecond(), p.releaseKeys)
 	}
 	if err != nil {
-		_ = p.close() // it has no batches
+		_ = p.close() // no batch was sent, so Close has nothing to report
 		return nil, p.named(err)
 	}
 	p.newest = p.pipelines[0].Newest()
@@ -142,7 +142,7 @@ func (p *sender) named(err error) error {
 	return fmt.Errorf("producer %q of %s: %w", p.name, p.s.Name(), err)
 }
 
-// releaseKeys frees the keys that have expired, unless a batch is being taken. It reports whether p is open.
+// releaseKeys frees the expired unique keys, unless a Send is in progress. It reports whether p is still open.
 func (p *sender) releaseKeys() bool {
 	if p.turn.taken.CompareAndSwap(false, true) {
 		p.keys.table.Release(p.keys.key.Now())
@@ -153,7 +153,7 @@ func (p *sender) releaseKeys() bool {
 	return !p.closed
 }
 
-// takeTurn waits until the next batch may be sent. Unless it fails, the caller calls endTurn.
+// takeTurn locks p.turn and waits until the next batch may be sent. On success, the caller must call endTurn.
 func (p *sender) takeTurn(ctx context.Context) error {
 	if err := p.turn.take(ctx); err != nil {
 		return err
@@ -170,13 +170,13 @@ func (p *sender) takeTurn(ctx context.Context) error {
 
 func (p *sender) endTurn() { p.turn.give() }
 
-// makeRoom waits until the window has room for a batch, unless ctx ends first. It also settles the next batches if
-// their outcomes are known, as those of a group are. The caller has the turn.
+// makeRoom waits until the window has room for a batch, or ctx ends. It also settles the following batches whose
+// outcomes are already known, as is usual for batches sent in one group. The caller holds p.turn.
 func (p *sender) makeRoom(ctx context.Context) {
 	const atOnce = 256
 	for p.remote != nil && 2*p.remote.Window() > len(p.window) {
 		p.mu.Lock()
-		p.window = slices.Repeat(p.window, 2) // which puts each batch into its new slot
+		p.window = slices.Repeat(p.window, 2) // repeating the ring puts each batch into its new slot
 		p.mu.Unlock()
 	}
 	taken, size := p.taken.Load(), uint64(len(p.window))
@@ -195,19 +195,20 @@ func (p *sender) makeRoom(ctx context.Context) {
 // slot returns the place of a batch in the window, whose size is a power of two.
 func (p *sender) slot(index uint64) **Pending { return &p.window[index&uint64(len(p.window)-1)] }
 
-// settleKnown settles the batches of a range until one would have to wait for a server. Those before it are settled.
-// It returns how far it got. The caller has the turn, so the window does not change.
+// settleKnown settles the batches in [from, to) without blocking, and returns the index of the first batch whose
+// outcome is not known yet, or to. All batches before from must be settled. The caller holds p.turn, so the window does
+// not change.
 func (p *sender) settleKnown(from, to uint64) uint64 {
 	ended, end := context.WithCancel(context.Background())
 	end()
-	// Unless keys are checked, a pipeline stores nothing after a failure. So the last batch can confirm all.
+	// Without Unique, a pipeline stores nothing after a failure, so success of the last batch confirms the others.
 	if last := (*p.slot(to - 1)).receipt; p.remote != nil && p.keys == nil && last != nil {
 		if _, err := last.Wait(ended); err == nil {
 			from = to
 		}
 	}
 	for ; from < to; from++ {
-		if known, _ := (*p.slot(from)).wait(ended, func(Appended) {}); !known { // it calls fail
+		if known, _ := (*p.slot(from)).wait(ended, func(Appended) {}); !known { // wait records any failure
 			break
 		}
 	}
@@ -217,7 +218,7 @@ func (p *sender) settleKnown(from, to uint64) uint64 {
 	return from
 }
 
-// refusal returns why no batch can be taken now, or nil.
+// refusal returns the reason why no batch can be queued now, or nil.
 func (p *sender) refusal(ctx context.Context) error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -230,7 +231,7 @@ func (p *sender) refusal(ctx context.Context) error {
 	return ctx.Err()
 }
 
-// send takes a batch. Without a guard, that of the context applies. The caller has the turn.
+// send queues a batch. If g is nil, the code guard in ctx applies. The caller holds p.turn.
 func (p *sender) send(ctx context.Context, rows []byte, g *codeguard.Guard) (*Pending, error) {
 	count := 1
 	if len(rows) != p.width {
@@ -257,7 +258,7 @@ func (p *sender) send(ctx context.Context, rows []byte, g *codeguard.Guard) (*Pe
 	case count == 0:
 	case p.s.Partitions() > 0:
 		pending.receipt, err = p.sendRouted(g.Attach(ctx), rows)
-	case count > 1 && count > p.s.BatchMax(): // asking takes a lock, and one record always fits
+	case count > 1 && count > p.s.BatchMax(): // BatchMax takes a lock, and one record always fits
 		err = fmt.Errorf("%w: %d records, and the limit is %d", stream.ErrBatchTooLarge, count, p.s.BatchMax())
 	case g != nil && p.remote != nil:
 		pending.receipt, err = p.remote.SendGuarded(ctx, rows, g)
@@ -274,7 +275,7 @@ func (p *sender) send(ctx context.Context, rows []byte, g *codeguard.Guard) (*Pe
 	*p.slot(pending.index) = pending
 	p.taken.Store(pending.index + 1)
 	p.room--
-	if p.keys == nil && !p.watched.Load() { // after the store, so that a new watcher sees the batch
+	if p.keys == nil && !p.watched.Load() { // read watched after storing taken, so that no watcher misses the batch
 		return pending, nil
 	}
 	p.mu.Lock()
@@ -286,8 +287,8 @@ func (p *sender) send(ctx context.Context, rows []byte, g *codeguard.Guard) (*Pe
 	return pending, nil
 }
 
-// sendRouted gives each partition its records. Once one has taken them, the batch cannot be refused any more,
-// and another partition's error is its outcome.
+// sendRouted sends each partition its records. Once any partition has queued its records, sendRouted can no longer
+// return an error; a later partition's error becomes the batch's outcome instead.
 func (p *sender) sendRouted(ctx context.Context, rows []byte) (Receipt, error) {
 	batches, err := p.s.split(rows)
 	if err == nil && len(batches) > len(p.pipelines) {
@@ -319,7 +320,7 @@ type refused struct{ err error }
 
 func (r refused) Wait(context.Context) (Appended, error) { return Appended{}, r.err }
 
-// fail notes the failure of a batch, and returns it with the producer's name.
+// fail records the failure of a batch and stops the producer. It returns err with the producer's name added.
 func (p *sender) fail(index uint64, err error) error {
 	err = p.named(err)
 	p.mu.Lock()
@@ -338,7 +339,7 @@ func (p *sender) settle(ctx context.Context, n uint64) error {
 	for p.settled < n {
 		oldest := *p.slot(p.settled)
 		p.mu.Unlock()
-		known, err := oldest.wait(ctx, func(Appended) {}) // it calls fail
+		known, err := oldest.wait(ctx, func(Appended) {}) // wait records any failure
 		p.mu.Lock()
 		if !known {
 			return err
@@ -348,16 +349,18 @@ func (p *sender) settle(ctx context.Context, n uint64) error {
 	return nil
 }
 
-// drain is flush for a batch that is not taken yet, whose fate is therefore known. The caller has the turn.
+// drain waits for the outcomes of all queued batches before the next batch is queued. Unlike flush it never returns
+// ErrFateUnknown, because that next batch has not been sent. The caller holds p.turn.
 func (p *sender) drain(ctx context.Context) error {
-	_ = p.settle(ctx, p.taken.Load()) // refusal reports the end of ctx
+	_ = p.settle(ctx, p.taken.Load()) // p.refusal below reports a cancelled ctx
 	p.mu.Lock()
 	p.withdrawLocked()
 	p.mu.Unlock()
 	return p.refusal(ctx)
 }
 
-// noteRefusal reports whether a batch was refused for a key, which does not end the producer.
+// noteRefusal reports whether err is a refusal by the Unique check, and if so records it. Such a refusal does not stop
+// the producer.
 func (p *sender) noteRefusal(pending *Pending, err error) bool {
 	r, ok := errors.AsType[*unique.Refusal](err)
 	if !ok || r.Rows == nil {
@@ -377,7 +380,7 @@ func (p *sender) noteRefusal(pending *Pending, err error) bool {
 	return true
 }
 
-// withdrawLocked frees the keys of refused batches. The caller has the turn.
+// withdrawLocked removes the keys of refused batches from p.keys. The caller holds p.mu and p.turn.
 func (p *sender) withdrawLocked() {
 	if p.unwithdrawn != nil {
 		p.keys.withdraw(p.unwithdrawn...)
@@ -385,7 +388,8 @@ func (p *sender) withdrawLocked() {
 	}
 }
 
-// report returns the caller's form of a batch's error. If it is a refusal for a key, no later Flush repeats it.
+// report converts a batch's error for the caller. A refusal by the Unique check is marked as reported, so that no later
+// Flush repeats it.
 func (p *sender) report(ctx context.Context, pending *Pending, err error) error {
 	r, ok := errors.AsType[*unique.Refusal](err)
 	if !ok || r.Rows == nil {
@@ -407,13 +411,13 @@ func (p *sender) flush(ctx context.Context) error {
 	failure := p.failure
 	delete(p.flushes, &seen)
 	p.mu.Unlock()
-	if errors.Is(unsettled, ErrFateUnknown) { // a client's, which says why it cannot connect
+	if errors.Is(unsettled, ErrFateUnknown) { // keep the client's error, which says why it cannot connect
 		return unsettled
 	}
 	if unsettled != nil {
 		return p.named(fmt.Errorf("%w: %w", ErrFateUnknown, ctx.Err()))
 	}
-	// A later batch is left to the Flush of whoever has sent it.
+	// Refusals of batches sent after this call began are left to a later Flush.
 	maps.DeleteFunc(seen, func(pending *Pending, _ *unique.Refusal) bool { return pending.index >= taken })
 	if len(seen) == 0 {
 		return failure
@@ -434,7 +438,7 @@ func (p *sender) shut() error {
 	p.mu.Unlock()
 	ctx, cancel := context.WithTimeout(context.Background(), closeWait)
 	defer cancel()
-	if p.turn.take(ctx) == nil { // a Send that had begun is over
+	if p.turn.take(ctx) == nil { // wait for any Send in progress
 		p.endTurn()
 	}
 	err := p.flush(ctx)

@@ -5,19 +5,20 @@ import (
 	"sync/atomic"
 )
 
-// A turn is a mutex whose wait ends with a context. A channel alone would do, but its two operations would be a sixth
-// of a Send.
+// A turn is a mutex whose wait can be cancelled by a context. A channel alone would work, but its send and receive
+// would take a sixth of the time of Producer.Send.
 type turn struct {
 	taken   atomic.Bool
 	waiting atomic.Int32
-	next    chan struct{} // holds one: the turn has been free since a waiter last tried
+	next    chan struct{} // capacity 1; signals that the lock was released since a waiter last tried
 }
 
 func (t *turn) take(ctx context.Context) error {
 	if t.waiting.Load() == 0 && t.taken.CompareAndSwap(false, true) {
 		return nil
 	}
-	// From here on, give sees a waiter. Only the first tries at once, so that none is overtaken again and again.
+	// From here on, give sees that there is a waiter. Only the first waiter tries immediately, so that new arrivals
+	// cannot starve earlier waiters.
 	first := t.waiting.Add(1) == 1
 	defer t.waiting.Add(-1)
 	for try := first; !try || !t.taken.CompareAndSwap(false, true); try = true {

@@ -25,23 +25,23 @@ import (
 var (
 	// ErrDuplicate means that a batch repeats a key. It comes in a *DuplicateError.
 	ErrDuplicate = unique.ErrDuplicate
-	// ErrKeysGone means that a key cannot be checked, because keys inside its window were lost, as by a repair.
-	// See ProducerOptions.AllowGaps.
+	// ErrKeysGone means that a key cannot be checked, because keys inside its window were lost, for example in a
+	// repair. See ProducerOptions.AllowGaps.
 	ErrKeysGone = unique.ErrGone
 )
 
 // A DuplicateError names the first record of a batch that repeats a key. Records lists the others too.
 type DuplicateError struct {
-	Record int    // its index in the batch
-	ID     string // its ID: the bytes of a Char field without the padding, a UUID as text, or the digits of a number
-	Scope  string // the same for the first of two fields, or its dictionary string
+	Record int    // the record's index in the batch
+	ID     string // the key: a Char field's bytes without padding, a UUID as text, or a number's digits
+	Scope  string // if Unique names two fields, the first field's value, written like ID, or its dictionary string
 
 	fields string
 	later  *[]int // a pointer keeps the struct comparable
 }
 
-// Records returns the indexes of all records of the batch that are known to repeat a key, in ascending order. Of equal
-// keys within the batch, the first is not listed unless it is stored. So append the batch again without these records.
+// Records returns, in ascending order, the indexes of all records of the batch that are known to repeat a key. If a key
+// repeats only within the batch, its first record is not listed. So append the batch again without the listed records.
 //
 // That append can be refused too: another writer may have stored a key meanwhile, the keys of dropped records are
 // checked last, and a server names a limited number of records, or only one if its release is older.
@@ -68,7 +68,8 @@ func (e *DuplicateError) Unwrap() error { return ErrDuplicate }
 
 // A guardedPipeline is a Pipeline whose writer can check batches against those of other producers.
 type guardedPipeline interface {
-	// Guard starts the checks of the records from known on. It calls warn for a server that is too old for that.
+	// Guard makes the writer check batches against the records from the sequence number known on. It calls warn if the
+	// server is too old to do so.
 	Guard(ctx context.Context, r unique.Rule, known stream.Seq, warn func()) error
 }
 
@@ -84,21 +85,21 @@ type uniqueKeys struct {
 	key    unique.Key
 	table  *unique.Table
 
-	parts     []*Stream // that may have the producer's keys; its own is the last
-	stamps    bool      // there is a window, and the stream sets ts
+	parts     []*Stream // the partitions that may hold the producer's keys; the producer's own is last
+	stamps    bool      // the rule has a window, and the stream sets ts itself
 	compacted bool
-	missing   uint64 // of the last Find
-	tiered    bool   // there is a window, and a bucket
-	unsaved   int64  // see savedkeys.Gaps; Never once the user is warned
+	missing   uint64 // the result of the last Find
+	tiered    bool   // the rule has a window, and the stream has a bucket
+	unsaved   int64  // the latest time of dropped keys that were not saved; Never once the user is warned
 
-	scopes sync.Map // the string of each scopeCode, so that a run of refusals asks for it once
+	scopes sync.Map // caches the string of each scopeCode, so that repeated refusals look it up once
 }
 
 type scopeCode struct {
 	epoch, code uint64
 }
 
-// newUniqueKeys returns nil if the options ask for no check.
+// newUniqueKeys returns the state for p's Unique check, or nil if the options ask for no check.
 func newUniqueKeys(p *sender) (*uniqueKeys, error) {
 	s, o := p.s, p.options
 	switch {
@@ -122,7 +123,7 @@ func newUniqueKeys(p *sender) (*uniqueKeys, error) {
 	return &uniqueKeys{sender: p, rule: r, key: key, table: unique.NewTable(r.Window), unsaved: unique.Never}, nil
 }
 
-// warn is noteOnce for what is too important to depend on OnNote being set.
+// warn is like noteOnce, but logs with slog if OnNote is not set. It is for warnings too important to be dropped.
 func (s *Stream) warn(text string) {
 	if b, ok := s.store.backend.(interface{ HasOnNote() bool }); ok && b.HasOnNote() {
 		s.noteOnce(text)
@@ -131,7 +132,8 @@ func (s *Stream) warn(text string) {
 	}
 }
 
-// open divides the stream between the producer and its writer, and reads the producer's share.
+// open splits the Unique check at the current end of the stream: the stream's writer checks against later records, and
+// the producer against earlier records, whose keys open loads.
 func (u *uniqueKeys) open(ctx context.Context, pipeline Pipeline) error {
 	ctx, s := wait.Linearizable(ctx), u.sender.s
 	d, err := s.DictionaryOnDemand(ctx)
@@ -169,13 +171,13 @@ func (u *uniqueKeys) open(ctx context.Context, pipeline Pipeline) error {
 	if u.rule.Window == 0 || u.rule.AllowGaps {
 		return u.warnOfGaps(ctx)
 	}
-	gone, err := u.GoneUntil(ctx, expired) // last, so that it covers what was deleted during the load
+	gone, err := u.GoneUntil(ctx, expired) // ask last, to cover records deleted during the load
 	u.table.Miss(gone)
 	u.warnOfUnsaved(expired)
 	return err
 }
 
-// warnOfUnsaved warns if retention has dropped keys after a time without saving them.
+// warnOfUnsaved warns once if retention has dropped records later than the time expired without saving their keys.
 func (u *uniqueKeys) warnOfUnsaved(expired int64) {
 	if u.unsaved <= expired || u.rule.Window == 0 || u.rule.AllowGaps {
 		return
@@ -184,8 +186,8 @@ func (u *uniqueKeys) warnOfUnsaved(expired int64) {
 	u.sender.s.warn(unique.UnsavedWarning)
 }
 
-// warnOfGaps says that a check without a window lacks keys. It cannot refuse batches as a window does, because its gaps
-// never pass, and so retention would stop the producer for good.
+// warnOfGaps warns if a Unique check without a window has lost keys. Such a check cannot refuse batches as a windowed
+// check does: its gaps never expire, so retention would stop the producer permanently.
 func (u *uniqueKeys) warnOfGaps(ctx context.Context) error {
 	if u.rule.Window != 0 || u.rule.AllowGaps {
 		return nil
@@ -198,7 +200,7 @@ func (u *uniqueKeys) warnOfGaps(ctx context.Context) error {
 	return err
 }
 
-// readSettings warns of the settings that take keys out of the window.
+// readSettings reads the stream settings that affect a windowed check, and warns that compaction can remove keys.
 func (u *uniqueKeys) readSettings(ctx context.Context) error {
 	s, window := u.sender.s, u.sender.options.Window
 	if window == 0 {
@@ -216,7 +218,7 @@ func (u *uniqueKeys) readSettings(ctx context.Context) error {
 	return nil
 }
 
-// findParts adds the partitions from which keys have moved when the set grew.
+// findParts sets u.parts to the producer's partition and the partitions that held its keys before the set grew.
 func (u *uniqueKeys) findParts(ctx context.Context) error {
 	s := u.sender.s
 	u.parts = []*Stream{s}
@@ -238,8 +240,8 @@ func (u *uniqueKeys) findParts(ctx context.Context) error {
 	return nil
 }
 
-// load remembers the window that ends with the last record, as far as it fits. It leaves records in the bucket whose ts
-// is up to expired.
+// load reads into the table the keys of the window that ends at the last record, as many as fit. It skips records in
+// the bucket whose ts is at most expired.
 func (u *uniqueKeys) load(ctx context.Context, s *Stream, expired int64) error {
 	from, err := u.afterBucket(ctx, s, expired)
 	if err != nil {
@@ -272,7 +274,7 @@ func (u *uniqueKeys) load(ctx context.Context, s *Stream, expired int64) error {
 	if err != nil || room > 0 {
 		return err
 	}
-	// With a bound on the times of the rest, the lookups end when retention has dropped it.
+	// Bound the timestamps of the records that did not fit, so that lookups stop once retention has dropped them.
 	later, err := unique.Any(s.Scan(ctx, unread))
 	if u.table.Skip(*unread.Since - 1); later {
 		u.table.Skip(math.MaxInt64)
@@ -280,7 +282,8 @@ func (u *uniqueKeys) load(ctx context.Context, s *Stream, expired int64) error {
 	return err
 }
 
-// afterBucket returns where a scan for the records after a time can begin, so that it needs no bucket, or nil.
+// afterBucket returns the sequence number at which a scan for records later than the time after can begin, so that it
+// avoids reading the bucket. It returns nil if there is no such number.
 func (u *uniqueKeys) afterBucket(ctx context.Context, s *Stream, after int64) (*stream.Seq, error) {
 	if !u.tiered {
 		return nil, nil
@@ -293,7 +296,7 @@ func (u *uniqueKeys) afterBucket(ctx context.Context, s *Stream, after int64) (*
 	return &survey.From, nil
 }
 
-// admit notes the keys of a batch that is about to be sent, unless it returns an error.
+// admit checks the keys of a batch that is about to be sent, and records them unless it returns an error.
 func (u *uniqueKeys) admit(ctx context.Context, rows []byte) error {
 	if u.stamps {
 		u.key.Stamp(rows)
@@ -314,7 +317,7 @@ func (u *uniqueKeys) withdraw(batches ...[]byte) {
 // Settle implements unique.Stored.
 func (u *uniqueKeys) Settle(ctx context.Context) error { return u.sender.drain(ctx) }
 
-// Find implements unique.Stored. It sees all that was acknowledged.
+// Find implements unique.Stored. It sees every acknowledged record.
 func (u *uniqueKeys) Find(ctx context.Context, after int64, ids string,
 	visit func(unique.Key, []byte)) (missing uint64, _ error) {
 	ctx = wait.Linearizable(ctx)
@@ -375,7 +378,7 @@ func (u *uniqueKeys) Has(ctx context.Context, after, latest int64) (bool, error)
 // GoneUntil implements unique.Stored.
 func (u *uniqueKeys) GoneUntil(ctx context.Context, after int64) (int64, error) {
 	fields := u.rule.Fields
-	if u.rule.Window == 0 { // the writer checks no saved keys then
+	if u.rule.Window == 0 { // without a window, the writer does not check saved keys
 		fields = nil
 	}
 	latest := int64(unique.Never)
@@ -389,7 +392,7 @@ func (u *uniqueKeys) GoneUntil(ctx context.Context, after int64) (int64, error) 
 	return latest, nil
 }
 
-// SurveyKeys is unique.NewSurvey for a plain stream or one partition.
+// SurveyKeys runs unique.NewSurvey on a plain stream or one partition, on the server if the stream is remote.
 func (internalAPI) SurveyKeys(ctx context.Context, s *Stream, fields []string, after int64) (unique.Survey, error) {
 	if remote, ok := s.log().(surveyedLog); ok {
 		return remote.SurveyKeys(ctx, fields, after)
@@ -402,7 +405,7 @@ func (internalAPI) SurveyKeys(ctx context.Context, s *Stream, fields []string, a
 	return unique.NewSurvey(v.Snapshots[0], fields, after)
 }
 
-// explain returns the caller's form of a refusal of rows. Other errors stay as they are.
+// explain converts a unique.Refusal of rows into a *DuplicateError or ErrKeysGone. Other errors are returned unchanged.
 func (u *uniqueKeys) explain(ctx context.Context, err error, rows []byte) error {
 	r, refused := errors.AsType[*unique.Refusal](err)
 	if !refused {

@@ -2,8 +2,8 @@ package store
 
 import "context"
 
-// Done returns a channel that is closed when this batch and all earlier ones have their outcomes. That confirms
-// nothing: call Wait, which then waits at most for the dictionary string of a DuplicateError's Scope.
+// Done returns a channel that is closed when the outcomes of this batch and all earlier batches are known. A closed
+// channel does not mean success: call Wait, which then blocks at most to look up the Scope of a DuplicateError.
 func (p *Pending) Done() <-chan struct{} {
 	s := p.sender
 	s.mu.Lock()
@@ -19,7 +19,7 @@ func (p *Pending) Done() <-chan struct{} {
 	return p.done
 }
 
-// Settled returns how many of the batches that a producer has taken are done, without waiting.
+// Settled returns how many of the producer's batches have a known outcome. It does not block.
 func (internalAPI) Settled(p *Producer[byte]) uint64 {
 	p.sender.mu.Lock()
 	defer p.sender.mu.Unlock()
@@ -27,7 +27,8 @@ func (internalAPI) Settled(p *Producer[byte]) uint64 {
 	return p.sender.settled
 }
 
-// watchLocked has a goroutine settle the batches. Otherwise only callers that wait do so, which costs less.
+// watchLocked starts a goroutine that settles batches in the background, if needed. Until it is first called, only
+// waiting callers settle batches, which is cheaper. The caller holds p.mu.
 func (p *sender) watchLocked() {
 	p.watched.Store(true)
 	if !p.watching && p.settled < p.taken.Load() {
@@ -48,7 +49,7 @@ func (p *sender) watch() {
 	p.watching = false
 }
 
-// advanceLocked notes that the first n batches have their outcomes.
+// advanceLocked marks the first n batches as settled, and closes their Done channels. The caller holds p.mu.
 func (p *sender) advanceLocked(n uint64) {
 	for ; p.settled < n; p.settled++ {
 		if done := (*p.slot(p.settled)).done; done != nil {

@@ -14,8 +14,9 @@ import (
 
 // QueryOptions are rarely needed settings of QueryWith.
 type QueryOptions struct {
-	// Streams supplies parameters of type report.Stream from any store. If the stores differ, or one of
-	// them has an earlier schema version, the query runs in this process and downloads the remote records.
+	// Streams supplies the query's parameters of type report.Stream, which may come from any store. If one of these
+	// streams is in another store or uses an earlier schema version, the query runs in this process and downloads the
+	// remote records.
 	Streams map[string]*Stream
 	// Progress is as in report.Options. It is not called for a query on a server.
 	Progress func(done, total int64)
@@ -39,8 +40,8 @@ func (s *Stream) Query(ctx context.Context, name string, args report.Args) (*rep
 	return table, nil
 }
 
-// Query is Stream.Query with each row in a struct T, whose fields name columns as they name fields for Ensure. Other
-// columns are left out.
+// Query is like Stream.Query, but returns each row as a struct T. T's fields are matched to columns by the same names
+// and tags as in Ensure. Other columns are left out.
 //
 //	type Volume struct {
 //		Sym string
@@ -90,7 +91,7 @@ func Query[T any](ctx context.Context, s *Stream, name string, args report.Args)
 	return rows, nil
 }
 
-// QueryWith is Query with the result streamed to w. The errors are those of report.Run.
+// QueryWith is like Query, but streams the result to w. The errors are those of report.Run.
 func (s *Stream) QueryWith(ctx context.Context, r report.Request, w report.Writer, o QueryOptions) error {
 	if err := s.query(ctx, r, w, o); err != nil {
 		return s.store.reworded(err, queryNames)
@@ -115,7 +116,7 @@ func (s *Stream) query(ctx context.Context, r report.Request, w report.Writer, o
 			prefix, _ = definition.Params[at].SplitStream(r.Args[param])
 		}
 		r.Args[param], given[other.Name()] = prefix+other.Name(), other
-		remote = remote && other.store == s.store && other.isNewest() // a server opens it in that version
+		remote = remote && other.store == s.store && other.isNewest() // a server would open the newest version
 	}
 	if remote {
 		return executor.Query(ctx, r, w)

@@ -6,10 +6,10 @@ import (
 	"example.com/ledger/stream"
 )
 
-// Records is one step of a scan. All but its Cursor is valid only until the next iteration.
+// Records is one step of a scan. Every field except Cursor is valid only until the next iteration.
 type Records struct {
-	// Segment holds the records, and possibly others. For a plain stream in this process it is the
-	// mapped file itself, so a column is read and checked only when it is used.
+	// Segment holds the matching records, and possibly others. For a plain stream in this process it is the mmapped
+	// file itself, so a column is read, and its checksum verified, only when it is used.
 	Segment segment.Segment
 	// At lists the positions in Segment that match, in the order of the scan.
 	At []uint32
@@ -25,7 +25,7 @@ func (r Records) Len() int { return len(r.At) }
 // AppendRows appends the matching records to dst in row format. With an error, dst is unchanged.
 func (r Records) AppendRows(dst []byte) ([]byte, error) { return r.appendRowsAt(dst, r.At) }
 
-// appendRowsAt is AppendRows for a part of At.
+// appendRowsAt is like AppendRows, but appends only the records at the given positions.
 func (r *Records) appendRowsAt(dst []byte, at []uint32) ([]byte, error) {
 	rows := dst
 	for i, end := 0, 0; i < len(at); i = end {
@@ -38,7 +38,7 @@ func (r *Records) appendRowsAt(dst []byte, at []uint32) ([]byte, error) {
 	return rows, nil
 }
 
-// consecutive returns how many of the first positions follow each other without a gap.
+// consecutive returns the length of the run of consecutive positions at the start of at.
 func consecutive(at []uint32) int {
 	for i, position := range at {
 		if position != at[0]+uint32(i) {
@@ -48,7 +48,7 @@ func consecutive(at []uint32) int {
 	return len(at)
 }
 
-// FromRows returns all of the given records, which are in row format.
+// FromRows returns a Records that selects all the given records, which are in row format.
 //
 // Plumbing: for the locations and front ends of this module.
 func FromRows(s *schema.Schema, rows []byte, partitions []int) Records {
@@ -60,7 +60,7 @@ func FromRows(s *schema.Schema, rows []byte, partitions []int) Records {
 	return r
 }
 
-// A Cursor is what remains of a scan, by partition. The caller may keep it, or store it as JSON.
+// A Cursor holds the remaining range of a scan in each partition. The caller may keep it, or store it as JSON.
 type Cursor []Span
 
 // A Span is the sequence numbers from Next.Seq up to End. A reverse scan lowers End.

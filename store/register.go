@@ -6,7 +6,7 @@ import (
 	"example.com/ledger/store/internal/structs"
 )
 
-// Register gives the struct T its tags from outside, for a type that you cannot change, such as one of an SDK.
+// Register supplies the tags of the struct T, for a type that you cannot change, such as a type from an SDK.
 //
 //	err := store.Register[sdk.Fill](map[string]string{
 //		"Millis":       "ts,unit=ms",
@@ -17,8 +17,8 @@ import (
 //	}, store.Convert("Units", sdk.Units.String, sdk.ParseUnits))
 //
 // Each key is the path of a field, and each value a tag as for [Ensure]. Only these fields are stored, in the order of
-// their paths; the others read back as zero, and T's own tags are ignored. Give those others the tag "-": Ensure warns
-// of a field that is not listed.
+// their paths; the others read back as zero, and T's own tags are ignored. List each unwanted field with the tag "-",
+// because Ensure warns of a field that is not listed.
 //
 // Call it before the type is used with any store. A later call with the same tags and converted fields has no effect.
 // It is safe for concurrent use. The error is schema.ErrSchema for any other later call, an invalid tag, an unknown
@@ -31,12 +31,12 @@ func Register[T any](tags map[string]string, converters ...Converter) error {
 	return structs.Register(reflect.TypeFor[T](), tags, inner)
 }
 
-// A Converter makes one field of a registered struct text. Create it with [Convert].
+// A Converter converts one field of a registered struct to and from text. Create it with [Convert].
 type Converter struct{ inner structs.Converter }
 
-// Convert serves a field of the type F that has no usable methods. field is its path in the tags of [Register], which
-// say how the text is stored: as a decimal, an ID or a dictionary string. For ts, or a name that ends in _ts, the text
-// is a time in the form of RFC 3339, or a number if the tag has a unit.
+// Convert returns a Converter for a field whose type F has no usable text methods. field is the field's path in the
+// tags of [Register], which say how the text is stored: as a decimal, an ID or a dictionary string. For ts, or a name
+// that ends in _ts, the text is an RFC 3339 time, or a number if the tag has a unit.
 //
 // parse gets what format has returned, except that a decimal has all decimals of its scale and a time is in UTC. The
 // empty text reads back as the zero value. Both functions must be safe for concurrent use.

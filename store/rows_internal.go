@@ -9,10 +9,11 @@ import (
 	"example.com/ledger/store/internal/structs"
 )
 
-// libledger is a Typed for structs that Go's compiler has never seen. These are the parts of Typed that it shares.
+// libledger, the C library, does the job of Typed for structs that are defined in other languages. This file gives it
+// the parts of Typed that it reuses.
 
-// Ensure is the function Ensure for records in row format, in the version o.Schema. strings names the fields that hold
-// dictionary codes.
+// Ensure is like the function Ensure, but for records in row format, in the version o.Schema. strings names the fields
+// that hold dictionary codes.
 func (internalAPI) Ensure(ctx context.Context, db *Store, name string, o OpenOptions, c Config, create bool,
 	strings []string) (s *Stream, err error) {
 	if create {
@@ -30,7 +31,8 @@ func (internalAPI) Ensure(ctx context.Context, db *Store, name string, o OpenOpt
 	return s, nil
 }
 
-// MayEncodeAgain reports whether a batch whose try has failed should get its codes again. Tries count from 1.
+// MayEncodeAgain reports whether a batch that failed with err should be encoded with fresh dictionary codes and
+// retried. try counts the attempts from 1.
 func (internalAPI) MayEncodeAgain(try int, err error) bool {
 	return try < encodeTries && mayEncodeAgain(err)
 }
@@ -43,7 +45,7 @@ func (internalAPI) Rewound(ctx context.Context, s *Stream, cursor Cursor) bool {
 	return s.rewound(ctx, cursor)
 }
 
-// FindRequest returns the scan of Typed.Find, which must run under wait.Linearizable.
+// FindRequest returns the scan request that Typed.Find uses. The scan must run under wait.Linearizable.
 func (internalAPI) FindRequest(s *Stream, field string, ids []string) (ScanRequest, error) {
 	return s.findRequest(field, ids)
 }
@@ -53,8 +55,8 @@ func (internalAPI) ParseNumber(text string, f schema.Field) (int64, error) {
 	return structs.ParseField(text, f)
 }
 
-// Send is Producer.Send with the guard of the rows' codes. It also returns how many batches may be unacknowledged,
-// which is a power of two.
+// Send is like Producer.Send, but takes the guard for the dictionary codes in rows. It also returns how many batches
+// may be unacknowledged, which is a power of two.
 func (internalAPI) Send(ctx context.Context, p *Producer[byte], rows []byte,
 	g *codeguard.Guard) (_ *Pending, window int, _ error) {
 	if err := p.sender.takeTurn(ctx); err != nil {

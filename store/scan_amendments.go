@@ -15,8 +15,9 @@ import (
 	"example.com/ledger/stream"
 )
 
-// A scan finds its amendments once, when it begins, and keeps their edits for all its pages. Records never change,
-// so the edits fit each later view, and a bust that arrives meanwhile cannot give a mixed result.
+// A scan finds its amendments (busts and corrections) once, when it begins, and keeps their edits for all its pages.
+// Records never change, so the edits stay valid in later views, and a bust that arrives during the scan cannot make the
+// result inconsistent.
 
 var queries = query.Internal(access.Key{})
 
@@ -45,8 +46,8 @@ type budgetedSource interface {
 	QueryMemory() (shared *query.Budget, each int64)
 }
 
-// resolveWithinBudget resolves the request. If other requests have the memory for its amendments, it waits as a query
-// does.
+// resolveWithinBudget resolves the request. If other requests are using the memory that its amendments need, it waits
+// for that memory, as a query does.
 func (s *scanner) resolveWithinBudget(ctx context.Context) error {
 	source, limited := s.source.(budgetedSource)
 	if !limited || !s.request.applies() {
@@ -54,7 +55,7 @@ func (s *scanner) resolveWithinBudget(ctx context.Context) error {
 	}
 	shared, limit := source.QueryMemory()
 	return budget.Retry(ctx, shared, func(endTurn func()) (lacked int64, _ error) {
-		ctx := wait.OnStall(ctx, budget.Stall, func() func() { // the others in line must not wait for a bucket too
+		ctx := wait.OnStall(ctx, budget.Stall, func() func() { // queued requests must not wait for our bucket reads
 			endTurn()
 			return nil
 		})
@@ -73,7 +74,7 @@ func (s *scanner) resolveWithinBudget(ctx context.Context) error {
 	})
 }
 
-// findAmendments prepares the filters that yield the net records of the scan's range.
+// findAmendments prepares the filters that yield the scan's records with busts and corrections applied.
 func (s *scanner) findAmendments(ctx context.Context, v *report.View) (err error) {
 	if !s.request.applies() {
 		return nil
@@ -96,7 +97,7 @@ func (s *scanner) findAmendments(ctx context.Context, v *report.View) (err error
 	q := query.From(v.Snapshots...).Workers(s.workers).Within(s.memory)
 	q.Amend(query.AmendmentOptions{Mode: query.ApplyAmendments, OnAmendment: s.noteDoubtful()})
 	if query.HoldsExecutions(v.Snapshots[0].Versions(), v.Snapshots[0].Schema()) {
-		if d, err := s.loader()(ctx); err == nil { // a raw scan needs no dictionary
+		if d, err := s.loader()(ctx); err == nil { // a raw scan works without the dictionary
 			queries.UseNames(q, d)
 		}
 	}
@@ -115,7 +116,8 @@ type memberSource interface {
 	OtherPartitions(ctx context.Context) (*report.View, error)
 }
 
-// noteOtherPartitions warns of a partition that was opened by its directory, so that scanWithinSet cannot be used.
+// noteOtherPartitions warns if amendments in other partitions cannot be applied. That can happen when a partition was
+// opened by its own directory, so that scanWithinSet cannot be used.
 func (s *scanner) noteOtherPartitions(ctx context.Context, v *report.View) {
 	member, ok := s.source.(memberSource)
 	if !ok || v.Partitioned || s.request.OnEvent == nil || !canBeAmended(v.Snapshots[0]) {
@@ -131,7 +133,7 @@ func (s *scanner) noteOtherPartitions(ctx context.Context, v *report.View) {
 	}
 }
 
-// checkPinned ends the scan if a restore or a power loss has taken back records, among which amendments may be.
+// checkPinned returns an error if a restore or a power loss has removed records that the scan searched for amendments.
 func (s *scanner) checkPinned(v *report.View) error {
 	for i := range min(len(s.pinned), len(v.Snapshots)) {
 		if err := v.Snapshots[i].Check(s.pinned[i]); err != nil {
@@ -147,8 +149,8 @@ func (s *scanner) releaseAmendments() {
 	}
 }
 
-// scanWithinSet scans the net records of one partition. A bust may be in another one, so this is a scan of the set
-// in which the others have empty ranges.
+// scanWithinSet scans one partition with amendments applied. A bust may be in another partition, so it scans the whole
+// set, with empty ranges for the other partitions.
 func (s *Stream) scanWithinSet(ctx context.Context, r ScanRequest) iter.Seq2[Records, error] {
 	return func(yield func(Records, error) bool) {
 		set := *s

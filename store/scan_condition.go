@@ -11,10 +11,10 @@ import (
 	"example.com/ledger/stream"
 )
 
-// A condition may have a list of 100,000 values, and a tail may take a step for each record. So a scan parses its
-// condition again only when that means something else.
+// A condition may have a list of 100,000 values, and a following scan may take a step for each record. So a scan parses
+// its condition again only when the condition's meaning may have changed.
 
-// bind makes the scan's filter fit a view.
+// bind compiles the scan's condition into a filter for the view v, unless the current filter is still valid.
 func (s *scanner) bind(ctx context.Context, v *report.View) error {
 	needed, err := s.needsBinding(ctx, v)
 	if err != nil || !needed {
@@ -59,21 +59,21 @@ func (s *scanner) needsBinding(ctx context.Context, v *report.View) (bool, error
 	return outdated, nil
 }
 
-// reopened reports whether the condition was bound under another writer than that of a view.
+// reopened reports whether a writer has reopened the stream between the binding of the condition and the view v.
 func (s *scanner) reopened(v *report.View) bool {
 	same := func(o opening, snap *stream.Snapshot) bool { return o == openingOf(snap.Position(snap.End())) }
 	return s.request.Where != "" && !slices.EqualFunc(s.bound, v.Snapshots, same)
 }
 
-// beforeFirstRecord reports whether the newest schema has no record yet. A field that is not declared shows only with
-// its first record whether "sell" is a string or a standard code.
+// beforeFirstRecord reports whether the newest schema version has no record yet. Until then, unless a field is declared
+// as a dictionary field, it is unknown whether "sell" means a dictionary string or a standard code.
 func beforeFirstRecord(v *report.View) bool {
 	return !slices.ContainsFunc(v.Snapshots, func(snap *stream.Snapshot) bool {
 		return snap.End() > max(origin(snap), stream.Seq(snap.Versions().Newest().From))
 	})
 }
 
-// loader returns the cheapest way to the source's dictionary.
+// loader returns the cheapest function that loads the source's dictionary.
 func (s *scanner) loader() func(context.Context) (*dictionary.Dictionary, error) {
 	if source, ok := s.source.(OnDemandSource); ok {
 		return source.DictionaryOnDemand

@@ -13,7 +13,8 @@ import (
 	"example.com/ledger/stream"
 )
 
-// The warnings of a scan. Those about its range come before its first step, so that HTTP can send them as headers.
+// These are the warnings of a scan. Warnings about the range come before the first step, so that an HTTP server can
+// send them as headers.
 const (
 	storedNote = "there are busts or corrections, and all records are read as stored; " +
 		"--amendments apply gives the net records"
@@ -27,7 +28,7 @@ const (
 
 func noNotes(string) {}
 
-// noteOnce passes a warning to the store's user. A service that repeats a scan must not fill its log.
+// noteOnce passes a warning to the store's user only once, so that a service that repeats a scan does not fill its log.
 func (s *Stream) noteOnce(text string) {
 	if w, ok := s.store.backend.(warner); ok {
 		if _, given := s.noted.LoadOrStore(text, true); !given {
@@ -36,7 +37,8 @@ func (s *Stream) noteOnce(text string) {
 	}
 }
 
-// noteEvent is noteOnce for a scan's note. Unknown strings and bounds have no end, so only the last is kept.
+// noteEvent passes a scan's note to noteOnce. Notes about unknown strings and range bounds can vary without limit, so
+// only the last note of each such kind is remembered.
 func (s *Stream) noteEvent(e report.Event) {
 	if e.Kind == report.NoteUnknownString || e.Kind == report.NoteResult {
 		if last, ok := s.noted.Swap(e.Kind, e.Note); ok && last != e.Note {
@@ -46,7 +48,7 @@ func (s *Stream) noteEvent(e report.Event) {
 	s.noteOnce(e.Note)
 }
 
-// noteOnly returns noteEvent for one kind of note.
+// noteOnly returns a callback that passes notes of one kind to noteEvent, and drops the others.
 func (s *Stream) noteOnly(kind report.NoteKind) func(report.Event) {
 	return func(e report.Event) {
 		if e.Kind == kind {
@@ -109,8 +111,8 @@ func (s *scanner) noteRange(ctx context.Context, v *report.View) {
 	}
 }
 
-// judgeAmendments reports whether the amendments in the scan's range concern its records, and whether that is certain.
-// Trades from before the range count too, because this may be one of several requests of a read.
+// judgeAmendments reports whether the amendments in the scan's range affect the selected records, and whether that
+// answer is certain. Trades from before the range count too, because this request may be one page of a longer read.
 func (s *scanner) judgeAmendments(ctx context.Context, v *report.View) (warns, isCertain bool) {
 	const memoryMax = 16 << 20
 	source, isLimited := s.source.(budgetedSource)
@@ -121,7 +123,7 @@ func (s *scanner) judgeAmendments(ctx context.Context, v *report.View) (warns, i
 	memory := query.NewBudget(shared, memoryMax)
 	defer memory.Reset()
 	keyed, knowsKey := s.source.(report.KeyedSource)
-	isPartition := !v.Partitioned && knowsKey && keyed.PartitionKey() != "" // the trade may be in another one
+	isPartition := !v.Partitioned && knowsKey && keyed.PartitionKey() != "" // the trade may be in another partition
 	if isPartition || slices.ContainsFunc(v.Snapshots, s.mayReachBucket) {
 		return true, false
 	}
@@ -137,7 +139,8 @@ func (s *scanner) judgeAmendments(ctx context.Context, v *report.View) (warns, i
 	return queries.JudgeAmendments(ctx, q, nil)
 }
 
-// mayReachBucket reports whether the condition may select tiered records. A warning is not worth requests for those.
+// mayReachBucket reports whether the condition may select records in the bucket, which are not worth fetching just for
+// a warning.
 func (s *scanner) mayReachBucket(snap *stream.Snapshot) bool {
 	if len(snap.Tiered()) == 0 {
 		return false
@@ -150,7 +153,7 @@ func (s *scanner) mayReachBucket(snap *stream.Snapshot) bool {
 	return false
 }
 
-// endAtLimit narrows a query of the scan's records to the first few, if the request has such a limit.
+// endAtLimit restricts q to the records that a forward scan with a small Limit will reach.
 func (s *scanner) endAtLimit(ctx context.Context, q *query.Query) {
 	const few = 1000
 	if s.request.Limit == 0 || s.request.Limit > few || s.request.Reverse {
@@ -172,7 +175,8 @@ func canBeAmended(snap *stream.Snapshot) bool {
 	return hasFlags && (query.ApplyAmendments.Applies(s) || query.HoldsExecutions(snap.Versions(), s))
 }
 
-// expiredSince reports whether a tombstone has expired that no record before a time follows.
+// expiredSince reports whether compaction may have removed an expired tombstone at or after the time since. That is
+// ruled out only if a record earlier than since follows the removed tombstones.
 func expiredSince(ctx context.Context, snap *stream.Snapshot, since int64) bool {
 	base, err := snap.Base()
 	if err != nil || base.Purge == 0 { // the scan reports the error

@@ -11,7 +11,8 @@ import (
 )
 
 // ScanParams describes the options of a scan that front ends take as text. Each is named as in the JSON of a
-// ScanRequest. To add one, list it here and set it in ParseScan: TestScanOptions then names the doors that lack it.
+// ScanRequest. To add an option, list it here and set it in ParseScan; TestScanOptions then names the front ends that
+// lack it.
 func (internalAPI) ScanParams() []report.Param {
 	return append(report.RangeParams(), []report.Param{
 		{Name: "amendments", Help: "apply: the net records, after busts and corrections; ignore: no warning of them"},
@@ -51,7 +52,7 @@ func (api internalAPI) ParseScan(args report.Args, unit schema.Unit) (ScanReques
 //
 // Plumbing: for the locations and front ends of this module.
 func ScanRequestOf(args report.Args, unit schema.Unit) (ScanRequest, error) {
-	ranges := report.Args{"amendments": args["amendments"], "tz": args["tz"]} // a query's limit is not that of its scan
+	ranges := report.Args{"amendments": args["amendments"], "tz": args["tz"]} // a query's limit is not for its scan
 	for _, p := range report.RangeParams() {
 		ranges[p.Name] = args[p.Name]
 	}

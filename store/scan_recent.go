@@ -8,19 +8,18 @@ import (
 	"example.com/ledger/stream"
 )
 
-// A step through a view costs microseconds and garbage. So a scan that has caught up with a plain stream in a
-// directory passes on the batches of the engine's own tail. It does so only while nothing unusual happens: gaps,
-// rewinds, sealed files, errors and the limit are left to the next page, which reports them as for any scan.
+// Taking a view for each step costs microseconds and allocations. So a scan that has caught up with a plain stream in a
+// directory uses a fast path, which passes on the writer's in-memory batches directly. Gaps, rewinds, sealed files,
+// errors and the limit end the fast path; the next regular page handles them as for any scan.
 
-// A recentSource is a report.Source that may offer the engine's tail.
+// A recentSource is a report.Source that may offer the writer's newest batches from memory.
 type recentSource interface {
-	// Recent yields the batches after a position for as long as they are in memory. It returns nil if the source
-	// has no such tail.
+	// Recent yields the batches after a position for as long as they are in memory, or returns nil if it cannot.
 	Recent(ctx context.Context, from stream.Position) iter.Seq2[stream.Batch, error]
 }
 
-// followRecent yields new records until a page is needed, and at most for follow.Recheck. It reports false at once
-// if the scan cannot be served in this way.
+// followRecent yields new records by the fast path until a regular page is needed, or follow.Recheck has passed. It
+// reports false immediately if the scan cannot use the fast path.
 func (s *scanner) followRecent(ctx context.Context) (followed bool, err error) {
 	source, ok := s.source.(recentSource)
 	if !ok || !s.plain || s.outdated != nil || s.undecided || s.admit != nil {
@@ -48,7 +47,8 @@ func (s *scanner) followRecent(ctx context.Context) (followed bool, err error) {
 	return true, nil
 }
 
-// selectRecent lists the matching records of a batch that ends at next. It reports false if the batch needs a page.
+// selectRecent sets records.At to the matching records of a batch that ends at next. It reports false if the batch must
+// be read by a regular page instead.
 func (s *scanner) selectRecent(records *Records, next *stream.Position) bool {
 	n := records.Segment.Len()
 	continues := stream.Seq(records.Segment.First()) == s.cursor[0].Next.Seq
@@ -68,7 +68,8 @@ func (s *scanner) selectRecent(records *Records, next *stream.Position) bool {
 	return err == nil
 }
 
-// emitRecent moves the cursor past a batch, and yields its records and the checkpoint of a scan that has caught up.
+// emitRecent moves the cursor past a batch and yields its records. If the scan wants checkpoints and has caught up, it
+// also yields a checkpoint.
 func (s *scanner) emitRecent(records *Records, next *stream.Position, lag uint64) error {
 	span := &s.cursor[0]
 	span.Next = *next

@@ -10,7 +10,7 @@ func Internal(access.Key) internalAPI { return internalAPI{} }
 
 type internalAPI struct{}
 
-// SetOf returns the layout of the set of which s is one partition, and its index. ok is false for any other stream.
+// SetOf returns the layout of the set that s belongs to, and s's partition index. ok is false if s is not a partition.
 func (internalAPI) SetOf(s *Stream) (l partition.Layout, index int, ok bool) {
 	l = s.driver.Layout()
 	l.Key = KeyIn(l, s.Versions(), s.Schema())

@@ -14,7 +14,7 @@
 //   - [Query] runs a query, and returns its rows as structs.
 //   - Package replay runs a state machine from one stream to another, and package metrics shows a store to Prometheus.
 //
-// A [Stream] has the same operations for records as bytes, and those that maintain a stream.
+// A [Stream] has the same operations for records as raw bytes, and the operations that maintain a stream.
 //
 // Scans and queries run where the data is. Errors are those of package stream at every location;
 // an operation that a location does not support fails with the reason. docs/locations.md lists them.
@@ -50,9 +50,9 @@ type Store struct {
 	senders *sync.Map // its keys are the *sender of each open Producer
 
 	askedCodes     *sync.Map // has the fieldKey of each field whose codes the program has asked for
-	integerWriters *sync.Map // from a fieldKey in a directory to a *Stream whose struct appends integers there
+	integerWriters *sync.Map // maps a local fieldKey to a *Stream whose struct appends integers to that field
 
-	keepsFlags bool // in messages: see flag_names.go
+	keepsFlags bool // messages name ledgerctl flags rather than Go fields: see flag_names.go
 }
 
 // New returns the Store of a backend. Programs call connect.Open instead.
@@ -67,18 +67,18 @@ func (s *Store) Backend() Backend { return s.backend }
 
 // OpenOptions configure an open stream.
 type OpenOptions struct {
-	// Schema, if not nil, is the version of the stream's schema that the handle uses for life. If there is
-	// no such version, Open fails with stream.ErrSchemaMismatch. Without it the handle uses the newest at Open.
+	// Schema, if not nil, is the version of the stream's schema that the handle uses for its lifetime. If there is no
+	// such version, Open fails with stream.ErrSchemaMismatch. If nil, the handle uses the newest version as of Open.
 	Schema *schema.Schema
 	// Write makes Open fail if the stream cannot be appended to. In a directory it takes the
 	// writer's lock and runs recovery, which otherwise happens at the first Append or Intern.
 	Write bool
-	// MaxStaleness, if not nil, bounds the age of what a cluster's follower returns. With 0, a read
-	// sees all that was acknowledged before it, as it always does at other locations. The bound holds
-	// for the whole life of a following scan or query: see client.Stream.Tail.
+	// MaxStaleness, if not nil, bounds how stale a read from a cluster's follower may be. With 0, a read sees every
+	// record acknowledged before it, as reads always do at other locations. The bound holds for the whole life of a
+	// following scan or query: see client.Stream.Tail.
 	MaxStaleness *time.Duration
-	// KeyFunc routes appends to a set of partitions that was created with one. It gets records in the
-	// version of Schema, so set that too if the schema has changed.
+	// KeyFunc routes appends in a set that was created with a key function. It receives records in the version given by
+	// Schema, so set Schema too if the schema has changed.
 	KeyFunc partition.KeyFunc
 }
 

@@ -15,31 +15,31 @@ import (
 	"example.com/ledger/stream"
 )
 
-// whole is the member of a Stream that is not restricted to one partition.
+// whole is the value of Stream.member for a handle that is not restricted to one partition.
 const whole = -1
 
 // A Stream is an open stream, set of partitions, or single partition. Methods that return one result
 // per partition return exactly one for a plain stream.
 type Stream struct {
 	store   *Store
-	name    string // without a partition
+	name    string // without the partition suffix
 	driver  Driver
 	keyFunc partition.KeyFunc
-	keyed   *schema.Schema // the version that keyFunc is for; nil if the caller named none of several
+	keyed   *schema.Schema // the version that keyFunc is for; nil if there are several and the caller chose none
 	member  int
-	plain   bool // it is no set, and so never will be
+	plain   bool // the stream is not a set, and can never become one
 	owner   bool // Close closes the driver
 	closed  *atomic.Bool
-	warned  *atomic.Bool // of a producer's batch without a number
-	noted   *sync.Map    // the warnings that scans have given
+	warned  *atomic.Bool // the warning about an unnumbered batch has been given
+	noted   *sync.Map    // the warnings already given, so that each appears once
 	known   *knownVersions
 	assumed bool // the stream had several schema versions at Open, and the caller named none
 	chosen  bool // the caller named the version
 
-	fields   *structs.Struct // to which the handle is bound by name, or nil
+	fields   *structs.Struct // the struct that the handle is bound to by name, or nil
 	early    uint64          // see endOf1970
 	sawEarly *atomic.Bool
-	times    numberTimes // of the struct to which the handle is bound
+	times    numberTimes // the numeric times of the bound struct
 
 	untilAppend *atomic.Pointer[string] // a warning that waits for the first append, or nil
 }
@@ -81,7 +81,7 @@ func (s *Stream) restrict(index int) *Stream {
 	return &one
 }
 
-// Parts returns the current partitions of a set. Any other stream is its own only part.
+// Parts returns the current partitions of a set. For a plain stream or one partition, it returns just s.
 func (s *Stream) Parts(ctx context.Context) ([]*Stream, error) {
 	if err := s.usable(ctx); err != nil {
 		return nil, err
@@ -118,7 +118,7 @@ func (s *Stream) Log(ctx context.Context, operation string) (Log, error) {
 	return s.log(), s.usable(ctx)
 }
 
-// ID returns the ID of the stream, set or partition. A successor with the same name has another.
+// ID returns the ID of the stream, set or partition. A stream recreated under the same name has a different ID.
 func (s *Stream) ID() [16]byte {
 	if s.member != whole {
 		return s.log().ID()
@@ -146,7 +146,7 @@ func (s *Stream) Source() report.Source {
 	return s.driver.Source()
 }
 
-// each calls f for one part after the other. With an error it returns the results so far.
+// each calls f for each of s.Parts in turn. On error it stops, and returns the results so far.
 func each[T any](ctx context.Context, s *Stream, f func(Log) (T, error)) ([]T, error) {
 	parts, err := s.Parts(ctx)
 	results := make([]T, 0, len(parts))
@@ -182,9 +182,9 @@ func (s *Stream) Dictionary(ctx context.Context) (*dictionary.Dictionary, error)
 	return d, nil
 }
 
-// DictionaryOnDemand is Dictionary at a cost that does not depend on the number of strings: the entries of
-// a large dictionary are read when they are looked up, which may use ctx and the open stream. A lookup that
-// fails finds nothing, so check the dictionary's Err before relying on the results.
+// DictionaryOnDemand is like Dictionary, but its cost does not depend on the number of strings: the entries of a large
+// dictionary are read when they are looked up, which may use ctx and the open stream. A lookup that fails finds
+// nothing, so check the dictionary's Err before relying on the results.
 func (s *Stream) DictionaryOnDemand(ctx context.Context) (*dictionary.Dictionary, error) {
 	if source, ok := s.Source().(OnDemandSource); ok {
 		return s.dictionary(ctx, source.DictionaryOnDemand)
@@ -211,7 +211,7 @@ func (s *Stream) dictionary(ctx context.Context,
 	return d, nil
 }
 
-// Close releases the stream and its producers. It does nothing for a result of Partition, or the second time.
+// Close closes the stream and its producers. It does nothing on a result of Partition, or if called again.
 func (s *Stream) Close() error {
 	if !s.owner || s.closed.Swap(true) {
 		return nil

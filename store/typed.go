@@ -18,15 +18,15 @@ import (
 // It is safe for concurrent use.
 type Typed[T any] struct {
 	s     *Stream
-	codec *structs.Codec // nil if the memory of T is the record
-	codes *codeCaches    // nil unless T has dictionary strings, of which codec knows none
+	codec *structs.Codec // nil if T has the memory layout of a record
+	codes *codeCaches    // nil unless T has dictionary strings; codec itself caches no codes
 
-	direct   *atomic.Pointer[direct] // nil for a result of Partition
+	direct   *atomic.Pointer[direct] // the fast path for appends; nil for a result of Partition
 	integers *integerFields
 }
 
-// Bind selects the version of the schema that has the layout of T, by the rules of stream.Bind. The error
-// is stream.ErrSchemaMismatch. OpenOptions.Schema also checks scales and the time unit.
+// Bind returns a Typed for the schema version that has the memory layout of T, by the rules of stream.Bind. If there is
+// none, the error is stream.ErrSchemaMismatch. Set OpenOptions.Schema to check scales and the time unit too.
 //
 // For a struct whose fields match by name, as with [Ensure], use [BindByName].
 func Bind[T any](s *Stream) (Typed[T], error) {
@@ -44,7 +44,7 @@ func Bind[T any](s *Stream) (Typed[T], error) {
 	return Typed[T]{s: s, direct: new(atomic.Pointer[direct]), integers: newIntegerFields(s, nil)}, nil
 }
 
-// bindError names the better remedy for a struct that has the stream's fields, but not the layout of its records.
+// bindError wraps a failure of Bind. It suggests BindByName if T has the stream's fields but not its memory layout.
 func bindError[T any](s *Stream, err error) error {
 	if _, byName := BindByName[T](s); byName == nil {
 		return disk.Sentinel(fmt.Sprintf("%s: %v: %v has the stream's fields, but not the memory layout of its "+
@@ -53,10 +53,10 @@ func bindError[T any](s *Stream, err error) error {
 	return fmt.Errorf("%s: %w", s.Name(), err)
 }
 
-// Stream returns the handle in the version of T.
+// Stream returns the underlying handle, which uses the schema version that T is bound to.
 func (t Typed[T]) Stream() *Stream { return t.s }
 
-// Partition is Stream.Partition.
+// Partition returns a typed handle for one partition of a set. See Stream.Partition.
 func (t Typed[T]) Partition(index int) (Typed[T], error) {
 	part, err := t.s.Partition(index)
 	if err != nil {
@@ -69,13 +69,13 @@ func (*Typed[T]) bytes(values []T) []byte {
 	return unsafe.Slice((*byte)(unsafe.Pointer(unsafe.SliceData(values))), len(values)*int(unsafe.Sizeof(values[0])))
 }
 
-// Append is Stream.Append. Take sequence numbers from the result, not from values. If a value does not fit its field,
-// nothing is appended, and the error names the record and the field.
+// Append appends values as Stream.Append does. Take sequence numbers from the result, not from values. If a value does
+// not fit its field, nothing is appended, and the error names the record and the field.
 func (t Typed[T]) Append(ctx context.Context, values []T) ([]Appended, error) {
 	return t.appendPlain(ctx, values, make([]Appended, 0, 1))
 }
 
-// AppendWith is Stream.AppendWith.
+// AppendWith is like Append, but takes options. See Stream.AppendWith.
 func (t Typed[T]) AppendWith(ctx context.Context, values []T, o stream.AppendOptions) ([]Appended, error) {
 	return t.appendValues(ctx, values, &o, make([]Appended, 0, 1))
 }
@@ -110,21 +110,23 @@ func (t *Typed[T]) encodeAndAppend(ctx context.Context, values []T, o *stream.Ap
 	}
 }
 
-// encodeTries is how often an append encodes its batch. Each further try needs another restore.
+// encodeTries is the most times that an append encodes its batch. A retry is needed only when a restore has changed the
+// dictionary codes.
 const encodeTries = 3
 
-// rowBuffers hold records while they are converted.
+// rowBuffers pools the buffers that hold records during conversion.
 var rowBuffers = sync.Pool{New: func() any { return new([]byte) }}
 
-// Encode appends values to dst in row format, and gives new dictionary strings their codes. With an error, the
-// result is dst. The codes are checked by no later append, so do not keep the rows: see Stream.Intern.
+// Encode appends values to dst in row format, and assigns codes to new dictionary strings. On error it returns dst
+// unchanged. A later append of the rows does not check that their codes are still valid, so do not keep the rows: see
+// Stream.Intern.
 func (t Typed[T]) Encode(ctx context.Context, dst []byte, values []T) ([]byte, error) {
 	if t.codec == nil {
 		rows := append(dst, t.bytes(values)...)
 		t.s.Schema().ClearPadding(rows[len(dst):])
 		return rows, nil
 	}
-	if t.codes != nil && codeguard.IsOrNoCode(ctx) { // with a codec of its own, so that no cache keeps NoCode
+	if t.codes != nil && codeguard.IsOrNoCode(ctx) { // use a temporary codec, so that no cache keeps NoCode
 		return t.codes.newCodec(&readCache{Stream: t.codes.s}).Encode(ctx, dst, structs.ValuesOf(values))
 	}
 	if t.codes != nil && codeguard.IsOnlyKnown(ctx) {
@@ -135,7 +137,8 @@ func (t Typed[T]) Encode(ctx context.Context, dst []byte, values []T) ([]byte, e
 	return rows, err
 }
 
-// encode is Encode with a codec. It also returns the guard for an append of the rows. queued is for a producer.
+// encode implements Encode when t has a codec. It also returns the code guard to use when appending the rows. queued is
+// set when a Producer will send them.
 func (t Typed[T]) encode(ctx context.Context, dst []byte, values []T,
 	queued bool) (rows []byte, g *codeguard.Guard, err error) {
 	codec := t.codec

@@ -16,9 +16,9 @@ import (
 	"example.com/ledger/stream"
 )
 
-// codeCaches has the codecs of a struct with dictionary strings. A codec remembers codes, so it is replaced whenever
-// they may have changed. Appends and reads have one each: a reader gets its codes without the writer's lock, and
-// perhaps from records that a restore has since taken back.
+// codeCaches holds the codecs of a struct with dictionary strings. A codec caches codes, so it is replaced whenever
+// they may have changed, which starts a new epoch. Appends and reads use separate codecs: a reader gets its codes
+// without the writer's lock, and perhaps from records that a restore has since removed.
 type codeCaches struct {
 	s        *Stream
 	source   codeguard.Source
@@ -38,7 +38,8 @@ func newCodeCaches(s *Stream, newCodec func(structs.Stream) *structs.Codec) *cod
 	return c
 }
 
-// A writeCache has the codes of one epoch. It is its codec's Stream, so that the guard learns each of them.
+// A writeCache caches the codes that appends use during one epoch. It acts as its codec's Stream, so that the guard
+// learns every code that the codec interns.
 type writeCache struct {
 	*Stream
 	codec  *structs.Codec
@@ -69,8 +70,8 @@ func (c *codeCaches) forWriting() *writeCache {
 	return w
 }
 
-// Declare gives the strings of a field their codes now, with one request and one sync. Otherwise the first append of
-// each string through this handle waits for that. The error is stream.ErrOption unless the field has the tag dict.
+// Declare assigns codes to strings of a field in advance, with one request and one sync. Otherwise the first append of
+// each string through this handle waits for its code. The error is stream.ErrOption unless the field has the tag dict.
 func (t Typed[T]) Declare(ctx context.Context, field string, strings ...string) error {
 	if !slices.Contains(t.codec.StringFields(), field) {
 		return fmt.Errorf("%w: %s: the struct has no field %q with the tag dict", stream.ErrOption, t.s.Name(), field)
@@ -85,18 +86,20 @@ func (t Typed[T]) Declare(ctx context.Context, field string, strings ...string) 
 	return nil
 }
 
-// mayEncodeAgain reports whether a batch was refused for its codes, and no part of it can be stored.
+// mayEncodeAgain reports whether a batch is safe to encode again and retry: it was refused because its dictionary codes
+// changed, and no part of it can have been stored.
 func mayEncodeAgain(err error) bool {
 	return errors.Is(err, codeguard.ErrChanged) && !errors.Is(err, ErrFateUnknown) && !errors.Is(err, ErrPartial)
 }
 
-// An opening is one run of a partition's writer, as a reader sees it. The lineage alone would miss a volume that was
-// rolled back.
+// An opening identifies one run of a partition's writer, from open to close, as a reader sees it. The lineage alone
+// would not reveal that a disk volume was rolled back.
 type opening struct{ lineage, session uint64 }
 
 func openingOf(p stream.Position) opening { return opening{p.Lineage, p.Session} }
 
-// A readCache has the strings of one epoch, and of one opening of each partition. It is its codec's Stream.
+// A readCache caches the strings that reads use during one epoch and one opening of each partition. It acts as its
+// codec's Stream.
 type readCache struct {
 	*Stream
 	codec    *structs.Codec
@@ -111,13 +114,13 @@ func (r *readCache) DictionaryOnDemand(ctx context.Context) (*dictionary.Diction
 	return r.Stream.DictionaryOnDemand(ctx)
 }
 
-// IsLocal lets the codec load strings before records need them.
+// IsLocal reports whether the stream is in this process, in which case the codec prefetches strings.
 func (r *readCache) IsLocal() bool {
 	_, remote := r.Source().(Executor)
 	return !remote
 }
 
-// Intern implements structs.Stream. A reader adds no string.
+// Intern implements structs.Stream. It only looks codes up, because a reader must not add strings.
 func (r *readCache) Intern(ctx context.Context, field string, values ...string) ([]uint64, error) {
 	d, err := r.DictionaryOnDemand(ctx)
 	if err != nil {
@@ -142,7 +145,7 @@ func (r *readCache) isNew(span Span) bool {
 	return !ok || known != openingOf(span.Next)
 }
 
-// forReading returns the cache for the records before a cursor.
+// forReading returns a cache that is valid for the records that a scan has read up to cursor.
 func (c *codeCaches) forReading(cursor Cursor) *readCache {
 	epoch, _ := c.source.CodesEpoch()
 	old := c.reading.Load()
@@ -151,7 +154,7 @@ func (c *codeCaches) forReading(cursor Cursor) *readCache {
 	}
 	r := &readCache{Stream: c.s, epoch: epoch, openings: map[[16]byte]opening{}}
 	r.codec = c.newCodec(r)
-	if old != nil { // so that readers of different partitions do not keep replacing it
+	if old != nil { // keep old openings, or readers of different partitions would keep replacing the cache
 		maps.Copy(r.openings, old.openings)
 	}
 	for _, span := range cursor {
@@ -161,7 +164,7 @@ func (c *codeCaches) forReading(cursor Cursor) *readCache {
 	return r
 }
 
-// forDecoding returns a codec with the strings that are known for the records before a cursor.
+// forDecoding returns the codec for the records read up to cursor. It has only the strings that are already cached.
 func (c *codeCaches) forDecoding(cursor Cursor) *structs.Codec {
 	if !c.met.Load() {
 		c.met.Store(true)
@@ -169,7 +172,7 @@ func (c *codeCaches) forDecoding(cursor Cursor) *structs.Codec {
 	return c.forReading(cursor).codec
 }
 
-// load is forDecoding with all strings of rows, which s has read.
+// load is like forDecoding, but first loads all strings that rows need. The rows were read from s.
 func (c *codeCaches) load(ctx context.Context, s *Stream, cursor Cursor, rows []byte) (*structs.Codec, error) {
 	r := c.forReading(cursor)
 	before := r.loads.Load()
@@ -187,7 +190,7 @@ func (c *codeCaches) load(ctx context.Context, s *Stream, cursor Cursor, rows []
 // rewound reports whether the stream has lost records before a cursor. The caller's scan reports any other error.
 func (s *Stream) rewound(ctx context.Context, cursor Cursor) bool {
 	if !slices.ContainsFunc(cursor, func(span Span) bool { return openingOf(span.Next) != opening{} }) {
-		return false // as in a cluster, which never goes back
+		return false // the cursor names no opening, as in a cluster, which never rewinds
 	}
 	empty := slices.Clone(cursor)
 	for i := range empty {

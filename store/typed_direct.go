@@ -11,27 +11,29 @@ import (
 	"example.com/ledger/stream"
 )
 
-// The layers between a Typed and the engine decide the same for each append to a plain stream in a directory: which
-// partition, which writer, which version, and which codes. So after one append has passed through them, the handle
-// keeps what they found. The engine refuses that writer once any of it may have changed. Whatever else is unusual is
-// left to the layers too, so that each rule and each error stands in one place.
+// This file is the fast path for appends to a plain stream in a directory. The layers between a Typed and the engine
+// choose the same partition, writer, schema version and codes for every append, so the handle caches those choices
+// after the first append. The engine refuses the cached writer once any of them may have changed. Every unusual case
+// takes the general path, so that each rule and error is implemented only once.
 
 var streams = stream.Internal(access.Key{})
 
-// A lender is a Log whose engine may be in this process.
+// A lender is a Log that can hand out its writer, if the writer is in this process.
 type lender interface {
-	// Lend returns the open writer for appends without a number, or nil. It fails with stream.ErrClosed later.
+	// Lend returns the open writer, for unnumbered appends, or nil. Once the writer is no longer valid, appends to it
+	// fail with stream.ErrClosed.
 	Lend() *stream.Stream
 }
 
-// A direct is a writer with the codec whose codes hold for as long as it takes appends.
+// A direct is the state of the fast path: a writer, and a codec whose codes are valid while that writer accepts
+// appends.
 type direct struct {
 	writer *stream.Stream
-	codec  *structs.Codec // nil if the memory of a value is the record
+	codec  *structs.Codec // nil if a value has the memory layout of a record
 	width  int
 }
 
-// resolve lets later appends go to the engine, if that is possible.
+// resolve enables the fast path for later appends, if possible.
 func (t *Typed[T]) resolve() {
 	l, ok := t.s.log().(lender)
 	if !ok || t.direct == nil || t.direct.Load() != nil {
@@ -42,16 +44,16 @@ func (t *Typed[T]) resolve() {
 		return
 	}
 	d := &direct{writer: writer, codec: t.codec, width: t.s.Schema().Width()}
-	if t.codes != nil { // after the loan, so that these are not of an earlier writer
+	if t.codes != nil { // get the codec after Lend, so that its codes are not from an earlier writer
 		d.codec = t.codes.forWriting().codec
 	}
 	t.direct.Store(d)
 }
 
-// directWords of a record are converted on the stack.
+// directWords is the size, in 8-byte words, of the largest record that the fast path encodes on the stack.
 const directWords = 32
 
-// directRows returns the records of values, perhaps in the memory of record, or nil if the general route is needed.
+// directRows returns values as rows, using record as a buffer if needed. It returns nil if the general path is needed.
 func directRows[T any](d *direct, values []T, record *[directWords]uint64) []byte {
 	first := unsafe.Pointer(unsafe.SliceData(values))
 	if d.codec == nil {
@@ -63,7 +65,7 @@ func directRows[T any](d *direct, values []T, record *[directWords]uint64) []byt
 	return nil
 }
 
-// appendPlain is Append. It appends to result, which can then be on the caller's stack.
+// appendPlain implements Append. It appends the outcome to result, so that the caller can keep that slice on its stack.
 func (t *Typed[T]) appendPlain(ctx context.Context, values []T, result []Appended) ([]Appended, error) {
 	var d *direct
 	if t.direct != nil {

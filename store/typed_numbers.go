@@ -9,10 +9,11 @@ import (
 	"example.com/ledger/internal/codeguard"
 )
 
-// An integer of a struct is read as a code once its field has strings. The program may mean that, because codes also
-// come from copied records, other stores and its configuration. So it is warned and not refused.
+// Once a field has dictionary strings, an integer that a struct appends to it is read as a dictionary code. The program
+// may intend that, because codes also come from copied records, other stores and configuration. So such an append
+// causes a warning rather than an error.
 
-// A fieldKey is a field of a stream or set, by its original name.
+// A fieldKey identifies a field of a stream or set, by the field's original name.
 type fieldKey struct {
 	id   [16]byte
 	name string
@@ -22,12 +23,13 @@ func (s *Stream) fieldKey(field string) fieldKey {
 	return fieldKey{s.driver.Layout().ID, s.Versions().Original(field)}
 }
 
-// A codeWatcher is a Driver whose server reports the fields in which its later handles append codes.
+// A codeWatcher is a Driver whose server reports the fields in which appended integers are read as dictionary codes.
+// That applies to writers opened after WatchCodes.
 type codeWatcher interface {
 	WatchCodes(fields []string, report func(field string))
 }
 
-// integerFields are the fields of a Typed that could get strings, and that its struct holds as integers.
+// integerFields tracks the fields that a Typed's struct holds as integers, but that could also get dictionary strings.
 type integerFields struct {
 	s     *Stream
 	names []string
@@ -48,7 +50,8 @@ func newIntegerFields(s *Stream, stringFields []string) *integerFields {
 	return f
 }
 
-// watch asks to be told of strings from now on. It comes before an append, so that readers are not warned.
+// watch registers for a warning if one of the fields gets strings from now on. It is called before an append rather
+// than at binding, so that programs that only read get no warning.
 func (f *integerFields) watch() {
 	if f.watched.Load() {
 		return
@@ -63,8 +66,9 @@ func (f *integerFields) watch() {
 	f.watched.Store(true)
 }
 
-// check looks once for the strings that are already there. In a directory it needs the writer's lock, after which only
-// this store can add any. A server watches all but numbered batches, which have no handle.
+// check warns, once, of fields that already have strings. In a directory, call it while holding the writer's lock, so
+// that only this store can add strings later. A server does the check itself, except for numbered batches, which use no
+// handle.
 func (f *integerFields) check(ctx context.Context, numbered bool) {
 	serverWatches := f.remote && !numbered
 	if serverWatches || f.checked.Load() {
@@ -72,7 +76,7 @@ func (f *integerFields) check(ctx context.Context, numbered bool) {
 	}
 	f.checked.Store(true)
 	d, err := f.s.DictionaryOnDemand(ctx)
-	if err != nil { // a gateway may lack the role read
+	if err != nil { // a gateway may lack the read role
 		return
 	}
 	for _, name := range f.names {
@@ -82,7 +86,8 @@ func (f *integerFields) check(ctx context.Context, numbered bool) {
 	}
 }
 
-// internForStruct is Intern for a field with the tag dict, whose codes the program does not see.
+// internForStruct is like Intern, for a field with the tag dict, whose codes the program does not see. It warns any
+// handle that appends integers to the same field.
 func (s *Stream) internForStruct(ctx context.Context, field string, values ...string) ([]uint64, error) {
 	codes, err := s.internChecked(ctx, field, entriesOf(values))
 	if err != nil {

@@ -25,9 +25,9 @@ var segments = segment.Internal(access.Key{})
 // decodeWait is how long Decode waits for dictionary strings.
 const decodeWait = 10 * time.Second
 
-// Decode returns a copy of the records of one step of Scan or Consume of t.Stream. If T has dictionary strings, prefer
-// DecodeContext: Decode fails with report.ErrDictionary until t has appended or loaded some. After that it waits up to
-// 10 seconds for those that t lacks, as it does after a reconnect.
+// Decode returns a copy of the records of one step of t.Stream().Scan or Consume. If T has dictionary strings, prefer
+// DecodeContext: Decode fails with report.ErrDictionary until t has appended or loaded some strings. After that it
+// waits up to 10 seconds for any strings that t lacks, for example after a reconnect.
 func (t Typed[T]) Decode(r Records) ([]T, error) {
 	if t.codes == nil || !t.codes.met.Load() {
 		return t.decodeOnce(context.Background(), &r, false)
@@ -37,7 +37,7 @@ func (t Typed[T]) Decode(r Records) ([]T, error) {
 	return t.DecodeContext(ctx, r)
 }
 
-// DecodeContext is Decode that first loads the dictionary strings that the records need.
+// DecodeContext is like Decode, but first loads the dictionary strings that the records need.
 func (t Typed[T]) DecodeContext(ctx context.Context, r Records) ([]T, error) {
 	return t.decodeOnce(ctx, &r, true)
 }
@@ -49,15 +49,15 @@ func (t Typed[T]) decodeOnce(ctx context.Context, r *Records, load bool) ([]T, e
 	return d.decode(ctx, r)
 }
 
-// A decoder converts the steps of one reader.
+// A decoder converts the steps of one scan or consumer into values of T.
 type decoder[T any] struct {
 	Typed[T]
-	loads   bool // dictionary strings
-	reuses  bool // values
+	loads   bool // load missing dictionary strings
+	reuses  bool // reuse the memory of values for each step
 	values  []T
 	buffer  *[]byte
-	checked *schema.Schema   // of the last step
-	columns []unsafe.Pointer // scratch of convertInPlace
+	checked *schema.Schema   // the schema of the last step, which checkVersion accepted
+	columns []unsafe.Pointer // scratch space for convertInPlace
 
 	// For long steps: see typed_ahead.go.
 	helper *decoder[T]
@@ -97,7 +97,8 @@ func (d *decoder[T]) checkVersion(r *Records) error {
 	return nil
 }
 
-// zeroValues returns n zero values, in the memory of used if that may be reused and is large enough.
+// zeroValues returns a slice of n zero values. It reuses the memory of used if mayReuse is set and used is large
+// enough.
 func zeroValues[T any](used []T, n int, mayReuse bool) []T {
 	if !mayReuse || n > cap(used) {
 		return make([]T, n)
@@ -106,7 +107,7 @@ func zeroValues[T any](used []T, n int, mayReuse bool) []T {
 	return used[:n]
 }
 
-// fill sets zero values from as many records.
+// fill decodes the records of r into values, which must be zeroed and of the same length.
 func (d *decoder[T]) fill(ctx context.Context, values []T, r *Records) error {
 	if d.codec == nil {
 		rows, err := r.appendRowsAt(d.bytes(values)[:0], r.At)
@@ -117,7 +118,7 @@ func (d *decoder[T]) fill(ctx context.Context, values []T, r *Records) error {
 		return d.convert(d.codec, values, r)
 	}
 	err := d.convert(d.codes.forDecoding(r.Cursor), values, r)
-	if err == nil || !errors.Is(err, report.ErrDictionary) { // that is rare, so no pass looks for unknown codes first
+	if err == nil || !errors.Is(err, report.ErrDictionary) { // unknown codes are rare, so load only after a failure
 		return err
 	}
 	*d.buffer, err = r.AppendRows((*d.buffer)[:0])
@@ -132,14 +133,14 @@ func (d *decoder[T]) fill(ctx context.Context, values []T, r *Records) error {
 	return d.convert(codec, values, r)
 }
 
-// convertRecords are converted at a time. The codec passes over them once for each field, so they must stay in the
-// processor's second cache. Fewer would fit the first, but each block must find and begin to read all its columns.
+// convertRecords is how many records are converted at a time. The codec passes over them once for each field, so they
+// must fit in the L2 cache. Fewer would fit in L1, but each block pays to locate and start reading every column.
 const convertRecords = 1024
 
-// convert is fill with the strings that a codec knows.
+// convert is like fill, but uses only the strings that codec has cached.
 func (d *decoder[T]) convert(codec *structs.Codec, values []T, r *Records) (err error) {
 	width, held := d.checked.Width(), min(len(values), convertRecords)
-	*d.buffer = slices.Grow((*d.buffer)[:0], held*(width+8)) // as CopyFields needs it
+	*d.buffer = slices.Grow((*d.buffer)[:0], held*(width+8)) // CopyFields needs 8 extra bytes per record
 	free := (*d.buffer)[:cap(*d.buffer)]
 	for done := 0; done < len(values); done += convertRecords {
 		end := min(done+convertRecords, len(values))
@@ -170,8 +171,8 @@ func (d *decoder[T]) convert(codec *structs.Codec, values []T, r *Records) (err 
 	return nil
 }
 
-// convertInPlace converts records straight from the mapped columns. It reports false if those are packed, or are of
-// another version of the schema.
+// convertInPlace converts records straight from the mmapped columns. It reports false if the columns are packed, or are
+// in another schema version.
 func (d *decoder[T]) convertInPlace(codec *structs.Codec, values []T, g segment.Segment) (isDone bool, _ error) {
 	d.columns = slices.Grow(d.columns[:0], d.checked.Width())[:d.checked.Width()]
 	var invalid error
@@ -184,17 +185,17 @@ func (d *decoder[T]) convertInPlace(codec *structs.Codec, values []T, g segment.
 	return isDone, err
 }
 
-// scanValues are yielded at a time by Scan. Those of a whole step would leave the processor's caches before they are
-// used. Consume yields whole steps, because it commits them.
+// scanValues is the most values that Scan yields at a time. A whole step's values would be evicted from the CPU caches
+// before they are used. Consume yields whole steps, because it commits them.
 const scanValues = 2048
 
-// Scan is Stream.Scan with decoded records, which the caller may keep.
+// Scan is like Stream.Scan, but yields decoded records, which the caller may keep.
 func (t Typed[T]) Scan(ctx context.Context, r ScanRequest) iter.Seq2[[]T, error] {
 	return t.scan(ctx, r, scanValues, false)
 }
 
-// ScanReusing is Scan that decodes each batch into the slice of the one before, so the slice is valid only until the
-// loop's next iteration. A copy of a struct stays valid, with its strings.
+// ScanReusing is like Scan, but decodes each batch into the previous batch's slice, so the slice is valid only until
+// the loop's next iteration. A copy of a struct stays valid, including its strings.
 func (t Typed[T]) ScanReusing(ctx context.Context, r ScanRequest) iter.Seq2[[]T, error] {
 	return t.scan(ctx, r, convertRecords, true)
 }
@@ -202,22 +203,22 @@ func (t Typed[T]) ScanReusing(ctx context.Context, r ScanRequest) iter.Seq2[[]T,
 func (t Typed[T]) scan(ctx context.Context, r ScanRequest, most int, reuse bool) iter.Seq2[[]T, error] {
 	steps := t.s.Scan(ctx, r)
 	if r.Follow {
-		ctx = follow.Patient(ctx) // an outage may begin between a step's records and its strings
+		ctx = follow.Patient(ctx) // the server may go down between sending records and their strings
 	}
 	return t.decoded(ctx, steps, most, reuse)
 }
 
-// Consume is Stream.Consume with decoded records, which the caller may keep.
+// Consume is like Stream.Consume, but yields decoded records, which the caller may keep.
 func (t Typed[T]) Consume(ctx context.Context, name string, o ConsumeOptions) iter.Seq2[[]T, error] {
 	return t.decoded(follow.Patient(ctx), t.s.Consume(ctx, name, o), math.MaxInt, false)
 }
 
-// ConsumeReusing is Consume with batches that are valid for as long as those of ScanReusing.
+// ConsumeReusing is like Consume, but each batch is valid only until the loop's next iteration, as with ScanReusing.
 func (t Typed[T]) ConsumeReusing(ctx context.Context, name string, o ConsumeOptions) iter.Seq2[[]T, error] {
 	return t.decoded(follow.Patient(ctx), t.s.Consume(ctx, name, o), math.MaxInt, true)
 }
 
-// decoded yields each step in parts of at most so many values.
+// decoded decodes each step, and yields it in parts. The parameter most limits the number of values in a part.
 func (t Typed[T]) decoded(ctx context.Context, steps iter.Seq2[Records, error], most int,
 	reuse bool) iter.Seq2[[]T, error] {
 	return func(yield func([]T, error) bool) {

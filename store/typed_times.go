@@ -9,10 +9,10 @@ import (
 	"example.com/ledger/store/internal/structs"
 )
 
-// numberTimes watches the times that a struct has as numbers. Nothing but their size shows a wrong unit.
+// numberTimes checks the times that a struct holds as numbers. Only a value's magnitude can reveal a wrong unit.
 type numberTimes struct {
 	fields []structs.NumberTime
-	// The times from early to early+span are from 1971 to the year 9999, as far as the unit reaches.
+	// Plausible times run from early to early+span: from 1971 to the year 9999, or as far as the unit reaches.
 	early, span uint64
 }
 
@@ -27,7 +27,7 @@ func newNumberTimes(s *Stream, fields []structs.NumberTime) numberTimes {
 	return numberTimes{fields: fields, early: s.early, span: uint64(late) - s.early}
 }
 
-// watchNumberTimes looks at the first record of a batch.
+// watchNumberTimes warns if the first record of a batch has a numeric time outside the plausible range.
 func (s *Stream) watchNumberTimes(rows []byte) {
 	for i := range s.times.fields {
 		f := &s.times.fields[i]
@@ -38,7 +38,7 @@ func (s *Stream) watchNumberTimes(rows []byte) {
 }
 
 func (s *Stream) warnOfUnit(f *structs.NumberTime, stored int64) {
-	// No clock of today gives less, even in seconds. Such a number is a counter, or no time.
+	// A current time is never smaller, even in seconds. A smaller number is a counter, or an unset time.
 	const clockMin = 100_000_000
 	if stored < clockMin {
 		return

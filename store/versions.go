@@ -11,7 +11,7 @@ import (
 	"example.com/ledger/stream"
 )
 
-// knownVersions is the longest history that the handles of one Open have seen.
+// knownVersions holds the longest schema history seen by any of the handles that derive from one call of Open.
 type knownVersions struct {
 	mu      sync.Mutex
 	history *schema.History
@@ -37,8 +37,8 @@ func (s *Stream) Versions() *schema.History {
 	return s.known.history
 }
 
-// WithSchema returns a handle of the same open stream that appends, reads and queries in another version:
-// the Schema or Stored of any of Versions. Close on either handle closes both. The error is
+// WithSchema returns a handle for the same open stream that appends, reads and queries in another schema version, which
+// must be the Schema or Stored of an entry in Versions. Closing either handle closes both. The error is
 // stream.ErrSchemaMismatch.
 func (s *Stream) WithSchema(version *schema.Schema) (*Stream, error) {
 	h := s.Versions()
@@ -58,7 +58,7 @@ func (s *Stream) WithSchema(version *schema.Schema) (*Stream, error) {
 	return &view, nil
 }
 
-// named returns the handle's schema, or nil if it is only assumed.
+// named returns the handle's schema, or nil if the stream has several versions and the caller chose none.
 func (s *Stream) named() *schema.Schema {
 	if s.assumed {
 		return nil
@@ -71,8 +71,8 @@ func (s *Stream) errVersionUnnamed() error {
 		"use OpenOptions.Schema, WithSchema or Bind", stream.ErrSchemaChanged, s.Name())
 }
 
-// CommonVersions returns the history that all partitions have, with the newest meanings. They differ only during a
-// change.
+// CommonVersions returns the history that all partitions share, with the newest meanings. The partitions' histories
+// differ only while a change is being applied.
 //
 // Plumbing: for the locations and front ends of this module.
 func CommonVersions(histories ...*schema.History) *schema.History {
@@ -87,7 +87,7 @@ func CommonVersions(histories ...*schema.History) *schema.History {
 	return shortest.WithMeanings(meanings)
 }
 
-// learnVersions notes the history and the meanings in the settings of each partition.
+// learnVersions updates the known history and meanings from the settings of each partition.
 func (s *Stream) learnVersions(configs []Config) {
 	for _, c := range configs {
 		s.known.learn(nil, c.Meanings)
@@ -108,7 +108,7 @@ func (s *Stream) alterSet(ctx context.Context, c stream.Change) (Config, error) 
 	if err := s.usable(ctx); err != nil {
 		return Config{}, err
 	}
-	if c.Schema == nil { // meanings go the way of a schema, which reaches all partitions
+	if c.Schema == nil { // an empty schema change carries the meanings to all partitions
 		c.Schema = &schema.Change{}
 	}
 	config, err := s.driver.AlterSchema(ctx, c)
@@ -119,7 +119,7 @@ func (s *Stream) alterSet(ctx context.Context, c stream.Change) (Config, error) 
 	return s.withLayout(config), nil
 }
 
-// KeyIn returns the name of a set's key in the version s of h. l may have any name of the key.
+// KeyIn returns the name that a set's key field has in the version s of h. l.Key may be any current or former name.
 //
 // Plumbing: for the locations and front ends of this module.
 func KeyIn(l partition.Layout, h *schema.History, s *schema.Schema) string {
@@ -143,7 +143,8 @@ func keepsPlaces(h *schema.History, a, b *schema.Schema) bool {
 	return true
 }
 
-// checkCodes refuses a code that the field cannot hold in the handle's version, because it was widened later.
+// checkCodes refuses a code that is too large for the field in the handle's version. That happens if a later version
+// widened the field.
 func (s *Stream) checkCodes(field string, entries []dictionary.Entry, codes []uint64) error {
 	i, ok := s.Versions().Index(s.Schema(), field)
 	for k := 0; ok && k < len(codes); k++ {

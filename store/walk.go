@@ -15,8 +15,8 @@ import (
 
 const (
 	blockRecords   = 1 << 16 // the most records in one step
-	mergeRecords   = 2048    // the same for each partition of a set, and on a server
-	windowSegments = 256     // listed at a time, so that a short scan of a long stream is cheap
+	mergeRecords   = 2048    // the limit for a step of a set's partition, and on a server
+	windowSegments = 256     // segments listed at a time, so that a short scan of a long stream is cheap
 )
 
 // A piece is what a walk over one partition finds: records, an error after which the scan can
@@ -36,7 +36,7 @@ func (s *scanner) advance(index int, to stream.Seq) {
 	}
 }
 
-// pass advances past one record.
+// pass moves a partition's cursor past the record seq.
 func (s *scanner) pass(index int, seq uint64) {
 	if !s.request.Reverse {
 		seq++
@@ -44,7 +44,8 @@ func (s *scanner) pass(index int, seq uint64) {
 	s.advance(index, stream.Seq(seq))
 }
 
-// window returns the part of a span to list next. In reverse, the disk comes before the bucket.
+// window returns the next part of the span [from, to) whose segments to list. A reverse scan takes the local segments
+// before those in the bucket.
 func (s *scanner) window(snap *stream.Snapshot, from, to stream.Seq) (_, _ stream.Seq) {
 	reverse := s.request.Reverse
 	if from, to, ok := baseWindow(snap, from, to, reverse); ok {
@@ -82,7 +83,7 @@ type walker struct {
 	view  *report.View
 	index int
 	out   func(piece, error) bool
-	gap   *stream.DroppedError // not yet sent, because an adjacent one may follow
+	gap   *stream.DroppedError // held back so that an adjacent gap can be merged into it
 	all   positions
 }
 
@@ -121,7 +122,8 @@ func (w *walker) send(p piece) error {
 	return nil
 }
 
-// missing joins adjacent gaps: retention that overtakes a scan drops one segment after another.
+// missing records a gap of dropped records. Adjacent gaps are merged, because retention that overtakes a scan drops one
+// segment after another.
 func (w *walker) missing(d *stream.DroppedError) error {
 	if err := errOvertaken(d); err != nil {
 		return err
@@ -150,7 +152,7 @@ func (w *walker) scan(from, to stream.Seq) error {
 	case w.admit != nil: // a server's page may end after any step
 		stepRecords = max(mergeRecords, w.wanted)
 	}
-	// Each partition has its own scan, so together their workers would exceed the share of a server's slot.
+	// On a server, the partitions of a set do not each get w.workers: together they would exceed the request's share.
 	if w.admit == nil || !w.view.Partitioned {
 		o.Workers = w.workers
 	}

@@ -1,9 +1,8 @@
 // Package audit gives access to a stream's tamper evidence at every location. Package evidence documents the
 // operations. It is separate from package store so that only programs that use it link the cryptography.
 //
-// In a directory, connect.Options.Evidence or local.OpenSigning has the keys and anchors. A server or cluster signs
-// with its own.
-// A server without tamper evidence fails with errors.ErrUnsupported.
+// For a directory, pass the signing keys and anchors in connect.Options.Evidence or to local.OpenSigning. A server or
+// cluster signs with its own keys. A server without tamper evidence fails with errors.ErrUnsupported.
 package audit
 
 import (
@@ -17,7 +16,7 @@ import (
 	"example.com/ledger/stream"
 )
 
-// A Log is the evidence of a plain stream or one partition. It is valid while the stream is open.
+// A Log gives access to the tamper evidence of a plain stream or one partition. It is valid while the stream is open.
 type Log struct{ part *store.Stream }
 
 // Of returns the evidence of a plain stream or one partition. For a set, call it with each of Stream.Parts.
@@ -47,7 +46,7 @@ func (l Log) Checkpoint(ctx context.Context) (evidence.Checkpoint, error) {
 	return a.Checkpoint, err
 }
 
-// NewGeneration abandons the current trees and starts new ones.
+// NewGeneration abandons the current Merkle trees and starts new trees.
 func (l Log) NewGeneration(ctx context.Context, reason string) (evidence.Checkpoint, error) {
 	a, err := l.run(ctx, evidencecall.Request{Do: evidencecall.NewGeneration, Reason: reason})
 	return a.Checkpoint, err
@@ -59,13 +58,13 @@ type Status struct {
 	Signer *stream.EvidenceStats // nil unless a running process is known to sign the stream
 }
 
-// Status returns the figures and the newest checkpoint. It needs no key.
+// Status returns the coverage statistics and the newest checkpoint. It needs no key.
 func (l Log) Status(ctx context.Context) (Status, error) {
 	a, err := l.run(ctx, evidencecall.Request{Do: evidencecall.Status})
 	return Status{a.Status, a.Signer}, err
 }
 
-// Entries yields the audit log of the current generation, from an index on. An error ends it.
+// Entries yields the audit log of the current generation, starting at the index from. It stops after an error.
 func (l Log) Entries(ctx context.Context, from int64) iter.Seq2[evidence.Entry, error] {
 	return func(yield func(evidence.Entry, error) bool) {
 		for next := max(from, 0); ; next += evidencecall.EntriesMax {

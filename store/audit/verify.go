@@ -10,10 +10,11 @@ import (
 	"example.com/ledger/internal/remote/evidencecall"
 )
 
-// Verify hashes the signed records again where they are stored. With findings, the error is evidence.ErrTampered.
+// Verify hashes the signed records again where they are stored. If the report has findings, the error is
+// evidence.ErrTampered.
 //
-// A server's report is only its own statement, and a note says so. The client also checks a proof that the
-// server's newest checkpoint extends each of o.Against.
+// A report from a server is only that server's claim, and a note in the report says so. The client also checks a proof
+// that the server's newest checkpoint extends each checkpoint in o.Against.
 func (l Log) Verify(ctx context.Context, o evidence.VerifyOptions) (evidence.Report, error) {
 	for _, c := range o.Against {
 		if _, err := c.Verify(o.Keys); err != nil && len(o.Keys) > 0 {
@@ -31,7 +32,8 @@ func (l Log) Verify(ctx context.Context, o evidence.VerifyOptions) (evidence.Rep
 	return r, r.Err()
 }
 
-// crossCheck checks what a client can without the records, and adds the result to the report.
+// crossCheck verifies the signatures and consistency proofs behind a server's report, which a client can do without the
+// records. It adds the results to the report.
 func (l Log) crossCheck(ctx context.Context, r *evidence.Report, o evidence.VerifyOptions) error {
 	keys, proven := o.Keys, 0
 	if _, err := r.Checkpoint.Verify(keys); err != nil {
@@ -73,7 +75,7 @@ func (l Log) checkExtends(ctx context.Context, older, newer evidence.Checkpoint,
 	if p.Consistency == nil {
 		return fmt.Errorf("%w: it is not a consistency proof", evidence.ErrTampered)
 	}
-	p.Consistency.Older, p.Checkpoint = older, newer // only the paths are taken from the server
+	p.Consistency.Older, p.Checkpoint = older, newer // trust only the server's hash paths, not its checkpoints
 	_, err = p.Check(keys)
 	return err
 }

@@ -6,7 +6,7 @@
 //	ledger+unix:///PATH                 a server's Unix socket
 //	https://HOST:PORT                   a server's HTTP port
 //
-// Followed by "/NAME", each is the location of a stream.
+// Appending "/NAME" to any of these gives the location of a stream.
 package connect
 
 import (
@@ -28,8 +28,8 @@ import (
 // Options configure a Store. Each field applies to one kind of location, so that a program can pass
 // the same options wherever it runs.
 type Options struct {
-	// Client configures the connection to a server. Without Token, TLS and Credentials, these are found as
-	// ledgerctl finds them, and read again for each connection: see docs/serving.md.
+	// Client configures the connection to a server. If Token, TLS and Credentials are unset, they are looked up as
+	// ledgerctl does, and read again for each connection: see docs/serving.md.
 	Client client.Options
 	// Stream configures the writers of a directory. By default they accept commands from ledgerctl
 	// and upload to their bucket, as a server does.
@@ -52,7 +52,7 @@ func IsRemote(location string) bool {
 	return ok && slices.Contains([]string{"ledger", "ledger+unix", "http", "https"}, scheme)
 }
 
-// Open opens a store. In the store of the empty location, a stream's name is its path.
+// Open opens the store at a location. If the location is empty, stream names are file system paths.
 func Open(ctx context.Context, location string, o Options) (*store.Store, error) {
 	switch {
 	case IsRemote(location):

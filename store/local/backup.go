@@ -12,17 +12,17 @@ import (
 
 // BackupOptions configure Backup.
 type BackupOptions struct {
-	// Quick is that of stream.BackupOptions.
+	// Quick has the same meaning as in stream.BackupOptions.
 	Quick bool
-	// Order names streams of which each follows from the later ones, as an output follows from its input. Backup finds
-	// that out by itself for a replay with Snapshots, or with the default Consumer.
+	// Order lists streams so that each is derived from the later ones, such as an output before its input. Backup finds
+	// this order by itself for a replay with Snapshots, or with the default Consumer.
 	Order []string
 	// OnNote, if not nil, receives warnings.
 	OnNote func(string)
 }
 
-// Backup makes or updates a copy of all streams of dir in dest, while their writers run. A replay with
-// Options.Snapshots continues from the copy. To restore it, call Backup the other way round, into an empty directory.
+// Backup creates or updates a copy in dest of all streams in dir, while their writers run. A replay with
+// Options.Snapshots can continue from the copy. To restore, call Backup from the copy into an empty directory.
 func Backup(ctx context.Context, dir, dest string, o BackupOptions) error {
 	if o.OnNote == nil {
 		o.OnNote = func(string) {}

@@ -19,7 +19,7 @@ import (
 // Options configure a Store.
 type Options struct {
 	// Stream configures the writers. By default they accept commands from ledgerctl. Without a Logger, they log
-	// to slog.Default what fails in the background. Without OnEvent too, they log there what retention drops.
+	// background failures to slog.Default. If OnEvent is nil too, they also log what retention drops.
 	Stream stream.OpenOptions
 	// OnRecovery, if not nil, is called whenever a partition is opened for writing.
 	OnRecovery func(stream.OpenReport)
@@ -31,11 +31,11 @@ func (o Options) host() host.Options {
 	return host.Options{Stream: o.Stream, OnRecovery: o.OnRecovery, OnNote: o.OnNote}
 }
 
-// Open opens the streams below dir, which need not exist yet. A URL is stream.ErrOption.
+// Open opens the streams below dir, which need not exist yet. If dir is a URL, the error is stream.ErrOption.
 func Open(dir string, o Options) (*store.Store, error) { return open(dir, o.host()) }
 
-// OpenSigning is Open with the keys and anchors for streams that have tamper evidence: see package store/audit. It is
-// a function of its own, so that other programs do not link the cryptography.
+// OpenSigning is like Open, but takes the keys and anchors for streams that have tamper evidence: see package
+// store/audit. It is a separate function so that other programs do not link the cryptography.
 func OpenSigning(dir string, o Options, e evidence.Options) (*store.Store, error) {
 	signing := o.host()
 	if err := signing.Sign(e); err != nil {
