@@ -22,13 +22,18 @@ func (f lastFill) size() int64 { return max(f.qty, -f.qty) }
 type heldFill struct {
 	recordPlace
 	lastFill
-	terms       orderTerms
-	ts          int64
-	total, base int64 // base is as in fallenState, or -1 in a fill of an earlier order with the same ID
-	left        int64 // the quantity that counts for the order
-	side        shapes.Side
-	isVoid      bool // a bust, or a fill that a bust has changed
+	terms        orderTerms
+	ts           int64
+	account, sym int64
+	total, base  int64 // base is as in fallenState, or -1 in a fill of an earlier order with the same ID
+	left         int64 // the quantity that counts for the order
+	side         shapes.Side
+	isVoid       bool // a bust, or a fill that a bust has changed
 }
+
+// isOfSameBook reports whether a report has the account and the symbol of a fill. Where some records omit these fields,
+// the orders of several accounts or symbols that share an ID are replayed as one order.
+func (f *heldFill) isOfSameBook(e *orderEvent) bool { return f.account == e.account && f.sym == e.sym }
 
 // heldFills are the fills and busts of an order.
 type heldFills struct {
@@ -107,7 +112,7 @@ func (s *orderState) repeatsFill(e *orderEvent) bool {
 	omitsTotal := r.hasEnded() && r.filled == 0 // and keeps the fill of the state before
 	for _, held := range slices.Backward(more.fills.searched()) {
 		hasSameTotal := held.total == r.filled || (omitsTotal && held.total == total)
-		if held.lastFill != r.lastFill || held.side != e.side || !hasSameTotal {
+		if held.lastFill != r.lastFill || held.side != e.side || !hasSameTotal || !held.isOfSameBook(e) {
 			continue
 		}
 		// After a bust, an equal fill or bust may happen again. It then continues the total.
@@ -128,7 +133,7 @@ func (s *orderState) repeatsFill(e *orderEvent) bool {
 func (t *orderTable) takeLastFill(s *orderState, e *orderEvent) fillMeaning {
 	meaning, more, fill := t.meaningOf(s, e), s.more, e.report.lastFill
 	held := heldFill{recordPlace: e.recordPlace, lastFill: fill, terms: e.terms(), ts: e.ts, total: e.report.filled,
-		base: more.currentBase(), side: e.side}
+		base: more.currentBase(), side: e.side, account: e.account, sym: e.sym}
 	switch meaning {
 	case meansNothing:
 		return meaning
@@ -191,7 +196,9 @@ func (t *orderTable) voidFills(s *orderState, e *orderEvent) {
 		}
 		for i := len(searched) - 1; i >= 0 && rest > 0; i-- {
 			held := &searched[i]
-			if held.left == 0 || (needs.px && held.px != bust.px) || (needs.qty && held.left != rest) {
+			isOfOther := differ(held.account, e.account) || differ(held.sym, e.sym)
+			isUnlike := (needs.px && held.px != bust.px) || (needs.qty && held.left != rest)
+			if held.left == 0 || isOfOther || isUnlike {
 				continue
 			}
 			taken := min(rest, held.left)

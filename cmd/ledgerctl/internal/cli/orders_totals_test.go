@@ -121,6 +121,17 @@ func TestPositionsNameTheOrdersThatDisagree(t *testing.T) {
 	wantNote(t, "positions s --where side==sell", "")
 }
 
+func TestEqualFillsOfTwoSymbolsAreNoRepeat(t *testing.T) {
+	t.Chdir(t.TempDir())
+	succeeds(t, "create s --capacity 1024 --durability os --field order_id:char8 --field sym:u32 --field side:u8 "+
+		"--field order_qty:i64 --field cum_qty:i64 --holds orders"+withLastFills)
+	const header = "order_id,sym,side,order_qty,cum_qty,last_px,last_qty "
+	appendInTurn(t, "s", header+"A,1,0,9,5,10,5 A,2,0,9,5,10,5 B,0,0,7,0,0,0")
+	hasRows(t, "positions s", "sym quantity", "1 5", "2 5")
+	appendInTurn(t, "s", header+"A,1,0,9,0,10,-5")
+	hasRows(t, "positions s", "sym quantity", "2 5")
+}
+
 func TestBustInReportsVoidsItsFill(t *testing.T) {
 	t.Chdir(t.TempDir())
 	succeeds(t, createReports+withLastFills)
