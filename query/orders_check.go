@@ -14,9 +14,10 @@ import (
 // A reportCheck is the result of CheckReports.
 type reportCheck struct {
 	// Lacking and Exceeding have the IDs of the selected orders whose fills add up to less or more than their totals,
-	// and Unmatched the IDs of those with a bust that has found no fill.
-	Lacking, Exceeding, Unmatched []string
-	edits                         *reportEdits
+	// and Unmatched the IDs of the orders with a bust that has found no fill. Reused has the IDs of the orders with a
+	// repeat that may be the fill of another order.
+	Lacking, Exceeding, Unmatched, Reused []string
+	edits                                 *reportEdits
 }
 
 // Apply makes a query of the same snapshots count a repeated report once, and obey the busts.
@@ -65,6 +66,8 @@ func (r *orderRun) listDisagreements(c *reportCheck) {
 			list = &c.Exceeding
 		case s.notes&noteUnstored != 0 && !mayBeInOpening:
 			list = &c.Lacking
+		case s.more.fills.hasUnsureRepeat:
+			list = &c.Reused
 		}
 		if list != nil && s.order != 0 && r.selects(s) {
 			*list = append(*list, r.nameOfOrder(s))

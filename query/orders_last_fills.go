@@ -37,12 +37,13 @@ func (f *heldFill) isOfSameBook(e *orderEvent) bool { return f.account == e.acco
 
 // heldFills are the fills and busts of an order.
 type heldFills struct {
-	list         []heldFill
-	greatest     int64 // of their totals
-	bustedAt     int64 // the time of the order's state at the last bust, if hasBust
-	hasBust      bool
-	hasStrayBust bool // a bust has found no fill
-	isSigned     bool // the order is a sale whose fills have negative quantities
+	list            []heldFill
+	greatest        int64 // of their totals
+	bustedAt        int64 // the time of the order's state at the last bust, if hasBust
+	hasBust         bool
+	hasStrayBust    bool // a bust has found no fill
+	hasUnsureRepeat bool // a repeat may be the fill of another order with the same ID
+	isSigned        bool // the order is a sale whose fills have negative quantities
 }
 
 func (h *heldFills) searched() []heldFill { return h.list[max(0, len(h.list)-searchedFillsMax):] }
@@ -139,6 +140,7 @@ func (t *orderTable) takeLastFill(s *orderState, e *orderEvent) fillMeaning {
 		return meaning
 	case meansRepeat:
 		t.omit(e)
+		more.fills.hasUnsureRepeat = more.fills.hasUnsureRepeat || t.mayBeOtherOrder(s, e)
 		return meaning
 	case meansBust:
 		held.isVoid = true
@@ -153,6 +155,16 @@ func (t *orderTable) takeLastFill(s *orderState, e *orderEvent) fillMeaning {
 	}
 	t.hold(s, held)
 	return meaning
+}
+
+// mayBeOtherOrder reports whether a repeated first fill may instead begin another order: the order has ended on an
+// earlier day, or its ID is the number 0, which many programs store for no ID.
+func (t *orderTable) mayBeOtherOrder(s *orderState, e *orderEvent) bool {
+	if e.report.filled != e.report.lastFill.size() || !s.more.report.hasEnded() {
+		return false
+	}
+	isZeroID := !t.ids.field.Kind.IsID() && t.ids.wordsOf(e.order)[0] == 0
+	return isZeroID || t.isOnLaterDay(s, e)
 }
 
 func (t *orderTable) hold(s *orderState, held heldFill) {

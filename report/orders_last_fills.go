@@ -34,6 +34,7 @@ func (x *execution) checkLastFills(ctx context.Context) {
 		check.Lacking)
 	x.noteWithOrders("more fills than reported: all count, although they add up to more than the total", check.Exceeding)
 	x.noteWithOrders("a bust is left out, because its fill is not stored", check.Unmatched)
+	x.noteWithOrders("equal fills count once, although they may be of two orders with the same ID", check.Reused)
 }
 
 // noteExcessFills is the check for a query that takes the fills as they are stored.

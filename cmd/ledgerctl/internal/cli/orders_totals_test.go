@@ -132,6 +132,21 @@ func TestEqualFillsOfTwoSymbolsAreNoRepeat(t *testing.T) {
 	hasRows(t, "positions s", "sym quantity", "2 5")
 }
 
+func TestRepeatThatMayBeAnotherOrderIsWarnedOf(t *testing.T) {
+	t.Chdir(t.TempDir())
+	succeeds(t, createReports+withLastFills)
+	storeReports(t, "9,A,buy,FILLED,10,5,5,10,5 10,A,buy,FILLED,10,5,5,10,5")
+	wantNote(t, "positions s", "")
+	storeReports(t, "33,A,buy,FILLED,10,5,5,10,5")
+	hasRows(t, "positions s", "quantity", "5")
+	wantNote(t, "positions s", `two orders with the same ID; see the order "A"`)
+
+	t.Chdir(t.TempDir())
+	succeeds(t, strings.Replace(createReports, "char8", "u64", 1)+withLastFills)
+	storeReports(t, "9,0,buy,FILLED,10,5,5,10,5 9,0,buy,FILLED,10,5,5,10,5")
+	wantNote(t, "positions s", `two orders with the same ID; see the order "0"`)
+}
+
 func TestBustInReportsVoidsItsFill(t *testing.T) {
 	t.Chdir(t.TempDir())
 	succeeds(t, createReports+withLastFills)
