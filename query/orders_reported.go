@@ -61,8 +61,9 @@ type stateSource struct {
 }
 
 type amountColumn struct {
-	at     int   // in orderSource.fields; 0 if the stream lacks the field
-	factor int64 // to the decimals of the result
+	at        int   // in orderSource.fields; 0 if the stream lacks the field
+	factor    int64 // to the decimals of the result
+	dropsSign bool  // in CheckReports, where a negative amount may mean a sale
 }
 
 func (s *orderSource) bindStates(q *Query) error {
@@ -103,7 +104,7 @@ func (s *orderSource) addAmount(m schema.Member) amountColumn {
 	}
 	s.fields = append(s.fields, m.Name)
 	factor, _ := powersOfTen[s.run.qtyScale-m.Scale].int64()
-	return amountColumn{at: len(s.fields) - 1, factor: factor}
+	return amountColumn{at: len(s.fields) - 1, factor: factor, dropsSign: s.run.edits != nil}
 }
 
 // columns returns the places of the columns in which 0 is a value, so that a null must not become 0.
@@ -121,6 +122,9 @@ func (c amountColumn) read(rows *Rows, i int, seq stream.Seq) (int64, error) {
 	amount := rows.Bits(c.at)[i]
 	if null := rows.nulls[c.at]; null != nil && *null == amount {
 		return unreported, nil
+	}
+	if c.dropsSign {
+		amount = max(amount, -amount)
 	}
 	err := rescale(&amount, c.factor, seq)
 	return amount, err

@@ -274,6 +274,9 @@ func (s *orderSource) read(events []orderEvent, rows *Rows) ([]orderEvent, error
 			events = events[:len(events)-1]
 			continue
 		}
+		if s.run.edits != nil { // the sign may mean a sale, and the check of fills needs only the size
+			e.qty = max(e.qty, -e.qty)
+		}
 		if e.qty < 0 || s.qtyFactor > 1 {
 			if err := rescale(&e.qty, s.qtyFactor, e.seq); err != nil && !s.run.isSearch {
 				return nil, err

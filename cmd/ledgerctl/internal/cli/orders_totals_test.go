@@ -147,6 +147,15 @@ func TestRepeatThatMayBeAnotherOrderIsWarnedOf(t *testing.T) {
 	wantNote(t, "positions s", `two orders with the same ID; see the order "0"`)
 }
 
+func TestNegativeOrderQuantitiesKeepTheCheckOfFills(t *testing.T) {
+	t.Chdir(t.TempDir())
+	succeeds(t, createReports+withLastFills)
+	storeReports(t, "9,A,buy,PARTIAL,10,100,60,10,60 9,A,buy,PARTIAL,10,100,60,10,60 9,B,sell,NEW,10,-9,0,0,0 "+
+		"9,B,sell,PARTIAL,10,-9,-4,10,-4 9,B,sell,PARTIAL,10,-9,-4,10,-4 9,B,sell,FILLED,10,-9,-9,10,-5")
+	hasRows(t, "positions s", "bought sold", "60 9")
+	wantNote(t, "positions s", "")
+}
+
 func TestBustInReportsVoidsItsFill(t *testing.T) {
 	t.Chdir(t.TempDir())
 	succeeds(t, createReports+withLastFills)
