@@ -25,8 +25,10 @@ func (x *execution) checkLastFills(ctx context.Context) {
 	}
 	check, err := queries.CheckReports(ctx, q, to)
 	if err != nil {
-		x.note("the fills count as they are stored, because they cannot be compared with the totals of their orders: %s",
-			bare(err))
+		x.note("the fills count as they are stored, "+
+			"because they cannot be compared with the totals of their orders: %s", bare(err))
+		memory.Reset()
+		x.noteExcessFills(ctx)
 		return
 	}
 	x.editReports = check.Apply

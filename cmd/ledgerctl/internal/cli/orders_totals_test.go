@@ -156,6 +156,27 @@ func TestNegativeOrderQuantitiesKeepTheCheckOfFills(t *testing.T) {
 	wantNote(t, "positions s", "")
 }
 
+func TestBarsWarnOfNegativeFills(t *testing.T) {
+	t.Chdir(t.TempDir())
+	succeeds(t, createReports+withLastFills)
+	storeReports(t, "9,A,buy,PARTIAL,10,9,4,10,4 9,A,buy,NEW,10,9,0,10,-4")
+	wantNote(t, "bars s --ticks 1", "")
+	storeReports(t, "9,B,sell,FILLED,10,3,3,10,-3")
+	wantNote(t, "bars s --ticks 1", "negative last_qty are left out")
+}
+
+func TestUncheckedFillsAboveTheirTotalAreWarnedOf(t *testing.T) {
+	t.Chdir(t.TempDir())
+	succeeds(t, createReports+withLastFills)
+	var reports strings.Builder
+	for i := range 10_000 {
+		fmt.Fprintf(&reports, "9,O%d,buy,NEW,10,5,0,0,0 ", i)
+	}
+	storeReports(t, reports.String()+"9,A,buy,FILLED,10,5,5,10,5 9,A,buy,FILLED,10,5,5,10,5")
+	notesThat(t, "positions s --memory 4MiB", "count as they are stored")
+	notesThat(t, "positions s --memory 4MiB", "a repeated report counts twice")
+}
+
 func TestBustInReportsVoidsItsFill(t *testing.T) {
 	t.Chdir(t.TempDir())
 	succeeds(t, createReports+withLastFills)
