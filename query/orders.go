@@ -131,7 +131,8 @@ func checkOrderStreams(orders, fills *Query, o *OrderOptions) error {
 	case len(o.FillFields) == 0:
 		return fmt.Errorf("%w: name the field of the fills that holds the order's id with --fill-field", ErrInvalid)
 	case o.To != nil:
-		return fmt.Errorf("%w: the fills have other sequence numbers than the orders: use --until, not --to", ErrInvalid)
+		return fmt.Errorf("%w: the fills have other sequence numbers than the orders: use --until, not --to",
+			ErrInvalid)
 	}
 	return orders.checkRetired("kind", "session", "day", "venue", roles.Client, roles.Prior, roles.Symbol)
 }

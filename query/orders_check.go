@@ -93,7 +93,8 @@ func (r *orderRun) readBustedFills(ctx context.Context) error {
 	qty := r.q.role(roles.Quantity)
 	for i := range r.edits.busts {
 		b := &r.edits.busts[i]
-		for rows, err := range From(r.q.snapshots()[b.fill.stream]).Seqs(b.fill.seq, b.fill.seq+1).storedRows(ctx, "ts") {
+		fill := From(r.q.snapshots()[b.fill.stream]).Seqs(b.fill.seq, b.fill.seq+1)
+		for rows, err := range fill.storedRows(ctx, "ts") {
 			if err == nil {
 				b.rec, err = rows.Record(nil, 0)
 			}

@@ -68,7 +68,7 @@ func (t *orderTable) applyReport(s *orderState, e *orderEvent) {
 // applyStatus takes the state in the flags of a report. before is the ending that the order has had.
 func (s *orderState) applyStatus(e *orderEvent, before shapes.Kind) {
 	isUnknown := e.flags&(fixrecord.Status|fixrecord.Endings) == fixrecord.Status|fixrecord.Rejected
-	if isUnknown && (s.isAccepted || s.filled > 0) { // the answer to a question about an order that the venue cannot find
+	if isUnknown && (s.isAccepted || s.filled > 0) { // a status report: the venue cannot find the order
 		if !s.isOver() {
 			s.notes |= noteUnclear
 		}

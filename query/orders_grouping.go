@@ -22,7 +22,8 @@ func (t *orderTable) orderOfReport(e *orderEvent) (*orderState, error) {
 	if s := t.plainOrderOf(e); s != nil {
 		return s, nil
 	}
-	byID, byPrior, byClient := t.claim(t.ids, e.order, e), t.claim(t.clients, e.prior, e), t.claim(t.clients, e.client, e)
+	byID := t.claim(t.ids, e.order, e)
+	byPrior, byClient := t.claim(t.clients, e.prior, e), t.claim(t.clients, e.client, e)
 	if e.ts < t.horizon || byID.isAfter(e) || byPrior.isAfter(e) || byClient.isAfter(e) {
 		return nil, errReportsUnordered
 	}

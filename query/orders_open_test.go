@@ -150,7 +150,8 @@ func randomReports(r *rand.Rand, orders int) (own, fills *tableOf) {
 func listOrders(list *OrderList) (rows []string) {
 	for o := range list.All {
 		if open, isKnown := o.Open.Int64(); isKnown && open > 0 {
-			rows = append(rows, fmt.Sprintf("%v %s %s %s %v %v %v %v %v", o.ID, o.IDText, o.AccountText, o.Status, o.Filled,
+			rows = append(rows, fmt.Sprintf("%v %s %s %s %v %v %v %v %v",
+				o.ID, o.IDText, o.AccountText, o.Status, o.Filled,
 				o.Open, o.Entry, o.Last, o.Notes))
 		}
 	}

@@ -166,7 +166,8 @@ func (r *reportRank) place(s *orderState, e *orderEvent, known int64) {
 		r.isBehind = known > 0 || isUnanswered || wasReplaced
 	case e.kind == shapes.Pending, e.kind == shapes.Reject: // fill 30, pending after 0
 		r.isBehind = hasLess
-	case s.notes&markAmended != 0: // fill 70, its bust, fill 30: CumQty falls, so only a doubtful time counts against it
+	case s.notes&markAmended != 0:
+		// fill 70, its bust, fill 30: CumQty falls, so the report is behind only if its time is in doubt
 		hasFalseTime := e.flags&(fixrecord.Late|fixrecord.Rebuilt) != 0 || e.ts == s.last
 		lacksFills := s.more == nil || r.cumQty < s.filledAt(e.moment()) // no amendment explains the lower total
 		isOvertaken := e.kind == shapes.Execute && r.cumQty == known && !isStoredLater && s.notes&markLeaves != 0 &&

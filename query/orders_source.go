@@ -158,7 +158,8 @@ func (r *orderRun) upToEnd(q *Query) *Query {
 }
 
 func (r *orderRun) newSource(q *Query, holds Pred, d Dictionary) (*orderSource, error) {
-	s := &orderSource{run: r, q: r.upToEnd(q).Where(holds), strings: d, fields: []string{"ts"}, onMissing: r.o.OnMissing}
+	s := &orderSource{run: r, q: r.upToEnd(q).Where(holds), strings: d, fields: []string{"ts"},
+		onMissing: r.o.OnMissing}
 	more := []string{"kind", "flags", "", "venue"}
 	if r.isReports {
 		more = []string{"kind", "flags", "day", "session"}

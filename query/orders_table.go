@@ -442,7 +442,8 @@ func (t *orderTable) applyClears(s *orderState) {
 		return
 	}
 	clears := t.clears[[2]int64{s.sym, s.source}]
-	i, _ := slices.BinarySearchFunc(clears, s.number, func(m orderMark, n uint32) int { return cmp.Compare(m.order, n) })
+	compare := func(m orderMark, n uint32) int { return cmp.Compare(m.order, n) }
+	i, _ := slices.BinarySearchFunc(clears, s.number, compare)
 	mayRest := s.ending == 0 && (s.left > 0 || !s.hasStart)
 	if i < len(clears) && mayRest {
 		s.ending, s.lastEvent = shapes.Cancel, max(s.lastEvent, clears[i].at)

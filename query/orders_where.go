@@ -40,7 +40,8 @@ func stateNamesOf(q *Query, qtyScale uint8) (_ *stateNames, err error) {
 			n.roleOf[column], fields = role, append(fields, schema.Field{Name: column, Kind: schema.I64, Scale: scale})
 		}
 		if own.Name != "" && !own.Kind.IsID() && (r.ReportsStates() || !isStateRole(role)) {
-			n.roleOf[own.Name], fields = role, append(fields, schema.Field{Name: own.Name, Kind: schema.I64, Scale: scale})
+			n.roleOf[own.Name] = role
+			fields = append(fields, schema.Field{Name: own.Name, Kind: schema.I64, Scale: scale})
 		}
 	}
 	n.amounts, err = schema.New(q.s.Unit(), fields...)
@@ -214,7 +215,8 @@ func (r *orderRun) otherTest(ctx context.Context, n *node, negate bool) (orderTe
 		return r.termsTest(f.t), nil
 	}
 	if len(r.alternatives) == most {
-		return nil, fmt.Errorf("%w: a filter can join an order's state with at most %d other comparisons", ErrInvalid, most)
+		return nil, fmt.Errorf("%w: a filter can join an order's state with at most %d other comparisons",
+			ErrInvalid, most)
 	}
 	f, _ = r.q.filter(Pred{n}) // as its negation was
 	records, err := r.findRecords(ctx, f.t)

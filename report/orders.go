@@ -35,7 +35,8 @@ of the order's records.`,
 	Params: append([]Param{
 		fillsParam, fillFieldParam,
 		{Name: "open", Type: Bool, Help: "print only the orders that can still trade"},
-		{Name: "limit", Shorthand: "n", Type: Integer, check: between(0, 1<<63), Help: "print at most `n` orders (0: all)"},
+		{Name: "limit", Shorthand: "n", Type: Integer, check: between(0, 1<<63),
+			Help: "print at most `n` orders (0: all)"},
 		amendmentsParam, partialParam, rawParam,
 	}, RangeParams()...),
 }
@@ -113,7 +114,8 @@ func (x *execution) listOrders(ctx context.Context, fills *View, of query.Lifecy
 	if err != nil {
 		return err
 	}
-	list, err := query.Orders(ctx, x.from(x.view).Where(holds).Where(query.Ge("seq", x.args.number("from"))), ofFills, o)
+	selected := x.from(x.view).Where(holds).Where(query.Ge("seq", x.args.number("from")))
+	list, err := query.Orders(ctx, selected, ofFills, o)
 	if err != nil {
 		return err
 	}
@@ -172,7 +174,8 @@ func (x *execution) noteOrderList(ctx context.Context, list *query.OrderList, on
 		x.note("where some fills are missing, filled is the sender's CumQty; positions lack those fills")
 	}
 	if list.Unknown > 0 && onlyOpen {
-		x.note("the list of open orders leaves out %s with the status unknown", units.Plural(uint64(list.Unknown), "order"))
+		x.note("the list of open orders leaves out %s with the status unknown",
+			units.Plural(uint64(list.Unknown), "order"))
 	}
 	if list.Notes["same ID as another order"] > 0 && onlyOpen {
 		x.note("where orders have the same ID, the list of open ones may lack one; compare the list of all orders")
@@ -214,8 +217,8 @@ func (x *execution) noteMissingAmounts() {
 			"ledgerctl alter DIR --role order_quantity=FIELD")
 	}
 	if lacks(roles.Filled) && lacks(roles.Leaves) && !x.args.has("fills") {
-		x.note("no field is known to have the filled or the remaining quantity, so a partly filled order may count as " +
-			"untouched; state it: ledgerctl alter DIR --role filled=FIELD or --role leaves=FIELD, " +
+		x.note("no field is known to have the filled or the remaining quantity, so a partly filled order may " +
+			"count as untouched; state it: ledgerctl alter DIR --role filled=FIELD or --role leaves=FIELD, " +
 			"or --role filled= if there is none")
 	}
 }

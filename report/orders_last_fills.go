@@ -34,7 +34,8 @@ func (x *execution) checkLastFills(ctx context.Context) {
 	x.editReports = check.Apply
 	x.noteWithOrders("some fills missing: the result lacks them; the total has grown by more than the stored fills",
 		check.Lacking)
-	x.noteWithOrders("more fills than reported: all count, although they add up to more than the total", check.Exceeding)
+	x.noteWithOrders("more fills than reported: all count, although they add up to more than the total",
+		check.Exceeding)
 	x.noteWithOrders("a bust is left out, because its fill is not stored", check.Unmatched)
 	x.noteWithOrders("equal fills count once, although they may be of two orders with the same ID", check.Reused)
 }
