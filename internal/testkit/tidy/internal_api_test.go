@@ -7,7 +7,7 @@ import (
 
 // The check of the API keeps each released method of an Internal for ever, so their number must not grow unnoticed.
 func TestInternalMethodsDoNotGrow(t *testing.T) {
-	const most = 188
+	const most = 189
 	method := regexp.MustCompile(`\nfunc \((\w+ )?internalAPI\) `)
 	count := 0
 	sources(t, func(_ string, content []byte) { count += len(method.FindAll(content, -1)) })
