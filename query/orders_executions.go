@@ -31,6 +31,10 @@ type statedTotals struct {
 func (t *orderTable) applyReport(s *orderState, e *orderEvent) {
 	if s.restartsTotals(e) {
 		t.rare(s).base = s.netFilled()
+		// fill 20 of O1 C1 | replace O3 C2 41=C1 with 0 of 30: ClOrdIDs may restart daily, and an entry may be lost.
+		if e.day > s.day && differ(e.order, s.order) {
+			s.notes |= noteNamesake | markUnsureID
+		}
 	}
 	if s.more != nil && s.more.base > 0 {
 		t.rebased = s.rebase(*e)

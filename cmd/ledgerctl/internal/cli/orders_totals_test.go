@@ -302,3 +302,19 @@ func TestTotalsAndIDsOfFIXOrders(t *testing.T) {
 		})
 	}
 }
+
+func TestRestartUnderNewOrderIDOnLaterDayHasNote(t *testing.T) {
+	t.Chdir(t.TempDir())
+	succeeds(t, "create s --shape execution --capacity 64 --durability os")
+	var log strings.Builder
+	for _, report := range []string{
+		"60=20261012-09:00:00|17=E1|37=O1|11=C1|38=100|39=1|14=20|151=80|150=F|32=20|31=10",
+		"60=20261013-09:00:00|17=E2|37=O3|11=C2|41=C1|38=30|39=0|14=0|151=30|150=5",
+		"60=20261013-09:00:01|17=E3|37=O3|11=C2|38=30|39=2|14=30|151=0|150=F|32=30|31=10",
+	} {
+		log.WriteString("8=FIX.4.4|35=8|49=VENUE|56=DESK|55=ACME|54=1|44=10|" + report + "|10=000|\n")
+	}
+	writeInput(t, "a.log", log.String())
+	succeeds(t, "import s a.log -p fix --skip-checks")
+	notesThat(t, "orders s", "same ID as another order")
+}
