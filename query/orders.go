@@ -15,14 +15,14 @@ import (
 type OrderOptions struct {
 	// FillFields are the fields in which a record of the stream of fills names its orders.
 	FillFields []string
-	// These three are as in LifecycleOptions.
+	// The dictionaries, Amendments and OnMissing are as in LifecycleOptions.
 	OrderDictionary, FillDictionary Dictionary
 	Amendments                      *AmendmentOptions
 	OnMissing                       func(*stream.DroppedError)
-	// Since, if not nil, selects the orders whose last event is not earlier. Until hides the records from that time
-	// on, busts and corrections too. Both are in the stream's unit.
+	// Since, if not nil, selects the orders whose last event is at or after that time. Until hides the records from
+	// that time on, busts and corrections too. Both are in the stream's unit.
 	Since, Until *int64
-	// To, if not nil, hides the records from that sequence number on. It is ErrInvalid with a stream of fills.
+	// To, if not nil, hides the records from that sequence number on. With a stream of fills, To causes ErrInvalid.
 	To *stream.Seq
 	// Open selects the orders that are known to be able to trade. Closed orders then take no memory.
 	Open bool
@@ -36,7 +36,7 @@ type OrderOptions struct {
 
 // An Order is the state of an order. A value that the records do not give is null.
 type Order struct {
-	// ID and Client are those after the last replacement. If a field is an ID, its text is set instead.
+	// ID and Client are the IDs after the last replacement. If a field has an ID kind, its text is set instead.
 	ID, Client         Value
 	IDText, ClientText []byte
 
@@ -57,23 +57,24 @@ type Order struct {
 
 // An OrderList is the result of Orders.
 type OrderList struct {
-	// All yields the orders by their first record. Each is valid until the next. It needs no snapshot.
+	// All yields the orders, sorted by their first record. Each Order is valid until the next is yielded. The snapshots
+	// may be closed by then.
 	All iter.Seq[*Order]
-	// Notes counts the selected orders by their notes, and Unknown those that may or may not be open. Both include
-	// the orders of which OrderOptions.Open cannot tell, and Notes those that were closed on the last trading day
-	// against a later report, or perhaps by the end of another order.
+	// Notes counts the selected orders by their notes, and Unknown counts the orders that may or may not be open. Both
+	// include the orders that OrderOptions.Open omits as unknown. Notes also includes the orders that were closed on
+	// the last trading day despite a later report, or perhaps by the end of another order.
 	Notes   map[string]int
 	Unknown int
-	// Strays counts the references of fills to orders that the stream lacks. They concern no selection of orders,
-	// so with one it is 0, unless no fill has found its order.
+	// Strays counts the references of fills to orders that the stream lacks. If only some orders are selected, Strays
+	// is 0, unless no fill has found its order.
 	Strays int
 }
 
 // Orders returns the state of each order, through its replacements, busts and corrections. fills may be nil, and must
-// be for executions. Dropped records are ErrIncomplete, unless OnMissing is set.
+// be nil for executions. Dropped records are ErrIncomplete, unless OnMissing is set.
 //
 // The condition of orders never hides an event. Its terms on the account, symbol, side, price and quantity test the
-// Order. The other terms must hold for one of its records.
+// Order. The other terms must hold for one of the order's records.
 func Orders(ctx context.Context, orders, fills *Query, o OrderOptions) (*OrderList, error) {
 	if err := checkOrderStreams(orders, fills, &o); err != nil {
 		return nil, err
@@ -137,7 +138,7 @@ func checkOrderStreams(orders, fills *Query, o *OrderOptions) error {
 	return orders.checkRetired("kind", "session", "day", "venue", roles.Client, roles.Prior, roles.Symbol)
 }
 
-// An orderRun is one call of Orders. It is prepared once, and each pass over the records is a fork of it.
+// An orderRun is one call of Orders. It is prepared once, and each pass over the records uses a fork of the run.
 type orderRun struct {
 	orderTable
 	q            *Query
@@ -145,17 +146,17 @@ type orderRun struct {
 	own, fills   *orderSource // fills may be nil
 	scope        []string     // the fields within whose values an ID is unique
 	qtyScale     uint8
-	tests        []orderTest // that an order must pass
+	tests        []orderTest // the tests that an order must pass
 	matches      recordSet   // the records that select their order; nil if all do
 	alternatives []recordSet // see otherTest
 	eventPlaces  map[eventPlace][]int
-	isSearch     bool  // it only groups the records of a lifecycle
-	lastTime     int64 // of the last record, with OrderOptions.Open
+	isSearch     bool  // the run only groups the records of a lifecycle
+	lastTime     int64 // the time of the last record, with OrderOptions.Open
 	isUnordered  bool  // a pass has failed with errReportsUnordered
 
-	periods    int64 // how many first passes share the memory; 0 is one
+	periods    int64 // how many first passes share the memory; 0 means 1
 	prepared   *orderRun
-	waiting    []orderEvent // fills that are read, and later than the last event
+	waiting    []orderEvent // fills that were read ahead of the last event
 	forgetting *forgetting  // nil if the pass keeps all orders
 	fillCounts fillCounts
 	overruled  int         // see countOverruled
@@ -166,7 +167,7 @@ type orderRun struct {
 	}
 }
 
-// fillCounts count references of fills.
+// fillCounts count the references from fills to orders.
 type fillCounts struct {
 	matched, strays int // without orderTable.strays
 }
@@ -214,12 +215,12 @@ func (r *orderRun) take(ctx context.Context, e *orderEvent) error {
 	return r.apply(s, e)
 }
 
-// finish adds what only the end of the records shows.
+// finish settles the orders after the last record, and notes the orders that share an ID.
 func (r *orderRun) finish() error {
 	if r.own.hasGap || cmp.Or(r.fills, r.own).hasGap {
 		r.beforeGap = r.count
 	}
-	isOneDay := true // of one session, where an ID has one order
+	isOneDay := true // all orders are of one session and day, where IDs are unique
 	for s := range r.all {
 		r.settle(s, math.MaxUint32)
 		isOneDay = isOneDay && s.day == r.states.at(1).day && s.source == r.states.at(1).source
@@ -245,7 +246,7 @@ func (r *orderRun) narrow() {
 	}
 }
 
-// areOfTwoLifecycles reports whether a record has another Event.Order than the first record of an order.
+// areOfTwoLifecycles reports whether a record and the first record of an order differ in Event.Order.
 func (r *orderRun) areOfTwoLifecycles(s *orderState, e *orderEvent) bool {
 	indexes := r.eventPlaces[e.eventPlace]
 	if len(indexes) == 0 || s.more == nil || len(s.more.events) == 0 {

@@ -10,7 +10,8 @@ import (
 // This file has the two events that move the base of the totals in a stream of executions: a replacement after which
 // the totals restart, and a bust or correction.
 
-// netFilled is knownFilled without the total of an amended order, which may be from before the amendment.
+// netFilled returns the filled quantity. Unlike knownFilled, it ignores the reported total of an amended order, which
+// may predate the amendment.
 func (s *orderState) netFilled() int64 {
 	if s.notes&markAmended != 0 {
 		return s.filled
@@ -83,9 +84,9 @@ func (n *netFill) precedes(other moment) bool {
 	return n.ts < other.ts
 }
 
-// at returns the least and the most that the fill can have had at a report. The order of an amendment and the report is
-// in doubt if their times are equal, if the amendment lacks its own time and is stored later, or if it is stored
-// earlier with a slightly later time. Such an amendment is not allowed to suggest a disagreement.
+// at returns the minimum and the maximum quantity of the fill at the time of a report. The order of an amendment and
+// the report is in doubt if their times are equal, if the amendment lacks its own time and is stored later, or if it is
+// stored earlier with a slightly later time. The range then covers both cases, so that the doubt causes no note.
 func (f amendedFill) at(report moment) (least, most int64) {
 	least = f.qty
 	for net := f.net; net != nil; net = net.before {
@@ -100,7 +101,7 @@ func (f amendedFill) at(report moment) (least, most int64) {
 	return least, max(most, f.qty)
 }
 
-// filledAt returns the least that the fills so far have had at a report.
+// filledAt returns the minimum total of the order's fills at the time of a report.
 func (s *orderState) filledAt(report moment) int64 {
 	filled := s.filled
 	for _, fill := range s.more.amended {

@@ -24,9 +24,9 @@ type reportCheck struct {
 func (c *reportCheck) Apply(q *Query) { q.reports = c.edits }
 
 // CheckReports compares each fill in a stream of states with its order's total. The condition of q selects orders as in
-// Orders. It passes over dropped records, which the caller's own query reports.
+// Orders. CheckReports skips dropped records, which the caller's own query reports.
 func (internalAPI) CheckReports(ctx context.Context, q *Query, to stream.Seq) (*reportCheck, error) {
-	if !q.resolver().HoldsStates() { // the totals suffice
+	if !q.resolver().HoldsStates() { // ignore the status and the kind: the totals suffice
 		q.stated = maps.Clone(q.stated)
 		q.stated[roles.Status], q.stated[roles.Kind] = "", ""
 	}

@@ -13,9 +13,9 @@ import (
 
 // sessionDays are the last days of a session.
 type sessionDays struct {
-	last         uint32 // with any record
-	secondTraded uint32 // the one before the last with fills
-	hasOnlyFills bool   // on all days, so it would not report a cancellation
+	last         uint32 // the last day with any record
+	secondTraded uint32 // the second to last day with fills
+	hasOnlyFills bool   // the session has only fills on all days, so it would not report a cancellation
 }
 
 // learnDays looks up the days of a session.
@@ -78,7 +78,8 @@ func (r *orderRun) isOfLastDay(s *orderState) bool {
 	return s.lastEvent/perDay >= r.lastTime/perDay
 }
 
-// settleDay applies rule 5 to a working order on the day now: only a report or a stated duration ends it.
+// settleDay applies rule 5 of orders_rules.go as of the day now: only a report or a stated duration ends a working
+// order.
 func (t *orderTable) settleDay(s *orderState, now uint32) {
 	if s.isOver() {
 		return

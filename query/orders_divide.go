@@ -11,8 +11,8 @@ import (
 	"example.com/ledger/stream"
 )
 
-// The first pass for open orders runs on several periods at once. An order that spans two of them is only one more
-// candidate.
+// The first pass for open orders runs on several periods at once. An order that spans two periods merely becomes an
+// extra candidate.
 
 const orderPeriodsMax = 4
 
@@ -70,7 +70,7 @@ func endOfPeriod(starts []int64, i int) int64 {
 	return starts[i+1] - 1
 }
 
-// detach returns a copy of a prepared run, for one of several periods. It shares nothing that a pass changes.
+// detach returns a copy of a prepared run, for one of several periods. The copy shares no state that a pass changes.
 func (r *orderRun) detach(periods int) *orderRun {
 	d := *r
 	d.prepared, d.periods, d.days = &d, int64(periods), maps.Clone(r.days)

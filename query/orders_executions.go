@@ -7,27 +7,27 @@ import (
 	"example.com/ledger/shapes"
 )
 
-// This file has what a record of executions does to its order, by the rules of orders_rules.go. The records come in the
-// order of their times. One that keeps the sender's totals corrects the arithmetic, which then serves until the next
-// such record: releases 8 and 9 kept them only in some records.
+// This file applies a record of executions to its order, by the rules of orders_rules.go. The records come in the
+// order of their times. A record with the sender's totals corrects the sums of the fills. The sums apply between such
+// records, because releases 8 and 9 kept the totals only in some records.
 
-// statedTotals are what the reports of an order say beside its fills.
+// statedTotals are the totals and terms that an order's reports state, apart from its fills.
 type statedTotals struct {
-	cumQty         int64  // of the report that has gone furthest
-	cumQtyAt       moment // of that report
-	surplus        int64  // of the stored fills over that
-	beyond         int64  // CumQty plus LeavesQty, less the quantity: the venue may decline a rest
-	leavesAt       moment // of the last report with a rest, if the order has markLeaves
-	sizedAfter     int64  // the CumQty of the furthest report that has told the quantity
-	replacedAfter  int64  // the CumQty of the furthest replacement
-	skipped        nameID // the ClOrdID that this has replaced, if the order did not have it yet
+	cumQty         int64  // the CumQty of the most advanced report
+	cumQtyAt       moment // the moment of that report
+	surplus        int64  // the excess of the stored fills over cumQty
+	beyond         int64  // CumQty plus LeavesQty, less the quantity: the venue may decline the remainder
+	leavesAt       moment // the last report with a remaining quantity, if the order has markLeaves
+	sizedAfter     int64  // the CumQty of the most advanced report that states the order's quantity
+	replacedAfter  int64  // the CumQty of the most advanced replacement
+	skipped        nameID // that replacement's OrigClOrdID, if the order has not had that ID yet
 	base           int64  // the filled quantity that the totals no longer count, since a replacement has restarted them
 	expiry         uint32 // the last day, if the order has markLasting; or 0
 	isExpiryUnsure bool   // a later report may have extended the order, and lacks the date
 	amendment      *netFill
 }
 
-// applyReport is for executions, whose order events have the whole quantity of the order.
+// applyReport applies a record of executions, whose order events have the whole quantity of the order.
 func (t *orderTable) applyReport(s *orderState, e *orderEvent) {
 	if s.restartsTotals(e) {
 		t.rare(s).base = s.netFilled()
@@ -69,7 +69,7 @@ func (t *orderTable) applyReport(s *orderState, e *orderEvent) {
 	s.recordOutcome(e, rank, before)
 }
 
-// applyStatus takes the state in the flags of a report. before is the ending that the order has had.
+// applyStatus applies the status in the flags of a report. before is the order's ending before the report.
 func (s *orderState) applyStatus(e *orderEvent, before shapes.Kind) {
 	isUnknown := e.flags&(fixrecord.Status|fixrecord.Endings) == fixrecord.Status|fixrecord.Rejected
 	if isUnknown && (s.isAccepted || s.filled > 0) { // a status report: the venue cannot find the order
@@ -98,7 +98,7 @@ func (s *orderState) applyStatus(e *orderEvent, before shapes.Kind) {
 // takeDuration takes the TimeInForce and the expiry date of a report, if it has them.
 func (t *orderTable) takeDuration(s *orderState, e *orderEvent) {
 	switch {
-	case e.prior != 0 && e.kind != shapes.Replace: // they are those of a request
+	case e.prior != 0 && e.kind != shapes.Replace: // the values belong to a request, not to the order
 		return
 	case e.flags&shapes.FlagDay != 0, e.Duration == fixrecord.ForTheDay:
 		s.notes = s.notes&^markLasting | markDayOnly
@@ -168,10 +168,10 @@ func (t *orderTable) applyKind(s *orderState, e *orderEvent, rank *reportRank) {
 	}
 }
 
-// applyRestatement is for a memo, which may be a status report.
+// applyRestatement takes the price and the quantity from a memo, which may be a status report.
 func (s *orderState) applyRestatement(e *orderEvent, rank *reportRank) {
 	isSplit := e.day > s.day && s.filled > 0 && differ(e.qty, s.qty) && differ(e.px, s.px)
-	if isSplit { // that restates the fills too, so a reverse split has less and is not behind
+	if isSplit { // a split restates the fills too, so a lower total does not mean a late report
 		s.notes |= noteUnclear
 	} else if rank.isBehind && s.qty > 0 { // fill 30 of 80, status 0 of 100
 		return
@@ -180,7 +180,7 @@ func (s *orderState) applyRestatement(e *orderEvent, rank *reportRank) {
 	s.restate(e.qty)
 }
 
-// applyEntry is for an acknowledgement, which is the first report of its order whatever its time.
+// applyEntry applies an acknowledgement, which counts as the first report of its order whatever its time.
 func (s *orderState) applyEntry(e *orderEvent) {
 	s.hasStart = true
 	if s.isAccepted && s.qty > 0 { // replace 120, new 100; or new 100, new 100
@@ -196,7 +196,7 @@ func (s *orderState) applyEntry(e *orderEvent) {
 	}
 }
 
-// applyReplacement gives an order the terms of a replacement, unless a further one has been applied.
+// applyReplacement gives an order the terms of a replacement, unless a later replacement has been applied.
 func (t *orderTable) applyReplacement(s *orderState, e *orderEvent, rank *reportRank) {
 	if rank.isReplaced { // replace C3 41=C2, replace C2 41=C1
 		return
@@ -229,7 +229,7 @@ func (t *orderTable) applyReplacement(s *orderState, e *orderEvent, rank *report
 	t.takeDuration(s, e)
 }
 
-// restate gives an order another quantity, unless that is 0.
+// restate sets the quantity of an order, unless qty is 0.
 func (s *orderState) restate(qty int64) {
 	if qty == 0 {
 		return
@@ -240,7 +240,7 @@ func (s *orderState) restate(qty int64) {
 	}
 }
 
-// applyTotals takes the CumQty and LeavesQty of the report that has gone furthest, after its arithmetic.
+// applyTotals takes the CumQty and LeavesQty of the most advanced report, after its fill has been added.
 func (t *orderTable) applyTotals(s *orderState, e *orderEvent, rank *reportRank) {
 	if !e.hasTotals() || s.accountsFor(e) {
 		return
@@ -287,8 +287,8 @@ func (s *orderState) accountsFor(e *orderEvent) bool {
 	return !e.HasLeaves || (s.ending == 0 && e.Quantity == 0 && e.Leaves == s.qty-s.filled)
 }
 
-// hasRareTotals reports whether the rareOrderState has a part of the order's sums. A search also keeps its own data
-// there, which must not change the order.
+// hasRareTotals reports whether the rareOrderState has a part of the order's sums. A search also keeps its own data in
+// that struct, and such data must not change the order.
 func (s *orderState) hasRareTotals() bool {
 	more := s.more
 	if more == nil {
@@ -298,7 +298,7 @@ func (s *orderState) hasRareTotals() bool {
 	return hasOtherFills || s.notes&markLeaves != 0 || more.statedTotals != statedTotals{}
 }
 
-// applyLateTotals is for a report that is behind. Its fill is a part of the quantity that was known to be filled.
+// applyLateTotals applies a late report, whose fill is already part of the known filled quantity.
 func (t *orderTable) applyLateTotals(s *orderState, e *orderEvent, known int64) {
 	if e.kind != shapes.Execute || s.notes&markAmended != 0 {
 		return
@@ -310,8 +310,8 @@ func (t *orderTable) applyLateTotals(s *orderState, e *orderEvent, known int64) 
 	}
 }
 
-// cumQtyOf returns the CumQty of a report, or 0. Some senders count it for each fill, day or replacement, which their
-// LeavesQty then shows. The order must have the report's fill.
+// cumQtyOf returns the CumQty of a report, or 0. Some senders restart CumQty with each fill, day or replacement, and
+// their LeavesQty then gives the true total. The report's fill must already be added to the order.
 func (s *orderState) cumQtyOf(e *orderEvent) int64 {
 	// fill 100 at XNYS, fill 100 at XNAS, both at one time with CumQty 100: a hub passes on each venue's count
 	isOfRoute := e.kind == shapes.Execute && e.CumQty == e.qty && e.ts == s.last && s.filled > e.qty
@@ -333,7 +333,7 @@ func (s *orderState) cumQtyOf(e *orderEvent) int64 {
 	return e.CumQty
 }
 
-// orderedIn returns the quantity of the order as a report with a LeavesQty has it.
+// orderedIn returns the order's quantity according to a report with a LeavesQty.
 func (s *orderState) orderedIn(e *orderEvent) int64 {
 	if e.kind == shapes.Execute {
 		return cmp.Or(e.Quantity, e.CumQty+e.Leaves)
@@ -344,8 +344,8 @@ func (s *orderState) orderedIn(e *orderEvent) int64 {
 	return cmp.Or(e.qty, s.qty)
 }
 
-// isUntradedIn reports whether a report has left no room for some filled quantity. Its CumQty is then 0, and not
-// missing.
+// isUntradedIn reports whether a report's LeavesQty is too large for the given filled quantity. Its CumQty of 0 is then
+// a stated value, not a missing one.
 func (s *orderState) isUntradedIn(e *orderEvent, filled int64) bool {
 	return e.HasLeaves && e.CumQty == 0 && e.kind != shapes.Execute && filled > 0 && filled+e.Leaves > s.orderedIn(e)
 }
@@ -366,7 +366,7 @@ func (s *orderState) applyEnding(flags uint32) {
 
 func (t *orderTable) applyReportedFill(s *orderState, e *orderEvent) {
 	isOpposite := e.side <= shapes.Sell && e.side == s.side.Opposite()
-	// Only the order itself has a rest or an end, so such a fill has merely named its symbol otherwise.
+	// A leg has no LeavesQty or final status, so a fill with either merely spells the symbol differently.
 	isOtherSymbol := differ(e.sym, s.sym) && !e.HasLeaves && e.flags&fixrecord.Endings == 0
 	if isOtherSymbol || isOpposite || e.flags&shapes.FlagImplied != 0 {
 		s.notes |= noteLegs
@@ -413,8 +413,9 @@ func (s *orderState) settleReports() {
 	}
 }
 
-// settleFilled makes the filled quantity the sender's. Later fills count towards a larger CumQty, because they would
-// have kept their own if the gap had remained. It returns the quantity that the sender counts as traded.
+// settleFilled sets the filled quantity to the sender's total. Later fills count towards a larger CumQty, because they
+// would have kept their own CumQty if fills were still missing. It returns the quantity that the sender counts as
+// traded.
 func (s *orderState) settleFilled() int64 {
 	more := s.more
 	if more.cumQty == 0 || s.notes&(noteLegs|noteUnclear) != 0 {

@@ -10,10 +10,10 @@ import (
 // In a stream of states, a later report with a lower total has two readings. The report may be late or repeated, and
 // have the time of its arrival. Or the total has really fallen, by a bust or because a replacement restarts it.
 //
-// An order keeps the first reading, with the note of rule 6. This file follows the second reading beside it, and adopts
-// that reading once the reports rule out the first.
+// An order keeps the first reading, with the note of rule 6. This file tracks the second reading in parallel, and
+// adopts that reading once the reports rule out the first.
 
-// orderTerms are the price and the quantity of an order. 0 is not stated.
+// orderTerms are the price and the quantity of an order. 0 means not stated.
 type orderTerms struct{ px, qty int64 }
 
 func (s *orderState) terms() orderTerms { return orderTerms{s.px, s.qty} }
@@ -28,9 +28,9 @@ func (t orderTerms) differFrom(other orderTerms) bool {
 type fallenState struct {
 	report       stateReport
 	terms        orderTerms
-	restartTerms orderTerms // of the last report that may have restarted the totals
+	restartTerms orderTerms // the terms of the last report that may have restarted the totals
 	base         int64      // the filled quantity that the totals no longer count
-	greatest     int64      // of the totals
+	greatest     int64      // the greatest total
 	lowestEnd    int64      // the least total of an end; math.MaxInt64 without an end
 
 	resemblesBust bool // the first lower total had the current terms of the order
@@ -38,7 +38,7 @@ type fallenState struct {
 	isProven      bool
 }
 
-// lowersTotal reports whether a report may be a bust or a restart of the totals, after the state before.
+// lowersTotal reports whether a report may be a bust or a restart of the totals, given the previous state.
 func (s *orderState) lowersTotal(before, r stateReport) bool {
 	isLower := r.filled != unreported && r.filled < before.filled && r.ts >= before.ts
 	switch {
@@ -52,7 +52,7 @@ func (s *orderState) lowersTotal(before, r stateReport) bool {
 	return before.hasEnded() || r.status != roles.StatusFilled // 110 of 120, filled 100 of 100 is late
 }
 
-// followFall adds a report to the second reading, which the first lower total begins.
+// followFall adds a report to the order's fallenState, which the first lower total creates.
 func (t *orderTable) followFall(s *orderState, e *orderEvent) {
 	more, r := s.more, *e.report
 	if f := more.fall; f != nil && f.base > more.base && r.filled >= more.report.filled {
@@ -91,7 +91,7 @@ func (t *orderTable) followFall(s *orderState, e *orderEvent) {
 	f.terms = orderTerms{cmp.Or(e.px, f.terms.px), cmp.Or(e.qty, f.terms.qty)}
 }
 
-// countTotal tests whether the reports can be those of an order without a bust or a restart. Such an order has one end,
+// countTotal tests whether the reports can belong to an order without a bust or a restart. Such an order has one end,
 // which has the greatest total or is a cancellation with a total of 0.
 func (f *fallenState) countTotal(r stateReport, isZeroKnown bool) {
 	f.greatest = max(f.greatest, r.filled)

@@ -9,7 +9,7 @@ import (
 
 // This file removes orders from an orderTable.
 
-// The places of the nameTables of an orderTable.
+// The indexes in the result of orderTable.nameTables.
 const (
 	ofIDs = iota
 	ofClients
@@ -37,7 +37,7 @@ func (t *orderTable) eachOwnedName(visit func(table int, id nameID, s *orderStat
 	}
 }
 
-// eachName visits the IDs that an order refers to. They may be 0.
+// eachName visits the IDs that an order refers to. An ID may be 0.
 func (s *orderState) eachName(visit func(table int, id *nameID)) {
 	visit(ofIDs, &s.order)
 	visit(ofIDs, &s.accepted)
@@ -76,7 +76,8 @@ func (t *orderTable) recycle(s *orderState) {
 	s.more = nil
 }
 
-// keepOnly removes the other orders, and the IDs that neither the rest nor some fills need. Both get new numbers.
+// keepOnly removes the orders that keep rejects, and the IDs that no remaining order or given fill needs. The remaining
+// orders and IDs are renumbered.
 func (t *orderTable) keepOnly(keep func(*orderState) bool, fills ...[]orderEvent) error {
 	numbers := t.moveOrders(keep)
 	renumber := func(owner uint64) uint64 {
@@ -128,14 +129,14 @@ func (t *orderTable) keepOnly(keep func(*orderState) bool, fills ...[]orderEvent
 	return nil
 }
 
-// moveOrders closes the ranks of the orders that stay. It returns the new number for each old one, or 0.
+// moveOrders compacts the orders that stay. It returns the new number for each old number, or 0.
 func (t *orderTable) moveOrders(keep func(*orderState) bool) []uint32 {
 	numbers := sized(&t.numbers, int(t.count)+1)
 	clear(numbers)
 	kept, beforeGap := uint32(0), uint32(0)
 	for n := uint32(1); n <= t.count; n++ {
 		s := t.states.at(n)
-		if s.number != n { // it was merged into an earlier one
+		if s.number != n { // the order was merged into an earlier order
 			numbers[n] = numbers[s.number]
 			t.recycle(s)
 			continue
@@ -163,13 +164,13 @@ func (t *orderTable) moveOrders(keep func(*orderState) bool) []uint32 {
 
 // A nameMover rebuilds a nameTable with some of its IDs.
 type nameMover struct {
-	ids    []nameID // by old number: first not 0 if the ID stays, and then its new number
+	ids    []nameID // by old number: nonzero if the ID stays; after move, the new number
 	old    []nameID
 	keys   [][]uint64
 	owners []uint64
 }
 
-// begin gives the IDs the new numbers of their orders, and marks those that still have one.
+// begin gives the IDs the new numbers of their orders, and marks the IDs that still have an order.
 func (m *nameMover) begin(names *nameTable, renumber func(owner uint64) uint64) {
 	clear(sized(&m.ids, names.Len()+1))
 	m.ids = m.ids[:names.Len()+1]

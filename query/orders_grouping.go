@@ -13,7 +13,7 @@ import (
 // docs/spec/executions.md states the rule.
 //
 // The examples list the reports of one session. O1 is an OrderID, C1 a ClOrdID, and 41=C1 the ClOrdID that a report
-// replaces or cancels. A bar separates two days. The last report is the one that is being placed.
+// replaces or cancels. A bar separates two days. The last report is the record being assigned to an order.
 
 var errReportsUnordered = errors.New("query: the reports of an order are not stored by time")
 
@@ -69,15 +69,15 @@ func (t *orderTable) orderOfReport(e *orderEvent) (*orderState, error) {
 		s.accepted = cmp.Or(s.accepted, e.order)
 	}
 	t.give(t.ids, e.order, s, e)
-	if !byPrior.agrees { // an order that has had the ID may have had it on another day
+	if !byPrior.agrees { // an earlier owner of the ID keeps the day on which it used the ID
 		t.give(t.clients, e.prior, s, e)
 	}
 	t.give(t.clients, e.client, s, e)
 	return s, nil
 }
 
-// plainOrderOf is orderOfReport for most records, in fewer steps: their IDs are both new, or both today's
-// of one order. It returns nil for the others.
+// plainOrderOf is the fast path of orderOfReport, for a record whose IDs are both new, or both belong to one order
+// today. It returns nil for other records.
 func (t *orderTable) plainOrderOf(e *orderEvent) *orderState {
 	if e.order == 0 || e.client == 0 || e.prior != 0 || e.ts < t.horizon {
 		return nil
@@ -102,12 +102,14 @@ func (t *orderTable) plainOrderOf(e *orderEvent) *orderState {
 	return s
 }
 
-// mayJoin keeps the orders of a lifecycle apart. Its search has also seen the other orders that had their IDs.
+// mayJoin reports whether a record may join an order. It keeps apart the orders that a lifecycle's search has
+// separated, because that search has also seen the other orders with the same IDs.
 func (t *orderTable) mayJoin(s *orderState, e *orderEvent) bool {
 	return t.areApart == nil || !t.areApart(s, e)
 }
 
-// unlessOutlived drops the claim of a ClOrdID if its order cannot work today, and its OrderID has passed to another.
+// unlessOutlived drops the claim of a ClOrdID if its order cannot work today, and its OrderID has passed to another
+// order.
 // new O1 C1 for the day | new O1 C2, cancel O1 C2 | fill O1 C1: three orders, of which the last lacks its entry.
 func (e *orderEvent) unlessOutlived(c, byID orderClaim) orderClaim {
 	s := c.order
@@ -118,18 +120,19 @@ func (e *orderEvent) unlessOutlived(c, byID orderClaim) orderClaim {
 	if hasExpired || s.notes&markDayOnly != 0 {
 		return orderClaim{}
 	}
-	s.notes |= markUnsureID // a pass that forgets orders may lack the one that has had the ClOrdID since
+	s.notes |= markUnsureID // a pass that forgets orders may lack a later owner of the ClOrdID
 	return c
 }
 
-// isWorking reports whether a report shows that its order works, or has just traded.
+// isWorking reports whether a report shows that its order is still working, or has just traded.
 func (e *orderEvent) isWorking() bool {
 	isResent := e.flags&(fixrecord.Late|fixrecord.Rebuilt) != 0
 	return e.hasTotals() && !isResent && (e.Leaves > 0 || e.kind == shapes.Execute)
 }
 
-// claimByBothIDs is for a report whose OrderID leads to no order of its account and symbol. The OrderID and the ClOrdID
-// of an entered order together outrank those. It returns byID if no order has both.
+// claimByBothIDs finds the order of a report whose OrderID leads to no order with its account and symbol. A match of
+// both OrderID and ClOrdID with an entered order outranks the account and the symbol. It returns byID if no order has
+// both.
 func (e *orderEvent) claimByBothIDs(byID, byPrior, byClient orderClaim) orderClaim {
 	switch {
 	case e.order == 0, e.opens(): // new O1 C1 ACME, new O1 C1 BOLT: two entries are two orders
@@ -162,8 +165,8 @@ func (e *orderEvent) claimByBothIDs(byID, byPrior, byClient orderClaim) orderCla
 	return byID
 }
 
-// choose decides between the last order with a ClOrdID and an earlier one that still has it, if the record has no
-// OrderID of either. It notes both if their CumQty does not tell.
+// choose decides between the last order with a ClOrdID and an earlier order that still has that ID, if the record has
+// the OrderID of neither. Both orders get a note if CumQty does not decide.
 func (t *orderTable) choose(last orderClaim, id nameID, e *orderEvent) orderClaim {
 	isRival := func(s *orderState) bool { return s != nil && s != last.order && !s.isOver() && s.client == id }
 	key := tableName{ofClients, id}.of(e.account, e.sym)
@@ -188,7 +191,8 @@ func (t *orderTable) choose(last orderClaim, id nameID, e *orderEvent) orderClai
 }
 
 // deniesFillsOf reports whether a report is an end with a CumQty of 0, although the order has traded. Some venues
-// always write that. But beside another day or symbol, it may be of an order with the same IDs whose entry is lost.
+// always write 0. But with another day or symbol, the report may belong to an order with the same IDs whose entry is
+// lost.
 func (e *orderEvent) deniesFillsOf(s *orderState) bool { return e.IsUntraded && s.knownFilled() > 0 }
 
 func (c orderClaim) isAfter(e *orderEvent) bool { return c.order != nil && c.order.last > e.ts }
@@ -197,8 +201,8 @@ func (e *orderEvent) hasOtherClient(s *orderState) bool {
 	return differ(e.client, s.client) && e.prior != s.client
 }
 
-// hasOrderIDOf reports whether a record belongs to the last order with its OrderID. That outranks the other IDs, except
-// where the venue may have used it again.
+// hasOrderIDOf reports whether a record belongs to the last order with its OrderID. The OrderID outranks the other IDs,
+// unless the venue may have reused it.
 func (e *orderEvent) hasOrderIDOf(byID, byPrior, byClient orderClaim) bool {
 	s := byID.order
 	if s == nil {
@@ -206,7 +210,7 @@ func (e *orderEvent) hasOrderIDOf(byID, byPrior, byClient orderClaim) bool {
 	}
 	isOtherClient := e.hasOtherClient(s)
 	if !byID.agrees {
-		// new O1 C1 SPREAD, fill O1 C1 ESZ6: a leg need not say what it is, but has no LeavesQty.
+		// new O1 C1 SPREAD, fill O1 C1 ESZ6: a leg may not be marked as a leg, but has no LeavesQty.
 		// new O1 C1 ACME, fill O1 C2 BOLT: the venue numbers the orders of each symbol.
 		isLeg := e.isTrade() && !e.HasLeaves && s.hasStart && !isOtherClient && !differ(e.account, s.account)
 		return isLeg && (byID.isToday || !s.isOver())
@@ -285,8 +289,8 @@ func (e *orderEvent) hasPriorOf(c orderClaim, s *orderState) bool {
 	return c.isToday || e.continues(other)
 }
 
-// hasClientOf is hasPriorOf for the ClOrdID of the record. Several clients, or one on several days, may choose the
-// same.
+// hasClientOf is hasPriorOf for the ClOrdID of the record. Several clients, or one client on several days, may choose
+// the same ClOrdID.
 func (e *orderEvent) hasClientOf(c orderClaim, s *orderState) bool {
 	other := c.order
 	switch {
@@ -331,7 +335,7 @@ func (e *orderEvent) continues(s *orderState) bool {
 	return isWaiting && e.order == s.order && e.client == s.client && e.sym == s.sym && e.qty == s.qty
 }
 
-// skipsClientOf reports whether a record can be of an order only if a replacement is missing.
+// skipsClientOf reports whether a record can belong to an order only if a replacement is missing.
 func (e *orderEvent) skipsClientOf(s *orderState) bool {
 	if e.kind == shapes.Replace {
 		return differ(e.prior, s.client)
@@ -344,8 +348,8 @@ func (e *orderEvent) hasLessThan(s *orderState) bool {
 	return e.isWorking() && s.notes&markAmended == 0 && e.tradedBefore() < s.knownFilled()
 }
 
-// hasRestOf reports whether the rest in a report may be that of an order, although its CumQty is lower. Some senders
-// count that for each day or replacement, and some omit it.
+// hasRestOf reports whether a report's LeavesQty fits an order, although the report's CumQty is lower. Some senders
+// restart CumQty with each day or replacement, and some omit it.
 func (e *orderEvent) hasRestOf(s *orderState) bool {
 	if !e.HasLeaves {
 		return true
@@ -371,8 +375,8 @@ func (e *orderEvent) tradedBefore() int64 {
 	return e.CumQty
 }
 
-// contradicts reports whether the totals of a report rule out an order of another day or OrderID. The report is then of
-// another order, whose earlier reports are missing.
+// contradicts reports whether the totals of a report rule out an order of another day or OrderID. The report then
+// belongs to another order, whose earlier reports are missing.
 func (e *orderEvent) contradicts(s *orderState) bool {
 	if !e.isWorking() {
 		return false
@@ -386,7 +390,7 @@ func (e *orderEvent) contradicts(s *orderState) bool {
 	return true // cancel O1 | fill O1
 }
 
-// markRivals notes the orders that a report may be of after all, although it has begun another.
+// markRivals adds a note to the orders that a report may belong to, although the report has begun a new order.
 func (e *orderEvent) markRivals(byID, byPrior, byClient orderClaim) {
 	if e.opens() {
 		return
@@ -402,8 +406,8 @@ func (e *orderEvent) markRivals(byID, byPrior, byClient orderClaim) {
 	}
 }
 
-// orderOfAmendment returns the order that a bust or correction names, or nil. That may be days late, when its IDs
-// belong to others, so it takes none of them.
+// orderOfAmendment returns the order that a bust or correction names, or nil. An amendment may come days later, when
+// its IDs belong to other orders, so the owners of the IDs stay unchanged.
 func (t *orderTable) orderOfAmendment(e *orderEvent) *orderState {
 	s := cmp.Or(t.claim(t.ids, e.order, e).order, t.claim(t.clients, e.client, e).order)
 	if s != nil {

@@ -7,13 +7,13 @@ import (
 	"example.com/ledger/shapes"
 )
 
-// This file is for states that have the fill that caused them. The order's total identifies each fill, so a repeated
-// report counts once, and a bust finds its fill. Orders and positions both use the result.
+// This file handles states that include the fill that caused them. The order's total identifies each fill, so a
+// repeated report counts once, and a bust finds its fill. Orders and positions both use the result.
 
 // searchedFillsMax is how many of an order's last fills a repeat or a bust is compared with.
 const searchedFillsMax = 4096
 
-// A lastFill is the fill that has caused a state. Its quantity is 0 if there is none, and has the stored sign.
+// A lastFill is the fill that has caused a state. Its quantity has the stored sign, and is 0 if the state has no fill.
 type lastFill struct{ px, qty int64 }
 
 func (f lastFill) size() int64 { return max(f.qty, -f.qty) }
@@ -38,7 +38,7 @@ func (f *heldFill) isOfSameBook(e *orderEvent) bool { return f.account == e.acco
 // heldFills are the fills and busts of an order.
 type heldFills struct {
 	list            []heldFill
-	greatest        int64 // of their totals
+	greatest        int64 // the greatest total in list
 	bustedAt        int64 // the time of the order's state at the last bust, if hasBust
 	hasBust         bool
 	hasStrayBust    bool // a bust has found no fill
@@ -48,7 +48,7 @@ type heldFills struct {
 
 func (h *heldFills) searched() []heldFill { return h.list[max(0, len(h.list)-searchedFillsMax):] }
 
-// A fillMeaning is what the last fill of a report means for its order.
+// A fillMeaning classifies the last fill of a report: no fill, a new fill, a repeat or a bust.
 type fillMeaning uint8
 
 const (
@@ -110,13 +110,13 @@ func (s *orderState) repeatsFill(e *orderEvent) bool {
 		return false
 	}
 	total, size := more.report.filled, r.lastFill.size()
-	omitsTotal := r.hasEnded() && r.filled == 0 // and keeps the fill of the state before
+	omitsTotal := r.hasEnded() && r.filled == 0 // such an end keeps the fill of the previous state
 	for _, held := range slices.Backward(more.fills.searched()) {
 		hasSameTotal := held.total == r.filled || (omitsTotal && held.total == total)
 		if held.lastFill != r.lastFill || held.side != e.side || !hasSameTotal || !held.isOfSameBook(e) {
 			continue
 		}
-		// After a bust, an equal fill or bust may happen again. It then continues the total.
+		// After a bust, an equal fill or bust may happen again, and then continues the total.
 		isNextFill := total+size == r.filled
 		if held.isVoid || (more.fills.hasBust && isNextFill) {
 			isNextBust := total-size == r.filled && more.fills.hasLive(r.lastFill)
@@ -174,7 +174,8 @@ func (t *orderTable) hold(s *orderState, held heldFill) {
 	t.charge(s, int64(cap(fills.list)-before)*footprint[heldFill]())
 }
 
-// inheritFills lets a new order recognize the repeated fills of an earlier order, whose late report may have begun it.
+// inheritFills lets a new order recognize the repeated fills of an earlier order, because the new order may be merely a
+// late report of the earlier order.
 func (t *orderTable) inheritFills(s, earlier *orderState) {
 	for _, held := range earlier.more.fills.searched() {
 		if held.left > 0 {
@@ -193,7 +194,7 @@ func (t *orderTable) omit(e *orderEvent) {
 }
 
 // voidFills takes the quantity of a bust from the latest fills. It prefers a fill with the bust's price and quantity,
-// then one with its price, and then one with its quantity.
+// then a fill with its price, and then a fill with its quantity.
 func (t *orderTable) voidFills(s *orderState, e *orderEvent) {
 	more, bust := s.more, e.report.lastFill
 	isBookedBack := e.isOppositeTo(s) // positions keep both trades, as the program has booked them
@@ -203,7 +204,7 @@ func (t *orderTable) voidFills(s *orderState, e *orderEvent) {
 	rest, searched := bust.size(), more.fills.searched()
 	lacksFills := more.captured.filled < more.base+e.report.filled+rest
 	for _, needs := range [...]struct{ px, qty bool }{{true, true}, {true, false}, {false, true}, {false, false}} {
-		if lacksFills && !needs.px { // the busted fill may be among the missing ones
+		if lacksFills && !needs.px { // the busted fill may be among the missing fills
 			break
 		}
 		for i := len(searched) - 1; i >= 0 && rest > 0; i-- {
@@ -232,7 +233,7 @@ func (t *orderTable) voidFills(s *orderState, e *orderEvent) {
 	}
 }
 
-// applyBust gives an order the state in the report of a bust. That takes effect after all reports that were stored
+// applyBust gives an order the state in the report of a bust. The bust takes effect after all reports that were stored
 // before it, whatever its time, unless a report with a later time has already shown its result.
 func (s *orderState) applyBust(e *orderEvent) {
 	more := s.more
@@ -257,7 +258,7 @@ func (s *orderState) compareLastFills() {
 	}
 }
 
-// hasAllLastFills reports whether the states of a settled order have had each of its fills, with their prices.
+// hasAllLastFills reports whether the states of a settled order include all its fills, with their prices.
 func (s *orderState) hasAllLastFills() bool {
 	return s.filled > 0 && s.filled == s.more.captured.filled && s.notes&markAmended == 0
 }

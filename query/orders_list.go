@@ -49,14 +49,15 @@ func (r *orderRun) list() *OrderList {
 	return l
 }
 
-// countOverruled is for a settled order that a list of open ones omits. With that note, it may be open after all.
+// countOverruled counts a settled order that the list of open orders omits, if the order has noteOverruled and so may
+// be open after all.
 func (r *orderRun) countOverruled(s *orderState) {
 	if s.notes&noteOverruled != 0 && r.isOfLastDay(s) && r.selects(s) {
 		r.overruled++
 	}
 }
 
-// countMixed is for the same orders. If its records may be those of two orders, only one of them may have ended.
+// countMixed counts an omitted order whose records may belong to two orders, of which one may still be open.
 func (r *orderRun) countMixed(l *OrderList, s *orderState) {
 	const mixed = noteNamesake | markUnsureID
 	if s.notes&mixed != mixed || !r.isOfLastDay(s) || !r.selects(s) {
@@ -80,7 +81,7 @@ func (s *orderState) knowsFills() bool {
 
 // describe fills o and returns it.
 func (r *orderRun) describe(o *Order, s *orderState) *Order {
-	// These set values in place, because copying them took a tenth of a listing.
+	// These functions set values in place, because copying the values took a tenth of a listing.
 	number := func(v *Value, n int64, scale uint8, isKnown bool) {
 		v.num, v.set, v.scale, v.digits = int192Of(n), isKnown, scale, scale
 	}
@@ -97,7 +98,7 @@ func (r *orderRun) describe(o *Order, s *orderState) *Order {
 	field(&o.Account, ofAccount, s.account, true)
 	field(&o.Symbol, ofSymbol, s.sym, true)
 	field(&o.Side, ofSide, int64(s.side), true)
-	o.Side.set = r.own.members[ofSide].Name != "" // also if it is stored as text
+	o.Side.set = r.own.members[ofSide].Name != "" // also if the side is stored as text
 	o.AccountText = r.own.texts[ofAccount].appendText(o.AccountText[:0], s.account)
 	o.SymbolText = r.own.texts[ofSymbol].appendText(o.SymbolText[:0], s.sym)
 	o.SourceText = r.own.texts[ofSource].appendText(o.SourceText[:0], s.source)

@@ -18,14 +18,14 @@ import (
 type nameColumn struct {
 	schema.Member
 	table     int      // see orderTable.nameTables
-	at, words int      // in orderSource.fields
-	ids       []uint32 // of the current rows
-	isEmpty   bool     // in all of them
-	hasShort  bool     // one of them may have a placeholder
+	at, words int      // the first index in orderSource.fields, and the number of words
+	ids       []uint32 // the ID's number in each current row
+	isEmpty   bool     // the field is empty in all current rows
+	hasShort  bool     // a current row may have a placeholder
 }
 
-// findScope returns the numbers within whose values an ID is unique: the session, or as in a book the symbol and the
-// venue. Records may omit those beside a text ID, which then stands alone.
+// findScope returns the columns within whose values an ID is unique: the session, or as in a book the symbol and the
+// venue. If the ID is text and some record omits such a column, the scope excludes that column.
 func (r *orderRun) findScope(ctx context.Context, order schema.Member) (scope []int, err error) {
 	if r.isReports {
 		return []int{ofSource}, nil
@@ -156,7 +156,7 @@ func (s *orderSource) numberNames(rows *Rows, numbers *[orderNumbers][]int64) er
 		n := &s.names[i]
 		n.isEmpty = n.words == 0 || (n.Kind.IsID() && !slices.ContainsFunc(rows.vals[n.at:][:n.words], hasValue))
 		n.hasShort = !n.isEmpty && slices.ContainsFunc(rows.Bits(n.at), mayBePlaceholder)
-		if n.isEmpty { // as prior mostly is
+		if n.isEmpty { // the field prior is usually empty
 			continue
 		}
 		keys, table := slices.Clone(scope), s.run.nameTables()[n.table]
@@ -173,7 +173,8 @@ func (s *orderSource) numberNames(rows *Rows, numbers *[orderNumbers][]int64) er
 
 func hasStrings(d Dictionary, field string) bool { return d != nil && d.Has(field) }
 
-// recodes reports whether a field has other codes than one of the stream of orders.
+// recodes reports whether the dictionary codes of the field from differ from those of the field to in the stream of
+// orders.
 func (s *orderSource) recodes(from, to string) bool {
 	isSame := s != s.run.fills && from == to
 	return !isSame && (hasStrings(s.strings, from) || hasStrings(s.run.own.strings, to))
@@ -212,13 +213,13 @@ func (s *orderSource) recoded(rows *Rows, column int, to schema.Member) []uint64
 		if other, found := codeOfID(theirs, to.Name, text); found {
 			codes[i] = other
 		} else if hasText && hasStrings(theirs, to.Name) {
-			codes[i] = ^code // which no string has
+			codes[i] = ^code // a code that no string has
 		}
 	}
 	return codes
 }
 
-// id returns the name in a row, or 0 if the field is empty.
+// id returns the number of the ID in a row, or 0 if the field is empty.
 func (n *nameColumn) id(rows *Rows, i int) nameID {
 	for _, word := range rows.vals[n.at : n.at+n.words] {
 		if word[i] != 0 {
@@ -234,7 +235,7 @@ func mayBePlaceholder(word int64) bool {
 	return uint64(word)>>56 == 0 && (first == '0' || first|' ' == 'n' || first|' ' == 'u')
 }
 
-// placeholder returns the text in a row if isPlaceholder holds for it.
+// placeholder returns the text in a row if that text is a placeholder, or else an empty string.
 func (s *orderSource) placeholder(n *nameColumn, rows *Rows, i int) string {
 	if !n.hasShort || !mayBePlaceholder(rows.vals[n.at][i]) {
 		return ""

@@ -20,7 +20,7 @@ func (r *orderRun) withClears(p Pred) Pred {
 	return Or(p, oneOf(r.own.kind.Codes, uint8(shapes.Clear)))
 }
 
-// fillsOf returns the condition for the fills of the candidates, given that for their own records.
+// fillsOf returns the condition for the fills of the candidates, given the condition for their own records.
 func (r *orderRun) fillsOf(ctx context.Context, c *candidates, named Pred) (Pred, error) {
 	if r.bySeq {
 		return seqsOfOrder(ctx, r.q, named, r.fills.q.s, r.o.FillFields)
@@ -42,7 +42,7 @@ func (s *orderSource) naming(c *candidates) Pred {
 			continue
 		}
 		codes := s.codesOf(n, keys)
-		if isOrder := i == 0; !isOrder { // 0 is no ID there
+		if isOrder := i == 0; !isOrder { // in the other fields, 0 means no ID
 			codes = slices.DeleteFunc(codes, func(code uint64) bool { return code == 0 })
 		}
 		terms = append(terms, inStored(n.Name, n.Kind.Signed(), codes))
@@ -50,7 +50,7 @@ func (s *orderSource) naming(c *candidates) Pred {
 	return Or(terms...)
 }
 
-// textsOf returns the IDs, of those with some keys, that a field can hold.
+// textsOf returns the text of each key's ID, and omits the IDs that the field cannot hold.
 func (s *orderSource) textsOf(n *nameColumn, keys []string) (texts []string) {
 	field := s.run.nameTables()[n.table].field
 	for _, key := range keys {
@@ -63,7 +63,7 @@ func (s *orderSource) textsOf(n *nameColumn, keys []string) (texts []string) {
 	return texts
 }
 
-// codesOf is textsOf for a number. It reverses orderSource.recoded.
+// codesOf returns the stored code of each key's ID, for a numeric field. It reverses orderSource.recoded.
 func (s *orderSource) codesOf(n *nameColumn, keys []string) (codes []uint64) {
 	field, theirs := s.run.nameTables()[n.table].field.Name, s.run.own.strings
 	for _, key := range keys {
@@ -87,7 +87,7 @@ func (s *orderSource) codesOf(n *nameColumn, keys []string) (codes []uint64) {
 	return codes
 }
 
-// inStored is In for the bits that a field stores.
+// inStored returns the condition In for values that are given as a field's stored bits.
 func inStored(field string, isSigned bool, values []uint64) Pred {
 	if !isSigned {
 		return In(field, values...)

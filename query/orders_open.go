@@ -4,26 +4,27 @@ import (
 	"context"
 )
 
-// A list of open orders needs memory only for those. The first pass forgets orders that are closed. What it has left
-// are only candidates, because a late report of a forgotten order looks like a new order. The second pass replays the
-// records that have their IDs, by the same rule as a list of all orders.
+// A list of open orders needs memory only for the open orders. The first pass forgets closed orders. The remaining
+// orders are only candidates, because a late report of a forgotten order looks like a new order. The second pass
+// replays the records with the candidates' IDs, by the same rule as a list of all orders.
 
 const (
-	// generationMost is how many orders begin between two times of forgetting. Those with an event during the last
-	// eighth stay, which absorbs most late reports.
+	// generationMost is how many orders begin between two evictions of closed orders. Orders with an event in the last
+	// eighth of that interval stay, which absorbs most late reports.
 	generationMost = 1 << 14
-	// candidateBytes is the budget for each candidate, of which both passes together need at most half.
+	// candidateBytes is the memory budget per candidate. Both passes together need at most half of that.
 	candidateBytes = 8192
 	candidatesMost = 1 << 18
-	// searchesMax bounds the scans for the earlier IDs of a candidate. After them, its start counts as missing.
+	// searchesMax bounds the scans for the earlier IDs of a candidate. After that many scans, the candidate's start
+	// counts as missing.
 	searchesMax = 8
-	soughtBytes = 256 // for an ID in a condition
+	soughtBytes = 256 // the memory for an ID in a condition
 )
 
 // A forgetting is the state of a pass that forgets orders.
 type forgetting struct {
-	roomUntil  uint32 // the count of orders at which it forgets again
-	isMarked   bool   // the orders have got markIdle for that
+	roomUntil  uint32 // the count of orders at which the pass forgets orders again
+	isMarked   bool   // markIdle has been set for the next eviction
 	checkAt    uint32 // the count of candidates at which the first pass checks them
 	forgotten  int
 	candidates *candidates // in the second pass
@@ -37,7 +38,7 @@ type candidates struct {
 
 type candidate struct {
 	number int
-	notes  orderNotes // that the records with its IDs do not show
+	notes  orderNotes // the notes that a replay of only its IDs would miss
 }
 
 // findOpen returns a run that has at least the orders which are not closed.
@@ -54,7 +55,7 @@ func (r *orderRun) findOpen(ctx context.Context) (*orderRun, error) {
 	return found, err
 }
 
-// findOpenIn is findOpen with a first pass for each of some periods. It reports whether it has found all IDs.
+// findOpenIn is findOpen with a first pass for each period in starts. It reports whether it has found all IDs.
 func (r *orderRun) findOpenIn(ctx context.Context, starts []int64) (*orderRun, bool, error) {
 	firsts, err := r.firstPasses(ctx, starts)
 	if err != nil {
@@ -82,7 +83,8 @@ func (r *orderRun) findOpenIn(ctx context.Context, starts []int64) (*orderRun, b
 		if err != nil {
 			return nil, false, err
 		}
-		// One that has ended only in this pass may have got the records of another, whose own IDs would show that.
+		// An order that has ended only in this pass may have absorbed the records of another order. A search for that
+		// order's IDs would separate the two.
 		mayBeOpen := func(s *orderState) bool {
 			_, wasBegun := c.firsts[second.firsts[s.number]]
 			return s.isCandidate() && (s.ending == 0 || wasBegun)
@@ -98,8 +100,8 @@ func (r *orderRun) findOpenIn(ctx context.Context, starts []int64) (*orderRun, b
 	}
 }
 
-// candidatesOf frees the first passes, and returns their orders that are not closed. It returns nil if those are the
-// most, because a search for their IDs would cost more than keeping all.
+// candidatesOf frees the first passes, and returns their orders that are not closed. It returns nil if most orders are
+// not closed, because a search for their IDs would cost more than keeping all.
 func candidatesOf(firsts []*orderRun) (c *candidates, _ error) {
 	excess := 0
 	for _, f := range firsts {
@@ -129,7 +131,7 @@ func (r *orderRun) generation() uint32 {
 
 func (s *orderState) isCandidate() bool { return s.more != nil && len(s.more.events) > 0 }
 
-// markIdle begins the time in which an order must have an event to stay, if room is needed soon.
+// markIdle marks all orders as idle shortly before an eviction. An event clears the mark, and so keeps its order.
 func (r *orderRun) markIdle() {
 	f := r.forgetting
 	if f == nil || f.isMarked || r.count+r.generation()/8 < f.roomUntil {
@@ -141,7 +143,7 @@ func (r *orderRun) markIdle() {
 	f.isMarked = true
 }
 
-// makeRoom lets a pass forget orders. No event may be at hand, apart from the waiting fills.
+// makeRoom lets a pass forget orders. The caller must hold no event but the waiting fills, because IDs are renumbered.
 func (r *orderRun) makeRoom(ctx context.Context) error {
 	f := r.forgetting
 	if f == nil || !f.isMarked || r.count < f.roomUntil {
@@ -200,7 +202,7 @@ func (r *orderRun) forgetLateReports(ctx context.Context) error {
 			continue
 		}
 		for _, number := range s.more.events {
-			// One that began the order stays, or its further reports would become candidates.
+			// The candidate that began the order stays, or its further reports would become candidates.
 			isLate[number] = r.firsts[number] != check.firsts[s.number]
 			if isLate[number] {
 				r.states.at(uint32(number)).notes |= s.notes & noteOverruled
@@ -210,7 +212,8 @@ func (r *orderRun) forgetLateReports(ctx context.Context) error {
 	return r.forget(func(s *orderState) bool { return !isLate[s.number] })
 }
 
-// forgetNamesakes forgets the orders that had the ID of a candidate on other days, once no record can reach them by it.
+// forgetNamesakes forgets the orders that had the ID of a candidate on other days, once no record can reach them by
+// that ID.
 func (r *orderRun) forgetNamesakes(c *candidates) error {
 	isReached := make([]bool, r.count+1)
 	isSought := func(table int, id nameID) bool { return c.names[table][r.nameTables()[table].keyOf(id)] }
@@ -222,7 +225,7 @@ func (r *orderRun) forgetNamesakes(c *candidates) error {
 		if s == nil {
 			continue
 		}
-		mayReturn := !s.isOver() && isSought(name.table, name.id) // its next report would else join a candidate
+		mayReturn := !s.isOver() && isSought(name.table, name.id) // its next report would otherwise join a candidate
 		if day == r.today || mayReturn {
 			isReached[s.number] = true
 		}
@@ -230,7 +233,7 @@ func (r *orderRun) forgetNamesakes(c *candidates) error {
 	return r.forget(func(s *orderState) bool { return isReached[s.number] || s.isCandidate() })
 }
 
-// forget keeps only some orders, and numbers them again.
+// forget keeps only some orders, and renumbers them.
 func (r *orderRun) forget(keep func(*orderState) bool) error {
 	before := r.count
 	keepOrCount := func(s *orderState) bool {
@@ -281,7 +284,7 @@ func (c *candidates) add(t *orderTable, isWanted func(*orderState) bool) {
 	c.addNames(t, isWanted)
 }
 
-// addNames adds all IDs of some orders, and reports whether one is new.
+// addNames adds all IDs of some orders, and reports whether any ID is new.
 func (c *candidates) addNames(t *orderTable, isWanted func(*orderState) bool) bool {
 	before, tables := len(c.names[0])+len(c.names[1]), t.nameTables()
 	add := func(table int, id nameID, s *orderState) {
@@ -317,7 +320,7 @@ func (r *orderRun) replayCandidates(ctx context.Context, c *candidates) (*orderR
 	})
 }
 
-// silenceGaps is for a later pass, because the first has reported the dropped records.
+// silenceGaps stops a later pass from reporting dropped records, which the first pass has already reported.
 func (r *orderRun) silenceGaps() error {
 	r.own.onMissing = nil
 	if r.fills != nil {

@@ -31,7 +31,7 @@ func (r *orderRun) pass(ctx context.Context, prepare func(*orderRun) error) (*or
 	}
 }
 
-// fork returns a run with the same streams and no orders. Resetting its budget frees it.
+// fork returns a run with the same streams and no orders. Resetting the fork's budget frees its memory.
 func (r *orderRun) fork() *orderRun {
 	f := *r
 	mem := r.q.budget.Step()
@@ -43,7 +43,7 @@ func (r *orderRun) fork() *orderRun {
 	return &f
 }
 
-// replay applies the records as they are stored. At the same time, a request comes before a fill.
+// replay applies the records as they are stored. If their times are equal, a request comes before a fill.
 func (r *orderRun) replay(ctx context.Context) error {
 	if r.fills == nil {
 		return r.takeAll(ctx, r.own, nil)
@@ -97,7 +97,7 @@ func (r *orderRun) takeAll(ctx context.Context, source *orderSource, takeFills f
 // retryStrays applies the fills that have come before their orders, because the clock of the fills may be behind.
 func (r *orderRun) retryStrays(ctx context.Context) error {
 	early := r.strays
-	r.strays = r.strays[:0] // one that stays a stray moves to a place that has been read
+	r.strays = r.strays[:0] // a fill that is still a stray overwrites an element that was already read
 	for _, e := range early {
 		if err := r.take(ctx, &e); err != nil {
 			return err
@@ -119,7 +119,7 @@ func (r *orderRun) replaySorted(ctx context.Context) error {
 		to, period := endOfPeriod(starts, i), r.own.fork(r)
 		period.q.Where(Between("ts", from, to))
 		period.onMissing, period.afterGaps = nil, afterGaps
-		if from == to { // there may be any number, but they are in order
+		if from == to { // any number of records may share this time, but they need no sorting
 			err = r.takeAll(ctx, period, nil)
 		} else {
 			err = sorter.takeAll(ctx, r, period)
@@ -131,7 +131,7 @@ func (r *orderRun) replaySorted(ctx context.Context) error {
 	return nil
 }
 
-// periods returns the starts of periods with about size records each, and the records that follow dropped ones.
+// periods returns the starts of periods with about size records each, and the records that follow dropped records.
 func (s *orderSource) periods(ctx context.Context, size int) (starts []int64, afterGaps map[recordPlace]bool, _ error) {
 	const samplesPerPeriod = 64
 	var samples []int64
@@ -208,7 +208,7 @@ func (x *eventSorter) takeAll(ctx context.Context, r *orderRun, period *orderSou
 	return r.makeRoom(ctx)
 }
 
-// rows scans the records of a source, and takes note of the dropped ones.
+// rows scans the records of a source, and takes note of dropped records.
 func (s *orderSource) rows(ctx context.Context, fields ...string) iter.Seq2[*Rows, error] {
 	if s.run.o.OnMissing != nil {
 		s.q.OnMissing(func(d *stream.DroppedError) {

@@ -15,27 +15,27 @@ import (
 // This file is for streams whose fields have the state of an order, alone or beside the kind of an event. The rules
 // are in orders_rules.go.
 
-// unreported is a quantity that a record does not tell.
+// unreported is a quantity that a record does not state.
 const unreported = -1
 
-// A stateReport is what a record says about its order.
+// A stateReport is the state of an order according to one record.
 type stateReport struct {
 	ts             int64
 	lastFill       lastFill
 	filled, leaves int64 // or unreported
-	key            int64 // of the stored status: see roles.Value
-	status         uint8 // of package roles; 0 if the value has no word
+	key            int64 // the key of the stored status: see roles.Value
+	status         uint8 // a status of package roles; 0 if the value has no word
 	isPartial      bool  // the status says that the order is partly filled
 	isRequest      bool  // the status says that a cancellation or a replacement is pending
 }
 
 func (r stateReport) hasEnded() bool { return r.status > roles.StatusOpen }
 
-// A stateHistory is what an order keeps of its earlier states.
+// A stateHistory holds the facts that an order keeps from its earlier states.
 type stateHistory struct {
-	fills        heldFills    // where states have their fills
+	fills        heldFills    // empty unless states include their fills
 	fall         *fallenState // nil unless a state has had a lower total, whose reading is in doubt
-	entryTerms   orderTerms   // of the first state
+	entryTerms   orderTerms   // the terms of the first state
 	hasFallen    bool         // the order has adopted a lower total, so further lower totals are real too
 	endsWithZero bool         // a state has had an end with a total of 0
 	charged      int64        // bytes of the budget, which the next orders use once this order is forgotten
@@ -55,14 +55,14 @@ type stateSource struct {
 	lastPx         schema.Member // without a Name, unless each state has the price of its fill
 	lastPxAt       int           // in orderSource.fields
 	reports        [rowsWindow]stateReport
-	keys           []int64 // of the status in the current rows
-	isRequest      []bool  // by place among the values of the status
+	keys           []int64 // the status key of each current row
+	isRequest      []bool  // for each value of the status: it is a pending request
 	hasFillSize    bool    // the stream has the quantity of the last fill beside that of the order
 }
 
 type amountColumn struct {
 	at        int   // in orderSource.fields; 0 if the stream lacks the field
-	factor    int64 // to the decimals of the result
+	factor    int64 // scales an amount to the decimals of the result
 	dropsSign bool  // in CheckReports, where a negative amount may mean a sale
 }
 
@@ -186,7 +186,8 @@ func (s *stateSource) readLastFill(rows *Rows, i int) (fill lastFill) {
 var endingFlags = [...]uint32{roles.StatusFilled: fixrecord.Filled, roles.StatusCancelled: fixrecord.Cancelled,
 	roles.StatusRejected: fixrecord.Rejected, roles.StatusExpired: fixrecord.Expired}
 
-// besideKind gives an event of some kind its report. A program may leave such fields at 0 where the kind says enough.
+// besideKind attaches the report to an event that also has a kind. A program may leave the report's fields at 0 where
+// the kind suffices.
 func (r *stateReport) besideKind(e *orderEvent, isExecution bool) {
 	isRequest := e.kind == shapes.Pending || e.kind == shapes.Reject
 	isCaptured := isExecution && e.flags&fixrecord.Capture != 0
@@ -215,7 +216,7 @@ func (r *stateReport) besideKind(e *orderEvent, isExecution bool) {
 	}
 }
 
-// takeReport joins the report that an event of a book has beside its kind.
+// takeReport merges the state in an event of a book into the state of its order.
 func (t *orderTable) takeReport(s *orderState, e *orderEvent) {
 	if e.net != nil {
 		s.notes |= markAmended
@@ -227,7 +228,7 @@ func (t *orderTable) takeReport(s *orderState, e *orderEvent) {
 		return
 	}
 	more := t.rare(s)
-	// After a bust or a replacement, filled may fall. A program may also leave it at 0 in an event that is no fill.
+	// After a bust or a replacement, filled may fall. A program may also leave filled at 0 in an event that is no fill.
 	startsAgain := s.notes&markAmended != 0 || e.kind == shapes.Replace || (e.report.filled == 0 && !e.enters())
 	switch {
 	case s.notes&markReported == 0, startsAgain && e.ts >= more.report.ts:
@@ -238,7 +239,7 @@ func (t *orderTable) takeReport(s *orderState, e *orderEvent) {
 	s.notes |= markReported
 }
 
-// settleReport lets that report overrule the arithmetic.
+// settleReport lets the merged state of takeReport override the sums of the order's events.
 func (t *orderTable) settleReport(s *orderState) {
 	if s.notes&markReported == 0 {
 		return
@@ -255,7 +256,7 @@ func (t *orderTable) settleReport(s *orderState) {
 	case r.filled < s.filled && !t.fillsApart:
 		s.more.surplus, s.filled = s.filled-r.filled, r.filled
 		s.notes |= noteSurplus
-	case t.fillsApart: // more exact than their times
+	case t.fillsApart: // the totals are more exact than the times of the fills
 		later = s.filled - r.filled
 	}
 	if r.leaves != unreported && !r.hasEnded() {
@@ -273,7 +274,7 @@ func (t *orderTable) settleReport(s *orderState) {
 	}
 }
 
-// complete derives what the record leaves out from the quantity of the order, which is 0 if that is unknown.
+// complete derives the values that a record omits from the quantity of the order, which is 0 if unknown.
 func (r *stateReport) complete(qty int64, hasStatus bool) {
 	if r.status == roles.StatusOpen && r.leaves == unreported && r.filled != unreported && qty > 0 {
 		r.leaves = max(0, qty-r.filled)
@@ -369,7 +370,8 @@ func (t *orderTable) isOutdated(s *orderState, e *orderEvent, meaning fillMeanin
 	return r.filled != state.filled || wouldRenew
 }
 
-// settleState compares the joined report with the stored fills. Those beyond its total have come after it.
+// settleState compares the joined report with the stored fills. Fills beyond the report's total are later than the
+// report.
 func (t *orderTable) settleState(s *orderState) {
 	r := &s.more.report
 	s.left = r.leaves

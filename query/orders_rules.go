@@ -8,7 +8,7 @@ import (
 	"example.com/ledger/shapes"
 )
 
-// Reports come late, twice, and with two clocks. So each fact of an order comes from the report that has gone furthest:
+// Reports come late, twice, and with two clocks. So each fact of an order comes from its most advanced report:
 //
 //  1. Two equal IDs are one order: see orderEvent.claimByBothIDs.
 //  2. The total never falls. But a bust, a correction or a replacement may move its base: see orders_falls.go,
@@ -18,8 +18,8 @@ import (
 //  5. Only a report or a stated duration ends an order: see orderTable.settleDay.
 //  6. If rules 2 and 3 overrule a report that is later both by time and by sequence, the row has a note.
 //
-// This file has the other four, for states and for executions. A new fault should change a rule or get a note, and not
-// get a case of its own. The examples list reports as they are stored.
+// This file implements rules 2, 3, 4 and 6, for states and for executions. A new fault should change a rule or get a
+// note, and not get a case of its own. The examples list reports as they are stored.
 
 // progress is how far a report has taken its order.
 type progress struct {
@@ -27,17 +27,17 @@ type progress struct {
 	hasEnded bool
 }
 
-// A ruling is what a report does to the state of its order.
+// A ruling is the effect of a report on the state of its order.
 type ruling uint8
 
 const (
 	advances ruling = iota // the report has the new state
-	ties                   // it has gone as far as the state, so time decides
-	lags                   // it is from before the state
-	renews                 // it opens the order again
+	ties                   // the report is as advanced as the state, so time decides
+	lags                   // the report predates the state
+	renews                 // the report reopens the order
 )
 
-// judge compares a report with the state of its order. isLater means that it is later by time and by sequence.
+// judge compares a report with the state of its order. isLater means that the report is later by time and by sequence.
 func judge(state, report progress, isLater bool) ruling {
 	growth := 0
 	if state.filled != unreported && report.filled != unreported {
@@ -58,7 +58,8 @@ func judge(state, report progress, isLater bool) ruling {
 	return ties
 }
 
-// joinReport adds a state to that of an order, and reports whether it decides the other values, such as the price.
+// joinReport merges a report into the state of an order, and reports whether the report decides the other values, such
+// as the price.
 // States come in the order of their sequence numbers.
 func (s *orderState) joinReport(r stateReport) (decides bool) {
 	old := s.more.report
@@ -77,7 +78,7 @@ func (s *orderState) joinReport(r stateReport) (decides bool) {
 	return decides
 }
 
-// ignores reports whether a further state says nothing about the order: a status without a word after the end, or a
+// ignores reports whether the next state says nothing about the order: a status without a word after the end, or a
 // pending request that the order has overtaken.
 func (r stateReport) ignores(next stateReport) bool {
 	if r.hasEnded() { // cancelled, "archived"; or cancelled, pending cancel
@@ -86,7 +87,7 @@ func (r stateReport) ignores(next stateReport) bool {
 	return next.isRequest && next.filled != unreported && next.filled < r.filled
 }
 
-// join returns a state with the facts of a further one, and reports whether the further state decides.
+// join merges the next state into r, and reports whether the next state decides.
 func (r stateReport) join(next stateReport) (joined stateReport, decides bool) {
 	if r.ignores(next) {
 		return r, false
@@ -110,7 +111,7 @@ func (r stateReport) join(next stateReport) (joined stateReport, decides bool) {
 	return joined, decides
 }
 
-// progressBeside returns the progress of a state, for a comparison with another.
+// progressBeside returns the progress of a state, for a comparison with another state.
 func (r stateReport) progressBeside(other stateReport) progress {
 	p := progress{r.filled, r.hasEnded()}
 	isOpen := r.status == roles.StatusOpen && other.status == roles.StatusOpen
@@ -123,8 +124,8 @@ func (r stateReport) progressBeside(other stateReport) progress {
 	return p
 }
 
-// noteDoubt applies rule 6 for a report that is later by time and by sequence. One that confirms the state ends the
-// doubt, as in 70, 30, 100.
+// noteDoubt applies rule 6 for a report that is later by time and by sequence. A report that confirms the state ends
+// the doubt, as in 70, 30, 100.
 func (s *orderState) noteDoubt(isOverruled, confirms bool) {
 	if isOverruled {
 		s.notes |= noteOverruled
@@ -133,13 +134,13 @@ func (s *orderState) noteDoubt(isOverruled, confirms bool) {
 	}
 }
 
-// A reportRank is the place of a record of executions among those of its order. These come in the order of their times.
+// A reportRank compares a record of executions with the earlier records of its order. The records come sorted by time.
 type reportRank struct {
-	cumQty     int64 // for the whole order; 0 if the report has none
-	known      int64 // what was filled before it
-	isLater    bool  // than the report that has gone furthest, by time and by sequence
-	isBehind   bool  // it shows an earlier state than the order has had
-	isReplaced bool  // it is a replacement, and the order has had a further one
+	cumQty     int64 // the CumQty of the whole order; 0 if the report has none
+	known      int64 // the filled quantity before the report
+	isLater    bool  // the report is later than the most advanced report, by time and by sequence
+	isBehind   bool  // the report shows an earlier state than the order has had
+	isReplaced bool  // the report is a replacement that a later replacement has superseded
 	wasOver    bool  // the order had ended or was filled
 }
 
@@ -153,7 +154,8 @@ func (s *orderState) knownFilled() int64 {
 	return max(s.more.cumQty, s.filled-s.more.surplus)
 }
 
-// place sets the rank of a report. The order has its fill already, and known is what it had before that.
+// place sets the rank of a report. The report's fill is already added to the order, and known is the filled quantity
+// before that fill.
 func (r *reportRank) place(s *orderState, e *orderEvent, known int64) {
 	isStoredLater := e.stream != s.decided.stream || e.seq > s.decided.seq
 	r.cumQty, r.known, r.isLater, r.wasOver = s.cumQtyOf(e), known, e.ts > s.last && isStoredLater, s.isOver()
@@ -174,7 +176,7 @@ func (r *reportRank) place(s *orderState, e *orderEvent, known int64) {
 			s.more.surplus == 0
 		r.isBehind = (hasLess && hasFalseTime && lacksFills) || isOvertaken
 	case e.kind == shapes.Replace && r.cumQty == 0 && r.isLater && (e.prior == s.client || differ(e.order, s.order)):
-		// fill 30, replace after 0: it counts from 0 again
+		// fill 30, replace after 0: the totals restart at 0
 	case e.kind == shapes.Execute && r.cumQty == known && known > 0: // replace after 30, fill 30
 		r.isBehind = s.notes&markLeaves != 0
 	default:
@@ -187,7 +189,7 @@ func (r *reportRank) place(s *orderState, e *orderEvent, known int64) {
 	}
 }
 
-// isRenewedBy reports whether a report with a rest undoes the end of its order.
+// isRenewedBy reports whether a report with a remaining quantity undoes the end of its order.
 func (s *orderState) isRenewedBy(e *orderEvent, r *reportRank) bool {
 	switch s.ending {
 	case 0:
@@ -199,11 +201,11 @@ func (s *orderState) isRenewedBy(e *orderEvent, r *reportRank) bool {
 	return e.kind != shapes.Execute && judge(state, report, r.isLater) == renews
 }
 
-// recordOutcome notes a report that the rules have overruled, or makes it the one that has gone furthest. before is the
-// ending that the order has had.
+// recordOutcome notes a report that the rules have overruled, or records the report as the most advanced. before is the
+// order's ending before the report.
 func (s *orderState) recordOutcome(e *orderEvent, r *reportRank, before shapes.Kind) {
-	isRequest := e.kind == shapes.Pending || e.kind == shapes.Reject // its totals are often placeholders
-	isResent := e.flags&(fixrecord.Late|fixrecord.Rebuilt) != 0      // its time is not that of its state
+	isRequest := e.kind == shapes.Pending || e.kind == shapes.Reject // a request's totals are often placeholders
+	isResent := e.flags&(fixrecord.Late|fixrecord.Rebuilt) != 0      // the time is that of the resending
 	staysEnded := before != 0 && s.ending != 0
 	hasLess := r.isBehind && r.cumQty < r.known
 	claimsRest := e.Leaves > 0 || (e.kind == shapes.New && r.isBehind)
@@ -215,7 +217,7 @@ func (s *orderState) recordOutcome(e *orderEvent, r *reportRank, before shapes.K
 	if isFurther || (before == 0 && s.ending != 0) {
 		s.decided = e.recordPlace
 	}
-	if e.kind == shapes.Execute && !r.isBehind && before == 0 { // cancel, new, fill 30: it is surely working
+	if e.kind == shapes.Execute && !r.isBehind && before == 0 { // cancel, new, fill 30: the order is surely working
 		s.notes &^= noteRenewed
 	}
 }

@@ -15,31 +15,31 @@ import (
 	"example.com/ledger/stream"
 )
 
-// An orderEvent is a record as far as it concerns one order. A match of two orders is two events.
+// An orderEvent is the part of a record that concerns one order. A match of two orders is two events.
 type orderEvent struct {
 	eventPlace
 	ts, px, qty          int64
 	account, sym, source int64
-	fixrecord.Totals                  // as far as a record of executions keeps them
-	entrySeq             stream.Seq   // of a fill that names its order by sequence number
+	fixrecord.Totals                  // the totals that a record of executions keeps, if any
+	entrySeq             stream.Seq   // the order's entry, if a fill names its order by sequence number
 	net                  *netFill     // nil unless the fill was amended
 	report               *stateReport // in a stream of states; valid until the next batch
 	order, client, prior nameID
 	day, flags           uint32
 	kind                 shapes.Kind
 	side                 shapes.Side
-	sidePlace            uint16 // of the stored side, for the query's condition: see roles.Codes.Place
+	sidePlace            uint16 // the stored side, for the query's condition: see roles.Codes.Place
 	followsGap           bool
 }
 
-// A netFill is what busts and corrections have left of a fill, and when.
+// A netFill is the price and the quantity of a fill after a bust or correction, with the moment of that amendment.
 type netFill struct {
 	moment
 	px, qty   int64
-	earliest  int64    // its time by a clock that is a minute behind: a venue may have two clocks
+	earliest  int64    // the amendment's time less a minute: a venue may have two clocks
 	lacksTime bool     // the amendment is not later than its fill
-	flags     uint32   // of the amendment
-	before    *netFill // of the amendment before, if any
+	flags     uint32   // the flags of the amendment
+	before    *netFill // the result of the previous amendment, if any
 }
 
 type dayExec struct {
@@ -47,7 +47,7 @@ type dayExec struct {
 	exec string
 }
 
-// The numbers that an orderSource reads. The first are those of rowRoles.
+// The numeric columns that an orderSource reads. The first five match rowRoles.
 const (
 	ofAccount = iota
 	ofSymbol
@@ -67,20 +67,20 @@ type orderSource struct {
 	q          *Query
 	strings    Dictionary
 	fields     []string
-	members    [orderNumbers]schema.Member // without a Name if the stream lacks one
+	members    [orderNumbers]schema.Member // without a Name if the stream lacks the field
 	names      []nameColumn                // order, client and prior; or the fields in which a fill names orders
-	ref        nameColumn                  // of executions; without a table
-	places     [orderNumbers]int           // of the members among the fields
+	ref        nameColumn                  // the field ref of executions; it has no nameTable
+	places     [orderNumbers]int           // the index of each member in fields
 	side, kind codeColumn
 	states     *stateSource // nil unless each record has the whole state of its order
-	qtyFactor  int64        // to the decimals of the result
+	qtyFactor  int64        // scales a quantity to the decimals of the result
 	amends     bool
 	amended    map[recordPlace]*netFill
-	byExec     map[dayExec]*netFill      // the same, for the copies of a fill
-	texts      [orderNumbers]*textColumn // of the members that are IDs, and only tell orders apart
+	byExec     map[dayExec]*netFill      // amended by day and ExecID, for the copies of a fill
+	texts      [orderNumbers]*textColumn // for the account, symbol and source, if they have an ID kind
 
 	onMissing func(*stream.DroppedError)
-	hasGap    bool                 // since the last event
+	hasGap    bool                 // records were dropped since the last event
 	afterGaps map[recordPlace]bool // if not nil, replaces hasGap
 }
 
@@ -175,7 +175,7 @@ func (r *orderRun) newSource(q *Query, holds Pred, d Dictionary) (*orderSource, 
 			texts = append(texts, i)
 		case s.members[i].Name != "":
 			s.places[i], s.fields = len(s.fields), append(s.fields, s.members[i].Name)
-		case q == r.q && r.holdsStates: // a state may have only the rest of its order
+		case q == r.q && r.holdsStates: // a state may have only the remaining quantity of its order
 		case (i == ofPrice || i == ofQuantity) && !r.isSearch:
 			return nil, noField(q.s, role, 0)
 		}
@@ -195,7 +195,7 @@ func (r *orderRun) newSource(q *Query, holds Pred, d Dictionary) (*orderSource, 
 	return s, nil
 }
 
-// findAmendments learns the net values of fills. The scan still reads the stored ones, which have changed the book.
+// findAmendments learns the net values of fills. The scan still reads the stored values, which have changed the book.
 func (s *orderSource) findAmendments(ctx context.Context, o *AmendmentOptions) (tooLarge error) {
 	options, until := *cmp.Or(o, new(AmendmentOptions)), s.run.o.Until
 	counts := func(m Amendment) bool { return until == nil || m.Time < *until }
@@ -340,7 +340,7 @@ func (s *orderSource) readNumbers(rows *Rows) (v [orderNumbers][]int64, err erro
 	return v, err
 }
 
-// readTotals gives an event what a FIX import has kept in the field ref.
+// readTotals gives an event the totals that a FIX import has kept in the field ref.
 func (s *orderSource) readTotals(e *orderEvent, rows *Rows, i int) {
 	var ref [idSizeMax]byte
 	for w, column := range rows.vals[s.ref.at:][:s.ref.words] {

@@ -8,7 +8,7 @@ import (
 	"example.com/ledger/shapes"
 )
 
-// This file has what an event does to its order. docs/reference/trading.md explains the statuses and the notes.
+// This file applies an event to its order. docs/reference/trading.md explains the statuses and the notes.
 
 type orderNotes uint32
 
@@ -38,18 +38,18 @@ const (
 
 	// Marks are not printed.
 	markBegun     // an event has been applied
-	markLeaves    // a report has told what is left
-	markDayOnly   // it is good only for its day
-	markLasting   // it is good for more than that
-	markUncounted // a report without a quantity says that it is filled
-	markMultileg  // its records have several symbols
-	markReported  // it has a rareOrderState.report beside its arithmetic
-	markUnsureID  // its records may be those of two orders
+	markLeaves    // a report has stated the remaining quantity
+	markDayOnly   // the order is good only for its day
+	markLasting   // the order is good beyond its day
+	markUncounted // a report without a quantity says that the order is filled
+	markMultileg  // the order's records have several symbols
+	markReported  // the order has a rareOrderState.report beside the sums of its events
+	markUnsureID  // the records may belong to two orders
 	markAmended
-	markIdle // no event has come since a pass has set this, to forget the order
+	markIdle // the order has had no event since orderRun.markIdle, so a pass may forget it
 
 	notesPrinted = markBegun - 1
-	// With one of these, the open quantity of an order that has not ended is unknown.
+	// With any of these notes, the open quantity of an order that has not ended is unknown.
 	notesUnknown = noteNoStart | noteNoFills | noteGap | noteLegs | noteUnclear | noteOnlyFills
 )
 
@@ -81,36 +81,36 @@ func (t *fillTotal) add(other fillTotal) {
 type orderState struct {
 	fillTotal
 	px, qty              int64
-	left                 int64 // in the book; for executions, settle sets it
+	left                 int64 // the quantity left in the book; for executions, settle sets the value
 	account, sym, source int64
 	entry, firstFill     int64
-	last, lastEvent      int64 // without and with busts and corrections
+	last, lastEvent      int64 // the last time, without and with busts and corrections
 	more                 *rareOrderState
-	decided              recordPlace // of executions: the report that has gone furthest
-	number               uint32      // in the orderTable; that of another order after a merge
-	day                  uint32      // of the last record
+	decided              recordPlace // in executions, the most advanced report
+	number               uint32      // the index in the orderTable; after a merge, the surviving order's
+	day                  uint32      // the day of the last record
 	order, client        nameID
 	accepted             nameID // the sender's ID in the record of New
 	fillClient           nameID // the ClOrdID in the last fill of executions
 	notes                orderNotes
-	ending               shapes.Kind // Cancel, Reject, Expire, Execute if it is reported as filled, or 0
+	ending               shapes.Kind // Cancel, Reject, Expire, Execute if the order is reported as filled, or 0
 	side                 shapes.Side
 	sidePlace            uint16 // as in orderEvent
 	hasStart, isAccepted bool
 	isSelected           bool
 }
 
-// rareOrderState is what most orders do without.
+// rareOrderState has the fields that most orders do not need.
 type rareOrderState struct {
 	statedTotals
 	*stateHistory              // nil, except in a stream of states
-	captured, copied fillTotal // which may be the same fills
-	unreduced        int64     // of shapes.KindFilled, until its Reduce arrives
+	captured, copied fillTotal // both totals may count the same fills
+	unreduced        int64     // the quantity of shapes.KindFilled, until its Reduce arrives
 	events           []int     // indexes in OrderOptions.Events, or the numbers of candidates
 	amended          []amendedFill
-	former           []tableName // its IDs that other orders have taken
-	report           stateReport // the joined ones, where fields have the state
-	sinceReport      int64       // filled in another stream
+	former           []tableName // the order's IDs that other orders have taken
+	report           stateReport // the merged reports, where fields have the state
+	sinceReport      int64       // the quantity filled in another stream since that report
 	matched          uint64      // a bit for each of orderRun.alternatives that has one of its records
 }
 
@@ -184,7 +184,8 @@ func (t *orderTable) apply(s *orderState, e *orderEvent) error {
 	return nil
 }
 
-// applyRequest is for the other streams, where a replacement has the quantity that remains, as in a book.
+// applyRequest applies an event of a stream that holds neither executions nor states. There, a replacement has the
+// quantity that remains, as in a book.
 func (t *orderTable) applyRequest(s *orderState, e *orderEvent) {
 	switch {
 	case e.kind >= shapes.KindLeft && !t.hasImportKinds:
@@ -270,7 +271,7 @@ func (s *orderState) accept(e *orderEvent) {
 	s.isAccepted, s.ending = true, 0
 }
 
-// applyAnswer is for the kinds that mean the same in all streams.
+// applyAnswer applies the kinds of events that mean the same in all streams.
 func (s *orderState) applyAnswer(e *orderEvent) {
 	isWorking := s.isAccepted || s.firstFill != math.MaxInt64
 	if e.opens() && !isWorking && !s.hasStart {
@@ -280,7 +281,7 @@ func (s *orderState) applyAnswer(e *orderEvent) {
 	case shapes.Pending:
 	case shapes.Cancel, shapes.Expire:
 		s.ending = e.kind
-	case shapes.Reject: // of the order, or only of a request to change it or of a duplicate
+	case shapes.Reject: // the venue rejects the order, a request to change the order, or a duplicate
 		isOfOther := s.filled > 0 || differ(e.client, s.client) || e.order != s.order
 		if e.prior == 0 && (!isWorking || !isOfOther) {
 			s.ending = cmp.Or(s.ending, e.kind)
@@ -342,7 +343,7 @@ func (t *orderTable) merge(s, other *orderState) *orderState {
 	return s
 }
 
-// settle completes an order after the last record, which is of the day now.
+// settle completes an order after the last record. now is the current day.
 func (t *orderTable) settle(s *orderState, now uint32) {
 	if t.holdsStates {
 		t.settleState(s)
@@ -373,7 +374,7 @@ func (t *orderTable) settle(s *orderState, now uint32) {
 	if s.left > 0 && s.number <= t.beforeGap {
 		s.notes |= noteGap
 	}
-	if s.left == 0 || s.ending != 0 { // these doubt only that it is open
+	if s.left == 0 || s.ending != 0 { // these notes matter only while the order is open
 		s.notes &^= noteReopened | noteRenewed | notePostOnly | noteDoneForDay | noteOnlyFills
 		if s.notes&markUnsureID == 0 {
 			s.notes &^= noteNamesake
@@ -384,10 +385,10 @@ func (t *orderTable) settle(s *orderState, now uint32) {
 	}
 }
 
-// Open quantities that are no number.
+// Special values of the open quantity.
 const (
 	openUnknown  = -1 // the order may have ended
-	openUnstated = -2 // it can trade, but no report has its quantity
+	openUnstated = -2 // the order can trade, but no report has its quantity
 )
 
 func (s *orderState) status() (status string, open int64) {
@@ -404,7 +405,7 @@ func (s *orderState) status() (status string, open int64) {
 	case s.ending == shapes.Expire:
 		return "expired", 0
 	case s.ending != 0 && s.notes&noteNoFills != 0, isUsedUp && s.notes&noteShrunk != 0:
-		return "unknown", 0 // it may have been filled first
+		return "unknown", 0 // the order may have been filled first
 	case s.ending != 0, isUsedUp: // a bust does not return an order to a book
 		return "cancelled", 0
 	case doubts != 0, s.qty == 0 && s.filled > 0 && s.notes&markLeaves == 0:

@@ -9,8 +9,8 @@ const (
 	secondsPerDay  = 24 * secondsPerHour
 )
 
-// orderOfState returns the order of a state, which may be a new one. An order gets a new ID where the record names the
-// ID before.
+// orderOfState returns the order of a state, which may be a new order. An order gets a new ID if the record names its
+// previous ID.
 func (t *orderTable) orderOfState(e *orderEvent) *orderState {
 	s, _ := t.owner(t.ids, e.order)
 	byClient, _ := t.owner(t.clients, e.client)
@@ -48,7 +48,8 @@ func (t *orderTable) orderOfState(e *orderEvent) *orderState {
 }
 
 // isOnLaterDay reports whether a state is of a later trading day than the state of an order. States name no day, and a
-// session may cross midnight in UTC. So a pause must lie between them, and either midnight or half a day.
+// session may cross midnight in UTC. So the states must be an hour apart across midnight, or half a day apart with
+// different terms.
 func (t *orderTable) isOnLaterDay(s *orderState, e *orderEvent) bool {
 	last, now := s.more.report.ts/t.perSecond, e.ts/t.perSecond
 	if now/secondsPerDay > last/secondsPerDay {
@@ -70,7 +71,7 @@ func (t *orderTable) entersAfter(s *orderState, e *orderEvent, byClient *orderSt
 		return r.filled == r.lastFill.qty && isLaterDay && (hasOtherTerms || hasOtherClient)
 	case r.filled != 0:
 		return false
-	case r.status == roles.StatusRejected: // it may reject only a request to cancel
+	case r.status == roles.StatusRejected: // the venue may have rejected only a request to cancel
 		return (isLaterDay && hasOtherTerms) || (hasOtherClient && last.status == roles.StatusRejected)
 	case r.status != roles.StatusOpen:
 		return false
@@ -79,7 +80,7 @@ func (t *orderTable) entersAfter(s *orderState, e *orderEvent, byClient *orderSt
 	return hasOtherClient || (isLaterDay && !isRenewal)
 }
 
-// hasOtherSizeOrSide reports whether a later state cannot be of s, which has ended.
+// hasOtherSizeOrSide reports whether a later state cannot belong to s, which has ended.
 func (t *orderTable) hasOtherSizeOrSide(s *orderState, e *orderEvent) bool {
 	more, r := s.more, e.report
 	if e.ts <= more.report.ts {

@@ -16,15 +16,15 @@ import (
 // This file decides which order an event belongs to. Senders reuse IDs, so an ID leads to the last order that had it,
 // and orderTable.shared keeps the earlier owners that a record can still mean.
 
-// A nameID is the number of an ID in its nameTable, from 1. 0 is no ID.
+// A nameID is the number of an ID in its nameTable, from 1. 0 means no ID.
 type nameID uint32
 
-// A nameTable numbers the IDs of orders. The value of each has the last order with that ID in its low half, and the
+// A nameTable numbers the IDs of orders. Each ID's value has the last order with that ID in its low half, and the
 // day of that use in its high half.
 type nameTable struct {
 	*keytable.Table
 	field schema.Member
-	scope []int // the numbers of an orderSource that precede the ID in a key
+	scope []int // the columns of an orderSource that precede the ID in a key
 	words int
 }
 
@@ -56,26 +56,26 @@ func (t *nameTable) describe(id nameID, text []byte) (Value, []byte) {
 
 // orderRules say how the records of a stream are read. They follow from the streams, before any event is applied.
 type orderRules struct {
-	// What a record is. The first that is set decides, and with none each record is an order.
+	// The type of the records. The first true field decides. If all are false, each record is an order.
 	isReports   bool // an execution report: see orderOfReport
 	holdsStates bool // the whole state of its order: see orderOfState
 	hasKinds    bool // an event that its kind names, such as an entry or a cancellation: see orderOfRequest
 
 	// Where the fills are.
 	isFeed         bool // the stream is a venue's, which reports every fill
-	tradesInOrders bool // its own records take fills off the orders
+	tradesInOrders bool // the stream's own records reduce the orders by their fills
 	fillsApart     bool // another stream has the fills
 	bySeq          bool // that stream names orders by sequence number, and not by ID
 	hasLastFills   bool // each state has the fill that caused it
 
 	// What values mean.
 	hasSides       bool  // the stream has a field for the side
-	perSecond      int64 // the steps of ts in a second
+	perSecond      int64 // the units of ts in a second
 	hasImportKinds bool  // shapes.KindLeft and shapes.KindFilled have their meaning
-	hasNullPrices  bool  // the stream with the fills declares a null price, which an event has as 0
+	hasNullPrices  bool  // the stream with the fills declares a null price, which becomes 0 in an event
 
 	edits    *reportEdits                        // nil, except in CheckReports
-	days     map[int64]sessionDays               // of executions, by session
+	days     map[int64]sessionDays               // in executions, the last days of each session
 	areApart func(*orderState, *orderEvent) bool // nil without OrderOptions.Events: see orderRun.areOfTwoLifecycles
 }
 
@@ -85,20 +85,20 @@ type orderTable struct {
 	mem          *Budget
 	ids, clients *nameTable
 	shared       map[sharedName]uint64 // the earlier owners of IDs, as in a nameTable; 0 is none
-	states       pagedList[orderState] // from 1
+	states       pagedList[orderState] // indexed from 1
 	count        uint32
 	today        uint32                   // the day of the last event
-	beforeGap    uint32                   // orders up to this one may have dropped records
+	beforeGap    uint32                   // orders up to this number may have dropped records
 	entries      []orderMark              // with bySeq: the records that fills can name
-	clears       map[[2]int64][]orderMark // by symbol and venue: the time of each, and the last order before it
+	clears       map[[2]int64][]orderMark // by symbol and venue: each Clear's time, and the last order before it
 	strays       []orderEvent             // fills without an order
 	rebased      orderEvent               // scratch: see orderState.rebase
-	uncharged    int64                    // bytes
+	uncharged    int64                    // bytes not yet reserved from the budget
 
-	// These serve a table that forgets orders.
+	// These fields serve a table that forgets orders.
 	knowsRivals  bool          // an earlier pass, which saw all orders, has called markRivals
-	keepsHistory bool          // it sets firsts and rareOrderState.former
-	firsts       []recordPlace // of each order
+	keepsHistory bool          // the table sets firsts and rareOrderState.former
+	firsts       []recordPlace // the first record of each order
 	horizon      int64         // the last time of a forgotten order
 	spare        []*rareOrderState
 	numbers      []uint32
@@ -110,7 +110,7 @@ func newOrderTable(rules orderRules, mem *Budget, ids, clients *nameTable) order
 		horizon: math.MinInt64}
 }
 
-// A tableName is an ID with the place of its table.
+// A tableName is an ID with the index of its table.
 type tableName struct {
 	table int
 	id    nameID
@@ -120,7 +120,7 @@ type tableName struct {
 type sharedName struct {
 	tableName
 	account, sym int64
-	isBehind     bool // the second place: see orderTable.share
+	isBehind     bool // the key of the second earlier owner: see orderTable.share
 }
 
 func (n tableName) of(account, sym int64) sharedName {
@@ -184,11 +184,11 @@ func (t *orderTable) resolve(value uint64) (*orderState, uint32) {
 // An orderClaim is the order that an ID of a record leads to.
 type orderClaim struct {
 	order   *orderState // may be nil
-	isToday bool        // it had the ID on the day of the record
-	agrees  bool        // it exists, and has no other account or symbol
+	isToday bool        // the order had the ID on the day of the record
+	agrees  bool        // the order exists, and has no other account or symbol
 }
 
-// claim returns the last order with an ID that agrees with an event, or else the last one.
+// claim returns the last order with an ID that agrees with an event, or else the last order with that ID.
 func (t *orderTable) claim(names *nameTable, id nameID, e *orderEvent) orderClaim {
 	last, lastDay := t.owner(names, id)
 	if last == nil {
@@ -213,7 +213,7 @@ func (t *orderTable) nameOf(names *nameTable, id nameID) tableName {
 	return tableName{ofClients, id}
 }
 
-// agreesWith reports whether the account and the symbol of an event allow it to be of an order.
+// agreesWith reports whether the account and the symbol of an event are compatible with an order.
 func (s *orderState) agreesWith(e *orderEvent) bool {
 	if differ(e.account, s.account) {
 		return false
@@ -238,8 +238,8 @@ func (t *orderTable) give(names *nameTable, id nameID, s *orderState, e *orderEv
 	*value = ownerValue(s, e.day)
 }
 
-// supersede takes the order ID of an event from an earlier order of the same account and symbol, which still shares it
-// with others. Else the ID would lead to that order again once s is forgotten, as in
+// supersede takes the order ID of an event from an earlier order of the same account and symbol, which still shares the
+// ID with other orders. Otherwise the ID would lead to that order again once s is forgotten, as in
 // new O1 C1 ACME, new O1 C2 BOLT | new O1 C3 ACME, cancel O1 C3 ACME | fill O1 C4 ACME.
 func (t *orderTable) supersede(s *orderState, e *orderEvent) {
 	if len(t.shared) == 0 {
@@ -299,7 +299,8 @@ func (t *orderTable) displace(name tableName, value uint64, s *orderState, e *or
 	t.uncharged += int64(len(t.shared)-before) * sharedNameBytes
 }
 
-// share gives a place in shared to the order in value. One that works, and still has that ClOrdID, moves behind it.
+// share stores the order in value under a key of shared. If the previous order there is working and still has that
+// ClOrdID, it moves to key.behind().
 // new O1 C1 till cancelled | new O2 C1, new O3 C1 of another account, cancel O2, replace O4 C2 41=C1: O1.
 func (t *orderTable) share(key sharedName, value uint64) {
 	s, _ := t.resolve(value)
@@ -311,7 +312,8 @@ func (t *orderTable) share(key sharedName, value uint64) {
 	t.shared[key] = value
 }
 
-// mayWorkOn is false for an order that has outlived its day, whose end many venues do not report.
+// mayWorkOn reports whether an order may be working on a day. A day order is not working on later days, although many
+// venues do not report its end.
 func (s *orderState) mayWorkOn(day uint32) bool {
 	isCurrent := s.day == day || s.notes&markLasting != 0
 	return isCurrent && !s.isOver()
@@ -358,7 +360,7 @@ func isTopOfBook(id uint64) bool { return id == shapes.TopBid || id == shapes.To
 // differ reports whether two values are both stated, and not the same.
 func differ[T nameID | int64](a, b T) bool { return a != 0 && b != 0 && a != b }
 
-// orderOfRequest returns the order of a request or of a venue's event, which may be a new one. It returns nil for a
+// orderOfRequest returns the order of a request or of a venue's event, which may be a new order. It returns nil for a
 // trade of no known order.
 func (t *orderTable) orderOfRequest(e *orderEvent) *orderState {
 	if t.holdsStates {
@@ -384,11 +386,11 @@ func (t *orderTable) orderOfRequest(e *orderEvent) *orderState {
 		s = t.add(e)
 	case !t.hasKinds: // the record may change the order, or reuse its ID
 		s.notes |= noteUnclear
-	case !e.enters(): // it changes the order that it names
-	case isLive && e.kind == shapes.New: // it accepts the order
-	case isLive && !s.isAccepted: // it is the entry of an order that other records have begun
-	case e.kind == shapes.New && s.accepted == 0 && s.hasStart: // it answers a request that has ended at once
-	case isLive && e.isImmediate() && (t.bySeq || t.isFeed): // it never rests, so the resting order keeps the ID
+	case !e.enters(): // the record changes the order that it names
+	case isLive && e.kind == shapes.New: // the record accepts the order
+	case isLive && !s.isAccepted: // the record is the entry of an order that other records have begun
+	case e.kind == shapes.New && s.accepted == 0 && s.hasStart: // the record answers a request that ended at once
+	case isLive && e.isImmediate() && (t.bySeq || t.isFeed): // an immediate order never rests or takes the ID
 		return t.add(e)
 	case isLive && t.isFeed: // the venue sends the entry again
 	default: // a new order reuses the ID

@@ -8,16 +8,17 @@ import (
 	"example.com/ledger/schema"
 )
 
-// A textColumn numbers an account, a symbol or a venue that is an ID, so that an order keeps only the number.
+// A textColumn numbers an account, a symbol or a venue that has an ID kind, so that an order keeps only the number.
 type textColumn struct {
 	field   schema.Member
-	table   *keytable.Table // the streams of orders and fills share it
-	at      int             // of the first word, in orderSource.fields
+	table   *keytable.Table // the streams of orders and fills share the table
+	at      int             // the index of the first word in orderSource.fields
 	ids     [rowsWindow]uint32
 	numbers [rowsWindow]int64
 }
 
-// isText reports whether a member needs a textColumn. One of fills is dropped if the orders have another kind.
+// isText reports whether a member needs a textColumn. A member of the fills is dropped if the same member of the orders
+// has another kind.
 func (s *orderSource) isText(column int) bool {
 	m := &s.members[column]
 	if own := s.run.own; own != nil && own.members[column].Kind != m.Kind {
@@ -60,7 +61,7 @@ func (c *textColumn) read(rows *Rows) ([]int64, error) {
 	return c.numbers[:rows.n], nil
 }
 
-// put stores the ID with a number.
+// put writes the ID that has the given number.
 func (c *textColumn) put(stored []byte, number int64) {
 	clear(stored)
 	if number == 0 {
@@ -71,7 +72,7 @@ func (c *textColumn) put(stored []byte, number int64) {
 	}
 }
 
-// appendText appends the ID with a number. c may be nil.
+// appendText appends the ID that has the given number. c may be nil.
 func (c *textColumn) appendText(text []byte, number int64) []byte {
 	if c == nil || number == 0 {
 		return text

@@ -11,14 +11,15 @@ import (
 	"example.com/ledger/schema"
 )
 
-// A filter of orders means the row. This file divides it into the comparisons that test the state of an order, such as
-// status == open or filled > 0, those that test its terms, such as px > 10, and those that any of its records may pass.
+// A filter of orders applies to the rows of the result. This file divides the filter into the comparisons that test the
+// state of an order, such as status == open or filled > 0, the comparisons that test its terms, such as px > 10, and
+// the comparisons that any of its records may pass.
 
 // rowRoles are the fields that an Order has too, in the order of orderRun.putTerms.
 var rowRoles = []string{roles.Account, roles.Symbol, roles.Side, roles.Price, roles.Quantity}
 
-// stateNamesOf returns the names for a stream. A field that is called open, say, and is not read as that keeps its
-// name.
+// stateNamesOf returns the names by which a filter can test an order's state. If the stream has an unrelated field with
+// such a name, such as open, the name means that field.
 func stateNamesOf(q *Query, qtyScale uint8) (_ *stateNames, err error) {
 	r := q.resolver()
 	n := &stateNames{roleOf: map[string]string{}}
@@ -49,7 +50,7 @@ func stateNamesOf(q *Query, qtyScale uint8) (_ *stateNames, err error) {
 }
 
 // ParseOrderCondition reads the filter of a list of orders. It returns the terms that do not test an order's state, as
-// the condition for orders, and adds the others to o. fills may be nil.
+// the condition for orders, and adds the other terms to o. fills may be nil.
 func (internalAPI) ParseOrderCondition(scope Scope, text string, orders, fills *Query, o *OrderOptions) (Pred, error) {
 	names, err := stateNamesOf(orders, quantityScale(orders, fills))
 	if err != nil {
@@ -168,7 +169,7 @@ func (r *orderRun) bindTest(ctx context.Context, n *node, negate bool) (orderTes
 		}
 		tests = append(tests, test)
 	}
-	decisive := (n.op == opOr) != negate // one part with this result gives it to the whole
+	decisive := (n.op == opOr) != negate // a part with this result decides the whole term
 	return func(row *testedOrder) bool {
 		isDecided := slices.ContainsFunc(tests, func(test orderTest) bool { return test(row) == decisive })
 		return isDecided == decisive
@@ -204,7 +205,7 @@ func (r *orderRun) hasStatus(row *testedOrder, v statusValue) bool {
 	return row.more != nil && row.more.report.key == *v.key
 }
 
-// otherTest binds the part beside the state in a term such as status == filled || venue == 3.
+// otherTest binds the part that does not test the state, in a term such as status == filled || venue == 3.
 func (r *orderRun) otherTest(ctx context.Context, n *node, negate bool) (orderTest, error) {
 	const most = 64 // the bits of rareOrderState.matched
 	f, err := r.q.filter(negatedIf(negate, n))
@@ -218,7 +219,7 @@ func (r *orderRun) otherTest(ctx context.Context, n *node, negate bool) (orderTe
 		return nil, fmt.Errorf("%w: a filter can join an order's state with at most %d other comparisons",
 			ErrInvalid, most)
 	}
-	f, _ = r.q.filter(Pred{n}) // as its negation was
+	f, _ = r.q.filter(Pred{n}) // cannot fail, because the same node was bound above
 	records, err := r.findRecords(ctx, f.t)
 	bit := uint64(1) << len(r.alternatives)
 	r.alternatives = append(r.alternatives, records)
@@ -263,7 +264,7 @@ func (r *orderRun) isAmong(records recordSet, e *orderEvent) bool {
 	return *word&mask != 0
 }
 
-// selects reports whether a settled order passes all but OrderOptions.Open.
+// selects reports whether a settled order passes all conditions except OrderOptions.Open.
 func (r *orderRun) selects(s *orderState) bool {
 	isOld := r.o.Since != nil && s.lastEvent < *r.o.Since
 	if !s.isSelected || isOld {
@@ -291,7 +292,7 @@ func (r *orderRun) putTerms(row *testedOrder) {
 			if i != ofSide {
 				value = exchanged(value, r.own.q.nulls[m.Name]) // the state has 0 for a null
 			}
-			_ = r.q.s.PutBits(rec, m.Index, value) // it has come from that field
+			_ = r.q.s.PutBits(rec, m.Index, value) // the value came from that field, so it fits
 		}
 	}
 }
