@@ -18,13 +18,14 @@ func (s *Stream) Compact(ctx context.Context) ([]stream.CompactReport, error) {
 	return each(ctx, s, func(l Log) (stream.CompactReport, error) { return l.Compact(ctx) })
 }
 
-// fixedRange is the Span.Horizon of a scan that reads a range and builds no state.
+// fixedRange is a special Span.Horizon. It marks a scan that only reads a range, and so needs no tombstone check.
 const fixedRange = stream.Seq(math.MaxUint64)
 
 // inBase reports whether the scan is still reading the base file with which it began.
 func (s Span) inBase() bool { return s.Next.Seq < s.Horizon }
 
-// followCompaction checks a span against the passes that ran since its last page.
+// followCompaction adjusts a span for the compaction passes that ran since the scan's last page. It returns
+// stream.ErrCompacted if the scan may have missed a deletion.
 func (s *scanner) followCompaction(span *Span, snap *stream.Snapshot) error {
 	switch r := s.request; {
 	case !isCompacted(snap):
@@ -39,14 +40,14 @@ func (s *scanner) followCompaction(span *Span, snap *stream.Snapshot) error {
 	if ok && span.Next.Seq <= compacted.From {
 		span.Horizon = compacted.To
 	}
-	// A lagging node or a restored copy has an older base, and records that the reader's base had superseded.
+	// A lagging node or a restored copy has an older base file, which ends below the reader's horizon.
 	span.Horizon = min(span.Horizon, compacted.To)
 	if span.Next.Seq >= span.End {
 		return nil
 	}
-	// A record before End may have been replaced by one after it, and the key must not go missing.
+	// Compaction may have replaced a record before End with a record after End. Extend the span to include that key.
 	span.End = max(span.End, min(compacted.To, snap.End()))
-	// The records that came from a base are the newest below its horizon, so only later tombstones matter.
+	// A base file has the newest record of each key below its horizon, so only later tombstones matter.
 	return snap.CheckTombstones(max(span.Next.Seq, span.Horizon))
 }
 
@@ -54,8 +55,8 @@ func isCompacted(snap *stream.Snapshot) bool {
 	return snap.CompactionKey() != nil || snap.Horizon() != 0
 }
 
-// withSpanHorizons returns a copy of the cursor in which the horizon of a position, such as a consumer's, is
-// that of its span. Scans and servers read it only there.
+// withSpanHorizons returns a copy of the cursor with each Next.Horizon, as in a consumer's position, moved to
+// Span.Horizon. Scans and servers read only Span.Horizon.
 func (c Cursor) withSpanHorizons() Cursor {
 	c = slices.Clone(c)
 	for i := range c {
@@ -66,7 +67,7 @@ func (c Cursor) withSpanHorizons() Cursor {
 	return c
 }
 
-// errOvertaken converts the gap that a snapshot finds where another process has compacted its files.
+// errOvertaken returns stream.ErrCompacted if compaction in another process caused the gap d, and otherwise nil.
 func errOvertaken(d *stream.DroppedError) error {
 	if metafile.KindOf(d.Reason) != metafile.DropCompacted {
 		return nil
@@ -74,8 +75,8 @@ func errOvertaken(d *stream.DroppedError) error {
 	return fmt.Errorf("%w: a pass overtook the scan at %d; run it again", stream.ErrCompacted, d.From)
 }
 
-// baseWindow narrows a window so that it is either within the compacted range or outside it. ok is false if
-// it has no compacted records.
+// baseWindow narrows [from, to) so that it lies entirely inside or entirely outside the compacted range. ok is false if
+// the original range does not overlap the compacted range.
 func baseWindow(snap *stream.Snapshot, from, to stream.Seq, reverse bool) (_, _ stream.Seq, ok bool) {
 	r, _ := snap.Compacted()
 	switch {
@@ -88,7 +89,7 @@ func baseWindow(snap *stream.Snapshot, from, to stream.Seq, reverse bool) (_, _ 
 	case to > r.To:
 		return r.To, to, true
 	}
-	return max(from, to-min(to, blockRecords)), to, true // each run of records is listed separately
+	return max(from, to-min(to, blockRecords)), to, true // limits memory: each run of records is listed
 }
 
 // scanBase sends the matching records of [from, to), which is in the compacted range, a block at a time.

@@ -25,17 +25,17 @@ type Start struct {
 	cursor *Cursor // a pointer keeps Start comparable
 }
 
-// FromSeq starts at a sequence number of a plain stream or one partition. Beyond the end, a loop waits for
-// that record. In a dropped range it gets a *stream.DroppedError first. In a compacted range it gets
-// stream.ErrCompacted if it may have missed a deletion.
+// FromSeq starts at a sequence number of a plain stream or one partition. If seq is beyond the end, the consumer waits
+// for that record. If seq was dropped, the consumer first gets a *stream.DroppedError. If seq is in a compacted range,
+// the consumer gets stream.ErrCompacted if it may have missed a deletion.
 func FromSeq(seq stream.Seq) Start { return Start{seq: &seq} }
 
-// FromCursor continues after the step that had this Records.Cursor. Unlike FromSeq, it also works on a set and
-// within a base file, and reports a *stream.RewoundError if sequence numbers were reused. An empty cursor
-// starts at the oldest record.
+// FromCursor continues after the scan step whose Records.Cursor was c. Unlike FromSeq, it also works on a partition set
+// and within a base file, and reports a *stream.RewoundError if sequence numbers were reused. An empty cursor starts at
+// the oldest record.
 func FromCursor(c Cursor) Start { return Start{cursor: new(slices.Clone(c))} }
 
-// check returns stream.ErrOption unless the start has one meaning in s.
+// check returns stream.ErrOption if the start is contradictory, or is a sequence number and s has several partitions.
 func (start Start) check(ctx context.Context, s *Stream) error {
 	if (start.seq != nil || start.cursor != nil) && (start.End || start.Since != nil) {
 		return fmt.Errorf("%w: a start at a sequence number or cursor cannot also have End or Since", stream.ErrOption)
@@ -53,7 +53,8 @@ func (s *Stream) Locate(ctx context.Context, start Start) (seq stream.Seq, err e
 	return seq, err
 }
 
-// locate is Locate. It also returns the horizon that a new reader needs to start at a time in a base file.
+// locate implements Locate. It also returns the compaction horizon, which a new reader needs if the start is a time
+// that falls inside a base file.
 func (s *Stream) locate(ctx context.Context, start Start) (seq, horizon stream.Seq, err error) {
 	if _, err := s.Log(ctx, "a sequence number"); err != nil {
 		return 0, 0, err
@@ -72,14 +73,14 @@ func (s *Stream) locate(ctx context.Context, start Start) (seq, horizon stream.S
 	if start.End {
 		r.Last = new(uint64)
 	}
-	stepStart := stream.Seq(math.MaxUint64) // the first step is a checkpoint, and starts where it ends
+	stepStart := stream.Seq(math.MaxUint64) // unused for the first step, which is an empty checkpoint
 	for records, err := range s.Scan(ctx, r) {
 		switch {
 		case err != nil && !errors.Is(err, stream.ErrDropped):
 			return 0, 0, err
 		case start == Start{} && records.Cursor[0].Horizon != 0:
-			// The oldest position is where the base file begins. If the first pass ended during this scan, the
-			// step that shows the file has already read from it.
+			// The oldest position is the start of the base file. If the first compaction pass ended during this scan,
+			// the current step has already read from that file, so use the position before the step.
 			return min(stepStart, records.Cursor[0].Next.Seq), 0, nil
 		case records.Len() > 0:
 			return stream.Seq(records.Segment.SeqAt(int(records.At[0]))), records.Cursor[0].Horizon, nil
@@ -102,35 +103,34 @@ func (s *Stream) Consumer(ctx context.Context, name string) (Consumer, error) {
 
 // ConsumeOptions configure Consume.
 type ConsumeOptions struct {
-	Start Start  // for a consumer that does not exist yet
+	Start Start  // where a consumer that does not exist yet begins
 	Where string // records that do not match are committed without being yielded
-	// Restart begins at Start even if the consumer has a position. It applies once, when the loop first
-	// holds the name. Another loop may have passed Start by then.
+	// Restart begins at Start even if the consumer has a stored position. It applies once, when the loop first locks
+	// the consumer's name. Another loop may have read past Start by then.
 	//
-	// With FromCursor, the position is the program's. Each step then follows the one before, even if the consumer
-	// was reset, or another loop has held the name in between.
+	// With FromCursor, the program owns the position. Each step then continues from the previous step, even if the
+	// consumer was reset or another loop has held the name in between.
 	Restart bool
 	// Spin waits for records in a busy loop, as ScanRequest.Spin does.
 	Spin bool
-	// Amendments is AmendmentsIgnore if the loop handles busts and corrections itself. Otherwise the first one gives
-	// a warning.
-	// "apply" is refused, because a record that was delivered cannot be taken back.
+	// Amendments is AmendmentsIgnore if the loop handles busts and corrections itself. Otherwise the first amendment
+	// gives a warning. "apply" is refused, because a record that was delivered cannot be taken back.
 	Amendments string
 }
 
-// Consume is a following Scan from the position of a named consumer. A step is committed when the
-// loop's body returns to ask for the next, so every record is delivered at least once. If someone
-// resets the consumer, the loop continues there. While a cluster has no leader, the loop waits for one.
-// If the context ends while the body runs, its step is still committed, which may take up to two seconds.
+// Consume scans from the position of a named consumer, and then follows new records. Each step (iteration) is committed
+// after the loop's body has finished with it, so every record is delivered at least once. If the consumer is reset, the
+// loop continues from the new position. While a cluster has no leader, the loop waits. If the context ends while the
+// body runs, the step is still committed, which may take up to two seconds.
 //
-// The name is exclusive. While another loop holds it, in any partition, this one waits as a standby, and then
-// continues from the committed position. A loop loses the name with its connection or the cluster's leader. It
-// then cannot commit, and is a standby again. The step that it was handling may also go to its successor.
-// Where the name cannot be locked, as on a read-only server, the loop runs without it. connect.Options.OnNote is
-// told of that, and of a wait as a standby.
+// The loop locks the name. While another loop holds the lock, in any partition, this loop waits as a standby, and then
+// continues from the committed position. A loop loses the lock when it loses its connection or the cluster's leader
+// changes. It then cannot commit and is a standby again, and its successor may receive its last step too. Where the
+// name cannot be locked, as on a read-only server, the loop runs without the lock. connect.Options.OnNote reports both
+// running without the lock and waiting as a standby.
 //
-// On a compacted stream, a consumer that may have missed a deletion, also of a record that it has not
-// committed, gets stream.ErrCompacted. Discard its state, and reset it to 0.
+// On a compacted stream, the error is stream.ErrCompacted if the consumer may have missed a deletion, even that of a
+// record which it has not committed. Discard the consumer's state, and reset the consumer to 0.
 func (s *Stream) Consume(ctx context.Context, name string, o ConsumeOptions) iter.Seq2[Records, error] {
 	o.Where = report.ResolveWhere(o.Where, s.Schema().Unit())
 	ctx = follow.Patient(ctx)
@@ -149,8 +149,8 @@ type consumption struct {
 	yield     func(Records, error) bool
 	consumers []Consumer
 	committed Cursor
-	handled   Cursor            // after the last step that the body has had, which may not be committed
-	rewinding bool              // the stream has lost some of those records, and the body does not know yet
+	handled   Cursor            // the cursor after the last step that the body handled; may be uncommitted
+	rewinding bool              // the stream has lost handled records, and the body has not been told yet
 	guards    []*tombstoneGuard // nil for a stream that is not compacted
 
 	warnedStandby, warnedUnlocked bool
@@ -164,7 +164,7 @@ func (c *consumption) loop(ctx context.Context) error {
 		return c.stream.store.reworded(err, scanNames)
 	}
 	if c.options.Spin {
-		if err := c.stream.checkSpin(ctx); err != nil { // before a position is stored
+		if err := c.stream.checkSpin(ctx); err != nil { // fail before a position is stored
 			return err
 		}
 	}
@@ -178,7 +178,7 @@ func (c *consumption) loop(ctx context.Context) error {
 		switch {
 		case c.rewinding:
 			c.unlock()
-		case errors.Is(err, stream.ErrRewound): // of a commit: scans see the new lineage when its recovery has ended
+		case errors.Is(err, stream.ErrRewound): // from a commit; scans see the rewind only after recovery ends
 			if err := follow.Sleep(ctx, standbyPollMax); err != nil {
 				return err
 			}
@@ -188,17 +188,17 @@ func (c *consumption) loop(ctx context.Context) error {
 	}
 }
 
-// mayFollowRestore reports whether a restore can have caused a failure. It takes the stored position back with the
-// records, so the consumer seems to be reset or removed.
+// mayFollowRestore reports whether a restore from backup may have caused err. A restore rolls back the consumer's
+// stored position along with the records, so the consumer appears to have been reset or removed.
 func mayFollowRestore(err error) bool {
 	signs := []error{stream.ErrConsumerMoved, stream.ErrConsumerBusy, stream.ErrConsumerRemoved, stream.ErrRange,
 		stream.ErrRewound}
 	return slices.ContainsFunc(signs, func(sign error) bool { return errors.Is(err, sign) })
 }
 
-// load locks the name, reads the position in each partition, and stores one where there is none. An existing
-// consumer starts at 0 in a partition that was added later, so that it sees any gap there.
-// Partition 0 is stored last, so that it shows whether the consumer exists.
+// load locks the name and reads the position in each partition, storing a start position where none exists. An existing
+// consumer starts at 0 in a partition that was added later, so that it sees any gap there. Partition 0 is stored last,
+// so a position in partition 0 proves that the consumer exists.
 func (c *consumption) load(ctx context.Context) error {
 	parts, err := c.lock(ctx)
 	if err != nil {
@@ -226,7 +226,7 @@ func (c *consumption) load(ctx context.Context) error {
 	return nil
 }
 
-// starts returns where each partition begins if its position has to be stored.
+// starts returns the start of each partition, for use where a new position has to be stored.
 func (c *consumption) starts(ctx context.Context, parts []*Stream) ([]Start, error) {
 	_, exists, err := c.consumers[0].Position(ctx)
 	if err != nil {
@@ -242,7 +242,7 @@ func (c *consumption) starts(ctx context.Context, parts []*Stream) ([]Start, err
 	if start.cursor == nil {
 		return slices.Repeat([]Start{start}, len(parts)), nil
 	}
-	// A stored position forgets the cursor's history, so a scan checks it first. It also adds new partitions.
+	// Storing a position discards the cursor's lineage, so first let a scan detect rewinds and add new partitions.
 	starts := slices.Repeat([]Start{FromSeq(0)}, len(parts))
 	for step, err := range c.stream.Scan(ctx, ScanRequest{Resume: *start.cursor, Follow: true, Checkpoints: true}) {
 		if errors.Is(err, stream.ErrRewound) {
@@ -288,7 +288,7 @@ func (c *consumption) run(ctx context.Context) error {
 			return err // never commit past corruption
 		}
 		if len(records.Cursor) > len(c.committed) {
-			return stream.ErrConsumerMoved // the set has grown: load the positions again
+			return stream.ErrConsumerMoved // partitions were added: load the positions again
 		}
 		deliver := err != nil || records.Len() > 0
 		prepare := func() error { return c.beforeStep(ctx, records.Cursor, deliver) }
@@ -304,7 +304,7 @@ func (c *consumption) run(ctx context.Context) error {
 		}
 		commit := func() error { return c.commit(ctx, records.Cursor) }
 		err := c.holding(ctx, records.Cursor, commit)
-		// A writer that is still recovering has begun a lineage. The scan will report it, so no step has to be repeated.
+		// A writer that is still recovering has rewound the stream. The scan will report that, so no step is repeated.
 		recovering := errors.Is(err, stream.ErrRewound) && !c.stream.rewound(ctx, c.handled)
 		if err != nil && !recovering {
 			return err
@@ -316,7 +316,8 @@ func (c *consumption) run(ctx context.Context) error {
 	return nil
 }
 
-// withRemedy adds the command that lets the consumer continue to a rewind, and names the partition in a set.
+// withRemedy extends a *stream.RewoundError with the command that lets the consumer continue. For a partition set, the
+// command names the partition. Other errors are returned unchanged.
 func (c *consumption) withRemedy(err error, cursor Cursor) error {
 	rewound, ok := errors.AsType[*stream.RewoundError](err)
 	if !ok {
@@ -339,14 +340,14 @@ func (c *consumption) withRemedy(err error, cursor Cursor) error {
 	return err
 }
 
-// wentBack reports whether the step from one position to the next has reported a rewind.
+// wentBack reports whether the scan reported a rewind between the positions old and next.
 func wentBack(old, next stream.Position) bool {
 	toldOfLoss := metafile.Marked(old.Lineage) && !metafile.Marked(next.Lineage)
 	return next.Seq < old.Seq || toldOfLoss
 }
 
-// beforeStep prepares the step that leads to cursor. If the body will get it, it confirms the name first: a scan
-// outlives a failover, so a loop that was replaced while it was idle would receive its successor's records.
+// beforeStep prepares the step that ends at cursor. If deliver is set, it first confirms the lock on the name. A scan
+// survives a failover, so an idle loop that was replaced would otherwise receive its successor's records.
 func (c *consumption) beforeStep(ctx context.Context, cursor Cursor, deliver bool) error {
 	for i, span := range cursor {
 		if deliver && span.Next.Seq != c.committed[i].Next.Seq {
@@ -361,7 +362,7 @@ func (c *consumption) beforeStep(ctx context.Context, cursor Cursor, deliver boo
 	return nil
 }
 
-// commitGrace is how long the commit of a step that was handled may take after the loop's context has ended.
+// commitGrace is how long the commit of a handled step may continue after the loop's context has ended.
 const commitGrace = 2 * time.Second
 
 func (c *consumption) commit(ctx context.Context, cursor Cursor) (err error) {

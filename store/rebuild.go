@@ -10,12 +10,12 @@ import (
 	"example.com/ledger/stream"
 )
 
-// Rebuild starts a program: it becomes the writer, and then calls apply for every record that precedes the next append.
-// Partitions are merged as by Scan. A compacted stream gives the records that compaction has kept.
+// Rebuild restores a program's state at startup. It becomes the stream's writer, and then calls apply for every
+// existing record. Partitions are merged as by Scan. On a compacted stream, apply gets the records that remain.
 //
-// It fails with stream.ErrLocked while an earlier instance could still append to the directory, and with
-// stream.ErrDropped if retention or a repair has removed records. After an error, discard what apply has built. Records
-// that a power loss took from a Sealed or Os stream were never durable, so they only give a warning.
+// Rebuild fails with stream.ErrLocked while an earlier instance of the program could still append to the directory, and
+// with stream.ErrDropped if retention or a repair has removed records. After an error, discard the partial state.
+// Records that a Sealed or Os stream lost in a power failure were never durable, so they only cause a warning.
 //
 // A server lets other clients append too. To exclude an earlier instance there, first open a producer with Takeover.
 func (t Typed[T]) Rebuild(ctx context.Context, apply func(T)) error {
@@ -37,7 +37,7 @@ func (t Typed[T]) Rebuild(ctx context.Context, apply func(T)) error {
 	for batch, err := range t.ScanReusing(ctx, ScanRequest{Resume: all}) {
 		gap, isGap := errors.AsType[*stream.DroppedError](err)
 		switch {
-		case isGap && metafile.KindOf(gap.Reason) == metafile.DropBefore: // Config.FirstSeq
+		case isGap && metafile.KindOf(gap.Reason) == metafile.DropBefore: // numbers below Config.FirstSeq never existed
 		case isGap && metafile.KindOf(gap.Reason) == metafile.DropUnsynced:
 			t.s.warn(fmt.Sprintf("the state is rebuilt without records that a power loss took: %v", err))
 		case err != nil:

@@ -23,8 +23,8 @@ const (
 	AmendmentsIgnore = "ignore"
 )
 
-// A ScanRequest selects records. The zero value reads all that exist, including those in a bucket.
-// All limits that are set apply together.
+// A ScanRequest selects records. The zero value reads all records, including those in a bucket. If several limits are
+// set, all of them apply.
 type ScanRequest struct {
 	// From and To are a half-open range of sequence numbers, for a plain stream or one partition.
 	From *stream.Seq `json:"from,omitempty"`
@@ -38,9 +38,9 @@ type ScanRequest struct {
 	Params []any `json:"-"`
 	// Resume continues an earlier scan, in place of From and To.
 	Resume Cursor `json:"resume,omitempty"`
-	// Last, if not nil, starts at the last so many matching records.
+	// Last, if not nil, starts the scan at the last *Last matching records.
 	Last *uint64 `json:"last,omitempty"`
-	// Limit, if not 0, ends the scan after so many records.
+	// Limit, if not 0, is the maximum number of records to return.
 	Limit   uint64 `json:"limit,omitempty"`
 	Reverse bool   `json:"reverse,omitempty"`
 	// Follow continues with new records and new partitions until the context ends.
@@ -48,24 +48,25 @@ type ScanRequest struct {
 	// Spin makes Follow wait in a busy loop: see stream.ReadOptions.Spin. It needs a plain stream or one
 	// partition in a directory. Elsewhere the error is stream.ErrOption.
 	Spin bool `json:"-"`
-	// Checkpoints adds steps without records: the first, the last, and one whenever the scan has
-	// caught up or holds no snapshot. They are the place to flush output or save the cursor.
+	// Checkpoints adds steps without records: the first, the last, and one whenever the scan has caught up or holds no
+	// snapshot. These steps are the place to flush output or save the cursor.
 	Checkpoints bool `json:"checkpoints,omitempty"`
-	// Progress, if not nil, may be called with the number of records examined so far and in all.
+	// Progress, if not nil, may be called with the number of records examined so far and the total to examine.
 	Progress func(done, total int64) `json:"-"`
 
 	// Amendments is AmendmentsApply or AmendmentsIgnore. "" reads the records as they are stored, with a warning if
 	// there are amendments.
 	Amendments string `json:"amendments,omitempty"`
-	// AmendmentsTo has, for each partition of the whole set, the sequence number from which amendments do not apply.
-	// The default is the end of the scan's range. Several scans with the same value see the same net records. Resume
-	// needs it in reverse and on one partition, where the cursor does not have those ends.
+	// AmendmentsTo holds, for each partition of the whole set, the sequence number from which amendments are ignored.
+	// The default is the end of the scan's range. Scans with the same value see the same net records. Resume needs
+	// AmendmentsTo for a reverse scan or a single partition, because the cursor then lacks those ends.
 	AmendmentsTo []stream.Seq `json:"amendments_to,omitempty"`
-	// OnNote receives warnings about the records. If it is nil, the store's OnNote gets each once for a Stream.
+	// OnNote receives warnings about the records. If it is nil, the store's OnNote gets each warning once per Stream.
 	OnNote func(text string) `json:"-"`
 	// OnEvent, if not nil, takes the place of OnNote, and receives each note with its kind.
 	OnEvent func(report.Event) `json:"-"`
-	// AllowUnknown makes a string that a field does not have yet match no record, with a note. Stream.Scan sets it.
+	// AllowUnknown lets Where name a string that the field has never held. The string matches no record, and causes a
+	// note. Stream.Scan sets AllowUnknown.
 	AllowUnknown bool `json:"allow_unknown,omitempty"`
 
 	// onMeanings, if not nil, receives the stream's meanings before the first record that was appended under them.
@@ -83,9 +84,9 @@ type ScanRequest struct {
 //
 // If the scan cannot continue after a gap or a rewind, Cursor is nil, and an error of neither kind follows.
 //
-// On a compacted stream, a forward scan without To ends with stream.ErrCompacted if it may have missed a deletion.
-// From and Resume continue an earlier read. Since and Last do not, so they skip older tombstones without an error.
-// Since gives a warning if one of those may be of its period.
+// On a compacted stream, a forward scan without To ends with stream.ErrCompacted if it may have missed a deletion. From
+// and Resume continue an earlier read. Since and Last do not, so they skip older tombstones without an error. Since
+// gives a warning if a skipped tombstone may belong to the requested period.
 func (s *Stream) Scan(ctx context.Context, r ScanRequest) iter.Seq2[Records, error] {
 	r.AllowUnknown = r.AllowUnknown || !s.store.keepsFlags
 	if receive := r.receiver(); receive != nil {
@@ -97,7 +98,7 @@ func (s *Stream) Scan(ctx context.Context, r ScanRequest) iter.Seq2[Records, err
 	return withFinalError(s.store.rewordedSteps(s.scanSteps(ctx, r)))
 }
 
-// scanSteps is Scan with flags in its messages.
+// scanSteps implements Scan. Its messages name command-line flags, which Scan rewords as fields of ScanRequest.
 func (s *Stream) scanSteps(ctx context.Context, r ScanRequest) iter.Seq2[Records, error] {
 	err := s.usable(ctx)
 	if err == nil {
@@ -117,7 +118,7 @@ func (s *Stream) scanSteps(ctx context.Context, r ScanRequest) iter.Seq2[Records
 	if r.OnEvent == nil {
 		r.OnEvent = s.noteEvent
 	}
-	r.OnNote = func(text string) { r.OnEvent(report.Event{Note: text}) } // for an Executor that knows no kinds
+	r.OnNote = func(text string) { r.OnEvent(report.Event{Note: text}) } // for an Executor without OnEvent
 	if r.Follow {
 		r.onMeanings = func(m *schema.Meanings) { s.known.learn(nil, m) }
 	}
@@ -132,7 +133,7 @@ func (s *Stream) scanSteps(ctx context.Context, r ScanRequest) iter.Seq2[Records
 	return Scan(ctx, s.Source(), r, nil)
 }
 
-// checkSpin refuses to spin where a record would still wait for something slower than a sleeping tail.
+// checkSpin returns an error for a remote stream or a partition set, where a busy loop would not reduce latency.
 func (s *Stream) checkSpin(ctx context.Context) error {
 	if _, remote := s.Source().(Executor); remote {
 		return fmt.Errorf("%w: spinning needs the stream's directory; "+
@@ -166,8 +167,8 @@ func (s *Stream) Get(ctx context.Context, seq stream.Seq) ([]byte, error) {
 	return nil, cmp.Or(err, fmt.Errorf("%w: record %d: the next one is %d", stream.ErrNotFound, seq, end))
 }
 
-// Scan is Stream.Scan in this process, for servers. With admit, it works in pages of about 1 MiB.
-// It holds neither a snapshot nor a scan slot at a checkpoint, so a server sends its output there.
+// Scan runs a Stream.Scan in this process, for servers. If admit is not nil, it works in pages of about 1 MiB. At a
+// checkpoint it holds neither a snapshot nor a scan slot, so a server should send its output then.
 //
 // Plumbing: for the locations and front ends of this module.
 func Scan(ctx context.Context, source report.Source, r ScanRequest, admit report.Admit) iter.Seq2[Records, error] {
@@ -186,8 +187,8 @@ func Scan(ctx context.Context, source report.Source, r ScanRequest, admit report
 	}
 }
 
-// withFinalError keeps a loop from ending in silence. A step without a cursor is the last one, but its error may be of
-// a kind that callers skip. Such a caller then gets a further error, which matches neither kind.
+// withFinalError keeps a failed scan from looking complete. A step without a cursor is the last step, but its error may
+// be ErrDropped or ErrRewound, which callers skip. Such a caller then gets a second error that matches neither.
 func withFinalError(steps iter.Seq2[Records, error]) iter.Seq2[Records, error] {
 	return func(yield func(Records, error) bool) {
 		for step, err := range steps {

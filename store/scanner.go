@@ -37,29 +37,29 @@ type scanner struct {
 	yield   func(Records, error) bool
 
 	cursor Cursor
-	spare  Cursor // memory for copyCursor
-	left   uint64 // until the limit
+	spare  Cursor // preallocated spans for copyCursor
+	left   uint64 // records that remain until the limit
 	filter *query.Filter
-	// outdated reports whether new strings have changed the meaning of the condition. It is nil if none can.
+	// outdated reports whether new dictionary strings have changed the meaning of Where. It is nil if they cannot.
 	outdated  func(context.Context) (bool, error)
-	undecided bool             // see beforeFirstRecord
-	bound     []opening        // of each partition when the condition was bound; another may have other codes
-	meanings  *schema.Meanings // with which it was bound
+	undecided bool             // Where was compiled before the first record: see beforeFirstRecord
+	bound     []opening        // of each partition when Where was compiled; a reopening may change string codes
+	meanings  *schema.Meanings // the meanings with which Where was compiled
 	plain     bool             // the last view had a single stream that is not compacted
-	// due, when following a set, has the ends that were seen at least one delay ago. A page stops
-	// when it reaches them, so that newer records can still be overtaken.
+	// due is used when following a partition set. It holds each partition's end as of at least one merge delay ago. A
+	// page stops there, so that late records of other partitions can still be merged before newer records.
 	due []stream.Seq
 
 	examined, total int64
-	workers         int // of the current step
+	workers         int // goroutines for the current step
 	wanted          int // see WithFormatter
 
-	amended      []*query.Filter   // by partition, if amendments apply: see scan_amendments.go
-	pinned       []stream.Position // the ends of the amendments that they apply
-	memory       *query.Budget     // that they use; may be nil
-	watchesFlags bool              // the first amendment that is delivered gives a warning
+	amended      []*query.Filter   // a filter per partition, if amendments apply: see scan_amendments.go
+	pinned       []stream.Position // where the amendments in amended end
+	memory       *query.Budget     // the memory budget of amended; may be nil
+	watchesFlags bool              // warn when the first amendment is delivered
 
-	all      positions // these two are reused by the steps of followRecent
+	all      positions // all and selected are buffers that followRecent reuses
 	selected []uint32
 }
 
@@ -115,8 +115,8 @@ func (s *scanner) step(ctx context.Context, f func(context.Context, *report.View
 	return s.emit(Records{}, nil)
 }
 
-// live reports whether the scan follows closely. It then needs no scan slot, so that a long query
-// does not delay it.
+// live reports whether the scan follows near the end of the stream. Such a scan takes no scan slot, so that long
+// queries do not delay it.
 func (s *scanner) live() bool {
 	seeking := s.cursor == nil && s.request.Last != nil && *s.request.Last > 0
 	return s.request.Follow && s.cursor.Remaining() < mergeRecords && !seeking
@@ -145,7 +145,7 @@ func (s *scanner) withView(ctx context.Context, f func(context.Context, *report.
 		return err
 	}
 	defer v.Close()
-	if err := s.bind(ctx, v); err != nil { // after the view: a string is stored before its first record
+	if err := s.bind(ctx, v); err != nil { // after the view, so the dictionary has the strings of all its records
 		return err
 	}
 	if err = f(ctx, v); err != nil && errors.Is(err, ctx.Err()) {
@@ -165,8 +165,8 @@ func (s *scanner) emit(r Records, err error) error {
 	return nil
 }
 
-// copyCursor returns a cursor that the caller may keep. Several share an allocation, which a step of a tail
-// could not afford by itself.
+// copyCursor returns a copy of the cursor that the caller may keep. Copies share an allocation, because allocating for
+// each step would slow down a tail.
 func (s *scanner) copyCursor() Cursor {
 	const spansAtOnce = 64
 	n := len(s.cursor)
@@ -194,7 +194,7 @@ func (s *scanner) resolve(ctx context.Context, v *report.View) error {
 		span := &s.cursor[0]
 		span.Next.Seq, span.End = *cmp.Or(r.From, &span.Next.Seq), min(span.End, *cmp.Or(r.To, &span.End))
 		if r.From != nil {
-			span.Next.Session = 0 // From may be beyond the records of that session
+			span.Next.Session = 0 // no session: From may be beyond the current session's records
 		}
 	}
 	if err := s.update(ctx, v); err != nil {
@@ -227,14 +227,14 @@ func (s *scanner) update(_ context.Context, v *report.View) error {
 		span, snap := &s.cursor[i], v.Snapshots[i]
 		err := snap.Check(span.Next)
 		rewound, ok := errors.AsType[*stream.RewoundError](err)
-		if err != nil && (!ok || s.request.applies()) { // amendments that were applied may be gone
+		if err != nil && (!ok || s.request.applies()) { // amendments that were already applied may have been lost
 			return err
 		}
 		now := snap.Position(span.Next.Seq)
 		if ok {
 			now = snap.Position(rewound.To)
 		} else if now.Seq > snap.End() {
-			now.Session = span.Next.Session // the next writer will show whether the volume was rolled back
+			now.Session = span.Next.Session // keep it, to detect a rollback once the next writer starts
 		}
 		switch {
 		case s.request.Follow:
@@ -263,7 +263,7 @@ func origin(snap *stream.Snapshot) stream.Seq {
 	return 0
 }
 
-// seekLast moves the cursor to the last n matching records. If there are fewer, it stays.
+// seekLast moves the cursor to the last n matching records. If there are fewer than n, the cursor does not move.
 func (s *scanner) seekLast(ctx context.Context, v *report.View, n uint64) error {
 	back := *s
 	back.cursor, back.left, back.admit, back.request.Reverse = slices.Clone(s.cursor), n, nil, true
@@ -307,7 +307,7 @@ func (s *scanner) await(ctx context.Context) error {
 	return follow.Sleep(ctx, partition.DelayDefault)
 }
 
-// awaitAny returns when a page may find something.
+// awaitAny blocks until any partition may have new records.
 func (s *scanner) awaitAny(ctx context.Context) error {
 	if followed, err := s.followRecent(ctx); followed {
 		return err

@@ -8,27 +8,27 @@ import (
 	"example.com/ledger/store/internal/structs"
 )
 
-// A long step is decoded on two goroutines: the caller's, and a helper that works on later parts of the step. The
-// caller cannot tell. The helper runs no code of the program, loads no string and reports no error. Where it fails,
-// the caller decodes that part again in the usual way, which gives the strings or the error.
+// A large scan step is decoded on two goroutines: the caller's, and a helper that decodes later parts of the step. The
+// helper has no visible effect: it runs no user code, loads no strings and reports no errors. If it fails on a part,
+// the caller decodes that part again in the usual way, which loads the strings or returns the error.
 
 const (
-	// partsAhead is how many parts may be decoded before the caller gets them, and the fewest that are worth a helper.
+	// partsAhead is the maximum number of parts decoded in advance, and also the minimum for which a helper is started.
 	// Waking a goroutine takes as long as decoding several parts.
 	partsAhead = 16
-	// aheadBytesMax bounds the memory of those parts. A type that allows fewer than partsAheadMin gets no helper.
+	// aheadBytesMax limits the memory of parts decoded in advance. If fewer than partsAheadMin fit, there is no helper.
 	aheadBytesMax = 8 << 20
 	partsAheadMin = 4
 )
 
-// A decodedPart is a place in the ring of the parts that are decoded ahead.
+// A decodedPart is a slot in the ring buffer of parts that are decoded in advance.
 type decodedPart[T any] struct {
 	values []T
 	failed bool
 }
 
-// sharedCodec returns the codec with which two goroutines can decode a step in parts of a size. It returns nil if the
-// step is short, no processor is spare, or the codec calls the program's methods.
+// sharedCodec returns a codec with which two goroutines can decode the step r in parts of size records. It returns nil
+// if the step is short, no processor is spare, or the codec calls user code.
 func (d *decoder[T]) sharedCodec(r *Records, size int) *structs.Codec {
 	isLong := len(r.At)/size >= partsAhead
 	if !isLong || !d.codec.IsSelfContained() || parallel.Processors() < 2 || d.checkVersion(r) != nil {
@@ -44,7 +44,7 @@ func (d *decoder[T]) sharedCodec(r *Records, size int) *structs.Codec {
 	return d.codec
 }
 
-// startParts starts to decode the parts of a step. run gets the decoder of the goroutine that it runs on.
+// startParts starts decoding the parts of a step on two goroutines. Each calls run with its own decoder.
 func (d *decoder[T]) startParts(ctx context.Context, parts, window int,
 	run func(own *decoder[T], i int)) *parallel.Ahead {
 	workers := [2]*decoder[T]{d, d.helper}
@@ -52,13 +52,14 @@ func (d *decoder[T]) startParts(ctx context.Context, parts, window int,
 		func(worker, i int) { run(workers[worker], i) })
 }
 
-// part returns part i of a step that is cut into parts of a size.
+// part returns part i of the step, where each part has up to size records.
 func (r Records) part(i, size int) *Records {
 	r.At = r.At[i*size : min((i+1)*size, len(r.At))]
 	return &r
 }
 
-// yieldAhead yields a step in parts of a size, if a helper can decode some of them. more is false if the loop ends.
+// yieldAhead yields the step in parts of size records, decoded with a helper goroutine. If no helper can be used, it
+// yields nothing and isDone is false. more is false if the caller's loop has ended.
 func (d *decoder[T]) yieldAhead(ctx context.Context, step Records, size int,
 	yield func([]T, error) bool) (isDone, more bool) {
 	codec := d.sharedCodec(&step, size)
@@ -93,8 +94,8 @@ func (d *decoder[T]) yieldAhead(ctx context.Context, step Records, size int,
 	return true, true
 }
 
-// convertTogether is convert on two goroutines, for a caller that takes a long step as a whole. If it reports false,
-// the values are still zero.
+// convertTogether is like convert, but uses two goroutines to decode a whole large step. If it returns false, values is
+// still zeroed.
 func (d *decoder[T]) convertTogether(ctx context.Context, values []T, step *Records) bool {
 	codec := d.sharedCodec(step, convertRecords)
 	if codec == nil {

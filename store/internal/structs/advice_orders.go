@@ -9,11 +9,11 @@ import (
 	"example.com/ledger/internal/roles"
 )
 
-// This file has the advice for a type that may be the state of an order. Queries need to know the quantity of that
-// order, and how much of it is filled or left.
+// This file suggests struct tags for a type that may describe the state of an order. Queries need to know the order's
+// quantity, and how much of it is filled or remaining.
 
-// isStatus reports whether a field may have the status of an order. An address has a state too, so that name is no
-// role. Each message of protobuf has a struct of that name, which is no data.
+// isStatus reports whether the field may hold an order's status. The name "state" implies no role by itself, because
+// addresses use it too. A struct named "state" is excluded: every protobuf message has such an internal field.
 func (x suggestion) isStatus() bool {
 	isMachinery := x.bare().typ.Kind() == reflect.Struct && !x.bare().isText()
 	return x.usedRole() == roles.Status || (x.Name == "state" && !isMachinery)
@@ -28,12 +28,12 @@ func describesOrder(all []suggestion) bool {
 	return hasState && slices.ContainsFunc(all, suggestion.isOrderID)
 }
 
-// omitsStatus reports whether the struct has an order's ID and a status, but stores no status.
+// omitsStatus reports whether the struct has an order ID and a status field, but stores no status field.
 func (s *Struct) omitsStatus() bool {
 	var hasID, omits bool
 	for i, f := range slices.Concat(s.fields, s.omitted) {
 		x := suggestion{field: f}
-		if x.usedRole() == "" && !x.isStatus() && !x.isOrderID() { // a name may begin with that of an embedded struct
+		if x.usedRole() == "" && !x.isStatus() && !x.isOrderID() { // strip the prefix of an embedded struct
 			x.Name = snakeCase(f.path[strings.LastIndexByte(f.path, '.')+1:])
 		}
 		hasID = hasID || x.isOrderID()
@@ -45,7 +45,7 @@ func (s *Struct) omitsStatus() bool {
 	return hasID && omits
 }
 
-// qualifiers make a quantity one of an order, in any position: RemainingSize, or QtyFilled.
+// qualifiers maps a word anywhere in a field name to the role that it implies, as in RemainingSize or QtyFilled.
 var qualifiers = map[string]string{
 	"filled": roles.Filled, "executed": roles.Filled, "cum": roles.Filled, "cumulative": roles.Filled,
 	"remaining": roles.Leaves, "leaves": roles.Leaves,
@@ -53,7 +53,7 @@ var qualifiers = map[string]string{
 	"initial": roles.OrderQuantity,
 }
 
-// amountRole returns the role that a field has by the words of its name, or "". Without a qualifier it is Quantity.
+// amountRole returns the role that the words of the field's name imply, or "". The default for an amount is Quantity.
 func (x suggestion) amountRole() string {
 	f := x.bare()
 	isInteger := integerKind(f.typ) != 0 && f.typ.Kind() != reflect.Bool
@@ -77,8 +77,8 @@ func (x suggestion) amountRole() string {
 	return role
 }
 
-// suggestOrderRoles states the amounts of an order. A filled amount counts only beside the order's quantity: alone, it
-// may be the size of a fill.
+// suggestOrderRoles assigns the roles of an order's amounts. It assigns Filled only if the struct also has the order's
+// quantity, because a filled amount on its own may be the size of a single fill.
 func suggestOrderRoles(all []suggestion) {
 	isAmount := func(x suggestion) bool { return hasWord(x.Name, "amount") }
 	isWhole := func(x suggestion) bool {
@@ -97,7 +97,7 @@ func suggestOrderRoles(all []suggestion) {
 		state(roles.OrderQuantity, roles.Quantity)
 	}
 	state(roles.OrderQuantity, roles.OrderQuantity)
-	// Beside FilledQty alone, Amount may be money.
+	// If the only other field is FilledQty, Amount may be money, and FilledQty the size of a fill.
 	mayBeFill := !amountsAreMoney && hasRole(all, roles.Quantity) && !hasRole(all, roles.OrderQuantity)
 	if slices.ContainsFunc(all, isWhole) && !mayBeFill {
 		state(roles.Filled, roles.Filled)
@@ -113,7 +113,7 @@ func isLastQuantity(x suggestion) bool {
 	return x.usedRole() == roles.Quantity && hasWord(x.Name, "last")
 }
 
-// askForAmounts returns a comment for each amount of an order that no stored field is known to have.
+// askForAmounts returns a comment that asks the user to tag each order amount for which no stored field has the role.
 func askForAmounts(all []suggestion) (requests []string) {
 	if !describesOrder(all) {
 		return nil

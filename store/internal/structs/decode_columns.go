@@ -9,7 +9,7 @@ import (
 	"example.com/ledger/schema"
 )
 
-// planDecoding decides where Decode may run, and whether it can read the columns of a mapped file.
+// planDecoding decides whether Decode may run on any goroutine, and whether it can read mmapped columns in place.
 func (c *Codec) planDecoding() {
 	c.selfContained = !slices.ContainsFunc(c.columns, column.callsProgram)
 	needsWholeValue := func(col column) bool { return col.size > wordSize && col.usual != usualID }
@@ -22,13 +22,14 @@ func (c column) callsProgram() bool {
 	return c.texts.methods && !isSetDirectly
 }
 
-// IsSelfContained reports whether Decode calls no code of the program, and so may run on any goroutine. c may be nil.
+// IsSelfContained reports whether Decode calls no user code, and so may run on any goroutine. c may be nil.
 func (c *Codec) IsSelfContained() bool { return c != nil && c.selfContained }
 
-// ReadsInPlace reports whether Decode takes a Block with Columns.
+// ReadsInPlace reports whether Decode accepts a Block with Columns, and so can read a segment without a copy.
 func (c *Codec) ReadsInPlace() bool { return c.inPlace }
 
-// decodeIDColumns is decodeIDs for IDs with a column for each word. words has the columns by offset in the field.
+// decodeIDColumns is like decodeIDs for IDs that are stored as one column per 8-byte word. words holds the address of
+// each column, indexed by the word's byte offset in the field.
 func (c *column) decodeIDColumns(to Values, words []unsafe.Pointer) {
 	for i := 0; i < to.n; {
 		room := make([]byte, min(sharedIDBytes, (to.n-i)*c.size))
@@ -40,7 +41,8 @@ func (c *column) decodeIDColumns(to Values, words []unsafe.Pointer) {
 	}
 }
 
-// setUnusualIDs sets strings of any kind from index i on, as many as share an allocation. It returns the next index.
+// setUnusualIDs is the slow path for IDs that are not printable ASCII. Starting at index i, it decodes as many IDs as
+// fit in one allocation, and returns the next index.
 func (c *column) setUnusualIDs(to Values, words []unsafe.Pointer, i int) int {
 	var fields [max(sharedIDBytes, schema.RecordMax)]byte
 	stored := Values{unsafe.Pointer(&fields), uintptr(c.size), min(to.n-i, sharedIDBytes/c.size)}
@@ -52,8 +54,8 @@ func (c *column) setUnusualIDs(to Values, words []unsafe.Pointer, i int) int {
 	return i + stored.n
 }
 
-// setFromWords copies, checks and trims IDs in one pass, from index i on, for as long as room lasts. It returns the
-// next index, and false if the ID there is not all printable ASCII.
+// setFromWords copies, checks and trims IDs in one pass, from index i until the buffer room is full. It returns the
+// next index, and false if the ID at that index is not all printable ASCII.
 func setFromWords(to Values, words []unsafe.Pointer, i int, room []byte) (next int, isPrintable bool) {
 	size, first := len(words), unsafe.Pointer(&room[0])
 	for used := 0; i < to.n && used+size <= len(room); i++ {
