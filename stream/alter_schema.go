@@ -25,9 +25,9 @@ func (i Info) withSchemaChange(c schema.Change) (Info, error) {
 	return i.withHistory(h), nil
 }
 
-// prepareSchemaLocked makes all records below end durable in sealed files, because recovery ignores the
-// journals of earlier versions. It returns info with its newest version starting at end.
-// All records are sealed, and no background work is running.
+// prepareSchemaLocked makes all records below end durable in sealed files, because recovery ignores the WAL files of
+// earlier schema versions. It returns info with its newest version starting at end. The caller must have sealed all
+// records, and no background work may be running.
 func (s *Stream) prepareSchemaLocked(info Info, end uint64) (Info, error) {
 	if err := s.syncFilesLocked(s.unsyncedFiles, end); err != nil {
 		return info, err
@@ -39,7 +39,7 @@ func (s *Stream) prepareSchemaLocked(info Info, end uint64) (Info, error) {
 	return info.withHistory(h), nil
 }
 
-// useInfoLocked makes info the stream's settings, and its newest schema that of new journals and segments.
+// useInfoLocked installs info as the stream's settings. New WAL files and segments will use its newest schema.
 func (s *Stream) useInfoLocked(info Info) {
 	s.info = info
 	if stored := info.stored(); stored != s.schema {
@@ -47,8 +47,8 @@ func (s *Stream) useInfoLocked(info Info) {
 	}
 }
 
-// lowerVersionStarts handles a restored copy whose stream.json is newer than its records: no version
-// may start beyond the end. A replica gets the missing records from its log or its peers instead.
+// lowerVersionStarts lowers the start of any schema version that lies beyond the last record, as in a restored copy
+// whose stream.json is newer than its records. A replica gets the missing records from its log or its peers instead.
 func (s *Stream) lowerVersionStarts() error {
 	h := s.info.History
 	if h == nil || s.replica || h.Newest().From <= s.appended {
@@ -63,7 +63,7 @@ func (s *Stream) lowerVersionStarts() error {
 	return nil
 }
 
-// newestGeneration returns the highest generation of the stream's journals in any schema version.
+// newestGeneration returns the highest generation of the stream's WAL files, in any schema version.
 func (d *dirState) newestGeneration() uint64 {
 	newest := d.plan.Generation
 	for _, f := range d.journals {
@@ -80,8 +80,8 @@ func (d *dirState) storedAt(seq uint64) *schema.Schema {
 	return d.history.Version(d.history.At(seq)).Stored
 }
 
-// saveSchemas brings the second copy of the history up to date. Only repair needs it, so a failure is
-// an event, and the next Open retries.
+// saveSchemas updates the spare copy of the schema history. Only repair needs that copy, so a failure is only reported
+// as an event, and the next Open retries.
 func (s *Stream) saveSchemas(h *schema.History) {
 	if err := streamdir.WriteSchemas(s.fsys, s.dir, s.id, h); err != nil {
 		s.emit(Event{Kind: EventLost, Err: fmt.Errorf("%s is not up to date: %w", metafile.SchemasFile, err)})

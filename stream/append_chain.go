@@ -8,16 +8,16 @@ import (
 	"example.com/ledger/internal/format/producer"
 )
 
-// A producer that sends one record at a time would pay for the mutex, two frames and a system call with each. So its
-// waiting batches are appended as a run: one extension frame with all their numbers, and one frame of records.
+// If a producer sent one record per batch, each record would cost a mutex lock, two WAL frames and a system call. So
+// queued batches are appended together as a "run": one extension frame with their numbers, and one frame of records.
 
 var entryLists = sync.Pool{New: func() any { return new([]producer.Entry) }}
 
-// appendChain appends a producer's consecutive batches from o.Number on, which is above 1. recs has their records, and
-// counts says how many each has. It calls stored, under mu, for each batch up to the first that fails. After
-// ErrPoisoned, any of the later batches may be stored too. It also returns the size of the producer's window.
+// appendChain appends a producer's consecutive batches, starting with number o.Number, which is above 1. recs holds the
+// records, and counts the number of records in each batch. It calls stored, under mu, for each batch before the first
+// failure. After ErrPoisoned, later batches may be stored too. remembered is the size of the producer's window.
 //
-// Without o.Async it waits for the disk, but leaves it to WaitDurable to report a failure of that.
+// Unless o.Async is set, appendChain waits for the sync, but only WaitDurable reports a failure of the sync.
 func (s *Stream) appendChain(recs []byte, counts []uint32, o *AppendOptions,
 	stored func(first Seq, repeated bool)) (remembered int, err error) {
 	list := entryLists.Get().(*[]producer.Entry)
@@ -42,8 +42,8 @@ func (s *Stream) appendChain(recs []byte, counts []uint32, o *AppendOptions,
 	return remembered, err
 }
 
-// windowLocked returns how many batches a producer may leave unanswered. A wide window counts only once the file of
-// producers shows it, because recovery, backups and migrations start from that.
+// windowLocked returns how many unacknowledged batches a producer may have. A wide window applies only after it is
+// saved in the producers file, because recovery, backups and migrations start from that file.
 func (s *Stream) windowLocked(id producer.ID) int {
 	if slices.Contains(s.savedWide, id) && slices.Contains(s.producers.Wide(), id) {
 		return producer.WideWindow
@@ -51,7 +51,7 @@ func (s *Stream) windowLocked(id producer.ID) int {
 	return s.producers.LastingWindow()
 }
 
-// entriesOf is entryOf for each batch of a chain. It uses the memory of entries.
+// entriesOf returns the producer entry of each batch in a chain, as entryOf would. It reuses the memory of entries.
 func (s *Stream) entriesOf(entries []producer.Entry, recs []byte, counts []uint32, o *AppendOptions) []producer.Entry {
 	width, from := s.view.width, s.summedFrom()
 	s.view.schema.ClearPadding(recs)
@@ -67,8 +67,8 @@ func (s *Stream) entriesOf(entries []producer.Entry, recs []byte, counts []uint3
 	return entries
 }
 
-// appendRunsLocked appends batches until one fails, and returns the end of those that are stored. Under mu, which it
-// releases while it waits for room.
+// appendRunsLocked appends batches until the first failure, and returns the sequence number after the stored batches.
+// The caller holds mu, which is released while waiting for room.
 func (s *Stream) appendRunsLocked(recs []byte, entries []producer.Entry,
 	stored func(first Seq, repeated bool)) (end uint64, _ error) {
 	for len(entries) > 0 {
@@ -85,19 +85,19 @@ func (s *Stream) appendRunsLocked(recs []byte, entries []producer.Entry,
 		}
 		end = max(end, last)
 		recs, entries = recs[size:], entries[n:]
-		if s.commit && len(entries) > 0 { // the next batch may wait for a journal, which only a sync can free
+		if s.commit && len(entries) > 0 { // the next batch may need a WAL file that only a sync can free
 			s.group.ask()
 		}
 	}
 	return end, nil
 }
 
-// nextRun returns how many of the first batches are appended as one, and their records. Under mu.
+// nextRun returns how many leading batches form the next run, and their record count. The caller holds mu.
 //
 // A run of several batches must be new and must never wait. appendLocked checks only the first number of a run, and
 // releases mu while it waits, so a retry on another connection could store a part of the run meanwhile. Therefore a
-// batch that is a repeat, is refused or needs another segment is appended alone. A run's records are one frame of the
-// journal, so a crash keeps all of its batches or none.
+// batch that is a repeat, is refused or needs another segment is appended alone. A run's records are one WAL frame, so
+// a crash keeps all of its batches or none.
 func (s *Stream) nextRun(entries []producer.Entry) (n, records int) {
 	records = int(entries[0].Count)
 	m := s.active
@@ -107,10 +107,10 @@ func (s *Stream) nextRun(entries []producer.Entry) (n, records int) {
 	if _, again, _, err := s.producers.Check(entries[0]); again || err != nil {
 		return 1, records
 	}
-	// The active segment has m.limit-m.n free slots, each with journal space for a record in a frame of its own. The
-	// run needs a slot for each record, and space for one extension frame with an entry for each batch. Stream.left
-	// makes the same comparison in slots, through extensionCost; bytes save a division for each batch. If it holds,
-	// the run needs no new segment. Apart from an alteration, that is the only thing for which an append waits.
+	// The active segment has m.limit-m.n free slots, each with WAL space for a record in a frame of its own. The run
+	// needs a slot for each record, and space for one extension frame with an entry for each batch. Stream.left makes
+	// the same comparison in slots, through extensionCost; bytes save a division for each batch. If the run fits, it
+	// needs no new segment, and so cannot block: an append waits only for a new segment or for Alter.
 	each := s.width + journal.FrameSize
 	free := int64(m.limit-m.n)*int64(each) - journal.FrameSize
 	for n = 1; n < len(entries); n++ {

@@ -12,8 +12,8 @@ import (
 	"example.com/ledger/segment"
 )
 
-// base copies the stream's base file unless the copy has it, and forgets the segments that it replaces.
-// A corrupt base ends the backup before the copy changes.
+// base copies the stream's base file unless the backup has it already, and stops tracking the segments that the file
+// replaces. A corrupt base file fails the backup before the destination changes.
 func (b *backup) base(snap *Snapshot) error {
 	if snap.v.base == nil {
 		return nil
@@ -65,7 +65,7 @@ func (b *backup) base(snap *Snapshot) error {
 	return nil
 }
 
-// verifyBase returns an error unless the file at path is intact and has that header.
+// verifyBase returns an error unless the base file at path is intact and has the header want.
 func verifyBase(fsys disk.FS, path string, want basefile.Header) error {
 	h, err := basefile.Verify(fsys, path)
 	if err == nil && h != want {
@@ -74,7 +74,7 @@ func verifyBase(fsys disk.FS, path string, want basefile.Header) error {
 	return err
 }
 
-// removeCompacted unlinks the files that the copy's base replaces, once its drops.json names that base.
+// removeCompacted deletes the backup's files that its base file replaces. drops.json must already name that base file.
 func (b *backup) removeCompacted(snap *Snapshot) error {
 	if snap.v.base == nil {
 		return nil
@@ -90,7 +90,7 @@ func (b *backup) removeCompacted(snap *Snapshot) error {
 	return b.fsys.SyncDir(b.dest)
 }
 
-// PinReplica takes the snapshot from which BackupReplica will copy a compacted stream, so that later passes
+// PinReplica takes the snapshot from which BackupReplica will copy a compacted stream, so that later compaction passes
 // cannot remove its records. The caller calls release afterwards.
 func (internalAPI) PinReplica(fsys disk.FS, dir string) (_ *Snapshot, release func(), _ error) {
 	r, err := openReaderOn(fsys, dir)
@@ -101,7 +101,7 @@ func (internalAPI) PinReplica(fsys disk.FS, dir string) (_ *Snapshot, release fu
 	if err != nil {
 		return nil, nil, errors.Join(err, r.Close())
 	}
-	return snap, func() { _, _ = snap.Close(), r.Close() }, nil // nothing was written
+	return snap, func() { _, _ = snap.Close(), r.Close() }, nil // read-only, so errors do not matter
 }
 
 // snapshot returns the records to copy.

@@ -8,8 +8,8 @@ import (
 	"example.com/ledger/internal/metafile"
 )
 
-// readDictionary returns the stream's dictionary, or nil. A lost one is reported like a damaged one, except in a
-// replica, whose backup gets it from the cluster's log.
+// readDictionary returns the stream's dictionary file, or nil. A missing dictionary is reported as damage, except in a
+// replica, whose backup gets the dictionary from the cluster's log.
 func (b *backup) readDictionary() (content []byte, err error) {
 	b.strings, err = streamdir.ReadStrings(b.fsys, b.dir)
 	if err != nil {
@@ -22,8 +22,8 @@ func (b *backup) readDictionary() (content []byte, err error) {
 	return content, err
 }
 
-// keepValues returns the dictionary that replaces old in the backup. If the stream has lost values,
-// old may be their only copy, so it is merged in, and quarantined if some values do not fit.
+// keepValues returns the dictionary that replaces old in the backup. If the stream has lost values, old may hold their
+// only copy, so old is merged into content. If some values cannot be merged, old is also copied to quarantine.
 func (b *backup) keepValues(content, old []byte) ([]byte, error) {
 	id := metafile.FormatID(b.info.ID)
 	if metafile.CheckSidecar(metafile.DictionaryFile, old, id) != nil || metafile.DictionaryCovers(content, old) {

@@ -8,25 +8,25 @@ import (
 	"example.com/ledger/internal/format/evidencelog"
 )
 
-// announceEnd tells the stream's signer that the copy will end inside a segment. If retention deletes that segment
-// before the next backup, the signer then saves the hashes with which the copy's part of it can be verified.
-// A backup must work on read-only media, so a failure is no error.
+// announceEnd tells the stream's signer that the backup will end inside a segment. If retention deletes that segment
+// before the next backup, the signer first saves the hashes that are needed to verify the backed-up part. Errors are
+// ignored, because a backup must work from read-only media.
 func (b *backup) announceEnd(n *Snapshot) {
 	if b.info.Evidence && n.end > 0 {
 		_ = evidencelog.AddBackupEnd(b.fsys, b.dir, resolved(b.dest), n.end)
 	}
 }
 
-// withdrawEnds removes what earlier runs announced. The copy now has all that it can get of those segments.
+// withdrawEnds removes the ends that earlier backups announced. This backup has all it can get of those segments.
 func (b *backup) withdrawEnds(n *Snapshot) {
 	if b.info.Evidence {
-		_ = evidencelog.RemoveBackupEnds(b.fsys, b.dir, resolved(b.dest), n.end) // the signer removes them, too
+		_ = evidencelog.RemoveBackupEnds(b.fsys, b.dir, resolved(b.dest), n.end) // on failure, the signer removes them
 	}
 }
 
-// evidence copies the evidence after the records, so that it explains every gap in them. Its log may then have
-// schema versions that are newer than the snapshot. Those that start at the copy's end are part of the last
-// checkpoint that the copy reaches, so the copy gets them too.
+// evidence copies the tamper evidence. It runs after the records are copied, so that the audit log explains every gap.
+// The log may then have schema versions that are newer than the snapshot. Versions that start at the backup's end
+// belong to the last checkpoint that the backup reaches, so they are added to the backup too.
 func (b *backup) evidence(end uint64) error {
 	if !b.info.Evidence {
 		return nil
@@ -43,12 +43,12 @@ func (b *backup) evidence(end uint64) error {
 		if now.ID != b.info.ID || h.Len() < next || h.Version(next).From > end {
 			return nil
 		}
-		b.info = b.info.withHistory(h.Prefix(next)) // its alteration may be newer than the log that was copied
+		b.info = b.info.withHistory(h.Prefix(next)) // copy again: the log may lack this version's Alter
 	}
 }
 
-// forgetEvidence removes the copy's evidence, which the kept history now has. It may sign the displaced records, and
-// the stream's own log could then never replace it.
+// forgetEvidence removes the backup's tamper evidence, which has been saved with the displaced history. That evidence
+// may sign the displaced records, and would then prevent the stream's own log from ever replacing it.
 func (b *backup) forgetEvidence() error {
 	if !b.info.Evidence {
 		return nil

@@ -13,7 +13,7 @@ import (
 	"example.com/ledger/segment"
 )
 
-// drops returns the ranges that the copy lacks, each with its own reason.
+// drops returns the backup's drops.json: the ranges of records that are not in held, each with its reason.
 func (b *backup) drops(n *Snapshot, held journal.Ranges) metafile.Drops {
 	reasons := slices.Concat(b.gaps, n.drops(), []metafile.Drop{
 		{To: n.first, Reason: metafile.ReasonRetention},
@@ -25,7 +25,7 @@ func (b *backup) drops(n *Snapshot, held journal.Ranges) metafile.Drops {
 	}
 	now := time.Now().UTC()
 	for _, gap := range held.Gaps(0, n.end) {
-		for _, d := range reasons { // the first reason for a record wins
+		for _, d := range reasons { // if several reasons cover a record, the first wins
 			if from, to := max(d.From, gap.From), min(d.To, gap.To); from < to {
 				d.At = cmp.Or(d.At, now)
 				drops = drops.Add(d.Part(from, to))
@@ -43,8 +43,8 @@ func (b *backup) drops(n *Snapshot, held journal.Ranges) metafile.Drops {
 	return drops
 }
 
-// checkUnchanged tells a segment that was replaced while it was copied from a corrupt one. A backup replaces the last
-// segment of its copy, which may be the source here.
+// checkUnchanged returns an error if f was replaced while it was being copied, which would otherwise look like
+// corruption. That happens if the source is itself a backup, whose last segment is replaced by each new run.
 func (b *backup) checkUnchanged(f *segment.File) error {
 	now, err := openSegmentIn(b.fsys, f.Path(), b.info.Versions(), b.info.ID)
 	if err != nil || now.Header().End() == f.Header().End() {
@@ -53,14 +53,14 @@ func (b *backup) checkUnchanged(f *segment.File) error {
 	return fmt.Errorf("%s has changed while it was copied, so a backup to it is running; try again", f.Path())
 }
 
-// writeDrops replaces the copy's drops.json. If the stream's own is corrupt, drops are only guesses, and the copy may
-// have the last record of the lineages, the base file and what is in the bucket.
+// writeDrops replaces the backup's drops.json. If the stream's own file is corrupt, drops is only a guess, and is
+// merged into the backup's file, which may be the last record of the lineages, the base file and the tiered ranges.
 func (b *backup) writeDrops(drops metafile.Drops) error {
 	if _, err := readDrops(b.fsys, b.dir, b.info.ID); errors.Is(err, ErrCorrupt) {
 		b.damaged = append(b.damaged, fmt.Errorf("%s is not in the copy: %w", metafile.DropsFile, err))
 		old, err := readDrops(b.fsys, b.dest, b.info.ID)
 		if err == nil {
-			for _, d := range drops.Ranges { // the first reason for a record wins
+			for _, d := range drops.Ranges { // if several reasons cover a record, the first wins
 				old = old.Add(d)
 			}
 			old.ID = drops.ID
@@ -70,11 +70,11 @@ func (b *backup) writeDrops(drops metafile.Drops) error {
 	return writeDrops(b.fsys, b.dest, drops)
 }
 
-// dated returns a gap with the times that the stream has for it by now.
+// dated converts a gap to a Drop, with the timestamps that the stream's drops.json now has for that range.
 func (b *backup) dated(gap *DroppedError) metafile.Drop {
 	from, to := uint64(gap.From), uint64(gap.To)
 	found := metafile.Drop{From: from, To: to}
-	drops, _ := readDrops(b.fsys, b.dir, b.info.ID) // without them, the times are not known
+	drops, _ := readDrops(b.fsys, b.dir, b.info.ID) // on error, the timestamps stay unknown
 	for _, d := range drops.Ranges {
 		if d.From < to && to <= d.To {
 			found = d.Part(from, to)
@@ -84,7 +84,7 @@ func (b *backup) dated(gap *DroppedError) metafile.Drop {
 	return found
 }
 
-// settings returns the settings of a copy with those drops, and reports its dependence on the bucket.
+// settings returns the settings for a backup with the given drops, and counts the records that are only in the bucket.
 func (b *backup) settings(drops metafile.Drops) Info {
 	for _, d := range drops.Ranges {
 		if !tiered(d) {
@@ -103,8 +103,8 @@ func (b *backup) settings(drops metafile.Drops) Info {
 	return info
 }
 
-// coverPrefix prepares to replace a segment of which the copy has the start, and lists the rest as
-// tiered. It marks the whole segment as tiered, so that a crash cannot leave a partly dropped file.
+// coverPrefix prepares to replace a segment whose start is in the backup and whose rest is listed there as tiered. It
+// marks the whole segment as tiered, so that a crash cannot leave a partly dropped file.
 func (b *backup) coverPrefix(p Part) error {
 	from, to := uint64(p.First), uint64(p.End)
 	if !p.far || b.have[from] == nil {

@@ -10,7 +10,8 @@ import (
 	"example.com/ledger/internal/metafile"
 )
 
-// keys copies the saved keys. It follows the segments, so that it has those of any that retention took meanwhile.
+// keys copies the saved unique keys. It runs after the segments are copied, so that it includes the keys of segments
+// that retention dropped meanwhile.
 func (b *backup) keys(end uint64) error {
 	from := savedkeys.Place{FS: b.fsys, Dir: b.dir, Stream: b.info.ID}
 	to := savedkeys.Place{FS: b.fsys, Dir: b.dest, Stream: b.info.ID}
@@ -19,7 +20,7 @@ func (b *backup) keys(end uint64) error {
 	err := from.Visit(func(f *savedkeys.File) error {
 		keys = f
 		f.Cut(end)
-		if f.IsOld() { // it has its keys in it
+		if f.IsOld() { // the old format has no separate files of keys
 			return nil
 		}
 		damage, failure = to.FetchAll(f, from.Send)

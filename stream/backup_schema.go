@@ -5,9 +5,8 @@ import (
 	"fmt"
 )
 
-// followSchema takes the schema versions of a snapshot, which may be newer than those at the start of
-// the backup. An existing copy gets them before any segment that needs them, so that it stays readable
-// if the backup is interrupted.
+// followSchema adopts the snapshot's schema versions, which may have grown since the backup started. An existing backup
+// gets them before any segment that needs them, so that it stays readable if this run is interrupted.
 func (b *backup) followSchema(n *Snapshot) error {
 	h := n.Versions()
 	b.info = b.info.withHistory(h)
@@ -21,7 +20,7 @@ func (b *backup) followSchema(n *Snapshot) error {
 	if err != nil || copied.Versions().Len() == h.Len() {
 		return err
 	}
-	if copied.Evidence { // without their alterations in the audit log, the versions would look forged
+	if copied.Evidence { // copy the audit log first: without their Alter entries, new versions would look forged
 		if err := b.copyEvidence(0); err != nil {
 			return err
 		}

@@ -12,10 +12,9 @@ import (
 	"example.com/ledger/internal/metafile"
 )
 
-// readSidecar returns a sidecar's content, nil if there is none. What imports
-// have done must not be ahead of the copy's records, so it is read before the
-// snapshot and written last; the texts must be those of all records, so they are
-// read after it and written first.
+// readSidecar returns the content of a sidecar (an auxiliary file of the stream), or nil if it does not exist. The
+// import progress must not be ahead of the backup's records, so it is read before the snapshot and written last. The
+// dictionary must cover all records, so it is read after the snapshot and written first.
 func readSidecar(fsys disk.FS, dir, name string) ([]byte, error) {
 	path := filepath.Join(dir, name)
 	e, err := fsys.Stat(path)
@@ -28,9 +27,8 @@ func readSidecar(fsys disk.FS, dir, name string) ([]byte, error) {
 	return streamdir.Read(fsys, path, metafile.SidecarMax)
 }
 
-// sidecar replaces a sidecar of the copy, if the stream has it and it is new. A
-// damaged one doesn't replace a good one, nor does it keep the records from being
-// copied: it is an error at the end.
+// sidecar writes a sidecar file to the backup, unless content is nil or unchanged. A corrupt sidecar is not copied, and
+// does not stop the backup: it is reported as an error at the end.
 func (b *backup) sidecar(name string, content []byte) error {
 	if content != nil {
 		err := metafile.CheckSidecar(filepath.Join(b.dir, name), content, metafile.FormatID(b.info.ID))
@@ -54,9 +52,8 @@ func (b *backup) sidecar(name string, content []byte) error {
 	return streamdir.Replace(b.fsys, b.dest, name, disk.Content(content))
 }
 
-// producers brings what the stream remembers of producers, as of the copy's end. It is
-// written before the records: what is ahead of them is not believed, and without it a
-// batch that is sent again would be appended again.
+// producers writes the producers' deduplication state as of the backup's end. It is written before the records: state
+// that is ahead of the records is ignored, whereas missing state would let a resent batch be appended twice.
 func (b *backup) producers(end uint64) error {
 	var content []byte
 	var err error
@@ -71,8 +68,8 @@ func (b *backup) producers(end uint64) error {
 	return streamdir.Replace(b.fsys, b.dest, metafile.ProducersFile, disk.Content(content))
 }
 
-// keepsProducers notes a corrupt file of producers, and reports whether the copy's own is then still right. With
-// newer records it is not: it would let their batches be appended twice.
+// keepsProducers reports whether the stream's producers file is corrupt, which it records as damage, and the backup's
+// file is still valid. If there are newer records, the backup's file would let their batches be appended twice.
 func (b *backup) keepsProducers(end uint64) bool {
 	if _, err := readProducers(b.fsys, b.info); errors.Is(err, ErrCorrupt) {
 		b.damaged = append(b.damaged, fmt.Errorf("%s is not in the copy: %w", metafile.ProducersFile, err))
@@ -85,8 +82,8 @@ func (b *backup) keepsProducers(end uint64) bool {
 	return false
 }
 
-// bucket copies the note that the stream's bucket has objects. Without it, a copy that takes over while the
-// bucket's share is not mounted would start an archive in the mount point.
+// bucket copies the marker file that says that the stream's bucket has objects. Without the marker, a restored copy
+// would start a new archive in the empty mount point if the bucket's network share were not mounted.
 func (b *backup) bucket() error {
 	if b.info.Tier == "" || b.o.SelfContained {
 		return nil

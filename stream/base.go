@@ -13,11 +13,11 @@ import (
 	"example.com/ledger/segment"
 )
 
-// A base is the base file that drops.json names.
+// A base is the current base file, as named in drops.json. It holds the records that have survived compaction.
 type base struct {
 	metafile.Base
 	file *basefile.File
-	born int64 // number of the first version that shows it
+	born int64 // number of the first version that includes the file
 }
 
 // nextBase returns the base that drops.json names: old if that is the same file, and nil if there is none.
@@ -36,7 +36,7 @@ func baseName(named *metafile.Base) string { return basefile.Name(named.Horizon,
 // covers reports whether seq is in the compacted range. b may be nil.
 func (b *base) covers(seq uint64) bool { return b != nil && b.From <= seq && seq < b.Horizon }
 
-// unchecked returns the base with a file whose blocks are verified again. b may be nil.
+// unchecked returns a copy of b that verifies the checksums of its blocks again. b may be nil.
 func (b *base) unchecked() *base {
 	if b == nil {
 		return nil
@@ -44,7 +44,7 @@ func (b *base) unchecked() *base {
 	return &base{Base: b.Base, file: b.file.Unchecked()}
 }
 
-// acquire maps the file and confirms that it is the named one. Release b.file unless there is an error.
+// acquire mmaps the base file and checks that it matches drops.json. On success, the caller must release b.file.
 func (b *base) acquire(id [16]byte) (*basefile.Image, error) {
 	image, err := b.file.Acquire()
 	if err == nil && (image.ID != id || image.Checksum != b.Checksum || image.From != b.From ||
@@ -62,7 +62,7 @@ func (b *base) acquire(id [16]byte) (*basefile.Image, error) {
 
 var errBaseMissing = errors.New("no such file")
 
-// switchBaseLocked makes the base in s.drops the one that new versions show, and returns what that retires.
+// switchBaseLocked makes new versions use the base file in s.drops. It returns the cleanup of the old file, if any.
 func (s *Stream) switchBaseLocked() []obsolete {
 	old := s.compactor.base
 	s.compactor.base = nextBase(old, s.fsys, s.dir, s.drops.Base, s.versions.next())
@@ -72,7 +72,7 @@ func (s *Stream) switchBaseLocked() []obsolete {
 	return []obsolete{{born: old.born, free: func() { s.obsoleteFiles.add(old.file) }}}
 }
 
-// switchBase sets the base of the Reader's next version, and returns what that retires.
+// switchBase sets the base file of the Reader's next version. It returns the cleanup of the old file, if any.
 func (r *Reader) switchBase(next *version, named *metafile.Base) []obsolete {
 	var old *base
 	if v := r.versions.present.Load(); v != nil {
@@ -84,13 +84,14 @@ func (r *Reader) switchBase(next *version, named *metafile.Base) []obsolete {
 	return []obsolete{{free: func() { old.file.Evict() }}}
 }
 
-// listBases prepares a writer's recovery: the base that drops.json names must be intact, and the others are deleted.
+// listBases prepares a writer's recovery. It checks the base file that drops.json names, and marks all other base files
+// for deletion.
 //
-// A pass makes its base file durable, then names it in drops.json, and only then deletes the old base and the segments.
-// So a crash leaves one of two kinds of unnamed base: a new one whose sources all still exist, or an old one that the
-// named base replaces. Neither has a record that the stream needs. Recovery syncs the directory before it deletes, so
-// a power loss cannot bring back a drops.json that names a deleted base. If drops.json is lost, the compacted records
-// count as missing, and refusal ends the recovery before it deletes anything.
+// A compaction pass syncs its base file, then names it in drops.json, and only then deletes the old base file and the
+// segments. So a base file that a crash leaves unnamed is either new, and its sources all still exist, or old, and the
+// named file replaces it. Neither has a record that the stream needs. Recovery syncs the directory before it deletes,
+// so a power loss cannot bring back a drops.json that names a deleted file. If drops.json is lost, the compacted
+// records count as missing, and dirState.refusal stops the recovery before it deletes anything.
 func (d *dirState) listBases(fsys disk.FS, entries []disk.Entry) error {
 	if !d.alone || d.info.Compaction.IsZero() && d.drops.Base == nil {
 		return nil
@@ -112,7 +113,7 @@ func (d *dirState) listBases(fsys disk.FS, entries []disk.Entry) error {
 	return nil
 }
 
-// replacedBase reports whether the stream's drops.json names another base file than that at path.
+// replacedBase reports whether the stream's drops.json now names a base file other than path.
 func (g *gapLookup) replacedBase(path string) bool {
 	drops, err := readDrops(g.fsys, g.dir, g.id)
 	return err == nil && drops.Base != nil && baseName(drops.Base) != filepath.Base(path)
@@ -122,8 +123,8 @@ func (g *gapLookup) replacedBase(path string) bool {
 type pinnedFiles struct {
 	mu       sync.Mutex
 	image    *basefile.Image
-	stored   *schema.Schema   // of the image's rows
-	segments *[]*segment.File // a pointer keeps Snapshot comparable, as released
+	stored   *schema.Schema   // the schema of the image's rows
+	segments *[]*segment.File // a pointer, because Snapshot must remain a comparable type
 }
 
 // baseImage maps the snapshot's base file, which must exist.
@@ -158,7 +159,7 @@ func (snap *Snapshot) baseImage() (*basefile.Image, error) {
 	return image, nil
 }
 
-// unpin releases what a closed snapshot has pinned.
+// unpin releases the mappings that the snapshot has pinned. It is called when the snapshot is closed.
 func (snap *Snapshot) unpin() {
 	if snap.gone.key == nil && snap.v.base == nil {
 		return
@@ -180,8 +181,8 @@ func (snap *Snapshot) unpin() {
 // pinsMax bounds the segments that a Reader's snapshot maps in advance.
 const pinsMax = 1024
 
-// pin maps the files that the next pass of another process would unlink. It reports false if a pass has
-// already done so. Other errors are left to the reads that they concern.
+// pin mmaps the files that a compaction pass in another process would unlink, so that they stay readable. It returns
+// false if a pass has already unlinked any. Other errors are reported later, when the file is read.
 func (snap *Snapshot) pin() bool {
 	if snap.v.base != nil {
 		if _, err := snap.baseImage(); errors.Is(err, ErrDropped) {
@@ -201,7 +202,7 @@ func (snap *Snapshot) pin() bool {
 	return true
 }
 
-// pinnedSnapshot takes a snapshot, and pins its files if the stream is compacted. Under mu.
+// pinnedSnapshot takes a snapshot, and pins its files if the stream is compacted. The caller holds mu.
 func (r *Reader) pinnedSnapshot() (*Snapshot, error) {
 	for tries := 1; ; tries++ {
 		snap, err := r.versions.snapshotIn(r.view, r.until(), &r.gone, r.o)

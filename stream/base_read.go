@@ -11,16 +11,16 @@ import (
 	"example.com/ledger/segment"
 )
 
-// Base describes the compacted part of a stream. It is zero before the first pass.
+// Base describes the compacted part of a stream. It is zero before the first compaction pass.
 type Base struct {
 	// From and Horizon are the half-open range in which only the newest record of each key remains.
 	From    Seq `json:"from"`
 	Horizon Seq `json:"horizon"`
-	// Purge is one above the newest tombstone that has been removed, or 0.
+	// Purge is the sequence number of the newest tombstone that has been removed, plus 1. It is 0 if there is none.
 	Purge   Seq    `json:"purge"`
-	Records uint64 `json:"records"` // that remain
-	Bytes   int64  `json:"bytes"`   // of the base file
-	MinTime int64  `json:"min_ts"`  // of the records that remain
+	Records uint64 `json:"records"` // the number of records that remain
+	Bytes   int64  `json:"bytes"`   // the size of the base file
+	MinTime int64  `json:"min_ts"`  // MinTime and MaxTime bound the ts of the records that remain
 	MaxTime int64  `json:"max_ts"`
 }
 
@@ -67,8 +67,8 @@ func (snap *Snapshot) CompactionKey() (names []string) {
 	return names
 }
 
-// CheckTombstones returns ErrCompacted if a reader that has read the records below next may have missed a
-// deletion since.
+// CheckTombstones returns ErrCompacted if a reader positioned at next may have missed a deletion, because compaction
+// has removed tombstones that the reader had not reached.
 func (snap *Snapshot) CheckTombstones(next Seq) error {
 	if b := snap.v.base; b != nil && b.From < uint64(next) && uint64(next) < b.Purge {
 		return fmt.Errorf("%w: it is at %d, and tombstones below %d have expired; start again from the beginning",
@@ -77,8 +77,8 @@ func (snap *Snapshot) CheckTombstones(next Seq) error {
 	return nil
 }
 
-// horizonAfter returns the Position.Horizon of a reader at p once it has read more from the snapshot, or
-// ErrCompacted if it may have missed a deletion.
+// horizonAfter returns the new Position.Horizon for a reader at p that reads on in this snapshot. The error is
+// ErrCompacted if the reader may have missed a deletion.
 func (snap *Snapshot) horizonAfter(p Position) (Seq, error) {
 	if snap.gone.key == nil && snap.v.base == nil {
 		return 0, nil
@@ -87,9 +87,9 @@ func (snap *Snapshot) horizonAfter(p Position) (Seq, error) {
 	if snap.v.base != nil {
 		from = Seq(snap.v.base.From)
 	}
-	// Without a base file, the record after the first one may already be a tombstone for it.
+	// Without a base file, the second record may already be a tombstone for the first.
 	horizon := max(snap.Horizon(), from+1)
-	if p.Seq <= from && p.Horizon == 0 { // the reader has no records
+	if p.Seq <= from && p.Horizon == 0 { // the reader has not read any record yet
 		return horizon, nil
 	}
 	return min(horizon, max(p.Horizon, from+1)), snap.CheckTombstones(max(p.Seq, p.Horizon))
@@ -141,7 +141,7 @@ func (snap *Snapshot) baseBlocks(from, to uint64) iter.Seq2[baseBlock, error] {
 			return
 		}
 		for i := image.Find(from); i < image.Blocks(); i++ {
-			if snap.closed.Load() { // by the loop's body
+			if snap.closed.Load() { // the caller may have closed it inside the loop
 				yield(baseBlock{}, ErrClosed)
 				return
 			}
@@ -205,14 +205,14 @@ func (p Part) baseTime() (ts int64, ok bool) {
 	return schema.Time(row), true
 }
 
-// overtaken reports whether an iterator's error means that a pass in another process unlinked a file of the
+// overtaken reports whether an iterator's error means that compaction in another process unlinked a file of the
 // snapshot. The surviving records are in a newer snapshot.
 func overtaken(err error) bool {
 	gap, ok := errors.AsType[*DroppedError](err)
 	return ok && metafile.KindOf(gap.Reason) == metafile.DropCompacted
 }
 
-// addBase counts the base file. Its error goes to FilesErr.
+// addBase adds the base file to the statistics. An error in reading the file is added to FilesErr.
 func (st *Stats) addBase(snap *Snapshot) {
 	if snap.v.base == nil {
 		return

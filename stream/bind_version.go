@@ -16,9 +16,10 @@ import (
 // Several versions can have the same layout and different fields, for example after one field was
 // retired and another of the same kind was added. The struct's field names then decide.
 //
-// named is the version that the caller chose, or nil. If T has its layout, the result is named, or an error
-// if the struct's field names are those of another version. A struct with another layout gets its own version,
-// unless that replaces fields of named by ones that the struct does not name. The error is ErrSchemaMismatch.
+// The argument named is the version that the caller chose, or nil. If T has the layout of that version, SchemaFor
+// returns it, or fails if T has the field names of another version. If T has another layout, SchemaFor returns the
+// version that fits T, or fails if that version replaces fields of the chosen version with fields whose names T does
+// not use. All errors match ErrSchemaMismatch.
 func SchemaFor[T any](h *schema.History, named *schema.Schema) (*schema.Schema, error) {
 	t := reflect.TypeFor[T]()
 	if known, ok := chosenVersions.Load(t); ok {
@@ -44,8 +45,8 @@ func SchemaFor[T any](h *schema.History, named *schema.Schema) (*schema.Schema, 
 	return chosen, nil
 }
 
-// checkNamed refuses a choice that could put a value meant for a field of named into another field, which may
-// have another scale. If the struct's names contradict named, either can be the mistake, so neither is used.
+// checkNamed returns an error if using chosen could put a value meant for a field of named into another field, which
+// may have another scale. If the struct's field names contradict named, either may be wrong, so neither is used.
 func checkNamed(t reflect.Type, h *schema.History, named, chosen *schema.Schema) error {
 	if named == nil || named.Equal(chosen) {
 		return nil
@@ -76,13 +77,13 @@ func versionFor[T any](h *schema.History, v view) (*schema.Schema, error) {
 		return SchemaFor[T](h, nil)
 	}
 	version, err := SchemaFor[T](h, v.schema)
-	if err != nil && !v.named { // it was the only version at the time, and the caller did not choose it
+	if err != nil && !v.named { // v.schema was only the default, not the caller's choice
 		return SchemaFor[T](h, nil)
 	}
 	return version, err
 }
 
-// chosenVersions has the last result of SchemaFor for each type, because a loop asks for every batch.
+// chosenVersions caches the last result of SchemaFor for each type, because scans call SchemaFor for every batch.
 var chosenVersions sync.Map // reflect.Type to chosenVersion
 
 type chosenVersion struct {
@@ -90,7 +91,7 @@ type chosenVersion struct {
 	named, chosen *schema.Schema
 }
 
-// bestVersions returns the schemas that t fits and that share the most field names with it, newest first.
+// bestVersions returns the schemas that match the layout of t and share the most field names with t, newest first.
 func bestVersions(t reflect.Type, h *schema.History) []*schema.Schema {
 	var best []*schema.Schema
 	most := 0
@@ -117,7 +118,8 @@ func bestVersions(t reflect.Type, h *schema.History) []*schema.Schema {
 	return best
 }
 
-// matchingNames reports for each member of s whether t, which fits s, names it by any name that it has had.
+// matchingNames reports, for each member of s, whether the corresponding field of t has the member's current name or a
+// former name. t must match the layout of s.
 func matchingNames(t reflect.Type, h *schema.History, s *schema.Schema) (matches []bool) {
 	fold := func(name string) string { return strings.ToLower(strings.ReplaceAll(name, "_", "")) }
 	members := s.Members()
@@ -135,14 +137,14 @@ func matchingNames(t reflect.Type, h *schema.History, s *schema.Schema) (matches
 	return matches
 }
 
-// sameSlots reports whether a and b differ only in the names of their fields.
+// sameSlots reports whether a and b have the same fields, apart from renames.
 func sameSlots(h *schema.History, a, b *schema.Schema) bool {
 	return slices.EqualFunc(a.Fields(), b.Fields(), func(x, y schema.Field) bool {
 		return h.Original(x.Name) == h.Original(y.Name)
 	})
 }
 
-// recordsFor returns the records of a batch in the version that T is for.
+// recordsFor returns the records of a batch in the schema version that matches T.
 func recordsFor[T any](b Batch) (segment.Segment, error) {
 	if b.n == nil || b.n.v.history == nil {
 		return b.g, fits[T](b.g.Schema())
@@ -154,7 +156,7 @@ func recordsFor[T any](b Batch) (segment.Segment, error) {
 	return b.in(s)
 }
 
-// in returns the records of a batch in the version s.
+// in returns the records of the batch, converted to the schema version s.
 func (b Batch) in(s *schema.Schema) (segment.Segment, error) {
 	if b.n.v.history == nil {
 		return b.g, nil

@@ -19,13 +19,14 @@ import (
 	"example.com/ledger/segment"
 )
 
-// The catalogue of local segments saves opening each of them. An entry is used only while its file has the size,
-// inode and modification time that it had, so a writer that knows no catalogue cannot make it wrong. The newest
-// segment, which decides the next sequence number, and segments that are to be deleted are always opened.
+// The catalogue caches the headers of local segments, so that opening a stream need not open every file. An entry is
+// used only while the file's size, inode and modification time are unchanged, so a writer that does not maintain the
+// catalogue cannot make it wrong. The newest segment, which decides the next sequence number, and segments that are
+// about to be deleted are always opened.
 
 var segmentAPI = segment.Internal(access.Key{})
 
-// A localCatalogue is the catalogue as one scan of the directory has read it.
+// A localCatalogue holds the catalogue of local segments, as read during one scan of the directory.
 type localCatalogue struct {
 	groups  []*catalogue.Group
 	schemas map[uint32]*schema.Schema
@@ -47,7 +48,8 @@ func schemasByTag(h *schema.History, id [16]byte) map[uint32]*schema.Schema {
 	return schemas
 }
 
-// open returns the segment at path, which begins at first, or nil unless c describes that very file. c may be nil.
+// open returns the segment at path, which begins at first, using the cached header. It returns nil if the catalogue has
+// no entry for exactly this file. c may be nil.
 func (c *localCatalogue) open(fsys disk.FS, path string, first uint64, file disk.Entry) *segment.File {
 	if c == nil {
 		return nil
@@ -61,17 +63,17 @@ func (c *localCatalogue) open(fsys disk.FS, path string, first uint64, file disk
 	if i == g.Len() || g.First(i) != first {
 		return nil
 	}
-	if file.ID == 0 { // a writer lists only names
-		file, _ = fsys.Stat(path) // opening the file reports the error
+	if file.ID == 0 { // a writer's directory listing has only names
+		file, _ = fsys.Stat(path) // on error, the caller opens the file and reports it
 	}
 	if file.ID == 0 || file.ID != g.FileID(i) || file.Size != g.Size(i) {
 		return nil
 	}
-	f, _ := segmentAPI.OpenListed(fsys, path, c.schemas, g, i) // likewise
+	f, _ := segmentAPI.OpenListed(fsys, path, c.schemas, g, i) // on error, the caller opens the file
 	return f
 }
 
-// current returns the ranges of the groups that have described all the files within them.
+// current returns the ranges of the catalogue groups that are up to date: no file in the range had to be opened.
 func (c *localCatalogue) current(files []sealed) (ranges []journal.Range) {
 	opened := func(f sealed) bool { return !segmentAPI.Listed(f.File) }
 	for _, g := range c.groups {
@@ -90,16 +92,16 @@ func filesIn(files []sealed, r journal.Range) []sealed {
 	return files[from:max(from, to)]
 }
 
-// A cataloguer keeps the catalogue of an open stream up to date, apart from the sealer: appends never wait for it.
+// A cataloguer keeps the catalogue of an open stream up to date. It runs apart from the sealer, so appends never wait.
 type cataloguer struct {
-	due chan struct{} // holds one: there may be work
+	due chan struct{} // capacity 1; signals that there may be work
 
 	mu      sync.Mutex
-	groups  []journal.Range // of the usable groups, in order
-	unswept bool            // the folder may have other groups
+	groups  []journal.Range // the ranges of the usable groups, in order
+	unswept bool            // the folder may contain stale groups to delete
 }
 
-// resume takes over what the scan of Open has found. found may be nil.
+// resume initializes the cataloguer from the catalogue that Open has read. found may be nil.
 func (c *cataloguer) resume(found *localCatalogue, files []sealed) {
 	if found != nil {
 		c.groups = found.current(files)
@@ -118,7 +120,8 @@ func (c *cataloguer) wake() {
 // catalogueEvery is the number of seals after which the cataloguer looks for work.
 const catalogueEvery = 16
 
-// catalogueInBackground runs until the stream is closed. Close does the rest, so short commands keep a catalogue too.
+// catalogueInBackground updates the catalogue until the stream is closed. Close does a last update, so that short-lived
+// writers maintain the catalogue too.
 func (s *Stream) catalogueInBackground() {
 	for {
 		select {
@@ -130,8 +133,8 @@ func (s *Stream) catalogueInBackground() {
 	}
 }
 
-// updateCatalogue writes the groups that are missing, and removes those whose segments are gone. A failure costs only
-// time, and the next call tries again.
+// updateCatalogue writes missing groups, and removes groups whose segments are gone. Errors are ignored: the catalogue
+// is only a cache, and the next call tries again.
 func (s *Stream) updateCatalogue() {
 	c := &s.cataloguer
 	c.mu.Lock()
@@ -156,8 +159,8 @@ func (s *Stream) updateCatalogue() {
 	slices.SortFunc(c.groups, func(a, b journal.Range) int { return cmp.Compare(a.From, b.From) })
 }
 
-// missingGroups divides the files outside the existing groups into new ones. The newest files wait until they fill a
-// group and another file follows.
+// missingGroups divides the files that no existing group covers into new groups. The newest files are left out until
+// they fill a group and another file follows.
 func missingGroups(files []sealed, existing []journal.Range) (groups [][]sealed) {
 	at := uint64(0)
 	for _, r := range existing {
@@ -173,12 +176,12 @@ func missingGroups(files []sealed, existing []journal.Range) (groups [][]sealed)
 	return groups
 }
 
-// writeGroup describes the files as they are on the disk now.
+// writeGroup writes a catalogue group for the files, from their current headers on disk.
 func (s *Stream) writeGroup(files []sealed) error {
 	entries := make([]catalogue.Entry, len(files))
 	for i, f := range files {
-		entries[i].Header = f.Header()     // without a FileID, this matches no file
-		stat, err := s.fsys.Stat(f.Path()) // first, so that a file that is replaced meanwhile does not match
+		entries[i].Header = f.Header()     // this entry matches no file unless it gets a FileID below
+		stat, err := s.fsys.Stat(f.Path()) // before the read, so a file replaced in between will not match
 		if err != nil {
 			continue
 		}
@@ -194,7 +197,7 @@ func (s *Stream) writeGroup(files []sealed) error {
 	return err
 }
 
-// reopen reads the header of f from its file, which must be the same.
+// reopen opens the file of f again, and returns an error if the header on disk differs from the header of f.
 func (s *Stream) reopen(f *segment.File) (*segment.File, error) {
 	now, err := openSegment(s.fsys, f.Path(), f.Schema(), f.Header().Tag)
 	if err == nil && now.Header() != f.Header() {
@@ -203,7 +206,8 @@ func (s *Stream) reopen(f *segment.File) (*segment.File, error) {
 	return now, err
 }
 
-// checkChosen makes sure that no segment is dropped because of what the catalogue says.
+// checkChosen compares the cached headers of the chosen segments with their files, so that a wrong catalogue entry
+// cannot make retention drop a segment.
 func (s *Stream) checkChosen(chosen []retention.Dropped) error {
 	files := s.versions.files()
 	for _, d := range chosen {
@@ -219,7 +223,7 @@ func (s *Stream) checkChosen(chosen []retention.Dropped) error {
 	return nil
 }
 
-// notAsListed is the error of the catalogue at path, which misdescribes a segment.
+// notAsListed returns the error for a catalogue at path whose entry does not match the segment with header h.
 func notAsListed(path string, h segment.Header) error {
 	return &CorruptError{Path: path, Offset: -1, From: h.First, To: h.End(),
 		Detail: "the catalogue does not match the segment; delete the catalogue, and it is rebuilt"}

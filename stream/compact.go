@@ -13,40 +13,40 @@ import (
 	"example.com/ledger/internal/metafile"
 )
 
-// EventCompacted reports a pass that replaced the records [From, To) by a base file of Bytes bytes.
-// With Err, a background pass failed and will be retried.
+// EventCompacted reports a compaction pass that replaced the records [From, To) with a base file of size Bytes. If Err
+// is set, a background pass failed and will be retried.
 const EventCompacted EventKind = "compacted"
 
 // A CompactReport describes what Compact did, and the base file afterwards.
 type CompactReport struct {
 	Passes   int    `json:"passes"`   // 0 if there was nothing to do
-	Segments int    `json:"segments"` // merged into the base
+	Segments int    `json:"segments"` // segments merged into the base file
 	Removed  uint64 `json:"removed"`  // superseded records and expired tombstones
 	Base     Base   `json:"base"`
 	// HeldBy names the consumer whose hold kept segments from being compacted, if there is one.
 	HeldBy string `json:"held_by,omitempty"`
 }
 
-// A compactor is a Stream's state of compaction.
+// A compactor holds the compaction state of a Stream.
 type compactor struct {
-	passes sync.Mutex    // one at a time; taken before obsoleteFiles.using
-	sealed chan struct{} // holds one: a segment was sealed
-	base   *base         // under Stream.mu; nil before the first pass
-	staged *stagedBase   // under passes; only a replica has one
+	passes sync.Mutex    // serializes passes; locked before obsoleteFiles.using
+	sealed chan struct{} // capacity 1; signals that a segment was sealed
+	base   *base         // guarded by Stream.mu; nil before the first pass
+	staged *stagedBase   // guarded by passes; nil except in a replica
 }
 
-// A passPlan is what one pass is to do.
+// A passPlan holds the parameters of one compaction pass.
 type passPlan struct {
 	nulls   string // see compaction.Plan
 	horizon uint64
-	expired uint64 // tombstones below are omitted
+	expired uint64 // tombstones below this sequence number are removed
 	exact   bool   // the horizon must not be lowered to save memory
 }
 
-// Compact merges the sealed segments into the base file, which keeps the newest record of each key and omits
-// expired tombstones. It leaves the newest sealed segment and whatever a consumer holds. Appends continue,
-// and open snapshots keep their records. If there is nothing to do, no file changes.
-// Errors: ErrNotCompacted, ErrReplicated, ErrCorrupt, and ErrDropped if records were lost.
+// Compact merges the sealed segments into the base file, which keeps the newest record of each key and omits expired
+// tombstones. It skips the newest sealed segment and the segments that a consumer holds. Appends continue, and open
+// snapshots keep their records. If there is nothing to do, no file changes. Errors: ErrNotCompacted, ErrReplicated,
+// ErrCorrupt, and ErrDropped if records were lost.
 func (s *Stream) Compact(ctx context.Context) (CompactReport, error) {
 	if s.Info().Compaction.IsZero() {
 		return CompactReport{}, fmt.Errorf("%w: %s", ErrNotCompacted, s.dir)
@@ -96,7 +96,7 @@ func (s *Stream) compact(ctx context.Context, onlyIfDue bool) (report CompactRep
 	}
 }
 
-// heldFrom returns the first sequence number that a consumer holds, and its name.
+// heldFrom returns the lowest sequence number that any consumer holds, or seqEnd, and the name of that consumer.
 func (s *Stream) heldFrom() (from uint64, name string, err error) {
 	list, err := s.listConsumers()
 	from, name, ok := held(list)
@@ -106,15 +106,15 @@ func (s *Stream) heldFrom() (from uint64, name string, err error) {
 	return from, name, err
 }
 
-// A nextPass is the largest pass that is possible now.
+// A nextPass describes the largest compaction pass that is possible now.
 type nextPass struct {
 	passPlan
 	old     Base
 	bounded uint64 // a horizon up to which the keys are sure to fit in memory
-	useful  bool   // it would change the base
-	due     bool   // it is worth its cost
-	limited bool   // by the caller
-	blocked error  // the gap at which it stops
+	useful  bool   // the pass would change the base file
+	due     bool   // the pass is worth its cost, so the background should run it
+	limited bool   // the caller's limit has shortened the pass
+	blocked error  // the error for the gap at which the pass stops, if any
 }
 
 // planPass plans a pass whose horizon is at most limit.
@@ -150,7 +150,7 @@ func (s *Stream) planPass(limit uint64, now time.Time) (next nextPass, err error
 	first, bytes := next.horizon, int64(0)
 	next.bounded = first
 	for _, f := range snap.v.files[:max(0, len(snap.v.files)-1)] {
-		if f.end <= first { // put back after it was lost
+		if f.end <= first { // already below the horizon: a lost file that was put back
 			continue
 		}
 		if f.first != next.horizon {
@@ -166,18 +166,18 @@ func (s *Stream) planPass(limit uint64, now time.Time) (next nextPass, err error
 		}
 		next.horizon, bytes = f.end, bytes+f.Size()
 	}
-	// At its end a pass has two bases and the new segments on disk. Starting at half a base leaves room for
-	// what is appended meanwhile, within three times the live set.
+	// At the end of a pass, the old base file, the new base file and the merged segments are all on disk. Starting when
+	// the segments reach half the base's size leaves room for new appends, within three times the live data.
 	next.useful, next.due = bytes > 0 || expires, bytes > next.old.Bytes/2 || expires && bytes == 0
 	return next, nil
 }
 
-// compactsFrom returns the sequence number of the first record that no pass has reached.
+// compactsFrom returns the sequence number of the first record that compaction has not reached.
 func (snap *Snapshot) compactsFrom() uint64 {
 	if snap.v.base != nil {
 		return snap.v.base.Horizon
 	}
-	return streamdir.Dropped(metafile.Drops{Ranges: snap.v.drops}).Skip(0) // a lost prefix superseded nothing
+	return streamdir.Dropped(metafile.Drops{Ranges: snap.v.drops}).Skip(0) // a lost prefix is safe to skip
 }
 
 func baseOf(h basefile.Header) Base {
@@ -195,8 +195,8 @@ func (c *compactor) noteSealed() {
 	}
 }
 
-// compactInBackground runs the passes that are due until the stream is closed. It returns only when no pass
-// is running, so that Close keeps the directory locked until then.
+// compactInBackground runs compaction passes as they become due, until the stream is closed. It returns only when no
+// pass is running, so that Close keeps the directory locked until then.
 func (s *Stream) compactInBackground() {
 	settings := s.Info().Compaction
 	if settings.IsZero() {
@@ -213,7 +213,7 @@ func (s *Stream) compactInBackground() {
 		case <-s.ticks.stop:
 			return
 		case <-sealed:
-		case <-time.After(wait): // tombstones expire and holds end without a seal
+		case <-time.After(wait): // tombstones can expire, and holds can end, without a seal
 		}
 		wait, sealed = retainInterval, s.compactor.sealed
 		_, err := s.compact(context.Background(), true)

@@ -14,10 +14,10 @@ import (
 	"example.com/ledger/internal/metafile"
 )
 
-// passRows is how many records a pass reads at a time.
+// passRows is how many records a compaction pass reads at a time.
 const passRows = 512
 
-// A baseBuilder feeds one pass from a snapshot.
+// A baseBuilder feeds the records of a snapshot to one compaction pass.
 type baseBuilder struct {
 	ctx  context.Context
 	stop <-chan struct{} // closed by Stream.Close
@@ -26,8 +26,8 @@ type baseBuilder struct {
 	rows []byte
 }
 
-// buildBase writes a base file and makes it durable. It is not part of the stream until commitBase. The
-// caller holds compactor.passes.
+// buildBase writes a base file and makes it durable. The file is not part of the stream until commitBase. The caller
+// holds compactor.passes.
 func (s *Stream) buildBase(ctx context.Context, plan passPlan) (h basefile.Header, err error) {
 	info := s.Info()
 	versions := info.Versions()
@@ -55,15 +55,15 @@ func (s *Stream) buildBase(ctx context.Context, plan passPlan) (h basefile.Heade
 	if err != nil {
 		return h, err
 	}
-	if versions.At(horizon) != version { // the horizon was lowered into another version
+	if versions.At(horizon) != version { // index lowered the horizon into an earlier schema version
 		plan.horizon, b.pass = horizon, nil
 		return s.buildBase(ctx, plan)
 	}
 	h = basefile.Header{ID: s.id, Tag: snap.s.Tag(s.id), Width: snap.s.Width(), From: first, Horizon: horizon}
 	if old := snap.v.base; old != nil {
 		h.From, h.Purge = old.From, old.Purge
-		// A pass without new records is for the oldest tombstone. A null that was stated since may have made that a live
-		// record, and the new file needs another name all the same.
+		// A pass without new records runs to remove the oldest tombstone. A null value declared since may have turned
+		// that tombstone into a live record. Raise Purge anyway, because the new file needs a different name.
 		if image, err := snap.baseImage(); err == nil && horizon == old.Horizon && image.OldestTombstone < plan.expired {
 			h.Purge = min(max(h.Purge, image.OldestTombstone)+1, horizon)
 		}
@@ -82,7 +82,7 @@ func (s *Stream) buildBase(ctx context.Context, plan passPlan) (h basefile.Heade
 	return h, s.placeBase(temp, h.Name())
 }
 
-// placeBase gives a synced base file its name, durably.
+// placeBase renames the synced base file temp to name, and syncs the directory.
 func (s *Stream) placeBase(temp, name string) error {
 	_, err := streamdir.Vacate(s.fsys, s.dir, name, streamdir.Regular)
 	if err == nil {
@@ -137,7 +137,7 @@ func (b *baseBuilder) index(first uint64, plan passPlan) (horizon uint64, _ erro
 	return horizon, nil
 }
 
-// read passes the rows of a part to take, in pieces. next returns where a piece should start.
+// read passes the rows of p to take, up to passRows at a time. next returns the first wanted record at or after seq.
 func (b *baseBuilder) read(p Part, next func(seq uint64) uint64, take func(rows []byte) error) error {
 	g, err := p.Acquire()
 	if err != nil {
@@ -159,7 +159,7 @@ func (b *baseBuilder) read(p Part, next func(seq uint64) uint64, take func(rows 
 	return nil
 }
 
-// write streams the old base and the new segments through the pass.
+// write runs the old base file and the new segments through the compaction pass, and writes the survivors to out.
 func (b *baseBuilder) write(out *basefile.Writer, first, expired uint64) (basefile.Header, error) {
 	b.pass.Start(out, expired)
 	for rows, err := range b.snap.BaseRows(0, Seq(first)) {
@@ -182,8 +182,8 @@ func (b *baseBuilder) write(out *basefile.Writer, first, expired uint64) (basefi
 	return out.Finish()
 }
 
-// commitBase names a built base file in drops.json, and retires the files that it replaces. It returns the
-// number of segments among them. The caller holds compactor.passes.
+// commitBase records a finished base file in drops.json, and retires the files that it replaces. It returns the number
+// of segments retired. The caller holds compactor.passes.
 func (s *Stream) commitBase(h basefile.Header, at time.Time) (segments int, _ error) {
 	s.obsoleteFiles.using.Lock()
 	defer s.obsoleteFiles.using.Unlock()
@@ -201,7 +201,7 @@ func (s *Stream) commitBase(h basefile.Header, at time.Time) (segments int, _ er
 		err = s.replaceDrops(drops.WithBase(named, at, settings.TombstoneLifetime), gone)
 	}
 	if err != nil {
-		if !errors.Is(err, ErrPoisoned) { // otherwise drops.json may name it
+		if !errors.Is(err, ErrPoisoned) { // after ErrPoisoned, drops.json may name the file, so keep it
 			err = errors.Join(err, s.fsys.Remove(filepath.Join(s.dir, h.Name())))
 		}
 		return 0, err

@@ -27,8 +27,8 @@ func (s *Stream) baseID() compaction.BaseID {
 	return compaction.IDOf(s.drops.Base)
 }
 
-// PlanPass returns a replica's next pass, whose horizon is at most limit. ok is false if there is nothing to
-// do. limited reports that the limit keeps segments from being compacted.
+// PlanPass returns a replica's next compaction pass, whose horizon is at most limit. ok is false if there is nothing to
+// do. limited reports whether the limit keeps segments from being compacted.
 func (internalAPI) PlanPass(s *Stream, limit uint64, now time.Time,
 	onlyIfDue bool) (plan compaction.Plan, ok, limited bool, _ error) {
 	if !onlyIfDue {
@@ -36,7 +36,7 @@ func (internalAPI) PlanPass(s *Stream, limit uint64, now time.Time,
 			return plan, false, false, err
 		}
 	}
-	after := s.baseID() // first: if a pass ends meanwhile, the log refuses the plan
+	after := s.baseID() // read before planning, so the cluster's log rejects a plan that a pass has overtaken
 	next, err := s.planPass(limit, now)
 	if err != nil || !next.useful || onlyIfDue && !next.due {
 		return plan, false, next.limited, errors.Join(err, next.blocked)
@@ -45,7 +45,7 @@ func (internalAPI) PlanPass(s *Stream, limit uint64, now time.Time,
 	return plan, true, next.limited, nil
 }
 
-// StageBase builds the base file of a plan, unless that is done.
+// StageBase builds the base file for a plan without committing it. If the file is already staged, it is reused.
 func (internalAPI) StageBase(ctx context.Context, s *Stream, plan compaction.Plan) (compaction.BaseID, error) {
 	s.compactor.passes.Lock()
 	defer s.compactor.passes.Unlock()
@@ -73,7 +73,7 @@ func (s *Stream) stageBase(ctx context.Context, plan compaction.Plan) (id compac
 		if err != nil {
 			return id, err
 		}
-		if h.Horizon == plan.After.Horizon && h.Checksum == plan.After.Checksum { // never remove the named file
+		if h.Horizon == plan.After.Horizon && h.Checksum == plan.After.Checksum { // never stage the live base file
 			return id, fmt.Errorf("%w: the pass changes nothing", ErrRange)
 		}
 		c.staged = &stagedBase{plan, h}
@@ -82,8 +82,9 @@ func (s *Stream) stageBase(ctx context.Context, plan compaction.Plan) (id compac
 	return compaction.BaseID{Horizon: h.Horizon, Purge: h.Purge, Checksum: h.Checksum}, nil
 }
 
-// CommitBase completes a pass that the cluster has agreed on, and builds the file first if necessary. It does
-// nothing if the stream has that base or a later one. The error is ErrCorrupt if the replica's result differs.
+// CommitBase completes a compaction pass that the cluster has agreed on, and builds the file first if necessary. It
+// does nothing if the stream has that base file or a newer one. The error is ErrCorrupt if the replica's result
+// differs.
 func (internalAPI) CommitBase(ctx context.Context, s *Stream, plan compaction.Plan, agreed compaction.BaseID,
 	at time.Time) error {
 	s.compactor.passes.Lock()

@@ -23,14 +23,14 @@ type Compaction struct {
 	// Key lists the key fields, separated by commas. Together they have at most 16 bytes, so
 	// uuid, char8 and char16 fit.
 	Key string `json:"key"`
-	// Tombstone, if not empty, selects the records that delete their key, such as "qty == 0". It compares
-	// fields with numbers (==, !=, <, <=, >, >=, in [1, 2]), joined by && and || without parentheses. No
-	// comparison holds for a null. A new stream replaces stated words, as in "status == filled", and "is null"
-	// with their numbers.
+	// Tombstone, if not empty, selects the records that delete their key, such as "qty == 0". It compares fields with
+	// numbers (==, !=, <, <=, >, >=, in [1, 2]), joined by && and || without parentheses. No comparison holds for a
+	// null. When the stream is created, declared words, as in "status == filled", and "is null" are replaced with their
+	// numeric values.
 	Tombstone string `json:"tombstone,omitempty"`
-	// TombstoneLifetime is how long a tombstone stays readable after the pass that first reaches it.
+	// TombstoneLifetime is how long a tombstone stays readable after the first compaction pass that covers it.
 	TombstoneLifetime time.Duration `json:"tombstone_lifetime_ns,omitempty"`
-	// Manual turns background passes off.
+	// Manual turns background compaction off.
 	Manual bool `json:"manual,omitempty"`
 }
 
@@ -65,7 +65,7 @@ func (c Compaction) withDefaults() Compaction {
 	return c
 }
 
-// Validate returns an ErrOption unless c is zero or suits a new stream with that schema and retention.
+// Validate returns an ErrOption unless c is zero or is valid for a new stream with schema s and retention policy keep.
 func (c Compaction) Validate(s *schema.Schema, keep retention.Policy) error {
 	switch {
 	case c.IsZero():
@@ -85,7 +85,7 @@ func (c Compaction) Validate(s *schema.Schema, keep retention.Policy) error {
 	return c.CheckSettings(keep, "")
 }
 
-// CheckSettings returns an ErrOption if c excludes that retention policy or those tier settings.
+// CheckSettings returns an ErrOption if compaction is on and a retention policy or a tier is set too.
 func (c Compaction) CheckSettings(keep retention.Policy, tier string) error {
 	switch {
 	case c.IsZero():
@@ -100,8 +100,8 @@ func (c Compaction) CheckSettings(keep retention.Policy, tier string) error {
 
 func (c Compaction) stored() metafile.Compaction { return metafile.Compaction(c) }
 
-// CheckVersions returns an error if a stream with these settings cannot have the schema history h: it
-// retires a field that compaction uses, or widens the key beyond its limit.
+// CheckVersions returns an error if the schema history h retires a field that compaction uses, or widens the key beyond
+// its limit.
 func (c Compaction) CheckVersions(h *schema.History) error {
 	if c.IsZero() || c.lost() {
 		return nil
@@ -119,7 +119,7 @@ func (c Compaction) CheckVersions(h *schema.History) error {
 	return rule.Check(h.Newest().Stored)
 }
 
-// tombstone returns the tombstone filter as it is stored, or unchanged with an error.
+// tombstone returns the tombstone filter with words replaced by numbers, as stored. On error, the filter is unchanged.
 func (o Options) tombstone() (string, error) {
 	if o.Schema == nil || o.Compaction.Tombstone == "" {
 		return o.Compaction.Tombstone, nil
@@ -146,12 +146,12 @@ func (o Options) validateCompaction() error {
 	return nil
 }
 
-// rule returns the rule, which applies to every stored schema of h.
+// rule parses the key and the tombstone filter. The result applies to every stored schema of h.
 func (c Compaction) rule(h *schema.History) (*compaction.Rule, error) {
 	return compaction.Parse(h.Version(1).Schema, c.Key, c.Tombstone)
 }
 
-// compactionKey is nil only for a stream without compaction.
+// compactionKey returns the names of the key fields. The result is nil only for a stream without compaction.
 func (i Info) compactionKey() []string {
 	if i.Compaction.IsZero() {
 		return nil

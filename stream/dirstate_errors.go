@@ -9,12 +9,13 @@ import (
 	"example.com/ledger/internal/errno"
 )
 
-// isFatal reports whether a scan cannot continue without a file. A reader can, if the error is about that file.
+// isFatal reports whether err must end a directory scan. For a writer, every error does. A reader can skip the file,
+// unless the error is ErrVersion or a lack of system resources.
 func (d *dirState) isFatal(err error) bool {
 	return d.alone || errors.Is(err, ErrVersion) || disk.Exhausted(err)
 }
 
-// hasReadErrors reports whether the system failed to read a file, which it may not do the next time.
+// hasReadErrors reports whether reading any file failed with an I/O error or a memory fault, which may be transient.
 func (d *dirState) hasReadErrors() bool {
 	failed := func(err error) bool { return errno.Is(err, syscall.EIO) || errors.Is(err, ErrFault) }
 	badFailed := func(b badFile) bool { return failed(b.err) }

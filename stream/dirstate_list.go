@@ -15,7 +15,7 @@ import (
 	"example.com/ledger/segment"
 )
 
-// list reads drops.json and opens the segments by their headers. It changes nothing, but sorts the files for a writer's
+// list reads drops.json and the headers of the segments. It changes nothing, but classifies the files for a writer's
 // recovery, which keeps d.files, deletes d.obsolete and quarantines d.bad.
 //
 // A segment is deleted only if drops.json says that its records were dropped on purpose. A drop writes drops.json
@@ -33,7 +33,7 @@ func (d *dirState) list(fsys disk.FS, known openFiles) (err error) {
 	}
 	d.files, d.bad, d.obsolete, d.tmps, d.returned = nil, nil, nil, nil, nil
 	d.open = make(openFiles, len(entries))
-	names := make([]disk.Entry, 0, len(entries)) // of segments
+	names := make([]disk.Entry, 0, len(entries)) // the segment files
 	for _, e := range entries {
 		if e.Dir && e.Name == catalogue.Folder && len(known) == 0 {
 			d.catalogue = readCatalogue(fsys, d.info)
@@ -41,7 +41,7 @@ func (d *dirState) list(fsys disk.FS, known openFiles) (err error) {
 		if !e.Regular {
 			continue
 		}
-		// A removal's mark must not stay in a stream that lives on. After a loss of stream.json, Create would obey it.
+		// Delete a leftover removal marker. Otherwise, if stream.json were lost, Create would finish the removal.
 		if streamdir.OwnsTemp(e.Name) || e.Name == metafile.Removed {
 			d.tmps = append(d.tmps, e.Name)
 		} else if _, ok := segment.ParseName(e.Name); ok {
@@ -59,22 +59,22 @@ func (d *dirState) list(fsys disk.FS, known openFiles) (err error) {
 		}
 		switch {
 		case err == nil && !gone.Covers(f.Header().First, f.Header().End()):
-			// It has records that the stream still holds.
+			// The file has records that the stream still holds.
 			d.files = append(d.files, f)
 		case err == nil && !lost.Has(first):
-			// Retention or compaction has dropped all of it, and only the unlink is missing.
+			// Retention or compaction has dropped all of the file's records, and only the unlink is missing.
 			d.obsolete = append(d.obsolete, e.Name)
 		case errors.Is(err, fs.ErrNotExist):
-			// Retention has deleted it since the listing.
+			// Retention has deleted the file since the listing.
 		case errors.Is(err, ErrCorrupt) && gone.Has(first) && !lost.Has(first):
-			// It was dropped too, so its corruption does not matter. Only its name says where it begins.
+			// The file was dropped, so its corruption does not matter. Its first record is known from its name.
 			d.obsolete = append(d.obsolete, e.Name)
 		case err != nil && !errors.Is(err, ErrCorrupt) && d.isFatal(err):
-			// The file may be intact, as after an I/O error or from a later release, so the scan cannot omit it.
+			// The file may be intact, as after an I/O error or if a later release wrote it, so it cannot be skipped.
 			return err
 		default:
-			// It is corrupt, or its records count as lost and takeBack has rejected it, or a reader cannot read it. A
-			// repair may still save records from it, so it is never deleted. See refusal for when it stops a writer.
+			// The file is corrupt, or is listed as lost and takeBack has rejected it, or is unreadable for a reader. It
+			// is never deleted, because a repair may save records. dirState.refusal decides if it stops a writer.
 			d.bad = append(d.bad, d.examineBad(fsys, e, lost.Has(first), err))
 		}
 	}
@@ -93,20 +93,20 @@ func (d *dirState) list(fsys disk.FS, known openFiles) (err error) {
 func (d *dirState) examineBad(fsys disk.FS, e disk.Entry, isLost bool, err error) badFile {
 	path := filepath.Join(d.info.Dir, e.Name)
 	if now, serr := fsys.Stat(path); serr == nil {
-		e.Size = now.Size // the listing may not have asked for it
+		e.Size = now.Size // the listing may not include sizes
 	}
 	first, _ := segment.ParseName(e.Name)
 	b := badFile{name: e.Name, first: first, size: e.Size, err: err, harmless: isLost}
 	if !b.harmless && errors.Is(err, ErrCorrupt) {
-		// A power loss can leave a name with only zeros. A file that cannot be read does not count as blank.
+		// A power loss can leave a file that has only zeros. A file that cannot be read does not count as blank.
 		b.harmless, _ = streamdir.Blank(fsys, path)
 	}
 	b.layout, b.count = d.remains(fsys, e.Name)
 	return b
 }
 
-// stillListed reports whether a second listing of a large directory would find the same segments: those of the first
-// have no gap, none follows them, and none was dropped since.
+// stillListed reports whether listing a large directory again would find the same segments. That is so if the listed
+// segments have no gap, no new segment follows them, and drops.json is unchanged.
 func (d *dirState) stillListed(fsys disk.FS) bool {
 	if len(d.files) <= catalogue.GroupMax || len(d.bad) > 0 || d.dropsErr != nil {
 		return false
@@ -126,9 +126,8 @@ func (d *dirState) stillListed(fsys disk.FS) bool {
 	return err == nil && reflect.DeepEqual(drops, d.drops)
 }
 
-// takeBack takes the records of valid files out of what drops.json names as lost to
-// damage: somebody has put the files back. They are checked completely, once. known are
-// files that an earlier scan opened.
+// takeBack handles segment files that drops.json lists as lost, but that somebody has put back. It verifies each such
+// file completely, unless an earlier scan opened it (known), and removes the file's range from d.drops.
 func (d *dirState) takeBack(files []*segment.File, known openFiles) {
 	lost := streamdir.Lost(d.drops)
 	if len(lost) == 0 {
@@ -149,11 +148,10 @@ func (d *dirState) takeBack(files []*segment.File, known openFiles) {
 	}
 }
 
-// openersMax bounds how many headers are read at once, and filesEach how few are
-// worth a goroutine.
+// At most openersMax extra goroutines read segment headers, one for every filesEach files.
 const openersMax, filesEach = 8, 32
 
-// openAll opens segments by their headers, or takes those that are known or in the catalogue.
+// openAll reads the headers of the segments in parallel. It reuses the headers in known and in the catalogue.
 func (d *dirState) openAll(fsys disk.FS, names []disk.Entry, known openFiles) ([]*segment.File, []error) {
 	files, errs := make([]*segment.File, len(names)), make([]error, len(names))
 	gone := streamdir.Dropped(d.drops)

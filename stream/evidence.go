@@ -14,22 +14,22 @@ import (
 	"example.com/ledger/retention"
 )
 
-// ErrNoSigner is returned when a stream with tamper evidence is altered or loses records to retention
-// while nothing can sign its audit log. Set OpenOptions.Evidence.
+// ErrNoSigner is returned by Alter and by retention on a stream with tamper evidence, if no key is available to sign
+// the audit log. Set OpenOptions.Evidence.
 var ErrNoSigner = errors.New("ledger: the stream has tamper evidence, so this needs its signing key")
 
 // EventEvidence reports that checkpoints cannot be signed or anchored. Appends continue.
 const EventEvidence EventKind = "evidence"
 
-// Evidence keeps the tamper evidence of an open stream. Package evidence implements it: see
-// OpenOptions.Evidence. It is safe for concurrent use.
+// Evidence maintains the tamper evidence of an open stream. Package evidence implements it: see OpenOptions.Evidence.
+// It is safe for concurrent use.
 type Evidence interface {
-	// Begin durably records the intent to do something, and signs a checkpoint that covers the records that
-	// it affects. The action takes place only if the error is nil, and its result is passed to done.
+	// Begin durably records the intent to perform a, and signs a checkpoint that covers the affected records. The
+	// caller performs the action only if the error is nil, and then passes the result to done.
 	Begin(a Action) (done func(error), err error)
 	// Sealed announces a new sealed segment. It must not block.
 	Sealed()
-	// Stats returns the figures without waiting.
+	// Stats returns the current statistics. It does not block.
 	Stats() EvidenceStats
 	// Close signs a last checkpoint and ends the background work. The stream is still open.
 	Close() error
@@ -42,7 +42,7 @@ type ActionKind string
 const (
 	ActionAlter  ActionKind = "alter"  // changes settings or the schema
 	ActionDelete ActionKind = "delete" // deletes records for good, on the disk or in the bucket
-	ActionTier   ActionKind = "tier"   // removes records from the disk that the bucket has
+	ActionTier   ActionKind = "tier"   // removes the local copies of records that are in the bucket
 
 	ActionReinstate ActionKind = "reinstate" // brings back records that had expired in the bucket
 )
@@ -50,26 +50,26 @@ const (
 // An Action is an administrative action that the audit log records.
 type Action struct {
 	Kind      ActionKind
-	Principal string  // who asked: see Stream.As
+	Principal string  // who requested the action: see Stream.As
 	Reason    string  // the retention rule, for example
 	Ranges    []Range // the records to delete, tier or reinstate
-	After     Info    // the stream after ActionAlter
+	After     Info    // the stream's settings after ActionAlter
 }
 
-// EvidenceStats are the figures of a stream's tamper evidence.
+// EvidenceStats holds the statistics of a stream's tamper evidence.
 type EvidenceStats struct {
-	SignedSeq   Seq       // a checkpoint covers the records below
-	SignedAt    time.Time // when the newest one was signed
-	AnchoredSeq Seq       // an anchored checkpoint covers the records below
-	AnchoredAt  time.Time // zero if none was ever anchored
-	Anchors     int       // how many anchors this process has
+	SignedSeq   Seq       // a signed checkpoint covers the records below this number
+	SignedAt    time.Time // when the newest checkpoint was signed
+	AnchoredSeq Seq       // an anchored checkpoint covers the records below this number
+	AnchoredAt  time.Time // zero if no checkpoint was ever anchored
+	Anchors     int       // the number of anchors configured in this process
 	Failures    uint64    // failed attempts to sign or anchor since the stream was opened
 	Tampered    bool      // the stream contradicts a checkpoint, so nothing is signed
 	Error       string    // why the last attempt failed; "" if it succeeded
-	Warning     string    `json:",omitempty"` // an anchor lacked checkpoints that it was given; "" if none did
+	Warning     string    `json:",omitempty"` // set if an anchor lacked checkpoints that were sent to it
 }
 
-// As returns a handle of the same open stream whose administrative actions the audit log attributes to principal.
+// As returns another handle of the same open stream. The audit log attributes the handle's actions to principal.
 func (s *Stream) As(principal string) *Stream {
 	return &Stream{engine: s.engine, view: s.view, principal: principal, ctx: s.ctx}
 }
@@ -101,7 +101,7 @@ func (s *Stream) startEvidence() {
 	s.evidence.Store(&e)
 }
 
-// stopEvidence ends what startEvidence began, and keeps a concurrent Alter from starting it. mu must not be held.
+// stopEvidence stops the signer, and keeps a concurrent Alter from starting it again. The caller must not hold mu.
 func (s *Stream) stopEvidence() {
 	s.startingEvidence.Lock()
 	s.evidenceEnded = true
@@ -116,12 +116,13 @@ func (s *Stream) stopEvidence() {
 	}
 }
 
-// beginAction records an action in the audit log, if the stream has one. A replica's cluster has done so already.
+// beginAction records an action in the audit log, if the stream has tamper evidence. For a replica, the cluster has
+// already recorded the action.
 func (s *Stream) beginAction(a Action) (done func(error), err error) {
 	if s.replica || !s.Info().Evidence {
 		return func(error) {}, nil
 	}
-	s.startingEvidence.Lock() // the signer may apply retention before startEvidence has stored it
+	s.startingEvidence.Lock() // wait for startEvidence: a new signer may apply retention before it is stored
 	e, closing := s.evidence.Load(), s.evidenceEnded
 	s.startingEvidence.Unlock()
 	if e == nil && closing {
@@ -153,7 +154,7 @@ func (s *Stream) beginAction(a Action) (done func(error), err error) {
 // beginAlter is beginAction for a change of the settings from old to info.
 func (s *Stream) beginAlter(old, info Info) (done func(error), err error) {
 	if info.Evidence && !old.Evidence && !s.replica {
-		// The audit log would miss another change, and one that waits for the sealer would deadlock with retention.
+		// The audit log would miss any other change, and waiting for the sealer would deadlock with retention.
 		only := old
 		if only.Evidence = true; info != only {
 			return nil, fmt.Errorf("%w: enable tamper evidence in a change of its own", ErrOption)
@@ -171,7 +172,7 @@ func (s *Stream) beginAlter(old, info Info) (done func(error), err error) {
 	return s.beginAction(Action{Kind: ActionAlter, After: info})
 }
 
-// DropAction returns the action that removes those segments from the disk.
+// DropAction returns the Action that describes removing the chosen segments from the local disk.
 func DropAction(chosen []retention.Dropped, tiered bool) Action {
 	a := Action{Kind: ActionDelete}
 	if tiered {
@@ -192,7 +193,7 @@ func (internalAPI) FS(s *Stream) disk.FS { return s.fsys }
 
 func (internalAPI) Emit(s *Stream, e Event) { s.emit(e) }
 
-// Evidence returns what OpenOptions.Evidence made, or nil.
+// Evidence returns the signer that OpenOptions.Evidence created, or nil.
 func (internalAPI) Evidence(s *Stream) Evidence {
 	if e := s.evidence.Load(); e != nil {
 		return *e
@@ -205,7 +206,7 @@ func (internalAPI) Begin(s *Stream, a Action) (done func(error), err error) { re
 // InfoWith returns the settings that Alter would store.
 func (internalAPI) InfoWith(i Info, c Change) (Info, error) { return i.with(c) }
 
-// BucketFirst returns where the records in the snapshot's bucket begin. It reports false if no bucket can be read.
+// BucketFirst returns the first sequence number in the snapshot's bucket. ok is false if no bucket can be read.
 func (internalAPI) BucketFirst(snap *Snapshot) (first uint64, ok bool) {
 	if snap.remote.source == nil {
 		return 0, false
@@ -218,7 +219,7 @@ func (internalAPI) BucketFirst(snap *Snapshot) (first uint64, ok bool) {
 	return first, first != math.MaxUint64
 }
 
-// CheckPart checks the whole file of a part, including the bounds by which readers skip it.
+// CheckPart verifies the whole file of a part, including the min and max values that readers use to skip the file.
 func (internalAPI) CheckPart(ctx context.Context, p Part) error {
 	if p.file == nil {
 		return nil

@@ -7,10 +7,10 @@ import (
 	"time"
 )
 
-// Work in the background has no caller that could get its error. Each failure is an event, and so is the first success
-// after one. The hook gets them all, and the log at most one warning of a kind in repeatEvery.
+// Background work has no caller to return an error to. So each failure is an event, and so is the first success after a
+// failure. The event hook gets every event, but the log gets at most one warning of each kind per repeatEvery.
 
-// A job is one kind of such work.
+// A job names one kind of background work.
 type job string
 
 const (
@@ -25,7 +25,8 @@ const (
 // repeatEvery is the least time between two equal warnings in the log.
 const repeatEvery = time.Minute
 
-// noteOutcome emits the event of a job's run if it has an Err, and otherwise ends the job's failure, if there is one.
+// noteOutcome records the result of a run of job j. It emits v if v.Err is set, and EventResumed if the job has
+// succeeded after a failure.
 func (s *Stream) noteOutcome(j job, v Event) {
 	e := &s.events
 	e.mu.Lock()
@@ -45,7 +46,7 @@ func (s *Stream) noteOutcome(j job, v Event) {
 	}
 }
 
-// failure returns the event of a run with an error, which may be nil.
+// failure returns the event for a run that failed with err, or the zero Event if err is nil.
 func failure(kind EventKind, what string, err error) Event {
 	if err == nil {
 		return Event{}
@@ -53,14 +54,14 @@ func failure(kind EventKind, what string, err error) Event {
 	return Event{Kind: kind, Err: fmt.Errorf("%s: %w", what, err)}
 }
 
-// A warning tells the events apart that the log does not repeat.
+// A warning is the key by which repeated events are rate-limited in the log.
 type warning struct {
 	kind   EventKind
 	job    string
 	failed bool
 }
 
-// logEvent is called only by deliver.
+// logEvent writes v to the log, unless v is a rate-limited repeat. Only deliver calls it, so it needs no lock.
 func (e *events) logEvent(v Event) {
 	level := v.level()
 	isRepeating := v.Job != "" || v.Kind == EventWriteStall
@@ -70,7 +71,8 @@ func (e *events) logEvent(v Event) {
 	e.log.LogAttrs(context.Background(), level, "ledger: "+string(v.Kind), v.attrs()...)
 }
 
-// isDue also keeps a job that fails and succeeds by turns from filling the log: an end is logged if its failure was.
+// isDue reports whether the rate limit allows v to be logged. EventResumed is logged only if the job's failure was
+// logged, so that a job that alternately fails and succeeds cannot fill the log.
 func (e *events) isDue(v Event) bool {
 	if e.logged == nil {
 		e.logged, e.open = map[warning]time.Time{}, map[string]bool{}

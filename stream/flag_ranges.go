@@ -8,19 +8,19 @@ import (
 	"example.com/ledger/internal/format/journal"
 )
 
-// Every query of trades or executions asks which segments may have a bust or a correction. Asking each segment would
-// make the lookup of one ID linear in the history. So the history is divided into a few blocks, and the answer for
-// each is kept for as long as it has the same segments.
+// Every query of trades or executions must find the segments that may contain a bust or a correction. Checking each
+// segment would make the lookup of one ID linear in the size of the stream. So the sequence numbers are divided into a
+// few blocks, and the answer for each block is cached until its segments change.
 
 const (
 	flagBlocks   = 16
-	flagFilesMin = 32 // fewer are cheaper to ask each time
+	flagFilesMin = 32 // with fewer files, checking each is cheaper than the cache
 )
 
-// A flagMemo has the last answer for each block.
+// A flagMemo caches the last answer for each block.
 type flagMemo [flagBlocks]atomic.Pointer[unflagged]
 
-// unflagged lists the records of a block whose segments have none of some flags.
+// unflagged is a cached answer: the ranges of a block's segments in which no record has the flags in question.
 type unflagged struct {
 	question flagQuestion
 	ranges   []journal.Range
@@ -32,14 +32,15 @@ type flagQuestion struct {
 	mask     int64
 }
 
-// LacksFlags reports whether the bounds of a part show that no value of a field has a bit of mask.
+// LacksFlags reports whether the part's min and max for field prove that no value has any bit of mask set.
 func (internalAPI) LacksFlags(p Part, field int, mask int64) bool {
 	lo, hi, ok := p.Bounds(field)
 	below := bits.TrailingZeros64(uint64(mask))
 	return ok && lo>>below == hi>>below && lo&mask == 0
 }
 
-// FlaggedRanges yields [from, to) in order, without most of the segments for which LacksFlags holds.
+// FlaggedRanges yields, in order, the subranges of [from, to) that may have a bit of mask set in field. It omits most
+// of the segments for which LacksFlags is true.
 func (internalAPI) FlaggedRanges(snap *Snapshot, from, to uint64, field int, mask int64) iter.Seq2[uint64, uint64] {
 	return func(yield func(from, to uint64) bool) {
 		next, end := from, min(to, snap.end)
@@ -62,7 +63,7 @@ func (internalAPI) FlaggedRanges(snap *Snapshot, from, to uint64, field int, mas
 	}
 }
 
-// unflaggedIn returns the ranges of those segments that begin in a block and lack the flags.
+// unflaggedIn returns the ranges of the segments that begin in block and lack the flags. It caches the result in memo.
 func (snap *Snapshot) unflaggedIn(block journal.Range, field int, mask int64,
 	memo *atomic.Pointer[unflagged]) []journal.Range {
 	slot, _ := snap.Versions().Slot(snap.Schema().Field(field).Name)
@@ -86,7 +87,8 @@ func (snap *Snapshot) unflaggedIn(block journal.Range, field int, mask int64,
 	return ranges
 }
 
-// inIndexState reports whether the part begins a segment that the indexState of its range identifies.
+// inIndexState reports whether the part starts a segment that an indexState tracks, so that results for the segment may
+// be cached under that state.
 func (p Part) inIndexState() bool {
 	if p.file == nil || p.inBase || p.file.Header().First != uint64(p.First) {
 		return false

@@ -11,8 +11,8 @@ import (
 	"example.com/ledger/schema"
 )
 
-// GoneUntil returns the latest ts of the records from a number on that were deleted or lost, or math.MinInt64 if there
-// are none. Records in a bucket and those that compaction has replaced do not count.
+// GoneUntil returns the latest ts among the deleted or lost records at or after from, or math.MinInt64 if there are
+// none. Records that are in a bucket, or that compaction has superseded, do not count.
 func (internalAPI) GoneUntil(snap *Snapshot, from Seq) int64 {
 	latest := int64(math.MinInt64)
 	for gap := range snap.goneFrom(from) {
@@ -21,9 +21,9 @@ func (internalAPI) GoneUntil(snap *Snapshot, from Seq) int64 {
 	return latest
 }
 
-// DroppedSince reports whether records with a ts from since on were dropped before the oldest one, and their latest ts.
-// A read of that time range is then incomplete, although it meets no gap. Where a drop has not recorded its time, the
-// result is an upper bound. It asks the bucket only if such a read would.
+// DroppedSince reports whether records with ts >= since were dropped from the start of the stream, and returns their
+// latest ts. A read of that time range is then incomplete, although it reports no gap. If a drop did not record its
+// timestamps, latest is an upper bound. DroppedSince contacts the bucket only if such a read would.
 func (snap *Snapshot) DroppedSince(since int64) (latest int64, dropped bool) {
 	latest = math.MinInt64
 	mayReach := func(d metafile.Drop) bool {
@@ -59,15 +59,15 @@ func (snap *Snapshot) goneFrom(from Seq) iter.Seq[*DroppedError] {
 	}
 }
 
-// latestIn returns the latest ts of a gap. Only retention records it. Otherwise the records are taken to be no later
-// than the next one that is left, nor than the time when they were given up.
+// latestIn returns the latest ts of the records in a gap. Only retention records that ts. For other gaps, it assumes
+// that the records are no later than the next remaining record, and no later than the time of the drop.
 func (snap *Snapshot) latestIn(gap *DroppedError) int64 {
 	latest := int64(math.MaxInt64)
 	for _, d := range snap.v.drops {
 		if d.From >= uint64(gap.To) || d.To < uint64(gap.To) {
 			continue
 		}
-		if d.MaxTime != 0 && !tiered(d) { // of a tiered range, only the beginning may have expired
+		if d.MaxTime != 0 && !tiered(d) { // in a tiered range, the gap may be only an expired prefix
 			return d.MaxTime
 		}
 		latest = cmp.Or(d.MaxTime, timeIn(d.At, snap.s.Unit()))

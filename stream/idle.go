@@ -1,11 +1,10 @@
 package stream
 
-// awaitIdle returns when the background work that earlier calls started has ended: sealing, preparing journals,
-// unlinking retired files and delivering events. Tests call it before they count syncs, files or allocations.
-// It does not wait for work that a timer starts, nor for compaction, uploads or signing.
-// An event hook must not call it.
+// awaitIdle returns when the background work that earlier calls started has ended: sealing, preparing WAL files,
+// unlinking retired files and delivering events. Tests call it before they count syncs, files or allocations. It does
+// not wait for work that a timer starts, nor for compaction, uploads or signing. An event hook must not call it.
 //
-// The order follows the work: a seal can retire files, and every step can emit an event.
+// The order of the steps matters: a seal can retire files, and every step can emit an event.
 func (s *Stream) awaitIdle() {
 	s.mu.Lock()
 	for s.sealer.busy || s.preparingJournalsLocked() {
@@ -15,11 +14,11 @@ func (s *Stream) awaitIdle() {
 	s.deleteObsoleteOrReport()
 	s.keys.await()
 	s.updateCatalogue()
-	_ = s.updateIndex(0, 0, func() error { return nil }) // a failure costs only time
+	_ = s.updateIndex(0, 0, func() error { return nil }) // the index is only a cache
 	s.events.awaitDelivered()
 }
 
-// preparingJournalsLocked reports whether makeJournals is working, or has work that it has not begun.
+// preparingJournalsLocked reports whether makeJournals is working, or has work pending.
 func (s *Stream) preparingJournalsLocked() bool {
 	r := &s.ring
 	if r.stop {

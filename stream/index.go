@@ -19,7 +19,7 @@ func (g *gapLookup) indexPlace() index.Place {
 	return index.Place{FS: g.fsys, Dir: g.dir, Stream: g.id}
 }
 
-// An indexSource is a snapshot as an index.Source. It knows tiered segments by the catalogue of the bucket.
+// An indexSource adapts a snapshot to index.Source. It looks up tiered segments in the bucket's catalogue.
 type indexSource struct{ snap *Snapshot }
 
 func (s indexSource) Holds(g index.Segment) bool {
@@ -34,12 +34,12 @@ func (s indexSource) Holds(g index.Segment) bool {
 	return ok && index.SegmentOf(h) == g
 }
 
-// An indexState identifies the segments of a range without visiting them.
+// An indexState is a comparable cache key that identifies the segments of a range without visiting each segment.
 type indexState struct {
-	local    weak.Pointer[sealed] // the first one; versions share an array, whose elements never change
+	local    weak.Pointer[sealed] // the first local file; versions share an array of immutable elements
 	files    int
-	from, to uint64 // without what is compacted or unsealed
-	tiered   uint64 // a hash of the catalogue's groups
+	from, to uint64 // the range, without compacted or unsealed records
+	tiered   uint64 // a hash of the bucket catalogue's groups in the range
 }
 
 func (s indexSource) State(from, to uint64) any {
@@ -69,7 +69,7 @@ func (s indexSource) Local(from, to uint64) bool {
 	})
 }
 
-// Index returns the index as it applies to a snapshot. One that checks everything again trusts no index.
+// Index returns the index for a snapshot. A snapshot that rechecks its data trusts no index, and gets an empty view.
 func (internalAPI) Index(snap *Snapshot) index.View {
 	if snap.base != nil {
 		return index.View{}
@@ -79,15 +79,15 @@ func (internalAPI) Index(snap *Snapshot) index.View {
 
 // IndexStatus describes the index of one copy of a stream.
 type IndexStatus struct {
-	Fields  []string `json:"fields"`  // none if the index is off, or if there is nothing to index
-	Records uint64   `json:"records"` // that it covers; lookups scan the others
+	Fields  []string `json:"fields"`  // empty if the index is off, or if there is nothing to index
+	Records uint64   `json:"records"` // indexed records; lookups scan the others
 	Bytes   int64    `json:"bytes"`
 }
 
-// IndexStatus asks no bucket.
+// IndexStatus returns the status of the snapshot's index. It does not contact the bucket.
 func (internalAPI) IndexStatus(snap *Snapshot) (status IndexStatus) {
 	place, history := snap.gone.indexPlace(), snap.Versions()
-	settings, _ := place.ReadSettings() // verify reports it
+	settings, _ := place.ReadSettings() // verify reports unreadable settings
 	fields := settings.Fields(history)
 	if fields == 0 {
 		return status
@@ -114,7 +114,7 @@ func (snap *Snapshot) checkIndex(ctx context.Context, f *segment.File) error {
 		From: f.Header().First, To: f.Header().End(), Detail: err.Error() + "; run ledgerctl index --rebuild"}
 }
 
-// goneForGood returns a function that reports whether no segment is left in a range, here or in the bucket.
+// goneForGood returns a function that reports whether a range has no segment left, locally or in the bucket.
 func (snap *Snapshot) goneForGood() func(from, to uint64) bool {
 	tiered := snap.Tiered()
 	var expired uint64

@@ -12,15 +12,15 @@ import (
 	"example.com/ledger/schema"
 )
 
-// IndexOptions are the choices of BuildIndex. The zero value turns the index on, and keeps its fields.
+// IndexOptions configure BuildIndex. The zero value turns the index on, and keeps the current list of indexed fields.
 type IndexOptions struct {
-	// Integers, if not nil, replaces the list of integer fields that are indexed beside the ID fields.
+	// Integers, if not nil, replaces the list of integer fields that are indexed in addition to the ID fields.
 	Integers []string
 	// Off deletes the index, and keeps writers from building one.
 	Off bool
 	// Rebuild builds all of the index again. Each old file stays until its replacement is complete.
 	Rebuild bool
-	// Progress, if not nil, is called with the number of records passed so far and in all.
+	// Progress, if not nil, is called with the number of records processed so far and the total.
 	Progress func(done, total int64)
 }
 
@@ -28,9 +28,9 @@ type IndexOptions struct {
 // replaces damaged index files. It needs write access to the directory, and may run beside the writer. It waits for
 // other work on the index. After an interruption, the next call continues.
 //
-// A writer indexes local segments by itself, so this is for history in a bucket, and to change the settings. Those
-// belong to this copy of the stream. Errors: ErrOption; ErrNoSpace while the disk still has room for a few segments; and
-// that of the first segment that cannot be read, after all others are done.
+// A writer indexes local segments automatically. Use BuildIndex to index segments in a bucket, or to change the index
+// settings, which apply only to this copy of the stream. Errors: ErrOption; ErrNoSpace, early enough to leave room for
+// a few segments; and the error of the first unreadable segment, after all other segments are indexed.
 func (r *Reader) BuildIndex(ctx context.Context, o IndexOptions) (IndexStatus, error) {
 	status, err := r.buildIndex(ctx, o)
 	if err != nil {
@@ -50,7 +50,7 @@ func (r *Reader) buildIndex(ctx context.Context, o IndexOptions) (none IndexStat
 		return none, err
 	}
 	defer lock.Close()
-	snap, err := r.Snapshot() // after the lock, so that no run is newer
+	snap, err := r.Snapshot() // after the lock, so that no index file is newer than the snapshot
 	if err != nil {
 		return none, err
 	}
@@ -79,7 +79,7 @@ func (r *Reader) buildIndex(ctx context.Context, o IndexOptions) (none IndexStat
 	if err == nil {
 		_, err = pass.add(b, 0, snap.end)
 	}
-	finished := b.Finish() // also after an error, to keep what was read
+	finished := b.Finish() // even after an error, to keep the work done so far
 	return internalAPI{}.IndexStatus(snap), cmp.Or(err, finished, pass.damage)
 }
 
@@ -108,12 +108,13 @@ func (o IndexOptions) save(place index.Place) (index.Settings, error) {
 	return settings, place.WriteSettings(settings)
 }
 
-// updateBucketCatalogue gives a catalogue to a stream that has not uploaded since an upgrade, or that is a backup.
+// updateBucketCatalogue updates the local catalogue of the bucket. A backup, or a stream that has not uploaded since an
+// upgrade, may not have a catalogue yet.
 func (snap *Snapshot) updateBucketCatalogue() {
 	if snap.remote.source == nil || len(snap.Tiered()) == 0 {
 		return
 	}
-	view, _ := snap.remote.open(snap.v) // reading a segment reports the error
+	view, _ := snap.remote.open(snap.v) // an error is reported later, when a segment is read
 	if bucket, ok := view.(interface{ UpdateCatalogue() }); ok {
 		bucket.UpdateCatalogue()
 	}
@@ -133,15 +134,15 @@ func awaitIndexLock(ctx context.Context, place index.Place) (io.Closer, error) {
 	}
 }
 
-// An indexPass gives Builders the segments of a snapshot.
+// An indexPass feeds the segments of a snapshot to an index.Builder.
 type indexPass struct {
 	snap     *Snapshot
 	progress func(done, total int64) // may be nil
-	done     Seq                     // the most that progress was told
-	damage   error                   // of the first segment that could not be read
+	done     Seq                     // the highest sequence number reported to progress
+	damage   error                   // the error of the first segment that could not be read
 }
 
-// add adds the segments of a range that are not covered, and reports whether it could read them all.
+// add indexes the segments of [from, to) that the index lacks, and reports whether it could read them all.
 func (x *indexPass) add(b *index.Builder, from, to uint64) (whole bool, _ error) {
 	snap := x.snap
 	first := max(snap.First(), snap.Horizon())

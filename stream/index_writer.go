@@ -12,31 +12,32 @@ import (
 	"example.com/ledger/internal/format/index"
 )
 
-// An indexer keeps the index of an open stream up to date. It reads only local segments, and holds nothing for which
-// appends or retention would wait.
+// An indexer keeps the index of an open stream up to date. It reads only local segments, and never blocks appends or
+// retention.
 type indexer struct {
-	due     chan struct{} // holds one: there may be work
-	pending atomic.Bool   // no update has done that work yet
+	due     chan struct{} // capacity 1; signals that there may be work
+	pending atomic.Bool   // an update was requested and has not run yet
 	changed atomic.Bool   // this writer has sealed or dropped segments
-	recent  uint64        // Close indexes the segments from this record on
+	recent  uint64        // Close indexes the segments from this sequence number on
 
-	mu sync.Mutex // one update at a time
+	mu sync.Mutex // serializes updates
 }
 
 const (
-	// indexDelay gathers small segments into one run, and keeps short commands from starting on old history.
+	// indexDelay is the wait before an update. It gathers small segments into one index file, and keeps short-lived
+	// writers from starting to index old segments.
 	indexDelay = 250 * time.Millisecond
-	// While the sealer is busy, the indexer rests indexRest times as long as it works, in turns of indexTurn.
+	// While the sealer is busy, the indexer works for indexTurn, and then sleeps indexRest times as long as it worked.
 	indexTurn = 10 * time.Millisecond
 	indexRest = 5
 
-	// Close indexes what its writer has sealed and a few segments before, within these limits.
+	// Close indexes the segments that this writer has sealed and a few earlier segments, within these limits.
 	closeIndexTime    = 10 * time.Second
 	closeIndexEarlier = 16
-	closeMergeMax     = 1 << 27 // pairs
+	closeMergeMax     = 1 << 27 // the size of the largest merge, in index pairs
 )
 
-// resume begins with the files that Open has found.
+// resume initializes the indexer from the files that Open has found.
 func (x *indexer) resume(files []sealed) {
 	if len(files) > 0 {
 		x.recent = files[max(0, len(files)-closeIndexEarlier)].first
@@ -57,7 +58,7 @@ func (x *indexer) wake() {
 	}
 }
 
-// indexInBackground runs until the stream is closed. After a failure, the next seal makes it try again.
+// indexInBackground updates the index until the stream is closed. After a failure, it retries at the next seal.
 func (s *Stream) indexInBackground() {
 	for {
 		select {
@@ -80,7 +81,7 @@ func (s *Stream) indexInBackground() {
 	}
 }
 
-// rest sleeps, or returns ErrClosed.
+// rest sleeps for d. It returns ErrClosed early if the stream is closed.
 func (s *Stream) rest(d time.Duration) error {
 	select {
 	case <-s.ticks.stop:
@@ -90,7 +91,8 @@ func (s *Stream) rest(d time.Duration) error {
 	}
 }
 
-// indexPace returns the Pause of background work, which leaves the processors to a burst of appends.
+// indexPace returns the Builder.Pause function for background indexing. It sleeps while segments are being sealed, to
+// leave the processors to a burst of appends.
 func (s *Stream) indexPace() func() error {
 	began, version := time.Now(), s.versions.next()
 	return func() error {
@@ -109,13 +111,13 @@ func (s *Stream) indexPace() func() error {
 	}
 }
 
-// finishIndex is the work of Close, by which streams that only short commands write get an index.
+// finishIndex updates the index during Close, so that a stream with only short-lived writers gets an index too.
 func (s *Stream) finishIndex(limit time.Duration) (took time.Duration) {
 	if !s.indexer.changed.Load() {
 		return 0
 	}
 	began := time.Now()
-	_ = s.updateIndex(s.indexer.recent, closeMergeMax, func() error { // a failure costs only time
+	_ = s.updateIndex(s.indexer.recent, closeMergeMax, func() error { // the index is only a cache
 		if time.Since(began) > limit {
 			return ErrClosed
 		}
@@ -124,7 +126,7 @@ func (s *Stream) finishIndex(limit time.Duration) (took time.Duration) {
 	return time.Since(began)
 }
 
-// updateIndex indexes the local segments from a record on, unless nothing has happened since the last update.
+// updateIndex indexes the local segments from sequence number from on. It does nothing if no update is pending.
 func (s *Stream) updateIndex(from, mergeMax uint64, pause func() error) error {
 	s.indexer.mu.Lock()
 	defer s.indexer.mu.Unlock()
@@ -153,11 +155,11 @@ func (s *Stream) extendIndex(from, mergeMax uint64, pause func() error) error {
 		return err
 	}
 	defer lock.Close()
-	if err := chooseFields(b, info); err != nil || b.Fields == 0 { // they may have changed before the lock
+	if err := chooseFields(b, info); err != nil || b.Fields == 0 { // again: settings may change until the lock is held
 		return err
 	}
 	defer b.Cache.Expire()
-	// This snapshot holds no reference, so it keeps no file from being deleted. It serves only for headers.
+	// This snapshot is used only for headers. It holds no reference, so it does not delay the deletion of files.
 	outline := &Snapshot{v: s.versions.present.Load(), s: info.Schema, end: s.published.Load(), gone: &s.gone}
 	b.Source = indexSource{outline}
 	if err := b.Begin(outline.goneForGood(), false); err != nil || lowDisk {
@@ -188,9 +190,9 @@ func chooseFields(b *index.Builder, info Info) error {
 	return nil
 }
 
-// indexFile uses a mapping of its own, so that it changes nothing for readers.
+// indexFile adds a segment to the index. It mmaps the file separately, so that readers' mappings are not affected.
 func (s *Stream) indexFile(b *index.Builder, listed sealed) error {
-	if disk.KeepsOpenFiles(s.fsys) { // retention then deletes the file as soon as it is unmapped
+	if disk.KeepsOpenFiles(s.fsys) { // an open file cannot be deleted here, so make retention wait
 		defer s.versions.acquire().release()
 	}
 	f, err := s.reopen(listed.File)
@@ -206,8 +208,8 @@ func (s *Stream) indexFile(b *index.Builder, listed sealed) error {
 	return b.Add(index.SegmentOf(f.Header()), g)
 }
 
-// unindexable reports whether a segment is gone, damaged or offline. It stays out of the index, so that lookups
-// report it.
+// unindexable reports whether err means that a segment is gone, damaged or offline. Such a segment stays out of the
+// index, so that lookups try to read it and report the error.
 func unindexable(err error) bool {
 	return errors.Is(err, fs.ErrNotExist) || errors.Is(err, ErrDropped) || errors.Is(err, ErrCorrupt) ||
 		errors.Is(err, disk.ErrFault) || errors.Is(err, disk.ErrOffline)

@@ -13,7 +13,7 @@ import (
 // Internal returns operations for Ledger's own packages. It is not part of the supported API.
 func Internal(access.Key) internalAPI { return internalAPI{} }
 
-// internalAPI's methods are documented at the functions that they call.
+// internalAPI exposes unexported functions to Ledger's other packages. Most methods are documented at those functions.
 type internalAPI struct{}
 
 func (internalAPI) Create(fsys disk.FS, dir string, o Options) (*Stream, error) {
@@ -54,7 +54,7 @@ func (internalAPI) ProducersUpTo(fsys disk.FS, info Info, end uint64) ([]byte, e
 }
 
 func (internalAPI) Consumers(fsys disk.FS, dir string, id [16]byte, next uint64) ([]ConsumerInfo, error) {
-	drops, _ := readDrops(fsys, dir, id) // opening the stream reports a failure
+	drops, _ := readDrops(fsys, dir, id) // an error is reported when the stream is opened
 	return consumers(fsys, dir, id, next, drops.Lineages)
 }
 
@@ -138,7 +138,7 @@ func (internalAPI) AppendChain(s *Stream, recs []byte, counts []uint32, o *Appen
 	return s.appendChain(recs, counts, o, stored)
 }
 
-// Commits reports whether the durability is Commit, without the copy that Info makes.
+// Commits reports whether the stream's durability is Commit. It is cheaper than Info, which copies all settings.
 func (internalAPI) Commits(s *Stream) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()

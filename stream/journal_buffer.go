@@ -11,7 +11,7 @@ import (
 	"example.com/ledger/segment"
 )
 
-// A reader saves most of the time of opening a stream by not reading journals, or not keeping them. That is safe only
+// Reading WAL files (journals) takes most of the time of opening a stream. So a reader takes three shortcuts, each only
 // where the journal cannot change the result:
 //
 //   - It skips an older journal if sealed files have all its records, and those files are durable, or were published
@@ -20,11 +20,12 @@ import (
 //     published (readWritten).
 //   - It keeps only the result of a journal's scan if sealed files have all its records (recycle).
 //
-// The first and the last trust the header of a sealed file. If that file then proves corrupt or disappears, the journal
-// may be the only copy, so needsSkipped and needsRecycled make scanDir start again with keepJournals. A writer always
-// sets keepJournals, because its recovery decides for good what a crash has left.
+// The first and third shortcuts trust the header of a sealed file. If that file then proves corrupt or disappears, the
+// journal may be the only copy, so needsSkipped and needsRecycled make scanDir start again with keepJournals. A writer
+// always sets keepJournals, because its recovery decides permanently which records survive a crash.
 
-// noteCurrent finds out whether a reader can rely on the valid cursors page b to know what was written.
+// noteCurrent sets d.current and d.published if a reader can trust the valid cursors page b to say how far the WAL was
+// written. That requires a page from the current boot, in a directory that is not a copy.
 func (d *dirState) noteCurrent(fsys disk.FS, b []byte) {
 	if d.keepJournals || d.session.Boot == [16]byte{} || d.session.Boot != disk.BootID(fsys) || d.isCopy(fsys) {
 		return
@@ -35,12 +36,11 @@ func (d *dirState) noteCurrent(fsys disk.FS, b []byte) {
 	}
 }
 
-// writtenSlack is what readWritten reads beyond the published records, for extensions and for newer frames.
+// writtenSlack is how many bytes readWritten reads beyond the published records, to cover extension and newer frames.
 const writtenSlack = 64 << 10
 
-// readWritten reads the newest journal only as far as its writer has come, which saves copying and searching
-// megabytes that were preallocated. It reports false if the whole journal is needed: to find frames beyond a
-// damaged one, say.
+// readWritten reads only the written part of the newest WAL file, which avoids copying and searching megabytes of
+// preallocated space. It returns false if the whole file is needed, for example to find frames after a damaged frame.
 func (d *dirState) readWritten(fsys disk.FS, n int) bool {
 	h := d.journals[n].header
 	if !d.current || n != newestJournal(&d.journals) || !d.owns(&d.journals[n]) {
@@ -66,7 +66,7 @@ func (d *dirState) readWritten(fsys disk.FS, n int) bool {
 	return true
 }
 
-// copyJournal reads a whole journal, into the spare buffer if there is one.
+// copyJournal reads all of WAL file n into memory. It reuses d.spare if that buffer has the right size.
 func (d *dirState) copyJournal(fsys disk.FS, n int) ([]byte, error) {
 	if size := d.sizes[n]; size > 0 && size <= min(streamdir.JournalMax(), math.MaxInt) {
 		buf := d.spare
@@ -82,9 +82,8 @@ func (d *dirState) copyJournal(fsys disk.FS, n int) ([]byte, error) {
 	return streamdir.Read(fsys, d.journalPath(n), streamdir.JournalMax())
 }
 
-// recycle scans a journal that a reader has just copied. If sealed files hold all its records, only
-// the result of the scan is kept and the next journal reuses the buffer: faulting in new memory
-// takes longer than the scan.
+// recycle scans a WAL file that a reader has just read. If sealed files hold all its records, only the scan's result is
+// kept, and the buffer is reused for the next WAL file: page faults in new memory take longer than the scan.
 func (d *dirState) recycle(n int) {
 	f := &d.journals[n]
 	if d.keepJournals || !d.owns(f) {
@@ -92,7 +91,7 @@ func (d *dirState) recycle(n int) {
 	}
 	s, err := d.scanFrames(n, f.data, f.header)
 	if err != nil {
-		return // dirState.scan reports it
+		return // dirState.scan reports the error
 	}
 	f.scan = s
 	if len(s.Trailing) == 0 && d.isSealed(s.Header.First, s.End) {
@@ -111,21 +110,20 @@ func (d *dirState) isSealed(from, to uint64) bool {
 	return from >= to
 }
 
-// needsRecycled reports whether the plan takes records from a recycled buffer. That happens when
-// a sealed file turns out to be corrupt or disappears during the scan.
+// needsRecycled reports whether the recovery plan needs records whose buffer recycle has discarded. That happens when a
+// sealed file turns out to be corrupt or disappears during the scan.
 func (d *dirState) needsRecycled() bool {
 	return slices.ContainsFunc(d.plan.Pieces, func(p journal.Piece) bool { return p.Scan.Data == nil }) ||
 		slices.ContainsFunc(d.plan.Orphans, func(o journal.Orphan) bool { return o.Scan.Data == nil })
 }
 
-// witnessed reports whether the cursors page says that a file's records are on disk, or were published since the
-// system started. Their journal then proves nothing more, and a reader needs it only if checkUnsynced rejects the
-// file.
+// witnessed reports whether the cursors page says that the records of f are durable, or were published since the system
+// booted. A reader then needs their WAL file only if checkUnsynced rejects f.
 func (d *dirState) witnessed(f *segment.File) bool {
 	return !d.keepJournals && f.Header().End() <= max(d.cursor.Durable, d.published)
 }
 
-// needsSkipped reports whether a journal was skipped because of a file that is corrupt or has disappeared.
+// needsSkipped reports whether a skipped WAL file is needed after all, because a sealed file is corrupt or gone.
 func (d *dirState) needsSkipped() bool {
 	for n, need := range d.needed() {
 		if need && d.skipped[n] {

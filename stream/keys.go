@@ -13,17 +13,18 @@ import (
 	"example.com/ledger/schema"
 )
 
-// A keySaver is a writer's state for the unique keys of the records that it drops.
+// A keySaver saves the unique keys of records that the writer drops, so that duplicates are still detected. The keys
+// are stored in immutable files, called runs, which keys.json lists.
 type keySaver struct {
-	changes atomic.Uint64 // counts the writes of keys.json, and the end of the writer
-	longest atomic.Int64  // of the declared windows
-	rules   atomic.Int64  // how many keys a record has, as far as keys.json has been read
+	changes atomic.Uint64 // incremented at each write of keys.json, and when the writer closes
+	longest atomic.Int64  // the span of the longest declared window
+	rules   atomic.Int64  // the number of keys per record, as of the last read of keys.json
 
 	mu       sync.Mutex         // held from reading keys.json to writing it
-	declared []savedkeys.Window // since the stream was opened; they outlive a loss of the file
-	ahead    journal.Ranges     // the records whose drop SaveKeysAhead has prepared
-	now      int64              // of the last drop, by the records' times
-	merging  chan struct{}      // is closed when mergeKeys ends; nil unless that runs
+	declared []savedkeys.Window // windows declared since Open; they survive a loss of keys.json
+	ahead    journal.Ranges     // records whose keys SaveKeysAhead has already saved
+	now      int64              // the time of the last drop, measured by the records' ts
+	merging  chan struct{}      // closed when mergeKeys ends; nil while no merge runs
 	corrupt  []uint64           // the IDs of the runs that could not be merged
 }
 
@@ -34,14 +35,14 @@ func (g *gapLookup) keyPlace() savedkeys.Place {
 // writeKeys replaces keys.json. The caller holds keys.mu.
 func (s *Stream) writeKeys(f *savedkeys.File) error {
 	err := s.gone.keyPlace().Write(f)
-	s.keys.changes.Add(1) // also after an error, because the file may be replaced nevertheless
+	s.keys.changes.Add(1) // even after an error, because the file may have been replaced
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.showChange()
 	return err
 }
 
-// lockKeys takes keys.mu unless the stream is unusable. Close waits for it.
+// lockKeys locks keys.mu, or returns an error if the stream is closed or poisoned. Close waits for that lock.
 func (s *Stream) lockKeys() error {
 	s.keys.mu.Lock()
 	s.mu.Lock()
@@ -53,7 +54,7 @@ func (s *Stream) lockKeys() error {
 	return err
 }
 
-// DeclareKeys makes all later drops save the keys inside a window.
+// DeclareKeys makes all later drops save the unique keys of the records that are inside the time window w.
 func (internalAPI) DeclareKeys(s *Stream, w savedkeys.Window) error {
 	if err := s.lockKeys(); err != nil {
 		return err
@@ -65,13 +66,13 @@ func (internalAPI) DeclareKeys(s *Stream, w savedkeys.Window) error {
 	}
 	s.keys.longest.Store(max(s.keys.longest.Load(), w.Span))
 	s.keys.declared = append(slices.DeleteFunc(s.keys.declared, w.Covers), w)
-	defer func() { // after the file, which needs the room more
+	defer func() { // write keys.json first: it needs the disk space more than the reserve does
 		s.keys.rules.Store(int64(len(f.Rules)))
 		s.keepReserve()
 	}()
 	if r := f.Rule(w.Fields); r != nil && r.Covers(w) {
 		if f.IsOld() {
-			_ = s.writeKeys(f) // the old file still works, and the next drop tries again
+			_ = s.writeKeys(f) // on failure, the old format still works, and the next drop tries again
 		}
 		return nil
 	}
@@ -80,8 +81,8 @@ func (internalAPI) DeclareKeys(s *Stream, w savedkeys.Window) error {
 	return s.writeKeys(f)
 }
 
-// SaveKeysAhead does the slow part of a drop, for a caller whose drop would make appends wait. After a failure, the
-// drop tries again.
+// SaveKeysAhead saves the keys of the chosen segments, which is the slow part of a drop, in advance. It is for callers
+// whose drop blocks appends. Errors are ignored, because the drop tries again.
 func (internalAPI) SaveKeysAhead(s *Stream, chosen []retention.Dropped) {
 	if s.lockKeys() != nil {
 		return
@@ -95,7 +96,7 @@ func (internalAPI) SaveKeysAhead(s *Stream, chosen []retention.Dropped) {
 	}
 }
 
-// saveKeysInTurn precedes a drop.
+// saveKeysInTurn locks keys.mu and calls saveKeys. It is called before a drop.
 func (s *Stream) saveKeysInTurn(chosen []retention.Dropped, at time.Time) error {
 	s.keys.mu.Lock()
 	defer s.keys.mu.Unlock()
@@ -117,7 +118,7 @@ func (s *Stream) saveKeys(chosen []retention.Dropped, at time.Time) error {
 		return nil
 	}
 	read := s.gone.keyPlace().Read
-	if len(s.keys.declared) > 0 { // other streams need not list their directory
+	if len(s.keys.declared) > 0 { // ReadOwn may list the directory, so use it only if needed
 		read = s.gone.keyPlace().ReadOwn
 	}
 	f, err := read()
@@ -131,22 +132,22 @@ func (s *Stream) saveKeys(chosen []retention.Dropped, at time.Time) error {
 	if len(f.Rules) == 0 {
 		return nil
 	}
-	// The keys get a new checksum, so their records are checked now.
+	// Verify the records' checksums now. The saved keys get a new checksum, which would hide earlier corruption.
 	newest := ReadOptions{Schema: s.newestInfo().Versions().Newest().Stored, Recheck: true}
-	snap, err := s.versions.snapshotIn(s.view, s.published.Load(), &s.gone, newest) // without the bucket
+	snap, err := s.versions.snapshotIn(s.view, s.published.Load(), &s.gone, newest) // local files only
 	if err != nil {
 		return err
 	}
 	defer snap.Close()
-	// The records' times decide, as they do for a window. But one in the future must not expire the others.
+	// Keys expire by the newest record's ts, capped at the clock so that a future ts cannot expire all other keys.
 	now := int64(savedkeys.Never)
 	for _, file := range snap.v.files {
 		now = max(now, file.Header().MaxTime)
 	}
 	s.keys.now = min(now, timeIn(at, snap.s.Unit()))
-	defer s.startMergingKeys() // which also removes the runs that a failure leaves
+	defer s.startMergingKeys() // the merge also removes the runs that a failure leaves behind
 	for _, r := range f.Rules {
-		snap.countAllUnsaved(r) // now, because this drop may be merged with earlier ones
+		snap.countAllUnsaved(r) // count now, before this drop is merged with earlier drops
 		if err := snap.addKeys(r, chosen, r.Expired(s.keys.now)); err != nil {
 			return err
 		}
@@ -154,7 +155,7 @@ func (s *Stream) saveKeys(chosen []retention.Dropped, at time.Time) error {
 	return s.writeKeys(f)
 }
 
-// addKeys gives a rule the keys of segments, and lets those go whose ts is up to expired.
+// addKeys adds the keys of the chosen segments to the rule r, and discards keys with ts <= expired.
 func (snap *Snapshot) addKeys(r *savedkeys.Rule, chosen []retention.Dropped, expired int64) error {
 	const atOnce = 1 << 20
 	var fields []schema.Member
@@ -217,7 +218,8 @@ func (snap *Snapshot) eachKey(fields []schema.Member, of retention.Segment, visi
 	return nil
 }
 
-// windowRecords returns how many records are in the sealed segments of the longest window, which ends at a ts.
+// windowRecords returns the number of records in the sealed segments that reach into the longest declared window, if
+// that window ends at the timestamp end.
 func (s *Stream) windowRecords(snap *Snapshot, end int64) (n uint64) {
 	w := savedkeys.Window{Span: s.keys.longest.Load()}
 	if w.Span == 0 {

@@ -7,7 +7,7 @@ import (
 	"example.com/ledger/internal/format/savedkeys"
 )
 
-// startMergingKeys merges runs in the background, so that no drop waits for that. The caller holds keys.mu.
+// startMergingKeys merges runs in a goroutine, so that no drop waits for the merge. The caller holds keys.mu.
 func (s *Stream) startMergingKeys() {
 	k := &s.keys
 	if k.merging != nil {
@@ -25,7 +25,7 @@ func (s *Stream) startMergingKeys() {
 }
 
 // await returns when no merge is running. Close calls it instead of cancelling the merge. Otherwise short-lived
-// writers, such as commands, would never finish one, and the runs would pile up.
+// writers, such as commands, would never finish a merge, and the runs would pile up.
 func (k *keySaver) await() {
 	k.mu.Lock()
 	merging := k.merging
@@ -56,7 +56,7 @@ func (s *Stream) mergeKeys() error {
 	}
 }
 
-// dueKeys returns the runs of a merge that leaves most of the free space to appends, or nil.
+// dueKeys returns the next runs to merge and their window, or nil. It skips merges that would leave little free space.
 func (s *Stream) dueKeys(f *savedkeys.File) (savedkeys.Window, []savedkeys.Run) {
 	isCorrupt := func(run savedkeys.Run) bool { return slices.Contains(s.keys.corrupt, run.ID) }
 	for _, r := range f.Rules {
@@ -75,15 +75,15 @@ func (s *Stream) dueKeys(f *savedkeys.File) (savedkeys.Window, []savedkeys.Run) 
 	return savedkeys.Window{}, nil
 }
 
-// mergeRuns replaces runs by one. It releases keys.mu while it writes that, so that no drop waits for the merge.
+// mergeRuns merges runs into a single run. It releases keys.mu while it writes, so that no drop waits for the merge.
 //
-// Meanwhile a drop can add runs and let expired ones go, and a producer can declare a longer window. The files of the
+// Meanwhile a drop can add runs and remove expired runs, and a producer can declare a longer window. The files of the
 // runs stay, because they never change and only this goroutine removes them. So mergeRuns reads keys.json again, and
 // uses the result only if the window is the same and all inputs are still listed. With a longer window, the result
 // could lack keys that are needed again.
 //
-// Replacing keys.json is the only step that takes effect. A crash before it leaves the merged run unlisted, and a crash
-// after it the inputs. The next sweep removes those, as it does a result that was not used.
+// Replacing keys.json is the commit point. A crash before it leaves the merged run unlisted, and a crash after it
+// leaves the inputs unlisted. The next sweep removes all unlisted runs, including a result that was not used.
 func (s *Stream) mergeRuns(w savedkeys.Window, runs []savedkeys.Run) error {
 	place, expired, gone := s.gone.keyPlace(), w.Expired(s.keys.now), int64(savedkeys.Never)
 	s.keys.mu.Unlock()
@@ -107,7 +107,7 @@ func (s *Stream) mergeRuns(w savedkeys.Window, runs []savedkeys.Run) error {
 		return err
 	}
 	r := f.Rule(w.Fields)
-	if r == nil || r.Window != w || !f.ListsAll(runs) { // a drop or a longer window has come between
+	if r == nil || r.Window != w || !f.ListsAll(runs) { // a drop or a longer window has made the result stale
 		return nil
 	}
 	r.Remove(runs...)

@@ -10,13 +10,13 @@ import (
 	"example.com/ledger/internal/metafile"
 )
 
-// isRetained reports whether retention has dropped a gap without losing keys.
+// isRetained reports whether retention caused the gap, and no drop in the gap failed to save its keys.
 func (snap *Snapshot) isRetained(gap *DroppedError) bool {
 	lostKeys := func(d metafile.Drop) bool { return d.KeysLost && d.From < uint64(gap.To) && uint64(gap.From) < d.To }
 	return strings.HasPrefix(gap.Reason, metafile.ReasonRetention) && !slices.ContainsFunc(snap.v.drops, lostKeys)
 }
 
-// countAllUnsaved notes the records that retention has deleted or moved to the bucket without a rule.
+// countAllUnsaved records in r the ranges that retention deleted or moved to the bucket without saving keys for r.
 func (snap *Snapshot) countAllUnsaved(r *savedkeys.Rule) {
 	for _, d := range snap.v.drops {
 		gap := &DroppedError{From: Seq(d.From), To: Seq(d.To), Reason: d.Reason}
@@ -30,7 +30,7 @@ func (snap *Snapshot) countAllUnsaved(r *savedkeys.Rule) {
 	}
 }
 
-// MissingKeys is GoneUntil for the records whose keys in some fields are not saved.
+// MissingKeys is like GoneUntil, but counts only records whose keys in the given fields were not saved.
 func (internalAPI) MissingKeys(snap *Snapshot, fields string, from Seq) (savedkeys.Gaps, error) {
 	f, err := snap.gone.keyPlace().Read()
 	if err != nil {
@@ -46,7 +46,7 @@ func (internalAPI) MissingKeys(snap *Snapshot, fields string, from Seq) (savedke
 			gaps.Gone = max(gaps.Gone, latest)
 		}
 	}
-	// A rule also counts records that are still in the bucket.
+	// The rule's gaps also cover records that are still in the bucket, so cap them at the latest deleted ts.
 	gaps = gaps.Add(savedkeys.Gaps{Gone: min(r.Gaps.Gone, retained), Unsaved: min(r.Gaps.Unsaved, retained)})
 	if f.Damaged {
 		gaps.Gone = max(gaps.Gone, gaps.Unsaved)
@@ -54,12 +54,12 @@ func (internalAPI) MissingKeys(snap *Snapshot, fields string, from Seq) (savedke
 	return gaps, nil
 }
 
-// KeysAfterBucket returns where a search for the keys after a time can begin without asking the bucket, or 0. The
-// records below are no later than that time, or have their keys in these fields saved. It also returns the latest ts of
-// those whose keys are not.
+// KeysAfterBucket returns the sequence number, or 0, from which a search for keys with ts > after can start without
+// reading the bucket. Each earlier record has ts <= after, or has its key in these fields saved. before is the latest
+// ts of the earlier records whose keys are not saved.
 func (internalAPI) KeysAfterBucket(snap *Snapshot, fields string, after int64) (from Seq, before int64) {
 	f, err := snap.gone.keyPlace().Read()
-	if err != nil { // the bucket has the records
+	if err != nil { // assume that no keys are saved; the bucket still has the records
 		f = savedkeys.New("")
 	}
 	r := f.Declare(savedkeys.Window{Fields: fields})
@@ -76,7 +76,7 @@ func (internalAPI) KeysAfterBucket(snap *Snapshot, fields string, after int64) (
 		} else if r.Counted.Covers(d.From, d.To) && !d.KeysLost {
 			unsaved = min(unsaved, r.Gaps.Latest())
 		}
-		if d.MaxTime == 0 { // as in Drops.Add, these are taken to be no later than the next
+		if d.MaxTime == 0 { // as in Drops.Add, assume that an undated drop is no later than the next drop
 			undated = max(undated, unsaved)
 			continue
 		}
@@ -91,8 +91,8 @@ func (internalAPI) KeysAfterBucket(snap *Snapshot, fields string, after int64) (
 	return from, before
 }
 
-// FirstWithoutKeys returns where the drops begin whose keys after a time could not be saved, if there are any. Deleted
-// records count only if they are at least so many from the end.
+// FirstWithoutKeys returns the start of the first drop that failed to save its keys and may have had a ts > after. A
+// range that was deleted, not tiered, counts only if it starts at least distance records before the end.
 func (internalAPI) FirstWithoutKeys(snap *Snapshot, after int64, distance uint64) (_ Seq, found bool) {
 	for _, d := range snap.v.drops {
 		inWindow := d.MaxTime == 0 || d.MaxTime > after
@@ -104,8 +104,8 @@ func (internalAPI) FirstWithoutKeys(snap *Snapshot, after int64, distance uint64
 	return 0, false
 }
 
-// UseSavedKeys makes a lookup search the saved keys in some fields. It returns the latest ts of those that corruption
-// has taken, and a function that reports whether the lookup still has all keys.
+// UseSavedKeys makes l search the saved keys of the given fields. lost is the latest ts of the keys that were lost to
+// corruption. current reports whether the saved keys are still unchanged, so that l is complete.
 func (internalAPI) UseSavedKeys(of interface{ Snapshot() (*Snapshot, error) }, fields string,
 	l *savedkeys.Lookup) (lost int64, current func() bool, _ error) {
 	current = func() bool { return false }
@@ -123,14 +123,14 @@ func (internalAPI) UseSavedKeys(of interface{ Snapshot() (*Snapshot, error) }, f
 	err = place.Visit(func(f *savedkeys.File) error {
 		r := f.Declare(savedkeys.Window{Fields: fields})
 		lost = savedkeys.Never
-		if f.Damaged { // producers may have opened before that was known
+		if f.Damaged { // producers may have opened before the damage was found
 			snap.countAllUnsaved(r)
 			lost = r.Gaps.Add(f.Inherited).Latest()
 		}
 		damage = l.Use(place, r.Runs)
 		return damage
 	})
-	if errors.Is(damage, ErrCorrupt) && errors.Is(err, damage) { // it matters only to the keys that need that run
+	if errors.Is(damage, ErrCorrupt) && errors.Is(err, damage) { // only lookups in the corrupt run will fail
 		err = nil
 	}
 	return lost, current, err
@@ -141,7 +141,8 @@ func (s *Stream) watchKeys() (unchanged func() bool) {
 	return func() bool { return s.keys.changes.Load() == seen }
 }
 
-// watchKeys serves a cluster's node, and partitions that others write. Their writer counts changes in the cursors page.
+// watchKeys returns a function that reports whether the saved keys are unchanged, by the writer's change counter in the
+// cursors page. Cluster nodes use it, and so do readers of partitions that another process writes.
 func (r *Reader) watchKeys() (unchanged func() bool) {
 	poll := func() (_ [3]uint64, valid bool) {
 		r.mu.Lock()

@@ -2,9 +2,9 @@ package stream
 
 import "fmt"
 
-// A store locks its writer around each operation, so that an import can have the stream alone. For a single record
-// that lock would cost as much as the engine's own. So the store lends out handles instead, and recalls them when it
-// needs the stream. An append checks its loan under the mutex that it takes anyway.
+// Package store locks its writer around each operation, so that an import can get exclusive access. For a single
+// record, that lock would cost as much as the engine's mutex. So store lends out handles instead, and revokes (recalls)
+// them when it needs exclusive access. An append checks its handle under the mutex that it takes anyway.
 
 var errRecalled = fmt.Errorf("%w: the handle was recalled", ErrClosed)
 
@@ -17,7 +17,7 @@ func (internalAPI) Lend(s *Stream) *Stream {
 	return &lent
 }
 
-// Recall ends all loans. When it returns, readers see what was appended through them.
+// Recall revokes all handles from Lend. When it returns, all records appended through them are visible to readers.
 func (internalAPI) Recall(s *Stream) error {
 	s.mu.Lock()
 	s.recalls++

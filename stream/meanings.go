@@ -7,7 +7,7 @@ import (
 	"example.com/ledger/schema"
 )
 
-// statedMeanings returns the meanings of the new stream, in their stored form.
+// statedMeanings returns o.Meanings in the form in which a new stream stores them.
 func (o Options) statedMeanings() (*schema.Meanings, error) {
 	if o.Meanings == nil || o.Schema == nil {
 		return nil, nil
@@ -15,7 +15,7 @@ func (o Options) statedMeanings() (*schema.Meanings, error) {
 	return stateMeanings(Info{Schema: o.Schema, History: o.History}.Versions(), o.Meanings)
 }
 
-// stateMeanings is roles.State with the error ErrOption.
+// stateMeanings calls roles.State, and wraps its error in ErrOption.
 func stateMeanings(h *schema.History, m *schema.Meanings) (*schema.Meanings, error) {
 	stated, err := roles.State(h, m)
 	if err != nil {

@@ -12,29 +12,29 @@ import (
 	"example.com/ledger/segment"
 )
 
-// A retiredFile is a segment or a base file that drops.json no longer needs.
+// A retiredFile is a segment or base file that has been dropped or replaced, and is waiting to be unlinked.
 type retiredFile interface {
 	Path() string
 	Evict() bool
 }
 
-// obsoleteFiles unlinks files that retention took, when no snapshot shows them.
+// obsoleteFiles queues dropped files for unlinking, once no snapshot uses them.
 type obsoleteFiles struct {
-	asked    sync.Mutex // held throughout a retention that a caller has asked for; taken before using
-	using    sync.Mutex // one retention at a time
-	unsynced int        // unlinks of the background since the directory was synced; under using
+	asked    sync.Mutex // held throughout a retention that a caller requested; locked before using
+	using    sync.Mutex // serializes retention runs
+	unsynced int        // background unlinks since the last directory sync; guarded by using
 
 	mu    sync.Mutex
-	files []retiredFile     // to be unlinked
-	late  func(retiredFile) // unlinks one after the stream was closed; nil before
+	files []retiredFile     // the queue of files to unlink
+	late  func(retiredFile) // unlinks a file after the stream is closed; nil until then
 
-	work chan struct{} // holds one: there are files
+	work chan struct{} // capacity 1; signals that files are queued
 	stop chan struct{}
 	done chan struct{}
 }
 
-// add takes a file that no version shows any more. The last snapshot that did may
-// have been closed anywhere, so it waits for nothing.
+// add queues a file that no version uses any more. It does not wait for the background goroutine, because it may be
+// called from any goroutine that closes a snapshot.
 func (o *obsoleteFiles) add(f retiredFile) {
 	o.mu.Lock()
 	late := o.late
@@ -52,7 +52,7 @@ func (o *obsoleteFiles) add(f retiredFile) {
 	}
 }
 
-// postpone takes back a file that a reader has open, for a later attempt.
+// postpone queues f again for a later attempt, because a reader has the file open.
 func (o *obsoleteFiles) postpone(f retiredFile) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -65,7 +65,7 @@ func (o *obsoleteFiles) count() int {
 	return len(o.files)
 }
 
-// take removes the files that have waited longest.
+// take dequeues and returns the oldest files, up to most of them.
 func (o *obsoleteFiles) take(most int) []retiredFile {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -77,7 +77,7 @@ func (o *obsoleteFiles) take(most int) []retiredFile {
 	return files
 }
 
-// end makes what snapshots release from now on be unlinked by late, and so what is left.
+// end passes the queued files to late, and makes add pass all later files to late too.
 func (o *obsoleteFiles) end(late func(retiredFile)) {
 	o.mu.Lock()
 	o.late = late
@@ -89,7 +89,7 @@ func (o *obsoleteFiles) end(late func(retiredFile)) {
 	}
 }
 
-// deleteObsoleteFiles unlinks in the background what snapshots have given back.
+// deleteObsoleteFiles is the background goroutine that unlinks files after their last snapshot is closed.
 func (s *Stream) deleteObsoleteFiles() {
 	defer close(s.obsoleteFiles.done)
 	var retry <-chan time.Time
@@ -107,7 +107,7 @@ func (s *Stream) deleteObsoleteFiles() {
 	}
 }
 
-// deleteObsoleteOrReport is deleteObsolete for a caller to whom a failure is only an event.
+// deleteObsoleteOrReport calls deleteObsolete under its lock, and reports a failure as an event.
 func (s *Stream) deleteObsoleteOrReport() {
 	s.obsoleteFiles.using.Lock()
 	defer s.obsoleteFiles.using.Unlock()
@@ -121,9 +121,8 @@ func (s *Stream) reportUndeleted(err error) {
 	}
 }
 
-// deleteLate unlinks a file that a snapshot held beyond Close. The lock may be another
-// writer's by then, and the directory another stream's: so drops.json is asked again.
-// What stays is unlinked at the next Open.
+// deleteLate unlinks a file that a snapshot kept beyond Close. By then another writer or even another stream may own
+// the directory, so it checks drops.json again. The next Open unlinks any file that remains.
 func (s *Stream) deleteLate(f retiredFile) {
 	var dropped bool
 	if g, isSegment := f.(*segment.File); isSegment {
@@ -137,16 +136,16 @@ func (s *Stream) deleteLate(f retiredFile) {
 	}
 }
 
-// deleteObsolete unlinks what no snapshot shows any more. What it can't unlink is
-// unlinked at the next Open, as drops.json names it. The caller holds obsoleteFiles.using.
+// deleteObsolete unlinks the queued files, which no snapshot uses any more. If an unlink fails, the next Open retries
+// it, because drops.json lists the file's records as dropped. The caller holds obsoleteFiles.using.
 func (s *Stream) deleteObsolete() error {
 	files := s.obsoleteFiles.take(math.MaxInt)
 	err := s.unlink(files)
 	return errors.Join(err, s.syncUnlinks(len(files)))
 }
 
-// deleteObsoleteAside is deleteObsolete that releases obsoleteFiles.using while it unlinks, so that the sealer does not
-// wait for that. The caller also holds obsoleteFiles.asked.
+// deleteObsoleteAside is like deleteObsolete, but releases obsoleteFiles.using while it unlinks, so that the sealer is
+// not blocked. The caller also holds obsoleteFiles.asked.
 func (s *Stream) deleteObsoleteAside() error {
 	files := s.obsoleteFiles.take(math.MaxInt)
 	s.obsoleteFiles.using.Unlock()
@@ -155,8 +154,8 @@ func (s *Stream) deleteObsoleteAside() error {
 	return errors.Join(err, s.syncUnlinks(len(files)))
 }
 
-// deleteObsoletePaced is deleteObsolete for the background. It holds obsoleteFiles.using for one file at a time. So the
-// sealer hardly waits, and whoever needs the space at once can take the rest.
+// deleteObsoletePaced is the throttled, background form of deleteObsolete. It locks obsoleteFiles.using for one file at
+// a time, so the sealer hardly waits, and a caller that needs space at once can unlink the remaining files.
 func (s *Stream) deleteObsoletePaced() error {
 	o := &s.obsoleteFiles
 	var errs []error
@@ -190,7 +189,8 @@ func (s *Stream) unlink(files []retiredFile) error {
 	return errors.Join(errs...)
 }
 
-// syncUnlinks makes the caller's unlinks durable, with those of the background. The caller holds obsoleteFiles.using.
+// syncUnlinks syncs the directory if the caller (own > 0) or the background goroutine has unlinked files. The caller
+// holds obsoleteFiles.using.
 func (s *Stream) syncUnlinks(own int) error {
 	if own+s.obsoleteFiles.unsynced == 0 {
 		return nil

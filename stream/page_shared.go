@@ -14,8 +14,8 @@ import (
 	"example.com/ledger/internal/metafile"
 )
 
-// A sharedPage is the mapped cursors page of one session of a writer that runs on this machine and rings the bell.
-// Tails wait on it without the reader's lock, so it stays mapped until the last of them has let go.
+// A sharedPage is the mmapped cursors page of one writer session, where the writer runs on this machine and wakes
+// readers through package bell. Tails wait on the page without the reader's lock, so it is reference-counted.
 type sharedPage struct {
 	fsys       disk.FS
 	path       string
@@ -23,22 +23,22 @@ type sharedPage struct {
 	generation uint64
 	view       disk.Mapping // read-only
 
-	// The writable mapping is made for the first sleeper. Sleepers wait on view, because waiting on a writable
-	// mapping makes the kernel dirty the page.
+	// The writable mapping is created when a tail first sleeps. Tails sleep on the read-only view, because a futex wait
+	// on a writable mapping makes the kernel dirty the page.
 	opening  sync.Once
 	writable disk.Mapping // nil if this process cannot write the file
 
 	refs     atomic.Int32
 	sleepers atomic.Int32
-	retired  atomic.Bool // the reader has let go
+	retired  atomic.Bool // the reader has released its reference
 }
 
-// sleepersMax bounds the sleeping tails of a process, because each occupies a thread. Further ones poll.
+// sleepersMax limits the sleeping tails of a process, because each occupies an OS thread. Additional tails poll.
 const sleepersMax = 256
 
 var sleepers atomic.Int32
 
-// errCannotSleep sends a tail back to polling.
+// errCannotSleep makes a tail fall back to polling.
 var errCannotSleep = errors.New("ledger: cannot sleep on the cursors page")
 
 func (p *sharedPage) release() {
@@ -58,14 +58,14 @@ func (p *sharedPage) retire() {
 	p.release()
 }
 
-// interrupt wakes this process's sleepers. Those of other processes wake too, and sleep again.
+// interrupt wakes the tails of this process that sleep on the page. Tails of other processes wake and sleep again.
 func (p *sharedPage) interrupt() {
 	if p.sleepers.Load() > 0 {
 		ringPage(p.writable)
 	}
 }
 
-// mapFile maps the page. It returns nil if that fails, or if another file has its name by now.
+// mapFile mmaps the cursors page. It returns nil if that fails, or if the file has been replaced.
 func (p *sharedPage) mapFile(writable bool) disk.Mapping {
 	open := p.fsys.Open
 	if writable {
@@ -75,7 +75,7 @@ func (p *sharedPage) mapFile(writable bool) disk.Mapping {
 	if err != nil {
 		return nil
 	}
-	defer func() { _ = f.Close() }() // the mapping outlives it
+	defer func() { _ = f.Close() }() // the mapping stays valid after Close
 	if disk.FileID(p.fsys, p.path) != p.file {
 		return nil
 	}
@@ -83,21 +83,21 @@ func (p *sharedPage) mapFile(writable bool) disk.Mapping {
 	return m
 }
 
-// A pageProbe is one tail's use of a sharedPage.
+// A pageProbe holds one tail's state for watching a sharedPage.
 type pageProbe struct {
 	*sharedPage
 	ctx     context.Context
-	id      [16]byte      // of the stream
-	recheck time.Duration // ends a wait, so that the tail can check what the mapping does not show
+	id      [16]byte      // the stream's ID
+	recheck time.Duration // the longest wait; the tail then checks for changes that the page does not show
 	seen    cursorState
-	buf     [metafile.BellAt]byte // the page at the last look, without the published number
-	decoded cursorState           // of buf; zero if that is not valid
+	buf     [metafile.BellAt]byte // the page as last loaded, without the published sequence number
+	decoded cursorState           // buf, decoded; zero if buf is not valid
 }
 
 // changed loads the page, and reports whether it differs from seen, which it updates. A page with a wrong checksum
 // counts as unchanged: the writer is between two stores, and rings after the second.
 func (p *pageProbe) changed() bool {
-	// The published number comes first, so that the other words are at least as new.
+	// Load the published sequence number first, so that the other words are at least as new.
 	published := atomic.LoadUint64(pageWord(p.view, metafile.PublishedAt))
 	same := p.decoded.page == p.file
 	for at, page := 0, p.view.Bytes(); at < len(p.buf); at += 8 {
@@ -107,7 +107,7 @@ func (p *pageProbe) changed() bool {
 			same = false
 		}
 	}
-	if !same { // an unsynced append changes nothing that has a checksum
+	if !same { // skip decoding after an unsynced append, which changes no checksummed field
 		var err error
 		if p.decoded, err = decodeState(p.buf[:], p.id, p.file); err != nil {
 			return false
@@ -129,9 +129,9 @@ func (p *pageProbe) ended() error {
 	return p.ctx.Err()
 }
 
-// await spins or sleeps until the page has changed, or for recheck. After an error the tail has to poll.
+// await spins or sleeps until the page changes, for at most p.recheck. After an error, the tail has to poll instead.
 func (p *pageProbe) await(spin bool) (changed bool, err error) {
-	err = disk.Guard(func() (err error) { // others can truncate the page, and a store may need room on disk
+	err = disk.Guard(func() (err error) { // the mmap can fault if the file is truncated or the disk is full
 		if changed = p.changed(); changed {
 			return nil
 		}
@@ -145,7 +145,7 @@ func (p *pageProbe) await(spin bool) (changed bool, err error) {
 	return changed, err
 }
 
-// spinsPerCheck is how often a spinning tail loads the cursor before it looks at anything else.
+// spinsPerCheck is how many times a spinning tail loads the published sequence number between its other checks.
 const spinsPerCheck = 8192
 
 func (p *pageProbe) spin() (changed bool, err error) {
@@ -187,7 +187,7 @@ func (p *pageProbe) sleep() (changed bool, err error) {
 		if err := pageBell(p.view).Sleep(ticket, left); err != nil {
 			return false, err
 		}
-		if p.changed() { // before registering again, which would cost the writer a ring
+		if p.changed() { // check before registering again, which would cost the writer a system call
 			return true, nil
 		}
 	}

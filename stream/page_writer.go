@@ -10,8 +10,8 @@ import (
 	"example.com/ledger/stream/internal/bell"
 )
 
-// This file has the writer's stores into the cursors page, all under mu. After each, an atomic store comes before the
-// look at the bell, so that a reader that is about to sleep either sees the change or is woken.
+// This file has the writer's stores to the mmapped cursors page, all made under mu. After each change, the writer does
+// an atomic store before it checks the bell, so a reader that is about to sleep either sees the change or is woken.
 
 // pageWord returns the aligned word at an offset of the cursors page. The machine is little-endian (package disk).
 func pageWord(page disk.Mapping, at int) *uint64 { return (*uint64)(unsafe.Pointer(&page.Bytes()[at])) }
@@ -20,8 +20,8 @@ func pageBell(page disk.Mapping) *bell.Bell {
 	return (*bell.Bell)(unsafe.Pointer(&page.Bytes()[metafile.BellAt]))
 }
 
-// showPublished stores the published number for other processes. It must not become visible before the frames.
-// x86-64 keeps stores in order anyway, and an atomic one would add a tenth to an append.
+// showPublished stores the published sequence number in the cursors page, for other processes. The number must not
+// become visible before the WAL frames. x86-64 keeps stores in order, and an atomic store would slow appends by 10%.
 func (s *engine) showPublished(to uint64) {
 	if runtime.GOARCH == "amd64" {
 		*s.shown = to
@@ -30,8 +30,8 @@ func (s *engine) showPublished(to uint64) {
 	}
 }
 
-// showClosed notes that the session has ended with all its records on disk. It needs no sync: without the note, the
-// next writer at worst begins a lineage that no reader notices.
+// showClosed notes in the cursors page that the writer has closed with all its records on disk. No sync is needed: if
+// the note is lost, the next writer at worst begins a new lineage, which no reader notices.
 func (s *Stream) showClosed() {
 	_ = disk.Guard(func() error {
 		atomic.StoreUint64(pageWord(s.page, metafile.CloserAt), closerOf(s.session, s.sessions))
@@ -39,15 +39,15 @@ func (s *Stream) showClosed() {
 	})
 }
 
-// closerOf names a writer in the note that it has closed the stream. Release 9 leaves the note in place, and repeats a
-// generation after the page was damaged. So the name includes the random ID of the session.
+// closerOf returns the value that identifies the writer in showClosed. Release 9 leaves that value in place, and reuses
+// a generation after the page was damaged, so the value also includes the session's random ID.
 func closerOf(generation uint64, sessions metafile.Sessions) uint64 {
 	return generation ^ sessions.Last()
 }
 
 // ringPage wakes the readers that sleep on a page, if there are any.
 func ringPage(page disk.Mapping) {
-	_ = disk.Guard(func() error { // readers of a page that cannot be written have a timeout
+	_ = disk.Guard(func() error { // ignore a fault: sleeping readers have a timeout
 		if b := pageBell(page); b.Awaited() {
 			b.Ring()
 		}
@@ -55,7 +55,7 @@ func ringPage(page disk.Mapping) {
 	})
 }
 
-// showChangeIn makes the readers of a page scan the directory again.
+// showChangeIn increments the change counter of a cursors page, which makes readers scan the directory again.
 func showChangeIn(page disk.Mapping) {
 	_ = disk.Guard(func() error {
 		atomic.AddUint64(pageWord(page, metafile.ChangesAt), 1)

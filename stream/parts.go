@@ -8,29 +8,27 @@ import (
 	"example.com/ledger/internal/format/index"
 )
 
-// Parts yields the segments that hold records of [from, to), in order, without
-// opening them. A range that is not there comes as a DroppedError, after which
-// the loop may go on, or as a CorruptError.
+// Parts yields the segments that hold records of [from, to), in order, without opening them. A missing range yields a
+// DroppedError, after which the loop may continue, or a CorruptError.
 func (snap *Snapshot) Parts(from, to Seq) iter.Seq2[Part, error] {
 	return snap.partsBy(from, to, partFilter{first: math.MinInt64, last: math.MaxInt64})
 }
 
-// PartsAt is Parts without the files of the stream that have no ts from first to last. They are
-// counted in passed, unless it is nil, and for Stats as skipped. Tiered segments that the stream's
-// catalogue rules out cost no request.
+// PartsAt is like Parts, but skips sealed segments that have no ts in [first, last]. It counts them in *passed, unless
+// passed is nil, and as skipped in Stats. Tiered segments that the catalogue rules out cost no request to the bucket.
 func (snap *Snapshot) PartsAt(from, to Seq, first, last int64, passed *int) iter.Seq2[Part, error] {
 	return internalAPI{}.PartsWhere(snap, from, to, first, last, nil, passed, func(Part) bool { return true })
 }
 
-// PartsWhere is PartsAt, and also passes over the segments that lookup rules out, and over a tiered segment if wanted
-// rules it out by its header and bounds. Both may be nil. Without wanted, tiered parts are as those of Outline.
+// PartsWhere is like PartsAt, but also skips segments that the index lookup rules out, and tiered segments that wanted
+// rejects by their header and bounds. lookup and wanted may be nil. If wanted is nil, tiered parts are as in Outline.
 func (internalAPI) PartsWhere(snap *Snapshot, from, to Seq, first, last int64, lookup *index.Lookup, passed *int,
 	wanted func(Part) bool) iter.Seq2[Part, error] {
 	return snap.partsBy(from, to,
 		partFilter{first: first, last: last, lookup: lookup, passed: passed, catalogue: true, wanted: wanted})
 }
 
-// CandidatesEnd returns the end of the nth part that PartsWhere yields without wanted, or to if there are fewer.
+// CandidatesEnd returns the end of the nth part that PartsWhere yields if wanted is nil, or to if there are fewer.
 func (internalAPI) CandidatesEnd(snap *Snapshot, from, to Seq, first, last int64, lookup *index.Lookup, n int) Seq {
 	f := partFilter{first: first, last: last, lookup: lookup, catalogue: true, uncounted: true}
 	for p, err := range snap.partsBy(from, to, f) {
@@ -42,7 +40,7 @@ func (internalAPI) CandidatesEnd(snap *Snapshot, from, to Seq, first, last int64
 	return to
 }
 
-// StartAt returns a number in [from, to] before which all records are dropped or older than a time.
+// StartAt returns a sequence number in [from, to] before which all records are dropped or older than ts.
 func (internalAPI) StartAt(snap *Snapshot, from, to uint64, ts int64) uint64 {
 	f := partFilter{first: ts, last: math.MaxInt64, catalogue: true, uncounted: true}
 	for p, err := range snap.partsBy(Seq(from), Seq(to), f) {
@@ -56,8 +54,8 @@ func (internalAPI) StartAt(snap *Snapshot, from, to uint64, ts int64) uint64 {
 	return to
 }
 
-// Outline is Parts for a caller that rules out segments by Header and Bounds, and acquires the others. Tiered parts
-// come from the catalogue if it has them. So only Acquire asks the bucket, and it may find that they have expired.
+// Outline is like Parts, for a caller that filters segments by Header and Bounds before acquiring them. Tiered parts
+// come from the catalogue if possible, so only Acquire contacts the bucket, and may then find that they have expired.
 func (internalAPI) Outline(snap *Snapshot, from, to Seq) iter.Seq2[Part, error] {
 	return snap.outline(from, to)
 }
@@ -66,7 +64,7 @@ func (snap *Snapshot) outline(from, to Seq) iter.Seq2[Part, error] {
 	return snap.partsBy(from, to, partFilter{first: math.MinInt64, last: math.MaxInt64, catalogue: true})
 }
 
-// gaps yields the errors of outline, and passes over whole groups of segments.
+// gaps yields only the errors of outline. It is faster, because it skips whole groups of segments.
 func (snap *Snapshot) gaps(from, to Seq) iter.Seq[error] {
 	return func(yield func(error) bool) {
 		none := partFilter{first: math.MaxInt64, last: math.MinInt64, catalogue: true, uncounted: true}
@@ -74,15 +72,15 @@ func (snap *Snapshot) gaps(from, to Seq) iter.Seq[error] {
 	}
 }
 
-// A partFilter says which segments a walk passes over, and how it learns of tiered ones.
+// A partFilter tells eachPart which segments to skip, and how to look up tiered segments.
 type partFilter struct {
-	first, last int64         // times
+	first, last int64         // the inclusive range of ts
 	lookup      *index.Lookup // may be nil
-	passed      *int          // may be nil
-	uncounted   bool          // in Stats
+	passed      *int          // counts the skipped segments; may be nil
+	uncounted   bool          // do not count skipped segments in Stats
 
-	catalogue bool            // use that of the bucket
-	wanted    func(Part) bool // chooses the parts to ask the bucket for; with nil, they stay unconfirmed
+	catalogue bool            // look up tiered segments in the bucket's catalogue
+	wanted    func(Part) bool // selects the tiered parts to look up in the bucket; nil selects none
 }
 
 func (f *partFilter) excludes(minTime, maxTime int64) bool {
@@ -119,7 +117,7 @@ func (snap *Snapshot) eachPart(from, to Seq, f partFilter, yield func(Part, erro
 		}
 		p, at := snap.find(seq, hint)
 		hint = p.index + 1
-		if at > seq { // nothing here holds seq
+		if at > seq { // no local segment holds seq
 			var err error
 			p, at, err = snap.farPart(seq, min(at, end), &f)
 			if err != nil && !yield(Part{}, err) {
@@ -151,7 +149,8 @@ func (snap *Snapshot) eachPart(from, to Seq, f partFilter, yield func(Part, erro
 	}
 }
 
-// farPart is elsewhere with a filter. For records that it passes over, it returns only where to continue.
+// farPart returns the tiered part that holds seq, like elsewhere, but applies the filter f. If f skips the records, the
+// part is zero and at is the sequence number at which to continue.
 func (snap *Snapshot) farPart(seq, upTo uint64, f *partFilter) (p Part, at uint64, err error) {
 	if !f.catalogue {
 		return snap.elsewhere(seq, upTo)
@@ -175,8 +174,7 @@ func (snap *Snapshot) farPart(seq, upTo uint64, f *partFilter) (p Part, at uint6
 	return snap.elsewhere(seq, upTo)
 }
 
-// without returns how many files have no ts from first to last, up to one that does, to a gap or
-// to record end.
+// without returns how many leading files have no ts in [first, last]. It also stops at a gap, and at record end.
 func without(files []sealed, end uint64, first, last int64) int {
 	next := files[0].first
 	for i := range files {

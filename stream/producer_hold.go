@@ -6,7 +6,8 @@ import (
 	"example.com/ledger/internal/format/producer"
 )
 
-// ProducersHeldMax is how many producers a stream remembers while more than ProducersMax are held.
+// ProducersHeldMax is the most producers that a stream remembers when [Stream.HoldProducer] keeps it from forgetting
+// any. The usual limit is ProducersMax.
 const ProducersHeldMax = producer.HeldMax
 
 // HoldProducer keeps the stream from forgetting a producer, however many others append, until release
@@ -22,7 +23,7 @@ func (s *Stream) HoldProducer(id ProducerID) (release func()) {
 	})
 }
 
-// heldProducers has its own lock because the sealer's table consults it too.
+// heldProducers counts the holds on each producer. It has its own lock, because the sealer's table reads it too.
 type heldProducers struct {
 	mu    sync.Mutex
 	count map[producer.ID]int

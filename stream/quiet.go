@@ -2,19 +2,19 @@ package stream
 
 import "time"
 
-// Many streams get few records. So a writer whose active segment is nearly empty starts quiet: that segment has a small
-// buffer, and the next journal is not opened. When half of the buffer is used, the maker replaces it and opens the
-// next journal, while 31/32 of the segment are still free. The stream then stays like any other until it is closed.
+// Many streams get few records. So a writer whose active segment is nearly empty starts in "quiet" mode: the segment
+// has a small buffer, and the next WAL file is not opened. When the buffer is half full, the makeJournals goroutine
+// enlarges it and opens the next WAL file, while 31/32 of the segment is still free. Quiet mode then ends until Close.
 //
-// A quiet stream saves only memory. Its second journal is on disk, because a seal and a recovery need that file even
+// Quiet mode saves only memory. The second WAL file exists on disk, because sealing and recovery need that file even
 // when the disk is full.
 
 const (
-	quietShare       = 16   // the small buffer has this part of a segment
-	quietCapacityMin = 8192 // a smaller segment would save little, and fill before the next journal is ready
+	quietShare       = 16   // the small buffer holds 1/quietShare of a segment
+	quietCapacityMin = 8192 // a smaller segment would save little, and fill before the next WAL file is ready
 )
 
-// recoveredSize returns the size of the buffer for a segment in which recovery has found some records.
+// recoveredSize returns the buffer size, in bytes, for a recovered segment with the given number of records.
 func recoveredSize(capacity, width int, records uint64) int {
 	if capacity >= quietCapacityMin && records <= uint64(capacity/quietShare/2) {
 		return capacity / quietShare * width
@@ -22,8 +22,8 @@ func recoveredSize(capacity, width int, records uint64) int {
 	return capacity * width
 }
 
-// startRingLocked asks the maker for the next journal, unless the stream is quiet. A writer that would rather fail than
-// wait is never quiet: a sudden burst can fill a segment faster than a journal is opened.
+// startRingLocked asks makeJournals for the next WAL file, unless the stream is in quiet mode. A writer with a short
+// stall timeout is never quiet, because a sudden burst can fill a segment faster than a WAL file is opened.
 func (s *Stream) startRingLocked() {
 	isImpatient := s.writeStallTimeout != 0 && s.writeStallTimeout < time.Second
 	if isImpatient || s.ring.want > 0 || s.active == nil || !s.active.small {
@@ -31,19 +31,19 @@ func (s *Stream) startRingLocked() {
 	}
 }
 
-// wantJournal has the maker keep a journal ready from now on, and a full buffer. Under mu.
+// wantJournal ends quiet mode: makeJournals keeps a WAL file and a full-size buffer ready. The caller holds mu.
 func (s *Stream) wantJournal() {
 	s.ring.want = max(1, s.ring.want)
 	s.kickMaker()
 }
 
-// mustGrow reports whether the maker has to replace the small buffer. Under mu.
+// mustGrow reports whether makeJournals has to replace the small buffer. The caller holds mu.
 func (s *Stream) mustGrow() bool { return s.ring.want > 0 && s.active != nil && s.active.small }
 
-// fitSmall sees to it that n more records fit the buffer of m, which is small. Under mu.
+// fitSmall ensures that n more records fit in the small buffer of m. The caller holds mu.
 func (s *Stream) fitSmall(m *memtable, n int) {
 	size := (m.n + n) * s.width
-	if size > len(m.rows) { // the appends have outrun the maker
+	if size > len(m.rows) { // appends have filled the buffer before makeJournals could replace it
 		s.grow(m, make([]byte, s.info.Capacity*s.width))
 	}
 	if s.ring.want == 0 && (!m.small || size > len(m.rows)/2) {
@@ -51,7 +51,7 @@ func (s *Stream) fitSmall(m *memtable, n int) {
 	}
 }
 
-// growActive is the maker's way to replace the small buffer. Under mu, which it releases to allocate.
+// growActive replaces the small buffer, for makeJournals. The caller holds mu, which is released while allocating.
 func (s *Stream) growActive() {
 	size := s.info.Capacity * s.width
 	s.mu.Unlock()
@@ -60,12 +60,12 @@ func (s *Stream) growActive() {
 	if s.mustGrow() {
 		s.grow(s.active, rows)
 	} else {
-		s.ring.buffers.put(rows) // for the next journal
+		s.ring.buffers.put(rows) // keep the buffer for the next segment
 	}
 }
 
-// grow moves the records of m to a full buffer. Older versions keep the small one, which has all that they show: a
-// snapshot learns its end before it takes its version. Under mu.
+// grow moves the records of m to the full-size buffer rows. Older versions keep the small buffer, which has all records
+// that their snapshots can read: a snapshot fixes its end before it acquires its version. The caller holds mu.
 func (s *Stream) grow(m *memtable, rows []byte) {
 	copy(rows, m.rows[:m.n*s.width])
 	m.rows, m.small = rows, false

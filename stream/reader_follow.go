@@ -9,18 +9,17 @@ import (
 	"example.com/ledger/segment"
 )
 
-// This file lets a Reader keep up with its writer without scanning the directory. Whatever it cannot follow, it
-// leaves to a scan. All of it runs under the reader's mu.
+// This file lets a Reader keep up with the writer by reading new WAL frames, without scanning the directory. Any other
+// change falls back to a scan. All functions here run under the reader's mu.
 
-// A follow reads the newest journal on, so that not every new batch needs a look
-// at everything.
+// A follow is a Reader's state for reading the newest WAL file incrementally, so that new batches need no full scan.
 type follow struct {
-	f   *journal.Follower // nil: every refresh is a scan
-	mem *memtable         // shown by the present version; rows beyond the end are added
-	n   int               // bytes of rows that are there
+	f   *journal.Follower // if nil, every refresh scans the directory
+	mem *memtable         // the active segment of the current version; new rows are appended to it
+	n   int               // the number of bytes of mem.rows in use
 }
 
-// readOn follows the journals to where the cursors page says that the writer is. It reports whether that is all.
+// readOn reads new WAL frames up to the writer's position in now. It returns false if a directory scan is needed.
 func (r *Reader) readOn(now cursorState) bool {
 	a := &r.ahead
 	if a.f == nil || now.page != r.state.page || now.cursor.Generation != r.state.cursor.Generation ||
@@ -29,7 +28,7 @@ func (r *Reader) readOn(now cursorState) bool {
 	}
 	want, until := now.published, now.published
 	if r.info.Durability == Commit {
-		want, until = now.cursor.Durable, math.MaxUint64 // Stats counts what is not synced yet
+		want, until = now.cursor.Durable, math.MaxUint64 // read unsynced records too, because Stats counts them
 	}
 	r.makeRoom()
 	live := r.page.shares(now)
@@ -39,7 +38,7 @@ func (r *Reader) readOn(now cursorState) bool {
 		}
 		rows, err := a.f.Next(a.mem.rows[:a.n:len(a.mem.rows)], until)
 		if err != nil || len(rows) > len(a.mem.rows) {
-			r.unfollow() // rows beyond the buffer are not in it
+			r.unfollow() // rows that overflowed the buffer are not in a.mem
 			return false
 		}
 		if a.n = len(rows); a.f.Seq() >= want {
@@ -54,8 +53,8 @@ func (r *Reader) readOn(now cursorState) bool {
 	return true
 }
 
-// makeRoom gives the followed segment memory for all its records. The first scan leaves that out, because most
-// readers never read on, and the megabytes would start a garbage collection in a short command.
+// makeRoom enlarges the buffer of the followed segment to its full capacity. The first scan does not, because most
+// readers never follow, and allocating megabytes would trigger a garbage collection in a short command.
 func (r *Reader) makeRoom() {
 	a, old := &r.ahead, r.versions.present.Load()
 	size := r.info.Capacity * old.stored.Width()
@@ -71,8 +70,8 @@ func (r *Reader) makeRoom() {
 	r.versions.install(v)
 }
 
-// roll continues in the next journal, and replaces segments in memory by the files that have been sealed. It relies
-// on a version without damage, and on a writer that announces every other change, as those do that ring.
+// roll moves on to the next WAL file, and replaces in-memory segments with their sealed files. It requires a version
+// without damage, and a writer that announces all other changes in the cursors page, as writers that ring the bell do.
 func (r *Reader) roll() bool {
 	a, old := &r.ahead, r.versions.present.Load()
 	if len(old.bad) > 0 || len(old.unread) > 0 || a.n == 0 || len(old.mems) > journal.Ring {
@@ -102,7 +101,7 @@ func (r *Reader) roll() bool {
 	return true
 }
 
-// newRows returns memory for a segment. It prefers used memory, because a page fault would delay a record.
+// newRows returns a buffer for a segment. It prefers a recycled buffer, because page faults would delay records.
 func (r *Reader) newRows(size int) []byte {
 	if rows := r.buffers.get(); len(rows) == size {
 		return rows
@@ -110,12 +109,12 @@ func (r *Reader) newRows(size int) []byte {
 	return make([]byte, size)
 }
 
-// retireRows lets newRows have the memory of m once no snapshot shows it.
+// retireRows returns a cleanup that recycles the buffer of m once no snapshot uses it.
 func (r *Reader) retireRows(m *memtable) obsolete {
 	return obsolete{born: m.born, free: func() { r.buffers.put(m.rows) }}
 }
 
-// sealedFile returns the file with exactly the records [first, end) if it is there and can follow the files of v.
+// sealedFile returns the sealed file with exactly the records [first, end), or nil if it is missing or overlaps v.
 func (r *Reader) sealedFile(v *version, first, end uint64) *segment.File {
 	if n := len(v.files); n > 0 && v.files[n-1].end > first {
 		return nil
@@ -127,7 +126,7 @@ func (r *Reader) sealedFile(v *version, first, end uint64) *segment.File {
 	return f
 }
 
-// follow prepares to read on in the newest journal, if replay ended in it.
+// follow starts reading the newest WAL file incrementally, if the replay of the WAL ended in that file.
 func (r *Reader) follow(d *dirState, l journal.Live, m *memtable) {
 	if l.Scan.Header.Generation != d.plan.Generation || l.Scan.End != d.plan.Stop ||
 		d.plan.Next != d.plan.Stop {
@@ -135,14 +134,14 @@ func (r *Reader) follow(d *dirState, l journal.Live, m *memtable) {
 	}
 	f, err := journal.Follow(r.fsys, r.dir, l.Scan)
 	if err != nil {
-		return // then every refresh is a scan
+		return // every refresh then scans the directory
 	}
 	n := len(m.rows)
 	m.rows = m.rows[:cap(m.rows)]
 	r.ahead = follow{f: f, mem: m, n: n}
 }
 
-// unfollow closes the journal that was read on.
+// unfollow closes the WAL file that the reader was following.
 func (r *Reader) unfollow() {
 	if r.ahead.f != nil {
 		_ = r.ahead.f.Close()

@@ -7,23 +7,25 @@ import (
 	"example.com/ledger/internal/format/streamdir"
 )
 
-// A deleted file keeps its disk space for as long as it is mapped, and a Reader learns of deletions only when it takes
-// a snapshot. So one that has taken any also looks from time to time.
+// A deleted file keeps its disk space for as long as it is mmapped, and a Reader learns of deletions only when it takes
+// a snapshot. So after its first snapshot, a Reader also checks for deleted files on a timer.
 
-// It looks once in each idleCheck. After idleChecksMax of them without a snapshot, it unmaps all files and stops.
+// The timer fires every idleCheck. After idleChecksMax checks without a snapshot, the Reader unmaps all files and stops
+// the timer.
 const (
 	idleCheck     = 5 * time.Second
 	idleChecksMax = 120
 )
 
-// An idleWatch is guarded by the reader's mu.
+// An idleWatch is the state of the timer that unmaps deleted files. It is guarded by the reader's mu.
 type idleWatch struct {
 	timer  *time.Timer // nil while the reader maps no file
-	checks int         // since the last snapshot
-	state  cursorState // when the files were last compared with drops.json
+	checks int         // timer runs since the last snapshot
+	state  cursorState // the cursors page when the files were last compared with drops.json
 }
 
-// watchIdleLocked starts the timer unless it runs. That does not keep a reader alive which nobody has closed.
+// watchIdleLocked starts the timer if it is not running. The timer holds only a weak pointer, so an unclosed Reader can
+// still be garbage-collected.
 func (r *Reader) watchIdleLocked() {
 	r.idle.checks = 0
 	if r.idle.timer != nil {
@@ -37,7 +39,7 @@ func (r *Reader) watchIdleLocked() {
 	})
 }
 
-// releaseDeleted unmaps the files that the writer has deleted. It changes nothing that the reader shows.
+// releaseDeleted unmaps the files that the writer has deleted. It does not change the reader's current version.
 func (r *Reader) releaseDeleted() {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -47,7 +49,7 @@ func (r *Reader) releaseDeleted() {
 	r.idle.checks++
 	v := r.versions.present.Load()
 	switch {
-	case r.versions.snapshots() > 0: // it can read a deleted file only through its mapping, and may stay for days
+	case r.versions.snapshots() > 0: // a snapshot, which may stay open for days, needs the mappings
 		r.idle.timer.Reset(idleCheck * time.Duration(max(1, r.idle.checks-idleChecksMax)))
 		return
 	case r.idle.checks > idleChecksMax:

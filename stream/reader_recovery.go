@@ -10,41 +10,41 @@ import (
 	"example.com/ledger/internal/metafile"
 )
 
-// This file lets a Reader without a writer show what recovery will keep. That differs from what the last writer has
-// announced in two ways:
+// This file lets a Reader without a writer show the records that recovery will keep. They differ from the records that
+// the last writer has announced in two ways:
 //
-//  1. The journals may have whole batches beyond the durable cursor. Recovery keeps them, and after a power loss they
+//  1. The WAL files may have whole batches beyond the durable cursor. Recovery keeps them, and after a power loss they
 //     may have been acknowledged.
 //  2. A power loss may have taken records of a Sealed or Os stream. Recovery records them as lost.
 //
 // The reader takes no lock, so a writer may start at any moment. That is safe, because the reader shows a batch of a
-// Commit stream only when it has found it on the device, and every recovery keeps such a batch. All of this runs under
-// the reader's mu.
+// Commit stream only after confirming that the batch is on the storage device, and every recovery keeps such a batch.
+// All of this runs under the reader's mu.
 
-// A presence is what a reader knows of the writer whose session the cursors page describes.
+// A presence says whether the writer named in the cursors page is still alive, as far as a reader can tell.
 type presence int
 
 const (
-	writerUnknown  presence = iota // the system does not tell
-	writerMarked                   // it is alive, and its end will show
-	writerUnmarked                 // there is no mark, but a writer of release 8 or earlier sets none
-	writerActive                   // it has no mark, but has changed the stream during the scan
+	writerUnknown  presence = iota // the system cannot report the writer's mark (a file lock)
+	writerMarked                   // the writer holds its mark, which disappears when it exits
+	writerUnmarked                 // there is no mark, but writers of release 8 or earlier never set a mark
+	writerActive                   // there is no mark, but the stream changed during the scan
 	writerGone
 )
 
-// A writerWatch is what a reader has found out about the writer at the last scan.
+// A writerWatch holds the reader's knowledge of the writer, as of the last directory scan.
 type writerWatch struct {
 	presence  presence
-	confirmed uint64 // the records below were found on the device
-	hopeless  bool   // the system cannot confirm any
+	confirmed uint64 // records below this number are confirmed to be on the storage device
+	hopeless  bool   // the system does not support that confirmation
 
-	// Since when the page has been in this state, with records that the reader could not show.
+	// The cursors page has been in the state waitingAt since waitingSince, while the reader has withheld records.
 	waitingAt    cursorState
 	waitingSince time.Time
 }
 
-// lookAgainAfter is how long records may stay unannounced before a reader looks for a writer without a mark again,
-// or repeats a confirmation that has failed.
+// lookAgainAfter is how long a reader withholds unannounced records before it checks again whether an unmarked writer
+// is alive, or retries a failed confirmation.
 const lookAgainAfter = time.Second
 
 // sameSession reports whether no writer has started between two states of the page.
@@ -52,8 +52,8 @@ func (s cursorState) sameSession(other cursorState) bool {
 	return s.page == other.page && s.cursor.Generation == other.cursor.Generation
 }
 
-// findMark looks for the mark of a writer, after the page was found in state. A writer sets its mark before it
-// writes its session into the page.
+// findMark checks for the writer's mark, a lock on the cursors file. state must be read before the call, because a
+// writer takes the lock before it writes its session into the page.
 func (r *Reader) findMark(state cursorState) presence {
 	if r.page.f == nil {
 		return writerUnmarked
@@ -70,14 +70,14 @@ func (r *Reader) findMark(state cursorState) presence {
 	return writerUnmarked
 }
 
-// scanAsRecovered is scanSteadily, after the page was found in state. Without a writer, the result describes the
-// stream as recovery will leave it.
+// scanAsRecovered is like scanSteadily, but if there is no writer, the result describes the stream as recovery will
+// leave it. state is the cursors page as read before the call.
 func (r *Reader) scanAsRecovered(state cursorState, valid bool) (d *dirState, damaged bool, err error) {
 	watch := &r.writer
 	if valid && !state.sameSession(r.state) {
-		watch.confirmed = 0 // the page says more, or the directory was replaced
+		watch.confirmed = 0 // a new writer has started, or the directory was replaced
 	}
-	found := r.findMark(state) // first: a writer that dies during the scan may have added to what it found
+	found := r.findMark(state) // before the scan, which may miss the last records of a writer that dies
 	watch.presence, watch.waitingAt, watch.waitingSince = writerUnknown, state, time.Now()
 	d, damaged, err = r.scanSteadily()
 	if err != nil {
@@ -92,10 +92,10 @@ func (r *Reader) scanAsRecovered(state cursorState, valid bool) (d *dirState, da
 		}
 		now, _ := r.pollCursors()
 		switch {
-		case now != state, d.plan.Stop != stop: // what looked like a hole was a frame that was being written
+		case now != state, d.plan.Stop != stop: // an apparent hole was a frame that was being written
 			found = writerActive
 		case found == writerUnmarked:
-			// Or it is waiting for its sync. That is harmless: every recovery keeps what confirm finds on the device.
+			// The writer may only be waiting for a sync. That is harmless: recovery keeps all confirmed records.
 			found = writerGone
 		}
 	}
@@ -107,7 +107,7 @@ func (r *Reader) scanAsRecovered(state cursorState, valid bool) (d *dirState, da
 		r.confirm(d)
 	}
 	d.plan.Watermark = max(d.plan.Watermark, min(d.plan.Stop, watch.confirmed))
-	// A loss needs no certainty: the records are not there, and nothing says that they were durable.
+	// Accept losses even if the writer's state is unknown: the records are missing, and were not known to be durable.
 	if (found == writerGone || found == writerUnknown) && d.hasLosses() {
 		d.acceptLosses()
 		damaged = false
@@ -115,8 +115,8 @@ func (r *Reader) scanAsRecovered(state cursorState, valid bool) (d *dirState, da
 	return d, damaged, nil
 }
 
-// recoverable reports whether a writer would carry out the plan as the reader has it. A replica follows its log
-// instead, and a backup, which has no journals, was complete.
+// recoverable reports whether a writer's recovery would carry out the reader's d.plan. It is false for a replica, which
+// follows its cluster's log instead, and for a backup, which has no WAL files and needs no recovery.
 func (d *dirState) recoverable() bool {
 	unread := func(b badFile) bool { return b.err != nil && (!errors.Is(b.err, ErrCorrupt) || disk.FromSystem(b.err)) }
 	if d.dropsErr != nil || len(d.unread) > 0 || slices.ContainsFunc(d.bad, unread) {
@@ -132,7 +132,8 @@ func (r *Reader) hasUnconfirmed(d *dirState) bool {
 		!r.writer.hopeless && d.recoverable()
 }
 
-// confirm syncs the journals that have records beyond the reader's end, and compares them with the device.
+// confirm syncs the WAL files that have records beyond the reader's end, and checks that the storage device holds the
+// bytes that the reader has read. On success it advances r.writer.confirmed.
 func (r *Reader) confirm(d *dirState) {
 	for _, piece := range d.plan.Pieces {
 		if piece.To <= d.end() {
@@ -143,7 +144,7 @@ func (r *Reader) confirm(d *dirState) {
 			return
 		}
 		err = f.Confirm(piece.Scan.Data[:piece.Scan.Stop])
-		_ = f.Close() // it was only read
+		_ = f.Close() // the file was opened read-only
 		if err != nil {
 			r.writer.hopeless = errors.Is(err, errors.ErrUnsupported)
 			return
@@ -155,7 +156,7 @@ func (r *Reader) confirm(d *dirState) {
 // hasLosses reports whether recovery would record a loss.
 func (d *dirState) hasLosses() bool { return len(d.losses()) > 0 && d.recoverable() }
 
-// losses returns the holes, and the range of the frames after the stop.
+// losses returns the ranges that recovery would record as lost: the plan's holes, and the frames after plan.Stop.
 func (d *dirState) losses() []journal.Range {
 	lost := slices.Clone(d.plan.Lost)
 	if d.plan.Next > d.plan.Stop {
@@ -164,7 +165,7 @@ func (d *dirState) losses() []journal.Range {
 	return lost
 }
 
-// acceptLosses does in memory what setBadAside and nameLoss do on disk.
+// acceptLosses records the losses in memory only, as setBadAside and nameLoss would on disk.
 func (d *dirState) acceptLosses() {
 	now := time.Now().UTC()
 	for _, l := range d.losses() {
@@ -173,8 +174,8 @@ func (d *dirState) acceptLosses() {
 	d.bad, d.lostUpTo = nil, d.plan.Next
 }
 
-// writerMayHaveLeft reports whether the reader has to scan although it has followed the page. A writer that dies
-// announces nothing.
+// writerMayHaveLeft reports whether the writer may have died, so that the reader must scan the directory again. The
+// cursors page does not change when a writer dies.
 func (r *Reader) writerMayHaveLeft() bool {
 	watch := &r.writer
 	if r.info.Durability == Replicated {
@@ -193,13 +194,13 @@ func (r *Reader) writerMayHaveLeft() bool {
 	return time.Since(watch.waitingSince) >= lookAgainAfter
 }
 
-// outlived reports whether the last scan knows more than a page in this state, whose writer is gone.
+// outlived reports whether the writer is gone and the page is unchanged, so that the last scan overrides the page.
 func (r *Reader) outlived(state cursorState) bool {
 	return r.writer.presence == writerGone && state == r.state && r.info.Durability != Replicated
 }
 
-// Unconfirmed returns where the reader's last snapshot has ended, and how many records the next recovery may keep
-// beyond that. There are some only if the reader has found no live writer, and cannot tell whether they are durable.
+// Unconfirmed returns the end of the reader's last snapshot, and how many more records the next recovery may keep. The
+// count is nonzero only if the reader has found no live writer, and cannot tell whether those records are durable.
 func (r *Reader) Unconfirmed() (end Seq, records uint64) {
 	r.mu.Lock()
 	defer r.mu.Unlock()

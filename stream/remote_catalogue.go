@@ -13,18 +13,18 @@ import (
 	"example.com/ledger/segment"
 )
 
-// The catalogue of the bucket lets a snapshot rule out tiered segments, and count them, without a request. Package
-// tier writes it. The bucket may have expired records since, so Parts, and every read of a record, ask the bucket.
+// The bucket's catalogue is a local list of tiered segments, which package tier writes. It lets a snapshot skip and
+// count those segments without a request. Records may have expired since, so Parts and all reads still ask the bucket.
 
-// A catalogueView is the RemoteView of the catalogue. Its files have headers and bounds, but no records.
+// A catalogueView is a RemoteView backed by the catalogue. Its files have headers and bounds, but no records.
 type catalogueView struct {
 	*catalogue.Archive
 	place   *gapLookup
 	schemas map[uint32]*schema.Schema
-	groups  []atomic.Pointer[catalogue.Group] // those that were needed so far
+	groups  []atomic.Pointer[catalogue.Group] // loaded on first use
 }
 
-// bucketCatalogue returns nil if the snapshot has no bucket, or no usable catalogue of it.
+// bucketCatalogue returns the catalogue of the snapshot's bucket, or nil if there is no bucket or no usable catalogue.
 func (snap *Snapshot) bucketCatalogue() *catalogueView {
 	r := &snap.remote
 	if r.source == nil {
@@ -34,7 +34,7 @@ func (snap *Snapshot) bucketCatalogue() *catalogueView {
 	return r.catalogue
 }
 
-// readBucketCatalogue reads the list of groups, and keeps the groups that earlier snapshots have read.
+// readBucketCatalogue reads the list of groups, and reuses the groups that earlier snapshots have read.
 func (snap *Snapshot) readBucketCatalogue() *catalogueView {
 	a, err := catalogue.ReadArchive(snap.gone.fsys, snap.gone.dir, snap.v.lineages)
 	if err != nil || a.Stream != snap.gone.id {
@@ -78,7 +78,7 @@ func (c *catalogueView) Find(seq Seq) (f *segment.File, next Seq, err error) {
 	return f, 0, err
 }
 
-// load returns group k.
+// load returns group k of the catalogue, reading it from disk on first use.
 func (c *catalogueView) load(k int) (*catalogue.Group, error) {
 	if g := c.groups[k].Load(); g != nil {
 		return g, nil
@@ -108,7 +108,7 @@ func (c *catalogueView) headerAt(seq uint64) (h segment.Header, ok bool) {
 	return h, err == nil
 }
 
-// noFiles is the file system of a catalogueView's files, which are at most asked for a footer.
+// noFiles is an empty file system for the files of a catalogueView. At most a read of their footer tries to open them.
 type noFiles struct{ disk.FS }
 
 func (noFiles) Open(string) (disk.File, error) { return nil, fs.ErrNotExist }
@@ -126,7 +126,7 @@ func (c *catalogueView) groupAt(seq, upTo uint64) (catalogue.Totals, bool) {
 	return t, t.First == seq && t.End <= upTo && t.Records == t.End-t.First
 }
 
-// catalogued is elsewhere by the catalogue. It asks the bucket about what the catalogue does not explain.
+// catalogued is like elsewhere, but uses the catalogue. It contacts the bucket only if the catalogue has no answer.
 func (snap *Snapshot) catalogued(seq, upTo uint64) (p Part, at uint64, err error) {
 	if c := snap.bucketCatalogue(); c != nil && seq < c.End {
 		p, at, err = snap.partIn(c, seq, upTo)
@@ -140,7 +140,7 @@ func (snap *Snapshot) catalogued(seq, upTo uint64) (p Part, at uint64, err error
 // unconfirmed reports whether the part is known only from the catalogue of the bucket.
 func (p Part) unconfirmed() bool { return p.far && segmentAPI.Listed(p.n.remote.current(p.file)) }
 
-// confirm makes the snapshot read an unconfirmed part from the bucket.
+// confirm finds an unconfirmed part in the bucket, checks it against the catalogue, and directs later reads there.
 func (p Part) confirm() error {
 	found, _, err := p.n.elsewhere(uint64(p.First), uint64(p.End))
 	if gap, ok := errors.AsType[*DroppedError](err); ok {
@@ -186,7 +186,7 @@ func (p Part) checkCatalogues(actual *segment.File) error {
 	return nil
 }
 
-// tieredTotals adds up TieredSegments, by the catalogue as far as it knows them.
+// tieredTotals returns the totals of the segments in TieredSegments. It uses the catalogue where possible.
 func (snap *Snapshot) tieredTotals() (sum catalogue.Totals, _ error) {
 	for _, r := range snap.Tiered() {
 		end := min(uint64(r.To), snap.end)

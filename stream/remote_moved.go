@@ -9,13 +9,13 @@ import (
 	"example.com/ledger/segment"
 )
 
-// movedFiles has the bucket's copies of a snapshot's files that another process has dropped since it was taken.
+// movedFiles holds the bucket's copies of local files that another process has dropped since the snapshot was taken.
 type movedFiles struct {
-	copies sync.Map     // of *segment.File, by the local one
-	views  []RemoteView // which hold the copies; under remoteHalf.mu
+	copies sync.Map     // maps the local *segment.File to its copy in the bucket
+	views  []RemoteView // keep the copies open; guarded by remoteHalf.mu
 }
 
-// current returns the file from which the snapshot reads the records of f.
+// current returns the file to read for the records of f: the bucket's copy if f has moved there, and otherwise f.
 func (r *remoteHalf) current(f *segment.File) *segment.File {
 	if moved := r.moved.Load(); moved != nil {
 		if found, ok := moved.copies.Load(f); ok {
@@ -25,8 +25,8 @@ func (r *remoteHalf) current(f *segment.File) *segment.File {
 	return f
 }
 
-// follow makes current return the bucket's copy of f, which is gone for the given reason. It returns that reason
-// if there is no such copy.
+// follow redirects reads of the deleted file f to its copy in the bucket. If there is no copy, it returns reason, which
+// is the error that says why f is gone.
 func (r *remoteHalf) follow(f *segment.File, reason error) error {
 	if r.source == nil || !errors.Is(reason, ErrTiered) {
 		return reason

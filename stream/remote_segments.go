@@ -46,8 +46,8 @@ func (snap *Snapshot) TieredSegments() ([]SegmentInfo, error) {
 	return list, nil
 }
 
-// Oldest is First including tiered records, even if no bucket is attached. A read that starts
-// there reports them with ErrTiered instead of omitting them.
+// Oldest is like First, but includes tiered records, even if no bucket is attached. Without a bucket, a read that
+// starts at Oldest reports those records with ErrTiered instead of omitting them.
 func (snap *Snapshot) Oldest() Seq {
 	for _, d := range snap.drops() {
 		if tiered(d) {
@@ -57,7 +57,7 @@ func (snap *Snapshot) Oldest() Seq {
 	return snap.First()
 }
 
-// oldestKept is Oldest without the records that are known to have expired in the bucket.
+// oldestKept is like Oldest, but skips the records that are known to have expired in the bucket.
 func (snap *Snapshot) oldestKept() Seq {
 	seq := snap.Oldest()
 	for _, err := range snap.Parts(seq, Seq(snap.v.first(snap.end))) {
@@ -70,9 +70,9 @@ func (snap *Snapshot) oldestKept() Seq {
 	return seq
 }
 
-// drops returns the ranges that this disk lacks. A restore marks the records as expired that had expired by then.
-// They count as tiered if the catalogue shows that the bucket has brought them back. If the catalogue is lost, they
-// do too, so that the bucket is asked.
+// drops returns the ranges that are not on the local disk. A restore marks ranges that had expired in the bucket as
+// expired. drops reports such a range as tiered if the catalogue shows that it has been reinstated, or if the catalogue
+// is lost, so that reads ask the bucket.
 func (snap *Snapshot) drops() []metafile.Drop {
 	expired := func(d metafile.Drop) bool { return d.Reason == metafile.ReasonExpired }
 	if !slices.ContainsFunc(snap.v.drops, expired) {
@@ -99,15 +99,15 @@ func (snap *Snapshot) drops() []metafile.Drop {
 	return *r.drops
 }
 
-// expiredOnDisk reports whether drops.json has a record as expired, whatever drops makes of it.
+// expiredOnDisk reports whether drops.json lists seq as expired, even if Snapshot.drops reports it as tiered.
 func (snap *Snapshot) expiredOnDisk(seq uint64) bool {
 	return slices.ContainsFunc(snap.v.drops, func(d metafile.Drop) bool {
 		return d.Reason == metafile.ReasonExpired && d.From <= seq && seq < d.To
 	})
 }
 
-// hasUploaded reports whether this directory may have brought records back, and should have a catalogue. A release
-// that does neither does not mark its location.
+// hasUploaded reports whether this directory may have reinstated expired records, and so should have a catalogue.
+// Releases without those two features do not write the location marker.
 func (snap *Snapshot) hasUploaded() bool {
 	has := func(name string) bool {
 		_, err := snap.gone.fsys.Stat(filepath.Join(snap.gone.dir, metafile.Tier, name))
@@ -116,7 +116,7 @@ func (snap *Snapshot) hasUploaded() bool {
 	return has(metafile.TierUploaded) && has(metafile.TierLocation)
 }
 
-// splitExpired returns an expired range with another reason from the first segment on that the catalogue lists.
+// splitExpired splits the expired range d at the first segment that the catalogue lists, and marks the rest as tiered.
 func (c *catalogueView) splitExpired(d metafile.Drop) []metafile.Drop {
 	h, ok := c.headerAt(d.From)
 	if !ok || h.First >= d.To {

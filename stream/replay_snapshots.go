@@ -12,11 +12,12 @@ import (
 	"example.com/ledger/retention"
 )
 
-// What the engine knows of package replay. A stream of snapshots may be the only copy of a state, so it is protected
-// here, by its own records: that needs no consumer, no role and no particular version of the replay's program.
+// This file supports package replay, which stores snapshots of a program's state in a stream. That stream may be the
+// only copy of the state, so the engine protects it from retention by reading its records. The protection thus needs no
+// consumer, no role and no particular version of the replaying program.
 
-// replayRecords yields the records of a stream of snapshots in [from, to) that are not chunks, the last one first. It
-// passes over gaps and corruption, as a replay does. A record is valid until the next one.
+// replayRecords yields the records in [from, to) of a stream of replay snapshots, newest first, omitting data chunks.
+// It skips gaps and corruption, as a replay does. Each record is valid until the next iteration.
 func (snap *Snapshot) replayRecords(from, to Seq) iter.Seq2[[]byte, error] {
 	return func(yield func([]byte, error) bool) {
 		var rows []byte
@@ -41,8 +42,8 @@ func (snap *Snapshot) replayRecords(from, to Seq) iter.Seq2[[]byte, error] {
 	}
 }
 
-// replayKeepsFrom returns the first record that the newest snapshot in [from, to) needs, for itself and for those
-// that it keeps. That is 0 without a snapshot, and the highest number for a stream of anything else.
+// replayKeepsFrom returns the first sequence number that retention must keep, according to the newest replay snapshot
+// in [from, to). It returns 0 if there is no snapshot, and math.MaxUint64 if the stream is not for replay snapshots.
 func (snap *Snapshot) replayKeepsFrom(from, to Seq) (uint64, error) {
 	if !snapshotlog.Is(snap.Schema()) {
 		return math.MaxUint64, nil
@@ -58,7 +59,7 @@ func (snap *Snapshot) replayKeepsFrom(from, to Seq) (uint64, error) {
 	return 0, nil
 }
 
-// sparingSnapshots takes the snapshots that a replay keeps out of a choice.
+// sparingSnapshots removes from chosen the segments that hold replay snapshots which must be kept.
 func (s *Stream) sparingSnapshots(chosen []retention.Dropped) ([]retention.Dropped, error) {
 	if len(chosen) == 0 || !snapshotlog.Is(s.view.schema) {
 		return chosen, nil
@@ -72,8 +73,8 @@ func (s *Stream) sparingSnapshots(chosen []retention.Dropped) ([]retention.Dropp
 	return chosen, cmp.Or(err, snap.Close())
 }
 
-// withoutReplayHolds leaves out the consumers that mark the snapshots of a replay. They lag by design, and another
-// consumer shows how far the replay has read.
+// withoutReplayHolds returns all without the consumers that only hold records for a replay's snapshots. Those consumers
+// lag by design, and another consumer shows how far the replay has read.
 func withoutReplayHolds(all []ConsumerInfo) []ConsumerInfo {
 	return slices.DeleteFunc(slices.Clone(all), func(c ConsumerInfo) bool {
 		if c.Hold != snapshotlog.HoldAll {

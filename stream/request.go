@@ -8,8 +8,8 @@ import (
 	"example.com/ledger/segment"
 )
 
-// A handle or a snapshot may belong to a request, whose context then ends its waits for a bucket or an anchor.
-// Remote, Tier and Evidence take no context. Those of packages tier and evidence also have these methods.
+// A handle or a snapshot may be bound to a request's context, which then cancels waits for a bucket or an anchor. The
+// interfaces Remote, Tier and Evidence take no context, so packages tier and evidence add these optional methods.
 type (
 	contextRemote interface {
 		ViewContext(ctx context.Context, need Seq) (RemoteView, error)
@@ -24,20 +24,20 @@ type (
 
 var segmentFor = segment.Internal(access.Key{}).For
 
-// SnapshotFor gives a snapshot that nobody has used yet to a request.
+// SnapshotFor binds a snapshot to a request's context. It must be called before the snapshot is used.
 func (internalAPI) SnapshotFor(ctx context.Context, snap *Snapshot) { snap.remote.ctx = ctx }
 
-// StreamFor returns a handle of s for one request.
+// StreamFor returns a handle of s that is bound to a request's context.
 func (internalAPI) StreamFor(ctx context.Context, s *Stream) *Stream {
 	return &Stream{engine: s.engine, view: s.view, principal: s.principal, ctx: ctx}
 }
 
-// ReaderFor returns a handle of r for one request.
+// ReaderFor returns a handle of r that is bound to a request's context.
 func (internalAPI) ReaderFor(ctx context.Context, r *Reader) *Reader {
 	return &Reader{readerState: r.readerState, view: r.view, ctx: ctx}
 }
 
-// ask returns a new view of the source.
+// ask opens a new view of the bucket, using the request's context if there is one.
 func (r *remoteHalf) ask(need Seq) (RemoteView, error) {
 	if source, ok := r.source.(contextRemote); ok && r.ctx != nil {
 		return source.ViewContext(r.ctx, need)

@@ -1,8 +1,8 @@
 package stream
 
-// A writer applies the standing policy unasked: when it opens, after a seal or the checkpoint that signs it, and on a
-// timer. One that is opened for maintenance never does. So a wrong policy costs nothing if it is corrected before a
-// program writes the stream.
+// A writer applies the stream's stored retention policy automatically: when it opens, after a seal or the checkpoint
+// that signs the segment, and on a timer. A writer opened for maintenance never does, so a wrong policy deletes nothing
+// if it is corrected before a program writes to the stream.
 
 import (
 	"errors"
@@ -12,14 +12,14 @@ import (
 	"example.com/ledger/retention"
 )
 
-// How often the standing policy is checked between seals, and how long after a failure.
+// The retention policy is checked every retainInterval between seals, and retainRetry after a failure.
 const (
 	retainInterval = 5 * time.Second
 	retainRetry    = time.Minute
 )
 
-// retainPeriodically applies the standing policy until the stream is closed: segments age, and consumers
-// release them, while nothing is appended. A tiered stream leaves this to its Tier, and a replica to its cluster.
+// retainPeriodically applies the retention policy on a timer, because segments age and consumers release them even
+// while nothing is appended. A tiered stream leaves retention to its Tier, and a replica to its cluster.
 func (s *Stream) retainPeriodically() {
 	if s.replica || s.maintenance {
 		return
@@ -56,7 +56,7 @@ func (s *Stream) retainPeriodically() {
 	}
 }
 
-// retrySeal tries a failed seal again. Otherwise only the next full segment would, however long that takes.
+// retrySeal retries a failed seal. Otherwise the retry would wait for the next full segment, which may take long.
 func (s *Stream) retrySeal() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -88,25 +88,25 @@ func (internalAPI) Droppable(s *Stream, p retention.Policy) ([]retention.Dropped
 	return s.droppable(p)
 }
 
-// applyPolicyUnasked is applyPolicy, unless the stream is open for maintenance.
+// applyPolicyUnasked calls applyPolicy, unless the stream is open for maintenance.
 func (s *Stream) applyPolicyUnasked(how unlinking) {
 	if !s.maintenance {
 		s.applyPolicy(how)
 	}
 }
 
-// An unlinking says when the files of a policy's drop are unlinked.
+// An unlinking says when the files that the retention policy drops are unlinked.
 type unlinking int
 
 const (
-	unlinkLater  unlinking = iota // by the background
+	unlinkLater  unlinking = iota // by the background goroutine
 	unlinkAtOnce                  // for the engine's own goroutines, which must not wait for a caller's Retain
 	unlinkAside                   // as by Retain: the caller waits, but the sealer does not
 )
 
-// applyPolicy applies the standing policy. A failure is an event.
+// applyPolicy applies the stream's retention policy, and reports a failure as an event.
 func (s *Stream) applyPolicy(how unlinking) {
-	if s.ownPolicy().IsZero() { // the sealer must not wait for the turn without need
+	if s.ownPolicy().IsZero() { // return early, so that the sealer does not wait for the lock needlessly
 		return
 	}
 	if err := s.retainByPolicy(how); !errors.Is(err, ErrClosed) {
@@ -114,7 +114,8 @@ func (s *Stream) applyPolicy(how unlinking) {
 	}
 }
 
-// ownPolicy returns the rules that the engine itself applies now. What a replica drops is in its cluster's log.
+// ownPolicy returns the retention policy that the engine itself must apply now. It is zero for a replica, whose drops
+// come from the cluster's log, for a tiered stream, and while the policy is being changed.
 func (s *Stream) ownPolicy() retention.Policy {
 	if s.replica || s.policyChanging.Load() {
 		return retention.Policy{}
@@ -126,7 +127,7 @@ func (s *Stream) ownPolicy() retention.Policy {
 	return info.Retention
 }
 
-// retainByPolicy reads the policy only when it has the turn, so it never applies one that has been replaced.
+// retainByPolicy runs retention. It reads the policy under obsoleteFiles.using, so it never applies a replaced policy.
 func (s *Stream) retainByPolicy(how unlinking) error {
 	if how == unlinkAside {
 		s.obsoleteFiles.asked.Lock()
@@ -144,8 +145,8 @@ func (s *Stream) retainByPolicy(how unlinking) error {
 	return s.deleteObsolete()
 }
 
-// suspendPolicy waits for a drop that is under way, and prevents further ones. A change of the policy may come with
-// one that seals a segment, and that seal must not apply the old policy.
+// suspendPolicy waits for a running drop, and stops policy-driven drops until resume is called. An Alter that changes
+// the policy may also seal a segment, and that seal must not apply the old policy.
 func (s *Stream) suspendPolicy() (resume func()) {
 	s.obsoleteFiles.using.Lock()
 	defer s.obsoleteFiles.using.Unlock()
@@ -153,14 +154,14 @@ func (s *Stream) suspendPolicy() (resume func()) {
 	return func() { s.policyChanging.Store(false) }
 }
 
-// ForMaintenance returns options for a writer that drops only what it is asked to.
+// ForMaintenance returns options for a writer that never applies the retention policy automatically.
 func (internalAPI) ForMaintenance(o OpenOptions) OpenOptions {
 	o.maintenance = true
 	return o
 }
 
-// ApplyPolicy applies the standing policy now.
+// ApplyPolicy applies the stream's retention policy now.
 func (internalAPI) ApplyPolicy(s *Stream) { s.applyPolicy(unlinkAside) }
 
-// Signed tells the engine that a checkpoint covers its sealed segments.
+// Signed tells the engine that a signed checkpoint covers its sealed segments, so that retention can run.
 func (internalAPI) Signed(s *Stream) { s.applyPolicyUnasked(unlinkAtOnce) }

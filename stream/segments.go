@@ -11,18 +11,17 @@ import (
 
 // SegmentInfo describes one segment.
 type SegmentInfo struct {
-	File             string // name in the stream's directory; "" for one in memory
+	File             string // name in the stream's directory; "" for a segment in memory
 	First            Seq
 	Count            uint64
-	MinTime, MaxTime int64 // in the stream's unit; 0 for an empty one
-	SealedAt         int64 // Unix milliseconds; 0 for one in memory
-	Bytes            int64 // of the file, or of the rows in memory
+	MinTime, MaxTime int64 // in the stream's unit; 0 for an empty segment
+	SealedAt         int64 // Unix milliseconds; 0 for a segment in memory
+	Bytes            int64 // the size of the file, or of the rows in memory
 	Layout           segment.Layout
 	State            string // "sealed", "sealing" or "active"
 }
 
-// Segments describes the segments, oldest first. Times of those in memory are
-// found by reading them.
+// Segments describes the local segments, oldest first. It scans in-memory segments to find their time ranges.
 func (snap *Snapshot) Segments() ([]SegmentInfo, error) {
 	if snap.closed.Load() {
 		return nil, ErrClosed
@@ -70,7 +69,7 @@ func timeBounds(s *schema.Schema, rows []byte) (lo, hi int64) {
 	return lo, hi
 }
 
-// firstUnread returns the error of the first records whose file the system could not read, if there are any.
+// firstUnread returns the error of the first segment file that the operating system could not read, or nil.
 func (snap *Snapshot) firstUnread() error {
 	if len(snap.v.unread)+len(snap.v.bad) == 0 {
 		return nil

@@ -10,24 +10,25 @@ import (
 	"example.com/ledger/internal/metafile"
 )
 
-// Lineages (lineage.go) cover the restores that a writer can notice. This file keeps metafile.Sessions, with which
-// a reader notices the others. The list is in the cursors page: a snapshot of the volume includes it, a backup does
-// not, and writing it needs no free space.
+// Lineages (lineage.go) record the restores that a writer can detect. This file maintains metafile.Sessions, the list
+// of writer sessions, with which a reader detects other rollbacks. The list is in the cursors page, so a snapshot of
+// the volume includes it, a backup does not, and writing it needs no free space.
 
-// beginSession adds this writer to the list in memory. resetPage stores the list.
+// beginSession adds this writer to the session list in memory. resetPage stores the list.
 func (s *Stream) beginSession(d *dirState) {
 	if s.replica { // a position must be valid on every node: see showSessions
 		return
 	}
-	// A copy begins a lineage, which tells readers exactly where it ends.
+	// A copied directory starts with an empty list: its new lineage already tells readers exactly where the copy ends.
 	if !d.isCopy(s.fsys) {
 		s.sessions = readSessions(s.fsys, s.dir, s.id)
 	}
 	s.sessions = s.sessions.Begin(d.plan.Next, rand.Uint32())
 }
 
-// showSessions gives a replica the sessions of the records below end, before it gets those records. A replica that is
-// ahead of its log, as after a restart, has no list yet: positions would name too old a session, and seem rewound.
+// showSessions gives a replica the session list for the records below end, before those records are appended. A replica
+// that is ahead of its log, as after a restart, gets no list yet: its positions would name an outdated session, and
+// would appear to be rewound.
 func (s *Stream) showSessions(sessions metafile.Sessions, end uint64) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -36,15 +37,15 @@ func (s *Stream) showSessions(sessions metafile.Sessions, end uint64) {
 	}
 	s.sessions = sessions
 	s.show(s.versions.files())
-	_ = disk.Guard(func() error { // a page that was cut short has no list
+	_ = disk.Guard(func() error { // ignore a fault: a truncated page has no list
 		copy(s.page.Bytes()[metafile.SessionsAt:], sessions.Encode())
 		return nil
 	})
 	s.showChange()
 }
 
-// sessionsOf returns the sessions of the records that a scan has found. A replica's list may lack some after a power
-// loss, and while its node fetches files. It is then left out. Under mu.
+// sessionsOf returns the session list for the records that a scan has found. It returns nil if a replica's list may be
+// incomplete, as after a power loss or while its node fetches files. The caller holds mu.
 func (r *Reader) sessionsOf(d *dirState) metafile.Sessions {
 	if d.info.Durability == Replicated {
 		now, err := r.pollCursors()
@@ -55,14 +56,14 @@ func (r *Reader) sessionsOf(d *dirState) metafile.Sessions {
 	return readSessions(r.fsys, r.dir, r.gone.id)
 }
 
-// saveSessions writes the list into the cursors page and syncs it. If records outlived their session's entry,
-// their readers would be told of a rollback after a power loss.
+// saveSessions writes the session list into the cursors page and, except in a replica, syncs it. If records survived a
+// power loss and their session's entry did not, readers would falsely report a rollback.
 func (s *Stream) saveSessions() error {
 	f, err := s.fsys.OpenRW(filepath.Join(s.dir, metafile.CursorFile))
 	if err != nil {
 		return err
 	}
-	defer func() { _ = f.Close() }() // the sync has reported what can fail
+	defer func() { _ = f.Close() }() // DataSync reports any write error
 	if _, err := f.WriteAt(s.sessions.Encode(), metafile.SessionsAt); err != nil {
 		return err
 	}
@@ -72,8 +73,8 @@ func (s *Stream) saveSessions() error {
 	return f.DataSync()
 }
 
-// forgetSessions continues after the list could not be saved. The page may or may not list this writer, so its
-// positions name no session.
+// forgetSessions lets the writer continue without a session list after saving the list has failed. The page may or may
+// not list this writer, so its positions name no session.
 func (s *Stream) forgetSessions(err error) {
 	s.sessions = nil
 	s.emit(Event{Kind: EventLost,
@@ -81,7 +82,7 @@ func (s *Stream) forgetSessions(err error) {
 			metafile.CursorFile, err)})
 }
 
-// sessionReads bounds how often the list is read while a new writer may be replacing it.
+// sessionReads limits the attempts to read the session list, which a new writer may be replacing.
 const sessionReads = 3
 
 // readSessions returns the sessions of the stream id in dir, or nil if the page has no valid list.

@@ -6,11 +6,11 @@ import (
 	"example.com/ledger/internal/metafile"
 )
 
-// encodeSettings returns a stream.json for i whose version is at least that of the streams in dirs.
+// encodeSettings encodes i as a stream.json whose format version is at least that of the streams in dirs.
 func encodeSettings(fsys disk.FS, i Info, strings metafile.Strings, dirs ...string) ([]byte, error) {
 	m := i.meta()
 	m.Strings = strings
-	if m.HasFeatures() { // they decide the version
+	if m.HasFeatures() { // the features determine the format version
 		return m.Encode()
 	}
 	for _, dir := range dirs {
@@ -18,7 +18,7 @@ func encodeSettings(fsys disk.FS, i Info, strings metafile.Strings, dirs ...stri
 		if err != nil {
 			return nil, err
 		}
-		if dir != i.Dir { // a source that has gained a feature since its records were copied
+		if dir != i.Dir { // the source may have gained a feature since its records were copied
 			version = min(version, metafile.VersionPacked)
 		}
 		m.Version = max(m.Version, version)
@@ -27,7 +27,7 @@ func encodeSettings(fsys disk.FS, i Info, strings metafile.Strings, dirs ...stri
 }
 
 // replaceSettings replaces the stream.json of an existing stream. It keeps the string fields, and never lowers the
-// version.
+// format version.
 func replaceSettings(fsys disk.FS, i Info) error {
 	defer streamdir.LockSettings(fsys, i.Dir)()
 	strings, err := streamdir.ReadStrings(fsys, i.Dir)

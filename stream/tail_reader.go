@@ -6,56 +6,52 @@ import (
 	"time"
 )
 
-// How a tail waits that the writer cannot wake: it polls the cursors page, less and less often. Each poll wakes a
-// processor, which 200 times a second takes some percent of it.
+// A tail that the writer cannot wake polls the cursors page, with exponential backoff. Each poll wakes a processor, and
+// 200 polls a second use a few percent of a core.
 const (
 	pollMin   = 50 * time.Microsecond
 	pollMax   = 5 * time.Millisecond
-	pollIdle  = 20 * time.Millisecond // after a pause of pollShare times that
+	pollIdle  = 20 * time.Millisecond // reached after pollShare*pollIdle without records
 	pollShare = 64
 )
 
-// nextPoll returns how long to wait after a poll that came after wait and found nothing; quiet is
-// how long nothing has come.
+// nextPoll returns the delay before the next poll. wait is the previous delay, and quiet the time without records.
 func nextPoll(wait, quiet time.Duration) time.Duration {
 	return min(2*wait, max(pollMax, min(quiet/pollShare, pollIdle)))
 }
 
-// Tail is Stream.Tail alongside a writer in another process, over its rolls, its restarts and its death.
+// Tail is like Stream.Tail, but follows a writer in another process. It continues across rolls, restarts and crashes.
 //
 // On Linux the tail sleeps until the writer wakes it. To ask for that, it sets one bit in the stream's file
 // "cursors". If it may not write that file, or the writer cannot wake it, it polls: after about a millisecond while
 // records arrive, and at least every 20 ms. See also ReadOptions.Spin.
 //
-// Where numbers that it has passed are given to other records, as after a power loss
-// on a Sealed or Os stream, or a restore, it yields a *RewoundError, after which the
-// loop may go on with the records that are there now.
+// If sequence numbers that Tail has already yielded are reused, as after a restore or after a power loss on a Sealed or
+// Os stream, it yields a *RewoundError. The loop may then continue with the new records.
 func (r *Reader) Tail(ctx context.Context, from Seq) iter.Seq2[Batch, error] {
 	return func(yield func(Batch, error) bool) { r.tail(ctx, Position{Seq: from}, false, yield) }
 }
 
-// Resume is Tail from a position that was kept. If the stream can't go on there, the
-// first pair has the error of Snapshot.Check; after a *RewoundError the loop may go on,
-// at its To.
+// Resume is like Tail, but starts at a saved position. If the position is no longer valid, the first iteration yields
+// the error of Snapshot.Check. After a *RewoundError, the loop may continue from the error's To.
 func (r *Reader) Resume(ctx context.Context, p Position) iter.Seq2[Batch, error] {
 	return func(yield func(Batch, error) bool) { r.tail(ctx, p, true, yield) }
 }
 
-// A readerTail is a tail of a Reader. It remembers the state of the cursors page that it has read up to, because
-// other users of the reader move the reader's own.
+// A readerTail is the state of one Reader.Tail loop. It keeps its own copy of the last state of the cursors page,
+// because other users of the Reader advance the Reader's copy.
 type readerTail struct {
 	tailState
 	r     *Reader
 	spin  bool
-	probe pageProbe // without a sharedPage, the tail polls
-	scans uint64    // of the reader, at the tail's last snapshot
+	probe pageProbe // if the probe has no sharedPage, the tail polls
+	scans uint64    // the Reader's scan count at the tail's last snapshot
 
-	pause    time.Duration // before the next poll
+	pause    time.Duration // the delay before the next poll
 	progress time.Time     // when a snapshot last had records
 }
 
-// tail yields records from at on. Of a position that isn't known to be one of this
-// stream only the number counts.
+// tail yields the records from position at on. If known is false, only at.Seq is used, and at is not checked.
 func (r *Reader) tail(ctx context.Context, at Position, known bool, yield func(Batch, error) bool) {
 	t := &readerTail{tailState: tailState{ctx: ctx, yield: yield, at: at}, r: r, spin: beginSpin(ctx, r.o),
 		probe: pageProbe{ctx: ctx, id: r.gone.id, recheck: r.recheck}, pause: pollMin, progress: time.Now()}
@@ -88,12 +84,12 @@ func (r *Reader) tail(ctx context.Context, at Position, known bool, yield func(B
 	}
 }
 
-// snapshot is Reader.Snapshot that also notes the state of the page, and the page to wait on.
+// snapshot is like Reader.Snapshot, but also records the state of the cursors page and the mapping to wait on.
 func (t *readerTail) snapshot() (*Snapshot, error) {
 	r := t.r
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.makeRoom() // now, so that the first record does not wait for it
+	r.makeRoom() // allocate now, so that the first new record is not delayed
 	snap, err := r.snapshotLocked()
 	if err != nil {
 		return nil, err
@@ -126,7 +122,7 @@ func (t *readerTail) followPage() (goOn bool) {
 			break
 		}
 		if !changed {
-			// The mapping does not show that another file has the page's name.
+			// The mapping would not show that the cursors file has been replaced, so check the file itself.
 			if !t.idle() {
 				return true
 			}
@@ -146,7 +142,7 @@ func (t *readerTail) followPage() (goOn bool) {
 
 // poll returns when the page has changed or the context has ended.
 func (t *readerTail) poll() {
-	if t.spin && t.idle() { // a page that cannot be read is not worth spinning on
+	if t.spin && t.idle() { // spin only if the page is readable and unchanged
 		for t.ctx.Err() == nil && t.idle() {
 		}
 		return
@@ -167,8 +163,7 @@ func (t *readerTail) poll() {
 	}
 }
 
-// advance reads the journal up to a state of the page, and returns where a snapshot would end then. It reports
-// false if that takes a scan.
+// advance reads the WAL up to the page state now, and returns the new end. ok is false if a directory scan is needed.
 func (r *Reader) advance(now cursorState) (end Seq, ok bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -178,8 +173,8 @@ func (r *Reader) advance(now cursorState) (end Seq, ok bool) {
 	return Seq(r.until()), true
 }
 
-// idle reports whether the cursors page is still in the state that the tail has seen. A scan can find more than the
-// page says, if the writer has died.
+// idle reports whether the tail has nothing new to read: the cursors page is unchanged, and the reader has not scanned
+// again and need not. After the writer has died, a scan can find more records than the page announces.
 func (t *readerTail) idle() bool {
 	r := t.r
 	r.mu.Lock()
@@ -195,7 +190,7 @@ func (t *readerTail) idle() bool {
 	return err == nil && now == t.probe.seen && !r.writerMayHaveLeft()
 }
 
-// interrupt wakes the reader's sleeping tails, so that they look at their contexts.
+// interrupt wakes the reader's sleeping tails, so that they check whether their contexts have ended.
 func (r *Reader) interrupt() {
 	r.mu.Lock()
 	defer r.mu.Unlock()

@@ -10,24 +10,24 @@ import (
 	"example.com/ledger/segment"
 )
 
-// A tailState is a tail between two batches. Whatever is unusual goes through a snapshot: rolls, gaps, rewinds and
-// sealed files. Records that were only added to the active segment since then need none, and cost no allocation.
+// A tailState is the state of a tail between batches. Rolls, gaps, rewinds and sealed files need a new snapshot.
+// Records that were only appended to the active segment are read without a snapshot, and without allocation.
 type tailState struct {
 	ctx   context.Context
 	yield func(Batch, error) bool
 	at    Position
-	last  *Snapshot // closed; it still knows its version and schema
+	last  *Snapshot // the last snapshot; closed, but its version and schema are still used
 
-	// Recent batches take turns at these leases, so a batch that is kept too long is detected in all but one of so
-	// many turns. That one reads the right records, because each snapshot gets new leases.
+	// Batches from readRecent use these leases in rotation, so using an expired batch is detected in 15 of 16 turns. In
+	// the remaining turn the batch still reads the right records, because each snapshot gets new leases.
 	leases *[16]lease.Lease
 	turn   int
 }
 
 var spinners atomic.Int32
 
-// beginSpin reports whether a tail spins. If so, it calls endSpin at its end. One processor is left to the
-// program's other goroutines, which would otherwise wait for the scheduler's time slices.
+// beginSpin reports whether a tail may busy-wait. If so, the tail must call endSpin when it ends. One processor is left
+// to the program's other goroutines, which would otherwise wait for the scheduler's time slices.
 func beginSpin(ctx context.Context, o ReadOptions) bool {
 	if !o.Spin && !wait.Spins(ctx) {
 		return false
@@ -41,10 +41,10 @@ func beginSpin(ctx context.Context, o ReadOptions) bool {
 
 func endSpin() { spinners.Add(-1) }
 
-// read yields what a snapshot has from the tail's position on, and closes it. If check is set, the position is
-// checked first. It reports whether the loop continues.
+// read yields the snapshot's records from the tail's position on, and closes the snapshot. If check is set, it first
+// validates the position. It reports whether the loop continues.
 func (t *tailState) read(snap *Snapshot, check bool) (goOn bool) {
-	defer func() { _ = snap.Close() }() // fails only if it is closed
+	defer func() { _ = snap.Close() }() // fails only if already closed
 	snap.remote.ctx = t.ctx
 	t.last, t.leases = snap, nil
 	if check {
@@ -56,8 +56,8 @@ func (t *tailState) read(snap *Snapshot, check bool) (goOn bool) {
 	return goOn
 }
 
-// readRecent yields the records below end from the active segment. It reports done unless they need a snapshot.
-// The caller has learned end before the call, so that the present version has those records.
+// readRecent yields the records below end directly from the active segment. done is false if a snapshot is needed
+// instead. The caller must obtain end before the call, so that the current version has those records.
 func (t *tailState) readRecent(vs *versions, end Seq) (done, goOn bool) {
 	v := vs.acquire()
 	defer v.release()

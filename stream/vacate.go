@@ -9,11 +9,11 @@ import (
 	"example.com/ledger/internal/format/streamdir"
 )
 
-// EventQuarantined reports that a foreign file had the name of a segment or journal that the
-// stream was about to write, and was moved to quarantine. Err names the file.
+// EventQuarantined reports that a foreign file had the name of a segment or WAL file that the stream was about to
+// write, and was moved to quarantine. Err names the file.
 const EventQuarantined EventKind = "quarantined"
 
-// vacate is streamdir.Vacate with an event.
+// vacate moves a foreign file with the given name to quarantine, as streamdir.Vacate does, and emits an event.
 func (s *Stream) vacate(name string, rule streamdir.Rule) error {
 	to, err := streamdir.Vacate(s.fsys, s.dir, name, rule)
 	if to != "" {
@@ -43,8 +43,8 @@ func (s *Stream) nameSegment(tmp, path string) error {
 	return s.fsys.Rename(tmp, path)
 }
 
-// createJournal creates journal n. It replaces only a journal of this stream.
-// The work is paced until awaited is closed.
+// createJournal creates WAL file n. It overwrites only a WAL file of this stream, and quarantines any other file. The
+// writes are throttled until the channel awaited is closed.
 func (s *Stream) createJournal(n int, awaited <-chan struct{}) error {
 	name := journal.Name(n)
 	if err := s.vacate(name+disk.TempSuffix, streamdir.Regular); err != nil {
@@ -63,8 +63,8 @@ func (s *Stream) createJournal(n int, awaited <-chan struct{}) error {
 	return journal.Make(s.fsys, s.dir, n, s.info.Capacity, s.width, awaited)
 }
 
-// foreignJournal reports whether a file has content that is not a journal of this stream.
-// An unused journal has no header, so only its size identifies it.
+// foreignJournal reports whether f has content but is not a WAL file of this stream. An unused WAL file has no header,
+// so only its size identifies it.
 func (s *Stream) foreignJournal(f journalFile, size int64) bool {
 	if f.valid || f.err != nil {
 		return f.err != nil || f.header.ID != s.id
@@ -79,7 +79,7 @@ func (s *Stream) foreignJournal(f journalFile, size int64) bool {
 	return size > 0
 }
 
-// vacateJournals quarantines foreign journals before recovery clears or reuses them.
+// vacateJournals quarantines foreign files that have the names of WAL files, before recovery clears or reuses them.
 func (s *Stream) vacateJournals(v *dirState) error {
 	for n, f := range v.journals {
 		if !s.foreignJournal(f, v.sizes[n]) {

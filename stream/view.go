@@ -16,15 +16,15 @@ type view struct {
 	schema     *schema.Schema
 	width      int
 	padding    padding
-	scattered  bool // padding is in several words
+	scattered  bool // a record's padding spans several words
 	appendTime bool // a copy of the setting, for use without mu
-	stampsMore bool // stampMore has something to do
+	stampsMore bool // appends must call stampMore
 	// assumed means that the stream had several versions and the caller named none.
 	assumed bool
 	named   bool // the caller chose the version
 }
 
-// viewOf returns the view in the schema s of the stream i, or in its newest version if s is nil.
+// viewOf returns the view for the schema version s of the stream i, or for its newest version if s is nil.
 func viewOf(i Info, s *schema.Schema) (view, error) {
 	v := view{schema: i.Schema, assumed: s == nil && i.History != nil, named: s != nil}
 	if s != nil {
@@ -55,7 +55,7 @@ func (i Info) stored() *schema.Schema {
 	return i.Schema
 }
 
-// withHistory returns i with the versions h, and with its meanings if they are newer.
+// withHistory returns i with the schema history h. It also adopts the meanings of h if they are newer.
 func (i Info) withHistory(h *schema.History) Info {
 	i.Meanings = i.Meanings.Newest(h.Meanings())
 	if i.Schema, i.History = h.Newest().Schema, h; h.Len() == 1 {
@@ -64,9 +64,9 @@ func (i Info) withHistory(h *schema.History) Info {
 	return i
 }
 
-// WithSchema returns a handle of the same open stream that appends and reads in the version s of its
-// schema: the Schema or Stored of any schema.Version. All handles share everything else, so Close on
-// one of them closes the stream. The error is ErrSchemaMismatch.
+// WithSchema returns another handle of the same open stream that appends and reads in the given schema version: the
+// Schema or Stored of any schema.Version. All handles share everything else, so closing any handle closes the stream.
+// If the stream has no such version, the error is ErrSchemaMismatch.
 func (s *Stream) WithSchema(version *schema.Schema) (*Stream, error) {
 	v, err := viewOf(s.newestInfo(), version)
 	if err != nil {
@@ -75,7 +75,7 @@ func (s *Stream) WithSchema(version *schema.Schema) (*Stream, error) {
 	return &Stream{engine: s.engine, view: v, principal: s.principal, ctx: s.ctx}, nil
 }
 
-// newestInfo is Info with the newest schema, not that of the handle.
+// newestInfo is like Info, but reports the stream's newest schema instead of the handle's schema.
 func (s *Stream) newestInfo() Info {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -110,7 +110,7 @@ func (snap *Snapshot) Versions() *schema.History {
 	return snap.versions.Load()
 }
 
-// snapshotIn takes a snapshot of the present version in the view v, unless o names another schema.
+// snapshotIn takes a snapshot of the current records. It uses the schema of the view v, unless o.Schema is set.
 func (vs *versions) snapshotIn(v view, end uint64, gone *gapLookup, o ReadOptions) (*Snapshot, error) {
 	present := vs.acquire()
 	s, assumed := v.schema, v.assumed
@@ -129,8 +129,8 @@ func (vs *versions) snapshotIn(v view, end uint64, gone *gapLookup, o ReadOption
 	return snap, nil
 }
 
-// own returns the version's copy of the schema s, or nil if it does not have s. A stream with one
-// version has no mappings to look up, so there s itself is returned.
+// own returns the instance of s in v's schema history, or nil if there is none. If the stream has only one schema
+// version, no mappings are looked up, so an equal s is returned itself.
 func (v *version) own(s *schema.Schema) *schema.Schema {
 	if v.history != nil {
 		s, _ = v.history.Find(s)
@@ -150,7 +150,7 @@ func (snap *Snapshot) mapping(from *schema.Schema) (*schema.Mapping, error) {
 	return snap.v.history.Mapping(from, snap.s)
 }
 
-// projected returns stored records in the snapshot's schema.
+// projected returns the stored records g, converted to the snapshot's schema.
 func (snap *Snapshot) projected(g segment.Segment) (segment.Segment, error) {
 	m, err := snap.mapping(g.Schema())
 	if err != nil {
@@ -159,7 +159,7 @@ func (snap *Snapshot) projected(g segment.Segment) (segment.Segment, error) {
 	return g.Project(m), nil
 }
 
-// projectedRecord appends record i of stored records to dst in the snapshot's schema.
+// projectedRecord converts record i of g to the snapshot's schema, and appends it to dst.
 func (snap *Snapshot) projectedRecord(dst []byte, g segment.Segment, i int) ([]byte, error) {
 	g, err := snap.projected(g)
 	if err != nil {
@@ -168,7 +168,7 @@ func (snap *Snapshot) projectedRecord(dst []byte, g segment.Segment, i int) ([]b
 	return g.Record(dst, i)
 }
 
-// storedLocked converts a stamped batch from the handle's version to the stored one. The result is valid
+// storedLocked converts a stamped batch from the handle's schema version to the stored schema. The result is valid
 // until mu is released.
 func (s *Stream) storedLocked(recs []byte) ([]byte, error) {
 	m, err := s.info.History.Mapping(s.view.schema, s.schema)

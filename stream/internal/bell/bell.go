@@ -1,11 +1,12 @@
-// Package bell lets processes sleep on a word of shared memory until another process rings.
+// Package bell is a cross-process wakeup signal: processes sleep on a word of shared memory (a futex) until another
+// process "rings" to wake them.
 //
-// The lowest bit of the word says that a process has registered, and the other bits count the rings. A sleeper
-// registers, checks its condition, and sleeps only while the word is what it saw. A ringer changes the condition,
-// and then rings if the bit is set. Each side stores before it loads, so one of them sees the other.
+// The lowest bit of the word says that a sleeper has registered, and the other bits count the rings. A sleeper
+// registers, checks its condition, and sleeps only while the word is unchanged. A ringer changes the condition, and
+// then rings if the bit is set. Each side stores before it loads, so at least one side sees the other's store.
 //
-// A ring clears the bit. A sleeper that dies or is stopped therefore costs one ring, and nothing ever waits for it.
-// Nothing depends on the word's value, so garbage in it is harmless.
+// A ring clears the bit. A sleeper that dies or is stopped therefore costs one ring, and never blocks a ringer. Nothing
+// depends on the word's value, so garbage in the word is harmless.
 package bell
 
 import "sync/atomic"
@@ -18,7 +19,8 @@ const registered = 1
 // Awaited reports whether a process has registered since the last ring.
 func (b *Bell) Awaited() bool { return atomic.LoadUint32(&b.word)&registered != 0 }
 
-// Register asks for the next ring, and returns the ticket for Sleep. If another sleeper has asked, it stores nothing.
+// Register asks to be woken by the next ring, and returns the ticket to pass to Sleep. If another sleeper has already
+// registered, Register does not write to the word.
 func (b *Bell) Register() (ticket uint32) {
 	if word := atomic.LoadUint32(&b.word); word&registered != 0 {
 		return word
@@ -26,7 +28,7 @@ func (b *Bell) Register() (ticket uint32) {
 	return atomic.OrUint32(&b.word, registered) | registered
 }
 
-// Ring wakes all sleepers, also those that have a ticket and are not asleep yet. It never blocks.
+// Ring wakes all sleepers, including those that have registered but are not asleep yet. It never blocks.
 func (b *Bell) Ring() {
 	// If the swap fails, another process has rung, or has registered and is yet to check its condition.
 	word := atomic.LoadUint32(&b.word)

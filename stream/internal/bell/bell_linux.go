@@ -19,8 +19,8 @@ const (
 	futexWake = 1
 )
 
-// Sleep returns after a ring that follows the ticket, after the timeout, or for no reason. It occupies a thread.
-// The bell may be mapped read-only. An error means that the system refuses to wait.
+// Sleep blocks until the first ring after Register returned ticket, or until the timeout. It may also wake spuriously.
+// It occupies an OS thread. The bell may be mapped read-only. An error means that the futex call was refused.
 func (b *Bell) Sleep(ticket uint32, timeout time.Duration) error {
 	limit := unix.NsecToTimespec(timeout.Nanoseconds())
 	_, _, errno := unix.Syscall6(unix.SYS_FUTEX, uintptr(unsafe.Pointer(&b.word)), futexWait, uintptr(ticket),
@@ -32,7 +32,7 @@ func (b *Bell) Sleep(ticket uint32, timeout time.Duration) error {
 	return errno
 }
 
-// wake ignores errors, because sleepers have a timeout.
+// wake wakes all threads that sleep on word. It ignores errors, because sleepers have a timeout.
 func wake(word *uint32) {
 	_, _, _ = unix.RawSyscall(unix.SYS_FUTEX, uintptr(unsafe.Pointer(word)), futexWake, math.MaxInt32)
 }
