@@ -92,9 +92,7 @@ func bars(ctx context.Context, x *execution) error {
 		return err
 	}
 	c.amendments.note(ctx, q)
-	if x.takesLastFills && x.hasGroup(ctx, query.And(x.holds, query.Lt(x.qty, 0)), nil, "count() > 0") {
-		x.note("the fills with a negative %s are left out", x.qty)
-	}
+	x.noteNegativeFills(ctx)
 	x.noteMixedTrades(ctx, o.Quantity)
 	x.noteUnpriced(ctx, o.Price, unpricedLeftOut)
 	p, err := x.begin(c.columns, c.keys)

@@ -177,6 +177,7 @@ func (c *candleRun) compute(ctx context.Context) (*query.Query, iter.Seq[query.C
 	queries.WatchAmendments(q, c.watched)
 	list, err := q.CandlesSeq(ctx, c.options)
 	if err == nil {
+		c.noteNegativeFills(ctx)
 		c.noteMixedTrades(ctx, c.options.Quantity)
 	}
 	return q, list, err

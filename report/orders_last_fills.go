@@ -47,6 +47,18 @@ func (x *execution) noteExcessFills(ctx context.Context) {
 	}
 }
 
+// noteNegativeFills warns of the fills that candles and bars leave out. That warning replaces the warning of mixed
+// signs, and a query that follows gives it once.
+func (x *execution) noteNegativeFills(ctx context.Context) {
+	if !x.takesLastFills || x.notedSigns {
+		return
+	}
+	x.notedSigns = x.hasGroup(ctx, query.And(x.holds, query.Lt(x.qty, 0)), nil, "count() > 0")
+	if x.notedSigns {
+		x.note("the fills with a negative %s are left out", x.qty)
+	}
+}
+
 // noteWithOrders gives a warning with the IDs of some orders, if there are any.
 func (x *execution) noteWithOrders(warning string, ids []string) {
 	const most = 10
