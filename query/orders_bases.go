@@ -19,8 +19,9 @@ func (s *orderState) netFilled() int64 {
 	return s.knownFilled()
 }
 
-// restartsTotals reports whether a report is a replacement that counts from 0 again, as in
-// fill 70 of 100, replace with 0 of 30. A late replacement has the same totals, but precedes the fills.
+// restartsTotals reports whether a replacement restarts CumQty at 0. For example, after 70 of 100 are filled, it reports
+// the quantity 30 and a CumQty of 0. A delayed report of a replacement before the fills looks the same, so the IDs, the
+// times and the stored order decide.
 func (s *orderState) restartsTotals(e *orderEvent) bool {
 	isUntraded := e.kind == shapes.Replace && e.CumQty == 0 && e.HasLeaves && e.Leaves == e.qty
 	if !isUntraded || s.netFilled() == 0 || s.isOver() || e.flags&shapes.FlagImplied != 0 {

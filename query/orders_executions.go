@@ -344,8 +344,8 @@ func (s *orderState) orderedIn(e *orderEvent) int64 {
 	return cmp.Or(e.qty, s.qty)
 }
 
-// isUntradedIn reports whether a report's LeavesQty is too large for the given filled quantity. Its CumQty of 0 is then
-// a stated value, not a missing one.
+// isUntradedIn reports whether a report really means its CumQty of 0, which could also be a missing value. It does if
+// the report's LeavesQty plus filled exceeds the order's quantity.
 func (s *orderState) isUntradedIn(e *orderEvent, filled int64) bool {
 	return e.HasLeaves && e.CumQty == 0 && e.kind != shapes.Execute && filled > 0 && filled+e.Leaves > s.orderedIn(e)
 }

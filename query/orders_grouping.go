@@ -108,9 +108,11 @@ func (t *orderTable) mayJoin(s *orderState, e *orderEvent) bool {
 	return t.areApart == nil || !t.areApart(s, e)
 }
 
-// unlessOutlived drops the claim of a ClOrdID if its order cannot work today, and its OrderID has passed to another
-// order.
-// new O1 C1 for the day | new O1 C2, cancel O1 C2 | fill O1 C1: three orders, of which the last lacks its entry.
+// unlessOutlived returns c, the order that a report's ClOrdID has found. It returns no claim if that order ended with
+// an earlier day, and its OrderID now belongs to another order.
+//
+// For example, Monday has a day order with the OrderID O1 and the ClOrdID C1, and Tuesday an order with O1 and C2. A
+// fill with O1 and C1 on Wednesday then belongs to a third order, whose entry is missing.
 func (e *orderEvent) unlessOutlived(c, byID orderClaim) orderClaim {
 	s := c.order
 	if s == nil || c.isToday || s == byID.order || e.order == 0 || s.order != e.order || !e.isWorking() {
@@ -310,9 +312,9 @@ func (e *orderEvent) hasClientOf(c orderClaim, s *orderState) bool {
 	case s.hasStart && other.hasStart && s.client != 0: // new O1 C1, pending C2, cancel O1 C2
 		return false
 	}
-	// new O1 C1, fill O2 C2, replace C2 41=C1: a request links the OrderIDs before and after it.
+	// A request to replace the ClOrdID C1 by C2 links the OrderIDs of both, even if they differ.
 	isRequest := e.order == 0 && e.prior != 0 && !other.hasStart
-	// pending C1, fill O1, fill O1 C1: the last report links the two before it.
+	// Otherwise a report with both IDs links a report that had only the ClOrdID to a report that had only the OrderID.
 	return isRequest || !differ(cmp.Or(e.order, s.order), other.order)
 }
 

@@ -231,7 +231,8 @@ func (p *sender) refusal(ctx context.Context) error {
 	return ctx.Err()
 }
 
-// send queues a batch. If g is nil, the code guard in ctx applies. The caller holds p.turn.
+// send queues a batch. g keeps the batch's dictionary codes valid; if g is nil, the guard in ctx is used. The caller
+// holds p.turn.
 func (p *sender) send(ctx context.Context, rows []byte, g *codeguard.Guard) (*Pending, error) {
 	count := 1
 	if len(rows) != p.width {

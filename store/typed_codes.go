@@ -187,7 +187,8 @@ func (c *codeCaches) load(ctx context.Context, s *Stream, cursor Cursor, rows []
 	return r.codec, nil
 }
 
-// rewound reports whether the stream has lost records before a cursor. The caller's scan reports any other error.
+// rewound reports whether resuming at cursor fails with ErrRewound, because records that were read have been lost. It
+// ignores other errors, which the caller's own scan will meet.
 func (s *Stream) rewound(ctx context.Context, cursor Cursor) bool {
 	if !slices.ContainsFunc(cursor, func(span Span) bool { return openingOf(span.Next) != opening{} }) {
 		return false // the cursor names no opening, as in a cluster, which never rewinds

@@ -68,8 +68,9 @@ func (b *backup) producers(end uint64) error {
 	return streamdir.Replace(b.fsys, b.dest, metafile.ProducersFile, disk.Content(content))
 }
 
-// keepsProducers reports whether the stream's producers file is corrupt, which it records as damage, and the backup's
-// file is still valid. If there are newer records, the backup's file would let their batches be appended twice.
+// keepsProducers reports whether to keep the backup's producers file, because the stream's own file is corrupt and a
+// segment of the backup already ends at end. With newer records, the old file would let their batches be appended
+// twice. It records the corruption in b.damaged either way.
 func (b *backup) keepsProducers(end uint64) bool {
 	if _, err := readProducers(b.fsys, b.info); errors.Is(err, ErrCorrupt) {
 		b.damaged = append(b.damaged, fmt.Errorf("%s is not in the copy: %w", metafile.ProducersFile, err))

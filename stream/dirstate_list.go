@@ -126,7 +126,7 @@ func (d *dirState) stillListed(fsys disk.FS) bool {
 	return err == nil && reflect.DeepEqual(drops, d.drops)
 }
 
-// takeBack handles segment files that drops.json lists as lost, but that somebody has put back. It verifies each such
+// takeBack handles segment files that drops.json lists as lost, but that have been put back. It verifies each such
 // file completely, unless an earlier scan opened it (known), and removes the file's range from d.drops.
 func (d *dirState) takeBack(files []*segment.File, known openFiles) {
 	lost := streamdir.Lost(d.drops)

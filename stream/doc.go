@@ -25,11 +25,12 @@
 // # Append
 //
 // Records that are not yet sealed exist twice: as rows in memory, in the active segment, and as checksummed frames in
-// a write-ahead log (WAL). File names and the API call a WAL file a "journal". Each unsealed segment has one, from a
-// ring of preallocated files.
+// a write-ahead log (WAL). File names and the API call a WAL file a "journal". Each unsealed segment has its own WAL
+// file, from a ring of preallocated files.
 //
 // Under the stream's mutex, an append assigns the next sequence numbers, copies the batch to the active segment, and
-// writes a frame to the WAL. The stream's [Durability] decides what happens before the append returns:
+// writes a frame to the WAL. A batch that crosses the end of a segment has a frame in each segment's WAL file. The
+// stream's [Durability] decides what happens before the append returns:
 //
 //	Mode    Append returns when               A power cut can take
 //	Commit  an fdatasync covers the frame     no acknowledged record
@@ -37,17 +38,18 @@
 //	Os      the frame is in the page cache    whatever the system has not written, sealed files included
 //
 // Killing the process loses no acknowledged record in any mode. [Stream.Sync] and [Stream.Close] make all records
-// durable in every mode.
+// durable in every mode, including those in files that were sealed without a sync.
 //
-// Invariants: sequence numbers are dense, and a batch is appended whole or not at all. Readers see whole batches, and
-// on a Commit stream only durable ones. [Cursors] reports how far records are appended, visible and durable.
+// Invariants: sequence numbers are dense, and a batch is appended whole or not at all; only a power cut can split a
+// batch of a Sealed or Os stream, as Recovery explains. Readers see whole batches, and on a Commit stream only durable
+// ones. [Cursors] reports how far records are appended, visible and durable.
 //
 // # Group commit
 //
 // A sync takes far longer than the rest of an append, so concurrent Commit appends share syncs. An append that finds
 // no sync running becomes the leader. The leader notes the end of the stream, releases the mutex, syncs the WAL, and
-// then wakes every append below the noted end. Appends that arrive meanwhile write their frames and wait, and the first
-// of them leads the next sync.
+// then wakes the appends whose records lie below that end. Appends that arrive meanwhile write their frames and wait,
+// and the first of them leads the next sync.
 //
 // Invariants: at most one group sync runs at a time, and it acknowledges only frames that were written before it
 // began. A failed write or sync is never retried, because the kernel may have discarded the dirty pages. The stream is
@@ -57,9 +59,9 @@
 //
 // When the active segment is full, the stream rolls: appends continue in a new segment with the next WAL file. A
 // background goroutine transposes the full segment into columns, and writes them to a temporary file. It then syncs the
-// file, renames it, and syncs the directory. An Os stream normally omits both syncs. From then on, readers mmap the
-// file; package [example.com/ledger/segment] describes it. If sealing falls so far behind that no WAL file is free,
-// appends block.
+// file, renames it, and syncs the directory. An Os stream omits both syncs, unless it has a sync interval or the segment
+// has durable records. From then on, readers mmap the file; package [example.com/ledger/segment] describes it. If
+// sealing falls so far behind that no WAL file is free, appends block.
 //
 // Invariants: segments are sealed in order, and a file never changes after it has its name. A WAL file is reused only
 // after its segment is sealed. So a roll has no crash window: each durable record is always in a WAL file, in a sealed

@@ -64,8 +64,8 @@ func (s *Stream) growActive() {
 	}
 }
 
-// grow moves the records of m to the full-size buffer rows. Older versions keep the small buffer, which has all records
-// that their snapshots can read: a snapshot fixes its end before it acquires its version. The caller holds mu.
+// grow copies the records of m into rows, a full-size buffer, and switches m to that buffer. Snapshots that still use
+// the small buffer miss nothing, because each fixed its end before it took the buffer. The caller holds mu.
 func (s *Stream) grow(m *memtable, rows []byte) {
 	copy(rows, m.rows[:m.n*s.width])
 	m.rows, m.small = rows, false

@@ -56,8 +56,8 @@ func (r *Reader) sessionsOf(d *dirState) metafile.Sessions {
 	return readSessions(r.fsys, r.dir, r.gone.id)
 }
 
-// saveSessions writes the session list into the cursors page and, except in a replica, syncs it. If records survived a
-// power loss and their session's entry did not, readers would falsely report a rollback.
+// saveSessions writes the session list into the cursors page and, except in a replica, syncs it. The sync keeps records
+// from surviving a power loss without their session's entry, which readers would mistake for a rollback.
 func (s *Stream) saveSessions() error {
 	f, err := s.fsys.OpenRW(filepath.Join(s.dir, metafile.CursorFile))
 	if err != nil {

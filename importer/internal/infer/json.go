@@ -151,7 +151,7 @@ func (k *jsonKeys) tradeLists() []string {
 }
 
 // chooseList takes the rows from the list that --time-column names, or else from a list whose mapping the stream
-// remembers. A stream without prices has been filled from the largest list, and goes on with that list.
+// remembers. A stream without prices has been filled from the largest list, and keeps that list.
 func (in *inference) chooseList() {
 	t, k := in.table, in.table.keys
 	k.prefersTrades = in.hasField(in.field(roles.Price))
