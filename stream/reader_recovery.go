@@ -21,7 +21,7 @@ import (
 // Commit stream only after confirming that the batch is on the storage device, and every recovery keeps such a batch.
 // All of this runs under the reader's mu.
 
-// A presence says whether the writer named in the cursors page is still alive, as far as a reader can tell.
+// A presence reports whether the writer named in the cursors page is still alive, as far as a reader can tell.
 type presence int
 
 const (

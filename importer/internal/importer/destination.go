@@ -9,6 +9,7 @@ import (
 	"example.com/ledger/dictionary"
 	"example.com/ledger/importer/internal/source"
 	"example.com/ledger/internal/codeguard"
+	"example.com/ledger/internal/format/contents"
 	"example.com/ledger/internal/host"
 	"example.com/ledger/internal/roles"
 	"example.com/ledger/internal/text/importing"
@@ -228,6 +229,10 @@ func (im *importer) ensure(ctx context.Context) (created bool, err error) {
 
 // remove deletes the empty stream that ensure has created.
 func (im *importer) remove(ctx context.Context) error {
+	if im.direct {
+		finish := contents.Withdrawing(im.o.Dir)
+		defer finish()
+	}
 	err := im.dest.Close()
 	if im.dest = nil; err == nil {
 		err = im.db.Remove(ctx, im.name)

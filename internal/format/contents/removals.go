@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/format/backuplog"
 	"example.com/ledger/internal/format/streamdir"
 	"example.com/ledger/internal/metafile"
 )
@@ -58,6 +59,17 @@ func Removing(dir string) (finish func()) {
 		}
 		record() // the disk may have been full, or a backup may have seen the stream and voided the record
 	}
+}
+
+// Withdrawing precedes the removal of the empty stream that a failed command has just created in dir. Call finish
+// afterwards. It deletes the record of that removal, unless a backup has noted the stream meanwhile.
+func Withdrawing(dir string) (finish func()) {
+	fsys := disk.OS()
+	e, err := Identify(fsys, dir)
+	if err != nil || has(fsys, filepath.Join(dir, metafile.Consumers, backuplog.File)) {
+		return func() {}
+	}
+	return func() { _ = Unremove(fsys, filepath.Dir(filepath.Clean(dir)), e.ID) } // a leftover record does no harm
 }
 
 // Unremove voids the recorded removal of a stream or set that root has.
