@@ -60,10 +60,14 @@ func (b *backup) writeDrops(drops metafile.Drops) error {
 		b.damaged = append(b.damaged, fmt.Errorf("%s is not in the copy: %w", metafile.DropsFile, err))
 		old, err := readDrops(b.fsys, b.dest, b.info.ID)
 		if err == nil {
+			source := old.Source             // Add omits it
 			for _, d := range drops.Ranges { // if several reasons cover a record, the first wins
 				old = old.Add(d)
 			}
 			old.ID = drops.ID
+			if !b.isRestore {
+				old.Source = source
+			}
 			drops = old
 		}
 	}
