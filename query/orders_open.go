@@ -2,6 +2,9 @@ package query
 
 import (
 	"context"
+	"errors"
+
+	"example.com/ledger/internal/budget"
 )
 
 // A list of open orders needs memory only for the open orders. The first pass forgets closed orders. The remaining
@@ -48,10 +51,16 @@ func (r *orderRun) findOpen(ctx context.Context) (*orderRun, error) {
 		return nil, err
 	}
 	found, isComplete, err := r.findOpenIn(ctx, starts)
-	if err == nil && !isComplete && len(starts) > 1 { // an order has changed its IDs very often after its period
+	switch {
+	case len(starts) == 1:
+		return found, err
+	case errors.Is(err, budget.ErrExceeded): // the periods can need their most memory at the same time
+	case err == nil && !isComplete: // an order has changed its IDs very often after its period
 		found.mem.Reset()
-		found, _, err = r.findOpenIn(ctx, starts[:1])
+	default:
+		return found, err
 	}
+	found, _, err = r.findOpenIn(ctx, starts[:1])
 	return found, err
 }
 
@@ -59,6 +68,11 @@ func (r *orderRun) findOpen(ctx context.Context) (*orderRun, error) {
 func (r *orderRun) findOpenIn(ctx context.Context, starts []int64) (*orderRun, bool, error) {
 	firsts, err := r.firstPasses(ctx, starts)
 	if err != nil {
+		for _, f := range firsts {
+			if f != nil {
+				f.mem.Reset()
+			}
+		}
 		return nil, false, err
 	}
 	if f := firsts[0]; len(firsts) == 1 && f.forgetting.forgotten == 0 && f.fillCounts.strays == 0 {
@@ -81,6 +95,7 @@ func (r *orderRun) findOpenIn(ctx context.Context, starts []int64) (*orderRun, b
 	for search := 1; ; search++ {
 		second, err := r.replayCandidates(ctx, c)
 		if err != nil {
+			second.mem.Reset()
 			return nil, false, err
 		}
 		// An order that has ended only in this pass may have absorbed the records of another order. A search for that
