@@ -182,7 +182,7 @@ func (b *backup) run(dir string) error {
 		r.o.Remote = b.o.Remote
 	}
 	b.info = r.Info()
-	if err := makeDirs(b.fsys, filepath.Clean(b.dest)); err != nil {
+	if err := makeStreamDir(b.fsys, b.dest); err != nil {
 		return err
 	}
 	lock, err := backupcontents.Lock(b.fsys, b.dest)

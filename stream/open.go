@@ -34,7 +34,7 @@ func createOn(fsys disk.FS, dir string, o Options) (*Stream, error) {
 	if err := backupcontents.CheckWritable(fsys, dir); err != nil {
 		return nil, fmt.Errorf("ledger: create %s: %w", dir, err)
 	}
-	if err := makeDirs(fsys, filepath.Clean(dir)); err != nil {
+	if err := makeStreamDir(fsys, dir); err != nil {
 		return nil, fmt.Errorf("ledger: create %s: %w", dir, err)
 	}
 	lock, err := disk.LockStream(fsys, dir)

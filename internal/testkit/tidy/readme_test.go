@@ -78,7 +78,7 @@ func checkShown(t *testing.T, name, containing, source string) {
 
 // advisoryTables lists the tables of docs/advisories.md by the part of the README's Status that counts their rows.
 var advisoryTables = map[string][]string{
-	"The engine":                           {"The engine"},
+	"The engine":                           {"Creation", "The engine"},
 	"Server and cluster":                   {"Servers and clusters"},
 	"Access control and evidence":          {"Security"},
 	"Python, Java, C, C++, Rust and Kafka": {"Python, Java, C, Rust and Kafka"},
