@@ -94,6 +94,16 @@ func bindAhead[T any](t *testing.T, dir string) (store.Typed[T], *store.Store) {
 	return typed, db
 }
 
+// awaitHelper waits for a helper to start, because a goroutine that has not run yet has no frame of its function.
+func awaitHelper() bool {
+	for deadline := time.Now().Add(10 * time.Second); time.Now().Before(deadline); runtime.Gosched() {
+		if hasHelper() {
+			return true
+		}
+	}
+	return false
+}
+
 func hasHelper() bool {
 	stacks := make([]byte, 1<<20)
 	return strings.Contains(string(stacks[:runtime.Stack(stacks, true)]), "parallel.StartAhead")
@@ -133,7 +143,7 @@ func TestDecodingAheadKeepsTheRecords(t *testing.T) {
 		} {
 			wasHelped := name == "ConsumeReusing" // its helper ends before each batch
 			read, err := readAhead(t, batches, func(read int) bool {
-				wasHelped = wasHelped || hasHelper()
+				wasHelped = wasHelped || awaitHelper()
 				return read < aheadRecords
 			})
 			if read != aheadRecords || err != nil || !wasHelped {
@@ -190,7 +200,7 @@ func TestDecodingAheadLeavesNothingBehind(t *testing.T) {
 			ctx, cancel := context.WithCancel(t.Context())
 			defer cancel()
 			_, _ = readAhead(t, fills.ScanReusing(ctx, store.ScanRequest{}), func(int) bool {
-				wasHelped = wasHelped || hasHelper()
+				wasHelped = wasHelped || awaitHelper()
 				return end(cancel)
 			})
 		}()
