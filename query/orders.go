@@ -13,7 +13,7 @@ import (
 
 // OrderOptions configures Orders.
 type OrderOptions struct {
-	// FillFields are the fields in which a record of the stream of fills names its orders.
+	// FillFields names the fields of a fill record that identify the fill's orders.
 	FillFields []string
 	// The dictionaries, Amendments and OnMissing are as in LifecycleOptions.
 	OrderDictionary, FillDictionary Dictionary
@@ -24,31 +24,31 @@ type OrderOptions struct {
 	Since, Until *int64
 	// To, if not nil, hides the records from that sequence number on. With a stream of fills, To causes ErrInvalid.
 	To *stream.Seq
-	// Open selects the orders that are known to be able to trade. Closed orders then take no memory.
+	// Open selects only the orders that are known to be open. Closed orders are then not kept in memory.
 	Open bool
 	// Events, if not nil, is a result of Lifecycle with History. It selects the orders that have those events.
 	Events []Event
 
-	// The terms of a parsed filter that test the status, or the filled or open quantity.
+	// stateTerms are the conditions of a parsed filter that test the status, or the filled or open quantity.
 	stateTerms []*node
 	stateNames *stateNames
 }
 
 // An Order is the state of an order. A value that the records do not give is null.
 type Order struct {
-	// ID and Client are the IDs after the last replacement. If a field has an ID kind, its text is set instead.
+	// ID and Client are the latest OrderID and ClOrdID. For a text or UUID field, IDText or ClientText is set instead.
 	ID, Client         Value
 	IDText, ClientText []byte
 
 	Account, Symbol Value
 	Side            Value // a shapes.Side, whatever the stream stores
-	Source          Value // the session of executions, or else the venue
+	Source          Value // the session in a stream of execution reports; otherwise the venue
 
-	// If the field of the account, the symbol or the source is an ID, its text is set instead.
+	// These replace Account, Symbol and Source if the stream stores the field as text or as a UUID.
 	AccountText, SymbolText, SourceText []byte
 
 	Price, Quantity, Filled, Open Value
-	Average                       Value  // the price of the fills
+	Average                       Value  // the average fill price
 	Entry, FirstFill, Last        Value  // times, in the stream's unit
 	Status                        string // pending, open, partial, filled, cancelled, rejected, expired or unknown
 	Notes                         []string
@@ -60,21 +60,21 @@ type OrderList struct {
 	// All yields the orders, sorted by their first record. Each Order is valid until the next is yielded. The snapshots
 	// may be closed by then.
 	All iter.Seq[*Order]
-	// Notes counts the selected orders by their notes, and Unknown counts the orders that may or may not be open. Both
-	// include the orders that OrderOptions.Open omits as unknown. Notes also includes the orders that were closed on
-	// the last trading day despite a later report, or perhaps by the end of another order.
+	// Notes counts the selected orders that have each note. Unknown counts the orders that may or may not be open. Both
+	// include the orders that OrderOptions.Open omits because their status is unknown. Notes also includes doubtful
+	// closings on the last trading day: a later report was overruled, or the closing report may be another order's.
 	Notes   map[string]int
 	Unknown int
-	// Strays counts the references of fills to orders that the stream lacks. If only some orders are selected, Strays
-	// is 0, unless no fill has found its order.
+	// Strays counts the references from fills to orders that are not in the stream. If only some orders are selected,
+	// Strays is 0, unless no fill matched any order.
 	Strays int
 }
 
-// Orders returns the state of each order, through its replacements, busts and corrections. fills may be nil, and must
-// be nil for executions. Dropped records are ErrIncomplete, unless OnMissing is set.
+// Orders returns the state of each order after its replacements, busts and corrections. fills may be nil, and must be
+// nil if orders holds execution reports. Dropped records cause ErrIncomplete, unless OnMissing is set.
 //
-// The condition of orders never hides an event. Its terms on the account, symbol, side, price and quantity test the
-// Order. The other terms must hold for one of the order's records.
+// The filter of the orders query selects whole orders, not single events. Conditions on the account, symbol, side,
+// price and quantity test the resulting Order. The other conditions must match at least one of the order's records.
 func Orders(ctx context.Context, orders, fills *Query, o OrderOptions) (*OrderList, error) {
 	if err := checkOrderStreams(orders, fills, &o); err != nil {
 		return nil, err
@@ -138,29 +138,29 @@ func checkOrderStreams(orders, fills *Query, o *OrderOptions) error {
 	return orders.checkRetired("kind", "session", "day", "venue", roles.Client, roles.Prior, roles.Symbol)
 }
 
-// An orderRun is one call of Orders. It is prepared once, and each pass over the records uses a fork of the run.
+// An orderRun holds the state of one call of Orders. Each pass over the records works on a copy made by fork.
 type orderRun struct {
 	orderTable
 	q            *Query
 	o            *OrderOptions
 	own, fills   *orderSource // fills may be nil
-	scope        []string     // the fields within whose values an ID is unique
+	scope        []string     // the fields that qualify an ID: IDs are unique only per value of these fields
 	qtyScale     uint8
 	tests        []orderTest // the tests that an order must pass
-	matches      recordSet   // the records that select their order; nil if all do
-	alternatives []recordSet // see otherTest
+	matches      recordSet   // an order is selected only if it has a record in this set; nil selects all
+	alternatives []recordSet // the records that match each condition bound by otherTest
 	eventPlaces  map[eventPlace][]int
-	isSearch     bool  // the run only groups the records of a lifecycle
+	isSearch     bool  // the run only groups records into orders, for Lifecycle
 	lastTime     int64 // the time of the last record, with OrderOptions.Open
 	isUnordered  bool  // a pass has failed with errReportsUnordered
 
-	periods    int64 // how many first passes share the memory; 0 means 1
+	periods    int64 // the number of parallel first passes that share the memory budget; 0 means 1
 	prepared   *orderRun
 	waiting    []orderEvent // fills that were read ahead of the last event
 	forgetting *forgetting  // nil if the pass keeps all orders
 	fillCounts fillCounts
-	overruled  int         // see countOverruled
-	row        testedOrder // scratch
+	overruled  int         // the number of omitted orders that may still be open: see countOverruled
+	row        testedOrder // a buffer that selects reuses
 	preview    struct {
 		state orderState
 		more  rareOrderState
@@ -169,7 +169,7 @@ type orderRun struct {
 
 // fillCounts count the references from fills to orders.
 type fillCounts struct {
-	matched, strays int // without orderTable.strays
+	matched, strays int // references with and without a known order; strays excludes those in orderTable.strays
 }
 
 type eventPlace struct {
@@ -215,7 +215,7 @@ func (r *orderRun) take(ctx context.Context, e *orderEvent) error {
 	return r.apply(s, e)
 }
 
-// finish settles the orders after the last record, and notes the orders that share an ID.
+// finish computes the final state of each order after the last record, and adds a note to orders that share an ID.
 func (r *orderRun) finish() error {
 	if r.own.hasGap || cmp.Or(r.fills, r.own).hasGap {
 		r.beforeGap = r.count
@@ -246,7 +246,7 @@ func (r *orderRun) narrow() {
 	}
 }
 
-// areOfTwoLifecycles reports whether a record and the first record of an order differ in Event.Order.
+// areOfTwoLifecycles reports whether Lifecycle assigned e and the first record of s to different orders (Event.Order).
 func (r *orderRun) areOfTwoLifecycles(s *orderState, e *orderEvent) bool {
 	indexes := r.eventPlaces[e.eventPlace]
 	if len(indexes) == 0 || s.more == nil || len(s.more.events) == 0 {

@@ -7,11 +7,11 @@ import (
 	"example.com/ledger/shapes"
 )
 
-// This file has the two events that move the base of the totals in a stream of executions: a replacement after which
-// the totals restart, and a bust or correction.
+// This file handles the two events that can lower an order's CumQty in a stream of execution reports: a replacement
+// that restarts CumQty at 0, and an amendment (a bust or correction of a fill).
 
-// netFilled returns the filled quantity. Unlike knownFilled, it ignores the reported total of an amended order, which
-// may predate the amendment.
+// netFilled returns the filled quantity. For an order with a bust or correction it returns the sum of the fills,
+// because the reported CumQty that knownFilled uses may be out of date.
 func (s *orderState) netFilled() int64 {
 	if s.notes&markAmended != 0 {
 		return s.filled
@@ -19,16 +19,16 @@ func (s *orderState) netFilled() int64 {
 	return s.knownFilled()
 }
 
-// restartsTotals reports whether a replacement restarts CumQty at 0. For example, after 70 of 100 are filled, it reports
-// the quantity 30 and a CumQty of 0. A delayed report of a replacement before the fills looks the same, so the IDs, the
-// times and the stored order decide.
+// restartsTotals reports whether e is a replacement that restarts CumQty at 0. For example, after 70 of 100 are filled,
+// e has OrderQty 30 and CumQty 0. A delayed report of a replacement made before the fills looks the same, so the IDs,
+// timestamps and sequence numbers are used to tell the two apart.
 func (s *orderState) restartsTotals(e *orderEvent) bool {
 	isUntraded := e.kind == shapes.Replace && e.CumQty == 0 && e.HasLeaves && e.Leaves == e.qty
 	if !isUntraded || s.netFilled() == 0 || s.isOver() || e.flags&shapes.FlagImplied != 0 {
 		return false
 	}
 	isStoredLater := e.stream != s.decided.stream || e.seq > s.decided.seq
-	if e.prior != 0 && e.prior == s.fillClient { // the last fill has the ClOrdID that the report replaces
+	if e.prior != 0 && e.prior == s.fillClient { // e replaces the ClOrdID of the last fill
 		return isStoredLater || e.ts > s.last
 	}
 	hasTraded := e.client != 0 && e.client == s.fillClient
@@ -36,7 +36,7 @@ func (s *orderState) restartsTotals(e *orderEvent) bool {
 	return isNext && isStoredLater && e.ts > s.last && e.flags&fixrecord.Late == 0
 }
 
-// rebase returns a report with totals that include the fills before the restart.
+// rebase returns a copy of e whose quantities include the fills from before a replacement restarted CumQty at 0.
 func (s *orderState) rebase(e orderEvent) orderEvent {
 	base, filled, ordered := s.more.base, s.netFilled(), e.qty
 	isFill := e.kind == shapes.Execute || e.isCopy()
@@ -62,13 +62,13 @@ func (s *orderState) rebase(e orderEvent) orderEvent {
 	return e
 }
 
-// An amendedFill has the quantity that a fill was reported with, and its amendments.
+// An amendedFill is a fill that was busted or corrected. qty is its original quantity, and net its latest amendment.
 type amendedFill struct {
 	qty int64
 	net *netFill
 }
 
-// A moment is the time of a record, and its place in the stream.
+// A moment is the timestamp of a record and its position in the stream.
 type moment struct {
 	recordPlace
 	ts int64
@@ -76,8 +76,8 @@ type moment struct {
 
 func (e *orderEvent) moment() moment { return moment{e.recordPlace, e.ts} }
 
-// precedes reports whether an amendment has taken effect before another record. An amendment that has only the time of
-// its fill takes effect where it is stored.
+// precedes reports whether the bust or correction n took effect before the record at other. If n has no timestamp of
+// its own and both are in one stream, their sequence numbers are compared instead.
 func (n *netFill) precedes(other moment) bool {
 	if n.lacksTime && n.stream == other.stream {
 		return n.seq < other.seq
@@ -85,9 +85,9 @@ func (n *netFill) precedes(other moment) bool {
 	return n.ts < other.ts
 }
 
-// at returns the minimum and the maximum quantity of the fill at the time of a report. The order of an amendment and
-// the report is in doubt if their times are equal, if the amendment lacks its own time and is stored later, or if it is
-// stored earlier with a slightly later time. The range then covers both cases, so that the doubt causes no note.
+// at returns the least and the greatest quantity that the fill may have had at the time of a report. The two differ if
+// it is unclear whether an amendment preceded the report: their timestamps are equal, the amendment has no timestamp of
+// its own and is stored later, or it is stored earlier with a slightly later timestamp. Such doubt must cause no note.
 func (f amendedFill) at(report moment) (least, most int64) {
 	least = f.qty
 	for net := f.net; net != nil; net = net.before {
@@ -112,14 +112,14 @@ func (s *orderState) filledAt(report moment) int64 {
 	return filled
 }
 
-// wasReducedBefore reports whether an amendment has reduced a fill between the order's last report and another report.
+// wasReducedBefore reports whether a bust or correction reduced a fill after the order's last report and before e.
 func (s *orderState) wasReducedBefore(e *orderEvent) bool {
 	return s.more != nil && slices.ContainsFunc(s.more.amended, func(f amendedFill) bool {
 		return f.net.qty < f.qty && !f.net.precedes(moment{s.decided, s.last}) && f.net.precedes(e.moment())
 	})
 }
 
-// settleAmendment takes the status that has come with the last bust or correction.
+// settleAmendment applies the order status that was reported with the last bust or correction.
 func (s *orderState) settleAmendment() {
 	last := s.more.amendment
 	if last == nil {

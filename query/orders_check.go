@@ -9,22 +9,22 @@ import (
 	"example.com/ledger/stream"
 )
 
-// This file lets the queries that take fills from a program's execution reports use the replay of Orders.
+// This file reuses the replay of Orders to find repeated and busted fills for other queries, such as positions.
 
 // A reportCheck is the result of CheckReports.
 type reportCheck struct {
-	// Lacking and Exceeding have the IDs of the selected orders whose fills add up to less or more than their totals,
-	// and Unmatched the IDs of the orders with a bust that has found no fill. Reused has the IDs of the orders with a
-	// repeat that may be the fill of another order.
+	// Each list holds IDs of selected orders. Lacking: the fills add up to less than the reported total. Exceeding:
+	// they add up to more. Unmatched: a bust matched no fill. Reused: a fill that was skipped as a duplicate may belong
+	// to another order with the same ID.
 	Lacking, Exceeding, Unmatched, Reused []string
 	edits                                 *reportEdits
 }
 
-// Apply makes a query of the same snapshots count a repeated report once, and obey the busts.
+// Apply makes q count duplicate reports once and apply busts. q must read the snapshots that were checked.
 func (c *reportCheck) Apply(q *Query) { q.reports = c.edits }
 
-// CheckReports compares each fill in a stream of states with its order's total. The condition of q selects orders as in
-// Orders. CheckReports skips dropped records, which the caller's own query reports.
+// CheckReports checks that each order's fills add up to its reported total, in a stream of order states. The filter of
+// q selects orders as in Orders. Dropped records are skipped, because the caller's own query reports them.
 func (internalAPI) CheckReports(ctx context.Context, q *Query, to stream.Seq) (*reportCheck, error) {
 	if !q.resolver().HoldsStates() { // ignore the status and the kind: the totals suffice
 		q.stated = maps.Clone(q.stated)
@@ -88,7 +88,7 @@ func (r *orderRun) nameOfOrder(s *orderState) string {
 	return number.String()
 }
 
-// readBustedFills sets the record of each reportedBust.
+// readBustedFills loads the record of the fill that each bust in r.edits refers to.
 func (r *orderRun) readBustedFills(ctx context.Context) error {
 	qty := r.q.role(roles.Quantity)
 	for i := range r.edits.busts {

@@ -8,17 +8,18 @@ import (
 	"example.com/ledger/stream"
 )
 
-// Many venues do not report the end of an order that is good only for the day. But the field day may be a date in UTC,
-// and an order of Friday night is for Monday. So such an order is surely over only on the second later day with fills.
+// Many venues do not report that a day order has expired, so expiry must be inferred. The next day is too early: the
+// field day may be a UTC date, and an order placed on Friday night is for Monday. A day order therefore counts as
+// expired only once its session has had fills on two later days.
 
-// sessionDays are the last days of a session.
+// sessionDays holds the latest days on which a FIX session was active. They show whether a day order has expired.
 type sessionDays struct {
 	last         uint32 // the last day with any record
 	secondTraded uint32 // the second to last day with fills
-	hasOnlyFills bool   // the session has only fills on all days, so it would not report a cancellation
+	hasOnlyFills bool   // the session reports nothing but fills, so a cancellation would go unseen
 }
 
-// learnDays looks up the days of a session.
+// learnDays reads a session's last active days from the stream, and caches them in r.days.
 func (r *orderRun) learnDays(ctx context.Context, session int64) error {
 	if _, isKnown := r.days[session]; isKnown {
 		return nil
@@ -69,7 +70,8 @@ func (r *orderRun) learnLastTime(ctx context.Context) error {
 	return nil
 }
 
-// isOfLastDay reports whether an order has a record on the last trading day. In states, that is a date in UTC.
+// isOfLastDay reports whether s has a record on the last trading day. Only execution reports store the day, so other
+// streams use the UTC date.
 func (r *orderRun) isOfLastDay(s *orderState) bool {
 	if r.isReports {
 		return s.day >= r.days[s.source].last
@@ -78,15 +80,15 @@ func (r *orderRun) isOfLastDay(s *orderState) bool {
 	return s.lastEvent/perDay >= r.lastTime/perDay
 }
 
-// settleDay applies rule 5 of orders_rules.go as of the day now: only a report or a stated duration ends a working
-// order.
+// settleDay expires an open order whose TimeInForce or expiry date has passed by the day now. If the expiry is only
+// likely, the order stays open and gets a note. This is rule 5 in orders_rules.go.
 func (t *orderTable) settleDay(s *orderState, now uint32) {
 	if s.isOver() {
 		return
 	}
 	lastDay := s.day
 	if s.notes&markLasting != 0 {
-		if s.more == nil || s.more.expiry == 0 { // new 59=1: good till cancelled
+		if s.more == nil || s.more.expiry == 0 { // good till cancelled, with no expiry date
 			return
 		}
 		lastDay = max(lastDay, s.more.expiry)
@@ -96,16 +98,16 @@ func (t *orderTable) settleDay(s *orderState, now uint32) {
 	}
 	days, isStated := t.days[s.source], s.notes&(markDayOnly|markLasting) != 0
 	switch {
-	case s.more != nil && s.more.isExpiryUnsure: // new 432=Monday, a replacement without a date, any report on Tuesday
+	case s.more != nil && s.more.isExpiryUnsure: // a later report may have extended the expiry date
 		if days.last > s.more.expiry {
 			s.notes |= noteLapsed
 		}
-	case isStated && days.secondTraded > lastDay: // new 59=0 on Monday, fills on Tuesday and Wednesday
+	case isStated && days.secondTraded > lastDay: // the session has had fills on two later days
 		s.ending = shapes.Expire
 		s.notes |= noteDayPassed
-	case isStated && days.last > lastDay: // new 59=0 on Monday, any report on Tuesday
+	case isStated && days.last > lastDay: // a later day has begun, but the order may still be valid
 		s.notes |= noteDayPassed
-	case days.secondTraded > lastDay: // new without 59 on Monday, fills on Tuesday and Wednesday
+	case days.secondTraded > lastDay: // no TimeInForce was stated, and two later days have had fills
 		s.notes |= noteLapsed
 	}
 }

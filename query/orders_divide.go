@@ -11,15 +11,15 @@ import (
 	"example.com/ledger/stream"
 )
 
-// The first pass for open orders runs on several periods at once. An order that spans two periods merely becomes an
-// extra candidate.
+// orderPeriodsMax is the most time ranges that the first pass for open orders scans in parallel. Splitting is safe: an
+// order that spans two ranges only gives the second pass an extra candidate to check.
 
 const orderPeriodsMax = 4
 
-// divideTime returns the starts of periods with about as many records each.
+// divideTime splits the stream into time ranges with about equal numbers of records, and returns their start times.
 func (r *orderRun) divideTime(ctx context.Context) ([]int64, error) {
 	starts := []int64{math.MinInt64}
-	if r.fills != nil || r.o.OnMissing != nil { // a second stream and gaps need the order of all records
+	if r.fills != nil || r.o.OnMissing != nil { // a stream of fills, or dropped records, need one sequential scan
 		return starts, nil
 	}
 	v := r.q.snapshots()[0]
@@ -38,7 +38,7 @@ func (r *orderRun) divideTime(ctx context.Context) ([]int64, error) {
 	return slices.Compact(starts), nil
 }
 
-// firstPasses returns the first pass over each period.
+// firstPasses runs the first pass for open orders on each time range in parallel, and returns one run per range.
 func (r *orderRun) firstPasses(ctx context.Context, starts []int64) ([]*orderRun, error) {
 	firsts := make([]*orderRun, len(starts))
 	runs := []*orderRun{r}
@@ -70,7 +70,7 @@ func endOfPeriod(starts []int64, i int) int64 {
 	return starts[i+1] - 1
 }
 
-// detach returns a copy of a prepared run, for one of several periods. The copy shares no state that a pass changes.
+// detach returns a copy of r that shares no mutable state with r, so that several time ranges can be scanned at once.
 func (r *orderRun) detach(periods int) *orderRun {
 	d := *r
 	d.prepared, d.periods, d.days = &d, int64(periods), maps.Clone(r.days)

@@ -7,31 +7,31 @@ import (
 	"example.com/ledger/shapes"
 )
 
-// This file applies a record of executions to its order, by the rules of orders_rules.go. The records come in the
-// order of their times. A record with the sender's totals corrects the sums of the fills. The sums apply between such
-// records, because releases 8 and 9 kept the totals only in some records.
+// This file applies execution reports to their orders in timestamp order, by the rules in orders_rules.go. An order's
+// quantities are summed from its fills, and corrected whenever a record has the sender's CumQty and LeavesQty. The sums
+// are needed because releases 8 and 9 stored those two values in only some records.
 
-// statedTotals are the totals and terms that an order's reports state, apart from its fills.
+// statedTotals holds the values that an order's execution reports state, as opposed to the sums of its fills.
 type statedTotals struct {
-	cumQty         int64  // the CumQty of the most advanced report
-	cumQtyAt       moment // the moment of that report
+	cumQty         int64  // the CumQty of the report that shows the most progress
+	cumQtyAt       moment // the time and position of the report that set cumQty
 	surplus        int64  // the excess of the stored fills over cumQty
-	beyond         int64  // CumQty plus LeavesQty, less the quantity: the venue may decline the remainder
-	leavesAt       moment // the last report with a remaining quantity, if the order has markLeaves
-	sizedAfter     int64  // the CumQty of the most advanced report that states the order's quantity
-	replacedAfter  int64  // the CumQty of the most advanced replacement
-	skipped        nameID // that replacement's OrigClOrdID, if the order has not had that ID yet
-	base           int64  // the filled quantity that the totals no longer count, since a replacement has restarted them
-	expiry         uint32 // the last day, if the order has markLasting; or 0
-	isExpiryUnsure bool   // a later report may have extended the order, and lacks the date
+	beyond         int64  // CumQty + LeavesQty - OrderQty; negative if the venue declined part of the order
+	leavesAt       moment // the time and position of the last report with LeavesQty > 0; valid with markLeaves
+	sizedAfter     int64  // the CumQty of the report that last set the order's quantity
+	replacedAfter  int64  // the CumQty of the last replacement that was applied
+	skipped        nameID // the last replacement's OrigClOrdID, if the order has not had that ClOrdID yet
+	base           int64  // the quantity that was filled before a replacement restarted CumQty at 0
+	expiry         uint32 // the last day on which an order with markLasting is valid; 0 if unknown
+	isExpiryUnsure bool   // a later report without an expiry date may have extended the order
 	amendment      *netFill
 }
 
-// applyReport applies a record of executions, whose order events have the whole quantity of the order.
+// applyReport applies an execution report to its order. Except in a fill, e.qty is the order's total quantity.
 func (t *orderTable) applyReport(s *orderState, e *orderEvent) {
 	if s.restartsTotals(e) {
 		t.rare(s).base = s.netFilled()
-		// fill 20 of O1 C1 | replace O3 C2 41=C1 with 0 of 30: ClOrdIDs may restart daily, and an entry may be lost.
+		// With a new OrderID on a later day, e may instead belong to another order that reuses the ClOrdID.
 		if e.day > s.day && differ(e.order, s.order) {
 			s.notes |= noteNamesake | markUnsureID
 		}
@@ -43,7 +43,7 @@ func (t *orderTable) applyReport(s *orderState, e *orderEvent) {
 	if e.day > s.day {
 		s.beginDay(e)
 	}
-	if s.ending == shapes.Execute && e.Leaves > 0 && s.wasReducedBefore(e) { // filled 100, a bust, fill 30 with a rest
+	if s.ending == shapes.Execute && e.Leaves > 0 && s.wasReducedBefore(e) { // a bust has reopened the filled order
 		s.ending = 0
 	}
 	before, known := s.ending, s.knownFilled()
@@ -72,7 +72,7 @@ func (t *orderTable) applyReport(s *orderState, e *orderEvent) {
 // applyStatus applies the status in the flags of a report. before is the order's ending before the report.
 func (s *orderState) applyStatus(e *orderEvent, before shapes.Kind) {
 	isUnknown := e.flags&(fixrecord.Status|fixrecord.Endings) == fixrecord.Status|fixrecord.Rejected
-	if isUnknown && (s.isAccepted || s.filled > 0) { // a status report: the venue cannot find the order
+	if isUnknown && (s.isAccepted || s.filled > 0) { // a status report says that the venue cannot find the order
 		if !s.isOver() {
 			s.notes |= noteUnclear
 		}
@@ -95,7 +95,7 @@ func (s *orderState) applyStatus(e *orderEvent, before shapes.Kind) {
 	s.notes |= noteDoneForDay
 }
 
-// takeDuration takes the TimeInForce and the expiry date of a report, if it has them.
+// takeDuration copies the TimeInForce and the expiry date from a report to its order, if the report has them.
 func (t *orderTable) takeDuration(s *orderState, e *orderEvent) {
 	switch {
 	case e.prior != 0 && e.kind != shapes.Replace: // the values belong to a request, not to the order
@@ -117,7 +117,7 @@ func (t *orderTable) takeDuration(s *orderState, e *orderEvent) {
 	case s.more == nil:
 	case e.kind == shapes.Replace, s.notes&markDayOnly != 0, isRestated && e.Duration == fixrecord.Lasting:
 		s.more.expiry, s.more.isExpiryUnsure = 0, false
-	case isRestated: // the date is absent, or did not fit into the record
+	case isRestated: // the report has no expiry date, or the date did not fit into the record
 		s.more.isExpiryUnsure = true
 	}
 }
@@ -130,30 +130,30 @@ func (s *orderState) beginDay(e *orderEvent) {
 		s.notes |= noteRenewed
 	}
 	s.notes &^= noteDoneForDay
-	if e.deniesFillsOf(s) { // fill 40 of O1 C1 | cancel O1 C1 with CumQty 0
+	if e.deniesFillsOf(s) { // e reports CumQty 0 for an order with fills, so e may belong to another order
 		s.notes |= markUnsureID
-		// Some venues always write 0, so the note needs a sign of another order.
+		// Some venues always send CumQty 0, so add the note only if there is further evidence of a second order.
 		if e.terms().differFrom(s.terms()) || e.isOppositeTo(s) || s.isOver() || s.notes&markDayOnly != 0 {
 			s.notes |= noteNamesake
 		}
 	}
-	if e.hasLessThan(s) { // fill 40 of O1 C1 | fill 30 of O1 C1 with CumQty 30: or the sender counts each day
+	if e.hasLessThan(s) { // CumQty has fallen: either e belongs to another order, or the sender restarts it daily
 		s.notes |= markUnsureID
 	}
 }
 
-// applyKind takes the terms of an order from a record.
+// applyKind updates the order's price, quantity and status according to the kind of the report.
 func (t *orderTable) applyKind(s *orderState, e *orderEvent, rank *reportRank) {
 	isLeg := e.flags&shapes.FlagImplied != 0
 	switch {
 	case e.kind == shapes.Execute, e.isCopy():
-	case e.flags&fixrecord.Working != 0: // new 100, cancel with 60 left
+	case e.flags&fixrecord.Working != 0: // the order is still working, so only fill in missing values
 		s.px, s.qty = cmp.Or(s.px, e.px), cmp.Or(s.qty, e.qty)
 	case e.kind == shapes.Memo:
 		if !isLeg && e.flags&fixrecord.Charged == 0 {
 			s.applyRestatement(e, rank)
 		}
-	case isLeg && s.isAccepted && (e.enters() || e.kind == shapes.Replace): // new of a spread, new of its leg
+	case isLeg && s.isAccepted && (e.enters() || e.kind == shapes.Replace): // a leg must not change its spread
 	case e.enters() && e.prior == 0:
 		s.applyEntry(e)
 	case e.enters(), e.kind == shapes.Replace:
@@ -168,37 +168,37 @@ func (t *orderTable) applyKind(s *orderState, e *orderEvent, rank *reportRank) {
 	}
 }
 
-// applyRestatement takes the price and the quantity from a memo, which may be a status report.
+// applyRestatement copies the price and quantity from a Memo record, such as a restatement or a status report.
 func (s *orderState) applyRestatement(e *orderEvent, rank *reportRank) {
 	isSplit := e.day > s.day && s.filled > 0 && differ(e.qty, s.qty) && differ(e.px, s.px)
-	if isSplit { // a split restates the fills too, so a lower total does not mean a late report
+	if isSplit { // a stock split also restates the fills, so a lower CumQty does not mean a late report
 		s.notes |= noteUnclear
-	} else if rank.isBehind && s.qty > 0 { // fill 30 of 80, status 0 of 100
+	} else if rank.isBehind && s.qty > 0 { // an outdated report must not change the price or quantity
 		return
 	}
 	s.px = cmp.Or(e.px, s.px)
 	s.restate(e.qty)
 }
 
-// applyEntry applies an acknowledgement, which counts as the first report of its order whatever its time.
+// applyEntry applies the acknowledgement of a new order. It counts as the first report, whatever its timestamp.
 func (s *orderState) applyEntry(e *orderEvent) {
 	s.hasStart = true
-	if s.isAccepted && s.qty > 0 { // replace 120, new 100; or new 100, new 100
+	if s.isAccepted && s.qty > 0 { // the acknowledgement is a duplicate, or arrived after a replacement
 		return
 	}
 	ending := s.ending
 	s.accept(e)
-	if ending != shapes.Reject { // cancel, new: cancelled. But reject, new: the sender has tried again
+	if ending != shapes.Reject { // a late acknowledgement undoes only a rejection, which the sender has retried
 		s.ending = ending
 	}
-	if s.notes&markLeaves == 0 { // else fill 30 of 120, new 100
+	if s.notes&markLeaves == 0 { // a quantity that was derived from LeavesQty is more recent, so keep it
 		s.restate(e.qty)
 	}
 }
 
-// applyReplacement gives an order the terms of a replacement, unless a later replacement has been applied.
+// applyReplacement applies a replacement's IDs, price and quantity, unless a later replacement was already applied.
 func (t *orderTable) applyReplacement(s *orderState, e *orderEvent, rank *reportRank) {
-	if rank.isReplaced { // replace C3 41=C2, replace C2 41=C1
+	if rank.isReplaced { // the replacements arrived out of order
 		return
 	}
 	if isSkipping := e.prior != s.client; isSkipping || rank.cumQty > 0 || s.more != nil {
@@ -212,15 +212,15 @@ func (t *orderTable) applyReplacement(s *orderState, e *orderEvent, rank *report
 	s.accept(e)
 	switch {
 	case ending == 0, ending == shapes.Reject:
-	case rank.isBehind, e.ts == s.last: // cancel after 30, replace after 0
+	case rank.isBehind, e.ts == s.last: // the replacement may predate the order's end, so the order stays closed
 		s.ending = ending
-	case ending == shapes.Execute: // filled 100, replace to 120
-	case rank.isLater: // cancel at 2, replace at 3
+	case ending == shapes.Execute: // a replacement reopens a filled order, as when 100 is raised to 120
+	case rank.isLater: // the replacement came after the cancellation or expiry, and reopens the order
 		s.notes |= noteRenewed
-	default: // replace at 3, cancel at 2
+	default: // the replacement is not clearly later than the order's end, so the order stays closed
 		s.ending = ending
 	}
-	if !rank.isBehind || s.more == nil || rank.cumQty >= s.more.sizedAfter { // else fill 30 of 80, replace 120 after 0
+	if !rank.isBehind || s.more == nil || rank.cumQty >= s.more.sizedAfter { // keep a more recent quantity
 		s.restate(e.qty)
 	}
 	if !rank.isBehind {
@@ -240,7 +240,7 @@ func (s *orderState) restate(qty int64) {
 	}
 }
 
-// applyTotals takes the CumQty and LeavesQty of the most advanced report, after its fill has been added.
+// applyTotals applies the CumQty and LeavesQty of a report that is not outdated. Its fill must already be added to s.
 func (t *orderTable) applyTotals(s *orderState, e *orderEvent, rank *reportRank) {
 	if !e.hasTotals() || s.accountsFor(e) {
 		return
@@ -253,7 +253,7 @@ func (t *orderTable) applyTotals(s *orderState, e *orderEvent, rank *reportRank)
 	if !e.HasLeaves || s.notes&noteLegs != 0 {
 		return
 	}
-	if s.isUntradedIn(e, s.filled) { // fill 30, replace with 0 of 70
+	if s.isUntradedIn(e, s.filled) { // the sender reports CumQty 0 although the order has fills
 		s.notes |= noteSurplus
 	}
 	traded := cmp.Or(rank.cumQty, s.filled)
@@ -278,8 +278,8 @@ func (t *orderTable) applyTotals(s *orderState, e *orderEvent, rank *reportRank)
 	}
 }
 
-// accountsFor reports whether the totals of a report are the sums of its order's records. That is usual, and then the
-// order needs no rareOrderState.
+// accountsFor reports whether the CumQty and LeavesQty of e equal the values that s has summed from its records. In
+// this usual case they need not be stored, which saves allocating a rareOrderState.
 func (s *orderState) accountsFor(e *orderEvent) bool {
 	if s.hasRareTotals() || !s.hasStart || e.CumQty != s.filled {
 		return false
@@ -287,8 +287,8 @@ func (s *orderState) accountsFor(e *orderEvent) bool {
 	return !e.HasLeaves || (s.ending == 0 && e.Quantity == 0 && e.Leaves == s.qty-s.filled)
 }
 
-// hasRareTotals reports whether the rareOrderState has a part of the order's sums. A search also keeps its own data in
-// that struct, and such data must not change the order.
+// hasRareTotals reports whether s.more holds any fills or reported totals. Testing s.more != nil is not enough:
+// searches also store their bookkeeping there, and that must not affect the order's state.
 func (s *orderState) hasRareTotals() bool {
 	more := s.more
 	if more == nil {
@@ -298,22 +298,22 @@ func (s *orderState) hasRareTotals() bool {
 	return hasOtherFills || s.notes&markLeaves != 0 || more.statedTotals != statedTotals{}
 }
 
-// applyLateTotals applies a late report, whose fill is already part of the known filled quantity.
+// applyLateTotals handles a fill that was reported late. known, the quantity filled before e, already includes it.
 func (t *orderTable) applyLateTotals(s *orderState, e *orderEvent, known int64) {
 	if e.kind != shapes.Execute || s.notes&markAmended != 0 {
 		return
 	}
 	more := t.rare(s)
 	more.cumQty, more.surplus = max(more.cumQty, known), max(0, s.filled-known)
-	if e.HasLeaves && e.Leaves == 0 && s.orderedIn(e) == s.qty { // 20 of 30, then 15 of 30 without a rest
+	if e.HasLeaves && e.Leaves == 0 && s.orderedIn(e) == s.qty { // the late fill completed the order
 		s.ending = cmp.Or(s.ending, shapes.Execute)
 	}
 }
 
-// cumQtyOf returns the CumQty of a report, or 0. Some senders restart CumQty with each fill, day or replacement, and
-// their LeavesQty then gives the true total. The report's fill must already be added to the order.
+// cumQtyOf returns the order's total filled quantity according to e, or 0 if e does not say. Some senders restart
+// CumQty with each fill, day or replacement; the total is then derived from LeavesQty. The fill must already be in s.
 func (s *orderState) cumQtyOf(e *orderEvent) int64 {
-	// fill 100 at XNYS, fill 100 at XNAS, both at one time with CumQty 100: a hub passes on each venue's count
+	// A hub may forward each venue's own CumQty: two simultaneous fills of 100 at two venues both have CumQty 100.
 	isOfRoute := e.kind == shapes.Execute && e.CumQty == e.qty && e.ts == s.last && s.filled > e.qty
 	if isOfRoute && !e.HasLeaves {
 		return 0
@@ -333,7 +333,7 @@ func (s *orderState) cumQtyOf(e *orderEvent) int64 {
 	return e.CumQty
 }
 
-// orderedIn returns the order's quantity according to a report with a LeavesQty.
+// orderedIn returns the order's total quantity according to e, which must have a LeavesQty.
 func (s *orderState) orderedIn(e *orderEvent) int64 {
 	if e.kind == shapes.Execute {
 		return cmp.Or(e.Quantity, e.CumQty+e.Leaves)
@@ -344,13 +344,13 @@ func (s *orderState) orderedIn(e *orderEvent) int64 {
 	return cmp.Or(e.qty, s.qty)
 }
 
-// isUntradedIn reports whether a report really means its CumQty of 0, which could also be a missing value. It does if
-// the report's LeavesQty plus filled exceeds the order's quantity.
+// isUntradedIn reports whether e says that nothing has traded, although filled is positive. A CumQty of 0 may just be a
+// missing value, so it is believed only if LeavesQty plus filled exceeds the order's quantity.
 func (s *orderState) isUntradedIn(e *orderEvent, filled int64) bool {
 	return e.HasLeaves && e.CumQty == 0 && e.kind != shapes.Execute && filled > 0 && filled+e.Leaves > s.orderedIn(e)
 }
 
-// applyEnding takes a final status from the flags of a report.
+// applyEnding sets s.ending if the flags of a report hold a final status, such as cancelled or filled.
 func (s *orderState) applyEnding(flags uint32) {
 	switch flags & fixrecord.Endings {
 	case fixrecord.Cancelled:
@@ -366,7 +366,7 @@ func (s *orderState) applyEnding(flags uint32) {
 
 func (t *orderTable) applyReportedFill(s *orderState, e *orderEvent) {
 	isOpposite := e.side <= shapes.Sell && e.side == s.side.Opposite()
-	// A leg has no LeavesQty or final status, so a fill with either merely spells the symbol differently.
+	// Fills of spread legs have no LeavesQty or final status. A fill with either just spells the symbol differently.
 	isOtherSymbol := differ(e.sym, s.sym) && !e.HasLeaves && e.flags&fixrecord.Endings == 0
 	if isOtherSymbol || isOpposite || e.flags&shapes.FlagImplied != 0 {
 		s.notes |= noteLegs
@@ -395,7 +395,7 @@ func (t *orderTable) applyReportedFill(s *orderState, e *orderEvent) {
 	}
 }
 
-// settleReports completes an order of executions after its last record.
+// settleReports computes an order's final filled and open quantities after its last execution report.
 func (s *orderState) settleReports() {
 	traded, total := s.filled, s.qty
 	if more := s.more; more != nil {
@@ -413,9 +413,9 @@ func (s *orderState) settleReports() {
 	}
 }
 
-// settleFilled sets the filled quantity to the sender's total. Later fills count towards a larger CumQty, because they
-// would have kept their own CumQty if fills were still missing. It returns the quantity that the sender counts as
-// traded.
+// settleFilled reconciles s.filled with the reported CumQty, and returns the quantity that the sender counts as traded.
+// Fills stored after that report count towards its CumQty: had fills still been missing, the later records would have
+// stored a CumQty of their own.
 func (s *orderState) settleFilled() int64 {
 	more := s.more
 	if more.cumQty == 0 || s.notes&(noteLegs|noteUnclear) != 0 {
@@ -432,7 +432,7 @@ func (s *orderState) settleFilled() int64 {
 		s.filled = max(0, s.filled-more.surplus)
 		s.notes |= noteSurplus
 	case stated <= s.filled:
-	case more.cumQty == unamended: // a sender may leave busts in its CumQty, so this proves no gap
+	case more.cumQty == unamended: // the sender may still count busted fills, so no fill need be missing
 		s.notes |= noteUnamended
 		if s.notes&markLeaves != 0 {
 			return stated

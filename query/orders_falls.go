@@ -7,11 +7,11 @@ import (
 	"example.com/ledger/internal/roles"
 )
 
-// In a stream of states, a later report with a lower total has two readings. The report may be late or repeated, and
-// have the time of its arrival. Or the total has really fallen, by a bust or because a replacement restarts it.
+// In a stream of order states, a later report may have a lower filled total. Either the report is stale (delayed or
+// repeated, and stamped on arrival), or the total really fell, through a bust or a replacement that restarts it.
 //
-// An order keeps the first reading, with the note of rule 6. This file tracks the second reading in parallel, and
-// adopts that reading once the reports rule out the first.
+// By default the report is treated as stale, and the order gets a note (rule 6 in orders_rules.go). This file also
+// tracks the state that the order would have if the total really fell, and switches to it once later reports prove it.
 
 // orderTerms are the price and the quantity of an order. 0 means not stated.
 type orderTerms struct{ px, qty int64 }
@@ -24,21 +24,21 @@ func (t orderTerms) differFrom(other orderTerms) bool {
 	return differ(t.px, other.px) || differ(t.qty, other.qty)
 }
 
-// A fallenState is the state of an order if each lower total is real.
+// A fallenState is the state that an order would have if every drop in its filled total were real, not a stale report.
 type fallenState struct {
 	report       stateReport
 	terms        orderTerms
-	restartTerms orderTerms // the terms of the last report that may have restarted the totals
-	base         int64      // the filled quantity that the totals no longer count
-	greatest     int64      // the greatest total
-	lowestEnd    int64      // the least total of an end; math.MaxInt64 without an end
+	restartTerms orderTerms // the price and quantity of the last report that may have restarted the total
+	base         int64      // the quantity that was filled before the total restarted at 0
+	greatest     int64      // the greatest filled total in any report
+	lowestEnd    int64      // the lowest filled total in a final report; math.MaxInt64 if there is none
 
-	resemblesBust bool // the first lower total had the current terms of the order
-	isRest        bool // the last restart had the order's remaining quantity as its quantity
+	resemblesBust bool // the first report with a lower total left the price and quantity unchanged
+	isRest        bool // the last restart's order quantity equalled the quantity that was still open
 	isProven      bool
 }
 
-// lowersTotal reports whether a report may be a bust or a restart of the totals, given the previous state.
+// lowersTotal reports whether r has a lower filled total than before that a bust or a restart at 0 could explain.
 func (s *orderState) lowersTotal(before, r stateReport) bool {
 	isLower := r.filled != unreported && r.filled < before.filled && r.ts >= before.ts
 	switch {
@@ -46,17 +46,17 @@ func (s *orderState) lowersTotal(before, r stateReport) bool {
 		return false
 	case !r.hasEnded(): // a bust reopens only a filled order
 		return !before.hasEnded() || before.status == roles.StatusFilled
-	case r.filled == 0: // partial 40, cancelled 0: many venues omit the total of a cancellation
+	case r.filled == 0: // many venues send 0 in a cancellation, so only a second final report can lower the total
 		return before.hasEnded() && !s.more.endsWithZero
 	}
-	return before.hasEnded() || r.status != roles.StatusFilled // 110 of 120, filled 100 of 100 is late
+	return before.hasEnded() || r.status != roles.StatusFilled // "filled" with a lower total is a late report
 }
 
-// followFall adds a report to the order's fallenState, which the first lower total creates.
+// followFall updates the order's fallenState with a report. The first drop in the filled total creates that state.
 func (t *orderTable) followFall(s *orderState, e *orderEvent) {
 	more, r := s.more, *e.report
 	if f := more.fall; f != nil && f.base > more.base && r.filled >= more.report.filled {
-		// 70 at 10, 0 at 9, 90 at 10: the order has kept its terms, so the possible restart was a late report.
+		// The old price and quantity are back, so the report that seemed to restart the total was only stale.
 		if e.terms() == s.terms() && e.terms().differFrom(f.restartTerms) && f.terms == f.restartTerms {
 			more.fall = nil
 		}
@@ -73,7 +73,7 @@ func (t *orderTable) followFall(s *orderState, e *orderEvent) {
 	f := more.fall
 	f.countTotal(r, more.endsWithZero)
 	if s.lowersTotal(f.report, r) {
-		if r.filled == 0 && !f.report.hasEnded() && e.terms().differFrom(f.terms) { // 70 of 100, 0 of 30
+		if r.filled == 0 && !f.report.hasEnded() && e.terms().differFrom(f.terms) { // a replacement restarts at 0
 			f.base, f.restartTerms = f.base+f.report.filled, e.terms()
 			f.isRest = e.qty == f.report.leaves && s.hasStart && e.terms() != more.entryTerms
 			f.isProven = f.isProven || (f.isRest && r.isPartial)
@@ -82,7 +82,7 @@ func (t *orderTable) followFall(s *orderState, e *orderEvent) {
 	} else {
 		joined, decides := f.report.join(r)
 		isOfRest := f.isRest && !e.terms().differFrom(f.restartTerms)
-		continuesRest := isOfRest && r.filled > f.report.filled // 70 of 100, 0 of 30, 20 of 30
+		continuesRest := isOfRest && r.filled > f.report.filled // the restarted total grows, so the restart was real
 		f.report, f.isProven = joined, f.isProven || continuesRest
 		if !decides {
 			return
@@ -91,8 +91,8 @@ func (t *orderTable) followFall(s *orderState, e *orderEvent) {
 	f.terms = orderTerms{cmp.Or(e.px, f.terms.px), cmp.Or(e.qty, f.terms.qty)}
 }
 
-// countTotal tests whether the reports can belong to an order without a bust or a restart. Such an order has one end,
-// which has the greatest total or is a cancellation with a total of 0.
+// countTotal records the filled total of r, and sets isProven if only a bust or restart can explain the reports.
+// Without either, an order has a single final report, which has the greatest total or is a cancellation with total 0.
 func (f *fallenState) countTotal(r stateReport, isZeroKnown bool) {
 	f.greatest = max(f.greatest, r.filled)
 	switch {
@@ -106,8 +106,8 @@ func (f *fallenState) countTotal(r stateReport, isZeroKnown bool) {
 	f.isProven = f.isProven || f.lowestEnd < f.greatest
 }
 
-// adoptFall replaces the state of an order by the second reading, if the ends or the stored fills prove that reading.
-// It reports whether the state was replaced.
+// adoptFall replaces the order's state with its fallenState, if the final reports or the stored fills prove that the
+// filled total really fell. It reports whether the state was replaced.
 func (s *orderState) adoptFall() bool {
 	more, f := s.more, s.more.fall
 	if f == nil {
@@ -124,8 +124,8 @@ func (s *orderState) adoptFall() bool {
 	return true
 }
 
-// mayHaveRestarted reports whether an order has the terms of a report that may have restarted its totals. A late report
-// would have earlier terms, so the doubt remains although a greater total has followed.
+// mayHaveRestarted reports whether a replacement may have restarted the order's filled total at 0. The sign is that the
+// order still has the price and quantity of the report with total 0. A stale report would have had older values.
 func (s *orderState) mayHaveRestarted() bool {
 	f := s.more.fall
 	return f != nil && f.base > s.more.base && f.restartTerms == s.terms() && s.more.report.filled > 0

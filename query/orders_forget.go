@@ -17,7 +17,7 @@ const (
 
 func (t *orderTable) nameTables() [2]*nameTable { return [2]*nameTable{t.ids, t.clients} }
 
-// keyOf returns the words of an ID without its scope.
+// keyOf returns the bytes of an ID as a map key, without the scope columns (such as the session) that qualify the ID.
 func (t *nameTable) keyOf(id nameID) string {
 	var key []byte
 	for _, word := range t.wordsOf(id) {
@@ -26,7 +26,7 @@ func (t *nameTable) keyOf(id nameID) string {
 	return string(key)
 }
 
-// eachOwnedName visits each ID with the last order that had it.
+// eachOwnedName calls visit for each ID that belongs to an order, passing the last order that had the ID.
 func (t *orderTable) eachOwnedName(visit func(table int, id nameID, s *orderState)) {
 	for table, names := range t.nameTables() {
 		for id := range nameID(names.Len()) {
@@ -52,7 +52,7 @@ func (s *orderState) eachName(visit func(table int, id *nameID)) {
 	}
 }
 
-// clear removes all orders, and keeps the numbers of the IDs.
+// clear removes all orders. The IDs stay in their tables with the same numbers, but belong to no order.
 func (t *orderTable) clear() {
 	for n := range t.count {
 		t.recycle(t.states.at(n + 1))
@@ -76,8 +76,8 @@ func (t *orderTable) recycle(s *orderState) {
 	s.more = nil
 }
 
-// keepOnly removes the orders that keep rejects, and the IDs that no remaining order or given fill needs. The remaining
-// orders and IDs are renumbered.
+// keepOnly removes the orders for which keep returns false. It also removes the IDs that neither a remaining order nor
+// an event in fills refers to. The remaining orders and IDs are renumbered.
 func (t *orderTable) keepOnly(keep func(*orderState) bool, fills ...[]orderEvent) error {
 	numbers := t.moveOrders(keep)
 	renumber := func(owner uint64) uint64 {
@@ -129,7 +129,7 @@ func (t *orderTable) keepOnly(keep func(*orderState) bool, fills ...[]orderEvent
 	return nil
 }
 
-// moveOrders compacts the orders that stay. It returns the new number for each old number, or 0.
+// moveOrders moves the kept orders to the front of the table. It returns each order's new number, or 0 if removed.
 func (t *orderTable) moveOrders(keep func(*orderState) bool) []uint32 {
 	numbers := sized(&t.numbers, int(t.count)+1)
 	clear(numbers)
@@ -162,15 +162,15 @@ func (t *orderTable) moveOrders(keep func(*orderState) bool) []uint32 {
 	return numbers
 }
 
-// A nameMover rebuilds a nameTable with some of its IDs.
+// A nameMover rebuilds a nameTable so that it holds only the IDs that are still needed.
 type nameMover struct {
-	ids    []nameID // by old number: nonzero if the ID stays; after move, the new number
+	ids    []nameID // indexed by old ID number: nonzero if the ID is kept; after move, the new number
 	old    []nameID
 	keys   [][]uint64
 	owners []uint64
 }
 
-// begin gives the IDs the new numbers of their orders, and marks the IDs that still have an order.
+// begin updates the order number stored with each ID, and marks the ID as kept if its order still exists.
 func (m *nameMover) begin(names *nameTable, renumber func(owner uint64) uint64) {
 	clear(sized(&m.ids, names.Len()+1))
 	m.ids = m.ids[:names.Len()+1]

@@ -9,15 +9,12 @@ import (
 	"example.com/ledger/shapes"
 )
 
-// This file decides which order a record of executions belongs to, for Orders and Lifecycle alike.
-// docs/spec/executions.md states the rule.
-//
-// The examples list the reports of one session. O1 is an OrderID, C1 a ClOrdID, and 41=C1 the ClOrdID that a report
-// replaces or cancels. A bar separates two days. The last report is the record being assigned to an order.
+// This file decides which order an execution report belongs to, for both Orders and Lifecycle. Senders reuse OrderIDs
+// and ClOrdIDs, so an equal ID is not enough. docs/spec/executions.md states the rule.
 
 var errReportsUnordered = errors.New("query: the reports of an order are not stored by time")
 
-// orderOfReport returns the order of a record. Each order's records must come in the order of their times.
+// orderOfReport finds or creates the order of an execution report. An order's reports must arrive in timestamp order.
 func (t *orderTable) orderOfReport(e *orderEvent) (*orderState, error) {
 	if s := t.plainOrderOf(e); s != nil {
 		return s, nil
@@ -34,24 +31,24 @@ func (t *orderTable) orderOfReport(e *orderEvent) (*orderState, error) {
 	var s *orderState
 	if e.hasOrderIDOf(byID, byPrior, byClient) && t.mayJoin(byID.order, e) {
 		s = byID.order
-		// new O1 C1 | fill O1 C2: a replacement is missing, or else the end of one order and the start of the next.
+		// The ClOrdID changed overnight. Either a replacement is missing, or a new order reuses the OrderID.
 		if !byID.isToday && e.hasOtherClient(s) {
 			s.notes |= noteNamesake | markUnsureID
 		}
 	}
-	if s == nil && len(t.shared) > 0 && !e.opens() { // new O1 C1, new O2 C1, replace O3 C2 41=C1
+	if s == nil && len(t.shared) > 0 && !e.opens() { // several open orders may share the ClOrdID
 		byPrior = t.choose(byPrior, e.prior, e)
 		if e.order == 0 {
 			byClient = t.choose(byClient, e.client, e)
 		}
 	}
-	if e.hasPriorOf(byPrior, s) && t.mayJoin(byPrior.order, e) { // new O1 C1, replace O2 C2 41=C1
+	if e.hasPriorOf(byPrior, s) && t.mayJoin(byPrior.order, e) { // match by OrigClOrdID
 		s = t.merge(s, byPrior.order)
 	}
-	if e.hasClientOf(byClient, s) && t.mayJoin(byClient.order, e) { // pending C1, new O1 C1
+	if e.hasClientOf(byClient, s) && t.mayJoin(byClient.order, e) { // match by ClOrdID
 		s = t.merge(s, byClient.order)
 	}
-	if s == nil && e.restates(byClient) && t.mayJoin(byClient.order, e) { // new O1 C1 | restate O7 C1
+	if s == nil && e.restates(byClient) && t.mayJoin(byClient.order, e) { // the order gets a new OrderID
 		s = byClient.order
 		s.order = e.order
 	}
@@ -61,7 +58,7 @@ func (t *orderTable) orderOfReport(e *orderEvent) (*orderState, error) {
 			e.markRivals(byID, byPrior, byClient)
 		}
 	}
-	// new O1 C1 | new O1 C2: the first order may lack its end, or continue as the second.
+	// Another open order has this OrderID. Add a note: its final report may be missing, or it may continue as s.
 	if old := byID.order; byID.agrees && old != s && old.order == e.order && old.side == e.side && !old.isOver() {
 		old.notes |= noteNamesake
 	}
@@ -69,15 +66,15 @@ func (t *orderTable) orderOfReport(e *orderEvent) (*orderState, error) {
 		s.accepted = cmp.Or(s.accepted, e.order)
 	}
 	t.give(t.ids, e.order, s, e)
-	if !byPrior.agrees { // an earlier owner of the ID keeps the day on which it used the ID
+	if !byPrior.agrees { // if an order already has the OrigClOrdID, keep the day on which it used that ID
 		t.give(t.clients, e.prior, s, e)
 	}
 	t.give(t.clients, e.client, s, e)
 	return s, nil
 }
 
-// plainOrderOf is the fast path of orderOfReport, for a record whose IDs are both new, or both belong to one order
-// today. It returns nil for other records.
+// plainOrderOf is the fast path of orderOfReport. It handles a report whose OrderID and ClOrdID are both unseen, or
+// were both used by the same order on the report's day. It returns nil for other reports.
 func (t *orderTable) plainOrderOf(e *orderEvent) *orderState {
 	if e.order == 0 || e.client == 0 || e.prior != 0 || e.ts < t.horizon {
 		return nil
@@ -102,14 +99,14 @@ func (t *orderTable) plainOrderOf(e *orderEvent) *orderState {
 	return s
 }
 
-// mayJoin reports whether a record may join an order. It keeps apart the orders that a lifecycle's search has
-// separated, because that search has also seen the other orders with the same IDs.
+// mayJoin reports whether e may be added to s. It returns false if Lifecycle has assigned them to different orders.
+// That decision takes precedence, because Lifecycle has also seen the other orders with the same IDs.
 func (t *orderTable) mayJoin(s *orderState, e *orderEvent) bool {
 	return t.areApart == nil || !t.areApart(s, e)
 }
 
-// unlessOutlived returns c, the order that a report's ClOrdID has found. It returns no claim if that order ended with
-// an earlier day, and its OrderID now belongs to another order.
+// unlessOutlived returns c, the order found by a report's ClOrdID. It returns an empty claim instead if that order
+// expired on an earlier day and its OrderID now belongs to another order.
 //
 // For example, Monday has a day order with the OrderID O1 and the ClOrdID C1, and Tuesday an order with O1 and C2. A
 // fill with O1 and C1 on Wednesday then belongs to a third order, whose entry is missing.
@@ -122,7 +119,7 @@ func (e *orderEvent) unlessOutlived(c, byID orderClaim) orderClaim {
 	if hasExpired || s.notes&markDayOnly != 0 {
 		return orderClaim{}
 	}
-	s.notes |= markUnsureID // a pass that forgets orders may lack a later owner of the ClOrdID
+	s.notes |= markUnsureID // a pass that evicts closed orders may have evicted a later order with this ClOrdID
 	return c
 }
 
@@ -132,32 +129,32 @@ func (e *orderEvent) isWorking() bool {
 	return e.hasTotals() && !isResent && (e.Leaves > 0 || e.kind == shapes.Execute)
 }
 
-// claimByBothIDs finds the order of a report whose OrderID leads to no order with its account and symbol. A match of
-// both OrderID and ClOrdID with an entered order outranks the account and the symbol. It returns byID if no order has
-// both.
+// claimByBothIDs handles a report whose OrderID matches no order with the same account and symbol. It looks for an
+// order with both the report's OrderID and its ClOrdID, because two equal IDs outweigh a different account or symbol.
+// It returns byID if there is no such order.
 func (e *orderEvent) claimByBothIDs(byID, byPrior, byClient orderClaim) orderClaim {
 	switch {
-	case e.order == 0, e.opens(): // new O1 C1 ACME, new O1 C1 BOLT: two entries are two orders
+	case e.order == 0, e.opens(): // a new order for another account or symbol is a separate order
 		return byID
-	case e.kind == shapes.Replace && byPrior.agrees: // new O2 C1 ACME, new O1 C1 BOLT, replace O2 C2 41=C1 BOLT
+	case e.kind == shapes.Replace && byPrior.agrees: // the OrigClOrdID matches an order with this account and symbol
 		return byID
 	}
 	for _, c := range [...]orderClaim{byID, byPrior, byClient} {
 		s := c.order
 		switch {
 		case s == nil, s.order != e.order, s.client == 0:
-		case !c.isToday && s.isOver(): // cancel O1 C1 ACME | fill O1 C1 BOLT
+		case !c.isToday && s.isOver(): // the order ended on an earlier day, so its IDs were reused
 		case e.kind == shapes.Execute && e.CumQty > 0 && e.CumQty <= s.filled && s.filled == s.knownFilled():
-			// fill 50 of O1 C1 ACME, fill 30 of O1 C1 BOLT with CumQty 30: the first lacks no fill
+			// CumQty shows no progress, and s lacks no fill, so this fill belongs to another order.
 		case differ(e.account, s.account) && differ(e.sym, s.sym) && e.contradicts(s):
-			// cancel O1 C1 north ACME, fill O1 C1 south BOLT: only the IDs agree, and the entry of the second is lost
-		case e.kind == shapes.Replace: // new O1 C1 north, replace O1 C2 41=C1 south
+			// Only the IDs match, so e belongs to another order whose first report is missing.
+		case e.kind == shapes.Replace: // a replacement may change the account or symbol
 			if e.prior == s.client {
 				return orderClaim{s, c.isToday, true}
 			}
-		case !s.hasStart: // fill O1 C1 ACME, fill O1 C1 BOLT: a copy of fills may have the IDs of several clients
-		case e.client == s.client, e.prior == s.client: // new O1 C1 "ES 202612", cancel O1 41=C1 ES
-			differsInBoth := differ(e.account, s.account) && differ(e.sym, s.sym) // new north ACME, cancel south BOLT
+		case !s.hasStart: // a feed that copies only fills may mix the IDs of several clients
+		case e.client == s.client, e.prior == s.client: // both IDs match; the symbol may just be spelled differently
+			differsInBoth := differ(e.account, s.account) && differ(e.sym, s.sym)
 			if differsInBoth || e.deniesFillsOf(s) {
 				s.notes |= noteNamesake | markUnsureID
 			}
@@ -167,8 +164,8 @@ func (e *orderEvent) claimByBothIDs(byID, byPrior, byClient orderClaim) orderCla
 	return byID
 }
 
-// choose decides between the last order with a ClOrdID and an earlier order that still has that ID, if the record has
-// the OrderID of neither. Both orders get a note if CumQty does not decide.
+// choose picks between two orders that share the ClOrdID id, for a report that has the OrderID of neither: last, and an
+// earlier order that is still open. If CumQty does not decide, it returns last and adds a note to both orders.
 func (t *orderTable) choose(last orderClaim, id nameID, e *orderEvent) orderClaim {
 	isRival := func(s *orderState) bool { return s != nil && s != last.order && !s.isOver() && s.client == id }
 	key := tableName{ofClients, id}.of(e.account, e.sym)
@@ -181,20 +178,19 @@ func (t *orderTable) choose(last orderClaim, id nameID, e *orderEvent) orderClai
 	}
 	fits := func(s *orderState) bool { return e.HasLeaves && e.CumQty == s.filled }
 	switch {
-	case last.order.isOver(), last.order.client != id: // new O1 C1, new O2 C1, cancel O2, cancel 41=C1: O1
+	case last.order.isOver(), last.order.client != id: // only the earlier order is still open under this ClOrdID
 		return orderClaim{other, day == e.day, true}
-	case fits(other) && !fits(last.order): // fill 30 of O1 C1, new O2 C1, replace 41=C1 after 30: O1
+	case fits(other) && !fits(last.order): // CumQty matches only the earlier order
 		return orderClaim{other, day == e.day, true}
-	case fits(other) || !fits(last.order): // new O1 C1, new O2 C1, cancel 41=C1: either
+	case fits(other) || !fits(last.order): // CumQty matches both orders or neither
 		other.notes |= noteNamesake | markUnsureID
 		last.order.notes |= noteNamesake | markUnsureID
 	}
 	return last
 }
 
-// deniesFillsOf reports whether a report is an end with a CumQty of 0, although the order has traded. Some venues
-// always write 0. But with another day or symbol, the report may belong to an order with the same IDs whose entry is
-// lost.
+// deniesFillsOf reports whether e ends the order with CumQty 0, although s has fills. Some venues always send 0. But if
+// the day or symbol differs too, e may belong to another order with the same IDs, whose first report is missing.
 func (e *orderEvent) deniesFillsOf(s *orderState) bool { return e.IsUntraded && s.knownFilled() > 0 }
 
 func (c orderClaim) isAfter(e *orderEvent) bool { return c.order != nil && c.order.last > e.ts }
@@ -203,8 +199,8 @@ func (e *orderEvent) hasOtherClient(s *orderState) bool {
 	return differ(e.client, s.client) && e.prior != s.client
 }
 
-// hasOrderIDOf reports whether a record belongs to the last order with its OrderID. The OrderID outranks the other IDs,
-// unless the venue may have reused it.
+// hasOrderIDOf reports whether e belongs to byID, the last order with e's OrderID. A matching OrderID outweighs the
+// other IDs, unless the venue may have reused the OrderID.
 func (e *orderEvent) hasOrderIDOf(byID, byPrior, byClient orderClaim) bool {
 	s := byID.order
 	if s == nil {
@@ -212,50 +208,50 @@ func (e *orderEvent) hasOrderIDOf(byID, byPrior, byClient orderClaim) bool {
 	}
 	isOtherClient := e.hasOtherClient(s)
 	if !byID.agrees {
-		// new O1 C1 SPREAD, fill O1 C1 ESZ6: a leg may not be marked as a leg, but has no LeavesQty.
-		// new O1 C1 ACME, fill O1 C2 BOLT: the venue numbers the orders of each symbol.
+		// A fill for another symbol with the same ClOrdID and no LeavesQty is an unmarked leg of a spread. With a
+		// different ClOrdID it belongs to another order, because some venues number their orders per symbol.
 		isLeg := e.isTrade() && !e.HasLeaves && s.hasStart && !isOtherClient && !differ(e.account, s.account)
 		return isLeg && (byID.isToday || !s.isOver())
 	}
 	if byID.isToday {
-		// new O1 C1, fill O1 C2: one order, whose replacement is missing.
-		// cancel O1 C1, new O1 C2: two.
+		// On the same day, a different ClOrdID usually means a missing replacement. But a New report with a different
+		// ClOrdID after the order has ended starts a new order.
 		isReused := e.kind == shapes.New && isOtherClient && s.isOver()
 		return !isReused && !e.sharesPlaceholderWith(s)
 	}
 	replacesOther := e.kind == shapes.Replace && byPrior.agrees && byPrior.order != s
 	isOfPending := byClient.agrees && byClient.isToday && byClient.order.order == 0
 	switch {
-	case replacesOther && (s.client != e.prior || s.isOver()): // new O1 C1 | new O2 C2, replace O1 C3 41=C2
+	case replacesOther && (s.client != e.prior || s.isOver()): // e replaces a different order
 		return false
 	case replacesOther && byPrior.isToday && s.notes&markDayOnly != 0:
-		// new O1 C1 for the day | new O2 C1, replace O1 C2 41=C1
+		// s was a day order of an earlier day, and e replaces an order from today.
 		return false
-	case isOtherClient && s.isOver(): // cancel O1 C1 | fill O1 C2
+	case isOtherClient && s.isOver(): // s has ended, and a new order reuses its OrderID
 		return false
-	case isOtherClient && s.notes&markDayOnly != 0: // new O1 C1 for the day | fill O1 C2
+	case isOtherClient && s.notes&markDayOnly != 0: // s was a day order, and a new order reuses its OrderID
 		return false
-	case isOtherClient && isOfPending: // new O1 C1 | pending C2, fill O1 C2
+	case isOtherClient && isOfPending: // the ClOrdID belongs to an order that is pending today
 		return false
 	}
-	return e.continues(s) // new O1 C1 | fill O1 C1
+	return e.continues(s)
 }
 
-// sharesPlaceholderWith reports whether a pending or rejected entry has the OrderID of s only because the venue has
-// assigned none yet. No report has accepted s under that OrderID, and the entry has another ClOrdID.
+// sharesPlaceholderWith reports whether e and s are different orders that share a placeholder OrderID, such as -1. Some
+// venues send a placeholder in pending and rejected reports, before they assign the real OrderID.
 func (e *orderEvent) sharesPlaceholderWith(s *orderState) bool {
 	switch {
 	case !e.opens(), e.kind == shapes.New, !e.hasOtherClient(s):
 		return false
-	case s.isAccepted: // pending -1 C1, new O1 C1, pending -1 C2
+	case s.isAccepted: // e's OrderID is a placeholder if s was accepted under a different OrderID
 		return s.accepted != 0 && e.order != s.accepted && e.order != s.order
 	}
-	// reject -1 C1, reject -1 C2; or pending -1 C1 for 100, pending -1 C2 for 200
+	// s was never accepted. e is a different order if s was rejected, or if the price or quantity differs.
 	return s.hasStart && s.filled == 0 && (s.ending == shapes.Reject || e.terms().differFrom(s.terms()))
 }
 
-// restates reports whether a record is a restatement with the ClOrdID and the terms of a working order. Some venues
-// give such an order a new OrderID each morning.
+// restates reports whether e restates the open order byClient, with the same ClOrdID, side, price and quantity. Some
+// venues give a carried-over order a new OrderID in this way each morning.
 func (e *orderEvent) restates(byClient orderClaim) bool {
 	s := byClient.order
 	if e.kind != shapes.Memo || e.isCopy() || e.order == 0 || !byClient.agrees {
@@ -266,78 +262,77 @@ func (e *orderEvent) restates(byClient orderClaim) bool {
 	return hasSameTerms && !s.isOver() && !hasLapsed
 }
 
-// hasPriorOf reports whether a record belongs to the last order with the ClOrdID that it replaces or cancels. s is the
-// order of its OrderID, or nil.
+// hasPriorOf reports whether e belongs to c, the last order whose ClOrdID was e's OrigClOrdID. s is the order already
+// found by e's OrderID, or nil.
 func (e *orderEvent) hasPriorOf(c orderClaim, s *orderState) bool {
 	other := c.order
 	switch {
 	case !c.agrees, other == s:
 		return false
 	case s != nil && (s.hasStart || s.client == e.prior):
-		// new O1 C1, new O2 C1, cancel O1 41=C1: O1 has had that ID itself.
-		// pending C1, new O1, cancel O1 41=C1: only this report links the two.
+		// The OrderID has already identified s. Merge the two only if they are halves of one order: today's reports
+		// gave the other order only a ClOrdID, and s only an OrderID.
 		return c.isToday && other.order == 0 && s.client == 0
-	case !differ(e.order, other.order): // new O1 C1, cancel 41=C1
-	case !c.isToday && other.client != e.prior: // new O1 C1, replace O1 C2 41=C1 | replace O2 C3 41=C1
+	case !differ(e.order, other.order): // the OrderIDs do not conflict
+	case !c.isToday && other.client != e.prior: // the order gave up this ClOrdID, and last used it on an earlier day
 		return false
-	case !c.isToday && other.isOver(): // cancel O1 C1 | replace O2 C2 41=C1
+	case !c.isToday && other.isOver(): // the order ended on an earlier day
 		return false
 	case other.client != e.prior && e.hasLessThan(other) && !e.hasRestOf(other):
-		// new O1 C1, fill 30, replace O1 C2 41=C1, replace O2 C3 41=C1 with 0 of 100
+		// The order no longer has this ClOrdID, and neither CumQty nor LeavesQty matches its fills.
 		return false
-	case e.contradicts(other): // cancel O1 C1, replace O2 C2 41=C1 with a rest
+	case e.contradicts(other): // e reports an open quantity or a fill, but the order has ended
 		return false
 	}
 	return c.isToday || e.continues(other)
 }
 
-// hasClientOf is hasPriorOf for the ClOrdID of the record. Several clients, or one client on several days, may choose
-// the same ClOrdID.
+// hasClientOf reports whether e belongs to c, the last order with e's ClOrdID. s is the order found by the other IDs,
+// or nil. An equal ClOrdID is weak evidence: several clients, or one client on several days, may use the same value.
 func (e *orderEvent) hasClientOf(c orderClaim, s *orderState) bool {
 	other := c.order
 	switch {
 	case !c.agrees, other == s:
 		return false
 	case s == nil:
-		// pending C1, new O1 C1: one order.
-		// new O1 C1, new O2 C1: two.
-		// pending -1 C1, new O1 C1: one order, whose first OrderID was a placeholder.
+		// Different OrderIDs mean different orders, unless e acknowledges an order that is pending. The pending
+		// report's OrderID was then only a placeholder, such as -1.
 		isPending := c.isToday && other.hasStart && !other.isAccepted && other.filled == 0 && other.ending == 0
 		isAnswer := isPending && e.kind == shapes.New && !e.terms().differFrom(other.terms())
 		return isAnswer || (!differ(e.order, other.order) && (c.isToday || e.continues(other)))
-	case !c.isToday: // pending C2 | new O1 C1, fill O1 C2
+	case !c.isToday: // a ClOrdID from an earlier day does not link two orders
 		return false
-	case s.client == e.client: // new O1 C1, pending C1, fill O1 C1
+	case s.client == e.client: // s has this ClOrdID itself, so the other order only shares it
 		return false
-	case s.hasStart && other.hasStart && s.client != 0: // new O1 C1, pending C2, cancel O1 C2
+	case s.hasStart && other.hasStart && s.client != 0: // each order has its own first report, so they are separate
 		return false
 	}
-	// A request to replace the ClOrdID C1 by C2 links the OrderIDs of both, even if they differ.
+	// A request that has only a ClOrdID and an OrigClOrdID links their two orders, even if the OrderIDs differ.
 	isRequest := e.order == 0 && e.prior != 0 && !other.hasStart
 	// Otherwise a report with both IDs links a report that had only the ClOrdID to a report that had only the OrderID.
 	return isRequest || !differ(cmp.Or(e.order, s.order), other.order)
 }
 
-// continues reports whether a report belongs to the order that had one of its IDs on an earlier day.
+// continues reports whether e belongs to s, an order that used one of e's IDs on an earlier day.
 func (e *orderEvent) continues(s *orderState) bool {
 	switch {
 	case e.contradicts(s):
 		return false
 	case e.skipsClientOf(s) && e.hasLessThan(s) && !e.hasRestOf(s):
-		// fill 30 of O1 C1 | replace O1 C3 41=C2 with 0 of 100
+		// The ClOrdID does not match, and neither CumQty nor LeavesQty matches the order's fills.
 		return false
-	case !e.opens(): // new O1 C1 | fill O1 C1
+	case !e.opens(): // a report that cannot start an order, such as a fill, continues s
 		return true
-	case e.flags&fixrecord.Working != 0: // new O1 C1 | reject O1 C1 as a duplicate
+	case e.flags&fixrecord.Working != 0: // the order is still working, as when the venue rejects a duplicate
 		return true
 	}
-	// new O1 C1, done for the day | new O1 C1: some venues accept an order again each morning.
-	// new O1 C1 | new O1 C1: the IDs have begun again.
+	// A first report on a later day usually starts a new order with reused IDs. But some venues acknowledge an order
+	// again each morning, after reporting it as done for the day.
 	isWaiting := s.notes&noteDoneForDay != 0 && s.ending == 0
 	return isWaiting && e.order == s.order && e.client == s.client && e.sym == s.sym && e.qty == s.qty
 }
 
-// skipsClientOf reports whether a record can belong to an order only if a replacement is missing.
+// skipsClientOf reports whether e refers to a ClOrdID other than that of s, as if a replacement were missing.
 func (e *orderEvent) skipsClientOf(s *orderState) bool {
 	if e.kind == shapes.Replace {
 		return differ(e.prior, s.client)
@@ -345,13 +340,14 @@ func (e *orderEvent) skipsClientOf(s *orderState) bool {
 	return e.hasOtherClient(s)
 }
 
-// hasLessThan reports whether a report of a working order counts fewer earlier fills than an order has.
+// hasLessThan reports whether e's CumQty, without e's own fill, is less than the quantity known to be filled in s. It
+// returns false unless e shows a working order and s has no bust or correction.
 func (e *orderEvent) hasLessThan(s *orderState) bool {
 	return e.isWorking() && s.notes&markAmended == 0 && e.tradedBefore() < s.knownFilled()
 }
 
-// hasRestOf reports whether a report's LeavesQty fits an order, although the report's CumQty is lower. Some senders
-// restart CumQty with each day or replacement, and some omit it.
+// hasRestOf reports whether e's LeavesQty is consistent with the fills of s. It is a second check for when CumQty is
+// too low, because some senders omit CumQty or restart it with each day or replacement.
 func (e *orderEvent) hasRestOf(s *orderState) bool {
 	if !e.HasLeaves {
 		return true
@@ -364,8 +360,8 @@ func (e *orderEvent) hasRestOf(s *orderState) bool {
 	if s.more != nil {
 		ordered += s.more.beyond
 	}
-	isUnchanged := rest == ordered-s.knownFilled()       // fill 30 of 100, replace with 0 of 70
-	leavesRoom := s.orderedIn(e)-rest >= s.knownFilled() // fill 30 of 100, replace to 120 with 0 filled and 90 left
+	isUnchanged := rest == ordered-s.knownFilled()       // LeavesQty equals the order's open quantity
+	leavesRoom := s.orderedIn(e)-rest >= s.knownFilled() // OrderQty - LeavesQty covers the known fills
 	return isUnchanged || leavesRoom
 }
 
@@ -377,39 +373,39 @@ func (e *orderEvent) tradedBefore() int64 {
 	return e.CumQty
 }
 
-// contradicts reports whether the totals of a report rule out an order of another day or OrderID. The report then
+// contradicts reports whether e shows a working order although s has ended. If the day or OrderID differs too, e
 // belongs to another order, whose earlier reports are missing.
 func (e *orderEvent) contradicts(s *orderState) bool {
 	if !e.isWorking() {
 		return false
 	}
 	switch s.ending {
-	case 0: // filled 100 of O1 | fill 30 of O1 with CumQty 30
+	case 0: // s has no final status, but may be completely filled
 		return s.isOver() && e.tradedBefore() < s.filled
-	case shapes.Expire: // done for the day O1 | fill O1: only a day order cannot resume
+	case shapes.Expire: // an expired order can resume, unless it is a day order
 		return s.notes&markDayOnly != 0
 	}
-	return true // cancel O1 | fill O1
+	return true // s was cancelled, rejected or reported as filled
 }
 
-// markRivals adds a note to the orders that a report may belong to, although the report has begun a new order.
+// markRivals is called when e has started a new order. It adds a note to the existing orders that e may belong to.
 func (e *orderEvent) markRivals(byID, byPrior, byClient orderClaim) {
 	if e.opens() {
 		return
 	}
-	if byID.order != nil && !byID.agrees && !differ(e.client, byID.order.client) { // new O1 C1 ACME, cancel O1 BOLT
+	if byID.order != nil && !byID.agrees && !differ(e.client, byID.order.client) { // only account or symbol differs
 		byID.order.notes |= noteNamesake
 	}
-	if byPrior.agrees && byPrior.isToday && !byPrior.order.isOver() { // see hasPriorOf
+	if byPrior.agrees && byPrior.isToday && !byPrior.order.isOver() { // an open order had the OrigClOrdID today
 		byPrior.order.notes |= noteNamesake
 	}
-	if byClient.agrees && byClient.isToday { // new O1 C1, fill O2 C1
+	if byClient.agrees && byClient.isToday { // an order with another OrderID used the ClOrdID today
 		byClient.order.notes |= noteNamesake
 	}
 }
 
-// orderOfAmendment returns the order that a bust or correction names, or nil. An amendment may come days later, when
-// its IDs belong to other orders, so the owners of the IDs stay unchanged.
+// orderOfAmendment returns the order that a bust or correction refers to, or nil. It does not reassign the IDs to that
+// order, because an amendment may arrive days later, when other orders use those IDs.
 func (t *orderTable) orderOfAmendment(e *orderEvent) *orderState {
 	s := cmp.Or(t.claim(t.ids, e.order, e).order, t.claim(t.clients, e.client, e).order)
 	if s != nil {
@@ -418,7 +414,8 @@ func (t *orderTable) orderOfAmendment(e *orderEvent) *orderState {
 	return s
 }
 
-// markNamesakes notes the open orders that may continue as another row, in another session or on another day.
+// markNamesakes adds a note to an open order and to any other order with the same OrderID, account, symbol and side.
+// The two may really be one order that continued in another session or on another day.
 func (r *orderRun) markNamesakes() error {
 	t, isSecondPass := &r.orderTable, r.forgetting != nil && r.forgetting.candidates != nil
 	isOpen := func(s *orderState) bool {

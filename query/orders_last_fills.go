@@ -7,42 +7,42 @@ import (
 	"example.com/ledger/shapes"
 )
 
-// This file handles states that include the fill that caused them. The order's total identifies each fill, so a
-// repeated report counts once, and a bust finds its fill. Orders and positions both use the result.
+// This file handles order state records that also hold the fill that caused them. The order's filled total identifies
+// each fill, so a duplicate report counts once and a bust can be matched to its fill. Orders and positions use it.
 
-// searchedFillsMax is how many of an order's last fills a repeat or a bust is compared with.
+// searchedFillsMax limits how many of an order's latest fills are searched to match a duplicate report or a bust.
 const searchedFillsMax = 4096
 
-// A lastFill is the fill that has caused a state. Its quantity has the stored sign, and is 0 if the state has no fill.
+// A lastFill is the LastPx and LastQty of an order state record. qty keeps its stored sign, and is 0 without a fill.
 type lastFill struct{ px, qty int64 }
 
 func (f lastFill) size() int64 { return max(f.qty, -f.qty) }
 
-// A heldFill is a fill or a bust of an order, with the values of its report.
+// A heldFill is a fill or bust that an order remembers, so that later duplicates and busts can be matched to it.
 type heldFill struct {
 	recordPlace
 	lastFill
 	terms        orderTerms
 	ts           int64
 	account, sym int64
-	total, base  int64 // base is as in fallenState, or -1 in a fill of an earlier order with the same ID
-	left         int64 // the quantity that counts for the order
+	total, base  int64 // the filled total and fallenState.base at this fill; base is -1 after inheritFills
+	left         int64 // the part of the fill's quantity that has not been busted
 	side         shapes.Side
-	isVoid       bool // a bust, or a fill that a bust has changed
+	isVoid       bool // this entry is a bust, or a fill that a bust has reduced
 }
 
-// isOfSameBook reports whether a report has the account and the symbol of a fill. Where some records omit these fields,
-// the orders of several accounts or symbols that share an ID are replayed as one order.
+// isOfSameBook reports whether e has the account and symbol of the fill. They can differ within one order: if some
+// records omit these fields, orders that share an ID across accounts or symbols are replayed as one order.
 func (f *heldFill) isOfSameBook(e *orderEvent) bool { return f.account == e.account && f.sym == e.sym }
 
 // heldFills are the fills and busts of an order.
 type heldFills struct {
 	list            []heldFill
-	greatest        int64 // the greatest total in list
-	bustedAt        int64 // the time of the order's state at the last bust, if hasBust
+	greatest        int64 // the greatest filled total in list
+	bustedAt        int64 // the time at which the last bust took effect; valid if hasBust
 	hasBust         bool
-	hasStrayBust    bool // a bust has found no fill
-	hasUnsureRepeat bool // a repeat may be the fill of another order with the same ID
+	hasStrayBust    bool // a bust matched no fill
+	hasUnsureRepeat bool // a fill that was skipped as a duplicate may belong to another order with the same ID
 	isSigned        bool // the order is a sale whose fills have negative quantities
 }
 
@@ -58,7 +58,7 @@ const (
 	meansBust
 )
 
-// meaningOf classifies the last fill of a report.
+// meaningOf decides whether the LastQty of a report is a new fill, a duplicate, a bust, or absent.
 func (t *orderTable) meaningOf(s *orderState, e *orderEvent) fillMeaning {
 	fill, fills := e.report.lastFill, &s.more.fills
 	isLower := e.report.filled < s.more.report.filled
@@ -88,14 +88,14 @@ func (e *orderEvent) isOppositeTo(s *orderState) bool {
 	return e.side <= shapes.Sell && e.side == s.side.Opposite()
 }
 
-// hasLive reports whether a fill with that price and size still counts.
+// hasLive reports whether the order has an unbusted fill with the given price and size.
 func (h *heldFills) hasLive(fill lastFill) bool {
 	return slices.ContainsFunc(h.searched(), func(held heldFill) bool {
 		return held.left == fill.size() && held.px == fill.px
 	})
 }
 
-// currentBase returns the base of the totals if each possible restart is real.
+// currentBase returns the quantity filled before the filled total last restarted at 0, counting unproven restarts too.
 func (more *rareOrderState) currentBase() int64 {
 	if more.fall != nil {
 		return more.fall.base
@@ -110,19 +110,19 @@ func (s *orderState) repeatsFill(e *orderEvent) bool {
 		return false
 	}
 	total, size := more.report.filled, r.lastFill.size()
-	omitsTotal := r.hasEnded() && r.filled == 0 // such an end keeps the fill of the previous state
+	omitsTotal := r.hasEnded() && r.filled == 0 // a final report with total 0 may repeat the previous report's fill
 	for _, held := range slices.Backward(more.fills.searched()) {
 		hasSameTotal := held.total == r.filled || (omitsTotal && held.total == total)
 		if held.lastFill != r.lastFill || held.side != e.side || !hasSameTotal || !held.isOfSameBook(e) {
 			continue
 		}
-		// After a bust, an equal fill or bust may happen again, and then continues the total.
+		// After a bust, an identical fill or bust may be new. It is new if it is later and continues the filled total.
 		isNextFill := total+size == r.filled
 		if held.isVoid || (more.fills.hasBust && isNextFill) {
 			isNextBust := total-size == r.filled && more.fills.hasLive(r.lastFill)
 			return e.ts <= held.ts || (!isNextFill && !isNextBust)
 		}
-		isCounted := held.total >= size // else the program keeps no totals
+		isCounted := held.total >= size // a total below the fill's size means that the writer keeps no totals
 		if isCounted && (held.base == more.currentBase() || held.terms == e.terms()) {
 			return true
 		}
@@ -157,8 +157,8 @@ func (t *orderTable) takeLastFill(s *orderState, e *orderEvent) fillMeaning {
 	return meaning
 }
 
-// mayBeOtherOrder reports whether a repeated first fill may instead begin another order: the order has ended on an
-// earlier day, or its ID is the number 0, which many programs store for no ID.
+// mayBeOtherOrder reports whether an apparent duplicate of an ended order's first fill may belong to a new order. That
+// is possible on a later day, or if the order ID is the number 0, which many programs store to mean no ID.
 func (t *orderTable) mayBeOtherOrder(s *orderState, e *orderEvent) bool {
 	if e.report.filled != e.report.lastFill.size() || !s.more.report.hasEnded() {
 		return false
@@ -174,8 +174,8 @@ func (t *orderTable) hold(s *orderState, held heldFill) {
 	t.charge(s, int64(cap(fills.list)-before)*footprint[heldFill]())
 }
 
-// inheritFills lets a new order recognize the repeated fills of an earlier order, because the new order may be merely a
-// late report of the earlier order.
+// inheritFills copies the fills of an earlier order with the same ID to s, only so that duplicates are recognized. The
+// record that started s may really be a late report of the earlier order.
 func (t *orderTable) inheritFills(s, earlier *orderState) {
 	for _, held := range earlier.more.fills.searched() {
 		if held.left > 0 {
@@ -185,7 +185,7 @@ func (t *orderTable) inheritFills(s, earlier *orderState) {
 	}
 }
 
-// omit tells the caller of CheckReports that a record is no trade.
+// omit records that e must not be counted as a trade. It has an effect only in CheckReports.
 func (t *orderTable) omit(e *orderEvent) {
 	if t.edits != nil {
 		t.edits.omitted = append(t.edits.omitted, e.recordPlace)
@@ -193,11 +193,11 @@ func (t *orderTable) omit(e *orderEvent) {
 	}
 }
 
-// voidFills takes the quantity of a bust from the latest fills. It prefers a fill with the bust's price and quantity,
-// then a fill with its price, and then a fill with its quantity.
+// voidFills subtracts the quantity of a bust from the order's fills, newest first. It prefers fills with the bust's
+// price and quantity, then fills with its price, then fills with its quantity, and then any fill.
 func (t *orderTable) voidFills(s *orderState, e *orderEvent) {
 	more, bust := s.more, e.report.lastFill
-	isBookedBack := e.isOppositeTo(s) // positions keep both trades, as the program has booked them
+	isBookedBack := e.isOppositeTo(s) // the bust is stored as an opposite trade, so positions count both trades
 	if !isBookedBack {
 		t.omit(e)
 	}
@@ -233,8 +233,8 @@ func (t *orderTable) voidFills(s *orderState, e *orderEvent) {
 	}
 }
 
-// applyBust gives an order the state in the report of a bust. The bust takes effect after all reports that were stored
-// before it, whatever its time, unless a report with a later time has already shown its result.
+// applyBust sets the order's state to the state in a bust report. The bust overrides all reports stored before it,
+// whatever its timestamp, unless a report with a later timestamp already reflects the bust.
 func (s *orderState) applyBust(e *orderEvent) {
 	more := s.more
 	at := max(e.ts, more.report.ts)
@@ -247,7 +247,7 @@ func (s *orderState) applyBust(e *orderEvent) {
 	}
 }
 
-// compareLastFills notes a settled order whose stored fills do not add up to its filled quantity.
+// compareLastFills adds a note to the order if its stored fills do not add up to its final filled quantity.
 func (s *orderState) compareLastFills() {
 	switch stored := s.more.captured.filled; {
 	case s.filled == unreported:
@@ -258,7 +258,7 @@ func (s *orderState) compareLastFills() {
 	}
 }
 
-// hasAllLastFills reports whether the states of a settled order include all its fills, with their prices.
+// hasAllLastFills reports whether the stored fills add up to the order's final filled quantity, and all have prices.
 func (s *orderState) hasAllLastFills() bool {
 	return s.filled > 0 && s.filled == s.more.captured.filled && s.notes&markAmended == 0
 }

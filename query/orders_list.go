@@ -49,15 +49,15 @@ func (r *orderRun) list() *OrderList {
 	return l
 }
 
-// countOverruled counts a settled order that the list of open orders omits, if the order has noteOverruled and so may
-// be open after all.
+// countOverruled counts s in r.overruled if s is omitted as closed but may still be open, because a later report was
+// ignored as stale. Only selected orders of the last trading day count. s must be in its final state.
 func (r *orderRun) countOverruled(s *orderState) {
 	if s.notes&noteOverruled != 0 && r.isOfLastDay(s) && r.selects(s) {
 		r.overruled++
 	}
 }
 
-// countMixed counts an omitted order whose records may belong to two orders, of which one may still be open.
+// countMixed counts the note of a closed order whose records may belong to two orders, one of which may still be open.
 func (r *orderRun) countMixed(l *OrderList, s *orderState) {
 	const mixed = noteNamesake | markUnsureID
 	if s.notes&mixed != mixed || !r.isOfLastDay(s) || !r.selects(s) {
@@ -79,9 +79,9 @@ func (s *orderState) knowsFills() bool {
 	return s.notes&(noteNoFills|noteLegs|noteShrunk) == 0 && s.filled != unreported
 }
 
-// describe fills o and returns it.
+// describe writes the state of s into o, and returns o.
 func (r *orderRun) describe(o *Order, s *orderState) *Order {
-	// These functions set values in place, because copying the values took a tenth of a listing.
+	// These helpers write through pointers, because copying the Values took a tenth of the time to list orders.
 	number := func(v *Value, n int64, scale uint8, isKnown bool) {
 		v.num, v.set, v.scale, v.digits = int192Of(n), isKnown, scale, scale
 	}

@@ -12,20 +12,20 @@ import (
 	"example.com/ledger/shapes"
 )
 
-// This file reads the IDs of orders from records, and numbers them.
+// This file reads order IDs from records, and assigns each distinct ID a number.
 
 // A nameColumn is a field with the IDs of orders.
 type nameColumn struct {
 	schema.Member
-	table     int      // see orderTable.nameTables
-	at, words int      // the first index in orderSource.fields, and the number of words
-	ids       []uint32 // the ID's number in each current row
-	isEmpty   bool     // the field is empty in all current rows
-	hasShort  bool     // a current row may have a placeholder
+	table     int      // the field's ID table: ofIDs or ofClients
+	at, words int      // the index of the ID's first 64-bit word in orderSource.fields, and the word count
+	ids       []uint32 // the number of each row's ID, for the current batch
+	isEmpty   bool     // the field is empty in all rows of the current batch
+	hasShort  bool     // a row of the current batch may have a placeholder ID, such as NONE
 }
 
-// findScope returns the columns within whose values an ID is unique: the session, or as in a book the symbol and the
-// venue. If the ID is text and some record omits such a column, the scope excludes that column.
+// findScope returns the columns that qualify an order ID: the session for execution reports; otherwise the venue and
+// symbol, plus the account for order states. If IDs are text, a column that is empty in any record is left out.
 func (r *orderRun) findScope(ctx context.Context, order schema.Member) (scope []int, err error) {
 	if r.isReports {
 		return []int{ofSource}, nil
@@ -54,7 +54,7 @@ func (r *orderRun) bindNames(ctx context.Context) error {
 	order, client, prior := r.q.role(roles.Order), r.q.role(roles.Client), r.q.role(roles.Prior)
 	scope, err := r.findScope(ctx, order)
 	r.ids, r.clients = &nameTable{field: order, scope: scope}, &nameTable{field: client, scope: scope}
-	if r.holdsStates && client.Name != "" { // as in FIX, the prior ID is then the client's, and the order keeps its own
+	if r.holdsStates && client.Name != "" { // as in FIX, the prior ID is then an OrigClOrdID, not an OrderID
 		prior = schema.Member{}
 	}
 	priors := ofIDs
@@ -88,10 +88,10 @@ func (s *orderSource) addName(m schema.Member, table int) error {
 	return nil
 }
 
-// addWords makes the scan read the words of a field that are in use.
+// addWords adds the 64-bit words of an ID field to the scanned columns. Words that no record uses may be left out.
 func (s *orderSource) addWords(m schema.Member) nameColumn {
 	c, _ := lookupAny(s.q.s, m.Name, 0)
-	if s.run.o.Events == nil && !s.run.isSearch { // a survey would cost more than it saves
+	if s.run.o.Events == nil && !s.run.isSearch { // for a small search, the survey costs more than it saves
 		c.kind = s.q.survey(always).usedKind(c)
 	}
 	at := len(s.fields)
@@ -101,7 +101,7 @@ func (s *orderSource) addWords(m schema.Member) nameColumn {
 	return nameColumn{Member: m, at: at, words: len(s.fields) - at}
 }
 
-// name sets the IDs of an event. For executions, it follows executionRoles.orderIDs.
+// name sets the order, client and prior IDs of e from row i. For execution reports it mirrors executionRoles.orderIDs.
 func (s *orderSource) name(e *orderEvent, rows *Rows, i int) {
 	order, client, prior := &s.names[0], &s.names[1], &s.names[2]
 	e.order, e.client = order.id(rows, i), client.id(rows, i)
@@ -109,7 +109,7 @@ func (s *orderSource) name(e *orderEvent, rows *Rows, i int) {
 		e.prior = prior.id(rows, i)
 	}
 	if !s.run.isReports {
-		if !order.Kind.IsID() { // in a book, 0 is an ID like any other
+		if !order.Kind.IsID() { // 0 is a valid numeric order ID
 			e.order = nameID(order.ids[i] + 1)
 		}
 		return
@@ -140,7 +140,7 @@ func (s *orderSource) dropPlaceholders(e *orderEvent, rows *Rows, i int) {
 	}
 }
 
-// numberNames sets the ids of each nameColumn.
+// numberNames looks up or assigns the number of each ID in rows, and stores the numbers in nameColumn.ids.
 func (s *orderSource) numberNames(rows *Rows, numbers *[orderNumbers][]int64) error {
 	wordsOf := func(column []int64) []uint64 { return (&Rows{vals: [][]int64{column}, n: rows.n}).keyWords(0) }
 	padding := wordsOf(noValues[:])
@@ -173,14 +173,13 @@ func (s *orderSource) numberNames(rows *Rows, numbers *[orderNumbers][]int64) er
 
 func hasStrings(d Dictionary, field string) bool { return d != nil && d.Has(field) }
 
-// recodes reports whether the dictionary codes of the field from differ from those of the field to in the stream of
-// orders.
+// recodes reports whether dictionary codes need translating between s's field from and the orders' field to.
 func (s *orderSource) recodes(from, to string) bool {
 	isSame := s != s.run.fills && from == to
 	return !isSame && (hasStrings(s.strings, from) || hasStrings(s.run.own.strings, to))
 }
 
-// recodeKeys gives the accounts, symbols and venues of fills the codes that they have in the stream of orders.
+// recodeKeys translates the account, symbol and venue of each fill to the dictionary codes of the stream of orders.
 func (s *orderSource) recodeKeys(rows *Rows, numbers *[orderNumbers][]int64) {
 	for _, column := range []int{ofAccount, ofSymbol, ofSource} {
 		from, to := s.members[column], s.run.own.members[column]
@@ -194,7 +193,7 @@ func (s *orderSource) recodeKeys(rows *Rows, numbers *[orderNumbers][]int64) {
 	}
 }
 
-// recoded returns a column with the codes that its strings have in a field of the stream of orders.
+// recoded returns a column's values, translated to the dictionary codes of the field to in the stream of orders.
 func (s *orderSource) recoded(rows *Rows, column int, to schema.Member) []uint64 {
 	from, codes, theirs := s.fields[column], rows.keyWords(column), s.run.own.strings
 	if !s.recodes(from, to.Name) {
@@ -229,13 +228,13 @@ func (n *nameColumn) id(rows *Rows, i int) nameID {
 	return 0
 }
 
-// mayBePlaceholder reports whether an ID with that first word is short, and begins as a placeholder does.
+// mayBePlaceholder is a quick test on an ID's first 8 bytes: placeholder IDs are short, and start with 0, N or U.
 func mayBePlaceholder(word int64) bool {
 	first := byte(word)
 	return uint64(word)>>56 == 0 && (first == '0' || first|' ' == 'n' || first|' ' == 'u')
 }
 
-// placeholder returns the text in a row if that text is a placeholder, or else an empty string.
+// placeholder returns the ID in row i if it is a placeholder such as NONE, and otherwise an empty string.
 func (s *orderSource) placeholder(n *nameColumn, rows *Rows, i int) string {
 	if !n.hasShort || !mayBePlaceholder(rows.vals[n.at][i]) {
 		return ""

@@ -10,9 +10,9 @@ import (
 	"example.com/ledger/shapes"
 )
 
-// This file has the conditions by which a scan finds the records of some orders.
+// This file builds the scan predicates that select the records of given orders.
 
-// withClears extends a condition to the records that cancel all orders of a book.
+// withClears extends p to also match Clear records, which cancel all orders of a book.
 func (r *orderRun) withClears(p Pred) Pred {
 	if r.isReports || !r.hasKinds {
 		return p
@@ -20,7 +20,7 @@ func (r *orderRun) withClears(p Pred) Pred {
 	return Or(p, oneOf(r.own.kind.Codes, uint8(shapes.Clear)))
 }
 
-// fillsOf returns the condition for the fills of the candidates, given the condition for their own records.
+// fillsOf returns a predicate for the fills of the candidate orders. named is the predicate for their order records.
 func (r *orderRun) fillsOf(ctx context.Context, c *candidates, named Pred) (Pred, error) {
 	if r.bySeq {
 		return seqsOfOrder(ctx, r.q, named, r.fills.q.s, r.o.FillFields)
@@ -28,7 +28,7 @@ func (r *orderRun) fillsOf(ctx context.Context, c *candidates, named Pred) (Pred
 	return r.fills.naming(c), nil
 }
 
-// naming returns the condition that a record has the ID of a candidate.
+// naming returns a predicate that matches the records with any ID of the candidate orders.
 func (s *orderSource) naming(c *candidates) Pred {
 	var terms []Pred
 	for i := range s.names {
@@ -42,7 +42,7 @@ func (s *orderSource) naming(c *candidates) Pred {
 			continue
 		}
 		codes := s.codesOf(n, keys)
-		if isOrder := i == 0; !isOrder { // in the other fields, 0 means no ID
+		if isOrder := i == 0; !isOrder { // 0 means no ID, except in the first ID field
 			codes = slices.DeleteFunc(codes, func(code uint64) bool { return code == 0 })
 		}
 		terms = append(terms, inStored(n.Name, n.Kind.Signed(), codes))
@@ -50,7 +50,7 @@ func (s *orderSource) naming(c *candidates) Pred {
 	return Or(terms...)
 }
 
-// textsOf returns the text of each key's ID, and omits the IDs that the field cannot hold.
+// textsOf converts keys made by nameTable.keyOf to ID strings. It omits the IDs that do not fit in the field n.
 func (s *orderSource) textsOf(n *nameColumn, keys []string) (texts []string) {
 	field := s.run.nameTables()[n.table].field
 	for _, key := range keys {
@@ -63,7 +63,7 @@ func (s *orderSource) textsOf(n *nameColumn, keys []string) (texts []string) {
 	return texts
 }
 
-// codesOf returns the stored code of each key's ID, for a numeric field. It reverses orderSource.recoded.
+// codesOf converts keys made by nameTable.keyOf to values of the numeric field n. It reverses orderSource.recoded.
 func (s *orderSource) codesOf(n *nameColumn, keys []string) (codes []uint64) {
 	field, theirs := s.run.nameTables()[n.table].field.Name, s.run.own.strings
 	for _, key := range keys {
@@ -87,7 +87,7 @@ func (s *orderSource) codesOf(n *nameColumn, keys []string) (codes []uint64) {
 	return codes
 }
 
-// inStored returns the condition In for values that are given as a field's stored bits.
+// inStored returns an In predicate for raw field values, which it converts to int64 if the field is signed.
 func inStored(field string, isSigned bool, values []uint64) Pred {
 	if !isSigned {
 		return In(field, values...)

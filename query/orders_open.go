@@ -7,44 +7,44 @@ import (
 	"example.com/ledger/internal/budget"
 )
 
-// A list of open orders needs memory only for the open orders. The first pass forgets closed orders. The remaining
-// orders are only candidates, because a late report of a forgotten order looks like a new order. The second pass
-// replays the records with the candidates' IDs, by the same rule as a list of all orders.
+// Open orders are listed in two passes, so that closed orders need no memory. The first pass evicts closed orders. The
+// rest are only candidates, because a late report of an evicted order looks like a new order. The second pass replays
+// all records with the candidates' IDs, by the same rules as a list of all orders.
 
 const (
-	// generationMost is how many orders begin between two evictions of closed orders. Orders with an event in the last
-	// eighth of that interval stay, which absorbs most late reports.
+	// generationMost caps the number of new orders between two evictions of closed orders. An order with an event in
+	// the last eighth of that interval is kept, so that most late reports still find their order.
 	generationMost = 1 << 14
-	// candidateBytes is the memory budget per candidate. Both passes together need at most half of that.
+	// candidateBytes is the memory budgeted for each candidate open order. The two passes use at most half of it.
 	candidateBytes = 8192
 	candidatesMost = 1 << 18
-	// searchesMax bounds the scans for the earlier IDs of a candidate. After that many scans, the candidate's start
-	// counts as missing.
+	// searchesMax limits the repeated scans that follow a candidate order back through its earlier IDs. After that many
+	// scans, the order's first report counts as missing.
 	searchesMax = 8
-	soughtBytes = 256 // the memory for an ID in a condition
+	soughtBytes = 256 // the bytes budgeted for each ID in a scan predicate
 )
 
-// A forgetting is the state of a pass that forgets orders.
+// A forgetting is the state of a pass that evicts orders from memory.
 type forgetting struct {
-	roomUntil  uint32 // the count of orders at which the pass forgets orders again
+	roomUntil  uint32 // the number of orders in the table that triggers the next eviction
 	isMarked   bool   // markIdle has been set for the next eviction
-	checkAt    uint32 // the count of candidates at which the first pass checks them
+	checkAt    uint32 // the number of idle open orders that triggers forgetLateReports
 	forgotten  int
-	candidates *candidates // in the second pass
+	candidates *candidates // the orders that the second pass replays; nil in the first pass
 }
 
-// candidates are orders of the first pass.
+// candidates are the orders that may be open after the first pass. The second pass replays their records.
 type candidates struct {
-	firsts map[recordPlace]candidate // by the first record of each
-	names  [2]map[string]bool        // the words of their IDs: see orderTable.nameTables
+	firsts map[recordPlace]candidate // the candidates, keyed by the position of their first record
+	names  [2]map[string]bool        // the set of the candidates' IDs, indexed by ofIDs and ofClients
 }
 
 type candidate struct {
 	number int
-	notes  orderNotes // the notes that a replay of only its IDs would miss
+	notes  orderNotes // notes from the first pass, which the second pass sees too few records to derive
 }
 
-// findOpen returns a run that has at least the orders which are not closed.
+// findOpen replays the records, and returns a run that holds every order that may be open, and perhaps closed ones.
 func (r *orderRun) findOpen(ctx context.Context) (*orderRun, error) {
 	starts, err := r.divideTime(ctx)
 	if err != nil {
@@ -54,8 +54,8 @@ func (r *orderRun) findOpen(ctx context.Context) (*orderRun, error) {
 	switch {
 	case len(starts) == 1:
 		return found, err
-	case errors.Is(err, budget.ErrExceeded): // the periods can need their most memory at the same time
-	case err == nil && !isComplete: // an order has changed its IDs very often after its period
+	case errors.Is(err, budget.ErrExceeded): // the parallel passes needed too much memory at once; retry with one pass
+	case err == nil && !isComplete: // an order changed its ID more than searchesMax times; retry with one pass
 		found.mem.Reset()
 	default:
 		return found, err
@@ -64,7 +64,7 @@ func (r *orderRun) findOpen(ctx context.Context) (*orderRun, error) {
 	return found, err
 }
 
-// findOpenIn is findOpen with a first pass for each period in starts. It reports whether it has found all IDs.
+// findOpenIn implements findOpen, with one first pass per time range. The bool reports whether all IDs were found.
 func (r *orderRun) findOpenIn(ctx context.Context, starts []int64) (*orderRun, bool, error) {
 	firsts, err := r.firstPasses(ctx, starts)
 	if err != nil {
@@ -98,8 +98,8 @@ func (r *orderRun) findOpenIn(ctx context.Context, starts []int64) (*orderRun, b
 			second.mem.Reset()
 			return nil, false, err
 		}
-		// An order that has ended only in this pass may have absorbed the records of another order. A search for that
-		// order's IDs would separate the two.
+		// Also follow the IDs of a candidate that ended only in this pass. It may have absorbed the records of another
+		// order, and scanning for that order's IDs separates the two.
 		mayBeOpen := func(s *orderState) bool {
 			_, wasBegun := c.firsts[second.firsts[s.number]]
 			return s.isCandidate() && (s.ending == 0 || wasBegun)
@@ -115,8 +115,8 @@ func (r *orderRun) findOpenIn(ctx context.Context, starts []int64) (*orderRun, b
 	}
 }
 
-// candidatesOf frees the first passes, and returns their orders that are not closed. It returns nil if most orders are
-// not closed, because a search for their IDs would cost more than keeping all.
+// candidatesOf returns the orders that may be open after the first passes, and frees those passes. It returns nil if
+// most orders may be open, because scanning for their IDs would cost more than keeping all orders in memory.
 func candidatesOf(firsts []*orderRun) (c *candidates, _ error) {
 	excess := 0
 	for _, f := range firsts {
@@ -137,7 +137,7 @@ func candidatesOf(firsts []*orderRun) (c *candidates, _ error) {
 	return c, nil
 }
 
-// softLimit returns the memory that a pass plans with.
+// softLimit returns this pass's share of the memory budget, in bytes.
 func (r *orderRun) softLimit() int64 { return r.mem.Limit() / max(1, r.periods) }
 
 func (r *orderRun) generation() uint32 {
@@ -146,7 +146,7 @@ func (r *orderRun) generation() uint32 {
 
 func (s *orderState) isCandidate() bool { return s.more != nil && len(s.more.events) > 0 }
 
-// markIdle marks all orders as idle shortly before an eviction. An event clears the mark, and so keeps its order.
+// markIdle marks all orders as idle shortly before an eviction. A later event clears the mark and prevents eviction.
 func (r *orderRun) markIdle() {
 	f := r.forgetting
 	if f == nil || f.isMarked || r.count+r.generation()/8 < f.roomUntil {
@@ -158,7 +158,7 @@ func (r *orderRun) markIdle() {
 	f.isMarked = true
 }
 
-// makeRoom lets a pass forget orders. The caller must hold no event but the waiting fills, because IDs are renumbered.
+// makeRoom evicts orders when an eviction is due. It renumbers IDs, which invalidates all events outside r.waiting.
 func (r *orderRun) makeRoom(ctx context.Context) error {
 	f := r.forgetting
 	if f == nil || !f.isMarked || r.count < f.roomUntil {
@@ -178,7 +178,7 @@ func (r *orderRun) makeRoom(ctx context.Context) error {
 	return err
 }
 
-// forgetClosed forgets the closed orders that have had no event since they were marked.
+// forgetClosed evicts the closed orders that have had no event since markIdle ran.
 func (r *orderRun) forgetClosed(ctx context.Context) error {
 	f, idle := r.forgetting, uint32(0)
 	r.fillCounts.strays += len(r.strays)
@@ -202,7 +202,7 @@ func (r *orderRun) forgetClosed(ctx context.Context) error {
 	return err
 }
 
-// forgetLateReports forgets the candidates that belong to closed orders, so that they do not accumulate.
+// forgetLateReports evicts the entries that look like open orders but are only late reports of closed orders.
 func (r *orderRun) forgetLateReports(ctx context.Context) error {
 	c := newCandidates()
 	c.add(&r.orderTable, func(s *orderState) bool { return s.notes&markIdle != 0 })
@@ -217,7 +217,7 @@ func (r *orderRun) forgetLateReports(ctx context.Context) error {
 			continue
 		}
 		for _, number := range s.more.events {
-			// The candidate that began the order stays, or its further reports would become candidates.
+			// Keep the entry with the order's first record. Otherwise its next reports would create new entries.
 			isLate[number] = r.firsts[number] != check.firsts[s.number]
 			if isLate[number] {
 				r.states.at(uint32(number)).notes |= s.notes & noteOverruled
@@ -227,8 +227,8 @@ func (r *orderRun) forgetLateReports(ctx context.Context) error {
 	return r.forget(func(s *orderState) bool { return !isLate[s.number] })
 }
 
-// forgetNamesakes forgets the orders that had the ID of a candidate on other days, once no record can reach them by
-// that ID.
+// forgetNamesakes evicts the orders that the second pass read only because they used a candidate's ID on another day.
+// Such an order is kept while a later record could still refer to it by that ID.
 func (r *orderRun) forgetNamesakes(c *candidates) error {
 	isReached := make([]bool, r.count+1)
 	isSought := func(table int, id nameID) bool { return c.names[table][r.nameTables()[table].keyOf(id)] }
@@ -240,7 +240,7 @@ func (r *orderRun) forgetNamesakes(c *candidates) error {
 		if s == nil {
 			continue
 		}
-		mayReturn := !s.isOver() && isSought(name.table, name.id) // its next report would otherwise join a candidate
+		mayReturn := !s.isOver() && isSought(name.table, name.id) // if evicted, its next report would go to a candidate
 		if day == r.today || mayReturn {
 			isReached[s.number] = true
 		}
@@ -248,7 +248,7 @@ func (r *orderRun) forgetNamesakes(c *candidates) error {
 	return r.forget(func(s *orderState) bool { return isReached[s.number] || s.isCandidate() })
 }
 
-// forget keeps only some orders, and renumbers them.
+// forget evicts the orders for which keep returns false, and renumbers the rest.
 func (r *orderRun) forget(keep func(*orderState) bool) error {
 	before := r.count
 	keepOrCount := func(s *orderState) bool {
@@ -265,7 +265,7 @@ func (r *orderRun) forget(keep func(*orderState) bool) error {
 
 // isClosed reports whether an order would be closed if the records ended here.
 func (r *orderRun) isClosed(s *orderState) bool {
-	if s.notes&markUnsureID != 0 && r.forgetting.candidates == nil { // its end may be that of a forgotten order
+	if s.notes&markUnsureID != 0 && r.forgetting.candidates == nil { // a second order may be the one that ended
 		return false
 	}
 	if r.isReports && s.more == nil && s.isOver() && s.notes&noteUnclear == 0 {
@@ -275,7 +275,7 @@ func (r *orderRun) isClosed(s *orderState) bool {
 	return open == 0
 }
 
-// settled returns an order as it would be if the records ended here. The result is valid until the next call.
+// settled returns a copy of s in the final state it would have if the records ended here. The next call reuses it.
 func (r *orderRun) settled(s *orderState) *orderState {
 	r.preview.state = *s
 	if s.more != nil {
@@ -299,7 +299,7 @@ func (c *candidates) add(t *orderTable, isWanted func(*orderState) bool) {
 	c.addNames(t, isWanted)
 }
 
-// addNames adds all IDs of some orders, and reports whether any ID is new.
+// addNames adds the IDs of the orders that isWanted accepts to c.names, and reports whether any ID is new.
 func (c *candidates) addNames(t *orderTable, isWanted func(*orderState) bool) bool {
 	before, tables := len(c.names[0])+len(c.names[1]), t.nameTables()
 	add := func(table int, id nameID, s *orderState) {
@@ -314,7 +314,7 @@ func (c *candidates) addNames(t *orderTable, isWanted func(*orderState) bool) bo
 	return len(c.names[0])+len(c.names[1]) > before
 }
 
-// replayCandidates is the second pass.
+// replayCandidates runs the second pass for open orders: it replays only the records with the candidates' IDs.
 func (r *orderRun) replayCandidates(ctx context.Context, c *candidates) (*orderRun, error) {
 	return r.pass(ctx, func(f *orderRun) error {
 		f.keepsHistory, f.knowsRivals = true, true

@@ -13,7 +13,7 @@ import (
 
 // This file passes the events of the streams to an orderRun, in the order in which they apply.
 
-// pass replays the records in a fork of r, which prepare may adjust.
+// pass replays the records in a copy of r, and returns the copy. prepare may adjust the copy before the replay.
 func (r *orderRun) pass(ctx context.Context, prepare func(*orderRun) error) (*orderRun, error) {
 	for {
 		f := r.fork()
@@ -31,7 +31,7 @@ func (r *orderRun) pass(ctx context.Context, prepare func(*orderRun) error) (*or
 	}
 }
 
-// fork returns a run with the same streams and no orders. Resetting the fork's budget frees its memory.
+// fork returns a copy of r with the same streams and no orders. Resetting the copy's budget frees its memory.
 func (r *orderRun) fork() *orderRun {
 	f := *r
 	mem := r.q.budget.Step()
@@ -43,7 +43,7 @@ func (r *orderRun) fork() *orderRun {
 	return &f
 }
 
-// replay applies the records as they are stored. If their times are equal, a request comes before a fill.
+// replay applies the records in stored order, merging in the fills by timestamp. On a tie, the fill is applied last.
 func (r *orderRun) replay(ctx context.Context) error {
 	if r.fills == nil {
 		return r.takeAll(ctx, r.own, nil)
@@ -73,7 +73,7 @@ func (r *orderRun) replay(ctx context.Context) error {
 	return r.retryStrays(ctx)
 }
 
-// takeAll applies the events of a source. takeFills, unless nil, applies the fills up to a time.
+// takeAll applies all events of source. Before each event it calls takeFills, if not nil, to apply the earlier fills.
 func (r *orderRun) takeAll(ctx context.Context, source *orderSource, takeFills func(last int64) error) error {
 	for events, err := range source.batches(ctx) {
 		for i := 0; i < len(events) && err == nil; i++ {
@@ -94,10 +94,10 @@ func (r *orderRun) takeAll(ctx context.Context, source *orderSource, takeFills f
 	return nil
 }
 
-// retryStrays applies the fills that have come before their orders, because the clock of the fills may be behind.
+// retryStrays retries the fills that matched no order. A fill can precede its order if the fills' clock runs behind.
 func (r *orderRun) retryStrays(ctx context.Context) error {
 	early := r.strays
-	r.strays = r.strays[:0] // a fill that is still a stray overwrites an element that was already read
+	r.strays = r.strays[:0] // reusing the array is safe: take appends only over elements that were already read
 	for _, e := range early {
 		if err := r.take(ctx, &e); err != nil {
 			return err
@@ -106,7 +106,7 @@ func (r *orderRun) retryStrays(ctx context.Context) error {
 	return nil
 }
 
-// replaySorted is replay for logs that were not imported in the order of their times. It sorts one period at a time.
+// replaySorted replaces replay when records are not stored in timestamp order. It sorts one time range at a time.
 func (r *orderRun) replaySorted(ctx context.Context) error {
 	const mostEvents = 1 << 18
 	size := int(min(max(r.softLimit()/16/footprint[orderEvent](), 1), mostEvents))
@@ -119,7 +119,7 @@ func (r *orderRun) replaySorted(ctx context.Context) error {
 		to, period := endOfPeriod(starts, i), r.own.fork(r)
 		period.q.Where(Between("ts", from, to))
 		period.onMissing, period.afterGaps = nil, afterGaps
-		if from == to { // any number of records may share this time, but they need no sorting
+		if from == to { // records with one timestamp need no sorting, however many there are
 			err = r.takeAll(ctx, period, nil)
 		} else {
 			err = sorter.takeAll(ctx, r, period)
@@ -131,7 +131,7 @@ func (r *orderRun) replaySorted(ctx context.Context) error {
 	return nil
 }
 
-// periods returns the starts of periods with about size records each, and the records that follow dropped records.
+// periods returns the start times of ranges with about size records each, and the first record after each gap.
 func (s *orderSource) periods(ctx context.Context, size int) (starts []int64, afterGaps map[recordPlace]bool, _ error) {
 	const samplesPerPeriod = 64
 	var samples []int64
@@ -165,7 +165,7 @@ func (s *orderSource) periods(ctx context.Context, size int) (starts []int64, af
 	return starts, afterGaps, nil
 }
 
-// An eventSorter has the events of one period.
+// An eventSorter buffers the events of one time range, and applies them in timestamp order.
 type eventSorter struct {
 	events pagedList[orderEvent]
 	times  []timedIndex
@@ -208,7 +208,7 @@ func (x *eventSorter) takeAll(ctx context.Context, r *orderRun, period *orderSou
 	return r.makeRoom(ctx)
 }
 
-// rows scans the records of a source, and takes note of dropped records.
+// rows scans the source's records, and sets s.hasGap when the scan skips dropped records.
 func (s *orderSource) rows(ctx context.Context, fields ...string) iter.Seq2[*Rows, error] {
 	if s.run.o.OnMissing != nil {
 		s.q.OnMissing(func(d *stream.DroppedError) {
@@ -221,7 +221,7 @@ func (s *orderSource) rows(ctx context.Context, fields ...string) iter.Seq2[*Row
 	return s.q.withHistory().storedRows(ctx, fields...)
 }
 
-// batches yields the events. Each batch is valid until the next.
+// batches yields the source's events in batches. Each batch is valid until the next is yielded.
 func (s *orderSource) batches(ctx context.Context) iter.Seq2[[]orderEvent, error] {
 	return func(yield func([]orderEvent, error) bool) {
 		var events []orderEvent

@@ -12,19 +12,19 @@ import (
 	"example.com/ledger/stream"
 )
 
-// This file is for streams whose fields have the state of an order, alone or beside the kind of an event. The rules
-// are in orders_rules.go.
+// This file handles streams whose records hold an order's state (status, filled or remaining quantity), with or without
+// an event kind. The rules are in orders_rules.go.
 
-// unreported is a quantity that a record does not state.
+// unreported stands for a quantity that the record does not state.
 const unreported = -1
 
 // A stateReport is the state of an order according to one record.
 type stateReport struct {
 	ts             int64
 	lastFill       lastFill
-	filled, leaves int64 // or unreported
-	key            int64 // the key of the stored status: see roles.Value
-	status         uint8 // a status of package roles; 0 if the value has no word
+	filled, leaves int64 // CumQty and LeavesQty; each may be unreported
+	key            int64 // identifies the status value as stored: see roles.Value
+	status         uint8 // a roles.Status constant; 0 if the stored status is not recognized
 	isPartial      bool  // the status says that the order is partly filled
 	isRequest      bool  // the status says that a cancellation or a replacement is pending
 }
@@ -34,36 +34,36 @@ func (r stateReport) hasEnded() bool { return r.status > roles.StatusOpen }
 // A stateHistory holds the facts that an order keeps from its earlier states.
 type stateHistory struct {
 	fills        heldFills    // empty unless states include their fills
-	fall         *fallenState // nil unless a state has had a lower total, whose reading is in doubt
-	entryTerms   orderTerms   // the terms of the first state
-	hasFallen    bool         // the order has adopted a lower total, so further lower totals are real too
-	endsWithZero bool         // a state has had an end with a total of 0
-	charged      int64        // bytes of the budget, which the next orders use once this order is forgotten
+	fall         *fallenState // the alternative state after a drop in the filled total; nil without a drop
+	entryTerms   orderTerms   // the price and quantity in the order's first record
+	hasFallen    bool         // a drop in the filled total was proven real, so later drops are trusted too
+	endsWithZero bool         // a final report had a filled total of 0
+	charged      int64        // the bytes charged to the memory budget; reused after the order is evicted
 }
 
-// charge adds memory to the history of an order.
+// charge counts bytes of an order's history against the memory budget.
 func (t *orderTable) charge(s *orderState, bytes int64) {
 	s.more.charged += bytes
 	t.uncharged += bytes
 }
 
-// A stateSource reads the columns of an orderSource that only states have.
+// A stateSource reads the columns that hold an order's state: the status, the filled and open quantities, and the fill.
 type stateSource struct {
-	status         codeColumn // without a Field if the stream has none
+	status         codeColumn // its Field is empty if the stream has no status
 	filled, leaves amountColumn
 	lastQty        amountColumn
-	lastPx         schema.Member // without a Name, unless each state has the price of its fill
-	lastPxAt       int           // in orderSource.fields
+	lastPx         schema.Member // the fill price field; its Name is empty if the stream has none
+	lastPxAt       int           // the index of lastPx in orderSource.fields
 	reports        [rowsWindow]stateReport
-	keys           []int64 // the status key of each current row
-	isRequest      []bool  // for each value of the status: it is a pending request
-	hasFillSize    bool    // the stream has the quantity of the last fill beside that of the order
+	keys           []int64 // the status key of each row in the current batch
+	isRequest      []bool  // for each status value, whether it means pending cancel or replace
+	hasFillSize    bool    // the stream has fields for both LastQty and OrderQty
 }
 
 type amountColumn struct {
-	at        int   // in orderSource.fields; 0 if the stream lacks the field
-	factor    int64 // scales an amount to the decimals of the result
-	dropsSign bool  // in CheckReports, where a negative amount may mean a sale
+	at        int   // the index in orderSource.fields; 0 if the stream lacks the field
+	factor    int64 // the multiplier that converts an amount to the result's decimal scale
+	dropsSign bool  // use the absolute value; set in CheckReports, where a negative amount may mean a sale
 }
 
 func (s *orderSource) bindStates(q *Query) error {
@@ -107,7 +107,7 @@ func (s *orderSource) addAmount(m schema.Member) amountColumn {
 	return amountColumn{at: len(s.fields) - 1, factor: factor, dropsSign: s.run.edits != nil}
 }
 
-// columns returns the places of the columns in which 0 is a value, so that a null must not become 0.
+// columns returns the indexes of the status, filled and leaves columns, whose nulls must stay distinct from 0.
 func (s *stateSource) columns() []int {
 	if s == nil {
 		return nil
@@ -130,14 +130,14 @@ func (c amountColumn) read(rows *Rows, i int, seq stream.Seq) (int64, error) {
 	return amount, err
 }
 
-// begin prepares for the next rows.
+// begin loads the status keys of a new batch of rows.
 func (s *stateSource) begin(rows *Rows) {
 	if s != nil && s.status.Field.Name != "" {
 		s.keys = s.status.keys(rows)
 	}
 }
 
-// read gives an event the report of its row.
+// read parses the order state in row i, and attaches it to e.
 func (s *stateSource) read(e *orderEvent, rows *Rows, i int, rules *orderRules) (err error) {
 	r := &s.reports[i]
 	*r = stateReport{ts: e.ts, status: roles.StatusOpen}
@@ -162,7 +162,7 @@ func (s *stateSource) read(e *orderEvent, rows *Rows, i int, rules *orderRules) 
 		r.isPartial, r.isRequest = isPartialWord(s.status.Values[place].Text), s.isRequest[place]
 	}
 	isBare := s.filled.at == 0 && s.leaves.at == 0 && r.status == roles.StatusOpen
-	if isBare && !s.hasFillSize && !r.isPartial { // such orders fill whole
+	if isBare && !s.hasFillSize && !r.isPartial { // without quantities, an open order counts as unfilled
 		r.filled = 0
 	}
 	r.complete(e.qty, s.keys != nil)
@@ -170,7 +170,7 @@ func (s *stateSource) read(e *orderEvent, rows *Rows, i int, rules *orderRules) 
 	return nil
 }
 
-// readLastFill returns the fill of a row. The state does not need the fill, so an oversized quantity is left out.
+// readLastFill returns the fill in row i. A quantity too large to scale becomes 0: the state does not need it.
 func (s *stateSource) readLastFill(rows *Rows, i int) (fill lastFill) {
 	qty, most := rows.Bits(s.lastQty.at)[i], math.MaxInt64/s.lastQty.factor
 	if -most <= qty && qty <= most {
@@ -182,12 +182,12 @@ func (s *stateSource) readLastFill(rows *Rows, i int) (fill lastFill) {
 	return fill
 }
 
-// endingFlags has the flags of a record of executions for each final status.
+// endingFlags maps each final status to the matching flag of an execution report.
 var endingFlags = [...]uint32{roles.StatusFilled: fixrecord.Filled, roles.StatusCancelled: fixrecord.Cancelled,
 	roles.StatusRejected: fixrecord.Rejected, roles.StatusExpired: fixrecord.Expired}
 
-// besideKind attaches the report to an event that also has a kind. A program may leave the report's fields at 0 where
-// the kind suffices.
+// besideKind attaches r to an event from a stream that has both event kinds and state fields. A 0 in a state field
+// often counts as missing, because writers may leave those fields unset when the kind says enough.
 func (r *stateReport) besideKind(e *orderEvent, isExecution bool) {
 	isRequest := e.kind == shapes.Pending || e.kind == shapes.Reject
 	isCaptured := isExecution && e.flags&fixrecord.Capture != 0
@@ -216,7 +216,7 @@ func (r *stateReport) besideKind(e *orderEvent, isExecution bool) {
 	}
 }
 
-// takeReport merges the state in an event of a book into the state of its order.
+// takeReport merges the state fields of an order book event, such as its filled quantity, into the event's order.
 func (t *orderTable) takeReport(s *orderState, e *orderEvent) {
 	if e.net != nil {
 		s.notes |= markAmended
@@ -228,7 +228,7 @@ func (t *orderTable) takeReport(s *orderState, e *orderEvent) {
 		return
 	}
 	more := t.rare(s)
-	// After a bust or a replacement, filled may fall. A program may also leave filled at 0 in an event that is no fill.
+	// The filled total may fall after a bust or replacement. Writers may also leave it at 0 in events other than fills.
 	startsAgain := s.notes&markAmended != 0 || e.kind == shapes.Replace || (e.report.filled == 0 && !e.enters())
 	switch {
 	case s.notes&markReported == 0, startsAgain && e.ts >= more.report.ts:
@@ -239,7 +239,7 @@ func (t *orderTable) takeReport(s *orderState, e *orderEvent) {
 	s.notes |= markReported
 }
 
-// settleReport lets the merged state of takeReport override the sums of the order's events.
+// settleReport overrides the quantities summed from the order's events with the reported state, if there is one.
 func (t *orderTable) settleReport(s *orderState) {
 	if s.notes&markReported == 0 {
 		return
@@ -256,7 +256,7 @@ func (t *orderTable) settleReport(s *orderState) {
 	case r.filled < s.filled && !t.fillsApart:
 		s.more.surplus, s.filled = s.filled-r.filled, r.filled
 		s.notes |= noteSurplus
-	case t.fillsApart: // the totals are more exact than the times of the fills
+	case t.fillsApart: // count the fills since the report by quantity, which is more exact than by timestamp
 		later = s.filled - r.filled
 	}
 	if r.leaves != unreported && !r.hasEnded() {
@@ -274,7 +274,7 @@ func (t *orderTable) settleReport(s *orderState) {
 	}
 }
 
-// complete derives the values that a record omits from the quantity of the order, which is 0 if unknown.
+// complete derives the values that the record omits from qty, the order's quantity. qty is 0 if unknown.
 func (r *stateReport) complete(qty int64, hasStatus bool) {
 	if r.status == roles.StatusOpen && r.leaves == unreported && r.filled != unreported && qty > 0 {
 		r.leaves = max(0, qty-r.filled)
@@ -282,7 +282,7 @@ func (r *stateReport) complete(qty int64, hasStatus bool) {
 	if r.status == roles.StatusOpen && r.leaves == 0 {
 		r.status = r.statusWithoutLeaves(qty, hasStatus)
 	}
-	if r.status == 0 && qty > 0 && r.filled >= qty { // 100 of 100, "settled": quantities outrank words
+	if r.status == 0 && qty > 0 && r.filled >= qty { // a completely filled order is filled, even with an unknown status
 		r.status = roles.StatusFilled
 	}
 	switch {
@@ -296,11 +296,11 @@ func (r *stateReport) complete(qty int64, hasStatus bool) {
 	}
 }
 
-// statusWithoutLeaves returns the status of an order that has nothing left, and that no status has closed.
+// statusWithoutLeaves infers the status of an order that has LeavesQty 0 but no final status.
 func (r stateReport) statusWithoutLeaves(qty int64, hasStatus bool) uint8 {
 	isShort := r.filled != unreported && r.filled < qty
 	switch {
-	case isShort && hasStatus: // the record contradicts itself
+	case isShort && hasStatus: // the status says open, yet nothing is left and the order is not filled
 		return 0
 	case isShort:
 		return roles.StatusCancelled
@@ -310,7 +310,7 @@ func (r stateReport) statusWithoutLeaves(qty int64, hasStatus bool) uint8 {
 	return roles.StatusFilled
 }
 
-// statusEnded is the status of an order that may have been filled or cancelled.
+// statusEnded is the status of an order that has ended, when it is unknown whether it was filled or cancelled.
 const statusEnded = roles.StatusExpired + 1
 
 func (t *orderTable) applyState(s *orderState, e *orderEvent) {
@@ -325,16 +325,16 @@ func (t *orderTable) applyState(s *orderState, e *orderEvent) {
 	if !t.fillsApart {
 		meaning = t.takeLastFill(s, e)
 	}
-	if r.hasEnded() { // settle keeps this note only if the order is open again
+	if r.hasEnded() { // settleState removes this note unless a later report reopens the order
 		s.notes |= noteRenewed
 	}
 	decides := true
 	switch {
 	case !s.isAccepted:
 		more.report, more.entryTerms = *r, e.terms()
-	case isReplaced: // O1 with 30, O2 for O1 with 0: the count restarts
+	case isReplaced: // a replacement with a new order ID restarts the filled total
 		more.report, more.fall = *r, nil
-	case isOtherID && e.ts < more.report.ts: // O2 for O1 at 3, O1 at 2
+	case isOtherID && e.ts < more.report.ts: // a late report under the ID that was replaced
 		decides = false
 	case meaning == meansBust:
 		s.applyBust(e)
@@ -354,13 +354,13 @@ func (t *orderTable) applyState(s *orderState, e *orderEvent) {
 	}
 }
 
-// isOutdated reports whether a report is known to add nothing: it is from before a bust, or it is a repeat.
+// isOutdated reports whether a report can be ignored, because it predates a bust or is a duplicate.
 func (t *orderTable) isOutdated(s *orderState, e *orderEvent, meaning fillMeaning) bool {
 	state, r := s.more.report, e.report
 	if s.more.fills.hasBust && e.ts < s.more.fills.bustedAt {
 		return true
 	}
-	if r.hasEnded() { // partial 30, cancelled 0, cancelled 0
+	if r.hasEnded() { // ignore a repeated final report whose filled total is 0
 		return r.filled == 0 && s.more.endsWithZero && r.status == state.status && state.filled > 0
 	}
 	if meaning != meansRepeat {
@@ -370,8 +370,8 @@ func (t *orderTable) isOutdated(s *orderState, e *orderEvent, meaning fillMeanin
 	return r.filled != state.filled || wouldRenew
 }
 
-// settleState compares the joined report with the stored fills. Fills beyond the report's total are later than the
-// report.
+// settleState computes an order's final quantities from its merged reports and its stored fills. Fills in excess of the
+// reported total are assumed to have happened after the last report.
 func (t *orderTable) settleState(s *orderState) {
 	r := &s.more.report
 	s.left = r.leaves
@@ -415,7 +415,7 @@ func (t *orderTable) settleState(s *orderState) {
 	}
 }
 
-// reportedStatus is orderState.status for a stream of states.
+// reportedStatus returns the status and open quantity of an order in a stream of order states.
 func (s *orderState) reportedStatus() (status string, open int64) {
 	r := s.more.report
 	switch {

@@ -8,22 +8,23 @@ import (
 	"example.com/ledger/shapes"
 )
 
-// Reports come late, twice, and with two clocks. So each fact of an order comes from its most advanced report:
+// Reports can arrive late or twice, with timestamps from different clocks. So an order's state comes from the report
+// that shows the most progress, which need not be the last:
 //
-//  1. Two equal IDs are one order: see orderEvent.claimByBothIDs.
-//  2. The total never falls. But a bust, a correction or a replacement may move its base: see orders_falls.go,
+//  1. Reports with the same OrderID and ClOrdID belong to one order: see orderEvent.claimByBothIDs.
+//  2. The filled total never falls, except through a bust, a correction or a replacement: see orders_falls.go,
 //     orders_last_fills.go and orders_bases.go.
-//  3. An end stays. Only a bust, a replacement or a renewal undoes it.
-//  4. Quantities outrank words, and time only breaks ties.
-//  5. Only a report or a stated duration ends an order: see orderTable.settleDay.
-//  6. If rules 2 and 3 overrule a report that is later both by time and by sequence, the row has a note.
+//  3. An order that has ended stays closed, unless a bust, a replacement or a renewal reopens it.
+//  4. Quantities take precedence over the status, and timestamps only break ties.
+//  5. Only a report or a stated TimeInForce or expiry date ends an order: see orderTable.settleDay.
+//  6. If rule 2 or 3 overrules a report with a later timestamp and sequence number, the order gets a note.
 //
-// This file implements rules 2, 3, 4 and 6, for states and for executions. A new fault should change a rule or get a
-// note, and not get a case of its own. The examples list reports as they are stored.
+// This file implements rules 2, 3, 4 and 6, for order states and for execution reports. To fix a wrong result, change a
+// rule or add a note. Do not add a special case.
 
-// progress is how far a report has taken its order.
+// progress is how far an order has got according to one report: its filled quantity, and whether it has ended.
 type progress struct {
-	filled   int64 // or unreported
+	filled   int64 // the filled quantity, or unreported
 	hasEnded bool
 }
 
@@ -31,44 +32,43 @@ type progress struct {
 type ruling uint8
 
 const (
-	advances ruling = iota // the report has the new state
-	ties                   // the report is as advanced as the state, so time decides
-	lags                   // the report predates the state
+	advances ruling = iota // the report shows more progress, and replaces the state
+	ties                   // the report shows equal progress, so the timestamps decide
+	lags                   // the report shows less progress, so it is stale
 	renews                 // the report reopens the order
 )
 
-// judge compares a report with the state of its order. isLater means that the report is later by time and by sequence.
+// judge compares a report with its order's state. isLater means the report has a later timestamp and sequence number.
 func judge(state, report progress, isLater bool) ruling {
 	growth := 0
 	if state.filled != unreported && report.filled != unreported {
 		growth = cmp.Compare(report.filled, state.filled)
 	}
 	switch {
-	case report.hasEnded && !state.hasEnded: // partial 40, cancelled 0
+	case report.hasEnded && !state.hasEnded: // a final report wins, even if its filled total is lower
 		return advances
-	case state.hasEnded && !report.hasEnded && growth == 0 && isLater: // cancelled at 2, new at 3
+	case state.hasEnded && !report.hasEnded && growth == 0 && isLater: // a later open report with the same total
 		return renews
-	case state.hasEnded && !report.hasEnded: // filled 100, new 0; or cancelled 0, partial 30
+	case state.hasEnded && !report.hasEnded: // any other open report after the order's end is stale
 		return lags
-	case growth > 0: // 30, 70
+	case growth > 0:
 		return advances
-	case growth < 0: // 70, 30
+	case growth < 0:
 		return lags
 	}
 	return ties
 }
 
-// joinReport merges a report into the state of an order, and reports whether the report decides the other values, such
-// as the price.
-// States come in the order of their sequence numbers.
+// joinReport merges r into the order's state. It reports whether r wins, and so should also set the order's other
+// values, such as the price. Reports must be passed in sequence order.
 func (s *orderState) joinReport(r stateReport) (decides bool) {
 	old := s.more.report
 	s.more.report, decides = old.join(r)
-	hasLess := r.filled > 0 && r.filled < old.filled // an end often has 0 for a quantity that it does not know
+	hasLess := r.filled > 0 && r.filled < old.filled // final reports often have 0 for an unknown filled total
 	switch {
 	case r.ts <= old.ts:
 	case old.ignores(r):
-		mayRenew := r.status == 0 && old.status != roles.StatusFilled // cancelled at 2, "Submitted" at 3
+		mayRenew := r.status == 0 && old.status != roles.StatusFilled // an unknown status may mean the order reopened
 		s.noteDoubt(mayRenew, false)
 	default:
 		isOverruled := !decides || hasLess
@@ -78,16 +78,16 @@ func (s *orderState) joinReport(r stateReport) (decides bool) {
 	return decides
 }
 
-// ignores reports whether the next state says nothing about the order: a status without a word after the end, or a
-// pending request that the order has overtaken.
+// ignores reports whether next adds nothing to the state r. That is the case for an unknown status after the order has
+// ended, and for a pending cancel or replace that the order's fills or end have overtaken.
 func (r stateReport) ignores(next stateReport) bool {
-	if r.hasEnded() { // cancelled, "archived"; or cancelled, pending cancel
+	if r.hasEnded() { // for example, "archived" or "pending cancel" after "cancelled"
 		return (next.status == 0 || next.isRequest) && next.filled <= r.filled
 	}
 	return next.isRequest && next.filled != unreported && next.filled < r.filled
 }
 
-// join merges the next state into r, and reports whether the next state decides.
+// join merges the report next into the state r, and reports whether next wins over r.
 func (r stateReport) join(next stateReport) (joined stateReport, decides bool) {
 	if r.ignores(next) {
 		return r, false
@@ -98,7 +98,7 @@ func (r stateReport) join(next stateReport) (joined stateReport, decides bool) {
 	case ties:
 		decides = next.ts >= r.ts
 		if wasFilled := r.status == roles.StatusFilled; wasFilled != (next.status == roles.StatusFilled) {
-			decides = !wasFilled // filled 100, cancelled 100
+			decides = !wasFilled // with equal totals, "filled" wins over any other status
 		}
 	}
 	joined = r
@@ -111,21 +111,21 @@ func (r stateReport) join(next stateReport) (joined stateReport, decides bool) {
 	return joined, decides
 }
 
-// progressBeside returns the progress of a state, for a comparison with another state.
+// progressBeside returns the progress of r, adjusted for a comparison with other.
 func (r stateReport) progressBeside(other stateReport) progress {
 	p := progress{r.filled, r.hasEnded()}
 	isOpen := r.status == roles.StatusOpen && other.status == roles.StatusOpen
 	switch {
-	case r.status == roles.StatusFilled && r.filled > 0 && r.filled < other.filled: // 100 of 100, 110 of 120
+	case r.status == roles.StatusFilled && r.filled > 0 && r.filled < other.filled: // a replacement followed r
 		p.hasEnded = false
-	case isOpen && r.filled == unreported && other.filled == 0: // "partial" without a quantity, new
+	case isOpen && r.filled == unreported && other.filled == 0: // r is probably a partial fill, so rank it higher
 		p.filled = 1
 	}
 	return p
 }
 
-// noteDoubt applies rule 6 for a report that is later by time and by sequence. A report that confirms the state ends
-// the doubt, as in 70, 30, 100.
+// noteDoubt adds noteOverruled when a later report was ignored as stale, and removes the note when a later report
+// confirms the state. For example, with the filled totals 70, 30 and 100, the 30 adds the note and the 100 removes it.
 func (s *orderState) noteDoubt(isOverruled, confirms bool) {
 	if isOverruled {
 		s.notes |= noteOverruled
@@ -134,19 +134,19 @@ func (s *orderState) noteDoubt(isOverruled, confirms bool) {
 	}
 }
 
-// A reportRank compares a record of executions with the earlier records of its order. The records come sorted by time.
+// A reportRank describes how an execution report compares with the earlier reports (by timestamp) of its order.
 type reportRank struct {
-	cumQty     int64 // the CumQty of the whole order; 0 if the report has none
+	cumQty     int64 // the order's total filled quantity according to the report; 0 if not stated
 	known      int64 // the filled quantity before the report
-	isLater    bool  // the report is later than the most advanced report, by time and by sequence
-	isBehind   bool  // the report shows an earlier state than the order has had
+	isLater    bool  // the report has a later timestamp and sequence number than the order's state
+	isBehind   bool  // the report is stale: it shows less progress than the order's state
 	isReplaced bool  // the report is a replacement that a later replacement has superseded
-	wasOver    bool  // the order had ended or was filled
+	wasOver    bool  // the order had ended or was completely filled before the report
 }
 
 func (e *orderEvent) hasTotals() bool { return e.CumQty > 0 || e.HasLeaves }
 
-// knownFilled returns how much the records so far show to be filled.
+// knownFilled returns the order's filled quantity so far: the sum of its fills, corrected by the reported CumQty.
 func (s *orderState) knownFilled() int64 {
 	if s.more == nil {
 		return s.filled
@@ -154,30 +154,30 @@ func (s *orderState) knownFilled() int64 {
 	return max(s.more.cumQty, s.filled-s.more.surplus)
 }
 
-// place sets the rank of a report. The report's fill is already added to the order, and known is the filled quantity
-// before that fill.
+// place fills in r by comparing the report e with its order s. The report's fill must already be added to s, and known
+// is the filled quantity before that fill.
 func (r *reportRank) place(s *orderState, e *orderEvent, known int64) {
 	isStoredLater := e.stream != s.decided.stream || e.seq > s.decided.seq
 	r.cumQty, r.known, r.isLater, r.wasOver = s.cumQtyOf(e), known, e.ts > s.last && isStoredLater, s.isOver()
 	isStated := r.cumQty > 0 || s.isUntradedIn(e, known)
 	hasLess := isStated && judge(progress{filled: known}, progress{filled: r.cumQty}, r.isLater) == lags
 	switch {
-	case e.kind == shapes.New && e.CumQty == 0: // fill 30, new; or cancel, new; or replace, new
+	case e.kind == shapes.New && e.CumQty == 0: // an acknowledgement is stale after a fill, cancel or replacement
 		isUnanswered := s.ending != 0 && s.ending != shapes.Reject && !s.isAccepted
 		wasReplaced := s.isAccepted && (differ(e.qty, s.qty) || differ(e.client, s.client))
 		r.isBehind = known > 0 || isUnanswered || wasReplaced
-	case e.kind == shapes.Pending, e.kind == shapes.Reject: // fill 30, pending after 0
+	case e.kind == shapes.Pending, e.kind == shapes.Reject: // stale only if CumQty is lower
 		r.isBehind = hasLess
 	case s.notes&markAmended != 0:
-		// fill 70, its bust, fill 30: CumQty falls, so the report is behind only if its time is in doubt
+		// A bust or correction can lower CumQty, so a lower value is stale only if the timestamp is unreliable.
 		hasFalseTime := e.flags&(fixrecord.Late|fixrecord.Rebuilt) != 0 || e.ts == s.last
-		lacksFills := s.more == nil || r.cumQty < s.filledAt(e.moment()) // no amendment explains the lower total
+		lacksFills := s.more == nil || r.cumQty < s.filledAt(e.moment()) // no bust or correction explains the CumQty
 		isOvertaken := e.kind == shapes.Execute && r.cumQty == known && !isStoredLater && s.notes&markLeaves != 0 &&
 			s.more.surplus == 0
 		r.isBehind = (hasLess && hasFalseTime && lacksFills) || isOvertaken
 	case e.kind == shapes.Replace && r.cumQty == 0 && r.isLater && (e.prior == s.client || differ(e.order, s.order)):
-		// fill 30, replace after 0: the totals restart at 0
-	case e.kind == shapes.Execute && r.cumQty == known && known > 0: // replace after 30, fill 30
+		// The replacement restarts CumQty at 0, so it is not stale.
+	case e.kind == shapes.Execute && r.cumQty == known && known > 0: // an earlier CumQty may already include this fill
 		r.isBehind = s.notes&markLeaves != 0
 	default:
 		r.isBehind = hasLess
@@ -189,23 +189,23 @@ func (r *reportRank) place(s *orderState, e *orderEvent, known int64) {
 	}
 }
 
-// isRenewedBy reports whether a report with a remaining quantity undoes the end of its order.
+// isRenewedBy reports whether e, a report with an open quantity, reopens an order that has ended.
 func (s *orderState) isRenewedBy(e *orderEvent, r *reportRank) bool {
 	switch s.ending {
 	case 0:
 		return false
-	case shapes.Reject: // reject, fill 30: the venue has only rejected a duplicate
+	case shapes.Reject: // a later report shows that the venue rejected only a duplicate of the order
 		return e.ts > s.last
 	}
 	state, report := progress{r.known, true}, progress{cmp.Or(r.cumQty, s.filled), false}
 	return e.kind != shapes.Execute && judge(state, report, r.isLater) == renews
 }
 
-// recordOutcome notes a report that the rules have overruled, or records the report as the most advanced. before is the
-// order's ending before the report.
+// recordOutcome runs after a report is applied. It adds a note if a later report was ignored as stale, and updates
+// s.decided if the report advanced the order. before is s.ending before the report.
 func (s *orderState) recordOutcome(e *orderEvent, r *reportRank, before shapes.Kind) {
-	isRequest := e.kind == shapes.Pending || e.kind == shapes.Reject // a request's totals are often placeholders
-	isResent := e.flags&(fixrecord.Late|fixrecord.Rebuilt) != 0      // the time is that of the resending
+	isRequest := e.kind == shapes.Pending || e.kind == shapes.Reject // their CumQty and LeavesQty are often dummies
+	isResent := e.flags&(fixrecord.Late|fixrecord.Rebuilt) != 0      // the timestamp is that of the resend
 	staysEnded := before != 0 && s.ending != 0
 	hasLess := r.isBehind && r.cumQty < r.known
 	claimsRest := e.Leaves > 0 || (e.kind == shapes.New && r.isBehind)
@@ -217,7 +217,7 @@ func (s *orderState) recordOutcome(e *orderEvent, r *reportRank, before shapes.K
 	if isFurther || (before == 0 && s.ending != 0) {
 		s.decided = e.recordPlace
 	}
-	if e.kind == shapes.Execute && !r.isBehind && before == 0 { // cancel, new, fill 30: the order is surely working
+	if e.kind == shapes.Execute && !r.isBehind && before == 0 { // a new fill proves that a reopened order is working
 		s.notes &^= noteRenewed
 	}
 }

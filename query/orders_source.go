@@ -20,24 +20,24 @@ type orderEvent struct {
 	eventPlace
 	ts, px, qty          int64
 	account, sym, source int64
-	fixrecord.Totals                  // the totals that a record of executions keeps, if any
-	entrySeq             stream.Seq   // the order's entry, if a fill names its order by sequence number
-	net                  *netFill     // nil unless the fill was amended
-	report               *stateReport // in a stream of states; valid until the next batch
+	fixrecord.Totals                  // CumQty, LeavesQty and so on, if the execution report stores them
+	entrySeq             stream.Seq   // the order's sequence number, if fills refer to orders that way
+	net                  *netFill     // the fill after its bust or correction; nil if it has none
+	report               *stateReport // the order state in the record, if any; valid until the next batch
 	order, client, prior nameID
 	day, flags           uint32
 	kind                 shapes.Kind
 	side                 shapes.Side
-	sidePlace            uint16 // the stored side, for the query's condition: see roles.Codes.Place
+	sidePlace            uint16 // identifies the side as stored, for filters: see roles.Codes.Place
 	followsGap           bool
 }
 
-// A netFill is the price and the quantity of a fill after a bust or correction, with the moment of that amendment.
+// A netFill is the price and quantity of a fill after an amendment (a bust or correction), and the amendment's time.
 type netFill struct {
 	moment
 	px, qty   int64
-	earliest  int64    // the amendment's time less a minute: a venue may have two clocks
-	lacksTime bool     // the amendment is not later than its fill
+	earliest  int64    // the amendment's timestamp minus a minute, to allow for clock skew at the venue
+	lacksTime bool     // the amendment has no timestamp of its own: it is not later than the fill's
 	flags     uint32   // the flags of the amendment
 	before    *netFill // the result of the previous amendment, if any
 }
@@ -61,37 +61,37 @@ const (
 	orderNumbers
 )
 
-// An orderSource turns the records of the stream of orders, or of that of fills, into events.
+// An orderSource reads a stream of orders or a stream of fills, and turns its records into orderEvents.
 type orderSource struct {
 	run        *orderRun
 	q          *Query
 	strings    Dictionary
 	fields     []string
-	members    [orderNumbers]schema.Member // without a Name if the stream lacks the field
-	names      []nameColumn                // order, client and prior; or the fields in which a fill names orders
-	ref        nameColumn                  // the field ref of executions; it has no nameTable
+	members    [orderNumbers]schema.Member // the field of each column; Name is empty if the stream lacks it
+	names      []nameColumn                // the order, client and prior ID fields; for fills, the FillFields
+	ref        nameColumn                  // the ref field, which holds a report's totals; it has no nameTable
 	places     [orderNumbers]int           // the index of each member in fields
 	side, kind codeColumn
-	states     *stateSource // nil unless each record has the whole state of its order
-	qtyFactor  int64        // scales a quantity to the decimals of the result
+	states     *stateSource // nil unless the records hold order states
+	qtyFactor  int64        // the multiplier that converts a quantity to the result's decimal scale
 	amends     bool
 	amended    map[recordPlace]*netFill
-	byExec     map[dayExec]*netFill      // amended by day and ExecID, for the copies of a fill
+	byExec     map[dayExec]*netFill      // the amended fills by day and ExecID, to amend copies of a fill too
 	texts      [orderNumbers]*textColumn // for the account, symbol and source, if they have an ID kind
 
 	onMissing func(*stream.DroppedError)
 	hasGap    bool                 // records were dropped since the last event
-	afterGaps map[recordPlace]bool // if not nil, replaces hasGap
+	afterGaps map[recordPlace]bool // if not nil, the first record after each gap; used instead of hasGap
 }
 
-// fork returns a source for another scan.
+// fork returns a copy of s for a new scan by the run r.
 func (s *orderSource) fork(r *orderRun) *orderSource {
 	f := *s
 	f.run, f.q, f.hasGap = r, new(*s.q), false
 	return &f
 }
 
-// noValues stands for a field that the stream lacks.
+// noValues is a column of zeros, used in place of a field that the stream lacks.
 var noValues [rowsWindow]int64
 
 func (r *orderRun) openSources(ctx context.Context, fills *Query) (err error) {
@@ -133,7 +133,7 @@ func (r *orderRun) openSources(ctx context.Context, fills *Query) (err error) {
 	return r.own.findAmendments(ctx, amendments)
 }
 
-// quantityScale returns the most decimals among the quantities of a list of orders. fills may be nil.
+// quantityScale returns the largest number of decimals among the quantity fields of both streams. fills may be nil.
 func quantityScale(orders, fills *Query) uint8 {
 	scale := max(orders.role(roles.Quantity).Scale, cmp.Or(fills, orders).role(roles.Quantity).Scale)
 	if r := orders.resolver(); r.ReportsStates() {
@@ -144,7 +144,7 @@ func quantityScale(orders, fills *Query) uint8 {
 	return scale
 }
 
-// upToEnd returns a query for all records of a stream that the run may see.
+// upToEnd returns an unfiltered query on q's snapshots, limited only by OrderOptions.Until and OrderOptions.To.
 func (r *orderRun) upToEnd(q *Query) *Query {
 	all := From(q.snapshots()...).Workers(q.workers).Within(r.q.budget)
 	all.surroundings = q.surroundings
@@ -175,7 +175,7 @@ func (r *orderRun) newSource(q *Query, holds Pred, d Dictionary) (*orderSource, 
 			texts = append(texts, i)
 		case s.members[i].Name != "":
 			s.places[i], s.fields = len(s.fields), append(s.fields, s.members[i].Name)
-		case q == r.q && r.holdsStates: // a state may have only the remaining quantity of its order
+		case q == r.q && r.holdsStates: // a stream of order states needs no price or quantity field
 		case (i == ofPrice || i == ofQuantity) && !r.isSearch:
 			return nil, noField(q.s, role, 0)
 		}
@@ -184,7 +184,7 @@ func (r *orderRun) newSource(q *Query, holds Pred, d Dictionary) (*orderSource, 
 	if err := q.refuseIDsBeside(s.fields, s.places[ofSide], s.places[ofKind]); err != nil {
 		return nil, err
 	}
-	s.side = q.codeColumn(roles.Side, &s.fields, s.places[ofSide]) // a missing field has the place of ts
+	s.side = q.codeColumn(roles.Side, &s.fields, s.places[ofSide]) // a missing field has index 0, the ts column
 	s.kind = q.codeColumn(roles.Kind, &s.fields, s.places[ofKind])
 	for _, column := range texts {
 		s.addText(column)
@@ -195,7 +195,8 @@ func (r *orderRun) newSource(q *Query, holds Pred, d Dictionary) (*orderSource, 
 	return s, nil
 }
 
-// findAmendments learns the net values of fills. The scan still reads the stored values, which have changed the book.
+// findAmendments finds the busts and corrections, and stores each amended fill's final price and quantity in s.amended.
+// The replay still reads the original values, because those changed the order book.
 func (s *orderSource) findAmendments(ctx context.Context, o *AmendmentOptions) (tooLarge error) {
 	options, until := *cmp.Or(o, new(AmendmentOptions)), s.run.o.Until
 	counts := func(m Amendment) bool { return until == nil || m.Time < *until }
@@ -206,7 +207,7 @@ func (s *orderSource) findAmendments(ctx context.Context, o *AmendmentOptions) (
 			}
 		}
 	}
-	if s.states != nil && s.run.holdsStates { // a later state has any correction
+	if s.states != nil && s.run.holdsStates { // later state records already reflect any correction
 		return nil
 	}
 	s.amends = options.Mode != IgnoreAmendments && (s.q.holdsExecutions() || s.q.applies(options.Mode))
@@ -246,7 +247,7 @@ func rescale(qty *int64, factor int64, seq stream.Seq) error {
 	return nil
 }
 
-// read appends the events of some rows.
+// read converts rows to events, and appends them to events.
 func (s *orderSource) read(events []orderEvent, rows *Rows) ([]orderEvent, error) {
 	v, err := s.readNumbers(rows)
 	if err != nil {
@@ -257,7 +258,7 @@ func (s *orderSource) read(events []orderEvent, rows *Rows) ([]orderEvent, error
 	events = slices.Grow(events, rows.n)
 	for i, ts := range rows.Bits(0) {
 		events = append(events, orderEvent{})
-		e := &events[len(events)-1] // copying an event would take a tenth of a replay
+		e := &events[len(events)-1] // fill in place: copying the event would take a tenth of the replay time
 		e.ts, e.px, e.qty = ts, v[ofPrice][i], v[ofQuantity][i]
 		e.account, e.sym, e.source = v[ofAccount][i], v[ofSymbol][i], v[ofSource][i]
 		e.day, e.flags = uint32(v[ofDay][i]), uint32(v[ofFlags][i])
@@ -275,7 +276,7 @@ func (s *orderSource) read(events []orderEvent, rows *Rows) ([]orderEvent, error
 			events = events[:len(events)-1]
 			continue
 		}
-		if s.run.edits != nil { // the sign may mean a sale, and the check of fills needs only the size
+		if s.run.edits != nil { // CheckReports needs only the size, and a negative quantity may mean a sale
 			e.qty = max(e.qty, -e.qty)
 		}
 		if e.qty < 0 || s.qtyFactor > 1 {
@@ -304,7 +305,7 @@ func (s *orderSource) read(events []orderEvent, rows *Rows) ([]orderEvent, error
 	return events, nil
 }
 
-// readNumbers returns the columns of the members, and numbers the IDs.
+// readNumbers returns the values of each column in s.members, and assigns numbers to the IDs in rows.
 func (s *orderSource) readNumbers(rows *Rows) (v [orderNumbers][]int64, err error) {
 	kept := append(s.states.columns(), s.side.at, s.kind.at)
 	for _, key := range []int{ofAccount, ofSymbol, ofSource} {
@@ -340,7 +341,7 @@ func (s *orderSource) readNumbers(rows *Rows) (v [orderNumbers][]int64, err erro
 	return v, err
 }
 
-// readTotals gives an event the totals that a FIX import has kept in the field ref.
+// readTotals decodes CumQty, LeavesQty and the other values that the FIX import stored in the ref field into e.
 func (s *orderSource) readTotals(e *orderEvent, rows *Rows, i int) {
 	var ref [idSizeMax]byte
 	for w, column := range rows.vals[s.ref.at:][:s.ref.words] {
@@ -349,13 +350,13 @@ func (s *orderSource) readTotals(e *orderEvent, rows *Rows, i int) {
 	e.Read(ref[:], s.run.qtyScale)
 }
 
-// appendParties appends a fill once for each order that it names.
+// appendParties appends one copy of the fill e for each order that it refers to, such as the maker and the taker.
 func (s *orderSource) appendParties(events []orderEvent, e orderEvent, rows *Rows, i int) []orderEvent {
 	for k := range s.names {
 		n := &s.names[k]
 		previous := e.order
 		e.order, e.entrySeq = n.id(rows, i), stream.Seq(rows.vals[n.at][i])
-		isFirstOrder := n.Name == "maker" && e.flags&shapes.FlagHidden == 0 // as in namesAnOrder
+		isFirstOrder := n.Name == "maker" && e.flags&shapes.FlagHidden == 0 // maker 0 means record 0: see namesAnOrder
 		isNamed := e.order != 0 && e.order != previous
 		if s.run.bySeq {
 			isNamed = e.entrySeq != 0 || isFirstOrder

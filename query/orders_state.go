@@ -36,17 +36,17 @@ const (
 	noteLapsed
 	noteOnlyFills
 
-	// Marks are not printed.
+	// The marks below are internal flags. Unlike the notes above, they are not shown to users.
 	markBegun     // an event has been applied
 	markLeaves    // a report has stated the remaining quantity
 	markDayOnly   // the order is good only for its day
 	markLasting   // the order is good beyond its day
 	markUncounted // a report without a quantity says that the order is filled
 	markMultileg  // the order's records have several symbols
-	markReported  // the order has a rareOrderState.report beside the sums of its events
+	markReported  // rareOrderState.report holds a reported state, which overrides the summed events
 	markUnsureID  // the records may belong to two orders
 	markAmended
-	markIdle // the order has had no event since orderRun.markIdle, so a pass may forget it
+	markIdle // the order has had no event since orderRun.markIdle ran, so it may be evicted
 
 	notesPrinted = markBegun - 1
 	// With any of these notes, the open quantity of an order that has not ended is unknown.
@@ -81,21 +81,21 @@ func (t *fillTotal) add(other fillTotal) {
 type orderState struct {
 	fillTotal
 	px, qty              int64
-	left                 int64 // the quantity left in the book; for executions, settle sets the value
+	left                 int64 // the open quantity; for execution reports, only settle sets it
 	account, sym, source int64
 	entry, firstFill     int64
-	last, lastEvent      int64 // the last time, without and with busts and corrections
+	last, lastEvent      int64 // the time of the last event; lastEvent also counts busts and corrections
 	more                 *rareOrderState
-	decided              recordPlace // in executions, the most advanced report
-	number               uint32      // the index in the orderTable; after a merge, the surviving order's
+	decided              recordPlace // the position of the execution report that shows the most progress
+	number               uint32      // the index in orderTable.states; after a merge, that of the surviving order
 	day                  uint32      // the day of the last record
 	order, client        nameID
-	accepted             nameID // the sender's ID in the record of New
-	fillClient           nameID // the ClOrdID in the last fill of executions
+	accepted             nameID // the OrderID in the order's acknowledgement (its New record)
+	fillClient           nameID // the ClOrdID in the execution report of the last fill
 	notes                orderNotes
-	ending               shapes.Kind // Cancel, Reject, Expire, Execute if the order is reported as filled, or 0
+	ending               shapes.Kind // how the order ended: Cancel, Reject, Expire or Execute (filled); else 0
 	side                 shapes.Side
-	sidePlace            uint16 // as in orderEvent
+	sidePlace            uint16 // identifies the side as stored, for filters: see roles.Codes.Place
 	hasStart, isAccepted bool
 	isSelected           bool
 }
@@ -104,14 +104,14 @@ type orderState struct {
 type rareOrderState struct {
 	statedTotals
 	*stateHistory              // nil, except in a stream of states
-	captured, copied fillTotal // both totals may count the same fills
-	unreduced        int64     // the quantity of shapes.KindFilled, until its Reduce arrives
+	captured, copied fillTotal // fills from trade captures, and copies of fills; the two may overlap
+	unreduced        int64     // the quantity of KindFilled events whose Reduce event has not arrived yet
 	events           []int     // indexes in OrderOptions.Events, or the numbers of candidates
 	amended          []amendedFill
 	former           []tableName // the order's IDs that other orders have taken
-	report           stateReport // the merged reports, where fields have the state
-	sinceReport      int64       // the quantity filled in another stream since that report
-	matched          uint64      // a bit for each of orderRun.alternatives that has one of its records
+	report           stateReport // the order's merged state, if the records have state fields
+	sinceReport      int64       // the quantity filled in the stream of fills since the last state record
+	matched          uint64      // bit i is set if the order has a record in orderRun.alternatives[i]
 }
 
 func (t *orderTable) rare(s *orderState) *rareOrderState {
@@ -127,7 +127,7 @@ func (t *orderTable) rare(s *orderState) *rareOrderState {
 	return s.more
 }
 
-// isOver reports whether an order of executions has ended or is filled, as far as the records so far tell.
+// isOver reports whether the execution reports so far show that the order has ended or is completely filled.
 func (s *orderState) isOver() bool {
 	if s.ending != 0 {
 		return true
@@ -184,8 +184,8 @@ func (t *orderTable) apply(s *orderState, e *orderEvent) error {
 	return nil
 }
 
-// applyRequest applies an event of a stream that holds neither executions nor states. There, a replacement has the
-// quantity that remains, as in a book.
+// applyRequest applies an event from a stream of order requests or book events. In such a stream, the quantity of a
+// replacement is the new open quantity, not the order's total.
 func (t *orderTable) applyRequest(s *orderState, e *orderEvent) {
 	switch {
 	case e.kind >= shapes.KindLeft && !t.hasImportKinds:
@@ -261,7 +261,7 @@ func (s *orderState) reduce(qty int64) {
 	}
 }
 
-// accept takes the terms of an entry or a replacement, apart from the quantity.
+// accept marks the order as accepted and open, and copies the IDs, account and price (not the quantity) from e.
 func (s *orderState) accept(e *orderEvent) {
 	if !s.isAccepted {
 		s.side, s.sidePlace = e.side, e.sidePlace
@@ -271,7 +271,7 @@ func (s *orderState) accept(e *orderEvent) {
 	s.isAccepted, s.ending = true, 0
 }
 
-// applyAnswer applies the kinds of events that mean the same in all streams.
+// applyAnswer applies a Pending, Cancel, Expire or Reject event. These mean the same in every type of stream.
 func (s *orderState) applyAnswer(e *orderEvent) {
 	isWorking := s.isAccepted || s.firstFill != math.MaxInt64
 	if e.opens() && !isWorking && !s.hasStart {
@@ -304,7 +304,7 @@ func (s *orderState) fill(total *fillTotal, e *orderEvent) {
 	total.value.addMul(uint64(net.px), uint64(net.qty), true, true)
 }
 
-// merge joins two parts of an order that had no ID in common so far. s may be nil.
+// merge combines two entries that have turned out to be the same order, and returns the result. s may be nil.
 func (t *orderTable) merge(s, other *orderState) *orderState {
 	if s == nil {
 		return other
@@ -312,8 +312,8 @@ func (t *orderTable) merge(s, other *orderState) *orderState {
 	if other.number < s.number {
 		s, other = other, s
 	}
-	isFurther := s.notes&markLeaves != 0 && s.knownFilled() > other.knownFilled() // filled 30 of 30, new 100
-	wasReplaced := s.isAccepted && !s.hasStart && other.hasStart                  // replace C3 41=C2, cancel C3, new C1
+	isFurther := s.notes&markLeaves != 0 && s.knownFilled() > other.knownFilled() // s has the more recent quantities
+	wasReplaced := s.isAccepted && !s.hasStart && other.hasStart                  // s replaced the order other
 	s.add(other.fillTotal)
 	if more := other.more; more != nil {
 		t.rare(s).captured.add(more.captured)
@@ -343,7 +343,7 @@ func (t *orderTable) merge(s, other *orderState) *orderState {
 	return s
 }
 
-// settle completes an order after the last record. now is the current day.
+// settle computes an order's final quantities and notes after the last record. now is the current day.
 func (t *orderTable) settle(s *orderState, now uint32) {
 	if t.holdsStates {
 		t.settleState(s)
@@ -406,7 +406,7 @@ func (s *orderState) status() (status string, open int64) {
 		return "expired", 0
 	case s.ending != 0 && s.notes&noteNoFills != 0, isUsedUp && s.notes&noteShrunk != 0:
 		return "unknown", 0 // the order may have been filled first
-	case s.ending != 0, isUsedUp: // a bust does not return an order to a book
+	case s.ending != 0, isUsedUp: // an order that was used up and then busted does not return to the book
 		return "cancelled", 0
 	case doubts != 0, s.qty == 0 && s.filled > 0 && s.notes&markLeaves == 0:
 		return "unknown", openUnknown

@@ -9,14 +9,13 @@ const (
 	secondsPerDay  = 24 * secondsPerHour
 )
 
-// orderOfState returns the order of a state, which may be a new order. An order gets a new ID if the record names its
-// previous ID.
+// orderOfState finds or creates the order of a state record. A record whose prior ID names an open order joins it.
 func (t *orderTable) orderOfState(e *orderEvent) *orderState {
 	s, _ := t.owner(t.ids, e.order)
 	byClient, _ := t.owner(t.clients, e.client)
 	isRejectedAgain := byClient != nil && byClient.order == e.order && e.report.status == roles.StatusRejected &&
 		byClient.more.report.status == roles.StatusRejected && !t.isOnLaterDay(byClient, e)
-	if isRejectedAgain { // rejected -1 C1, rejected -1 C2, rejected -1 C1
+	if isRejectedAgain { // a repeated rejection is matched by ClOrdID, since rejected orders may share an OrderID
 		return byClient
 	}
 	earlier, isSure := s, false
@@ -26,7 +25,7 @@ func (t *orderTable) orderOfState(e *orderEvent) *orderState {
 			s = nil
 		}
 	}
-	mayBeLate := earlier != s && !isSure && e.side == earlier.side // filled 120 of 120, new 0 of 100
+	mayBeLate := earlier != s && !isSure && e.side == earlier.side // e may be just a late report of the ended order
 	before, _ := t.owner(t.ids, e.prior)
 	if s == nil && before != nil && !before.more.report.hasEnded() {
 		s = before
@@ -47,9 +46,9 @@ func (t *orderTable) orderOfState(e *orderEvent) *orderState {
 	return s
 }
 
-// isOnLaterDay reports whether a state is of a later trading day than the state of an order. States name no day, and a
-// session may cross midnight in UTC. So the states must be an hour apart across midnight, or half a day apart with
-// different terms.
+// isOnLaterDay reports whether e is from a later trading day than the state of s. State records have no day field, and
+// a session may cross midnight UTC. So the records must be at least an hour apart and on different UTC dates, or at
+// least 12 hours apart with a different price or quantity.
 func (t *orderTable) isOnLaterDay(s *orderState, e *orderEvent) bool {
 	last, now := s.more.report.ts/t.perSecond, e.ts/t.perSecond
 	if now/secondsPerDay > last/secondsPerDay {
@@ -58,8 +57,8 @@ func (t *orderTable) isOnLaterDay(s *orderState, e *orderEvent) bool {
 	return now-last >= secondsPerDay/2 && e.terms().differFrom(s.terms())
 }
 
-// entersAfter reports whether a state is the entry of another order with the ID of s, which has ended. byClient is the
-// order that has had the state's ClOrdID, or nil.
+// entersAfter reports whether e starts a new order that reuses the ID of s, which has ended. byClient is the last order
+// with e's ClOrdID, or nil.
 func (t *orderTable) entersAfter(s *orderState, e *orderEvent, byClient *orderState) bool {
 	last, r := s.more.report, e.report
 	isLaterDay, hasOtherTerms := t.isOnLaterDay(s, e), e.terms().differFrom(s.terms())
@@ -80,7 +79,7 @@ func (t *orderTable) entersAfter(s *orderState, e *orderEvent, byClient *orderSt
 	return hasOtherClient || (isLaterDay && !isRenewal)
 }
 
-// hasOtherSizeOrSide reports whether a later state cannot belong to s, which has ended.
+// hasOtherSizeOrSide reports whether a later record's side or quantity rules out s, an order that has ended.
 func (t *orderTable) hasOtherSizeOrSide(s *orderState, e *orderEvent) bool {
 	more, r := s.more, e.report
 	if e.ts <= more.report.ts {
@@ -96,7 +95,7 @@ func (t *orderTable) hasOtherSizeOrSide(s *orderState, e *orderEvent) bool {
 	if !hasLess || !differ(e.qty, s.qty) || r.isRequest {
 		return false
 	}
-	if f := more.fall; f != nil && f.resemblesBust && !f.report.hasEnded() { // filled 100, 30 of 100, 30 of 200
+	if f := more.fall; f != nil && f.resemblesBust && !f.report.hasEnded() { // a bust reopened s, and e resizes it
 		f.isProven = true
 		return false
 	}

@@ -13,24 +13,24 @@ import (
 	"example.com/ledger/stream"
 )
 
-// This file decides which order an event belongs to. Senders reuse IDs, so an ID leads to the last order that had it,
-// and orderTable.shared keeps the earlier owners that a record can still mean.
+// This file decides which order an event belongs to. Senders reuse IDs, so each ID maps to the last order that had it.
+// orderTable.shared keeps the earlier orders with that ID that a record may still refer to.
 
 // A nameID is the number of an ID in its nameTable, from 1. 0 means no ID.
 type nameID uint32
 
-// A nameTable numbers the IDs of orders. Each ID's value has the last order with that ID in its low half, and the
-// day of that use in its high half.
+// A nameTable assigns a number to each order ID. It also stores a uint64 per ID: the low 32 bits are the number of the
+// last order with that ID, and the high 32 bits are the day on which the order used the ID.
 type nameTable struct {
 	*keytable.Table
 	field schema.Member
-	scope []int // the columns of an orderSource that precede the ID in a key
+	scope []int // the orderSource columns, such as the session, that precede the ID in each key
 	words int
 }
 
 func (t *nameTable) width() int { return len(t.scope) + max(1, t.words) }
 
-// empty returns a table for the same field without IDs.
+// empty returns a new, empty table with the same field and scope.
 func (t *nameTable) empty(mem *Budget) *nameTable {
 	other := *t
 	other.Table = keytable.New(t.width(), []uint64{0}, mem)
@@ -39,7 +39,7 @@ func (t *nameTable) empty(mem *Budget) *nameTable {
 
 func (t *nameTable) wordsOf(id nameID) []uint64 { return t.Key(uint32(id - 1))[len(t.scope):] }
 
-// describe returns an ID as a number, or appends its text.
+// describe returns a numeric ID as a Value. A text or UUID ID is appended to text instead.
 func (t *nameTable) describe(id nameID, text []byte) (Value, []byte) {
 	if id == 0 {
 		return Value{}, text
@@ -54,52 +54,52 @@ func (t *nameTable) describe(id nameID, text []byte) (Value, []byte) {
 	return Value{}, t.field.AppendID(text, stored[:t.field.Kind.Size()])
 }
 
-// orderRules say how the records of a stream are read. They follow from the streams, before any event is applied.
+// orderRules describe how to interpret the records of a stream. They are fixed before any event is applied.
 type orderRules struct {
 	// The type of the records. The first true field decides. If all are false, each record is an order.
-	isReports   bool // an execution report: see orderOfReport
-	holdsStates bool // the whole state of its order: see orderOfState
-	hasKinds    bool // an event that its kind names, such as an entry or a cancellation: see orderOfRequest
+	isReports   bool // each record is an execution report: see orderOfReport
+	holdsStates bool // each record holds the whole state of its order: see orderOfState
+	hasKinds    bool // each record is an event with a kind, such as a cancellation: see orderOfRequest
 
 	// Where the fills are.
-	isFeed         bool // the stream is a venue's, which reports every fill
-	tradesInOrders bool // the stream's own records reduce the orders by their fills
-	fillsApart     bool // another stream has the fills
-	bySeq          bool // that stream names orders by sequence number, and not by ID
-	hasLastFills   bool // each state has the fill that caused it
+	isFeed         bool // the stream is a venue's market data feed, which reports every fill
+	tradesInOrders bool // the stream of orders has trade records, which reduce the open quantities
+	fillsApart     bool // the fills are in a separate stream
+	bySeq          bool // the stream of fills refers to orders by sequence number, not by ID
+	hasLastFills   bool // each state record also holds the fill that caused it
 
-	// What values mean.
+	// How field values are interpreted.
 	hasSides       bool  // the stream has a field for the side
 	perSecond      int64 // the units of ts in a second
-	hasImportKinds bool  // shapes.KindLeft and shapes.KindFilled have their meaning
+	hasImportKinds bool  // the stream is an imported feed, which may use KindLeft and KindFilled
 	hasNullPrices  bool  // the stream with the fills declares a null price, which becomes 0 in an event
 
-	edits    *reportEdits                        // nil, except in CheckReports
-	days     map[int64]sessionDays               // in executions, the last days of each session
-	areApart func(*orderState, *orderEvent) bool // nil without OrderOptions.Events: see orderRun.areOfTwoLifecycles
+	edits    *reportEdits                        // collects duplicate and busted fills in CheckReports; otherwise nil
+	days     map[int64]sessionDays               // the last active days of each session, for execution reports
+	areApart func(*orderState, *orderEvent) bool // orderRun.areOfTwoLifecycles with OrderOptions.Events; otherwise nil
 }
 
-// An orderTable has the orders so far.
+// An orderTable holds the orders that a replay has seen so far, and finds them by ID.
 type orderTable struct {
 	orderRules
 	mem          *Budget
 	ids, clients *nameTable
-	shared       map[sharedName]uint64 // the earlier owners of IDs, as in a nameTable; 0 is none
+	shared       map[sharedName]uint64 // earlier orders with a reused ID, encoded as in nameTable; 0 means none
 	states       pagedList[orderState] // indexed from 1
 	count        uint32
 	today        uint32                   // the day of the last event
 	beforeGap    uint32                   // orders up to this number may have dropped records
-	entries      []orderMark              // with bySeq: the records that fills can name
-	clears       map[[2]int64][]orderMark // by symbol and venue: each Clear's time, and the last order before it
+	entries      []orderMark              // with bySeq, the order of each record that a fill can refer to
+	clears       map[[2]int64][]orderMark // per symbol and venue, each Clear's time and the last order before it
 	strays       []orderEvent             // fills without an order
-	rebased      orderEvent               // scratch: see orderState.rebase
+	rebased      orderEvent               // the buffer for the result of orderState.rebase
 	uncharged    int64                    // bytes not yet reserved from the budget
 
-	// These fields serve a table that forgets orders.
+	// These fields are used only when the table evicts orders.
 	knowsRivals  bool          // an earlier pass, which saw all orders, has called markRivals
-	keepsHistory bool          // the table sets firsts and rareOrderState.former
+	keepsHistory bool          // the table records firsts and rareOrderState.former
 	firsts       []recordPlace // the first record of each order
-	horizon      int64         // the last time of a forgotten order
+	horizon      int64         // the latest event time of any evicted order
 	spare        []*rareOrderState
 	numbers      []uint32
 	movers       [2]nameMover
@@ -116,11 +116,11 @@ type tableName struct {
 	id    nameID
 }
 
-// A sharedName is an ID that orders of several accounts or symbols have. 0 stands for any account or symbol.
+// A sharedName is a key of orderTable.shared: a reused ID with an account and a symbol, where 0 matches any.
 type sharedName struct {
 	tableName
 	account, sym int64
-	isBehind     bool // the key of the second earlier owner: see orderTable.share
+	isBehind     bool // selects the older of two earlier orders with this key: see orderTable.share
 }
 
 func (n tableName) of(account, sym int64) sharedName {
@@ -147,7 +147,7 @@ func (t *orderTable) all(yield func(*orderState) bool) {
 	}
 }
 
-// add begins an order, for which orderOf has made room.
+// add creates an order from its first event. orderOf has already reserved the space.
 func (t *orderTable) add(e *orderEvent) *orderState {
 	t.count++
 	s := t.states.at(t.count)
@@ -160,7 +160,7 @@ func (t *orderTable) add(e *orderEvent) *orderState {
 	return s
 }
 
-// owner returns the last order with an ID or nil, and the day on which it had the ID.
+// owner returns the last order with an ID, and the day on which that order used the ID. The order may be nil.
 func (t *orderTable) owner(names *nameTable, id nameID) (*orderState, uint32) {
 	if id == 0 {
 		return nil, 0
@@ -168,8 +168,7 @@ func (t *orderTable) owner(names *nameTable, id nameID) (*orderState, uint32) {
 	return t.resolve(names.Value(uint32(id - 1))[0])
 }
 
-// resolve returns the order and the day in the value of an ID. An order that was merged into another has that order's
-// number, which resolve follows.
+// resolve decodes a nameTable value into an order and a day. For a merged order, it returns the survivor.
 func (t *orderTable) resolve(value uint64) (*orderState, uint32) {
 	for n := uint32(value); n != 0; {
 		s := t.states.at(n)
@@ -181,14 +180,14 @@ func (t *orderTable) resolve(value uint64) (*orderState, uint32) {
 	return nil, 0
 }
 
-// An orderClaim is the order that an ID of a record leads to.
+// An orderClaim is the result of looking up an order by one of a record's IDs.
 type orderClaim struct {
 	order   *orderState // may be nil
-	isToday bool        // the order had the ID on the day of the record
-	agrees  bool        // the order exists, and has no other account or symbol
+	isToday bool        // the order used the ID on the record's day
+	agrees  bool        // the order exists, and its account and symbol do not conflict with the record's
 }
 
-// claim returns the last order with an ID that agrees with an event, or else the last order with that ID.
+// claim returns the last order with an ID whose account and symbol match e, or else the last order with the ID.
 func (t *orderTable) claim(names *nameTable, id nameID, e *orderEvent) orderClaim {
 	last, lastDay := t.owner(names, id)
 	if last == nil {
@@ -221,7 +220,7 @@ func (s *orderState) agreesWith(e *orderEvent) bool {
 	return !differ(e.sym, s.sym) || e.flags&shapes.FlagImplied != 0 || s.notes&markMultileg != 0
 }
 
-// give makes s the last order with an ID of an event.
+// give assigns an ID of the event e to the order s, so that later lookups of the ID find s.
 func (t *orderTable) give(names *nameTable, id nameID, s *orderState, e *orderEvent) {
 	if id == 0 {
 		return
@@ -238,9 +237,8 @@ func (t *orderTable) give(names *nameTable, id nameID, s *orderState, e *orderEv
 	*value = ownerValue(s, e.day)
 }
 
-// supersede takes the order ID of an event from an earlier order of the same account and symbol, which still shares the
-// ID with other orders. Otherwise the ID would lead to that order again once s is forgotten, as in
-// new O1 C1 ACME, new O1 C2 BOLT | new O1 C3 ACME, cancel O1 C3 ACME | fill O1 C4 ACME.
+// supersede removes from t.shared an earlier order with e's OrderID, account and symbol, because s now has that ID.
+// Otherwise, once s is evicted, a lookup of the ID would wrongly find the earlier order again.
 func (t *orderTable) supersede(s *orderState, e *orderEvent) {
 	if len(t.shared) == 0 {
 		return
@@ -257,14 +255,14 @@ func (t *orderTable) supersede(s *orderState, e *orderEvent) {
 	}
 }
 
-// sharedNames returns the keys under which an event finds the earlier owners of an ID, the most exact first.
+// sharedNames returns the keys of orderTable.shared to try for earlier orders with an ID, the most specific first.
 func (e *orderEvent) sharedNames(name tableName) [3]sharedName {
 	return [...]sharedName{name.of(e.account, e.sym), name.of(0, e.sym), name.of(e.account, 0)}
 }
 
 func ownerValue(s *orderState, day uint32) uint64 { return uint64(day)<<32 | uint64(s.number) }
 
-// displace lets the records of another account or symbol still find the order that is losing an ID to s.
+// displace saves the order that is losing an ID to s in t.shared, if later records may still refer to that order.
 func (t *orderTable) displace(name tableName, value uint64, s *orderState, e *orderEvent) {
 	old, day := t.resolve(value)
 	if old == s {
@@ -279,7 +277,7 @@ func (t *orderTable) displace(name tableName, value uint64, s *orderState, e *or
 	otherAccount, otherSymbol := differ(old.account, e.account), differ(old.sym, e.sym)
 	isWorking, isNamesake := !old.isOver(), !otherAccount && !otherSymbol
 	isReachable := isWorking || day == e.day
-	if isNamesake { // see orderTable.choose
+	if isNamesake { // same account and symbol: keep only an open order that loses its ClOrdID, for orderTable.choose
 		isReachable = isWorking && name.table == ofClients
 	}
 	if !isReachable {
@@ -299,9 +297,8 @@ func (t *orderTable) displace(name tableName, value uint64, s *orderState, e *or
 	t.uncharged += int64(len(t.shared)-before) * sharedNameBytes
 }
 
-// share stores the order in value under a key of shared. If the previous order there is working and still has that
-// ClOrdID, it moves to key.behind().
-// new O1 C1 till cancelled | new O2 C1, new O3 C1 of another account, cancel O2, replace O4 C2 41=C1: O1.
+// share stores an order in t.shared under key. If the order already stored there may be open and still has the key's
+// ClOrdID, it moves to key.behind(). A good-till-cancelled order thus survives two reuses of its ClOrdID.
 func (t *orderTable) share(key sharedName, value uint64) {
 	s, _ := t.resolve(value)
 	earlier, _ := t.resolve(t.shared[key])
@@ -343,7 +340,7 @@ func (t *orderTable) orderOf(e *orderEvent) (*orderState, error) {
 	}
 	s := t.orderOfRequest(e)
 	if t.bySeq && e.kind != shapes.Cancel {
-		mark := orderMark{at: int64(e.seq)} // a print is no order, but has a fill
+		mark := orderMark{at: int64(e.seq)} // a Print may have no order, but a fill still refers to its record
 		if s != nil {
 			mark.order = s.number
 		}
@@ -357,7 +354,7 @@ func (t *orderTable) orderOf(e *orderEvent) (*orderState, error) {
 // isTopOfBook reports whether an ID stands for a whole side of a book, and not for an order.
 func isTopOfBook(id uint64) bool { return id == shapes.TopBid || id == shapes.TopAsk }
 
-// differ reports whether two values are both stated, and not the same.
+// differ reports whether a and b are both nonzero and unequal. 0 means that a value is not stated.
 func differ[T nameID | int64](a, b T) bool { return a != 0 && b != 0 && a != b }
 
 // orderOfRequest returns the order of a request or of a venue's event, which may be a new order. It returns nil for a
@@ -372,7 +369,7 @@ func (t *orderTable) orderOfRequest(e *orderEvent) *orderState {
 	}
 	claim := t.claim(t.ids, id, e)
 	s, isLive := claim.order, false
-	if e.enters() && !claim.agrees { // but a book lets any account cancel an order
+	if e.enters() && !claim.agrees { // a new order for another account or symbol is separate; other events still match
 		s = nil
 	}
 	if s != nil {
@@ -384,15 +381,15 @@ func (t *orderTable) orderOfRequest(e *orderEvent) *orderState {
 		return nil
 	case s == nil:
 		s = t.add(e)
-	case !t.hasKinds: // the record may change the order, or reuse its ID
+	case !t.hasKinds: // without event kinds, the record may either change the order or reuse its ID
 		s.notes |= noteUnclear
 	case !e.enters(): // the record changes the order that it names
 	case isLive && e.kind == shapes.New: // the record accepts the order
-	case isLive && !s.isAccepted: // the record is the entry of an order that other records have begun
-	case e.kind == shapes.New && s.accepted == 0 && s.hasStart: // the record answers a request that ended at once
-	case isLive && e.isImmediate() && (t.bySeq || t.isFeed): // an immediate order never rests or takes the ID
+	case isLive && !s.isAccepted: // the order's first record arrived after its other records
+	case e.kind == shapes.New && s.accepted == 0 && s.hasStart: // acknowledges an order that has already ended
+	case isLive && e.isImmediate() && (t.bySeq || t.isFeed): // an IOC, FOK or market order does not take the ID
 		return t.add(e)
-	case isLive && t.isFeed: // the venue sends the entry again
+	case isLive && t.isFeed: // the feed repeats the record that added the order
 	default: // a new order reuses the ID
 		if isLive {
 			s.notes |= noteUnclear
@@ -409,7 +406,7 @@ func (t *orderTable) orderOfRequest(e *orderEvent) *orderState {
 	return s
 }
 
-// free takes a former ID from an order.
+// free releases an ID that s no longer uses after a replacement.
 func (t *orderTable) free(id nameID, s *orderState) {
 	if last, _ := t.owner(t.ids, id); last == s {
 		t.ids.Value(uint32(id - 1))[0] = 0
@@ -426,7 +423,7 @@ func (t *orderTable) orderOfFill(e *orderEvent) (*orderState, error) {
 	if t.bySeq {
 		compare := func(m orderMark, seq stream.Seq) int { return cmp.Compare(stream.Seq(m.at), seq) }
 		i, found := slices.BinarySearchFunc(t.entries, e.entrySeq, compare)
-		if found && t.entries[i].order == 0 { // the fill of a print
+		if found && t.entries[i].order == 0 { // the fill belongs to a Print, which has no order
 			return nil, nil
 		}
 		if found {
@@ -438,7 +435,7 @@ func (t *orderTable) orderOfFill(e *orderEvent) (*orderState, error) {
 	return nil, appendCharged(t.mem, &t.strays, *e)
 }
 
-// applyClears cancels an order if its book was emptied since its entry.
+// applyClears cancels an order if a Clear record emptied its book after the order was entered.
 func (t *orderTable) applyClears(s *orderState) {
 	if t.clears == nil {
 		return

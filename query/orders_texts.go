@@ -8,7 +8,7 @@ import (
 	"example.com/ledger/schema"
 )
 
-// A textColumn numbers an account, a symbol or a venue that has an ID kind, so that an order keeps only the number.
+// A textColumn assigns a number to each text or UUID account, symbol or venue, so that orders store only the number.
 type textColumn struct {
 	field   schema.Member
 	table   *keytable.Table // the streams of orders and fills share the table
@@ -17,8 +17,8 @@ type textColumn struct {
 	numbers [rowsWindow]int64
 }
 
-// isText reports whether a member needs a textColumn. A member of the fills is dropped if the same member of the orders
-// has another kind.
+// isText reports whether a column is text or a UUID, and so needs a textColumn. As a side effect, it drops a column of
+// the fills whose type cannot be compared with the same column of the orders.
 func (s *orderSource) isText(column int) bool {
 	m := &s.members[column]
 	if own := s.run.own; own != nil && own.members[column].Kind != m.Kind {
@@ -43,7 +43,7 @@ func (s *orderSource) addText(number int) {
 	s.texts[number] = c
 }
 
-// read returns the number of each row's ID, or 0 if that is empty. The result is valid until the next call.
+// read returns the number of each row's ID, or 0 for an empty ID. The result is valid until the next call.
 func (c *textColumn) read(rows *Rows) ([]int64, error) {
 	keys := make([][]uint64, wordCount(c.field.Kind))
 	for word := range keys {

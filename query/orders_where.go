@@ -11,11 +11,11 @@ import (
 	"example.com/ledger/schema"
 )
 
-// A filter of orders applies to the rows of the result. This file divides the filter into the comparisons that test the
-// state of an order, such as status == open or filled > 0, the comparisons that test its terms, such as px > 10, and
-// the comparisons that any of its records may pass.
+// This file applies a filter to a list of orders. It splits the filter into three kinds of condition: on the order's
+// state (status == open, filled > 0), on the order's own fields (px > 10), and on any other field, which at least one
+// of the order's records must match.
 
-// rowRoles are the fields that an Order has too, in the order of orderRun.putTerms.
+// rowRoles are the record fields that an Order also has, in the order that orderRun.putTerms uses.
 var rowRoles = []string{roles.Account, roles.Symbol, roles.Side, roles.Price, roles.Quantity}
 
 // stateNamesOf returns the names by which a filter can test an order's state. If the stream has an unrelated field with
@@ -49,8 +49,8 @@ func stateNamesOf(q *Query, qtyScale uint8) (_ *stateNames, err error) {
 	return n, err
 }
 
-// ParseOrderCondition reads the filter of a list of orders. It returns the terms that do not test an order's state, as
-// the condition for orders, and adds the other terms to o. fills may be nil.
+// ParseOrderCondition parses the filter of a list of orders. It adds the conditions on an order's state to o, and
+// returns the other conditions as a predicate for the orders query. fills may be nil.
 func (internalAPI) ParseOrderCondition(scope Scope, text string, orders, fills *Query, o *OrderOptions) (Pred, error) {
 	names, err := stateNamesOf(orders, quantityScale(orders, fills))
 	if err != nil {
@@ -93,26 +93,26 @@ func (n *node) asksForOpen() bool {
 	return v.key == nil && slices.Equal(v.statuses, statusesOf("open"))
 }
 
-// A testedOrder is an order as a filter sees it.
+// A testedOrder is an order with its values encoded as records, so that a Filter can match them.
 type testedOrder struct {
 	*orderState
 	status         string
-	terms, amounts []byte // records of the stream's schema, and of stateNames.amounts
+	terms, amounts []byte // records in the stream's schema and in the schema stateNames.amounts, respectively
 }
 
-// An orderTest is a part of a filter, bound to a run.
+// An orderTest reports whether an order passes one part of a filter.
 type orderTest func(*testedOrder) bool
 
-// A recordSet has, by snapshot, a bit for each record that passes some condition.
+// A recordSet is one bitmap per snapshot, with a bit set for each record that matches a condition.
 type recordSet [][]uint64
 
-// bindSelection divides the query's condition between orders and records, and finds the records.
+// bindSelection splits the query's filter into tests of orders and tests of records, and finds the matching records.
 func (r *orderRun) bindSelection(ctx context.Context) error {
 	p, err := r.q.recordPlan()
 	if err != nil {
 		return err
 	}
-	if !r.isReports && r.fills == nil { // all records of an order agree in these fields
+	if !r.isReports && r.fills == nil { // all records of an order have the same scope values, so filter the scan
 		r.own.q.Where(p.where.on(r.columnsOf(r.scope)).pred())
 	}
 	terms := []*tree{p.where}
@@ -140,7 +140,7 @@ func (r *orderRun) bindSelection(ctx context.Context) error {
 	return err
 }
 
-// isOfTerms reports whether a condition has only the fields of rowRoles.
+// isOfTerms reports whether a condition uses only fields that an Order also has (rowRoles).
 func (r *orderRun) isOfTerms(t *tree) bool {
 	inRow := r.columnsOf(rowRoles)
 	return !slices.ContainsFunc(t.columns(nil), func(id int) bool { return !slices.Contains(inRow, id) })
@@ -151,7 +151,7 @@ func (r *orderRun) termsTest(t *tree) orderTest {
 	return func(row *testedOrder) bool { return f.Match(row.terms) }
 }
 
-// bindTest binds a part of a term that tests the state, or the negation of that part.
+// bindTest compiles the filter expression n into an orderTest. If negate is set, the test is inverted.
 func (r *orderRun) bindTest(ctx context.Context, n *node, negate bool) (orderTest, error) {
 	switch {
 	case n.ofState != nil:
@@ -169,7 +169,7 @@ func (r *orderRun) bindTest(ctx context.Context, n *node, negate bool) (orderTes
 		}
 		tests = append(tests, test)
 	}
-	decisive := (n.op == opOr) != negate // a part with this result decides the whole term
+	decisive := (n.op == opOr) != negate // the operand result that short-circuits: true for OR, false for AND
 	return func(row *testedOrder) bool {
 		isDecided := slices.ContainsFunc(tests, func(test orderTest) bool { return test(row) == decisive })
 		return isDecided == decisive
@@ -199,13 +199,13 @@ func (r *orderRun) hasStatus(row *testedOrder, v statusValue) bool {
 		return false
 	case v.key == nil:
 		return true
-	case r.isReports: // an order of executions keeps only the word
+	case r.isReports: // execution reports keep only the standard status, not the stored value
 		return r.o.stateNames.own.Of(*v.key) != 0
 	}
 	return row.more != nil && row.more.report.key == *v.key
 }
 
-// otherTest binds the part that does not test the state, in a term such as status == filled || venue == 3.
+// otherTest compiles an operand that does not test the order's state, such as the second in filled > 0 || venue == 3.
 func (r *orderRun) otherTest(ctx context.Context, n *node, negate bool) (orderTest, error) {
 	const most = 64 // the bits of rareOrderState.matched
 	f, err := r.q.filter(negatedIf(negate, n))
@@ -264,7 +264,7 @@ func (r *orderRun) isAmong(records recordSet, e *orderEvent) bool {
 	return *word&mask != 0
 }
 
-// selects reports whether a settled order passes all conditions except OrderOptions.Open.
+// selects reports whether an order in its final state passes all conditions except OrderOptions.Open.
 func (r *orderRun) selects(s *orderState) bool {
 	isOld := r.o.Since != nil && s.lastEvent < *r.o.Since
 	if !s.isSelected || isOld {
@@ -290,14 +290,14 @@ func (r *orderRun) putTerms(row *testedOrder) {
 			texts.put(r.own.members[i].Bytes(rec), value)
 		} else if m := &r.own.members[i]; m.Name != "" {
 			if i != ofSide {
-				value = exchanged(value, r.own.q.nulls[m.Name]) // the state has 0 for a null
+				value = exchanged(value, r.own.q.nulls[m.Name]) // orderState stores a null as 0, so convert it back
 			}
 			_ = r.q.s.PutBits(rec, m.Index, value) // the value came from that field, so it fits
 		}
 	}
 }
 
-// putState gives a row the values that Orders returns, so that an empty cell passes no comparison.
+// putState sets row.status and row.amounts to the values that Orders returns. An unknown amount matches no comparison.
 func (r *orderRun) putState(row *testedOrder) {
 	names := r.o.stateNames
 	rec := sized(&row.amounts, names.amounts.Width())
