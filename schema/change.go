@@ -18,11 +18,11 @@ var ErrNeedsMigration = fmt.Errorf("%w change", ErrSchema)
 // Retire and Rename use the names from before the change. An ID field is named as it was declared, and the change
 // applies to all the 8-byte words that store the ID.
 type Change struct {
-	// Widen lists fields with their new kinds. A new kind must hold every value of the old one.
+	// Widen lists fields with their new kinds. A new kind must be able to represent every value of the old kind.
 	Widen []Field `json:"widen,omitempty"`
 	// Retire hides fields. A retired field keeps its values and still counts towards MaxFields.
 	Retire []string `json:"retire,omitempty"`
-	// Rename gives fields names that the stream has never used.
+	// Rename renames fields. A new name must never have been used in the stream.
 	Rename []Rename `json:"rename,omitempty"`
 	// Add appends fields.
 	Add []NewField `json:"add,omitempty"`
@@ -173,7 +173,7 @@ func (d *draft) checkUnused(name string) error {
 	return d.checkShortForm(name)
 }
 
-// checkShortForm refuses a name whose short form, which files store, collides with that of a current or former name.
+// checkShortForm refuses a name whose shortened form, as stored in files, collides with that of any other name.
 func (d *draft) checkShortForm(name string) error {
 	others := slices.Sorted(maps.Keys(d.before.declared))
 	for _, s := range d.slots {
@@ -205,7 +205,7 @@ func (k Kind) Holds(other Kind) bool {
 	return k.min() <= other.min() && k.max() >= other.max()
 }
 
-// Fits reports whether v is in the range of k. The parameter of is v's own kind, and v is as Schema.Int returns it.
+// Fits reports whether the value v, of the kind of, is in the range of k. v is encoded as Schema.Int returns it.
 func (k Kind) Fits(v int64, of Kind) bool {
 	if v < 0 && of != U64 {
 		return v >= k.min()

@@ -9,9 +9,8 @@ import (
 // VersionsMax is the largest number of versions in a History.
 const VersionsMax = 256
 
-// A History lists the versions of a stream's schema, numbered from 1. Each field has a slot, its
-// index in the stored records, which never changes. A name is never reused, so a current or former
-// name identifies one slot.
+// A History lists the versions of a stream's schema, numbered from 1. Each field has a slot, its index in the stored
+// records, which never changes. A name is never reused, so a current or former name identifies one slot.
 //
 // A History is immutable and safe for concurrent use. Create it with NewHistory.
 type History struct {
@@ -192,8 +191,8 @@ func (h *History) Member(s *Schema, name string) (Member, bool) {
 	return Member{}, false
 }
 
-// Default returns the value that a field gets when input omits it. Only fields that were added or
-// retired are optional; the default of a field of version 1 is 0. The field may be an ID or one of its words.
+// Default returns the value that a field gets when input omits it, and whether input may omit it. Only added or retired
+// fields may be omitted. The default of a version 1 field is 0. name may be an ID field or one of its stored words.
 func (h *History) Default(name string) (value int64, optional bool) {
 	i, ok := h.declared[name]
 	if word, isWord := h.slots[name]; isWord {

@@ -6,8 +6,7 @@ import (
 	"slices"
 )
 
-// ErrChanged is returned when a stream's schema has changed, and an operation is not possible in the
-// version that the caller uses.
+// ErrChanged is returned when a stream's schema has changed, and an operation is not possible in the caller's version.
 var ErrChanged = errors.New("ledger: the stream's schema has changed")
 
 // A Mapping converts records between two schemas of one History. It is immutable.
@@ -18,7 +17,7 @@ type Mapping struct {
 
 // A Source says where a Mapping takes the values of one field from.
 type Source struct {
-	Field   int   // the index in the source schema; -1 if every record has Default
+	Field   int   // the field's index in the source schema; -1 if the source lacks it and Default is used
 	Default int64 // as Schema.Int returns it
 	Narrows bool  // the source field can hold values that the target field cannot
 }

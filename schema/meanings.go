@@ -4,7 +4,7 @@ import (
 	"maps"
 )
 
-// Meanings states how queries read the integers of a stream. It changes no record and no schema.
+// Meanings tells queries how to interpret a stream's fields and values. It changes neither the records nor the schema.
 //
 //	&schema.Meanings{
 //		Roles:  map[string]string{"status": "state"},
@@ -25,7 +25,7 @@ type Meanings struct {
 	Values map[string]map[string]string `json:"values,omitempty"`
 	// Null maps a field name to the stored integer that means "no value", as Schema.Int returns it.
 	Null map[string]int64 `json:"null,omitempty"`
-	// Holds is HoldsFills, HoldsOrders, or "" if it is not stated.
+	// Holds says what each record represents: HoldsFills, HoldsOrders, or "" if that is not stated.
 	Holds string `json:"holds,omitempty"`
 	// Required means that a release of Ledger that does not support meanings would misread the stream, and must refuse
 	// to open it. The stream sets Required and never clears it.

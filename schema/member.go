@@ -69,8 +69,8 @@ func idOf(f Field) (Field, bool) {
 	return Field{Name: w.ID, Kind: Char8 + Kind(w.Words-1)}, true
 }
 
-// declare converts stored fields to declared fields: it replaces each complete run of an ID's words by the ID field.
-// The words of an incomplete run are kept, and the function check later refuses their names.
+// declare converts stored fields to declared fields, by replacing the 8-byte words of each ID with one ID field. If
+// some of an ID's words are missing, the others are left as they are, and schema validation later rejects their names.
 func declare(fields []Field) []Field {
 	declared := make([]Field, 0, len(fields))
 	for len(fields) > 0 {

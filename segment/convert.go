@@ -8,8 +8,8 @@ import (
 	"example.com/ledger/schema"
 )
 
-// Converted reports whether a schema change makes the values differ from the stored column: they are an added field's
-// constant default, or are stored in another kind. Copy reads them about as fast as it reads stored values.
+// Converted reports whether the values are converted on read because of a schema change: the field was added later and
+// reads as its default, or is stored as another kind. Copy is about as fast for converted values as for stored ones.
 func (v *Values) Converted() bool { return v.converted }
 
 // asStored returns a view of converted values in the kind in which they are stored. v must not be a constant.

@@ -16,8 +16,8 @@ import (
 // column, but starts a new check in the background, so lookups in a busy file never wait. After the second step, a read
 // verifies the column itself, as on first use. A step does no I/O, and a read never consults the clock.
 
-// An expiry tracks the aging checksum checks of a File. Its bit sets use the same bit for a column as File.checked,
-// which holds the fresh checks.
+// An expiry tracks which of a File's checksum verifications are about to expire ("aging"). Its bit sets have one bit
+// per column, like File.checked, which holds the recent verifications.
 type expiry struct {
 	aging    atomic.Uint64 // columns whose check expires at the next step
 	wanted   atomic.Uint64 // aging columns that are queued for a background check
@@ -57,8 +57,8 @@ func (f *File) scheduleStep() {
 func (f *File) step() {
 	fresh := f.checked.Load() &^ checkedFooter
 	f.expiry.aging.Store(fresh)
-	// aging is set before checked is cleared, so that reads always find a trusted column in one of the two sets. The
-	// outer And keeps a check that was dropped meanwhile from coming back.
+	// Set aging before clearing checked, so that a concurrent read always finds a verified column in one of the two
+	// sets. The outer And ensures that a concurrent dropChecks is not undone.
 	f.expiry.aging.And(f.checked.And(^fresh))
 	f.expiry.timed.Store(false)
 	if f.trusted() != 0 {
@@ -69,7 +69,7 @@ func (f *File) step() {
 // renewing serializes the background checks, so that they use at most one CPU.
 var renewing sync.Mutex
 
-// useAging reports whether column c has an aging check. If so, it queues the column for a background check.
+// useAging reports whether column c's checksum verification is about to expire. If so, it queues a background check.
 func (f *File) useAging(c int) bool {
 	if f.expiry.aging.Load()&checkedColumn(c) == 0 {
 		return false
@@ -90,8 +90,8 @@ func (f *File) renewWanted() {
 	}
 }
 
-// renew verifies the checksums of those given columns that are still trusted. On a mismatch it only drops the file's
-// checks: the next read then reports the error, or fetches an intact copy.
+// renew verifies the checksums of the given columns again, skipping those that are no longer trusted. On a mismatch it
+// only marks the file as unverified: the next read then reports the error, or fetches an intact copy.
 func (f *File) renew(v *view, columns uint64) {
 	for c := range v.n {
 		if columns&f.trusted()&checkedColumn(c) == 0 {
@@ -125,8 +125,7 @@ func (internalAPI) Recheck(seg Segment) {
 	}
 }
 
-// CheckAgain makes all mmapped files verify their checksums again on the next read. It ignores its argument, a root
-// directory, since all files include those below the root.
+// CheckAgain makes all mmapped files verify their checksums again on the next read. The directory argument is ignored.
 //
 // Deprecated: Use Recheck.
 func (internalAPI) CheckAgain(_ string) {

@@ -100,7 +100,7 @@ func (seg Segment) projectedRows(dst []byte) ([]byte, error) {
 		return seg.m.Append(dst, one)
 	}
 	to := seg.m.To()
-	var usual [1 + schema.MaxFields]Values // only a schema with IDs needs more
+	var usual [1 + schema.MaxFields]Values // avoids an allocation, unless ID fields need more columns
 	columns := slices.Grow(usual[:0], 1+to.NumFields())[:1+to.NumFields()]
 	for c := range columns {
 		var err error

@@ -96,8 +96,8 @@ func (a *audit) auditBase() {
 }
 
 // planBase chooses the base file for the repaired stream. If the file that drops.json names is bad, or drops.json is
-// lost, it takes the newest intact base file from the stream or the backup. Records after that file's horizon count as
-// missing.
+// lost, it takes the newest intact base file from the stream or the backup. Records that were compacted after that file
+// was written count as missing.
 func (r *planner) planBase() error {
 	if r.base != nil {
 		name := filepath.Base(r.base.path)
@@ -151,13 +151,13 @@ func (r *planner) newestBase() (best *baseFile, _ error) {
 	return best, r.ctx.Err()
 }
 
-// needs reports whether the stream needs the base file with header h: drops.json names a base, or no segment starts at
-// h.From.
+// needs reports whether the repaired stream needs the base file with header h. That is the case if drops.json names a
+// base file, or if no segment starts at h.From.
 func (r *planner) needs(h basefile.Header) bool {
 	return r.base != nil || !slices.ContainsFunc(r.segments, func(f *segmentFile) bool { return f.first == h.From })
 }
 
-// takeBase plans to name a base file in drops.json, and to copy the file if it comes from the backup.
+// takeBase plans to record b as the base file in drops.json, and to copy the file if it comes from the backup.
 func (r *planner) takeBase(b *baseFile) error {
 	h := b.header
 	r.drops = r.drops.Without(h.From, h.Horizon).WithBase(metafile.Base{From: h.From, Horizon: h.Horizon,

@@ -22,8 +22,8 @@ func (a *audit) rangeOf(f *segmentFile) (had journal.Range, known bool) {
 	return journal.Range{From: f.first, To: f.first + n}, known
 }
 
-// countOf returns the number of records for rangeOf when a segment has no valid header. The file's size gives only an
-// upper bound: columns are padded, and a packed segment can have any count.
+// countOf estimates the number of records in a segment that has no valid header. The file's size gives only an upper
+// bound: columns are padded, and a packed segment can have any count.
 func (a *audit) countOf(f *segmentFile) (n uint64, known bool) {
 	if f.count > 0 {
 		return f.count, true
@@ -37,13 +37,13 @@ func (a *audit) countOf(f *segmentFile) (n uint64, known bool) {
 		most = min(most, countBySize(f.schema, layout, f.size))
 	}
 	if next, ok := a.nextStart(f); ok {
-		return min(most, next-f.first), true // every number below next was assigned
+		return min(most, next-f.first), true // sequence numbers have no gaps, so the segment reaches up to next
 	}
 	written := max(a.writtenEnd(), f.first) - f.first
 	fits := func(n uint64) bool {
 		return n > 0 && n <= most && (layout == segment.Packed || segment.Size(f.schema, layout, n) == f.size)
 	}
-	// In the Sealed and Os modes the cursors page can lag, so its count must agree with the file's size.
+	// In the durability modes Sealed and Os the cursors page can lag, so its count must match the file's size.
 	if fits(written) || written > 0 && (a.commit() || a.held(f.first, f.first+1)) {
 		return min(most, written), true
 	}
@@ -100,10 +100,9 @@ func (a *audit) writtenEnd() uint64 {
 	return end
 }
 
-// countBySize returns the largest number of records whose file is not larger
-// than size.
+// countBySize returns the largest number of records that fit in a segment file of the given size.
 func countBySize(s *schema.Schema, l segment.Layout, size int64) uint64 {
-	lo, hi := uint64(0), uint64(max(size, 0))/8+1 // lo fits, hi doesn't
+	lo, hi := uint64(0), uint64(max(size, 0))/8+1 // lo records fit in size bytes, and hi records do not
 	for hi-lo > 1 {
 		mid := lo + (hi-lo)/2
 		if n := segment.Size(s, l, mid); n >= 0 && n <= size {

@@ -68,7 +68,7 @@ func evidenceFile(generation int, offset int64) string {
 	return filepath.Join(metafile.Evidence, evidencelog.Name(generation, offset/evidencelog.ChunkSize))
 }
 
-// auditEvidence reports a current log that is missing or corrupt. An abandoned generation gets a note.
+// auditEvidence reports a problem if the current evidence log is missing or corrupt. An abandoned log gets only a note.
 func (a *audit) auditEvidence() {
 	s := a.evidence
 	a.report.Bytes += s.bytes

@@ -19,12 +19,12 @@ type keysState struct {
 	bad  map[string]error // the error of each damaged or missing run, by file name
 }
 
-// readKeys checks the runs (files of saved keys) that keys.json lists. A run that a concurrent merge removes appears to
-// be missing, but the second scan no longer lists it.
+// readKeys checks the files of saved keys (runs) that keys.json lists. A file that a concurrent merge removes looks
+// missing in this scan, but keys.json no longer lists it when the directory is scanned again.
 func (d *dirState) readKeys(ctx context.Context, fsys disk.FS) error {
 	f, err := savedkeys.Decode(d.sidecars[metafile.KeysFile], metafile.FormatID(d.id))
 	if err != nil || f.Unreadable {
-		return nil // auditSidecars reports it
+		return nil // auditSidecars reports an unreadable keys.json
 	}
 	d.keys = keysState{file: f, bad: map[string]error{}}
 	for _, run := range f.Runs() {
@@ -59,7 +59,7 @@ func (a *audit) auditKeys() {
 func (r *planner) repairKeys() error {
 	unreadable := slices.ContainsFunc(r.report.Problems, func(p Problem) bool { return p.File == metafile.KeysFile })
 	intact := !unreadable && len(r.keys.bad) == 0
-	hasLoss := r.keys.file != nil && r.keys.file.Damaged // a writer or an earlier repair has recorded it
+	hasLoss := r.keys.file != nil && r.keys.file.Damaged // a writer or an earlier repair marked keys as lost
 	if intact && !hasLoss {
 		return nil
 	}
@@ -93,8 +93,8 @@ func (r *planner) repairKeys() error {
 	return err
 }
 
-// hasAllKeys reports whether a backup has the keys of all dropped records. As a side effect, it declares the stream's
-// windows in copied, the backup's keys.json.
+// hasAllKeys reports whether a backup has the unique keys of all dropped records. As a side effect, it adds the
+// stream's deduplication windows to copied, the backup's keys.json.
 func (r *planner) hasAllKeys(from savedkeys.Place, copied *savedkeys.File) bool {
 	for _, rule := range r.keys.file.Rules {
 		copied.Declare(rule.Window)
@@ -134,8 +134,8 @@ func (r *planner) replaceBadRuns(f *savedkeys.File, from savedkeys.Place, copied
 	}
 }
 
-// restoreRuns plans to copy from the backup each given run that the stream lacks. A run that cannot be read is marked
-// lost in f.
+// restoreRuns plans to copy the given key files from the backup, if the stream lacks them. A file that cannot be read
+// is marked as lost in f.
 func (r *planner) restoreRuns(f *savedkeys.File, from savedkeys.Place, runs []savedkeys.Run) {
 	for _, run := range runs {
 		if r.made[run.Name()] || (savedkeys.Place{FS: r.do.fsys, Dir: r.dir}).Has(run) {

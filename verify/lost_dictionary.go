@@ -32,9 +32,9 @@ func (a *audit) auditLostDictionary() {
 	}
 }
 
-// replaceLostDictionary plans a new dictionary for a stream that has lost the file. If no copy exists, the new
-// dictionary reserves code 1 of each field. The other old codes are reserved when a string is next added, which
-// searches the records, including those in a bucket.
+// replaceLostDictionary plans a new dictionary file for a stream that has lost it. Without a copy, codes that records
+// use must not be reassigned. The new dictionary reserves code 1 of each field at once. The other codes are reserved
+// when a string is next added, by a scan of all records, including those in a bucket.
 func (r *planner) replaceLostDictionary() error {
 	const name = metafile.DictionaryFile
 	if r.lostStrings == nil {
@@ -73,7 +73,7 @@ func (r *planner) salvageDictionary() {
 	r.recoverFromPartitions()
 	t, err := dictfile.Salvage(r.dirState.sidecars[name])
 	if err != nil {
-		return // it is quarantined like any other corrupt file
+		return // the dictionary is quarantined like any other corrupt file
 	}
 	if b, err := metafile.EncodeDictionary(t); err == nil && r.intact(b) && r.recoverSidecar(name, b) {
 		salvaged := r.recovered[name]
@@ -95,7 +95,7 @@ func (r *planner) recoverFromPartitions() {
 		dir := filepath.Join(parent, fmt.Sprintf("%03d", i))
 		other, err := openBackup(r.do.fsys, dir)
 		if err != nil {
-			continue // the repair of that partition reports it
+			continue // repairing that partition reports the error
 		}
 		path := filepath.Join(dir, metafile.DictionaryFile)
 		b, err := streamdir.Read(r.do.fsys, path, metafile.SidecarMax)

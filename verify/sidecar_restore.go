@@ -12,7 +12,7 @@ import (
 	"example.com/ledger/internal/metafile"
 )
 
-// readQuarantined reads the intact sidecars of this stream that are in quarantine.
+// readQuarantined reads this stream's intact sidecar files, such as the dictionary, from the quarantine directory.
 func (d *dirState) readQuarantined(fsys disk.FS) {
 	d.quarantined = map[string][]byte{}
 	if !slices.ContainsFunc(d.entries, func(e disk.Entry) bool { return e.Dir && e.Name == metafile.Quarantine }) {
@@ -20,7 +20,7 @@ func (d *dirState) readQuarantined(fsys disk.FS) {
 	}
 	entries, _ := fsys.ReadDir(filepath.Join(d.dir, metafile.Quarantine)) // the stream works without its quarantine
 	for _, e := range entries {
-		// Never restore an older keys.json: the runs that it does not list would be removed.
+		// Never restore an older keys.json: the key files that it does not list would be deleted.
 		if original := originalName(e.Name); e.Regular && metafile.Sidecar(original) && original != metafile.KeysFile {
 			name := filepath.Join(metafile.Quarantine, e.Name)
 			b, err := streamdir.Read(fsys, filepath.Join(d.dir, name), metafile.SidecarMax)
@@ -115,8 +115,7 @@ func (r *planner) recoverFromBackup(name string) error {
 	return nil
 }
 
-// mergeImports adds to current, which may be nil, the files that only the other copy lists. It
-// returns nil if there are none.
+// mergeImports adds to current, which may be nil, the imported files that only other lists. It returns nil if none.
 func mergeImports(current, other []byte) []byte {
 	if current == nil {
 		return other

@@ -58,9 +58,9 @@ func (d *dirState) journalSize(size int64) bool {
 	return false
 }
 
-// inferVersions adds the schema history to the settings that infer reconstructed without stream.json. It takes the
-// history from the second copy, schemas.json. If the schema has evidently changed and that copy is missing or too old,
-// the stream stays unknown: a guess would give old records wrong defaults, and old clients a wrong version.
+// inferVersions recovers the schema history from its second copy, schemas.json, when stream.json is lost. If the schema
+// has evidently changed and that copy is missing or too old, the stream's settings stay unknown: a guess would give old
+// records wrong defaults, and old clients a wrong version.
 func (d *dirState) inferVersions(fsys disk.FS, footers []segment.Meta) {
 	path := filepath.Join(d.dir, metafile.SchemasFile)
 	b, err := streamdir.Read(fsys, path, streamdir.SmallMax)
@@ -83,8 +83,8 @@ func (d *dirState) inferVersions(fsys disk.FS, footers []segment.Meta) {
 
 var errOutdated = &disk.CorruptError{Offset: -1, Detail: "an older copy: it lacks a schema version of the records"}
 
-// detectOutdated notices a valid stream.json from before a schema change, such as one that was put back from
-// a backup. Without this, the files of later versions would count as another stream's.
+// detectOutdated detects a stream.json that is valid but predates a schema change, as after a restore from a backup.
+// Otherwise the files of later schema versions would seem to belong to another stream.
 func (d *dirState) detectOutdated(fsys disk.FS) {
 	path := filepath.Join(d.dir, metafile.SchemasFile)
 	b, err := streamdir.Read(fsys, path, streamdir.SmallMax)
@@ -114,7 +114,7 @@ func (d *dirState) detectOutdated(fsys disk.FS) {
 	}
 }
 
-// provenBy reports whether every sealed file has the tag of a schema in the copied history.
+// provenBy reports whether the schema history in copied, read from schemas.json, has the schema of every sealed file.
 func (d *dirState) provenBy(copied metafile.Schemas) bool {
 	id, _ := metafile.ParseID(copied.ID) // DecodeSchemas has validated the ID
 	return !slices.ContainsFunc(d.tags, func(tag uint32) bool { return copied.Schemas.StoredByTag(id, tag) == nil })
