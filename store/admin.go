@@ -88,7 +88,7 @@ func (s *Stream) alter(ctx context.Context, c stream.Change) (Config, error) {
 	return s.withLayout(configs[0]), nil
 }
 
-// Grow adds partitions to a set until it has that many. See partition.Grow.
+// Grow adds partitions to a set until the set has the given number of partitions. See partition.Grow.
 func (s *Stream) Grow(ctx context.Context, partitions int) error {
 	if err := s.usable(ctx); err != nil {
 		return err
@@ -111,7 +111,7 @@ func (s *Stream) Verify(ctx context.Context, progress func(done, total int64)) (
 	return each(ctx, s, func(l Log) (*verify.Report, error) { return l.Verify(ctx, progress) })
 }
 
-// Imports returns each partition's imports.json, or nil where there is none. It is for the importer.
+// Imports returns each partition's imports.json, the importer's progress file, or nil for a partition without the file.
 func (s *Stream) Imports(ctx context.Context) ([][]byte, error) {
 	return each(ctx, s, func(l Log) ([]byte, error) { return l.Imports(ctx) })
 }

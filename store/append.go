@@ -26,14 +26,14 @@ var ErrPartial = errors.New("some partitions accepted their records of the batch
 // returns when they are as durable as the stream promises. It may overwrite seq and ts in rows.
 //
 // Each partition accepts all or none of its records. If only some partitions accept theirs, the error wraps ErrPartial
-// and the result lists those partitions. If the stream had several schema versions at Open and the caller has not
-// chosen a version for this handle, the error is stream.ErrSchemaChanged.
+// and the result lists those partitions. If the stream had several schema versions at Open, choose a version with
+// WithSchema first, or Append fails with stream.ErrSchemaChanged.
 func (s *Stream) Append(ctx context.Context, rows []byte) ([]Appended, error) {
 	return s.AppendWith(ctx, rows, stream.AppendOptions{})
 }
 
-// AppendWith is like Append, but takes options. Number and At need a plain stream or one partition. A partition refuses
-// records of another partition with partition.ErrKey. With Async, call Sync later.
+// AppendWith is like Append, but takes options. o.Number and o.At need a plain stream or one partition. A partition
+// refuses records of another partition with partition.ErrKey. With Async, call Sync later.
 //
 // Batch numbers start at 1. A batch with Number 0 is unnumbered, even if Producer is set, so a retry appends it twice;
 // connect.Options.OnNote receives one warning about this. OpenProducer numbers batches itself.
@@ -44,8 +44,8 @@ func (s *Stream) AppendWith(ctx context.Context, rows []byte, o stream.AppendOpt
 	return s.appendRows(ctx, rows, &o, nil)
 }
 
-// appendRows implements AppendWith; rows must hold whole records. For a plain stream or one partition, the outcome is
-// appended to the slice result.
+// appendRows implements AppendWith. rows must hold whole records. Unless s is a partition set, the returned slice is
+// result with one element appended.
 func (s *Stream) appendRows(ctx context.Context, rows []byte, o *stream.AppendOptions,
 	result []Appended) ([]Appended, error) {
 	if s.assumed {
@@ -158,14 +158,14 @@ func (s *Stream) appendRouted(ctx context.Context, rows []byte, o stream.AppendO
 func (s *Stream) BatchMax() int { return s.log().BatchMax() }
 
 // Sync makes all acknowledged records durable, whatever the stream's durability mode. It returns stream.ErrRewound if a
-// server has already lost, in a power failure, batches from a producer that is open in this store.
+// power failure on the server has already lost batches that one of this store's open producers sent.
 func (s *Stream) Sync(ctx context.Context) error {
 	_, err := each(ctx, s, func(l Log) (struct{}, error) { return struct{}{}, l.Sync(ctx) })
 	return err
 }
 
-// Producer returns the number of a producer's newest batch, or 0 if none is known. That batch is as durable as an
-// acknowledged batch. s must be a plain stream or one partition.
+// Producer returns the number of the newest stored batch from the producer id, or 0 if no batch is known. That batch is
+// as durable as an acknowledged batch. s must be a plain stream or one partition.
 func (s *Stream) Producer(ctx context.Context, id stream.ProducerID) (uint64, error) {
 	log, err := s.Log(ctx, "a producer's batch number")
 	if err != nil {
@@ -174,8 +174,8 @@ func (s *Stream) Producer(ctx context.Context, id stream.ProducerID) (uint64, er
 	return log.Producer(ctx, id)
 }
 
-// Intern returns the codes of strings in a field, and durably assigns codes to new ones. A set has
-// one dictionary. The error is stream.ErrOption for a string or field that cannot have a code, and
+// Intern returns the dictionary codes of a field's strings, and durably assigns codes to new strings. All partitions of
+// a set share one dictionary. The error is stream.ErrOption for a string or field that cannot have a code, and
 // stream.ErrSchemaChanged for a code that fits only a later version of the field.
 //
 // The empty string is code 0. Without values, Intern declares that the field holds strings.
@@ -236,7 +236,7 @@ func (s *Stream) intern(ctx context.Context, field string, entries []dictionary.
 	isEmpty := func(e dictionary.Entry) bool { return e == dictionary.Entry{} }
 	strings := slices.DeleteFunc(slices.Clone(entries), isEmpty)
 	others, err := s.driver.Intern(ctx, field, strings)
-	if err != nil && (len(strings) > 0 || !errors.Is(err, errors.ErrUnsupported)) { // the code 0 needs no declaration
+	if err != nil && (len(strings) > 0 || !errors.Is(err, errors.ErrUnsupported)) { // "" needs no server support
 		return nil, err
 	}
 	codes := make([]uint64, len(entries))

@@ -30,7 +30,7 @@ var _ extension = Extension{}
 // Plumbing: for the locations and front ends of this module.
 type Backend interface {
 	extension
-	// Split is like partition.SplitName, but does not split a name that belongs to an existing plain stream.
+	// Split parses a partition name such as "fills@3". The name of an existing plain stream is never split.
 	Split(name string) (set string, index int, member bool)
 	List(ctx context.Context) ([]string, error)
 	Create(ctx context.Context, name string, c Config) error
@@ -48,8 +48,8 @@ type Driver interface {
 	Schema() *schema.Schema
 	// Versions returns the schema history as of Open, or the history given to WithSchema.
 	Versions() *schema.History
-	// WithSchema returns a driver for the same open stream that uses the version s of h. Closing either driver closes
-	// both.
+	// WithSchema returns a driver for the same open stream that uses the schema version s from the history h. Closing
+	// either driver closes both.
 	WithSchema(h *schema.History, s *schema.Schema) Driver
 	// AlterSchema applies a change that includes a schema change to all partitions of a set, and returns the first
 	// partition's settings. If any part of the change is refused, nothing is changed.
@@ -58,7 +58,7 @@ type Driver interface {
 	Layout() partition.Layout
 	// Refresh updates the layout after partitions may have been added.
 	Refresh(ctx context.Context) error
-	// Log returns a partition of the layout, or the plain stream for index 0.
+	// Log returns the partition with the given index. A plain stream has only index 0.
 	Log(index int) Log
 	// Source returns a reader of all partitions. The result may also implement Executor.
 	Source() report.Source
@@ -67,8 +67,8 @@ type Driver interface {
 	Close() error
 }
 
-// An Executor is a report.Source that runs scans and queries itself: within a server's limits, or
-// in another process.
+// An Executor is a report.Source that runs scans and queries itself, for example by sending them to a server or by
+// applying a server's resource limits.
 //
 // Plumbing: for the locations and front ends of this module.
 type Executor interface {
@@ -113,7 +113,7 @@ type Log interface {
 	BatchMax() int
 	Sync(ctx context.Context) error
 	Producer(ctx context.Context, id stream.ProducerID) (newest uint64, err error)
-	// NewestBatch is like Producer, but also returns where in the stream the newest batch is.
+	// NewestBatch is like Producer, but also returns the newest batch's position in the stream.
 	NewestBatch(ctx context.Context, id stream.ProducerID) (stream.ProducerInfo, error)
 	// OpenPipeline opens a producer, which is anonymous if id is zero.
 	OpenPipeline(ctx context.Context, id stream.ProducerID, o ProducerOptions) (Pipeline, error)
@@ -129,8 +129,8 @@ type Log interface {
 // A Consumer is a named, durable position in one partition. stream.Consumer has the rules.
 type Consumer interface {
 	extension
-	// Position returns the stored position. It also acknowledges any move or removal by another client, so that the
-	// next Commit does not fail because of it.
+	// Position returns the stored position. If another client has reset or removed the consumer, Position accepts that
+	// change, so that the next Commit does not fail.
 	Position(ctx context.Context) (p stream.Position, exists bool, err error)
 	// Commit moves the position forward. If someone else has moved or removed the consumer since
 	// the previous call, it fails with stream.ErrConsumerMoved or stream.ErrConsumerRemoved.

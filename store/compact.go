@@ -18,10 +18,10 @@ func (s *Stream) Compact(ctx context.Context) ([]stream.CompactReport, error) {
 	return each(ctx, s, func(l Log) (stream.CompactReport, error) { return l.Compact(ctx) })
 }
 
-// fixedRange is a special Span.Horizon. It marks a scan that only reads a range, and so needs no tombstone check.
+// fixedRange is the Span.Horizon of a scan that reads a fixed range. Such a scan does not check for missed deletions.
 const fixedRange = stream.Seq(math.MaxUint64)
 
-// inBase reports whether the scan is still reading the base file with which it began.
+// inBase reports whether the scan is still in the compacted part of the stream (the base file) where it began.
 func (s Span) inBase() bool { return s.Next.Seq < s.Horizon }
 
 // followCompaction adjusts a span for the compaction passes that ran since the scan's last page. It returns
@@ -40,14 +40,14 @@ func (s *scanner) followCompaction(span *Span, snap *stream.Snapshot) error {
 	if ok && span.Next.Seq <= compacted.From {
 		span.Horizon = compacted.To
 	}
-	// A lagging node or a restored copy has an older base file, which ends below the reader's horizon.
+	// A lagging node or a restored copy may have been compacted less far than the copy that the scan read before.
 	span.Horizon = min(span.Horizon, compacted.To)
 	if span.Next.Seq >= span.End {
 		return nil
 	}
 	// Compaction may have replaced a record before End with a record after End. Extend the span to include that key.
 	span.End = max(span.End, min(compacted.To, snap.End()))
-	// A base file has the newest record of each key below its horizon, so only later tombstones matter.
+	// The base file has the newest record of each key below span.Horizon, so only later tombstones can be missed.
 	return snap.CheckTombstones(max(span.Next.Seq, span.Horizon))
 }
 
@@ -55,8 +55,8 @@ func isCompacted(snap *stream.Snapshot) bool {
 	return snap.CompactionKey() != nil || snap.Horizon() != 0
 }
 
-// withSpanHorizons returns a copy of the cursor with each Next.Horizon, as in a consumer's position, moved to
-// Span.Horizon. Scans and servers read only Span.Horizon.
+// withSpanHorizons returns a copy of the cursor in which each span's Next.Horizon is moved to Span.Horizon. A
+// consumer's stored position sets Next.Horizon, but scans and servers read only Span.Horizon.
 func (c Cursor) withSpanHorizons() Cursor {
 	c = slices.Clone(c)
 	for i := range c {
@@ -89,7 +89,7 @@ func baseWindow(snap *stream.Snapshot, from, to stream.Seq, reverse bool) (_, _ 
 	case to > r.To:
 		return r.To, to, true
 	}
-	return max(from, to-min(to, blockRecords)), to, true // limits memory: each run of records is listed
+	return max(from, to-min(to, blockRecords)), to, true // cap the window: listing its parts takes memory
 }
 
 // scanBase sends the matching records of [from, to), which is in the compacted range, a block at a time.

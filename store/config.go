@@ -23,7 +23,7 @@ type Config struct {
 	Journals   int               `json:"journals,omitempty"`
 	AppendTime bool              `json:"append_time,omitempty"`
 	FirstSeq   stream.Seq        `json:"first_seq,omitempty"`
-	Tier       string            `json:"tier,omitempty"` // as in stream.Info; Create refuses it
+	Tier       string            `json:"tier,omitempty"` // bucket settings as JSON; Create refuses them
 
 	// AnyDurability tells Ensure to accept whatever durability an existing stream has, for programs that leave that
 	// choice to the operator. Without it, a Durability of 0 asks for Commit. AnyDurability is not stored.

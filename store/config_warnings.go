@@ -12,7 +12,7 @@ import (
 	"example.com/ledger/stream"
 )
 
-// differences returns a warning for each setting in c that differs from has, the settings of an existing stream.
+// differences returns a warning for each setting in c that differs from the existing stream's settings, has.
 func (c Config) differences(has Config) (warnings []string) {
 	differs := func(name string, stated bool, want, got any, remedy string) {
 		if stated && want != got {
@@ -26,7 +26,7 @@ func (c Config) differences(has Config) (warnings []string) {
 	}
 	c.Compaction.TombstoneLifetime = cmp.Or(c.Compaction.TombstoneLifetime, has.Compaction.TombstoneLifetime)
 	h := stream.Info{Schema: has.Schema, History: has.History, Meanings: has.Meanings}.Versions()
-	c.Compaction.Tombstone, _ = compaction.Resolve(h, has.Meanings, c.Compaction.Tombstone) // on error it differs below
+	c.Compaction.Tombstone, _ = compaction.Resolve(h, has.Meanings, c.Compaction.Tombstone) // on error, differs warns
 	const migrate = "copy it to a new stream"
 	differs("Retention", !c.Retention.IsZero(), c.Retention.String(), has.Retention.String(), "")
 	differs("Capacity", c.Capacity != 0, c.Capacity, has.Capacity, "")
@@ -44,8 +44,8 @@ func (c Config) differences(has Config) (warnings []string) {
 	return warnings
 }
 
-// durability returns the stream's durability mode as of Open. A Log knows the mode without a request or read access. A
-// server of release 8 or earlier does not report the mode, so Commit is assumed.
+// durability returns the stream's durability mode as of Open. It sends no request and needs no read access. Servers of
+// release 8 or earlier do not report the mode, so Commit is assumed for them.
 func (s *Stream) durability() stream.Durability {
 	if l, ok := s.log().(interface{ Durability() stream.Durability }); ok {
 		return l.Durability()
@@ -53,8 +53,8 @@ func (s *Stream) durability() stream.Durability {
 	return stream.Commit
 }
 
-// expectCommit makes the first append warn if c asks for Commit and the stream has a weaker durability. The warning
-// waits for an append because Commit is the zero value, which a read-only program may not have chosen on purpose.
+// expectCommit arranges a warning if c asks for Commit but the stream's durability, has, is weaker. The warning is
+// delayed until the first append, because Commit is the zero value and a read-only program may not care.
 func (s *Stream) expectCommit(c Config, has stream.Durability) {
 	isLess := has == stream.Sealed || has == stream.Os
 	if isLess && c.Durability == stream.Commit && !c.AnyDurability {
@@ -64,8 +64,8 @@ func (s *Stream) expectCommit(c Config, has stream.Durability) {
 	}
 }
 
-// maxAge returns the retention age limit if it applies to timestamps that callers supply, or else 0. A Log knows the
-// limit without a request.
+// maxAge returns the retention policy's maximum record age, without sending a request. It returns 0 if no age limit
+// applies to the timestamps that callers supply.
 func (s *Stream) maxAge() time.Duration {
 	if l, ok := s.log().(interface{ MaxAge() time.Duration }); ok {
 		return l.MaxAge()
@@ -75,7 +75,7 @@ func (s *Stream) maxAge() time.Duration {
 
 func (internalAPI) MaxAge(s *Stream) time.Duration { return s.maxAge() }
 
-// warnOfAgeLimit warns if the stream's age limit differs from c's. A caller can see this limit without read access.
+// warnOfAgeLimit warns if the stream's maximum record age differs from c.Retention.MaxAge. It needs no read access.
 func (s *Stream) warnOfAgeLimit(c Config) {
 	if limit := s.maxAge(); limit > 0 && !c.Retention.IsZero() && limit != c.Retention.MaxAge {
 		s.warn(fmt.Sprintf("Config.Retention is %v, but the stream exists and keeps max-age %v; "+
@@ -83,8 +83,8 @@ func (s *Stream) warnOfAgeLimit(c Config) {
 	}
 }
 
-// endOf1970 returns the end of 1970 in the stream's unit; watchTime treats earlier timestamps as suspect. It returns 0,
-// which disables the check, for a server's own store, whose warnings would not reach the client program.
+// endOf1970 returns the timestamp of the end of 1970, in the stream's unit. An earlier ts probably has the wrong unit.
+// Inside a server it returns 0, which disables that check, because a warning would not reach the client program.
 func (s *Stream) endOf1970() uint64 {
 	if _, ofProgram := s.store.backend.(interface{ HasOnNote() bool }); !ofProgram {
 		return 0
@@ -117,7 +117,7 @@ func (s *Stream) warnOf1970(ts int64) {
 	}
 	if limit := s.maxAge(); limit > 0 {
 		if len(s.times.fields) > 0 && s.times.fields[0].IsTS {
-			s.noted.Store(&s.times.fields[0], true) // one warning is enough
+			s.noted.Store(&s.times.fields[0], true) // suppress the similar warning from watchNumberTimes
 		}
 		s.warn(fmt.Sprintf("the ts %d is in 1970, because the stream counts %v; with its max-age of %v, retention "+
 			"drops such records as soon as their segment is sealed", ts, s.Schema().Unit(), limit))

@@ -26,16 +26,16 @@ type Start struct {
 }
 
 // FromSeq starts at a sequence number of a plain stream or one partition. If seq is beyond the end, the consumer waits
-// for that record. If seq was dropped, the consumer first gets a *stream.DroppedError. If seq is in a compacted range,
-// the consumer gets stream.ErrCompacted if it may have missed a deletion.
+// for that record. If seq was dropped, the consumer first gets a *stream.DroppedError. In a compacted stream, the
+// consumer gets stream.ErrCompacted if starting at seq could miss a deletion.
 func FromSeq(seq stream.Seq) Start { return Start{seq: &seq} }
 
-// FromCursor continues after the scan step whose Records.Cursor was c. Unlike FromSeq, it also works on a partition set
-// and within a base file, and reports a *stream.RewoundError if sequence numbers were reused. An empty cursor starts at
-// the oldest record.
+// FromCursor continues after the scan step whose Records.Cursor was c. An empty cursor starts at the oldest record.
+// Unlike FromSeq, it also works on a partition set and inside a compacted range. If sequence numbers were reused, the
+// consumer gets a *stream.RewoundError.
 func FromCursor(c Cursor) Start { return Start{cursor: new(slices.Clone(c))} }
 
-// check returns stream.ErrOption if the start is contradictory, or is a sequence number and s has several partitions.
+// check returns stream.ErrOption if the options in start conflict, or if start names a sequence number in a set.
 func (start Start) check(ctx context.Context, s *Stream) error {
 	if (start.seq != nil || start.cursor != nil) && (start.End || start.Since != nil) {
 		return fmt.Errorf("%w: a start at a sequence number or cursor cannot also have End or Since", stream.ErrOption)
@@ -53,8 +53,8 @@ func (s *Stream) Locate(ctx context.Context, start Start) (seq stream.Seq, err e
 	return seq, err
 }
 
-// locate implements Locate. It also returns the compaction horizon, which a new reader needs if the start is a time
-// that falls inside a base file.
+// locate implements Locate. It also returns the end of the compacted range (the horizon), which a new reader needs in
+// order to start inside that range.
 func (s *Stream) locate(ctx context.Context, start Start) (seq, horizon stream.Seq, err error) {
 	if _, err := s.Log(ctx, "a sequence number"); err != nil {
 		return 0, 0, err
@@ -79,8 +79,8 @@ func (s *Stream) locate(ctx context.Context, start Start) (seq, horizon stream.S
 		case err != nil && !errors.Is(err, stream.ErrDropped):
 			return 0, 0, err
 		case start == Start{} && records.Cursor[0].Horizon != 0:
-			// The oldest position is the start of the base file. If the first compaction pass ended during this scan,
-			// the current step has already read from that file, so use the position before the step.
+			// The stream is compacted, so the oldest position is the start of the base file. If the first compaction
+			// ended during this scan, the cursor is already past that start, and stepStart is the answer.
 			return min(stepStart, records.Cursor[0].Next.Seq), 0, nil
 		case records.Len() > 0:
 			return stream.Seq(records.Segment.SeqAt(int(records.At[0]))), records.Cursor[0].Horizon, nil
@@ -105,16 +105,16 @@ func (s *Stream) Consumer(ctx context.Context, name string) (Consumer, error) {
 type ConsumeOptions struct {
 	Start Start  // where a consumer that does not exist yet begins
 	Where string // records that do not match are committed without being yielded
-	// Restart begins at Start even if the consumer has a stored position. It applies once, when the loop first locks
-	// the consumer's name. Another loop may have read past Start by then.
+	// Restart begins at Start even if the consumer has a stored position. The restart happens once, when the Consume
+	// loop first locks the consumer's name. Another loop may have read past Start by then.
 	//
 	// With FromCursor, the program owns the position. Each step then continues from the previous step, even if the
 	// consumer was reset or another loop has held the name in between.
 	Restart bool
 	// Spin waits for records in a busy loop, as ScanRequest.Spin does.
 	Spin bool
-	// Amendments is AmendmentsIgnore if the loop handles busts and corrections itself. Otherwise the first amendment
-	// gives a warning. "apply" is refused, because a record that was delivered cannot be taken back.
+	// Amendments controls the warning about amendments (busts and corrections). By default the first amendment causes a
+	// warning; AmendmentsIgnore turns it off. AmendmentsApply is refused: a delivered record cannot be taken back.
 	Amendments string
 }
 
@@ -123,14 +123,14 @@ type ConsumeOptions struct {
 // loop continues from the new position. While a cluster has no leader, the loop waits. If the context ends while the
 // body runs, the step is still committed, which may take up to two seconds.
 //
-// The loop locks the name. While another loop holds the lock, in any partition, this loop waits as a standby, and then
-// continues from the committed position. A loop loses the lock when it loses its connection or the cluster's leader
-// changes. It then cannot commit and is a standby again, and its successor may receive its last step too. Where the
-// name cannot be locked, as on a read-only server, the loop runs without the lock. connect.Options.OnNote reports both
-// running without the lock and waiting as a standby.
+// The loop locks the consumer's name. While another loop holds that lock in any partition, this loop waits as a
+// standby, and then continues from the committed position. A loop loses the lock when it loses its connection or the
+// cluster's leader changes. The loop then becomes a standby without committing, so its successor may receive the last
+// step again. Where the name cannot be locked, as on a read-only server, the loop runs without the lock.
+// connect.Options.OnNote reports both running without the lock and waiting as a standby.
 //
-// On a compacted stream, the error is stream.ErrCompacted if the consumer may have missed a deletion, even that of a
-// record which it has not committed. Discard the consumer's state, and reset the consumer to 0.
+// On a compacted stream, the error is stream.ErrCompacted if the consumer may have missed the deletion of a delivered
+// record, committed or not. Discard the consumer's state, and reset the consumer to 0.
 func (s *Stream) Consume(ctx context.Context, name string, o ConsumeOptions) iter.Seq2[Records, error] {
 	o.Where = report.ResolveWhere(o.Where, s.Schema().Unit())
 	ctx = follow.Patient(ctx)
@@ -149,8 +149,8 @@ type consumption struct {
 	yield     func(Records, error) bool
 	consumers []Consumer
 	committed Cursor
-	handled   Cursor            // the cursor after the last step that the body handled; may be uncommitted
-	rewinding bool              // the stream has lost handled records, and the body has not been told yet
+	handled   Cursor            // the cursor after the last step that the caller handled; may be uncommitted
+	rewinding bool              // the stream has lost handled records, and the caller has not been told yet
 	guards    []*tombstoneGuard // nil for a stream that is not compacted
 
 	warnedStandby, warnedUnlocked bool
@@ -178,7 +178,7 @@ func (c *consumption) loop(ctx context.Context) error {
 		switch {
 		case c.rewinding:
 			c.unlock()
-		case errors.Is(err, stream.ErrRewound): // from a commit; scans see the rewind only after recovery ends
+		case errors.Is(err, stream.ErrRewound): // from a commit: wait for recovery, so that a scan sees the rewind
 			if err := follow.Sleep(ctx, standbyPollMax); err != nil {
 				return err
 			}
@@ -196,9 +196,9 @@ func mayFollowRestore(err error) bool {
 	return slices.ContainsFunc(signs, func(sign error) bool { return errors.Is(err, sign) })
 }
 
-// load locks the name and reads the position in each partition, storing a start position where none exists. An existing
-// consumer starts at 0 in a partition that was added later, so that it sees any gap there. Partition 0 is stored last,
-// so a position in partition 0 proves that the consumer exists.
+// load locks the consumer's name and reads its position in each partition. A missing position is created. In a newly
+// added partition, an existing consumer starts at 0, so that dropped records are reported as a gap. Partition 0 is
+// stored last, so a position in partition 0 proves that the consumer exists.
 func (c *consumption) load(ctx context.Context) error {
 	parts, err := c.lock(ctx)
 	if err != nil {
@@ -226,7 +226,7 @@ func (c *consumption) load(ctx context.Context) error {
 	return nil
 }
 
-// starts returns the start of each partition, for use where a new position has to be stored.
+// starts returns, for each partition, where the consumer begins if its position has to be created or reset.
 func (c *consumption) starts(ctx context.Context, parts []*Stream) ([]Start, error) {
 	_, exists, err := c.consumers[0].Position(ctx)
 	if err != nil {
@@ -242,7 +242,7 @@ func (c *consumption) starts(ctx context.Context, parts []*Stream) ([]Start, err
 	if start.cursor == nil {
 		return slices.Repeat([]Start{start}, len(parts)), nil
 	}
-	// Storing a position discards the cursor's lineage, so first let a scan detect rewinds and add new partitions.
+	// Reset stores only a sequence number. So first scan from the cursor, to detect a rewind or new partitions.
 	starts := slices.Repeat([]Start{FromSeq(0)}, len(parts))
 	for step, err := range c.stream.Scan(ctx, ScanRequest{Resume: *start.cursor, Follow: true, Checkpoints: true}) {
 		if errors.Is(err, stream.ErrRewound) {
@@ -304,7 +304,7 @@ func (c *consumption) run(ctx context.Context) error {
 		}
 		commit := func() error { return c.commit(ctx, records.Cursor) }
 		err := c.holding(ctx, records.Cursor, commit)
-		// A writer that is still recovering has rewound the stream. The scan will report that, so no step is repeated.
+		// A commit can see a rewind before scans do, during the writer's recovery. Continue: the scan will report it.
 		recovering := errors.Is(err, stream.ErrRewound) && !c.stream.rewound(ctx, c.handled)
 		if err != nil && !recovering {
 			return err
@@ -340,14 +340,14 @@ func (c *consumption) withRemedy(err error, cursor Cursor) error {
 	return err
 }
 
-// wentBack reports whether the scan reported a rewind between the positions old and next.
+// wentBack reports whether the stream was rewound (lost records) between a scan's positions old and next.
 func wentBack(old, next stream.Position) bool {
 	toldOfLoss := metafile.Marked(old.Lineage) && !metafile.Marked(next.Lineage)
 	return next.Seq < old.Seq || toldOfLoss
 }
 
-// beforeStep prepares the step that ends at cursor. If deliver is set, it first confirms the lock on the name. A scan
-// survives a failover, so an idle loop that was replaced would otherwise receive its successor's records.
+// beforeStep runs the checks for the scan step that ends at cursor. If deliver is set, it confirms that this loop still
+// holds the consumer lock. Otherwise a loop that lost the lock in a failover would get its successor's records.
 func (c *consumption) beforeStep(ctx context.Context, cursor Cursor, deliver bool) error {
 	for i, span := range cursor {
 		if deliver && span.Next.Seq != c.committed[i].Next.Seq {
@@ -362,7 +362,7 @@ func (c *consumption) beforeStep(ctx context.Context, cursor Cursor, deliver boo
 	return nil
 }
 
-// commitGrace is how long the commit of a handled step may continue after the loop's context has ended.
+// commitGrace is how much longer Consume keeps trying to commit a finished step after its context has ended.
 const commitGrace = 2 * time.Second
 
 func (c *consumption) commit(ctx context.Context, cursor Cursor) (err error) {

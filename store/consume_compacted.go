@@ -9,15 +9,15 @@ import (
 // A tombstoneGuard detects when a consumer of one compacted partition has missed deletions, because compaction removed
 // their tombstones before the consumer read them.
 //
-// A position alone does not say which records a consumer has seen. At the start of the stream, the consumer may have
-// seen nothing, or a step that it has not committed. Within a base file, it may or may not need the tombstones that the
-// file omits. The guard therefore stores a stream.Position.Horizon before the consumer gets records.
+// The committed position alone cannot decide that. A consumer at the start of the stream may have seen uncommitted
+// records, and a consumer inside a base file may need tombstones that the file omits. So before delivering records, the
+// guard stores the first sequence number whose tombstone the consumer needs, in stream.Position.Horizon.
 //
 // A nil guard, for a stream that is not compacted, does nothing.
 type tombstoneGuard struct {
 	part     *Stream
 	consumer Consumer
-	first    stream.Seq // where the partition starts
+	first    stream.Seq // the partition's first sequence number
 	horizon  stream.Seq // the consumer's stored horizon, or 0
 }
 
@@ -57,20 +57,20 @@ func (g *tombstoneGuard) beforeStep(ctx context.Context, committed stream.Positi
 	if g == nil || span.Next.Seq <= committed.Seq {
 		return nil
 	}
-	// A scan from the start assumes that the reader has seen no records, and takes the horizon of the newest base file.
-	// If the consumer has seen older records, start a scan at the first tombstone that it needs: that scan fails if the
-	// tombstone is gone.
+	// A scan from the start assumes a new reader, and does not check for missed tombstones. This consumer may have seen
+	// records from before the latest compaction. So start a trial scan at the first tombstone that the consumer needs:
+	// the trial fails if compaction has removed that tombstone.
 	needed := max(committed.Seq, g.horizon)
 	if g.horizon != 0 && needed < span.Horizon {
 		if _, err := g.part.firstSpan(ctx, ScanRequest{From: &needed, Follow: true}); err != nil {
 			return err
 		}
 	}
-	// Without a base file, the second record may already be a tombstone for the first.
+	// Even if nothing is compacted yet, the consumer needs every tombstone after the first record.
 	horizon := max(span.Horizon, g.first+1)
 	switch {
 	case g.horizon == 0 && horizon > committed.Seq:
-	case g.horizon > max(horizon, committed.Seq): // this node has an older base file
+	case g.horizon > max(horizon, committed.Seq): // this node has been compacted less far
 	default:
 		return nil
 	}

@@ -32,7 +32,7 @@ func (c *consumption) lock(ctx context.Context) ([]*Stream, error) {
 		}
 		c.unlock()
 		wait.NoteStandby(ctx)
-		if pause == standbyPollMax { // by now a server has released the lock of any loop that has ended
+		if pause == standbyPollMax { // warn only now: a server needs a moment to release the lock of a finished loop
 			c.warnOnce(&c.warnedStandby, "is held by another loop: waiting as a standby")
 		}
 		if err := follow.Sleep(ctx, pause); err != nil {
@@ -58,8 +58,8 @@ func (c *consumption) tryLock(ctx context.Context) ([]*Stream, error) {
 	return parts, nil
 }
 
-// lockRefusals are the errors with which a location refuses the lock to every consumer. The location may still serve
-// reads.
+// lockRefusals are the errors that mean that no consumer can take the lock here, as on a read-only server. Reads may
+// still work.
 var lockRefusals = []error{wire.ErrReadOnly, wire.ErrNotLeader, wire.ErrOverloaded, fs.ErrPermission}
 
 // lockPartition takes or confirms the lock on the consumer's name in partition i. After an error in lockRefusals, the
@@ -88,9 +88,9 @@ func (c *consumption) unlock() {
 	}
 }
 
-// holding calls f. If f fails because the lock on the consumer's name was lost, holding takes the lock again and
-// retries. reached is how far the loop's body has read. If no other loop has committed beyond reached, the scan
-// continues from there, so a failover repeats no record.
+// holding calls f. If f fails because the consumer lock was lost, holding takes the lock again and retries f. reached
+// is the cursor up to which the caller has handled records. The scan continues from reached, so a failover repeats no
+// record, unless another loop has committed a later position.
 func (c *consumption) holding(ctx context.Context, reached Cursor, f func() error) error {
 	for {
 		err := f()
@@ -113,8 +113,8 @@ func (c *consumption) holding(ctx context.Context, reached Cursor, f func() erro
 	}
 }
 
-// checkUnmoved returns stream.ErrConsumerMoved if the stored position is outside the loop's uncommitted step. It uses a
-// new Consumer, because calling Position on the loop's own Consumer would acknowledge a reset or removal.
+// checkUnmoved returns stream.ErrConsumerMoved if the consumer's stored position is outside [from, to]. It reads the
+// position through a new Consumer, because reading through the loop's own would hide a reset or removal from Commit.
 func (c *consumption) checkUnmoved(ctx context.Context, part *Stream, from stream.Position, to stream.Seq) error {
 	p, exists, err := part.log().Consumer(c.name).Position(ctx)
 	if err != nil || !exists {

@@ -109,9 +109,9 @@ func Ensure[T any](ctx context.Context, db *Store, name string, c Config) (Typed
 	return typed, nil
 }
 
-// declareStrings marks the given fields as dictionary fields if no record has a value for them yet. It skips the other
-// fields, so that a wrong tag cannot change what stored numbers mean. Errors are ignored: a reader may lack write
-// access or the lock, and interning a field's first string declares the field too.
+// declareStrings marks the given fields as dictionary fields. It skips a field for which records already exist, so that
+// a wrong tag cannot turn stored numbers into dictionary codes. Errors are ignored: a reader may lack write access or
+// the lock, and interning a field's first string declares the field too.
 func (s *Stream) declareStrings(ctx context.Context, fields []string) {
 	if len(fields) == 0 {
 		return
@@ -129,7 +129,7 @@ func (s *Stream) declareStrings(ctx context.Context, fields []string) {
 	}
 }
 
-// addedAt returns the first sequence number of the oldest version that has a field.
+// addedAt returns the sequence number at which the field was added to the schema.
 func addedAt(h *schema.History, field string) stream.Seq {
 	for n := 1; n <= h.Len(); n++ {
 		if _, ok := h.Index(h.Version(n).Stored, field); ok {
@@ -139,7 +139,7 @@ func addedAt(h *schema.History, field string) stream.Seq {
 	return 0
 }
 
-// endsBy reports whether the stream is known to have no records from seq on.
+// endsBy reports whether the stream is known to have no record with a sequence number of seq or higher.
 func (s *Stream) endsBy(ctx context.Context, seq stream.Seq) bool {
 	for step, err := range s.Scan(ctx, ScanRequest{Limit: 1, Checkpoints: true, OnNote: noNotes}) {
 		if err == nil {
@@ -149,8 +149,8 @@ func (s *Stream) endsBy(ctx context.Context, seq stream.Seq) bool {
 	return false
 }
 
-// BindByName is like Ensure for a stream that is already open, for readers that must not create the stream or that need
-// OpenOptions. It selects the newest schema version that T matches, unless the handle has chosen a version. Each
+// BindByName is like Ensure, but takes a stream that is already open. Use it to avoid creating the stream, or to pass
+// OpenOptions. It selects the newest schema version that matches T, unless the caller has chosen a version for s. Each
 // appended record must have its time set.
 func BindByName[T any](s *Stream) (Typed[T], error) {
 	fields, err := structs.OfRecord(reflect.TypeFor[T]())
@@ -170,8 +170,8 @@ func BindPartial[T any](s *Stream) (Typed[T], error) {
 	return bindByName[T](s, fields.Partial(), shapeOf[T]() != nil, false)
 }
 
-// bindByName binds the struct to the first schema version that it matches. If trusted is set, the schema supplies the
-// scales that the tags leave out. stamped says that the stream sets ts itself.
+// bindByName binds the struct to the first matching schema version: the handle's, and then the others, newest first. If
+// trusted is set, the schema supplies scales that the tags omit. stamped means that the stream sets ts itself.
 func bindByName[T any](s *Stream, fields *structs.Struct, trusted, stamped bool) (Typed[T], error) {
 	versions := []*schema.Schema{s.Schema()}
 	for n := s.Versions().Len(); !s.chosen && n > 0; n-- {
@@ -212,7 +212,7 @@ func bindByName[T any](s *Stream, fields *structs.Struct, trusted, stamped bool)
 	return Typed[T]{}, fields.Check(location, s.Schema(), trusted)
 }
 
-// location returns the argument by which ledgerctl finds a stream, for the commands that messages suggest.
+// location returns the path or URL of the named stream, for use in the ledgerctl commands that messages suggest.
 func (s *Store) location(name string) string {
 	if b, ok := s.backend.(interface{ Location(name string) string }); ok {
 		return b.Location(name)
@@ -251,7 +251,7 @@ func (s *Store) openOrCreate(ctx context.Context, name string, o OpenOptions, c 
 		missing := err
 		err = s.Create(ctx, name, c)
 		if c.Meanings != nil && errors.Is(err, errors.ErrUnsupported) {
-			// The server or cluster is too old to store meanings. Binding warns if their absence changes a result.
+			// The server is too old to store Config.Meanings. bindByName warns later if that changes query results.
 			c.Meanings = nil
 			err = s.Create(ctx, name, c)
 		}

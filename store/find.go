@@ -52,7 +52,7 @@ func (s *Stream) findRequest(field string, ids []string) (r ScanRequest, _ error
 	}
 	r = ScanRequest{Where: field + " in ?", Params: []any{ids}, OnEvent: s.noteOnly(report.NoteUnknownString)}
 	if _, remote := s.Source().(Executor); !remote {
-		r.Amendments = AmendmentsIgnore // skips a search that only serves a warning; older servers refuse this option
+		r.Amendments = AmendmentsIgnore // skip the search for busts, which only warns; old servers refuse this
 	}
 	return r, nil
 }

@@ -16,14 +16,14 @@ import (
 // every release expect. A Go program sets a struct field instead, so a Store replaces flag names with Go names just
 // before it returns a message.
 
-// KeepFlags makes s keep flag names in its messages, for ledgerctl and for a server's clients. Call it before s is
-// shared. Such a store also lets each request decide whether to allow strings that the dictionary lacks.
+// KeepFlags makes the messages of s name ledgerctl flags instead of Go fields. It also stops Scan and Query from
+// setting AllowUnknown automatically. ledgerctl and servers call it, before they share s.
 func (internalAPI) KeepFlags(s *Store) *Store {
 	s.keepsFlags = true
 	return s
 }
 
-// goNames maps a parameter in a message to its Go name, or to "" if it has none. Each kind of call has its own mapping.
+// goNames returns the Go name for a flag that a message mentions, or "". Scans, queries and settings each have a table.
 type goNames func(wording.Part) string
 
 func scanNames(p wording.Part) string {
@@ -48,8 +48,8 @@ func queryNames(p wording.Part) string {
 	return scanNames(p)
 }
 
-// fieldOf returns the name of the field of T that matches a parameter. If the parameter has a value, it returns the
-// name of the constant for that value instead, such as AmendmentsApply.
+// fieldOf returns the name of T's field for the flag p, such as Amendments for --amendments. If p includes a value,
+// fieldOf returns the name of that value's constant, such as AmendmentsApply.
 func fieldOf[T any](p wording.Part) string {
 	letters := strings.ReplaceAll(p.Param, "_", "")
 	field, ok := reflect.TypeFor[T]().FieldByNameFunc(func(name string) bool { return strings.EqualFold(name, letters) })
@@ -67,7 +67,7 @@ func (s *Store) reword(message string, names goNames) string {
 	return wording.Rename(message, names)
 }
 
-// reworded applies reword to the message of err, which may be nil. The result wraps err.
+// reworded returns err with the flag names in its message replaced by Go names. The result wraps err, which may be nil.
 func (s *Store) reworded(err error, names goNames) error {
 	if err == nil {
 		return nil

@@ -12,20 +12,20 @@ import (
 // A warner is a Backend that can pass a warning to its user or operator.
 type warner interface{ Warn(text string) }
 
-// isMilestone reports whether a code is dictfile.GrowthFirst times a power of two. Codes are assigned in order, so a
-// writer can tell from the codes it receives when to check the dictionary's growth, without any state or request.
+// isMilestone reports whether code is dictfile.GrowthFirst times a power of two. A writer checks the dictionary's
+// growth when it receives such a code. Codes are assigned in order, so this schedule needs no state or request.
 func isMilestone(code uint64) bool {
 	return code%dictfile.GrowthFirst == 0 && bits.OnesCount64(code/dictfile.GrowthFirst) == 1
 }
 
-// watchGrowth warns if the codes that Intern has just returned show that a field holds unique IDs.
+// watchGrowth warns if the field seems to hold unique IDs, which would make its dictionary grow without limit.
 func (s *Stream) watchGrowth(ctx context.Context, field string, codes []uint64) {
 	w, canWarn := s.store.backend.(warner)
 	if !canWarn || !slices.ContainsFunc(codes, isMilestone) {
 		return
 	}
 	highest := slices.Max(codes)
-	before := highest - min(highest, uint64(len(codes))) // the records of these codes are not appended yet
+	before := highest - min(highest, uint64(len(codes))) // exclude the new codes, whose records are not appended yet
 	records, err := s.appended(ctx)
 	if err != nil && highest < dictfile.GrowthLarge {
 		return

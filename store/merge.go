@@ -95,7 +95,7 @@ func (m *merger) enqueue(h *head) error {
 	return nil
 }
 
-// skip advances past a piece that contributes no records, and reports its problem.
+// skip moves a partition's cursor past a piece that has no readable records, and yields the piece's error, if any.
 func (m *merger) skip(index int, p piece) error {
 	if p.problem == nil {
 		if m.advance(index, p.reached); m.full() {

@@ -11,8 +11,8 @@ import (
 	"example.com/ledger/schema"
 )
 
-// Fill is like query.Fill, for a condition on this stream such as a query's "where" argument. Scans use it for their
-// Params. A parameter that is compared with a single field is converted as if a struct stored it in that field, so it
+// Fill replaces each ? in a condition with a parameter, as query.Fill does. Scans call it for ScanRequest.Params. A
+// parameter that is compared with one field is converted as an append would convert it for that field. So a parameter
 // may also be an enum, a time.Duration or the bytes of an ID.
 //
 // The exception is an integer compared with a decimal field: 101 means 101.00, and the store warns of that once. Pass a

@@ -28,22 +28,22 @@ type ProducerOptions struct {
 	// Takeover fences all earlier producers with the same name, connected or not: they fail with ErrFenced from then
 	// on, even after a restart or failover of the server.
 	Takeover bool
-	// New declares that no producer with this name has ever stored a batch. Set it after stream.ErrProducerUnknown if
-	// the stream mistakes a new name for a forgotten name. If the name really was forgotten, New causes duplicates.
+	// New declares that no producer with this name has ever stored a batch. A stream that has forgotten old producers
+	// may refuse a new name with stream.ErrProducerUnknown; New overrides that. For a used name, New causes duplicates.
 	New bool
-	// Unique names an ID or integer field whose values must not repeat, such as "client_order_id". A field that limits
-	// the scope may come first, as in "account,client_order_id". A record whose last field is empty or 0 has no key.
+	// Unique names an ID or integer field whose values must not repeat, such as "client_order_id". With two fields, as
+	// in "account,client_order_id", each ID must be unique within its account. An empty or zero ID is not checked.
 	//
-	// A batch that repeats a key of its stream or partition is refused with a *DuplicateError. Send usually returns
-	// that error. On a server, it comes from Pending.Wait instead if another writer stored the key after this producer
-	// opened, or if retention has dropped the key's record.
+	// A batch that repeats a value within the stream or partition is refused with a *DuplicateError, usually by Send.
+	// On a server, Pending.Wait returns the error instead in two cases: another writer stored the value after this
+	// producer opened, or retention has dropped the earlier record.
 	Unique string
-	// Window limits Unique to stored records whose ts is later than the new record's ts minus Window. 0 means all
-	// records that retention has kept, which costs a lookup for each batch, and warns once records are gone. The stream
-	// remembers its longest Window, and saves the keys inside it before retention drops their records.
+	// Window limits the Unique check to stored records whose ts is later than the new record's ts minus Window. The
+	// stream remembers its longest Window, and saves the keys inside it before retention drops their records. With 0,
+	// all retained records are checked. That costs a lookup per batch, and warns once records have been dropped.
 	Window time.Duration
-	// AllowGaps accepts a batch even if keys inside its Window were lost, so those keys can be stored again. Without
-	// it, the batch is refused with ErrKeysGone. It also turns off the warnings about dropped records.
+	// AllowGaps accepts a batch that cannot be fully checked because keys inside Window were lost, at the risk of
+	// duplicates. By default such a batch fails with ErrKeysGone. AllowGaps also silences warnings of dropped records.
 	AllowGaps bool
 }
 
@@ -56,7 +56,7 @@ type ProducerOptions struct {
 // that survived.
 type Producer[T any] struct {
 	sender *sender
-	// encode returns values as rows, and the guard for their dictionary codes. It may use and replace the buffer.
+	// encode converts values to rows, and may reuse or replace buffer. The guard detects stale dictionary codes.
 	encode func(ctx context.Context, buffer *[]byte, values []T) ([]byte, *codeguard.Guard, error)
 	decode func(context.Context, Records) ([]T, error)
 }
@@ -65,9 +65,9 @@ type Producer[T any] struct {
 //
 // A name of 32 hexadecimal digits, with or without dashes, is the producer's ID. For any other name, the ID is the
 // version 5 UUID of "ledger:producer:" and the name, in the URL namespace. Only one producer at a time can use a name.
-// A second gets ErrProducerBusy, after a server has had about two seconds to release the name, or stream.ErrLocked if
-// another process writes the directory. A name belongs to a plain stream or one partition. If the stream has forgotten
-// the name (see stream.ProducersMax), Newest is 0 and the first batch fails with stream.ErrProducerUnknown.
+// A second gets ErrProducerBusy (a server waits about two seconds first), or stream.ErrLocked if another process writes
+// the directory. A name belongs to a plain stream or one partition. If the stream has forgotten the name (see
+// stream.ProducersMax), Newest is 0 and the first batch fails with stream.ErrProducerUnknown.
 //
 // With the name "", the producer is anonymous and cannot be resumed, but it can route records to the partitions of a
 // set. If the set grows while batches are in flight, or without this handle's knowledge, the producer may fail with
@@ -122,8 +122,8 @@ func producerID(name string) (id stream.ProducerID) {
 	return id
 }
 
-// Newest returns how many batches had been stored under the producer's name when it was opened. Refused batches do not
-// count, so resuming by skipping that many input batches is correct only if none was refused.
+// Newest returns how many batches were stored under the producer's name before this producer was opened. Refused
+// batches are not counted. So skip that many input batches to resume only if no batch was refused.
 func (p *Producer[T]) Newest() uint64 { return p.sender.newest }
 
 // Send queues the next batch. It blocks only while 2,048 batches or, on a server, 8 MiB of large batches are
@@ -159,12 +159,12 @@ func (p *Producer[T]) Append(ctx context.Context, values []T) ([]Appended, error
 // Flush waits until all batches sent before the call are as durable as the stream promises, or returns the error of the
 // first batch that failed. If ctx ends first, the error also wraps ErrFateUnknown, and the producer continues.
 //
-// Flush also returns each ErrDuplicate and ErrKeysGone of those batches, unless a Wait or Flush had returned it before
-// this call began. So if goroutines share the producer, only a batch's own Wait confirms that batch.
+// Flush also returns the ErrDuplicate and ErrKeysGone errors of these batches, except errors that an earlier Wait or
+// Flush has returned. So goroutines that share a producer must call Wait to confirm their own batches.
 func (p *Producer[T]) Flush(ctx context.Context) error { return p.sender.flush(ctx) }
 
-// Close flushes the producer, waiting at most 10 seconds for a server, and then releases the name. If it returns nil,
-// every batch is stored, except those whose refusal a Wait or Flush has already returned. Closing the Stream or the
+// Close flushes the producer, waiting at most 10 seconds for a server, and then releases the name. A nil error means
+// that every batch is stored, except refused batches that Wait or Flush has already reported. Closing the Stream or the
 // Store closes its producers in the same way.
 func (p *Producer[T]) Close() error { return p.sender.close() }
 
@@ -178,9 +178,9 @@ type Pending struct {
 	done chan struct{} // nil until Done is called; guarded by the sender's mu
 }
 
-// Number returns the batch's number under the producer's name, counting from 1. It is 0 for a batch that is known not
-// to be stored, and for an anonymous producer. Until the batch is done, each refusal of an earlier batch lowers the
-// number.
+// Number returns the batch's number under the producer's name, counting from 1. It is 0 if the batch is known not to be
+// stored, or if the producer is anonymous. While the batch is in flight, the number falls by one whenever an earlier
+// batch is refused.
 //
 // To resolve ErrFateUnknown, close the producer and reopen the name with Takeover. The batch is stored if its Number is
 // from 1 to the new producer's Newest.
@@ -191,8 +191,8 @@ func (p *Pending) Number() uint64 {
 	return 0
 }
 
-// routed holds a batch's receipt from each partition of a set, or nil for a partition that got no records. It embeds
-// Receipt only to fit in Pending.receipt, which keeps Pending small; callers wait on the elements of receipts.
+// routed holds one receipt per partition for a batch sent to a set; a partition that got no records has nil. The
+// embedded Receipt is never called. It only lets Pending.receipt hold a routed, which keeps Pending small.
 type routed struct {
 	Receipt
 	receipts []Receipt

@@ -17,8 +17,8 @@ import (
 )
 
 const (
-	// sendWindow is how many batches a Producer queues before it waits for the oldest: room for one group in flight to
-	// a server, and one group being gathered. The window grows with the server's window.
+	// sendWindow is the initial limit on a Producer's unacknowledged batches. It has room for one group of batches in
+	// flight to a server, and for the next group. The limit grows if the server allows more.
 	sendWindow = 2048
 	// closeWait is how long Producer.Close waits for a server.
 	closeWait = 10 * time.Second
@@ -32,7 +32,7 @@ type sender struct {
 	options ProducerOptions
 	newest  uint64
 	width   int
-	remote  remotePipeline // pipelines[0], if it leads to a server and the stream is not a set
+	remote  remotePipeline // pipelines[0] for a plain stream or one partition on a server; otherwise nil
 	close   func() error
 
 	turn   turn        // the lock that serializes calls of Send
@@ -47,20 +47,20 @@ type sender struct {
 
 	mu        sync.Mutex
 	pipelines []Pipeline // by partition; changed only while holding turn
-	window    []*Pending // a ring buffer of the batches from settled up to taken; changed only while holding turn
+	window    []*Pending // a ring buffer of the batches in flight; changed only while holding turn
 	settled   uint64
 	taken     atomic.Uint64 // the number of batches queued; changed while holding turn, without mu
 	closed    bool
 	failure   error // the error of the earliest batch that is known to have failed
 	failedAt  uint64
 
-	watched  atomic.Bool // a caller has asked for outcomes without waiting: see watchLocked
+	watched  atomic.Bool // outcomes are collected in the background: see watchLocked
 	watching bool
 
 	// These fields track the batches that a server has refused in the Unique check.
 	unreported  refusals               // refusals not yet returned to the caller
 	flushes     map[*refusals]struct{} // for each running flush, the refusals that it must report
-	unwithdrawn [][]byte               // refused rows whose keys are yet to be removed from keys
+	unwithdrawn [][]byte               // refused rows whose keys must still be removed from the field keys
 }
 
 // A remotePipeline is the Pipeline of package client.
@@ -153,7 +153,7 @@ func (p *sender) releaseKeys() bool {
 	return !p.closed
 }
 
-// takeTurn locks p.turn and waits until the next batch may be sent. On success, the caller must call endTurn.
+// takeTurn takes the send lock, p.turn, and waits for room for a batch. On success, the caller must call endTurn.
 func (p *sender) takeTurn(ctx context.Context) error {
 	if err := p.turn.take(ctx); err != nil {
 		return err
@@ -170,13 +170,13 @@ func (p *sender) takeTurn(ctx context.Context) error {
 
 func (p *sender) endTurn() { p.turn.give() }
 
-// makeRoom waits until the window has room for a batch, or ctx ends. It also settles the following batches whose
-// outcomes are already known, as is usual for batches sent in one group. The caller holds p.turn.
+// makeRoom waits until the window of unacknowledged batches has room, or ctx ends. It also frees the slots of later
+// batches whose outcomes are already known, as is usual for batches sent together. The caller holds p.turn.
 func (p *sender) makeRoom(ctx context.Context) {
 	const atOnce = 256
 	for p.remote != nil && 2*p.remote.Window() > len(p.window) {
 		p.mu.Lock()
-		p.window = slices.Repeat(p.window, 2) // repeating the ring puts each batch into its new slot
+		p.window = slices.Repeat(p.window, 2) // doubling the contents keeps every batch at its index modulo the size
 		p.mu.Unlock()
 	}
 	taken, size := p.taken.Load(), uint64(len(p.window))
@@ -195,9 +195,9 @@ func (p *sender) makeRoom(ctx context.Context) {
 // slot returns the place of a batch in the window, whose size is a power of two.
 func (p *sender) slot(index uint64) **Pending { return &p.window[index&uint64(len(p.window)-1)] }
 
-// settleKnown settles the batches in [from, to) without blocking, and returns the index of the first batch whose
-// outcome is not known yet, or to. All batches before from must be settled. The caller holds p.turn, so the window does
-// not change.
+// settleKnown collects the outcomes of the batches [from, to) without blocking. It returns the index of the first batch
+// that is still in flight, or to. All earlier batches must have known outcomes. The caller holds p.turn, so the window
+// does not change.
 func (p *sender) settleKnown(from, to uint64) uint64 {
 	ended, end := context.WithCancel(context.Background())
 	end()
@@ -231,7 +231,7 @@ func (p *sender) refusal(ctx context.Context) error {
 	return ctx.Err()
 }
 
-// send queues a batch. g keeps the batch's dictionary codes valid; if g is nil, the guard in ctx is used. The caller
+// send queues a batch. g detects stale dictionary codes in rows; if g is nil, the guard in ctx is used. The caller
 // holds p.turn.
 func (p *sender) send(ctx context.Context, rows []byte, g *codeguard.Guard) (*Pending, error) {
 	count := 1
@@ -316,7 +316,7 @@ func (p *sender) sendRouted(ctx context.Context, rows []byte) (Receipt, error) {
 	return routed{receipts: receipts}, nil
 }
 
-// refused is the Receipt for records that a partition did not take.
+// refused is a Receipt whose Wait returns the error with which a partition refused its records.
 type refused struct{ err error }
 
 func (r refused) Wait(context.Context) (Appended, error) { return Appended{}, r.err }
@@ -350,8 +350,8 @@ func (p *sender) settle(ctx context.Context, n uint64) error {
 	return nil
 }
 
-// drain waits for the outcomes of all queued batches before the next batch is queued. Unlike flush it never returns
-// ErrFateUnknown, because that next batch has not been sent. The caller holds p.turn.
+// drain waits for the outcomes of all queued batches, on behalf of a Send whose batch is not queued yet. That batch is
+// certainly not stored, so drain never returns ErrFateUnknown. The caller holds p.turn.
 func (p *sender) drain(ctx context.Context) error {
 	_ = p.settle(ctx, p.taken.Load()) // p.refusal below reports a cancelled ctx
 	p.mu.Lock()
@@ -389,8 +389,8 @@ func (p *sender) withdrawLocked() {
 	}
 }
 
-// report converts a batch's error for the caller. A refusal by the Unique check is marked as reported, so that no later
-// Flush repeats it.
+// report turns a refusal by the Unique check into the error that the caller sees, and marks the refusal as reported so
+// that Flush does not repeat it. Other errors are returned unchanged.
 func (p *sender) report(ctx context.Context, pending *Pending, err error) error {
 	r, ok := errors.AsType[*unique.Refusal](err)
 	if !ok || r.Rows == nil {

@@ -17,8 +17,8 @@ func (t *turn) take(ctx context.Context) error {
 	if t.waiting.Load() == 0 && t.taken.CompareAndSwap(false, true) {
 		return nil
 	}
-	// From here on, give sees that there is a waiter. Only the first waiter tries immediately, so that new arrivals
-	// cannot starve earlier waiters.
+	// Once waiting is incremented, give signals next. Only the first waiter tries the lock immediately, so that new
+	// arrivals cannot starve earlier waiters.
 	first := t.waiting.Add(1) == 1
 	defer t.waiting.Add(-1)
 	for try := first; !try || !t.taken.CompareAndSwap(false, true); try = true {

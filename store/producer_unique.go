@@ -23,18 +23,18 @@ import (
 // Errors of ProducerOptions.Unique. No record of the batch is stored, the batch has no number, and the producer
 // continues.
 var (
-	// ErrDuplicate means that a batch repeats a key. It comes in a *DuplicateError.
+	// ErrDuplicate means that a batch repeats a key. The returned error is a *DuplicateError that wraps ErrDuplicate.
 	ErrDuplicate = unique.ErrDuplicate
 	// ErrKeysGone means that a key cannot be checked, because keys inside its window were lost, for example in a
 	// repair. See ProducerOptions.AllowGaps.
 	ErrKeysGone = unique.ErrGone
 )
 
-// A DuplicateError names the first record of a batch that repeats a key. Records lists the others too.
+// A DuplicateError identifies the first record of a batch that repeats a key. Its Records method lists all of them.
 type DuplicateError struct {
 	Record int    // the record's index in the batch
 	ID     string // the key: a Char field's bytes without padding, a UUID as text, or a number's digits
-	Scope  string // if Unique names two fields, the first field's value, written like ID, or its dictionary string
+	Scope  string // the value of the first field, as text, if Unique names two fields; otherwise ""
 
 	fields string
 	later  *[]int // a pointer keeps the struct comparable
@@ -43,8 +43,8 @@ type DuplicateError struct {
 // Records returns, in ascending order, the indexes of all records of the batch that are known to repeat a key. If a key
 // repeats only within the batch, its first record is not listed. So append the batch again without the listed records.
 //
-// That append can be refused too: another writer may have stored a key meanwhile, the keys of dropped records are
-// checked last, and a server names a limited number of records, or only one if its release is older.
+// The list may be incomplete, so that append can be refused too. Another writer may store a key meanwhile, and the keys
+// of dropped records are checked last. A server also limits the list; an older server lists only one record.
 func (e *DuplicateError) Records() []int {
 	records := []int{e.Record}
 	if e.later != nil {
@@ -66,19 +66,19 @@ func (e *DuplicateError) Error() string {
 // Unwrap returns ErrDuplicate.
 func (e *DuplicateError) Unwrap() error { return ErrDuplicate }
 
-// A guardedPipeline is a Pipeline whose writer can check batches against those of other producers.
+// A guardedPipeline is a Pipeline whose stream writer can check for keys that other producers have appended.
 type guardedPipeline interface {
-	// Guard makes the writer check batches against the records from the sequence number known on. It calls warn if the
-	// server is too old to do so.
+	// Guard makes the stream's writer check each batch for duplicates among the records with seq >= known. Guard calls
+	// warn if the server is too old to do so.
 	Guard(ctx context.Context, r unique.Rule, known stream.Seq, warn func()) error
 }
 
-// A surveyedLog is a Log at a server, which runs unique.NewSurvey itself.
+// A surveyedLog is a remote Log whose server can report which unique keys are missing. See unique.NewSurvey.
 type surveyedLog interface {
 	SurveyKeys(ctx context.Context, fields []string, after int64) (unique.Survey, error)
 }
 
-// uniqueKeys is the producer's part of the check that package unique describes. It implements unique.Stored.
+// uniqueKeys holds a producer's state for the duplicate check of ProducerOptions.Unique. It implements unique.Stored.
 type uniqueKeys struct {
 	sender *sender
 	rule   unique.Rule
@@ -88,9 +88,9 @@ type uniqueKeys struct {
 	parts     []*Stream // the partitions that may hold the producer's keys; the producer's own is last
 	stamps    bool      // the rule has a window, and the stream sets ts itself
 	compacted bool
-	missing   uint64 // the result of the last Find
+	missing   uint64 // the count of missing records that Find last returned
 	tiered    bool   // the rule has a window, and the stream has a bucket
-	unsaved   int64  // the latest time of dropped keys that were not saved; Never once the user is warned
+	unsaved   int64  // the latest ts of records dropped without saving their keys; Never after the warning
 
 	scopes sync.Map // caches the string of each scopeCode, so that repeated refusals look it up once
 }
@@ -123,7 +123,7 @@ func newUniqueKeys(p *sender) (*uniqueKeys, error) {
 	return &uniqueKeys{sender: p, rule: r, key: key, table: unique.NewTable(r.Window), unsaved: unique.Never}, nil
 }
 
-// warn is like noteOnce, but logs with slog if OnNote is not set. It is for warnings too important to be dropped.
+// warn passes a warning to OnNote, or logs it with slog if OnNote is not set. Each text is reported only once.
 func (s *Stream) warn(text string) {
 	if b, ok := s.store.backend.(interface{ HasOnNote() bool }); ok && b.HasOnNote() {
 		s.noteOnce(text)
@@ -132,8 +132,8 @@ func (s *Stream) warn(text string) {
 	}
 }
 
-// open splits the Unique check at the current end of the stream: the stream's writer checks against later records, and
-// the producer against earlier records, whose keys open loads.
+// open starts the duplicate check, and loads the keys of existing records. The producer checks batches against these
+// records, and the stream's writer checks batches against all records appended later.
 func (u *uniqueKeys) open(ctx context.Context, pipeline Pipeline) error {
 	ctx, s := wait.Linearizable(ctx), u.sender.s
 	d, err := s.DictionaryOnDemand(ctx)
@@ -177,7 +177,7 @@ func (u *uniqueKeys) open(ctx context.Context, pipeline Pipeline) error {
 	return err
 }
 
-// warnOfUnsaved warns once if retention has dropped records later than the time expired without saving their keys.
+// warnOfUnsaved warns once if retention has dropped records with ts > expired without saving their keys.
 func (u *uniqueKeys) warnOfUnsaved(expired int64) {
 	if u.unsaved <= expired || u.rule.Window == 0 || u.rule.AllowGaps {
 		return
@@ -186,8 +186,8 @@ func (u *uniqueKeys) warnOfUnsaved(expired int64) {
 	u.sender.s.warn(unique.UnsavedWarning)
 }
 
-// warnOfGaps warns if a Unique check without a window has lost keys. Such a check cannot refuse batches as a windowed
-// check does: its gaps never expire, so retention would stop the producer permanently.
+// warnOfGaps warns if Unique has no Window and records have been deleted or lost. Batches are not refused in this case:
+// without a window, missing keys never expire, so the first retention would stop the producer permanently.
 func (u *uniqueKeys) warnOfGaps(ctx context.Context) error {
 	if u.rule.Window != 0 || u.rule.AllowGaps {
 		return nil
@@ -240,8 +240,8 @@ func (u *uniqueKeys) findParts(ctx context.Context) error {
 	return nil
 }
 
-// load reads into the table the keys of the window that ends at the last record, as many as fit. It skips records in
-// the bucket whose ts is at most expired.
+// load reads the keys of the newest records of s into u.table, going back one Window or until the table is full. It
+// skips records in the bucket with ts <= expired.
 func (u *uniqueKeys) load(ctx context.Context, s *Stream, expired int64) error {
 	from, err := u.afterBucket(ctx, s, expired)
 	if err != nil {
@@ -274,7 +274,7 @@ func (u *uniqueKeys) load(ctx context.Context, s *Stream, expired int64) error {
 	if err != nil || room > 0 {
 		return err
 	}
-	// Bound the timestamps of the records that did not fit, so that lookups stop once retention has dropped them.
+	// The table is full. Note the latest ts of the unloaded records, so that lookups can stop once those expire.
 	later, err := unique.Any(s.Scan(ctx, unread))
 	if u.table.Skip(*unread.Since - 1); later {
 		u.table.Skip(math.MaxInt64)
@@ -282,8 +282,8 @@ func (u *uniqueKeys) load(ctx context.Context, s *Stream, expired int64) error {
 	return err
 }
 
-// afterBucket returns the sequence number at which a scan for records later than the time after can begin, so that it
-// avoids reading the bucket. It returns nil if there is no such number.
+// afterBucket returns a sequence number at which a scan for records with ts > after can start, so as to skip the
+// bucket. It returns nil if the scan must start at the beginning.
 func (u *uniqueKeys) afterBucket(ctx context.Context, s *Stream, after int64) (*stream.Seq, error) {
 	if !u.tiered {
 		return nil, nil
@@ -307,17 +307,17 @@ func (u *uniqueKeys) admit(ctx context.Context, rows []byte) error {
 	return u.table.Admit(ctx, u, u.rule, u.key, rows)
 }
 
-// withdraw forgets the keys of batches that were admitted, but not stored.
+// withdraw removes from u.table the keys of batches that passed the check, but were not stored.
 func (u *uniqueKeys) withdraw(batches ...[]byte) {
 	for _, rows := range batches {
 		u.table.Withdraw(u.key, rows)
 	}
 }
 
-// Settle implements unique.Stored.
+// Settle waits for the outcomes of all queued batches. It implements unique.Stored.
 func (u *uniqueKeys) Settle(ctx context.Context) error { return u.sender.drain(ctx) }
 
-// Find implements unique.Stored. It sees every acknowledged record.
+// Find searches the stream for the given IDs, and sees every acknowledged record. It implements unique.Stored.
 func (u *uniqueKeys) Find(ctx context.Context, after int64, ids string,
 	visit func(unique.Key, []byte)) (missing uint64, _ error) {
 	ctx = wait.Linearizable(ctx)
@@ -354,7 +354,7 @@ func (u *uniqueKeys) Find(ctx context.Context, after int64, ids string,
 	return missing, u.warnOfGaps(ctx)
 }
 
-// Has implements unique.Stored.
+// Has reports whether the stream has a record with a ts from after to latest. It implements unique.Stored.
 func (u *uniqueKeys) Has(ctx context.Context, after, latest int64) (bool, error) {
 	ctx = wait.Linearizable(ctx)
 	for _, s := range u.parts {
@@ -375,7 +375,7 @@ func (u *uniqueKeys) Has(ctx context.Context, after, latest int64) (bool, error)
 	return false, nil
 }
 
-// GoneUntil implements unique.Stored.
+// GoneUntil returns the latest ts of the records whose keys are lost. It implements unique.Stored.
 func (u *uniqueKeys) GoneUntil(ctx context.Context, after int64) (int64, error) {
 	fields := u.rule.Fields
 	if u.rule.Window == 0 { // without a window, the writer does not check saved keys
@@ -392,7 +392,7 @@ func (u *uniqueKeys) GoneUntil(ctx context.Context, after int64) (int64, error) 
 	return latest, nil
 }
 
-// SurveyKeys runs unique.NewSurvey on a plain stream or one partition, on the server if the stream is remote.
+// SurveyKeys reports which unique keys a plain stream or one partition has lost. See unique.NewSurvey.
 func (internalAPI) SurveyKeys(ctx context.Context, s *Stream, fields []string, after int64) (unique.Survey, error) {
 	if remote, ok := s.log().(surveyedLog); ok {
 		return remote.SurveyKeys(ctx, fields, after)

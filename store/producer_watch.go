@@ -2,8 +2,8 @@ package store
 
 import "context"
 
-// Done returns a channel that is closed when the outcomes of this batch and all earlier batches are known. A closed
-// channel does not mean success: call Wait, which then blocks at most to look up the Scope of a DuplicateError.
+// Done returns a channel that is closed when the outcomes of this batch and all earlier batches are known. Call Wait to
+// get the outcome. Wait then returns at once, unless it has to look up the Scope of a DuplicateError.
 func (p *Pending) Done() <-chan struct{} {
 	s := p.sender
 	s.mu.Lock()
@@ -27,8 +27,8 @@ func (internalAPI) Settled(p *Producer[byte]) uint64 {
 	return p.sender.settled
 }
 
-// watchLocked starts a goroutine that settles batches in the background, if needed. Until it is first called, only
-// waiting callers settle batches, which is cheaper. The caller holds p.mu.
+// watchLocked starts a goroutine that collects the outcomes of queued batches, unless one is running. By default
+// outcomes are collected only when a caller waits, which is cheaper. The caller holds p.mu.
 func (p *sender) watchLocked() {
 	p.watched.Store(true)
 	if !p.watching && p.settled < p.taken.Load() {

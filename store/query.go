@@ -14,15 +14,15 @@ import (
 
 // QueryOptions are rarely needed settings of QueryWith.
 type QueryOptions struct {
-	// Streams supplies the query's parameters of type report.Stream, which may come from any store. If one of these
-	// streams is in another store or uses an earlier schema version, the query runs in this process and downloads the
-	// remote records.
+	// Streams supplies the additional streams that the query reads, by parameter name. They may come from any store. If
+	// any of them is in another store or uses an earlier schema version, the query runs in this process and downloads
+	// the remote records.
 	Streams map[string]*Stream
 	// Progress is as in report.Options. It is not called for a query on a server.
 	Progress func(done, total int64)
 }
 
-// Query runs one of report.Definitions where the data is, and returns the whole result.
+// Query runs the named query from report.Definitions and returns the whole result. A server runs the query remotely.
 //
 //	table, err := fills.Query(ctx, "query", report.Args{"select": "vwap(px,qty)", "by": "sym"})
 func (s *Stream) Query(ctx context.Context, name string, args report.Args) (*report.Table, error) {
@@ -52,8 +52,8 @@ func (s *Stream) Query(ctx context.Context, name string, args report.Args) (*rep
 // A string or a type with UnmarshalText takes any column. An integer takes a number only if it fits exactly at the
 // tag's scale, and a float64 takes the nearest value. A null needs a pointer, except for text and times.
 //
-// If records in the range were dropped, the rows come with a *stream.DroppedError, unless args has "partial" or the
-// records precede the oldest. Notes go to the store's OnNote.
+// If records in the range were dropped, Query returns the rows and a *stream.DroppedError. There is no error if args
+// has "partial", or if only the oldest records were dropped. Warnings go to the store's OnNote.
 func Query[T any](ctx context.Context, s *Stream, name string, args report.Args) ([]T, error) {
 	fields, err := structs.Of(reflect.TypeFor[T]())
 	if err != nil {

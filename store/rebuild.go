@@ -31,7 +31,7 @@ func (t Typed[T]) Rebuild(ctx context.Context, apply func(T)) error {
 	if err != nil {
 		return err
 	}
-	for i := range all { // a scan reports a dropped prefix only if it starts there
+	for i := range all { // start at 0, so that the scan reports records dropped from the start
 		all[i].Next.Seq, all[i].Next.Session = 0, 0
 	}
 	for batch, err := range t.ScanReusing(ctx, ScanRequest{Resume: all}) {

@@ -67,7 +67,7 @@ type Cursor []Span
 type Span struct {
 	Next stream.Position `json:"next"`
 	End  stream.Seq      `json:"end"`
-	// Horizon is 0 unless the stream is compacted. It lets a scan continue in the compacted range.
+	// Horizon is the end of the compacted range, or 0 without compaction. It lets a scan resume inside that range.
 	Horizon stream.Seq `json:"horizon,omitzero"`
 }
 

@@ -38,8 +38,8 @@ type Converter struct{ inner structs.Converter }
 // tags of [Register], which say how the text is stored: as a decimal, an ID or a dictionary string. For ts, or a name
 // that ends in _ts, the text is an RFC 3339 time, or a number if the tag has a unit.
 //
-// parse gets what format has returned, except that a decimal has all decimals of its scale and a time is in UTC. The
-// empty text reads back as the zero value. Both functions must be safe for concurrent use.
+// parse receives the text that format returned, except that a decimal has all decimals of its scale and a time is in
+// UTC. The empty text reads back as the zero value. Both functions must be safe for concurrent use.
 func Convert[F any](field string, format func(F) string, parse func(string) (F, error)) Converter {
 	return Converter{structs.NewConverter(field, format, parse)}
 }

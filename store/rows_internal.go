@@ -12,8 +12,8 @@ import (
 // libledger, the C library, does the job of Typed for structs that are defined in other languages. This file gives it
 // the parts of Typed that it reuses.
 
-// Ensure is like the function Ensure, but for records in row format, in the version o.Schema. strings names the fields
-// that hold dictionary codes.
+// Ensure opens a stream for raw records in the schema version o.Schema. If create is set, a missing stream is created.
+// strings names the fields that hold dictionary codes.
 func (internalAPI) Ensure(ctx context.Context, db *Store, name string, o OpenOptions, c Config, create bool,
 	strings []string) (s *Stream, err error) {
 	if create {
@@ -55,8 +55,8 @@ func (internalAPI) ParseNumber(text string, f schema.Field) (int64, error) {
 	return structs.ParseField(text, f)
 }
 
-// Send is like Producer.Send, but takes the guard for the dictionary codes in rows. It also returns how many batches
-// may be unacknowledged, which is a power of two.
+// Send is like Producer.Send, but also takes g, which detects stale dictionary codes in rows. window is the limit on
+// unacknowledged batches, and is a power of two.
 func (internalAPI) Send(ctx context.Context, p *Producer[byte], rows []byte,
 	g *codeguard.Guard) (_ *Pending, window int, _ error) {
 	if err := p.sender.takeTurn(ctx); err != nil {

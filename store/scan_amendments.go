@@ -46,8 +46,8 @@ type budgetedSource interface {
 	QueryMemory() (shared *query.Budget, each int64)
 }
 
-// resolveWithinBudget resolves the request. If other requests are using the memory that its amendments need, it waits
-// for that memory, as a query does.
+// resolveWithinBudget calls resolve under the source's memory limit. If other requests hold the memory that is needed
+// to apply busts and corrections, it waits and retries, as a query does.
 func (s *scanner) resolveWithinBudget(ctx context.Context) error {
 	source, limited := s.source.(budgetedSource)
 	if !limited || !s.request.applies() {
@@ -55,7 +55,7 @@ func (s *scanner) resolveWithinBudget(ctx context.Context) error {
 	}
 	shared, limit := source.QueryMemory()
 	return budget.Retry(ctx, shared, func(endTurn func()) (lacked int64, _ error) {
-		ctx := wait.OnStall(ctx, budget.Stall, func() func() { // queued requests must not wait for our bucket reads
+		ctx := wait.OnStall(ctx, budget.Stall, func() func() { // let other requests run during bucket reads
 			endTurn()
 			return nil
 		})
@@ -116,8 +116,8 @@ type memberSource interface {
 	OtherPartitions(ctx context.Context) (*report.View, error)
 }
 
-// noteOtherPartitions warns if amendments in other partitions cannot be applied. That can happen when a partition was
-// opened by its own directory, so that scanWithinSet cannot be used.
+// noteOtherPartitions warns that busts and corrections in the set's other partitions are not applied. That happens if a
+// single partition was opened by its own directory instead of through the set.
 func (s *scanner) noteOtherPartitions(ctx context.Context, v *report.View) {
 	member, ok := s.source.(memberSource)
 	if !ok || v.Partitioned || s.request.OnEvent == nil || !canBeAmended(v.Snapshots[0]) {
@@ -133,7 +133,7 @@ func (s *scanner) noteOtherPartitions(ctx context.Context, v *report.View) {
 	}
 }
 
-// checkPinned returns an error if a restore or a power loss has removed records that the scan searched for amendments.
+// checkPinned returns an error if the stream has lost records, by a restore or power loss, since findAmendments ran.
 func (s *scanner) checkPinned(v *report.View) error {
 	for i := range min(len(s.pinned), len(v.Snapshots)) {
 		if err := v.Snapshots[i].Check(s.pinned[i]); err != nil {

@@ -59,14 +59,14 @@ func (s *scanner) needsBinding(ctx context.Context, v *report.View) (bool, error
 	return outdated, nil
 }
 
-// reopened reports whether a writer has reopened the stream between the binding of the condition and the view v.
+// reopened reports whether a writer has reopened the stream since Where was compiled, which may change string codes.
 func (s *scanner) reopened(v *report.View) bool {
 	same := func(o opening, snap *stream.Snapshot) bool { return o == openingOf(snap.Position(snap.End())) }
 	return s.request.Where != "" && !slices.EqualFunc(s.bound, v.Snapshots, same)
 }
 
-// beforeFirstRecord reports whether the newest schema version has no record yet. Until then, unless a field is declared
-// as a dictionary field, it is unknown whether "sell" means a dictionary string or a standard code.
+// beforeFirstRecord reports whether the newest schema version has no record yet. Until the first record, a word such as
+// "sell" in a condition may mean a standard code or a dictionary string, unless the field is declared as text.
 func beforeFirstRecord(v *report.View) bool {
 	return !slices.ContainsFunc(v.Snapshots, func(snap *stream.Snapshot) bool {
 		return snap.End() > max(origin(snap), stream.Seq(snap.Versions().Newest().From))

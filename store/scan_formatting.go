@@ -10,8 +10,8 @@ type formatter struct {
 
 type formatterKey struct{}
 
-// WithFormatter returns a context that makes a scan call begin with the number of workers for each page. begin returns
-// how many records the page and each step should have, or 0 for the defaults.
+// WithFormatter returns a context that lets the caller size a scan's pages. Before each page, the scan passes its
+// number of workers to begin. begin returns the number of records for the page and for each step, or 0 for the default.
 func (internalAPI) WithFormatter(ctx context.Context, begin func(workers int) (records int)) context.Context {
 	return context.WithValue(ctx, formatterKey{}, formatter{begin})
 }

@@ -37,8 +37,8 @@ func (s *Stream) noteOnce(text string) {
 	}
 }
 
-// noteEvent passes a scan's note to noteOnce. Notes about unknown strings and range bounds can vary without limit, so
-// only the last note of each such kind is remembered.
+// noteEvent passes a scan's warning to noteOnce. Warnings about unknown strings and range bounds have unlimited
+// variants, so only the latest text of each of these kinds is remembered, to bound memory.
 func (s *Stream) noteEvent(e report.Event) {
 	if e.Kind == report.NoteUnknownString || e.Kind == report.NoteResult {
 		if last, ok := s.noted.Swap(e.Kind, e.Note); ok && last != e.Note {
@@ -111,8 +111,8 @@ func (s *scanner) noteRange(ctx context.Context, v *report.View) {
 	}
 }
 
-// judgeAmendments reports whether the amendments in the scan's range affect the selected records, and whether that
-// answer is certain. Trades from before the range count too, because this request may be one page of a longer read.
+// judgeAmendments reports whether any bust or correction affects the records that the scan selects, and whether that
+// answer is certain. Trades before the scan's range count too, because the request may be one page of a longer read.
 func (s *scanner) judgeAmendments(ctx context.Context, v *report.View) (warns, isCertain bool) {
 	const memoryMax = 16 << 20
 	source, isLimited := s.source.(budgetedSource)
@@ -175,8 +175,8 @@ func canBeAmended(snap *stream.Snapshot) bool {
 	return hasFlags && (query.ApplyAmendments.Applies(s) || query.HoldsExecutions(snap.Versions(), s))
 }
 
-// expiredSince reports whether compaction may have removed an expired tombstone at or after the time since. That is
-// ruled out only if a record earlier than since follows the removed tombstones.
+// expiredSince reports whether compaction may have removed a tombstone with ts >= since. It returns false if no
+// tombstone was removed, or if a record with ts < since comes after all removed tombstones.
 func expiredSince(ctx context.Context, snap *stream.Snapshot, since int64) bool {
 	base, err := snap.Base()
 	if err != nil || base.Purge == 0 { // the scan reports the error

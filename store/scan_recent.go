@@ -14,12 +14,12 @@ import (
 
 // A recentSource is a report.Source that may offer the writer's newest batches from memory.
 type recentSource interface {
-	// Recent yields the batches after a position for as long as they are in memory, or returns nil if it cannot.
+	// Recent yields the batches after from while they are still in memory. It returns nil if it cannot serve them.
 	Recent(ctx context.Context, from stream.Position) iter.Seq2[stream.Batch, error]
 }
 
-// followRecent yields new records by the fast path until a regular page is needed, or follow.Recheck has passed. It
-// reports false immediately if the scan cannot use the fast path.
+// followRecent yields new records directly from the writer's memory. It returns when a snapshot is needed, or after
+// follow.Recheck. followed is false if the scan cannot use this fast path at all.
 func (s *scanner) followRecent(ctx context.Context) (followed bool, err error) {
 	source, ok := s.source.(recentSource)
 	if !ok || !s.plain || s.outdated != nil || s.undecided || s.admit != nil {
@@ -47,8 +47,8 @@ func (s *scanner) followRecent(ctx context.Context) (followed bool, err error) {
 	return true, nil
 }
 
-// selectRecent sets records.At to the matching records of a batch that ends at next. It reports false if the batch must
-// be read by a regular page instead.
+// selectRecent sets records.At to the matching records of an in-memory batch that ends at next. It returns false if the
+// batch must be read through a snapshot instead.
 func (s *scanner) selectRecent(records *Records, next *stream.Position) bool {
 	n := records.Segment.Len()
 	continues := stream.Seq(records.Segment.First()) == s.cursor[0].Next.Seq

@@ -29,7 +29,7 @@ const (
 	lagTimeout = 5 * time.Second
 )
 
-// A scanner decides the range of a scan and runs it as a series of pages, each on a fresh view.
+// A scanner holds the state of one scan. It reads the records in pages, and takes new snapshots for each page.
 type scanner struct {
 	source  report.Source
 	request ScanRequest
@@ -43,19 +43,19 @@ type scanner struct {
 	// outdated reports whether new dictionary strings have changed the meaning of Where. It is nil if they cannot.
 	outdated  func(context.Context) (bool, error)
 	undecided bool             // Where was compiled before the first record: see beforeFirstRecord
-	bound     []opening        // of each partition when Where was compiled; a reopening may change string codes
+	bound     []opening        // each partition's writer session when Where was compiled
 	meanings  *schema.Meanings // the meanings with which Where was compiled
-	plain     bool             // the last view had a single stream that is not compacted
-	// due is used when following a partition set. It holds each partition's end as of at least one merge delay ago. A
-	// page stops there, so that late records of other partitions can still be merged before newer records.
+	plain     bool             // the stream is neither partitioned nor compacted, as of the last page
+	// due holds the sequence number at which the next page stops in each partition, when following a set. It is the
+	// partition's end as of one merge delay ago, which gives late records of other partitions time to arrive.
 	due []stream.Seq
 
 	examined, total int64
 	workers         int // goroutines for the current step
-	wanted          int // see WithFormatter
+	wanted          int // records per step that a server asked for, or 0: see WithFormatter
 
 	amended      []*query.Filter   // a filter per partition, if amendments apply: see scan_amendments.go
-	pinned       []stream.Position // where the amendments in amended end
+	pinned       []stream.Position // each partition's position up to which amendments were searched
 	memory       *query.Budget     // the memory budget of amended; may be nil
 	watchesFlags bool              // warn when the first amendment is delivered
 
@@ -107,7 +107,7 @@ func (s *scanner) pending() bool {
 	return false
 }
 
-// step calls f with a scan slot and a view, releases both, and yields a checkpoint.
+// step calls f with a new view of the stream. After releasing the view, it yields a checkpoint if the request asks.
 func (s *scanner) step(ctx context.Context, f func(context.Context, *report.View) error) error {
 	if err := s.withView(ctx, f); err != nil || !s.request.Checkpoints {
 		return err
@@ -115,8 +115,8 @@ func (s *scanner) step(ctx context.Context, f func(context.Context, *report.View
 	return s.emit(Records{}, nil)
 }
 
-// live reports whether the scan follows near the end of the stream. Such a scan takes no scan slot, so that long
-// queries do not delay it.
+// live reports whether the scan is following the stream and has nearly caught up. Such a scan skips the server's
+// admission queue, so that long queries do not delay it.
 func (s *scanner) live() bool {
 	seeking := s.cursor == nil && s.request.Last != nil && *s.request.Last > 0
 	return s.request.Follow && s.cursor.Remaining() < mergeRecords && !seeking
@@ -194,7 +194,7 @@ func (s *scanner) resolve(ctx context.Context, v *report.View) error {
 		span := &s.cursor[0]
 		span.Next.Seq, span.End = *cmp.Or(r.From, &span.Next.Seq), min(span.End, *cmp.Or(r.To, &span.End))
 		if r.From != nil {
-			span.Next.Session = 0 // no session: From may be beyond the current session's records
+			span.Next.Session = 0 // skip the rollback check: From may be beyond the current writer's records
 		}
 	}
 	if err := s.update(ctx, v); err != nil {
@@ -227,14 +227,14 @@ func (s *scanner) update(_ context.Context, v *report.View) error {
 		span, snap := &s.cursor[i], v.Snapshots[i]
 		err := snap.Check(span.Next)
 		rewound, ok := errors.AsType[*stream.RewoundError](err)
-		if err != nil && (!ok || s.request.applies()) { // amendments that were already applied may have been lost
+		if err != nil && (!ok || s.request.applies()) { // a rewind may have removed amendments already applied
 			return err
 		}
 		now := snap.Position(span.Next.Seq)
 		if ok {
 			now = snap.Position(rewound.To)
 		} else if now.Seq > snap.End() {
-			now.Session = span.Next.Session // keep it, to detect a rollback once the next writer starts
+			now.Session = span.Next.Session // keep the old session, to detect a rollback once the next writer starts
 		}
 		switch {
 		case s.request.Follow:

@@ -49,8 +49,8 @@ type Store struct {
 	backend Backend
 	senders *sync.Map // its keys are the *sender of each open Producer
 
-	askedCodes     *sync.Map // has the fieldKey of each field whose codes the program has asked for
-	integerWriters *sync.Map // maps a local fieldKey to a *Stream whose struct appends integers to that field
+	askedCodes     *sync.Map // the set of fields (by fieldKey) whose dictionary codes the program has requested
+	integerWriters *sync.Map // maps a fieldKey to the local *Stream that appends plain integers to the field
 
 	keepsFlags bool // messages name ledgerctl flags rather than Go fields: see flag_names.go
 }
@@ -73,12 +73,12 @@ type OpenOptions struct {
 	// Write makes Open fail if the stream cannot be appended to. In a directory it takes the
 	// writer's lock and runs recovery, which otherwise happens at the first Append or Intern.
 	Write bool
-	// MaxStaleness, if not nil, bounds how stale a read from a cluster's follower may be. With 0, a read sees every
-	// record acknowledged before it, as reads always do at other locations. The bound holds for the whole life of a
-	// following scan or query: see client.Stream.Tail.
+	// MaxStaleness, if not nil, limits how stale a read from a cluster's follower may be. With 0, a read sees every
+	// record acknowledged before the read began, as is always true outside clusters. The limit also holds throughout a
+	// scan or query with Follow: see client.Stream.Tail.
 	MaxStaleness *time.Duration
-	// KeyFunc routes appends in a set that was created with a key function. It receives records in the version given by
-	// Schema, so set Schema too if the schema has changed.
+	// KeyFunc chooses each appended record's partition, for a set that was created with a key function. It receives
+	// records in the schema version given by Schema, so set Schema too if the schema has changed.
 	KeyFunc partition.KeyFunc
 }
 

@@ -25,7 +25,7 @@ type Stream struct {
 	name    string // without the partition suffix
 	driver  Driver
 	keyFunc partition.KeyFunc
-	keyed   *schema.Schema // the version that keyFunc is for; nil if there are several and the caller chose none
+	keyed   *schema.Schema // the schema that keyFunc expects; nil if the schema version is ambiguous
 	member  int
 	plain   bool // the stream is not a set, and can never become one
 	owner   bool // Close closes the driver
@@ -33,11 +33,11 @@ type Stream struct {
 	warned  *atomic.Bool // the warning about an unnumbered batch has been given
 	noted   *sync.Map    // the warnings already given, so that each appears once
 	known   *knownVersions
-	assumed bool // the stream had several schema versions at Open, and the caller named none
-	chosen  bool // the caller named the version
+	assumed bool // the stream had several schema versions at Open, and the caller chose none
+	chosen  bool // the caller chose the schema version
 
 	fields   *structs.Struct // the struct that the handle is bound to by name, or nil
-	early    uint64          // see endOf1970
+	early    uint64          // a smaller ts causes a warning about its unit: see endOf1970
 	sawEarly *atomic.Bool
 	times    numberTimes // the numeric times of the bound struct
 
@@ -108,8 +108,8 @@ func (s *Stream) usable(ctx context.Context) error {
 
 func (s *Stream) log() Log { return s.driver.Log(max(0, s.member)) }
 
-// Log returns the Log of a plain stream or one partition. For a set, the error names the operation.
-// It is for the packages of this module.
+// Log returns the Log of a plain stream or one partition. For a set, it returns an error that says that operation needs
+// a single partition. It is for the packages of this module.
 func (s *Stream) Log(ctx context.Context, operation string) (Log, error) {
 	if s.Partitions() > 0 {
 		return nil, fmt.Errorf("%w: %s belongs to one partition: name it, as in %s",
@@ -126,8 +126,8 @@ func (s *Stream) ID() [16]byte {
 	return s.driver.Layout().ID
 }
 
-// Layout returns the last known layout of a set, with the name that the key has in Schema. For any other
-// stream only the ID is set.
+// Layout returns the last known partition layout of a set. The key field is named as in the handle's schema version.
+// For a plain stream or one partition, only the ID is set.
 func (s *Stream) Layout() partition.Layout {
 	if s.member != whole {
 		return partition.Layout{ID: s.ID()}
@@ -182,9 +182,9 @@ func (s *Stream) Dictionary(ctx context.Context) (*dictionary.Dictionary, error)
 	return d, nil
 }
 
-// DictionaryOnDemand is like Dictionary, but its cost does not depend on the number of strings: the entries of a large
-// dictionary are read when they are looked up, which may use ctx and the open stream. A lookup that fails finds
-// nothing, so check the dictionary's Err before relying on the results.
+// DictionaryOnDemand is like Dictionary, but reads the entries of a large dictionary only when they are looked up.
+// Those lookups may use ctx and the open stream. A failed lookup looks like a missing entry, so check the dictionary's
+// Err before relying on the results.
 func (s *Stream) DictionaryOnDemand(ctx context.Context) (*dictionary.Dictionary, error) {
 	if source, ok := s.Source().(OnDemandSource); ok {
 		return s.dictionary(ctx, source.DictionaryOnDemand)

@@ -19,7 +19,7 @@ import (
 type Typed[T any] struct {
 	s     *Stream
 	codec *structs.Codec // nil if T has the memory layout of a record
-	codes *codeCaches    // nil unless T has dictionary strings; codec itself caches no codes
+	codes *codeCaches    // codecs that cache dictionary codes; nil unless T has dictionary strings
 
 	direct   *atomic.Pointer[direct] // the fast path for appends; nil for a result of Partition
 	integers *integerFields
@@ -31,7 +31,7 @@ type Typed[T any] struct {
 // For a struct whose fields match by name, as with [Ensure], use [BindByName].
 func Bind[T any](s *Stream) (Typed[T], error) {
 	version, err := stream.SchemaFor[T](s.Versions(), s.named())
-	if err != nil && !s.chosen { // the caller did not choose the version, so the struct does
+	if err != nil && !s.chosen { // the caller chose no schema version, so use any version that fits T
 		version, err = stream.SchemaFor[T](s.Versions(), nil)
 	}
 	if err != nil {
@@ -126,7 +126,7 @@ func (t Typed[T]) Encode(ctx context.Context, dst []byte, values []T) ([]byte, e
 		t.s.Schema().ClearPadding(rows[len(dst):])
 		return rows, nil
 	}
-	if t.codes != nil && codeguard.IsOrNoCode(ctx) { // use a temporary codec, so that no cache keeps NoCode
+	if t.codes != nil && codeguard.IsOrNoCode(ctx) { // a temporary codec, so that NoCode is never cached
 		return t.codes.newCodec(&readCache{Stream: t.codes.s}).Encode(ctx, dst, structs.ValuesOf(values))
 	}
 	if t.codes != nil && codeguard.IsOnlyKnown(ctx) {
@@ -137,8 +137,8 @@ func (t Typed[T]) Encode(ctx context.Context, dst []byte, values []T) ([]byte, e
 	return rows, err
 }
 
-// encode implements Encode when t has a codec. It also returns the code guard to use when appending the rows. queued is
-// set when a Producer will send them.
+// encode converts values to rows, for a Typed that has a codec. Pass g to the append of the rows, to detect stale
+// dictionary codes. queued means that a Producer will send the rows.
 func (t Typed[T]) encode(ctx context.Context, dst []byte, values []T,
 	queued bool) (rows []byte, g *codeguard.Guard, err error) {
 	codec := t.codec

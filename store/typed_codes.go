@@ -16,9 +16,9 @@ import (
 	"example.com/ledger/stream"
 )
 
-// codeCaches holds the codecs of a struct with dictionary strings. A codec caches codes, so it is replaced whenever
-// they may have changed, which starts a new epoch. Appends and reads use separate codecs: a reader gets its codes
-// without the writer's lock, and perhaps from records that a restore has since removed.
+// codeCaches holds the codecs of a struct with dictionary strings. Each codec caches dictionary codes. Whenever codes
+// may have changed, as in a restore, a new epoch begins and the codecs are replaced. Appends and reads use separate
+// codecs, because a reader gets its codes without the writer's lock, perhaps from records that a restore has removed.
 type codeCaches struct {
 	s        *Stream
 	source   codeguard.Source
@@ -38,8 +38,8 @@ func newCodeCaches(s *Stream, newCodec func(structs.Stream) *structs.Codec) *cod
 	return c
 }
 
-// A writeCache caches the codes that appends use during one epoch. It acts as its codec's Stream, so that the guard
-// learns every code that the codec interns.
+// A writeCache caches dictionary codes for appends, until the codes may have changed (a new epoch). It intercepts the
+// codec's calls of Intern, so that guard records every code in use.
 type writeCache struct {
 	*Stream
 	codec  *structs.Codec
@@ -92,14 +92,14 @@ func mayEncodeAgain(err error) bool {
 	return errors.Is(err, codeguard.ErrChanged) && !errors.Is(err, ErrFateUnknown) && !errors.Is(err, ErrPartial)
 }
 
-// An opening identifies one run of a partition's writer, from open to close, as a reader sees it. The lineage alone
-// would not reveal that a disk volume was rolled back.
+// An opening identifies one session of a partition's writer, from open to close. It includes the session's ID because
+// the lineage, which counts restores, does not change when a disk volume is rolled back.
 type opening struct{ lineage, session uint64 }
 
 func openingOf(p stream.Position) opening { return opening{p.Lineage, p.Session} }
 
-// A readCache caches the strings that reads use during one epoch and one opening of each partition. It acts as its
-// codec's Stream.
+// A readCache caches dictionary strings for reads. It is replaced when the codes may have changed (a new epoch), or a
+// partition's writer restarts. It implements structs.Stream for its codec.
 type readCache struct {
 	*Stream
 	codec    *structs.Codec
@@ -154,7 +154,7 @@ func (c *codeCaches) forReading(cursor Cursor) *readCache {
 	}
 	r := &readCache{Stream: c.s, epoch: epoch, openings: map[[16]byte]opening{}}
 	r.codec = c.newCodec(r)
-	if old != nil { // keep old openings, or readers of different partitions would keep replacing the cache
+	if old != nil { // keep the old entries, or readers of different partitions would keep replacing the cache
 		maps.Copy(r.openings, old.openings)
 	}
 	for _, span := range cursor {
@@ -191,7 +191,7 @@ func (c *codeCaches) load(ctx context.Context, s *Stream, cursor Cursor, rows []
 // ignores other errors, which the caller's own scan will meet.
 func (s *Stream) rewound(ctx context.Context, cursor Cursor) bool {
 	if !slices.ContainsFunc(cursor, func(span Span) bool { return openingOf(span.Next) != opening{} }) {
-		return false // the cursor names no opening, as in a cluster, which never rewinds
+		return false // the cursor has no writer session, as in a cluster, which never rewinds
 	}
 	empty := slices.Clone(cursor)
 	for i := range empty {

@@ -25,8 +25,8 @@ type lender interface {
 	Lend() *stream.Stream
 }
 
-// A direct is the state of the fast path: a writer, and a codec whose codes are valid while that writer accepts
-// appends.
+// A direct holds the state of the fast path for local appends: the engine's writer, and a codec. The codec's cached
+// dictionary codes stay valid for as long as that writer accepts appends.
 type direct struct {
 	writer *stream.Stream
 	codec  *structs.Codec // nil if a value has the memory layout of a record

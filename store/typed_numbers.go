@@ -23,8 +23,8 @@ func (s *Stream) fieldKey(field string) fieldKey {
 	return fieldKey{s.driver.Layout().ID, s.Versions().Original(field)}
 }
 
-// A codeWatcher is a Driver whose server reports the fields in which appended integers are read as dictionary codes.
-// That applies to writers opened after WatchCodes.
+// A codeWatcher is a remote Driver. Its server calls report if integers are appended to a field that holds dictionary
+// strings. Only writers opened after the call of WatchCodes are watched.
 type codeWatcher interface {
 	WatchCodes(fields []string, report func(field string))
 }
@@ -50,8 +50,8 @@ func newIntegerFields(s *Stream, stringFields []string) *integerFields {
 	return f
 }
 
-// watch registers for a warning if one of the fields gets strings from now on. It is called before an append rather
-// than at binding, so that programs that only read get no warning.
+// watch arranges a warning in case one of the integer fields later gets dictionary strings. It is called before an
+// append rather than at binding, so that programs that only read get no warning.
 func (f *integerFields) watch() {
 	if f.watched.Load() {
 		return
@@ -66,9 +66,9 @@ func (f *integerFields) watch() {
 	f.watched.Store(true)
 }
 
-// check warns, once, of fields that already have strings. In a directory, call it while holding the writer's lock, so
-// that only this store can add strings later. A server does the check itself, except for numbered batches, which use no
-// handle.
+// check warns, once, if the struct appends integers to a field that already has dictionary strings. In a directory, the
+// caller must hold the writer's lock, so that only this store can add strings later. A server makes this check itself,
+// except for numbered batches, which use no handle.
 func (f *integerFields) check(ctx context.Context, numbered bool) {
 	serverWatches := f.remote && !numbered
 	if serverWatches || f.checked.Load() {

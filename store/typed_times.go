@@ -38,7 +38,7 @@ func (s *Stream) watchNumberTimes(rows []byte) {
 }
 
 func (s *Stream) warnOfUnit(f *structs.NumberTime, stored int64) {
-	// A current time is never smaller, even in seconds. A smaller number is a counter, or an unset time.
+	// clockMin is below any current time, even in seconds. A smaller number is a counter, or an unset time.
 	const clockMin = 100_000_000
 	if stored < clockMin {
 		return

@@ -17,7 +17,7 @@ type knownVersions struct {
 	history *schema.History
 }
 
-// learn keeps h if it has more versions, and m if it is newer. h is nil for a stream with one version.
+// learn adopts the history h if it has more versions, and the meanings m if they are newer. h may be nil.
 func (k *knownVersions) learn(h *schema.History, m *schema.Meanings) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -28,9 +28,9 @@ func (k *knownVersions) learn(h *schema.History, m *schema.Meanings) {
 	k.history = k.history.WithMeanings(m)
 }
 
-// Versions returns the history of the schema as of Open, or of the last Alter or Describe. It is never
-// nil. A set has the versions that all its partitions have; for where they start, use Describe.
-// A scan that follows the stream in this process keeps the meanings current.
+// Versions returns the schema history as of Open, or of the last Alter or Describe. It is never nil. For a set, the
+// history has the versions that all partitions share; Describe tells where each version starts. A scan with Follow that
+// runs in this process also updates the history's meanings.
 func (s *Stream) Versions() *schema.History {
 	s.known.mu.Lock()
 	defer s.known.mu.Unlock()
@@ -119,7 +119,7 @@ func (s *Stream) alterSet(ctx context.Context, c stream.Change) (Config, error) 
 	return s.withLayout(config), nil
 }
 
-// KeyIn returns the name that a set's key field has in the version s of h. l.Key may be any current or former name.
+// KeyIn returns the name of a set's key field in the schema version s. l.Key may be any name that the field has in h.
 //
 // Plumbing: for the locations and front ends of this module.
 func KeyIn(l partition.Layout, h *schema.History, s *schema.Schema) string {

@@ -40,7 +40,7 @@ func Enable(ctx context.Context, s *store.Stream) (all []evidence.Checkpoint, er
 	return all, err
 }
 
-// Checkpoint syncs the stream if it can, and signs and anchors the durable records.
+// Checkpoint syncs the stream if possible, signs a checkpoint of the durable records, and sends it to the anchors.
 func (l Log) Checkpoint(ctx context.Context) (evidence.Checkpoint, error) {
 	a, err := l.run(ctx, evidencecall.Request{Do: evidencecall.Checkpoint})
 	return a.Checkpoint, err
@@ -52,7 +52,7 @@ func (l Log) NewGeneration(ctx context.Context, reason string) (evidence.Checkpo
 	return a.Checkpoint, err
 }
 
-// A Status says how much of a stream its evidence covers.
+// A Status reports how many of a stream's records are covered by tamper evidence.
 type Status struct {
 	evidence.Status
 	Signer *stream.EvidenceStats // nil unless a running process is known to sign the stream
@@ -85,7 +85,7 @@ func (l Log) Entries(ctx context.Context, from int64) iter.Seq2[evidence.Entry, 
 	}
 }
 
-// Prove returns a proof that a checkpoint covers a record. The zero Checkpoint stands for the newest one.
+// Prove returns a proof that the checkpoint at covers the record seq. A zero at means the newest checkpoint.
 func (l Log) Prove(ctx context.Context, seq stream.Seq, at evidence.Checkpoint) (*evidence.Proof, error) {
 	return proofOf(l.run(ctx, evidencecall.Request{Do: evidencecall.Prove, Seq: uint64(seq), At: at}))
 }

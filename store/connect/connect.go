@@ -34,8 +34,8 @@ type Options struct {
 	// Stream configures the writers of a directory. By default they accept commands from ledgerctl
 	// and upload to their bucket, as a server does.
 	Stream stream.OpenOptions
-	// Evidence has the keys and anchors with which a directory's streams are signed, if they have tamper
-	// evidence. A server signs with its own. See package store/audit.
+	// Evidence has the signing keys and anchors for a directory's streams that have tamper evidence. A server signs
+	// with its own keys. See package store/audit.
 	Evidence evidence.Options
 	// OnRecovery, if not nil, is called whenever a partition of a directory is opened for writing.
 	OnRecovery func(stream.OpenReport)

@@ -14,8 +14,8 @@ import (
 type BackupOptions struct {
 	// Quick has the same meaning as in stream.BackupOptions.
 	Quick bool
-	// Order lists streams so that each is derived from the later ones, such as an output before its input. Backup finds
-	// this order by itself for a replay with Snapshots, or with the default Consumer.
+	// Order lists streams to copy first. List a derived stream, such as an output, before its input. Backup finds this
+	// order by itself for a replay that uses Snapshots or the default Consumer.
 	Order []string
 	// OnNote, if not nil, receives warnings.
 	OnNote func(string)

@@ -25,7 +25,7 @@ func OfRecord(t reflect.Type) (*Struct, error) {
 	return nil, fmt.Errorf("%w\n\n%s", s.summarized(err), s.advice())
 }
 
-// summarized shortens an error from Schema. Several untagged fields share one line, because the advice lists them.
+// summarized shortens an error from Schema by replacing the errors for untagged fields with a single count.
 func (s *Struct) summarized(err error) error {
 	columns, _ := s.columns()
 	rest, untagged := *s, 0
@@ -40,8 +40,8 @@ func (s *Struct) summarized(err error) error {
 		_, err = rest.columns()
 		err = errors.Join(fmt.Errorf("%w: %v has %d fields that need a tag", schema.ErrSchema, s.typ, untagged), err)
 	}
-	// If the struct has no ts, one of its fields may still become ts, so allow one extra field. The advice names any
-	// field that it then omits.
+	// Allow one extra field if the struct has no ts, because one field may still become ts. The advice names any field
+	// that it has to omit.
 	if n := len(recordFields(columns)); n > schema.MaxFields && (s.field("ts") != nil || n > schema.MaxFields+1) {
 		err = errors.Join(err, fmt.Errorf("%w: %v has %d fields, and a record holds at most %d besides its time",
 			schema.ErrSchema, s.typ, n, schema.MaxFields))
@@ -88,7 +88,7 @@ func (s *Struct) suggestions() (all []suggestion) {
 		isRival := func(other field) bool { return other.Name == f.Name && !s.isShadowed(other) }
 		isTaken := slices.ContainsFunc(s.fields[:i], isRival) || (s.isShadowed(f) && slices.ContainsFunc(s.fields, isRival))
 		f.path = s.uniquePath(f)
-		if isTaken || f.hint != "" { // a hint means that the tag's name is really an option
+		if isTaken || f.hint != "" { // hint is set if the tag has an option where its name should be
 			f.Name = nameOfPath(f.path)
 		}
 		all = append(all, newSuggestion(f, all))
@@ -108,7 +108,7 @@ func (s *Struct) suggestions() (all []suggestion) {
 			all = append(all, newSuggestion(f, all))
 		}
 	}
-	suggestRoles(all) // unexported fields get only the roles that are left
+	suggestRoles(all) // again, to give the remaining roles to unexported fields
 	for i := range all {
 		all[i].suggest()
 	}
@@ -127,7 +127,7 @@ func newSuggestion(f field, earlier []suggestion) suggestion {
 	_, invalid := storedColumn(f)
 	_, inHead := head[f.Name]
 	isUnstated := f.tag == "" && (f.typ != timeType || f.unexported)
-	if inHead && (invalid != nil || isUnstated) { // keep a venue's own seq or ts apart from the record's
+	if inHead && (invalid != nil || isUnstated) { // rename a venue's seq or ts, which would clash with the record's
 		f.Name = "own_" + f.Name
 	}
 	name := f.Name
@@ -277,13 +277,13 @@ func suggestTS(all []suggestion, unexported bool) {
 	x := times[max(0, at)]
 	fields := slices.DeleteFunc(slices.Clone(all), func(other suggestion) bool { return other.unexported && !unexported })
 	switch f := x.bare(); {
-	case f.typ == timeType && len(times) == 1 && len(fields) == schema.MaxFields+1: // no room for role=time's copy
+	case f.typ == timeType && len(times) == 1 && len(fields) == schema.MaxFields+1: // a separate ts would not fit
 		x.tag, x.remark = "ts", "a record is refused if this is not set"
 	case isFloat(f.typ) && f.converter == nil:
 		x.tag, x.remark = "ts,unit=s,round", "check the unit; rounds to microseconds"
 	case integerKind(f.typ) != 0 && f.converter == nil:
 		x.tag, x.remark = "ts,unit=ms", "check the unit"
-	default: // a time may be unset, and the format of a text is unknown until values arrive
+	default: // keep the field beside ts: the time may be unset, or be text in an unknown format
 		x.tag, x.remark = x.tag+",role=time", "gives ts, which should be the time of the event"
 	}
 }
@@ -317,7 +317,7 @@ func leaveOutExcess(all []suggestion) {
 
 // narrowTexts changes inline text fields to dictionary fields, last field first, until the record is narrow enough.
 func narrowTexts(all []suggestion) {
-	const fieldBytesMax = 512 - 2*wordSize // a record's 512 bytes, less seq and ts
+	const fieldBytesMax = 512 - 2*wordSize // the maximum record size, minus seq and ts
 	excess := -fieldBytesMax
 	for _, x := range all {
 		if c, _ := x.column(); x.tag != "-" && c.Name != "ts" {

@@ -23,10 +23,10 @@ func isTimeName(name string) bool {
 		"updated") && !hasWord(name, "force", "by", "price")
 }
 
-// vagueNames lists names that suggest a role, but too weakly for queries to assume it. If a struct has several names
-// for one role, the first in the list wins.
+// vagueNames lists field names that hint at a role, but too weakly for queries to rely on them. If a struct has several
+// of the names for one role, the earliest name in the list gets the role.
 var vagueNames = []struct {
-	role, beside string // beside, if set, is another role that the struct must have
+	role, beside string // beside is a second role that the struct must also have, or ""
 	names        []string
 }{
 	{roles.Symbol, "", []string{"trading_symbol", "tradingsymbol", "asset_pair", "coin", "market"}},
@@ -38,7 +38,7 @@ var vagueNames = []struct {
 	{roles.Leaves, roles.Status, []string{"qty_remaining"}},
 }
 
-// isOpen reports whether the advice may give the field a role.
+// isOpen reports whether a role may still be suggested for the field: the field has no tag and no role yet.
 func (x suggestion) isOpen() bool { return x.field.tag == "" && x.role == "" }
 
 // hasRole reports whether any field has the role. A field named product does not count, because it often holds a margin
@@ -64,7 +64,7 @@ func suggestRoles(all []suggestion) {
 				continue
 			}
 			isBool := all[i].typ.Kind() == reflect.Bool
-			staysText := hasWord(name, "average", "avg") && all[i].bare().isText() // it may have any number of decimals
+			staysText := hasWord(name, "average", "avg") && all[i].bare().isText() // may have too many decimals
 			if isBool == hasWord(name, "buy", "buyer") && !staysText {
 				all[i].role = vague.role
 			}
@@ -77,8 +77,8 @@ func suggestRoles(all []suggestion) {
 	}
 }
 
-// separateRivals assigns distinct roles when an order's state has several price or quantity fields, between which
-// queries would refuse to choose. role is for the last fill's value, and ofOrder for the order's own value.
+// separateRivals assigns distinct roles to several price (or quantity) fields of an order, because queries refuse to
+// choose among them. The last fill's value gets role, and the order's own value gets ofOrder.
 func separateRivals(all []suggestion, role, ofOrder string) {
 	var rivals []*suggestion
 	for i, x := range all {
@@ -147,9 +147,9 @@ func (x *suggestion) usualScale() (scale int, isLimited bool) {
 	case hasWord(last, "average", "avg"):
 		return 10, false
 	case hasWord(x.Name, "price", "px"), isFloat(x.bare().typ) && hasWord(last, "stop", "limit"):
-		// An average, a mark or an index is not a multiple of the tick.
+		// Only order prices have few decimals. An average, mark or index price is not a multiple of the tick size.
 		return 10, isAny(roles.Price) && hasWord(x.Name, "limit", "stop", "trigger")
-	case hasWord(last, "fee", "fees", "commission", "rebate", "rate"): // these are small products of other decimals
+	case hasWord(last, "fee", "fees", "commission", "rebate", "rate"): // these are small and have many decimals
 		return 12, false
 	case isAny(roles.Quantity, roles.OrderQuantity, roles.Filled, roles.Leaves):
 		return 9, !hasWord(x.Name, "quote")
@@ -157,9 +157,9 @@ func (x *suggestion) usualScale() (scale int, isLimited bool) {
 	return otherScale, false
 }
 
-// textOptions returns the tag options for a text field. It suggests a scale only for decimals that a scaled i64 can
-// hold. A product such as a fee or a cost may have 20 decimals or be in the billions, so it stays text, like IDs and
-// times. Any other text goes to the dictionary.
+// textOptions returns the tag options for a text field. A decimal gets a scale only if a scaled i64 can hold it. A fee
+// or a cost may have 20 decimals or be in the billions, so it is stored as inline text, as IDs and times are. Any other
+// text goes to the dictionary.
 func (x *suggestion) textOptions() string {
 	texts := x.bare().newTexts(dictText)
 	_, notNumber := ParseNumber(texts.zeroText(), schema.I64, 0)

@@ -53,7 +53,7 @@ var qualifiers = map[string]string{
 	"initial": roles.OrderQuantity,
 }
 
-// amountRole returns the role that the words of the field's name imply, or "". The default for an amount is Quantity.
+// amountRole guesses from the field's name which of an order's quantities the field holds. It returns the role, or "".
 func (x suggestion) amountRole() string {
 	f := x.bare()
 	isInteger := integerKind(f.typ) != 0 && f.typ.Kind() != reflect.Bool
@@ -97,7 +97,7 @@ func suggestOrderRoles(all []suggestion) {
 		state(roles.OrderQuantity, roles.Quantity)
 	}
 	state(roles.OrderQuantity, roles.OrderQuantity)
-	// If the only other field is FilledQty, Amount may be money, and FilledQty the size of a fill.
+	// In a struct with only Amount and FilledQty, Amount may be money, and FilledQty may be the size of one fill.
 	mayBeFill := !amountsAreMoney && hasRole(all, roles.Quantity) && !hasRole(all, roles.OrderQuantity)
 	if slices.ContainsFunc(all, isWhole) && !mayBeFill {
 		state(roles.Filled, roles.Filled)
@@ -113,7 +113,7 @@ func isLastQuantity(x suggestion) bool {
 	return x.usedRole() == roles.Quantity && hasWord(x.Name, "last")
 }
 
-// askForAmounts returns a comment that asks the user to tag each order amount for which no stored field has the role.
+// askForAmounts returns requests that the user tag an order's quantity and filled amount, if no field has those roles.
 func askForAmounts(all []suggestion) (requests []string) {
 	if !describesOrder(all) {
 		return nil

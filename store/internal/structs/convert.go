@@ -38,7 +38,7 @@ func convertInteger(dst []byte, to schema.Kind, src []byte, from schema.Kind) er
 	return nil
 }
 
-// setInteger stores v, whose kind is from, in the Go integer or bool at value, whose type is t and whose kind is own.
+// setInteger stores v in the Go integer or bool at value, of type t and kind own. from is the stored kind of v.
 func setInteger(t reflect.Type, own schema.Kind, value unsafe.Pointer, v int64, from schema.Kind) error {
 	noBool := v > 1 && t.Kind() == reflect.Bool
 	if !own.Fits(v, from) || noBool {
@@ -87,7 +87,7 @@ func putPrintable(field unsafe.Pointer, size int, text string) bool {
 	return bad == 0
 }
 
-// ParseField is like ParseNumber, but also accepts the name of a side or a kind.
+// ParseField is like ParseNumber, but also accepts words such as "buy" if f is a side or kind field.
 func ParseField(text string, f schema.Field) (int64, error) {
 	if f.Scale == 0 {
 		if code, ok := shapes.ParseCode(f.Name, text); ok {

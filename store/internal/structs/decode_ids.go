@@ -33,7 +33,7 @@ func (c *column) decodeIDs(to, from Values) {
 	}
 }
 
-// setIDs decodes IDs of any kind into strings. The strings use room as their memory for as long as it has space.
+// setIDs decodes IDs of any kind into strings. The strings are stored in the buffer room until that buffer is full.
 func (c *column) setIDs(to, from Values, room []byte) {
 	free := room[:0]
 	for i := range from.n {
@@ -61,8 +61,8 @@ func cloneFields(from Values, size int) []byte {
 	return fields
 }
 
-// setPrintable points each string at its ID in fields, without copying. If it reports false, some ID is not printable
-// ASCII, and every non-empty string must be set again. Checking all IDs at once takes half as long as checking each.
+// setPrintable points each string at its ID in fields, without copying. It returns false if any ID is not printable
+// ASCII; the caller must then set all non-empty strings again. One check of all IDs is twice as fast as one for each.
 func setPrintable(to Values, fields []byte, size int) bool {
 	if !printableOrZero(fields) {
 		return false

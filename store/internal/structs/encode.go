@@ -142,7 +142,7 @@ func (c *Codec) encodeField(column *column, stored []byte, value unsafe.Pointer,
 	return c.encodeValue(column, stored, value, unknown)
 }
 
-// encodeValue converts a value whose pointer or sql.Null wrapper, if any, has been removed.
+// encodeValue converts one Go value into stored. The caller has already removed any pointer or sql.Null wrapper.
 func (c *Codec) encodeValue(column *column, stored []byte, value unsafe.Pointer, unknown *unknownStrings) error {
 	switch column.form {
 	case instant:
@@ -181,7 +181,7 @@ func (c *Codec) encodeValue(column *column, stored []byte, value unsafe.Pointer,
 	case column.form == timeText:
 		return c.putTimeText(column, stored, text)
 	}
-	if text != "" && text[0] > '9' { // only a word needs the stream's meanings; a lookup would slow every price
+	if text != "" && text[0] > '9' { // look up only words, such as "buy": a lookup would slow down every price
 		return c.putWord(column, stored, text)
 	}
 	return column.putDecimal(stored, text)
@@ -199,7 +199,7 @@ func (c *column) putID(stored []byte, text string) error {
 	return err
 }
 
-// putWord stores the code that the stream's meanings give to a word for a side or a kind.
+// putWord stores the stream's code for a word, such as "buy", in a side or kind field.
 func (c *Codec) putWord(column *column, stored []byte, word string) error {
 	value, err := roles.StoredInteger(c.stream.Versions(), c.schema, column.Name, word)
 	if err != nil {
@@ -252,8 +252,8 @@ func (c *column) putRounded(stored []byte, text string) error {
 	return c.putDecimal(stored, digits)
 }
 
-// These suffixes follow a tag that an error message suggests, because Ensure fails if only the tag is changed. A
-// migration can change a scale, but cannot move values to the dictionary.
+// An error that suggests another tag ends with one of these suffixes, because changing only the tag would make Ensure
+// fail. A migration can change a scale, but cannot move values to the dictionary.
 const (
 	inNewStream    = ", in a new stream"
 	afterMigration = inNewStream + " or after ledgerctl migrate"
@@ -277,7 +277,7 @@ func (c *column) fittingScale(number string) string {
 			if _, err := ParseNumber(kept, c.Kind, uint8(scale)); err != nil {
 				continue
 			}
-			if scale > int(c.Scale) { // rounding is often better: a scale that fits a quotient leaves little range
+			if scale > int(c.Scale) { // mention round too, because a larger scale reduces the range
 				return fmt.Sprintf("; without the option round, it needs scale=%d%s", scale, afterMigration)
 			}
 			return fmt.Sprintf("; it needs scale=%d%s", scale, afterMigration)

@@ -14,8 +14,8 @@ import (
 // A float is stored as the shortest decimal that parses back to the same float, which is the number that Go prints. A
 // "step" is one unit of the stored integer, such as 0.01 at scale 2.
 
-// exactSteps is the limit below which one multiplication finds that decimal's number of steps: the rounding errors of
-// the float and of the product then add up to less than half a step.
+// exactSteps is the limit below which multiplying a float by the scale factor gives the exact stored integer. Below the
+// limit, the rounding errors of the float and of the product add up to less than 0.5.
 const exactSteps = 1 << 51
 
 func isFloat(t reflect.Type) bool { return t.Kind() == reflect.Float32 || t.Kind() == reflect.Float64 }
@@ -29,8 +29,8 @@ func (c *column) stepsOf(f float64) (int64, bool) {
 	factor := float64(c.factor)
 	product := float64(f * factor) // the explicit conversion prevents a fused multiply-add
 	steps := math.RoundToEven(product)
-	// In this range a float64 represents every half step exactly. So the exact product rounds to the same step as the
-	// computed product, unless the computed product is exactly a half step.
+	// Below exactSteps, a float64 represents every multiple of 0.5. So the computed product rounds to the same integer
+	// as the exact product, unless the computed product is exactly halfway between two integers.
 	change := math.Abs(product - steps)
 	isSmall := !c.isNearPrice || change < math.Abs(product)*priceTolerance/2
 	isRounded := c.round && change < 0.5 && steps != 0 && isSmall && c.unit == 0
@@ -38,7 +38,7 @@ func (c *column) stepsOf(f float64) (int64, bool) {
 	return int64(steps), isKnown && (c.Kind == schema.I64 || c.Kind.Fits(int64(steps), schema.I64))
 }
 
-// putFloats implements putUsual for floats.
+// putFloats encodes float64 values from index i on. It returns the index of the first value that needs the slow path.
 func (c *column) putFloats(to, from Values, i int) int {
 	if c.typ.Kind() != reflect.Float64 {
 		return i
@@ -97,16 +97,16 @@ func (c *column) putPrinted(stored []byte, f float64, bits int) error {
 	return nil
 }
 
-// isResidue reports whether f looks like the rounding error of a subtraction that should have given 0, such as a
-// remaining quantity of 5.5e-17. A larger residue is a small multiple of a power of two, which a price rarely is.
+// isResidue reports whether f looks like the floating-point error of a subtraction that should have given 0, such as
+// 5.5e-17. Up to 1e-6, f also counts if the low 40 bits of its mantissa are zero, which is rare in a real price.
 func isResidue(f float64) bool {
 	const tiny, lowBits = 1e-15, 1<<40 - 1
 	return math.Abs(f) < tiny || (math.Abs(f) < 1e-6 && math.Float64bits(f)&lowBits == 0)
 }
 
-// checkRounded refuses a price that rounding turned into 0, and warns if rounding changed a price by more than
-// priceTolerance. Any other field may be a price under an unknown name, so it warns if a value other than a residue
-// became 0. digits is the rounded value, and decimals is the number of decimals of f.
+// checkRounded checks the result of rounding f, which has the given number of decimals, to digits. For a price,
+// rounding to 0 is an error, and a change above priceTolerance causes a warning. Any other field may be a price under
+// an unknown name, so rounding to 0 causes a warning, unless f is only a floating-point error.
 func (c *column) checkRounded(f float64, digits []byte, decimals int) error {
 	if c.unit != 0 {
 		c.warn(" has a time that is finer than the stream's unit, to which round changes it")

@@ -25,7 +25,7 @@ const (
 	idText               // text that is stored in the record
 	dictText             // text that is stored as its dictionary code
 	floating             // a float that is stored as a scaled integer
-	counted              // an integer time whose unit is not the stream's
+	counted              // an integer time in a unit other than the stream's
 	timeText             // a time as text, in the form of RFC 3339
 )
 
@@ -42,7 +42,7 @@ func (f field) isText() bool {
 	return f.converter != nil || f.typ.Kind() == reflect.String || hasText(f.typ) || hasJSON(f.typ)
 }
 
-// tagsText reports whether the tag says how to store a text.
+// tagsText reports whether the tag has an option for storing text: dict, a scale or an ID kind.
 func (f field) tagsText() bool { return f.dict || f.scaled || f.Kind.IsID() }
 
 func (f field) storedValue() (field, form, error) {
@@ -181,8 +181,8 @@ func recordFields(columns []column) (fields []schema.Field) {
 }
 
 // Check returns stream.ErrSchemaMismatch, listing every difference between the struct and a schema. Field order is
-// ignored. If chosen is set, the caller picked the schema, which then supplies the unit and the scales that tags leave
-// out. name is the stream's location, for the commands that the error suggests.
+// ignored. If chosen is set, the schema supplies the unit and the scales that the tags omit. name is the stream's
+// location, for the commands that the error suggests.
 func (s *Struct) Check(name string, version *schema.Schema, chosen bool) error {
 	columns, err := s.columns()
 	if err != nil {

@@ -32,7 +32,7 @@ func (s *Struct) NewMeanings(version *schema.Schema, given *schema.Meanings) (*s
 		all.Holds = cmp.Or(m.Holds, all.Holds)
 	}
 	if _, isStated := all.Roles[roles.Status]; !isStated && all.Holds == "" && s.omitsStatus() {
-		all.Roles[roles.Status] = "" // see roles.Resolver.OmitsStatus
+		all.Roles[roles.Status] = "" // an empty role records that the status was left out on purpose
 	}
 	if all.IsZero() {
 		return nil, nil
@@ -41,7 +41,7 @@ func (s *Struct) NewMeanings(version *schema.Schema, given *schema.Meanings) (*s
 	return all, nil
 }
 
-// Lacking returns the flags of ledgerctl alter that would add the parts of m that the history h lacks, or "".
+// Lacking returns the ledgerctl alter flags that would add the meanings m to a stream with history h, or "" if none.
 func Lacking(h *schema.History, m *schema.Meanings) string {
 	m, _ = roles.State(h.WithMeanings(nil), m) // invalid meanings have been refused
 	differing, _ := difference(m, h.Meanings())
@@ -51,8 +51,8 @@ func Lacking(h *schema.History, m *schema.Meanings) string {
 	return roles.Spell(h.WithMeanings(differing))
 }
 
-// meanings returns the meanings that the tags state (tagged), and those found by asking the side's Go type for the
-// names of its values (found). Either may be empty. Check must have accepted version.
+// meanings returns two sets of meanings, either of which may be empty. tagged comes from the struct's tags. found comes
+// from the names that the side field's Go type gives its values. Check must have accepted version.
 func (s *Struct) meanings(h *schema.History, version *schema.Schema) (tagged, found *schema.Meanings, err error) {
 	columns, _ := s.columns()
 	tagged, found = (&schema.Meanings{}).Clone(), (&schema.Meanings{}).Clone()
@@ -119,7 +119,7 @@ func (s *Struct) CheckMeanings(location string, h *schema.History, version *sche
 		}
 		remedy := fmt.Sprintf("ledgerctl alter %s %s", location, roles.Spell(h.WithMeanings(differing)))
 		switch {
-		case want == tagged && hasOtherNull(differing, h.Meanings()): // a new null turns absent values into numbers
+		case want == tagged && hasOtherNull(differing, h.Meanings()): // a changed null makes absent values numbers
 			errs = append(errs, fmt.Errorf("%w: the tags of %v contradict what the stream states, %s; "+
 				"give the tags the stream's nulls, which its records have", stream.ErrSchemaMismatch, s.typ, roles.Spell(h)))
 		case contradicts && want == tagged:
@@ -136,9 +136,9 @@ func (s *Struct) CheckMeanings(location string, h *schema.History, version *sche
 	return warnings, errors.Join(errs...)
 }
 
-// difference returns the entries of want that are missing or different in has, and reports whether any is different.
-// For a field whose words differ, the result has the field's merged words, because ledgerctl alter replaces all of them
-// at once.
+// difference returns the entries of want that are missing or different in has. contradicts reports whether any entry is
+// different. If a field's words differ, the result lists the field's words from both has and want, because ledgerctl
+// alter replaces all words of a field at once.
 func difference(want, has *schema.Meanings) (differing *schema.Meanings, contradicts bool) {
 	want, has = want.Clone(), has.Clone()
 	differing = (&schema.Meanings{}).Clone()

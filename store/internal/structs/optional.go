@@ -95,7 +95,7 @@ var errEmpty = fmt.Errorf("%w: it is present but empty, and would read back as a
 // emptyWarning is the warning for an empty value under the option omitempty. The field's label precedes it.
 const emptyWarning = " has a value that is present but empty, and reads back as absent"
 
-// putPointed implements putUsual for *int64 and *float64 fields.
+// putPointed encodes *int64 or *float64 values from index i on. It returns the first index that needs the slow path.
 func (c *column) putPointed(to, from Values, i int) int {
 	for ; i < from.n; i++ {
 		pointer := *(*unsafe.Pointer)(from.at(i))
@@ -115,7 +115,7 @@ func (c *column) putPointed(to, from Values, i int) int {
 	return i
 }
 
-// setPointed is the inverse of putPointed. The pointed-to values share small allocations, as decoded IDs do.
+// setPointed decodes values into *int64 or *float64 fields. The values share small allocations, as decoded IDs do.
 func (c *column) setPointed(to, from Values) {
 	const together = sharedIDBytes / wordSize
 	null := c.nullBits
@@ -201,9 +201,9 @@ func (c *Codec) decodeOptional(column *column, to, from Values) (int, error) {
 	return 0, nil
 }
 
-// decodeBesideNulls is like decode, for a float or decimal field that has no wrapper although records may hold nulls. A
-// null becomes "" in a string. In other types a null of 0 becomes zero; any other null becomes NaN in a float, and is
-// an error in a decimal type.
+// decodeBesideNulls is like decode, for a float or decimal field that cannot represent the nulls that records may hold.
+// A string field gets "" for a null. Other types get zero if the null is stored as 0. Otherwise a float gets NaN, and a
+// decimal type gets an error.
 func (c *Codec) decodeBesideNulls(column *column, to, from Values) (int, error) {
 	if failed, err := c.decode(column, to, from); err != nil {
 		return failed, err

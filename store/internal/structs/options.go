@@ -73,7 +73,7 @@ func (f *field) setWord(word, values string) error {
 	return nil
 }
 
-// checkOptions refuses tag options that would have no effect on a field of this form, and reports a missing null.
+// checkOptions refuses tag options that do not apply to the field's type, and an optional number without a null option.
 func (f field) checkOptions(form form) error {
 	isNumber := !f.Kind.IsID() && form != dictText && !f.holdsTime()
 	_, inHead := head[f.Name]
@@ -111,7 +111,7 @@ func suggestedNull(kind schema.Kind) string {
 	return strconv.FormatUint(^uint64(0)>>(64-8*kind.Size()), 10)
 }
 
-// nullValue returns what is stored for an absent value, in a stream with the history h, which may be nil.
+// nullValue returns the integer that is stored for an absent value. h is the stream's schema history, and may be nil.
 func (f field) nullValue(h *schema.History) (int64, error) {
 	if f.null == "" {
 		return 0, nil
@@ -119,7 +119,7 @@ func (f field) nullValue(h *schema.History) (int64, error) {
 	return roles.ParseNull(h, f.Field, f.null)
 }
 
-// statedWords returns the tag's words keyed by stored value, as in schema.Meanings.Values.
+// statedWords maps each stored value to the word that the tag gives it, such as "1" to "buy" for the option buy=1.
 func (f field) statedWords(form form) (map[string]string, error) {
 	if f.words == nil || form == dictText || f.Kind.IsID() {
 		return f.words, nil

@@ -14,9 +14,9 @@ import (
 	"example.com/ledger/shapes"
 )
 
-// Param converts a Go value to a parameter for query.Fill, such that it matches the records whose field f was stored
-// from that value. s is the struct that the stream is bound to, or nil. hasStrings reports whether f holds dictionary
-// codes, and unit is the stream's time unit.
+// Param converts a Go value to a query.Fill parameter, in the same way as an append would store the value in the field
+// f. s is the struct that the stream is bound to, or nil. hasStrings reports whether f holds dictionary codes, and unit
+// is the stream's time unit.
 func (s *Struct) Param(f schema.Field, unit schema.Unit, value any, hasStrings func() bool) any {
 	if value == nil {
 		return nil
@@ -57,8 +57,8 @@ func (s *Struct) Param(f schema.Field, unit schema.Unit, value any, hasStrings f
 	return value
 }
 
-// adaptParam unwraps a value that has the type of the struct's field, and converts it if query.Fill could not read it,
-// or would read it in another unit. Any other value is returned unchanged.
+// adaptParam converts a value of the struct field's own type to a form that query.Fill understands: it removes a
+// wrapper, applies a Converter or JSON methods, and converts time units. Other values are returned unchanged.
 func (s *Struct) adaptParam(f schema.Field, unit schema.Unit, value any) any {
 	columns, _ := s.columns() // binding the struct has validated the columns
 	at := slices.IndexFunc(columns, func(c column) bool { return c.Name == f.Name })
@@ -115,7 +115,7 @@ func priceParam(f schema.Field, v reflect.Value, price encoding.TextMarshaler) a
 	count := storedParam(f, v)
 	text, err := price.MarshalText()
 	if string(text) == fmt.Sprint(count) {
-		return count // the integer means the same as the text, and lets the store warn about it
+		return count // pass the equal integer, so that the store can warn about a missing scale
 	}
 	_, notNumber := strconv.ParseFloat(string(text), 64)
 	if err != nil || notNumber == nil {
@@ -133,7 +133,7 @@ func priceParam(f schema.Field, v reflect.Value, price encoding.TextMarshaler) a
 	return price
 }
 
-// namesNumber reports whether a filter can turn the value's text into a number without a dictionary.
+// namesNumber reports whether the value's text is a number, a time or a standard word, and so needs no dictionary.
 func namesNumber(f schema.Field, value encoding.TextMarshaler) bool {
 	text, _ := value.MarshalText() // an enum need not have a name for each number
 	_, isCode := shapes.ParseCode(f.Name, string(text))

@@ -90,7 +90,7 @@ func Register(t reflect.Type, tags map[string]string, converters []Converter) er
 	return nil
 }
 
-// omitUnlisted records as omitted each field of t that no listed field contains. t is the struct or a nested struct.
+// omitUnlisted adds to s.omitted the fields of t that the call of Register does not list. t may be a nested struct.
 func (s *Struct) omitUnlisted(t reflect.Type, at nesting, listed []field) {
 	for declared := range t.Fields() {
 		f := s.newField(at.path+declared.Name, declared.Type, at.offset+declared.Offset)
@@ -112,7 +112,7 @@ func (f field) end() uintptr { return f.offset + f.typ.Size() }
 
 func (f field) overlaps(other field) bool { return f.offset < other.end() && other.offset < f.end() }
 
-// UnlistedWarning returns a warning that names the fields that Register neither stored nor marked "-", or "".
+// UnlistedWarning returns a warning that names the fields that the call of Register left out, or "" if there are none.
 func (s *Struct) UnlistedWarning() string {
 	var paths []string
 	for _, f := range s.omitted {

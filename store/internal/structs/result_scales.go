@@ -35,8 +35,8 @@ var tradingSources = map[string]string{
 	"volume": "qty", "position": "qty", "bought": "qty", "sold": "qty",
 }
 
-// keepsScale reports whether a result column holds values of a decimal field. Its cells may have no decimal point,
-// because they are printed with the decimals of their symbol.
+// keepsScale reports whether a result column holds values of a decimal field. The cells alone cannot tell, because a
+// symbol may be printed with no decimals.
 func (r *results) keepsScale(version *schema.Schema, column string) bool {
 	function, source := r.callOf(column)
 	if field, ok := tradingSources[column]; ok && function == "" && r.request.Name != "query" {

@@ -14,11 +14,11 @@ import (
 	"example.com/ledger/shapes"
 )
 
-// UseOwnSides rewrites the side column of a list of orders into the values that the struct expects. Such a list uses
-// Ledger's side codes, whatever the stream stores. The field gets the value that its tag or type gives to the side, or
-// else the value that the stream stores. A plain integer keeps Ledger's codes, on which programs may rely, with a
-// warning if the stream uses other numbers. Any other untagged number causes a warning if its values differ from
-// Ledger's codes, which the program may expect.
+// UseOwnSides converts the side column of an order listing from Ledger's codes (0 buy, 1 sell) to the values that the
+// struct expects. Those values come from the field's tag or type, or else from the stream.
+//
+// A plain integer field keeps Ledger's codes, because programs may rely on them. UseOwnSides warns if the stream uses
+// other numbers. It also warns if it changes the values of any other numeric field whose tag gives no words.
 func (s *Struct) UseOwnSides(ctx context.Context, table *report.Table, from Stream, of report.Request,
 	warn func(string)) error {
 	listsStates, _ := strconv.ParseBool(of.Args["state"])
@@ -84,8 +84,8 @@ func (f *field) valueType() reflect.Type {
 	return f.typ
 }
 
-// sideWords maps each value of a side field, written as a result cell, to its word. It is empty if the cells need no
-// rewriting.
+// sideWords maps each value that the side field expects to its word, such as "1" to "buy". The map is empty if the
+// result's cells need no conversion.
 func (f *field) sideWords(stored *roles.Codes) map[string]string {
 	t := f.valueType()
 	isNumber := integerKind(t) != 0 && !f.dict
@@ -105,7 +105,7 @@ func (f *field) sideWords(stored *roles.Codes) map[string]string {
 		return askSides(t)
 	case stored.IsStandard, isNumber && stored.AreStrings:
 		return nil
-	case stored.Field.Kind.IsID() && !stored.IsStated: // any plain spelling may be stored
+	case stored.Field.Kind.IsID() && !stored.IsStated: // the stream may store any usual spelling
 		return map[string]string{"buy": "buy", "sell": "sell"}
 	}
 	return stored.Words()

@@ -102,8 +102,8 @@ func (r *results) callOf(column string) (function, source string) {
 	return strings.ToLower(match[1]), match[2]
 }
 
-// parsesText reports whether a field of type t is set from a cell by UnmarshalText. For a named integer type that
-// applies only to text or a decimal, because its UnmarshalText would expect a name rather than a plain number.
+// parsesText reports whether a cell of column c is read into type t with UnmarshalText. An integer type uses
+// UnmarshalText only for text or a decimal, because that method would expect a name rather than a plain number.
 func (f *field) parsesText(t reflect.Type, c report.Column) bool {
 	return unmarshals(t) && (integerKind(t) == 0 || f.scaled || f.dict || c.Kind == report.TextColumn)
 }
@@ -203,9 +203,9 @@ func (r *results) parseTime(c report.Column, cell string) (time.Time, error) {
 	return timeOf(n, r.schema.Unit(), true), err
 }
 
-// stringOf returns the string that a cell stands for. It undoes the formatting of package codetext, in which a code
-// that has no string looks like a string. The cell is a value of the field source; if other is set, that field belongs
-// to the query's second stream.
+// stringOf returns the dictionary string that a result cell shows. It undoes the formatting of package codetext, which
+// prints a code without a string as text too. source is the cell's field in the stream; if other is set, that field
+// belongs to the query's second stream.
 func (r *results) stringOf(ctx context.Context, f *field, source string, other bool, cell string) (string, error) {
 	m, isField := r.schema.Member(source)
 	if m.Kind.IsID() || !isField && !strings.Contains(source, ".") {

@@ -25,7 +25,7 @@ type stringCache struct {
 
 	mu    sync.RWMutex // locked once for a batch of records
 	texts map[uint64]string
-	low   []string // texts as a slice, for codes below lowCodes; "" for an unknown code
+	low   []string // the strings indexed by code, for codes below lowCodes; "" if unknown
 	ahead uint64   // the highest code that has been prefetched
 }
 
@@ -144,7 +144,7 @@ func (c *column) intern(ctx context.Context, s Stream, texts []string) error {
 	defer c.strings.mu.Unlock()
 	for i, text := range texts {
 		c.strings.codes.add(text, codes[i])
-		if _, changed := dictionary.Composed(text); !changed { // non-NFC text may be stored in another form
+		if _, changed := dictionary.Composed(text); !changed { // the dictionary may store a normalized form
 			c.strings.addText(codes[i], text)
 		}
 	}

@@ -52,10 +52,10 @@ type field struct {
 	broken bool // the tag has an error
 
 	omitEmpty   bool // a value that is present but empty is stored as absent
-	hasTimeRole bool // the tag has role=time; the next field shares this one's memory and has copiesTime
+	hasTimeRole bool // the tag has role=time; the next field in Struct.fields is the derived ts
 	copiesTime  bool // the field is the ts derived from a role=time field; it is never decoded
 	notInJSON   bool // the field, or a struct that contains it, has the tag json:"-"
-	unexported  bool // the field is unexported and untagged, so only the advice considers it
+	unexported  bool // the field is unexported and untagged: it appears only in suggested tags
 
 	fullPath string // path, with the names of embedded structs; "" in a registered struct
 
@@ -64,7 +64,7 @@ type field struct {
 	words     map[string]string // maps each value to its word, from options such as buy=BOT
 	converter *Converter
 
-	wrapper wrapper // set by stored, which also replaces typ with the wrapped type
+	wrapper wrapper // the pointer or sql.Null around the value; set by the method stored
 }
 
 var known sync.Map // a cache from reflect.Type to *Struct
@@ -100,7 +100,7 @@ type nesting struct {
 	offset uintptr
 	path   string // ends with a dot, unless it is ""
 	prefix string // prepended to the names of the struct's fields
-	named  bool   // the prefix is from a tag, and so also applies to names from tags
+	named  bool   // prefix comes from a tag, so it also applies to field names given in tags
 
 	fullPath  string
 	notInJSON bool
@@ -178,7 +178,7 @@ func isNested(t reflect.Type) bool {
 	return !isOptional && !slices.ContainsFunc(slices.Collect(t.Fields()), isLost)
 }
 
-// isOpaque reports whether a struct has data, but no field that collect would look at.
+// isOpaque reports whether a struct has data, but no exported or embedded field.
 func isOpaque(t reflect.Type) bool {
 	visible := func(f reflect.StructField) bool { return f.IsExported() || f.Anonymous }
 	return t.Size() > 0 && !slices.ContainsFunc(slices.Collect(t.Fields()), visible)

@@ -13,8 +13,8 @@ import (
 	"example.com/ledger/schema"
 )
 
-// texts converts values of one type to and from text. It uses the first that exists of a Converter, the type's text
-// methods and its JSON methods. A type with none of these must be a string.
+// texts converts values of one type to and from text. It prefers a Converter, then the type's text methods, and then
+// the type's JSON methods. A type with none of these must be a string.
 type texts struct {
 	typ       reflect.Type
 	methods   bool // conversion calls a Converter or methods; false for a plain string

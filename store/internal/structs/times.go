@@ -13,7 +13,7 @@ import (
 	"example.com/ledger/stream"
 )
 
-// second is a time unit that a struct field may use, although a stream cannot.
+// second is the time unit "s". A struct field may count seconds, although a stream cannot.
 const second = schema.Millisecond + 1
 
 func parseUnit(text string) (schema.Unit, error) {
@@ -54,8 +54,8 @@ func (f field) hasTimeName() bool { return f.Name == "ts" || strings.HasSuffix(f
 // holdsTime reports whether the record stores the field as a time. The field's kind must have been filled in.
 func (f field) holdsTime() bool { return f.Name == "ts" || f.IsTime() }
 
-// isClock reports whether an unwrapped field is meant as a time. An integer without a unit is not, unless it is ts: it
-// is stored like any other integer.
+// isClock reports whether the field is meant to hold a time. An integer counts only if it has a unit or is named ts. f
+// must already be unwrapped.
 func (f field) isClock() bool {
 	isPlain := f.converter == nil
 	switch {
@@ -152,7 +152,7 @@ func (c *Codec) putTime(column *column, stored []byte, t time.Time) error {
 	return nil
 }
 
-// checkTime returns an error, warns or accepts a time that would be stored as 0, depending on the column.
+// checkTime handles a time that would be stored as 0. Depending on the column, it accepts the time, warns or fails.
 func (c *Codec) checkTime(column *column, t time.Time, fits bool) error {
 	switch {
 	case t.IsZero() && column.Name == "ts" && !c.stamped:
@@ -203,7 +203,7 @@ func (c *column) timeOfCopy(text string) time.Time {
 	return t
 }
 
-// putCount stores an integer time in the stream's finer unit.
+// putCount converts an integer time from the field's unit to the stream's finer unit, and stores the result.
 func (c *column) putCount(stored []byte, value unsafe.Pointer) error {
 	v := c.own.Int(unsafe.Slice((*byte)(value), c.own.Size()))
 	scaled := v * c.factor
@@ -215,8 +215,8 @@ func (c *column) putCount(stored []byte, value unsafe.Pointer) error {
 	return nil
 }
 
-// setCount is the inverse of putCount. A ts that the stream set itself is truncated to the field's unit rather than
-// refused, because it did not come from the field.
+// setCount converts a stored time to the unit of an integer field. An inexact conversion is an error, except that a ts
+// that the stream set itself is truncated.
 func (c *Codec) setCount(column *column, value unsafe.Pointer, v int64) error {
 	isStamped := c.stamped && column.Name == "ts"
 	if v%column.factor != 0 && !isStamped {

@@ -56,8 +56,8 @@ func sideOf(t reflect.Type, n int64) string {
 // askSides probes the side type t and returns the word for each of its values. It returns nil unless it finds both buy
 // and sell.
 func askSides(t reflect.Type) map[string]string {
-	// A method such as "if s == Buy … else" returns a word for every number. If the type uses Ledger's own codes,
-	// ignore that fallback word: storing it in the meanings would only make older releases refuse a stream that they
+	// Some String methods return a default word, such as "sell", for every unknown number. If the type uses Ledger's
+	// own codes, ignore that default. Storing it in the meanings would make older releases refuse a stream that they
 	// read correctly.
 	const unusedValue = 100
 	var otherwise string
@@ -81,9 +81,9 @@ func askSides(t reflect.Type) map[string]string {
 	return nil
 }
 
-// spellingsOf returns, for each code of a side or kind, a text that the field's type parses and that maps back to that
-// code. It applies to a field with scale=0 whose type has text methods, and returns nil for any other column. Such a
-// field stores Ledger's code for a word, and the type might misread the code's digits.
+// spellingsOf maps each code of a side or kind field to a text that the field's Go type can parse, such as "BUY".
+// Decoding uses these texts, because the type might misread the code's digits. The result is nil unless the field has
+// scale=0 and a type with text methods.
 func (c *column) spellingsOf() map[int64]string {
 	names := shapes.NamesOf(c.Name)
 	if c.form != decimal || c.Scale != 0 || names == nil || !c.texts.methods {
@@ -127,7 +127,7 @@ func (c *column) checkSpelling(code int64, text string) error {
 		"in place of scale=0", schema.ErrRange, text, code, c.typ)
 }
 
-// useOwnCodes rekeys the column's spellings from Ledger's codes to the codes that the stream's meanings state.
+// useOwnCodes changes the keys of c.spellings from Ledger's standard codes to the stream's own codes, if they differ.
 func (c *column) useOwnCodes(r roles.Resolver) {
 	codes, _ := r.CodesOf(c.Name)
 	if !codes.IsStated || codes.IsStandard {
