@@ -9,7 +9,7 @@ import (
 	"example.com/ledger/schema"
 )
 
-// withSchemaChange returns i after the change c. The new version's start is provisional: alterDeeply sets it.
+// withSchemaChange returns i with the schema change c applied. alterDeeply later sets where the new version starts.
 func (i Info) withSchemaChange(c schema.Change) (Info, error) {
 	before := i.Versions()
 	h, err := before.With(c, before.Newest().From)
@@ -47,8 +47,8 @@ func (s *Stream) useInfoLocked(info Info) {
 	}
 }
 
-// lowerVersionStarts lowers the start of any schema version that lies beyond the last record, as in a restored copy
-// whose stream.json is newer than its records. A replica gets the missing records from its log or its peers instead.
+// lowerVersionStarts moves schema versions that start beyond the last record back to the end of the stream. That is
+// needed if a restored stream.json is newer than the records. A replica fetches the missing records instead.
 func (s *Stream) lowerVersionStarts() error {
 	h := s.info.History
 	if h == nil || s.replica || h.Newest().From <= s.appended {

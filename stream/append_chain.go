@@ -13,9 +13,9 @@ import (
 
 var entryLists = sync.Pool{New: func() any { return new([]producer.Entry) }}
 
-// appendChain appends a producer's consecutive batches, starting with number o.Number, which is above 1. recs holds the
-// records, and counts the number of records in each batch. It calls stored, under mu, for each batch before the first
-// failure. After ErrPoisoned, later batches may be stored too. remembered is the size of the producer's window.
+// appendChain appends several consecutive batches of one producer. The first has the number o.Number, which is above 1.
+// recs holds all records, and counts holds the size of each batch. stored is called, under mu, for each batch until one
+// fails; after ErrPoisoned, later batches may be stored too. remembered is the result of windowLocked.
 //
 // Unless o.Async is set, appendChain waits for the sync, but only WaitDurable reports a failure of the sync.
 func (s *Stream) appendChain(recs []byte, counts []uint32, o *AppendOptions,
@@ -42,8 +42,8 @@ func (s *Stream) appendChain(recs []byte, counts []uint32, o *AppendOptions,
 	return remembered, err
 }
 
-// windowLocked returns how many unacknowledged batches a producer may have. A wide window applies only after it is
-// saved in the producers file, because recovery, backups and migrations start from that file.
+// windowLocked returns how many unacknowledged batches a producer may have. The larger limit, producer.WideWindow,
+// applies only once the producers file records it, because recovery, backups and migrations start from that file.
 func (s *Stream) windowLocked(id producer.ID) int {
 	if slices.Contains(s.savedWide, id) && slices.Contains(s.producers.Wide(), id) {
 		return producer.WideWindow
@@ -51,7 +51,7 @@ func (s *Stream) windowLocked(id producer.ID) int {
 	return s.producers.LastingWindow()
 }
 
-// entriesOf returns the producer entry of each batch in a chain, as entryOf would. It reuses the memory of entries.
+// entriesOf returns the deduplication entry (number, count and checksum) of each batch. It reuses the slice entries.
 func (s *Stream) entriesOf(entries []producer.Entry, recs []byte, counts []uint32, o *AppendOptions) []producer.Entry {
 	width, from := s.view.width, s.summedFrom()
 	s.view.schema.ClearPadding(recs)
@@ -92,7 +92,7 @@ func (s *Stream) appendRunsLocked(recs []byte, entries []producer.Entry,
 	return end, nil
 }
 
-// nextRun returns how many leading batches form the next run, and their record count. The caller holds mu.
+// nextRun counts the leading batches that can be appended together (a "run"), and their records. The caller holds mu.
 //
 // A run of several batches must be new and must never wait. appendLocked checks only the first number of a run, and
 // releases mu while it waits, so a retry on another connection could store a part of the run meanwhile. Therefore a
@@ -107,10 +107,10 @@ func (s *Stream) nextRun(entries []producer.Entry) (n, records int) {
 	if _, again, _, err := s.producers.Check(entries[0]); again || err != nil {
 		return 1, records
 	}
-	// The active segment has m.limit-m.n free slots, each with WAL space for a record in a frame of its own. The run
-	// needs a slot for each record, and space for one extension frame with an entry for each batch. Stream.left makes
-	// the same comparison in slots, through extensionCost; bytes save a division for each batch. If the run fits, it
-	// needs no new segment, and so cannot block: an append waits only for a new segment or for Alter.
+	// Check that the run fits in the active segment, so that it cannot block: an append waits only for a new segment or
+	// for Alter. Each of the m.limit-m.n free slots has WAL space for one record and one frame header. The run needs a
+	// slot per record, plus an extension frame with an entry per batch. Stream.left makes the same comparison in slots;
+	// comparing bytes here saves a division for each batch.
 	each := s.width + journal.FrameSize
 	free := int64(m.limit-m.n)*int64(each) - journal.FrameSize
 	for n = 1; n < len(entries); n++ {

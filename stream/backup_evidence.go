@@ -8,8 +8,8 @@ import (
 	"example.com/ledger/internal/format/evidencelog"
 )
 
-// announceEnd tells the stream's signer that the backup will end inside a segment. If retention deletes that segment
-// before the next backup, the signer first saves the hashes that are needed to verify the backed-up part. Errors are
+// announceEnd records in the source stream where this backup ends, which may be inside a segment. Before retention
+// deletes that segment, the tamper-evidence signer then saves the hashes that verify the backed-up part. Errors are
 // ignored, because a backup must work from read-only media.
 func (b *backup) announceEnd(n *Snapshot) {
 	if b.info.Evidence && n.end > 0 {
@@ -17,7 +17,7 @@ func (b *backup) announceEnd(n *Snapshot) {
 	}
 }
 
-// withdrawEnds removes the ends that earlier backups announced. This backup has all it can get of those segments.
+// withdrawEnds removes the end positions that announceEnd recorded for earlier backups, which are no longer needed.
 func (b *backup) withdrawEnds(n *Snapshot) {
 	if b.info.Evidence {
 		_ = evidencelog.RemoveBackupEnds(b.fsys, b.dir, resolved(b.dest), n.end) // on failure, the signer removes them
@@ -25,8 +25,8 @@ func (b *backup) withdrawEnds(n *Snapshot) {
 }
 
 // evidence copies the tamper evidence. It runs after the records are copied, so that the audit log explains every gap.
-// The log may then have schema versions that are newer than the snapshot. Versions that start at the backup's end
-// belong to the last checkpoint that the backup reaches, so they are added to the backup too.
+// The schema may have changed in between. A new schema version that starts at the backup's end is part of the backup's
+// last checkpoint, so that version is copied too.
 func (b *backup) evidence(end uint64) error {
 	if !b.info.Evidence {
 		return nil
@@ -43,12 +43,12 @@ func (b *backup) evidence(end uint64) error {
 		if now.ID != b.info.ID || h.Len() < next || h.Version(next).From > end {
 			return nil
 		}
-		b.info = b.info.withHistory(h.Prefix(next)) // copy again: the log may lack this version's Alter
+		b.info = b.info.withHistory(h.Prefix(next)) // copy again: the copied log may lack this schema change
 	}
 }
 
-// forgetEvidence removes the backup's tamper evidence, which has been saved with the displaced history. That evidence
-// may sign the displaced records, and would then prevent the stream's own log from ever replacing it.
+// forgetEvidence removes the backup's tamper evidence after it has been set aside with the backup's earlier history.
+// The old evidence may sign records that were set aside, and would then keep the stream's audit log from being copied.
 func (b *backup) forgetEvidence() error {
 	if !b.info.Evidence {
 		return nil

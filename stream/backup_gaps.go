@@ -53,14 +53,14 @@ func (b *backup) checkUnchanged(f *segment.File) error {
 	return fmt.Errorf("%s has changed while it was copied, so a backup to it is running; try again", f.Path())
 }
 
-// writeDrops replaces the backup's drops.json. If the stream's own file is corrupt, drops is only a guess, and is
-// merged into the backup's file, which may be the last record of the lineages, the base file and the tiered ranges.
+// writeDrops replaces the backup's drops.json. If the source's drops.json is corrupt, drops is only a guess. It is then
+// merged into the backup's file, which may be the last record of the lineages, base file and tiered ranges.
 func (b *backup) writeDrops(drops metafile.Drops) error {
 	if _, err := readDrops(b.fsys, b.dir, b.info.ID); errors.Is(err, ErrCorrupt) {
 		b.damaged = append(b.damaged, fmt.Errorf("%s is not in the copy: %w", metafile.DropsFile, err))
 		old, err := readDrops(b.fsys, b.dest, b.info.ID)
 		if err == nil {
-			source := old.Source             // Add omits it
+			source := old.Source             // Add does not keep Source
 			for _, d := range drops.Ranges { // if several reasons cover a record, the first wins
 				old = old.Add(d)
 			}
@@ -107,8 +107,8 @@ func (b *backup) settings(drops metafile.Drops) Info {
 	return info
 }
 
-// coverPrefix prepares to replace a segment whose start is in the backup and whose rest is listed there as tiered. It
-// marks the whole segment as tiered, so that a crash cannot leave a partly dropped file.
+// coverPrefix runs before a partly backed-up segment is replaced by the whole segment from the bucket. It marks the
+// whole segment as tiered in the backup's drops.json, so that a crash cannot leave a file that is only partly dropped.
 func (b *backup) coverPrefix(p Part) error {
 	from, to := uint64(p.First), uint64(p.End)
 	if !p.far || b.have[from] == nil {

@@ -68,9 +68,9 @@ func (b *backup) producers(end uint64) error {
 	return streamdir.Replace(b.fsys, b.dest, metafile.ProducersFile, disk.Content(content))
 }
 
-// keepsProducers reports whether to keep the backup's producers file, because the stream's own file is corrupt and a
-// segment of the backup already ends at end. With newer records, the old file would let their batches be appended
-// twice. It records the corruption in b.damaged either way.
+// keepsProducers reports whether the backup should keep its old producers file because the source's file is corrupt.
+// The old file is kept only if the backup gains no records, because it would let newer batches be appended twice. The
+// corruption is recorded in b.damaged either way.
 func (b *backup) keepsProducers(end uint64) bool {
 	if _, err := readProducers(b.fsys, b.info); errors.Is(err, ErrCorrupt) {
 		b.damaged = append(b.damaged, fmt.Errorf("%s is not in the copy: %w", metafile.ProducersFile, err))
@@ -83,8 +83,8 @@ func (b *backup) keepsProducers(end uint64) bool {
 	return false
 }
 
-// bucket copies the marker file that says that the stream's bucket has objects. Without the marker, a restored copy
-// would start a new archive in the empty mount point if the bucket's network share were not mounted.
+// bucket copies the marker file that says that the stream's bucket is not empty. The marker lets a restored copy notice
+// that the bucket's network share is not mounted, instead of starting a new archive in the empty mount point.
 func (b *backup) bucket() error {
 	if b.info.Tier == "" || b.o.SelfContained {
 		return nil

@@ -62,7 +62,7 @@ func (b *base) acquire(id [16]byte) (*basefile.Image, error) {
 
 var errBaseMissing = errors.New("no such file")
 
-// switchBaseLocked makes new versions use the base file in s.drops. It returns the cleanup of the old file, if any.
+// switchBaseLocked switches to the base file that s.drops names. It returns the deferred cleanup of the old file.
 func (s *Stream) switchBaseLocked() []obsolete {
 	old := s.compactor.base
 	s.compactor.base = nextBase(old, s.fsys, s.dir, s.drops.Base, s.versions.next())
@@ -72,7 +72,7 @@ func (s *Stream) switchBaseLocked() []obsolete {
 	return []obsolete{{born: old.born, free: func() { s.obsoleteFiles.add(old.file) }}}
 }
 
-// switchBase sets the base file of the Reader's next version. It returns the cleanup of the old file, if any.
+// switchBase sets next.base to the base file that drops.json names. It returns the deferred cleanup of the old file.
 func (r *Reader) switchBase(next *version, named *metafile.Base) []obsolete {
 	var old *base
 	if v := r.versions.present.Load(); v != nil {

@@ -16,7 +16,7 @@ type Base struct {
 	// From and Horizon are the half-open range in which only the newest record of each key remains.
 	From    Seq `json:"from"`
 	Horizon Seq `json:"horizon"`
-	// Purge is the sequence number of the newest tombstone that has been removed, plus 1. It is 0 if there is none.
+	// Purge is one more than the sequence number of the newest tombstone that compaction has removed, or 0 if none.
 	Purge   Seq    `json:"purge"`
 	Records uint64 `json:"records"` // the number of records that remain
 	Bytes   int64  `json:"bytes"`   // the size of the base file
@@ -77,7 +77,7 @@ func (snap *Snapshot) CheckTombstones(next Seq) error {
 	return nil
 }
 
-// horizonAfter returns the new Position.Horizon for a reader at p that reads on in this snapshot. The error is
+// horizonAfter returns the Position.Horizon that a reader at p has after it continues in this snapshot. The error is
 // ErrCompacted if the reader may have missed a deletion.
 func (snap *Snapshot) horizonAfter(p Position) (Seq, error) {
 	if snap.gone.key == nil && snap.v.base == nil {
@@ -87,7 +87,7 @@ func (snap *Snapshot) horizonAfter(p Position) (Seq, error) {
 	if snap.v.base != nil {
 		from = Seq(snap.v.base.From)
 	}
-	// Without a base file, the second record may already be a tombstone for the first.
+	// Even if nothing is compacted yet, the reader needs every tombstone after the first record.
 	horizon := max(snap.Horizon(), from+1)
 	if p.Seq <= from && p.Horizon == 0 { // the reader has not read any record yet
 		return horizon, nil
@@ -184,7 +184,7 @@ func (p Part) acquireFromBase() (segment.Segment, error) {
 	return segment.FromRows(p.n.pinned.stored, uint64(p.First), rows).Leased(&p.n.lease), nil
 }
 
-// getFromBase is Get in the compacted range.
+// getFromBase implements Get for a sequence number in the compacted range.
 func (snap *Snapshot) getFromBase(dst []byte, seq Seq) ([]byte, error) {
 	for row, err := range snap.BaseRows(seq, seq+1) {
 		return append(dst, row...), err

@@ -16,10 +16,9 @@ import (
 // Several versions can have the same layout and different fields, for example after one field was
 // retired and another of the same kind was added. The struct's field names then decide.
 //
-// The argument named is the version that the caller chose, or nil. If T has the layout of that version, SchemaFor
-// returns it, or fails if T has the field names of another version. If T has another layout, SchemaFor returns the
-// version that fits T, or fails if that version replaces fields of the chosen version with fields whose names T does
-// not use. All errors match ErrSchemaMismatch.
+// named is the version that the caller chose, or nil. If T has the layout of named, the result is named; it is an error
+// if T has the field names of another version. If T has another layout, the result is the version that fits T. If that
+// version has replaced fields of named, T must use the names of the new fields. All errors match ErrSchemaMismatch.
 func SchemaFor[T any](h *schema.History, named *schema.Schema) (*schema.Schema, error) {
 	t := reflect.TypeFor[T]()
 	if known, ok := chosenVersions.Load(t); ok {
@@ -45,8 +44,8 @@ func SchemaFor[T any](h *schema.History, named *schema.Schema) (*schema.Schema, 
 	return chosen, nil
 }
 
-// checkNamed returns an error if using chosen could put a value meant for a field of named into another field, which
-// may have another scale. If the struct's field names contradict named, either may be wrong, so neither is used.
+// checkNamed compares the schema version that the caller named with the version chosen for the struct t. It fails if
+// they conflict, because a value could then land in another field with another scale, and either version may be wrong.
 func checkNamed(t reflect.Type, h *schema.History, named, chosen *schema.Schema) error {
 	if named == nil || named.Equal(chosen) {
 		return nil
@@ -71,7 +70,7 @@ func checkNamed(t reflect.Type, h *schema.History, named, chosen *schema.Schema)
 	return nil
 }
 
-// versionFor is SchemaFor for a handle or snapshot in the view v.
+// versionFor calls SchemaFor with the schema version of a handle or snapshot, which v describes.
 func versionFor[T any](h *schema.History, v view) (*schema.Schema, error) {
 	if v.assumed {
 		return SchemaFor[T](h, nil)

@@ -73,7 +73,7 @@ func (c *localCatalogue) open(fsys disk.FS, path string, first uint64, file disk
 	return f
 }
 
-// current returns the ranges of the catalogue groups that are up to date: no file in the range had to be opened.
+// current returns the ranges of the catalogue groups that are up to date, because no segment in them had to be opened.
 func (c *localCatalogue) current(files []sealed) (ranges []journal.Range) {
 	opened := func(f sealed) bool { return !segmentAPI.Listed(f.File) }
 	for _, g := range c.groups {
@@ -180,7 +180,7 @@ func missingGroups(files []sealed, existing []journal.Range) (groups [][]sealed)
 func (s *Stream) writeGroup(files []sealed) error {
 	entries := make([]catalogue.Entry, len(files))
 	for i, f := range files {
-		entries[i].Header = f.Header()     // this entry matches no file unless it gets a FileID below
+		entries[i].Header = f.Header()     // until FileID is set below, this entry matches no file
 		stat, err := s.fsys.Stat(f.Path()) // before the read, so a file replaced in between will not match
 		if err != nil {
 			continue

@@ -29,7 +29,7 @@ type CompactReport struct {
 
 // A compactor holds the compaction state of a Stream.
 type compactor struct {
-	passes sync.Mutex    // serializes passes; locked before obsoleteFiles.using
+	passes sync.Mutex    // serializes compaction passes; lock it before obsoleteFiles.using
 	sealed chan struct{} // capacity 1; signals that a segment was sealed
 	base   *base         // guarded by Stream.mu; nil before the first pass
 	staged *stagedBase   // guarded by passes; nil except in a replica
@@ -37,7 +37,7 @@ type compactor struct {
 
 // A passPlan holds the parameters of one compaction pass.
 type passPlan struct {
-	nulls   string // see compaction.Plan
+	nulls   string // the declared nulls for the tombstone filter: see compaction.Plan
 	horizon uint64
 	expired uint64 // tombstones below this sequence number are removed
 	exact   bool   // the horizon must not be lowered to save memory
@@ -110,7 +110,7 @@ func (s *Stream) heldFrom() (from uint64, name string, err error) {
 type nextPass struct {
 	passPlan
 	old     Base
-	bounded uint64 // a horizon up to which the keys are sure to fit in memory
+	bounded uint64 // the end of the segments whose keys are sure to fit in memory
 	useful  bool   // the pass would change the base file
 	due     bool   // the pass is worth its cost, so the background should run it
 	limited bool   // the caller's limit has shortened the pass
@@ -150,7 +150,7 @@ func (s *Stream) planPass(limit uint64, now time.Time) (next nextPass, err error
 	first, bytes := next.horizon, int64(0)
 	next.bounded = first
 	for _, f := range snap.v.files[:max(0, len(snap.v.files)-1)] {
-		if f.end <= first { // already below the horizon: a lost file that was put back
+		if f.end <= first { // already compacted: a lost file that was put back
 			continue
 		}
 		if f.first != next.horizon {
@@ -166,8 +166,8 @@ func (s *Stream) planPass(limit uint64, now time.Time) (next nextPass, err error
 		}
 		next.horizon, bytes = f.end, bytes+f.Size()
 	}
-	// At the end of a pass, the old base file, the new base file and the merged segments are all on disk. Starting when
-	// the segments reach half the base's size leaves room for new appends, within three times the live data.
+	// A pass is due when the new segments exceed half the base file's size. The old base, the new base and the segments
+	// are briefly all on disk, and this threshold keeps them and new appends within three times the live data.
 	next.useful, next.due = bytes > 0 || expires, bytes > next.old.Bytes/2 || expires && bytes == 0
 	return next, nil
 }

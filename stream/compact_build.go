@@ -62,8 +62,8 @@ func (s *Stream) buildBase(ctx context.Context, plan passPlan) (h basefile.Heade
 	h = basefile.Header{ID: s.id, Tag: snap.s.Tag(s.id), Width: snap.s.Width(), From: first, Horizon: horizon}
 	if old := snap.v.base; old != nil {
 		h.From, h.Purge = old.From, old.Purge
-		// A pass without new records runs to remove the oldest tombstone. A null value declared since may have turned
-		// that tombstone into a live record. Raise Purge anyway, because the new file needs a different name.
+		// This pass has no new records, and runs only to remove the oldest tombstone. Raise Purge even if a newly
+		// declared null has turned that tombstone into a live record, because the new file needs a different name.
 		if image, err := snap.baseImage(); err == nil && horizon == old.Horizon && image.OldestTombstone < plan.expired {
 			h.Purge = min(max(h.Purge, image.OldestTombstone)+1, horizon)
 		}
@@ -109,7 +109,7 @@ func (b *baseBuilder) interrupted() error {
 	}
 }
 
-// index reads the keys of the new segments, and returns the horizon up to which they fit in memory.
+// index reads the keys of the segments to compact. It returns the sequence number up to which the keys fit in memory.
 func (b *baseBuilder) index(first uint64, plan passPlan) (horizon uint64, _ error) {
 	horizon = first
 	for p, err := range b.snap.Parts(Seq(first), Seq(plan.horizon)) {

@@ -36,7 +36,7 @@ func (internalAPI) PlanPass(s *Stream, limit uint64, now time.Time,
 			return plan, false, false, err
 		}
 	}
-	after := s.baseID() // read before planning, so the cluster's log rejects a plan that a pass has overtaken
+	after := s.baseID() // read before planning, so that the cluster rejects the plan if another pass ends first
 	next, err := s.planPass(limit, now)
 	if err != nil || !next.useful || onlyIfDue && !next.due {
 		return plan, false, next.limited, errors.Join(err, next.blocked)

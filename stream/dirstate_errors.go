@@ -9,8 +9,8 @@ import (
 	"example.com/ledger/internal/errno"
 )
 
-// isFatal reports whether err must end a directory scan. For a writer, every error does. A reader can skip the file,
-// unless the error is ErrVersion or a lack of system resources.
+// isFatal reports whether err must end a directory scan. For a writer, every error is fatal. A reader skips the file
+// instead, unless the error is ErrVersion or a lack of system resources.
 func (d *dirState) isFatal(err error) bool {
 	return d.alone || errors.Is(err, ErrVersion) || disk.Exhausted(err)
 }

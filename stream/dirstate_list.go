@@ -73,8 +73,8 @@ func (d *dirState) list(fsys disk.FS, known openFiles) (err error) {
 			// The file may be intact, as after an I/O error or if a later release wrote it, so it cannot be skipped.
 			return err
 		default:
-			// The file is corrupt, or is listed as lost and takeBack has rejected it, or is unreadable for a reader. It
-			// is never deleted, because a repair may save records. dirState.refusal decides if it stops a writer.
+			// The file is corrupt, or is listed as lost and failed verification, or a reader cannot read it. It is
+			// never deleted, because a repair may save records. dirState.refusal decides whether a writer can open.
 			d.bad = append(d.bad, d.examineBad(fsys, e, lost.Has(first), err))
 		}
 	}

@@ -60,13 +60,13 @@ type Action struct {
 type EvidenceStats struct {
 	SignedSeq   Seq       // a signed checkpoint covers the records below this number
 	SignedAt    time.Time // when the newest checkpoint was signed
-	AnchoredSeq Seq       // an anchored checkpoint covers the records below this number
+	AnchoredSeq Seq       // records below this number are covered by a checkpoint sent to an anchor
 	AnchoredAt  time.Time // zero if no checkpoint was ever anchored
 	Anchors     int       // the number of anchors configured in this process
 	Failures    uint64    // failed attempts to sign or anchor since the stream was opened
 	Tampered    bool      // the stream contradicts a checkpoint, so nothing is signed
 	Error       string    // why the last attempt failed; "" if it succeeded
-	Warning     string    `json:",omitempty"` // set if an anchor lacked checkpoints that were sent to it
+	Warning     string    `json:",omitempty"` // set if an anchor has lost checkpoints that were sent to it
 }
 
 // As returns another handle of the same open stream. The audit log attributes the handle's actions to principal.
@@ -122,7 +122,7 @@ func (s *Stream) beginAction(a Action) (done func(error), err error) {
 	if s.replica || !s.Info().Evidence {
 		return func(error) {}, nil
 	}
-	s.startingEvidence.Lock() // wait for startEvidence: a new signer may apply retention before it is stored
+	s.startingEvidence.Lock() // wait for startEvidence, whose new signer may already have triggered retention
 	e, closing := s.evidence.Load(), s.evidenceEnded
 	s.startingEvidence.Unlock()
 	if e == nil && closing {
@@ -151,10 +151,10 @@ func (s *Stream) beginAction(a Action) (done func(error), err error) {
 	return done, err
 }
 
-// beginAlter is beginAction for a change of the settings from old to info.
+// beginAlter records a change of the settings from old to info in the audit log. See beginAction.
 func (s *Stream) beginAlter(old, info Info) (done func(error), err error) {
 	if info.Evidence && !old.Evidence && !s.replica {
-		// The audit log would miss any other change, and waiting for the sealer would deadlock with retention.
+		// Allow no other change at the same time: it would not be logged, and a seal could deadlock with retention.
 		only := old
 		if only.Evidence = true; info != only {
 			return nil, fmt.Errorf("%w: enable tamper evidence in a change of its own", ErrOption)

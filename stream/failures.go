@@ -7,8 +7,8 @@ import (
 	"time"
 )
 
-// Background work has no caller to return an error to. So each failure is an event, and so is the first success after a
-// failure. The event hook gets every event, but the log gets at most one warning of each kind per repeatEvery.
+// Background work has no caller to return an error to. So each failure emits an event, as does the first success after
+// a failure. The event hook gets every event, but the log gets at most one warning of each kind per repeatEvery.
 
 // A job names one kind of background work.
 type job string

@@ -20,14 +20,14 @@ const (
 // A flagMemo caches the last answer for each block.
 type flagMemo [flagBlocks]atomic.Pointer[unflagged]
 
-// unflagged is a cached answer: the ranges of a block's segments in which no record has the flags in question.
+// unflagged caches the ranges of a block's segments in which no record has the flag bits that question asks about.
 type unflagged struct {
 	question flagQuestion
 	ranges   []journal.Range
 }
 
 type flagQuestion struct {
-	segments any // an indexState
+	segments any // an indexState, which identifies the block's segments
 	slot     int
 	mask     int64
 }
@@ -87,8 +87,8 @@ func (snap *Snapshot) unflaggedIn(block journal.Range, field int, mask int64,
 	return ranges
 }
 
-// inIndexState reports whether the part starts a segment that an indexState tracks, so that results for the segment may
-// be cached under that state.
+// inIndexState reports whether results for the part may be cached with an indexState as the key. The part must begin at
+// the start of a sealed segment that is local, or is listed in the bucket's catalogue.
 func (p Part) inIndexState() bool {
 	if p.file == nil || p.inBase || p.file.Header().First != uint64(p.First) {
 		return false

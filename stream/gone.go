@@ -21,9 +21,9 @@ func (internalAPI) GoneUntil(snap *Snapshot, from Seq) int64 {
 	return latest
 }
 
-// DroppedSince reports whether records with ts >= since were dropped from the start of the stream, and returns their
-// latest ts. A read of that time range is then incomplete, although it reports no gap. If a drop did not record its
-// timestamps, latest is an upper bound. DroppedSince contacts the bucket only if such a read would.
+// DroppedSince reports whether records with ts >= since were dropped from the start of the stream. If so, a read of
+// that time range is incomplete, although the read reports no gap. latest is the latest ts of the dropped records, or
+// an upper bound if the drop did not record it. DroppedSince contacts the bucket only if such a read would.
 func (snap *Snapshot) DroppedSince(since int64) (latest int64, dropped bool) {
 	latest = math.MinInt64
 	mayReach := func(d metafile.Drop) bool {
@@ -46,7 +46,7 @@ func (snap *Snapshot) DroppedSince(since int64) (latest int64, dropped bool) {
 	return latest, dropped
 }
 
-// goneFrom yields the gaps that GoneUntil counts.
+// goneFrom yields the ranges of deleted or lost records at or after from. Tiered and compacted ranges are left out.
 func (snap *Snapshot) goneFrom(from Seq) iter.Seq[*DroppedError] {
 	return func(yield func(*DroppedError) bool) {
 		for err := range snap.gaps(max(from, snap.Horizon()), snap.End()) {
@@ -59,8 +59,8 @@ func (snap *Snapshot) goneFrom(from Seq) iter.Seq[*DroppedError] {
 	}
 }
 
-// latestIn returns the latest ts of the records in a gap. Only retention records that ts. For other gaps, it assumes
-// that the records are no later than the next remaining record, and no later than the time of the drop.
+// latestIn returns the latest ts of the records in a gap. Retention stores that ts when it drops records. For other
+// gaps, latestIn estimates it as the earlier of the next remaining record's ts and the time of the drop.
 func (snap *Snapshot) latestIn(gap *DroppedError) int64 {
 	latest := int64(math.MaxInt64)
 	for _, d := range snap.v.drops {

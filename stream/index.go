@@ -36,7 +36,7 @@ func (s indexSource) Holds(g index.Segment) bool {
 
 // An indexState is a comparable cache key that identifies the segments of a range without visiting each segment.
 type indexState struct {
-	local    weak.Pointer[sealed] // the first local file; versions share an array of immutable elements
+	local    weak.Pointer[sealed] // the first local file; its address identifies the immutable file list
 	files    int
 	from, to uint64 // the range, without compacted or unsealed records
 	tiered   uint64 // a hash of the bucket catalogue's groups in the range
@@ -69,7 +69,7 @@ func (s indexSource) Local(from, to uint64) bool {
 	})
 }
 
-// Index returns the index for a snapshot. A snapshot that rechecks its data trusts no index, and gets an empty view.
+// Index returns a view of the snapshot's index. The view is empty with ReadOptions.Recheck, which trusts no index.
 func (internalAPI) Index(snap *Snapshot) index.View {
 	if snap.base != nil {
 		return index.View{}

@@ -27,7 +27,7 @@ const (
 	// indexDelay is the wait before an update. It gathers small segments into one index file, and keeps short-lived
 	// writers from starting to index old segments.
 	indexDelay = 250 * time.Millisecond
-	// While the sealer is busy, the indexer works for indexTurn, and then sleeps indexRest times as long as it worked.
+	// While segments are being sealed, the indexer works for indexTurn, and then sleeps indexRest times as long.
 	indexTurn = 10 * time.Millisecond
 	indexRest = 5
 
@@ -159,7 +159,7 @@ func (s *Stream) extendIndex(from, mergeMax uint64, pause func() error) error {
 		return err
 	}
 	defer b.Cache.Expire()
-	// This snapshot is used only for headers. It holds no reference, so it does not delay the deletion of files.
+	// This snapshot supplies only segment headers. It holds no reference, so it does not delay the deletion of files.
 	outline := &Snapshot{v: s.versions.present.Load(), s: info.Schema, end: s.published.Load(), gone: &s.gone}
 	b.Source = indexSource{outline}
 	if err := b.Begin(outline.goneForGood(), false); err != nil || lowDisk {
@@ -192,7 +192,7 @@ func chooseFields(b *index.Builder, info Info) error {
 
 // indexFile adds a segment to the index. It mmaps the file separately, so that readers' mappings are not affected.
 func (s *Stream) indexFile(b *index.Builder, listed sealed) error {
-	if disk.KeepsOpenFiles(s.fsys) { // an open file cannot be deleted here, so make retention wait
+	if disk.KeepsOpenFiles(s.fsys) { // this system cannot delete an open file, so make retention wait
 		defer s.versions.acquire().release()
 	}
 	f, err := s.reopen(listed.File)

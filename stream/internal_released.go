@@ -14,7 +14,7 @@ func (internalAPI) AppendUnflushed(s *Stream, recs []byte, o *AppendOptions) (fi
 	return s.appendWith(recs, o, false)
 }
 
-// Deprecated: Use MissingKeys. The end is 0, because records that were dropped without a rule stop no producer.
+// Deprecated: Use MissingKeys. unsavedEnd is always 0: records dropped before a key rule existed block no producer.
 func (api internalAPI) KeyGaps(snap *Snapshot, fields string, from Seq) (_ savedkeys.Gaps, unsavedEnd Seq, _ error) {
 	gaps, err := api.MissingKeys(snap, fields, from)
 	return gaps, 0, err

@@ -24,8 +24,8 @@ import (
 // journal may be the only copy, so needsSkipped and needsRecycled make scanDir start again with keepJournals. A writer
 // always sets keepJournals, because its recovery decides permanently which records survive a crash.
 
-// noteCurrent sets d.current and d.published if a reader can trust the valid cursors page b to say how far the WAL was
-// written. That requires a page from the current boot, in a directory that is not a copy.
+// noteCurrent sets d.current and d.published from b, a valid copy of the cursors file. A reader may trust b to say how
+// far the WAL was written only if b dates from the current boot and the directory is not a copy.
 func (d *dirState) noteCurrent(fsys disk.FS, b []byte) {
 	if d.keepJournals || d.session.Boot == [16]byte{} || d.session.Boot != disk.BootID(fsys) || d.isCopy(fsys) {
 		return
@@ -117,8 +117,8 @@ func (d *dirState) needsRecycled() bool {
 		slices.ContainsFunc(d.plan.Orphans, func(o journal.Orphan) bool { return o.Scan.Data == nil })
 }
 
-// witnessed reports whether the cursors page says that the records of f are durable, or were published since the system
-// booted. A reader then needs their WAL file only if checkUnsynced rejects f.
+// witnessed reports whether the cursors file shows that the records of f are durable, or were written since the last
+// boot. A reader can then skip their WAL file, unless checkUnsynced rejects f.
 func (d *dirState) witnessed(f *segment.File) bool {
 	return !d.keepJournals && f.Header().End() <= max(d.cursor.Durable, d.published)
 }

@@ -17,15 +17,15 @@ import (
 // are stored in immutable files, called runs, which keys.json lists.
 type keySaver struct {
 	changes atomic.Uint64 // incremented at each write of keys.json, and when the writer closes
-	longest atomic.Int64  // the span of the longest declared window
+	longest atomic.Int64  // the length of the longest window that a producer has declared
 	rules   atomic.Int64  // the number of keys per record, as of the last read of keys.json
 
 	mu       sync.Mutex         // held from reading keys.json to writing it
 	declared []savedkeys.Window // windows declared since Open; they survive a loss of keys.json
 	ahead    journal.Ranges     // records whose keys SaveKeysAhead has already saved
-	now      int64              // the time of the last drop, measured by the records' ts
+	now      int64              // the time of the last drop, taken from the newest record's ts
 	merging  chan struct{}      // closed when mergeKeys ends; nil while no merge runs
-	corrupt  []uint64           // the IDs of the runs that could not be merged
+	corrupt  []uint64           // the IDs of the key files that are corrupt and cannot be merged
 }
 
 func (g *gapLookup) keyPlace() savedkeys.Place {
@@ -66,7 +66,7 @@ func (internalAPI) DeclareKeys(s *Stream, w savedkeys.Window) error {
 	}
 	s.keys.longest.Store(max(s.keys.longest.Load(), w.Span))
 	s.keys.declared = append(slices.DeleteFunc(s.keys.declared, w.Covers), w)
-	defer func() { // write keys.json first: it needs the disk space more than the reserve does
+	defer func() { // update the disk reserve last, because keys.json needs the space more
 		s.keys.rules.Store(int64(len(f.Rules)))
 		s.keepReserve()
 	}()
@@ -81,8 +81,8 @@ func (internalAPI) DeclareKeys(s *Stream, w savedkeys.Window) error {
 	return s.writeKeys(f)
 }
 
-// SaveKeysAhead saves the keys of the chosen segments, which is the slow part of a drop, in advance. It is for callers
-// whose drop blocks appends. Errors are ignored, because the drop tries again.
+// SaveKeysAhead saves the unique keys of segments that are about to be dropped. Saving is the slow part of a drop, so a
+// caller whose drop blocks appends does it first. Errors are ignored, because the drop tries again.
 func (internalAPI) SaveKeysAhead(s *Stream, chosen []retention.Dropped) {
 	if s.lockKeys() != nil {
 		return
@@ -145,7 +145,7 @@ func (s *Stream) saveKeys(chosen []retention.Dropped, at time.Time) error {
 		now = max(now, file.Header().MaxTime)
 	}
 	s.keys.now = min(now, timeIn(at, snap.s.Unit()))
-	defer s.startMergingKeys() // the merge also removes the runs that a failure leaves behind
+	defer s.startMergingKeys() // the merge also removes key files that a failure leaves behind
 	for _, r := range f.Rules {
 		snap.countAllUnsaved(r) // count now, before this drop is merged with earlier drops
 		if err := snap.addKeys(r, chosen, r.Expired(s.keys.now)); err != nil {
@@ -218,8 +218,8 @@ func (snap *Snapshot) eachKey(fields []schema.Member, of retention.Segment, visi
 	return nil
 }
 
-// windowRecords returns the number of records in the sealed segments that reach into the longest declared window, if
-// that window ends at the timestamp end.
+// windowRecords returns the number of records in the sealed segments that overlap the longest window of any Unique
+// check. end is the timestamp at which that window ends.
 func (s *Stream) windowRecords(snap *Snapshot, end int64) (n uint64) {
 	w := savedkeys.Window{Span: s.keys.longest.Load()}
 	if w.Span == 0 {

@@ -7,7 +7,7 @@ import (
 	"example.com/ledger/internal/format/savedkeys"
 )
 
-// startMergingKeys merges runs in a goroutine, so that no drop waits for the merge. The caller holds keys.mu.
+// startMergingKeys merges the files of saved keys in a goroutine, so that no drop waits. The caller holds keys.mu.
 func (s *Stream) startMergingKeys() {
 	k := &s.keys
 	if k.merging != nil {
@@ -24,8 +24,8 @@ func (s *Stream) startMergingKeys() {
 	}()
 }
 
-// await returns when no merge is running. Close calls it instead of cancelling the merge. Otherwise short-lived
-// writers, such as commands, would never finish a merge, and the runs would pile up.
+// await blocks until no merge of key files is running. Close waits for the merge instead of cancelling it, because
+// short-lived writers such as commands would otherwise never finish a merge, and the files would pile up.
 func (k *keySaver) await() {
 	k.mu.Lock()
 	merging := k.merging
@@ -35,7 +35,7 @@ func (k *keySaver) await() {
 	}
 }
 
-// mergeKeys does the merges that are due, and removes the runs that are no longer listed. The caller holds keys.mu.
+// mergeKeys merges the key files that are due, and removes files that keys.json omits. The caller holds keys.mu.
 func (s *Stream) mergeKeys() error {
 	place := s.gone.keyPlace()
 	for {
@@ -56,7 +56,7 @@ func (s *Stream) mergeKeys() error {
 	}
 }
 
-// dueKeys returns the next runs to merge and their window, or nil. It skips merges that would leave little free space.
+// dueKeys returns the next key files (runs) to merge, or nil. It skips a merge that would leave little free disk space.
 func (s *Stream) dueKeys(f *savedkeys.File) (savedkeys.Window, []savedkeys.Run) {
 	isCorrupt := func(run savedkeys.Run) bool { return slices.Contains(s.keys.corrupt, run.ID) }
 	for _, r := range f.Rules {

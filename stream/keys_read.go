@@ -10,13 +10,13 @@ import (
 	"example.com/ledger/internal/metafile"
 )
 
-// isRetained reports whether retention caused the gap, and no drop in the gap failed to save its keys.
+// isRetained reports whether retention dropped the gap's records, without any failure to save their unique keys.
 func (snap *Snapshot) isRetained(gap *DroppedError) bool {
 	lostKeys := func(d metafile.Drop) bool { return d.KeysLost && d.From < uint64(gap.To) && uint64(gap.From) < d.To }
 	return strings.HasPrefix(gap.Reason, metafile.ReasonRetention) && !slices.ContainsFunc(snap.v.drops, lostKeys)
 }
 
-// countAllUnsaved records in r the ranges that retention deleted or moved to the bucket without saving keys for r.
+// countAllUnsaved marks in the key rule r every range that retention deleted or tiered without saving the rule's keys.
 func (snap *Snapshot) countAllUnsaved(r *savedkeys.Rule) {
 	for _, d := range snap.v.drops {
 		gap := &DroppedError{From: Seq(d.From), To: Seq(d.To), Reason: d.Reason}
@@ -30,7 +30,7 @@ func (snap *Snapshot) countAllUnsaved(r *savedkeys.Rule) {
 	}
 }
 
-// MissingKeys is like GoneUntil, but counts only records whose keys in the given fields were not saved.
+// MissingKeys returns the latest ts of the deleted or lost records, at or after from, whose unique keys were not saved.
 func (internalAPI) MissingKeys(snap *Snapshot, fields string, from Seq) (savedkeys.Gaps, error) {
 	f, err := snap.gone.keyPlace().Read()
 	if err != nil {
@@ -46,7 +46,7 @@ func (internalAPI) MissingKeys(snap *Snapshot, fields string, from Seq) (savedke
 			gaps.Gone = max(gaps.Gone, latest)
 		}
 	}
-	// The rule's gaps also cover records that are still in the bucket, so cap them at the latest deleted ts.
+	// r.Gaps also counts records that are still in the bucket, so cap it at the latest ts of the deleted records.
 	gaps = gaps.Add(savedkeys.Gaps{Gone: min(r.Gaps.Gone, retained), Unsaved: min(r.Gaps.Unsaved, retained)})
 	if f.Damaged {
 		gaps.Gone = max(gaps.Gone, gaps.Unsaved)
@@ -54,9 +54,9 @@ func (internalAPI) MissingKeys(snap *Snapshot, fields string, from Seq) (savedke
 	return gaps, nil
 }
 
-// KeysAfterBucket returns the sequence number, or 0, from which a search for keys with ts > after can start without
-// reading the bucket. Each earlier record has ts <= after, or has its key in these fields saved. before is the latest
-// ts of the earlier records whose keys are not saved.
+// KeysAfterBucket returns the sequence number at which a search for unique keys with ts > after can start, so as to
+// skip the bucket. It may be 0. Every earlier record either has ts <= after, or has its key saved locally. before is
+// the latest ts of the earlier records whose keys are not saved.
 func (internalAPI) KeysAfterBucket(snap *Snapshot, fields string, after int64) (from Seq, before int64) {
 	f, err := snap.gone.keyPlace().Read()
 	if err != nil { // assume that no keys are saved; the bucket still has the records
@@ -91,8 +91,8 @@ func (internalAPI) KeysAfterBucket(snap *Snapshot, fields string, after int64) (
 	return from, before
 }
 
-// FirstWithoutKeys returns the start of the first drop that failed to save its keys and may have had a ts > after. A
-// range that was deleted, not tiered, counts only if it starts at least distance records before the end.
+// FirstWithoutKeys returns the start of the first dropped range whose unique keys could not be saved, and which may
+// have a ts > after. It ignores a deleted (not tiered) range that starts less than distance records before the end.
 func (internalAPI) FirstWithoutKeys(snap *Snapshot, after int64, distance uint64) (_ Seq, found bool) {
 	for _, d := range snap.v.drops {
 		inWindow := d.MaxTime == 0 || d.MaxTime > after
@@ -104,8 +104,8 @@ func (internalAPI) FirstWithoutKeys(snap *Snapshot, after int64, distance uint64
 	return 0, false
 }
 
-// UseSavedKeys makes l search the saved keys of the given fields. lost is the latest ts of the keys that were lost to
-// corruption. current reports whether the saved keys are still unchanged, so that l is complete.
+// UseSavedKeys adds the saved unique keys of the given fields to the lookup l. lost is the latest ts of any keys lost
+// to corruption. The function current reports whether the saved keys are unchanged, so that l is still complete.
 func (internalAPI) UseSavedKeys(of interface{ Snapshot() (*Snapshot, error) }, fields string,
 	l *savedkeys.Lookup) (lost int64, current func() bool, _ error) {
 	current = func() bool { return false }

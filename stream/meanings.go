@@ -7,7 +7,7 @@ import (
 	"example.com/ledger/schema"
 )
 
-// statedMeanings returns o.Meanings in the form in which a new stream stores them.
+// statedMeanings validates o.Meanings, and returns them in the form in which a new stream stores them.
 func (o Options) statedMeanings() (*schema.Meanings, error) {
 	if o.Meanings == nil || o.Schema == nil {
 		return nil, nil

@@ -20,7 +20,7 @@ type retiredFile interface {
 
 // obsoleteFiles queues dropped files for unlinking, once no snapshot uses them.
 type obsoleteFiles struct {
-	asked    sync.Mutex // held throughout a retention that a caller requested; locked before using
+	asked    sync.Mutex // held while a caller's retention request runs; lock it before the mutex using
 	using    sync.Mutex // serializes retention runs
 	unsynced int        // background unlinks since the last directory sync; guarded by using
 
@@ -107,7 +107,7 @@ func (s *Stream) deleteObsoleteFiles() {
 	}
 }
 
-// deleteObsoleteOrReport calls deleteObsolete under its lock, and reports a failure as an event.
+// deleteObsoleteOrReport unlinks the queued files under obsoleteFiles.using, and reports a failure as an event.
 func (s *Stream) deleteObsoleteOrReport() {
 	s.obsoleteFiles.using.Lock()
 	defer s.obsoleteFiles.using.Unlock()
@@ -121,8 +121,8 @@ func (s *Stream) reportUndeleted(err error) {
 	}
 }
 
-// deleteLate unlinks a file that a snapshot kept beyond Close. By then another writer or even another stream may own
-// the directory, so it checks drops.json again. The next Open unlinks any file that remains.
+// deleteLate unlinks a dropped file that a snapshot kept open after the stream was closed. Another writer or stream may
+// own the directory by then, so deleteLate checks drops.json again. The next Open unlinks any file that remains.
 func (s *Stream) deleteLate(f retiredFile) {
 	var dropped bool
 	if g, isSegment := f.(*segment.File); isSegment {

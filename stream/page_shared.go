@@ -14,8 +14,8 @@ import (
 	"example.com/ledger/internal/metafile"
 )
 
-// A sharedPage is the mmapped cursors page of one writer session, where the writer runs on this machine and wakes
-// readers through package bell. Tails wait on the page without the reader's lock, so it is reference-counted.
+// A sharedPage is an mmap of the cursors file, through which a writer on this machine wakes waiting readers with a
+// futex. Tails wait on the page without the reader's lock, so the page is reference-counted.
 type sharedPage struct {
 	fsys       disk.FS
 	path       string
@@ -94,8 +94,8 @@ type pageProbe struct {
 	decoded cursorState           // buf, decoded; zero if buf is not valid
 }
 
-// changed loads the page, and reports whether it differs from seen, which it updates. A page with a wrong checksum
-// counts as unchanged: the writer is between two stores, and rings after the second.
+// changed loads the cursors page, reports whether it differs from p.seen, and updates p.seen. A page with a wrong
+// checksum counts as unchanged: the writer is in the middle of an update, and wakes the readers afterwards.
 func (p *pageProbe) changed() bool {
 	// Load the published sequence number first, so that the other words are at least as new.
 	published := atomic.LoadUint64(pageWord(p.view, metafile.PublishedAt))

@@ -10,8 +10,8 @@ import (
 	"example.com/ledger/stream/internal/bell"
 )
 
-// This file has the writer's stores to the mmapped cursors page, all made under mu. After each change, the writer does
-// an atomic store before it checks the bell, so a reader that is about to sleep either sees the change or is woken.
+// This file has the writer's updates of the mmapped cursors page, all made under mu. After each update, the writer does
+// an atomic store before it checks for sleeping readers, so a reader either sees the update or is woken.
 
 // pageWord returns the aligned word at an offset of the cursors page. The machine is little-endian (package disk).
 func pageWord(page disk.Mapping, at int) *uint64 { return (*uint64)(unsafe.Pointer(&page.Bytes()[at])) }
@@ -30,8 +30,8 @@ func (s *engine) showPublished(to uint64) {
 	}
 }
 
-// showClosed notes in the cursors page that the writer has closed with all its records on disk. No sync is needed: if
-// the note is lost, the next writer at worst begins a new lineage, which no reader notices.
+// showClosed records in the cursors page that the writer closed cleanly, with all records on disk. No sync is needed:
+// if this note is lost, the next writer at worst starts a new lineage (a restore marker) that no reader notices.
 func (s *Stream) showClosed() {
 	_ = disk.Guard(func() error {
 		atomic.StoreUint64(pageWord(s.page, metafile.CloserAt), closerOf(s.session, s.sessions))
@@ -39,8 +39,8 @@ func (s *Stream) showClosed() {
 	})
 }
 
-// closerOf returns the value that identifies the writer in showClosed. Release 9 leaves that value in place, and reuses
-// a generation after the page was damaged, so the value also includes the session's random ID.
+// closerOf returns the value by which showClosed identifies the writer. The generation alone is not unique: release 9
+// reuses generations after damage to the page, and keeps the old value. So the session's random ID is mixed in.
 func closerOf(generation uint64, sessions metafile.Sessions) uint64 {
 	return generation ^ sessions.Last()
 }

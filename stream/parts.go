@@ -8,27 +8,28 @@ import (
 	"example.com/ledger/internal/format/index"
 )
 
-// Parts yields the segments that hold records of [from, to), in order, without opening them. A missing range yields a
-// DroppedError, after which the loop may continue, or a CorruptError.
+// Parts iterates over the records in [from, to), in order. It yields one Part for each segment, without reading the
+// segment's records. Where records are missing, it yields an error instead, such as a *CorruptError. If the error is a
+// *DroppedError, the loop may continue with the later records.
 func (snap *Snapshot) Parts(from, to Seq) iter.Seq2[Part, error] {
 	return snap.partsBy(from, to, partFilter{first: math.MinInt64, last: math.MaxInt64})
 }
 
-// PartsAt is like Parts, but skips sealed segments that have no ts in [first, last]. It counts them in *passed, unless
-// passed is nil, and as skipped in Stats. Tiered segments that the catalogue rules out cost no request to the bucket.
+// PartsAt is like Parts, but skips sealed segments that have no ts in [first, last]. Skipped segments are counted in
+// Stats, and in *passed if passed is not nil. Skipping a tiered segment by the local catalogue costs no bucket request.
 func (snap *Snapshot) PartsAt(from, to Seq, first, last int64, passed *int) iter.Seq2[Part, error] {
 	return internalAPI{}.PartsWhere(snap, from, to, first, last, nil, passed, func(Part) bool { return true })
 }
 
-// PartsWhere is like PartsAt, but also skips segments that the index lookup rules out, and tiered segments that wanted
-// rejects by their header and bounds. lookup and wanted may be nil. If wanted is nil, tiered parts are as in Outline.
+// PartsWhere is like PartsAt, with two more filters, either of which may be nil. lookup skips segments by the index.
+// wanted selects tiered segments by their header and bounds. Without wanted, tiered parts are returned as by Outline.
 func (internalAPI) PartsWhere(snap *Snapshot, from, to Seq, first, last int64, lookup *index.Lookup, passed *int,
 	wanted func(Part) bool) iter.Seq2[Part, error] {
 	return snap.partsBy(from, to,
 		partFilter{first: first, last: last, lookup: lookup, passed: passed, catalogue: true, wanted: wanted})
 }
 
-// CandidatesEnd returns the end of the nth part that PartsWhere yields if wanted is nil, or to if there are fewer.
+// CandidatesEnd returns the end of the nth segment that passes the time and index filters, or to if there are fewer.
 func (internalAPI) CandidatesEnd(snap *Snapshot, from, to Seq, first, last int64, lookup *index.Lookup, n int) Seq {
 	f := partFilter{first: first, last: last, lookup: lookup, catalogue: true, uncounted: true}
 	for p, err := range snap.partsBy(from, to, f) {
@@ -54,8 +55,8 @@ func (internalAPI) StartAt(snap *Snapshot, from, to uint64, ts int64) uint64 {
 	return to
 }
 
-// Outline is like Parts, for a caller that filters segments by Header and Bounds before acquiring them. Tiered parts
-// come from the catalogue if possible, so only Acquire contacts the bucket, and may then find that they have expired.
+// Outline is like Parts, but describes tiered segments from the local catalogue if possible. Callers can filter parts
+// by Header and Bounds without contacting the bucket. Acquire does contact it, and may find that a part has expired.
 func (internalAPI) Outline(snap *Snapshot, from, to Seq) iter.Seq2[Part, error] {
 	return snap.outline(from, to)
 }
@@ -64,7 +65,7 @@ func (snap *Snapshot) outline(from, to Seq) iter.Seq2[Part, error] {
 	return snap.partsBy(from, to, partFilter{first: math.MinInt64, last: math.MaxInt64, catalogue: true})
 }
 
-// gaps yields only the errors of outline. It is faster, because it skips whole groups of segments.
+// gaps yields an error for each missing range in [from, to). It is faster than outline, because it skips whole groups.
 func (snap *Snapshot) gaps(from, to Seq) iter.Seq[error] {
 	return func(yield func(error) bool) {
 		none := partFilter{first: math.MaxInt64, last: math.MinInt64, catalogue: true, uncounted: true}
@@ -149,8 +150,8 @@ func (snap *Snapshot) eachPart(from, to Seq, f partFilter, yield func(Part, erro
 	}
 }
 
-// farPart returns the tiered part that holds seq, like elsewhere, but applies the filter f. If f skips the records, the
-// part is zero and at is the sequence number at which to continue.
+// farPart returns the part in the bucket that holds seq. If the filter f skips those records, p is zero, and at is the
+// sequence number at which to continue.
 func (snap *Snapshot) farPart(seq, upTo uint64, f *partFilter) (p Part, at uint64, err error) {
 	if !f.catalogue {
 		return snap.elsewhere(seq, upTo)
@@ -174,7 +175,7 @@ func (snap *Snapshot) farPart(seq, upTo uint64, f *partFilter) (p Part, at uint6
 	return snap.elsewhere(seq, upTo)
 }
 
-// without returns how many leading files have no ts in [first, last]. It also stops at a gap, and at record end.
+// without counts the leading files that have no ts in [first, last]. It stops at a gap or at the sequence number end.
 func without(files []sealed, end uint64, first, last int64) int {
 	next := files[0].first
 	for i := range files {

@@ -6,13 +6,13 @@ import (
 	"example.com/ledger/internal/format/producer"
 )
 
-// ProducersHeldMax is the most producers that a stream remembers when [Stream.HoldProducer] keeps it from forgetting
-// any. The usual limit is ProducersMax.
+// ProducersHeldMax is the hard limit on the producers that a stream remembers, even with [Stream.HoldProducer]. The
+// usual limit is ProducersMax.
 const ProducersHeldMax = producer.HeldMax
 
-// HoldProducer keeps the stream from forgetting a producer, however many others append, until release
-// is called or the stream is closed. The producer then counts as recently active. A server holds the
-// producers that are connected to it.
+// HoldProducer keeps the stream from forgetting a producer's batch numbers, however many other producers append. The
+// hold lasts until release is called or the stream is closed. release marks the producer as recently active. A server
+// holds the producers that are connected to it.
 func (s *Stream) HoldProducer(id ProducerID) (release func()) {
 	s.heldProducers.add(producer.ID(id), 1)
 	return sync.OnceFunc(func() {

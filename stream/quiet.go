@@ -22,8 +22,8 @@ func recoveredSize(capacity, width int, records uint64) int {
 	return capacity * width
 }
 
-// startRingLocked asks makeJournals for the next WAL file, unless the stream is in quiet mode. A writer with a short
-// stall timeout is never quiet, because a sudden burst can fill a segment faster than a WAL file is opened.
+// startRingLocked asks makeJournals to prepare the next WAL file, unless the active segment is nearly empty. With a
+// short stall timeout it always asks, because a sudden burst can fill a segment faster than a WAL file is opened.
 func (s *Stream) startRingLocked() {
 	isImpatient := s.writeStallTimeout != 0 && s.writeStallTimeout < time.Second
 	if isImpatient || s.ring.want > 0 || s.active == nil || !s.active.small {
@@ -31,13 +31,13 @@ func (s *Stream) startRingLocked() {
 	}
 }
 
-// wantJournal ends quiet mode: makeJournals keeps a WAL file and a full-size buffer ready. The caller holds mu.
+// wantJournal asks makeJournals to keep the next WAL file and a full-size buffer ready. The caller holds mu.
 func (s *Stream) wantJournal() {
 	s.ring.want = max(1, s.ring.want)
 	s.kickMaker()
 }
 
-// mustGrow reports whether makeJournals has to replace the small buffer. The caller holds mu.
+// mustGrow reports whether makeJournals has to enlarge the active segment's small initial buffer. The caller holds mu.
 func (s *Stream) mustGrow() bool { return s.ring.want > 0 && s.active != nil && s.active.small }
 
 // fitSmall ensures that n more records fit in the small buffer of m. The caller holds mu.
@@ -51,7 +51,7 @@ func (s *Stream) fitSmall(m *memtable, n int) {
 	}
 }
 
-// growActive replaces the small buffer, for makeJournals. The caller holds mu, which is released while allocating.
+// growActive gives the active segment a full-size buffer. The caller holds mu, which is released while allocating.
 func (s *Stream) growActive() {
 	size := s.info.Capacity * s.width
 	s.mu.Unlock()

@@ -70,8 +70,8 @@ func (r *Reader) makeRoom() {
 	r.versions.install(v)
 }
 
-// roll moves on to the next WAL file, and replaces in-memory segments with their sealed files. It requires a version
-// without damage, and a writer that announces all other changes in the cursors page, as writers that ring the bell do.
+// roll moves the reader to the next WAL file, and replaces in-memory segments with their sealed files. It returns false
+// if a directory scan is needed. The writer must be one that announces all other changes in the cursors page.
 func (r *Reader) roll() bool {
 	a, old := &r.ahead, r.versions.present.Load()
 	if len(old.bad) > 0 || len(old.unread) > 0 || a.n == 0 || len(old.mems) > journal.Ring {

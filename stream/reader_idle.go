@@ -21,7 +21,7 @@ const (
 type idleWatch struct {
 	timer  *time.Timer // nil while the reader maps no file
 	checks int         // timer runs since the last snapshot
-	state  cursorState // the cursors page when the files were last compared with drops.json
+	state  cursorState // the writer's state when the files were last compared with drops.json
 }
 
 // watchIdleLocked starts the timer if it is not running. The timer holds only a weak pointer, so an unclosed Reader can

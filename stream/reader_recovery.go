@@ -25,10 +25,10 @@ import (
 type presence int
 
 const (
-	writerUnknown  presence = iota // the system cannot report the writer's mark (a file lock)
-	writerMarked                   // the writer holds its mark, which disappears when it exits
-	writerUnmarked                 // there is no mark, but writers of release 8 or earlier never set a mark
-	writerActive                   // there is no mark, but the stream changed during the scan
+	writerUnknown  presence = iota // the system cannot report whether the writer holds its file lock
+	writerMarked                   // the writer holds its file lock, which is released when it exits
+	writerUnmarked                 // there is no lock, but writers of release 8 or earlier never take it
+	writerActive                   // there is no lock, but the stream changed during the scan
 	writerGone
 )
 
@@ -36,15 +36,15 @@ const (
 type writerWatch struct {
 	presence  presence
 	confirmed uint64 // records below this number are confirmed to be on the storage device
-	hopeless  bool   // the system does not support that confirmation
+	hopeless  bool   // the system cannot confirm that data is on the storage device
 
-	// The cursors page has been in the state waitingAt since waitingSince, while the reader has withheld records.
+	// While records are withheld as unconfirmed, waitingAt is the writer's last state, unchanged since waitingSince.
 	waitingAt    cursorState
 	waitingSince time.Time
 }
 
-// lookAgainAfter is how long a reader withholds unannounced records before it checks again whether an unmarked writer
-// is alive, or retries a failed confirmation.
+// lookAgainAfter is how long a reader withholds records that the writer has not announced as durable. The reader then
+// checks again whether the writer is alive, or retries its own confirmation that the records are on disk.
 const lookAgainAfter = time.Second
 
 // sameSession reports whether no writer has started between two states of the page.
@@ -52,8 +52,8 @@ func (s cursorState) sameSession(other cursorState) bool {
 	return s.page == other.page && s.cursor.Generation == other.cursor.Generation
 }
 
-// findMark checks for the writer's mark, a lock on the cursors file. state must be read before the call, because a
-// writer takes the lock before it writes its session into the page.
+// findMark checks whether the writer is alive, by testing its lock on the cursors file. state must be read before the
+// call, because a writer takes the lock before it writes its session into that file.
 func (r *Reader) findMark(state cursorState) presence {
 	if r.page.f == nil {
 		return writerUnmarked
@@ -77,7 +77,7 @@ func (r *Reader) scanAsRecovered(state cursorState, valid bool) (d *dirState, da
 	if valid && !state.sameSession(r.state) {
 		watch.confirmed = 0 // a new writer has started, or the directory was replaced
 	}
-	found := r.findMark(state) // before the scan, which may miss the last records of a writer that dies
+	found := r.findMark(state) // check first: a scan may miss the last records of a writer that dies meanwhile
 	watch.presence, watch.waitingAt, watch.waitingSince = writerUnknown, state, time.Now()
 	d, damaged, err = r.scanSteadily()
 	if err != nil {
@@ -95,7 +95,7 @@ func (r *Reader) scanAsRecovered(state cursorState, valid bool) (d *dirState, da
 		case now != state, d.plan.Stop != stop: // an apparent hole was a frame that was being written
 			found = writerActive
 		case found == writerUnmarked:
-			// The writer may only be waiting for a sync. That is harmless: recovery keeps all confirmed records.
+			// Even if the writer is alive and waiting for a sync, this is safe: recovery keeps confirmed records.
 			found = writerGone
 		}
 	}
@@ -126,7 +126,7 @@ func (d *dirState) recoverable() bool {
 	return hasJournals && d.info.Durability != Replicated && d.refusal() == nil
 }
 
-// hasUnconfirmed reports whether recovery would keep records that are not known to be durable on a Commit stream.
+// hasUnconfirmed reports whether a Commit stream has records that recovery would keep, but that may not be durable yet.
 func (r *Reader) hasUnconfirmed(d *dirState) bool {
 	return d.info.Durability == Commit && d.plan.Stop > max(d.end(), r.writer.confirmed) &&
 		!r.writer.hopeless && d.recoverable()
@@ -194,13 +194,13 @@ func (r *Reader) writerMayHaveLeft() bool {
 	return time.Since(watch.waitingSince) >= lookAgainAfter
 }
 
-// outlived reports whether the writer is gone and the page is unchanged, so that the last scan overrides the page.
+// outlived reports whether the writer is gone and state is unchanged. The last directory scan then overrides state.
 func (r *Reader) outlived(state cursorState) bool {
 	return r.writer.presence == writerGone && state == r.state && r.info.Durability != Replicated
 }
 
 // Unconfirmed returns the end of the reader's last snapshot, and how many more records the next recovery may keep. The
-// count is nonzero only if the reader has found no live writer, and cannot tell whether those records are durable.
+// count is 0 unless the writer seems to be gone and the reader cannot tell whether the extra records are durable.
 func (r *Reader) Unconfirmed() (end Seq, records uint64) {
 	r.mu.Lock()
 	defer r.mu.Unlock()

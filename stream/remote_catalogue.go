@@ -108,12 +108,12 @@ func (c *catalogueView) headerAt(seq uint64) (h segment.Header, ok bool) {
 	return h, err == nil
 }
 
-// noFiles is an empty file system for the files of a catalogueView. At most a read of their footer tries to open them.
+// noFiles is an empty file system, for segments known only from the catalogue. Only a footer read tries to open them.
 type noFiles struct{ disk.FS }
 
 func (noFiles) Open(string) (disk.File, error) { return nil, fs.ErrNotExist }
 
-// groupAt returns the totals of the group that begins at seq, if it has no gap and ends by upTo. c may be nil.
+// groupAt returns the totals of the gapless catalogue group that begins at seq and ends by upTo. c may be nil.
 func (c *catalogueView) groupAt(seq, upTo uint64) (catalogue.Totals, bool) {
 	if c == nil {
 		return catalogue.Totals{}, false
@@ -126,7 +126,7 @@ func (c *catalogueView) groupAt(seq, upTo uint64) (catalogue.Totals, bool) {
 	return t, t.First == seq && t.End <= upTo && t.Records == t.End-t.First
 }
 
-// catalogued is like elsewhere, but uses the catalogue. It contacts the bucket only if the catalogue has no answer.
+// catalogued returns the tiered part that holds seq. It contacts the bucket only if the local catalogue has no answer.
 func (snap *Snapshot) catalogued(seq, upTo uint64) (p Part, at uint64, err error) {
 	if c := snap.bucketCatalogue(); c != nil && seq < c.End {
 		p, at, err = snap.partIn(c, seq, upTo)
@@ -140,7 +140,7 @@ func (snap *Snapshot) catalogued(seq, upTo uint64) (p Part, at uint64, err error
 // unconfirmed reports whether the part is known only from the catalogue of the bucket.
 func (p Part) unconfirmed() bool { return p.far && segmentAPI.Listed(p.n.remote.current(p.file)) }
 
-// confirm finds an unconfirmed part in the bucket, checks it against the catalogue, and directs later reads there.
+// confirm looks up in the bucket a part that is known only from the catalogue. Later reads use the bucket's file.
 func (p Part) confirm() error {
 	found, _, err := p.n.elsewhere(uint64(p.First), uint64(p.End))
 	if gap, ok := errors.AsType[*DroppedError](err); ok {
@@ -162,7 +162,7 @@ func (snap *Snapshot) bucketCataloguePath() string {
 	return filepath.Join(snap.gone.dir, metafile.Tier, catalogue.ArchiveFile)
 }
 
-// checkCatalogues returns an error if a catalogue would hide records of the part's file from a query.
+// checkCatalogues returns an error if a catalogue entry disagrees with the part's file, so queries could miss records.
 func (p Part) checkCatalogues(actual *segment.File) error {
 	h := actual.Header()
 	if !p.far {

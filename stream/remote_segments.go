@@ -11,8 +11,8 @@ import (
 // StateTiered is the SegmentInfo.State of a segment that is only in the bucket. It has no File.
 const StateTiered = "tiered"
 
-// Tiered returns the ranges that retention removed from this disk because the bucket had them.
-// It sends no request and needs no ReadOptions.Remote. The bucket may have expired some since.
+// Tiered returns the ranges that retention removed from the local disk after they were uploaded to the bucket. It sends
+// no request and needs no ReadOptions.Remote, so some of the ranges may since have expired in the bucket.
 func (snap *Snapshot) Tiered() []DroppedError {
 	var ranges []DroppedError
 	for _, d := range snap.drops() {
@@ -70,9 +70,9 @@ func (snap *Snapshot) oldestKept() Seq {
 	return seq
 }
 
-// drops returns the ranges that are not on the local disk. A restore marks ranges that had expired in the bucket as
-// expired. drops reports such a range as tiered if the catalogue shows that it has been reinstated, or if the catalogue
-// is lost, so that reads ask the bucket.
+// drops returns the ranges that are not on the local disk. A restore may have marked a range as expired in the bucket,
+// although the range was reinstated there later. drops reports such a range as tiered, so that reads ask the bucket. If
+// the bucket's catalogue is lost, drops does so for every expired range.
 func (snap *Snapshot) drops() []metafile.Drop {
 	expired := func(d metafile.Drop) bool { return d.Reason == metafile.ReasonExpired }
 	if !slices.ContainsFunc(snap.v.drops, expired) {
@@ -106,8 +106,8 @@ func (snap *Snapshot) expiredOnDisk(seq uint64) bool {
 	})
 }
 
-// hasUploaded reports whether this directory may have reinstated expired records, and so should have a catalogue.
-// Releases without those two features do not write the location marker.
+// hasUploaded reports whether this directory has uploaded with a release that keeps a catalogue of the bucket and can
+// reinstate expired records. Only such releases write the TierLocation file.
 func (snap *Snapshot) hasUploaded() bool {
 	has := func(name string) bool {
 		_, err := snap.gone.fsys.Stat(filepath.Join(snap.gone.dir, metafile.Tier, name))

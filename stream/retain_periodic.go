@@ -1,8 +1,8 @@
 package stream
 
-// A writer applies the stream's stored retention policy automatically: when it opens, after a seal or the checkpoint
-// that signs the segment, and on a timer. A writer opened for maintenance never does, so a wrong policy deletes nothing
-// if it is corrected before a program writes to the stream.
+// A writer applies the stream's stored retention policy automatically: when it opens, after a segment is sealed or
+// signed, and on a timer. A writer opened for maintenance never does, so an operator can correct a wrong policy before
+// it deletes anything.
 
 import (
 	"errors"
@@ -100,8 +100,8 @@ type unlinking int
 
 const (
 	unlinkLater  unlinking = iota // by the background goroutine
-	unlinkAtOnce                  // for the engine's own goroutines, which must not wait for a caller's Retain
-	unlinkAside                   // as by Retain: the caller waits, but the sealer does not
+	unlinkAtOnce                  // immediately, by an engine goroutine that must not wait for a caller's Retain
+	unlinkAside                   // immediately, as Retain does: the caller waits, but the sealer does not
 )
 
 // applyPolicy applies the stream's retention policy, and reports a failure as an event.

@@ -10,9 +10,9 @@ import (
 	"example.com/ledger/internal/metafile"
 )
 
-// Lineages (lineage.go) record the restores that a writer can detect. This file maintains metafile.Sessions, the list
-// of writer sessions, with which a reader detects other rollbacks. The list is in the cursors page, so a snapshot of
-// the volume includes it, a backup does not, and writing it needs no free space.
+// This file maintains metafile.Sessions, the list of writer sessions. Readers use the list to detect rollbacks that a
+// writer cannot detect and record as a lineage (lineage.go). The list is in the cursors page, so a snapshot of the
+// volume includes it, a backup does not, and writing it needs no free space.
 
 // beginSession adds this writer to the session list in memory. resetPage stores the list.
 func (s *Stream) beginSession(d *dirState) {
@@ -26,9 +26,9 @@ func (s *Stream) beginSession(d *dirState) {
 	s.sessions = s.sessions.Begin(d.plan.Next, rand.Uint32())
 }
 
-// showSessions gives a replica the session list for the records below end, before those records are appended. A replica
-// that is ahead of its log, as after a restart, gets no list yet: its positions would name an outdated session, and
-// would appear to be rewound.
+// showSessions sets a replica's list of writer sessions for the records below end, before they are appended. It does
+// nothing if the replica already has later records, as after a restart. Readers' positions would otherwise name an
+// outdated session, and would appear to be rewound.
 func (s *Stream) showSessions(sessions metafile.Sessions, end uint64) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -56,8 +56,8 @@ func (r *Reader) sessionsOf(d *dirState) metafile.Sessions {
 	return readSessions(r.fsys, r.dir, r.gone.id)
 }
 
-// saveSessions writes the session list into the cursors page and, except in a replica, syncs it. The sync keeps records
-// from surviving a power loss without their session's entry, which readers would mistake for a rollback.
+// saveSessions writes the list of writer sessions into the cursors page, and syncs it unless s is a replica. Without
+// the sync, records could survive a power loss without their session, which readers would mistake for a rollback.
 func (s *Stream) saveSessions() error {
 	f, err := s.fsys.OpenRW(filepath.Join(s.dir, metafile.CursorFile))
 	if err != nil {

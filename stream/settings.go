@@ -6,7 +6,7 @@ import (
 	"example.com/ledger/internal/metafile"
 )
 
-// encodeSettings encodes i as a stream.json whose format version is at least that of the streams in dirs.
+// encodeSettings encodes i as a stream.json. The format version is no lower than the version of any stream in dirs.
 func encodeSettings(fsys disk.FS, i Info, strings metafile.Strings, dirs ...string) ([]byte, error) {
 	m := i.meta()
 	m.Strings = strings
@@ -26,8 +26,8 @@ func encodeSettings(fsys disk.FS, i Info, strings metafile.Strings, dirs ...stri
 	return m.Encode()
 }
 
-// replaceSettings replaces the stream.json of an existing stream. It keeps the string fields, and never lowers the
-// format version.
+// replaceSettings replaces the stream.json of an existing stream. It keeps the list of dictionary fields, and never
+// lowers the format version.
 func replaceSettings(fsys disk.FS, i Info) error {
 	defer streamdir.LockSettings(fsys, i.Dir)()
 	strings, err := streamdir.ReadStrings(fsys, i.Dir)

@@ -44,7 +44,7 @@ type readerTail struct {
 	tailState
 	r     *Reader
 	spin  bool
-	probe pageProbe // if the probe has no sharedPage, the tail polls
+	probe pageProbe // waits for the writer's wakeup; without a sharedPage, the tail polls
 	scans uint64    // the Reader's scan count at the tail's last snapshot
 
 	pause    time.Duration // the delay before the next poll
@@ -173,8 +173,8 @@ func (r *Reader) advance(now cursorState) (end Seq, ok bool) {
 	return Seq(r.until()), true
 }
 
-// idle reports whether the tail has nothing new to read: the cursors page is unchanged, and the reader has not scanned
-// again and need not. After the writer has died, a scan can find more records than the page announces.
+// idle reports whether the tail has nothing new to read. Besides the cursors page, it checks whether the directory was
+// or must be scanned again: after the writer has died, a scan can find more records than the page announces.
 func (t *readerTail) idle() bool {
 	r := t.r
 	r.mu.Lock()

@@ -18,8 +18,8 @@ type tailState struct {
 	at    Position
 	last  *Snapshot // the last snapshot; closed, but its version and schema are still used
 
-	// Batches from readRecent use these leases in rotation, so using an expired batch is detected in 15 of 16 turns. In
-	// the remaining turn the batch still reads the right records, because each snapshot gets new leases.
+	// leases detect the use of a batch after its iteration. readRecent rotates them, so 15 of 16 such uses are caught.
+	// An undetected use still reads the right records, because each snapshot gets new leases.
 	leases *[16]lease.Lease
 	turn   int
 }

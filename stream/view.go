@@ -7,8 +7,8 @@ import (
 	"example.com/ledger/segment"
 )
 
-// ErrSchemaChanged is returned when an operation is not possible in the schema version of a handle:
-// a value does not fit a field that was widened later, or a raw append does not name its version.
+// ErrSchemaChanged means that an operation is impossible in the handle's schema version. Either a value does not fit a
+// field that was widened later, or the stream has several versions and a raw append has not chosen one.
 var ErrSchemaChanged = schema.ErrChanged
 
 // A view is the schema version in which a handle appends and reads. It never changes.
@@ -18,8 +18,8 @@ type view struct {
 	padding    padding
 	scattered  bool // a record's padding spans several words
 	appendTime bool // a copy of the setting, for use without mu
-	stampsMore bool // appends must call stampMore
-	// assumed means that the stream had several versions and the caller named none.
+	stampsMore bool // appends must do extra work on each record, in stampMore
+	// assumed means that the stream had several schema versions, and the caller did not choose one.
 	assumed bool
 	named   bool // the caller chose the version
 }
@@ -129,8 +129,8 @@ func (vs *versions) snapshotIn(v view, end uint64, gone *gapLookup, o ReadOption
 	return snap, nil
 }
 
-// own returns the instance of s in v's schema history, or nil if there is none. If the stream has only one schema
-// version, no mappings are looked up, so an equal s is returned itself.
+// own returns the schema in v's history that equals s, or nil if there is none. If the stream has only one schema
+// version, own returns s itself, because no conversion needs the history's instance.
 func (v *version) own(s *schema.Schema) *schema.Schema {
 	if v.history != nil {
 		s, _ = v.history.Find(s)
@@ -168,8 +168,8 @@ func (snap *Snapshot) projectedRecord(dst []byte, g segment.Segment, i int) ([]b
 	return g.Record(dst, i)
 }
 
-// storedLocked converts a stamped batch from the handle's schema version to the stored schema. The result is valid
-// until mu is released.
+// storedLocked converts a batch, with seq and ts already set, from the handle's schema version to the stored schema.
+// The result is valid until mu is released.
 func (s *Stream) storedLocked(recs []byte) ([]byte, error) {
 	m, err := s.info.History.Mapping(s.view.schema, s.schema)
 	if m == nil {

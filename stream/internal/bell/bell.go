@@ -16,7 +16,7 @@ type Bell struct{ word uint32 }
 
 const registered = 1
 
-// Awaited reports whether a process has registered since the last ring.
+// Awaited reports whether any process has called Register since the last Ring, and so may be waiting.
 func (b *Bell) Awaited() bool { return atomic.LoadUint32(&b.word)&registered != 0 }
 
 // Register asks to be woken by the next ring, and returns the ticket to pass to Sleep. If another sleeper has already
