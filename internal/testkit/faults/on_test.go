@@ -11,3 +11,10 @@ var (
 	verifyOn     = verify.Internal(access.Key{}).Stream
 	inspectOn    = verify.Internal(access.Key{}).Inspect
 )
+
+// The engine's functions on a file system that fails.
+var (
+	createOn = stream.Internal(access.Key{}).Create
+	openOn   = stream.Internal(access.Key{}).Open
+	alterOn  = stream.Internal(access.Key{}).Alter
+)
