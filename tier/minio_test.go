@@ -32,7 +32,7 @@ func (m minioServer) open(t *testing.T, name string, lock bool, policies ...stri
 		policies[i] = strings.NewReplacer(":::archive", ":::"+name, "/venue/", "/"+prefix+"/").Replace(string(b))
 	}
 	if storetest.AsRoot(t); len(policies) > 0 {
-		storetest.AsUser(t, m.o, policies...)
+		asUser(t, m.o, policies...)
 	}
 	o := m.o
 	if o.Region = ""; lock {

@@ -47,11 +47,11 @@ func newFills(t *testing.T, records int) string {
 // nothing is dropped here.
 func TestBadServers(t *testing.T) {
 	longtest.Slow(t)
-	faulty := new(storetest.Faulty)
+	faulty := new(Faulty)
 	o := storetest.Fake(t, faulty.Wrap)
 	dir := newFills(t, 40)
 	open := func(t *testing.T) (*tier.Tier, bucket.Bucket) {
-		faulty.Set(storetest.Always(storetest.None))
+		faulty.Set(Always(None))
 		b, err := bucket.Open("s3://ledger/"+strings.ReplaceAll(t.Name(), "/", "-"), o)
 		if err != nil {
 			t.Fatal(err)
@@ -80,19 +80,19 @@ func TestBadServers(t *testing.T) {
 		}
 	}
 	for name, c := range map[string]struct {
-		fault storetest.Fault
+		fault Fault
 		each  int
-	}{"late": {storetest.Late, 15}, "cut": {storetest.Cut, 5}, "busy": {storetest.Busy, 4}} {
+	}{"late": {Late, 15}, "cut": {Cut, 5}, "busy": {Busy, 4}} {
 		t.Run(name, func(t *testing.T) {
-			if c.fault == storetest.Late {
+			if c.fault == Late {
 				bucket.SetAnswerTimeout(t, 300*time.Millisecond)
 			}
 			tr, b := open(t)
-			faulty.Set(func(n int, _ *http.Request) storetest.Fault {
+			faulty.Set(func(n int, _ *http.Request) Fault {
 				if n%c.each == c.each-1 {
 					return c.fault
 				}
-				return storetest.None
+				return None
 			})
 			if r, err := tr.Upload(t.Context()); err != nil || r.End != 40 {
 				t.Fatalf("%+v, %v", r, err)
@@ -101,19 +101,19 @@ func TestBadServers(t *testing.T) {
 		})
 	}
 	for name, c := range map[string]struct {
-		fault storetest.Fault
+		fault Fault
 		want  error
-	}{"full": {storetest.Full, bucket.ErrFull}, "read-only": {storetest.ReadOnly, bucket.ErrDenied}} {
+	}{"full": {Full, bucket.ErrFull}, "read-only": {ReadOnly, bucket.ErrDenied}} {
 		t.Run(name, func(t *testing.T) {
 			tr, b := open(t)
-			faulty.Set(storetest.Always(c.fault))
+			faulty.Set(Always(c.fault))
 			if _, err := tr.Upload(t.Context()); !errors.Is(err, c.want) {
 				t.Errorf("%v, want %v", err, c.want)
 			}
 			if err := bucket.Probe(t.Context(), b); !errors.Is(err, c.want) {
 				t.Errorf("a probe: %v, want %v", err, c.want)
 			}
-			faulty.Set(storetest.Always(storetest.None))
+			faulty.Set(Always(None))
 			if r, err := tr.Upload(t.Context()); err != nil || r.End != 40 {
 				t.Fatalf("when it is over: %+v, %v", r, err)
 			}
@@ -122,11 +122,11 @@ func TestBadServers(t *testing.T) {
 	}
 	t.Run("lies", func(t *testing.T) {
 		tr, _ := open(t)
-		faulty.Set(func(_ int, r *http.Request) storetest.Fault {
+		faulty.Set(func(_ int, r *http.Request) Fault {
 			if strings.Contains(r.URL.Path, "/segments/") {
-				return storetest.Forget
+				return Forget
 			}
-			return storetest.None
+			return None
 		})
 		if r, err := tr.Upload(t.Context()); err != nil || r.End != 40 {
 			t.Fatalf("%+v, %v", r, err) // it was told so
@@ -144,11 +144,11 @@ func TestBadServers(t *testing.T) {
 		if _, err := tr.Upload(t.Context()); err != nil {
 			t.Fatal(err)
 		}
-		faulty.Set(func(_ int, r *http.Request) storetest.Fault {
+		faulty.Set(func(_ int, r *http.Request) Fault {
 			if r.Method == http.MethodGet && strings.Contains(r.URL.Path, "/segments/") {
-				return storetest.Garble
+				return Garble
 			}
-			return storetest.None
+			return None
 		})
 		if r, err := tr.Verify(t.Context(), tier.VerifyOptions{Deep: true}); err != nil || len(r.Problems) != 5 {
 			t.Errorf("%d problems, %v, want 5", len(r.Problems), err)

@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"sync"
 
 	"example.com/ledger/internal/disk"
 )
@@ -178,35 +177,4 @@ func (d *Disk) isCrashed() bool {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	return d.crashed
-}
-
-// A Trace records operations, in the order in which they began, for a test that
-// asks what came before what. The zero value is ready.
-type Trace struct {
-	mu  sync.Mutex
-	ops []Op
-}
-
-// Hook returns a hook that records an operation and then asks next, unless it is nil.
-func (t *Trace) Hook(next func(Op) error) func(Op) error {
-	return func(op Op) error {
-		t.add(op)
-		if next == nil {
-			return nil
-		}
-		return next(op)
-	}
-}
-
-func (t *Trace) add(op Op) {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	t.ops = append(t.ops, op)
-}
-
-// Ops returns what was recorded so far.
-func (t *Trace) Ops() []Op {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	return append([]Op(nil), t.ops...)
 }

@@ -7,6 +7,7 @@ import (
 	"math/rand/v2"
 	"slices"
 	"strings"
+	"sync"
 	"syscall"
 	"testing"
 
@@ -700,4 +701,35 @@ func TestMappingRules(t *testing.T) {
 			t.Errorf("Map(%d) of 6 bytes succeeded", n)
 		}
 	}
+}
+
+// A Trace records operations, in the order in which they began, for a test that
+// asks what came before what. The zero value is ready.
+type Trace struct {
+	mu  sync.Mutex
+	ops []Op
+}
+
+// Hook returns a hook that records an operation and then asks next, unless it is nil.
+func (t *Trace) Hook(next func(Op) error) func(Op) error {
+	return func(op Op) error {
+		t.add(op)
+		if next == nil {
+			return nil
+		}
+		return next(op)
+	}
+}
+
+func (t *Trace) add(op Op) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.ops = append(t.ops, op)
+}
+
+// Ops returns what was recorded so far.
+func (t *Trace) Ops() []Op {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return append([]Op(nil), t.ops...)
 }

@@ -128,3 +128,9 @@ func makeBuckets(t testing.TB, address string) error {
 	})
 	return c.MakeBucket(t.Context(), "locked", minio.MakeBucketOptions{ObjectLocking: true})
 }
+
+// AsRoot makes the buckets that the test opens from now on use the server's root user.
+func AsRoot(t testing.TB) { setCredentials(t) }
+
+// Root returns the name and password of the server's root user.
+func Root() (string, string) { return user, password }

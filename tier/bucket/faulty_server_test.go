@@ -1,4 +1,4 @@
-package storetest
+package bucket_test
 
 import (
 	"bytes"
@@ -32,7 +32,7 @@ const (
 	Busy
 )
 
-// Faulty lets a server fail: Wrap is for Fake. Choose is asked about each request, numbered from 0,
+// Faulty lets a server fail: Wrap is for storetest.Fake. Choose is asked about each request, numbered from 0,
 // by any number of goroutines; nil is None.
 type Faulty struct {
 	Choose   atomic.Pointer[func(n int, r *http.Request) Fault]

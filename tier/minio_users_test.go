@@ -1,4 +1,4 @@
-package storetest
+package tier
 
 import (
 	"bytes"
@@ -19,15 +19,13 @@ import (
 
 	"github.com/minio/minio-go/v7/pkg/signer"
 
+	"example.com/ledger/internal/testkit/storetest"
 	"example.com/ledger/tier/bucket"
 )
 
-// AsRoot makes the buckets that the test opens from now on use the server's root user.
-func AsRoot(t testing.TB) { setCredentials(t) }
-
-// AsUser adds a user with only these policies to a MinIO that Server started. The buckets that the
+// asUser adds a user with only these policies to a MinIO that storetest.Server started. The buckets that the
 // test opens from now on use it.
-func AsUser(t testing.TB, o bucket.Options, policies ...string) {
+func asUser(t testing.TB, o bucket.Options, policies ...string) {
 	t.Helper()
 	if os.Getenv("LEDGER_VERSITYGW") != "" {
 		t.Skip("only MinIO has users with policies")
@@ -59,6 +57,7 @@ func admin(t testing.TB, o bucket.Options, call string, query url.Values, body [
 	}
 	sum := sha256.Sum256(body)
 	req.Header.Set("X-Amz-Content-Sha256", hex.EncodeToString(sum[:]))
+	user, password := storetest.Root()
 	resp, err := http.DefaultClient.Do(signer.SignV4(*req, user, password, "", o.Region))
 	if err != nil {
 		t.Fatal(err)
@@ -73,6 +72,7 @@ func admin(t testing.TB, o bucket.Options, call string, query url.Values, body [
 // algorithm (2 is PBKDF2 with AES-GCM), a nonce, and one final fragment.
 func encryptForAdmin(plain []byte) ([]byte, error) {
 	salt, nonce := []byte(rand.Text() + rand.Text())[:32], []byte(rand.Text())[:8]
+	_, password := storetest.Root()
 	key, err := pbkdf2.Key(sha256.New, password, salt, 8192, 32)
 	if err != nil {
 		return nil, err
