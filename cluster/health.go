@@ -3,6 +3,7 @@ package cluster
 import (
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"sync"
 
@@ -87,13 +88,10 @@ func (h *health) add(f damagedFile, what finding) {
 	signal(h.wake)
 }
 
-func (h *health) all() (files []damagedFile) {
+func (h *health) all() []damagedFile {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	for f := range h.damaged {
-		files = append(files, f)
-	}
-	return files
+	return slices.Collect(maps.Keys(h.damaged))
 }
 
 // healed takes back what this node found of a file.

@@ -152,10 +152,8 @@ func (t *tree) window() int {
 }
 
 func addColumn(cols []int, c int) []int {
-	for _, x := range cols {
-		if x == c {
-			return cols
-		}
+	if slices.Contains(cols, c) {
+		return cols
 	}
 	return append(cols, c)
 }

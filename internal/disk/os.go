@@ -6,6 +6,7 @@ import (
 	"io"
 	"io/fs"
 	"os"
+	"slices"
 	"syscall"
 
 	"example.com/ledger/internal/descriptors"
@@ -220,10 +221,8 @@ func Classify(err error) error {
 	if !errors.As(err, &number) {
 		return err
 	}
-	for _, full := range noSpaceErrnos {
-		if number == full {
-			return &classedError{ErrNoSpace, err}
-		}
+	if slices.Contains(noSpaceErrnos, number) {
+		return &classedError{ErrNoSpace, err}
 	}
 	if errno.Is(err, syscall.EFAULT) {
 		// A buffer handed to the system is in a mapping whose file was cut short.

@@ -107,12 +107,7 @@ func (c *Core) order(w *Write, out *Output) {
 func isChange(e *pb.Entry) bool { return e.GetType() != pb.EntryNormal }
 
 func changesMembership(entries []*pb.Entry) bool {
-	for _, e := range entries {
-		if isChange(e) {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(entries, isChange)
 }
 
 // queueApplies takes in committed entries. A change of the membership ends an Apply, so

@@ -24,10 +24,9 @@ type file struct {
 // found is what the files say.
 type found struct {
 	index
-	state  state
-	frames int
-	lost   Position
-	vague  bool // the last frame is damaged beyond its head
+	state state
+	lost  Position
+	vague bool // the last frame is damaged beyond its head
 }
 
 // state is raft's hard state.
@@ -148,7 +147,6 @@ func (r *found) take(f *file, fr frame) {
 	if !fr.known {
 		return
 	}
-	r.frames++
 	r.add(f, fr)
 	r.state = state{term: fr.term, vote: fr.vote, commit: fr.commit}
 	r.lost = fr.lost

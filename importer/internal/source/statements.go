@@ -3,6 +3,7 @@ package source
 import (
 	"errors"
 	"fmt"
+	"maps"
 	"math"
 	"slices"
 	"strings"
@@ -113,11 +114,7 @@ func BeginsWith(sentence, words string) bool {
 
 // firstWords is a table of the words with which a text begins. The longest entry counts.
 func firstWords(table map[string]int64) Conv {
-	var entries []string
-	for words := range table {
-		entries = append(entries, words)
-	}
-	slices.Sort(entries)
+	entries := slices.Sorted(maps.Keys(table))
 	slices.Reverse(entries) // "Buy back" comes before "Buy"
 	about := "begins=" + Table(table).about
 	return Conv{about: about, key: about, bind: numeric(func(text, _ string) (int64, error) {
