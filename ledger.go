@@ -1,12 +1,14 @@
 package ledger
 
 import (
+	_ "embed"
 	"errors"
 	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
 	"sort"
+	"strings"
 	"sync"
 
 	"example.com/ledger/internal/disk"
@@ -166,3 +168,12 @@ func (l *Ledger) Close() error {
 	wg.Wait()
 	return errors.Join(errs...)
 }
+
+// The packages for other languages repeat this file's number. `make version` rewrites those copies.
+//
+//go:embed VERSION
+var versionFile string
+
+// Version returns the version of Ledger, such as "1.7.0". The second number is that of the release, and the commits
+// that lead to a release already have its version.
+func Version() string { return strings.TrimSpace(versionFile) }

@@ -28,6 +28,7 @@ import (
 	"example.com/ledger/internal/metafile"
 	"example.com/ledger/internal/reading/codes"
 	"example.com/ledger/schema"
+	"example.com/ledger/stream"
 )
 
 // File is the name of a dictionary in its stream's directory.
@@ -368,3 +369,49 @@ func (d *Dictionary) Lens() map[string]int {
 
 // SetStream makes the dictionary that of the stream with that id.
 func (d *Dictionary) SetStream(id [16]byte) { d.t.Stream = metafile.FormatID(id) }
+
+// Draft returns a copy whose new codes are provisional: Assign does not check them against stored
+// records. Do not save it. store.Stream.InternEntries returns the final codes.
+func (d *Dictionary) Draft() *Dictionary {
+	c := d.Clone()
+	c.dir, c.held = "", nil
+	return c
+}
+
+// Refusal makes the reason why a string gets no code a stream.ErrOption. It leaves out that error's words, because the
+// caller has given no option.
+func (internalAPI) Refusal(reason error) error {
+	return disk.Sentinel(reason.Error(), errors.Join(stream.ErrOption, reason))
+}
+
+// Full returns the reason for a field whose codes are all in use.
+func (internalAPI) Full(field string, highest uint64) error { return errFull(field, highest) }
+
+func errFull(field string, highest uint64) error {
+	return fmt.Errorf("the dictionary of %s is full: the field holds codes up to %d; widen it", field, highest)
+}
+
+// List returns a field's entries, including placeholders, or nil. Changing them bypasses all checks.
+func (internalAPI) List(d *Dictionary, field string) *dictfile.List {
+	return d.t.Fields[d.OriginalName(field)]
+}
+
+// SetSource gives a field that has no strings those of s.
+func (internalAPI) SetSource(d *Dictionary, field string, s dictfile.Source) {
+	d.t.Fields[d.OriginalName(field)] = dictfile.NewList(s)
+}
+
+// WithField returns d with the strings of another dictionary's field under a new name. The result shares
+// its lists with both, and is only for reading.
+func (internalAPI) WithField(d *Dictionary, name string, from *Dictionary, field string) *Dictionary {
+	table := *d.t
+	table.Fields = maps.Clone(table.Fields)
+	view := &Dictionary{t: &table, composed: map[string]map[string]uint64{}, versions: d.versions,
+		declared: d.declared}
+	name, field = d.OriginalName(name), from.OriginalName(field)
+	maps.Copy(view.composed, d.composed)
+	if list := from.t.Fields[field]; list != nil {
+		table.Fields[name], view.composed[name] = list, from.composed[field]
+	}
+	return view
+}

@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	engine "example.com/ledger/importer/internal/importer"
+	"example.com/ledger/importer/internal/infer"
 	"example.com/ledger/importer/internal/source"
 	"example.com/ledger/internal/text/importing"
 	"example.com/ledger/internal/text/values"
@@ -137,3 +138,17 @@ func (o Options) resolve(s source.Settings) (engine.Options, error) {
 	}
 	return resolved, err
 }
+
+var (
+	// ErrUndecided means that an import without a preset has stored nothing, because its files do not decide how they
+	// are to be read. The message names the options to add.
+	ErrUndecided = infer.ErrUndecided
+	// ErrOverlap means that a file has rows that the stream or an earlier file has too. Set Dedupe to leave
+	// them out, or Again to append them.
+	ErrOverlap = engine.ErrOverlap
+	// ErrConflict means that Dedupe met a row with a known key but other values. Rejects takes such rows.
+	ErrConflict = engine.ErrConflict
+	// ErrRemoved means that Dedupe met a row that a compacted stream lacks, but may have had. Rejects takes such
+	// rows, and Again appends them.
+	ErrRemoved = engine.ErrRemoved
+)

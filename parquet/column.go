@@ -3,7 +3,9 @@ package parquet
 import (
 	"cmp"
 	"encoding/binary"
+	"slices"
 	"strings"
+	"unsafe"
 
 	"github.com/parquet-go/parquet-go"
 	"github.com/parquet-go/parquet-go/format"
@@ -171,3 +173,52 @@ func (c *column) appendValue(b []byte, v int64) []byte {
 	}
 	return binary.BigEndian.AppendUint64(append(b, sign), uint64(v))
 }
+
+func idColumn(from columns.Column) column {
+	return column{Column: from, node: parquet.Optional(parquet.String()), nullable: true, ids: new(columns.IDs)}
+}
+
+// readIDs adds the reader's records to the row group. The value of a row that has an ID is the row's number.
+func (c *column) readIDs(r *columns.Reader) error {
+	if err := r.ReadIDs(c.ids, c.Column); err != nil {
+		return err
+	}
+	for row := len(c.present); row < c.ids.Len(); row++ {
+		if len(c.ids.At(row)) == 0 {
+			c.present = append(c.present, 0)
+			continue
+		}
+		c.present = append(c.present, 1)
+		c.values = append(c.values, int64(row))
+	}
+	return nil
+}
+
+// id returns the ID in a row. It is not copied, so it is valid only until the row group is written.
+func (c *column) id(row int64) string {
+	text := c.ids.At(int(row))
+	return unsafe.String(unsafe.SliceData(text), len(text))
+}
+
+// A root is a file's schema. The library's own groups are sorted by name; this one keeps
+// the order of the columns.
+type root struct {
+	parquet.Group
+	fields []parquet.Field
+}
+
+func newRoot(columns []column) root {
+	g, place := parquet.Group{}, map[string]int{}
+	for i := range columns {
+		name := columns[i].Field.Name
+		g[name], place[name] = columns[i].node, i
+	}
+	fields := g.Fields()
+	slices.SortFunc(fields, func(a, b parquet.Field) int {
+		return cmp.Compare(place[a.Name()], place[b.Name()])
+	})
+	return root{g, fields}
+}
+
+// Fields returns the columns in their order.
+func (r root) Fields() []parquet.Field { return r.fields }

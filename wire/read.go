@@ -367,3 +367,39 @@ func (m *Stats) decode(b []byte) error {
 	m.Handle, m.JSON = le.Uint32(b), b[4:]
 	return nil
 }
+
+// appendRows appends a body of so many bytes of fields, then records.
+func appendRows(b []byte, fields int, m interface{ PutFields([]byte) }, rows []byte) []byte {
+	at := len(b)
+	b = append(b, make([]byte, fields)...)
+	m.PutFields(b[at:])
+	return append(b, rows...)
+}
+
+// checkRows returns an error unless the records of a body can be as many as it says.
+func checkRows(t Type, count uint32, rows []byte) error {
+	if count == 0 || uint64(len(rows))%uint64(count) != 0 {
+		return malformed(t, "%d records in %d bytes", count, len(rows))
+	}
+	return nil
+}
+
+// Session precedes the Records of a Read that has a session, if theirs differs from the last one that either side
+// sent. The client passes it to a later Read, together with the lineage.
+//
+//	offset size field
+//	     0    8 id     see stream.Position.Session
+type Session struct{ ID uint64 }
+
+// Type returns TypeSession.
+func (*Session) Type() Type { return TypeSession }
+
+func (m *Session) appendBody(b []byte) []byte { return le.AppendUint64(b, m.ID) }
+
+func (m *Session) decode(b []byte) error {
+	if err := fixed(TypeSession, b, 8, false); err != nil {
+		return err
+	}
+	m.ID = le.Uint64(b)
+	return nil
+}

@@ -8,8 +8,11 @@
 package disk
 
 import (
+	"context"
 	"errors"
 	"io"
+	"sync/atomic"
+	"time"
 )
 
 // ErrNotStored is the error of File.Confirm if the device has other bytes, as after a failed sync.
@@ -106,4 +109,33 @@ type Entry struct {
 	// ID tells a regular file from another one that had the same name before. It is 0
 	// where that isn't known.
 	ID uint64
+}
+
+// CheckLifetime is the longest time for which mapped bytes are trusted after they have matched their checksum.
+const CheckLifetime = time.Minute
+
+// Findings counts the corrupt files that verification has found in this process. It reaches the files that no list
+// has: they compare it with its value at their last check.
+var Findings atomic.Uint64
+
+// A Fetcher is a Mapping whose bytes come from elsewhere when they are wanted, as those of a
+// file in object storage. Bytes that weren't fetched are zeros.
+type Fetcher interface {
+	Mapping
+	// Fetch returns when bytes [off, off+n) are there. again fetches them although they
+	// are: they were found damaged. The wait ends with ctx.
+	Fetch(ctx context.Context, off, n int, again bool) error
+	// FetchAhead is WillNeed for a request, which wants the bytes until ctx ends.
+	FetchAhead(ctx context.Context, off, n int)
+}
+
+// InPlace reports whether what a file has is written over in its own blocks, so that this
+// needs no room. It doesn't where blocks are copied on write, or may be shared with a copy
+// of the file: btrfs, XFS, ZFS, APFS. Where that isn't known it is false on Linux and macOS,
+// and true elsewhere.
+func InPlace(f File) bool {
+	if p, ok := f.(interface{ InPlace() bool }); ok {
+		return p.InPlace()
+	}
+	return true
 }

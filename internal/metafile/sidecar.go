@@ -7,6 +7,7 @@ import (
 	"hash/crc32"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 
 	"example.com/ledger/internal/dictfile"
@@ -103,4 +104,22 @@ func CheckSidecar(path string, b []byte, id string) error {
 		return fmt.Errorf("%w: of %s", ErrForeign, head.Stream)
 	}
 	return nil
+}
+
+// KeysVersion is the newest version of KeysFile.
+const KeysVersion = 2
+
+const keyRunSuffix = ".keys"
+
+// KeyRunName returns the name of a run of saved keys.
+func KeyRunName(id uint64) string { return fmt.Sprintf("%020d%s", id, keyRunSuffix) }
+
+// IsKeyRun reports whether a name is a result of KeyRunName.
+func IsKeyRun(name string) bool {
+	digits, ok := strings.CutSuffix(name, keyRunSuffix)
+	if !ok {
+		return false
+	}
+	id, err := strconv.ParseUint(digits, 10, 64)
+	return err == nil && KeyRunName(id) == name
 }

@@ -8,6 +8,7 @@ import (
 
 	"example.com/ledger/dictionary"
 	"example.com/ledger/importer/internal/source"
+	"example.com/ledger/internal/access"
 	"example.com/ledger/internal/codeguard"
 	"example.com/ledger/internal/format/contents"
 	"example.com/ledger/internal/host"
@@ -257,4 +258,10 @@ func (im *importer) useVersions() (err error) {
 	im.dest, im.schema, im.versions = view, view.Schema(), source.Versions{History: h}
 	im.o.Preset.Key = im.versions.CurrentNames(im.o.Preset.Key)
 	return nil
+}
+
+// openDictionary returns a stream's dictionary without reading the entries of a large one. If a lookup
+// fails, so does Save, which precedes each append.
+func openDictionary(dir string, id [16]byte) (*dictionary.Dictionary, error) {
+	return dictionary.Internal(access.Key{}).OpenOnDemand(dir, id, nil)
 }

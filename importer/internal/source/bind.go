@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"example.com/ledger/internal/text/textio"
 	"example.com/ledger/internal/text/walltime"
 	"example.com/ledger/schema"
 	"example.com/ledger/shapes"
@@ -223,4 +224,20 @@ func (b *binder) check(p Preset) error {
 			"take it from the sign of qty with --signed-qty, or give --set side=none")
 	}
 	return nil
+}
+
+// column returns the number of a column, −1 for none.
+func (b *binder) column(name string) (int, error) {
+	if name == "" {
+		return -1, nil
+	}
+	i, err := textio.FindColumn(b.columns, name)
+	if err != nil {
+		return 0, err
+	}
+	if i < 0 {
+		return 0, fmt.Errorf("no column %q; it has %.2000s", name, strings.Join(b.columns, ", "))
+	}
+	b.used[i] = true
+	return i, nil
 }

@@ -6,10 +6,12 @@ import (
 	"math"
 	"os"
 	"slices"
+	"strconv"
 	"strings"
 
 	"example.com/ledger/importer/internal/columnar"
 	"example.com/ledger/internal/text/walltime"
+	ledgerparquet "example.com/ledger/parquet"
 	"example.com/ledger/schema"
 	"example.com/ledger/shapes"
 )
@@ -171,4 +173,62 @@ func (in *columnInput) advise(err error, field string) error {
 		return err
 	}
 	return fmt.Errorf("%w; --map FIELD=COLUMN:KIND:DECIMALS gives a new stream another field", err)
+}
+
+var errFloatID = errors.New("a floating-point number that is not whole cannot be an ID: write the column as strings")
+
+// floatID returns the ID in a column of floats, which pandas makes of integers that have nulls among them.
+// It refuses each value that another integer would have been rounded to, because two IDs would become one.
+func (c *fileColumn) floatID(row int) (string, error) {
+	text, err := c.text(row)
+	if text == "" || err != nil {
+		return text, err
+	}
+	switch v := c.Float(c.values, row); {
+	case math.IsNaN(v): // pandas' missing value
+		return "", nil
+	case math.Abs(v) >= exactBelow(c.Bits):
+		return text, errRoundedFloat
+	case v != math.Trunc(v):
+		return text, errFloatID
+	default:
+		return strconv.FormatInt(int64(v), 10), nil
+	}
+}
+
+// exactBelow returns the first whole number that a float of this size cannot tell from the next.
+func exactBelow(bits int) float64 {
+	switch bits {
+	case 16:
+		return 1 << 11
+	case 32:
+		return 1 << 24
+	}
+	return 1 << 53
+}
+
+// useNanos reads the times of a portable export or an archived table from their nanosecond columns,
+// because the timestamps of such a file are rounded down to microseconds.
+func (t *columnarTable) useNanos() {
+	s := t.exported
+	if s == nil || s.Unit() != schema.Nanosecond { // only Ledger's own files are known to follow the rule
+		return
+	}
+	names := t.columns()
+	for i, name := range names {
+		if field, ok := s.Index(name); name != "ts" && (!ok || !s.Field(field).IsTime()) {
+			continue
+		}
+		nanos, _ := ledgerparquet.NanosName(s, name)
+		if k := slices.Index(names, nanos); k >= 0 && t.fields[k].Type == columnar.Int {
+			t.fields[i].Column = columnar.Column{Name: name, Type: columnar.Timestamp, PerSecond: 1e9, Zoned: true}
+			t.fields[i].source, t.fields[k].partOf = k, name
+		}
+	}
+}
+
+// usedWithTime reports whether column i holds the nanoseconds of a time column that is used.
+func (b *binder) usedWithTime(i int) bool {
+	t, ok := b.r.table.(*columnarTable)
+	return ok && t.fields[i].partOf != "" && b.used[slices.Index(b.columns, t.fields[i].partOf)]
 }

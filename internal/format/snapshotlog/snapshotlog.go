@@ -7,6 +7,7 @@ package snapshotlog
 import (
 	"encoding/binary"
 	"math"
+	"regexp"
 	"slices"
 	"strconv"
 	"sync"
@@ -128,4 +129,30 @@ func (c Commit) Append(rows []byte, ts int64) []byte {
 func DecodeCommit(record []byte) (c Commit, ok bool) {
 	_, err := binary.Decode(record[offData:], binary.LittleEndian, &c)
 	return c, err == nil && c.Size <= math.MaxInt32-ChunkSize && c.First < c.End() && c.End() == schema.Seq(record)
+}
+
+// A replay has up to three consumers of its input. The one without a suffix holds what its snapshots need.
+const (
+	RollbackSuffix = ".rollback" // holds what the previous version needs
+	ProgressSuffix = ".progress" // shows how far the state is, and holds nothing
+
+	// HoldAll is the hold of the two that have one.
+	HoldAll = math.MaxInt64
+
+	nameMax = 64
+)
+
+var notInConsumerName = regexp.MustCompile(`[^\w.-]`)
+
+// DefaultConsumer returns the name of the consumer of a replay into the stream or partition output.
+func DefaultConsumer(output string) string {
+	return "replay-" + notInConsumerName.ReplaceAllString(output, "-")
+}
+
+// WithSuffix returns the name of another consumer of the same replay.
+func WithSuffix(name, suffix string) string {
+	if suffix == "" {
+		return name
+	}
+	return name[:min(len(name), nameMax-len(suffix))] + suffix
 }

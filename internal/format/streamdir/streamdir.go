@@ -7,14 +7,19 @@
 package streamdir
 
 import (
+	"bytes"
 	"fmt"
 	"io/fs"
+	"path/filepath"
+	"slices"
 	"strings"
 
 	"example.com/ledger/internal/disk"
+	"example.com/ledger/internal/format/basefile"
 	"example.com/ledger/internal/format/journal"
 	"example.com/ledger/internal/metafile"
 	"example.com/ledger/schema"
+	"example.com/ledger/segment"
 )
 
 // ErrNotFound: there is no stream, or no such record yet. It is fs.ErrNotExist, too.
@@ -75,4 +80,53 @@ func ranges(d metafile.Drops, pick func(metafile.Drop) bool) journal.Ranges {
 		}
 	}
 	return journal.Union(rs)
+}
+
+// The kinds of file whose names have a number. Any other kind is the name of its file or folder.
+const (
+	KindSegment = "segment"
+	KindJournal = "journal"
+	KindBase    = "base"
+	KindKeyRun  = "run of keys"
+)
+
+var fixedNames = append([]string{metafile.StreamFile, metafile.Removed, metafile.DropsFile, metafile.CursorFile,
+	metafile.Reserve, metafile.ProducersFile, metafile.MigrationFile, metafile.SchemasFile}, metafile.Sidecars...)
+
+// Kinds lists all that a stream keeps in its directory. TestEveryKindOfFile holds each to the same rules.
+func Kinds() []string {
+	return slices.Concat([]string{KindSegment, KindJournal, KindBase, KindKeyRun}, fixedNames, metafile.StreamFolders)
+}
+
+// KindOf returns the kind of a finished file at the top of a stream's directory, or "" if it is not the stream's.
+func KindOf(name string) string {
+	if _, ok := segment.ParseName(name); ok {
+		return KindSegment
+	}
+	if _, ok := journal.ParseName(name); ok {
+		return KindJournal
+	}
+	if basefile.IsName(name) {
+		return KindBase
+	}
+	if metafile.IsKeyRun(name) {
+		return KindKeyRun
+	}
+	if slices.Contains(fixedNames, name) {
+		return name
+	}
+	return ""
+}
+
+// WriteSchemas replaces the second copy of the history in dir, unless it is up to date or the stream needs none.
+func WriteSchemas(fsys disk.FS, dir string, id [16]byte, h *schema.History) error {
+	if !metafile.NeedsSchemasFile(h) {
+		return nil
+	}
+	b, err := metafile.Schemas{ID: metafile.FormatID(id), Schemas: h}.Encode()
+	old, _ := Read(fsys, filepath.Join(dir, metafile.SchemasFile), SmallMax)
+	if err != nil || bytes.Equal(old, b) {
+		return err
+	}
+	return Replace(fsys, dir, metafile.SchemasFile, disk.Content(b))
 }

@@ -6,6 +6,7 @@ import (
 	"sync"
 	"time"
 
+	"example.com/ledger/internal/disk"
 	"example.com/ledger/stream"
 )
 
@@ -57,3 +58,17 @@ func Grace(ctx context.Context, d time.Duration) (context.Context, context.Cance
 		cancel(nil)
 	}
 }
+
+// ErrOtherCluster is client.ErrOtherCluster, for the readers that do not link the client.
+var ErrOtherCluster = disk.Sentinel("ledger: the server belongs to a different cluster", stream.ErrStreamChanged)
+
+type patientKey struct{}
+
+// Patient marks the requests that are made with the result as parts of a tail. A client retries them
+// while a cluster has no leader, where it would give up on a single request.
+func Patient(ctx context.Context) context.Context {
+	return context.WithValue(ctx, patientKey{}, true)
+}
+
+// IsPatient reports whether ctx comes from Patient.
+func IsPatient(ctx context.Context) bool { return ctx.Value(patientKey{}) != nil }

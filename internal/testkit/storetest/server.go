@@ -4,21 +4,25 @@ package storetest
 
 import (
 	"errors"
+	"fmt"
 	"net/http"
 	"net/http/httptest"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"strings"
 	"testing"
+	"time"
+
+	"github.com/johannesboyne/gofakes3"
+	"github.com/johannesboyne/gofakes3/backend/s3mem"
+	"github.com/minio/minio-go/v7"
+	"github.com/minio/minio-go/v7/pkg/credentials"
 
 	"example.com/ledger/internal/testkit/longtest"
 	"example.com/ledger/internal/testkit/poll"
 	"example.com/ledger/internal/testkit/ports"
 	"example.com/ledger/tier/bucket"
-	"github.com/johannesboyne/gofakes3"
-	"github.com/johannesboyne/gofakes3/backend/s3mem"
-	"github.com/minio/minio-go/v7"
-	"github.com/minio/minio-go/v7/pkg/credentials"
 )
 
 const user, password = "ledger-test", "ledger-test-secret"
@@ -134,3 +138,33 @@ func AsRoot(t testing.TB) { setCredentials(t) }
 
 // Root returns the name and password of the server's root user.
 func Root() (string, string) { return user, password }
+
+// awaitMinIO waits until MinIO has loaded the settings of its buckets. It accepts requests before that, and the
+// load can then undo a change, such as a default retention. /minio/health/ready does not wait for it.
+func awaitMinIO(t testing.TB, address string) {
+	client := &http.Client{Timeout: 10 * time.Second}
+	poll.UntilNil(t, "MinIO is ready", func() error {
+		response, err := client.Head("http://" + address + "/minio/health/cluster")
+		if err != nil {
+			return err
+		}
+		_ = response.Body.Close() // it is empty
+		if response.StatusCode != http.StatusOK {
+			return fmt.Errorf("status %s", response.Status)
+		}
+		return nil
+	})
+}
+
+// LockByDefault gives a bucket of Server that has Object Lock a default retention of one day.
+func LockByDefault(t testing.TB, o bucket.Options, name string) {
+	t.Helper()
+	c, err := minio.New(strings.TrimPrefix(o.Endpoint, "http://"),
+		&minio.Options{Creds: credentials.NewStaticV4(user, password, ""), MaxRetries: 1})
+	if err == nil {
+		err = c.SetObjectLockConfig(t.Context(), name, new(minio.Compliance), new(uint(1)), new(minio.Days))
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+}

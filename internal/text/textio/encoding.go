@@ -1,8 +1,10 @@
 package textio
 
 import (
+	"bufio"
 	"bytes"
 	"encoding/binary"
+	"fmt"
 	"io"
 	"slices"
 	"unicode/utf16"
@@ -168,3 +170,42 @@ func (u *utf16Reader) convert() {
 	}
 	u.in = append(u.in[:0], in...)
 }
+
+// FromUTF16 returns a reader that converts r to UTF-8 if it is UTF-16, and otherwise changes nothing. It is for input
+// whose line ends must stay as they are.
+func FromUTF16(r io.Reader) io.Reader { return &maybeUTF16{source: r} }
+
+type maybeUTF16 struct {
+	source  io.Reader
+	decoded io.Reader // nil before the first Read
+}
+
+func (m *maybeUTF16) Read(p []byte) (int, error) {
+	if m.decoded != nil {
+		return m.decoded.Read(p)
+	}
+	buffered := bufio.NewReaderSize(m.source, 16)
+	m.decoded = buffered
+	head, _ := buffered.Peek(4) // Read returns the error
+	if order, mark := detectUTF16(head); order != nil {
+		_, _ = buffered.Discard(mark) // it is buffered
+		m.decoded = &utf16Reader{r: buffered, order: order}
+	}
+	return m.decoded.Read(p)
+}
+
+// MarkSize is the number of bytes that IsZip and IsOldWorkbook need.
+const MarkSize = 4
+
+// ErrOldWorkbook is the error for input that IsOldWorkbook recognizes.
+var ErrOldWorkbook = fmt.Errorf("%w: it is an .xls workbook, or one with a password; "+
+	"save it as CSV, or as .xlsx without a password for ledgerctl import", ErrNotText)
+
+var errZip = fmt.Errorf("%w: it is a workbook or a zip archive; "+
+	"read it with ledgerctl import --preset csv, or save it as CSV", ErrNotText)
+
+// IsZip reports whether input begins like a zip file, which an xlsx workbook is.
+func IsZip(start []byte) bool { return bytes.HasPrefix(start, []byte("PK\x03\x04")) }
+
+// IsOldWorkbook reports whether input begins like a compound file, which holds an xls workbook or an encrypted one.
+func IsOldWorkbook(start []byte) bool { return bytes.HasPrefix(start, []byte("\xd0\xcf\x11\xe0")) }

@@ -5,6 +5,7 @@ import (
 	"context"
 	"crypto/tls"
 	"errors"
+	"io/fs"
 	"log/slog"
 	"net/url"
 	"os"
@@ -250,3 +251,60 @@ func (s *service) registryOptions() server.RegistryOptions {
 
 // off reports whether an address says that nothing listens.
 func off(address string) bool { return address == "" || address == "none" }
+
+// addServeEvidence adds the flags with which a server or node signs.
+func (a *app) addServeEvidence(cmd *cobra.Command, f *serveFlags) {
+	f.signing, f.signEvery = a.addSigning(cmd), durationFlag()
+	f.signing.deferred = true // until the configuration file was read
+	cmd.Flags().Var(f.signEvery, "evidence-interval", "time between checkpoints of a stream with new records (1m)")
+}
+
+// loadEvidence reads the keys and opens the anchors.
+func (f *serveFlags) loadEvidence() error {
+	f.signing.options.Interval = f.signEvery.v
+	err := f.signing.load(false)
+	switch keys := len(f.signing.options.Keys); {
+	case err != nil:
+		return err
+	case f.readOnly && keys > 0:
+		return usagef("--read-only signs nothing, so it cannot be combined with --evidence-key")
+	case f.signEvery.set() && keys == 0:
+		return usagef("--evidence-interval needs --evidence-key")
+	case f.signEvery.set() && f.signEvery.v == 0:
+		return usagef("--evidence-interval must not be 0")
+	}
+	return nil
+}
+
+// shareToken replaces the server's own token by the one that this user's nodes of the cluster share on
+// this machine. A client has one token, and any node may become the leader.
+func (s *service) shareToken() error {
+	if s.node == nil || s.token == "" {
+		return nil
+	}
+	path, err := address.TokenPath("cluster-" + s.node.Status().Cluster)
+	if err != nil {
+		return err
+	}
+	draft := path + "." + server.NewToken()[:8]
+	if err := server.SaveToken(draft, s.token); err != nil {
+		return err
+	}
+	if err = os.Link(draft, path); errors.Is(err, fs.ErrExist) { // of nodes that start together, one wins
+		s.token, err = server.ReadToken(path)
+	}
+	s.access = server.TokenAccess(s.token)
+	return errors.Join(err, os.Remove(draft))
+}
+
+// warnOfUnusedCredentials reports settings from the environment or a file that exclude each other. They are
+// not refused, because LEDGER_TOKEN_FILE may be set for clients.
+func (s *service) warnOfUnusedCredentials() {
+	const message = "a setting is ignored: want only one of --access, --token-file and --no-auth"
+	if s.f.access != "" && s.f.tokenFile != "" {
+		s.log.Warn(message, "ignored", "token-file")
+	}
+	if s.f.noAuth && s.f.access+s.f.tokenFile != "" {
+		s.log.Warn(message, "ignored", "no-auth")
+	}
+}

@@ -9,6 +9,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"runtime"
 	"slices"
 	"strings"
 
@@ -16,6 +17,7 @@ import (
 	"github.com/apache/arrow-go/v18/arrow/ipc"
 
 	"example.com/ledger/arrow"
+	"example.com/ledger/parquet"
 	"example.com/ledger/schema"
 	"example.com/ledger/segment"
 )
@@ -125,3 +127,20 @@ func (a *arrowSink) Write(g segment.Segment, at []uint32) error {
 }
 
 func (a *arrowSink) Close() error { return a.w.Close() }
+
+// NewParquet returns a Sink of Parquet. Of the options Columns, Raw, Texts, Nulls and Meanings count.
+func NewParquet(w io.Writer, s *schema.Schema, o arrow.Options) (Sink, error) {
+	return parquet.NewWriter(w, s, parquetOptions(o))
+}
+
+// NewPortableParquet is NewParquet with the types of parquet.Options.Portable.
+func NewPortableParquet(w io.Writer, s *schema.Schema, o arrow.Options) (Sink, error) {
+	options := parquetOptions(o)
+	options.Portable = true
+	return parquet.NewWriter(w, s, options)
+}
+
+func parquetOptions(o arrow.Options) parquet.Options {
+	return parquet.Options{Columns: o.Columns, Raw: o.Raw, Texts: o.Texts, MarkCodes: o.MarkCodes, Nulls: o.Nulls,
+		Meanings: o.Meanings, Workers: runtime.GOMAXPROCS(0)}
+}
