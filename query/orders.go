@@ -19,8 +19,8 @@ type OrderOptions struct {
 	OrderDictionary, FillDictionary Dictionary
 	Amendments                      *AmendmentOptions
 	OnMissing                       func(*stream.DroppedError)
-	// Since, if not nil, selects the orders whose last event is at or after that time. Until hides the records from
-	// that time on, busts and corrections too. Both are in the stream's unit.
+	// Since, if not nil, selects the orders whose last event is at or after that time. Until, if not nil, hides all
+	// records from that time on, including busts and corrections. Both times are in the stream's unit.
 	Since, Until *int64
 	// To, if not nil, hides the records from that sequence number on. With a stream of fills, To causes ErrInvalid.
 	To *stream.Seq
@@ -42,7 +42,7 @@ type Order struct {
 
 	Account, Symbol Value
 	Side            Value // a shapes.Side, whatever the stream stores
-	Source          Value // the session in a stream of execution reports; otherwise the venue
+	Source          Value // the FIX session (for a stream of execution reports) or the venue (for other streams)
 
 	// These replace Account, Symbol and Source if the stream stores the field as text or as a UUID.
 	AccountText, SymbolText, SourceText []byte
@@ -147,8 +147,8 @@ type orderRun struct {
 	scope        []string     // the fields that qualify an ID: IDs are unique only per value of these fields
 	qtyScale     uint8
 	tests        []orderTest // the tests that an order must pass
-	matches      recordSet   // an order is selected only if it has a record in this set; nil selects all
-	alternatives []recordSet // the records that match each condition bound by otherTest
+	matches      recordSet   // the records that match the filter; an order must have at least one. nil selects all
+	alternatives []recordSet // the matching records of each filter operand that otherTest compiled
 	eventPlaces  map[eventPlace][]int
 	isSearch     bool  // the run only groups records into orders, for Lifecycle
 	lastTime     int64 // the time of the last record, with OrderOptions.Open
@@ -159,8 +159,8 @@ type orderRun struct {
 	waiting    []orderEvent // fills that were read ahead of the last event
 	forgetting *forgetting  // nil if the pass keeps all orders
 	fillCounts fillCounts
-	overruled  int         // the number of omitted orders that may still be open: see countOverruled
-	row        testedOrder // a buffer that selects reuses
+	overruled  int         // the number of orders left out as closed that may still be open: see countOverruled
+	row        testedOrder // scratch space for the method selects, reused for each order
 	preview    struct {
 		state orderState
 		more  rareOrderState
@@ -220,7 +220,7 @@ func (r *orderRun) finish() error {
 	if r.own.hasGap || cmp.Or(r.fills, r.own).hasGap {
 		r.beforeGap = r.count
 	}
-	isOneDay := true // all orders are of one session and day, where IDs are unique
+	isOneDay := true // whether all orders share one session and day; if so, their IDs are unique
 	for s := range r.all {
 		r.settle(s, math.MaxUint32)
 		isOneDay = isOneDay && s.day == r.states.at(1).day && s.source == r.states.at(1).source

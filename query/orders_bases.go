@@ -62,7 +62,7 @@ func (s *orderState) rebase(e orderEvent) orderEvent {
 	return e
 }
 
-// An amendedFill is a fill that was busted or corrected. qty is its original quantity, and net its latest amendment.
+// An amendedFill is a fill that was busted or corrected. It holds the original quantity and the latest amendment.
 type amendedFill struct {
 	qty int64
 	net *netFill
@@ -76,8 +76,8 @@ type moment struct {
 
 func (e *orderEvent) moment() moment { return moment{e.recordPlace, e.ts} }
 
-// precedes reports whether the bust or correction n took effect before the record at other. If n has no timestamp of
-// its own and both are in one stream, their sequence numbers are compared instead.
+// precedes reports whether the bust or correction n took effect before the given moment. It compares timestamps, or
+// sequence numbers if n has no timestamp of its own and both records are in one stream.
 func (n *netFill) precedes(other moment) bool {
 	if n.lacksTime && n.stream == other.stream {
 		return n.seq < other.seq
@@ -85,9 +85,10 @@ func (n *netFill) precedes(other moment) bool {
 	return n.ts < other.ts
 }
 
-// at returns the least and the greatest quantity that the fill may have had at the time of a report. The two differ if
-// it is unclear whether an amendment preceded the report: their timestamps are equal, the amendment has no timestamp of
-// its own and is stored later, or it is stored earlier with a slightly later timestamp. Such doubt must cause no note.
+// The method at returns the minimum and maximum quantity that the fill may have had at the time of a report. They
+// differ if it is unclear whether a bust or correction (amendment) preceded the report. That happens when the
+// timestamps are equal, when the amendment is stored later with no timestamp of its own, or when it is stored earlier
+// with a slightly later timestamp. The range lets callers avoid a false warning note in these cases.
 func (f amendedFill) at(report moment) (least, most int64) {
 	least = f.qty
 	for net := f.net; net != nil; net = net.before {

@@ -26,7 +26,7 @@ func (c *reportCheck) Apply(q *Query) { q.reports = c.edits }
 // CheckReports checks that each order's fills add up to its reported total, in a stream of order states. The filter of
 // q selects orders as in Orders. Dropped records are skipped, because the caller's own query reports them.
 func (internalAPI) CheckReports(ctx context.Context, q *Query, to stream.Seq) (*reportCheck, error) {
-	if !q.resolver().HoldsStates() { // ignore the status and the kind: the totals suffice
+	if !q.resolver().HoldsStates() { // check only the filled totals, and ignore the status and kind fields
 		q.stated = maps.Clone(q.stated)
 		q.stated[roles.Status], q.stated[roles.Kind] = "", ""
 	}

@@ -80,8 +80,8 @@ func (r *orderRun) isOfLastDay(s *orderState) bool {
 	return s.lastEvent/perDay >= r.lastTime/perDay
 }
 
-// settleDay expires an open order whose TimeInForce or expiry date has passed by the day now. If the expiry is only
-// likely, the order stays open and gets a note. This is rule 5 in orders_rules.go.
+// settleDay expires an open order if its TimeInForce or expiry date has passed by the given day. If the expiry is only
+// likely, the order stays open and gets a warning note. This is rule 5 in orders_rules.go.
 func (t *orderTable) settleDay(s *orderState, now uint32) {
 	if s.isOver() {
 		return

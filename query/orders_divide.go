@@ -19,7 +19,7 @@ const orderPeriodsMax = 4
 // divideTime splits the stream into time ranges with about equal numbers of records, and returns their start times.
 func (r *orderRun) divideTime(ctx context.Context) ([]int64, error) {
 	starts := []int64{math.MinInt64}
-	if r.fills != nil || r.o.OnMissing != nil { // a stream of fills, or dropped records, need one sequential scan
+	if r.fills != nil || r.o.OnMissing != nil { // only a sequential scan can merge in fills or report dropped records
 		return starts, nil
 	}
 	v := r.q.snapshots()[0]

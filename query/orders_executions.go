@@ -69,7 +69,7 @@ func (t *orderTable) applyReport(s *orderState, e *orderEvent) {
 	s.recordOutcome(e, rank, before)
 }
 
-// applyStatus applies the status in the flags of a report. before is the order's ending before the report.
+// applyStatus applies the status in a report's flags. The argument before is s.ending as it was before the report.
 func (s *orderState) applyStatus(e *orderEvent, before shapes.Kind) {
 	isUnknown := e.flags&(fixrecord.Status|fixrecord.Endings) == fixrecord.Status|fixrecord.Rejected
 	if isUnknown && (s.isAccepted || s.filled > 0) { // a status report says that the venue cannot find the order
@@ -98,7 +98,7 @@ func (s *orderState) applyStatus(e *orderEvent, before shapes.Kind) {
 // takeDuration copies the TimeInForce and the expiry date from a report to its order, if the report has them.
 func (t *orderTable) takeDuration(s *orderState, e *orderEvent) {
 	switch {
-	case e.prior != 0 && e.kind != shapes.Replace: // the values belong to a request, not to the order
+	case e.prior != 0 && e.kind != shapes.Replace: // a cancel or replace request does not set the order's duration
 		return
 	case e.flags&shapes.FlagDay != 0, e.Duration == fixrecord.ForTheDay:
 		s.notes = s.notes&^markLasting | markDayOnly
@@ -153,7 +153,7 @@ func (t *orderTable) applyKind(s *orderState, e *orderEvent, rank *reportRank) {
 		if !isLeg && e.flags&fixrecord.Charged == 0 {
 			s.applyRestatement(e, rank)
 		}
-	case isLeg && s.isAccepted && (e.enters() || e.kind == shapes.Replace): // a leg must not change its spread
+	case isLeg && s.isAccepted && (e.enters() || e.kind == shapes.Replace): // a leg cannot change the multileg order
 	case e.enters() && e.prior == 0:
 		s.applyEntry(e)
 	case e.enters(), e.kind == shapes.Replace:
@@ -298,7 +298,8 @@ func (s *orderState) hasRareTotals() bool {
 	return hasOtherFills || s.notes&markLeaves != 0 || more.statedTotals != statedTotals{}
 }
 
-// applyLateTotals handles a fill that was reported late. known, the quantity filled before e, already includes it.
+// applyLateTotals handles a late fill e whose quantity an earlier report's CumQty has already counted. The argument
+// known is the order's filled quantity before e arrived.
 func (t *orderTable) applyLateTotals(s *orderState, e *orderEvent, known int64) {
 	if e.kind != shapes.Execute || s.notes&markAmended != 0 {
 		return
@@ -414,8 +415,8 @@ func (s *orderState) settleReports() {
 }
 
 // settleFilled reconciles s.filled with the reported CumQty, and returns the quantity that the sender counts as traded.
-// Fills stored after that report count towards its CumQty: had fills still been missing, the later records would have
-// stored a CumQty of their own.
+// Fills stored after the report with that CumQty are taken to be part of it. This is safe because a later record stores
+// its own CumQty whenever the fills so far do not add up to that value.
 func (s *orderState) settleFilled() int64 {
 	more := s.more
 	if more.cumQty == 0 || s.notes&(noteLegs|noteUnclear) != 0 {
@@ -432,7 +433,7 @@ func (s *orderState) settleFilled() int64 {
 		s.filled = max(0, s.filled-more.surplus)
 		s.notes |= noteSurplus
 	case stated <= s.filled:
-	case more.cumQty == unamended: // the sender may still count busted fills, so no fill need be missing
+	case more.cumQty == unamended: // the gap is explained if the sender's CumQty still includes the busted fills
 		s.notes |= noteUnamended
 		if s.notes&markLeaves != 0 {
 			return stated

@@ -34,11 +34,11 @@ type fallenState struct {
 	lowestEnd    int64      // the lowest filled total in a final report; math.MaxInt64 if there is none
 
 	resemblesBust bool // the first report with a lower total left the price and quantity unchanged
-	isRest        bool // the last restart's order quantity equalled the quantity that was still open
+	isRest        bool // at the last restart of the total, the new OrderQty equalled the previously open quantity
 	isProven      bool
 }
 
-// lowersTotal reports whether r has a lower filled total than before that a bust or a restart at 0 could explain.
+// lowersTotal reports whether r lowers the previous report's filled total in a way that a bust or restart explains.
 func (s *orderState) lowersTotal(before, r stateReport) bool {
 	isLower := r.filled != unreported && r.filled < before.filled && r.ts >= before.ts
 	switch {
@@ -46,7 +46,7 @@ func (s *orderState) lowersTotal(before, r stateReport) bool {
 		return false
 	case !r.hasEnded(): // a bust reopens only a filled order
 		return !before.hasEnded() || before.status == roles.StatusFilled
-	case r.filled == 0: // many venues send 0 in a cancellation, so only a second final report can lower the total
+	case r.filled == 0: // cancellations often send 0 as a filler, so trust 0 only in a second final report
 		return before.hasEnded() && !s.more.endsWithZero
 	}
 	return before.hasEnded() || r.status != roles.StatusFilled // "filled" with a lower total is a late report
@@ -91,8 +91,8 @@ func (t *orderTable) followFall(s *orderState, e *orderEvent) {
 	f.terms = orderTerms{cmp.Or(e.px, f.terms.px), cmp.Or(e.qty, f.terms.qty)}
 }
 
-// countTotal records the filled total of r, and sets isProven if only a bust or restart can explain the reports.
-// Without either, an order has a single final report, which has the greatest total or is a cancellation with total 0.
+// countTotal records the filled total of r, and sets isProven if the total must really have fallen. An order whose
+// total never falls has one final report, which either has the greatest total or is a cancellation with total 0.
 func (f *fallenState) countTotal(r stateReport, isZeroKnown bool) {
 	f.greatest = max(f.greatest, r.filled)
 	switch {

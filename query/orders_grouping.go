@@ -31,7 +31,7 @@ func (t *orderTable) orderOfReport(e *orderEvent) (*orderState, error) {
 	var s *orderState
 	if e.hasOrderIDOf(byID, byPrior, byClient) && t.mayJoin(byID.order, e) {
 		s = byID.order
-		// The ClOrdID changed overnight. Either a replacement is missing, or a new order reuses the OrderID.
+		// The ClOrdID changed overnight. Either a replacement report is missing, or a new order reuses the OrderID.
 		if !byID.isToday && e.hasOtherClient(s) {
 			s.notes |= noteNamesake | markUnsureID
 		}
@@ -119,7 +119,7 @@ func (e *orderEvent) unlessOutlived(c, byID orderClaim) orderClaim {
 	if hasExpired || s.notes&markDayOnly != 0 {
 		return orderClaim{}
 	}
-	s.notes |= markUnsureID // a pass that evicts closed orders may have evicted a later order with this ClOrdID
+	s.notes |= markUnsureID // e may instead belong to a later order with this ClOrdID, already evicted from memory
 	return c
 }
 
@@ -145,14 +145,14 @@ func (e *orderEvent) claimByBothIDs(byID, byPrior, byClient orderClaim) orderCla
 		case s == nil, s.order != e.order, s.client == 0:
 		case !c.isToday && s.isOver(): // the order ended on an earlier day, so its IDs were reused
 		case e.kind == shapes.Execute && e.CumQty > 0 && e.CumQty <= s.filled && s.filled == s.knownFilled():
-			// CumQty shows no progress, and s lacks no fill, so this fill belongs to another order.
+			// The fill does not raise CumQty, and s is not missing a fill, so the fill belongs to another order.
 		case differ(e.account, s.account) && differ(e.sym, s.sym) && e.contradicts(s):
 			// Only the IDs match, so e belongs to another order whose first report is missing.
 		case e.kind == shapes.Replace: // a replacement may change the account or symbol
 			if e.prior == s.client {
 				return orderClaim{s, c.isToday, true}
 			}
-		case !s.hasStart: // a feed that copies only fills may mix the IDs of several clients
+		case !s.hasStart: // no match: s has no entry report, and a feed of only fills may mix several clients' IDs
 		case e.client == s.client, e.prior == s.client: // both IDs match; the symbol may just be spelled differently
 			differsInBoth := differ(e.account, s.account) && differ(e.sym, s.sym)
 			if differsInBoth || e.deniesFillsOf(s) {
@@ -164,8 +164,8 @@ func (e *orderEvent) claimByBothIDs(byID, byPrior, byClient orderClaim) orderCla
 	return byID
 }
 
-// choose picks between two orders that share the ClOrdID id, for a report that has the OrderID of neither: last, and an
-// earlier order that is still open. If CumQty does not decide, it returns last and adds a note to both orders.
+// choose picks between two orders that share a ClOrdID, when the report e has the OrderID of neither. The candidates
+// are the latest such order and an earlier, open one. If CumQty does not decide, the latest wins, and both get a note.
 func (t *orderTable) choose(last orderClaim, id nameID, e *orderEvent) orderClaim {
 	isRival := func(s *orderState) bool { return s != nil && s != last.order && !s.isOver() && s.client == id }
 	key := tableName{ofClients, id}.of(e.account, e.sym)
@@ -250,8 +250,8 @@ func (e *orderEvent) sharesPlaceholderWith(s *orderState) bool {
 	return s.hasStart && s.filled == 0 && (s.ending == shapes.Reject || e.terms().differFrom(s.terms()))
 }
 
-// restates reports whether e restates the open order byClient, with the same ClOrdID, side, price and quantity. Some
-// venues give a carried-over order a new OrderID in this way each morning.
+// restates reports whether e restates the open order found by its ClOrdID, with the same side, price and quantity. Some
+// venues send such a report each morning, to give a new OrderID to an order that stayed open overnight.
 func (e *orderEvent) restates(byClient orderClaim) bool {
 	s := byClient.order
 	if e.kind != shapes.Memo || e.isCopy() || e.order == 0 || !byClient.agrees {
@@ -388,7 +388,7 @@ func (e *orderEvent) contradicts(s *orderState) bool {
 	return true // s was cancelled, rejected or reported as filled
 }
 
-// markRivals is called when e has started a new order. It adds a note to the existing orders that e may belong to.
+// markRivals runs after e has started a new order. It adds a warning note to existing orders that e may belong to.
 func (e *orderEvent) markRivals(byID, byPrior, byClient orderClaim) {
 	if e.opens() {
 		return

@@ -25,13 +25,13 @@ type heldFill struct {
 	terms        orderTerms
 	ts           int64
 	account, sym int64
-	total, base  int64 // the filled total and fallenState.base at this fill; base is -1 after inheritFills
+	total, base  int64 // the order's filled total and currentBase at this fill; base is -1 for an inherited fill
 	left         int64 // the part of the fill's quantity that has not been busted
 	side         shapes.Side
 	isVoid       bool // this entry is a bust, or a fill that a bust has reduced
 }
 
-// isOfSameBook reports whether e has the account and symbol of the fill. They can differ within one order: if some
+// isOfSameBook reports whether e has the same account and symbol as the fill. The check is needed because, if some
 // records omit these fields, orders that share an ID across accounts or symbols are replayed as one order.
 func (f *heldFill) isOfSameBook(e *orderEvent) bool { return f.account == e.account && f.sym == e.sym }
 
@@ -122,7 +122,7 @@ func (s *orderState) repeatsFill(e *orderEvent) bool {
 			isNextBust := total-size == r.filled && more.fills.hasLive(r.lastFill)
 			return e.ts <= held.ts || (!isNextFill && !isNextBust)
 		}
-		isCounted := held.total >= size // a total below the fill's size means that the writer keeps no totals
+		isCounted := held.total >= size // false if the source does not maintain a running filled total
 		if isCounted && (held.base == more.currentBase() || held.terms == e.terms()) {
 			return true
 		}
@@ -185,7 +185,7 @@ func (t *orderTable) inheritFills(s, earlier *orderState) {
 	}
 }
 
-// omit records that e must not be counted as a trade. It has an effect only in CheckReports.
+// omit adds e to the records that queries must not count as trades. It does nothing outside CheckReports.
 func (t *orderTable) omit(e *orderEvent) {
 	if t.edits != nil {
 		t.edits.omitted = append(t.edits.omitted, e.recordPlace)

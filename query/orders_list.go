@@ -98,7 +98,7 @@ func (r *orderRun) describe(o *Order, s *orderState) *Order {
 	field(&o.Account, ofAccount, s.account, true)
 	field(&o.Symbol, ofSymbol, s.sym, true)
 	field(&o.Side, ofSide, int64(s.side), true)
-	o.Side.set = r.own.members[ofSide].Name != "" // also if the side is stored as text
+	o.Side.set = r.own.members[ofSide].Name != "" // mark Side as present even if the stream stores it as text
 	o.AccountText = r.own.texts[ofAccount].appendText(o.AccountText[:0], s.account)
 	o.SymbolText = r.own.texts[ofSymbol].appendText(o.SymbolText[:0], s.sym)
 	o.SourceText = r.own.texts[ofSource].appendText(o.SourceText[:0], s.source)

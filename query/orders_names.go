@@ -24,8 +24,8 @@ type nameColumn struct {
 	hasShort  bool     // a row of the current batch may have a placeholder ID, such as NONE
 }
 
-// findScope returns the columns that qualify an order ID: the session for execution reports; otherwise the venue and
-// symbol, plus the account for order states. If IDs are text, a column that is empty in any record is left out.
+// findScope returns the columns within which an order ID is unique. Execution reports use the session. Other streams
+// use the venue and symbol, and order states also the account. With text IDs, a column that is ever empty is left out.
 func (r *orderRun) findScope(ctx context.Context, order schema.Member) (scope []int, err error) {
 	if r.isReports {
 		return []int{ofSource}, nil
@@ -54,7 +54,7 @@ func (r *orderRun) bindNames(ctx context.Context) error {
 	order, client, prior := r.q.role(roles.Order), r.q.role(roles.Client), r.q.role(roles.Prior)
 	scope, err := r.findScope(ctx, order)
 	r.ids, r.clients = &nameTable{field: order, scope: scope}, &nameTable{field: client, scope: scope}
-	if r.holdsStates && client.Name != "" { // as in FIX, the prior ID is then an OrigClOrdID, not an OrderID
+	if r.holdsStates && client.Name != "" { // as in FIX, the previous ID refers to a ClOrdID, not an OrderID
 		prior = schema.Member{}
 	}
 	priors := ofIDs
@@ -91,7 +91,7 @@ func (s *orderSource) addName(m schema.Member, table int) error {
 // addWords adds the 64-bit words of an ID field to the scanned columns. Words that no record uses may be left out.
 func (s *orderSource) addWords(m schema.Member) nameColumn {
 	c, _ := lookupAny(s.q.s, m.Name, 0)
-	if s.run.o.Events == nil && !s.run.isSearch { // for a small search, the survey costs more than it saves
+	if s.run.o.Events == nil && !s.run.isSearch { // finding unused words is not worth the cost for a small search
 		c.kind = s.q.survey(always).usedKind(c)
 	}
 	at := len(s.fields)
@@ -101,7 +101,7 @@ func (s *orderSource) addWords(m schema.Member) nameColumn {
 	return nameColumn{Member: m, at: at, words: len(s.fields) - at}
 }
 
-// name sets the order, client and prior IDs of e from row i. For execution reports it mirrors executionRoles.orderIDs.
+// name sets the three IDs of e from row i. For execution reports it must agree with executionRoles.orderIDs.
 func (s *orderSource) name(e *orderEvent, rows *Rows, i int) {
 	order, client, prior := &s.names[0], &s.names[1], &s.names[2]
 	e.order, e.client = order.id(rows, i), client.id(rows, i)
@@ -156,7 +156,7 @@ func (s *orderSource) numberNames(rows *Rows, numbers *[orderNumbers][]int64) er
 		n := &s.names[i]
 		n.isEmpty = n.words == 0 || (n.Kind.IsID() && !slices.ContainsFunc(rows.vals[n.at:][:n.words], hasValue))
 		n.hasShort = !n.isEmpty && slices.ContainsFunc(rows.Bits(n.at), mayBePlaceholder)
-		if n.isEmpty { // the field prior is usually empty
+		if n.isEmpty { // nothing to number; this is usual for the previous-ID field (OrigClOrdID)
 			continue
 		}
 		keys, table := slices.Clone(scope), s.run.nameTables()[n.table]
@@ -173,7 +173,7 @@ func (s *orderSource) numberNames(rows *Rows, numbers *[orderNumbers][]int64) er
 
 func hasStrings(d Dictionary, field string) bool { return d != nil && d.Has(field) }
 
-// recodes reports whether dictionary codes need translating between s's field from and the orders' field to.
+// recodes reports whether the dictionary codes of a field of s need translating to those of a field of the orders.
 func (s *orderSource) recodes(from, to string) bool {
 	isSame := s != s.run.fills && from == to
 	return !isSame && (hasStrings(s.strings, from) || hasStrings(s.run.own.strings, to))
@@ -193,7 +193,7 @@ func (s *orderSource) recodeKeys(rows *Rows, numbers *[orderNumbers][]int64) {
 	}
 }
 
-// recoded returns a column's values, translated to the dictionary codes of the field to in the stream of orders.
+// recoded returns a column's values, translated to the dictionary codes of the given field in the stream of orders.
 func (s *orderSource) recoded(rows *Rows, column int, to schema.Member) []uint64 {
 	from, codes, theirs := s.fields[column], rows.keyWords(column), s.run.own.strings
 	if !s.recodes(from, to.Name) {

@@ -20,7 +20,7 @@ func (r *orderRun) withClears(p Pred) Pred {
 	return Or(p, oneOf(r.own.kind.Codes, uint8(shapes.Clear)))
 }
 
-// fillsOf returns a predicate for the fills of the candidate orders. named is the predicate for their order records.
+// fillsOf returns a predicate for the candidate orders' fills. The argument named must match their order records.
 func (r *orderRun) fillsOf(ctx context.Context, c *candidates, named Pred) (Pred, error) {
 	if r.bySeq {
 		return seqsOfOrder(ctx, r.q, named, r.fills.q.s, r.o.FillFields)
@@ -42,7 +42,7 @@ func (s *orderSource) naming(c *candidates) Pred {
 			continue
 		}
 		codes := s.codesOf(n, keys)
-		if isOrder := i == 0; !isOrder { // 0 means no ID, except in the first ID field
+		if isOrder := i == 0; !isOrder { // 0 is a valid ID in the first ID field, but means no ID in the others
 			codes = slices.DeleteFunc(codes, func(code uint64) bool { return code == 0 })
 		}
 		terms = append(terms, inStored(n.Name, n.Kind.Signed(), codes))

@@ -27,7 +27,7 @@ const (
 // A forgetting is the state of a pass that evicts orders from memory.
 type forgetting struct {
 	roomUntil  uint32 // the number of orders in the table that triggers the next eviction
-	isMarked   bool   // markIdle has been set for the next eviction
+	isMarked   bool   // orderRun.markIdle has already run in preparation for the next eviction
 	checkAt    uint32 // the number of idle open orders that triggers forgetLateReports
 	forgotten  int
 	candidates *candidates // the orders that the second pass replays; nil in the first pass
@@ -41,7 +41,7 @@ type candidates struct {
 
 type candidate struct {
 	number int
-	notes  orderNotes // notes from the first pass, which the second pass sees too few records to derive
+	notes  orderNotes // the order's notes from the first pass; the second pass reads too few records to find them
 }
 
 // findOpen replays the records, and returns a run that holds every order that may be open, and perhaps closed ones.
@@ -64,7 +64,7 @@ func (r *orderRun) findOpen(ctx context.Context) (*orderRun, error) {
 	return found, err
 }
 
-// findOpenIn implements findOpen, with one first pass per time range. The bool reports whether all IDs were found.
+// findOpenIn implements findOpen, with one first pass per time range. The bool is false if searchesMax cut it short.
 func (r *orderRun) findOpenIn(ctx context.Context, starts []int64) (*orderRun, bool, error) {
 	firsts, err := r.firstPasses(ctx, starts)
 	if err != nil {
@@ -98,8 +98,8 @@ func (r *orderRun) findOpenIn(ctx context.Context, starts []int64) (*orderRun, b
 			second.mem.Reset()
 			return nil, false, err
 		}
-		// Also follow the IDs of a candidate that ended only in this pass. It may have absorbed the records of another
-		// order, and scanning for that order's IDs separates the two.
+		// Also search for the IDs of a candidate that was open in the first pass but ended in the second. It may
+		// wrongly include another order's records, and scanning for that order's IDs separates the two.
 		mayBeOpen := func(s *orderState) bool {
 			_, wasBegun := c.firsts[second.firsts[s.number]]
 			return s.isCandidate() && (s.ending == 0 || wasBegun)
@@ -217,7 +217,7 @@ func (r *orderRun) forgetLateReports(ctx context.Context) error {
 			continue
 		}
 		for _, number := range s.more.events {
-			// Keep the entry with the order's first record. Otherwise its next reports would create new entries.
+			// Evict only entries that do not hold the order's first record, or later reports would recreate them.
 			isLate[number] = r.firsts[number] != check.firsts[s.number]
 			if isLate[number] {
 				r.states.at(uint32(number)).notes |= s.notes & noteOverruled
@@ -240,7 +240,7 @@ func (r *orderRun) forgetNamesakes(c *candidates) error {
 		if s == nil {
 			continue
 		}
-		mayReturn := !s.isOver() && isSought(name.table, name.id) // if evicted, its next report would go to a candidate
+		mayReturn := !s.isOver() && isSought(name.table, name.id) // keep s, or a candidate would get its next report
 		if day == r.today || mayReturn {
 			isReached[s.number] = true
 		}
@@ -265,7 +265,7 @@ func (r *orderRun) forget(keep func(*orderState) bool) error {
 
 // isClosed reports whether an order would be closed if the records ended here.
 func (r *orderRun) isClosed(s *orderState) bool {
-	if s.notes&markUnsureID != 0 && r.forgetting.candidates == nil { // a second order may be the one that ended
+	if s.notes&markUnsureID != 0 && r.forgetting.candidates == nil { // the records may mix two orders, one still open
 		return false
 	}
 	if r.isReports && s.more == nil && s.isOver() && s.notes&noteUnclear == 0 {

@@ -97,7 +97,7 @@ func (r *orderRun) takeAll(ctx context.Context, source *orderSource, takeFills f
 // retryStrays retries the fills that matched no order. A fill can precede its order if the fills' clock runs behind.
 func (r *orderRun) retryStrays(ctx context.Context) error {
 	early := r.strays
-	r.strays = r.strays[:0] // reusing the array is safe: take appends only over elements that were already read
+	r.strays = r.strays[:0] // safe to reuse the array: r.take appends at most one element for each element read
 	for _, e := range early {
 		if err := r.take(ctx, &e); err != nil {
 			return err

@@ -23,7 +23,7 @@ type stateReport struct {
 	ts             int64
 	lastFill       lastFill
 	filled, leaves int64 // CumQty and LeavesQty; each may be unreported
-	key            int64 // identifies the status value as stored: see roles.Value
+	key            int64 // the stored status value, encoded like roles.Value.Key
 	status         uint8 // a roles.Status constant; 0 if the stored status is not recognized
 	isPartial      bool  // the status says that the order is partly filled
 	isRequest      bool  // the status says that a cancellation or a replacement is pending
@@ -33,7 +33,7 @@ func (r stateReport) hasEnded() bool { return r.status > roles.StatusOpen }
 
 // A stateHistory holds the facts that an order keeps from its earlier states.
 type stateHistory struct {
-	fills        heldFills    // empty unless states include their fills
+	fills        heldFills    // the order's fills and busts; empty unless state records have LastQty
 	fall         *fallenState // the alternative state after a drop in the filled total; nil without a drop
 	entryTerms   orderTerms   // the price and quantity in the order's first record
 	hasFallen    bool         // a drop in the filled total was proven real, so later drops are trusted too
@@ -55,7 +55,7 @@ type stateSource struct {
 	lastPx         schema.Member // the fill price field; its Name is empty if the stream has none
 	lastPxAt       int           // the index of lastPx in orderSource.fields
 	reports        [rowsWindow]stateReport
-	keys           []int64 // the status key of each row in the current batch
+	keys           []int64 // the raw status value (stateReport.key) of each row in the current batch
 	isRequest      []bool  // for each status value, whether it means pending cancel or replace
 	hasFillSize    bool    // the stream has fields for both LastQty and OrderQty
 }
@@ -186,8 +186,8 @@ func (s *stateSource) readLastFill(rows *Rows, i int) (fill lastFill) {
 var endingFlags = [...]uint32{roles.StatusFilled: fixrecord.Filled, roles.StatusCancelled: fixrecord.Cancelled,
 	roles.StatusRejected: fixrecord.Rejected, roles.StatusExpired: fixrecord.Expired}
 
-// besideKind attaches r to an event from a stream that has both event kinds and state fields. A 0 in a state field
-// often counts as missing, because writers may leave those fields unset when the kind says enough.
+// besideKind attaches r to an event from a stream that has both event kinds and state fields. A LeavesQty or filled
+// total of 0 often counts as unreported, because writers may leave these unset when the kind implies them.
 func (r *stateReport) besideKind(e *orderEvent, isExecution bool) {
 	isRequest := e.kind == shapes.Pending || e.kind == shapes.Reject
 	isCaptured := isExecution && e.flags&fixrecord.Capture != 0
@@ -256,7 +256,7 @@ func (t *orderTable) settleReport(s *orderState) {
 	case r.filled < s.filled && !t.fillsApart:
 		s.more.surplus, s.filled = s.filled-r.filled, r.filled
 		s.notes |= noteSurplus
-	case t.fillsApart: // count the fills since the report by quantity, which is more exact than by timestamp
+	case t.fillsApart: // the excess over the reported total was filled later; this is more exact than timestamps
 		later = s.filled - r.filled
 	}
 	if r.leaves != unreported && !r.hasEnded() {
@@ -274,7 +274,7 @@ func (t *orderTable) settleReport(s *orderState) {
 	}
 }
 
-// complete derives the values that the record omits from qty, the order's quantity. qty is 0 if unknown.
+// complete fills in the values that the report omits, using the order's quantity qty, which is 0 if unknown.
 func (r *stateReport) complete(qty int64, hasStatus bool) {
 	if r.status == roles.StatusOpen && r.leaves == unreported && r.filled != unreported && qty > 0 {
 		r.leaves = max(0, qty-r.filled)

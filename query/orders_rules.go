@@ -78,8 +78,8 @@ func (s *orderState) joinReport(r stateReport) (decides bool) {
 	return decides
 }
 
-// ignores reports whether next adds nothing to the state r. That is the case for an unknown status after the order has
-// ended, and for a pending cancel or replace that the order's fills or end have overtaken.
+// ignores reports whether the given report adds nothing to the state r. Two cases qualify: an unknown status after the
+// order has ended, and a pending cancel or replace that arrives after further fills or after the order's end.
 func (r stateReport) ignores(next stateReport) bool {
 	if r.hasEnded() { // for example, "archived" or "pending cancel" after "cancelled"
 		return (next.status == 0 || next.isRequest) && next.filled <= r.filled
@@ -87,7 +87,7 @@ func (r stateReport) ignores(next stateReport) bool {
 	return next.isRequest && next.filled != unreported && next.filled < r.filled
 }
 
-// join merges the report next into the state r, and reports whether next wins over r.
+// join merges the given report into the state r. The result decides is true if the report takes precedence over r.
 func (r stateReport) join(next stateReport) (joined stateReport, decides bool) {
 	if r.ignores(next) {
 		return r, false
@@ -111,12 +111,12 @@ func (r stateReport) join(next stateReport) (joined stateReport, decides bool) {
 	return joined, decides
 }
 
-// progressBeside returns the progress of r, adjusted for a comparison with other.
+// progressBeside returns the progress of r, adjusted so that it can be compared with the given report.
 func (r stateReport) progressBeside(other stateReport) progress {
 	p := progress{r.filled, r.hasEnded()}
 	isOpen := r.status == roles.StatusOpen && other.status == roles.StatusOpen
 	switch {
-	case r.status == roles.StatusFilled && r.filled > 0 && r.filled < other.filled: // a replacement followed r
+	case r.status == roles.StatusFilled && r.filled > 0 && r.filled < other.filled: // a replacement reopened the order
 		p.hasEnded = false
 	case isOpen && r.filled == unreported && other.filled == 0: // r is probably a partial fill, so rank it higher
 		p.filled = 1
@@ -154,8 +154,8 @@ func (s *orderState) knownFilled() int64 {
 	return max(s.more.cumQty, s.filled-s.more.surplus)
 }
 
-// place fills in r by comparing the report e with its order s. The report's fill must already be added to s, and known
-// is the filled quantity before that fill.
+// place sets the fields of r by comparing the report e with its order s. The report's fill must already be added to s.
+// The argument known is the order's filled quantity before that fill.
 func (r *reportRank) place(s *orderState, e *orderEvent, known int64) {
 	isStoredLater := e.stream != s.decided.stream || e.seq > s.decided.seq
 	r.cumQty, r.known, r.isLater, r.wasOver = s.cumQtyOf(e), known, e.ts > s.last && isStoredLater, s.isOver()
@@ -201,8 +201,8 @@ func (s *orderState) isRenewedBy(e *orderEvent, r *reportRank) bool {
 	return e.kind != shapes.Execute && judge(state, report, r.isLater) == renews
 }
 
-// recordOutcome runs after a report is applied. It adds a note if a later report was ignored as stale, and updates
-// s.decided if the report advanced the order. before is s.ending before the report.
+// recordOutcome runs after the report e is applied. It adds a note if e was ignored as stale despite a later timestamp,
+// and updates s.decided if e advanced the order. The argument before is s.ending as it was before e.
 func (s *orderState) recordOutcome(e *orderEvent, r *reportRank, before shapes.Kind) {
 	isRequest := e.kind == shapes.Pending || e.kind == shapes.Reject // their CumQty and LeavesQty are often dummies
 	isResent := e.flags&(fixrecord.Late|fixrecord.Rebuilt) != 0      // the timestamp is that of the resend

@@ -21,14 +21,14 @@ type orderEvent struct {
 	ts, px, qty          int64
 	account, sym, source int64
 	fixrecord.Totals                  // CumQty, LeavesQty and so on, if the execution report stores them
-	entrySeq             stream.Seq   // the order's sequence number, if fills refer to orders that way
+	entrySeq             stream.Seq   // the sequence number of the order's record, if fills use that instead of an ID
 	net                  *netFill     // the fill after its bust or correction; nil if it has none
 	report               *stateReport // the order state in the record, if any; valid until the next batch
 	order, client, prior nameID
 	day, flags           uint32
 	kind                 shapes.Kind
 	side                 shapes.Side
-	sidePlace            uint16 // identifies the side as stored, for filters: see roles.Codes.Place
+	sidePlace            uint16 // the stored side value's position (roles.Codes.Place), which filters compare
 	followsGap           bool
 }
 
@@ -69,7 +69,7 @@ type orderSource struct {
 	fields     []string
 	members    [orderNumbers]schema.Member // the field of each column; Name is empty if the stream lacks it
 	names      []nameColumn                // the order, client and prior ID fields; for fills, the FillFields
-	ref        nameColumn                  // the ref field, which holds a report's totals; it has no nameTable
+	ref        nameColumn                  // the field "ref", which encodes CumQty and LeavesQty instead of an ID
 	places     [orderNumbers]int           // the index of each member in fields
 	side, kind codeColumn
 	states     *stateSource // nil unless the records hold order states
@@ -77,7 +77,7 @@ type orderSource struct {
 	amends     bool
 	amended    map[recordPlace]*netFill
 	byExec     map[dayExec]*netFill      // the amended fills by day and ExecID, to amend copies of a fill too
-	texts      [orderNumbers]*textColumn // for the account, symbol and source, if they have an ID kind
+	texts      [orderNumbers]*textColumn // the code tables of account, symbol and source, if stored as text or UUIDs
 
 	onMissing func(*stream.DroppedError)
 	hasGap    bool                 // records were dropped since the last event
@@ -356,7 +356,7 @@ func (s *orderSource) appendParties(events []orderEvent, e orderEvent, rows *Row
 		n := &s.names[k]
 		previous := e.order
 		e.order, e.entrySeq = n.id(rows, i), stream.Seq(rows.vals[n.at][i])
-		isFirstOrder := n.Name == "maker" && e.flags&shapes.FlagHidden == 0 // maker 0 means record 0: see namesAnOrder
+		isFirstOrder := n.Name == "maker" && e.flags&shapes.FlagHidden == 0 // the maker may be record 0 (namesAnOrder)
 		isNamed := e.order != 0 && e.order != previous
 		if s.run.bySeq {
 			isNamed = e.entrySeq != 0 || isFirstOrder

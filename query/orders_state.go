@@ -81,10 +81,10 @@ func (t *fillTotal) add(other fillTotal) {
 type orderState struct {
 	fillTotal
 	px, qty              int64
-	left                 int64 // the open quantity; for execution reports, only settle sets it
+	left                 int64 // the open quantity; with execution reports it is unset until orderTable.settle runs
 	account, sym, source int64
 	entry, firstFill     int64
-	last, lastEvent      int64 // the time of the last event; lastEvent also counts busts and corrections
+	last, lastEvent      int64 // the time of the last event, without and with busts and corrections, respectively
 	more                 *rareOrderState
 	decided              recordPlace // the position of the execution report that shows the most progress
 	number               uint32      // the index in orderTable.states; after a merge, that of the surviving order
@@ -95,7 +95,7 @@ type orderState struct {
 	notes                orderNotes
 	ending               shapes.Kind // how the order ended: Cancel, Reject, Expire or Execute (filled); else 0
 	side                 shapes.Side
-	sidePlace            uint16 // identifies the side as stored, for filters: see roles.Codes.Place
+	sidePlace            uint16 // the stored side value's position (roles.Codes.Place), which filters compare
 	hasStart, isAccepted bool
 	isSelected           bool
 }
@@ -104,9 +104,9 @@ type orderState struct {
 type rareOrderState struct {
 	statedTotals
 	*stateHistory              // nil, except in a stream of states
-	captured, copied fillTotal // fills from trade captures, and copies of fills; the two may overlap
+	captured, copied fillTotal // the totals of trade capture reports, and of copied fills; a fill may be in both
 	unreduced        int64     // the quantity of KindFilled events whose Reduce event has not arrived yet
-	events           []int     // indexes in OrderOptions.Events, or the numbers of candidates
+	events           []int     // indexes in OrderOptions.Events; when listing open orders, candidate.number values
 	amended          []amendedFill
 	former           []tableName // the order's IDs that other orders have taken
 	report           stateReport // the order's merged state, if the records have state fields
@@ -313,7 +313,7 @@ func (t *orderTable) merge(s, other *orderState) *orderState {
 		s, other = other, s
 	}
 	isFurther := s.notes&markLeaves != 0 && s.knownFilled() > other.knownFilled() // s has the more recent quantities
-	wasReplaced := s.isAccepted && !s.hasStart && other.hasStart                  // s replaced the order other
+	wasReplaced := s.isAccepted && !s.hasStart && other.hasStart                  // s begins as a replacement
 	s.add(other.fillTotal)
 	if more := other.more; more != nil {
 		t.rare(s).captured.add(more.captured)
@@ -405,7 +405,7 @@ func (s *orderState) status() (status string, open int64) {
 	case s.ending == shapes.Expire:
 		return "expired", 0
 	case s.ending != 0 && s.notes&noteNoFills != 0, isUsedUp && s.notes&noteShrunk != 0:
-		return "unknown", 0 // the order may have been filled first
+		return "unknown", 0 // fills may be missing, so the order may have been filled before it ended
 	case s.ending != 0, isUsedUp: // an order that was used up and then busted does not return to the book
 		return "cancelled", 0
 	case doubts != 0, s.qty == 0 && s.filled > 0 && s.notes&markLeaves == 0:

@@ -56,7 +56,7 @@ func (t *nameTable) describe(id nameID, text []byte) (Value, []byte) {
 
 // orderRules describe how to interpret the records of a stream. They are fixed before any event is applied.
 type orderRules struct {
-	// The type of the records. The first true field decides. If all are false, each record is an order.
+	// The first true field of these three gives the type of the records. If none is true, each record is an order.
 	isReports   bool // each record is an execution report: see orderOfReport
 	holdsStates bool // each record holds the whole state of its order: see orderOfState
 	hasKinds    bool // each record is an event with a kind, such as a cancellation: see orderOfRequest
@@ -88,7 +88,7 @@ type orderTable struct {
 	states       pagedList[orderState] // indexed from 1
 	count        uint32
 	today        uint32                   // the day of the last event
-	beforeGap    uint32                   // orders up to this number may have dropped records
+	beforeGap    uint32                   // orders numbered up to this value may have lost records to retention
 	entries      []orderMark              // with bySeq, the order of each record that a fill can refer to
 	clears       map[[2]int64][]orderMark // per symbol and venue, each Clear's time and the last order before it
 	strays       []orderEvent             // fills without an order
@@ -96,8 +96,8 @@ type orderTable struct {
 	uncharged    int64                    // bytes not yet reserved from the budget
 
 	// These fields are used only when the table evicts orders.
-	knowsRivals  bool          // an earlier pass, which saw all orders, has called markRivals
-	keepsHistory bool          // the table records firsts and rareOrderState.former
+	knowsRivals  bool          // an earlier pass over all orders has noted those with ambiguous IDs (markRivals)
+	keepsHistory bool          // whether to maintain orderTable.firsts and rareOrderState.former
 	firsts       []recordPlace // the first record of each order
 	horizon      int64         // the latest event time of any evicted order
 	spare        []*rareOrderState
@@ -262,7 +262,7 @@ func (e *orderEvent) sharedNames(name tableName) [3]sharedName {
 
 func ownerValue(s *orderState, day uint32) uint64 { return uint64(day)<<32 | uint64(s.number) }
 
-// displace saves the order that is losing an ID to s in t.shared, if later records may still refer to that order.
+// displace runs when s takes over an ID. It saves the previous owner in t.shared if later records may refer to it.
 func (t *orderTable) displace(name tableName, value uint64, s *orderState, e *orderEvent) {
 	old, day := t.resolve(value)
 	if old == s {
@@ -297,8 +297,8 @@ func (t *orderTable) displace(name tableName, value uint64, s *orderState, e *or
 	t.uncharged += int64(len(t.shared)-before) * sharedNameBytes
 }
 
-// share stores an order in t.shared under key. If the order already stored there may be open and still has the key's
-// ClOrdID, it moves to key.behind(). A good-till-cancelled order thus survives two reuses of its ClOrdID.
+// share stores an order in t.shared under key. The previous order under key moves to key.behind() if it may be open and
+// still has that ClOrdID. A good-till-cancelled order thus survives two reuses of its ClOrdID.
 func (t *orderTable) share(key sharedName, value uint64) {
 	s, _ := t.resolve(value)
 	earlier, _ := t.resolve(t.shared[key])
@@ -340,7 +340,7 @@ func (t *orderTable) orderOf(e *orderEvent) (*orderState, error) {
 	}
 	s := t.orderOfRequest(e)
 	if t.bySeq && e.kind != shapes.Cancel {
-		mark := orderMark{at: int64(e.seq)} // a Print may have no order, but a fill still refers to its record
+		mark := orderMark{at: int64(e.seq)} // keep a trade (Print) without an order too: a fill may refer to it
 		if s != nil {
 			mark.order = s.number
 		}
@@ -387,7 +387,7 @@ func (t *orderTable) orderOfRequest(e *orderEvent) *orderState {
 	case isLive && e.kind == shapes.New: // the record accepts the order
 	case isLive && !s.isAccepted: // the order's first record arrived after its other records
 	case e.kind == shapes.New && s.accepted == 0 && s.hasStart: // acknowledges an order that has already ended
-	case isLive && e.isImmediate() && (t.bySeq || t.isFeed): // an IOC, FOK or market order does not take the ID
+	case isLive && e.isImmediate() && (t.bySeq || t.isFeed): // an immediate order leaves the ID with the resting order
 		return t.add(e)
 	case isLive && t.isFeed: // the feed repeats the record that added the order
 	default: // a new order reuses the ID

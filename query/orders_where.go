@@ -112,7 +112,7 @@ func (r *orderRun) bindSelection(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if !r.isReports && r.fills == nil { // all records of an order have the same scope values, so filter the scan
+	if !r.isReports && r.fills == nil { // an order's records agree on the r.scope fields, so filter the scan by them
 		r.own.q.Where(p.where.on(r.columnsOf(r.scope)).pred())
 	}
 	terms := []*tree{p.where}

@@ -205,7 +205,7 @@ func (k Kind) Holds(other Kind) bool {
 	return k.min() <= other.min() && k.max() >= other.max()
 }
 
-// Fits reports whether the value v, of the kind of, is in the range of k. v is encoded as Schema.Int returns it.
+// Fits reports whether k can represent v. The second argument is the kind of v, which is encoded as by Schema.Int.
 func (k Kind) Fits(v int64, of Kind) bool {
 	if v < 0 && of != U64 {
 		return v >= k.min()

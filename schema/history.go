@@ -205,10 +205,10 @@ func (h *History) Default(name string) (value int64, optional bool) {
 	return s.initial, s.retired || i >= len(h.versions[0].slots)
 }
 
-// With returns the history with one more version, which starts at the sequence number from.
+// With returns the history extended by the change c. The second argument is the new version's first sequence number.
 //
-// It returns h itself if c changes nothing or is the change that produced the newest version, so that
-// a retry is harmless. Errors: ErrSchema, ErrNeedsMigration, and ErrRange for a default.
+// It returns h itself if c changes nothing or is the change that produced the newest version, so that a retry is
+// harmless. Errors: ErrSchema, ErrNeedsMigration, and ErrRange for a default that does not fit its field.
 func (h *History) With(c Change, from uint64) (*History, error) {
 	newest := h.versions[h.Len()-1]
 	if h.Len() > 1 {
@@ -297,8 +297,8 @@ func (h *History) Extends(earlier *History) bool {
 		})
 }
 
-// EndingAt returns the history for a copy of the stream whose records stop before the sequence number end. Versions
-// that start after end are moved back to start at end.
+// EndingAt returns the history for a copy of the stream that is cut off before the given sequence number. Versions that
+// start after that number are moved back to start at it.
 func (h *History) EndingAt(end uint64) *History {
 	if h.Newest().From <= end {
 		return h

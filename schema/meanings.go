@@ -79,7 +79,7 @@ func (m *Meanings) Newest(other *Meanings) *Meanings {
 // IsRequired returns m.Required, or false if m is nil.
 func (m *Meanings) IsRequired() bool { return m != nil && m.Required }
 
-// Meanings returns the stream's meanings, or nil if none have ever been set. h may be nil.
+// Meanings returns the stream's hints for queries (see the type Meanings), or nil if none were ever set. h may be nil.
 func (h *History) Meanings() *Meanings {
 	if h == nil {
 		return nil
@@ -87,8 +87,8 @@ func (h *History) Meanings() *Meanings {
 	return h.meanings
 }
 
-// WithMeanings returns a history with the same versions and the meanings m, which may be nil. Histories derived from
-// the result inherit m. MarshalJSON omits the meanings.
+// WithMeanings returns a copy of h whose Meanings are m, which may be nil. Histories derived from the result inherit m.
+// MarshalJSON does not encode m.
 func (h *History) WithMeanings(m *Meanings) *History {
 	if m == h.meanings {
 		return h

@@ -61,7 +61,7 @@ func (v *Values) copyConverted(dst []byte, lo int) {
 	}
 }
 
-// convert reads values of the kind from in src, and writes them to dst with size bytes each. All values must fit.
+// convert copies integers of the given kind from src to dst, resizing each to size bytes. All values must fit.
 func convert(dst, src []byte, size int, from schema.Kind) {
 	switch from {
 	case schema.I8:

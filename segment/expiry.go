@@ -19,10 +19,10 @@ import (
 // An expiry tracks which of a File's checksum verifications are about to expire ("aging"). Its bit sets have one bit
 // per column, like File.checked, which holds the recent verifications.
 type expiry struct {
-	aging    atomic.Uint64 // columns whose check expires at the next step
+	aging    atomic.Uint64 // columns whose checksum verification expires when the timer next fires
 	wanted   atomic.Uint64 // aging columns that are queued for a background check
-	timed    atomic.Bool   // a step is scheduled
-	findings uint64        // the value of disk.Findings when the file was last mmapped; guarded by File.mu
+	timed    atomic.Bool   // the expiry timer is running
+	findings uint64        // the process's corruption count (disk.Findings) at the last mmap; guarded by File.mu
 }
 
 // trust records that column c has just matched its checksum.
@@ -40,8 +40,8 @@ func (f *File) dropChecks() {
 	f.expiry.aging.Store(0)
 }
 
-// scheduleStep starts the timer for the next expiry step, unless it is running. Each file has its own timer, so that
-// the checks of different files do not expire together.
+// scheduleStep starts the timer that ages the file's checksum verifications, unless it is running. Each file has its
+// own timer, so that the verifications of different files do not expire together.
 func (f *File) scheduleStep() {
 	if f.expiry.timed.Swap(true) {
 		return

@@ -32,7 +32,7 @@ func (internalAPI) OpenListed(fsys disk.FS, path string, schemas map[uint32]*sch
 // Listed reports whether f came from OpenListed.
 func (internalAPI) Listed(f *File) bool { return f.listing != nil }
 
-// AsListed reports whether the file actual has the header and column bounds that f's listing records.
+// AsListed reports whether the second file has the header and column bounds that the catalogue lists for f.
 func (internalAPI) AsListed(f, actual *File) bool {
 	if f.h != actual.h {
 		return false

@@ -121,8 +121,8 @@ func (seg Segment) projectedRows(dst []byte) ([]byte, error) {
 	return out, nil
 }
 
-// interleave assembles row-format records of s in out from their columns: ts, then the fields. first is the sequence
-// number of the first record, and lo is that record's index in its file.
+// interleave assembles rows of the schema s from their columns (ts, then the fields), and writes the rows to out. The
+// argument first is the first row's sequence number, and lo is that row's index in its file.
 func interleave(out []byte, s *schema.Schema, first uint64, lo int, columns []Values) {
 	var scratch [packed.Block]uint64
 	buffer := unsafe.Slice((*byte)(unsafe.Pointer(&scratch)), len(scratch)*8)

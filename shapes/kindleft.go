@@ -1,7 +1,7 @@
 package shapes
 
-// KindLeft marks an imported venue event whose quantity is the remainder of a resting order.
+// KindLeft is the kind of an imported venue event that states how much of a resting order remains open.
 const KindLeft = 128
 
-// KindFilled marks an imported execution of a resting order. A separate Reduce changes the book.
+// KindFilled is the kind of an imported fill of a resting order. A separate Reduce event updates the order book.
 const KindFilled = 129

@@ -16,10 +16,10 @@ import (
 	"example.com/ledger/internal/metafile"
 )
 
-// FileBase is the kind of a compacted stream's base file, for Inspect.
+// FileBase is the file kind that Inspect reports for a base file, which holds the records that compaction has kept.
 const FileBase = "base"
 
-// A baseFile is the result of reading and checking one base file of a compacted stream.
+// A baseFile is the result of reading and checking a base file, which holds the records that compaction has kept.
 type baseFile struct {
 	path   string
 	header basefile.Header
@@ -46,7 +46,7 @@ func readBase(ctx context.Context, fsys disk.FS, path string) *baseFile {
 	return b
 }
 
-// readNamedBase reads the base file that drops.json names.
+// readNamedBase reads the stream's current file of compacted records (base file), which drops.json names.
 func (d *dirState) readNamedBase(ctx context.Context, fsys disk.FS) error {
 	if named := d.drops.Base; named != nil {
 		d.base = readBase(ctx, fsys, filepath.Join(d.dir, basefile.Name(named.Horizon, named.Checksum)))
@@ -54,13 +54,13 @@ func (d *dirState) readNamedBase(ctx context.Context, fsys disk.FS) error {
 	return ctx.Err()
 }
 
-// ownsBase reports whether a base file belongs to this stream and uses one of its schema versions.
+// ownsBase reports whether a file of compacted records belongs to this stream and uses one of its schema versions.
 func (d *dirState) ownsBase(h basefile.Header) bool {
 	stored := d.stream.Versions().StoredByTag(d.id, h.Tag)
 	return h.ID == d.id && stored != nil && stored.Width() == h.Width
 }
 
-// auditBase checks the base file that drops.json names, and adds a note for every other base file.
+// auditBase checks the file of compacted records that drops.json names, and adds a note for each other such file.
 func (a *audit) auditBase() {
 	name := ""
 	if a.base != nil {
@@ -125,7 +125,7 @@ func (r *planner) planBase() error {
 	return nil
 }
 
-// newestBase returns the intact base file with the highest horizon that the stream can use, or nil.
+// newestBase returns the usable, intact base file (compacted records) that covers the most of the stream, or nil.
 func (r *planner) newestBase() (best *baseFile, _ error) {
 	dirs := []string{r.dir}
 	if r.do.backup != nil {
@@ -175,7 +175,7 @@ func (r *planner) takeBase(b *baseFile) error {
 	return nil
 }
 
-// withBase adds the base that planBase chose to a drops.json that is written from scratch.
+// withBase adds the file of compacted records that planBase chose to d, a drops.json that is being rebuilt.
 func (r *planner) withBase(d metafile.Drops) metafile.Drops {
 	if r.drops.Base == nil || !r.returned {
 		return d
@@ -200,7 +200,7 @@ func (r *planner) recoverCompaction(m *metafile.Stream) string {
 	return "; the compaction settings are lost, so the records stay readable but are no longer compacted"
 }
 
-// describeBase returns the byte ranges of a base file and their meanings, for Inspect.
+// describeBase returns the labelled byte ranges of a file of compacted records, for Inspect.
 func describeBase(b []byte) []Range {
 	image, err := basefile.Decode("", b)
 	if err != nil {

@@ -29,7 +29,7 @@ func (a *audit) countOf(f *segmentFile) (n uint64, known bool) {
 		return f.count, true
 	}
 	if f.schema == nil {
-		return 0, true // nothing was read, so only the other files can show a loss
+		return 0, true // with no schema the file was not read, so assume no records; other files may show a loss
 	}
 	layout := a.layoutOf(f)
 	most := uint64(a.stream.Capacity)
@@ -37,13 +37,13 @@ func (a *audit) countOf(f *segmentFile) (n uint64, known bool) {
 		most = min(most, countBySize(f.schema, layout, f.size))
 	}
 	if next, ok := a.nextStart(f); ok {
-		return min(most, next-f.first), true // sequence numbers have no gaps, so the segment reaches up to next
+		return min(most, next-f.first), true // sequence numbers have no gaps, so f ends where its successor starts
 	}
 	written := max(a.writtenEnd(), f.first) - f.first
 	fits := func(n uint64) bool {
 		return n > 0 && n <= most && (layout == segment.Packed || segment.Size(f.schema, layout, n) == f.size)
 	}
-	// In the durability modes Sealed and Os the cursors page can lag, so its count must match the file's size.
+	// With Sealed or Os durability the recorded end can lag, so trust it only if it matches the file's size.
 	if fits(written) || written > 0 && (a.commit() || a.held(f.first, f.first+1)) {
 		return min(most, written), true
 	}
@@ -89,7 +89,7 @@ func (a *audit) nextStart(f *segmentFile) (uint64, bool) {
 	return next, next < math.MaxUint64
 }
 
-// writtenEnd returns the end of the stream according to the write-ahead logs and the cursors page.
+// writtenEnd returns the stream's end, according to the write-ahead logs and the writer's saved durable position.
 func (a *audit) writtenEnd() uint64 {
 	end := a.cursor.Durable
 	for _, j := range a.journals {

@@ -109,7 +109,7 @@ func (r *planner) keepEvidence(m *metafile.Stream) (detail string) {
 		len(r.evidence.logs) == 0 && !slices.Contains(old.Features, metafile.FeatureEvidence) {
 		return ""
 	}
-	if m.Evidence = true; m.Durability == "os" && m.SyncEvery == 0 { // only durable records are signed
+	if m.Evidence = true; m.Durability == "os" && m.SyncEvery == 0 { // signing needs synced records, so force syncs
 		m.SyncEvery = time.Second
 		return "; tamper evidence stays enabled, with a sync every second"
 	}

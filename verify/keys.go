@@ -94,7 +94,7 @@ func (r *planner) repairKeys() error {
 }
 
 // hasAllKeys reports whether a backup has the unique keys of all dropped records. As a side effect, it adds the
-// stream's deduplication windows to copied, the backup's keys.json.
+// stream's deduplication windows to the second argument, which is the backup's keys.json.
 func (r *planner) hasAllKeys(from savedkeys.Place, copied *savedkeys.File) bool {
 	for _, rule := range r.keys.file.Rules {
 		copied.Declare(rule.Window)

@@ -84,7 +84,7 @@ func (r *planner) restoreSidecars() error {
 	if err := r.recoverFromBackup(metafile.DictionaryFile); err != nil {
 		return err
 	}
-	if b, ok := r.dirState.sidecars[metafile.ImportsFile]; ok && !r.intact(b) { // users may delete it on purpose
+	if b, ok := r.dirState.sidecars[metafile.ImportsFile]; ok && !r.intact(b) { // a missing file may be deliberate
 		if err := r.recoverFromBackup(metafile.ImportsFile); err != nil {
 			return err
 		}
@@ -115,7 +115,7 @@ func (r *planner) recoverFromBackup(name string) error {
 	return nil
 }
 
-// mergeImports adds to current, which may be nil, the imported files that only other lists. It returns nil if none.
+// mergeImports merges two lists of imported files. The first may be nil. It returns nil if the second adds nothing.
 func mergeImports(current, other []byte) []byte {
 	if current == nil {
 		return other
