@@ -25,9 +25,9 @@ func (i Info) withSchemaChange(c schema.Change) (Info, error) {
 	return i.withHistory(h), nil
 }
 
-// prepareSchemaLocked makes all records below end durable in sealed files, because recovery ignores the WAL files of
-// earlier schema versions. It returns info with its newest version starting at end. The caller must have sealed all
-// records, and no background work may be running.
+// prepareSchemaLocked syncs the sealed files of all records before the sequence number end, because recovery ignores
+// the WAL files of earlier schema versions. It returns info with the newest schema version starting at that number. The
+// caller must have sealed all records, and no background work may be running.
 func (s *Stream) prepareSchemaLocked(info Info, end uint64) (Info, error) {
 	if err := s.syncFilesLocked(s.unsyncedFiles, end); err != nil {
 		return info, err
@@ -63,7 +63,7 @@ func (s *Stream) lowerVersionStarts() error {
 	return nil
 }
 
-// newestGeneration returns the highest generation of the stream's WAL files, in any schema version.
+// newestGeneration returns the highest generation number in the headers of the stream's WAL files, across all schemas.
 func (d *dirState) newestGeneration() uint64 {
 	newest := d.plan.Generation
 	for _, f := range d.journals {

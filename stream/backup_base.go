@@ -12,8 +12,8 @@ import (
 	"example.com/ledger/segment"
 )
 
-// base copies the stream's base file unless the backup has it already, and stops tracking the segments that the file
-// replaces. A corrupt base file fails the backup before the destination changes.
+// base copies the stream's base file (the output of compaction) unless the backup has it already, and stops tracking
+// the segments that the file replaces. A corrupt base file fails the backup before the destination changes.
 func (b *backup) base(snap *Snapshot) error {
 	if snap.v.base == nil {
 		return nil
@@ -65,7 +65,7 @@ func (b *backup) base(snap *Snapshot) error {
 	return nil
 }
 
-// verifyBase returns an error unless the base file at path is intact and has the header want.
+// verifyBase returns an error unless the base file (compaction's output) at path is intact and has the given header.
 func verifyBase(fsys disk.FS, path string, want basefile.Header) error {
 	h, err := basefile.Verify(fsys, path)
 	if err == nil && h != want {
@@ -74,7 +74,7 @@ func verifyBase(fsys disk.FS, path string, want basefile.Header) error {
 	return err
 }
 
-// removeCompacted deletes the backup's files that its base file replaces. drops.json must already name that base file.
+// removeCompacted deletes the backup's files that compaction has replaced. drops.json must already name the new file.
 func (b *backup) removeCompacted(snap *Snapshot) error {
 	if snap.v.base == nil {
 		return nil

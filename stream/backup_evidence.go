@@ -47,8 +47,8 @@ func (b *backup) evidence(end uint64) error {
 	}
 }
 
-// forgetEvidence removes the backup's tamper evidence after it has been set aside with the backup's earlier history.
-// The old evidence may sign records that were set aside, and would then keep the stream's audit log from being copied.
+// forgetEvidence removes the backup's tamper evidence after it was archived with records that the stream no longer has.
+// Otherwise the old evidence, which may sign those records, would block the copying of the stream's audit log.
 func (b *backup) forgetEvidence() error {
 	if !b.info.Evidence {
 		return nil

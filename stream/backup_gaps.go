@@ -13,7 +13,7 @@ import (
 	"example.com/ledger/segment"
 )
 
-// drops returns the backup's drops.json: the ranges of records that are not in held, each with its reason.
+// drops builds the backup's drops.json, which lists each range that the backup does not hold, and the reason.
 func (b *backup) drops(n *Snapshot, held journal.Ranges) metafile.Drops {
 	reasons := slices.Concat(b.gaps, n.drops(), []metafile.Drop{
 		{To: n.first, Reason: metafile.ReasonRetention},
@@ -53,8 +53,9 @@ func (b *backup) checkUnchanged(f *segment.File) error {
 	return fmt.Errorf("%s has changed while it was copied, so a backup to it is running; try again", f.Path())
 }
 
-// writeDrops replaces the backup's drops.json. If the source's drops.json is corrupt, drops is only a guess. It is then
-// merged into the backup's file, which may be the last record of the lineages, base file and tiered ranges.
+// writeDrops replaces the backup's drops.json. If the source's drops.json is corrupt, the argument drops is only a
+// guess, and is merged into the backup's existing file instead. That file may have the only remaining list of the
+// stream's rollbacks (lineages), compacted base file and ranges in the bucket.
 func (b *backup) writeDrops(drops metafile.Drops) error {
 	if _, err := readDrops(b.fsys, b.dir, b.info.ID); errors.Is(err, ErrCorrupt) {
 		b.damaged = append(b.damaged, fmt.Errorf("%s is not in the copy: %w", metafile.DropsFile, err))
@@ -74,7 +75,7 @@ func (b *backup) writeDrops(drops metafile.Drops) error {
 	return writeDrops(b.fsys, b.dest, drops)
 }
 
-// dated converts a gap to a Drop, with the timestamps that the stream's drops.json now has for that range.
+// dated converts a gap to a Drop, and copies the Drop's timestamps from the matching entry in the source's drops.json.
 func (b *backup) dated(gap *DroppedError) metafile.Drop {
 	from, to := uint64(gap.From), uint64(gap.To)
 	found := metafile.Drop{From: from, To: to}
@@ -88,7 +89,8 @@ func (b *backup) dated(gap *DroppedError) metafile.Drop {
 	return found
 }
 
-// settings returns the settings for a backup with the given drops, and counts the records that are only in the bucket.
+// settings returns the stream settings to store in the backup. It also adds the dropped records that are only in the
+// bucket to b.report.Tiered.
 func (b *backup) settings(drops metafile.Drops) Info {
 	for _, d := range drops.Ranges {
 		if !tiered(d) {
@@ -107,8 +109,9 @@ func (b *backup) settings(drops metafile.Drops) Info {
 	return info
 }
 
-// coverPrefix runs before a partly backed-up segment is replaced by the whole segment from the bucket. It marks the
-// whole segment as tiered in the backup's drops.json, so that a crash cannot leave a file that is only partly dropped.
+// coverPrefix handles a backup that has only the start of a segment, and is about to get the whole segment from the
+// bucket. It marks the whole segment as tiered (moved to the bucket) in the backup's drops.json. Otherwise a crash
+// could leave a file of which only some records are listed as dropped.
 func (b *backup) coverPrefix(p Part) error {
 	from, to := uint64(p.First), uint64(p.End)
 	if !p.far || b.have[from] == nil {

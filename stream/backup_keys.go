@@ -40,7 +40,7 @@ func (b *backup) keys(end uint64) error {
 			return err
 		}
 	}
-	if keys.IsOld() { // the release that wrote the stream must be able to run on the copy
+	if keys.IsOld() { // keep the old format, so that the release that wrote the stream can open the copy
 		return to.CommitOld(keys)
 	}
 	return to.Commit(keys)

@@ -68,9 +68,9 @@ func (b *backup) producers(end uint64) error {
 	return streamdir.Replace(b.fsys, b.dest, metafile.ProducersFile, disk.Content(content))
 }
 
-// keepsProducers reports whether the backup should keep its old producers file because the source's file is corrupt.
-// The old file is kept only if the backup gains no records, because it would let newer batches be appended twice. The
-// corruption is recorded in b.damaged either way.
+// keepsProducers reports whether the backup should keep its old producers file (the deduplication state) because the
+// source's file is corrupt. The old file is kept only if the backup gains no records. Otherwise the file would not list
+// the new batches, which could then be appended twice. The corruption is recorded in b.damaged either way.
 func (b *backup) keepsProducers(end uint64) bool {
 	if _, err := readProducers(b.fsys, b.info); errors.Is(err, ErrCorrupt) {
 		b.damaged = append(b.damaged, fmt.Errorf("%s is not in the copy: %w", metafile.ProducersFile, err))

@@ -17,10 +17,11 @@ import (
 type base struct {
 	metafile.Base
 	file *basefile.File
-	born int64 // number of the first version that includes the file
+	born int64 // the number of the first version of the stream's file list that includes this file
 }
 
-// nextBase returns the base that drops.json names: old if that is the same file, and nil if there is none.
+// nextBase returns the base file that the drops.json entry describes, or nil if there is no entry. If the file is
+// unchanged, it returns old.
 func nextBase(old *base, fsys disk.FS, dir string, named *metafile.Base, born int64) *base {
 	switch {
 	case named == nil:
@@ -181,8 +182,8 @@ func (snap *Snapshot) unpin() {
 // pinsMax bounds the segments that a Reader's snapshot maps in advance.
 const pinsMax = 1024
 
-// pin mmaps the files that a compaction pass in another process would unlink, so that they stay readable. It returns
-// false if a pass has already unlinked any. Other errors are reported later, when the file is read.
+// pin mmaps the snapshot's files, so that they stay readable if compaction in another process unlinks them. It returns
+// false if compaction has already unlinked any of them. Other errors are reported later, when the file is read.
 func (snap *Snapshot) pin() bool {
 	if snap.v.base != nil {
 		if _, err := snap.baseImage(); errors.Is(err, ErrDropped) {

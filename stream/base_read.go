@@ -77,8 +77,8 @@ func (snap *Snapshot) CheckTombstones(next Seq) error {
 	return nil
 }
 
-// horizonAfter returns the Position.Horizon that a reader at p has after it continues in this snapshot. The error is
-// ErrCompacted if the reader may have missed a deletion.
+// horizonAfter returns the new Position.Horizon for a reader that continues from p in this snapshot. The reader needs
+// every tombstone from that sequence number on. The error is ErrCompacted if the reader may have missed a deletion.
 func (snap *Snapshot) horizonAfter(p Position) (Seq, error) {
 	if snap.gone.key == nil && snap.v.base == nil {
 		return 0, nil
@@ -95,9 +95,9 @@ func (snap *Snapshot) horizonAfter(p Position) (Seq, error) {
 	return min(horizon, max(p.Horizon, from+1)), snap.CheckTombstones(max(p.Seq, p.Horizon))
 }
 
-// BaseRows yields the records of [from, to) that are below the horizon, in row format, up to 1024 at a time.
-// It is much faster than Range, which yields each run of consecutive sequence numbers separately. The rows
-// are valid until the next iteration. An error ends the loop.
+// BaseRows yields the records of [from, to) that lie in the compacted range, in row format, up to 1024 at a time. It is
+// much faster than Range, which yields each run of consecutive sequence numbers separately. The rows are valid until
+// the next iteration. An error ends the loop.
 func (snap *Snapshot) BaseRows(from, to Seq) iter.Seq2[[]byte, error] {
 	return func(yield func([]byte, error) bool) {
 		var rows, converted []byte

@@ -70,7 +70,7 @@ func checkNamed(t reflect.Type, h *schema.History, named, chosen *schema.Schema)
 	return nil
 }
 
-// versionFor calls SchemaFor with the schema version of a handle or snapshot, which v describes.
+// versionFor returns the schema version that fits the struct T, preferring the version of the caller's handle (v).
 func versionFor[T any](h *schema.History, v view) (*schema.Schema, error) {
 	if v.assumed {
 		return SchemaFor[T](h, nil)

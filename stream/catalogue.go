@@ -73,7 +73,7 @@ func (c *localCatalogue) open(fsys disk.FS, path string, first uint64, file disk
 	return f
 }
 
-// current returns the ranges of the catalogue groups that are up to date, because no segment in them had to be opened.
+// current returns the ranges of the up-to-date catalogue groups: those that supplied the header of every file in range.
 func (c *localCatalogue) current(files []sealed) (ranges []journal.Range) {
 	opened := func(f sealed) bool { return !segmentAPI.Listed(f.File) }
 	for _, g := range c.groups {

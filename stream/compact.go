@@ -37,10 +37,10 @@ type compactor struct {
 
 // A passPlan holds the parameters of one compaction pass.
 type passPlan struct {
-	nulls   string // the declared nulls for the tombstone filter: see compaction.Plan
+	nulls   string // the null values that the tombstone filter must recognize: see compaction.Plan
 	horizon uint64
-	expired uint64 // tombstones below this sequence number are removed
-	exact   bool   // the horizon must not be lowered to save memory
+	expired uint64 // tombstones with a lower sequence number have expired, and are removed
+	exact   bool   // compact all the way to horizon, even if the keys exceed the memory limit
 }
 
 // Compact merges the sealed segments into the base file, which keeps the newest record of each key and omits expired
@@ -64,7 +64,7 @@ func (s *Stream) Compact(ctx context.Context) (CompactReport, error) {
 	return report, err
 }
 
-// compact runs passes until the segments that are eligible now are merged.
+// compact runs compaction passes until it has merged all segments that were eligible at the time of the call.
 func (s *Stream) compact(ctx context.Context, onlyIfDue bool) (report CompactReport, err error) {
 	s.compactor.passes.Lock()
 	defer s.compactor.passes.Unlock()
@@ -110,14 +110,14 @@ func (s *Stream) heldFrom() (from uint64, name string, err error) {
 type nextPass struct {
 	passPlan
 	old     Base
-	bounded uint64 // the end of the segments whose keys are sure to fit in memory
+	bounded uint64 // the sequence number up to which the segments' keys are sure to fit in memory
 	useful  bool   // the pass would change the base file
 	due     bool   // the pass is worth its cost, so the background should run it
 	limited bool   // the caller's limit has shortened the pass
 	blocked error  // the error for the gap at which the pass stops, if any
 }
 
-// planPass plans a pass whose horizon is at most limit.
+// planPass plans a compaction pass that covers only records with sequence numbers below limit.
 func (s *Stream) planPass(limit uint64, now time.Time) (next nextPass, err error) {
 	s.mu.Lock()
 	err, named, settings := s.usable(), s.drops.Base, s.info.Compaction
@@ -150,7 +150,7 @@ func (s *Stream) planPass(limit uint64, now time.Time) (next nextPass, err error
 	first, bytes := next.horizon, int64(0)
 	next.bounded = first
 	for _, f := range snap.v.files[:max(0, len(snap.v.files)-1)] {
-		if f.end <= first { // already compacted: a lost file that was put back
+		if f.end <= first { // already compacted; the file may have been lost and later put back
 			continue
 		}
 		if f.first != next.horizon {
@@ -166,8 +166,8 @@ func (s *Stream) planPass(limit uint64, now time.Time) (next nextPass, err error
 		}
 		next.horizon, bytes = f.end, bytes+f.Size()
 	}
-	// A pass is due when the new segments exceed half the base file's size. The old base, the new base and the segments
-	// are briefly all on disk, and this threshold keeps them and new appends within three times the live data.
+	// A pass is due when the new segments exceed half the base file's size. During a pass, the disk holds the old and
+	// new base files, the segments and any new appends. The threshold keeps that within three times the live data.
 	next.useful, next.due = bytes > 0 || expires, bytes > next.old.Bytes/2 || expires && bytes == 0
 	return next, nil
 }

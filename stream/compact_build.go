@@ -38,7 +38,7 @@ func (s *Stream) buildBase(ctx context.Context, plan passPlan) (h basefile.Heade
 	if err != nil {
 		return h, err
 	}
-	if s.durableNow.Load() <= plan.horizon { // the record at the horizon must survive a power loss, too
+	if s.durableNow.Load() <= plan.horizon { // the first record after the compacted range must be durable too
 		if err := s.Sync(); err != nil {
 			return h, err
 		}
@@ -55,15 +55,15 @@ func (s *Stream) buildBase(ctx context.Context, plan passPlan) (h basefile.Heade
 	if err != nil {
 		return h, err
 	}
-	if versions.At(horizon) != version { // index lowered the horizon into an earlier schema version
+	if versions.At(horizon) != version { // to save memory, index stopped in an earlier schema version
 		plan.horizon, b.pass = horizon, nil
 		return s.buildBase(ctx, plan)
 	}
 	h = basefile.Header{ID: s.id, Tag: snap.s.Tag(s.id), Width: snap.s.Width(), From: first, Horizon: horizon}
 	if old := snap.v.base; old != nil {
 		h.From, h.Purge = old.From, old.Purge
-		// This pass has no new records, and runs only to remove the oldest tombstone. Raise Purge even if a newly
-		// declared null has turned that tombstone into a live record, because the new file needs a different name.
+		// This pass only removes the oldest tombstone. A newly declared null may have turned that tombstone into a live
+		// record. Raise Purge even then: it is part of the file's name, which must differ from the old name.
 		if image, err := snap.baseImage(); err == nil && horizon == old.Horizon && image.OldestTombstone < plan.expired {
 			h.Purge = min(max(h.Purge, image.OldestTombstone)+1, horizon)
 		}
@@ -137,7 +137,8 @@ func (b *baseBuilder) index(first uint64, plan passPlan) (horizon uint64, _ erro
 	return horizon, nil
 }
 
-// read passes the rows of p to take, up to passRows at a time. next returns the first wanted record at or after seq.
+// read calls take with the rows of p, up to passRows at a time. It skips ahead with the callback next, which returns
+// the first wanted sequence number at or after seq.
 func (b *baseBuilder) read(p Part, next func(seq uint64) uint64, take func(rows []byte) error) error {
 	g, err := p.Acquire()
 	if err != nil {

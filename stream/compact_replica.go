@@ -27,8 +27,8 @@ func (s *Stream) baseID() compaction.BaseID {
 	return compaction.IDOf(s.drops.Base)
 }
 
-// PlanPass returns a replica's next compaction pass, whose horizon is at most limit. ok is false if there is nothing to
-// do. limited reports whether the limit keeps segments from being compacted.
+// PlanPass plans a replica's next compaction pass, over records below the sequence number limit. ok is false if there
+// is nothing to do. The result limited reports whether the limit has excluded any segments.
 func (internalAPI) PlanPass(s *Stream, limit uint64, now time.Time,
 	onlyIfDue bool) (plan compaction.Plan, ok, limited bool, _ error) {
 	if !onlyIfDue {

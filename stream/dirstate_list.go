@@ -41,7 +41,8 @@ func (d *dirState) list(fsys disk.FS, known openFiles) (err error) {
 		if !e.Regular {
 			continue
 		}
-		// Delete a leftover removal marker. Otherwise, if stream.json were lost, Create would finish the removal.
+		// metafile.Removed marks a stream whose removal has begun. Delete a leftover marker: otherwise, if stream.json
+		// were lost, Create would delete the rest of the stream.
 		if streamdir.OwnsTemp(e.Name) || e.Name == metafile.Removed {
 			d.tmps = append(d.tmps, e.Name)
 		} else if _, ok := segment.ParseName(e.Name); ok {
@@ -88,8 +89,8 @@ func (d *dirState) list(fsys disk.FS, known openFiles) (err error) {
 	return d.listBases(fsys, entries)
 }
 
-// examineBad describes a file that list cannot use because of err. isLost says that drops.json names its records as
-// lost.
+// examineBad describes a segment file that dirState.list rejected with err. isLost is true if drops.json lists the
+// file's records as lost.
 func (d *dirState) examineBad(fsys disk.FS, e disk.Entry, isLost bool, err error) badFile {
 	path := filepath.Join(d.info.Dir, e.Name)
 	if now, serr := fsys.Stat(path); serr == nil {
@@ -126,8 +127,8 @@ func (d *dirState) stillListed(fsys disk.FS) bool {
 	return err == nil && reflect.DeepEqual(drops, d.drops)
 }
 
-// takeBack handles segment files that drops.json lists as lost, but that have been put back. It verifies each such
-// file completely, unless an earlier scan opened it (known), and removes the file's range from d.drops.
+// takeBack handles segment files that drops.json lists as lost, but that are back in the directory. If such a file is
+// intact, its range is removed from d.drops. Files that an earlier scan opened (the map known) are not verified again.
 func (d *dirState) takeBack(files []*segment.File, known openFiles) {
 	lost := streamdir.Lost(d.drops)
 	if len(lost) == 0 {

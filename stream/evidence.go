@@ -60,7 +60,7 @@ type Action struct {
 type EvidenceStats struct {
 	SignedSeq   Seq       // a signed checkpoint covers the records below this number
 	SignedAt    time.Time // when the newest checkpoint was signed
-	AnchoredSeq Seq       // records below this number are covered by a checkpoint sent to an anchor
+	AnchoredSeq Seq       // records below this number are in a checkpoint sent to an external anchor
 	AnchoredAt  time.Time // zero if no checkpoint was ever anchored
 	Anchors     int       // the number of anchors configured in this process
 	Failures    uint64    // failed attempts to sign or anchor since the stream was opened
@@ -154,7 +154,8 @@ func (s *Stream) beginAction(a Action) (done func(error), err error) {
 // beginAlter records a change of the settings from old to info in the audit log. See beginAction.
 func (s *Stream) beginAlter(old, info Info) (done func(error), err error) {
 	if info.Evidence && !old.Evidence && !s.replica {
-		// Allow no other change at the same time: it would not be logged, and a seal could deadlock with retention.
+		// Enabling evidence must be the only change. Another change would not be logged, and if it sealed a segment,
+		// the seal could deadlock with retention.
 		only := old
 		if only.Evidence = true; info != only {
 			return nil, fmt.Errorf("%w: enable tamper evidence in a change of its own", ErrOption)

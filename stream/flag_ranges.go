@@ -20,7 +20,7 @@ const (
 // A flagMemo caches the last answer for each block.
 type flagMemo [flagBlocks]atomic.Pointer[unflagged]
 
-// unflagged caches the ranges of a block's segments in which no record has the flag bits that question asks about.
+// unflagged is a cached answer: the ranges of a block's segments in which no record has the requested flag bits.
 type unflagged struct {
 	question flagQuestion
 	ranges   []journal.Range
@@ -87,8 +87,8 @@ func (snap *Snapshot) unflaggedIn(block journal.Range, field int, mask int64,
 	return ranges
 }
 
-// inIndexState reports whether results for the part may be cached with an indexState as the key. The part must begin at
-// the start of a sealed segment that is local, or is listed in the bucket's catalogue.
+// inIndexState reports whether an indexState (a cache key for a set of segments) covers the part, so that results for
+// the part may be cached. The part must start a sealed segment that is local or is listed in the bucket's catalogue.
 func (p Part) inIndexState() bool {
 	if p.file == nil || p.inBase || p.file.Header().First != uint64(p.First) {
 		return false

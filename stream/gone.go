@@ -67,7 +67,7 @@ func (snap *Snapshot) latestIn(gap *DroppedError) int64 {
 		if d.From >= uint64(gap.To) || d.To < uint64(gap.To) {
 			continue
 		}
-		if d.MaxTime != 0 && !tiered(d) { // in a tiered range, the gap may be only an expired prefix
+		if d.MaxTime != 0 && !tiered(d) { // a tiered range may have expired only in part, so its MaxTime may not apply
 			return d.MaxTime
 		}
 		latest = cmp.Or(d.MaxTime, timeIn(d.At, snap.s.Unit()))

@@ -36,7 +36,7 @@ func (s indexSource) Holds(g index.Segment) bool {
 
 // An indexState is a comparable cache key that identifies the segments of a range without visiting each segment.
 type indexState struct {
-	local    weak.Pointer[sealed] // the first local file; its address identifies the immutable file list
+	local    weak.Pointer[sealed] // the first local file; file lists are immutable, so the address identifies the list
 	files    int
 	from, to uint64 // the range, without compacted or unsealed records
 	tiered   uint64 // a hash of the bucket catalogue's groups in the range

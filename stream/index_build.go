@@ -95,7 +95,7 @@ func (o IndexOptions) check(s *schema.Schema) error {
 	return nil
 }
 
-// save applies the options to the stored settings. It replaces settings that are corrupt.
+// save writes the options into the stored index settings, and returns the result. Corrupt settings are replaced.
 func (o IndexOptions) save(place index.Place) (index.Settings, error) {
 	settings, err := place.ReadSettings()
 	if err != nil && !errors.Is(err, index.ErrUnusable) {

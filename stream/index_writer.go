@@ -155,7 +155,7 @@ func (s *Stream) extendIndex(from, mergeMax uint64, pause func() error) error {
 		return err
 	}
 	defer lock.Close()
-	if err := chooseFields(b, info); err != nil || b.Fields == 0 { // again: settings may change until the lock is held
+	if err := chooseFields(b, info); err != nil || b.Fields == 0 { // recheck the settings, now that the lock is held
 		return err
 	}
 	defer b.Cache.Expire()

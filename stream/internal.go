@@ -28,7 +28,7 @@ func (internalAPI) OpenReader(fsys disk.FS, dir string) (*Reader, error) {
 	return openReaderOn(fsys, dir)
 }
 
-// SetRemote attaches a bucket to later snapshots of r. No other goroutine may be using r.
+// SetRemote lets later snapshots of r read the bucket through remote. No other goroutine may be using r.
 func (internalAPI) SetRemote(r *Reader, remote Remote) {
 	r.o.Remote = remote
 }

@@ -14,7 +14,8 @@ func (internalAPI) AppendUnflushed(s *Stream, recs []byte, o *AppendOptions) (fi
 	return s.appendWith(recs, o, false)
 }
 
-// Deprecated: Use MissingKeys. unsavedEnd is always 0: records dropped before a key rule existed block no producer.
+// Deprecated: Use MissingKeys. unsavedEnd is always 0, because records that were dropped before a uniqueness check was
+// declared no longer block any producer.
 func (api internalAPI) KeyGaps(snap *Snapshot, fields string, from Seq) (_ savedkeys.Gaps, unsavedEnd Seq, _ error) {
 	gaps, err := api.MissingKeys(snap, fields, from)
 	return gaps, 0, err

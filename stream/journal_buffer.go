@@ -24,8 +24,8 @@ import (
 // journal may be the only copy, so needsSkipped and needsRecycled make scanDir start again with keepJournals. A writer
 // always sets keepJournals, because its recovery decides permanently which records survive a crash.
 
-// noteCurrent sets d.current and d.published from b, a valid copy of the cursors file. A reader may trust b to say how
-// far the WAL was written only if b dates from the current boot and the directory is not a copy.
+// noteCurrent reads how far the WAL was written from b, a valid copy of the cursors file, into d.published, and sets
+// d.current. It does nothing unless b can be trusted: b must date from this boot, in a directory that is not a copy.
 func (d *dirState) noteCurrent(fsys disk.FS, b []byte) {
 	if d.keepJournals || d.session.Boot == [16]byte{} || d.session.Boot != disk.BootID(fsys) || d.isCopy(fsys) {
 		return
@@ -118,7 +118,7 @@ func (d *dirState) needsRecycled() bool {
 }
 
 // witnessed reports whether the cursors file shows that the records of f are durable, or were written since the last
-// boot. A reader can then skip their WAL file, unless checkUnsynced rejects f.
+// boot. No power loss can then have damaged f, so a reader may skip f's WAL file, unless checkUnsynced rejects f.
 func (d *dirState) witnessed(f *segment.File) bool {
 	return !d.keepJournals && f.Header().End() <= max(d.cursor.Durable, d.published)
 }

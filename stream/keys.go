@@ -17,13 +17,13 @@ import (
 // are stored in immutable files, called runs, which keys.json lists.
 type keySaver struct {
 	changes atomic.Uint64 // incremented at each write of keys.json, and when the writer closes
-	longest atomic.Int64  // the length of the longest window that a producer has declared
-	rules   atomic.Int64  // the number of keys per record, as of the last read of keys.json
+	longest atomic.Int64  // the longest deduplication time window that a producer has declared
+	rules   atomic.Int64  // the number of unique-key rules in keys.json when it was last read
 
 	mu       sync.Mutex         // held from reading keys.json to writing it
-	declared []savedkeys.Window // windows declared since Open; they survive a loss of keys.json
+	declared []savedkeys.Window // deduplication windows declared since Open; kept in case keys.json is lost
 	ahead    journal.Ranges     // records whose keys SaveKeysAhead has already saved
-	now      int64              // the time of the last drop, taken from the newest record's ts
+	now      int64              // the time by which keys expire: the newest record's ts at the last drop
 	merging  chan struct{}      // closed when mergeKeys ends; nil while no merge runs
 	corrupt  []uint64           // the IDs of the key files that are corrupt and cannot be merged
 }
@@ -66,7 +66,7 @@ func (internalAPI) DeclareKeys(s *Stream, w savedkeys.Window) error {
 	}
 	s.keys.longest.Store(max(s.keys.longest.Load(), w.Span))
 	s.keys.declared = append(slices.DeleteFunc(s.keys.declared, w.Covers), w)
-	defer func() { // update the disk reserve last, because keys.json needs the space more
+	defer func() { // refill the reserved disk space last, because keys.json needs the space more
 		s.keys.rules.Store(int64(len(f.Rules)))
 		s.keepReserve()
 	}()
@@ -139,7 +139,7 @@ func (s *Stream) saveKeys(chosen []retention.Dropped, at time.Time) error {
 		return err
 	}
 	defer snap.Close()
-	// Keys expire by the newest record's ts, capped at the clock so that a future ts cannot expire all other keys.
+	// Key expiry takes the newest record's ts as "now", capped at the clock so that a future ts cannot expire all keys.
 	now := int64(savedkeys.Never)
 	for _, file := range snap.v.files {
 		now = max(now, file.Header().MaxTime)
@@ -147,7 +147,7 @@ func (s *Stream) saveKeys(chosen []retention.Dropped, at time.Time) error {
 	s.keys.now = min(now, timeIn(at, snap.s.Unit()))
 	defer s.startMergingKeys() // the merge also removes key files that a failure leaves behind
 	for _, r := range f.Rules {
-		snap.countAllUnsaved(r) // count now, before this drop is merged with earlier drops
+		snap.countAllUnsaved(r) // note earlier drops without saved keys, before this drop is merged with them
 		if err := snap.addKeys(r, chosen, r.Expired(s.keys.now)); err != nil {
 			return err
 		}
@@ -161,7 +161,7 @@ func (snap *Snapshot) addKeys(r *savedkeys.Rule, chosen []retention.Dropped, exp
 	var fields []schema.Member
 	for name := range strings.SplitSeq(r.Fields, ",") {
 		field, ok := snap.Versions().Member(snap.s, name)
-		if !ok { // the stream is a copy from before the field was added
+		if !ok { // the stream was restored from a copy that predates this key field
 			return nil
 		}
 		fields = append(fields, field)

@@ -10,7 +10,7 @@ import (
 	"example.com/ledger/internal/metafile"
 )
 
-// isRetained reports whether retention dropped the gap's records, without any failure to save their unique keys.
+// isRetained reports whether the gap is due to retention, and no attempt to save the gap's unique keys has failed.
 func (snap *Snapshot) isRetained(gap *DroppedError) bool {
 	lostKeys := func(d metafile.Drop) bool { return d.KeysLost && d.From < uint64(gap.To) && uint64(gap.From) < d.To }
 	return strings.HasPrefix(gap.Reason, metafile.ReasonRetention) && !slices.ContainsFunc(snap.v.drops, lostKeys)
@@ -54,9 +54,9 @@ func (internalAPI) MissingKeys(snap *Snapshot, fields string, from Seq) (savedke
 	return gaps, nil
 }
 
-// KeysAfterBucket returns the sequence number at which a search for unique keys with ts > after can start, so as to
-// skip the bucket. It may be 0. Every earlier record either has ts <= after, or has its key saved locally. before is
-// the latest ts of the earlier records whose keys are not saved.
+// KeysAfterBucket lets a duplicate check skip the bucket. The check needs the unique keys of all records newer than the
+// timestamp after. It can start reading at the sequence number from, possibly 0: each earlier record is too old, or has
+// its key saved locally. The result before is the latest ts of the earlier records whose keys are not saved.
 func (internalAPI) KeysAfterBucket(snap *Snapshot, fields string, after int64) (from Seq, before int64) {
 	f, err := snap.gone.keyPlace().Read()
 	if err != nil { // assume that no keys are saved; the bucket still has the records
@@ -76,7 +76,7 @@ func (internalAPI) KeysAfterBucket(snap *Snapshot, fields string, after int64) (
 		} else if r.Counted.Covers(d.From, d.To) && !d.KeysLost {
 			unsaved = min(unsaved, r.Gaps.Latest())
 		}
-		if d.MaxTime == 0 { // as in Drops.Add, assume that an undated drop is no later than the next drop
+		if d.MaxTime == 0 { // as in Drops.Add, a drop without MaxTime is assumed to be no newer than the next drop
 			undated = max(undated, unsaved)
 			continue
 		}
@@ -92,7 +92,8 @@ func (internalAPI) KeysAfterBucket(snap *Snapshot, fields string, after int64) (
 }
 
 // FirstWithoutKeys returns the start of the first dropped range whose unique keys could not be saved, and which may
-// have a ts > after. It ignores a deleted (not tiered) range that starts less than distance records before the end.
+// have records newer than the timestamp after. A range that was deleted, rather than moved to the bucket, counts only
+// if at least distance records lie between its start and the snapshot's end.
 func (internalAPI) FirstWithoutKeys(snap *Snapshot, after int64, distance uint64) (_ Seq, found bool) {
 	for _, d := range snap.v.drops {
 		inWindow := d.MaxTime == 0 || d.MaxTime > after
@@ -104,8 +105,8 @@ func (internalAPI) FirstWithoutKeys(snap *Snapshot, after int64, distance uint64
 	return 0, false
 }
 
-// UseSavedKeys adds the saved unique keys of the given fields to the lookup l. lost is the latest ts of any keys lost
-// to corruption. The function current reports whether the saved keys are unchanged, so that l is still complete.
+// UseSavedKeys adds the saved unique keys of the given fields to l. The result lost is the latest ts of any keys lost
+// to corruption. The returned function reports whether l is still complete: no saved key has changed since this call.
 func (internalAPI) UseSavedKeys(of interface{ Snapshot() (*Snapshot, error) }, fields string,
 	l *savedkeys.Lookup) (lost int64, current func() bool, _ error) {
 	current = func() bool { return false }
@@ -123,14 +124,14 @@ func (internalAPI) UseSavedKeys(of interface{ Snapshot() (*Snapshot, error) }, f
 	err = place.Visit(func(f *savedkeys.File) error {
 		r := f.Declare(savedkeys.Window{Fields: fields})
 		lost = savedkeys.Never
-		if f.Damaged { // producers may have opened before the damage was found
+		if f.Damaged { // report the loss here too: a producer may have opened before the damage was found
 			snap.countAllUnsaved(r)
 			lost = r.Gaps.Add(f.Inherited).Latest()
 		}
 		damage = l.Use(place, r.Runs)
 		return damage
 	})
-	if errors.Is(damage, ErrCorrupt) && errors.Is(err, damage) { // only lookups in the corrupt run will fail
+	if errors.Is(damage, ErrCorrupt) && errors.Is(err, damage) { // only lookups in the corrupt key file will fail
 		err = nil
 	}
 	return lost, current, err
@@ -141,8 +142,8 @@ func (s *Stream) watchKeys() (unchanged func() bool) {
 	return func() bool { return s.keys.changes.Load() == seen }
 }
 
-// watchKeys returns a function that reports whether the saved keys are unchanged, by the writer's change counter in the
-// cursors page. Cluster nodes use it, and so do readers of partitions that another process writes.
+// watchKeys returns a function that reports whether the saved unique keys are unchanged since this call. It checks the
+// writer's change counter in the cursors file. Cluster nodes use it, as do readers of another process's partitions.
 func (r *Reader) watchKeys() (unchanged func() bool) {
 	poll := func() (_ [3]uint64, valid bool) {
 		r.mu.Lock()

@@ -7,7 +7,7 @@ import (
 	"example.com/ledger/schema"
 )
 
-// statedMeanings validates o.Meanings, and returns them in the form in which a new stream stores them.
+// statedMeanings validates o.Meanings (how queries interpret fields), and returns the form that a new stream stores.
 func (o Options) statedMeanings() (*schema.Meanings, error) {
 	if o.Meanings == nil || o.Schema == nil {
 		return nil, nil
@@ -15,7 +15,7 @@ func (o Options) statedMeanings() (*schema.Meanings, error) {
 	return stateMeanings(Info{Schema: o.Schema, History: o.History}.Versions(), o.Meanings)
 }
 
-// stateMeanings calls roles.State, and wraps its error in ErrOption.
+// stateMeanings validates and normalizes m, which tells queries how to interpret fields. Its error matches ErrOption.
 func stateMeanings(h *schema.History, m *schema.Meanings) (*schema.Meanings, error) {
 	stated, err := roles.State(h, m)
 	if err != nil {

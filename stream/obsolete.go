@@ -20,9 +20,9 @@ type retiredFile interface {
 
 // obsoleteFiles queues dropped files for unlinking, once no snapshot uses them.
 type obsoleteFiles struct {
-	asked    sync.Mutex // held while a caller's retention request runs; lock it before the mutex using
+	asked    sync.Mutex // held during a caller's retention request; lock it before obsoleteFiles.using
 	using    sync.Mutex // serializes retention runs
-	unsynced int        // background unlinks since the last directory sync; guarded by using
+	unsynced int        // background unlinks since the last directory sync; guarded by obsoleteFiles.using
 
 	mu    sync.Mutex
 	files []retiredFile     // the queue of files to unlink
@@ -33,7 +33,7 @@ type obsoleteFiles struct {
 	done chan struct{}
 }
 
-// add queues a file that no version uses any more. It does not wait for the background goroutine, because it may be
+// add queues a file that no snapshot can use any more. It does not wait for the background goroutine, because it may be
 // called from any goroutine that closes a snapshot.
 func (o *obsoleteFiles) add(f retiredFile) {
 	o.mu.Lock()
@@ -65,7 +65,7 @@ func (o *obsoleteFiles) count() int {
 	return len(o.files)
 }
 
-// take dequeues and returns the oldest files, up to most of them.
+// take dequeues and returns the oldest files. The argument limits their number.
 func (o *obsoleteFiles) take(most int) []retiredFile {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -77,7 +77,7 @@ func (o *obsoleteFiles) take(most int) []retiredFile {
 	return files
 }
 
-// end passes the queued files to late, and makes add pass all later files to late too.
+// end shuts the queue down. Files that are queued now, or added afterwards, are passed to the given function instead.
 func (o *obsoleteFiles) end(late func(retiredFile)) {
 	o.mu.Lock()
 	o.late = late
@@ -107,7 +107,7 @@ func (s *Stream) deleteObsoleteFiles() {
 	}
 }
 
-// deleteObsoleteOrReport unlinks the queued files under obsoleteFiles.using, and reports a failure as an event.
+// deleteObsoleteOrReport locks obsoleteFiles.using, unlinks the queued files, and reports a failure as an event.
 func (s *Stream) deleteObsoleteOrReport() {
 	s.obsoleteFiles.using.Lock()
 	defer s.obsoleteFiles.using.Unlock()
@@ -189,8 +189,8 @@ func (s *Stream) unlink(files []retiredFile) error {
 	return errors.Join(errs...)
 }
 
-// syncUnlinks syncs the directory if the caller (own > 0) or the background goroutine has unlinked files. The caller
-// holds obsoleteFiles.using.
+// syncUnlinks syncs the directory if files were unlinked since the last sync, by the background goroutine or by the
+// caller. The argument is the number of files that the caller unlinked. The caller holds obsoleteFiles.using.
 func (s *Stream) syncUnlinks(own int) error {
 	if own+s.obsoleteFiles.unsynced == 0 {
 		return nil

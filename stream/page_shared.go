@@ -19,7 +19,7 @@ import (
 type sharedPage struct {
 	fsys       disk.FS
 	path       string
-	file       uint64 // disk.FileID
+	file       uint64 // the disk.FileID of the cursors file, to detect its replacement
 	generation uint64
 	view       disk.Mapping // read-only
 
@@ -107,7 +107,7 @@ func (p *pageProbe) changed() bool {
 			same = false
 		}
 	}
-	if !same { // skip decoding after an unsynced append, which changes no checksummed field
+	if !same { // decode only if a checksummed field has changed; an unsynced append changes none
 		var err error
 		if p.decoded, err = decodeState(p.buf[:], p.id, p.file); err != nil {
 			return false

@@ -31,7 +31,7 @@ func (s *engine) showPublished(to uint64) {
 }
 
 // showClosed records in the cursors page that the writer closed cleanly, with all records on disk. No sync is needed:
-// if this note is lost, the next writer at worst starts a new lineage (a restore marker) that no reader notices.
+// if this note is lost, the next writer at worst records a possible rollback (a lineage), which affects no reader.
 func (s *Stream) showClosed() {
 	_ = disk.Guard(func() error {
 		atomic.StoreUint64(pageWord(s.page, metafile.CloserAt), closerOf(s.session, s.sessions))
@@ -39,8 +39,9 @@ func (s *Stream) showClosed() {
 	})
 }
 
-// closerOf returns the value by which showClosed identifies the writer. The generation alone is not unique: release 9
-// reuses generations after damage to the page, and keeps the old value. So the session's random ID is mixed in.
+// closerOf returns the value that identifies a writer in its note of a clean close. The writer's generation number is
+// not enough: after damage to the page, release 9 can reuse a generation and leave an older writer's note in place. So
+// the random ID of the writer's session is mixed in.
 func closerOf(generation uint64, sessions metafile.Sessions) uint64 {
 	return generation ^ sessions.Last()
 }

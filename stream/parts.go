@@ -15,21 +15,23 @@ func (snap *Snapshot) Parts(from, to Seq) iter.Seq2[Part, error] {
 	return snap.partsBy(from, to, partFilter{first: math.MinInt64, last: math.MaxInt64})
 }
 
-// PartsAt is like Parts, but skips sealed segments that have no ts in [first, last]. Skipped segments are counted in
-// Stats, and in *passed if passed is not nil. Skipping a tiered segment by the local catalogue costs no bucket request.
+// PartsAt is like Parts, but skips sealed segments that have no ts in [first, last]. They are counted in Stats, and in
+// *passed unless that pointer is nil. Skipping a segment that the local catalogue lists costs no bucket request.
 func (snap *Snapshot) PartsAt(from, to Seq, first, last int64, passed *int) iter.Seq2[Part, error] {
 	return internalAPI{}.PartsWhere(snap, from, to, first, last, nil, passed, func(Part) bool { return true })
 }
 
-// PartsWhere is like PartsAt, with two more filters, either of which may be nil. lookup skips segments by the index.
-// wanted selects tiered segments by their header and bounds. Without wanted, tiered parts are returned as by Outline.
+// PartsWhere is like PartsAt, with two optional filters. The argument lookup skips segments that the index rules out.
+// The callback wanted selects segments in the bucket by their header and bounds. If the callback is nil, those segments
+// are described from the local catalogue, as in Outline.
 func (internalAPI) PartsWhere(snap *Snapshot, from, to Seq, first, last int64, lookup *index.Lookup, passed *int,
 	wanted func(Part) bool) iter.Seq2[Part, error] {
 	return snap.partsBy(from, to,
 		partFilter{first: first, last: last, lookup: lookup, passed: passed, catalogue: true, wanted: wanted})
 }
 
-// CandidatesEnd returns the end of the nth segment that passes the time and index filters, or to if there are fewer.
+// CandidatesEnd returns where the nth segment that passes the time and index filters ends. If fewer than n segments
+// pass, it returns the end of the range [from, to).
 func (internalAPI) CandidatesEnd(snap *Snapshot, from, to Seq, first, last int64, lookup *index.Lookup, n int) Seq {
 	f := partFilter{first: first, last: last, lookup: lookup, catalogue: true, uncounted: true}
 	for p, err := range snap.partsBy(from, to, f) {
@@ -65,7 +67,7 @@ func (snap *Snapshot) outline(from, to Seq) iter.Seq2[Part, error] {
 	return snap.partsBy(from, to, partFilter{first: math.MinInt64, last: math.MaxInt64, catalogue: true})
 }
 
-// gaps yields an error for each missing range in [from, to). It is faster than outline, because it skips whole groups.
+// gaps yields an error for each missing range in [from, to). It is fast, because it skips whole groups of segments.
 func (snap *Snapshot) gaps(from, to Seq) iter.Seq[error] {
 	return func(yield func(error) bool) {
 		none := partFilter{first: math.MaxInt64, last: math.MinInt64, catalogue: true, uncounted: true}
@@ -150,8 +152,8 @@ func (snap *Snapshot) eachPart(from, to Seq, f partFilter, yield func(Part, erro
 	}
 }
 
-// farPart returns the part in the bucket that holds seq. If the filter f skips those records, p is zero, and at is the
-// sequence number at which to continue.
+// farPart returns the part in the bucket that holds seq. If the filter f skips those records, the part is zero, and the
+// second result is the sequence number at which to continue.
 func (snap *Snapshot) farPart(seq, upTo uint64, f *partFilter) (p Part, at uint64, err error) {
 	if !f.catalogue {
 		return snap.elsewhere(seq, upTo)
@@ -175,7 +177,8 @@ func (snap *Snapshot) farPart(seq, upTo uint64, f *partFilter) (p Part, at uint6
 	return snap.elsewhere(seq, upTo)
 }
 
-// without counts the leading files that have no ts in [first, last]. It stops at a gap or at the sequence number end.
+// without counts the leading files that have no ts in [first, last]. It stops at a gap, or at a file whose first
+// sequence number is >= end.
 func without(files []sealed, end uint64, first, last int64) int {
 	next := files[0].first
 	for i := range files {

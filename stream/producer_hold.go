@@ -23,7 +23,8 @@ func (s *Stream) HoldProducer(id ProducerID) (release func()) {
 	})
 }
 
-// heldProducers counts the holds on each producer. It has its own lock, because the sealer's table reads it too.
+// heldProducers counts the HoldProducer calls in effect for each producer. It has its own lock, because the sealer's
+// copy of the producer table reads the counts too.
 type heldProducers struct {
 	mu    sync.Mutex
 	count map[producer.ID]int

@@ -11,7 +11,7 @@ import "time"
 
 const (
 	quietShare       = 16   // the small buffer holds 1/quietShare of a segment
-	quietCapacityMin = 8192 // a smaller segment would save little, and fill before the next WAL file is ready
+	quietCapacityMin = 8192 // below this capacity, quiet mode saves little, and the next WAL file would open too late
 )
 
 // recoveredSize returns the buffer size, in bytes, for a recovered segment with the given number of records.

@@ -19,7 +19,8 @@ type follow struct {
 	n   int               // the number of bytes of mem.rows in use
 }
 
-// readOn reads new WAL frames up to the writer's position in now. It returns false if a directory scan is needed.
+// readOn reads new WAL frames, up to the writer's position in the given state. It returns false if only a scan of the
+// directory can bring the reader up to date.
 func (r *Reader) readOn(now cursorState) bool {
 	a := &r.ahead
 	if a.f == nil || now.page != r.state.page || now.cursor.Generation != r.state.cursor.Generation ||
@@ -71,7 +72,7 @@ func (r *Reader) makeRoom() {
 }
 
 // roll moves the reader to the next WAL file, and replaces in-memory segments with their sealed files. It returns false
-// if a directory scan is needed. The writer must be one that announces all other changes in the cursors page.
+// if a directory scan is needed. Call it only if the writer announces all other file changes in the cursors page.
 func (r *Reader) roll() bool {
 	a, old := &r.ahead, r.versions.present.Load()
 	if len(old.bad) > 0 || len(old.unread) > 0 || a.n == 0 || len(old.mems) > journal.Ring {
@@ -114,7 +115,8 @@ func (r *Reader) retireRows(m *memtable) obsolete {
 	return obsolete{born: m.born, free: func() { r.buffers.put(m.rows) }}
 }
 
-// sealedFile returns the sealed file with exactly the records [first, end), or nil if it is missing or overlaps v.
+// sealedFile opens the sealed file with exactly the records [first, end). It returns nil if there is no such file, or
+// if the records overlap the files that v already lists.
 func (r *Reader) sealedFile(v *version, first, end uint64) *segment.File {
 	if n := len(v.files); n > 0 && v.files[n-1].end > first {
 		return nil

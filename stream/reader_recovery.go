@@ -38,7 +38,8 @@ type writerWatch struct {
 	confirmed uint64 // records below this number are confirmed to be on the storage device
 	hopeless  bool   // the system cannot confirm that data is on the storage device
 
-	// While records are withheld as unconfirmed, waitingAt is the writer's last state, unchanged since waitingSince.
+	// waitingAt is the writer's last known state, and waitingSince is when the reader saw that state. They time how
+	// long the reader has withheld records that may not be durable.
 	waitingAt    cursorState
 	waitingSince time.Time
 }
@@ -47,7 +48,7 @@ type writerWatch struct {
 // checks again whether the writer is alive, or retries its own confirmation that the records are on disk.
 const lookAgainAfter = time.Second
 
-// sameSession reports whether no writer has started between two states of the page.
+// sameSession reports whether both states come from the same cursors file, with no new writer starting between them.
 func (s cursorState) sameSession(other cursorState) bool {
 	return s.page == other.page && s.cursor.Generation == other.cursor.Generation
 }
@@ -100,14 +101,14 @@ func (r *Reader) scanAsRecovered(state cursorState, valid bool) (d *dirState, da
 		}
 	}
 	if now, _ := r.pollCursors(); !now.sameSession(state) {
-		found = writerActive // the scan may mix the files of two sessions
+		found = writerActive // a new writer has started, so the scan may mix its files with older files
 	}
 	watch.presence = found
 	if found == writerGone && r.hasUnconfirmed(d) {
 		r.confirm(d)
 	}
 	d.plan.Watermark = max(d.plan.Watermark, min(d.plan.Stop, watch.confirmed))
-	// Accept losses even if the writer's state is unknown: the records are missing, and were not known to be durable.
+	// Report lost records even if the writer may be alive: they are missing, and were never known to be durable.
 	if (found == writerGone || found == writerUnknown) && d.hasLosses() {
 		d.acceptLosses()
 		damaged = false
@@ -156,7 +157,7 @@ func (r *Reader) confirm(d *dirState) {
 // hasLosses reports whether recovery would record a loss.
 func (d *dirState) hasLosses() bool { return len(d.losses()) > 0 && d.recoverable() }
 
-// losses returns the ranges that recovery would record as lost: the plan's holes, and the frames after plan.Stop.
+// losses returns the ranges that recovery would record as lost: d.plan.Lost, and the records from d.plan.Stop on.
 func (d *dirState) losses() []journal.Range {
 	lost := slices.Clone(d.plan.Lost)
 	if d.plan.Next > d.plan.Stop {
@@ -165,7 +166,8 @@ func (d *dirState) losses() []journal.Range {
 	return lost
 }
 
-// acceptLosses records the losses in memory only, as setBadAside and nameLoss would on disk.
+// acceptLosses marks the records that recovery would lose as lost, and forgets the damaged files. It changes only
+// memory; a writer does the same on disk with setBadAside and nameLoss.
 func (d *dirState) acceptLosses() {
 	now := time.Now().UTC()
 	for _, l := range d.losses() {
@@ -194,7 +196,8 @@ func (r *Reader) writerMayHaveLeft() bool {
 	return time.Since(watch.waitingSince) >= lookAgainAfter
 }
 
-// outlived reports whether the writer is gone and state is unchanged. The last directory scan then overrides state.
+// outlived reports whether the writer is gone and the cursors page (state) is unchanged since the reader last read it.
+// The reader then trusts its last directory scan over the page, which may not announce the writer's last records.
 func (r *Reader) outlived(state cursorState) bool {
 	return r.writer.presence == writerGone && state == r.state && r.info.Durability != Replicated
 }

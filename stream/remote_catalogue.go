@@ -113,7 +113,8 @@ type noFiles struct{ disk.FS }
 
 func (noFiles) Open(string) (disk.File, error) { return nil, fs.ErrNotExist }
 
-// groupAt returns the totals of the gapless catalogue group that begins at seq and ends by upTo. c may be nil.
+// groupAt returns the totals of the catalogue group that begins at seq. It returns false if there is no such group, or
+// if the group has a gap or extends beyond upTo. c may be nil.
 func (c *catalogueView) groupAt(seq, upTo uint64) (catalogue.Totals, bool) {
 	if c == nil {
 		return catalogue.Totals{}, false
@@ -179,7 +180,7 @@ func (p Part) checkCatalogues(actual *segment.File) error {
 	if k := c.Archive.Find(h.First); k < len(c.Groups) && c.Groups[k].First <= h.First {
 		right = c.Groups[k].MinTime <= h.MinTime && h.MaxTime <= c.Groups[k].MaxTime
 	}
-	listed, _, _ := c.Find(Seq(h.First)) // a group that cannot be read hides nothing
+	listed, _, _ := c.Find(Seq(h.First)) // ignore errors: an unreadable group cannot make a query skip records
 	if !right || listed != nil && !segmentAPI.AsListed(listed, actual) {
 		return notAsListed(p.n.bucketCataloguePath(), h)
 	}

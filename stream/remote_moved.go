@@ -12,7 +12,7 @@ import (
 // movedFiles holds the bucket's copies of local files that another process has dropped since the snapshot was taken.
 type movedFiles struct {
 	copies sync.Map     // maps the local *segment.File to its copy in the bucket
-	views  []RemoteView // keep the copies open; guarded by remoteHalf.mu
+	views  []RemoteView // bucket views that keep the copies open; guarded by remoteHalf.mu
 }
 
 // current returns the file to read for the records of f: the bucket's copy if f has moved there, and otherwise f.

@@ -70,9 +70,9 @@ func (snap *Snapshot) oldestKept() Seq {
 	return seq
 }
 
-// drops returns the ranges that are not on the local disk. A restore may have marked a range as expired in the bucket,
-// although the range was reinstated there later. drops reports such a range as tiered, so that reads ask the bucket. If
-// the bucket's catalogue is lost, drops does so for every expired range.
+// drops returns the ranges that are not on the local disk. A restored drops.json may list a range as expired in the
+// bucket, although the range was brought back there later. Such a range is returned as tiered, so that reads ask the
+// bucket. If the bucket's catalogue is lost, every expired range is returned as tiered.
 func (snap *Snapshot) drops() []metafile.Drop {
 	expired := func(d metafile.Drop) bool { return d.Reason == metafile.ReasonExpired }
 	if !slices.ContainsFunc(snap.v.drops, expired) {
@@ -106,8 +106,8 @@ func (snap *Snapshot) expiredOnDisk(seq uint64) bool {
 	})
 }
 
-// hasUploaded reports whether this directory has uploaded with a release that keeps a catalogue of the bucket and can
-// reinstate expired records. Only such releases write the TierLocation file.
+// hasUploaded reports whether this directory has uploaded segments to a bucket, using a release that writes the
+// TierLocation file. Only those releases keep a catalogue of the bucket and can bring back expired records.
 func (snap *Snapshot) hasUploaded() bool {
 	has := func(name string) bool {
 		_, err := snap.gone.fsys.Stat(filepath.Join(snap.gone.dir, metafile.Tier, name))

@@ -73,8 +73,8 @@ func (s *Stream) sparingSnapshots(chosen []retention.Dropped) ([]retention.Dropp
 	return chosen, cmp.Or(err, snap.Close())
 }
 
-// withoutReplayHolds returns the consumers in all, except consumers that exist only to retain records for a replay's
-// snapshots. These lag by design, and another consumer shows how far the replay has read.
+// withoutReplayHolds returns the given consumers, except those that exist only to retain records for a replay's
+// snapshots. Those consumers lag by design, and another consumer shows how far the replay has read.
 func withoutReplayHolds(all []ConsumerInfo) []ConsumerInfo {
 	return slices.DeleteFunc(slices.Clone(all), func(c ConsumerInfo) bool {
 		if c.Hold != snapshotlog.HoldAll {

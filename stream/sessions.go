@@ -10,16 +10,16 @@ import (
 	"example.com/ledger/internal/metafile"
 )
 
-// This file maintains metafile.Sessions, the list of writer sessions. Readers use the list to detect rollbacks that a
-// writer cannot detect and record as a lineage (lineage.go). The list is in the cursors page, so a snapshot of the
-// volume includes it, a backup does not, and writing it needs no free space.
+// This file maintains metafile.Sessions, which has an entry (a session) for each time a writer opened the stream.
+// Readers use the list to detect rollbacks that a writer cannot detect and record (see lineage.go). The list is in the
+// cursors page, so a snapshot of the volume includes it, a backup does not, and writing it needs no free space.
 
 // beginSession adds this writer to the session list in memory. resetPage stores the list.
 func (s *Stream) beginSession(d *dirState) {
-	if s.replica { // a position must be valid on every node: see showSessions
+	if s.replica { // all nodes must share one list, so that positions are valid on each: see showSessions
 		return
 	}
-	// A copied directory starts with an empty list: its new lineage already tells readers exactly where the copy ends.
+	// A copied directory starts with an empty list, because recovery already tells readers where the copy ends.
 	if !d.isCopy(s.fsys) {
 		s.sessions = readSessions(s.fsys, s.dir, s.id)
 	}
@@ -73,8 +73,8 @@ func (s *Stream) saveSessions() error {
 	return f.DataSync()
 }
 
-// forgetSessions lets the writer continue without a session list after saving the list has failed. The page may or may
-// not list this writer, so its positions name no session.
+// forgetSessions lets the writer continue without a session list after saving the list has failed. It is unknown
+// whether the cursors page lists this writer, so readers' positions will not refer to any session.
 func (s *Stream) forgetSessions(err error) {
 	s.sessions = nil
 	s.emit(Event{Kind: EventLost,
@@ -99,7 +99,7 @@ func readSessions(fsys disk.FS, dir string, id [16]byte) metafile.Sessions {
 	return nil
 }
 
-// rewound returns a *RewoundError if sequence numbers below p were reused.
+// rewound returns a *RewoundError if the stream was rolled back to before p, so that sequence numbers were reused.
 func (p Position) rewound(lineages []metafile.Lineage, sessions metafile.Sessions) error {
 	next := uint64(p.Seq)
 	lineage, lost := metafile.Unmark(lineages, p.Lineage)

@@ -6,7 +6,7 @@ import (
 	"example.com/ledger/internal/metafile"
 )
 
-// encodeSettings encodes i as a stream.json. The format version is no lower than the version of any stream in dirs.
+// encodeSettings encodes i as a stream.json, in a format version at least as high as that of each stream in dirs.
 func encodeSettings(fsys disk.FS, i Info, strings metafile.Strings, dirs ...string) ([]byte, error) {
 	m := i.meta()
 	m.Strings = strings
@@ -18,7 +18,7 @@ func encodeSettings(fsys disk.FS, i Info, strings metafile.Strings, dirs ...stri
 		if err != nil {
 			return nil, err
 		}
-		if dir != i.Dir { // the source may have gained a feature since its records were copied
+		if dir != i.Dir { // ignore any format feature that a backup's source has gained since the copy
 			version = min(version, metafile.VersionPacked)
 		}
 		m.Version = max(m.Version, version)

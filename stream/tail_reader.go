@@ -11,11 +11,11 @@ import (
 const (
 	pollMin   = 50 * time.Microsecond
 	pollMax   = 5 * time.Millisecond
-	pollIdle  = 20 * time.Millisecond // reached after pollShare*pollIdle without records
+	pollIdle  = 20 * time.Millisecond // the longest delay, reached after pollShare*pollIdle without records
 	pollShare = 64
 )
 
-// nextPoll returns the delay before the next poll. wait is the previous delay, and quiet the time without records.
+// nextPoll returns the delay before the next poll, given the previous delay and the time since the last record.
 func nextPoll(wait, quiet time.Duration) time.Duration {
 	return min(2*wait, max(pollMax, min(quiet/pollShare, pollIdle)))
 }
@@ -51,7 +51,8 @@ type readerTail struct {
 	progress time.Time     // when a snapshot last had records
 }
 
-// tail yields the records from position at on. If known is false, only at.Seq is used, and at is not checked.
+// tail yields records, starting at the given position. If known is false, only the position's Seq is set, so the
+// position is not checked for a rollback.
 func (r *Reader) tail(ctx context.Context, at Position, known bool, yield func(Batch, error) bool) {
 	t := &readerTail{tailState: tailState{ctx: ctx, yield: yield, at: at}, r: r, spin: beginSpin(ctx, r.o),
 		probe: pageProbe{ctx: ctx, id: r.gone.id, recheck: r.recheck}, pause: pollMin, progress: time.Now()}
@@ -163,7 +164,8 @@ func (t *readerTail) poll() {
 	}
 }
 
-// advance reads the WAL up to the page state now, and returns the new end. ok is false if a directory scan is needed.
+// advance reads the WAL as far as the given state announces, and returns the sequence number after the last record. ok
+// is false if a directory scan is needed.
 func (r *Reader) advance(now cursorState) (end Seq, ok bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()

@@ -18,8 +18,8 @@ type tailState struct {
 	at    Position
 	last  *Snapshot // the last snapshot; closed, but its version and schema are still used
 
-	// leases detect the use of a batch after its iteration. readRecent rotates them, so 15 of 16 such uses are caught.
-	// An undetected use still reads the right records, because each snapshot gets new leases.
+	// leases detect a batch that is used after its loop iteration. readRecent reuses the 16 leases in turn, so 1 in 16
+	// such uses goes undetected. That use still reads the right records, because each snapshot gets new leases.
 	leases *[16]lease.Lease
 	turn   int
 }
@@ -56,8 +56,8 @@ func (t *tailState) read(snap *Snapshot, check bool) (goOn bool) {
 	return goOn
 }
 
-// readRecent yields the records below end directly from the active segment. done is false if a snapshot is needed
-// instead. The caller must obtain end before the call, so that the current version has those records.
+// readRecent yields the records before the sequence number end directly from the active segment. The first result is
+// false if a snapshot is needed instead. The caller must load end before the call, so that vs has those records.
 func (t *tailState) readRecent(vs *versions, end Seq) (done, goOn bool) {
 	v := vs.acquire()
 	defer v.release()

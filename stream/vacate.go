@@ -44,7 +44,7 @@ func (s *Stream) nameSegment(tmp, path string) error {
 }
 
 // createJournal creates WAL file n. It overwrites only a WAL file of this stream, and quarantines any other file. The
-// writes are throttled until the channel awaited is closed.
+// writes are throttled until the given channel is closed, which signals that the file is needed now.
 func (s *Stream) createJournal(n int, awaited <-chan struct{}) error {
 	name := journal.Name(n)
 	if err := s.vacate(name+disk.TempSuffix, streamdir.Regular); err != nil {

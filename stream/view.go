@@ -17,7 +17,7 @@ type view struct {
 	width      int
 	padding    padding
 	scattered  bool // a record's padding spans several words
-	appendTime bool // a copy of the setting, for use without mu
+	appendTime bool // a copy of Info.AppendTime, for use without mu
 	stampsMore bool // appends must do extra work on each record, in stampMore
 	// assumed means that the stream had several schema versions, and the caller did not choose one.
 	assumed bool
@@ -39,7 +39,7 @@ func viewOf(i Info, s *schema.Schema) (view, error) {
 	return v, nil
 }
 
-// Versions returns the history of the stream's schema, with its Meanings. Unlike History it is never nil.
+// Versions returns the stream's schema history, including its schema.Meanings. Unlike Info.History, it is never nil.
 func (i Info) Versions() *schema.History {
 	if i.History != nil {
 		return i.History.WithMeanings(i.Meanings)
@@ -55,7 +55,7 @@ func (i Info) stored() *schema.Schema {
 	return i.Schema
 }
 
-// withHistory returns i with the schema history h. It also adopts the meanings of h if they are newer.
+// withHistory returns i with the schema history h. It also adopts h.Meanings() if that is newer than i.Meanings.
 func (i Info) withHistory(h *schema.History) Info {
 	i.Meanings = i.Meanings.Newest(h.Meanings())
 	if i.Schema, i.History = h.Newest().Schema, h; h.Len() == 1 {
@@ -99,7 +99,7 @@ func (r *Reader) WithSchema(version *schema.Schema) (*Reader, error) {
 	return &Reader{readerState: r.readerState, view: v, ctx: r.ctx}, nil
 }
 
-// Versions returns the history of the stream's schema, with its meanings, when the snapshot was taken. It is never nil.
+// Versions returns the stream's schema history, including its schema.Meanings, as of the snapshot. It is never nil.
 func (snap *Snapshot) Versions() *schema.History {
 	if h := snap.v.history; h != nil && h.Meanings() == snap.v.meanings {
 		return h
@@ -129,8 +129,8 @@ func (vs *versions) snapshotIn(v view, end uint64, gone *gapLookup, o ReadOption
 	return snap, nil
 }
 
-// own returns the schema in v's history that equals s, or nil if there is none. If the stream has only one schema
-// version, own returns s itself, because no conversion needs the history's instance.
+// own returns the schema in v's history that equals s, or nil if there is none. Conversions between schema versions
+// need that exact pointer. A stream with one schema version converts nothing, so s itself is returned if it matches.
 func (v *version) own(s *schema.Schema) *schema.Schema {
 	if v.history != nil {
 		s, _ = v.history.Find(s)
@@ -142,7 +142,7 @@ func (v *version) own(s *schema.Schema) *schema.Schema {
 	return nil
 }
 
-// mapping returns the conversion of records stored in the schema from to the snapshot's schema.
+// mapping returns the conversion from the given stored schema to the snapshot's schema.
 func (snap *Snapshot) mapping(from *schema.Schema) (*schema.Mapping, error) {
 	if snap.v.history == nil {
 		return nil, nil
