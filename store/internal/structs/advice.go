@@ -32,7 +32,7 @@ func (s *Struct) summarized(err error) error {
 	rest.fields = slices.Clone(s.fields)
 	for i, f := range s.fields {
 		if _, invalid := storedColumn(f); invalid != nil && f.tag == "" {
-			rest.fields[i].broken = true // so that columns does not report it
+			rest.fields[i].broken = true // so that rest.columns skips this field's error
 			untagged++
 		}
 	}
@@ -40,8 +40,8 @@ func (s *Struct) summarized(err error) error {
 		_, err = rest.columns()
 		err = errors.Join(fmt.Errorf("%w: %v has %d fields that need a tag", schema.ErrSchema, s.typ, untagged), err)
 	}
-	// Allow one extra field if the struct has no ts, because one field may still become ts. The advice names any field
-	// that it has to omit.
+	// Allow one extra field if the struct has no ts, because one field may still become ts. If fields must be omitted
+	// after all, the suggested tags say which.
 	if n := len(recordFields(columns)); n > schema.MaxFields && (s.field("ts") != nil || n > schema.MaxFields+1) {
 		err = errors.Join(err, fmt.Errorf("%w: %v has %d fields, and a record holds at most %d besides its time",
 			schema.ErrSchema, s.typ, n, schema.MaxFields))
@@ -88,7 +88,7 @@ func (s *Struct) suggestions() (all []suggestion) {
 		isRival := func(other field) bool { return other.Name == f.Name && !s.isShadowed(other) }
 		isTaken := slices.ContainsFunc(s.fields[:i], isRival) || (s.isShadowed(f) && slices.ContainsFunc(s.fields, isRival))
 		f.path = s.uniquePath(f)
-		if isTaken || f.hint != "" { // hint is set if the tag has an option where its name should be
+		if isTaken || f.hint != "" { // a hint means that the tag starts with an option instead of a name
 			f.Name = nameOfPath(f.path)
 		}
 		all = append(all, newSuggestion(f, all))
@@ -108,7 +108,7 @@ func (s *Struct) suggestions() (all []suggestion) {
 			all = append(all, newSuggestion(f, all))
 		}
 	}
-	suggestRoles(all) // again, to give the remaining roles to unexported fields
+	suggestRoles(all) // a second pass, to give the remaining roles to unexported fields
 	for i := range all {
 		all[i].suggest()
 	}
@@ -122,7 +122,7 @@ func (s *Struct) suggestions() (all []suggestion) {
 	return append(all, omitted...)
 }
 
-// newSuggestion returns a suggestion for f, renamed if necessary to avoid seq, ts and the names of earlier fields.
+// newSuggestion returns a suggestion for f, renamed if its name would clash with seq, ts or an earlier field's name.
 func newSuggestion(f field, earlier []suggestion) suggestion {
 	_, invalid := storedColumn(f)
 	_, inHead := head[f.Name]
@@ -137,7 +137,7 @@ func newSuggestion(f field, earlier []suggestion) suggestion {
 	return suggestion{field: f}
 }
 
-// isShadowed reports whether f's short path is ambiguous or selects another field, as can happen with embedded structs.
+// isShadowed reports whether f.path, which omits the names of embedded structs, is ambiguous or selects another field.
 func (s *Struct) isShadowed(f field) bool {
 	found, err := s.fieldAt(f.path)
 	return err != nil || found.offset != f.offset || found.typ != f.typ
@@ -169,8 +169,8 @@ func (x suggestion) givesTS() bool {
 // usedRole returns the role that queries will give to the field, or "".
 func (x suggestion) usedRole() string { return cmp.Or(x.role, roles.Of(x.Name)) }
 
-// suggest tries candidate tags in order and keeps the first valid tag. Candidates that keep the field's existing
-// options come first, because dropping those options could swap buy and sell.
+// suggest sets x.tag to the first valid candidate tag. Candidates that keep the field's existing options come first,
+// because without an option such as buy=1, buy and sell could be swapped.
 func (x *suggestion) suggest() {
 	f := x.bare()
 	name, usual := x.Name, x.usualOptions()
@@ -244,9 +244,9 @@ func (x suggestion) bare() field {
 
 func timeName(name string) string { return strings.TrimSuffix(name, "_ts") + "_ts" }
 
-// suggestTS picks the field that supplies ts. It prefers a time.Time to a number or text whose name suggests a time.
-// Among several candidates it prefers the time of the last update, which orders an order's states, and then the time of
-// creation. It considers only unexported fields if unexported is set, and otherwise only exported fields.
+// suggestTS picks the field that supplies ts, the record's time. A time.Time is preferred to a number or text whose
+// name suggests a time. Among several, the update time wins, because it sorts an order's states; the creation time is
+// second. The argument unexported selects whether only unexported or only exported fields are considered.
 func suggestTS(all []suggestion, unexported bool) {
 	var times, others []*suggestion
 	for i := range all {
@@ -277,20 +277,20 @@ func suggestTS(all []suggestion, unexported bool) {
 	x := times[max(0, at)]
 	fields := slices.DeleteFunc(slices.Clone(all), func(other suggestion) bool { return other.unexported && !unexported })
 	switch f := x.bare(); {
-	case f.typ == timeType && len(times) == 1 && len(fields) == schema.MaxFields+1: // a separate ts would not fit
+	case f.typ == timeType && len(times) == 1 && len(fields) == schema.MaxFields+1: // no room for both the field and ts
 		x.tag, x.remark = "ts", "a record is refused if this is not set"
 	case isFloat(f.typ) && f.converter == nil:
 		x.tag, x.remark = "ts,unit=s,round", "check the unit; rounds to microseconds"
 	case integerKind(f.typ) != 0 && f.converter == nil:
 		x.tag, x.remark = "ts,unit=ms", "check the unit"
-	default: // keep the field beside ts: the time may be unset, or be text in an unknown format
+	default: // store the field and derive ts from it, because the time may be unset, or be text in an unknown format
 		x.tag, x.remark = x.tag+",role=time", "gives ts, which should be the time of the event"
 	}
 }
 
-// leaveOutExcess omits fields until the record has room for the rest. It drops, in this order and from the end:
-// unexported fields without a role, fields that JSON omits, other fields without a role, and any others. An order's ID
-// and status always stay, because without them queries would mistake the order's states for fills.
+// leaveOutExcess suggests omitting fields until the rest fit in a record. It omits, last field first: unexported fields
+// without a role, then fields that JSON omits, then other fields without a role, then any others. An order's ID and
+// status always stay, because without them queries would mistake the order's states for fills.
 func leaveOutExcess(all []suggestion) {
 	excess := -schema.MaxFields
 	for _, x := range all {

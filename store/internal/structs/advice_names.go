@@ -23,8 +23,8 @@ func isTimeName(name string) bool {
 		"updated") && !hasWord(name, "force", "by", "price")
 }
 
-// vagueNames lists field names that hint at a role, but too weakly for queries to rely on them. If a struct has several
-// of the names for one role, the earliest name in the list gets the role.
+// vagueNames lists field names that hint at a role (what a field means to queries, such as price), but too weakly for
+// queries to rely on. If a struct has several of the names for one role, the earliest name in the list gets the role.
 var vagueNames = []struct {
 	role, beside string // beside is a second role that the struct must also have, or ""
 	names        []string
@@ -64,7 +64,7 @@ func suggestRoles(all []suggestion) {
 				continue
 			}
 			isBool := all[i].typ.Kind() == reflect.Bool
-			staysText := hasWord(name, "average", "avg") && all[i].bare().isText() // may have too many decimals
+			staysText := hasWord(name, "average", "avg") && all[i].bare().isText() // too many decimals for a scale
 			if isBool == hasWord(name, "buy", "buyer") && !staysText {
 				all[i].role = vague.role
 			}
@@ -77,8 +77,8 @@ func suggestRoles(all []suggestion) {
 	}
 }
 
-// separateRivals assigns distinct roles to several price (or quantity) fields of an order, because queries refuse to
-// choose among them. The last fill's value gets role, and the order's own value gets ofOrder.
+// separateRivals handles an order with several price (or quantity) fields, among which queries refuse to choose. The
+// arguments are two roles: role for the value of the last fill, and ofOrder for the value of the order itself.
 func separateRivals(all []suggestion, role, ofOrder string) {
 	var rivals []*suggestion
 	for i, x := range all {
@@ -130,8 +130,8 @@ func (x *suggestion) usualOptions() string {
 // otherScale is the default scale, for a decimal whose name does not hint at its magnitude.
 const otherScale = 8
 
-// usualScale guesses how many of the 19 digits of an i64 should be decimals. isLimited reports whether fields with such
-// a name normally have a bounded number of decimals.
+// usualScale guesses from the field's name how many of the 19 digits of an i64 should be decimals. isLimited reports
+// whether the field's values normally have few decimals, as a limit price does and an average does not.
 func (x *suggestion) usualScale() (scale int, isLimited bool) {
 	last := lastWord(x.Name)
 	isAny := func(wanted ...string) bool {
@@ -140,7 +140,7 @@ func (x *suggestion) usualScale() (scale int, isLimited bool) {
 	switch {
 	case isTimeName(x.Name): // the time may be in milliseconds
 		return 6, false
-	case last == "amount", last == "cost": // without a role, an amount is often a cost
+	case last == "amount", last == "cost": // an amount without a role is often a cost, whose decimals are not limited
 		return 10, x.role != ""
 	case x.usedRole() == roles.Price, x.usedRole() == roles.OrderPrice, x.Name == "rate":
 		return 10, !x.isAverage
@@ -157,9 +157,9 @@ func (x *suggestion) usualScale() (scale int, isLimited bool) {
 	return otherScale, false
 }
 
-// textOptions returns the tag options for a text field. A decimal gets a scale only if a scaled i64 can hold it. A fee
-// or a cost may have 20 decimals or be in the billions, so it is stored as inline text, as IDs and times are. Any other
-// text goes to the dictionary.
+// textOptions returns the tag options for a text field. A number gets a scale only if a scaled i64 can hold its usual
+// values. A fee or a cost may have 20 decimals or be in the billions, so it is stored as text in the record, as IDs and
+// times are. Any other text is stored in the dictionary.
 func (x *suggestion) textOptions() string {
 	texts := x.bare().newTexts(dictText)
 	_, notNumber := ParseNumber(texts.zeroText(), schema.I64, 0)
@@ -169,7 +169,7 @@ func (x *suggestion) textOptions() string {
 	repeats := role == roles.Symbol || role == roles.Account || hasWord(x.Name, "asset", "market", "token", "user")
 	isID := hasWord(last, "id", "uuid", "oid", "tid") || slices.Contains([]string{roles.Order, roles.Client}, role)
 	switch {
-	case isLimited && texts.methods: // a decimal type may hold a quotient, with any number of decimals
+	case isLimited && texts.methods: // add round: a decimal type may hold a quotient with any number of decimals
 		return fmt.Sprintf(",scale=%d,round,null=min", scale)
 	case isLimited:
 		return fmt.Sprintf(",scale=%d,null=min", scale)

@@ -33,7 +33,7 @@ func (s *Struct) omitsStatus() bool {
 	var hasID, omits bool
 	for i, f := range slices.Concat(s.fields, s.omitted) {
 		x := suggestion{field: f}
-		if x.usedRole() == "" && !x.isStatus() && !x.isOrderID() { // strip the prefix of an embedded struct
+		if x.usedRole() == "" && !x.isStatus() && !x.isOrderID() { // retry with the name of the Go field alone
 			x.Name = snakeCase(f.path[strings.LastIndexByte(f.path, '.')+1:])
 		}
 		hasID = hasID || x.isOrderID()
@@ -77,8 +77,8 @@ func (x suggestion) amountRole() string {
 	return role
 }
 
-// suggestOrderRoles assigns the roles of an order's amounts. It assigns Filled only if the struct also has the order's
-// quantity, because a filled amount on its own may be the size of a single fill.
+// suggestOrderRoles assigns the roles of an order's total, filled and remaining quantities. The role Filled needs a
+// field for the total too, because a filled quantity on its own may be the size of a single fill.
 func suggestOrderRoles(all []suggestion) {
 	isAmount := func(x suggestion) bool { return hasWord(x.Name, "amount") }
 	isWhole := func(x suggestion) bool {

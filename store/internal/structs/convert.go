@@ -38,7 +38,7 @@ func convertInteger(dst []byte, to schema.Kind, src []byte, from schema.Kind) er
 	return nil
 }
 
-// setInteger stores v in the Go integer or bool at value, of type t and kind own. from is the stored kind of v.
+// setInteger writes v to a Go integer or bool of type t and kind own. The last argument is v's kind in the record.
 func setInteger(t reflect.Type, own schema.Kind, value unsafe.Pointer, v int64, from schema.Kind) error {
 	noBool := v > 1 && t.Kind() == reflect.Bool
 	if !own.Fits(v, from) || noBool {
@@ -106,7 +106,7 @@ func ParseNumber(text string, kind schema.Kind, scale uint8) (int64, error) {
 	}
 	const exponentMax = len("+999") // a longer exponent could take a second to expand
 	_, exponent, _ := strings.Cut(strings.ToLower(text), "e")
-	// In a fraction, SetString would read a leading zero as octal.
+	// Refuse a fraction with a leading zero, such as 010/3, because big.Rat.SetString would read the number as octal.
 	numerator, denominator, isFraction := strings.Cut(strings.TrimLeft(text, "+-"), "/")
 	octal := isFraction && (strings.HasPrefix(numerator, "0") || strings.HasPrefix(denominator, "0"))
 	if len(exponent) > exponentMax || octal || strings.Trim(text, "0123456789+-./eE") != "" {
@@ -149,7 +149,7 @@ func nanosecondsOf(t *time.Time) (int64, bool) {
 	return seconds*int64(time.Second) + int64(t.Nanosecond()), -secondsMax <= seconds && seconds <= secondsMax
 }
 
-// timeOf is the inverse of countOf. In an optional field, 0 is the zero Time.
+// timeOf converts a count of units since 1970 to a time. If the field is optional, 0 becomes the zero Time.
 func timeOf(v int64, unit schema.Unit, optional bool) time.Time {
 	switch {
 	case v == 0 && optional:

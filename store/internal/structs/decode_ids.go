@@ -33,7 +33,7 @@ func (c *column) decodeIDs(to, from Values) {
 	}
 }
 
-// setIDs decodes IDs of any kind into strings. The strings are stored in the buffer room until that buffer is full.
+// setIDs decodes IDs of any kind into strings. The strings share the given buffer until that buffer is full.
 func (c *column) setIDs(to, from Values, room []byte) {
 	free := room[:0]
 	for i := range from.n {
@@ -61,8 +61,8 @@ func cloneFields(from Values, size int) []byte {
 	return fields
 }
 
-// setPrintable points each string at its ID in fields, without copying. It returns false if any ID is not printable
-// ASCII; the caller must then set all non-empty strings again. One check of all IDs is twice as fast as one for each.
+// setPrintable points each destination string at its ID in the buffer, without copying. If any ID is not printable
+// ASCII, it returns false, and the caller must redo all non-empty strings. One check is twice as fast as one per ID.
 func setPrintable(to Values, fields []byte, size int) bool {
 	if !printableOrZero(fields) {
 		return false
@@ -73,7 +73,7 @@ func setPrintable(to Values, fields []byte, size int) bool {
 
 // printableOrZero reports whether every byte is printable ASCII or 0. len(words) must be a positive multiple of 8.
 func printableOrZero(words []byte) bool {
-	// Only the top bit of each byte matters. A sum carries into the next byte only if that bit was already set.
+	// unusual sets the top bit of each byte that is neither printable nor 0. Carries occur only from such bytes.
 	unusual := func(word uint64) uint64 {
 		aboveZero, aboveControls := word+0x7f*ones, word+0x60*ones
 		return word | (word + ones) | (aboveZero ^ aboveControls)
@@ -91,7 +91,7 @@ func printableOrZero(words []byte) bool {
 	return found&(0x80*ones) == 0
 }
 
-// setTrimmed points each string at its field without the trailing zeros, and returns the total length of the strings.
+// setTrimmed points each destination string at its ID in the buffer, without zero padding. It returns the total length.
 func setTrimmed(to Values, fields []byte, size int) (total int) {
 	first := unsafe.Pointer(&fields[0])
 	for i, at := 0, 0; at < len(fields); i, at = i+1, at+size {

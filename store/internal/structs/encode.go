@@ -181,7 +181,7 @@ func (c *Codec) encodeValue(column *column, stored []byte, value unsafe.Pointer,
 	case column.form == timeText:
 		return c.putTimeText(column, stored, text)
 	}
-	if text != "" && text[0] > '9' { // look up only words, such as "buy": a lookup would slow down every price
+	if text != "" && text[0] > '9' { // a word such as "buy"; numbers skip this lookup, which would slow down prices
 		return c.putWord(column, stored, text)
 	}
 	return column.putDecimal(stored, text)
@@ -189,7 +189,7 @@ func (c *Codec) encodeValue(column *column, stored []byte, value unsafe.Pointer,
 
 func (c *column) putID(stored []byte, text string) error {
 	err := values.PutID(c.Field, stored, unsafe.Slice(unsafe.StringData(text), len(text)))
-	if err != nil && text == c.texts.zeroText() { // an absent uuid.NullUUID has the text "null"
+	if err != nil && text == c.texts.zeroText() { // store a zero value as no ID, such as uuid.NullUUID's text "null"
 		clear(stored)
 		return nil
 	}
@@ -236,7 +236,7 @@ func (c *column) putRounded(stored []byte, text string) error {
 	}
 	factor := new(big.Rat).SetInt64(c.factor)
 	steps := new(big.Rat).Mul(exact, factor)
-	if isHalf := steps.Denom().Cmp(big.NewInt(2)) == 0; isHalf { // FloatString would round it away from 0
+	if isHalf := steps.Denom().Cmp(big.NewInt(2)) == 0; isHalf { // round a tie here: FloatString rounds away from 0
 		even := new(big.Int).Rsh(steps.Num(), 1)
 		steps.SetInt(even.Add(even, big.NewInt(int64(even.Bit(0)))))
 	}
@@ -252,8 +252,8 @@ func (c *column) putRounded(stored []byte, text string) error {
 	return c.putDecimal(stored, digits)
 }
 
-// An error that suggests another tag ends with one of these suffixes, because changing only the tag would make Ensure
-// fail. A migration can change a scale, but cannot move values to the dictionary.
+// These suffixes end an error that suggests another tag, because Ensure would reject that tag on the existing stream.
+// afterMigration is for a new scale. inNewStream is for a move to the dictionary, which ledgerctl migrate cannot do.
 const (
 	inNewStream    = ", in a new stream"
 	afterMigration = inNewStream + " or after ledgerctl migrate"
@@ -277,7 +277,7 @@ func (c *column) fittingScale(number string) string {
 			if _, err := ParseNumber(kept, c.Kind, uint8(scale)); err != nil {
 				continue
 			}
-			if scale > int(c.Scale) { // mention round too, because a larger scale reduces the range
+			if scale > int(c.Scale) { // also offer the option round, because a larger scale reduces the range
 				return fmt.Sprintf("; without the option round, it needs scale=%d%s", scale, afterMigration)
 			}
 			return fmt.Sprintf("; it needs scale=%d%s", scale, afterMigration)

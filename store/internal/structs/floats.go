@@ -97,16 +97,16 @@ func (c *column) putPrinted(stored []byte, f float64, bits int) error {
 	return nil
 }
 
-// isResidue reports whether f looks like the floating-point error of a subtraction that should have given 0, such as
-// 5.5e-17. Up to 1e-6, f also counts if the low 40 bits of its mantissa are zero, which is rare in a real price.
+// isResidue reports whether f looks like the floating-point error of a subtraction that should have given 0. That means
+// |f| is below 1e-15, or is below 1e-6 with the low 40 bits of the mantissa zero, which is rare in a real price.
 func isResidue(f float64) bool {
 	const tiny, lowBits = 1e-15, 1<<40 - 1
 	return math.Abs(f) < tiny || (math.Abs(f) < 1e-6 && math.Float64bits(f)&lowBits == 0)
 }
 
-// checkRounded checks the result of rounding f, which has the given number of decimals, to digits. For a price,
-// rounding to 0 is an error, and a change above priceTolerance causes a warning. Any other field may be a price under
-// an unknown name, so rounding to 0 causes a warning, unless f is only a floating-point error.
+// checkRounded compares f, which has the given number of decimals, with digits, the text of f after rounding. For a
+// price, rounding to 0 is an error, and a change above priceTolerance causes a warning. Any other field may be a price
+// under an unknown name, so rounding to 0 causes a warning, unless f is only a floating-point error.
 func (c *column) checkRounded(f float64, digits []byte, decimals int) error {
 	if c.unit != 0 {
 		c.warn(" has a time that is finer than the stream's unit, to which round changes it")

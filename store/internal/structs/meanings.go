@@ -12,8 +12,8 @@ import (
 	"example.com/ledger/stream"
 )
 
-// NewMeanings returns the meanings for a new stream with the given schema, or nil if there are none. It merges three
-// sources, each overriding the one before: the names of the side type's values, the given meanings, and the tags.
+// NewMeanings returns the meanings (field roles, words for values, and nulls) for a new stream, or nil if it has none.
+// In rising priority, they come from the names of the side type's values, the caller's meanings, and the struct's tags.
 func (s *Struct) NewMeanings(version *schema.Schema, given *schema.Meanings) (*schema.Meanings, error) {
 	h := schema.NewHistory(version)
 	given, err := roles.State(h, given)
@@ -41,9 +41,9 @@ func (s *Struct) NewMeanings(version *schema.Schema, given *schema.Meanings) (*s
 	return all, nil
 }
 
-// Lacking returns the ledgerctl alter flags that would add the meanings m to a stream with history h, or "" if none.
+// Lacking returns the ledgerctl alter flags that would add m's roles, words and nulls to the schema history h, or "".
 func Lacking(h *schema.History, m *schema.Meanings) string {
-	m, _ = roles.State(h.WithMeanings(nil), m) // invalid meanings have been refused
+	m, _ = roles.State(h.WithMeanings(nil), m) // cannot fail: m was validated earlier
 	differing, _ := difference(m, h.Meanings())
 	if holds := m.Clone().Holds; holds != h.Meanings().Clone().Holds {
 		differing.Holds = holds
@@ -51,8 +51,8 @@ func Lacking(h *schema.History, m *schema.Meanings) string {
 	return roles.Spell(h.WithMeanings(differing))
 }
 
-// meanings returns two sets of meanings, either of which may be empty. tagged comes from the struct's tags. found comes
-// from the names that the side field's Go type gives its values. Check must have accepted version.
+// meanings returns the roles, value words and nulls that the struct implies. The first result comes from its tags, and
+// the second from the value names of the side field's Go type. Either may be empty. Check must have accepted version.
 func (s *Struct) meanings(h *schema.History, version *schema.Schema) (tagged, found *schema.Meanings, err error) {
 	columns, _ := s.columns()
 	tagged, found = (&schema.Meanings{}).Clone(), (&schema.Meanings{}).Clone()
@@ -92,14 +92,14 @@ func (s *Struct) meanings(h *schema.History, version *schema.Schema) (tagged, fo
 		}
 	}
 	found, err = roles.State(bare, found)
-	if err != nil { // the field is not a side after all
+	if err != nil { // the type's value names are not valid for a side, so ignore them
 		return tagged, nil, nil
 	}
 	return tagged, found, nil
 }
 
-// CheckMeanings compares the struct's meanings with those of an existing stream at a location. The error is
-// stream.ErrSchemaMismatch if the stream contradicts a tag. Any other difference that changes a result is a warning.
+// CheckMeanings compares the struct's roles, value words and nulls with those of the stream at the given path or URL. A
+// contradicted tag gives stream.ErrSchemaMismatch. Any other difference that changes query results gives a warning.
 func (s *Struct) CheckMeanings(location string, h *schema.History, version *schema.Schema) (
 	warnings []string, _ error) {
 	tagged, found, err := s.meanings(h, version)
@@ -119,7 +119,7 @@ func (s *Struct) CheckMeanings(location string, h *schema.History, version *sche
 		}
 		remedy := fmt.Sprintf("ledgerctl alter %s %s", location, roles.Spell(h.WithMeanings(differing)))
 		switch {
-		case want == tagged && hasOtherNull(differing, h.Meanings()): // a changed null makes absent values numbers
+		case want == tagged && hasOtherNull(differing, h.Meanings()): // stored nulls would be read as numbers
 			errs = append(errs, fmt.Errorf("%w: the tags of %v contradict what the stream states, %s; "+
 				"give the tags the stream's nulls, which its records have", stream.ErrSchemaMismatch, s.typ, roles.Spell(h)))
 		case contradicts && want == tagged:
@@ -136,9 +136,9 @@ func (s *Struct) CheckMeanings(location string, h *schema.History, version *sche
 	return warnings, errors.Join(errs...)
 }
 
-// difference returns the entries of want that are missing or different in has. contradicts reports whether any entry is
-// different. If a field's words differ, the result lists the field's words from both has and want, because ledgerctl
-// alter replaces all words of a field at once.
+// difference returns the wanted entries that the existing meanings (the second argument) lack or contradict, and
+// whether any is contradicted. If a field's words differ, the result holds that field's existing words as well as the
+// wanted words, because ledgerctl alter replaces all words of a field at once.
 func difference(want, has *schema.Meanings) (differing *schema.Meanings, contradicts bool) {
 	want, has = want.Clone(), has.Clone()
 	differing = (&schema.Meanings{}).Clone()

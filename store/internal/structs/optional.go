@@ -201,9 +201,9 @@ func (c *Codec) decodeOptional(column *column, to, from Values) (int, error) {
 	return 0, nil
 }
 
-// decodeBesideNulls is like decode, for a float or decimal field that cannot represent the nulls that records may hold.
-// A string field gets "" for a null. Other types get zero if the null is stored as 0. Otherwise a float gets NaN, and a
-// decimal type gets an error.
+// decodeBesideNulls is like decode, for records that may hold nulls although the Go float or decimal is not optional. A
+// null becomes "" in a string, and zero in other types if the null is stored as 0. Any other null becomes NaN in a
+// float, and is an error for a decimal type.
 func (c *Codec) decodeBesideNulls(column *column, to, from Values) (int, error) {
 	if failed, err := c.decode(column, to, from); err != nil {
 		return failed, err

@@ -14,9 +14,9 @@ import (
 	"example.com/ledger/shapes"
 )
 
-// Param converts a Go value to a query.Fill parameter, in the same way as an append would store the value in the field
-// f. s is the struct that the stream is bound to, or nil. hasStrings reports whether f holds dictionary codes, and unit
-// is the stream's time unit.
+// Param converts a Go value to a filter parameter for query.Fill, as an append would convert the value for the field f.
+// s describes the stream's Go struct, and may be nil. hasStrings reports whether f holds dictionary codes, and unit is
+// the stream's time unit.
 func (s *Struct) Param(f schema.Field, unit schema.Unit, value any, hasStrings func() bool) any {
 	if value == nil {
 		return nil
@@ -109,13 +109,13 @@ func (c *column) absentParam(f schema.Field) any {
 	return string(f.AppendValue(nil, c.nullBits))
 }
 
-// priceParam converts a value that is stored as a scaled integer and whose type has MarshalText. Passed as a bare
-// integer, the value would be read as whole units rather than as steps of the scale.
+// priceParam converts a fixed-point integer that has MarshalText to a filter parameter. The raw integer would be wrong:
+// at scale 2, a filter would read 1050 as 1050.00 rather than 10.50.
 func priceParam(f schema.Field, v reflect.Value, price encoding.TextMarshaler) any {
 	count := storedParam(f, v)
 	text, err := price.MarshalText()
 	if string(text) == fmt.Sprint(count) {
-		return count // pass the equal integer, so that the store can warn about a missing scale
+		return count // the text is just the integer; pass that, so that package store can warn of a missing scale
 	}
 	_, notNumber := strconv.ParseFloat(string(text), 64)
 	if err != nil || notNumber == nil {
@@ -135,7 +135,7 @@ func priceParam(f schema.Field, v reflect.Value, price encoding.TextMarshaler) a
 
 // namesNumber reports whether the value's text is a number, a time or a standard word, and so needs no dictionary.
 func namesNumber(f schema.Field, value encoding.TextMarshaler) bool {
-	text, _ := value.MarshalText() // an enum need not have a name for each number
+	text, _ := value.MarshalText() // ignore the error: an enum may have no name for this number
 	_, isCode := shapes.ParseCode(f.Name, string(text))
 	_, err := strconv.ParseFloat(string(text), 64)
 	return isCode || err == nil || f.IsTime() || bytes.HasPrefix(text, []byte("0x"))

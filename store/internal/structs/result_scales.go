@@ -9,8 +9,8 @@ import (
 	"example.com/ledger/schema"
 )
 
-// ResultWarnings returns a warning for each integer field without a scale that Results set from a decimal column. Such
-// a field gets whole units, whereas the same field in a record holds the scaled integer.
+// ResultWarnings returns a warning for each integer field, tagged without a scale, that Results set from a decimal
+// column. For 10.00 at scale 2, such a field gets 10, whereas the same field gets 1000 when decoded from a record.
 func (s *Struct) ResultWarnings(table *report.Table, version *schema.Schema, of report.Request) (warnings []string) {
 	r := results{request: of}
 	for _, f := range s.fields {
@@ -35,8 +35,8 @@ var tradingSources = map[string]string{
 	"volume": "qty", "position": "qty", "bought": "qty", "sold": "qty",
 }
 
-// keepsScale reports whether a result column holds values of a decimal field. The cells alone cannot tell, because a
-// symbol may be printed with no decimals.
+// keepsScale reports whether a result column holds values of a decimal field. The printed cells alone cannot tell,
+// because the prices of some symbols are printed without decimals.
 func (r *results) keepsScale(version *schema.Schema, column string) bool {
 	function, source := r.callOf(column)
 	if field, ok := tradingSources[column]; ok && function == "" && r.request.Name != "query" {

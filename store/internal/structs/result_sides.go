@@ -17,8 +17,8 @@ import (
 // UseOwnSides converts the side column of an order listing from Ledger's codes (0 buy, 1 sell) to the values that the
 // struct expects. Those values come from the field's tag or type, or else from the stream.
 //
-// A plain integer field keeps Ledger's codes, because programs may rely on them. UseOwnSides warns if the stream uses
-// other numbers. It also warns if it changes the values of any other numeric field whose tag gives no words.
+// A plain integer field keeps Ledger's codes, because programs may rely on them; a warning says if the stream's differ.
+// Any other numeric field causes a warning if its values are converted and its tag has no buy= or sell= option.
 func (s *Struct) UseOwnSides(ctx context.Context, table *report.Table, from Stream, of report.Request,
 	warn func(string)) error {
 	listsStates, _ := strconv.ParseBool(of.Args["state"])
@@ -32,7 +32,7 @@ func (s *Struct) UseOwnSides(ctx context.Context, table *report.Table, from Stre
 	if err != nil {
 		return err
 	}
-	stated, _ := roles.Parse(of.Args["role"]) // nil without the argument
+	stated, _ := roles.Parse(of.Args["role"]) // nil if the query has no role argument
 	stored := roles.Resolve(from.Versions(), from.Schema(), d, stated).Codes(roles.Side)
 	f := &s.fields[own]
 	words := f.sideWords(&stored)
@@ -105,7 +105,7 @@ func (f *field) sideWords(stored *roles.Codes) map[string]string {
 		return askSides(t)
 	case stored.IsStandard, isNumber && stored.AreStrings:
 		return nil
-	case stored.Field.Kind.IsID() && !stored.IsStated: // the stream may store any usual spelling
+	case stored.Field.Kind.IsID() && !stored.IsStated: // sides are free text, such as B or Buy
 		return map[string]string{"buy": "buy", "sell": "sell"}
 	}
 	return stored.Words()

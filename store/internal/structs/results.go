@@ -30,7 +30,7 @@ type results struct {
 	dictionary *dictionary.Dictionary // nil until a cell needs it
 }
 
-// Results fills the structs in to, which must be zeroed, from the same number of rows of a query's result.
+// Results converts the first to.n rows of a query's result into the destination structs, which must be zeroed.
 func (s *Struct) Results(ctx context.Context, to Values, table *report.Table, from Stream, of report.Request) error {
 	r := results{stream: from, schema: from.Schema(), request: of}
 	s.used.Store(true)
@@ -77,7 +77,7 @@ func (s *Struct) Results(ctx context.Context, to Values, table *report.Table, fr
 // "last(q.sym) as name".
 func (r *results) sourceOf(column string) string {
 	if column == roles.Symbol && (r.request.Name == "positions" || r.request.Name == "book") {
-		stated, _ := roles.Parse(r.request.Args["role"]) // nil without the argument
+		stated, _ := roles.Parse(r.request.Args["role"]) // nil if the query has no role argument
 		return roles.Resolve(r.stream.Versions(), r.schema, nil, stated).Field(column)
 	}
 	if r.request.Name == "positions" && column == "account" { // the column merges two fields, and never shows code 0
@@ -102,8 +102,8 @@ func (r *results) callOf(column string) (function, source string) {
 	return strings.ToLower(match[1]), match[2]
 }
 
-// parsesText reports whether a cell of column c is read into type t with UnmarshalText. An integer type uses
-// UnmarshalText only for text or a decimal, because that method would expect a name rather than a plain number.
+// parsesText reports whether a cell of column c is read into type t with UnmarshalText. An integer type does so only
+// for a text column or with the option scale or dict, because an enum would expect a name, not a plain number.
 func (f *field) parsesText(t reflect.Type, c report.Column) bool {
 	return unmarshals(t) && (integerKind(t) == 0 || f.scaled || f.dict || c.Kind == report.TextColumn)
 }
@@ -203,9 +203,9 @@ func (r *results) parseTime(c report.Column, cell string) (time.Time, error) {
 	return timeOf(n, r.schema.Unit(), true), err
 }
 
-// stringOf returns the dictionary string that a result cell shows. It undoes the formatting of package codetext, which
-// prints a code without a string as text too. source is the cell's field in the stream; if other is set, that field
-// belongs to the query's second stream.
+// stringOf returns the dictionary string that a result cell shows. Package codetext prints a code that has no string as
+// text too, so stringOf must tell such codes from real strings. source names the stream field behind the cell. If the
+// argument other is true, that field belongs to the query's second stream.
 func (r *results) stringOf(ctx context.Context, f *field, source string, other bool, cell string) (string, error) {
 	m, isField := r.schema.Member(source)
 	if m.Kind.IsID() || !isField && !strings.Contains(source, ".") {
@@ -233,7 +233,7 @@ func (r *results) stringOf(ctx context.Context, f *field, source string, other b
 	}
 	_, isString := r.dictionary.Number(source, cell)
 	_, digitsTaken := r.dictionary.Number(source, digits)
-	if r.listing && (isCode || cell == "0") { // a listing would have escaped a real string of this form
+	if r.listing && (isCode || cell == "0") { // a code: listings escape real strings that look like codes
 		isString = false
 	}
 	switch {

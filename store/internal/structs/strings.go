@@ -31,8 +31,8 @@ type stringCache struct {
 
 const (
 	lowCodes = 1 << 16
-	// aheadCodes is how many extra strings a local reader prefetches on a cache miss. Getting the dictionary costs as
-	// much as a thousand lookups, and a reader that follows a stream meets new strings one at a time.
+	// aheadCodes is how many extra strings a cache miss prefetches from a local dictionary. Opening the dictionary
+	// costs as much as a thousand lookups, and a reader of a live stream would otherwise pay that for each new string.
 	aheadCodes = 4096
 )
 
@@ -144,7 +144,7 @@ func (c *column) intern(ctx context.Context, s Stream, texts []string) error {
 	defer c.strings.mu.Unlock()
 	for i, text := range texts {
 		c.strings.codes.add(text, codes[i])
-		if _, changed := dictionary.Composed(text); !changed { // the dictionary may store a normalized form
+		if _, changed := dictionary.Composed(text); !changed { // skip text that the dictionary normalizes
 			c.strings.addText(codes[i], text)
 		}
 	}
@@ -154,7 +154,7 @@ func (c *column) intern(ctx context.Context, s Stream, texts []string) error {
 // A localStream reports whether its dictionary is local, so that lookups need no network request.
 type localStream interface{ IsLocal() bool }
 
-// loadStrings caches the strings of the codes in from. A code that has no string is left for decodeStrings to report.
+// loadStrings caches the string of each given dictionary code. decodeStrings later reports a code that has no string.
 func (c *column) loadStrings(ctx context.Context, s Stream, from Values) error {
 	missing := map[uint64]string{}
 	c.strings.mu.RLock()
@@ -181,7 +181,7 @@ func (c *column) loadStrings(ctx context.Context, s Stream, from Values) error {
 	}
 	if local, ok := s.(localStream); ok && local.IsLocal() {
 		end := min(ahead+aheadCodes, uint64(d.Len(c.Name)))
-		for ahead < end && d.Err() == nil { // a prefetch error is reported when a record needs that string
+		for ahead < end && d.Err() == nil { // ignore an error: it recurs when a record needs that string
 			ahead++
 			missing[ahead], _ = d.Text(c.Name, ahead)
 		}

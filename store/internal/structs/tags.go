@@ -60,7 +60,7 @@ type field struct {
 	fullPath string // path, with the names of embedded structs; "" in a registered struct
 
 	null      string            // the value of the tag's null option, or ""
-	role      string            // the standard name of the role that the tag states
+	role      string            // the standard name of the tag's role option (the field's use in queries), or ""
 	words     map[string]string // maps each value to its word, from options such as buy=BOT
 	converter *Converter
 
@@ -164,8 +164,8 @@ func isLock(t reflect.Type) bool {
 	return isOpaque(t) && (t.PkgPath() == "sync" || t.PkgPath() == "sync/atomic")
 }
 
-// isNested reports whether a struct is stored as its separate fields rather than as one value. A struct with an
-// untagged unexported field is not, because that field would be lost.
+// isNested reports whether a struct is stored as its separate fields rather than as one value. The result is false for
+// a struct with an untagged unexported field, because storing the fields separately would lose that field.
 func isNested(t reflect.Type) bool {
 	if t.Kind() != reflect.Struct || t.NumField() == 0 || isTime(t) || hasText(t) || hasJSON(t) {
 		return false
@@ -219,8 +219,8 @@ func (s *Struct) add(f field, tag string, at nesting, ownName string) {
 	}
 }
 
-// onlyOptions reports whether the whole tag, including its name, parses as options, which suggests that the name was
-// forgotten. That is not an error, because a field can be named uuid.
+// onlyOptions reports whether every part of the tag, even the first, is a valid option, as in "scale=2". The name was
+// then probably forgotten. That is not an error, because an option such as uuid is also a valid field name.
 func onlyOptions(tag string) bool {
 	var probe field
 	for option := range strings.SplitSeq(tag, ",") {

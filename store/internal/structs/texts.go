@@ -115,7 +115,7 @@ func (t *texts) set(value unsafe.Pointer, text string) error {
 		v.Set(reflect.New(t.typ.Elem()))
 	}
 	err := t.unmarshal(v, text)
-	if err == nil || t.setPaddedTime(v, text) || t.isTextOfZero(v, text) { // such as the date 0000-00-00
+	if err == nil || t.setPaddedTime(v, text) || t.isTextOfZero(v, text) { // such as a zero date, 0000-00-00
 		return nil
 	}
 	return err

@@ -113,9 +113,9 @@ func unitOf(columns []column) schema.Unit {
 	return finest
 }
 
-// checkUnit checks that the struct's times suit the stream's unit. A time.Time converts to any unit, and a number with
-// a unit converts to a finer unit. If ts is tagged ns, us or ms, that states the stream's unit. An integer without a
-// unit counts nanoseconds, unless the caller chose the schema.
+// checkUnit checks that the struct's times suit the stream's time unit. A time.Time suits any unit. A number tagged
+// with a unit suits that unit or a finer one, except that ns, us or ms on ts sets the stream's unit. An integer without
+// a unit needs nanoseconds, unless chosen is true, which means that the caller supplied the schema.
 func (s *Struct) checkUnit(name string, version *schema.Schema, columns []column, chosen bool) error {
 	has := version.Unit()
 	ts := cmp.Or(s.field("ts"), &field{label: "a field TS"})
@@ -152,7 +152,8 @@ func (c *Codec) putTime(column *column, stored []byte, t time.Time) error {
 	return nil
 }
 
-// checkTime handles a time that would be stored as 0. Depending on the column, it accepts the time, warns or fails.
+// checkTime handles a time that converts to 0, which means "no time". An unset time is refused only in a ts that the
+// stream does not set. The Unix epoch is refused except in ts or with omitempty. If fits is false, a set time fails.
 func (c *Codec) checkTime(column *column, t time.Time, fits bool) error {
 	switch {
 	case t.IsZero() && column.Name == "ts" && !c.stamped:
@@ -215,8 +216,8 @@ func (c *column) putCount(stored []byte, value unsafe.Pointer) error {
 	return nil
 }
 
-// setCount converts a stored time to the unit of an integer field. An inexact conversion is an error, except that a ts
-// that the stream set itself is truncated.
+// setCount converts a stored time to the unit of an integer field. A time finer than that unit is an error, except that
+// ts is truncated if the stream, rather than the program, set it at the append.
 func (c *Codec) setCount(column *column, value unsafe.Pointer, v int64) error {
 	isStamped := c.stamped && column.Name == "ts"
 	if v%column.factor != 0 && !isStamped {
