@@ -63,9 +63,9 @@ func (s *Stream) Retain(ctx context.Context, p retention.Policy, dryRun bool) ([
 // is interrupted, call it again.
 //
 // After a schema change, open handles keep their version: pass the result's Schema to WithSchema to use the new
-// version. The schema and meanings of a set cannot be changed for a single partition. A refused change returns
-// stream.ErrOption, which also matches schema.ErrNeedsMigration if a value could be lost. The other settings in c are
-// then not applied either.
+// version. Schema and Meanings can be changed only for a whole set, not for one of its partitions. A refused change
+// returns stream.ErrOption, which also matches schema.ErrNeedsMigration if a value could be lost. The other settings in
+// c are then not applied either.
 func (s *Stream) Alter(ctx context.Context, c stream.Change) (Config, error) {
 	config, err := s.alter(ctx, c)
 	return config, s.store.reworded(err, configNames)
@@ -88,7 +88,7 @@ func (s *Stream) alter(ctx context.Context, c stream.Change) (Config, error) {
 	return s.withLayout(configs[0]), nil
 }
 
-// Grow adds partitions to a set until the set has the given number of partitions. See partition.Grow.
+// Grow adds partitions to a partitioned stream (a set) until the given total is reached. See partition.Grow.
 func (s *Stream) Grow(ctx context.Context, partitions int) error {
 	if err := s.usable(ctx); err != nil {
 		return err
@@ -103,7 +103,7 @@ func (s *Stream) Grow(ctx context.Context, partitions int) error {
 }
 
 // Verify checks each partition's files where they are stored: in a cluster, on the node that the client is connected
-// to. progress, which may be nil, receives the byte counts of the current partition.
+// to. The optional progress callback receives the bytes checked so far, and the total, for the current partition.
 func (s *Stream) Verify(ctx context.Context, progress func(done, total int64)) ([]*verify.Report, error) {
 	if progress == nil {
 		progress = func(_, _ int64) {}

@@ -32,7 +32,7 @@ func (s *Stream) Append(ctx context.Context, rows []byte) ([]Appended, error) {
 	return s.AppendWith(ctx, rows, stream.AppendOptions{})
 }
 
-// AppendWith is like Append, but takes options. o.Number and o.At need a plain stream or one partition. A partition
+// AppendWith is like Append, but takes options. o.Number and o.At cannot be used on a whole partition set. A partition
 // refuses records of another partition with partition.ErrKey. With Async, call Sync later.
 //
 // Batch numbers start at 1. A batch with Number 0 is unnumbered, even if Producer is set, so a retry appends it twice;
@@ -44,8 +44,8 @@ func (s *Stream) AppendWith(ctx context.Context, rows []byte, o stream.AppendOpt
 	return s.appendRows(ctx, rows, &o, nil)
 }
 
-// appendRows implements AppendWith. rows must hold whole records. Unless s is a partition set, the returned slice is
-// result with one element appended.
+// appendRows implements AppendWith. rows must hold whole records. Unless s is a partition set, appendRows appends the
+// outcome to the slice passed as result, and returns that slice.
 func (s *Stream) appendRows(ctx context.Context, rows []byte, o *stream.AppendOptions,
 	result []Appended) ([]Appended, error) {
 	if s.assumed {
@@ -126,8 +126,8 @@ func (s *Stream) split(rows []byte) ([][]byte, error) {
 	return batches, nil
 }
 
-// appendRouted appends to all partitions at once, so that their syncs overlap. Records that are
-// refused because the set has grown are routed again.
+// appendRouted appends each record to the partition of its key. It writes to the partitions concurrently, so that their
+// syncs overlap. Records that are refused because partitions were added meanwhile are routed again.
 func (s *Stream) appendRouted(ctx context.Context, rows []byte, o stream.AppendOptions) ([]Appended, error) {
 	batches, err := s.split(rows)
 	if err != nil {
@@ -157,15 +157,15 @@ func (s *Stream) appendRouted(ctx context.Context, rows []byte, o stream.AppendO
 // BatchMax returns how many records one append may send to a partition.
 func (s *Stream) BatchMax() int { return s.log().BatchMax() }
 
-// Sync makes all acknowledged records durable, whatever the stream's durability mode. It returns stream.ErrRewound if a
-// power failure on the server has already lost batches that one of this store's open producers sent.
+// Sync makes all acknowledged records durable, whatever the stream's durability mode. It returns stream.ErrRewound if
+// the server lost batches in a power failure, and a producer that is still open in this store had sent them.
 func (s *Stream) Sync(ctx context.Context) error {
 	_, err := each(ctx, s, func(l Log) (struct{}, error) { return struct{}{}, l.Sync(ctx) })
 	return err
 }
 
-// Producer returns the number of the newest stored batch from the producer id, or 0 if no batch is known. That batch is
-// as durable as an acknowledged batch. s must be a plain stream or one partition.
+// Producer returns the number of the given producer's newest stored batch, or 0 if no batch is known. That batch is as
+// durable as an acknowledged batch. s must be an unpartitioned stream or one partition.
 func (s *Stream) Producer(ctx context.Context, id stream.ProducerID) (uint64, error) {
 	log, err := s.Log(ctx, "a producer's batch number")
 	if err != nil {
@@ -199,8 +199,8 @@ func entriesOf(values []string) []dictionary.Entry {
 	return entries
 }
 
-// InternEntries is like Intern, but also raises the number of decimals printed for each symbol, and sets the symbol's
-// tick size if the entry gives one.
+// InternEntries is like Intern, but each entry can also raise the number of decimals with which its symbol's prices are
+// printed, and can set the symbol's tick size.
 func (s *Stream) InternEntries(ctx context.Context, field string, entries []dictionary.Entry) ([]uint64, error) {
 	codes, err := s.internChecked(ctx, field, entries)
 	if len(codes) > 0 {
@@ -236,7 +236,7 @@ func (s *Stream) intern(ctx context.Context, field string, entries []dictionary.
 	isEmpty := func(e dictionary.Entry) bool { return e == dictionary.Entry{} }
 	strings := slices.DeleteFunc(slices.Clone(entries), isEmpty)
 	others, err := s.driver.Intern(ctx, field, strings)
-	if err != nil && (len(strings) > 0 || !errors.Is(err, errors.ErrUnsupported)) { // "" needs no server support
+	if err != nil && (len(strings) > 0 || !errors.Is(err, errors.ErrUnsupported)) { // code 0 needs no server support
 		return nil, err
 	}
 	codes := make([]uint64, len(entries))

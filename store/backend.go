@@ -16,7 +16,7 @@ import (
 // Extension is embedded by implementations of Backend, Driver, Log, Pipeline and Consumer. These interfaces
 // connect the packages of this module, and later releases add methods to them.
 //
-// Plumbing: for the locations and front ends of this module.
+// Plumbing: exported only for Ledger's own backends, servers and tools. Applications do not need it.
 type Extension struct{}
 
 func (Extension) extensible() {}
@@ -27,7 +27,7 @@ var _ extension = Extension{}
 
 // A Backend implements one kind of location, such as a directory or a server. Store and Stream are built on it.
 //
-// Plumbing: for the locations and front ends of this module.
+// Plumbing: exported only for Ledger's own backends, servers and tools. Applications do not need it.
 type Backend interface {
 	extension
 	// Split parses a partition name such as "fills@3". The name of an existing plain stream is never split.
@@ -41,10 +41,10 @@ type Backend interface {
 
 // A Driver is an open stream or set at a Backend.
 //
-// Plumbing: for the locations and front ends of this module.
+// Plumbing: exported only for Ledger's own backends, servers and tools. Applications do not need it.
 type Driver interface {
 	extension
-	// Schema returns the schema version in which the driver appends and reads. After Open it is the newest version.
+	// Schema returns the schema version in which the driver appends and reads: the newest, unless set by WithSchema.
 	Schema() *schema.Schema
 	// Versions returns the schema history as of Open, or the history given to WithSchema.
 	Versions() *schema.History
@@ -54,7 +54,7 @@ type Driver interface {
 	// AlterSchema applies a change that includes a schema change to all partitions of a set, and returns the first
 	// partition's settings. If any part of the change is refused, nothing is changed.
 	AlterSchema(ctx context.Context, c stream.Change) (Config, error)
-	// Layout returns the last known layout. For a plain stream only the ID is set.
+	// Layout returns the last known partition layout. For an unpartitioned stream, only the layout's ID is set.
 	Layout() partition.Layout
 	// Refresh updates the layout after partitions may have been added.
 	Refresh(ctx context.Context) error
@@ -70,7 +70,7 @@ type Driver interface {
 // An Executor is a report.Source that runs scans and queries itself, for example by sending them to a server or by
 // applying a server's resource limits.
 //
-// Plumbing: for the locations and front ends of this module.
+// Plumbing: exported only for Ledger's own backends, servers and tools. Applications do not need it.
 type Executor interface {
 	// Scan behaves like the package-level function Scan.
 	Scan(ctx context.Context, r ScanRequest) iter.Seq2[Records, error]
@@ -79,7 +79,7 @@ type Executor interface {
 
 // A Pipeline appends a Producer's batches to one Log, in order. Once a batch is refused, no later batch is appended.
 //
-// Plumbing: for the locations and front ends of this module.
+// Plumbing: exported only for Ledger's own backends, servers and tools. Applications do not need it.
 type Pipeline interface {
 	extension
 	Newest() uint64
@@ -91,7 +91,7 @@ type Pipeline interface {
 
 // A Receipt is a handle to the outcome of a batch that a Pipeline has queued. It is safe for concurrent use.
 //
-// Plumbing: for the locations and front ends of this module.
+// Plumbing: exported only for Ledger's own backends, servers and tools. Applications do not need it.
 type Receipt interface {
 	// Wait returns the batch's outcome, with Partition unset. If ctx ends first, the error wraps ErrFateUnknown and the
 	// context's error.
@@ -100,7 +100,7 @@ type Receipt interface {
 
 // A Log is one partition or a plain stream. Stream documents the methods.
 //
-// Plumbing: for the locations and front ends of this module.
+// Plumbing: exported only for Ledger's own backends, servers and tools. Applications do not need it.
 type Log interface {
 	extension
 	ID() [16]byte
@@ -113,7 +113,7 @@ type Log interface {
 	BatchMax() int
 	Sync(ctx context.Context) error
 	Producer(ctx context.Context, id stream.ProducerID) (newest uint64, err error)
-	// NewestBatch is like Producer, but also returns the newest batch's position in the stream.
+	// NewestBatch is like Stream.Producer, but also returns where the producer's newest batch is in the stream.
 	NewestBatch(ctx context.Context, id stream.ProducerID) (stream.ProducerInfo, error)
 	// OpenPipeline opens a producer, which is anonymous if id is zero.
 	OpenPipeline(ctx context.Context, id stream.ProducerID, o ProducerOptions) (Pipeline, error)
@@ -129,15 +129,15 @@ type Log interface {
 // A Consumer is a named, durable position in one partition. stream.Consumer has the rules.
 type Consumer interface {
 	extension
-	// Position returns the stored position. If another client has reset or removed the consumer, Position accepts that
-	// change, so that the next Commit does not fail.
+	// Position returns the stored position. If another client has reset or removed the consumer, calling Position
+	// acknowledges that change, so that the next Commit does not fail because of it.
 	Position(ctx context.Context) (p stream.Position, exists bool, err error)
 	// Commit moves the position forward. If someone else has moved or removed the consumer since
 	// the previous call, it fails with stream.ErrConsumerMoved or stream.ErrConsumerRemoved.
 	Commit(ctx context.Context, next stream.Position) error
 	// Reset sets the position, and creates the consumer if necessary.
 	Reset(ctx context.Context, next stream.Seq) error
-	// Hold makes retention keep up to the given number of records that the consumer has not committed. 0 ends the hold.
+	// Hold stops retention from dropping records that the consumer has not committed, up to a limit. 0 ends the hold.
 	Hold(ctx context.Context, records uint64) error
 	// Remove deletes the consumer. The error is stream.ErrNotFound if it does not exist.
 	Remove(ctx context.Context) error

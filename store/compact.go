@@ -18,14 +18,14 @@ func (s *Stream) Compact(ctx context.Context) ([]stream.CompactReport, error) {
 	return each(ctx, s, func(l Log) (stream.CompactReport, error) { return l.Compact(ctx) })
 }
 
-// fixedRange is the Span.Horizon of a scan that reads a fixed range. Such a scan does not check for missed deletions.
+// fixedRange, as a Span.Horizon, marks a reverse scan or a scan with To. Such scans do not check for missed deletions.
 const fixedRange = stream.Seq(math.MaxUint64)
 
-// inBase reports whether the scan is still in the compacted part of the stream (the base file) where it began.
+// inBase reports whether the scan's next record is in the compacted prefix of the stream, which ends at s.Horizon.
 func (s Span) inBase() bool { return s.Next.Seq < s.Horizon }
 
-// followCompaction adjusts a span for the compaction passes that ran since the scan's last page. It returns
-// stream.ErrCompacted if the scan may have missed a deletion.
+// followCompaction updates the scan's remaining range, span, for any compaction that ran since the previous snapshot.
+// It returns stream.ErrCompacted if the scan may have missed a deletion.
 func (s *scanner) followCompaction(span *Span, snap *stream.Snapshot) error {
 	switch r := s.request; {
 	case !isCompacted(snap):
@@ -45,9 +45,10 @@ func (s *scanner) followCompaction(span *Span, snap *stream.Snapshot) error {
 	if span.Next.Seq >= span.End {
 		return nil
 	}
-	// Compaction may have replaced a record before End with a record after End. Extend the span to include that key.
+	// Compaction may have dropped a record before End in favor of a newer record after End. Extend the span, so that
+	// the scan still sees that record's key.
 	span.End = max(span.End, min(compacted.To, snap.End()))
-	// The base file has the newest record of each key below span.Horizon, so only later tombstones can be missed.
+	// Below span.Horizon, the scan reads each key's final state, so it can miss only tombstones from there on.
 	return snap.CheckTombstones(max(span.Next.Seq, span.Horizon))
 }
 
@@ -67,7 +68,7 @@ func (c Cursor) withSpanHorizons() Cursor {
 	return c
 }
 
-// errOvertaken returns stream.ErrCompacted if compaction in another process caused the gap d, and otherwise nil.
+// errOvertaken returns stream.ErrCompacted if compaction in another process removed the records in d, or else nil.
 func errOvertaken(d *stream.DroppedError) error {
 	if metafile.KindOf(d.Reason) != metafile.DropCompacted {
 		return nil
@@ -75,8 +76,8 @@ func errOvertaken(d *stream.DroppedError) error {
 	return fmt.Errorf("%w: a pass overtook the scan at %d; run it again", stream.ErrCompacted, d.From)
 }
 
-// baseWindow narrows [from, to) so that it lies entirely inside or entirely outside the compacted range. ok is false if
-// the original range does not overlap the compacted range.
+// baseWindow narrows [from, to) to a range that lies entirely inside or entirely outside the stream's compacted range.
+// It keeps the side that the scan reads first. ok is false if [from, to) does not overlap the compacted range.
 func baseWindow(snap *stream.Snapshot, from, to stream.Seq, reverse bool) (_, _ stream.Seq, ok bool) {
 	r, _ := snap.Compacted()
 	switch {
@@ -89,10 +90,10 @@ func baseWindow(snap *stream.Snapshot, from, to stream.Seq, reverse bool) (_, _ 
 	case to > r.To:
 		return r.To, to, true
 	}
-	return max(from, to-min(to, blockRecords)), to, true // cap the window: listing its parts takes memory
+	return max(from, to-min(to, blockRecords)), to, true // limit the range, as listing it takes memory
 }
 
-// scanBase sends the matching records of [from, to), which is in the compacted range, a block at a time.
+// scanBase sends the matching records in [from, to), a block at a time. The range must lie in the compacted prefix.
 func (w *walker) scanBase(from, to stream.Seq) error {
 	snap := w.view.Snapshots[w.index]
 	s := snap.Schema()

@@ -23,7 +23,7 @@ type Config struct {
 	Journals   int               `json:"journals,omitempty"`
 	AppendTime bool              `json:"append_time,omitempty"`
 	FirstSeq   stream.Seq        `json:"first_seq,omitempty"`
-	Tier       string            `json:"tier,omitempty"` // bucket settings as JSON; Create refuses them
+	Tier       string            `json:"tier,omitempty"` // bucket settings as JSON; must be "" in Create
 
 	// AnyDurability tells Ensure to accept whatever durability an existing stream has, for programs that leave that
 	// choice to the operator. Without it, a Durability of 0 asks for Commit. AnyDurability is not stored.
@@ -43,9 +43,9 @@ type Config struct {
 	Key        string `json:"key,omitempty"`        // the field that routes records to partitions
 }
 
-// ConfigOf returns the settings of one partition or plain stream, except FirstSeq.
+// ConfigOf converts the Info of one partition or unpartitioned stream to a Config. It leaves FirstSeq unset.
 //
-// Plumbing: for the locations and front ends of this module.
+// Plumbing: exported only for Ledger's own backends, servers and tools. Applications do not need it.
 func ConfigOf(i stream.Info) Config {
 	if i.History != nil {
 		i.Schema = i.History.Newest().Schema
@@ -78,7 +78,7 @@ func (c Config) TierURL() string {
 type Description struct {
 	ID     [16]byte `json:"id"`
 	Config Config   `json:"config"` // the settings now in effect
-	// Stats covers the whole stream, including its bucket, except that Bytes counts local records only.
+	// Stats describes the records on the local disk and in the bucket, but Stats.Bytes counts only the local disk.
 	Stats stream.Stats `json:"stats"`
 	// DirectoryBytes is the total length of all files in the directory, including the write-ahead log, the
 	// dictionary and quarantine. It is nil if an older server omits it, or if the directory cannot be listed.
@@ -90,7 +90,7 @@ type Description struct {
 	// expired, and times and segments cover only the local disk.
 	TierError string `json:"tier_error,omitempty"`
 
-	// Index is the state of the index. It is nil if the replica that answered indexes no field.
+	// Index is the state of the stream's ID index. It is nil if the node that answered indexes no field.
 	Index *stream.IndexStatus `json:"index,omitempty"`
 
 	Evidence bool `json:"evidence,omitempty"` // tamper evidence is enabled: see package store/audit

@@ -12,7 +12,7 @@ import (
 	"example.com/ledger/stream"
 )
 
-// differences returns a warning for each setting in c that differs from the existing stream's settings, has.
+// differences returns a warning for each setting that c specifies and that differs in the existing stream's Config.
 func (c Config) differences(has Config) (warnings []string) {
 	differs := func(name string, stated bool, want, got any, remedy string) {
 		if stated && want != got {
@@ -26,7 +26,8 @@ func (c Config) differences(has Config) (warnings []string) {
 	}
 	c.Compaction.TombstoneLifetime = cmp.Or(c.Compaction.TombstoneLifetime, has.Compaction.TombstoneLifetime)
 	h := stream.Info{Schema: has.Schema, History: has.History, Meanings: has.Meanings}.Versions()
-	c.Compaction.Tombstone, _ = compaction.Resolve(h, has.Meanings, c.Compaction.Tombstone) // on error, differs warns
+	// An error causes a warning below.
+	c.Compaction.Tombstone, _ = compaction.Resolve(h, has.Meanings, c.Compaction.Tombstone)
 	const migrate = "copy it to a new stream"
 	differs("Retention", !c.Retention.IsZero(), c.Retention.String(), has.Retention.String(), "")
 	differs("Capacity", c.Capacity != 0, c.Capacity, has.Capacity, "")
@@ -53,8 +54,8 @@ func (s *Stream) durability() stream.Durability {
 	return stream.Commit
 }
 
-// expectCommit arranges a warning if c asks for Commit but the stream's durability, has, is weaker. The warning is
-// delayed until the first append, because Commit is the zero value and a read-only program may not care.
+// expectCommit prepares a warning if c asks for Commit durability but the stream's actual durability is weaker. The
+// warning waits for the first append, because Commit is the zero value and a read-only program may not care.
 func (s *Stream) expectCommit(c Config, has stream.Durability) {
 	isLess := has == stream.Sealed || has == stream.Os
 	if isLess && c.Durability == stream.Commit && !c.AnyDurability {
@@ -64,8 +65,8 @@ func (s *Stream) expectCommit(c Config, has stream.Durability) {
 	}
 }
 
-// maxAge returns the retention policy's maximum record age, without sending a request. It returns 0 if no age limit
-// applies to the timestamps that callers supply.
+// maxAge returns the age at which retention drops records, without sending a request. It returns 0 if there is no such
+// limit, or if the stream assigns the timestamps itself.
 func (s *Stream) maxAge() time.Duration {
 	if l, ok := s.log().(interface{ MaxAge() time.Duration }); ok {
 		return l.MaxAge()
@@ -83,8 +84,8 @@ func (s *Stream) warnOfAgeLimit(c Config) {
 	}
 }
 
-// endOf1970 returns the timestamp of the end of 1970, in the stream's unit. An earlier ts probably has the wrong unit.
-// Inside a server it returns 0, which disables that check, because a warning would not reach the client program.
+// endOf1970 returns the timestamp of the end of 1970, in the stream's unit. Appending an earlier ts causes a warning,
+// as its unit is probably wrong. A server cannot warn the client program, so there the result is 0: never warn.
 func (s *Stream) endOf1970() uint64 {
 	if _, ofProgram := s.store.backend.(interface{ HasOnNote() bool }); !ofProgram {
 		return 0
@@ -92,7 +93,7 @@ func (s *Stream) endOf1970() uint64 {
 	return 365 * 24 * 60 * 60 * uint64(s.Schema().Unit().PerSecond())
 }
 
-// watchAppend issues the warnings that matter only to a program that appends. rows must not be empty.
+// watchAppend gives the warnings that matter only to writers, such as of a wrong time unit. rows must not be empty.
 func (s *Stream) watchAppend(rows []byte) {
 	if s.untilAppend.Load() != nil {
 		if warning := s.untilAppend.Swap(nil); warning != nil {

@@ -15,10 +15,10 @@ import (
 	"example.com/ledger/stream"
 )
 
-// A Start selects a position in each partition. The zero value is the oldest record, which may be
-// in the bucket.
+// A Start selects where a reader begins in each partition. The zero value selects the oldest record, even if that
+// record is only in the bucket.
 type Start struct {
-	End   bool   // the next record to be appended
+	End   bool   // start after the newest record
 	Since *int64 // the first record with at least this ts, or the end if there is none
 
 	seq    *stream.Seq
@@ -30,12 +30,12 @@ type Start struct {
 // consumer gets stream.ErrCompacted if starting at seq could miss a deletion.
 func FromSeq(seq stream.Seq) Start { return Start{seq: &seq} }
 
-// FromCursor continues after the scan step whose Records.Cursor was c. An empty cursor starts at the oldest record.
-// Unlike FromSeq, it also works on a partition set and inside a compacted range. If sequence numbers were reused, the
-// consumer gets a *stream.RewoundError.
+// FromCursor starts where an earlier scan left off; c is that scan's last Records.Cursor. An empty cursor starts at the
+// oldest record. Unlike FromSeq, FromCursor also works on a partition set and inside a compacted range. If the stream
+// has since lost records and reused their sequence numbers, the consumer gets a *stream.RewoundError.
 func FromCursor(c Cursor) Start { return Start{cursor: new(slices.Clone(c))} }
 
-// check returns stream.ErrOption if the options in start conflict, or if start names a sequence number in a set.
+// check returns stream.ErrOption if the Start's options conflict, or if FromSeq is used on a whole partition set.
 func (start Start) check(ctx context.Context, s *Stream) error {
 	if (start.seq != nil || start.cursor != nil) && (start.End || start.Since != nil) {
 		return fmt.Errorf("%w: a start at a sequence number or cursor cannot also have End or Since", stream.ErrOption)
@@ -47,7 +47,7 @@ func (start Start) check(ctx context.Context, s *Stream) error {
 	return err
 }
 
-// Locate returns the sequence number of a start in a plain stream or one partition.
+// Locate returns the sequence number that the given Start selects in an unpartitioned stream or one partition.
 func (s *Stream) Locate(ctx context.Context, start Start) (seq stream.Seq, err error) {
 	seq, _, err = s.locate(ctx, start)
 	return seq, err
@@ -73,14 +73,14 @@ func (s *Stream) locate(ctx context.Context, start Start) (seq, horizon stream.S
 	if start.End {
 		r.Last = new(uint64)
 	}
-	stepStart := stream.Seq(math.MaxUint64) // unused for the first step, which is an empty checkpoint
+	stepStart := stream.Seq(math.MaxUint64) // where the current step began; the first step has no records
 	for records, err := range s.Scan(ctx, r) {
 		switch {
 		case err != nil && !errors.Is(err, stream.ErrDropped):
 			return 0, 0, err
 		case start == Start{} && records.Cursor[0].Horizon != 0:
-			// The stream is compacted, so the oldest position is the start of the base file. If the first compaction
-			// ended during this scan, the cursor is already past that start, and stepStart is the answer.
+			// The stream is compacted, so return the start of the compacted range. If the first compaction finished
+			// during this scan, the cursor is already past that point, so use the position where this step began.
 			return min(stepStart, records.Cursor[0].Next.Seq), 0, nil
 		case records.Len() > 0:
 			return stream.Seq(records.Segment.SeqAt(int(records.At[0]))), records.Cursor[0].Horizon, nil
@@ -108,8 +108,8 @@ type ConsumeOptions struct {
 	// Restart begins at Start even if the consumer has a stored position. The restart happens once, when the Consume
 	// loop first locks the consumer's name. Another loop may have read past Start by then.
 	//
-	// With FromCursor, the program owns the position. Each step then continues from the previous step, even if the
-	// consumer was reset or another loop has held the name in between.
+	// With FromCursor, the program keeps the position itself. Each iteration then continues from the previous one, even
+	// if the consumer was reset or another loop has held the name in between.
 	Restart bool
 	// Spin waits for records in a busy loop, as ScanRequest.Spin does.
 	Spin bool
@@ -150,8 +150,8 @@ type consumption struct {
 	consumers []Consumer
 	committed Cursor
 	handled   Cursor            // the cursor after the last step that the caller handled; may be uncommitted
-	rewinding bool              // the stream has lost handled records, and the caller has not been told yet
-	guards    []*tombstoneGuard // nil for a stream that is not compacted
+	rewinding bool              // records before c.handled were lost, and the caller has not been told yet
+	guards    []*tombstoneGuard // one per partition; an element is nil if the stream is not compacted
 
 	warnedStandby, warnedUnlocked bool
 }
@@ -178,7 +178,7 @@ func (c *consumption) loop(ctx context.Context) error {
 		switch {
 		case c.rewinding:
 			c.unlock()
-		case errors.Is(err, stream.ErrRewound): // from a commit: wait for recovery, so that a scan sees the rewind
+		case errors.Is(err, stream.ErrRewound): // a commit found records lost; wait until scans see the loss too
 			if err := follow.Sleep(ctx, standbyPollMax); err != nil {
 				return err
 			}
@@ -196,9 +196,9 @@ func mayFollowRestore(err error) bool {
 	return slices.ContainsFunc(signs, func(sign error) bool { return errors.Is(err, sign) })
 }
 
-// load locks the consumer's name and reads its position in each partition. A missing position is created. In a newly
-// added partition, an existing consumer starts at 0, so that dropped records are reported as a gap. Partition 0 is
-// stored last, so a position in partition 0 proves that the consumer exists.
+// load locks the consumer's name and reads its position in each partition, creating any missing position. In a newly
+// added partition, an existing consumer starts at 0, so that dropped records are reported as a gap. A new consumer's
+// position in partition 0 is stored last, so that position proves that the consumer was fully created.
 func (c *consumption) load(ctx context.Context) error {
 	parts, err := c.lock(ctx)
 	if err != nil {
@@ -242,7 +242,8 @@ func (c *consumption) starts(ctx context.Context, parts []*Stream) ([]Start, err
 	if start.cursor == nil {
 		return slices.Repeat([]Start{start}, len(parts)), nil
 	}
-	// Reset stores only a sequence number. So first scan from the cursor, to detect a rewind or new partitions.
+	// Consumer.Reset stores only a sequence number, which cannot reveal lost records or new partitions. So check for
+	// both first, by scanning from the cursor.
 	starts := slices.Repeat([]Start{FromSeq(0)}, len(parts))
 	for step, err := range c.stream.Scan(ctx, ScanRequest{Resume: *start.cursor, Follow: true, Checkpoints: true}) {
 		if errors.Is(err, stream.ErrRewound) {
@@ -304,7 +305,7 @@ func (c *consumption) run(ctx context.Context) error {
 		}
 		commit := func() error { return c.commit(ctx, records.Cursor) }
 		err := c.holding(ctx, records.Cursor, commit)
-		// A commit can see a rewind before scans do, during the writer's recovery. Continue: the scan will report it.
+		// While the writer recovers, a commit can report lost records before scans do. Continue until a scan does.
 		recovering := errors.Is(err, stream.ErrRewound) && !c.stream.rewound(ctx, c.handled)
 		if err != nil && !recovering {
 			return err
@@ -340,14 +341,14 @@ func (c *consumption) withRemedy(err error, cursor Cursor) error {
 	return err
 }
 
-// wentBack reports whether the stream was rewound (lost records) between a scan's positions old and next.
+// wentBack reports whether the stream was rewound (lost records) between two successive positions of a scan.
 func wentBack(old, next stream.Position) bool {
 	toldOfLoss := metafile.Marked(old.Lineage) && !metafile.Marked(next.Lineage)
 	return next.Seq < old.Seq || toldOfLoss
 }
 
-// beforeStep runs the checks for the scan step that ends at cursor. If deliver is set, it confirms that this loop still
-// holds the consumer lock. Otherwise a loop that lost the lock in a failover would get its successor's records.
+// beforeStep checks for missed tombstones before the scan advances to cursor. If records are about to be delivered, it
+// also confirms the consumer lock. Otherwise a loop that lost the lock in a failover would get its successor's records.
 func (c *consumption) beforeStep(ctx context.Context, cursor Cursor, deliver bool) error {
 	for i, span := range cursor {
 		if deliver && span.Next.Seq != c.committed[i].Next.Seq {

@@ -9,16 +9,16 @@ import (
 // A tombstoneGuard detects when a consumer of one compacted partition has missed deletions, because compaction removed
 // their tombstones before the consumer read them.
 //
-// The committed position alone cannot decide that. A consumer at the start of the stream may have seen uncommitted
-// records, and a consumer inside a base file may need tombstones that the file omits. So before delivering records, the
-// guard stores the first sequence number whose tombstone the consumer needs, in stream.Position.Horizon.
+// The committed position alone cannot show that. A consumer at the start of the stream may have seen uncommitted
+// records, and a consumer inside the compacted range may need tombstones that are gone. So before delivering records,
+// the guard stores the first sequence number whose tombstone the consumer needs, in stream.Position.Horizon.
 //
 // A nil guard, for a stream that is not compacted, does nothing.
 type tombstoneGuard struct {
 	part     *Stream
 	consumer Consumer
 	first    stream.Seq // the partition's first sequence number
-	horizon  stream.Seq // the consumer's stored horizon, or 0
+	horizon  stream.Seq // the consumer needs the tombstones from this sequence number on; 0 if not stored
 }
 
 func newTombstoneGuard(ctx context.Context, part *Stream, c Consumer, horizon stream.Seq) (*tombstoneGuard, error) {
@@ -30,7 +30,7 @@ func newTombstoneGuard(ctx context.Context, part *Stream, c Consumer, horizon st
 	return &tombstoneGuard{part: part, consumer: c, first: span.Next.Seq, horizon: horizon}, nil
 }
 
-// firstSpan returns the range of a scan of one partition, without reading its records.
+// firstSpan returns the sequence numbers that the scan r would cover in one partition, without reading any record.
 func (s *Stream) firstSpan(ctx context.Context, r ScanRequest) (Span, error) {
 	cursor, err := s.firstCursor(ctx, r)
 	if len(cursor) == 0 {
@@ -51,8 +51,8 @@ func (s *Stream) firstCursor(ctx context.Context, r ScanRequest) (Cursor, error)
 	return nil, nil
 }
 
-// beforeStep checks for missed tombstones and stores the consumer's horizon. Call it before delivering the step that
-// leads from the committed position to span.
+// beforeStep checks that the consumer has missed no tombstone, and stores the sequence number from which it needs
+// tombstones (its horizon). Call it before delivering the records between the committed position and span.Next.
 func (g *tombstoneGuard) beforeStep(ctx context.Context, committed stream.Position, span Span) error {
 	if g == nil || span.Next.Seq <= committed.Seq {
 		return nil
@@ -70,7 +70,7 @@ func (g *tombstoneGuard) beforeStep(ctx context.Context, committed stream.Positi
 	horizon := max(span.Horizon, g.first+1)
 	switch {
 	case g.horizon == 0 && horizon > committed.Seq:
-	case g.horizon > max(horizon, committed.Seq): // this node has been compacted less far
+	case g.horizon > max(horizon, committed.Seq): // the horizon came from a node that had compacted more
 	default:
 		return nil
 	}
@@ -82,7 +82,7 @@ func (g *tombstoneGuard) beforeStep(ctx context.Context, committed stream.Positi
 	return nil
 }
 
-// reset notes that the consumer was reset, which clears its horizon.
+// reset forgets which tombstones the consumer needs. Call it after the consumer's position was reset.
 func (g *tombstoneGuard) reset() {
 	if g != nil {
 		g.horizon = 0

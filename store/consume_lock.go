@@ -62,8 +62,8 @@ func (c *consumption) tryLock(ctx context.Context) ([]*Stream, error) {
 // still work.
 var lockRefusals = []error{wire.ErrReadOnly, wire.ErrNotLeader, wire.ErrOverloaded, fs.ErrPermission}
 
-// lockPartition takes or confirms the lock on the consumer's name in partition i. After an error in lockRefusals, the
-// loop continues without the lock, until a commit is refused too.
+// lockPartition takes or confirms the lock on the consumer's name in partition i. If locking is impossible here (see
+// lockRefusals), it warns and returns nil. The Consume loop then runs without the lock, until a commit is refused too.
 func (c *consumption) lockPartition(ctx context.Context, i int) error {
 	err := c.consumers[i].Lock(ctx)
 	refused := slices.ContainsFunc(lockRefusals, func(refusal error) bool { return errors.Is(err, refusal) })
@@ -88,9 +88,9 @@ func (c *consumption) unlock() {
 	}
 }
 
-// holding calls f. If f fails because the consumer lock was lost, holding takes the lock again and retries f. reached
-// is the cursor up to which the caller has handled records. The scan continues from reached, so a failover repeats no
-// record, unless another loop has committed a later position.
+// holding calls f. If f fails because the consumer lock was lost, holding takes the lock again and retries f. The
+// cursor argument marks how far the caller has handled records. The scan continues from there, so a failover repeats no
+// record, unless another Consume loop has committed a later position.
 func (c *consumption) holding(ctx context.Context, reached Cursor, f func() error) error {
 	for {
 		err := f()
@@ -102,7 +102,7 @@ func (c *consumption) holding(ctx context.Context, reached Cursor, f func() erro
 		if err != nil {
 			return err
 		}
-		if c.stream.rewound(ctx, reached) { // a commit would skip the new records that reuse these sequence numbers
+		if c.stream.rewound(ctx, reached) { // records were lost: a commit would skip their replacements
 			return stream.ErrConsumerMoved
 		}
 		for i, span := range reached {
@@ -114,7 +114,7 @@ func (c *consumption) holding(ctx context.Context, reached Cursor, f func() erro
 }
 
 // checkUnmoved returns stream.ErrConsumerMoved if the consumer's stored position is outside [from, to]. It reads the
-// position through a new Consumer, because reading through the loop's own would hide a reset or removal from Commit.
+// position through a new Consumer, because Position on the loop's Consumer would stop Commit from noticing a reset.
 func (c *consumption) checkUnmoved(ctx context.Context, part *Stream, from stream.Position, to stream.Seq) error {
 	p, exists, err := part.log().Consumer(c.name).Position(ctx)
 	if err != nil || !exists {

@@ -85,7 +85,7 @@ func Ensure[T any](ctx context.Context, db *Store, name string, c Config) (Typed
 		return Typed[T]{}, err
 	}
 	created := c
-	if shapeOf[T]() == nil { // the structs of package shapes need no meanings
+	if shapeOf[T]() == nil { // package shapes has built-in structs, whose field roles are already known
 		if created.Meanings, err = fields.NewMeanings(c.Schema, c.Meanings); err != nil {
 			return Typed[T]{}, err
 		}
@@ -150,8 +150,8 @@ func (s *Stream) endsBy(ctx context.Context, seq stream.Seq) bool {
 }
 
 // BindByName is like Ensure, but takes a stream that is already open. Use it to avoid creating the stream, or to pass
-// OpenOptions. It selects the newest schema version that matches T, unless the caller has chosen a version for s. Each
-// appended record must have its time set.
+// OpenOptions. It selects the newest schema version that matches T, unless the caller has chosen a version for s. Every
+// appended value must have its ts field set.
 func BindByName[T any](s *Stream) (Typed[T], error) {
 	fields, err := structs.OfRecord(reflect.TypeFor[T]())
 	if err != nil {
@@ -170,8 +170,8 @@ func BindPartial[T any](s *Stream) (Typed[T], error) {
 	return bindByName[T](s, fields.Partial(), shapeOf[T]() != nil, false)
 }
 
-// bindByName binds the struct to the first matching schema version: the handle's, and then the others, newest first. If
-// trusted is set, the schema supplies scales that the tags omit. stamped means that the stream sets ts itself.
+// bindByName binds the struct to the first schema version that matches. It tries the version of s, then the others,
+// newest first. trusted lets the schema supply scales that the tags omit. stamped means that the stream sets ts itself.
 func bindByName[T any](s *Stream, fields *structs.Struct, trusted, stamped bool) (Typed[T], error) {
 	versions := []*schema.Schema{s.Schema()}
 	for n := s.Versions().Len(); !s.chosen && n > 0; n-- {
@@ -220,7 +220,7 @@ func (s *Store) location(name string) string {
 	return name
 }
 
-// shapeOf returns the schema of T if T is a struct from package shapes, which has no tags. Otherwise it returns nil.
+// shapeOf returns the schema of T if T is one of the built-in, untagged structs of package shapes, and otherwise nil.
 func shapeOf[T any]() *schema.Schema {
 	switch any((*T)(nil)).(type) {
 	case *shapes.Fill:
@@ -251,7 +251,7 @@ func (s *Store) openOrCreate(ctx context.Context, name string, o OpenOptions, c 
 		missing := err
 		err = s.Create(ctx, name, c)
 		if c.Meanings != nil && errors.Is(err, errors.ErrUnsupported) {
-			// The server is too old to store Config.Meanings. bindByName warns later if that changes query results.
+			// Retry without Meanings, which an old server cannot store. bindByName warns if queries are affected.
 			c.Meanings = nil
 			err = s.Create(ctx, name, c)
 		}

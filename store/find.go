@@ -52,7 +52,8 @@ func (s *Stream) findRequest(field string, ids []string) (r ScanRequest, _ error
 	}
 	r = ScanRequest{Where: field + " in ?", Params: []any{ids}, OnEvent: s.noteOnly(report.NoteUnknownString)}
 	if _, remote := s.Source().(Executor); !remote {
-		r.Amendments = AmendmentsIgnore // skip the search for busts, which only warns; old servers refuse this
+		// Skip the search for busts, which would only give a warning. Set this only locally: old servers refuse it.
+		r.Amendments = AmendmentsIgnore
 	}
 	return r, nil
 }

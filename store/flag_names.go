@@ -16,8 +16,8 @@ import (
 // every release expect. A Go program sets a struct field instead, so a Store replaces flag names with Go names just
 // before it returns a message.
 
-// KeepFlags makes the messages of s name ledgerctl flags instead of Go fields. It also stops Scan and Query from
-// setting AllowUnknown automatically. ledgerctl and servers call it, before they share s.
+// KeepFlags makes the errors and warnings of s name ledgerctl flags instead of Go fields. It also stops Scan and Query
+// from setting AllowUnknown automatically. ledgerctl and servers call KeepFlags before any concurrent use of s.
 func (internalAPI) KeepFlags(s *Store) *Store {
 	s.keepsFlags = true
 	return s
@@ -48,8 +48,8 @@ func queryNames(p wording.Part) string {
 	return scanNames(p)
 }
 
-// fieldOf returns the name of T's field for the flag p, such as Amendments for --amendments. If p includes a value,
-// fieldOf returns the name of that value's constant, such as AmendmentsApply.
+// fieldOf returns the name of T's field for the flag p, such as Amendments for --amendments. If p includes a value, as
+// in --amendments apply, fieldOf returns the name of that value's constant, such as AmendmentsApply.
 func fieldOf[T any](p wording.Part) string {
 	letters := strings.ReplaceAll(p.Param, "_", "")
 	field, ok := reflect.TypeFor[T]().FieldByNameFunc(func(name string) bool { return strings.EqualFold(name, letters) })
@@ -59,7 +59,7 @@ func fieldOf[T any](p wording.Part) string {
 	return field.Name + strings.ToUpper(p.Value[:1]) + p.Value[1:]
 }
 
-// reword replaces the flag names in a message with Go names, unless the store keeps flags.
+// reword replaces the ledgerctl flag names in a message with Go field names, unless KeepFlags was called.
 func (s *Store) reword(message string, names goNames) string {
 	if s.keepsFlags {
 		return message

@@ -12,8 +12,8 @@ import (
 // A warner is a Backend that can pass a warning to its user or operator.
 type warner interface{ Warn(text string) }
 
-// isMilestone reports whether code is dictfile.GrowthFirst times a power of two. A writer checks the dictionary's
-// growth when it receives such a code. Codes are assigned in order, so this schedule needs no state or request.
+// isMilestone reports whether code is dictfile.GrowthFirst times a power of two. A writer checks for excessive
+// dictionary growth whenever it is assigned such a code. Codes are sequential, so the writer needs no counter.
 func isMilestone(code uint64) bool {
 	return code%dictfile.GrowthFirst == 0 && bits.OnesCount64(code/dictfile.GrowthFirst) == 1
 }
@@ -42,7 +42,7 @@ func (s *Stream) watchGrowth(ctx context.Context, field string, codes []uint64) 
 // character.
 func (s *Stream) watchLookalikes(field string, entries []dictionary.Entry) {
 	w, canWarn := s.store.backend.(warner)
-	var stated map[string]string // values with a stated meaning, such as "0" for a new order in FIX
+	var stated map[string]string // the field's values that Meanings defines, such as FIX's "0" for a new order
 	if h := s.Versions(); h.Meanings() != nil {
 		stated = h.Meanings().Values[h.Original(field)]
 	}

@@ -17,7 +17,7 @@ type head struct {
 	index  int
 	next   func() (piece, error, bool)
 	buffer []byte
-	rows   []byte // the unused part of buffer
+	rows   []byte // the records in buffer that are not merged yet
 }
 
 // A merger interleaves partitions by ts. Equal times are ordered by partition.
@@ -30,7 +30,7 @@ type merger struct {
 	full       func() bool
 }
 
-// merge yields one page of a scan of a set, with the partitions' records interleaved by ts.
+// merge yields the next page (a bounded amount) of a partition set's records, interleaving the partitions by ts.
 func (s *scanner) merge(ctx context.Context, v *report.View) error {
 	m := &merger{scanner: s, schema: v.Snapshots[0].Schema()}
 	m.full = s.pageLimit(m.schema.Width())
@@ -40,7 +40,7 @@ func (s *scanner) merge(ctx context.Context, v *report.View) error {
 	return m.flush()
 }
 
-// errPageFull ends a page while a partition is still searching for its next match.
+// errPageFull ends a scan's page, which has reached its limit while a partition is still searching for a match.
 var errPageFull = errors.New("page full")
 
 func (m *merger) run(ctx context.Context, v *report.View) error {
@@ -70,7 +70,7 @@ func (m *merger) run(ctx context.Context, v *report.View) error {
 	return m.flush()
 }
 
-// enqueue refills a head if necessary, and inserts it in order unless its partition is exhausted.
+// enqueue reads more records into h if it is empty, and inserts h into m.heads in merge order unless none are left.
 func (m *merger) enqueue(h *head) error {
 	for len(h.rows) == 0 {
 		p, err, ok := h.next()
@@ -95,7 +95,7 @@ func (m *merger) enqueue(h *head) error {
 	return nil
 }
 
-// skip moves a partition's cursor past a piece that has no readable records, and yields the piece's error, if any.
+// skip moves a partition's cursor past p, which holds an error or only a position. It yields the error, if any.
 func (m *merger) skip(index int, p piece) error {
 	if p.problem == nil {
 		if m.advance(index, p.reached); m.full() {
@@ -103,7 +103,7 @@ func (m *merger) skip(index int, p piece) error {
 		}
 		return nil
 	}
-	if err := m.flush(); err != nil { // the cursor must not pass an unreported gap
+	if err := m.flush(); err != nil { // yield earlier records first, or their cursor would skip the gap
 		return err
 	}
 	if r := p.records; r.Len() > 0 {

@@ -15,8 +15,8 @@ import (
 // parameter that is compared with one field is converted as an append would convert it for that field. So a parameter
 // may also be an enum, a time.Duration or the bytes of an ID.
 //
-// The exception is an integer compared with a decimal field: 101 means 101.00, and the store warns of that once. Pass a
-// struct's scaled price as a query.Scaled, unless its type has a MarshalText that gives 101.00.
+// The exception is an integer compared with a decimal field: 101 means 101.00, not 1.01, and the store warns of that
+// once. Pass a scaled integer, such as cents, as a query.Scaled, unless its MarshalText gives the decimal number.
 func (s *Stream) Fill(ctx context.Context, condition string, params ...any) (string, error) {
 	params = slices.Clone(params)
 	compared := queries.ParamFields(condition, s.Schema())
@@ -32,7 +32,7 @@ func (s *Stream) Fill(ctx context.Context, condition string, params ...any) (str
 
 // paramFor converts a parameter, which is a value or a list, to suit the fields that it is compared with.
 func (s *Stream) paramFor(ctx context.Context, fields []schema.Member, param any) (_ any, err error) {
-	var known *bool // caches the answer, so that a list loads the dictionary once
+	var known *bool // caches the result of hasStrings, so that the dictionary is loaded only once
 	hasStrings := func() bool {
 		if known == nil {
 			d, failure := s.DictionaryOnDemand(ctx)

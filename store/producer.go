@@ -29,7 +29,8 @@ type ProducerOptions struct {
 	// on, even after a restart or failover of the server.
 	Takeover bool
 	// New declares that no producer with this name has ever stored a batch. A stream that has forgotten old producers
-	// may refuse a new name with stream.ErrProducerUnknown; New overrides that. For a used name, New causes duplicates.
+	// cannot tell a new name from theirs, and may refuse it with stream.ErrProducerUnknown unless New is set. Setting
+	// New for a name that was used before can store batches twice.
 	New bool
 	// Unique names an ID or integer field whose values must not repeat, such as "client_order_id". With two fields, as
 	// in "account,client_order_id", each ID must be unique within its account. An empty or zero ID is not checked.
@@ -39,11 +40,11 @@ type ProducerOptions struct {
 	// producer opened, or retention has dropped the earlier record.
 	Unique string
 	// Window limits the Unique check to stored records whose ts is later than the new record's ts minus Window. The
-	// stream remembers its longest Window, and saves the keys inside it before retention drops their records. With 0,
-	// all retained records are checked. That costs a lookup per batch, and warns once records have been dropped.
+	// stream remembers the longest Window of any producer, and saves the keys inside it before retention drops their
+	// records. With 0, all retained records are checked, which costs a lookup per batch and warns of dropped records.
 	Window time.Duration
-	// AllowGaps accepts a batch that cannot be fully checked because keys inside Window were lost, at the risk of
-	// duplicates. By default such a batch fails with ErrKeysGone. AllowGaps also silences warnings of dropped records.
+	// AllowGaps accepts a batch, at the risk of duplicates, even if earlier Unique values inside Window were lost. By
+	// default such a batch fails with ErrKeysGone. AllowGaps also silences warnings about dropped records.
 	AllowGaps bool
 }
 
@@ -56,7 +57,8 @@ type ProducerOptions struct {
 // that survived.
 type Producer[T any] struct {
 	sender *sender
-	// encode converts values to rows, and may reuse or replace buffer. The guard detects stale dictionary codes.
+	// encode converts values to rows, and may reuse or replace buffer. The returned Guard lets the append detect
+	// dictionary codes that a restore has made invalid.
 	encode func(ctx context.Context, buffer *[]byte, values []T) ([]byte, *codeguard.Guard, error)
 	decode func(context.Context, Records) ([]T, error)
 }
@@ -107,7 +109,7 @@ func (t *Typed[T]) producerRows(ctx context.Context, buffer *[]byte, values []T)
 // urlNamespace is the UUID 6ba7b811-9dad-11d1-80b4-00c04fd430c8 of RFC 9562.
 const urlNamespace = "\x6b\xa7\xb8\x11\x9d\xad\x11\xd1\x80\xb4\x00\xc0\x4f\xd4\x30\xc8"
 
-// producerID returns the ID of a name, and zero for "". Streams store the result, so the rule never changes.
+// producerID returns the ID for a producer's name, or zero for "". Streams store IDs, so this mapping must not change.
 func producerID(name string) (id stream.ProducerID) {
 	if name == "" {
 		return id
@@ -122,13 +124,13 @@ func producerID(name string) (id stream.ProducerID) {
 	return id
 }
 
-// Newest returns how many batches were stored under the producer's name before this producer was opened. Refused
-// batches are not counted. So skip that many input batches to resume only if no batch was refused.
+// Newest returns how many batches were stored under the producer's name before this producer was opened. A program can
+// resume by skipping that many input batches, but only if none was refused, because refused batches are not counted.
 func (p *Producer[T]) Newest() uint64 { return p.sender.newest }
 
-// Send queues the next batch. It blocks only while 2,048 batches or, on a server, 8 MiB of large batches are
-// unacknowledged. A server may raise the first limit to 16,384. Send may overwrite seq and ts in values, which the
-// caller can reuse once Send returns.
+// Send queues the next batch. It blocks only while 2,048 batches are unacknowledged (a server may allow up to 16,384),
+// or while 8 MiB of large batches await a server's acknowledgement. Send may overwrite the seq and ts fields of the
+// values. The caller can reuse the slice once Send returns.
 //
 // After an error the batch is not queued and has no number. The producer stays usable unless an earlier batch has
 // failed. A named producer refuses an empty batch with stream.ErrBatchSize, because Newest could not count it.
@@ -172,8 +174,8 @@ func (p *Producer[T]) Close() error { return p.sender.close() }
 type Pending struct {
 	sender  *sender
 	index   uint64  // how many batches the producer queued before this one
-	receipt Receipt // nil for an empty batch; of type routed for a set
-	refused bool    // the sender has noted a refusal by the Unique check; guarded by the sender's mu
+	receipt Receipt // nil for an empty batch; for a partition set, its type is routed
+	refused bool    // the batch is known to have failed the Unique check; guarded by the sender's mu
 
 	done chan struct{} // nil until Done is called; guarded by the sender's mu
 }
@@ -191,8 +193,8 @@ func (p *Pending) Number() uint64 {
 	return 0
 }
 
-// routed holds one receipt per partition for a batch sent to a set; a partition that got no records has nil. The
-// embedded Receipt is never called. It only lets Pending.receipt hold a routed, which keeps Pending small.
+// routed holds one receipt per partition for a batch sent to a partition set, or nil where a partition got no records.
+// The embedded Receipt is never called: it makes routed fit in Pending.receipt, so that Pending needs no extra field.
 type routed struct {
 	Receipt
 	receipts []Receipt
@@ -214,8 +216,8 @@ func (p *Pending) Wait(ctx context.Context) ([]Appended, error) {
 	return done, err
 }
 
-// wait waits for the batch in every partition, and calls stored for each partition that accepted records. known is
-// false if ctx ended before the outcome was known.
+// wait waits for the batch's outcome in every partition, and calls the callback for each partition that accepted
+// records. The first result is false if ctx ended before the outcome was known.
 func (p *Pending) wait(ctx context.Context, stored func(Appended)) (known bool, failure error) {
 	var unplaced error
 	partial := false

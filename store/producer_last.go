@@ -9,9 +9,9 @@ import (
 	"example.com/ledger/stream"
 )
 
-// Last returns the last record stored under the producer's name: one value, or the bytes of one row. The result is
-// empty only if nothing has been stored under the name. Call Last before the first Send, and use a field of the record
-// to find where to resume in the input. On a server, Last also needs the read role.
+// Last returns the last record stored under the producer's name: one value for a typed producer, or the bytes of one
+// row for a Producer[byte]. The result is empty only if nothing has been stored under the name. Call Last before the
+// first Send, and use a field of the record to find where to resume in the input. On a server, Last needs read access.
 //
 // The error is stream.ErrDropped if the record is gone, and stream.ErrProducerUnknown if the stream may have forgotten
 // the name.

@@ -17,8 +17,8 @@ import (
 )
 
 const (
-	// sendWindow is the initial limit on a Producer's unacknowledged batches. It has room for one group of batches in
-	// flight to a server, and for the next group. The limit grows if the server allows more.
+	// sendWindow is the initial limit on a Producer's unacknowledged batches. Batches go to a server in groups, and the
+	// limit fits two groups: one in flight, and one being filled. The limit grows if the server allows more.
 	sendWindow = 2048
 	// closeWait is how long Producer.Close waits for a server.
 	closeWait = 10 * time.Second
@@ -32,7 +32,7 @@ type sender struct {
 	options ProducerOptions
 	newest  uint64
 	width   int
-	remote  remotePipeline // pipelines[0] for a plain stream or one partition on a server; otherwise nil
+	remote  remotePipeline // pipelines[0] if the producer writes to a single log on a server; otherwise nil
 	close   func() error
 
 	turn   turn        // the lock that serializes calls of Send
@@ -40,8 +40,8 @@ type sender struct {
 	spare  []Pending   // preallocated, to save allocations; guarded by turn
 	keys   *uniqueKeys // guarded by turn; nil without ProducerOptions.Unique
 
-	// room is how many more batches can be queued without checking the window, and stopped is set once no batch may be
-	// queued. Together they let Send avoid locking mu.
+	// room is how many more batches can be queued before Send must check the limit on unacknowledged batches again.
+	// stopped is set once no batch may be queued. Together the two fields let Send avoid locking mu.
 	room    uint64 // guarded by turn
 	stopped atomic.Bool
 
@@ -54,13 +54,13 @@ type sender struct {
 	failure   error // the error of the earliest batch that is known to have failed
 	failedAt  uint64
 
-	watched  atomic.Bool // outcomes are collected in the background: see watchLocked
+	watched  atomic.Bool // a goroutine is collecting the batches' outcomes: see watchLocked
 	watching bool
 
 	// These fields track the batches that a server has refused in the Unique check.
 	unreported  refusals               // refusals not yet returned to the caller
 	flushes     map[*refusals]struct{} // for each running flush, the refusals that it must report
-	unwithdrawn [][]byte               // refused rows whose keys must still be removed from the field keys
+	unwithdrawn [][]byte               // refused batches whose keys are still in sender.keys
 }
 
 // A remotePipeline is the Pipeline of package client.
@@ -96,7 +96,7 @@ func (s *Stream) openSender(ctx context.Context, name string, o ProducerOptions)
 	p.close = sync.OnceValue(p.shut)
 	s.store.senders.Store(p, nil)
 	err = p.openPipelines(ctx)
-	if err == nil && keys != nil { // load the keys only after any earlier producer is fenced
+	if err == nil && keys != nil { // load keys after opening, when no earlier producer can add more
 		err = keys.open(ctx, p.pipelines[0])
 	}
 	if err == nil && keys != nil {
@@ -142,7 +142,7 @@ func (p *sender) named(err error) error {
 	return fmt.Errorf("producer %q of %s: %w", p.name, p.s.Name(), err)
 }
 
-// releaseKeys frees the expired unique keys, unless a Send is in progress. It reports whether p is still open.
+// releaseKeys frees the keys older than the Unique window, unless a Send is running. It reports whether p is open.
 func (p *sender) releaseKeys() bool {
 	if p.turn.taken.CompareAndSwap(false, true) {
 		p.keys.table.Release(p.keys.key.Now())
@@ -195,9 +195,9 @@ func (p *sender) makeRoom(ctx context.Context) {
 // slot returns the place of a batch in the window, whose size is a power of two.
 func (p *sender) slot(index uint64) **Pending { return &p.window[index&uint64(len(p.window)-1)] }
 
-// settleKnown collects the outcomes of the batches [from, to) without blocking. It returns the index of the first batch
-// that is still in flight, or to. All earlier batches must have known outcomes. The caller holds p.turn, so the window
-// does not change.
+// settleKnown collects the outcomes of the batches with indexes in [from, to) without blocking. It returns the index of
+// the first batch still in flight, or the end of the range if there is none. All batches before the range must have
+// known outcomes. The caller holds p.turn, so p.window does not change.
 func (p *sender) settleKnown(from, to uint64) uint64 {
 	ended, end := context.WithCancel(context.Background())
 	end()
@@ -208,7 +208,7 @@ func (p *sender) settleKnown(from, to uint64) uint64 {
 		}
 	}
 	for ; from < to; from++ {
-		if known, _ := (*p.slot(from)).wait(ended, func(Appended) {}); !known { // wait records any failure
+		if known, _ := (*p.slot(from)).wait(ended, func(Appended) {}); !known { // wait itself stores any failure in p
 			break
 		}
 	}
@@ -276,7 +276,8 @@ func (p *sender) send(ctx context.Context, rows []byte, g *codeguard.Guard) (*Pe
 	*p.slot(pending.index) = pending
 	p.taken.Store(pending.index + 1)
 	p.room--
-	if p.keys == nil && !p.watched.Load() { // read watched after storing taken, so that no watcher misses the batch
+	// Read p.watched after setting p.taken, or watchLocked's goroutine could miss the batch.
+	if p.keys == nil && !p.watched.Load() {
 		return pending, nil
 	}
 	p.mu.Lock()
@@ -288,8 +289,8 @@ func (p *sender) send(ctx context.Context, rows []byte, g *codeguard.Guard) (*Pe
 	return pending, nil
 }
 
-// sendRouted sends each partition its records. Once any partition has queued its records, sendRouted can no longer
-// return an error; a later partition's error becomes the batch's outcome instead.
+// sendRouted splits a batch among the partitions, and queues each share. Once one share is queued, the batch counts as
+// sent, so an error from a later partition is reported through the Receipt instead of being returned.
 func (p *sender) sendRouted(ctx context.Context, rows []byte) (Receipt, error) {
 	batches, err := p.s.split(rows)
 	if err == nil && len(batches) > len(p.pipelines) {
@@ -340,7 +341,7 @@ func (p *sender) settle(ctx context.Context, n uint64) error {
 	for p.settled < n {
 		oldest := *p.slot(p.settled)
 		p.mu.Unlock()
-		known, err := oldest.wait(ctx, func(Appended) {}) // wait records any failure
+		known, err := oldest.wait(ctx, func(Appended) {}) // wait itself stores any failure in p
 		p.mu.Lock()
 		if !known {
 			return err
@@ -350,8 +351,8 @@ func (p *sender) settle(ctx context.Context, n uint64) error {
 	return nil
 }
 
-// drain waits for the outcomes of all queued batches, on behalf of a Send whose batch is not queued yet. That batch is
-// certainly not stored, so drain never returns ErrFateUnknown. The caller holds p.turn.
+// drain waits for the outcomes of all queued batches. Send calls it before queueing a new batch. An error concerns that
+// new batch, which is certainly not stored, so drain never returns ErrFateUnknown. The caller holds p.turn.
 func (p *sender) drain(ctx context.Context) error {
 	_ = p.settle(ctx, p.taken.Load()) // p.refusal below reports a cancelled ctx
 	p.mu.Lock()

@@ -10,15 +10,15 @@ import (
 type turn struct {
 	taken   atomic.Bool
 	waiting atomic.Int32
-	next    chan struct{} // capacity 1; signals that the lock was released since a waiter last tried
+	next    chan struct{} // capacity 1; wakes a waiter when the lock is released
 }
 
 func (t *turn) take(ctx context.Context) error {
 	if t.waiting.Load() == 0 && t.taken.CompareAndSwap(false, true) {
 		return nil
 	}
-	// Once waiting is incremented, give signals next. Only the first waiter tries the lock immediately, so that new
-	// arrivals cannot starve earlier waiters.
+	// While t.waiting is positive, each unlock signals t.next. Only the first waiter tries the lock without awaiting
+	// that signal, so that new arrivals cannot starve earlier waiters.
 	first := t.waiting.Add(1) == 1
 	defer t.waiting.Add(-1)
 	for try := first; !try || !t.taken.CompareAndSwap(false, true); try = true {

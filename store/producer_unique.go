@@ -25,8 +25,8 @@ import (
 var (
 	// ErrDuplicate means that a batch repeats a key. The returned error is a *DuplicateError that wraps ErrDuplicate.
 	ErrDuplicate = unique.ErrDuplicate
-	// ErrKeysGone means that a key cannot be checked, because keys inside its window were lost, for example in a
-	// repair. See ProducerOptions.AllowGaps.
+	// ErrKeysGone means that a batch cannot be checked for duplicates, because earlier keys inside the Window were
+	// lost, for example in a repair. See ProducerOptions.AllowGaps.
 	ErrKeysGone = unique.ErrGone
 )
 
@@ -37,14 +37,14 @@ type DuplicateError struct {
 	Scope  string // the value of the first field, as text, if Unique names two fields; otherwise ""
 
 	fields string
-	later  *[]int // a pointer keeps the struct comparable
+	later  *[]int // indexes of the other duplicates; a pointer keeps the struct comparable
 }
 
 // Records returns, in ascending order, the indexes of all records of the batch that are known to repeat a key. If a key
 // repeats only within the batch, its first record is not listed. So append the batch again without the listed records.
 //
-// The list may be incomplete, so that append can be refused too. Another writer may store a key meanwhile, and the keys
-// of dropped records are checked last. A server also limits the list; an older server lists only one record.
+// The second append can be refused too, as the list may be incomplete: another writer may store a key meanwhile, keys
+// of dropped records are checked only if the others pass, and a server shortens the list (an older server to 1 record).
 func (e *DuplicateError) Records() []int {
 	records := []int{e.Record}
 	if e.later != nil {
@@ -66,14 +66,14 @@ func (e *DuplicateError) Error() string {
 // Unwrap returns ErrDuplicate.
 func (e *DuplicateError) Unwrap() error { return ErrDuplicate }
 
-// A guardedPipeline is a Pipeline whose stream writer can check for keys that other producers have appended.
+// A guardedPipeline is a Pipeline that can make the stream's writer refuse keys that other producers have appended.
 type guardedPipeline interface {
-	// Guard makes the stream's writer check each batch for duplicates among the records with seq >= known. Guard calls
-	// warn if the server is too old to do so.
+	// Guard makes the stream's writer check each batch for duplicates among the records from the given sequence number
+	// on. Guard calls the warn function if the server is too old for this check.
 	Guard(ctx context.Context, r unique.Rule, known stream.Seq, warn func()) error
 }
 
-// A surveyedLog is a remote Log whose server can report which unique keys are missing. See unique.NewSurvey.
+// A surveyedLog is a remote Log whose server can report if dropped records took their Unique keys with them.
 type surveyedLog interface {
 	SurveyKeys(ctx context.Context, fields []string, after int64) (unique.Survey, error)
 }
@@ -86,13 +86,13 @@ type uniqueKeys struct {
 	table  *unique.Table
 
 	parts     []*Stream // the partitions that may hold the producer's keys; the producer's own is last
-	stamps    bool      // the rule has a window, and the stream sets ts itself
+	stamps    bool      // ProducerOptions.Window is set, and the stream assigns ts itself
 	compacted bool
-	missing   uint64 // the count of missing records that Find last returned
-	tiered    bool   // the rule has a window, and the stream has a bucket
-	unsaved   int64  // the latest ts of records dropped without saving their keys; Never after the warning
+	missing   uint64 // how many dropped or lost records the last Find could not search
+	tiered    bool   // ProducerOptions.Window is set, and the stream has a bucket
+	unsaved   int64  // newest ts of the records dropped with unsaved keys; unique.Never once warned
 
-	scopes sync.Map // caches the string of each scopeCode, so that repeated refusals look it up once
+	scopes sync.Map // maps a scopeCode to its dictionary string, to save lookups in repeated refusals
 }
 
 type scopeCode struct {
@@ -132,8 +132,8 @@ func (s *Stream) warn(text string) {
 	}
 }
 
-// open starts the duplicate check, and loads the keys of existing records. The producer checks batches against these
-// records, and the stream's writer checks batches against all records appended later.
+// open starts the duplicate check, and loads the keys of existing records. The producer checks each batch against those
+// keys. The stream's writer checks each batch against the records that are appended after this call.
 func (u *uniqueKeys) open(ctx context.Context, pipeline Pipeline) error {
 	ctx, s := wait.Linearizable(ctx), u.sender.s
 	d, err := s.DictionaryOnDemand(ctx)
@@ -171,13 +171,13 @@ func (u *uniqueKeys) open(ctx context.Context, pipeline Pipeline) error {
 	if u.rule.Window == 0 || u.rule.AllowGaps {
 		return u.warnOfGaps(ctx)
 	}
-	gone, err := u.GoneUntil(ctx, expired) // ask last, to cover records deleted during the load
+	gone, err := u.GoneUntil(ctx, expired) // after the load, so that records dropped meanwhile count too
 	u.table.Miss(gone)
 	u.warnOfUnsaved(expired)
 	return err
 }
 
-// warnOfUnsaved warns once if retention has dropped records with ts > expired without saving their keys.
+// warnOfUnsaved warns once if retention dropped records newer than the given ts without saving their Unique keys.
 func (u *uniqueKeys) warnOfUnsaved(expired int64) {
 	if u.unsaved <= expired || u.rule.Window == 0 || u.rule.AllowGaps {
 		return
@@ -241,7 +241,7 @@ func (u *uniqueKeys) findParts(ctx context.Context) error {
 }
 
 // load reads the keys of the newest records of s into u.table, going back one Window or until the table is full. It
-// skips records in the bucket with ts <= expired.
+// skips records in the bucket whose ts is at or before the given expiry time.
 func (u *uniqueKeys) load(ctx context.Context, s *Stream, expired int64) error {
 	from, err := u.afterBucket(ctx, s, expired)
 	if err != nil {
@@ -274,7 +274,8 @@ func (u *uniqueKeys) load(ctx context.Context, s *Stream, expired int64) error {
 	if err != nil || room > 0 {
 		return err
 	}
-	// The table is full. Note the latest ts of the unloaded records, so that lookups can stop once those expire.
+	// The table is full. Tell it the latest ts of the records not loaded: until that ts leaves the window, a key that
+	// is not in the table must be looked up in the stream.
 	later, err := unique.Any(s.Scan(ctx, unread))
 	if u.table.Skip(*unread.Since - 1); later {
 		u.table.Skip(math.MaxInt64)
@@ -282,8 +283,8 @@ func (u *uniqueKeys) load(ctx context.Context, s *Stream, expired int64) error {
 	return err
 }
 
-// afterBucket returns a sequence number at which a scan for records with ts > after can start, so as to skip the
-// bucket. It returns nil if the scan must start at the beginning.
+// afterBucket helps a scan for records newer than the given ts to skip old records in the bucket. It returns the
+// sequence number at which that scan can start, or nil if the scan must start at the beginning.
 func (u *uniqueKeys) afterBucket(ctx context.Context, s *Stream, after int64) (*stream.Seq, error) {
 	if !u.tiered {
 		return nil, nil
@@ -296,7 +297,7 @@ func (u *uniqueKeys) afterBucket(ctx context.Context, s *Stream, after int64) (*
 	return &survey.From, nil
 }
 
-// admit checks the keys of a batch that is about to be sent, and records them unless it returns an error.
+// admit checks a batch for duplicate keys before it is sent. If the batch passes, admit adds its keys to u.table.
 func (u *uniqueKeys) admit(ctx context.Context, rows []byte) error {
 	if u.stamps {
 		u.key.Stamp(rows)
@@ -335,7 +336,7 @@ func (u *uniqueKeys) Find(ctx context.Context, after int64, ids string,
 		}
 		r := ScanRequest{From: from, Since: &after, Where: u.key.ID().Name + " in " + ids, OnNote: noNotes}
 		if from == nil && !u.compacted {
-			r.From = new(stream.Seq) // so that a dropped prefix is reported
+			r.From = new(stream.Seq) // with an explicit From, the scan also reports dropped oldest records
 		}
 		n, err := unique.Each(s.Scan(ctx, r), found)
 		if errors.Is(err, query.ErrInvalid) { // an older server cannot search for an ID that is not text
@@ -354,7 +355,7 @@ func (u *uniqueKeys) Find(ctx context.Context, after int64, ids string,
 	return missing, u.warnOfGaps(ctx)
 }
 
-// Has reports whether the stream has a record with a ts from after to latest. It implements unique.Stored.
+// Has reports whether the stream has a record whose ts is in [after, latest]. It implements unique.Stored.
 func (u *uniqueKeys) Has(ctx context.Context, after, latest int64) (bool, error) {
 	ctx = wait.Linearizable(ctx)
 	for _, s := range u.parts {
@@ -378,7 +379,7 @@ func (u *uniqueKeys) Has(ctx context.Context, after, latest int64) (bool, error)
 // GoneUntil returns the latest ts of the records whose keys are lost. It implements unique.Stored.
 func (u *uniqueKeys) GoneUntil(ctx context.Context, after int64) (int64, error) {
 	fields := u.rule.Fields
-	if u.rule.Window == 0 { // without a window, the writer does not check saved keys
+	if u.rule.Window == 0 { // without a Window, keys saved from dropped records are not used
 		fields = nil
 	}
 	latest := int64(unique.Never)
@@ -392,7 +393,7 @@ func (u *uniqueKeys) GoneUntil(ctx context.Context, after int64) (int64, error) 
 	return latest, nil
 }
 
-// SurveyKeys reports which unique keys a plain stream or one partition has lost. See unique.NewSurvey.
+// SurveyKeys reports whether one log has dropped records without saving their Unique keys. See unique.NewSurvey.
 func (internalAPI) SurveyKeys(ctx context.Context, s *Stream, fields []string, after int64) (unique.Survey, error) {
 	if remote, ok := s.log().(surveyedLog); ok {
 		return remote.SurveyKeys(ctx, fields, after)
@@ -405,7 +406,7 @@ func (internalAPI) SurveyKeys(ctx context.Context, s *Stream, fields []string, a
 	return unique.NewSurvey(v.Snapshots[0], fields, after)
 }
 
-// explain converts a unique.Refusal of rows into a *DuplicateError or ErrKeysGone. Other errors are returned unchanged.
+// explain converts a *unique.Refusal of a batch into a *DuplicateError or ErrKeysGone. It leaves other errors as is.
 func (u *uniqueKeys) explain(ctx context.Context, err error, rows []byte) error {
 	r, refused := errors.AsType[*unique.Refusal](err)
 	if !refused {

@@ -14,11 +14,11 @@ import (
 
 // QueryOptions are rarely needed settings of QueryWith.
 type QueryOptions struct {
-	// Streams supplies the additional streams that the query reads, by parameter name. They may come from any store. If
-	// any of them is in another store or uses an earlier schema version, the query runs in this process and downloads
-	// the remote records.
+	// Streams supplies the query's other input streams, keyed by the name of the query parameter. They may come from
+	// any store. If any of them is in another store or uses an earlier schema version, the query runs in this process
+	// and downloads the remote records.
 	Streams map[string]*Stream
-	// Progress is as in report.Options. It is not called for a query on a server.
+	// Progress, if not nil, is called as the query advances (see report.Options), unless the query runs on a server.
 	Progress func(done, total int64)
 }
 
@@ -116,7 +116,7 @@ func (s *Stream) query(ctx context.Context, r report.Request, w report.Writer, o
 			prefix, _ = definition.Params[at].SplitStream(r.Args[param])
 		}
 		r.Args[param], given[other.Name()] = prefix+other.Name(), other
-		remote = remote && other.store == s.store && other.isNewest() // a server would open the newest version
+		remote = remote && other.store == s.store && other.isNewest() // a server would use the newest schema
 	}
 	if remote {
 		return executor.Query(ctx, r, w)

@@ -23,7 +23,7 @@ func (t Typed[T]) Rebuild(ctx context.Context, apply func(T)) error {
 	if err != nil {
 		return err
 	}
-	if err := writer.Close(); err != nil { // a directory stays locked for as long as t is open
+	if err := writer.Close(); err != nil { // t still holds the directory's write lock after this Close
 		return err
 	}
 	ctx = wait.Linearizable(ctx)

@@ -6,7 +6,7 @@ import (
 	"example.com/ledger/stream"
 )
 
-// Records is one step of a scan. Every field except Cursor is valid only until the next iteration.
+// Records is the batch of records that one iteration of a scan yields. Only Cursor stays valid after that iteration.
 type Records struct {
 	// Segment holds the matching records, and possibly others. For a plain stream in this process it is the mmapped
 	// file itself, so a column is read, and its checksum verified, only when it is used.
@@ -15,7 +15,7 @@ type Records struct {
 	At []uint32
 	// Partitions has the partition of each element of At. It is nil unless a set is scanned.
 	Partitions []int
-	// Cursor continues the scan after this step. It is nil with an error that ends the scan.
+	// Cursor is the ScanRequest.Resume that continues after these records. It is nil with an error that ends the scan.
 	Cursor Cursor
 }
 
@@ -38,7 +38,7 @@ func (r *Records) appendRowsAt(dst []byte, at []uint32) ([]byte, error) {
 	return rows, nil
 }
 
-// consecutive returns the length of the run of consecutive positions at the start of at.
+// consecutive returns how many leading elements of the slice count up by one, such as 3 for [4 5 6 9].
 func consecutive(at []uint32) int {
 	for i, position := range at {
 		if position != at[0]+uint32(i) {
@@ -50,7 +50,7 @@ func consecutive(at []uint32) int {
 
 // FromRows returns a Records that selects all the given records, which are in row format.
 //
-// Plumbing: for the locations and front ends of this module.
+// Plumbing: exported only for Ledger's own backends, servers and tools. Applications do not need it.
 func FromRows(s *schema.Schema, rows []byte, partitions []int) Records {
 	r := Records{Segment: segment.FromRecords(s, rows), Partitions: partitions}
 	r.At = make([]uint32, r.Segment.Len())
@@ -63,7 +63,7 @@ func FromRows(s *schema.Schema, rows []byte, partitions []int) Records {
 // A Cursor holds the remaining range of a scan in each partition. The caller may keep it, or store it as JSON.
 type Cursor []Span
 
-// A Span is the sequence numbers from Next.Seq up to End. A reverse scan lowers End.
+// A Span is the range [Next.Seq, End) that a scan has yet to read in one partition. A reverse scan lowers End.
 type Span struct {
 	Next stream.Position `json:"next"`
 	End  stream.Seq      `json:"end"`
@@ -71,7 +71,7 @@ type Span struct {
 	Horizon stream.Seq `json:"horizon,omitzero"`
 }
 
-// Remaining returns how many sequence numbers are left. For a following scan, 0 means caught up.
+// Remaining returns how many sequence numbers the scan has yet to read. With Follow, 0 means that it has caught up.
 func (c Cursor) Remaining() (n uint64) {
 	for _, s := range c {
 		n += uint64(s.End - min(s.End, s.Next.Seq))

@@ -12,8 +12,8 @@ import (
 // libledger, the C library, does the job of Typed for structs that are defined in other languages. This file gives it
 // the parts of Typed that it reuses.
 
-// Ensure opens a stream for raw records in the schema version o.Schema. If create is set, a missing stream is created.
-// strings names the fields that hold dictionary codes.
+// Ensure is like the function Ensure, but for raw records in the schema version o.Schema. It creates a missing stream
+// only if the argument create is true. The argument strings names the fields that hold dictionary codes.
 func (internalAPI) Ensure(ctx context.Context, db *Store, name string, o OpenOptions, c Config, create bool,
 	strings []string) (s *Stream, err error) {
 	if create {
@@ -32,7 +32,7 @@ func (internalAPI) Ensure(ctx context.Context, db *Store, name string, o OpenOpt
 }
 
 // MayEncodeAgain reports whether a batch that failed with err should be encoded with fresh dictionary codes and
-// retried. try counts the attempts from 1.
+// retried. The first argument is the number of the attempt that failed, starting at 1.
 func (internalAPI) MayEncodeAgain(try int, err error) bool {
 	return try < encodeTries && mayEncodeAgain(err)
 }
@@ -40,12 +40,12 @@ func (internalAPI) MayEncodeAgain(try int, err error) bool {
 // StoreOf returns the store in which a stream was opened.
 func (internalAPI) StoreOf(s *Stream) *Store { return s.store }
 
-// Rewound reports whether the stream has lost records before a cursor.
+// Rewound reports whether records that a scan read before reaching the cursor have since been lost, as in a restore.
 func (internalAPI) Rewound(ctx context.Context, s *Stream, cursor Cursor) bool {
 	return s.rewound(ctx, cursor)
 }
 
-// FindRequest returns the scan request that Typed.Find uses. The scan must run under wait.Linearizable.
+// FindRequest returns the scan request that Typed.Find uses. Run the scan with a context from wait.Linearizable.
 func (internalAPI) FindRequest(s *Stream, field string, ids []string) (ScanRequest, error) {
 	return s.findRequest(field, ids)
 }

@@ -15,9 +15,9 @@ import (
 	"example.com/ledger/stream"
 )
 
-// A scan finds its amendments (busts and corrections) once, when it begins, and keeps their edits for all its pages.
-// Records never change, so the edits stay valid in later views, and a bust that arrives during the scan cannot make the
-// result inconsistent.
+// A scan searches for amendments (busts and corrections) only once, when it begins, and applies the same edits to its
+// end. Records never change, so the edits stay valid in later snapshots. A bust that arrives during the scan is not
+// applied, so it cannot make the result inconsistent.
 
 var queries = query.Internal(access.Key{})
 
@@ -97,7 +97,8 @@ func (s *scanner) findAmendments(ctx context.Context, v *report.View) (err error
 	q := query.From(v.Snapshots...).Workers(s.workers).Within(s.memory)
 	q.Amend(query.AmendmentOptions{Mode: query.ApplyAmendments, OnAmendment: s.noteDoubtful()})
 	if query.HoldsExecutions(v.Snapshots[0].Versions(), v.Snapshots[0].Schema()) {
-		if d, err := s.loader()(ctx); err == nil { // a raw scan works without the dictionary
+		// On failure, continue without names: a scan does not require the dictionary.
+		if d, err := s.loader()(ctx); err == nil {
 			queries.UseNames(q, d)
 		}
 	}

@@ -11,10 +11,10 @@ import (
 	"example.com/ledger/stream"
 )
 
-// A condition may have a list of 100,000 values, and a following scan may take a step for each record. So a scan parses
-// its condition again only when the condition's meaning may have changed.
+// Parsing a condition can be slow, as it may list 100,000 values, and a scan with Follow may wake for every record. So
+// a scan parses its condition again only when the condition's meaning may have changed.
 
-// bind compiles the scan's condition into a filter for the view v, unless the current filter is still valid.
+// bind compiles the scan's Where condition into s.filter for the snapshots in v, unless s.filter is still valid.
 func (s *scanner) bind(ctx context.Context, v *report.View) error {
 	needed, err := s.needsBinding(ctx, v)
 	if err != nil || !needed {
@@ -59,14 +59,14 @@ func (s *scanner) needsBinding(ctx context.Context, v *report.View) (bool, error
 	return outdated, nil
 }
 
-// reopened reports whether a writer has reopened the stream since Where was compiled, which may change string codes.
+// reopened reports whether the stream's writer has restarted since Where was compiled, so dictionary codes may differ.
 func (s *scanner) reopened(v *report.View) bool {
 	same := func(o opening, snap *stream.Snapshot) bool { return o == openingOf(snap.Position(snap.End())) }
 	return s.request.Where != "" && !slices.EqualFunc(s.bound, v.Snapshots, same)
 }
 
-// beforeFirstRecord reports whether the newest schema version has no record yet. Until the first record, a word such as
-// "sell" in a condition may mean a standard code or a dictionary string, unless the field is declared as text.
+// beforeFirstRecord reports whether the newest schema version has no record yet. Until then, a condition is ambiguous:
+// "sell" may mean the standard numeric code for a sell, or a dictionary string, unless the field is declared as text.
 func beforeFirstRecord(v *report.View) bool {
 	return !slices.ContainsFunc(v.Snapshots, func(snap *stream.Snapshot) bool {
 		return snap.End() > max(origin(snap), stream.Seq(snap.Versions().Newest().From))

@@ -2,16 +2,17 @@ package store
 
 import "context"
 
-// A formatter lets a server that formats records on several goroutines ask a scan for larger steps. The default steps
-// are too small to share among goroutines.
+// A formatter is a context value with which a server asks a scan for more records per iteration. A server that formats
+// records in parallel needs this, because the default batches are too small to divide among goroutines.
 type formatter struct {
 	begin func(workers int) (records int)
 }
 
 type formatterKey struct{}
 
-// WithFormatter returns a context that lets the caller size a scan's pages. Before each page, the scan passes its
-// number of workers to begin. begin returns the number of records for the page and for each step, or 0 for the default.
+// WithFormatter returns a context that lets the caller choose how many records a scan reads at a time (a page). Before
+// each page, the scan calls the callback with its number of worker goroutines. The callback returns the number of
+// records for the page and for each iteration, or 0 for the default.
 func (internalAPI) WithFormatter(ctx context.Context, begin func(workers int) (records int)) context.Context {
 	return context.WithValue(ctx, formatterKey{}, formatter{begin})
 }

@@ -37,8 +37,8 @@ func (s *Stream) noteOnce(text string) {
 	}
 }
 
-// noteEvent passes a scan's warning to noteOnce. Warnings about unknown strings and range bounds have unlimited
-// variants, so only the latest text of each of these kinds is remembered, to bound memory.
+// noteEvent passes a scan's warning to noteOnce. Warnings about unknown strings and range bounds quote the request, so
+// their texts vary without limit. To bound memory, only the latest text of each of these kinds is remembered.
 func (s *Stream) noteEvent(e report.Event) {
 	if e.Kind == report.NoteUnknownString || e.Kind == report.NoteResult {
 		if last, ok := s.noted.Swap(e.Kind, e.Note); ok && last != e.Note {
@@ -48,7 +48,7 @@ func (s *Stream) noteEvent(e report.Event) {
 	s.noteOnce(e.Note)
 }
 
-// noteOnly returns a callback that passes notes of one kind to noteEvent, and drops the others.
+// noteOnly returns a callback that passes warnings of one kind to noteEvent, and drops the others.
 func (s *Stream) noteOnly(kind report.NoteKind) func(report.Event) {
 	return func(e report.Event) {
 		if e.Kind == kind {
@@ -57,7 +57,7 @@ func (s *Stream) noteOnly(kind report.NoteKind) func(report.Event) {
 	}
 }
 
-// receiver returns the function that takes the scan's notes, or nil.
+// receiver returns the callback for the scan's warnings: OnEvent if set, or else a wrapper of OnNote, or else nil.
 func (r ScanRequest) receiver() func(report.Event) {
 	if r.OnEvent != nil || r.OnNote == nil {
 		return r.OnEvent
@@ -71,7 +71,7 @@ func (s *scanner) note(kind report.NoteKind, text string) {
 	}
 }
 
-// noteRange gives the warnings about the scan's range.
+// noteRange warns of problems with the scan's range and condition, such as busts that will not be applied.
 func (s *scanner) noteRange(ctx context.Context, v *report.View) {
 	r := s.request
 	if r.OnEvent == nil {
@@ -112,7 +112,7 @@ func (s *scanner) noteRange(ctx context.Context, v *report.View) {
 }
 
 // judgeAmendments reports whether any bust or correction affects the records that the scan selects, and whether that
-// answer is certain. Trades before the scan's range count too, because the request may be one page of a longer read.
+// answer is certain. Amended trades before the scan's range count too, because the caller may be paging through them.
 func (s *scanner) judgeAmendments(ctx context.Context, v *report.View) (warns, isCertain bool) {
 	const memoryMax = 16 << 20
 	source, isLimited := s.source.(budgetedSource)
@@ -123,13 +123,15 @@ func (s *scanner) judgeAmendments(ctx context.Context, v *report.View) (warns, i
 	memory := query.NewBudget(shared, memoryMax)
 	defer memory.Reset()
 	keyed, knowsKey := s.source.(report.KeyedSource)
-	isPartition := !v.Partitioned && knowsKey && keyed.PartitionKey() != "" // the trade may be in another partition
+	// A bust's trade may be in another partition.
+	isPartition := !v.Partitioned && knowsKey && keyed.PartitionKey() != ""
 	if isPartition || slices.ContainsFunc(v.Snapshots, s.mayReachBucket) {
 		return true, false
 	}
 	_, selected, _ := queries.Split(s.filter)
 	q := query.From(v.Snapshots...).Workers(s.workers).Within(memory).Where(selected)
-	if d, err := s.loader()(ctx); err == nil { // a raw scan needs no dictionary
+	// On failure, continue without names: a scan does not require the dictionary.
+	if d, err := s.loader()(ctx); err == nil {
 		queries.UseNames(q, d)
 	}
 	if !v.Partitioned {
@@ -139,8 +141,8 @@ func (s *scanner) judgeAmendments(ctx context.Context, v *report.View) (warns, i
 	return queries.JudgeAmendments(ctx, q, nil)
 }
 
-// mayReachBucket reports whether the condition may select records in the bucket, which are not worth fetching just for
-// a warning.
+// mayReachBucket reports whether the scan's condition may select records in the bucket. If so, judgeAmendments gives
+// up, because a warning is not worth downloading those records.
 func (s *scanner) mayReachBucket(snap *stream.Snapshot) bool {
 	if len(snap.Tiered()) == 0 {
 		return false
@@ -179,7 +181,7 @@ func canBeAmended(snap *stream.Snapshot) bool {
 // tombstone was removed, or if a record with ts < since comes after all removed tombstones.
 func expiredSince(ctx context.Context, snap *stream.Snapshot, since int64) bool {
 	base, err := snap.Base()
-	if err != nil || base.Purge == 0 { // the scan reports the error
+	if err != nil || base.Purge == 0 { // an error is left for the scan itself to report
 		return false
 	}
 	earlier := query.From(snap).Seqs(base.Purge, snap.End()).Where(query.Lt("ts", since))
@@ -189,7 +191,7 @@ func expiredSince(ctx context.Context, snap *stream.Snapshot, since int64) bool 
 	return true
 }
 
-// noteFollowed warns of the first amendment that a following scan delivers.
+// noteFollowed warns once when a scan with Follow first delivers a bust or correction.
 func (s *scanner) noteFollowed(r Records) {
 	_ = disk.Guard(func() error { // the caller meets the same error when it reads the records
 		field, _ := r.Segment.Schema().Index("flags")
@@ -207,7 +209,8 @@ func (s *scanner) noteFollowed(r Records) {
 	}
 }
 
-// noteDoubtful returns a function that warns of the first amendment of each kind that cannot be applied with certainty.
+// noteDoubtful returns a callback that warns of doubtful busts and corrections, such as those whose trade is unknown or
+// ambiguous. Each kind of problem is reported only once.
 func (s *scanner) noteDoubtful() func(query.Amendment) {
 	given := map[string]bool{}
 	note := func(what string, a query.Amendment) {

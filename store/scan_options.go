@@ -10,9 +10,9 @@ import (
 	"example.com/ledger/stream"
 )
 
-// ScanParams describes the options of a scan that front ends take as text. Each is named as in the JSON of a
-// ScanRequest. To add an option, list it here and set it in ParseScan; TestScanOptions then names the front ends that
-// lack it.
+// ScanParams describes the scan options that interfaces such as ledgerctl and HTTP take as text. Each is named as in
+// the JSON of a ScanRequest. To add an option, list it here and set it in ParseScan; TestScanOptions then names the
+// interfaces that lack it.
 func (internalAPI) ScanParams() []report.Param {
 	return append(report.RangeParams(), []report.Param{
 		{Name: "amendments", Help: "apply: the net records, after busts and corrections; ignore: no warning of them"},
@@ -23,7 +23,7 @@ func (internalAPI) ScanParams() []report.Param {
 	}...)
 }
 
-// ParseScan returns the request that the arguments of ScanParams describe.
+// ParseScan builds a ScanRequest from text arguments, which are named as in ScanParams.
 func (api internalAPI) ParseScan(args report.Args, unit schema.Unit) (ScanRequest, error) {
 	numbers, switches := map[string]*uint64{"limit": new(uint64)}, map[string]bool{}
 	for _, p := range api.ScanParams() {
@@ -48,11 +48,11 @@ func (api internalAPI) ParseScan(args report.Args, unit schema.Unit) (ScanReques
 		Last: numbers["last"], Limit: *numbers["limit"], Reverse: switches["reverse"], Follow: switches["follow"]}, err
 }
 
-// ScanRequestOf returns the request that the arguments of report.RangeParams describe.
+// ScanRequestOf builds a ScanRequest from a query's range arguments, which are named as in report.RangeParams.
 //
-// Plumbing: for the locations and front ends of this module.
+// Plumbing: exported only for Ledger's own backends, servers and tools. Applications do not need it.
 func ScanRequestOf(args report.Args, unit schema.Unit) (ScanRequest, error) {
-	ranges := report.Args{"amendments": args["amendments"], "tz": args["tz"]} // a query's limit is not for its scan
+	ranges := report.Args{"amendments": args["amendments"], "tz": args["tz"]} // omit "limit": it counts result rows
 	for _, p := range report.RangeParams() {
 		ranges[p.Name] = args[p.Name]
 	}

@@ -8,18 +8,18 @@ import (
 	"example.com/ledger/stream"
 )
 
-// Taking a view for each step costs microseconds and allocations. So a scan that has caught up with a plain stream in a
-// directory uses a fast path, which passes on the writer's in-memory batches directly. Gaps, rewinds, sealed files,
-// errors and the limit end the fast path; the next regular page handles them as for any scan.
+// Taking a snapshot for each batch costs microseconds and allocations. So a scan that has caught up with an
+// unpartitioned local stream uses a fast path, which yields the writer's in-memory batches directly. At a gap, a
+// rewind, a sealed file, an error or the request's Limit, the scan returns to the regular path, which handles the case.
 
 // A recentSource is a report.Source that may offer the writer's newest batches from memory.
 type recentSource interface {
-	// Recent yields the batches after from while they are still in memory. It returns nil if it cannot serve them.
+	// Recent yields the batches after the given position while they are in memory. It returns nil if it cannot do so.
 	Recent(ctx context.Context, from stream.Position) iter.Seq2[stream.Batch, error]
 }
 
-// followRecent yields new records directly from the writer's memory. It returns when a snapshot is needed, or after
-// follow.Recheck. followed is false if the scan cannot use this fast path at all.
+// followRecent yields new records directly from the writer's memory. It returns when a snapshot is needed, or once the
+// duration follow.Recheck has passed. The first result is false if the scan cannot use this fast path at all.
 func (s *scanner) followRecent(ctx context.Context) (followed bool, err error) {
 	source, ok := s.source.(recentSource)
 	if !ok || !s.plain || s.outdated != nil || s.undecided || s.admit != nil {
@@ -47,8 +47,8 @@ func (s *scanner) followRecent(ctx context.Context) (followed bool, err error) {
 	return true, nil
 }
 
-// selectRecent sets records.At to the matching records of an in-memory batch that ends at next. It returns false if the
-// batch must be read through a snapshot instead.
+// selectRecent sets records.At to the matching records of an in-memory batch. The second argument is the position after
+// the batch. The result is false if the batch must be read through a snapshot instead.
 func (s *scanner) selectRecent(records *Records, next *stream.Position) bool {
 	n := records.Segment.Len()
 	continues := stream.Seq(records.Segment.First()) == s.cursor[0].Next.Seq

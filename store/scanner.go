@@ -38,28 +38,28 @@ type scanner struct {
 
 	cursor Cursor
 	spare  Cursor // preallocated spans for copyCursor
-	left   uint64 // records that remain until the limit
+	left   uint64 // how many more records the request's Limit allows
 	filter *query.Filter
 	// outdated reports whether new dictionary strings have changed the meaning of Where. It is nil if they cannot.
 	outdated  func(context.Context) (bool, error)
 	undecided bool             // Where was compiled before the first record: see beforeFirstRecord
-	bound     []opening        // each partition's writer session when Where was compiled
-	meanings  *schema.Meanings // the meanings with which Where was compiled
+	bound     []opening        // which run of each partition's writer was current when Where was compiled
+	meanings  *schema.Meanings // the stream's Config.Meanings when Where was compiled
 	plain     bool             // the stream is neither partitioned nor compacted, as of the last page
-	// due holds the sequence number at which the next page stops in each partition, when following a set. It is the
-	// partition's end as of one merge delay ago, which gives late records of other partitions time to arrive.
+	// due holds, for each partition, where the next page of a scan with Follow stops: at the end that the partition had
+	// one merge delay ago. The delay lets other partitions' late records arrive in time to be merged by ts.
 	due []stream.Seq
 
 	examined, total int64
-	workers         int // goroutines for the current step
-	wanted          int // records per step that a server asked for, or 0: see WithFormatter
+	workers         int // how many goroutines may read in parallel now
+	wanted          int // records per iteration that a server asked for, or 0: see WithFormatter
 
-	amended      []*query.Filter   // a filter per partition, if amendments apply: see scan_amendments.go
-	pinned       []stream.Position // each partition's position up to which amendments were searched
-	memory       *query.Budget     // the memory budget of amended; may be nil
-	watchesFlags bool              // warn when the first amendment is delivered
+	amended      []*query.Filter   // for each partition, the filter that applies busts and corrections, if asked
+	pinned       []stream.Position // for each partition, where the search for busts and corrections ended
+	memory       *query.Budget     // limits the memory of the filters in s.amended; may be nil
+	watchesFlags bool              // warn when the first bust or correction is delivered
 
-	all      positions // all and selected are buffers that followRecent reuses
+	all      positions // 0, 1, 2...: followRecent's Records.At when every record matches
 	selected []uint32
 }
 
@@ -97,7 +97,7 @@ func (s *scanner) run(ctx context.Context) error {
 	return err
 }
 
-// pending reports whether records are ready for a page.
+// pending reports whether any partition has unread records that the scan may read now.
 func (s *scanner) pending() bool {
 	for i, span := range s.cursor {
 		if span.Next.Seq < span.End && (s.due == nil || i < len(s.due) && span.Next.Seq < s.due[i]) {
@@ -107,7 +107,7 @@ func (s *scanner) pending() bool {
 	return false
 }
 
-// step calls f with a new view of the stream. After releasing the view, it yields a checkpoint if the request asks.
+// step calls f with new snapshots of the stream. It then releases them, and yields a checkpoint if requested.
 func (s *scanner) step(ctx context.Context, f func(context.Context, *report.View) error) error {
 	if err := s.withView(ctx, f); err != nil || !s.request.Checkpoints {
 		return err
@@ -130,7 +130,7 @@ func (s *scanner) withView(ctx context.Context, f func(context.Context, *report.
 	if s.admit == nil && !s.request.Follow {
 		s.workers = parallel.Processors()
 	}
-	empty := s.request.To != nil && *s.request.To == 0 // a consumer starts with such a scan, and must not wait
+	empty := s.request.To != nil && *s.request.To == 0 // Consume begins with an empty scan, which must not queue
 	if s.admit != nil && !s.live() && !empty {
 		slot, workers, done, err := s.admit(ctx)
 		if err != nil {
@@ -145,7 +145,7 @@ func (s *scanner) withView(ctx context.Context, f func(context.Context, *report.
 		return err
 	}
 	defer v.Close()
-	if err := s.bind(ctx, v); err != nil { // after the view, so the dictionary has the strings of all its records
+	if err := s.bind(ctx, v); err != nil { // after taking v, so that the dictionary has every string in v
 		return err
 	}
 	if err = f(ctx, v); err != nil && errors.Is(err, ctx.Err()) {
@@ -179,7 +179,7 @@ func (s *scanner) copyCursor() Cursor {
 	return c
 }
 
-// resolve turns the request into a cursor.
+// resolve sets s.cursor to the range of sequence numbers that the request selects in each partition.
 func (s *scanner) resolve(ctx context.Context, v *report.View) error {
 	r := s.request
 	if s.cursor = slices.Clone(r.Resume); len(s.cursor) == 0 {
@@ -194,7 +194,7 @@ func (s *scanner) resolve(ctx context.Context, v *report.View) error {
 		span := &s.cursor[0]
 		span.Next.Seq, span.End = *cmp.Or(r.From, &span.Next.Seq), min(span.End, *cmp.Or(r.To, &span.End))
 		if r.From != nil {
-			span.Next.Session = 0 // skip the rollback check: From may be beyond the current writer's records
+			span.Next.Session = 0 // disable the check for lost records, because From may be beyond the stream's end
 		}
 	}
 	if err := s.update(ctx, v); err != nil {
@@ -214,7 +214,7 @@ func (s *scanner) resolve(ctx context.Context, v *report.View) error {
 
 var errLagging = fmt.Errorf("%w: the cursor is ahead of this copy of the stream", stream.ErrRange)
 
-// update checks the cursor against a new view, and extends it when following.
+// update checks that the cursor is still valid in the new snapshots v. With Follow, it also extends the cursor's ends.
 func (s *scanner) update(_ context.Context, v *report.View) error {
 	if len(s.cursor) > len(v.Snapshots) {
 		return cmp.Or(v.Snapshots[0].Check(s.cursor[0].Next), errLagging)
@@ -227,14 +227,16 @@ func (s *scanner) update(_ context.Context, v *report.View) error {
 		span, snap := &s.cursor[i], v.Snapshots[i]
 		err := snap.Check(span.Next)
 		rewound, ok := errors.AsType[*stream.RewoundError](err)
-		if err != nil && (!ok || s.request.applies()) { // a rewind may have removed amendments already applied
+		// With AmendmentsApply, a rewind is fatal too: it may have removed busts that were already applied.
+		if err != nil && (!ok || s.request.applies()) {
 			return err
 		}
 		now := snap.Position(span.Next.Seq)
 		if ok {
 			now = snap.Position(rewound.To)
 		} else if now.Seq > snap.End() {
-			now.Session = span.Next.Session // keep the old session, to detect a rollback once the next writer starts
+			// Keep the old writer's ID, so that lost records are noticed when a new writer starts.
+			now.Session = span.Next.Session
 		}
 		switch {
 		case s.request.Follow:
@@ -267,7 +269,7 @@ func origin(snap *stream.Snapshot) stream.Seq {
 func (s *scanner) seekLast(ctx context.Context, v *report.View, n uint64) error {
 	back := *s
 	back.cursor, back.left, back.admit, back.request.Reverse = slices.Clone(s.cursor), n, nil, true
-	back.yield = func(Records, error) bool { return true } // the forward scan reports gaps and corruption
+	back.yield = func(Records, error) bool { return true } // ignore errors: the forward scan will report them
 	if err := back.read(ctx, v); err != nil || back.left > 0 {
 		return err
 	}
@@ -287,7 +289,7 @@ func (s *scanner) page(ctx context.Context, v *report.View) error {
 	return s.read(ctx, v)
 }
 
-// await waits for new records. For a plain stream it also reads them.
+// await waits for new records. For an unpartitioned stream it also reads and yields the next page of them.
 func (s *scanner) await(ctx context.Context) error {
 	if s.cursor.Remaining() == 0 {
 		if err := s.awaitAny(ctx); err != nil {

@@ -22,11 +22,11 @@
 //
 // # Plumbing
 //
-// Programs do not need the following names. They connect this package to the locations and front ends of this module:
+// Programs do not need the following names. They connect this package to its backends, servers and tools:
 //
-//   - what a location implements: [Backend], [Driver], [Log], [Pipeline], [Receipt], [Executor],
+//   - what a backend implements: [Backend], [Driver], [Log], [Pipeline], [Receipt], [Executor],
 //     [OnDemandSource] and [Extension];
-//   - what a location or front end calls: [New], the function [Scan], [ScanRequestOf], [FromRows], [ConfigOf],
+//   - what a backend, server or tool calls: [New], the function [Scan], [ScanRequestOf], [FromRows], [ConfigOf],
 //     [CommonVersions], [KeyIn] and [Internal].
 package store
 
@@ -49,20 +49,20 @@ type Store struct {
 	backend Backend
 	senders *sync.Map // its keys are the *sender of each open Producer
 
-	askedCodes     *sync.Map // the set of fields (by fieldKey) whose dictionary codes the program has requested
-	integerWriters *sync.Map // maps a fieldKey to the local *Stream that appends plain integers to the field
+	askedCodes     *sync.Map // a set of fieldKey: the fields whose dictionary codes the program has asked for
+	integerWriters *sync.Map // maps a fieldKey to a local *Stream that appends numbers, not strings, to it
 
 	keepsFlags bool // messages name ledgerctl flags rather than Go fields: see flag_names.go
 }
 
 // New returns the Store of a backend. Programs call connect.Open instead.
 //
-// Plumbing: for the locations and front ends of this module.
+// Plumbing: exported only for Ledger's own backends, servers and tools. Applications do not need it.
 func New(b Backend) *Store {
 	return &Store{backend: b, senders: new(sync.Map), askedCodes: new(sync.Map), integerWriters: new(sync.Map)}
 }
 
-// Backend returns the argument of New. It is for the packages of this module.
+// Backend returns the backend that was passed to New. Only Ledger's own packages need it.
 func (s *Store) Backend() Backend { return s.backend }
 
 // OpenOptions configure an open stream.
@@ -78,7 +78,7 @@ type OpenOptions struct {
 	// scan or query with Follow: see client.Stream.Tail.
 	MaxStaleness *time.Duration
 	// KeyFunc chooses each appended record's partition, for a set that was created with a key function. It receives
-	// records in the schema version given by Schema, so set Schema too if the schema has changed.
+	// records in the version OpenOptions.Schema, so set that option too if the stream has several schema versions.
 	KeyFunc partition.KeyFunc
 }
 

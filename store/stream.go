@@ -25,10 +25,10 @@ type Stream struct {
 	name    string // without the partition suffix
 	driver  Driver
 	keyFunc partition.KeyFunc
-	keyed   *schema.Schema // the schema that keyFunc expects; nil if the schema version is ambiguous
+	keyed   *schema.Schema // the schema that keyFunc expects; nil if the caller chose none of several versions
 	member  int
 	plain   bool // the stream is not a set, and can never become one
-	owner   bool // Close closes the driver
+	owner   bool // Close closes the driver; false for a result of Partition
 	closed  *atomic.Bool
 	warned  *atomic.Bool // the warning about an unnumbered batch has been given
 	noted   *sync.Map    // the warnings already given, so that each appears once
@@ -36,10 +36,10 @@ type Stream struct {
 	assumed bool // the stream had several schema versions at Open, and the caller chose none
 	chosen  bool // the caller chose the schema version
 
-	fields   *structs.Struct // the struct that the handle is bound to by name, or nil
-	early    uint64          // a smaller ts causes a warning about its unit: see endOf1970
+	fields   *structs.Struct // the struct type given to Ensure or BindByName, or nil
+	early    uint64          // a ts below this value causes a warning about its unit: see endOf1970
 	sawEarly *atomic.Bool
-	times    numberTimes // the numeric times of the bound struct
+	times    numberTimes // checks the unit of the times that the caller's struct holds as numbers
 
 	untilAppend *atomic.Pointer[string] // a warning that waits for the first append, or nil
 }
@@ -63,8 +63,8 @@ func (s *Stream) Partitions() int {
 	return s.driver.Layout().Partitions
 }
 
-// Partition returns one partition of a set, which behaves like a plain stream. It is valid until s
-// is closed. The error is stream.ErrNotFound.
+// Partition returns one partition of a set, which behaves like an unpartitioned stream. The result is valid until s is
+// closed. If there is no such partition, the error is stream.ErrNotFound.
 func (s *Stream) Partition(index int) (*Stream, error) {
 	switch n := s.Partitions(); {
 	case n == 0:
@@ -108,8 +108,8 @@ func (s *Stream) usable(ctx context.Context) error {
 
 func (s *Stream) log() Log { return s.driver.Log(max(0, s.member)) }
 
-// Log returns the Log of a plain stream or one partition. For a set, it returns an error that says that operation needs
-// a single partition. It is for the packages of this module.
+// Log returns the Log of an unpartitioned stream or one partition. For a set, it returns an error that says that the
+// named operation needs a single partition. Only Ledger's own packages need it.
 func (s *Stream) Log(ctx context.Context, operation string) (Log, error) {
 	if s.Partitions() > 0 {
 		return nil, fmt.Errorf("%w: %s belongs to one partition: name it, as in %s",
@@ -137,7 +137,7 @@ func (s *Stream) Layout() partition.Layout {
 	return l
 }
 
-// Source gives access to snapshots, for package query. At a remote location, taking a view
+// Source gives access to snapshots of the stream, for package query. Taking a snapshot of a stream on a server
 // downloads the records, so prefer Scan and Query.
 func (s *Stream) Source() report.Source {
 	if s.member != whole {
@@ -167,8 +167,8 @@ func (s *Stream) inPartition(index int, err error) error {
 	return fmt.Errorf("partition %d: %w", index, err)
 }
 
-// Dictionary returns the strings that codes stand for. The result may be shared: Clone it before
-// changing it. It covers every record that was read before the call.
+// Dictionary returns the strings that dictionary codes stand for. It has the strings of every record that was read
+// before the call. The result may be shared, so Clone it before changing it.
 func (s *Stream) Dictionary(ctx context.Context) (*dictionary.Dictionary, error) {
 	d, err := s.dictionary(ctx, s.Source().Dictionary)
 	if err != nil {
@@ -194,7 +194,7 @@ func (s *Stream) DictionaryOnDemand(ctx context.Context) (*dictionary.Dictionary
 
 // An OnDemandSource is a report.Source that supports Stream.DictionaryOnDemand.
 //
-// Plumbing: for the locations and front ends of this module.
+// Plumbing: exported only for Ledger's own backends, servers and tools. Applications do not need it.
 type OnDemandSource interface {
 	DictionaryOnDemand(ctx context.Context) (*dictionary.Dictionary, error)
 }
@@ -211,7 +211,7 @@ func (s *Stream) dictionary(ctx context.Context,
 	return d, nil
 }
 
-// Close closes the stream and its producers. It does nothing on a result of Partition, or if called again.
+// Close closes the stream and its producers. It does nothing on a handle returned by Partition, or if called again.
 func (s *Stream) Close() error {
 	if !s.owner || s.closed.Swap(true) {
 		return nil

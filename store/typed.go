@@ -21,7 +21,7 @@ type Typed[T any] struct {
 	codec *structs.Codec // nil if T has the memory layout of a record
 	codes *codeCaches    // codecs that cache dictionary codes; nil unless T has dictionary strings
 
-	direct   *atomic.Pointer[direct] // the fast path for appends; nil for a result of Partition
+	direct   *atomic.Pointer[direct] // cached writer for fast appends; nil in a handle from Partition
 	integers *integerFields
 }
 
@@ -126,7 +126,8 @@ func (t Typed[T]) Encode(ctx context.Context, dst []byte, values []T) ([]byte, e
 		t.s.Schema().ClearPadding(rows[len(dst):])
 		return rows, nil
 	}
-	if t.codes != nil && codeguard.IsOrNoCode(ctx) { // a temporary codec, so that NoCode is never cached
+	// Unknown strings get a placeholder code. Use a temporary codec, to keep that code out of the shared cache.
+	if t.codes != nil && codeguard.IsOrNoCode(ctx) {
 		return t.codes.newCodec(&readCache{Stream: t.codes.s}).Encode(ctx, dst, structs.ValuesOf(values))
 	}
 	if t.codes != nil && codeguard.IsOnlyKnown(ctx) {
@@ -137,8 +138,8 @@ func (t Typed[T]) Encode(ctx context.Context, dst []byte, values []T) ([]byte, e
 	return rows, err
 }
 
-// encode converts values to rows, for a Typed that has a codec. Pass g to the append of the rows, to detect stale
-// dictionary codes. queued means that a Producer will send the rows.
+// encode converts values to rows, for a Typed that has a codec. Pass the returned Guard to the append, which then
+// detects stale dictionary codes. The argument queued is true if a Producer will send the rows.
 func (t Typed[T]) encode(ctx context.Context, dst []byte, values []T,
 	queued bool) (rows []byte, g *codeguard.Guard, err error) {
 	codec := t.codec

@@ -17,13 +17,13 @@ import (
 )
 
 // codeCaches holds the codecs of a struct with dictionary strings. Each codec caches dictionary codes. Whenever codes
-// may have changed, as in a restore, a new epoch begins and the codecs are replaced. Appends and reads use separate
-// codecs, because a reader gets its codes without the writer's lock, perhaps from records that a restore has removed.
+// may have changed, as in a restore, a new epoch begins and the codecs are replaced. Reads have their own codec: they
+// take no writer's lock, so they may cache codes that a restore has removed, and appends must not use such codes.
 type codeCaches struct {
 	s        *Stream
 	source   codeguard.Source
 	memory   *codeguard.Memory
-	bound    uint64 // the epoch in which the struct was bound
+	bound    uint64 // the epoch of the dictionary codes when the Typed was created
 	newCodec func(structs.Stream) *structs.Codec
 
 	writing atomic.Pointer[writeCache]
@@ -39,7 +39,7 @@ func newCodeCaches(s *Stream, newCodec func(structs.Stream) *structs.Codec) *cod
 }
 
 // A writeCache caches dictionary codes for appends, until the codes may have changed (a new epoch). It intercepts the
-// codec's calls of Intern, so that guard records every code in use.
+// codec's calls of Intern to note each code in its Guard, with which an append checks that the codes are still valid.
 type writeCache struct {
 	*Stream
 	codec  *structs.Codec
@@ -92,8 +92,8 @@ func mayEncodeAgain(err error) bool {
 	return errors.Is(err, codeguard.ErrChanged) && !errors.Is(err, ErrFateUnknown) && !errors.Is(err, ErrPartial)
 }
 
-// An opening identifies one session of a partition's writer, from open to close. It includes the session's ID because
-// the lineage, which counts restores, does not change when a disk volume is rolled back.
+// An opening identifies one run of a partition's writer, from open to close. lineage counts the restores from backup.
+// session is the ID of the run, and is needed because rolling back a disk volume does not change lineage.
 type opening struct{ lineage, session uint64 }
 
 func openingOf(p stream.Position) opening { return opening{p.Lineage, p.Session} }
@@ -154,7 +154,7 @@ func (c *codeCaches) forReading(cursor Cursor) *readCache {
 	}
 	r := &readCache{Stream: c.s, epoch: epoch, openings: map[[16]byte]opening{}}
 	r.codec = c.newCodec(r)
-	if old != nil { // keep the old entries, or readers of different partitions would keep replacing the cache
+	if old != nil { // keep the other partitions' entries, or their readers would keep replacing the cache
 		maps.Copy(r.openings, old.openings)
 	}
 	for _, span := range cursor {
@@ -164,7 +164,7 @@ func (c *codeCaches) forReading(cursor Cursor) *readCache {
 	return r
 }
 
-// forDecoding returns the codec for the records read up to cursor. It has only the strings that are already cached.
+// forDecoding returns the codec for the records read up to cursor. Unlike load, it fetches no missing strings.
 func (c *codeCaches) forDecoding(cursor Cursor) *structs.Codec {
 	if !c.met.Load() {
 		c.met.Store(true)
@@ -179,7 +179,7 @@ func (c *codeCaches) load(ctx context.Context, s *Stream, cursor Cursor, rows []
 	if err := r.codec.Load(ctx, rows); err != nil {
 		return nil, err
 	}
-	// The records may have arrived before a restore, and their strings after it.
+	// If the stream was restored after the records were read, the strings just loaded may not match their codes.
 	if epoch, _ := c.source.CodesEpoch(); epoch != c.bound && r.loads.Load() != before && s.rewound(ctx, cursor) {
 		c.reading.Store(nil)
 		return nil, fmt.Errorf("%w: the stream went back after these records were read: read again", report.ErrDictionary)
@@ -191,7 +191,7 @@ func (c *codeCaches) load(ctx context.Context, s *Stream, cursor Cursor, rows []
 // ignores other errors, which the caller's own scan will meet.
 func (s *Stream) rewound(ctx context.Context, cursor Cursor) bool {
 	if !slices.ContainsFunc(cursor, func(span Span) bool { return openingOf(span.Next) != opening{} }) {
-		return false // the cursor has no writer session, as in a cluster, which never rewinds
+		return false // the cursor names no run of a writer, as in a cluster, which never loses records
 	}
 	empty := slices.Clone(cursor)
 	for i := range empty {

@@ -11,17 +11,17 @@ import (
 	"example.com/ledger/stream"
 )
 
-// This file is the fast path for appends to a plain stream in a directory. The layers between a Typed and the engine
-// choose the same partition, writer, schema version and codes for every append, so the handle caches those choices
-// after the first append. The engine refuses the cached writer once any of them may have changed. Every unusual case
-// takes the general path, so that each rule and error is implemented only once.
+// This file is the fast path for appends to an unpartitioned stream in a directory. Every such append uses the same
+// partition, writer, schema version and dictionary codes, so a Typed caches them after its first append. Once any of
+// them may have changed, the cached writer refuses appends. Every unusual case takes the general path, so that each
+// rule and error is implemented only once.
 
 var streams = stream.Internal(access.Key{})
 
 // A lender is a Log that can hand out its writer, if the writer is in this process.
 type lender interface {
-	// Lend returns the open writer, for unnumbered appends, or nil. Once the writer is no longer valid, appends to it
-	// fail with stream.ErrClosed.
+	// Lend returns the open writer, or nil if there is none. Use it only for appends without a producer's batch number.
+	// Once the writer is no longer valid, appends to it fail with stream.ErrClosed.
 	Lend() *stream.Stream
 }
 
@@ -33,7 +33,7 @@ type direct struct {
 	width  int
 }
 
-// resolve enables the fast path for later appends, if possible.
+// resolve caches the local writer and codec in t.direct, if possible, so that later appends can take the fast path.
 func (t *Typed[T]) resolve() {
 	l, ok := t.s.log().(lender)
 	if !ok || t.direct == nil || t.direct.Load() != nil {
@@ -53,7 +53,7 @@ func (t *Typed[T]) resolve() {
 // directWords is the size, in 8-byte words, of the largest record that the fast path encodes on the stack.
 const directWords = 32
 
-// directRows returns values as rows, using record as a buffer if needed. It returns nil if the general path is needed.
+// directRows converts values to rows for the fast path, using the array as a buffer. It returns nil if it cannot.
 func directRows[T any](d *direct, values []T, record *[directWords]uint64) []byte {
 	first := unsafe.Pointer(unsafe.SliceData(values))
 	if d.codec == nil {
@@ -65,7 +65,7 @@ func directRows[T any](d *direct, values []T, record *[directWords]uint64) []byt
 	return nil
 }
 
-// appendPlain implements Append. It appends the outcome to result, so that the caller can keep that slice on its stack.
+// appendPlain implements Append. It appends the outcome to the given slice, which can then stay on the caller's stack.
 func (t *Typed[T]) appendPlain(ctx context.Context, values []T, result []Appended) ([]Appended, error) {
 	var d *direct
 	if t.direct != nil {

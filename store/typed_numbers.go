@@ -13,7 +13,7 @@ import (
 // may intend that, because codes also come from copied records, other stores and configuration. So such an append
 // causes a warning rather than an error.
 
-// A fieldKey identifies a field of a stream or set, by the field's original name.
+// A fieldKey identifies a field of a stream or partition set. It uses the name that the field had before any rename.
 type fieldKey struct {
 	id   [16]byte
 	name string
@@ -23,13 +23,13 @@ func (s *Stream) fieldKey(field string) fieldKey {
 	return fieldKey{s.driver.Layout().ID, s.Versions().Original(field)}
 }
 
-// A codeWatcher is a remote Driver. Its server calls report if integers are appended to a field that holds dictionary
-// strings. Only writers opened after the call of WatchCodes are watched.
+// A codeWatcher is a remote Driver that calls back when its server sees raw integers appended to a field that holds
+// dictionary strings. The server watches only the writers that are opened after the call of WatchCodes.
 type codeWatcher interface {
 	WatchCodes(fields []string, report func(field string))
 }
 
-// integerFields tracks the fields that a Typed's struct holds as integers, but that could also get dictionary strings.
+// integerFields tracks a struct's integer fields, to warn if the stream treats their values as dictionary codes.
 type integerFields struct {
 	s     *Stream
 	names []string
@@ -68,7 +68,7 @@ func (f *integerFields) watch() {
 
 // check warns, once, if the struct appends integers to a field that already has dictionary strings. In a directory, the
 // caller must hold the writer's lock, so that only this store can add strings later. A server makes this check itself,
-// except for numbered batches, which use no handle.
+// except for batches with a producer's batch number, so check skips other remote batches.
 func (f *integerFields) check(ctx context.Context, numbered bool) {
 	serverWatches := f.remote && !numbered
 	if serverWatches || f.checked.Load() {
@@ -76,7 +76,7 @@ func (f *integerFields) check(ctx context.Context, numbered bool) {
 	}
 	f.checked.Store(true)
 	d, err := f.s.DictionaryOnDemand(ctx)
-	if err != nil { // a gateway may lack the read role
+	if err != nil { // skip the check: a client may be allowed to append but not to read
 		return
 	}
 	for _, name := range f.names {
@@ -86,8 +86,8 @@ func (f *integerFields) check(ctx context.Context, numbered bool) {
 	}
 }
 
-// internForStruct is like Intern, for a field with the tag dict, whose codes the program does not see. It warns any
-// handle that appends integers to the same field.
+// internForStruct is like Intern, but serves a struct field tagged dict, so the program never sees the codes. If
+// another handle of this store appends raw integers to the same field, internForStruct gives a warning.
 func (s *Stream) internForStruct(ctx context.Context, field string, values ...string) ([]uint64, error) {
 	codes, err := s.internChecked(ctx, field, entriesOf(values))
 	if err != nil {

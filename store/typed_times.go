@@ -12,12 +12,12 @@ import (
 // numberTimes checks the times that a struct holds as numbers. Only a value's magnitude can reveal a wrong unit.
 type numberTimes struct {
 	fields []structs.NumberTime
-	// Plausible times run from early to early+span: from 1971 to the year 9999, or as far as the unit reaches.
+	// A plausible time is in [early, early+span]: from 1971 to the year 9999, or to the largest int64 if that is less.
 	early, span uint64
 }
 
 func newNumberTimes(s *Stream, fields []structs.NumberTime) numberTimes {
-	if s.early == 0 { // see endOf1970
+	if s.early == 0 { // time units are not checked inside a server: see endOf1970
 		return numberTimes{}
 	}
 	late, perSecond := int64(math.MaxInt64), s.Schema().Unit().PerSecond()

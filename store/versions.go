@@ -11,13 +11,13 @@ import (
 	"example.com/ledger/stream"
 )
 
-// knownVersions holds the longest schema history seen by any of the handles that derive from one call of Open.
+// knownVersions holds the longest schema history seen so far. All handles derived from one call of Open share it.
 type knownVersions struct {
 	mu      sync.Mutex
 	history *schema.History
 }
 
-// learn adopts the history h if it has more versions, and the meanings m if they are newer. h may be nil.
+// learn stores h if it has more schema versions than the known history, and m if it is newer. h may be nil.
 func (k *knownVersions) learn(h *schema.History, m *schema.Meanings) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -29,17 +29,17 @@ func (k *knownVersions) learn(h *schema.History, m *schema.Meanings) {
 }
 
 // Versions returns the schema history as of Open, or of the last Alter or Describe. It is never nil. For a set, the
-// history has the versions that all partitions share; Describe tells where each version starts. A scan with Follow that
-// runs in this process also updates the history's meanings.
+// history has the versions that all partitions share; Describe tells where each version starts. A local scan with
+// Follow also updates the history's Meanings (see Config.Meanings).
 func (s *Stream) Versions() *schema.History {
 	s.known.mu.Lock()
 	defer s.known.mu.Unlock()
 	return s.known.history
 }
 
-// WithSchema returns a handle for the same open stream that appends, reads and queries in another schema version, which
-// must be the Schema or Stored of an entry in Versions. Closing either handle closes both. The error is
-// stream.ErrSchemaMismatch.
+// WithSchema returns a handle for the same open stream that appends, reads and queries in another schema version. The
+// version must be the Schema or Stored field of an entry in Versions, or the error is stream.ErrSchemaMismatch. Closing
+// either handle closes both.
 func (s *Stream) WithSchema(version *schema.Schema) (*Stream, error) {
 	h := s.Versions()
 	var own *schema.Schema
@@ -71,10 +71,10 @@ func (s *Stream) errVersionUnnamed() error {
 		"use OpenOptions.Schema, WithSchema or Bind", stream.ErrSchemaChanged, s.Name())
 }
 
-// CommonVersions returns the history that all partitions share, with the newest meanings. The partitions' histories
-// differ only while a change is being applied.
+// CommonVersions returns the schema versions that all partitions share, with the newest Meanings of any partition. The
+// partitions' histories differ only while a schema change is being applied.
 //
-// Plumbing: for the locations and front ends of this module.
+// Plumbing: exported only for Ledger's own backends, servers and tools. Applications do not need it.
 func CommonVersions(histories ...*schema.History) *schema.History {
 	shortest := histories[0]
 	var meanings *schema.Meanings
@@ -87,7 +87,7 @@ func CommonVersions(histories ...*schema.History) *schema.History {
 	return shortest.WithMeanings(meanings)
 }
 
-// learnVersions updates the known history and meanings from the settings of each partition.
+// learnVersions updates the handle's cached schema history, including its Meanings, from each partition's Config.
 func (s *Stream) learnVersions(configs []Config) {
 	for _, c := range configs {
 		s.known.learn(nil, c.Meanings)
@@ -103,12 +103,12 @@ func (s *Stream) learnVersions(configs []Config) {
 	}
 }
 
-// alterSet changes the schema or the meanings of a set, and any other settings.
+// alterSet implements Alter for a partition set, when c changes the schema or Meanings. It applies the rest of c too.
 func (s *Stream) alterSet(ctx context.Context, c stream.Change) (Config, error) {
 	if err := s.usable(ctx); err != nil {
 		return Config{}, err
 	}
-	if c.Schema == nil { // an empty schema change carries the meanings to all partitions
+	if c.Schema == nil { // only Meanings change, but AlterSchema requires a schema change, so pass an empty one
 		c.Schema = &schema.Change{}
 	}
 	config, err := s.driver.AlterSchema(ctx, c)
@@ -121,7 +121,7 @@ func (s *Stream) alterSet(ctx context.Context, c stream.Change) (Config, error) 
 
 // KeyIn returns the name of a set's key field in the schema version s. l.Key may be any name that the field has in h.
 //
-// Plumbing: for the locations and front ends of this module.
+// Plumbing: exported only for Ledger's own backends, servers and tools. Applications do not need it.
 func KeyIn(l partition.Layout, h *schema.History, s *schema.Schema) string {
 	if h == nil {
 		return l.Key
@@ -156,5 +156,5 @@ func (s *Stream) checkCodes(field string, entries []dictionary.Entry, codes []ui
 	return nil
 }
 
-// isNewest reports whether the handle has the newest of its Versions.
+// isNewest reports whether the handle uses the newest schema version that it knows of.
 func (s *Stream) isNewest() bool { return s.Schema().Equal(s.Versions().Newest().Schema) }

@@ -1,5 +1,5 @@
-// Package audit gives access to a stream's tamper evidence at every location. Package evidence documents the
-// operations. It is separate from package store so that only programs that use it link the cryptography.
+// Package audit gives access to a stream's tamper evidence, in a directory or on a server. Package evidence documents
+// the operations. Package audit is separate from package store so that only programs that use it link the cryptography.
 //
 // For a directory, pass the signing keys and anchors in connect.Options.Evidence or to local.OpenSigning. A server or
 // cluster signs with its own keys. A server without tamper evidence fails with errors.ErrUnsupported.
@@ -26,8 +26,8 @@ func (l Log) run(ctx context.Context, r evidencecall.Request) (evidencecall.Resp
 	return evidencecall.On(ctx, l.part, r)
 }
 
-// Enable permanently enables tamper evidence for a stream or all partitions of a set, and returns checkpoints
-// of their records. If it is interrupted, call it again. A cluster refuses it for one partition.
+// Enable permanently enables tamper evidence for a stream or for all partitions of a set, and returns each partition's
+// checkpoint. If Enable is interrupted, call it again. A cluster refuses to enable just one partition of a set.
 func Enable(ctx context.Context, s *store.Stream) (all []evidence.Checkpoint, err error) {
 	parts, err := s.Parts(ctx)
 	for _, part := range parts {
@@ -40,13 +40,14 @@ func Enable(ctx context.Context, s *store.Stream) (all []evidence.Checkpoint, er
 	return all, err
 }
 
-// Checkpoint syncs the stream if possible, signs a checkpoint of the durable records, and sends it to the anchors.
+// Checkpoint syncs the stream if possible, and signs a checkpoint (a Merkle root) of the durable records. It sends the
+// checkpoint to the anchors, which keep copies outside the stream.
 func (l Log) Checkpoint(ctx context.Context) (evidence.Checkpoint, error) {
 	a, err := l.run(ctx, evidencecall.Request{Do: evidencecall.Checkpoint})
 	return a.Checkpoint, err
 }
 
-// NewGeneration abandons the current Merkle trees and starts new trees.
+// NewGeneration restarts the stream's tamper evidence: it abandons the current Merkle trees and starts new trees.
 func (l Log) NewGeneration(ctx context.Context, reason string) (evidence.Checkpoint, error) {
 	a, err := l.run(ctx, evidencecall.Request{Do: evidencecall.NewGeneration, Reason: reason})
 	return a.Checkpoint, err
@@ -64,7 +65,7 @@ func (l Log) Status(ctx context.Context) (Status, error) {
 	return Status{a.Status, a.Signer}, err
 }
 
-// Entries yields the audit log of the current generation, starting at the index from. It stops after an error.
+// Entries yields the audit log of the current Merkle trees, starting at the given index. It stops after an error.
 func (l Log) Entries(ctx context.Context, from int64) iter.Seq2[evidence.Entry, error] {
 	return func(yield func(evidence.Entry, error) bool) {
 		for next := max(from, 0); ; next += evidencecall.EntriesMax {
@@ -85,12 +86,12 @@ func (l Log) Entries(ctx context.Context, from int64) iter.Seq2[evidence.Entry, 
 	}
 }
 
-// Prove returns a proof that the checkpoint at covers the record seq. A zero at means the newest checkpoint.
+// Prove returns a proof that the given checkpoint covers record seq. A zero Checkpoint selects the newest checkpoint.
 func (l Log) Prove(ctx context.Context, seq stream.Seq, at evidence.Checkpoint) (*evidence.Proof, error) {
 	return proofOf(l.run(ctx, evidencecall.Request{Do: evidencecall.Prove, Seq: uint64(seq), At: at}))
 }
 
-// ProveConsistency returns a proof that newer extends older. A zero newer stands for the newest checkpoint.
+// ProveConsistency proves that the second checkpoint extends the first. If the second is zero, the newest is used.
 func (l Log) ProveConsistency(ctx context.Context, older, newer evidence.Checkpoint) (*evidence.Proof, error) {
 	return proofOf(l.run(ctx, evidencecall.Request{Do: evidencecall.Consistency, Older: older, At: newer}))
 }

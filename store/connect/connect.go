@@ -31,13 +31,13 @@ type Options struct {
 	// Client configures the connection to a server. If Token, TLS and Credentials are unset, they are looked up as
 	// ledgerctl does, and read again for each connection: see docs/serving.md.
 	Client client.Options
-	// Stream configures the writers of a directory. By default they accept commands from ledgerctl
-	// and upload to their bucket, as a server does.
+	// Stream configures the writers of streams in a local directory. By default these writers accept commands from
+	// ledgerctl, and upload segments to the stream's bucket, as a server does.
 	Stream stream.OpenOptions
-	// Evidence has the signing keys and anchors for a directory's streams that have tamper evidence. A server signs
-	// with its own keys. See package store/audit.
+	// Evidence holds the keys that sign checkpoints, and the anchors that keep copies of them, for tamper-evident
+	// streams in a directory. A server signs with its own keys. See package store/audit.
 	Evidence evidence.Options
-	// OnRecovery, if not nil, is called whenever a partition of a directory is opened for writing.
+	// OnRecovery, if not nil, receives the crash recovery report whenever a local partition is opened for writing.
 	OnRecovery func(stream.OpenReport)
 	// OnNote, if not nil, receives warnings, such as that a query had to download its records.
 	OnNote func(string)

@@ -14,15 +14,15 @@ import (
 type BackupOptions struct {
 	// Quick has the same meaning as in stream.BackupOptions.
 	Quick bool
-	// Order lists streams to copy first. List a derived stream, such as an output, before its input. Backup finds this
-	// order by itself for a replay that uses Snapshots or the default Consumer.
+	// Order lists streams to copy first. List a derived stream before the stream that it is computed from. Backup finds
+	// this order by itself for a state machine of package replay that uses Snapshots or the default Consumer.
 	Order []string
 	// OnNote, if not nil, receives warnings.
 	OnNote func(string)
 }
 
-// Backup creates or updates a copy in dest of all streams in dir, while their writers run. A replay with
-// Options.Snapshots can continue from the copy. To restore, call Backup from the copy into an empty directory.
+// Backup copies all streams in dir to dest, or updates an earlier copy, while their writers run. Package replay can
+// resume from the copy if its Options.Snapshots is set. To restore, call Backup from the copy into an empty directory.
 func Backup(ctx context.Context, dir, dest string, o BackupOptions) error {
 	if o.OnNote == nil {
 		o.OnNote = func(string) {}

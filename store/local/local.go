@@ -18,10 +18,10 @@ import (
 
 // Options configure a Store.
 type Options struct {
-	// Stream configures the writers. By default they accept commands from ledgerctl. Without a Logger, they log
-	// background failures to slog.Default. If OnEvent is nil too, they also log what retention drops.
+	// Stream configures the streams' writers, which by default accept commands from ledgerctl. If its Logger is nil,
+	// they log background failures to slog.Default. If its OnEvent is nil too, they also log what retention drops.
 	Stream stream.OpenOptions
-	// OnRecovery, if not nil, is called whenever a partition is opened for writing.
+	// OnRecovery, if not nil, receives the crash recovery report whenever a partition is opened for writing.
 	OnRecovery func(stream.OpenReport)
 	// OnNote, if not nil, receives warnings.
 	OnNote func(string)
@@ -34,8 +34,8 @@ func (o Options) host() host.Options {
 // Open opens the streams below dir, which need not exist yet. If dir is a URL, the error is stream.ErrOption.
 func Open(dir string, o Options) (*store.Store, error) { return open(dir, o.host()) }
 
-// OpenSigning is like Open, but takes the keys and anchors for streams that have tamper evidence: see package
-// store/audit. It is a separate function so that other programs do not link the cryptography.
+// OpenSigning is like Open, but takes the signing keys and other settings for tamper-evident streams: see package
+// store/audit. It is a separate function so that programs that call only Open do not link the cryptography.
 func OpenSigning(dir string, o Options, e evidence.Options) (*store.Store, error) {
 	signing := o.host()
 	if err := signing.Sign(e); err != nil {
