@@ -44,7 +44,7 @@ type Backend interface {
 // Plumbing: exported only for Ledger's own backends, servers and tools. Applications do not need it.
 type Driver interface {
 	extension
-	// Schema returns the schema version in which the driver appends and reads: the newest, unless set by WithSchema.
+	// Schema returns the schema version in which the driver appends and reads: the newest at Open, or WithSchema's.
 	Schema() *schema.Schema
 	// Versions returns the schema history as of Open, or the history given to WithSchema.
 	Versions() *schema.History
@@ -137,7 +137,7 @@ type Consumer interface {
 	Commit(ctx context.Context, next stream.Position) error
 	// Reset sets the position, and creates the consumer if necessary.
 	Reset(ctx context.Context, next stream.Seq) error
-	// Hold stops retention from dropping records that the consumer has not committed, up to a limit. 0 ends the hold.
+	// Hold makes retention keep uncommitted records, but at most the given number of newest records. 0 ends the hold.
 	Hold(ctx context.Context, records uint64) error
 	// Remove deletes the consumer. The error is stream.ErrNotFound if it does not exist.
 	Remove(ctx context.Context) error

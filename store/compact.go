@@ -21,7 +21,7 @@ func (s *Stream) Compact(ctx context.Context) ([]stream.CompactReport, error) {
 // fixedRange, as a Span.Horizon, marks a reverse scan or a scan with To. Such scans do not check for missed deletions.
 const fixedRange = stream.Seq(math.MaxUint64)
 
-// inBase reports whether the scan's next record is in the compacted prefix of the stream, which ends at s.Horizon.
+// inBase reports whether the scan is still in the compacted prefix in which it began. That prefix ends at s.Horizon.
 func (s Span) inBase() bool { return s.Next.Seq < s.Horizon }
 
 // followCompaction updates the scan's remaining range, span, for any compaction that ran since the previous snapshot.

@@ -93,7 +93,7 @@ func (s *Stream) endOf1970() uint64 {
 	return 365 * 24 * 60 * 60 * uint64(s.Schema().Unit().PerSecond())
 }
 
-// watchAppend gives the warnings that matter only to writers, such as of a wrong time unit. rows must not be empty.
+// watchAppend warns of problems that matter only to writers, such as a wrong time unit. rows must not be empty.
 func (s *Stream) watchAppend(rows []byte) {
 	if s.untilAppend.Load() != nil {
 		if warning := s.untilAppend.Swap(nil); warning != nil {

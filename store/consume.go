@@ -198,7 +198,7 @@ func mayFollowRestore(err error) bool {
 
 // load locks the consumer's name and reads its position in each partition, creating any missing position. In a newly
 // added partition, an existing consumer starts at 0, so that dropped records are reported as a gap. A new consumer's
-// position in partition 0 is stored last, so that position proves that the consumer was fully created.
+// position in partition 0 is stored last, so its presence proves that the consumer was fully created.
 func (c *consumption) load(ctx context.Context) error {
 	parts, err := c.lock(ctx)
 	if err != nil {

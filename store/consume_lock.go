@@ -114,7 +114,7 @@ func (c *consumption) holding(ctx context.Context, reached Cursor, f func() erro
 }
 
 // checkUnmoved returns stream.ErrConsumerMoved if the consumer's stored position is outside [from, to]. It reads the
-// position through a new Consumer, because Position on the loop's Consumer would stop Commit from noticing a reset.
+// position through a new Consumer, because Position on the loop's Consumer would hide a reset or removal from Commit.
 func (c *consumption) checkUnmoved(ctx context.Context, part *Stream, from stream.Position, to stream.Seq) error {
 	p, exists, err := part.log().Consumer(c.name).Position(ctx)
 	if err != nil || !exists {

@@ -13,7 +13,7 @@ import (
 type warner interface{ Warn(text string) }
 
 // isMilestone reports whether code is dictfile.GrowthFirst times a power of two. A writer checks for excessive
-// dictionary growth whenever it is assigned such a code. Codes are sequential, so the writer needs no counter.
+// dictionary growth whenever it receives such a code. Codes are sequential, so this schedule needs no state or request.
 func isMilestone(code uint64) bool {
 	return code%dictfile.GrowthFirst == 0 && bits.OnesCount64(code/dictfile.GrowthFirst) == 1
 }

@@ -30,7 +30,7 @@ type merger struct {
 	full       func() bool
 }
 
-// merge yields the next page (a bounded amount) of a partition set's records, interleaving the partitions by ts.
+// merge yields the next page (see scanner.read) of a partition set's records, interleaving the partitions by ts.
 func (s *scanner) merge(ctx context.Context, v *report.View) error {
 	m := &merger{scanner: s, schema: v.Snapshots[0].Schema()}
 	m.full = s.pageLimit(m.schema.Width())

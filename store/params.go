@@ -16,7 +16,7 @@ import (
 // may also be an enum, a time.Duration or the bytes of an ID.
 //
 // The exception is an integer compared with a decimal field: 101 means 101.00, not 1.01, and the store warns of that
-// once. Pass a scaled integer, such as cents, as a query.Scaled, unless its MarshalText gives the decimal number.
+// once. Pass a scaled integer, such as cents, as a query.Scaled, unless its type has a MarshalText that gives 1.01.
 func (s *Stream) Fill(ctx context.Context, condition string, params ...any) (string, error) {
 	params = slices.Clone(params)
 	compared := queries.ParamFields(condition, s.Schema())

@@ -11,7 +11,7 @@ import (
 
 // Last returns the last record stored under the producer's name: one value for a typed producer, or the bytes of one
 // row for a Producer[byte]. The result is empty only if nothing has been stored under the name. Call Last before the
-// first Send, and use a field of the record to find where to resume in the input. On a server, Last needs read access.
+// first Send, and use a field of the record to find where to resume the input. On a server, Last needs the read role.
 //
 // The error is stream.ErrDropped if the record is gone, and stream.ErrProducerUnknown if the stream may have forgotten
 // the name.

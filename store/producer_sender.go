@@ -54,7 +54,7 @@ type sender struct {
 	failure   error // the error of the earliest batch that is known to have failed
 	failedAt  uint64
 
-	watched  atomic.Bool // a goroutine is collecting the batches' outcomes: see watchLocked
+	watched  atomic.Bool // the batches' outcomes must be collected in the background: see watchLocked
 	watching bool
 
 	// These fields track the batches that a server has refused in the Unique check.
@@ -142,7 +142,7 @@ func (p *sender) named(err error) error {
 	return fmt.Errorf("producer %q of %s: %w", p.name, p.s.Name(), err)
 }
 
-// releaseKeys frees the keys older than the Unique window, unless a Send is running. It reports whether p is open.
+// releaseKeys frees an idle producer's Unique keys if they are many and all have expired. It reports whether p is open.
 func (p *sender) releaseKeys() bool {
 	if p.turn.taken.CompareAndSwap(false, true) {
 		p.keys.table.Release(p.keys.key.Now())
@@ -351,8 +351,8 @@ func (p *sender) settle(ctx context.Context, n uint64) error {
 	return nil
 }
 
-// drain waits for the outcomes of all queued batches. Send calls it before queueing a new batch. An error concerns that
-// new batch, which is certainly not stored, so drain never returns ErrFateUnknown. The caller holds p.turn.
+// drain waits for the outcomes of all queued batches. The Unique check may call it before a new batch is queued. That
+// new batch is certainly not stored, so drain never returns ErrFateUnknown. The caller holds p.turn.
 func (p *sender) drain(ctx context.Context) error {
 	_ = p.settle(ctx, p.taken.Load()) // p.refusal below reports a cancelled ctx
 	p.mu.Lock()

@@ -73,7 +73,7 @@ type guardedPipeline interface {
 	Guard(ctx context.Context, r unique.Rule, known stream.Seq, warn func()) error
 }
 
-// A surveyedLog is a remote Log whose server can report if dropped records took their Unique keys with them.
+// A surveyedLog is a remote Log whose server can report which Unique keys are missing. See unique.NewSurvey.
 type surveyedLog interface {
 	SurveyKeys(ctx context.Context, fields []string, after int64) (unique.Survey, error)
 }
@@ -393,7 +393,7 @@ func (u *uniqueKeys) GoneUntil(ctx context.Context, after int64) (int64, error) 
 	return latest, nil
 }
 
-// SurveyKeys reports whether one log has dropped records without saving their Unique keys. See unique.NewSurvey.
+// SurveyKeys reports where one log has the Unique keys after a ts, and which keys it lacks. See unique.NewSurvey.
 func (internalAPI) SurveyKeys(ctx context.Context, s *Stream, fields []string, after int64) (unique.Survey, error) {
 	if remote, ok := s.log().(surveyedLog); ok {
 		return remote.SurveyKeys(ctx, fields, after)

@@ -15,9 +15,9 @@ import (
 	"example.com/ledger/stream"
 )
 
-// A scan searches for amendments (busts and corrections) only once, when it begins, and applies the same edits to its
-// end. Records never change, so the edits stay valid in later snapshots. A bust that arrives during the scan is not
-// applied, so it cannot make the result inconsistent.
+// A scan searches for amendments (busts and corrections) only once, when it begins, and applies the same edits on all
+// its pages. Records never change, so the edits stay valid in later snapshots. A bust that arrives during the scan is
+// not applied, so it cannot make the result inconsistent.
 
 var queries = query.Internal(access.Key{})
 

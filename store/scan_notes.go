@@ -112,7 +112,7 @@ func (s *scanner) noteRange(ctx context.Context, v *report.View) {
 }
 
 // judgeAmendments reports whether any bust or correction affects the records that the scan selects, and whether that
-// answer is certain. Amended trades before the scan's range count too, because the caller may be paging through them.
+// answer is certain. Trades before the scan's range count too, because the request may be one page of a longer read.
 func (s *scanner) judgeAmendments(ctx context.Context, v *report.View) (warns, isCertain bool) {
 	const memoryMax = 16 << 20
 	source, isLimited := s.source.(budgetedSource)

@@ -60,7 +60,7 @@ type scanner struct {
 	watchesFlags bool              // warn when the first bust or correction is delivered
 
 	all      positions // 0, 1, 2...: followRecent's Records.At when every record matches
-	selected []uint32
+	selected []uint32  // a buffer that followRecent reuses for the filter's matches
 }
 
 func (s *scanner) run(ctx context.Context) error {

@@ -36,7 +36,7 @@ type Stream struct {
 	assumed bool // the stream had several schema versions at Open, and the caller chose none
 	chosen  bool // the caller chose the schema version
 
-	fields   *structs.Struct // the struct type given to Ensure or BindByName, or nil
+	fields   *structs.Struct // the struct type given to Ensure, BindByName or BindPartial, or nil
 	early    uint64          // a ts below this value causes a warning about its unit: see endOf1970
 	sawEarly *atomic.Bool
 	times    numberTimes // checks the unit of the times that the caller's struct holds as numbers
@@ -137,7 +137,7 @@ func (s *Stream) Layout() partition.Layout {
 	return l
 }
 
-// Source gives access to snapshots of the stream, for package query. Taking a snapshot of a stream on a server
+// Source gives access to snapshots of the stream, for package query. Taking a snapshot at a remote location
 // downloads the records, so prefer Scan and Query.
 func (s *Stream) Source() report.Source {
 	if s.member != whole {

@@ -191,7 +191,7 @@ func (c *codeCaches) load(ctx context.Context, s *Stream, cursor Cursor, rows []
 // ignores other errors, which the caller's own scan will meet.
 func (s *Stream) rewound(ctx context.Context, cursor Cursor) bool {
 	if !slices.ContainsFunc(cursor, func(span Span) bool { return openingOf(span.Next) != opening{} }) {
-		return false // the cursor names no run of a writer, as in a cluster, which never loses records
+		return false // the cursor names no run of a writer, as in a cluster, which is never rewound
 	}
 	empty := slices.Clone(cursor)
 	for i := range empty {

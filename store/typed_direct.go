@@ -53,7 +53,7 @@ func (t *Typed[T]) resolve() {
 // directWords is the size, in 8-byte words, of the largest record that the fast path encodes on the stack.
 const directWords = 32
 
-// directRows converts values to rows for the fast path, using the array as a buffer. It returns nil if it cannot.
+// directRows converts values to rows, perhaps in the given buffer. It returns nil if the general path is needed.
 func directRows[T any](d *direct, values []T, record *[directWords]uint64) []byte {
 	first := unsafe.Pointer(unsafe.SliceData(values))
 	if d.codec == nil {

@@ -29,8 +29,8 @@ func (k *knownVersions) learn(h *schema.History, m *schema.Meanings) {
 }
 
 // Versions returns the schema history as of Open, or of the last Alter or Describe. It is never nil. For a set, the
-// history has the versions that all partitions share; Describe tells where each version starts. A local scan with
-// Follow also updates the history's Meanings (see Config.Meanings).
+// history has the versions that all partitions share; Describe tells where each version starts. A scan with Follow that
+// runs in this process also updates the history's Meanings (see Config.Meanings).
 func (s *Stream) Versions() *schema.History {
 	s.known.mu.Lock()
 	defer s.known.mu.Unlock()

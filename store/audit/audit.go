@@ -1,5 +1,5 @@
-// Package audit gives access to a stream's tamper evidence, in a directory or on a server. Package evidence documents
-// the operations. Package audit is separate from package store so that only programs that use it link the cryptography.
+// Package audit gives access to a stream's tamper evidence at every kind of location. Package evidence documents the
+// operations. Package audit is separate from package store so that only programs that use it link the cryptography.
 //
 // For a directory, pass the signing keys and anchors in connect.Options.Evidence or to local.OpenSigning. A server or
 // cluster signs with its own keys. A server without tamper evidence fails with errors.ErrUnsupported.
@@ -65,7 +65,7 @@ func (l Log) Status(ctx context.Context) (Status, error) {
 	return Status{a.Status, a.Signer}, err
 }
 
-// Entries yields the audit log of the current Merkle trees, starting at the given index. It stops after an error.
+// Entries yields the audit log of the current generation (see NewGeneration) from an index on. It stops after an error.
 func (l Log) Entries(ctx context.Context, from int64) iter.Seq2[evidence.Entry, error] {
 	return func(yield func(evidence.Entry, error) bool) {
 		for next := max(from, 0); ; next += evidencecall.EntriesMax {
