@@ -25,10 +25,10 @@ func (i Info) withSchemaChange(c schema.Change) (Info, error) {
 	return i.withHistory(h), nil
 }
 
-// prepareSchemaLocked syncs the sealed files of all records before the sequence number end, because recovery ignores
-// the WAL files of earlier schema versions. It returns info with the newest schema version starting at that number. The
-// caller must have sealed all records, and no background work may be running.
+// prepareSchemaLocked returns info with its newest schema version set to start at the sequence number end. The caller
+// must have sealed all records, and no background work may be running.
 func (s *Stream) prepareSchemaLocked(info Info, end uint64) (Info, error) {
+	// Recovery ignores the WAL files of earlier schema versions, so the sealed files become the only copy: sync them.
 	if err := s.syncFilesLocked(s.unsyncedFiles, end); err != nil {
 		return info, err
 	}
@@ -47,10 +47,11 @@ func (s *Stream) useInfoLocked(info Info) {
 	}
 }
 
-// lowerVersionStarts moves schema versions that start beyond the last record back to the end of the stream. That is
-// needed if a restored stream.json is newer than the records. A replica fetches the missing records instead.
+// lowerVersionStarts repairs a restored stream.json that is newer than the records. Such a file can name a schema
+// version that starts beyond the last record, so that start is moved back to the end of the stream.
 func (s *Stream) lowerVersionStarts() error {
 	h := s.info.History
+	// A replica needs no repair, because it will fetch the missing records.
 	if h == nil || s.replica || h.Newest().From <= s.appended {
 		return nil
 	}
@@ -75,7 +76,6 @@ func (d *dirState) newestGeneration() uint64 {
 	return newest
 }
 
-// storedAt returns the schema in which the record seq is stored.
 func (d *dirState) storedAt(seq uint64) *schema.Schema {
 	return d.history.Version(d.history.At(seq)).Stored
 }

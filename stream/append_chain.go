@@ -13,11 +13,12 @@ import (
 
 var entryLists = sync.Pool{New: func() any { return new([]producer.Entry) }}
 
-// appendChain appends several consecutive batches of one producer. The first has the number o.Number, which is above 1.
-// recs holds all records, and counts holds the size of each batch. stored is called, under mu, for each batch until one
-// fails; after ErrPoisoned, later batches may be stored too. remembered is the result of windowLocked.
+// appendChain appends several consecutive batches of one producer, numbered from o.Number, which must be above 1. recs
+// holds all records, and counts holds the size of each batch. The result remembered is how many unacknowledged batches
+// the producer may have.
 //
-// Unless o.Async is set, appendChain waits for the sync, but only WaitDurable reports a failure of the sync.
+// The callback stored is called, under mu, for each batch until one fails. After ErrPoisoned, batches that the callback
+// has not seen may be stored too.
 func (s *Stream) appendChain(recs []byte, counts []uint32, o *AppendOptions,
 	stored func(first Seq, repeated bool)) (remembered int, err error) {
 	list := entryLists.Get().(*[]producer.Entry)
@@ -32,7 +33,7 @@ func (s *Stream) appendChain(recs []byte, counts []uint32, o *AppendOptions,
 	remembered = s.windowLocked(producer.ID(o.Producer))
 	unsynced := s.commit && end > s.durable
 	if unsynced && !o.Async {
-		_ = s.awaitAndUnlock(end)
+		_ = s.awaitAndUnlock(end) // only WaitDurable reports a failure of the sync
 		return remembered, err
 	}
 	if unsynced {
@@ -42,8 +43,8 @@ func (s *Stream) appendChain(recs []byte, counts []uint32, o *AppendOptions,
 	return remembered, err
 }
 
-// windowLocked returns how many unacknowledged batches a producer may have. The larger limit, producer.WideWindow,
-// applies only once the producers file records it, because recovery, backups and migrations start from that file.
+// windowLocked returns how many unacknowledged batches a producer may have, so that a resent batch is still recognized.
+// A larger limit counts only once it is saved in the producers file, from which recovery, backups and migrations start.
 func (s *Stream) windowLocked(id producer.ID) int {
 	if slices.Contains(s.savedWide, id) && slices.Contains(s.producers.Wide(), id) {
 		return producer.WideWindow
@@ -92,25 +93,23 @@ func (s *Stream) appendRunsLocked(recs []byte, entries []producer.Entry,
 	return end, nil
 }
 
-// nextRun counts the leading batches that can be appended together (a "run"), and their records. The caller holds mu.
-//
-// A run of several batches must be new and must never wait. appendLocked checks only the first number of a run, and
-// releases mu while it waits, so a retry on another connection could store a part of the run meanwhile. Therefore a
-// batch that is a repeat, is refused or needs another segment is appended alone. A run's records are one WAL frame, so
-// a crash keeps all of its batches or none.
+// nextRun counts the leading batches that can be appended together (a "run"), and their records. A run's records are
+// one WAL frame, so a crash keeps all of its batches or none. The caller holds mu.
 func (s *Stream) nextRun(entries []producer.Entry) (n, records int) {
 	records = int(entries[0].Count)
 	m := s.active
+	// A batch that may have to wait goes alone. Waiting releases mu, so a retry on another connection could store a
+	// part of the run meanwhile.
 	if m == nil || m.n == 0 || s.altering {
 		return 1, records
 	}
+	// A repeated or refused batch goes alone too, because appendLocked checks only the first number of a run.
 	if _, again, _, err := s.producers.Check(entries[0]); again || err != nil {
 		return 1, records
 	}
-	// Check that the run fits in the active segment, so that it cannot block: an append waits only for a new segment or
-	// for Alter. Each of the m.limit-m.n free slots has WAL space for one record and one frame header. The run needs a
-	// slot per record, plus an extension frame with an entry per batch. Stream.left makes the same comparison in slots;
-	// comparing bytes here saves a division for each batch.
+	// End the run before it overflows the active segment, because it would then wait for a new segment. Each of the
+	// m.limit-m.n free slots has WAL space for one record and one frame header. The run needs a slot per record, plus a
+	// frame with an entry per batch. Unlike Stream.left, compare bytes: that saves a division for each batch.
 	each := s.width + journal.FrameSize
 	free := int64(m.limit-m.n)*int64(each) - journal.FrameSize
 	for n = 1; n < len(entries); n++ {

@@ -74,7 +74,8 @@ func verifyBase(fsys disk.FS, path string, want basefile.Header) error {
 	return err
 }
 
-// removeCompacted deletes the backup's files that compaction has replaced. drops.json must already name the new file.
+// removeCompacted deletes the backup's segments and old base file, once compaction has merged them into a new base
+// file. The backup's drops.json must already name the new file.
 func (b *backup) removeCompacted(snap *Snapshot) error {
 	if snap.v.base == nil {
 		return nil
@@ -104,7 +105,6 @@ func (internalAPI) PinReplica(fsys disk.FS, dir string) (_ *Snapshot, release fu
 	return snap, func() { _, _ = snap.Close(), r.Close() }, nil // read-only, so errors do not matter
 }
 
-// snapshot returns the records to copy.
 func (b *backup) snapshot(r *Reader) (*Snapshot, error) {
 	if b.replica != nil && b.replica.pinned != nil {
 		return b.replica.pinned, nil

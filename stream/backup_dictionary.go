@@ -22,8 +22,8 @@ func (b *backup) readDictionary() (content []byte, err error) {
 	return content, err
 }
 
-// keepValues returns the dictionary that replaces old in the backup. If the stream has lost values, old may hold their
-// only copy, so old is merged into content. If some values cannot be merged, old is also copied to quarantine.
+// keepValues merges the backup's dictionary (old) into the stream's dictionary (content), and returns the result. If
+// the stream has lost values, the backup may have their only copy. If some cannot be merged, old is quarantined.
 func (b *backup) keepValues(content, old []byte) ([]byte, error) {
 	id := metafile.FormatID(b.info.ID)
 	if metafile.CheckSidecar(metafile.DictionaryFile, old, id) != nil || metafile.DictionaryCovers(content, old) {

@@ -8,12 +8,11 @@ import (
 	"example.com/ledger/internal/format/evidencelog"
 )
 
-// announceEnd records in the source stream where this backup ends, which may be inside a segment. Before retention
-// deletes that segment, the tamper-evidence signer then saves the hashes that verify the backed-up part. Errors are
-// ignored, because a backup must work from read-only media.
+// announceEnd notes in the source stream where this backup ends. A backup that ends inside a segment needs extra hashes
+// to be verified, and the note tells the tamper-evidence signer to save them before retention deletes that segment.
 func (b *backup) announceEnd(n *Snapshot) {
 	if b.info.Evidence && n.end > 0 {
-		_ = evidencelog.AddBackupEnd(b.fsys, b.dir, resolved(b.dest), n.end)
+		_ = evidencelog.AddBackupEnd(b.fsys, b.dir, resolved(b.dest), n.end) // the source may be read-only
 	}
 }
 
@@ -24,9 +23,8 @@ func (b *backup) withdrawEnds(n *Snapshot) {
 	}
 }
 
-// evidence copies the tamper evidence. It runs after the records are copied, so that the audit log explains every gap.
-// The schema may have changed in between. A new schema version that starts at the backup's end is part of the backup's
-// last checkpoint, so that version is copied too.
+// evidence copies the tamper evidence to the backup. Retention may drop segments while a backup runs, so call evidence
+// after the records are copied: the copied audit log then has an entry for each of those drops.
 func (b *backup) evidence(end uint64) error {
 	if !b.info.Evidence {
 		return nil
@@ -35,6 +33,8 @@ func (b *backup) evidence(end uint64) error {
 		if err := b.copyEvidence(end); err != nil {
 			return err
 		}
+		// The schema may have changed since the backup began. If the new version starts at the backup's end, the
+		// backup's last signed checkpoint includes that version, so the backup needs it too.
 		now, err := readInfo(b.fsys, b.dir)
 		if err != nil {
 			return err
@@ -47,8 +47,8 @@ func (b *backup) evidence(end uint64) error {
 	}
 }
 
-// forgetEvidence removes the backup's tamper evidence after it was archived with records that the stream no longer has.
-// Otherwise the old evidence, which may sign those records, would block the copying of the stream's audit log.
+// forgetEvidence deletes the backup's tamper evidence, once it has been archived along with records that the stream no
+// longer has. Evidence that signs those records conflicts with the stream's audit log, and would block its copying.
 func (b *backup) forgetEvidence() error {
 	if !b.info.Evidence {
 		return nil

@@ -43,8 +43,8 @@ func (b *backup) drops(n *Snapshot, held journal.Ranges) metafile.Drops {
 	return drops
 }
 
-// checkUnchanged returns an error if f was replaced while it was being copied, which would otherwise look like
-// corruption. That happens if the source is itself a backup, whose last segment is replaced by each new run.
+// checkUnchanged returns an error if the source segment f was replaced during the copy, so that this is not mistaken
+// for corruption. The source may itself be a backup, and each run of a backup replaces its last segment.
 func (b *backup) checkUnchanged(f *segment.File) error {
 	now, err := openSegmentIn(b.fsys, f.Path(), b.info.Versions(), b.info.ID)
 	if err != nil || now.Header().End() == f.Header().End() {
@@ -53,12 +53,12 @@ func (b *backup) checkUnchanged(f *segment.File) error {
 	return fmt.Errorf("%s has changed while it was copied, so a backup to it is running; try again", f.Path())
 }
 
-// writeDrops replaces the backup's drops.json. If the source's drops.json is corrupt, the argument drops is only a
-// guess, and is merged into the backup's existing file instead. That file may have the only remaining list of the
-// stream's rollbacks (lineages), compacted base file and ranges in the bucket.
+// writeDrops writes the backup's drops.json, which lists the records that the backup does not hold.
 func (b *backup) writeDrops(drops metafile.Drops) error {
 	if _, err := readDrops(b.fsys, b.dir, b.info.ID); errors.Is(err, ErrCorrupt) {
 		b.damaged = append(b.damaged, fmt.Errorf("%s is not in the copy: %w", metafile.DropsFile, err))
+		// With the source's file corrupt, the new list is only a guess. Merge it into the backup's old file, which may
+		// be the last record of the stream's rollbacks, base file and ranges in the bucket.
 		old, err := readDrops(b.fsys, b.dest, b.info.ID)
 		if err == nil {
 			source := old.Source             // Add does not keep Source
@@ -109,9 +109,9 @@ func (b *backup) settings(drops metafile.Drops) Info {
 	return info
 }
 
-// coverPrefix handles a backup that has only the start of a segment, and is about to get the whole segment from the
-// bucket. It marks the whole segment as tiered (moved to the bucket) in the backup's drops.json. Otherwise a crash
-// could leave a file of which only some records are listed as dropped.
+// coverPrefix prepares to replace a partly backed-up segment with the whole segment from the bucket. The backup's
+// drops.json lists only the missing rest as moved to the bucket, and coverPrefix extends that entry to the whole
+// segment. Without this step, a crash could leave a file of which only some records are listed as dropped.
 func (b *backup) coverPrefix(p Part) error {
 	from, to := uint64(p.First), uint64(p.End)
 	if !p.far || b.have[from] == nil {

@@ -10,8 +10,8 @@ import (
 	"example.com/ledger/internal/metafile"
 )
 
-// keys copies the saved unique keys. It runs after the segments are copied, so that it includes the keys of segments
-// that retention dropped meanwhile.
+// keys copies the unique keys that retention saves when it drops a segment, so that duplicates are still detected. Call
+// it after the segments are copied: a segment that is dropped during the backup then still has its keys in the backup.
 func (b *backup) keys(end uint64) error {
 	from := savedkeys.Place{FS: b.fsys, Dir: b.dir, Stream: b.info.ID}
 	to := savedkeys.Place{FS: b.fsys, Dir: b.dest, Stream: b.info.ID}

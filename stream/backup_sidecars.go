@@ -12,9 +12,10 @@ import (
 	"example.com/ledger/internal/metafile"
 )
 
-// readSidecar returns the content of a sidecar (an auxiliary file of the stream), or nil if it does not exist. The
-// import progress must not be ahead of the backup's records, so it is read before the snapshot and written last. The
-// dictionary must cover all records, so it is read after the snapshot and written first.
+// readSidecar returns the content of a sidecar (an auxiliary file of the stream), or nil if it does not exist.
+//
+// A backup reads the import progress before its snapshot and writes it last, so that it is never ahead of the records.
+// It reads the dictionary after the snapshot and writes it first, so that every record's strings are present.
 func readSidecar(fsys disk.FS, dir, name string) ([]byte, error) {
 	path := filepath.Join(dir, name)
 	e, err := fsys.Stat(path)
@@ -52,8 +53,8 @@ func (b *backup) sidecar(name string, content []byte) error {
 	return streamdir.Replace(b.fsys, b.dest, name, disk.Content(content))
 }
 
-// producers writes the producers' deduplication state as of the backup's end. It is written before the records: state
-// that is ahead of the records is ignored, whereas missing state would let a resent batch be appended twice.
+// producers backs up the producers' batch numbers, by which a resent batch is recognized. Call it before copying the
+// records. After a crash, numbers without their records are ignored, but records without numbers could be duplicated.
 func (b *backup) producers(end uint64) error {
 	var content []byte
 	var err error
@@ -68,12 +69,12 @@ func (b *backup) producers(end uint64) error {
 	return streamdir.Replace(b.fsys, b.dest, metafile.ProducersFile, disk.Content(content))
 }
 
-// keepsProducers reports whether the backup should keep its old producers file (the deduplication state) because the
-// source's file is corrupt. The old file is kept only if the backup gains no records. Otherwise the file would not list
-// the new batches, which could then be appended twice. The corruption is recorded in b.damaged either way.
+// keepsProducers reports whether the source's producers file (the deduplication state) is corrupt, and the backup's old
+// copy of that file can stay in use.
 func (b *backup) keepsProducers(end uint64) bool {
 	if _, err := readProducers(b.fsys, b.info); errors.Is(err, ErrCorrupt) {
 		b.damaged = append(b.damaged, fmt.Errorf("%s is not in the copy: %w", metafile.ProducersFile, err))
+		// The old copy is valid only if the backup gains no records: a batch that it omits could be appended twice.
 		for _, f := range b.have {
 			if f.Header().End() == end {
 				return true

@@ -160,7 +160,6 @@ func (snap *Snapshot) baseImage() (*basefile.Image, error) {
 	return image, nil
 }
 
-// unpin releases the mappings that the snapshot has pinned. It is called when the snapshot is closed.
 func (snap *Snapshot) unpin() {
 	if snap.gone.key == nil && snap.v.base == nil {
 		return

@@ -77,8 +77,9 @@ func (snap *Snapshot) CheckTombstones(next Seq) error {
 	return nil
 }
 
-// horizonAfter returns the new Position.Horizon for a reader that continues from p in this snapshot. The reader needs
-// every tombstone from that sequence number on. The error is ErrCompacted if the reader may have missed a deletion.
+// horizonAfter returns the new Position.Horizon for a reader that continues from p in this snapshot. That is the
+// sequence number from which the reader must see every tombstone (a record that deletes a key). If compaction may
+// already have removed such a tombstone, the error is ErrCompacted.
 func (snap *Snapshot) horizonAfter(p Position) (Seq, error) {
 	if snap.gone.key == nil && snap.v.base == nil {
 		return 0, nil
@@ -184,7 +185,6 @@ func (p Part) acquireFromBase() (segment.Segment, error) {
 	return segment.FromRows(p.n.pinned.stored, uint64(p.First), rows).Leased(&p.n.lease), nil
 }
 
-// getFromBase implements Get for a sequence number in the compacted range.
 func (snap *Snapshot) getFromBase(dst []byte, seq Seq) ([]byte, error) {
 	for row, err := range snap.BaseRows(seq, seq+1) {
 		return append(dst, row...), err
@@ -192,7 +192,6 @@ func (snap *Snapshot) getFromBase(dst []byte, seq Seq) ([]byte, error) {
 	return dst, &DroppedError{From: seq, To: seq + 1, Reason: metafile.ReasonCompacted}
 }
 
-// baseTime returns the ts of a part's first record.
 func (p Part) baseTime() (ts int64, ok bool) {
 	g, err := p.acquireFromBase()
 	if err != nil {

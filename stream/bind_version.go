@@ -44,8 +44,8 @@ func SchemaFor[T any](h *schema.History, named *schema.Schema) (*schema.Schema, 
 	return chosen, nil
 }
 
-// checkNamed compares the schema version that the caller named with the version chosen for the struct t. It fails if
-// they conflict, because a value could then land in another field with another scale, and either version may be wrong.
+// checkNamed returns an error if the schema version that the caller named conflicts with the version that fits the
+// struct t. Either could be the mistake, and a wrong guess would put a value into another field, with another scale.
 func checkNamed(t reflect.Type, h *schema.History, named, chosen *schema.Schema) error {
 	if named == nil || named.Equal(chosen) {
 		return nil
@@ -155,7 +155,6 @@ func recordsFor[T any](b Batch) (segment.Segment, error) {
 	return b.in(s)
 }
 
-// in returns the records of the batch, converted to the schema version s.
 func (b Batch) in(s *schema.Schema) (segment.Segment, error) {
 	if b.n.v.history == nil {
 		return b.g, nil

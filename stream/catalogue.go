@@ -73,7 +73,8 @@ func (c *localCatalogue) open(fsys disk.FS, path string, first uint64, file disk
 	return f
 }
 
-// current returns the ranges of the up-to-date catalogue groups: those that supplied the header of every file in range.
+// current returns the sequence ranges of the catalogue's groups (batches of cached headers) that need no rewriting. A
+// group is out of date if any segment in its range had to be opened to get its header.
 func (c *localCatalogue) current(files []sealed) (ranges []journal.Range) {
 	opened := func(f sealed) bool { return !segmentAPI.Listed(f.File) }
 	for _, g := range c.groups {
@@ -101,7 +102,6 @@ type cataloguer struct {
 	unswept bool            // the folder may contain stale groups to delete
 }
 
-// resume initializes the cataloguer from the catalogue that Open has read. found may be nil.
 func (c *cataloguer) resume(found *localCatalogue, files []sealed) {
 	if found != nil {
 		c.groups = found.current(files)
@@ -159,8 +159,8 @@ func (s *Stream) updateCatalogue() {
 	slices.SortFunc(c.groups, func(a, b journal.Range) int { return cmp.Compare(a.From, b.From) })
 }
 
-// missingGroups divides the files that no existing group covers into new groups. The newest files are left out until
-// they fill a group and another file follows.
+// missingGroups divides the segment files that are not in the catalogue yet into groups, the units in which the
+// catalogue is written. The newest files are left out until there are more of them than one group holds.
 func missingGroups(files []sealed, existing []journal.Range) (groups [][]sealed) {
 	at := uint64(0)
 	for _, r := range existing {
@@ -206,8 +206,8 @@ func (s *Stream) reopen(f *segment.File) (*segment.File, error) {
 	return now, err
 }
 
-// checkChosen compares the cached headers of the chosen segments with their files, so that a wrong catalogue entry
-// cannot make retention drop a segment.
+// checkChosen verifies the segments that retention is about to drop. Retention chose them by cached headers, so the
+// files are read again: a wrong catalogue entry must not cause a deletion.
 func (s *Stream) checkChosen(chosen []retention.Dropped) error {
 	files := s.versions.files()
 	for _, d := range chosen {

@@ -27,7 +27,6 @@ type CompactReport struct {
 	HeldBy string `json:"held_by,omitempty"`
 }
 
-// A compactor holds the compaction state of a Stream.
 type compactor struct {
 	passes sync.Mutex    // serializes compaction passes; lock it before obsoleteFiles.using
 	sealed chan struct{} // capacity 1; signals that a segment was sealed
@@ -35,7 +34,6 @@ type compactor struct {
 	staged *stagedBase   // guarded by passes; nil except in a replica
 }
 
-// A passPlan holds the parameters of one compaction pass.
 type passPlan struct {
 	nulls   string // the null values that the tombstone filter must recognize: see compaction.Plan
 	horizon uint64
@@ -166,8 +164,8 @@ func (s *Stream) planPass(limit uint64, now time.Time) (next nextPass, err error
 		}
 		next.horizon, bytes = f.end, bytes+f.Size()
 	}
-	// A pass is due when the new segments exceed half the base file's size. During a pass, the disk holds the old and
-	// new base files, the segments and any new appends. The threshold keeps that within three times the live data.
+	// A pass needs disk space for the old and new base files, the segments and any new appends. Starting it when the
+	// new segments exceed half the base file's size keeps that total within three times the live data.
 	next.useful, next.due = bytes > 0 || expires, bytes > next.old.Bytes/2 || expires && bytes == 0
 	return next, nil
 }

@@ -17,7 +17,6 @@ import (
 // passRows is how many records a compaction pass reads at a time.
 const passRows = 512
 
-// A baseBuilder feeds the records of a snapshot to one compaction pass.
 type baseBuilder struct {
 	ctx  context.Context
 	stop <-chan struct{} // closed by Stream.Close
@@ -62,8 +61,9 @@ func (s *Stream) buildBase(ctx context.Context, plan passPlan) (h basefile.Heade
 	h = basefile.Header{ID: s.id, Tag: snap.s.Tag(s.id), Width: snap.s.Width(), From: first, Horizon: horizon}
 	if old := snap.v.base; old != nil {
 		h.From, h.Purge = old.From, old.Purge
-		// This pass only removes the oldest tombstone. A newly declared null may have turned that tombstone into a live
-		// record. Raise Purge even then: it is part of the file's name, which must differ from the old name.
+		// A pass without new segments runs only to remove the oldest tombstone. The new file needs a new name, and
+		// Purge is part of the name. So raise Purge even if no tombstone is removed, as happens when a newly declared
+		// null value has turned the tombstone into a live record.
 		if image, err := snap.baseImage(); err == nil && horizon == old.Horizon && image.OldestTombstone < plan.expired {
 			h.Purge = min(max(h.Purge, image.OldestTombstone)+1, horizon)
 		}
@@ -82,7 +82,6 @@ func (s *Stream) buildBase(ctx context.Context, plan passPlan) (h basefile.Heade
 	return h, s.placeBase(temp, h.Name())
 }
 
-// placeBase renames the synced base file temp to name, and syncs the directory.
 func (s *Stream) placeBase(temp, name string) error {
 	_, err := streamdir.Vacate(s.fsys, s.dir, name, streamdir.Regular)
 	if err == nil {
@@ -109,7 +108,8 @@ func (b *baseBuilder) interrupted() error {
 	}
 }
 
-// index reads the keys of the segments to compact. It returns the sequence number up to which the keys fit in memory.
+// index reads the keys of the segments to compact. If they do not all fit in memory, the pass must stop early, so index
+// returns the sequence number at which the pass ends.
 func (b *baseBuilder) index(first uint64, plan passPlan) (horizon uint64, _ error) {
 	horizon = first
 	for p, err := range b.snap.Parts(Seq(first), Seq(plan.horizon)) {

@@ -41,8 +41,8 @@ func (d *dirState) list(fsys disk.FS, known openFiles) (err error) {
 		if !e.Regular {
 			continue
 		}
-		// metafile.Removed marks a stream whose removal has begun. Delete a leftover marker: otherwise, if stream.json
-		// were lost, Create would delete the rest of the stream.
+		// A leftover metafile.Removed file says that a removal of the stream has begun. Delete that marker: if
+		// stream.json were lost later, Create would see the marker and finish the removal.
 		if streamdir.OwnsTemp(e.Name) || e.Name == metafile.Removed {
 			d.tmps = append(d.tmps, e.Name)
 		} else if _, ok := segment.ParseName(e.Name); ok {
@@ -106,8 +106,8 @@ func (d *dirState) examineBad(fsys disk.FS, e disk.Entry, isLost bool, err error
 	return b
 }
 
-// stillListed reports whether listing a large directory again would find the same segments. That is so if the listed
-// segments have no gap, no new segment follows them, and drops.json is unchanged.
+// stillListed is a cheap substitute for listing a large directory again. It reports whether the segments must still be
+// the same: the listed segments have no gap, no new segment follows them, and drops.json is unchanged.
 func (d *dirState) stillListed(fsys disk.FS) bool {
 	if len(d.files) <= catalogue.GroupMax || len(d.bad) > 0 || d.dropsErr != nil {
 		return false
@@ -128,7 +128,7 @@ func (d *dirState) stillListed(fsys disk.FS) bool {
 }
 
 // takeBack handles segment files that drops.json lists as lost, but that are back in the directory. If such a file is
-// intact, its range is removed from d.drops. Files that an earlier scan opened (the map known) are not verified again.
+// intact, its range is removed from d.drops, so that its records can be read again.
 func (d *dirState) takeBack(files []*segment.File, known openFiles) {
 	lost := streamdir.Lost(d.drops)
 	if len(lost) == 0 {
@@ -142,6 +142,7 @@ func (d *dirState) takeBack(files []*segment.File, known openFiles) {
 		if next, ok := lost.Next(h.First); !ok || next >= h.End() {
 			continue
 		}
+		// A file that an earlier scan has opened is not verified again.
 		if known[filepath.Base(f.Path())].File == f || checkWhole(f) == nil {
 			d.drops = d.drops.Without(h.First, h.End())
 			d.returned = append(d.returned, f)

@@ -10,7 +10,6 @@ import (
 // Background work has no caller to return an error to. So each failure emits an event, as does the first success after
 // a failure. The event hook gets every event, but the log gets at most one warning of each kind per repeatEvery.
 
-// A job names one kind of background work.
 type job string
 
 const (

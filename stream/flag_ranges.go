@@ -87,8 +87,8 @@ func (snap *Snapshot) unflaggedIn(block journal.Range, field int, mask int64,
 	return ranges
 }
 
-// inIndexState reports whether an indexState (a cache key for a set of segments) covers the part, so that results for
-// the part may be cached. The part must start a sealed segment that is local or is listed in the bucket's catalogue.
+// inIndexState reports whether a result about the part may be cached under an indexState key. That key changes only
+// with the local sealed segments and the bucket's catalogue, so the part must start a segment of one of those two.
 func (p Part) inIndexState() bool {
 	if p.file == nil || p.inBase || p.file.Header().First != uint64(p.First) {
 		return false

@@ -21,9 +21,10 @@ func (internalAPI) GoneUntil(snap *Snapshot, from Seq) int64 {
 	return latest
 }
 
-// DroppedSince reports whether records with ts >= since were dropped from the start of the stream. If so, a read of
-// that time range is incomplete, although the read reports no gap. latest is the latest ts of the dropped records, or
-// an upper bound if the drop did not record it. DroppedSince contacts the bucket only if such a read would.
+// DroppedSince reports whether records with ts >= since were dropped from the start of the stream. A read of that time
+// range would be incomplete without reporting a gap. DroppedSince contacts the bucket only if such a read would.
+//
+// latest is the highest ts of the dropped records, or an upper bound if the drop did not record it.
 func (snap *Snapshot) DroppedSince(since int64) (latest int64, dropped bool) {
 	latest = math.MinInt64
 	mayReach := func(d metafile.Drop) bool {

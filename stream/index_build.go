@@ -134,7 +134,6 @@ func awaitIndexLock(ctx context.Context, place index.Place) (io.Closer, error) {
 	}
 }
 
-// An indexPass feeds the segments of a snapshot to an index.Builder.
 type indexPass struct {
 	snap     *Snapshot
 	progress func(done, total int64) // may be nil

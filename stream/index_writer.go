@@ -37,7 +37,6 @@ const (
 	closeMergeMax     = 1 << 27 // the size of the largest merge, in index pairs
 )
 
-// resume initializes the indexer from the files that Open has found.
 func (x *indexer) resume(files []sealed) {
 	if len(files) > 0 {
 		x.recent = files[max(0, len(files)-closeIndexEarlier)].first

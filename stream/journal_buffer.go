@@ -24,9 +24,9 @@ import (
 // journal may be the only copy, so needsSkipped and needsRecycled make scanDir start again with keepJournals. A writer
 // always sets keepJournals, because its recovery decides permanently which records survive a crash.
 
-// noteCurrent reads how far the WAL was written from b, a valid copy of the cursors file, into d.published, and sets
-// d.current. It does nothing unless b can be trusted: b must date from this boot, in a directory that is not a copy.
+// noteCurrent sets d.published, which says how far the WAL was written, from b, the content of a valid cursors file.
 func (d *dirState) noteCurrent(fsys disk.FS, b []byte) {
+	// After a reboot, or in a copied directory, the cursors file may not match the WAL files.
 	if d.keepJournals || d.session.Boot == [16]byte{} || d.session.Boot != disk.BootID(fsys) || d.isCopy(fsys) {
 		return
 	}
@@ -117,8 +117,8 @@ func (d *dirState) needsRecycled() bool {
 		slices.ContainsFunc(d.plan.Orphans, func(o journal.Orphan) bool { return o.Scan.Data == nil })
 }
 
-// witnessed reports whether the cursors file shows that the records of f are durable, or were written since the last
-// boot. No power loss can then have damaged f, so a reader may skip f's WAL file, unless checkUnsynced rejects f.
+// witnessed reports whether no power loss can have damaged the segment f: the cursors file shows that its records are
+// durable, or were written since the last boot. A reader may then skip f's WAL file, unless checkUnsynced rejects f.
 func (d *dirState) witnessed(f *segment.File) bool {
 	return !d.keepJournals && f.Header().End() <= max(d.cursor.Durable, d.published)
 }

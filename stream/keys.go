@@ -96,7 +96,6 @@ func (internalAPI) SaveKeysAhead(s *Stream, chosen []retention.Dropped) {
 	}
 }
 
-// saveKeysInTurn locks keys.mu and calls saveKeys. It is called before a drop.
 func (s *Stream) saveKeysInTurn(chosen []retention.Dropped, at time.Time) error {
 	s.keys.mu.Lock()
 	defer s.keys.mu.Unlock()
@@ -139,7 +138,8 @@ func (s *Stream) saveKeys(chosen []retention.Dropped, at time.Time) error {
 		return err
 	}
 	defer snap.Close()
-	// Key expiry takes the newest record's ts as "now", capped at the clock so that a future ts cannot expire all keys.
+	// Keys expire by their age relative to the newest record's ts. Cap that ts at the clock, so that one record dated
+	// in the future cannot expire all keys.
 	now := int64(savedkeys.Never)
 	for _, file := range snap.v.files {
 		now = max(now, file.Header().MaxTime)
@@ -218,8 +218,8 @@ func (snap *Snapshot) eachKey(fields []schema.Member, of retention.Segment, visi
 	return nil
 }
 
-// windowRecords returns the number of records in the sealed segments that overlap the longest window of any Unique
-// check. end is the timestamp at which that window ends.
+// windowRecords estimates how many records a duplicate check (Unique) has to cover. It counts the records of the sealed
+// segments that overlap the longest time window of any check. The argument end is the ts at which that window ends.
 func (s *Stream) windowRecords(snap *Snapshot, end int64) (n uint64) {
 	w := savedkeys.Window{Span: s.keys.longest.Load()}
 	if w.Span == 0 {

@@ -16,7 +16,8 @@ func (snap *Snapshot) isRetained(gap *DroppedError) bool {
 	return strings.HasPrefix(gap.Reason, metafile.ReasonRetention) && !slices.ContainsFunc(snap.v.drops, lostKeys)
 }
 
-// countAllUnsaved marks in the key rule r every range that retention deleted or tiered without saving the rule's keys.
+// countAllUnsaved records in r where its duplicate check is blind: the ranges that retention deleted, or moved to the
+// bucket, without saving their unique keys.
 func (snap *Snapshot) countAllUnsaved(r *savedkeys.Rule) {
 	for _, d := range snap.v.drops {
 		gap := &DroppedError{From: Seq(d.From), To: Seq(d.To), Reason: d.Reason}
@@ -54,9 +55,9 @@ func (internalAPI) MissingKeys(snap *Snapshot, fields string, from Seq) (savedke
 	return gaps, nil
 }
 
-// KeysAfterBucket lets a duplicate check skip the bucket. The check needs the unique keys of all records newer than the
-// timestamp after. It can start reading at the sequence number from, possibly 0: each earlier record is too old, or has
-// its key saved locally. The result before is the latest ts of the earlier records whose keys are not saved.
+// KeysAfterBucket tells a duplicate check where to start reading, so that it can avoid the bucket. The check needs the
+// unique keys of all records with a ts above the argument after. Records below the result from (possibly 0) are too
+// old, or have their keys saved locally. The result before is the highest ts of any skipped key that is not saved.
 func (internalAPI) KeysAfterBucket(snap *Snapshot, fields string, after int64) (from Seq, before int64) {
 	f, err := snap.gone.keyPlace().Read()
 	if err != nil { // assume that no keys are saved; the bucket still has the records
@@ -91,12 +92,12 @@ func (internalAPI) KeysAfterBucket(snap *Snapshot, fields string, after int64) (
 	return from, before
 }
 
-// FirstWithoutKeys returns the start of the first dropped range whose unique keys could not be saved, and which may
-// have records newer than the timestamp after. A range that was deleted, rather than moved to the bucket, counts only
-// if at least distance records lie between its start and the snapshot's end.
+// FirstWithoutKeys finds the first place where a duplicate could go unnoticed. It returns the start of the first
+// dropped range whose unique keys could not be saved, and which may have records with a ts above the argument after.
 func (internalAPI) FirstWithoutKeys(snap *Snapshot, after int64, distance uint64) (_ Seq, found bool) {
 	for _, d := range snap.v.drops {
 		inWindow := d.MaxTime == 0 || d.MaxTime > after
+		// A deleted range counts only if it starts at least distance records before the snapshot's end.
 		counts := tiered(d) || d.From+distance <= snap.end
 		if d.KeysLost && inWindow && counts {
 			return Seq(d.From), true
@@ -105,8 +106,8 @@ func (internalAPI) FirstWithoutKeys(snap *Snapshot, after int64, distance uint64
 	return 0, false
 }
 
-// UseSavedKeys adds the saved unique keys of the given fields to l. The result lost is the latest ts of any keys lost
-// to corruption. The returned function reports whether l is still complete: no saved key has changed since this call.
+// UseSavedKeys lets the lookup l find the unique keys that were saved from dropped records. The result lost is the
+// highest ts of any keys lost to corruption. The function current reports whether the saved keys are still unchanged.
 func (internalAPI) UseSavedKeys(of interface{ Snapshot() (*Snapshot, error) }, fields string,
 	l *savedkeys.Lookup) (lost int64, current func() bool, _ error) {
 	current = func() bool { return false }

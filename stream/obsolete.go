@@ -65,7 +65,6 @@ func (o *obsoleteFiles) count() int {
 	return len(o.files)
 }
 
-// take dequeues and returns the oldest files. The argument limits their number.
 func (o *obsoleteFiles) take(most int) []retiredFile {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -121,8 +120,8 @@ func (s *Stream) reportUndeleted(err error) {
 	}
 }
 
-// deleteLate unlinks a dropped file that a snapshot kept open after the stream was closed. Another writer or stream may
-// own the directory by then, so deleteLate checks drops.json again. The next Open unlinks any file that remains.
+// deleteLate unlinks a dropped file whose last snapshot outlived the stream. Another writer or stream may own the
+// directory by then, so the file is unlinked only if drops.json still says so. The next Open unlinks any leftover.
 func (s *Stream) deleteLate(f retiredFile) {
 	var dropped bool
 	if g, isSegment := f.(*segment.File); isSegment {
@@ -154,7 +153,7 @@ func (s *Stream) deleteObsoleteAside() error {
 	return errors.Join(err, s.syncUnlinks(len(files)))
 }
 
-// deleteObsoletePaced is the throttled, background form of deleteObsolete. It locks obsoleteFiles.using for one file at
+// deleteObsoletePaced unlinks the queued files slowly, in the background. It locks obsoleteFiles.using for one file at
 // a time, so the sealer hardly waits, and a caller that needs space at once can unlink the remaining files.
 func (s *Stream) deleteObsoletePaced() error {
 	o := &s.obsoleteFiles

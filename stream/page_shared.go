@@ -23,8 +23,8 @@ type sharedPage struct {
 	generation uint64
 	view       disk.Mapping // read-only
 
-	// The writable mapping is created when a tail first sleeps. Tails sleep on the read-only view, because a futex wait
-	// on a writable mapping makes the kernel dirty the page.
+	// Before a tail sleeps, it sets a bit in the page to ask for a wakeup, so the first such tail creates a writable
+	// mapping. The sleep itself uses the read-only view: a futex wait on a writable mapping would dirty the page.
 	opening  sync.Once
 	writable disk.Mapping // nil if this process cannot write the file
 

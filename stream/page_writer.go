@@ -20,11 +20,11 @@ func pageBell(page disk.Mapping) *bell.Bell {
 	return (*bell.Bell)(unsafe.Pointer(&page.Bytes()[metafile.BellAt]))
 }
 
-// showPublished stores the published sequence number in the cursors page, for other processes. The number must not
-// become visible before the WAL frames. x86-64 keeps stores in order, and an atomic store would slow appends by 10%.
+// showPublished tells other processes, through the cursors page, up to which sequence number they may read. They must
+// not see that number before the WAL frames that it covers.
 func (s *engine) showPublished(to uint64) {
 	if runtime.GOARCH == "amd64" {
-		*s.shown = to
+		*s.shown = to // x86-64 keeps plain stores in order, and an atomic store would slow appends by 10%
 	} else {
 		atomic.StoreUint64(s.shown, to)
 	}
@@ -39,9 +39,9 @@ func (s *Stream) showClosed() {
 	})
 }
 
-// closerOf returns the value that identifies a writer in its note of a clean close. The writer's generation number is
-// not enough: after damage to the page, release 9 can reuse a generation and leave an older writer's note in place. So
-// the random ID of the writer's session is mixed in.
+// closerOf returns the ID that a writer leaves in the cursors page to show that it closed cleanly. The ID mixes in the
+// random ID of the writer's session, because generation numbers can repeat: after damage to the page, release 9 can
+// reuse a generation, and an older writer's note would then pass for that of the newer writer.
 func closerOf(generation uint64, sessions metafile.Sessions) uint64 {
 	return generation ^ sessions.Last()
 }

@@ -15,15 +15,17 @@ func (snap *Snapshot) Parts(from, to Seq) iter.Seq2[Part, error] {
 	return snap.partsBy(from, to, partFilter{first: math.MinInt64, last: math.MaxInt64})
 }
 
-// PartsAt is like Parts, but skips sealed segments that have no ts in [first, last]. They are counted in Stats, and in
-// *passed unless that pointer is nil. Skipping a segment that the local catalogue lists costs no bucket request.
+// PartsAt is like Parts, but skips sealed segments that have no ts in [first, last]. It counts the skipped segments in
+// Stats, and in *passed if that is not nil. Skipping a segment that the local catalogue lists costs no bucket request.
 func (snap *Snapshot) PartsAt(from, to Seq, first, last int64, passed *int) iter.Seq2[Part, error] {
 	return internalAPI{}.PartsWhere(snap, from, to, first, last, nil, passed, func(Part) bool { return true })
 }
 
-// PartsWhere is like PartsAt, with two optional filters. The argument lookup skips segments that the index rules out.
-// The callback wanted selects segments in the bucket by their header and bounds. If the callback is nil, those segments
-// are described from the local catalogue, as in Outline.
+// PartsWhere yields a Part for each segment of [from, to) that a query may need. It skips the segments that have no ts
+// in [first, last], or that the index lookup rules out, and counts them in *passed. Both pointers may be nil.
+//
+// The callback wanted sees the locally cached header and bounds of each segment in the bucket, and returns false to
+// skip the segment without a request. If the callback is nil, the parts are yielded with only that cached information.
 func (internalAPI) PartsWhere(snap *Snapshot, from, to Seq, first, last int64, lookup *index.Lookup, passed *int,
 	wanted func(Part) bool) iter.Seq2[Part, error] {
 	return snap.partsBy(from, to,

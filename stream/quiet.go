@@ -22,9 +22,10 @@ func recoveredSize(capacity, width int, records uint64) int {
 	return capacity * width
 }
 
-// startRingLocked asks makeJournals to prepare the next WAL file, unless the active segment is nearly empty. With a
-// short stall timeout it always asks, because a sudden burst can fill a segment faster than a WAL file is opened.
+// startRingLocked asks makeJournals to prepare the next WAL file. To save memory, that is put off while the active
+// segment is nearly empty.
 func (s *Stream) startRingLocked() {
+	// A burst can fill a segment faster than a WAL file is opened, and the wait could exceed a short stall timeout.
 	isImpatient := s.writeStallTimeout != 0 && s.writeStallTimeout < time.Second
 	if isImpatient || s.ring.want > 0 || s.active == nil || !s.active.small {
 		s.wantJournal()
@@ -64,8 +65,8 @@ func (s *Stream) growActive() {
 	}
 }
 
-// grow copies the records of m into rows, a full-size buffer, and switches m to that buffer. Snapshots that still use
-// the small buffer miss nothing, because each fixed its end before it took the buffer. The caller holds mu.
+// grow copies the records of m into rows, a full-size buffer, and switches m to that buffer. A snapshot fixes its end
+// before it takes a buffer, so snapshots of the small buffer miss no record. The caller holds mu.
 func (s *Stream) grow(m *memtable, rows []byte) {
 	copy(rows, m.rows[:m.n*s.width])
 	m.rows, m.small = rows, false

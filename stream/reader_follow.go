@@ -143,7 +143,6 @@ func (r *Reader) follow(d *dirState, l journal.Live, m *memtable) {
 	r.ahead = follow{f: f, mem: m, n: n}
 }
 
-// unfollow closes the WAL file that the reader was following.
 func (r *Reader) unfollow() {
 	if r.ahead.f != nil {
 		_ = r.ahead.f.Close()

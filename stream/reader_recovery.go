@@ -53,8 +53,8 @@ func (s cursorState) sameSession(other cursorState) bool {
 	return s.page == other.page && s.cursor.Generation == other.cursor.Generation
 }
 
-// findMark checks whether the writer is alive, by testing its lock on the cursors file. state must be read before the
-// call, because a writer takes the lock before it writes its session into that file.
+// findMark checks whether the writer is alive, by testing its lock on the cursors file. Read state before the call: a
+// writer locks that file before it writes there, so a missing lock then proves that the writer in state is gone.
 func (r *Reader) findMark(state cursorState) presence {
 	if r.page.f == nil {
 		return writerUnmarked
@@ -96,7 +96,8 @@ func (r *Reader) scanAsRecovered(state cursorState, valid bool) (d *dirState, da
 		case now != state, d.plan.Stop != stop: // an apparent hole was a frame that was being written
 			found = writerActive
 		case found == writerUnmarked:
-			// Even if the writer is alive and waiting for a sync, this is safe: recovery keeps confirmed records.
+			// The writer may only be waiting for a sync. Treating it as gone is still safe: the reader shows only the
+			// records that it has confirmed to be on disk, and recovery keeps those.
 			found = writerGone
 		}
 	}
@@ -154,7 +155,6 @@ func (r *Reader) confirm(d *dirState) {
 	r.writer.confirmed = d.plan.Stop
 }
 
-// hasLosses reports whether recovery would record a loss.
 func (d *dirState) hasLosses() bool { return len(d.losses()) > 0 && d.recoverable() }
 
 // losses returns the ranges that recovery would record as lost: d.plan.Lost, and the records from d.plan.Stop on.

@@ -70,9 +70,8 @@ func (snap *Snapshot) oldestKept() Seq {
 	return seq
 }
 
-// drops returns the ranges that are not on the local disk. A restored drops.json may list a range as expired in the
-// bucket, although the range was brought back there later. Such a range is returned as tiered, so that reads ask the
-// bucket. If the bucket's catalogue is lost, every expired range is returned as tiered.
+// drops returns the ranges that are not on the local disk. It corrects a restored drops.json, which may list a range as
+// expired that was since put back in the bucket. Such a range is returned as tiered, so that reads ask the bucket.
 func (snap *Snapshot) drops() []metafile.Drop {
 	expired := func(d metafile.Drop) bool { return d.Reason == metafile.ReasonExpired }
 	if !slices.ContainsFunc(snap.v.drops, expired) {
@@ -85,7 +84,7 @@ func (snap *Snapshot) drops() []metafile.Drop {
 		var drops []metafile.Drop
 		for _, d := range snap.v.drops {
 			switch {
-			case expired(d) && unknown:
+			case expired(d) && unknown: // the catalogue is lost, so only the bucket can tell
 				d.Reason = metafile.ReasonTiered
 				drops = append(drops, d)
 			case expired(d) && c != nil && c.Floor < d.To:
@@ -116,7 +115,8 @@ func (snap *Snapshot) hasUploaded() bool {
 	return has(metafile.TierUploaded) && has(metafile.TierLocation)
 }
 
-// splitExpired splits the expired range d at the first segment that the catalogue lists, and marks the rest as tiered.
+// splitExpired corrects a range d that is listed as expired, although the catalogue shows segments of it in the bucket.
+// From the first such segment on, the range is returned as tiered.
 func (c *catalogueView) splitExpired(d metafile.Drop) []metafile.Drop {
 	h, ok := c.headerAt(d.From)
 	if !ok || h.First >= d.To {

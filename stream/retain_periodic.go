@@ -88,7 +88,6 @@ func (internalAPI) Droppable(s *Stream, p retention.Policy) ([]retention.Dropped
 	return s.droppable(p)
 }
 
-// applyPolicyUnasked calls applyPolicy, unless the stream is open for maintenance.
 func (s *Stream) applyPolicyUnasked(how unlinking) {
 	if !s.maintenance {
 		s.applyPolicy(how)

@@ -10,9 +10,9 @@ import (
 	"example.com/ledger/internal/metafile"
 )
 
-// This file maintains metafile.Sessions, which has an entry (a session) for each time a writer opened the stream.
-// Readers use the list to detect rollbacks that a writer cannot detect and record (see lineage.go). The list is in the
-// cursors page, so a snapshot of the volume includes it, a backup does not, and writing it needs no free space.
+// A session is one opening of the stream by a writer. If a volume is rolled back, the next writer cannot tell (see
+// lineage.go), but a reader can, by checking its saved position against the list of sessions. The list is in the
+// cursors page, so a volume snapshot includes it, a backup does not, and writing it needs no free space.
 
 // beginSession adds this writer to the session list in memory. resetPage stores the list.
 func (s *Stream) beginSession(d *dirState) {
@@ -26,12 +26,13 @@ func (s *Stream) beginSession(d *dirState) {
 	s.sessions = s.sessions.Begin(d.plan.Next, rand.Uint32())
 }
 
-// showSessions sets a replica's list of writer sessions for the records below end, before they are appended. It does
-// nothing if the replica already has later records, as after a restart. Readers' positions would otherwise name an
-// outdated session, and would appear to be rewound.
+// showSessions gives a replica the cluster's list of writer sessions, before the records below end are appended. A
+// reader's position names a session, and the reader checks it against this list to detect a rollback.
 func (s *Stream) showSessions(sessions metafile.Sessions, end uint64) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	// After a restart, the replica may already have records beyond end. The given list is then too old for them, and
+	// positions that were taken with it would later look rolled back.
 	if sessions.Last() == s.sessions.Last() || s.appended > end || s.usable() != nil {
 		return
 	}

@@ -10,28 +10,29 @@ import (
 	"example.com/ledger/segment"
 )
 
-// A tailState is the state of a tail between batches. Rolls, gaps, rewinds and sealed files need a new snapshot.
-// Records that were only appended to the active segment are read without a snapshot, and without allocation.
+// A tailState is the state of a tail between batches. It keeps the last snapshot, so that records that were only
+// appended to the active segment can be read without allocation. Any other change needs a new snapshot.
 type tailState struct {
 	ctx   context.Context
 	yield func(Batch, error) bool
 	at    Position
 	last  *Snapshot // the last snapshot; closed, but its version and schema are still used
 
-	// leases detect a batch that is used after its loop iteration. readRecent reuses the 16 leases in turn, so 1 in 16
-	// such uses goes undetected. That use still reads the right records, because each snapshot gets new leases.
+	// A lease marks a batch as valid, so that use after its loop iteration is detected. To avoid allocation, 16 leases
+	// are reused in turn, so 1 in 16 late uses is missed. Such a use still reads the right records, because leases are
+	// never reused across snapshots.
 	leases *[16]lease.Lease
 	turn   int
 }
 
 var spinners atomic.Int32
 
-// beginSpin reports whether a tail may busy-wait. If so, the tail must call endSpin when it ends. One processor is left
-// to the program's other goroutines, which would otherwise wait for the scheduler's time slices.
+// beginSpin reports whether a tail may busy-wait. If so, the tail must call endSpin when it ends.
 func beginSpin(ctx context.Context, o ReadOptions) bool {
 	if !o.Spin && !wait.Spins(ctx) {
 		return false
 	}
+	// Leave one processor free, or the program's other goroutines would wait for the scheduler's time slices.
 	if int(spinners.Add(1)) > max(1, runtime.GOMAXPROCS(0)-1) {
 		endSpin()
 		return false
@@ -56,8 +57,8 @@ func (t *tailState) read(snap *Snapshot, check bool) (goOn bool) {
 	return goOn
 }
 
-// readRecent yields the records before the sequence number end directly from the active segment. The first result is
-// false if a snapshot is needed instead. The caller must load end before the call, so that vs has those records.
+// readRecent is a tail's fast path: it yields the records below the sequence number end straight from the active
+// segment. done is false if a snapshot is needed instead. Load end before the call, so that vs has those records.
 func (t *tailState) readRecent(vs *versions, end Seq) (done, goOn bool) {
 	v := vs.acquire()
 	defer v.release()

@@ -129,8 +129,8 @@ func (vs *versions) snapshotIn(v view, end uint64, gone *gapLookup, o ReadOption
 	return snap, nil
 }
 
-// own returns the schema in v's history that equals s, or nil if there is none. Conversions between schema versions
-// need that exact pointer. A stream with one schema version converts nothing, so s itself is returned if it matches.
+// own returns the schema in v's history that equals s, or nil if there is none. Callers need the history's own pointer,
+// because conversions between schema versions depend on it. With one schema version, s itself will do.
 func (v *version) own(s *schema.Schema) *schema.Schema {
 	if v.history != nil {
 		s, _ = v.history.Find(s)
@@ -142,7 +142,6 @@ func (v *version) own(s *schema.Schema) *schema.Schema {
 	return nil
 }
 
-// mapping returns the conversion from the given stored schema to the snapshot's schema.
 func (snap *Snapshot) mapping(from *schema.Schema) (*schema.Mapping, error) {
 	if snap.v.history == nil {
 		return nil, nil
@@ -150,7 +149,6 @@ func (snap *Snapshot) mapping(from *schema.Schema) (*schema.Mapping, error) {
 	return snap.v.history.Mapping(from, snap.s)
 }
 
-// projected returns the stored records g, converted to the snapshot's schema.
 func (snap *Snapshot) projected(g segment.Segment) (segment.Segment, error) {
 	m, err := snap.mapping(g.Schema())
 	if err != nil {
