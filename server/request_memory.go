@@ -1,19 +1,13 @@
 package server
 
 import (
-	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"strings"
 	"time"
 
 	"example.com/ledger/internal/access"
-	"example.com/ledger/internal/text/units"
-	"example.com/ledger/query"
-	"example.com/ledger/report"
 	"example.com/ledger/schema"
-	"example.com/ledger/stream"
 	"example.com/ledger/wire"
 )
 
@@ -105,42 +99,4 @@ func (x *call) holdMemory(s *schema.Schema) (release func(), err error) {
 	x.holdsText = x.size > expressionMax
 	x.holdsTables = x.Scan.Amendments == "apply" || x.Query.Name != "" && !x.Query.Follows()
 	return x.conn.server.registry.holdRequest(x.conn.who, s, x.size, conditions...)
-}
-
-// queryMemoryDefault lets a node with 1 GiB survive its queries: together they get twice this, and
-// the garbage collector may double that.
-const queryMemoryDefault = 128 << 20
-
-// queryMemoryMin is the smallest budget that may be configured.
-const queryMemoryMin = 1 << 20
-
-// setQueryMemory fills in the default budgets and checks the result.
-func (o *RegistryOptions) setQueryMemory() error {
-	o.QueryMemory = cmp.Or(o.QueryMemory, min(queryMemoryDefault, cmp.Or(o.TotalQueryMemory, queryMemoryDefault)))
-	o.TotalQueryMemory = cmp.Or(o.TotalQueryMemory, max(o.QueryMemory, 2*o.QueryMemory))
-	if o.QueryMemory < queryMemoryMin || o.TotalQueryMemory < o.QueryMemory {
-		return fmt.Errorf("%w: the memory of one query must be from 1 MiB to that of all queries: got %d and %d bytes",
-			stream.ErrOption, o.QueryMemory, o.TotalQueryMemory)
-	}
-	return nil
-}
-
-// An ownLimitError means that a query exceeded the budget that its request set. It would also fail on
-// downloaded records.
-type ownLimitError struct{ error }
-
-// Unwrap returns the cause.
-func (e ownLimitError) Unwrap() error { return e.error }
-
-// memoryFailure marks a query's error so that a client knows whether to retry, download or give up.
-func (r *Registry) memoryFailure(args report.Args, err error) error {
-	if errors.Is(err, query.ErrMemoryBusy) {
-		return fmt.Errorf("%w: %w", wire.ErrOverloaded, err)
-	}
-	if errors.Is(err, query.ErrMemory) {
-		if own, unset := units.ParseMemory(args["memory"]); unset == nil && own <= r.o.QueryMemory {
-			return ownLimitError{err}
-		}
-	}
-	return err
 }

@@ -1,9 +1,6 @@
 package dictfile
 
-import (
-	"fmt"
-	"unicode"
-)
+import "fmt"
 
 // A dictionary never shrinks, so IDs that are unique to an order fill it for good. Writers are warned long
 // before that, while a migration is still small.
@@ -43,23 +40,4 @@ func GrowsWithRecords(field string, strings, records uint64) bool {
 func GrowthWarning(field string, strings uint64) string {
 	return fmt.Sprintf("the field %s has %d different strings, and a dictionary never shrinks; %s",
 		field, strings, Remedy)
-}
-
-// LookalikeWarning returns a warning if a string has a character that is invisible, or looks like an ordinary space.
-// So it does if the string looks like no string. Otherwise it returns "".
-// Such a string is not changed, because streams may already have it under its own code.
-func LookalikeWarning(field, text string) string {
-	if text == "0" || text == "(code 0)" {
-		return fmt.Sprintf("the %s %q is stored as a name, although Ledger prints that for no string; "+
-			"to copy the result of a query, run ledgerctl query --null %[1]s=0", field, text)
-	}
-	for _, r := range text {
-		const nonJoiner, joiner = 0x200c, 0x200d // several scripts spell words with them
-		if r <= unicode.MaxASCII || r == nonJoiner || r == joiner || !unicode.In(r, unicode.Zs, unicode.Cf) {
-			continue
-		}
-		return fmt.Sprintf("the %s %.80q has a no-break space or an invisible character (%U), "+
-			"so it differs from a name that looks the same", field, text, r)
-	}
-	return ""
 }
