@@ -236,7 +236,8 @@ func (s *Stream) intern(ctx context.Context, field string, entries []dictionary.
 	isEmpty := func(e dictionary.Entry) bool { return e == dictionary.Entry{} }
 	strings := slices.DeleteFunc(slices.Clone(entries), isEmpty)
 	others, err := s.driver.Intern(ctx, field, strings)
-	if err != nil && (len(strings) > 0 || !errors.Is(err, errors.ErrUnsupported)) { // code 0 needs no server support
+	// Ignore a server's lack of dictionary support if only the empty string was asked for: its code is always 0.
+	if err != nil && (len(strings) > 0 || !errors.Is(err, errors.ErrUnsupported)) {
 		return nil, err
 	}
 	codes := make([]uint64, len(entries))

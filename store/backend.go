@@ -137,7 +137,8 @@ type Consumer interface {
 	Commit(ctx context.Context, next stream.Position) error
 	// Reset sets the position, and creates the consumer if necessary.
 	Reset(ctx context.Context, next stream.Seq) error
-	// Hold makes retention keep uncommitted records, but at most the given number of newest records. 0 ends the hold.
+	// Hold stops retention from dropping records that the consumer has not committed. Only the stream's newest records,
+	// up to the given count, are protected. A count of 0 ends the hold.
 	Hold(ctx context.Context, records uint64) error
 	// Remove deletes the consumer. The error is stream.ErrNotFound if it does not exist.
 	Remove(ctx context.Context) error

@@ -18,7 +18,8 @@ func (s *Stream) Compact(ctx context.Context) ([]stream.CompactReport, error) {
 	return each(ctx, s, func(l Log) (stream.CompactReport, error) { return l.Compact(ctx) })
 }
 
-// fixedRange, as a Span.Horizon, marks a reverse scan or a scan with To. Such scans do not check for missed deletions.
+// fixedRange is a special value of Span.Horizon. It marks a reverse scan, or a scan with To, of a compacted stream.
+// Such scans do not check whether compaction has removed tombstones that they needed.
 const fixedRange = stream.Seq(math.MaxUint64)
 
 // inBase reports whether the scan is still in the compacted prefix in which it began. That prefix ends at s.Horizon.

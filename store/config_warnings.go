@@ -26,7 +26,7 @@ func (c Config) differences(has Config) (warnings []string) {
 	}
 	c.Compaction.TombstoneLifetime = cmp.Or(c.Compaction.TombstoneLifetime, has.Compaction.TombstoneLifetime)
 	h := stream.Info{Schema: has.Schema, History: has.History, Meanings: has.Meanings}.Versions()
-	// An error causes a warning below.
+	// Ignore the error: an invalid Tombstone setting differs from the stream's, which causes a warning below.
 	c.Compaction.Tombstone, _ = compaction.Resolve(h, has.Meanings, c.Compaction.Tombstone)
 	const migrate = "copy it to a new stream"
 	differs("Retention", !c.Retention.IsZero(), c.Retention.String(), has.Retention.String(), "")
@@ -85,7 +85,7 @@ func (s *Stream) warnOfAgeLimit(c Config) {
 }
 
 // endOf1970 returns the timestamp of the end of 1970, in the stream's unit. Appending an earlier ts causes a warning,
-// as its unit is probably wrong. A server cannot warn the client program, so there the result is 0: never warn.
+// as its unit is probably wrong. Inside a server, which cannot warn the client program, it returns 0 to turn this off.
 func (s *Stream) endOf1970() uint64 {
 	if _, ofProgram := s.store.backend.(interface{ HasOnNote() bool }); !ofProgram {
 		return 0

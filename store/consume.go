@@ -73,14 +73,14 @@ func (s *Stream) locate(ctx context.Context, start Start) (seq, horizon stream.S
 	if start.End {
 		r.Last = new(uint64)
 	}
-	stepStart := stream.Seq(math.MaxUint64) // where the current step began; the first step has no records
+	stepStart := stream.Seq(math.MaxUint64) // the scan's position before the current iteration, once known
 	for records, err := range s.Scan(ctx, r) {
 		switch {
 		case err != nil && !errors.Is(err, stream.ErrDropped):
 			return 0, 0, err
 		case start == Start{} && records.Cursor[0].Horizon != 0:
 			// The stream is compacted, so return the start of the compacted range. If the first compaction finished
-			// during this scan, the cursor is already past that point, so use the position where this step began.
+			// during this scan, the cursor is already past that point, so use the position before this iteration.
 			return min(stepStart, records.Cursor[0].Next.Seq), 0, nil
 		case records.Len() > 0:
 			return stream.Seq(records.Segment.SeqAt(int(records.At[0]))), records.Cursor[0].Horizon, nil
@@ -118,15 +118,15 @@ type ConsumeOptions struct {
 	Amendments string
 }
 
-// Consume scans from the position of a named consumer, and then follows new records. Each step (iteration) is committed
+// Consume scans from the position of a named consumer, and then follows new records. Each batch is committed
 // after the loop's body has finished with it, so every record is delivered at least once. If the consumer is reset, the
 // loop continues from the new position. While a cluster has no leader, the loop waits. If the context ends while the
-// body runs, the step is still committed, which may take up to two seconds.
+// body runs, the batch is still committed, which may take up to two seconds.
 //
 // The loop locks the consumer's name. While another loop holds that lock in any partition, this loop waits as a
 // standby, and then continues from the committed position. A loop loses the lock when it loses its connection or the
 // cluster's leader changes. The loop then becomes a standby without committing, so its successor may receive the last
-// step again. Where the name cannot be locked, as on a read-only server, the loop runs without the lock.
+// batch again. Where the name cannot be locked, as on a read-only server, the loop runs without the lock.
 // connect.Options.OnNote reports both running without the lock and waiting as a standby.
 //
 // On a compacted stream, the error is stream.ErrCompacted if the consumer may have missed the deletion of a delivered
@@ -149,8 +149,8 @@ type consumption struct {
 	yield     func(Records, error) bool
 	consumers []Consumer
 	committed Cursor
-	handled   Cursor            // the cursor after the last step that the caller handled; may be uncommitted
-	rewinding bool              // records before c.handled were lost, and the caller has not been told yet
+	handled   Cursor            // the cursor after the last batch that the caller handled; may be uncommitted
+	rewinding bool              // records already delivered were lost, and the caller has not been told yet
 	guards    []*tombstoneGuard // one per partition; an element is nil if the stream is not compacted
 
 	warnedStandby, warnedUnlocked bool
@@ -178,7 +178,7 @@ func (c *consumption) loop(ctx context.Context) error {
 		switch {
 		case c.rewinding:
 			c.unlock()
-		case errors.Is(err, stream.ErrRewound): // a commit found records lost; wait until scans see the loss too
+		case errors.Is(err, stream.ErrRewound): // only the commit has noticed lost records so far; retry after a pause
 			if err := follow.Sleep(ctx, standbyPollMax); err != nil {
 				return err
 			}
@@ -196,9 +196,8 @@ func mayFollowRestore(err error) bool {
 	return slices.ContainsFunc(signs, func(sign error) bool { return errors.Is(err, sign) })
 }
 
-// load locks the consumer's name and reads its position in each partition, creating any missing position. In a newly
-// added partition, an existing consumer starts at 0, so that dropped records are reported as a gap. A new consumer's
-// position in partition 0 is stored last, so its presence proves that the consumer was fully created.
+// load locks the consumer's name and reads its position in each partition, creating any missing position. Partition 0
+// comes last, so a position in partition 0 proves that the consumer was fully created.
 func (c *consumption) load(ctx context.Context) error {
 	parts, err := c.lock(ctx)
 	if err != nil {
@@ -234,7 +233,7 @@ func (c *consumption) starts(ctx context.Context, parts []*Stream) ([]Start, err
 	}
 	start := c.options.Start
 	if exists && !c.options.Restart {
-		start = FromSeq(0)
+		start = FromSeq(0) // for newly added partitions: starting at 0 reports any dropped records as a gap
 	}
 	if c.rewinding {
 		start = FromCursor(c.handled)
@@ -242,8 +241,8 @@ func (c *consumption) starts(ctx context.Context, parts []*Stream) ([]Start, err
 	if start.cursor == nil {
 		return slices.Repeat([]Start{start}, len(parts)), nil
 	}
-	// Consumer.Reset stores only a sequence number, which cannot reveal lost records or new partitions. So check for
-	// both first, by scanning from the cursor.
+	// Scan from the cursor first, to learn whether the stream has since lost records or gained partitions. This cannot
+	// be checked later, because Consumer.Reset keeps only the cursor's sequence number.
 	starts := slices.Repeat([]Start{FromSeq(0)}, len(parts))
 	for step, err := range c.stream.Scan(ctx, ScanRequest{Resume: *start.cursor, Follow: true, Checkpoints: true}) {
 		if errors.Is(err, stream.ErrRewound) {
@@ -305,7 +304,8 @@ func (c *consumption) run(ctx context.Context) error {
 		}
 		commit := func() error { return c.commit(ctx, records.Cursor) }
 		err := c.holding(ctx, records.Cursor, commit)
-		// While the writer recovers, a commit can report lost records before scans do. Continue until a scan does.
+		// During the writer's crash recovery, a commit may fail with ErrRewound before scans can see that records were
+		// lost. Ignore that error, and let the scan report the loss later.
 		recovering := errors.Is(err, stream.ErrRewound) && !c.stream.rewound(ctx, c.handled)
 		if err != nil && !recovering {
 			return err
@@ -347,8 +347,8 @@ func wentBack(old, next stream.Position) bool {
 	return next.Seq < old.Seq || toldOfLoss
 }
 
-// beforeStep checks for missed tombstones before the scan advances to cursor. If records are about to be delivered, it
-// also confirms the consumer lock. Otherwise a loop that lost the lock in a failover would get its successor's records.
+// beforeStep runs before the Consume loop advances to cursor, and checks that no tombstone was missed. If records will
+// be delivered, it also confirms the consumer lock, so that two loops do not both receive them after a failover.
 func (c *consumption) beforeStep(ctx context.Context, cursor Cursor, deliver bool) error {
 	for i, span := range cursor {
 		if deliver && span.Next.Seq != c.committed[i].Next.Seq {
@@ -363,7 +363,7 @@ func (c *consumption) beforeStep(ctx context.Context, cursor Cursor, deliver boo
 	return nil
 }
 
-// commitGrace is how much longer Consume keeps trying to commit a finished step after its context has ended.
+// commitGrace is how much longer Consume keeps trying to commit a handled batch after its context has ended.
 const commitGrace = 2 * time.Second
 
 func (c *consumption) commit(ctx context.Context, cursor Cursor) (err error) {

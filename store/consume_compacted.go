@@ -7,13 +7,11 @@ import (
 )
 
 // A tombstoneGuard detects when a consumer of one compacted partition has missed deletions, because compaction removed
-// their tombstones before the consumer read them.
+// their tombstones before the consumer read them. A nil guard, for a stream that is not compacted, does nothing.
 //
-// The committed position alone cannot show that. A consumer at the start of the stream may have seen uncommitted
-// records, and a consumer inside the compacted range may need tombstones that are gone. So before delivering records,
-// the guard stores the first sequence number whose tombstone the consumer needs, in stream.Position.Horizon.
-//
-// A nil guard, for a stream that is not compacted, does nothing.
+// The committed position does not tell which tombstones matter. For example, a consumer at position 0 may be new and
+// need none, or may have received records and crashed before its commit. So before delivering records, the guard stores
+// the sequence number from which the consumer needs tombstones, in stream.Position.Horizon.
 type tombstoneGuard struct {
 	part     *Stream
 	consumer Consumer
@@ -22,7 +20,7 @@ type tombstoneGuard struct {
 }
 
 func newTombstoneGuard(ctx context.Context, part *Stream, c Consumer, horizon stream.Seq) (*tombstoneGuard, error) {
-	// Scanning an empty range shows whether the stream is compacted. Describe would also list the bucket.
+	// Find out whether the stream is compacted by scanning an empty range. Describe is slower, as it lists the bucket.
 	span, err := part.firstSpan(ctx, ScanRequest{To: new(stream.Seq)})
 	if err != nil || span.Horizon != fixedRange {
 		return nil, err
@@ -57,9 +55,8 @@ func (g *tombstoneGuard) beforeStep(ctx context.Context, committed stream.Positi
 	if g == nil || span.Next.Seq <= committed.Seq {
 		return nil
 	}
-	// A scan from the start assumes a new reader, and does not check for missed tombstones. This consumer may have seen
-	// records from before the latest compaction. So start a trial scan at the first tombstone that the consumer needs:
-	// the trial fails if compaction has removed that tombstone.
+	// Check that compaction has kept the tombstones that this consumer needs, by starting a trial scan at the first of
+	// them. The consumer's own scan may not check this: a scan from the start of the stream assumes a new reader.
 	needed := max(committed.Seq, g.horizon)
 	if g.horizon != 0 && needed < span.Horizon {
 		if _, err := g.part.firstSpan(ctx, ScanRequest{From: &needed, Follow: true}); err != nil {
@@ -70,7 +67,7 @@ func (g *tombstoneGuard) beforeStep(ctx context.Context, committed stream.Positi
 	horizon := max(span.Horizon, g.first+1)
 	switch {
 	case g.horizon == 0 && horizon > committed.Seq:
-	case g.horizon > max(horizon, committed.Seq): // the horizon came from a node that had compacted more
+	case g.horizon > max(horizon, committed.Seq): // lower a horizon taken from a node that had compacted further
 	default:
 		return nil
 	}

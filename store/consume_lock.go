@@ -32,7 +32,7 @@ func (c *consumption) lock(ctx context.Context) ([]*Stream, error) {
 		}
 		c.unlock()
 		wait.NoteStandby(ctx)
-		if pause == standbyPollMax { // warn only now: a server needs a moment to release the lock of a finished loop
+		if pause == standbyPollMax { // ignore short waits: a server takes a moment to free a finished loop's lock
 			c.warnOnce(&c.warnedStandby, "is held by another loop: waiting as a standby")
 		}
 		if err := follow.Sleep(ctx, pause); err != nil {
@@ -88,9 +88,9 @@ func (c *consumption) unlock() {
 	}
 }
 
-// holding calls f. If f fails because the consumer lock was lost, holding takes the lock again and retries f. The
-// cursor argument marks how far the caller has handled records. The scan continues from there, so a failover repeats no
-// record, unless another Consume loop has committed a later position.
+// holding calls f, which needs the consumer lock. If the lock was lost, as in a failover, holding takes it again and
+// retries f. reached is how far the caller has handled records. If the stream has lost those records, or someone else
+// has moved the consumer past them or backward, holding returns stream.ErrConsumerMoved instead of retrying.
 func (c *consumption) holding(ctx context.Context, reached Cursor, f func() error) error {
 	for {
 		err := f()
@@ -113,8 +113,8 @@ func (c *consumption) holding(ctx context.Context, reached Cursor, f func() erro
 	}
 }
 
-// checkUnmoved returns stream.ErrConsumerMoved if the consumer's stored position is outside [from, to]. It reads the
-// position through a new Consumer, because Position on the loop's Consumer would hide a reset or removal from Commit.
+// checkUnmoved returns stream.ErrConsumerMoved if the consumer's stored position is outside [from, to]. It uses a
+// temporary Consumer: calling Position on the loop's own Consumer would stop its next Commit from reporting a reset.
 func (c *consumption) checkUnmoved(ctx context.Context, part *Stream, from stream.Position, to stream.Seq) error {
 	p, exists, err := part.log().Consumer(c.name).Position(ctx)
 	if err != nil || !exists {

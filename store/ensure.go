@@ -109,9 +109,9 @@ func Ensure[T any](ctx context.Context, db *Store, name string, c Config) (Typed
 	return typed, nil
 }
 
-// declareStrings marks the given fields as dictionary fields. It skips a field for which records already exist, so that
-// a wrong tag cannot turn stored numbers into dictionary codes. Errors are ignored: a reader may lack write access or
-// the lock, and interning a field's first string declares the field too.
+// declareStrings marks the given fields as dictionary fields. It skips a field that already has records, so that a
+// wrong tag cannot turn stored numbers into dictionary codes. Errors are ignored, because a reader may be unable to
+// write, and appending a field's first string marks the field anyway.
 func (s *Stream) declareStrings(ctx context.Context, fields []string) {
 	if len(fields) == 0 {
 		return
@@ -170,8 +170,9 @@ func BindPartial[T any](s *Stream) (Typed[T], error) {
 	return bindByName[T](s, fields.Partial(), shapeOf[T]() != nil, false)
 }
 
-// bindByName binds the struct to the first schema version that matches. It tries the version of s, then the others,
-// newest first. trusted lets the schema supply scales that the tags omit. stamped means that the stream sets ts itself.
+// bindByName returns a Typed for the first schema version that matches the struct: s's own version, or else the newest
+// that fits. If trusted is set, tags may omit scales, which then come from the schema. If stamped is set, the stream
+// assigns ts itself.
 func bindByName[T any](s *Stream, fields *structs.Struct, trusted, stamped bool) (Typed[T], error) {
 	versions := []*schema.Schema{s.Schema()}
 	for n := s.Versions().Len(); !s.chosen && n > 0; n-- {

@@ -12,8 +12,8 @@ import (
 // A warner is a Backend that can pass a warning to its user or operator.
 type warner interface{ Warn(text string) }
 
-// isMilestone reports whether code is dictfile.GrowthFirst times a power of two. A writer checks for excessive
-// dictionary growth whenever it receives such a code. Codes are sequential, so this schedule needs no state or request.
+// isMilestone reports whether code is 10,000 (dictfile.GrowthFirst), 20,000, 40,000 and so on. Codes are sequential, so
+// these codes tell a writer that the dictionary has doubled, and that it is time to check for excessive growth.
 func isMilestone(code uint64) bool {
 	return code%dictfile.GrowthFirst == 0 && bits.OnesCount64(code/dictfile.GrowthFirst) == 1
 }

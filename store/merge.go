@@ -40,7 +40,7 @@ func (s *scanner) merge(ctx context.Context, v *report.View) error {
 	return m.flush()
 }
 
-// errPageFull ends a scan's page, which has reached its limit while a partition is still searching for a match.
+// errPageFull interrupts a merge that has read enough from its current snapshots. The scan continues with new ones.
 var errPageFull = errors.New("page full")
 
 func (m *merger) run(ctx context.Context, v *report.View) error {
@@ -103,7 +103,7 @@ func (m *merger) skip(index int, p piece) error {
 		}
 		return nil
 	}
-	if err := m.flush(); err != nil { // yield earlier records first, or their cursor would skip the gap
+	if err := m.flush(); err != nil { // yield buffered records before their cursor is moved past the error
 		return err
 	}
 	if r := p.records; r.Len() > 0 {

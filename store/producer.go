@@ -39,9 +39,10 @@ type ProducerOptions struct {
 	// On a server, Pending.Wait returns the error instead in two cases: another writer stored the value after this
 	// producer opened, or retention has dropped the earlier record.
 	Unique string
-	// Window limits the Unique check to stored records whose ts is later than the new record's ts minus Window. The
-	// stream remembers the longest Window of any producer, and saves the keys inside it before retention drops their
-	// records. With 0, all retained records are checked, which costs a lookup per batch and warns of dropped records.
+	// Window limits how far back the Unique check looks: with one hour, a value may repeat once its earlier record's ts
+	// is an hour older than the new record's. Values inside the longest Window of any producer are saved when retention
+	// drops their records. With 0, all retained records are checked, at one lookup per batch, and dropped records cause
+	// a warning.
 	Window time.Duration
 	// AllowGaps accepts a batch, at the risk of duplicates, even if earlier Unique values inside Window were lost. By
 	// default such a batch fails with ErrKeysGone. AllowGaps also silences warnings about dropped records.
@@ -193,8 +194,8 @@ func (p *Pending) Number() uint64 {
 	return 0
 }
 
-// routed holds one receipt per partition for a batch sent to a partition set, or nil where a partition got no records.
-// The embedded Receipt is never called: it makes routed fit in Pending.receipt, so that Pending needs no extra field.
+// routed holds the receipts of a batch sent to a partition set: one per partition, nil if the partition got no records.
+// It embeds Receipt only so that it can be stored in Pending.receipt. The embedded value is never called.
 type routed struct {
 	Receipt
 	receipts []Receipt

@@ -60,7 +60,7 @@ type sender struct {
 	// These fields track the batches that a server has refused in the Unique check.
 	unreported  refusals               // refusals not yet returned to the caller
 	flushes     map[*refusals]struct{} // for each running flush, the refusals that it must report
-	unwithdrawn [][]byte               // refused batches whose keys are still in sender.keys
+	unwithdrawn [][]byte               // rows of refused batches, whose keys must be removed from sender.keys
 }
 
 // A remotePipeline is the Pipeline of package client.
@@ -170,13 +170,13 @@ func (p *sender) takeTurn(ctx context.Context) error {
 
 func (p *sender) endTurn() { p.turn.give() }
 
-// makeRoom waits until the window of unacknowledged batches has room, or ctx ends. It also frees the slots of later
-// batches whose outcomes are already known, as is usual for batches sent together. The caller holds p.turn.
+// makeRoom waits until the limit on unacknowledged batches allows another batch, or ctx ends. It also collects outcomes
+// that have already arrived, so that the next calls of Send need not wait. The caller holds p.turn.
 func (p *sender) makeRoom(ctx context.Context) {
 	const atOnce = 256
 	for p.remote != nil && 2*p.remote.Window() > len(p.window) {
 		p.mu.Lock()
-		p.window = slices.Repeat(p.window, 2) // doubling the contents keeps every batch at its index modulo the size
+		p.window = slices.Repeat(p.window, 2) // grow the ring; batch i is still found at i modulo the new size
 		p.mu.Unlock()
 	}
 	taken, size := p.taken.Load(), uint64(len(p.window))
@@ -201,7 +201,8 @@ func (p *sender) slot(index uint64) **Pending { return &p.window[index&uint64(le
 func (p *sender) settleKnown(from, to uint64) uint64 {
 	ended, end := context.WithCancel(context.Background())
 	end()
-	// Without Unique, a pipeline stores nothing after a failure, so success of the last batch confirms the others.
+	// Shortcut: if the last batch was stored, so were the earlier ones, because a failure stops the pipeline. This does
+	// not hold with Unique, where the pipeline continues after refusing a duplicate.
 	if last := (*p.slot(to - 1)).receipt; p.remote != nil && p.keys == nil && last != nil {
 		if _, err := last.Wait(ended); err == nil {
 			from = to
@@ -259,7 +260,7 @@ func (p *sender) send(ctx context.Context, rows []byte, g *codeguard.Guard) (*Pe
 	case count == 0:
 	case p.s.Partitions() > 0:
 		pending.receipt, err = p.sendRouted(g.Attach(ctx), rows)
-	case count > 1 && count > p.s.BatchMax(): // BatchMax takes a lock, and one record always fits
+	case count > 1 && count > p.s.BatchMax(): // one record always fits, so spare it the lock that BatchMax takes
 		err = fmt.Errorf("%w: %d records, and the limit is %d", stream.ErrBatchTooLarge, count, p.s.BatchMax())
 	case g != nil && p.remote != nil:
 		pending.receipt, err = p.remote.SendGuarded(ctx, rows, g)
@@ -276,7 +277,8 @@ func (p *sender) send(ctx context.Context, rows []byte, g *codeguard.Guard) (*Pe
 	*p.slot(pending.index) = pending
 	p.taken.Store(pending.index + 1)
 	p.room--
-	// Read p.watched after setting p.taken, or watchLocked's goroutine could miss the batch.
+	// The batch must be counted (above) before this check of p.watched. Otherwise a background goroutine that starts
+	// collecting outcomes at this moment could miss the batch.
 	if p.keys == nil && !p.watched.Load() {
 		return pending, nil
 	}
@@ -351,8 +353,8 @@ func (p *sender) settle(ctx context.Context, n uint64) error {
 	return nil
 }
 
-// drain waits for the outcomes of all queued batches. The Unique check may call it before a new batch is queued. That
-// new batch is certainly not stored, so drain never returns ErrFateUnknown. The caller holds p.turn.
+// drain waits for the outcomes of all queued batches, for the Unique check of a new batch. Its error is reported for
+// that new batch, which has not been sent, so the error is never ErrFateUnknown. The caller holds p.turn.
 func (p *sender) drain(ctx context.Context) error {
 	_ = p.settle(ctx, p.taken.Load()) // p.refusal below reports a cancelled ctx
 	p.mu.Lock()

@@ -68,12 +68,12 @@ func (e *DuplicateError) Unwrap() error { return ErrDuplicate }
 
 // A guardedPipeline is a Pipeline that can make the stream's writer refuse keys that other producers have appended.
 type guardedPipeline interface {
-	// Guard makes the stream's writer check each batch for duplicates among the records from the given sequence number
-	// on. Guard calls the warn function if the server is too old for this check.
+	// Guard makes the stream's writer refuse a batch that repeats a key of any record from sequence number known on.
+	// The producer checks earlier records itself. Guard calls warn if the server is too old for this check.
 	Guard(ctx context.Context, r unique.Rule, known stream.Seq, warn func()) error
 }
 
-// A surveyedLog is a remote Log whose server can report which Unique keys are missing. See unique.NewSurvey.
+// A surveyedLog is a Log on a server that can report whether Unique keys were lost along with dropped records.
 type surveyedLog interface {
 	SurveyKeys(ctx context.Context, fields []string, after int64) (unique.Survey, error)
 }
@@ -90,7 +90,7 @@ type uniqueKeys struct {
 	compacted bool
 	missing   uint64 // how many dropped or lost records the last Find could not search
 	tiered    bool   // ProducerOptions.Window is set, and the stream has a bucket
-	unsaved   int64  // newest ts of the records dropped with unsaved keys; unique.Never once warned
+	unsaved   int64  // latest ts of records dropped without saving their keys; unique.Never after the warning
 
 	scopes sync.Map // maps a scopeCode to its dictionary string, to save lookups in repeated refusals
 }
@@ -186,8 +186,8 @@ func (u *uniqueKeys) warnOfUnsaved(expired int64) {
 	u.sender.s.warn(unique.UnsavedWarning)
 }
 
-// warnOfGaps warns if Unique has no Window and records have been deleted or lost. Batches are not refused in this case:
-// without a window, missing keys never expire, so the first retention would stop the producer permanently.
+// warnOfGaps warns if Unique has no Window and records have been deleted or lost, so that duplicates may go unnoticed.
+// Refusing batches instead would stop the producer forever, because without a Window the lost keys never expire.
 func (u *uniqueKeys) warnOfGaps(ctx context.Context) error {
 	if u.rule.Window != 0 || u.rule.AllowGaps {
 		return nil
@@ -274,8 +274,8 @@ func (u *uniqueKeys) load(ctx context.Context, s *Stream, expired int64) error {
 	if err != nil || room > 0 {
 		return err
 	}
-	// The table is full. Tell it the latest ts of the records not loaded: until that ts leaves the window, a key that
-	// is not in the table must be looked up in the stream.
+	// The table is full, so some records inside the Window were not loaded. Tell the table how recent they may be, so
+	// that a key that it lacks is looked up in the stream until those records have left the Window.
 	later, err := unique.Any(s.Scan(ctx, unread))
 	if u.table.Skip(*unread.Since - 1); later {
 		u.table.Skip(math.MaxInt64)
@@ -283,8 +283,8 @@ func (u *uniqueKeys) load(ctx context.Context, s *Stream, expired int64) error {
 	return err
 }
 
-// afterBucket helps a scan for records newer than the given ts to skip old records in the bucket. It returns the
-// sequence number at which that scan can start, or nil if the scan must start at the beginning.
+// afterBucket returns where a search for keys newer than the given ts can start, so as to avoid downloading old records
+// from the bucket. It returns nil if the search must start at the beginning of the stream.
 func (u *uniqueKeys) afterBucket(ctx context.Context, s *Stream, after int64) (*stream.Seq, error) {
 	if !u.tiered {
 		return nil, nil
@@ -393,7 +393,8 @@ func (u *uniqueKeys) GoneUntil(ctx context.Context, after int64) (int64, error) 
 	return latest, nil
 }
 
-// SurveyKeys reports where one log has the Unique keys after a ts, and which keys it lacks. See unique.NewSurvey.
+// SurveyKeys tells a producer with Unique where to start reading s for the keys newer than the given ts, and whether
+// any keys were lost with dropped records. s is a plain stream or one partition. See unique.NewSurvey.
 func (internalAPI) SurveyKeys(ctx context.Context, s *Stream, fields []string, after int64) (unique.Survey, error) {
 	if remote, ok := s.log().(surveyedLog); ok {
 		return remote.SurveyKeys(ctx, fields, after)

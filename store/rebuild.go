@@ -23,7 +23,7 @@ func (t Typed[T]) Rebuild(ctx context.Context, apply func(T)) error {
 	if err != nil {
 		return err
 	}
-	if err := writer.Close(); err != nil { // t still holds the directory's write lock after this Close
+	if err := writer.Close(); err != nil { // the write lock stays held, as t has the same stream open
 		return err
 	}
 	ctx = wait.Linearizable(ctx)

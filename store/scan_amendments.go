@@ -97,7 +97,7 @@ func (s *scanner) findAmendments(ctx context.Context, v *report.View) (err error
 	q := query.From(v.Snapshots...).Workers(s.workers).Within(s.memory)
 	q.Amend(query.AmendmentOptions{Mode: query.ApplyAmendments, OnAmendment: s.noteDoubtful()})
 	if query.HoldsExecutions(v.Snapshots[0].Versions(), v.Snapshots[0].Schema()) {
-		// On failure, continue without names: a scan does not require the dictionary.
+		// The dictionary is optional for a scan, so ignore a failure to load it.
 		if d, err := s.loader()(ctx); err == nil {
 			queries.UseNames(q, d)
 		}

@@ -65,8 +65,8 @@ func (s *scanner) reopened(v *report.View) bool {
 	return s.request.Where != "" && !slices.EqualFunc(s.bound, v.Snapshots, same)
 }
 
-// beforeFirstRecord reports whether the newest schema version has no record yet. Until then, a condition is ambiguous:
-// "sell" may mean the standard numeric code for a sell, or a dictionary string, unless the field is declared as text.
+// beforeFirstRecord reports whether the newest schema version has no record yet. Until then, it may be unknown whether
+// a field holds numbers or dictionary strings, so a condition such as side == "sell" may have to be compiled again.
 func beforeFirstRecord(v *report.View) bool {
 	return !slices.ContainsFunc(v.Snapshots, func(snap *stream.Snapshot) bool {
 		return snap.End() > max(origin(snap), stream.Seq(snap.Versions().Newest().From))

@@ -13,7 +13,7 @@ import (
 	"example.com/ledger/stream"
 )
 
-// These are the warnings of a scan. Warnings about the range come before the first step, so that an HTTP server can
+// These are the warnings of a scan. Warnings about the range come before the first batch, so that an HTTP server can
 // send them as headers.
 const (
 	storedNote = "there are busts or corrections, and all records are read as stored; " +
@@ -37,8 +37,8 @@ func (s *Stream) noteOnce(text string) {
 	}
 }
 
-// noteEvent passes a scan's warning to noteOnce. Warnings about unknown strings and range bounds quote the request, so
-// their texts vary without limit. To bound memory, only the latest text of each of these kinds is remembered.
+// noteEvent passes on a scan's warning unless it was given before. Some kinds of warning quote the request, so
+// remembering all their texts would take unlimited memory. For each such kind, only the latest text is remembered.
 func (s *Stream) noteEvent(e report.Event) {
 	if e.Kind == report.NoteUnknownString || e.Kind == report.NoteResult {
 		if last, ok := s.noted.Swap(e.Kind, e.Note); ok && last != e.Note {
@@ -111,8 +111,8 @@ func (s *scanner) noteRange(ctx context.Context, v *report.View) {
 	}
 }
 
-// judgeAmendments reports whether any bust or correction affects the records that the scan selects, and whether that
-// answer is certain. Trades before the scan's range count too, because the request may be one page of a longer read.
+// judgeAmendments decides whether to warn that busts or corrections affect the scan's records, and reports whether it
+// is certain. It also considers trades before the scan's range, because the request may be one page of a longer read.
 func (s *scanner) judgeAmendments(ctx context.Context, v *report.View) (warns, isCertain bool) {
 	const memoryMax = 16 << 20
 	source, isLimited := s.source.(budgetedSource)
@@ -123,14 +123,14 @@ func (s *scanner) judgeAmendments(ctx context.Context, v *report.View) (warns, i
 	memory := query.NewBudget(shared, memoryMax)
 	defer memory.Reset()
 	keyed, knowsKey := s.source.(report.KeyedSource)
-	// A bust's trade may be in another partition.
+	// One partition is not enough to decide, because a bust and its trade may be in different partitions.
 	isPartition := !v.Partitioned && knowsKey && keyed.PartitionKey() != ""
 	if isPartition || slices.ContainsFunc(v.Snapshots, s.mayReachBucket) {
 		return true, false
 	}
 	_, selected, _ := queries.Split(s.filter)
 	q := query.From(v.Snapshots...).Workers(s.workers).Within(memory).Where(selected)
-	// On failure, continue without names: a scan does not require the dictionary.
+	// The dictionary is optional for a scan, so ignore a failure to load it.
 	if d, err := s.loader()(ctx); err == nil {
 		queries.UseNames(q, d)
 	}
@@ -177,8 +177,8 @@ func canBeAmended(snap *stream.Snapshot) bool {
 	return hasFlags && (query.ApplyAmendments.Applies(s) || query.HoldsExecutions(snap.Versions(), s))
 }
 
-// expiredSince reports whether compaction may have removed a tombstone with ts >= since. It returns false if no
-// tombstone was removed, or if a record with ts < since comes after all removed tombstones.
+// expiredSince reports whether a scan that starts at the time since may miss a deletion, because compaction may have
+// removed a tombstone with that ts or a later one.
 func expiredSince(ctx context.Context, snap *stream.Snapshot, since int64) bool {
 	base, err := snap.Base()
 	if err != nil || base.Purge == 0 { // an error is left for the scan itself to report

@@ -47,8 +47,8 @@ func (s *scanner) followRecent(ctx context.Context) (followed bool, err error) {
 	return true, nil
 }
 
-// selectRecent sets records.At to the matching records of an in-memory batch. The second argument is the position after
-// the batch. The result is false if the batch must be read through a snapshot instead.
+// selectRecent applies the scan's filter to a batch from the writer's memory, and stores the matches in records.At.
+// next is the position after the batch. It returns false if the batch must be read through a snapshot instead.
 func (s *scanner) selectRecent(records *Records, next *stream.Position) bool {
 	n := records.Segment.Len()
 	continues := stream.Seq(records.Segment.First()) == s.cursor[0].Next.Seq

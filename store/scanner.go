@@ -40,14 +40,14 @@ type scanner struct {
 	spare  Cursor // preallocated spans for copyCursor
 	left   uint64 // how many more records the request's Limit allows
 	filter *query.Filter
-	// outdated reports whether new dictionary strings have changed the meaning of Where. It is nil if they cannot.
+	// outdated reports whether Where must be compiled again because the dictionary has new strings. It may be nil.
 	outdated  func(context.Context) (bool, error)
-	undecided bool             // Where was compiled before the first record: see beforeFirstRecord
+	undecided bool             // Where was compiled before it was known which fields hold strings: see beforeFirstRecord
 	bound     []opening        // which run of each partition's writer was current when Where was compiled
 	meanings  *schema.Meanings // the stream's Config.Meanings when Where was compiled
 	plain     bool             // the stream is neither partitioned nor compacted, as of the last page
-	// due holds, for each partition, where the next page of a scan with Follow stops: at the end that the partition had
-	// one merge delay ago. The delay lets other partitions' late records arrive in time to be merged by ts.
+	// due holds, for each partition, the sequence number up to which a scan with Follow may read now. Newer records are
+	// held back briefly, so that records with an earlier ts can still arrive in other partitions and be merged first.
 	due []stream.Seq
 
 	examined, total int64
@@ -59,7 +59,7 @@ type scanner struct {
 	memory       *query.Budget     // limits the memory of the filters in s.amended; may be nil
 	watchesFlags bool              // warn when the first bust or correction is delivered
 
-	all      positions // 0, 1, 2...: followRecent's Records.At when every record matches
+	all      positions // a reusable Records.At (0, 1, 2...) for batches in which every record matches
 	selected []uint32  // a buffer that followRecent reuses for the filter's matches
 }
 
@@ -130,7 +130,7 @@ func (s *scanner) withView(ctx context.Context, f func(context.Context, *report.
 	if s.admit == nil && !s.request.Follow {
 		s.workers = parallel.Processors()
 	}
-	empty := s.request.To != nil && *s.request.To == 0 // Consume begins with an empty scan, which must not queue
+	empty := s.request.To != nil && *s.request.To == 0 // reads nothing, so Consume's initial probe need not queue
 	if s.admit != nil && !s.live() && !empty {
 		slot, workers, done, err := s.admit(ctx)
 		if err != nil {
@@ -165,8 +165,8 @@ func (s *scanner) emit(r Records, err error) error {
 	return nil
 }
 
-// copyCursor returns a copy of the cursor that the caller may keep. Copies share an allocation, because allocating for
-// each step would slow down a tail.
+// copyCursor returns a copy of the cursor that the caller may keep. It cuts the copies from a larger slice, because an
+// allocation for each batch would slow down a scan with Follow.
 func (s *scanner) copyCursor() Cursor {
 	const spansAtOnce = 64
 	n := len(s.cursor)
@@ -235,7 +235,7 @@ func (s *scanner) update(_ context.Context, v *report.View) error {
 		if ok {
 			now = snap.Position(rewound.To)
 		} else if now.Seq > snap.End() {
-			// Keep the old writer's ID, so that lost records are noticed when a new writer starts.
+			// The cursor is beyond the stream's end. Keep its writer ID, so that a later check can detect lost records.
 			now.Session = span.Next.Session
 		}
 		switch {

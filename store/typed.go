@@ -126,7 +126,8 @@ func (t Typed[T]) Encode(ctx context.Context, dst []byte, values []T) ([]byte, e
 		t.s.Schema().ClearPadding(rows[len(dst):])
 		return rows, nil
 	}
-	// Unknown strings get a placeholder code. Use a temporary codec, to keep that code out of the shared cache.
+	// This context asks to encode unknown strings as codeguard.NoCode. Use a temporary codec, so that this placeholder
+	// is not cached as a real code.
 	if t.codes != nil && codeguard.IsOrNoCode(ctx) {
 		return t.codes.newCodec(&readCache{Stream: t.codes.s}).Encode(ctx, dst, structs.ValuesOf(values))
 	}

@@ -16,14 +16,15 @@ import (
 	"example.com/ledger/stream"
 )
 
-// codeCaches holds the codecs of a struct with dictionary strings. Each codec caches dictionary codes. Whenever codes
-// may have changed, as in a restore, a new epoch begins and the codecs are replaced. Reads have their own codec: they
-// take no writer's lock, so they may cache codes that a restore has removed, and appends must not use such codes.
+// codeCaches holds two codecs for a struct with dictionary strings: one for appends and one for reads. Each caches
+// dictionary codes, and is replaced when the codes may have changed, as in a restore (this starts a new "epoch").
+//
+// Appends cannot share the readers' cache: readers take no lock, so they may cache codes that a restore has removed.
 type codeCaches struct {
 	s        *Stream
 	source   codeguard.Source
 	memory   *codeguard.Memory
-	bound    uint64 // the epoch of the dictionary codes when the Typed was created
+	bound    uint64 // CodesEpoch when the Typed was created; a different value means that codes may have changed
 	newCodec func(structs.Stream) *structs.Codec
 
 	writing atomic.Pointer[writeCache]
@@ -38,8 +39,8 @@ func newCodeCaches(s *Stream, newCodec func(structs.Stream) *structs.Codec) *cod
 	return c
 }
 
-// A writeCache caches dictionary codes for appends, until the codes may have changed (a new epoch). It intercepts the
-// codec's calls of Intern to note each code in its Guard, with which an append checks that the codes are still valid.
+// A writeCache caches dictionary codes for appends, until the codes may have changed, as in a restore. It also records
+// each code in a Guard, which lets an append check that the cached codes are still valid.
 type writeCache struct {
 	*Stream
 	codec  *structs.Codec
@@ -154,7 +155,7 @@ func (c *codeCaches) forReading(cursor Cursor) *readCache {
 	}
 	r := &readCache{Stream: c.s, epoch: epoch, openings: map[[16]byte]opening{}}
 	r.codec = c.newCodec(r)
-	if old != nil { // keep the other partitions' entries, or their readers would keep replacing the cache
+	if old != nil { // remember the other partitions' writers too, or reading those would replace the cache again
 		maps.Copy(r.openings, old.openings)
 	}
 	for _, span := range cursor {
@@ -191,7 +192,7 @@ func (c *codeCaches) load(ctx context.Context, s *Stream, cursor Cursor, rows []
 // ignores other errors, which the caller's own scan will meet.
 func (s *Stream) rewound(ctx context.Context, cursor Cursor) bool {
 	if !slices.ContainsFunc(cursor, func(span Span) bool { return openingOf(span.Next) != opening{} }) {
-		return false // the cursor names no run of a writer, as in a cluster, which is never rewound
+		return false // the cursor has no writer ID to compare, as in a cluster, which is never rewound
 	}
 	empty := slices.Clone(cursor)
 	for i := range empty {

@@ -44,7 +44,7 @@ func (t *Typed[T]) resolve() {
 		return
 	}
 	d := &direct{writer: writer, codec: t.codec, width: t.s.Schema().Width()}
-	if t.codes != nil { // get the codec after Lend, so that its codes are not from an earlier writer
+	if t.codes != nil { // only after getting the writer, or the cached codes could belong to an earlier writer
 		d.codec = t.codes.forWriting().codec
 	}
 	t.direct.Store(d)
@@ -65,7 +65,7 @@ func directRows[T any](d *direct, values []T, record *[directWords]uint64) []byt
 	return nil
 }
 
-// appendPlain implements Append. It appends the outcome to the given slice, which can then stay on the caller's stack.
+// appendPlain implements Append. It appends the outcome to result, so that the caller can avoid a heap allocation.
 func (t *Typed[T]) appendPlain(ctx context.Context, values []T, result []Appended) ([]Appended, error) {
 	var d *direct
 	if t.direct != nil {

@@ -66,9 +66,9 @@ func (f *integerFields) watch() {
 	f.watched.Store(true)
 }
 
-// check warns, once, if the struct appends integers to a field that already has dictionary strings. In a directory, the
-// caller must hold the writer's lock, so that only this store can add strings later. A server makes this check itself,
-// except for batches with a producer's batch number, so check skips other remote batches.
+// check warns, once, if the struct appends integers to a field that already has dictionary strings. On a server, it
+// checks only a producer's numbered batches, because the server checks the others. In a directory, the caller must hold
+// the writer's lock, so that no other store can add strings after the check.
 func (f *integerFields) check(ctx context.Context, numbered bool) {
 	serverWatches := f.remote && !numbered
 	if serverWatches || f.checked.Load() {

@@ -14,8 +14,8 @@ import (
 type BackupOptions struct {
 	// Quick has the same meaning as in stream.BackupOptions.
 	Quick bool
-	// Order lists streams to copy first. List a derived stream before the stream that it is computed from. Backup finds
-	// this order by itself for a state machine of package replay that uses Snapshots or the default Consumer.
+	// Order lists streams to copy first. List a derived stream before its input, so that the copy has no output without
+	// its input. Backup orders package replay's streams itself, if the replay uses Snapshots or the default Consumer.
 	Order []string
 	// OnNote, if not nil, receives warnings.
 	OnNote func(string)
