@@ -42,7 +42,7 @@ type scanner struct {
 	filter *query.Filter
 	// outdated reports whether Where must be compiled again because the dictionary has new strings. It may be nil.
 	outdated  func(context.Context) (bool, error)
-	undecided bool             // Where was compiled before it was known which fields hold strings: see beforeFirstRecord
+	undecided bool             // Where was compiled before the string fields were known: see beforeFirstRecord
 	bound     []opening        // which run of each partition's writer was current when Where was compiled
 	meanings  *schema.Meanings // the stream's Config.Meanings when Where was compiled
 	plain     bool             // the stream is neither partitioned nor compacted, as of the last page
