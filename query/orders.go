@@ -41,7 +41,7 @@ type Order struct {
 	IDText, ClientText []byte
 
 	Account, Symbol Value
-	Side            Value // a shapes.Side, whatever the stream stores
+	Side            Value // a shapes.Side, regardless of how the stream encodes sides
 	Source          Value // the FIX session (for a stream of execution reports) or the venue (for other streams)
 
 	// These replace Account, Symbol and Source if the stream stores the field as text or as a UUID.
@@ -57,16 +57,18 @@ type Order struct {
 
 // An OrderList is the result of Orders.
 type OrderList struct {
-	// All yields the orders, sorted by their first record. Each Order is valid until the next is yielded. The snapshots
-	// may be closed by then.
+	// All yields the orders, sorted by their first record. Each Order is valid until the next is yielded. All still
+	// works after the snapshots are closed.
 	All iter.Seq[*Order]
 	// Notes counts the selected orders that have each note. Unknown counts the orders that may or may not be open. Both
-	// include the orders that OrderOptions.Open omits because their status is unknown. Notes also includes doubtful
-	// closings on the last trading day: a later report was overruled, or the closing report may be another order's.
+	// include the orders that OrderOptions.Open omits because their status is unknown.
+	//
+	// Notes also counts omitted orders of the last trading day that seem closed but may be open: a later report was
+	// ignored as stale, or the report that closed the order may belong to another order.
 	Notes   map[string]int
 	Unknown int
-	// Strays counts the references from fills to orders that are not in the stream. If only some orders are selected,
-	// Strays is 0, unless no fill matched any order.
+	// Strays counts the references from fills to orders that are not in the stream. When a filter or option selects
+	// only some orders, Strays is 0, except if none of the fills matched an order.
 	Strays int
 }
 
@@ -144,22 +146,22 @@ type orderRun struct {
 	q            *Query
 	o            *OrderOptions
 	own, fills   *orderSource // fills may be nil
-	scope        []string     // the fields that qualify an ID: IDs are unique only per value of these fields
+	scope        []string     // fields such as the symbol: an order ID is unique only within one value of each
 	qtyScale     uint8
-	tests        []orderTest // the tests that an order must pass
-	matches      recordSet   // the records that match the filter; an order must have at least one. nil selects all
-	alternatives []recordSet // the matching records of each filter operand that otherTest compiled
+	tests        []orderTest
+	matches      recordSet   // the records that match the filter (nil means all); a selected order needs one
+	alternatives []recordSet // the records that match each condition combined with a state test by OR or NOT
 	eventPlaces  map[eventPlace][]int
 	isSearch     bool  // the run only groups records into orders, for Lifecycle
 	lastTime     int64 // the time of the last record, with OrderOptions.Open
 	isUnordered  bool  // a pass has failed with errReportsUnordered
 
-	periods    int64 // the number of parallel first passes that share the memory budget; 0 means 1
+	periods    int64 // the number of time ranges scanned at once, which share the memory budget; 0 means 1
 	prepared   *orderRun
-	waiting    []orderEvent // fills that were read ahead of the last event
+	waiting    []orderEvent // fills that have been read but not yet applied
 	forgetting *forgetting  // nil if the pass keeps all orders
 	fillCounts fillCounts
-	overruled  int         // the number of orders left out as closed that may still be open: see countOverruled
+	overruled  int         // the number of orders omitted as closed although a later report disagreed
 	row        testedOrder // scratch space for the method selects, reused for each order
 	preview    struct {
 		state orderState
@@ -169,7 +171,7 @@ type orderRun struct {
 
 // fillCounts count the references from fills to orders.
 type fillCounts struct {
-	matched, strays int // references with and without a known order; strays excludes those in orderTable.strays
+	matched, strays int // matched found their order; strays did not, and will not be retried
 }
 
 type eventPlace struct {
@@ -246,7 +248,7 @@ func (r *orderRun) narrow() {
 	}
 }
 
-// areOfTwoLifecycles reports whether Lifecycle assigned e and the first record of s to different orders (Event.Order).
+// areOfTwoLifecycles reports whether Lifecycle, which produced OrderOptions.Events, put e in an order other than s.
 func (r *orderRun) areOfTwoLifecycles(s *orderState, e *orderEvent) bool {
 	indexes := r.eventPlaces[e.eventPlace]
 	if len(indexes) == 0 || s.more == nil || len(s.more.events) == 0 {

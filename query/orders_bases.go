@@ -10,8 +10,8 @@ import (
 // This file handles the two events that can lower an order's CumQty in a stream of execution reports: a replacement
 // that restarts CumQty at 0, and an amendment (a bust or correction of a fill).
 
-// netFilled returns the filled quantity. For an order with a bust or correction it returns the sum of the fills,
-// because the reported CumQty that knownFilled uses may be out of date.
+// netFilled returns the order's filled quantity after any busts and corrections. If there are any, it sums the fills
+// instead of trusting the reported CumQty, which may predate them.
 func (s *orderState) netFilled() int64 {
 	if s.notes&markAmended != 0 {
 		return s.filled
@@ -43,7 +43,7 @@ func (s *orderState) rebase(e orderEvent) orderEvent {
 	if isFill {
 		filled, ordered = filled+e.qty, e.Quantity
 	}
-	// Some venues restart OrderQty, and still count all fills in the CumQty of a fill.
+	// After a replacement, some venues send only the remainder as OrderQty, but keep the older fills in CumQty.
 	restartsOnlyQuantity := e.HasLeaves && ordered != 0 && ordered+base == e.CumQty+e.Leaves
 	countsAllFills := e.CumQty == filled || restartsOnlyQuantity
 	hasWholeQuantity := countsAllFills && !restartsOnlyQuantity && (e.HasLeaves || ordered+base != s.qty)
@@ -85,10 +85,9 @@ func (n *netFill) precedes(other moment) bool {
 	return n.ts < other.ts
 }
 
-// The method at returns the minimum and maximum quantity that the fill may have had at the time of a report. They
-// differ if it is unclear whether a bust or correction (amendment) preceded the report. That happens when the
-// timestamps are equal, when the amendment is stored later with no timestamp of its own, or when it is stored earlier
-// with a slightly later timestamp. The range lets callers avoid a false warning note in these cases.
+// The method at returns the minimum and maximum quantity that the fill may have had at the time of a report. The two
+// differ if it is unclear whether the fill was busted or corrected before or after the report, for example because the
+// timestamps are equal. Callers accept the whole range, to avoid a false warning.
 func (f amendedFill) at(report moment) (least, most int64) {
 	least = f.qty
 	for net := f.net; net != nil; net = net.before {
@@ -103,7 +102,8 @@ func (f amendedFill) at(report moment) (least, most int64) {
 	return least, max(most, f.qty)
 }
 
-// filledAt returns the minimum total of the order's fills at the time of a report.
+// filledAt returns the order's filled quantity at the time of a report. A fill whose bust or correction may have come
+// either before or after the report counts with its smallest quantity.
 func (s *orderState) filledAt(report moment) int64 {
 	filled := s.filled
 	for _, fill := range s.more.amended {

@@ -13,9 +13,9 @@ import (
 
 // A reportCheck is the result of CheckReports.
 type reportCheck struct {
-	// Each list holds IDs of selected orders. Lacking: the fills add up to less than the reported total. Exceeding:
-	// they add up to more. Unmatched: a bust matched no fill. Reused: a fill that was skipped as a duplicate may belong
-	// to another order with the same ID.
+	// Each list holds the IDs of the selected orders that have one problem. Lacking: the fills add up to less than the
+	// reported total. Exceeding: they add up to more. Unmatched: a bust matched no fill. Reused: a fill was skipped as
+	// a duplicate, but may belong to another order with the same ID.
 	Lacking, Exceeding, Unmatched, Reused []string
 	edits                                 *reportEdits
 }

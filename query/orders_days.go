@@ -8,9 +8,9 @@ import (
 	"example.com/ledger/stream"
 )
 
-// Many venues do not report that a day order has expired, so expiry must be inferred. The next day is too early: the
-// field day may be a UTC date, and an order placed on Friday night is for Monday. A day order therefore counts as
-// expired only once its session has had fills on two later days.
+// Many venues do not report that a day order has expired, so expiry must be inferred. One later date proves nothing: a
+// session may cross midnight UTC, and an order placed on Friday night is valid on Monday. A day order therefore counts
+// as expired only once its session has had fills on two later days.
 
 // sessionDays holds the latest days on which a FIX session was active. They show whether a day order has expired.
 type sessionDays struct {
@@ -54,7 +54,6 @@ func (r *orderRun) learnDays(ctx context.Context, session int64) error {
 	return err
 }
 
-// learnLastTime looks up the time of the last record.
 func (r *orderRun) learnLastTime(ctx context.Context) error {
 	for _, v := range r.q.snapshots() {
 		one := *r.q

@@ -11,8 +11,8 @@ import (
 	"example.com/ledger/stream"
 )
 
-// orderPeriodsMax is the most time ranges that the first pass for open orders scans in parallel. Splitting is safe: an
-// order that spans two ranges only gives the second pass an extra candidate to check.
+// orderPeriodsMax limits how many time ranges are scanned in parallel for orders that may be open. An order that opens
+// in one range and closes in another looks open at first; a second pass over its records corrects that.
 
 const orderPeriodsMax = 4
 

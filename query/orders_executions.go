@@ -9,20 +9,20 @@ import (
 
 // This file applies execution reports to their orders in timestamp order, by the rules in orders_rules.go. An order's
 // quantities are summed from its fills, and corrected whenever a record has the sender's CumQty and LeavesQty. The sums
-// are needed because releases 8 and 9 stored those two values in only some records.
+// are needed because streams written by Ledger releases 8 and 9 have those two values in only some records.
 
 // statedTotals holds the values that an order's execution reports state, as opposed to the sums of its fills.
 type statedTotals struct {
 	cumQty         int64  // the CumQty of the report that shows the most progress
 	cumQtyAt       moment // the time and position of the report that set cumQty
-	surplus        int64  // the excess of the stored fills over cumQty
+	surplus        int64  // the amount by which the sum of the stored fills exceeds the reported CumQty
 	beyond         int64  // CumQty + LeavesQty - OrderQty; negative if the venue declined part of the order
-	leavesAt       moment // the time and position of the last report with LeavesQty > 0; valid with markLeaves
-	sizedAfter     int64  // the CumQty of the report that last set the order's quantity
+	leavesAt       moment // the time and position of the last report with LeavesQty > 0, if there was one
+	sizedAfter     int64  // the order's CumQty when a report last set its total quantity
 	replacedAfter  int64  // the CumQty of the last replacement that was applied
-	skipped        nameID // the last replacement's OrigClOrdID, if the order has not had that ClOrdID yet
+	skipped        nameID // a ClOrdID that was replaced before the report that introduces it arrived
 	base           int64  // the quantity that was filled before a replacement restarted CumQty at 0
-	expiry         uint32 // the last day on which an order with markLasting is valid; 0 if unknown
+	expiry         uint32 // the expiry date of an order that is good beyond one day; 0 if unknown
 	isExpiryUnsure bool   // a later report without an expiry date may have extended the order
 	amendment      *netFill
 }
@@ -69,7 +69,7 @@ func (t *orderTable) applyReport(s *orderState, e *orderEvent) {
 	s.recordOutcome(e, rank, before)
 }
 
-// applyStatus applies the status in a report's flags. The argument before is s.ending as it was before the report.
+// applyStatus applies the order status in the flags of e. before is the order's final status before e, or 0 if none.
 func (s *orderState) applyStatus(e *orderEvent, before shapes.Kind) {
 	isUnknown := e.flags&(fixrecord.Status|fixrecord.Endings) == fixrecord.Status|fixrecord.Rejected
 	if isUnknown && (s.isAccepted || s.filled > 0) { // a status report says that the venue cannot find the order
@@ -147,7 +147,7 @@ func (t *orderTable) applyKind(s *orderState, e *orderEvent, rank *reportRank) {
 	isLeg := e.flags&shapes.FlagImplied != 0
 	switch {
 	case e.kind == shapes.Execute, e.isCopy():
-	case e.flags&fixrecord.Working != 0: // the order is still working, so only fill in missing values
+	case e.flags&fixrecord.Working != 0: // e.g. a rejected duplicate: only fill in a missing price or quantity
 		s.px, s.qty = cmp.Or(s.px, e.px), cmp.Or(s.qty, e.qty)
 	case e.kind == shapes.Memo:
 		if !isLeg && e.flags&fixrecord.Charged == 0 {
@@ -171,7 +171,7 @@ func (t *orderTable) applyKind(s *orderState, e *orderEvent, rank *reportRank) {
 // applyRestatement copies the price and quantity from a Memo record, such as a restatement or a status report.
 func (s *orderState) applyRestatement(e *orderEvent, rank *reportRank) {
 	isSplit := e.day > s.day && s.filled > 0 && differ(e.qty, s.qty) && differ(e.px, s.px)
-	if isSplit { // a stock split also restates the fills, so a lower CumQty does not mean a late report
+	if isSplit { // looks like a stock split, which also changes CumQty, so do not treat e as stale
 		s.notes |= noteUnclear
 	} else if rank.isBehind && s.qty > 0 { // an outdated report must not change the price or quantity
 		return
@@ -188,10 +188,10 @@ func (s *orderState) applyEntry(e *orderEvent) {
 	}
 	ending := s.ending
 	s.accept(e)
-	if ending != shapes.Reject { // a late acknowledgement undoes only a rejection, which the sender has retried
+	if ending != shapes.Reject { // an acknowledgement after a rejection means a successful retry; other endings stand
 		s.ending = ending
 	}
-	if s.notes&markLeaves == 0 { // a quantity that was derived from LeavesQty is more recent, so keep it
+	if s.notes&markLeaves == 0 { // keep the quantity if a report with LeavesQty has set it: that report is more recent
 		s.restate(e.qty)
 	}
 }
@@ -220,7 +220,8 @@ func (t *orderTable) applyReplacement(s *orderState, e *orderEvent, rank *report
 	default: // the replacement is not clearly later than the order's end, so the order stays closed
 		s.ending = ending
 	}
-	if !rank.isBehind || s.more == nil || rank.cumQty >= s.more.sizedAfter { // keep a more recent quantity
+	// Take the replacement's quantity, unless the replacement is stale and a newer report has set the quantity.
+	if !rank.isBehind || s.more == nil || rank.cumQty >= s.more.sizedAfter {
 		s.restate(e.qty)
 	}
 	if !rank.isBehind {
@@ -240,7 +241,8 @@ func (s *orderState) restate(qty int64) {
 	}
 }
 
-// applyTotals applies the CumQty and LeavesQty of a report that is not outdated. Its fill must already be added to s.
+// applyTotals updates the order from the CumQty and LeavesQty of e, a report that is not stale. If e is a fill, the
+// caller must have added the fill to s first.
 func (t *orderTable) applyTotals(s *orderState, e *orderEvent, rank *reportRank) {
 	if !e.hasTotals() || s.accountsFor(e) {
 		return
@@ -278,8 +280,8 @@ func (t *orderTable) applyTotals(s *orderState, e *orderEvent, rank *reportRank)
 	}
 }
 
-// accountsFor reports whether the CumQty and LeavesQty of e equal the values that s has summed from its records. In
-// this usual case they need not be stored, which saves allocating a rareOrderState.
+// accountsFor reports whether the CumQty and LeavesQty of e just confirm the totals that s has summed from its fills.
+// That is the usual case, and the caller then saves an allocation by not storing them.
 func (s *orderState) accountsFor(e *orderEvent) bool {
 	if s.hasRareTotals() || !s.hasStart || e.CumQty != s.filled {
 		return false
@@ -287,8 +289,8 @@ func (s *orderState) accountsFor(e *orderEvent) bool {
 	return !e.HasLeaves || (s.ending == 0 && e.Quantity == 0 && e.Leaves == s.qty-s.filled)
 }
 
-// hasRareTotals reports whether s.more holds any fills or reported totals. Testing s.more != nil is not enough:
-// searches also store their bookkeeping there, and that must not affect the order's state.
+// hasRareTotals reports whether the order's optional state, s.more, holds any fills or reported totals. A nil check is
+// not enough, because filters and searches allocate s.more for their own bookkeeping.
 func (s *orderState) hasRareTotals() bool {
 	more := s.more
 	if more == nil {
@@ -311,10 +313,10 @@ func (t *orderTable) applyLateTotals(s *orderState, e *orderEvent, known int64) 
 	}
 }
 
-// cumQtyOf returns the order's total filled quantity according to e, or 0 if e does not say. Some senders restart
-// CumQty with each fill, day or replacement; the total is then derived from LeavesQty. The fill must already be in s.
+// cumQtyOf returns the order's total filled quantity according to e, or 0 if e does not say. That is usually CumQty. If
+// the sender has restarted CumQty at 0, it is OrderQty - LeavesQty. If e is a fill, add it to s before the call.
 func (s *orderState) cumQtyOf(e *orderEvent) int64 {
-	// A hub may forward each venue's own CumQty: two simultaneous fills of 100 at two venues both have CumQty 100.
+	// An order routed to several venues may get each venue's own CumQty, which is not the order's total.
 	isOfRoute := e.kind == shapes.Execute && e.CumQty == e.qty && e.ts == s.last && s.filled > e.qty
 	if isOfRoute && !e.HasLeaves {
 		return 0
@@ -345,8 +347,8 @@ func (s *orderState) orderedIn(e *orderEvent) int64 {
 	return cmp.Or(e.qty, s.qty)
 }
 
-// isUntradedIn reports whether e says that nothing has traded, although filled is positive. A CumQty of 0 may just be a
-// missing value, so it is believed only if LeavesQty plus filled exceeds the order's quantity.
+// isUntradedIn reports whether e claims that nothing has traded, although the order has a filled quantity. CumQty 0
+// alone may be an omitted value, so LeavesQty must also be too large for an order with those fills.
 func (s *orderState) isUntradedIn(e *orderEvent, filled int64) bool {
 	return e.HasLeaves && e.CumQty == 0 && e.kind != shapes.Execute && filled > 0 && filled+e.Leaves > s.orderedIn(e)
 }
@@ -367,7 +369,7 @@ func (s *orderState) applyEnding(flags uint32) {
 
 func (t *orderTable) applyReportedFill(s *orderState, e *orderEvent) {
 	isOpposite := e.side <= shapes.Sell && e.side == s.side.Opposite()
-	// Fills of spread legs have no LeavesQty or final status. A fill with either just spells the symbol differently.
+	// A fill for another symbol is a leg of a spread only if it has no LeavesQty and no final status.
 	isOtherSymbol := differ(e.sym, s.sym) && !e.HasLeaves && e.flags&fixrecord.Endings == 0
 	if isOtherSymbol || isOpposite || e.flags&shapes.FlagImplied != 0 {
 		s.notes |= noteLegs
@@ -414,9 +416,9 @@ func (s *orderState) settleReports() {
 	}
 }
 
-// settleFilled reconciles s.filled with the reported CumQty, and returns the quantity that the sender counts as traded.
-// Fills stored after the report with that CumQty are taken to be part of it. This is safe because a later record stores
-// its own CumQty whenever the fills so far do not add up to that value.
+// settleFilled reconciles the sum of the order's fills with the reported CumQty, and returns the quantity that the
+// sender counts as traded. Fills that arrive after that report are not added to CumQty: a fill that raised the total
+// either stores a new CumQty, or makes the sum of the fills correct.
 func (s *orderState) settleFilled() int64 {
 	more := s.more
 	if more.cumQty == 0 || s.notes&(noteLegs|noteUnclear) != 0 {
@@ -433,7 +435,7 @@ func (s *orderState) settleFilled() int64 {
 		s.filled = max(0, s.filled-more.surplus)
 		s.notes |= noteSurplus
 	case stated <= s.filled:
-	case more.cumQty == unamended: // the gap is explained if the sender's CumQty still includes the busted fills
+	case more.cumQty == unamended: // the sender did not subtract the busted fills from its CumQty
 		s.notes |= noteUnamended
 		if s.notes&markLeaves != 0 {
 			return stated

@@ -34,11 +34,12 @@ type fallenState struct {
 	lowestEnd    int64      // the lowest filled total in a final report; math.MaxInt64 if there is none
 
 	resemblesBust bool // the first report with a lower total left the price and quantity unchanged
-	isRest        bool // at the last restart of the total, the new OrderQty equalled the previously open quantity
+	isRest        bool // the last restart's OrderQty equalled the quantity that was open just before it
 	isProven      bool
 }
 
-// lowersTotal reports whether r lowers the previous report's filled total in a way that a bust or restart explains.
+// lowersTotal reports whether r has a lower filled total than the report before, and may be genuine rather than stale:
+// a bust or a replacement could have caused the drop.
 func (s *orderState) lowersTotal(before, r stateReport) bool {
 	isLower := r.filled != unreported && r.filled < before.filled && r.ts >= before.ts
 	switch {
@@ -46,13 +47,14 @@ func (s *orderState) lowersTotal(before, r stateReport) bool {
 		return false
 	case !r.hasEnded(): // a bust reopens only a filled order
 		return !before.hasEnded() || before.status == roles.StatusFilled
-	case r.filled == 0: // cancellations often send 0 as a filler, so trust 0 only in a second final report
+	case r.filled == 0: // 0 may be an omitted value, so it counts as a drop only if the order had already ended
 		return before.hasEnded() && !s.more.endsWithZero
 	}
 	return before.hasEnded() || r.status != roles.StatusFilled // "filled" with a lower total is a late report
 }
 
-// followFall updates the order's fallenState with a report. The first drop in the filled total creates that state.
+// followFall applies a report to the order's alternative state, which assumes that each drop in the filled total is
+// real rather than a stale report. The first drop creates that state.
 func (t *orderTable) followFall(s *orderState, e *orderEvent) {
 	more, r := s.more, *e.report
 	if f := more.fall; f != nil && f.base > more.base && r.filled >= more.report.filled {
@@ -82,7 +84,7 @@ func (t *orderTable) followFall(s *orderState, e *orderEvent) {
 	} else {
 		joined, decides := f.report.join(r)
 		isOfRest := f.isRest && !e.terms().differFrom(f.restartTerms)
-		continuesRest := isOfRest && r.filled > f.report.filled // the restarted total grows, so the restart was real
+		continuesRest := isOfRest && r.filled > f.report.filled // more fills after the restart prove it was real
 		f.report, f.isProven = joined, f.isProven || continuesRest
 		if !decides {
 			return
@@ -91,8 +93,8 @@ func (t *orderTable) followFall(s *orderState, e *orderEvent) {
 	f.terms = orderTerms{cmp.Or(e.px, f.terms.px), cmp.Or(e.qty, f.terms.qty)}
 }
 
-// countTotal records the filled total of r, and sets isProven if the total must really have fallen. An order whose
-// total never falls has one final report, which either has the greatest total or is a cancellation with total 0.
+// countTotal looks for proof that the order's filled total really fell, and sets f.isProven if r supplies it. One proof
+// is a final report with a lower total than another report. The other is a second final report that cancels with 0.
 func (f *fallenState) countTotal(r stateReport, isZeroKnown bool) {
 	f.greatest = max(f.greatest, r.filled)
 	switch {
@@ -106,8 +108,8 @@ func (f *fallenState) countTotal(r stateReport, isZeroKnown bool) {
 	f.isProven = f.isProven || f.lowestEnd < f.greatest
 }
 
-// adoptFall replaces the order's state with its fallenState, if the final reports or the stored fills prove that the
-// filled total really fell. It reports whether the state was replaced.
+// adoptFall accepts a drop in the filled total as real, if the final reports or the stored fills prove it. It then
+// replaces the order's state with the alternative that assumed the drop (fallenState), and returns true.
 func (s *orderState) adoptFall() bool {
 	more, f := s.more, s.more.fall
 	if f == nil {
@@ -124,8 +126,8 @@ func (s *orderState) adoptFall() bool {
 	return true
 }
 
-// mayHaveRestarted reports whether a replacement may have restarted the order's filled total at 0. The sign is that the
-// order still has the price and quantity of the report with total 0. A stale report would have had older values.
+// mayHaveRestarted reports whether a report with filled total 0, which was treated as stale, may really have been a
+// replacement. That is likely if the order's current price and quantity are the ones in that report.
 func (s *orderState) mayHaveRestarted() bool {
 	f := s.more.fall
 	return f != nil && f.base > s.more.base && f.restartTerms == s.terms() && s.more.report.filled > 0

@@ -7,9 +7,7 @@ import (
 	"example.com/ledger/internal/keytable"
 )
 
-// This file removes orders from an orderTable.
-
-// The indexes in the result of orderTable.nameTables.
+// ofIDs and ofClients are the indexes of the two ID tables: one for OrderIDs and one for ClOrdIDs.
 const (
 	ofIDs = iota
 	ofClients
@@ -170,7 +168,7 @@ type nameMover struct {
 	owners []uint64
 }
 
-// begin updates the order number stored with each ID, and marks the ID as kept if its order still exists.
+// begin starts the rebuild after an eviction: it links each ID to its order's new number, and marks the IDs to keep.
 func (m *nameMover) begin(names *nameTable, renumber func(owner uint64) uint64) {
 	clear(sized(&m.ids, names.Len()+1))
 	m.ids = m.ids[:names.Len()+1]

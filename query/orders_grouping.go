@@ -58,7 +58,7 @@ func (t *orderTable) orderOfReport(e *orderEvent) (*orderState, error) {
 			e.markRivals(byID, byPrior, byClient)
 		}
 	}
-	// Another open order has this OrderID. Add a note: its final report may be missing, or it may continue as s.
+	// Warn if another open order has this OrderID: that order may have ended unreported, or be the same order as s.
 	if old := byID.order; byID.agrees && old != s && old.order == e.order && old.side == e.side && !old.isOver() {
 		old.notes |= noteNamesake
 	}
@@ -66,7 +66,7 @@ func (t *orderTable) orderOfReport(e *orderEvent) (*orderState, error) {
 		s.accepted = cmp.Or(s.accepted, e.order)
 	}
 	t.give(t.ids, e.order, s, e)
-	if !byPrior.agrees { // if an order already has the OrigClOrdID, keep the day on which it used that ID
+	if !byPrior.agrees { // register the OrigClOrdID only if no matching order has it yet
 		t.give(t.clients, e.prior, s, e)
 	}
 	t.give(t.clients, e.client, s, e)
@@ -99,17 +99,17 @@ func (t *orderTable) plainOrderOf(e *orderEvent) *orderState {
 	return s
 }
 
-// mayJoin reports whether e may be added to s. It returns false if Lifecycle has assigned them to different orders.
-// That decision takes precedence, because Lifecycle has also seen the other orders with the same IDs.
+// mayJoin reports whether e may be added to s. When Orders is given the events that Lifecycle found, it must keep apart
+// the orders that Lifecycle kept apart, because Lifecycle saw more records. Otherwise the result is always true.
 func (t *orderTable) mayJoin(s *orderState, e *orderEvent) bool {
 	return t.areApart == nil || !t.areApart(s, e)
 }
 
-// unlessOutlived returns c, the order found by a report's ClOrdID. It returns an empty claim instead if that order
-// expired on an earlier day and its OrderID now belongs to another order.
+// unlessOutlived discards c, a match by ClOrdID, if the matched order expired on an earlier day and another order has
+// since taken its OrderID. Otherwise it returns c.
 //
 // For example, Monday has a day order with the OrderID O1 and the ClOrdID C1, and Tuesday an order with O1 and C2. A
-// fill with O1 and C1 on Wednesday then belongs to a third order, whose entry is missing.
+// fill with O1 and C1 on Wednesday then belongs to a third order, whose first report is missing.
 func (e *orderEvent) unlessOutlived(c, byID orderClaim) orderClaim {
 	s := c.order
 	if s == nil || c.isToday || s == byID.order || e.order == 0 || s.order != e.order || !e.isWorking() {
@@ -119,7 +119,7 @@ func (e *orderEvent) unlessOutlived(c, byID orderClaim) orderClaim {
 	if hasExpired || s.notes&markDayOnly != 0 {
 		return orderClaim{}
 	}
-	s.notes |= markUnsureID // e may instead belong to a later order with this ClOrdID, already evicted from memory
+	s.notes |= markUnsureID // the match is uncertain: e may belong to a later order that was evicted from memory
 	return c
 }
 
@@ -129,9 +129,9 @@ func (e *orderEvent) isWorking() bool {
 	return e.hasTotals() && !isResent && (e.Leaves > 0 || e.kind == shapes.Execute)
 }
 
-// claimByBothIDs handles a report whose OrderID matches no order with the same account and symbol. It looks for an
-// order with both the report's OrderID and its ClOrdID, because two equal IDs outweigh a different account or symbol.
-// It returns byID if there is no such order.
+// claimByBothIDs looks for an order with both the OrderID and the ClOrdID of e, even if its account or symbol differs.
+// It is the fallback when the lookup by OrderID, byID, found no order with the same account and symbol. It returns byID
+// if it finds nothing.
 func (e *orderEvent) claimByBothIDs(byID, byPrior, byClient orderClaim) orderClaim {
 	switch {
 	case e.order == 0, e.opens(): // a new order for another account or symbol is a separate order
@@ -152,7 +152,7 @@ func (e *orderEvent) claimByBothIDs(byID, byPrior, byClient orderClaim) orderCla
 			if e.prior == s.client {
 				return orderClaim{s, c.isToday, true}
 			}
-		case !s.hasStart: // no match: s has no entry report, and a feed of only fills may mix several clients' IDs
+		case !s.hasStart: // skip an order known only from fills: different clients may use the same IDs
 		case e.client == s.client, e.prior == s.client: // both IDs match; the symbol may just be spelled differently
 			differsInBoth := differ(e.account, s.account) && differ(e.sym, s.sym)
 			if differsInBoth || e.deniesFillsOf(s) {
@@ -164,8 +164,9 @@ func (e *orderEvent) claimByBothIDs(byID, byPrior, byClient orderClaim) orderCla
 	return byID
 }
 
-// choose picks between two orders that share a ClOrdID, when the report e has the OrderID of neither. The candidates
-// are the latest such order and an earlier, open one. If CumQty does not decide, the latest wins, and both get a note.
+// choose decides which order e belongs to when two orders share the ClOrdID id: last, which used it most recently, or
+// an earlier order that is still open. It prefers an open order whose fills match e's CumQty. In a tie it returns last,
+// and adds a warning note to both.
 func (t *orderTable) choose(last orderClaim, id nameID, e *orderEvent) orderClaim {
 	isRival := func(s *orderState) bool { return s != nil && s != last.order && !s.isOver() && s.client == id }
 	key := tableName{ofClients, id}.of(e.account, e.sym)
@@ -189,8 +190,8 @@ func (t *orderTable) choose(last orderClaim, id nameID, e *orderEvent) orderClai
 	return last
 }
 
-// deniesFillsOf reports whether e ends the order with CumQty 0, although s has fills. Some venues always send 0. But if
-// the day or symbol differs too, e may belong to another order with the same IDs, whose first report is missing.
+// deniesFillsOf reports whether e is a final report with CumQty 0, although s has fills. That hints that e belongs to
+// another order with the same IDs. It is not proof, because some venues always send 0.
 func (e *orderEvent) deniesFillsOf(s *orderState) bool { return e.IsUntraded && s.knownFilled() > 0 }
 
 func (c orderClaim) isAfter(e *orderEvent) bool { return c.order != nil && c.order.last > e.ts }
@@ -208,8 +209,8 @@ func (e *orderEvent) hasOrderIDOf(byID, byPrior, byClient orderClaim) bool {
 	}
 	isOtherClient := e.hasOtherClient(s)
 	if !byID.agrees {
-		// A fill for another symbol with the same ClOrdID and no LeavesQty is an unmarked leg of a spread. With a
-		// different ClOrdID it belongs to another order, because some venues number their orders per symbol.
+		// Despite another symbol, a fill belongs to s if it looks like a leg of a spread: same ClOrdID, no LeavesQty.
+		// The OrderID alone is not enough, because some venues number their orders per symbol.
 		isLeg := e.isTrade() && !e.HasLeaves && s.hasStart && !isOtherClient && !differ(e.account, s.account)
 		return isLeg && (byID.isToday || !s.isOver())
 	}
@@ -262,7 +263,7 @@ func (e *orderEvent) restates(byClient orderClaim) bool {
 	return hasSameTerms && !s.isOver() && !hasLapsed
 }
 
-// hasPriorOf reports whether e belongs to c, the last order whose ClOrdID was e's OrigClOrdID. s is the order already
+// hasPriorOf reports whether e should join the order c, which was found by e's OrigClOrdID. s is the order that was
 // found by e's OrderID, or nil.
 func (e *orderEvent) hasPriorOf(c orderClaim, s *orderState) bool {
 	other := c.order
@@ -274,7 +275,7 @@ func (e *orderEvent) hasPriorOf(c orderClaim, s *orderState) bool {
 		// gave the other order only a ClOrdID, and s only an OrderID.
 		return c.isToday && other.order == 0 && s.client == 0
 	case !differ(e.order, other.order): // the OrderIDs do not conflict
-	case !c.isToday && other.client != e.prior: // the order gave up this ClOrdID, and last used it on an earlier day
+	case !c.isToday && other.client != e.prior: // the order used this ClOrdID on an earlier day, and has a new one
 		return false
 	case !c.isToday && other.isOver(): // the order ended on an earlier day
 		return false
@@ -307,9 +308,9 @@ func (e *orderEvent) hasClientOf(c orderClaim, s *orderState) bool {
 	case s.hasStart && other.hasStart && s.client != 0: // each order has its own first report, so they are separate
 		return false
 	}
-	// A request that has only a ClOrdID and an OrigClOrdID links their two orders, even if the OrderIDs differ.
+	// A cancel or replace request without an OrderID shows that its ClOrdID and OrigClOrdID name the same order.
 	isRequest := e.order == 0 && e.prior != 0 && !other.hasStart
-	// Otherwise a report with both IDs links a report that had only the ClOrdID to a report that had only the OrderID.
+	// Otherwise merge the two orders unless their OrderIDs conflict.
 	return isRequest || !differ(cmp.Or(e.order, s.order), other.order)
 }
 
@@ -340,14 +341,14 @@ func (e *orderEvent) skipsClientOf(s *orderState) bool {
 	return e.hasOtherClient(s)
 }
 
-// hasLessThan reports whether e's CumQty, without e's own fill, is less than the quantity known to be filled in s. It
-// returns false unless e shows a working order and s has no bust or correction.
+// hasLessThan reports whether e shows a lower filled total than s already has, not counting e's own fill. It is always
+// false if s has a bust or correction, which could explain the drop, or if e does not show a working order.
 func (e *orderEvent) hasLessThan(s *orderState) bool {
 	return e.isWorking() && s.notes&markAmended == 0 && e.tradedBefore() < s.knownFilled()
 }
 
-// hasRestOf reports whether e's LeavesQty is consistent with the fills of s. It is a second check for when CumQty is
-// too low, because some senders omit CumQty or restart it with each day or replacement.
+// hasRestOf reports whether e's LeavesQty is consistent with the fills of s. If so, e may belong to s even though its
+// CumQty is too low: some senders omit CumQty, or restart it with each day or replacement.
 func (e *orderEvent) hasRestOf(s *orderState) bool {
 	if !e.HasLeaves {
 		return true
@@ -373,8 +374,8 @@ func (e *orderEvent) tradedBefore() int64 {
 	return e.CumQty
 }
 
-// contradicts reports whether e shows a working order although s has ended. If the day or OrderID differs too, e
-// belongs to another order, whose earlier reports are missing.
+// contradicts reports whether e shows a working order although s has ended. Callers take that as evidence that e
+// belongs to another order with the same ID.
 func (e *orderEvent) contradicts(s *orderState) bool {
 	if !e.isWorking() {
 		return false
@@ -404,8 +405,8 @@ func (e *orderEvent) markRivals(byID, byPrior, byClient orderClaim) {
 	}
 }
 
-// orderOfAmendment returns the order that a bust or correction refers to, or nil. It does not reassign the IDs to that
-// order, because an amendment may arrive days later, when other orders use those IDs.
+// orderOfAmendment returns the order that a bust or correction refers to, or nil. Unlike other lookups, it does not
+// make that order the owner of e's IDs: a bust may arrive days later, when newer orders use those IDs.
 func (t *orderTable) orderOfAmendment(e *orderEvent) *orderState {
 	s := cmp.Or(t.claim(t.ids, e.order, e).order, t.claim(t.clients, e.client, e).order)
 	if s != nil {

@@ -7,8 +7,9 @@ import (
 	"example.com/ledger/shapes"
 )
 
-// This file handles order state records that also hold the fill that caused them. The order's filled total identifies
-// each fill, so a duplicate report counts once and a bust can be matched to its fill. Orders and positions use it.
+// This file handles order state records that also hold the fill that caused them (LastPx and LastQty). Each fill raises
+// the order's filled total, so two records with the same fill and the same total are duplicates, and count once. The
+// file also matches busts to their fills. Orders and positions both use it.
 
 // searchedFillsMax limits how many of an order's latest fills are searched to match a duplicate report or a bust.
 const searchedFillsMax = 4096
@@ -25,17 +26,16 @@ type heldFill struct {
 	terms        orderTerms
 	ts           int64
 	account, sym int64
-	total, base  int64 // the order's filled total and currentBase at this fill; base is -1 for an inherited fill
+	total, base  int64 // the filled total at this fill, and the quantity before its last restart (-1 if inherited)
 	left         int64 // the part of the fill's quantity that has not been busted
 	side         shapes.Side
 	isVoid       bool // this entry is a bust, or a fill that a bust has reduced
 }
 
-// isOfSameBook reports whether e has the same account and symbol as the fill. The check is needed because, if some
-// records omit these fields, orders that share an ID across accounts or symbols are replayed as one order.
+// isOfSameBook reports whether e has the same account and symbol as the fill. They can differ within one replayed
+// order: if some records omit these fields, all records with one order ID are grouped together.
 func (f *heldFill) isOfSameBook(e *orderEvent) bool { return f.account == e.account && f.sym == e.sym }
 
-// heldFills are the fills and busts of an order.
 type heldFills struct {
 	list            []heldFill
 	greatest        int64 // the greatest filled total in list
@@ -95,7 +95,8 @@ func (h *heldFills) hasLive(fill lastFill) bool {
 	})
 }
 
-// currentBase returns the quantity filled before the filled total last restarted at 0, counting unproven restarts too.
+// currentBase returns the quantity that was filled before a replacement restarted the order's filled total at 0. It
+// includes restarts that are only suspected.
 func (more *rareOrderState) currentBase() int64 {
 	if more.fall != nil {
 		return more.fall.base
@@ -116,7 +117,8 @@ func (s *orderState) repeatsFill(e *orderEvent) bool {
 		if held.lastFill != r.lastFill || held.side != e.side || !hasSameTotal || !held.isOfSameBook(e) {
 			continue
 		}
-		// After a bust, an identical fill or bust may be new. It is new if it is later and continues the filled total.
+		// A fill may be busted and then happen again. So after a bust, an identical record is new if it is later, and
+		// changes the filled total by its own quantity.
 		isNextFill := total+size == r.filled
 		if held.isVoid || (more.fills.hasBust && isNextFill) {
 			isNextBust := total-size == r.filled && more.fills.hasLive(r.lastFill)
@@ -157,8 +159,8 @@ func (t *orderTable) takeLastFill(s *orderState, e *orderEvent) fillMeaning {
 	return meaning
 }
 
-// mayBeOtherOrder reports whether an apparent duplicate of an ended order's first fill may belong to a new order. That
-// is possible on a later day, or if the order ID is the number 0, which many programs store to mean no ID.
+// mayBeOtherOrder reports whether e, which looks like a duplicate of an ended order's first fill, may instead start a
+// new order with the same ID. That is plausible on a later day, or if the ID is 0, which often means no ID.
 func (t *orderTable) mayBeOtherOrder(s *orderState, e *orderEvent) bool {
 	if e.report.filled != e.report.lastFill.size() || !s.more.report.hasEnded() {
 		return false
@@ -174,8 +176,8 @@ func (t *orderTable) hold(s *orderState, held heldFill) {
 	t.charge(s, int64(cap(fills.list)-before)*footprint[heldFill]())
 }
 
-// inheritFills copies the fills of an earlier order with the same ID to s, only so that duplicates are recognized. The
-// record that started s may really be a late report of the earlier order.
+// inheritFills lets the new order s recognize duplicates of the fills of an earlier order with the same ID, in case the
+// two are really one order. The copied fills do not count towards the quantity of s.
 func (t *orderTable) inheritFills(s, earlier *orderState) {
 	for _, held := range earlier.more.fills.searched() {
 		if held.left > 0 {
@@ -204,7 +206,7 @@ func (t *orderTable) voidFills(s *orderState, e *orderEvent) {
 	rest, searched := bust.size(), more.fills.searched()
 	lacksFills := more.captured.filled < more.base+e.report.filled+rest
 	for _, needs := range [...]struct{ px, qty bool }{{true, true}, {true, false}, {false, true}, {false, false}} {
-		if lacksFills && !needs.px { // the busted fill may be among the missing fills
+		if lacksFills && !needs.px { // some fills are not stored, so a fill at another price is probably not the one
 			break
 		}
 		for i := len(searched) - 1; i >= 0 && rest > 0; i-- {

@@ -6,8 +6,6 @@ import (
 	"slices"
 )
 
-// This file makes the result of Orders.
-
 func (r *orderRun) list() *OrderList {
 	l := &OrderList{Notes: map[string]int{}}
 	selectsAll := !r.o.Open && r.o.Since == nil && len(r.tests) == 0 && r.matches == nil
@@ -49,15 +47,15 @@ func (r *orderRun) list() *OrderList {
 	return l
 }
 
-// countOverruled counts s in r.overruled if s is omitted as closed but may still be open, because a later report was
-// ignored as stale. Only selected orders of the last trading day count. s must be in its final state.
+// countOverruled counts the closed order s as possibly open if a later report of it was ignored as stale. Only selected
+// orders of the last trading day count. s must be in its final state.
 func (r *orderRun) countOverruled(s *orderState) {
 	if s.notes&noteOverruled != 0 && r.isOfLastDay(s) && r.selects(s) {
 		r.overruled++
 	}
 }
 
-// countMixed counts the note of a closed order whose records may belong to two orders, one of which may still be open.
+// countMixed adds a warning to l.Notes if the closed order s may really be two orders with one ID, one still open.
 func (r *orderRun) countMixed(l *OrderList, s *orderState) {
 	const mixed = noteNamesake | markUnsureID
 	if s.notes&mixed != mixed || !r.isOfLastDay(s) || !r.selects(s) {

@@ -24,8 +24,9 @@ type nameColumn struct {
 	hasShort  bool     // a row of the current batch may have a placeholder ID, such as NONE
 }
 
-// findScope returns the columns within which an order ID is unique. Execution reports use the session. Other streams
-// use the venue and symbol, and order states also the account. With text IDs, a column that is ever empty is left out.
+// findScope returns the columns that must match, besides the ID, for two records to belong to one order. For execution
+// reports that is the session. Otherwise it is the venue and symbol and, for order states, the account. If the IDs are
+// text, a column that is empty in any record is left out.
 func (r *orderRun) findScope(ctx context.Context, order schema.Member) (scope []int, err error) {
 	if r.isReports {
 		return []int{ofSource}, nil
@@ -49,12 +50,11 @@ func (r *orderRun) findScope(ctx context.Context, order schema.Member) (scope []
 	return scope, nil
 }
 
-// bindNames prepares the tables of IDs.
 func (r *orderRun) bindNames(ctx context.Context) error {
 	order, client, prior := r.q.role(roles.Order), r.q.role(roles.Client), r.q.role(roles.Prior)
 	scope, err := r.findScope(ctx, order)
 	r.ids, r.clients = &nameTable{field: order, scope: scope}, &nameTable{field: client, scope: scope}
-	if r.holdsStates && client.Name != "" { // as in FIX, the previous ID refers to a ClOrdID, not an OrderID
+	if r.holdsStates && client.Name != "" { // with a ClOrdID field, the prior ID is an OrigClOrdID, so ignore it
 		prior = schema.Member{}
 	}
 	priors := ofIDs
@@ -91,7 +91,7 @@ func (s *orderSource) addName(m schema.Member, table int) error {
 // addWords adds the 64-bit words of an ID field to the scanned columns. Words that no record uses may be left out.
 func (s *orderSource) addWords(m schema.Member) nameColumn {
 	c, _ := lookupAny(s.q.s, m.Name, 0)
-	if s.run.o.Events == nil && !s.run.isSearch { // finding unused words is not worth the cost for a small search
+	if s.run.o.Events == nil && !s.run.isSearch { // skip unused words; a small search would not repay the check
 		c.kind = s.q.survey(always).usedKind(c)
 	}
 	at := len(s.fields)
@@ -101,7 +101,7 @@ func (s *orderSource) addWords(m schema.Member) nameColumn {
 	return nameColumn{Member: m, at: at, words: len(s.fields) - at}
 }
 
-// name sets the three IDs of e from row i. For execution reports it must agree with executionRoles.orderIDs.
+// name sets the OrderID, ClOrdID and OrigClOrdID of e from row i. Keep it consistent with executionRoles.orderIDs.
 func (s *orderSource) name(e *orderEvent, rows *Rows, i int) {
 	order, client, prior := &s.names[0], &s.names[1], &s.names[2]
 	e.order, e.client = order.id(rows, i), client.id(rows, i)
@@ -173,7 +173,8 @@ func (s *orderSource) numberNames(rows *Rows, numbers *[orderNumbers][]int64) er
 
 func hasStrings(d Dictionary, field string) bool { return d != nil && d.Has(field) }
 
-// recodes reports whether the dictionary codes of a field of s need translating to those of a field of the orders.
+// recodes reports whether values of the field from, in s, must be translated before they are compared with the field
+// to, in the stream of orders. Different fields may have different dictionary codes for one string.
 func (s *orderSource) recodes(from, to string) bool {
 	isSame := s != s.run.fills && from == to
 	return !isSame && (hasStrings(s.strings, from) || hasStrings(s.run.own.strings, to))
@@ -212,7 +213,7 @@ func (s *orderSource) recoded(rows *Rows, column int, to schema.Member) []uint64
 		if other, found := codeOfID(theirs, to.Name, text); found {
 			codes[i] = other
 		} else if hasText && hasStrings(theirs, to.Name) {
-			codes[i] = ^code // a code that no string has
+			codes[i] = ^code // the orders' dictionary lacks the string, so use a code that matches nothing
 		}
 	}
 	return codes

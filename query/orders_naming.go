@@ -20,7 +20,7 @@ func (r *orderRun) withClears(p Pred) Pred {
 	return Or(p, oneOf(r.own.kind.Codes, uint8(shapes.Clear)))
 }
 
-// fillsOf returns a predicate for the candidate orders' fills. The argument named must match their order records.
+// fillsOf returns a predicate that selects the fills of the orders in c. named selects those orders' own records.
 func (r *orderRun) fillsOf(ctx context.Context, c *candidates, named Pred) (Pred, error) {
 	if r.bySeq {
 		return seqsOfOrder(ctx, r.q, named, r.fills.q.s, r.o.FillFields)
@@ -63,7 +63,7 @@ func (s *orderSource) textsOf(n *nameColumn, keys []string) (texts []string) {
 	return texts
 }
 
-// codesOf converts keys made by nameTable.keyOf to values of the numeric field n. It reverses orderSource.recoded.
+// codesOf converts ID keys (see nameTable.keyOf) to the integers that the field n stores, such as dictionary codes.
 func (s *orderSource) codesOf(n *nameColumn, keys []string) (codes []uint64) {
 	field, theirs := s.run.nameTables()[n.table].field.Name, s.run.own.strings
 	for _, key := range keys {

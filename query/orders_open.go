@@ -7,19 +7,18 @@ import (
 	"example.com/ledger/internal/budget"
 )
 
-// Open orders are listed in two passes, so that closed orders need no memory. The first pass evicts closed orders. The
-// rest are only candidates, because a late report of an evicted order looks like a new order. The second pass replays
-// all records with the candidates' IDs, by the same rules as a list of all orders.
+// Open orders are listed in two passes, so that closed orders need not stay in memory. The first pass evicts orders as
+// they close. The remaining orders are only candidates, because a late report of an evicted order looks like a new
+// order. The second pass replays all records with the candidates' IDs, to find out which are really open.
 
 const (
-	// generationMost caps the number of new orders between two evictions of closed orders. An order with an event in
-	// the last eighth of that interval is kept, so that most late reports still find their order.
+	// generationMost is the largest number of new orders between two evictions of closed orders.
 	generationMost = 1 << 14
-	// candidateBytes is the memory budgeted for each candidate open order. The two passes use at most half of it.
+	// candidateBytes is the memory budgeted for each order that may be open. It is at least twice the real need.
 	candidateBytes = 8192
 	candidatesMost = 1 << 18
-	// searchesMax limits the repeated scans that follow a candidate order back through its earlier IDs. After that many
-	// scans, the order's first report counts as missing.
+	// searchesMax limits the scans for the records of open orders. Each scan may reveal an order's earlier ID, which
+	// needs another scan. At the limit, the order's first report counts as missing.
 	searchesMax = 8
 	soughtBytes = 256 // the bytes budgeted for each ID in a scan predicate
 )
@@ -28,7 +27,7 @@ const (
 type forgetting struct {
 	roomUntil  uint32 // the number of orders in the table that triggers the next eviction
 	isMarked   bool   // orderRun.markIdle has already run in preparation for the next eviction
-	checkAt    uint32 // the number of idle open orders that triggers forgetLateReports
+	checkAt    uint32 // the number of inactive open orders at which to check whether they are really open
 	forgotten  int
 	candidates *candidates // the orders that the second pass replays; nil in the first pass
 }
@@ -41,7 +40,7 @@ type candidates struct {
 
 type candidate struct {
 	number int
-	notes  orderNotes // the order's notes from the first pass; the second pass reads too few records to find them
+	notes  orderNotes // warnings about shared IDs, which only the first pass sees enough records to find
 }
 
 // findOpen replays the records, and returns a run that holds every order that may be open, and perhaps closed ones.
@@ -64,7 +63,8 @@ func (r *orderRun) findOpen(ctx context.Context) (*orderRun, error) {
 	return found, err
 }
 
-// findOpenIn implements findOpen, with one first pass per time range. The bool is false if searchesMax cut it short.
+// findOpenIn implements findOpen, scanning the time ranges that begin at starts in parallel. The bool is false if some
+// order had too many earlier IDs to follow them all (see searchesMax).
 func (r *orderRun) findOpenIn(ctx context.Context, starts []int64) (*orderRun, bool, error) {
 	firsts, err := r.firstPasses(ctx, starts)
 	if err != nil {
@@ -98,8 +98,8 @@ func (r *orderRun) findOpenIn(ctx context.Context, starts []int64) (*orderRun, b
 			second.mem.Reset()
 			return nil, false, err
 		}
-		// Also search for the IDs of a candidate that was open in the first pass but ended in the second. It may
-		// wrongly include another order's records, and scanning for that order's IDs separates the two.
+		// Choose the orders whose IDs the next scan must cover. Include an order that was open in the first pass but
+		// has ended in this one: the final report may belong to another order, which the next scan would reveal.
 		mayBeOpen := func(s *orderState) bool {
 			_, wasBegun := c.firsts[second.firsts[s.number]]
 			return s.isCandidate() && (s.ending == 0 || wasBegun)
@@ -146,7 +146,8 @@ func (r *orderRun) generation() uint32 {
 
 func (s *orderState) isCandidate() bool { return s.more != nil && len(s.more.events) > 0 }
 
-// markIdle marks all orders as idle shortly before an eviction. A later event clears the mark and prevents eviction.
+// markIdle marks all orders as idle when seven eighths of the interval between evictions have passed. An event clears
+// its order's mark. Recently active orders thus stay in memory, where their late reports can find them.
 func (r *orderRun) markIdle() {
 	f := r.forgetting
 	if f == nil || f.isMarked || r.count+r.generation()/8 < f.roomUntil {
@@ -158,7 +159,7 @@ func (r *orderRun) markIdle() {
 	f.isMarked = true
 }
 
-// makeRoom evicts orders when an eviction is due. It renumbers IDs, which invalidates all events outside r.waiting.
+// makeRoom evicts orders if an eviction is due. Eviction renumbers IDs, so events that the caller holds become invalid.
 func (r *orderRun) makeRoom(ctx context.Context) error {
 	f := r.forgetting
 	if f == nil || !f.isMarked || r.count < f.roomUntil {
@@ -217,7 +218,7 @@ func (r *orderRun) forgetLateReports(ctx context.Context) error {
 			continue
 		}
 		for _, number := range s.more.events {
-			// Evict only entries that do not hold the order's first record, or later reports would recreate them.
+			// Keep the entry with the order's first record: without it, each later report would look like a new order.
 			isLate[number] = r.firsts[number] != check.firsts[s.number]
 			if isLate[number] {
 				r.states.at(uint32(number)).notes |= s.notes & noteOverruled
@@ -227,8 +228,8 @@ func (r *orderRun) forgetLateReports(ctx context.Context) error {
 	return r.forget(func(s *orderState) bool { return !isLate[s.number] })
 }
 
-// forgetNamesakes evicts the orders that the second pass read only because they used a candidate's ID on another day.
-// Such an order is kept while a later record could still refer to it by that ID.
+// forgetNamesakes frees memory in the second pass for open orders. It evicts orders that are not candidates and only
+// shared an ID with one, once no later record can refer to them.
 func (r *orderRun) forgetNamesakes(c *candidates) error {
 	isReached := make([]bool, r.count+1)
 	isSought := func(table int, id nameID) bool { return c.names[table][r.nameTables()[table].keyOf(id)] }
@@ -240,7 +241,7 @@ func (r *orderRun) forgetNamesakes(c *candidates) error {
 		if s == nil {
 			continue
 		}
-		mayReturn := !s.isOver() && isSought(name.table, name.id) // keep s, or a candidate would get its next report
+		mayReturn := !s.isOver() && isSought(name.table, name.id) // if evicted, its reports would go to a candidate
 		if day == r.today || mayReturn {
 			isReached[s.number] = true
 		}

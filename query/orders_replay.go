@@ -31,7 +31,7 @@ func (r *orderRun) pass(ctx context.Context, prepare func(*orderRun) error) (*or
 	}
 }
 
-// fork returns a copy of r with the same streams and no orders. Resetting the copy's budget frees its memory.
+// fork returns a copy of r with the same streams and no orders. The copy has its own child memory budget.
 func (r *orderRun) fork() *orderRun {
 	f := *r
 	mem := r.q.budget.Step()
@@ -97,7 +97,7 @@ func (r *orderRun) takeAll(ctx context.Context, source *orderSource, takeFills f
 // retryStrays retries the fills that matched no order. A fill can precede its order if the fills' clock runs behind.
 func (r *orderRun) retryStrays(ctx context.Context) error {
 	early := r.strays
-	r.strays = r.strays[:0] // safe to reuse the array: r.take appends at most one element for each element read
+	r.strays = r.strays[:0] // filter in place: take re-adds each fill that still has no order
 	for _, e := range early {
 		if err := r.take(ctx, &e); err != nil {
 			return err
@@ -106,7 +106,7 @@ func (r *orderRun) retryStrays(ctx context.Context) error {
 	return nil
 }
 
-// replaySorted replaces replay when records are not stored in timestamp order. It sorts one time range at a time.
+// replaySorted is like replay, for records that are not stored in timestamp order. It sorts one time range at a time.
 func (r *orderRun) replaySorted(ctx context.Context) error {
 	const mostEvents = 1 << 18
 	size := int(min(max(r.softLimit()/16/footprint[orderEvent](), 1), mostEvents))
@@ -131,7 +131,8 @@ func (r *orderRun) replaySorted(ctx context.Context) error {
 	return nil
 }
 
-// periods returns the start times of ranges with about size records each, and the first record after each gap.
+// periods splits the stream into time ranges of about size records each, and returns their start times. It also returns
+// the positions of the records that directly follow dropped records.
 func (s *orderSource) periods(ctx context.Context, size int) (starts []int64, afterGaps map[recordPlace]bool, _ error) {
 	const samplesPerPeriod = 64
 	var samples []int64

@@ -38,7 +38,7 @@ type stateHistory struct {
 	entryTerms   orderTerms   // the price and quantity in the order's first record
 	hasFallen    bool         // a drop in the filled total was proven real, so later drops are trusted too
 	endsWithZero bool         // a final report had a filled total of 0
-	charged      int64        // the bytes charged to the memory budget; reused after the order is evicted
+	charged      int64        // the bytes charged to the memory budget, to be credited back on eviction
 }
 
 // charge counts bytes of an order's history against the memory budget.
@@ -186,8 +186,8 @@ func (s *stateSource) readLastFill(rows *Rows, i int) (fill lastFill) {
 var endingFlags = [...]uint32{roles.StatusFilled: fixrecord.Filled, roles.StatusCancelled: fixrecord.Cancelled,
 	roles.StatusRejected: fixrecord.Rejected, roles.StatusExpired: fixrecord.Expired}
 
-// besideKind attaches r to an event from a stream that has both event kinds and state fields. A LeavesQty or filled
-// total of 0 often counts as unreported, because writers may leave these unset when the kind implies them.
+// besideKind adds the order state r to e, for a stream that has both event kinds and state fields. It usually ignores a
+// LeavesQty or filled total of 0, because many writers leave those fields unset in most kinds of event.
 func (r *stateReport) besideKind(e *orderEvent, isExecution bool) {
 	isRequest := e.kind == shapes.Pending || e.kind == shapes.Reject
 	isCaptured := isExecution && e.flags&fixrecord.Capture != 0
@@ -228,7 +228,7 @@ func (t *orderTable) takeReport(s *orderState, e *orderEvent) {
 		return
 	}
 	more := t.rare(s)
-	// The filled total may fall after a bust or replacement. Writers may also leave it at 0 in events other than fills.
+	// A lower filled total is not stale after a bust or replacement, or if it is just an unset 0 after the first event.
 	startsAgain := s.notes&markAmended != 0 || e.kind == shapes.Replace || (e.report.filled == 0 && !e.enters())
 	switch {
 	case s.notes&markReported == 0, startsAgain && e.ts >= more.report.ts:
@@ -256,7 +256,7 @@ func (t *orderTable) settleReport(s *orderState) {
 	case r.filled < s.filled && !t.fillsApart:
 		s.more.surplus, s.filled = s.filled-r.filled, r.filled
 		s.notes |= noteSurplus
-	case t.fillsApart: // the excess over the reported total was filled later; this is more exact than timestamps
+	case t.fillsApart: // stored fills beyond the reported total must have happened after the report
 		later = s.filled - r.filled
 	}
 	if r.leaves != unreported && !r.hasEnded() {
@@ -325,7 +325,7 @@ func (t *orderTable) applyState(s *orderState, e *orderEvent) {
 	if !t.fillsApart {
 		meaning = t.takeLastFill(s, e)
 	}
-	if r.hasEnded() { // settleState removes this note unless a later report reopens the order
+	if r.hasEnded() { // set in advance: the note "renewed" is shown only if the order turns out to be open again
 		s.notes |= noteRenewed
 	}
 	decides := true

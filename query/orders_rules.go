@@ -64,7 +64,7 @@ func judge(state, report progress, isLater bool) ruling {
 func (s *orderState) joinReport(r stateReport) (decides bool) {
 	old := s.more.report
 	s.more.report, decides = old.join(r)
-	hasLess := r.filled > 0 && r.filled < old.filled // final reports often have 0 for an unknown filled total
+	hasLess := r.filled > 0 && r.filled < old.filled // ignore 0, which final reports often use for an unknown total
 	switch {
 	case r.ts <= old.ts:
 	case old.ignores(r):
@@ -111,12 +111,12 @@ func (r stateReport) join(next stateReport) (joined stateReport, decides bool) {
 	return joined, decides
 }
 
-// progressBeside returns the progress of r, adjusted so that it can be compared with the given report.
+// progressBeside returns the progress of r for a comparison with other, correcting two cases where r would mislead.
 func (r stateReport) progressBeside(other stateReport) progress {
 	p := progress{r.filled, r.hasEnded()}
 	isOpen := r.status == roles.StatusOpen && other.status == roles.StatusOpen
 	switch {
-	case r.status == roles.StatusFilled && r.filled > 0 && r.filled < other.filled: // a replacement reopened the order
+	case r.status == roles.StatusFilled && r.filled > 0 && r.filled < other.filled: // a higher total shows it reopened
 		p.hasEnded = false
 	case isOpen && r.filled == unreported && other.filled == 0: // r is probably a partial fill, so rank it higher
 		p.filled = 1
@@ -138,7 +138,7 @@ func (s *orderState) noteDoubt(isOverruled, confirms bool) {
 type reportRank struct {
 	cumQty     int64 // the order's total filled quantity according to the report; 0 if not stated
 	known      int64 // the filled quantity before the report
-	isLater    bool  // the report has a later timestamp and sequence number than the order's state
+	isLater    bool  // the report is later than the order's state by both timestamp and sequence number
 	isBehind   bool  // the report is stale: it shows less progress than the order's state
 	isReplaced bool  // the report is a replacement that a later replacement has superseded
 	wasOver    bool  // the order had ended or was completely filled before the report
@@ -154,8 +154,8 @@ func (s *orderState) knownFilled() int64 {
 	return max(s.more.cumQty, s.filled-s.more.surplus)
 }
 
-// place sets the fields of r by comparing the report e with its order s. The report's fill must already be added to s.
-// The argument known is the order's filled quantity before that fill.
+// place ranks the report e against its order s, and stores the result in r. If e is a fill, the caller must have added
+// it to s. known is the order's filled quantity before e.
 func (r *reportRank) place(s *orderState, e *orderEvent, known int64) {
 	isStoredLater := e.stream != s.decided.stream || e.seq > s.decided.seq
 	r.cumQty, r.known, r.isLater, r.wasOver = s.cumQtyOf(e), known, e.ts > s.last && isStoredLater, s.isOver()
@@ -169,7 +169,7 @@ func (r *reportRank) place(s *orderState, e *orderEvent, known int64) {
 	case e.kind == shapes.Pending, e.kind == shapes.Reject: // stale only if CumQty is lower
 		r.isBehind = hasLess
 	case s.notes&markAmended != 0:
-		// A bust or correction can lower CumQty, so a lower value is stale only if the timestamp is unreliable.
+		// After a bust or correction a lower CumQty may be genuine. Call it stale only if e's time is unreliable.
 		hasFalseTime := e.flags&(fixrecord.Late|fixrecord.Rebuilt) != 0 || e.ts == s.last
 		lacksFills := s.more == nil || r.cumQty < s.filledAt(e.moment()) // no bust or correction explains the CumQty
 		isOvertaken := e.kind == shapes.Execute && r.cumQty == known && !isStoredLater && s.notes&markLeaves != 0 &&
@@ -201,10 +201,10 @@ func (s *orderState) isRenewedBy(e *orderEvent, r *reportRank) bool {
 	return e.kind != shapes.Execute && judge(state, report, r.isLater) == renews
 }
 
-// recordOutcome runs after the report e is applied. It adds a note if e was ignored as stale despite a later timestamp,
-// and updates s.decided if e advanced the order. The argument before is s.ending as it was before e.
+// recordOutcome does the bookkeeping after the report e is applied. It warns if e was ignored as stale despite a later
+// timestamp, and remembers e's position if e advanced the order. before is the final status before e, or 0.
 func (s *orderState) recordOutcome(e *orderEvent, r *reportRank, before shapes.Kind) {
-	isRequest := e.kind == shapes.Pending || e.kind == shapes.Reject // their CumQty and LeavesQty are often dummies
+	isRequest := e.kind == shapes.Pending || e.kind == shapes.Reject // these often carry dummy CumQty and LeavesQty
 	isResent := e.flags&(fixrecord.Late|fixrecord.Rebuilt) != 0      // the timestamp is that of the resend
 	staysEnded := before != 0 && s.ending != 0
 	hasLess := r.isBehind && r.cumQty < r.known

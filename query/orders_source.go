@@ -15,7 +15,7 @@ import (
 	"example.com/ledger/stream"
 )
 
-// An orderEvent is the part of a record that concerns one order. A match of two orders is two events.
+// An orderEvent is the part of a record that concerns one order. A trade between two orders gives two events.
 type orderEvent struct {
 	eventPlace
 	ts, px, qty          int64
@@ -28,7 +28,7 @@ type orderEvent struct {
 	day, flags           uint32
 	kind                 shapes.Kind
 	side                 shapes.Side
-	sidePlace            uint16 // the stored side value's position (roles.Codes.Place), which filters compare
+	sidePlace            uint16 // which of the stream's own side values the record has; used by filters
 	followsGap           bool
 }
 
@@ -37,7 +37,7 @@ type netFill struct {
 	moment
 	px, qty   int64
 	earliest  int64    // the amendment's timestamp minus a minute, to allow for clock skew at the venue
-	lacksTime bool     // the amendment has no timestamp of its own: it is not later than the fill's
+	lacksTime bool     // the amendment's timestamp is not after the fill's, so it was probably just copied
 	flags     uint32   // the flags of the amendment
 	before    *netFill // the result of the previous amendment, if any
 }
@@ -47,7 +47,7 @@ type dayExec struct {
 	exec string
 }
 
-// The numeric columns that an orderSource reads. The first five match rowRoles.
+// The indexes of the numeric columns that an orderSource reads. The first five are in the same order as rowRoles.
 const (
 	ofAccount = iota
 	ofSymbol
@@ -69,14 +69,14 @@ type orderSource struct {
 	fields     []string
 	members    [orderNumbers]schema.Member // the field of each column; Name is empty if the stream lacks it
 	names      []nameColumn                // the order, client and prior ID fields; for fills, the FillFields
-	ref        nameColumn                  // the field "ref", which encodes CumQty and LeavesQty instead of an ID
+	ref        nameColumn                  // the field "ref", in which the FIX import packs CumQty and LeavesQty
 	places     [orderNumbers]int           // the index of each member in fields
 	side, kind codeColumn
 	states     *stateSource // nil unless the records hold order states
 	qtyFactor  int64        // the multiplier that converts a quantity to the result's decimal scale
 	amends     bool
 	amended    map[recordPlace]*netFill
-	byExec     map[dayExec]*netFill      // the amended fills by day and ExecID, to amend copies of a fill too
+	byExec     map[dayExec]*netFill      // amended fills by day and ExecID, so that a re-sent fill is amended too
 	texts      [orderNumbers]*textColumn // the code tables of account, symbol and source, if stored as text or UUIDs
 
 	onMissing func(*stream.DroppedError)
@@ -196,7 +196,7 @@ func (r *orderRun) newSource(q *Query, holds Pred, d Dictionary) (*orderSource, 
 }
 
 // findAmendments finds the busts and corrections, and stores each amended fill's final price and quantity in s.amended.
-// The replay still reads the original values, because those changed the order book.
+// Events keep the original values too, because it was the original fill that reduced the order in the book.
 func (s *orderSource) findAmendments(ctx context.Context, o *AmendmentOptions) (tooLarge error) {
 	options, until := *cmp.Or(o, new(AmendmentOptions)), s.run.o.Until
 	counts := func(m Amendment) bool { return until == nil || m.Time < *until }
@@ -356,7 +356,9 @@ func (s *orderSource) appendParties(events []orderEvent, e orderEvent, rows *Row
 		n := &s.names[k]
 		previous := e.order
 		e.order, e.entrySeq = n.id(rows, i), stream.Seq(rows.vals[n.at][i])
-		isFirstOrder := n.Name == "maker" && e.flags&shapes.FlagHidden == 0 // the maker may be record 0 (namesAnOrder)
+		// A sequence number of 0 usually means no order. But a visible trade always has a maker, so there 0 is record
+		// 0.
+		isFirstOrder := n.Name == "maker" && e.flags&shapes.FlagHidden == 0
 		isNamed := e.order != 0 && e.order != previous
 		if s.run.bySeq {
 			isNamed = e.entrySeq != 0 || isFirstOrder

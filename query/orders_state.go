@@ -84,7 +84,7 @@ type orderState struct {
 	left                 int64 // the open quantity; with execution reports it is unset until orderTable.settle runs
 	account, sym, source int64
 	entry, firstFill     int64
-	last, lastEvent      int64 // the time of the last event, without and with busts and corrections, respectively
+	last, lastEvent      int64 // last is the time of the last event; lastEvent also counts busts and corrections
 	more                 *rareOrderState
 	decided              recordPlace // the position of the execution report that shows the most progress
 	number               uint32      // the index in orderTable.states; after a merge, that of the surviving order
@@ -95,7 +95,7 @@ type orderState struct {
 	notes                orderNotes
 	ending               shapes.Kind // how the order ended: Cancel, Reject, Expire or Execute (filled); else 0
 	side                 shapes.Side
-	sidePlace            uint16 // the stored side value's position (roles.Codes.Place), which filters compare
+	sidePlace            uint16 // which of the stream's own side values the order has; used by filters
 	hasStart, isAccepted bool
 	isSelected           bool
 }
@@ -103,15 +103,15 @@ type orderState struct {
 // rareOrderState has the fields that most orders do not need.
 type rareOrderState struct {
 	statedTotals
-	*stateHistory              // nil, except in a stream of states
-	captured, copied fillTotal // the totals of trade capture reports, and of copied fills; a fill may be in both
-	unreduced        int64     // the quantity of KindFilled events whose Reduce event has not arrived yet
-	events           []int     // indexes in OrderOptions.Events; when listing open orders, candidate.number values
+	*stateHistory              // nil unless each record holds its order's whole state
+	captured, copied fillTotal // fills known from trade capture reports, and from replayed copies; these may overlap
+	unreduced        int64     // quantity that has traded, but that the feed has not yet removed from the book
+	events           []int     // indexes in OrderOptions.Events or, in a list of open orders, first-pass order numbers
 	amended          []amendedFill
 	former           []tableName // the order's IDs that other orders have taken
 	report           stateReport // the order's merged state, if the records have state fields
 	sinceReport      int64       // the quantity filled in the stream of fills since the last state record
-	matched          uint64      // bit i is set if the order has a record in orderRun.alternatives[i]
+	matched          uint64      // bit i is set if a record of the order matches the filter's i-th sub-condition
 }
 
 func (t *orderTable) rare(s *orderState) *rareOrderState {
@@ -312,8 +312,8 @@ func (t *orderTable) merge(s, other *orderState) *orderState {
 	if other.number < s.number {
 		s, other = other, s
 	}
-	isFurther := s.notes&markLeaves != 0 && s.knownFilled() > other.knownFilled() // s has the more recent quantities
-	wasReplaced := s.isAccepted && !s.hasStart && other.hasStart                  // s begins as a replacement
+	isFurther := s.notes&markLeaves != 0 && s.knownFilled() > other.knownFilled() // s has progressed further than other
+	wasReplaced := s.isAccepted && !s.hasStart && other.hasStart                  // s began by replacing other
 	s.add(other.fillTotal)
 	if more := other.more; more != nil {
 		t.rare(s).captured.add(more.captured)
@@ -406,7 +406,7 @@ func (s *orderState) status() (status string, open int64) {
 		return "expired", 0
 	case s.ending != 0 && s.notes&noteNoFills != 0, isUsedUp && s.notes&noteShrunk != 0:
 		return "unknown", 0 // fills may be missing, so the order may have been filled before it ended
-	case s.ending != 0, isUsedUp: // an order that was used up and then busted does not return to the book
+	case s.ending != 0, isUsedUp: // nothing is left to trade, even if a fill was later busted
 		return "cancelled", 0
 	case doubts != 0, s.qty == 0 && s.filled > 0 && s.notes&markLeaves == 0:
 		return "unknown", openUnknown

@@ -2,14 +2,15 @@ package query
 
 import "example.com/ledger/internal/roles"
 
-// This file decides which order a record belongs to, in a stream of states.
+// This file decides which order a record belongs to, when each record holds its order's whole state.
 
 const (
 	secondsPerHour = 60 * 60
 	secondsPerDay  = 24 * secondsPerHour
 )
 
-// orderOfState finds or creates the order of a state record. A record whose prior ID names an open order joins it.
+// orderOfState finds or creates the order of a state record. A record with a new ID continues an open order if its
+// prior ID (the ID that it replaces) names that order.
 func (t *orderTable) orderOfState(e *orderEvent) *orderState {
 	s, _ := t.owner(t.ids, e.order)
 	byClient, _ := t.owner(t.clients, e.client)
@@ -46,9 +47,9 @@ func (t *orderTable) orderOfState(e *orderEvent) *orderState {
 	return s
 }
 
-// isOnLaterDay reports whether e is from a later trading day than the state of s. State records have no day field, and
-// a session may cross midnight UTC. So the records must be at least an hour apart and on different UTC dates, or at
-// least 12 hours apart with a different price or quantity.
+// isOnLaterDay guesses whether e is from a later trading day than the state of s, since state records have no day
+// field. A new UTC date counts only after a pause of an hour, because a session may cross midnight. On the same date,
+// it takes a pause of 12 hours and a different price or quantity.
 func (t *orderTable) isOnLaterDay(s *orderState, e *orderEvent) bool {
 	last, now := s.more.report.ts/t.perSecond, e.ts/t.perSecond
 	if now/secondsPerDay > last/secondsPerDay {
@@ -66,7 +67,7 @@ func (t *orderTable) entersAfter(s *orderState, e *orderEvent, byClient *orderSt
 	switch {
 	case r.isRequest, r.lastFill.qty < 0:
 		return false
-	case r.lastFill.qty > 0: // an order that trades at once may have no earlier report
+	case r.lastFill.qty > 0: // a fill can be a new order's first report, if the order traded at once
 		return r.filled == r.lastFill.qty && isLaterDay && (hasOtherTerms || hasOtherClient)
 	case r.filled != 0:
 		return false
@@ -79,7 +80,7 @@ func (t *orderTable) entersAfter(s *orderState, e *orderEvent, byClient *orderSt
 	return hasOtherClient || (isLaterDay && !isRenewal)
 }
 
-// hasOtherSizeOrSide reports whether a later record's side or quantity rules out s, an order that has ended.
+// hasOtherSizeOrSide reports whether e's side or quantity shows that e does not belong to the ended order s.
 func (t *orderTable) hasOtherSizeOrSide(s *orderState, e *orderEvent) bool {
 	more, r := s.more, e.report
 	if e.ts <= more.report.ts {

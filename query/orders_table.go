@@ -56,7 +56,7 @@ func (t *nameTable) describe(id nameID, text []byte) (Value, []byte) {
 
 // orderRules describe how to interpret the records of a stream. They are fixed before any event is applied.
 type orderRules struct {
-	// The first true field of these three gives the type of the records. If none is true, each record is an order.
+	// These three fields say what each record is; the first that is true applies. If none is, a record is an order.
 	isReports   bool // each record is an execution report: see orderOfReport
 	holdsStates bool // each record holds the whole state of its order: see orderOfState
 	hasKinds    bool // each record is an event with a kind, such as a cancellation: see orderOfRequest
@@ -76,7 +76,7 @@ type orderRules struct {
 
 	edits    *reportEdits                        // collects duplicate and busted fills in CheckReports; otherwise nil
 	days     map[int64]sessionDays               // the last active days of each session, for execution reports
-	areApart func(*orderState, *orderEvent) bool // orderRun.areOfTwoLifecycles with OrderOptions.Events; otherwise nil
+	areApart func(*orderState, *orderEvent) bool // reports whether Lifecycle put an event in another order; may be nil
 }
 
 // An orderTable holds the orders that a replay has seen so far, and finds them by ID.
@@ -84,20 +84,20 @@ type orderTable struct {
 	orderRules
 	mem          *Budget
 	ids, clients *nameTable
-	shared       map[sharedName]uint64 // earlier orders with a reused ID, encoded as in nameTable; 0 means none
+	shared       map[sharedName]uint64 // earlier orders whose ID was reused, as day<<32 | order number; 0 means none
 	states       pagedList[orderState] // indexed from 1
 	count        uint32
 	today        uint32                   // the day of the last event
 	beforeGap    uint32                   // orders numbered up to this value may have lost records to retention
-	entries      []orderMark              // with bySeq, the order of each record that a fill can refer to
-	clears       map[[2]int64][]orderMark // per symbol and venue, each Clear's time and the last order before it
+	entries      []orderMark              // maps a record's sequence number to its order, if fills refer to orders so
+	clears       map[[2]int64][]orderMark // the Clear records of each book, which is a symbol and a venue
 	strays       []orderEvent             // fills without an order
 	rebased      orderEvent               // the buffer for the result of orderState.rebase
 	uncharged    int64                    // bytes not yet reserved from the budget
 
 	// These fields are used only when the table evicts orders.
-	knowsRivals  bool          // an earlier pass over all orders has noted those with ambiguous IDs (markRivals)
-	keepsHistory bool          // whether to maintain orderTable.firsts and rareOrderState.former
+	knowsRivals  bool          // an earlier pass has already added the warnings about ambiguous IDs
+	keepsHistory bool          // whether to remember each order's first record and former IDs
 	firsts       []recordPlace // the first record of each order
 	horizon      int64         // the latest event time of any evicted order
 	spare        []*rareOrderState
@@ -120,7 +120,7 @@ type tableName struct {
 type sharedName struct {
 	tableName
 	account, sym int64
-	isBehind     bool // selects the older of two earlier orders with this key: see orderTable.share
+	isBehind     bool // selects a second slot for this key, which holds an even older order
 }
 
 func (n tableName) of(account, sym int64) sharedName {
@@ -187,14 +187,14 @@ type orderClaim struct {
 	agrees  bool        // the order exists, and its account and symbol do not conflict with the record's
 }
 
-// claim returns the last order with an ID whose account and symbol match e, or else the last order with the ID.
+// claim looks up the most recent order with the given ID. It prefers an order whose account and symbol match e.
 func (t *orderTable) claim(names *nameTable, id nameID, e *orderEvent) orderClaim {
 	last, lastDay := t.owner(names, id)
 	if last == nil {
 		return orderClaim{}
 	}
 	if last.agreesWith(e) {
-		// Some venues state the trading day only in a fill, so two records with one time may differ in their days.
+		// Equal timestamps count as the same day, because some venues state the trading day only in fills.
 		return orderClaim{last, lastDay == e.day || (t.isReports && last.last == e.ts), true}
 	}
 	for _, key := range e.sharedNames(t.nameOf(names, id)) {
@@ -237,7 +237,7 @@ func (t *orderTable) give(names *nameTable, id nameID, s *orderState, e *orderEv
 	*value = ownerValue(s, e.day)
 }
 
-// supersede removes from t.shared an earlier order with e's OrderID, account and symbol, because s now has that ID.
+// supersede forgets any earlier order with the same OrderID, account and symbol as e, because s replaces that order.
 // Otherwise, once s is evicted, a lookup of the ID would wrongly find the earlier order again.
 func (t *orderTable) supersede(s *orderState, e *orderEvent) {
 	if len(t.shared) == 0 {
@@ -255,7 +255,8 @@ func (t *orderTable) supersede(s *orderState, e *orderEvent) {
 	}
 }
 
-// sharedNames returns the keys of orderTable.shared to try for earlier orders with an ID, the most specific first.
+// sharedNames returns the keys under which an earlier order with this ID may be stored in orderTable.shared: with e's
+// account and symbol, with only the symbol, and with only the account.
 func (e *orderEvent) sharedNames(name tableName) [3]sharedName {
 	return [...]sharedName{name.of(e.account, e.sym), name.of(0, e.sym), name.of(e.account, 0)}
 }
@@ -277,7 +278,7 @@ func (t *orderTable) displace(name tableName, value uint64, s *orderState, e *or
 	otherAccount, otherSymbol := differ(old.account, e.account), differ(old.sym, e.sym)
 	isWorking, isNamesake := !old.isOver(), !otherAccount && !otherSymbol
 	isReachable := isWorking || day == e.day
-	if isNamesake { // same account and symbol: keep only an open order that loses its ClOrdID, for orderTable.choose
+	if isNamesake { // same account and symbol: the old order stays findable only by its ClOrdID, and only if open
 		isReachable = isWorking && name.table == ofClients
 	}
 	if !isReachable {
@@ -297,8 +298,8 @@ func (t *orderTable) displace(name tableName, value uint64, s *orderState, e *or
 	t.uncharged += int64(len(t.shared)-before) * sharedNameBytes
 }
 
-// share stores an order in t.shared under key. The previous order under key moves to key.behind() if it may be open and
-// still has that ClOrdID. A good-till-cancelled order thus survives two reuses of its ClOrdID.
+// share remembers an order whose ID was reused, under key. If key already holds an open order with that ClOrdID, that
+// order moves to a second slot. A good-till-cancelled order can thus be found after two reuses of its ClOrdID.
 func (t *orderTable) share(key sharedName, value uint64) {
 	s, _ := t.resolve(value)
 	earlier, _ := t.resolve(t.shared[key])
@@ -340,7 +341,7 @@ func (t *orderTable) orderOf(e *orderEvent) (*orderState, error) {
 	}
 	s := t.orderOfRequest(e)
 	if t.bySeq && e.kind != shapes.Cancel {
-		mark := orderMark{at: int64(e.seq)} // keep a trade (Print) without an order too: a fill may refer to it
+		mark := orderMark{at: int64(e.seq)} // also index a trade that has no order, since a fill may refer to it
 		if s != nil {
 			mark.order = s.number
 		}
@@ -369,7 +370,7 @@ func (t *orderTable) orderOfRequest(e *orderEvent) *orderState {
 	}
 	claim := t.claim(t.ids, id, e)
 	s, isLive := claim.order, false
-	if e.enters() && !claim.agrees { // a new order for another account or symbol is separate; other events still match
+	if e.enters() && !claim.agrees { // with another account or symbol, a new order is separate despite the same ID
 		s = nil
 	}
 	if s != nil {
@@ -387,7 +388,7 @@ func (t *orderTable) orderOfRequest(e *orderEvent) *orderState {
 	case isLive && e.kind == shapes.New: // the record accepts the order
 	case isLive && !s.isAccepted: // the order's first record arrived after its other records
 	case e.kind == shapes.New && s.accepted == 0 && s.hasStart: // acknowledges an order that has already ended
-	case isLive && e.isImmediate() && (t.bySeq || t.isFeed): // an immediate order leaves the ID with the resting order
+	case isLive && e.isImmediate() && (t.bySeq || t.isFeed): // an immediate order never rests, so s keeps the ID
 		return t.add(e)
 	case isLive && t.isFeed: // the feed repeats the record that added the order
 	default: // a new order reuses the ID

@@ -17,8 +17,8 @@ type textColumn struct {
 	numbers [rowsWindow]int64
 }
 
-// isText reports whether a column is text or a UUID, and so needs a textColumn. As a side effect, it drops a column of
-// the fills whose type cannot be compared with the same column of the orders.
+// isText reports whether a column is text or a UUID, and so needs a textColumn. For the stream of fills it also
+// disables the column if its type cannot be compared with the same column of the orders.
 func (s *orderSource) isText(column int) bool {
 	m := &s.members[column]
 	if own := s.run.own; own != nil && own.members[column].Kind != m.Kind {

@@ -18,8 +18,8 @@ import (
 // rowRoles are the record fields that an Order also has, in the order that orderRun.putTerms uses.
 var rowRoles = []string{roles.Account, roles.Symbol, roles.Side, roles.Price, roles.Quantity}
 
-// stateNamesOf returns the names by which a filter can test an order's state. If the stream has an unrelated field with
-// such a name, such as open, the name means that field.
+// stateNamesOf returns the names that a filter can use for an order's state, such as status, filled and open. A
+// stream's own field of the same name takes precedence.
 func stateNamesOf(q *Query, qtyScale uint8) (_ *stateNames, err error) {
 	r := q.resolver()
 	n := &stateNames{roleOf: map[string]string{}}
@@ -97,7 +97,7 @@ func (n *node) asksForOpen() bool {
 type testedOrder struct {
 	*orderState
 	status         string
-	terms, amounts []byte // records in the stream's schema and in the schema stateNames.amounts, respectively
+	terms, amounts []byte // the order's own fields and its computed amounts, each encoded as a record
 }
 
 // An orderTest reports whether an order passes one part of a filter.
@@ -112,7 +112,7 @@ func (r *orderRun) bindSelection(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if !r.isReports && r.fills == nil { // an order's records agree on the r.scope fields, so filter the scan by them
+	if !r.isReports && r.fills == nil { // filter early on fields, such as the symbol, that an order never changes
 		r.own.q.Where(p.where.on(r.columnsOf(r.scope)).pred())
 	}
 	terms := []*tree{p.where}
@@ -205,9 +205,9 @@ func (r *orderRun) hasStatus(row *testedOrder, v statusValue) bool {
 	return row.more != nil && row.more.report.key == *v.key
 }
 
-// otherTest compiles an operand that does not test the order's state, such as the second in filled > 0 || venue == 3.
+// otherTest compiles a filter part that ignores the order's state, such as venue == 3 in filled > 0 || venue == 3.
 func (r *orderRun) otherTest(ctx context.Context, n *node, negate bool) (orderTest, error) {
-	const most = 64 // the bits of rareOrderState.matched
+	const most = 64 // each such condition takes one bit of a uint64 per order
 	f, err := r.q.filter(negatedIf(negate, n))
 	if err != nil {
 		return nil, err

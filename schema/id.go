@@ -83,7 +83,7 @@ func firstInvalid(text []byte) int {
 		at += wordSize
 	}
 	if last := len(text) - wordSize; 0 <= last && last < at && printableASCII(le.Uint64(text[last:])) {
-		return -1 // the loop's remainder was checked as part of the last 8 bytes
+		return -1 // the overlapping last word covered the remaining bytes
 	}
 	for at < len(text) {
 		r, size := utf8.DecodeRune(text[at:])

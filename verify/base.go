@@ -151,8 +151,8 @@ func (r *planner) newestBase() (best *baseFile, _ error) {
 	return best, r.ctx.Err()
 }
 
-// needs reports whether the repaired stream needs the base file with header h. That is the case if drops.json names a
-// base file, or if no segment starts at h.From.
+// needs reports whether the repaired stream needs the base file (compacted records) with header h. It does not if
+// drops.json names no base file and a segment still starts at h.From, where the base file starts.
 func (r *planner) needs(h basefile.Header) bool {
 	return r.base != nil || !slices.ContainsFunc(r.segments, func(f *segmentFile) bool { return f.first == h.From })
 }

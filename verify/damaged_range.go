@@ -10,9 +10,9 @@ import (
 	"example.com/ledger/segment"
 )
 
-// rangeOf returns the range of sequence numbers of a corrupt segment. Repair declares the range lost and continues
-// after it, so too large a range would invent a loss, and too small a range would reuse numbers. If the end cannot be
-// determined, known is false and the range is the largest possible.
+// rangeOf returns the range of sequence numbers of a corrupt segment. If the end cannot be determined, known is false
+// and the range is the largest possible. Accuracy matters because Repair declares the range lost and continues after
+// it: too large a range would invent a loss, and too small a range would reuse numbers.
 func (a *audit) rangeOf(f *segmentFile) (had journal.Range, known bool) {
 	h, err := segment.DecodeHeader(f.raw)
 	if err == nil && !h.Legacy && a.ownTag(h.Tag) {

@@ -143,8 +143,8 @@ func (r *planner) restoreEvidence() error {
 	return nil
 }
 
-// patchLog returns the file rewrites that replace the frames of the stream's evidence log with the backup's. Frames
-// beyond the backup's end are kept. It returns nothing unless the backup extends the log's intact prefix.
+// patchLog plans the file rewrites that repair the stream's evidence log from the backup's log. Frames beyond the
+// backup's end are kept. It plans nothing unless the backup starts with the log's intact frames, and has more.
 func (r *planner) patchLog(from scannedLog) (files []rewrite, err error) {
 	intact := r.evidence.log(from.Generation).end
 	if from.end <= intact {

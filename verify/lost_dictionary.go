@@ -32,9 +32,9 @@ func (a *audit) auditLostDictionary() {
 	}
 }
 
-// replaceLostDictionary plans a new dictionary file for a stream that has lost it. Without a copy, codes that records
-// use must not be reassigned. The new dictionary reserves code 1 of each field at once. The other codes are reserved
-// when a string is next added, by a scan of all records, including those in a bucket.
+// replaceLostDictionary plans a new dictionary file for a stream that has lost it. If no copy exists, the old codes in
+// the records must not be given to new strings. So the new file has a placeholder for code 1 of each field. When a
+// string is next added, a scan of all records, including those in a bucket, reserves the other codes.
 func (r *planner) replaceLostDictionary() error {
 	const name = metafile.DictionaryFile
 	if r.lostStrings == nil {

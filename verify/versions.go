@@ -69,7 +69,7 @@ func (d *dirState) inferVersions(fsys disk.FS, footers []segment.Meta) {
 	usable := err == nil && (d.known && copied.ID == d.stream.ID || !d.known && d.provenBy(copied))
 	if usable {
 		m := d.stream
-		if !d.known { // the segments use the row layout, or there are none
+		if !d.known { // no segment footer gave the settings, so take them from the write-ahead logs
 			m = d.fromJournals(copied.ID)
 		}
 		d.setStream(m.WithVersions(copied.Schemas))
