@@ -40,8 +40,8 @@ func (s *Struct) summarized(err error) error {
 		_, err = rest.columns()
 		err = errors.Join(fmt.Errorf("%w: %v has %d fields that need a tag", schema.ErrSchema, s.typ, untagged), err)
 	}
-	// Allow one extra field if the struct has no ts, because one field may still become ts. If fields must be omitted
-	// after all, the suggested tags say which.
+	// Report too many fields. ts does not count toward the limit, so a struct without ts may have one field more: that
+	// field may still become ts.
 	if n := len(recordFields(columns)); n > schema.MaxFields && (s.field("ts") != nil || n > schema.MaxFields+1) {
 		err = errors.Join(err, fmt.Errorf("%w: %v has %d fields, and a record holds at most %d besides its time",
 			schema.ErrSchema, s.typ, n, schema.MaxFields))
@@ -88,7 +88,7 @@ func (s *Struct) suggestions() (all []suggestion) {
 		isRival := func(other field) bool { return other.Name == f.Name && !s.isShadowed(other) }
 		isTaken := slices.ContainsFunc(s.fields[:i], isRival) || (s.isShadowed(f) && slices.ContainsFunc(s.fields, isRival))
 		f.path = s.uniquePath(f)
-		if isTaken || f.hint != "" { // a hint means that the tag starts with an option instead of a name
+		if isTaken || f.hint != "" { // the name is taken, or the tag seems to lack a name
 			f.Name = nameOfPath(f.path)
 		}
 		all = append(all, newSuggestion(f, all))
@@ -127,7 +127,7 @@ func newSuggestion(f field, earlier []suggestion) suggestion {
 	_, invalid := storedColumn(f)
 	_, inHead := head[f.Name]
 	isUnstated := f.tag == "" && (f.typ != timeType || f.unexported)
-	if inHead && (invalid != nil || isUnstated) { // rename a venue's seq or ts, which would clash with the record's
+	if inHead && (invalid != nil || isUnstated) { // every record has its own seq and ts, so rename a venue's
 		f.Name = "own_" + f.Name
 	}
 	name := f.Name
@@ -137,7 +137,7 @@ func newSuggestion(f field, earlier []suggestion) suggestion {
 	return suggestion{field: f}
 }
 
-// isShadowed reports whether f.path, which omits the names of embedded structs, is ambiguous or selects another field.
+// isShadowed reports whether f's short path, such as Px for an embedded Base.Px, is ambiguous or selects another field.
 func (s *Struct) isShadowed(f field) bool {
 	found, err := s.fieldAt(f.path)
 	return err != nil || found.offset != f.offset || found.typ != f.typ
@@ -169,8 +169,8 @@ func (x suggestion) givesTS() bool {
 // usedRole returns the role that queries will give to the field, or "".
 func (x suggestion) usedRole() string { return cmp.Or(x.role, roles.Of(x.Name)) }
 
-// suggest sets x.tag to the first valid candidate tag. Candidates that keep the field's existing options come first,
-// because without an option such as buy=1, buy and sell could be swapped.
+// suggest sets x.tag to the first valid candidate tag. It first tries to keep the options of the field's existing tag,
+// because dropping an option such as buy=1 could swap buy and sell.
 func (x *suggestion) suggest() {
 	f := x.bare()
 	name, usual := x.Name, x.usualOptions()
@@ -244,9 +244,9 @@ func (x suggestion) bare() field {
 
 func timeName(name string) string { return strings.TrimSuffix(name, "_ts") + "_ts" }
 
-// suggestTS picks the field that supplies ts, the record's time. A time.Time is preferred to a number or text whose
-// name suggests a time. Among several, the update time wins, because it sorts an order's states; the creation time is
-// second. The argument unexported selects whether only unexported or only exported fields are considered.
+// suggestTS picks the field that supplies ts, the record's time. It prefers a time.Time to a number or text with a
+// time-like name. Among several, it prefers the update time, which sorts an order's updates, and then the creation
+// time. It considers only unexported fields if the argument unexported is true, and otherwise only exported fields.
 func suggestTS(all []suggestion, unexported bool) {
 	var times, others []*suggestion
 	for i := range all {
@@ -288,9 +288,9 @@ func suggestTS(all []suggestion, unexported bool) {
 	}
 }
 
-// leaveOutExcess suggests omitting fields until the rest fit in a record. It omits, last field first: unexported fields
-// without a role, then fields that JSON omits, then other fields without a role, then any others. An order's ID and
-// status always stay, because without them queries would mistake the order's states for fills.
+// leaveOutExcess suggests omitting the least useful fields until the rest fit in a record. A field is less useful if it
+// has no role in queries, or if JSON omits it. An order's ID and status always stay, because without them queries would
+// mistake the order's updates for fills.
 func leaveOutExcess(all []suggestion) {
 	excess := -schema.MaxFields
 	for _, x := range all {

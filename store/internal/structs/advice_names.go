@@ -26,7 +26,7 @@ func isTimeName(name string) bool {
 // vagueNames lists field names that hint at a role (what a field means to queries, such as price), but too weakly for
 // queries to rely on. If a struct has several of the names for one role, the earliest name in the list gets the role.
 var vagueNames = []struct {
-	role, beside string // beside is a second role that the struct must also have, or ""
+	role, beside string // suggest role only if some field has the role beside; "" means always
 	names        []string
 }{
 	{roles.Symbol, "", []string{"trading_symbol", "tradingsymbol", "asset_pair", "coin", "market"}},
@@ -41,8 +41,8 @@ var vagueNames = []struct {
 // isOpen reports whether a role may still be suggested for the field: the field has no tag and no role yet.
 func (x suggestion) isOpen() bool { return x.field.tag == "" && x.role == "" }
 
-// hasRole reports whether any field has the role. A field named product does not count, because it often holds a margin
-// type rather than a symbol.
+// hasRole reports whether any field has the role (a meaning to queries, such as symbol). It ignores a field named
+// product: that name implies a symbol, but such a field often holds something else, such as a margin type.
 func hasRole(all []suggestion, role string) bool {
 	return slices.ContainsFunc(all, func(x suggestion) bool { return x.usedRole() == role && x.Name != "product" })
 }
@@ -64,7 +64,7 @@ func suggestRoles(all []suggestion) {
 				continue
 			}
 			isBool := all[i].typ.Kind() == reflect.Bool
-			staysText := hasWord(name, "average", "avg") && all[i].bare().isText() // too many decimals for a scale
+			staysText := hasWord(name, "average", "avg") && all[i].bare().isText() // an average has too many decimals
 			if isBool == hasWord(name, "buy", "buyer") && !staysText {
 				all[i].role = vague.role
 			}
@@ -77,8 +77,9 @@ func suggestRoles(all []suggestion) {
 	}
 }
 
-// separateRivals handles an order with several price (or quantity) fields, among which queries refuse to choose. The
-// arguments are two roles: role for the value of the last fill, and ofOrder for the value of the order itself.
+// separateRivals suggests distinct roles for an order's several price (or quantity) fields, because queries refuse to
+// choose among them. For example, given LastPx and Price, LastPx keeps role (the price of a fill), and Price gets
+// ofOrder (the price of the order).
 func separateRivals(all []suggestion, role, ofOrder string) {
 	var rivals []*suggestion
 	for i, x := range all {
@@ -157,9 +158,9 @@ func (x *suggestion) usualScale() (scale int, isLimited bool) {
 	return otherScale, false
 }
 
-// textOptions returns the tag options for a text field. A number gets a scale only if a scaled i64 can hold its usual
-// values. A fee or a cost may have 20 decimals or be in the billions, so it is stored as text in the record, as IDs and
-// times are. Any other text is stored in the dictionary.
+// textOptions suggests how to store a text field, and returns the tag options. A number with few decimals, such as a
+// limit price, becomes a scaled integer. Other numbers stay text in the record, because a fee or a cost may not fit a
+// scaled i64. Times and most IDs also stay text in the record. Any other text goes to the dictionary.
 func (x *suggestion) textOptions() string {
 	texts := x.bare().newTexts(dictText)
 	_, notNumber := ParseNumber(texts.zeroText(), schema.I64, 0)

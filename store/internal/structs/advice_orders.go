@@ -12,8 +12,9 @@ import (
 // This file suggests struct tags for a type that may describe the state of an order. Queries need to know the order's
 // quantity, and how much of it is filled or remaining.
 
-// isStatus reports whether the field may hold an order's status. The name "state" implies no role by itself, because
-// addresses use it too. A struct named "state" is excluded: every protobuf message has such an internal field.
+// isStatus reports whether the field may hold an order's status: it has the status role, or is named "state". That name
+// has no role by itself, because addresses have a state too. A struct named "state" does not count, because every
+// protobuf message has such an internal field.
 func (x suggestion) isStatus() bool {
 	isMachinery := x.bare().typ.Kind() == reflect.Struct && !x.bare().isText()
 	return x.usedRole() == roles.Status || (x.Name == "state" && !isMachinery)
@@ -33,7 +34,7 @@ func (s *Struct) omitsStatus() bool {
 	var hasID, omits bool
 	for i, f := range slices.Concat(s.fields, s.omitted) {
 		x := suggestion{field: f}
-		if x.usedRole() == "" && !x.isStatus() && !x.isOrderID() { // retry with the name of the Go field alone
+		if x.usedRole() == "" && !x.isStatus() && !x.isOrderID() { // retry with Status in place of Order.Status
 			x.Name = snakeCase(f.path[strings.LastIndexByte(f.path, '.')+1:])
 		}
 		hasID = hasID || x.isOrderID()
@@ -77,8 +78,8 @@ func (x suggestion) amountRole() string {
 	return role
 }
 
-// suggestOrderRoles assigns the roles of an order's total, filled and remaining quantities. The role Filled needs a
-// field for the total too, because a filled quantity on its own may be the size of a single fill.
+// suggestOrderRoles finds the fields for an order's total, filled and remaining quantities, and assigns their roles. It
+// assigns Filled only if the total has a field too. Otherwise the "filled" field may be the size of a single fill.
 func suggestOrderRoles(all []suggestion) {
 	isAmount := func(x suggestion) bool { return hasWord(x.Name, "amount") }
 	isWhole := func(x suggestion) bool {
@@ -97,7 +98,7 @@ func suggestOrderRoles(all []suggestion) {
 		state(roles.OrderQuantity, roles.Quantity)
 	}
 	state(roles.OrderQuantity, roles.OrderQuantity)
-	// In a struct with only Amount and FilledQty, Amount may be money, and FilledQty may be the size of one fill.
+	// Beware of a struct such as {Amount, FilledQty}: it may describe one fill, by its value in money and its size.
 	mayBeFill := !amountsAreMoney && hasRole(all, roles.Quantity) && !hasRole(all, roles.OrderQuantity)
 	if slices.ContainsFunc(all, isWhole) && !mayBeFill {
 		state(roles.Filled, roles.Filled)

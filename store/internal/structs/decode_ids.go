@@ -61,8 +61,9 @@ func cloneFields(from Values, size int) []byte {
 	return fields
 }
 
-// setPrintable points each destination string at its ID in the buffer, without copying. If any ID is not printable
-// ASCII, it returns false, and the caller must redo all non-empty strings. One check is twice as fast as one per ID.
+// setPrintable points each destination string at its ID in the buffer, without copying. It checks the whole buffer at
+// once for printable ASCII, which is twice as fast as checking each ID. If the check fails, it returns false, and the
+// caller must set all non-empty strings again.
 func setPrintable(to Values, fields []byte, size int) bool {
 	if !printableOrZero(fields) {
 		return false
@@ -73,7 +74,8 @@ func setPrintable(to Values, fields []byte, size int) bool {
 
 // printableOrZero reports whether every byte is printable ASCII or 0. len(words) must be a positive multiple of 8.
 func printableOrZero(words []byte) bool {
-	// unusual sets the top bit of each byte that is neither printable nor 0. Carries occur only from such bytes.
+	// unusual sets the top bit of each byte that is neither printable nor 0. Only such a byte can carry into its
+	// neighbor in the additions, so a valid word never gets a top bit.
 	unusual := func(word uint64) uint64 {
 		aboveZero, aboveControls := word+0x7f*ones, word+0x60*ones
 		return word | (word + ones) | (aboveZero ^ aboveControls)

@@ -9,9 +9,9 @@ import (
 	"example.com/ledger/schema"
 )
 
-// A date type often embeds time.Time and overrides only some of its three text methods. The other methods are still
-// promoted, and write a different format. Reflection cannot tell a promoted method from the type's own, so the text is
-// checked by parsing it back.
+// This file handles types that embed another type with text methods. For example, a date type may embed time.Time and
+// override MarshalText and UnmarshalText, but inherit an AppendText that writes a different format. Reflection cannot
+// tell which methods are inherited, so the text is checked by parsing it back.
 
 // embedsAppender reports whether a type has an embedded field with AppendText.
 func embedsAppender(t reflect.Type) bool {

@@ -189,7 +189,7 @@ func (c *Codec) encodeValue(column *column, stored []byte, value unsafe.Pointer,
 
 func (c *column) putID(stored []byte, text string) error {
 	err := values.PutID(c.Field, stored, unsafe.Slice(unsafe.StringData(text), len(text)))
-	if err != nil && text == c.texts.zeroText() { // store a zero value as no ID, such as uuid.NullUUID's text "null"
+	if err != nil && text == c.texts.zeroText() { // a zero value means no ID, even if it prints as, say, "null"
 		clear(stored)
 		return nil
 	}
@@ -252,8 +252,8 @@ func (c *column) putRounded(stored []byte, text string) error {
 	return c.putDecimal(stored, digits)
 }
 
-// These suffixes end an error that suggests another tag, because Ensure would reject that tag on the existing stream.
-// afterMigration is for a new scale. inNewStream is for a move to the dictionary, which ledgerctl migrate cannot do.
+// These suffixes end an error that suggests a different tag. They say where the tag can be used, because Ensure would
+// reject it on the existing stream. ledgerctl migrate can change a scale, but cannot move a field to the dictionary.
 const (
 	inNewStream    = ", in a new stream"
 	afterMigration = inNewStream + " or after ledgerctl migrate"

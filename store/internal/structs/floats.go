@@ -29,8 +29,8 @@ func (c *column) stepsOf(f float64) (int64, bool) {
 	factor := float64(c.factor)
 	product := float64(f * factor) // the explicit conversion prevents a fused multiply-add
 	steps := math.RoundToEven(product)
-	// Below exactSteps, a float64 represents every multiple of 0.5. So the computed product rounds to the same integer
-	// as the exact product, unless the computed product is exactly halfway between two integers.
+	// Rounding the computed product is safe unless it lies exactly halfway between two integers. The exact product
+	// could then be on either side. (Below exactSteps, a float64 can represent every halfway point.)
 	change := math.Abs(product - steps)
 	isSmall := !c.isNearPrice || change < math.Abs(product)*priceTolerance/2
 	isRounded := c.round && change < 0.5 && steps != 0 && isSmall && c.unit == 0
@@ -97,16 +97,17 @@ func (c *column) putPrinted(stored []byte, f float64, bits int) error {
 	return nil
 }
 
-// isResidue reports whether f looks like the floating-point error of a subtraction that should have given 0. That means
-// |f| is below 1e-15, or is below 1e-6 with the low 40 bits of the mantissa zero, which is rare in a real price.
+// isResidue reports whether f looks like a floating-point error that stands for 0, such as 0.1 + 0.2 - 0.3. Such a
+// result is tiny, or is small with a mantissa that ends in many zero bits, which is rare in a real price.
 func isResidue(f float64) bool {
 	const tiny, lowBits = 1e-15, 1<<40 - 1
 	return math.Abs(f) < tiny || (math.Abs(f) < 1e-6 && math.Float64bits(f)&lowBits == 0)
 }
 
-// checkRounded compares f, which has the given number of decimals, with digits, the text of f after rounding. For a
-// price, rounding to 0 is an error, and a change above priceTolerance causes a warning. Any other field may be a price
-// under an unknown name, so rounding to 0 causes a warning, unless f is only a floating-point error.
+// checkRounded reports a rounding of f that loses too much. digits is the rounded text, and decimals is the number of
+// decimals before rounding. Rounding a price to 0 is an error, and changing it by more than priceTolerance causes a
+// warning. Another field may be a price under an unknown name, so rounding it to 0 causes a warning, unless f is only a
+// floating-point error.
 func (c *column) checkRounded(f float64, digits []byte, decimals int) error {
 	if c.unit != 0 {
 		c.warn(" has a time that is finer than the stream's unit, to which round changes it")

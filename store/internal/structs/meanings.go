@@ -13,7 +13,7 @@ import (
 )
 
 // NewMeanings returns the meanings (field roles, words for values, and nulls) for a new stream, or nil if it has none.
-// In rising priority, they come from the names of the side type's values, the caller's meanings, and the struct's tags.
+// The struct's tags override the given meanings, which override the side codes inferred from the side field's Go type.
 func (s *Struct) NewMeanings(version *schema.Schema, given *schema.Meanings) (*schema.Meanings, error) {
 	h := schema.NewHistory(version)
 	given, err := roles.State(h, given)
@@ -51,8 +51,9 @@ func Lacking(h *schema.History, m *schema.Meanings) string {
 	return roles.Spell(h.WithMeanings(differing))
 }
 
-// meanings returns the roles, value words and nulls that the struct implies. The first result comes from its tags, and
-// the second from the value names of the side field's Go type. Either may be empty. Check must have accepted version.
+// meanings returns the field roles, value words (such as buy for 1) and nulls that the struct implies. tagged comes
+// from the tags. found holds the side codes inferred from how the side field's Go type prints its values. Either may be
+// empty. Check must have accepted version.
 func (s *Struct) meanings(h *schema.History, version *schema.Schema) (tagged, found *schema.Meanings, err error) {
 	columns, _ := s.columns()
 	tagged, found = (&schema.Meanings{}).Clone(), (&schema.Meanings{}).Clone()
@@ -136,9 +137,9 @@ func (s *Struct) CheckMeanings(location string, h *schema.History, version *sche
 	return warnings, errors.Join(errs...)
 }
 
-// difference returns the wanted entries that the existing meanings (the second argument) lack or contradict, and
-// whether any is contradicted. If a field's words differ, the result holds that field's existing words as well as the
-// wanted words, because ledgerctl alter replaces all words of a field at once.
+// difference returns the entries of want that are missing or different in has, and whether any is different. A field's
+// value words (such as buy for 1) are returned together with its existing words, because ledgerctl alter replaces all
+// words of a field at once.
 func difference(want, has *schema.Meanings) (differing *schema.Meanings, contradicts bool) {
 	want, has = want.Clone(), has.Clone()
 	differing = (&schema.Meanings{}).Clone()

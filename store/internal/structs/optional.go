@@ -12,8 +12,8 @@ import (
 	"example.com/ledger/schema"
 )
 
-// A record has no null bitmap, so one stored value stands for "absent": the tag's null for a number, and zeros for a
-// time or a text. A present value that would be stored as that value is refused.
+// A record has no null bitmap, so one stored value is reserved to mean "absent". For a number, the tag's null option
+// names it. For a time or a text, it is all zeros. Encoding refuses a real value that equals the reserved value.
 
 // A wrapper describes how a Go field represents an absent value: as a nil pointer, or with a Valid flag.
 type wrapper struct {
@@ -201,9 +201,10 @@ func (c *Codec) decodeOptional(column *column, to, from Values) (int, error) {
 	return 0, nil
 }
 
-// decodeBesideNulls is like decode, for records that may hold nulls although the Go float or decimal is not optional. A
-// null becomes "" in a string, and zero in other types if the null is stored as 0. Any other null becomes NaN in a
-// float, and is an error for a decimal type.
+// decodeBesideNulls is like decode, for a stored field that may be null while its Go field has no way to say so.
+//
+// A plain string gets "". Other types get zero if the null is stored as 0. Otherwise a float gets NaN, and a decimal
+// type causes an error.
 func (c *Codec) decodeBesideNulls(column *column, to, from Values) (int, error) {
 	if failed, err := c.decode(column, to, from); err != nil {
 		return failed, err

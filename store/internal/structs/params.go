@@ -115,7 +115,7 @@ func priceParam(f schema.Field, v reflect.Value, price encoding.TextMarshaler) a
 	count := storedParam(f, v)
 	text, err := price.MarshalText()
 	if string(text) == fmt.Sprint(count) {
-		return count // the text is just the integer; pass that, so that package store can warn of a missing scale
+		return count // the type prints no decimals; a plain integer lets package store warn of a missing scale
 	}
 	_, notNumber := strconv.ParseFloat(string(text), 64)
 	if err != nil || notNumber == nil {
@@ -133,7 +133,7 @@ func priceParam(f schema.Field, v reflect.Value, price encoding.TextMarshaler) a
 	return price
 }
 
-// namesNumber reports whether the value's text is a number, a time or a standard word, and so needs no dictionary.
+// namesNumber reports whether a filter can read the value's text without the dictionary, as it can 12 or "buy".
 func namesNumber(f schema.Field, value encoding.TextMarshaler) bool {
 	text, _ := value.MarshalText() // ignore the error: an enum may have no name for this number
 	_, isCode := shapes.ParseCode(f.Name, string(text))

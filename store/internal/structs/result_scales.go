@@ -9,8 +9,8 @@ import (
 	"example.com/ledger/schema"
 )
 
-// ResultWarnings returns a warning for each integer field, tagged without a scale, that Results set from a decimal
-// column. For 10.00 at scale 2, such a field gets 10, whereas the same field gets 1000 when decoded from a record.
+// ResultWarnings warns about each integer field that Results filled from a decimal column, if its tag has no scale.
+// Such a field is easy to misread: 10.00 at scale 2 gives 10 in a query result, but 1000 in a decoded record.
 func (s *Struct) ResultWarnings(table *report.Table, version *schema.Schema, of report.Request) (warnings []string) {
 	r := results{request: of}
 	for _, f := range s.fields {

@@ -20,8 +20,8 @@ import (
 	"example.com/ledger/stream"
 )
 
-// results converts the cells of a query's result to Go values. Cells are exact text at every location, so one
-// conversion serves all locations.
+// results converts the cells of a query's result to Go values. Local and remote queries both return their cells as
+// exact text, so one conversion serves both.
 type results struct {
 	stream     Stream
 	schema     *schema.Schema
@@ -80,7 +80,7 @@ func (r *results) sourceOf(column string) string {
 		stated, _ := roles.Parse(r.request.Args["role"]) // nil if the query has no role argument
 		return roles.Resolve(r.stream.Versions(), r.schema, nil, stated).Field(column)
 	}
-	if r.request.Name == "positions" && column == "account" { // the column merges two fields, and never shows code 0
+	if r.request.Name == "positions" && column == "account" { // no single source: the column merges two fields
 		return ""
 	}
 	_, source := r.callOf(column)
@@ -102,8 +102,8 @@ func (r *results) callOf(column string) (function, source string) {
 	return strings.ToLower(match[1]), match[2]
 }
 
-// parsesText reports whether a cell of column c is read into type t with UnmarshalText. An integer type does so only
-// for a text column or with the option scale or dict, because an enum would expect a name, not a plain number.
+// parsesText reports whether a cell of column c is read into type t with UnmarshalText. An integer type may be an enum,
+// whose UnmarshalText rejects digits. So an integer type also needs a text column, or the tag option scale or dict.
 func (f *field) parsesText(t reflect.Type, c report.Column) bool {
 	return unmarshals(t) && (integerKind(t) == 0 || f.scaled || f.dict || c.Kind == report.TextColumn)
 }
@@ -203,8 +203,8 @@ func (r *results) parseTime(c report.Column, cell string) (time.Time, error) {
 	return timeOf(n, r.schema.Unit(), true), err
 }
 
-// stringOf returns the dictionary string that a result cell shows. Package codetext prints a code that has no string as
-// text too, so stringOf must tell such codes from real strings. source names the stream field behind the cell. If the
+// stringOf returns the dictionary string that a result cell shows. A cell may instead show a bare code that has no
+// string: code 0 gives "", and other codes give an error. source names the stream field behind the cell. If the
 // argument other is true, that field belongs to the query's second stream.
 func (r *results) stringOf(ctx context.Context, f *field, source string, other bool, cell string) (string, error) {
 	m, isField := r.schema.Member(source)
@@ -233,7 +233,7 @@ func (r *results) stringOf(ctx context.Context, f *field, source string, other b
 	}
 	_, isString := r.dictionary.Number(source, cell)
 	_, digitsTaken := r.dictionary.Number(source, digits)
-	if r.listing && (isCode || cell == "0") { // a code: listings escape real strings that look like codes
+	if r.listing && (isCode || cell == "0") { // must be a code: a listing would have escaped such a string
 		isString = false
 	}
 	switch {

@@ -144,7 +144,7 @@ func (c *column) intern(ctx context.Context, s Stream, texts []string) error {
 	defer c.strings.mu.Unlock()
 	for i, text := range texts {
 		c.strings.codes.add(text, codes[i])
-		if _, changed := dictionary.Composed(text); !changed { // skip text that the dictionary normalizes
+		if _, changed := dictionary.Composed(text); !changed { // else the code decodes to a normalized form of text
 			c.strings.addText(codes[i], text)
 		}
 	}

@@ -39,8 +39,8 @@ type jsonValue interface {
 	json.Unmarshaler
 }
 
-// hasJSON reports whether t is a struct that has JSON methods in place of text methods. An integer's JSON is not used,
-// because it may pass through a float.
+// hasJSON reports whether t is a struct that has JSON methods but no text methods. Only structs qualify, because the
+// JSON methods of an integer type may convert through a float and lose digits.
 func hasJSON(t reflect.Type) bool {
 	return t.Kind() == reflect.Struct && !hasText(t) && reflect.PointerTo(t).Implements(reflect.TypeFor[jsonValue]())
 }
@@ -115,7 +115,7 @@ func (t *texts) set(value unsafe.Pointer, text string) error {
 		v.Set(reflect.New(t.typ.Elem()))
 	}
 	err := t.unmarshal(v, text)
-	if err == nil || t.setPaddedTime(v, text) || t.isTextOfZero(v, text) { // such as a zero date, 0000-00-00
+	if err == nil || t.setPaddedTime(v, text) || t.isTextOfZero(v, text) { // parsing may reject a zero date, 0000-00-00
 		return nil
 	}
 	return err

@@ -113,9 +113,10 @@ func unitOf(columns []column) schema.Unit {
 	return finest
 }
 
-// checkUnit checks that the struct's times suit the stream's time unit. A time.Time suits any unit. A number tagged
-// with a unit suits that unit or a finer one, except that ns, us or ms on ts sets the stream's unit. An integer without
-// a unit needs nanoseconds, unless chosen is true, which means that the caller supplied the schema.
+// checkUnit returns an error unless the struct's times suit the stream's time unit. A time.Time suits any unit. For a
+// number tagged with a unit, the stream's unit must be the same or finer. If ts is tagged ns, us or ms, the stream must
+// have the unit that the struct would give a new stream. An integer without a unit needs a stream in nanoseconds,
+// unless the caller supplied the schema (chosen).
 func (s *Struct) checkUnit(name string, version *schema.Schema, columns []column, chosen bool) error {
 	has := version.Unit()
 	ts := cmp.Or(s.field("ts"), &field{label: "a field TS"})
@@ -152,8 +153,9 @@ func (c *Codec) putTime(column *column, stored []byte, t time.Time) error {
 	return nil
 }
 
-// checkTime handles a time that converts to 0, which means "no time". An unset time is refused only in a ts that the
-// stream does not set. The Unix epoch is refused except in ts or with omitempty. If fits is false, a set time fails.
+// checkTime decides whether t may be stored as 0, which means "no time". fits is false if t cannot be converted to the
+// stream's unit. The zero Time is allowed, except in a ts that the program must set. The Unix epoch also converts to 0,
+// and would read back as unset, so it is allowed only in ts or with omitempty.
 func (c *Codec) checkTime(column *column, t time.Time, fits bool) error {
 	switch {
 	case t.IsZero() && column.Name == "ts" && !c.stamped:
@@ -216,8 +218,8 @@ func (c *column) putCount(stored []byte, value unsafe.Pointer) error {
 	return nil
 }
 
-// setCount converts a stored time to the unit of an integer field. A time finer than that unit is an error, except that
-// ts is truncated if the stream, rather than the program, set it at the append.
+// setCount converts the stored time v to the unit of an integer field. Losing precision is an error. The exception is a
+// ts that the stream set itself: the program did not choose its precision, so it is truncated.
 func (c *Codec) setCount(column *column, value unsafe.Pointer, v int64) error {
 	isStamped := c.stamped && column.Name == "ts"
 	if v%column.factor != 0 && !isStamped {
@@ -235,7 +237,7 @@ func trimDecimals(number string) string {
 	return strings.TrimSuffix(strings.TrimRight(number, "0"), ".")
 }
 
-// A NumberTime describes a time that the struct holds as a number, whose values may be in the wrong unit.
+// A NumberTime describes a time that the struct holds as a number. Callers check such times for a wrong unit.
 type NumberTime struct {
 	Offset int    // the byte offset in a record
 	Label  string // the name for messages, such as Fill.Time

@@ -51,7 +51,7 @@ func ownScale(t reflect.Type) int {
 	return len(fraction)
 }
 
-// losesWords reports whether a side or kind field with scale=0 may store two different texts as the same code.
+// losesWords reports whether a side or kind field with scale=0 may store two texts, such as "B" and "BUY", as one code.
 func (c column) losesWords() bool {
 	if c.form != decimal || c.Scale != 0 || shapes.NamesOf(c.Name) == nil {
 		return false

@@ -56,9 +56,9 @@ func sideOf(t reflect.Type, n int64) string {
 // askSides probes the side type t and returns the word for each of its values. It returns nil unless it finds both buy
 // and sell.
 func askSides(t reflect.Type) map[string]string {
-	// Some String methods return a default word, such as "sell", for every unknown number. If the type uses 0 for buy
-	// and 1 for sell, as Ledger does, ignore that default. Recording such extra codes in the stream would make older
-	// releases refuse a stream that they can read correctly.
+	// Some String methods return a default word, such as "sell", for every unknown number. Detect that default with an
+	// unused number, and ignore it if the type has Ledger's own codes (0 buy, 1 sell). Otherwise the stream would
+	// declare needless extra codes, and older releases would refuse to read it.
 	const unusedValue = 100
 	var otherwise string
 	if sideOf(t, 0) == "buy" && sideOf(t, 1) == "sell" {
