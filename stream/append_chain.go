@@ -43,8 +43,9 @@ func (s *Stream) appendChain(recs []byte, counts []uint32, o *AppendOptions,
 	return remembered, err
 }
 
-// windowLocked returns how many unacknowledged batches a producer may have, so that a resent batch is still recognized.
-// A larger limit counts only once it is saved in the producers file, from which recovery, backups and migrations start.
+// windowLocked returns how many unacknowledged batches a producer may have: as many as the stream remembers, in order
+// to recognize a resent batch. A raised limit applies only once it is saved in the producers file, because recovery,
+// backups and migrations read the limit from that file.
 func (s *Stream) windowLocked(id producer.ID) int {
 	if slices.Contains(s.savedWide, id) && slices.Contains(s.producers.Wide(), id) {
 		return producer.WideWindow
@@ -107,9 +108,9 @@ func (s *Stream) nextRun(entries []producer.Entry) (n, records int) {
 	if _, again, _, err := s.producers.Check(entries[0]); again || err != nil {
 		return 1, records
 	}
-	// End the run before it overflows the active segment, because it would then wait for a new segment. Each of the
-	// m.limit-m.n free slots has WAL space for one record and one frame header. The run needs a slot per record, plus a
-	// frame with an entry per batch. Unlike Stream.left, compare bytes: that saves a division for each batch.
+	// End the run before it overflows the active segment, because it would then wait for a new segment. The room is
+	// measured in WAL bytes, which avoids a division per batch. Each free record slot has room for a record and a frame
+	// header. The run needs one slot per record, plus a frame that lists its batches.
 	each := s.width + journal.FrameSize
 	free := int64(m.limit-m.n)*int64(each) - journal.FrameSize
 	for n = 1; n < len(entries); n++ {

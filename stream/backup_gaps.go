@@ -57,8 +57,8 @@ func (b *backup) checkUnchanged(f *segment.File) error {
 func (b *backup) writeDrops(drops metafile.Drops) error {
 	if _, err := readDrops(b.fsys, b.dir, b.info.ID); errors.Is(err, ErrCorrupt) {
 		b.damaged = append(b.damaged, fmt.Errorf("%s is not in the copy: %w", metafile.DropsFile, err))
-		// With the source's file corrupt, the new list is only a guess. Merge it into the backup's old file, which may
-		// be the last record of the stream's rollbacks, base file and ranges in the bucket.
+		// The source's drops.json is corrupt, so the new list is only a guess. Merge it into the backup's old file,
+		// which may be the only place that still names the stream's rollbacks, base file and ranges in the bucket.
 		old, err := readDrops(b.fsys, b.dest, b.info.ID)
 		if err == nil {
 			source := old.Source             // Add does not keep Source
@@ -109,9 +109,9 @@ func (b *backup) settings(drops metafile.Drops) Info {
 	return info
 }
 
-// coverPrefix prepares to replace a partly backed-up segment with the whole segment from the bucket. The backup's
-// drops.json lists only the missing rest as moved to the bucket, and coverPrefix extends that entry to the whole
-// segment. Without this step, a crash could leave a file of which only some records are listed as dropped.
+// coverPrefix prepares to replace a segment whose start is in the backup with the whole segment from the bucket. The
+// backup's drops.json lists the rest of the segment as moved to the bucket; coverPrefix extends that entry to the
+// start. Otherwise a crash could leave a file of which only some records are listed as dropped.
 func (b *backup) coverPrefix(p Part) error {
 	from, to := uint64(p.First), uint64(p.End)
 	if !p.far || b.have[from] == nil {

@@ -54,7 +54,8 @@ func (b *backup) sidecar(name string, content []byte) error {
 }
 
 // producers backs up the producers' batch numbers, by which a resent batch is recognized. Call it before copying the
-// records. After a crash, numbers without their records are ignored, but records without numbers could be duplicated.
+// records, in case the backup crashes in between. Numbers without their records are ignored, but records without their
+// numbers could be appended twice.
 func (b *backup) producers(end uint64) error {
 	var content []byte
 	var err error
@@ -74,7 +75,7 @@ func (b *backup) producers(end uint64) error {
 func (b *backup) keepsProducers(end uint64) bool {
 	if _, err := readProducers(b.fsys, b.info); errors.Is(err, ErrCorrupt) {
 		b.damaged = append(b.damaged, fmt.Errorf("%s is not in the copy: %w", metafile.ProducersFile, err))
-		// The old copy is valid only if the backup gains no records: a batch that it omits could be appended twice.
+		// The old copy lacks newer batches, which could then be appended twice. Keep it only if no record is new.
 		for _, f := range b.have {
 			if f.Header().End() == end {
 				return true

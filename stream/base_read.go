@@ -77,9 +77,9 @@ func (snap *Snapshot) CheckTombstones(next Seq) error {
 	return nil
 }
 
-// horizonAfter returns the new Position.Horizon for a reader that continues from p in this snapshot. That is the
-// sequence number from which the reader must see every tombstone (a record that deletes a key). If compaction may
-// already have removed such a tombstone, the error is ErrCompacted.
+// horizonAfter returns the new Position.Horizon for a reader that continues from p. From that sequence number on, the
+// reader must see every tombstone (a record that deletes a key), or it would keep a deleted key. The error is
+// ErrCompacted if compaction may already have removed such a tombstone.
 func (snap *Snapshot) horizonAfter(p Position) (Seq, error) {
 	if snap.gone.key == nil && snap.v.base == nil {
 		return 0, nil
@@ -88,7 +88,7 @@ func (snap *Snapshot) horizonAfter(p Position) (Seq, error) {
 	if snap.v.base != nil {
 		from = Seq(snap.v.base.From)
 	}
-	// Even if nothing is compacted yet, the reader needs every tombstone after the first record.
+	// A reader that has seen the first record needs every later tombstone, even if nothing is compacted yet.
 	horizon := max(snap.Horizon(), from+1)
 	if p.Seq <= from && p.Horizon == 0 { // the reader has not read any record yet
 		return horizon, nil

@@ -44,8 +44,8 @@ func SchemaFor[T any](h *schema.History, named *schema.Schema) (*schema.Schema, 
 	return chosen, nil
 }
 
-// checkNamed returns an error if the schema version that the caller named conflicts with the version that fits the
-// struct t. Either could be the mistake, and a wrong guess would put a value into another field, with another scale.
+// checkNamed returns an error if the caller asked for one schema version (named), but the struct t fits a conflicting
+// one (chosen). Guessing which is meant could put a value into the wrong field, with the wrong scale.
 func checkNamed(t reflect.Type, h *schema.History, named, chosen *schema.Schema) error {
 	if named == nil || named.Equal(chosen) {
 		return nil

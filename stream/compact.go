@@ -164,8 +164,8 @@ func (s *Stream) planPass(limit uint64, now time.Time) (next nextPass, err error
 		}
 		next.horizon, bytes = f.end, bytes+f.Size()
 	}
-	// A pass needs disk space for the old and new base files, the segments and any new appends. Starting it when the
-	// new segments exceed half the base file's size keeps that total within three times the live data.
+	// A pass is due once the new segments exceed half the base file's size. That limits disk use during a pass (the old
+	// and new base files, the segments and new appends) to three times the live data.
 	next.useful, next.due = bytes > 0 || expires, bytes > next.old.Bytes/2 || expires && bytes == 0
 	return next, nil
 }

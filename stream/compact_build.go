@@ -61,9 +61,9 @@ func (s *Stream) buildBase(ctx context.Context, plan passPlan) (h basefile.Heade
 	h = basefile.Header{ID: s.id, Tag: snap.s.Tag(s.id), Width: snap.s.Width(), From: first, Horizon: horizon}
 	if old := snap.v.base; old != nil {
 		h.From, h.Purge = old.From, old.Purge
-		// A pass without new segments runs only to remove the oldest tombstone. The new file needs a new name, and
-		// Purge is part of the name. So raise Purge even if no tombstone is removed, as happens when a newly declared
-		// null value has turned the tombstone into a live record.
+		// A pass without new segments only removes expired tombstones. Always raise Purge then: it is part of the
+		// file's name, which must differ from the old name. This matters if the pass removes nothing after all, because
+		// a newly declared null value has turned the oldest tombstone into a live record.
 		if image, err := snap.baseImage(); err == nil && horizon == old.Horizon && image.OldestTombstone < plan.expired {
 			h.Purge = min(max(h.Purge, image.OldestTombstone)+1, horizon)
 		}

@@ -41,8 +41,8 @@ func (d *dirState) list(fsys disk.FS, known openFiles) (err error) {
 		if !e.Regular {
 			continue
 		}
-		// A leftover metafile.Removed file says that a removal of the stream has begun. Delete that marker: if
-		// stream.json were lost later, Create would see the marker and finish the removal.
+		// Treat the marker of an unfinished removal of the stream (metafile.Removed) as a temporary file to delete. If
+		// it stayed and stream.json were lost later, Create would see the marker and finish the removal.
 		if streamdir.OwnsTemp(e.Name) || e.Name == metafile.Removed {
 			d.tmps = append(d.tmps, e.Name)
 		} else if _, ok := segment.ParseName(e.Name); ok {

@@ -87,8 +87,8 @@ func (snap *Snapshot) unflaggedIn(block journal.Range, field int, mask int64,
 	return ranges
 }
 
-// inIndexState reports whether a result about the part may be cached under an indexState key. That key changes only
-// with the local sealed segments and the bucket's catalogue, so the part must start a segment of one of those two.
+// inIndexState reports whether a result about the part may be cached under an indexState key. The part must start a
+// local sealed segment or a segment in the bucket's catalogue, because the key tracks changes only to those.
 func (p Part) inIndexState() bool {
 	if p.file == nil || p.inBase || p.file.Header().First != uint64(p.First) {
 		return false

@@ -24,7 +24,7 @@ import (
 // journal may be the only copy, so needsSkipped and needsRecycled make scanDir start again with keepJournals. A writer
 // always sets keepJournals, because its recovery decides permanently which records survive a crash.
 
-// noteCurrent sets d.published, which says how far the WAL was written, from b, the content of a valid cursors file.
+// noteCurrent notes how far the WAL was written, according to b, the content of a valid cursors file.
 func (d *dirState) noteCurrent(fsys disk.FS, b []byte) {
 	// After a reboot, or in a copied directory, the cursors file may not match the WAL files.
 	if d.keepJournals || d.session.Boot == [16]byte{} || d.session.Boot != disk.BootID(fsys) || d.isCopy(fsys) {
@@ -117,8 +117,8 @@ func (d *dirState) needsRecycled() bool {
 		slices.ContainsFunc(d.plan.Orphans, func(o journal.Orphan) bool { return o.Scan.Data == nil })
 }
 
-// witnessed reports whether no power loss can have damaged the segment f: the cursors file shows that its records are
-// durable, or were written since the last boot. A reader may then skip f's WAL file, unless checkUnsynced rejects f.
+// witnessed reports whether no power loss can have damaged the segment f, because its records are durable or were
+// written since the last boot. A reader may then skip f's WAL file, unless checkUnsynced rejects f.
 func (d *dirState) witnessed(f *segment.File) bool {
 	return !d.keepJournals && f.Header().End() <= max(d.cursor.Durable, d.published)
 }

@@ -147,7 +147,8 @@ func (s *Stream) saveKeys(chosen []retention.Dropped, at time.Time) error {
 	s.keys.now = min(now, timeIn(at, snap.s.Unit()))
 	defer s.startMergingKeys() // the merge also removes key files that a failure leaves behind
 	for _, r := range f.Rules {
-		snap.countAllUnsaved(r) // note earlier drops without saved keys, before this drop is merged with them
+		// Note which earlier drops saved no keys. Do it first: drops.json will merge this drop's range with theirs.
+		snap.countAllUnsaved(r)
 		if err := snap.addKeys(r, chosen, r.Expired(s.keys.now)); err != nil {
 			return err
 		}

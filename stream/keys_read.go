@@ -16,8 +16,8 @@ func (snap *Snapshot) isRetained(gap *DroppedError) bool {
 	return strings.HasPrefix(gap.Reason, metafile.ReasonRetention) && !slices.ContainsFunc(snap.v.drops, lostKeys)
 }
 
-// countAllUnsaved records in r where its duplicate check is blind: the ranges that retention deleted, or moved to the
-// bucket, without saving their unique keys.
+// countAllUnsaved records in r the ranges in which a duplicate could go unnoticed: those that retention deleted, or
+// moved to the bucket, without saving their unique keys.
 func (snap *Snapshot) countAllUnsaved(r *savedkeys.Rule) {
 	for _, d := range snap.v.drops {
 		gap := &DroppedError{From: Seq(d.From), To: Seq(d.To), Reason: d.Reason}
@@ -56,8 +56,8 @@ func (internalAPI) MissingKeys(snap *Snapshot, fields string, from Seq) (savedke
 }
 
 // KeysAfterBucket tells a duplicate check where to start reading, so that it can avoid the bucket. The check needs the
-// unique keys of all records with a ts above the argument after. Records below the result from (possibly 0) are too
-// old, or have their keys saved locally. The result before is the highest ts of any skipped key that is not saved.
+// unique keys of all records with ts > after. The check may skip the records below from (possibly 0): they are too old,
+// or their keys are saved locally. before is the highest ts among the skipped records whose keys are not saved.
 func (internalAPI) KeysAfterBucket(snap *Snapshot, fields string, after int64) (from Seq, before int64) {
 	f, err := snap.gone.keyPlace().Read()
 	if err != nil { // assume that no keys are saved; the bucket still has the records
@@ -106,8 +106,8 @@ func (internalAPI) FirstWithoutKeys(snap *Snapshot, after int64, distance uint64
 	return 0, false
 }
 
-// UseSavedKeys lets the lookup l find the unique keys that were saved from dropped records. The result lost is the
-// highest ts of any keys lost to corruption. The function current reports whether the saved keys are still unchanged.
+// UseSavedKeys lets the lookup l find the unique keys that were saved from dropped records. It returns the highest ts
+// of any keys lost to corruption, and a function that reports whether the saved keys are still unchanged.
 func (internalAPI) UseSavedKeys(of interface{ Snapshot() (*Snapshot, error) }, fields string,
 	l *savedkeys.Lookup) (lost int64, current func() bool, _ error) {
 	current = func() bool { return false }

@@ -10,8 +10,9 @@ import (
 	"example.com/ledger/stream/internal/bell"
 )
 
-// This file has the writer's updates of the mmapped cursors page, all made under mu. After each update, the writer does
-// an atomic store before it checks for sleeping readers, so a reader either sees the update or is woken.
+// This file has the writer's updates of the cursors page, the mmapped file that shows its progress to readers. All run
+// under mu. After each update, the writer does an atomic store before it checks for sleeping readers, so a reader
+// either sees the update or is woken.
 
 // pageWord returns the aligned word at an offset of the cursors page. The machine is little-endian (package disk).
 func pageWord(page disk.Mapping, at int) *uint64 { return (*uint64)(unsafe.Pointer(&page.Bytes()[at])) }
@@ -30,8 +31,8 @@ func (s *engine) showPublished(to uint64) {
 	}
 }
 
-// showClosed records in the cursors page that the writer closed cleanly, with all records on disk. No sync is needed:
-// if this note is lost, the next writer at worst records a possible rollback (a lineage), which affects no reader.
+// showClosed records in the cursors page that the writer closed cleanly, with all records on disk. It does not sync. If
+// the note is lost, the next writer at worst records that a rollback may have happened, which affects no reader.
 func (s *Stream) showClosed() {
 	_ = disk.Guard(func() error {
 		atomic.StoreUint64(pageWord(s.page, metafile.CloserAt), closerOf(s.session, s.sessions))
@@ -39,9 +40,9 @@ func (s *Stream) showClosed() {
 	})
 }
 
-// closerOf returns the ID that a writer leaves in the cursors page to show that it closed cleanly. The ID mixes in the
-// random ID of the writer's session, because generation numbers can repeat: after damage to the page, release 9 can
-// reuse a generation, and an older writer's note would then pass for that of the newer writer.
+// closerOf returns the ID that a writer leaves in the cursors page to show that it closed cleanly. The writer's
+// generation number alone is not unique: Ledger release 9 can reuse one after damage to the page. So the ID includes
+// the writer's random session ID, and an earlier writer's clean close cannot be mistaken for a later writer's.
 func closerOf(generation uint64, sessions metafile.Sessions) uint64 {
 	return generation ^ sessions.Last()
 }

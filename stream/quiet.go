@@ -65,8 +65,8 @@ func (s *Stream) growActive() {
 	}
 }
 
-// grow copies the records of m into rows, a full-size buffer, and switches m to that buffer. A snapshot fixes its end
-// before it takes a buffer, so snapshots of the small buffer miss no record. The caller holds mu.
+// grow copies the records of m into rows, a full-size buffer, and switches m to that buffer. Snapshots that still use
+// the small buffer miss no record, because a snapshot fixes its end before it takes a buffer. The caller holds mu.
 func (s *Stream) grow(m *memtable, rows []byte) {
 	copy(rows, m.rows[:m.n*s.width])
 	m.rows, m.small = rows, false

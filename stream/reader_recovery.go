@@ -53,8 +53,8 @@ func (s cursorState) sameSession(other cursorState) bool {
 	return s.page == other.page && s.cursor.Generation == other.cursor.Generation
 }
 
-// findMark checks whether the writer is alive, by testing its lock on the cursors file. Read state before the call: a
-// writer locks that file before it writes there, so a missing lock then proves that the writer in state is gone.
+// findMark checks whether the writer is alive, by testing its lock on the cursors file. The caller reads state first. A
+// writer locks the file before writing to it, so a missing lock then proves that the writer of state is gone.
 func (r *Reader) findMark(state cursorState) presence {
 	if r.page.f == nil {
 		return writerUnmarked
@@ -93,7 +93,7 @@ func (r *Reader) scanAsRecovered(state cursorState, valid bool) (d *dirState, da
 		}
 		now, _ := r.pollCursors()
 		switch {
-		case now != state, d.plan.Stop != stop: // an apparent hole was a frame that was being written
+		case now != state, d.plan.Stop != stop: // the second scan differs, so a writer is at work
 			found = writerActive
 		case found == writerUnmarked:
 			// The writer may only be waiting for a sync. Treating it as gone is still safe: the reader shows only the
@@ -197,7 +197,7 @@ func (r *Reader) writerMayHaveLeft() bool {
 }
 
 // outlived reports whether the writer is gone and the cursors page (state) is unchanged since the reader last read it.
-// The reader then trusts its last directory scan over the page, which may not announce the writer's last records.
+// The writer may have died before announcing its last records there, so the reader then trusts its directory scan.
 func (r *Reader) outlived(state cursorState) bool {
 	return r.writer.presence == writerGone && state == r.state && r.info.Durability != Replicated
 }

@@ -70,8 +70,8 @@ func (snap *Snapshot) oldestKept() Seq {
 	return seq
 }
 
-// drops returns the ranges that are not on the local disk. It corrects a restored drops.json, which may list a range as
-// expired that was since put back in the bucket. Such a range is returned as tiered, so that reads ask the bucket.
+// drops returns the ranges that are not on the local disk. A restored drops.json may be stale, and list as expired a
+// range that is back in the bucket. Such a range is returned as tiered, so that reads ask the bucket.
 func (snap *Snapshot) drops() []metafile.Drop {
 	expired := func(d metafile.Drop) bool { return d.Reason == metafile.ReasonExpired }
 	if !slices.ContainsFunc(snap.v.drops, expired) {
@@ -105,8 +105,8 @@ func (snap *Snapshot) expiredOnDisk(seq uint64) bool {
 	})
 }
 
-// hasUploaded reports whether this directory has uploaded segments to a bucket, using a release that writes the
-// TierLocation file. Only those releases keep a catalogue of the bucket and can bring back expired records.
+// hasUploaded reports whether this directory has uploaded segments, and so should have a catalogue of the bucket. Old
+// releases write no TierLocation file and do not count: they keep no catalogue, and never reinstate expired records.
 func (snap *Snapshot) hasUploaded() bool {
 	has := func(name string) bool {
 		_, err := snap.gone.fsys.Stat(filepath.Join(snap.gone.dir, metafile.Tier, name))

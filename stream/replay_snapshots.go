@@ -13,8 +13,8 @@ import (
 )
 
 // Package replay saves snapshots of a program's state in a stream, which may be the only copy of that state. So before
-// retention drops segments of such a stream, the engine reads the records to see which snapshots must stay. This works
-// without a consumer or a role, and with any version of the replaying program.
+// retention drops segments of such a stream, the engine reads the records to see which snapshots must stay. Because the
+// engine does this itself, it needs no consumer, no role, and no particular version of the replaying program.
 
 // replayRecords yields the records in [from, to) of a stream of replay snapshots, newest first, omitting data chunks.
 // It skips gaps and corruption, as a replay does. Each record is valid until the next iteration.

@@ -10,9 +10,9 @@ import (
 	"example.com/ledger/internal/metafile"
 )
 
-// A session is one opening of the stream by a writer. If a volume is rolled back, the next writer cannot tell (see
-// lineage.go), but a reader can, by checking its saved position against the list of sessions. The list is in the
-// cursors page, so a volume snapshot includes it, a backup does not, and writing it needs no free space.
+// A session is one opening of the stream by a writer. A reader checks its saved position against the session list to
+// detect a rollback of the disk volume, which a writer cannot detect (see lineage.go). The list is in the cursors page,
+// so a volume snapshot includes it, a backup does not, and writing it needs no free space.
 
 // beginSession adds this writer to the session list in memory. resetPage stores the list.
 func (s *Stream) beginSession(d *dirState) {
@@ -31,8 +31,8 @@ func (s *Stream) beginSession(d *dirState) {
 func (s *Stream) showSessions(sessions metafile.Sessions, end uint64) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	// After a restart, the replica may already have records beyond end. The given list is then too old for them, and
-	// positions that were taken with it would later look rolled back.
+	// Ignore a list that is older than the replica's records, as can happen after a restart. A reader's position taken
+	// with that list would later look rolled back.
 	if sessions.Last() == s.sessions.Last() || s.appended > end || s.usable() != nil {
 		return
 	}

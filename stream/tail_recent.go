@@ -18,9 +18,9 @@ type tailState struct {
 	at    Position
 	last  *Snapshot // the last snapshot; closed, but its version and schema are still used
 
-	// A lease marks a batch as valid, so that use after its loop iteration is detected. To avoid allocation, 16 leases
-	// are reused in turn, so 1 in 16 late uses is missed. Such a use still reads the right records, because leases are
-	// never reused across snapshots.
+	// A lease marks a batch as valid, to detect use of the batch after its loop iteration. To avoid allocation, 16
+	// leases are reused in turn, so 1 in 16 such uses goes undetected. An undetected use still reads the right records,
+	// because leases are never reused across snapshots.
 	leases *[16]lease.Lease
 	turn   int
 }
