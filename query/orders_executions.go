@@ -313,8 +313,8 @@ func (t *orderTable) applyLateTotals(s *orderState, e *orderEvent, known int64) 
 	}
 }
 
-// cumQtyOf returns the order's total filled quantity according to e, or 0 if e does not say. That is usually CumQty. If
-// the sender has restarted CumQty at 0, it is OrderQty - LeavesQty. If e is a fill, add it to s before the call.
+// cumQtyOf returns the order's total filled quantity according to e, or 0 if e does not say. It is usually CumQty, but
+// OrderQty - LeavesQty if CumQty seems to count only the latest fills. If e is a fill, add it to s before the call.
 func (s *orderState) cumQtyOf(e *orderEvent) int64 {
 	// An order routed to several venues may get each venue's own CumQty, which is not the order's total.
 	isOfRoute := e.kind == shapes.Execute && e.CumQty == e.qty && e.ts == s.last && s.filled > e.qty

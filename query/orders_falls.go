@@ -94,7 +94,7 @@ func (t *orderTable) followFall(s *orderState, e *orderEvent) {
 }
 
 // countTotal looks for proof that the order's filled total really fell, and sets f.isProven if r supplies it. One proof
-// is a final report with a lower total than another report. The other is a second final report that cancels with 0.
+// is a final report whose total is below another report's. A cancellation with 0 counts only as a second final report.
 func (f *fallenState) countTotal(r stateReport, isZeroKnown bool) {
 	f.greatest = max(f.greatest, r.filled)
 	switch {

@@ -356,8 +356,8 @@ func (s *orderSource) appendParties(events []orderEvent, e orderEvent, rows *Row
 		n := &s.names[k]
 		previous := e.order
 		e.order, e.entrySeq = n.id(rows, i), stream.Seq(rows.vals[n.at][i])
-		// A sequence number of 0 usually means no order. But a visible trade always has a maker, so there 0 is record
-		// 0.
+		// A sequence number of 0 usually means no order. But a visible trade always has a maker, so a maker of 0
+		// refers to record 0.
 		isFirstOrder := n.Name == "maker" && e.flags&shapes.FlagHidden == 0
 		isNamed := e.order != 0 && e.order != previous
 		if s.run.bySeq {

@@ -18,8 +18,8 @@ import (
 // rowRoles are the record fields that an Order also has, in the order that orderRun.putTerms uses.
 var rowRoles = []string{roles.Account, roles.Symbol, roles.Side, roles.Price, roles.Quantity}
 
-// stateNamesOf returns the names that a filter can use for an order's state, such as status, filled and open. A
-// stream's own field of the same name takes precedence.
+// stateNamesOf returns the names that a filter can use for an order's state, such as status, filled and open. If the
+// stream has an unrelated field with such a name, the name means that field.
 func stateNamesOf(q *Query, qtyScale uint8) (_ *stateNames, err error) {
 	r := q.resolver()
 	n := &stateNames{roleOf: map[string]string{}}
