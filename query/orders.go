@@ -171,7 +171,7 @@ type orderRun struct {
 
 // fillCounts count the references from fills to orders.
 type fillCounts struct {
-	matched, strays int // matched found their order; strays did not, and will not be retried
+	matched, strays int // how many fills found their order, and how many did not and will not be retried
 }
 
 type eventPlace struct {

@@ -49,7 +49,7 @@ func (s *scanner) followCompaction(span *Span, snap *stream.Snapshot) error {
 	// Compaction may have dropped a record before End in favor of a newer record after End. Extend the span, so that
 	// the scan still sees that record's key.
 	span.End = max(span.End, min(compacted.To, snap.End()))
-	// Below span.Horizon, the scan reads each key's final state, so it can miss only tombstones from there on.
+	// Tombstones below span.Horizon do not matter, because the scan reads each key's final state in that range.
 	return snap.CheckTombstones(max(span.Next.Seq, span.Horizon))
 }
 

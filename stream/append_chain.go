@@ -104,7 +104,7 @@ func (s *Stream) nextRun(entries []producer.Entry) (n, records int) {
 	if m == nil || m.n == 0 || s.altering {
 		return 1, records
 	}
-	// A repeated or refused batch goes alone too, because appendLocked checks only the first number of a run.
+	// Append a repeated or refused batch by itself, because appendLocked checks only the first batch of a run.
 	if _, again, _, err := s.producers.Check(entries[0]); again || err != nil {
 		return 1, records
 	}

@@ -70,8 +70,8 @@ func (b *backup) producers(end uint64) error {
 	return streamdir.Replace(b.fsys, b.dest, metafile.ProducersFile, disk.Content(content))
 }
 
-// keepsProducers reports whether the source's producers file (the deduplication state) is corrupt, and the backup's old
-// copy of that file can stay in use.
+// keepsProducers reports whether the backup keeps its old copy of the producers file (the deduplication state). That
+// happens only if the source's file is corrupt.
 func (b *backup) keepsProducers(end uint64) bool {
 	if _, err := readProducers(b.fsys, b.info); errors.Is(err, ErrCorrupt) {
 		b.damaged = append(b.damaged, fmt.Errorf("%s is not in the copy: %w", metafile.ProducersFile, err))
