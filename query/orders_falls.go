@@ -93,8 +93,9 @@ func (t *orderTable) followFall(s *orderState, e *orderEvent) {
 	f.terms = orderTerms{cmp.Or(e.px, f.terms.px), cmp.Or(e.qty, f.terms.qty)}
 }
 
-// countTotal looks for proof that the order's filled total really fell, and sets f.isProven if r supplies it. One proof
-// is a final report whose total is below another report's. A cancellation with 0 counts only as a second final report.
+// countTotal looks for proof that the order's filled total really fell, and sets f.isProven if r supplies it. A final
+// report is proof if its total is below another report's. A cancellation with a total of 0 may just omit the total, so
+// it is proof only after an earlier final report, and only if isZeroKnown is false.
 func (f *fallenState) countTotal(r stateReport, isZeroKnown bool) {
 	f.greatest = max(f.greatest, r.filled)
 	switch {

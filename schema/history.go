@@ -146,7 +146,7 @@ func (h *History) Slot(name string) (int, bool) {
 }
 
 // Names returns all names that the field with this name has had, oldest first, or nil if there is no such field.
-// The field may be an ID or one of its words.
+// The field may be a whole ID, or one of the 64-bit columns that store the ID.
 func (h *History) Names(name string) []string {
 	var names []string
 	declared, isDeclared := h.declared[name]

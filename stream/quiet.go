@@ -3,10 +3,10 @@ package stream
 import "time"
 
 // Many streams get few records. So a writer whose active segment is nearly empty starts in "quiet" mode: the segment
-// has a small buffer, and the next WAL file is not opened. When the buffer is half full, the makeJournals goroutine
-// enlarges it and opens the next WAL file, while 31/32 of the segment is still free. Quiet mode then ends until Close.
+// has a small buffer, and the next WAL file is not opened. When that small buffer is half full, the makeJournals
+// goroutine enlarges it and opens the next WAL file. The writer never returns to quiet mode.
 //
-// Quiet mode saves only memory. The second WAL file exists on disk, because sealing and recovery need that file even
+// Quiet mode saves only memory. The next WAL file exists on disk, because sealing and recovery need that file even
 // when the disk is full.
 
 const (

@@ -29,7 +29,7 @@ func (a *audit) countOf(f *segmentFile) (n uint64, known bool) {
 		return f.count, true
 	}
 	if f.schema == nil {
-		return 0, true // with no schema the file was not read, so assume no records; other files may show a loss
+		return 0, true // the file cannot be read without a schema, so count no records for it
 	}
 	layout := a.layoutOf(f)
 	most := uint64(a.stream.Capacity)

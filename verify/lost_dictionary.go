@@ -33,8 +33,8 @@ func (a *audit) auditLostDictionary() {
 }
 
 // replaceLostDictionary plans a new dictionary file for a stream that has lost it. If no copy exists, the old codes in
-// the records must not be given to new strings. So the new file has a placeholder for code 1 of each field. When a
-// string is next added, a scan of all records, including those in a bucket, reserves the other codes.
+// the records must not be given to new strings. So the new file marks each field with a placeholder for code 1. Before
+// a string is added to such a field, a scan of all records, including those in a bucket, reserves the other codes.
 func (r *planner) replaceLostDictionary() error {
 	const name = metafile.DictionaryFile
 	if r.lostStrings == nil {
