@@ -142,5 +142,3 @@ func TestNoFlagIsDroppedSilently(t *testing.T) {
 	visit(newRoot(&app{}))
 	newHabits(t).wantNotes(map[string]string{"dump s -n 1 --limit 2": "--limit is given with different values"})
 }
-
-func newRoot(a *app) *cobra.Command { return newRootFor(a, nil) }

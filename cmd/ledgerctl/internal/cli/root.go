@@ -31,6 +31,9 @@ func init() {
 	cobra.EnableCommandSorting = false // verbs stand in the order in which they are used
 }
 
+// newRoot returns all commands. .ci/compat calls it by this name in every release.
+func newRoot(a *app) *cobra.Command { return newRootFor(a, nil) }
+
 // newRootFor returns the commands that args can reach. Building all of them takes as long as a small query, so it
 // leaves the others out if args start with one that reads records.
 func newRootFor(a *app, args []string) *cobra.Command {
