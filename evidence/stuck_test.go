@@ -23,6 +23,7 @@ func TestRetentionEmptiesAFullDisk(t *testing.T) {
 		r.append(450)
 		check(r.s.Seal())
 		c := r.enable()
+		engine.AwaitIdle(r.s) // or a new WAL file could take space that the filler expects
 		const capacity = 1 << 24
 		r.disk.SetCapacity(capacity)
 		check(disk.Make(r.fs, "/filler", false, disk.Zeros(must(r.fs.Free(dir))-free)))

@@ -163,9 +163,8 @@ func TestRetainOnFullDisk(t *testing.T) {
 	if err := s.Seal(); err != nil {
 		t.Fatal(err)
 	}
-	const plenty = 1 << 30
-	d.SetCapacity(plenty)
-	d.SetCapacity(plenty - must[int64](t)(d.FS().Free("/s"))) // not another byte
+	s.awaitIdle() // or background work could change the free space after it is measured
+	room(t, d, 0)
 	if f, err := d.FS().Create("/s/probe"); err != nil {
 		t.Fatal(err)
 	} else if _, err := f.WriteAt([]byte{1}, 0); !errors.Is(err, ErrNoSpace) {
