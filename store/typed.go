@@ -110,8 +110,7 @@ func (t *Typed[T]) encodeAndAppend(ctx context.Context, values []T, o *stream.Ap
 	}
 }
 
-// encodeTries is the most times that an append encodes its batch. A retry is needed only when a restore has changed the
-// dictionary codes.
+// encodeTries limits how often an append encodes its batch. It retries only if a restore changed the dictionary codes.
 const encodeTries = 3
 
 // rowBuffers pools the buffers that hold records during conversion.
@@ -126,8 +125,8 @@ func (t Typed[T]) Encode(ctx context.Context, dst []byte, values []T) ([]byte, e
 		t.s.Schema().ClearPadding(rows[len(dst):])
 		return rows, nil
 	}
-	// This context asks to encode unknown strings as codeguard.NoCode. Use a temporary codec, so that this placeholder
-	// is not cached as a real code.
+	// If ctx asks for it, unknown strings are encoded as codeguard.NoCode. Use a temporary codec, so that this
+	// placeholder is not cached as a real code.
 	if t.codes != nil && codeguard.IsOrNoCode(ctx) {
 		return t.codes.newCodec(&readCache{Stream: t.codes.s}).Encode(ctx, dst, structs.ValuesOf(values))
 	}

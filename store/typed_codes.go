@@ -93,8 +93,8 @@ func mayEncodeAgain(err error) bool {
 	return errors.Is(err, codeguard.ErrChanged) && !errors.Is(err, ErrFateUnknown) && !errors.Is(err, ErrPartial)
 }
 
-// An opening identifies one run of a partition's writer, from open to close. lineage counts the restores from backup.
-// session is the ID of the run, and is needed because rolling back a disk volume does not change lineage.
+// An opening identifies one run of a partition's writer, from open to close. Its lineage counts the restores from
+// backup. Its session is the ID of the run, and is needed because rolling back a disk volume does not change lineage.
 type opening struct{ lineage, session uint64 }
 
 func openingOf(p stream.Position) opening { return opening{p.Lineage, p.Session} }
@@ -165,7 +165,7 @@ func (c *codeCaches) forReading(cursor Cursor) *readCache {
 	return r
 }
 
-// forDecoding returns the codec for the records read up to cursor. Unlike load, it fetches no missing strings.
+// forDecoding returns the codec for the records read up to cursor. Unlike c.load, it fetches no missing strings.
 func (c *codeCaches) forDecoding(cursor Cursor) *structs.Codec {
 	if !c.met.Load() {
 		c.met.Store(true)
@@ -173,7 +173,7 @@ func (c *codeCaches) forDecoding(cursor Cursor) *structs.Codec {
 	return c.forReading(cursor).codec
 }
 
-// load is like forDecoding, but first loads all strings that rows need. The rows were read from s.
+// load is like forDecoding, but first loads the string of each dictionary code in rows, which were read from s.
 func (c *codeCaches) load(ctx context.Context, s *Stream, cursor Cursor, rows []byte) (*structs.Codec, error) {
 	r := c.forReading(cursor)
 	before := r.loads.Load()

@@ -44,7 +44,7 @@ func (t *Typed[T]) resolve() {
 		return
 	}
 	d := &direct{writer: writer, codec: t.codec, width: t.s.Schema().Width()}
-	if t.codes != nil { // only after getting the writer, or the cached codes could belong to an earlier writer
+	if t.codes != nil { // do this after Lend, or the cached codes could belong to an earlier writer
 		d.codec = t.codes.forWriting().codec
 	}
 	t.direct.Store(d)
@@ -53,7 +53,8 @@ func (t *Typed[T]) resolve() {
 // directWords is the size, in 8-byte words, of the largest record that the fast path encodes on the stack.
 const directWords = 32
 
-// directRows converts values to rows, perhaps in the given buffer. It returns nil if the general path is needed.
+// directRows converts values to rows. If d.codec is nil, the result aliases values. Otherwise only a single value can
+// be converted, and the result aliases the buffer *record. directRows returns nil if the general path is needed.
 func directRows[T any](d *direct, values []T, record *[directWords]uint64) []byte {
 	first := unsafe.Pointer(unsafe.SliceData(values))
 	if d.codec == nil {

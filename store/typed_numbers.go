@@ -9,9 +9,9 @@ import (
 	"example.com/ledger/internal/codeguard"
 )
 
-// Once a field has dictionary strings, an integer that a struct appends to it is read as a dictionary code. The program
-// may intend that, because codes also come from copied records, other stores and configuration. So such an append
-// causes a warning rather than an error.
+// Once a field has dictionary strings, an integer that a struct appends to it is read as a dictionary code. Such an
+// append causes a warning rather than an error, because it may be intended: a program can get valid codes from copied
+// records, other stores or its configuration.
 
 // A fieldKey identifies a field of a stream or partition set. It uses the name that the field had before any rename.
 type fieldKey struct {

@@ -17,7 +17,7 @@ type knownVersions struct {
 	history *schema.History
 }
 
-// learn stores h if it has more schema versions than the known history, and m if it is newer. h may be nil.
+// learn stores h (which may be nil) if it has more versions than k.history, and m if it is newer than k's Meanings.
 func (k *knownVersions) learn(h *schema.History, m *schema.Meanings) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -143,8 +143,8 @@ func keepsPlaces(h *schema.History, a, b *schema.Schema) bool {
 	return true
 }
 
-// checkCodes refuses a code that is too large for the field in the handle's version. That happens if a later version
-// widened the field.
+// checkCodes refuses a dictionary code that is too large for the field in the handle's schema version. Such a code can
+// exist if a later version has widened the field.
 func (s *Stream) checkCodes(field string, entries []dictionary.Entry, codes []uint64) error {
 	i, ok := s.Versions().Index(s.Schema(), field)
 	for k := 0; ok && k < len(codes); k++ {

@@ -14,11 +14,11 @@ import (
 var entryLists = sync.Pool{New: func() any { return new([]producer.Entry) }}
 
 // appendChain appends several consecutive batches of one producer, numbered from o.Number, which must be above 1. recs
-// holds all records, and counts holds the size of each batch. The result remembered is how many unacknowledged batches
-// the producer may have.
+// holds all records, and counts holds the size of each batch. The first result is how many unacknowledged batches the
+// producer may have: see windowLocked.
 //
-// The callback stored is called, under mu, for each batch until one fails. After ErrPoisoned, batches that the callback
-// has not seen may be stored too.
+// appendChain calls stored(first, repeated) for each batch, under mu, and stops at the first batch that fails. After
+// ErrPoisoned, the stream may also hold batches that the callback has not seen.
 func (s *Stream) appendChain(recs []byte, counts []uint32, o *AppendOptions,
 	stored func(first Seq, repeated bool)) (remembered int, err error) {
 	list := entryLists.Get().(*[]producer.Entry)
@@ -43,9 +43,9 @@ func (s *Stream) appendChain(recs []byte, counts []uint32, o *AppendOptions,
 	return remembered, err
 }
 
-// windowLocked returns how many unacknowledged batches a producer may have: as many as the stream remembers, in order
-// to recognize a resent batch. A raised limit applies only once it is saved in the producers file, because recovery,
-// backups and migrations read the limit from that file.
+// windowLocked returns how many unacknowledged batches a producer may have. The limit is the number of batches that the
+// stream remembers in order to recognize a resent batch. A raised limit applies only once it is saved in the producers
+// file, because recovery, backups and migrations read the limit from that file.
 func (s *Stream) windowLocked(id producer.ID) int {
 	if slices.Contains(s.savedWide, id) && slices.Contains(s.producers.Wide(), id) {
 		return producer.WideWindow
@@ -53,7 +53,7 @@ func (s *Stream) windowLocked(id producer.ID) int {
 	return s.producers.LastingWindow()
 }
 
-// entriesOf returns the deduplication entry (number, count and checksum) of each batch. It reuses the slice entries.
+// entriesOf returns the deduplication entry (number, count and checksum) of each batch. It appends to entries[:0].
 func (s *Stream) entriesOf(entries []producer.Entry, recs []byte, counts []uint32, o *AppendOptions) []producer.Entry {
 	width, from := s.view.width, s.summedFrom()
 	s.view.schema.ClearPadding(recs)
@@ -99,8 +99,8 @@ func (s *Stream) appendRunsLocked(recs []byte, entries []producer.Entry,
 func (s *Stream) nextRun(entries []producer.Entry) (n, records int) {
 	records = int(entries[0].Count)
 	m := s.active
-	// A batch that may have to wait goes alone. Waiting releases mu, so a retry on another connection could store a
-	// part of the run meanwhile.
+	// If the append may have to wait, for a new segment or for an Alter, take only one batch. Waiting releases mu, so a
+	// retry on another connection could store a part of a longer run meanwhile.
 	if m == nil || m.n == 0 || s.altering {
 		return 1, records
 	}

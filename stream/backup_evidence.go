@@ -23,8 +23,8 @@ func (b *backup) withdrawEnds(n *Snapshot) {
 	}
 }
 
-// evidence copies the tamper evidence to the backup. Retention may drop segments while a backup runs, so call evidence
-// after the records are copied: the copied audit log then has an entry for each of those drops.
+// evidence copies the tamper evidence to the backup. Call it after the records are copied, so that the copied audit log
+// also has an entry for each drop that retention made while the backup was running.
 func (b *backup) evidence(end uint64) error {
 	if !b.info.Evidence {
 		return nil

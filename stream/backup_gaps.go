@@ -109,9 +109,9 @@ func (b *backup) settings(drops metafile.Drops) Info {
 	return info
 }
 
-// coverPrefix prepares to replace a segment whose start is in the backup with the whole segment from the bucket. The
-// backup's drops.json lists the rest of the segment as moved to the bucket; coverPrefix extends that entry to the
-// start. Otherwise a crash could leave a file of which only some records are listed as dropped.
+// coverPrefix prepares to copy the whole segment p from the bucket when the backup has only its first records. The
+// backup's drops.json lists the other records as moved to the bucket, and coverPrefix extends that entry back to the
+// segment's start. Otherwise a crash could leave a file of which only some records are listed as dropped.
 func (b *backup) coverPrefix(p Part) error {
 	from, to := uint64(p.First), uint64(p.End)
 	if !p.far || b.have[from] == nil {

@@ -75,7 +75,7 @@ func (b *backup) producers(end uint64) error {
 func (b *backup) keepsProducers(end uint64) bool {
 	if _, err := readProducers(b.fsys, b.info); errors.Is(err, ErrCorrupt) {
 		b.damaged = append(b.damaged, fmt.Errorf("%s is not in the copy: %w", metafile.ProducersFile, err))
-		// The old copy lacks newer batches, which could then be appended twice. Keep it only if no record is new.
+		// Keep the old copy only if the backup gets no new records: batches that it omits could be appended twice.
 		for _, f := range b.have {
 			if f.Header().End() == end {
 				return true

@@ -20,8 +20,8 @@ type base struct {
 	born int64 // the number of the first version of the stream's file list that includes this file
 }
 
-// nextBase returns the base file that the drops.json entry describes, or nil if there is no entry. If the file is
-// unchanged, it returns old.
+// nextBase returns the base file that an entry of drops.json describes, or nil if there is no entry (named == nil). If
+// the entry still describes the previous base file (old), nextBase returns that same value.
 func nextBase(old *base, fsys disk.FS, dir string, named *metafile.Base, born int64) *base {
 	switch {
 	case named == nil:
@@ -89,10 +89,10 @@ func (r *Reader) switchBase(next *version, named *metafile.Base) []obsolete {
 // for deletion.
 //
 // A compaction pass syncs its base file, then names it in drops.json, and only then deletes the old base file and the
-// segments. So a base file that a crash leaves unnamed is either new, and its sources all still exist, or old, and the
-// named file replaces it. Neither has a record that the stream needs. Recovery syncs the directory before it deletes,
-// so a power loss cannot bring back a drops.json that names a deleted file. If drops.json is lost, the compacted
-// records count as missing, and dirState.refusal stops the recovery before it deletes anything.
+// segments. So after a crash, the stream needs no base file that drops.json does not name. Either the file is new and
+// all its sources still exist, or it is old and the named file replaces it. Recovery syncs the directory before it
+// deletes, so a power loss cannot bring back a drops.json that names a deleted file. If drops.json is lost, the
+// compacted records count as missing, and dirState.refusal stops the recovery before it deletes anything.
 func (d *dirState) listBases(fsys disk.FS, entries []disk.Entry) error {
 	if !d.alone || d.info.Compaction.IsZero() && d.drops.Base == nil {
 		return nil

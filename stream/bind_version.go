@@ -16,9 +16,10 @@ import (
 // Several versions can have the same layout and different fields, for example after one field was
 // retired and another of the same kind was added. The struct's field names then decide.
 //
-// named is the version that the caller chose, or nil. If T has the layout of named, the result is named; it is an error
-// if T has the field names of another version. If T has another layout, the result is the version that fits T. If that
-// version has replaced fields of named, T must use the names of the new fields. All errors match ErrSchemaMismatch.
+// The second argument is the version that the caller requested, or nil. If T has that version's layout, that version is
+// the result, but it is an error if T has the field names of another version. If T has another layout, the result is
+// the version that fits T. If that version has replaced fields of the requested version, T must use the names of the
+// new fields. All errors match ErrSchemaMismatch.
 func SchemaFor[T any](h *schema.History, named *schema.Schema) (*schema.Schema, error) {
 	t := reflect.TypeFor[T]()
 	if known, ok := chosenVersions.Load(t); ok {

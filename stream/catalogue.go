@@ -21,8 +21,8 @@ import (
 
 // The catalogue caches the headers of local segments, so that opening a stream need not open every file. An entry is
 // used only while the file's size, inode and modification time are unchanged, so a writer that does not maintain the
-// catalogue cannot make it wrong. The newest segment, which decides the next sequence number, and segments that are
-// about to be deleted are always opened.
+// catalogue cannot make it wrong. Two kinds of segment are always opened: the newest, which decides the next sequence
+// number, and any that are about to be deleted.
 
 var segmentAPI = segment.Internal(access.Key{})
 
@@ -48,8 +48,8 @@ func schemasByTag(h *schema.History, id [16]byte) map[uint32]*schema.Schema {
 	return schemas
 }
 
-// open returns the segment at path, which begins at first, using the cached header. It returns nil if the catalogue has
-// no entry for exactly this file. c may be nil.
+// open uses the cached header to return the segment at path, given the segment's first sequence number. It returns nil
+// if the catalogue has no entry for exactly this file. c may be nil.
 func (c *localCatalogue) open(fsys disk.FS, path string, first uint64, file disk.Entry) *segment.File {
 	if c == nil {
 		return nil

@@ -94,7 +94,7 @@ func (s *Stream) compact(ctx context.Context, onlyIfDue bool) (report CompactRep
 	}
 }
 
-// heldFrom returns the lowest sequence number that any consumer holds, or seqEnd, and the name of that consumer.
+// heldFrom returns the lowest sequence number that a consumer holds (seqEnd if none does), and that consumer's name.
 func (s *Stream) heldFrom() (from uint64, name string, err error) {
 	list, err := s.listConsumers()
 	from, name, ok := held(list)
@@ -110,7 +110,7 @@ type nextPass struct {
 	old     Base
 	bounded uint64 // the sequence number up to which the segments' keys are sure to fit in memory
 	useful  bool   // the pass would change the base file
-	due     bool   // the pass is worth its cost, so the background should run it
+	due     bool   // the pass is worth its cost, so background compaction should run it
 	limited bool   // the caller's limit has shortened the pass
 	blocked error  // the error for the gap at which the pass stops, if any
 }

@@ -54,7 +54,7 @@ func (s *Stream) buildBase(ctx context.Context, plan passPlan) (h basefile.Heade
 	if err != nil {
 		return h, err
 	}
-	if versions.At(horizon) != version { // to save memory, index stopped in an earlier schema version
+	if versions.At(horizon) != version { // to save memory, b.index stopped in an earlier schema version
 		plan.horizon, b.pass = horizon, nil
 		return s.buildBase(ctx, plan)
 	}
@@ -108,8 +108,8 @@ func (b *baseBuilder) interrupted() error {
 	}
 }
 
-// index reads the keys of the segments to compact. If they do not all fit in memory, the pass must stop early, so index
-// returns the sequence number at which the pass ends.
+// index reads the keys of the segments to compact, and returns the sequence number at which the pass ends. That is
+// plan.horizon, or less if the keys do not all fit in memory and plan.exact is false.
 func (b *baseBuilder) index(first uint64, plan passPlan) (horizon uint64, _ error) {
 	horizon = first
 	for p, err := range b.snap.Parts(Seq(first), Seq(plan.horizon)) {
@@ -137,8 +137,8 @@ func (b *baseBuilder) index(first uint64, plan passPlan) (horizon uint64, _ erro
 	return horizon, nil
 }
 
-// read calls take with the rows of p, up to passRows at a time. It skips ahead with the callback next, which returns
-// the first wanted sequence number at or after seq.
+// read calls take(rows) with the rows of p, up to passRows at a time. Before each call, it skips ahead to next(seq),
+// which must be the first wanted sequence number at or after seq.
 func (b *baseBuilder) read(p Part, next func(seq uint64) uint64, take func(rows []byte) error) error {
 	g, err := p.Acquire()
 	if err != nil {

@@ -27,8 +27,8 @@ func (s *Stream) baseID() compaction.BaseID {
 	return compaction.IDOf(s.drops.Base)
 }
 
-// PlanPass plans a replica's next compaction pass, over records below the sequence number limit. ok is false if there
-// is nothing to do. The result limited reports whether the limit has excluded any segments.
+// PlanPass plans a replica's next compaction pass, over the records with seq < limit. ok is false if there is nothing
+// to do. The third result reports whether the limit has excluded any segments.
 func (internalAPI) PlanPass(s *Stream, limit uint64, now time.Time,
 	onlyIfDue bool) (plan compaction.Plan, ok, limited bool, _ error) {
 	if !onlyIfDue {
@@ -83,8 +83,8 @@ func (s *Stream) stageBase(ctx context.Context, plan compaction.Plan) (id compac
 }
 
 // CommitBase completes a compaction pass that the cluster has agreed on, and builds the file first if necessary. It
-// does nothing if the stream has that base file or a newer one. The error is ErrCorrupt if the replica's result
-// differs.
+// does nothing if the stream has the agreed base file or a newer one. The error is ErrCorrupt if the replica's file
+// differs from the agreed file.
 func (internalAPI) CommitBase(ctx context.Context, s *Stream, plan compaction.Plan, agreed compaction.BaseID,
 	at time.Time) error {
 	s.compactor.passes.Lock()

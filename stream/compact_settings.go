@@ -25,8 +25,8 @@ type Compaction struct {
 	Key string `json:"key"`
 	// Tombstone, if not empty, selects the records that delete their key, such as "qty == 0". It compares fields with
 	// numbers (==, !=, <, <=, >, >=, in [1, 2]), joined by && and || without parentheses. No comparison holds for a
-	// null. When the stream is created, declared words, as in "status == filled", and "is null" are replaced with their
-	// numeric values.
+	// null. The filter may also use declared words, as in "status == filled", and "is null". Both are replaced with
+	// numeric values when the stream is created.
 	Tombstone string `json:"tombstone,omitempty"`
 	// TombstoneLifetime is how long a tombstone stays readable after the first compaction pass that covers it.
 	TombstoneLifetime time.Duration `json:"tombstone_lifetime_ns,omitempty"`
@@ -65,7 +65,7 @@ func (c Compaction) withDefaults() Compaction {
 	return c
 }
 
-// Validate returns an ErrOption unless c is zero or is valid for a new stream with schema s and retention policy keep.
+// Validate returns an ErrOption unless c is zero or is valid for a new stream with this schema and retention policy.
 func (c Compaction) Validate(s *schema.Schema, keep retention.Policy) error {
 	switch {
 	case c.IsZero():

@@ -106,8 +106,8 @@ func (d *dirState) examineBad(fsys disk.FS, e disk.Entry, isLost bool, err error
 	return b
 }
 
-// stillListed is a cheap substitute for listing a large directory again. It reports whether the segments must still be
-// the same: the listed segments have no gap, no new segment follows them, and drops.json is unchanged.
+// stillListed is a cheap substitute for listing a large directory again. It reports true if the segments cannot have
+// changed: the listed segments have no gap, no new segment follows them, and drops.json is unchanged.
 func (d *dirState) stillListed(fsys disk.FS) bool {
 	if len(d.files) <= catalogue.GroupMax || len(d.bad) > 0 || d.dropsErr != nil {
 		return false

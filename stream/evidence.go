@@ -24,8 +24,8 @@ const EventEvidence EventKind = "evidence"
 // Evidence maintains the tamper evidence of an open stream. Package evidence implements it: see OpenOptions.Evidence.
 // It is safe for concurrent use.
 type Evidence interface {
-	// Begin durably records the intent to perform a, and signs a checkpoint that covers the affected records. The
-	// caller performs the action only if the error is nil, and then passes the result to done.
+	// Begin durably records the intent to perform an action, and signs a checkpoint that covers the affected records.
+	// The caller performs the action only if err is nil, and then calls done with the action's error.
 	Begin(a Action) (done func(error), err error)
 	// Sealed announces a new sealed segment. It must not block.
 	Sealed()
@@ -151,7 +151,7 @@ func (s *Stream) beginAction(a Action) (done func(error), err error) {
 	return done, err
 }
 
-// beginAlter records a change of the settings from old to info in the audit log. See beginAction.
+// beginAlter records in the audit log that info replaces the old settings. See beginAction.
 func (s *Stream) beginAlter(old, info Info) (done func(error), err error) {
 	if info.Evidence && !old.Evidence && !s.replica {
 		// Enabling evidence must be the only change. Another change would not be logged, and if it sealed a segment,

@@ -60,7 +60,7 @@ type warning struct {
 	failed bool
 }
 
-// logEvent writes v to the log, unless v is a rate-limited repeat. Only deliver calls it, so it needs no lock.
+// logEvent writes v to the log, unless v is a rate-limited repeat. Only e.deliver calls it, so it needs no lock.
 func (e *events) logEvent(v Event) {
 	level := v.level()
 	isRepeating := v.Job != "" || v.Kind == EventWriteStall

@@ -87,8 +87,8 @@ func (snap *Snapshot) unflaggedIn(block journal.Range, field int, mask int64,
 	return ranges
 }
 
-// inIndexState reports whether a result about the part may be cached under an indexState key. The part must start a
-// local sealed segment or a segment in the bucket's catalogue, because the key tracks changes only to those.
+// inIndexState reports whether a result about the part may be cached under an indexState key. The part must be the
+// start of a local sealed segment or of one in the bucket's catalogue, because the key tracks no other segments.
 func (p Part) inIndexState() bool {
 	if p.file == nil || p.inBase || p.file.Header().First != uint64(p.First) {
 		return false

@@ -11,7 +11,7 @@ import (
 	"example.com/ledger/schema"
 )
 
-// GoneUntil returns the latest ts among the deleted or lost records at or after from, or math.MinInt64 if there are
+// GoneUntil returns the latest ts among the deleted or lost records with seq >= from, or math.MinInt64 if there are
 // none. Records that are in a bucket, or that compaction has superseded, do not count.
 func (internalAPI) GoneUntil(snap *Snapshot, from Seq) int64 {
 	latest := int64(math.MinInt64)
@@ -24,7 +24,7 @@ func (internalAPI) GoneUntil(snap *Snapshot, from Seq) int64 {
 // DroppedSince reports whether records with ts >= since were dropped from the start of the stream. A read of that time
 // range would be incomplete without reporting a gap. DroppedSince contacts the bucket only if such a read would.
 //
-// latest is the highest ts of the dropped records, or an upper bound if the drop did not record it.
+// The first result is the highest ts of the dropped records, or an upper bound if the drop did not record that ts.
 func (snap *Snapshot) DroppedSince(since int64) (latest int64, dropped bool) {
 	latest = math.MinInt64
 	mayReach := func(d metafile.Drop) bool {
@@ -47,7 +47,7 @@ func (snap *Snapshot) DroppedSince(since int64) (latest int64, dropped bool) {
 	return latest, dropped
 }
 
-// goneFrom yields the ranges of deleted or lost records at or after from. Tiered and compacted ranges are left out.
+// goneFrom yields the ranges of deleted or lost records with seq >= from. Tiered and compacted ranges are left out.
 func (snap *Snapshot) goneFrom(from Seq) iter.Seq[*DroppedError] {
 	return func(yield func(*DroppedError) bool) {
 		for err := range snap.gaps(max(from, snap.Horizon()), snap.End()) {

@@ -71,7 +71,7 @@ func (s indexSource) Local(from, to uint64) bool {
 
 // Index returns a view of the snapshot's index. The view is empty with ReadOptions.Recheck, which trusts no index.
 func (internalAPI) Index(snap *Snapshot) index.View {
-	if snap.base != nil {
+	if snap.base != nil { // set only with Recheck; it is unrelated to compaction's base file
 		return index.View{}
 	}
 	return snap.v.owner.index.View(snap.gone.indexPlace(), indexSource{snap})

@@ -125,7 +125,7 @@ func (s *Stream) finishIndex(limit time.Duration) (took time.Duration) {
 	return time.Since(began)
 }
 
-// updateIndex indexes the local segments from sequence number from on. It does nothing if no update is pending.
+// updateIndex indexes the local segments that have records with seq >= from. It does nothing if no update is pending.
 func (s *Stream) updateIndex(from, mergeMax uint64, pause func() error) error {
 	s.indexer.mu.Lock()
 	defer s.indexer.mu.Unlock()

@@ -36,7 +36,7 @@ func (d *dirState) noteCurrent(fsys disk.FS, b []byte) {
 	}
 }
 
-// writtenSlack is how many bytes readWritten reads beyond the published records, to cover extension and newer frames.
+// writtenSlack is how many bytes readWritten reads beyond the published records, for extension frames and new frames.
 const writtenSlack = 64 << 10
 
 // readWritten reads only the written part of the newest WAL file, which avoids copying and searching megabytes of
@@ -110,15 +110,15 @@ func (d *dirState) isSealed(from, to uint64) bool {
 	return from >= to
 }
 
-// needsRecycled reports whether the recovery plan needs records whose buffer recycle has discarded. That happens when a
-// sealed file turns out to be corrupt or disappears during the scan.
+// needsRecycled reports whether the recovery plan needs WAL records that dirState.recycle has discarded. That happens
+// when a sealed file turns out to be corrupt or disappears during the scan.
 func (d *dirState) needsRecycled() bool {
 	return slices.ContainsFunc(d.plan.Pieces, func(p journal.Piece) bool { return p.Scan.Data == nil }) ||
 		slices.ContainsFunc(d.plan.Orphans, func(o journal.Orphan) bool { return o.Scan.Data == nil })
 }
 
-// witnessed reports whether no power loss can have damaged the segment f, because its records are durable or were
-// written since the last boot. A reader may then skip f's WAL file, unless checkUnsynced rejects f.
+// witnessed reports whether the records of the segment f are durable or were written since the last boot, so that no
+// power loss can have damaged f. A reader may then skip f's WAL file, unless checkUnsynced rejects f.
 func (d *dirState) witnessed(f *segment.File) bool {
 	return !d.keepJournals && f.Header().End() <= max(d.cursor.Durable, d.published)
 }

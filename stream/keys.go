@@ -81,8 +81,8 @@ func (internalAPI) DeclareKeys(s *Stream, w savedkeys.Window) error {
 	return s.writeKeys(f)
 }
 
-// SaveKeysAhead saves the unique keys of segments that are about to be dropped. Saving is the slow part of a drop, so a
-// caller whose drop blocks appends does it first. Errors are ignored, because the drop tries again.
+// SaveKeysAhead saves the unique keys of segments that are about to be dropped. Saving is the slow part of a drop, so
+// call this first if the drop will block appends. Errors are ignored, because the drop tries again.
 func (internalAPI) SaveKeysAhead(s *Stream, chosen []retention.Dropped) {
 	if s.lockKeys() != nil {
 		return
@@ -104,10 +104,11 @@ func (s *Stream) saveKeysInTurn(chosen []retention.Dropped, at time.Time) error 
 
 // saveKeys saves the unique keys of the chosen segments. The caller holds keys.mu.
 //
-// Every key inside a window must be in a segment or in a run that keys.json lists. So the order is: write the runs,
-// replace keys.json, and only then record the drop in drops.json. A crash after the first step leaves unlisted runs,
-// which the next merge removes. A crash after the second leaves keys in both places, which is harmless: a duplicate is
-// refused wherever its key is found. The next drop saves them again, and Rule.Add lists an equal run only once.
+// Every key in a deduplication window must be in a segment or in a key file (run) that keys.json lists. So the order
+// is: write the runs, replace keys.json, and only then record the drop in drops.json. A crash after the first step
+// leaves unlisted runs, which the next merge removes. A crash after the second leaves keys in both places, which is
+// harmless: a duplicate is refused wherever its key is found. The next drop saves them again, and Rule.Add lists an
+// equal run only once.
 //
 // If the keys cannot be saved, recordDrop decides whether the drop goes ahead, and then records their loss.
 func (s *Stream) saveKeys(chosen []retention.Dropped, at time.Time) error {
@@ -220,7 +221,7 @@ func (snap *Snapshot) eachKey(fields []schema.Member, of retention.Segment, visi
 }
 
 // windowRecords estimates how many records a duplicate check (Unique) has to cover. It counts the records of the sealed
-// segments that overlap the longest time window of any check. The argument end is the ts at which that window ends.
+// segments that overlap the longest time window of any check. That window ends at ts = end, or now if that is earlier.
 func (s *Stream) windowRecords(snap *Snapshot, end int64) (n uint64) {
 	w := savedkeys.Window{Span: s.keys.longest.Load()}
 	if w.Span == 0 {

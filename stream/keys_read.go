@@ -31,7 +31,7 @@ func (snap *Snapshot) countAllUnsaved(r *savedkeys.Rule) {
 	}
 }
 
-// MissingKeys returns the latest ts of the deleted or lost records, at or after from, whose unique keys were not saved.
+// MissingKeys returns the latest ts of the deleted or lost records with seq >= from whose unique keys were not saved.
 func (internalAPI) MissingKeys(snap *Snapshot, fields string, from Seq) (savedkeys.Gaps, error) {
 	f, err := snap.gone.keyPlace().Read()
 	if err != nil {
@@ -56,8 +56,8 @@ func (internalAPI) MissingKeys(snap *Snapshot, fields string, from Seq) (savedke
 }
 
 // KeysAfterBucket tells a duplicate check where to start reading, so that it can avoid the bucket. The check needs the
-// unique keys of all records with ts > after. The check may skip the records below from (possibly 0): they are too old,
-// or their keys are saved locally. before is the highest ts among the skipped records whose keys are not saved.
+// unique keys of all records with ts > after. It may skip any records with seq < from: they are too old, or their keys
+// are saved locally. The second result is the highest ts among the skipped records whose keys are not saved.
 func (internalAPI) KeysAfterBucket(snap *Snapshot, fields string, after int64) (from Seq, before int64) {
 	f, err := snap.gone.keyPlace().Read()
 	if err != nil { // assume that no keys are saved; the bucket still has the records
@@ -93,7 +93,7 @@ func (internalAPI) KeysAfterBucket(snap *Snapshot, fields string, after int64) (
 }
 
 // FirstWithoutKeys finds the first place where a duplicate could go unnoticed. It returns the start of the first
-// dropped range whose unique keys could not be saved, and which may have records with a ts above the argument after.
+// dropped range whose unique keys could not be saved, and which may have records with ts > after.
 func (internalAPI) FirstWithoutKeys(snap *Snapshot, after int64, distance uint64) (_ Seq, found bool) {
 	for _, d := range snap.v.drops {
 		inWindow := d.MaxTime == 0 || d.MaxTime > after

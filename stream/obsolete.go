@@ -121,7 +121,7 @@ func (s *Stream) reportUndeleted(err error) {
 }
 
 // deleteLate unlinks a dropped file whose last snapshot outlived the stream. Another writer or stream may own the
-// directory by then, so the file is unlinked only if drops.json still says so. The next Open unlinks any leftover.
+// directory by then, so f is unlinked only if drops.json shows it as dropped. The next Open unlinks any leftover.
 func (s *Stream) deleteLate(f retiredFile) {
 	var dropped bool
 	if g, isSegment := f.(*segment.File); isSegment {

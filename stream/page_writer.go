@@ -21,8 +21,8 @@ func pageBell(page disk.Mapping) *bell.Bell {
 	return (*bell.Bell)(unsafe.Pointer(&page.Bytes()[metafile.BellAt]))
 }
 
-// showPublished tells other processes, through the cursors page, up to which sequence number they may read. They must
-// not see that number before the WAL frames that it covers.
+// showPublished tells other processes, through the cursors page, that they may read the records with seq < to. The WAL
+// frames of those records must become visible before this number does.
 func (s *engine) showPublished(to uint64) {
 	if runtime.GOARCH == "amd64" {
 		*s.shown = to // x86-64 keeps plain stores in order, and an atomic store would slow appends by 10%

@@ -24,16 +24,16 @@ func (snap *Snapshot) PartsAt(from, to Seq, first, last int64, passed *int) iter
 // PartsWhere yields a Part for each segment of [from, to) that a query may need. It skips the segments that have no ts
 // in [first, last], or that the index lookup rules out, and counts them in *passed. Both pointers may be nil.
 //
-// The callback wanted sees the locally cached header and bounds of each segment in the bucket, and returns false to
-// skip the segment without a request. If the callback is nil, the parts are yielded with only that cached information.
+// For each segment in the bucket, wanted(part) sees the locally cached header and bounds, and returns false to skip the
+// segment without a request. If wanted == nil, those parts are yielded with only the cached information.
 func (internalAPI) PartsWhere(snap *Snapshot, from, to Seq, first, last int64, lookup *index.Lookup, passed *int,
 	wanted func(Part) bool) iter.Seq2[Part, error] {
 	return snap.partsBy(from, to,
 		partFilter{first: first, last: last, lookup: lookup, passed: passed, catalogue: true, wanted: wanted})
 }
 
-// CandidatesEnd returns where the nth segment that passes the time and index filters ends. If fewer than n segments
-// pass, it returns the end of the range [from, to).
+// CandidatesEnd returns the end of the nth segment that passes the time and index filters of PartsWhere. If fewer than
+// n segments pass, it returns the end of the range [from, to).
 func (internalAPI) CandidatesEnd(snap *Snapshot, from, to Seq, first, last int64, lookup *index.Lookup, n int) Seq {
 	f := partFilter{first: first, last: last, lookup: lookup, catalogue: true, uncounted: true}
 	for p, err := range snap.partsBy(from, to, f) {

@@ -11,8 +11,8 @@ import (
 const ProducersHeldMax = producer.HeldMax
 
 // HoldProducer keeps the stream from forgetting a producer's batch numbers, however many other producers append. The
-// hold lasts until release is called or the stream is closed. release marks the producer as recently active. A server
-// holds the producers that are connected to it.
+// hold lasts until release is called or the stream is closed. Releasing it marks the producer as recently active. A
+// server holds the producers that are connected to it.
 func (s *Stream) HoldProducer(id ProducerID) (release func()) {
 	s.heldProducers.add(producer.ID(id), 1)
 	return sync.OnceFunc(func() {

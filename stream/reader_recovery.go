@@ -38,7 +38,7 @@ type writerWatch struct {
 	confirmed uint64 // records below this number are confirmed to be on the storage device
 	hopeless  bool   // the system cannot confirm that data is on the storage device
 
-	// waitingAt is the writer's last known state, and waitingSince is when the reader saw that state. They time how
+	// waitingAt is the writer's last known state, and waitingSince is when the reader saw that state. They measure how
 	// long the reader has withheld records that may not be durable.
 	waitingAt    cursorState
 	waitingSince time.Time
@@ -53,8 +53,8 @@ func (s cursorState) sameSession(other cursorState) bool {
 	return s.page == other.page && s.cursor.Generation == other.cursor.Generation
 }
 
-// findMark checks whether the writer is alive, by testing its lock on the cursors file. The caller reads state first. A
-// writer locks the file before writing to it, so a missing lock then proves that the writer of state is gone.
+// findMark checks whether the writer is alive, by testing its lock on the cursors file. The caller must first read that
+// file into state. A writer locks before it writes, so a missing lock then proves that this writer is gone.
 func (r *Reader) findMark(state cursorState) presence {
 	if r.page.f == nil {
 		return writerUnmarked

@@ -141,7 +141,7 @@ func (snap *Snapshot) catalogued(seq, upTo uint64) (p Part, at uint64, err error
 // unconfirmed reports whether the part is known only from the catalogue of the bucket.
 func (p Part) unconfirmed() bool { return p.far && segmentAPI.Listed(p.n.remote.current(p.file)) }
 
-// confirm looks up in the bucket a part that is known only from the catalogue. Later reads use the bucket's file.
+// confirm asks the bucket for a part that is known only from the catalogue. Later reads use the bucket's file.
 func (p Part) confirm() error {
 	found, _, err := p.n.elsewhere(uint64(p.First), uint64(p.End))
 	if gap, ok := errors.AsType[*DroppedError](err); ok {

@@ -70,8 +70,8 @@ func (snap *Snapshot) oldestKept() Seq {
 	return seq
 }
 
-// drops returns the ranges that are not on the local disk. A restored drops.json may be stale, and list as expired a
-// range that is back in the bucket. Such a range is returned as tiered, so that reads ask the bucket.
+// drops returns the ranges that are not on the local disk. A restored drops.json may be stale, and say that a range has
+// expired although it is back in the bucket. Such a range is returned as tiered, so that reads ask the bucket.
 func (snap *Snapshot) drops() []metafile.Drop {
 	expired := func(d metafile.Drop) bool { return d.Reason == metafile.ReasonExpired }
 	if !slices.ContainsFunc(snap.v.drops, expired) {

@@ -12,7 +12,7 @@ import (
 	"example.com/ledger/retention"
 )
 
-// The retention policy is checked every retainInterval between seals, and retainRetry after a failure.
+// Between seals, the retention policy is checked every retainInterval. After a failure, the wait is retainRetry.
 const (
 	retainInterval = 5 * time.Second
 	retainRetry    = time.Minute

@@ -26,7 +26,7 @@ func (s *Stream) beginSession(d *dirState) {
 	s.sessions = s.sessions.Begin(d.plan.Next, rand.Uint32())
 }
 
-// showSessions gives a replica the cluster's list of writer sessions, before the records below end are appended. A
+// showSessions gives a replica the cluster's list of writer sessions, before the records with seq < end are appended. A
 // reader's position names a session, and the reader checks it against this list to detect a rollback.
 func (s *Stream) showSessions(sessions metafile.Sessions, end uint64) {
 	s.mu.Lock()

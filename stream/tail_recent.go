@@ -10,8 +10,8 @@ import (
 	"example.com/ledger/segment"
 )
 
-// A tailState is the state of a tail between batches. It keeps the last snapshot, so that records that were only
-// appended to the active segment can be read without allocation. Any other change needs a new snapshot.
+// A tailState is the state of a tail between batches. It keeps the last snapshot, so that the tail can read new records
+// of the active segment without allocation. Any other change of the stream needs a new snapshot.
 type tailState struct {
 	ctx   context.Context
 	yield func(Batch, error) bool
@@ -57,8 +57,8 @@ func (t *tailState) read(snap *Snapshot, check bool) (goOn bool) {
 	return goOn
 }
 
-// readRecent is a tail's fast path: it yields the records below the sequence number end straight from the active
-// segment. done is false if a snapshot is needed instead. Load end before the call, so that vs has those records.
+// readRecent is a tail's fast path: it yields the new records with seq < end straight from the active segment. done is
+// false if a snapshot is needed instead. The caller must load end first, so that vs is sure to have those records.
 func (t *tailState) readRecent(vs *versions, end Seq) (done, goOn bool) {
 	v := vs.acquire()
 	defer v.release()

@@ -23,8 +23,8 @@ func (s *Stream) vacate(name string, rule streamdir.Rule) error {
 	return err
 }
 
-// nameSegment renames the sealed file tmp to path. It replaces only a file with the same
-// records, which a failed attempt can leave there.
+// nameSegment renames the sealed file tmp to path. It overwrites only a file with the same records, which a failed
+// attempt can leave there. Any other file at path is quarantined.
 func (s *Stream) nameSegment(tmp, path string) error {
 	err := s.vacate(filepath.Base(path), func(e disk.Entry) (bool, error) {
 		if !e.Regular {

@@ -151,8 +151,8 @@ func (r *planner) newestBase() (best *baseFile, _ error) {
 	return best, r.ctx.Err()
 }
 
-// needs reports whether the repaired stream needs the base file (compacted records) with header h. It does not if
-// drops.json names no base file and a segment still starts at h.From, where the base file starts.
+// needs reports whether the repaired stream needs the base file (compacted records) with header h. The file is not
+// needed if drops.json names no base file and a segment still starts at h.From, where the base file starts.
 func (r *planner) needs(h basefile.Header) bool {
 	return r.base != nil || !slices.ContainsFunc(r.segments, func(f *segmentFile) bool { return f.first == h.From })
 }
@@ -175,7 +175,8 @@ func (r *planner) takeBase(b *baseFile) error {
 	return nil
 }
 
-// withBase adds the file of compacted records that planBase chose to d, a drops.json that is being rebuilt.
+// withBase takes d, a drops.json that is being rebuilt, and adds the base file that planner.planBase has chosen. It
+// returns d unchanged if there is no base file, or if r.returned is false, which means that planBase chose none.
 func (r *planner) withBase(d metafile.Drops) metafile.Drops {
 	if r.drops.Base == nil || !r.returned {
 		return d

@@ -144,7 +144,7 @@ func (r *planner) restoreEvidence() error {
 }
 
 // patchLog plans the file rewrites that repair the stream's evidence log from the backup's log. Frames beyond the
-// backup's end are kept. It plans nothing unless the backup starts with the log's intact frames, and has more.
+// backup's end are kept. It plans nothing unless the backup's log has the stream's intact frames, followed by more.
 func (r *planner) patchLog(from scannedLog) (files []rewrite, err error) {
 	intact := r.evidence.log(from.Generation).end
 	if from.end <= intact {

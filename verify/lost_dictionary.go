@@ -63,8 +63,7 @@ func (r *planner) replaceLostDictionary() error {
 	return nil
 }
 
-// salvageDictionary keeps the strings that remain in a truncated dictionary. They may be newer than the strings in any
-// copy.
+// salvageDictionary keeps the strings that remain in a truncated dictionary, because they may be newer than any copy.
 func (r *planner) salvageDictionary() {
 	const name = metafile.DictionaryFile
 	if err := metafile.CheckSidecar(name, r.dirState.sidecars[name], ""); !errors.Is(err, dictfile.ErrCut) {

@@ -11,7 +11,7 @@ import (
 )
 
 // settingsFrom returns the settings to take from a backup, and a description of them. If the stream got its bucket
-// after the backup was made, retention is turned off. Otherwise it would delete records without uploading them.
+// after the backup was made, retention is turned off, because it would delete records without uploading them.
 func (r *planner) settingsFrom(from *backup) (metafile.Stream, string) {
 	m := from.stream
 	if r.known && r.history.Len() > m.Versions().Len() {

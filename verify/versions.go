@@ -59,8 +59,8 @@ func (d *dirState) journalSize(size int64) bool {
 }
 
 // inferVersions recovers the schema history from its second copy, schemas.json, when stream.json is lost. If the schema
-// has evidently changed and that copy is missing or too old, the stream's settings stay unknown: a guess would give old
-// records wrong defaults, and old clients a wrong version.
+// has evidently changed and that copy is missing or too old, the stream's settings stay unknown: a guess would give
+// wrong defaults to old records, and a wrong version to old clients.
 func (d *dirState) inferVersions(fsys disk.FS, footers []segment.Meta) {
 	path := filepath.Join(d.dir, metafile.SchemasFile)
 	b, err := streamdir.Read(fsys, path, streamdir.SmallMax)
@@ -114,7 +114,7 @@ func (d *dirState) detectOutdated(fsys disk.FS) {
 	}
 }
 
-// provenBy reports whether the schema history in copied, read from schemas.json, has the schema of every sealed file.
+// provenBy reports whether copied.Schemas, the history read from schemas.json, has the schema of every sealed file.
 func (d *dirState) provenBy(copied metafile.Schemas) bool {
 	id, _ := metafile.ParseID(copied.ID) // DecodeSchemas has validated the ID
 	return !slices.ContainsFunc(d.tags, func(tag uint32) bool { return copied.Schemas.StoredByTag(id, tag) == nil })
