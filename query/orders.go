@@ -26,7 +26,7 @@ type OrderOptions struct {
 	To *stream.Seq
 	// Open selects only the orders that are known to be open. Closed orders are then not kept in memory.
 	Open bool
-	// Events, if not nil, is a result of Lifecycle with History. It selects the orders that have those events.
+	// Events, if not nil, selects the orders with these events, which come from Lifecycle with the History option.
 	Events []Event
 
 	// stateTerms are the conditions of a parsed filter that test the status, or the filled or open quantity.
@@ -149,11 +149,11 @@ type orderRun struct {
 	scope        []string     // fields such as the symbol: an order ID is unique only within one value of each
 	qtyScale     uint8
 	tests        []orderTest
-	matches      recordSet   // the records that match the filter (nil means all); a selected order needs one
-	alternatives []recordSet // the records that match each condition combined with a state test by OR or NOT
+	matches      recordSet   // the records that match the filter (nil means all); an order needs one to be selected
+	alternatives []recordSet // the matching records of each condition that OR or NOT combines with a state test
 	eventPlaces  map[eventPlace][]int
 	isSearch     bool  // the run only groups records into orders, for Lifecycle
-	lastTime     int64 // the time of the last record, with OrderOptions.Open
+	lastTime     int64 // the time of the last record; set only with OrderOptions.Open
 	isUnordered  bool  // a pass has failed with errReportsUnordered
 
 	periods    int64 // the number of time ranges scanned at once, which share the memory budget; 0 means 1
@@ -162,7 +162,7 @@ type orderRun struct {
 	forgetting *forgetting  // nil if the pass keeps all orders
 	fillCounts fillCounts
 	overruled  int         // the number of orders omitted as closed although a later report disagreed
-	row        testedOrder // scratch space for the method selects, reused for each order
+	row        testedOrder // scratch space for orderRun.selects, reused for each order
 	preview    struct {
 		state orderState
 		more  rareOrderState
@@ -248,7 +248,7 @@ func (r *orderRun) narrow() {
 	}
 }
 
-// areOfTwoLifecycles reports whether Lifecycle, which produced OrderOptions.Events, put e in an order other than s.
+// areOfTwoLifecycles reports whether OrderOptions.Events, the result of Lifecycle, has e in an order other than s.
 func (r *orderRun) areOfTwoLifecycles(s *orderState, e *orderEvent) bool {
 	indexes := r.eventPlaces[e.eventPlace]
 	if len(indexes) == 0 || s.more == nil || len(s.more.events) == 0 {

@@ -10,8 +10,8 @@ import (
 // This file handles the two events that can lower an order's CumQty in a stream of execution reports: a replacement
 // that restarts CumQty at 0, and an amendment (a bust or correction of a fill).
 
-// netFilled returns the order's filled quantity after any busts and corrections. If there are any, it sums the fills
-// instead of trusting the reported CumQty, which may predate them.
+// netFilled returns the order's filled quantity after any busts and corrections. If the order has a bust or correction,
+// netFilled sums the fills instead of trusting the reported CumQty, which may be older.
 func (s *orderState) netFilled() int64 {
 	if s.notes&markAmended != 0 {
 		return s.filled
@@ -20,8 +20,8 @@ func (s *orderState) netFilled() int64 {
 }
 
 // restartsTotals reports whether e is a replacement that restarts CumQty at 0. For example, after 70 of 100 are filled,
-// e has OrderQty 30 and CumQty 0. A delayed report of a replacement made before the fills looks the same, so the IDs,
-// timestamps and sequence numbers are used to tell the two apart.
+// e has OrderQty 30 and CumQty 0. A replacement that preceded the fills but was reported late looks the same, so the
+// IDs, timestamps and sequence numbers are used to tell the two apart.
 func (s *orderState) restartsTotals(e *orderEvent) bool {
 	isUntraded := e.kind == shapes.Replace && e.CumQty == 0 && e.HasLeaves && e.Leaves == e.qty
 	if !isUntraded || s.netFilled() == 0 || s.isOver() || e.flags&shapes.FlagImplied != 0 {
@@ -76,8 +76,8 @@ type moment struct {
 
 func (e *orderEvent) moment() moment { return moment{e.recordPlace, e.ts} }
 
-// precedes reports whether the bust or correction n took effect before the given moment. It compares timestamps, or
-// sequence numbers if n has no timestamp of its own and both records are in one stream.
+// precedes reports whether the bust or correction n took effect before the given moment. It normally compares
+// timestamps. If n has no timestamp of its own and both records are in one stream, it compares sequence numbers.
 func (n *netFill) precedes(other moment) bool {
 	if n.lacksTime && n.stream == other.stream {
 		return n.seq < other.seq

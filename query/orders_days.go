@@ -14,7 +14,7 @@ import (
 
 // sessionDays holds the latest days on which a FIX session was active. They show whether a day order has expired.
 type sessionDays struct {
-	last         uint32 // the last day with any record
+	last         uint32 // the last day with any record, as YYYYMMDD
 	secondTraded uint32 // the second to last day with fills
 	hasOnlyFills bool   // the session reports nothing but fills, so a cancellation would go unseen
 }
@@ -79,8 +79,8 @@ func (r *orderRun) isOfLastDay(s *orderState) bool {
 	return s.lastEvent/perDay >= r.lastTime/perDay
 }
 
-// settleDay expires an open order if its TimeInForce or expiry date has passed by the given day. If the expiry is only
-// likely, the order stays open and gets a warning note. This is rule 5 in orders_rules.go.
+// settleDay expires an open order if its TimeInForce or expiry date has passed by the given day (YYYYMMDD). If the
+// expiry is only likely, the order stays open and gets a warning note. This is rule 5 in orders_rules.go.
 func (t *orderTable) settleDay(s *orderState, now uint32) {
 	if s.isOver() {
 		return

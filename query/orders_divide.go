@@ -13,7 +13,6 @@ import (
 
 // orderPeriodsMax limits how many time ranges are scanned in parallel for orders that may be open. An order that opens
 // in one range and closes in another looks open at first; a second pass over its records corrects that.
-
 const orderPeriodsMax = 4
 
 // divideTime splits the stream into time ranges with about equal numbers of records, and returns their start times.

@@ -22,7 +22,7 @@ type statedTotals struct {
 	replacedAfter  int64  // the CumQty of the last replacement that was applied
 	skipped        nameID // a ClOrdID that was replaced before the report that introduces it arrived
 	base           int64  // the quantity that was filled before a replacement restarted CumQty at 0
-	expiry         uint32 // the expiry date of an order that is good beyond one day; 0 if unknown
+	expiry         uint32 // the expiry date (YYYYMMDD) of an order that is good beyond one day; 0 if unknown
 	isExpiryUnsure bool   // a later report without an expiry date may have extended the order
 	amendment      *netFill
 }
@@ -69,7 +69,7 @@ func (t *orderTable) applyReport(s *orderState, e *orderEvent) {
 	s.recordOutcome(e, rank, before)
 }
 
-// applyStatus applies the order status in the flags of e. before is the order's final status before e, or 0 if none.
+// applyStatus applies the order status in the flags of e. The last argument is s.ending before e was applied.
 func (s *orderState) applyStatus(e *orderEvent, before shapes.Kind) {
 	isUnknown := e.flags&(fixrecord.Status|fixrecord.Endings) == fixrecord.Status|fixrecord.Rejected
 	if isUnknown && (s.isAccepted || s.filled > 0) { // a status report says that the venue cannot find the order
@@ -171,7 +171,7 @@ func (t *orderTable) applyKind(s *orderState, e *orderEvent, rank *reportRank) {
 // applyRestatement copies the price and quantity from a Memo record, such as a restatement or a status report.
 func (s *orderState) applyRestatement(e *orderEvent, rank *reportRank) {
 	isSplit := e.day > s.day && s.filled > 0 && differ(e.qty, s.qty) && differ(e.px, s.px)
-	if isSplit { // looks like a stock split, which also changes CumQty, so do not treat e as stale
+	if isSplit { // e looks like a stock split, which also changes CumQty, so do not treat e as stale
 		s.notes |= noteUnclear
 	} else if rank.isBehind && s.qty > 0 { // an outdated report must not change the price or quantity
 		return
@@ -281,7 +281,7 @@ func (t *orderTable) applyTotals(s *orderState, e *orderEvent, rank *reportRank)
 }
 
 // accountsFor reports whether the CumQty and LeavesQty of e just confirm the totals that s has summed from its fills.
-// That is the usual case, and the caller then saves an allocation by not storing them.
+// That is the usual case, and the caller then saves an allocation by not storing the two values.
 func (s *orderState) accountsFor(e *orderEvent) bool {
 	if s.hasRareTotals() || !s.hasStart || e.CumQty != s.filled {
 		return false
@@ -300,8 +300,8 @@ func (s *orderState) hasRareTotals() bool {
 	return hasOtherFills || s.notes&markLeaves != 0 || more.statedTotals != statedTotals{}
 }
 
-// applyLateTotals handles a late fill e whose quantity an earlier report's CumQty has already counted. The argument
-// known is the order's filled quantity before e arrived.
+// applyLateTotals handles a late fill e whose quantity an earlier report's CumQty has already counted. The last
+// argument is the order's filled quantity before e arrived.
 func (t *orderTable) applyLateTotals(s *orderState, e *orderEvent, known int64) {
 	if e.kind != shapes.Execute || s.notes&markAmended != 0 {
 		return
@@ -314,7 +314,7 @@ func (t *orderTable) applyLateTotals(s *orderState, e *orderEvent, known int64) 
 }
 
 // cumQtyOf returns the order's total filled quantity according to e, or 0 if e does not say. It is usually CumQty, but
-// OrderQty - LeavesQty if CumQty seems to count only the latest fills. If e is a fill, add it to s before the call.
+// OrderQty - LeavesQty if CumQty seems to count only the latest fills. If e is a fill, s must already include it.
 func (s *orderState) cumQtyOf(e *orderEvent) int64 {
 	// An order routed to several venues may get each venue's own CumQty, which is not the order's total.
 	isOfRoute := e.kind == shapes.Execute && e.CumQty == e.qty && e.ts == s.last && s.filled > e.qty
@@ -417,8 +417,8 @@ func (s *orderState) settleReports() {
 }
 
 // settleFilled reconciles the sum of the order's fills with the reported CumQty, and returns the quantity that the
-// sender counts as traded. Fills that arrive after that report are not added to CumQty: a fill that raised the total
-// either stores a new CumQty, or makes the sum of the fills correct.
+// sender counts as traded. Fills that arrive after the report with that CumQty need not be added to it: a fill that
+// raises the total either stores a new CumQty, or makes the sum of the fills correct.
 func (s *orderState) settleFilled() int64 {
 	more := s.more
 	if more.cumQty == 0 || s.notes&(noteLegs|noteUnclear) != 0 {

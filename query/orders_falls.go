@@ -34,12 +34,12 @@ type fallenState struct {
 	lowestEnd    int64      // the lowest filled total in a final report; math.MaxInt64 if there is none
 
 	resemblesBust bool // the first report with a lower total left the price and quantity unchanged
-	isRest        bool // the last restart's OrderQty equalled the quantity that was open just before it
-	isProven      bool
+	isRest        bool // the report that last restarted the total had the remaining quantity as its OrderQty
+	isProven      bool // the reports show that the drop is real
 }
 
-// lowersTotal reports whether r has a lower filled total than the report before, and may be genuine rather than stale:
-// a bust or a replacement could have caused the drop.
+// lowersTotal reports whether r has a lower filled total than the given earlier report, and a bust or a replacement
+// could have caused the drop. If so, r may be genuine rather than stale.
 func (s *orderState) lowersTotal(before, r stateReport) bool {
 	isLower := r.filled != unreported && r.filled < before.filled && r.ts >= before.ts
 	switch {
@@ -95,7 +95,7 @@ func (t *orderTable) followFall(s *orderState, e *orderEvent) {
 
 // countTotal looks for proof that the order's filled total really fell, and sets f.isProven if r supplies it. A final
 // report is proof if its total is below another report's. A cancellation with a total of 0 may just omit the total, so
-// it is proof only after an earlier final report, and only if isZeroKnown is false.
+// it is proof only after another final report, and only if no earlier final report had a total of 0 (isZeroKnown).
 func (f *fallenState) countTotal(r stateReport, isZeroKnown bool) {
 	f.greatest = max(f.greatest, r.filled)
 	switch {

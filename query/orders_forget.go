@@ -74,8 +74,8 @@ func (t *orderTable) recycle(s *orderState) {
 	s.more = nil
 }
 
-// keepOnly removes the orders for which keep returns false. It also removes the IDs that neither a remaining order nor
-// an event in fills refers to. The remaining orders and IDs are renumbered.
+// keepOnly removes the orders for which keep returns false. It also removes the IDs that are used neither by a
+// remaining order nor by one of the given fills. The remaining orders and IDs are renumbered.
 func (t *orderTable) keepOnly(keep func(*orderState) bool, fills ...[]orderEvent) error {
 	numbers := t.moveOrders(keep)
 	renumber := func(owner uint64) uint64 {

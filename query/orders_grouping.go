@@ -99,8 +99,8 @@ func (t *orderTable) plainOrderOf(e *orderEvent) *orderState {
 	return s
 }
 
-// mayJoin reports whether e may be added to s. When Orders is given the events that Lifecycle found, it must keep apart
-// the orders that Lifecycle kept apart, because Lifecycle saw more records. Otherwise the result is always true.
+// mayJoin reports whether e may be added to s. It is always true unless Orders was given the events that Lifecycle
+// found. Orders must then keep apart the orders that Lifecycle kept apart, because Lifecycle saw more records.
 func (t *orderTable) mayJoin(s *orderState, e *orderEvent) bool {
 	return t.areApart == nil || !t.areApart(s, e)
 }
@@ -164,9 +164,9 @@ func (e *orderEvent) claimByBothIDs(byID, byPrior, byClient orderClaim) orderCla
 	return byID
 }
 
-// choose decides which order e belongs to when two orders share the ClOrdID id: last, which used it most recently, or
-// an earlier order that is still open. It prefers an open order whose fills match e's CumQty. In a tie it returns last,
-// and adds a warning note to both.
+// choose decides which order e belongs to when two orders share the given ClOrdID: the most recent order (the first
+// argument), or an earlier order that is still open. It prefers an open order whose fills match e's CumQty. In a tie it
+// returns the most recent order, and adds a warning note to both.
 func (t *orderTable) choose(last orderClaim, id nameID, e *orderEvent) orderClaim {
 	isRival := func(s *orderState) bool { return s != nil && s != last.order && !s.isOver() && s.client == id }
 	key := tableName{ofClients, id}.of(e.account, e.sym)
@@ -271,8 +271,8 @@ func (e *orderEvent) hasPriorOf(c orderClaim, s *orderState) bool {
 	case !c.agrees, other == s:
 		return false
 	case s != nil && (s.hasStart || s.client == e.prior):
-		// The OrderID has already identified s. Merge the two only if they are halves of one order: today's reports
-		// gave the other order only a ClOrdID, and s only an OrderID.
+		// The OrderID has already identified s. Merge s and the other order only if they are halves of one order:
+		// today's reports gave the other order only a ClOrdID, and s only an OrderID.
 		return c.isToday && other.order == 0 && s.client == 0
 	case !differ(e.order, other.order): // the OrderIDs do not conflict
 	case !c.isToday && other.client != e.prior: // the order used this ClOrdID on an earlier day, and has a new one
@@ -366,7 +366,7 @@ func (e *orderEvent) hasRestOf(s *orderState) bool {
 	return isUnchanged || leavesRoom
 }
 
-// tradedBefore returns the CumQty of a report without its own fill.
+// tradedBefore returns the CumQty of e, minus e's own quantity if e is a fill.
 func (e *orderEvent) tradedBefore() int64 {
 	if e.kind == shapes.Execute {
 		return e.CumQty - e.qty

@@ -26,14 +26,14 @@ type heldFill struct {
 	terms        orderTerms
 	ts           int64
 	account, sym int64
-	total, base  int64 // the filled total at this fill, and the quantity before its last restart (-1 if inherited)
+	total, base  int64 // the order's filled total and currentBase at this fill; inheritFills sets base to -1
 	left         int64 // the part of the fill's quantity that has not been busted
 	side         shapes.Side
 	isVoid       bool // this entry is a bust, or a fill that a bust has reduced
 }
 
-// isOfSameBook reports whether e has the same account and symbol as the fill. They can differ within one replayed
-// order: if some records omit these fields, all records with one order ID are grouped together.
+// isOfSameBook reports whether e has the same account and symbol as the fill. These fields can differ within one order:
+// if some records omit them, the replay groups records by their order ID alone.
 func (f *heldFill) isOfSameBook(e *orderEvent) bool { return f.account == e.account && f.sym == e.sym }
 
 type heldFills struct {
@@ -152,7 +152,7 @@ func (t *orderTable) takeLastFill(s *orderState, e *orderEvent) fillMeaning {
 		more.fills.isSigned = more.fills.isSigned || (fill.qty < 0 && more.captured.filled == 0)
 		s.fill(&more.captured, &orderEvent{ts: e.ts, px: fill.px, qty: held.left})
 		if fill.px == 0 {
-			s.notes |= markAmended
+			s.notes |= markAmended // here the mark means that a fill has no price: see hasAllLastFills
 		}
 	}
 	t.hold(s, held)
@@ -176,8 +176,8 @@ func (t *orderTable) hold(s *orderState, held heldFill) {
 	t.charge(s, int64(cap(fills.list)-before)*footprint[heldFill]())
 }
 
-// inheritFills lets the new order s recognize duplicates of the fills of an earlier order with the same ID, in case the
-// two are really one order. The copied fills do not count towards the quantity of s.
+// inheritFills copies the fills of an earlier order with the same ID to the new order s. If the two are really one
+// order, s can then recognize duplicates of those fills. The copies do not count towards the quantity of s.
 func (t *orderTable) inheritFills(s, earlier *orderState) {
 	for _, held := range earlier.more.fills.searched() {
 		if held.left > 0 {
@@ -206,7 +206,7 @@ func (t *orderTable) voidFills(s *orderState, e *orderEvent) {
 	rest, searched := bust.size(), more.fills.searched()
 	lacksFills := more.captured.filled < more.base+e.report.filled+rest
 	for _, needs := range [...]struct{ px, qty bool }{{true, true}, {true, false}, {false, true}, {false, false}} {
-		if lacksFills && !needs.px { // some fills are not stored, so a fill at another price is probably not the one
+		if lacksFills && !needs.px { // some fills are not stored, so the bust may be for one of them: require the price
 			break
 		}
 		for i := len(searched) - 1; i >= 0 && rest > 0; i-- {

@@ -47,7 +47,7 @@ func (r *orderRun) list() *OrderList {
 	return l
 }
 
-// countOverruled counts the closed order s as possibly open if a later report of it was ignored as stale. Only selected
+// countOverruled counts the closed order s as possibly open if a later report of s was ignored as stale. Only selected
 // orders of the last trading day count. s must be in its final state.
 func (r *orderRun) countOverruled(s *orderState) {
 	if s.notes&noteOverruled != 0 && r.isOfLastDay(s) && r.selects(s) {

@@ -91,7 +91,7 @@ func (s *orderSource) addName(m schema.Member, table int) error {
 // addWords adds the 64-bit words of an ID field to the scanned columns. Words that no record uses may be left out.
 func (s *orderSource) addWords(m schema.Member) nameColumn {
 	c, _ := lookupAny(s.q.s, m.Name, 0)
-	if s.run.o.Events == nil && !s.run.isSearch { // skip unused words; a small search would not repay the check
+	if s.run.o.Events == nil && !s.run.isSearch { // skip unused words; for a small search, checking costs too much
 		c.kind = s.q.survey(always).usedKind(c)
 	}
 	at := len(s.fields)
@@ -173,8 +173,8 @@ func (s *orderSource) numberNames(rows *Rows, numbers *[orderNumbers][]int64) er
 
 func hasStrings(d Dictionary, field string) bool { return d != nil && d.Has(field) }
 
-// recodes reports whether values of the field from, in s, must be translated before they are compared with the field
-// to, in the stream of orders. Different fields may have different dictionary codes for one string.
+// recodes reports whether the values of a field of s (from) must be translated before they are compared with a field of
+// the stream of orders (to). Different fields may have different dictionary codes for one string.
 func (s *orderSource) recodes(from, to string) bool {
 	isSame := s != s.run.fills && from == to
 	return !isSame && (hasStrings(s.strings, from) || hasStrings(s.run.own.strings, to))

@@ -12,7 +12,7 @@ import (
 // order. The second pass replays all records with the candidates' IDs, to find out which are really open.
 
 const (
-	// generationMost is the largest number of new orders between two evictions of closed orders.
+	// generationMost caps orderRun.generation, the minimum number of new orders between two evictions.
 	generationMost = 1 << 14
 	// candidateBytes is the memory budgeted for each order that may be open. It is at least twice the real need.
 	candidateBytes = 8192
@@ -27,7 +27,7 @@ const (
 type forgetting struct {
 	roomUntil  uint32 // the number of orders in the table that triggers the next eviction
 	isMarked   bool   // orderRun.markIdle has already run in preparation for the next eviction
-	checkAt    uint32 // the number of inactive open orders at which to check whether they are really open
+	checkAt    uint32 // once this many orders are idle but look open, check whether they are really open
 	forgotten  int
 	candidates *candidates // the orders that the second pass replays; nil in the first pass
 }
@@ -40,7 +40,7 @@ type candidates struct {
 
 type candidate struct {
 	number int
-	notes  orderNotes // warnings about shared IDs, which only the first pass sees enough records to find
+	notes  orderNotes // warnings about shared IDs; only the first pass sees enough records to find them
 }
 
 // findOpen replays the records, and returns a run that holds every order that may be open, and perhaps closed ones.
@@ -63,8 +63,8 @@ func (r *orderRun) findOpen(ctx context.Context) (*orderRun, error) {
 	return found, err
 }
 
-// findOpenIn implements findOpen, scanning the time ranges that begin at starts in parallel. The bool is false if some
-// order had too many earlier IDs to follow them all (see searchesMax).
+// findOpenIn implements findOpen, scanning in parallel the time ranges with the given start times. The bool is false if
+// some order had too many earlier IDs to follow them all (see searchesMax).
 func (r *orderRun) findOpenIn(ctx context.Context, starts []int64) (*orderRun, bool, error) {
 	firsts, err := r.firstPasses(ctx, starts)
 	if err != nil {
@@ -228,8 +228,8 @@ func (r *orderRun) forgetLateReports(ctx context.Context) error {
 	return r.forget(func(s *orderState) bool { return !isLate[s.number] })
 }
 
-// forgetNamesakes frees memory in the second pass for open orders. It evicts orders that are not candidates and only
-// shared an ID with one, once no later record can refer to them.
+// forgetNamesakes frees memory in the second pass for open orders. That pass also replays orders that merely share an
+// ID with a candidate. Such an order is evicted once no later record can refer to it.
 func (r *orderRun) forgetNamesakes(c *candidates) error {
 	isReached := make([]bool, r.count+1)
 	isSought := func(table int, id nameID) bool { return c.names[table][r.nameTables()[table].keyOf(id)] }
@@ -276,7 +276,7 @@ func (r *orderRun) isClosed(s *orderState) bool {
 	return open == 0
 }
 
-// settled returns a copy of s in the final state it would have if the records ended here. The next call reuses it.
+// settled returns a copy of s in its final state, as if the records ended here. The next call overwrites the copy.
 func (r *orderRun) settled(s *orderState) *orderState {
 	r.preview.state = *s
 	if s.more != nil {

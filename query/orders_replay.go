@@ -97,7 +97,7 @@ func (r *orderRun) takeAll(ctx context.Context, source *orderSource, takeFills f
 // retryStrays retries the fills that matched no order. A fill can precede its order if the fills' clock runs behind.
 func (r *orderRun) retryStrays(ctx context.Context) error {
 	early := r.strays
-	r.strays = r.strays[:0] // filter in place: take re-adds each fill that still has no order
+	r.strays = r.strays[:0] // filter in place: orderRun.take re-adds each fill that still has no order
 	for _, e := range early {
 		if err := r.take(ctx, &e); err != nil {
 			return err
@@ -131,8 +131,8 @@ func (r *orderRun) replaySorted(ctx context.Context) error {
 	return nil
 }
 
-// periods splits the stream into time ranges of about size records each, and returns their start times. It also returns
-// the positions of the records that directly follow dropped records.
+// periods splits the stream into time ranges of about the given number of records each, and returns their start times.
+// It also returns the positions of the records that directly follow dropped records.
 func (s *orderSource) periods(ctx context.Context, size int) (starts []int64, afterGaps map[recordPlace]bool, _ error) {
 	const samplesPerPeriod = 64
 	var samples []int64

@@ -274,7 +274,7 @@ func (t *orderTable) settleReport(s *orderState) {
 	}
 }
 
-// complete fills in the values that the report omits, using the order's quantity qty, which is 0 if unknown.
+// complete infers the values that the report omits. qty is the order's quantity, or 0 if unknown.
 func (r *stateReport) complete(qty int64, hasStatus bool) {
 	if r.status == roles.StatusOpen && r.leaves == unreported && r.filled != unreported && qty > 0 {
 		r.leaves = max(0, qty-r.filled)
@@ -325,7 +325,7 @@ func (t *orderTable) applyState(s *orderState, e *orderEvent) {
 	if !t.fillsApart {
 		meaning = t.takeLastFill(s, e)
 	}
-	if r.hasEnded() { // set in advance: the note "renewed" is shown only if the order turns out to be open again
+	if r.hasEnded() { // add the note "renewed" now; settleState removes it unless the order has reopened
 		s.notes |= noteRenewed
 	}
 	decides := true
@@ -354,7 +354,7 @@ func (t *orderTable) applyState(s *orderState, e *orderEvent) {
 	}
 }
 
-// isOutdated reports whether a report can be ignored, because it predates a bust or is a duplicate.
+// isOutdated reports whether to ignore e: it predates a bust, or is a duplicate that would wrongly change the order.
 func (t *orderTable) isOutdated(s *orderState, e *orderEvent, meaning fillMeaning) bool {
 	state, r := s.more.report, e.report
 	if s.more.fills.hasBust && e.ts < s.more.fills.bustedAt {

@@ -87,7 +87,7 @@ func (r stateReport) ignores(next stateReport) bool {
 	return next.isRequest && next.filled != unreported && next.filled < r.filled
 }
 
-// join merges the given report into the state r. The result decides is true if the report takes precedence over r.
+// join merges the given report into the state r. The bool is true if the report takes precedence over r.
 func (r stateReport) join(next stateReport) (joined stateReport, decides bool) {
 	if r.ignores(next) {
 		return r, false
@@ -116,7 +116,7 @@ func (r stateReport) progressBeside(other stateReport) progress {
 	p := progress{r.filled, r.hasEnded()}
 	isOpen := r.status == roles.StatusOpen && other.status == roles.StatusOpen
 	switch {
-	case r.status == roles.StatusFilled && r.filled > 0 && r.filled < other.filled: // a higher total shows it reopened
+	case r.status == roles.StatusFilled && r.filled > 0 && r.filled < other.filled: // the order has since traded more
 		p.hasEnded = false
 	case isOpen && r.filled == unreported && other.filled == 0: // r is probably a partial fill, so rank it higher
 		p.filled = 1
@@ -155,7 +155,7 @@ func (s *orderState) knownFilled() int64 {
 }
 
 // place ranks the report e against its order s, and stores the result in r. If e is a fill, the caller must have added
-// it to s. known is the order's filled quantity before e.
+// it to s. The last argument is the order's filled quantity before e.
 func (r *reportRank) place(s *orderState, e *orderEvent, known int64) {
 	isStoredLater := e.stream != s.decided.stream || e.seq > s.decided.seq
 	r.cumQty, r.known, r.isLater, r.wasOver = s.cumQtyOf(e), known, e.ts > s.last && isStoredLater, s.isOver()
@@ -202,7 +202,7 @@ func (s *orderState) isRenewedBy(e *orderEvent, r *reportRank) bool {
 }
 
 // recordOutcome does the bookkeeping after the report e is applied. It warns if e was ignored as stale despite a later
-// timestamp, and remembers e's position if e advanced the order. before is the final status before e, or 0.
+// timestamp, and remembers e's position if e advanced the order. The last argument is s.ending before e.
 func (s *orderState) recordOutcome(e *orderEvent, r *reportRank, before shapes.Kind) {
 	isRequest := e.kind == shapes.Pending || e.kind == shapes.Reject // these often carry dummy CumQty and LeavesQty
 	isResent := e.flags&(fixrecord.Late|fixrecord.Rebuilt) != 0      // the timestamp is that of the resend

@@ -21,11 +21,11 @@ type orderEvent struct {
 	ts, px, qty          int64
 	account, sym, source int64
 	fixrecord.Totals                  // CumQty, LeavesQty and so on, if the execution report stores them
-	entrySeq             stream.Seq   // the sequence number of the order's record, if fills use that instead of an ID
+	entrySeq             stream.Seq   // the sequence number by which a fill names its order; see orderRules.bySeq
 	net                  *netFill     // the fill after its bust or correction; nil if it has none
 	report               *stateReport // the order state in the record, if any; valid until the next batch
 	order, client, prior nameID
-	day, flags           uint32
+	day, flags           uint32 // day is the trading day of an execution report, as YYYYMMDD; otherwise 0
 	kind                 shapes.Kind
 	side                 shapes.Side
 	sidePlace            uint16 // which of the stream's own side values the record has; used by filters
@@ -37,7 +37,7 @@ type netFill struct {
 	moment
 	px, qty   int64
 	earliest  int64    // the amendment's timestamp minus a minute, to allow for clock skew at the venue
-	lacksTime bool     // the amendment's timestamp is not after the fill's, so it was probably just copied
+	lacksTime bool     // the amendment's timestamp is not after the fill's, so it probably just copies the fill's
 	flags     uint32   // the flags of the amendment
 	before    *netFill // the result of the previous amendment, if any
 }
@@ -341,7 +341,7 @@ func (s *orderSource) readNumbers(rows *Rows) (v [orderNumbers][]int64, err erro
 	return v, err
 }
 
-// readTotals decodes CumQty, LeavesQty and the other values that the FIX import stored in the ref field into e.
+// readTotals sets CumQty, LeavesQty and the other values in e that the FIX import packed into the field "ref".
 func (s *orderSource) readTotals(e *orderEvent, rows *Rows, i int) {
 	var ref [idSizeMax]byte
 	for w, column := range rows.vals[s.ref.at:][:s.ref.words] {

@@ -88,7 +88,7 @@ type orderState struct {
 	more                 *rareOrderState
 	decided              recordPlace // the position of the execution report that shows the most progress
 	number               uint32      // the index in orderTable.states; after a merge, that of the surviving order
-	day                  uint32      // the day of the last record
+	day                  uint32      // the trading day of the last record, as YYYYMMDD
 	order, client        nameID
 	accepted             nameID // the OrderID in the order's acknowledgement (its New record)
 	fillClient           nameID // the ClOrdID in the execution report of the last fill
@@ -106,12 +106,12 @@ type rareOrderState struct {
 	*stateHistory              // nil unless each record holds its order's whole state
 	captured, copied fillTotal // fills known from trade capture reports, and from replayed copies; these may overlap
 	unreduced        int64     // quantity that has traded, but that the feed has not yet removed from the book
-	events           []int     // indexes in OrderOptions.Events or, in a list of open orders, first-pass order numbers
+	events           []int     // indexes in OrderOptions.Events, or the order's numbers in findOpen's first pass
 	amended          []amendedFill
 	former           []tableName // the order's IDs that other orders have taken
 	report           stateReport // the order's merged state, if the records have state fields
 	sinceReport      int64       // the quantity filled in the stream of fills since the last state record
-	matched          uint64      // bit i is set if a record of the order matches the filter's i-th sub-condition
+	matched          uint64      // bit i is set if a record of the order is in orderRun.alternatives[i]
 }
 
 func (t *orderTable) rare(s *orderState) *rareOrderState {
@@ -343,7 +343,7 @@ func (t *orderTable) merge(s, other *orderState) *orderState {
 	return s
 }
 
-// settle computes an order's final quantities and notes after the last record. now is the current day.
+// settle computes an order's final quantities and notes after the last record, as of the given day (YYYYMMDD).
 func (t *orderTable) settle(s *orderState, now uint32) {
 	if t.holdsStates {
 		t.settleState(s)

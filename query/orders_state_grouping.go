@@ -48,8 +48,8 @@ func (t *orderTable) orderOfState(e *orderEvent) *orderState {
 }
 
 // isOnLaterDay guesses whether e is from a later trading day than the state of s, since state records have no day
-// field. A new UTC date counts only after a pause of an hour, because a session may cross midnight. On the same date,
-// it takes a pause of 12 hours and a different price or quantity.
+// field. A new UTC date counts only after a pause of an hour, because a session may cross midnight. On the same date, a
+// new trading day requires a pause of 12 hours and a different price or quantity.
 func (t *orderTable) isOnLaterDay(s *orderState, e *orderEvent) bool {
 	last, now := s.more.report.ts/t.perSecond, e.ts/t.perSecond
 	if now/secondsPerDay > last/secondsPerDay {

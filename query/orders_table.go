@@ -87,9 +87,9 @@ type orderTable struct {
 	shared       map[sharedName]uint64 // earlier orders whose ID was reused, as day<<32 | order number; 0 means none
 	states       pagedList[orderState] // indexed from 1
 	count        uint32
-	today        uint32                   // the day of the last event
+	today        uint32                   // the trading day of the last event, as YYYYMMDD
 	beforeGap    uint32                   // orders numbered up to this value may have lost records to retention
-	entries      []orderMark              // maps a record's sequence number to its order, if fills refer to orders so
+	entries      []orderMark              // maps a record's sequence number to its order; used only with bySeq
 	clears       map[[2]int64][]orderMark // the Clear records of each book, which is a symbol and a venue
 	strays       []orderEvent             // fills without an order
 	rebased      orderEvent               // the buffer for the result of orderState.rebase
@@ -310,8 +310,8 @@ func (t *orderTable) share(key sharedName, value uint64) {
 	t.shared[key] = value
 }
 
-// mayWorkOn reports whether an order may be working on a day. A day order is not working on later days, although many
-// venues do not report its end.
+// mayWorkOn reports whether an order may be working on a day. Unless the order is known to be good beyond its day, it
+// counts as ended on later days, because many venues do not report the end of a day order.
 func (s *orderState) mayWorkOn(day uint32) bool {
 	isCurrent := s.day == day || s.notes&markLasting != 0
 	return isCurrent && !s.isOver()
@@ -359,7 +359,7 @@ func isTopOfBook(id uint64) bool { return id == shapes.TopBid || id == shapes.To
 func differ[T nameID | int64](a, b T) bool { return a != 0 && b != 0 && a != b }
 
 // orderOfRequest returns the order of a request or of a venue's event, which may be a new order. It returns nil for a
-// trade of no known order.
+// Print (a trade) whose order is unknown.
 func (t *orderTable) orderOfRequest(e *orderEvent) *orderState {
 	if t.holdsStates {
 		return t.orderOfState(e)
@@ -385,7 +385,7 @@ func (t *orderTable) orderOfRequest(e *orderEvent) *orderState {
 	case !t.hasKinds: // without event kinds, the record may either change the order or reuse its ID
 		s.notes |= noteUnclear
 	case !e.enters(): // the record changes the order that it names
-	case isLive && e.kind == shapes.New: // the record accepts the order
+	case isLive && e.kind == shapes.New: // the record acknowledges the open order
 	case isLive && !s.isAccepted: // the order's first record arrived after its other records
 	case e.kind == shapes.New && s.accepted == 0 && s.hasStart: // acknowledges an order that has already ended
 	case isLive && e.isImmediate() && (t.bySeq || t.isFeed): // an immediate order never rests, so s keeps the ID
@@ -400,7 +400,8 @@ func (t *orderTable) orderOfRequest(e *orderEvent) *orderState {
 	if e.kind == shapes.New {
 		s.accepted = e.order
 	}
-	if id != e.order && !t.fillsApart { // the old ID is free again, unless a fill may still name it
+	// If a replacement changes the ID, free the old ID. With a separate stream of fills, keep it: a fill may name it.
+	if id != e.order && !t.fillsApart {
 		t.free(id, s)
 	}
 	t.give(t.ids, e.order, s, e)
@@ -418,8 +419,8 @@ func (t *orderTable) free(id nameID, s *orderState) {
 	}
 }
 
-// orderOfFill returns the order that a record of the stream of fills names. A fill whose order is unknown is kept in
-// strays.
+// orderOfFill returns the order of a record from the stream of fills. If the order is unknown, orderOfFill adds the
+// fill to t.strays and returns nil.
 func (t *orderTable) orderOfFill(e *orderEvent) (*orderState, error) {
 	if t.bySeq {
 		compare := func(m orderMark, seq stream.Seq) int { return cmp.Compare(stream.Seq(m.at), seq) }

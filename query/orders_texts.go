@@ -17,8 +17,8 @@ type textColumn struct {
 	numbers [rowsWindow]int64
 }
 
-// isText reports whether a column is text or a UUID, and so needs a textColumn. For the stream of fills it also
-// disables the column if its type cannot be compared with the same column of the orders.
+// isText reports whether a column is text or a UUID, and so needs a textColumn. For the stream of fills, isText also
+// disables a column whose type cannot be compared with that of the orders' column.
 func (s *orderSource) isText(column int) bool {
 	m := &s.members[column]
 	if own := s.run.own; own != nil && own.members[column].Kind != m.Kind {
@@ -61,7 +61,7 @@ func (c *textColumn) read(rows *Rows) ([]int64, error) {
 	return c.numbers[:rows.n], nil
 }
 
-// put writes the ID that has the given number.
+// put writes the ID that has the given number to the field's bytes in a record.
 func (c *textColumn) put(stored []byte, number int64) {
 	clear(stored)
 	if number == 0 {

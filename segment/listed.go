@@ -13,7 +13,7 @@ type listing interface {
 	Bounds(i, field int) (lo, hi int64, ok bool)
 }
 
-// OpenListed is like OpenIn, but does no I/O: it takes the file's header and size from entry i of l. schemas holds the
+// OpenListed is like OpenIn, but does no I/O: it takes the file's header and size from entry i of l. The map holds the
 // stream's stored schemas by tag. A later mmap of the file fails unless the file has that header and size.
 func (internalAPI) OpenListed(fsys disk.FS, path string, schemas map[uint32]*schema.Schema, l listing,
 	i int) (*File, error) {

@@ -63,9 +63,9 @@ func (s *Stream) Retain(ctx context.Context, p retention.Policy, dryRun bool) ([
 // is interrupted, call it again.
 //
 // After a schema change, open handles keep their version: pass the result's Schema to WithSchema to use the new
-// version. Schema and Meanings can be changed only for a whole set, not for one of its partitions. A refused change
-// returns stream.ErrOption, which also matches schema.ErrNeedsMigration if a value could be lost. The other settings in
-// c are then not applied either.
+// version. c.Schema and c.Meanings cannot be changed for a single partition of a set. A refused change returns
+// stream.ErrOption, which also matches schema.ErrNeedsMigration if a value could be lost. The other settings in c are
+// then not applied either.
 func (s *Stream) Alter(ctx context.Context, c stream.Change) (Config, error) {
 	config, err := s.alter(ctx, c)
 	return config, s.store.reworded(err, configNames)

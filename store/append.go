@@ -33,7 +33,7 @@ func (s *Stream) Append(ctx context.Context, rows []byte) ([]Appended, error) {
 }
 
 // AppendWith is like Append, but takes options. o.Number and o.At cannot be used on a whole partition set. A partition
-// refuses records of another partition with partition.ErrKey. With Async, call Sync later.
+// refuses records of another partition with partition.ErrKey. With o.Async, call Sync later.
 //
 // Batch numbers start at 1. A batch with Number 0 is unnumbered, even if Producer is set, so a retry appends it twice;
 // connect.Options.OnNote receives one warning about this. OpenProducer numbers batches itself.
@@ -157,8 +157,8 @@ func (s *Stream) appendRouted(ctx context.Context, rows []byte, o stream.AppendO
 // BatchMax returns how many records one append may send to a partition.
 func (s *Stream) BatchMax() int { return s.log().BatchMax() }
 
-// Sync makes all acknowledged records durable, whatever the stream's durability mode. It returns stream.ErrRewound if
-// the server lost batches in a power failure, and a producer that is still open in this store had sent them.
+// Sync makes all acknowledged records durable, whatever the stream's durability mode. It returns stream.ErrRewound if a
+// power failure made the server lose batches from a producer that is still open in this store.
 func (s *Stream) Sync(ctx context.Context) error {
 	_, err := each(ctx, s, func(l Log) (struct{}, error) { return struct{}{}, l.Sync(ctx) })
 	return err
@@ -180,12 +180,12 @@ func (s *Stream) Producer(ctx context.Context, id stream.ProducerID) (uint64, er
 //
 // The empty string is code 0. Without values, Intern declares that the field holds strings.
 //
-// Restoring a backup rolls the dictionary back, and the lost codes are then assigned to other strings. Typed detects
-// that, but raw rows are stored unchecked. So call Intern again for each batch if the stream may be restored while the
-// program runs.
+// Restoring a backup rolls the dictionary back, and the lost codes are then assigned to other strings. The type Typed
+// detects a restore, but raw rows are stored unchecked. So call Intern again for each batch if the stream may be
+// restored while the program runs.
 //
-// A dictionary never shrinks otherwise, so it suits values that repeat. For IDs, use the kinds schema.UUID and
-// schema.Char8 to schema.Char64. If a field's dictionary keeps growing with the number of records,
+// Except in a restore, a dictionary never shrinks, so it suits values that repeat. For IDs, use the kinds schema.UUID
+// and schema.Char8 to schema.Char64. If a field's dictionary keeps growing with the number of records,
 // connect.Options.OnNote receives a warning.
 func (s *Stream) Intern(ctx context.Context, field string, values ...string) ([]uint64, error) {
 	return s.InternEntries(ctx, field, entriesOf(values))

@@ -44,14 +44,14 @@ type Backend interface {
 // Plumbing: exported only for Ledger's own backends, servers and tools. Applications do not need it.
 type Driver interface {
 	extension
-	// Schema returns the schema version in which the driver appends and reads: the newest at Open, or WithSchema's.
+	// Schema returns the version in which the driver appends and reads: the newest at Open, unless WithSchema chose it.
 	Schema() *schema.Schema
 	// Versions returns the schema history as of Open, or the history given to WithSchema.
 	Versions() *schema.History
 	// WithSchema returns a driver for the same open stream that uses the schema version s from the history h. Closing
 	// either driver closes both.
 	WithSchema(h *schema.History, s *schema.Schema) Driver
-	// AlterSchema applies a change that includes a schema change to all partitions of a set, and returns the first
+	// AlterSchema applies c, which includes a schema change, to all partitions of a set, and returns the first
 	// partition's settings. If any part of the change is refused, nothing is changed.
 	AlterSchema(ctx context.Context, c stream.Change) (Config, error)
 	// Layout returns the last known partition layout. For an unpartitioned stream, only the layout's ID is set.
@@ -126,7 +126,7 @@ type Log interface {
 	Verify(ctx context.Context, progress func(done, total int64)) (*verify.Report, error)
 }
 
-// A Consumer is a named, durable position in one partition. stream.Consumer has the rules.
+// A Consumer is a named, durable position in one partition. stream.Consumer documents the rules.
 type Consumer interface {
 	extension
 	// Position returns the stored position. If another client has reset or removed the consumer, calling Position
